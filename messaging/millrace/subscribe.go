@@ -41,8 +41,8 @@ type member struct {
 	turn   int             // counts reads, to choose the next topic if each is read separately
 }
 
-// mostDeliveries is the largest number that DEADLETTER takes.
-const mostDeliveries = 1_000_000
+// maxDeliveries is the largest number that DEADLETTER takes.
+const maxDeliveries = 1_000_000
 
 // join creates the group of a topic if there is none, and makes it a work queue if the server has these.
 func (m *member) join(ctx context.Context, topic string) error {
@@ -60,8 +60,8 @@ func (m *member) join(ctx context.Context, topic string) error {
 	args := []any{"XQ.SET", topic, "GROUP", m.s.Group, "ACKWAIT", max(m.s.Lease.Milliseconds(), 100)}
 	if letters := m.letters(topic); letters != topic && sameSlot(topic, letters) {
 		attempts := m.s.Attempts
-		if attempts <= 0 || attempts > mostDeliveries { // still the server makes the letters of permanent errors, and can give them back
-			attempts = mostDeliveries
+		if attempts <= 0 || attempts > maxDeliveries { // still the server makes the letters of permanent errors, and can give them back
+			attempts = maxDeliveries
 		}
 		args = append(args, "DEADLETTER", attempts, letters)
 		m.queues[topic] = true

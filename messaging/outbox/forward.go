@@ -43,13 +43,13 @@ func (o *Outbox) Run(ctx context.Context) error {
 
 // How much is forwarded at a time.
 const (
-	mostRecords = 100
-	mostBytes   = 1 << 20
+	maxRecords    = 100
+	maxBatchBytes = 1 << 20
 )
 
 // forward makes one try to pass on the oldest messages. If there are none, it waits until some come.
 func (o *Outbox) forward(ctx context.Context) error {
-	most := mostRecords
+	most := maxRecords
 	if o.alone > 0 {
 		most = 1
 		o.alone--
@@ -105,7 +105,7 @@ func (o *Outbox) stall(why error) {
 // oldest returns the oldest records of a group.
 func oldest(g *log.Group, most int) (records []record, err error) {
 	size := 0
-	for i, last := g.FirstIndex(), g.LastIndex(); i > 0 && i <= last && len(records) < most && size < mostBytes; i++ {
+	for i, last := g.FirstIndex(), g.LastIndex(); i > 0 && i <= last && len(records) < most && size < maxBatchBytes; i++ {
 		r, err := get(g, i)
 		if err != nil {
 			return nil, err

@@ -40,7 +40,7 @@ func (o *Outbox) Refused(settle func(msgs []messaging.Message, cause string) boo
 		if first == 0 || first > last {
 			return nil
 		}
-		records, err := oldest(o.refused, int(min(mostRecords, last-first+1)))
+		records, err := oldest(o.refused, int(min(maxRecords, last-first+1)))
 		if err != nil {
 			return err
 		}

@@ -12,8 +12,8 @@ import (
 const (
 	// chunk is the size from which on the census begins a new message.
 	chunk = 32 << 10
-	// longestName is the longest name of a channel or pattern that other nodes are told.
-	longestName = 16 << 10
+	// maxName is the longest name of a channel or pattern that other nodes are told.
+	maxName = 16 << 10
 	// maxChanges is how many changed names may wait to be sent. Beyond it the other nodes get
 	// the whole census again.
 	maxChanges   = 10000
@@ -82,7 +82,7 @@ func (c *Census) wake() {
 func (c *Census) Changed(k pubsub.Kind, name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.peers) == 0 || len(name) > longestName {
+	if len(c.peers) == 0 || len(name) > maxName {
 		return
 	}
 	if c.changes[key{k, name}] = struct{}{}; len(c.changes) > maxChanges {
@@ -256,7 +256,7 @@ func (c *Census) all() [][]byte {
 	w := writer{messages: [][]byte{{1}}}
 	for _, k := range []pubsub.Kind{pubsub.Channel, pubsub.Pattern, pubsub.Shard} {
 		for _, name := range r.Names(k, []byte("*")) {
-			if len(name) <= longestName {
+			if len(name) <= maxName {
 				w.add(k, name, r.Subscribers(k, []byte(name)))
 			}
 		}

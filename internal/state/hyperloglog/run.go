@@ -10,8 +10,8 @@ import "slices"
 //
 // Lengths and ranks are one less than they mean.
 const (
-	longestRanked = 4
-	longestShort  = 64
+	maxRanked     = 4
+	maxShort      = 64
 	highestSparse = 32
 )
 
@@ -37,7 +37,7 @@ func appendRun(b []byte, rank byte, length int) []byte {
 		return b
 	case rank > 0:
 		return append(b, 0x80|(rank-1)<<2|byte(length-1))
-	case length > longestShort:
+	case length > maxShort:
 		return append(b, 0x40|byte((length-1)>>8), byte(length-1))
 	}
 	return append(b, byte(length-1))
@@ -116,7 +116,7 @@ func joinRuns(s []byte, from int) []byte {
 	for looks := 5; from < len(s) && looks > 0; looks-- {
 		rank, length, size := readRun(s[from:])
 		next, more, _ := readRun(s[from+size:])
-		if rank == 0 || next != rank || length+more > longestRanked {
+		if rank == 0 || next != rank || length+more > maxRanked {
 			from += size
 			continue
 		}
