@@ -3,7 +3,9 @@ package millrace_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
+	"strconv"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -15,8 +17,8 @@ import (
 	"github.com/millrace-io/millrace/messaging/millracetest"
 )
 
-// full returns a broker with n messages of 100 bytes: at MILLRACE_URL, or on a server in this process.
-func full(b *testing.B, n int) *millrace.Broker {
+// full returns a broker with n messages of 100 bytes with so many keys: at MILLRACE_URL, or on a server in this process.
+func full(b *testing.B, n, keys int) *millrace.Broker {
 	url := os.Getenv("MILLRACE_URL")
 	if url == "" {
 		url = millracetest.Run(b).URL()
@@ -32,6 +34,9 @@ func full(b *testing.B, n int) *millrace.Broker {
 		msgs := make([]messaging.Message, min(left, 1000))
 		for i := range msgs {
 			msgs[i] = messaging.Message{Topic: "orders", Value: make([]byte, 100)}
+			if keys > 0 {
+				msgs[i].Key = strconv.Itoa((left - i) % keys)
+			}
 		}
 		if err := producer.Publish(b.Context(), msgs...); err != nil {
 			b.Fatal(err)
@@ -48,9 +53,17 @@ func count(b *testing.B) int {
 }
 
 // A Consumer with an empty handler, to compare with BenchmarkLoop.
-func BenchmarkConsumer(b *testing.B) {
-	n := count(b)
-	broker := full(b, n)
+func BenchmarkConsumer(b *testing.B) { consume(b, count(b), 0) }
+
+// The same with keys, each of which has one message at a time.
+func BenchmarkConsumerWithKeys(b *testing.B) {
+	for _, keys := range []int{1, 100, 1000} {
+		b.Run(fmt.Sprint("keys=", keys), func(b *testing.B) { consume(b, min(count(b), count(b)*keys/10), keys) })
+	}
+}
+
+func consume(b *testing.B, n, keys int) {
+	broker := full(b, n, keys)
 	ctx, stop := context.WithCancel(b.Context())
 	var done atomic.Int64
 	var took time.Duration
@@ -74,7 +87,7 @@ func BenchmarkConsumer(b *testing.B) {
 // The shortest loop without package messaging: XREADGROUP, then one XACK for all its entries.
 func BenchmarkLoop(b *testing.B) {
 	n := count(b)
-	broker := full(b, n)
+	broker := full(b, n, 0)
 	c := broker.Client()
 	if err := c.XGroupCreate(b.Context(), "orders", "g", "0").Err(); err != nil {
 		b.Fatal(err)
