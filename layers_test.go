@@ -68,7 +68,7 @@ var floors = []floor{
 	{"messaging", ""},
 
 	// the program, and how a node is put together
-	{"cmd/millrace", "backup/store cmd/millrace/top front/overview moving nearest server server/config"},
+	{"cmd/millrace", "backup/store cmd/millrace/top export front/overview moving nearest server server/config server/offline"},
 	{"cmd/millrace/top", "front/overview"},
 	{"moving", "commands/control commands glob rdb resp/wire"},
 	{"server", "release server/recorder front/history server/certs server/disk server/lately server/supervisor machine textfile front/overview front/figures server/web server/config server/memory server/offline resp cluster replication replication/mesh commands/control commands front/pubsub front/tracking storage storage/log storage/vfs server/partitions server/membership server/backups"},
@@ -76,18 +76,18 @@ var floors = []floor{
 	// the front: what people and clients meet
 	{"server/web", "server/api server/console server/visit front/figures front/overview"},
 	{"server/console", "server/console/plot server/visit front/figures front/overview resp/wire"},
-	{"server/api", "server/visit api/millrace/v1 front/overview"},
+	{"server/api", "server/visit api/millrace/v1 front/overview jsonbytes"},
 	{"server/console/plot", "front/overview front/figures"},
 	{"server/visit", ""},
 	{"api/millrace/v1", ""},
 	{"api/apitest", ""},
-	{"server/backups", "backup backup/schedule backup/store commands front/overview replication server/config server/disk server/membership server/partitions storage/vfs"},
+	{"server/backups", "backup backup/schedule backup/store commands export rdb state/keyspace front/overview replication server/config server/disk server/membership server/partitions storage/vfs"},
 	{"server/membership", "cluster cluster/meta commands front/overview front/pubsub replication replication/mesh replication/raftstore resp server/census server/certs server/config server/disk server/partitions server/supervisor state/keyspace storage storage/log storage/snapshot storage/vfs"},
 	{"server/census", "front/pubsub"},
 	{"server/certs", "front/figures server/config textfile"},
 	{"server/supervisor", ""},
 	{"server/recorder", "front/figures front/history front/overview commands"},
-	{"server/offline", "front/history backup cluster cluster/meta commands glob replication replication/mesh replication/raftstore server/config server/fsm server/routing state/keyspace groups state/idmp streams rdb storage storage/log storage/snapshot storage/vfs"},
+	{"server/offline", "front/history backup cluster cluster/meta commands glob replication replication/mesh replication/raftstore server/config server/fsm server/routing state/keyspace export storage storage/log storage/snapshot storage/vfs"},
 	{"server/partitions", "commands front/figures front/pubsub front/tracking replication replication/raftstore resp server/config server/disk server/fsm server/lately server/memory server/routing state/blocking state/keyspace storage/log"},
 	{"server/memory", "front/figures"},
 	{"server/disk", "replication replication/raftstore server/config server/fsm server/lately state/keyspace storage storage/log storage/snapshot storage/vfs"},
@@ -106,6 +106,7 @@ var floors = []floor{
 	{"replication/raftstore", "storage/snapshot storage/log"},
 
 	// what the front and the commands share
+	{"export", "commands glob groups jsonbytes rdb state/idmp state/keyspace state/scheduled streams"},
 	{"commands/commandstest", "front/figures commands/control commands front/pubsub front/tracking resp/wire"},
 	{"commands/control", "front/figures front/pubsub front/tracking front/acl commands state/keyspace resp/wire"},
 	{"commands", "front/logins state/pending front/inline front/acl front/figures front/pubsub front/tracking state/blocking state/keyspace state/collections state/hyperloglog state/geo groups state/idmp rdb state/scheduled streams state/lua resp/wire glob"},
@@ -151,6 +152,7 @@ var floors = []floor{
 	// tools
 	{"broken", ""},
 	{"certtest", ""},
+	{"jsonbytes", ""},
 	{"machine", ""},
 	{"nearest", ""},
 	{"redistest", "ports waittest"},

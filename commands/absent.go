@@ -14,7 +14,7 @@ func Absent() []AbsentCommands {
 	return []AbsentCommands{
 		{"HyperLogLogs", "pfdebug pfselftest"},
 		{"Modules", "module|load module|loadex module|unload"},
-		{"Redis' own replication", "psync replconf sync sentinel"},
+		{"Redis' own replication", "sentinel"},
 		{"Keys", "migrate restore-asking"},
 	}
 }

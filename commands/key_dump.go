@@ -40,12 +40,12 @@ func dumpOf(k *keyspace.Key) []byte {
 	if k.Kind() == keyspace.StreamKind {
 		return k.AppendDump(nil)
 	}
-	return PayloadForRedis(k, true)
+	return PayloadForRedis(k, 0, true)
 }
 
-// PayloadForRedis returns the value of a key that is not a stream in Redis' format. Only from 7.4 on a Redis can read deadlines of
-// the fields of hashes.
-func PayloadForRedis(k *keyspace.Key, withFieldDeadlines bool) (b []byte) {
+// PayloadForRedis returns the value of a key that is not a stream in Redis' format. Fields of a hash whose deadline has passed at
+// now are left out. Only from 7.4 on a Redis can read the deadlines of the others.
+func PayloadForRedis(k *keyspace.Key, now int64, withFieldDeadlines bool) (b []byte) {
 	switch k.Kind() {
 	case keyspace.StringKind:
 		text, _ := k.String()
@@ -58,7 +58,7 @@ func PayloadForRedis(k *keyspace.Key, withFieldDeadlines bool) (b []byte) {
 		}
 	case keyspace.HashKind:
 		h, _ := k.Hash()
-		b = appendHash(nil, h, withFieldDeadlines)
+		b = appendHash(nil, h, now, withFieldDeadlines)
 	case keyspace.SetKind:
 		s, _ := k.Set()
 		b = rdb.AppendHead(nil, rdb.Set, s.Len())
@@ -76,19 +76,19 @@ func PayloadForRedis(k *keyspace.Key, withFieldDeadlines bool) (b []byte) {
 }
 
 // appendHash appends a hash. If no field has a deadline, it uses the form that Redis before 7.4 can read, too.
-func appendHash(b []byte, h *collections.Hash, withDeadlines bool) []byte {
+func appendHash(b []byte, h *collections.Hash, now int64, withDeadlines bool) []byte {
 	first := h.FirstDeadline()
 	if !withDeadlines {
 		first = 0
 	}
 	if first == 0 {
-		b = rdb.AppendHead(b, rdb.Hash, h.Len(0))
+		b = rdb.AppendHead(b, rdb.Hash, h.Len(now))
 	} else {
-		b = rdb.AppendExpiryHead(b, first, h.Len(0))
+		b = rdb.AppendExpiryHead(b, first, h.Len(now))
 	}
-	for field, value := range h.All(0) {
+	for field, value := range h.All(now) {
 		if first != 0 {
-			deadline, _ := h.Deadline(field, 0)
+			deadline, _ := h.Deadline(field, now)
 			b = rdb.AppendExpiry(b, first, deadline)
 		}
 		b = rdb.AppendText(rdb.AppendText(b, field), value)

@@ -261,6 +261,9 @@ func (v *View) At(now int64) *View {
 	return v
 }
 
+// State returns the keys, and all else that the view has.
+func (v *View) State() *keyspace.View { return v.state }
+
 // Snapshot writes the whole state.
 func (v *View) Snapshot(w keyspace.SectionWriter) error { return v.state.Snapshot(w) }
 

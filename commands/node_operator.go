@@ -35,6 +35,9 @@ type Operator interface {
 	BeginBackup(fast bool) (id string, err error)
 	// BackupPart returns the next part of the backup with that id, and an empty one after the last.
 	BackupPart(id string) ([]byte, error)
+	// SendForRedis passes a file that a Redis loads to send, part by part, until it is whole or send returns false. It has the keys of
+	// one moment, or only the functions.
+	SendForRedis(functionsOnly bool, send func(part []byte) bool) error
 	// BackupNow begins a backup to the place that the settings name, and returns its name there.
 	BackupNow() (name string, err error)
 	// Overview returns the report of MILLRACE OVERVIEW.

@@ -21,6 +21,12 @@ type ServeCall struct {
 	// that. The ServeCall is valid only until Serve returns, so the goroutine must not use
 	// it.
 	Later func() func(reply []byte)
+	// Parts takes the beginning of a reply that is too long for memory. The goroutine may keep it, and use it until it passes the end
+	// to the function of Later. An empty end closes the connection.
+	Parts interface {
+		// FillPart waits until the part before has been sent. It returns false when the client is gone.
+		FillPart(part []byte) bool
+	}
 	// InExec says that the command runs in a transaction.
 	InExec bool
 	// Asleep is how long the command will do nothing, in another goroutine. That counts as

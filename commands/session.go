@@ -56,6 +56,9 @@ type Session interface {
 	// SetNoEvict and SetNoTouch set the modes of CLIENT NO-EVICT and CLIENT NO-TOUCH.
 	SetNoEvict(bool)
 	SetNoTouch(bool)
+	// SyncWish and SetSyncWish keep what REPLCONF has asked for.
+	SyncWish() SyncWish
+	SetSyncWish(SyncWish)
 	// Reset puts the connection back into its first state, with that user. Only the name of
 	// the client library stays.
 	Reset(*User)
@@ -74,6 +77,12 @@ const (
 	ReplyOff
 	ReplySkip
 )
+
+// SyncWish is what a client wants from SYNC.
+type SyncWish struct {
+	FileOnly      bool // no commands after the file
+	FunctionsOnly bool // no keys in it
+}
 
 // ClientInfo is one line of CLIENT LIST. Times are Unix milliseconds.
 type ClientInfo struct {

@@ -1,9 +1,15 @@
 package integration
 
 import (
+	"encoding/json"
+	"fmt"
+	"io"
 	"math/rand/v2"
+	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -54,7 +60,7 @@ func TestExportToARedis(t *testing.T) {
 		{"--from " + saved + " --to " + again, "is there already"},
 		{"--from " + saved + " --to " + folder, "--to is a folder"},
 		{"--from " + saved, "--to is missing"},
-		{"--from " + saved + " --to " + file + "2 --for 6", "--for 6 is not known"},
+		{"--from " + saved + " --to " + file + "2 --for 4.0", "--for 4.0 is not known"},
 		{"--from " + file + " --to " + file + "2", "not a backup"},
 	} {
 		if out, err := run(t, append([]string{"export"}, strings.Fields(row.args)...)...); err == nil || !strings.Contains(out, row.want) {
@@ -64,4 +70,117 @@ func TestExportToARedis(t *testing.T) {
 	if _, err := os.Stat(file + "2"); err == nil {
 		t.Error("a failed export leaves a file")
 	}
+}
+
+// mixedNode returns a node with several partitions, and with keys of all kinds.
+func mixedNode(t *testing.T) (*process, *redis.Client) {
+	p := serve(t, t.TempDir(), "--partitions", "3")
+	c, r := plainClient(t, p.Addr), rand.New(rand.NewPCG(startSeed(t), 0))
+	pipe := c.Pipeline()
+	for range 3000 {
+		pipe.Do(t.Context(), mixedCommand(r)...)
+	}
+	_, _ = pipe.Exec(t.Context()) // many have nothing to work on
+	fillRedis(t, c)
+	fillLarge(t, c)
+	return p, c
+}
+
+// redis-cli --rdb gets a file that a Redis loads. A Redis that wants to be a replica gets nothing, as it would never hear of a change.
+func TestRedisCLIGetsAFile(t *testing.T) {
+	t.Parallel()
+	cli := tool(t, "redis-cli")
+	p, c := mixedNode(t)
+	host, port, _ := net.SplitHostPort(p.Addr)
+	load := func(flag string) *redis.Client {
+		dir := t.TempDir()
+		if out, err := exec.Command(cli, "-h", host, "-p", port, flag, filepath.Join(dir, "dump.rdb")).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		return plainClient(t, startRedis(t, "--dir", dir))
+	}
+	sameData(t, load("--rdb"), c)
+	if want := "hashes that lose the deadlines of their fields"; !strings.Contains(p.log(), want) {
+		t.Errorf("the log lacks %q:\n%s", want, p.log())
+	}
+	if old := load("--functions-rdb"); mustDo(t, old, "FCALL", "one", 0) != int64(1) || old.DBSize(t.Context()).Val() != 0 {
+		t.Error("the file should have the function, and no key")
+	}
+
+	replica := plainClient(t, startRedis(t, "--replicaof", host, port))
+	eventually(t, "SYNC is refused", func() bool {
+		return regexp.MustCompile(`cmdstat_sync:.*failed_calls=1`).MatchString(c.Info(t.Context(), "commandstats").Val())
+	})
+	if n := replica.DBSize(t.Context()).Val(); n != 0 {
+		t.Errorf("a replica has got %d keys", n)
+	}
+}
+
+// A client that goes in the middle of its file leaves room for other backups.
+func TestFileForARedisEndsWithItsClient(t *testing.T) {
+	t.Parallel()
+	p, _ := mixedNode(t)
+	for range 4 { // more than may be read at once
+		eventually(t, "a file begins", func() bool {
+			conn, err := net.Dial("tcp", p.Addr)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer conn.Close()
+			fmt.Fprint(conn, "REPLCONF rdb-only 1\r\nSYNC\r\n")
+			begin := make([]byte, len("+OK\r\n$EOF:"))
+			_, _ = io.ReadFull(conn, begin)
+			return string(begin) == "+OK\r\n$EOF:"
+		})
+	}
+}
+
+// Lines of JSON have each thing that a node holds, with bytes as the API has them.
+func TestExportAsLines(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	c := plainClient(t, p.Addr)
+	for _, line := range []string{
+		"SET text <\"ü\"> PXAT 4102444800000", "SET \xff \xfe", "RPUSH list a b", "HSET hash f v g w", "HPEXPIREAT hash 4102444800000 FIELDS 1 f", "SADD set m",
+		"ZADD zset -inf low 0.1 m", "XADD jobs 1-1 task mail", "XADD jobs 2-1 f 1 f 2", "XGROUP CREATE jobs crew 0", "XCLAIM jobs crew w1 0 1-1 FORCE TIME 5 RETRYCOUNT 2",
+		"XQ.SCHEDULE jobs later AT 4102444800000 * task bill", "XQ.SET jobs GROUP crew ACKWAIT 3600000",
+	} {
+		mustDo(t, c, anyOf(strings.Split(line, " "))...)
+	}
+	file := filepath.Join(t.TempDir(), "all.jsonl")
+	if out, err := run(t, "export", "--addr", p.Addr, "--to", file); err != nil || !strings.Contains(out, "has 7 keys") || !strings.Contains(out, "XQ.SET: 1") {
+		t.Fatalf("%v: %s", err, out)
+	}
+	got, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want, err := os.ReadFile("testdata/export.jsonl")
+	if err != nil || string(got) != string(want) {
+		t.Errorf("%v: the file has\n%s", err, got)
+	}
+	for line := range strings.Lines(string(got)) {
+		if !json.Valid([]byte(line)) {
+			t.Errorf("this is not JSON: %s", line)
+		}
+	}
+}
+
+// A field whose time has come since the backup must not come back without its deadline.
+func TestExportLeavesOutFieldsThatAreOver(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	p := serve(t, t.TempDir())
+	c, saved := plainClient(t, p.Addr), filepath.Join(dir, "b")
+	mustDo(t, c, "HSET", "some", "stays", "v")
+	mustDo(t, c, "HSETEX", "some", "PX", 1500, "FIELDS", 1, "goes", "v")
+	mustDo(t, c, "HSETEX", "all", "PX", 1500, "FIELDS", 1, "goes", "v")
+	if out, err := run(t, "backup", "--addr", p.Addr, "--to", saved); err != nil {
+		t.Fatal(err, out)
+	}
+	eventually(t, "the fields are over", func() bool { return c.Exists(t.Context(), "all").Val() == 0 })
+	if out, err := run(t, "export", "--from", saved, "--to", filepath.Join(dir, "dump.rdb")); err != nil || !strings.Contains(out, "has 1 keys") {
+		t.Fatalf("%v: %s", err, out)
+	}
+	sameData(t, plainClient(t, startRedis(t, "--dir", dir)), c)
 }

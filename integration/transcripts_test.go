@@ -1,11 +1,15 @@
 package integration
 
 import (
+	"bufio"
+	"bytes"
 	"fmt"
 	"net"
 	"os"
 	"os/exec"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
 )
@@ -66,28 +70,53 @@ func tool(t *testing.T, name string) string {
 // startRedis runs a real Redis that keeps nothing, and returns its address.
 func startRedis(t *testing.T, args ...string) string {
 	t.Helper()
-	path := tool(t, "redis-server")
+	return startRedisOf(t, tool(t, "redis-server"), append([]string{"--enable-debug-command", "yes"}, args...)...)
+}
+
+// startRedisOf is startRedis with another program: any version of Redis or Valkey.
+func startRedisOf(t *testing.T, path string, args ...string) string {
+	t.Helper()
 	addr := lastingAddr(t)
 	_, port, err := net.SplitHostPort(addr)
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(path, "--port", port, "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--enable-debug-command", "yes", "--slowlog-log-slower-than", "60000000", "--dir", t.TempDir())
+	cmd := exec.Command(path, "--port", port, "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--slowlog-log-slower-than", "60000000", "--dir", t.TempDir())
 	cmd.Args = append(cmd.Args, args...)
 	cmd.Env = append(os.Environ(), "LC_ALL=C") // then SORT with ALPHA compares bytes, as ours does
+	var log bytes.Buffer
+	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &log, &log, time.Second // a child that saves may live longer
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		_ = cmd.Wait()
+	}()
 	t.Cleanup(func() {
 		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
+		<-ended
 	})
-	eventually(t, fmt.Sprint("redis-server answers on ", addr), func() bool {
-		c, err := net.Dial("tcp", addr)
-		if err != nil {
-			return false
+	eventually(t, fmt.Sprint("redis-server has read its data and answers on ", addr), func() bool {
+		select {
+		case <-ended:
+			t.Fatalf("redis-server has ended:\n%s", &log)
+		default:
 		}
-		return c.Close() == nil
+		return answersPing(addr)
 	})
 	return addr
+}
+
+// answersPing reports whether a Redis answers, and not that it is loading.
+func answersPing(addr string) bool {
+	c, err := net.Dial("tcp", addr)
+	if err != nil {
+		return false
+	}
+	defer c.Close()
+	fmt.Fprint(c, "PING\r\n")
+	reply, err := bufio.NewReader(c).ReadString('\n')
+	return err == nil && !strings.HasPrefix(reply, "-LOADING")
 }

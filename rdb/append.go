@@ -9,7 +9,7 @@ import (
 // the form of 7.4, and libraries that of 7.0. The order of the calls: AppendHead, the elements, Seal.
 const (
 	plainVersion   = 9
-	libraryVersion = 10 // also of a stream
+	libraryVersion = 10
 	expiryVersion  = 12
 )
 
@@ -47,10 +47,14 @@ func AppendString(b, text []byte) []byte { return Seal(AppendText(append(b, byte
 func Seal(b []byte) []byte {
 	version := uint16(plainVersion)
 	switch {
-	case len(b) == 0 || b[0] == typeLibrary || b[0] == typeStream2:
+	case len(b) == 0 || b[0] == typeLibrary:
 		version = libraryVersion
 	case Type(b[0]) == HashWithExpiry:
 		version = expiryVersion
+	case b[0] == typeStream3:
+		version = uint16(For72)
+	case b[0] == typeStream5:
+		version = uint16(For88)
 	}
 	b = binary.LittleEndian.AppendUint16(b, version)
 	return binary.LittleEndian.AppendUint64(b, Checksum(b))

@@ -64,6 +64,6 @@
 //
 // In a file a value has no version and no checksum of its own. What stands between the keys is in file_shape.go.
 //
-// Packages commands and moving import this one. It knows only package streams. It opens no file: FileReader reads from a reader that it
+// Packages commands, export and moving import this one. It knows only package streams. It opens no file: FileReader reads from a reader that it
 // is given.
 package rdb

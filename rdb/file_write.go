@@ -10,20 +10,28 @@ import (
 // FileWriter writes a file that a Redis loads when it starts, key by key. Close ends it.
 type FileWriter struct {
 	to       *bufio.Writer
+	version  Version
 	sum      uint64
 	database int
 	err      error // the first one
 }
 
-// The versions of the format for FileWriter: a Redis loads files of its own version and of older ones.
+// Version is a version of the format. A Redis loads files of its own version and of older ones.
+type Version int
+
+// The versions that FileWriter writes, each with the first Redis that loads it and with what is new in it.
 const (
-	For70 = 10 // Redis 7.0 and 7.2, and every Valkey
-	For74 = 12 // Redis 7.4: fields of hashes can have deadlines
+	For50 Version = 9  // streams
+	For70 Version = 10 // functions; the counters of streams and groups
+	For72 Version = 11 // when a consumer was last active. Each Valkey loads this one
+	For74 Version = 12 // deadlines of the fields of hashes
+	For86 Version = 13 // what a stream remembers of idempotent producers
+	For88 Version = 14 // pending entries without a consumer
 )
 
 // NewFileWriter begins a file of that version.
-func NewFileWriter(to io.Writer, version int) *FileWriter {
-	f := &FileWriter{to: bufio.NewWriterSize(to, 1<<20), database: -1}
+func NewFileWriter(to io.Writer, version Version) *FileWriter {
+	f := &FileWriter{to: bufio.NewWriterSize(to, 1<<20), version: version, database: -1}
 	f.write(fmt.Appendf(nil, "REDIS%04d", version))
 	return f
 }
@@ -38,8 +46,15 @@ func (f *FileWriter) write(b []byte) {
 // Library writes the source of a library of functions.
 func (f *FileWriter) Library(source string) { f.write(AppendText([]byte{typeLibrary}, []byte(source))) }
 
-// Key writes a key. payload is its value as Seal or StreamWriter return it. deadline is in Unix ms, 0 for none.
+// Key writes a key that is not a stream. payload is its value as Seal returns it. deadline is in Unix ms, 0 for none.
 func (f *FileWriter) Key(database int, name []byte, deadline int64, payload []byte) error {
+	f.beginKey(database, name, deadline, payload[0])
+	f.write(payload[1 : len(payload)-footer])
+	return f.err
+}
+
+// beginKey writes what stands before a value of that type.
+func (f *FileWriter) beginKey(database int, name []byte, deadline int64, kind byte) {
 	var head []byte
 	if database != f.database {
 		head = appendLength(append(head, opDatabase), uint64(database))
@@ -48,9 +63,7 @@ func (f *FileWriter) Key(database int, name []byte, deadline int64, payload []by
 	if deadline != 0 {
 		head = binary.LittleEndian.AppendUint64(append(head, opMillis), uint64(deadline))
 	}
-	f.write(AppendText(append(head, payload[0]), name))
-	f.write(payload[1 : len(payload)-footer])
-	return f.err
+	f.write(AppendText(append(head, kind), name))
 }
 
 // Close ends the file. It does not close what the file is written to.

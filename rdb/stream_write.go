@@ -1,151 +1,162 @@
 package rdb
 
 import (
+	"bytes"
 	"encoding/binary"
+	"iter"
 	"slices"
 
 	"github.com/millrace-io/millrace/streams"
 )
 
-// How much a node of a stream holds, as in Redis by default.
-const (
-	nodeEntries = 100
-	nodeBytes   = 4096
-)
+// Entries are those of a stream in their order, each with its names and values in turn.
+type Entries = iter.Seq2[streams.ID, [][]byte]
 
-// StreamWriter makes the payload of a stream, in the form of Redis 7.0. First Add takes the entries in their order, then Payload
-// what belongs to the stream besides.
-type StreamWriter struct {
-	nodes  []byte
-	number uint64 // of nodes
-	length uint64
-	first  streams.ID
-
-	// The node that is being filled: its first entry gives the names that need not be repeated.
-	head     streams.ID
-	names    [][]byte
-	entries  uint64
-	elements int
-	pack     []byte
+// streamType returns the type that streams have in a file of this version.
+func (v Version) streamType() byte {
+	switch {
+	case v >= For88:
+		return typeStream5
+	case v >= For86:
+		return typeStream4
+	case v >= For72:
+		return typeStream3
+	case v >= For70:
+		return typeStream2
+	}
+	return typeStream1
 }
 
-// Flags of an entry in a node.
-const (
-	ownNames  = 0
-	sameNames = 2
-)
-
-// Add adds an entry. fields are names and values in turn.
-func (w *StreamWriter) Add(id streams.ID, fields [][]byte) {
-	if w.length == 0 {
-		w.first = id
+// Stream writes a key that is a stream. It goes through the entries twice, so that only one node of them is in memory. s has all the
+// rest, of which the file gets what its version can hold: Released is left out before For88. The IDs of each producer must stand together.
+func (f *FileWriter) Stream(database int, name []byte, deadline int64, s *Stream, entries Entries) error {
+	kind := f.version.streamType()
+	f.beginKey(database, name, deadline, kind)
+	length, first := f.nodes(entries)
+	b := appendID(appendLength(nil, length), s.LastID)
+	if kind >= typeStream2 {
+		b = appendLength(appendID(appendID(b, first), s.MaxDeletedID), s.EntriesAdded)
 	}
-	w.length++
-	if w.entries == nodeEntries || len(w.pack) >= nodeBytes {
-		w.endNode()
-	}
-	if w.entries == 0 {
-		w.head = id
-		for i := 0; i < len(fields); i += 2 {
-			w.names = append(w.names, slices.Clone(fields[i]))
-		}
-	}
-	w.entries++
-	before := w.elements
-	if w.hasNames(fields) {
-		w.numbers(sameNames, int64(id.Ms-w.head.Ms), int64(id.Seq-w.head.Seq))
-		for i := 1; i < len(fields); i += 2 {
-			w.text(fields[i])
-		}
-	} else {
-		w.numbers(ownNames, int64(id.Ms-w.head.Ms), int64(id.Seq-w.head.Seq), int64(len(fields)/2))
-		for _, f := range fields {
-			w.text(f)
-		}
-	}
-	w.numbers(int64(w.elements - before))
+	f.write(s.appendGroups(b, kind))
+	return f.err
 }
 
-func (w *StreamWriter) hasNames(fields [][]byte) bool {
-	if len(fields) != 2*len(w.names) {
-		return false
+// GroupsPayload returns the payload of a new stream that has the groups and the producers of s. XADD can add the entries of s to it.
+func (s *Stream) GroupsPayload() []byte {
+	kind := byte(typeStream3)
+	if s.IDMPDuration > 0 {
+		kind = typeStream5
 	}
-	for i, name := range w.names {
-		if string(fields[2*i]) != string(name) {
-			return false
-		}
-	}
-	return true
+	const zeros = 9 // nodes, length, three IDs, entries added
+	return Seal(s.appendGroups(append([]byte{kind}, make([]byte, zeros)...), kind))
 }
 
-func (w *StreamWriter) numbers(list ...int64) {
-	for _, n := range list {
-		w.pack = appendPackedNumber(w.pack, n)
-		w.elements++
-	}
-}
-
-func (w *StreamWriter) text(b []byte) {
-	w.pack = appendPackedText(w.pack, b)
-	w.elements++
-}
-
-// endNode puts what describes the node before its entries.
-func (w *StreamWriter) endNode() {
-	if w.entries == 0 {
-		return
-	}
-	entries, elements := w.pack, w.elements
-	w.pack, w.elements = make([]byte, listpackHead, len(entries)+256), 0
-	w.numbers(int64(w.entries), 0, int64(len(w.names)))
-	for _, name := range w.names {
-		w.text(name)
-	}
-	w.numbers(0)
-	pack := append(append(w.pack, entries...), listpackEnd)
-	binary.LittleEndian.PutUint32(pack, uint32(len(pack)))
-	binary.LittleEndian.PutUint16(pack[4:], uint16(min(elements+w.elements, uncounted)))
-
-	w.nodes = AppendText(AppendText(w.nodes, appendRawID(nil, w.head)), pack)
-	w.number++
-	w.names, w.entries, w.elements, w.pack = nil, 0, 0, entries[:0]
-}
-
-// Payload returns the payload. It takes the last ID, the counters and the groups of s. Pending entries must have a consumer.
-func (w *StreamWriter) Payload(s *Stream) []byte {
-	w.endNode()
-	b := appendLength([]byte{typeStream2}, w.number)
-	b = append(b, w.nodes...)
-	b = appendLength(b, w.length)
-	for _, id := range []streams.ID{s.LastID, w.first, s.MaxDeletedID} {
-		b = appendLength(appendLength(b, id.Ms), id.Seq)
-	}
-	b = appendLength(appendLength(b, s.EntriesAdded), uint64(len(s.Groups)))
+// appendGroups appends the groups, and the producers behind them.
+func (s *Stream) appendGroups(b []byte, kind byte) []byte {
+	b = appendLength(b, uint64(len(s.Groups)))
 	for i := range s.Groups {
-		b = s.Groups[i].append(b)
+		b = s.Groups[i].append(b, kind)
 	}
-	return Seal(b)
+	if kind >= typeStream4 {
+		b = s.appendProducers(b)
+	}
+	return b
 }
 
-func (g *Group) append(b []byte) []byte {
-	b = appendLength(appendLength(AppendText(b, g.Name), g.LastID.Ms), g.LastID.Seq)
-	b = appendLength(b, uint64(g.Read)) // -1 as an unsigned length, as Redis has it
-	b = appendLength(b, uint64(len(g.Pending)))
-	owned := make([][]byte, len(g.Consumers))
-	counts := make([]uint64, len(g.Consumers))
-	for _, p := range g.Pending {
+// nodes writes the entries behind the number of their nodes.
+func (f *FileWriter) nodes(entries Entries) (length uint64, first streams.ID) {
+	var fill nodeFill
+	var nodes uint64
+	for id, fields := range entries {
+		if length++; length == 1 {
+			first = id
+		}
+		if fill.add(fields) {
+			nodes++
+		}
+	}
+	b := appendLength(nil, nodes)
+	var node nodeWriter
+	fill = nodeFill{}
+	for id, fields := range entries {
+		if fill.add(fields) {
+			b = node.appendNode(b)
+			if f.write(b); f.err != nil {
+				break
+			}
+			b = b[:0]
+		}
+		node.add(id, fields)
+	}
+	f.write(node.appendNode(b))
+	return length, first
+}
+
+func (g *Group) append(b []byte, kind byte) []byte {
+	b = appendID(AppendText(b, g.Name), g.LastID)
+	if kind >= typeStream2 {
+		b = appendLength(b, uint64(g.Read)) // -1 as an unsigned length, as Redis has it
+	}
+	if kind < typeStream5 {
+		return g.appendConsumers(appendPending(b, g.Pending), kind)
+	}
+	all := slices.Concat(g.Pending, g.Released)
+	slices.SortFunc(all, func(a, b Pending) int { return a.ID.Compare(b.ID) })
+	b = appendLength(g.appendConsumers(appendPending(b, all), kind), uint64(len(g.Released)))
+	for _, p := range g.Released {
+		b = appendRawID(b, p.ID)
+	}
+	return b
+}
+
+func appendPending(b []byte, all []Pending) []byte {
+	b = appendLength(b, uint64(len(all)))
+	for _, p := range all {
 		b = binary.LittleEndian.AppendUint64(appendRawID(b, p.ID), uint64(p.Time))
 		b = appendLength(b, uint64(p.Count))
-		owned[p.Consumer] = appendRawID(owned[p.Consumer], p.ID)
-		counts[p.Consumer]++
+	}
+	return b
+}
+
+func (g *Group) appendConsumers(b []byte, kind byte) []byte {
+	owned := make([][]streams.ID, len(g.Consumers))
+	for _, p := range g.Pending {
+		owned[p.Consumer] = append(owned[p.Consumer], p.ID)
 	}
 	b = appendLength(b, uint64(len(g.Consumers)))
 	for i, c := range g.Consumers {
 		b = binary.LittleEndian.AppendUint64(AppendText(b, c.Name), uint64(c.Seen))
-		b = append(appendLength(b, counts[i]), owned[i]...)
+		if kind >= typeStream3 {
+			b = binary.LittleEndian.AppendUint64(b, uint64(c.Active))
+		}
+		b = appendLength(b, uint64(len(owned[i])))
+		for _, id := range owned[i] {
+			b = appendRawID(b, id)
+		}
 	}
 	return b
 }
+
+// appendProducers appends what is remembered of idempotent producers. The two counters at its end begin anew.
+func (s *Stream) appendProducers(b []byte) []byte {
+	var producers [][]Remembered
+	for i, r := range s.Remembered {
+		if i == 0 || !bytes.Equal(r.Producer, s.Remembered[i-1].Producer) {
+			producers = append(producers, nil)
+		}
+		producers[len(producers)-1] = append(producers[len(producers)-1], r)
+	}
+	b = appendLength(appendLength(appendLength(b, s.IDMPDuration), s.IDMPMaxSize), uint64(len(producers)))
+	for _, own := range producers {
+		b = appendLength(AppendText(b, own[0].Producer), uint64(len(own)))
+		for _, r := range own {
+			b = appendID(AppendText(b, r.ID), r.Entry)
+		}
+	}
+	return appendLength(appendLength(b, uint64(len(s.Remembered))), 0)
+}
+
+func appendID(b []byte, id streams.ID) []byte { return appendLength(appendLength(b, id.Ms), id.Seq) }
 
 func appendRawID(b []byte, id streams.ID) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, id.Ms), id.Seq)

@@ -3,6 +3,7 @@ package rdb_test
 import (
 	"bufio"
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -24,7 +25,6 @@ type row struct {
 func TestWrittenStreamReadsTheSame(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	for range 300 {
-		var w rdb.StreamWriter
 		var rows []row
 		id := streams.ID{Ms: 1 + rng.Uint64N(1<<40)}
 		names := []string{"a", "name", "7"}
@@ -42,7 +42,6 @@ func TestWrittenStreamReadsTheSame(t *testing.T) {
 				fields = append(fields, []byte(n), bytes.Repeat([]byte("7"), rng.IntN(1<<rng.IntN(14))))
 			}
 			rows = append(rows, row{id, fields})
-			w.Add(id, fields)
 		}
 		s := &rdb.Stream{LastID: id, EntriesAdded: uint64(len(rows)) + 5}
 		if len(rows) > 0 {
@@ -51,7 +50,7 @@ func TestWrittenStreamReadsTheSame(t *testing.T) {
 				Pending: []rdb.Pending{{ID: rows[0].id, Time: 7, Count: 3, Consumer: 1}},
 			}}
 		}
-		value, err := rdb.Parse(w.Payload(s))
+		value, err := rdb.Parse(written(t, rdb.For70, s, rows))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -71,6 +70,62 @@ func TestWrittenStreamReadsTheSame(t *testing.T) {
 		if value.Stream.EntriesAdded != s.EntriesAdded || value.Stream.LastID != id || !reflect.DeepEqual(value.Stream.Groups, s.Groups) {
 			t.Fatalf("%+v, want %+v", value.Stream.Groups, s.Groups)
 		}
+	}
+}
+
+// written returns the payload of a stream that has gone through a file of that version.
+func written(t *testing.T, version rdb.Version, s *rdb.Stream, rows []row) []byte {
+	var file bytes.Buffer
+	w := rdb.NewFileWriter(&file, version)
+	err := w.Stream(0, []byte("s"), 0, s, func(yield func(streams.ID, [][]byte) bool) {
+		for i := 0; i < len(rows) && yield(rows[i].id, rows[i].fields); i++ {
+		}
+	})
+	if err := errors.Join(err, w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	r, err := rdb.NewFileReader(bufio.NewReader(&file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	k, err := r.Next()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return k.AppendPayload(nil)
+}
+
+// Each version keeps of a stream what it can hold, and a payload of the groups alone keeps all of them.
+func TestVersionsKeepWhatTheyHold(t *testing.T) {
+	id := func(ms uint64) streams.ID { return streams.ID{Ms: ms} }
+	used := func(producer, iid string, ms uint64) rdb.Remembered {
+		return rdb.Remembered{Producer: []byte(producer), ID: []byte(iid), Entry: id(ms)}
+	}
+	s := &rdb.Stream{
+		LastID: id(9), EntriesAdded: 7, IDMPDuration: 60, IDMPMaxSize: 5,
+		Remembered: []rdb.Remembered{used("p", "a", 1), used("p", "b", 2), used("q", "a", 3)},
+		Groups: []rdb.Group{{
+			Name: []byte("g"), LastID: id(3), Read: 3, Consumers: []rdb.Consumer{{Name: []byte("c"), Seen: 6, Active: 5}},
+			Pending: []rdb.Pending{{ID: id(2), Time: 4, Count: 1}}, Released: []rdb.Pending{{ID: id(1), Count: 2}},
+		}},
+	}
+	kept := func(payload []byte) string {
+		v, err := rdb.Parse(payload)
+		if err != nil {
+			return err.Error()
+		}
+		g := v.Stream.Groups[0]
+		return fmt.Sprint(g.Read, g.Consumers[0].Active, len(v.Stream.Remembered), len(g.Pending), len(g.Released))
+	}
+	for version, want := range map[rdb.Version]string{
+		rdb.For50: "-1 6 0 1 0", rdb.For70: "3 6 0 1 0", rdb.For72: "3 5 0 1 0", rdb.For74: "3 5 0 1 0", rdb.For86: "3 5 3 1 0", rdb.For88: "3 5 3 1 1",
+	} {
+		if got := kept(written(t, version, s, []row{{id(2), [][]byte{[]byte("f"), []byte("v")}}})); got != want {
+			t.Errorf("version %d keeps %s, want %s", version, got, want)
+		}
+	}
+	if got := kept(s.GroupsPayload()); got != "3 5 3 1 1" {
+		t.Errorf("the groups alone are %s", got)
 	}
 }
 

@@ -11,6 +11,9 @@ type Moment struct {
 // Index returns the index of the last log entry in the state.
 func (m Moment) Index() uint64 { return m.s.index }
 
+// View returns the state as the state machine has given it.
+func (m Moment) View() View { return m.s.view }
+
 // Write writes the state as a snapshot of the partition has it. It returns ErrStopped when the partition ends meanwhile.
 func (m Moment) Write(w SectionWriter) error { return m.s.write(w) }
 

@@ -119,6 +119,7 @@ type sessionInfo struct {
 	postponed             bool // held back by a pause
 	monitor               bool
 	noEvict, noTouch      bool
+	syncWish              commands.SyncWish
 	readOnly              bool
 	closing               bool
 	inMulti               bool
@@ -221,6 +222,12 @@ func (s *Session) SetNoEvict(on bool) { s.change(func(i *sessionInfo) { i.noEvic
 // SetNoTouch implements commands.Session.
 func (s *Session) SetNoTouch(on bool) { s.change(func(i *sessionInfo) { i.noTouch = on }) }
 
+// SyncWish implements commands.Session.
+func (s *Session) SyncWish() commands.SyncWish { return s.info.syncWish }
+
+// SetSyncWish implements commands.Session.
+func (s *Session) SetSyncWish(w commands.SyncWish) { s.change(func(i *sessionInfo) { i.syncWish = w }) }
+
 // Reset restores the initial state of the connection, except the library's name.
 func (s *Session) Reset(user *commands.User) {
 	if named := s.certifiedUser(); named != nil {
@@ -234,7 +241,7 @@ func (s *Session) Reset(user *commands.User) {
 	s.SetReplyMode(commands.ReplyOn)
 	s.change(func(i *sessionInfo) {
 		i.name, i.db, i.proto, i.user = "", 0, wire.RESP2, user
-		i.noEvict, i.noTouch, i.readOnly = false, false, false
+		i.noEvict, i.noTouch, i.readOnly, i.syncWish = false, false, false, commands.SyncWish{}
 	})
 }
 

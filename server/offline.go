@@ -12,7 +12,7 @@ import (
 	"github.com/millrace-io/millrace/server/offline"
 )
 
-// What Examine, ExamineBackup, Recover, SavedKeys and Export return, and what Restore, DumpLog and Export are asked for.
+// What Examine, ExamineBackup, Recover and SavedKeys return, and what Restore and DumpLog are asked for.
 type (
 	Findings           = offline.Findings
 	FoundSegment       = offline.FoundSegment
@@ -26,8 +26,6 @@ type (
 	SavedKey           = offline.SavedKey
 	RestoreOptions     = offline.RestoreOptions
 	DumpOptions        = offline.DumpOptions
-	ExportOptions      = offline.ExportOptions
-	Exported           = offline.Exported
 )
 
 // Check examines a data folder, and writes what it found to w as text.
@@ -55,11 +53,6 @@ func Restore(from io.Reader, dir string, o RestoreOptions) (*BackupContent, erro
 // are left out. It reads to the end first: a damaged backup has no keys.
 func SavedKeys(from io.Reader, pattern string) ([]SavedKey, time.Time, error) {
 	return offline.SavedKeys(from, pattern)
-}
-
-// Export writes the keys of a backup to a file that a Redis loads when it starts. After an error the file is of no use.
-func Export(from io.Reader, to io.Writer, o ExportOptions) (*Exported, error) {
-	return offline.Export(from, to, o)
 }
 
 // Recover makes the data folder to of a new node, which begins a new cluster, from the folders of nodes that are left of

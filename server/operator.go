@@ -27,6 +27,10 @@ func (v node) BeginBackup(fast bool) (id string, err error) { return v.n.backups
 
 func (v node) BackupPart(id string) ([]byte, error) { return v.n.backups.Part(id) }
 
+func (v node) SendForRedis(functionsOnly bool, send func([]byte) bool) error {
+	return v.n.backups.SendForRedis(functionsOnly, send)
+}
+
 func (v node) BackupNow() (name string, err error) { return v.n.backups.Now() }
 
 func (v node) Upgrade() error { return v.n.partitions.Upgrade() }

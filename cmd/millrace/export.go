@@ -4,20 +4,22 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/internal/backup/store"
-	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/internal/export"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/offline"
 )
 
 // exporting is what the flags of export say.
 type exporting struct {
 	cmd           *cobra.Command
 	from, to      string
-	match, forOne string
+	match, reader string
 	node          connection
 }
 
@@ -25,18 +27,19 @@ func newExport() *cobra.Command {
 	e := new(exporting)
 	e.cmd = &cobra.Command{
 		Use:   "export",
-		Short: "Write all keys into a file that a Redis loads",
-		Long: "Write the keys of a running node, as they are at one moment, into a file that a Redis or Valkey loads when it starts.\n" +
-			"--from takes them from a backup instead. What a Redis can't hold is left out, and counted in the output. Users are not in\n" +
-			"such a file. Each partition must fit in memory here.",
-		Example: "  millrace export --addr 10.0.0.1:6379 --to dump.rdb\n  millrace export --from monday.backup --to dump.rdb --for 7.4",
-		Args:    noArgs,
+		Short: "Write all keys into a file that a Redis loads, or as lines of JSON",
+		Long: "Write the keys of a running node, as they are at one moment, into a file that a Redis or Valkey loads when it starts. A file\n" +
+			"whose name ends with .jsonl gets a line of JSON for each string, element and entry. --from takes the keys from a backup.\n" +
+			"What the file can't hold is left out, and counted in the output. Each partition must fit in memory here.",
+		Example: "  millrace export --addr 10.0.0.1:6379 --to dump.rdb\n  millrace export --from monday.backup --to dump.rdb --for 8.8\n" +
+			"  millrace export --match 'orders:*' --to orders.jsonl",
+		Args: noArgs,
 	}
 	what := newFlagGroup("What to export")
 	what.Flags.StringVar(&e.to, "to", "", "`file` to write, here or as s3://bucket/folder/file, - for the standard output")
 	what.Flags.StringVar(&e.from, "from", "", "backup to take the keys from, as a `file`, as s3://bucket/folder/file, or - for the standard input")
 	what.Flags.StringVar(&e.match, "match", "*", "only keys whose names match this `pattern`, as in KEYS")
-	what.Flags.StringVar(&e.forOne, "for", "7.0", "oldest `version` of Redis that is to load the file: 7.0, or 7.4, which knows deadlines of the fields of hashes")
+	what.Flags.StringVar(&e.reader, "for", "7.0", "oldest `version` of Redis that is to load the file, from 5 on; or valkey; or jsonl")
 	addFlags(e.cmd, append([]config.FlagGroup{what, e.node.flags()}, config.Flags("addr")...))
 	e.cmd.RunE = func(*cobra.Command, []string) error { return e.run() }
 	return e.cmd
@@ -47,9 +50,12 @@ func (e *exporting) run() error {
 	if err != nil {
 		return err
 	}
-	o := server.ExportOptions{Match: e.match, FieldsExpire: e.forOne == "7.4"}
-	if !o.FieldsExpire && e.forOne != "7.0" {
-		return usageError{fmt.Errorf("--for %s is not known: give 7.0 or 7.4", e.forOne)}
+	if strings.HasSuffix(e.to, ".jsonl") && !e.cmd.Flags().Changed("for") {
+		e.reader = "jsonl"
+	}
+	o := export.Options{Match: e.match}
+	if o.For, err = export.For(e.reader); err != nil {
+		return usageError{fmt.Errorf("--for %w", err)}
 	}
 	place, err := destinationAt(e.cmd.Context(), e.to)
 	if err != nil {
@@ -63,22 +69,27 @@ func (e *exporting) run() error {
 		return err
 	}
 	defer from.Close()
+	var report *export.Report
+	var moment time.Time
+	write := func(w io.Writer) (err error) {
+		report, moment, err = offline.Export(from, w, o)
+		return err
+	}
+	name, messages := place.path, e.cmd.OutOrStdout()
 	if place.in == nil {
-		found, err := server.Export(from, e.cmd.OutOrStdout(), o)
-		if err == nil {
-			e.report(e.cmd.ErrOrStderr(), "The file", found)
-		}
+		name, messages = "The file", e.cmd.ErrOrStderr()
+		err = write(e.cmd.OutOrStdout())
+	} else {
+		defer untilInterrupt(e.cmd)()
+		_, err = store.Save(e.cmd.Context(), place.in, place.name, write)
+	}
+	if err != nil {
 		return err
 	}
-	defer untilInterrupt(e.cmd)()
-	var found *server.Exported
-	if _, err := store.Save(e.cmd.Context(), place.in, place.name, func(w io.Writer) (err error) {
-		found, err = server.Export(from, w, o)
-		return err
-	}); err != nil {
-		return err
+	fmt.Fprintf(messages, "%s has %d keys and %d libraries of functions, as they were at %s.\n", name, report.Keys, report.Libraries, moment.Local().Format(time.RFC3339))
+	if lost := report.Lost(); lost != nil {
+		fmt.Fprintf(messages, "What such a file can't hold:\n  %s\n", strings.Join(lost, "\n  "))
 	}
-	e.report(e.cmd.OutOrStdout(), place.path, found)
 	return nil
 }
 
@@ -101,30 +112,4 @@ func (e *exporting) source(c *config.Config) (io.ReadCloser, error) {
 		to.CloseWithError((&source{conn, e.node.addr(e.cmd, c), false}).copy(to, newProgress(e.cmd.ErrOrStderr(), 0)))
 	}()
 	return from, nil
-}
-
-// report says what the file has, and what it lacks.
-func (e *exporting) report(to io.Writer, name string, found *server.Exported) {
-	fmt.Fprintf(to, "%s has %d keys and %d libraries of functions, as they were at %s.\n", name, found.Keys, found.Libraries, found.Moment.Local().Format(time.RFC3339))
-	lacks := false
-	for _, l := range []struct {
-		count int
-		what  string
-	}{
-		{found.FieldDeadlines, "hashes that lose the deadlines of their fields"},
-		{found.QueueSettings, "streams that lose settings of XQ.SET or XCFGSET"},
-		{found.Scheduled, "scheduled entries"},
-		{found.Remembered, "streams that lose the IDs of idempotent producers"},
-		{found.Released, "pending entries that get the consumer \"released\", as they had no consumer"},
-		{found.Users, "users"},
-	} {
-		if l.count == 0 {
-			continue
-		}
-		if !lacks {
-			fmt.Fprintln(to, "What such a file can't hold:")
-			lacks = true
-		}
-		fmt.Fprintf(to, "  %s: %d\n", l.what, l.count)
-	}
 }

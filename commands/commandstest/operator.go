@@ -33,6 +33,7 @@ func (n *coreNode) ReadACLFile() (string, error)                   { return "", 
 func (n *coreNode) WriteACLFile(string) error                      { return nil }
 func (n *coreNode) BeginBackup(bool) (string, error)               { return "", nil }
 func (n *coreNode) BackupPart(string) ([]byte, error)              { return nil, nil }
+func (n *coreNode) SendForRedis(bool, func([]byte) bool) error     { return nil }
 func (n *coreNode) BackupNow() (string, error)                     { return "", nil }
 func (n *coreNode) Overview() ([]byte, error)                      { return []byte("{}"), nil }
 func (n *coreNode) Mark(string, string)                            {}

@@ -16,6 +16,7 @@ type coreSession struct {
 	skip   bool // suppress the next reply
 	closed bool
 	subs   coreSubscriptions
+	wish   commands.SyncWish
 	multi  bool // in a transaction; a Core does not queue the commands
 }
 
@@ -82,6 +83,9 @@ func (s *coreSession) Unwatch() {}
 
 // Monitor is refused: a Core has no other clients to show.
 func (s *coreSession) Monitor() bool { return false }
+
+func (s *coreSession) SyncWish() commands.SyncWish     { return s.wish }
+func (s *coreSession) SetSyncWish(w commands.SyncWish) { s.wish = w }
 
 func (s *coreSession) SetNoEvict(on bool) { s.info.NoEvict = on }
 func (s *coreSession) SetNoTouch(on bool) { s.info.NoTouch = on }

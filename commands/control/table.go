@@ -35,12 +35,15 @@ func list() []*Command {
 		&memory,
 		&module,
 		&monitor,
+		&psync,
+		&replconf,
 		&replicaOf,
 		&role,
 		&save,
 		&shutdown,
 		&slaveOf,
 		&slowlog,
+		&syncFile,
 
 		// Clusters.
 		&asking,

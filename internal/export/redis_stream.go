@@ -1,4 +1,4 @@
-package offline
+package export
 
 import (
 	"slices"
@@ -10,53 +10,103 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
-// stream returns the payload of a stream for a Redis, and counts what it lacks.
-func (e *Exported) stream(s *keyspace.StreamValue) []byte {
-	var w rdb.StreamWriter
-	var fields [][]byte
-	for cur := s.Range(streams.ID{}, streams.MaxID); cur.Next(); {
-		fields = cur.AppendFields(fields[:0])
-		w.Add(cur.ID(), fields)
-	}
+// releasedTo is the consumer that gets entries without one: before Redis 8.8 each pending entry has a consumer.
+const releasedTo = "released"
+
+// stream returns what a stream has beside its entries, and counts what the file lacks of it.
+func (f *redisFile) stream(s *keyspace.StreamValue) *rdb.Stream {
 	out := &rdb.Stream{LastID: s.LastID(), MaxDeletedID: s.MaxDeletedID(), EntriesAdded: s.EntriesAdded()}
-	settings := s.Retention() != nil || s.Producers().Limits() != idmp.DefaultLimits
 	s.EachGroup(func(name string, g *groups.Group) bool {
-		settings = settings || *g.Policy() != groups.Policy{}
-		out.Groups = append(out.Groups, e.group(name, g))
+		group := f.group(name, g)
+		group.Read = min(group.Read, int64(out.EntriesAdded)) // XGROUP takes a higher number, but a Redis 8 loads no file with it
+		out.Groups = append(out.Groups, group)
 		return true
 	})
-	if settings {
-		e.QueueSettings++
+	if f.version >= rdb.For86 {
+		f.remember(out, s.Producers())
+	} else {
+		f.loseProducers(s)
 	}
-	if s.Producers().IIDs() > 0 {
-		e.Remembered++
+	if f.version < rdb.For70 {
+		f.Losses[lostCounters]++
 	}
-	e.Scheduled += s.Scheduled().Len()
-	return w.Payload(out)
+	f.loseQueueSettings(s)
+	f.Losses[lostScheduled] += s.Scheduled().Len()
+	return out
 }
 
-func (e *Exported) group(name string, g *groups.Group) rdb.Group {
+// The highest limits for idempotent producers with which a Redis loads a stream.
+const (
+	maxDuration = 24 * 60 * 60 // s
+	maxIDs      = 10_000       // of a producer
+)
+
+// remember gives a stream the newest IDs of its producers.
+func (f *redisFile) remember(to *rdb.Stream, p *idmp.Producers) {
+	limits := p.Limits()
+	to.IDMPDuration, to.IDMPMaxSize = uint64(min(limits.Duration, maxDuration)), uint64(min(limits.MaxSize, maxIDs))
+	var all []rdb.Remembered
+	left := map[string]int{}
+	p.Each(f.now, func(pid, iid []byte, id streams.ID) {
+		all = append(all, rdb.Remembered{Producer: pid, ID: iid, Entry: id})
+		left[string(pid)]++
+	})
+	for _, r := range all {
+		if left[string(r.Producer)]--; left[string(r.Producer)] < maxIDs {
+			to.Remembered = append(to.Remembered, r)
+		}
+	}
+	if len(to.Remembered) < len(all) || limits.Duration > maxDuration {
+		f.Losses[lostProducers]++
+	}
+}
+
+func (r *Report) loseProducers(s *keyspace.StreamValue) {
+	if s.Producers().IIDs() > 0 {
+		r.Losses[lostProducers]++
+	}
+}
+
+func (r *Report) loseQueueSettings(s *keyspace.StreamValue) {
+	has := s.Retention() != nil
+	s.EachGroup(func(_ string, g *groups.Group) bool {
+		has = has || *g.Policy() != groups.Policy{}
+		return !has
+	})
+	if has {
+		r.Losses[lostQueueSettings]++
+	}
+}
+
+func (f *redisFile) group(name string, g *groups.Group) rdb.Group {
 	out := rdb.Group{Name: []byte(name), LastID: g.LastID(), Read: g.EntriesRead()}
-	place := map[groups.ConsumerID]int{}
+	index := map[groups.ConsumerID]int{}
 	g.EachConsumer(func(id groups.ConsumerID) bool {
-		place[id] = len(out.Consumers)
-		out.Consumers = append(out.Consumers, rdb.Consumer{Name: []byte(g.Name(id)), Seen: g.SeenTime(id)})
+		index[id] = len(out.Consumers)
+		out.Consumers = append(out.Consumers, rdb.Consumer{Name: []byte(g.Name(id)), Seen: g.SeenTime(id), Active: g.ActiveTime(id)})
+		if f.version < rdb.For72 && g.ActiveTime(id) != g.SeenTime(id) { // a Redis takes the one for the other then
+			f.Losses[lostActiveTimes]++
+		}
 		return true
 	})
 	g.Ascend(streams.ID{}, func(p groups.Pending) bool {
+		if p.Owner == groups.NoOwner && f.version >= rdb.For88 {
+			out.Released = append(out.Released, rdb.Pending{ID: p.ID, Count: p.Count})
+			return true
+		}
 		if p.Owner == groups.NoOwner {
-			e.Released++
-			if _, known := place[groups.NoOwner]; !known {
-				place[groups.NoOwner] = consumerNamed(&out, ReleasedTo)
+			f.Losses[lostRelease]++
+			if _, known := index[groups.NoOwner]; !known {
+				index[groups.NoOwner] = consumerNamed(&out, releasedTo)
 			}
 		}
-		out.Pending = append(out.Pending, rdb.Pending{ID: p.ID, Time: p.Time, Count: p.Count, Consumer: place[p.Owner]})
+		out.Pending = append(out.Pending, rdb.Pending{ID: p.ID, Time: p.Time, Count: p.Count, Consumer: index[p.Owner]})
 		return true
 	})
 	return out
 }
 
-// consumerNamed returns the place of a consumer, which is made if there is none with that name.
+// consumerNamed returns the index of a consumer, which is made if there is none with that name.
 func consumerNamed(g *rdb.Group, name string) int {
 	i := slices.IndexFunc(g.Consumers, func(c rdb.Consumer) bool { return string(c.Name) == name })
 	if i < 0 {

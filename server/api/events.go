@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/jsonbytes"
 	"github.com/millrace-io/millrace/server/visit"
 )
 
@@ -57,7 +58,7 @@ func (e *events) SendMsg(answer any) error {
 // Without entries there is one event with only the id, which browsers keep and do not pass to the page.
 func appendFollowed(b []byte, f *millracev1.FollowResponse) []byte {
 	if f.TrimmedAfter != "" {
-		b = append(appendText(append(b, "event: trimmed\ndata: {\"after\": "...), f.TrimmedAfter), "}\n\n"...)
+		b = append(jsonbytes.AppendText(append(b, "event: trimmed\ndata: {\"after\": "...), f.TrimmedAfter), "}\n\n"...)
 	}
 	if len(f.Entries) == 0 {
 		return append(append(append(b, "id: "...), f.Position...), "\n\n"...)

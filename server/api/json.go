@@ -2,7 +2,6 @@ package api
 
 import (
 	"bytes"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +14,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/jsonbytes"
 )
 
 // Messages as JSON differ from protobuf's own form in what people write and read: names are those of the .proto files,
@@ -35,7 +35,7 @@ func appendMessage(b []byte, m protoreflect.Message) []byte {
 		if b[len(b)-1] != '{' {
 			b = append(b, ", "...)
 		}
-		b = appendText(b, string(f.Name()))
+		b = jsonbytes.AppendText(b, string(f.Name()))
 		b = appendValue(append(b, ": "...), f, m.Get(f))
 	}
 	return append(b, '}')
@@ -64,59 +64,26 @@ func appendOne(b []byte, f protoreflect.FieldDescriptor, v protoreflect.Value) [
 	case protoreflect.MessageKind:
 		return appendMessage(b, v.Message())
 	case protoreflect.StringKind:
-		return appendText(b, v.String())
+		return jsonbytes.AppendText(b, v.String())
 	case protoreflect.BytesKind:
-		return appendText(b, v.Bytes())
+		return jsonbytes.AppendText(b, v.Bytes())
 	default:
 		return fmt.Append(b, v.Interface()) // numbers and truth values
 	}
 }
 
-// appendText writes a string.
-func appendText[T string | []byte](b []byte, text T) []byte {
-	if !utf8.ValidString(string(text)) {
-		return append(base64.StdEncoding.AppendEncode(append(b, `{"base64": "`...), []byte(text)), `"}`...)
-	}
-	var out bytes.Buffer
-	enc := json.NewEncoder(&out)
-	enc.SetEscapeHTML(false) // the text is not part of an HTML page
-	_ = enc.Encode(string(text))
-	return append(b, bytes.TrimSuffix(out.Bytes(), []byte("\n"))...)
-}
-
-// appendFieldsOf writes the fields of an entry: as an object, or as pairs when an object can't have them.
+// appendFieldsOf writes the fields of an entry.
 func appendFieldsOf(b []byte, list protoreflect.List) []byte {
-	fields := make([]*millracev1.Field, list.Len())
-	names := make(map[string]bool, len(fields))
-	for i := range fields {
-		fields[i] = list.Get(i).Message().Interface().(*millracev1.Field)
-		if len(fields[i].RawName) == 0 {
-			names[fields[i].Name] = true
+	fields := make([][]byte, 0, 2*list.Len())
+	for i := range list.Len() {
+		f := list.Get(i).Message().Interface().(*millracev1.Field)
+		name := f.RawName
+		if len(name) == 0 {
+			name = []byte(f.Name)
 		}
+		fields = append(fields, name, f.Value)
 	}
-	begin, between, end := "{", ": ", "}"
-	if len(names) < len(fields) {
-		begin, between, end = "[", ", ", "]"
-	}
-	b = append(b, begin...)
-	for i, f := range fields {
-		if i > 0 {
-			b = append(b, ", "...)
-		}
-		if begin == "[" {
-			b = append(b, '[')
-		}
-		if len(f.RawName) > 0 {
-			b = appendText(b, f.RawName)
-		} else {
-			b = appendText(b, f.Name)
-		}
-		b = appendText(append(b, between...), f.Value)
-		if begin == "[" {
-			b = append(b, ']')
-		}
-	}
-	return append(b, end...)
+	return jsonbytes.AppendFields(b, fields)
 }
 
 // readMessage sets what an object says.
@@ -280,7 +247,7 @@ func readFields(text json.RawMessage) (fields []*millracev1.Field, err error) {
 		if err := dec.Decode(&value); err != nil {
 			return nil, err
 		}
-		if err := add(appendText(nil, name.(string)), value); err != nil {
+		if err := add(jsonbytes.AppendText(nil, name.(string)), value); err != nil {
 			return nil, err
 		}
 	}

@@ -82,7 +82,9 @@ type openBackup struct {
 
 // Begin takes the states of all partitions at one moment, and has them written for
 // the clients that ask with the id.
-func (b *Backups) Begin(fast bool) (id string, err error) {
+func (b *Backups) Begin(fast bool) (id string, err error) { return b.begin(fast, b.write) }
+
+func (b *Backups) begin(fast bool, write func(io.Writer, []replication.Moment, *pace) error) (id string, err error) {
 	b.beginning <- struct{}{}
 	defer func() { <-b.beginning }()
 	if b.number() >= backupsAtOnce {
@@ -104,7 +106,7 @@ func (b *Backups) Begin(fast bool) (id string, err error) {
 		p = b.newPace()
 	}
 	b.o.Logger.Info("backup begun", "id", id, "pauses", p != nil)
-	go func() { _ = to.CloseWithError(b.write(to, states, p)) }() // it ends with the reader, or the node's process
+	go func() { _ = to.CloseWithError(write(to, states, p)) }() // it ends with the reader, or the node's process
 	return id, nil
 }
 

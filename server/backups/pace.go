@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"io"
 	"time"
 
 	"github.com/millrace-io/millrace/replication"
@@ -41,11 +42,31 @@ type paced struct {
 
 // Section implements replication.SectionWriter.
 func (p paced) Section(kind uint8, body []byte) error {
+	return p.step(len(body), func() error { return p.SectionWriter.Section(kind, body) })
+}
+
+// pacedWriter passes bytes on. It pauses after each step.
+type pacedWriter struct {
+	to io.Writer
+	*pace
+}
+
+// Write implements io.Writer.
+func (p pacedWriter) Write(b []byte) (n int, err error) {
+	err = p.step(len(b), func() (err error) {
+		n, err = p.to.Write(b)
+		return err
+	})
+	return n, err
+}
+
+// step has so many bytes written, and pauses if a step is complete then.
+func (p *pace) step(bytes int, write func() error) error {
 	if p.began.IsZero() {
 		p.began = time.Now()
 	}
-	err := p.SectionWriter.Section(kind, body)
-	if p.bytes += len(body); err == nil && p.bytes >= paceStep {
+	err := write()
+	if p.bytes += bytes; err == nil && p.bytes >= paceStep {
 		if !p.hurry() {
 			time.Sleep(min(paceRest*time.Since(p.began), paceLongest))
 		}

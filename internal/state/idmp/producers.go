@@ -133,6 +133,23 @@ func (p *Producers) Find(pair Pair, now int64) (streams.ID, bool) {
 	return r.id, true
 }
 
+// Each calls fn with each pair that Find finds at now: those of a producer together, the oldest first. fn must not change the bytes.
+func (p *Producers) Each(now int64, fn func(pid, iid []byte, id streams.ID)) {
+	if p.tracked == nil {
+		return
+	}
+	p.tracked.byPID.Scan(func(pr byPID) bool {
+		pid := []byte(pr.producer.pid)
+		p.tracked.eachRecord(pr.producer, func(r record) bool {
+			if id, found := p.Find(NewPair(pid, r.iid), now); found && id == r.id {
+				fn(pid, r.iid, id)
+			}
+			return true
+		})
+		return true
+	})
+}
+
 // Record is RecordAt for an iid whose duration counts from the milliseconds of its entry's
 // ID.
 func (p *Producers) Record(pair Pair, id streams.ID) { p.RecordAt(pair, id, id.Ms) }

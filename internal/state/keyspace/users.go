@@ -29,6 +29,9 @@ func (st *State) User(name string) string {
 // Users returns the number of users.
 func (st *State) Users() int { return st.users.Len() }
 
+// Users returns how many users there were when the view was taken.
+func (v *View) Users() int { return v.users.Len() }
+
 // EachUser calls fn for each user in the order of the names, until fn returns false.
 func (st *State) EachUser(fn func(name, rules string) bool) { st.users.Scan(fn) }
 

@@ -1,0 +1,98 @@
+package control
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/resp/wire"
+)
+
+// A replica that got the keys and none of their later changes would look alive, and be stale. When PSYNC is refused it tries SYNC, so
+// that is only for a client which has said that it wants nothing but the file.
+var errNoReplica = errors.New("ERR a Redis can't be a replica of Millrace: copy the keys with millrace export, or with redis-cli --rdb of version 6.2 or later")
+
+// SYNC: all keys of one moment as an RDB file, which is what redis-cli --rdb asks for.
+// https://redis.io/docs/latest/commands/sync/
+var syncFile = Command{
+	Name: "sync", Syntax: "SYNC",
+	Summary: "Sends all keys as a file that a Redis loads.",
+	Since:   "1.0.0", Group: "server", Complexity: "O(N) where N is the size of the data",
+	Differences: "Only for `redis-cli --rdb` and `--functions-rdb`, which get [a file of Redis 7.0](data.md#back-to-a-redis).",
+	Arity:       1, Flags: Admin | NoScript | NoAsyncLoading | NoMulti, Categories: CatAdmin | CatSlow | CatDangerous,
+	Class: Barrier,
+	Serve: func(c *ServeCall) error {
+		wish, node, parts := c.Session.SyncWish(), c.Node, c.Parts
+		if !wish.FileOnly {
+			return errNoReplica
+		}
+		c.Session.CloseAfterReply()
+		fill := c.Later()
+		go func() { fill(sendFile(node, wish, parts.FillPart)) }()
+		return nil
+	},
+}
+
+// sendFile sends the file behind a mark, as its length is not known, and returns the end of the reply: the mark again.
+func sendFile(node commands.Node, wish commands.SyncWish, send func([]byte) bool) (end []byte) {
+	const markBytes = 40
+	mark, begun := (rand.Text() + rand.Text())[:markBytes], false
+	err := node.SendForRedis(wish.FunctionsOnly, func(part []byte) bool {
+		if !begun {
+			begun, part = true, append([]byte("$EOF:"+mark+"\r\n"), part...)
+		}
+		return send(part)
+	})
+	switch {
+	case err == nil:
+		return []byte(mark)
+	case begun:
+		return nil // an error would be taken for a part of the file
+	}
+	return commands.AppendError(nil, commands.WithCode(err))
+}
+
+// PSYNC replicationid offset: always an error.
+// https://redis.io/docs/latest/commands/psync/
+var psync = Command{
+	Name: "psync", Syntax: "PSYNC replicationid offset", Frequent: true,
+	Summary: "An internal command used in replication.",
+	Since:   "2.8.0", Group: "server", Complexity: "O(1)",
+	Differences: "Always an error: a Redis can't be a replica of a node.",
+	Arguments:   []Argument{{Name: "replicationid", Type: "string"}, {Name: "offset", Type: "integer"}},
+	Arity:       -3, Flags: Admin | NoScript | NoAsyncLoading | NoMulti, Categories: CatAdmin | CatSlow | CatDangerous,
+	Class: Own,
+	Serve: func(*ServeCall) error { return errNoReplica },
+}
+
+// REPLCONF [option value ...]: what a client says before SYNC.
+// https://redis.io/docs/latest/commands/replconf/
+var replconf = Command{
+	Name: "replconf", Syntax: "REPLCONF", Frequent: true,
+	Summary: "An internal command for configuring the replication stream.",
+	Since:   "3.0.0", Group: "server", Complexity: "O(1)",
+	Differences: "Only `rdb-only` and `rdb-filter-only functions` have an effect, on SYNC.",
+	Arity:       -1, Flags: Admin | NoScript | Loading | Stale | AllowBusy, Categories: CatAdmin | CatSlow | CatDangerous,
+	Class: Own,
+	Serve: func(c *ServeCall) error {
+		if len(c.Args)%2 == 0 {
+			return commands.ErrSyntax
+		}
+		wish := c.Session.SyncWish()
+		for i := 1; i < len(c.Args); i += 2 {
+			switch option, value := c.Args[i], c.Args[i+1]; {
+			case commands.EqualFold(option, "rdb-only"):
+				wish.FileOnly = string(value) == "1"
+			case commands.EqualFold(option, "rdb-filter-only") && commands.EqualFold(value, "functions"):
+				wish.FunctionsOnly = true
+			case commands.EqualFold(option, "capa"), commands.EqualFold(option, "listening-port"), commands.EqualFold(option, "ip-address"):
+			default:
+				return fmt.Errorf("ERR Unrecognized REPLCONF option: %.128s", option)
+			}
+		}
+		c.Session.SetSyncWish(wish)
+		c.Out = wire.AppendSimple(c.Out, "OK")
+		return nil
+	},
+}

@@ -1,0 +1,198 @@
+package integration
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// mixedLines are commands on keys of all types, with what a Redis does not tell its replicas as it is: times, draws and estimates. K
+// is a digit, N a number. An older Redis refuses some of them.
+var mixedLines = strings.Split(strings.TrimSpace(`
+SET {m}text:K N
+SET {m}text:K N EX 7200
+GETEX {m}text:K PX 7200N
+PERSIST {m}text:K
+EXPIRE {m}text:K 7200N
+APPEND {m}text:K N
+INCRBYFLOAT {m}number:K 0.N
+INCREX {m}number:K BYINT N EX 7200
+MSETEX 2 {m}text:K N {m}text:K N EX 7200
+RENAME {m}text:K {m}text:K
+COPY {m}text:K {m}text:K REPLACE
+SETBIT {m}bits:K N 1
+SET brief:K N PX 5
+INCR brief:counted
+PEXPIRE brief:counted 3
+RPUSH {m}list:K N N
+LMOVE {m}list:K {m}list:K LEFT RIGHT
+LTRIM {m}list:K -50 -1
+HSET {m}hash:K fK N
+HINCRBYFLOAT {m}hash:K g 0.N
+HEXPIRE {m}hash:K 7200 FIELDS 1 fK
+HSETEX {m}hash:K EX 7200 FIELDS 1 fK N
+HDEL {m}hash:K fK
+SADD {m}set:K N N wN
+SPOP {m}set:K 2
+SINTERSTORE {m}set:K {m}set:K {m}set:K
+ZINCRBY {m}zset:K 0.N mK
+ZPOPMIN {m}zset:K
+GEOADD {m}places:K K.N K.N pK
+PFADD {m}seen:K N N
+PFCOUNT {m}seen:K
+PFMERGE {m}seen:K {m}seen:K
+XADD {m}stream:K MAXLEN ~ 150 * f N
+XADD {m}stream:K * f N g N
+XADD {m}stream:K IDMP p iN * f N
+XGROUP CREATE {m}stream:K gK 0 MKSTREAM
+XREADGROUP GROUP gK cK COUNT 3 STREAMS {m}stream:K >
+XREADGROUP GROUP gK cK NOACK COUNT 1 STREAMS {m}stream:K >
+XAUTOCLAIM {m}stream:K gK cK 0 0 COUNT 2
+XGROUP DELCONSUMER {m}stream:K gK cK
+EVAL return(redis.call('set',KEYS[1],redis.call('time')[2])) 1 {m}time:K`), "\n")
+
+// mixedCommand returns one of mixedLines.
+func mixedCommand(r *rand.Rand) (args []any) {
+	for i, word := range strings.Fields(mixedLines[r.IntN(len(mixedLines))]) {
+		if i > 0 && (word == "N" || word == "K.N" || strings.ContainsAny(word, "0123456789abcdefghijklmnopqrstuvwxyz")) && !strings.Contains(word, "KEYS") {
+			word = strings.NewReplacer("K", strconv.Itoa(r.IntN(3)), "N", strconv.Itoa(r.IntN(1000))).Replace(word)
+		}
+		args = append(args, word)
+	}
+	return args
+}
+
+// mixUntilFenced sends mixed commands until the Redis refuses writes. The channel is closed then.
+func mixUntilFenced(t *testing.T, old *redis.Client, r *rand.Rand) <-chan struct{} {
+	fenced := make(chan struct{})
+	go func() {
+		defer close(fenced)
+		for t.Context().Err() == nil && !isFenced(old.Do(context.WithoutCancel(t.Context()), mixedCommand(r)...).Err()) {
+		}
+	}()
+	return fenced
+}
+
+func isFenced(err error) bool {
+	return err != nil && (strings.Contains(err.Error(), "NOREPLICAS") || strings.Contains(err.Error(), "EXECABORT"))
+}
+
+// plainClient speaks RESP2, as every Redis does, and sends nothing twice.
+func plainClient(t *testing.T, addr string) *redis.Client {
+	c := redis.NewClient(&redis.Options{Addr: addr, Protocol: 2, MaxRetries: -1, ReadTimeout: patience})
+	t.Cleanup(func() { _ = c.Close() })
+	return c
+}
+
+// sameData compares all keys of a Redis and a node, but for those that live only for a moment, and those with the prefixes.
+func sameData(t *testing.T, old, node *redis.Client, but ...string) {
+	t.Helper()
+	names := map[string]bool{}
+	for _, c := range []*redis.Client{old, node} {
+		for _, name := range mustDo(t, c, "KEYS", "*").([]any) {
+			names[name.(string)] = true
+		}
+	}
+	if len(names) == 0 {
+		t.Error("there are no keys to compare")
+	}
+	for name := range names {
+		if slices.ContainsFunc(append(but, "brief:"), func(prefix string) bool { return strings.HasPrefix(name, prefix) }) {
+			continue
+		}
+		got := factsOf(t, node, name)
+		for fact, want := range factsOf(t, old, name) { // an older Redis knows fewer
+			if got[fact] != want {
+				t.Errorf("%s, %s: the Redis has %.300s, the node %.300s", name, fact, want, got[fact])
+			}
+		}
+	}
+}
+
+// factsOf returns what a server says about a key, by the question.
+func factsOf(t *testing.T, c *redis.Client, key string) map[string]string {
+	ctx, facts := t.Context(), map[string]string{}
+	note := func(fact string, reply *redis.Cmd) {
+		if reply.Err() == nil {
+			facts[fact] = fmt.Sprint(reply.Val())
+		}
+	}
+	facts["type"] = c.Type(ctx, key).Val()
+	facts["expires"] = fmt.Sprint(c.TTL(ctx, key).Val() > 0)
+	note("deadline", c.Do(ctx, "PEXPIRETIME", key))
+	switch facts["type"] {
+	case "string":
+		if facts["value"] = c.Get(ctx, key).Val(); strings.HasPrefix(facts["value"], "HYLL") { // only a Redis notes its estimate there
+			facts["value"] = fmt.Sprint(c.PFCount(ctx, key).Val())
+		}
+	case "list":
+		note("elements", c.Do(ctx, "LRANGE", key, 0, -1))
+	case "set":
+		facts["members"] = fmt.Sprint(slices.Sorted(slices.Values(c.SMembers(ctx, key).Val())))
+	case "zset":
+		facts["members"] = fmt.Sprint(c.ZRangeWithScores(ctx, key, 0, -1).Val())
+	case "hash":
+		fields := c.HGetAll(ctx, key).Val()
+		facts["fields"] = fmt.Sprint(fields)
+		note("deadlines", c.Do(ctx, append([]any{"HPEXPIRETIME", key, "FIELDS", len(fields)}, anyOf(slices.Sorted(maps.Keys(fields)))...)...))
+	case "stream":
+		note("entries", c.Do(ctx, "XRANGE", key, "-", "+"))
+		noteStream(facts, byName(mustDo(t, c, "XINFO", "STREAM", key, "FULL", "COUNT", 0)))
+	}
+	return facts
+}
+
+// noteStream notes the reply of XINFO STREAM FULL. A Redis does not tell its replicas when a consumer has asked in vain.
+func noteStream(facts map[string]string, stream map[string]any) {
+	note := func(prefix string, from map[string]any, names ...string) {
+		for _, name := range names {
+			if value := from[name]; value != nil {
+				facts[prefix+name] = fmt.Sprint(value)
+			}
+		}
+	}
+	note("", stream, "length", "last-generated-id", "entries-added", "max-deleted-entry-id", "iids-tracked")
+	for _, g := range stream["groups"].([]any) {
+		group := byName(g)
+		note(fmt.Sprint(group["name"], " "), group, "last-delivered-id", "entries-read", "pending")
+	}
+}
+
+// byName returns the values of a reply that has names and values in turn.
+func byName(reply any) map[string]any {
+	values := map[string]any{}
+	for pair := range slices.Chunk(reply.([]any), 2) {
+		values[pair[0].(string)] = pair[1]
+	}
+	return values
+}
+
+// fillLarge gives a server values that come to a node in pieces. The stream has pending entries that are gone.
+func fillLarge(t *testing.T, c *redis.Client) {
+	r := rand.New(rand.NewPCG(1, 1))
+	pipe := c.Pipeline()
+	for i := 1; i <= 300; i++ {
+		text := make([]byte, 20<<10)
+		for j := range text {
+			text[j] = byte('!' + r.IntN(90)) // so that a Redis can't compress it
+		}
+		pipe.Do(t.Context(), "XADD", "large:stream", fmt.Sprint(i, "-1"), "f", text)
+		pipe.Do(t.Context(), "HSET", "large:hash", i, text)
+	}
+	for _, line := range []string{
+		"XGROUP CREATE large:stream crew 0", "XREADGROUP GROUP crew w1 COUNT 20 STREAMS large:stream >", "XTRIM large:stream MINID 5",
+		"XDEL large:stream 9-1 300-1", "PEXPIRE large:stream 3600000",
+	} {
+		pipe.Do(t.Context(), anyOf(strings.Fields(line))...)
+	}
+	if _, err := pipe.Exec(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,133 @@
+package export
+
+import (
+	"fmt"
+	"io"
+	"iter"
+
+	"github.com/millrace-io/millrace/glob"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/rdb"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// Options say what a file gets.
+type Options struct {
+	Match  string // a pattern of names, as in KEYS
+	NoKeys bool   // only functions
+	// For is the version of Redis' format. With 0 the file has lines of JSON.
+	For rdb.Version
+}
+
+// Report says what a file has, and what it can't hold.
+type Report struct {
+	Keys, Libraries int
+	Losses          [losses]int
+}
+
+// Loss is a kind of thing that some files can't hold.
+type Loss int
+
+const (
+	lostLibraries Loss = iota
+	lostFieldDeadlines
+	lostCounters
+	lostActiveTimes
+	lostQueueSettings
+	lostScheduled
+	lostProducers
+	lostRelease
+	lostUsers
+	losses // their number
+)
+
+// String says what is counted.
+func (l Loss) String() string {
+	return [losses]string{
+		lostLibraries:      "libraries of functions",
+		lostFieldDeadlines: "hashes that lose the deadlines of their fields",
+		lostCounters:       "streams that lose their counts of added and read entries",
+		lostActiveTimes:    "consumers that lose the time of their last delivery",
+		lostQueueSettings:  "streams that lose settings of XQ.SET",
+		lostScheduled:      "scheduled entries",
+		lostProducers:      "streams that lose IDs of idempotent producers",
+		lostRelease:        fmt.Sprintf("pending entries that get the consumer %q, as they had no consumer", releasedTo),
+		lostUsers:          "users",
+	}[l]
+}
+
+// Lost returns a line for each kind of which the file lacks some.
+func (r *Report) Lost() (lines []string) {
+	for loss, n := range r.Losses {
+		if n > 0 {
+			lines = append(lines, fmt.Sprintf("%v: %d", Loss(loss), n))
+		}
+	}
+	return lines
+}
+
+// format writes one kind of file. It counts what it writes of functions, and what it leaves out.
+type format interface {
+	library(name, source string)
+	key(database int, k *keyspace.Key) error
+	close() error
+}
+
+// Writer writes a file, partition by partition. After an error the file is of no use.
+type Writer struct {
+	Report
+	options Options
+	now     int64
+	format  format
+	begun   bool
+}
+
+// NewWriter begins a file. now is in Unix ms.
+func NewWriter(to io.Writer, o Options, now int64) *Writer {
+	w := &Writer{options: o, now: now}
+	if o.For == 0 {
+		w.format = newLines(to, now, &w.Report)
+	} else {
+		w.format = &redisFile{rdb.NewFileWriter(to, o.For), o.For, now, &w.Report}
+	}
+	return w
+}
+
+// Partition writes the keys of a partition.
+func (w *Writer) Partition(state *keyspace.View) (err error) {
+	if !w.begun { // each partition has all libraries
+		w.begun = true
+		state.Libraries().Each(w.format.library)
+	}
+	w.Losses[lostUsers] += state.Users()
+	for i := 0; i < state.Databases() && err == nil && !w.options.NoKeys; i++ {
+		state.DB(i).Each(func(k *keyspace.Key) bool {
+			if glob.Match(w.options.Match, k.Name()) && !w.isOver(k) {
+				err = w.format.key(i, k)
+				w.Keys++
+			}
+			return err == nil
+		})
+	}
+	return err
+}
+
+// isOver reports whether a key is past its deadline, or all its fields are.
+func (w *Writer) isOver(k *keyspace.Key) bool {
+	h, err := k.Hash()
+	return k.Expired(w.now) || err == nil && h.Len(w.now) == 0
+}
+
+// Close ends the file. It does not close what the file is written to.
+func (w *Writer) Close() error { return w.format.close() }
+
+func entriesOf(s *keyspace.StreamValue) iter.Seq2[streams.ID, [][]byte] {
+	return func(yield func(streams.ID, [][]byte) bool) {
+		var fields [][]byte
+		for cur := s.Range(streams.ID{}, streams.MaxID); cur.Next(); {
+			if fields = cur.AppendFields(fields[:0]); !yield(cur.ID(), fields) {
+				return
+			}
+		}
+	}
+}

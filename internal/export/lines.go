@@ -1,0 +1,147 @@
+package export
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"math"
+	"strconv"
+
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/jsonbytes"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/scheduled"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// lines is the format with a JSON object on each line: one for each string, element, entry and so on, so that no line is longer than
+// one of these.
+type lines struct {
+	to  *bufio.Writer // keeps its first error
+	now int64
+	*Report
+	ofKey []byte // the members that each line of a key has
+	line  []byte
+}
+
+// member is a name with its value in a JSON object.
+type member struct {
+	name  string
+	value any
+}
+
+func newLines(to io.Writer, now int64, r *Report) *lines {
+	return &lines{to: bufio.NewWriterSize(to, 1<<20), now: now, Report: r}
+}
+
+func (l *lines) library(name, source string) {
+	l.write("library", member{"name", name}, member{"source", source})
+	l.Libraries++
+}
+
+func (l *lines) key(database int, k *keyspace.Key) error {
+	l.ofKey = appendMembers(l.ofKey[:0], member{"db", database}, member{"key", []byte(k.Name())}, deadline("expires", k.Deadline()))
+	switch k.Kind() {
+	case keyspace.StringKind:
+		text, _ := k.String()
+		l.write("string", member{"value", text})
+	case keyspace.ListKind:
+		list, _ := k.List()
+		for element := range list.From(0) {
+			l.write("list", member{"value", element})
+		}
+	case keyspace.HashKind:
+		h, _ := k.Hash()
+		for field, value := range h.All(l.now) {
+			until, _ := h.Deadline(field, l.now)
+			l.write("hash", member{"field", field}, member{"value", value}, deadline("field_expires", until))
+		}
+	case keyspace.SetKind:
+		s, _ := k.Set()
+		for name := range s.All() {
+			l.write("set", member{"member", name})
+		}
+	case keyspace.SortedSetKind:
+		z, _ := k.SortedSet()
+		for name, score := range z.From(0) {
+			l.write("zset", member{"member", name}, member{"score", score})
+		}
+	case keyspace.StreamKind:
+		s, _ := k.Stream()
+		l.stream(s)
+	}
+	_, err := l.to.Write(nil)
+	return err
+}
+
+func (l *lines) stream(s *keyspace.StreamValue) {
+	l.write("stream", member{"length", s.Len()}, member{"last_id", s.LastID()})
+	for id, fields := range entriesOf(s) {
+		l.write("entry", member{"id", id}, member{"fields", fields})
+	}
+	s.EachGroup(func(name string, g *groups.Group) bool {
+		l.write("group", member{"group", name}, member{"last_delivered_id", g.LastID()})
+		g.Ascend(streams.ID{}, func(p groups.Pending) bool {
+			var consumer, delivered member
+			if p.Owner != groups.NoOwner {
+				consumer, delivered = member{"consumer", g.Name(p.Owner)}, member{"delivered", p.Time}
+			}
+			l.write("pending", member{"group", name}, member{"id", p.ID}, member{"deliveries", p.Count}, consumer, delivered)
+			return true
+		})
+		return true
+	})
+	s.Scheduled().Ascend(math.MinInt64, "", func(e *scheduled.Entry) bool {
+		l.write("scheduled", member{"name", e.Name}, member{"at", e.At}, member{"every", e.Every}, member{"fields", e.Fields})
+		return true
+	})
+	l.loseProducers(s)
+	l.loseQueueSettings(s)
+}
+
+func (l *lines) close() error { return l.to.Flush() }
+
+// deadline returns a member with a time, or none for 0.
+func deadline(name string, ms int64) member {
+	if ms == 0 {
+		return member{}
+	}
+	return member{name, ms}
+}
+
+func (l *lines) write(kind string, members ...member) {
+	l.line = append(fmt.Appendf(l.line[:0], `{"type": %q`, kind), l.ofKey...)
+	l.line = append(appendMembers(l.line, members...), "}\n"...)
+	_, _ = l.to.Write(l.line) // key and close return the error
+}
+
+// appendMembers appends those that have a name, each behind a comma.
+func appendMembers(b []byte, members ...member) []byte {
+	for _, m := range members {
+		if m.name != "" {
+			b = appendValue(fmt.Appendf(b, ", %q: ", m.name), m.value)
+		}
+	}
+	return b
+}
+
+func appendValue(b []byte, value any) []byte {
+	switch v := value.(type) {
+	case []byte:
+		return jsonbytes.AppendText(b, v)
+	case string:
+		return jsonbytes.AppendText(b, v)
+	case [][]byte:
+		return jsonbytes.AppendFields(b, v)
+	case streams.ID:
+		return strconv.AppendQuote(b, v.String())
+	case float64:
+		switch { // JSON has no such numbers
+		case math.IsInf(v, 1):
+			return append(b, `"inf"`...)
+		case math.IsInf(v, -1):
+			return append(b, `"-inf"`...)
+		}
+	}
+	return fmt.Append(b, value) // a number
+}

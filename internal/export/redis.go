@@ -1,0 +1,36 @@
+package export
+
+import (
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/rdb"
+)
+
+// redisFile is the format that a Redis loads when it starts.
+type redisFile struct {
+	file    *rdb.FileWriter
+	version rdb.Version
+	now     int64
+	*Report
+}
+
+func (f *redisFile) library(_, source string) {
+	if f.version < rdb.For70 {
+		f.Losses[lostLibraries]++
+		return
+	}
+	f.file.Library(source)
+	f.Libraries++
+}
+
+func (f *redisFile) key(database int, k *keyspace.Key) error {
+	if s, err := k.Stream(); err == nil {
+		return f.file.Stream(database, []byte(k.Name()), k.Deadline(), f.stream(s), entriesOf(s))
+	}
+	if h, err := k.Hash(); err == nil && h.FirstDeadline() != 0 && f.version < rdb.For74 {
+		f.Losses[lostFieldDeadlines]++
+	}
+	return f.file.Key(database, []byte(k.Name()), k.Deadline(), commands.PayloadForRedis(k, f.now, f.version >= rdb.For74))
+}
+
+func (f *redisFile) close() error { return f.file.Close() }

@@ -1,0 +1,30 @@
+package export
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/millrace-io/millrace/rdb"
+)
+
+// For returns the newest format that a program loads: a Redis of a version like 7, 7.2 or 7.0.15, "valkey", or "jsonl" for all others.
+func For(program string) (rdb.Version, error) {
+	switch strings.ToLower(program) {
+	case "jsonl":
+		return 0, nil
+	case "valkey": // its numbers are not those of Redis, and its formats part from them after 7.2
+		return rdb.For72, nil
+	}
+	var major, minor, patch uint
+	if _, err := fmt.Sscanf(program+".0.0.", "%d.%d.%d.", &major, &minor, &patch); err == nil {
+		for _, first := range []struct {
+			major, minor uint
+			version      rdb.Version
+		}{{8, 8, rdb.For88}, {8, 6, rdb.For86}, {7, 4, rdb.For74}, {7, 2, rdb.For72}, {7, 0, rdb.For70}, {5, 0, rdb.For50}} {
+			if major > first.major || major == first.major && minor >= first.minor {
+				return first.version, nil
+			}
+		}
+	}
+	return 0, fmt.Errorf("%s is not known: give a version of Redis from 5 on, like 7.2, or valkey, or jsonl", program)
+}

@@ -1,0 +1,44 @@
+package jsonbytes
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"unicode/utf8"
+)
+
+// AppendText appends a string, or {"base64": "..."} for bytes that are not valid UTF-8.
+func AppendText[T string | []byte](b []byte, text T) []byte {
+	if !utf8.ValidString(string(text)) {
+		return append(base64.StdEncoding.AppendEncode(append(b, `{"base64": "`...), []byte(text)), `"}`...)
+	}
+	var out bytes.Buffer
+	enc := json.NewEncoder(&out)
+	enc.SetEscapeHTML(false) // the text is not part of an HTML page
+	_ = enc.Encode(string(text))
+	return append(b, bytes.TrimSuffix(out.Bytes(), []byte("\n"))...)
+}
+
+// AppendFields appends the fields of an entry, which are names and values in turn: as an object, or as pairs when an object can't
+// have them.
+func AppendFields(b []byte, fields [][]byte) []byte {
+	names := make(map[string]bool, len(fields)/2)
+	for i := 0; i < len(fields); i += 2 {
+		if utf8.Valid(fields[i]) {
+			names[string(fields[i])] = true
+		}
+	}
+	begin, before, between, after, end := "{", "", ": ", "", "}"
+	if len(names) < len(fields)/2 {
+		begin, before, between, after, end = "[", "[", ", ", "]", "]"
+	}
+	b = append(b, begin...)
+	for i := 0; i < len(fields); i += 2 {
+		if i > 0 {
+			b = append(b, ", "...)
+		}
+		b = AppendText(append(b, before...), fields[i])
+		b = append(AppendText(append(b, between...), fields[i+1]), after...)
+	}
+	return append(b, end...)
+}
