@@ -8,13 +8,17 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/certtest"
 )
 
 // fillRedis gives a Redis a key of each type, in two databases, and what else moves.
@@ -125,10 +129,11 @@ func TestMoveARunningRedis(t *testing.T) {
 		t.Run("diskless="+diskless, func(t *testing.T) {
 			t.Parallel()
 			addr := startRedis(t, "--repl-diskless-sync", diskless, "--repl-diskless-sync-delay", "0", "--repl-backlog-size", "64mb")
-			old, p := redis.NewClient(&redis.Options{Addr: addr, MaxRetries: -1}), serve(t, t.TempDir())
+			old, p := redis.NewClient(&redis.Options{Addr: addr, MaxRetries: -1, ReadTimeout: patience}), serve(t, t.TempDir())
 			t.Cleanup(func() { _ = old.Close() })
 			fillRedis(t, old)
-			written := writeUntilFenced(t, old)
+			fillLarge(t, old)
+			written, mixed := writeUntilFenced(t, old), mixUntilFenced(t, old, rand.New(rand.NewPCG(startSeed(t), 1)))
 
 			link := newCutter(t, addr)
 			cmd := exec.CommandContext(t.Context(), binary, "import", "--from", "redis://"+link.Addr().String(), "--addr", p.Addr)
@@ -147,8 +152,10 @@ func TestMoveARunningRedis(t *testing.T) {
 				t.Fatalf("%v: %s", err, said)
 			}
 
+			<-mixed
 			c := p.client()
 			sameAnswers(t, old, c, "XINFO GROUPS stream")
+			sameData(t, plainClient(t, addr), plainClient(t, p.Addr))
 			for key, n := range written() {
 				all, err := c.LRange(t.Context(), key, 0, -1).Result()
 				if err != nil || len(all) < n || len(all) > n+1 { // the last one may have been written without a reply
@@ -195,6 +202,41 @@ func TestMoveThatFailsChangesNothing(t *testing.T) {
 	mustDo(t, old, "SET", "string", "new")
 }
 
+// A Redis that wants a password and a certificate moves, with its users. It loses nothing by that, though its memory is full.
+func TestMoveAGuardedFullRedis(t *testing.T) {
+	t.Parallel()
+	ca, secure := certtest.New(t), lastingAddr(t)
+	ca.Sign("old", nil)
+	_, port, _ := net.SplitHostPort(secure)
+	addr := startRedis(t, "--repl-diskless-sync-delay", "0", "--tls-port", port, "--tls-cert-file", ca.Path("old.pem"), "--tls-key-file", ca.Path("old.key"),
+		"--tls-ca-cert-file", ca.Path("ca.pem"))
+	old, p := redis.NewClient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1}), serve(t, t.TempDir())
+	defer old.Close()
+	fillRedis(t, old)
+	mustDo(t, old, "ACL", "SETUSER", "ann", "on", ">pw", "(~a:* +get)", "(~b:* +set)")
+	mustDo(t, old, "CONFIG", "SET", "requirepass", "open sesame", "maxmemory", "1")
+	keys := old.DBSize(t.Context()).Val()
+	password := filepath.Join(t.TempDir(), "password")
+	if err := os.WriteFile(password, []byte("open sesame\r\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	args := []string{"import", "--switch", "--addr", p.Addr, "--from", "rediss://" + secure, "--from-ca-cert", ca.Path("ca.pem"), "--from-cert", ca.Path("old.pem"), "--from-key", ca.Path("old.key")}
+	if out, err := run(t, args...); err == nil || !strings.Contains(out, "NOAUTH") {
+		t.Errorf("without the password: %v: %s", err, out)
+	}
+	if out, err := run(t, append(args, "--from-password-file", password)...); err != nil || strings.Contains(out, "sesame") {
+		t.Fatalf("%v: %s", err, out)
+	}
+	c := plainClient(t, p.Addr)
+	sameData(t, old, c)
+	if left := old.DBSize(t.Context()).Val(); left != keys {
+		t.Errorf("the Redis has %d of %d keys", left, keys)
+	}
+	if got := mustDo(t, c, "ACL", "DRYRUN", "ann", "SET", "b:1", "v"); got != "OK" {
+		t.Errorf("ann has lost her rights: %v", got)
+	}
+}
+
 // writeUntilFenced writes to lists until the Redis refuses it. The function that it returns waits for that, and returns how many
 // elements each list has got.
 func writeUntilFenced(t *testing.T, old *redis.Client) func() map[string]int {
@@ -212,7 +254,7 @@ func writeUntilFenced(t *testing.T, old *redis.Client) func() map[string]int {
 					return nil
 				})
 				if err != nil {
-					if !strings.Contains(err.Error(), "NOREPLICAS") && !strings.Contains(err.Error(), "EXECABORT") && !errors.Is(err, context.Canceled) {
+					if !isFenced(err) && !errors.Is(err, context.Canceled) {
 						t.Error(err)
 					}
 					break
@@ -299,8 +341,7 @@ func TestImportAnAOF(t *testing.T) {
 	old, p := redis.NewClient(&redis.Options{Addr: startRedis(t, "--appendonly", "yes", "--appendfsync", "always", "--dir", dir)}), serve(t, t.TempDir(), "--partitions", "3")
 	t.Cleanup(func() { _ = old.Close() })
 	fillRedis(t, old)
-	mustDo(t, old, "SET", "short", "v", "PX", 50)
-	mustDo(t, old, "PERSIST", "short")
+	mustDo(t, old, "EVAL", "redis.call('SET', 'short', 'v', 'PX', 1) return redis.call('PERSIST', 'short')", 0) // no key expires in a script
 	if out, err := run(t, "import", "--from", dir, "--dry-run"); err != nil || !strings.Contains(out, "Everything can come along") {
 		t.Errorf("%v: %s", err, out)
 	}

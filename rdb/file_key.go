@@ -18,14 +18,23 @@ type FileKey struct {
 // The types of values that only files have for us.
 const (
 	typeModule     = 7
+	typeArray      = 28
 	typeValkeyHash = 22 // fields with deadlines, as Valkey writes them. In a file of Redis it is something else.
 )
 
-// Module returns the name of the module that the value belongs to, or "". Such a value can't be restored without the module.
-func (k *FileKey) Module() string {
-	if k.kind != typeModule {
-		return ""
+// Foreign names the kind of a value that Parse does not read, in the plural. For all others it returns "".
+func (k *FileKey) Foreign() string {
+	switch k.kind {
+	case typeArray:
+		return "arrays"
+	case typeModule:
+		return "values of the module " + k.module()
 	}
+	return ""
+}
+
+// module returns the name of the module that the value belongs to.
+func (k *FileKey) module() string {
 	// The name has 9 characters of 6 bits. The 10 bits behind them are a version.
 	const characters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 	d := decoder{rest: k.value}

@@ -21,6 +21,7 @@ const (
 // shapes says what stands behind each type and code, so that a value can be taken out of a file without being understood:
 //
 //	s string   l length   1 to 8 that many bytes   i the 16 bytes of an ID   t score as text   m values of a module
+//	a an array of Redis 8.8
 //	*(...) a length, and as many times what stands in the brackets
 var shapes = [256]string{
 	String: "s", List: "*(s)", Set: "*(s)", Hash: "*(ss)", SortedSet: "*(s8)", typeSortedSetText: "*(st)", typeModule: "lm",
@@ -31,6 +32,7 @@ var shapes = [256]string{
 	typeStream3: "*(ss)llllllll" + "*(slll" + "*(i8l)" + "*(s88*(i)))",
 	typeStream4: "*(ss)llllllll" + "*(slll" + "*(i8l)" + "*(s88*(i)))" + producers,
 	typeStream5: "*(ss)llllllll" + "*(slll" + "*(i8l)" + "*(s88*(i))" + "*(i))" + producers,
+	typeArray:   "a",
 
 	typeLibrary: "s", opKeyMeta: "*(4m)", opSlot: "lll", opModuleAux: "lm", opIdle: "l", opFrequency: "1", opAux: "ss", opSizes: "ll",
 	opMillis: "8", opSeconds: "4", opDatabase: "l", opEnd: "",
@@ -63,6 +65,8 @@ func (f *FileReader) skip(shape string) {
 			}
 		case 'm':
 			f.skipModule()
+		case 'a':
+			f.skipArray()
 		case '*':
 			inner := brackets(shape[i+1:])
 			for n := f.length(); n > 0 && f.err == nil; n-- {
@@ -71,6 +75,23 @@ func (f *FileReader) skip(shape string) {
 			i += len(inner) + 2
 		default:
 			f.take(uint64(c - '0'))
+		}
+	}
+}
+
+// skipArray reads the number of elements, 1 and the place of the last insertion or 0, and for each element its index, its tag and its value.
+func (f *FileReader) skipArray() {
+	const tagInteger, tagFloat = 1, 2
+	n := f.length()
+	if f.length() != 0 {
+		f.length()
+	}
+	for ; n > 0 && f.err == nil; n-- {
+		f.length()
+		if tag := f.length(); tag == tagInteger || tag == tagFloat {
+			f.take(8)
+		} else {
+			f.skipString()
 		}
 	}
 }

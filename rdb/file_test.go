@@ -29,8 +29,8 @@ func readFile(t *testing.T, text string) (keys []string, f *rdb.FileReader, err 
 			return keys, f, nil
 		case err != nil:
 			return keys, f, err
-		case k.Module() != "":
-			keys = append(keys, fmt.Sprintf("%s of %s", k.Name, k.Module()))
+		case k.Foreign() != "":
+			keys = append(keys, fmt.Sprintf("%s: %s", k.Name, k.Foreign()))
 			continue
 		}
 		v, err := rdb.Parse(k.AppendPayload(nil))
@@ -70,7 +70,9 @@ func TestFilesOfAllVersions(t *testing.T) {
 			`1 k until 16000: string "v"|1 z until 0: type 5 ["m"] [1] []`},
 		{"Redis 6, with a script", "REDIS0009\xfa\x03lua\x08return 1\xfe\x00\xfb\x01\x00\x00\x01k\xc0\x07" + end, `0 k until 0: string "7"`},
 		{"what a module keeps", "REDIS0009\xf7\x05\x02\x02\x00\x07\x01m\x81\x45\xe2\x52\x38\xdf\x91\x2c\x03\x02\x07\x05\x01a\x04" + at + "\x00\x00\x01k\x01v" + end,
-			`m of ReJSON-RL|0 k until 0: string "v"`},
+			`m: values of the module ReJSON-RL|0 k until 0: string "v"`},
+		{"arrays of Redis 8.8", "REDIS0014\x1c\x01a\x02\x01\x01\x00\x03\x01x\x01\x02" + at + "\x1c\x01b\x01\x00\x07\x01" + at + "\x00\x01k\x01v" + end,
+			`a: arrays|b: arrays|0 k until 0: string "v"`},
 		{"Valkey 9, with a deadline of a field", "VALKEY080\x16\x01h\x02\x01a\x011" + "\xff\xff\xff\xff\xff\xff\xff\xff" + "\x01b\x012\x0a\x00\x00\x00\x00\x00\x00\x00" + end,
 			`0 h until 0: type 4 ["a" "1" "b" "2"] [] [0 10]`},
 		{"Redis 8.6, with an idempotent producer", "REDIS0013\x1a\x01s" + stream + "\x00" + producers + end,

@@ -47,6 +47,9 @@ func TestDeadlinesAreLater(t *testing.T) {
 		{"RESTORE k 0 v", "RESTORE k 0 v"},
 		{"RESTORE k 5 v ABSTTL", "RESTORE k 31536000000005 v ABSTTL"},
 		{"EXPIRE k", "EXPIRE k"},
+		{"MSETEX 2 a PX PX 1 PXAT 5", "MSETEX 2 a PX PX 1 PXAT 31536000000005"},
+		{"MSETEX", "MSETEX"},
+		{"INCREX k BYINT 1 PXAT 5", "INCREX k BYINT 1 PXAT 31536000000005"},
 		{"GETEX k PX 5", "GETEX k PX 31536000000005"},
 	} {
 		var args [][]byte

@@ -10,10 +10,10 @@ import (
 	"github.com/gomodule/redigo/redis"
 )
 
-// At most so many keys of a database are compared with their values, and for so long: programs wait meanwhile.
+// At most so many keys of a database are compared with their values, and all databases for so long: programs wait meanwhile.
 const (
-	mostSamples = 1000
-	mostTime    = 300 * time.Millisecond
+	maxSamples  = 1000
+	maxSampling = 200 * time.Millisecond
 )
 
 // Outcome says what has moved.
@@ -25,7 +25,8 @@ type Outcome struct {
 
 // Finish copies what a Redis does not tell its replicas, and compares the two. It must be called after Fence, when Run has ended.
 func (f *Follower) Finish() (*Outcome, error) {
-	for _, step := range []func() error{f.copyAgain, f.setEntriesRead, f.copyUsers} {
+	leftOut := len(f.behind) > 0 // keys, as no user has been copied yet
+	for _, step := range []func() error{f.copyAgain, f.finishGroups, f.copyUsers} {
 		if err := step(); err != nil {
 			return nil, err
 		}
@@ -39,14 +40,15 @@ func (f *Follower) Finish() (*Outcome, error) {
 		return nil, err
 	}
 	o := &Outcome{Behind: f.behind}
-	for database, there := range databasesOf(info) {
+	databases := databasesOf(info)
+	for database, there := range databases {
 		// Either side may still count keys past their deadline.
 		lasting, came := there.keys-there.expiring, here[database].keys-here[database].expiring
-		if lasting != came && len(f.behind) == 0 {
+		if lasting != came && !leftOut {
 			return nil, fmt.Errorf("database %d: the Redis has %d keys without a deadline, the node %d", database, lasting, came)
 		}
 		o.Keys += here[database].keys
-		n, err := f.sample(database, min(there.keys, mostSamples))
+		n, err := f.sample(database, min(there.keys, maxSamples), maxSampling/time.Duration(len(databases)))
 		if err != nil {
 			return nil, err
 		}
@@ -55,8 +57,8 @@ func (f *Follower) Finish() (*Outcome, error) {
 	return o, nil
 }
 
-// sample compares random keys of a database, up to that many.
-func (f *Follower) sample(database, most int) (compared int, err error) {
+// sample compares random keys of a database, up to that many and for that long.
+func (f *Follower) sample(database, keys int, within time.Duration) (compared int, err error) {
 	if _, err := f.asked.ask("SELECT", database); err != nil {
 		return 0, err
 	}
@@ -64,7 +66,7 @@ func (f *Follower) sample(database, most int) (compared int, err error) {
 		return 0, err
 	}
 	seen := map[string]bool{}
-	for began := time.Now(); len(seen) < most && time.Since(began) < mostTime; {
+	for began := time.Now(); len(seen) < keys && time.Since(began) < within; {
 		key, err := redis.String(f.asked.ask("RANDOMKEY"))
 		switch {
 		case errors.Is(err, redis.ErrNil):
@@ -86,9 +88,13 @@ func (f *Follower) sample(database, most int) (compared int, err error) {
 	return compared, nil
 }
 
+// counter is the type of a string that is a HyperLogLog. Its bytes may differ: a Redis notes its last estimate in them.
+const counter = "HyperLogLog"
+
 // looks are the commands whose replies are compared, by the type of a key. Of large values it is the beginning.
 var looks = map[string][][]any{
 	"string": {{"STRLEN"}, {"GETRANGE", 0, 1 << 20}},
+	counter:  {{"PFCOUNT"}},
 	"list":   {{"LLEN"}, {"LRANGE", 0, 1000}},
 	"hash":   {{"HLEN"}, {"HGETALL"}},
 	"set":    {{"SCARD"}, {"SMEMBERS"}},
@@ -96,8 +102,8 @@ var looks = map[string][][]any{
 	"stream": {{"XLEN"}, {"XRANGE", "-", "+", "COUNT", 1000}, {"XREVRANGE", "+", "-", "COUNT", 1}},
 }
 
-// mostUnordered is how many elements a hash or a set may have to be compared whole: they have no beginning.
-const mostUnordered = 10_000
+// maxUnordered is how many elements a hash or a set may have to be compared whole: they have no beginning.
+const maxUnordered = 10_000
 
 // same compares a key. It returns false for one that expires about now, or that can't come along.
 func (f *Follower) same(key string) (bool, error) {
@@ -106,7 +112,7 @@ func (f *Follower) same(key string) (bool, error) {
 	if err != nil || left == -2 || left >= 0 && left < soon {
 		return false, err
 	}
-	kind, err := redis.String(f.asked.ask("TYPE", key))
+	kind, err := f.typeOf(key)
 	if err != nil {
 		return false, err
 	}
@@ -123,11 +129,22 @@ func (f *Follower) same(key string) (bool, error) {
 		if a, b := flat(there, kind), flat(here, kind); a != b {
 			return false, fmt.Errorf("%v gives %.100s on the Redis, and %.100s on the node", look[0], a, b)
 		}
-		if n, is := there.(int64); is && n > mostUnordered && (kind == "hash" || kind == "set") {
+		if n, is := there.(int64); is && n > maxUnordered && (kind == "hash" || kind == "set") {
 			break
 		}
 	}
 	return looks[kind] != nil, nil
+}
+
+// typeOf returns the type of a key of the Redis.
+func (f *Follower) typeOf(key string) (string, error) {
+	kind, err := redis.String(f.asked.ask("TYPE", key))
+	if kind == "string" {
+		if _, refused := f.asked.ask("PFCOUNT", key); refused == nil {
+			return counter, nil
+		}
+	}
+	return kind, err
 }
 
 // flat returns a reply as text. The order of fields and members does not count.

@@ -30,13 +30,13 @@ type Group struct {
 
 // add counts a key.
 func (b Behind) add(kind string, key []byte) {
-	const mostExamples = 3
+	const maxExamples = 3
 	g := b[kind]
 	if g == nil {
 		g = new(Group)
 		b[kind] = g
 	}
-	if g.Count++; len(g.Examples) < mostExamples && !slices.Contains(g.Examples, string(key)) {
+	if g.Count++; len(g.Examples) < maxExamples && !slices.Contains(g.Examples, string(key)) {
 		g.Examples = append(g.Examples, string(key))
 	}
 }

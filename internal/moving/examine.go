@@ -46,9 +46,9 @@ func Examine(parts []Part, pattern string) (*Content, error) {
 }
 
 func (c *Content) addKey(k *rdb.FileKey, now int64) {
-	switch module := k.Module(); {
-	case module != "":
-		c.Behind.add("values of the module "+module, k.Name)
+	switch kind := k.Foreign(); {
+	case kind != "":
+		c.Behind.add(kind, k.Name)
 	case k.Deadline != 0 && k.Deadline <= now:
 		c.Expired++
 	default:

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"time"
 
 	"github.com/gomodule/redigo/redis"
 )
@@ -89,16 +90,31 @@ func (f *Follower) Fence() error {
 	if err := f.asked.fence(); err != nil {
 		return fmt.Errorf("have the Redis refuse writes: %w", err)
 	}
-	info, err := f.asked.info("replication")
+	offset, err := f.asked.offset()
 	if err != nil {
 		return err
 	}
+	r.endAt(offset)
+	time.AfterFunc(maxFenced, func() { r.to.fail(errLastWrites) }) // harmless once all is read
+	return nil
+}
+
+// maxFenced is how long programs wait for the last writes to come, as when the link breaks just then.
+const maxFenced = 30 * time.Second
+
+var errLastWrites = fmt.Errorf("the last writes of the Redis have not reached the node within %v", maxFenced)
+
+// offset returns how many bytes the Redis has had for its replicas.
+func (a *asked) offset() (int64, error) {
+	info, err := a.info("replication")
+	if err != nil {
+		return 0, err
+	}
 	offset, err := strconv.ParseInt(info["master_repl_offset"], 10, 64)
 	if err != nil {
-		return fmt.Errorf("learn how much the Redis has sent: %w", err)
+		return 0, fmt.Errorf("learn how much the Redis has sent: %w", err)
 	}
-	r.endAt(offset)
-	return nil
+	return offset, nil
 }
 
 // Unfence has the Redis take writes again.

@@ -11,9 +11,9 @@ import (
 // way. A Redis tells its replicas which keys have expired. So all deadlines are later by the time far until the last command was run.
 const far = 1000 * 365 * 24 * 3600 * 1000 // ms
 
-// later makes the deadlines in a command later. Commands about fields of hashes stay as they are.
+// later makes the deadline in a command later. Commands about fields of hashes stay as they are.
 func later(args [][]byte) {
-	switch name := bytes.ToUpper(args[0]); string(name) {
+	switch string(bytes.ToUpper(args[0])) {
 	case "PEXPIREAT", "PEXPIRE", "PSETEX":
 		add(args, 2, far)
 	case "EXPIREAT", "EXPIRE", "SETEX":
@@ -22,17 +22,24 @@ func later(args [][]byte) {
 		if len(args) > 2 && string(args[2]) != "0" {
 			add(args, 2, far)
 		}
-	case "SET", "GETEX":
-		for i := 2; i < len(args)-1; i++ {
-			if i == 2 && name[0] == 'S' {
-				continue // the value
-			}
-			switch string(bytes.ToUpper(args[i])) {
-			case "PXAT", "PX":
-				add(args, i+1, far)
-			case "EXAT", "EX":
-				add(args, i+1, far/1000)
-			}
+	case "GETEX", "INCREX":
+		laterInOptions(args, 2)
+	case "SET":
+		laterInOptions(args, 3)
+	case "MSETEX":
+		if keys, err := strconv.ParseUint(string(args[min(1, len(args)-1)]), 10, 30); err == nil {
+			laterInOptions(args, 2+2*int(keys))
+		}
+	}
+}
+
+func laterInOptions(args [][]byte, first int) {
+	for i := first; i < len(args)-1; i++ {
+		switch string(bytes.ToUpper(args[i])) {
+		case "PXAT", "PX":
+			add(args, i+1, far)
+		case "EXAT", "EX":
+			add(args, i+1, far/1000)
 		}
 	}
 }

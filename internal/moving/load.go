@@ -12,7 +12,7 @@ func (l *Loader) LoadKeys(parts []Part, pattern string) error {
 	now := time.Now().UnixMilli()
 	_, err := each(parts, visitor{
 		key: func(k *rdb.FileKey) error {
-			if k.Module() != "" || !matches(pattern, k) || k.Deadline != 0 && k.Deadline <= now {
+			if k.Foreign() != "" || !matches(pattern, k) || k.Deadline != 0 && k.Deadline <= now {
 				return nil
 			}
 			return l.putOf(k)
@@ -53,7 +53,7 @@ func (l *Loader) loadAll(parts []Part, h hooks) error {
 	p := &player{to: l.pipeline, hooks: h}
 	_, err := each(parts, visitor{
 		key: func(k *rdb.FileKey) error {
-			if k.Module() != "" {
+			if k.Foreign() != "" {
 				return h.behind(k)
 			}
 			if err := h.key(k); err != nil {
@@ -76,7 +76,7 @@ func (l *Loader) loadAll(parts []Part, h hooks) error {
 // putOf puts a key of a file.
 func (l *Loader) putOf(k *rdb.FileKey) error {
 	l.payload = k.AppendPayload(l.payload[:0])
-	if len(l.payload) > mostWhole {
+	if len(l.payload) > maxWhole {
 		value, err := rdb.Parse(l.payload)
 		if err != nil {
 			return fmt.Errorf("key %q: %w", k.Name, err)

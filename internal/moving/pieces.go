@@ -2,14 +2,13 @@ package moving
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/millrace-io/millrace/rdb"
 )
 
-// A value above mostWhole comes in pieces of about pieceBytes: the node answers nobody else while it takes one command.
+// A value above maxWhole comes in pieces of about pieceBytes: the node answers nobody else while it takes one command.
 const (
-	mostWhole  = 4 << 20
+	maxWhole   = 4 << 20
 	pieceBytes = 64 << 10
 )
 
@@ -99,59 +98,22 @@ func (l *Loader) putElements(name string, c *rdb.Collection) error {
 	return nil
 }
 
-// putStream puts the entries of a stream, then what its groups know.
-func (l *Loader) putStream(name string, s *rdb.Stream) (err error) {
+// putStream puts the groups of a stream, then its entries. No command but RESTORE could make an entry pending that was deleted.
+func (l *Loader) putStream(name string, s *rdb.Stream) error {
+	err := l.do(name, "RESTORE", name, 0, s.GroupsPayload())
+	var args []any
 	s.EachEntry(func(e rdb.Entry) {
-		if err == nil && !e.Deleted {
-			err = l.do(name, "XADD", slices.Insert(toAny(e.Fields), 0, any(name), any(e.ID.String()))...)
+		if err != nil || e.Deleted {
+			return
 		}
+		args = append(args[:0], name, e.ID.String())
+		for _, field := range e.Fields {
+			args = append(args, field)
+		}
+		err = l.do(name, "XADD", args...)
 	})
 	if err != nil {
 		return err
 	}
-	if err := l.do(name, "XSETID", name, s.LastID.String(), "ENTRIESADDED", s.EntriesAdded, "MAXDELETEDID", s.MaxDeletedID.String()); err != nil {
-		return err
-	}
-	if s.IDMPDuration > 0 {
-		if err := l.do(name, "XCFGSET", name, "IDMP-DURATION", s.IDMPDuration, "IDMP-MAXSIZE", s.IDMPMaxSize); err != nil {
-			return err
-		}
-	}
-	for _, r := range s.Remembered {
-		if err := l.do(name, "XIDMPRECORD", name, r.Producer, r.ID, r.Entry.String()); err != nil {
-			return err
-		}
-	}
-	for _, g := range s.Groups {
-		if err := l.putGroup(name, g); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (l *Loader) putGroup(name string, g rdb.Group) error {
-	args := []any{"CREATE", name, g.Name, g.LastID.String()}
-	if g.Read >= 0 {
-		args = append(args, "ENTRIESREAD", g.Read)
-	}
-	if err := l.do(name, "XGROUP", args...); err != nil {
-		return err
-	}
-	for _, c := range g.Consumers {
-		if err := l.do(name, "XGROUP", "CREATECONSUMER", name, g.Name, c.Name); err != nil {
-			return err
-		}
-	}
-	for _, p := range g.Pending {
-		if err := l.do(name, "XCLAIM", name, g.Name, g.Consumers[p.Consumer].Name, 0, p.ID.String(), "TIME", p.Time, "RETRYCOUNT", p.Count, "FORCE", "JUSTID"); err != nil {
-			return err
-		}
-	}
-	for _, p := range g.Released {
-		if err := l.do(name, "XNACK", name, g.Name, "SILENT", "IDS", 1, p.ID.String(), "RETRYCOUNT", p.Count, "FORCE"); err != nil {
-			return err
-		}
-	}
-	return nil
+	return l.do(name, "XSETID", name, s.LastID.String(), "ENTRIESADDED", s.EntriesAdded, "MAXDELETEDID", s.MaxDeletedID.String())
 }

@@ -10,8 +10,8 @@ import (
 
 // Bounds for what a pipeline has sent and the node has not answered yet.
 const (
-	mostSent  = 1 << 14
-	mostBytes = 32 << 20
+	maxSent  = 1 << 14
+	maxBytes = 32 << 20
 )
 
 // pipeline sends commands to a node without waiting for the reply to each. One goroutine may send.
@@ -37,7 +37,7 @@ type command struct {
 
 // newPipeline begins a pipeline. Its goroutine ends after close.
 func newPipeline(conn redis.Conn) *pipeline {
-	p := &pipeline{conn: conn, sent: make(chan command, mostSent)}
+	p := &pipeline{conn: conn, sent: make(chan command, maxSent)}
 	p.settled.L = &p.mu
 	go func() {
 		for c := range p.sent {
@@ -82,7 +82,7 @@ func (p *pipeline) failure() error {
 
 // send sends a command of about that many bytes. It waits while too much is without a reply.
 func (p *pipeline) send(c command, name string, args ...any) error {
-	if err := p.waitFor(func() bool { return p.flying < mostSent && p.bytes < mostBytes }); err != nil {
+	if err := p.waitFor(func() bool { return p.flying < maxSent && p.bytes < maxBytes }); err != nil {
 		return err
 	}
 	if err := p.conn.Send(name, args...); err != nil {
@@ -92,7 +92,7 @@ func (p *pipeline) send(c command, name string, args ...any) error {
 	p.flying++
 	p.bytes += c.size
 	p.mu.Unlock()
-	p.sent <- c // has room, as fewer than mostSent are without a reply
+	p.sent <- c // has room, as fewer than maxSent are without a reply
 	return nil
 }
 

@@ -132,9 +132,9 @@ func (r *replica) introduce(l *link) error {
 	return fmt.Errorf("%w: it answers PSYNC with %q", errRefused, reply)
 }
 
-// acknowledge says each second how far we are. A Redis begins to send commands only after that, and drops replicas that are silent.
+// acknowledge says again and again how far we are. A Redis begins to send commands only after that, and drops replicas that are silent.
 func (r *replica) acknowledge(l *link, stop <-chan struct{}) {
-	each := time.NewTicker(time.Second)
+	each := time.NewTicker(100 * time.Millisecond)
 	defer each.Stop()
 	for {
 		select {

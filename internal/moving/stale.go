@@ -25,11 +25,11 @@ func (f *Follower) hooks() hooks {
 		},
 		behind: func(k *rdb.FileKey) error {
 			if !f.leaveOut {
-				return fmt.Errorf("the key %q belongs to the module %s, and can't come along: --dry-run shows all such keys, --leave-out leaves them behind", k.Name, k.Module())
+				return fmt.Errorf("%s can't come along, like the key %q: --dry-run shows all such keys, --leave-out leaves them behind", k.Foreign(), k.Name)
 			}
 			f.mu.Lock()
 			defer f.mu.Unlock()
-			f.behind.add("values of the module "+k.Module(), k.Name)
+			f.behind.add(k.Foreign(), k.Name)
 			return nil
 		},
 		command: func(c played) {
@@ -38,6 +38,8 @@ func (f *Follower) hooks() hooks {
 				f.noteKeys(f.groups, c)
 			case "HPEXPIREAT", "HEXPIREAT", "HPEXPIRE", "HEXPIRE", "HSETEX", "HGETEX":
 				f.noteKeys(f.again, c)
+			case "RENAME", "RENAMENX", "COPY":
+				f.passNotes(c)
 			}
 		},
 		refused: f.refused,
@@ -48,6 +50,17 @@ func (f *Follower) note(in map[place]bool, database int, key string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	in[place{database, key}] = true
+}
+
+// passNotes notes the second key of a command where its first one is noted.
+func (f *Follower) passNotes(c played) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, in := range []map[place]bool{f.again, f.groups} {
+		if len(c.args) > 2 && in[place{c.database, string(c.args[1])}] {
+			in[place{c.database, string(c.args[2])}] = true
+		}
+	}
 }
 
 // noteKeys notes the keys of a command that Millrace has.
@@ -118,30 +131,4 @@ func (l *Loader) del(k place) error {
 		return err
 	}
 	return l.send(command{}, "DEL", k.key)
-}
-
-// setEntriesRead tells the groups of streams how many entries they have read.
-func (f *Follower) setEntriesRead() error {
-	for k := range f.groups {
-		if _, err := f.asked.ask("SELECT", k.database); err != nil {
-			return err
-		}
-		groups, err := redis.Values(f.asked.ask("XINFO", "GROUPS", k.key))
-		if err != nil {
-			continue // the stream is gone
-		}
-		for _, group := range groups {
-			facts, err := redis.StringMap(group, nil)
-			if err != nil || facts["entries-read"] == "" { // unknown, or a Redis before 7.0
-				continue
-			}
-			if err := f.node.use(k.database); err != nil {
-				return err
-			}
-			if err := f.node.send(command{}, "XGROUP", "SETID", k.key, facts["name"], facts["last-delivered-id"], "ENTRIESREAD", facts["entries-read"]); err != nil {
-				return err
-			}
-		}
-	}
-	return f.node.wait()
 }
