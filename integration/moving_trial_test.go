@@ -1,0 +1,250 @@
+package integration
+
+import (
+	"bytes"
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+var moveDuration = flag.Duration("move-duration", time.Minute, "how long the programs of TestMoveUnderLoad work, half of it on each side")
+
+// eachRedis runs a test with the machine's Redis, and with those in OTHER_REDIS: paths of programs, as in PATH.
+func eachRedis(t *testing.T, test func(t *testing.T, program, version string)) {
+	trial(t)
+	others := filepath.SplitList(os.Getenv("OTHER_REDIS"))
+	if len(others) == 0 {
+		t.Skip("OTHER_REDIS names no newer Redis")
+	}
+	for _, program := range append(others, tool(t, "redis-server")) {
+		out, err := exec.Command(program, "--version").Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		version := regexp.MustCompile(`v=(\S+)`).FindStringSubmatch(string(out))[1]
+		if strings.HasPrefix(string(out), "Valkey") {
+			version = "valkey"
+		}
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			test(t, program, version)
+		})
+	}
+}
+
+// Each version loads the file that is made for it, and answers as the node does. What it saves then comes back whole.
+func TestMoveToEachRedisAndBack(t *testing.T) {
+	eachRedis(t, func(t *testing.T, program, version string) {
+		p, c := mixedNode(t)
+		if strings.HasPrefix(version, "8.8") {
+			mustDo(t, c, "XNACK", "large:stream", "crew", "FAIL", "IDS", 1, "7-1")
+		}
+		mustDo(t, c, "XGROUP", "CREATE", "set ahead", "g", "0", "MKSTREAM", "ENTRIESREAD", 5)
+		dir := t.TempDir()
+		file := filepath.Join(dir, "dump.rdb")
+		out, err := run(t, "export", "--addr", p.Addr, "--to", file, "--for", version)
+		if err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		changed := []string{"set ahead"}
+		if version == "valkey" { // it knows deadlines of fields, but not in a form of Redis
+			changed = append(changed, "{m}hash:")
+		}
+		old := plainClient(t, startRedisOf(t, program, "--dir", dir))
+		sameData(t, old, c, changed...)
+
+		if old.Do(t.Context(), "ARSET", "array", 7, "text", 1, 0.5, strings.Repeat("long", 9)).Err() == nil {
+			mustDo(t, old, "ARINSERT", "array:2", "x")
+			mustDo(t, old, "SAVE")
+			if out, err := run(t, "import", "--from", file, "--dry-run"); err != nil || !strings.Contains(out, "2 arrays") {
+				t.Errorf("%v: %s", err, out)
+			}
+		}
+		mustDo(t, old, "SAVE")
+		back := serve(t, t.TempDir())
+		if out, err := run(t, "import", "--from", dir, "--addr", back.Addr, "--leave-out"); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		sameData(t, old, plainClient(t, back.Addr), "array")
+	})
+}
+
+// BullMQ, workers on a stream and mixed commands go on while the link is cut at random. In the middle they change over.
+func TestMoveUnderLoad(t *testing.T) {
+	eachRedis(t, func(t *testing.T, program, _ string) {
+		programs := installNode(t, otherPrograms)
+		addr := startRedisOf(t, program, "--repl-diskless-sync-delay", "0", "--repl-backlog-size", "256mb")
+		old, p := plainClient(t, addr), serve(t, t.TempDir(), "--partitions", "3")
+		r := rand.New(rand.NewPCG(startSeed(t), 0))
+		mustDo(t, old, "XGROUP", "CREATE", "{o}orders", "crew", "0", "MKSTREAM")
+		orders, jobs := new(orderBook), &bullRun{t: t, programs: programs}
+		jobs.start(addr)
+		ordered, mixed := orders.work(t.Context(), t, old), mixUntilFenced(t, old, rand.New(rand.NewPCG(startSeed(t), 1)))
+
+		link := newCutter(t, addr)
+		cmd := exec.CommandContext(t.Context(), binary, "import", "--from", "redis://"+link.Addr().String(), "--addr", p.Addr)
+		enter, said := startTalking(t, cmd)
+		said.waitFor("in step")
+		for end := time.Now().Add(*moveDuration / 2); time.Now().Before(end); {
+			<-time.After(time.Duration(r.Int64N(int64(*moveDuration / 10))))
+			link.cut()
+			said.waitFor("The link is back")
+		}
+		fmt.Fprintln(enter)
+		if err := said.end(cmd); err != nil {
+			t.Fatalf("%v: %s", err, said)
+		}
+		t.Log(regexp.MustCompile(`Everything has moved.*`).FindString(said.String()))
+		<-mixed
+		ordered.Wait()
+		jobs.kill()
+		c := plainClient(t, p.Addr)
+		sameData(t, old, c)
+
+		jobs.start(p.Addr)
+		rest, stop := context.WithTimeout(t.Context(), *moveDuration/2)
+		defer stop()
+		orders.work(rest, t, c).Wait()
+		orders.check(t, c)
+		jobs.finish()
+	})
+}
+
+// orderBook has orders added to a stream. Workers book each in one step with its acknowledgement.
+type orderBook struct{ added int }
+
+// work goes on until ctx ends or the server refuses writes.
+func (o *orderBook) work(ctx context.Context, t *testing.T, c *redis.Client) *sync.WaitGroup {
+	all := new(sync.WaitGroup)
+	repeat := func(step func() error) {
+		all.Go(func() {
+			var err error
+			for ctx.Err() == nil && err == nil {
+				err = step()
+			}
+			if err != nil && !isFenced(err) {
+				t.Error(err)
+			}
+		})
+	}
+	repeat(func() error {
+		<-time.After(time.Millisecond)
+		err := c.Do(context.Background(), "XADD", "{o}orders", "*", "n", o.added).Err()
+		if err == nil {
+			o.added++
+		}
+		return err
+	})
+	for _, worker := range []string{"w1", "w2", "w3"} {
+		repeat(func() error {
+			_, err := book(c, worker, ">")
+			return err
+		})
+	}
+	return all
+}
+
+// book has a worker take orders, and returns their number. It leaves each hundredth pending until it reads its history.
+func book(c *redis.Client, worker, from string) (int, error) {
+	ctx := context.Background()
+	read, err := c.XReadGroup(ctx, &redis.XReadGroupArgs{Group: "crew", Consumer: worker, Streams: []string{"{o}orders", from}, Count: 10, Block: 100 * time.Millisecond}).Result()
+	if err == redis.Nil {
+		return 0, nil
+	} else if err != nil {
+		return 0, err
+	}
+	_, err = c.TxPipelined(ctx, func(tx redis.Pipeliner) error {
+		for _, m := range read[0].Messages {
+			if n := m.Values["n"].(string); from != ">" || !strings.HasSuffix(n, "00") {
+				tx.HIncrBy(ctx, "{o}booked", n, 1)
+				tx.XAck(ctx, "{o}orders", "crew", m.ID)
+			}
+		}
+		return nil
+	})
+	return len(read[0].Messages), err
+}
+
+// check has the workers finish. Then the stream has each order in its place, and each is booked once.
+func (o *orderBook) check(t *testing.T, c *redis.Client) {
+	for _, read := range [][2]string{{"w1", ">"}, {"w1", "0"}, {"w2", "0"}, {"w3", "0"}} {
+		for n, err := 1, error(nil); n > 0; {
+			if n, err = book(c, read[0], read[1]); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	entries, booked := c.XRange(t.Context(), "{o}orders", "-", "+").Val(), c.HGetAll(t.Context(), "{o}booked").Val()
+	if len(entries) != o.added || len(booked) != o.added {
+		t.Fatalf("of %d orders %d are there, and %d are booked", o.added, len(entries), len(booked))
+	}
+	for i, m := range entries {
+		if n := strconv.Itoa(i); m.Values["n"] != n || booked[n] != "1" {
+			t.Fatalf("entry %d is order %v, which was booked %s times", i, m.Values["n"], booked[n])
+		}
+	}
+	t.Logf("%d orders", o.added)
+}
+
+// bullRun is a program with BullMQ, which is started anew with each server.
+type bullRun struct {
+	t        *testing.T
+	programs string
+	cmd      *exec.Cmd
+	in       io.Writer
+	out      bytes.Buffer
+}
+
+func (b *bullRun) start(addr string) {
+	host, port, _ := net.SplitHostPort(addr)
+	c := plainClient(b.t, addr)
+	count := func() string { return c.Get(b.t.Context(), "{bull}:jobs:id").Val() }
+	before := count()
+	b.cmd = exec.CommandContext(b.t.Context(), "node", "bullmq-moving.mjs", strconv.Itoa(strings.Count(b.out.String(), "added")), host, port)
+	b.cmd.Dir, b.cmd.Stdout = b.programs, &b.out
+	b.in, _ = b.cmd.StdinPipe() // it fails only after Start
+	if err := b.cmd.Start(); err != nil {
+		b.t.Fatal(err)
+	}
+	eventually(b.t, "BullMQ adds jobs", func() bool { return count() != before })
+}
+
+func (b *bullRun) kill() {
+	_ = b.cmd.Process.Kill()
+	_ = b.cmd.Wait()
+}
+
+// finish waits for the last job. All have run once and in their order, but for the one that the worker had at the change: it runs again.
+func (b *bullRun) finish() {
+	fmt.Fprintln(b.in)
+	if err := b.cmd.Wait(); err != nil {
+		b.t.Fatal(err)
+	}
+	added, last, again := strings.Count(b.out.String(), "added"), -1, 0
+	done := map[int]bool{}
+	for _, line := range regexp.MustCompile(`done (\d+)`).FindAllStringSubmatch(b.out.String(), -1) {
+		n, _ := strconv.Atoi(line[1])
+		if done[n] = true; n <= last {
+			again++
+		}
+		last = max(last, n)
+	}
+	if added == 0 || len(done) != added || again > 1 {
+		b.t.Errorf("of %d jobs %d have run, %d of them again or late", added, len(done), again)
+	}
+	b.t.Logf("%d jobs, %d again", added, again)
+}
