@@ -20,6 +20,7 @@ func cases() []*testCase {
 	all = append(all, memoryCases()...)
 	all = append(all, restartCases()...)
 	all = append(all, backupCases()...)
+	all = append(all, moveCases()...)
 	all = append(all, jetstreamCases()...)
 	all = append(all, apiCases()...)
 	all = append(all, followCases()...)
