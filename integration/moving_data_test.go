@@ -28,6 +28,7 @@ MSETEX 2 {m}text:K N {m}text:K N EX 7200
 RENAME {m}text:K {m}text:K
 COPY {m}text:K {m}text:K REPLACE
 SETBIT {m}bits:K N 1
+SET soon:K N EX 100
 SET brief:K N PX 5
 INCR brief:counted
 PEXPIRE brief:counted 3

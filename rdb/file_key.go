@@ -2,6 +2,7 @@ package rdb
 
 import (
 	"encoding/binary"
+	"math"
 )
 
 // FileKey is a key in a file.
@@ -49,6 +50,17 @@ func (k *FileKey) module() string {
 // FieldsExpire reports whether the value is a hash some of whose fields have deadlines.
 func (k *FileKey) FieldsExpire() bool {
 	return k.kind == byte(HashWithExpiry) || k.kind == typeHashPackEx || k.valkey && k.kind == typeValkeyHash
+}
+
+// Size returns how many bytes the value has in the file.
+func (k *FileKey) Size() int { return len(k.value) }
+
+// Value reads the value. Unlike Parse it unpacks any number of bytes: the caller has chosen the file. The Value may alias the key.
+func (k *FileKey) Value() (Value, error) {
+	if k.valkey && k.kind == typeValkeyHash {
+		return Parse(k.AppendPayload(nil))
+	}
+	return parseValue(k.kind, k.value, math.MaxInt)
 }
 
 // AppendPayload appends to b, which must be empty, the payload that DUMP would return for the key.

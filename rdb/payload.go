@@ -74,8 +74,13 @@ func Parse(b []byte) (Value, error) {
 	if b[0] >= typeStream4 && !isNew {
 		return Value{}, ErrFormat // as older programs say
 	}
-	d := &decoder{rest: b[1:], unpack: maxUnpacked}
-	v, known := d.value(b[0])
+	return parseValue(b[0], b[1:], maxUnpacked)
+}
+
+// parseValue reads a value that is all of b. LZF may unpack so many bytes.
+func parseValue(kind byte, b []byte, unpack int) (Value, error) {
+	d := &decoder{rest: b, unpack: unpack}
+	v, known := d.value(kind)
 	if !known || d.failed || len(d.rest) > 0 {
 		return Value{}, ErrFormat
 	}

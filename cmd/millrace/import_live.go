@@ -131,9 +131,10 @@ func (i *importing) follow(f *moving.Follower) error {
 			return err
 		case <-i.enter():
 		}
-		if err := i.untilInStep(f, ended); err != nil { // it may have fallen behind, or begun again
-			return err
-		}
+	}
+	f.Prepare()
+	if err := i.untilInStep(f, ended); err != nil {
+		return err
 	}
 	began := time.Now()
 	err := f.Fence()

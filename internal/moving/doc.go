@@ -12,7 +12,7 @@
 //  1. Of a source only one value is in memory, and what the node has not answered yet.
 //  2. Commands reach the node in the order of the Redis. Each is sent once: when the link to the Redis breaks, the spool goes on with
 //     the next byte. When the node can't be reached any more, the import ends.
-//  3. As long as commands come, no key expires on the node (later.go).
+//  3. As long as commands come, no key expires on the node (later.go, settle.go).
 //  4. The Redis is read as fast as it sends, however slow the node is.
 //  5. After Fence the Redis takes no writes until Unfence. What a replica is not told is copied then (stale.go).
 //

@@ -6,9 +6,6 @@ import (
 	"io"
 	"sync"
 	"sync/atomic"
-
-	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/commands/control"
 )
 
 // Follower copies a running Redis into an empty node, and then runs there each command that changes the Redis.
@@ -17,8 +14,8 @@ type Follower struct {
 	asked    *asked
 	node     *Loader
 	tell     func(string)
-	table    *commands.Table
 	fenced   atomic.Bool
+	rounds   atomic.Int32 // of settling, that Prepare has asked for and that are not over
 	leaveOut bool
 
 	mu      sync.Mutex // covers what follows
@@ -51,7 +48,7 @@ func Follow(ctx context.Context, old *Old, node *Loader, leaveOut bool, tell fun
 	if err := asked.hasAll(); err != nil {
 		return nil, errors.Join(err, asked.close())
 	}
-	return &Follower{old: old, node: node, leaveOut: leaveOut, tell: tell, asked: asked, table: control.NewTable()}, nil
+	return &Follower{old: old, node: node, leaveOut: leaveOut, tell: tell, asked: asked}, nil
 }
 
 // Close ends the connection to the Redis for ordinary commands.
@@ -101,16 +98,32 @@ func (f *Follower) idle(r *replica) {
 	if r.snapshot.Load() == 0 {
 		return
 	}
+	if f.rounds.Load() > 0 {
+		if err := f.node.settleEarly(); err != nil {
+			r.to.fail(err)
+			return
+		}
+		f.rounds.Add(-1)
+		r.to.nudge()
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.inStep = true
+}
+
+// Prepare has Run do what need not wait for the fence. The node is not in step until that is done. Fence must follow soon.
+func (f *Follower) Prepare() {
+	f.rounds.Store(3) // each has the keys that were written during the one before
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.replica.to.nudge()
 }
 
 // State is how far a Follower is.
 type State struct {
 	Sent    int64 // bytes that the Redis has sent
 	Waiting int64 // bytes of them that the node has still to take
-	InStep  bool  // the node has once had all
+	InStep  bool  // the node has once had all, and is not being prepared
 }
 
 // State returns how far the copying is.
@@ -121,5 +134,5 @@ func (f *Follower) State() State {
 		return State{}
 	}
 	sent, waiting := f.replica.to.sizes()
-	return State{sent, waiting, f.inStep}
+	return State{sent, waiting, f.inStep && f.rounds.Load() == 0}
 }

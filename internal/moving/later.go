@@ -3,12 +3,10 @@ package moving
 import (
 	"bytes"
 	"strconv"
-
-	"github.com/gomodule/redigo/redis"
 )
 
 // While commands of a Redis are run here, its keys must not expire: a command that prolongs the life of a key may still be on its
-// way. A Redis tells its replicas which keys have expired. So all deadlines are later by the time far until the last command was run.
+// way. A Redis tells its replicas which keys have expired. So all deadlines are later by the time far, until they are settled (settle.go).
 const far = 1000 * 365 * 24 * 3600 * 1000 // ms
 
 // later makes the deadline in a command later. Commands about fields of hashes stay as they are.
@@ -52,78 +50,4 @@ func add(args [][]byte, i int, by int64) {
 	if n, err := strconv.ParseInt(string(args[i]), 10, 64); err == nil {
 		args[i] = strconv.AppendInt(nil, n+by, 10)
 	}
-}
-
-// settleAll gives all keys their own deadlines.
-func (p *pipeline) settleAll() error {
-	databases, err := p.databases()
-	for database, size := range databases {
-		if size.expiring == 0 || err != nil {
-			continue
-		}
-		if err = p.use(database); err == nil {
-			err = p.settle()
-		}
-	}
-	return err
-}
-
-// settle does it for the selected database.
-func (p *pipeline) settle() error {
-	cursor := "0"
-	for {
-		var names []string
-		err := p.ask(func(reply any) (err error) {
-			parts, err := redis.Values(reply, nil)
-			if err == nil {
-				_, err = redis.Scan(parts, &cursor, &names)
-			}
-			return err
-		}, "SCAN", cursor, "COUNT", 10000)
-		if err != nil {
-			return err
-		}
-		if err := p.settleKeys(names); err != nil || cursor == "0" {
-			return err
-		}
-	}
-}
-
-func (p *pipeline) settleKeys(names []string) error {
-	deadlines := make([]int64, len(names))
-	for i, name := range names {
-		then := func(reply any, err error) error {
-			deadlines[i], err = redis.Int64(reply, err)
-			return err
-		}
-		if err := p.send(command{then: then}, "PEXPIRETIME", name); err != nil {
-			return err
-		}
-	}
-	if err := p.wait(); err != nil {
-		return err
-	}
-	for i, name := range names {
-		if deadlines[i] <= far {
-			continue
-		}
-		if err := p.send(command{}, "PEXPIREAT", name, max(deadlines[i]-far, 1)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// ask sends a command, and waits for its reply.
-func (p *pipeline) ask(take func(reply any) error, name string, args ...any) error {
-	then := func(reply any, err error) error {
-		if err != nil {
-			return err
-		}
-		return take(reply)
-	}
-	if err := p.send(command{then: then}, name, args...); err != nil {
-		return err
-	}
-	return p.wait()
 }

@@ -50,7 +50,8 @@ func (l *Loader) LoadAll(parts []Part, refused func(name string, err error) erro
 }
 
 func (l *Loader) loadAll(parts []Part, h hooks) error {
-	p := &player{to: l.pipeline, hooks: h}
+	l.postponed = postponed{}
+	p := &player{to: l, hooks: h}
 	_, err := each(parts, visitor{
 		key: func(k *rdb.FileKey) error {
 			if k.Foreign() != "" {
@@ -70,14 +71,13 @@ func (l *Loader) loadAll(parts []Part, h hooks) error {
 	if err != nil {
 		return err
 	}
-	return l.settleAll()
+	return l.settleLast()
 }
 
 // putOf puts a key of a file.
 func (l *Loader) putOf(k *rdb.FileKey) error {
-	l.payload = k.AppendPayload(l.payload[:0])
-	if len(l.payload) > maxWhole {
-		value, err := rdb.Parse(l.payload)
+	if k.Size() > maxWhole {
+		value, err := k.Value()
 		if err != nil {
 			return fmt.Errorf("key %q: %w", k.Name, err)
 		}
@@ -85,6 +85,7 @@ func (l *Loader) putOf(k *rdb.FileKey) error {
 			return l.putPieces(k.Database, string(k.Name), k.Deadline, value)
 		}
 	}
+	l.payload = k.AppendPayload(l.payload[:0])
 	return l.Put(k.Database, string(k.Name), k.Deadline, l.payload)
 }
 

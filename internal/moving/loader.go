@@ -10,8 +10,9 @@ import (
 // Loader puts keys into a node.
 type Loader struct {
 	*pipeline
-	replace bool
-	payload []byte // of the last key
+	replace   bool
+	payload   []byte // of the last key
+	postponed postponed
 
 	done  int // keys that were put
 	there int // keys that the node had

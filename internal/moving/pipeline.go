@@ -115,6 +115,20 @@ func (p *pipeline) waitFor(holds func() bool) error {
 // wait waits until everything is answered.
 func (p *pipeline) wait() error { return p.waitFor(func() bool { return p.flying == 0 }) }
 
+// ask sends a command, and waits for its reply.
+func (p *pipeline) ask(take func(reply any) error, name string, args ...any) error {
+	then := func(reply any, err error) error {
+		if err != nil {
+			return err
+		}
+		return take(reply)
+	}
+	if err := p.send(command{then: then}, name, args...); err != nil {
+		return err
+	}
+	return p.wait()
+}
+
 // use selects a database.
 func (p *pipeline) use(database int) error {
 	if database == p.database {

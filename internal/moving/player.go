@@ -3,11 +3,14 @@ package moving
 import (
 	"strconv"
 	"strings"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/commands/control"
 )
 
 // player runs the commands of a Redis on the node, in their order.
 type player struct {
-	to       *pipeline
+	to       *Loader
 	database int
 	inMulti  bool
 	queued   []played // since MULTI
@@ -21,6 +24,18 @@ type played struct {
 }
 
 func (p played) name() string { return strings.ToUpper(string(p.args[0])) }
+
+// keys returns the keys of a command that Millrace has.
+func (p played) keys() (keys []place) {
+	known, err := control.NewTable().Find(p.args)
+	if err != nil {
+		return nil
+	}
+	for _, k := range new(commands.Keys).Of(known, p.args) {
+		keys = append(keys, place{p.database, string(p.args[k.Index])})
+	}
+	return keys
+}
 
 // size is about how many bytes the command has.
 func (p played) size() (n int) {
@@ -62,6 +77,7 @@ func (p *player) run(c played) error {
 	if err := p.to.use(c.database); err != nil {
 		return err
 	}
+	p.to.postponed.note(c)
 	then := func(_ any, err error) error {
 		if err != nil {
 			return p.refused(c, err)

@@ -23,6 +23,7 @@ type spool struct {
 	end     int64 // where Read returns io.EOF; -1: nowhere yet
 	err     error // what Read returns; nil: what was written
 	closed  bool
+	nudged  bool // idle is to be called again
 }
 
 type segment struct {
@@ -63,13 +64,15 @@ func (s *spool) Read(b []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	waits := func() bool { return s.read == s.written && !s.ended() && s.err == nil }
-	if waits() && s.idle != nil {
-		s.mu.Unlock()
-		s.idle()
-		s.mu.Lock()
-	}
 	for waits() {
-		s.changed.Wait()
+		if s.nudged = false; s.idle != nil {
+			s.mu.Unlock()
+			s.idle()
+			s.mu.Lock()
+		}
+		for waits() && !s.nudged {
+			s.changed.Wait()
+		}
 	}
 	switch {
 	case s.err != nil:
@@ -90,6 +93,14 @@ func (s *spool) Read(b []byte) (int, error) {
 		s.files, s.from = s.files[1:], 0
 	}
 	return n, err
+}
+
+// nudge has a Read that waits call idle again.
+func (s *spool) nudge() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.nudged = true
+	s.changed.Broadcast()
 }
 
 // ended reports whether the end is set and reached. What came just before it was set may have been read, too.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/gomodule/redigo/redis"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/rdb"
 )
 
@@ -65,13 +64,9 @@ func (f *Follower) passNotes(c played) {
 
 // noteKeys notes the keys of a command that Millrace has.
 func (f *Follower) noteKeys(in map[place]bool, c played) bool {
-	known, err := f.table.Find(c.args)
-	if err != nil {
-		return false
-	}
-	keys := new(commands.Keys).Of(known, c.args)
+	keys := c.keys()
 	for _, k := range keys {
-		f.note(in, c.database, string(c.args[k.Index]))
+		f.note(in, k.database, k.key)
 	}
 	return len(keys) > 0
 }
