@@ -12,22 +12,19 @@ import (
 // flight is a message in flight: this member holds it.
 type flight struct {
 	*Delivery
-	lane      *lane
-	runs      bool // its handler is running
-	over      bool // its handler has succeeded, or it will become a dead letter
-	succeeded bool // counted in session.succeeded
-	lost      bool // this member does not hold it any more
-	failures  int  // in a row, including those that do not count as attempts
+	lane      *lane // nil: it has no key, and waits for no other message
+	runs      bool  // its handler is running
+	over      bool  // its handler has succeeded, or it will become a dead letter
+	succeeded bool  // counted in session.succeeded
+	lost      bool  // this member does not hold it any more
+	failures  int   // in a row, including those that do not count as attempts
 	at        time.Time
 	cancel    context.CancelCauseFunc
 	cause     error // of a dead letter
 }
 
-// laneID identifies a lane: the messages of a topic with the same key. A message without a key has a lane of its own.
-type laneID struct {
-	topic, key string
-	receipt    any
-}
+// laneID identifies a lane: the messages of a topic with the same key.
+type laneID struct{ topic, key string }
 
 // lane holds messages in their order. Only the first one runs.
 type lane struct {
@@ -60,18 +57,19 @@ func (s *session) take(ds []*Delivery, now time.Time) {
 			s.unsettled.acks = append(s.unsettled.acks, f)
 			continue
 		}
-		id := laneID{topic: d.Topic, key: d.Key}
+		s.held[d.Receipt] = f
+		s.renewals.add(f, now)
 		if d.Key == "" {
-			id.receipt = d.Receipt
+			s.ready = append(s.ready, f)
+			continue
 		}
+		id := laneID{d.Topic, d.Key}
 		l := s.lanes[id]
 		if l == nil {
 			l = &lane{id: id}
 			s.lanes[id] = l
 		}
 		f.lane, l.flights = l, append(l.flights, f)
-		s.held[d.Receipt] = f
-		s.renewals.add(f, now)
 		if len(l.flights) == 1 {
 			s.ready = append(s.ready, f)
 		}
@@ -111,17 +109,20 @@ func (s *session) handle(ctx context.Context, m Message) (err error) {
 }
 
 // finish acknowledges, retries or buries a message whose handler has returned.
-func (s *session) finish(f *flight, err error, now time.Time) {
+func (s *session) finish(f *flight, err error) {
+	s.running--
 	f.runs = false
-	switch class := s.Classify(err); {
-	case err == nil:
+	if err == nil {
 		f.over = true
-		if s.held[f.Receipt] == f {
+		if !f.lost {
 			f.succeeded = true
 			s.succeeded++
 		}
 		s.unsettled.acks = append(s.unsettled.acks, f)
 		s.leave(f)
+		return
+	}
+	switch class := s.Classify(err); {
 	case f.lost:
 		s.drop(f)
 		s.leave(f)
@@ -139,7 +140,7 @@ func (s *session) finish(f *flight, err error, now time.Time) {
 			s.unsettled.releases = append(s.unsettled.releases, f)
 			return
 		}
-		s.retries.add(f, now.Add(s.Retry.pause(f.failures)))
+		s.retries.add(f, time.Now().Add(s.Retry.pause(f.failures)))
 	}
 }
 
@@ -166,6 +167,9 @@ func (s *session) drop(f *flight) {
 // leave takes a message out of its lane. If it was the first one, the next may run.
 func (s *session) leave(f *flight) {
 	l := f.lane
+	if l == nil {
+		return
+	}
 	at := slices.Index(l.flights, f)
 	if at < 0 {
 		return

@@ -16,8 +16,8 @@ type session struct {
 
 	held     map[any]*flight // by receipt
 	lanes    map[laneID]*lane
-	ready    []*flight // the first of their lanes, in the order in which they became the first
-	retries  schedule  // also the first of their lanes; each waits for its next attempt
+	ready    []*flight // without a lane or the first of theirs, in the order in which they became that
+	retries  schedule  // the same, but each waits for its next attempt
 	renewals renewals
 	running  int
 	// succeeded is how many of the held messages are processed, but not acknowledged yet.
@@ -95,8 +95,11 @@ func (s *session) run(ctx context.Context) error {
 			}
 			s.take(r.deliveries, time.Now())
 		case r := <-s.results:
-			s.running--
-			s.finish(r.flight, r.err, time.Now())
+			s.finish(r.flight, r.err)
+			for range len(s.results) { // the turn through the select costs more than a quick handler
+				r = <-s.results
+				s.finish(r.flight, r.err)
+			}
 		case o := <-s.opsDone:
 			s.opRunning = false
 			s.settled(o, time.Now())
@@ -115,13 +118,19 @@ func (s *session) run(ctx context.Context) error {
 // drain gives back the messages whose handlers have not begun. The others may finish.
 func (s *session) drain() {
 	s.stopping = true
+	giveBack := func(f *flight) {
+		if !f.runs && !f.over {
+			s.drop(f)
+			s.unsettled.releases = append(s.unsettled.releases, f)
+		}
+	}
 	for _, l := range s.lanes {
 		for _, f := range l.flights {
-			if !f.runs && !f.over {
-				s.drop(f)
-				s.unsettled.releases = append(s.unsettled.releases, f)
-			}
+			giveBack(f)
 		}
+	}
+	for _, f := range s.held { // those without a key are left
+		giveBack(f)
 	}
 	s.ready, s.retries = nil, nil
 	for id, l := range s.lanes {

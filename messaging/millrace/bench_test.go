@@ -109,3 +109,23 @@ func BenchmarkLoop(b *testing.B) {
 	}
 	b.ReportMetric(float64(n)/time.Since(began).Seconds(), "messages/s")
 }
+
+// The limit for one key: each message costs a synced write, which acknowledges it and delivers the next one.
+func BenchmarkLoopOneByOne(b *testing.B) {
+	n := count(b) / 10
+	c := full(b, n, 0).Client()
+	if err := c.XGroupCreate(b.Context(), "orders", "g", "0").Err(); err != nil {
+		b.Fatal(err)
+	}
+	began, last := time.Now(), "0-0"
+	for range n {
+		both := c.Pipeline()
+		both.XAck(b.Context(), "orders", "g", last)
+		read := both.XReadGroup(b.Context(), &redis.XReadGroupArgs{Group: "g", Consumer: "w", Streams: []string{"orders", ">"}, Count: 1})
+		if _, err := both.Exec(b.Context()); err != nil {
+			b.Fatal(err)
+		}
+		last = read.Val()[0].Messages[0].ID
+	}
+	b.ReportMetric(float64(n)/time.Since(began).Seconds(), "messages/s")
+}
