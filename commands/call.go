@@ -21,7 +21,8 @@ type Request struct {
 	InExec  bool // part of a transaction: the command never waits, and a long read is not put off
 	Woken   bool // the command has waited and now runs again
 	Unheard bool // no client gets the reply, so it may be left out
-	// Note is the ScriptNote of a command that runs a script; nil: the script may do everything.
+	// Note is the ScriptNote of a command that runs a script; nil: the script may do everything. For HIMPORT SET it has the
+	// fields; see Fieldsets.
 	Note []byte
 	// Inner counts the commands that a script runs; nil: no client of this node waits for the script.
 	Inner ScriptListener

@@ -105,6 +105,8 @@ const (
 	// Watches says that the reply is for the session: it holds the versions of the keys
 	// that the client watches from now on.
 	Watches
+	// UsesFieldsets is for HIMPORT: the command changes the Fieldsets of the connection, or its request needs one of them as a note.
+	UsesFieldsets
 )
 
 // KeySpec says where the keys stand among the arguments and what the command does to them,

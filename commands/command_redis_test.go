@@ -67,6 +67,7 @@ func TestCommandInfoAgainstRedis(t *testing.T) {
 // newerThan70 are the commands that came after Redis 7.0.
 var newerThan70 = []string{"client|no-touch", "client|setinfo", "cluster|myshardid", "delex", "digest",
 	"hexpire", "hexpireat", "hexpiretime", "hgetdel", "hgetex", "hsetex", "increx", "hpersist", "hpexpire", "hpexpireat", "hpexpiretime", "hpttl", "httl",
+	"bitrangeintarray", "bzmove", "zmove", "zmovemember", "himport", "himport|discard", "himport|discardall", "himport|prepare", "himport|set",
 	"blmovem", "lmovem", "msetex", "sdiffcard", "sunioncard", "waitaof", "xackdel", "xcfgset", "xdelex", "xidmprecord", "xnack"}
 
 // notIn70 reports whether Redis 7.0 lacks the command, because it is newer or Millrace's

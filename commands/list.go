@@ -77,6 +77,7 @@ func List() []*Command {
 		&bitFieldRO,
 		&bitOp,
 		&bitPos,
+		&bitRangeIntArray,
 		&decr,
 		&decrBy,
 		&delEx,
@@ -141,6 +142,7 @@ func List() []*Command {
 		&hgetAll,
 		&hgetDel,
 		&hgetEx,
+		&himport,
 		&hincrBy,
 		&hincrByFloat,
 		&hkeys,
@@ -183,6 +185,7 @@ func List() []*Command {
 		&sunionstore,
 
 		// Sorted sets.
+		&bzmove,
 		&bzmpop,
 		&bzpopMax,
 		&bzpopMin,
@@ -196,6 +199,8 @@ func List() []*Command {
 		&zinterCard,
 		&zinterStore,
 		&zlexCount,
+		&zmove,
+		&zmoveMember,
 		&zmpop,
 		&zmscore,
 		&zpopMax,

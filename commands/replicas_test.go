@@ -21,6 +21,7 @@ var collectionShapes = []string{
 	"SADD %k %v %v %v", "SREM %k %v", "SPOP %k", "SPOP %k 2", "SRANDMEMBER %k -3", "SMOVE %k %k %v", "SUNIONSTORE %k %k %k", "SINTERSTORE %k %k %k", "SDIFFSTORE %k %k %k",
 	"ZADD %k %n %v %m %v", "ZINCRBY %k 0.1 %v", "ZREM %k %v", "ZPOPMIN %k", "ZPOPMAX %k 2", "ZRANDMEMBER %k 2", "ZREMRANGEBYSCORE %k 0 2", "ZREMRANGEBYRANK %k 0 1",
 	"ZUNIONSTORE %k 2 %k %k WEIGHTS 0.1 0.7", "ZINTERSTORE %k 2 %k %k", "ZRANGESTORE %k %k 0 3", "SORT %k ALPHA STORE %k",
+	"ZMOVE %k %k MAX COUNT %m", "ZMOVE %k %k BYSCORE 0 %m", "ZMOVEMEMBER %k %k NX MEMBERS 2 %v %v",
 	"SETBIT %k 90000 1", "SETRANGE %k 9000 %v", "BITFIELD %k SET u8 #%m 1", "BITOP NOT %k %k",
 	`EVAL "for i=1,tonumber(ARGV[1]) do redis.call('rpush',KEYS[1],i) redis.call('sadd',KEYS[2],i) end return redis.call('spop',KEYS[2])" 2 %k %k %m`,
 	`EVAL "local id = redis.call('xadd',KEYS[1],'*','f',1) redis.call('rpush',KEYS[2],id)" 2 %k %k`,

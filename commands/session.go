@@ -59,6 +59,8 @@ type Session interface {
 	// SyncWish and SetSyncWish keep what REPLCONF has asked for.
 	SyncWish() SyncWish
 	SetSyncWish(SyncWish)
+	// Fieldsets returns what HIMPORT has prepared on the connection.
+	Fieldsets() *Fieldsets
 	// Reset puts the connection back into its first state, with that user. Only the name of
 	// the client library stays.
 	Reset(*User)

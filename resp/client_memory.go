@@ -18,6 +18,7 @@ const (
 func (s *Session) memoryLocked() int {
 	i := &s.info
 	n := i.buffered + s.unfilledBytes + s.unsentLocked() + i.queuedBytes + i.watchedBytes + s.pubsub.bytes + len(i.name) + len(i.libName) + len(i.libVer)
+	n += s.fieldsets.Bytes()
 	for _, prefix := range i.tracking.Prefixes {
 		n += len(prefix) + perPrefix
 	}

@@ -74,7 +74,7 @@ func (s *Session) execRequest(x *execution, watches []replication.Watched) repli
 			q.Fill(replication.NotRun, wire.AppendError(nil, err.Error()))
 			continue
 		}
-		q.req = replication.Request{Op: q.command, Args: q.args, Keys: &q.keys, DB: db, Proto: proto, InExec: true, To: q}
+		q.req = replication.Request{Op: q.command, Args: q.args, Keys: &q.keys, DB: db, Proto: proto, InExec: true, Note: q.note, To: q}
 		if q.command.Scripts {
 			q.req.Note = s.scriptNote()
 		}

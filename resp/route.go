@@ -19,6 +19,8 @@ func (s *Session) route(sl *slot) {
 	}
 	if cmd.Scripts {
 		sl.req.Note = s.scriptNote()
+	} else if cmd.Has(commands.UsesFieldsets) {
+		sl.req.Note = s.fieldsets.Note(sl.args)
 	}
 	if cmd.Class == commands.Read {
 		sl.req.Kind = replication.Read // before Route, which may make several of it

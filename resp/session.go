@@ -75,6 +75,8 @@ type Session struct {
 	lastCmd *commands.Command
 	pubsub  subscriptions
 	track   trackedSession
+	// fieldsets are those of HIMPORT. Other goroutines read their size.
+	fieldsets commands.Fieldsets
 	// postponed is a request that CLIENT PAUSE holds back: it has no place in the
 	// queue yet, and nothing behind it is run.
 	postponed *slot
@@ -228,6 +230,9 @@ func (s *Session) SyncWish() commands.SyncWish { return s.info.syncWish }
 // SetSyncWish implements commands.Session.
 func (s *Session) SetSyncWish(w commands.SyncWish) { s.change(func(i *sessionInfo) { i.syncWish = w }) }
 
+// Fieldsets implements commands.Session.
+func (s *Session) Fieldsets() *commands.Fieldsets { return &s.fieldsets }
+
 // Reset restores the initial state of the connection, except the library's name.
 func (s *Session) Reset(user *commands.User) {
 	if named := s.certifiedUser(); named != nil {
@@ -236,6 +241,7 @@ func (s *Session) Reset(user *commands.User) {
 	s.unsubscribeAll()
 	s.StopTracking()
 	s.unmonitor()
+	s.fieldsets.Clear()
 	s.endTransaction()
 	s.leaveUser(s.info.commands)
 	s.SetReplyMode(commands.ReplyOn)

@@ -16,14 +16,17 @@ type transaction struct {
 	size  int  // bytes of their arguments
 	bad   bool // a command was refused: EXEC runs nothing
 	grows bool // a command may need memory: EXEC is refused when there is none
+	// fieldsets are those of the connection once the queued commands have run; nil: no command uses them.
+	fieldsets *commands.Fieldsets
 }
 
 // queued is one command of a transaction, and later the place of its reply.
 type queued struct {
 	slot  // not in the session's queue; Fill is replaced
 	reply []byte
-	own   bool // it concerns the connection or the node, so the session's home runs it
-	db    int  // the database that is selected once it has run
+	note  []byte // the fields of a HIMPORT SET
+	own   bool   // it concerns the connection or the node, so the session's home runs it
+	db    int    // the database that is selected once it has run
 }
 
 // Fill implements replication.Replier. All replies of a transaction wait for EXEC's, so the limit on the client's
@@ -95,6 +98,16 @@ func (s *Session) needsMemory(cmd *commands.Command) bool {
 	return cmd.Flags&commands.DenyOOM != 0 || s.tx != nil && s.tx.grows && cmd.Class == commands.Transact
 }
 
+// foreseeFieldsets finds the fields of a queued HIMPORT SET. They count as a part of the transaction: its log entry has them once
+// for each such command.
+func (s *Session) foreseeFieldsets(q *queued) {
+	if s.tx.fieldsets == nil {
+		s.tx.fieldsets = s.fieldsets.Clone()
+	}
+	q.note = s.tx.fieldsets.Foresee(q.command, q.args)
+	s.tx.size += len(q.note)
+}
+
 // enqueueInMulti queues a command of a transaction.
 func (s *Session) enqueueInMulti(sl *slot) {
 	if sl.command.Flags&commands.NoMulti != 0 {
@@ -107,6 +120,9 @@ func (s *Session) enqueueInMulti(sl *slot) {
 	q.args, q.keys = sl.args, sl.keys
 	sl.args, sl.keys = nil, commands.Keys{} // the slot is used again before EXEC
 	q.own = sl.command.Class != commands.Log && sl.command.Class != commands.Read
+	if sl.command.Has(commands.UsesFieldsets) {
+		s.foreseeFieldsets(q)
+	}
 	s.tx.queue = append(s.tx.queue, q)
 	s.tx.grows = s.tx.grows || sl.command.Flags&commands.DenyOOM != 0
 	s.tx.size += sl.size + int(unsafe.Sizeof(queued{})) + len(q.args)*int(unsafe.Sizeof([]byte{}))

@@ -123,6 +123,9 @@ func (c *coreConn) run(args [][]byte) ([]byte, error) {
 	}
 	proto := c.session.Proto()
 	r := commands.Request{Command: cmd, Args: args, DBIndex: c.session.DB(), Proto: proto}
+	if cmd.Has(commands.UsesFieldsets) {
+		r.Note = c.session.fieldsets.Note(args)
+	}
 	m := c.core.machine
 	before := m.State().Hash()
 	var read []byte

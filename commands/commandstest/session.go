@@ -18,6 +18,8 @@ type coreSession struct {
 	subs   coreSubscriptions
 	wish   commands.SyncWish
 	multi  bool // in a transaction; a Core does not queue the commands
+
+	fieldsets commands.Fieldsets
 }
 
 var _ commands.Session = (*coreSession)(nil)
@@ -90,7 +92,10 @@ func (s *coreSession) SetSyncWish(w commands.SyncWish) { s.wish = w }
 func (s *coreSession) SetNoEvict(on bool) { s.info.NoEvict = on }
 func (s *coreSession) SetNoTouch(on bool) { s.info.NoTouch = on }
 
+func (s *coreSession) Fieldsets() *commands.Fieldsets { return &s.fieldsets }
+
 func (s *coreSession) Reset(user *commands.User) {
+	s.fieldsets.Clear()
 	s.unsubscribeAll()
 	s.StopTracking()
 	s.mode, s.multi = commands.ReplyOn, false

@@ -1,0 +1,94 @@
+package commands
+
+import (
+	"errors"
+
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/resp/wire"
+)
+
+// HIMPORT makes many hashes with the same fields. A connection names the fields once, as a fieldset, and then sends only values.
+// https://redis.io/docs/latest/commands/himport/
+var himport = Command{
+	Name: "himport", Syntax: "HIMPORT <subcommand>",
+	Summary: "A container for commands that make hashes from fields that the connection has named before.",
+	Since:   "8.10.0", Group: "hash", Complexity: "Depends on subcommand.",
+	Differences: "Scripts can't call it. Its hashes take as much memory as others.",
+	Arity:       -2, Categories: CatSlow, Level: 3,
+	Sub: []*Command{&himportDiscard, &himportDiscardAll, &himportPrepare, &himportSet},
+}
+
+var (
+	errNoFieldset = errors.New("ERR no such fieldset")
+	errFieldTwice = errors.New("ERR duplicate field name in fieldset")
+	errValueCount = errors.New("ERR value count does not match fieldset field count")
+)
+
+var fieldsetArgument = Argument{Name: "fieldset-name", Type: "string"}
+
+var (
+	himportPrepare = fieldsetCommand(Command{
+		Name: "prepare", Syntax: "HIMPORT PREPARE fieldset-name field [field ...]", Arity: -4, Flags: DenyOOM,
+		Summary: "Gives a name to a list of fields, for this connection.", Complexity: "O(N) for N fields.",
+		Arguments: []Argument{fieldsetArgument, fieldsArgument},
+	})
+	himportDiscard = fieldsetCommand(Command{
+		Name: "discard", Syntax: "HIMPORT DISCARD fieldset-name", Arity: 3,
+		Summary: "Forgets a fieldset of this connection.", Complexity: "O(1)",
+		Arguments: []Argument{fieldsetArgument},
+	})
+	himportDiscardAll = fieldsetCommand(Command{
+		Name: "discardall", Syntax: "HIMPORT DISCARDALL", Arity: 2,
+		Summary: "Forgets all fieldsets of this connection.", Complexity: "O(1)",
+	})
+)
+
+// fieldsetCommand completes a subcommand that changes the fieldsets of the connection.
+func fieldsetCommand(f Command) Command {
+	f.Since, f.Group, f.Tips = "8.10.0", "hash", []string{"request_policy:all_shards"}
+	f.Flags, f.Categories = f.Flags|NoScript, CatHash|CatSlow
+	f.Level, f.Class, f.Traits = 3, Own, UsesFieldsets
+	f.Serve = func(c *ServeCall) error {
+		dropped, err := c.Session.Fieldsets().change(c.Command, c.Args)
+		switch {
+		case err != nil:
+			return err
+		case c.Command.Name == "prepare":
+			c.Out = wire.AppendSimple(c.Out, "OK")
+		default:
+			c.Out = wire.AppendInt(c.Out, int64(dropped))
+		}
+		return nil
+	}
+	return f
+}
+
+// The partition knows nothing of connections, so the fields come to it, and into the log, as the note of the request.
+var himportSet = Command{
+	Name: "set", Syntax: "HIMPORT SET key fieldset-name value [value ...]",
+	Summary: "Makes a hash of the fields of a fieldset and these values. It replaces a hash that is there.",
+	Since:   "8.10.0", Group: "hash", Complexity: "O(N) for N fields.",
+	Arguments: []Argument{KeyArgument, fieldsetArgument, {Name: "value", Type: "string", Multiple: true}},
+	Arity:     -5, Flags: Write | DenyOOM | NoScript, Categories: CatWrite | CatHash | CatSlow,
+	Keys:  OneKey(2, "OW", "update"),
+	Level: 3, Class: Log, Traits: UsesFieldsets,
+	Run: func(c *Call) error {
+		name, fields, values := c.Args[2], fieldsOfNote(c.Note), c.Args[4:]
+		_, _, err := toChange(c, name, (*keyspace.Key).Hash)
+		switch {
+		case err != nil:
+			return err
+		case fields == nil:
+			return errNoFieldset
+		case len(fields) != len(values):
+			return errValueCount
+		}
+		h := edit(c, nil, name, keyspace.HashKind, (*keyspace.Key).Hash)
+		for i, field := range fields {
+			h.Set(field, values[i], c.Now)
+		}
+		c.Notify(EventHash, "hset", name)
+		c.Out = wire.AppendSimple(c.Out, "OK")
+		return nil
+	},
+}

@@ -1,0 +1,102 @@
+package commands
+
+import (
+	"encoding/binary"
+	"maps"
+	"sync/atomic"
+)
+
+// Fieldsets are the lists of fields that a connection has prepared for HIMPORT SET. The zero value has none. Only the goroutine of
+// the connection may call the methods, except Bytes.
+type Fieldsets struct {
+	// notes has each list in the form in which it is logged: for each field its length as a uvarint, then its bytes. A note never
+	// changes, as requests that are on their way refer to it.
+	notes map[string][]byte
+	bytes atomic.Int64
+}
+
+// perFieldset is about what a fieldset takes beside its name and its note.
+const perFieldset = 100
+
+// Bytes returns how much memory the fieldsets take.
+func (f *Fieldsets) Bytes() int { return int(f.bytes.Load()) }
+
+// Clear forgets all fieldsets.
+func (f *Fieldsets) Clear() {
+	f.notes = nil
+	f.bytes.Store(0)
+}
+
+// Clone returns a copy, for Foresee.
+func (f *Fieldsets) Clone() *Fieldsets {
+	clone := &Fieldsets{notes: maps.Clone(f.notes)}
+	clone.bytes.Store(f.bytes.Load())
+	return clone
+}
+
+// Note returns the note for the request of a HIMPORT SET; nil if there is no such fieldset.
+func (f *Fieldsets) Note(args [][]byte) []byte { return f.notes[string(args[3])] }
+
+// Foresee is for a command with UsesFieldsets that a transaction queues. It does to f what the command will do to the fieldsets of
+// the connection, and returns the note for its request. A transaction needs that in advance: its commands on keys run first.
+func (f *Fieldsets) Foresee(c *Command, args [][]byte) (note []byte) {
+	if c.Class == Log {
+		return f.Note(args)
+	}
+	_, _ = f.change(c, args) // the client gets the error when the command runs
+	return nil
+}
+
+// change runs HIMPORT PREPARE, DISCARD or DISCARDALL, and returns how many fieldsets it has dropped.
+func (f *Fieldsets) change(c *Command, args [][]byte) (dropped int, err error) {
+	switch c.Name {
+	case "prepare":
+		return 0, f.prepare(string(args[2]), args[3:])
+	case "discard":
+		return f.discard(string(args[2])), nil
+	}
+	dropped = len(f.notes)
+	f.Clear()
+	return dropped, nil
+}
+
+func (f *Fieldsets) prepare(name string, fields [][]byte) error {
+	var note []byte
+	seen := make(map[string]bool, len(fields))
+	for _, field := range fields {
+		if seen[string(field)] {
+			return errFieldTwice
+		}
+		seen[string(field)] = true
+		note = append(binary.AppendUvarint(note, uint64(len(field))), field...)
+	}
+	f.discard(name)
+	if f.notes == nil {
+		f.notes = map[string][]byte{}
+	}
+	f.notes[name] = note
+	f.bytes.Add(int64(len(name) + len(note) + perFieldset))
+	return nil
+}
+
+func (f *Fieldsets) discard(name string) (dropped int) {
+	note, found := f.notes[name]
+	if !found {
+		return 0
+	}
+	delete(f.notes, name)
+	f.bytes.Add(-int64(len(name) + len(note) + perFieldset))
+	return 1
+}
+
+// fieldsOfNote returns the fields in a note; nil if it has none, or is not a fieldset.
+func fieldsOfNote(note []byte) (fields [][]byte) {
+	for len(note) > 0 {
+		length, n := binary.Uvarint(note)
+		if n <= 0 || length > uint64(len(note)-n) {
+			return nil
+		}
+		fields, note = append(fields, note[n:n+int(length)]), note[n+int(length):]
+	}
+	return fields
+}
