@@ -8,7 +8,7 @@ import (
 // AbsentCommands names Redis commands that Millrace lacks. Of is their subject.
 type AbsentCommands struct{ Of, Names string }
 
-// Absent returns the commands of Redis 7.4 that Millrace lacks, as full names. ACL rules may name them, so that users can be copied
+// Absent returns the commands of Redis that Millrace lacks, as full names. ACL rules may name them, so that users can be copied
 // from a Redis as they are. Such a rule grants nothing.
 func Absent() []AbsentCommands {
 	return []AbsentCommands{
@@ -16,14 +16,19 @@ func Absent() []AbsentCommands {
 		{"Modules", "module|load module|loadex module|unload"},
 		{"Redis' own replication", "sentinel"},
 		{"Keys", "migrate restore-asking"},
+		{"Deadlines for members of sets (8.12)", "saddex sexpire sexpireat sexpiretime spersist spexpire spexpireat spexpiretime spttl sttl"},
+		{"Operating a Redis 8", "backup bless hotkeys trimslots cluster|migration cluster|slot-stats cluster|syncslots"},
 	}
 }
 
-// What Redis 8 adds: vector sets, and modules, whose commands begin with the module's name.
+// What Redis 8 adds: arrays, vector sets, and modules, whose commands begin with the module's name. And what only Valkey has.
 const (
-	absentVectors    = "vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim"
-	absentModules    = "bf cf cms ft json tdigest topk ts"
-	absentCategories = "bloom cms cuckoo json search tdigest timeseries topk"
+	absentVectors  = "vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim"
+	absentArrays   = "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop arring arscan arseek arset"
+	absentOfValkey = "client|capa client|import-source clusterscan cluster|cancelslotmigrations cluster|flushslot cluster|getslotmigrations " +
+		"cluster|migrateslots commandlog delifeq script|show"
+	absentModules    = "_ft bf cf cms ft json search tdigest timeseries topk ts"
+	absentCategories = "array bloom cms cuckoo json search tdigest timeseries topk"
 )
 
 // isAbsent reports whether Redis has a command with that full name and Millrace lacks it.
@@ -32,7 +37,11 @@ func isAbsent(name string) bool {
 	if module, _, found := strings.Cut(name, "."); found {
 		return isAmong(module, absentModules)
 	}
-	return isAmong(name, absentVectors) || slices.ContainsFunc(Absent(), func(a AbsentCommands) bool { return isAmong(name, a.Names) })
+	if container, _, found := strings.Cut(name, "|"); found && isAbsent(container) {
+		return true
+	}
+	return isAmong(name, absentVectors) || isAmong(name, absentArrays) || isAmong(name, absentOfValkey) ||
+		slices.ContainsFunc(Absent(), func(a AbsentCommands) bool { return isAmong(name, a.Names) })
 }
 
 func isAmong(word, words string) bool { return slices.Contains(strings.Fields(words), word) }

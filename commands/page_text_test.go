@@ -21,7 +21,20 @@ A program that was written for Redis 7.4 runs with Millrace as it is, unless it 
 `
 
 const pageGeneral = `
-Nor is there what Redis 8 has from modules: JSON, search, time series, vector sets and probabilistic types.
+Nor are there the types that Redis 8 adds: arrays, JSON, search, time series, vector sets and probabilistic types. ` + "`notify-keyspace-events`" + `
+lacks the letters that came with it, as those for fields of hashes. Rules of users may name all missing commands, which grants nothing.
+
+## Starting it as a Redis
+
+    millrace redis-server /etc/redis/redis.conf --port 7000 --appendonly yes
+
+takes the [files and flags of Redis and Valkey](../reference/settings.md#the-arguments-of-redis-server), so the ` + "`command`" + ` of a compose file can stay.
+Warnings at the start say what differs, and ` + "`millrace config from redis.conf`" + ` shows it before. Above all:
+
+- Without ` + "`bind`" + ` it listens only on 127.0.0.1, except in the image.
+- It stays in the foreground, and logs to the standard error output.
+- It keeps all data on disk, whatever ` + "`save` and `appendonly`" + ` say. It loads no dump.rdb: [import](data.md) that.
+- It evicts nothing, loads no modules, and is no replica, no Sentinel and no part of a Redis Cluster.
 
 ## What an OK means
 
@@ -43,7 +56,8 @@ free memory in the background, whatever their options say.
 
 ## Users
 
-ACL rules are those of Redis. All nodes have the same [users](../run/security.md#users), and keep them without ACL SAVE.
+ACL rules are those of Redis. All nodes have the same [users](../run/security.md#users), and keep them without ACL SAVE. Valkey's rules that
+limit a user to some databases are refused.
 
 ## Cursors
 

@@ -10,8 +10,8 @@ import (
 	"github.com/millrace-io/millrace/internal/front/acl"
 )
 
-// parseFile returns the rules of the users in an ACL file, which has a line "user name rule ..." for each. Redis
-// reports all faults in one line, and so does the error.
+// parseFile returns the rules of the users in an ACL file, which has a line "user name rule ..." for each, and may have
+// comments. Redis reports all faults in one line, and so does the error.
 func (u *Users) parseFile(file, text string) (map[string]string, error) {
 	users := make(map[string]string)
 	var faults []string
@@ -19,7 +19,7 @@ func (u *Users) parseFile(file, text string) (map[string]string, error) {
 	for line := range strings.Lines(text) {
 		number++
 		words := acl.Words(line)
-		if len(words) == 0 {
+		if len(words) == 0 || words[0][0] == '#' {
 			continue
 		}
 		if fault := u.parseLine(users, words); fault != "" {

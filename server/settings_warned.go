@@ -1,11 +1,21 @@
 package server
 
-import "github.com/millrace-io/millrace/server/config"
+import (
+	"cmp"
+
+	"github.com/millrace-io/millrace/server/config"
+)
+
+// sourceOf names where the lines of a redis.conf come from. As flags of redis-server they need no file.
+func sourceOf(c *config.Config) string { return cmp.Or(c.File(), "the command line") }
 
 // warnSettings names settings by which the node does less than somebody may expect.
 func (n *Node) warnSettings(c *config.Config) {
 	if names := c.Missing(); names != "" {
-		n.logger.Warn("settings of Redis in the file have no effect here", "path", c.File(), "names", names)
+		n.logger.Warn("settings of Redis in the file have no effect here", "path", sourceOf(c), "names", names)
+	}
+	for _, what := range c.Differences() {
+		n.logger.Warn("this differs from Redis", "what", what)
 	}
 	if c.Fsync != config.FsyncAlways {
 		n.logger.Warn("replies do not wait for the disk: a power cut may take the last changes", "fsync", c.Fsync)

@@ -32,7 +32,7 @@ func (n *Node) changeOwnPassword(c *config.Config) error {
 // the settings want that at every start.
 func (n *Node) loadUsers() error {
 	v, c := node{n}, n.live.Config()
-	name, text := c.File(), c.FirstUsers()
+	name, text := sourceOf(c), c.FirstUsers()
 	switch {
 	case c.ACLFile != "" && text != "":
 		return fmt.Errorf("there are users in %s, and aclfile is set, too: leave out one of them", name)

@@ -32,8 +32,8 @@ func newConfigFrom() *cobra.Command {
 	return &cobra.Command{
 		Use:   "from file",
 		Short: "Print a redis.conf as a YAML file for Millrace",
-		Long: "Print what a redis.conf means here, as a YAML file, with what has no effect. You need not convert it: serve --config takes\n" +
-			"a redis.conf as it is. The output has the passwords of the file.",
+		Long: "Print what a redis.conf means here, as a YAML file, with what has no effect. You need not convert it: redis-server and\n" +
+			"serve --config take a redis.conf as it is. The output has the passwords of the file.",
 		Example: "  millrace config from /etc/redis/redis.conf > millrace.yaml",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {

@@ -55,6 +55,9 @@ func flagError(cmd *cobra.Command, err error) error {
 		return err
 	}
 	if here := config.OfRedis(unknown.GetSpecifiedName()); here != "" {
+		if cmd.Name() == "serve" {
+			here += ` ("millrace redis-server" takes the flags of Redis)`
+		}
 		return fmt.Errorf("%w: %s", err, here)
 	}
 	var names []string

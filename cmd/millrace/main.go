@@ -8,5 +8,5 @@ import (
 
 func main() {
 	set := commandSet{Serve: server.Run, Check: server.Examine, DumpLog: server.DumpLog}
-	os.Exit(run(os.Args[1:], set, os.Stdout, os.Stderr))
+	os.Exit(run(argumentsOf(os.Args), set, os.Stdout, os.Stderr))
 }

@@ -58,7 +58,15 @@ func TestCommandLine(t *testing.T) {
 		{name: "bad value in a record", args: "serve --fsync x", code: 64, stderr: `"msg":"the node has ended","err":"--fsync: \"x\" must be one of`},
 		{name: "bad value", args: "serve --fsync x", code: 64, stderr: `millrace: --fsync: "x" must be one of always, everysec, no` + "\n"},
 		{name: "unknown flag", args: "serve --fsynk x", code: 64, stderr: "millrace: unknown flag: --fsynk: did you mean --fsync?\n"},
-		{name: "flag that Redis has", args: "serve --port 6380", code: 64, stderr: "millrace: unknown flag: --port: it is addr here, as host:port\n"},
+		{name: "flag that Redis has", args: "serve --port 6380", code: 64, stderr: "millrace: unknown flag: --port: it is addr here, as host:port (\"millrace redis-server\" takes the flags of Redis)\n"},
+		{name: "as Redis", args: "redis-server --save 60 1 --dir x", stderr: `"msg":"opened","path":"x"`},
+		{name: "as Valkey", args: "valkey-server --dir x", stderr: `"msg":"opened","path":"x"`},
+		{name: "flags of Redis alone", args: "--appendonly yes --dir x", stderr: `"msg":"opened","path":"x"`},
+		{name: "redis.conf alone", args: "none.conf --port 7000", code: 64, stderr: "millrace: read settings: open none.conf"},
+		{name: "forgotten command starts no node", args: "--dir x", code: 64, stderr: "millrace: unknown flag: --dir"},
+		{name: "mistake as Redis", args: "redis-server --requirepass", code: 64, stderr: "millrace: --requirepass: has no value\n"},
+		{name: "version as Redis", args: "redis-server --version", stdout: "millrace " + server.Version + " ("},
+		{name: "help as Redis", args: "redis-server --help", stdout: "millrace redis-server [redis.conf]"},
 		{name: "flag without a value", args: "serve --fsync", code: 64, stderr: "millrace: flag needs an argument: --fsync\n"},
 		{name: "unknown command", args: "sevre", code: 64, stderr: `millrace: unknown command "sevre": did you mean serve? (millrace --help lists the commands)` + "\n"},
 		{name: "unknown command below log", args: "log x", code: 64, stderr: `millrace: unknown command "x" (millrace log --help lists the commands)` + "\n"},
@@ -96,6 +104,14 @@ func TestCommandLine(t *testing.T) {
 				t.Errorf("%d lines of error, exit code %d: %s", n, code, &stderr)
 			}
 		})
+	}
+}
+
+func TestLinkWithTheNameOfRedis(t *testing.T) {
+	for line, want := range map[string]string{"/usr/bin/valkey-server a.conf": "redis-server a.conf", "redis-server": "redis-server", "./millrace top": "top"} {
+		if got := strings.Join(argumentsOf(strings.Fields(line)), " "); got != want {
+			t.Errorf("%s: %s, want %s", line, got, want)
+		}
 	}
 }
 

@@ -23,7 +23,7 @@ type commandSet struct {
 func run(args []string, set commandSet, stdout, stderr io.Writer) int {
 	root := newRoot(set)
 	addUsual(root)
-	root.SetArgs(args)
+	root.SetArgs(withRedisServer(root, args))
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	err := root.Execute()
@@ -51,6 +51,7 @@ func newRoot(set commandSet) *cobra.Command {
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return usageError{flagError(cmd, err)} })
 	root.AddCommand(
 		newServe(set.Serve),
+		newRedisServer(set.Serve),
 		newTop(),
 		newCluster(),
 		newHealth(),

@@ -28,26 +28,31 @@ func newServe(serve serveFunc) *cobra.Command {
 			"  MILLRACE_REQUIREPASS=secret millrace serve --fsync everysec",
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			stderr := cmd.ErrOrStderr()
-			logger := config.Default().NewLogger(stderr, isTerminal(stderr))
-			c, err := settings(cmd)
-			if err == nil {
-				logger = c.NewLogger(stderr, isTerminal(stderr))
-				err = runNode(cmd.Context(), c, logger, &profiles, serve)
-			}
-			if server.EndingOf(err) == server.Restarts {
-				logger.Info("starting again")
-				err = startAgain()
-			}
-			if err != nil { // run prints the error, too, but not as a log record
-				logger.Error("the node has ended", "err", oneLine(err), "exit-code", exitCode(err))
-			}
-			return err
+			return serveLogged(cmd, func() (*config.Config, error) { return settings(cmd) }, &profiles, serve)
 		},
 	}
 	addFlags(cmd, config.Flags())
 	_ = profiles.flags(cmd.Flags()) // can't fail: it hides only flags that it has declared
 	return cmd
+}
+
+// serveLogged runs a node with the settings that load returns, and logs why it has ended.
+func serveLogged(cmd *cobra.Command, load func() (*config.Config, error), profiles *profiles, serve serveFunc) error {
+	stderr := cmd.ErrOrStderr()
+	logger := config.Default().NewLogger(stderr, isTerminal(stderr))
+	c, err := load()
+	if err == nil {
+		logger = c.NewLogger(stderr, isTerminal(stderr))
+		err = runNode(cmd.Context(), c, logger, profiles, serve)
+	}
+	if server.EndingOf(err) == server.Restarts {
+		logger.Info("starting again")
+		err = startAgain()
+	}
+	if err != nil { // run prints the error, too, but not as a log record
+		logger.Error("the node has ended", "err", oneLine(err), "exit-code", exitCode(err))
+	}
+	return err
 }
 
 func runNode(parent context.Context, c *config.Config, logger *slog.Logger, profiles *profiles, serve serveFunc) (err error) {

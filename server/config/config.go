@@ -98,6 +98,10 @@ type Config struct {
 	users string
 	// withheld lists the commands that the file forbids to all clients, separated by blanks.
 	withheld string
+	// differences has a line for each important thing that a Redis would do otherwise with these settings.
+	differences string
+	// asRedis says that the settings are those of LoadRedisServer: the file is a redis.conf, and beats the environment.
+	asRedis bool
 	// origins say where the value of each setting comes from, unless it is the default. All copies of a Config share them: they
 	// never change.
 	origins *origins
@@ -197,6 +201,12 @@ func (c *Config) File() string { return c.file }
 
 // Missing names the parameters in File that have no effect; "" for none. Only a redis.conf can have any.
 func (c *Config) Missing() string { return c.missing }
+
+// Differences returns a sentence for each important thing that a Redis would do otherwise with the redis.conf, or with the
+// arguments of redis-server.
+func (c *Config) Differences() []string {
+	return strings.FieldsFunc(c.differences, func(r rune) bool { return r == '\n' })
+}
 
 // FirstUsers returns the lines "user name rule ..." in File. Only a redis.conf can have any.
 func (c *Config) FirstUsers() string { return c.users }

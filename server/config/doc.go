@@ -5,7 +5,8 @@
 //
 // Load merges the four sources into a Config with typed fields: a flag beats the environment, the
 // environment beats the file, and the file beats the default. Live is the Config of a running node.
-// CONFIG SET changes it, and code that must act on a change registers a hook.
+// CONFIG SET changes it, and code that must act on a change registers a hook. LoadRedisServer makes a
+// Config of the arguments of redis-server instead.
 //
 // Invariants:
 //

@@ -9,7 +9,7 @@ import (
 // checkEnvironment refuses variables that begin with MILLRACE_ and name no setting. Entries are
 // those of os.Environ.
 func checkEnvironment(entries []string) error {
-	known := map[string]bool{envPrefix + "_" + strings.ToUpper(FileFlag): true}
+	known := map[string]bool{fileVariable: true}
 	for i := range settings {
 		known[settings[i].EnvName()] = true
 	}

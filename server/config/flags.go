@@ -10,6 +10,8 @@ import (
 // MILLRACE_CONFIG.
 const FileFlag = "config"
 
+const fileVariable = envPrefix + "_CONFIG"
+
 // FlagGroup is a section of the flags of a command.
 type FlagGroup struct {
 	Title string

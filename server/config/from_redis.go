@@ -22,7 +22,7 @@ func FromRedisConf(path string) (string, error) {
 		return "", err
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "# %s as Millrace understands it. It takes that file as it is, too: millrace serve --config FILE\n", strings.Join(strings.Fields(path), " "))
+	fmt.Fprintf(&b, "# %s as Millrace understands it. It takes that file as it is, too: millrace redis-server FILE\n", strings.Join(strings.Fields(path), " "))
 	for i := range settings {
 		value := r.values[settings[i].Name]
 		if value == nil {
@@ -39,6 +39,7 @@ func FromRedisConf(path string) (string, error) {
 		about string
 	}{
 		{r.missing, "These have no effect in Millrace. Check whether you can do without them:"},
+		{r.differences(), "What differs from Redis:"},
 		{r.withheld, "Nobody can call these commands, because of rename-command. Only a redis.conf can say so; in YAML give users no right to them:"},
 		{strings.Split(strings.TrimSpace(r.users.String()), "\n"), "The first users of a new node. Put these lines into a file, and name it with aclfile:"},
 	} {

@@ -33,13 +33,32 @@ func Load(flags *pflag.FlagSet) (*Config, error) {
 	if err != nil {
 		return nil, err
 	}
+	c, err := l.config()
+	if err != nil {
+		return nil, err
+	}
+	return c.checked()
+}
+
+// config returns the values of all sources.
+func (l *loader) config() (*Config, error) {
 	c := Default()
-	c.file, c.missing, c.users, c.withheld = l.path, l.file.missing, l.file.users, l.file.withheld
+	c.adopt(l.path, l.file)
 	for i := range settings {
 		if err := l.set(c, &settings[i]); err != nil {
 			return nil, err
 		}
 	}
+	return c, nil
+}
+
+// adopt takes what a file says beside the values of settings.
+func (c *Config) adopt(path string, f fileContent) {
+	c.file, c.missing, c.users, c.withheld, c.differences = path, f.missing, f.users, f.withheld, f.differences
+}
+
+// checked returns c if its settings fit together.
+func (c *Config) checked() (*Config, error) {
 	for _, check := range []func() error{c.checkAddrs, c.CheckTLS, c.checkCluster} {
 		if err := check(); err != nil {
 			return nil, err
@@ -59,15 +78,15 @@ type loader struct {
 // fileContent is what a YAML file or a redis.conf says.
 type fileContent struct {
 	values map[string]*yaml.Node // by the names of their settings
-	// Only a redis.conf has these: names without effect in Millrace, "user" lines, and commands that clients may not call.
-	missing, users, withheld string
+	// Only a redis.conf has these: names without effect in Millrace, "user" lines, commands that clients may not call, and what differs.
+	missing, users, withheld, differences string
 }
 
 func newLoader(flags *pflag.FlagSet) (*loader, error) {
 	if flags == nil {
 		flags = newFlagSet()
 	}
-	l := &loader{flags: flags, path: os.Getenv(envPrefix + "_" + strings.ToUpper(FileFlag))}
+	l := &loader{flags: flags, path: os.Getenv(fileVariable)}
 	if flags.Changed(FileFlag) {
 		l.path = flags.Lookup(FileFlag).Value.String()
 	}
@@ -123,7 +142,11 @@ func readFile(path string, body []byte) (c fileContent, err error) {
 	if err != nil {
 		return c, err
 	}
-	return fileContent{r.values, strings.Join(r.missing, ", "), r.users.String(), strings.Join(r.withheld, " ")}, nil
+	return r.content(), nil
+}
+
+func (r *redisConf) content() fileContent {
+	return fileContent{r.values, strings.Join(r.missing, ", "), r.users.String(), strings.Join(r.withheld, " "), strings.Join(r.differences(), "\n")}
 }
 
 // set sets s in c to the value of its first source. If there is none, c keeps the default.

@@ -54,7 +54,7 @@ func findParameter(name string) *parameter {
 // isSecret reports whether the values of a setting, or of a parameter of Redis, are secret.
 func isSecret(name string) bool {
 	s := lookup(name)
-	return s != nil && s.Secret || slices.Contains([]string{"requirepass", "masterauth", "tls-key-file-pass", "tls-client-key-file-pass"}, name)
+	return s != nil && s.Secret || slices.Contains([]string{"requirepass", "masterauth", "primaryauth", "tls-key-file-pass", "tls-client-key-file-pass"}, name)
 }
 
 func (p *parameter) immutable() bool {

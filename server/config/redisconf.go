@@ -27,6 +27,8 @@ type redisConf struct {
 	open                []string              // the files that are being read, each included by the one before
 	synced              string                // the last name under which there was a value for fsync
 	noAppend            bool                  // the last "appendonly" was no
+	bound               bool                  // a line has chosen the host
+	unbound             bool                  // the last "bind" had no address
 }
 
 // isRedisConf looks at the first line that is not a comment. In YAML a colon follows the name, in a
@@ -46,28 +48,41 @@ func isRedisConf(body []byte) bool {
 
 // readRedisConf reads a redis.conf. It notes the names that have no effect in Millrace.
 func readRedisConf(path string, body []byte) (*redisConf, error) {
-	r := &redisConf{c: Default(), values: map[string]*yaml.Node{}, tlsPort: "0"}
-	r.host, r.port, _ = net.SplitHostPort(r.c.Addr)
+	r := newRedisConf(Default())
 	if err := r.read(path, string(body)); err != nil {
 		return nil, err
 	}
+	r.end()
+	return r, nil
+}
+
+// newRedisConf begins with the values of c, and changes them.
+func newRedisConf(c *Config) *redisConf {
+	r := &redisConf{c: c, values: map[string]*yaml.Node{}, port: portOf(c.Addr), tlsPort: portOf(c.TLSAddr)}
+	r.host, _, _ = net.SplitHostPort(c.FirstAddr())
+	return r
+}
+
+// end is called after the last line.
+func (r *redisConf) end() {
 	// Without appendonly Redis passes over appendfsync. Most files that come with a Redis have "appendonly no" and "appendfsync
 	// everysec", so nobody has chosen that acknowledged changes may be lost.
 	if r.noAppend && r.synced == "appendfsync" {
 		delete(r.values, "fsync")
 		r.miss("appendfsync")
 	}
-	return r, nil
 }
 
 func (r *redisConf) take(name string, words []string) error {
-	value := strings.Join(words, " ")
+	name, value := r.translate(name, strings.Join(words, " "))
 	p := findParameter(name)
 	switch name {
 	case "appendonly":
 		r.noAppend = strings.EqualFold(value, "no")
 	case "appendfsync", "fsync":
 		r.synced = name
+	case "addr":
+		r.bound = true
 	}
 	switch {
 	case name == "user":
@@ -84,11 +99,13 @@ func (r *redisConf) take(name string, words []string) error {
 	case name == "tls-port":
 		r.tlsPort = value
 		return r.listen()
-	case p == nil && !slices.Contains(directives, name):
+	case p == nil && !slices.Contains(directives, name) && !isOfModule(name):
 		return errors.New(name + ": " + unknown(name))
-	case p == nil || p.setting == nil && p.fixed.misleads(r.c, value):
+	case p == nil || p.setting == nil && p.fixed.misleads(r.c, value) && !isHarmless(name, value):
 		r.miss(name)
-	case p.setting != nil:
+	case p.setting == nil: // a later line beats an earlier one
+		r.missing = slices.DeleteFunc(r.missing, func(missed string) bool { return missed == name })
+	default:
 		if err := p.set(r.c, value); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
@@ -116,21 +133,28 @@ func (r *redisConf) bind(words []string) error {
 	if len(words) == 0 {
 		return errors.New("bind: has no value")
 	}
+	words = strings.Fields(strings.Join(words, " ")) // several addresses may stand in one pair of quotes
+	if r.bound, r.unbound = true, len(words) == 0; r.unbound {
+		return r.listen()
+	}
+	r.missing = slices.DeleteFunc(r.missing, func(missed string) bool { return strings.HasPrefix(missed, "bind ") })
 	host := strings.TrimPrefix(words[0], "-")
 	if host == "*" || host == "::*" {
-		host = "" // all interfaces, which include any further address
-	} else if slices.ContainsFunc(words[1:], func(w string) bool { return w[:1] != "-" }) {
+		host = ""
+	}
+	all := host == "" || net.ParseIP(host).IsUnspecified() // all interfaces, which include any further address
+	if !all && slices.ContainsFunc(words[1:], func(w string) bool { return w[0] != '-' }) {
 		r.miss("bind " + strings.Join(words[1:], " "))
 	}
 	r.host = host
 	return r.listen()
 }
 
-// listen sets the addresses for clients. Port 0 is none for Redis.
+// listen sets the addresses for clients. Port 0 is none for Redis, and so is bind "".
 func (r *redisConf) listen() error {
 	for name, port := range map[string]string{"addr": r.port, "tls-addr": r.tlsPort} {
 		addr := ""
-		if port != "0" {
+		if port != "0" && !r.unbound {
 			addr = net.JoinHostPort(r.host, port)
 		}
 		if err := r.set(lookup(name), addr); err != nil {
@@ -167,16 +191,13 @@ func splitWords(line string) (words []string, err error) {
 		word, rest := line, ""
 		switch line[0] {
 		case '"':
-			quoted, err := strconv.QuotedPrefix(line)
-			if err != nil {
-				return nil, errors.New("has a quote without its end")
+			if word, rest, err = cutQuoted(line); err != nil {
+				return nil, err
 			}
-			word, _ = strconv.Unquote(quoted)
-			rest = line[len(quoted):]
 		case '\'':
 			var closed bool
 			if word, rest, closed = strings.Cut(line[1:], "'"); !closed {
-				return nil, errors.New("has a quote without its end")
+				return nil, errOpenQuote
 			}
 		default:
 			if end := strings.IndexAny(line, " \t"); end > 0 {
@@ -186,6 +207,31 @@ func splitWords(line string) (words []string, err error) {
 		words, line = append(words, word), rest
 	}
 	return words, nil
+}
+
+var errOpenQuote = errors.New("has a quote without its end")
+
+// cutQuoted returns the word in double quotes with which a line begins. It has the escapes of Go, which CONFIG REWRITE writes. As
+// in Redis, a backslash before any other character stands for that character.
+func cutQuoted(line string) (word, rest string, err error) {
+	var b []byte
+	for rest = line[1:]; rest != "" && rest[0] != '"'; {
+		char, wide, tail, err := strconv.UnquoteChar(rest, '"')
+		switch {
+		case rest[0] != '\\' || len(rest) == 1:
+			b, rest = append(b, rest[0]), rest[1:]
+		case err != nil:
+			b, rest = append(b, rest[1]), rest[2:]
+		case wide:
+			b, rest = append(b, string(char)...), tail
+		default:
+			b, rest = append(b, byte(char)), tail
+		}
+	}
+	if rest == "" {
+		return "", "", errOpenQuote
+	}
+	return string(b), rest[1:], nil
 }
 
 // OfRedis says how Millrace names a setting that only Redis has under this name. It returns "" for

@@ -44,7 +44,7 @@ func (l *Live) noteWritten(c *Config) {
 	for s := range l.written {
 		s, has := lookup(s), found[s]
 		written := origin{s.format(c), name}
-		if len(has) > 0 && has[0].from != name {
+		if len(has) > 0 && has[0].from != name && !(c.asRedis && has[0].from == s.EnvName()) {
 			found[s.Name] = []origin{has[0], written}
 			continue
 		}
@@ -58,7 +58,7 @@ func (l *Live) noteWritten(c *Config) {
 // rewritten returns body with the changed settings.
 func (l *Live) rewritten(body []byte, c *Config) ([]byte, error) {
 	lines := strings.Split(strings.TrimSuffix(string(body), "\n"), "\n")
-	redis := isRedisConf(body)
+	redis := c.asRedis || isRedisConf(body)
 	for _, s := range l.changed(c) {
 		if redis {
 			lines = replaceLine(lines, " ", s.names(), fmt.Sprintf("%s %q", s.Name, findParameter(s.Name).get(c)))

@@ -2,10 +2,10 @@ package config
 
 import "strings"
 
-// These parameters of Redis 7.4 have no true value in Millrace, so CONFIG GET does not show them.
+// These parameters of Redis and Valkey have no true value in Millrace, so CONFIG GET does not show them.
 // Some tools set them on every server. CONFIG SET accepts those that would have no effect here
 // anyway, so that such tools work. It refuses the others, so that no tool believes in an effect
-// that is missing.
+// that is missing. Each list has those of Redis 7.4, then those of Redis 8, then those of Valkey.
 var (
 	// ignored tune parts of Redis that Millrace does not have.
 	ignored = strings.Fields(`
@@ -18,7 +18,16 @@ locale-collate max-new-connections-per-cycle max-new-tls-connections-per-cycle m
 proc-title-template rdb-del-sync-files rdb-key-save-delay rdb-save-incremental-fsync rdbchecksum rdbcompression repl-backlog-ttl
 repl-disable-tcp-nodelay repl-diskless-load repl-diskless-sync repl-diskless-sync-delay repl-diskless-sync-max-replicas repl-ping-replica-period
 repl-ping-slave-period repl-timeout replica-ignore-disk-write-errors replica-ignore-maxmemory replica-priority sanitize-dump-payload
-slave-ignore-maxmemory slave-priority stop-writes-on-bgsave-error watchdog-period`)
+slave-ignore-maxmemory slave-priority stop-writes-on-bgsave-error watchdog-period
+
+aof-load-corrupt-tail-max-size array-slice-size array-sparse-kmax array-sparse-kmin backup-sealed-ttl bitmap-default-roaring
+cluster-compatibility-sample-ratio cluster-slot-migration-handoff-max-lag-bytes cluster-slot-migration-write-pause-timeout
+hash-max-template-entries hash-min-template-entries hash-rdb-load-max-template-entries hash-rdb-load-min-template-entries
+hash-rdb-load-template-disassembly-threshold lookahead off-cpu-tracking replica-full-sync-buffer-limit vset-force-single-threaded-execution
+
+active-defrag-cycle-us cluster-blacklist-ttl cluster-config-save-behavior cluster-manual-failover-timeout cluster-slot-migration-log-max-len
+dual-channel-replication-enabled events-per-io-thread extended-redis-compatibility prefetch-batch-max-size primaryauth primaryuser
+rdb-version-check slot-migration-max-failover-repl-bytes tls-auto-reload-interval`)
 
 	// missing have an effect in Redis that an operator would rely on.
 	missing = strings.Fields(`
@@ -30,7 +39,14 @@ propagation-error-behavior replica-announce-ip replica-announce-port replica-ann
 set-proc-title shutdown-on-sigint shutdown-on-sigterm shutdown-timeout slave-announce-ip slave-announce-port slave-serve-stale-data slaveof
 socket-mark-id syslog-enabled syslog-facility syslog-ident tls-ca-cert-dir tls-client-cert-file tls-client-key-file
 tls-client-key-file-pass tls-cluster tls-dh-params-file tls-key-file-pass tls-prefer-server-ciphers tls-replication tls-session-cache-size
-tls-session-cache-timeout`)
+tls-session-cache-timeout
+
+aof-rewrite-cpulist backupdirname bgsave-cpulist bio-cpulist cluster-slot-stats-enabled key-memory-histograms preload-file server-cpulist
+slowlog-entry-max-argc slowlog-entry-max-string-len tls-expected-peer-name tls-groups
+
+availability-zone cluster-announce-client-ipv4 cluster-announce-client-ipv6 cluster-announce-client-port cluster-announce-client-tls-port
+cluster-databases commandlog-large-reply-max-len commandlog-large-request-max-len commandlog-reply-larger-than commandlog-request-larger-than
+hash-seed import-mode log-timestamp-format mptcp rdma-bind rdma-completion-vector rdma-port rdma-rx-size repl-mptcp unixsocketgroup`)
 )
 
 // unlisted are the parameters that CONFIG SET knows and CONFIG GET does not show.

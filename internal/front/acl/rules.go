@@ -21,6 +21,9 @@ var (
 		"Try 'resetchannels' to start with an empty list of channels")
 )
 
+// errDatabases is for rules of Valkey. To pass over them would give a user more than was meant.
+var errDatabases = errors.New("Millrace can't limit a user to some databases: use patterns of keys, or -select")
+
 // RuleError is returned for a rule that can't be applied.
 type RuleError struct {
 	Rule   string
@@ -156,7 +159,7 @@ func isPublic(c Catalog, rule string) bool {
 
 var publicWords = []string{
 	"on", "off", "nopass", "resetpass", "reset", "clearselectors", "allkeys", "resetkeys", "allchannels", "resetchannels", "allcommands", "nocommands",
-	"+@all", "-@all", "sanitize-payload", "skip-sanitize-payload",
+	"+@all", "-@all", "sanitize-payload", "skip-sanitize-payload", "alldbs",
 }
 
 // applyPassword adds a password (">", "#") or removes it ("<", "!").

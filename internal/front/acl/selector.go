@@ -82,6 +82,7 @@ func (s *selector) apply(c Catalog, rule string) error {
 		s.commands = everyCommand(c)
 	case "nocommands", "-@all":
 		s.commands = commandSet{}
+	case "alldbs": // Valkey writes it into its files. Here every user has all databases
 	default:
 		return s.applyOther(c, rule)
 	}
@@ -96,6 +97,9 @@ func (s *selector) applyOther(c Catalog, rule string) error {
 		return s.addChannels(rule[1:])
 	case '+', '-':
 		return s.commands.apply(c, rule[0] == '+', rule[1:])
+	}
+	if rule = strings.ToLower(rule); rule == "resetdbs" || strings.HasPrefix(rule, "db=") {
+		return errDatabases
 	}
 	return errSyntax
 }

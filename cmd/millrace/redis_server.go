@@ -1,0 +1,73 @@
+package main
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/millrace-io/millrace/server/config"
+)
+
+// The names of the programs whose arguments Millrace takes.
+const (
+	redisServer  = "redis-server"
+	valkeyServer = "valkey-server"
+)
+
+func newRedisServer(serve serveFunc) *cobra.Command {
+	return &cobra.Command{
+		Use:     redisServer + " [redis.conf] [--name value ...]",
+		Aliases: []string{valkeyServer},
+		Short:   "Run a node with the arguments of redis-server",
+		Long: "Run a node with a redis.conf and the flags of Redis or Valkey, as they are. Each flag is one more line of the file, and\n" +
+			"may also name a setting of Millrace. Both beat the variables MILLRACE_NAME. Warnings say what differs from Redis.",
+		Example: "  millrace redis-server --appendonly yes --maxmemory 256mb --save 60 1\n" +
+			"  millrace redis-server /etc/redis/redis.conf --port 7000",
+		DisableFlagParsing:    true, // a flag of Redis may have several values
+		DisableFlagsInUseLine: true,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			switch strings.Join(args, " ") {
+			case "-h", "--help":
+				return cmd.Help()
+			case "-v", "--version":
+				_, err := fmt.Fprint(cmd.OutOrStdout(), thisBuild().String())
+				return err
+			}
+			return serveLogged(cmd, func() (*config.Config, error) {
+				c, err := config.LoadRedisServer(args)
+				if err != nil {
+					return nil, usageError{err}
+				}
+				return c, nil
+			}, new(profiles), serve)
+		},
+	}
+}
+
+// argumentsOf returns the arguments of a command line. If the program is called by a link with the name of Redis' server, they
+// begin with that command.
+func argumentsOf(line []string) []string {
+	if name := filepath.Base(line[0]); name == redisServer || name == valkeyServer {
+		return append([]string{redisServer}, line[1:]...)
+	}
+	return line[1:]
+}
+
+// withRedisServer puts redis-server before arguments that name no command and begin with a redis.conf or a flag of Redis. The image
+// of Redis does that, so many compose files leave the word out. Flags that other commands have, as --dir, start no node: the
+// command may just be forgotten.
+func withRedisServer(root *cobra.Command, args []string) []string {
+	if found, _, _ := root.Find(args); found != root || len(args) == 0 {
+		return args
+	}
+	name, isFlag := strings.CutPrefix(args[0], "--")
+	name, _, _ = strings.Cut(name, " ")
+	ofRedis := config.OfRedis(name) != "" || slices.Contains([]string{"requirepass", "maxmemory", "protected-mode", "aclfile"}, name)
+	if isFlag && ofRedis || !isFlag && strings.HasSuffix(args[0], ".conf") {
+		return append([]string{redisServer}, args...)
+	}
+	return args
+}

@@ -1,0 +1,140 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// LoadRedisServer returns the settings that the arguments of redis-server mean: a redis.conf or none, then flags, each of which is
+// one more line of that file. Both beat the environment, as Redis would not look at it. A mistake is an *Error.
+func LoadRedisServer(args []string) (*Config, error) {
+	c, err := loadEnvironment()
+	if err != nil {
+		return nil, err
+	}
+	c.asRedis = true
+	r, path := newRedisConf(c.clone()), ""
+	if len(args) > 0 && !strings.HasPrefix(args[0], "-") {
+		path, args = args[0], args[1:]
+		body, err := readText(path)
+		if err != nil {
+			return nil, fmt.Errorf("read settings: %w", err)
+		}
+		if err := r.read(path, string(body)); err != nil {
+			return nil, err
+		}
+	}
+	inFile := maps.Clone(r.values)
+	flagOf, err := r.takeFlags(args)
+	if err != nil {
+		return nil, err
+	}
+	r.end()
+	c.adopt(path, r.content())
+	if (*c.origins)["aclfile-load"] == nil {
+		c.ACLFileLoad = ACLFileAlways // a user that is taken out of the file must be gone after a restart, as in Redis
+	}
+	for name := range r.values {
+		s := lookup(name)
+		copySettings([]*Setting{s}, r.c, c)
+		if value := inFile[name]; value != nil {
+			c.origins.putFirst(name, origin{value.Value, filepath.Base(path)})
+		}
+		if flag := flagOf[name]; flag != "" {
+			c.origins.putFirst(name, origin{s.format(c), flag})
+		}
+	}
+	r.beginAtDir(c)
+	return c.checked()
+}
+
+// loadEnvironment returns the settings of the variables alone.
+func loadEnvironment() (*Config, error) {
+	if os.Getenv(fileVariable) != "" {
+		return nil, &Error{Origin: fileVariable, Reason: "does not go with the arguments of redis-server: name the redis.conf as the first of them"}
+	}
+	if err := checkEnvironment(os.Environ()); err != nil {
+		return nil, err
+	}
+	l, err := newLoader(nil)
+	if err != nil {
+		return nil, err
+	}
+	return l.config()
+}
+
+func (o origins) putFirst(name string, first origin) { o[name] = append([]origin{first}, o[name]...) }
+
+// beginAtDir has relative paths begin at the folder that "dir" names: Redis makes that its working directory.
+func (r *redisConf) beginAtDir(c *Config) {
+	if r.values["dir"] == nil {
+		return
+	}
+	for _, name := range []string{"aclfile", "unixsocket", "tls-cert-file", "tls-key-file", "tls-ca-cert-file"} {
+		if path := lookup(name).field(c).(*string); r.values[name] != nil && *path != "" && !filepath.IsAbs(*path) {
+			*path = filepath.Join(c.Dir, *path)
+		}
+	}
+}
+
+// takeFlags applies the flags, and returns for each setting the last flag that has set it. Errors name no value: it may be a secret.
+func (r *redisConf) takeFlags(args []string) (flagOf map[string]string, err error) {
+	flagOf = map[string]string{}
+	for len(args) > 0 {
+		if !strings.HasPrefix(args[0], "--") {
+			return nil, &Error{Origin: "redis-server", Reason: "takes one redis.conf, which can't be the standard input, and then flags as --port 7000"}
+		}
+		var name string
+		var words []string
+		name, words, args, err = cutFlag(args)
+		before := maps.Clone(r.values)
+		if err == nil {
+			err = r.take(name, words)
+		}
+		var inside *Error
+		if errors.As(err, &inside) {
+			return nil, err // it names the line of an included file
+		}
+		if err != nil {
+			return nil, &Error{Origin: "--" + name, Reason: strings.TrimPrefix(oneLine(err), name+": ")}
+		}
+		for setting, value := range r.values {
+			if value != before[setting] {
+				flagOf[setting] = "--" + name
+			}
+		}
+	}
+	return flagOf, nil
+}
+
+// cutFlag returns the first flag with its values, and the arguments behind them. As in Redis, the values may also stand in one
+// argument with the name, and the first one may begin with "--" unless the flag needs none.
+func cutFlag(args []string) (name string, words, rest []string, err error) {
+	name, rest = args[0][len("--"):], args[1:]
+	if end := strings.IndexAny(name, " \t="); end >= 0 && name[end] == '=' {
+		name, words = name[:end], []string{name[end+1:]}
+	} else if end >= 0 {
+		words, err = splitWords(name)
+		if name = name[:end]; len(words) > 0 {
+			words = words[1:]
+		}
+	}
+	name = lower(name)
+	needsValue := name != "save" && name != "sentinel"
+	for len(rest) > 0 && (!strings.HasPrefix(rest[0], "--") || len(words) == 0 && needsValue) {
+		words, rest = append(words, rest[0]), rest[1:]
+	}
+	// A variable that is not set leaves "--requirepass" without its value. That must not start a node without a password.
+	switch p := findParameter(name); {
+	case err != nil:
+	case len(words) == 0 && needsValue:
+		err = errors.New("has no value")
+	case len(words) > 1 && p != nil && p.setting != nil && p.setting.Type != Limits && p.setting.Type != Numbers:
+		err = errors.New("takes one value: put it in quotes if it has blanks")
+	}
+	return name, words, rest, err
+}

@@ -1,0 +1,81 @@
+package config
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// instead says what happens in place of the parameters without effect on which people rely most.
+var instead = map[string]string{
+	"appendonly":       "all data is kept on disk, and is there again after a restart",
+	"cluster-enabled":  "this node is no part of a Redis Cluster: cluster-addr and join make a cluster here",
+	"daemonize":        "the node stays in the foreground",
+	"loadmodule":       "no module is loaded, so its commands are unknown",
+	"logfile":          "the log goes to the standard error output",
+	"maxmemory-policy": "no key is evicted: past maxmemory, commands that may need more memory are refused",
+	"replicaof":        `this node is no replica: it has its own data and takes writes. "millrace import" follows a Redis`,
+	"sentinel":         "this node is no Sentinel: it keeps data, and watches no other server",
+}
+
+// differences returns a sentence for each important thing that a Redis would do otherwise.
+func (r *redisConf) differences() (list []string) {
+	for _, name := range r.missing {
+		if text := instead[name]; text != "" {
+			list = append(list, name+": "+text)
+		}
+	}
+	if _, chosen := (*r.c.origins)["addr"]; r.c.asRedis && !r.bound && !chosen && r.c.FirstAddr() != "" && isLoopback(r.c.FirstAddr()) {
+		list = append(list, "bind: without it only clients on this machine can connect. Redis would listen on all interfaces, as with bind *")
+	}
+	return list
+}
+
+// otherNames are further names of parameters, most of them Valkey's.
+var otherNames = map[string]string{
+	"commandlog-execution-slower-than":  "slowlog-log-slower-than",
+	"commandlog-slow-execution-max-len": "slowlog-max-len",
+	"slaveof":                           "replicaof",
+}
+
+// newerEventLetters came to notify-keyspace-events with Redis 8.
+const newerEventLetters = "aocSTIV"
+
+// translate returns a line of a redis.conf with a name and a value that Millrace knows.
+func (r *redisConf) translate(name, value string) (string, string) {
+	switch {
+	case name == "log-format" && slices.Contains([]string{"legacy", "logfmt"}, lower(value)): // of Valkey
+		value = "text"
+	case name == "notify-keyspace-events":
+		for _, letter := range strings.Split(newerEventLetters, "") {
+			if strings.Contains(value, letter) {
+				value = strings.ReplaceAll(value, letter, "")
+				r.miss("the letter " + letter + " of " + name)
+			}
+		}
+	}
+	return cmp.Or(otherNames[name], name), value
+}
+
+// isOfModule reports whether a parameter belongs to a module. Those of the modules that come with Redis 8 have no dot.
+func isOfModule(name string) bool {
+	module, _, found := strings.Cut(name, "-")
+	return strings.Contains(name, ".") || found && slices.Contains([]string{"bf", "cf", "json", "search", "ts"}, module)
+}
+
+// isHarmless reports whether nobody misses the effect of a line. Most such lines are in the file that comes with Redis. A warning
+// that named them would hide those that matter.
+func isHarmless(name, value string) bool {
+	switch name {
+	case "always-show-logo", "appenddirname", "appendfilename", "dbfilename", "disable-thp", "oom-score-adj-values", "replica-serve-stale-data",
+		"set-proc-title", "slave-serve-stale-data":
+		return true
+	case "oom-score-adj", "syslog-enabled":
+		return lower(value) == "no"
+	case "supervised": // the node always tells systemd that it is ready
+		return lower(value) != "upstart"
+	case "replicaof":
+		return lower(value) == "no one"
+	}
+	return false
+}
