@@ -19,9 +19,10 @@ var xtrim = parsed(Command{
 		{"8.2.0", "Added the `KEEPREF`, `DELREF` and `ACKED` options."},
 	},
 	// `MAXLEN n ACKED` goes on to the last entry that was delivered to all groups; Redis may stop at the end of a node.
-	Differences: "With `DELREF` and `ACKED`, `~` removes single entries within its limit, not only whole nodes.",
-	Arguments:   []Argument{KeyArgument, {Name: "trim", Type: "block", Args: trimArguments}, refPolicyArgument},
-	Arity:       -4, Flags: Write, Categories: CatWrite | CatStream | CatSlow,
+	Differences: "With `DELREF` and `ACKED`, `~` removes single entries within its limit, not only whole nodes. " +
+		"`DELREF` also clears pending entries in the trimmed range that XDEL had removed.",
+	Arguments: []Argument{KeyArgument, {Name: "trim", Type: "block", Args: trimArguments}, refPolicyArgument},
+	Arity:     -4, Flags: Write, Categories: CatWrite | CatStream | CatSlow,
 	Tips:  []string{"nondeterministic_output"},
 	Keys:  OneKey(1, "RW", "delete"),
 	Class: Log,
