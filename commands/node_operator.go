@@ -55,6 +55,11 @@ type Operator interface {
 	History(HistorySpan) ([]byte, error)
 	StreamHistory(span HistorySpan, db int, streams []string) ([]byte, error)
 	Mark(text, user string)
+	// ReportMove takes the report of an import, and returns the order for it, "" for none. Moves returns the reply of MILLRACE
+	// MOVES, and OrderMove gives an order; these two wait for the other nodes.
+	ReportMove(report []byte) (order string, err error)
+	Moves() ([]byte, error)
+	OrderMove(order, id string) error
 	// SlowLog returns the log of slow commands.
 	SlowLog() SlowLog
 	// ACLLog returns the log of what users were denied.

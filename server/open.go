@@ -97,7 +97,7 @@ func (n *Node) openMembership() (err error) {
 	}
 	n.membership, err = membership.Open(membership.Options{
 		Live: n.live, Disk: n.disk, Entrance: n.entrance, Origin: n.start.origin, Program: cluster.Program{Version: Version, Knows: n.outside.Table.Level()},
-		Serves: n.life.serves, Overview: n.ownOverview, Clients: n.ownClients,
+		Serves: n.life.serves, Overview: n.ownOverview, Clients: n.ownClients, Move: n.ownMove, OrderMove: n.orderOwnMove,
 		History: func(question []byte) ([]byte, error) { return n.recorder.Answer(question) }, Fail: n.life.fail, Restart: n.restart, Wall: n.outside.Wall, Logger: n.logger,
 	})
 	if err == nil {

@@ -81,5 +81,8 @@ func (n *Node) ownOverview() overview.Node {
 	}
 	o.ID, o.Addr, o.Self, o.Lately = commands.NodeID(n.start.origin.Node).String(), n.addrs.plain, true, n.lately.Lines()
 	o.Overruled, o.HTTP, o.DiskFull = n.overruled(), n.http.addr(), n.recorder.DiskFull()
+	if m := n.ownMove(); m != nil {
+		o.Move = m.Brief()
+	}
 	return o
 }

@@ -46,6 +46,11 @@ func (n *coreNode) StreamHistory(commands.HistorySpan, int, []string) ([]byte, e
 	return []byte("{}"), nil
 }
 
+// No import reports to a Core.
+func (n *coreNode) ReportMove([]byte) (string, error) { return "", nil }
+func (n *coreNode) Moves() ([]byte, error)            { return []byte("[]"), nil }
+func (n *coreNode) OrderMove(string, string) error    { return nil }
+
 func (n *coreNode) Settings() ([]byte, error) {
 	return []byte(`{"settings":[{"setting":"backup-to","value":"s3://b/m","from":"cluster","instead_of":{"value":"/mnt/b","from":"millrace.yaml"}},` +
 		`{"setting":"unixsocket","value":"","from":"default","instead_of":null}],"older_nodes":["b000000000000002"]}`), nil

@@ -67,6 +67,11 @@ func (c *Cluster) AskClients(ctx context.Context, node uint64) ([]byte, error) {
 	return c.mesh.Call(ctx, node, callClients, nil)
 }
 
+// AskMove asks a node about the import that is its client, in a format of the caller's. A node of 0.2.0 or older can't answer.
+func (c *Cluster) AskMove(ctx context.Context, node uint64, question []byte) ([]byte, error) {
+	return c.mesh.Call(ctx, node, callMove, question)
+}
+
 // End ends the connection of a client of another node. It returns false if there is no such client.
 func (c *Cluster) End(ctx context.Context, client uint64) (bool, error) {
 	n, ok := c.State().ByOrder(uint32(client>>clientBits) + 1)

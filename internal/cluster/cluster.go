@@ -75,6 +75,8 @@ type Options struct {
 	End     func(client uint64) bool
 	// History returns what this node answers to AskHistory.
 	History func(question []byte) ([]byte, error)
+	// Move returns what this node answers to AskMove.
+	Move func(question []byte) ([]byte, error)
 	// Restart has this node start again, as another one asks by RestartNode.
 	Restart func() error
 	// Unblock ends the wait of a client of this node; done is called once.

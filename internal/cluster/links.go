@@ -33,6 +33,7 @@ const (
 	callEnd                              // CLIENT KILL of one of your clients
 	callHistory                          // how did your figures go?
 	callRestart                          // start again
+	callMove                             // how far is the move from a Redis? Or an order for it
 )
 
 // link is what this node knows about another from their own connections.
@@ -80,6 +81,7 @@ func (c *Cluster) handle() {
 		return c.o.History(question)
 	})
 	c.mesh.HandleCall(callRestart, func(context.Context, mesh.Identity, []byte) ([]byte, error) { return nil, c.o.Restart() })
+	c.mesh.HandleCall(callMove, func(_ context.Context, _ mesh.Identity, question []byte) ([]byte, error) { return c.o.Move(question) })
 	c.mesh.HandleCall(callHello, c.answerHello)
 	c.mesh.HandleCall(callJoin, c.answerJoin)
 	c.mesh.HandleCall(callProgress, c.answerProgress)

@@ -17,6 +17,7 @@ type Notes struct {
 	Slow      SlowLog
 	Latencies Latencies
 	Denied    commands.ACLLog
+	Move      Move
 	Syncs     resp.Histogram // of the log
 	Commits   resp.Histogram // of batches of requests
 

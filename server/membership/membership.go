@@ -47,7 +47,12 @@ type Options struct {
 	Fail     func(error)                           // ends the node
 	Restart  func() error                          // has the node stop and start again
 	Wall     func() time.Time
-	Logger   *slog.Logger
+
+	// Move returns the move from a Redis whose import reports to this node, or nil. OrderMove gives it an order.
+	Move      func() *overview.Move
+	OrderMove func(order overview.Order, id string) error
+
+	Logger *slog.Logger
 }
 
 // Membership is the node's membership in its cluster. A node on its own has none.
@@ -99,6 +104,7 @@ func Open(o Options) (*Membership, error) {
 		Room:   o.Disk.Refuse, Published: m.published, Subscribers: m.census.Told, SubscribersWanted: m.census.Wanted, Overview: m.TellOverview, Clients: m.tellClients, History: m.tellHistory, Restart: o.Restart,
 		Linked: m.census.Linked, Unblock: func(id uint64, withError bool, done func(bool)) { m.front.Unblock(id, withError, done) },
 		End:   func(id uint64) bool { return m.front.Kill(id) },
+		Move:  m.tellMove,
 		Fatal: m.fatal, Logger: o.Logger,
 	})
 	if err != nil {

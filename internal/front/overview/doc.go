@@ -6,5 +6,5 @@
 //  1. Sentence and list follow from the figures of the report alone (Judge).
 //  2. Names are bytes that clients have chosen. JSON keeps them exactly, even when they are not UTF-8.
 //
-// The package does no I/O and reads no clock. Imported by server, server/console and cmd/millrace; imports figures.
+// The package does no I/O and reads no clock. Imported by server, server/console, moving and cmd/millrace; imports figures.
 package overview

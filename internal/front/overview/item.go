@@ -39,6 +39,7 @@ const (
 	MemoryLow  Kind = "memory-low"
 	Late       Kind = "group-late"
 	Fails      Kind = "entry-fails"
+	Moving     Kind = "moving"
 	Letters    Kind = "dead-letters"
 	BackupLate Kind = "backup-late"
 	BackupLeft Kind = "backup-left"
@@ -51,7 +52,7 @@ const (
 // Kinds are all kinds, in the order of the list.
 var Kinds = []Kind{
 	Leaderless, Refuses, CertEnded, Down, Differs, DiskLow, DiskFills, Unsaved, MemoryLow,
-	Late, Fails, Letters, BackupLate, BackupLeft, CertEnds, OtherValue, Older, Untold,
+	Late, Fails, Moving, Letters, BackupLate, BackupLeft, CertEnds, OtherValue, Older, Untold,
 }
 
 // sorted puts findings in their order. Those of a kind keep theirs.

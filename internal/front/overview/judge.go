@@ -5,7 +5,7 @@ import "slices"
 // Judge fills in the sentence and the list from the figures of the report.
 func (r *Report) Judge() {
 	r.Look = []Item{}
-	for _, look := range []func(){r.lookAtLeaders, r.lookAtWrites, r.lookAtNodes, r.lookAtSettings, r.lookAtBackups, r.lookAtGroups, r.lookAtLetters} {
+	for _, look := range []func(){r.lookAtLeaders, r.lookAtWrites, r.lookAtNodes, r.lookAtSettings, r.lookAtBackups, r.lookAtGroups, r.lookAtMove, r.lookAtLetters} {
 		look()
 	}
 	sorted(r.Look)

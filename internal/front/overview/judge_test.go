@@ -144,6 +144,8 @@ func TestFindings(t *testing.T) {
 		{overview.Late, "that nobody else gets. No other consumer asks for entries.", func(r shop) { late(r); away(r, 0, 19, 200); away(r, 1, 7, 0) }, func(r shop) { late(r); away(r, 0, 19, 200) }},
 		{overview.Late, "ann is silent since 11:41. The next reader gets what it holds.", func(r shop) { late(r).Settings = []overview.Text{"ACKWAIT", "30000"}; away(r, 0, 19, 200) }, func(r shop) { late(r); away(r, 0, 19, 200) }},
 		{overview.Fails, "payments / ledger has given the entry 5-0 12 times, and no consumer has acknowledged it.", func(r shop) { g := &r.Streams[0].Groups[0]; g.Repeated, g.Times = "5-0", 12 }, none},
+		{overview.Moving, "The move from old is in step. You can switch now.", func(r shop) { move(r, overview.Following, 0) }, func(r shop) { move(r, overview.Following, 0).Silent = true }},
+		{overview.Moving, "The move from old was completed at 11:01.", func(r shop) { move(r, overview.Moved, 59) }, func(r shop) { move(r, overview.Moved, 59); r.At = noon.Add(time.Minute) }},
 		{overview.Letters, "dead has 17 dead letters, the last of 11:00. See why, then send them back.", func(r shop) { letters(r, time.Hour) }, func(r shop) { letters(r, 25*time.Hour) }},
 		{overview.BackupLate, "No backup was made for 13 hours, and one is due every 6 hours.", func(r shop) { r.Nodes[0].Backups = backups(13 * time.Hour) }, func(r shop) { r.Nodes[0].Backups, r.Nodes[1].Backups = backups(13*time.Hour), backups(11*time.Hour) }},
 		{overview.BackupLeft, "Node b:1 is the first to make backups, and has no backup-to.", func(r shop) { r.Nodes[1].Backups.Left = true }, func(r shop) { r.Nodes[1].Backups = backups(0) }},

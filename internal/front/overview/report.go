@@ -61,6 +61,8 @@ type Node struct {
 	// Overruled has the settings for which the node itself has a value other than the one that CONFIG SET has set
 	// for all nodes.
 	Overruled []Overruled `json:"settings_overruled"`
+	// Move is the move from a Redis whose import reports to the node, in brief; nil: there is none.
+	Move *Move `json:"move,omitempty"`
 }
 
 // Backups describes the backups that the cluster makes by itself, as far as a node knows.

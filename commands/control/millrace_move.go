@@ -1,0 +1,80 @@
+package control
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/resp/wire"
+)
+
+// A move from a Redis has three subcommands, so that each can have its own right, and only orders are in the node's log.
+
+const maxMoveReport = 64 << 10
+
+// MILLRACE MOVEREPORT report: how far `millrace import` is.
+var millraceMoveReport = Command{
+	Name: "movereport", Syntax: "MILLRACE MOVEREPORT report", Frequent: true,
+	Summary: "Tells the node how far the move from a running Redis is, and returns an order for it.",
+	Since:   "0.3.0", Group: "cluster", Complexity: "O(1)",
+	Differences: "`millrace import` sends it each second, as JSON. The reply is `switch`, `stop` or empty. The node keeps the last report in " +
+		"memory, for a day.",
+	Arguments: []Argument{{Name: "report", Type: "string"}},
+	Arity:     3, Flags: Admin | NoScript, Categories: CatAdmin | CatSlow | CatDangerous,
+	Class: Barrier,
+	Serve: func(c *ServeCall) error {
+		if len(c.Args[2]) > maxMoveReport {
+			return fmt.Errorf("ERR a report may have %d bytes, not %d", maxMoveReport, len(c.Args[2]))
+		}
+		order, err := c.Node.ReportMove(c.Args[2])
+		if err == nil {
+			c.Out = wire.AppendBulkString(c.Out, order)
+		}
+		return err
+	},
+}
+
+// MILLRACE MOVES: what the imports have reported.
+var millraceMoves = Command{
+	Name: "moves", Syntax: "MILLRACE MOVES", Frequent: true,
+	Summary: "Returns the moves from a running Redis that the nodes know of.",
+	Since:   "0.3.0", Group: "cluster", Complexity: "O(N) where N is the number of nodes",
+	Differences: "The JSON has the last report of each, with its `id`. `silent` says that the import reports no more. MILLRACE OVERVIEW has " +
+		"the same without the clients of the Redis, names of keys and errors.",
+	Arity: 2, Flags: Admin | NoScript, Categories: CatAdmin | CatSlow | CatDangerous,
+	Class: Barrier,
+	Serve: func(c *ServeCall) error {
+		node := c.Node
+		c.Background(func() ([]byte, error) {
+			text, err := node.Moves()
+			return wire.AppendBulk(nil, text), err
+		})
+		return nil
+	},
+}
+
+// MILLRACE MOVE SWITCH|STOP|FORGET id: an order for a move.
+var millraceMove = Command{
+	Name: "move", Syntax: "MILLRACE MOVE <SWITCH | STOP | FORGET> id",
+	Summary: "Has the move from a running Redis switch to Millrace or stop, or forgets one that is over.",
+	Since:   "0.3.0", Group: "cluster", Complexity: "O(N) where N is the number of nodes",
+	Differences: "Any node takes it. The import gets the order within a second, and MILLRACE MOVES shows the outcome. SWITCH is refused unless " +
+		"the node is in step, and lapses if the import has not got it after 5 seconds.",
+	Arguments: []Argument{
+		{Name: "order", Type: "oneof", Args: []Argument{
+			{Name: "switch", Type: "pure-token", Token: "SWITCH"}, {Name: "stop", Type: "pure-token", Token: "STOP"}, {Name: "forget", Type: "pure-token", Token: "FORGET"},
+		}},
+		{Name: "id", Type: "string"},
+	},
+	Arity: 4, Flags: Admin | NoScript, Categories: CatAdmin | CatSlow | CatDangerous,
+	Class: Barrier,
+	Serve: func(c *ServeCall) error {
+		node, order, id := c.Node, strings.ToLower(string(c.Args[2])), string(c.Args[3])
+		if !slices.Contains([]string{"switch", "stop", "forget"}, order) {
+			return commands.ErrSyntax
+		}
+		c.Background(func() ([]byte, error) { return wire.AppendSimple(nil, "OK"), node.OrderMove(order, id) })
+		return nil
+	},
+}

@@ -1,0 +1,73 @@
+package overview
+
+import (
+	"strconv"
+	"time"
+)
+
+// endStaysNew is how long the end of a move is worth a look.
+const endStaysNew = time.Hour
+
+func (r *Report) lookAtMove() {
+	if m := r.Move(); m != nil && (!m.Ended() || r.At.Sub(m.Heard) < endStaysNew) {
+		r.add(m.Finding(r.At))
+	}
+}
+
+// Finding says how far the move is, and what to do next. The page of the move begins with the same words.
+func (m *Move) Finding(now time.Time) Item {
+	name := m.Name.Short()
+	i := Item{Kind: Moving, About: "The move from " + name}
+	switch {
+	case m.Silent:
+		i.Says, i.More = "has gone silent at "+Clock(m.Heard, now), "See whether millrace import still runs."
+		if m.Stage == Switching {
+			i.Bad, i.More = true, "The switch had begun, so "+name+" may refuse writes."
+		}
+	case m.Stage == Moved:
+		i.Says, i.More = "was completed at "+Clock(m.Heard, now), "Point your clients to Millrace."
+	case m.Ended():
+		i.Says, i.More = "has failed at "+Clock(m.Heard, now), "Nothing has changed for the clients of "+name+"."
+		if m.Stage == Stopped {
+			i.Says = "was stopped at " + Clock(m.Heard, now)
+		}
+		if m.Fenced {
+			i.Bad, i.More = true, name+" may still refuse writes."
+		}
+	case m.Order == Stop:
+		i.Says = "is being stopped"
+	case m.Stage == Switching, m.Order == Switch:
+		i.Says = "is switching to Millrace"
+	case m.Stage == Copying:
+		i.Says = "has copied " + m.Part()
+	case m.Behind < 0:
+		i.Says, i.More = "gets no answer from the Redis", "The import tries again."
+	case !m.InStep:
+		i.Says, i.More = "is "+m.Lag(), "You can switch when it has caught up."
+	default:
+		i.Says, i.More = "is in step", "You can switch now."
+	}
+	if m.AtOnce && m.Takes(Stop) && m.Order == "" && m.Behind >= 0 {
+		i.More = "It switches by itself as soon as it is in step."
+	}
+	return i
+}
+
+// Part says how much is copied: "62 %", or "1,200 keys" as long as the whole is not known.
+func (m *Move) Part() string {
+	if m.Size <= 0 {
+		return Count(int(m.Keys), "key", "keys")
+	}
+	return strconv.Itoa(int(100*min(float64(m.Copied)/float64(m.Size), 1))) + "\u00a0%"
+}
+
+// Lag says how far the node is behind, which must be known. The import does not measure parts of a second exactly.
+func (m *Move) Lag() string {
+	switch {
+	case m.Behind >= 1:
+		return Age(time.Duration(m.Behind*float64(time.Second))) + " behind"
+	case m.InStep:
+		return "less than a second behind"
+	}
+	return Bytes(m.Waiting) + " behind"
+}

@@ -1,0 +1,56 @@
+package server
+
+import (
+	"encoding/json"
+	"errors"
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/server/lately"
+)
+
+// ReportMove implements commands.Operator.
+func (v node) ReportMove(report []byte) (string, error) {
+	order, err := v.n.lately.Move.Report(report, time.Now())
+	return string(order), err
+}
+
+// Moves implements commands.Operator.
+func (v node) Moves() ([]byte, error) {
+	all := []*overview.Move{}
+	if own := v.n.ownMove(); own != nil {
+		all = append(all, own)
+	}
+	if v.n.membership != nil {
+		all = append(all, v.n.membership.MovesElsewhere()...)
+	}
+	return json.Marshal(all)
+}
+
+// OrderMove implements commands.Operator.
+func (v node) OrderMove(order, id string) error {
+	err := v.n.orderOwnMove(overview.Order(order), id)
+	if !errors.Is(err, lately.ErrNoMove) || v.n.membership == nil {
+		return err
+	}
+	for _, m := range v.n.membership.MovesElsewhere() {
+		if m.ID == id {
+			return v.n.membership.OrderElsewhere(overview.Order(order), m)
+		}
+	}
+	return err
+}
+
+// ownMove returns the move whose import reports to this node, or nil.
+func (n *Node) ownMove() *overview.Move {
+	m := n.lately.Move.Get(time.Now())
+	if m != nil {
+		m.Node = commands.NodeID(n.start.origin.Node).String()
+	}
+	return m
+}
+
+func (n *Node) orderOwnMove(order overview.Order, id string) error {
+	return n.lately.Move.Order(order, id, time.Now())
+}
