@@ -44,6 +44,11 @@ func (o *connection) dial(cmd *cobra.Command, c *config.Config) (redis.Conn, err
 	if err := o.findPassword(cmd, c); err != nil {
 		return nil, err
 	}
+	return o.connect(cmd, c)
+}
+
+// connect is dial once the password is known.
+func (o *connection) connect(cmd *cobra.Command, c *config.Config) (redis.Conn, error) {
 	options := []redis.DialOption{
 		redis.DialConnectTimeout(min(o.wait, 5*time.Second)), redis.DialReadTimeout(o.wait), redis.DialWriteTimeout(o.wait),
 		redis.DialUsername(o.user), redis.DialPassword(o.password),

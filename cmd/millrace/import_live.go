@@ -13,6 +13,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gomodule/redigo/redis"
+
+	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/internal/moving"
 	"github.com/millrace-io/millrace/server/config"
 )
@@ -107,20 +110,71 @@ func (i *importing) live() error {
 			return fmt.Errorf("%s: %w", old.Name, err)
 		}
 		defer f.Close()
-		return i.follow(f)
+		return i.reported(f, old)
 	})
+}
+
+// reported follows the Redis, and tells the node's console of it until the end. Reports have a connection of their own, so they do
+// not wait behind keys.
+func (i *importing) reported(f *moving.Follower, old *moving.Old) error {
+	to := i.to
+	to.wait = maxReportWait
+	name, from := shownAddress(i.from)
+	first := overview.MoveReport{Name: overview.Text(name), From: overview.Text(from), To: overview.Text(to.addr(i.cmd, i.settings)), AtOnce: i.old.atOnce}
+	r := moving.NewReporter(f, first, func() (redis.Conn, error) { return to.connect(i.cmd, i.settings) })
+	reporting, end := context.WithCancel(context.WithoutCancel(i.cmd.Context())) // an interrupt is reported, too
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer end()
+	running.Go(func() { r.Run(reporting) })
+	err := i.follow(f, r)
+	switch {
+	case err == nil:
+	case errors.Is(err, moving.ErrStopped), i.cmd.Context().Err() != nil:
+		r.Stopped()
+	default:
+		r.Failed(strings.ReplaceAll(err.Error(), old.Name, from))
+	}
+	return err
+}
+
+// maxReportWait is how long a node may take to answer a report. The last one delays the end of the import.
+const maxReportWait = 3 * time.Second
+
+// shownAddress returns a short name for the Redis at a valid address, and the address without anything that may be a password.
+func shownAddress(address string) (name, from string) {
+	u, err := url.Parse(address)
+	if err != nil {
+		return "", ""
+	}
+	shown := url.URL{Scheme: u.Scheme, Host: u.Host}
+	if user := u.User.Username(); user != "" {
+		shown.User = url.User(user)
+	}
+	if u.Scheme == "unix" {
+		shown.Path = u.Path
+		return u.Path, shown.String()
+	}
+	return strings.TrimSuffix(u.Host, ":6379"), shown.String()
 }
 
 func (i *importing) say(text string) { fmt.Fprintln(i.cmd.ErrOrStderr(), text) }
 
 // follow has the node follow the Redis, and changes over when it is told to.
-func (i *importing) follow(f *moving.Follower) error {
-	ctx, stop := context.WithCancel(i.cmd.Context())
+func (i *importing) follow(f *moving.Follower, r *moving.Reporter) error {
+	ctx, stop := context.WithCancelCause(i.cmd.Context())
 	var running sync.WaitGroup
 	defer running.Wait()
-	defer stop()
+	defer stop(nil)
 	ended := make(chan error, 1)
 	running.Go(func() { ended <- f.Run(ctx) })
+	running.Go(func() {
+		select {
+		case <-r.Stop():
+			stop(moving.ErrStopped)
+		case <-ctx.Done():
+		}
+	})
 	if err := i.untilInStep(f, ended); err != nil {
 		return err
 	}
@@ -130,12 +184,15 @@ func (i *importing) follow(f *moving.Follower) error {
 		case err := <-ended:
 			return err
 		case <-i.enter():
+		case <-r.Switch():
+			i.say("The switch was ordered in the console.")
 		}
 	}
 	f.Prepare()
 	if err := i.untilInStep(f, ended); err != nil {
 		return err
 	}
+	r.Switching()
 	began := time.Now()
 	err := f.Fence()
 	if err == nil {
@@ -146,10 +203,12 @@ func (i *importing) follow(f *moving.Follower) error {
 		outcome, err = f.Finish()
 	}
 	if err != nil {
-		return i.takeBack(f, err)
+		return i.takeBack(f, r, err)
 	}
+	took := time.Since(began)
+	r.Moved(outcome, took)
 	_, err = fmt.Fprintf(i.cmd.OutOrStdout(), "Everything has moved: %d keys, %d of them compared. The change took %.1f s.\nPoint your clients to %s. The Redis refuses writes.\n%s",
-		outcome.Keys, outcome.Compared, time.Since(began).Seconds(), i.to.addr(i.cmd, i.settings), outcome.Behind)
+		outcome.Keys, outcome.Compared, took.Seconds(), i.to.addr(i.cmd, i.settings), outcome.Behind)
 	return err
 }
 
@@ -164,9 +223,8 @@ func (i *importing) untilInStep(f *moving.Follower, ended <-chan error) error {
 		case err := <-ended:
 			return err
 		case <-each.C:
-			const little = 1 << 20
 			s := f.State()
-			if s.InStep && s.Waiting < little {
+			if s.Near() {
 				return nil
 			}
 			p.bytes = s.Sent
@@ -178,10 +236,11 @@ func (i *importing) untilInStep(f *moving.Follower, ended <-chan error) error {
 }
 
 // takeBack has the Redis take writes again, as the clients stay there.
-func (i *importing) takeBack(f *moving.Follower, cause error) error {
+func (i *importing) takeBack(f *moving.Follower, r *moving.Reporter, cause error) error {
 	if err := f.Unfence(); err != nil {
 		return fmt.Errorf("%w; the Redis may still refuse writes: end that with --undo-fence", cause)
 	}
+	r.Unfenced()
 	return fmt.Errorf("%w; the Redis takes writes as before: nothing has changed for its clients", cause)
 }
 

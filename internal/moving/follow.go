@@ -6,6 +6,7 @@ import (
 	"io"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // Follower copies a running Redis into an empty node, and then runs there each command that changes the Redis.
@@ -24,6 +25,7 @@ type Follower struct {
 	again   map[place]bool // keys to copy again when nothing changes any more, as the node may have another value
 	groups  map[place]bool // streams in whose groups something was claimed
 	behind  Behind
+	copying *copying // nil: Run has not begun
 }
 
 // place is a key of a database.
@@ -81,12 +83,14 @@ func (f *Follower) once(ctx context.Context) error {
 	spool := newSpool()
 	r := &replica{old: f.old, tell: f.tell, to: spool}
 	spool.idle = func() { f.idle(r) }
+	c := &copying{began: time.Now(), position: &position{ReadCloser: spool, node: f.node.pipeline}}
 	f.mu.Lock()
+	f.copying = c
 	f.replica, f.inStep, f.again, f.groups, f.behind = r, false, map[place]bool{}, map[place]bool{}, Behind{}
 	f.mu.Unlock()
 	var received sync.WaitGroup
 	received.Go(func() { r.run(receiving) })
-	err := f.node.loadAll([]Part{{f.old.Name, func() (io.ReadCloser, error) { return spool, nil }}}, f.hooks())
+	err := f.node.loadAll([]Part{{f.old.Name, func() (io.ReadCloser, error) { return c.position, nil }}}, c.counting(f.hooks()))
 	stop()
 	received.Wait()
 	return err
@@ -125,6 +129,12 @@ type State struct {
 	Waiting int64 // bytes of them that the node has still to take
 	InStep  bool  // the node has once had all, and is not being prepared
 }
+
+// maxWaiting is how many bytes may wait for a node that is in step.
+const maxWaiting = 1 << 20
+
+// Near reports whether the node has nearly all that the Redis has sent.
+func (s State) Near() bool { return s.InStep && s.Waiting < maxWaiting }
 
 // State returns how far the copying is.
 func (f *Follower) State() State {

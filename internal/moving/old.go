@@ -83,6 +83,7 @@ func (o *Old) connect(ctx context.Context) (*asked, error) {
 			return nil, errors.Join(err, c.Close())
 		}
 	}
+	_, _ = c.Do("CLIENT", "SETNAME", clientName) // without it the import counts itself as a client
 	return &asked{old: o, ctx: ctx, conn: c}, nil
 }
 

@@ -24,6 +24,7 @@ type pipeline struct {
 	settled sync.Cond  // a command was answered
 	flying  int        // commands without a reply
 	bytes   int        // their size
+	total   int64      // commands that were ever sent
 	err     error      // the first one; nothing is sent after it
 }
 
@@ -90,6 +91,7 @@ func (p *pipeline) send(c command, name string, args ...any) error {
 	}
 	p.mu.Lock()
 	p.flying++
+	p.total++
 	p.bytes += c.size
 	p.mu.Unlock()
 	p.sent <- c // has room, as fewer than maxSent are without a reply
