@@ -66,6 +66,10 @@ var actions = map[string]action{
 
 	"/history/mark": markMoment,
 
+	"/moving/switch": switchMove,
+	"/moving/stop":   stopMove,
+	"/moving/forget": forgetMove,
+
 	"/nodes/restart": restartNode,
 	"/nodes/backup":  backUpNow,
 	"/nodes/add":     addNode,

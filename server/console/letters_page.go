@@ -87,16 +87,6 @@ func lettersIn(report *overview.Report) (n int) {
 	return n
 }
 
-// countLetters counts the letters for the menu, 0 if the user may not know it. A report that the page has loaded will do.
-func (r *request) countLetters() int {
-	if r.newest == nil {
-		if _, err := r.report(); err != nil {
-			return 0
-		}
-	}
-	return lettersIn(r.newest)
-}
-
 // add adds the causes and the newest letters of a dead-letter stream.
 func (page *lettersPage) add(r *request, in subject, before string) error {
 	if _, err := r.do("SELECT", in.Database); err != nil {

@@ -125,6 +125,8 @@ func (f finding) Page() string {
 	switch {
 	case f.Kind == overview.Letters:
 		return "/letters"
+	case f.Kind == overview.Moving:
+		return "/moving"
 	case f.Group != "":
 		return f.Subject.Link("/group")
 	case f.Stream != "":

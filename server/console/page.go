@@ -41,6 +41,7 @@ var pages = map[string]*page{
 	"/key":      {name: "key", nav: "/keys", load: loadKey},
 	"/history":  {name: "history", nav: "/history", load: loadHistory},
 	"/channels": {name: "channels", nav: "/channels", load: loadChannels},
+	"/moving":   {name: "moving", nav: "/moving", load: loadMoving},
 	"/terminal": terminalPage,
 	"/find":     {name: "find", load: loadFind},
 }
@@ -62,8 +63,24 @@ type view struct {
 	Live    bool
 	Data    any
 
-	may     func(command ...any) bool
-	letters int // how many dead letters there are
+	may  func(command ...any) bool
+	menu menu
+}
+
+// menu is what the navigation shows of the server.
+type menu struct {
+	letters int  // how many dead letters there are
+	moving  bool // there is a move from a Redis
+}
+
+// menu returns nothing if the user may not know it. A report that the page has loaded will do.
+func (r *request) menu() menu {
+	if r.newest == nil {
+		if _, err := r.report(); err != nil {
+			return menu{}
+		}
+	}
+	return menu{lettersIn(r.newest), r.newest.Move() != nil}
 }
 
 // May reports whether the user may run a command, which needs all its arguments. Buttons of other commands are not shown.
@@ -88,14 +105,18 @@ var navigation = []link{
 	{Path: "/history", Name: "History", needs: []any{"MILLRACE", "HISTORY", "-", "+", 1}},
 	{Path: "/users", Name: "Users", needs: []any{"ACL", "GETUSER", "default"}},
 	{Path: "/terminal", Name: "Terminal"},
+	{Path: "/moving", Name: "Moving"},
 }
 
-func navigationAt(path string, letters int, may func(command ...any) bool) (all []link) {
+func navigationAt(path string, m menu, may func(command ...any) bool) (all []link) {
 	for _, e := range navigation {
+		if e.Path == "/moving" && !m.moving {
+			continue
+		}
 		if e.needs == nil || may(e.needs...) {
 			e.Here = e.Path == path
 			if e.Path == "/letters" {
-				e.Count = letters
+				e.Count = m.letters
 			}
 			all = append(all, e)
 		}
@@ -144,13 +165,13 @@ func (c *Console) show(p *page) http.Handler {
 			c.fail(w, r, err)
 			return
 		}
-		c.render(w, r, http.StatusOK, p, &view{Title: title, Said: takeNotice(w, r), Live: !p.still, Data: data, may: req.may, letters: req.countLetters()})
+		c.render(w, r, http.StatusOK, p, &view{Title: title, Said: takeNotice(w, r), Live: !p.still, Data: data, may: req.may, menu: req.menu()})
 	})
 }
 
 // render writes a whole page.
 func (c *Console) render(w http.ResponseWriter, r *http.Request, status int, p *page, v *view) {
-	v.Nav = navigationAt(p.nav, v.letters, v.May)
+	v.Nav = navigationAt(p.nav, v.menu, v.May)
 	if p != loginPage {
 		v.Visitor = c.logins.visitor(r)
 	}

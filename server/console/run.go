@@ -56,7 +56,7 @@ func (c *Console) run(w http.ResponseWriter, r *http.Request) {
 	t.Ran = &ran{Prompt: parsePrompt(r.PostFormValue("prompt")).String(), Command: overview.Text(r.PostFormValue("command"))}
 	t.Prompt = c.runLine(ctx, req, &reply).String()
 	t.Ran.Reply = reply.String()
-	c.render(w, r, http.StatusOK, terminalPage, &view{Title: title, Data: t, may: req.may, letters: req.countLetters()})
+	c.render(w, r, http.StatusOK, terminalPage, &view{Title: title, Data: t, may: req.may, menu: req.menu()})
 }
 
 // wantsText reports whether a script has sent the request. It shows the response on the page that is open.

@@ -34,6 +34,7 @@ var words = template.FuncMap{
 	"isNew":     isNew,
 	"finding":   findingOf,
 	"step":      newStep,
+	"inShell":   inShell,
 }
 
 func integer(n any) int64 {

@@ -1,0 +1,98 @@
+package integration
+
+import (
+	"fmt"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// moveInConsole is a Redis with a password, and the import that moves it into a node.
+type moveInConsole struct {
+	addr string // of the Redis
+	old  *redis.Client
+	cmd  *exec.Cmd
+	said *talk
+}
+
+func beginMove(t *testing.T, p *process, flags ...string) *moveInConsole {
+	t.Helper()
+	m := &moveInConsole{addr: startRedis(t, "--repl-diskless-sync-delay", "0", "--requirepass", "sesame")}
+	m.old = redis.NewClient(&redis.Options{Addr: m.addr, Password: "sesame", ClientName: "checkout", MaxRetries: -1})
+	t.Cleanup(func() { _ = m.old.Close() })
+	fillRedis(t, m.old)
+	m.cmd = exec.CommandContext(t.Context(), binary, append([]string{"import", "--from", "redis://:sesame@" + m.addr, "--addr", p.Addr}, flags...)...)
+	_, m.said = startTalking(t, m.cmd)
+	return m
+}
+
+func TestSwitchIsPressedInTheConsole(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	b := browse(t, p.console())
+	m := beginMove(t, p)
+	b.open("/")
+	b.press("The move from " + m.addr)
+	b.says("You can switch now")
+	b.says("checkout")
+	b.looks("moving-in-step")
+	mustDo(t, m.old, "SET", "far1", "written while the page was open")
+	b.press("Switch from " + m.addr + " to Millrace")
+	if err := m.said.end(m.cmd); err != nil {
+		t.Fatalf("%v: %s", err, m.said)
+	}
+	b.says("millrace import --undo-fence --from redis://" + m.addr)
+	b.looks("moving-moved")
+	sameAnswers(t, m.old, p.client())
+	if err := m.old.Set(t.Context(), "string", "new", 0).Err(); err == nil {
+		t.Error("the Redis still takes writes")
+	}
+	known, log := fmt.Sprint(mustDo(t, p.client(), "MILLRACE", "MOVES")), p.log()
+	if strings.Contains(known+log, "sesame") || strings.Contains(known, "millrace-import") || strings.Contains(strings.ToLower(log), "movereport") {
+		t.Errorf("the node has the password, counts the import as a client, or logs reports:\n%s\n%s", known, log)
+	}
+}
+
+func TestMoveIsStoppedInTheConsole(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	b := browse(t, p.console())
+	m := beginMove(t, p)
+	b.open("/moving")
+	b.press("Stop moving from " + m.addr)
+	b.click("button[name=yes]")
+	if err := m.said.end(m.cmd); err == nil || !strings.Contains(m.said.String(), "stopped in the console") {
+		t.Fatalf("%v: %s", err, m.said)
+	}
+	b.says("was stopped at")
+	b.looks("moving-stopped")
+	mustDo(t, m.old, "SET", "string", "new")
+}
+
+func TestConsoleSaysThatAnImportIsGone(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	b := browse(t, p.console())
+	m := beginMove(t, p)
+	b.open("/moving")
+	b.says("You can switch now")
+	if err := m.cmd.Process.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	_ = m.said.end(m.cmd) // it was killed
+	b.says("has gone silent")
+	b.looks("moving-silent")
+}
+
+func TestMoveNeedsNoRightToReport(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	mustDo(t, p.client(), "ACL", "SETUSER", "mover", "on", ">x", "~*", "&*", "+@all", "-millrace")
+	m := beginMove(t, p, "--switch", "--user", "mover", "--password", "x")
+	if err := m.said.end(m.cmd); err != nil || strings.Contains(m.said.String(), "NOPERM") {
+		t.Fatalf("%v: %s", err, m.said)
+	}
+	sameAnswers(t, m.old, p.client())
+}

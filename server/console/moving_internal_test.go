@@ -1,0 +1,101 @@
+package console
+
+import (
+	"html"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/front/overview"
+)
+
+var noon = time.Date(2026, 12, 20, 12, 0, 0, 0, time.Local)
+
+// inStep is a move that can switch.
+func inStep() *overview.Move {
+	return &overview.Move{Began: noon.Add(-time.Hour), Heard: noon, Past: []float64{2, 4, 0}, Every: 2, MoveReport: overview.MoveReport{
+		ID: "a", Name: "old", From: "redis://ann@old", Version: "Redis 7.0.15", To: "mill:6379", Stage: overview.Following, InStep: true,
+		KeysThere: 2000, Keys: 2000, Size: 5e9, Copied: 5e9, Copying: 600,
+		Left:    []overview.LeftBehind{{Kind: "values of the module ReJSON", Count: 2, Examples: []overview.Text{"cfg:ui", "cfg:flags"}}},
+		Clients: 97, Programs: []overview.OldProgram{{Name: "checkout", User: "shop", Clients: 96, Hosts: []overview.Text{"10.0.4.7"}, InAll: 1}},
+	}}
+}
+
+func movingHTML(t *testing.T, m *overview.Move, mayOrder bool) string {
+	t.Helper()
+	var b strings.Builder
+	page := newMovingPage(m, &overview.Report{At: noon, Alone: true}, mayOrder)
+	if err := templates["moving"].ExecuteTemplate(&b, "main", &view{Data: page}); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}
+
+var (
+	tags        = regexp.MustCompile(`<[^>]*>`)
+	moveButtons = regexp.MustCompile(`action="/moving/(\w+)"`)
+)
+
+func TestMovingPageInEachState(t *testing.T) {
+	type move = *overview.Move
+	copying := func(m move) { m.Stage, m.InStep, m.Keys, m.Copied = overview.Copying, false, 1240, 3e9 }
+	const undo, export = "millrace import --undo-fence --from redis://ann@old", "millrace export --addr mill:6379 --to dump.rdb"
+	for _, row := range []struct {
+		name                 string
+		state                func(move)
+		buttons, says, lacks string // the texts are separated by |
+	}{
+		{"copying", copying, "stop", "has copied 60\u00a0%.|Redis 7.0.15|1,240 of 2,000 keys, 3 GB of 5 GB|another 6 minutes|ReJSON, 2: cfg:ui, cfg:flags", "Follows"},
+		{"size not known", func(m move) { copying(m); m.Size, m.KeysThere, m.Clients, m.Programs = 0, -1, -1, nil }, "stop", "has copied 1,240 keys.", "%|pace|-1|connected"},
+		{"behind", func(m move) { m.InStep, m.Behind, m.Waiting = false, 180, 212e6 }, "stop", "is 3 minutes behind.|212 MB of it wait", "switch now"},
+		{"no answer", func(m move) { m.InStep, m.Behind = false, -1 }, "stop", "gets no answer|not known how far", "Follows"},
+		{"in step", func(move) {}, "switch stop", "You can switch now.|Switch from old to Millrace|Stop moving from old|checkout|And 1 client of other|mill:6379", undo},
+		{"by itself", func(m move) { m.AtOnce = true }, "stop", "switches by itself", "switch now"},
+		{"switch ordered", func(m move) { m.Order = overview.Switch }, "", "is switching", "switch now"},
+		{"stop ordered", func(m move) { m.Order = overview.Stop }, "", "is being stopped", "switch now"},
+		{"switching", func(m move) { m.Stage, m.Fenced = overview.Switching, true }, "", "is switching", "go on as before|" + undo},
+		{"moved", func(m move) { m.Stage, m.Fenced, m.Moved, m.Compared, m.Took = overview.Moved, true, 2000, 1000, 0.4 }, "forget", "was completed at 12:00|the 1,000 that were compared|400 ms|" + undo + "|" + export, "FLUSHALL|Still"},
+		{"stopped", func(m move) { copying(m); m.Stage = overview.Stopped }, "forget", "was stopped at 12:00. Nothing has changed|Copied in part|To begin again", "pace|" + undo},
+		{"failed", func(m move) { m.Stage, m.Error = overview.Failed, "they differ" }, "forget", "has failed|they differ|Nothing has changed", undo},
+		{"failed with a fence", func(m move) { m.Stage, m.Fenced = overview.Failed, true }, "forget", "may still refuse writes|" + undo, "Nothing has changed"},
+		{"silent", func(m move) { m.Silent, m.Heard = true, noon.Add(-7*time.Minute) }, "forget", "has gone silent at 11:53|nothing for 7 minutes", "Follows|in step|switch now|Still|less than|go on as before"},
+		{"silent in the switch", func(m move) { m.Silent, m.Stage, m.Fenced = true, overview.Switching, true }, "forget", "may refuse writes|" + undo, "is switching"},
+	} {
+		m := inStep()
+		row.state(m)
+		page := movingHTML(t, m, true)
+		text := html.UnescapeString(tags.ReplaceAllString(page, ""))
+		for want, texts := range map[bool]string{true: row.says, false: row.lacks} {
+			for part := range strings.SplitSeq(texts, "|") {
+				if strings.Contains(text, part) != want {
+					t.Errorf("%s: says %q: %v\n%s", row.name, part, !want, text)
+				}
+			}
+		}
+		var buttons []string
+		for _, found := range moveButtons.FindAllStringSubmatch(page, -1) {
+			buttons = append(buttons, found[1])
+		}
+		if got := strings.Join(buttons, " "); got != row.buttons {
+			t.Errorf("%s: buttons %q, want %q", row.name, got, row.buttons)
+		}
+		if strings.Contains(movingHTML(t, m, false), "<button") {
+			t.Errorf("%s: a user who may only look has a button", row.name)
+		}
+	}
+}
+
+func TestNamesOfAMoveStayText(t *testing.T) {
+	const hostile = `'"><img src=x>;` + "\xff"
+	for _, stage := range overview.Stages {
+		m := inStep()
+		m.Stage, m.ID, m.Name, m.From, m.To, m.Version, m.Error = stage, hostile, hostile, hostile, hostile, hostile, hostile
+		m.Left[0] = overview.LeftBehind{Kind: hostile, Count: 1, Examples: []overview.Text{hostile}}
+		m.Programs[0] = overview.OldProgram{Name: hostile, User: hostile, Hosts: []overview.Text{hostile}}
+		page := movingHTML(t, m, true)
+		if strings.Contains(page, "<img") || m.Ended() && !strings.Contains(html.UnescapeString(page), `--from ''\''"><img src=x>;\xff'`) {
+			t.Errorf("%s: %s", stage, page)
+		}
+	}
+}

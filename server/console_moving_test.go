@@ -1,0 +1,71 @@
+//go:build !nohttp
+
+package server
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/waittest"
+)
+
+// An import reports to one node. The others show its move and take orders for it, and show a user what that user may know.
+func TestConsoleOfAnyNodeHasTheMove(t *testing.T) {
+	t.Parallel()
+	nodes, _ := threeNodes(t, onHTTP("auto"))
+	importer := dial(t, nodes[0])
+	report := func(stage string) string {
+		t.Helper()
+		text := `{"id":"a","name":"old","stage":"` + stage + `","in_step":true,"clients":1,"programs":[{"name":"checkout","clients":1}],` +
+			`"error":"a value","left_behind":[{"kind":"values of a module","count":1,"examples":["cfg:ui"]}]}`
+		if err := importer.sendWords("MILLRACE", "MOVEREPORT", text); err != nil {
+			t.Fatal(err)
+		}
+		order, err := importer.receive()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return fmt.Sprint(order)
+	}
+	importer.must(t, "ACL SETUSER guest on >x ~* +@read +@connection +millrace|overview")
+	admin, guest := nodes[1].reader(t, ""), nodes[2].reader(t, "guest:x")
+	admin.says(admin.open("/", nil), `href="/moving"`, false)
+	admin.says(admin.open("/moving", nil), "No move from a Redis is known", true)
+	shows := func(r *reader, path, text string) (page string) {
+		t.Helper()
+		waittest.Until(t, path+" says "+text, func() bool {
+			report("following")
+			page = r.open(path, nil)
+			return strings.Contains(page, text)
+		})
+		return page
+	}
+	admin.says(shows(admin, "/", "The move from old is in step."), `href="/moving">Moving`, true)
+	all, brief := shows(admin, "/moving", "You can switch now"), shows(guest, "/moving", "You can switch now")
+	for _, text := range []string{"checkout", "cfg:ui", "a value", "/moving/switch", "/moving/stop"} {
+		admin.says(all, text, true)
+		guest.says(brief, text, false)
+	}
+	form := url.Values{"id": {"a"}, "name": {"old"}, "to": {"/moving"}}
+	guest.says(guest.open("/moving/switch", form), "That did not work", true)
+	admin.says(admin.open("/moving/forget", form), "can't forget now", true)
+	admin.says(admin.open("/moving/stop", form), "Stop moving from old?", true)
+	if order := report("following"); order != "" {
+		t.Errorf("nothing was ordered, and the import gets %q", order)
+	}
+	waittest.Until(t, "the import is told to switch", func() bool {
+		admin.open("/moving/switch", form)
+		return report("following") == "switch"
+	})
+	report("moved")
+	admin.says(admin.open("/moving/forget", form), "No move from a Redis is known", true)
+
+	if err := importer.sendWords("MILLRACE", "MOVEREPORT", strings.Repeat(" ", 64<<10+1)); err != nil {
+		t.Fatal(err)
+	}
+	if reply, err := importer.receive(); !strings.Contains(fmt.Sprint(reply), "may have 65536 bytes") {
+		t.Errorf("%v, %v", reply, err)
+	}
+}
