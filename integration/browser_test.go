@@ -152,6 +152,14 @@ func (b *tab) press(text string) {
 	b.find("a button "+text, `[...document.querySelectorAll("button, a, summary")].find((e) => e.innerText.trim() === `+strconv.Quote(text)+`)`, "e.click()")
 }
 
+// pressFor presses the button that begins with a text and says whom it means. It may show only the beginning of a long name.
+func (b *tab) pressFor(text, name string) {
+	b.t.Helper()
+	const begin = 20
+	b.find("a button "+text+" with a name", `[...document.querySelectorAll("button")].find((e) => e.textContent.startsWith(`+strconv.Quote(text+" ")+
+		`) && e.textContent.includes(`+strconv.Quote(name[:min(len(name), begin)])+`))`, "e.click()")
+}
+
 // find waits for an element and does something with it, called e. Both are one step of the page, as a live page may
 // replace an element between look-up and use. Scripts have run when the page is complete.
 func (b *tab) find(name, element, do string) {
@@ -190,7 +198,7 @@ func (b *tab) set(field, value string) {
 func (b *tab) looks(name string) {
 	b.t.Helper()
 	for _, scheme := range []string{"dark", "light"} {
-		for _, width := range []int64{320, 400, 1280} {
+		for _, width := range []int64{320, 390, 1280} {
 			b.look(width, scheme)
 			eventually(b.t, fmt.Sprintf("%s fits into %d pixels", name, width), func() bool { // the window changes first, then the page
 				return ask[bool](b, `document.documentElement.scrollWidth <= innerWidth`)

@@ -23,7 +23,7 @@ func TestConsoleMakesAWorkQueue(t *testing.T) {
 	b.says("7 deliveries in all, then")
 	b.says("ACKWAIT 30000 DEADLETTER 7")
 	b.looks("policy")
-	b.press("Send it")
+	b.pressFor("Change", hostile)
 	b.says("Done: XQ.SET")
 	b.says("redelivers after 30 s, 7 deliveries in all, then")
 	if info := fmt.Sprint(mustDo(t, c, "XQ.INFO", hostile)); !strings.Contains(info, "ACKWAIT 30000 DEADLETTER 7 {"+hostile+"}.dead") {
