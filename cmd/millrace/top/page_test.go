@@ -59,7 +59,7 @@ The last hour
 Added                            120 /s  ▁▁▂▂▂▂▂▂▃▃▃▃▃▃▄▄▄▄▄▅▅▅▅▅▅▆▆▆▆▆▇▇▇▇▇▇███
 Acknowledged, by all groups      224 /s                                        █
 The latest group is behind by   7.6 min                                        █
-Synced to disk, p99              1.3 ms                                        █
+On disk after, 99 of 100         1.3 ms                                        █
 
 Streams  those with late groups first, then those that get the most, 2 of 212
 Stream                          Its groups                              Added /s
@@ -92,10 +92,18 @@ Disk    412 GB free
 Memory  2.1 GB free  of 2.1 GB
 
 Nodes
-Node                    State  Disk free           Memory  Synced, p99  Version
-127.0.0.1:6379  up 60 seconds     412 GB  31 MB of 2.1 GB            0    1.4.2
+Node                    State  Disk free           Memory  Version
+127.0.0.1:6379  up 60 seconds     412 GB  31 MB of 2.1 GB    1.4.2
 `
 	if got := top.Text(r, 80); got != want {
+		t.Errorf("got\n%s", got)
+	}
+}
+
+func TestLongNameOfAGroupLeavesTheColumns(t *testing.T) {
+	r := shop()
+	r.Streams[0].Groups[0].Name = overview.Text(strings.Repeat("x", 100))
+	if got := top.Text(r, 110); !strings.Contains(got, "Its groups") || !strings.Contains(got, "Added /s") {
 		t.Errorf("got\n%s", got)
 	}
 }

@@ -21,7 +21,7 @@ func (p *page) history(h *overview.History) {
 		{"Added", h.Added, perSecond},
 		{"Acknowledged, by all groups", h.Acknowledged, perSecond},
 		{"The latest group is behind by", h.Behind, overview.Short},
-		{"Synced to disk, p99", h.Synced, overview.Short},
+		{"On disk after, 99 of 100", h.Synced, overview.Short},
 	} {
 		now := "?"
 		if last := len(f.values) - 1; last >= 0 && f.values[last] >= 0 {
@@ -59,7 +59,7 @@ func (p *page) streams(r *overview.Report) {
 
 func (p *page) nodes(r *overview.Report) {
 	p.heading("Nodes", "")
-	t := table{titles: []string{"Node", "State", "Disk free", "Memory", "Synced, p99", "Leads", "Lag", "Clients", "Version"}, least: []int{7, 4, 8, 6, 5, 3, 2, 1}}
+	t := table{titles: []string{"Node", "State", "Disk free", "Memory", "On disk after", "Leads", "Lag", "Clients", "Version"}, least: []int{7, 4, 8, 6, 5, 3, 2, 1}}
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		state := n.State

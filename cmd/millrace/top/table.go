@@ -42,6 +42,9 @@ func (t *table) widths(line int) []int {
 			widths[i] = max(widths[i], len(title))
 		}
 	}
+	if t.texts > 0 { // one long text must not push out all columns
+		widths[1] = min(widths[1], line*2/3, max(line-minName-gap, 0))
+	}
 	for _, i := range t.least {
 		if line-figures(widths) >= min(widths[0], minName) {
 			break
