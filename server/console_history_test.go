@@ -49,3 +49,18 @@ func TestRoleOfReadersOpensTheMenu(t *testing.T) {
 		eve.says(eve.open(l[1], nil), "That did not work", false)
 	}
 }
+
+// A new node shows its first hour, not a day in which nothing can be seen. A user who may only look has no button for the first steps
+// or to listen, and is denied nothing by looking.
+func TestFirstVisitOfAReader(t *testing.T) {
+	p := start(t, newDisk(), onHTTP("auto"))
+	c := dial(t, p)
+	c.do(t, "ACL SETUSER guest on >x ~* +@read +@connection +pubsub +millrace|overview +millrace|history")
+	r, guest := p.reader(t, ""), p.reader(t, "guest:x")
+	r.says(r.open("/", nil), `name="command" value="XADD`, true)
+	guest.says(guest.open("/", nil), `name="command" value="XADD`, false)
+	guest.says(guest.open("/history", nil), "The hour before", true)
+	r.says(r.open("/channels", nil), `action="/tail"`, true)
+	guest.says(guest.open("/channels", nil), `action="/tail"`, false)
+	r.says(r.open("/users", nil), "Denied lately", false)
+}

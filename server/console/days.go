@@ -17,6 +17,8 @@ const daySteps = 24 * 12
 type lastDays struct {
 	at   time.Time
 	past map[string]*overview.Past
+	// begun is when the first figure of the nodes was taken, if that was during the time that is shown.
+	begun time.Time
 }
 
 // lastDay returns how the figures of the nodes went in the last day, or with keys those of streams in the present database. Of a
@@ -24,7 +26,7 @@ type lastDays struct {
 func (r *request) lastDay(keys ...overview.Text) *overview.Past {
 	now := time.Now()
 	if now.Sub(r.days.at) >= time.Minute {
-		r.days = lastDays{now, map[string]*overview.Past{}}
+		r.days = lastDays{at: now, past: map[string]*overview.Past{}}
 	}
 	name := fmt.Sprintf("%q", keys)
 	past, asked := r.days.past[name]
@@ -34,6 +36,9 @@ func (r *request) lastDay(keys ...overview.Text) *overview.Past {
 			past = r.since(now.Add(-time.Hour), now, 60, keys)
 		}
 		r.days.past[name] = past
+		if past != nil && len(keys) == 0 {
+			r.days.begun, _ = r.begun(past) // without it the gap is "not known"
+		}
 	}
 	return past
 }
@@ -61,10 +66,12 @@ func (r *request) since(from, to time.Time, steps int, keys []overview.Text) *ov
 	return past
 }
 
+const lastHour = "last hour"
+
 // spanOf says what a course is of: the last day, or the last hour.
 func spanOf(c figures.Course) string {
 	if time.Duration(len(c.Steps))*c.Every <= 2*time.Hour {
-		return "last hour"
+		return lastHour
 	}
 	return "last day"
 }

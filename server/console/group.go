@@ -73,7 +73,7 @@ func (r *request) groupDay(p subject, now *overview.Group) []trend {
 			return slices.Concat(
 				newTrend("To come", float64(now.Lag), now.Late, g.Lag.At(past), plot.Plot{Unit: plot.Count, Peaks: true}),
 				newTrend("Acknowledged", lastStep, false, g.Acknowledged.At(past), plot.Plot{}),
-				newTrend("Behind by", now.Behind, now.Late, g.Behind.At(past), plot.Plot{Unit: plot.Seconds, Peaks: true}),
+				newTrend("Behind by", now.Behind, now.Late, g.Behind.At(past), plot.Plot{Unit: plot.Seconds, Peaks: true, Late: r.sharedLagLimit()}),
 			)
 		}
 	}

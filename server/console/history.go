@@ -32,7 +32,13 @@ func (e event) ID() string { return plot.MarkID(e.Number) }
 
 func loadHistory(r *request) (string, any, error) {
 	now := time.Now()
-	period, err := periodOf(r.URL.Query(), now)
+	q := r.URL.Query()
+	if len(q) == 0 {
+		if past := r.lastDay(); past != nil && past.Cluster != nil && spanOf(past.Cluster.Added.At(past)) == lastHour {
+			q.Set("span", "hour") // in a day the first minutes could not be seen
+		}
+	}
+	period, err := periodOf(q, now)
 	if err != nil {
 		return "", nil, err
 	}
@@ -117,14 +123,29 @@ func (r *request) happened(now time.Time) (events []event) {
 }
 
 // lateAfter returns after how many seconds every group is late, 0 if the user may not know.
-func (r *request) lateAfter() (seconds float64) {
+func (r *request) lateAfter() float64 { return slices.Max(append(r.lagLimits(), 0)) }
+
+// sharedLagLimit is lateAfter if all groups have the same limit, else 0. An axis reaches to the limit, so that of a slow group would
+// flatten the small plots of all others.
+func (r *request) sharedLagLimit() float64 {
+	if limits := r.lagLimits(); len(limits) == 1 {
+		return limits[0]
+	}
+	return 0
+}
+
+// lagLimits returns the limits of group-may-lag in seconds, none if the user may not know.
+func (r *request) lagLimits() (seconds []float64) {
+	if !r.may("CONFIG", "GET", "group-may-lag") {
+		return nil // asking would fill the list of what was denied
+	}
 	setting, err := redis.Strings(r.do("CONFIG", "GET", "group-may-lag"))
 	if err != nil || len(setting) != 2 {
-		return 0
+		return nil
 	}
 	for word := range strings.FieldsSeq(setting[1]) { // 60s analytics=24h
 		if d, err := time.ParseDuration(word[strings.LastIndexByte(word, '=')+1:]); err == nil {
-			seconds = max(seconds, d.Seconds())
+			seconds = append(seconds, d.Seconds())
 		}
 	}
 	return seconds

@@ -2,6 +2,7 @@ package console
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/server/console/plot"
@@ -36,10 +37,11 @@ func (r *request) trends(report *overview.Report) []trend {
 		}
 	}
 	late := slices.ContainsFunc(report.Look, func(i overview.Item) bool { return i.Kind == overview.Late })
+	begun := r.days.begun
 	return slices.Concat(
-		newTrend("Added", lastStep, false, past.Cluster.Added.At(past), plot.Plot{}),
-		newTrend("Acknowledged, by all groups", lastStep, false, past.Cluster.Acknowledged.At(past), plot.Plot{}),
-		newTrend("The latest group is behind by", behind, late, past.Cluster.Behind.At(past), plot.Plot{Unit: plot.Seconds, Peaks: true}),
+		newTrend("Added", lastStep, false, past.Cluster.Added.At(past), plot.Plot{Begun: begun}),
+		newTrend("Acknowledged, by all groups", lastStep, false, past.Cluster.Acknowledged.At(past), plot.Plot{Begun: begun}),
+		newTrend("The latest group is behind by", behind, late, past.Cluster.Behind.At(past), plot.Plot{Unit: plot.Seconds, Peaks: true, Begun: begun, Late: r.sharedLagLimit()}),
 	)
 }
 
@@ -102,9 +104,18 @@ func isNew(report *overview.Report) bool {
 }
 
 // step is a command that a new user can run on the page.
-type step struct{ Does, Command string }
+type step struct {
+	Does, Command string
+	MayRun        bool
+}
 
-func newStep(does, command string) step { return step{does, command} }
+func newStep(v *view, does, command string) step {
+	var args []any
+	for word := range strings.FieldsSeq(command) {
+		args = append(args, word)
+	}
+	return step{does, command, v.May(args...)}
+}
 
 // finding is one thing that is worth a look, with what its user may do about it.
 type finding struct {

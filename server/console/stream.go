@@ -50,7 +50,7 @@ func loadStream(r *request) (string, any, error) {
 	}
 	if past := r.lastDay(p.Stream); past != nil && len(past.Streams) == 1 {
 		page.Day = append(newTrend("Added", lastStep, false, past.Streams[0].Added.At(past), plot.Plot{}),
-			newTrend("Memory", lastStep, false, past.Streams[0].Bytes.At(past), plot.Plot{Unit: plot.Bytes})...)
+			newTrend("Size of the entries", lastStep, false, past.Streams[0].Bytes.At(past), plot.Plot{Unit: plot.Bytes})...)
 	}
 	page.Memory, _ = redis.Int64(r.do("MEMORY", "USAGE", p.Stream)) // a user may lack the right to it
 	if page.Search, err = r.searchOn(p); err != nil {
