@@ -184,7 +184,7 @@ func (c *Console) logIn(w http.ResponseWriter, r *http.Request) {
 		Name: cookieOf(loginCookie, r), Value: c.logins.add(login, conn, r), Path: "/", MaxAge: int(loginFor / time.Second),
 		HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: r.TLS != nil,
 	})
-	http.Redirect(w, r, back(r), http.StatusSeeOther)
+	http.Redirect(w, r, ownPage(r.PostFormValue("to")), http.StatusSeeOther) // not back: the button was on the page for the login
 }
 
 func (c *Console) logOut(w http.ResponseWriter, r *http.Request) {
