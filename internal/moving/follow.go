@@ -22,14 +22,14 @@ type Follower struct {
 	mu      sync.Mutex // covers what follows
 	replica *replica
 	inStep  bool           // the node has come up with the Redis
-	again   map[place]bool // keys to copy again when nothing changes any more, as the node may have another value
-	groups  map[place]bool // streams in whose groups something was claimed
+	again   map[dbKey]bool // keys to copy again when nothing changes any more, as the node may have another value
+	groups  map[dbKey]bool // streams in whose groups something was claimed
 	behind  Behind
 	copying *copying // nil: Run has not begun
 }
 
-// place is a key of a database.
-type place struct {
+// dbKey is a key of a database.
+type dbKey struct {
 	database int
 	key      string
 }
@@ -86,7 +86,7 @@ func (f *Follower) once(ctx context.Context) error {
 	c := &copying{began: time.Now(), position: &position{ReadCloser: spool, node: f.node.pipeline}}
 	f.mu.Lock()
 	f.copying = c
-	f.replica, f.inStep, f.again, f.groups, f.behind = r, false, map[place]bool{}, map[place]bool{}, Behind{}
+	f.replica, f.inStep, f.again, f.groups, f.behind = r, false, map[dbKey]bool{}, map[dbKey]bool{}, Behind{}
 	f.mu.Unlock()
 	var received sync.WaitGroup
 	received.Go(func() { r.run(receiving) })

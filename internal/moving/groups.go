@@ -63,7 +63,7 @@ func (f *Follower) finishGroups() error {
 	return f.node.wait()
 }
 
-func (f *Follower) finishGroupsOf(k place, reply any) error {
+func (f *Follower) finishGroupsOf(k dbKey, reply any) error {
 	there, err := groupsOf(reply)
 	if err == nil {
 		err = f.node.use(k.database)

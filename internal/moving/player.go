@@ -26,13 +26,13 @@ type played struct {
 func (p played) name() string { return strings.ToUpper(string(p.args[0])) }
 
 // keys returns the keys of a command that Millrace has.
-func (p played) keys() (keys []place) {
+func (p played) keys() (keys []dbKey) {
 	known, err := control.NewTable().Find(p.args)
 	if err != nil {
 		return nil
 	}
 	for _, k := range new(commands.Keys).Of(known, p.args) {
-		keys = append(keys, place{p.database, string(p.args[k.Index])})
+		keys = append(keys, dbKey{p.database, string(p.args[k.Index])})
 	}
 	return keys
 }

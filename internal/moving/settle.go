@@ -23,7 +23,7 @@ var errTooSlow = errors.New("the change has taken so long that keys may have exp
 
 // postponed knows the keys that may not be settled.
 type postponed struct {
-	keys map[place]bool // nil: each may be one
+	keys map[dbKey]bool // nil: each may be one
 	// until is the time by the node's clock, in Unix ms, up to which no settled key expires; 0: none is settled.
 	until int64
 }
@@ -88,7 +88,7 @@ const settleAtOnce = 10_000
 // settle settles the keys whose deadline is after a time.
 func (l *Loader) settle(after int64) error {
 	known := l.postponed.keys
-	l.postponed.keys = map[place]bool{}
+	l.postponed.keys = map[dbKey]bool{}
 	if known == nil {
 		return l.settleAll(after)
 	}
@@ -104,7 +104,7 @@ func (l *Loader) settleAll(after int64) error {
 	databases, err := l.databases()
 	for database, size := range databases {
 		for cursor, more := "0", size.expiring > 0; more && err == nil; more = cursor != "0" {
-			var keys []place
+			var keys []dbKey
 			if keys, cursor, err = l.scan(database, cursor); err == nil {
 				err = l.settleKeys(keys, after)
 			}
@@ -114,7 +114,7 @@ func (l *Loader) settleAll(after int64) error {
 }
 
 // scan returns the next keys of a database.
-func (l *Loader) scan(database int, cursor string) (keys []place, next string, err error) {
+func (l *Loader) scan(database int, cursor string) (keys []dbKey, next string, err error) {
 	if err := l.use(database); err != nil {
 		return nil, "", err
 	}
@@ -127,12 +127,12 @@ func (l *Loader) scan(database int, cursor string) (keys []place, next string, e
 		return err
 	}, "SCAN", cursor, "COUNT", settleAtOnce)
 	for _, name := range names {
-		keys = append(keys, place{database, name})
+		keys = append(keys, dbKey{database, name})
 	}
 	return keys, next, err
 }
 
-func (l *Loader) settleKeys(keys []place, after int64) error {
+func (l *Loader) settleKeys(keys []dbKey, after int64) error {
 	deadlines := make([]int64, len(keys))
 	for i, k := range keys {
 		then := func(reply any, err error) error {

@@ -45,25 +45,25 @@ func (f *Follower) hooks() hooks {
 	}
 }
 
-func (f *Follower) note(in map[place]bool, database int, key string) {
+func (f *Follower) note(in map[dbKey]bool, database int, key string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	in[place{database, key}] = true
+	in[dbKey{database, key}] = true
 }
 
 // passNotes notes the second key of a command where its first one is noted.
 func (f *Follower) passNotes(c played) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, in := range []map[place]bool{f.again, f.groups} {
-		if len(c.args) > 2 && in[place{c.database, string(c.args[1])}] {
-			in[place{c.database, string(c.args[2])}] = true
+	for _, in := range []map[dbKey]bool{f.again, f.groups} {
+		if len(c.args) > 2 && in[dbKey{c.database, string(c.args[1])}] {
+			in[dbKey{c.database, string(c.args[2])}] = true
 		}
 	}
 }
 
 // noteKeys notes the keys of a command that Millrace has.
-func (f *Follower) noteKeys(in map[place]bool, c played) bool {
+func (f *Follower) noteKeys(in map[dbKey]bool, c played) bool {
 	keys := c.keys()
 	for _, k := range keys {
 		f.note(in, k.database, k.key)
@@ -105,7 +105,7 @@ func (f *Follower) copyAgain() error {
 	return f.node.wait()
 }
 
-func (f *Follower) copyKey(k place, payload []byte) error {
+func (f *Follower) copyKey(k dbKey, payload []byte) error {
 	deadline, err := redis.Int64(f.asked.ask("PEXPIRETIME", k.key))
 	if err != nil { // a Redis before 7.0
 		if deadline, err = redis.Int64(f.asked.ask("PTTL", k.key)); deadline > 0 {
@@ -121,7 +121,7 @@ func (f *Follower) copyKey(k place, payload []byte) error {
 	return f.node.send(command{size: len(payload)}, "RESTORE", k.key, max(deadline, 0), payload, "ABSTTL", "REPLACE")
 }
 
-func (l *Loader) del(k place) error {
+func (l *Loader) del(k dbKey) error {
 	if err := l.use(k.database); err != nil {
 		return err
 	}

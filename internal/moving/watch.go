@@ -84,11 +84,7 @@ func (w *watcher) watch(ctx context.Context, tick <-chan time.Time) {
 
 // probe asks how far the history of the Redis is.
 func (w *watcher) probe(a *asked) error {
-	info, err := a.info("replication")
-	if err != nil {
-		return err
-	}
-	offset, err := strconv.ParseInt(info["master_repl_offset"], 10, 64)
+	offset, err := a.offset()
 	if err != nil {
 		return err
 	}
