@@ -65,7 +65,8 @@ func (l *listpack) next() element {
 		return element{}
 	}
 	// Each element is followed by its size, for readers that begin at the end.
-	back := appendBackLength(nil, size)
+	var room [5]byte
+	back := appendBackLength(room[:0], size)
 	if !bytes.HasPrefix(l.rest[size:], back) {
 		l.fail()
 		return element{}
@@ -136,9 +137,12 @@ func (l *listpack) int() int64 {
 // appendBackLength appends a size in the form that follows an element: 7 bits a byte, the
 // high bits first, and the high bit set in all bytes but the first.
 func appendBackLength(b []byte, size int) []byte {
-	n := 1
-	for _, most := range []int{127, 16382, 2097150, 268435454} {
-		if size > most {
+	if size <= 127 {
+		return append(b, byte(size))
+	}
+	n := 2
+	for _, limit := range [...]int{16382, 2097150, 268435454} {
+		if size > limit {
 			n++
 		}
 	}

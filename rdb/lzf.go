@@ -37,8 +37,8 @@ func unpackLZF(b []byte, size int) (out []byte, ok bool) {
 		if from < 0 || n > size-len(out) {
 			return nil, false
 		}
-		for i := range n { // byte by byte, as source and target may overlap
-			out = append(out, out[from+i])
+		for end := len(out) + n; len(out) < end; { // in steps, as the source may reach into what is being written
+			out = append(out, out[from:min(len(out), from+end-len(out))]...)
 		}
 	}
 	return out, len(out) == size
