@@ -29,6 +29,7 @@ func beginMove(t *testing.T, p *process, flags ...string) *moveInConsole {
 }
 
 func TestSwitchIsPressedInTheConsole(t *testing.T) {
+	trial(t)
 	t.Parallel()
 	p := serve(t, t.TempDir())
 	b := browse(t, p.console())
@@ -56,6 +57,7 @@ func TestSwitchIsPressedInTheConsole(t *testing.T) {
 }
 
 func TestMoveIsStoppedInTheConsole(t *testing.T) {
+	trial(t)
 	t.Parallel()
 	p := serve(t, t.TempDir())
 	b := browse(t, p.console())
@@ -72,6 +74,7 @@ func TestMoveIsStoppedInTheConsole(t *testing.T) {
 }
 
 func TestConsoleSaysThatAnImportIsGone(t *testing.T) {
+	trial(t)
 	t.Parallel()
 	p := serve(t, t.TempDir())
 	b := browse(t, p.console())
