@@ -16,9 +16,11 @@ def again(call):
     while True:
         try:
             return call()
-        # AttributeError: version 4.3 asks a node without a connection for the keys of XREADGROUP after a node was down for long.
         except (redis.ConnectionError, redis.exceptions.RedisClusterException, redis.exceptions.ClusterError, AttributeError):
             time.sleep(0.01)
+            # Version 4.3 drops its client of a node that was down for long, and then fails with AttributeError for ever.
+            if isinstance(client, redis.RedisCluster):
+                client.nodes_manager.create_redis_connections(client.get_nodes())
 
 
 class Scenario:
@@ -138,4 +140,5 @@ class Scenario:
 
 if __name__ == "__main__":
     library = redis.RedisCluster if sys.argv[1] == "cluster" else redis.Redis
-    Scenario(library(host=sys.argv[-2], port=int(sys.argv[-1]), decode_responses=True)).run()
+    client = library(host=sys.argv[-2], port=int(sys.argv[-1]), decode_responses=True)
+    Scenario(client).run()
