@@ -88,12 +88,12 @@ func TestMoveUnderLoad(t *testing.T) {
 	eachRedis(t, func(t *testing.T, program, _ string) {
 		programs := installNode(t, otherPrograms)
 		addr := startRedisOf(t, program, "--repl-diskless-sync-delay", "0", "--repl-backlog-size", "256mb")
-		old, p := plainClient(t, addr), serve(t, t.TempDir(), "--partitions", "3")
+		old, load, p := plainClient(t, addr), plainClient(t, addr), serve(t, t.TempDir(), "--partitions", "3")
 		r := rand.New(rand.NewPCG(startSeed(t), 0))
 		mustDo(t, old, "XGROUP", "CREATE", "{o}orders", "crew", "0", "MKSTREAM")
 		orders, jobs := new(orderBook), &bullRun{t: t, programs: programs}
 		jobs.start(addr)
-		ordered, mixed := orders.work(t.Context(), t, old), mixUntilFenced(t, old, rand.New(rand.NewPCG(startSeed(t), 1)))
+		ordered, mixed := orders.work(t.Context(), t, load), mixUntilFenced(t, load, rand.New(rand.NewPCG(startSeed(t), 1)))
 
 		link := newCutter(t, addr)
 		cmd := exec.CommandContext(t.Context(), binary, "import", "--from", "redis://"+link.Addr().String(), "--addr", p.Addr)
@@ -109,9 +109,18 @@ func TestMoveUnderLoad(t *testing.T) {
 			t.Fatalf("%v: %s", err, said)
 		}
 		t.Log(regexp.MustCompile(`Everything has moved.*`).FindString(said.String()))
-		<-mixed
 		ordered.Wait()
 		jobs.kill()
+		eventually(t, "no script waits any more, as they do in Redis 6", func() bool {
+			mustDo(t, old, "CLIENT", "KILL", "TYPE", "normal")
+			select {
+			case <-mixed:
+				return true
+			default:
+				return false
+			}
+		})
+		mustDo(t, old, "CLIENT", "UNPAUSE") // for PFCOUNT
 		c := plainClient(t, p.Addr)
 		sameData(t, old, c)
 

@@ -88,13 +88,9 @@ func (f *Follower) sample(database, keys int, within time.Duration) (compared in
 	return compared, nil
 }
 
-// counter is the type of a string that is a HyperLogLog. Its bytes may differ: a Redis notes its last estimate in them.
-const counter = "HyperLogLog"
-
 // looks are the commands whose replies are compared, by the type of a key. Of large values it is the beginning.
 var looks = map[string][][]any{
 	"string": {{"STRLEN"}, {"GETRANGE", 0, 1 << 20}},
-	counter:  {{"PFCOUNT"}},
 	"list":   {{"LLEN"}, {"LRANGE", 0, 1000}},
 	"hash":   {{"HLEN"}, {"HGETALL"}},
 	"set":    {{"SCARD"}, {"SMEMBERS"}},
@@ -105,7 +101,7 @@ var looks = map[string][][]any{
 // maxUnordered is how many elements a hash or a set may have to be compared whole: they have no beginning.
 const maxUnordered = 10_000
 
-// same compares a key. It returns false for one that expires about now, or that can't come along.
+// same compares a key. It returns false for one that expires about now, that can't come along, or whose bytes may differ.
 func (f *Follower) same(key string) (bool, error) {
 	const soon = 10_000 // ms
 	left, err := redis.Int(f.asked.ask("PTTL", key))
@@ -136,12 +132,13 @@ func (f *Follower) same(key string) (bool, error) {
 	return looks[kind] != nil, nil
 }
 
-// typeOf returns the type of a key of the Redis.
+// typeOf returns the type of a key of the Redis, or none for a HyperLogLog. A Redis notes its last estimate in the bytes of that, and
+// before version 7 the fence holds up PFCOUNT.
 func (f *Follower) typeOf(key string) (string, error) {
 	kind, err := redis.String(f.asked.ask("TYPE", key))
 	if kind == "string" {
-		if _, refused := f.asked.ask("PFCOUNT", key); refused == nil {
-			return counter, nil
+		if begin, err := redis.String(f.asked.ask("GETRANGE", key, 0, 3)); err != nil || begin == "HYLL" {
+			return "", err
 		}
 	}
 	return kind, err

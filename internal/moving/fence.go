@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/gomodule/redigo/redis"
@@ -35,8 +36,39 @@ func (a *asked) set(name string, value any) error {
 	return err
 }
 
-// fence has the Redis refuse writes from now on.
+// scriptsPass reports whether the fence does not hold for scripts, as before Redis 7.
+func (a *asked) scriptsPass() (bool, error) {
+	info, err := a.info("server")
+	major, _, _ := strings.Cut(info["redis_version"], ".")
+	n, _ := strconv.Atoi(major)
+	return n < 7, err
+}
+
+// holdScripts has scripts wait where the fence lets them pass, or ends that. A Redis before 6.2 can't do it.
+func (a *asked) holdScripts(how ...any) error {
+	passes, err := a.scriptsPass()
+	if err == nil && passes {
+		_, err = a.ask("CLIENT", how...)
+	}
+	if refused, is := err.(redis.Error); is && strings.HasPrefix(string(refused), "ERR") {
+		return nil
+	}
+	return err
+}
+
+// fence has the Redis take no writes from now on.
 func (a *asked) fence() error {
+	if err := a.refuseWrites(); err != nil {
+		return err
+	}
+	const forEver = 10 * 365 * 24 * time.Hour
+	return a.holdScripts("PAUSE", forEver.Milliseconds(), "WRITE")
+}
+
+// unfence has the Redis take writes again.
+func (a *asked) unfence() error { return errors.Join(a.takeWrites(), a.holdScripts("UNPAUSE")) }
+
+func (a *asked) refuseWrites() error {
 	name, value, err := a.setting("min-*-to-write")
 	if err != nil {
 		return err
@@ -58,8 +90,7 @@ func (a *asked) fence() error {
 	return a.set(name, replicas+fenceReplicas)
 }
 
-// unfence has the Redis take writes again.
-func (a *asked) unfence() error {
+func (a *asked) takeWrites() error {
 	name, value, err := a.setting("min-*-to-write")
 	if err != nil {
 		return err
