@@ -58,11 +58,22 @@ func TestGeneratedPrograms(t *testing.T) {
 				}
 				continue
 			}
-			if line, differs := firstDifference(got, comparable(want)); differs && !isUndefined(source, got) {
+			if line, differs := firstDifference(untilOverflow(got, comparable(want))); differs && !isUndefined(source, got) {
 				t.Errorf("-seed=%d: %s\n%s", first+uint64(i), line, numbered(source))
 			}
 		}
 	}
+}
+
+// untilOverflow cuts both outputs before the line in which lua5.1 is out of its stack of C. At which depth that happens depends on the
+// program that Lua runs in.
+func untilOverflow(got, want string) (string, string) {
+	before, _, overflows := strings.Cut(want, "C stack overflow")
+	if !overflows {
+		return got, want
+	}
+	whole := strings.LastIndexByte(before, '\n') + 1
+	return got[:min(whole, len(got))], want[:whole]
 }
 
 // unended stands for the output of a program that does not end in lua5.1. Here its limits must end it.
