@@ -48,10 +48,10 @@ func TestFollowerCatchesUp(t *testing.T) {
 			c := newCluster(t, keptOnFailure(t), *nodes, "--snapshot-log-bytes", fmt.Sprint(row.snapshots))
 			c.timeout = patience
 			rng := rand.New(rand.NewPCG(1, 1))
-			leader := c.leader(rng)
+			leader := c.awaitLeader(rng)
 			away := (leader + 1) % len(c.members)
 			c.members[away].kill()
-			c.fill(*behind << 20)
+			c.fill(leader, *behind<<20)
 			if row.snapshots < never {
 				c.checkLog(leader)
 			}
@@ -148,9 +148,9 @@ func (c *cluster) term(node int) int {
 
 // fill writes that many bytes, which can't be compressed, to the same keys over and over. So the
 // log grows and the state does not.
-func (c *cluster) fill(bytes int) {
+func (c *cluster) fill(through, bytes int) {
 	c.t.Helper()
-	client := c.client(c.leader(rand.New(rand.NewPCG(1, 2))))
+	client := c.client(through)
 	defer client.Close()
 	random := rand.NewChaCha8([32]byte{})
 	keys := *behindState << 20 / behindValue

@@ -16,6 +16,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/chaos/faultnet"
 	"github.com/millrace-io/millrace/internal/ports"
+	"github.com/millrace-io/millrace/internal/waittest"
 )
 
 // lookIn is how long the test waits for a node's view of the cluster, as the node may be frozen.
@@ -148,9 +149,24 @@ func (c *cluster) heal() error {
 // leader returns the number of the node that leads a random partition, according to the nodes.
 // If none leads, it returns a random node.
 func (c *cluster) leader(rng *rand.Rand) int {
+	node, _ := c.leaderOrAny(rng)
+	return node
+}
+
+// awaitLeader is leader for a test that needs a real one.
+func (c *cluster) awaitLeader(rng *rand.Rand) (node int) {
+	c.t.Helper()
+	waittest.Until(c.t, "a node leads", func() (leads bool) {
+		node, leads = c.leaderOrAny(rng)
+		return leads
+	})
+	return node
+}
+
+func (c *cluster) leaderOrAny(rng *rand.Rand) (node int, leads bool) {
 	random := rng.IntN(len(c.members))
 	if len(c.members) == 1 {
-		return 0
+		return 0, true
 	}
 	partition := any(int64(rng.IntN(*parts)))
 	for i := range c.members {
@@ -166,11 +182,11 @@ func (c *cluster) leader(rng *rand.Rand) int {
 				continue
 			}
 			if at := slices.IndexFunc(c.members, func(m *member) bool { return n["client-addr"] == m.addr }); at >= 0 {
-				return c.members[at].number
+				return c.members[at].number, true
 			}
 		}
 	}
-	return random
+	return random, false
 }
 
 // client returns a client of one node, with one connection. It never sends a command twice.
