@@ -8,6 +8,7 @@ use Redis;
 
 my ($host, $port) = @ARGV;
 $| = 1;
+$SIG{PIPE} = 'IGNORE';    # or a write to a server that was just killed ends this program
 
 sub connected { Redis->new(server => "$host:$port", reconnect => 60, every => 10_000) }
 
