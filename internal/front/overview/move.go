@@ -111,7 +111,7 @@ func (m *Move) Takes(o Order) bool {
 	return o == Forget && !m.Runs()
 }
 
-// Brief returns the move for those who may see the overview only: without clients, names of keys and values.
+// Brief returns the move for a user with only the right to the overview: without clients, names of keys and values.
 func (m *Move) Brief() *Move {
 	b := *m
 	b.Programs, b.Error, b.Left = nil, "", slices.Clone(m.Left)
