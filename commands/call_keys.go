@@ -29,6 +29,7 @@ func (c *Call) textToChange(name []byte) (k *keyspace.Key, text []byte, err erro
 }
 
 // editText returns the string of a key for changing in place, at least as long as length. It creates a missing key.
+// k must not be used afterwards.
 func (c *Call) editText(k *keyspace.Key, name []byte, length int) []byte {
 	if k == nil {
 		k = c.DB.PutString(name, nil)
@@ -87,7 +88,7 @@ func isMissing(c *Call) bool {
 func (c *Call) setString(name, value []byte, keepDeadline bool) *keyspace.Key {
 	k := c.DB.GetForWrite(name, c.Now)
 	if k != nil && k.Kind() == keyspace.StringKind {
-		c.DB.SetString(k, value, keyspace.Plain)
+		k = c.DB.SetString(k, value, keyspace.Plain)
 		if !keepDeadline && k.Deadline() != 0 {
 			c.DB.SetDeadline(k, 0)
 		}

@@ -174,7 +174,7 @@ func runIncrEx(c *Call, o increase) error {
 	if k == nil {
 		k = c.DB.PutString(name, nil)
 	}
-	c.DB.SetOwnedString(k, s.value, form)
+	k = c.DB.SetOwnedString(k, s.value, form)
 	c.Notify(EventString, event, name)
 	switch {
 	case o.persist && k.Deadline() != 0:

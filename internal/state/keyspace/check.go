@@ -31,13 +31,21 @@ func (st *State) Check() error {
 }
 
 func (d *DB) check(i int, st *State) error {
-	if d.index != i || d.state != st || len(d.byName) != d.Len() || (d.keys == nil) != (d.byName == nil) {
-		return fmt.Errorf("invariant 1: index %d, %d names of %d keys", d.index, len(d.byName), d.Len())
+	if d.index != i || d.state != st || d.last != nil && d.keys.find(asBytes(d.last.Name())) != d.last {
+		return fmt.Errorf("invariant 2: index %d, or the key that was looked up last", d.index)
 	}
+	var before placed
 	var err error
-	memory, expires, hashes, looks := int64(0), 0, 0, 0
-	d.Each(func(k *Key) bool {
-		if k.stream != nil && k.stream.lookedAt != 0 {
+	memory, keys, expires, hashes, looks := int64(0), 0, 0, 0, 0
+	d.keys.ascend(0, func(p placed) bool {
+		k := p.key
+		if p != k.placed() || keys > 0 && !before.less(p) {
+			err = fmt.Errorf("invariant 1: key %q", k.Name())
+			return false
+		}
+		before = p
+		keys++
+		if k.stream() != nil && k.stream().lookedAt != 0 {
 			looks++
 		}
 		if err = d.checkKey(k); k.deadline != 0 {
@@ -47,9 +55,12 @@ func (d *DB) check(i int, st *State) error {
 		if k.firstField() != 0 {
 			hashes++
 		}
-		memory += keyMemory(k) + k.valueMemory() + checkedMemory(k.stream)
+		memory += keyMemory(k) + k.valueMemory() + checkedMemory(k.stream())
 		return err == nil
 	})
+	if err == nil && keys != d.Len() {
+		err = fmt.Errorf("invariant 1: %d keys of %d", keys, d.Len())
+	}
 	if err == nil && (memory != d.memory || expires != d.expires || hashes != d.ExpiringHashes()) {
 		err = fmt.Errorf("invariant 7: %d bytes of %d, %d deadlines of %d, %d of hashes of %d", d.memory, memory, d.expires, expires, d.ExpiringHashes(), hashes)
 	}
@@ -60,33 +71,33 @@ func (d *DB) check(i int, st *State) error {
 }
 
 func (d *DB) checkKey(k *Key) error {
-	if d.byName[k.name] != k || k.pos != positionOf([]byte(k.name)) || k.epoch > d.state.epoch {
-		return fmt.Errorf("invariant 2: key %q", k.name)
+	if d.keys.find(asBytes(k.Name())) != k || k.epoch > d.state.epoch {
+		return fmt.Errorf("invariant 2: key %q", k.Name())
 	}
 	if k.deadline != 0 {
 		if item, ok := d.deadlines.Get(k.due()); !ok || item.key != k {
-			return fmt.Errorf("invariant 2: deadline of key %q", k.name)
+			return fmt.Errorf("invariant 2: deadline of key %q", k.Name())
 		}
 	}
 	if first := k.firstField(); first != 0 {
 		if item, ok := d.deadlines.Get(k.fieldsDue(first)); !ok || item.key != k {
-			return fmt.Errorf("invariant 2: deadline of fields of key %q", k.name)
+			return fmt.Errorf("invariant 2: deadline of fields of key %q", k.Name())
 		}
 	}
-	if s := k.stream; s != nil && s.lookedAt != 0 {
-		if _, ok := d.looks.Get(look{s.lookedAt, k.name}); !ok {
-			return fmt.Errorf("invariant 9: look at key %q", k.name)
+	if s := k.stream(); s != nil && s.lookedAt != 0 {
+		if _, ok := d.looks.Get(look{s.lookedAt, k.Name()}); !ok {
+			return fmt.Errorf("invariant 9: look at key %q", k.Name())
 		}
 	}
-	if k.stream != nil {
-		for _, g := range k.stream.groups {
+	if k.stream() != nil {
+		for _, g := range k.stream().groups {
 			if err := g.group.Check(); err != nil {
-				return fmt.Errorf("group %q of key %q: %w", g.name, k.name, err)
+				return fmt.Errorf("group %q of key %q: %w", g.name, k.Name(), err)
 			}
 		}
 	}
-	if (k.kind == StreamKind) != (k.stream != nil) {
-		return fmt.Errorf("key %q of kind %v", k.name, k.kind)
+	if (k.kind == StreamKind) != (k.stream() != nil) {
+		return fmt.Errorf("key %q of kind %v", k.Name(), k.kind)
 	}
 	return nil
 }

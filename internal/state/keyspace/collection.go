@@ -13,8 +13,8 @@ func (k Kind) isCollection() bool { return k >= ListKind && k <= SortedSetKind }
 // PutCollection sets a key to an empty list, hash, set or sorted set without a deadline, whatever
 // it held before. The command must fill it: there are no empty collections.
 func (d *DB) PutCollection(name []byte, kind Kind) *Key {
-	k := d.replace(name)
-	k.kind = kind
+	k := &newWide(Key{kind: kind}, string(name)).Key
+	d.replace(k)
 	d.noteCollection(k)
 	return k
 }
@@ -31,10 +31,12 @@ func (d *DB) Edit(k *Key) {
 func (d *DB) unshare(k *Key) {
 	if k.kind.isCollection() {
 		shared := k.valueMemory()
-		k.value = k.value.Clone()
+		*k.value() = k.value().Clone()
 		d.account(k.valueMemory() - shared)
 	}
-	k.shared = k.kind == StringKind
+	if !k.short() {
+		k.wide().shared = k.kind == StringKind
+	}
 }
 
 // noteCollection puts a collection on the list of changes.
@@ -68,7 +70,7 @@ func (k *Key) List() (*collections.List, error) {
 	if k.kind != ListKind {
 		return nil, ErrWrongType
 	}
-	return (*collections.List)(&k.value), nil
+	return (*collections.List)(k.value()), nil
 }
 
 // Hash returns the key's hash, or ErrWrongType. It may be changed after Edit.
@@ -84,7 +86,7 @@ func (k *Key) Set() (*collections.Set, error) {
 	if k.kind != SetKind {
 		return nil, ErrWrongType
 	}
-	return (*collections.Set)(&k.value), nil
+	return (*collections.Set)(k.value()), nil
 }
 
 // SortedSet returns the key's sorted set, or ErrWrongType. It may be changed after Edit.
@@ -92,7 +94,7 @@ func (k *Key) SortedSet() (*collections.SortedSet, error) {
 	if k.kind != SortedSetKind {
 		return nil, ErrWrongType
 	}
-	return (*collections.SortedSet)(&k.value), nil
+	return (*collections.SortedSet)(k.value()), nil
 }
 
 // collection returns the kind as package collections numbers it.
@@ -106,7 +108,7 @@ func knownKind(stored byte) bool {
 
 // collection writes the rows of a collection. Where a section ends depends on the rows alone.
 func (s *snapshotter) collection(k *Key) error {
-	value := k.value
+	value := *k.value()
 	if k.kind == HashKind {
 		value = collections.Value(*k.hash().Without(s.now))
 	}
@@ -132,20 +134,20 @@ func (s *snapshotter) rows(kind uint8, rows iter.Seq[[]byte]) error {
 // rows takes the rows of a collection: all rows of a small one, or the next rows of a large one.
 func (rs *restorer) rows(body []byte) error {
 	k := rs.key
-	if k == nil || !k.kind.isCollection() || k.value.Bytes != nil {
+	if k == nil || !k.kind.isCollection() || k.value().Bytes != nil {
 		return errOrder
 	}
 	kind := k.kind.collection()
-	if k.value.Large != nil {
-		return eachPart(body, func(row []byte) error { return k.value.Large.AppendRow(kind, row) })
+	if k.value().Large != nil {
+		return eachPart(body, func(row []byte) error { return k.value().Large.AppendRow(kind, row) })
 	}
-	k.value.Bytes = append(make([]byte, 0, len(body)), body...)
+	k.value().Bytes = append(make([]byte, 0, len(body)), body...)
 	return collections.CheckSmall(kind, body)
 }
 
 func (rs *restorer) members(body []byte) error {
-	if rs.key == nil || rs.key.kind != SortedSetKind || rs.key.value.Large == nil {
+	if rs.key == nil || rs.key.kind != SortedSetKind || rs.key.value().Large == nil {
 		return errOrder
 	}
-	return eachPart(body, rs.key.value.Large.AppendMember)
+	return eachPart(body, rs.key.value().Large.AppendMember)
 }

@@ -5,16 +5,15 @@ import "github.com/tidwall/btree"
 // DB is one database. Only the owner of a State changes its DBs. A DB of a View is read
 // only: methods that change it panic. A nil *DB reads as an empty database.
 type DB struct {
-	state     *State              // nil in a view
-	index     int                 // its number
-	keys      *keyTree            // nil: no keys
-	byName    map[string]*Key     // the same keys; nil in a view, which searches the tree
+	state     *State // nil in a view
+	index     int    // its number
+	keys      keyTree
+	last      *Key                // the key that was last looked up for writing, as commands do that again and again; nil: none
 	deadlines *dueTree            // keys with a deadline, or with fields that have one; nil: none, or a view
 	expires   int                 // number of keys with a deadline
 	due       dueSum              // sum of the deadlines; zero in a view
 	looks     *btree.BTreeG[look] // streams by the time of their next look; nil: none, or a view
 	memory    int64               // of its keys, as of the last Begin
-	peak      int                 // highest number of keys since the map was made
 }
 
 // Index returns the number of the database.
@@ -36,20 +35,20 @@ func (d *DB) Get(name []byte, now int64) (k *Key, expired bool) {
 
 func (d *DB) find(name []byte) *Key {
 	switch {
-	case d == nil || d.keys == nil:
+	case d == nil:
 		return nil
-	case d.byName != nil:
-		return d.byName[string(name)]
+	case d.last != nil && d.last.Name() == string(name):
+		return d.last
 	}
-	return findKey(d.keys, name)
+	return d.keys.find(name)
 }
 
 // Len returns the number of keys, those past their deadline included.
 func (d *DB) Len() int {
-	if d == nil || d.keys == nil {
+	if d == nil {
 		return 0
 	}
-	return d.keys.Len()
+	return d.keys.len
 }
 
 // Expires returns the number of keys with a deadline.
@@ -72,6 +71,6 @@ func (d *DB) ExpiringHashes() int {
 // returns false. fn must not change the database.
 func (d *DB) Each(fn func(*Key) bool) {
 	if d.Len() > 0 {
-		d.keys.Scan(func(p placed) bool { return fn(p.key) })
+		d.keys.ascend(0, func(p placed) bool { return fn(p.key) })
 	}
 }

@@ -16,36 +16,42 @@ func (d *DB) GetForWrite(name []byte, now int64) *Key {
 			what, fields = ExpiredLastFields, k.hash().Len(0)
 		}
 		d.remove(k)
-		d.state.expired(d.index, k.name, what, fields)
+		d.state.expired(d.index, k.Name(), what, fields)
 		return nil
 	case k.epoch != d.state.epoch:
 		return d.own(k)
 	}
+	d.last = k
 	return k
 }
 
 // own replaces the key with a copy that no view can see. Readers notice no difference.
 func (d *DB) own(k *Key) *Key {
-	c := *k
+	c := k.named(k.Name())
 	c.epoch = d.state.epoch
-	d.unshare(&c)
-	d.keys.Set(c.placed())
-	d.byName[c.name] = &c
-	if c.deadline != 0 {
-		// The old item would keep the old key, and so the old value, alive.
-		d.deadlines.Set(c.due())
+	d.unshare(c)
+	d.swapIn(c)
+	return c
+}
+
+// swapIn puts a key wherever an equal one is. No tree may keep the old key, and so the old value, alive.
+func (d *DB) swapIn(k *Key) {
+	d.keys.set(k.placed())
+	d.last = k
+	if k.deadline != 0 {
+		d.deadlines.Set(k.due())
 	}
-	if first := c.firstField(); first != 0 {
-		d.deadlines.Set(c.fieldsDue(first))
+	if first := k.firstField(); first != 0 {
+		d.deadlines.Set(k.fieldsDue(first))
 	}
-	return &c
 }
 
 // PutStream sets a key to an empty stream without a deadline, whatever it held
 // before, and returns the stream for changing.
 func (d *DB) PutStream(name []byte) *StreamValue {
-	k := d.replace(name)
-	k.kind, k.stream = StreamKind, newStreamValue(d, k.name)
+	k := newWide(Key{kind: StreamKind}, string(name))
+	k.stream = newStreamValue(d, k.name)
+	d.replace(&k.Key)
 	d.state.noteStream(k.stream)
 	return k.stream
 }
@@ -53,35 +59,28 @@ func (d *DB) PutStream(name []byte) *StreamValue {
 // PutString sets a key to a string without a deadline, whatever it held before.
 // value is copied.
 func (d *DB) PutString(name, value []byte) *Key {
-	k := d.replace(name)
-	k.kind, k.value.Bytes = StringKind, append(make([]byte, 0, len(value)), value...)
-	d.account(int64(cap(k.value.Bytes)))
+	k := newString(Key{kind: StringKind}, asString(name), value)
+	d.replace(k)
 	return k
 }
 
-// replace puts a new key without a value in place of any key with this name.
-func (d *DB) replace(name []byte) *Key {
-	old := d.find(name)
+// replace puts a new key in place of any key with its name.
+func (d *DB) replace(k *Key) {
+	old := d.find(asBytes(k.Name()))
 	if old != nil {
 		d.remove(old)
 	}
-	k := &Key{name: string(name), pos: positionOf(name), epoch: d.state.epoch}
+	k.epoch = d.state.epoch
 	d.insert(k)
 	d.Touch(k)
 	if old == nil {
-		d.state.created(d.index, k.name)
+		d.state.created(d.index, k.Name())
 	}
-	return k
 }
 
 func (d *DB) insert(k *Key) {
-	if d.keys == nil {
-		d.keys, d.byName = newKeyTree(), make(map[string]*Key)
-	}
-	d.keys.Set(k.placed())
-	d.byName[k.name] = k
-	d.peak = max(d.peak, d.keys.Len())
-	d.account(keyMemory(k))
+	d.keys.set(k.placed())
+	d.account(keyMemory(k) + k.valueMemory())
 }
 
 // Delete removes a key, also one past its deadline. It returns false when there is none.
@@ -96,7 +95,7 @@ func (d *DB) Delete(name []byte) bool {
 }
 
 // remove takes a key out of the database. If no view can see the Key, remove also drops its
-// value: spare room in the tree's nodes may keep the Key itself in memory for a while.
+// value: spare room in the tree of deadlines may keep the Key itself in memory for a while.
 func (d *DB) remove(k *Key) {
 	st := d.state
 	st.changed = true
@@ -106,26 +105,18 @@ func (d *DB) remove(k *Key) {
 	if first := k.firstField(); first != 0 {
 		d.dropDue(k.fieldsDue(first))
 	}
-	d.keys.Delete(k.placed())
-	delete(d.byName, k.name)
+	d.keys.delete(k.placed())
+	d.last = nil
 	d.account(-keyMemory(k) - k.valueMemory())
-	if s := k.stream; s != nil {
+	if s := k.stream(); s != nil {
 		s.cancelLook()
 		d.account(-s.bytes - s.groupBytes)
 		if s.epoch == st.epoch {
 			s.gone = true
 		}
 	}
-	if k.epoch == st.epoch {
-		k.stream, k.value = nil, collections.Value{}
-	}
-	d.shrink()
-}
-
-// shrink drops a large map once its last key is gone: a Go map never gives memory back.
-func (d *DB) shrink() {
-	if d.keys.Len() == 0 && d.peak > 1024 {
-		d.keys, d.byName, d.peak = nil, nil, 0
+	if k.epoch == st.epoch && !k.short() {
+		k.wide().stream, k.wide().value = nil, collections.Value{}
 	}
 }
 
@@ -143,7 +134,7 @@ func (d *DB) Flush() {
 	st.changed = true
 	st.forget(d)
 	st.memory -= d.memory
-	d.keys, d.byName, d.peak, d.memory = nil, nil, 0, 0
+	d.keys, d.last, d.memory = keyTree{}, nil, 0
 	d.cancelLooks()
 	if d.deadlines != nil {
 		d.deadlines, d.expires = nil, 0

@@ -1,6 +1,37 @@
 package keyspace
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/tidwall/btree"
+)
+
+// due is a key in the tree of deadlines. A hash whose fields have deadlines is there under the earliest of them and, if
+// it has a deadline itself, a second time under that.
+type due struct {
+	deadline int64
+	ofFields bool
+	placed
+}
+
+func (k *Key) due() due { return due{k.deadline, false, k.placed()} }
+
+func (d due) less(e due) bool {
+	switch {
+	case d.deadline != e.deadline:
+		return d.deadline < e.deadline
+	case d.ofFields != e.ofFields:
+		return e.ofFields
+	}
+	return d.placed.less(e.placed)
+}
+
+// dueTree orders keys by deadline, those with their own deadline first, then as keyTree does. Views have none.
+type dueTree = btree.BTreeG[due]
+
+func newDueTree() *dueTree {
+	return btree.NewBTreeGOptions(due.less, btree.Options{NoLocks: true})
+}
 
 // SetDeadline sets the Unix time in milliseconds from which on the key counts as
 // deleted, 0 for never. The key must have come from GetForWrite.
@@ -144,7 +175,7 @@ func (st *State) ExpireDue(now int64, limit int, fn func(db int, name string, wh
 			d.remove(item.key)
 			n++
 		}
-		fn(d.index, item.key.name, what, fields)
+		fn(d.index, item.key.Name(), what, fields)
 	}
 	return n
 }

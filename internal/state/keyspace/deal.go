@@ -21,14 +21,15 @@ func Deal(from []*State, n int, to func(slot uint16) int) []*View {
 	for i := range views {
 		views[i] = &View{dbs: make([]*DB, databases), settings: from[0].settings, users: new(userTree), scripts: scripts, libraries: from[0].libraries}
 		for j := range databases {
-			views[i].dbs[j] = &DB{index: j, keys: newKeyTree()}
+			views[i].dbs[j] = &DB{index: j}
 		}
 	}
 	views[0].users = &from[0].users
 	for _, st := range from {
 		for i, d := range st.dbs {
 			d.Each(func(k *Key) bool {
-				views[to(k.pos.slot())].dbs[i].keys.Set(k.placed())
+				p := k.placed()
+				views[to(p.pos.slot())].dbs[i].keys.set(p)
 				return true
 			})
 		}

@@ -6,15 +6,14 @@
 // Invariants:
 //
 //  1. The keys of a database stand in a tree in the order of slot, hash and name. That
-//     order is fixed for ever (position.go). The map beside it holds the same keys and is
-//     derived from the tree: no result may depend on a walk over the map.
-//  2. The tree, the map and the tree of deadlines hold the same *Key for a key.
+//     order is fixed for ever (position.go).
+//  2. The tree of keys and the tree of deadlines hold the same *Key for a key.
 //  3. What a view can see never changes. Taking a view copies the roots of the trees and
 //     raises the state's epoch. A Key, collection, StreamValue or group of an earlier epoch is cloned
 //     before its first change, and the clone replaces it everywhere. GetForWrite,
 //     StreamForWrite and GroupForWrite do that. The caller may change what they return
 //     until the next Begin or View.
-//  4. A view needs neither the map nor the deadlines, so they are not copied on write.
+//  4. A view does not need the deadlines, so they are not copied on write.
 //  5. The tree of deadlines holds exactly the keys with a deadline, and the hashes with fields that have one, under the
 //     earliest. The state knows the earliest of all.
 //  6. A key expires by a log entry (ExpireDue) or under a command that is being applied
@@ -76,6 +75,5 @@
 // read too, has the first two settings only and no producers.
 //
 // Packages commands and server import this one. It does no I/O, starts no goroutine, reads
-// no clock and draws no random number. Only the seed of Go's maps is random, and no result
-// depends on it.
+// no clock and draws no random number.
 package keyspace

@@ -38,7 +38,7 @@ var (
 func (k *Key) AppendDump(b []byte) []byte {
 	start := len(b)
 	version := byte(dumpVersion)
-	if k.stream != nil && !k.stream.producers.Untouched() {
+	if k.stream() != nil && !k.stream().producers.Untouched() {
 		version = dumpWithIDMP
 	}
 	if k.needsLevel2() {
@@ -46,7 +46,9 @@ func (k *Key) AppendDump(b []byte) []byte {
 	}
 	p := dumpPacker{b: append(append(b, dumpMagic...), version)}
 	s := snapshotter{w: &p}
-	if err := s.key(0, &Key{kind: k.kind, form: k.form, value: k.value, stream: k.stream}); err != nil {
+	bare := k.detached(nil)
+	bare.index, bare.ordinal = 0, 0
+	if err := s.key(0, bare); err != nil {
 		panic(err) // the packer never returns an error
 	}
 	return binary.LittleEndian.AppendUint64(p.b, crc64.Checksum(p.b[start:], dumpTable))
@@ -58,7 +60,7 @@ func DumpNeedsLevel2(b []byte) bool {
 }
 
 func (k *Key) needsLevel2() bool {
-	return k.kind.isCollection() || k.stream != nil && k.stream.needsLevel2()
+	return k.kind.isCollection() || k.stream() != nil && k.stream().needsLevel2()
 }
 
 func (s *StreamValue) needsLevel2() bool {
@@ -82,7 +84,7 @@ type Dumped struct{ key *Key }
 func (v *Dumped) Kind() Kind { return v.key.kind }
 
 // Stream returns the value if it is a stream, else nil. Its groups may be changed until PutDumped.
-func (v *Dumped) Stream() *StreamValue { return v.key.stream }
+func (v *Dumped) Stream() *StreamValue { return v.key.stream() }
 
 // ParseDump reads what AppendDump wrote. It returns ErrNotADump for other bytes, and ErrCorrupt
 // for sections that are not a value. It never panics.
@@ -125,7 +127,7 @@ func (rs *restorer) dumpSection(kind uint8, body []byte) error {
 func (d *DB) PutDumped(name []byte, v *Dumped, deadline int64) *Key {
 	k := v.key.detached(name)
 	v.key = nil
-	if s := k.stream; s != nil {
+	if s := k.stream(); s != nil {
 		s.db, s.epoch, s.noted, s.lookedAt = d, d.state.epoch, false, 0
 		for _, g := range s.groups {
 			g.epoch = s.epoch

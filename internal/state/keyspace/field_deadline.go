@@ -3,7 +3,7 @@ package keyspace
 import "github.com/millrace-io/millrace/internal/state/collections"
 
 // hash returns the value of a hash.
-func (k *Key) hash() *collections.Hash { return (*collections.Hash)(&k.value) }
+func (k *Key) hash() *collections.Hash { return (*collections.Hash)(k.value()) }
 
 // firstField returns the earliest deadline of a field; 0 when there is none.
 func (k *Key) firstField() int64 {

@@ -45,22 +45,39 @@ type Version struct {
 // Key is a key of a database with its value. It never changes once a view may see it
 // (invariant 3). A Key from Get is read only and valid until the next change of the state.
 // A Key from GetForWrite may be changed until the next Begin.
+//
+// Name and value stand behind these fields, see key_layout.go. So a Key must not be copied by itself.
 type Key struct {
-	name     string
-	pos      position
 	deadline int64 // Unix ms, 0: none
 	index    uint64
 	epoch    uint64 // the epoch of the state when this Key was made
-	stream   *StreamValue
-	value    collections.Value // of a string only its Bytes
 	ordinal  uint32
 	kind     Kind
 	form     Form
-	shared   bool // a view or another key may have the same bytes of a string
+
+	nameBytes, textBytes uint8
 }
 
-// Name returns the key's name.
-func (k *Key) Name() string { return k.name }
+// stream returns the value of a stream, nil for other kinds.
+func (k *Key) stream() *StreamValue {
+	if k.kind != StreamKind {
+		return nil
+	}
+	return k.wide().stream
+}
+
+// value returns the value of a collection.
+func (k *Key) value() *collections.Value { return &k.wide().value }
+
+// named returns a copy of the key under that name. The two share a stream, a collection or a long string.
+func (k *Key) named(name string) *Key {
+	if k.short() {
+		return newString(*k, name, k.text())
+	}
+	c := *k.wide()
+	c.name = name
+	return &c.Key
+}
 
 // Kind returns the type of the key's value.
 func (k *Key) Kind() Kind { return k.kind }
@@ -82,7 +99,7 @@ func (k *Key) Stream() (*StreamValue, error) {
 	if k.kind != StreamKind {
 		return nil, ErrWrongType
 	}
-	return k.stream, nil
+	return k.wide().stream, nil
 }
 
 // StreamForWrite returns the stream for changing, until the next Begin, or ErrWrongType.
@@ -91,14 +108,15 @@ func (k *Key) StreamForWrite() (*StreamValue, error) {
 	if k.kind != StreamKind {
 		return nil, ErrWrongType
 	}
-	st := k.stream.db.state
+	w := k.wide()
+	st := w.stream.db.state
 	k.mustBeOf(st)
-	if k.stream.epoch != st.epoch {
-		k.stream = k.stream.clone(st.epoch)
+	if w.stream.epoch != st.epoch {
+		w.stream = w.stream.clone(st.epoch)
 	}
 	st.changed = true
-	st.noteStream(k.stream)
-	return k.stream, nil
+	st.noteStream(w.stream)
+	return w.stream, nil
 }
 
 // String returns the bytes of a string, or ErrWrongType. The caller must not write to them, and must copy what it needs
@@ -107,7 +125,7 @@ func (k *Key) String() ([]byte, error) {
 	if k.kind != StringKind {
 		return nil, ErrWrongType
 	}
-	return k.value.Bytes, nil
+	return k.text(), nil
 }
 
 // mustBeOf panics before a change that a view would see: such a change would corrupt a

@@ -7,9 +7,9 @@ import (
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
-// A Key fills its size class. One more field would cost 16 bytes for every key of every database.
+// Keys grow in steps of 16 bytes. One more field would cost that much for many keys of every database.
 func TestKeyFitsItsSizeClass(t *testing.T) {
-	if size := unsafe.Sizeof(keyspace.Key{}); size != 96 {
-		t.Errorf("a Key has %d bytes, not 96", size)
+	if size := unsafe.Sizeof(keyspace.Key{}); size != 32 {
+		t.Errorf("a Key has %d bytes, not 32", size)
 	}
 }

@@ -2,6 +2,9 @@ package keyspace_test
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/millrace-io/millrace/groups"
@@ -25,17 +28,26 @@ func filled(all [][]byte) *keyspace.State {
 	return st
 }
 
-// The state looks a name up in the map, a view in the tree. The names come in an order in
-// which caches do not help.
+// The names come in an order in which caches do not help.
 func BenchmarkGet(bench *testing.B) {
 	for _, keys := range []int{1000, 1_000_000} {
 		all := keyNames(keys)
-		st := filled(all)
-		for name, db := range map[string]*keyspace.DB{"state": st.DB(0), "view": st.View().DB(0)} {
-			bench.Run(fmt.Sprintf("in=%s/keys=%d", name, keys), func(bench *testing.B) {
-				bench.ReportAllocs()
-				for i := 0; bench.Loop(); i += 7919 {
-					if k, _ := db.Get(all[i%keys], 0); k == nil {
+		db := filled(all).DB(0)
+		rand.Shuffle(keys, reflect.Swapper(all))
+		for i, name := range all {
+			all[i] = slices.Clone(name) // next to each other, as in a pipeline
+		}
+		for _, prefetch := range []bool{false, true} {
+			bench.Run(fmt.Sprintf("prefetch=%v/keys=%d", prefetch, keys), func(bench *testing.B) {
+				var next [][]byte
+				for i := 0; bench.Loop(); next = next[1:] {
+					if len(next) == 0 {
+						next = all[i : i+keyspace.MaxPrefetch]
+						if i = (i + keyspace.MaxPrefetch) % (keys - keyspace.MaxPrefetch); prefetch {
+							db.Prefetch(next)
+						}
+					}
+					if k, _ := db.Get(next[0], 0); k == nil {
 						bench.Fatal("missing")
 					}
 				}

@@ -5,22 +5,31 @@ import (
 	"unsafe"
 )
 
-// The memory of a key beside its name and value, as measured over a million keys (TestMemoryPerKey): the Key itself,
-// its item in a tree whose nodes are two thirds full, and its place in an equally full map.
+// Overheads, as measured over a million keys (TestMemoryPerKey).
 const (
-	keyOverhead      = int64(unsafe.Sizeof(Key{})) + 88
+	placeOverhead    = 24 // an item in the tree of keys
+	wideOverhead     = int64(unsafe.Sizeof(wideKey{}))
 	deadlineOverhead = 52 // an item in the tree of deadlines
 	lookOverhead     = 40 // an item in the tree of looks
 	streamOverhead   = int64(unsafe.Sizeof(StreamValue{}))
 	groupOverhead    = int64(unsafe.Sizeof(heldGroup{})) + 8
 )
 
-func keyMemory(k *Key) int64 { return keyOverhead + int64(len(k.name)+7)&^7 }
+// keyMemory returns the memory of a key without its value. The string of a short key is part of the key.
+func keyMemory(k *Key) int64 {
+	if k.short() {
+		return placeOverhead + int64(shortSize(len(k.inline())))
+	}
+	return placeOverhead + wideOverhead + int64(len(k.Name())+7)&^7
+}
 
-// valueMemory returns the memory of a string or a collection, including the item of a hash in the tree of deadlines
-// because of its fields.
+// valueMemory returns the memory of a long string or a collection, including the item of a hash in the tree of
+// deadlines because of its fields.
 func (k *Key) valueMemory() int64 {
-	n := k.value.Memory()
+	if k.short() {
+		return 0
+	}
+	n := k.value().Memory()
 	if k.firstField() != 0 {
 		n += deadlineOverhead
 	}
@@ -34,9 +43,9 @@ func (k *Key) Memory() int64 {
 	if k.deadline != 0 {
 		n += deadlineOverhead
 	}
-	if k.stream != nil {
-		n += k.stream.memory()
-		for _, g := range k.stream.groups {
+	if k.stream() != nil {
+		n += k.stream().memory()
+		for _, g := range k.stream().groups {
 			n += g.memory()
 		}
 	}

@@ -17,7 +17,7 @@ func heap() int64 {
 
 // The memory of a key beside its value, and how exact Memory is.
 func TestMemoryPerKey(t *testing.T) {
-	const keys = 200_000 // a million gives 192 and 244 bytes
+	const keys = 200_000
 	for _, deadline := range []bool{false, true} {
 		before := heap()
 		st := keyspace.New(1)
@@ -32,7 +32,7 @@ func TestMemoryPerKey(t *testing.T) {
 		said := st.Memory() / keys
 		runtime.KeepAlive(st)
 		t.Logf("deadline %v: %d bytes per key of 10 bytes, Memory says %d", deadline, real, said)
-		limit := int64(200)
+		limit := int64(80)
 		if deadline {
 			limit += 64
 		}

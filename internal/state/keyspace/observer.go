@@ -15,7 +15,7 @@ func (st *State) Observe(o Observer) { st.observer = o }
 
 func (st *State) keyChanged(k *Key) {
 	if st.observer != nil {
-		st.observer.KeyChanged(k.name)
+		st.observer.KeyChanged(k.Name())
 	}
 }
 

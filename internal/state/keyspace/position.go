@@ -10,7 +10,10 @@ const hashBits = 49
 // xxHash64. Both are fixed for ever, as they order snapshots and make SCAN cursors.
 type position uint64
 
-const maxPosition = position(Slots)<<hashBits - 1
+const (
+	positionBits = 14 + hashBits
+	maxPosition  = position(1)<<positionBits - 1
+)
 
 func positionOf(name []byte) position {
 	return position(Slot(name))<<hashBits | position(xxhash.Sum64(name)>>(64-hashBits))

@@ -9,10 +9,10 @@ func (d *DB) Rename(k *Key, to *DB, name []byte) *Key {
 	k.mustBeOf(d.state)
 	d.state.settle()
 	moved := k.detached(name)
-	if moved.stream != nil {
+	if s := moved.stream(); s != nil {
 		// remove marks the stream that it finds as removed, so the moved stream must be
 		// another.
-		moved.stream = moved.stream.movedTo(to)
+		moved.wide().stream = s.movedTo(to)
 	}
 	d.remove(k)
 	return to.attach(moved, k.deadline)
@@ -25,47 +25,45 @@ func (d *DB) Rename(k *Key, to *DB, name []byte) *Key {
 func (d *DB) Copy(k *Key, to *DB, name []byte) *Key {
 	k.mustBeOf(d.state)
 	c := k.detached(name)
-	if c.stream != nil {
+	switch {
+	case c.kind == StreamKind:
 		d.state.settle()
-		c.stream = k.stream.copiedTo(to)
-	}
-	if c.kind.isCollection() {
+		c.wide().stream = k.stream().copiedTo(to)
+	case c.kind.isCollection():
 		d.state.settle()
-		c.value = k.value.Clone()
+		*c.value() = k.value().Clone()
 		d.unshare(k) // both may change from here on
-	} else if c.kind == StringKind {
-		c.shared, k.shared = true, true
+	case !k.short():
+		c.wide().shared, k.wide().shared = true, true
 		// Only one key may own the spare room after a string, as AppendString writes there.
-		c.value.Bytes = slices.Clip(c.value.Bytes)
+		c.value().Bytes = slices.Clip(c.text())
 	}
 	return to.attach(c, k.deadline)
 }
 
 // detached returns a key with k's value. It is in no database and has no deadline.
 func (k *Key) detached(name []byte) *Key {
-	return &Key{
-		name: string(name), pos: positionOf(name), epoch: k.epoch,
-		stream: k.stream, value: k.value, kind: k.kind, form: k.form, shared: k.shared,
-	}
+	c := k.named(string(name))
+	c.deadline = 0
+	return c
 }
 
 // attach puts a detached key into d, in the place of any key with its name.
 func (d *DB) attach(k *Key, deadline int64) *Key {
-	if old := d.byName[k.name]; old != nil {
+	if old := d.find(asBytes(k.Name())); old != nil {
 		d.remove(old)
 	}
 	k.epoch = d.state.epoch
 	d.insert(k)
-	d.account(k.valueMemory())
-	if k.stream != nil {
-		d.account(k.stream.bytes + k.stream.groupBytes)
-		k.stream.name = k.name
-		k.stream.planLook()
+	if s := k.stream(); s != nil {
+		d.account(s.bytes + s.groupBytes)
+		s.name = k.Name()
+		s.planLook()
 	}
 	d.Touch(k)
 	d.SetDeadline(k, deadline)
 	d.planFields(k, 0)
-	d.state.created(d.index, k.name)
+	d.state.created(d.index, k.Name())
 	return k
 }
 

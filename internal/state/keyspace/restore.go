@@ -37,7 +37,9 @@ func Restore(r SectionReader) (*State, error) {
 type restorer struct {
 	st       *State
 	db       *DB
-	key      *Key // the key whose value is being read
+	key      *Key     // the key whose value is being read
+	pos      position // of key
+	head     wideKey  // stands in for the key of a string until the string comes, which decides its layout
 	stream   *StreamValue
 	group    *groups.Group // the last group of stream
 	produced bool          // the stream's producers section was read
@@ -52,7 +54,7 @@ type restorer struct {
 func (rs *restorer) corrupt(kind uint8, err error) error {
 	where := fmt.Sprintf("section %d (%s)", rs.sections, sectionName(kind))
 	if rs.key != nil {
-		where += fmt.Sprintf(" at key %q of database %d", rs.key.name, rs.db.index)
+		where += fmt.Sprintf(" at key %q of database %d", rs.key.Name(), rs.db.index)
 	}
 	return fmt.Errorf("%w: %s: %w", ErrCorrupt, where, err)
 }
@@ -150,7 +152,7 @@ func (rs *restorer) newKey(body []byte) error {
 	db := rs.st.DB(int(min(d.Uvarint(), math.MaxInt32)))
 	stored := d.Byte()
 	kind, form := kindAndForm(stored)
-	k := &Key{kind: kind, form: form, deadline: d.Varint(), index: d.Uvarint()}
+	head := Key{kind: kind, form: form, deadline: d.Varint(), index: d.Uvarint(), nameBytes: isWide}
 	ordinal := d.Uvarint()
 	switch {
 	case d.Failed:
@@ -162,25 +164,30 @@ func (rs *restorer) newKey(body []byte) error {
 	case ordinal > math.MaxUint32:
 		return fmt.Errorf("ordinal %d", ordinal)
 	}
-	if stored&largeBit != 0 {
-		k.value.Large = collections.NewLarge(k.kind.collection())
+	head.ordinal = uint32(ordinal)
+	k := &rs.head
+	if kind != StringKind {
+		k = new(wideKey)
 	}
-	k.ordinal = uint32(ordinal)
-	k.name, k.pos = string(d.Rest), positionOf(d.Rest)
-	if !rs.inOrder(db, k) {
+	k.Key, k.name = head, string(d.Rest)
+	if stored&largeBit != 0 {
+		k.value.Large = collections.NewLarge(kind.collection())
+	}
+	p := k.placed()
+	if !rs.inOrder(db, p) {
 		return fmt.Errorf("key %q of database %d is out of order", k.name, db.index)
 	}
-	rs.db, rs.key = db, k
+	rs.db, rs.key, rs.pos = db, p.key, p.pos
 	rs.keys++
 	return nil
 }
 
-// inOrder reports whether k comes after the key before it.
-func (rs *restorer) inOrder(db *DB, k *Key) bool {
+// inOrder reports whether p comes after the key before it.
+func (rs *restorer) inOrder(db *DB, p placed) bool {
 	if rs.key == nil || rs.db != db {
 		return rs.key == nil || rs.db.index < db.index
 	}
-	return rs.key.placed().less(k.placed())
+	return placed{rs.pos, rs.key}.less(p)
 }
 
 // endKey checks that the last key has its whole value, and puts it into its database.
@@ -190,21 +197,20 @@ func (rs *restorer) endKey() error {
 		return nil
 	}
 	switch {
-	case k.kind != StreamKind && k.value.Bytes == nil && k.value.Large == nil, k.kind == StreamKind && k.stream == nil:
+	case k == &rs.head.Key, k.kind.isCollection() && k.value().Bytes == nil && k.value().Large == nil, k.kind == StreamKind && k.stream() == nil:
 		return errors.New("the key before has no value")
-	case k.value.Large != nil:
-		if err := k.value.Large.Check(k.kind.collection()); err != nil {
+	case k.kind.isCollection() && k.value().Large != nil:
+		if err := k.value().Large.Check(k.kind.collection()); err != nil {
 			return err
 		}
 	case k.kind == StreamKind:
 		if err := rs.endStream(); err != nil {
 			return err
 		}
-		k.stream.planned = k.stream.startsLook()
-		k.stream.planLook()
+		k.stream().planned = k.stream().startsLook()
+		k.stream().planLook()
 	}
 	rs.db.insert(k)
-	rs.db.account(k.valueMemory())
 	if k.deadline != 0 {
 		rs.db.addDeadline(k)
 	}
@@ -213,11 +219,10 @@ func (rs *restorer) endKey() error {
 }
 
 func (rs *restorer) text(body []byte) error {
-	k := rs.key
-	if k == nil || k.kind != StringKind || k.value.Bytes != nil {
+	if rs.key != &rs.head.Key {
 		return errOrder
 	}
-	k.value.Bytes = append(make([]byte, 0, len(body)), body...)
+	rs.key = newString(rs.head.Key, rs.head.name, body)
 	return nil
 }
 

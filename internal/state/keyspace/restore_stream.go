@@ -11,20 +11,20 @@ import (
 
 func (rs *restorer) newStream(body []byte) error {
 	k := rs.key
-	if k == nil || k.kind != StreamKind || k.stream != nil {
+	if k == nil || k.kind != StreamKind || k.stream() != nil {
 		return errOrder
 	}
 	s, err := streams.NewFromHeader(body)
 	if err != nil {
 		return err
 	}
-	k.stream = &StreamValue{Stream: s, db: rs.db, name: k.name, epoch: rs.st.epoch, producers: idmp.New(idmp.DefaultLimits)}
-	rs.stream, rs.group, rs.produced = k.stream, nil, false
+	k.wide().stream = &StreamValue{Stream: s, db: rs.db, name: k.Name(), epoch: rs.st.epoch, producers: idmp.New(idmp.DefaultLimits)}
+	rs.stream, rs.group, rs.produced = k.stream(), nil, false
 	return nil
 }
 
 // reading reports whether a section of a stream's value may come now.
-func (rs *restorer) reading() bool { return rs.key != nil && rs.key.stream != nil }
+func (rs *restorer) reading() bool { return rs.key != nil && rs.key.stream() != nil }
 
 func (rs *restorer) chunk(body []byte) error {
 	if !rs.reading() || rs.group != nil || rs.produced {

@@ -12,7 +12,7 @@ func (d *DB) Scan(cursor uint64, count int, form Cursors, fn func(*Key) bool) (n
 		return 0
 	}
 	last, seen, full := uint64(0), 0, false
-	d.keys.Ascend(placed{pos: from}, func(p placed) bool {
+	d.keys.ascend(from, func(p placed) bool {
 		at := form.of(p.pos)
 		if full && at != last {
 			next = at

@@ -79,11 +79,11 @@ func (s *snapshotter) key(db int, k *Key) error {
 	}
 	switch {
 	case k.kind == StringKind:
-		return s.section(sectionString, k.value.Bytes)
+		return s.section(sectionString, k.text())
 	case k.kind.isCollection():
 		return s.collection(k)
 	}
-	return s.stream(k.stream)
+	return s.stream(k.stream())
 }
 
 func appendKey(b []byte, db int, k *Key) []byte {
@@ -92,7 +92,7 @@ func appendKey(b []byte, db int, k *Key) []byte {
 	b = binary.AppendVarint(b, k.deadline)
 	b = binary.AppendUvarint(b, k.index)
 	b = binary.AppendUvarint(b, uint64(k.ordinal))
-	return append(b, k.name...)
+	return append(b, k.Name()...)
 }
 
 func (s *snapshotter) stream(v *StreamValue) (err error) {

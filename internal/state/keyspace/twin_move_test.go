@@ -3,6 +3,7 @@ package keyspace_test
 import (
 	"fmt"
 	"maps"
+	"strings"
 
 	"pgregory.net/rapid"
 
@@ -114,7 +115,9 @@ func (p *pair) EditString(t *rapid.T) {
 
 func (p *pair) SetString(t *rapid.T) {
 	if db, k, tk := p.text(t); k != nil {
-		tk.text = rapid.StringN(0, 9, -1).Draw(t, "text")
-		db.SetString(k, []byte(tk.text), keyspace.Form(rapid.IntRange(0, 2).Draw(t, "form")))
+		// Some lengths are near the bounds of what a key holds in its own memory.
+		tk.text = rapid.StringN(0, 9, -1).Draw(t, "text") + strings.Repeat("x", rapid.SampledFrom([]int{0, 0, 10, 215, 300}).Draw(t, "more"))
+		set := rapid.SampledFrom([]func(*keyspace.Key, []byte, keyspace.Form) *keyspace.Key{db.SetString, db.SetOwnedString}).Draw(t, "set")
+		set(k, []byte(tk.text), keyspace.Form(rapid.IntRange(0, 2).Draw(t, "form")))
 	}
 }

@@ -1,0 +1,103 @@
+package keyspace
+
+import (
+	"unsafe"
+
+	"github.com/millrace-io/millrace/internal/state/collections"
+)
+
+// A Key is only the head of its memory. What follows it has one of two layouts:
+//
+//	short  the bytes of the name, then those of a string
+//	wide   the fields of wideKey, which point to a name and to a value of any kind
+//
+// Most keys of a large database are short strings. As one piece without pointers such a key takes 64 bytes where a
+// struct with a name and a value takes 160, a GET waits for memory once instead of three times, and the garbage
+// collector does not look inside. Go has no structs of variable size, so this file casts pointers. No other file needs
+// to know how.
+
+const (
+	headBytes = int(unsafe.Sizeof(Key{}))
+	// maxShort is the most bytes of name and string in a short key.
+	maxShort = 256 - headBytes
+	// isWide stands in place of the length of the name in the head of a wide key.
+	isWide = 255
+)
+
+type wideKey struct {
+	Key
+	name   string
+	stream *StreamValue
+	value  collections.Value // of a string only its Bytes
+	shared bool              // a view or another key may have the same bytes of a string
+}
+
+// newWide returns a wide key without a value. Its head is a copy of head.
+func newWide(head Key, name string) *wideKey {
+	head.nameBytes, head.textBytes = isWide, 0
+	return &wideKey{Key: head, name: name}
+}
+
+// fitsShort reports whether a name and a string fit into a short key.
+func fitsShort(name string, text []byte) bool { return len(name)+len(text) <= maxShort }
+
+// shortSize returns the memory of a short key with so many bytes of name and string. Go allocates such sizes in steps of 16.
+func shortSize(bytes int) int { return (headBytes + max(bytes, 1) + 15) &^ 15 }
+
+// newShort returns a short key with a copy of head, name and text, which must fit.
+func newShort(head Key, name string, text []byte) *Key {
+	words := make([]uint64, shortSize(len(name)+len(text))/8)
+	k := (*Key)(unsafe.Pointer(unsafe.SliceData(words)))
+	*k = head
+	k.nameBytes, k.textBytes = uint8(len(name)), uint8(len(text))
+	copy(k.inline(), name)
+	copy(k.inline()[len(name):], text)
+	return k
+}
+
+func (k *Key) short() bool { return k.nameBytes != isWide }
+
+// inline returns the name and the string of a short key.
+func (k *Key) inline() []byte {
+	return unsafe.Slice((*byte)(unsafe.Add(unsafe.Pointer(k), headBytes)), int(k.nameBytes)+int(k.textBytes))
+}
+
+// overwrite replaces the string of a short key, if the key keeps its size by that.
+func (k *Key) overwrite(text []byte) bool {
+	if shortSize(int(k.nameBytes)+len(text)) != shortSize(len(k.inline())) {
+		return false
+	}
+	k.textBytes = uint8(len(text))
+	copy(k.inline()[k.nameBytes:], text)
+	return true
+}
+
+// wide returns all fields of a key that is not short. Only strings can be short.
+func (k *Key) wide() *wideKey {
+	if k.short() {
+		panic("keyspace: a short key is taken for a wide one")
+	}
+	return (*wideKey)(unsafe.Pointer(k))
+}
+
+// Name returns the key's name.
+func (k *Key) Name() string {
+	if k.short() {
+		return asString(k.inline()[:k.nameBytes]) // overwrite leaves these bytes alone
+	}
+	return (*wideKey)(unsafe.Pointer(k)).name
+}
+
+// text returns the bytes of a string, never nil.
+func (k *Key) text() []byte {
+	if k.short() {
+		return k.inline()[k.nameBytes:]
+	}
+	return k.wide().value.Bytes
+}
+
+// asString returns b as a string without a copy. b must not change while the string is used.
+func asString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
+
+// asBytes returns s as bytes without a copy. They must not be written to.
+func asBytes(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }
