@@ -379,7 +379,7 @@ func TestSortedSetAgainstTwin(t *testing.T) {
 				}
 			case 2:
 				from := rapid.IntRange(0, len(twin)).Draw(t, "from")
-				to := min(from+rapid.IntRange(0, 5).Draw(t, "cut"), len(twin))
+				to := min(from+rapid.SampledFrom([]int{0, 1, 1, 2, 2, 3, 4, 5, 150}).Draw(t, "cut"), len(twin))
 				z.Cut(from, to)
 				twin = slices.Delete(twin, from, to)
 			case 3:
@@ -455,5 +455,30 @@ func restored(t *rapid.T, kind collections.Kind, v *collections.Value, show func
 	}
 	if r.Memory() != v.Memory() {
 		t.Fatalf("the restored value takes %d bytes, before %d", r.Memory(), v.Memory())
+	}
+}
+
+// A long range is removed by a walk over all members. Some of these have leaves of their own, and many the same score.
+func TestCutOfManyMembers(t *testing.T) {
+	const members = 20_000
+	member := func(i int) []byte { return fmt.Appendf(nil, "%05d%s", i, strings.Repeat("x", i%97/96*2000)) }
+	for _, cut := range [][2]int{{0, members}, {0, 15_003}, {1_001, 19_999}, {7_005, 9_003}, {1, members}} {
+		var v collections.Value
+		z := (*collections.SortedSet)(&v)
+		for i := range members {
+			z.Set(member(i), float64(i/10))
+		}
+		before := collections.SortedSet(v.Clone())
+		v = v.Clone()
+		z.Cut(cut[0], cut[1])
+		z.Set([]byte("new"), -1)
+		for i := range members {
+			if z.Has(member(i)) == (cut[0] <= i && i < cut[1]) || !before.Has(member(i)) {
+				t.Fatalf("cut %v: member %d is there: %v, in the copy: %v", cut, i, z.Has(member(i)), before.Has(member(i)))
+			}
+		}
+		if err := v.Large.Check(collections.SortedSetKind); err != nil {
+			t.Errorf("cut %v: %v", cut, err)
+		}
 	}
 }

@@ -51,8 +51,9 @@ func (f field) due(now int64) bool { return f.deadline != 0 && f.deadline <= now
 // number of fields of a small one.
 func (h *Hash) search(name []byte) (i int, f field, found bool) {
 	if h.Large != nil {
-		if i, found = h.Large.rows.search(hashed(name)); found {
-			f = fieldOf(h.Large.rows.at(i))
+		i, row, found := h.Large.rows.find(hashed(name))
+		if found {
+			f = fieldOf(row)
 		}
 		return i, f, found
 	}

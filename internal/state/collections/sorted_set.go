@@ -50,9 +50,8 @@ func (z *SortedSet) Len() int { return z.value().len() }
 // search returns the score of a member, and its index if the set is small.
 func (z *SortedSet) search(member []byte) (score uint64, i int, found bool) {
 	if z.Large != nil {
-		t := &z.Large.second
-		if i, found = t.search(hashed(member)); found {
-			row := t.at(i)
+		i, row, found := z.Large.second.find(hashed(member))
+		if found {
 			score = binary.BigEndian.Uint64(row[len(row)-scoreBytes:])
 		}
 		return score, i, found

@@ -1,5 +1,7 @@
 package collections
 
+import "encoding/binary"
+
 // Set gives a member a score, and reports whether the member is new. The score must not be NaN.
 func (z *SortedSet) Set(member []byte, score float64) (added bool) {
 	bits := scoreBits(score)
@@ -66,15 +68,35 @@ func (z *SortedSet) Cut(from, to int) {
 		z.Bytes = packed(z.Bytes).cut(from, to)
 		return
 	}
-	left := to - from
-	for row := range z.Large.rows.from(from) {
-		if left--; left < 0 {
-			break
-		}
-		i, _ := z.Large.second.search(hashed(row[scoreBytes:]))
-		z.Large.second.cut(i, i+1)
-	}
+	z.Large.cutMembers(from, to)
 	z.Large.rows.cut(from, to)
+}
+
+// walkPays says when a walk over all members is quicker than a search for each that is removed: above one in so many.
+const walkPays = 16
+
+// cutMembers removes from the order of members those that have the indexes from from up to to in the order of scores.
+func (l *Large) cutMembers(from, to int) {
+	left := to - from
+	switch {
+	case left == l.rows.len():
+		l.second.cut(0, left)
+	case left > max(l.rows.len()/walkPays, leafRows):
+		first, last := sortKeyByScore(l.rows.at(from)), sortKeyByScore(l.rows.at(to-1))
+		l.second.filter(func(row []byte) bool {
+			end := len(row) - scoreBytes
+			p := sortKey{binary.BigEndian.Uint64(row[end:]), row[:end]}
+			return p.before(first) || last.before(p)
+		})
+	default:
+		for row := range l.rows.from(from) {
+			if left--; left < 0 {
+				break
+			}
+			i, _ := l.second.search(hashed(row[scoreBytes:]))
+			l.second.cut(i, i+1)
+		}
+	}
 }
 
 func (z *SortedSet) grow() { z.Bytes, z.Large = nil, z.large() }

@@ -61,12 +61,10 @@ func (t *tree) insertIntoLeaf(c *child, i int, row []byte) (right []child) {
 		}
 		return nil
 	case i == n.len():
-		n.rows = slices.Clone(n.rows) // without spare room, as later rows are appended to another leaf
-		return []child{t.leafOf(row)}
+		return []child{t.leafBeside(n, row)}
 	case i == 0:
-		n.rows = slices.Clone(n.rows)
 		old := *c
-		*c = t.leafOf(row)
+		*c = t.leafBeside(n, row)
 		return []child{old}
 	case sole:
 		rest := t.cutOff(c, i)
@@ -119,15 +117,15 @@ func (n *node) insert(i int, row []byte) {
 // overwrite replaces row i by a row of the same length, and returns false when the lengths differ. In an ordered tree
 // both rows must have the same key.
 func (t *tree) overwrite(i int, row []byte) bool {
-	if len(t.at(i)) != len(row) {
-		return false
-	}
 	c := &t.root
 	for {
 		n := t.own(c)
 		if n.children == nil {
-			copy(n.row(i), row)
-			return true
+			old := n.row(i)
+			if len(old) == len(row) {
+				copy(old, row)
+			}
+			return len(old) == len(row)
 		}
 		var at int
 		at, i = n.below(i)
@@ -165,6 +163,20 @@ func (t *tree) prefix(row []byte) uint64 {
 
 func (t *tree) leafOf(row []byte) child {
 	return t.childOf(&node{owner: t.owner, rows: append(make([]byte, 0, len(row)), row...)})
+}
+
+// leafBeside returns a leaf for a row that comes before or after a full leaf. More rows are likely to follow it there, and
+// none into the full one. So the full leaf loses its spare room, and the new one gets as much room as that has filled:
+// growing step by step would leave eight times its size as garbage.
+func (t *tree) leafBeside(full *node, row []byte) child {
+	if cap(full.rows)-len(full.rows) > len(full.rows)/8 {
+		full.rows = slices.Clone(full.rows)
+	}
+	if len(row) > soleBytes || len(full.ends) == 0 {
+		return t.leafOf(row)
+	}
+	rows := append(slices.Grow([]byte(nil), len(full.rows)), row...)
+	return t.childOf(&node{owner: t.owner, rows: rows, ends: make([]uint16, 0, len(full.ends))})
 }
 
 func (t *tree) parentOf(children []child) child {
