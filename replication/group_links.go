@@ -13,6 +13,8 @@ import (
 
 // links knows which of the other replicas' nodes can be reached.
 type links struct {
+	broken signal // the link to some node has gone down
+
 	mu      sync.Mutex // covers what follows
 	up      map[uint64]bool
 	changed chan struct{} // closed and replaced when the callers of wait have to look again
@@ -20,6 +22,7 @@ type links struct {
 }
 
 func (l *links) init() {
+	l.broken = newSignal()
 	l.up = make(map[uint64]bool)
 	l.changed = make(chan struct{})
 }
@@ -28,7 +31,9 @@ func (l *links) init() {
 func (l *links) note(node uint64, up bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.up[node] = up
+	if l.up[node] = up; !up {
+		l.broken.give()
+	}
 	l.tellLocked()
 }
 

@@ -2,6 +2,7 @@ package replication
 
 import (
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -38,6 +39,7 @@ type guard struct {
 	openedAt  time.Time // set before Raft gets the first message
 	old       oldTerms
 	known     committedEntry
+	inTurns   atomic.Pointer[time.Time] // until when the replicas take turns to succeed a leader
 }
 
 // Consumer implements raft.Transport.

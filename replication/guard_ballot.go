@@ -98,6 +98,10 @@ func (g *guard) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args
 		return errBehind
 	}
 	err := g.Transport.RequestPreVote(id, target, args, resp)
+	for err == nil && !resp.Granted && resp.Term <= args.Term && g.asksAgain(args) {
+		*resp = raft.RequestPreVoteResponse{}
+		err = g.Transport.RequestPreVote(id, target, args, resp)
+	}
 	if err != nil || !resp.Granted && resp.Term <= args.Term {
 		return err // there may be a leader, and a later term would make it step down
 	}

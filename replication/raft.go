@@ -61,6 +61,7 @@ func (p *Partition) Open(ctx context.Context, s Stores, m Membership) error {
 	p.term.open(time.Now())
 	p.watched.Go(func() { p.watchTerms(leads, p.stop) })
 	p.watched.Go(p.guard.run)
+	p.watched.Go(p.guard.succeed)
 	if stable, ok := s.Stable.(interface{ Started() }); ok {
 		stable.Started()
 	}
