@@ -1,12 +1,27 @@
 package main
 
 import (
+	"context"
+	"log/slog"
 	"os"
+	"sync"
 
 	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/memory"
 )
 
 func main() {
-	set := commandSet{Serve: server.Run, Check: server.Examine, DumpLog: server.DumpLog}
+	set := commandSet{Serve: serveAlone, Check: server.Examine, DumpLog: server.DumpLog}
 	os.Exit(run(argumentsOf(os.Args), set, os.Stdout, os.Stderr))
+}
+
+// serveAlone runs a node that has the process for itself, and so may set the pace of its garbage collector.
+func serveAlone(ctx context.Context, c *config.Config, logger *slog.Logger, ready func(addr string)) error {
+	var pacing sync.WaitGroup
+	defer pacing.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	pacing.Go(func() { memory.Pace(ctx) })
+	return server.Run(ctx, c, logger, ready)
 }

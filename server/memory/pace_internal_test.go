@@ -1,0 +1,33 @@
+package memory
+
+import (
+	"testing"
+	"time"
+)
+
+func TestPaceFollowsWhatACycleCosts(t *testing.T) {
+	const mb = 1 << 20
+	for _, c := range []struct {
+		name             string
+		live, held, rate uint64
+		cycle            float64
+		percent          int
+		releases         bool
+	}{
+		{"an empty node", 0, mb, 0, 0, 100, false},
+		{"a small heap", 16 * mb, 17 * mb, 0, 0.01, 50, false},
+		{"streams under load", 1000 * mb, 1100 * mb, 100 * mb, 0.02, 10, false},
+		{"many keys under some load", 1000 * mb, 1200 * mb, 10 * mb, 1, 25, false},
+		{"many keys under full load", 1000 * mb, 1900 * mb, 100 * mb, 1, 100, false},
+		{"quiet after a burst", 1000 * mb, 1900 * mb, 0, 1, 10, true},
+		{"quiet with little garbage", 1000 * mb, 1050 * mb, 0, 1, 10, false},
+	} {
+		var p pace
+		before := heapSample{at: time.Unix(0, 0)}
+		s := heapSample{at: time.Unix(1, 0), cycles: 2, collecting: 2 * c.cycle, allocated: c.rate, live: c.live, held: c.held}
+		p.follow(before, s)
+		if p.percent(s) != c.percent || p.releases(s) != c.releases {
+			t.Errorf("%s: %d %%, releases: %v; want %d %%, %v", c.name, p.percent(s), p.releases(s), c.percent, c.releases)
+		}
+	}
+}
