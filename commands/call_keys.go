@@ -18,6 +18,19 @@ func (c *Call) keyToChange(db *keyspace.DB, name []byte) (*keyspace.Key, error) 
 	return k, nil
 }
 
+// prefetch speeds up a command with many keys. It must be called for each of them: i is the index of its name in args,
+// where every step-th argument is a name.
+func (c *Call) prefetch(args [][]byte, i, step int) {
+	if i%(keyspace.MaxPrefetch*step) != 0 || len(args)-i <= step || !c.DB.Large() {
+		return
+	}
+	names := make([][]byte, 0, keyspace.MaxPrefetch)
+	for ; i < len(args) && len(names) < cap(names); i += step {
+		names = append(names, args[i])
+	}
+	c.DB.Prefetch(names)
+}
+
 // textToChange is keyToChange for a string. It returns ErrWrongType for another kind of
 // value. text is nil when the key is missing.
 func (c *Call) textToChange(name []byte) (k *keyspace.Key, text []byte, err error) {

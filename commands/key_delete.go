@@ -35,7 +35,8 @@ var unlink = Command{
 
 func runDel(c *Call) error {
 	n := int64(0)
-	for _, name := range c.Args[1:] {
+	for i, name := range c.Args[1:] {
+		c.prefetch(c.Args[1:], i, 1)
 		if c.DB.GetForWrite(name, c.Now) != nil && c.DB.Delete(name) {
 			n++
 			c.Signal(name)

@@ -25,6 +25,10 @@ func (c *Call) appendEntry(cur *streams.Cursor) {
 		}
 		return
 	}
+	if n := len(c.Out); n > maxReply && cap(c.Out)-n < minPartBytes {
+		// append would grow a reply of this size by quarters, and so copy it five times while the partition waits.
+		c.Out = append(make([]byte, 0, 3*n), c.Out...)
+	}
 	c.Out = wire.AppendArray(c.Out, 2)
 	c.Out = appendID(c.Out, cur.ID())
 	c.scratch = cur.AppendFields(c.scratch[:0])

@@ -38,7 +38,8 @@ var mget = Command{
 	Class: Read, Spread: spreadList,
 	Run: func(c *Call) error {
 		c.Out = wire.AppendArray(c.Out, len(c.Args)-1)
-		for _, name := range c.Args[1:] {
+		for i, name := range c.Args[1:] {
+			c.prefetch(c.Args[1:], i, 1)
 			k, err := c.Reader(name)
 			if err != nil {
 				return err

@@ -38,9 +38,10 @@ func checkMSet(args [][]byte) error {
 }
 
 func setPairs(c *Call, pairs [][]byte) {
-	for ; len(pairs) > 1; pairs = pairs[2:] {
-		c.setString(pairs[0], pairs[1], false)
-		c.Notify(EventString, "set", pairs[0])
+	for i := 0; i+1 < len(pairs); i += 2 {
+		c.prefetch(pairs, i, 2)
+		c.setString(pairs[i], pairs[i+1], false)
+		c.Notify(EventString, "set", pairs[i])
 	}
 }
 

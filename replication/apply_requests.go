@@ -27,6 +27,9 @@ func (a *application) runFrom(reqs []*Request, i int) (next int) {
 		}
 	}()
 	for ; i < len(reqs); i++ {
+		if i%maxPrefetched == 0 {
+			a.p.state.prefetch(reqs[i:])
+		}
 		switch r := reqs[i]; {
 		case !r.logged():
 			a.ride(r)

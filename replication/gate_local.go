@@ -1,5 +1,7 @@
 package replication
 
+import "slices"
+
 // A local read may be answered from this replica's state as it is, without a question to the leader. It is answered
 // at once. If the state is busy or the reply is long, the gate's goroutine answers it as soon as it has the lock.
 
@@ -11,23 +13,27 @@ func (g *gate) isLocal(r *Request) bool {
 }
 
 // readNow implements Partition.ReadNow.
-func (g *gate) readNow(r *Request) bool {
+func (g *gate) readNow(reqs []*Request) (taken int, later bool) {
 	local := !g.office.term.alone.Load()
-	if local && !g.isLocal(r) {
-		return false
+	if local {
+		if i := slices.IndexFunc(reqs, func(r *Request) bool { return !g.isLocal(r) }); i == 0 {
+			return 0, false
+		} else if i > 0 {
+			reqs = reqs[:i]
+		}
 	}
 	// A replica that may lag must not decide that a key has expired.
-	switch outcome, busy := g.reader.readNow(r, local); {
-	case busy || outcome == ReadLong:
-		if local {
+	n, outcome := g.reader.readNow(reqs, local)
+	switch {
+	case outcome == ReadExpired:
+		reqs[n].log()
+	case local:
+		for _, r := range reqs[n:] {
 			g.readSoon(r)
 		}
-		return local
-	case outcome == ReadExpired:
-		r.log()
-		return false
+		return len(reqs), n < len(reqs)
 	}
-	return true
+	return n, false
 }
 
 // readSoon has the gate's goroutine answer a local read.

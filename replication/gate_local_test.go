@@ -21,7 +21,7 @@ func newGroupReading(t *testing.T, n int, reads replication.Reads) *group {
 // readNow does what a session does with a read if no earlier request of the connection is unanswered.
 func (m *member) readNow(words ...string) slot {
 	r, s := m.request(replication.Read, words...)
-	if !m.ReadNow(r) {
+	if !readNow(m.Partition, r) {
 		m.t.Errorf("%v is to be submitted", words)
 		m.Submit([]*replication.Request{r})
 	}
@@ -170,4 +170,10 @@ func TestLocalReadsSeeWhatOnlySeemedQuiet(t *testing.T) {
 		later.want(t, ":1\r\n")
 		g.nothingAtTheGate()
 	})
+}
+
+// readNow reports whether ReadNow takes a single read.
+func readNow(p *replication.Partition, r *replication.Request) bool {
+	taken, _ := p.ReadNow([]*replication.Request{r})
+	return taken == 1
 }

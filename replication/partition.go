@@ -91,10 +91,10 @@ func (p *Partition) Backlog() int64 { return p.queue.size() }
 // Forwarded returns how many requests this replica has sent to the partition's leader on another node.
 func (p *Partition) Forwarded() uint64 { return p.proposer.forwarded.Load() }
 
-// ReadNow runs a read on the caller's goroutine and fills its reply, if it can read the state without waiting.
-// A local read that has to wait is answered soon, by another goroutine. In all other cases ReadNow returns
-// false, and the caller must submit the request.
-func (p *Partition) ReadNow(r *Request) bool { return p.gate.readNow(r) }
+// ReadNow runs reads on the caller's goroutine and fills their replies, as long as it can read the state without
+// waiting. Local reads that have to wait are answered soon, by another goroutine: later says so. The caller must
+// submit the requests that were not taken. Only the last request may be one that waits for a key.
+func (p *Partition) ReadNow(reqs []*Request) (taken int, later bool) { return p.gate.readNow(reqs) }
 
 // View returns the state as it is now. The caller can read it while the state goes on changing.
 func (p *Partition) View() View { return p.state.view() }

@@ -410,7 +410,7 @@ func TestReadNow(t *testing.T) {
 	for {
 		// The reply may come before Apply gives the lock back.
 		r, s := h.request(replication.Read, "LEN", "l")
-		if h.ReadNow(r) {
+		if readNow(h.Partition, r) {
 			s.want(t, ":1\r\n")
 			return
 		}

@@ -25,6 +25,9 @@ func (q *proposer) answerRun(bytes *int64) (again bool) {
 	outcome := ReadDone
 	var r *Request
 	for q.first < len(q.reqs) {
+		if q.first%maxPrefetched == 0 {
+			q.state.prefetch(q.reqs[q.first:])
+		}
 		r = q.reqs[q.first]
 		size := r.size()
 		if r.logged() && !q.state.quiet(r, now) {

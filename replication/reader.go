@@ -25,17 +25,24 @@ func (d *reader) read(r *Request, now int64, riding bool, told *telling) ReadOut
 		return ReadDone
 	}
 	buf := buffers.get()
-	reply, wait, outcome := d.state.machine.Read(r, now, riding, *buf)
-	if outcome == ReadDone {
-		if wait != nil {
-			told.add(nil, r.Caused)
-			d.waits.add(r, wait)
-		} else {
-			told.answer(r, reply)
-		}
-	}
+	reply, outcome := d.readInto(*buf, r, now, riding, told)
 	buffers.put(buf, reply)
 	return outcome
+}
+
+// readInto runs a single command, builds its reply in buf and returns that buffer. A request that has to wait is put in
+// line under the state's lock: so no entry can be applied between its look at the state and its wait.
+func (d *reader) readInto(buf []byte, r *Request, now int64, riding bool, told *telling) ([]byte, ReadOutcome) {
+	reply, wait, outcome := d.state.machine.Read(r, now, riding, buf)
+	switch {
+	case outcome != ReadDone:
+	case wait != nil:
+		told.add(nil, r.Caused)
+		d.waits.add(r, wait)
+	default:
+		told.answer(r, reply)
+	}
+	return reply, outcome
 }
 
 // readExec runs a transaction of reads without logging it. If it returns ReadExpired, no reply was filled and
@@ -63,39 +70,25 @@ func (d *reader) readExec(r *Request, timeMs int64, riding bool, t *telling) Rea
 	return ReadDone
 }
 
-// readNow runs a single read, unless it would have to wait for the state's lock: then busy is true.
-func (d *reader) readNow(r *Request, riding bool) (outcome ReadOutcome, busy bool) {
+// readNow runs reads until one is not done at once, and returns how many are done, with the outcome of the next. It runs
+// none if it would have to wait for the state's lock.
+func (d *reader) readNow(reqs []*Request, riding bool) (n int, outcome ReadOutcome) {
 	if !d.state.mu.TryRLock() {
-		return ReadDone, true
+		return 0, ReadDone
 	}
-	out := buffers.get()
-	reply, wait, outcome := d.state.machine.Read(r, d.state.now(), riding, *out)
-	caused := r.Caused
-	if outcome == ReadDone && wait != nil {
-		// The request is put in line before the lock is given back: so no entry can be applied between its look
-		// at the state and its wait.
-		d.waits.add(r, wait)
+	var told telling
+	now, buf := d.state.now(), buffers.get()
+	reply := *buf
+	d.state.prefetch(reqs)
+	for ; n < len(reqs); n++ {
+		if reply, outcome = d.readInto(reply[:0], reqs[n], now, riding, &told); outcome != ReadDone {
+			break
+		}
 	}
 	d.state.mu.RUnlock()
-	if outcome == ReadDone {
-		d.answerNow(r, wait == nil, caused, reply)
+	buffers.put(buf, reply)
+	if told.tell(d.emit) {
+		d.flush()
 	}
-	buffers.put(out, reply)
-	return outcome, false
-}
-
-// answerNow fills the reply of a single read, unless the read waits. A waiting one may have been answered
-// already, so answerNow must not touch its request.
-func (d *reader) answerNow(r *Request, filled bool, caused any, reply []byte) {
-	if caused != nil {
-		var to Replier
-		if filled {
-			to = r.To
-		}
-		d.emit(to, caused)
-		defer d.flush()
-	}
-	if filled {
-		r.To.Fill(Ran, reply)
-	}
+	return n, outcome
 }

@@ -19,9 +19,10 @@ type state struct {
 	mu      sync.RWMutex
 	machine StateMachine
 	// The other abilities of machine, nil for those that it does not have.
-	keyed     Keyed
-	upkept    Upkept
-	versioned Versioned
+	keyed       Keyed
+	upkept      Upkept
+	versioned   Versioned
+	prefetching Prefetching
 
 	origins origins
 	level   level
@@ -44,6 +45,7 @@ func (s *state) init(sm StateMachine, clock *Clock, knows uint32, logger *slog.L
 	s.keyed, _ = sm.(Keyed)
 	s.upkept, _ = sm.(Upkept)
 	s.versioned, _ = sm.(Versioned)
+	s.prefetching, _ = sm.(Prefetching)
 	s.startLevelLocked()
 }
 
@@ -134,6 +136,13 @@ func (s *state) readyLocked() (keys []blocking.Key, all bool) {
 
 // quiet reports whether a request that is to be logged would change nothing if it ran now. The caller holds the lock.
 func (s *state) quiet(r *Request, now int64) bool { return s.keyed != nil && s.keyed.Quiet(r, now) }
+
+// prefetch shows the state machine the next few requests. The caller holds the lock.
+func (s *state) prefetch(reqs []*Request) {
+	if s.prefetching != nil && len(reqs) > 1 {
+		s.prefetching.Prefetch(reqs[:min(len(reqs), maxPrefetched)])
+	}
+}
 
 // wakes appends what a request may bring to keys. The caller must not hold the lock.
 func (s *state) wakes(r *Request, to []blocking.Wake) []blocking.Wake {

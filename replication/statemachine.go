@@ -66,6 +66,14 @@ type Versioned interface {
 	AtLevel(level uint32)
 }
 
+// Prefetching is a StateMachine that runs requests faster if it has seen them a moment before.
+type Prefetching interface {
+	// Prefetch gets the next requests, at most maxPrefetched. It is called like Read, and has no effect.
+	Prefetch(reqs []*Request)
+}
+
+const maxPrefetched = 16
+
 // ReadOutcome says how a read ended.
 type ReadOutcome uint8
 

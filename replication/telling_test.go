@@ -86,7 +86,7 @@ func TestMessagesLeaveBeforeTheReply(t *testing.T) {
 
 func TestReadNowEmitsItsMessages(t *testing.T) {
 	h := start(t)
-	for !h.ReadNow(h.named(replication.Read, "a", "NOTE", "x")) {
+	for !readNow(h.Partition, h.named(replication.Read, "a", "NOTE", "x")) {
 	}
 	h.await("note x, for a", `a gets "+NOTED\r\n"`)
 }

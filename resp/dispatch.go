@@ -11,6 +11,9 @@ import (
 // then what the class of the command asks for.
 func (s *Session) dispatch(sl *slot) {
 	cmd, err := s.server.table.Find(sl.args)
+	if cmd == nil || cmd.Class != commands.Read {
+		s.runReads()
+	}
 	if cmd != nil && s.pausedFor(cmd) && s.check(cmd, sl) == nil {
 		s.postpone(sl, cmd)
 		return

@@ -189,7 +189,7 @@ type fakeRouter struct {
 	node *fakeNode
 
 	mu       sync.Mutex
-	busy     bool // ReadNow returns false
+	busy     bool // ReadNow takes nothing
 	onTheWay bool // what Busy returns
 	full     bool
 	holding  bool // requests are kept instead of answered
@@ -286,15 +286,17 @@ func answer(name string, q *replication.Request) []byte {
 
 func (r *fakeRouter) Route(*replication.Request) error { return nil }
 
-func (r *fakeRouter) ReadNow(q *replication.Request) bool {
+func (r *fakeRouter) ReadNow(reqs []*replication.Request) (int, bool) {
 	r.mu.Lock()
 	busy := r.busy || r.holding
 	r.mu.Unlock()
 	if busy {
-		return false
+		return 0, false
 	}
-	r.apply(q)
-	return true
+	for _, q := range reqs {
+		r.apply(q)
+	}
+	return len(reqs), false
 }
 
 func (r *fakeRouter) Submit(reqs []*replication.Request) {

@@ -85,6 +85,8 @@ func (p *parser) next() (bool, error) {
 				if more, err = p.inline(); more && len(p.req.args) > 0 {
 					return true, nil
 				}
+			} else if p.whole() {
+				return true, nil
 			} else {
 				more, err = p.array()
 			}
@@ -147,24 +149,8 @@ func (p *parser) array() (bool, error) {
 	return true, nil
 }
 
-// header reads an element's header. Lengths of one or two digits take a short cut; all
-// others, and errors, take the general way.
+// header reads an element's header.
 func (p *parser) header() (bool, error) {
-	b := p.chunk.buf[p.r:p.w]
-	if len(b) >= 5 && b[0] == '$' {
-		if d := b[1] - '0'; d <= 9 {
-			if b[2] == '\r' {
-				p.r += 4
-				p.scan = 0
-				return true, p.element(int(d), 4)
-			}
-			if e := b[2] - '0'; d > 0 && e <= 9 && b[3] == '\r' {
-				p.r += 5
-				p.scan = 0
-				return true, p.element(int(d)*10+int(e), 5)
-			}
-		}
-	}
 	line, ok, err := p.line(errBigBulk)
 	if !ok {
 		return false, err
@@ -190,10 +176,7 @@ func expectedDollar(got byte) error {
 // element begins an element of n bytes.
 func (p *parser) element(n, header int) error {
 	p.sum += int64(n) + int64(header) + 2 + argBookkeeping
-	if p.sum > p.limits.query || int64(n) > p.limits.bulk {
-		if int64(n) > p.limits.bulk {
-			return errBulkLen
-		}
+	if p.sum > p.limits.query {
 		return errQueryLimit
 	}
 	p.bulk = n

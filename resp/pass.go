@@ -130,6 +130,7 @@ func (s *Session) enqueue() {
 
 // commit ends a pass: its slots are queued and its requests submitted.
 func (s *Session) commit() {
+	s.runReads()
 	s.enqueue()
 	if len(s.reqs) > 0 {
 		s.home.submit(s.reqs)

@@ -5,7 +5,7 @@ import (
 	"github.com/millrace-io/millrace/replication"
 )
 
-// route sends a request to its partition: a read at once if everything before it is finished, any other request with
+// route sends a request to its partition: a read with its neighbours if everything before them is finished, any other request with
 // the pass.
 func (s *Session) route(sl *slot) {
 	cmd := sl.command
@@ -14,37 +14,37 @@ func (s *Session) route(sl *slot) {
 		sl.detach(s.pool)
 		s.wait = sl
 	}
-	sl.req = replication.Request{
-		Op: cmd, Args: sl.args, Keys: &sl.keys, DB: s.info.db, Proto: s.info.proto, To: sl,
-	}
+	r := &sl.req // it is zero; a literal would be built elsewhere, and copied
+	r.Op, r.Args, r.Keys, r.DB, r.Proto, r.To = cmd, sl.args, &sl.keys, s.info.db, s.info.proto, sl
 	if cmd.Scripts {
-		sl.req.Note = s.scriptNote()
+		r.Note = s.scriptNote()
 	} else if cmd.Has(commands.UsesFieldsets) {
-		sl.req.Note = s.fieldsets.Note(sl.args)
+		r.Note = s.fieldsets.Note(sl.args)
 	}
 	if cmd.Class == commands.Read {
-		sl.req.Kind = replication.Read // before Route, which may make several of it
+		r.Kind = replication.Read // before Route, which may make several of it
 		if s.info.readOnly {
-			sl.req.Kind = replication.ReadHere
+			r.Kind = replication.ReadHere
 		}
 	}
 	if s.track.tracker != nil {
 		sl.tracker = s.track.tracker
-		sl.req.Client, sl.req.Tracks = sl, s.tracks(cmd, s.track.caching)
+		r.Client, r.Tracks = sl, s.tracks(cmd, s.track.caching)
 	}
-	if err := s.server.router.Route(&sl.req); err != nil {
+	if err := s.server.router.Route(r); err != nil {
 		s.refuseRoute(sl, err)
 		return
 	}
-	if sl.req.Holds {
+	if r.Holds {
 		s.wait = sl
 	}
 	if cmd.Has(commands.Watches) {
 		// The next command may be EXEC, which needs the versions.
-		sl.req.To, sl.final = watchReply{sl}, true
+		r.To, sl.final = watchReply{sl}, true
 		s.wait = sl
 	}
-	if cmd.Class == commands.Read && s.nothingBefore() && s.readNow(sl) {
+	if cmd.Class == commands.Read && s.nothingBefore() {
+		s.addRead(sl)
 		return
 	}
 	s.submit(sl, cmd.Scripts)
@@ -74,18 +74,3 @@ func (s *Session) refuseRoute(sl *slot, err error) {
 	sl.stats.Failed.Add(1)
 	s.answer(sl, s.errorReply(s.pool.scratch[:0], err))
 }
-
-// readNow runs a read at once if the state is unlocked. If it returns false the read is in the queue, to be submitted.
-func (s *Session) readNow(sl *slot) bool {
-	s.enqueue()
-	if !s.server.router.ReadNow(&sl.req) {
-		return false
-	}
-	s.mu.Lock()
-	s.base = s.loadLocked()
-	s.mu.Unlock()
-	return true
-}
-
-// nothingBefore reports whether all slots before the newest one are filled.
-func (s *Session) nothingBefore() bool { return s.base.commands == 0 && s.freshWaiting == 1 }

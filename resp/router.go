@@ -8,10 +8,10 @@ type Router interface {
 	// Route finds the partition of a request, and must be called before all others. If it
 	// returns an error, that is the reply, and the request must not be submitted.
 	Route(r *replication.Request) error
-	// ReadNow runs a read at once, on the caller's goroutine, if the partition's read lock is
-	// free and the read can be answered: r is then filled on return. false: nothing happened,
-	// and the caller must Submit it.
-	ReadNow(r *replication.Request) bool
+	// ReadNow runs reads at once, in their order and on the caller's goroutine, as long as the
+	// partition's read lock is free and they can be answered. It returns how many it has taken,
+	// and whether another goroutine will run some of these. The caller must Submit the others.
+	ReadNow(reqs []*replication.Request) (taken int, later bool)
 	// Submit takes requests, which run in this order, after everything that their sessions
 	// have submitted before. The caller may use the slice again on return.
 	Submit(reqs []*replication.Request)

@@ -52,6 +52,9 @@ type Session struct {
 	freshBytes   int
 	freshReply   int
 	reqs         []*replication.Request
+	// reads are the requests among them that run at once, when there are groupSize of them or no more come.
+	reads     []*replication.Request
+	groupSize int
 	// wait is the slot that must be answered before anything more is run.
 	wait *slot
 	// deferred is the last deferred command that has not run yet.

@@ -3,6 +3,7 @@ package resp
 import (
 	"crypto/tls"
 	"net"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -33,8 +34,18 @@ func newSocket(nc net.Conn, fd int) socket {
 // plainSocket is a file descriptor.
 type plainSocket int
 
-func (s plainSocket) read(p []byte) (int, error)  { return unix.Read(int(s), p) }
+func (s plainSocket) read(p []byte) (int, error)  { return s.call(unix.SYS_READ, p) }
 func (s plainSocket) more() bool                  { return false }
-func (s plainSocket) write(p []byte) (int, error) { return unix.Write(int(s), p) }
+func (s plainSocket) write(p []byte) (int, error) { return s.call(unix.SYS_WRITE, p) }
 func (s plainSocket) flush() error                { return nil }
 func (s plainSocket) end() error                  { return nil }
+
+// call reads or writes without telling Go's scheduler, as the socket never waits. The scheduler would take a call of
+// 20 us for a blocked one, and wake another thread in vain.
+func (s plainSocket) call(which uintptr, p []byte) (int, error) {
+	n, _, errno := unix.RawSyscall(which, uintptr(s), uintptr(unsafe.Pointer(unsafe.SliceData(p))), uintptr(len(p)))
+	if errno != 0 {
+		return -1, errno
+	}
+	return int(n), nil
+}

@@ -17,6 +17,7 @@ var _ interface {
 	replication.StateMachine
 	replication.Keyed
 	replication.Versioned
+	replication.Prefetching
 } = Machine{}
 
 // RequestOf returns the request in the form that package commands takes.
@@ -52,6 +53,21 @@ func (m Machine) Apply(r *replication.Request, ordinal uint32, out []byte) ([]by
 		out = commands.AppendError(out, err)
 	}
 	return out, nil
+}
+
+// Prefetch fetches the first key of each request, as far as they are for the same database.
+func (m Machine) Prefetch(reqs []*replication.Request) {
+	db := m.Commands.State().DB(reqs[0].DB)
+	if !db.Large() {
+		return
+	}
+	names := make([][]byte, 0, keyspace.MaxPrefetch)
+	for _, r := range reqs {
+		if cmd, _ := r.Op.(*commands.Command); cmd != nil && r.DB == reqs[0].DB && len(cmd.Keys) > 0 && cmd.Keys[0].Begin == 1 && len(r.Args) > 1 {
+			names = append(names, r.Args[1])
+		}
+	}
+	db.Prefetch(names)
 }
 
 func (m Machine) Changed() bool { return m.Commands.Changed() }

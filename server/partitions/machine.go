@@ -29,22 +29,22 @@ var _ interface {
 	replication.Keyed
 	replication.Upkept
 	replication.Versioned
-} = stateMachine{}
+} = &stateMachine{}
 
 // holds notes the size of the state.
-func (s stateMachine) holds(bytes int64) {
+func (s *stateMachine) holds(bytes int64) {
 	s.pt.dataset.Store(bytes)
 	s.memory.Counted()
 }
 
-func (s stateMachine) Begin(index uint64, timeMs, ledSince int64) {
+func (s *stateMachine) Begin(index uint64, timeMs, ledSince int64) {
 	s.Commands.Begin(index, timeMs)
 	s.Commands.LedSince(ledSince)
 	s.holds(s.Commands.State().Memory())
 	s.laps.Start()
 }
 
-func (s stateMachine) Apply(r *replication.Request, ordinal uint32, out []byte) ([]byte, *blocking.Wait) {
+func (s *stateMachine) Apply(r *replication.Request, ordinal uint32, out []byte) ([]byte, *blocking.Wait) {
 	if r.Kind == replication.Internal {
 		if err := s.Commands.ApplyInternal(fsm.RequestOf(r), ordinal); err != nil {
 			out = commands.AppendError(out, err)
@@ -75,7 +75,7 @@ func (s stateMachine) Apply(r *replication.Request, ordinal uint32, out []byte) 
 }
 
 // watch has the clients of this node learn what a script does.
-func (s stateMachine) watch(r *replication.Request, q *commands.Request, applying bool) {
+func (s *stateMachine) watch(r *replication.Request, q *commands.Request, applying bool) {
 	if r.To == nil {
 		return
 	}
@@ -93,7 +93,7 @@ func (s stateMachine) watch(r *replication.Request, q *commands.Request, applyin
 }
 
 // ran notes how long a request has run.
-func (s stateMachine) ran(r *replication.Request, took time.Duration) {
+func (s *stateMachine) ran(r *replication.Request, took time.Duration) {
 	cmd, _ := r.Op.(*commands.Command)
 	if cmd == nil {
 		return
@@ -104,12 +104,12 @@ func (s stateMachine) ran(r *replication.Request, took time.Duration) {
 	s.lately.Ran(cmd, r.Args, r.To, took)
 }
 
-func (s stateMachine) Ready() ([]blocking.Key, bool) {
+func (s *stateMachine) Ready() ([]blocking.Key, bool) {
 	s.holds(s.Commands.State().Memory())
 	return s.Commands.Ready()
 }
 
-func (s stateMachine) Read(r *replication.Request, timeMs int64, riding bool, out []byte) ([]byte, *blocking.Wait, replication.ReadOutcome) {
+func (s *stateMachine) Read(r *replication.Request, timeMs int64, riding bool, out []byte) ([]byte, *blocking.Wait, replication.ReadOutcome) {
 	var laps resp.Laps // reads run side by side
 	laps.Start()
 	// While clients are paused no key is removed, but a key past its deadline is hidden all the
@@ -130,7 +130,7 @@ func (s stateMachine) Read(r *replication.Request, timeMs int64, riding bool, ou
 	return reply, wait, outcome
 }
 
-func (s stateMachine) Upkeep(timeMs int64, leads bool) *replication.Request {
+func (s *stateMachine) Upkeep(timeMs int64, leads bool) *replication.Request {
 	if s.paused() {
 		return nil
 	}
@@ -145,7 +145,7 @@ func (s stateMachine) Upkeep(timeMs int64, leads bool) *replication.Request {
 	return &replication.Request{Args: args, Kind: replication.Internal}
 }
 
-func (s stateMachine) NextUpkeep(leads bool) int64 {
+func (s *stateMachine) NextUpkeep(leads bool) int64 {
 	next := s.Commands.NextNoted()
 	if leads {
 		next = s.Commands.NextUpkeep()
@@ -156,9 +156,9 @@ func (s stateMachine) NextUpkeep(leads bool) int64 {
 	return next
 }
 
-func (s stateMachine) View() replication.View { return view{fsm.LogView{View: s.Commands.View()}, s} }
+func (s *stateMachine) View() replication.View { return view{fsm.LogView{View: s.Commands.View()}, s} }
 
-func (s stateMachine) Restore(r replication.SectionReader) error {
+func (s *stateMachine) Restore(r replication.SectionReader) error {
 	var err error
 	if state := s.pt.Ahead.Take(r); state != nil {
 		s.Commands.Adopt(state)
@@ -173,7 +173,7 @@ func (s stateMachine) Restore(r replication.SectionReader) error {
 	return err
 }
 
-func (s stateMachine) Clear() {
+func (s *stateMachine) Clear() {
 	s.Commands.Clear()
 	s.usersReplaced()
 	s.holds(0)
@@ -181,7 +181,7 @@ func (s stateMachine) Clear() {
 
 type view struct {
 	fsm.LogView
-	of stateMachine
+	of *stateMachine
 }
 
 func (v view) Read(r *replication.Request, timeMs int64, send func([]byte) bool) []byte {

@@ -49,7 +49,7 @@ func (s *Set) open(id replication.PartitionID, cuts *replication.Cuts) (*Partiti
 		pt.Ahead = restored // otherwise the state begins with another snapshot
 	}
 	pt.Machine.Observe(&pt.watcher)
-	m := stateMachine{
+	m := &stateMachine{
 		Machine: fsm.Machine{Table: s.o.Table, Commands: pt.Machine},
 		pt:      pt, watcher: &pt.watcher, laps: new(resp.Laps), lately: s.o.Lately, memory: s.o.Memory,
 	}

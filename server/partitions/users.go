@@ -9,7 +9,7 @@ import (
 // after a restart, and in every backup.
 
 // usersChanged notes the users that an internal command has changed.
-func (s stateMachine) usersChanged(r *replication.Request) {
+func (s *stateMachine) usersChanged(r *replication.Request) {
 	changed := false
 	commands.ChangedUsers(r.Args, func(name string) {
 		s.users.Put(name, s.Commands.State().User(name))
@@ -21,7 +21,7 @@ func (s stateMachine) usersChanged(r *replication.Request) {
 }
 
 // usersReplaced notes all users after the state was replaced.
-func (s stateMachine) usersReplaced() {
+func (s *stateMachine) usersReplaced() {
 	if s.users != nil {
 		s.users.Replace(s.Commands.State().EachUser)
 		s.front().EnforceRights()

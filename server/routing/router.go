@@ -10,7 +10,7 @@ import (
 type Partition interface {
 	Submit([]*replication.Request)
 	Queue([]*replication.Request)
-	ReadNow(*replication.Request) bool
+	ReadNow([]*replication.Request) (taken int, later bool)
 	Cancel(*replication.Request)
 	Unblock(r *replication.Request, withError bool, done func(unblocked bool))
 	Waits(*replication.Request) bool

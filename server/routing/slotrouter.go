@@ -103,11 +103,18 @@ func (r *slotRouter) routeExec(q *replication.Request) error {
 }
 
 // ReadNow implements resp.Router. A spread request must be submitted.
-func (r *slotRouter) ReadNow(q *replication.Request) bool {
-	if w := wayOf(q); w == nil {
-		return r.at(q).ReadNow(q)
+func (r *slotRouter) ReadNow(qs []*replication.Request) (taken int, later bool) {
+	for taken < len(qs) && wayOf(qs[taken]) == nil {
+		first, end := qs[taken], taken+1
+		for end < len(qs) && qs[end].Partition == first.Partition && wayOf(qs[end]) == nil {
+			end++
+		}
+		n, later := r.at(first).ReadNow(qs[taken:end])
+		if taken += n; later || taken < end {
+			return taken, later // no read may overtake one that runs later
+		}
 	}
-	return false
+	return taken, false
 }
 
 // Submit implements resp.Router.

@@ -6,7 +6,7 @@ package keyspace
 // prefetch: the loads are real ones, whose results are summed up so that the compiler keeps them.
 
 const (
-	// MaxPrefetch is the most names that Prefetch takes.
+	// MaxPrefetch is how many names Prefetch looks at.
 	MaxPrefetch = 16
 	// minPrefetched is the number of keys below which a database is in the cache anyway.
 	minPrefetched = 4096
@@ -25,9 +25,9 @@ func (d *DB) Prefetch(names [][]byte) (sum uint64) {
 		keys []placed
 		at   int
 	}
-	all := ways[:len(names)]
-	for i, name := range names {
-		all[i].pos = positionOf(name)
+	all := ways[:min(len(names), MaxPrefetch)]
+	for i := range all {
+		all[i].pos = positionOf(names[i])
 	}
 	for i := range all {
 		w := &all[i]
