@@ -362,7 +362,9 @@ func FuzzParser(f *testing.F) {
 	for _, s := range []string{
 		"*1\r\n$-2\r\n", "*2\r\n$3\r\nGET\r\n$1\r\na\r\nPING\r\n", "echo \"a\\x41\" 'b'\r\n", "*0\r\n*-1\r\n\r\n",
 		"*1\r\n$4\r\nPINGxx", "*1\n$4\nPING\n", "*2\r\n$0\r\n\r\n$01\r\n", "a\"b\"c\r\n", "'\\'",
+		"*1\r\n$01\r\na\r\n", "*01\r\n$1\r\na\r\n", "*1\r\n$\r\n\r\n", "*1\r\n:1\r\na\r\n",
 	} {
+		f.Add([]byte(s), uint8(255), true)
 		f.Add([]byte(s), uint8(1), true)
 		f.Add([]byte(s), uint8(3), false)
 	}

@@ -8,6 +8,8 @@ const (
 	// maxReadsReply is the size of a group's replies above which the next group is a single read. A session can only be
 	// held back between groups, so long replies would else pile up for a client that does not read.
 	maxReadsReply = 256 << 10
+	// minHardLimit is the limit on the output below which reads run one by one: the replies of a group could pass it.
+	minHardLimit = 64 << 20
 )
 
 // nothingBefore reports whether all slots before the newest one are filled, or are reads that have not run yet.
@@ -36,8 +38,9 @@ func (s *Session) runReads() {
 	before := s.base.unsent
 	s.mu.Lock()
 	s.base = s.loadLocked()
+	hard := s.outputLimitLocked().Hard
 	s.mu.Unlock()
-	if s.groupSize = min(2*s.groupSize+1, maxReads); s.base.unsent-before > maxReadsReply {
+	if s.groupSize = min(2*s.groupSize+1, maxReads); s.base.unsent-before > maxReadsReply || hard > 0 && hard < minHardLimit {
 		s.groupSize = 1
 	}
 }

@@ -1,0 +1,49 @@
+package resp_test
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/resp"
+)
+
+// Each read sees the connection as it was at its place, whatever ends its group.
+func TestReadsKeepTheirPlaces(t *testing.T) {
+	onBoth(t, resp.Options{}, "", func(t *testing.T, f *fixture) {
+		c := f.dial()
+		var sent, want strings.Builder
+		db := 0
+		for i := range 300 {
+			fmt.Fprintf(&sent, "get %03d\r\n", i)
+			fmt.Fprintf(&want, "$5\r\n%d:%03d\r\n", db, i)
+			switch {
+			case i%41 == 40:
+				db = 1 - db
+				fmt.Fprintf(&sent, "SELECT %d\r\n", db)
+				want.WriteString("+OK\r\n")
+			case i == 280:
+				sent.WriteString("set k v\r\n")
+				want.WriteString("+OK\r\n")
+			}
+		}
+		c.send("%s", &sent)
+		c.expect(want.String())
+	})
+}
+
+// Short replies make groups large. A client whose next replies are long is still held back before its limit.
+func TestGroupOfReadsPassesNoOutputLimit(t *testing.T) {
+	l := resp.DefaultLimits()
+	l.Output.Hard = 8 << 20
+	onBoth(t, resp.Options{Limits: l, MaxUnsent: 1 << 20}, "", func(t *testing.T, f *fixture) {
+		c := f.dial()
+		c.send("%s", strings.Repeat("get a\r\n", 50))
+		c.expect(strings.Repeat("$3\r\n0:a\r\n", 50))
+		c.send("%s", strings.Repeat("big 1000000\r\n", 20))
+		if got, err := io.CopyN(io.Discard, c, int64(20*(1000000+len("$1000000\r\n\r\n")))); err != nil {
+			t.Fatalf("%d bytes: %v", got, err)
+		}
+	})
+}
