@@ -9,7 +9,7 @@ import (
 
 // By default Go lets garbage grow to the size of all that is in use, so a node could take twice the memory of its data. Data
 // has few pointers, and a cycle of the collector over it costs little. So the collector runs as often as a small part of a
-// processor allows, and never less often than by default.
+// processor allows. Under heavy load it runs as seldom as by default, or more seldom while the heap is small.
 
 const (
 	paceEvery = 100 * time.Millisecond
@@ -19,6 +19,8 @@ const (
 	minGarbage     = 8 << 20
 	minPercent     = 10
 	defaultPercent = 100
+	// Garbage may grow to the size of what is in use, or to maxSmallGarbage bytes if that is more.
+	maxSmallGarbage = 32 << 20
 	// quietRate is the bytes allocated in a second below which a process counts as quiet.
 	quietRate = 1 << 20
 )
@@ -70,8 +72,9 @@ func (p *pace) follow(last, s heapSample) {
 
 // percent returns how much garbage there may be, as GOGC says it.
 func (p *pace) percent(s heapSample) int {
-	garbage := max(p.rate*p.cycle*collectorShare, minGarbage)
-	return int(max(min(100*garbage/float64(max(s.live, 1)), defaultPercent), minPercent))
+	live := float64(max(s.live, minGarbage))
+	garbage := min(max(p.rate*p.cycle*collectorShare, minGarbage), max(live, maxSmallGarbage))
+	return int(max(100*garbage/live, minPercent))
 }
 
 // releases reports whether a quiet process holds so much memory in vain that a cycle is worth it. Without one the garbage

@@ -16,6 +16,7 @@ func TestPaceFollowsWhatACycleCosts(t *testing.T) {
 	}{
 		{"an empty node", 0, mb, 0, 0, 100, false},
 		{"a small heap", 16 * mb, 17 * mb, 0, 0.01, 50, false},
+		{"a small heap under full load", 16 * mb, 17 * mb, 100 * mb, 0.1, 200, false},
 		{"streams under load", 1000 * mb, 1100 * mb, 100 * mb, 0.02, 10, false},
 		{"many keys under some load", 1000 * mb, 1200 * mb, 10 * mb, 1, 25, false},
 		{"many keys under full load", 1000 * mb, 1900 * mb, 100 * mb, 1, 100, false},
