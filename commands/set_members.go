@@ -39,7 +39,7 @@ func runSAdd(c *Call) error {
 		return err
 	}
 	added := 0
-	if !hasAll(s, members) {
+	if c.Applying && !hasAll(s, members) { // else Quiet has just looked for them
 		s = edit(c, k, name, keyspace.SetKind, (*keyspace.Key).Set)
 		for _, m := range members {
 			if s.Add(m) {
