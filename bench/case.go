@@ -209,10 +209,7 @@ func (b *bench) playRound(c *testCase, k kind, round int, running map[kind]*job)
 		delete(running, k)
 		return figures, nil
 	}
-	if j.speaksRedis() {
-		_, err = j.do("DEL", j.key)
-	}
-	return figures, err
+	return figures, j.forget(j.key)
 }
 
 // serve starts the server for a case, or returns the running cluster.

@@ -22,7 +22,6 @@ func (b *bench) cluster(k kind, mode fsync, nodes int) (*server, error) {
 	}
 	members, err := b.members(k, mode, nodes)
 	if err == nil {
-		b.settings["a node of "+string(k)] = members[nodes-1].describe()
 		b.clusters[k] = members[0]
 		err = runAll(members)
 	}

@@ -19,7 +19,7 @@ func clusterCases() []*testCase {
 		}),
 		clusterCase(testCase{
 			name: "cluster/publish", title: append100 + ", through the leader's node", peers: []kind{jetstreamSynced, jetstream},
-			metrics: atDepths(beside(1.3, 0.75), beside(2.5, 1.5), beside(4, 2.3)),
+			metrics: atDepths(beside(3, 0.75), beside(6, 1.5), beside(6, 2.3)),
 			measure: func(j *job) ([]float64, error) { return j.throughLeader((*job).publishAtDepths) },
 		}),
 		clusterCase(testCase{

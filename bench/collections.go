@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"fmt"
 	"strconv"
 	"strings"
@@ -19,7 +20,7 @@ func collectionCases() []*testCase {
 			title:   "the test " + test + " of redis-benchmark, 50 connections, fsync always",
 			mode:    always,
 			peers:   []kind{redis},
-			metrics: []metric{{name: "depth 1", unit: "commands/s", goal: 0.9}, {name: "depth 16", unit: "commands/s", goal: 0.9}},
+			metrics: []metric{{name: "depth 1", unit: "commands/s", goal: 1}, {name: "depth 16", unit: "commands/s", goal: 1.1}},
 			measure: func(j *job) ([]float64, error) {
 				one, err := j.redisBenchmark(j.scaled(100_000), 50, 1, "-t", test, "-r", "100000")
 				if err != nil {
@@ -33,7 +34,7 @@ func collectionCases() []*testCase {
 	return append(all, &testCase{
 		name: "blocking/pop", title: "LPUSH at depth 16 to 8 workers that wait in BRPOP, fsync always",
 		mode: always, peers: []kind{redis},
-		metrics: []metric{{unit: "elements/s", goal: 1.0}},
+		metrics: []metric{{unit: "elements/s", goal: 1.2}},
 		measure: func(j *job) ([]float64, error) { return j.pops(j.scaled(40_000), 8) },
 	})
 }
@@ -43,20 +44,14 @@ func collectionMemoryCases() (all []*testCase) {
 	for _, c := range []struct{ name, command string }{
 		{"hash", "HSET KEY # 0123456789"}, {"set", "SADD KEY #"}, {"zset", "ZADD KEY # #"}, {"list", "RPUSH KEY #"},
 	} {
-		all = append(all, &testCase{
-			name: "memory/" + c.name, title: "memory for each element of a " + c.name + " of 1M, of 12 bytes", mode: always, peers: []kind{redis}, fresh: true, rounds: 3,
-			metrics: []metric{{unit: "bytes", lower: true, goal: 1 / 1.3}},
-			measure: func(j *job) ([]float64, error) {
-				n := j.scaled(1_000_000)
-				return j.memory(n, func() error { return j.fillBy(c.command, n) })
-			},
-		})
+		all = append(all, memoryCase(c.name, "each element of a "+c.name+" of 1M, of 12 bytes", 1, func(j *job) ([]float64, error) {
+			n := j.scaled(1_000_000)
+			return j.memory(n, func() error { return j.fillBy(c.command, n) })
+		}))
 	}
-	return append(all, &testCase{
-		name: "memory/job", title: "memory for each of 300,000 jobs of BullMQ that wait", mode: always, peers: []kind{redis}, fresh: true, rounds: 3,
-		metrics: []metric{{unit: "bytes", lower: true, goal: 1 / 0.7}},
-		measure: func(j *job) ([]float64, error) { return j.jobMemory(j.scaled(300_000)) },
-	})
+	return append(all, memoryCase("job", "each of 300,000 jobs of BullMQ that wait", 1.2, func(j *job) ([]float64, error) {
+		return j.jobMemory(j.scaled(300_000))
+	}))
 }
 
 // fillBy runs a command n times. KEY in it becomes the key, and # the number of the run in 12 digits.
@@ -66,9 +61,10 @@ func (j *job) fillBy(command string, n int) error {
 		return err
 	}
 	defer c.Close()
+	const number = "############"
+	form := load.Command(strings.Fields(strings.NewReplacer("KEY", j.key, "#", number).Replace(command))...)
 	return c.Pipeline(n, 512, func(i int) []byte {
-		filled := strings.NewReplacer("KEY", j.key, "#", fmt.Sprintf("%012d", i)).Replace(command)
-		return load.Command(strings.Fields(filled)...)
+		return bytes.ReplaceAll(form, []byte(number), fmt.Appendf(nil, "%012d", i))
 	})
 }
 

@@ -1,9 +1,9 @@
 // The bench command measures every figure that Millrace claims about its speed:
 //
-//	go run ./bench                     all cases
-//	go run ./bench -list               their names and goals
-//	go run ./bench -case xadd/always   those that match the expression
-//	go run ./bench -write docs         docs/benchmarks.md with its plot; a name with .md is another page
+//	go run ./bench                     the report for users (headlines.go), in half an hour on 2 processors
+//	go run ./bench -write docs         the same, and docs/benchmarks.md with its picture
+//	go run ./bench -list               the names and goals of all cases
+//	go run ./bench -case xadd/always   the cases that match the expression, with their rounds and goals
 //
 // It builds and starts Millrace and, where they are installed, redis-server and nats-server. They
 // listen on free ports of 127.0.0.1, and have their data on the same disk. Each does the same work,
@@ -23,8 +23,9 @@
 // with a JetStream with three replicas of its stream, which syncs before it acknowledges
 // (sync_interval: always) or after (its default). In these cases what was acknowledged is counted
 // through each node. Rule 4 is checked on each node, and a majority must have synced during the
-// round. A cluster is started once and runs until the bench ends. cluster/failover kills the leader
-// once for each of -rounds.
+// round. A cluster is started once and runs until the bench ends.
+//
+// The cases limit/... show how much the client and the disk allow, by a server that does nothing (bare.go).
 //
 // The cases api/... compare the API with the Redis port of the same binary, and with an echo service, which shows what gRPC
 // costs when the server does nothing. That service is the bench itself, started with -echo.

@@ -7,38 +7,26 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/nats-io/nats.go"
+
 	"github.com/millrace-io/millrace/bench/load"
 )
-
-// failoverGoal is how soon after the leader's death writes must go on, in 19 of 20 tries.
-const failoverGoal = 1500 * time.Millisecond
 
 // failoverCase kills the leader under load, once in each round.
 func failoverCase() *testCase {
 	return clusterCase(testCase{
-		name: "cluster/failover", title: "3 nodes: from kill -9 of the leader under load until both survivors answer XADD again, a try each round", rounds: 1,
-		metrics: []metric{
-			{name: "p50", unit: "ms", lower: true}, {name: "max", unit: "ms", lower: true},
-			{name: "tries within 1.5 s", unit: "%", least: 95},
+		name: "cluster/failover", title: "3 nodes: from kill -9 of the leader under load until both survivors take writes again",
+		peers:   []kind{jetstreamSynced},
+		metrics: []metric{{unit: "s", lower: true, goal: 2}},
+		measure: func(j *job) ([]float64, error) {
+			failover := j.failover
+			if j.isNATS() {
+				failover = j.failoverNATS
+			}
+			gap, err := failover()
+			return []float64{gap.Seconds()}, err
 		},
-		measure: (*job).failovers,
 	})
-}
-
-func (j *job) failovers() ([]float64, error) {
-	var gaps []float64
-	within := 0
-	for range j.bench.rounds {
-		gap, err := j.failover()
-		if err != nil {
-			return nil, err
-		}
-		gaps = append(gaps, float64(gap)/float64(time.Millisecond))
-		if gap <= failoverGoal {
-			within++
-		}
-	}
-	return []float64{median(gaps), slices.Max(gaps), 100 * float64(within) / float64(len(gaps))}, nil
 }
 
 // failover kills the leader while clients append through the other nodes, and starts it again when
@@ -55,22 +43,45 @@ func (j *job) failover() (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
+	gap, err := w.outlive(leader)
+	if err := errors.Join(err, j.settled()); err != nil {
+		return 0, err
+	}
+	return gap, j.expectOnEach(int(w.acknowledged.Load()), "XLEN", j.key)
+}
+
+// failoverNATS does the same to the leader of a stream. Its clients send again when they get no answer.
+func (j *job) failoverNATS() (time.Duration, error) {
+	nc, js, err := j.stream()
+	if err != nil {
+		return 0, err
+	}
+	defer nc.Close()
+	addrs, err := j.natsEntrances(js)
+	if err != nil {
+		return 0, err
+	}
+	leader := j.members[slices.IndexFunc(j.members, func(s *server) bool { return s.addr == addrs[0] })]
+	w, err := j.writeWithout(leader)
+	if err != nil {
+		return 0, err
+	}
+	gap, err := w.outlive(leader)
+	return gap, errors.Join(err, j.elected())
+}
+
+// outlive kills a node, and returns how long it takes until writers of each survivor get answers. Then it ends the
+// writers, and starts the node again.
+func (w *writers) outlive(s *server) (time.Duration, error) {
 	killed := time.Now()
-	leader.kill()
+	s.kill()
 	w.dead.Store(time.Now().UnixNano())
 	resumed := w.awaitResumed()
-	if err := errors.Join(w.end(), leader.run(), resumed, j.settled()); err != nil {
-		return 0, err
-	}
-	if err := j.expectOnEach(int(w.acknowledged.Load()), "XLEN", j.key); err != nil {
-		return 0, err
-	}
 	last := int64(0)
 	for i := range w.resumed {
 		last = max(last, w.resumed[i].Load())
 	}
-	_, err = j.do("DEL", j.key)
-	return time.Unix(0, last).Sub(killed), err
+	return time.Unix(0, last).Sub(killed), errors.Join(w.end(), s.run(), resumed)
 }
 
 // writers append through the surviving nodes, several through each. Each writer sends an entry when
@@ -102,16 +113,15 @@ func (j *job) writeWithout(s *server) (*writers, error) {
 }
 
 func (w *writers) start(survivors []*server) error {
-	add := load.Command("XADD", w.key, "*", "f", payload)
 	for i, s := range survivors {
-		conns, err := load.DialMany(s.addr, writersEach)
-		if err != nil {
-			return errors.Join(err, w.end())
-		}
-		for _, c := range conns {
+		for range writersEach {
+			add, hangUp, err := w.dial(s)
+			if err != nil {
+				return errors.Join(err, w.end())
+			}
 			w.wg.Go(func() {
-				defer c.Close()
-				if err := w.write(i, c, add); err != nil {
+				defer hangUp()
+				if err := w.write(i, add); err != nil {
 					w.mu.Lock()
 					w.errs = append(w.errs, err)
 					w.mu.Unlock()
@@ -122,7 +132,31 @@ func (w *writers) start(survivors []*server) error {
 	return nil
 }
 
-func (w *writers) write(i int, c *load.Conn, add []byte) error {
+// natsPatience is how long a client of NATS waits before it sends an entry again.
+const natsPatience = 100 * time.Millisecond
+
+// dial connects to a node, and returns a function that appends an entry and reports whether that was acknowledged.
+func (w *writers) dial(s *server) (add func() (bool, error), hangUp func(), err error) {
+	if !s.isNATS() {
+		c, err := load.Dial(s.addr)
+		command := load.Command("XADD", w.key, "*", "f", payload)
+		return func() (bool, error) {
+			_, err := c.Call(command)
+			return err == nil, err
+		}, func() { c.Close() }, err
+	}
+	nc, err := nats.Connect("nats://" + s.addr)
+	if err != nil {
+		return nil, nil, err
+	}
+	js, err := nc.JetStream(nats.MaxWait(natsPatience))
+	return func() (bool, error) {
+		_, err := js.Publish(w.subject(), []byte(payload), nats.RetryWait(natsPatience/4))
+		return err == nil, nil
+	}, nc.Close, err
+}
+
+func (w *writers) write(i int, add func() (bool, error)) error {
 	for {
 		select {
 		case <-w.stop:
@@ -130,11 +164,14 @@ func (w *writers) write(i int, c *load.Conn, add []byte) error {
 		default:
 		}
 		after := w.dead.Load() != 0
-		if _, err := c.Call(add); err != nil {
+		added, err := add()
+		if err != nil {
 			return err
 		}
-		w.acknowledged.Add(1)
-		if after {
+		if added {
+			w.acknowledged.Add(1)
+		}
+		if added && after {
 			w.resumed[i].CompareAndSwap(0, time.Now().UnixNano())
 		}
 	}

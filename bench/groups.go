@@ -26,7 +26,7 @@ func groupCases() []*testCase {
 		}
 	}
 	return []*testCase{
-		drain("group/count1", "one group, 8 consumers: XREADGROUP COUNT 1 BLOCK and XACK for each entry, fsync always", 40_000, 1, 1.5),
+		drain("group/count1", "one group, 8 consumers: XREADGROUP COUNT 1 BLOCK and XACK for each entry, fsync always", 40_000, 1, 1.6),
 		drain("group/count100", "one group, 8 consumers: XREADGROUP COUNT 100 BLOCK and one XACK for all, fsync always", 400_000, 100, 1.3),
 		{
 			name: "group/roundtrip", title: "one worker: XADD, wait for it in a blocked XREADGROUP, XACK; fsync always",

@@ -22,10 +22,9 @@ type bench struct {
 	nats           string
 	rounds         int
 	scale          float64
-	settings       map[string][]string // command lines, for the report
-	profiles       []string            // arguments that make Millrace profile itself
-	half           float64             // see halfOfRedis
-	clusters       map[kind]*server    // running clusters, which are stopped at the end
+	profiles       []string         // arguments that make Millrace profile itself
+	half           float64          // see halfOfRedis
+	clusters       map[kind]*server // running clusters, which are stopped at the end
 }
 
 func main() {
@@ -37,19 +36,26 @@ func main() {
 
 func run() error {
 	var (
-		pattern = flag.String("case", "", "run the cases whose names match this regular expression")
+		pattern = flag.String("case", "", "in place of the report for users, run the cases whose names match this regular expression, and show their goals")
 		list    = flag.Bool("list", false, "list the cases and their goals")
 		rounds  = flag.Int("rounds", 5, "rounds of each case; long cases have fewer")
 		scale   = flag.Float64("scale", 1, "size of the work: 0.01 shows in seconds that every case runs")
-		write   = flag.String("write", "", "write the results to this page (a name with .md) and a plot beside it, or benchmarks.md into this folder")
+		write   = flag.String("write", "", "write the report for users into this folder, as benchmarks.md with a picture")
 		binary  = flag.String("millrace", "", "measure this binary instead of building one")
 		cpu     = flag.String("cpuprofile", "", "make Millrace write a CPU profile to this file; each start overwrites it")
 		trace   = flag.String("trace", "", "make Millrace write an execution trace to this file; each start overwrites it")
 		silent  = flag.String("echo", "", "measure nothing, but run the echo service of the cases api/... at this address")
+		nothing = flag.String("bare", "", "measure nothing, but run the bare server of the cases limit/... at this address")
 	)
 	flag.Parse()
 	if *silent != "" {
 		return serveEcho(*silent)
+	}
+	if *nothing != "" {
+		return serveBare(*nothing)
+	}
+	if *write != "" && *pattern != "" {
+		return errors.New("-write is for the whole report for users: leave out -case")
 	}
 	chosen, err := choose(*pattern)
 	if err != nil {
@@ -59,10 +65,13 @@ func run() error {
 		listCases(os.Stdout, chosen)
 		return nil
 	}
+	if *pattern == "" {
+		chosen = slices.DeleteFunc(chosen, func(c *testCase) bool { return !isHeadline(c) })
+	}
 	if err := raiseFileLimit(); err != nil {
 		return err
 	}
-	b := &bench{rounds: *rounds, scale: *scale, millrace: *binary, settings: make(map[string][]string), clusters: make(map[kind]*server)}
+	b := &bench{rounds: *rounds, scale: *scale, millrace: *binary, clusters: make(map[kind]*server)}
 	if *cpu != "" {
 		b.profiles = append(b.profiles, "--cpuprofile", *cpu)
 	}
@@ -88,12 +97,17 @@ func run() error {
 			return err
 		}
 		results = append(results, r)
-		printResult(os.Stdout, r)
+		if *pattern != "" {
+			printResult(os.Stdout, r)
+		}
 	}
-	if *write != "" {
-		return b.writeReport(*write, results)
+	if *pattern != "" {
+		return nil
 	}
-	return nil
+	if err := b.printReport(os.Stdout, results); err != nil || *write == "" {
+		return err
+	}
+	return b.writePage(*write, results)
 }
 
 func choose(pattern string) ([]*testCase, error) {
@@ -116,6 +130,10 @@ func (b *bench) find() error {
 		return err
 	}
 	b.redis, b.redisBenchmark, b.nats = look("redis-server"), look("redis-benchmark"), look("nats-server")
+	if b.nats != "" && regexp.MustCompile(`^2\.\d\.`).MatchString(version(b.nats)) {
+		fmt.Fprintln(os.Stderr, "nats-server before 2.10 can't sync before it acknowledges")
+		b.nats = ""
+	}
 	for name, path := range map[string]string{
 		"redis-server": b.redis, "redis-benchmark": b.redisBenchmark, "nats-server": b.nats,
 	} {
@@ -154,7 +172,7 @@ func look(name string) string {
 // installed returns the servers of a list that can be started.
 func (b *bench) installed(kinds []kind) []kind {
 	paths := map[kind]string{
-		millrace: b.millrace, millraceAlone: b.millrace, redisPort: b.millrace, redis: b.redis, jetstream: b.nats, jetstreamSynced: b.nats, echo: b.itself,
+		millrace: b.millrace, millraceAlone: b.millrace, redisPort: b.millrace, redis: b.redis, jetstream: b.nats, jetstreamSynced: b.nats, echo: b.itself, bare: b.itself,
 	}
 	return slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return paths[k] == "" })
 }

@@ -1,28 +1,47 @@
 package main
 
-import "github.com/millrace-io/millrace/bench/load"
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/millrace-io/millrace/bench/load"
+)
 
 // memoryCases measure by how much the memory of the process has grown after a load.
 func memoryCases() []*testCase {
-	return []*testCase{
-		{
-			name: "memory/entry", title: "memory for each entry of 100 B with one field", mode: always, peers: []kind{redis}, fresh: true, rounds: 3,
-			metrics: []metric{{unit: "bytes", lower: true, goal: 1.0}},
-			measure: func(j *job) ([]float64, error) {
-				n := j.scaled(2_000_000)
-				return j.memory(n, func() error { return j.fill(j.key, n) })
-			},
-		},
-		{
-			name: "memory/pending", title: "memory for each pending entry, on top of the entry", mode: always, peers: []kind{redis}, fresh: true, rounds: 3,
-			metrics: []metric{{unit: "bytes", lower: true, limit: 100}},
-			measure: (*job).pendingMemory,
-		},
+	all := []*testCase{
+		memoryCase("entry", "each entry of 100 B with one field", 1, func(j *job) ([]float64, error) {
+			n := j.scaled(2_000_000)
+			return j.memory(n, func() error { return j.fill(j.key, n) })
+		}),
+		memoryCase("pending", "each pending entry, on top of the entry", 1.5, (*job).pendingMemory),
+	}
+	for _, millions := range []int{1, 10} {
+		name, title := fmt.Sprintf("strings/%dM", millions), fmt.Sprintf("each of %dM strings of 10 B, each overwritten once", millions)
+		all = append(all, memoryCase(name, title, 0.8, func(j *job) ([]float64, error) {
+			n := j.scaled(millions * 1_000_000)
+			return j.memory(n, func() error {
+				return errors.Join(j.fillBy("SET key:# first-text", n), j.fillBy("SET key:# other-text", n), j.expectInt(n, "DBSIZE"))
+			})
+		}))
+	}
+	return all
+}
+
+// memoryCase has one round: further ones differ by a few hundredths, and take minutes.
+func memoryCase(name, title string, goal float64, measure func(*job) ([]float64, error)) *testCase {
+	return &testCase{
+		name: "memory/" + name, title: "memory for " + title, mode: always, peers: []kind{redis}, fresh: true, rounds: 1, measure: measure,
+		metrics: []metric{{name: "5 s later", unit: "bytes", lower: true, goal: goal}, {name: "at once", unit: "bytes", lower: true}},
 	}
 }
 
-// memory returns how much memory work adds to the process, divided by n.
+// memory returns how much memory work adds to the process, divided by n: when the server has been quiet for a while,
+// and right after the work.
 func (j *job) memory(n int, work func() error) ([]float64, error) {
+	quiet := j.lasting(5 * time.Second)
+	time.Sleep(quiet / 2) // for the garbage of the start
 	before, err := j.rss()
 	if err != nil {
 		return nil, err
@@ -30,11 +49,13 @@ func (j *job) memory(n int, work func() error) ([]float64, error) {
 	if err := work(); err != nil {
 		return nil, err
 	}
-	after, err := j.rss()
+	atOnce, err := j.rss()
 	if err != nil {
 		return nil, err
 	}
-	return []float64{(after - before) / float64(n)}, nil
+	time.Sleep(quiet)
+	later, err := j.rss()
+	return []float64{(later - before) / float64(n), (atOnce - before) / float64(n)}, err
 }
 
 func (j *job) pendingMemory() ([]float64, error) {

@@ -28,6 +28,7 @@ const (
 	jetstreamSynced kind = "jetstream-synced"
 	redisPort       kind = "redis-port" // a Millrace used through RESP, to compare with its API
 	echo            kind = "echo"       // see echo.go
+	bare            kind = "bare"       // see bare.go
 )
 
 // fsync says when a server syncs the changes that it acknowledges.
@@ -79,9 +80,6 @@ func (b *bench) start(k kind, mode fsync, partitions int, more ...string) (*serv
 			return nil, err
 		}
 	}
-	if partitions == 0 {
-		b.settings[string(k)] = s.describe()
-	}
 	return s, s.run()
 }
 
@@ -99,25 +97,19 @@ func (b *bench) arguments(k kind, mode fsync, addr, dir string) []string {
 		return []string{b.nats, "-c", filepath.Join(dir, "nats.conf")}
 	case echo:
 		return []string{b.itself, "-echo", addr}
+	case bare:
+		if mode == always {
+			addr += "," + filepath.Join(dir, "log")
+		}
+		return []string{b.itself, "-bare", addr}
 	}
 	args := []string{b.millrace, "serve", "--addr", addr, "--dir", dir, "--fsync", string(mode), "--log-level", "error"}
 	return append(args, b.profiles...)
 }
 
-// describe returns the command line without the parts that differ from run to run.
-func (s *server) describe() []string {
-	var kept []string
-	for _, a := range s.args {
-		a = strings.ReplaceAll(a, s.dir, "<dir>")
-		a = strings.ReplaceAll(a, s.addr, "<addr>")
-		kept = append(kept, filepath.Base(a))
-	}
-	return kept
-}
-
 func (s *server) isNATS() bool { return s.kind == jetstream || s.kind == jetstreamSynced }
 
-func (s *server) speaksRedis() bool { return !s.isNATS() && s.kind != echo }
+func (s *server) speaksRedis() bool { return !s.isNATS() && s.kind != echo && s.kind != bare }
 
 // run starts the process and waits until it answers.
 func (s *server) run() error {
@@ -208,6 +200,14 @@ func (s *server) do(args ...string) (load.Reply, error) {
 		return r, fmt.Errorf("%s: %s: %w", s.kind, args[0], err)
 	}
 	return r, nil
+}
+
+// forget deletes a key, if the server has keys.
+func (s *server) forget(key string) (err error) {
+	if s.speaksRedis() {
+		_, err = s.do("DEL", key)
+	}
+	return err
 }
 
 // info returns a number in the reply of INFO.

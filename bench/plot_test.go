@@ -11,12 +11,9 @@ import (
 	"testing"
 )
 
-func TestPlotHasEachRatioWithItsGoal(t *testing.T) {
+func TestPlotHasABarForEachRatio(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "plot.svg")
-	results := []*result{{
-		testCase: &testCase{name: "xadd <16>", metrics: []metric{{name: "depth 1", goal: 1.1}, {name: "depth 16"}}, peers: []kind{redis}},
-		figures:  map[kind][][]float64{millrace: {{200}, {3}}, redis: {{100}, {300}}},
-	}}
+	results := []finding{{What: "XADD <16>", Ratio: 2}, {What: "GET", Ratio: 0.01}, {What: "without a peer"}}
 	if err := writePlot(path, results); err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +33,7 @@ func TestPlotHasEachRatioWithItsGoal(t *testing.T) {
 			found[start.Name.Local]++
 		}
 	}
-	if found["circle"] != 3 {
-		t.Errorf("%d marks, want 3:\n%s", found["circle"], svg)
+	if found["line"] != 2 {
+		t.Errorf("%d bars, want 2:\n%s", found["line"], svg)
 	}
 }

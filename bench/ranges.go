@@ -16,7 +16,7 @@ func rangeCases() []*testCase {
 	const entries = 10_000_000
 	return []*testCase{{
 		name: "range", title: "XRANGE COUNT 100 over 10M entries, random starts, 8 connections", mode: always, peers: []kind{redis},
-		metrics: []metric{{unit: "commands/s", goal: 1.0}},
+		metrics: []metric{{unit: "commands/s", goal: 1.1}},
 		setup:   func(j *job) error { return j.fill(longStream, j.scaled(entries)) },
 		measure: func(j *job) ([]float64, error) { return j.ranges(j.scaled(entries), j.scaled(5_000)) },
 	}}

@@ -89,8 +89,8 @@ func (r *result) row(metric int) []string {
 		}
 		cells = append(cells, r.side(k, metric), fmt.Sprintf("ratio %.2f", r.ratio(k, metric)))
 	}
-	if w := m.wanted(r.peers...); w != "" {
-		cells = append(cells, strings.TrimPrefix(w, ": "))
+	if _, goal, has := strings.Cut(m.wanted(r.peers...), ": "); has {
+		cells = append(cells, goal)
 	}
 	if met, known := r.met(metric); known {
 		cells = append(cells, verdict(met))

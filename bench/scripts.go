@@ -29,7 +29,7 @@ func scriptCases() []*testCase {
 	return append(all, &testCase{
 		name: "scripts/bullmq", title: "jobs of BullMQ added and done, 50 at a time, fsync always",
 		mode: always, peers: []kind{redis},
-		metrics: []metric{{unit: "jobs/s", goal: 1.0}},
+		metrics: []metric{{unit: "jobs/s", goal: 1.2}},
 		measure: func(j *job) ([]float64, error) { return j.bullMQ(j.scaled(10_000)) },
 	}, &testCase{
 		name:       "beside/script",

@@ -24,17 +24,17 @@ func xaddCases() []*testCase {
 		})
 	}
 	add(always, 100, 50, 1, 1.0)
-	add(always, 100, 50, 16, 1.7)
-	add(always, 100, 50, 128, 2.2)
-	add(always, 100, 500, 1, 1.0)
-	add(everysec, 100, 50, 1, 0.95)
+	add(always, 100, 50, 16, 2.0)
+	add(always, 100, 50, 128, 2.3)
+	add(always, 100, 500, 1, 1.1)
+	add(everysec, 100, 50, 1, 1.1)
 	add(everysec, 100, 50, 16, 1.4)
-	add(everysec, 100, 50, 128, 1.6)
-	add(never, 100, 50, 1, 0.9)
-	add(never, 100, 50, 16, 0.9)
-	add(never, 100, 50, 128, 1.1)
+	add(everysec, 100, 50, 128, 2.5)
+	add(never, 100, 50, 1, 1.2)
+	add(never, 100, 50, 16, 1.2)
+	add(never, 100, 50, 128, 1.2)
 	add(always, 1<<10, 50, 16, 1.5)
-	add(always, 16<<10, 50, 16, 1.5)
+	add(always, 16<<10, 50, 16, 1.6)
 	return all
 }
 

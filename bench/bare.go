@@ -1,0 +1,151 @@
+package main
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// limitCases show what no server can beat on this machine with this client. The bare server answers +OK to each
+// command without a look at it. In mode always it first writes and syncs what has come.
+func limitCases() (all []*testCase) {
+	add := func(name string, mode fsync, clients, depth int, command ...string) {
+		all = append(all, &testCase{
+			name:  fmt.Sprintf("limit/%s/%d", name, depth),
+			title: fmt.Sprintf("%s beside a server that does nothing, %d connections, depth %d, fsync %s", command[0], clients, depth, mode),
+			mode:  mode, peers: []kind{redis, bare},
+			metrics: []metric{{unit: "commands/s"}},
+			measure: func(j *job) ([]float64, error) {
+				rate, err := j.redisBenchmark(j.appended(100, depth), clients, depth, command...)
+				return []float64{rate}, errors.Join(err, j.forget(longStream))
+			},
+		})
+	}
+	for _, depth := range []int{1, 16} {
+		add("get", never, 50, depth, "GET", "x")
+		add("xadd/always", always, 50, depth, "XADD", longStream, "*", "f", payload)
+	}
+	add("xadd/no", never, 50, 1, "XADD", longStream, "*", "f", payload)
+	return all
+}
+
+// bareLog is the size of the file that the bare server overwrites again and again. That is the quickest way to sync.
+const bareLog = 16 << 20
+
+// serveBare runs the bare server. arguments are its address and, if it is to sync, a file.
+func serveBare(arguments string) error {
+	addr, path, syncs := strings.Cut(arguments, ",")
+	b := bareServer{log: -1}
+	if syncs {
+		if err := b.openLog(path); err != nil {
+			return err
+		}
+	}
+	if err := b.listen(addr); err != nil {
+		return err
+	}
+	for {
+		if err := b.round(); err != nil && !errors.Is(err, unix.EINTR) {
+			return err
+		}
+	}
+}
+
+type bareServer struct {
+	poll, listener, log int
+	written             int64
+	events              [256]unix.EpollEvent
+	owed                [256]int // replies, for each event
+	in, replies         []byte
+	star                map[int32]bool // the last byte from a connection was a star
+}
+
+func (b *bareServer) openLog(path string) (err error) {
+	if err := os.WriteFile(path, make([]byte, 2*bareLog), 0o600); err != nil {
+		return err
+	}
+	if b.log, err = unix.Open(path, unix.O_WRONLY, 0); err != nil {
+		return err
+	}
+	return unix.Fsync(b.log)
+}
+
+func (b *bareServer) listen(addr string) error {
+	at, err := netip.ParseAddrPort(addr)
+	if err != nil {
+		return err
+	}
+	b.in, b.replies, b.star = make([]byte, 0, bareLog), bytes.Repeat([]byte("+OK\r\n"), 1<<16), map[int32]bool{}
+	if b.poll, err = unix.EpollCreate1(0); err != nil {
+		return err
+	}
+	if b.listener, err = unix.Socket(unix.AF_INET, unix.SOCK_STREAM, 0); err != nil {
+		return err
+	}
+	return errors.Join(unix.SetsockoptInt(b.listener, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1),
+		unix.Bind(b.listener, &unix.SockaddrInet4{Port: int(at.Port()), Addr: at.Addr().As4()}), unix.Listen(b.listener, 1024), b.watch(b.listener))
+}
+
+func (b *bareServer) watch(fd int) error {
+	return errors.Join(unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1),
+		unix.EpollCtl(b.poll, unix.EPOLL_CTL_ADD, fd, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(fd)}))
+}
+
+// round reads all connections that have sent something, syncs that, and answers.
+func (b *bareServer) round() error {
+	n, err := unix.EpollWait(b.poll, b.events[:], -1)
+	if err != nil {
+		return err
+	}
+	b.in = b.in[:0]
+	for i, e := range b.events[:n] {
+		if b.owed[i], err = b.read(e.Fd); err != nil {
+			return err
+		}
+	}
+	if b.log >= 0 && len(b.in) > 0 {
+		_, err := unix.Pwrite(b.log, b.in, b.written%bareLog)
+		if err := errors.Join(err, unix.Fdatasync(b.log)); err != nil {
+			return err
+		}
+		b.written += int64(len(b.in))
+	}
+	for i, e := range b.events[:n] {
+		if b.owed[i] > 0 {
+			_, _ = unix.Write(int(e.Fd), b.replies[:5*b.owed[i]]) // the next read finds a client that is gone
+		}
+	}
+	return nil
+}
+
+// read returns how many commands have begun on a connection: each does with a star and a digit.
+func (b *bareServer) read(fd int32) (commands int, err error) {
+	if int(fd) == b.listener {
+		client, _, err := unix.Accept(b.listener)
+		if err != nil {
+			return 0, err
+		}
+		return 0, b.watch(client)
+	}
+	rest := b.in[len(b.in):][:64<<10]
+	n, _ := unix.Read(int(fd), rest)
+	if n <= 0 {
+		delete(b.star, fd)
+		return 0, unix.Close(int(fd))
+	}
+	rest, b.in = rest[:n], b.in[:len(b.in)+n]
+	star := b.star[fd]
+	for len(rest) > 0 {
+		if star && rest[0] != '\r' {
+			commands++
+		}
+		_, rest, star = bytes.Cut(rest, []byte("*"))
+	}
+	b.star[fd] = star
+	return commands, nil
+}
