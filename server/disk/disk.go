@@ -84,6 +84,7 @@ func (d *Disk) openSnapshots(c *config.Config) error {
 		if err != nil {
 			return err
 		}
+		s.KeepUpWith(func() uint64 { return d.Log.Stats().Bytes })
 		d.Snapshots = append(d.Snapshots, s)
 	}
 	return nil

@@ -18,7 +18,8 @@
 //     damaged length says. The length has a checksum of its own, which is tested before the memory
 //     is taken.
 //  7. While a snapshot is written, at most one step (128 KiB) is not synced: one large sync at the
-//     end would hold up the syncs of the log. A Store of OpenAlone has no log beside it: its Writers
+//     end would hold up the syncs of the log. While the log grows faster than such steps keep up
+//     with, a step has 4 MiB (KeepUpWith). A Store of OpenAlone has no log beside it: its Writers
 //     sync once, at the end, and never pause.
 //
 // # Files

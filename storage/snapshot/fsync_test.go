@@ -3,6 +3,7 @@ package snapshot_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -181,6 +182,31 @@ func TestSyncsDuringWriteBoundUnsyncedBytes(t *testing.T) {
 	must(t, w.Commit())
 	if worst > most || worst < most/2 {
 		t.Errorf("up to %d bytes were unsynced, want at most %d and not far less", worst, most)
+	}
+}
+
+func TestStepsAreLongOnlyWhileTheLogIsAhead(t *testing.T) {
+	var steps []int
+	m := newMem(t)
+	s := open(t, vfs.WithFaults(m, func(op vfs.Op) error {
+		if op.Kind == vfs.OpWrite {
+			steps = append(steps, op.N>>10)
+		}
+		return nil
+	}))
+	logged := uint64(1 << 30)
+	s.KeepUpWith(func() uint64 { return logged })
+	w, err := s.Create(metaAt(1))
+	must(t, err)
+	must(t, w.Section(1, make([]byte, 128<<10)))
+	logged += 2 << 20
+	must(t, w.Section(1, make([]byte, 8<<20+256<<10)))
+	if want := []int{128, 128, 4096, 4096, 128}; !slices.Equal(steps, want) {
+		t.Errorf("steps of %v KiB, want %v", steps, want)
+	}
+	must(t, w.Commit())
+	if after := open(t, m.CrashKeepNothing()); indexes(after) != "1" {
+		t.Errorf("after a crash %q is listed, want 1; damaged: %v", indexes(after), after.Damaged())
 	}
 }
 

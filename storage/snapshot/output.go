@@ -19,27 +19,39 @@ import (
 // twice as long again, and the latencies are no better.
 const step = 128 << 10
 
+// Steps with pauses write a fifth of what a log under full load does: such a snapshot never ends, and a start has to run
+// the whole log. So a snapshot that has less than minLead times what the log wrote beside it takes long steps without pauses.
+// Writes of the log wait for each other then anyway.
+const (
+	minLead  = 4
+	longStep = 4 << 20
+)
+
 // output writes a file from front to back, in whole steps. The first error is final: the file is not
 // used after it.
 type output struct {
 	f       vfs.File
 	alone   bool   // no log is written beside the file
-	buf     []byte // has the capacity of a step: Go begins a slice of this size at a page
+	buf     []byte // has the capacity of the next step
+	memory  []byte // of buf. Go begins a slice of this size at a page
 	written int64  // without buf
 	err     error
+
+	logged func() int64 // bytes that the log has written since the file was begun; nil: not known
 }
 
 func (o *output) size() int64 { return o.written + int64(len(o.buf)) }
 
 func (o *output) write(b []byte) error {
 	if o.buf == nil {
-		o.buf = make([]byte, 0, step)
+		o.memory = make([]byte, step)
+		o.buf = o.memory[:0]
 	}
 	for len(b) > 0 && o.err == nil {
-		n := min(len(b), step-len(o.buf))
+		n := min(len(b), cap(o.buf)-len(o.buf))
 		o.buf = append(o.buf, b[:n]...)
 		b = b[n:]
-		if len(o.buf) == step {
+		if len(o.buf) == cap(o.buf) {
 			o.writeStep()
 		}
 	}
@@ -56,7 +68,15 @@ func (o *output) writeStep() {
 	}
 	began := time.Now()
 	o.wrote(o.f.WriteSync(o.buf, o.written))
-	time.Sleep(time.Since(began))
+	next := longStep
+	if o.logged == nil || o.written >= minLead*o.logged() {
+		next = step
+		time.Sleep(time.Since(began))
+	}
+	if len(o.memory) < next {
+		o.memory = make([]byte, next)
+	}
+	o.buf = o.memory[:0:next]
 }
 
 // wrote notes the result of writing buf.

@@ -21,7 +21,8 @@ type Store struct {
 	dir      string
 	group    uint32
 	readOnly bool
-	alone    bool // see OpenAlone
+	alone    bool          // see OpenAlone
+	logged   func() uint64 // see KeepUpWith
 
 	// mu covers files and taken. It is held while a file is verified, so that no file is verified
 	// twice at the same time. A Reader reads its file without it.
@@ -59,8 +60,16 @@ func (s *Store) Create(meta Meta) (*Writer, error) {
 		return nil, fmt.Errorf("create snapshot of group %d: %w", s.group, err)
 	}
 	w.out = output{f: f, alone: s.alone}
+	if s.logged != nil {
+		before := s.logged()
+		w.out.logged = func() int64 { return int64(s.logged() - before) }
+	}
 	return w, nil
 }
+
+// KeepUpWith has Writers hurry when the log beside them grows fast (invariant 7). logged returns how many bytes the log
+// has written so far. It must be called before the first Create.
+func (s *Store) KeepUpWith(logged func() uint64) { s.logged = logged }
 
 // CreateRaw begins a snapshot that is made from the raw bytes of another store's snapshot. Commit
 // fails unless their index, term and configuration index are those of meta.
