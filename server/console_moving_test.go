@@ -33,25 +33,26 @@ func TestConsoleOfAnyNodeHasTheMove(t *testing.T) {
 	admin, guest := nodes[1].reader(t, ""), nodes[2].reader(t, "guest:x")
 	admin.says(admin.open("/", nil), `href="/moving"`, false)
 	admin.says(admin.open("/moving", nil), "No move from a Redis is known", true)
-	shows := func(r *reader, path, text string) (page string) {
+	// The node takes an import for gone when a page has taken longer than it may be silent. The next report brings it back.
+	shows := func(r *reader, path string, form url.Values, text string) (page string) {
 		t.Helper()
 		waittest.Until(t, path+" says "+text, func() bool {
 			report("following")
-			page = r.open(path, nil)
+			page = r.open(path, form)
 			return strings.Contains(page, text)
 		})
 		return page
 	}
-	admin.says(shows(admin, "/", "The move from old is in step."), `href="/moving">Moving`, true)
-	all, brief := shows(admin, "/moving", "You can switch now"), shows(guest, "/moving", "You can switch now")
+	admin.says(shows(admin, "/", nil, "The move from old is in step."), `href="/moving">Moving`, true)
+	all, brief := shows(admin, "/moving", nil, "You can switch now"), shows(guest, "/moving", nil, "You can switch now")
 	for _, text := range []string{"checkout", "cfg:ui", "a value", "/moving/switch", "/moving/stop"} {
 		admin.says(all, text, true)
 		guest.says(brief, text, false)
 	}
 	form := url.Values{"id": {"a"}, "name": {"old"}, "to": {"/moving"}}
 	guest.says(guest.open("/moving/switch", form), "That did not work", true)
-	admin.says(admin.open("/moving/forget", form), "can't forget now", true)
-	admin.says(admin.open("/moving/stop", form), "Stop moving from old?", true)
+	shows(admin, "/moving/forget", form, "can't forget now")
+	shows(admin, "/moving/stop", form, "Stop moving from old?")
 	if order := report("following"); order != "" {
 		t.Errorf("nothing was ordered, and the import gets %q", order)
 	}

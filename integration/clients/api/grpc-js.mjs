@@ -112,6 +112,9 @@ test('a consumer gets more as it acknowledges, and leaves the rest to others', a
     if (id === ids[0]) call.write({ acknowledge: [id] })
   }
   await cancel(call)
+  // The server learns of the end a moment later. Until then the entry is ann's, and bob would get the next one.
+  const annHolds = async () => (await groups.Pending({ stream, group })).entries.some((e) => e.consumer === 'ann')
+  while (await annHolds()) await new Promise((resolve) => setTimeout(resolve, 10))
   const { deliveries } = await groups.Read({ stream, group, consumer: 'bob', waitMs: 10_000, count: 1 })
   assert.deepEqual(idsOf(deliveries), [ids[1]])
 })
