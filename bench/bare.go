@@ -14,7 +14,8 @@ import (
 // limitCases show what no server can beat on this machine with this client. The bare server answers +OK to each
 // command without a look at it. In mode always it first writes and syncs what has come.
 func limitCases() (all []*testCase) {
-	add := func(name string, mode fsync, clients, depth int, command ...string) {
+	const clients = 50
+	add := func(name string, mode fsync, depth int, command ...string) {
 		all = append(all, &testCase{
 			name:  fmt.Sprintf("limit/%s/%d", name, depth),
 			title: fmt.Sprintf("%s beside a server that does nothing, %d connections, depth %d, fsync %s", command[0], clients, depth, mode),
@@ -27,10 +28,10 @@ func limitCases() (all []*testCase) {
 		})
 	}
 	for _, depth := range []int{1, 16} {
-		add("get", never, 50, depth, "GET", "x")
-		add("xadd/always", always, 50, depth, "XADD", longStream, "*", "f", payload)
+		add("get", never, depth, "GET", "x")
+		add("xadd/always", always, depth, "XADD", longStream, "*", "f", payload)
 	}
-	add("xadd/no", never, 50, 1, "XADD", longStream, "*", "f", payload)
+	add("xadd/no", never, 1, "XADD", longStream, "*", "f", payload)
 	return all
 }
 

@@ -92,7 +92,7 @@ func (r *result) ratio(peer kind, metric int) float64 {
 // goal, or there was no peer to compare with.
 func (r *result) met(metric int) (met, known bool) {
 	m := r.metrics[metric]
-	if m.limit > 0 {
+	if m.limit > 0 && (m.goal == 0 || r.median(millrace, metric) > m.limit) {
 		return r.median(millrace, metric) <= m.limit, true
 	}
 	if m.least > 0 {
@@ -110,14 +110,14 @@ func (r *result) met(metric int) (met, known bool) {
 // metAgainst is met for one peer.
 func (r *result) metAgainst(metric int, peer kind) (met, known bool) {
 	m := &r.metrics[metric]
-	if m.limit > 0 || m.least > 0 {
+	if m.goal == 0 && m.limit > 0 || m.least > 0 {
 		return r.met(metric)
 	}
 	goal := m.against(peer)
 	if goal == 0 || peer == millrace || r.figures[peer] == nil {
 		return false, false
 	}
-	return r.ratio(peer, metric) >= goal, true
+	return r.ratio(peer, metric) >= goal && (m.limit == 0 || r.median(millrace, metric) <= m.limit), true
 }
 
 // against returns the goal of the metric for a peer.

@@ -17,7 +17,7 @@ func failoverCase() *testCase {
 	return clusterCase(testCase{
 		name: "cluster/failover", title: "3 nodes: from kill -9 of the leader under load until both survivors take writes again",
 		peers:   []kind{jetstreamSynced},
-		metrics: []metric{{unit: "s", lower: true, goal: 2}},
+		metrics: []metric{{unit: "s", lower: true, goal: 2, limit: 0.8}},
 		measure: func(j *job) ([]float64, error) {
 			failover := j.failover
 			if j.isNATS() {

@@ -10,12 +10,14 @@ import (
 
 // memoryCases measure by how much the memory of the process has grown after a load.
 func memoryCases() []*testCase {
+	pending := memoryCase("pending", "each pending entry, on top of the entry", 1.5, (*job).pendingMemory)
+	pending.metrics[0].limit = 100
 	all := []*testCase{
 		memoryCase("entry", "each entry of 100 B with one field", 1, func(j *job) ([]float64, error) {
 			n := j.scaled(2_000_000)
 			return j.memory(n, func() error { return j.fill(j.key, n) })
 		}),
-		memoryCase("pending", "each pending entry, on top of the entry", 1.5, (*job).pendingMemory),
+		pending,
 	}
 	for _, millions := range []int{1, 10} {
 		name, title := fmt.Sprintf("strings/%dM", millions), fmt.Sprintf("each of %dM strings of 10 B, each overwritten once", millions)

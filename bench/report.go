@@ -23,6 +23,8 @@ func (m *metric) wanted(peers ...kind) string {
 		name = " (" + m.name + ")"
 	}
 	switch {
+	case m.limit > 0 && m.goal > 0:
+		return fmt.Sprintf("%s: goal %gx and at most %g %s", name, m.goal, m.limit, m.unit)
 	case m.limit > 0:
 		return fmt.Sprintf("%s: at most %g %s", name, m.limit, m.unit)
 	case m.least > 0:
