@@ -26,7 +26,7 @@ func TestDeadLeaderIsSucceededAfterOneElectionTimeout(t *testing.T) {
 					leader.submit(replication.Change, "PUSH", "l", "2").want(t, ":2\r\n")
 					died := time.Now()
 					g.isolate(leader, true)
-					for !slices.ContainsFunc(left, (*member).Leads) {
+					for !slices.ContainsFunc(left, (*member).Leads) && time.Since(died) < 10*timeout {
 						time.Sleep(time.Millisecond)
 					}
 					// A leader's lease lasts for half a timeout.

@@ -47,7 +47,7 @@ func Pace(ctx context.Context) {
 		p.follow(last, s)
 		last = s
 		// A change stops all goroutines for a moment, so small ones are left out.
-		if n := p.percent(s); n != s.percent && (n == defaultPercent || n == minPercent || n > s.percent*5/4 || n < s.percent*3/4) {
+		if n := p.percent(s); n != s.percent && (n == minPercent || n > s.percent*5/4 || n < s.percent*3/4) {
 			debug.SetGCPercent(n)
 		}
 		if p.releases(s) && s.at.After(nextRelease) {
