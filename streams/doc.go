@@ -20,6 +20,7 @@
 //     neither changes what they share.
 //  5. Among a stream and its clones, only the stream that Clone was called on owns the
 //     spare room behind the tail's last byte. The others copy the tail when they append.
+//     Successor hands the room on.
 //     The chunks of a large stream share a buffer: the next tail begins in the spare room.
 //  6. A chunk's first never changes, whatever is deleted, so it can be the key in the tree.
 //  7. The limits of a chunk apply to the number and the bytes of all entries that it ever

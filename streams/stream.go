@@ -59,6 +59,14 @@ func (s *Stream) Clone() *Stream {
 	return &c
 }
 
+// Successor is Clone for a stream that is only read from now on. The copy appends into the spare room of the tail, where a
+// clone has to begin a new buffer.
+func (s *Stream) Successor() *Stream {
+	c := s.Clone()
+	c.tail.buf = s.tail.buf
+	return c
+}
+
 // Len returns the number of entries.
 func (s *Stream) Len() uint64 { return s.length }
 

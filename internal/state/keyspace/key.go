@@ -112,7 +112,7 @@ func (k *Key) StreamForWrite() (*StreamValue, error) {
 	st := w.stream.db.state
 	k.mustBeOf(st)
 	if w.stream.epoch != st.epoch {
-		w.stream = w.stream.clone(st.epoch)
+		w.stream = w.stream.successor(st.epoch)
 	}
 	st.changed = true
 	st.noteStream(w.stream)

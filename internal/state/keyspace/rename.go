@@ -70,15 +70,15 @@ func (d *DB) attach(k *Key, deadline int64) *Key {
 // movedTo returns the stream for a key in another place. It shares the groups with s, which
 // no longer changes.
 func (s *StreamValue) movedTo(d *DB) *StreamValue {
-	m := s.clone(s.epoch)
+	m := s.successor(s.epoch)
 	m.lookedAt = 0
-	m.db, m.bytes = d, m.memory() // a clone has no spare room: it may take less
+	m.db, m.bytes = d, m.memory() // its list of groups has no spare room: it may take less
 	return m
 }
 
 // copiedTo returns a stream equal to s. Both may change afterwards.
 func (s *StreamValue) copiedTo(d *DB) *StreamValue {
-	c := s.clone(d.state.epoch)
+	c := s.around(s.Clone(), d.state.epoch)
 	c.lookedAt = 0
 	c.db, c.bytes, c.groupBytes = d, c.memory(), 0
 	for i, g := range c.groups {

@@ -46,10 +46,13 @@ func newStreamValue(d *DB, name string) *StreamValue {
 	}
 }
 
-// clone returns a copy that may be changed. It shares the groups until GroupForWrite.
-func (s *StreamValue) clone(epoch uint64) *StreamValue {
+// successor returns a copy that is changed in place of s. It shares the groups until GroupForWrite.
+func (s *StreamValue) successor(epoch uint64) *StreamValue { return s.around(s.Successor(), epoch) }
+
+// around returns a copy of s with a copy of its entries.
+func (s *StreamValue) around(entries *streams.Stream, epoch uint64) *StreamValue {
 	return &StreamValue{
-		Stream: s.Stream.Clone(), db: s.db, name: s.name, producers: s.producers.Clone(), groups: slices.Clone(s.groups),
+		Stream: entries, db: s.db, name: s.name, producers: s.producers.Clone(), groups: slices.Clone(s.groups),
 		epoch: epoch, bytes: s.bytes, groupBytes: s.groupBytes, lookedAt: s.lookedAt,
 		retention: s.retention, scheduled: s.scheduled.Clone(), planned: s.planned,
 	}
