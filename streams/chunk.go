@@ -35,6 +35,8 @@ type chunk struct {
 	epoch       uint64   // see invariant 4
 	count, live uint32   // entries in buf; those of them without a tombstone
 	total       uint32   // entries ever held; live <= count <= total
+	at          uint32   // its index among the chunks of in
+	in          *Opened  // the pack that it is of, else nil
 	charged     int      // bytes of the entries ever held, which count against the limits
 	deadBytes   int      // bytes of the entries in buf that are dead
 }
@@ -82,18 +84,13 @@ func (c *chunk) write(id ID, fields [][]byte) int {
 }
 
 // isDead reports whether the entry at position i of the buffer is a tombstone.
-func (c *chunk) isDead(i int) bool {
-	return i>>6 < len(c.dead) && c.dead[i>>6]&(1<<(i&63)) != 0
-}
+func (c *chunk) isDead(i int) bool { return isSet(c.dead, i) }
 
 // kill puts a tombstone on the live entry e at position i. The caller must own the chunk.
 func (c *chunk) kill(e entry, i int) {
-	if missing := i>>6 + 1 - len(c.dead); missing > 0 {
-		c.dead = append(c.dead, make([]uint64, missing)...)
-	}
-	c.dead[i>>6] |= 1 << (i & 63)
+	c.dead = withSet(c.dead, i)
 	c.live--
-	c.deadBytes += e.end - e.start
+	c.deadBytes += c.sizeOf(e)
 }
 
 // find returns the live entry with this ID and its position.
@@ -181,7 +178,12 @@ func trimmed(buf []byte) []byte {
 }
 
 // entryBytes returns the size of the live entries.
-func (c *chunk) entryBytes() int64 { return int64(len(c.buf) - c.deadBytes) }
+func (c *chunk) entryBytes() int64 {
+	if c.onlyIDs() {
+		return int64(c.in.stored[c.at] - c.deadBytes)
+	}
+	return int64(len(c.buf) - c.deadBytes)
+}
 
 // weight is the size of several chunks.
 type weight struct {

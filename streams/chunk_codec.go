@@ -11,7 +11,10 @@ import (
 const blockVersion = 1
 
 // appendBlock appends the chunk as a block of a snapshot.
-func (c *chunk) appendBlock(b []byte) []byte {
+func (c *chunk) appendBlock(b []byte) []byte { return append(c.appendBlockHead(b), c.buf...) }
+
+// appendBlockHead appends what a block has before the buffer.
+func (c *chunk) appendBlockHead(b []byte) []byte {
 	b = append(b, blockVersion)
 	b = appendID(b, c.first)
 	b = appendID(b, c.last)
@@ -22,7 +25,7 @@ func (c *chunk) appendBlock(b []byte) []byte {
 	if c.live < c.count {
 		b = c.appendBitmap(b)
 	}
-	return append(b, c.buf...)
+	return b
 }
 
 // appendBitmap appends the tombstones, a bit for each entry in the buffer.

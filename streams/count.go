@@ -19,12 +19,47 @@ func (p Part) without(o Part) Part { return Part{p.Entries - o.Entries, p.Bytes 
 func (s *Stream) CountAfter(id ID) uint64 { return s.PartAfter(id).Entries }
 
 // PartAfter returns how many entries are above id, and their bytes. It visits every chunk
-// between id and the nearer end of the stream.
+// between id and the nearer end of the stream, and every pack above id.
 func (s *Stream) PartAfter(id ID) Part {
+	packed := s.Packed()
+	p := s.chunksAfter(id, Part{s.length, s.EntryBytes()}.without(Part{packed.Entries, packed.Bytes}))
+	if id.Less(s.firstID) {
+		p.add(Part{packed.Entries, packed.Bytes})
+	} else if id.Less(s.LastPacked()) {
+		p.add(s.packsAfter(id))
+	}
+	return p
+}
+
+// packsAfter returns the entries in packs that are above id.
+func (s *Stream) packsAfter(id ID) (sum Part) {
+	s.packs.ascend(id, func(p *heldPack) bool {
+		if id.Less(p.firstLive) {
+			sum.add(Part{uint64(p.live), p.bytes})
+			return true
+		}
+		o := s.enter(p.Pack, PackIDs)
+		for i := range o.chunks {
+			if !id.Less(o.chunks[i].last) {
+				continue
+			}
+			if c := p.chunk(o, i); c != nil && id.Less(c.first) {
+				sum.add(c.all())
+			} else if c != nil {
+				sum.add(c.after(id))
+			}
+		}
+		return true
+	})
+	return sum
+}
+
+// chunksAfter returns the entries outside of packs that are above id. all is all of them.
+func (s *Stream) chunksAfter(id ID, all Part) Part {
 	holder := s.floor(id)
 	switch holder {
 	case nil:
-		return Part{s.length, s.EntryBytes()}
+		return all
 	case &s.tail:
 		return s.tail.after(id)
 	}
@@ -52,7 +87,7 @@ func (s *Stream) PartAfter(id ID) Part {
 		upTo.add(c.all())
 		return true
 	})
-	return Part{s.length, s.EntryBytes()}.without(upTo)
+	return all.without(upTo)
 }
 
 // all returns the chunk's live entries.
@@ -67,7 +102,7 @@ func (c *chunk) after(id ID) (p Part) {
 		e := c.entryAt(off)
 		off = e.end
 		if id.Less(e.id) && !c.isDead(i) {
-			p.add(Part{1, int64(e.end - e.start)})
+			p.add(Part{1, int64(c.sizeOf(e))})
 		}
 	}
 	return p

@@ -4,36 +4,35 @@ package streams
 // moves it. It is a plain value: a copy goes on from the same place. After a change of the
 // stream its cursors must not be used any more, but slices that they returned stay valid.
 type Cursor struct {
-	stream   *Stream
-	chunk    *chunk // nil: at the end
-	from, to ID     // both included
-	reverse  bool
-	off      int // where the next entry starts; in reverse, where it ends
-	index    int // position of that entry in the chunk
-	entry    entry
+	walk
+	chunk *chunk // nil: at the end
+	off   int    // where the next entry starts; in reverse, where it ends
+	index int    // position of that entry in the chunk
+	entry entry
 }
 
 // Range returns a cursor over the entries in [from, to], ascending.
-func (s *Stream) Range(from, to ID) Cursor {
-	c := Cursor{stream: s, from: from, to: to}
-	if s.length == 0 || to.Less(from) {
-		return c
-	}
-	start := s.floor(from)
-	if start == nil {
-		start = s.head()
-	}
-	c.enter(start)
-	return c
-}
+func (s *Stream) Range(from, to ID) Cursor { return s.cursor(walk{from: from, to: to}) }
 
 // RevRange returns a cursor over the entries in [from, to], descending.
 func (s *Stream) RevRange(from, to ID) Cursor {
-	c := Cursor{stream: s, from: from, to: to, reverse: true}
-	if s.length == 0 || to.Less(from) {
-		return c
+	return s.cursor(walk{from: from, to: to, reverse: true})
+}
+
+// RangeIDs is Range for a caller that will hardly need names or values.
+func (s *Stream) RangeIDs(from, to ID) Cursor {
+	return s.cursor(walk{from: from, to: to, half: PackIDs})
+}
+
+func (s *Stream) cursor(w walk) Cursor {
+	c := Cursor{walk: w}
+	c.stream = s
+	if s.packs != nil && s.packs.begin == PackIDs {
+		c.half = PackIDs
 	}
-	c.enter(s.floor(to))
+	if s.length > 0 && !c.to.Less(c.from) {
+		c.enter(c.first())
+	}
 	return c
 }
 
@@ -53,7 +52,7 @@ func (c *Cursor) Next() bool {
 	}
 	for c.chunk != nil {
 		if c.off == len(c.chunk.buf) {
-			c.leave()
+			c.leave(nil)
 			continue
 		}
 		c.entry = c.chunk.entryAt(c.off)
@@ -74,7 +73,7 @@ func (c *Cursor) Next() bool {
 func (c *Cursor) prev() bool {
 	for c.chunk != nil {
 		if c.off == 0 {
-			c.leave()
+			c.leave(nil)
 			continue
 		}
 		c.entry = c.chunk.entryBefore(c.off)
@@ -94,14 +93,18 @@ func (c *Cursor) prev() bool {
 // Count returns how many entries the cursor has yet to return, but at most limit unless
 // that is negative. It looks only at entries of the first and the last chunk.
 func (c Cursor) Count(limit int64) (n int64) {
+	whole := func(p *heldPack) bool {
+		n += int64(p.live)
+		return limit < 0 || n < limit
+	}
 	for c.chunk != nil && (limit < 0 || n < limit) {
 		begin, end := c.ends()
 		switch {
 		case c.off == begin && c.holdsChunk():
 			n += int64(c.chunk.live)
-			c.leave()
+			c.leave(whole)
 		case c.off == end:
-			c.leave()
+			c.leave(whole)
 		case c.Next():
 			n++
 		}
@@ -117,23 +120,31 @@ func (c Cursor) Count(limit int64) (n int64) {
 // at whole chunks, so it is cheap, but may leave out the entries of the first and the last
 // chunk.
 func (c Cursor) Exceeds(bytes int, limit int64) bool {
-	for first := true; c.chunk != nil; first = false {
+	over := false
+	take := func(live uint32, size int64) (more bool) {
 		if limit >= 0 {
-			if limit -= int64(c.chunk.live); limit < 0 {
+			if limit -= int64(live); limit < 0 {
 				return false
 			}
 		}
-		if begin, _ := c.ends(); c.off == begin && c.holdsChunk() {
-			bytes -= len(c.chunk.buf) - c.chunk.deadBytes
-		} else if !first {
-			return false
-		}
-		if bytes < 0 {
-			return true
-		}
-		c.leave()
+		bytes -= int(size)
+		over = bytes < 0
+		return !over
 	}
-	return false
+	whole := func(p *heldPack) bool { return take(p.live, p.bytes) }
+	for first := true; c.chunk != nil; first = false {
+		size := int64(0)
+		if begin, _ := c.ends(); c.off == begin && c.holdsChunk() {
+			size = c.chunk.entryBytes()
+		} else if !first {
+			break
+		}
+		if !take(c.chunk.live, size) {
+			break
+		}
+		c.leave(whole)
+	}
+	return over
 }
 
 // ends returns where in the chunk's buffer the cursor enters and where it leaves.
@@ -147,13 +158,39 @@ func (c *Cursor) ends() (begin, end int) {
 // holdsChunk reports whether the whole chunk lies in the range.
 func (c *Cursor) holdsChunk() bool { return !c.chunk.first.Less(c.from) && !c.to.Less(c.chunk.last) }
 
-// leave moves on to the next chunk.
-func (c *Cursor) leave() {
-	if c.reverse {
-		c.enter(c.stream.before(c.chunk))
-	} else {
-		c.enter(c.stream.after(c.chunk))
+// leave moves on to the next chunk; see walk.next.
+func (c *Cursor) leave(whole func(*heldPack) bool) { c.enter(c.next(c.chunk, whole)) }
+
+// needEntries puts the cursor at the same place among the entries, if it stands among the IDs of a pack.
+func (c *Cursor) needEntries() {
+	if !c.chunk.onlyIDs() {
+		return
 	}
+	full := c.stream.withEntries(c.chunk)
+	c.chunk, c.half = &full, PackEntries
+	c.entry, _, _ = full.find(c.entry.id)
+	if c.off = c.entry.end; c.reverse {
+		c.off = c.entry.start
+	}
+}
+
+// PackedSize returns the bytes that the current entry takes in its pack; 0 if it is in none.
+func (c *Cursor) PackedSize() int {
+	if !c.atEntry() || c.chunk.in == nil {
+		return 0
+	}
+	return c.chunk.sizeOf(c.entry)
+}
+
+// FramedSize returns the size of the names and values of the current entry as an array of bulk strings in the Redis
+// protocol. Of a pack it needs only the IDs.
+func (c *Cursor) FramedSize() int {
+	if c.atEntry() && c.chunk.onlyIDs() {
+		_, framed := c.chunk.sizes(c.entry)
+		return framed
+	}
+	var few [16][]byte
+	return framedSize(c.AppendFields(few[:0]))
 }
 
 // ID returns the ID of the current entry.
@@ -165,6 +202,7 @@ func (c *Cursor) NumFields() int {
 	if !c.atEntry() {
 		return 0
 	}
+	c.needEntries()
 	return c.chunk.numFields(c.entry)
 }
 
@@ -175,6 +213,7 @@ func (c *Cursor) AppendFields(dst [][]byte) [][]byte {
 	if !c.atEntry() {
 		return dst
 	}
+	c.needEntries()
 	return c.chunk.appendFields(dst, c.entry)
 }
 

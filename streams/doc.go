@@ -7,6 +7,12 @@
 // boundaries are part of the state: they depend only on the calls and on the Limits given
 // to them.
 //
+// Runs of sealed chunks can become packs (Stream.Pack), whose bytes may leave the memory
+// (Pack.Shelve). Packs sit in a second tree, with counters that are enough for lengths and for
+// trims of whole packs. Other calls load a pack: its IDs, or its entries. What is removed from
+// it later is a bitmap beside it. A stream answers the same with packs as without them, except
+// that EntryBytes may differ by the names of one entry for each chunk that has lost entries.
+//
 // Invariants:
 //
 //  1. Chunks do not overlap: the IDs of a chunk, tombstones included, lie in [first, last],
@@ -27,6 +33,8 @@
 //     held (total, charged), even after deleted ones were squeezed out. PutBack counts anew.
 //  8. Len is the sum of the chunks' live entries. FirstID is the lowest live ID, or 0-0.
 //  9. No chunk has an ID above LastID.
+//  10. The tail is never in a pack, and the bytes of a pack never change. Invariants 1, 2, 4
+//     and 8 hold for packs as for chunks.
 //
 // Entries of a chunk, one after the other in its buffer:
 //
@@ -52,9 +60,20 @@
 //	        when there are tombstones, (count+7)/8 bytes of bitmap, low bit first;
 //	        then the buffer, to the end of the block
 //
+// In a snapshot that names packs, each stands in place of its chunks:
+//
+//	pack    version 1 (byte), uvarints: group, index and count of its number; its hash
+//	        (16 bytes); uvarints: first, last and first live ID, each ms and seq, then live
+//	        entries, chunks that have any, their bytes, and the bytes of all its buffers;
+//	        then the bitmap of what is gone, in words of 8 bytes, little endian
+//
+// The entries of a pack are its blocks, each behind its length (uvarint). Its IDs are the same
+// blocks, but each entry has one empty name, and as its value two uvarints: the size of the
+// real entry in its buffer, and that of its names and values in a reply (Cursor.FramedSize).
+//
 // There are no checksums here; storage puts one over each block.
 //
-// Packages groups, rdb, keyspace and commands import this one. It does no I/O, reads no
+// Packages groups, rdb, keyspace and commands import this one. It does no I/O but through a Place, reads no
 // clock and draws no random number. Only its package slab starts a goroutine. One goroutine
 // may use a Stream at a time; see Clone for two.
 package streams

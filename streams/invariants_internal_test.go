@@ -10,7 +10,9 @@ func CheckInvariants(t interface {
 	var bytes weight
 	var prev *chunk
 	chunks := 0
-	for c := s.head(); c != nil; c = s.after(c) {
+	var packed Packed
+	w, back := walk{stream: s, to: MaxID}, walk{stream: s, to: MaxID, reverse: true}
+	for c := w.first(); c != nil; c = w.next(c, nil) {
 		chunks++
 		checked := *c
 		checked.deadBytes = 0
@@ -26,15 +28,17 @@ func CheckInvariants(t interface {
 			t.Fatalf("invariant 1: chunk %v after %v", c.first, prev.last)
 		case s.lastID.Less(c.last):
 			t.Fatalf("invariant 9: chunk %v ends with %v, last ID %v", c.first, c.last, s.lastID)
-		case c.epoch > s.epoch:
+		case c.epoch > s.epoch && c.in == nil:
 			t.Fatalf("invariant 4: chunk %v of epoch %d in a stream of %d", c.first, c.epoch, s.epoch)
-		case s.before(c) != prev:
+		case !sameChunk(back.next(c, nil), prev):
 			t.Fatalf("before(%v) is not the chunk before it", c.first)
 		}
 		if got, want := s.PartAfter(c.first), naivePartAfter(s, c.first); got != want {
 			t.Fatalf("after %v: %+v, want %+v", c.first, got, want)
 		}
-		if c != &s.tail {
+		if c.in != nil {
+			packed.Entries, packed.Bytes = packed.Entries+uint64(c.live), packed.Bytes+c.entryBytes()
+		} else if c != &s.tail {
 			bytes.add(c)
 		}
 		live += uint64(c.live)
@@ -44,14 +48,24 @@ func CheckInvariants(t interface {
 		t.Fatalf("invariant 8: %d entries, %d chunks, %+v, counted %d, %d, %+v",
 			s.length, s.Chunks(), s.sealedWeight, live, chunks, bytes)
 	}
+	s.EachPack(func(h Held) bool {
+		packed.Packs, packed.Size = packed.Packs+1, packed.Size+h.Size()
+		return true
+	})
+	if packed != s.Packed() || s.HasPacks() != (packed.Packs > 0) {
+		t.Fatalf("invariant 10: %+v in packs, counted %+v", s.Packed(), packed)
+	}
 	if prev != nil && prev != &s.tail {
 		t.Fatalf("invariant 2: no tail")
 	}
 }
 
+func sameChunk(a, b *chunk) bool { return a == b || a != nil && b != nil && a.first == b.first }
+
 // naivePartAfter looks at every entry.
 func naivePartAfter(s *Stream, id ID) (p Part) {
-	for c := s.head(); c != nil; c = s.after(c) {
+	w := walk{stream: s, to: MaxID}
+	for c := w.first(); c != nil; c = w.next(c, nil) {
 		for i, off := 0, 0; off < len(c.buf); i++ {
 			e := c.entryAt(off)
 			off = e.end

@@ -24,12 +24,15 @@ func TestStreamMatchesTwin(t *testing.T) {
 		lim := streams.Limits{MaxEntries: rapid.SampledFrom([]int{0, 1, 2, 3, 10, 100}).Draw(t, "max entries")}
 		pairs := []pair{{streams.New(), &twin{}}}
 		pick := func() pair { return pairs[rapid.IntRange(0, len(pairs)-1).Draw(t, "which")] }
+		shelf := newShelf()
 		t.Repeat(map[string]func(*rapid.T){
 			"append":   func(t *rapid.T) { appendSome(t, pick(), lim) },
 			"append2":  func(t *rapid.T) { appendSome(t, pick(), lim) },
 			"delete":   func(t *rapid.T) { deleteSome(t, pick()) },
 			"put back": func(t *rapid.T) { putBackSome(t, pick(), lim) },
 			"trim":     func(t *rapid.T) { trimSome(t, pick(), lim) },
+			"pack":     func(t *rapid.T) { shelf.packSome(t, pick()) },
+			"unpack":   func(t *rapid.T) { unpackSome(t, pick()) },
 			"set id":   func(t *rapid.T) { setSome(t, pick()) },
 			"clone": func(t *rapid.T) {
 				if len(pairs) < 4 {
@@ -39,7 +42,11 @@ func TestStreamMatchesTwin(t *testing.T) {
 			},
 			"restore": func(t *rapid.T) {
 				i := rapid.IntRange(0, len(pairs)-1).Draw(t, "restored")
-				pairs[i].stream = restored(t, pairs[i].stream)
+				if rapid.Bool().Draw(t, "with packs") {
+					pairs[i].stream = shelf.restored(t, pairs[i].stream)
+				} else {
+					pairs[i].stream = restored(t, pairs[i].stream)
+				}
 			},
 			"range": func(t *rapid.T) { rangeSome(t, pick()) },
 			"": func(t *rapid.T) {
@@ -193,8 +200,10 @@ func rangeSome(t *rapid.T, p pair) {
 		}
 	}
 	sameEntries(t, p.stream.Range(from, to), want)
+	sameEntries(t, p.stream.RangeIDs(from, to), want)
 	slices.Reverse(want)
 	sameEntries(t, p.stream.RevRange(from, to), want)
+	sameEntries(t, p.stream.Watched(nil, streams.PackIDs).RevRange(from, to), want)
 }
 
 // mostBytes is an upper bound on the bytes that a stream needs for the entries.
@@ -247,6 +256,9 @@ func sameEntries(t fataler, c streams.Cursor, want []twinEntry) {
 	for _, e := range want {
 		if !c.Next() {
 			t.Fatalf("the cursor ends before %v", e.id)
+		}
+		if got, want := c.FramedSize(), framed(e.fields); got != want {
+			t.Fatalf("entry %v takes %d bytes in a reply, want %d", e.id, got, want)
 		}
 		fields := c.AppendFields(nil)
 		if c.ID() != e.id || c.NumFields() != len(e.fields) || !slices.EqualFunc(fields, e.fields, bytes.Equal) {

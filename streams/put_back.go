@@ -5,6 +5,7 @@ import "slices"
 // PutBack is the opposite of Drop: it adds an entry at the place of its ID, and changes no counter but the length. The
 // caller must have checked that the ID is not above LastID, and that no entry has it.
 func (s *Stream) PutBack(id ID, fields [][]byte, lim Limits) {
+	s.unpackAt(id)
 	c := s.floor(id)
 	if c == nil {
 		c = s.head()
@@ -14,7 +15,7 @@ func (s *Stream) PutBack(id ID, fields [][]byte, lim Limits) {
 		list = c.entries()
 	}
 	at, _ := slices.BinarySearchFunc(list, id, func(e loose, id ID) int { return e.id.Compare(id) })
-	parts := packed(slices.Insert(list, at, loose{id, fields}), lim, s.epoch)
+	parts := asChunks(slices.Insert(list, at, loose{id, fields}), lim, s.epoch)
 	if c == nil || c == &s.tail {
 		last := len(parts) - 1
 		s.tail = parts[last]
@@ -60,9 +61,9 @@ func (c *chunk) entries() (list []loose) {
 	return list
 }
 
-// packed returns the entries as one chunk. If that would exceed the limits, each half becomes a chunk, so that the next
+// asChunks returns the entries as one chunk. If that would exceed the limits, each half becomes a chunk, so that the next
 // entries find room.
-func packed(list []loose, lim Limits, epoch uint64) []chunk {
+func asChunks(list []loose, lim Limits, epoch uint64) []chunk {
 	c := chunk{first: list[0].id, epoch: epoch}
 	for i, e := range list {
 		payload := 0
@@ -71,7 +72,7 @@ func packed(list []loose, lim Limits, epoch uint64) []chunk {
 		}
 		if i > 0 && !c.fits(payload, lim) {
 			half := len(list) / 2
-			return append(packed(list[:half], lim, epoch), packed(list[half:], lim, epoch)...)
+			return append(asChunks(list[:half], lim, epoch), asChunks(list[half:], lim, epoch)...)
 		}
 		c.add(e.id, e.fields)
 	}

@@ -86,7 +86,7 @@ func (s *Stream) load(c chunk) {
 // entry, even if the node was once full or had others after it.
 func (s *Stream) reopen() {
 	s.tail = chunk{}
-	if s.sealed == nil {
+	if s.unpackAt(MaxID); s.sealed == nil {
 		return
 	}
 	last, _ := s.sealed.PopMax()
@@ -98,7 +98,7 @@ func (s *Stream) reopen() {
 	}
 }
 
-// head returns the first chunk; nil when the stream is empty.
+// head returns the first chunk; nil when the stream is empty. It does not see packs, nor do floor, after and before: a walk does.
 func (s *Stream) head() *chunk {
 	if s.sealed != nil {
 		c, _ := s.sealed.Min()
@@ -171,6 +171,10 @@ func (s *Stream) before(c *chunk) *chunk {
 func (s *Stream) change(c *chunk, fn func(*chunk)) {
 	if c == &s.tail {
 		s.changeTail(fn)
+		return
+	}
+	if c.in != nil {
+		s.changePacked(c, fn)
 		return
 	}
 	s.sealedWeight.remove(c)

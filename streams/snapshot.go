@@ -16,6 +16,7 @@ const headerVersion = 1
 type loading struct {
 	chunks uint64 // still missing
 	length uint64 // entries, according to the header
+	last   ID     // of what was added last
 }
 
 // AppendHeader appends the part of a snapshot that is not in the chunks.
@@ -29,11 +30,25 @@ func (s *Stream) AppendHeader(b []byte) []byte {
 }
 
 // ForEachChunk calls fn with the encoding of each chunk, in ID order, and stops at its
-// first error. fn must not keep the bytes.
-func (s *Stream) ForEachChunk(fn func(chunk []byte) error) error {
+// first error. fn must not keep the bytes. It reads all packs.
+func (s *Stream) ForEachChunk(fn func(chunk []byte) error) error { return s.forEachChunk(false, fn) }
+
+// ForEachSqueezed is ForEachChunk without the bytes of deleted entries. When those are dropped depends on what was
+// packed, so only this encoding is the same for all equal streams.
+func (s *Stream) ForEachSqueezed(fn func(chunk []byte) error) error { return s.forEachChunk(true, fn) }
+
+func (s *Stream) forEachChunk(squeezed bool, fn func(chunk []byte) error) error {
 	var block []byte
-	for c := s.head(); c != nil; c = s.after(c) {
-		block = c.appendBlock(block[:0])
+	w := walk{stream: s, to: MaxID}
+	for c := w.first(); c != nil; c = w.next(c, nil) {
+		own := *c
+		if c.onlyIDs() {
+			own = s.withEntries(c)
+		}
+		if squeezed && own.live < own.count {
+			own.squeeze()
+		}
+		block = own.appendBlock(block[:0])
 		if err := fn(block); err != nil {
 			return err
 		}
@@ -75,35 +90,40 @@ func (s *Stream) AddChunk(b []byte) error {
 	if err != nil {
 		return err
 	}
-	if err := s.admit(&c); err != nil {
+	if err := s.admit(c.first, c.last, c.live); err != nil {
 		return err
+	}
+	if s.loading.chunks == 1 && s.length+uint64(c.live) != s.loading.length {
+		return fmt.Errorf("%w: chunk %v makes %d entries of %d", ErrCorrupt, c.first, s.length+uint64(c.live), s.loading.length)
+	}
+	if s.length == 0 {
+		s.firstID = c.firstLive()
 	}
 	if s.tail.count > 0 {
 		s.seal(len(c.buf))
 	} else {
-		s.firstID = c.firstLive()
 		s.tail.buf = make([]byte, 0, len(c.buf))
 	}
 	c.epoch = s.epoch
 	c.buf = append(s.tail.buf, c.buf...)
 	s.tail = c
 	s.length += uint64(c.live)
+	s.loading.last = c.last
 	if s.loading.chunks--; s.loading.chunks == 0 {
 		s.loading = nil
 	}
 	return nil
 }
 
-// admit checks a decoded chunk against the header and the chunks before it.
-func (s *Stream) admit(c *chunk) error {
-	length, last := s.length+uint64(c.live), s.loading.chunks == 1
-	switch {
-	case s.tail.count > 0 && !s.tail.last.Less(c.first):
-		return fmt.Errorf("%w: chunk %v follows one that ends with %v", ErrCorrupt, c.first, s.tail.last)
-	case s.lastID.Less(c.last):
-		return fmt.Errorf("%w: chunk %v reaches %v, beyond the last ID %v", ErrCorrupt, c.first, c.last, s.lastID)
-	case length > s.loading.length, last && length != s.loading.length:
-		return fmt.Errorf("%w: chunk %v makes %d entries of %d", ErrCorrupt, c.first, length, s.loading.length)
+// admit checks a decoded chunk or pack against the header and against what came before it.
+func (s *Stream) admit(first, last ID, live uint32) error {
+	switch length := s.length + uint64(live); {
+	case s.length > 0 && !s.loading.last.Less(first):
+		return fmt.Errorf("%w: chunk %v follows one that ends with %v", ErrCorrupt, first, s.loading.last)
+	case s.lastID.Less(last):
+		return fmt.Errorf("%w: chunk %v reaches %v, beyond the last ID %v", ErrCorrupt, first, last, s.lastID)
+	case length > s.loading.length:
+		return fmt.Errorf("%w: chunk %v makes %d entries of %d", ErrCorrupt, first, length, s.loading.length)
 	}
 	return nil
 }

@@ -31,6 +31,7 @@ const (
 type Stream struct {
 	sealed       *btree.BTreeG[sealedChunk] // nil when empty
 	sealedWeight weight                     // of the sealed chunks together
+	packs        *packTree                  // nil when there is none
 	tail         chunk                      // without entries when its count is 0
 	epoch        uint64                     // see invariant 4
 	length       uint64
@@ -55,7 +56,7 @@ func (s *Stream) Clone() *Stream {
 	if s.sealed != nil {
 		c.sealed = s.sealed.Copy()
 	}
-	c.loading = nil
+	c.packs, c.loading = s.packs.clone(), nil
 	return &c
 }
 
@@ -89,17 +90,26 @@ func (s *Stream) Chunks() int {
 	if s.tail.count > 0 {
 		n++
 	}
+	if s.packs != nil {
+		n += s.packs.chunks
+	}
 	return n
 }
 
-// Bytes returns the memory that the stream takes, as if it shared nothing with a clone.
+// Bytes returns the memory that the stream takes, as if it shared nothing with a clone. The entries in packs do not count.
 func (s *Stream) Bytes() int64 {
-	return int64(unsafe.Sizeof(*s)) + s.sealedWeight.memory + int64(cap(s.tail.buf)) + 8*int64(len(s.tail.dead))
+	n := int64(unsafe.Sizeof(*s)) + s.sealedWeight.memory + int64(cap(s.tail.buf)) + 8*int64(len(s.tail.dead))
+	if s.packs != nil {
+		n += s.packs.memory
+	}
+	return n
 }
 
 // EntryBytes returns the bytes that the entries take as they are stored: names that many entries share count once. It is
 // the same on every replica, unlike Bytes.
-func (s *Stream) EntryBytes() int64 { return s.sealedWeight.entries + s.tail.entryBytes() }
+func (s *Stream) EntryBytes() int64 {
+	return s.sealedWeight.entries + s.tail.entryBytes() + s.Packed().Bytes
+}
 
 // LastEntryID returns the ID of the last entry; false when the stream is empty.
 func (s *Stream) LastEntryID() (ID, bool) {
@@ -154,7 +164,7 @@ func (s *Stream) roomAfter(lim Limits) int {
 
 // Has reports whether there is an entry with this ID.
 func (s *Stream) Has(id ID) bool {
-	c := s.floor(id)
+	c := s.holder(id)
 	if c == nil {
 		return false
 	}
@@ -179,7 +189,7 @@ func (s *Stream) Drop(id ID) bool { return s.remove(id) }
 
 // remove removes an entry and leaves the counters alone, except the length.
 func (s *Stream) remove(id ID) bool {
-	c := s.floor(id)
+	c := s.holder(id)
 	if c == nil {
 		return false
 	}
@@ -222,7 +232,9 @@ func (s *Stream) SetMaxDeletedID(id ID) { s.maxDeletedID = id }
 // findFirst updates firstID after a removal.
 func (s *Stream) findFirst() {
 	s.firstID = ID{}
-	if c := s.head(); c != nil {
+	if p := s.headPack(); p != nil {
+		s.firstID = p.firstLive
+	} else if c := s.head(); c != nil {
 		s.firstID = c.firstLive()
 	}
 }

@@ -41,19 +41,21 @@ type Trim struct {
 // Trim removes entries from the head and returns their number. It leaves LastID,
 // MaxDeletedID and EntriesAdded alone.
 func (s *Stream) Trim(t Trim, lim Limits) (removed uint64) {
+	before := s.length
 	switch {
 	case s.length == 0 || t.Kind == TrimNone:
 		return 0
+	case s.packs != nil && !s.trimPacked(t, t.limit(lim)):
 	case t.Approx:
-		removed = s.trimChunks(t, t.limit(lim))
+		s.trimChunks(t, t.limit(lim)-(before-s.length))
 	case t.Kind == TrimMaxLen:
-		removed = s.trimToLen(t.MaxLen)
+		s.trimToLen(t.MaxLen)
 	case t.Kind == TrimMinID:
-		removed = s.trimToID(t.MinID)
+		s.trimToID(t.MinID)
 	case t.Kind == TrimMaxBytes:
-		removed = s.trimToBytes(t.MaxBytes)
+		s.trimToBytes(t.MaxBytes)
 	}
-	if removed > 0 {
+	if removed = before - s.length; removed > 0 {
 		s.findFirst()
 	}
 	return removed
@@ -73,8 +75,8 @@ func (t Trim) limit(lim Limits) uint64 {
 }
 
 // trimChunks removes whole chunks from the head as long as t allows it.
-func (s *Stream) trimChunks(t Trim, limit uint64) (removed uint64) {
-	chunks := 0
+func (s *Stream) trimChunks(t Trim, limit uint64) {
+	chunks, removed := 0, uint64(0)
 	for c := s.head(); c != nil; c = s.after(c) {
 		live := uint64(c.live)
 		if live > limit-removed || !t.covers(c, s.length-removed) {
@@ -84,7 +86,6 @@ func (s *Stream) trimChunks(t Trim, limit uint64) (removed uint64) {
 		chunks++
 	}
 	s.cut(chunks)
-	return removed
 }
 
 // covers reports whether the trim removes all of chunk c. c must be the head of a stream
@@ -97,16 +98,14 @@ func (t Trim) covers(c *chunk, length uint64) bool {
 }
 
 // trimToLen keeps the newest maxLen entries.
-func (s *Stream) trimToLen(maxLen uint64) (removed uint64) {
+func (s *Stream) trimToLen(maxLen uint64) {
 	if s.length <= maxLen {
-		return 0
+		return
 	}
-	removed = s.length - maxLen
 	s.cut(s.chunksAbove(maxLen))
 	if s.length > maxLen {
 		s.killHead(func(entry) bool { return s.length > maxLen })
 	}
-	return removed
 }
 
 // chunksAbove returns how many chunks at the head have none of the newest maxLen entries.
@@ -146,18 +145,16 @@ func (s *Stream) chunksHolding(n uint64) (chunks int) {
 }
 
 // trimToID removes the entries below id.
-func (s *Stream) trimToID(id ID) (removed uint64) {
-	before := s.length
+func (s *Stream) trimToID(id ID) {
 	s.cut(s.chunksBelow(id))
 	if s.length > 0 && s.head().firstLive().Less(id) {
 		s.killHead(func(e entry) bool { return e.id.Less(id) })
 	}
-	return before - s.length
 }
 
 // trimToBytes keeps the newest entries that take at most maxBytes together.
-func (s *Stream) trimToBytes(maxBytes int64) (removed uint64) {
-	before, excess := s.length, s.EntryBytes()-maxBytes
+func (s *Stream) trimToBytes(maxBytes int64) {
+	excess := s.EntryBytes() - maxBytes
 	chunks := 0
 	for c := s.head(); c != nil && c.entryBytes() <= excess; c = s.after(c) {
 		excess -= c.entryBytes()
@@ -170,7 +167,6 @@ func (s *Stream) trimToBytes(maxBytes int64) (removed uint64) {
 			return goes
 		})
 	}
-	return before - s.length
 }
 
 // chunksBelow returns how many chunks have only IDs below id.

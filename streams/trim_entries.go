@@ -8,15 +8,16 @@ import "math"
 // would exceed the limit is left alone. take must not touch the stream. The cost grows with
 // the number of entries visited.
 func (s *Stream) TrimEntries(t Trim, lim Limits, upTo ID, take func(ID) bool) (removed uint64) {
-	if t.Kind == TrimNone {
+	if t.Kind == TrimNone || upTo.Less(s.firstID) || !t.wants(s.firstID, s.length, s.EntryBytes()) {
 		return 0
 	}
 	limit := uint64(math.MaxUint64)
 	if t.Approx {
 		limit = t.limit(lim)
 	}
-	for c := s.head(); c != nil && uint64(c.live) <= limit-removed; {
-		next := s.after(c) // before c may be dropped
+	w := s.walkIDs()
+	for c := w.first(); c != nil && uint64(c.live) <= limit-removed; {
+		next := w.next(c, nil) // before c may be dropped
 		n, more := s.trimChunk(c, t, upTo, take)
 		removed += n
 		if !more {
@@ -48,11 +49,11 @@ func (s *Stream) trimChunk(c *chunk, t Trim, upTo ID, take func(ID) bool) (remov
 		if take(e.id) {
 			going[i] = true
 			removed++
-			bytes -= int64(e.end - e.start)
+			bytes -= int64(c.sizeOf(e))
 		}
 	}
 	if removed > 0 {
-		s.change(c, func(c *chunk) { c.killAll(going) })
+		s.change(c, func(c *chunk) { c.killEach(func(i int) bool { return going[i] }) })
 		s.length -= removed
 	}
 	return removed, more
@@ -70,12 +71,12 @@ func (t Trim) wants(id ID, length uint64, bytes int64) bool {
 	return id.Less(t.MinID)
 }
 
-// killAll marks the entries at the given places as dead.
-func (c *chunk) killAll(going []bool) {
+// killEach marks the live entries as dead for whose places goes returns true.
+func (c *chunk) killEach(goes func(i int) bool) {
 	for i, off := 0, 0; off < len(c.buf); i++ {
 		e := c.entryAt(off)
 		off = e.end
-		if going[i] {
+		if !c.isDead(i) && goes(i) {
 			c.kill(e, i)
 		}
 	}

@@ -1,0 +1,157 @@
+package streams
+
+import (
+	"encoding/binary"
+	"fmt"
+)
+
+// Opened is a half of a pack in memory. It never changes.
+type Opened struct {
+	pack   *Pack
+	half   Half
+	chunks []chunk
+	starts []int // for each chunk, the position of its first entry among all of the pack
+	stored []int // for each chunk of the IDs, the size of its buffer among the entries
+	memory int64
+}
+
+// Memory returns how many bytes of memory the half takes.
+func (o *Opened) Memory() int64 { return o.memory }
+
+// add appends a chunk, which must not be changed afterwards.
+func (o *Opened) add(c chunk) {
+	start := 0
+	if n := len(o.chunks); n > 0 {
+		start = o.starts[n-1] + int(o.chunks[n-1].count)
+	}
+	c.in, c.at = o, uint32(len(o.chunks))
+	o.chunks, o.starts = append(o.chunks, c), append(o.starts, start)
+	o.memory += int64(len(c.buf)) + chunkOverhead
+}
+
+func (o *Opened) appendEntries(b []byte) []byte {
+	var head []byte
+	for i := range o.chunks {
+		c := &o.chunks[i]
+		head = c.appendBlockHead(head[:0])
+		b = binary.AppendUvarint(b, uint64(len(head)+len(c.buf)))
+		b = append(append(b, head...), c.buf...)
+	}
+	return b
+}
+
+func (o *Opened) appendIDs(b []byte) []byte {
+	var block, buf, sizes []byte
+	var fields [][]byte
+	for i := range o.chunks {
+		c := &o.chunks[i]
+		ids := chunk{buf: buf[:0], first: c.first}
+		for off := 0; off < len(c.buf); {
+			e := c.entryAt(off)
+			off, fields = e.end, c.appendFields(fields[:0], e)
+			sizes = binary.AppendUvarint(sizes[:0], uint64(e.end-e.start))
+			sizes = binary.AppendUvarint(sizes, uint64(framedSize(fields)))
+			ids.write(e.id, [][]byte{nil, sizes})
+		}
+		buf = ids.buf
+		block = append(c.appendBlockHead(block[:0]), buf...)
+		b = append(binary.AppendUvarint(b, uint64(len(block))), block...)
+	}
+	return b
+}
+
+// Open checks the bytes of a half, as Halves has returned them. The result aliases b.
+func (p *Pack) Open(half Half, b []byte) (*Opened, error) {
+	o := &Opened{pack: p, half: half}
+	size := 0
+	for d := (decoder{buf: b}); d.off < len(b); {
+		block := d.bytes(d.uvarint())
+		if d.failed {
+			return nil, fmt.Errorf("%w: block %d reaches beyond the pack", ErrCorrupt, len(o.chunks))
+		}
+		c, err := decodeBlock(block)
+		if err != nil {
+			return nil, err
+		}
+		if n := len(o.chunks); n > 0 && !o.chunks[n-1].last.Less(c.first) {
+			return nil, fmt.Errorf("%w: chunk %v is out of order", ErrCorrupt, c.first)
+		}
+		stored := len(c.buf)
+		if half == PackIDs {
+			if stored, err = c.checkSizes(); err != nil {
+				return nil, err
+			}
+			o.stored = append(o.stored, stored)
+		}
+		o.add(c)
+		size += stored
+	}
+	if int64(size) != p.size {
+		return nil, fmt.Errorf("%w: the pack has entries of %d bytes, not of %d", ErrCorrupt, size, p.size)
+	}
+	return o, nil
+}
+
+// checkSizes checks a chunk of the IDs, and has its deadBytes count as among the entries. It returns the size of the buffer there.
+func (c *chunk) checkSizes() (stored int, err error) {
+	c.deadBytes = 0
+	var fields [][]byte
+	for i, off := 0, 0; off < len(c.buf); i++ {
+		e := c.entryAt(off)
+		if off, fields = e.end, c.appendFields(fields[:0], e); len(fields) != 2 || len(fields[0]) > 0 || (i > 0) != (e.flags&sharesNames != 0) {
+			return 0, fmt.Errorf("%w: entry %v has no sizes", ErrCorrupt, e.id)
+		}
+		d := decoder{buf: fields[1]}
+		size, framed := d.uvarint(), d.uvarint()
+		if d.failed || max(size, framed) > maxEntrySize {
+			return 0, fmt.Errorf("%w: the sizes of entry %v", ErrCorrupt, e.id)
+		}
+		if stored += int(size); c.isDead(i) {
+			c.deadBytes += int(size)
+		}
+	}
+	return stored, nil
+}
+
+// maxEntrySize is more than any entry has, and so little that sums of sizes can't overflow.
+const maxEntrySize = 1 << 40
+
+// onlyIDs reports whether the chunk is one of the IDs of a pack.
+func (c *chunk) onlyIDs() bool { return c.in != nil && c.in.half == PackIDs }
+
+// sizes returns the two numbers that an entry has in a chunk of the IDs.
+func (c *chunk) sizes(e entry) (stored, framed int) {
+	at := e.fields + 1 // behind the length of the value
+	if e.flags&sharesNames == 0 {
+		at += 2 // and behind the number of fields and the empty name
+	}
+	first, at := uvarint(c.buf, at)
+	second, _ := uvarint(c.buf, at)
+	return int(first), int(second)
+}
+
+// sizeOf returns the bytes that an entry takes as it is stored.
+func (c *chunk) sizeOf(e entry) int {
+	if c.onlyIDs() {
+		stored, _ := c.sizes(e)
+		return stored
+	}
+	return e.end - e.start
+}
+
+// framedSize returns the size of names and values as an array of bulk strings in the Redis protocol.
+func framedSize(fields [][]byte) int {
+	n := len("*\r\n") + digits(len(fields))
+	for _, f := range fields {
+		n += len("$\r\n\r\n") + digits(len(f)) + len(f)
+	}
+	return n
+}
+
+func digits(n int) int {
+	d := 1
+	for ; n >= 10; n /= 10 {
+		d++
+	}
+	return d
+}

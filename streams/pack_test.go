@@ -1,0 +1,235 @@
+package streams_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/millrace-io/millrace/streams"
+)
+
+// place has the bytes of a pack, and counts how often each half is loaded.
+type place struct {
+	halves [2][]byte
+	loads  [2]int
+	broken [2]error
+}
+
+func (*place) InMemory(streams.Half) *streams.Opened { return nil }
+func (*place) Expect(*streams.Pack, streams.Half)    {}
+func (*place) Passed(streams.Half)                   {}
+
+func (at *place) Load(p *streams.Pack, half streams.Half) (*streams.Opened, error) {
+	if at.loads[half]++; at.broken[half] != nil {
+		return nil, at.broken[half]
+	}
+	return p.Open(half, at.halves[half])
+}
+
+type shelf struct {
+	places map[streams.PackNumber]*place
+	index  uint64
+}
+
+func newShelf() *shelf { return &shelf{places: map[streams.PackNumber]*place{}} }
+
+// pack packs a stream. If shelved is false the packs stay in memory.
+func (sh *shelf) pack(s *streams.Stream, how streams.Packing, shelved bool) (made []*place) {
+	sh.index++
+	how.Number.Index = sh.index
+	for _, p := range s.Pack(how) {
+		at := new(place)
+		at.halves[streams.PackIDs], at.halves[streams.PackEntries] = p.Halves()
+		if sh.places[p.Number()], made = at, append(made, at); shelved {
+			p.Shelve(at)
+		}
+	}
+	return made
+}
+
+func (sh *shelf) packSome(t *rapid.T, p pair) {
+	sh.pack(p.stream, streams.Packing{
+		UpTo: someID(t, p), MinBytes: rapid.Int64Range(0, 200).Draw(t, "least"), MaxBytes: rapid.Int64Range(1, 2000).Draw(t, "most"),
+		MaxPacks: rapid.IntRange(1, 32).Draw(t, "packs"),
+	}, rapid.Bool().Draw(t, "shelved"))
+}
+
+func unpackSome(t *rapid.T, p pair) {
+	var all []streams.ID
+	p.stream.EachPack(func(h streams.Held) bool { all = append(all, h.First); return true })
+	if len(all) > 0 && !p.stream.Unpack(rapid.SampledFrom(all).Draw(t, "pack")) {
+		t.Fatal("the pack is not found")
+	}
+}
+
+func pieces(s *streams.Stream) (all [][]byte) {
+	add := func(kind byte) func([]byte) error {
+		return func(b []byte) error { all = append(all, append([]byte{kind}, b...)); return nil }
+	}
+	_ = s.ForEachPiece(add('c'), add('p'))
+	return all
+}
+
+// restored returns the stream that is restored from a snapshot that names its packs.
+func (sh *shelf) restored(t fataler, s *streams.Stream) *streams.Stream {
+	r, err := streams.NewFromHeader(s.AppendHeader(nil))
+	for _, b := range pieces(s) {
+		if b[0] == 'c' {
+			err = errors.Join(err, r.AddChunk(b[1:]))
+			continue
+		}
+		p, failed := r.AddPack(b[1:])
+		if failed != nil {
+			t.Fatalf("restore: %v", failed)
+		}
+		at := sh.places[p.Number()]
+		if p.Shelve(at); p.Hash() != streams.HashOfPack(at.halves[streams.PackEntries]) {
+			t.Fatalf("pack %v has another hash than its bytes", p.Number())
+		}
+	}
+	if err = errors.Join(err, r.Complete()); err != nil || !slices.EqualFunc(pieces(s), pieces(r), bytes.Equal) {
+		t.Fatalf("a restored stream has another encoding: %v", err)
+	}
+	return r
+}
+
+func framed(fields [][]byte) int {
+	text := fmt.Sprintf("*%d\r\n", len(fields))
+	for _, f := range fields {
+		text += fmt.Sprintf("$%d\r\n%s\r\n", len(f), f)
+	}
+	return len(text)
+}
+
+func squeezed(s *streams.Stream) (all []byte) {
+	_ = s.ForEachSqueezed(func(b []byte) error { all = append(all, b...); return nil })
+	return s.AppendHeader(all)
+}
+
+// The twin knows neither bytes nor trims entry by entry. So here a stream without packs is the twin. Its entries have
+// the same names, and are too small to be squeezed.
+func TestPacksChangeNoTrim(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		lim := streams.Limits{MaxEntries: rapid.IntRange(1, 6).Draw(t, "max entries")}
+		plain, packed, sh := streams.New(), streams.New(), newShelf()
+		id := func() streams.ID { return streams.ID{Ms: rapid.Uint64Range(0, plain.LastID().Ms+1).Draw(t, "id")} }
+		t.Repeat(map[string]func(*rapid.T){
+			"append": func(t *rapid.T) {
+				for range rapid.IntRange(1, 40).Draw(t, "entries") {
+					next, fields := streams.ID{Ms: plain.LastID().Ms + 1}, [][]byte{nil, make([]byte, rapid.IntRange(0, 30).Draw(t, "size"))}
+					plain.Append(next, fields, lim)
+					packed.Append(next, fields, lim)
+				}
+			},
+			"pack": func(t *rapid.T) {
+				sh.pack(packed, streams.Packing{UpTo: id(), MaxBytes: rapid.Int64Range(1, 400).Draw(t, "most"), MaxPacks: 32}, true)
+			},
+			"trim": func(t *rapid.T) {
+				how := streams.Trim{
+					Kind:   rapid.SampledFrom([]streams.TrimKind{streams.TrimMaxLen, streams.TrimMinID, streams.TrimMaxBytes}).Draw(t, "kind"),
+					MaxLen: rapid.Uint64Range(1, plain.Len()+1).Draw(t, "max len"), MinID: id(),
+					MaxBytes: rapid.Int64Range(200, plain.EntryBytes()+200).Draw(t, "max bytes"),
+				}
+				trim := func(s *streams.Stream) uint64 { return s.Trim(how, lim) }
+				if upTo, kept := id(), rapid.Uint64Range(0, 3).Draw(t, "kept"); kept > 0 {
+					trim = func(s *streams.Stream) uint64 {
+						return s.TrimEntries(how, lim, upTo, func(id streams.ID) bool { return id.Ms%4 >= kept })
+					}
+				}
+				if got, want := trim(packed), trim(plain); got != want {
+					t.Fatalf("%+v removes %d entries, want %d", how, got, want)
+				}
+			},
+			"": func(t *rapid.T) {
+				streams.CheckInvariants(t, packed)
+				if !bytes.Equal(squeezed(packed), squeezed(plain)) || packed.FirstID() != plain.FirstID() {
+					t.Fatal("the streams differ")
+				}
+			},
+		})
+	})
+}
+
+// tenPacks returns a stream with the IDs 1-0 to 1001-0, in ten packs of ten chunks and a tail.
+func tenPacks() (*streams.Stream, []*place) {
+	s := streams.New()
+	for i := range uint64(1001) {
+		s.Append(streams.ID{Ms: i + 1}, [][]byte{[]byte("f"), make([]byte, 100)}, streams.Limits{MaxEntries: 10})
+	}
+	return s, newShelf().pack(s, streams.Packing{UpTo: streams.MaxID, MaxBytes: 10_000, MaxPacks: 32}, true)
+}
+
+func TestCallsLoadOnlyWhatTheyNeed(t *testing.T) {
+	at := func(ms uint64) streams.ID { return streams.ID{Ms: ms} }
+	all := func(c streams.Cursor) {
+		for c.Next() {
+			c.AppendFields(nil)
+		}
+	}
+	lim := streams.DefaultLimits
+	for name, row := range map[string]struct {
+		do           func(s *streams.Stream)
+		ids, entries int
+	}{
+		"the tail":               {func(s *streams.Stream) { all(s.Range(streams.ID{Ms: 1000, Seq: 1}, streams.MaxID)) }, 0, 0},
+		"the last of a pack":     {func(s *streams.Stream) { all(s.Range(at(100), at(100))) }, 0, 1},
+		"the first, backwards":   {func(s *streams.Stream) { all(s.RevRange(at(101), at(101))) }, 0, 1},
+		"all":                    {func(s *streams.Stream) { all(s.Range(streams.MinID, streams.MaxID)) }, 0, 10},
+		"a count":                {func(s *streams.Stream) { s.Range(at(50), at(950)).Count(-1) }, 0, 2},
+		"a lag":                  {func(s *streams.Stream) { s.CountAfter(at(450)) }, 1, 0},
+		"a deletion":             {func(s *streams.Stream) { s.Delete(at(450)) }, 1, 0},
+		"a trim of whole packs":  {func(s *streams.Stream) { s.Trim(streams.Trim{Kind: streams.TrimMinID, MinID: at(501)}, lim) }, 0, 0},
+		"a trim into a pack":     {func(s *streams.Stream) { s.Trim(streams.Trim{Kind: streams.TrimMaxLen, MaxLen: 496}, lim) }, 1, 0},
+		"a trim without effect":  {func(s *streams.Stream) { s.Trim(streams.Trim{Kind: streams.TrimMaxLen, MaxLen: 1001}, lim) }, 0, 0},
+		"a snapshot":             {func(s *streams.Stream) { pieces(s) }, 0, 0},
+		"the deletion of a tail": {func(s *streams.Stream) { s.Delete(at(1001)) }, 0, 1},
+	} {
+		s, places := tenPacks()
+		row.do(s)
+		ids, entries := 0, 0
+		for _, p := range places {
+			ids, entries = ids+p.loads[streams.PackIDs], entries+p.loads[streams.PackEntries]
+		}
+		if ids != row.ids || entries != row.entries {
+			t.Errorf("%s: loads IDs %d times and entries %d times, want %d and %d", name, ids, entries, row.ids, row.entries)
+		}
+	}
+}
+
+func TestUnreadablePackIsNeverTakenForAnEmptyOne(t *testing.T) {
+	s, places := tenPacks()
+	cause := errors.New("the disk has lost it")
+	places[3].broken[streams.PackEntries] = cause
+	read := 0
+	err := func() (err error) {
+		defer streams.Catch(&err)
+		for c := s.Range(streams.MinID, streams.MaxID); c.Next(); {
+			read++
+		}
+		return nil
+	}()
+	if !errors.Is(err, cause) || read != 300 {
+		t.Errorf("%d entries, then %v", read, err)
+	}
+}
+
+func FuzzOpenPack(f *testing.F) {
+	s, places := tenPacks()
+	f.Add(places[0].halves[streams.PackIDs], true)
+	f.Add(places[0].halves[streams.PackEntries], false)
+	var first *streams.Pack
+	s.EachPack(func(h streams.Held) bool { first = h.Pack; return false })
+	f.Fuzz(func(t *testing.T, b []byte, ids bool) {
+		half := streams.PackEntries
+		if ids {
+			half = streams.PackIDs
+		}
+		if _, err := first.Open(half, b); err != nil && !errors.Is(err, streams.ErrCorrupt) {
+			t.Error(err)
+		}
+	})
+}
