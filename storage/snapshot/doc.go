@@ -78,7 +78,7 @@
 //
 // # Use
 //
-// Imported by replication/raftstore and server; imports storage/vfs. It starts no goroutine. A
+// Imported by replication/raftstore and server; imports storage/steps and storage/vfs. It starts no goroutine. A
 // damaged file stays until two newer snapshots are usable (invariant 3), so it can be examined.
 // Files of a newer format are never removed.
 package snapshot

@@ -7,12 +7,17 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/millrace-io/millrace/storage/steps"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // keep is how many usable snapshots are kept. When the newest turns out to be damaged, the one
 // before it is used, with the log after that.
 const keep = 2
+
+// A snapshot that is slower than the log never ends, and a start has to run the whole log. So it hurries while it has less than
+// minLead times what the log wrote beside it. Writes of the log wait for each other then anyway.
+const minLead = 4
 
 // Store holds the snapshots of one group. All methods may be called from
 // several goroutines, also while a snapshot is being written.
@@ -59,10 +64,10 @@ func (s *Store) Create(meta Meta) (*Writer, error) {
 		s.release(n)
 		return nil, fmt.Errorf("create snapshot of group %d: %w", s.group, err)
 	}
-	w.out = output{f: f, alone: s.alone}
+	w.out = steps.Writer{File: f, Alone: s.alone}
 	if s.logged != nil {
 		before := s.logged()
-		w.out.logged = func() int64 { return int64(s.logged() - before) }
+		w.out.Hurry = func(written int64) bool { return uint64(written) < minLead*(s.logged()-before) }
 	}
 	return w, nil
 }
@@ -120,14 +125,14 @@ func (s *Store) publish(w *Writer) error {
 		w.temp = final
 		return err
 	}
-	if err := w.out.f.Close(); err != nil {
+	if err := w.out.File.Close(); err != nil {
 		w.temp = final
 		return err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.taken, w.name)
-	s.files[w.name] = &known{good: true, info: Info{ID: w.ID(), Meta: w.meta, Bytes: w.out.written}}
+	s.files[w.name] = &known{good: true, info: Info{ID: w.ID(), Meta: w.meta, Bytes: w.out.Size()}}
 	return nil
 }
 

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"path/filepath"
+
+	"github.com/millrace-io/millrace/storage/steps"
 )
 
 // Writer makes one snapshot, either from sections (Section) or from the raw bytes of another
@@ -15,7 +17,7 @@ type Writer struct {
 	name  name
 	meta  Meta
 	temp  string // path
-	out   output
+	out   steps.Writer
 
 	form     form
 	tag      uint32
@@ -41,12 +43,12 @@ func (w *Writer) Section(kind uint8, body []byte) error {
 	if err := w.become(fromSections); err != nil {
 		return err
 	}
-	head, h := appendSectionHeader(w.scratch[:0], w.tag, w.out.size(), kind, len(body))
-	w.out.write(head)
-	w.out.write(body)
+	head, h := appendSectionHeader(w.scratch[:0], w.tag, w.out.Size(), kind, len(body))
+	w.out.Put(head)
+	w.out.Put(body)
 	w.total = sum(sum(w.total, head[:16]), body)
 	w.sections++
-	return w.out.write(le.AppendUint32(w.scratch[:0], sum(bodySum(h), body)))
+	return w.out.Put(le.AppendUint32(w.scratch[:0], sum(bodySum(h), body)))
 }
 
 // Write appends bytes of the raw form. Commit checks them.
@@ -54,7 +56,7 @@ func (w *Writer) Write(b []byte) (int, error) {
 	if err := w.become(raw); err != nil {
 		return 0, err
 	}
-	if err := w.out.write(b); err != nil {
+	if err := w.out.Put(b); err != nil {
 		return 0, err
 	}
 	return len(b), nil
@@ -67,7 +69,7 @@ func (w *Writer) become(f form) error {
 	case w.closed:
 		return ErrClosed
 	case w.form == f:
-		return w.out.err
+		return w.out.Err()
 	case w.form != undecided:
 		return ErrMixed
 	}
@@ -77,7 +79,7 @@ func (w *Writer) become(f form) error {
 	}
 	head, tag := appendHeader(nil, w.store.group, w.meta)
 	w.tag, w.total = tag, tag
-	return w.out.write(head)
+	return w.out.Put(head)
 }
 
 // Commit makes the snapshot durable and visible, and then removes snapshots that have two newer
@@ -103,9 +105,9 @@ func (w *Writer) commit() error {
 		}
 	}
 	if w.form == fromSections {
-		w.out.write(appendTrailer(nil, w.tag, w.out.size(), w.total, w.sections))
+		w.out.Put(appendTrailer(nil, w.tag, w.out.Size(), w.total, w.sections))
 	}
-	if err := w.out.finish(); err != nil {
+	if err := w.out.Finish(); err != nil {
 		return err
 	}
 	if w.form == raw {
@@ -118,7 +120,7 @@ func (w *Writer) commit() error {
 
 // arrived checks the raw bytes, and that they belong to the announced snapshot.
 func (w *Writer) arrived() error {
-	got, err := verifyFile(w.out.f, w.temp, w.store.group)
+	got, err := verifyFile(w.out.File, w.temp, w.store.group)
 	if err != nil {
 		return err
 	}
@@ -138,7 +140,7 @@ func (w *Writer) Abort() error {
 	}
 	w.closed = true
 	w.store.release(w.name)
-	return errors.Join(w.out.f.Close(), w.store.fs.Remove(w.temp))
+	return errors.Join(w.out.File.Close(), w.store.fs.Remove(w.temp))
 }
 
 // checkMeta refuses values that do not fit into the header's fields.

@@ -1,0 +1,146 @@
+package packs
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+
+	"github.com/klauspost/compress/s2"
+)
+
+const (
+	magic    = "MILLPACK"
+	endMagic = "PACKDONE"
+	format   = 1
+
+	headerBytes  = int64(len(magic) + 4 + 4)
+	partBytes    = 1 + 4 // what a part has besides its bytes
+	headBytes    = keyBytes + 3*8
+	rowBytes     = headBytes + 2*8
+	trailerBytes = int64(partBytes + 2*8 + len(endMagic))
+	keyBytes     = 32
+)
+
+const (
+	codecPlain = iota
+	codecS2
+)
+
+var (
+	le         = binary.LittleEndian
+	castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+	// ErrNewer is wrapped by the error of Open for a file of a format that this program does not know.
+	ErrNewer = errors.New("a later version of Millrace has written it: use that version")
+)
+
+// DamageError says that a file has other bytes than were written, or can't be read.
+type DamageError struct {
+	Path   string
+	Offset int64
+	Reason string
+}
+
+func (e *DamageError) Error() string {
+	return fmt.Sprintf("%s is damaged at offset %d: %s", e.Path, e.Offset, e.Reason)
+}
+
+// Key names the bytes of a pack.
+type Key struct {
+	Index        uint64
+	Group, Count uint32
+	Hash         [16]byte // XXH3-128 of its entries
+}
+
+// Append appends the key as a head has it.
+func (k Key) Append(b []byte) []byte {
+	return append(le.AppendUint32(le.AppendUint32(le.AppendUint64(b, k.Index), k.Group), k.Count), k.Hash[:]...)
+}
+
+// CutKey reads what Append has written, and returns the rest. false: b is too short.
+func CutKey(b []byte) (k Key, rest []byte, ok bool) {
+	if len(b) < keyBytes {
+		return k, nil, false
+	}
+	return Key{le.Uint64(b), le.Uint32(b[8:]), le.Uint32(b[12:]), [16]byte(b[16:])}, b[keyBytes:], true
+}
+
+// extent is where a pack is in a file.
+type extent struct {
+	offset       int64 // of its head
+	ids, entries int64 // lengths of these parts
+	spare        int64 // offset of the second copy of its IDs; 0: not known
+}
+
+func (e extent) idsAt() int64     { return e.offset + partBytes + headBytes }
+func (e extent) entriesAt() int64 { return e.idsAt() + e.ids }
+func (e extent) end() int64       { return e.entriesAt() + e.entries }
+
+// bytes returns how much of its file the pack takes.
+func (e extent) bytes() int64 { return e.end() - e.offset + e.ids + rowBytes }
+
+// row is a pack in the table of a file.
+type row struct {
+	key  Key
+	size int64
+	extent
+}
+
+func (r *row) appendHead(b []byte) []byte {
+	return le.AppendUint64(le.AppendUint64(le.AppendUint64(r.key.Append(b), uint64(r.size)), uint64(r.ids)), uint64(r.entries))
+}
+
+func (r *row) appendTo(b []byte) []byte {
+	return le.AppendUint64(le.AppendUint64(r.appendHead(b), uint64(r.offset)), uint64(r.spare))
+}
+
+// parseHead reads a head. b must be long enough.
+func parseHead(b []byte) (r row) {
+	r.key, b, _ = CutKey(b)
+	r.size, r.ids, r.entries = int64(le.Uint64(b)), int64(le.Uint64(b[8:])), int64(le.Uint64(b[16:]))
+	return r
+}
+
+func headerOf(format uint32) []byte {
+	b := le.AppendUint32([]byte(magic), format)
+	return le.AppendUint32(b, crc32.Checksum(b, castagnoli))
+}
+
+// isNewer reports whether b is the sound header of a later format.
+func isNewer(b []byte) bool {
+	return bytes.HasPrefix(b, []byte(magic)) && le.Uint32(b[12:]) == crc32.Checksum(b[:12], castagnoli) && le.Uint32(b[8:]) > format
+}
+
+// checksum returns that of a part, which is given without it.
+func checksum(file uint64, offset int64, part []byte) uint32 {
+	var place [16]byte
+	le.PutUint64(place[:], file)
+	le.PutUint64(place[8:], uint64(offset))
+	return crc32.Update(crc32.Checksum(place[:], castagnoli), castagnoli, part)
+}
+
+// encode returns codec and bytes of a part, in buf if that has room. S2 has to gain an eighth to be worth its time at each read.
+func encode(buf, plain []byte, compress bool) []byte {
+	if most := s2.MaxEncodedLen(len(plain)); compress && most > 0 {
+		if cap(buf) < 1+most {
+			buf = make([]byte, 1+most)
+		}
+		if n := len(s2.Encode(buf[1:1+most], plain)); n <= len(plain)-len(plain)/8 {
+			return append(buf[:0], codecS2)[:1+n]
+		}
+	}
+	return append(append(buf[:0], codecPlain), plain...)
+}
+
+// decode is the opposite of encode. The result does not alias part.
+func decode(part []byte) ([]byte, error) {
+	switch part[0] {
+	case codecPlain:
+		return bytes.Clone(part[1:]), nil
+	case codecS2:
+		return s2.Decode(nil, part[1:])
+	}
+	return nil, fmt.Errorf("codec %d is unknown", part[0])
+}

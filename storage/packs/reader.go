@@ -1,0 +1,149 @@
+package packs
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/zeebo/xxh3"
+)
+
+// reader reads the parts of one file.
+type reader struct {
+	from   io.ReaderAt
+	path   string
+	number uint64
+	size   int64
+	buf    []byte
+}
+
+func (r *reader) damage(offset int64, reason string) error {
+	return &DamageError{r.path, offset, reason}
+}
+
+// bytes returns n bytes at an offset. They are valid until the next read.
+func (r *reader) bytes(offset, n int64) ([]byte, error) {
+	if offset < 0 || n < 0 || n > r.size || offset > r.size-n {
+		return nil, r.damage(max(offset, 0), fmt.Sprintf("the file ends before the %d bytes that belong there", n))
+	}
+	r.buf = slices.Grow(r.buf[:0], int(n))[:n]
+	if got, err := r.from.ReadAt(r.buf, offset); got < len(r.buf) {
+		return nil, r.damage(offset+int64(got), fmt.Sprintf("it can't be read: %v", err))
+	}
+	return r.buf, nil
+}
+
+// part returns codec and bytes of the part at an offset. They are valid until the next read.
+func (r *reader) part(offset, n int64) ([]byte, error) {
+	b, err := r.bytes(offset, n)
+	if err != nil {
+		return nil, err
+	}
+	if end := len(b) - 4; end < 1 || le.Uint32(b[end:]) != checksum(r.number, offset, b[:end]) {
+		return nil, r.damage(offset, "checksum does not match")
+	}
+	return b[:len(b)-4], nil
+}
+
+// plain returns the bytes that were put into a part.
+func (r *reader) plain(offset, n int64) ([]byte, error) {
+	b, err := r.part(offset, n)
+	if err != nil {
+		return nil, err
+	}
+	if b, err = decode(b); err != nil {
+		return nil, r.damage(offset, err.Error())
+	}
+	return b, nil
+}
+
+// table returns the rows of the file, and the offset at which they end.
+func (r *reader) table() (rows []row, end int64, err error) {
+	at := r.size - trailerBytes
+	trailer, err := r.part(at, trailerBytes-int64(len(endMagic)))
+	if err != nil {
+		return nil, 0, err
+	}
+	offset, n := int64(le.Uint64(trailer[1:])), int64(le.Uint64(trailer[9:]))
+	b, err := r.part(offset, n)
+	if err != nil {
+		return nil, 0, err
+	}
+	if len(b[1:])%rowBytes != 0 {
+		return nil, 0, r.damage(offset, "the table has no whole rows")
+	}
+	for b := range slices.Chunk(b[1:], rowBytes) {
+		row := parseHead(b)
+		row.offset, row.spare = int64(le.Uint64(b[headBytes:])), int64(le.Uint64(b[headBytes+8:]))
+		rows = append(rows, row)
+	}
+	return rows, offset + n, nil
+}
+
+// scan finds the rows by the heads of the records, as far as these are sound.
+func (r *reader) scan() (rows []row) {
+	for at := headerBytes; ; {
+		b, err := r.part(at, partBytes+headBytes)
+		if err != nil {
+			return rows
+		}
+		row := parseHead(b[1:])
+		if row.offset = at; row.ids < partBytes || row.entries < partBytes || max(row.ids, row.entries) > r.size {
+			return rows
+		}
+		rows, at = append(rows, row), row.end()
+	}
+}
+
+// verify checks every byte of the file. With hashes it also unpacks the entries, and compares them with their keys. It calls found
+// with each fault, and with the row of the pack that has lost its entries by it, else nil.
+func (r *reader) verify(hashes bool, found func(error, *row)) {
+	r.expect(0, headerOf(format), found)
+	r.expect(r.size-int64(len(endMagic)), []byte(endMagic), found)
+	rows, end, err := r.table()
+	if err != nil {
+		found(err, nil)
+		rows = r.scan()
+	} else {
+		r.expect(end, make([]byte, max(r.size-trailerBytes-end, 0)), found)
+	}
+	for i := range rows {
+		row := &rows[i]
+		for _, part := range [][2]int64{{row.offset, partBytes + headBytes}, {row.idsAt(), row.ids}} {
+			if _, err := r.part(part[0], part[1]); err != nil {
+				found(err, nil)
+			}
+		}
+		if err := r.verifyEntries(row, hashes); err != nil {
+			found(err, row)
+		}
+	}
+	for _, row := range rows {
+		if _, err := r.part(row.spare, row.ids); err != nil && row.spare != 0 {
+			found(err, nil)
+		}
+	}
+}
+
+func (r *reader) verifyEntries(row *row, hash bool) error {
+	if !hash {
+		_, err := r.part(row.entriesAt(), row.entries)
+		return err
+	}
+	b, err := r.plain(row.entriesAt(), row.entries)
+	if err == nil && xxh3.Hash128(b).Bytes() != row.key.Hash {
+		err = r.damage(row.entriesAt(), "the entries do not have the hash of their pack")
+	}
+	return err
+}
+
+func (r *reader) expect(offset int64, want []byte, found func(error, *row)) {
+	b, err := r.bytes(offset, int64(len(want)))
+	if err == nil && !bytes.Equal(b, want) {
+		err = r.damage(offset, "these bytes are not those of a file of packs")
+	}
+	if err != nil {
+		found(err, nil)
+	}
+}

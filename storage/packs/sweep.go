@@ -1,0 +1,211 @@
+package packs
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"os"
+	"runtime"
+	"slices"
+
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+// Sweep gives up the packs that are neither named nor young, and removes the files that have no other. It returns how many files
+// it has removed.
+func (s *Store) Sweep(named [][]*Record, young func(Key) bool) (removed int, err error) {
+	if s.readOnly {
+		return 0, ErrReadOnly
+	}
+	s.mu.Lock()
+	s.sweeps++
+	for _, list := range named {
+		for _, r := range list {
+			r.named = s.sweeps
+		}
+	}
+	for k, r := range s.records {
+		if r.named != s.sweeps && !young(k) {
+			at := r.at.Load()
+			at.file.live -= at.bytes()
+			s.size -= r.size
+			delete(s.records, k)
+		}
+	}
+	s.mu.Unlock()
+	return s.removeEmpty()
+}
+
+// removeEmpty removes the files in which no pack counts.
+func (s *Store) removeEmpty() (removed int, err error) {
+	s.changing.Lock()
+	defer s.changing.Unlock()
+	s.mu.Lock()
+	var empty []*file
+	for _, f := range s.files {
+		if f.live == 0 && f.fault == nil {
+			empty = append(empty, f)
+		}
+	}
+	s.mu.Unlock()
+	for _, f := range empty {
+		if err := s.remove(f); err != nil {
+			return removed, err
+		}
+		removed++
+	}
+	if removed > 0 {
+		err = s.fs.SyncDir(s.dir)
+	}
+	return removed, err
+}
+
+// removal is a file without a name that may still be read.
+type removal struct {
+	f       vfs.File
+	cleanup runtime.Cleanup
+}
+
+// remove removes the name of a file. Views and backups may still read it, so its blocks are freed when the garbage collector finds
+// that nothing refers to it.
+func (s *Store) remove(f *file) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	open, err := s.fs.OpenFile(f.path, os.O_RDWR, 0)
+	if err == nil {
+		if err = s.fs.Remove(f.path); err != nil {
+			return errors.Join(err, open.Close())
+		}
+	} else if !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.files, f.number)
+	if err == nil {
+		f.removed = open
+		s.removals[f.number] = removal{open, runtime.AddCleanup(f, s.free, f.number)}
+	}
+	return nil
+}
+
+func (s *Store) free(number uint64) {
+	s.mu.Lock()
+	r, ok := s.removals[number]
+	delete(s.removals, number)
+	s.mu.Unlock()
+	if ok {
+		_ = vfs.Drop(r.f) // the system frees the rest when the process ends
+	}
+}
+
+// Close closes the files that were removed. Their records can't be read any more.
+func (s *Store) Close() (err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, r := range s.removals {
+		r.cleanup.Stop()
+		err = errors.Join(err, r.f.Close())
+	}
+	clear(s.removals)
+	return err
+}
+
+// Compact copies the packs of files that are more than half dead into one new file, and removes the old ones. It passes over
+// files with packs that can't be read. It returns how many files it has removed; 0 says that there is nothing more to do.
+func (s *Store) Compact(pace Pace) (removed int, err error) {
+	var w *Writer
+	var copied []*Record
+	for _, records := range s.sparse() {
+		halves, err := encodedHalves(records)
+		if err != nil {
+			continue // whoever reads these packs reports that
+		}
+		if w == nil {
+			if w, err = s.Create(pace); err != nil {
+				return 0, err
+			}
+		}
+		for i, r := range records {
+			if err := w.add(r.key, r.size, halves[i][0], halves[i][1]); err != nil {
+				return 0, errors.Join(err, w.Abort())
+			}
+		}
+		if copied = append(copied, records...); w.Full() {
+			break
+		}
+	}
+	if w == nil {
+		return 0, nil
+	}
+	f, err := w.publish()
+	if err != nil {
+		return 0, errors.Join(err, w.Abort())
+	}
+	s.move(copied, f, w.rows)
+	return s.removeEmpty()
+}
+
+// sparse returns the records of each file that is more than half dead, in their order.
+func (s *Store) sparse() (files [][]*Record) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	of := map[*file][]*Record{}
+	for _, f := range s.files {
+		if f.fault == nil && f.live > 0 && f.live < (f.size-maxFrame)/2 {
+			of[f] = nil
+		}
+	}
+	if len(of) == 0 {
+		return nil
+	}
+	for _, r := range s.records {
+		f := r.at.Load().file
+		if records, sparse := of[f]; sparse {
+			of[f] = append(records, r)
+		}
+	}
+	for _, records := range of {
+		slices.SortFunc(records, func(a, b *Record) int { return cmp.Compare(a.at.Load().offset, b.at.Load().offset) })
+		files = append(files, records)
+	}
+	slices.SortFunc(files, func(a, b []*Record) int { return cmp.Compare(a[0].FileOf(), b[0].FileOf()) })
+	return files
+}
+
+// encodedHalves reads IDs and entries of the records of one file as they are stored.
+func encodedHalves(records []*Record) (halves [][2][]byte, err error) {
+	err = records[0].at.Load().file.read(func(from *reader) error {
+		for _, r := range records {
+			at := r.at.Load()
+			ids, err := from.part(at.idsAt(), at.ids)
+			if err != nil {
+				if ids, err = from.part(at.spare, at.ids); err != nil {
+					return err
+				}
+			}
+			ids = bytes.Clone(ids)
+			entries, err := from.part(at.entriesAt(), at.entries)
+			if err != nil {
+				return err
+			}
+			halves = append(halves, [2][]byte{ids, bytes.Clone(entries)})
+		}
+		return nil
+	})
+	return halves, err
+}
+
+// move has records count in the file to which they were copied, unless a sweep has given them up meanwhile.
+func (s *Store) move(records []*Record, to *file, rows []row) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.files[to.number] = to
+	for i, r := range records {
+		if s.records[r.key] == r {
+			old := r.at.Swap(&location{to, rows[i].extent})
+			old.file.live -= old.bytes()
+			to.live += rows[i].bytes()
+		}
+	}
+}

@@ -1,0 +1,141 @@
+package packs
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/millrace-io/millrace/storage/steps"
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+// maxFileBytes is the size from which a file is full.
+const maxFileBytes = 64 << 20
+
+// Pace says how a file is written.
+type Pace struct {
+	Alone bool        // no log is written beside it
+	Hurry func() bool // whether to write without pauses now; nil: never
+	Plain func() bool // whether to do without compression now; nil: never
+}
+
+// Writer writes one file. One goroutine may use it. After an error only Abort may be called.
+type Writer struct {
+	store        *Store
+	pace         Pace
+	number       uint64
+	path         string // its present name
+	out          steps.Writer
+	rows         []row
+	spares       [][]byte // codec and bytes of the IDs of each row
+	ids, entries []byte   // buffers
+}
+
+// Create begins a file.
+func (s *Store) Create(pace Pace) (*Writer, error) {
+	if err := s.Prepare(); err != nil {
+		return nil, fmt.Errorf("create a file of packs: %w", err)
+	}
+	s.mu.Lock()
+	s.last++
+	w := &Writer{store: s, pace: pace, number: s.last, path: s.path(s.last, tempSuffix)}
+	s.mu.Unlock()
+	f, err := s.fs.OpenFile(w.path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return nil, fmt.Errorf("create a file of packs: %w", err)
+	}
+	w.out = steps.Writer{File: f, Alone: pace.Alone, Hurry: func(int64) bool { return pace.Hurry != nil && pace.Hurry() }}
+	_ = w.out.Put(headerOf(format)) // an error stays, and Add returns it
+	return w, nil
+}
+
+// Add adds a pack. size is any measure of it: Stats sums these up.
+func (w *Writer) Add(k Key, size int64, ids, entries []byte) error {
+	compress := w.pace.Plain == nil || !w.pace.Plain()
+	w.ids, w.entries = encode(w.ids, ids, true), encode(w.entries, entries, compress)
+	return w.add(k, size, w.ids, w.entries)
+}
+
+// add adds a pack whose halves are encoded.
+func (w *Writer) add(k Key, size int64, ids, entries []byte) error {
+	r := row{k, size, extent{offset: w.out.Size(), ids: int64(len(ids) + 4), entries: int64(len(entries) + 4)}}
+	w.rows, w.spares = append(w.rows, r), append(w.spares, bytes.Clone(ids))
+	w.part(r.appendHead([]byte{codecPlain}))
+	w.part(ids)
+	w.part(entries)
+	return w.err()
+}
+
+// part writes a part, which is given without its checksum.
+func (w *Writer) part(b []byte) {
+	sum := checksum(w.number, w.out.Size(), b)
+	_ = w.out.Put(b) // an error stays
+	_ = w.out.Put(le.AppendUint32(nil, sum))
+}
+
+func (w *Writer) err() error {
+	if err := w.out.Err(); err != nil {
+		return fmt.Errorf("write packs: %w", err)
+	}
+	return nil
+}
+
+// Full reports whether the file should end.
+func (w *Writer) Full() bool { return w.out.Size() >= maxFileBytes }
+
+// Commit ends the file, and returns the records of its packs in the order in which they were added.
+func (w *Writer) Commit() ([]*Record, error) {
+	f, err := w.publish()
+	if err != nil {
+		return nil, err
+	}
+	return w.store.add(f, w.rows), nil
+}
+
+// publish makes the file whole and durable under its final name (invariants 1 and 2).
+func (w *Writer) publish() (*file, error) {
+	if w.end(); w.out.Finish() != nil {
+		return nil, w.err()
+	}
+	s := w.store
+	f := &file{fs: s.fs, path: s.path(w.number, fileSuffix), number: w.number, size: w.out.Size()}
+	// It will be the only copy. The writes have passed the page cache, so this reads what the disk has.
+	var fault error
+	back := reader{from: vfs.Once(w.out.File), path: w.path, number: f.number, size: f.size}
+	if back.verify(false, func(err error, _ *row) { fault = err }); fault != nil {
+		return nil, fmt.Errorf("the disk does not return what was written: %w", fault)
+	}
+	if err := s.fs.Rename(w.path, f.path); err != nil {
+		return nil, err
+	}
+	w.path = f.path // if what follows fails Abort removes it: nothing has used it yet
+	return f, errors.Join(s.fs.SyncDir(s.dir), w.close())
+}
+
+// end writes what follows the records.
+func (w *Writer) end() {
+	table := []byte{codecPlain}
+	for i := range w.rows {
+		w.rows[i].spare = w.out.Size()
+		w.part(w.spares[i])
+		table = w.rows[i].appendTo(table)
+	}
+	at := w.out.Size()
+	w.part(table)
+	trailer := le.AppendUint64(le.AppendUint64([]byte{codecPlain}, uint64(at)), uint64(w.out.Size()-at))
+	_ = w.out.Put(make([]byte, -(w.out.Size()+trailerBytes)&(vfs.DirectAlign-1))) // an error stays
+	w.part(trailer)
+	_ = w.out.Put([]byte(endMagic))
+}
+
+func (w *Writer) close() error {
+	f := w.out.File
+	if w.out.File = nil; f == nil {
+		return nil
+	}
+	return f.Close()
+}
+
+// Abort removes the file. It must not be called after a Commit that has succeeded.
+func (w *Writer) Abort() error { return errors.Join(w.close(), w.store.fs.Remove(w.path)) }
