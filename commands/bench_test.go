@@ -21,6 +21,9 @@ type applier struct {
 	index   uint64
 	now     int64
 	out     []byte
+	unheard bool                 // no client gets the replies
+	packer  *commandstest.Packer // has the packs; nil: there are none
+	stirs   bool                 // the packer packs at random after each command
 }
 
 func newApplier() *applier { return applierAt(commands.NewestLevel()) }
@@ -49,8 +52,11 @@ func (a *applier) request(args ...string) commands.Request {
 func (a *applier) apply(r commands.Request) []byte {
 	a.index++
 	a.machine.Begin(a.index, a.now)
+	r.Unheard = r.Unheard || a.unheard
 	a.out, _ = a.machine.Apply(r, 0, a.out[:0])
-	a.machine.Ready()
+	if a.machine.Ready(); a.stirs {
+		a.packer.Stir(a.machine)
+	}
 	return a.out
 }
 

@@ -86,6 +86,7 @@ type Call struct {
 	// that were free, a short script could run for weeks, and again at each start. It must depend only on the arguments and the
 	// data: all replicas have to end the script at the same step.
 	effort int
+	packs  packUse
 
 	alone        bool           // see Machine.Alone
 	view         *keyspace.View // of a script that runs on one
@@ -154,7 +155,7 @@ func (c *Call) Stream(name []byte) (*keyspace.StreamValue, error) {
 	if err != nil || k == nil {
 		return nil, err
 	}
-	return k.Stream()
+	return c.watched(k).Stream()
 }
 
 // StreamForWrite looks up a stream that the command will change, and its key. Both are nil
@@ -165,5 +166,8 @@ func (c *Call) StreamForWrite(name []byte) (*keyspace.Key, *keyspace.StreamValue
 		return nil, nil, nil
 	}
 	s, err := k.StreamForWrite()
+	if err == nil {
+		c.watch(s)
+	}
 	return k, s, err
 }

@@ -17,7 +17,7 @@ func (c *Call) streamToChange(name []byte) (*keyspace.Key, *keyspace.StreamValue
 	if err != nil || k == nil {
 		return nil, nil, err
 	}
-	s, err := k.Stream()
+	s, err := c.watched(k).Stream()
 	return k, s, err
 }
 
@@ -57,7 +57,7 @@ func (c *Call) quietStream(name []byte) (s *keyspace.StreamValue, known bool) {
 	if k == nil {
 		return nil, true
 	}
-	s, err := k.Stream()
+	s, err := c.watched(k).Stream()
 	if err != nil {
 		return nil, true
 	}

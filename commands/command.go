@@ -225,6 +225,9 @@ type Command struct {
 	// Quiet reports whether a Log command would change nothing, so that it can run as a
 	// read. It is called while every log entry is applied; nil: the command is always logged.
 	Quiet func(c *Call) bool
+	// Touches looks at the entries that a Log command will need of packs, so that they are loaded before it is logged; nil: it
+	// needs none, or they can't be foreseen. The arguments have passed Check.
+	Touches func(t *Touch, args [][]byte)
 	// Scripts says that the command runs a script. The request has to say what the node and the client's user allow the script; see
 	// ScriptNote.
 	Scripts bool

@@ -255,6 +255,7 @@ func (p *groupsPair) restore(t *rapid.T) {
 		t.Fatal("the snapshot is of another state")
 	}
 	p.a.machine = machine
+	p.a.shelve()
 }
 
 // sectionList is a snapshot in memory.
@@ -306,7 +307,7 @@ var notModelled = regexp.MustCompile(`"(entries-read|lag|seen-time|active-time)"
 // entries agree with the model.
 func TestGroupsAgreeWithModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		a := newApplier()
+		a := maybePacking(t)
 		p := &groupsPair{a: a, m: &streamModel{now: a.now, groups: map[string]*groupModel{}}}
 		p.addMore(t)
 		p.create(t)

@@ -155,6 +155,7 @@ func (a *applier) restart(t *testing.T) {
 	if err := a.machine.Restore(&s); err != nil {
 		t.Fatal(err)
 	}
+	a.shelve()
 }
 
 // msOf returns the milliseconds of an ID that was replied.

@@ -27,12 +27,20 @@ var dump = Command{
 		case k == nil:
 			c.Out = wire.AppendNull(c.Out, c.Proto)
 			return nil
-		case c.tooLong(int(k.Memory())):
+		case TooLargeToDump(k):
+			return errPackedDump
+		case c.tooLong(int(k.Memory())), streamOf(k) != nil && c.tooLong(int(streamOf(k).Packed().Bytes)):
 			return ErrLong
 		}
-		c.Out = wire.AppendBulk(c.Out, dumpOf(k))
+		c.Out = wire.AppendBulk(c.Out, dumpOf(c.watched(k)))
 		return nil
 	},
+}
+
+// TooLargeToDump reports whether a key is a stream with packs whose DUMP might not fit into the memory.
+func TooLargeToDump(k *keyspace.Key) bool {
+	s := streamOf(k)
+	return s != nil && s.HasPacks() && s.EntryBytes() > maxPackedDump
 }
 
 // dumpOf returns the value of a key as DUMP gives it: in Redis' format, except for streams.

@@ -31,10 +31,12 @@ type Machine struct {
 	effects Effects
 	time    int64
 	index   uint64
-	led     int64  // see LedSince
-	warned  int64  // when warnOfKept last wrote a line
-	unheard bool   // the internal command runs on another replica, or again in a replay: it writes nothing to the node's log
-	level   uint32 // of the log entries
+	led     int64             // see LedSince
+	warned  int64             // when warnOfKept last wrote a line
+	unheard bool              // the internal command runs on another replica, or again in a replay: it writes nothing to the node's log
+	level   uint32            // of the log entries
+	group   uint32            // see InGroup
+	waits   func(load func()) // see OnWait
 	seen    seenTimes
 	counts  counters
 	draws   atomic.Uint64 // number of random keys that reads have drawn
@@ -115,9 +117,7 @@ func (m *Machine) AtLevel(level uint32) { m.level = level }
 func (m *Machine) Apply(r Request, ordinal uint32, out []byte) ([]byte, *blocking.Wait) {
 	m.state.Begin(m.index, ordinal)
 	m.state.Grow(r.DBIndex + 1) // the entry may have been logged with more databases
-	c := &m.call
-	m.prepare(c, r, m.time, out)
-	c.Applying, c.effects = true, &m.effects
+	c := m.applying(r, out)
 	m.effects.Told = nil // a command that panicked may have left some
 	reply, wait := c.run()
 	m.state.End(m.time + retainEvery)
@@ -129,6 +129,15 @@ func (m *Machine) Apply(r Request, ordinal uint32, out []byte) ([]byte, *blockin
 	return reply, wait
 }
 
+// applying returns the call for a logged command.
+func (m *Machine) applying(r Request, out []byte) *Call {
+	c := &m.call
+	m.prepare(c, r, m.time, out)
+	c.Applying, c.effects = true, &m.effects
+	c.packs.mayWait, c.packs.tolerant = true, true
+	return c
+}
+
 func (m *Machine) prepare(c *Call, r Request, now int64, out []byte) {
 	scratch, script := c.scratch, c.script
 	clear(scratch[:cap(scratch)])
@@ -138,6 +147,7 @@ func (m *Machine) prepare(c *Call, r Request, now int64, out []byte) {
 	c.State, c.DB, c.alone = m.state, m.state.DB(r.DBIndex), m.alone
 	c.Out, c.replyStart, c.unbounded = out, len(out), r.InExec
 	c.scratch, c.script, c.seen, c.draws, c.scripts = scratch[:0], script, &m.seen, &m.draws, &m.scripts
+	c.packs.waits = m.waits
 	settings := m.state.Settings()
 	c.Limits = streams.Limits{MaxBytes: settings.StreamNodeMaxBytes, MaxEntries: settings.StreamNodeMaxEntries}
 }
@@ -146,6 +156,9 @@ func (m *Machine) prepare(c *Call, r Request, now int64, out []byte) {
 func (c *Call) run() ([]byte, *blocking.Wait) {
 	if err := c.Command.Run(c); err != nil {
 		return AppendError(c.Out[:c.replyStart], err), nil
+	}
+	if c.packs.lost != nil {
+		return AppendError(c.Out[:c.replyStart], WithCode(c.packs.lost)), nil
 	}
 	return c.Out, c.Wait
 }
@@ -185,7 +198,7 @@ func (m *Machine) Settings() Settings { return m.state.Settings() }
 type Settings = keyspace.Settings
 
 // Read runs a command that changes nothing: a read, or one that is Quiet. It returns
-// ErrExpired when an expiry must be logged first, and ErrLong when the command must run on a
+// ErrExpired when the command, or an expiry, must be logged first, and ErrLong when the command must run on a
 // view. skipsExpired is for a read that has its place within a log entry and runs at the time
 // of that entry: a key past its deadline counts as missing.
 func (m *Machine) Read(r Request, now int64, skipsExpired bool, out []byte) ([]byte, *blocking.Wait, error) {
@@ -193,6 +206,7 @@ func (m *Machine) Read(r Request, now int64, skipsExpired bool, out []byte) ([]b
 	defer m.readers.Put(c)
 	m.prepare(c, r, now, out)
 	c.skipsExpired = skipsExpired
+	c.packs.mayWait = r.InExec || skipsExpired && changesAnyway(r.Command) // these can't be run again in another way
 	reply, wait, err := m.guarded(c)
 	if err == nil {
 		m.counts.add(c)
@@ -201,15 +215,29 @@ func (m *Machine) Read(r Request, now int64, skipsExpired bool, out []byte) ([]b
 	return reply, wait, err
 }
 
+// changesAnyway reports whether a command that can't run as a read has to be logged, as it can't run on a view.
+func changesAnyway(c *Command) bool { return c.Class == Log && !c.Scripts }
+
 // guarded runs a read. A panic ends only this read.
 func (m *Machine) guarded(c *Call) (reply []byte, wait *blocking.Wait, err error) {
 	defer func() {
-		if v := recover(); v != nil {
-			m.logger.Error("panic in a read", "command", c.Command.FullName(), "panic", v, "stack", string(debug.Stack()))
-			reply, wait, err = AppendError(c.Out[:c.replyStart], ErrInternal), nil, nil
-			if c.parts.sent {
-				reply = nil // the client would take an error for a part of the reply
+		cause := ErrInternal
+		switch v := recover().(type) {
+		case nil:
+			return
+		case wouldWait:
+			if reply, wait, err = c.Out[:c.replyStart], nil, ErrLong; changesAnyway(c.Command) {
+				err = ErrExpired
 			}
+			return
+		case *streams.PackError:
+			cause = WithCode(v)
+		default:
+			m.logger.Error("panic in a read", "command", c.Command.FullName(), "panic", v, "stack", string(debug.Stack()))
+		}
+		reply, wait, err = AppendError(c.Out[:c.replyStart], cause), nil, nil
+		if c.parts.sent {
+			reply = nil // the client would take an error for a part of the reply
 		}
 	}()
 	if err := c.Command.Run(c); err != nil {
@@ -221,7 +249,7 @@ func (m *Machine) guarded(c *Call) (reply []byte, wait *blocking.Wait, err error
 	return c.Out, c.Wait, nil
 }
 
-// Quiet reports whether a Log command would change nothing if it ran now.
+// Quiet reports whether a Log command would change nothing if it ran now. It is false if only the disk could tell.
 func (m *Machine) Quiet(r Request, now int64) bool {
 	if r.Command == nil || r.Command.Quiet == nil {
 		return false
@@ -229,6 +257,9 @@ func (m *Machine) Quiet(r Request, now int64) bool {
 	c := m.readers.Get().(*Call)
 	defer m.readers.Put(c)
 	m.prepare(c, r, now, nil)
+	if m.state.StreamSums().Packs > 0 {
+		defer giveUpWaiting(new(bool))
+	}
 	return r.Command.Quiet(c)
 }
 

@@ -16,6 +16,8 @@ func internals() []internal {
 	return []internal{
 		{name: InternalExpire, run: always(func(m *Machine, _ [][]byte) { m.state.ExpireDue(m.time, maxExpired, m.expired) })},
 		{name: "forget", run: always(func(m *Machine, args [][]byte) { applyForget(m.state, args, m.time) })},
+		{name: internalPack, run: applyPack, level: LevelPacks},
+		{name: internalUnpack, run: applyUnpack, level: LevelPacks},
 		{name: "seen", run: always(func(m *Machine, args [][]byte) { applySeen(m.state, args, m.time) })},
 		{name: "setting", run: always(func(m *Machine, args [][]byte) { applySettings(m.state, args) }), unknown: unknownSetting},
 		{name: "tend", run: always(applyTend), level: 2},

@@ -30,9 +30,7 @@ func applyTend(m *Machine, args [][]byte) {
 		if err != nil || m.state.DB(i) == nil {
 			continue
 		}
-		c := &m.call
-		m.prepare(c, Request{DBIndex: i}, m.time, nil)
-		c.Applying, c.effects = true, &m.effects
+		c := m.applying(Request{DBIndex: i}, nil)
 		tendStreams(c, args[1], t)
 		m.counts.add(c)
 		for _, group := range t.gone {

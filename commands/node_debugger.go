@@ -15,6 +15,8 @@ type Debugger interface {
 	// Reload builds the state again from the newest snapshot and the log after it, and returns at the end. With save it takes a
 	// snapshot first.
 	Reload(save bool) error
+	// PackAll packs all sealed chunks, and returns when the packs are on disk.
+	PackAll() error
 	// SetActiveExpire sets whether keys past their deadline are deleted even if no command
 	// looks them up.
 	SetActiveExpire(bool)

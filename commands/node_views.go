@@ -15,7 +15,12 @@ import (
 // equal hashes, however they came to be. A missing value has 40 zeros.
 type valueDigest [sha1.Size]byte
 
-func valueDigestOf(k *keyspace.Key) valueDigest { return sha1.Sum(k.AppendDump(nil)) }
+func valueDigestOf(k *keyspace.Key) (d valueDigest) {
+	h := sha1.New()
+	k.WriteLive(h)
+	h.Sum(d[:0])
+	return d
+}
 
 func (d valueDigest) String() string { return hex.EncodeToString(d[:]) }
 
@@ -24,12 +29,13 @@ type Views []*View
 
 // Digest returns a hash of all keys with their values and deadlines. It depends neither on
 // their order nor on their partitions.
-func (vs Views) Digest() string {
+func (vs Views) Digest() (digest string, err error) {
+	defer streams.Catch(&err)
 	var sum valueDigest
 	for _, v := range vs {
 		v.addDigest(&sum)
 	}
-	return sum.String()
+	return sum.String(), nil
 }
 
 func (v *View) addDigest(sum *valueDigest) {
@@ -78,12 +84,13 @@ func (vs Views) StreamFigure(db int, name []byte, o StreamOptions) (f figures.St
 }
 
 // DigestValue returns a hash of the value at a key.
-func (vs Views) DigestValue(db int, name []byte) string {
+func (vs Views) DigestValue(db int, name []byte) (digest string, err error) {
+	defer streams.Catch(&err)
 	var d valueDigest
 	if k := vs.key(db, name); k != nil {
 		d = valueDigestOf(k)
 	}
-	return d.String()
+	return d.String(), nil
 }
 
 // Object is how a value is kept, for DEBUG OBJECT.
@@ -93,13 +100,24 @@ type Object struct {
 	Size       int // of the value in DUMP
 }
 
-// Object returns how the value at a key is kept; false: there is none.
-func (vs Views) Object(db int, name []byte) (o Object, found bool) {
+// Object returns how the value at a key is kept, or ErrNoSuchKey.
+func (vs Views) Object(db int, name []byte) (o Object, err error) {
+	defer streams.Catch(&err)
 	k := vs.key(db, name)
 	if k == nil {
-		return o, false
+		return o, ErrNoSuchKey
 	}
-	return Object{references(k), encodingOf(k), len(k.AppendDump(nil))}, true
+	var size byteCount
+	k.WriteDump(&size)
+	return Object{references(k), encodingOf(k), int(size)}, nil
+}
+
+// byteCount is a writer that only counts.
+type byteCount int
+
+func (n *byteCount) Write(b []byte) (int, error) {
+	*n += byteCount(len(b))
+	return len(b), nil
 }
 
 // Count returns how many keys a database has, and how many of them have a deadline; found: there is such a database.
@@ -113,7 +131,8 @@ func (vs Views) Count(db int) (keys, expires int, found bool) {
 }
 
 // CountEntries returns how many entries the stream at a key has from start to end, 0 if there is no such key.
-func (vs Views) CountEntries(db int, name []byte, start, end streams.ID) (uint64, error) {
+func (vs Views) CountEntries(db int, name []byte, start, end streams.ID) (n uint64, err error) {
+	defer streams.Catch(&err)
 	k := vs.key(db, name)
 	if k == nil {
 		return 0, nil

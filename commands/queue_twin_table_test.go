@@ -42,6 +42,7 @@ func (m *queueMachine) restore(t *rapid.T) {
 		t.Fatal("the snapshot is of another state")
 	}
 	m.machine = machine
+	m.shelve()
 }
 
 func (m *queueMachine) do(args ...string) string {

@@ -131,6 +131,6 @@ func TestQueueTwinKeepsPromises(t *testing.T) {
 // The machine answers as the twin does, whatever the commands are.
 func TestQueuesAgreeWithTwin(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		(&queueWalk{machine: &queueMachine{applier: newApplier()}}).run(t)
+		(&queueWalk{machine: &queueMachine{applier: maybePacking(t)}}).run(t)
 	})
 }

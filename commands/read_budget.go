@@ -45,5 +45,5 @@ func (b *readBudget) entry(c *Call) bool {
 }
 
 func (b *readBudget) room(c *Call, more int) bool {
-	return b.count != 0 && (b.size == unlimited || !b.given || int64(len(c.Out)+c.leftOut-b.start+more) < b.size)
+	return b.count != 0 && !c.packsFull() && (b.size == unlimited || !b.given || int64(len(c.Out)+c.leftOut-b.start+more) < b.size)
 }

@@ -167,6 +167,7 @@ func (r *scriptRun) apply(cmd *Command, args [][]byte) (reply []byte, ends error
 		Now:     c.Now, LedSince: c.LedSince, Level: c.Level, Limits: c.Limits, State: c.State, DB: r.database(r.db),
 		Out: r.reply[:0], Applying: c.Applying, skipsExpired: c.skipsExpired, unbounded: true, // the script's steps bound its reads
 		effects: c.effects, interest: c.interest, draws: c.draws, drawn: r.drawn, scripts: c.scripts, alone: c.alone,
+		packs: packUse{mayWait: c.packs.mayWait, waits: c.packs.waits},
 	}
 	if !c.Applying {
 		n.seen = c.seen
@@ -182,7 +183,7 @@ func (r *scriptRun) apply(cmd *Command, args [][]byte) (reply []byte, ends error
 	case err != nil:
 		return r.refusal(err), nil
 	}
-	return n.Out, r.run.Spend(n.effort)
+	return n.Out, r.run.Spend(n.effort + n.packs.steps)
 }
 
 // refusal returns the reply for an error. A logged script may keep the text, which named neither limits nor values up to level 2.

@@ -65,7 +65,7 @@ func (o *StreamOptions) valueOf(s *keyspace.StreamValue, added uint64) (value ui
 	s.EachGroup(func(_ string, g *groups.Group) bool {
 		switch o.By {
 		case ByLag:
-			value = max(value, s.CountAfter(g.LastID()))
+			value = max(value, countAfter(s, g.LastID()))
 		case ByPending:
 			value = max(value, uint64(g.Len()))
 		case ByBehind:
@@ -204,5 +204,5 @@ func addedLately(s *keyspace.StreamValue, now int64) uint64 {
 	case since.Less(s.FirstID()):
 		return s.Len()
 	}
-	return s.CountAfter(since)
+	return countAfter(s, since)
 }

@@ -53,7 +53,8 @@ type streamReporter struct {
 
 func (r *streamReporter) stream(c chosenStream) figures.Stream {
 	s, _ := c.key.Stream()
-	f := figures.Stream{Database: c.db, Name: c.key.Name(), Length: s.Len(), Added: c.added, AddedEver: s.EntriesAdded(), Bytes: s.EntryBytes(), First: s.FirstID().Ms, Groups: s.NumGroups(),
+	f := figures.Stream{Database: c.db, Name: c.key.Name(), Length: s.Len(), Added: c.added, AddedEver: s.EntriesAdded(), Bytes: s.EntryBytes(), OnDisk: s.Packed().Entries, BytesOnDisk: s.Packed().Bytes, LastOnDisk: s.LastPacked().Ms,
+		First: s.FirstID().Ms, Groups: s.NumGroups(),
 		Scheduled: s.Scheduled().Len(), Settings: retentionArgs(s.Retention())}
 	if last, ok := s.LastEntryID(); ok {
 		f.Last = last.Ms
@@ -81,7 +82,7 @@ func (r *streamReporter) addGroups(f *figures.Stream, c chosenStream, s *keyspac
 
 func (r *streamReporter) group(c chosenStream, s *keyspace.StreamValue, name string, g *groups.Group) figures.Group {
 	f := figures.Group{
-		Name: name, Pending: g.Len(), LastDelivered: g.LastID().Ms, EntriesRead: g.EntriesRead(), Lag: int64(s.CountAfter(g.LastID())), Consumers: g.Consumers(),
+		Name: name, Pending: g.Len(), LastDelivered: g.LastID().Ms, EntriesRead: g.EntriesRead(), Lag: int64(countAfter(s, g.LastID())), Consumers: g.Consumers(),
 		Behind: behind(s.Stream, g, r.Now), Stuck: stuck(g, r.Now), Repeated: repeated(g), Unfinished: unfinished(g, r.Now), Done: done(g),
 		Queue: figures.Queue{Settings: policyArgs(g.Policy()), InFlight: g.InFlight(), Held: g.HeldAt(r.Now), Waiting: g.Waiting()},
 	}
@@ -135,12 +136,27 @@ func behind(s *streams.Stream, g *groups.Group, now int64) time.Duration {
 		return 0
 	}
 	if !g.LastID().Less(next) {
-		from, _ := g.LastID().Next()
-		c := s.Range(from, streams.MaxID)
-		c.Next()
-		next = c.ID()
+		next = idAfter(s, g.LastID())
 	}
 	return entryAge(next, now)
+}
+
+// idAfter returns the ID of the entry that follows id. If its pack can't be read that is id itself: figures are for all
+// streams at once, and the node reports the damage by itself.
+func idAfter(s *streams.Stream, id streams.ID) (next streams.ID) {
+	next = id
+	defer streams.Catch(new(error))
+	from, _ := id.Next()
+	c := s.RangeIDs(from, streams.MaxID)
+	c.Next()
+	return c.ID()
+}
+
+// countAfter returns how many entries are above id. If its pack can't be read it counts all entries; see idAfter.
+func countAfter(s *keyspace.StreamValue, id streams.ID) (n uint64) {
+	n = s.Len()
+	defer streams.Catch(new(error))
+	return s.CountAfter(id)
 }
 
 // unfinished returns the age of the oldest pending entry, 0 if there is none.

@@ -19,9 +19,10 @@ func appendID(b []byte, id streams.ID) []byte {
 // appendEntry appends the current entry of the cursor: its ID and its fields. The fields
 // are a flat array in both protocols. If no client gets the reply, the entry is only measured, and only if its size counts.
 func (c *Call) appendEntry(cur *streams.Cursor) {
+	c.packs.taken += cur.PackedSize()
 	if c.Unheard {
 		if c.measures {
-			c.leftOut += entrySize(c, cur)
+			c.leftOut += entrySize(cur)
 		}
 		return
 	}
@@ -39,15 +40,9 @@ func (c *Call) appendEntry(cur *streams.Cursor) {
 }
 
 // entrySize returns how many bytes appendEntry would append.
-func entrySize(c *Call, cur *streams.Cursor) int {
+func entrySize(cur *streams.Cursor) int {
 	var text [41]byte
-	n := arraySize(2) + bulkSize(len(cur.ID().AppendText(text[:0])))
-	c.scratch = cur.AppendFields(c.scratch[:0])
-	n += arraySize(int64(len(c.scratch)))
-	for _, v := range c.scratch {
-		n += bulkSize(len(v))
-	}
-	return n
+	return arraySize(2) + bulkSize(len(cur.ID().AppendText(text[:0]))) + cur.FramedSize()
 }
 
 func arraySize(elements int64) int { return len("*\r\n") + digits(elements) }
@@ -64,7 +59,7 @@ func digits(n int64) int {
 }
 
 // appendEntries appends an array of the entries that the cursor returns, at most limit of
-// them. budget limits them further unless it is nil. The only error is ErrLong.
+// them. budget limits them further unless it is nil. Without a budget a reply that takes too much from packs is an error.
 func appendEntries(c *Call, cur *streams.Cursor, limit int64, budget *readBudget) error {
 	if c.holdsUp() && budget.none() && cur.Exceeds(maxReply, limit) {
 		return ErrLong // at once, as building the reply in vain takes up to 15 ms, for new memory
@@ -74,6 +69,9 @@ func appendEntries(c *Call, cur *streams.Cursor, limit int64, budget *readBudget
 	for n != limit && cur.Next() && (budget == nil || budget.entry(c)) {
 		if c.TooLong() {
 			return ErrLong
+		}
+		if c.packsFull() {
+			return errFromPacks
 		}
 		c.appendEntry(cur)
 		n++

@@ -29,3 +29,7 @@ func TestClusterTranscripts(t *testing.T) {
 }
 
 func TestTranscripts(t *testing.T) { commandstest.PlayAll(t, "testdata", commandstest.NewCore()) }
+
+func TestTranscriptsWithPacks(t *testing.T) {
+	commandstest.PlayAll(t, "testdata", commandstest.NewPackingCore(newSeed(t)))
+}

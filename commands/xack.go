@@ -17,10 +17,11 @@ var xack = Command{
 	Complexity: "O(1) for each message ID processed.",
 	Arguments:  []Argument{KeyArgument, groupArgument, {Name: "id", Type: "string", Multiple: true}},
 	Arity:      -4, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
-	Keys:  OneKey(1, "RW", "update"),
-	Class: Log,
-	Run:   runXAck,
-	Quiet: quietXAck,
+	Keys:    OneKey(1, "RW", "update"),
+	Class:   Log,
+	Touches: touchesAcked,
+	Run:     runXAck,
+	Quiet:   quietXAck,
 }
 
 func runXAck(c *Call) error {

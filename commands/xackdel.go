@@ -18,10 +18,11 @@ var xackdel = Command{
 	// otherwise.
 	Arguments: []Argument{KeyArgument, groupArgument, refPolicyArgument, idsArgument},
 	Arity:     -6, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
-	Keys:  OneKey(1, "RW", "update", "delete"),
-	Class: Log,
-	Run:   runXAckDel,
-	Quiet: quietXAckDel,
+	Keys:    OneKey(1, "RW", "update", "delete"),
+	Class:   Log,
+	Touches: touchesNamed(streams.PackIDs),
+	Run:     runXAckDel,
+	Quiet:   quietXAckDel,
 }
 
 func runXAckDel(c *Call) error {

@@ -28,9 +28,10 @@ var xautoclaim = parsed(Command{
 		{Name: "justid", Type: "pure-token", Token: "JUSTID", Optional: true},
 	},
 	Arity: -6, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
-	Tips:  []string{"nondeterministic_output"},
-	Keys:  []KeySpec{{Flags: []string{"RW", "delete"}, Begin: 1, Step: 1, Returns: claimsContents}},
-	Class: Log,
+	Tips:    []string{"nondeterministic_output"},
+	Keys:    []KeySpec{{Flags: []string{"RW", "delete"}, Begin: 1, Step: 1, Returns: claimsContents}},
+	Class:   Log,
+	Touches: touchesXAutoClaim,
 	// With more than 1024 pending entries the call skips all that have not been idle for long enough, however many they
 	// are. In Redis the cursor names the first entry that the call has not looked at.
 	Differences: differsInClaims,

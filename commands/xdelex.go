@@ -20,10 +20,11 @@ var xdelex = Command{
 	// manual says otherwise.
 	Arguments: []Argument{KeyArgument, refPolicyArgument, idsArgument},
 	Arity:     -5, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
-	Keys:  OneKey(1, "RW", "delete"),
-	Class: Log,
-	Run:   runXDelEx,
-	Quiet: quietXDelEx,
+	Keys:    OneKey(1, "RW", "delete"),
+	Class:   Log,
+	Touches: touchesNamed(streams.PackIDs),
+	Run:     runXDelEx,
+	Quiet:   quietXDelEx,
 }
 
 // The results of XDELEX and XACKDEL for an ID.

@@ -20,8 +20,9 @@ var xidmprecord = parsed(Command{
 		KeyArgument, {Name: "pid", Type: "string"}, {Name: "iid", Type: "string"}, {Name: "stream-id", Type: "string"},
 	},
 	Arity: 5, Flags: Write | DenyOOM | Fast, Categories: CatWrite | CatStream | CatFast,
-	Keys:  OneKey(1, "RW", "update"),
-	Class: Log,
+	Keys:    OneKey(1, "RW", "update"),
+	Class:   Log,
+	Touches: touchesNamed(streams.PackIDs),
 }, parseRecord, runXIDMPRecord, quietXIDMPRecord)
 
 // idmpRecord are XIDMPRECORD's arguments.

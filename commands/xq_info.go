@@ -86,7 +86,7 @@ func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.G
 	lag, lagMs, oldestMs := s.PartAfter(g.LastID()), int64(0), int64(0)
 	if lag.Entries > 0 {
 		from, _ := g.LastID().Next()
-		cur := s.Range(from, streams.MaxID)
+		cur := s.RangeIDs(from, streams.MaxID)
 		cur.Next()
 		lagMs = ageOf(c, cur.ID().Ms)
 	}

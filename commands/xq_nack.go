@@ -22,8 +22,9 @@ var xqNack = parsed(Command{
 		{Name: "text", Type: "string", Token: "ERROR", Optional: true},
 	},
 	Arity: -8, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
-	Keys:  OneKey(1, "RW", "update"),
-	Class: Log,
+	Keys:    OneKey(1, "RW", "update"),
+	Class:   Log,
+	Touches: touchesNamed(streams.PackEntries),
 }, parseXQNack, runXQNack, func(c *Call, o xqNackOptions) bool { return ownsNone(c, o.ids) })
 
 // xqNackOptions are XQ.NACK's arguments.

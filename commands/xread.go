@@ -117,7 +117,7 @@ func beforeLast(s *keyspace.StreamValue) streams.ID {
 }
 
 // readStreams appends the entries of the streams in list. It returns false when there are
-// none, and leaves c.Out unchanged. Its only error is ErrLong.
+// none, and leaves c.Out unchanged.
 func readStreams(c *Call, o *readOptions, list []readPosition) (bool, error) {
 	if c.parts.send != nil && !o.bounded() {
 		return sendStreams(c, o, list), nil

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"context"
+	"sync"
 )
 
 var differentialCommands = flag.Int("differential-commands", 2000, "how many commands TestDifferential runs on each listener; a hundred times as many with -heavy")
@@ -26,6 +28,32 @@ func TestDifferential(t *testing.T) {
 			d.close()
 			p.stop()
 		})
+	}
+}
+
+// The same holds while all that can be packed is packed again and again.
+func TestDifferentialWithPacks(t *testing.T) {
+	trial(t)
+	t.Parallel()
+	redis := startRedis(t, "--stream-node-max-entries", "2")
+	p := serve(t, t.TempDir(), "--redis-version", "7.4.0", "--fsync", "no", "--stream-node-max-entries", "2", "--stream-memory", "1gb", "--enable-debug-command", "yes")
+	d, packer := newDuel(t, redis, p.Addr), p.client()
+	ctx, stop := context.WithCancel(t.Context())
+	var packing sync.WaitGroup
+	packing.Go(func() {
+		for ctx.Err() == nil {
+			if err := packer.Do(ctx, "DEBUG", "PACK").Err(); err != nil && ctx.Err() == nil {
+				t.Error(err)
+				return
+			}
+		}
+	})
+	defer packing.Wait()
+	defer stop()
+	d.run(startSeed(t), 10*differentialBudget())
+	d.close()
+	if info := packer.Info(t.Context(), "persistence").Val(); strings.Contains(info, "pack_reads:0\r") {
+		t.Errorf("no pack was read:\n%s", info)
 	}
 }
 

@@ -104,7 +104,16 @@ type application struct {
 // run runs the entry's batches. If a batch is still in this node's outbox, run takes the requests from there,
 // as the outbox also has the reads among them. Else it decodes the requests from the entry. After an error the
 // rest of the entry can't be applied.
-func (a *application) run(e *entry.Reader) error {
+func (a *application) run(e *entry.Reader) (err error) {
+	defer func() {
+		switch v := recover().(type) {
+		case nil:
+		case halt:
+			err = v.cause
+		default:
+			panic(v)
+		}
+	}()
 	var b entry.Batch
 	for {
 		more, err := e.Next(&b)

@@ -145,9 +145,20 @@ func (a *application) guarded(r *Request) (wait *blocking.Wait) {
 	return a.log(r)
 }
 
+// halt is the panic with which a request ends application.run.
+type halt struct{ cause error }
+
 // panicked decides how to go on after a panic in a command. If the command has changed nothing yet, the state
 // is whole, and on all replicas alike. If it has, the node must stop.
 func (a *application) panicked(r *Request, v any) {
+	if m, ok := a.p.state.machine.(OnDisk); ok {
+		if err := m.Unreadable(v); err != nil {
+			v = halt{fmt.Errorf("command %s: %w", commandName(r), err)}
+		}
+	}
+	if _, halts := v.(halt); halts {
+		panic(v)
+	}
 	a.ordinal++
 	a.p.Logger.Error("panic in a command", "index", a.index, "command", commandName(r),
 		"panic", v, "stack", string(debug.Stack()))

@@ -16,7 +16,7 @@ func (p *Partition) join() {
 	p.room = room{refuse: p.Refuse, logger: p.Logger, group: &p.group, transfer: p.TransferTo, wake: p.proposer.wake}
 
 	p.outbox.origin = p.Origin
-	p.queue.bell = newBell()
+	p.queue.bell, p.queue.flush = newBell(), p.Flush
 	if p.Solo != nil {
 		p.queue.bell = p.Solo.bell
 	}

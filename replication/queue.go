@@ -14,6 +14,9 @@ type queue struct {
 	internal []*Request // commands of the node's own
 	bell     *bell      // rung when the queue has got a request
 
+	flush   func()       // Options.Flush
+	loading atomic.Int64 // requests that were submitted, and come when their Load has returned
+
 	bytes atomic.Int64 // the size of the submitted requests that are not on their way to the log yet
 }
 
@@ -43,6 +46,10 @@ func (q *queue) add(reqs []*Request) {
 func (q *queue) put(reqs []*Request) {
 	n := int64(0)
 	for _, r := range reqs {
+		if r.Load != nil {
+			q.putApart(reqs)
+			return
+		}
 		n += r.size()
 	}
 	q.mu.Lock()

@@ -69,6 +69,9 @@ type Request struct {
 	Exec []*Request
 	// Note is what the state machine has to know of the command besides its arguments; nil: nothing. It is logged.
 	Note []byte
+	// Load brings into memory what the request will need; nil: nothing. It may wait for the disk, and other requests pass meanwhile:
+	// so Holds must be set, too. Its error is the reply.
+	Load func() error
 	// To gets the reply; nil if no client waits for one.
 	To Replier
 

@@ -39,6 +39,9 @@ func (s *Solo) work(p *Partition, f func()) {
 	p.lone.then = nil
 }
 
+// Relieve passes the turn on at once: the goroutine that works for a partition is about to wait for the disk.
+func (s *Solo) Relieve() { s.duty.Relieve() }
+
 // passTurn gives the turn of a goroutine that works for long to Run, which goes on with the other partitions.
 func (s *Solo) passTurn() {
 	s.bell.due.Store(true)

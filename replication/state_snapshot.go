@@ -62,6 +62,11 @@ func (s *snapshot) Persist(sink raft.SnapshotSink) error {
 	if !ok {
 		return errors.New("the snapshot store can't write sections")
 	}
+	if v, refers := s.view.(Referring); refers {
+		if err := v.Secure(s.index); err != nil {
+			return err
+		}
+	}
 	if err := s.write(w); err != nil {
 		return err // Raft cancels the sink
 	}

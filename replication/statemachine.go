@@ -66,6 +66,19 @@ type Versioned interface {
 	AtLevel(level uint32)
 }
 
+// OnDisk is a StateMachine that keeps a part of its state in files of its own.
+type OnDisk interface {
+	// Unreadable returns an error if a panic of Apply says that such a part can't be read, else nil. The error ends the node: at the
+	// next start the part may be readable, and the request would have another outcome.
+	Unreadable(panicked any) error
+}
+
+// Referring is a View whose snapshot refers to such files.
+type Referring interface {
+	// Secure returns when all that the snapshot refers to is durable. index is that of its last log entry.
+	Secure(index uint64) error
+}
+
 // Prefetching is a StateMachine that runs requests faster if it has seen them a moment before.
 type Prefetching interface {
 	// Prefetch gets the next requests, at most maxPrefetched. It is called like Read, and has no effect.

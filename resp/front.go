@@ -27,8 +27,18 @@ type front interface {
 	// resume makes the homes look at sessions that were held back because the router was
 	// full.
 	resume()
+	// relieve has other goroutines take over the loops that are helping the router.
+	relieve()
 	// discard returns to the system what the front got from it. It may be called twice.
 	discard()
+}
+
+// Relieve is for a goroutine that is about to wait for the disk while it runs commands. If it is an event loop, another one
+// serves its connections from now on.
+func (srv *Server) Relieve() {
+	for _, f := range srv.fronts {
+		f.relieve()
+	}
 }
 
 // makeFronts makes the fronts that Options.Listener asks for. redcon comes after the loops,

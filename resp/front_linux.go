@@ -116,3 +116,9 @@ func (f *epollFront) resume() {
 		l.wake()
 	}
 }
+
+func (f *epollFront) relieve() {
+	for _, l := range f.loops {
+		l.duty.Relieve()
+	}
+}

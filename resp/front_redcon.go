@@ -93,6 +93,8 @@ func (f *redconFront) discard() {}
 // submitGathered has nothing to do: a connection submits its requests at once.
 func (f *redconFront) submitGathered() {}
 
+func (f *redconFront) relieve() {}
+
 func (f *redconFront) resume() { f.each((*redconConn).signal) }
 
 // sweep checks the time-outs of all connections until ctx ends.

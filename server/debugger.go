@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"sync"
 	"time"
 
@@ -54,6 +55,12 @@ func (v node) Reload(save bool) error {
 		}
 	}
 	return nil
+}
+
+func (v node) PackAll() error {
+	ctx, cancel := v.n.life.untilStopped(context.Background())
+	defer cancel()
+	return v.n.partitions.Packer.PackAll(ctx)
 }
 
 func (v node) SetActiveExpire(on bool) {

@@ -34,6 +34,7 @@ func (n *Node) figures(of figures.Kinds) *figures.Node {
 	gather(figures.OfMemory, func() { f.Memory = n.memoryFigures() })
 	gather(figures.OfLog, func() { f.Log = n.logFigures() })
 	gather(figures.OfSnapshots, func() { f.Snapshots = n.partitions.Saver.Figures() })
+	gather(figures.OfPacks, func() { f.Packs = n.partitions.Packer.Figures() })
 	gather(figures.OfBackups, func() { f.Backups = n.backups.Schedule.Figures() })
 	gather(figures.OfPartitions, func() { f.Partitions = n.partitions.Figures(n.topology()) })
 	gather(figures.OfDatabases, func() { f.Databases = n.partitions.Databases() })

@@ -29,6 +29,7 @@ type health struct {
 	pulse  pulse
 	log    writesLog
 	space  scarcity // of free space on the disk
+	packs  growth   // of the files with old entries; belongs to run
 	scarce scarcity // of memory below maxmemory
 }
 

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"math/rand/v2"
 	"reflect"
 	"sync"
@@ -22,6 +23,7 @@ type ordeal struct {
 	rng     *rand.Rand
 	mode    config.Fsync
 	workers []*worker
+	packs   bool // all that can be packed is packed again and again
 }
 
 func newOrdeal(t *testing.T, rng *rand.Rand, mode config.Fsync) *ordeal {
@@ -32,13 +34,20 @@ func newOrdeal(t *testing.T, rng *rand.Rand, mode config.Fsync) *ordeal {
 	return o
 }
 
+func (o *ordeal) settings(c *config.Config) {
+	if c.Fsync = o.mode; o.packs {
+		byHand(c)
+		c.StreamNodeMaxEntries = 2
+	}
+}
+
 // live runs a node on disk while the workers write, up to a number of operations of the disk. It
 // returns the copy of the disk that picture makes at that moment.
 func (o *ordeal) live(disk *vfs.Mem, steps int, picture func(*vfs.Mem) *vfs.Mem) *vfs.Mem {
 	o.t.Helper()
 	fz := newFreezer(steps)
 	dead := new(atomic.Bool)
-	p := launch(o.t, vfs.WithFaults(disk, fz.hook), testConfig(fsync(o.mode)))
+	p := launch(o.t, vfs.WithFaults(disk, fz.hook), testConfig(o.settings))
 	var wg sync.WaitGroup
 	var clients []*client
 	select {
@@ -82,6 +91,11 @@ func (o *ordeal) live(disk *vfs.Mem, steps int, picture func(*vfs.Mem) *vfs.Mem)
 // between has the first worker take a snapshot now and then.
 func (o *ordeal) between(p *process, w *worker) func(int) {
 	return func(batch int) {
+		if o.packs && w == o.workers[1] && batch%3 == 2 {
+			if err := p.partitions.Packer.PackAll(context.Background()); err != nil {
+				o.t.Errorf("pack: %v", err)
+			}
+		}
 		if w == o.workers[0] && batch%7 == 6 {
 			if err := p.Snapshot(); err != nil {
 				o.t.Errorf("snapshot: %v", err)
@@ -93,7 +107,7 @@ func (o *ordeal) between(p *process, w *worker) func(int) {
 // check starts a node on disk and compares what it serves.
 func (o *ordeal) check(disk *vfs.Mem, least func(*worker) int) {
 	o.t.Helper()
-	p := start(o.t, disk, fsync(o.mode))
+	p := start(o.t, disk, o.settings)
 	c := dial(o.t, p)
 	for _, w := range o.workers {
 		w.check(o.t, c, least(w))
@@ -128,10 +142,24 @@ func TestPowerLossLosesNothingAcknowledged(t *testing.T) {
 	})
 }
 
+// Nor does it while packs are written, named by snapshots, swept and copied.
+func TestPowerLossLosesNoPack(t *testing.T) {
+	t.Parallel()
+	seeds(t, func(t *testing.T, rng *rand.Rand) {
+		o := newOrdeal(t, rng, config.FsyncAlways)
+		o.packs = true
+		disk := newDisk()
+		for i := 0; i < 4 && !t.Failed(); i++ {
+			disk = o.dieStarting(o.live(disk, 2*o.moment(), []func(*vfs.Mem) *vfs.Mem{o.powerLoss, kill}[i%2]))
+			o.check(disk.KillProcess(), all)
+		}
+	})
+}
+
 // dieStarting starts a node on disk that loses its power during the start.
 func (o *ordeal) dieStarting(disk *vfs.Mem) *vfs.Mem {
 	fz := newFreezer(o.rng.IntN(16))
-	p := launch(o.t, vfs.WithFaults(disk, fz.hook), testConfig(fsync(o.mode)))
+	p := launch(o.t, vfs.WithFaults(disk, fz.hook), testConfig(o.settings))
 	select {
 	case <-fz.reached:
 	case <-p.done:

@@ -59,6 +59,7 @@ func (n *Node) runForStart(below context.Context, wg *sync.WaitGroup) {
 	n.http.run(below, wg, secure)
 	wg.Go(func() { n.memory.Run(below) }) // before the log, as running that again fills the heap
 	wg.Go(func() { n.life.report(n.disk.Log.Run(below)) })
+	wg.Go(func() { n.disk.Shelf.Run(below) }) // running the log again makes packs, too
 	if supervisor.Present() {
 		wg.Go(func() { supervisor.Run(below, n.logger, supervised{n}) })
 	}
@@ -126,4 +127,5 @@ func (n *Node) runSettled(below context.Context, wg *sync.WaitGroup) {
 		wg.Go(func() { n.membership.FollowSettings(below, n.followSettings) })
 	}
 	wg.Go(func() { n.backups.Schedule.Run(below) })
+	wg.Go(func() { n.partitions.Packer.Run(below) })
 }

@@ -33,6 +33,20 @@ func (s *scarcity) look(left, needed int64, now time.Time) (changed bool) {
 	return now.Sub(s.last) >= enoughFor && s.rings.Swap(false)
 }
 
+// growth has the size of something for each minute of the last hour.
+type growth struct {
+	sizes []int64
+	last  time.Time
+}
+
+// grown notes the present size, and returns by how much it has grown in the last hour.
+func (g *growth) grown(size int64, now time.Time) int64 {
+	if now.Sub(g.last) >= time.Minute {
+		g.sizes, g.last = append(g.sizes[max(len(g.sizes)-59, 0):], size), now
+	}
+	return max(size-g.sizes[0], 0)
+}
+
 // run looks after both alarms, and whether clients can write, until ctx ends.
 func (h *health) run(ctx context.Context) {
 	tick := time.NewTicker(scarcityEvery)
@@ -51,7 +65,8 @@ func (h *health) run(ctx context.Context) {
 
 // lookAtDisk has the alarm ring when the disk may lack room for the next snapshot, and for what the log grows until then.
 // The log is kept from the second newest snapshot on, so it grows to twice what lies between two. While a snapshot is
-// written it takes the room that was kept for it, which says nothing.
+// written it takes the room that was kept for it, which says nothing. It also rings when old entries of streams, growing as in
+// the last hour, would within a day leave less room than they may.
 func (h *health) lookAtDisk(now time.Time) {
 	free, err := h.disk.Free()
 	if err != nil || h.partitions.Saver.Figures().Running {
@@ -59,6 +74,7 @@ func (h *health) lookAtDisk(now time.Time) {
 	}
 	size := h.partitions.Dataset()
 	needed := 2*max(h.live.Config().SnapshotLogBytes, size/2) + size - h.disk.Log.Stats().LogBytes
+	needed = max(needed, h.partitions.Packer.Needs()) + 24*h.packs.grown(h.partitions.Packer.Figures().Files, now)
 	if !h.space.look(free, needed, now) {
 		return
 	}

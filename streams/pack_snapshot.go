@@ -70,6 +70,15 @@ func decodePack(b []byte) (*heldPack, error) {
 	return p, nil
 }
 
+// NamedPack returns the pack that bytes of ForEachPiece name. It has no place.
+func NamedPack(b []byte) (*Pack, error) {
+	p, err := decodePack(b)
+	if err != nil {
+		return nil, err
+	}
+	return p.Pack, nil
+}
+
 // AddPack is AddChunk for a pack. The caller has to shelve it before it is read.
 func (s *Stream) AddPack(b []byte) (*Pack, error) {
 	p, err := decodePack(b)

@@ -53,7 +53,7 @@ func (sh *shelf) pack(s *streams.Stream, how streams.Packing, shelved bool) (mad
 
 func (sh *shelf) packSome(t *rapid.T, p pair) {
 	sh.pack(p.stream, streams.Packing{
-		UpTo: someID(t, p), MinBytes: rapid.Int64Range(0, 200).Draw(t, "least"), MaxBytes: rapid.Int64Range(1, 2000).Draw(t, "most"),
+		UpTo: someID(t, p), MaxBytes: rapid.Int64Range(1, 2000).Draw(t, "most"),
 		MaxPacks: rapid.IntRange(1, 32).Draw(t, "packs"),
 	}, rapid.Bool().Draw(t, "shelved"))
 }

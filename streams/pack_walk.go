@@ -4,7 +4,7 @@ package streams
 type Watcher interface {
 	// EntersPack is called before the stream looks into a pack. waits says that it has to be loaded. EntersPack may panic
 	// to prevent that.
-	EntersPack(p *Pack, waits bool)
+	EntersPack(p *Pack, half Half, waits bool)
 	// Tolerates is called when the entries of a pack can't be read. If it returns true a cursor goes on with their IDs.
 	Tolerates(*PackError) bool
 }
@@ -40,7 +40,7 @@ func (s *Stream) enter(p *Pack, half Half) *Opened {
 func (s *Stream) tryEnter(p *Pack, half Half) (*Opened, error) {
 	o := p.inMemory(half)
 	if s.packs != nil && s.packs.watcher != nil {
-		s.packs.watcher.EntersPack(p, o == nil)
+		s.packs.watcher.EntersPack(p, half, o == nil)
 	}
 	if o != nil {
 		return o, nil

@@ -4,9 +4,8 @@ import "slices"
 
 // Packing says which sealed chunks become packs.
 type Packing struct {
-	UpTo ID // the highest ID that is packed
-	// A pack ends when it has MaxBytes. The newest chunks stay as they are while they have less than MinBytes.
-	MinBytes, MaxBytes int64
+	UpTo     ID    // the highest ID that is packed
+	MaxBytes int64 // a pack ends when it has so many
 	// Number is that of the first pack. The others count on from it, up to MaxPacks.
 	Number   PackNumber
 	MaxPacks int
@@ -39,9 +38,6 @@ func (s *Stream) nextRun(how Packing) (run []*chunk) {
 		run, size = append(run, c.chunk), size+int64(len(c.buf))
 		return size < how.MaxBytes
 	})
-	if size < min(how.MinBytes, how.MaxBytes) && behind == nil { // before a pack no chunk will join it
-		return nil
-	}
 	return run
 }
 

@@ -22,11 +22,19 @@ type Core struct {
 	node    *coreNode
 	index   uint64
 	now     int64
+	packer  *Packer                                  // nil: nothing is packed
 	join    func(*commands.Machine) commands.Cluster // nil: the node is on its own
 }
 
 // NewCore returns a core of all commands.
 func NewCore() *Core { return &Core{table: control.NewTable()} }
+
+// NewPackingCore returns a core that packs streams at random after each command.
+func NewPackingCore(seed uint64) *Core {
+	c := NewCore()
+	c.packer = NewPacker(seed)
+	return c
+}
 
 // NewClusterCore returns a core whose node is in a cluster. Each section gets a new
 // cluster.
@@ -107,6 +115,10 @@ func (c *coreConn) Do(args [][]byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.core.packer != nil {
+		c.core.begin()
+		c.core.packer.Stir(c.core.machine)
+	}
 	return c.session.audible(reply), nil
 }
 
@@ -180,6 +192,13 @@ func (c *coreConn) look(r commands.Request) (reply []byte, hash uint64, err erro
 		m.ApplyInternal(commands.Request{Args: [][]byte{[]byte("expire")}}, 0)
 		hash = m.State().Hash()
 		reply, wait, err = m.Read(r, c.core.now, false, nil)
+	}
+	switch {
+	case c.core.packer == nil:
+	case err == commands.ErrLong:
+		reply, err = m.View().Read(r, c.core.now, nil), nil
+	case err == commands.ErrExpired: // it needs a pack, and would be logged
+		reply, wait, err = m.Read(r, c.core.now, true, nil)
 	}
 	if err != nil {
 		return nil, 0, err

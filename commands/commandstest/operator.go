@@ -87,5 +87,6 @@ func (n *coreNode) DebugAllowed(bool) bool { return false }
 func (n *coreNode) View() commands.Views   { return nil }
 func (n *coreNode) HoldUp(time.Duration)   {}
 func (n *coreNode) Reload(bool) error      { return nil }
+func (n *coreNode) PackAll() error         { return nil }
 func (n *coreNode) SetActiveExpire(bool)   {}
 func (n *coreNode) DebugLog(string)        {}

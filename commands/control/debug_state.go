@@ -2,38 +2,56 @@ package control
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-// debugDigest reads all keys, so it runs in a goroutine of its own.
+// debugDigest reads all keys, so it runs in a goroutine of its own. So do the others that read a whole value, which may be
+// on disk.
 func debugDigest(c *ServeCall) error {
-	view, fill := c.Node.View(), c.Later()
-	go func() { fill(wire.AppendSimple(nil, view.Digest())) }()
+	view := c.Node.View()
+	c.Background(func() ([]byte, error) {
+		digest, err := view.Digest()
+		return wire.AppendSimple(nil, digest), err
+	})
 	return nil
 }
 
 func debugDigestValue(c *ServeCall) error {
 	view, db := c.Node.View(), c.Session.DB()
-	c.Out = wire.AppendArray(c.Out, len(c.Args)-2)
+	var names []string
 	for _, name := range c.Args[2:] {
-		c.Out = wire.AppendSimple(c.Out, view.DigestValue(db, name))
+		names = append(names, string(name))
 	}
+	c.Background(func() ([]byte, error) {
+		out := wire.AppendArray(nil, len(names))
+		for _, name := range names {
+			digest, err := view.DigestValue(db, []byte(name))
+			if err != nil {
+				return nil, err
+			}
+			out = wire.AppendSimple(out, digest)
+		}
+		return out, nil
+	})
 	return nil
 }
 
 // debugObject shows a value as Redis does. The address is 0, as it means nothing in Go. So
 // are the times of last use, which Millrace does not keep.
 func debugObject(c *ServeCall) error {
-	o, found := c.Node.View().Object(c.Session.DB(), c.Args[2])
-	if !found {
-		return commands.ErrNoSuchKey
-	}
-	c.Out = wire.AppendSimple(c.Out, fmt.Sprintf("Value at:0x0 refcount:%d encoding:%s serializedlength:%d lru:0 lru_seconds_idle:0",
-		o.References, o.Encoding, o.Size))
+	view, db, name := c.Node.View(), c.Session.DB(), slices.Clone(c.Args[2])
+	c.Background(func() ([]byte, error) {
+		o, err := view.Object(db, name)
+		return wire.AppendSimple(nil, fmt.Sprintf("Value at:0x0 refcount:%d encoding:%s serializedlength:%d lru:0 lru_seconds_idle:0",
+			o.References, o.Encoding, o.Size)), err
+	})
 	return nil
 }
+
+func debugPack(c *ServeCall) error { return inBackground(c, commands.Node.PackAll) }
 
 func debugTables(c *ServeCall) error {
 	i, err := commands.ParseInteger(c.Args[2])

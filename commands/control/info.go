@@ -55,7 +55,7 @@ var infoSections = []infoSection{
 	{"Server", figures.OfServer | figures.OfProcess, (*infoText).server},
 	{"Clients", figures.OfClients | figures.OfPubSub | figures.OfTracking, (*infoText).clients},
 	{"Memory", figures.OfMemory | figures.OfClients | figures.OfPartitions | figures.OfScripts, (*infoText).memory},
-	{"Persistence", figures.OfLog | figures.OfSnapshots | figures.OfBackups | figures.OfPartitions, (*infoText).persistence},
+	{"Persistence", figures.OfLog | figures.OfSnapshots | figures.OfBackups | figures.OfPacks | figures.OfPartitions, (*infoText).persistence},
 	{"Stats", figures.OfTraffic | figures.OfPubSub | figures.OfTracking | figures.OfPartitions, (*infoText).stats},
 	{"Replication", figures.OfReplication | figures.OfPartitions | figures.OfServer, (*infoText).replication},
 	{"CPU", figures.OfCPU, (*infoText).cpu},

@@ -39,9 +39,25 @@ func (b *infoText) persistence(f *figures.Node) {
 	b.line("log_writes", log.Writes)
 	b.line("log_bytes", log.Written)
 	b.line("log_segments", log.Segments)
+	b.packs(&f.Packs)
 	if f.Backups.Every > 0 {
 		b.backups(&f.Backups)
 	}
+}
+
+func (b *infoText) packs(f *figures.Packs) {
+	b.line("stream_memory", f.Budget)
+	b.line("packs", f.Count)
+	b.line("packed_bytes", f.Bytes)
+	b.line("pack_files_bytes", f.Files)
+	b.line("pack_files_dead_bytes", f.Dead)
+	b.line("pack_unwritten_bytes", f.Unwritten)
+	b.line("pack_cache_bytes", f.Cached)
+	b.line("pack_reads", f.Reads)
+	b.line("pack_cache_hits", f.Hits)
+	b.line("pack_apply_waits", f.Waits)
+	b.line("pack_apply_wait_max_usec", f.LongestWait.Microseconds())
+	b.line("pack_damaged", f.Damaged)
 }
 
 func (b *infoText) backups(f *figures.Backups) {

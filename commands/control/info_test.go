@@ -126,6 +126,10 @@ func member() *figures.Node {
 		},
 		Log:     figures.Log{Syncs: 701, Writes: 702, Written: 703, Segments: 704, Bytes: 705, Refuses: true},
 		Backups: figures.Backups{Every: 6 * time.Hour, Last: started.Add(2 * time.Hour), File: "millrace-1.backup", Bytes: 811, Took: 812 * time.Second, Running: true, Failed: true, Failures: 813},
+		Packs: figures.Packs{
+			Count: 821, Bytes: 822, Files: 823, Dead: 824, Unwritten: 825, Damaged: 826, Budget: 827, Cached: 828, Reads: 829, Hits: 830, Waits: 831,
+			LongestWait: 832 * time.Microsecond,
+		},
 		Snapshots: figures.Snapshots{
 			Count: 801, Last: started.Add(time.Hour), LastTook: 802 * time.Second, Failed: true, Running: true, Runs: 803 * time.Second,
 		},

@@ -108,6 +108,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} can't write a snapshot"
           action: The node's log says why. Until a snapshot succeeds the log grows, and a start takes longer.
+      - alert: MillraceOldEntriesDamaged
+        expr: millrace_pack_damaged * on (job, instance) group_left (cluster_id) millrace:node > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has damaged files with old entries of streams"
+          action: The node's log names file and offset. Keep the backups that there are, stop the node, and run "millrace check".
       - alert: MillraceBackupLate
         expr: |
           min by (job, cluster_id) (millrace_backup_age_seconds * on (job, instance) group_left (cluster_id) millrace:node)

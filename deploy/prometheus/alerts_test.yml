@@ -54,6 +54,7 @@ tests:
       - {series: 'millrace_disk_nearly_full{job="millrace",instance="a1"}', values: 1x80}
       - {series: 'millrace_memory_nearly_full{job="millrace",instance="a1"}', values: 1x80}
       - {series: 'millrace_replicas_differing{job="millrace",instance="a1"}', values: 1x80}
+      - {series: 'millrace_pack_damaged{job="millrace",instance="a1"}', values: 1x80}
       - {series: 'millrace_snapshot_failed{job="millrace",instance="a1"}', values: 1x80}
       - {series: 'millrace_partition_queued_bytes{job="millrace",instance="a1",partition="0"}', values: 17000000x80}
       - {series: 'redis_connected_clients{job="millrace",instance="a1"}', values: 95x80}
@@ -68,6 +69,7 @@ tests:
           - {labels: '{alertname="MillraceDiskNearlyFull"}', value: 1}
           - {labels: '{alertname="MillraceMemoryNearlyFull"}', value: 1}
           - {labels: '{alertname="MillraceReplicasDiffer"}', value: 1}
+          - {labels: '{alertname="MillraceOldEntriesDamaged"}', value: 1}
           - {labels: '{alertname="MillraceSnapshotFails"}', value: 1}
           - {labels: '{alertname="MillraceFallsBehind"}', value: 1}
           - {labels: '{alertname="MillraceClientsNearlyFull"}', value: 1}

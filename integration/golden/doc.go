@@ -24,8 +24,8 @@
 //
 //	go test ./integration/golden -run TestReleaseTakesItsFoldersBack -args -version 0.2.0 -program PATH
 //
-// DEBUG DIGEST is a hash over the bytes of a snapshot. A version that writes these differently removes its lines from
-// the old transcripts; all other replies stay for ever.
+// DEBUG DIGEST is a hash over the bytes of a snapshot. A version that computes it differently puts its hashes into the old
+// transcripts, once they have passed with the old way of computing; all other replies stay for ever.
 //
 // The package itself is empty.
 package golden

@@ -14,5 +14,11 @@
 // The digest is the XXH64 of all records before the end. So a file that was cut, or put together from others, has no
 // valid end. A body is read in steps, so a wrong length takes no memory beyond the bytes that are there.
 //
+// # Format 2
+//
+// A backup of streams with old entries on disk begins with "MILLRACE BACKUP 2 ". Before the sections of a partition stand its packs:
+//
+//	0xE3  a pack, as server/shelf hands it on
+//
 // The package does not know what the sections mean. It reads no clock. Imported by server.
 package backup

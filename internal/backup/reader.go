@@ -80,6 +80,10 @@ func NewReader(r io.Reader) (*Reader, error) {
 
 func parseHead(line []byte) (h Head, err error) {
 	text, found := strings.CutPrefix(string(line), magic)
+	if !found {
+		text, found = strings.CutPrefix(string(line), magicWithPacks)
+		h.Packs = found
+	}
 	switch {
 	case !found && strings.HasPrefix(string(line), strings.TrimSuffix(magic, "1 ")):
 		return h, ErrNewer

@@ -11,7 +11,10 @@ import (
 )
 
 const (
-	magic         = "MILLRACE BACKUP 1 "
+	magic          = "MILLRACE BACKUP 1 "
+	magicWithPacks = "MILLRACE BACKUP 2 "
+	// KindPack is the kind of a record with old entries of a stream.
+	KindPack      = 0xE3
 	kindPartition = 0xE1
 	kindEnd       = 0xE2
 )
@@ -26,6 +29,7 @@ type Head struct {
 	Databases  int       `json:"databases"`
 	Applied    uint64    `json:"applied"` // number of applied log entries of all partitions
 	Moment     time.Time `json:"moment"`
+	Packs      bool      `json:"-"` // there are records of KindPack: the file is of format 2
 }
 
 // Writer writes a backup. After an error every call returns that error.
@@ -43,7 +47,11 @@ func NewWriter(w io.Writer, h Head) (*Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := io.WriteString(w, magic+string(head)+"\n"); err != nil {
+	begin := magic
+	if h.Packs {
+		begin = magicWithPacks
+	}
+	if _, err := io.WriteString(w, begin+string(head)+"\n"); err != nil {
 		return nil, err
 	}
 	return &Writer{w: s2.NewWriter(w, s2.WriterConcurrency(1)), digest: xxhash.New()}, nil

@@ -95,6 +95,7 @@ func NewWriter(to io.Writer, o Options, now int64) *Writer {
 
 // Partition writes the keys of a partition.
 func (w *Writer) Partition(state *keyspace.View) (err error) {
+	defer streams.Catch(&err)
 	if !w.begun { // each partition has all libraries
 		w.begun = true
 		state.Libraries().Each(w.format.library)

@@ -29,6 +29,13 @@ func (d *Duty) Step(f func()) (mine bool) {
 	return d.step.CompareAndSwap(n, 0)
 }
 
+// Relieve hands the duty over at once, if a step is running: it is about to wait. Any goroutine may call it.
+func (d *Duty) Relieve() {
+	if n := d.step.Load(); n != 0 && d.step.CompareAndSwap(n, 0) {
+		d.GoOn()
+	}
+}
+
 func (d *Duty) keepWatch() {
 	if !d.watched.Load() && d.watched.CompareAndSwap(false, true) {
 		time.AfterFunc(patience, d.watch)

@@ -6,18 +6,22 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/backup"
 	"github.com/millrace-io/millrace/internal/backup/schedule"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/disk"
 	"github.com/millrace-io/millrace/server/membership"
 	"github.com/millrace-io/millrace/server/partitions"
+	"github.com/millrace-io/millrace/server/shelf"
 	"github.com/millrace-io/millrace/storage/vfs"
+	"github.com/millrace-io/millrace/streams"
 )
 
 const (
@@ -43,7 +47,7 @@ type Options struct {
 	FS         vfs.FS                 // for backups in a folder
 	RunID      string                 // tells the backups of this start from those of others
 	Program    string                 // the version
-	Scarce     func() bool            // whether memory is: a backup must end soon then, as it holds on to what is overwritten
+	Scarce     func() bool            // whether memory or the disk is: a backup must end soon then, as it holds on to what is overwritten
 	Logger     *slog.Logger
 }
 
@@ -120,13 +124,17 @@ func (b *Backups) write(to io.Writer, states []replication.Moment, p *pace) erro
 	buffered := bufio.NewWriterSize(to, backupPart)
 	w, err := backup.NewWriter(buffered, backup.Head{
 		Version: b.o.Program, Level: level, Cluster: node.ClusterID, Node: node.ID, Partitions: len(states), Databases: b.o.Live.Config().Databases,
+		Packs:   slices.ContainsFunc(states, func(s replication.Moment) bool { return stateOf(s).HasPacks() }),
 		Applied: applied, Moment: time.Now().UTC().Truncate(time.Millisecond),
 	})
 	if err != nil {
 		return err
 	}
 	for i, s := range states {
-		if err := errors.Join(w.Partition(i, s.Index()), s.Write(p.of(w))); err != nil {
+		if err := errors.Join(w.Partition(i, s.Index()), writePacks(p.of(w), stateOf(s))); err != nil {
+			return err
+		}
+		if err := s.Write(p.of(w)); err != nil {
 			return err
 		}
 		states[i] = replication.Moment{} // lets go of its memory
@@ -135,6 +143,26 @@ func (b *Backups) write(to io.Writer, states []replication.Moment, p *pace) erro
 		return err
 	}
 	return buffered.Flush()
+}
+
+func stateOf(m replication.Moment) *keyspace.View {
+	return m.View().(interface{ State() *keyspace.View }).State()
+}
+
+// writePacks writes each pack of a state once, with one at a time in memory.
+func writePacks(w replication.SectionWriter, state *keyspace.View) (err error) {
+	var b []byte
+	written := map[streams.PackNumber]bool{}
+	state.EachPack(func(_ keyspace.StreamName, h streams.Held) bool {
+		if !written[h.Number()] {
+			written[h.Number()] = true
+			if b, err = shelf.AppendPack(b[:0], h.Pack); err == nil {
+				err = w.Section(backup.KindPack, b)
+			}
+		}
+		return err == nil
+	})
+	return err
 }
 
 func (b *Backups) number() int {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/export"
-	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/replication"
 )
@@ -37,7 +36,7 @@ func (b *Backups) SendForRedis(functionsOnly bool, send func(part []byte) bool) 
 func (b *Backups) writeForRedis(to io.Writer, states []replication.Moment, o export.Options) error {
 	w := export.NewWriter(to, o, time.Now().UnixMilli())
 	for i, s := range states {
-		if err := w.Partition(s.View().(interface{ State() *keyspace.View }).State()); err != nil {
+		if err := w.Partition(stateOf(s)); err != nil {
 			return err
 		}
 		states[i] = replication.Moment{} // lets go of its memory

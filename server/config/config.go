@@ -78,6 +78,7 @@ type Config struct {
 
 	Databases            int
 	NotifyKeyspaceEvents KeyspaceEvents
+	StreamMemory         string
 	StreamNodeMaxBytes   int64
 	StreamNodeMaxEntries int64
 	StreamIDMPDuration   time.Duration

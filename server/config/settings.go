@@ -376,6 +376,13 @@ var settings = []Setting{
 		field:  func(c *Config) any { return &c.NotifyKeyspaceEvents },
 	},
 	{
+		Name: "stream-memory", Type: Text, Default: StreamMemoryAll, Group: GroupStreams, Scope: Cluster, Change: Runtime,
+		Effect: "Memory for the entries of streams: `all` that they need, `auto`, or a size. Older entries go to disk. Not in a cluster. " +
+			"See [streams on disk](../run/disk-streams.md).",
+		check: isStreamMemory,
+		field: func(c *Config) any { return &c.StreamMemory },
+	},
+	{
 		Name: "stream-node-max-bytes", Type: Size, Default: "4096", Group: GroupStreams, Scope: Partition, Change: Runtime,
 		Min: 0, Max: math.MaxInt64,
 		Effect: "Size of the entries in one node of a stream; 0: no limit. Trimming with `~` removes whole nodes.",

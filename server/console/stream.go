@@ -84,6 +84,15 @@ func (s *streamPage) Keeps() string { return keeps(policyOf(s.Settings)) }
 // Since says when the first entry was added.
 func (s *streamPage) Since() string { return timeOf(strconv.FormatInt(s.First, 10)) }
 
+// Hot returns how many entries are in memory.
+func (s *streamPage) Hot() uint64 { return s.Length - s.OnDisk.Entries }
+
+// ColdUntil says up to when the entries reach that are on disk only, or up to which ID if that is no time.
+func (s *streamPage) ColdUntil() string {
+	last := strconv.FormatInt(s.OnDisk.Last, 10)
+	return cmp.Or(timeOf(last), "ID "+last)
+}
+
 // Export returns the address of a file with all entries that match the page's search.
 func (s *streamPage) Export() string {
 	return s.Link("/stream/export") + "&" + url.Values{"from": {s.Search.From}, "text": {s.Search.Text}}.Encode()

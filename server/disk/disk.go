@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/lately"
+	"github.com/millrace-io/millrace/server/shelf"
 	"github.com/millrace-io/millrace/storage"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/snapshot"
@@ -32,6 +33,7 @@ type Disk struct {
 	Folder    *storage.Folder
 	Log       *log.Log
 	Snapshots []*snapshot.Store // of the partitions
+	Shelf     *shelf.Shelf      // the old entries of streams
 
 	fs       vfs.FS
 	restored []Restored // states of the newest snapshots, until the partitions are open
@@ -52,6 +54,9 @@ func Open(c *config.Config, o Options) (*Disk, error) {
 
 func (d *Disk) open(c *config.Config, o Options) (err error) {
 	if err := d.openSnapshots(c); err != nil {
+		return err
+	}
+	if d.Shelf, err = shelf.Open(d.fs, c.Dir, o.Logger); err != nil {
 		return err
 	}
 	// Snapshots and log are read side by side, as both take long.
@@ -134,7 +139,7 @@ func (d *Disk) Close() error {
 	if failed {
 		err = nil
 	}
-	return errors.Join(err, d.Folder.Close())
+	return errors.Join(err, d.Shelf.Close(), d.Folder.Close())
 }
 
 func syncMode(f config.Fsync) log.SyncMode {

@@ -1,10 +1,13 @@
 package fsm
 
 import (
+	"fmt"
+
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // Machine is a replication.StateMachine. By itself it has no clients: it only runs a log.
@@ -18,6 +21,7 @@ var _ interface {
 	replication.Keyed
 	replication.Versioned
 	replication.Prefetching
+	replication.OnDisk
 } = Machine{}
 
 // RequestOf returns the request in the form that package commands takes.
@@ -68,6 +72,13 @@ func (m Machine) Prefetch(reqs []*replication.Request) {
 		}
 	}
 	db.Prefetch(names)
+}
+
+func (m Machine) Unreadable(panicked any) error {
+	if err, ok := panicked.(*streams.PackError); ok {
+		return fmt.Errorf("%w. Mend the file, or have millrace recover make a folder without these entries", err)
+	}
+	return nil
 }
 
 func (m Machine) Changed() bool { return m.Commands.Changed() }

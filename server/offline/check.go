@@ -44,9 +44,10 @@ func Examine(dir string) (*Findings, error) {
 	found := &Findings{
 		Node: node.ID, Cluster: node.ClusterID, Created: node.Created, Partitions: node.Partitions,
 		Segments: []FoundSegment{}, Groups: []FoundGroup{}, Unused: []string{}, Snapshots: []FoundSnapshot{},
+		Packs: FoundPacks{Damage: []string{}, Missing: []string{}, Unnamed: []string{}},
 	}
 	found.History = FoundHistory(history.Examine(vfs.OS(), filepath.Join(dir, history.Folder)))
-	err = errors.Join(found.readLog(dir), found.readSnapshots(dir))
+	err = errors.Join(found.readLog(dir), found.readSnapshots(dir), found.readPacks(dir))
 	if err != nil {
 		found.Damage = strings.TrimSpace(err.Error())
 	}

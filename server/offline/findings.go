@@ -18,6 +18,7 @@ type Findings struct {
 	Torn       *FoundTail      `json:"torn_tail"` // nil: none
 	Unused     []string        `json:"unused"`    // files that hold nothing
 	Snapshots  []FoundSnapshot `json:"snapshots"`
+	Packs      FoundPacks      `json:"packs"`
 	History    FoundHistory    `json:"history"`
 }
 
@@ -92,6 +93,7 @@ func (f *Findings) String() string {
 	for i := range f.Snapshots {
 		b.WriteString(f.Snapshots[i].line())
 	}
+	b.WriteString(f.Packs.lines())
 	if h := f.History; h.Files > 0 {
 		fmt.Fprintf(&b, "history for plots: %d files, %d bytes, %d of them damaged\n", h.Files, h.Bytes, h.Damaged)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/server/fsm"
+	"github.com/millrace-io/millrace/server/shelf"
 	"github.com/millrace-io/millrace/storage"
 	"github.com/millrace-io/millrace/storage/snapshot"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -19,7 +20,8 @@ import (
 // newFolder is the data folder of a new node, which begins a new cluster, while it is filled with the states of older partitions.
 type newFolder struct {
 	*storage.Folder
-	node uint64
+	node  uint64
+	packs *shelf.Import
 }
 
 // makeFolder makes the data folder dir. fill seeds its partitions. dir must not exist yet, or be empty. After an error, or
@@ -70,7 +72,13 @@ func fillFolder(fs vfs.FS, dir string, partitions int, fill func(*newFolder) err
 	if err := errors.Join(fs.MkdirAll(filepath.Join(dir, storage.LogFolder), 0o700), fs.SyncDir(dir)); err != nil {
 		return err
 	}
-	return fill(&newFolder{folder, node})
+	into, err := shelf.Open(fs, dir, silent)
+	if err != nil {
+		return err
+	}
+	f := &newFolder{folder, node, shelf.NewImport(into)}
+	defer func() { err = errors.Join(err, f.packs.Close()) }()
+	return fill(f)
 }
 
 // seed gives a partition its state, which write writes as the sections of a snapshot. index is that of the last log entry in

@@ -13,8 +13,10 @@ import (
 	"github.com/millrace-io/millrace/internal/cluster"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/server/fsm"
 	"github.com/millrace-io/millrace/server/routing"
+	"github.com/millrace-io/millrace/server/shelf"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -103,12 +105,22 @@ func (r *recovering) partition(ctx context.Context, to *newFolder, id replicatio
 	}
 	machine := commands.NewMachine(r.Table, r.databaseCount(), r.Logger)
 	machine.Holds(routing.KeysIn(id, r.from[0].Node().Partitions))
-	found, err := replication.Recover(ctx, fsm.Machine{Table: r.Table, Commands: machine}, replication.Options{
+	machine.InGroup(uint32(raftstore.GroupOf(id)))
+	old, err := shelf.OpenReadOnly(r.FS, from.of.Dir(), silent)
+	if err != nil {
+		return err
+	}
+	salvage := &salvaging{Machine: fsm.Machine{Table: r.Table, Commands: machine}, from: old, to: to.packs}
+	found, err := replication.Recover(ctx, salvage, replication.Options{
 		ID: id, Knows: r.Table.Level(), Logger: r.Logger,
 	}, from.stores)
 	if err != nil {
 		return fmt.Errorf("%s: %w", from.of.Dir(), err)
 	}
+	if err := salvage.copyNew(); err != nil {
+		return err
+	}
+	made.Lost = append(made.Lost, salvage.lost...)
 	p := RecoveredPartition{Partition: int(id), From: from.of.Dir(), Last: from.last, Time: found.Time, Voters: len(found.Voters), Lacks: r.lacking(found.Voters)}
 	if p.Voters > 1 && from.committed > 0 { // the log of a node on its own has nothing that is not committed
 		p.Uncertain = from.last - from.committed
@@ -122,7 +134,7 @@ func (r *recovering) partition(ctx context.Context, to *newFolder, id replicatio
 		return err
 	}
 	made.add(p, state)
-	return nil
+	return to.packs.Adopt(state)
 }
 
 // newest returns the replica that Raft would elect of those in the old folders.

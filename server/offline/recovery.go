@@ -15,6 +15,7 @@ type Recovery struct {
 	Dir        string   // the new folder
 	From       []string // the old ones
 	Partitions []RecoveredPartition
+	Lost       []LostEntries // old entries whose files are damaged or missing
 	Keys       int
 	Databases  int // of the old cluster
 }
@@ -48,6 +49,9 @@ func (r *Recovery) String() string {
 		}
 		b.WriteByte('\n')
 		lacks, clustered = append(lacks, p.Lacks...), clustered || p.Voters > 1
+	}
+	for _, l := range r.Lost {
+		fmt.Fprintf(&b, "lost: %d entries from %v to %v of stream %.200q in database %d: %s\n", l.Entries, l.First, l.Last, l.Stream, l.Database, l.Why)
 	}
 	switch {
 	case len(lacks) > 0:

@@ -1,6 +1,7 @@
 package offline
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/fsm"
 	"github.com/millrace-io/millrace/server/routing"
+	"github.com/millrace-io/millrace/server/shelf"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -46,11 +48,37 @@ func (c *BackupContent) String() string {
 
 // ExamineBackup reads a whole backup. An error says what is wrong with it.
 func ExamineBackup(from io.Reader) (*BackupContent, error) {
-	return readBackup(from, 0, func(_ int, _ uint64, r replication.SectionReader) (*keyspace.State, error) { return fsm.StateIn(r) })
+	return readBackup(from, reading{packs: shelf.NewImport(nil)})
 }
 
-// readBackup calls take with the sections of each partition; take must return the state in them. Deadlines are postponed by later.
-func readBackup(from io.Reader, later time.Duration, take func(partition int, index uint64, r replication.SectionReader) (*keyspace.State, error)) (*BackupContent, error) {
+// reading is what readBackup does with each partition.
+type reading struct {
+	later time.Duration // by which deadlines are postponed
+	packs *shelf.Import // takes its packs
+	// take gets its other sections, and returns the state in them; nil: they are only restored.
+	take func(partition int, index uint64, r replication.SectionReader) (*keyspace.State, error)
+	use  func(*keyspace.State) error // gets that state with its packs; may be nil
+}
+
+func (how reading) partition(number int, index uint64, from *backup.Reader) (state *keyspace.State, err error) {
+	r := keyspace.Postpone(withoutPacks{from, how.packs}, how.later.Milliseconds())
+	if how.take == nil {
+		state, err = fsm.StateIn(r)
+	} else {
+		state, err = how.take(number, index, r)
+	}
+	if err == nil {
+		if err = how.packs.Adopt(state); errors.Is(err, shelf.ErrMissing) {
+			err = fmt.Errorf("%w: it lacks old entries of a stream", backup.ErrDamaged)
+		}
+	}
+	if err == nil && how.use != nil {
+		err = how.use(state)
+	}
+	return state, err
+}
+
+func readBackup(from io.Reader, how reading) (*BackupContent, error) {
 	b, err := backup.NewReader(from)
 	if err != nil {
 		return nil, err
@@ -71,7 +99,7 @@ func readBackup(from io.Reader, later time.Duration, take func(partition int, in
 		if err != nil {
 			return nil, err
 		}
-		state, err := take(number, index, keyspace.Postpone(b, later.Milliseconds()))
+		state, err := how.partition(number, index, b)
 		if err != nil {
 			return nil, fmt.Errorf("partition %d: %w", number, err)
 		}
@@ -116,23 +144,26 @@ func Restore(from io.Reader, dir string, o RestoreOptions) (content *BackupConte
 	if o.TTLFromNow {
 		later = max(0, time.Since(head.Moment)) // the new node's clock goes on from that moment, if this machine's is behind
 	}
-	if o.Partitions != 0 && o.Partitions != head.Partitions {
-		return repartition(from, later, dir, o.Partitions)
-	}
-	err = makeFolder(vfs.OS(), dir, head.Partitions, func(f *newFolder) error {
-		content, err = readBackup(from, later, func(partition int, index uint64, r replication.SectionReader) (*keyspace.State, error) {
+	partitions := cmp.Or(o.Partitions, head.Partitions)
+	err = makeFolder(vfs.OS(), dir, partitions, func(f *newFolder) error {
+		if partitions != head.Partitions {
+			content, err = repartition(from, later, f, partitions)
+			return err
+		}
+		content, err = readBackup(from, reading{later: later, packs: f.packs, take: func(partition int, index uint64, r replication.SectionReader) (*keyspace.State, error) {
 			return f.seed(partition, index, func(w replication.SectionWriter) error { return replication.CopySections(w, r) })
-		})
+		}})
 		return err
 	})
 	return content, err
 }
 
-// repartition is Restore with another number of partitions. It distributes the keys by their hash slots. All states are in memory meanwhile.
-func repartition(from io.Reader, later time.Duration, dir string, partitions int) (*BackupContent, error) {
+// repartition fills a folder that has another number of partitions than the backup. It distributes the keys by their hash slots. All
+// states are in memory meanwhile, without their packs.
+func repartition(from io.Reader, later time.Duration, f *newFolder, partitions int) (*BackupContent, error) {
 	var states []*keyspace.State
 	var last replication.Head
-	content, err := readBackup(from, later, func(_ int, _ uint64, r replication.SectionReader) (*keyspace.State, error) {
+	content, err := readBackup(from, reading{later: later, packs: f.packs, take: func(_ int, _ uint64, r replication.SectionReader) (*keyspace.State, error) {
 		head, err := replication.ReadHead(r)
 		if err != nil {
 			return nil, err
@@ -141,19 +172,17 @@ func repartition(from io.Reader, later time.Duration, dir string, partitions int
 		state, err := keyspace.Restore(r)
 		states = append(states, state)
 		return state, err
-	})
+	}})
 	if err != nil {
 		return nil, err
 	}
 	slots := routing.NewSlots(partitions)
 	views := keyspace.Deal(states, partitions, func(slot uint16) int { return int(slots.Of(slot)) })
-	return content, makeFolder(vfs.OS(), dir, partitions, func(f *newFolder) error {
-		for i, view := range views {
-			_, err := f.seed(i, last.Index, func(w replication.SectionWriter) error { return errors.Join(last.Write(w), view.Snapshot(w)) })
-			if err != nil {
-				return err
-			}
+	for i, view := range views {
+		_, err := f.seed(i, last.Index, func(w replication.SectionWriter) error { return errors.Join(last.Write(w), view.Snapshot(w)) })
+		if err != nil {
+			return nil, err
 		}
-		return nil
-	})
+	}
+	return content, nil
 }

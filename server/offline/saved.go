@@ -1,13 +1,13 @@
 package offline
 
 import (
+	"fmt"
 	"io"
 	"time"
 
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/glob"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
-	"github.com/millrace-io/millrace/replication"
-	"github.com/millrace-io/millrace/server/fsm"
 )
 
 // SavedKey is a key in a backup.
@@ -22,20 +22,20 @@ type SavedKey struct {
 // are left out. It reads to the end first: a damaged backup has no keys.
 func SavedKeys(from io.Reader, pattern string) (keys []SavedKey, moment time.Time, err error) {
 	now := time.Now().UnixMilli()
-	content, err := readBackup(from, 0, func(_ int, _ uint64, r replication.SectionReader) (*keyspace.State, error) {
-		state, err := fsm.StateIn(r)
-		if err != nil {
-			return nil, err
-		}
+	content, err := readStates(from, func(state *keyspace.State) (err error) {
 		for i := range state.Databases() {
 			state.DB(i).Each(func(k *keyspace.Key) bool {
-				if glob.Match(pattern, k.Name()) && !k.Expired(now) {
+				switch {
+				case err != nil || !glob.Match(pattern, k.Name()) || k.Expired(now):
+				case commands.TooLargeToDump(k):
+					err = fmt.Errorf("stream %.200q is too large to be put into a running node: leave it out, or use millrace restore", k.Name())
+				default:
 					keys = append(keys, SavedKey{i, string(k.Name()), k.Deadline(), k.AppendDump(nil)})
 				}
-				return true
+				return err == nil
 			})
 		}
-		return state, nil
+		return err
 	})
 	if err != nil {
 		return nil, time.Time{}, err

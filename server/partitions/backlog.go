@@ -14,7 +14,7 @@ import (
 const maxBacklog = 64 << 20
 
 func (s *Set) newRouter() routing.Router {
-	o := routing.Options{Solo: s.Solo, IsFull: s.full, Cursors: func() keyspace.Cursors {
+	o := routing.Options{Solo: s.Solo, IsFull: s.full, HasPacks: &s.hasPacks, Foresee: s.foresee, Cursors: func() keyspace.Cursors {
 		lowest, _ := s.Levels()
 		return commands.CursorsAt(lowest, s.o.Cluster == nil)
 	}}
@@ -57,7 +57,7 @@ func (s *Set) AfterAll(done func()) {
 	last := &lastFilled{done: done}
 	last.open.Store(int64(len(s.All)))
 	for _, pt := range s.All {
-		pt.Submit([]*replication.Request{{Kind: replication.Read, Exec: []*replication.Request{}, To: last}})
+		pt.SubmitLast(&replication.Request{Kind: replication.Read, Exec: []*replication.Request{}, To: last})
 	}
 }
 

@@ -16,5 +16,11 @@
 // keeps. The log is kept from each partition's second newest snapshot on, in case the newest is
 // damaged. It is kept for no other node: a follower that needs older entries gets a snapshot.
 //
-// Imported by server, server/membership and server/backups. Its goroutines are started by Set.Run and Saver.Run, whose caller waits for them.
+// # Packs
+//
+// When the sealed chunks of all streams take more than stream-memory allows, the Packer logs commands that make packs of the oldest,
+// and the node's shelf writes these. A snapshot names packs, and waits until they are durable. Behind each snapshot the packs are swept
+// that no kept snapshot names. A logged command waits for the packs that it needs before it is submitted (loading.go).
+//
+// Imported by server, server/membership and server/backups. Its goroutines are started by Set.Run, Saver.Run and Packer.Run, whose caller waits for them.
 package partitions

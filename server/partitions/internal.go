@@ -29,13 +29,20 @@ func (s *Set) logInternal(in []*Partition, what string, args [][]byte) error {
 	for _, pt := range in {
 		pt.SubmitInternal(&replication.Request{Args: args, To: done})
 	}
+	return s.await(nil, done)
+}
+
+// await returns when a reply has all that it has room for, or stop is closed.
+func (s *Set) await(stop <-chan struct{}, done reply) error {
 	var errs []error
-	for range in {
+	for range cap(done) {
 		select {
 		case text := <-done:
 			if bytes.HasPrefix(text, []byte("-")) {
 				errs = append(errs, errors.New(strings.TrimSpace(string(text[1:]))))
 			}
+		case <-stop:
+			return errors.New("the node is stopping")
 		case <-s.o.Broken:
 			return errors.New("the node has failed")
 		}

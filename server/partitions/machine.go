@@ -5,12 +5,15 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/blocking"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp"
 	"github.com/millrace-io/millrace/server/fsm"
 	"github.com/millrace-io/millrace/server/lately"
 	"github.com/millrace-io/millrace/server/memory"
 	"github.com/millrace-io/millrace/server/routing"
+	"github.com/millrace-io/millrace/server/shelf"
+	"github.com/millrace-io/millrace/storage/snapshot"
 )
 
 // stateMachine is an fsm.Machine with clients.
@@ -18,6 +21,7 @@ type stateMachine struct {
 	fsm.Machine
 	lately *lately.Notes
 	memory *memory.Footprint // is told when the size of the state changes
+	shelf  *shelf.Shelf
 	*watcher
 	pt    *Partition
 	laps  *resp.Laps      // measures each command of an entry
@@ -33,6 +37,10 @@ var _ interface {
 
 // holds notes the size of the state.
 func (s *stateMachine) holds(bytes int64) {
+	sums := s.Commands.State().StreamSums()
+	s.pt.sealed.Store(sums.Sealed)
+	s.pt.packs.Store(sums.Packs)
+	s.pt.packSize.Store(sums.PackSize)
 	s.pt.dataset.Store(bytes)
 	s.memory.Counted()
 }
@@ -46,6 +54,7 @@ func (s *stateMachine) Begin(index uint64, timeMs, ledSince int64) {
 
 func (s *stateMachine) Apply(r *replication.Request, ordinal uint32, out []byte) ([]byte, *blocking.Wait) {
 	if r.Kind == replication.Internal {
+		defer s.shelveNew(s.Commands.State().StreamSums())
 		if err := s.Commands.ApplyInternal(fsm.RequestOf(r), ordinal); err != nil {
 			out = commands.AppendError(out, err)
 		} else if s.users != nil {
@@ -72,6 +81,32 @@ func (s *stateMachine) Apply(r *replication.Request, ordinal uint32, out []byte)
 		s.remember(r)
 	}
 	return out, wait
+}
+
+// shelveNew has the packs written that an internal command has made. before are the sums before it.
+func (s *stateMachine) shelveNew(before keyspace.StreamSums) {
+	state := s.Commands.State()
+	if made := state.TakePacks(); len(made) > 0 {
+		s.pt.packed.Add(before.Sealed - state.StreamSums().Sealed)
+		s.holds(state.Memory()) // first, so that their memory never counts twice
+		s.shelf.Add(made)
+	}
+}
+
+// adoptPacks gives the packs of a restored state their places.
+func (s *stateMachine) adoptPacks(from replication.SectionReader) error {
+	restored := s.Commands.State().TakePacks()
+	if err := s.shelf.Adopt(restored); err != nil {
+		return err
+	}
+	if source, ok := from.(interface{ Meta() snapshot.Meta }); ok {
+		var names shelf.Names
+		for _, p := range restored {
+			names = names.With(p.Pack)
+		}
+		s.pt.named.note(source.Meta().Index, names)
+	}
+	return nil
 }
 
 // watch has the clients of this node learn what a script does.
@@ -165,6 +200,9 @@ func (s *stateMachine) Restore(r replication.SectionReader) error {
 	} else {
 		err = s.Commands.Restore(r)
 	}
+	if err == nil {
+		err = s.adoptPacks(r)
+	}
 	s.ManyChanged()
 	s.tell(nil)
 	s.usersReplaced()
@@ -182,6 +220,15 @@ func (s *stateMachine) Clear() {
 type view struct {
 	fsm.LogView
 	of *stateMachine
+}
+
+// Secure implements replication.Referring.
+func (v view) Secure(index uint64) error {
+	names, err := v.of.shelf.NamesOf(v.State())
+	if err == nil {
+		v.of.pt.named.note(index, names)
+	}
+	return err
 }
 
 func (v view) Read(r *replication.Request, timeMs int64, send func([]byte) bool) []byte {

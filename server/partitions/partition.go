@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/resp"
@@ -23,13 +24,17 @@ type Partition struct {
 	Machine *commands.Machine
 	Ahead   disk.Restored // offered to the state at the start
 
-	group     *log.Group
-	snapshots *raftstore.Snapshots
-	watcher   watcher
-	dataset   atomic.Int64 // size of the state, as of the last entry
-	scripted  atomic.Int64 // how long scripts have run since the newest snapshot, in ns
-	unsaved   atomic.Bool  // the last try to take a snapshot has failed
-	opened    bool         // the Raft group is open, and must be stopped
+	group                   *log.Group
+	snapshots               *raftstore.Snapshots
+	watcher                 watcher
+	dataset                 atomic.Int64 // size of the state, as of the last entry
+	scripted                atomic.Int64 // how long scripts have run since the newest snapshot, in ns
+	unsaved                 atomic.Bool  // the last try to take a snapshot has failed
+	sealed, packs, packSize atomic.Int64 // the state's StreamSums, as of the last entry
+	packed                  atomic.Int64 // by how much the sealed chunks have shrunk as they were packed, since the start
+	copied                  atomic.Pointer[packedCopy]
+	named                   namedPacks
+	opened                  bool // the Raft group is open, and must be stopped
 }
 
 // open opens a partition's log and snapshots.
@@ -37,6 +42,8 @@ func (s *Set) open(id replication.PartitionID, cuts *replication.Cuts) (*Partiti
 	c := s.o.Live.Config()
 	pt := &Partition{group: s.o.Disk.Log.Group(raftstore.GroupOf(id)), Machine: commands.NewMachine(s.o.Table, c.Databases, s.o.Logger)}
 	pt.Machine.Holds(routing.KeysIn(id, c.Partitions))
+	pt.Machine.InGroup(uint32(raftstore.GroupOf(id)))
+	pt.Machine.OnWait(s.waitForDisk)
 	if s.o.Cluster == nil {
 		pt.Machine.Alone()
 	}
@@ -51,7 +58,7 @@ func (s *Set) open(id replication.PartitionID, cuts *replication.Cuts) (*Partiti
 	pt.Machine.Observe(&pt.watcher)
 	m := &stateMachine{
 		Machine: fsm.Machine{Table: s.o.Table, Commands: pt.Machine},
-		pt:      pt, watcher: &pt.watcher, laps: new(resp.Laps), lately: s.o.Lately, memory: s.o.Memory,
+		pt:      pt, watcher: &pt.watcher, laps: new(resp.Laps), lately: s.o.Lately, memory: s.o.Memory, shelf: s.o.Disk.Shelf,
 	}
 	if id == 0 {
 		m.users = s.o.Users
@@ -125,6 +132,10 @@ func (pt *Partition) NoteScripts(took time.Duration) { pt.scripted.Add(int64(too
 
 // commands returns the state as commands see it. The caller can read it while the state goes on changing.
 func (pt *Partition) commands() *commands.View { return pt.View().(view).View }
+
+func (pt *Partition) sums() keyspace.StreamSums {
+	return keyspace.StreamSums{Sealed: pt.sealed.Load(), Packs: pt.packs.Load(), PackSize: pt.packSize.Load()}
+}
 
 // settings returns the settings in the partition's state.
 func (pt *Partition) settings() (s commands.Settings) {

@@ -30,9 +30,10 @@ type Saver struct {
 	live   *config.Live
 	logger *slog.Logger
 
-	mu    sync.Mutex
-	known figures.Snapshots // without Runs, which begun gives
-	begun time.Time         // when the running snapshot began
+	mu     sync.Mutex
+	known  figures.Snapshots // without Runs, which begun gives
+	unused unusedPacks
+	begun  time.Time // when the running snapshot began
 
 	// asked has room for one snapshot that a client asked for. Sending never blocks, as only the
 	// caller for whom begin was true may send. The function is called when the snapshot has ended.
@@ -88,7 +89,11 @@ func (s *Saver) Run(ctx context.Context) {
 // any space.
 func (s *Saver) TakeDue() error {
 	err := s.takeMeta()
-	if due := s.allDue(); len(due) > 0 && s.begin() {
+	due := s.allDue()
+	if s.dueForSpace() {
+		due = s.set.All
+	}
+	if len(due) > 0 && s.begin() {
 		err = errors.Join(err, s.take(due))
 	}
 	return err
@@ -152,7 +157,7 @@ func (s *Saver) take(of []*Partition) error {
 		any = any || taken
 		errs = append(errs, err)
 	}
-	err := errors.Join(errs...)
+	err := errors.Join(errors.Join(errs...), s.sweep())
 
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -56,11 +56,13 @@ type Set struct {
 	All    []*Partition      // by id
 	Solo   *replication.Solo // commits for all partitions of a node on its own; else nil
 	Saver  *Saver
+	Packer *Packer
 	Router routing.Router // takes requests to their partitions
 
-	front   *resp.Server  // set by Serve
-	allowed atomic.Uint32 // everything up to this level may be in the logs; see Allows
-	held    atomic.Bool   // sessions are held back, as the queues are full
+	front    *resp.Server  // set by Serve
+	allowed  atomic.Uint32 // everything up to this level may be in the logs; see Allows
+	hasPacks atomic.Bool   // a copy of packed streams has any
+	held     atomic.Bool   // sessions are held back, as the queues are full
 
 	settled atomic.Bool       // SettleSettings has succeeded
 	shown   commands.Settings // that CONFIG GET shows; belongs to AdoptSettings
@@ -83,7 +85,7 @@ func Open(o Options) (*Set, error) {
 		}
 		s.All = append(s.All, pt)
 	}
-	s.Saver = newSaver(s)
+	s.Saver, s.Packer = newSaver(s), &Packer{set: s, shelf: o.Disk.Shelf}
 	s.Router = s.newRouter()
 	return s, nil
 }

@@ -16,6 +16,7 @@ func (s *Set) Follow(live *config.Live) {
 		s.TellEvents(c)
 		return nil
 	})
+	s.Packer.Follow(live)
 	live.OnResetStat(s.ResetCounts)
 }
 

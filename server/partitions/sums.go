@@ -4,11 +4,20 @@ import (
 	"context"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
 )
 
-// Bytes is the size of all states, and of the requests that wait to be proposed.
-func (s *Set) Bytes() int64 { return s.Dataset() + s.backlog() }
+// Bytes is the size of all states, of the packs in memory, and of the requests that wait to be proposed.
+func (s *Set) Bytes() int64 { return s.Dataset() + s.o.Disk.Shelf.Memory() + s.backlog() }
+
+// sums says where the entries of all streams are.
+func (s *Set) sums() (all keyspace.StreamSums) {
+	for _, pt := range s.All {
+		all.Add(pt.sums(), 1)
+	}
+	return all
+}
 
 // Dataset is the size of all states.
 func (s *Set) Dataset() (bytes int64) {
@@ -58,6 +67,7 @@ func (s *Set) Inspect(fn func(*commands.Machine)) {
 
 // ResetCounts has all partitions count anew.
 func (s *Set) ResetCounts() {
+	s.o.Disk.Shelf.ResetCounts()
 	for _, pt := range s.All {
 		pt.Machine.ResetCounts()
 	}

@@ -27,6 +27,11 @@ func newSlotRouter(o Options) *slotRouter {
 
 // Route implements resp.Router.
 func (r *slotRouter) Route(q *replication.Request) error {
+	r.foresee(q) // first: the parts of a spread request are copies of it
+	return r.route(q)
+}
+
+func (r *slotRouter) route(q *replication.Request) error {
 	if q.Exec != nil {
 		return r.routeExec(q)
 	}
@@ -81,7 +86,7 @@ func (r *slotRouter) routeExec(q *replication.Request) error {
 		return nil
 	}
 	for _, c := range q.Exec {
-		if err := r.Route(c); err != nil {
+		if err := r.route(c); err != nil {
 			return err
 		}
 		if c.Way != nil {

@@ -27,6 +27,7 @@ const (
 	OfReplication
 	OfCluster
 	OfWrites
+	OfPacks
 )
 
 // Node is what a node reports about itself.
@@ -52,6 +53,7 @@ type Node struct {
 	Replication Replication
 	Cluster     Cluster
 	Writes      string // whether clients can write: "ready", or the reason in a word of package overview
+	Packs       Packs
 }
 
 // Total is what all partitions have together.

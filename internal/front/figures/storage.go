@@ -29,6 +29,23 @@ type Snapshots struct {
 	Runs     time.Duration // how long the running snapshot has taken so far
 }
 
+// Packs describes the old entries of streams that are kept on disk. Reads and what follows them count since the start.
+type Packs struct {
+	Count     int64         // packs that streams have
+	Bytes     int64         // of their entries, before compression
+	Files     int64         // bytes of the files
+	Dead      int64         // bytes in these files that no snapshot needs
+	Unwritten int64         // bytes of packs that are only in memory so far
+	Behind    time.Duration // for how long more of them have waited than stream-memory allows; 0: that is not so
+	Damaged   int           // packs that are known to be unreadable, and faults in files that have cost none
+	Budget    int64         // what stream-memory comes to, in bytes; 0: all entries stay in memory
+	Cached    int64         // bytes of packs in the cache
+
+	Reads, Hits uint64 // from disk; from the cache
+	Waits       uint64 // reads for which a partition had to wait
+	LongestWait time.Duration
+}
+
 // Backups describes the backups that the cluster makes by itself, as far as this node knows.
 type Backups struct {
 	Every time.Duration // between two backups; 0: none are made

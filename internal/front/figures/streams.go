@@ -16,6 +16,9 @@ type Stream struct {
 	Added       uint64   // entries added in the last minute
 	AddedEver   uint64   // entries added since the stream was made
 	Bytes       int64    // of its entries
+	OnDisk      uint64   // entries in packs
+	BytesOnDisk int64    // of these
+	LastOnDisk  uint64   // ID up to which they reach
 	First, Last uint64   // IDs of its first and last entry, 0 when it is empty
 	Scheduled   int      // entries that will be added later
 	Settings    []string // the options that XQ.SET was given for the stream

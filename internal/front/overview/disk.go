@@ -16,6 +16,14 @@ func (n *Node) fullIn(now time.Time) string {
 	return " in " + Age(max(n.DiskFull.Sub(now), 0))
 }
 
+// needsDiskFor says for what a node with DiskLow lacks room.
+func (n *Node) needsDiskFor() string {
+	if n.OldEntries.Budget > 0 {
+		return "the old entries of another day"
+	}
+	return "the next snapshot"
+}
+
 // DiskUsed returns how much of DiskSize is used.
 func (n *Node) DiskUsed() int64 { return max(n.DiskSize-n.DiskFree, 0) }
 
@@ -40,6 +48,9 @@ func (r *Report) disk() Vital {
 	if n.DiskSize > 0 {
 		v.Share = Share(n.DiskUsed(), n.DiskSize)
 		v.More = both(v.More, Bytes(n.DiskUsed())+" of "+Bytes(n.DiskSize)+" used")
+	}
+	if n.OldEntries.Bytes > 0 {
+		v.More = both(v.More, Bytes(n.OldEntries.Bytes)+" of old entries")
 	}
 	if n.fills() && !n.Refuses {
 		v.More = both(v.More, "full"+n.fullIn(r.At))

@@ -33,10 +33,12 @@ const (
 	CertEnded  Kind = "certificate-ended"
 	Down       Kind = "node-down"
 	Differs    Kind = "replicas-differ"
+	OldDamaged Kind = "old-entries-damaged"
 	DiskLow    Kind = "disk-low"
 	DiskFills  Kind = "disk-fills"
 	Unsaved    Kind = "snapshot-failed"
 	MemoryLow  Kind = "memory-low"
+	OldBehind  Kind = "old-entries-behind"
 	Late       Kind = "group-late"
 	Fails      Kind = "entry-fails"
 	Moving     Kind = "moving"
@@ -51,7 +53,7 @@ const (
 
 // Kinds are all kinds, in the order of the list.
 var Kinds = []Kind{
-	Leaderless, Refuses, CertEnded, Down, Differs, DiskLow, DiskFills, Unsaved, MemoryLow,
+	Leaderless, Refuses, CertEnded, Down, Differs, OldDamaged, DiskLow, DiskFills, Unsaved, MemoryLow, OldBehind,
 	Late, Fails, Moving, Letters, BackupLate, BackupLeft, CertEnds, OtherValue, Older, Untold,
 }
 

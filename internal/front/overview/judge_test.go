@@ -127,6 +127,8 @@ func TestFindings(t *testing.T) {
 		{overview.DiskLow, "Node b:1 has 0 bytes of disk left", func(r shop) { r.Nodes[1].DiskLow = true }, func(r shop) { r.Nodes[1].DiskLow = true; refuse(r, overview.Facts{DiskFull: true}, 1) }},
 		{overview.DiskLow, "changes will be refused in 9 hours.", func(r shop) { r.Nodes[1].DiskLow = true; fills(r, 1) }, func(r shop) { fills(r, 1) }},
 		{overview.DiskFills, "Node b:1 will have a full disk in 9 hours at the present pace. 52 GB are free.", func(r shop) { fills(r, 1) }, func(r shop) { fills(r, 1); refuse(r, overview.Facts{DiskFull: true}, 1) }},
+		{overview.OldDamaged, "Node b:1 has damaged files with old entries", func(r shop) { r.Nodes[1].OldEntries.Damaged = 1 }, none},
+		{overview.OldBehind, "Node b:1 gets entries faster than", func(r shop) { r.Nodes[1].OldEntries.Behind = 10 }, func(r shop) { r.Nodes[1].OldEntries.Behind = 9 }},
 		{overview.Unsaved, "Node b:1 could not take its last snapshot.", func(r shop) { r.Nodes[1].SaveFailed = true }, none},
 		{overview.MemoryLow, "Node b:1 uses 15 GB of the 16 GB that maxmemory allows.", func(r shop) { r.Nodes[1].MemoryLow, r.Nodes[1].Memory, r.Nodes[1].MaxMemory = true, 15e9, 16e9 }, func(r shop) { r.Nodes[1].Memory, r.Nodes[1].MaxMemory = 14e9, 16e9 }},
 		{overview.MemoryLow, "that maxmemory allows", func(r shop) { r.Nodes[1].MemoryLow = true }, func(r shop) { r.Nodes[1].MemoryLow = true; refuse(r, overview.Facts{NoMemory: true}, 1) }},

@@ -104,6 +104,9 @@ func (r *Report) about(n *Node) string {
 // certificateWarning is how long before its end a certificate is worth a look.
 const certificateWarning = 14 * 24 * time.Hour
 
+// maxPacksBehind is for how many seconds old entries may wait for the disk before that is worth a look.
+const maxPacksBehind = 10
+
 // lookAtNodes takes the version of the asked node as the newest: a node runs an older one until its upgrade.
 func (r *Report) lookAtNodes() {
 	start := "Start it, or remove it if it does not come back."
@@ -123,9 +126,11 @@ func (r *Report) lookAtNodes() {
 		}{
 			{n.State == "down", Item{Kind: Down, Bad: true, Says: down, More: start}},
 			{n.Differing > 0, Item{Kind: Differs, Bad: true, Says: "has " + Count(n.Differing, "replica", "replicas") + " that held another state than the others", More: "It heals them; keep its log and report it."}},
-			{n.DiskLow && !n.Refuses, Item{Kind: DiskLow, Says: "has " + Bytes(n.DiskFree) + " of disk left, too little for the next snapshot", More: "Free space, or changes will be refused" + n.fullIn(r.At) + "."}},
+			{n.DiskLow && !n.Refuses, Item{Kind: DiskLow, Says: "has " + Bytes(n.DiskFree) + " of disk left, too little for " + n.needsDiskFor(), More: "Free space, or changes will be refused" + n.fullIn(r.At) + "."}},
 			{n.fills() && !n.DiskLow && !n.Refuses, Item{Kind: DiskFills, Says: "will have a full disk" + n.fullIn(r.At) + " at the present pace", More: Bytes(n.DiskFree) + " are free. Free more, or changes will be refused then."}},
 			{n.MemoryLow && n.Writes.State != WritesNoMemory, Item{Kind: MemoryLow, Says: "uses " + Bytes(n.Memory) + " of the " + Bytes(n.MaxMemory) + " that maxmemory allows", More: "Trim streams or raise it."}},
+			{n.OldEntries.Damaged > 0, Item{Kind: OldDamaged, Bad: true, Says: "has damaged files with old entries of streams", More: "Its log names them. Stop it, and run millrace check."}},
+			{n.OldEntries.Behind >= maxPacksBehind, Item{Kind: OldBehind, Says: "gets entries faster than it moves old ones to disk", More: "Memory fills up, and then writes are refused. See its log, and whether the disk is slow."}},
 			{n.SaveFailed, Item{Kind: Unsaved, Says: "could not take its last snapshot", More: "The log grows, and a start takes longer: see the node's log."}},
 			{n.Backups.Left, Item{Kind: BackupLeft, Says: "is the first to make backups, and has no backup-to", More: "Another node makes them, but late. CONFIG SET gives it to all nodes."}},
 			{!n.CertEnds.IsZero() && ends <= 0, Item{Kind: CertEnded, Bad: true, Says: "shows clients a certificate that has expired", More: "Those that check it can't connect. Write a new one to its file: no restart is needed."}},

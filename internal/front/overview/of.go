@@ -14,6 +14,7 @@ func NodeOf(f *figures.Node) Node {
 		DiskFree: f.Log.DiskFree, DiskSize: f.Log.DiskSize, DiskLow: f.Log.DiskScarce, Memory: f.Memory.Used, MaxMemory: f.Memory.Limit, MemoryLow: f.Memory.Scarce,
 		Refuses: f.Log.Refuses, Fsync: f.Log.Fsync, Differing: total.Differing, SaveFailed: f.Snapshots.Failed, Unsaved: total.Unsaved,
 		Synced: f.Log.SyncTook.Within(0.99), Clients: f.Clients.Connected, CertEnds: f.Server.CertExpires,
+		OldEntries: OldEntries{Budget: f.Packs.Budget, Bytes: f.Packs.Files, Damaged: f.Packs.Damaged, Behind: f.Packs.Behind.Seconds()},
 		Backups: Backups{
 			Every: f.Backups.Every.Seconds(), Last: f.Backups.Last, File: f.Backups.File, Bytes: f.Backups.Bytes,
 			Running: f.Backups.Running, Makes: f.Backups.Makes, Failed: f.Backups.Failed, Left: f.Backups.Left,
@@ -25,7 +26,7 @@ func NodeOf(f *figures.Node) Node {
 func StreamOf(f *figures.Stream, mayLag func(group string) time.Duration) Stream {
 	s := Stream{
 		Database: f.Database, Name: Text(f.Name), Length: f.Length, First: int64(f.First), Last: int64(f.Last), Added: f.Added,
-		Scheduled: f.Scheduled, Settings: texts(f.Settings),
+		Scheduled: f.Scheduled, Settings: texts(f.Settings), OnDisk: OnDisk{f.OnDisk, f.BytesOnDisk, int64(f.LastOnDisk)},
 		InAll: f.Groups, Groups: make([]Group, len(f.Shown)),
 	}
 	for i := range f.Shown {

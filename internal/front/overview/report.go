@@ -44,14 +44,15 @@ type Node struct {
 	Refuses   bool   `json:"refuses_changes"` // its own log has no room
 	Writes    Writes `json:"writes"`          // version 0.2.0 does not report it
 	// RefusedSince is since when clients can't write; zero: they can, or the node does not report it, as version 0.2.0.
-	RefusedSince time.Time `json:"writes_refused_since,omitzero"`
-	Fsync        string    `json:"fsync"` // the setting; "": the node does not report it
-	Differing    int       `json:"replicas_differing"`
-	SaveFailed   bool      `json:"snapshot_failed"`
-	Unsaved      uint64    `json:"unsaved_entries"` // log entries that the next start applies
-	Synced       float64   `json:"synced_seconds"`  // 99 of 100 syncs since the start took at most that long
-	Clients      int       `json:"clients"`
-	Backups      Backups   `json:"backups"`
+	RefusedSince time.Time  `json:"writes_refused_since,omitzero"`
+	Fsync        string     `json:"fsync"` // the setting; "": the node does not report it
+	Differing    int        `json:"replicas_differing"`
+	SaveFailed   bool       `json:"snapshot_failed"`
+	Unsaved      uint64     `json:"unsaved_entries"` // log entries that the next start applies
+	Synced       float64    `json:"synced_seconds"`  // 99 of 100 syncs since the start took at most that long
+	Clients      int        `json:"clients"`
+	Backups      Backups    `json:"backups"`
+	OldEntries   OldEntries `json:"old_entries,omitzero"`
 	// DiskFull is when the disk will be full at the pace of the last hours; zero: that is not soon, or not known.
 	DiskFull time.Time `json:"disk_full_at,omitzero"`
 	// CertEnds is when the node's certificate for clients expires; zero: it has none.
@@ -63,6 +64,14 @@ type Node struct {
 	Overruled []Overruled `json:"settings_overruled"`
 	// Move is the move from a Redis whose import reports to the node, in brief; nil: there is none.
 	Move *Move `json:"move,omitempty"`
+}
+
+// OldEntries describes the entries of streams that a node keeps on disk only.
+type OldEntries struct {
+	Budget  int64   `json:"stream_memory"` // what that setting comes to, in bytes; 0: all entries stay in memory
+	Bytes   int64   `json:"bytes"`         // of the files
+	Damaged int     `json:"damaged"`
+	Behind  float64 `json:"behind_seconds"` // for how long more of them have waited for the disk than stream-memory allows
 }
 
 // Backups describes the backups that the cluster makes by itself, as far as a node knows.
@@ -105,11 +114,19 @@ type Stream struct {
 	Length    uint64  `json:"length"`
 	First     int64   `json:"first"` // IDs of the first and last entry, in ms
 	Last      int64   `json:"last"`
-	Added     uint64  `json:"added"`     // in the last minute
+	Added     uint64  `json:"added"` // in the last minute
+	OnDisk    OnDisk  `json:"on_disk,omitzero"`
 	Scheduled int     `json:"scheduled"` // entries that will be added later
 	Settings  []Text  `json:"settings"`  // the options that XQ.SET was given for the stream
 	Groups    []Group `json:"groups"`
 	InAll     int     `json:"groups_in_all"`
+}
+
+// OnDisk are the entries of a stream that are not in memory.
+type OnDisk struct {
+	Entries uint64 `json:"entries"`
+	Bytes   int64  `json:"bytes"` // before compression
+	Last    int64  `json:"last"`  // ID up to which they reach, in ms
 }
 
 // Late reports whether one of the stream's groups is late.

@@ -10,6 +10,9 @@ import (
 func (st *State) Check() error {
 	st.settle()
 	sum, next := int64(0), int64(0)
+	if err := st.checkSums(); err != nil {
+		return err
+	}
 	for i, d := range st.dbs {
 		if err := d.check(i, st); err != nil {
 			return fmt.Errorf("database %d: %w", i, err)
@@ -26,6 +29,32 @@ func (st *State) Check() error {
 	}
 	if sum != st.memory || next != st.next {
 		return fmt.Errorf("invariants 5, 7: memory %d of %d, next deadline %d of %d", st.memory, sum, st.next, next)
+	}
+	return nil
+}
+
+func (st *State) checkSums() error {
+	var all StreamSums
+	for i, d := range st.dbs {
+		var sums StreamSums
+		large, listed := 0, 0
+		d.Each(func(k *Key) bool {
+			if s := k.stream(); s != nil {
+				if sums.Add(s.measure(), 1); s.measure().large() {
+					large++
+					if _, ok := d.large[k.Name()]; ok {
+						listed++
+					}
+				}
+			}
+			return true
+		})
+		if all.Add(sums, 1); sums != d.sums || large != listed || large != len(d.large) {
+			return fmt.Errorf("invariant 10: database %d: %+v of %+v, %d large streams of %d", i, d.sums, sums, len(d.large), large)
+		}
+	}
+	if all != st.sums {
+		return fmt.Errorf("invariant 10: %+v of %+v", st.sums, all)
 	}
 	return nil
 }

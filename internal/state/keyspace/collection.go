@@ -128,7 +128,7 @@ func (s *snapshotter) rows(kind uint8, rows iter.Seq[[]byte]) error {
 			return err
 		}
 	}
-	return s.flush(kind)
+	return s.flush()
 }
 
 // rows takes the rows of a collection: all rows of a small one, or the next rows of a large one.

@@ -14,6 +14,8 @@ type DB struct {
 	due       dueSum              // sum of the deadlines; zero in a view
 	looks     *btree.BTreeG[look] // streams by the time of their next look; nil: none, or a view
 	memory    int64               // of its keys, as of the last Begin
+	sums      StreamSums          // likewise
+	large     map[string]struct{} // names of the streams that have packs or are worth packing; nil in a view
 }
 
 // Index returns the number of the database.

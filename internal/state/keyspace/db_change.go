@@ -111,6 +111,7 @@ func (d *DB) remove(k *Key) {
 	if s := k.stream(); s != nil {
 		s.cancelLook()
 		d.account(-s.bytes - s.groupBytes)
+		d.countStream(s.name, s.sums, StreamSums{})
 		if s.epoch == st.epoch {
 			s.gone = true
 		}
@@ -134,7 +135,8 @@ func (d *DB) Flush() {
 	st.changed = true
 	st.forget(d)
 	st.memory -= d.memory
-	d.keys, d.last, d.memory = keyTree{}, nil, 0
+	st.sums.Add(d.sums, -1)
+	d.keys, d.last, d.memory, d.sums, d.large = keyTree{}, nil, 0, StreamSums{}, nil
 	d.cancelLooks()
 	if d.deadlines != nil {
 		d.deadlines, d.expires = nil, 0

@@ -29,7 +29,9 @@ func Deal(from []*State, n int, to func(slot uint16) int) []*View {
 		for i, d := range st.dbs {
 			d.Each(func(k *Key) bool {
 				p := k.placed()
-				views[to(p.pos.slot())].dbs[i].keys.set(p)
+				v := views[to(p.pos.slot())]
+				v.dbs[i].keys.set(p)
+				v.packs = v.packs || k.stream() != nil && k.stream().HasPacks()
 				return true
 			})
 		}

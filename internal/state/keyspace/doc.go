@@ -28,6 +28,8 @@
 //  9. A stream that remembers idempotent IDs stands in its database's tree of looks, under
 //     the time lookedAt. Replicas may plan a look for different times: only the effect of
 //     Forget is replicated, and the log names the streams to look at.
+//  10. The StreamSums of a database are those of its streams as of the last Begin, and it lists
+//     the streams that have packs or are worth packing.
 //
 // One goroutine changes a State. Any number of goroutines may read it while that one stands
 // still; Memory, NextDeadline, NextLook and Overdue are reads too. A View may be read while
@@ -35,7 +37,7 @@
 //
 // A snapshot is a sequence of sections. Integers are varints; s marks signed ones:
 //
-//	header  version (byte: 2, or 3 when there are users, scripts or libraries), number of databases, number of settings (4), then
+//	header  version (byte: 2, or 3 when there are users, scripts or libraries, or 4 when there are packs), number of databases, number of settings (4), then
 //	        stream-node-max-bytes s, stream-node-max-entries s,
 //	        stream-idmp-duration s, stream-idmp-maxsize s
 //	users   users in the order of their names, each behind its length: length of the
@@ -57,6 +59,7 @@
 //	stream  header as of package streams
 //	chunk   one chunk, when it is of 256 KiB or more
 //	chunks  smaller ones, each behind its length; some 256 KiB together
+//	packs   packs in place of their chunks, in the order of IDs among those; each behind its length
 //	and, unless the limits are Redis' and no producer was ever seen:
 //	producers  header as of package idmp
 //	iids    its blocks, each behind its length; some 256 KiB together

@@ -1,9 +1,11 @@
 package keyspace
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"hash/crc64"
+	"io"
 	"slices"
 
 	"github.com/millrace-io/millrace/internal/state/decode"
@@ -34,9 +36,20 @@ var (
 	dumpTable = crc64.MakeTable(crc64.ECMA)
 )
 
-// AppendDump appends the key's value for ParseDump.
+// AppendDump appends the key's value for ParseDump. It has packs as chunks, and so reads them.
 func (k *Key) AppendDump(b []byte) []byte {
-	start := len(b)
+	to := bytes.NewBuffer(b)
+	k.writeDump(to, packsRead)
+	return to.Bytes()
+}
+
+// WriteDump is AppendDump for a value that may be larger than the memory. w must not fail.
+func (k *Key) WriteDump(w io.Writer) { k.writeDump(w, packsRead) }
+
+// WriteLive is WriteDump without the bytes of deleted entries: it writes the same for equal values, whatever is packed.
+func (k *Key) WriteLive(w io.Writer) { k.writeDump(w, squeezed) }
+
+func (k *Key) writeDump(w io.Writer, form chunkForm) {
 	version := byte(dumpVersion)
 	if k.stream() != nil && !k.stream().producers.Untouched() {
 		version = dumpWithIDMP
@@ -44,14 +57,15 @@ func (k *Key) AppendDump(b []byte) []byte {
 	if k.needsLevel2() {
 		version = dumpLevel2
 	}
-	p := dumpPacker{b: append(append(b, dumpMagic...), version)}
-	s := snapshotter{w: &p}
+	p := dumpPacker{to: w}
+	p.write(append([]byte(dumpMagic), version))
+	s := snapshotter{w: &p, form: form}
 	bare := k.detached(nil)
 	bare.index, bare.ordinal = 0, 0
 	if err := s.key(0, bare); err != nil {
 		panic(err) // the packer never returns an error
 	}
-	return binary.LittleEndian.AppendUint64(p.b, crc64.Checksum(p.b[start:], dumpTable))
+	p.write(binary.LittleEndian.AppendUint64(nil, p.sum))
 }
 
 // DumpNeedsLevel2 reports whether only programs that know level 2 can read the dump.
@@ -68,13 +82,21 @@ func (s *StreamValue) needsLevel2() bool {
 		slices.ContainsFunc(s.groups, func(g *heldGroup) bool { return g.group.NeedsLevel2() })
 }
 
-// dumpPacker appends sections to one slice.
-type dumpPacker struct{ b []byte }
+// dumpPacker writes sections in a row, and keeps their checksum.
+type dumpPacker struct {
+	to  io.Writer
+	sum uint64
+}
 
 func (p *dumpPacker) Section(kind uint8, body []byte) error {
-	p.b = binary.AppendUvarint(append(p.b, kind), uint64(len(body)))
-	p.b = append(p.b, body...)
+	p.write(binary.AppendUvarint([]byte{kind}, uint64(len(body))))
+	p.write(body)
 	return nil
+}
+
+func (p *dumpPacker) write(b []byte) {
+	p.sum = crc64.Update(p.sum, dumpTable, b)
+	_, _ = p.to.Write(b) // see WriteDump
 }
 
 // Dumped is a value that ParseDump has read and checked. It has no name yet.

@@ -13,7 +13,7 @@ func (st *State) Hash() uint64 { return st.LiveHash(0) }
 // LiveHash is the hash of the keys that a reader finds at now. It leaves out keys past
 // their deadline, so it does not matter whether they were deleted already.
 func (st *State) LiveHash(now int64) uint64 {
-	return (&View{dbs: st.dbs, settings: st.settings, users: &st.users, scripts: &st.scripts, libraries: st.libraries}).hash(now)
+	return (&View{dbs: st.dbs, settings: st.settings, users: &st.users, scripts: &st.scripts, libraries: st.libraries, packs: st.sums.Packs > 0}).hash(now)
 }
 
 // Hash returns the hash that the state had when the view was taken.

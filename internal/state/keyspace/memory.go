@@ -3,6 +3,8 @@ package keyspace
 import (
 	"slices"
 	"unsafe"
+
+	"github.com/millrace-io/millrace/streams"
 )
 
 // Overheads, as measured over a million keys (TestMemoryPerKey).
@@ -114,6 +116,9 @@ func (st *State) settle() {
 		if c.group == nil {
 			c.stream.bytes += delta
 			c.stream.noted = false
+			if c.stream.Watch(nil, streams.PackEntries); !c.stream.gone {
+				c.stream.recount(c.stream.sums)
+			}
 		} else {
 			c.group.bytes += delta
 			c.stream.groupBytes += delta

@@ -58,6 +58,7 @@ func (d *DB) attach(k *Key, deadline int64) *Key {
 	if s := k.stream(); s != nil {
 		d.account(s.bytes + s.groupBytes)
 		s.name = k.Name()
+		s.recount(StreamSums{})
 		s.planLook()
 	}
 	d.Touch(k)

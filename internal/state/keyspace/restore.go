@@ -44,6 +44,7 @@ type restorer struct {
 	group    *groups.Group // the last group of stream
 	produced bool          // the stream's producers section was read
 	more     bool          // the header announces users, scripts or libraries
+	packs    bool          // it announces packs, and leaves open whether there are any of those
 	sections uint64        // read so far
 	keys     uint64
 	ended    bool
@@ -99,6 +100,8 @@ func (rs *restorer) section(kind uint8, body []byte) error {
 		return rs.chunk(body)
 	case sectionChunks:
 		return eachPart(body, rs.chunk)
+	case sectionPacks:
+		return eachPart(body, rs.pack)
 	case sectionProducers:
 		return rs.producers(body)
 	case sectionIIDs:
@@ -120,7 +123,7 @@ func (rs *restorer) section(kind uint8, body []byte) error {
 func (rs *restorer) header(body []byte) error {
 	d := decode.Reader{Rest: body}
 	version := d.Byte()
-	if (version < formatWithoutIDMP || version > formatWithMore) && !d.Failed {
+	if (version < formatWithoutIDMP || version > formatWithPacks) && !d.Failed {
 		return fmt.Errorf("format version %d", version)
 	}
 	databases := d.Uvarint()
@@ -139,7 +142,7 @@ func (rs *restorer) header(body []byte) error {
 	case databases == 0 || databases > MaxDatabases:
 		return fmt.Errorf("%d databases", databases)
 	}
-	rs.st, rs.more = New(int(databases)), version == formatWithMore
+	rs.st, rs.more, rs.packs = New(int(databases)), version >= formatWithMore, version == formatWithPacks
 	rs.st.settings = settings
 	return nil
 }
@@ -235,7 +238,9 @@ func (rs *restorer) end(body []byte) error {
 	switch {
 	case !d.Done():
 		return errMalformed
-	case rs.more != (rs.st.Users()+rs.st.Scripts()+rs.st.libraries.sources.Len() > 0):
+	case rs.packs != (rs.st.sums.Packs > 0):
+		return errors.New("packs do not match the format version")
+	case !rs.packs && rs.more != (rs.st.Users()+rs.st.Scripts()+rs.st.libraries.sources.Len() > 0):
 		return errors.New("users, scripts and libraries do not match the format version")
 	case keys != rs.keys || sections != rs.sections:
 		return fmt.Errorf("%d keys in %d sections, found %d in %d", keys, sections, rs.keys, rs.sections)

@@ -33,6 +33,17 @@ func (rs *restorer) chunk(body []byte) error {
 	return rs.stream.AddChunk(body)
 }
 
+func (rs *restorer) pack(body []byte) error {
+	if !rs.reading() || rs.group != nil || rs.produced || !rs.packs {
+		return errOrder
+	}
+	p, err := rs.stream.AddPack(body)
+	if err == nil {
+		rs.stream.notePack(p)
+	}
+	return err
+}
+
 func (rs *restorer) producers(body []byte) error {
 	if !rs.reading() || rs.group != nil || rs.produced {
 		return errOrder
@@ -133,6 +144,7 @@ func (rs *restorer) endStream() error {
 	}
 	s.bytes = s.memory()
 	rs.db.account(s.bytes + s.groupBytes)
+	s.recount(StreamSums{})
 	return nil
 }
 

@@ -92,7 +92,7 @@ func (s *snapshotter) writeScripts(scripts *scriptTree) (err error) {
 	if err != nil {
 		return err
 	}
-	return s.flush(sectionScripts)
+	return s.flush()
 }
 
 // hashLength is the length of a script's hash.

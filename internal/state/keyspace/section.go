@@ -32,11 +32,12 @@ const (
 	sectionRows
 	sectionMembers
 	sectionLibraries
+	sectionPacks
 )
 
 func sectionName(kind uint8) string {
-	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries"}
-	if kind < sectionHeader || kind > sectionLibraries {
+	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs"}
+	if kind < sectionHeader || kind > sectionPacks {
 		return "unknown"
 	}
 	return names[kind-sectionHeader]
@@ -45,6 +46,7 @@ func sectionName(kind uint8) string {
 const (
 	formatVersion     = 2
 	formatWithMore    = 3         // written when there are users, scripts or libraries
+	formatWithPacks   = 4         // written when there are packs
 	formatWithoutIDMP = 1         // read, but not written
 	gatherBytes       = 256 << 10 // chunks and blocks share a section up to about this
 )

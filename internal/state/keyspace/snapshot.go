@@ -15,9 +15,20 @@ type snapshotter struct {
 	now      int64  // keys that have expired by then are left out; 0 keeps all
 	body     []byte // buffer for small sections
 	gathered []byte // chunks or blocks for the next section
+	kind     uint8  // of that section
+	form     chunkForm
 	keys     uint64
 	sections uint64
 }
+
+// chunkForm says how the chunks of streams are written.
+type chunkForm uint8
+
+const (
+	packsNamed chunkForm = iota
+	packsRead            // as chunks
+	squeezed             // as chunks, all without the bytes of deleted entries
+)
 
 func (v *View) write(w SectionWriter, now int64) error {
 	s := &snapshotter{w: w, now: now}
@@ -46,6 +57,9 @@ func (v *View) appendHeader(b []byte) []byte {
 	version, settings := byte(formatVersion), v.settings
 	if v.users.Len()+v.scripts.Len()+v.libraries.sources.Len() > 0 {
 		version = formatWithMore
+	}
+	if v.packs {
+		version = formatWithPacks
 	}
 	b = append(b, version)
 	b = binary.AppendUvarint(b, uint64(len(v.dbs)))
@@ -100,10 +114,7 @@ func (s *snapshotter) stream(v *StreamValue) (err error) {
 	if err := s.section(sectionStream, s.body); err != nil {
 		return err
 	}
-	if err := v.ForEachChunk(s.chunk); err != nil {
-		return err
-	}
-	if err := s.flush(sectionChunks); err != nil {
+	if err := s.entries(v); err != nil {
 		return err
 	}
 	if err := s.producers(v); err != nil {
@@ -116,7 +127,7 @@ func (s *snapshotter) stream(v *StreamValue) (err error) {
 	}
 	err = v.scheduled.ForEachBlock(func(block []byte) error { return s.gather(sectionScheduled, block) })
 	if err == nil {
-		err = s.flush(sectionScheduled)
+		err = s.flush()
 	}
 	if err != nil {
 		return err
@@ -126,6 +137,22 @@ func (s *snapshotter) stream(v *StreamValue) (err error) {
 		return err == nil
 	})
 	return err
+}
+
+// entries writes the chunks and packs of a stream, in their order.
+func (s *snapshotter) entries(v *StreamValue) (err error) {
+	switch s.form {
+	case packsRead:
+		err = v.ForEachChunk(s.chunk)
+	case squeezed:
+		err = v.ForEachSqueezed(s.chunk)
+	default:
+		err = v.ForEachPiece(s.chunk, func(pack []byte) error { return s.gather(sectionPacks, pack) })
+	}
+	if err != nil {
+		return err
+	}
+	return s.flush()
 }
 
 // producers writes the section of the producers. A stream needs none while its limits are
@@ -142,7 +169,7 @@ func (s *snapshotter) producers(v *StreamValue) error {
 	if err != nil {
 		return err
 	}
-	return s.flush(sectionIIDs)
+	return s.flush()
 }
 
 // chunk gathers small chunks. A large one gets a section of its own, which saves a copy.
@@ -150,7 +177,7 @@ func (s *snapshotter) chunk(chunk []byte) error {
 	if len(chunk) < gatherBytes {
 		return s.gather(sectionChunks, chunk)
 	}
-	if err := s.flush(sectionChunks); err != nil {
+	if err := s.flush(); err != nil {
 		return err
 	}
 	return s.section(sectionChunk, chunk)
@@ -166,24 +193,30 @@ func (s *snapshotter) group(name string, g *groups.Group) error {
 	if err != nil {
 		return err
 	}
-	return s.flush(sectionBlocks)
+	return s.flush()
 }
 
 // gather adds a part to the section of that kind, and writes the section when it is full.
 func (s *snapshotter) gather(kind uint8, part []byte) error {
+	if kind != s.kind {
+		if err := s.flush(); err != nil {
+			return err
+		}
+		s.kind = kind
+	}
 	s.gathered = binary.AppendUvarint(s.gathered, uint64(len(part)))
 	s.gathered = append(s.gathered, part...)
 	if len(s.gathered) < gatherBytes {
 		return nil
 	}
-	return s.flush(kind)
+	return s.flush()
 }
 
-func (s *snapshotter) flush(kind uint8) error {
+func (s *snapshotter) flush() error {
 	if len(s.gathered) == 0 {
 		return nil
 	}
-	err := s.section(kind, s.gathered)
+	err := s.section(s.kind, s.gathered)
 	s.gathered = s.gathered[:0]
 	if cap(s.gathered) > 4*gatherBytes {
 		s.gathered = nil // a single large part must not keep its memory

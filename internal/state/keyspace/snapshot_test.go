@@ -118,7 +118,7 @@ func mixedProducers(s *keyspace.StreamValue, n int) {
 
 // The golden files of older versions stay, as every later version must read them.
 func TestGoldenSnapshot(t *testing.T) {
-	for file, st := range map[string]*keyspace.State{"snapshot-2.golden": goldenState(), "snapshot-3.golden": goldenState3(), "snapshot-scripts.golden": goldenScripts(), "snapshot-libraries.golden": goldenLibraries(), "snapshot-queues.golden": goldenQueues(), "snapshot-collections.golden": goldenCollections()} {
+	for file, st := range map[string]*keyspace.State{"snapshot-2.golden": goldenState(), "snapshot-3.golden": goldenState3(), "snapshot-4.golden": goldenPacks(), "snapshot-scripts.golden": goldenScripts(), "snapshot-libraries.golden": goldenLibraries(), "snapshot-queues.golden": goldenQueues(), "snapshot-collections.golden": goldenCollections()} {
 		t.Run(file, func(t *testing.T) { compareGolden(t, filepath.Join("testdata", file), st) })
 	}
 	old, err := os.ReadFile(filepath.Join("testdata", "snapshot-1.golden"))
@@ -128,6 +128,19 @@ func TestGoldenSnapshot(t *testing.T) {
 	if restored(t, unpack(old)).Hash() != goldenState1().Hash() {
 		t.Error("the golden file of version 1 restores a different state")
 	}
+}
+
+// goldenPacks has a stream that begins with a chunk, goes on with two packs, and has lost an entry of one.
+func goldenPacks() *keyspace.State {
+	st := keyspace.New(1)
+	s := st.DB(0).PutStream([]byte("s"))
+	for i := range uint64(14) {
+		s.Append(streams.ID{Ms: i + 1}, [][]byte{[]byte("f"), []byte("value")}, streams.Limits{MaxEntries: 2})
+	}
+	s.Pack(streams.Packing{UpTo: streams.MaxID, MaxBytes: 40, MaxPacks: 3, Number: streams.PackNumber{Group: 1, Index: 7}})
+	s.Unpack(streams.ID{Ms: 1})
+	s.Delete(streams.ID{Ms: 6})
+	return st
 }
 
 func compareGolden(t *testing.T, path string, st *keyspace.State) {

@@ -27,9 +27,11 @@ type State struct {
 	changed   bool    // since Begin
 	memory    int64   // of all databases, without the effect of changes
 	changes   []change
-	expiring  []*DB // databases that have keys with a deadline, in no order
-	looking   []*DB // databases with planned looks, in no order
-	next      int64 // earliest deadline of all, 0: none
+	sums      StreamSums // of all databases
+	newPacks  []NewPack  // see TakePacks
+	expiring  []*DB      // databases that have keys with a deadline, in no order
+	looking   []*DB      // databases with planned looks, in no order
+	next      int64      // earliest deadline of all, 0: none
 	onExpired func(db int, name string, what Expiry, fields int)
 	onCreated func(db int, name string)
 	observer  Observer // nil: none

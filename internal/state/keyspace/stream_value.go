@@ -20,6 +20,7 @@ type StreamValue struct {
 	epoch      uint64       // of the state when this value was made
 	bytes      int64        // memory without the groups, when last measured
 	groupBytes int64        // sum of the groups' bytes
+	sums       StreamSums   // when last measured
 	retention  *Retention   // nil: none was set
 	scheduled  scheduled.Entries
 	planned    int64 // see Plan; it may differ between replicas
@@ -53,7 +54,7 @@ func (s *StreamValue) successor(epoch uint64) *StreamValue { return s.around(s.S
 func (s *StreamValue) around(entries *streams.Stream, epoch uint64) *StreamValue {
 	return &StreamValue{
 		Stream: entries, db: s.db, name: s.name, producers: s.producers.Clone(), groups: slices.Clone(s.groups),
-		epoch: epoch, bytes: s.bytes, groupBytes: s.groupBytes, lookedAt: s.lookedAt,
+		epoch: epoch, bytes: s.bytes, groupBytes: s.groupBytes, sums: s.sums, lookedAt: s.lookedAt,
 		retention: s.retention, scheduled: s.scheduled.Clone(), planned: s.planned,
 	}
 }

@@ -56,7 +56,7 @@ func (s *snapshotter) writeNamed(kind uint8, texts *btree.Map[string, string]) (
 	if err != nil {
 		return err
 	}
-	return s.flush(kind)
+	return s.flush()
 }
 
 // named returns a function that reads a text with its name from a section.

@@ -8,6 +8,7 @@ type View struct {
 	users     *userTree
 	scripts   *scriptTree
 	libraries *Libraries
+	packs     bool // a stream has one
 }
 
 // View takes a view. Its cost depends only on the number of databases. The state's owner
@@ -15,7 +16,7 @@ type View struct {
 func (st *State) View() *View {
 	st.settle()
 	st.epoch++
-	v := &View{dbs: make([]*DB, len(st.dbs)), settings: st.settings, users: st.users.Copy(), scripts: st.scripts.Copy(), libraries: st.libraries}
+	v := &View{dbs: make([]*DB, len(st.dbs)), settings: st.settings, users: st.users.Copy(), scripts: st.scripts.Copy(), libraries: st.libraries, packs: st.sums.Packs > 0}
 	empty := &DB{}
 	for i, d := range st.dbs {
 		v.dbs[i] = empty

@@ -1,0 +1,91 @@
+package commandstest
+
+import (
+	"fmt"
+	"math/rand/v2"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// Packer packs and unpacks the streams of machines at random. Their packs leave the memory at once.
+type Packer struct {
+	// Unreadable, if it is not nil, is the error of each load of entries.
+	Unreadable error
+	Loads      int // so far
+
+	rng    *rand.Rand
+	places map[streams.PackHash]*place
+}
+
+// NewPacker returns a packer. Those with the same seed log the same commands for equal states.
+func NewPacker(seed uint64) *Packer {
+	return &Packer{rng: rand.New(rand.NewPCG(seed, 43)), places: map[streams.PackHash]*place{}}
+}
+
+// place keeps a pack as a file does. What was loaded stays in memory until the next Stir.
+type place struct {
+	of     *Packer
+	halves [2][]byte
+	opened [2]*streams.Opened
+}
+
+func (at *place) InMemory(half streams.Half) *streams.Opened { return at.opened[half] }
+func (at *place) Expect(*streams.Pack, streams.Half)         {}
+func (at *place) Passed(streams.Half)                        {}
+
+func (at *place) Load(p *streams.Pack, half streams.Half) (o *streams.Opened, err error) {
+	if at.of.Loads++; at.of.Unreadable != nil && half == streams.PackEntries {
+		return nil, at.of.Unreadable
+	}
+	at.opened[half], err = p.Open(half, at.halves[half])
+	return at.opened[half], err
+}
+
+// Stir adds commands for packs to the log entry that the machine has applied last.
+func (k *Packer) Stir(m *commands.Machine) {
+	var all [][][]byte
+	state := m.State()
+	for i := range state.Databases() {
+		state.DB(i).Each(func(key *keyspace.Key) bool {
+			if s, err := key.Stream(); err == nil {
+				all = k.draw(all, keyspace.StreamName{DB: i, Name: key.Name()}, s)
+			}
+			return true
+		})
+	}
+	for i, args := range all {
+		if err := m.ApplyInternal(commands.Request{Args: args}, uint32(1+i)); err != nil {
+			panic(fmt.Sprintf("%q: %v", args, err))
+		}
+	}
+	k.Shelve(m)
+}
+
+func (k *Packer) draw(all [][][]byte, name keyspace.StreamName, s *keyspace.StreamValue) [][][]byte {
+	if upTo, ok := s.PackUpTo(k.rng.Int64N(2*s.SealedBytes()+1), 0); ok && k.rng.IntN(3) == 0 {
+		all = append(all, commands.Pack(name, upTo, 1+k.rng.Int64N(200)))
+	}
+	s.EachPack(func(h streams.Held) bool {
+		h.Place().(*place).opened = [2]*streams.Opened{}
+		if k.rng.IntN(50) == 0 && k.Unreadable == nil {
+			all = append(all, commands.Unpack(name, h.First))
+		}
+		return true
+	})
+	return all
+}
+
+// Shelve gives the new packs of a machine their places, also those of a state that was restored.
+func (k *Packer) Shelve(m *commands.Machine) {
+	for _, p := range m.State().TakePacks() {
+		at := k.places[p.Hash()]
+		if ids, entries := p.Halves(); entries != nil {
+			at = &place{of: k}
+			at.halves[streams.PackIDs], at.halves[streams.PackEntries] = ids, entries
+			k.places[p.Hash()] = at
+		}
+		p.Shelve(at)
+	}
+}

@@ -1,0 +1,142 @@
+package commands
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// The internal commands for packs. Neither changes the version of a key, or wakes a client.
+//
+//	pack db key upto bytes   makes packs of about so many bytes of the sealed chunks up to an ID
+//	unpack db key first      makes chunks again of the pack that begins with that ID
+const (
+	internalPack   = "pack"
+	internalUnpack = "unpack"
+	// LevelPacks is the level from which on the log may hold them.
+	LevelPacks = 3
+)
+
+const (
+	// packsAtOnce is how many packs one command makes at most. It is a part of their numbers.
+	packsAtOnce = 32
+	// maxPackBytes is the size at which a pack ends.
+	maxPackBytes = 256 << 10
+	// The newest part of a stream is not packed, as most readers are there: one in keptPart, up to maxKeptBytes.
+	keptPart     = 8
+	maxKeptBytes = 1 << 20
+)
+
+// InGroup sets the Raft group whose log the machine runs. The numbers of its packs begin with it.
+func (m *Machine) InGroup(group uint32) { m.group = group }
+
+// OnWait sets the function through which a command waits for the disk while it holds the partition. It must call load.
+func (m *Machine) OnWait(fn func(load func())) { m.waits = fn }
+
+// Pack returns the internal command that packs a stream up to an ID, in packs of about so many bytes.
+func Pack(of keyspace.StreamName, upTo streams.ID, bytes int64) [][]byte {
+	return append(aboutPacks(internalPack, of, upTo), strconv.AppendInt(nil, bytes, 10))
+}
+
+// Unpack returns the internal command that brings the entries of a pack back into memory.
+func Unpack(of keyspace.StreamName, first streams.ID) [][]byte {
+	return aboutPacks(internalUnpack, of, first)
+}
+
+func aboutPacks(name string, of keyspace.StreamName, id streams.ID) [][]byte {
+	return [][]byte{[]byte(name), strconv.AppendInt(nil, int64(of.DB), 10), []byte(of.Name), id.AppendText(nil)}
+}
+
+// Packable is a stream with chunks that can be packed.
+type Packable struct {
+	keyspace.StreamName
+	Bytes int64 // their memory
+}
+
+// Packable returns the streams that are worth packing, the largest first. It is a read.
+func (m *Machine) Packable() (all []Packable) {
+	m.state.EachLarge(func(name keyspace.StreamName, s *keyspace.StreamValue) {
+		if s.SealedBytes() >= keyspace.MinPackable {
+			all = append(all, Packable{name, s.SealedBytes()})
+		}
+	})
+	slices.SortFunc(all, func(a, b Packable) int { return cmp.Compare(b.Bytes, a.Bytes) })
+	return all
+}
+
+// NextPack returns the internal command that packs about so many bytes of a stream, or as many as one command may; nil if
+// there is nothing to pack. It is a read.
+func (m *Machine) NextPack(of keyspace.StreamName, bytes int64) [][]byte {
+	k, _ := m.state.DB(of.DB).Get([]byte(of.Name), 0)
+	if k == nil || k.Kind() != keyspace.StreamKind {
+		return nil
+	}
+	s := streamOf(k)
+	upTo, ok := s.PackUpTo(min(max(bytes, maxPackBytes), packsAtOnce*maxPackBytes), min(s.SealedBytes()/keptPart, maxKeptBytes))
+	if !ok {
+		return nil
+	}
+	return Pack(of, upTo, maxPackBytes)
+}
+
+// PackAll returns internal commands that pack the sealed chunks of all streams, however few. They may leave some for
+// the next call. It looks at every key.
+func (v *View) PackAll() (all [][][]byte) {
+	for i := range v.state.Databases() {
+		v.state.DB(i).Each(func(k *keyspace.Key) bool {
+			if s := streamOf(k); s != nil && s.SealedBytes() > 0 {
+				all = append(all, Pack(keyspace.StreamName{DB: i, Name: k.Name()}, streams.MaxID, maxPackBytes))
+			}
+			return true
+		})
+	}
+	return all
+}
+
+func applyPack(m *Machine, args [][]byte) error {
+	if len(args) != 4 {
+		return ErrSyntax
+	}
+	bytes, ok := ParseInt(args[3])
+	if !ok {
+		return ErrSyntax
+	}
+	s, upTo, err := m.streamAndID(args)
+	if s != nil {
+		at := m.state.Version()
+		s.Pack(streams.Packing{
+			UpTo: upTo, MaxBytes: bytes, MaxPacks: packsAtOnce,
+			Number: streams.PackNumber{Group: m.group, Index: at.Index, Count: at.Ordinal * packsAtOnce},
+		})
+	}
+	return err
+}
+
+func applyUnpack(m *Machine, args [][]byte) error {
+	if len(args) != 3 {
+		return ErrSyntax
+	}
+	s, first, err := m.streamAndID(args)
+	if s != nil {
+		s.Unpack(first)
+	}
+	return err
+}
+
+// streamAndID returns the stream for changing, and the ID, that the first three arguments name. The stream is nil if it is
+// gone by now.
+func (m *Machine) streamAndID(args [][]byte) (*keyspace.StreamValue, streams.ID, error) {
+	db, err := strconv.Atoi(string(args[0]))
+	if err != nil || m.state.DB(db) == nil {
+		return nil, streams.ID{}, ErrDBIndex
+	}
+	id, err := parseID(args[2])
+	if err != nil {
+		return nil, id, err
+	}
+	_, s, _ := m.applying(Request{DBIndex: db}, nil).StreamForWrite(args[1])
+	return s, id, nil
+}

@@ -1,0 +1,207 @@
+package commands
+
+import (
+	"bytes"
+
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// A logged command that waits for the disk holds up its whole partition. So what it will need of packs is loaded before it
+// gets its place in the log. Its function Touches looks at these entries, on a copy of the stream that is a moment old. What that does
+// not foresee the command loads itself.
+
+const (
+	// maxTouched is how many entries Touches looks at, and maxTouchedBytes how many bytes of packs it loads.
+	maxTouched      = 20_000
+	maxTouchedBytes = 8 << 20
+	// packsExpected is how many packs are loaded in the background from the place of a group on: other consumers may be faster.
+	packsExpected = 4
+)
+
+// PackedStreams are copies of the streams that have packs. Any goroutine may use them.
+type PackedStreams map[keyspace.StreamName]*keyspace.StreamValue
+
+// Touch is one look of a command at what it will need.
+type Touch struct {
+	streams PackedStreams
+	db      int
+	now     int64
+	waits   bool
+	entries int   // that were looked at
+	bytes   int64 // of the packs that were loaded
+}
+
+// Lacks reports whether a logged command would have to wait for the disk. It does not wait itself.
+func (p PackedStreams) Lacks(r Request, now int64) (lacks bool) {
+	if r.Command.Touches == nil || len(p) == 0 {
+		return false
+	}
+	defer giveUpWaiting(&lacks)
+	return (&Touch{streams: p, db: r.DBIndex, now: now}).run(r) != nil
+}
+
+// Load loads what a logged command lacks. After an error the command must not be logged.
+func (p PackedStreams) Load(r Request, now int64) error {
+	if r.Command.Touches == nil {
+		return nil
+	}
+	return (&Touch{streams: p, db: r.DBIndex, now: now, waits: true}).run(r)
+}
+
+func (t *Touch) run(r Request) (err error) {
+	defer streams.Catch(&err)
+	if r.Command.Check == nil || r.Command.Check(r.Args) == nil {
+		r.Command.Touches(t, r.Args)
+	}
+	return nil
+}
+
+// EntersPack implements streams.Watcher.
+func (t *Touch) EntersPack(p *streams.Pack, _ streams.Half, waits bool) {
+	if waits && !t.waits {
+		panic(wouldWait{})
+	}
+	if waits {
+		t.bytes += p.Size()
+	}
+}
+
+// Tolerates implements streams.Watcher.
+func (t *Touch) Tolerates(*streams.PackError) bool { return false }
+
+// more counts an entry, and reports whether to look at it.
+func (t *Touch) more() bool {
+	t.entries++
+	return t.entries <= maxTouched && t.bytes < maxTouchedBytes
+}
+
+// stream returns a stream with packs, or nil. Its entries are to be read through watched.
+func (t *Touch) stream(name []byte) *keyspace.StreamValue {
+	return t.streams[keyspace.StreamName{DB: t.db, Name: string(name)}]
+}
+
+func (t *Touch) watched(s *keyspace.StreamValue) *streams.Stream {
+	return s.Watched(t, streams.PackEntries)
+}
+
+// one looks at the entry with that ID.
+func (t *Touch) one(s *keyspace.StreamValue, id streams.ID, half streams.Half) {
+	switch {
+	case s.LastPacked().Less(id) || !t.more():
+	case half == streams.PackIDs:
+		t.watched(s).Has(id)
+	default:
+		t.watched(s).Range(id, id)
+	}
+}
+
+// from looks at the entries from an ID on, at most limit unless that is negative.
+func (t *Touch) from(s *keyspace.StreamValue, id streams.ID, limit int64) {
+	if last := s.LastPacked(); !last.Less(id) {
+		s.Expect(id, streams.PackEntries, packsExpected)
+		for cur := t.watched(s).Range(id, last); limit != 0 && t.more() && cur.Next(); limit-- {
+		}
+	}
+}
+
+// pending returns a function for a walk over pending entries that looks at them, at most limit unless that is negative.
+func (t *Touch) pending(s *keyspace.StreamValue, limit int64) func(groups.Pending) bool {
+	last := s.LastPacked()
+	var find *entryFinder
+	return func(p groups.Pending) bool {
+		if limit--; limit == -1 || last.Less(p.ID) || !t.more() {
+			return false
+		}
+		if find == nil {
+			find = &entryFinder{s: t.watched(s)}
+		}
+		find.find(p.ID)
+		return true
+	}
+}
+
+// touchesNamed returns the Touches of a command that names entries of its one stream by their whole IDs.
+func touchesNamed(half streams.Half) func(*Touch, [][]byte) {
+	return func(t *Touch, args [][]byte) {
+		s := t.stream(args[1])
+		for i := 2; s != nil && i < len(args); i++ {
+			if id, err := parseID(args[i]); err == nil && bytes.IndexByte(args[i], '-') > 0 {
+				t.one(s, id, half)
+			}
+		}
+	}
+}
+
+// touchesAcked is for XACK, which looks at entries only if the stream drops those that are acknowledged.
+func touchesAcked(t *Touch, args [][]byte) {
+	if s := t.stream(args[1]); s != nil && s.Retention() != nil && s.Retention().Acked {
+		touchesNamed(streams.PackIDs)(t, args)
+	}
+}
+
+func touchesXReadGroup(t *Touch, args [][]byte) {
+	o, _ := parseXReadGroup(args)
+	for i, key := range o.keys {
+		s := t.stream(key)
+		if s == nil || s.Group(o.group) == nil {
+			continue
+		}
+		g := s.Group(o.group)
+		after, history, err := parseGroupID(o.ids[i])
+		consumer, known := g.Consumer(o.consumer)
+		if !history {
+			after = g.LastID()
+		}
+		switch from, more := after.Next(); {
+		case err != nil || !more:
+		case history && known:
+			g.AscendOwner(consumer, from, t.pending(s, o.limit))
+		case !history:
+			touchDue(t, s, g)
+			t.from(s, from, o.limit)
+		}
+	}
+}
+
+// touchDue looks at the entry that a queue group delivers again next.
+func touchDue(t *Touch, s *keyspace.StreamValue, g *groups.Group) {
+	if !g.Policy().Queue() {
+		return
+	}
+	if e, due := g.NextDue(t.now, 0); due {
+		t.one(s, e.ID, streams.PackEntries)
+	}
+}
+
+func touchesXAutoClaim(t *Touch, args [][]byte) {
+	o, _ := parseAutoClaim(args)
+	if s := t.stream(args[1]); s != nil && s.Group(args[2]) != nil {
+		s.Group(args[2]).Ascend(o.start, t.pending(s, o.effort()))
+	}
+}
+
+func touchesRedrive(t *Touch, args [][]byte) {
+	o, _ := parseRedrive(args)
+	if letters := t.stream(args[1]); letters != nil {
+		t.from(letters, o.start, o.count)
+	}
+}
+
+// touchesXTrim looks at the pack in which the trim ends.
+func touchesXTrim(t *Touch, args [][]byte) {
+	how, _ := parseTrim(args)
+	s := t.stream(args[1])
+	if s == nil {
+		return
+	}
+	length := s.Len()
+	s.EachPack(func(h streams.Held) bool {
+		ends := how.Kind == streams.TrimMaxLen && length-h.Entries < how.MaxLen || how.Kind == streams.TrimMinID && !h.Last.Less(how.MinID)
+		if length -= h.Entries; ends {
+			t.one(s, h.First, streams.PackIDs)
+		}
+		return !ends
+	})
+}

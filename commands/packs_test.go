@@ -1,0 +1,188 @@
+package commands_test
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// packing has the applier pack its streams at random after each command. Their nodes have so many entries.
+func (a *applier) packing(seed uint64, nodeEntries int) *applier {
+	a.packer, a.stirs = commandstest.NewPacker(seed), true
+	a.internal(fmt.Sprint("setting stream-node-max-entries ", nodeEntries))
+	return a
+}
+
+// maybePacking returns an applier for a twin, which must not notice whether there are packs.
+func maybePacking(t *rapid.T) *applier {
+	if seed := rapid.Uint64Range(0, 9).Draw(t, "packs"); seed%2 == 1 {
+		return newApplier().packing(seed, 2)
+	}
+	return newApplier()
+}
+
+// shelve gives the packs of a restored state their places.
+func (a *applier) shelve() {
+	if a.packer != nil {
+		a.packer.Shelve(a.machine)
+	}
+}
+
+func (a *applier) digest(t *testing.T) string {
+	digest, err := commands.Views{a.machine.View()}.Digest()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return digest
+}
+
+// readLikeAPartition runs a read, on a view if it has to. It must not load a pack while it holds the partition.
+func (a *applier) readLikeAPartition(t *testing.T, r commands.Request) string {
+	loads := a.packer.Loads
+	reply, _, err := a.machine.Read(r, a.now, true, nil)
+	if a.packer.Loads > loads {
+		t.Fatalf("%q has waited for the disk", r.Args)
+	}
+	if err == commands.ErrLong {
+		reply = a.machine.View().Read(r, a.now, nil)
+	}
+	return string(reply)
+}
+
+// Three machines get the same commands. One has no packs. Two have the same packs; one of these has no client for most replies,
+// and starts again from snapshots.
+func TestPacksChangeNoAnswer(t *testing.T) {
+	seed := newSeed(t)
+	rng := rand.New(rand.NewPCG(seed, 12))
+	recent := []string{"1-0"}
+	id := func(*rand.Rand) string { return recent[rng.IntN(len(recent))] }
+	grammar := &commandstest.Grammar{
+		Shapes: slices.Concat(slices.Repeat(slices.Concat(queueShapes, shapes), 20), slices.Repeat(queueShapes[:4], 400), slices.Repeat(queueShapes[4:12], 40), keyShapes),
+		Holes:  map[byte][]string{'k': {"a", "a", "a", "{a}dead", "b"}, 'g': {"g", "g", "h"}, 'c': {"c", "d"}, 'v': {"x", "y", "z"}, 'n': {"0", "1", "5", "30", "90"}},
+		Made:   map[byte]func(*rand.Rand) string{'i': id, 'r': func(r *rand.Rand) string { return []string{"-", "+", id(r)}[r.IntN(3)] }},
+	}
+	// The bytes of a stream may differ by the names of some entries, which limits on bytes would show.
+	grammar.Shapes = slices.DeleteFunc(grammar.Shapes, func(s string) bool { return strings.Contains(s, "BYTES") })
+	plain, heard, unheard := newApplier(), newApplier().packing(seed, 3), newApplier().packing(seed, 3)
+	plain.internal("setting stream-node-max-entries 3")
+	for i := range *randomCommands {
+		plain.now += int64(rng.IntN(10))
+		heard.now, unheard.now, unheard.unheard = plain.now, plain.now, rng.IntN(4) > 0
+		var words []string
+		for _, a := range grammar.Draw(rng) {
+			words = append(words, string(a))
+		}
+		r, read := heard.request(words...), ""
+		if loads := heard.packer.Loads; r.Command.Class == commands.Read && r.Command.Name != "xread" {
+			read = heard.readLikeAPartition(t, r)
+		} else if heard.machine.Quiet(r, heard.now); heard.packer.Loads > loads {
+			t.Fatalf("%d: the look whether %q changes anything has waited for the disk", i, words)
+		}
+		want, got := plain.do(words...), heard.do(words...)
+		if unheard.do(words...); words[0] != "XQ.INFO" && got != want || read != "" && read != got {
+			t.Fatalf("%d: %q: %q with packs, as a read %q, want %q", i, words, got, read, want)
+		}
+		if _, added, ok := strings.Cut(strings.TrimSuffix(got, "\r\n"), "\r\n"); ok && words[0] == "XADD" {
+			recent = append(recent[max(0, len(recent)-60):], added)
+		}
+		if i%20 > 0 {
+			continue
+		}
+		upkeep(plain, heard, unheard)
+		if unheard.restart(t); heard.machine.State().Hash() != unheard.machine.State().Hash() || heard.digest(t) != plain.digest(t) {
+			t.Fatalf("%d: the states differ", i)
+		}
+		if err := errors.Join(heard.machine.State().Check(), unheard.machine.State().Check()); err != nil {
+			t.Fatalf("%d: %v", i, err)
+		}
+	}
+	if heard.packer.Loads < *randomCommands/50 {
+		t.Errorf("only %d packs were loaded", heard.packer.Loads)
+	}
+}
+
+// withPacks returns an applier whose stream s has n entries from 1-1 on, in packs that are not in memory, and a group g.
+func withPacks(n int, value string) *applier {
+	a := newApplier()
+	for i := range n {
+		a.do("XADD", "s", fmt.Sprint(i+1, "-1"), "f", value)
+	}
+	a.do("XGROUP", "CREATE", "s", "g", "0")
+	a.do("XGROUP", "CREATECONSUMER", "s", "g", "c")
+	for range 10 {
+		a.index++
+		a.machine.Begin(a.index, a.now)
+		_ = a.machine.ApplyInternal(commands.Request{Args: commands.Pack(keyspace.StreamName{Name: "s"}, streams.MaxID, 256<<10)}, 0)
+	}
+	a.packer = commandstest.NewPacker(1)
+	a.shelve()
+	return a
+}
+
+func TestTouchedPacksAreAllThatACommandLoads(t *testing.T) {
+	for _, line := range []string{
+		"XREADGROUP GROUP g c COUNT 3000 STREAMS s >", "XREADGROUP GROUP g c COUNT 10 STREAMS s 0", "XDEL s 3000-1 9000-1", "XCLAIM s g c 0 9000-1 FORCE",
+		"XAUTOCLAIM s g c 0 0 COUNT 1", "XTRIM s MAXLEN 5000", "XTRIM s MINID ~ 5000", "XACKDEL s g IDS 1 5-1", "XDELEX s IDS 1 7000-1",
+	} {
+		a := withPacks(10_000, strings.Repeat("x", 100))
+		a.unheard = true // so only the IDs are loaded
+		a.do("XREADGROUP", "GROUP", "g", "c", "COUNT", "10", "STREAMS", "s", ">")
+		a.unheard = false
+		r, copies := a.request(strings.Fields(line)...), commands.PackedStreams(a.machine.State().PackedStreams())
+		loads := a.packer.Loads
+		if lacks := copies.Lacks(r, a.now); lacks == strings.HasPrefix(line, "XACKDEL") || a.packer.Loads > loads {
+			t.Errorf("%s: lacks %v, and has loaded %d", line, lacks, a.packer.Loads-loads)
+		}
+		if err := copies.Load(r, a.now); err != nil || copies.Lacks(r, a.now) {
+			t.Errorf("%s: still lacks something: %v", line, err)
+		}
+		a.machine.OnWait(func(func()) { t.Errorf("%s waits for the disk", line) })
+		if reply := a.do(strings.Fields(line)...); reply[0] == '-' {
+			t.Errorf("%s: %s", line, reply)
+		}
+	}
+}
+
+func TestUnreadableEntriesAreAnError(t *testing.T) {
+	a, b := withPacks(1000, "x"), withPacks(1000, "x")
+	a.packer.Unreadable = errors.New("000001.packs is damaged at offset 77")
+	read := []string{"XREADGROUP", "GROUP", "g", "c", "MAXSIZE", "500", "STREAMS", "s", ">"}
+	for what, reply := range map[string]string{
+		"XRANGE": a.readLikeAPartition(t, a.request("XRANGE", "s", "-", "+")),
+		"DUMP":   a.readLikeAPartition(t, a.request("DUMP", "s")),
+		"load":   fmt.Sprint("-ERR ", commands.PackedStreams(a.machine.State().PackedStreams()).Load(a.request(read...), a.now)),
+	} {
+		if !strings.HasPrefix(reply, "-ERR ") || !strings.Contains(reply, "000001.packs is damaged at offset 77") {
+			t.Errorf("%s: %.100q", what, reply)
+		}
+	}
+	// A delivery that is in the log already changes the group as it does where the entries can be read.
+	if reply := a.do(read...); !strings.Contains(reply, "damaged at offset 77") {
+		t.Errorf("%.100q", reply)
+	}
+	if b.do(read...); a.machine.State().Hash() != b.machine.State().Hash() {
+		t.Error("the states differ")
+	}
+}
+
+func TestWholeRepliesFromPacksAreBounded(t *testing.T) {
+	a := withPacks(70, strings.Repeat("x", 1<<20))
+	if reply := a.do("XRANGE", "s", "-", "+"); !strings.Contains(reply, "ask for fewer with COUNT") {
+		t.Errorf("%.100q", reply)
+	}
+	for _, want := range []string{"*64\r\n", "*6\r\n"} {
+		if reply := a.do("XREADGROUP", "GROUP", "g", "c", "STREAMS", "s", ">"); !strings.Contains(reply[:30], want) {
+			t.Errorf("%.30q, want %q", reply, want)
+		}
+	}
+}

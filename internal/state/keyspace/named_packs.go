@@ -1,0 +1,33 @@
+package keyspace
+
+import (
+	"io"
+
+	"github.com/millrace-io/millrace/internal/state/decode"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// NamedPacks returns the packs that a snapshot names, without restoring its state. It reads only the header of one without packs.
+func NamedPacks(r SectionReader) (packs []NewPack, err error) {
+	var of StreamName
+	for err == nil {
+		var kind uint8
+		var body []byte
+		switch kind, body, err = r.Next(); {
+		case err == io.EOF, err == nil && kind == sectionHeader && len(body) > 0 && body[0] < formatWithPacks:
+			return packs, nil
+		case err != nil:
+		case kind == sectionKey:
+			d := decode.Reader{Rest: body}
+			db, _, _, _, _ := d.Uvarint(), d.Byte(), d.Varint(), d.Uvarint(), d.Uvarint()
+			of = StreamName{int(db), string(d.Rest)}
+		case kind == sectionPacks:
+			err = eachPart(body, func(b []byte) error {
+				p, err := streams.NamedPack(b)
+				packs = append(packs, NewPack{p, of})
+				return err
+			})
+		}
+	}
+	return nil, err
+}

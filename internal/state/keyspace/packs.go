@@ -1,0 +1,137 @@
+package keyspace
+
+import "github.com/millrace-io/millrace/streams"
+
+// MinPackable is the memory of sealed chunks from which on a stream is worth packing.
+const MinPackable = 32 << 10
+
+// StreamSums is where the entries of some streams are.
+type StreamSums struct {
+	Sealed   int64 // memory of the chunks that could be packed
+	Packs    int64
+	PackSize int64 // see streams.Pack.Size
+}
+
+// Add adds other sums, or takes them off if sign is -1.
+func (s *StreamSums) Add(o StreamSums, sign int64) {
+	s.Sealed, s.Packs, s.PackSize = s.Sealed+sign*o.Sealed, s.Packs+sign*o.Packs, s.PackSize+sign*o.PackSize
+}
+
+func (s StreamSums) large() bool { return s.Sealed >= MinPackable || s.Packs > 0 }
+
+func (s *StreamValue) measure() StreamSums {
+	packed := s.Packed()
+	return StreamSums{s.SealedBytes(), int64(packed.Packs), packed.Size}
+}
+
+// countStream changes what a stream adds to the sums of its database (invariant 10).
+func (d *DB) countStream(name string, was, is StreamSums) {
+	if was == is {
+		return
+	}
+	for _, sums := range []*StreamSums{&d.sums, &d.state.sums} {
+		sums.Add(was, -1)
+		sums.Add(is, 1)
+	}
+	switch {
+	case is.large() == was.large():
+	case !is.large():
+		delete(d.large, name)
+	case d.large == nil:
+		d.large = map[string]struct{}{name: {}}
+	default:
+		d.large[name] = struct{}{}
+	}
+}
+
+// recount measures a stream again. was is what its database has counted for it so far.
+func (s *StreamValue) recount(was StreamSums) {
+	s.sums = s.measure()
+	s.db.countStream(s.name, was, s.sums)
+}
+
+// StreamSums returns the sums of all streams, as of the end of the last command.
+func (st *State) StreamSums() StreamSums { return st.sums }
+
+// StreamName names a stream among all of a state.
+type StreamName struct {
+	DB   int
+	Name string
+}
+
+// EachLarge calls fn with the streams that have packs or are worth packing, in no order. It is a read.
+func (st *State) EachLarge(fn func(StreamName, *StreamValue)) {
+	for _, d := range st.dbs {
+		for name := range d.large {
+			fn(StreamName{d.index, name}, d.keys.find(asBytes(name)).stream())
+		}
+	}
+}
+
+// PackedStreams returns copies of the streams that have packs, with their groups. Any goroutine may read them. Unlike a
+// view they cost the other keys nothing. Only the owner of the state may call it.
+func (st *State) PackedStreams() map[StreamName]*StreamValue {
+	all := map[StreamName]*StreamValue{}
+	st.EachLarge(func(name StreamName, s *StreamValue) {
+		if s.HasPacks() {
+			all[name] = s.copiedTo(s.db)
+		}
+	})
+	return all
+}
+
+// NewPack is a pack that has come into a state, by Pack or by Restore.
+type NewPack struct {
+	*streams.Pack
+	Of StreamName
+}
+
+// Pack makes packs of the stream's chunks. The stream must have come from StreamForWrite.
+func (s *StreamValue) Pack(how streams.Packing) {
+	s.mustBeOwn()
+	for _, p := range s.Stream.Pack(how) {
+		s.notePack(p)
+	}
+}
+
+func (s *StreamValue) notePack(p *streams.Pack) {
+	s.db.state.newPacks = append(s.db.state.newPacks, NewPack{p, StreamName{s.db.index, s.name}})
+}
+
+// TakePacks returns the packs that have come since its last call. The state's owner has to shelve those that were restored
+// before anything reads them, and may shelve the others at any time.
+func (st *State) TakePacks() []NewPack {
+	packs := st.newPacks
+	st.newPacks = nil
+	return packs
+}
+
+// EachPack calls fn with the packs of all streams, until it returns false. A pack that streams share comes for each of them.
+func (v *View) EachPack(fn func(StreamName, streams.Held) bool) {
+	more := v.packs
+	for i := 0; more && i < len(v.dbs); i++ {
+		v.dbs[i].Each(func(k *Key) bool {
+			if s := k.stream(); s != nil {
+				s.EachPack(func(h streams.Held) bool {
+					more = fn(StreamName{i, k.Name()}, h)
+					return more
+				})
+			}
+			return more
+		})
+	}
+}
+
+// HasPacks reports whether a stream of the view has a pack.
+func (v *View) HasPacks() bool { return v.packs }
+
+// Watched returns the key for a reader of packs; see streams.Stream.Watched. It is valid until the key changes.
+func (k *Key) Watched(w streams.Watcher, begin streams.Half) *Key {
+	s := k.stream()
+	if s == nil || !s.HasPacks() {
+		return k
+	}
+	key, value := *k.wide(), *s
+	value.Stream, key.stream = s.Stream.Watched(w, begin), &value
+	return &key.Key
+}

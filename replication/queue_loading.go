@@ -1,0 +1,45 @@
+package replication
+
+import (
+	"time"
+
+	"github.com/millrace-io/millrace/resp/wire"
+)
+
+// putApart is put for requests of which some have a Load. Each of these goes to the queue by a goroutine of its own.
+func (q *queue) putApart(reqs []*Request) {
+	var ready, loading []*Request
+	for _, r := range reqs {
+		if r.Load == nil {
+			ready = append(ready, r)
+		} else {
+			loading = append(loading, r)
+		}
+	}
+	q.put(ready) // first: earlier requests of their connections may be among them
+	for _, r := range loading {
+		q.loading.Add(1)
+		go q.load(r)
+	}
+}
+
+func (q *queue) load(r *Request) {
+	defer q.loading.Add(-1)
+	load := r.Load
+	r.Load = nil
+	if err := load(); err != nil {
+		r.To.Fill(NotRun, wire.AppendError(nil, err.Error()))
+		q.flush()
+		return
+	}
+	q.add([]*Request{r})
+}
+
+// SubmitLast is Submit for a request that has to run behind all that were submitted before, also behind those with a Load.
+func (p *Partition) SubmitLast(r *Request) {
+	if p.queue.loading.Load() > 0 {
+		time.AfterFunc(time.Millisecond, func() { p.SubmitLast(r) })
+		return
+	}
+	p.Submit([]*Request{r})
+}

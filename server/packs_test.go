@@ -1,0 +1,330 @@
+package server
+
+import (
+	"bytes"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/front/figures"
+	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/disk"
+	"github.com/millrace-io/millrace/server/offline"
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+const firstPacks = dataDir + "/packs/000001.packs"
+
+func streamMemory(size string) func(*config.Config) {
+	return func(c *config.Config) { c.StreamMemory, c.EnableDebugCommand = size, config.DebugYes }
+}
+
+// byHand has only DEBUG PACK make packs.
+var byHand = streamMemory("1gb")
+
+func (p *process) packs() figures.Packs { return p.figures(figures.OfPacks).Packs }
+
+// addEntries adds the entries from-1 to to-1, of 1 KB that can't be compressed much.
+func addEntries(t *testing.T, c *client, key string, from, to int) {
+	t.Helper()
+	for ; from <= to; from += 200 {
+		var batch []string
+		for i := from; i <= min(from+199, to); i++ {
+			batch = append(batch, fmt.Sprintf("XADD %s %d-1 f %s", key, i, valueOf(i)))
+		}
+		if err := c.send(batch...); err != nil {
+			t.Fatal(err)
+		}
+		for range batch {
+			if v, err := c.receive(); err != nil || !strings.HasSuffix(fmt.Sprint(v), "-1") {
+				t.Fatal(v, err)
+			}
+		}
+	}
+}
+
+func valueOf(i int) string {
+	b := make([]byte, 500)
+	_, _ = rand.NewChaCha8([32]byte{byte(i), byte(i >> 8)}).Read(b)
+	return fmt.Sprintf("%x", b)
+}
+
+// wantEntries checks that a reply has the entries from-1 to to-1.
+func wantEntries(t *testing.T, reply any, from, to int) {
+	t.Helper()
+	list, _ := reply.([]any)
+	if len(list) != to-from+1 {
+		t.Fatalf("%d entries, want %d to %d: %.200v", len(list), from, to, fmt.Sprint(reply))
+	}
+	for i, e := range list {
+		if want := fmt.Sprintf("[%d-1 [f %s]]", from+i, valueOf(from+i)); fmt.Sprint(e) != want {
+			t.Fatalf("%.40s, want %.40s", fmt.Sprint(e), want)
+		}
+	}
+}
+
+// packed returns the disk of a node that has stopped with the entries 1-1 to 2000-1 of s in packs, which both snapshots name.
+func packed(t *testing.T) *vfs.Mem {
+	mem := newDisk()
+	p := start(t, mem, byHand)
+	c := dial(t, p)
+	addEntries(t, c, "s", 1, 2000)
+	for _, line := range []string{"XGROUP CREATE s g 0", "DEBUG PACK", "DEBUG RELOAD", "SET k v", "DEBUG RELOAD"} {
+		c.must(t, line)
+	}
+	if err := p.stop(t); err != nil {
+		t.Fatal(err)
+	}
+	return mem
+}
+
+func TestOldEntriesGoToDiskAndComeBack(t *testing.T) {
+	t.Parallel()
+	mem := newDisk()
+	p := start(t, mem, streamMemory("1mb"), func(c *config.Config) { c.Partitions = 2 })
+	c := dial(t, p)
+	addEntries(t, c, "s", 1, 4000)
+	addEntries(t, c, "b", 1, 1500)
+	waittest.Until(t, "the entries have left the memory", func() bool { return p.partitions.Dataset() < 1400<<10 && p.packs().Unwritten == 0 })
+	wantEntries(t, c.must(t, "XRANGE s - +"), 1, 4000)
+	digest := c.must(t, "DEBUG DIGEST")
+	c.must(t, "DEBUG RELOAD")
+	if err := p.stop(t); err != nil {
+		t.Fatal(err)
+	}
+
+	inCluster := testConfig(func(c *config.Config) { c.ClusterAddr = "127.0.0.1:0" })
+	wantMentions(t, "a cluster", launch(t, mem.KillProcess(), inCluster).wait(t), "old entries of streams on disk", "stream-memory all")
+
+	p = start(t, mem, streamMemory("all"))
+	waittest.Until(t, "the packs are gone", func() bool { return disk.Lacks(mem, dataDir, "packs") })
+	if got := dial(t, p).must(t, "DEBUG DIGEST"); got != digest || p.packs().Count != 0 {
+		t.Errorf("digest %v, want %v; %+v", got, digest, p.packs())
+	}
+}
+
+func TestConsumersFromTheBeginningHoldNobodyUp(t *testing.T) {
+	t.Parallel()
+	var hangs atomic.Pointer[chan struct{}]
+	var hung atomic.Int64
+	p := start(t, vfs.WithFaults(packed(t), func(op vfs.Op) error {
+		if until := hangs.Load(); until != nil && op.Kind == vfs.OpRead && op.Path == firstPacks {
+			hung.Add(1)
+			<-*until
+		}
+		return nil
+	}), byHand)
+	other, reader, consumer, script := dial(t, p), dial(t, p), dial(t, p), dial(t, p)
+	other.must(t, "DEBUG PACK") // the node has looked at its streams then
+	until := make(chan struct{})
+	release := sync.OnceFunc(func() { close(until) })
+	defer release()
+	hangs.Store(&until)
+	_ = reader.send("XRANGE s 1900 1900")
+	_ = consumer.send("XADD t 1-1 f v", "XREADGROUP GROUP g c COUNT 300 STREAMS s >", "XPENDING s g")
+	waittest.Until(t, "reads hang", func() bool { return hung.Load() >= 2 })
+	other.must(t, "XADD s * f v")
+	if pending := other.must(t, "XPENDING s g").([]any)[0]; pending != int64(0) {
+		t.Errorf("%v are pending", pending)
+	}
+	// Nothing can be foreseen of a script. It holds up its partition, but no event loop.
+	_ = script.sendWords("EVAL", "redis.call('set', 'k', 1) return #redis.call('xrange', 's', '1500', '1501')", "0")
+	waittest.Until(t, "the script has begun", func() bool {
+		for range 20 {
+			dial(t, p).must(t, "PING")
+		}
+		return hung.Load() >= 4
+	})
+	release()
+	answer := func(c *client) any {
+		v, err := c.receive()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return v
+	}
+	wantEntries(t, answer(reader), 1900, 1900)
+	if got := answer(script); got != int64(2) || answer(consumer) != "1-1" {
+		t.Errorf("the script returns %v", got)
+	}
+	wantEntries(t, answer(consumer).([]any)[0].([]any)[1], 1, 300)
+	if pending := answer(consumer).([]any)[0]; pending != int64(300) {
+		t.Errorf("behind the delivery %v are pending", pending)
+	}
+	if waits := p.packs().Waits; waits != 1 {
+		t.Errorf("the partition has waited %d times, want once, for the script", waits)
+	}
+}
+
+func TestNothingOvertakesATransactionThatWaitsForItsPacks(t *testing.T) {
+	t.Parallel()
+	c := dial(t, start(t, packed(t), byHand))
+	c.must(t, "DEBUG PACK")
+	_ = c.send("MULTI", "XDEL s 5-1", "SET k first", "EXEC", "SET k second")
+	for range 5 {
+		if _, err := c.receive(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := c.must(t, "GET k"); got != "second" || c.must(t, "XLEN s") != int64(1999) {
+		t.Errorf("k is %v", got)
+	}
+}
+
+func TestDamagedPackIsAnErrorWithItsPlace(t *testing.T) {
+	t.Parallel()
+	mem := packed(t)
+	damage(t, mem, firstPacks, 20_000)
+	p := start(t, mem, byHand)
+	c := dial(t, p)
+	c.must(t, "DEBUG PACK")
+	for _, line := range []string{"XRANGE s - + COUNT 1", "XREADGROUP GROUP g c COUNT 1 STREAMS s >", "DEBUG DIGEST"} {
+		err, _ := c.do(t, line).(errReply)
+		wantMentions(t, line, err, "ERR", firstPacks, "offset")
+	}
+	wantEntries(t, c.must(t, "XRANGE s 1000 1010"), 1000, 1010)
+	if c.must(t, "XDEL s 2-1") != int64(1) || c.must(t, "XPENDING s g").([]any)[0] != int64(0) || p.packs().Damaged != 1 {
+		t.Errorf("%+v", p.packs())
+	}
+	_ = c.sendWords("EVAL", "redis.call('set', 'k', 1) return redis.call('xrange', 's', '1', '1')", "0")
+	wantMentions(t, "a script", p.wait(t), firstPacks, "offset", "millrace recover")
+
+	made, err := recoverOn(t, mem, "/new", dataDir)
+	if err != nil || len(made.Lost) != 1 || !strings.Contains(made.String(), `entries from 1-1 to`) {
+		t.Fatal(made, err)
+	}
+	c = dial(t, start(t, mem, byHand, func(c *config.Config) { c.Dir = "/new" }))
+	wantEntries(t, c.must(t, "XRANGE s - +"), int(made.Lost[0].Entries)+1, 2000)
+}
+
+func TestMissingPackEndsTheStart(t *testing.T) {
+	t.Parallel()
+	mem := packed(t)
+	if err := mem.Remove(firstPacks); err != nil {
+		t.Fatal(err)
+	}
+	wantMentions(t, "the start", launch(t, mem, testConfig(byHand)).wait(t), `of stream "s"`, "is in no file", "millrace recover")
+}
+
+func TestFullDiskKeepsOldEntriesInMemory(t *testing.T) {
+	t.Parallel()
+	var full atomic.Bool
+	mem := newDisk()
+	p := start(t, vfs.WithFaults(mem, func(op vfs.Op) error {
+		if full.Load() && op.Kind == vfs.OpWrite && strings.Contains(op.Path, "/packs/") {
+			return syscall.ENOSPC
+		}
+		return nil
+	}), byHand)
+	c := dial(t, p)
+	addEntries(t, c, "s", 1, 1000)
+	full.Store(true)
+	err, _ := c.do(t, "DEBUG PACK").(errReply)
+	wantMentions(t, "DEBUG PACK", err, "no space")
+	wantMentions(t, "a snapshot", p.Snapshot(), "no space")
+	wantEntries(t, c.must(t, "XRANGE s - +"), 1, 1000)
+	wantEntries(t, dial(t, start(t, mem.CrashKeepNothing(), byHand)).must(t, "XRANGE s - +"), 1, 1000)
+	full.Store(false)
+	if err := p.Snapshot(); err != nil || p.packs().Unwritten != 0 {
+		t.Errorf("%v, %+v", err, p.packs())
+	}
+}
+
+func TestDeletedEntriesFreeTheDisk(t *testing.T) {
+	t.Parallel()
+	p := start(t, packed(t), streamMemory("1mb"))
+	c := dial(t, p)
+	whole := p.packs().Files
+	for i := 1; i <= 2000; i += 20 {
+		line := "XDEL s"
+		for j := i + 1; j < i+20; j++ {
+			line += fmt.Sprintf(" %d-1", j)
+		}
+		c.must(t, line)
+	}
+	waittest.Until(t, "the files have shrunk", func() bool { return p.packs().Files < whole/4 })
+	for i := 1; i <= 2000; i += 20 {
+		wantEntries(t, c.must(t, fmt.Sprintf("XRANGE s %d %d", i, i+19)), i, i)
+	}
+}
+
+func TestBackupHasTheOldEntries(t *testing.T) {
+	t.Parallel()
+	p := start(t, packed(t), byHand)
+	c := dial(t, p)
+	c.must(t, "COPY s b")
+	c.must(t, "XDEL b 7-1")
+	digest, file := c.must(t, "DEBUG DIGEST"), backupOf(t, p)
+	if !bytes.HasPrefix(file, []byte("MILLRACE BACKUP 2 ")) {
+		t.Errorf("%.30q", file)
+	}
+	if content, err := offline.ExamineBackup(bytes.NewReader(file)); err != nil || content.Entries != 3999 {
+		t.Errorf("%+v, %v", content, err)
+	}
+	if keys, _, err := offline.SavedKeys(bytes.NewReader(file), "s"); err != nil || string(keys[0].Value) != c.must(t, "DUMP s") {
+		t.Errorf("the backup has another stream: %v", err)
+	}
+	for _, partitions := range []int{1, 3} {
+		dir := filepath.Join(t.TempDir(), "new")
+		if _, err := offline.Restore(bytes.NewReader(file), dir, offline.RestoreOptions{Partitions: partitions}); err != nil {
+			t.Fatal(err)
+		}
+		restored := start(t, vfs.OS(), byHand, func(c *config.Config) { c.Dir = dir })
+		c := dial(t, restored)
+		for range 3 { // each snapshot sweeps
+			c.must(t, "DEBUG RELOAD")
+		}
+		if got := c.must(t, "DEBUG DIGEST"); got != digest || restored.stop(t) != nil {
+			t.Errorf("%d partitions: digest %v, want %v", partitions, got, digest)
+		}
+		if found, err := offline.Examine(dir); err != nil || found.Packs.Files != 1 || len(found.Packs.Unnamed) > 0 {
+			t.Errorf("%+v, %v", found.Packs, err)
+		}
+		path := filepath.Join(dir, "packs", "000001.packs")
+		if err := os.Truncate(path, 300_000); err != nil {
+			t.Fatal(err)
+		}
+		_, err := offline.Examine(dir)
+		wantMentions(t, "check", err, path, "is in no file")
+	}
+}
+
+var updateGolden = flag.Bool("update-packs", false, "write the golden backup with packs")
+
+// The file has a pack with both of its halves, and a snapshot that names it.
+func TestGoldenBackupWithPacksOpens(t *testing.T) {
+	t.Parallel()
+	const path = "testdata/backup-2.golden"
+	if *updateGolden {
+		p := start(t, newDisk(), byHand)
+		c := dial(t, p)
+		addEntries(t, c, "s", 1, 9)
+		c.must(t, "XDEL s 1-1")
+		c.must(t, "DEBUG PACK")
+		c.must(t, "XDEL s 2-1")
+		if err := os.WriteFile(path, backupOf(t, p), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	file, err := os.ReadFile(path)
+	dir := filepath.Join(t.TempDir(), "new")
+	if err == nil {
+		_, err = offline.Restore(bytes.NewReader(file), dir, offline.RestoreOptions{})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := dial(t, start(t, vfs.OS(), byHand, func(c *config.Config) { c.Dir = dir }))
+	if deleted := c.must(t, "XDEL s 1-1 2-1 3-1"); deleted != int64(1) {
+		t.Errorf("%v deleted", deleted)
+	}
+	wantEntries(t, c.must(t, "XRANGE s - +"), 4, 9)
+}

@@ -1,0 +1,95 @@
+package shelf
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+
+	"github.com/millrace-io/millrace/storage/packs"
+	"github.com/millrace-io/millrace/streams"
+)
+
+const (
+	// loaders is how many goroutines load what is expected, and maxExpected how many wishes may wait for them.
+	loaders     = 2
+	maxExpected = 64
+)
+
+// place is where a pack is that has a file.
+type place struct {
+	shelf  *Shelf
+	record *packs.Record
+}
+
+// wish is a half of a pack that will be needed soon.
+type wish struct {
+	at   place
+	pack *streams.Pack
+	half streams.Half
+}
+
+// InMemory implements streams.Place.
+func (at place) InMemory(half streams.Half) *streams.Opened {
+	o := at.shelf.cache.get(at.record, half)
+	if o != nil {
+		at.shelf.hits.Add(1)
+	}
+	return o
+}
+
+// Load implements streams.Place.
+func (at place) Load(p *streams.Pack, half streams.Half) (*streams.Opened, error) {
+	return at.shelf.cache.load(at.record, half, func() (*streams.Opened, error) {
+		at.shelf.reads.Add(1)
+		b, err := at.read(half)
+		if err != nil {
+			return nil, err
+		}
+		return p.Open(half, b)
+	})
+}
+
+// read returns the bytes of a half.
+func (at place) read(half streams.Half) ([]byte, error) {
+	read := at.record.Entries
+	if half == streams.PackIDs {
+		read = at.record.IDs
+	}
+	b, err := read()
+	switch {
+	case errors.As(err, new(*packs.DamageError)), errors.Is(err, fs.ErrNotExist):
+		at.shelf.noteDamage(damage{pack: at.record}, err)
+	case err == nil && half == streams.PackEntries:
+		at.shelf.noteSound(at.record)
+	}
+	return b, err
+}
+
+// Expect implements streams.Place.
+func (at place) Expect(p *streams.Pack, half streams.Half) {
+	if at.shelf.cache.has(at.record, half) {
+		return
+	}
+	select {
+	case at.shelf.expected <- wish{at, p, half}:
+	default:
+	}
+}
+
+// Passed implements streams.Place.
+func (at place) Passed(half streams.Half) {
+	if half == streams.PackEntries { // IDs are small, and acknowledgements need them soon after
+		at.shelf.cache.pass(at.record)
+	}
+}
+
+func (s *Shelf) loadExpected(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case w := <-s.expected:
+			_, _ = w.at.Load(w.pack, w.half) // a reader meets the error itself
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package shelf
+
+import (
+	"encoding/binary"
+	"errors"
+
+	"github.com/millrace-io/millrace/internal/state/decode"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/storage/packs"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// A pack travels to a backup or to another folder as its key (32 bytes, as in a file), its size (uvarint), the length of its IDs
+// (uvarint), its IDs, and its entries.
+
+var errTransfer = errors.New("a pack does not have the bytes that its name says")
+
+// AppendPack appends a pack for an Import. It leaves the cache alone. Its error is a *streams.PackError.
+func AppendPack(b []byte, p *streams.Pack) ([]byte, error) {
+	ids, entries := p.Halves()
+	if entries == nil {
+		at, ok := p.Place().(place)
+		err := streams.ErrNoPlace
+		if ok {
+			if ids, err = at.read(streams.PackIDs); err == nil {
+				entries, err = at.read(streams.PackEntries)
+			}
+		}
+		if err != nil {
+			return b, &streams.PackError{Number: p.Number(), Err: err}
+		}
+	}
+	b = binary.AppendUvarint(keyOf(p).Append(b), uint64(p.Size()))
+	return append(append(binary.AppendUvarint(b, uint64(len(ids))), ids...), entries...), nil
+}
+
+// Import takes packs that come from elsewhere. One goroutine may use it.
+type Import struct {
+	file newFile
+	seen map[packs.Key]struct{} // if there is no shelf
+}
+
+// NewImport returns an import into a shelf that no node uses. With nil it only checks the packs.
+func NewImport(into *Shelf) *Import {
+	return &Import{file: newFile{shelf: into, pace: packs.Pace{Alone: true}}, seen: map[packs.Key]struct{}{}}
+}
+
+// Add takes what AppendPack has made.
+func (im *Import) Add(b []byte) error {
+	k, rest, ok := packs.CutKey(b)
+	d := decode.Reader{Rest: rest}
+	size, ids := d.Uvarint(), d.Take(d.Uvarint())
+	if !ok || d.Failed || streams.HashOfPack(d.Rest) != k.Hash {
+		return errTransfer
+	}
+	if im.file.shelf == nil {
+		im.seen[k] = struct{}{}
+		return nil
+	}
+	if err := im.file.add(k, int64(size), ids, d.Rest); err != nil || !im.file.full() {
+		return err
+	}
+	return im.Flush()
+}
+
+// Flush makes all packs durable that were added.
+func (im *Import) Flush() error {
+	defer clear(im.file.records)
+	return im.file.commit()
+}
+
+// Adopt is Flush and Shelf.Adopt for the packs of a state that was restored. Without a shelf they get no place.
+func (im *Import) Adopt(state *keyspace.State) error {
+	restored := state.TakePacks()
+	if im.file.shelf != nil {
+		if err := im.Flush(); err != nil {
+			return err
+		}
+		return im.file.shelf.Adopt(restored)
+	}
+	var missing []keyspace.NewPack
+	for _, p := range restored {
+		if _, ok := im.seen[keyOf(p.Pack)]; !ok {
+			missing = append(missing, p)
+		}
+	}
+	return Missing(missing)
+}
+
+// Close removes what was not flushed, and closes the shelf.
+func (im *Import) Close() error {
+	if im.file.shelf == nil {
+		return nil
+	}
+	return errors.Join(im.file.abort(), im.file.shelf.Close())
+}
