@@ -21,6 +21,7 @@ func cases() []*testCase {
 	all = append(all, holdUpCases()...)
 	all = append(all, memoryCases()...)
 	all = append(all, restartCases()...)
+	all = append(all, diskCases()...)
 	all = append(all, backupCases()...)
 	all = append(all, moveCases()...)
 	all = append(all, jetstreamCases()...)

@@ -20,6 +20,7 @@ type bench struct {
 	redis          string
 	redisBenchmark string
 	nats           string
+	kvrocks        string
 	rounds         int
 	scale          float64
 	profiles       []string         // arguments that make Millrace profile itself
@@ -130,6 +131,7 @@ func (b *bench) find() error {
 		return err
 	}
 	b.redis, b.redisBenchmark, b.nats = look("redis-server"), look("redis-benchmark"), look("nats-server")
+	b.kvrocks = look("kvrocks") // only one case has it
 	if b.nats != "" && regexp.MustCompile(`^2\.\d\.`).MatchString(version(b.nats)) {
 		fmt.Fprintln(os.Stderr, "nats-server before 2.10 can't sync before it acknowledges")
 		b.nats = ""
@@ -173,6 +175,7 @@ func look(name string) string {
 func (b *bench) installed(kinds []kind) []kind {
 	paths := map[kind]string{
 		millrace: b.millrace, millraceAlone: b.millrace, redisPort: b.millrace, redis: b.redis, jetstream: b.nats, jetstreamSynced: b.nats, echo: b.itself, bare: b.itself,
+		millraceInMemory: b.millrace, kvrocks: b.kvrocks,
 	}
 	return slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return paths[k] == "" })
 }

@@ -55,6 +55,9 @@ func (j *job) memory(n int, work func() error) ([]float64, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := j.awaitSnapshot(); err != nil { // it holds on to what was overwritten, as the child of a Redis does
+		return nil, err
+	}
 	time.Sleep(quiet)
 	later, err := j.rss()
 	return []float64{(later - before) / float64(n), (atOnce - before) / float64(n)}, err

@@ -21,14 +21,16 @@ import (
 type kind string
 
 const (
-	millrace        kind = "millrace"
-	millraceAlone   kind = "millrace-1" // with one partition, to compare with a Millrace of several
-	redis           kind = "redis"
-	jetstream       kind = "jetstream"
-	jetstreamSynced kind = "jetstream-synced"
-	redisPort       kind = "redis-port" // a Millrace used through RESP, to compare with its API
-	echo            kind = "echo"       // see echo.go
-	bare            kind = "bare"       // see bare.go
+	millrace         kind = "millrace"
+	millraceAlone    kind = "millrace-1"         // with one partition, to compare with a Millrace of several
+	millraceInMemory kind = "millrace-in-memory" // to compare with a Millrace that keeps old entries on disk
+	kvrocks          kind = "kvrocks"
+	redis            kind = "redis"
+	jetstream        kind = "jetstream"
+	jetstreamSynced  kind = "jetstream-synced"
+	redisPort        kind = "redis-port" // a Millrace used through RESP, to compare with its API
+	echo             kind = "echo"       // see echo.go
+	bare             kind = "bare"       // see bare.go
 )
 
 // fsync says when a server syncs the changes that it acknowledges.
@@ -93,6 +95,9 @@ func (b *bench) arguments(k kind, mode fsync, addr, dir string) []string {
 			return append(args, "--appendonly", "no")
 		}
 		return append(args, "--appendonly", "yes", "--appendfsync", string(mode))
+	case kvrocks:
+		sync := map[bool]string{true: "yes", false: "no"}[mode == always]
+		return []string{b.kvrocks, "--bind", host, "--port", port, "--dir", dir, "--log-dir", dir, "--rocksdb.write_options.sync", sync}
 	case jetstream, jetstreamSynced:
 		return []string{b.nats, "-c", filepath.Join(dir, "nats.conf")}
 	case echo:
