@@ -1,14 +1,14 @@
 package integration
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
-	"testing"
-	"context"
 	"sync"
+	"testing"
 )
 
 var differentialCommands = flag.Int("differential-commands", 2000, "how many commands TestDifferential runs on each listener; a hundred times as many with -heavy")
