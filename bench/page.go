@@ -23,7 +23,7 @@ const method = `- **The same promise.** Unless a row says otherwise each server 
 - **Clients** run on the same machine, with 50 connections unless a row names workers. Entries have 100 bytes. Each reply is read, and what
   a server holds in the end is checked.
 - **Memory** is what the process has grown by, five seconds after the load. Under load Millrace also holds garbage, up to as much again or 32 MB.
-- **The start** follows a load at full speed. Millrace runs again what its last snapshot lacks, and then that can be everything.
+- **The start** follows a load at full speed. Millrace checks both its snapshots, and runs again what the last one lacks.
 - **Three nodes** share this one machine, and so its processors and its disk.
 `
 
