@@ -42,6 +42,7 @@ var rules = []rule{
 	{"the order in which subscriptions end without names is not defined", "unsubscribe punsubscribe sunsubscribe", blankNames},
 	{"7.2 changed what the lag is computed from, and knows inactive and active-time; 8.6 what producers are remembered; 8.8 nacked-count", "xinfo", blankNewerXinfo},
 	{"Redis' own structures: XTRIM leaves a node without entries when it takes the last ones but not all that were there", "xinfo", blankEmptyNode},
+	{"Redis' own structures: the shape of its tree", "xinfo", blankInnerNodes},
 	{"since 7.2 naming a consumer creates it; before that, only an entry did", "xinfo xgroup", blankIdleConsumers},
 }
 
@@ -186,6 +187,13 @@ func blankEmptyNode(_ [][]byte, f *frame) {
 		if f.list[i].text == "radix-tree-keys" || f.list[i].text == "radix-tree-nodes" {
 			f.list[i+1].text = "<n>"
 		}
+	}
+}
+
+// blankInnerNodes is for the number of nodes in Redis' tree, which depends on the bytes of its keys once there are several.
+func blankInnerNodes(_ [][]byte, f *frame) {
+	if f.word(2) == "radix-tree-keys" && f.word(3) != "1" && f.word(4) == "radix-tree-nodes" {
+		f.list[5].text = "<n>"
 	}
 }
 

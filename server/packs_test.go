@@ -129,8 +129,9 @@ func TestConsumersFromTheBeginningHoldNobodyUp(t *testing.T) {
 	defer release()
 	hangs.Store(&until)
 	_ = reader.send("XRANGE s 1900 1900")
+	waittest.Until(t, "the read hangs", func() bool { return hung.Load() >= 1 })
 	_ = consumer.send("XADD t 1-1 f v", "XREADGROUP GROUP g c COUNT 300 STREAMS s >", "XPENDING s g")
-	waittest.Until(t, "reads hang", func() bool { return hung.Load() >= 2 })
+	waittest.Until(t, "the first two packs of the group hang", func() bool { return hung.Load() >= 3 })
 	other.must(t, "XADD s * f v")
 	if pending := other.must(t, "XPENDING s g").([]any)[0]; pending != int64(0) {
 		t.Errorf("%v are pending", pending)
