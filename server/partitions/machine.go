@@ -54,7 +54,7 @@ func (s *stateMachine) Begin(index uint64, timeMs, ledSince int64) {
 
 func (s *stateMachine) Apply(r *replication.Request, ordinal uint32, out []byte) ([]byte, *blocking.Wait) {
 	if r.Kind == replication.Internal {
-		defer s.shelveNew(s.Commands.State().StreamSums())
+		defer s.shelveNew(s.Commands.State().StreamSums(), r.To == nil)
 		if err := s.Commands.ApplyInternal(fsm.RequestOf(r), ordinal); err != nil {
 			out = commands.AppendError(out, err)
 		} else if s.users != nil {
@@ -83,13 +83,19 @@ func (s *stateMachine) Apply(r *replication.Request, ordinal uint32, out []byte)
 	return out, wait
 }
 
-// shelveNew has the packs written that an internal command has made. before are the sums before it.
-func (s *stateMachine) shelveNew(before keyspace.StreamSums) {
+// maxUnwrittenAgain is how many bytes of packs may wait for the disk while the log is run again.
+const maxUnwrittenAgain = 16 << 20
+
+// shelveNew has the packs written that an internal command has made. before are the sums before it. again says that
+// the log is being run again: that makes packs faster than they are written, and no client is there to be refused.
+func (s *stateMachine) shelveNew(before keyspace.StreamSums, again bool) {
 	state := s.Commands.State()
 	if made := state.TakePacks(); len(made) > 0 {
 		s.pt.packed.Add(before.Sealed - state.StreamSums().Sealed)
 		s.holds(state.Memory()) // first, so that their memory never counts twice
-		s.shelf.Add(made)
+		if s.shelf.Add(made); again && s.shelf.Unwritten() > maxUnwrittenAgain {
+			_ = s.shelf.Flush() // the shelf logs the error, and the packs stay in memory
+		}
 	}
 }
 
