@@ -64,7 +64,11 @@ func (k *Packer) Stir(m *commands.Machine) {
 }
 
 func (k *Packer) draw(all [][][]byte, name keyspace.StreamName, s *keyspace.StreamValue) [][][]byte {
-	if upTo, ok := s.PackUpTo(k.rng.Int64N(2*s.SealedBytes()+1), 0); ok && k.rng.IntN(3) == 0 {
+	if s.Chunks() > 1 && k.rng.IntN(3) == 0 {
+		upTo := streams.MaxID // not by the memory of the chunks, which differs between equal states
+		if span := s.LastID().Ms - s.FirstID().Ms; span > 0 && k.rng.IntN(2) == 0 {
+			upTo.Ms = s.FirstID().Ms + k.rng.Uint64N(span)
+		}
 		all = append(all, commands.Pack(name, upTo, 1+k.rng.Int64N(200)))
 	}
 	s.EachPack(func(h streams.Held) bool {

@@ -68,7 +68,7 @@ func searches() ([]search, error) {
 		{"orders of the example shop", []test{{folder: "examples/shop", run: "^TestBooksBalance$", args: "-seed=% -faults=20"}}},
 		{"calls of the API", []test{{folder: "integration", run: "^TestAPI(FollowsThroughKills|ConsumersBreak)$", args: "-seed=% -cycles=5"}}},
 		{"programs of Lua", []test{{folder: "internal/state/lua", run: "^TestGeneratedPrograms$", args: "-seed=% -programs=10000"}}},
-		{"random commands", []test{{folder: "commands", run: "^TestRandom", args: "-random-seed=% -random-commands=100000"}}},
+		{"random commands", []test{{folder: "commands", run: "^Test(Random|PacksChangeNoAnswer)", args: "-random-seed=% -random-commands=100000"}}},
 		{"crashes of the storage", []test{
 			{folder: "storage/log", run: "Crash|PowerLoss", args: "-seed=%"},
 			{folder: "storage/snapshot", run: "Crash", args: "-seed=%"},
