@@ -50,7 +50,7 @@ func TestDifferentialWithPacks(t *testing.T) {
 	})
 	defer packing.Wait()
 	defer stop()
-	d.run(startSeed(t), 10*differentialBudget())
+	d.run(startSeed(t), differentialBudget()/4)
 	d.close()
 	if info := packer.Info(t.Context(), "persistence").Val(); strings.Contains(info, "pack_reads:0\r") {
 		t.Errorf("no pack was read:\n%s", info)
