@@ -142,7 +142,7 @@ func (j *job) consumeOld(group string, consumers, n int) (float64, error) {
 	}
 	defer load.CloseAll(conns)
 	each := n / consumers / 100 * 100
-	took, err := load.Each(conns, func(i int, c *load.Conn) error { return readOld(c, group, strconv.Itoa(i), each) })
+	took, err := load.Each(conns, func(i int, c *load.Conn) error { return readOld(c, group, fmt.Sprint("c", i), each) })
 	return float64(each*consumers) / took.Seconds(), err
 }
 
