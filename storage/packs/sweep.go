@@ -119,7 +119,7 @@ func (s *Store) Compact(pace Pace) (removed int, err error) {
 	for _, records := range s.sparse() {
 		halves, err := encodedHalves(records)
 		if err != nil {
-			continue // whoever reads these packs reports that
+			continue // the next read of these packs returns the error, and Verify finds it
 		}
 		if w == nil {
 			if w, err = s.Create(pace); err != nil {
