@@ -174,7 +174,10 @@ func (k *Packer) pack(ctx context.Context) (more bool, err error) {
 	most.Inspect(func(replication.StateMachine, int64) {
 		left := min(k.owed, packedAtOnce)
 		for _, s := range most.Machine.Packable() {
-			if args := most.Machine.NextPack(s.StreamName, left); args != nil && left > 0 {
+			if left <= 0 {
+				break
+			}
+			if args := most.Machine.NextPack(s.StreamName, left); args != nil {
 				all, left = append(all, args), left-s.Bytes
 			}
 		}
