@@ -41,23 +41,54 @@ func (o *Opened) appendEntries(b []byte) []byte {
 }
 
 func (o *Opened) appendIDs(b []byte) []byte {
-	var block, buf, sizes []byte
-	var fields [][]byte
+	var block []byte
 	for i := range o.chunks {
 		c := &o.chunks[i]
-		ids := chunk{buf: buf[:0], first: c.first}
-		for off := 0; off < len(c.buf); {
-			e := c.entryAt(off)
-			off, fields = e.end, c.appendFields(fields[:0], e)
-			sizes = binary.AppendUvarint(sizes[:0], uint64(e.end-e.start))
-			sizes = binary.AppendUvarint(sizes, uint64(framedSize(fields)))
-			ids.write(e.id, [][]byte{nil, sizes})
-		}
-		buf = ids.buf
-		block = append(c.appendBlockHead(block[:0]), buf...)
+		block = c.appendSizes(c.appendBlockHead(block[:0]))
 		b = append(binary.AppendUvarint(b, uint64(len(block))), block...)
 	}
 	return b
+}
+
+// appendSizes appends the buffer that the chunk has among the IDs: each entry has one field, without a name, with its two sizes.
+// These are the bytes that write would make. It does without write, as every entry that goes to disk passes here.
+func (c *chunk) appendSizes(b []byte) []byte {
+	count, first := c.names()
+	_, names := framedParts(c.buf, first, count)
+	for off := 0; off < len(c.buf); {
+		e := c.entryAt(off)
+		n, at, framed := count/2, e.fields, framedArray(count)+names
+		if e.flags&sharesNames == 0 {
+			own, next := uvarint(c.buf, at)
+			n, at, framed = int(own), next, framedArray(int(own))
+		}
+		all, _ := framedParts(c.buf, at, n)
+		_, flags := uvarint(c.buf, off)
+
+		start := len(b) // all lengths here are below 128, and take one byte
+		b = append(append(b, 0), c.buf[flags:e.fields]...)
+		if b[start+1] |= sharesNames; off == 0 {
+			b[start+1] &^= sharesNames
+			b = append(b, 2, 0)
+		}
+		value := len(b)
+		b = binary.AppendUvarint(binary.AppendUvarint(append(b, 0), uint64(e.end-e.start)), uint64(framed+all))
+		b[start], b[value] = byte(len(b)-start-1), byte(len(b)-value-1)
+		b, off = append(b, byte(len(b)-start)), e.end
+	}
+	return b
+}
+
+// framedParts returns the size as bulk strings of the n strings at an offset: of all, and of the first, the third and so on.
+func framedParts(buf []byte, at, n int) (all, odd int) {
+	for i := range n {
+		length, next := uvarint(buf, at)
+		size := framedBulk(int(length))
+		if all, at = all+size, next+int(length); i%2 == 0 {
+			odd += size
+		}
+	}
+	return all, odd
 }
 
 // Open checks the bytes of a half, as Halves has returned them. The result aliases b.
@@ -141,12 +172,16 @@ func (c *chunk) sizeOf(e entry) int {
 
 // framedSize returns the size of names and values as an array of bulk strings in the Redis protocol.
 func framedSize(fields [][]byte) int {
-	n := len("*\r\n") + digits(len(fields))
+	n := framedArray(len(fields))
 	for _, f := range fields {
-		n += len("$\r\n\r\n") + digits(len(f)) + len(f)
+		n += framedBulk(len(f))
 	}
 	return n
 }
+
+func framedArray(elements int) int { return len("*\r\n") + digits(elements) }
+
+func framedBulk(length int) int { return len("$\r\n\r\n") + digits(length) + length }
 
 func digits(n int) int {
 	d := 1
