@@ -53,7 +53,8 @@ func (s *search) export(w http.ResponseWriter, r *request, p subject) error {
 	out, control := json.NewEncoder(w), http.NewResponseController(w)
 	out.SetEscapeHTML(false)
 	for s.Next != "" {
-		page, err := redis.Values(s.page(r, p, searchPage))
+		count := s.fits
+		page, err := redis.Values(s.page(r, p, count))
 		if err != nil {
 			return err
 		}
@@ -71,7 +72,7 @@ func (s *search) export(w http.ResponseWriter, r *request, p subject) error {
 				return err
 			}
 		}
-		s.pass(page, searchPage)
+		s.pass(page, count)
 	}
 	return nil
 }

@@ -204,10 +204,7 @@ func (page *lettersPage) Says() string {
 func (s *search) each(r *request, p subject, found func(sent any)) error {
 	n := 0
 	for until := time.Now().Add(searchFor); s.Next != "" && n < maxShownEntries && time.Now().Before(until); {
-		count := maxShownEntries
-		if s.filters() {
-			count = searchPage
-		}
+		count := s.count(n)
 		page, err := redis.Values(s.page(r, p, count))
 		if err != nil {
 			return err

@@ -15,8 +15,11 @@ import (
 )
 
 const (
-	// searchPage is how many entries a search reads at once, and maxShownEntries how many it shows.
-	searchPage      = 1000
+	// A search reads firstPage entries at first, and then as many at once as make about pageBytes.
+	firstPage = 8
+	pageBytes = 1 << 20
+	// textBytes is about what a name or a value of a reply takes in memory besides its bytes.
+	textBytes       = 64
 	maxShownEntries = 50
 	// searchFor is how long a search runs before the page shows what was found so far. While the page is open, the search continues.
 	searchFor = time.Second
@@ -33,13 +36,14 @@ type search struct {
 	text        []byte
 	pair        bool // the text is a name and a value
 	name, value string
+	fits        int // how many entries the next page may have
 }
 
 var anID = regexp.MustCompile(`^[0-9]+-[0-9]+$`)
 
 // newSearch returns a search for the fields of the page: a time, a text, and the ID at which to continue.
 func newSearch(from, text, next string) (*search, error) {
-	s := &search{From: from, Text: text, Next: "+", Forward: from != "", text: []byte(text)}
+	s := &search{From: from, Text: text, Next: "+", Forward: from != "", text: []byte(text), fits: firstPage}
 	s.name, s.value, s.pair = strings.Cut(text, "=")
 	if from != "" {
 		at, err := parseTime(from)
@@ -61,10 +65,7 @@ func (s *search) filters() bool { return s.Text != "" }
 func (s *search) run(r *request, p subject) error {
 	until := time.Now().Add(searchFor)
 	for s.goesOn() && r.Context().Err() == nil {
-		count := searchPage
-		if !s.filters() {
-			count = maxShownEntries
-		}
+		count := s.count(len(s.Entries))
 		page, err := redis.Values(s.page(r, p, count))
 		if err != nil {
 			return err
@@ -75,6 +76,14 @@ func (s *search) run(r *request, p subject) error {
 		}
 	}
 	return nil
+}
+
+// count returns how many entries to read next, when so many are shown already.
+func (s *search) count(shown int) int {
+	if s.filters() {
+		return s.fits
+	}
+	return maxShownEntries - shown
 }
 
 func (s *search) page(r *request, p subject, count int) (any, error) {
@@ -102,13 +111,21 @@ func (s *search) take(page []any, count int) {
 	s.pass(page, count)
 }
 
-// pass sets Next after a page of entries, or ends the search if it was the last page.
+// pass sets Next and the size of the next page after a page of entries, or ends the search if it was the last page.
 func (s *search) pass(page []any, count int) {
-	s.Next = ""
-	if len(page) == count {
-		id, _ := partsOf(page[count-1])
-		s.Next = "(" + string(id)
+	if s.Next = ""; len(page) < count {
+		return
 	}
+	id, _ := partsOf(page[count-1])
+	size := 0
+	for _, sent := range page {
+		_, texts := partsOf(sent)
+		for _, t := range texts {
+			text, _ := t.([]byte)
+			size += textBytes + len(text)
+		}
+	}
+	s.Next, s.fits = "("+string(id), max(1, count*pageBytes/max(size, 1))
 }
 
 // wants reports whether an entry matches: it has the field and value of a text such as customer=48213, or the text in any name

@@ -3,6 +3,7 @@ package console
 import (
 	"fmt"
 	"testing"
+	"strings"
 )
 
 // sent returns an entry in the form of a reply.
@@ -64,5 +65,14 @@ func TestCommandIsWhatARedisClientReads(t *testing.T) {
 	want := `XADD jobs * do "mail to ann" say "\"hi\" \\o/" bytes "\xff\n" empty "" quote "it's"`
 	if got := e.Command("jobs"); got != want {
 		t.Errorf("%s\nwant %s", got, want)
+	}
+}
+
+func TestSearchReadsAboutAMegabyteAtOnce(t *testing.T) {
+	for size, want := range map[int]int{127: 4096, 100_000: 10, 5 << 20: 1} {
+		s, _ := newSearch("", "none", "")
+		if s.take([]any{sent("1-0", "f", strings.Repeat("v", size))}, 1); s.count(0) != want {
+			t.Errorf("after a value of %d bytes it reads %d entries, want %d", size, s.count(0), want)
+		}
 	}
 }
