@@ -42,7 +42,7 @@ func visitorOfGRPC(ctx context.Context) visit.Visitor {
 // enter admits a call if its client may run commands and does not exceed http-rate. It runs before the request is read, and
 // returns the call's context.
 func (a *API) enter(ctx context.Context, v visit.Visitor) (context.Context, error) {
-	if _, err := a.pool.pipe(ctx, v); err != nil {
+	if _, err := a.pool.pipe(ctx, v, common); err != nil {
 		return nil, err
 	}
 	if err := a.admit(v.From); err != nil {

@@ -161,7 +161,7 @@ func (a *API) transact(ctx context.Context, commands []command) (any, error) {
 
 func (a *API) start(ctx context.Context, commands ...command) (*exchange, error) {
 	for {
-		p, err := a.pool.pipe(ctx, visitorOf(ctx))
+		p, err := a.pool.pipe(ctx, visitorOf(ctx), laneOf(commands[0]))
 		if err != nil {
 			return nil, err
 		}

@@ -93,7 +93,7 @@ type adding struct {
 func (s *streams) AppendStream(stream grpc.BidiStreamingServer[millracev1.AppendRequest, millracev1.AppendStreamResponse]) error {
 	ctx, cancel := context.WithCancelCause(stream.Context())
 	defer cancel(nil)
-	p, err := s.pool.pipe(ctx, visitorOf(ctx))
+	p, err := s.pool.pipe(ctx, visitorOf(ctx), common)
 	if err != nil {
 		return err
 	}

@@ -40,10 +40,20 @@ type callerKey struct {
 	known     bool // there is a login
 	host      string
 	certified string // name in the client's certificate
+	lane      lane
 }
 
-func keyOf(v visit.Visitor) callerKey {
-	k := callerKey{known: v.Login != nil, certified: v.CertifiedName()}
+// lane keeps reads of entries, which may wait for a disk, out of the pipes of other commands.
+type lane bool
+
+const common lane = false
+
+func laneOf(c command) lane {
+	return c.name == "XRANGE" || c.name == "XREVRANGE" || c.name == "XREAD"
+}
+
+func keyOf(v visit.Visitor, in lane) callerKey {
+	k := callerKey{known: v.Login != nil, certified: v.CertifiedName(), lane: in}
 	if k.known {
 		k.Login = *v.Login
 	}
@@ -69,9 +79,9 @@ type opening struct {
 }
 
 // pipe returns a pipe for commands of a visitor.
-func (p *pool) pipe(ctx context.Context, v visit.Visitor) (*pipe, error) {
+func (p *pool) pipe(ctx context.Context, v visit.Visitor, in lane) (*pipe, error) {
 	for {
-		c, err := p.caller(keyOf(v))
+		c, err := p.caller(keyOf(v, in))
 		if err != nil {
 			return nil, err
 		}
@@ -81,7 +91,7 @@ func (p *pool) pipe(ctx context.Context, v visit.Visitor) (*pipe, error) {
 			return one, nil
 		case mine:
 			p.open(ctx, c, o, v)
-			p.forget(keyOf(v), c) // unless it has a pipe: callers with wrong passwords must not pile up
+			p.forget(keyOf(v, in), c) // unless it has a pipe: callers with wrong passwords must not pile up
 		case o != nil:
 			select {
 			case <-o.done:

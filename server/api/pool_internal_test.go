@@ -139,6 +139,20 @@ func TestCallsAtTheSameTimeShareAConnection(t *testing.T) {
 	})
 }
 
+func TestAReadOfEntriesDelaysNoOtherCommand(t *testing.T) {
+	pooled(t, func(t *testing.T, a *API, _ *echoing) {
+		ctx, stop := context.WithCancel(context.WithValue(t.Context(), visitorKey{}, visit.Visitor{From: &net.TCPAddr{IP: net.ParseIP("127.0.0.1")}}))
+		defer stop()
+		go func() { _, _ = a.do(ctx, "XRANGE", "stuck") }()
+		synctest.Wait()
+		ctx, cancel := context.WithTimeout(ctx, slowAfter/2)
+		defer cancel()
+		if _, err := a.do(ctx, "XADD", "x"); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 // A command that gets no reply, for example because its partition has no leader, does not delay later calls.
 func TestAWaitingCallDelaysNoOther(t *testing.T) {
 	pooled(t, func(t *testing.T, a *API, node *echoing) {

@@ -28,7 +28,7 @@ func (r *rates) allow(v visit.Visitor, limit int, now time.Time) error {
 	if now.Sub(r.swept) > time.Minute { // by then each caller has all its calls again
 		r.callers, r.swept = make(map[callerKey]*rate.Limiter), now
 	}
-	key := keyOf(v)
+	key := keyOf(v, common)
 	l := r.callers[key]
 	if l == nil {
 		l = rate.NewLimiter(rate.Limit(limit), limit)
