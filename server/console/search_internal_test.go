@@ -2,8 +2,8 @@ package console
 
 import (
 	"fmt"
-	"testing"
 	"strings"
+	"testing"
 )
 
 // sent returns an entry in the form of a reply.
