@@ -9,7 +9,7 @@
 //  3. A Record can be read as long as anything refers to it, also after Sweep or Compact has removed its file.
 //  4. Bytes that fail their checksum are never returned. The error names file and offset.
 //  5. Only Sweep gives a pack up. Compact removes a file after its packs are durable in another one; a pack that a crash has
-//     left in two files counts in the newer one. A file whose table is damaged is never removed.
+//     left in two files counts in the newer one. A file whose table is damaged stays, unless it is condemned and no pack is lacking.
 //
 // # Format 1
 //
@@ -34,6 +34,9 @@
 //	         counts it (8), the lengths of the parts with its IDs (8) and its entries (8)
 //
 // If trailer or table are damaged, Open finds the records by their heads.
+//
+// Between nodes a pack travels as a copy: its head, codec and bytes of its IDs and of its entries, and the CRC32C of all that (4).
+// The lengths in this head are without checksums.
 //
 // Imported by server/shelf and server/offline; imports storage/steps and storage/vfs. It starts no goroutine.
 package packs

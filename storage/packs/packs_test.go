@@ -289,3 +289,35 @@ func FuzzOpen(f *testing.F) {
 		}
 	})
 }
+
+func TestCopyHasItsGoldenBytesAndEachFlippedBitIsFound(t *testing.T) {
+	const path = "testdata/copy-1.golden"
+	k, ids, entries := pack(2, 100)
+	if *update {
+		records, err := write(open(t, newMem(t)), 100, 2)
+		must(t, err)
+		c, err := records[0].Copy()
+		must(t, errors.Join(err, os.WriteFile(path, c.Bytes(), 0o644)))
+	}
+	b, err := os.ReadFile(path)
+	must(t, err)
+	c, err := packs.ParseCopy(k, b)
+	must(t, err)
+	gotIDs, _ := c.IDs()
+	if got, _ := c.Entries(); !bytes.Equal(got, entries) || !bytes.Equal(gotIDs, ids) || !bytes.Equal(c.Bytes(), b) {
+		t.Errorf("%q, %q", gotIDs, got)
+	}
+	other, _, _ := pack(4, 100)
+	if _, err := packs.ParseCopy(other, b); err == nil {
+		t.Error("it passes for another pack")
+	}
+	for bit := range 8 * len(b) {
+		flipped := bytes.Clone(b)
+		flipped[bit/8] ^= 1 << (bit % 8)
+		for _, bad := range [][]byte{flipped, b[:bit/8]} {
+			if _, err := packs.ParseCopy(k, bad); err == nil {
+				t.Fatalf("bit %d: %q passes", bit, bad)
+			}
+		}
+	}
+}

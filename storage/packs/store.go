@@ -15,7 +15,7 @@ import (
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
-// Folder is the name of the store's folder in the data folder. It is made by Prepare.
+// Folder is the name of the store's folder in the data folder. It is made with the first file.
 const Folder = "packs"
 
 const (
@@ -32,14 +32,14 @@ type Store struct {
 	dir      string
 	readOnly bool
 
-	changing sync.Mutex // held while the folder is made or removed, and by Sweep and Compact while they remove files
-	exists   bool       // the folder does, durably; covered by changing
+	changing sync.Mutex // held while files are removed
 
 	mu       sync.Mutex // covers what follows
 	records  map[Key]*Record
 	files    map[uint64]*file
 	last     uint64 // the highest number of a file
 	size     int64  // of all records, as their writers count it
+	lacking  int    // records without a file
 	sweeps   uint64
 	removals map[uint64]removal // by the number of the file
 }
@@ -63,7 +63,7 @@ func open(fs vfs.FS, dir string, readOnly bool) (*Store, error) {
 		err = s.take(names[i])
 	}
 	if err == nil && !readOnly {
-		err = s.Prepare() // a process that was killed may have left names that are not durable yet
+		err = s.prepare() // a process that was killed may have left names that are not durable yet
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open packs: %w", err)
@@ -120,17 +120,14 @@ func (s *Store) add(f *file, rows []row) []*Record {
 	s.files[f.number] = f
 	records := make([]*Record, len(rows))
 	for i, row := range rows {
-		r := s.records[row.key]
-		if r == nil {
-			r = &Record{key: row.key, size: row.size}
-			s.records[r.key] = r
-			s.size += r.size
-		}
-		if records[i] = r; r.at.Load() != nil {
-			old := r.at.Load()
-			if old.file.number > f.number {
-				continue
-			}
+		r := s.recordLocked(row.key, row.size)
+		records[i] = r
+		switch old := r.at.Load(); {
+		case old == nil:
+			s.lacking--
+		case old.file.number > f.number:
+			continue
+		default:
 			old.file.live -= old.bytes()
 		}
 		r.at.Store(&location{f, row.extent})
@@ -139,46 +136,43 @@ func (s *Store) add(f *file, rows []row) []*Record {
 	return records
 }
 
-// Prepare makes the folder, if it is missing.
-func (s *Store) Prepare() error {
+// recordLocked returns the record of a pack. A new one is lacking.
+func (s *Store) recordLocked(k Key, size int64) *Record {
+	r := s.records[k]
+	if r == nil {
+		r = &Record{key: k, size: size}
+		s.records[k] = r
+		s.size, s.lacking = s.size+size, s.lacking+1
+	}
+	return r
+}
+
+// prepare makes the folder, if it is missing, and its names durable.
+func (s *Store) prepare() error {
 	if s.readOnly {
 		return ErrReadOnly
 	}
-	s.changing.Lock()
-	defer s.changing.Unlock()
-	if s.exists {
-		return nil
-	}
-	err := vfs.MakeFolder(s.fs, s.dir)
-	if err == nil {
-		err = s.fs.SyncDir(s.dir)
-	}
-	s.exists = err == nil
-	return err
-}
-
-// Unprepare removes the folder if there is nothing in it. No Writer may be created meanwhile.
-func (s *Store) Unprepare() error {
-	s.changing.Lock()
-	defer s.changing.Unlock()
-	if !s.exists {
-		return nil
-	}
-	if names, err := s.fs.ReadDir(s.dir); err != nil || len(names) > 0 {
+	if err := vfs.MakeFolder(s.fs, s.dir); err != nil {
 		return err
 	}
-	if err := s.fs.Remove(s.dir); err != nil {
-		return err
-	}
-	s.exists = false
-	return s.fs.SyncDir(filepath.Dir(s.dir))
+	return s.fs.SyncDir(s.dir)
 }
 
-// Find returns the record of a pack, or nil.
+// Find returns the record of a pack that has a file, or nil.
 func (s *Store) Find(k Key) *Record {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.records[k]
+	if r := s.records[k]; r != nil && r.at.Load() != nil {
+		return r
+	}
+	return nil
+}
+
+// Keeps reports whether no sweep has given a record up.
+func (s *Store) Keeps(r *Record) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.records[r.key] == r
 }
 
 // Stats are the sums of a store.
@@ -250,6 +244,3 @@ func (s *Store) Verify(number uint64, found func(err error, lost *Record)) {
 		found(err, nil)
 	}
 }
-
-// FileOf returns the number of the file that has a pack.
-func (r *Record) FileOf() uint64 { return r.at.Load().file.number }

@@ -1,7 +1,6 @@
 package packs
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"os"
@@ -26,8 +25,11 @@ func (s *Store) Sweep(named [][]*Record, young func(Key) bool) (removed int, err
 	}
 	for k, r := range s.records {
 		if r.named != s.sweeps && !young(k) {
-			at := r.at.Load()
-			at.file.live -= at.bytes()
+			if at := r.at.Load(); at != nil {
+				at.file.live -= at.bytes()
+			} else {
+				s.lacking--
+			}
 			s.size -= r.size
 			delete(s.records, k)
 		}
@@ -43,7 +45,7 @@ func (s *Store) removeEmpty() (removed int, err error) {
 	s.mu.Lock()
 	var empty []*file
 	for _, f := range s.files {
-		if f.live == 0 && f.fault == nil {
+		if f.live == 0 && (f.fault == nil || f.condemned && s.lacking == 0) {
 			empty = append(empty, f)
 		}
 	}
@@ -111,13 +113,13 @@ func (s *Store) Close() (err error) {
 	return err
 }
 
-// Compact copies the packs of files that are more than half dead into one new file, and removes the old ones. It passes over
+// Compact copies the packs of files that are more than half dead, or condemned, into one new file, and removes the old ones. It passes over
 // files with packs that can't be read. It returns how many files it has removed; 0 says that there is nothing more to do.
 func (s *Store) Compact(pace Pace) (removed int, err error) {
 	var w *Writer
 	var copied []*Record
-	for _, records := range s.sparse() {
-		halves, err := encodedHalves(records)
+	for _, records := range s.recordsOf((*file).sparse) {
+		copies, err := copiesOf(records)
 		if err != nil {
 			continue // the next read of these packs returns the error, and Verify finds it
 		}
@@ -126,8 +128,8 @@ func (s *Store) Compact(pace Pace) (removed int, err error) {
 				return 0, err
 			}
 		}
-		for i, r := range records {
-			if err := w.add(r.key, r.size, halves[i][0], halves[i][1]); err != nil {
+		for _, c := range copies {
+			if err := w.AddCopy(c); err != nil {
 				return 0, errors.Join(err, w.Abort())
 			}
 		}
@@ -146,13 +148,16 @@ func (s *Store) Compact(pace Pace) (removed int, err error) {
 	return s.removeEmpty()
 }
 
-// sparse returns the records of each file that is more than half dead, in their order.
-func (s *Store) sparse() (files [][]*Record) {
+// sparse reports whether Compact is to copy the file.
+func (f *file) sparse() bool { return f.condemned || f.fault == nil && f.live < (f.size-maxFrame)/2 }
+
+// recordsOf returns the records of each file that is wanted and has any, in their order.
+func (s *Store) recordsOf(wanted func(*file) bool) (files [][]*Record) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	of := map[*file][]*Record{}
 	for _, f := range s.files {
-		if f.fault == nil && f.live > 0 && f.live < (f.size-maxFrame)/2 {
+		if f.live > 0 && wanted(f) {
 			of[f] = nil
 		}
 	}
@@ -160,9 +165,10 @@ func (s *Store) sparse() (files [][]*Record) {
 		return nil
 	}
 	for _, r := range s.records {
-		f := r.at.Load().file
-		if records, sparse := of[f]; sparse {
-			of[f] = append(records, r)
+		if at := r.at.Load(); at != nil {
+			if records, is := of[at.file]; is {
+				of[at.file] = append(records, r)
+			}
 		}
 	}
 	for _, records := range of {
@@ -173,27 +179,12 @@ func (s *Store) sparse() (files [][]*Record) {
 	return files
 }
 
-// encodedHalves reads IDs and entries of the records of one file as they are stored.
-func encodedHalves(records []*Record) (halves [][2][]byte, err error) {
-	err = records[0].at.Load().file.read(func(from *reader) error {
-		for _, r := range records {
-			at := r.at.Load()
-			ids, err := from.part(at.idsAt(), at.ids)
-			if err != nil {
-				if ids, err = from.part(at.spare, at.ids); err != nil {
-					return err
-				}
-			}
-			ids = bytes.Clone(ids)
-			entries, err := from.part(at.entriesAt(), at.entries)
-			if err != nil {
-				return err
-			}
-			halves = append(halves, [2][]byte{ids, bytes.Clone(entries)})
-		}
-		return nil
-	})
-	return halves, err
+func copiesOf(records []*Record) (copies []Copy, err error) {
+	copies = make([]Copy, len(records))
+	for i := 0; i < len(records) && err == nil; i++ {
+		copies[i], err = records[i].Copy()
+	}
+	return copies, err
 }
 
 // move has records count in the file to which they were copied, unless a sweep has given them up meanwhile.

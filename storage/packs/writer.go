@@ -34,13 +34,13 @@ type Writer struct {
 
 // Create begins a file.
 func (s *Store) Create(pace Pace) (*Writer, error) {
-	if err := s.Prepare(); err != nil {
-		return nil, fmt.Errorf("create a file of packs: %w", err)
-	}
 	s.mu.Lock()
 	s.last++
 	w := &Writer{store: s, pace: pace, number: s.last, path: s.path(s.last, tempSuffix)}
 	s.mu.Unlock()
+	if err := s.prepare(); err != nil { // each time, as another program may have removed the folder
+		return nil, fmt.Errorf("create a file of packs: %w", err)
+	}
 	f, err := s.fs.OpenFile(w.path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("create a file of packs: %w", err)
@@ -54,16 +54,16 @@ func (s *Store) Create(pace Pace) (*Writer, error) {
 func (w *Writer) Add(k Key, size int64, ids, entries []byte) error {
 	compress := w.pace.Plain == nil || !w.pace.Plain()
 	w.ids, w.entries = encode(w.ids, ids, true), encode(w.entries, entries, compress)
-	return w.add(k, size, w.ids, w.entries)
+	return w.AddCopy(Copy{k, size, w.ids, w.entries})
 }
 
-// add adds a pack whose halves are encoded.
-func (w *Writer) add(k Key, size int64, ids, entries []byte) error {
-	r := row{k, size, extent{offset: w.out.Size(), ids: int64(len(ids) + 4), entries: int64(len(entries) + 4)}}
-	w.rows, w.spares = append(w.rows, r), append(w.spares, bytes.Clone(ids))
+// AddCopy adds a pack of another file.
+func (w *Writer) AddCopy(c Copy) error {
+	r := row{c.key, c.size, extent{offset: w.out.Size(), ids: int64(len(c.ids) + 4), entries: int64(len(c.entries) + 4)}}
+	w.rows, w.spares = append(w.rows, r), append(w.spares, bytes.Clone(c.ids))
 	w.part(r.appendHead([]byte{codecPlain}))
-	w.part(ids)
-	w.part(entries)
+	w.part(c.ids)
+	w.part(c.entries)
 	return w.err()
 }
 

@@ -1,0 +1,67 @@
+package packs
+
+import (
+	"bytes"
+	"errors"
+	"hash/crc32"
+
+	"github.com/zeebo/xxh3"
+)
+
+// Copy is a pack on its way to another file, of this store or of another one. Its halves stay compressed.
+type Copy struct {
+	key          Key
+	size         int64
+	ids, entries []byte // codec and bytes of each
+}
+
+var errCopy = errors.New("the copy of a pack does not have the bytes that its key says")
+
+// Copy reads the pack.
+func (r *Record) Copy() (c Copy, err error) {
+	c = Copy{key: r.key, size: r.size}
+	err = r.read(func(from *reader, at extent) error {
+		ids, err := at.readIDs(from.part)
+		if err != nil {
+			return err
+		}
+		c.ids = bytes.Clone(ids)
+		entries, err := from.part(at.entriesAt(), at.entries)
+		c.entries = bytes.Clone(entries)
+		return err
+	})
+	return c, err
+}
+
+// Key returns the key of the pack.
+func (c Copy) Key() Key { return c.key }
+
+// IDs returns the IDs of the pack.
+func (c Copy) IDs() ([]byte, error) { return decode(c.ids) }
+
+// Entries returns the entries of the pack.
+func (c Copy) Entries() ([]byte, error) { return decode(c.entries) }
+
+// Bytes returns the copy as it travels between nodes.
+func (c Copy) Bytes() []byte {
+	head := row{c.key, c.size, extent{ids: int64(len(c.ids)), entries: int64(len(c.entries))}}
+	b := append(append(head.appendHead(make([]byte, 0, headBytes+len(c.ids)+len(c.entries)+4)), c.ids...), c.entries...)
+	return le.AppendUint32(b, crc32.Checksum(b, castagnoli))
+}
+
+// ParseCopy checks that b is what Bytes returns for the pack with that key. The result aliases b.
+func ParseCopy(k Key, b []byte) (Copy, error) {
+	end := len(b) - 4
+	if end < headBytes || le.Uint32(b[end:]) != crc32.Checksum(b[:end], castagnoli) {
+		return Copy{}, errCopy
+	}
+	head, halves := parseHead(b), b[headBytes:end]
+	if head.key != k || head.ids < 1 || head.entries < 1 || head.ids != int64(len(halves))-head.entries {
+		return Copy{}, errCopy
+	}
+	c := Copy{k, head.size, halves[:head.ids], halves[head.ids:]}
+	if entries, err := c.Entries(); err != nil || xxh3.Hash128(entries).Bytes() != k.Hash {
+		return Copy{}, errCopy
+	}
+	return c, nil
+}

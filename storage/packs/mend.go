@@ -1,0 +1,59 @@
+package packs
+
+import (
+	"errors"
+	iofs "io/fs"
+	"path/filepath"
+	"slices"
+)
+
+// A pack that is lacking or damaged is mended by writing it again. Its Record then reads the new file.
+
+// Lacking returns the record of a pack that a state needs although it may be in no file.
+func (s *Store) Lacking(k Key, size int64) *Record {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.recordLocked(k, size)
+}
+
+// Unreadable reads the packs of a file, and returns those that have to be written again.
+func (s *Store) Unreadable(number uint64) []*Record {
+	var records []*Record
+	for _, of := range s.recordsOf(func(f *file) bool { return f.number == number }) {
+		records = of
+	}
+	return slices.DeleteFunc(records, func(r *Record) bool {
+		_, err := r.Copy()
+		return err == nil
+	})
+}
+
+// Condemn has Compact replace a damaged file. The file goes when all its packs are in others.
+func (s *Store) Condemn(number uint64) error {
+	s.mu.Lock()
+	if f := s.files[number]; f != nil {
+		f.condemned = true
+	}
+	s.mu.Unlock()
+	_, err := s.removeEmpty()
+	return err
+}
+
+// Vanished returns the files that another program has removed.
+func (s *Store) Vanished() ([]File, error) {
+	s.changing.Lock()
+	defer s.changing.Unlock()
+	files := s.Files() // first: a file has its name before the store knows it
+	if len(files) == 0 {
+		return nil, nil
+	}
+	names, err := s.fs.ReadDir(s.dir)
+	if err != nil && !errors.Is(err, iofs.ErrNotExist) {
+		return nil, err
+	}
+	slices.Sort(names)
+	return slices.DeleteFunc(files, func(f File) bool {
+		_, found := slices.BinarySearch(names, filepath.Base(f.Path))
+		return found
+	}), nil
+}
