@@ -153,7 +153,7 @@ type halt struct{ cause error }
 func (a *application) panicked(r *Request, v any) {
 	if m, ok := a.p.state.machine.(OnDisk); ok {
 		if err := m.Unreadable(v); err != nil {
-			v = halt{fmt.Errorf("command %s: %w", commandName(r), err)}
+			v = halt{unreadable{fmt.Errorf("command %s: %w", commandName(r), err)}}
 		}
 	}
 	if _, halts := v.(halt); halts {

@@ -42,16 +42,19 @@ type comparison struct {
 	group    *group
 	queue    *queue
 	state    *state
-	ready    *atomic.Bool           // Partition.ready
-	snapshot func() (bool, error)   // Partition.Snapshot
+	ready    *atomic.Bool         // Partition.ready
+	snapshot func() (bool, error) // Partition.Snapshot
+	stores   *Stores
 	transfer func(to uint64) error  // Partition.TransferTo
 	mark     func() <-chan struct{} // gate.mark
 	work     *sync.WaitGroup        // ends before the partition has stopped
 	stop     <-chan struct{}
 
 	health atomic.Uint32
-	asked  atomic.Bool // a cut is on its way to the log
-	poke   signal      // there is something to do
+	// needs is the index that a snapshot must have to replace the state of this replica; others is that of other replicas. 0: not known.
+	needs, others atomic.Uint64
+	asked         atomic.Bool // a cut is on its way to the log
+	poke          signal      // there is something to do
 	// restored is when the last snapshot of the leader's was restored. Only the goroutine of run uses it.
 	restored time.Time
 
@@ -107,12 +110,13 @@ func (c *comparison) run(ctx context.Context) {
 			if c.group.term.leads.Load() {
 				_ = c.transfer(0) // healAgain repeats this until another replica leads: a leader gets no snapshot
 			}
+			c.askForSnapshot()
 			timer.Reset(healAgain)
 			continue
 		case healthRestored:
 			c.runAgain(ctx)
 		}
-		if c.othersDiffer(c.group.self) && c.group.term.leads.Load() {
+		if (c.snapshotAsked() || c.othersDiffer(c.group.self)) && c.group.term.leads.Load() {
 			if _, err := c.snapshot(); err != nil {
 				c.logger.Error("cannot take the snapshot that a replica with a wrong state needs", "err", err)
 			}

@@ -17,6 +17,7 @@ func (c *comparison) runAgain(ctx context.Context) {
 		}
 	}
 	c.restored = time.Now()
+	c.needs.Store(0)
 	c.compare()
 	select {
 	case <-ctx.Done():
@@ -33,4 +34,29 @@ func (c *comparison) othersDiffer(self uint64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.ContainsFunc(c.wrong, func(node uint64) bool { return node != self })
+}
+
+// askForSnapshot tells the others which snapshot this replica needs, if no cut has told them.
+func (c *comparison) askForSnapshot() {
+	for _, m := range c.group.committed() {
+		if index := c.needs.Load(); index != 0 && m.Node != c.group.self {
+			c.group.sendTo(m.Node, msgSnapshot, index)
+		}
+	}
+}
+
+// heardNeed notes that another replica needs a snapshot with that index.
+func (c *comparison) heardNeed(index uint64) {
+	c.others.Store(index)
+	c.look()
+}
+
+// snapshotAsked reports, once, whether another replica has asked for a snapshot that this one lacks and can take.
+func (c *comparison) snapshotAsked() bool {
+	index := c.others.Swap(0)
+	if index == 0 || c.state.shown.Load() < index {
+		return false
+	}
+	list, err := c.stores.Snapshots.List()
+	return err == nil && (len(list) == 0 || list[0].Index < index)
 }

@@ -83,9 +83,11 @@ func (g *group) awaitLink(to raft.ServerID, a *raft.AppendEntriesRequest) {
 	if !ok || a.PrevLogEntry == 0 && len(a.Entries) == 0 {
 		return
 	}
-	g.links.wait(node, func() bool {
-		peers := g.peers.Load()
-		return peers != nil && slices.Contains(*peers, node) && g.opened.Load() &&
-			g.raft.State() == raft.Leader && g.raft.CurrentTerm() == a.Term
-	})
+	g.links.wait(node, func() bool { return g.leads(node, a.Term) })
+}
+
+// leads reports whether this replica is the leader of another one in that term.
+func (g *group) leads(node, term uint64) bool {
+	peers := g.peers.Load()
+	return peers != nil && slices.Contains(*peers, node) && g.opened.Load() && g.raft.State() == raft.Leader && g.raft.CurrentTerm() == term
 }

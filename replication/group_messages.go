@@ -15,6 +15,7 @@ import (
 //	commit  term, index (uvarint)             to all: this entry of my term is committed
 //	room    statement (uvarint)               to all: whether my log has room for entries (room.go)
 //	digest  index (uvarint) digest program    to all: my state at that cut (compare.go)
+//	snapshot index (uvarint)                  to all: I need a snapshot that has this entry (partition_unreadable.go)
 //
 // A message may be lost, or come twice when a link breaks. The sender sends it again.
 const (
@@ -25,6 +26,7 @@ const (
 	msgCommitted = 'C'
 	msgRoom      = 'R'
 	msgDigest    = 'D'
+	msgSnapshot  = 'S'
 )
 
 // announce tells the other replicas that this one leads. A node that is added later learns it from announceTo.

@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"context"
 	"log/slog"
 	"sync/atomic"
 	"time"
@@ -19,9 +20,10 @@ type Transport interface {
 // Each rule has a file of its own; admit has their order. The guard also hands the leader's nudges to Raft.
 type guard struct {
 	Transport
-	electionTimeout time.Duration    // Options.ElectionTimeout
-	wall            func() time.Time // Options.Wall
-	fatal           func(error)      // Options.Fatal
+	electionTimeout time.Duration                                 // Options.ElectionTimeout
+	wall            func() time.Time                              // Options.Wall
+	fatal           func(error)                                   // Options.Fatal
+	supply          func(context.Context, uint64) (uint64, error) // Options.Supply
 	logger          *slog.Logger
 	group           *group
 	proof           *proof

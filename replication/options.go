@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"context"
 	"log/slog"
 	"time"
 )
@@ -42,6 +43,9 @@ type Options struct {
 	// Send sends a message to the same partition on another node, where Receive gets it. Send copies the message and
 	// does not block. false: the message is lost, and Linked will say when to try again. nil: there are no other nodes.
 	Send func(to uint64, body ...[]byte) bool
+	// Supply returns when a node has the files that the newest snapshot of this replica refers to. index is that of the snapshot.
+	// nil: no snapshot refers to any.
+	Supply func(ctx context.Context, node uint64) (index uint64, err error)
 	// ReadsFrom says from which state reads are answered; nil: ReadsLinearizable.
 	ReadsFrom func() Reads
 	// Elapsed is the clock that measures leases. Nobody can set it, and it goes on while the machine is

@@ -36,7 +36,7 @@ func (p *Partition) join() {
 	p.upkeep = upkeep{state: &p.state, term: &p.term, queue: &p.queue, poke: newSignal()}
 	p.comparison = comparison{
 		every: p.CompareEvery, program: p.Program, send: p.Send, logger: p.Logger,
-		group: &p.group, queue: &p.queue, state: &p.state, ready: &p.ready, snapshot: p.Snapshot, transfer: p.TransferTo,
+		group: &p.group, queue: &p.queue, state: &p.state, ready: &p.ready, snapshot: p.Snapshot, stores: &p.stores, transfer: p.TransferTo,
 		mark: p.gate.mark, work: &p.watched, stop: p.stop, poke: newSignal(),
 	}
 }
@@ -45,7 +45,7 @@ func (p *Partition) join() {
 func (p *Partition) newGuard(to Transport) *guard {
 	terms, _ := p.stores.Stable.(termStore)
 	g := &guard{
-		Transport: to, electionTimeout: p.ElectionTimeout, wall: p.Wall, fatal: p.Fatal, logger: p.Logger,
+		Transport: to, electionTimeout: p.ElectionTimeout, wall: p.Wall, fatal: p.Fatal, supply: p.Supply, logger: p.Logger,
 		group: &p.group, proof: &p.office.proof, room: &p.room, comparison: &p.comparison, stores: p.stores, terms: terms,
 		applied: p.Applied, rpcs: make(chan raft.RPC), nudges: make(chan nudge, 1), ended: make(chan struct{}),
 	}

@@ -50,6 +50,9 @@ func (p *Partition) replay(ctx context.Context, upto uint64) (last uint64, err e
 // the snapshots that Raft is to open, behind which it goes on.
 func (p *Partition) replayCommitted(ctx context.Context) (raft.SnapshotStore, error) {
 	last, err := p.replay(ctx, p.guard.committed)
+	if p.spoiled() {
+		return p.stores.Snapshots, nil
+	}
 	if err != nil {
 		return nil, err
 	}

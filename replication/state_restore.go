@@ -14,7 +14,9 @@ import (
 func (s *state) restore(source io.ReadCloser, node uint64) (seen originState, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	err = s.restoreLocked(source)
+	if err = s.restoreLocked(source); err == nil && errors.As(s.halted, new(unreadable)) {
+		s.halted = nil
+	}
 	s.shown.Store(s.index)
 	return s.origins.of(node), err
 }

@@ -63,7 +63,7 @@ func (s *snapshot) Persist(sink raft.SnapshotSink) error {
 		return errors.New("the snapshot store can't write sections")
 	}
 	if v, refers := s.view.(Referring); refers {
-		if err := v.Secure(s.index); err != nil {
+		if err := v.Secure(indexOf(sink, s.index)); err != nil {
 			return err
 		}
 	}
@@ -71,6 +71,14 @@ func (s *snapshot) Persist(sink raft.SnapshotSink) error {
 		return err // Raft cancels the sink
 	}
 	return sink.Close()
+}
+
+// indexOf returns the index by which the store will list a snapshot. Raft also counts entries that are not for the state.
+func indexOf(sink raft.SnapshotSink, ofState uint64) uint64 {
+	if s, ok := sink.(interface{ Index() uint64 }); ok {
+		return s.Index()
+	}
+	return ofState
 }
 
 func (s *snapshot) write(w SectionWriter) error {

@@ -68,8 +68,8 @@ type Versioned interface {
 
 // OnDisk is a StateMachine that keeps a part of its state in files of its own.
 type OnDisk interface {
-	// Unreadable returns an error if a panic of Apply says that such a part can't be read, else nil. The error ends the node: at the
-	// next start the part may be readable, and the request would have another outcome.
+	// Unreadable returns an error if a panic of Apply says that such a part can't be read, else nil. The error halts the state: on
+	// another replica, or at the next start, the part may be readable, and the request would have another outcome.
 	Unreadable(panicked any) error
 }
 

@@ -36,7 +36,7 @@ func (s *Snapshots) Create(version raft.SnapshotVersion, index, term uint64, con
 	if err != nil {
 		return nil, err
 	}
-	return &sink{Writer: w}, nil
+	return &sink{Writer: w, index: index}, nil
 }
 
 // List implements raft.SnapshotStore. It returns the usable snapshots, newest first.
@@ -125,9 +125,13 @@ func (s *Snapshots) End() (index, term uint64) {
 // sink is a snapshot that is being written: in sections by this node's state machine, or as raw bytes from a leader.
 type sink struct {
 	*snapshot.Writer
+	index  uint64
 	closed bool
 	err    error
 }
+
+// Index returns the index of the snapshot's last entry.
+func (s *sink) Index() uint64 { return s.index }
 
 // Close implements io.Closer. After it the snapshot is durable. Raft calls it twice.
 func (s *sink) Close() error {

@@ -1,0 +1,37 @@
+package replication
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// An entry may need a part of the state that is on disk and can't be read, and that no other node has, as all others are further on.
+// The entry is half applied then. The replica counts as one that differs: it answers nothing until it has a snapshot of the leader.
+
+// ErrStartAgain is wrapped by the error that ends a node whose clients may have had requests in such an entry. Its next start waits for
+// the snapshot.
+var ErrStartAgain = errors.New("the node has to start again")
+
+// unreadable is the cause of a halt for such a part.
+type unreadable struct{ error }
+
+func (u unreadable) Unwrap() error { return u.error }
+
+// spoiled reports whether the state has halted for such a part, and the replica has others.
+func (p *Partition) spoiled() bool {
+	return errors.As(p.state.halted, new(unreadable)) && p.Send != nil && slices.ContainsFunc(p.group.committed(), func(m Member) bool { return m.Node != p.Origin.Node })
+}
+
+// awaitSnapshotLocked has a spoiled state replaced by a snapshot that has the entry with this index.
+func (p *Partition) awaitSnapshotLocked(index uint64) {
+	if p.outbox.newest() > 0 {
+		p.Fatal(fmt.Errorf("%w: %w", ErrStartAgain, p.state.halted))
+		return
+	}
+	p.Logger.Error("this replica can't apply its log, and waits for a snapshot of the leader", "err", p.state.halted)
+	p.comparison.needs.Store(index)
+	p.comparison.health.Store(healthDiffers)
+	p.ready.Store(false)
+	p.comparison.look()
+}
