@@ -71,7 +71,7 @@ var floors = []floor{
 	{"cmd/millrace", "backup/store cmd/millrace/top export front/overview moving nearest server server/config server/memory server/offline"},
 	{"cmd/millrace/top", "front/overview"},
 	{"moving", "commands/control commands front/overview glob rdb resp/wire"},
-	{"server", "storage/packs release server/recorder front/history server/certs server/disk server/lately server/supervisor machine textfile front/overview front/figures server/web server/config server/memory server/offline resp cluster replication replication/mesh commands/control commands front/pubsub front/tracking storage storage/log storage/vfs server/partitions server/membership server/backups"},
+	{"server", "release server/recorder front/history server/certs server/disk server/lately server/supervisor machine textfile front/overview front/figures server/web server/config server/memory server/offline resp cluster replication replication/mesh commands/control commands front/pubsub front/tracking storage storage/log storage/vfs server/partitions server/membership server/backups"},
 
 	// the front: what people and clients meet
 	{"server/web", "server/api server/console server/visit front/figures front/overview"},

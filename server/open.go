@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"time"
 
@@ -18,8 +17,6 @@ import (
 	"github.com/millrace-io/millrace/server/membership"
 	"github.com/millrace-io/millrace/server/offline"
 	"github.com/millrace-io/millrace/server/partitions"
-	"github.com/millrace-io/millrace/storage/packs"
-	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // open opens a node. If the folder is empty and there is a cluster to join, open waits until a node
@@ -37,9 +34,6 @@ func open(ctx context.Context, outside Outside, c *config.Config, logger *slog.L
 		if err := tryAddrs(c, n.outside.Listen); err != nil {
 			return nil, err
 		}
-	}
-	if err := checkPacks(n.outside.FS, c); err != nil {
-		return nil, err
 	}
 	n.certs = certs.New(n.logger)
 	if err := n.certs.Load(c); err != nil {
@@ -61,20 +55,6 @@ func open(ctx context.Context, outside Outside, c *config.Config, logger *slog.L
 	}
 	n.tellOfDump(c)
 	return n, nil
-}
-
-// checkPacks returns an error for a node of a cluster that has old entries on disk, or is to have any: other nodes could not get them.
-func checkPacks(fs vfs.FS, c *config.Config) error {
-	switch {
-	case !c.Clustered():
-		return nil
-	case !disk.Lacks(fs, c.Dir, packs.Folder):
-		return fmt.Errorf("%s has old entries of streams on disk, which a cluster can't share: start the node on its own with "+
-			"stream-memory all, and wait until it has removed its folder %s", c.Dir, packs.Folder)
-	case c.StreamMemory != config.StreamMemoryAll:
-		return partitions.ErrPacksInCluster
-	}
-	return nil
 }
 
 // abandon cleans up after a start that has failed. No other node or client knows what this start

@@ -16,7 +16,6 @@ import (
 	"github.com/millrace-io/millrace/internal/front/figures"
 	"github.com/millrace-io/millrace/internal/waittest"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/disk"
 	"github.com/millrace-io/millrace/server/offline"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -101,11 +100,8 @@ func TestOldEntriesGoToDiskAndComeBack(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	inCluster := testConfig(func(c *config.Config) { c.ClusterAddr = "127.0.0.1:0" })
-	wantMentions(t, "a cluster", launch(t, mem.KillProcess(), inCluster).wait(t), "old entries of streams on disk", "stream-memory all")
-
 	p = start(t, mem, streamMemory("all"))
-	waittest.Until(t, "the packs are gone", func() bool { return disk.Lacks(mem, dataDir, "packs") })
+	waittest.Until(t, "the packs are gone", func() bool { return p.packs().Files == 0 })
 	if got := dial(t, p).must(t, "DEBUG DIGEST"); got != digest || p.packs().Count != 0 {
 		t.Errorf("digest %v, want %v; %+v", got, digest, p.packs())
 	}

@@ -21,6 +21,10 @@ func Run(ctx context.Context, c *config.Config, logger *slog.Logger, ready func(
 			logger.Info("the removal of this node was taken back: starting anew")
 			continue
 		}
+		if errors.Is(err, replication.ErrStartAgain) && ctx.Err() == nil {
+			logger.Error("old entries can't be read on any node that answers: starting again", "err", err)
+			continue
+		}
 		if !errors.As(err, &later) {
 			return err
 		}

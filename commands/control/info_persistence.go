@@ -58,6 +58,9 @@ func (b *infoText) packs(f *figures.Packs) {
 	b.line("pack_apply_waits", f.Waits)
 	b.line("pack_apply_wait_max_usec", f.LongestWait.Microseconds())
 	b.line("pack_damaged", f.Damaged)
+	b.line("pack_repaired", f.Repaired)
+	b.line("pack_missing_bytes", f.Missing)
+	b.line("pack_fetched_bytes", f.Fetched)
 }
 
 func (b *infoText) backups(f *figures.Backups) {

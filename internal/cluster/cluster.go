@@ -77,6 +77,8 @@ type Options struct {
 	History func(question []byte) ([]byte, error)
 	// Move returns what this node answers to AskMove.
 	Move func(question []byte) ([]byte, error)
+	// Shelf returns what this node answers to AskShelf.
+	Shelf func(ctx context.Context, from uint64, question []byte) ([]byte, error)
 	// Restart has this node start again, as another one asks by RestartNode.
 	Restart func() error
 	// Unblock ends the wait of a client of this node; done is called once.

@@ -34,6 +34,7 @@ const (
 	callHistory                          // how did your figures go?
 	callRestart                          // start again
 	callMove                             // how far is the move from a Redis? Or an order for it
+	callShelf                            // about old entries of streams
 )
 
 // link is what this node knows about another from their own connections.
@@ -82,6 +83,12 @@ func (c *Cluster) handle() {
 	})
 	c.mesh.HandleCall(callRestart, func(context.Context, mesh.Identity, []byte) ([]byte, error) { return nil, c.o.Restart() })
 	c.mesh.HandleCall(callMove, func(_ context.Context, _ mesh.Identity, question []byte) ([]byte, error) { return c.o.Move(question) })
+	c.mesh.HandleCall(callShelf, func(ctx context.Context, from mesh.Identity, question []byte) ([]byte, error) {
+		if from.Cluster != c.o.Cluster {
+			return nil, errors.New("old entries go to nodes of this cluster only")
+		}
+		return c.o.Shelf(ctx, from.Node, question)
+	})
 	c.mesh.HandleCall(callHello, c.answerHello)
 	c.mesh.HandleCall(callJoin, c.answerJoin)
 	c.mesh.HandleCall(callProgress, c.answerProgress)

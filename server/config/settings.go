@@ -376,8 +376,8 @@ var settings = []Setting{
 		field:  func(c *Config) any { return &c.NotifyKeyspaceEvents },
 	},
 	{
-		Name: "stream-memory", Type: Text, Default: StreamMemoryAll, Group: GroupStreams, Scope: Cluster, Change: Runtime,
-		Effect: "Memory for the entries of streams: `all` that they need, `auto`, or a size. Older entries go to disk. Not in a cluster. " +
+		Name: "stream-memory", Type: Text, Default: StreamMemoryAuto, Group: GroupStreams, Scope: Cluster, Change: Runtime,
+		Effect: "Memory for the entries of streams: `auto`, a size, or `all` that they need. Older entries go to disk. " +
 			"See [streams on disk](../run/disk-streams.md).",
 		check: isStreamMemory,
 		field: func(c *Config) any { return &c.StreamMemory },

@@ -103,13 +103,14 @@ func Open(o Options) (*Membership, error) {
 		Stores: replication.Stores{Log: raftstore.NewLog(m.snapshots), Stable: raftstore.NewStable(m.group), Snapshots: m.snapshots},
 		Room:   o.Disk.Refuse, Published: m.published, Subscribers: m.census.Told, SubscribersWanted: m.census.Wanted, Overview: m.TellOverview, Clients: m.tellClients, History: m.tellHistory, Restart: o.Restart,
 		Linked: m.census.Linked, Unblock: func(id uint64, withError bool, done func(bool)) { m.front.Unblock(id, withError, done) },
-		End:   func(id uint64) bool { return m.front.Kill(id) },
-		Move:  m.tellMove,
+		End:  func(id uint64) bool { return m.front.Kill(id) },
+		Move: m.tellMove, Shelf: o.Disk.Shelf.Answer,
 		Fatal: m.fatal, Logger: o.Logger,
 	})
 	if err != nil {
 		return nil, err
 	}
+	o.Disk.Shelf.Among(m.Cluster)
 	if has := m.Databases(); has != c.Databases {
 		o.Logger.Info("the cluster keeps the number of databases that it was created with", "databases", has, "asked", c.Databases)
 		o.Live.Adopt(func(c *config.Config) { c.Databases = has })
@@ -152,6 +153,7 @@ func (m *Membership) Start(ctx, below context.Context, wg *sync.WaitGroup, set *
 	}
 	m.partitions.Run(below, wg)
 	wg.Go(func() { m.census.Run(below) })
+	wg.Go(func() { m.o.Disk.Shelf.Mend(below) })
 	wg.Go(func() {
 		if err := m.Run(below); err != nil {
 			m.o.Fail(err)

@@ -1,6 +1,7 @@
 package offline
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -9,6 +10,7 @@ import (
 	"github.com/millrace-io/millrace/internal/cluster"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/raftstore"
+	"github.com/millrace-io/millrace/server/shelf"
 	"github.com/millrace-io/millrace/storage"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/snapshot"
@@ -20,6 +22,7 @@ type oldFolder struct {
 	*storage.Folder
 	node  uint64
 	log   *log.Log
+	shelf *shelf.Shelf
 	peers *cluster.Peers // nil: the node was on its own, or its peers are not known
 }
 
@@ -31,6 +34,9 @@ func openOldFolder(fs vfs.FS, dir string, logger *slog.Logger) (*oldFolder, erro
 	f := &oldFolder{Folder: folder}
 	if err = folder.NodeErr(); err == nil {
 		f.node, err = folder.Node().Number()
+	}
+	if err == nil {
+		f.shelf, err = shelf.OpenReadOnly(fs, dir, silent)
 	}
 	if err == nil {
 		f.log, err = log.OpenReadOnly(fs, filepath.Join(dir, storage.LogFolder))
@@ -47,7 +53,21 @@ func openOldFolder(fs vfs.FS, dir string, logger *slog.Logger) (*oldFolder, erro
 	return f, nil
 }
 
-func (f *oldFolder) close() error { return errors.Join(f.log.Close(), f.Close()) }
+func (f *oldFolder) close() error { return errors.Join(f.log.Close(), f.shelf.Close(), f.Close()) }
+
+// otherFolders are shelf.Others for the shelf of one old folder. Their numbers count from 1.
+type otherFolders []*oldFolder
+
+func (o otherFolders) Reachable() (numbers []uint64) {
+	for i := range o {
+		numbers = append(numbers, uint64(i+1))
+	}
+	return numbers
+}
+
+func (o otherFolders) AskShelf(ctx context.Context, number uint64, question []byte) ([]byte, error) {
+	return o[number-1].shelf.Answer(ctx, 0, question)
+}
 
 // replica is what an old folder has of a partition.
 type replica struct {

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"path/filepath"
+	"slices"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/cluster"
@@ -16,7 +17,6 @@ import (
 	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/server/fsm"
 	"github.com/millrace-io/millrace/server/routing"
-	"github.com/millrace-io/millrace/server/shelf"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -106,11 +106,10 @@ func (r *recovering) partition(ctx context.Context, to *newFolder, id replicatio
 	machine := commands.NewMachine(r.Table, r.databaseCount(), r.Logger)
 	machine.Holds(routing.KeysIn(id, r.from[0].Node().Partitions))
 	machine.InGroup(uint32(raftstore.GroupOf(id)))
-	old, err := shelf.OpenReadOnly(r.FS, from.of.Dir(), silent)
-	if err != nil {
-		return err
+	if len(r.from) > 1 {
+		from.of.shelf.Among(otherFolders(slices.DeleteFunc(slices.Clone(r.from), func(f *oldFolder) bool { return f == from.of })))
 	}
-	salvage := &salvaging{Machine: fsm.Machine{Table: r.Table, Commands: machine}, from: old, to: to.packs}
+	salvage := &salvaging{Machine: fsm.Machine{Table: r.Table, Commands: machine}, from: from.of.shelf, to: to.packs}
 	found, err := replication.Recover(ctx, salvage, replication.Options{
 		ID: id, Knows: r.Table.Level(), Logger: r.Logger,
 	}, from.stores)

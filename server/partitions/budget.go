@@ -1,8 +1,15 @@
 package partitions
 
 import (
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/machine"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/shelf"
 )
 
 const (
@@ -13,6 +20,8 @@ const (
 	unknownMemory = 2 << 30
 	// processBytes is about what the process takes without any data.
 	processBytes = 32 << 20
+	// maxBehind is how many bytes may wait for the disk beyond stream-memory before they are written without compression.
+	maxBehind = 64 << 20
 )
 
 // budgetOf returns how much memory the recent entries of streams and the cache may have. other is the memory of the rest of the
@@ -43,4 +52,82 @@ func memoryOfMachine() int64 {
 		return n
 	}
 	return unknownMemory
+}
+
+// recentPart returns what the cache leaves of a budget.
+func recentPart(budget int64) int64 { return budget - budget/cachePart }
+
+// settle computes the budget, and tells the shelf what follows from it.
+func (k *Packer) settle(sums keyspace.StreamSums, now time.Time) (budget int64) {
+	c := k.set.o.Live.Config()
+	budget, all := budgetOf(c, k.set.Dataset()-sums.Sealed)
+	k.shelf.SetCache(budget / cachePart)
+	pace, over := shelf.Gentle, sums.Sealed+k.shelf.Unwritten()-budget
+	switch {
+	case k.shelf.Unwritten() == 0 || over <= 0:
+		k.behind.Store(0)
+	case over > maxBehind:
+		pace = shelf.Plain
+	default:
+		pace = shelf.Hurried
+	}
+	if k.shelf.SetPace(pace, budget/packedPart); pace != shelf.Gentle {
+		k.behind.CompareAndSwap(0, now.UnixNano())
+	}
+	var warning string
+	switch held := k.heldBack(c); {
+	case all && (sums.Packs == 0 || fitsIntoMemory(c, k.set.Dataset()+sums.PackSize)):
+		budget = 0
+	case all:
+		warning = "the streams do not fit into the memory: old entries stay on disk, as with stream-memory auto"
+	case held != nil:
+		if sums.Sealed > budget {
+			warning = "old entries stay in memory: " + strings.TrimPrefix(held.Error(), "ERR ")
+		}
+		budget = 0
+	}
+	if warning != "" && !k.warned {
+		k.set.o.Logger.Warn(warning)
+	}
+	k.warned = warning != ""
+	k.budget.Store(budget)
+	return budget
+}
+
+// heldBack returns why the logs may hold no packs yet. Only a size raises the level of a node on its own: auto is the default, and
+// would close the way back to the older version unasked.
+func (k *Packer) heldBack(c *config.Config) error {
+	switch lowest, _ := k.set.Levels(); {
+	case lowest >= commands.LevelPacks:
+		return nil
+	case k.set.o.Cluster != nil:
+		return k.set.o.Cluster.Behind(commands.LevelPacks, "stream-memory")
+	case c.StreamMemoryBytes() == 0:
+		return errOlderFolder
+	}
+	return nil
+}
+
+var errOlderFolder = errors.New("the data folder is of an older version, run millrace cluster upgrade")
+
+// hasRoom reports whether the disk has room for packs. The log comes first.
+func (k *Packer) hasRoom() bool {
+	free, err := k.set.o.Disk.Free()
+	return err != nil || free >= k.reserve()
+}
+
+// reserve returns how many bytes of the disk packs leave to the log.
+func (k *Packer) reserve() int64 {
+	size, _ := k.set.o.Disk.Size() // 0: not known
+	return 2*min(k.set.o.Live.Config().SnapshotLogBytes, maxReserve) + size/20
+}
+
+const maxReserve = 1 << 60 // so that the sum can't overflow
+
+// Needs returns how many bytes of the disk have to be free for packs to be written; 0 if there are none to come soon.
+func (k *Packer) Needs() int64 {
+	if budget, sums := k.budget.Load(), k.set.sums(); budget == 0 || sums.Packs == 0 && sums.Sealed < budget/2 {
+		return 0
+	}
+	return k.reserve()
 }

@@ -41,6 +41,9 @@ func (s *Saver) Due(pt *Partition) bool {
 	if time.Duration(pt.scripted.Load()) > max(maxScripted, time.Duration(size/scriptedPerSecond)*time.Second) {
 		return true
 	}
+	if pt.replaced.Load() { // the damaged packs may be named by the snapshot before the leader's only
+		return true
+	}
 	if pt.unsaved.Load() {
 		free, err := s.disk.Free()
 		return err != nil || free > pt.dataset.Load()

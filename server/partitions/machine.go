@@ -83,17 +83,14 @@ func (s *stateMachine) Apply(r *replication.Request, ordinal uint32, out []byte)
 	return out, wait
 }
 
-// maxUnwrittenAgain is how many bytes of packs may wait for the disk while the log is run again.
-const maxUnwrittenAgain = 16 << 20
-
-// shelveNew has the packs written that an internal command has made. before are the sums before it. again says that
-// the log is being run again: that makes packs faster than they are written, and no client is there to be refused.
+// shelveNew has the packs written that an internal command has made. before are the sums before it. again says that the log is being
+// run again, or that the command is of another node: that may make packs faster than they are written, and no client is there to be refused.
 func (s *stateMachine) shelveNew(before keyspace.StreamSums, again bool) {
 	state := s.Commands.State()
 	if made := state.TakePacks(); len(made) > 0 {
 		s.pt.packed.Add(before.Sealed - state.StreamSums().Sealed)
 		s.holds(state.Memory()) // first, so that their memory never counts twice
-		if s.shelf.Add(made); again && s.shelf.Unwritten() > maxUnwrittenAgain {
+		if s.shelf.Add(made); again && s.shelf.Overfull() {
 			_ = s.shelf.Flush() // the shelf logs the error, and the packs stay in memory
 		}
 	}
@@ -204,14 +201,19 @@ func (s *stateMachine) Restore(r replication.SectionReader) error {
 	if state := s.pt.Ahead.Take(r); state != nil {
 		s.Commands.Adopt(state)
 	} else {
+		s.Commands.Clear() // there may be no memory for two states
+		s.pt.copied.Store(nil)
 		err = s.Commands.Restore(r)
 	}
 	if err == nil {
 		err = s.adoptPacks(r)
 	}
+	s.pt.replaced.Store(s.pt.LastIndex() > 0 && s.shelf.Figures().Damaged > 0)
 	s.ManyChanged()
 	s.tell(nil)
-	s.usersReplaced()
+	if err == nil {
+		s.usersReplaced()
+	}
 	s.holds(s.Commands.State().Memory())
 	s.pt.scripted.Store(0)
 	return err

@@ -34,7 +34,8 @@ type Partition struct {
 	packed                  atomic.Int64 // by how much the sealed chunks have shrunk as they were packed, since the start
 	copied                  atomic.Pointer[packedCopy]
 	named                   namedPacks
-	opened                  bool // the Raft group is open, and must be stopped
+	replaced                atomic.Bool // by a snapshot of the leader, since its own last one, while packs were damaged
+	opened                  bool        // the Raft group is open, and must be stopped
 }
 
 // open opens a partition's log and snapshots.
@@ -81,14 +82,16 @@ func (s *Set) open(id replication.PartitionID, cuts *replication.Cuts) (*Partiti
 		Program:   s.o.Program, CompareEvery: s.o.CompareEvery,
 	}
 	if s.o.Cluster != nil {
-		s.inCluster(&o)
+		s.inCluster(pt, &o)
 	}
 	pt.Partition = replication.New(m, o)
 	return pt, nil
 }
 
 // inCluster adds the options that a partition needs in a cluster.
-func (s *Set) inCluster(o *replication.Options) {
+func (s *Set) inCluster(pt *Partition, o *replication.Options) {
+	o.Supply = func(ctx context.Context, node uint64) (uint64, error) { return s.supply(ctx, pt, node) }
+	o.Refuse = s.refuse
 	o.Send = s.o.Cluster.Sender(uint32(raftstore.GroupOf(o.ID)))
 	o.TooLarge = s.tooLarge
 	o.ElectionTimeout = s.o.Live.Config().ElectionTimeout

@@ -173,6 +173,7 @@ func (s *Saver) take(of []*Partition) error {
 // snapshotOf takes a snapshot of one partition. false: the partition has no log entries yet.
 func (s *Saver) snapshotOf(pt *Partition) (taken bool, err error) {
 	started, scripted := time.Now(), pt.scripted.Load()
+	pt.replaced.Store(false)
 	if taken, err = pt.Partition.Snapshot(); err != nil || !taken {
 		return false, err
 	}

@@ -85,7 +85,7 @@ func Open(o Options) (*Set, error) {
 		}
 		s.All = append(s.All, pt)
 	}
-	s.Saver, s.Packer = newSaver(s), &Packer{set: s, shelf: o.Disk.Shelf}
+	s.Saver, s.Packer = newSaver(s), &Packer{set: s, shelf: o.Disk.Shelf, logging: make(chan struct{}, 1)}
 	s.Router = s.newRouter()
 	return s, nil
 }

@@ -16,7 +16,6 @@ func (s *Set) Follow(live *config.Live) {
 		s.TellEvents(c)
 		return nil
 	})
-	s.Packer.Follow(live)
 	live.OnResetStat(s.ResetCounts)
 }
 

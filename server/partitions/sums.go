@@ -88,3 +88,11 @@ func (s *Set) Moments(ctx context.Context) ([]replication.Moment, error) {
 	}
 	return replication.Moments(ctx, of, s.Solo)
 }
+
+// packed returns by how much the sealed chunks have shrunk as they were packed, since the start.
+func (s *Set) packed() (bytes int64) {
+	for _, pt := range s.All {
+		bytes += pt.packed.Load()
+	}
+	return bytes
+}

@@ -4,8 +4,8 @@ import (
 	"maps"
 	"sync"
 
-	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/server/shelf"
+	"github.com/millrace-io/millrace/storage/snapshot"
 )
 
 // namedPacks has the packs that the snapshots of a partition name, by the index of the snapshot. It knows those that this process
@@ -24,33 +24,44 @@ func (n *namedPacks) note(index uint64, names shelf.Names) {
 	n.by[index] = names
 }
 
-// kept returns the packs that the partition's snapshots name. false: those of one are not known.
-func (pt *Partition) kept() (all []shelf.Names, known bool) {
-	list, _ := pt.snapshots.List() // it never fails
-	pt.named.mu.Lock()
-	defer pt.named.mu.Unlock()
+func (n *namedPacks) of(index uint64) shelf.Names {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.by[index]
+}
+
+// kept returns the packs that snapshots name, which are listed newest first. false: those of one are not known.
+func (n *namedPacks) kept(list []snapshot.Info) (all []shelf.Names, known bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
 	known = true
-	for _, meta := range list {
-		names, ok := pt.named.by[meta.Index]
+	for _, info := range list {
+		names, ok := n.by[info.Index]
 		all, known = append(all, names), known && ok
 	}
 	if len(list) > 0 {
-		maps.DeleteFunc(pt.named.by, func(index uint64, _ shelf.Names) bool { return index < list[len(list)-1].Index })
+		maps.DeleteFunc(n.by, func(index uint64, _ shelf.Names) bool { return index < list[len(list)-1].Index })
 	}
 	return all, known
 }
 
 // sweep gives up the packs that no start can need. Nothing else does. In doubt it keeps all: while a snapshot is damaged, or is
-// one of an earlier process that this one has not read. No snapshot may be taken meanwhile.
+// one of an earlier process that this one has not read. A snapshot that comes meanwhile names only packs that are kept: those of the
+// one before, young ones, and those that a leader has offered.
 func (s *Saver) sweep() error {
 	var kept []shelf.Names
 	newest, sure := map[uint32]uint64{}, true
 	for _, pt := range s.set.All {
-		names, known := pt.kept()
-		kept, sure = append(kept, names...), sure && known && len(s.disk.Snapshots[pt.ID].Damaged()) == 0
-		newest[uint32(raftstore.GroupOf(pt.ID))], _ = pt.snapshots.Newest()
+		store, group := s.disk.Snapshots[pt.ID], uint32(pt.group.ID())
+		list := store.List()
+		if newest[group] = 0; len(list) > 0 {
+			newest[group] = list[0].Index
+		}
+		s.disk.Shelf.Outgrown(group, newest[group])
+		names, known := pt.named.kept(list)
+		kept, sure = append(kept, names...), sure && known && len(store.Damaged()) == 0
 	}
-	if !sure || s.disk.Shelf.Figures().Files == 0 {
+	if !sure || s.disk.Shelf.Stored() == 0 && s.disk.Shelf.Figures().Files == 0 {
 		return nil
 	}
 	return s.disk.Shelf.Sweep(kept, func(group uint32, index uint64) bool {

@@ -15,22 +15,36 @@ type newFile struct {
 	records map[packs.Key]*packs.Record // of the packs that were added; nil until commit for those in this file
 }
 
-func (f *newFile) add(k packs.Key, size int64, ids, entries []byte) (err error) {
+func (f *newFile) add(k packs.Key, size int64, ids, entries []byte) error {
 	if _, added := f.records[k]; added {
 		return nil
 	}
+	if f.note(k, f.shelf.store.Find(k)); f.records[k] != nil {
+		return nil
+	}
+	return f.write(func() error { return f.w.Add(k, size, ids, entries) })
+}
+
+// addCopy adds a pack also if the store has it: there it may be damaged.
+func (f *newFile) addCopy(c packs.Copy) error {
+	f.note(c.Key(), nil)
+	return f.write(func() error { return f.w.AddCopy(c) })
+}
+
+func (f *newFile) note(k packs.Key, r *packs.Record) {
 	if f.records == nil {
 		f.records = map[packs.Key]*packs.Record{}
 	}
-	if f.records[k] = f.shelf.store.Find(k); f.records[k] != nil {
-		return nil
-	}
+	f.records[k] = r
+}
+
+func (f *newFile) write(add func() error) (err error) {
 	if f.w == nil {
 		if f.w, err = f.shelf.store.Create(f.pace); err != nil {
 			return err
 		}
 	}
-	if err := f.w.Add(k, size, ids, entries); err != nil {
+	if err := add(); err != nil {
 		return errors.Join(err, f.abort())
 	}
 	return nil
@@ -47,7 +61,9 @@ func (f *newFile) commit() error {
 		return errors.Join(err, f.abort())
 	}
 	for _, r := range records {
-		f.records[r.Key()] = r
+		if f.records[r.Key()] = r; f.shelf.faults.remove(damage{pack: r}) {
+			f.shelf.repaired.Add(1)
+		}
 	}
 	f.w = nil
 	return nil

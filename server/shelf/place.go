@@ -3,6 +3,7 @@ package shelf
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 
 	"github.com/millrace-io/millrace/storage/packs"
@@ -49,20 +50,37 @@ func (at place) Load(p *streams.Pack, half streams.Half) (*streams.Opened, error
 	})
 }
 
-// read returns the bytes of a half.
+// read returns the bytes of a half. If its file fails they come from another node.
 func (at place) read(half streams.Half) ([]byte, error) {
 	read := at.record.Entries
 	if half == streams.PackIDs {
 		read = at.record.IDs
 	}
 	b, err := read()
-	switch {
-	case errors.As(err, new(*packs.DamageError)), errors.Is(err, fs.ErrNotExist):
-		at.shelf.noteDamage(damage{pack: at.record}, err)
-	case err == nil && half == streams.PackEntries:
-		at.shelf.noteSound(at.record)
+	if err == nil {
+		if half == streams.PackEntries { // an error before was a passing one
+			at.shelf.faults.remove(damage{pack: at.record})
+		}
+		return b, nil
 	}
-	return b, err
+	if at.shelf.noteFailed(at.record, err); at.shelf.others == nil {
+		return nil, err
+	}
+	c, failed := at.shelf.fetch(context.Background(), at.record.Key(), 0)
+	switch {
+	case failed != nil:
+		return nil, fmt.Errorf("%w, and %w", err, failed)
+	case half == streams.PackIDs:
+		return c.IDs()
+	}
+	return c.Entries()
+}
+
+// noteFailed notes the error of a read, unless the file is not at fault.
+func (s *Shelf) noteFailed(r *packs.Record, err error) {
+	if errors.As(err, new(*packs.DamageError)) || errors.Is(err, fs.ErrNotExist) {
+		s.noteDamage(damage{pack: r}, err)
+	}
 }
 
 // Expect implements streams.Place.

@@ -18,6 +18,8 @@ const (
 	linger = 200 * time.Millisecond
 	// writeAgain is how long the shelf waits after a failed write, unless a snapshot needs the packs.
 	writeAgain = 10 * time.Second
+	// minWaiting is how many bytes of packs may always wait for the disk.
+	minWaiting = 16 << 20
 )
 
 var errStopped = errors.New("the node is stopping")
@@ -36,8 +38,9 @@ const (
 type queue struct {
 	bytes     atomic.Int64
 	pace      atomic.Int32
-	fileBytes atomic.Int64  // of the packs in a file, at most; 0: only the file's own size counts
-	more      chan struct{} // holds a token when there may be new packs or flushes
+	fileBytes atomic.Int64          // of the packs in a file, at most; 0: only the file's own size counts
+	failed    atomic.Pointer[error] // of the last write; nil: none
+	more      chan struct{}         // holds a token when there may be new packs or flushes
 
 	mu      sync.Mutex // covers what follows
 	packs   []*streams.Pack
@@ -70,6 +73,17 @@ func (s *Shelf) Add(made []keyspace.NewPack) {
 func (s *Shelf) SetPace(p Pace, fileBytes int64) {
 	s.queue.pace.Store(int32(p))
 	s.queue.fileBytes.Store(fileBytes)
+}
+
+// Overfull reports whether more packs wait than the file that is being written and the next one take.
+func (s *Shelf) Overfull() bool { return s.Unwritten() > minWaiting+2*s.queue.fileBytes.Load() }
+
+// Stuck returns why the shelf is overfull, if its writes fail.
+func (s *Shelf) Stuck() error {
+	if err := s.queue.failed.Load(); err != nil && s.Overfull() {
+		return *err
+	}
+	return nil
 }
 
 // Flush returns when all packs are durable that were added before, or when a write has failed.
@@ -139,6 +153,9 @@ func (s *Shelf) write(ctx context.Context) {
 		if again = nil; err != nil && ctx.Err() == nil {
 			s.logger.Error("old entries can't be written to disk, they stay in memory", "err", err)
 			again = time.After(writeAgain)
+			q.failed.Store(&err)
+		} else {
+			q.failed.Store(nil)
 		}
 		q.ended(n, err)
 	}

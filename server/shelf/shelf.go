@@ -26,21 +26,17 @@ type Shelf struct {
 	logger *slog.Logger
 	cache  cache
 	queue  queue
+	others Others // nil: no other node has the packs
+	offers offers
+	piece  atomic.Pointer[served]
 
 	expected chan wish     // what is to be loaded in the background. When it is full a wish is dropped
 	swept    chan struct{} // holds a token when files may have become sparse
 
-	reads, hits, waits atomic.Uint64
-	longestWait        atomic.Int64
+	reads, hits, waits, repaired, fetched atomic.Uint64
+	longestWait                           atomic.Int64
 
-	mu      sync.Mutex          // covers damaged
-	damaged map[damage]struct{} // that is known
-}
-
-// damage is a pack that can't be read, or a file with a fault that has cost none.
-type damage struct {
-	pack *packs.Record
-	file uint64
+	faults faults
 }
 
 // Open opens the packs in a data folder.
@@ -54,12 +50,13 @@ func OpenReadOnly(fs vfs.FS, dir string, logger *slog.Logger) (*Shelf, error) {
 }
 
 func open(store func(vfs.FS, string) (*packs.Store, error), fs vfs.FS, dir string, logger *slog.Logger) (s *Shelf, err error) {
-	s = &Shelf{logger: logger, expected: make(chan wish, maxExpected), swept: make(chan struct{}, 1), damaged: map[damage]struct{}{}}
+	s = &Shelf{logger: logger, expected: make(chan wish, maxExpected), swept: make(chan struct{}, 1)}
 	if s.store, err = store(fs, dir); err != nil {
 		return nil, err
 	}
 	s.cache.init()
 	s.queue.init()
+	s.faults.init()
 	for _, f := range s.store.Files() {
 		if f.Fault != nil {
 			s.noteDamage(damage{file: f.Number}, f.Fault)
@@ -96,17 +93,27 @@ func (s *Shelf) FileOf(p *streams.Pack) (uint64, bool) {
 	return r.FileOf(), true
 }
 
-// Adopt gives restored packs their places. Its error names the first that is in no file.
+// Adopt gives restored packs their places. Its error names the first that is in no file, unless other nodes may have it.
 func (s *Shelf) Adopt(restored []keyspace.NewPack) error {
 	var missing []keyspace.NewPack
 	for _, p := range restored {
-		if r := s.store.Find(keyOf(p.Pack)); r != nil {
-			p.Shelve(place{s, r})
-		} else {
-			missing = append(missing, p)
+		r := s.store.Find(keyOf(p.Pack))
+		if r == nil {
+			if missing = append(missing, p); s.others == nil {
+				continue
+			}
+			r = s.store.Lacking(keyOf(p.Pack), p.Size())
+			s.faults.add(damage{pack: r})
 		}
+		p.Shelve(place{s, r})
 	}
-	return Missing(missing)
+	if s.others == nil || len(missing) == 0 {
+		return Missing(missing)
+	}
+	first := missing[0]
+	s.logger.Error("old entries of streams are in no file, other nodes are asked for them", "packs", len(missing), "first", first.Number(),
+		"database", first.Of.DB, "stream", first.Of.Name)
+	return nil
 }
 
 // Missing returns the error for packs that are in no file; nil if there is none.
@@ -144,68 +151,19 @@ func (s *Shelf) NamesOf(v *keyspace.View) (names Names, err error) {
 func (n Names) With(p *streams.Pack) Names { return append(n, p.Place().(place).record) }
 
 // Sweep gives up the packs that none of the snapshots names, unless they are young: made behind the newest snapshot of their group.
+// It keeps those of an offer, too.
 func (s *Shelf) Sweep(kept []Names, young func(group uint32, index uint64) bool) error {
 	named := make([][]*packs.Record, len(kept))
 	for i, names := range kept {
 		named[i] = names
 	}
-	removed, err := s.store.Sweep(named, func(k packs.Key) bool { return young(k.Group, k.Index) })
+	removed, err := s.store.Sweep(named, func(k packs.Key) bool { return young(k.Group, k.Index) || s.offers.name(k) })
 	s.forgetGone()
 	if removed > 0 {
 		runtime.GC() // frees the blocks of the files, unless a view still has them
 	}
 	signal(s.swept)
 	return err
-}
-
-// forgetGone drops what is known of packs and files that the store does not have any more.
-func (s *Shelf) forgetGone() {
-	gone := func(r *packs.Record) bool { return s.store.Find(r.Key()) != r }
-	s.cache.drop(gone)
-	files := map[uint64]bool{}
-	for _, f := range s.store.Files() {
-		files[f.Number] = true
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for d := range s.damaged {
-		if d.pack != nil && gone(d.pack) || d.pack == nil && !files[d.file] {
-			delete(s.damaged, d)
-		}
-	}
-}
-
-func (s *Shelf) noteDamage(d damage, err error) {
-	s.mu.Lock()
-	_, known := s.damaged[d]
-	s.damaged[d] = struct{}{}
-	s.mu.Unlock()
-	switch {
-	case known:
-	case d.pack != nil:
-		s.logger.Error("old entries of a stream can't be read", "err", err)
-	default:
-		s.logger.Error("a file with old entries is damaged", "err", err)
-	}
-}
-
-// noteSound notes that the entries of a pack were read: an error before was a passing one.
-func (s *Shelf) noteSound(r *packs.Record) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	delete(s.damaged, damage{pack: r})
-}
-
-// Prepare makes the folder of the packs. It must be called before a log gets a command that makes any, so that a folder without
-// it is sure to have none.
-func (s *Shelf) Prepare() error { return s.store.Prepare() }
-
-// Unprepare removes that folder if it is empty. The caller must know that no state has a pack, and that none is being made.
-func (s *Shelf) Unprepare() error {
-	if s.queue.bytes.Load() > 0 || s.store.Stats().Files > 0 {
-		return nil
-	}
-	return s.store.Unprepare()
 }
 
 // Waited notes that a partition had to wait for a pack.
@@ -235,10 +193,9 @@ func (s *Shelf) Stored() int64 { return s.store.Stats().Size }
 // Figures returns those figures that the shelf knows.
 func (s *Shelf) Figures() figures.Packs {
 	stats := s.store.Stats()
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	return figures.Packs{
-		Files: stats.Bytes, Dead: stats.DeadBytes, Unwritten: s.Unwritten(), Cached: s.cache.bytes.Load(), Damaged: len(s.damaged),
+		Files: stats.Bytes, Dead: stats.DeadBytes, Unwritten: s.Unwritten(), Cached: s.cache.bytes.Load(), Damaged: s.faults.count(),
+		Missing: s.offers.missing(), Repaired: s.repaired.Load(), Fetched: s.fetched.Load(),
 		Reads: s.reads.Load(), Hits: s.hits.Load(), Waits: s.waits.Load(), LongestWait: time.Duration(s.longestWait.Load()),
 	}
 }

@@ -40,10 +40,13 @@ type Packs struct {
 	Damaged   int           // packs that are known to be unreadable, and faults in files that have cost none
 	Budget    int64         // what stream-memory comes to, in bytes; 0: all entries stay in memory
 	Cached    int64         // bytes of packs in the cache
+	Missing   int64         // bytes of packs that the node has to fetch before it gets a snapshot of a leader
 
 	Reads, Hits uint64 // from disk; from the cache
 	Waits       uint64 // reads for which a partition had to wait
 	LongestWait time.Duration
+	Repaired    uint64 // packs that were written anew as they could not be read
+	Fetched     uint64 // bytes of packs that other nodes have sent
 }
 
 // Backups describes the backups that the cluster makes by itself, as far as this node knows.

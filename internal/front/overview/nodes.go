@@ -129,7 +129,7 @@ func (r *Report) lookAtNodes() {
 			{n.DiskLow && !n.Refuses, Item{Kind: DiskLow, Says: "has " + Bytes(n.DiskFree) + " of disk left, too little for " + n.needsDiskFor(), More: "Free space, or changes will be refused" + n.fullIn(r.At) + "."}},
 			{n.fills() && !n.DiskLow && !n.Refuses, Item{Kind: DiskFills, Says: "will have a full disk" + n.fullIn(r.At) + " at the present pace", More: Bytes(n.DiskFree) + " are free. Free more, or changes will be refused then."}},
 			{n.MemoryLow && n.Writes.State != WritesNoMemory, Item{Kind: MemoryLow, Says: "uses " + Bytes(n.Memory) + " of the " + Bytes(n.MaxMemory) + " that maxmemory allows", More: "Trim streams or raise it."}},
-			{n.OldEntries.Damaged > 0, Item{Kind: OldDamaged, Bad: true, Says: "has damaged files with old entries of streams", More: "Its log names them. Stop it, and run millrace check."}},
+			{n.OldEntries.Damaged > 0, Item{Kind: OldDamaged, Bad: true, Says: "has damaged files with old entries of streams", More: "Its log names them. In a cluster it mends them; if this stays, stop it, and run millrace check."}},
 			{n.OldEntries.Behind >= maxPacksBehind, Item{Kind: OldBehind, Says: "gets entries faster than it moves old ones to disk", More: "Memory fills up, and then writes are refused. See its log, and whether the disk is slow."}},
 			{n.SaveFailed, Item{Kind: Unsaved, Says: "could not take its last snapshot", More: "The log grows, and a start takes longer: see the node's log."}},
 			{n.Backups.Left, Item{Kind: BackupLeft, Says: "is the first to make backups, and has no backup-to", More: "Another node makes them, but late. CONFIG SET gives it to all nodes."}},

@@ -1,0 +1,331 @@
+package server
+
+import (
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/storage/packs"
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+// trio is a cluster whose nodes have their folders on one disk.
+type trio struct {
+	t     *testing.T
+	mem   *vfs.Mem
+	nodes [3]*process
+	addrs [3]string
+	size  string // stream-memory
+	// failing is the folder whose packs can't be written.
+	failing atomic.Pointer[string]
+}
+
+func newTrio(t *testing.T, size string) *trio {
+	c := &trio{t: t, mem: newDisk(), size: size}
+	for i := range c.nodes {
+		c.start(i)
+	}
+	for _, p := range c.nodes {
+		waittest.Until(t, "all are voters", func() bool { return p.votersEverywhere(3) })
+	}
+	return c
+}
+
+// packedTrio is a trio with the entries 1-1 to 2000-1 of s in packs, which both snapshots of each node name.
+func packedTrio(t *testing.T) *trio {
+	c := newTrio(t, "1gb")
+	addEntries(t, c.dial(0), "s", 1, 2000)
+	c.dial(0).must(t, "XGROUP CREATE s g 0")
+	c.dial(1).must(t, "DEBUG PACK")
+	c.saveTwice(0, 1, 2)
+	return c
+}
+
+func (c *trio) dir(i int) string { return fmt.Sprint("/node", i) }
+
+func (c *trio) start(i int) {
+	c.t.Helper()
+	fs := vfs.WithFaults(c.mem, func(op vfs.Op) error {
+		if dir := c.failing.Load(); dir != nil && op.Kind == vfs.OpWrite && strings.HasPrefix(op.Path, *dir+"/packs/") {
+			return syscall.ENOSPC
+		}
+		return nil
+	})
+	c.nodes[i] = start(c.t, fs, streamMemory(c.size), clustered(nil), func(to *config.Config) {
+		if to.Dir = c.dir(i); i > 0 {
+			to.Join = c.addrs[0]
+		}
+	})
+	c.addrs[i] = c.nodes[i].entrance.Listener.Addr().String()
+}
+
+func (c *trio) stop(i int) {
+	c.t.Helper()
+	if err := c.nodes[i].stop(c.t); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c *trio) dial(i int) *client { return dial(c.t, c.nodes[i]) }
+
+// saveTwice has nodes drop their logs.
+func (c *trio) saveTwice(nodes ...int) {
+	for _, i := range append(nodes, nodes...) {
+		for _, key := range []string{"a", "b"} { // one in each partition
+			c.dial(i).must(c.t, "INCR "+key)
+		}
+		if _, err := c.nodes[i].membership.Cluster.Snapshot(); err != nil {
+			c.t.Fatal(err)
+		}
+		before := c.nodes[i].partitions.Saver.Figures().Count
+		waittest.Until(c.t, "a snapshot is taken", func() bool {
+			return c.nodes[i].Snapshot() == nil && c.nodes[i].partitions.Saver.Figures().Count > before
+		})
+	}
+}
+
+func (c *trio) files(i int) (paths []string) {
+	names, _ := c.mem.ReadDir(c.dir(i) + "/packs")
+	for _, name := range names {
+		paths = append(paths, filepath.Join(c.dir(i), "packs", name))
+	}
+	return paths
+}
+
+func (c *trio) removeFiles(i int) {
+	for _, path := range c.files(i) {
+		if err := c.mem.Remove(path); err != nil {
+			c.t.Fatal(err)
+		}
+	}
+}
+
+// wantAlone checks that a node has the entries on its own disk.
+func (c *trio) wantAlone(i, from, to int) {
+	c.t.Helper()
+	p := c.nodes[i]
+	waittest.Until(c.t, "the node is whole", func() bool { f := p.packs(); return f.Damaged == 0 && f.Missing == 0 && f.Unwritten == 0 })
+	before := p.packs().Fetched
+	wantEntries(c.t, c.dial(i).must(c.t, "XRANGE s - +"), from, to)
+	if faults := p.disk.Shelf.Verify(func(packs.File) bool { return true }); len(faults) > 0 || p.packs().Fetched != before {
+		c.t.Errorf("%v; %+v", faults, p.packs())
+	}
+}
+
+func TestFollowerFetchesOnlyThePacksThatItLacks(t *testing.T) {
+	t.Parallel()
+	c := packedTrio(t)
+	had := c.nodes[2].packs().Files
+	c.stop(2)
+	for range 20 { // more log entries than a leader holds ready for it
+		c.dial(0).must(t, "INCR {s}n")
+	}
+	addEntries(t, c.dial(0), "s", 2001, 3000)
+	c.dial(0).must(t, "DEBUG PACK")
+	c.saveTwice(0, 1)
+	c.start(2)
+	if f := c.nodes[2].packs(); f.Fetched < uint64(had/3) || f.Fetched > uint64(had*2/3) || f.Repaired > 0 || f.Damaged > 0 {
+		t.Errorf("it had %d bytes, and lacked half as much: %+v", had, f)
+	}
+	c.wantAlone(2, 1, 3000)
+}
+
+func TestLeadersPackAndAllNodesStayWithinTheirMemory(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t, "1mb")
+	addEntries(t, c.dial(1), "s", 1, 3000)
+	addEntries(t, c.dial(2), "a", 1, 1500)
+	addEntries(t, c.dial(2), "b", 1, 1500)
+	for i, p := range c.nodes {
+		waittest.Until(t, "the entries have left the memory", func() bool { return p.partitions.Dataset() < 1400<<10 })
+		c.wantAlone(i, 1, 3000)
+	}
+	c.dial(1).must(t, "CONFIG SET stream-memory all")
+	for _, p := range c.nodes {
+		waittest.Until(t, "the packs are gone", func() bool { return p.packs().Count == 0 })
+	}
+	wantEntries(t, c.dial(2).must(t, "XRANGE s - +"), 1, 3000)
+}
+
+func TestNodeWithPacksFoundsACluster(t *testing.T) {
+	t.Parallel()
+	first := start(t, packed(t), byHand, clustered(nil), func(c *config.Config) { c.Partitions = 1 })
+	var huge strings.Builder // its pack travels in several pieces
+	for i := range 1500 {
+		huge.WriteString(valueOf(i))
+	}
+	c := dial(t, first)
+	c.must(t, "XADD big 1-1 f "+huge.String())
+	c.must(t, "XADD big 2-1 f v")
+	c.must(t, "DEBUG PACK")
+	if err := first.Snapshot(); err != nil {
+		t.Fatal(err)
+	}
+	digest := c.must(t, "DEBUG DIGEST")
+	second := start(t, newDisk(), byHand, clustered(first))
+	fetched := second.packs().Fetched
+	if got := dial(t, second).must(t, "DEBUG DIGEST"); got != digest || second.packs().Fetched != fetched || fetched < 2<<20 {
+		t.Errorf("digest %v, want %v; %+v", got, digest, second.packs())
+	}
+}
+
+func TestDamageOnAMinorityIsMended(t *testing.T) {
+	t.Parallel()
+	c := packedTrio(t)
+	for _, row := range []struct {
+		name string
+		hurt func()
+	}{
+		{"flipped bits, met by a script", func() {
+			damage(t, c.mem, c.files(2)[0], 20_000)
+			damage(t, c.mem, c.files(2)[0], 900_000)
+			if got := c.dial(0).mustWords(t, "EVAL", "redis.call('xdel', KEYS[1], '9-9') return #redis.call('xrange', KEYS[1], '1', '3')", "1", "s"); got != int64(3) {
+				t.Errorf("the script returns %v", got)
+			}
+		}},
+		{"files that vanish", func() { c.removeFiles(2) }},
+		{"files that are gone at the start", func() {
+			c.stop(2)
+			c.removeFiles(2)
+			c.start(2)
+		}},
+		{"a file without its end", func() {
+			c.stop(2)
+			f, err := c.mem.OpenFile(c.files(2)[0], os.O_RDWR, 0)
+			if err != nil || f.Truncate(300_000) != nil || f.Close() != nil {
+				t.Fatal(err)
+			}
+			c.start(2)
+		}},
+	} {
+		t.Log(row.name)
+		p, before := c.nodes[2], c.nodes[2].packs().Repaired
+		if row.hurt(); c.nodes[2] != p {
+			before = 0
+		}
+		waittest.Until(t, row.name+": packs are mended", func() bool { return c.nodes[2].packs().Repaired >= before+2 })
+		c.wantAlone(2, 1, 2000)
+	}
+}
+
+// The log of the node needs a pack that it has lost, and that the others have dropped long ago.
+func TestReplicaThatCannotRunItsLogGetsASnapshot(t *testing.T) {
+	t.Parallel()
+	c := packedTrio(t)
+	for _, line := range []string{"XDEL s 1-1", "SET s2 v", "XDEL s 2-1", "XDEL s 3-1"} {
+		c.dial(2).must(t, line)
+	}
+	c.stop(2)
+	c.removeFiles(2)
+	c.dial(0).must(t, "XTRIM s MINID 1001")
+	c.saveTwice(0, 1)
+	c.saveTwice(0, 1)
+	c.start(2)
+	c.wantAlone(2, 1001, 2000)
+}
+
+func TestDamageOnAllNodesIsAnErrorUntilOneHasThePack(t *testing.T) {
+	t.Parallel()
+	c := packedTrio(t)
+	first := c.files(0)[0]
+	for i := range c.nodes {
+		damage(t, c.mem, c.files(i)[0], 20_000)
+	}
+	for i := range c.nodes {
+		err, _ := c.dial(i).do(t, "XRANGE s - + COUNT 1").(errReply)
+		wantMentions(t, "a read", err, c.files(i)[0], "offset", "no other node")
+		wantEntries(t, c.dial(i).must(t, "XRANGE s 1000 1010"), 1000, 1010)
+	}
+	damage(t, c.mem, first, 20_000) // as it was
+	for i := range c.nodes {
+		c.dial(i).must(t, "XRANGE s - + COUNT 1")
+		c.wantAlone(i, 1, 2000)
+	}
+}
+
+func TestRecoveryTakesEachPackFromAFolderThatHasIt(t *testing.T) {
+	t.Parallel()
+	c := packedTrio(t)
+	for i := range c.nodes {
+		c.stop(i)
+		damage(t, c.mem, c.files(i)[0], 20_000+int64(i)*600_000)
+	}
+	if made := recovered(t, c.mem, c.dir(0), c.dir(1), c.dir(2)); len(made.Lost) > 0 {
+		t.Error(made)
+	}
+	wantEntries(t, dial(t, start(t, c.mem, byHand, func(c *config.Config) { c.Dir = newDir })).must(t, "XRANGE s - +"), 1, 2000)
+}
+
+func TestNodeThatCannotWritePacksTakesNoMoreEntries(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t, "1mb")
+	c.failing.Store(new(c.dir(2)))
+	const entries = 24_000
+	for from := 1; from < entries; from += 1000 {
+		addEntries(t, c.dial(0), "s", from, from+999)
+	}
+	shelf := c.nodes[2].disk.Shelf
+	waittest.Until(t, "the node is stuck", func() bool { return shelf.Stuck() != nil })
+	err, _ := c.dial(2).do(t, "XADD s * f v").(errReply)
+	wantMentions(t, "a change", err, "MISCONF", "old entries", "no space")
+	c.failing.Store(nil)
+	if err := shelf.Flush(); err != nil {
+		t.Fatal(err)
+	}
+	waittest.Until(t, "it has caught up", func() bool { return c.dial(2).do(t, "XLEN s") == int64(entries) })
+	c.wantAlone(2, 1, entries)
+}
+
+// The default must not close the way back to the version that has made a folder, or that another node runs.
+func TestNoPacksBeforeTheLevelAllowsThem(t *testing.T) {
+	t.Parallel()
+	older := commandstest.OlderTable()
+	if older.Level() >= commands.LevelPacks {
+		t.Fatalf("the older version knows level %d", older.Level())
+	}
+	for name, change := range map[string]func(*config.Config){"alone": func(*config.Config) {}, "in a cluster": clustered(nil)} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			mem, log := newDisk(), new(heard)
+			life := func(table *commands.Table, streamMemory string) *process {
+				c := testConfig(change, func(c *config.Config) { c.StreamMemory = streamMemory })
+				return run(t, func() (*Node, error) {
+					return OpenOn(t.Context(), Outside{FS: mem, Table: table}, c, slog.New(slog.NewTextHandler(log, nil)))
+				}).awaitReady(t)
+			}
+			p := life(older, "all")
+			addEntries(t, dial(t, p), "s", 1, 3000)
+			if err := p.stop(t); err != nil {
+				t.Fatal(err)
+			}
+			p = life(control.NewTable(), "auto")
+			dial(t, p).must(t, "CONFIG SET maxmemory 16mb") // auto comes to 1 MiB
+			waittest.Until(t, "the log says why", func() bool { return strings.Contains(log.end(), "millrace cluster upgrade") })
+			if lowest, _ := p.partitions.Levels(); lowest != older.Level() || p.packs().Count > 0 {
+				t.Fatalf("level %d, %+v", lowest, p.packs())
+			}
+			dial(t, p).must(t, "MILLRACE UPGRADE")
+			waittest.Until(t, "there are packs", func() bool { return p.packs().Count > 0 })
+		})
+	}
+}
+
+func (c *client) mustWords(t *testing.T, words ...string) any {
+	t.Helper()
+	err := c.sendWords(words...)
+	v, failed := c.receive()
+	if err != nil || failed != nil {
+		t.Fatal(err, failed)
+	}
+	return v
+}
