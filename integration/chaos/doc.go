@@ -7,7 +7,7 @@
 // A run consists of rounds, each with its own seed:
 //
 //  1. The clients of package workload work through random nodes, by go-redis (session_test.go), and record what
-//     they see in a history.
+//     they see in a history. Their streams go to disk all the time, in small packs.
 //  2. Four faults come one after the other (nemesis_test.go). One in three is not healed before the next one comes. In half of the
 //     rounds with three nodes or more, nodes join and leave meanwhile (membership_test.go), each within two minutes.
 //  3. Everything is healed. Every node must take a write within two minutes, and all replicas must come to the

@@ -55,6 +55,8 @@ var faults = []fault{
 	{name: "rolling restart", least: 1, strike: (*nemesis).roll, needs: whole},
 	{name: "kill -9 after a snapshot", least: 1, strike: (*nemesis).saves},
 	{name: "leaders hand over", least: 3, strike: (*nemesis).transfer},
+	{name: "the leader fails while a follower fetches packs", least: 3, strike: (*nemesis).breakFetching, needs: whole | members},
+	{name: "old entries rot on one node", least: 3, strike: (*nemesis).rotPacks, needs: whole | members},
 	{name: "a dead node is replaced", least: 3, strike: (*nemesis).replace, needs: whole | members},
 	{name: "the leader is removed", least: 3, strike: (*nemesis).dismiss, needs: whole | members},
 }

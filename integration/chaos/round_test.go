@@ -86,9 +86,14 @@ func (r *round) run() []string {
 	if err := q.Make(c); err != nil {
 		return []string{err.Error()}
 	}
+	if _, err := workload.One(c, "CONFIG", "SET", "stream-node-max-entries", "7"); err != nil {
+		return []string{err.Error()}
+	}
 	q.Start()
 	saved, watching := newBackups(r), newWitnesses(r)
+	stopPacking := r.keepPacking()
 	err := r.tormentBeside(saved)
+	stopPacking()
 	var resumed time.Duration
 	if err == nil {
 		resumed, err = r.resumed()

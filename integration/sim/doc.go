@@ -14,7 +14,7 @@
 //   - time: the bubble's, and for each node a wall clock that jumps.
 //
 // A seed is one cluster of three nodes: how many partitions it has, what clients send (package
-// workload), and which faults come (faults_test.go). At the end everything is healed, every node
+// workload), and which faults come (faults_test.go). Streams go to disk all the time, in small packs. At the end everything is healed, every node
 // must accept writes, all replicas must have the same state, and the checkers of package history
 // look for broken promises. The replicas also compare their states every two seconds, and a
 // difference fails the seed. A node may end by itself only where a fault says so. A bubble fails

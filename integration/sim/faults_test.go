@@ -47,6 +47,8 @@ var faults = []fault{
 	{name: "rolling restart", strike: (*world).roll, whole: true},
 	{name: "killed behind a snapshot", strike: (*world).saves},
 	{name: "the leader dies when a node has just come back", strike: (*world).succeed, whole: true},
+	{name: "a follower is left behind", strike: func(w *world) error { w.leaveBehind(); return nil }, whole: true},
+	{name: "a node is killed while a follower fetches packs", strike: (*world).breakFetching, whole: true},
 	{name: "a dead node is replaced", strike: (*world).replace, whole: true},
 	{name: "the leader is removed", strike: (*world).dismiss, whole: true},
 }

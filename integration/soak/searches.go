@@ -55,7 +55,7 @@ func searches() ([]search, error) {
 		{"chaos, four partitions", []test{{folder: "integration/chaos", run: "^TestChaos$", args: "-seed=% -partitions=4 -backups"}}},
 		{"chaos on bad disks", []test{{folder: "integration/chaos", run: "^TestChaosOnBadDisks$", args: "-seed=% -backups"}}},
 		{"upgrade from 0.2.0", []test{{folder: "integration/chaos", run: "^TestUpgradeFromARelease$", args: "-seed=% -partitions=3 -older=6354bcd"}}},
-		{"simulation", []test{{folder: "integration/sim", run: "^Test(Sim|WorkQueuesUnderFaults|StatesOfDifferentMoments|SnapshotGivesAFullDiskRoom|PowerLossLosesNothing|CopiedFoldersNeverDiffer|BackupUnderFaults)$", args: "-seed=% -faults=8"}}},
+		{"simulation", []test{{folder: "integration/sim", run: "^Test(Sim|FetchingGoesOnAfterABreak|WorkQueuesUnderFaults|StatesOfDifferentMoments|SnapshotGivesAFullDiskRoom|PowerLossLosesNothing|CopiedFoldersNeverDiffer|BackupUnderFaults)$", args: "-seed=% -faults=8"}}},
 		{"stalls and broken links", []test{{folder: "replication", run: "^TestDisksStallAndLinksBreak$", args: "-stall-seed=% -stall-seeds=300"}}},
 		{"leaders die when nodes are back", []test{{folder: "replication", run: "^TestLeaderDiesWhenANodeIsJustBack$", args: "-return-seed=% -return-seeds=1000"}}},
 		{"differential", []test{{folder: "integration", run: "^(TestDifferential|TestCollectionsAfterRestart)$", args: "-seed=% -differential-commands=20000"}}},

@@ -1,0 +1,79 @@
+package sim
+
+import (
+	"math/rand/v2"
+	"time"
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+// keepPacking has random nodes make small packs of all sealed chunks, until the function is called that it returns.
+func (w *world) keepPacking() (stop func()) {
+	over, done := make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(done)
+		for rng := rand.New(rand.NewPCG(w.seed, 7)); ; {
+			select {
+			case <-over:
+				return
+			case <-time.After(time.Duration(rng.Int64N(int64(2 * time.Second)))):
+				_, _ = w.ask(rng.IntN(nodes), "DEBUG", "PACK") // it fails under faults, like any command
+			}
+		}
+	}()
+	return func() {
+		close(over)
+		<-done
+	}
+}
+
+// withPacks runs happens while streams are packed.
+func (w *world) withPacks(happens func() error) error {
+	if _, err := w.ask(0, "CONFIG", "SET", "stream-node-max-entries", "5"); err != nil {
+		return err
+	}
+	defer w.keepPacking()()
+	return happens()
+}
+
+var filler = strings.Repeat("x", 256<<10)
+
+// leaveBehind kills a follower, and has the others drop the log that it needs. So it has to fetch packs, over slow links.
+func (w *world) leaveBehind() (away int) {
+	away = w.follower()
+	w.members[away].kill(w.crash)
+	for range 2 {
+		for written := int64(0); written < w.snapshotBytes+w.segmentBytes; written += int64(len(filler)) {
+			_, _ = w.ask((away+1)%nodes, "SET", "filler", filler) // there may be no leader yet
+		}
+		_, _ = w.ask((away+1)%nodes, "DEL", "filler")
+		w.wait(2*time.Second, 3*time.Second) // the others take snapshots
+	}
+	w.brake()
+	w.members[away].start()
+	w.wait(0, 2*time.Second)
+	return away
+}
+
+// breakFetching kills a node while a follower fetches packs: the follower, or one that sends them.
+func (w *world) breakFetching() error {
+	w.members[(w.leaveBehind()+w.rng.IntN(nodes))%nodes].kill((*vfs.Mem).KillProcess)
+	w.hold()
+	return nil
+}
+
+func TestFetchingGoesOnAfterABreak(t *testing.T) {
+	eachSeed(t, 1, func(t *testing.T, seed uint64) {
+		simulateWith(t, seed, func(w *world) []string {
+			found := w.play(func() error {
+				return w.withPacks(func() error { return w.torment([]fault{{"fetching is broken", (*world).breakFetching, true}}, 3) })
+			})
+			if !w.trace.says("fetching old entries") {
+				found = append(found, "no node has fetched packs")
+			}
+			return found
+		})
+	})
+}
