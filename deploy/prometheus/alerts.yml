@@ -113,7 +113,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has damaged files with old entries of streams"
-          action: The node's log names file and offset. Keep the backups that there are, stop the node, and run "millrace check".
+          action: The node's log names file and offset. In a cluster it mends them. If the alert stays, keep the backups that there are, stop the node, and run "millrace check".
       - alert: MillraceBackupLate
         expr: |
           min by (job, cluster_id) (millrace_backup_age_seconds * on (job, instance) group_left (cluster_id) millrace:node)
