@@ -127,8 +127,8 @@ func TestFollowerFetchesOnlyThePacksThatItLacks(t *testing.T) {
 	c := packedTrio(t)
 	had := c.nodes[2].packs().Files
 	c.stop(2)
-	for range 20 { // more log entries than a leader holds ready for it
-		c.dial(0).must(t, "INCR {s}n")
+	for range 40 { // more log entries than a leader has in memory
+		c.dial(0).must(t, "SET {s}filler "+strings.Repeat("x", 256<<10))
 	}
 	addEntries(t, c.dial(0), "s", 2001, 3000)
 	c.dial(0).must(t, "DEBUG PACK")

@@ -40,7 +40,7 @@ func (r *round) keepPacking() (stop func()) {
 func (n *nemesis) breakFetching() error {
 	c, away := n.cluster, n.follower()
 	c.members[away].kill()
-	for range 2 {
+	for range 3 { // the log is kept from the second newest snapshot on
 		client := c.client((away + 1) % len(c.members))
 		for range 13 { // more than snapshot-log-bytes and a segment
 			_ = client.Set(context.Background(), "filler", strings.Repeat("x", 1<<20), 0).Err() // there may be no leader yet

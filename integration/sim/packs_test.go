@@ -44,7 +44,7 @@ var filler = strings.Repeat("x", 256<<10)
 func (w *world) leaveBehind() (away int) {
 	away = w.follower()
 	w.members[away].kill(w.crash)
-	for range 2 {
+	for range 3 { // the log is kept from the second newest snapshot on
 		for written := int64(0); written < w.snapshotBytes+w.segmentBytes; written += int64(len(filler)) {
 			_, _ = w.ask((away+1)%nodes, "SET", "filler", filler) // there may be no leader yet
 		}
