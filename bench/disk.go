@@ -59,8 +59,10 @@ func (j *job) setOwn(name, value string) (err error) {
 	return err
 }
 
+func (j *job) memoryLimit() int { return max(j.scaled(diskMemory), 128<<20) }
+
 func (j *job) limitMemory() error {
-	return errors.Join(j.setOwn("maxmemory", strconv.Itoa(max(j.scaled(diskMemory), 128<<20))), j.setOwn("stream-memory", "auto"))
+	return errors.Join(j.setOwn("maxmemory", strconv.Itoa(j.memoryLimit())), j.setOwn("stream-memory", "auto"))
 }
 
 // share returns how many entries a peer has, and so how many a round uses. Kvrocks syncs for each entry of a stream, and gets fewer.

@@ -24,6 +24,7 @@ type bench struct {
 	rounds         int
 	scale          float64
 	profiles       []string         // arguments that make Millrace profile itself
+	dayPlot        string           // the file for the picture of disk/three/day; "": none
 	half           float64          // see halfOfRedis
 	clusters       map[kind]*server // running clusters, which are stopped at the end
 }
@@ -42,6 +43,7 @@ func run() error {
 		rounds  = flag.Int("rounds", 5, "rounds of each case; long cases have fewer")
 		scale   = flag.Float64("scale", 1, "size of the work: 0.01 shows in seconds that every case runs")
 		write   = flag.String("write", "", "write the report for users into this folder, as benchmarks.md with a picture")
+		plot    = flag.String("plot", "", "write the p99 of each minute of disk/three/day into this file, as SVG")
 		binary  = flag.String("millrace", "", "measure this binary instead of building one")
 		cpu     = flag.String("cpuprofile", "", "make Millrace write a CPU profile to this file; each start overwrites it")
 		trace   = flag.String("trace", "", "make Millrace write an execution trace to this file; each start overwrites it")
@@ -72,7 +74,7 @@ func run() error {
 	if err := raiseFileLimit(); err != nil {
 		return err
 	}
-	b := &bench{rounds: *rounds, scale: *scale, millrace: *binary, clusters: make(map[kind]*server)}
+	b := &bench{rounds: *rounds, scale: *scale, millrace: *binary, dayPlot: *plot, clusters: make(map[kind]*server)}
 	if *cpu != "" {
 		b.profiles = append(b.profiles, "--cpuprofile", *cpu)
 	}

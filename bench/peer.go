@@ -169,13 +169,18 @@ func (s *server) kill() {
 
 // stop ends the process and removes its data.
 func (s *server) stop() {
+	s.end()
+	_ = os.RemoveAll(s.dir) // if this fails, the bench removes the folder at its end
+}
+
+// end has the process stop, and leaves its folder.
+func (s *server) end() {
 	_ = s.cmd.Process.Signal(syscall.SIGTERM)
 	select {
 	case <-s.done:
 	case <-time.After(30 * time.Second):
 		s.kill()
 	}
-	_ = os.RemoveAll(s.dir) // if this fails, the bench removes the folder at its end
 }
 
 // rss returns the resident memory of the process, in bytes.

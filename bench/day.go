@@ -1,0 +1,235 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/millrace-io/millrace/bench/load"
+)
+
+const (
+	// A day has 20 GB of baskets, which dayWriters add at dayRate a second, in pipelines of dayDepth.
+	dayBaskets = 20_000_000
+	dayRate    = 30_000
+	dayWriters = 4
+	dayDepth   = 50
+	// probeRate is how many XADDs a second are measured, each on its own.
+	probeRate  = 100
+	probeConns = 20
+)
+
+func dayCase() *testCase {
+	seconds := func(name string) metric { return metric{name: name, unit: "s", lower: true} }
+	memory := func(name string) metric { return metric{name: name, unit: "MiB", lower: true, limit: diskMemory >> 20} }
+	return clusterCase(testCase{
+		name: "disk/three/day", title: "3 nodes with maxmemory 1 GB: 20 GB are written at 30 MB/s, with a rolling restart; then a backup", rounds: 1,
+		metrics: []metric{
+			{name: "written", unit: "MB/s"}, {name: "p99 of XADD, median minute", unit: "ms", lower: true}, {name: "worst minute", unit: "ms", lower: true},
+			memory("largest node"), seconds("backup"), memory("its command"), seconds("restore --partitions 3"), memory("its command"),
+			seconds("recover"), memory("its command"),
+		},
+		measure: (*job).day,
+	})
+}
+
+// day is what is known of a day while it runs.
+type day struct {
+	*job
+	began         time.Time
+	minute        time.Duration // shorter at a small scale
+	acked, unsure atomic.Int64  // baskets
+
+	mu       sync.Mutex  // covers what follows
+	took     [][]float64 // ms of the probes, by the minute in which they were due
+	restarts []time.Duration
+	largest  float64 // memory of a node
+}
+
+func (j *job) day() ([]float64, error) {
+	for _, s := range j.members {
+		defer func(args []string) { s.args = args }(s.args)
+		s.args = append(slices.Clone(s.args), "--maxmemory", strconv.Itoa(j.memoryLimit()))
+	}
+	if err := j.onEach((*job).limitMemory); err != nil {
+		return nil, err
+	}
+	d := &day{job: j, began: time.Now(), minute: time.Duration(min(j.bench.scale, 1) * float64(time.Minute))}
+	over := make(chan struct{})
+	var watching sync.WaitGroup
+	watching.Go(func() { d.watchMemory(over) })
+	stop := sync.OnceFunc(func() { close(over); watching.Wait() })
+	defer stop()
+	if err := d.live(); err != nil {
+		return nil, err
+	}
+	rate, p99 := float64(d.acked.Load())*basketBytes/1e6/time.Since(d.began).Seconds(), d.byMinute()
+	fmt.Fprintf(os.Stderr, "  p99 by the minute, ms: %.0f; restarts at %v\n", p99, d.restarts)
+	if path := j.bench.dayPlot; path != "" {
+		if err := writeDayPlot(path, p99, d.restarts, d.minute); err != nil {
+			return nil, err
+		}
+	}
+	offline, err := d.saveAndRestore()
+	stop()
+	return append([]float64{rate, median(p99), slices.Max(p99), d.largest / (1 << 20)}, offline...), err
+}
+
+// live writes the baskets of the day, and restarts each node once in its middle.
+func (d *day) live() error {
+	total := int64(d.scaled(dayBaskets))
+	done := func() bool { return d.acked.Load() >= total }
+	_, err := load.SideBySide(dayWriters+probeConns+1, func(i int) error {
+		switch {
+		case i < dayWriters:
+			return d.send(i, dayRate/dayDepth/dayWriters, done, func(c *load.Conn, _ time.Time) error {
+				d.unsure.Add(dayDepth)
+				err := c.Pipeline(dayDepth, dayDepth, addBasket)
+				if err == nil {
+					d.unsure.Add(-dayDepth)
+					d.acked.Add(dayDepth)
+				}
+				return err
+			})
+		case i < dayWriters+probeConns:
+			return d.send(i, probeRate/probeConns, done, d.probe)
+		}
+		return d.roll(total)
+	})
+	if err != nil {
+		return err
+	}
+	return d.onEach(func(at *job) error {
+		r, err := at.do("XLEN", longStream)
+		if least := d.acked.Load(); err == nil && (r.Int < least || r.Int > least+d.unsure.Load()) {
+			err = fmt.Errorf("%d entries, and %d were acknowledged", r.Int, least)
+		}
+		return err
+	})
+}
+
+// send calls a function at a rate until done. When a call fails it is repeated through the next node.
+func (d *day) send(node, rate int, done func() bool, call func(*load.Conn, time.Time) error) error {
+	var c *load.Conn
+	gap := time.Second / time.Duration(rate)
+	for due := d.began.Add(rand.N(gap)); !done(); due = due.Add(gap) {
+		time.Sleep(time.Until(due))
+		for began, err := time.Now(), error(nil); ; node++ {
+			if c == nil {
+				c, err = load.Dial(d.members[node%len(d.members)].addr)
+			}
+			if err == nil {
+				if err = call(c, due); err == nil {
+					break
+				}
+				c.Close()
+			}
+			if c = nil; time.Since(began) > settleWithin {
+				return err
+			}
+			time.Sleep(time.Millisecond)
+		}
+	}
+	if c != nil {
+		c.Close()
+	}
+	return nil
+}
+
+func (d *day) probe(c *load.Conn, due time.Time) error {
+	if _, err := c.Call(d.add()); err != nil {
+		return err
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	minute := int(due.Sub(d.began) / d.minute)
+	for len(d.took) <= minute {
+		d.took = append(d.took, nil)
+	}
+	d.took[minute] = append(d.took[minute], time.Since(due).Seconds()*1000)
+	return nil
+}
+
+func (d *day) byMinute() (p99 []float64) {
+	for _, took := range d.took {
+		if slices.Sort(took); len(took) > 0 {
+			p99 = append(p99, took[len(took)*99/100])
+		}
+	}
+	return p99
+}
+
+// roll stops and starts each node, when 40, 55 and 70 % are written.
+func (d *day) roll(total int64) error {
+	for i, s := range d.members {
+		for d.acked.Load() < total*int64(40+15*i)/100 {
+			if time.Sleep(10 * time.Millisecond); time.Since(d.began) > 2*time.Hour {
+				return errors.New("the writers have stopped")
+			}
+		}
+		d.restarts = append(d.restarts, time.Since(d.began).Round(time.Second))
+		s.end()
+		if err := s.run(); err != nil {
+			return err
+		}
+		for began := time.Now(); ; time.Sleep(50 * time.Millisecond) {
+			if _, err := s.do("XLEN", longStream); err == nil {
+				break
+			} else if time.Since(began) > readyWithin {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (d *day) watchMemory(over <-chan struct{}) {
+	for {
+		select {
+		case <-over:
+			return
+		case <-time.After(100 * time.Millisecond):
+		}
+		for _, s := range d.members {
+			if rss, err := s.info("used_memory_rss"); err == nil { // else it is being restarted
+				d.largest = max(d.largest, float64(rss))
+			}
+		}
+	}
+}
+
+// saveAndRestore makes a backup, restores it, and recovers a node's folder. It returns the seconds and the MiB of each.
+func (d *day) saveAndRestore() (figures []float64, err error) {
+	file, made := filepath.Join(d.bench.dir, "day.backup"), filepath.Join(d.bench.dir, "day")
+	measure := func(args ...string) error {
+		defer os.RemoveAll(made)
+		began, cmd := time.Now(), exec.Command(d.bench.millrace, args...)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("millrace %s: %w: %s", args[0], err, out)
+		}
+		figures = append(figures, time.Since(began).Seconds(), float64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)/1024)
+		return nil
+	}
+	node, err := d.follower()
+	if err != nil {
+		return nil, err
+	}
+	if err := errors.Join(measure("backup", "--addr", node.addr, "--to", file, "--fast"), measure("restore", file, "--dir", made, "--partitions", "3"), os.Remove(file)); err != nil {
+		return nil, err
+	}
+	for _, s := range d.members {
+		s.end()
+	}
+	err = measure("recover", "--dir", node.dir, "--to", made)
+	_, failed := load.SideBySide(len(d.members), func(i int) error { return d.members[i].run() }) // none is ready without another
+	return figures, errors.Join(err, failed, d.settled())
+}
