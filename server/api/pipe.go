@@ -83,7 +83,10 @@ func (p *pipe) run() {
 			return
 		}
 		if x == nil {
-			x = <-p.sent // it was there before its commands were sent
+			x = <-p.sent // it was there before its commands were sent, unless the node says something unasked
+		}
+		if x == nil {
+			return // the pipe was closed without any command
 		}
 		x.replies = append(x.replies, reply)
 		if len(x.replies) == x.commands {

@@ -26,6 +26,7 @@ type echoing struct {
 	open    atomic.Int32
 	changes atomic.Uint64 // of users
 	wrong   error         // the login
+	unasked string        // sent behind each reply
 	checked atomic.Int32
 }
 
@@ -61,7 +62,7 @@ func (e *echoing) Dial(context.Context, net.Addr, net.Addr) (net.Conn, error) {
 				_, _ = io.Copy(io.Discard, in)
 				return
 			}
-			if _, err := fmt.Fprintf(served, "$%d\r\n%s\r\n", len(last), last); err != nil {
+			if _, err := fmt.Fprintf(served, "$%d\r\n%s\r\n%s", len(last), last, e.unasked); err != nil {
 				return
 			}
 		}
@@ -136,6 +137,16 @@ func TestCallsAtTheSameTimeShareAConnection(t *testing.T) {
 		if n := node.open.Load(); n != 0 || len(a.pool.callers) != 0 {
 			t.Errorf("%d connections and %d callers are kept without use", n, len(a.pool.callers))
 		}
+	})
+}
+
+func TestAPipeWithAReplyAndNoCommandEnds(t *testing.T) {
+	pooled(t, func(t *testing.T, a *API, node *echoing) {
+		node.unasked = "-ERR this connection ends\r\n"
+		if _, err := a.pool.pipe(t.Context(), visit.Visitor{From: &net.TCPAddr{IP: net.ParseIP("127.0.0.1")}}, common); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
 	})
 }
 
