@@ -76,7 +76,7 @@ func TestMaxMemoryIsTheProcess(t *testing.T) {
 
 func fillUpTo(t *testing.T, l filling, limit int64) {
 	dir := t.TempDir()
-	args := []string{"--maxmemory", fmt.Sprint(limit), "--fsync", "no"}
+	args := []string{"--maxmemory", fmt.Sprint(limit), "--fsync", "no", "--stream-memory", "all"}
 	p := serve(t, dir, args...)
 	c := p.client()
 	n := fillUntilRefused(t, c, l, 0)
@@ -97,6 +97,26 @@ func fillUpTo(t *testing.T, l filling, limit int64) {
 	more := fillUntilRefused(t, p.client(), l, n) - n
 	t.Logf("refused after %d commands", more)
 	within(t, memory(t, p.pid(), "VmRSS"), limit)
+}
+
+func TestMaxMemoryHoldsWhileTwentyTimesAsMuchIsWritten(t *testing.T) {
+	needHeavy(t)
+	const limit, size = 128 * mib, 1000
+	p := serve(t, t.TempDir(), "--maxmemory", fmt.Sprint(limit))
+	defer p.stop()
+	c, add := p.client(), xadds(size, math.MaxInt)
+	for range 20 * limit / size / 200 {
+		pipe := c.Pipeline()
+		for i := range 200 {
+			add(t.Context(), pipe, i)
+		}
+		if _, err := pipe.Exec(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if most := memory(t, p.pid(), "VmHWM"); most > limit+limit/10 {
+		t.Errorf("the process has had %d MiB", most/mib)
+	}
 }
 
 func within(t *testing.T, size, limit int64) {
