@@ -83,7 +83,7 @@
 //  10. No term is used twice, whatever folder a node starts on (guard_oldterms.go), and no leader replaces what this
 //     replica knows to be committed (guard_committed.go). An entry counts as committed only if the leader has that very entry
 //     (guard_commit.go). A replica whose state is not that of the others is found, and
-//     restored from a snapshot (compare.go).
+//     restored from a snapshot (compare.go). So is one that can't read a file that its log needs (partition_unreadable.go).
 //
 // # Start
 //

@@ -9,8 +9,8 @@ import (
 // An entry may need a part of the state that is on disk and can't be read, and that no other node has, as all others are further on.
 // The entry is half applied then. The replica counts as one that differs: it answers nothing until it has a snapshot of the leader.
 
-// ErrStartAgain is wrapped by the error that ends a node whose clients may have had requests in such an entry. Its next start waits for
-// the snapshot.
+// ErrStartAgain is wrapped by the error that ends a node whose clients may have had requests in such an entry, or that is being healed
+// already. Its next start waits for the snapshot.
 var ErrStartAgain = errors.New("the node has to start again")
 
 // unreadable is the cause of a halt for such a part.
@@ -25,7 +25,7 @@ func (p *Partition) spoiled() bool {
 
 // awaitSnapshotLocked has a spoiled state replaced by a snapshot that has the entry with this index.
 func (p *Partition) awaitSnapshotLocked(index uint64) {
-	if p.outbox.newest() > 0 {
+	if p.outbox.newest() > 0 || p.comparison.health.Load() != healthGood {
 		p.Fatal(fmt.Errorf("%w: %w", ErrStartAgain, p.state.halted))
 		return
 	}

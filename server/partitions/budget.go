@@ -20,6 +20,8 @@ const (
 	unknownMemory = 2 << 30
 	// processBytes is about what the process takes without any data.
 	processBytes = 32 << 20
+	// leastBudget holds for any maxmemory: 0 would mean that there is no budget.
+	leastBudget = 1 << 20
 	// maxBehind is how many bytes may wait for the disk beyond stream-memory before they are written without compression.
 	maxBehind = 64 << 20
 )
@@ -35,7 +37,7 @@ func budgetOf(c *config.Config, other int64) (bytes int64, all bool) {
 	if c.MaxMemory > 0 {
 		room = c.MaxMemory / 2
 	}
-	return max(room-other-processBytes/2, room/8), c.StreamMemory == config.StreamMemoryAll
+	return max(room-other-processBytes/2, room/8, leastBudget), c.StreamMemory == config.StreamMemoryAll
 }
 
 // fitsIntoMemory reports whether a state of that size leaves the node room to work.

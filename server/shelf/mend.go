@@ -11,13 +11,17 @@ import (
 	"github.com/millrace-io/millrace/storage/packs"
 )
 
-// mendEvery is how often the shelf looks for files that have vanished, and asks again for packs that it did not get.
-const mendEvery = 5 * time.Second
+const (
+	// mendEvery is how often the shelf looks for files that have vanished, and asks again for packs that it did not get.
+	mendEvery = 5 * time.Second
+	// mendRest is how many times as long as a failed try took the next one waits, unless there is new damage.
+	mendRest = 10
+)
 
 // Mend writes the packs anew that are lacking or damaged, with the bytes of other nodes, and replaces their files, until ctx ends.
 // The states must have been restored.
 func (s *Shelf) Mend(ctx context.Context) {
-	m := mender{Shelf: s, examined: map[uint64]bool{}}
+	m := mender{Shelf: s}
 	tick := time.NewTicker(mendEvery)
 	defer tick.Stop()
 	for {
@@ -25,22 +29,19 @@ func (s *Shelf) Mend(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-s.faults.found:
-		case <-tick.C:
-			m.lookForFiles()
-		}
-		if s.faults.count() == 0 {
-			clear(m.examined)
-			m.failed = ""
-		} else if err := m.mend(ctx); ctx.Err() == nil {
-			m.report(err)
+			m.try(ctx)
+		case now := <-tick.C:
+			if m.lookForFiles(); now.After(m.again) {
+				m.try(ctx)
+			}
 		}
 	}
 }
 
 type mender struct {
 	*Shelf
-	examined map[uint64]bool // the damaged files that were read through
-	failed   string          // the error that was logged last
+	failed string    // the error of the last try
+	again  time.Time // before which it is not repeated
 }
 
 func (m *mender) lookForFiles() {
@@ -50,15 +51,24 @@ func (m *mender) lookForFiles() {
 	}
 }
 
-func (m *mender) report(err error) {
-	if err != nil && err.Error() != m.failed {
-		m.failed = err.Error()
-		m.logger.Error("old entries can't be mended", "err", err)
+func (m *mender) try(ctx context.Context) {
+	if m.faults.count() == 0 || len(m.others.Reachable()) == 0 { // the log says already that the node is alone
+		return
+	}
+	began := time.Now()
+	switch err := m.mend(ctx); {
+	case err == nil:
+		m.failed = ""
+	case ctx.Err() == nil:
+		if err.Error() != m.failed {
+			m.logger.Error("old entries can't be mended", "err", err)
+		}
+		m.failed, m.again = err.Error(), time.Now().Add(mendRest*time.Since(began))
 	}
 }
 
 func (m *mender) mend(ctx context.Context) error {
-	m.examine(ctx)
+	files := m.examine(ctx)
 	var keys []packs.Key
 	for _, d := range m.faults.list() {
 		if d.pack != nil {
@@ -69,11 +79,13 @@ func (m *mender) mend(ctx context.Context) error {
 	slices.SortFunc(keys, func(a, b packs.Key) int {
 		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Index, b.Index), cmp.Compare(a.Count, b.Count))
 	})
-	if len(keys) > 0 && len(m.others.Reachable()) == 0 {
-		return nil // the log says already that the node is alone
-	}
 	err := m.bringAll(ctx, keys)
-	for number := range m.examined {
+	for _, d := range m.faults.list() {
+		if d.pack != nil {
+			delete(files, d.pack.FileOf()) // it can't be copied yet
+		}
+	}
+	for number := range files {
 		err = errors.Join(err, m.store.Condemn(number))
 	}
 	m.forgetGone()
@@ -81,22 +93,24 @@ func (m *mender) mend(ctx context.Context) error {
 	return err
 }
 
-// examine finds the other packs that a damaged file has lost.
-func (m *mender) examine(ctx context.Context) {
+// examine returns the numbers of the damaged files, and notes all packs that they have lost.
+func (m *mender) examine(ctx context.Context) map[uint64]bool {
+	files := map[uint64]bool{}
 	for _, d := range m.faults.list() {
 		number := d.file
 		if d.pack != nil {
 			number = d.pack.FileOf()
 		}
-		if number == 0 || m.examined[number] || ctx.Err() != nil {
+		if number == 0 || files[number] || ctx.Err() != nil {
 			continue
 		}
-		m.examined[number] = true
+		files[number] = true
 		m.faults.add(damage{file: number}) // it counts until it is replaced
 		for _, r := range m.store.Unreadable(number) {
 			m.faults.add(damage{pack: r})
 		}
 	}
+	return files
 }
 
 func (m *mender) bringAll(ctx context.Context, keys []packs.Key) error {

@@ -178,6 +178,9 @@ func (s *Shelf) gather(ctx context.Context, of snapshotOf, hurry bool) (left int
 		return 0, err
 	}
 	tried, _, err := s.bring(ctx, keys, of.node, hurry)
+	if err != nil && ctx.Err() == nil {
+		s.logger.Error("old entries of another node can't be written to disk", "err", err)
+	}
 	gone := s.offers.change(of, func(o *offer) error {
 		if slices.Equal(o.left, keys) { // else the leader has asked twice, or has begun anew
 			for _, k := range o.left[:tried] {
