@@ -111,6 +111,13 @@ func (j *job) rejoin() ([]float64, error) {
 	if err := j.addBaskets(n); err != nil {
 		return nil, err
 	}
+	for _, s := range j.members {
+		if s != away {
+			if err := j.at(s).awaitSnapshot(); err != nil {
+				return nil, err
+			}
+		}
+	}
 	quiet, failed := j.quiet()
 	began := time.Now()
 	p99, err := j.beside(func(*load.Conn) error { return errors.Join(away.run(), j.at(away).awaitLength(n/4*8)) })
