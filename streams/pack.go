@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"slices"
 
 	"github.com/zeebo/xxh3"
 )
@@ -81,15 +82,15 @@ func (p *Pack) Shelve(at Place) {
 	p.fresh.Store(nil)
 }
 
-// Halves returns the bytes of a pack that has no place yet; nil if it has one.
-func (p *Pack) Halves() (ids, entries []byte) {
+// Halves returns the bytes of a pack that has no place yet; nil if it has one. They take the memory of the two buffers, which may be nil.
+func (p *Pack) Halves(forIDs, forEntries []byte) (ids, entries []byte) {
 	o := p.fresh.Load()
 	if o == nil {
 		return nil, nil
 	}
-	entries = o.appendEntries(make([]byte, 0, o.memory))
+	entries = o.appendEntries(slices.Grow(forEntries[:0], int(o.memory)))
 	p.hashing.Do(func() { p.hash = HashOfPack(entries) })
-	return o.appendIDs(nil), entries
+	return o.appendIDs(forIDs[:0]), entries
 }
 
 // Place returns where the bytes of the pack are; nil as long as it has them itself.

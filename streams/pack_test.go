@@ -43,7 +43,7 @@ func (sh *shelf) pack(s *streams.Stream, how streams.Packing, shelved bool) (mad
 	how.Number.Index = sh.index
 	for _, p := range s.Pack(how) {
 		at := new(place)
-		at.halves[streams.PackIDs], at.halves[streams.PackEntries] = p.Halves()
+		at.halves[streams.PackIDs], at.halves[streams.PackEntries] = p.Halves(nil, nil)
 		if sh.places[p.Number()], made = at, append(made, at); shelved {
 			p.Shelve(at)
 		}

@@ -85,7 +85,7 @@ func (k *Packer) draw(all [][][]byte, name keyspace.StreamName, s *keyspace.Stre
 func (k *Packer) Shelve(m *commands.Machine) {
 	for _, p := range m.State().TakePacks() {
 		at := k.places[p.Hash()]
-		if ids, entries := p.Halves(); entries != nil {
+		if ids, entries := p.Halves(nil, nil); entries != nil {
 			at = &place{of: k}
 			at.halves[streams.PackIDs], at.halves[streams.PackEntries] = ids, entries
 			k.places[p.Hash()] = at

@@ -172,12 +172,13 @@ func (s *Shelf) pace() packs.Pace {
 // writeFile writes the first packs of the queue into one file, and returns their number.
 func (s *Shelf) writeFile(ctx context.Context) (n int, err error) {
 	f := newFile{shelf: s, pace: s.pace()}
+	var ids, entries []byte
 	for bytes := int64(0); !f.full(); n++ {
 		p := s.next(ctx, n)
 		if limit := s.queue.fileBytes.Load(); p == nil || limit > 0 && bytes >= limit {
 			break
 		}
-		ids, entries := p.Halves()
+		ids, entries = p.Halves(ids, entries)
 		if err := f.add(keyOf(p), p.Size(), ids, entries); err != nil {
 			return 0, err
 		}

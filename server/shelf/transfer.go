@@ -17,7 +17,7 @@ var errTransfer = errors.New("a pack does not have the bytes that its name says"
 
 // AppendPack appends a pack for an Import. It leaves the cache alone. Its error is a *streams.PackError.
 func AppendPack(b []byte, p *streams.Pack) ([]byte, error) {
-	ids, entries := p.Halves()
+	ids, entries := p.Halves(nil, nil)
 	if entries == nil {
 		at, ok := p.Place().(place)
 		err := streams.ErrNoPlace
