@@ -21,8 +21,8 @@ const (
 	// A day has 20 GB of baskets, which dayWriters add at dayRate a second, in pipelines of dayDepth.
 	dayBaskets = 20_000_000
 	dayRate    = 30_000
-	dayWriters = 4
-	dayDepth   = 50
+	dayWriters = 6
+	dayDepth   = 100
 	// probeRate is how many XADDs a second are measured, each on its own.
 	probeRate  = 100
 	probeConns = 20
@@ -32,7 +32,7 @@ func dayCase() *testCase {
 	seconds := func(name string) metric { return metric{name: name, unit: "s", lower: true} }
 	memory := func(name string) metric { return metric{name: name, unit: "MiB", lower: true, limit: diskMemory >> 20} }
 	return clusterCase(testCase{
-		name: "disk/three/day", title: "3 nodes with maxmemory 1 GB: 20 GB are written at 30 MB/s, with a rolling restart; then a backup", rounds: 1,
+		name: "disk/three/day", title: "3 nodes with maxmemory 1 GB: 20 GB are written at up to 30 MB/s, with a rolling restart; then a backup", rounds: 1,
 		metrics: []metric{
 			{name: "written", unit: "MB/s"}, {name: "p99 of XADD, median minute", unit: "ms", lower: true}, {name: "worst minute", unit: "ms", lower: true},
 			memory("largest node"), seconds("backup"), memory("its command"), seconds("restore --partitions 3"), memory("its command"),
@@ -56,11 +56,12 @@ type day struct {
 }
 
 func (j *job) day() ([]float64, error) {
+	// Three nodes share one disk here. With the default of snapshot-log-bytes their snapshots would take most of it.
 	for _, s := range j.members {
 		defer func(args []string) { s.args = args }(s.args)
-		s.args = append(slices.Clone(s.args), "--maxmemory", strconv.Itoa(j.memoryLimit()))
+		s.args = append(slices.Clone(s.args), "--maxmemory", strconv.Itoa(j.memoryLimit()), "--snapshot-log-bytes", "1gb")
 	}
-	if err := j.onEach((*job).limitMemory); err != nil {
+	if err := errors.Join(j.setOwn("stream-memory", "auto"), j.restartAll(func() error { return nil })); err != nil {
 		return nil, err
 	}
 	d := &day{job: j, began: time.Now(), minute: time.Duration(min(j.bench.scale, 1) * float64(time.Minute))}
@@ -226,10 +227,16 @@ func (d *day) saveAndRestore() (figures []float64, err error) {
 	if err := errors.Join(measure("backup", "--addr", node.addr, "--to", file, "--fast"), measure("restore", file, "--dir", made, "--partitions", "3"), os.Remove(file)); err != nil {
 		return nil, err
 	}
-	for _, s := range d.members {
+	err = d.restartAll(func() error { return measure("recover", "--dir", node.dir, "--to", made) })
+	return figures, err
+}
+
+// restartAll stops all nodes, calls a function, and starts them again.
+func (j *job) restartAll(meanwhile func() error) error {
+	for _, s := range j.members {
 		s.end()
 	}
-	err = measure("recover", "--dir", node.dir, "--to", made)
-	_, failed := load.SideBySide(len(d.members), func(i int) error { return d.members[i].run() }) // none is ready without another
-	return figures, errors.Join(err, failed, d.settled())
+	err := meanwhile()
+	_, failed := load.SideBySide(len(j.members), func(i int) error { return j.members[i].run() }) // none is ready without another
+	return errors.Join(err, failed, j.settled())
 }

@@ -39,8 +39,10 @@ func diskCasesOfClusters() []*testCase {
 	for _, c := range all {
 		measure := c.measure
 		c.measure = func(j *job) ([]float64, error) {
-			figures, err := measure(j)
-			return figures, errors.Join(err, j.forget(longStream), j.setOwn("stream-memory", "auto"), j.onEach(func(at *job) error { return at.setOwn("maxmemory", "0") }))
+			if err := j.forget(longStream); err != nil {
+				return nil, err
+			}
+			return measure(j)
 		}
 	}
 	return all
