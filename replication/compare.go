@@ -51,10 +51,9 @@ type comparison struct {
 	stop     <-chan struct{}
 
 	health atomic.Uint32
-	// needs is the index that a snapshot must have to replace the state of this replica; others is that of other replicas. 0: not known.
-	needs, others atomic.Uint64
-	asked         atomic.Bool // a cut is on its way to the log
-	poke          signal      // there is something to do
+	spoil  spoil
+	asked  atomic.Bool // a cut is on its way to the log
+	poke   signal      // there is something to do
 	// restored is when the last snapshot of the leader's was restored. Only the goroutine of run uses it.
 	restored time.Time
 
@@ -116,10 +115,9 @@ func (c *comparison) run(ctx context.Context) {
 		case healthRestored:
 			c.runAgain(ctx)
 		}
-		if (c.snapshotAsked() || c.othersDiffer(c.group.self)) && c.group.term.leads.Load() {
-			if _, err := c.snapshot(); err != nil {
-				c.logger.Error("cannot take the snapshot that a replica with a wrong state needs", "err", err)
-			}
+		c.answerNeed()
+		if c.othersDiffer(c.group.self) && c.group.term.leads.Load() {
+			c.snapshotForOthers()
 		}
 		timer.Reset(c.compareWhenDue())
 	}

@@ -17,7 +17,7 @@ func (c *comparison) runAgain(ctx context.Context) {
 		}
 	}
 	c.restored = time.Now()
-	c.needs.Store(0)
+	c.spoil.needs.Store(0)
 	c.compare()
 	select {
 	case <-ctx.Done():
@@ -36,27 +36,8 @@ func (c *comparison) othersDiffer(self uint64) bool {
 	return slices.ContainsFunc(c.wrong, func(node uint64) bool { return node != self })
 }
 
-// askForSnapshot tells the others which snapshot this replica needs, if no cut has told them.
-func (c *comparison) askForSnapshot() {
-	for _, m := range c.group.committed() {
-		if index := c.needs.Load(); index != 0 && m.Node != c.group.self {
-			c.group.sendTo(m.Node, msgSnapshot, index)
-		}
+func (c *comparison) snapshotForOthers() {
+	if _, err := c.snapshot(); err != nil {
+		c.logger.Error("cannot take the snapshot that a replica with a wrong state needs", "err", err)
 	}
-}
-
-// heardNeed notes that another replica needs a snapshot with that index.
-func (c *comparison) heardNeed(index uint64) {
-	c.others.Store(index)
-	c.look()
-}
-
-// snapshotAsked reports, once, whether another replica has asked for a snapshot that this one lacks and can take.
-func (c *comparison) snapshotAsked() bool {
-	index := c.others.Swap(0)
-	if index == 0 || c.state.shown.Load() < index {
-		return false
-	}
-	list, err := c.stores.Snapshots.List()
-	return err == nil && (len(list) == 0 || list[0].Index < index)
 }

@@ -15,7 +15,8 @@ import (
 //	commit  term, index (uvarint)             to all: this entry of my term is committed
 //	room    statement (uvarint)               to all: whether my log has room for entries (room.go)
 //	digest  index (uvarint) digest program    to all: my state at that cut (compare.go)
-//	snapshot index (uvarint)                  to all: I need a snapshot that has this entry (partition_unreadable.go)
+//	need    index (uvarint)                   to all: I need a snapshot that has this entry (compare_spoil.go)
+//	taken   index (uvarint)                   to all: I lead, and have a snapshot up to this entry
 //
 // A message may be lost, or come twice when a link breaks. The sender sends it again.
 const (
@@ -26,7 +27,8 @@ const (
 	msgCommitted = 'C'
 	msgRoom      = 'R'
 	msgDigest    = 'D'
-	msgSnapshot  = 'S'
+	msgNeed      = 'N'
+	msgTaken     = 'T'
 )
 
 // announce tells the other replicas that this one leads. A node that is added later learns it from announceTo.

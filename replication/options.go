@@ -46,6 +46,8 @@ type Options struct {
 	// Supply returns when a node has the files that the newest snapshot of this replica refers to. index is that of the snapshot.
 	// nil: no snapshot refers to any.
 	Supply func(ctx context.Context, node uint64) (index uint64, err error)
+	// Whole reports whether all such files can be read, as far as known. nil: that is not known.
+	Whole func() bool
 	// ReadsFrom says from which state reads are answered; nil: ReadsLinearizable.
 	ReadsFrom func() Reads
 	// Elapsed is the clock that measures leases. Nobody can set it, and it goes on while the machine is

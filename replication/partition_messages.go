@@ -53,8 +53,10 @@ func (p *Partition) Receive(from Origin, body []byte) {
 		p.proposer.free() // the proposer may have to refuse the requests in the queue
 	case msgDigest:
 		p.comparison.heardDigest(from.Node, number, r.Rest)
-	case msgSnapshot:
+	case msgNeed:
 		p.comparison.heardNeed(number)
+	case msgTaken:
+		p.comparison.spoil.taken.Store(number)
 	case msgAnswer:
 		if index := r.Uvarint(); !r.Failed {
 			p.gate.answered(number, index, int64(r.Uvarint()))

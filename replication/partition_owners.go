@@ -37,7 +37,7 @@ func (p *Partition) join() {
 	p.comparison = comparison{
 		every: p.CompareEvery, program: p.Program, send: p.Send, logger: p.Logger,
 		group: &p.group, queue: &p.queue, state: &p.state, ready: &p.ready, snapshot: p.Snapshot, stores: &p.stores, transfer: p.TransferTo,
-		mark: p.gate.mark, work: &p.watched, stop: p.stop, poke: newSignal(),
+		spoil: spoil{whole: p.Whole, fatal: p.Fatal}, mark: p.gate.mark, work: &p.watched, stop: p.stop, poke: newSignal(),
 	}
 }
 

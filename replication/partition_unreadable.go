@@ -30,7 +30,8 @@ func (p *Partition) awaitSnapshotLocked(index uint64) {
 		return
 	}
 	p.Logger.Error("this replica can't apply its log, and waits for a snapshot of the leader", "err", p.state.halted)
-	p.comparison.needs.Store(index)
+	p.comparison.spoil.broken.Store(p.Whole != nil && !p.Whole())
+	p.comparison.spoil.needs.Store(index)
 	p.comparison.health.Store(healthDiffers)
 	p.ready.Store(false)
 	p.comparison.look()

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/packs"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -25,7 +27,8 @@ type trio struct {
 	mem   *vfs.Mem
 	nodes [3]*process
 	addrs [3]string
-	size  string // stream-memory
+	logs  [3]*heard // of the present processes
+	size  string    // stream-memory
 	// failing is the folder whose packs can't be written.
 	failing atomic.Pointer[string]
 }
@@ -33,6 +36,7 @@ type trio struct {
 func newTrio(t *testing.T, size string) *trio {
 	c := &trio{t: t, mem: newDisk(), size: size}
 	for i := range c.nodes {
+		c.addrs[i] = freeAddr(t)
 		c.start(i)
 	}
 	for _, p := range c.nodes {
@@ -55,18 +59,24 @@ func (c *trio) dir(i int) string { return fmt.Sprint("/node", i) }
 
 func (c *trio) start(i int) {
 	c.t.Helper()
+	c.launch(i)
+	c.nodes[i].awaitReady(c.t)
+}
+
+func (c *trio) launch(i int) {
 	fs := vfs.WithFaults(c.mem, func(op vfs.Op) error {
 		if dir := c.failing.Load(); dir != nil && op.Kind == vfs.OpWrite && strings.HasPrefix(op.Path, *dir+"/packs/") {
 			return syscall.ENOSPC
 		}
 		return nil
 	})
-	c.nodes[i] = start(c.t, fs, streamMemory(c.size), clustered(nil), func(to *config.Config) {
-		if to.Dir = c.dir(i); i > 0 {
+	settings := testConfig(streamMemory(c.size), clustered(nil), func(to *config.Config) {
+		if to.Dir, to.ClusterAddr = c.dir(i), c.addrs[i]; i > 0 {
 			to.Join = c.addrs[0]
 		}
 	})
-	c.addrs[i] = c.nodes[i].entrance.Listener.Addr().String()
+	c.logs[i] = new(heard)
+	c.nodes[i] = launchHeard(c.t, fs, settings, c.logs[i])
 }
 
 func (c *trio) stop(i int) {
@@ -249,6 +259,49 @@ func TestDamageOnAllNodesIsAnErrorUntilOneHasThePack(t *testing.T) {
 	damage(t, c.mem, first, 20_000) // as it was
 	for i := range c.nodes {
 		c.dial(i).must(t, "XRANGE s - + COUNT 1")
+		c.wantAlone(i, 1, 2000)
+	}
+}
+
+func TestPartitionThatHasLostAPackGoesOnWhenOneNodeHasItAgain(t *testing.T) {
+	t.Parallel()
+	c := packedTrio(t)
+	for i := range c.nodes {
+		damage(t, c.mem, c.files(i)[0], 20_000)
+	}
+	halted := c.nodes[0].partitions.All[0].Applied() + 1
+	_ = c.dial(0).sendWords("EVAL", "return redis.call('set', KEYS[2], #redis.call('xrange', KEYS[1], '1', '3'))", "2", "s", "{s}n")
+	if err := c.nodes[0].wait(t); !errors.Is(err, replication.ErrStartAgain) {
+		t.Fatalf("the node of the script's client: %v", err)
+	}
+	for _, i := range []int{1, 2} {
+		_ = c.nodes[i].stop(t) // it may have ended like the first
+	}
+	c.launch(1)
+	c.launch(2)
+	waittest.Until(t, "a node has halted", func() bool { return strings.Contains(c.logs[1].end()+c.logs[2].end(), "waits for a snapshot") })
+	damage(t, c.mem, c.files(0)[0], 20_000) // as it was
+	c.launch(0)
+	waittest.Until(t, "all nodes serve", func() bool {
+		serving := 0
+		for i, p := range c.nodes {
+			select {
+			case <-p.done:
+				if !errors.Is(p.err, replication.ErrStartAgain) {
+					t.Fatal(p.err)
+				}
+				c.launch(i) // as Run does
+			case <-p.ready:
+				if p.partitions.All[0].Applied() > halted {
+					serving++
+				}
+			default:
+			}
+		}
+		return serving == len(c.nodes)
+	})
+	for i := range c.nodes {
+		waittest.Until(t, "the script has run", func() bool { return c.dial(i).do(t, "GET {s}n") == "3" })
 		c.wantAlone(i, 1, 2000)
 	}
 }

@@ -104,7 +104,11 @@ type process struct {
 // launch opens a node and runs it, both on another goroutine: with a frozen disk
 // not even opening ends.
 func launch(t testing.TB, fs vfs.FS, c *config.Config) *process {
-	log := new(heard)
+	return launchHeard(t, fs, c, new(heard))
+}
+
+// launchHeard is launch for a test that reads the node's log.
+func launchHeard(t testing.TB, fs vfs.FS, c *config.Config, log *heard) *process {
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("the log of a node:\n%s", log.end())

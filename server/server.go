@@ -22,7 +22,7 @@ func Run(ctx context.Context, c *config.Config, logger *slog.Logger, ready func(
 			continue
 		}
 		if errors.Is(err, replication.ErrStartAgain) && ctx.Err() == nil {
-			logger.Error("old entries can't be read on any node that answers: starting again", "err", err)
+			logger.Error("a replica has halted at old entries that it could not read: starting again", "err", err)
 			continue
 		}
 		if !errors.As(err, &later) {

@@ -91,7 +91,7 @@ func (s *Set) open(id replication.PartitionID, cuts *replication.Cuts) (*Partiti
 // inCluster adds the options that a partition needs in a cluster.
 func (s *Set) inCluster(pt *Partition, o *replication.Options) {
 	o.Supply = func(ctx context.Context, node uint64) (uint64, error) { return s.supply(ctx, pt, node) }
-	o.Refuse = s.refuse
+	o.Refuse, o.Whole = s.refuse, func() bool { return s.o.Disk.Shelf.Figures().Damaged == 0 }
 	o.Send = s.o.Cluster.Sender(uint32(raftstore.GroupOf(o.ID)))
 	o.TooLarge = s.tooLarge
 	o.ElectionTimeout = s.o.Live.Config().ElectionTimeout
