@@ -87,7 +87,7 @@ var floors = []floor{
 	{"server/certs", "front/figures server/config textfile"},
 	{"server/supervisor", ""},
 	{"server/recorder", "front/figures front/history front/overview commands"},
-	{"server/offline", "server/shelf storage/packs streams front/history backup cluster cluster/meta commands glob replication replication/mesh replication/raftstore server/config server/fsm server/routing state/keyspace export storage storage/log storage/snapshot storage/vfs"},
+	{"server/offline", "server/shelf storage/packs streams front/history backup cluster cluster/meta commands glob replication replication/mesh replication/raftstore server/config server/fsm server/routing state/blocking state/keyspace export storage storage/log storage/snapshot storage/vfs"},
 	{"server/partitions", "machine server/shelf storage/snapshot streams commands front/figures front/pubsub front/tracking replication replication/raftstore resp server/config server/disk server/fsm server/lately server/memory server/routing state/blocking state/keyspace storage/log"},
 	{"server/memory", "front/figures"},
 	{"server/disk", "server/shelf replication replication/raftstore server/config server/fsm server/lately state/keyspace storage storage/log storage/snapshot storage/vfs"},

@@ -202,6 +202,26 @@ func TestDamagedPackIsAnErrorWithItsPlace(t *testing.T) {
 	wantEntries(t, c.must(t, "XRANGE s - +"), int(made.Lost[0].Entries)+1, 2000)
 }
 
+func TestRecoveryWritesThePacksThatTheLogMakes(t *testing.T) {
+	t.Parallel()
+	mem := newDisk()
+	p := start(t, mem, byHand)
+	c := dial(t, p)
+	for _, from := range []int{1, 35_001} { // more than a recovery keeps in memory, and a rest
+		addEntries(t, c, "s", from, min(from+34_999, 36_000))
+		c.must(t, "DEBUG PACK")
+	}
+	c.must(t, "XTRIM s MINID 7")
+	digest := c.must(t, "DEBUG DIGEST")
+	if err := p.stop(t); err != nil {
+		t.Fatal(err)
+	}
+	recovered(t, mem, dataDir)
+	if got := dial(t, start(t, mem, byHand, func(c *config.Config) { c.Dir = newDir })).must(t, "DEBUG DIGEST"); got != digest {
+		t.Errorf("digest %v, want %v", got, digest)
+	}
+}
+
 func TestMissingPackEndsTheStart(t *testing.T) {
 	t.Parallel()
 	mem := packed(t)

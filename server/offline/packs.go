@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/backup"
+	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/raftstore"
@@ -82,6 +83,7 @@ type salvaging struct {
 	from *shelf.Shelf
 	to   *shelf.Import
 	lost []LostEntries
+	err  error // of writing the packs that the log makes
 }
 
 // Restore implements replication.StateMachine.
@@ -92,7 +94,7 @@ func (m *salvaging) Restore(r replication.SectionReader) error {
 	state := m.Commands.State()
 	_ = m.from.Adopt(state.TakePacks()) // those without a file are found below
 	m.lost = nil
-	return copyPacks(state.View(), m.to, func(_ *streams.Pack) bool { return true }, func(of keyspace.StreamName, h streams.Held, why error) error {
+	return copyPacks(state.View(), m.to, func(of keyspace.StreamName, h streams.Held, why error) error {
 		s, _ := state.DB(of.DB).GetForWrite([]byte(of.Name), 0).StreamForWrite()
 		s.DropPack(h.First)
 		state.End(0)
@@ -101,19 +103,19 @@ func (m *salvaging) Restore(r replication.SectionReader) error {
 	})
 }
 
-// copyNew copies the packs that the log has made.
-func (m *salvaging) copyNew() error {
-	isNew := func(p *streams.Pack) bool { return p.Place() == nil }
-	return copyPacks(m.Commands.State().View(), m.to, isNew, func(_ keyspace.StreamName, _ streams.Held, why error) error { return why })
+// Apply implements replication.StateMachine. The packs that the log makes go to the new folder at once, as it may be long.
+func (m *salvaging) Apply(r *replication.Request, ordinal uint32, out []byte) ([]byte, *blocking.Wait) {
+	out, wait := m.Machine.Apply(r, ordinal, out)
+	if made := m.Commands.State().TakePacks(); len(made) > 0 && m.err == nil {
+		m.err = m.to.Keep(made)
+	}
+	return out, wait
 }
 
-// copyPacks copies the wanted packs of a view, and calls unreadable with those that it can't.
-func copyPacks(v *keyspace.View, to *shelf.Import, wanted func(*streams.Pack) bool, unreadable func(keyspace.StreamName, streams.Held, error) error) (err error) {
+// copyPacks copies the packs of a view, and calls unreadable with those that it can't.
+func copyPacks(v *keyspace.View, to *shelf.Import, unreadable func(keyspace.StreamName, streams.Held, error) error) (err error) {
 	var b []byte
 	v.EachPack(func(of keyspace.StreamName, h streams.Held) bool {
-		if !wanted(h.Pack) {
-			return true
-		}
 		if b, err = shelf.AppendPack(b[:0], h.Pack); err != nil {
 			err = unreadable(of, h, err)
 		} else {

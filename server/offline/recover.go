@@ -116,8 +116,8 @@ func (r *recovering) partition(ctx context.Context, to *newFolder, id replicatio
 	if err != nil {
 		return fmt.Errorf("%s: %w", from.of.Dir(), err)
 	}
-	if err := salvage.copyNew(); err != nil {
-		return err
+	if salvage.err != nil {
+		return salvage.err
 	}
 	made.Lost = append(made.Lost, salvage.lost...)
 	p := RecoveredPartition{Partition: int(id), From: from.of.Dir(), Last: from.last, Time: found.Time, Voters: len(found.Voters), Lacks: r.lacking(found.Voters)}

@@ -38,6 +38,9 @@ func AppendPack(b []byte, p *streams.Pack) ([]byte, error) {
 type Import struct {
 	file newFile
 	seen map[packs.Key]struct{} // if there is no shelf
+
+	kept      []keyspace.NewPack // that are still in memory
+	keptBytes int64
 }
 
 // NewImport returns an import into a shelf that no node uses. With nil it only checks the packs.
@@ -62,6 +65,29 @@ func (im *Import) Add(b []byte) error {
 	}
 	return im.Flush()
 }
+
+// Keep takes new packs of a state, and has them let go of their memory when enough of them have come.
+func (im *Import) Keep(made []keyspace.NewPack) error {
+	for _, p := range made {
+		ids, entries := p.Halves(nil, nil)
+		if err := im.file.add(keyOf(p.Pack), p.Size(), ids, entries); err != nil {
+			return err
+		}
+		im.kept, im.keptBytes = append(im.kept, p), im.keptBytes+p.Size()
+	}
+	if im.keptBytes < maxKept {
+		return nil
+	}
+	kept := im.kept
+	im.kept, im.keptBytes = nil, 0
+	if err := im.Flush(); err != nil {
+		return err
+	}
+	return im.file.shelf.Adopt(kept)
+}
+
+// maxKept is how many bytes of packs Keep leaves in memory.
+const maxKept = 32 << 20
 
 // Flush makes all packs durable that were added.
 func (im *Import) Flush() error {
