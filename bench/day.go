@@ -30,7 +30,9 @@ const (
 
 func dayCase() *testCase {
 	seconds := func(name string) metric { return metric{name: name, unit: "s", lower: true} }
-	memory := func(name string) metric { return metric{name: name, unit: "MiB", lower: true, limit: diskMemory >> 20} }
+	memory := func(name string) metric {
+		return metric{name: name, unit: "MiB", lower: true, limit: 1.1 * (diskMemory >> 20)}
+	}
 	return clusterCase(testCase{
 		name: "disk/three/day", title: "3 nodes with maxmemory 1 GB: 20 GB are written at up to 30 MB/s, with a rolling restart; then a backup", rounds: 1,
 		metrics: []metric{

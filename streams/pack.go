@@ -2,9 +2,9 @@ package streams
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
-	"slices"
 
 	"github.com/zeebo/xxh3"
 )

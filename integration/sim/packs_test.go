@@ -2,9 +2,9 @@ package sim
 
 import (
 	"math/rand/v2"
-	"time"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/millrace-io/millrace/storage/vfs"
 )
