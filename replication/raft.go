@@ -167,7 +167,7 @@ func (p *Partition) Fresh() bool { return p.fresh }
 // applies. If the node has peers, Run must have been called. The error may be a LaterStartError.
 func (p *Partition) Ready(ctx context.Context) error {
 	mark := p.gate.mark()
-	for !p.term.leads.Load() {
+	for !p.term.leads.Load() || p.comparison.differs() { // a replica that has halted may be elected all the same
 		select {
 		case <-ctx.Done():
 			return ctx.Err()

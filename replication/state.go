@@ -73,8 +73,10 @@ func (s *state) free() bool {
 func (s *state) configure(index uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.index, s.configured = index, index
-	s.shown.Store(index)
+	if s.halted == nil { // else the state lacks entries before it
+		s.index, s.configured = index, index
+		s.shown.Store(index)
+	}
 }
 
 // forLeader returns what a replica that begins to lead has to know: the last batch of each node, the time of the last entry,

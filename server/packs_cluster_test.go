@@ -269,7 +269,6 @@ func TestPartitionThatHasLostAPackGoesOnWhenOneNodeHasItAgain(t *testing.T) {
 	for i := range c.nodes {
 		damage(t, c.mem, c.files(i)[0], 20_000)
 	}
-	halted := c.nodes[0].partitions.All[0].Applied() + 1
 	_ = c.dial(0).sendWords("EVAL", "return redis.call('set', KEYS[2], #redis.call('xrange', KEYS[1], '1', '3'))", "2", "s", "{s}n")
 	if err := c.nodes[0].wait(t); !errors.Is(err, replication.ErrStartAgain) {
 		t.Fatalf("the node of the script's client: %v", err)
@@ -279,7 +278,16 @@ func TestPartitionThatHasLostAPackGoesOnWhenOneNodeHasItAgain(t *testing.T) {
 	}
 	c.launch(1)
 	c.launch(2)
-	waittest.Until(t, "a node has halted", func() bool { return strings.Contains(c.logs[1].end()+c.logs[2].end(), "waits for a snapshot") })
+	waittest.Until(t, "halted nodes have led", func() bool {
+		return strings.Count(c.logs[1].end()+c.logs[2].end(), `"this node leads the partition" partition=0`) >= 2
+	})
+	for _, p := range c.nodes[1:] {
+		select {
+		case <-p.ready:
+			t.Fatal("a node serves clients though its replica has halted")
+		default:
+		}
+	}
 	damage(t, c.mem, c.files(0)[0], 20_000) // as it was
 	c.launch(0)
 	waittest.Until(t, "all nodes serve", func() bool {
@@ -292,16 +300,16 @@ func TestPartitionThatHasLostAPackGoesOnWhenOneNodeHasItAgain(t *testing.T) {
 				}
 				c.launch(i) // as Run does
 			case <-p.ready:
-				if p.partitions.All[0].Applied() > halted {
-					serving++
-				}
+				serving++
 			default:
 			}
 		}
 		return serving == len(c.nodes)
 	})
 	for i := range c.nodes {
-		waittest.Until(t, "the script has run", func() bool { return c.dial(i).do(t, "GET {s}n") == "3" })
+		if got := c.dial(i).must(t, "GET {s}n"); got != "3" {
+			t.Errorf("node %d has %v of the script", i, got)
+		}
 		c.wantAlone(i, 1, 2000)
 	}
 }
