@@ -6,6 +6,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/shares"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -89,6 +90,7 @@ type Call struct {
 	packs  packUse
 
 	alone        bool           // see Machine.Alone
+	slots        shares.Run     // of the partition
 	view         *keyspace.View // of a script that runs on one
 	skipsExpired bool           // an expired key counts as missing: the read is within a log entry or on a view, and can't have the expiry logged first
 	unbounded    bool           // a read on a view, where the reply may have any length

@@ -10,6 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/shares"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -37,6 +38,9 @@ type Machine struct {
 	level   uint32            // of the log entries
 	group   uint32            // see InGroup
 	waits   func(load func()) // see OnWait
+	dealt   shares.Run        // see Dealt
+	slots   shares.Run        // that the state has now
+	parcels Parcels
 	seen    seenTimes
 	counts  counters
 	draws   atomic.Uint64 // number of random keys that reads have drawn
@@ -53,15 +57,12 @@ type Machine struct {
 
 // NewMachine returns a machine on an empty state.
 func NewMachine(table *Table, databases int, logger *slog.Logger) *Machine {
-	m := &Machine{table: table, databases: databases, logger: logger, level: 1}
+	m := &Machine{table: table, databases: databases, logger: logger, level: 1, dealt: shares.All}
 	m.scripts.table, m.scripts.logger = table, logger
 	m.readers.New = func() any { return &Call{} }
 	m.Adopt(keyspace.New(databases))
 	return m
 }
-
-// Holds says which keys the machine's partition has; nil: all. Scripts can't access the others.
-func (m *Machine) Holds(key func([]byte) bool) { m.scripts.local = key }
 
 // Alone says that no other node answers the clients of this machine. Reads may then use forms of replies that older versions don't
 // know.
@@ -70,6 +71,7 @@ func (m *Machine) Alone() { m.alone = true }
 // Adopt replaces the state. The new one belongs to the machine from then on.
 func (m *Machine) Adopt(state *keyspace.State) {
 	m.state = state
+	m.slots = m.Holding().Run
 	state.Observe(m.observer)
 	state.Grow(m.databases) // the snapshot may have been taken with fewer databases
 	state.OnExpired(m.expired)
@@ -133,6 +135,7 @@ func (m *Machine) Apply(r Request, ordinal uint32, out []byte) ([]byte, *blockin
 func (m *Machine) applying(r Request, out []byte) *Call {
 	c := &m.call
 	m.prepare(c, r, m.time, out)
+	c.slots = m.slots
 	c.Applying, c.effects = true, &m.effects
 	c.packs.mayWait, c.packs.tolerant = true, true
 	return c
@@ -205,7 +208,7 @@ func (m *Machine) Read(r Request, now int64, skipsExpired bool, out []byte) ([]b
 	c := m.readers.Get().(*Call)
 	defer m.readers.Put(c)
 	m.prepare(c, r, now, out)
-	c.skipsExpired = skipsExpired
+	c.skipsExpired, c.slots = skipsExpired, m.slots
 	c.packs.mayWait = r.InExec || skipsExpired && changesAnyway(r.Command) // these can't be run again in another way
 	reply, wait, err := m.guarded(c)
 	if err == nil {
@@ -306,6 +309,7 @@ func (v *View) Read(r Request, now int64, send func(part []byte) bool) []byte {
 	c := v.m.readers.Get().(*Call)
 	defer v.m.readers.Put(c)
 	v.m.prepare(c, r, now, nil)
+	c.slots = v.Share().Run
 	c.State, c.DB, c.skipsExpired, c.unbounded = nil, v.state.DB(r.DBIndex), true, true
 	if r.Command.Scripts {
 		c.view = v.state

@@ -16,6 +16,9 @@ func internals() []internal {
 	return []internal{
 		{name: InternalExpire, run: always(func(m *Machine, _ [][]byte) { m.state.ExpireDue(m.time, maxExpired, m.expired) })},
 		{name: "forget", run: always(func(m *Machine, args [][]byte) { applyForget(m.state, args, m.time) })},
+		{name: internalGive, run: applyGive, level: LevelParcels},
+		{name: internalTake, run: applyTake, level: LevelParcels},
+		{name: internalSecure, run: applySecure, level: LevelParcels},
 		{name: internalPack, run: applyPack, level: LevelPacks},
 		{name: internalUnpack, run: applyUnpack, level: LevelPacks},
 		{name: "seen", run: always(func(m *Machine, args [][]byte) { applySeen(m.state, args, m.time) })},

@@ -37,6 +37,12 @@ type Cluster interface {
 	// it is durable.
 	Snapshot(partition int, done func(error))
 
+	// Split orders a partition to give its slots from one on to a new partition, and Merge to give all to its neighbour. Cancel has
+	// that end with the slots that have moved so far. The work ends when the cluster has the order.
+	Split(partition, slot int, done func(error))
+	Merge(partition int, done func(error))
+	Cancel(done func(error))
+
 	// Level returns the level of the cluster's logs. Upgrade raises it to the highest that
 	// all nodes know. Its work ends when all nodes that are up use it.
 	Level() ClusterLevel
@@ -53,6 +59,9 @@ type ClusterLevel struct {
 
 // AllPartitions stands for the number of a partition.
 const AllPartitions = -1
+
+// Halves stands for the slot at which a split halves the bytes of a partition.
+const Halves = -1
 
 // ClusterLink is a connection with another node.
 type ClusterLink struct {

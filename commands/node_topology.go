@@ -125,12 +125,25 @@ type ClusterReplica struct {
 }
 
 // ClusterPartition is a partition: its slots, its leader, and all nodes with a replica,
-// including the leader. Its number is its index in Topology.Partitions.
+// including the leader.
 type ClusterPartition struct {
+	Number   int
 	Slots    []SlotRange // in order
 	Leader   NodeID      // 0: unknown
 	Term     uint64
 	Replicas []ClusterReplica
+	Bytes    int64
+	Gives    *ClusterHandover // nil: it keeps its slots
+}
+
+// ClusterHandover is slots on their way to another partition.
+type ClusterHandover struct {
+	To        int
+	Slots     string
+	Percent   int
+	Why       string
+	Waits     string
+	Cancelled bool
 }
 
 // Topology is a node's view of the cluster at one moment. It never changes, and any
@@ -141,12 +154,12 @@ type Topology struct {
 	Nodes      []ClusterNode      // in the order of their ids
 	Partitions []ClusterPartition // by number
 
-	owners *[keyspace.Slots]int16 // number of the partition of each slot, -1 for none
+	owners *[keyspace.Slots]int16 // index of the partition of each slot, -1 for none
 	tls    *Topology              // what ForTLS returns
 }
 
 // NewTopology returns a topology, which owns the slices from then on. If two partitions
-// have the same slot, the later one gets it.
+// have the same slot, the later one gets it. A partition without a number gets the one behind that in front of it.
 func NewTopology(self NodeID, epoch uint64, nodes []ClusterNode, partitions []ClusterPartition) *Topology {
 	t := &Topology{Self: self, Epoch: epoch, Nodes: nodes, Partitions: partitions, owners: new([keyspace.Slots]int16)}
 	slices.SortFunc(t.Nodes, func(a, b ClusterNode) int {
@@ -162,6 +175,9 @@ func NewTopology(self NodeID, epoch uint64, nodes []ClusterNode, partitions []Cl
 		t.owners[slot] = -1
 	}
 	for i := range partitions {
+		if i > 0 && partitions[i].Number == 0 {
+			partitions[i].Number = partitions[i-1].Number + 1
+		}
 		for _, r := range partitions[i].Slots {
 			for slot := int(r.First); slot <= int(r.Last) && slot < keyspace.Slots; slot++ {
 				t.owners[slot] = int16(i)
@@ -183,6 +199,17 @@ func (t *Topology) ForTLS() *Topology { return t.tls }
 // Owner returns the partition of a slot, or nil.
 func (t *Topology) Owner(slot uint16) *ClusterPartition {
 	if i := t.owners[slot]; i >= 0 {
+		return &t.Partitions[i]
+	}
+	return nil
+}
+
+// Partition returns the partition with a number, or nil. A nil Topology has none.
+func (t *Topology) Partition(number int) *ClusterPartition {
+	if t == nil {
+		return nil
+	}
+	if i, found := slices.BinarySearchFunc(t.Partitions, number, func(p ClusterPartition, n int) int { return p.Number - n }); found {
 		return &t.Partitions[i]
 	}
 	return nil
@@ -227,7 +254,7 @@ func (p *ClusterPartition) Replica(id NodeID) *ClusterReplica {
 func (t *Topology) Leads(id NodeID) (numbers []int) {
 	for i := range t.Partitions {
 		if id != 0 && t.Partitions[i].Leader == id {
-			numbers = append(numbers, i)
+			numbers = append(numbers, t.Partitions[i].Number)
 		}
 	}
 	return numbers

@@ -135,7 +135,6 @@ var scriptDebug = Command{
 type scripts struct {
 	table  *Table
 	logger *slog.Logger
-	local  func(key []byte) bool // whether the partition has a key; nil: it has all
 
 	// logged is how many scripts are being applied, viewing how many run on views. Those are ended when ended changes.
 	logged, viewing atomic.Int32

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/shares"
 )
 
 // Errors of commands in scripts, as Redis has them.
@@ -94,7 +95,7 @@ func (r *scriptRun) find(args [][]byte) (*Command, error) {
 		r.note(d)
 		return nil, errors.New("ERR ACL failure in script: " + strings.TrimPrefix(d.Error(), "NOPERM "))
 	}
-	if local := r.call.scripts.local; local != nil && !isLocal(local, cmd, keys.Of(cmd, args), args) {
+	if local := r.call.slots; local != shares.All && !isLocal(local, cmd, keys.Of(cmd, args), args) {
 		return nil, errScriptElsewhere
 	}
 	r.changes = r.changes || cmd.Flags&Write != 0
@@ -136,11 +137,11 @@ func (r *scriptRun) note(d *Denial) {
 }
 
 // isLocal reports whether the script's partition has all that a command changes, and the keys that it reads.
-func isLocal(local func(key []byte) bool, cmd *Command, keys []Key, args [][]byte) bool {
+func isLocal(local shares.Run, cmd *Command, keys []Key, args [][]byte) bool {
 	if len(keys) == 0 {
 		return cmd.Class != Log || cmd.Spread == nil // FLUSHALL is for all partitions
 	}
-	return !slices.ContainsFunc(keys, func(k Key) bool { return !k.spec.routedOnly && !local(args[k.Index]) })
+	return !slices.ContainsFunc(keys, func(k Key) bool { return !k.spec.routedOnly && !local.Has(keyspace.Slot(args[k.Index])) })
 }
 
 // database returns a database, or nil if there is none of that number.
@@ -166,7 +167,7 @@ func (r *scriptRun) apply(cmd *Command, args [][]byte) (reply []byte, ends error
 		Request: Request{Command: cmd, Args: args, DBIndex: r.db, Proto: r.proto, InExec: true}, // Unheard is false: the script gets the reply
 		Now:     c.Now, LedSince: c.LedSince, Level: c.Level, Limits: c.Limits, State: c.State, DB: r.database(r.db),
 		Out: r.reply[:0], Applying: c.Applying, skipsExpired: c.skipsExpired, unbounded: true, // the script's steps bound its reads
-		effects: c.effects, interest: c.interest, draws: c.draws, drawn: r.drawn, scripts: c.scripts, alone: c.alone,
+		effects: c.effects, interest: c.interest, draws: c.draws, drawn: r.drawn, scripts: c.scripts, alone: c.alone, slots: c.slots,
 		packs: packUse{mayWait: c.packs.mayWait, waits: c.packs.waits},
 	}
 	if !c.Applying {

@@ -38,6 +38,9 @@ func (p *Partition) apply(l *raft.Log) {
 		err = p.state.checkLevel(e.Level)
 	}
 	p.group.nudgeOthers(l)
+	if err == nil {
+		err = p.await(&e)
+	}
 	p.state.mu.Lock()
 	if err != nil && p.state.halted == nil {
 		p.haltLocked(l, err)

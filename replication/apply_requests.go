@@ -31,6 +31,8 @@ func (a *application) runFrom(reqs []*Request, i int) (next int) {
 			a.p.state.prefetch(reqs[i:])
 		}
 		switch r := reqs[i]; {
+		case a.p.state.misrouted(r) && a.exec == nil:
+			a.giveBack(r)
 		case !r.logged():
 			a.ride(r)
 		case r.Woken:
@@ -58,6 +60,9 @@ func (a *application) runLogged(r *Request) {
 		return
 	}
 	wait := a.log(r)
+	if r.Kind == Internal && a.p.state.noteSlotsLocked() {
+		a.p.waits.returnAll()
+	}
 	if wait != nil && r.To != nil {
 		a.told.add(nil, r.Caused)
 		a.p.waits.add(r, wait)

@@ -22,7 +22,13 @@ func (b *batch) appendTo(to []byte) []byte {
 	if b.encoded != nil {
 		return append(to, b.encoded...)
 	}
+	begin := len(to)
 	to = entry.AppendBatch(to, b.origin, b.number, countLogged(b.reqs))
+	for i := 0; i < len(b.reqs) && b.reqs[i].Kind == Internal; i++ { // these come first
+		if b.reqs[i].Awaits {
+			entry.MarkAwaiting(to[begin:])
+		}
+	}
 	return appendLogged(to, b.reqs)
 }
 

@@ -9,24 +9,37 @@ import (
 // runAgain has Raft apply the log entries behind the leader's snapshot. Raft does that when a new entry comes,
 // so a cut is logged. The comparison at that cut also shows whether the snapshot has helped.
 func (c *comparison) runAgain(ctx context.Context) {
-	if !c.restored.IsZero() && time.Since(c.restored) < healPause {
+	if c.spoil.needs.Load() == 0 { // a replica that has halted was not found wrong
+		if !c.restored.IsZero() && time.Since(c.restored) < healPause {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(healPause):
+			}
+		}
+		c.restored = time.Now()
+	}
+	c.compare()
+	for mark := c.mark(); mark != nil; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(healPause):
+		case <-mark:
+			mark = nil
+		case <-c.poke:
+			if c.differs() { // it has halted again
+				c.look()
+				return
+			}
 		}
 	}
-	c.restored = time.Now()
-	c.spoil.needs.Store(0)
-	c.compare()
-	select {
-	case <-ctx.Done():
-		return
-	case <-c.mark():
+	c.state.mu.RLock() // keeps it from halting
+	defer c.state.mu.RUnlock()
+	if c.health.CompareAndSwap(healthRestored, healthGood) {
+		c.spoil.needs.Store(0)
+		c.ready.Store(true)
+		c.logger.Info("restored this replica from a snapshot of the leader")
 	}
-	c.ready.Store(true)
-	c.health.CompareAndSwap(healthRestored, healthGood)
-	c.logger.Info("restored this replica from a snapshot of the leader")
 }
 
 // othersDiffer reports whether the state of a node other than self is wrong.

@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"errors"
 	"fmt"
 	"io"
 
@@ -28,8 +29,13 @@ func (f fsm) StoreConfiguration(index uint64, c raft.Configuration) {
 	}
 }
 
+var errGives = errors.New("the partition is giving slots away")
+
 // Snapshot implements raft.FSM. Raft calls it on the apply goroutine, so it only takes a view; Persist writes it.
 func (f fsm) Snapshot() (raft.FSMSnapshot, error) {
+	if f.p.state.gives.Load() {
+		return nil, errGives
+	}
 	s, err := f.p.takeView()
 	if err != nil {
 		return nil, err
@@ -59,6 +65,7 @@ func (p *Partition) viewLocked() (*snapshot, error) {
 func (f fsm) Restore(source io.ReadCloser) error {
 	defer source.Close()
 	p := f.p
+	slots := p.state.slots // only this goroutine changes it
 	seen, err := p.state.restore(source, p.Origin.Node)
 	if err != nil { // Raft would go on with a state that is only half restored
 		p.Fatal(fmt.Errorf("partition %s: snapshot of the leader: %w", p.ID, err))
@@ -68,6 +75,9 @@ func (f fsm) Restore(source io.ReadCloser) error {
 		p.comparison.look()
 	}
 	p.group.settleSnapshot(p.stores.Snapshots)
+	if p.state.slots != slots {
+		p.waits.returnAll()
+	}
 	p.restored(seen)
 	return nil
 }

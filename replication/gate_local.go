@@ -65,7 +65,7 @@ func (g *gate) answerLocal() {
 		outcome := g.read(r, now, true, &told)
 		g.state.mu.RUnlock()
 		if outcome == ReadLong {
-			g.readLong(r, g.state.view(), now)
+			g.readLong(r, g.state.viewFor(r), now)
 		}
 	}
 	told.tell(g.emit)

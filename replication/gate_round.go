@@ -78,7 +78,7 @@ func (g *gate) answerRound(reqs []*Request) (back []*Request) {
 			r.log()
 			back = reqs[i:]
 		case ReadLong:
-			g.readLong(r, g.state.view(), now)
+			g.readLong(r, g.state.viewFor(r), now)
 		}
 		if back != nil {
 			break

@@ -32,7 +32,7 @@ const (
 
 // Cuts has the partitions of a node come to their cuts together. They share one.
 type Cuts struct {
-	mu     sync.Mutex // covers known, and the fields of each cut but all
+	mu     sync.Mutex // covers number, known, and the fields of each cut but all
 	number int        // of partitions
 	known  []*cut
 }
@@ -48,6 +48,13 @@ type cut struct {
 
 // NewCuts returns the Cuts of a node with so many partitions.
 func NewCuts(partitions int) *Cuts { return &Cuts{number: partitions} }
+
+// Count sets how many partitions the node has now.
+func (c *Cuts) Count(partitions int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.number = partitions
+}
 
 func (c *Cuts) findLocked(name string) *cut {
 	if i := slices.IndexFunc(c.known, func(k *cut) bool { return k.name == name }); i >= 0 {
@@ -74,7 +81,7 @@ func (c *Cuts) arriveLocked(p *Partition, name string) *cut {
 		}
 		k.states = append(k.states, Moment{s, p.ID})
 	}
-	if k.came++; k.came == c.number {
+	if k.came++; k.came >= c.number {
 		close(k.all)
 		c.known = slices.DeleteFunc(c.known, func(other *cut) bool { return other == k })
 	}

@@ -17,6 +17,11 @@ type Options struct {
 	// goes, nil if no client waits for it or the place is not known yet. What reads have caused may come from
 	// any goroutine. Emit must not block; Flush follows. nil: no client is told.
 	Emit func(to Replier, caused any)
+	// Returned gets the requests that have not run, as they were routed by other slots than the partition has, in their order. It
+	// must not block, nor call the partition. nil: their outcome is Elsewhere.
+	Returned func(*Request)
+	// Before is what Retire has returned for the last replica of this partition in this process.
+	Before Remains
 	// Committed is called for each batch of this node's requests that is committed, with the time since it left for the log.
 	// It must not block. nil: it is not called.
 	Committed func(took time.Duration)
@@ -78,6 +83,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.Committed == nil {
 		o.Committed = func(time.Duration) {}
+	}
+	if o.Returned == nil {
+		o.Returned = func(r *Request) { r.To.Fill(Elsewhere, nil) }
 	}
 	if o.Wall == nil {
 		o.Wall = time.Now

@@ -24,9 +24,11 @@ func (p *Partition) Raise(to uint32) error {
 // later entry is applied, and no snapshot is taken, as it would claim to hold the entry.
 func (p *Partition) haltLocked(l *raft.Log, err error) {
 	p.state.halted = fmt.Errorf("partition %s, log entry %d: %w", p.ID, l.Index, err)
-	if p.spoiled() {
+	switch {
+	case err == ErrStopped:
+	case p.spoiled():
 		p.awaitSnapshotLocked(l.Index)
-		return
+	default:
+		p.Fatal(p.state.halted)
 	}
-	p.Fatal(p.state.halted)
 }

@@ -15,7 +15,7 @@ func (p *Partition) join() {
 	p.office.proof.init()
 	p.room = room{refuse: p.Refuse, logger: p.Logger, group: &p.group, transfer: p.TransferTo, wake: p.proposer.wake}
 
-	p.outbox.origin = p.Origin
+	p.outbox.origin, p.outbox.last, p.outbox.batches = p.Origin, p.Before.last, p.Before.batches
 	p.queue.bell, p.queue.flush = newBell(), p.Flush
 	if p.Solo != nil {
 		p.queue.bell = p.Solo.bell
@@ -27,7 +27,7 @@ func (p *Partition) join() {
 	}
 
 	p.waits.init(hostOfWaits{p})
-	p.reader = reader{state: &p.state, waits: &p.waits, emit: p.emit, flush: p.Flush, long: make(chan struct{}, maxLongReads)}
+	p.reader = reader{state: &p.state, waits: &p.waits, emit: p.emit, returned: p.Returned, flush: p.Flush, long: make(chan struct{}, maxLongReads)}
 	p.gate = gate{
 		reader: &p.reader, office: &p.office, outbox: &p.outbox, queue: &p.queue, upkeep: &p.upkeep,
 		comparison: &p.comparison, ready: &p.ready, poke: newSignal(),

@@ -25,12 +25,17 @@ func (p *Partition) spoiled() bool {
 
 // awaitSnapshotLocked has a spoiled state replaced by a snapshot that has the entry with this index.
 func (p *Partition) awaitSnapshotLocked(index uint64) {
-	if p.outbox.newest() > 0 || p.comparison.health.Load() != healthGood {
+	switch {
+	case errors.Is(p.state.halted, errUnmet):
+		p.Logger.Info("this replica has missed a move of slots, and waits for a snapshot of the leader", "err", p.state.halted)
+		p.comparison.spoil.broken.Store(false)
+	case p.outbox.newest() > 0 || p.comparison.health.Load() != healthGood:
 		p.Fatal(fmt.Errorf("%w: %w", ErrStartAgain, p.state.halted))
 		return
+	default:
+		p.Logger.Error("this replica can't apply its log, and waits for a snapshot of the leader", "err", p.state.halted)
+		p.comparison.spoil.broken.Store(p.Whole != nil && !p.Whole())
 	}
-	p.Logger.Error("this replica can't apply its log, and waits for a snapshot of the leader", "err", p.state.halted)
-	p.comparison.spoil.broken.Store(p.Whole != nil && !p.Whole())
 	p.comparison.spoil.needs.Store(index)
 	p.comparison.health.Store(healthDiffers)
 	p.ready.Store(false)

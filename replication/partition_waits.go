@@ -17,7 +17,7 @@ func (p hostOfWaits) RUnlock() { p.state.mu.RUnlock() }
 
 func (p hostOfWaits) lookLocked(r *Request, out []byte) ([]byte, *blocking.Wait, ReadOutcome) {
 	now := p.state.now()
-	if r.logged() && !p.state.quiet(r, now) {
+	if p.state.misrouted(r) || r.logged() && !p.state.quiet(r, now) {
 		return out, nil, ReadExpired
 	}
 	// The look may note something that is to be logged, and nothing else may happen for long.
@@ -26,8 +26,14 @@ func (p hostOfWaits) lookLocked(r *Request, out []byte) ([]byte, *blocking.Wait,
 }
 
 func (p hostOfWaits) lookLong(r *Request) []byte {
-	return p.state.view().Read(r, p.state.clock.Now(), nil)
+	view := p.state.viewFor(r)
+	if view == nil {
+		return nil
+	}
+	return view.Read(r, p.state.clock.Now(), nil)
 }
+
+func (p hostOfWaits) returned(r *Request) { p.Returned(r) }
 
 func (p hostOfWaits) logWoken(reqs []*Request) { p.queue.addWoken(reqs) }
 

@@ -51,7 +51,7 @@ func (q *proposer) answerRun(bytes *int64) (again bool) {
 		return false
 	}
 	// The view must be taken before a request behind the read can be proposed.
-	q.reader.readLong(r, q.state.view(), now)
+	q.reader.readLong(r, q.state.viewFor(r), now)
 	return true
 }
 

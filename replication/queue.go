@@ -1,17 +1,21 @@
 package replication
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
+
+	"github.com/millrace-io/millrace/resp/wire"
 )
 
 // queue holds the requests that were submitted and not yet taken by the proposer. The sessions that submit bound
 // it: each may have a limited number of unfinished requests, and holds its client back while Backlog is too large.
 type queue struct {
-	mu       sync.Mutex // covers the three lists
+	mu       sync.Mutex // covers the three lists, and closed
 	waiting  []*Request
 	woken    []*Request // requests of woken waiters
 	internal []*Request // commands of the node's own
+	closed   bool       // by Retire
 	bell     *bell      // rung when the queue has got a request
 
 	flush   func()       // Options.Flush
@@ -53,6 +57,11 @@ func (q *queue) put(reqs []*Request) {
 		n += r.size()
 	}
 	q.mu.Lock()
+	if q.closed {
+		q.mu.Unlock()
+		q.turnAway(NotRun, wire.AppendError(nil, errDown.Error()), reqs...)
+		return
+	}
 	q.waiting = append(q.waiting, reqs...)
 	q.bytes.Add(n)
 	q.mu.Unlock()
@@ -68,9 +77,31 @@ func (q *queue) addWoken(reqs []*Request) {
 
 func (q *queue) addInternal(r *Request) {
 	q.mu.Lock()
+	if q.closed {
+		q.mu.Unlock()
+		q.turnAway(Elsewhere, nil, r)
+		return
+	}
 	q.internal = append(q.internal, r)
 	q.mu.Unlock()
 	q.poke()
+}
+
+func (q *queue) close() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.closed = true
+}
+
+// turnAway answers requests that come after close. Their caller may hold locks that their Repliers need.
+func (q *queue) turnAway(o Outcome, reply []byte, reqs ...*Request) {
+	reqs = slices.Clone(reqs)
+	go func() {
+		for _, r := range reqs {
+			r.To.Fill(o, reply)
+		}
+		q.flush()
+	}()
 }
 
 func (q *queue) poke() { q.bell.ring() }

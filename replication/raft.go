@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -22,6 +24,24 @@ type Membership struct {
 	Transport Transport
 	// Joins says that empty stores must not become a group of one: another node will add this replica to its group.
 	Joins bool
+	// Founders are the voters with which a new group begins, on each of them alike. Stores that were never used begin it,
+	// whatever Joins says.
+	Founders []uint64
+}
+
+// firstVoters returns the configuration with which empty stores begin a group; nil: they don't.
+func (m Membership) firstVoters(self uint64, stable raft.StableStore) (voters []raft.Server) {
+	nodes := m.Founders
+	if term, err := stable.GetUint64([]byte(keyTerm)); err != nil || term > 1 || !slices.Contains(nodes, self) {
+		if m.Joins || nodes != nil {
+			return nil
+		}
+		nodes = []uint64{self}
+	}
+	for _, node := range nodes {
+		voters = append(voters, raft.Server{ID: ServerID(node), Address: raft.ServerAddress(ServerID(node))})
+	}
+	return voters
 }
 
 // Open opens the partition on its stores. Empty stores become a group with this replica as its only voter,
@@ -40,8 +60,8 @@ func (p *Partition) Open(ctx context.Context, s Stores, m Membership) error {
 	conf := p.raftConfig(id)
 	leads := make(chan bool, 16)
 	conf.NotifyCh = leads
-	if !m.Joins {
-		begun, err := bootstrap(s, raft.Configuration{Servers: []raft.Server{{ID: id, Address: address}}})
+	if voters := m.firstVoters(p.Origin.Node, s.Stable); voters != nil {
+		begun, err := bootstrap(s, raft.Configuration{Servers: voters})
 		if err != nil {
 			return fmt.Errorf("partition %s: %w", p.ID, err)
 		}
@@ -207,6 +227,7 @@ func (e *LaterStartError) Error() string {
 // or neither.
 func (p *Partition) Stop() error {
 	p.ready.Store(false)
+	p.End()
 	if p.Solo != nil {
 		p.Solo.leave(p)
 		return nil
@@ -224,17 +245,20 @@ func (p *Partition) Stop() error {
 }
 
 // Snapshot takes a snapshot of the present state and returns when it is durable. It returns false if nothing
-// has changed since the last one.
+// has changed since the last one, and while the partition gives slots away.
 func (p *Partition) Snapshot() (bool, error) {
 	if p.Solo != nil {
 		return p.snapshotAlone()
+	}
+	if p.state.gives.Load() {
+		return false, nil
 	}
 	err := p.group.answer(p.group.raft.Snapshot())
 	for errors.Is(err, raft.ErrLeadershipTransferInProgress) {
 		p.transfer.wait()
 		err = p.group.answer(p.group.raft.Snapshot())
 	}
-	if errors.Is(err, raft.ErrNothingNewToSnapshot) {
+	if errors.Is(err, raft.ErrNothingNewToSnapshot) || err != nil && strings.Contains(err.Error(), errGives.Error()) { // Raft keeps only the text
 		return false, nil
 	}
 	if err != nil {

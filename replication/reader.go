@@ -5,15 +5,20 @@ import "github.com/millrace-io/millrace/resp/wire"
 // reader runs reads on this replica's state and answers them. Its callers hold the state's lock for reading,
 // except for long reads.
 type reader struct {
-	state *state
-	waits *waits
-	emit  func(to Replier, caused any) // Partition.emit
-	flush func()
-	long  chan struct{} // one token for each long read under way
+	state    *state
+	waits    *waits
+	emit     func(to Replier, caused any) // Partition.emit
+	returned func(*Request)               // Options.Returned
+	flush    func()
+	long     chan struct{} // one token for each long read under way
 }
 
 // read runs r as a read. riding says that r runs at its place in a batch: then a key past its deadline counts as missing.
 func (d *reader) read(r *Request, now int64, riding bool, told *telling) ReadOutcome {
+	if d.state.misrouted(r) {
+		d.returned(r)
+		return ReadDone
+	}
 	if r.Exec != nil {
 		return d.readExec(r, now, riding, told)
 	}
@@ -80,7 +85,7 @@ func (d *reader) readNow(reqs []*Request, riding bool) (n int, outcome ReadOutco
 	now, buf := d.state.now(), buffers.get()
 	reply := *buf
 	d.state.prefetch(reqs)
-	for ; n < len(reqs); n++ {
+	for ; n < len(reqs) && !d.state.misrouted(reqs[n]); n++ {
 		if reply, outcome = d.readInto(reply[:0], reqs[n], now, riding, &told); outcome != ReadDone {
 			break
 		}

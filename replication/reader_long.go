@@ -18,8 +18,12 @@ const (
 	fewProcessors = 2
 )
 
-// readLong runs a read of any length on a view, in a goroutine of its own.
+// readLong runs a read of any length on a view, in a goroutine of its own. Without a view it returns the read.
 func (d *reader) readLong(r *Request, view View, timeMs int64) {
+	if view == nil {
+		d.returned(r)
+		return
+	}
 	go func() {
 		d.long <- struct{}{}
 		defer func() { <-d.long }()

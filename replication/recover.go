@@ -10,6 +10,7 @@ import (
 // Recovered is the state to which the snapshot and the log of one replica lead.
 type Recovered struct {
 	Moment
+	Head   Head
 	Time   time.Time // of the last entry
 	Voters []uint64  // the nodes with a vote, by the newest configuration in the log
 }
@@ -21,6 +22,7 @@ func Recover(ctx context.Context, sm StateMachine, o Options, from Stores) (*Rec
 	o.Flush, o.Fatal = func() {}, func(error) {} // there are no clients, and replay returns the error
 	p := New(sm, o)
 	p.stores = from
+	defer context.AfterFunc(ctx, p.End)()
 	if _, err := p.replay(ctx, math.MaxUint64); err != nil {
 		return nil, fmt.Errorf("partition %s: %w", p.ID, err)
 	}
@@ -29,5 +31,5 @@ func Recover(ctx context.Context, sm StateMachine, o Options, from Stores) (*Rec
 		return nil, err
 	}
 	s.stop = ctx.Done()
-	return &Recovered{Moment{s, p.ID}, time.UnixMilli(p.state.time), votersOf(membersOf(p.group.fromLog))}, nil
+	return &Recovered{Moment{s, p.ID}, Head{p.Level(), p.state.time, p.state.index}, time.UnixMilli(p.state.time), votersOf(membersOf(p.group.fromLog))}, nil
 }

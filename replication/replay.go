@@ -2,8 +2,13 @@ package replication
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"math"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/millrace-io/millrace/replication/entry"
 )
 
 // replay restores the newest snapshot and applies the log behind it, up to an index. It returns the index of the last
@@ -31,6 +36,10 @@ func (p *Partition) replay(ctx context.Context, upto uint64) (last uint64, err e
 	err = eachLog(p.stores.Log, from, end, func(l *raft.Log) error {
 		switch l.Type {
 		case raft.LogCommand:
+			if upto != math.MaxUint64 && p.wouldWait(l) {
+				end = l.Index - 1
+				return errWouldWait
+			}
 			if p.apply(l); p.state.halted != nil {
 				return p.state.halted
 			}
@@ -42,7 +51,25 @@ func (p *Partition) replay(ctx context.Context, upto uint64) (last uint64, err e
 		return ctx.Err()
 	})
 	p.scratch.reqs = nil // it still refers to the bytes of the log
+	if errors.Is(err, errWouldWait) {
+		if err = nil; end < last {
+			err = fmt.Errorf("the newest snapshot can't be restored, and the log before it can't run again, as %w", errUnmet)
+		}
+	}
 	return max(last, end), err
+}
+
+// errWouldWait ends the replay of a start in front of an entry that needs another partition. That one may get far enough
+// only when it has a leader. Raft applies the rest.
+var errWouldWait = errors.New("the entry has to wait")
+
+func (p *Partition) wouldWait(l *raft.Log) bool {
+	e, err := entry.Read(l.Data)
+	if err != nil {
+		return false
+	}
+	_, wait, err := p.awaited(e)
+	return wait != nil || err != nil
 }
 
 // replayCommitted applies what is known to be committed, before Raft opens the stores. Raft would read the same entries

@@ -1,6 +1,10 @@
 package replication
 
-import "github.com/millrace-io/millrace/resp/wire"
+import (
+	"time"
+
+	"github.com/millrace-io/millrace/resp/wire"
+)
 
 // Kind says what a request does. That decides whether it gets a place in the log.
 type Kind uint8
@@ -34,6 +38,8 @@ const (
 	WouldChange
 	// Dropped: there is no reply, because the client is gone or must be disconnected.
 	Dropped
+	// Elsewhere: the request has changed nothing, as the partition is not the one for it any more. There is no reply.
+	Elsewhere
 )
 
 // Request is one command of one client on its way through a partition. The submitter gives it away, with all it
@@ -48,10 +54,13 @@ type Request struct {
 	// Args is the command as the client sent it, Args[0] its name.
 	Args [][]byte
 	DB   int
-	// Partition is where the request goes. It is set together with Way.
-	Partition PartitionID
-	Proto     wire.Proto
-	Kind      Kind
+	// Slots is the version of the partition's slots by which the request was routed, or AnySlots. It is set together with Way.
+	// A request of another version does not run: Options.Returned gets it.
+	Slots uint64
+	Proto wire.Proto
+	Kind  Kind
+	// Awaits marks an internal request whose entry may have to wait before it is applied: see Sharing.
+	Awaits bool
 	// Tracks says that the client may cache what it reads, and has to be told when that changes.
 	Tracks bool
 	// Holds says that later requests of the connection must not run before this one's reply: they may go to
@@ -62,7 +71,7 @@ type Request struct {
 	// Woken marks a request that has waited and looks again.
 	Woken  bool
 	turned turned
-	gone   bool // the client is gone: the request must not wait any more; covered by the lock of the waits
+	gone   uint32 // 1: the client is gone, so the request must not wait any more; see Abandon
 	// Exec holds the commands of a transaction. They run at one place in the log, and the request itself has no
 	// Args. Each command fills its own reply. The request's own reply comes last: OK if the commands have run, a
 	// null array if they have not because a watched key has changed. The request is a Read if all its commands are.
@@ -90,6 +99,8 @@ type Request struct {
 	Turn *Turn
 	// Watch holds the keys that must not have changed for the transaction to run.
 	Watch []Watched
+	// Until is when the wait ends that the request has begun before it was returned; nil: its arguments say that.
+	Until *time.Time
 
 	bytes  int64   // see size
 	waiter *waiter // set while the request waits for a key; covered by the lock of the waits

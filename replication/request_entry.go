@@ -1,6 +1,8 @@
 package replication
 
 import (
+	"encoding/binary"
+
 	"github.com/millrace-io/millrace/replication/entry"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -14,7 +16,7 @@ func appendLogged(b []byte, reqs []*Request) []byte {
 		if !r.logged() {
 			continue
 		}
-		e := entry.Request{RESP3: r.Proto == wire.RESP3, Woken: r.Woken, Internal: r.Kind == Internal, DB: r.DB, Args: r.Args, Note: r.Note}
+		e := entry.Request{RESP3: r.Proto == wire.RESP3, Woken: r.Woken, Internal: r.Kind == Internal, Slots: r.Slots, DB: r.DB, Args: r.Args, Note: r.Note}
 		if r.Exec == nil {
 			b = e.AppendTo(b)
 			continue
@@ -44,6 +46,9 @@ func (r *Request) size() int64 {
 
 func (r *Request) measure() int64 {
 	n := int64(entry.SizeOf(r.Args, r.Note, r.Watch))
+	if r.Slots != 0 {
+		n += binary.MaxVarintLen64
+	}
 	for _, c := range r.Exec {
 		n += c.size()
 	}
@@ -57,7 +62,7 @@ func decodeRequest(reqs []*Request, from *entry.Batch) ([]*Request, error) {
 	if err := from.Next(&e); err != nil {
 		return reqs, err
 	}
-	r.Args, r.DB, r.Note, r.Woken, r.Proto = e.Args, e.DB, e.Note, e.Woken, wire.RESP2
+	r.Args, r.Slots, r.DB, r.Note, r.Woken, r.Proto = e.Args, e.Slots, e.DB, e.Note, e.Woken, wire.RESP2
 	if e.RESP3 {
 		r.Proto = wire.RESP3
 	}

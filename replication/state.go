@@ -23,12 +23,14 @@ type state struct {
 	upkept      Upkept
 	versioned   Versioned
 	prefetching Prefetching
+	sharing     Sharing
 
 	origins origins
 	level   level
 	index   uint64 // the index of the last entry that the state holds
 	time    int64  // the time of that entry, in Unix ms
 	reign   reign  // under which that entry was made
+	slots   uint64 // the version of the state machine's slots
 	// configured is the index of the last configuration of the group that was applied, 0 if that came with a snapshot.
 	configured uint64
 	// halted is the reason why no more entries are applied, nil as long as they are.
@@ -36,7 +38,8 @@ type state struct {
 
 	// shown is index, but is set only once the entry is applied to its end. It can be read without the lock.
 	shown  atomic.Uint64
-	clock  *Clock // the partition's clock, which goes on between entries
+	gives  atomic.Bool // see Sharing.Slots
+	clock  *Clock      // the partition's clock, which goes on between entries
 	logger *slog.Logger
 }
 
@@ -46,6 +49,7 @@ func (s *state) init(sm StateMachine, clock *Clock, knows uint32, logger *slog.L
 	s.upkept, _ = sm.(Upkept)
 	s.versioned, _ = sm.(Versioned)
 	s.prefetching, _ = sm.(Prefetching)
+	s.sharing, _ = sm.(Sharing)
 	s.startLevelLocked()
 }
 

@@ -36,6 +36,7 @@ func (s *state) restoreLocked(source io.ReadCloser) error {
 	if err := s.machine.Restore(sections); err != nil {
 		return fmt.Errorf("%w: %w", ErrSnapshot, err)
 	}
+	s.noteSlotsLocked()
 	return nil
 }
 

@@ -79,6 +79,18 @@ type Referring interface {
 	Secure(index uint64) error
 }
 
+// Sharing is a StateMachine that gives hash slots to other partitions, and takes theirs. Only internal requests and Restore change
+// its slots. Its methods are called like Read.
+type Sharing interface {
+	// Slots returns the version of its slots. gives says that another partition may still need the log, to get slots
+	// that this one has given: no snapshot must replace it.
+	Slots() (version uint64, gives bool)
+	// Await is called before an entry is applied, with the internal requests of a batch that has one with Awaits. It returns
+	// a channel if the entry has to wait until that is closed, and an error if it would wait for ever. The partition's time will not be
+	// before notBefore, in Unix ms.
+	Await(r *Request) (notBefore int64, wait <-chan struct{}, err error)
+}
+
 // Prefetching is a StateMachine that runs requests faster if it has seen them a moment before.
 type Prefetching interface {
 	// Prefetch gets the next requests, at most maxPrefetched. It is called like Read, and has no effect.

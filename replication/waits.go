@@ -26,8 +26,9 @@ type waits struct {
 	// looking is held while waiters look again, because a look writes to the waiter's request.
 	looking sync.Mutex
 
-	mu       sync.Mutex // covers all below, the fields of all waiters, and Request.waiter and gone
+	mu       sync.Mutex // covers all below, the fields of all waiters, and Request.waiter
 	registry *blocking.Registry
+	all      map[*waiter]struct{}
 	// proposed has, for each line, the waiters that were reserved without being sure to get anything, and whose outcome is
 	// not known yet. Until it is known, no waiter behind them may be reserved for a later request.
 	proposed map[lineKey][]*waiter
@@ -54,10 +55,12 @@ type waitsHost interface {
 	// lookLocked runs a request as a read. ReadExpired says that the request would change something, so it has to be
 	// logged. The caller holds the lock.
 	lookLocked(r *Request, out []byte) ([]byte, *blocking.Wait, ReadOutcome)
-	// lookLong returns the reply of a request for which lookLocked has returned ReadLong.
+	// lookLong returns the reply of a request for which lookLocked has returned ReadLong; nil if it is misrouted by now.
 	lookLong(r *Request) []byte
 	// logWoken takes the requests of reserved waiters to the log.
 	logWoken(reqs []*Request)
+	// returned is Options.Returned.
+	returned(r *Request)
 	// flush is called after replies were filled.
 	flush()
 }
@@ -80,6 +83,7 @@ type waiter struct {
 	// request is the one that the session submitted; nil once the waiter is gone.
 	request *Request
 	timer   *time.Timer // nil: the request waits for ever
+	until   time.Time   // when the timer fires
 	unsure  bool        // the waiter is in proposed
 	parked  bool        // the waiter stands in no line, because its request in another partition may be served
 	ended   ending      // why the wait has ended, if it ended while the waiter was reserved
@@ -87,7 +91,7 @@ type waiter struct {
 }
 
 func (w *waits) init(host waitsHost) {
-	w.host = host
+	w.host, w.all = host, make(map[*waiter]struct{})
 	w.registry, w.proposed, w.poke = blocking.NewRegistry(), make(map[lineKey][]*waiter), newSignal()
 }
 
@@ -113,7 +117,7 @@ func (w *waits) count() Blocked {
 // the state and its place in line.
 func (w *waits) add(r *Request, want *blocking.Wait) {
 	w.mu.Lock()
-	if r.gone {
+	if r.Abandoned() {
 		w.mu.Unlock()
 		// The client left while its request was on its way.
 		r.To.Fill(Dropped, nil)
@@ -133,11 +137,15 @@ func (w *waits) add(r *Request, want *blocking.Wait) {
 	wt.Args = nil
 	r.waiter = wt
 	w.registry.Add(&wt.Waiter)
+	w.all[wt] = struct{}{}
 	w.waiting.Add(1)
 	w.rearm()
 	if want.Timeout > 0 {
 		w.timed++
-		wt.timer = time.AfterFunc(want.Timeout, func() { w.endWait(wt, endTimeout, nil) })
+		if wt.until = time.Now().Add(want.Timeout); r.Until != nil {
+			wt.until = *r.Until
+		}
+		wt.timer = time.AfterFunc(time.Until(wt.until), func() { w.endWait(wt, endTimeout, nil) })
 	}
 }
 
@@ -248,6 +256,7 @@ func (w *waits) owe(keys []blocking.Key) {
 func (w *waits) remove(wt *waiter) *Request {
 	w.outcomeKnown(wt)
 	w.registry.Remove(&wt.Waiter)
+	delete(w.all, wt)
 	w.rearm()
 	w.waiting.Add(-1)
 	if wt.timer != nil {

@@ -51,7 +51,7 @@ func (w *waits) endWait(wt *waiter, why ending, done func(bool)) {
 // cancel implements Partition.Cancel.
 func (w *waits) cancel(r *Request) {
 	w.mu.Lock()
-	r.gone = true
+	r.Abandon()
 	wt := r.waiter
 	w.mu.Unlock()
 	if wt != nil {

@@ -122,7 +122,11 @@ func (w *waits) lookAgain(wt *waiter) sight {
 	case wait != nil:
 		return nothing
 	case outcome == ReadLong:
-		reply = w.host.lookLong(&wt.again)
+		long := w.host.lookLong(&wt.again)
+		if long == nil {
+			return nothing
+		}
+		reply = long
 	}
 	if no := wt.refused(); no != nil {
 		reply = append(reply[:0], no...)

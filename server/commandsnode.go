@@ -50,7 +50,7 @@ func (v node) Pause(until time.Time, writesOnly bool, done func()) {
 func (v node) Unpause() { v.n.front.Unpause() }
 
 func (v node) EndScripts() (ended, logged bool) {
-	for _, pt := range v.n.partitions.All {
+	for _, pt := range v.n.partitions.All() {
 		some, other := pt.Machine.EndScripts()
 		ended, logged = ended || some, logged || other
 	}

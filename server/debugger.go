@@ -29,7 +29,7 @@ func (v node) HoldUp(d time.Duration) {
 	t := time.AfterFunc(d, func() { close(over) })
 	defer t.Stop()
 	var wg sync.WaitGroup
-	for _, pt := range v.n.partitions.All {
+	for _, pt := range v.n.partitions.All() {
 		wg.Go(func() {
 			pt.HoldUp(func() {
 				select {
@@ -49,7 +49,7 @@ func (v node) Reload(save bool) error {
 			return err
 		}
 	}
-	for _, pt := range v.n.partitions.All {
+	for _, pt := range v.n.partitions.All() {
 		if err := pt.Rebuild(); err != nil {
 			return err
 		}
@@ -64,7 +64,7 @@ func (v node) PackAll() error {
 }
 
 func (v node) SetActiveExpire(on bool) {
-	for _, pt := range v.n.partitions.All {
+	for _, pt := range v.n.partitions.All() {
 		pt.Machine.SetActiveExpire(on)
 		pt.LookAtUpkeep()
 	}

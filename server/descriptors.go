@@ -27,7 +27,7 @@ func mostClients(descriptors uint64, partitions int, clustered bool) int {
 
 // mostClients returns how many clients the node can serve within the system's limit on open files.
 func (n *Node) mostClients() int {
-	return mostClients(maxDescriptors(), len(n.partitions.All), n.membership != nil)
+	return mostClients(maxDescriptors(), len(n.partitions.All()), n.membership != nil)
 }
 
 // lowerMaxClients lowers maxclients to what the system allows.

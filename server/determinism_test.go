@@ -82,8 +82,8 @@ func changeAtRandom(t *testing.T, c *client, rng *rand.Rand, n int) {
 
 // holds reports whether the state has a key of database 0, expired or not.
 func (p *process) holds(key string) (yes bool) {
-	p.partitions.All[0].Inspect(func(replication.StateMachine, int64) {
-		k, _ := p.partitions.All[0].Machine.State().DB(0).Get([]byte(key), 0)
+	p.partitions.All()[0].Inspect(func(replication.StateMachine, int64) {
+		k, _ := p.partitions.All()[0].Machine.State().DB(0).Get([]byte(key), 0)
 		yes = k != nil
 	})
 	return yes

@@ -100,7 +100,7 @@ func TestStartTellsHowMuchItHasRead(t *testing.T) {
 		}
 	}
 	says(0, 0)
-	for i, pt := range n.partitions.All {
+	for i, pt := range n.partitions.All() {
 		if err := pt.Start(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/disk"
@@ -56,11 +57,15 @@ func (h *health) writesAfter(silent time.Duration) overview.Writes {
 	if until, paused := h.front.Paused(); paused {
 		f.Paused = until.Format(time.TimeOnly)
 	}
-	for i, pt := range h.partitions.All {
-		o := pt.Obstacles()
-		if o.NoLeader || h.membership != nil && h.membership.Topology().Partitions[i].Leader == 0 { // the last known leader can't be reached
-			f.NoLeader = append(f.NoLeader, i)
+	if h.membership != nil {
+		for _, p := range h.membership.Topology().Partitions {
+			if pt := h.partitions.Get(replication.PartitionID(p.Number)); (p.Leader == 0 || pt != nil && pt.Obstacles().NoLeader) && (p.Slots != nil || p.Number == 0) {
+				f.NoLeader = append(f.NoLeader, p.Number)
+			}
 		}
+	}
+	for _, pt := range h.partitions.All() {
+		o := pt.Obstacles()
 		f.CatchesUp = f.CatchesUp || o.CatchesUp
 		f.FewDisks = f.FewDisks || o.NoRoom
 		f.Oldest = max(f.Oldest, o.Oldest)

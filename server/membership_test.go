@@ -56,7 +56,7 @@ func (p *process) votersEverywhere(count int) bool {
 			return false
 		}
 	}
-	for _, pt := range p.partitions.All {
+	for _, pt := range p.partitions.All() {
 		if members, err := pt.Members(); err != nil || len(members) != count {
 			return false
 		}

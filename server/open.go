@@ -123,7 +123,7 @@ func (n *Node) openPartitions() (err error) {
 	}
 	found, folder := n.disk.Log.Stats(), n.disk.Folder
 	n.logger.Info("data folder opened", "version", Version, "path", folder.Dir(), "node", folder.Node().ID, "start", n.start.origin.Boot,
-		"partitions", len(n.partitions.All), "log-entries", found.LogEntries, "log-bytes", found.LogBytes)
+		"partitions", len(n.partitions.All()), "log-entries", found.LogEntries, "log-bytes", found.LogBytes)
 	return nil
 }
 

@@ -58,7 +58,7 @@ func (n *Node) makeOverview() *overview.Report {
 	if n.membership == nil {
 		self := n.ownOverview()
 		r.Nodes = []overview.Node{self}
-		for i := range n.partitions.All {
+		for i := range n.partitions.All() {
 			r.Leaders = append(r.Leaders, overview.Leader{Partition: i, Node: self.ID, Behind: map[string]uint64{}})
 		}
 	} else {

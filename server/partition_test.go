@@ -49,7 +49,7 @@ func TestFolderKeepsItsPartitions(t *testing.T) {
 	disk := newDisk()
 	for _, asked := range []int{4, 1, 2, 8} {
 		p := start(t, disk, inPartitions(asked))
-		if n := len(p.partitions.All); n != 4 {
+		if n := len(p.partitions.All()); n != 4 {
 			t.Fatalf("%d partitions with --partitions %d, want 4", n, asked)
 		}
 		if n := p.live.Config().Partitions; n != 4 {

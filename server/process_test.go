@@ -179,7 +179,7 @@ func (p *process) wait(t testing.TB) error {
 
 // hash returns the hash of the replicated state, and the index of the last log entry in it.
 func (p *process) hash() (hash, index uint64) {
-	p.partitions.All[0].Inspect(func(replication.StateMachine, int64) { hash = p.partitions.All[0].Machine.State().Hash() })
+	p.partitions.All()[0].Inspect(func(replication.StateMachine, int64) { hash = p.partitions.All()[0].Machine.State().Hash() })
 	return hash, p.applied()
 }
 

@@ -19,7 +19,7 @@ func TestRebuildBesideChanges(t *testing.T) {
 	done := make(chan error, 1)
 	go func() {
 		for range rebuilds {
-			if err := p.partitions.All[0].Rebuild(); err != nil {
+			if err := p.partitions.All()[0].Rebuild(); err != nil {
 				done <- err
 				return
 			}

@@ -40,7 +40,7 @@ func recovered(t *testing.T, fs vfs.FS, from ...string) *Recovery {
 
 // hashes returns the hashes of the states of all partitions.
 func (p *process) hashes() (all []uint64) {
-	for _, pt := range p.partitions.All {
+	for _, pt := range p.partitions.All() {
 		pt.Inspect(func(replication.StateMachine, int64) { all = append(all, pt.Machine.State().Hash()) })
 	}
 	return all

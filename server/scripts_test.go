@@ -52,7 +52,7 @@ func TestLongScriptsMakeASnapshotDue(t *testing.T) {
 	disk := newDisk()
 	p := start(t, disk)
 	dial(t, p).must(t, "EVAL redis.call('incr',KEYS[1]) 1 n")
-	pt := p.partitions.All[0]
+	pt := p.partitions.All()[0]
 	if pt.Scripted() == 0 || p.partitions.Saver.Due(pt) {
 		t.Fatalf("after %d ns of scripts a snapshot is due: %v", pt.Scripted(), p.partitions.Saver.Due(pt))
 	}
@@ -60,7 +60,7 @@ func TestLongScriptsMakeASnapshotDue(t *testing.T) {
 		t.Fatal(err)
 	}
 	p = start(t, disk)
-	if pt = p.partitions.All[0]; pt.Scripted() == 0 {
+	if pt = p.partitions.All()[0]; pt.Scripted() == 0 {
 		t.Error("the scripts that the start ran do not count")
 	}
 	pt.NoteScripts(5 * time.Second)

@@ -32,7 +32,7 @@ func withSnapshots(t *testing.T, rng *rand.Rand) (*vfs.Mem, uint64) {
 		w.work(c, rng, 10, func(int) {
 			w.steps, w.acked = w.steps[:0], 0
 			c.must(t, "XADD big * f "+strings.Repeat("y", 9<<10))
-			if p.partitions.Saver.Due(p.partitions.All[0]) {
+			if p.partitions.Saver.Due(p.partitions.All()[0]) {
 				if err := p.Snapshot(); err != nil {
 					t.Fatalf("snapshot %d: %v", i, err)
 				}
@@ -136,7 +136,7 @@ func TestSnapshotIsRestoredAhead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	pt := n.partitions.All[0]
+	pt := n.partitions.All()[0]
 	made := pt.Ahead.State
 	if made == nil {
 		t.Fatal("nothing was made")

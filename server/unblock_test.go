@@ -43,7 +43,7 @@ func TestUnblockWhileOnlyOnePartitionWaits(t *testing.T) {
 	}{{false, "*-1\r\n"}, {true, "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n"}} {
 		var all []routing.Partition
 		var others []*slow
-		for i, pt := range p.partitions.All {
+		for i, pt := range p.partitions.All() {
 			if i == 1 {
 				all = append(all, pt)
 				continue

@@ -167,3 +167,14 @@ func (c *Cluster) Snapshot(partition int, done func(error)) {
 	}
 	done(nil)
 }
+
+var errFixed = errors.New("ERR the partitions of this cluster don't change")
+
+// Split implements commands.Cluster.
+func (c *Cluster) Split(_, _ int, done func(error)) { done(errFixed) }
+
+// Merge implements commands.Cluster.
+func (c *Cluster) Merge(_ int, done func(error)) { done(errFixed) }
+
+// Cancel implements commands.Cluster.
+func (c *Cluster) Cancel(done func(error)) { done(errFixed) }

@@ -120,7 +120,7 @@ func nodeLine(t *commands.Topology, n *commands.ClusterNode) string {
 	line := fmt.Sprintf("%s %s@%d %s %s 0 %d %d %s", n.ID.RedisID(), n.Client, n.Bus.Port, flags, of, heard, epochOf(t, n.ID), link)
 	var slots []commands.SlotRange
 	for _, i := range leads {
-		slots = append(slots, t.Partitions[i].Slots...)
+		slots = append(slots, t.Partition(i).Slots...)
 	}
 	for _, r := range joined(slots) {
 		line += " " + r.String()
@@ -135,7 +135,7 @@ func epochOf(t *commands.Topology, id commands.NodeID) (term uint64) {
 		id = master.ID
 	}
 	for _, i := range t.Leads(id) {
-		term = max(term, t.Partitions[i].Term)
+		term = max(term, t.Partition(i).Term)
 	}
 	return term
 }

@@ -2,6 +2,7 @@ package control
 
 import (
 	"errors"
+	"math"
 	"strconv"
 
 	"github.com/millrace-io/millrace/commands"
@@ -16,8 +17,8 @@ var millrace = Command{
 	Since:   "0.1.0", Group: "cluster", Complexity: "Depends on subcommand.",
 	Arity: -2, Categories: CatSlow,
 	Sub: []*Command{
-		&millraceAdd, &millraceBackup, &millraceClients, &millraceCount, millraceHelp, &millraceHistory, &millraceKeep, &millraceLevel, &millraceMark,
-		&millraceMove, &millraceMoveReport, &millraceMoves, &millraceNodes, &millraceOverview, &millraceRemove, &millraceRestart, &millraceSettings, &millraceSnapshot, &millraceStream,
+		&millraceAdd, &millraceBackup, &millraceCancel, &millraceClients, &millraceCount, millraceHelp, &millraceHistory, &millraceKeep, &millraceLevel, &millraceMark,
+		&millraceMerge, &millraceMove, &millraceMoveReport, &millraceMoves, &millraceNodes, &millraceOverview, &millraceRemove, &millraceRestart, &millraceSettings, &millraceSnapshot, &millraceSplit, &millraceStream,
 		&millraceStreamHistory, &millraceStreams, &millraceTransfer, &millraceUpgrade,
 	},
 }
@@ -25,12 +26,14 @@ var millrace = Command{
 var millraceHelp = commands.HelpCommand("millrace", "cluster", "0.1.0", 0,
 	"ADD <host:port>", "    Add the empty node that listens for other nodes at this address.",
 	"BACKUP [<id> | NOW]", "    Begin a backup of this moment, or return its next part. NOW: write one to backup-to.",
+	"CANCEL", "    End a split or a merge with the slots that it has moved so far.",
 	"CLIENTS", "    Return the clients of all nodes, as JSON.",
 	"COUNT <key> <start> <end>", "    Return how many entries a stream has between two IDs.",
 	"HISTORY <start> <end> <steps>", "    Return how the figures of the nodes went, and what happened, as JSON.",
 	"KEEP <node-id>", "    Cancel the removal of a node that has not left yet.",
 	"LEVEL", "    Return the level of the cluster's logs, and the highest one that all nodes know.",
 	"MARK <text>", "    Note in the history that something has happened, such as a deployment.",
+	"MERGE <partition>", "    Give all slots of a partition to its neighbour.",
 	"MOVE <SWITCH | STOP | FORGET> <id>", "    Have the move from a Redis switch to Millrace or stop, or forget one that is over.",
 	"MOVEREPORT <report>", "    Tell how far the move from a Redis is. millrace import sends it.",
 	"MOVES", "    Return the moves from a Redis that the nodes know of, as JSON.",
@@ -40,6 +43,7 @@ var millraceHelp = commands.HelpCommand("millrace", "cluster", "0.1.0", 0,
 	"RESTART [<node-id>]", "    Restart this node or another one, unless clients could not write meanwhile.",
 	"SETTINGS [RESET <setting>]", "    Return the settings and where their values come from, as JSON. RESET: undo CONFIG SET for one.",
 	"SNAPSHOT [<partition>]", "    Take a snapshot of one partition, or of all, on this node.",
+	"SPLIT <partition> [<slot>]", "    Give the slots of a partition from one on to a new partition.",
 	"STREAM <key>", "    Return the figures of a stream, its groups and their consumers, as JSON.",
 	"STREAMHISTORY <start> <end> <steps> <key> [<key> ...]", "    Return how the figures of streams went, as JSON.",
 	"STREAMS [MATCH <pattern>] [BY <order>] [SKIP <n>] [COUNT <n>]", "    Return streams with their groups, as JSON.",
@@ -77,8 +81,12 @@ func memberOf(t *commands.Topology, arg []byte) (*commands.ClusterNode, error) {
 // partitionOf reads the number of an existing partition.
 func partitionOf(t *commands.Topology, arg []byte) (int, error) {
 	n, ok := commands.ParseInt(arg)
-	if !ok || n < 0 || n >= int64(len(t.Partitions)) {
-		return 0, errors.New("ERR no partition '" + commands.Quoted(arg) + "': there are " + strconv.Itoa(len(t.Partitions)) + ", the first is 0")
+	if ok && n >= 0 && n <= math.MaxInt32 && t.Partition(int(n)) != nil {
+		return int(n), nil
 	}
-	return int(n), nil
+	there := "there are " + strconv.Itoa(len(t.Partitions)) + ", the first is 0"
+	if last := len(t.Partitions) - 1; last > 0 && t.Partitions[last].Number != last {
+		there = "millrace cluster status lists them"
+	}
+	return 0, errors.New("ERR no partition '" + commands.Quoted(arg) + "': " + there)
 }

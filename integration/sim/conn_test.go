@@ -35,19 +35,26 @@ func (w *world) connect(i int) (*conn, error) {
 }
 
 // Do implements workload.Conn.
-func (c *conn) Do(commands ...[]string) (replies []any, err error) {
+func (c *conn) Do(commands ...[]string) (replies []any, err error) { return c.Stream(0, commands...) }
+
+// Stream is Do, but sends the commands at intervals.
+func (c *conn) Stream(every time.Duration, commands ...[]string) (replies []any, err error) {
 	if err := c.SetDeadline(time.Now().Add(opTimeout)); err != nil {
 		return nil, err
 	}
 	var b []byte
-	for _, args := range commands {
+	for i, args := range commands {
 		b = fmt.Appendf(b, "*%d\r\n", len(args))
 		for _, a := range args {
 			b = fmt.Appendf(b, "$%d\r\n%s\r\n", len(a), a)
 		}
-	}
-	if _, err := c.Write(b); err != nil {
-		return nil, err
+		if every > 0 || i == len(commands)-1 {
+			if _, err := c.Write(b); err != nil {
+				return nil, err
+			}
+			b = b[:0]
+			time.Sleep(every)
+		}
 	}
 	for range commands {
 		r, err := c.read()

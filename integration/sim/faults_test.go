@@ -85,21 +85,22 @@ func (w *world) hold() { w.wait(50*time.Millisecond, longest) }
 // leader returns the number of the node that leads a random partition, as any node sees it. If none
 // leads, it returns a random node.
 func (w *world) leader() int {
-	partition := int64(w.rng.IntN(w.parts))
+	dice := w.rng.IntN(1 << 10)
 	for _, i := range w.rng.Perm(nodes) {
 		reply, err := w.ask(i, "MILLRACE", "NODES")
 		if err != nil {
 			continue
 		}
+		var leaders []int // once for each partition
 		for _, n := range reply.([]any) {
 			n := workload.Pairs(n)
-			if leads, _ := n["leads"].([]any); slices.Contains(leads, any(partition)) {
-				for j, m := range w.members {
-					if n["cluster-addr"] == m.bus {
-						return j
-					}
-				}
+			leads, _ := n["leads"].([]any)
+			if j := slices.IndexFunc(w.members, func(m *member) bool { return n["cluster-addr"] == m.bus }); j >= 0 {
+				leaders = append(leaders, slices.Repeat([]int{j}, len(leads))...)
 			}
+		}
+		if len(leaders) > 0 {
+			return leaders[dice%len(leaders)]
 		}
 	}
 	return w.rng.IntN(nodes)

@@ -29,7 +29,9 @@ type Head struct {
 	Databases  int       `json:"databases"`
 	Applied    uint64    `json:"applied"` // number of applied log entries of all partitions
 	Moment     time.Time `json:"moment"`
-	Packs      bool      `json:"-"` // there are records of KindPack: the file is of format 2
+	// Arranged is how many of the partitions have slots, if these are not as they were dealt; else 0.
+	Arranged int  `json:"arranged,omitempty"`
+	Packs    bool `json:"-"` // there are records of KindPack: the file is of format 2
 }
 
 // Writer writes a backup. After an error every call returns that error.

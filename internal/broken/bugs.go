@@ -9,6 +9,12 @@ const (
 	WaiterServedTwice  = "waiter-served-twice"
 	ReplayNotSilent    = "replay-not-silent"
 
+	// commands
+	ParcelTakenTwice = "parcel-taken-twice"
+
+	// server/routing
+	HeldRequestsOvertake = "held-requests-overtake"
+
 	// storage/log
 	SkipLogSync    = "skip-log-sync"
 	SkipFolderSync = "skip-folder-sync"

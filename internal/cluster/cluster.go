@@ -24,7 +24,7 @@ type Options struct {
 	Node, Boot uint64 // Boot is higher at each start
 	// Cluster is the id of the cluster that the folder belongs to.
 	Cluster string
-	// Partitions is the number of partitions. All of them are added before Run.
+	// Partitions is the number of partitions that the folder was made with.
 	Partitions uint32
 	// Databases is how many databases the node was started with; see Cluster.Databases.
 	Databases int
@@ -79,6 +79,11 @@ type Options struct {
 	Move func(question []byte) ([]byte, error)
 	// Shelf returns what this node answers to AskShelf.
 	Shelf func(ctx context.Context, from uint64, question []byte) ([]byte, error)
+	// Arrange returns what this node answers to AskArrange, and Figures what it tells others of a replica. Changed is called after each
+	// change of the meta group's state, and must not block. Each may be nil.
+	Arrange func(ctx context.Context, question []byte) ([]byte, error)
+	Figures func(partition uint32) *Figures
+	Changed func()
 	// Restart has this node start again, as another one asks by RestartNode.
 	Restart func() error
 	// Unblock ends the wait of a client of this node; done is called once.
@@ -101,9 +106,13 @@ type Cluster struct {
 	mesh   *mesh.Mesh
 	meta   *replication.Partition
 	peers  *Peers // peers.json as it was at the start; nil: the node was in no cluster
-	groups []*group
 	starts *starts
 	greet  chan uint64 // nodes that compareStarts still has to ask
+
+	// grouping covers running, the changes of all, and the calls of Group.Linked.
+	grouping sync.Mutex
+	all      atomic.Pointer[[]*group] // see groups
+	running  context.Context          // of the reconcilers; nil: they don't run
 
 	state      atomic.Pointer[meta.State] // of the meta group, as applied here
 	keeperWake chan struct{}              // holds a token when the keeper has work; never closed
@@ -184,18 +193,17 @@ func (c *Cluster) Run(ctx context.Context) error {
 	failed := make(chan error, 2)
 	run, stop := context.WithCancel(ctx)
 	defer stop()
+	c.beginReconciling(run)
 	wg.Go(func() { failed <- c.meta.Run(run) })
 	wg.Go(func() { failed <- c.mesh.Run(run) })
 	wg.Go(func() { c.keep(run) })
 	wg.Go(func() { c.seek(run) })
 	wg.Go(func() { c.compareStarts(run) })
 	wg.Go(func() { c.watchMajority(run) })
-	for _, g := range c.groups {
-		wg.Go(func() { c.reconcile(run, g) })
-	}
 	err := <-failed // nil when ctx has ended
 	stop()
 	wg.Wait()
+	c.endReconciling()
 	return errors.Join(err, <-failed, c.meta.Stop())
 }
 
@@ -266,13 +274,15 @@ func (c *Cluster) Snapshot() (bool, error) { return c.meta.Snapshot() }
 // publish takes the meta group's state from its apply goroutine.
 func (c *Cluster) publish(s *meta.State) {
 	c.state.Store(s)
-	c.wake()
+	if c.wake(); c.o.Changed != nil {
+		c.o.Changed()
+	}
 }
 
 // wake wakes the goroutines that act on changes of the cluster.
 func (c *Cluster) wake() {
 	signal(c.keeperWake)
-	for _, g := range c.groups {
+	for _, g := range c.groups() {
 		signal(g.wake)
 	}
 }

@@ -40,7 +40,7 @@ func TestEverywhere(t *testing.T) {
 		if got := c.everywhere(2, true); got != row.arrived {
 			t.Errorf("%s: arrived: %v", row.name, got)
 		}
-		c.groups = c.groups[1:]
+		c.all.Store(new(c.groups()[1:]))
 		if got := c.everywhere(2, false); got != row.gone {
 			t.Errorf("%s: gone: %v", row.name, got)
 		}

@@ -1,7 +1,11 @@
 package cluster
 
 import (
+	"cmp"
+	"context"
 	"encoding/binary"
+	"math"
+	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/replication"
@@ -29,12 +33,14 @@ type Group interface {
 	Linked(peer uint64, up bool)
 }
 
-// group is a Group and the state of its reconciler. All fields but wake belong to the goroutine
+// group is a Group and the state of its reconciler. All fields but wake and stop belong to the goroutine
 // of the reconciler.
 type group struct {
 	Group
 	number uint32
 	wake   chan struct{} // holds a token when there may be a step to take; never closed
+
+	stop func() // ends the reconciler, and waits for that; nil: there is none yet. Covered by Cluster.grouping
 
 	term      uint64              // in which this node leads; 0: it does not lead
 	ledSince  time.Time           // when that term began
@@ -51,28 +57,101 @@ func (g *group) id() replication.PartitionID {
 	return replication.PartitionID(g.number - 1)
 }
 
-// Add adds a group, before Run. Partition p is group p+1.
-func (c *Cluster) Add(number uint32, g Group) {
-	c.groups = append(c.groups, &group{Group: g, number: number, wake: make(chan struct{}, 1), catchUps: make(map[uint64]*catchUp)})
+// Add adds a group that is open. Partition p is group p+1.
+func (c *Cluster) Add(number uint32, open Group) {
+	g := &group{Group: open, number: number, wake: make(chan struct{}, 1), catchUps: make(map[uint64]*catchUp)}
+	c.grouping.Lock()
+	defer c.grouping.Unlock()
+	all := append(slices.Clone(c.groups()), g)
+	slices.SortFunc(all, func(a, b *group) int { return cmp.Compare(a.number, b.number) })
+	c.all.Store(&all)
+	if c.running == nil {
+		return
+	}
+	for _, node := range c.Reachable() {
+		g.Linked(node, c.look(node).up)
+	}
+	c.reconcileLocked(g)
 }
 
-// AddPartition adds a partition, before Run.
+// reconcileLocked starts the reconciler of a group.
+func (c *Cluster) reconcileLocked(g *group) {
+	ctx, cancel := context.WithCancel(c.running)
+	done := make(chan struct{})
+	g.stop = func() {
+		cancel()
+		<-done
+	}
+	go func() {
+		defer close(done)
+		c.reconcile(ctx, g)
+	}()
+}
+
+// endReconciling waits for the reconcilers of all groups, whose context has ended.
+func (c *Cluster) endReconciling() {
+	c.grouping.Lock()
+	c.running = nil
+	all := c.groups()
+	c.grouping.Unlock()
+	for _, g := range all {
+		if g.stop != nil {
+			g.stop()
+		}
+	}
+}
+
+// beginReconciling starts the reconcilers of all groups, and of those that are added later.
+func (c *Cluster) beginReconciling(ctx context.Context) {
+	c.grouping.Lock()
+	defer c.grouping.Unlock()
+	c.running = ctx
+	for _, g := range c.groups() {
+		c.reconcileLocked(g)
+	}
+}
+
+// DropPartition takes a partition out that is about to stop.
+func (c *Cluster) DropPartition(id replication.PartitionID) {
+	c.grouping.Lock()
+	g := c.group(uint32(id) + 1)
+	all := slices.DeleteFunc(slices.Clone(c.groups()), func(other *group) bool { return other == g })
+	c.all.Store(&all)
+	c.grouping.Unlock()
+	if g != nil && g.stop != nil {
+		g.stop()
+	}
+}
+
+// groups returns the groups of this node by their numbers. The caller must not change the slice.
+func (c *Cluster) groups() []*group {
+	if all := c.all.Load(); all != nil {
+		return *all
+	}
+	return nil
+}
+
+// AddPartition adds a partition that is open.
 func (c *Cluster) AddPartition(id replication.PartitionID, p *replication.Partition) {
 	c.Add(uint32(id)+1, p)
 }
 
+// group returns nil for a group of which this node has no replica.
 func (c *Cluster) group(number uint32) *group {
-	for _, g := range c.groups {
-		if g.number == number {
-			return g
-		}
+	all := c.groups()
+	if at, found := slices.BinarySearchFunc(all, number, func(g *group, n uint32) int { return cmp.Compare(g.number, n) }); found {
+		return all[at]
 	}
 	return nil
 }
 
 // Membership returns what Open of a group needs to know about the cluster.
 func (c *Cluster) Membership(number uint32) replication.Membership {
-	return replication.Membership{Transport: c.mesh.Transport(number), Joins: c.peers != nil}
+	m := replication.Membership{Transport: c.mesh.Transport(number), Joins: c.peers != nil || c.ready.Load()}
+	if p, there := c.State().Partition(number - 1); there && c.ready.Load() {
+		m.Founders = p.Founders
+	}
+	return m
 }
 
 // Sender returns the function by which a group of this node sends messages to the same group on
@@ -88,7 +167,7 @@ func (c *Cluster) Sender(number uint32) func(to uint64, body ...[]byte) bool {
 func (c *Cluster) receive(from mesh.Identity, body []byte) {
 	c.received.Add(1)
 	number, n := binary.Uvarint(body)
-	if n <= 0 || number > uint64(len(c.groups)) {
+	if n <= 0 || number > math.MaxUint32 {
 		return
 	}
 	if g := c.group(uint32(number)); g != nil {

@@ -13,7 +13,7 @@ func (c *Cluster) HandOver(ctx context.Context) {
 	c.stopping.Store(true)
 	c.broadcast(kindStopping)
 	var wg sync.WaitGroup
-	for _, g := range c.groups {
+	for _, g := range c.groups() {
 		wg.Go(func() { c.handOver(ctx, g) })
 	}
 	wg.Wait()

@@ -158,7 +158,7 @@ func (c *Cluster) self() nodeJSON {
 func (c *Cluster) begin(ctx context.Context) error {
 	ticker := time.NewTicker(busyPace)
 	defer ticker.Stop()
-	for _, g := range c.groups {
+	for _, g := range c.groups() {
 		for {
 			if node, _, known := g.Leader(); known && node == c.o.Node {
 				break
@@ -177,7 +177,7 @@ func (c *Cluster) begin(ctx context.Context) error {
 		return err
 	}
 	err = c.raise(ctx, level)
-	for _, g := range c.groups {
+	for _, g := range c.groups() {
 		err = errors.Join(err, g.Raise(level))
 	}
 	return err
@@ -191,7 +191,7 @@ func (c *Cluster) firstLevel() uint32 {
 		return c.o.Program.Knows
 	}
 	level := uint32(replication.FirstLevel)
-	for _, g := range c.groups {
+	for _, g := range c.groups() {
 		level = max(level, g.Level())
 	}
 	return level

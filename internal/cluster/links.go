@@ -35,6 +35,7 @@ const (
 	callRestart                          // start again
 	callMove                             // how far is the move from a Redis? Or an order for it
 	callShelf                            // about old entries of streams
+	callArrange                          // about partitions that split, merge and move
 )
 
 // link is what this node knows about another from their own connections.
@@ -88,6 +89,12 @@ func (c *Cluster) handle() {
 			return nil, errors.New("old entries go to nodes of this cluster only")
 		}
 		return c.o.Shelf(ctx, from.Node, question)
+	})
+	c.mesh.HandleCall(callArrange, func(ctx context.Context, from mesh.Identity, question []byte) ([]byte, error) {
+		if from.Cluster != c.o.Cluster || c.o.Arrange == nil {
+			return nil, errors.New("the node is of another cluster")
+		}
+		return c.o.Arrange(ctx, question)
 	})
 	c.mesh.HandleCall(callHello, c.answerHello)
 	c.mesh.HandleCall(callJoin, c.answerJoin)
@@ -145,9 +152,11 @@ func (c *Cluster) linked(peer uint64, up bool) {
 	if up && c.drained.Load() {
 		c.mesh.Send(peer, kindDrained)
 	}
-	for _, g := range c.groups {
+	c.grouping.Lock()
+	for _, g := range c.groups() {
 		g.Linked(peer, up)
 	}
+	c.grouping.Unlock()
 	if up {
 		c.greetLater(peer)
 	}

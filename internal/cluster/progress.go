@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/state/shares"
+	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh"
 )
 
@@ -21,18 +23,38 @@ type Progress struct {
 	// Level is that of the replica's state.
 	Level uint32 `json:"level,omitempty"`
 
+	// Members are those of the last committed configuration. Only a leader sends them.
+	Members []replication.Member `json:"members,omitempty"`
+	Figures *Figures             `json:"figures,omitempty"` // of a partition
+
 	// Program is what the node runs. RisesIn is how long until the cluster's level rises; only the
 	// leader of the meta group sends it. Both are only in the Progress of the meta group.
 	Program *Program      `json:"program,omitempty"`
 	RisesIn time.Duration `json:"rises_in,omitempty"`
 }
 
+// Figures are what a node tells of its replica of a partition.
+type Figures struct {
+	Share  shares.Share `json:"share"`
+	Memory int64        `json:"memory"` // of its state, in bytes
+	Packs  int64        `json:"packs"`  // bytes of its old entries
+	// Waits says what keeps its leader from handing slots over.
+	Waits string `json:"waits,omitempty"`
+}
+
 func (c *Cluster) ownProgress() []Progress {
-	list := make([]Progress, len(c.groups))
-	for i, g := range c.groups {
+	all := c.groups()
+	list := make([]Progress, len(all))
+	for i, g := range all {
 		p := Progress{Group: g.number, Last: g.LastIndex(), Applied: g.Applied(), Level: g.Level()}
 		if node, term, known := g.Leader(); known {
 			p.Leader, p.Term = node, term
+		}
+		if p.Leader == c.o.Node {
+			p.Members = g.CommittedMembers()
+		}
+		if g.number != metaGroup && c.o.Figures != nil {
+			p.Figures = c.o.Figures(g.number - 1)
 		}
 		if g.number == metaGroup {
 			program := c.ownProgram()

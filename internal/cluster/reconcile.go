@@ -203,7 +203,7 @@ func (c *Cluster) settle(ctx context.Context, g *group, s *situation, state *met
 // group. It uses committed configurations, which no failure takes back: so an operator may then
 // remove other nodes, or delete the node's folder. This node's replicas may learn of it late.
 func (c *Cluster) everywhere(node uint64, voter bool) bool {
-	for _, g := range c.groups {
+	for _, g := range c.groups() {
 		list := g.CommittedMembers()
 		at := slices.IndexFunc(list, func(m replication.Member) bool { return m.Node == node })
 		if len(list) == 0 || voter != (at >= 0) || voter && !list[at].Voter {

@@ -149,12 +149,9 @@ func SaveSettings(fsys vfs.FS, dir string, settings map[string]string) error {
 	return saveWhole(fsys, dir, SettingsFile, j)
 }
 
-// RecoverSettings returns the settings that hold for all nodes from the log and the snapshots of a meta group, which it
-// only reads.
-func RecoverSettings(ctx context.Context, from replication.Stores, knows uint32, logger *slog.Logger) (map[string]string, error) {
+// RecoverState returns the state to which the log and the snapshots of a meta group lead. It only reads them.
+func RecoverState(ctx context.Context, from replication.Stores, knows uint32, logger *slog.Logger) (*meta.State, error) {
 	m := newMachine(func(*meta.State) {})
-	if _, err := replication.Recover(ctx, m, replication.Options{ID: replication.Meta, Knows: knows, Logger: logger}, from); err != nil {
-		return nil, err
-	}
-	return Settings(m.state), nil
+	_, err := replication.Recover(ctx, m, replication.Options{ID: replication.Meta, Knows: knows, Logger: logger}, from)
+	return m.state, err
 }

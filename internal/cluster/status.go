@@ -41,7 +41,9 @@ type ReplicaStatus struct {
 	Leads         bool
 	Applied       uint64
 	// Behind is how many entries of the leader's log the replica has not applied yet.
-	Behind uint64
+	Behind  uint64
+	Has     bool // the node has told of its replica
+	Figures *Figures
 }
 
 // GroupStatus is a group.
@@ -50,6 +52,9 @@ type GroupStatus struct {
 	Leader uint64 // 0: not known
 	Term   uint64
 	Last   uint64 // the last index of the leader's log; if that is not known, the highest of any node
+	// Members are the committed ones, as its leader has told them; nil: it has not.
+	Members []replication.Member
+	Figures Figures // of its leader, else of the replica that is furthest
 }
 
 // Status asks all nodes at the same time for their progress.
@@ -71,15 +76,19 @@ func (c *Cluster) Status(ctx context.Context) Status {
 	}
 	wg.Wait()
 	out := Status{Cluster: s.Cluster(), Version: s.Version()}
-	for _, g := range c.groups {
-		out.Groups = append(out.Groups, groupStatus(g, nodes, answers))
+	numbers := []uint32{metaGroup}
+	for _, p := range s.Layout() {
+		numbers = append(numbers, p.Number+1)
+	}
+	for _, number := range numbers {
+		out.Groups = append(out.Groups, groupStatus(number, c.group(number), nodes, answers))
 	}
 	for i, n := range nodes {
 		l := c.look(n.ID)
 		st := NodeStatus{Node: n, Self: n.ID == c.o.Node, Linked: l.up, Since: l.since, Answered: answers[i] != nil,
-			Program: c.program(s, n.ID), Level: lowestLevel(answers[i])}
-		for at, g := range c.groups {
-			st.Replicas = append(st.Replicas, replicaStatus(g, n.ID, answers[i], &out.Groups[at]))
+			Program: c.program(s, n.ID), Level: lowestLevel(answers[i], s.Arranged())}
+		for at, number := range numbers {
+			st.Replicas = append(st.Replicas, replicaStatus(c.group(number), n.ID, answers[i], &out.Groups[at]))
 		}
 		out.Nodes = append(out.Nodes, st)
 	}
@@ -87,10 +96,10 @@ func (c *Cluster) Status(ctx context.Context) Status {
 }
 
 // lowestLevel returns the lowest level of a node's replicas. Version 0.1.0 gives none: it has the
-// first level.
-func lowestLevel(list []Progress) (lowest uint32) {
+// first level. Once partitions are arranged, a new replica that has applied nothing yet does not count.
+func lowestLevel(list []Progress, arranged bool) (lowest uint32) {
 	for _, p := range list {
-		if level := max(p.Level, replication.FirstLevel); lowest == 0 || level < lowest {
+		if level := max(p.Level, replication.FirstLevel); lowest == 0 || level < lowest && !arranged {
 			lowest = level
 		}
 	}
@@ -105,13 +114,19 @@ func of(list []Progress, group uint32) (Progress, bool) {
 	return list[at], true
 }
 
-func groupStatus(g *group, nodes []meta.Node, answers [][]Progress) GroupStatus {
-	st := GroupStatus{Number: g.number}
-	if node, term, known := g.Leader(); known {
-		st.Leader, st.Term = node, term
+// groupStatus returns what the nodes have told of a group. g is the replica on this node, or nil.
+func groupStatus(number uint32, g *group, nodes []meta.Node, answers [][]Progress) GroupStatus {
+	st := GroupStatus{Number: number}
+	if g != nil {
+		if node, term, known := g.Leader(); known {
+			st.Leader, st.Term = node, term
+		}
 	}
 	for _, list := range answers {
-		if p, ok := of(list, g.number); ok {
+		if p, ok := of(list, number); ok {
+			if p.Last >= st.Last && p.Figures != nil {
+				st.Figures = *p.Figures
+			}
 			st.Last = max(st.Last, p.Last)
 			if p.Leader != 0 && p.Term > st.Term {
 				st.Leader, st.Term = p.Leader, p.Term
@@ -119,25 +134,34 @@ func groupStatus(g *group, nodes []meta.Node, answers [][]Progress) GroupStatus 
 		}
 	}
 	if at := slices.IndexFunc(nodes, func(n meta.Node) bool { return n.ID == st.Leader }); at >= 0 {
-		if p, ok := of(answers[at], g.number); ok {
-			st.Last = p.Last
+		if p, ok := of(answers[at], number); ok {
+			if st.Last, st.Members = p.Last, p.Members; p.Figures != nil {
+				st.Figures = *p.Figures
+			}
 		}
 	}
 	return st
 }
 
 func replicaStatus(g *group, node uint64, answer []Progress, in *GroupStatus) ReplicaStatus {
-	st := ReplicaStatus{Group: g.number, Leads: in.Leader == node}
-	if list, err := members(g); err == nil {
-		for _, m := range list {
-			if m.node == node {
-				st.Member, st.Voter = true, m.voter
-			}
+	st := ReplicaStatus{Group: in.Number, Leads: in.Leader == node}
+	list := in.Members
+	if g != nil {
+		list, _ = g.Members() // a group that has stopped has none
+	}
+	for _, m := range list {
+		if m.Node == node {
+			st.Member, st.Voter = true, m.Voter
 		}
 	}
-	if p, ok := of(answer, g.number); ok {
-		st.Applied = p.Applied
+	if p, ok := of(answer, in.Number); ok {
+		st.Has, st.Applied, st.Figures = true, p.Applied, p.Figures
 		st.Behind = in.Last - min(in.Last, p.Applied)
 	}
 	return st
+}
+
+// Group returns the index of a group in Groups and in the Replicas of each node, -1 if there is no such group.
+func (s *Status) Group(number uint32) int {
+	return slices.IndexFunc(s.Groups, func(g GroupStatus) bool { return g.Number == number })
 }

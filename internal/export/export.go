@@ -96,9 +96,11 @@ func NewWriter(to io.Writer, o Options, now int64) *Writer {
 // Partition writes the keys of a partition.
 func (w *Writer) Partition(state *keyspace.View) (err error) {
 	defer streams.Catch(&err)
-	if !w.begun { // each partition has all libraries
-		w.begun = true
-		state.Libraries().Each(w.format.library)
+	if !w.begun { // each partition with slots has all libraries
+		state.Libraries().Each(func(name, source string) {
+			w.begun = true
+			w.format.library(name, source)
+		})
 	}
 	w.Losses[lostUsers] += state.Users()
 	for i := 0; i < state.Databases() && err == nil && !w.options.NoKeys; i++ {

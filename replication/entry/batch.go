@@ -5,7 +5,10 @@ import (
 	"fmt"
 )
 
-const kindBatch = 'B'
+const (
+	kindBatch    = 'B'
+	kindAwaiting = 'A' // from level 3 on
+)
 
 // Origin names the process that accepted a request.
 type Origin struct {
@@ -21,6 +24,8 @@ type Batch struct {
 	// Old marks a batch of format 1. Only a lone voter wrote that format: its batches were always in order, and some had no
 	// number.
 	Old bool
+	// Awaits says that a request of the batch needs something of another partition, for which the entry has to wait.
+	Awaits bool
 
 	kind     byte
 	commands uint64 // the commands of the present transaction that Next has yet to read
@@ -39,12 +44,15 @@ func AppendBatch(b []byte, o Origin, number uint64, requests int) []byte {
 	return binary.AppendUvarint(b, uint64(requests))
 }
 
+// MarkAwaiting sets Awaits of the batch that begins with these bytes.
+func MarkAwaiting(batch []byte) { batch[0] = kindAwaiting }
+
 // ReadBatch reads the head of a batch that is encoded on its own.
 func ReadBatch(encoded []byte) (Batch, error) {
-	if len(encoded) == 0 || encoded[0] != kindBatch {
+	if len(encoded) == 0 || encoded[0] != kindBatch && encoded[0] != kindAwaiting {
 		return Batch{}, fmt.Errorf("%w: batch of unknown kind", ErrInvalid)
 	}
-	b := Batch{kind: kindBatch, rest: encoded[1:]}
+	b := Batch{Awaits: encoded[0] == kindAwaiting, kind: kindBatch, rest: encoded[1:]}
 	var err error
 	if b.Origin, b.Number, err = b.rest.origin(); err != nil {
 		return b, err

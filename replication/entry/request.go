@@ -7,9 +7,10 @@ import (
 
 // Request is what the log holds of a request.
 type Request struct {
-	RESP3    bool // the client speaks RESP3, else RESP2
-	Woken    bool // the request has waited for a key, and looks again
-	Internal bool // a command of the node's own
+	RESP3    bool   // the client speaks RESP3, else RESP2
+	Woken    bool   // the request has waited for a key, and looks again
+	Internal bool   // a command of the node's own
+	Slots    uint64 // the version of the partition's slots by which it was routed
 	DB       int
 	Args     [][]byte
 	Note     []byte // what the state machine has to know besides the arguments; nil: nothing
@@ -38,7 +39,8 @@ const (
 	flagTransaction
 	flagWoken
 	flagInternal
-	flagNote // a note stands behind the arguments; from level 2 on
+	flagNote  // a note stands behind the arguments; from level 2 on
+	flagSlots // the version of the slots stands behind the flags; from level 3 on
 )
 
 func (r *Request) flags() (flags byte) {
@@ -57,12 +59,18 @@ func (r *Request) flags() (flags byte) {
 	if r.Note != nil {
 		flags |= flagNote
 	}
+	if r.Slots != 0 {
+		flags |= flagSlots
+	}
 	return flags
 }
 
 // AppendTo appends the request to a batch.
 func (r *Request) AppendTo(b []byte) []byte {
 	b = append(b, r.flags())
+	if r.Slots != 0 {
+		b = binary.AppendUvarint(b, r.Slots)
+	}
 	if r.Transaction != nil {
 		return r.Transaction.appendTo(b)
 	}
@@ -116,7 +124,13 @@ func (r *Request) read(from *fields) error {
 	flags := (*from)[0]
 	*from = (*from)[1:]
 	r.RESP3, r.Woken, r.Internal = flags&flagRESP3 != 0, flags&flagWoken != 0, flags&flagInternal != 0
-	r.DB, r.Args, r.Note, r.Transaction = 0, r.Args[:0], nil, nil
+	r.Slots, r.DB, r.Args, r.Note, r.Transaction = 0, 0, r.Args[:0], nil, nil
+	if flags&flagSlots != 0 {
+		var err error
+		if r.Slots, err = from.uvarint(); err != nil {
+			return err
+		}
+	}
 	if flags&flagTransaction != 0 {
 		r.Transaction = new(Transaction)
 		return r.Transaction.read(from)

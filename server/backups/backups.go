@@ -124,8 +124,8 @@ func (b *Backups) write(to io.Writer, states []replication.Moment, p *pace) erro
 	buffered := bufio.NewWriterSize(to, backupPart)
 	w, err := backup.NewWriter(buffered, backup.Head{
 		Version: b.o.Program, Level: level, Cluster: node.ClusterID, Node: node.ID, Partitions: len(states), Databases: b.o.Live.Config().Databases,
-		Packs:   slices.ContainsFunc(states, func(s replication.Moment) bool { return stateOf(s).HasPacks() }),
-		Applied: applied, Moment: time.Now().UTC().Truncate(time.Millisecond),
+		Packs:    slices.ContainsFunc(states, func(s replication.Moment) bool { return stateOf(s).HasPacks() }),
+		Arranged: arranged(states), Applied: applied, Moment: time.Now().UTC().Truncate(time.Millisecond),
 	})
 	if err != nil {
 		return err

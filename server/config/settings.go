@@ -34,7 +34,7 @@ var settings = []Setting{
 	},
 	{
 		Name: "partitions", Type: Int, Default: "1", Group: GroupData, Scope: Cluster, Change: Restart,
-		Min: 1, Max: 256,
+		Min: 1, Max: MaxPartitions,
 		Effect: "Number of partitions of a new folder, which keeps it. Commands on different partitions run in parallel.",
 		field:  func(c *Config) any { return &c.Partitions },
 	},
@@ -428,3 +428,6 @@ var settings = []Setting{
 		field:  func(c *Config) any { return (*string)(&c.LogFormat) },
 	},
 }
+
+// MaxPartitions is how many partitions a folder can be made with.
+const MaxPartitions = 256

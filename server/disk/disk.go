@@ -8,14 +8,11 @@ import (
 	"path/filepath"
 	"sync"
 
-	"github.com/millrace-io/millrace/replication"
-	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/lately"
 	"github.com/millrace-io/millrace/server/shelf"
 	"github.com/millrace-io/millrace/storage"
 	"github.com/millrace-io/millrace/storage/log"
-	"github.com/millrace-io/millrace/storage/snapshot"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -30,13 +27,13 @@ type Options struct {
 
 // Disk is what a node has on disk.
 type Disk struct {
-	Folder    *storage.Folder
-	Log       *log.Log
-	Snapshots []*snapshot.Store // of the partitions
-	Shelf     *shelf.Shelf      // the old entries of streams
+	Folder *storage.Folder
+	Log    *log.Log
+	Shelf  *shelf.Shelf // the old entries of streams
 
 	fs       vfs.FS
-	restored []Restored // states of the newest snapshots, until the partitions are open
+	list     storage.Replicas
+	replicas []Replica // until the partitions are open
 }
 
 // Open opens the folder of the configuration, and makes it if it is not there.
@@ -53,7 +50,7 @@ func Open(c *config.Config, o Options) (*Disk, error) {
 }
 
 func (d *Disk) open(c *config.Config, o Options) (err error) {
-	if err := d.openSnapshots(c); err != nil {
+	if err := d.openReplicas(); err != nil {
 		return err
 	}
 	if d.Shelf, err = shelf.Open(d.fs, c.Dir, o.Logger); err != nil {
@@ -62,11 +59,11 @@ func (d *Disk) open(c *config.Config, o Options) (err error) {
 	// Snapshots and log are read side by side, as both take long.
 	var restored sync.WaitGroup
 	defer restored.Wait()
-	d.restored = make([]Restored, len(d.Snapshots))
-	for i, s := range d.Snapshots {
+	for i := range d.replicas {
+		r := &d.replicas[i]
 		restored.Go(func() {
-			d.restored[i] = restore(s)
-			s.List() // verifies the other snapshots
+			r.Restored = restore(r.Snapshots)
+			r.Snapshots.List() // verifies the other snapshots
 		})
 	}
 	d.Log, err = log.Open(d.fs, filepath.Join(c.Dir, storage.LogFolder), log.Options{
@@ -80,26 +77,6 @@ func (d *Disk) open(c *config.Config, o Options) (err error) {
 		return fmt.Errorf("%w: make all files in %s readable and writable for the user that runs Millrace", err, c.Dir)
 	}
 	return err
-}
-
-// openSnapshots opens the snapshots of all partitions. The folder says how many partitions there are.
-func (d *Disk) openSnapshots(c *config.Config) error {
-	for i := range d.Folder.Node().Partitions {
-		s, err := snapshot.Open(d.fs, c.Dir, uint32(raftstore.GroupOf(replication.PartitionID(i))))
-		if err != nil {
-			return err
-		}
-		s.KeepUpWith(func() uint64 { return d.Log.Stats().Bytes })
-		d.Snapshots = append(d.Snapshots, s)
-	}
-	return nil
-}
-
-// Restored returns what was restored of a partition's newest snapshot, once.
-func (d *Disk) Restored(partition int) Restored {
-	r := d.restored[partition]
-	d.restored[partition] = Restored{}
-	return r
 }
 
 // Follow has changes of the settings take effect.

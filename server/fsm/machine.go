@@ -14,6 +14,7 @@ import (
 type Machine struct {
 	Table    *commands.Table
 	Commands *commands.Machine
+	Parcels  *Parcels // of the node; a log without parcels needs none
 }
 
 var _ interface {
@@ -22,6 +23,7 @@ var _ interface {
 	replication.Versioned
 	replication.Prefetching
 	replication.OnDisk
+	replication.Sharing
 } = Machine{}
 
 // RequestOf returns the request in the form that package commands takes.

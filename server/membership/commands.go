@@ -8,6 +8,8 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/partitions"
 )
 
 // How long the commands of operators may take.
@@ -102,9 +104,9 @@ func (m *Membership) Transfer(partition int, to commands.NodeID, done func(error
 				return err
 			}
 		}
-		for i := range m.partitions.All {
-			if partition == commands.AllPartitions || partition == i {
-				err = errors.Join(err, m.Cluster.Transfer(ctx, uint32(i), uint64(to)))
+		for _, p := range m.Topology().Partitions {
+			if partition == commands.AllPartitions || partition == p.Number {
+				err = errors.Join(err, m.Cluster.Transfer(ctx, uint32(p.Number), uint64(to)))
 			}
 		}
 		return err
@@ -114,11 +116,11 @@ func (m *Membership) Transfer(partition int, to commands.NodeID, done func(error
 // mayLead returns why a node can't lead a partition now, or one of all partitions.
 func mayLead(r *overview.Report, partition int, node commands.NodeID) error {
 	for i := range r.Leaders {
-		if partition != commands.AllPartitions && partition != i {
+		if partition != commands.AllPartitions && partition != r.Leaders[i].Partition {
 			continue
 		}
 		if why := r.Lacks(&r.Leaders[i], node.String()); why != "" {
-			return fmt.Errorf("ERR node %v can't lead partition %d now: it %s", node, i, why)
+			return fmt.Errorf("ERR node %v can't lead partition %d now: it %s", node, r.Leaders[i].Partition, why)
 		}
 	}
 	return nil
@@ -128,9 +130,14 @@ var errSnapshotRunning = errors.New("ERR a snapshot is being taken")
 
 // Snapshot implements commands.Cluster.
 func (m *Membership) Snapshot(number int, done func(error)) {
-	of := m.partitions.All
+	of := m.partitions.All()
 	if number != commands.AllPartitions {
-		of = of[number : number+1]
+		pt := m.partitions.Get(replication.PartitionID(number))
+		if pt == nil {
+			done(fmt.Errorf("ERR this node has no replica of partition %d", number))
+			return
+		}
+		of = []*partitions.Partition{pt}
 	}
 	take := m.partitions.Saver.Begin(of)
 	if take == nil {

@@ -67,10 +67,14 @@ type Membership struct {
 	topology  atomic.Pointer[commands.Topology]
 	polled    atomic.Pointer[cluster.Status] // the last answers of the other nodes
 	census    *census.Census
-	turnAway  sync.Once         // notes ErrCopied in the data folder
-	below     context.Context   // ctx of operators' commands
-	running   *sync.WaitGroup   // Start's caller waits for the goroutines in it; set before there are clients
-	own       map[string]string // what the node had set on its own; belongs to TakeSettingsAlong
+	changed   chan struct{}          // holds a token when the meta group's state has changed, for arrange
+	ordered   chan struct{}          // the same for handOverSlots
+	waits     atomic.Pointer[string] // what keeps this node from handing slots over
+	started   atomic.Bool            // partitions is set, and the meta group's state is the present one
+	turnAway  sync.Once              // notes ErrCopied in the data folder
+	below     context.Context        // ctx of operators' commands
+	running   *sync.WaitGroup        // Start's caller waits for the goroutines in it; set before there are clients
+	own       map[string]string      // what the node had set on its own; belongs to TakeSettingsAlong
 }
 
 // CheckAlone returns an error if the folder is that of a member of a cluster.
@@ -88,7 +92,7 @@ func Open(o Options) (*Membership, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &Membership{o: o, group: o.Disk.Log.Group(metaGroup)}
+	m := &Membership{o: o, group: o.Disk.Log.Group(metaGroup), changed: make(chan struct{}, 1), ordered: make(chan struct{}, 1)}
 	m.snapshots = raftstore.NewSnapshots(store, m.group)
 	m.census = census.New(m, func() *pubsub.Registry { return m.front.PubSub() }, m.Redirects)
 	if err := raftstore.Reconcile(m.group, m.snapshots, o.Logger.With("partition", replication.Meta)); err != nil {
@@ -105,6 +109,7 @@ func Open(o Options) (*Membership, error) {
 		Linked: m.census.Linked, Unblock: func(id uint64, withError bool, done func(bool)) { m.front.Unblock(id, withError, done) },
 		End:  func(id uint64) bool { return m.front.Kill(id) },
 		Move: m.tellMove, Shelf: o.Disk.Shelf.Answer,
+		Arrange: m.answer, Figures: m.figuresOf, Changed: m.look,
 		Fatal: m.fatal, Logger: o.Logger,
 	})
 	if err != nil {
@@ -148,7 +153,7 @@ func (m *Membership) Start(ctx, below context.Context, wg *sync.WaitGroup, set *
 	if err := m.partitions.OpenIn(ctx, m.Cluster.Membership); err != nil {
 		return err
 	}
-	for _, pt := range m.partitions.All {
+	for _, pt := range m.partitions.All() {
 		m.AddPartition(pt.ID, pt.Partition)
 	}
 	m.partitions.Run(below, wg)
@@ -167,7 +172,11 @@ func (m *Membership) Start(ctx, below context.Context, wg *sync.WaitGroup, set *
 	if err := m.Ready(ctx); err != nil {
 		return err
 	}
-	if err := m.partitions.Ready(ctx); err != nil {
+	m.started.Store(true)
+	m.arrangeOnce(below)
+	wg.Go(func() { m.arrange(below) })
+	wg.Go(func() { m.handOverSlots(below) })
+	if err := m.partitions.Ready(ctx, m.waitsFor); err != nil {
 		return err
 	}
 	m.observe(ctx)

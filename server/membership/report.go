@@ -36,7 +36,10 @@ func (m *Membership) Describe(r *overview.Report, within time.Duration) {
 	}
 	for i := range t.Partitions {
 		part := &t.Partitions[i]
-		l := overview.Leader{Partition: i, Behind: map[string]uint64{}}
+		l := overview.Leader{Partition: part.Number, Behind: map[string]uint64{}, Bytes: part.Bytes, Gives: (*overview.Handover)(part.Gives)}
+		for _, slots := range part.Slots {
+			l.Slots = slots.String()
+		}
 		if part.Leader != 0 {
 			l.Node = part.Leader.String()
 		}

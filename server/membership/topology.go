@@ -8,8 +8,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/cluster"
 	"github.com/millrace-io/millrace/internal/cluster/meta"
-	"github.com/millrace-io/millrace/internal/state/keyspace"
-	"github.com/millrace-io/millrace/server/partitions"
+	"github.com/millrace-io/millrace/replication"
 )
 
 const (
@@ -57,18 +56,64 @@ func (m *Membership) refresh() {
 	for _, id := range state.RemovedIDs() {
 		nodes = append(nodes, commands.ClusterNode{ID: commands.NodeID(id), State: commands.NodeRemoved})
 	}
-	leaders := make([]commands.ClusterPartition, len(m.partitions.All))
-	for i, pt := range m.partitions.All {
-		leader, term, _ := pt.Leader()
-		epoch += term
-		if up, _ := m.Linked(leader); !up && leader != m.o.Origin.Node {
-			leader = 0 // this node can't reach the last known leader, so clients must not be redirected to it
-		}
-		leaders[i] = commands.ClusterPartition{
-			Slots: slotsOf(i, len(m.partitions.All)), Leader: commands.NodeID(leader), Term: term, Replicas: replicas(pt, i, polled),
+	var all []commands.ClusterPartition
+	for _, p := range m.layout(state) {
+		part := m.topologyPartition(state, &p, polled)
+		epoch += part.Term
+		all = append(all, part)
+	}
+	m.topology.Store(commands.NewTopology(commands.NodeID(m.o.Origin.Node), epoch, nodes, all))
+}
+
+// layout returns the partitions of the cluster. Until the meta group's state says more, they are those of the folder.
+func (m *Membership) layout(state *meta.State) (all []meta.Partition) {
+	if state.Begun() {
+		return state.Layout()
+	}
+	for _, pt := range m.partitions.All() {
+		all = append(all, meta.Partition{Number: uint32(pt.ID), Share: pt.Holding().Share})
+	}
+	return all
+}
+
+func (m *Membership) topologyPartition(state *meta.State, p *meta.Partition, polled *cluster.Status) commands.ClusterPartition {
+	var told cluster.GroupStatus
+	at := -1
+	if polled != nil {
+		if at = polled.Group(p.Number + 1); at >= 0 {
+			told = polled.Groups[at]
 		}
 	}
-	m.topology.Store(commands.NewTopology(commands.NodeID(m.o.Origin.Node), epoch, nodes, leaders))
+	share, leader, term, members := p.Share, told.Leader, told.Term, told.Members
+	if told.Figures.Share.Version > share.Version {
+		share = told.Figures.Share
+	}
+	if pt := m.partitions.Get(replication.PartitionID(p.Number)); pt != nil {
+		leader, term, _ = pt.Leader()
+		members = pt.CommittedMembers()
+		if own := pt.Holding().Share; own.Version > share.Version {
+			share = own
+		}
+	}
+	if up, _ := m.Linked(leader); !up && leader != m.o.Origin.Node {
+		leader = 0 // this node can't reach the last known leader, so clients must not be redirected to it
+	}
+	part := commands.ClusterPartition{
+		Number: int(p.Number), Leader: commands.NodeID(leader), Term: term, Replicas: replicas(members, at, polled),
+		Bytes: told.Figures.Memory + told.Figures.Packs,
+	}
+	if share.Len() > 0 {
+		part.Slots = []commands.SlotRange{{First: share.First, Last: share.End - 1}}
+	}
+	for i, h := range state.Handovers() {
+		if h.From == p.Number && i == 0 {
+			part.Gives = &commands.ClusterHandover{
+				To: int(h.To), Slots: h.Slots.String(), Percent: 100 - 100*share.Common(h.Slots).Len()/h.Slots.Len(),
+				Why: h.Why, Waits: told.Figures.Waits, Cancelled: h.Cancelled,
+			}
+		}
+	}
+	return part
 }
 
 func (m *Membership) topologyNode(n meta.Node, polled *cluster.Status) commands.ClusterNode {
@@ -103,25 +148,17 @@ func endpoint(addr string) commands.Endpoint {
 	return e
 }
 
-// slotsOf returns the slots of a partition, the same as routing.Slots gives it.
-func slotsOf(partition, of int) []commands.SlotRange {
-	first := func(p int) int { return (p*keyspace.Slots + of - 1) / of }
-	return []commands.SlotRange{{First: uint16(first(partition)), Last: uint16(first(partition+1) - 1)}}
-}
-
-// replicas returns the replicas of a partition. How far they are is known only of those whose nodes
-// have answered the last poll.
-func replicas(pt *partitions.Partition, number int, polled *cluster.Status) []commands.ClusterReplica {
-	members := pt.CommittedMembers()
+// replicas returns the replicas of a partition, whose group has that index in the last poll. How far they are is known only of those
+// whose nodes have answered it.
+func replicas(members []replication.Member, at int, polled *cluster.Status) []commands.ClusterReplica {
 	out := make([]commands.ClusterReplica, len(members))
 	for i, m := range members {
 		out[i] = commands.ClusterReplica{Node: commands.NodeID(m.Node), Voter: m.Voter, Lag: -1}
-		if polled == nil {
+		if at < 0 {
 			continue
 		}
 		for _, n := range polled.Nodes {
-			if n.ID == m.Node && n.Answered {
-				r := n.Replicas[number+1] // the meta group is the first
+			if r := &n.Replicas[at]; n.ID == m.Node && r.Has {
 				out[i].Applied, out[i].Lag = r.Applied, int64(r.Behind)
 			}
 		}

@@ -20,10 +20,11 @@ import (
 // oldFolder is the data folder of a node that does not run. It is only read.
 type oldFolder struct {
 	*storage.Folder
-	node  uint64
-	log   *log.Log
-	shelf *shelf.Shelf
-	peers *cluster.Peers // nil: the node was on its own, or its peers are not known
+	node     uint64
+	replicas storage.Replicas
+	log      *log.Log
+	shelf    *shelf.Shelf
+	peers    *cluster.Peers // nil: the node was on its own, or its peers are not known
 }
 
 func openOldFolder(fs vfs.FS, dir string, logger *slog.Logger) (*oldFolder, error) {
@@ -34,6 +35,9 @@ func openOldFolder(fs vfs.FS, dir string, logger *slog.Logger) (*oldFolder, erro
 	f := &oldFolder{Folder: folder}
 	if err = folder.NodeErr(); err == nil {
 		f.node, err = folder.Node().Number()
+	}
+	if err == nil {
+		f.replicas, err = folder.Replicas()
 	}
 	if err == nil {
 		f.shelf, err = shelf.OpenReadOnly(fs, dir, silent)

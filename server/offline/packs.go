@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"strings"
+	"sync"
 
 	"github.com/millrace-io/millrace/internal/backup"
 	"github.com/millrace-io/millrace/internal/state/blocking"
@@ -80,10 +81,12 @@ type LostEntries struct {
 // log runs, which may need them.
 type salvaging struct {
 	fsm.Machine
-	from *shelf.Shelf
-	to   *shelf.Import
-	lost []LostEntries
-	err  error // of writing the packs that the log makes
+	id      replication.PartitionID
+	from    *shelf.Shelf
+	to      *shelf.Import
+	packing sync.Locker // covers to
+	lost    []LostEntries
+	err     error // of writing the packs that the log makes
 }
 
 // Restore implements replication.StateMachine.
@@ -91,6 +94,9 @@ func (m *salvaging) Restore(r replication.SectionReader) error {
 	if err := m.Machine.Restore(r); err != nil {
 		return err
 	}
+	m.Parcels.Reached(uint32(m.id), m.Commands.Holding().Version)
+	m.packing.Lock()
+	defer m.packing.Unlock()
 	state := m.Commands.State()
 	_ = m.from.Adopt(state.TakePacks()) // those without a file are found below
 	m.lost = nil
@@ -107,6 +113,8 @@ func (m *salvaging) Restore(r replication.SectionReader) error {
 func (m *salvaging) Apply(r *replication.Request, ordinal uint32, out []byte) ([]byte, *blocking.Wait) {
 	out, wait := m.Machine.Apply(r, ordinal, out)
 	if made := m.Commands.State().TakePacks(); len(made) > 0 && m.err == nil {
+		m.packing.Lock()
+		defer m.packing.Unlock()
 		m.err = m.to.Keep(made)
 	}
 	return out, wait

@@ -9,14 +9,16 @@ import (
 	"net"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/cluster"
+	"github.com/millrace-io/millrace/internal/cluster/meta"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/shares"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/server/fsm"
-	"github.com/millrace-io/millrace/server/routing"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -34,14 +36,15 @@ func Recover(ctx context.Context, o RecoverOptions, from []string, to string) (_
 	if err := r.checkLost(ctx); err != nil {
 		return nil, err
 	}
-	partitions := r.from[0].Node().Partitions
 	made := &Recovery{Dir: to, From: from, Databases: r.databaseCount()}
+	partitions, fill := r.from[0].Node().Partitions, r.asDealt
+	if slices.ContainsFunc(r.from, func(f *oldFolder) bool { return f.replicas.Arranged }) {
+		partitions, fill = r.withSlots(ctx), r.dealAnew
+	}
 	err = makeFolder(r.FS, to, partitions, func(f *newFolder) error {
 		made.Cluster = f.Node().ClusterID
-		for i := range partitions {
-			if err := r.partition(ctx, f, replication.PartitionID(i), made); err != nil {
-				return err
-			}
+		if err := fill(ctx, f, made); err != nil {
+			return err
 		}
 		return cluster.SaveSettings(f.FS(), f.Dir(), r.settings(ctx))
 	})
@@ -68,7 +71,9 @@ type RecoverOptions struct {
 
 type recovering struct {
 	RecoverOptions
-	from []*oldFolder
+	from    []*oldFolder
+	parcels fsm.Parcels
+	packing sync.Mutex // held while a partition writes packs to the new folder
 }
 
 // add opens an old folder. All of them must be of one cluster.
@@ -97,48 +102,75 @@ func (r *recovering) close() error {
 	return errors.Join(errs...)
 }
 
-// partition gives the new folder a partition, from the newest log of it.
-func (r *recovering) partition(ctx context.Context, to *newFolder, id replication.PartitionID, made *Recovery) error {
+// asDealt fills the new folder with the partitions of a cluster that has never changed them.
+func (r *recovering) asDealt(ctx context.Context, to *newFolder, made *Recovery) error {
+	for id := range to.Node().Partitions {
+		p, err := r.replaying(to, replication.PartitionID(id))
+		if err != nil {
+			return err
+		}
+		found, err := p.run(ctx)
+		if err != nil {
+			return err
+		}
+		state, err := to.seed(id, found.Index(), func(w replication.SectionWriter) error {
+			made.add(p, found)
+			err := found.Write(w)
+			p, found = nil, nil // lets go of its memory, before seed reads what was written
+			return err
+		})
+		if err == nil {
+			err = to.packs.Adopt(state)
+		}
+		if err != nil {
+			return err
+		}
+		made.count(state)
+	}
+	return nil
+}
+
+// replaying is a partition whose state is made from the newest log of it.
+type replaying struct {
+	*recovering
+	salvaging
+	best *replica
+}
+
+func (r *recovering) replaying(to *newFolder, id replication.PartitionID) (*replaying, error) {
 	from, err := r.newest(id)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	machine := commands.NewMachine(r.Table, r.databaseCount(), r.Logger)
-	machine.Holds(routing.KeysIn(id, r.from[0].Node().Partitions))
+	machine.Dealt(shares.Dealt(int(id), r.from[0].Node().Partitions), &r.parcels)
 	machine.InGroup(uint32(raftstore.GroupOf(id)))
+	r.parcels.Reached(uint32(id), 0)
 	if len(r.from) > 1 {
 		from.of.shelf.Among(otherFolders(slices.DeleteFunc(slices.Clone(r.from), func(f *oldFolder) bool { return f == from.of })))
 	}
-	salvage := &salvaging{Machine: fsm.Machine{Table: r.Table, Commands: machine}, from: from.of.shelf, to: to.packs}
-	found, err := replication.Recover(ctx, salvage, replication.Options{
-		ID: id, Knows: r.Table.Level(), Logger: r.Logger,
-	}, from.stores)
-	if err != nil {
-		return fmt.Errorf("%s: %w", from.of.Dir(), err)
-	}
-	if salvage.err != nil {
-		return salvage.err
-	}
-	made.Lost = append(made.Lost, salvage.lost...)
-	p := RecoveredPartition{Partition: int(id), From: from.of.Dir(), Last: from.last, Time: found.Time, Voters: len(found.Voters), Lacks: r.lacking(found.Voters)}
-	if p.Voters > 1 && from.committed > 0 { // the log of a node on its own has nothing that is not committed
-		p.Uncertain = from.last - from.committed
-	}
-	state, err := to.seed(int(id), found.Index(), func(w replication.SectionWriter) error {
-		err := found.Write(w)
-		found = nil // lets go of its memory, before seed reads what was written
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	made.add(p, state)
-	return to.packs.Adopt(state)
+	return &replaying{r, salvaging{
+		Machine: fsm.Machine{Table: r.Table, Commands: machine, Parcels: &r.parcels}, id: id, from: from.of.shelf, to: to.packs, packing: &r.packing,
+	}, from}, nil
 }
+
+func (p *replaying) run(ctx context.Context) (*replication.Recovered, error) {
+	defer p.parcels.Gone(uint32(p.id))
+	found, err := replication.Recover(ctx, &p.salvaging, replication.Options{ID: p.id, Knows: p.RecoverOptions.Table.Level(), Logger: p.Logger}, p.best.stores)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", p.best.of.Dir(), err)
+	}
+	return found, p.err
+}
+
+var errNotJoined = errors.New("the node had not joined yet")
 
 // newest returns the replica that Raft would elect of those in the old folders.
 func (r *recovering) newest(id replication.PartitionID) (best *replica, err error) {
 	for _, f := range r.from {
+		if id != replication.Meta && !slices.Contains(f.replicas.Has, uint32(id)) {
+			continue
+		}
 		has, err := f.replica(id, r.Logger)
 		if err != nil {
 			return nil, err
@@ -148,7 +180,7 @@ func (r *recovering) newest(id replication.PartitionID) (best *replica, err erro
 		}
 	}
 	if best.last == 0 {
-		return nil, fmt.Errorf("partition %s: nothing of it is in %s: the node had not joined yet", id, best.of.Dir())
+		return nil, fmt.Errorf("partition %s: nothing of it is in %s: %w", id, best.of.Dir(), errNotJoined)
 	}
 	return best, nil
 }
@@ -171,7 +203,9 @@ func (r *recovering) settings(ctx context.Context) map[string]string {
 	if r.peers() != nil {
 		var from *replica
 		if from, err = r.newest(replication.Meta); err == nil {
-			found, err = cluster.RecoverSettings(ctx, from.stores, r.Table.Level(), r.Logger)
+			var state *meta.State
+			state, err = cluster.RecoverState(ctx, from.stores, r.Table.Level(), r.Logger)
+			found = cluster.Settings(state)
 		}
 	}
 	if err != nil {
@@ -214,10 +248,19 @@ func (r *recovering) addr(node uint64) string {
 	return "node " + string(replication.ServerID(node))
 }
 
-// add notes a partition and its state.
-func (r *Recovery) add(p RecoveredPartition, state *keyspace.State) {
-	r.Partitions = append(r.Partitions, p)
-	var c BackupContent
-	c.count(state)
-	r.Keys += c.Keys
+// add notes a partition.
+func (r *Recovery) add(of *replaying, found *replication.Recovered) {
+	from := of.best
+	p := RecoveredPartition{Partition: int(of.id), From: from.of.Dir(), Last: from.last, Time: found.Time, Voters: len(found.Voters), Lacks: of.lacking(found.Voters)}
+	if p.Voters > 1 && from.committed > 0 { // the log of a node on its own has nothing that is not committed
+		p.Uncertain = from.last - from.committed
+	}
+	r.Partitions, r.Lost = append(r.Partitions, p), append(r.Lost, of.lost...)
+}
+
+// count counts the keys of a state.
+func (r *Recovery) count(state *keyspace.State) {
+	for i := range state.Databases() {
+		r.Keys += state.DB(i).Len()
+	}
 }

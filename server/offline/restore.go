@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/internal/backup"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/fsm"
 	"github.com/millrace-io/millrace/server/routing"
 	"github.com/millrace-io/millrace/server/shelf"
@@ -144,9 +145,9 @@ func Restore(from io.Reader, dir string, o RestoreOptions) (content *BackupConte
 	if o.TTLFromNow {
 		later = max(0, time.Since(head.Moment)) // the new node's clock goes on from that moment, if this machine's is behind
 	}
-	partitions := cmp.Or(o.Partitions, head.Partitions)
+	partitions := cmp.Or(o.Partitions, min(head.Arranged, config.MaxPartitions), head.Partitions)
 	err = makeFolder(vfs.OS(), dir, partitions, func(f *newFolder) error {
-		if partitions != head.Partitions {
+		if partitions != head.Partitions || head.Arranged > 0 {
 			content, err = repartition(from, later, f, partitions)
 			return err
 		}
@@ -176,13 +177,24 @@ func repartition(from io.Reader, later time.Duration, f *newFolder, partitions i
 	if err != nil {
 		return nil, err
 	}
+	return content, f.deal(states, last, partitions, func(int, uint16) bool { return true })
+}
+
+// deal seeds all partitions with the keys of states, the first of which has the users. counts says whether the state with an index
+// has the keys of a slot.
+func (f *newFolder) deal(states []*keyspace.State, last replication.Head, partitions int, counts func(from int, slot uint16) bool) error {
 	slots := routing.NewSlots(partitions)
-	views := keyspace.Deal(states, partitions, func(slot uint16) int { return int(slots.Of(slot)) })
+	views := keyspace.Deal(states, partitions, func(from int, slot uint16) int {
+		if !counts(from, slot) {
+			return -1
+		}
+		return int(slots.Of(slot))
+	})
 	for i, view := range views {
 		_, err := f.seed(i, last.Index, func(w replication.SectionWriter) error { return errors.Join(last.Write(w), view.Snapshot(w)) })
 		if err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return content, nil
+	return nil
 }

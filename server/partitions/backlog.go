@@ -13,20 +13,26 @@ import (
 // back until the backlog is half of it.
 const maxBacklog = 64 << 20
 
-func (s *Set) newRouter() routing.Router {
-	o := routing.Options{Solo: s.Solo, IsFull: s.full, HasPacks: &s.hasPacks, Foresee: s.foresee, Cursors: func() keyspace.Cursors {
+func (s *Set) openRouter() {
+	o := routing.Options{Solo: s.Solo, IsFull: s.full, Flush: s.flush, HasPacks: &s.hasPacks, Foresee: s.foresee, Cursors: func() keyspace.Cursors {
 		lowest, _ := s.Levels()
 		return commands.CursorsAt(lowest, s.o.Cluster == nil)
 	}}
-	for _, pt := range s.All {
+	if s.o.Cluster != nil {
+		o.Places = s.places
+		s.Mover = routing.NewMover(o)
+		s.Router = s.Mover
+		return
+	}
+	for _, pt := range s.All() {
 		o.Partitions = append(o.Partitions, pt.Partition)
 	}
-	return routing.New(o)
+	s.Router = routing.New(o)
 }
 
 // backlog is the size of all requests that wait to be proposed.
 func (s *Set) backlog() (bytes int64) {
-	for _, pt := range s.All {
+	for _, pt := range s.All() {
 		bytes += pt.Backlog()
 	}
 	return bytes
@@ -54,10 +60,10 @@ func (s *Set) flush() {
 // AfterAll calls done when all requests that were submitted before have their replies. To learn that, it submits an empty
 // transaction behind them in each partition.
 func (s *Set) AfterAll(done func()) {
-	last := &lastFilled{done: done}
-	last.open.Store(int64(len(s.All)))
-	for _, pt := range s.All {
-		pt.SubmitLast(&replication.Request{Kind: replication.Read, Exec: []*replication.Request{}, To: last})
+	last, all := &lastFilled{done: done}, s.All()
+	last.open.Store(int64(len(all)))
+	for _, pt := range all {
+		pt.SubmitLast(&replication.Request{Kind: replication.Read, Slots: replication.AnySlots, Exec: []*replication.Request{}, To: last})
 	}
 }
 

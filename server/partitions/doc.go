@@ -4,7 +4,7 @@
 //
 // Invariants:
 //
-//  1. The list of partitions never changes. The folder says how many there are.
+//  1. The folder says which replicas the node has. Only in a cluster do they change (replicas.go).
 //  2. Only what all nodes know gets into the logs: see Set.Allows.
 //  3. One snapshot is taken at a time (Saver).
 //
@@ -21,6 +21,13 @@
 // When the sealed chunks of all streams take more than stream-memory allows, the Packer logs commands that make packs of the oldest,
 // and the node's shelf writes these. A snapshot names packs, and waits until they are durable. Behind each snapshot the packs are swept
 // that no kept snapshot names. A logged command waits for the packs that it needs before it is submitted (loading.go).
+//
+// # Parcels
+//
+// Slots go from one partition to another in parcels (handover.go). Each replica of the giver makes the parcel by an entry of its log,
+// and the replica of the taker on the same node takes it by an entry of its own. So no key crosses the network. Until a majority of
+// the taker's replicas has a snapshot with the parcel, the giver takes none: its log is what makes the parcel again after a crash. A
+// replica whose node will never make a parcel gets a snapshot of its leader.
 //
 // Imported by server, server/membership and server/backups. Its goroutines are started by Set.Run, Saver.Run and Packer.Run, whose caller waits for them.
 package partitions

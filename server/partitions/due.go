@@ -16,8 +16,8 @@ const (
 
 // allDue returns the partitions whose snapshot is due.
 func (s *Saver) allDue() (due []*Partition) {
-	for _, pt := range s.set.All {
-		if s.Due(pt) {
+	for _, pt := range s.set.All() {
+		if s.Due(pt) && !pt.Holding().Gives() {
 			due = append(due, pt)
 		}
 	}
@@ -32,13 +32,16 @@ func (s *Saver) allDue() (due []*Partition) {
 func (s *Saver) Due(pt *Partition) bool {
 	index, size := pt.snapshots.Newest()
 	grown, pinned := pt.group.LogBytes(index), s.pinned(pt.group, pt.snapshots)
-	if len(s.set.All) > 1 {
+	if len(s.set.All()) > 1 {
 		grown = max(grown, pinned)
 	}
 	if grown > s.live.Config().SnapshotLogBytes && grown > size/2 {
 		return true
 	}
 	if time.Duration(pt.scripted.Load()) > max(maxScripted, time.Duration(size/scriptedPerSecond)*time.Second) {
+		return true
+	}
+	if pt.unsavedParcel() && !s.set.anyGives() { // its leader has asked a majority only
 		return true
 	}
 	if pt.replaced.Load() { // the damaged packs may be named by the snapshot before the leader's only
@@ -89,7 +92,7 @@ func (s *Saver) takeMeta() error {
 // second newest snapshot: should the newest be damaged, the one before it and the log are enough.
 func (s *Saver) collect() error {
 	keep := map[log.GroupID]uint64{}
-	for _, pt := range s.set.All {
+	for _, pt := range s.set.All() {
 		keep[pt.group.ID()] = pt.snapshots.SecondNewest() + 1
 	}
 	if s.meta != nil {

@@ -15,7 +15,7 @@ import (
 // not block: it puts messages into the output of the subscribers, within their limits, and their event loops send them.
 func (s *Set) emit(to replication.Replier, caused any) {
 	to = routing.ClientOf(to)
-	wanted := s.All[0].Machine.Interest() // all partitions have the same interest
+	wanted := s.All()[0].Machine.Interest() // all partitions have the same interest
 	for _, e := range caused.([]commands.Effect) {
 		switch e.Kind {
 		case commands.KeyEvent:
@@ -34,7 +34,7 @@ func (s *Set) emit(to replication.Replier, caused any) {
 
 // TellEvents tells the partitions' machines which events notify-keyspace-events asks for.
 func (s *Set) TellEvents(c *config.Config) {
-	for _, pt := range s.All {
+	for _, pt := range s.All() {
 		pt.Machine.Tell(commands.EventMask, commands.Events(c.NotifyKeyspaceEvents.Has))
 	}
 }

@@ -10,34 +10,38 @@ import (
 
 // Figures returns the figures of each partition. t is the topology of the node's cluster; nil: it is on its own.
 func (s *Set) Figures(t *commands.Topology) []figures.Partition {
-	all := make([]figures.Partition, len(s.All))
-	for i, pt := range s.All {
+	here := s.All()
+	all := make([]figures.Partition, len(here))
+	for i, pt := range here {
 		index, bytes := pt.snapshots.Newest()
 		applied, counts := pt.Applied(), pt.Machine.Counts()
 		all[i] = figures.Partition{
+			Number: int(pt.ID), Slots: pt.Holding().Len(), Bytes: pt.dataset.Load(),
 			Applied: applied, Unsaved: applied - min(applied, index), SnapshotBytes: bytes, QueuedBytes: pt.Backlog(),
 			Hits: counts.Hits, Misses: counts.Misses, Expired: counts.Expired, ExpiredFields: counts.ExpiredFields, Redelivered: counts.Redelivered, Added: counts.Added, Acknowledged: counts.Acknowledged,
 			Differing: pt.Differing(), Elections: pt.Elections(), Forwarded: pt.Forwarded(),
 		}
 		if all[i].Leads = pt.Leads(); all[i].Leads { // the topology may still name this node
-			all[i].Replicas = otherReplicas(t, i)
+			all[i].Replicas = otherReplicas(t, int(pt.ID))
 		}
-		all[i].Led = all[i].Leads || follows(t, i)
+		all[i].Led = all[i].Leads || follows(t, int(pt.ID))
 	}
 	return all
 }
 
 // follows reports whether this node reaches another one that leads a partition.
 func follows(t *commands.Topology, partition int) bool {
-	return t != nil && t.Partitions[partition].Leader != 0 && t.Partitions[partition].Leader != t.Self
+	p := t.Partition(partition)
+	return p != nil && p.Leader != 0 && p.Leader != t.Self
 }
 
 // otherReplicas returns how far the other nodes' replicas of a partition are that this node leads.
 func otherReplicas(t *commands.Topology, partition int) (others []figures.Replica) {
-	if t == nil || t.Partitions[partition].Leader != t.Self {
+	p := t.Partition(partition)
+	if p == nil || p.Leader != t.Self {
 		return nil
 	}
-	for _, r := range t.Partitions[partition].Replicas {
+	for _, r := range p.Replicas {
 		if r.Node != t.Self && r.Lag >= 0 {
 			others = append(others, figures.Replica{Node: r.Node.String(), Behind: uint64(r.Lag)})
 		}
@@ -48,13 +52,13 @@ func otherReplicas(t *commands.Topology, partition int) (others []figures.Replic
 // Databases returns the figures of the databases that have keys.
 func (s *Set) Databases() (all []figures.Database) {
 	now := time.Now().UnixMilli()
-	for partition, pt := range s.All {
+	for _, pt := range s.All() {
 		pt.Inspect(func(replication.StateMachine, int64) {
 			state := pt.Machine.State()
 			for i := range state.Databases() {
 				if db := state.DB(i); db.Len() > 0 {
 					all = append(all, figures.Database{
-						Partition: partition, Number: i, Keys: db.Len(),
+						Partition: int(pt.ID), Number: i, Keys: db.Len(),
 						Expiring: db.Expires(), ExpiringHashes: db.ExpiringHashes(), AverageTTL: db.AverageTTL(now),
 					})
 				}
@@ -77,7 +81,7 @@ func (s *Set) Scripts() (most figures.Scripts) {
 func (s *Set) Streams() figures.Streams {
 	c := s.o.Live.Config()
 	var views []*commands.View
-	for _, pt := range s.All {
+	for _, pt := range s.All() {
 		if pt.Leads() {
 			views = append(views, pt.commands())
 		}
@@ -87,11 +91,14 @@ func (s *Set) Streams() figures.Streams {
 
 // Views returns the states of all partitions as commands see them.
 func (s *Set) Views() (all commands.Views) {
-	for _, pt := range s.All {
+	for _, pt := range s.All() {
 		all = append(all, pt.commands().At(pt.now()))
 	}
 	return all
 }
 
 // Now returns the time of the first partition, by which all its replicas go.
-func (s *Set) Now() time.Time { return time.UnixMilli(s.All[0].now()) }
+func (s *Set) Now() time.Time { return time.UnixMilli(s.All()[0].now()) }
+
+// Sizes returns the bytes of a replica's state, and of its packs.
+func (pt *Partition) Sizes() (memory, packs int64) { return pt.dataset.Load(), pt.packSize.Load() }

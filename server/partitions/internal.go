@@ -12,7 +12,7 @@ import (
 // LogUsers changes users, which are part of the first partition's state. It returns once the change is applied here, and
 // Options.Users has it.
 func (s *Set) LogUsers(changes ...commands.UserChange) error {
-	err := s.logInternal(s.All[:1], "a change of users", commands.ChangeUsers(changes...))
+	err := s.logInternal(s.All()[:1], "a change of users", commands.ChangeUsers(changes...))
 	if err != nil && err.Error() == commands.ErrUserChanged.Error() {
 		return commands.ErrUserChanged // it comes back from the log as a text
 	}

@@ -1,12 +1,20 @@
 package partitions
 
-import "github.com/millrace-io/millrace/commands"
+import (
+	"slices"
+
+	"github.com/millrace-io/millrace/commands"
+)
 
 // Levels returns the lowest and the highest level of the partitions. All logs may hold what belongs
 // to the lowest. A program must know the highest to open the folder.
 func (s *Set) Levels() (lowest, highest uint32) {
 	lowest = s.o.Table.Level()
-	for _, pt := range s.All {
+	all := s.All()
+	if s.arranged.Load() { // a new replica has not applied the entry with the level yet
+		all = slices.DeleteFunc(slices.Clone(all), func(pt *Partition) bool { return pt.ID != 0 && pt.Level() < commands.LevelParcels })
+	}
+	for _, pt := range all {
 		lowest, highest = min(lowest, pt.Level()), max(highest, pt.Level())
 	}
 	return lowest, highest
@@ -23,7 +31,7 @@ func (s *Set) Allows(level uint32, what string) error {
 	case s.o.Cluster != nil:
 		return s.o.Cluster.Behind(level, what)
 	default:
-		for _, pt := range s.All {
+		for _, pt := range s.All() {
 			if err := pt.Raise(level); err != nil {
 				return err
 			}

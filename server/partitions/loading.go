@@ -22,7 +22,7 @@ const copyShare = 100
 // copyPacked renews the copies that are due, and reports whether any state has changed.
 func (s *Set) copyPacked() (changed bool) {
 	any := false
-	for _, pt := range s.All {
+	for _, pt := range s.All() {
 		if c := pt.copied.Load(); c == nil || c.applied != pt.Applied() {
 			if changed = true; c == nil || time.Now().After(c.stale) {
 				pt.copyPacked()
@@ -75,12 +75,12 @@ func (s *Set) foresee(q *replication.Request) {
 	lacks := func(pt *Partition) bool {
 		return slices.ContainsFunc(touching, func(r commands.Request) bool { return pt.packedStreams().Lacks(r, now) })
 	}
-	if !slices.ContainsFunc(s.All, lacks) {
+	if !slices.ContainsFunc(s.All(), lacks) {
 		return
 	}
 	q.Holds = true
 	q.Load = func() (err error) {
-		for _, pt := range s.All {
+		for _, pt := range s.All() {
 			for _, r := range touching {
 				err = errors.Join(err, pt.packedStreams().Load(r, now))
 			}

@@ -23,6 +23,7 @@ type stateMachine struct {
 	memory *memory.Footprint // is told when the size of the state changes
 	shelf  *shelf.Shelf
 	*watcher
+	set   *Set
 	pt    *Partition
 	laps  *resp.Laps      // measures each command of an entry
 	users *commands.Users // of the node, for the first partition; else nil
@@ -60,6 +61,7 @@ func (s *stateMachine) Apply(r *replication.Request, ordinal uint32, out []byte)
 		} else if s.users != nil {
 			s.usersChanged(r)
 		}
+		s.set.noteHolding(s.pt)
 		if took := s.laps.Lap(); r.To != nil && string(r.Args[0]) == commands.InternalExpire {
 			s.lately.Expired(took)
 		}
@@ -216,6 +218,7 @@ func (s *stateMachine) Restore(r replication.SectionReader) error {
 	}
 	s.holds(s.Commands.State().Memory())
 	s.pt.scripted.Store(0)
+	s.set.noteHolding(s.pt)
 	return err
 }
 

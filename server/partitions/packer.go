@@ -125,8 +125,8 @@ func (k *Packer) owed(sums keyspace.StreamSums, budget int64) int64 {
 // are left alone: the leaders of the large ones will do the work.
 func (k *Packer) pack(ctx context.Context, sums keyspace.StreamSums) (more bool, err error) {
 	var most *Partition
-	least := sums.Sealed / int64(2*len(k.set.All))
-	for _, pt := range k.set.All {
+	least := sums.Sealed / int64(2*len(k.set.All()))
+	for _, pt := range k.set.All() {
 		if sealed := pt.sums().Sealed; pt.Leads() && sealed >= least {
 			most, least = pt, sealed
 		}
@@ -155,7 +155,7 @@ func (k *Packer) pack(ctx context.Context, sums keyspace.StreamSums) (more bool,
 
 // unpack logs one entry that brings back some of the packs that are wanted. first says that a stream has no older one.
 func (k *Packer) unpack(ctx context.Context, wanted func(h streams.Held, first bool) bool) (more bool, err error) {
-	for _, pt := range k.set.All {
+	for _, pt := range k.set.All() {
 		if !pt.Leads() {
 			continue
 		}
@@ -210,7 +210,7 @@ func (k *Packer) PackAll(ctx context.Context) error {
 		return ctx.Err()
 	}
 	defer k.end()
-	for _, pt := range k.set.All {
+	for _, pt := range k.set.All() {
 		for made := int64(packedAtOnce); made >= packedAtOnce/2; {
 			before := pt.packed.Load()
 			if err := k.log(ctx, pt, pt.commands().PackAll()); err != nil {

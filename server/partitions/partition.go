@@ -3,19 +3,21 @@ package partitions
 import (
 	"context"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/shares"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/resp"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/disk"
 	"github.com/millrace-io/millrace/server/fsm"
-	"github.com/millrace-io/millrace/server/routing"
 	"github.com/millrace-io/millrace/storage/log"
+	"github.com/millrace-io/millrace/storage/snapshot"
 )
 
 // Partition is one partition on this node.
@@ -25,6 +27,8 @@ type Partition struct {
 	Ahead   disk.Restored // offered to the state at the start
 
 	group                   *log.Group
+	store                   *snapshot.Store
+	holding                 atomic.Pointer[keyspace.Holding] // as of the last command
 	snapshots               *raftstore.Snapshots
 	watcher                 watcher
 	dataset                 atomic.Int64 // size of the state, as of the last entry
@@ -36,30 +40,37 @@ type Partition struct {
 	named                   namedPacks
 	replaced                atomic.Bool // by a snapshot of the leader, since its own last one, while packs were damaged
 	opened                  bool        // the Raft group is open, and must be stopped
+
+	end     context.CancelFunc // ends running
+	running sync.WaitGroup
+	ready   chan struct{} // in a cluster: closed when the replica holds all that was acknowledged before, or with unready
+	unready error
 }
 
 // open opens a partition's log and snapshots.
-func (s *Set) open(id replication.PartitionID, cuts *replication.Cuts) (*Partition, error) {
-	c := s.o.Live.Config()
-	pt := &Partition{group: s.o.Disk.Log.Group(raftstore.GroupOf(id)), Machine: commands.NewMachine(s.o.Table, c.Databases, s.o.Logger)}
-	pt.Machine.Holds(routing.KeysIn(id, c.Partitions))
+func (s *Set) open(r disk.Replica) (*Partition, error) {
+	c, id := s.o.Live.Config(), r.ID
+	pt := &Partition{
+		group: s.o.Disk.Log.Group(raftstore.GroupOf(id)), store: r.Snapshots, Machine: commands.NewMachine(s.o.Table, c.Databases, s.o.Logger),
+		ready: make(chan struct{}),
+	}
+	pt.Machine.Dealt(shares.Dealt(int(id), s.o.Disk.Folder.Node().Partitions), &s.parcels)
 	pt.Machine.InGroup(uint32(raftstore.GroupOf(id)))
 	pt.Machine.OnWait(s.waitForDisk)
 	if s.o.Cluster == nil {
 		pt.Machine.Alone()
 	}
-	pt.snapshots = raftstore.NewSnapshots(s.o.Disk.Snapshots[id], pt.group)
+	pt.snapshots = raftstore.NewSnapshots(pt.store, pt.group)
 	if err := raftstore.Reconcile(pt.group, pt.snapshots, s.o.Logger.With("partition", id)); err != nil {
 		return nil, err
 	}
-	restored := s.o.Disk.Restored(int(id))
-	if list, err := pt.snapshots.List(); err == nil && len(list) > 0 && list[0].Index == restored.Meta.Index {
-		pt.Ahead = restored // otherwise the state begins with another snapshot
+	if list, err := pt.snapshots.List(); err == nil && len(list) > 0 && list[0].Index == r.Restored.Meta.Index {
+		pt.Ahead = r.Restored // otherwise the state begins with another snapshot
 	}
 	pt.Machine.Observe(&pt.watcher)
 	m := &stateMachine{
-		Machine: fsm.Machine{Table: s.o.Table, Commands: pt.Machine},
-		pt:      pt, watcher: &pt.watcher, laps: new(resp.Laps), lately: s.o.Lately, memory: s.o.Memory, shelf: s.o.Disk.Shelf,
+		Machine: fsm.Machine{Table: s.o.Table, Commands: pt.Machine, Parcels: &s.parcels},
+		set:     s, pt: pt, watcher: &pt.watcher, laps: new(resp.Laps), lately: s.o.Lately, memory: s.o.Memory, shelf: s.o.Disk.Shelf,
 	}
 	if id == 0 {
 		m.users = s.o.Users
@@ -73,7 +84,7 @@ func (s *Set) open(id replication.PartitionID, cuts *replication.Cuts) (*Partiti
 		Refuse:    s.o.Disk.Refuse,
 		Held:      pt.watcher.paused,
 		Solo:      s.Solo,
-		Cuts:      cuts,
+		Cuts:      s.cuts,
 		Wall:      s.o.Wall,
 		Suspended: s.o.Suspended,
 		Fatal:     s.o.Fail,
@@ -85,6 +96,7 @@ func (s *Set) open(id replication.PartitionID, cuts *replication.Cuts) (*Partiti
 		s.inCluster(pt, &o)
 	}
 	pt.Partition = replication.New(m, o)
+	s.noteHolding(pt)
 	return pt, nil
 }
 
@@ -93,7 +105,8 @@ func (s *Set) inCluster(pt *Partition, o *replication.Options) {
 	o.Supply = func(ctx context.Context, node uint64) (uint64, error) { return s.supply(ctx, pt, node) }
 	o.Refuse, o.Whole = s.refuse, func() bool { return s.o.Disk.Shelf.Figures().Damaged == 0 }
 	o.Send = s.o.Cluster.Sender(uint32(raftstore.GroupOf(o.ID)))
-	o.TooLarge = s.tooLarge
+	o.TooLarge, o.Before = s.tooLarge, s.remains[o.ID]
+	o.Returned = func(r *replication.Request) { s.Mover.Returned(r) }
 	o.ElectionTimeout = s.o.Live.Config().ElectionTimeout
 	o.ReadsFrom = func() replication.Reads {
 		switch s.o.Live.Config().Reads {

@@ -64,7 +64,7 @@ func (s *Saver) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case done := <-s.asked:
-			err := s.take(s.set.All)
+			err := s.take(s.set.All())
 			s.note(ctx, err)
 			if done != nil {
 				done(err)
@@ -91,7 +91,7 @@ func (s *Saver) TakeDue() error {
 	err := s.takeMeta()
 	due := s.allDue()
 	if s.dueForSpace() {
-		due = s.set.All
+		due = s.set.All()
 	}
 	if len(due) > 0 && s.begin() {
 		err = errors.Join(err, s.take(due))
@@ -143,7 +143,7 @@ func (s *Saver) Snapshot() error {
 	if !s.begin() {
 		return nil
 	}
-	return s.take(s.set.All)
+	return s.take(s.set.All())
 }
 
 // take takes a snapshot of each of these partitions. begin must have returned true.
@@ -162,7 +162,7 @@ func (s *Saver) take(of []*Partition) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.known.Running = false
-	s.known.Failed = slices.ContainsFunc(s.set.All, func(pt *Partition) bool { return pt.unsaved.Load() })
+	s.known.Failed = slices.ContainsFunc(s.set.All(), func(pt *Partition) bool { return pt.unsaved.Load() })
 	if err == nil && any {
 		s.known.Count++
 		s.known.Last, s.known.LastTook = time.Now(), time.Since(started)

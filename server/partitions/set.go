@@ -1,9 +1,11 @@
 package partitions
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +16,7 @@ import (
 	"github.com/millrace-io/millrace/resp"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/disk"
+	"github.com/millrace-io/millrace/server/fsm"
 	"github.com/millrace-io/millrace/server/lately"
 	"github.com/millrace-io/millrace/server/memory"
 	"github.com/millrace-io/millrace/server/routing"
@@ -53,11 +56,21 @@ type Cluster interface {
 // Set is all partitions of a node.
 type Set struct {
 	o      Options
-	All    []*Partition      // by id
 	Solo   *replication.Solo // commits for all partitions of a node on its own; else nil
 	Saver  *Saver
 	Packer *Packer
 	Router routing.Router // takes requests to their partitions
+	Mover  routing.Mover  // Router of a node in a cluster; else nil
+
+	all      atomic.Pointer[[]*Partition] // see All
+	cuts     *replication.Cuts            // has the partitions of a cluster's node come to one moment
+	parcels  fsm.Parcels
+	arranged atomic.Bool // the node has had other partitions than those that its folder was made with
+	layout   atomic.Pointer[[]Wanted]
+
+	changing chanLock // covers what follows, and is held while a replica is added or dropped
+	stopped  bool
+	remains  map[replication.PartitionID]replication.Remains // of dropped replicas
 
 	front    *resp.Server  // set by Serve
 	allowed  atomic.Uint32 // everything up to this level may be in the logs; see Allows
@@ -70,30 +83,44 @@ type Set struct {
 
 // Open opens the logs and snapshots of all partitions. Their states are empty until the start.
 func Open(o Options) (*Set, error) {
-	s := &Set{o: o}
-	var cuts *replication.Cuts // has the partitions of a cluster's node come to one moment
-	has := o.Disk.Folder.Node().Partitions
+	s := &Set{o: o, changing: make(chanLock, 1), remains: map[replication.PartitionID]replication.Remains{}}
+	s.arranged.Store(o.Disk.Arranged())
+	replicas := o.Disk.Replicas()
 	if o.Cluster == nil {
 		s.Solo = replication.NewSolo(raftstore.NewJournal(o.Disk.Log))
 	} else {
-		cuts = replication.NewCuts(has)
+		s.cuts = replication.NewCuts(len(replicas))
 	}
-	for i := range has {
-		pt, err := s.open(replication.PartitionID(i), cuts)
+	var all []*Partition
+	for _, r := range replicas {
+		pt, err := s.open(r)
 		if err != nil {
 			return nil, err
 		}
-		s.All = append(s.All, pt)
+		all = append(all, pt)
 	}
+	s.all.Store(&all)
 	s.Saver, s.Packer = newSaver(s), &Packer{set: s, shelf: o.Disk.Shelf, logging: make(chan struct{}, 1)}
-	s.Router = s.newRouter()
+	s.openRouter()
 	return s, nil
+}
+
+// All returns the partitions of which the node has a replica, by their numbers. The first is partition 0. The caller must not change the slice.
+func (s *Set) All() []*Partition { return *s.all.Load() }
+
+// Get returns the node's replica of a partition, or nil.
+func (s *Set) Get(id replication.PartitionID) *Partition {
+	all := s.All()
+	if at, found := slices.BinarySearchFunc(all, id, func(pt *Partition, id replication.PartitionID) int { return cmp.Compare(pt.ID, id) }); found {
+		return all[at]
+	}
+	return nil
 }
 
 // Serve names the front whose clients the partitions serve. It must be called before Start or OpenIn.
 func (s *Set) Serve(front *resp.Server) {
 	s.front = front
-	for _, pt := range s.All {
+	for _, pt := range s.All() {
 		pt.watcher.of.Store(front)
 	}
 }
@@ -112,35 +139,73 @@ func (s *Set) OpenIn(ctx context.Context, member func(group uint32) replication.
 	})
 }
 
-// Ready returns when the replicas in a cluster hold all that was acknowledged before.
-func (s *Set) Ready(ctx context.Context) error {
-	return s.sideBySide(func(pt *Partition) error { return pt.Ready(ctx) })
+// Ready returns when the replicas in a cluster hold all that was acknowledged before. It does not wait for those that the node can serve without.
+func (s *Set) Ready(ctx context.Context, needed func(*Partition) bool) error {
+	return s.sideBySide(func(pt *Partition) error {
+		if !needed(pt) {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-pt.ready:
+			return pt.unready
+		}
+	})
 }
 
 // Run runs all partitions in goroutines of wg, until ctx ends.
 func (s *Set) Run(ctx context.Context, wg *sync.WaitGroup) {
-	for _, pt := range s.All {
-		wg.Go(func() {
-			if err := pt.Run(ctx); err != nil {
-				s.o.Fail(err)
-			}
-		})
+	for _, pt := range s.All() {
+		s.run(ctx, wg, pt)
 	}
 	if s.Solo != nil {
 		wg.Go(func() { s.Solo.Run(ctx) })
+	} else {
+		wg.Go(func() { s.Mover.Run(ctx) })
 	}
+}
+
+func (s *Set) run(ctx context.Context, wg *sync.WaitGroup, pt *Partition) {
+	ctx, pt.end = context.WithCancel(ctx)
+	pt.running.Go(func() {
+		if err := pt.Run(ctx); err != nil {
+			s.o.Fail(err)
+		}
+	})
+	if s.Solo == nil {
+		pt.running.Go(func() { s.getReady(ctx, pt) })
+	}
+	wg.Go(pt.running.Wait)
+}
+
+// getReady has a replica in a cluster learn when it holds all that was acknowledged before.
+func (s *Set) getReady(ctx context.Context, pt *Partition) {
+	err := pt.Partition.Ready(ctx)
+	if ctx.Err() != nil {
+		return
+	}
+	pt.unready = err
+	close(pt.ready)
+	if err != nil && s.settled.Load() { // else the start reports it
+		s.o.Fail(err)
+	}
+	s.Mover.Look()
 }
 
 // End gives up snapshots that are being taken: they may take long, and the next start needs none.
 func (s *Set) End() {
-	for _, pt := range s.All {
+	for _, pt := range s.All() {
 		pt.End()
 	}
 }
 
 // Stop stops the partitions that are open.
 func (s *Set) Stop() (err error) {
-	for _, pt := range s.All {
+	s.changing.Lock()
+	defer s.changing.Unlock()
+	s.stopped = true
+	for _, pt := range s.All() {
 		if pt.opened {
 			pt.opened = false
 			err = errors.Join(err, pt.Stop())
@@ -151,9 +216,10 @@ func (s *Set) Stop() (err error) {
 
 // sideBySide calls a function for all partitions at the same time, and waits until all calls have returned.
 func (s *Set) sideBySide(do func(*Partition) error) error {
-	errs := make([]error, len(s.All))
+	all := s.All()
+	errs := make([]error, len(all))
 	var calls sync.WaitGroup
-	for i, pt := range s.All {
+	for i, pt := range all {
 		calls.Go(func() { errs[i] = do(pt) })
 	}
 	calls.Wait()

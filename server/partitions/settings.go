@@ -10,7 +10,7 @@ import (
 // Follow has changes of the settings take effect that the partitions' states depend on.
 func (s *Set) Follow(live *config.Live) {
 	for i, setting := range settingsOf(live.Config()) {
-		live.OnChange(setting.Name, func(c *config.Config) error { return s.logSettings(s.All, settingsOf(c)[i]) })
+		live.OnChange(setting.Name, func(c *config.Config) error { return s.logSettings(s.All(), settingsOf(c)[i]) })
 	}
 	live.OnChange("notify-keyspace-events", func(c *config.Config) error {
 		s.TellEvents(c)
@@ -37,7 +37,7 @@ func (s *Set) logSettings(in []*Partition, settings ...commands.PartitionSetting
 
 // LogNothing logs an entry in each partition that changes nothing. It returns once that is applied, and with it all that was
 // acknowledged before.
-func (s *Set) LogNothing() error { return s.logSettings(s.All, settingsOf(s.o.Live.Config())...) }
+func (s *Set) LogNothing() error { return s.logSettings(s.All(), settingsOf(s.o.Live.Config())...) }
 
 // SettleSettings makes the configuration agree with the settings in the partitions' states. A new
 // partition takes them from the configuration. After that the state counts, and CONFIG SET changes
@@ -45,8 +45,9 @@ func (s *Set) LogNothing() error { return s.logSettings(s.All, settingsOf(s.o.Li
 // that joins at that moment.
 func (s *Set) SettleSettings() error {
 	var fresh []*Partition
-	for _, pt := range s.All {
+	for _, pt := range s.All() {
 		switch {
+		case pt.ID != 0 && s.arranged.Load(): // it gets them with its first slots
 		case !pt.Fresh():
 			s.o.Live.Adopt(showing(pt.settings()))
 		case s.o.Cluster == nil || pt.Leads():
@@ -64,7 +65,7 @@ func (s *Set) AdoptSettings() {
 	if !s.settled.Load() {
 		return // the states may lack the settings of this node's configuration
 	}
-	if now := s.All[0].settings(); s.shown != now {
+	if now := s.All()[0].settings(); s.shown != now {
 		s.shown = now
 		s.o.Live.Adopt(showing(now))
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/shares"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -13,7 +14,7 @@ func (s *Set) Bytes() int64 { return s.Dataset() + s.o.Disk.Shelf.Memory() + s.b
 
 // sums says where the entries of all streams are.
 func (s *Set) sums() (all keyspace.StreamSums) {
-	for _, pt := range s.All {
+	for _, pt := range s.All() {
 		all.Add(pt.sums(), 1)
 	}
 	return all
@@ -21,7 +22,7 @@ func (s *Set) sums() (all keyspace.StreamSums) {
 
 // Dataset is the size of all states.
 func (s *Set) Dataset() (bytes int64) {
-	for _, pt := range s.All {
+	for _, pt := range s.All() {
 		bytes += pt.dataset.Load()
 	}
 	return bytes
@@ -29,7 +30,7 @@ func (s *Set) Dataset() (bytes int64) {
 
 // Applied is how many entries the partitions have applied.
 func (s *Set) Applied() (entries uint64) {
-	for _, pt := range s.All {
+	for _, pt := range s.All() {
 		entries += pt.Applied()
 	}
 	return entries
@@ -38,7 +39,7 @@ func (s *Set) Applied() (entries uint64) {
 // ReadPercent is how much of its log a node that starts has read.
 func (s *Set) ReadPercent() int {
 	applied, last := uint64(0), uint64(0)
-	for _, pt := range s.All {
+	for _, pt := range s.All() {
 		applied += pt.Applied()
 		last += max(pt.Applied(), pt.group.LastIndex())
 	}
@@ -47,7 +48,7 @@ func (s *Set) ReadPercent() int {
 
 // Blocked counts the requests that wait for a key, and the keys that they wait for.
 func (s *Set) Blocked() (all replication.Blocked) {
-	for _, pt := range s.All {
+	for _, pt := range s.All() {
 		b := pt.Blocked()
 		all.Requests += b.Requests
 		all.WithDeadline += b.WithDeadline
@@ -60,7 +61,7 @@ func (s *Set) Blocked() (all replication.Blocked) {
 
 // Inspect calls fn with each partition's machine, under the partition's read lock.
 func (s *Set) Inspect(fn func(*commands.Machine)) {
-	for _, pt := range s.All {
+	for _, pt := range s.All() {
 		pt.Inspect(func(replication.StateMachine, int64) { fn(pt.Machine) })
 	}
 }
@@ -68,30 +69,33 @@ func (s *Set) Inspect(fn func(*commands.Machine)) {
 // ResetCounts has all partitions count anew.
 func (s *Set) ResetCounts() {
 	s.o.Disk.Shelf.ResetCounts()
-	for _, pt := range s.All {
+	for _, pt := range s.All() {
 		pt.Machine.ResetCounts()
 	}
 }
 
 // LookAtUpkeep has the partitions remove the keys that expired while they were held.
 func (s *Set) LookAtUpkeep() {
-	for _, pt := range s.All {
+	for _, pt := range s.All() {
 		pt.LookAtUpkeep()
 	}
 }
 
 // Moments returns the states of all partitions at one moment.
 func (s *Set) Moments(ctx context.Context) ([]replication.Moment, error) {
-	of := make([]*replication.Partition, len(s.All))
-	for i, pt := range s.All {
-		of[i] = pt.Partition
+	var of []*replication.Partition
+	for _, pt := range s.All() {
+		of = append(of, pt.Partition)
 	}
 	return replication.Moments(ctx, of, s.Solo)
 }
 
+// ShareOf returns the slots that a partition had at a moment.
+func ShareOf(m replication.Moment) shares.Share { return m.View().(view).Share() }
+
 // packed returns by how much the sealed chunks have shrunk as they were packed, since the start.
 func (s *Set) packed() (bytes int64) {
-	for _, pt := range s.All {
+	for _, pt := range s.All() {
 		bytes += pt.packed.Load()
 	}
 	return bytes

@@ -46,13 +46,13 @@ func (n *namedPacks) kept(list []snapshot.Info) (all []shelf.Names, known bool) 
 }
 
 // sweep gives up the packs that no start can need. Nothing else does. In doubt it keeps all: while a snapshot is damaged, or is
-// one of an earlier process that this one has not read. A snapshot that comes meanwhile names only packs that are kept: those of the
+// one of an earlier process that this one has not read, and while packs change partitions. A snapshot that comes meanwhile names only packs that are kept: those of the
 // one before, young ones, and those that a leader has offered.
 func (s *Saver) sweep() error {
 	var kept []shelf.Names
 	newest, sure := map[uint32]uint64{}, true
-	for _, pt := range s.set.All {
-		store, group := s.disk.Snapshots[pt.ID], uint32(pt.group.ID())
+	for _, pt := range s.set.All() {
+		store, group := pt.store, uint32(pt.group.ID())
 		list := store.List()
 		if newest[group] = 0; len(list) > 0 {
 			newest[group] = list[0].Index
@@ -61,7 +61,7 @@ func (s *Saver) sweep() error {
 		names, known := pt.named.kept(list)
 		kept, sure = append(kept, names...), sure && known && len(store.Damaged()) == 0
 	}
-	if !sure || s.disk.Shelf.Stored() == 0 && s.disk.Shelf.Figures().Files == 0 {
+	if !sure || s.set.parcelsMove() || s.disk.Shelf.Stored() == 0 && s.disk.Shelf.Figures().Files == 0 {
 		return nil
 	}
 	return s.disk.Shelf.Sweep(kept, func(group uint32, index uint64) bool {

@@ -39,9 +39,9 @@ func changes(before, now *commands.Topology) (texts []string) {
 		}
 	}
 	var leads []string
-	for i := range now.Partitions {
-		if i < len(before.Partitions) && now.Partitions[i].Leader == now.Self && before.Partitions[i].Leader != now.Self {
-			leads = append(leads, strconv.Itoa(i))
+	for _, number := range now.Leads(now.Self) {
+		if was := before.Partition(number); was != nil && was.Leader != now.Self {
+			leads = append(leads, strconv.Itoa(number))
 		}
 	}
 	if self := now.Node(now.Self); self != nil && len(leads) > 0 {

@@ -13,9 +13,11 @@ import (
 // round is a request that was cut into parts, one for each partition. It ends when all parts have
 // replied. The first part that has something ends the waits of the others.
 type round struct {
-	all   []Partition
-	to    replication.Replier
-	done  func()        // called when all parts have replied
+	router *slotRouter
+	to     replication.Replier
+	done   func() // called when all parts have replied
+	// whole says that a part which is returned ends with the outcome Elsewhere. Otherwise it is routed anew, like any request.
+	whole bool
 	parts []*spreadPart // never changed once they are submitted
 
 	// mu covers what follows, and the parts' replies until done is called.
@@ -31,7 +33,7 @@ type spreadPart struct {
 	keys commands.Keys // among the arguments of the part
 	relay
 	round *round
-	at    Partition
+	at    *place
 	timed *atomic.Bool // shared by all parts: set once the command was counted as a call
 }
 
@@ -46,15 +48,16 @@ type answer struct {
 	outcome replication.Outcome
 }
 
-func newRound(all []Partition, to replication.Replier, done func()) *round {
-	return &round{all: all, to: to, done: done}
+func newRound(router *slotRouter, to replication.Replier, done func()) *round {
+	return &round{router: router, to: to, done: done}
 }
 
 // add adds a part for the keys at these indexes. The part's request is a copy of q; the caller may
 // change its arguments before it is submitted.
-func (r *round) add(q replication.Request, at replication.PartitionID, keys []int) *spreadPart {
-	p := &spreadPart{req: q, answer: answer{SpreadPart: commands.SpreadPart{Keys: keys}}, relay: relay{r.to}, round: r, at: r.all[at]}
-	p.req.Keys, p.req.To, p.req.Partition, p.req.Way = &p.keys, p, at, nil
+func (r *round) add(q replication.Request, at *place, keys []int) *spreadPart {
+	p := &spreadPart{req: q, answer: answer{SpreadPart: commands.SpreadPart{Keys: keys}}, relay: relay{r.to}, round: r, at: at}
+	p.req.Keys, p.req.To = &p.keys, p
+	at.take(&p.req)
 	if len(r.parts) > 0 {
 		p.timed = r.parts[0].timed
 	} else {
@@ -66,17 +69,19 @@ func (r *round) add(q replication.Request, at replication.PartitionID, keys []in
 }
 
 // addTo implements way.
-func (r *round) addTo(b bins) {
+func (r *round) addTo(b *bins) {
 	for _, p := range r.parts {
-		b[p.req.Partition] = append(b[p.req.Partition], &p.req)
+		b.add(&p.req)
 	}
 }
 
 // submit submits all parts.
 func (r *round) submit() {
-	for _, p := range r.parts {
-		p.at.Submit([]*replication.Request{&p.req})
+	reqs := make([]*replication.Request, len(r.parts))
+	for i, p := range r.parts {
+		reqs[i] = &p.req
 	}
+	r.router.Submit(reqs)
 }
 
 // Fill implements replication.Replier.
@@ -86,7 +91,7 @@ func (p *spreadPart) Fill(o replication.Outcome, reply []byte) {
 	p.outcome, p.Reply = o, append([]byte(nil), reply...)
 	r.open--
 	last := r.open == 0
-	decides := !r.decided && (o == replication.WouldChange || !commands.IsNull(reply))
+	decides := !r.decided && (o == replication.WouldChange || o == replication.Elsewhere || !commands.IsNull(reply))
 	r.decided = r.decided || decides
 	r.mu.Unlock()
 	switch {
@@ -125,7 +130,7 @@ func repliesOf(list []answer) []commands.SpreadPart {
 // cancel implements way.
 func (r *round) cancel() {
 	for _, p := range r.parts {
-		p.at.Cancel(&p.req)
+		r.router.Cancel(&p.req)
 	}
 }
 
@@ -141,7 +146,7 @@ func (r *round) unblockFrom(i int, withError bool, done func(bool)) {
 		return
 	}
 	p := r.parts[i]
-	p.at.Unblock(&p.req, withError, func(ended bool) {
+	r.router.Unblock(&p.req, withError, func(ended bool) {
 		if !ended {
 			r.unblockFrom(i+1, withError, done)
 			return
@@ -165,7 +170,7 @@ func (r *round) waits() bool { return r.waitingParts() > 0 }
 
 func (r *round) waitingParts() (n int) {
 	for _, p := range r.parts {
-		if p.at.Waits(&p.req) {
+		if r.router.Waits(&p.req) {
 			n++
 		}
 	}

@@ -27,12 +27,13 @@ import (
 // Later commands of the same connection run after the reply (Request.Holds). So the connection's
 // order is kept although rounds are submitted late.
 type rounds struct {
-	all     []Partition
+	router  *slotRouter
 	r       *replication.Request
 	of      *commands.Spread
 	takes   commands.Rounds
 	waiting *waitingSpreads
-	at      []keysAt
+	keys    []commands.Key
+	at      []keysAt // as of the last first round
 	blocks  bool
 	until   time.Time // end of the wait; zero: there is none
 
@@ -55,10 +56,14 @@ func (r *slotRouter) routeInRounds(q *replication.Request, cmd *commands.Command
 	if err != nil {
 		return err
 	}
-	s := &rounds{all: r.Partitions, r: q, of: cmd.Spread, takes: takes, waiting: &r.waiting, at: r.byPartition(q, keys)}
+	s := &rounds{router: r, r: q, of: cmd.Spread, takes: takes, waiting: &r.waiting, keys: keys}
 	var wait time.Duration
 	if wait, s.blocks = takes.Blocks(); wait > 0 {
 		s.until = time.Now().Add(wait)
+	}
+	if q.Until != nil {
+		s.until = *q.Until
+		wait = s.left()
 	}
 	s.now = s.look(wait)
 	q.Way, q.Holds = s, true
@@ -66,10 +71,24 @@ func (r *slotRouter) routeInRounds(q *replication.Request, cmd *commands.Command
 }
 
 // look returns the first round, which waits for up to wait.
-func (s *rounds) look(wait time.Duration) *round { return s.ask(s.at, s.looked, wait) }
+func (s *rounds) look(wait time.Duration) *round {
+	s.at = s.router.table.Load().byPartition(s.r, s.keys)
+	return s.ask(s.at, s.looked, wait)
+}
+
+func (s *rounds) newRound(done func()) *round {
+	r := newRound(s.router, s.r.To, done)
+	r.whole = true
+	return r
+}
+
+// returned reports whether slots have moved, so that a part has not run.
+func returned(parts []answer) bool {
+	return slices.ContainsFunc(parts, func(a answer) bool { return a.outcome == replication.Elsewhere })
+}
 
 func (s *rounds) ask(list []keysAt, done func(), wait time.Duration) *round {
-	r, turn := newRound(s.all, s.r.To, done), new(replication.Turn)
+	r, turn := s.newRound(done), new(replication.Turn)
 	for _, k := range list {
 		q := &r.add(*s.r, k.at, k.keys).req
 		q.Args, q.Kind, q.Turn = s.takes.Look(k.keys, wait), replication.Ask, turn
@@ -86,7 +105,7 @@ func withoutWaits(r *round) *round {
 }
 
 // addTo implements way.
-func (s *rounds) addTo(b bins) {
+func (s *rounds) addTo(b *bins) {
 	if s.blocks {
 		s.waiting.add(s)
 	}
@@ -109,6 +128,8 @@ func (s *rounds) looked() {
 		s.begin(withoutWaits(s.ask(eachAlone(s.at), s.blamed, 0)))
 	case reply != nil:
 		s.fill(o, reply)
+	case returned(answers) && !s.ended():
+		s.begin(s.look(s.left()))
 	case len(ready) == 0 || s.ended():
 		s.fillNothing()
 	default:
@@ -189,7 +210,7 @@ func (s *rounds) takeNext() bool {
 
 // take begins the second round, or one turn of it. false: the limits are reached.
 func (s *rounds) take(list []keysAt) bool {
-	r := newRound(s.all, s.r.To, s.took)
+	r := s.newRound(s.took)
 	for _, k := range list {
 		args := s.takes.Take(k.keys)
 		if args == nil {
@@ -203,8 +224,12 @@ func (s *rounds) take(list []keysAt) bool {
 
 // took goes on when the current turn of the second round has ended.
 func (s *rounds) took() {
-	failed := false
-	for _, p := range s.now.answers() {
+	answers := s.now.answers()
+	failed := returned(answers)
+	for _, p := range answers {
+		if p.outcome == replication.Elsewhere {
+			continue
+		}
 		s.takes.Took(p.Reply)
 		failed = failed || commands.IsError(p.Reply)
 		s.taken = append(s.taken, p)
@@ -216,7 +241,7 @@ func (s *rounds) took() {
 		s.fill(o, reply)
 		return
 	}
-	if !s.blocks || s.ended() || !s.until.IsZero() && time.Now().After(s.until) {
+	if s.ended() || !returned(answers) && (!s.blocks || !s.until.IsZero() && time.Now().After(s.until)) {
 		s.fillNothing()
 		return
 	}

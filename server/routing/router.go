@@ -1,6 +1,7 @@
 package routing
 
 import (
+	"context"
 	"sync/atomic"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -16,13 +17,18 @@ type Partition interface {
 	Cancel(*replication.Request)
 	Unblock(r *replication.Request, withError bool, done func(unblocked bool))
 	Waits(*replication.Request) bool
+	Busy() bool
+	ReturnWaiters()
 }
 
 // Options are the node's partitions, and what else a router has to ask.
 type Options struct {
-	Partitions []Partition
-	Solo       *replication.Solo // runs all partitions of a node on its own; nil in a cluster
-	IsFull     func() bool       // whether sessions must be held back
+	Partitions []Partition // of a node on its own, which keep the slots that they were dealt
+	// Places returns the partitions of a cluster that have slots, as far as this node knows. No version is lower than it was.
+	Places func() []Place
+	Flush  func()            // is called after the router has filled replies
+	Solo   *replication.Solo // runs all partitions of a node on its own; nil in a cluster
+	IsFull func() bool       // whether sessions must be held back
 	// While HasPacks is true, Foresee is called with each request before it is routed. It may set Load and Holds. Both may be nil.
 	HasPacks *atomic.Bool
 	Foresee  func(*replication.Request)
@@ -43,7 +49,27 @@ type Router interface {
 	Surplus() int
 }
 
-// New returns the router that takes requests to their partitions.
+// Mover is the Router of a cluster, in which slots move and partitions come and go.
+type Mover interface {
+	Router
+	// Run follows Options.Places until ctx ends. Look has it call that again.
+	Run(ctx context.Context)
+	Look()
+	// Returned takes a request that its partition has not run, and routes it anew. It does not block.
+	Returned(*replication.Request)
+	// Uses reports whether requests may still be submitted to a partition.
+	Uses(Partition) bool
+	// Knows returns when the router goes by a version of a partition's slots, or a later one.
+	Knows(ctx context.Context, id replication.PartitionID, version uint64) error
+	// KeepStill is Knows. It also returns only when no change runs in all partitions, and has none begin before the partition
+	// has its next version, or StillFor is over.
+	KeepStill(ctx context.Context, giver replication.PartitionID, version uint64) error
+}
+
+// NewMover returns the router of a node in a cluster.
+func NewMover(o Options) Mover { return newSlotRouter(o) }
+
+// New returns the router of a node on its own.
 func New(o Options) Router {
 	if p, ok := o.Partitions[0].(*replication.Partition); ok && len(o.Partitions) == 1 {
 		return &lone{p, o}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -16,6 +17,7 @@ type scanReply struct {
 	router *slotRouter
 	req    replication.Request // as the session made it
 	slot   uint16              // where the current part has begun
+	end    uint16              // the slot behind those of its partition
 	count  int
 	page   commands.ScanPage
 	again  bool
@@ -23,16 +25,22 @@ type scanReply struct {
 
 // routeScan routes a SCAN by its cursor. In a transaction SCAN is refused: a transaction runs in
 // one partition, so SCAN could not go on to the next.
-func (r *slotRouter) routeScan(q *replication.Request) error {
+func (r *slotRouter) routeScan(t *table, q *replication.Request) error {
 	if q.InExec {
 		return commands.ErrCrossSlot
 	}
 	s := &scanReply{relay: relay{q.To}, router: r, page: commands.ScanPage{Cursors: r.Cursors()}}
 	s.slot, s.count = s.page.From(q.Args)
-	q.Partition = r.slots.of[s.slot]
 	s.req = *q
-	q.To = s
+	s.aim(t, q)
 	return nil
+}
+
+// aim routes the current part.
+func (s *scanReply) aim(t *table, q *replication.Request) {
+	at := t.ofSlot(s.slot)
+	at.take(q)
+	q.To, s.end = s, at.End
 }
 
 // Fill implements replication.Replier.
@@ -41,7 +49,7 @@ func (s *scanReply) Fill(o replication.Outcome, reply []byte) {
 		s.to.Fill(o, reply)
 		return
 	}
-	next, more := s.router.slots.after(s.slot)
+	next, more := s.end, s.end < keyspace.Slots
 	if s.page.Cursor == 0 && more {
 		if s.page.Count < s.count {
 			s.goOn(next)
@@ -55,8 +63,9 @@ func (s *scanReply) Fill(o replication.Outcome, reply []byte) {
 func (s *scanReply) goOn(slot uint16) {
 	s.slot, s.again = slot, true
 	q := s.req
-	q.Args, q.To, q.Partition = s.page.ArgsAt(s.req.Args, slot), s, s.router.slots.of[slot]
-	s.router.at(&q).Submit([]*replication.Request{&q})
+	q.Args = s.page.ArgsAt(s.req.Args, slot)
+	s.aim(s.router.table.Load(), &q)
+	s.router.Submit([]*replication.Request{&q})
 }
 
 // Took implements Timed. All parts count as one call.

@@ -1,9 +1,13 @@
 package routing
 
 import (
+	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/shares"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -11,41 +15,91 @@ import (
 // partitions is spread over them, or refused.
 type slotRouter struct {
 	Options
-	slots   *Slots
+	table   atomic.Pointer[table]
 	bins    sync.Pool // *bins
 	waiting waitingSpreads
+	wide    wideChanges
+	poke    chan struct{} // holds a token when there is something to settle
+
+	// mu covers strays, changes of the table, and Request.Way of the requests that were submitted. It is taken before the lock of a place.
+	mu     sync.Mutex
+	strays []*replication.Request // returned by the partitions of places that are replaced
 }
 
-// bins hold requests that are about to be submitted, one list for each partition.
-type bins [][]*replication.Request
-
 func newSlotRouter(o Options) *slotRouter {
-	r := &slotRouter{Options: o, slots: NewSlots(len(o.Partitions))}
-	r.bins.New = func() any { b := make(bins, len(o.Partitions)); return &b }
+	r := &slotRouter{Options: o, poke: make(chan struct{}, 1)}
+	r.wide.router = r
+	r.bins.New = func() any { return &bins{router: r} }
+	var places []*place
+	for i, to := range o.Partitions {
+		places = append(places, &place{Place: Place{replication.PartitionID(i), shares.Share{Run: shares.Dealt(i, len(o.Partitions))}, to}})
+	}
+	if places == nil {
+		first := &place{Place: Place{replication.Meta, shares.Share{Run: shares.All}, nowhere{}}}
+		first.pause()
+		first.drained.Store(true)
+		places = append(places, first)
+	}
+	r.table.Store(newTable(places))
 	return r
 }
 
 // Route implements resp.Router.
 func (r *slotRouter) Route(q *replication.Request) error {
 	r.foresee(q) // first: the parts of a spread request are copies of it
-	return r.route(q)
+	if cmd, _ := q.Op.(*commands.Command); r.Places != nil && cmd != nil && cmd.Spread != nil && needsTime(cmd, q) {
+		q.Holds = true // it may be routed anew, when the session does not look at this any more
+	}
+	return r.route(r.table.Load(), q)
 }
 
-func (r *slotRouter) route(q *replication.Request) error {
+// needsTime reports whether a command may be submitted to its partitions later than it was to the router.
+func needsTime(cmd *commands.Command, q *replication.Request) bool {
+	if len(cmd.Keys) > 0 && !cmd.Spread.InRounds() {
+		return false
+	}
+	keys := KeysOf(q)
+	return len(keys) == 0 || slices.ContainsFunc(keys[1:], func(k commands.Key) bool {
+		return keyspace.Slot(q.Args[k.Index]) != keyspace.Slot(q.Args[keys[0].Index])
+	})
+}
+
+func (r *slotRouter) route(t *table, q *replication.Request) error {
+	if t.places[0].take(q); len(t.places) == 1 {
+		return nil
+	}
 	if q.Exec != nil {
-		return r.routeExec(q)
+		return r.routeExec(t, q)
 	}
 	cmd, _ := q.Op.(*commands.Command)
 	keys := KeysOf(q)
 	switch {
 	case len(keys) > 0:
-		return r.routeKeys(q, cmd, keys)
+		return r.routeKeys(t, q, cmd, keys)
 	case cmd.ScansSlots():
-		return r.routeScan(q)
+		return r.routeScan(t, q)
 	case cmd.Spread != nil:
-		q.Way = r.spreadToAll(q, cmd)
+		q.Way = &everywhere{router: r, r: q, of: cmd.Spread}
 	}
 	return nil // it has no keys, so any partition can answer with its error
+}
+
+// redirected is Request.Way of a request that a copy stands in for.
+type redirected struct{ to *replication.Request }
+
+// routeAnew returns a copy of a request that has not run, routed by the present table.
+func (r *slotRouter) routeAnew(q *replication.Request) (again *replication.Request, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	again = q.Again()
+	again.Keys = new(commands.Keys)
+	if s, scans := q.To.(*scanReply); scans {
+		s.aim(r.table.Load(), again)
+	} else if err := r.route(r.table.Load(), again); err != nil {
+		return nil, err
+	}
+	q.Way = redirected{again}
+	return again, nil
 }
 
 // KeysOf returns the keys of the command in q.
@@ -56,10 +110,11 @@ func KeysOf(q *replication.Request) []commands.Key {
 }
 
 // routeKeys routes a command that has keys.
-func (r *slotRouter) routeKeys(q *replication.Request, cmd *commands.Command, keys []commands.Key) error {
-	q.Partition = r.slots.OfKey(q.Args[keys[0].Index])
+func (r *slotRouter) routeKeys(t *table, q *replication.Request, cmd *commands.Command, keys []commands.Key) error {
+	at := t.ofKey(q.Args[keys[0].Index])
+	at.take(q)
 	for _, k := range keys[1:] {
-		if r.slots.OfKey(q.Args[k.Index]) == q.Partition {
+		if t.ofKey(q.Args[k.Index]) == at {
 			continue
 		}
 		switch {
@@ -68,7 +123,7 @@ func (r *slotRouter) routeKeys(q *replication.Request, cmd *commands.Command, ke
 		case cmd.Spread.InRounds():
 			return r.routeInRounds(q, cmd, keys)
 		}
-		q.Way = r.spreadByKeys(q, cmd, keys)
+		q.Way = r.spreadByKeys(t, q, cmd, keys)
 		return nil
 	}
 	return nil
@@ -76,45 +131,60 @@ func (r *slotRouter) routeKeys(q *replication.Request, cmd *commands.Command, ke
 
 // routeExec routes a transaction. The keys of its commands and the keys that it watches must all be
 // in one partition. A command that runs in all partitions is refused.
-func (r *slotRouter) routeExec(q *replication.Request) error {
+func (r *slotRouter) routeExec(t *table, q *replication.Request) error {
 	known := false
-	at := func(id replication.PartitionID) error {
-		if known && id != q.Partition {
+	at := func(p *place) error {
+		if known && p != q.Way {
 			return commands.ErrCrossSlot
 		}
-		q.Partition, known = id, true
+		p.take(q)
+		known = true
 		return nil
 	}
 	for _, c := range q.Exec {
-		if err := r.route(c); err != nil {
+		err := r.route(t, c)
+		p, one := c.Way.(*place)
+		if c.Slots = 0; err != nil { // the transaction has the version for all
 			return err
 		}
-		if c.Way != nil {
+		if !one {
 			return commands.ErrCrossSlot
 		}
 		if len(KeysOf(c)) == 0 { // a command without keys, or with wrong arguments
 			continue
 		}
-		if err := at(c.Partition); err != nil {
+		if err := at(p); err != nil {
 			return err
 		}
 	}
 	for i := range q.Watch {
-		if err := at(r.slots.OfKey(q.Watch[i].Key)); err != nil {
+		if err := at(t.ofKey(q.Watch[i].Key)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// samePlace returns the place of the first request, and how many requests from there on have it. nil: the first is spread.
+func samePlace(qs []*replication.Request) (p *place, n int) {
+	p, _ = qs[0].Way.(*place)
+	for n = 1; n < len(qs); n++ {
+		if other, _ := qs[n].Way.(*place); other != p {
+			break
+		}
+	}
+	return p, n
+}
+
 // ReadNow implements resp.Router. A spread request must be submitted.
 func (r *slotRouter) ReadNow(qs []*replication.Request) (taken int, later bool) {
-	for taken < len(qs) && wayOf(qs[taken]) == nil {
-		first, end := qs[taken], taken+1
-		for end < len(qs) && qs[end].Partition == first.Partition && wayOf(qs[end]) == nil {
-			end++
+	for taken < len(qs) {
+		p, n := samePlace(qs[taken:])
+		if p == nil {
+			break
 		}
-		n, later := r.at(first).ReadNow(qs[taken:end])
+		end := taken + n
+		n, later := p.readNow(qs[taken:end])
 		if taken += n; later || taken < end {
 			return taken, later // no read may overtake one that runs later
 		}
@@ -133,59 +203,76 @@ func (r *slotRouter) Queue(qs []*replication.Request) { r.distribute(qs, Partiti
 func (r *slotRouter) Help() bool { return r.Solo != nil && r.Solo.Help() }
 
 // distribute gives each partition all its requests in one call, in their order.
-func (r *slotRouter) distribute(qs []*replication.Request, give func(Partition, []*replication.Request)) {
-	if len(qs) == 1 && wayOf(qs[0]) == nil {
-		give(r.at(qs[0]), qs)
+func (r *slotRouter) distribute(qs []*replication.Request, how func(Partition, []*replication.Request)) {
+	if len(qs) == 0 {
+		return
+	}
+	if p, n := samePlace(qs); p != nil && n == len(qs) && p.give(qs, how) {
 		return
 	}
 	b := r.bins.Get().(*bins)
 	for _, q := range qs {
-		if w := wayOf(q); w != nil {
-			w.addTo(*b)
-		} else {
-			(*b)[q.Partition] = append((*b)[q.Partition], q)
-		}
+		b.add(q)
 	}
-	for i, list := range *b {
-		if len(list) > 0 {
-			give(r.Partitions[i], list)
-			clear(list)
-			(*b)[i] = list[:0]
-		}
-	}
+	b.give(how)
 	r.bins.Put(b)
 }
 
-// Busy implements resp.Router. In a cluster it returns false even when a partition is busy. An
+// Busy implements resp.Router. In a cluster with several partitions it returns false even when one is busy. An
 // event loop can't hold back requests for one partition only, so the requests for the other
 // partitions would wait, too (measured with 4 partitions at depth 1: a sixth more syncs for the
 // same entries).
-func (r *slotRouter) Busy() bool { return r.Solo != nil && r.Solo.Busy() }
-
-// Cancel implements resp.Router.
-func (r *slotRouter) Cancel(q *replication.Request) {
-	if w := wayOf(q); w != nil {
-		w.cancel()
-		return
+func (r *slotRouter) Busy() bool {
+	if r.Solo != nil {
+		return r.Solo.Busy()
 	}
-	r.at(q).Cancel(q)
+	t := r.table.Load()
+	return len(t.places) == 1 && t.places[0].To.Busy()
+}
+
+// follow returns the request that stands in for q now, and its way.
+func (r *slotRouter) follow(q *replication.Request) (*replication.Request, any) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for {
+		copied, is := q.Way.(redirected)
+		if !is {
+			return q, q.Way
+		}
+		q = copied.to
+	}
+}
+
+// Cancel implements resp.Router. A copy that is made meanwhile may have missed it, and is cancelled, too.
+func (r *slotRouter) Cancel(q *replication.Request) {
+	var done *replication.Request
+	for last, w := r.follow(q); last != done; last, w = r.follow(last) {
+		switch done = last; w := w.(type) {
+		case *place:
+			w.To.Cancel(last)
+		case way:
+			w.cancel()
+		}
+	}
 }
 
 // Unblock implements resp.Router.
 func (r *slotRouter) Unblock(q *replication.Request, withError bool, done func(bool)) {
-	if w := wayOf(q); w != nil {
-		w.unblock(withError, done)
-		return
+	q, w := r.follow(q)
+	if p, one := w.(*place); one {
+		p.To.Unblock(q, withError, done)
+	} else {
+		w.(way).unblock(withError, done)
 	}
-	r.at(q).Unblock(q, withError, done)
 }
 
 // Waits implements resp.Router.
 func (r *slotRouter) Waits(q *replication.Request) bool {
-	if w := wayOf(q); w != nil {
-		return w.waits()
+	q, w := r.follow(q)
+	if p, one := w.(*place); one {
+		return p.To.Waits(q)
 	}
-	return r.at(q).Waits(q)
+	return w.(way).waits()
 }
 
 // Full implements resp.Router.
@@ -194,18 +281,10 @@ func (r *slotRouter) Full() bool { return r.IsFull() }
 // Surplus implements Router.
 func (r *slotRouter) Surplus() int { return r.waiting.surplus() }
 
-func (r *slotRouter) at(q *replication.Request) Partition { return r.Partitions[q.Partition] }
-
-// way is the state of a request that is cut into several requests, as Request.Way keeps it.
+// way is Request.Way of a request that is cut into several requests.
 type way interface {
-	addTo(bins)
+	addTo(*bins)
 	cancel()
 	unblock(withError bool, done func(bool))
 	waits() bool
-}
-
-// wayOf returns nil for a request that goes to one partition as it is.
-func wayOf(q *replication.Request) way {
-	w, _ := q.Way.(way)
-	return w
 }

@@ -27,11 +27,12 @@ func TestNoReadOvertakesOneThatHasNotRun(t *testing.T) {
 		"one is too long": {reading{most: 1}, 2},
 		"they run later":  {reading{most: 9, later: true}, 3},
 	} {
+		r := newSlotRouter(Options{Partitions: []Partition{reading{most: 9}, c.second}})
 		var reqs []*replication.Request
 		for _, id := range []replication.PartitionID{0, 1, 1, 0, 1} {
-			reqs = append(reqs, &replication.Request{Partition: id})
+			reqs = append(reqs, &replication.Request{Way: r.table.Load().find(id)})
 		}
-		if taken, _ := newSlotRouter(Options{Partitions: []Partition{reading{most: 9}, c.second}}).ReadNow(reqs); taken != c.taken {
+		if taken, _ := r.ReadNow(reqs); taken != c.taken {
 			t.Errorf("%s: %d reads taken, want %d", name, taken, c.taken)
 		}
 	}

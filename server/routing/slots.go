@@ -1,34 +1,63 @@
 package routing
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/shares"
 	"github.com/millrace-io/millrace/replication"
 )
 
-// Slots says which partition each hash slot belongs to. It never changes.
-type Slots struct {
-	of [keyspace.Slots]replication.PartitionID
+// table has the place of each hash slot. It never changes.
+type table struct {
+	places []*place               // in the order of their slots
+	of     [keyspace.Slots]uint16 // indexes of places
 }
 
-// NewSlots spreads the slots evenly. Each partition gets consecutive slots, as SCAN needs it.
-func NewSlots(partitions int) *Slots {
-	t := new(Slots)
-	for slot := range t.of {
-		t.of[slot] = partitionOf(uint16(slot), partitions)
+// newTable returns the table of places that have each slot once.
+func newTable(places []*place) *table {
+	t := &table{places: places}
+	slices.SortFunc(places, func(a, b *place) int { return cmp.Compare(a.First, b.First) })
+	for i, p := range places {
+		for slot := p.First; slot < p.End; slot++ {
+			t.of[slot] = uint16(i)
+		}
 	}
 	return t
 }
 
-func partitionOf(slot uint16, partitions int) replication.PartitionID {
-	return replication.PartitionID(int(slot) * partitions / keyspace.Slots)
+func (t *table) ofSlot(slot uint16) *place { return t.places[t.of[slot]] }
+
+func (t *table) ofKey(name []byte) *place { return t.ofSlot(keyspace.Slot(name)) }
+
+// find returns the place of a partition, nil if that has no slots.
+func (t *table) find(id replication.PartitionID) *place {
+	if i := slices.IndexFunc(t.places, func(p *place) bool { return p.ID == id }); i >= 0 {
+		return t.places[i]
+	}
+	return nil
 }
 
-// KeysIn returns a function that says whether a partition has a key; nil: it has all keys.
-func KeysIn(id replication.PartitionID, partitions int) func(key []byte) bool {
-	if partitions == 1 {
-		return nil
+// settled reports whether no place is paused.
+func (t *table) settled() bool {
+	return !slices.ContainsFunc(t.places, func(p *place) bool { return p.paused.Load() })
+}
+
+// Slots says which partition each hash slot is dealt to.
+type Slots struct {
+	of [keyspace.Slots]replication.PartitionID
+}
+
+// NewSlots returns the slots of a node that was made with so many partitions.
+func NewSlots(partitions int) *Slots {
+	t := new(Slots)
+	for id := range partitions {
+		for run := shares.Dealt(id, partitions); run.Len() > 0; run.First++ {
+			t.of[run.First] = replication.PartitionID(id)
+		}
 	}
-	return func(key []byte) bool { return partitionOf(keyspace.Slot(key), partitions) == id }
+	return t
 }
 
 // Of returns the partition of a slot.
@@ -36,14 +65,3 @@ func (t *Slots) Of(slot uint16) replication.PartitionID { return t.of[slot] }
 
 // OfKey returns the partition of a key.
 func (t *Slots) OfKey(name []byte) replication.PartitionID { return t.of[keyspace.Slot(name)] }
-
-// after returns the first slot of the partition that follows the one with this slot. false: there
-// is none.
-func (t *Slots) after(slot uint16) (next uint16, more bool) {
-	for i := int(slot) + 1; i < len(t.of); i++ {
-		if t.of[i] != t.of[slot] {
-			return uint16(i), true
-		}
-	}
-	return 0, false
-}

@@ -2,12 +2,10 @@ package routing
 
 import (
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"sync"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -24,35 +22,19 @@ type spread struct {
 
 var _ way = (*spread)(nil)
 
-// spreadToAll spreads a request without keys over all partitions. Some commands need the reply of
-// one partition only. That is the first part: the partition of a random slot.
-func (r *slotRouter) spreadToAll(q *replication.Request, cmd *commands.Command) *spread {
-	s := r.newSpread(q, cmd)
-	from := int(r.slots.of[rand.IntN(keyspace.Slots)])
-	for i := range r.Partitions {
-		s.add(*q, replication.PartitionID((from+i)%len(r.Partitions)), nil)
-	}
-	return s
-}
-
 // spreadByKeys spreads a request with keys in several partitions.
-func (r *slotRouter) spreadByKeys(q *replication.Request, cmd *commands.Command, keys []commands.Key) *spread {
-	s := r.newSpread(q, cmd)
+func (r *slotRouter) spreadByKeys(t *table, q *replication.Request, cmd *commands.Command, keys []commands.Key) *spread {
+	s := &spread{r: q, of: cmd.Spread, waiting: &r.waiting}
+	s.round = newRound(r, q.To, s.answered)
 	s.blocks = cmd.MayBlock != nil && cmd.MayBlock(q.Args)
-	for _, k := range r.byPartition(q, keys) {
+	for _, k := range t.byPartition(q, keys) {
 		s.add(*q, k.at, k.keys).req.Args = cmd.Spread.Split(q.Args, keys, k.keys)
 	}
 	return s
 }
 
-func (r *slotRouter) newSpread(q *replication.Request, cmd *commands.Command) *spread {
-	s := &spread{r: q, of: cmd.Spread, waiting: &r.waiting}
-	s.round = newRound(r.Partitions, q.To, s.answered)
-	return s
-}
-
 // addTo implements way.
-func (s *spread) addTo(b bins) {
+func (s *spread) addTo(b *bins) {
 	if s.blocks {
 		s.waiting.add(s)
 	}
@@ -73,20 +55,20 @@ func (s *spread) answered() {
 
 // keysAt are keys in one partition, as indexes of the arguments.
 type keysAt struct {
-	at   replication.PartitionID
+	at   *place
 	keys []int
 }
 
 // byPartition groups keys by their partition. The partitions are in the order of their first keys.
-func (r *slotRouter) byPartition(q *replication.Request, keys []commands.Key) (list []keysAt) {
-	place := map[replication.PartitionID]int{}
+func (t *table) byPartition(q *replication.Request, keys []commands.Key) (list []keysAt) {
+	index := map[*place]int{}
 	for _, k := range keys {
-		id := r.slots.OfKey(q.Args[k.Index])
-		n, known := place[id]
+		at := t.ofKey(q.Args[k.Index])
+		n, known := index[at]
 		if !known {
 			n = len(list)
-			place[id] = n
-			list = append(list, keysAt{at: id})
+			index[at] = n
+			list = append(list, keysAt{at: at})
 		}
 		list[n].keys = append(list[n].keys, k.Index)
 	}

@@ -2,6 +2,7 @@ package web
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/front/figures"
@@ -22,8 +23,8 @@ func (p *page) node(f *figures.Node) {
 	var replicas []labeled[figures.Replica]
 	for i := range f.Partitions {
 		of := &f.Partitions[i]
-		partitions = append(partitions, labeled[figures.Partition]{labels("partition", number(i)), of})
-		replicas = append(replicas, withLabels(of.Replicas, func(r *figures.Replica) string { return labels("partition", number(i), "node", r.Node) })...)
+		partitions = append(partitions, labeled[figures.Partition]{labels("partition", number(of.Number)), of})
+		replicas = append(replicas, withLabels(of.Replicas, func(r *figures.Replica) string { return labels("partition", number(of.Number), "node", r.Node) })...)
 	}
 	writeMetrics(p, ofPartitions, partitions)
 	writeMetrics(p, ofReplicas, replicas)
@@ -206,7 +207,7 @@ var ofDatabases = []metric[database]{
 // nodes is right.
 func databases(f *figures.Node) (all []labeled[database]) {
 	for _, db := range f.Databases {
-		if !f.Partitions[db.Partition].Leads {
+		if !slices.ContainsFunc(f.Partitions, func(p figures.Partition) bool { return p.Number == db.Partition && p.Leads }) {
 			continue
 		}
 		for len(all) <= db.Number {

@@ -121,3 +121,19 @@ func (s *Store) scan() error {
 	}
 	return nil
 }
+
+// Remove deletes all snapshots of a group, and their folder. No Store of it may be used any more.
+func Remove(fsys vfs.FS, dir string, group uint32) error {
+	own := newStore(fsys, dir, group).dir
+	names, err := fsys.ReadDir(own)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	for _, name := range names {
+		err = errors.Join(err, fsys.Remove(filepath.Join(own, name)))
+	}
+	if err == nil {
+		err = errors.Join(fsys.SyncDir(own), fsys.Remove(own))
+	}
+	return errors.Join(err, fsys.SyncDir(filepath.Dir(own)))
+}

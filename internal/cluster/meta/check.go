@@ -5,13 +5,16 @@ import "fmt"
 // check returns ErrCorrupt for a state that breaks an invariant.
 func (s *State) check() error {
 	if !s.Begun() {
-		if s.version != 0 || s.lastOrder != 0 || s.partitions != 0 || len(s.nodes)+len(s.removed)+len(s.settings) > 0 {
+		if s.version != 0 || s.lastOrder != 0 || s.partitions != 0 || s.Arranged() || len(s.nodes)+len(s.removed)+len(s.settings) > 0 {
 			return fmt.Errorf("%w: it has not begun, and is not empty", ErrCorrupt)
 		}
 		return nil
 	}
 	if s.partitions == 0 || s.staying() == 0 {
 		return fmt.Errorf("%w: %d partitions, %d nodes that stay", ErrCorrupt, s.partitions, s.staying())
+	}
+	if err := s.layout.check(); s.Arranged() && err != nil {
+		return fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	for i, id := range s.removed {
 		if id == 0 || i > 0 && id <= s.removed[i-1] {

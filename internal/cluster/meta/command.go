@@ -18,6 +18,11 @@ const (
 	CmdForget    = "FORGET"
 	CmdSet       = "SET"
 	CmdUnset     = "UNSET"
+	CmdSplit     = "SPLIT"
+	CmdMerge     = "MERGE"
+	CmdHanded    = "HANDED"
+	CmdCancel    = "CANCEL"
+	CmdPlace     = "PLACE"
 )
 
 // Errors of commands with valid arguments. The command has then changed nothing. Package cluster finds
@@ -59,6 +64,16 @@ func lookUp(name string) (command, bool) {
 		return command{2, (*State).set, false}, true
 	case CmdUnset:
 		return command{1, (*State).unset, false}, true
+	case CmdSplit:
+		return command{3, (*State).split, false}, true
+	case CmdMerge:
+		return command{2, (*State).merge, false}, true
+	case CmdHanded:
+		return command{7, (*State).handed, false}, true
+	case CmdCancel:
+		return command{0, (*State).cancel, false}, true
+	case CmdPlace:
+		return command{3, (*State).place, false}, true
 	}
 	return command{}, false
 }
@@ -70,7 +85,7 @@ func Knows(name []byte) bool {
 }
 
 // Apply runs a command. When it returns an error nothing has changed. The result of JOIN and BEGIN
-// is the number of the node, that of all other commands 0.
+// is the number of the node, that of an order its number, that of all other commands 0.
 func (s *State) Apply(args [][]byte) (uint64, error) {
 	if len(args) == 0 {
 		return 0, errors.New("empty command")

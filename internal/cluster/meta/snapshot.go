@@ -34,7 +34,10 @@ const (
 	sectionEnd
 )
 
-const formatVersion = 1
+const (
+	formatVersion  = 1
+	formatArranged = 2 // the header ends with the layout
+)
 
 // Snapshot writes the state. Equal states give equal bytes.
 func (s *State) Snapshot(w SectionWriter) error {
@@ -53,7 +56,10 @@ func (s *State) section(kind uint8) (b []byte) {
 		b = binary.AppendUvarint(b, s.version)
 		b = binary.AppendUvarint(b, uint64(s.lastOrder))
 		b = binary.AppendUvarint(b, uint64(s.partitions))
-		b = appendText(b, s.cluster)
+		if b = appendText(b, s.cluster); s.Arranged() {
+			b[0] = formatArranged
+			b = s.layout.appendTo(b)
+		}
 	case sectionNodes:
 		b = binary.AppendUvarint(b, uint64(len(s.nodes)))
 		for _, n := range s.nodes {
@@ -112,13 +118,16 @@ func Restore(r SectionReader) (*State, error) {
 func (s *State) read(kind uint8, d *decode.Reader) error {
 	switch kind {
 	case sectionHeader:
-		if format := d.Byte(); format != formatVersion && !d.Failed {
+		format := d.Byte()
+		if format != formatVersion && format != formatArranged && !d.Failed {
 			return fmt.Errorf("%w: format %d is not known", ErrCorrupt, format)
 		}
 		s.version = d.Uvarint()
 		s.lastOrder = number(d, MaxOrder)
 		s.partitions = number(d, MaxPartitions)
-		s.cluster = text(d, maxText)
+		if s.cluster = text(d, maxText); format == formatArranged {
+			s.layout.read(d)
+		}
 	case sectionNodes:
 		for range number(d, MaxNodes) {
 			n := Node{ID: fixed(d), Order: number(d, MaxOrder), Phase: Phase(d.Byte())}

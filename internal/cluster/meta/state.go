@@ -29,6 +29,7 @@ type State struct {
 	nodes      []Node // invariant 1
 	removed    []uint64
 	settings   map[string]string
+	layout     layout
 }
 
 // Begun reports whether the cluster has begun.
@@ -40,7 +41,7 @@ func (s *State) Version() uint64 { return s.version }
 // Cluster is the cluster's id, empty before it has begun.
 func (s *State) Cluster() string { return s.cluster }
 
-// Partitions is how many partitions the cluster has. It never changes.
+// Partitions is how many partitions the cluster was made with. Layout has those of now.
 func (s *State) Partitions() uint32 { return s.partitions }
 
 // Setting returns a setting of the cluster.
@@ -56,5 +57,6 @@ func (s *State) Settings() []string { return slices.Sorted(maps.Keys(s.settings)
 func (s *State) Clone() *State {
 	c := *s
 	c.nodes, c.removed, c.settings = slices.Clone(s.nodes), slices.Clone(s.removed), maps.Clone(s.settings)
+	c.layout = s.layout.clone()
 	return &c
 }

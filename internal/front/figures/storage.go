@@ -67,6 +67,9 @@ type Backups struct {
 
 // Partition is this node's replica of a partition.
 type Partition struct {
+	Number        int
+	Slots         int
+	Bytes         int64  // of its state
 	Leads         bool   // this node leads it
 	Led           bool   // this node knows its leader, and reaches it
 	Applied       uint64 // log entries that the state holds

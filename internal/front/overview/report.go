@@ -99,6 +99,20 @@ type Leader struct {
 	Node      string            `json:"node"`   // "": there is no leader
 	Behind    map[string]uint64 `json:"behind"` // log entries that a node's replica still lacks, by the node's id
 	Voters    []string          `json:"voters"` // the nodes of which a majority commits; none: the node does not report them
+
+	Slots string    `json:"slots,omitempty"` // its first and its last one; "": it has none, or the node does not report them
+	Bytes int64     `json:"bytes,omitempty"` // in memory, and of its old entries
+	Gives *Handover `json:"gives,omitempty"`
+}
+
+// Handover is slots on their way to another partition.
+type Handover struct {
+	To        int    `json:"to"`
+	Slots     string `json:"slots"`
+	Percent   int    `json:"percent"` // of these that have arrived
+	Why       string `json:"why"`
+	Waits     string `json:"waits"` // what keeps the next ones back; "": nothing
+	Cancelled bool   `json:"cancelled"`
 }
 
 // Streams is the reply of MILLRACE STREAMS.

@@ -151,7 +151,7 @@ func (d *DB) Touch(k *Key) {
 		return
 	}
 	k.mustBeOf(d.state)
-	k.index, k.ordinal = d.state.version.Index, d.state.version.Ordinal
+	k.index, k.ordinal = d.state.version.Index|d.state.holding.mark(), d.state.version.Ordinal
 	d.state.changed = true
 	d.state.keyChanged(k)
 }

@@ -1,12 +1,16 @@
 package keyspace
 
-// Deal distributes the keys of several partitions' states to n other partitions: to returns the partition of a slot.
+// Deal distributes the keys of several partitions' states to n other partitions: to returns the partition for a slot of the state
+// with that index, or -1 to leave its keys out.
 // It returns the new states as views. The first of them has the users, and all have the scripts and the libraries. The
 // old states must not be changed any more.
-func Deal(from []*State, n int, to func(slot uint16) int) []*View {
-	databases := 0
+func Deal(from []*State, n int, to func(from int, slot uint16) int) []*View {
+	databases, libraries := 0, from[0].libraries
 	for _, st := range from {
 		databases = max(databases, len(st.dbs))
+		if libraries.sources.Len() == 0 { // a partition without slots has none
+			libraries = st.libraries
+		}
 	}
 	scripts := new(scriptTree)
 	for _, st := range from {
@@ -19,17 +23,21 @@ func Deal(from []*State, n int, to func(slot uint16) int) []*View {
 	}
 	views := make([]*View, n)
 	for i := range views {
-		views[i] = &View{dbs: make([]*DB, databases), settings: from[0].settings, users: new(userTree), scripts: scripts, libraries: from[0].libraries}
+		views[i] = &View{dbs: make([]*DB, databases), settings: from[0].settings, users: new(userTree), scripts: scripts, libraries: libraries}
 		for j := range databases {
 			views[i].dbs[j] = &DB{index: j}
 		}
 	}
 	views[0].users = &from[0].users
-	for _, st := range from {
+	for number, st := range from {
 		for i, d := range st.dbs {
 			d.Each(func(k *Key) bool {
 				p := k.placed()
-				v := views[to(p.pos.slot())]
+				at := to(number, p.pos.slot())
+				if at < 0 {
+					return true
+				}
+				v := views[at]
 				v.dbs[i].keys.set(p)
 				v.packs = v.packs || k.stream() != nil && k.stream().HasPacks()
 				return true

@@ -16,7 +16,7 @@ func TestDealLosesNothing(t *testing.T) {
 	states := []*keyspace.State{whole}
 	for _, n := range []int{3, 5, 2} {
 		to := func(slot uint16) int { return int(slot) * n / keyspace.Slots }
-		views := keyspace.Deal(states, n, to)
+		views := keyspace.Deal(states, n, func(_ int, slot uint16) int { return to(slot) })
 		states = nil
 		for i, v := range views {
 			var s sections

@@ -30,6 +30,8 @@
 //     Forget is replicated, and the log names the streams to look at.
 //  10. The StreamSums of a database are those of its streams as of the last Begin, and it lists
 //     the streams that have packs or are worth packing.
+//  11. A key that moves to another state in a parcel is the same there, with its version. No two changes of a key give it the
+//     same version, whichever states make them.
 //
 // One goroutine changes a State. Any number of goroutines may read it while that one stands
 // still; Memory, NextDeadline, NextLook and Overdue are reads too. A View may be read while
@@ -40,6 +42,8 @@
 //	header  version (byte: 2, or 3 when there are users, scripts or libraries, or 4 when there are packs), number of databases, number of settings (4), then
 //	        stream-node-max-bytes s, stream-node-max-entries s,
 //	        stream-idmp-duration s, stream-idmp-maxsize s
+//	holding  once the partition was told to give or take slots: first slot, end, version, group, the parcel
+//	        given (order, version), its time, the parcel taken (order, version), its log entry, the closed order
 //	users   users in the order of their names, each behind its length: length of the
 //	        name, name, rules; some 256 KiB together
 //	scripts  scripts in the order of their hashes, each behind its length: log entry in which it was last

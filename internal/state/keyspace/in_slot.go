@@ -1,13 +1,17 @@
 package keyspace
 
+import "github.com/millrace-io/millrace/internal/state/shares"
+
 // EachInSlot calls fn with the keys of a hash slot, in the order of hash and name, until
 // it returns false. fn must not change the database.
 func (d *DB) EachInSlot(slot uint16, fn func(*Key) bool) {
-	if d.Len() == 0 || slot >= Slots {
-		return
+	if slot < Slots {
+		d.eachIn(shares.Run{First: slot, End: slot + 1}, fn)
 	}
-	end := (position(slot) + 1) << hashBits
-	d.keys.ascend(position(slot)<<hashBits, func(p placed) bool {
-		return p.pos < end && fn(p.key)
-	})
+}
+
+func (d *DB) eachIn(slots shares.Run, fn func(*Key) bool) {
+	if d.Len() > 0 {
+		d.keys.ascend(position(slots.First)<<hashBits, func(p placed) bool { return p.pos.slot() < slots.End && fn(p.key) })
+	}
 }

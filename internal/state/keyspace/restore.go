@@ -80,6 +80,8 @@ func (rs *restorer) section(kind uint8, body []byte) error {
 	switch kind {
 	case sectionHeader:
 		return rs.header(body)
+	case sectionHolding:
+		return rs.holding(body)
 	case sectionUsers:
 		return eachPart(body, rs.named(&rs.st.users))
 	case sectionScripts:

@@ -33,11 +33,12 @@ const (
 	sectionMembers
 	sectionLibraries
 	sectionPacks
+	sectionHolding
 )
 
 func sectionName(kind uint8) string {
-	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs"}
-	if kind < sectionHeader || kind > sectionPacks {
+	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding"}
+	if kind < sectionHeader || kind > sectionHolding {
 		return "unknown"
 	}
 	return names[kind-sectionHeader]

@@ -35,6 +35,11 @@ func (v *View) write(w SectionWriter, now int64) error {
 	if err := s.section(sectionHeader, v.appendHeader(nil)); err != nil {
 		return err
 	}
+	if v.holding != (Holding{}) {
+		if err := s.section(sectionHolding, v.holding.appendTo(nil)); err != nil {
+			return err
+		}
+	}
 	if err := s.writeNamed(sectionUsers, v.users); err != nil {
 		return err
 	}

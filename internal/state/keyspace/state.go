@@ -18,6 +18,7 @@ type Settings struct {
 type State struct {
 	dbs       []*DB
 	settings  Settings
+	holding   Holding
 	users     userTree
 	scripts   scriptTree
 	libraries *Libraries

@@ -5,6 +5,7 @@ package keyspace
 type View struct {
 	dbs       []*DB
 	settings  Settings
+	holding   Holding
 	users     *userTree
 	scripts   *scriptTree
 	libraries *Libraries
@@ -16,7 +17,7 @@ type View struct {
 func (st *State) View() *View {
 	st.settle()
 	st.epoch++
-	v := &View{dbs: make([]*DB, len(st.dbs)), settings: st.settings, users: st.users.Copy(), scripts: st.scripts.Copy(), libraries: st.libraries, packs: st.sums.Packs > 0}
+	v := &View{dbs: make([]*DB, len(st.dbs)), settings: st.settings, holding: st.holding, users: st.users.Copy(), scripts: st.scripts.Copy(), libraries: st.libraries, packs: st.sums.Packs > 0}
 	empty := &DB{}
 	for i, d := range st.dbs {
 		v.dbs[i] = empty

@@ -1,0 +1,146 @@
+package workload
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"sync"
+	"time"
+)
+
+// Moves has the partitions of a cluster split, merge and move all the time. Its own clients check what histories don't show
+// (moves_clients.go).
+type Moves struct {
+	w      *Workload // whose pauses and connections they use
+	placed bool      // replicas move, too
+
+	mu     sync.Mutex // covers what follows
+	found  []string
+	orders map[string]int // that were taken, by their kind
+	once   map[string]bool
+}
+
+// StartMoves starts the orders and the clients, with the options of a workload. With placed replicas move, too. Stop must follow.
+func StartMoves(o Options, placed bool) (*Moves, error) {
+	m := &Moves{w: New(o), placed: placed, orders: map[string]int{}, once: map[string]bool{}}
+	c, err := o.Connect(rand.New(rand.NewPCG(o.Seed, 0)))
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	if err := m.fill(c); err != nil {
+		return nil, err
+	}
+	for i, turn := range []func(*client){m.order, m.pipelines(), m.pipelines(), m.scan, m.watch, m.watch, m.push(), m.pop, m.pop, m.addOnce(), m.swap()} {
+		c := &client{w: m.w, rng: rand.New(rand.NewPCG(o.Seed, uint64(1000+i)))}
+		m.w.wg.Go(func() {
+			defer c.close()
+			for !m.w.isOver() {
+				if c.open() {
+					turn(c)
+				}
+				c.rest()
+			}
+		})
+	}
+	return m, nil
+}
+
+// Stop ends the orders and the clients. It returns the broken promises, and how many orders of each kind the cluster has taken.
+func (m *Moves) Stop() (found []string, orders map[string]int) {
+	m.w.Stop()
+	return m.found, m.orders
+}
+
+func (m *Moves) note(format string, args ...any) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if len(m.found) < 10 {
+		m.found = append(m.found, fmt.Sprintf("at %v: ", m.w.Log.Now())+fmt.Sprintf(format, args...))
+	}
+}
+
+// first reports whether something is seen for the first time.
+func (m *Moves) first(what string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	seen := m.once[what]
+	m.once[what] = true
+	return !seen
+}
+
+// Layout is what MILLRACE OVERVIEW says of partitions and nodes.
+type Layout struct {
+	Leaders []struct {
+		Partition int
+		Slots     string
+		Voters    []string
+		Gives     *struct{ Waits string }
+		Moves     *struct{}
+	}
+	Nodes []struct{ ID, State string }
+}
+
+// ReadLayout asks a node for the partitions.
+func ReadLayout(c Conn) (l Layout, err error) {
+	reply, err := One(c, "MILLRACE", "OVERVIEW")
+	if err != nil {
+		return l, err
+	}
+	text, _ := reply.(string)
+	return l, json.Unmarshal([]byte(text), &l)
+}
+
+// Settled returns an error as long as slots or replicas are on their way.
+func Settled(c Conn) error {
+	l, err := ReadLayout(c)
+	for _, p := range l.Leaders {
+		if p.Gives != nil || p.Moves != nil || p.Slots == "" && p.Partition != 0 {
+			return fmt.Errorf("partition %d is not at rest: %+v, %+v", p.Partition, p, p.Gives)
+		}
+	}
+	return err
+}
+
+// order gives a random order. Many are refused, as another one runs.
+func (m *Moves) order(c *client) {
+	defer c.pause(100*time.Millisecond, 600*time.Millisecond)
+	l, err := ReadLayout(c.conn)
+	if err != nil {
+		c.close()
+		return
+	}
+	partition := strconv.Itoa(l.Leaders[c.rng.IntN(len(l.Leaders))].Partition)
+	words := []string{"MILLRACE", "SPLIT", partition}
+	switch dice := c.rng.IntN(20); {
+	case dice == 0:
+		words = []string{"MILLRACE", "CANCEL"}
+	case dice < 8 && m.placed:
+		words[1] = "PLACE"
+		for _, i := range c.rng.Perm(len(l.Nodes))[:min(3, len(l.Nodes))] {
+			words = append(words, l.Nodes[i].ID)
+		}
+	case c.rng.IntN(6) < len(l.Leaders):
+		words[1] = "MERGE"
+	}
+	if _, ok := c.all(words); ok {
+		m.mu.Lock()
+		m.orders[words[1]]++
+		m.mu.Unlock()
+	}
+}
+
+// all sends commands together, and returns their replies. false: one has failed, and the connection is closed.
+func (c *client) all(commands ...[]string) (replies []any, ok bool) {
+	replies, err := c.conn.Do(commands...)
+	ok = err == nil
+	for _, r := range replies {
+		_, failed := r.(Error)
+		ok = ok && !failed
+	}
+	if !ok {
+		c.close()
+	}
+	return replies, ok
+}

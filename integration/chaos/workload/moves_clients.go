@@ -1,0 +1,190 @@
+package workload
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const (
+	// stillKeys never change. They are enough for several portions.
+	stillKeys = 5000
+	swapKeys  = 30
+)
+
+func (m *Moves) key(what string, n int) string { return fmt.Sprintf("%s%s:%d", m.w.Prefix, what, n) }
+
+func (m *Moves) keys(command, what string, from, to int) []string {
+	words := []string{command}
+	for i := from; i < to; i++ {
+		words = append(words, m.key(what, i))
+	}
+	return words
+}
+
+func (m *Moves) fill(c Conn) error {
+	var sets [][]string
+	for i := range stillKeys {
+		sets = append(sets, []string{"SET", m.key("still", i), "v"})
+	}
+	for some := range slices.Chunk(sets, 500) {
+		replies, err := c.Do(some...)
+		if i := slices.IndexFunc(replies, func(r any) bool { return r != "OK" }); i >= 0 {
+			err = fmt.Errorf("SET: %v", replies[i])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// streaming is a connection that sends the commands of one call at intervals, without waiting for replies.
+type streaming interface {
+	Stream(every time.Duration, commands ...[]string) ([]any, error)
+}
+
+// pipelines increments and reads keys of its own. Each reply must be what the one before it says.
+func (m *Moves) pipelines() func(*client) {
+	return func(c *client) {
+		var commands [][]string
+		for range 60 {
+			key := m.key(fmt.Sprint("order", c.id), c.rng.IntN(3))
+			commands = append(commands, []string{[]string{"INCR", "INCR", "GET"}[c.rng.IntN(3)], key})
+		}
+		do := c.conn.Do
+		if s, ok := c.conn.(streaming); ok {
+			do = func(commands ...[]string) ([]any, error) { return s.Stream(time.Millisecond, commands...) }
+		}
+		replies, err := do(commands...)
+		last := map[string]int64{}
+		for i, r := range replies {
+			if _, failed := r.(Error); failed {
+				c.close()
+				return
+			}
+			name, key := commands[i][0], commands[i][1]
+			n, _ := strconv.ParseInt(fmt.Sprint(r), 10, 64)
+			if want, known := last[key]; known && (name == "GET" && n != want || name == "INCR" && n != want+1) {
+				m.note("%s %s returns %v behind %d: requests of a connection have not run once, and in their order", name, key, r, want)
+			}
+			last[key] = n
+		}
+		if err != nil {
+			c.close()
+		}
+	}
+}
+
+// scan looks for the keys that never change, in each way that concerns several partitions.
+func (m *Moves) scan(c *client) {
+	defer c.pause(200*time.Millisecond, time.Second)
+	pattern := m.w.Prefix + "still:*0"
+	replies, ok := c.all([]string{"KEYS", pattern}, m.keys("EXISTS", "still", 0, 100))
+	if !ok {
+		return
+	}
+	if names, _ := replies[0].([]any); len(names) != stillKeys/10 || replies[1] != int64(100) {
+		m.note("KEYS finds %d of %d keys, EXISTS %v of 100", len(names), stillKeys/10, replies[1])
+	}
+	seen := 0
+	for cursor := "0"; ; c.pause(time.Millisecond, 20*time.Millisecond) {
+		replies, ok := c.all([]string{"SCAN", cursor, "MATCH", pattern, "COUNT", "700"})
+		if !ok {
+			return
+		}
+		page := replies[0].([]any)
+		seen += len(page[1].([]any))
+		if cursor = page[0].(string); cursor == "0" {
+			break
+		}
+	}
+	if seen != stillKeys/10 {
+		m.note("SCAN finds %d of %d keys", seen, stillKeys/10)
+	}
+}
+
+// watch counts by transactions. No two may succeed with the same number.
+func (m *Moves) watch(c *client) {
+	key := m.key("watched", c.rng.IntN(2))
+	replies, ok := c.all([]string{"WATCH", key}, []string{"GET", key})
+	if !ok {
+		return
+	}
+	n, _ := strconv.Atoi(fmt.Sprint(replies[1]))
+	c.rest()
+	replies, ok = c.all([]string{"MULTI"}, []string{"SET", key, strconv.Itoa(n + 1)}, []string{"EXEC"})
+	if ok && replies[2] != nil && !m.first(fmt.Sprint(key, "=", n)) {
+		m.note("two transactions have changed %s from %d: WATCH has missed a change", key, n)
+	}
+}
+
+const lists = 3
+
+func (m *Moves) push() func(*client) {
+	n := 0
+	return func(c *client) {
+		n++
+		c.all([]string{"RPUSH", m.key("list", c.rng.IntN(lists)), strconv.Itoa(n)})
+	}
+}
+
+// pop waits for any of the lists. It must get nothing twice, and must not come back early with nothing.
+func (m *Moves) pop(c *client) {
+	const wait = 500 * time.Millisecond
+	began := time.Now()
+	replies, ok := c.all(append(m.keys("BLPOP", "list", c.rng.IntN(lists), lists), "0.5"))
+	if !ok {
+		return
+	}
+	if got, _ := replies[0].([]any); got == nil && time.Since(began) < wait {
+		m.note("BLPOP has returned nothing after %v", time.Since(began))
+	} else if got != nil && !m.first(fmt.Sprint("popped", got[1])) {
+		m.note("BLPOP has returned %v twice", got)
+	}
+}
+
+// addOnce sends each entry twice, with an idempotent id.
+func (m *Moves) addOnce() func(*client) {
+	n := 0
+	return func(c *client) {
+		n++
+		add := []string{"XADD", m.key("once", n%3), "IDMP", "p", strconv.Itoa(n), "*", "f", "v"}
+		first, ok := c.all(add)
+		if c.rest(); !ok {
+			return
+		}
+		if second, ok := c.all(add); ok && second[0] != first[0] {
+			m.note("%s returns %v, and then %v", strings.Join(add, " "), first[0], second[0])
+		}
+	}
+}
+
+// swap exchanges two databases of which one has keys. They must all be in the other one then.
+func (m *Moves) swap() func(*client) {
+	round, in := 0, ""
+	return func(c *client) {
+		name := fmt.Sprint("swapped", round)
+		if in == "" {
+			sets := [][]string{{"SELECT", "1"}}
+			for _, key := range m.keys("", name, 0, swapKeys)[1:] {
+				sets = append(sets, []string{"SET", key, "v", "EX", "3600"})
+			}
+			if _, ok := c.all(sets...); ok {
+				in = "1"
+			}
+			return
+		}
+		in = map[string]string{"1": "2", "2": "1"}[in]
+		replies, ok := c.all([]string{"SWAPDB", "1", "2"}, []string{"SELECT", in}, m.keys("EXISTS", name, 0, swapKeys))
+		if !ok { // it may yet run in some partitions
+			round, in = round+1, ""
+			c.pause(time.Hour, 2*time.Hour)
+		} else if replies[2] != int64(swapKeys) {
+			m.note("after SWAPDB %v of %d keys are in the other database", replies[2], swapKeys)
+			round, in = round+1, ""
+		}
+	}
+}

@@ -1,0 +1,88 @@
+package meta
+
+import (
+	"encoding/binary"
+	"errors"
+
+	"github.com/millrace-io/millrace/internal/state/decode"
+	"github.com/millrace-io/millrace/internal/state/shares"
+)
+
+func appendNumbers(b []byte, numbers ...uint64) []byte {
+	for _, n := range numbers {
+		b = binary.AppendUvarint(b, n)
+	}
+	return b
+}
+
+func appendIDs(b []byte, ids []uint64) []byte {
+	b = appendNumbers(b, uint64(len(ids)))
+	for _, id := range ids {
+		b = binary.LittleEndian.AppendUint64(b, id)
+	}
+	return b
+}
+
+func (l *layout) appendTo(b []byte) []byte {
+	b = appendNumbers(b, l.orders, uint64(l.lastPartition), uint64(len(l.partitions)))
+	for _, p := range l.partitions {
+		b = appendNumbers(b, uint64(p.Number), uint64(p.First), uint64(p.End), p.Version, p.Placed)
+		b = appendText(appendIDs(appendIDs(b, p.Nodes), p.Founders), p.Why)
+	}
+	b = appendNumbers(b, uint64(len(l.handovers)))
+	for _, h := range l.handovers {
+		cancelled := uint64(0)
+		if h.Cancelled {
+			cancelled = 1
+		}
+		b = appendText(appendNumbers(b, h.Order, uint64(h.From), uint64(h.To), uint64(h.Slots.First), uint64(h.Slots.End), cancelled), h.Why)
+	}
+	return b
+}
+
+func readIDs(d *decode.Reader) (ids []uint64) {
+	for n := number(d, MaxNodes); n > 0 && !d.Failed; n-- {
+		ids = append(ids, fixed(d))
+	}
+	return ids
+}
+
+func readRun(d *decode.Reader) shares.Run {
+	return shares.Run{First: uint16(number(d, shares.Slots)), End: uint16(number(d, shares.Slots))}
+}
+
+func (l *layout) read(d *decode.Reader) {
+	l.orders, l.lastPartition, l.partitions = d.Uvarint(), number(d, maxNumber), []Partition{}
+	for n := number(d, maxNumber); n > 0 && !d.Failed; n-- {
+		l.partitions = append(l.partitions, Partition{
+			Number: number(d, maxNumber), Share: shares.Share{Run: readRun(d), Version: d.Uvarint()}, Placed: d.Uvarint(),
+			Nodes: readIDs(d), Founders: readIDs(d), Why: text(d, maxText),
+		})
+	}
+	for n := number(d, 2); n > 0; n-- {
+		l.handovers = append(l.handovers, Handover{
+			Order: d.Uvarint(), From: number(d, maxNumber), To: number(d, maxNumber), Slots: readRun(d), Cancelled: number(d, 1) == 1, Why: text(d, maxText),
+		})
+	}
+}
+
+// check returns an error for a layout that breaks invariant 6.
+func (l *layout) check() error {
+	var runs []shares.Run
+	for i, p := range l.partitions {
+		if !p.Valid() || p.Number > l.lastPartition || i == 0 && (p.Number != 0 || p.Nodes != nil) || i > 0 && p.Number <= l.partitions[i-1].Number {
+			return errors.New("the partitions are out of order")
+		}
+		runs = append(runs, p.Run)
+	}
+	if !shares.Whole(runs) {
+		return errors.New("the partitions don't have each slot once")
+	}
+	for _, h := range l.handovers {
+		_, from := find(l.partitions, h.From)
+		if _, to := find(l.partitions, h.To); !from || !to || h.From == h.To || !h.Slots.Valid() {
+			return errors.New("a handover is not between two partitions")
+		}
+	}
+	return nil
+}

@@ -1,0 +1,73 @@
+package replication
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/millrace-io/millrace/replication/entry"
+)
+
+// errUnmet halts a replica in front of an entry that needs what another partition will never bring here. The state is whole.
+var errUnmet = errors.New("it needs slots of another partition that are not on this node")
+
+// awaited returns what Sharing.Await says of the requests of an entry. Entries that can't be read are left to apply.
+func (p *Partition) awaited(e entry.Reader) (notBefore int64, wait <-chan struct{}, err error) {
+	if p.state.sharing == nil || p.Solo != nil {
+		return 0, nil, nil
+	}
+	var b entry.Batch
+	for more, _ := e.Next(&b); more; more, _ = e.Next(&b) {
+		for b.Awaits && b.Count > 0 {
+			reqs, err := decodeRequest(nil, &b)
+			if err != nil || reqs[0].Kind != Internal { // these come first
+				break
+			}
+			at, wait, err := p.state.await(reqs[0])
+			if wait != nil || err != nil {
+				return 0, wait, err
+			}
+			notBefore = max(notBefore, at)
+		}
+	}
+	return notBefore, nil, nil
+}
+
+func (s *state) await(r *Request) (notBefore int64, wait <-chan struct{}, err error) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if s.halted != nil {
+		return 0, nil, nil
+	}
+	if notBefore, wait, err = s.sharing.Await(r); err != nil {
+		err = unreadable{fmt.Errorf("%w: %w", errUnmet, err)}
+	}
+	return notBefore, wait, err
+}
+
+// await returns when an entry can be applied, and moves its time on if that is needed.
+func (p *Partition) await(e *entry.Reader) error {
+	for {
+		notBefore, wait, err := p.awaited(*e)
+		if wait == nil {
+			if notBefore > e.Time {
+				e.Time = notBefore
+				p.state.clock.reach(notBefore)
+			}
+			return err
+		}
+		select {
+		case <-wait:
+		case <-p.ending:
+			return ErrStopped
+		}
+	}
+}
+
+// reach moves the clock on to a time in Unix ms, unless it is past that.
+func (c *Clock) reach(ms int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.passLocked()
+	c.now = max(c.now, ms*int64(time.Millisecond))
+}

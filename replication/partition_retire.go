@@ -1,0 +1,33 @@
+package replication
+
+import "time"
+
+// Remains are the batches of a replica that is gone. Another replica of the partition in the same process must go on with
+// their numbers.
+type Remains struct {
+	last    uint64
+	batches []*batch
+}
+
+// Idle reports whether no request is on its way through the partition, or waits for a key.
+func (p *Partition) Idle() bool {
+	return p.outbox.seen() == p.outbox.newest() && p.Backlog() == 0 && p.gate.empty() && p.waits.none()
+}
+
+// Retire answers all requests of a partition that has stopped while its node goes on, and those that are submitted later.
+func (p *Partition) Retire() Remains {
+	p.queue.close()
+	p.giveUp(p.outbox.abandon(time.Now().Add(time.Hour)))
+	for range 2 { // the proposer's own list, then the queue
+		p.proposer.refill()
+		for _, r := range p.proposer.internal {
+			r.To.Fill(Elsewhere, nil)
+		}
+		p.proposer.internal = nil
+		p.proposer.refuseAll(errDown)
+	}
+	p.gate.answerLocal()
+	p.waits.returnAll()
+	p.Flush()
+	return Remains{p.outbox.last, p.outbox.batches}
+}

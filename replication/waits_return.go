@@ -1,0 +1,52 @@
+package replication
+
+import (
+	"maps"
+	"slices"
+)
+
+// returnAll implements Partition.ReturnWaiters.
+func (w *waits) returnAll() {
+	if w.none() {
+		return
+	}
+	w.mu.Lock()
+	all := slices.SortedFunc(maps.Keys(w.all), func(a, b *waiter) int {
+		if a.Before(&b.Waiter) {
+			return -1
+		}
+		return 1
+	})
+	var back []*Request
+	for _, wt := range all {
+		if !wt.Reserved() || wt.parked {
+			back = append(back, wt.goesOn(w.remove(wt)))
+		}
+	}
+	w.mu.Unlock()
+	for _, r := range back {
+		w.host.returned(r)
+	}
+}
+
+// returnWoken returns the request of a reserved waiter, which has not run.
+func (w *waits) returnWoken(woken *Request) {
+	wt := woken.waiter
+	defer wt.again.Turn.giveBack(wt)
+	w.mu.Lock()
+	r, ended := w.remove(wt), wt.ended != notEnded
+	w.mu.Unlock()
+	if ended {
+		wt.finish(r)
+	} else {
+		w.host.returned(wt.goesOn(r))
+	}
+}
+
+// goesOn changes the request of a waiter so that it waits for the same entries in another partition, and no longer.
+func (wt *waiter) goesOn(r *Request) *Request {
+	if r.Args = wt.again.Args; wt.timer != nil {
+		r.Until = &wt.until
+	}
+	return r
+}

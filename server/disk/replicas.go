@@ -1,0 +1,103 @@
+package disk
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/raftstore"
+	"github.com/millrace-io/millrace/storage"
+	"github.com/millrace-io/millrace/storage/snapshot"
+)
+
+// Replica is what the folder has of a partition besides its log.
+type Replica struct {
+	ID        replication.PartitionID
+	Snapshots *snapshot.Store
+	Restored  Restored // of its newest snapshot
+}
+
+// Replicas returns the replicas that the folder had when it was opened, once.
+func (d *Disk) Replicas() []Replica {
+	all := d.replicas
+	d.replicas = nil
+	return all
+}
+
+// openReplicas opens the snapshots of all replicas.
+func (d *Disk) openReplicas() (err error) {
+	if d.list, err = d.Folder.Replicas(); err != nil {
+		return err
+	}
+	for _, id := range d.list.Has {
+		r, err := d.openReplica(replication.PartitionID(id))
+		if err != nil {
+			return err
+		}
+		d.replicas = append(d.replicas, r)
+	}
+	return nil
+}
+
+func (d *Disk) openReplica(id replication.PartitionID) (Replica, error) {
+	s, err := snapshot.Open(d.fs, d.Folder.Dir(), uint32(raftstore.GroupOf(id)))
+	if err == nil {
+		s.KeepUpWith(func() uint64 { return d.Log.Stats().Bytes })
+	}
+	return Replica{ID: id, Snapshots: s}, err
+}
+
+// Arranged reports whether the folder has had other partitions than those that it was made with.
+func (d *Disk) Arranged() bool { return d.list.Arranged }
+
+// AddReplica gives the folder a replica. It and DropReplica must not be called at the same time.
+func (d *Disk) AddReplica(id replication.PartitionID) (Replica, error) {
+	if err := d.finishDrops(); err != nil {
+		return Replica{}, err
+	}
+	r, err := d.openReplica(id)
+	if err == nil && !slices.Contains(d.list.Has, uint32(id)) {
+		has := append(slices.Clone(d.list.Has), uint32(id))
+		slices.Sort(has)
+		err = d.keep(storage.Replicas{Has: has})
+	}
+	return r, err
+}
+
+// DropReplica deletes the log entries and the snapshots of a replica that has stopped. Its term and its vote stay.
+func (d *Disk) DropReplica(id replication.PartitionID) error {
+	err := d.keep(storage.Replicas{
+		Has:   slices.DeleteFunc(slices.Clone(d.list.Has), func(has uint32) bool { return has == uint32(id) }),
+		Drops: append(slices.Clone(d.list.Drops), uint32(id)),
+	})
+	if err != nil {
+		return err
+	}
+	return d.finishDrops()
+}
+
+// finishDrops deletes what is left of dropped replicas.
+func (d *Disk) finishDrops() error {
+	if len(d.list.Drops) == 0 {
+		return nil
+	}
+	for _, id := range d.list.Drops {
+		group := raftstore.GroupOf(replication.PartitionID(id))
+		if err := errors.Join(snapshot.Remove(d.fs, d.Folder.Dir(), uint32(group)), d.Log.Group(group).Reset(0, 0)); err != nil {
+			return err
+		}
+	}
+	if err := d.Log.Sync(); err != nil {
+		return err
+	}
+	return d.keep(storage.Replicas{Has: d.list.Has})
+}
+
+func (d *Disk) keep(list storage.Replicas) error {
+	list.Arranged = true
+	err := d.Folder.KeepReplicas(list)
+	if err == nil {
+		d.list = list
+	}
+	return err
+}

@@ -1,0 +1,212 @@
+package membership
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/cluster/meta"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/shares"
+	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/partitions"
+	"github.com/millrace-io/millrace/server/routing"
+)
+
+const (
+	// portionRest is how many times as long as a portion of slots took the next one waits.
+	portionRest = 3
+	// secureEvery is how long a giver goes without a snapshot, about. Its log grows meanwhile.
+	secureEvery = time.Minute
+	// secureStuck takes its place while the handover waits for a node.
+	secureStuck = 5 * time.Second
+	// stepWithin is how long nodes may take to answer, and saveWithin how long they may take for a snapshot.
+	stepWithin = 3 * time.Second
+	saveWithin = 30 * time.Minute
+	// maxBehind is how many log entries a replica may lack when slots are given.
+	maxBehind = 256
+)
+
+// handing is a handover as the leader of its giver carries it out. The states of the two partitions say what is next, so another
+// leader goes on at any step.
+type handing struct {
+	*Membership
+	meta.Handover
+	from, to *partitions.Partition
+	secured  time.Time // when this leader last knew that no parcel depends on the giver's log
+}
+
+// handOverSlots carries out the handovers of the partitions that this node leads, until ctx ends.
+func (m *Membership) handOverSlots(ctx context.Context) {
+	h := &handing{Membership: m}
+	for {
+		var again <-chan time.Time
+		changed := m.ordered
+		if orders := m.State().Handovers(); len(orders) > 0 {
+			h.Handover = orders[0]
+			again, changed = time.After(h.goOn(ctx)), nil
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-changed:
+		case <-again:
+		}
+	}
+}
+
+// goOn takes the next step, and returns how long to wait then.
+func (h *handing) goOn(ctx context.Context) time.Duration {
+	h.from, h.to = h.partitions.Get(replication.PartitionID(h.From)), h.partitions.Get(replication.PartitionID(h.To))
+	if h.from == nil || !h.from.Leads() {
+		h.waits.Store(nil)
+		h.secured = time.Now()
+		return watchEvery / 2
+	}
+	pause, err := h.step(ctx)
+	if err != nil {
+		h.waits.Store(new(err.Error()))
+		return watchEvery
+	}
+	h.waits.Store(nil)
+	return pause
+}
+
+func (h *handing) step(ctx context.Context) (pause time.Duration, err error) {
+	giver := h.from.Holding()
+	left := giver.Common(h.Slots)
+	over := left.Len() == 0 || h.Cancelled
+	if !giver.Gives() {
+		h.secured = time.Now()
+	}
+	switch {
+	case giver.Closed >= h.Order:
+		return 0, h.end(ctx, giver)
+	case giver.Gives() && h.to == nil:
+		return 0, fmt.Errorf("partition %d is not on the node of its leader", h.To)
+	case giver.Gives() && h.to.Holding().Taken.Compare(giver.Given) < 0:
+		return 0, h.partitions.Take(ctx, h.to, h.from.ID, giver)
+	case over || time.Since(h.secured) > secureEvery:
+		return 0, h.secure(ctx, giver, over)
+	}
+	if err := h.prepare(ctx, giver); err != nil {
+		if time.Since(h.secured) > secureStuck {
+			_ = h.secure(ctx, giver, false) // it is tried again, and the first error says more
+		}
+		return 0, err
+	}
+	began := time.Now()
+	if err = h.partitions.Give(ctx, h.from, h.Order, h.to.ID, left, h.givesLow()); err == nil {
+		if given := h.from.Holding(); given.Gives() {
+			err = h.partitions.Take(ctx, h.to, h.from.ID, given)
+		}
+	}
+	return min(portionRest*time.Since(began), time.Second), err
+}
+
+// givesLow reports whether the giver begins with its first slots: the taker's slots must be one run at all times, as must its own.
+func (h *handing) givesLow() bool {
+	state := h.State()
+	giver, _ := state.Partition(h.From)
+	if taker, _ := state.Partition(h.To); taker.Len() > 0 {
+		return taker.End == h.Slots.First
+	}
+	return giver.First == h.Slots.First
+}
+
+// prepare returns nil when all voters of both partitions could make and take a parcel at once, and no node runs a change in all partitions.
+func (h *handing) prepare(ctx context.Context, giver keyspace.Holding) error {
+	if h.to == nil || h.from.Level() < commands.LevelParcels || h.to.Level() < commands.LevelParcels {
+		return fmt.Errorf("partition %d is being made", h.To)
+	}
+	voters := append(votersOf(h.from), votersOf(h.to)...)
+	for _, node := range voters {
+		if up, _ := h.Linked(node); !up {
+			return fmt.Errorf("node %s is down", meta.FormatID(node))
+		}
+	}
+	began, ends := time.Now(), [2]uint64{h.from.LastIndex(), h.to.LastIndex()}
+	for node, a := range h.askAll(ctx, stepWithin, h.upNodes(), question{Kind: askStill, Order: h.Order, Version: giver.Version}) {
+		switch {
+		case a.err != nil && (slices.Contains(voters, node) || !a.starts()):
+			return fmt.Errorf("node %s does not answer: %w", meta.FormatID(node), a.err)
+		case !slices.Contains(voters, node):
+		case !a.Both:
+			return fmt.Errorf("node %s has only one of the partitions %d and %d", meta.FormatID(node), h.From, h.To)
+		case a.Applied[0]+maxBehind < ends[0] || a.Applied[1]+maxBehind < ends[1]:
+			return fmt.Errorf("node %s has not caught up", meta.FormatID(node))
+		}
+	}
+	if time.Since(began) > routing.StillFor/2 {
+		return errors.New("the nodes answer slowly")
+	}
+	return nil
+}
+
+// secure has a majority of the taker's voters save the parcels so far, and then logs that. With last it closes the order.
+func (h *handing) secure(ctx context.Context, giver keyspace.Holding, last bool) error {
+	id := keyspace.ParcelID{Order: h.Order, Version: giver.Version}
+	if giver.Gives() {
+		h.waits.Store(new(fmt.Sprintf("the nodes take snapshots of partition %d", h.To)))
+		voters, saved := votersOf(h.to), 0
+		var failed error
+		for node, a := range h.askAll(ctx, saveWithin, voters, question{Kind: askSave, Order: h.Order, Version: giver.Given.Version}) {
+			if a.err == nil {
+				saved++
+			} else {
+				failed = fmt.Errorf("node %s takes no snapshot of partition %d: %w", meta.FormatID(node), h.To, a.err)
+			}
+		}
+		if saved <= len(voters)/2 {
+			return errors.Join(failed, ctx.Err())
+		}
+	}
+	return h.partitions.Secure(ctx, h.from, id, last)
+}
+
+// end tells the meta group the shares of the two partitions. Before that the routers get a moment to finish with the giver, which may be dropped then.
+func (h *handing) end(ctx context.Context, giver keyspace.Holding) error {
+	state := h.State()
+	before, _ := state.Partition(h.From)
+	taker, _ := state.Partition(h.To)
+	if given := givenSince(before.Run, giver.Run); given.Len() > 0 {
+		taker.Run, _ = taker.With(given)
+		taker.Version += giver.Version - before.Version // it has taken each parcel
+	}
+	h.askAll(ctx, stepWithin, h.upNodes(), question{Kind: askKnows, Order: h.Order, Version: giver.Version})
+	ctx, cancel := context.WithTimeout(ctx, keepWithin)
+	defer cancel()
+	err := h.Cluster.Order(ctx, meta.HandedArgs(h.Order, giver.Share, taker.Share)...)
+	if err == nil {
+		h.o.Logger.Info("slots were handed over", "from", h.From, "to", h.To, "has", taker.Run.String(), "why", h.Why)
+	}
+	return err
+}
+
+// givenSince returns the slots that a partition had, and has no more.
+func givenSince(had, has shares.Run) shares.Run {
+	given, _ := had.Without(has)
+	return given
+}
+
+func votersOf(pt *partitions.Partition) (nodes []uint64) {
+	for _, m := range pt.CommittedMembers() {
+		if m.Voter {
+			nodes = append(nodes, m.Node)
+		}
+	}
+	return nodes
+}
+
+// upNodes returns this node, and those to which it has a link.
+func (m *Membership) upNodes() (ids []uint64) {
+	for _, n := range m.State().Nodes() {
+		if up, _ := m.Linked(n.ID); up {
+			ids = append(ids, n.ID)
+		}
+	}
+	return ids
+}

@@ -1,0 +1,77 @@
+package partitions
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/shares"
+	"github.com/millrace-io/millrace/replication"
+)
+
+// portionKeys is how many keys a parcel has, about. To give or take so many holds a partition up for some milliseconds.
+const portionKeys = 2000
+
+// Give logs that a partition makes the next parcel for an order. It has slots of left, which are at one end of the partition's share.
+func (s *Set) Give(ctx context.Context, from *Partition, order uint64, to replication.PartitionID, left shares.Run, low bool) error {
+	var args [][]byte
+	from.Inspect(func(replication.StateMachine, int64) {
+		id := keyspace.ParcelID{Order: order, Version: from.Machine.Holding().Version + 1}
+		args = commands.Give(id, uint32(to), from.Machine.State().Portion(left, low, portionKeys))
+	})
+	return s.logOne(ctx, from, &replication.Request{Args: args})
+}
+
+// Take logs that a partition takes the last parcel of another one, which had that holding.
+func (s *Set) Take(ctx context.Context, to *Partition, from replication.PartitionID, h keyspace.Holding) error {
+	return s.logOne(ctx, to, &replication.Request{Args: commands.Take(uint32(from), h), Awaits: true})
+}
+
+// Secure logs that the parcels of a partition up to one don't depend on its log any more. With last their order is over.
+func (s *Set) Secure(ctx context.Context, from *Partition, id keyspace.ParcelID, last bool) error {
+	return s.logOne(ctx, from, &replication.Request{Args: commands.Secure(id, last)})
+}
+
+func (s *Set) logOne(ctx context.Context, pt *Partition, r *replication.Request) error {
+	done := make(reply, 1)
+	r.To = done
+	pt.SubmitInternal(r)
+	return s.await(ctx.Done(), done)
+}
+
+// SaveParcel returns when a replica has a snapshot with a parcel.
+func (s *Set) SaveParcel(ctx context.Context, pt *Partition, id keyspace.ParcelID) error {
+	for {
+		if pt.Holding().Taken.Compare(id) >= 0 {
+			if !pt.unsavedParcel() {
+				return nil
+			}
+			if take := s.Saver.Begin([]*Partition{pt}); take != nil {
+				if err := take(); err != nil {
+					return err
+				}
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(lookBusy):
+		}
+	}
+}
+
+// Middle returns the slot at which a split halves the bytes of a replica best. It looks at every key.
+func (pt *Partition) Middle() uint16 {
+	v := pt.commands()
+	return v.Share().Middle(v.State().Sizes())
+}
+
+// Rebuild makes the state anew, from the newest snapshot and the log.
+func (pt *Partition) Rebuild() error {
+	if pt.unsavedParcel() || pt.Holding().Gives() {
+		return fmt.Errorf("partition %s is handing slots over: try again later", pt.ID)
+	}
+	return pt.Partition.Rebuild()
+}

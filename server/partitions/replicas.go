@@ -1,0 +1,86 @@
+package partitions
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/raftstore"
+)
+
+var errStopped = errors.New("the node is stopping")
+
+// chanLock is a lock whose holder may wait for the disk or for other goroutines.
+type chanLock chan struct{}
+
+func (l chanLock) Lock()   { l <- struct{}{} }
+func (l chanLock) Unlock() { <-l }
+
+// Add gives a running node of a cluster a replica, and runs that in goroutines of wg until ctx ends.
+func (s *Set) Add(ctx context.Context, wg *sync.WaitGroup, id replication.PartitionID, member func(group uint32) replication.Membership) (*Partition, error) {
+	s.changing.Lock()
+	defer s.changing.Unlock()
+	if s.stopped {
+		return nil, errStopped
+	}
+	s.arranged.Store(true)
+	r, err := s.o.Disk.AddReplica(id)
+	if err != nil {
+		return nil, err
+	}
+	pt, err := s.open(r)
+	if err == nil {
+		pt.watcher.of.Store(s.front)
+		err = pt.Partition.Open(ctx, pt.stores(), member(uint32(raftstore.GroupOf(id))))
+	}
+	if err != nil {
+		s.parcels.Gone(uint32(id))
+		return nil, err
+	}
+	delete(s.remains, id)
+	pt.opened = true
+	s.run(ctx, wg, pt)
+	s.list(append(slices.Clone(s.All()), pt))
+	s.TellEvents(s.o.Live.Config())
+	return pt, nil
+}
+
+func (s *Set) list(all []*Partition) {
+	slices.SortFunc(all, func(a, b *Partition) int { return cmp.Compare(a.ID, b.ID) })
+	s.all.Store(&all)
+	s.Mover.Look()
+}
+
+// Drop stops a replica that the router does not use. It deletes its data, and the packs that no other one needs.
+func (s *Set) Drop(ctx context.Context, pt *Partition) error {
+	s.changing.Lock()
+	defer s.changing.Unlock()
+	if s.stopped {
+		return errStopped
+	}
+	s.arranged.Store(true)
+	for pt.End(); !s.Saver.begin(); { // a snapshot of it may be running, and a sweep must not miss its packs
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(lookBusy):
+		}
+	}
+	s.list(slices.DeleteFunc(slices.Clone(s.All()), func(other *Partition) bool { return other == pt }))
+	pt.end()
+	pt.running.Wait()
+	err := pt.Stop()
+	s.remains[pt.ID] = pt.Retire()
+	s.parcels.Gone(uint32(pt.ID))
+	if err == nil {
+		s.o.Disk.Shelf.Outgrown(uint32(pt.group.ID()), math.MaxUint64)
+		err = s.o.Disk.DropReplica(pt.ID)
+	}
+	s.o.Memory.Counted()
+	return errors.Join(err, s.Saver.take(nil))
+}

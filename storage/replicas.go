@@ -1,0 +1,75 @@
+package storage
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+const (
+	replicasFile   = "replicas.json"
+	replicasFormat = 1
+	maxReplicas    = 1 << 20 // bytes of the file
+)
+
+// Replicas says of which partitions a folder has a replica.
+type Replicas struct {
+	Has   []uint32 `json:"has"`             // ascending
+	Drops []uint32 `json:"drops,omitempty"` // replicas that are gone, and whose data may be left
+	// Arranged is false as long as the folder has the partitions that it was made with, and so no file that says more.
+	Arranged bool `json:"-"`
+}
+
+type replicasJSON struct {
+	Format int `json:"format"`
+	Replicas
+	Checksum string `json:"checksum"`
+}
+
+func (j replicasJSON) sum() string {
+	return fmt.Sprintf("%08x", crc32.Checksum(fmt.Appendln(nil, j.Format, j.Has, j.Drops), crc32.MakeTable(crc32.Castagnoli)))
+}
+
+// Replicas reads which replicas the folder has.
+func (f *Folder) Replicas() (Replicas, error) {
+	file, err := f.fs.OpenFile(filepath.Join(f.dir, replicasFile), os.O_RDONLY, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		var made Replicas
+		for i := range f.node.Partitions {
+			made.Has = append(made.Has, uint32(i))
+		}
+		return made, nil
+	}
+	if err != nil {
+		return Replicas{}, &FolderError{Dir: f.dir, Cause: err}
+	}
+	defer file.Close()
+	var j replicasJSON
+	switch err := json.NewDecoder(io.NewSectionReader(file, 0, maxReplicas)).Decode(&j); {
+	case err != nil:
+		return Replicas{}, damaged(f.dir, "%s: %w", replicasFile, err)
+	case j.Format > replicasFormat:
+		return Replicas{}, &FolderError{Dir: f.dir, Kind: ErrNewerFormat, Advice: adviceNewer,
+			Cause: fmt.Errorf("%s says format %d, known up to %d", replicasFile, j.Format, replicasFormat)}
+	case j.Checksum != j.sum() || len(j.Has) == 0 || j.Has[0] != 0:
+		return Replicas{}, damaged(f.dir, "%s has been changed since it was written (wrong checksum)", replicasFile)
+	}
+	j.Arranged = true
+	return j.Replicas, nil
+}
+
+// KeepReplicas writes which replicas the folder has. That is durable on return.
+func (f *Folder) KeepReplicas(r Replicas) error {
+	j := replicasJSON{Format: replicasFormat, Replicas: r}
+	j.Checksum = j.sum()
+	b, err := json.Marshal(j)
+	if err != nil {
+		return err
+	}
+	return f.WriteWhole(replicasFile, append(b, '\n'))
+}
