@@ -71,7 +71,7 @@ var floors = []floor{
 	{"cmd/millrace", "backup/store cmd/millrace/top export front/overview moving nearest server server/config server/memory server/offline"},
 	{"cmd/millrace/top", "front/overview"},
 	{"moving", "commands/control commands front/overview glob rdb resp/wire"},
-	{"server", "release server/recorder front/history server/certs server/disk server/lately server/supervisor machine textfile front/overview front/figures server/web server/config server/memory server/offline resp cluster replication replication/mesh commands/control commands front/pubsub front/tracking storage storage/log storage/vfs server/partitions server/membership server/backups"},
+	{"server", "state/keyspace streams release server/recorder front/history server/certs server/disk server/lately server/supervisor machine textfile front/overview front/figures server/web server/config server/memory server/offline resp cluster replication replication/mesh commands/control commands front/pubsub front/tracking storage storage/log storage/vfs server/partitions server/membership server/backups"},
 
 	// the front: what people and clients meet
 	{"server/web", "server/api server/console server/visit front/figures front/overview"},
@@ -82,13 +82,14 @@ var floors = []floor{
 	{"api/millrace/v1", ""},
 	{"api/apitest", ""},
 	{"server/backups", "state/shares server/shelf streams backup backup/schedule backup/store commands export rdb state/keyspace front/overview replication server/config server/disk server/membership server/partitions storage/vfs"},
-	{"server/membership", "server/routing state/shares cluster cluster/meta commands front/overview front/pubsub replication replication/mesh replication/raftstore resp server/census server/certs server/config server/disk server/partitions server/supervisor state/keyspace storage storage/log storage/snapshot storage/vfs"},
+	{"server/membership", "cluster/placement machine server/routing state/shares cluster cluster/meta commands front/overview front/pubsub replication replication/mesh replication/raftstore resp server/census server/certs server/config server/disk server/partitions server/supervisor state/keyspace storage storage/log storage/snapshot storage/vfs"},
 	{"server/census", "front/pubsub"},
 	{"server/certs", "front/figures server/config textfile"},
 	{"server/supervisor", ""},
 	{"server/recorder", "front/figures front/history front/overview commands"},
 	{"server/offline", "state/shares server/shelf storage/packs streams front/history backup cluster cluster/meta commands glob replication replication/mesh replication/raftstore server/config server/fsm server/routing state/blocking state/keyspace export storage storage/log storage/snapshot storage/vfs"},
-	{"server/partitions", "state/shares machine server/shelf storage/snapshot streams commands front/figures front/pubsub front/tracking replication replication/raftstore resp server/config server/disk server/fsm server/lately server/memory server/routing state/blocking state/keyspace storage/log"},
+	{"server/partitions", "server/guests state/shares machine server/shelf storage/snapshot streams commands front/figures front/pubsub front/tracking replication replication/raftstore resp server/config server/disk server/fsm server/lately server/memory server/routing state/blocking state/keyspace storage/log"},
+	{"server/guests", "commands replication resp/wire server/routing state/decode state/shares"},
 	{"server/memory", "front/figures"},
 	{"server/disk", "server/shelf replication replication/raftstore server/config server/fsm server/lately state/keyspace storage storage/log storage/snapshot storage/vfs"},
 	{"server/shelf", "front/figures state/decode state/keyspace storage/packs storage/vfs streams"},
@@ -133,6 +134,7 @@ var floors = []floor{
 	{"storage/vfs", ""},
 
 	// the state of the cluster, and of a partition
+	{"cluster/placement", ""},
 	{"cluster/meta", "state/shares state/decode"},
 	{"state/pending", "groups streams"},
 	{"state/keyspace", "state/shares state/collections groups state/idmp state/scheduled streams state/decode"},

@@ -42,6 +42,8 @@ type Cluster interface {
 	Split(partition, slot int, done func(error))
 	Merge(partition int, done func(error))
 	Cancel(done func(error))
+	// Place orders which nodes are to have the replicas of a partition. Without any, the cluster decides that again.
+	Place(partition int, nodes []NodeID, done func(error))
 
 	// Level returns the level of the cluster's logs. Upgrade raises it to the highest that
 	// all nodes know. Its work ends when all nodes that are up use it.

@@ -1,5 +1,7 @@
 package commands
 
+import "github.com/millrace-io/millrace/streams"
+
 // Operator has the methods of a node for its operators. Any goroutine may call them. They
 // do not wait unless they say so.
 type Operator interface {
@@ -23,6 +25,8 @@ type Operator interface {
 	// Upgrade raises the log of a node on its own to the highest level that the node knows,
 	// and waits until that is on disk.
 	Upgrade() error
+	// CountEntries returns how many entries the stream at a key has from start to end, on whichever node. It may take long.
+	CountEntries(db int, key []byte, start, end streams.ID) (uint64, error)
 	// OutOfMemory reports whether the node uses more memory than maxmemory allows, or would
 	// with that many more bytes.
 	OutOfMemory(more int64) bool

@@ -134,6 +134,17 @@ type ClusterPartition struct {
 	Replicas []ClusterReplica
 	Bytes    int64
 	Gives    *ClusterHandover // nil: it keeps its slots
+	Nodes    []NodeID         // that are to have it; nil: all
+	Pinned   bool             // an operator has named them
+	Moves    *ClusterMove     // nil: these have it
+	Unsplit  string           // why it does not split by itself, though it should
+}
+
+// ClusterMove is replicas on their way to other nodes.
+type ClusterMove struct {
+	From, To []string
+	Percent  int
+	Why      string
 }
 
 // ClusterHandover is slots on their way to another partition.

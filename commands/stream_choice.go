@@ -9,6 +9,7 @@ import (
 
 	"github.com/millrace-io/millrace/glob"
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/front/figures"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -205,4 +206,18 @@ func addedLately(s *keyspace.StreamValue, now int64) uint64 {
 		return s.Len()
 	}
 	return countAfter(s, since)
+}
+
+// MergeStreams returns the streams that StreamFigures would show of all partitions. Each part has the first Skip+Most of some.
+func MergeStreams(parts []figures.Streams, o StreamOptions) (f figures.Streams) {
+	for _, p := range parts {
+		f.Shown, f.NotShown = append(f.Shown, p.Shown...), f.NotShown+p.NotShown
+	}
+	slices.SortStableFunc(f.Shown, func(a, b figures.Stream) int {
+		return cmp.Or(cmp.Compare(Yes(b.Late), Yes(a.Late)), cmp.Compare(b.Rank, a.Rank), strings.Compare(a.Name, b.Name))
+	})
+	all := len(f.Shown)
+	f.Shown = f.Shown[min(o.Skip, all):min(o.Skip+o.Most, all)]
+	f.NotShown += all - len(f.Shown)
+	return f
 }

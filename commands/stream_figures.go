@@ -39,6 +39,7 @@ func StreamFigures(views []*View, o StreamOptions) (f figures.Streams) {
 	r := streamReporter{o, room, room, maxShownConsumers}
 	for i, c := range chosen {
 		f.Shown[i] = r.stream(c)
+		f.Shown[i].Late, f.Shown[i].Rank = c.late, c.value
 		runtime.Gosched() // clients must not wait for this
 	}
 	return f

@@ -70,6 +70,7 @@ func (p *Partition) apply(l *raft.Log) {
 	p.state.mu.Unlock()
 
 	a.told.tell(p.emit)
+	p.answered.Store(l.Index)
 	if all {
 		ready = p.waits.keys(ready[:0])
 	}

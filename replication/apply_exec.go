@@ -6,8 +6,9 @@ import "github.com/millrace-io/millrace/resp/wire"
 // changed. When one command fails, the effects of the others stay.
 func (a *application) runExec(r *Request) {
 	if !a.p.state.unchanged(r, a.time) {
-		if r.To != nil {
-			r.To.Fill(NotRun, wire.AppendNullArray(a.p.scratch.reply[:0], r.Proto))
+		reply := wire.AppendNullArray(a.p.scratch.reply[:0], r.Proto)
+		if a.keep(r, NotRun, reply); r.To != nil {
+			r.To.Fill(NotRun, reply)
 		}
 		return
 	}
@@ -17,5 +18,7 @@ func (a *application) runExec(r *Request) {
 		i = a.runFrom(r.Exec, i)
 	}
 	a.exec = nil
-	a.told.answerExec(r.To, begin, wire.AppendSimple(a.p.scratch.reply[:0], "OK"))
+	reply := wire.AppendSimple(a.p.scratch.reply[:0], "OK")
+	a.keep(r, Ran, reply)
+	a.told.answerExec(r.To, begin, reply)
 }

@@ -20,8 +20,9 @@ func (a *application) runFrom(reqs []*Request, i int) (next int) {
 	defer func() {
 		if v := recover(); v != nil {
 			a.panicked(reqs[i], v)
-			if to := reqs[i].To; to != nil {
-				to.Fill(Ran, wire.AppendError(nil, internalError))
+			reply := wire.AppendError(nil, internalError)
+			if a.keep(reqs[i], Ran, reply); reqs[i].To != nil {
+				reqs[i].To.Fill(Ran, reply)
 			}
 			next = i + 1
 		}
@@ -59,7 +60,16 @@ func (a *application) runLogged(r *Request) {
 		a.answer(r, nil)
 		return
 	}
+	if isVisit(r) {
+		a.p.state.guests.begin(r)
+		a.p.state.showVisitsLocked()
+		a.answer(r, nil)
+		return
+	}
 	wait := a.log(r)
+	if wait == nil {
+		a.keep(r, Ran, a.p.scratch.reply)
+	}
 	if r.Kind == Internal && a.p.state.noteSlotsLocked() {
 		a.p.waits.returnAll()
 	}
@@ -124,6 +134,9 @@ func (a *application) ride(r *Request) {
 func (a *application) runWoken(r *Request) {
 	here := r.waitsHere()
 	wait := a.guarded(r)
+	if wait == nil {
+		a.keep(r, Ran, a.p.scratch.reply)
+	}
 	if !here || wait != nil {
 		a.told.add(nil, r.Caused)
 	}

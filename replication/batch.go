@@ -29,7 +29,7 @@ func (b *batch) appendTo(to []byte) []byte {
 			entry.MarkAwaiting(to[begin:])
 		}
 	}
-	return appendLogged(to, b.reqs)
+	return appendLogged(to, b.reqs, false)
 }
 
 // encodedSize is an upper bound for what the batch takes in an entry.

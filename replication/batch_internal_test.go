@@ -78,7 +78,7 @@ func compareDecoded(t *testing.T, encoded []byte, batches []batch) {
 				t.Fatal(err)
 			}
 		}
-		if again := appendLogged(nil, reqs); !bytes.Equal(again, appendLogged(nil, batches[i].reqs)) {
+		if again := appendLogged(nil, reqs, false); !bytes.Equal(again, appendLogged(nil, batches[i].reqs, false)) {
 			t.Errorf("batch %d: decoded and encoded again it is %q", i, again)
 		}
 		for _, r := range reqs {

@@ -10,7 +10,7 @@ import (
 
 // A backup that waits for the partitions ends with the node: it has no client any more.
 func TestNodeThatEndsWaitsForNoCut(t *testing.T) {
-	for _, after := range []time.Duration{cutWithin / 2, cutWithin + cutAgain/2} { // it waits for the cuts; for the next try
+	for _, after := range []time.Duration{CutWithin / 2, CutWithin + cutAgain/2} { // it waits for the cuts; for the next try
 		synctest.Test(t, func(t *testing.T) {
 			of := make([]*Partition, 2)
 			cuts := NewCuts(len(of))

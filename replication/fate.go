@@ -135,3 +135,9 @@ func (p *Partition) restored(seen originState) {
 	p.waits.serveReady(p.waits.keys(nil))
 	p.Flush()
 }
+
+// ReplyDown returns the reply to a request that has not run, and never will, as no leader was reached in time.
+func ReplyDown() []byte { return wire.AppendError(nil, errDown.Error()) }
+
+// ReplyUncertain returns the reply to a request that may have run, or may yet run.
+func ReplyUncertain() []byte { return wire.AppendError(nil, errUncertain.Error()) }

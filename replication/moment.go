@@ -42,3 +42,6 @@ func Moments(ctx context.Context, of []*Partition, solo *Solo) ([]Moment, error)
 	}
 	return all, nil
 }
+
+// Partition returns the partition of the state.
+func (m Moment) Partition() PartitionID { return m.of }

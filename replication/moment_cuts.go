@@ -17,11 +17,12 @@ import (
 //
 // So a client that has seen something behind a cut was answered by a node whose partitions had all come to theirs. The cuts
 // stand in all logs by then, and what the client does next stands behind them. No node waits longer than cutPause. The
-// states count only if all partitions have come to their cuts within cutWithin: then no node had gone on before.
+// states count only if all partitions have come to their cuts within CutWithin: then no node had gone on before.
 
 const (
-	cutPause  = 250 * time.Millisecond
-	cutWithin = 200 * time.Millisecond
+	cutPause = 250 * time.Millisecond
+	// CutWithin is how long all partitions may take to come to their cuts.
+	CutWithin = 200 * time.Millisecond
 	// cutTries is how often a node tries to come to all cuts in time, cutAgain the time between two tries.
 	cutTries = 5
 	cutAgain = time.Second
@@ -42,14 +43,23 @@ type cut struct {
 	name   string
 	came   int
 	all    chan struct{} // closed when all partitions have come
-	states []Moment      // of the partitions that have come, if this node wants them
-	wanted bool
+	over   bool          // all is closed
+	wanted []*Partition  // whose states this node wants
+	states []Moment      // of those that have come
+	got    chan struct{} // closed when these are all
+}
+
+func (k *cut) goOn() {
+	if !k.over {
+		k.over = true
+		close(k.all)
+	}
 }
 
 // NewCuts returns the Cuts of a node with so many partitions.
 func NewCuts(partitions int) *Cuts { return &Cuts{number: partitions} }
 
-// Count sets how many partitions the node has now.
+// Count sets how many partitions the cluster has now. A node that lacks some waits at each cut until GoOn.
 func (c *Cuts) Count(partitions int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -73,19 +83,28 @@ func (c *Cuts) arriveLocked(p *Partition, name string) *cut {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	k := c.findLocked(name)
-	if k.wanted {
+	if slices.Contains(k.wanted, p) {
 		s, err := p.viewLocked()
 		if err != nil {
 			p.Logger.Warn("the state can't be in the backup", "err", err)
 			return k // the cut is not complete then
 		}
-		k.states = append(k.states, Moment{s, p.ID})
+		if k.states = append(k.states, Moment{s, p.ID}); len(k.states) == len(k.wanted) {
+			close(k.got)
+		}
 	}
 	if k.came++; k.came >= c.number {
-		close(k.all)
+		k.goOn()
 		c.known = slices.DeleteFunc(c.known, func(other *cut) bool { return other == k })
 	}
 	return k
+}
+
+// GoOn ends the pause at the cuts of a name: they are in all logs, or will not count.
+func (c *Cuts) GoOn(name string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.findLocked(name).goOn()
 }
 
 // pause waits until all partitions have come to the cut, or for cutPause.
@@ -102,12 +121,12 @@ func (k *cut) pause(stop <-chan struct{}) {
 // moments returns the states of all partitions at cuts of one name. It returns ErrStopped when the partitions end before.
 func (c *Cuts) moments(ctx context.Context, of []*Partition) ([]Moment, error) {
 	for try := 1; ; try++ {
-		states := c.try(ctx, of)
+		states := c.Try(ctx, rand.Text(), of)
 		if states != nil {
 			return states, nil
 		}
 		if try == cutTries {
-			return nil, fmt.Errorf("the partitions did not come to one moment within %v, in %d tries: try again when the cluster is less busy, and all partitions have a leader", cutWithin, cutTries)
+			return nil, fmt.Errorf("the partitions did not come to one moment within %v, in %d tries: try again when the cluster is less busy, and all partitions have a leader", CutWithin, cutTries)
 		}
 		select {
 		case <-ctx.Done():
@@ -119,20 +138,20 @@ func (c *Cuts) moments(ctx context.Context, of []*Partition) ([]Moment, error) {
 	}
 }
 
-// try returns nil when the partitions don't come to the cut in time.
-func (c *Cuts) try(ctx context.Context, of []*Partition) []Moment {
+// Try logs cuts of a new name in some partitions, and returns their states there. It returns nil when they don't come to the cuts within CutWithin.
+func (c *Cuts) Try(ctx context.Context, name string, of []*Partition) []Moment {
 	c.mu.Lock()
-	k := c.findLocked(rand.Text())
-	k.wanted = true
+	k := c.findLocked(name)
+	k.wanted, k.got = of, make(chan struct{})
 	c.mu.Unlock()
 	began := of[0].Elapsed()
 	for _, p := range of {
 		p.SubmitInternal(&Request{Args: [][]byte{[]byte(requestCut), []byte(k.name)}, To: noReply{}})
 	}
-	late := time.NewTimer(cutWithin)
+	late := time.NewTimer(CutWithin)
 	defer late.Stop()
 	select {
-	case <-k.all:
+	case <-k.got:
 	case <-late.C:
 	case <-ctx.Done():
 	case <-of[0].ending:
@@ -141,8 +160,8 @@ func (c *Cuts) try(ctx context.Context, of []*Partition) []Moment {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	states := k.states
-	k.states, k.wanted = nil, false
-	if len(states) < len(of) || took > cutWithin {
+	k.states, k.wanted = nil, nil
+	if len(states) < len(of) || took > CutWithin {
 		return nil
 	}
 	slices.SortFunc(states, func(a, b Moment) int { return int(a.of) - int(b.of) })

@@ -38,12 +38,13 @@ type Partition struct {
 	upkeep     upkeep
 	comparison comparison
 
-	fresh   bool          // the log was empty when Start returned
-	ready   atomic.Bool   // this replica has applied all that was acknowledged before its start
-	stop    chan struct{} // closed by Stop
-	ending  chan struct{} // closed by End
-	endOnce sync.Once
-	watched sync.WaitGroup
+	answered atomic.Uint64 // see Answered
+	fresh    bool          // the log was empty when Start returned
+	ready    atomic.Bool   // this replica has applied all that was acknowledged before its start
+	stop     chan struct{} // closed by Stop
+	ending   chan struct{} // closed by End
+	endOnce  sync.Once
+	watched  sync.WaitGroup
 }
 
 // New returns a partition that does nothing yet. Open or Start opens it, Run drives it.

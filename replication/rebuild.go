@@ -27,7 +27,7 @@ func (p *Partition) rebuildLocked() error {
 	upto := p.state.index
 	p.state.machine.Clear()
 	p.state.noteSlotsLocked()
-	p.state.origins, p.state.time, p.state.reign = origins{}, 0, reign{}
+	p.state.origins, p.state.guests, p.state.time, p.state.reign = origins{}, guests{}, 0, reign{}
 	p.state.startLevelLocked() // old entries must run by the rules of their own level
 	from, err := p.state.restoreNewestLocked(p.stores.Snapshots)
 	if err != nil {

@@ -99,6 +99,8 @@ type Request struct {
 	Turn *Turn
 	// Watch holds the keys that must not have changed for the transaction to run.
 	Watch []Watched
+	// Guest names the request of a node without a replica; nil: a client of this node has sent it. It is logged.
+	Guest *Guest
 	// Until is when the wait ends that the request has begun before it was returned; nil: its arguments say that.
 	Until *time.Time
 
@@ -106,8 +108,8 @@ type Request struct {
 	waiter *waiter // set while the request waits for a key; covered by the lock of the waits
 }
 
-// Heard reports whether a client of this node gets the reply. That of a woken request goes to its waiter.
-func (r *Request) Heard() bool { return r.To != nil || r.waitsHere() }
+// Heard reports whether this replica has to make the reply, as a client may get it. That of a woken request goes to its waiter.
+func (r *Request) Heard() bool { return r.To != nil || r.waitsHere() || r.Guest != nil }
 
 // waitsHere reports whether this is the request of a woken waiter of this node. On all other nodes it comes from the log.
 func (r *Request) waitsHere() bool { return r.Woken && r.waiter != nil }
@@ -160,6 +162,14 @@ type Guarded interface {
 	// Refused returns the error for a client that has lost the right, and nil for others. Any goroutine may call it
 	// before the reply is filled, with no lock but that of looks.
 	Refused() []byte
+}
+
+// WaitingReplier is a Replier that wants to know when its request waits for a key.
+type WaitingReplier interface {
+	Replier
+	// Waiting gets the arguments with which it would wait for the same elsewhere, and the end of the wait; zero: there is none.
+	// It must not call the partition.
+	Waiting(args [][]byte, until time.Time)
 }
 
 // PartReplier is a Replier that takes a long reply in parts.

@@ -11,18 +11,21 @@ import (
 type Watched = entry.Watched
 
 // appendLogged encodes those requests that may change something. The commands of a transaction stand behind it.
-func appendLogged(b []byte, reqs []*Request) []byte {
+func appendLogged(b []byte, reqs []*Request, inside bool) []byte {
 	for _, r := range reqs {
 		if !r.logged() {
 			continue
 		}
 		e := entry.Request{RESP3: r.Proto == wire.RESP3, Woken: r.Woken, Internal: r.Kind == Internal, Slots: r.Slots, DB: r.DB, Args: r.Args, Note: r.Note}
+		if !inside {
+			e.Guest = r.Guest
+		}
 		if r.Exec == nil {
 			b = e.AppendTo(b)
 			continue
 		}
 		e.Transaction = &entry.Transaction{Watch: r.Watch, Commands: uint64(countLogged(r.Exec))}
-		b = appendLogged(e.AppendTo(b), r.Exec)
+		b = appendLogged(e.AppendTo(b), r.Exec, true)
 	}
 	return b
 }
@@ -49,6 +52,9 @@ func (r *Request) measure() int64 {
 	if r.Slots != 0 {
 		n += binary.MaxVarintLen64
 	}
+	if r.Guest != nil {
+		n += entry.GuestSize
+	}
 	for _, c := range r.Exec {
 		n += c.size()
 	}
@@ -63,6 +69,7 @@ func decodeRequest(reqs []*Request, from *entry.Batch) ([]*Request, error) {
 		return reqs, err
 	}
 	r.Args, r.Slots, r.DB, r.Note, r.Woken, r.Proto = e.Args, e.Slots, e.DB, e.Note, e.Woken, wire.RESP2
+	r.Guest = e.Guest
 	if e.RESP3 {
 		r.Proto = wire.RESP3
 	}
@@ -78,7 +85,8 @@ func decodeRequest(reqs []*Request, from *entry.Batch) ([]*Request, error) {
 		if r.Exec, err = decodeRequest(r.Exec, from); err != nil {
 			return reqs, err
 		}
-		r.Exec[len(r.Exec)-1].InExec = true
+		c := r.Exec[len(r.Exec)-1]
+		c.InExec, c.Guest = true, r.Guest
 	}
 	return reqs, nil
 }

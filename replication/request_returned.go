@@ -23,9 +23,9 @@ func (r *Request) Abandon() { atomic.StoreUint32(&r.gone, 1) }
 // Abandoned reports whether the request must not wait any more.
 func (r *Request) Abandoned() bool { return atomic.LoadUint32(&r.gone) == 1 }
 
-// misrouted reports whether a request was routed by other slots than the state has. The caller holds the lock.
+// misrouted reports whether a request was routed by other slots than the state has, or belongs to a visit that is over. The caller holds the lock.
 func (s *state) misrouted(r *Request) bool {
-	return r.Slots != s.slots && r.Slots != AnySlots && r.Kind != Internal
+	return r.Slots != s.slots && r.Slots != AnySlots && r.Kind != Internal || r.Guest != nil && r.Guest.Visit != s.guests.visits[r.Guest.Node]
 }
 
 // noteSlotsLocked reports whether the state machine has other slots than at the last call.

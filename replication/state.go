@@ -26,6 +26,7 @@ type state struct {
 	sharing     Sharing
 
 	origins origins
+	guests  guests
 	level   level
 	index   uint64 // the index of the last entry that the state holds
 	time    int64  // the time of that entry, in Unix ms
@@ -38,8 +39,9 @@ type state struct {
 
 	// shown is index, but is set only once the entry is applied to its end. It can be read without the lock.
 	shown  atomic.Uint64
-	gives  atomic.Bool // see Sharing.Slots
-	clock  *Clock      // the partition's clock, which goes on between entries
+	visits atomic.Pointer[map[uint64]uint64] // a copy of those of guests
+	gives  atomic.Bool                       // see Sharing.Slots
+	clock  *Clock                            // the partition's clock, which goes on between entries
 	logger *slog.Logger
 }
 

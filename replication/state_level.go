@@ -59,7 +59,7 @@ func (s *state) resolve(reqs []*Request) error {
 		return nil
 	}
 	for _, r := range reqs {
-		if isCut(r) {
+		if isCut(r) || isVisit(r) {
 			continue
 		}
 		if r.Exec != nil {

@@ -46,7 +46,7 @@ func nextHead(r SectionReader) (kind uint8, body []byte, err error) {
 	if err != nil {
 		return 0, nil, fmt.Errorf("%w: %w", ErrSnapshot, err)
 	}
-	if kind < sectionOld || kind > sectionLed {
+	if kind < sectionOld || kind > sectionVisited {
 		return 0, nil, fmt.Errorf("%w: it does not begin with the partition's section", ErrSnapshot)
 	}
 	return kind, body, nil
@@ -54,8 +54,12 @@ func nextHead(r SectionReader) (kind uint8, body []byte, err error) {
 
 func (s *state) restoreHead(kind uint8, body []byte) error {
 	r := &decode.Reader{Rest: body}
-	s.reign = reign{}
-	if kind == sectionLed {
+	s.reign, s.guests = reign{}, guests{}
+	if kind == sectionVisited {
+		s.guests.readFrom(r)
+	}
+	s.showVisitsLocked()
+	if kind >= sectionLed {
 		s.reign = reign{r.Uvarint(), int64(fixed(r))}
 	}
 	if kind >= sectionLeveled {
@@ -69,6 +73,7 @@ func (s *state) restoreHead(kind uint8, body []byte) error {
 	if kind != sectionOld {
 		s.index = fixed(r)
 		s.origins.readFrom(r)
+		s.guests.since = s.index
 	}
 	if r.Failed {
 		return errors.New("its first section can't be decoded")

@@ -13,11 +13,13 @@ var ErrSnapshot = errors.New("snapshot can't be restored")
 // Kinds of a snapshot's first section. That section holds what the partition itself replicates. The state
 // machine's own kinds have lower numbers.
 //
+//	sectionVisited    the visits of guests, then as sectionLed; once there was one
 //	sectionLed        term (uvarint), since when it has a leader (8, Unix ms), then as sectionLeveled; from level 2 on
 //	sectionLeveled    level (uvarint), then as sectionPartition; not written any more
 //	sectionPartition  time (8, Unix ms) applied (8) origins
 //	sectionOld        time (8), then the origins in the old format of a lone voter
 const (
+	sectionVisited   = 0xF4
 	sectionLed       = 0xF3
 	sectionLeveled   = 0xF2
 	sectionPartition = 0xF1
@@ -37,7 +39,10 @@ func (s *state) snapshotLocked() (*snapshot, error) {
 func (s *state) headLocked() (kind uint8, body []byte) {
 	kind = sectionPartition
 	if level := s.level.applied.Load(); level > FirstLevel { // version 0.1.0 can read snapshots of the first level
-		kind, body = sectionLed, binary.AppendUvarint(nil, s.reign.term)
+		if kind = sectionLed; len(s.guests.visits) > 0 {
+			kind, body = sectionVisited, s.guests.appendTo(nil)
+		}
+		body = binary.AppendUvarint(body, s.reign.term)
 		body = binary.LittleEndian.AppendUint64(body, uint64(s.reign.since))
 		body = binary.AppendUvarint(body, uint64(level))
 	}

@@ -147,6 +147,9 @@ func (w *waits) add(r *Request, want *blocking.Wait) {
 		}
 		wt.timer = time.AfterFunc(time.Until(wt.until), func() { w.endWait(wt, endTimeout, nil) })
 	}
+	if to, ok := r.To.(WaitingReplier); ok {
+		to.Waiting(wt.again.Args, wt.until)
+	}
 }
 
 // keys appends every key for which a request waits.

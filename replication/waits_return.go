@@ -35,6 +35,7 @@ func (w *waits) returnWoken(woken *Request) {
 	defer wt.again.Turn.giveBack(wt)
 	w.mu.Lock()
 	r, ended := w.remove(wt), wt.ended != notEnded
+	w.owe(wt.Keys) // what it would have taken is for the waiters behind it
 	w.mu.Unlock()
 	if ended {
 		wt.finish(r)

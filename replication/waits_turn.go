@@ -12,7 +12,12 @@ type Turn struct {
 	mu     sync.Mutex // covers what follows
 	holder *waiter    // nil: the turn is free
 	parked []func()   // called when the turn is free: each has one parked waiter look again
+	wanted func()     // see TurnElsewhere
 }
+
+// TurnElsewhere returns a turn that another node has. A request with it is not served once it has waited: wanted is called in a
+// goroutine instead, and has to end its wait.
+func TurnElsewhere(wanted func()) *Turn { return &Turn{holder: new(waiter), wanted: wanted} }
 
 // take takes the turn for a waiter. false: another waiter has it, and parked is called when that one gives it back.
 func (t *Turn) take(wt *waiter, parked func()) bool {
@@ -24,7 +29,9 @@ func (t *Turn) take(wt *waiter, parked func()) bool {
 	if t.holder == wt {
 		return true
 	}
-	t.parked = append(t.parked, parked)
+	if t.parked = append(t.parked, parked); t.wanted != nil {
+		go t.wanted()
+	}
 	return false
 }
 

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/front/overview"
-	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/disk"
@@ -59,12 +58,12 @@ func (h *health) writesAfter(silent time.Duration) overview.Writes {
 	}
 	if h.membership != nil {
 		for _, p := range h.membership.Topology().Partitions {
-			if pt := h.partitions.Get(replication.PartitionID(p.Number)); (p.Leader == 0 || pt != nil && pt.Obstacles().NoLeader) && (p.Slots != nil || p.Number == 0) {
+			if p.Leader == 0 && (p.Slots != nil || p.Number == 0) {
 				f.NoLeader = append(f.NoLeader, p.Number)
 			}
 		}
 	}
-	for _, pt := range h.partitions.All() {
+	for _, pt := range h.partitions.Serving() {
 		o := pt.Obstacles()
 		f.CatchesUp = f.CatchesUp || o.CatchesUp
 		f.FewDisks = f.FewDisks || o.NoRoom

@@ -98,7 +98,13 @@ func (n *Node) openMembership() (err error) {
 	n.membership, err = membership.Open(membership.Options{
 		Live: n.live, Disk: n.disk, Entrance: n.entrance, Origin: n.start.origin, Program: cluster.Program{Version: Version, Knows: n.outside.Table.Level()},
 		Serves: n.life.serves, Overview: n.ownOverview, Clients: n.ownClients, Move: n.ownMove, OrderMove: n.orderOwnMove,
-		History: func(question []byte) ([]byte, error) { return n.recorder.Answer(question) }, Fail: n.life.fail, Restart: n.restart, Wall: n.outside.Wall, Logger: n.logger,
+		History: func(question []byte) ([]byte, error) { return n.recorder.Answer(question) }, Fail: n.life.fail, Restart: n.restart,
+		Memory: func() (int64, bool) { return n.memory.Used(), n.memory.Refuses() },
+		Topics: map[membership.Topic]func(context.Context, []byte) ([]byte, error){
+			membership.TopicViews:  n.answerViews,
+			membership.TopicBackup: func(ctx context.Context, question []byte) ([]byte, error) { return n.backups.Answer(ctx, question) },
+		},
+		Wall: n.outside.Wall, Logger: n.logger,
 	})
 	if err == nil {
 		n.cluster = n.membership

@@ -33,7 +33,10 @@ func (v node) History(s commands.HistorySpan) ([]byte, error) { return v.n.recor
 // StreamHistory implements commands.Operator.
 func (v node) StreamHistory(s commands.HistorySpan, db int, streams []string) ([]byte, error) {
 	return v.n.recorder.Streams(s, db, streams, func(stream string) (names []string) {
-		f, _ := v.View().StreamFigure(db, []byte(stream), commands.StreamOptions{MayLag: v.n.live.Config().GroupMayLag.Of()})
+		f, _ := v.streamFigure(db, []byte(stream))
+		if f == nil {
+			return nil
+		}
 		for i := range f.Shown[:min(len(f.Shown), commands.KeptPerStream)] {
 			names = append(names, f.Shown[i].Name)
 		}

@@ -1,35 +1,65 @@
 package server
 
 import (
+	"cmp"
 	"encoding/json"
-	"time"
+	"slices"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/front/figures"
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
 
 // Streams implements commands.Operator.
 func (v node) Streams(o commands.StreamOptions) ([]byte, error) {
-	o.Now = time.Now().UnixMilli()
-	return json.Marshal(v.streams(o))
+	all, _, err := v.streams(o, false)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(all)
 }
 
-func (v node) streams(o commands.StreamOptions) overview.Streams {
-	o.MayLag = v.n.live.Config().GroupMayLag.Of()
-	f := commands.StreamFigures(v.View(), o)
-	r := overview.Streams{Streams: make([]overview.Stream, len(f.Shown)), InAll: len(f.Shown) + f.NotShown}
-	for i := range f.Shown {
-		r.Streams[i] = overview.StreamOf(&f.Shown[i], o.MayLag)
+// streams returns streams of all partitions, and those with dead letters if they are wanted. After an error some are missing.
+func (v node) streams(o commands.StreamOptions, withLetters bool) (r overview.Streams, letters []figures.Letters, err error) {
+	q := viewQuestion{Options: o, Letters: withLetters}
+	others := v.n.elsewhere(&q)
+	if len(others) > 0 {
+		q.Options.Skip, q.Options.Most = 0, o.Skip+o.Most
 	}
-	return r
+	answers, err := v.n.askViews(q, others)
+	var parts []figures.Streams
+	for _, a := range answers {
+		parts, letters = append(parts, a.Streams), append(letters, a.Letters...)
+	}
+	f, mayLag := parts[0], v.n.live.Config().GroupMayLag.Of()
+	if len(others) > 0 {
+		f = commands.MergeStreams(parts, o)
+		slices.SortStableFunc(letters, func(a, b figures.Letters) int { return cmp.Compare(b.Last, a.Last) })
+	}
+	r = overview.Streams{Streams: make([]overview.Stream, len(f.Shown)), InAll: len(f.Shown) + f.NotShown}
+	for i := range f.Shown {
+		r.Streams[i] = overview.StreamOf(&f.Shown[i], mayLag)
+	}
+	return r, letters, err
 }
 
 // Stream implements commands.Operator.
 func (v node) Stream(db int, key []byte) ([]byte, error) {
-	mayLag := v.n.live.Config().GroupMayLag.Of()
-	f, ok := v.View().StreamFigure(db, key, commands.StreamOptions{Now: time.Now().UnixMilli(), MayLag: mayLag})
-	if !ok {
-		return []byte("null"), nil
+	f, err := v.streamFigure(db, key)
+	if err != nil || f == nil {
+		return []byte("null"), err
 	}
-	return json.Marshal(overview.StreamOf(&f, mayLag))
+	return json.Marshal(overview.StreamOf(f, v.n.live.Config().GroupMayLag.Of()))
+}
+
+// streamFigure returns nil if there is no such stream.
+func (v node) streamFigure(db int, key []byte) (*figures.Stream, error) {
+	q := viewQuestion{One: true, DB: db, Key: key}
+	answers, err := v.n.askViews(q, v.n.elsewhere(&q))
+	for _, a := range answers {
+		if len(a.Streams.Shown) > 0 {
+			return &a.Streams.Shown[0], nil
+		}
+	}
+	return nil, err
 }

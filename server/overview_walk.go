@@ -26,8 +26,10 @@ func (w *walk) renew(v node, now time.Time) {
 		return
 	}
 	began := time.Now()
-	w.streams = v.streams(commands.StreamOptions{Now: now.UnixMilli(), Most: overviewStreams})
-	w.letters = overview.LettersOf(v.View().Letters())
+	streams, letters, err := v.streams(commands.StreamOptions{Most: overviewStreams}, true) // the report names a partition without a leader
+	if w.streams, w.letters = streams, overview.LettersOf(letters); err != nil {
+		began = time.Now() // the wait for a node is no reason to rest
+	}
 	w.made = time.Now()
 	w.took = w.made.Sub(began)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // Kill finds no client: a Core has no list of its connections.
@@ -90,3 +91,7 @@ func (n *coreNode) Reload(bool) error      { return nil }
 func (n *coreNode) PackAll() error         { return nil }
 func (n *coreNode) SetActiveExpire(bool)   {}
 func (n *coreNode) DebugLog(string)        {}
+
+func (n *coreNode) CountEntries(db int, key []byte, start, end streams.ID) (uint64, error) {
+	return n.View().CountEntries(db, key, start, end)
+}

@@ -18,7 +18,7 @@ var millrace = Command{
 	Arity: -2, Categories: CatSlow,
 	Sub: []*Command{
 		&millraceAdd, &millraceBackup, &millraceCancel, &millraceClients, &millraceCount, millraceHelp, &millraceHistory, &millraceKeep, &millraceLevel, &millraceMark,
-		&millraceMerge, &millraceMove, &millraceMoveReport, &millraceMoves, &millraceNodes, &millraceOverview, &millraceRemove, &millraceRestart, &millraceSettings, &millraceSnapshot, &millraceSplit, &millraceStream,
+		&millraceMerge, &millraceMove, &millraceMoveReport, &millraceMoves, &millraceNodes, &millraceOverview, &millracePlace, &millraceRemove, &millraceRestart, &millraceSettings, &millraceSnapshot, &millraceSplit, &millraceStream,
 		&millraceStreamHistory, &millraceStreams, &millraceTransfer, &millraceUpgrade,
 	},
 }
@@ -39,6 +39,7 @@ var millraceHelp = commands.HelpCommand("millrace", "cluster", "0.1.0", 0,
 	"MOVES", "    Return the moves from a Redis that the nodes know of, as JSON.",
 	"NODES", "    Return the nodes of the cluster and what they lead.",
 	"OVERVIEW", "    Return the health of the node or its cluster, and what is worth a look, as JSON.",
+	"PLACE <partition> [<node-id> ...]", "    Move the replicas of a partition to these nodes. Without any the cluster places it.",
 	"REMOVE <node-id>", "    Remove a node from the cluster, whether it is up or down.",
 	"RESTART [<node-id>]", "    Restart this node or another one, unless clients could not write meanwhile.",
 	"SETTINGS [RESET <setting>]", "    Return the settings and where their values come from, as JSON. RESET: undo CONFIG SET for one.",

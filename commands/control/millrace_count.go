@@ -28,7 +28,7 @@ var millraceCount = Command{
 		}
 		node, db, key := c.Node, c.Session.DB(), slices.Clone(c.Args[2])
 		c.Background(func() ([]byte, error) { // a view waits for a command that runs for long
-			n, err := node.View().CountEntries(db, key, start, end)
+			n, err := node.CountEntries(db, key, start, end)
 			return wire.AppendInt(nil, int64(n)), err
 		})
 		return nil

@@ -1,6 +1,8 @@
 package control
 
 import (
+	"slices"
+
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -16,7 +18,7 @@ var millraceNodes = Command{
 		"| `cluster-addr`, `client-addr` | its addresses for other nodes and for clients |\n" +
 		"| `self` | 1 for the node that is asked |\n" +
 		"| `state` | up, down, joining, leaving or removed |\n" +
-		"| `voter` | 1 if it votes in all partitions, and will still do so after any failure |\n" +
+		"| `voter` | 1 if it votes in all its partitions, and will still do so after any failure |\n" +
 		"| `leads` | the numbers of the partitions that it leads |\n" +
 		"| `lag` | for each partition, how many log entries it is behind the leader; null: not known, or no replica |\n" +
 		"| `version`, `knows` | the version of its program when it was up last, and the highest level that this version knows |\n" +
@@ -67,9 +69,12 @@ func appendStatus(t *commands.Topology, b []byte, proto wire.Proto, n *commands.
 	return commands.AppendIntPair(b, "level", int(n.Level))
 }
 
-// votesInAll reports whether a node votes in all partitions.
+// votesInAll reports whether a node votes in all its partitions.
 func votesInAll(t *commands.Topology, id commands.NodeID) bool {
 	for i := range t.Partitions {
+		if p := &t.Partitions[i]; p.Nodes != nil && !slices.Contains(p.Nodes, id) {
+			continue
+		}
 		if r := t.Partitions[i].Replica(id); r == nil || !r.Voter {
 			return false
 		}

@@ -195,7 +195,9 @@ func (c *chains) backUp(node int) error {
 	for i, keys := range c.keys {
 		has := make([]int64, len(keys))
 		for p, key := range keys {
-			has[p] = lastIn(states[p], key)
+			for _, state := range states {
+				has[p] += lastIn(state, key) // it is in one of them
+			}
 		}
 		falling := slices.IsSortedFunc(has, func(a, b int64) int { return int(b - a) })
 		if least := has[len(has)-1]; !falling || has[0] > least+1 || least < acknowledged[i] {
@@ -252,7 +254,7 @@ func (w *world) backUp(node int) (states []*keyspace.State, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for range w.parts {
+	for range b.Head().Partitions {
 		if _, _, err := b.Partition(); err != nil {
 			return nil, err
 		}

@@ -25,11 +25,11 @@ var faults = []fault{
 	{name: "the leader is killed", strike: func(w *world) error { return w.kill(w.leader()) }},
 	{name: "a follower is killed", strike: func(w *world) error { return w.kill(w.follower()) }},
 	{name: "a majority is killed", strike: func(w *world) error { return w.kill(w.majority()...) }},
-	{name: "all are killed", strike: func(w *world) error { return w.kill(w.rng.Perm(nodes)...) }},
+	{name: "all are killed", strike: func(w *world) error { return w.kill(w.rng.Perm(w.nodes)...) }},
 	{name: "the leader loses power", strike: func(w *world) error { return w.unplug(w.leader()) }},
 	{name: "a follower loses power", strike: func(w *world) error { return w.unplug(w.follower()) }},
 	{name: "a majority loses power", strike: func(w *world) error { return w.unplug(w.majority()...) }},
-	{name: "all lose power", strike: func(w *world) error { return w.unplug(w.rng.Perm(nodes)...) }},
+	{name: "all lose power", strike: func(w *world) error { return w.unplug(w.rng.Perm(w.nodes)...) }},
 	{name: "power comes and goes", strike: (*world).flicker},
 	{name: "the leader is alone", strike: func(w *world) error { return w.part(w.leader()) }},
 	{name: "a majority and a minority", strike: func(w *world) error { return w.part(w.majority()...) }},
@@ -39,7 +39,7 @@ var faults = []fault{
 	{name: "slow links", strike: (*world).slow},
 	{name: "the leader's disk is full", strike: func(w *world) error { return w.fill(w.leader()) }},
 	{name: "a follower's disk is full", strike: func(w *world) error { return w.fill(w.follower()) }},
-	{name: "all disks are full", strike: func(w *world) error { return w.fill(w.rng.Perm(nodes)...) }},
+	{name: "all disks are full", strike: func(w *world) error { return w.fill(w.rng.Perm(w.nodes)...) }},
 	{name: "an fsync of the leader fails", strike: func(w *world) error { return w.rot(w.leader()) }, whole: true},
 	{name: "an fsync of a follower fails", strike: func(w *world) error { return w.rot(w.follower()) }, whole: true},
 	{name: "a clock jumps", strike: (*world).jump},
@@ -86,7 +86,7 @@ func (w *world) hold() { w.wait(50*time.Millisecond, longest) }
 // leads, it returns a random node.
 func (w *world) leader() int {
 	dice := w.rng.IntN(1 << 10)
-	for _, i := range w.rng.Perm(nodes) {
+	for _, i := range w.rng.Perm(w.nodes) {
 		reply, err := w.ask(i, "MILLRACE", "NODES")
 		if err != nil {
 			continue
@@ -103,12 +103,12 @@ func (w *world) leader() int {
 			return leaders[dice%len(leaders)]
 		}
 	}
-	return w.rng.IntN(nodes)
+	return w.rng.IntN(w.nodes)
 }
 
-func (w *world) follower() int { return (w.leader() + 1 + w.rng.IntN(nodes-1)) % nodes }
+func (w *world) follower() int { return (w.leader() + 1 + w.rng.IntN(w.nodes-1)) % nodes }
 
-func (w *world) majority() []int { return w.rng.Perm(nodes)[:nodes/2+1] }
+func (w *world) majority() []int { return w.rng.Perm(w.nodes)[:w.nodes/2+1] }
 
 // kill kills the processes of some nodes. Everything that they have written is on their disks.
 func (w *world) kill(which ...int) error {
@@ -138,7 +138,7 @@ func (w *world) unplug(which ...int) error {
 // flicker cuts the power of one machine after the other, sometimes while its node starts.
 func (w *world) flicker() error {
 	for range 4 {
-		m := w.members[w.rng.IntN(nodes)]
+		m := w.members[w.rng.IntN(w.nodes)]
 		m.kill(w.crash)
 		w.wait(0, 300*time.Millisecond)
 		m.start()
@@ -149,7 +149,7 @@ func (w *world) flicker() error {
 
 // part cuts the connections between some nodes and all others.
 func (w *world) part(which ...int) error {
-	for i := range nodes {
+	for i := range w.nodes {
 		for j := range i {
 			if slices.Contains(which, i) != slices.Contains(which, j) {
 				w.cut(i, j)
@@ -172,7 +172,7 @@ func (w *world) cut(i, j int) {
 // deafen cuts one direction between a node and all others: from the node if says is true, otherwise
 // to the node.
 func (w *world) deafen(node int, says bool) error {
-	for i := range nodes {
+	for i := range w.nodes {
 		switch {
 		case i == node:
 		case says:
@@ -188,7 +188,7 @@ func (w *world) deafen(node int, says bool) error {
 // flap cuts a random link and heals it, over and over.
 func (w *world) flap() error {
 	for range 5 + w.rng.IntN(10) {
-		two := w.rng.Perm(nodes)[:2]
+		two := w.rng.Perm(w.nodes)[:2]
 		w.cut(two[0], two[1])
 		w.wait(20*time.Millisecond, 600*time.Millisecond)
 		w.network.HealAll()
@@ -205,7 +205,7 @@ func (w *world) slow() error {
 }
 
 func (w *world) brake() {
-	one, all := w.rng.IntN(nodes), w.rng.IntN(2) == 0
+	one, all := w.rng.IntN(w.nodes), w.rng.IntN(2) == 0
 	d := 5*time.Millisecond + time.Duration(w.rng.Int64N(int64(95*time.Millisecond)))
 	for i, m := range w.members {
 		for j, n := range w.members[:i] {
@@ -226,7 +226,7 @@ func (w *world) succeed() error {
 	back := w.follower()
 	w.members[back].kill(w.crash)
 	for range 2 { // the node has missed these terms, so it asks for votes in old ones
-		_, err := w.ask((back+1)%nodes, "MILLRACE", "TRANSFER")
+		_, err := w.ask((back+1)%w.nodes, "MILLRACE", "TRANSFER")
 		w.trace.note("transfer: %v", err)
 		w.wait(0, time.Second)
 	}
@@ -239,14 +239,14 @@ func (w *world) succeed() error {
 		return err
 	}
 	w.wait(0, longest)
-	lags := (back + 1 + w.rng.IntN(nodes-1)) % nodes
-	dies := nodes - back - lags
+	lags := (back + 1 + w.rng.IntN(w.nodes-1)) % w.nodes
+	dies := w.nodes - back - lags
 	w.cut(dies, lags) // later writes are on the node that came back, and not on the third
 	w.wait(0, 400*time.Millisecond)
 	w.members[dies].kill((*vfs.Mem).KillProcess)
 	w.network.HealAll()
 	began := time.Now()
-	if err := w.writeEverywhere((dies + 1) % nodes); err != nil {
+	if err := w.writeEverywhere((dies + 1) % w.nodes); err != nil {
 		return fmt.Errorf("with a majority: %w", err)
 	}
 	if took := time.Since(began); took > succeedIn {
@@ -287,7 +287,7 @@ func (w *world) jump() error {
 	if !w.jumps {
 		return nil
 	}
-	m := w.members[w.rng.IntN(nodes)]
+	m := w.members[w.rng.IntN(w.nodes)]
 	m.clock.Store(int64(time.Hour) * int64(w.rng.IntN(3)-1))
 	w.hold()
 	return nil
@@ -296,7 +296,7 @@ func (w *world) jump() error {
 // transfer gives all partitions another leader.
 func (w *world) transfer() error {
 	for range 3 {
-		_, err := w.ask(w.rng.IntN(nodes), "MILLRACE", "TRANSFER")
+		_, err := w.ask(w.rng.IntN(w.nodes), "MILLRACE", "TRANSFER")
 		w.trace.note("transfer: %v", err)
 		w.wait(0, time.Second)
 	}
@@ -305,7 +305,7 @@ func (w *world) transfer() error {
 
 // roll stops each node gracefully and starts it again, one at a time.
 func (w *world) roll() error {
-	for _, i := range w.rng.Perm(nodes) {
+	for _, i := range w.rng.Perm(w.nodes) {
 		w.members[i].stop()
 		w.members[i].start()
 		if err := w.members[i].ready(); err != nil {
@@ -317,7 +317,7 @@ func (w *world) roll() error {
 
 // saves makes one node take a snapshot, and kills the node right after it, or in the middle.
 func (w *world) saves() error {
-	i := w.rng.IntN(nodes)
+	i := w.rng.IntN(w.nodes)
 	_, err := w.ask(i, "BGSAVE")
 	w.trace.note("snapshot: %v", err)
 	w.wait(0, 10*time.Millisecond)
@@ -337,7 +337,7 @@ func (w *world) replace() error {
 	}
 	w.members[i].kill(w.crash)
 	w.wait(0, time.Second)
-	return w.rejoin(i, (i+1)%nodes, id)
+	return w.rejoin(i, (i+1)%w.nodes, id)
 }
 
 // dismiss makes the leader remove itself from the cluster, and join again as a new node.
@@ -365,7 +365,7 @@ func (w *world) rejoin(i, by int, id string) error {
 			default:
 			}
 		}
-		if err != nil && strings.Contains(err.Error(), "removed") {
+		if err != nil && strings.Contains(err.Error(), "removed") && !strings.Contains(err.Error(), "nothing was") {
 			return nil
 		}
 		return err
@@ -424,7 +424,7 @@ func (w *world) nodeID(i int) (id string, err error) {
 // stop the cluster.
 func (w *world) votes(i int) error {
 	return w.until(startIn, func() error {
-		reply, err := w.ask((i+1)%nodes, "MILLRACE", "NODES")
+		reply, err := w.ask((i+1)%w.nodes, "MILLRACE", "NODES")
 		if err != nil {
 			return err
 		}

@@ -32,7 +32,7 @@ func (w *world) judge() []string {
 	if err != nil {
 		return append(history.Equal(digests), fmt.Sprint("the state of the nodes does not come to rest: ", err))
 	}
-	final, err := w.final(w.rng.IntN(nodes))
+	final, err := w.final(w.rng.IntN(w.nodes))
 	if err != nil {
 		return []string{fmt.Sprint("read the final state: ", err)}
 	}
@@ -43,6 +43,10 @@ func (w *world) judge() []string {
 // settle waits until all nodes have the same state, and keep it for a moment. By then, commands
 // that clients gave up on have ended everywhere.
 func (w *world) settle() (digests map[string]string, err error) {
+	if w.nodes > nodes { // they hold different keys; the replicas compare themselves
+		time.Sleep(2 * opTimeout)
+		return nil, nil
+	}
 	var last string
 	calm := 0
 	err = w.until(resumeIn, func() error {

@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -10,14 +11,17 @@ import (
 	"github.com/millrace-io/millrace/integration/chaos/workload"
 )
 
-// withMoves runs happens while partitions split and merge, and waits until they are at rest again.
+// withMoves runs happens while partitions split and merge, and move if there are more nodes than replicas. It waits until they are at rest again.
 func (w *world) withMoves(happens func() error) error {
-	moves, err := workload.StartMoves(w.load.Options, false)
+	moves, err := workload.StartMoves(w.clients(), w.nodes > nodes)
 	if err != nil {
 		return err
 	}
 	err = happens()
-	found, orders := moves.Stop()
+	found, refused, orders := moves.Stop()
+	if w.calm {
+		found = append(found, refused...)
+	}
 	w.trace.fault(fmt.Sprint(orders))
 	if len(found) > 0 {
 		return errors.Join(err, errors.New(strings.Join(found, "\n")))
@@ -25,6 +29,10 @@ func (w *world) withMoves(happens func() error) error {
 	if err != nil {
 		return err
 	}
+	return w.atRest()
+}
+
+func (w *world) atRest() error {
 	time.Sleep(2 * time.Second) // an overview may be a second old
 	return w.until(resumeIn, func() error {
 		c, err := w.connect(0)
@@ -36,32 +44,74 @@ func (w *world) withMoves(happens func() error) error {
 	})
 }
 
+// eachSize runs a test on three nodes, which have all partitions, and on five.
+func eachSize(t *testing.T, seeds int, live func(w *world) []string) {
+	for _, size := range []int{nodes, 5} {
+		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) {
+			t.Parallel()
+			eachSeed(t, seeds, func(t *testing.T, seed uint64) {
+				simulateWith(t, seed, func(w *world) []string {
+					w.grow(size)
+					return live(w)
+				})
+			})
+		})
+	}
+}
+
 // Clients notice nothing but time.
-func TestSlotsMoveUnnoticed(t *testing.T) {
+func TestPartitionsChangeUnnoticed(t *testing.T) {
+	eachSize(t, 1, func(w *world) []string {
+		w.calm = true
+		found := w.play(func() error {
+			return w.withPacks(func() error { return w.withMoves(func() error { time.Sleep(15 * time.Second); return nil }) })
+		})
+		for _, op := range w.ops {
+			if op.Err != "" && len(found) < 5 {
+				found = append(found, fmt.Sprintf("a client has got an error: %+v", op))
+			}
+		}
+		if !w.trace.says("this node has dropped a replica") {
+			found = append(found, "no replica was dropped")
+		}
+		return found
+	})
+}
+
+// tormentMoves causes faults while partitions change.
+func (w *world) tormentMoves() error {
+	// That fault has a time limit, which the followers of so many clients can't keep over slow links.
+	untimed := slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return strings.Contains(f.name, "has just come back") })
+	return w.withMoves(func() error { return w.torment(untimed, *strike) })
+}
+
+func TestPartitionsChangeUnderFaults(t *testing.T) {
+	eachSize(t, 1, func(w *world) []string { return w.play(func() error { return w.withPacks(w.tormentMoves) }) })
+}
+
+func TestWorkQueuesWhilePartitionsChange(t *testing.T) {
 	eachSeed(t, 1, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
-			found := w.play(func() error {
-				return w.withPacks(func() error { return w.withMoves(func() error { time.Sleep(15 * time.Second); return nil }) })
-			})
-			for _, op := range w.ops {
-				if op.Err != "" && len(found) < 5 {
-					found = append(found, fmt.Sprintf("a client has got an error: %+v", op))
-				}
-			}
-			if !w.trace.says("this node has dropped a replica") {
-				found = append(found, "no partition was merged")
-			}
-			return found
+			w.grow(4)
+			return w.playQueue(w.tormentMoves)
 		})
 	})
 }
 
-func TestSlotsMoveUnderFaults(t *testing.T) {
-	eachSeed(t, 2, func(t *testing.T, seed uint64) {
-		simulateWith(t, seed, func(w *world) []string {
-			return w.play(func() error {
-				return w.withPacks(func() error { return w.withMoves(func() error { return w.torment(faults, *strike) }) })
-			})
+func TestBackupWhilePartitionsChange(t *testing.T) {
+	besideChains(t, 1, 3, 20*time.Millisecond, func(w *world, c *chains) error {
+		w.grow(5)
+		if err := w.form(); err != nil {
+			return err
+		}
+		return w.withMoves(func() error {
+			for b := range 15 {
+				w.wait(0, time.Second)
+				if err := c.backUp(b % w.nodes); err != nil {
+					return fmt.Errorf("backup %d: %w", b, err)
+				}
+			}
+			return nil
 		})
 	})
 }

@@ -19,7 +19,7 @@ func (w *world) keepPacking() (stop func()) {
 			case <-over:
 				return
 			case <-time.After(time.Duration(rng.Int64N(int64(2 * time.Second)))):
-				_, _ = w.ask(rng.IntN(nodes), "DEBUG", "PACK") // it fails under faults, like any command
+				_, _ = w.ask(rng.IntN(w.nodes), "DEBUG", "PACK") // it fails under faults, like any command
 			}
 		}
 	}()
@@ -46,9 +46,9 @@ func (w *world) leaveBehind() (away int) {
 	w.members[away].kill(w.crash)
 	for range 3 { // the log is kept from the second newest snapshot on
 		for written := int64(0); written < w.snapshotBytes+w.segmentBytes; written += int64(len(filler)) {
-			_, _ = w.ask((away+1)%nodes, "SET", "filler", filler) // there may be no leader yet
+			_, _ = w.ask((away+1)%w.nodes, "SET", "filler", filler) // there may be no leader yet
 		}
-		_, _ = w.ask((away+1)%nodes, "DEL", "filler")
+		_, _ = w.ask((away+1)%w.nodes, "DEL", "filler")
 		w.wait(2*time.Second, 3*time.Second) // the others take snapshots
 	}
 	w.brake()
@@ -59,7 +59,7 @@ func (w *world) leaveBehind() (away int) {
 
 // breakFetching kills a node while a follower fetches packs: the follower, or one that sends them.
 func (w *world) breakFetching() error {
-	w.members[(w.leaveBehind()+w.rng.IntN(nodes))%nodes].kill((*vfs.Mem).KillProcess)
+	w.members[(w.leaveBehind()+w.rng.IntN(w.nodes))%w.nodes].kill((*vfs.Mem).KillProcess)
 	w.hold()
 	return nil
 }

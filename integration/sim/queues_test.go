@@ -14,27 +14,30 @@ import (
 // one dead letter. A scheduled job comes once.
 func TestWorkQueuesUnderFaults(t *testing.T) {
 	eachSeed(t, fixedSeeds/2, func(t *testing.T, seed uint64) {
-		simulateWith(t, seed, func(w *world) []string {
-			defer w.end()
-			found, err := w.playQueue()
-			if err != nil {
-				found = append(found, err.Error())
-			}
-			return found
-		})
+		simulateWith(t, seed, func(w *world) []string { return w.playQueue(func() error { return w.torment(faults, *strike) }) })
 	})
 }
 
-func (w *world) playQueue() ([]string, error) {
+// playQueue runs a cluster with a work queue while happens runs. It returns the broken promises.
+func (w *world) playQueue(happens func() error) []string {
+	defer w.end()
+	found, err := w.judgeQueue(happens)
+	if err != nil {
+		found = append(found, err.Error())
+	}
+	return found
+}
+
+func (w *world) judgeQueue(happens func() error) ([]string, error) {
 	if err := w.form(); err != nil {
 		return nil, err
 	}
-	q := &workload.Queue{Seed: w.seed, AckWait: 2 * time.Second, Jumps: w.jumps, Connect: func(rng *rand.Rand) (workload.Conn, error) { return w.connect(rng.IntN(nodes)) }}
+	q := &workload.Queue{Seed: w.seed, AckWait: 2 * time.Second, Jumps: w.jumps, Connect: func(rng *rand.Rand) (workload.Conn, error) { return w.connect(rng.IntN(w.nodes)) }}
 	if err := w.with(0, q.Make); err != nil {
 		return nil, err
 	}
 	q.Start()
-	err := errors.Join(w.torment(faults, *strike), w.resumed())
+	err := errors.Join(happens(), w.resumed())
 	if err == nil {
 		err = w.until(resumeIn, func() error { return w.with(0, q.Empty) })
 	}

@@ -13,6 +13,7 @@ import (
 )
 
 const (
+	// nodes is the size of a cluster, unless its test says otherwise.
 	nodes = 3
 	// clientAddr is the address of all clients.
 	clientAddr = "clients:1"
@@ -29,8 +30,10 @@ type world struct {
 	rng     *rand.Rand // chooses the faults
 	network *meshtest.Network
 	members []*member
+	nodes   int // how many there are
 	trace   *trace
 	load    *workload.Workload
+	calm    bool // there are no faults, so no client may get an error
 	jumps   bool // clocks jump
 	parts   int
 	// compareEvery is how often the replicas compare their states.
@@ -45,11 +48,16 @@ func newWorld(t *testing.T, seed uint64) *world {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	w := &world{t: t, seed: seed, rng: rng, network: meshtest.New(), trace: newTrace(), jumps: rng.IntN(3) == 0, parts: 1 + 2*rng.IntN(2),
 		snapshotBytes: 1 << 20, segmentBytes: 1 << 20, compareEvery: 2 * time.Second}
-	for i := range nodes {
-		w.members = append(w.members, newMember(w, i))
+	w.grow(nodes)
+	return w
+}
+
+// grow adds machines until there are so many.
+func (w *world) grow(machines int) {
+	for ; w.nodes < machines; w.nodes++ {
+		w.members = append(w.members, newMember(w, w.nodes))
 	}
 	w.links()
-	return w
 }
 
 // links sets the normal delay of all links.
@@ -83,14 +91,19 @@ func (w *world) play(happens func() error) (found []string) {
 	return w.judge()
 }
 
-// begin starts the clients.
-func (w *world) begin() error {
-	w.load = workload.New(workload.Options{
+// clients returns which clients there are.
+func (w *world) clients() workload.Options {
+	return workload.Options{
 		Seed: w.seed, Streams: 2, Producers: 2, Workers: 2, Readers: 1, Setters: 2, Counters: 1,
 		Least: 20 * time.Millisecond, Most: 200 * time.Millisecond, Pipeline: 11, Operations: 100,
 		Block: 2 * time.Second, Era: 5 * time.Second, Hard: 50, Jumps: w.jumps,
-		Connect: func(rng *rand.Rand) (workload.Conn, error) { return w.connect(rng.IntN(nodes)) },
-	})
+		Connect: func(rng *rand.Rand) (workload.Conn, error) { return w.connect(rng.IntN(w.nodes)) },
+	}
+}
+
+// begin starts the clients.
+func (w *world) begin() error {
+	w.load = workload.New(w.clients())
 	c, err := w.connect(0)
 	if err != nil {
 		return err

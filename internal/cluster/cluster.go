@@ -84,6 +84,9 @@ type Options struct {
 	Arrange func(ctx context.Context, question []byte) ([]byte, error)
 	Figures func(partition uint32) *Figures
 	Changed func()
+	// Load returns what this node tells others of its machine. Guest gets what another node has sent by GuestSender.
+	Load  func() Load
+	Guest func(from uint64, partition uint32, body []byte)
 	// Restart has this node start again, as another one asks by RestartNode.
 	Restart func() error
 	// Unblock ends the wait of a client of this node; done is called once.

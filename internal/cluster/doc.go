@@ -24,13 +24,15 @@
 // as a learner, makes it a voter when it has caught up, and removes a node that has left. A leader
 // that leaves hands its leadership over first. It looks after each change, and by a timer.
 //
+// A partition may be placed on some nodes only. Its old replicas then stay until all new ones vote, and until no client needs them (placed.go).
+//
 // Invariants:
 //
 //  1. No step is taken after which the voters that are up would be no majority, and the
 //     last voter is never removed.
 //  2. A group's leader removes a node only when its own meta state says that the node is leaving or
-//     was removed. A node that this state does not have may be a new one. So a leader that is
-//     behind in the meta group removes no member.
+//     was removed, or the newest order places the partition elsewhere. A node that this state does not have may be a new one. So a
+//     leader that is behind in the meta group removes no member.
 //  3. A leaving node that is up is removed from a group only when none of its clients waits for a
 //     reply (Drained), or after 15 s.
 //  4. No node lets a removed id in, and the removed node ends with a line that says so. The others

@@ -3,6 +3,7 @@ package cluster
 import (
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/cluster/meta"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -35,6 +36,7 @@ func TestEverywhere(t *testing.T) {
 	}
 	for _, row := range rows {
 		c := &Cluster{}
+		c.state.Store(&meta.State{})
 		c.Add(metaGroup, fixedGroup{committed: with(voter)})
 		c.Add(1, row.group)
 		if got := c.everywhere(2, true); got != row.arrived {

@@ -42,11 +42,12 @@ type group struct {
 
 	stop func() // ends the reconciler, and waits for that; nil: there is none yet. Covered by Cluster.grouping
 
-	term      uint64              // in which this node leads; 0: it does not lead
-	ledSince  time.Time           // when that term began
-	catchUps  map[uint64]*catchUp // by learner
-	transfers time.Time           // when leadership may be moved again
-	rise      rise                // used for the meta group only
+	term      uint64               // in which this node leads; 0: it does not lead
+	ledSince  time.Time            // when that term began
+	catchUps  map[uint64]*catchUp  // by learner
+	transfers time.Time            // when leadership may be moved again
+	unwanted  map[uint64]time.Time // members that are to give up their replicas, and since when they could
+	rise      rise                 // used for the meta group only
 }
 
 // id returns the name of the group for log records.

@@ -176,7 +176,9 @@ func (c *Cluster) begin(ctx context.Context) error {
 	if err != nil || level == replication.FirstLevel {
 		return err
 	}
-	err = c.raise(ctx, level)
+	if err = c.raise(ctx, level); c.o.Fresh && level >= orderLevel {
+		err = errors.Join(err, c.Set(ctx, spreadSetting, "yes"))
+	}
 	for _, g := range c.groups() {
 		err = errors.Join(err, g.Raise(level))
 	}

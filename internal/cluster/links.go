@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"time"
@@ -18,6 +19,7 @@ const (
 	kindDrained                          // the sender is leaving, and none of its clients waits for a reply
 	kindRemoved                          // the receiver was removed
 	kindSubscribers                      // the sender's subscribers, see TellSubscribers
+	kindGuest                            // between a host and its guest: partition (uvarint), body
 )
 
 const (
@@ -53,6 +55,12 @@ type link struct {
 func (c *Cluster) handle() {
 	c.mesh.Watch(c.linked)
 	c.mesh.Handle(kindGroup, c.receive)
+	c.mesh.Handle(kindGuest, func(from mesh.Identity, body []byte) {
+		c.received.Add(1)
+		if partition, n := binary.Uvarint(body); n > 0 && c.o.Guest != nil {
+			c.o.Guest(from.Node, uint32(partition), body[n:])
+		}
+	})
 	c.mesh.Handle(kindPublish, c.published)
 	c.mesh.Handle(kindStopping, func(from mesh.Identity, _ []byte) { c.note(from.Node, func(l *link) { l.stopping = true }) })
 	c.mesh.Handle(kindDrained, func(from mesh.Identity, _ []byte) { c.note(from.Node, func(l *link) { l.drained = true }) })

@@ -29,17 +29,33 @@ type Progress struct {
 
 	// Program is what the node runs. RisesIn is how long until the cluster's level rises; only the
 	// leader of the meta group sends it. Both are only in the Progress of the meta group.
+	Load    *Load         `json:"load,omitempty"` // likewise
 	Program *Program      `json:"program,omitempty"`
 	RisesIn time.Duration `json:"rises_in,omitempty"`
 }
 
 // Figures are what a node tells of its replica of a partition.
 type Figures struct {
-	Share  shares.Share `json:"share"`
-	Memory int64        `json:"memory"` // of its state, in bytes
-	Packs  int64        `json:"packs"`  // bytes of its old entries
+	Share  shares.Share  `json:"share"`
+	Memory int64         `json:"memory"`           // of its state, in bytes
+	Packs  int64         `json:"packs"`            // bytes of its old entries
+	Worked time.Duration `json:"worked"`           // on log entries, since it began
+	InUse  bool          `json:"in_use,omitempty"` // clients of some node need it
 	// Waits says what keeps its leader from handing slots over.
 	Waits string `json:"waits,omitempty"`
+}
+
+// Load is what a node tells of its machine. Sizes are in bytes; 0: not known.
+type Load struct {
+	Zone      string `json:"zone,omitempty"`
+	Memory    int64  `json:"memory"`
+	MaxMemory int64  `json:"max_memory"` // that setting, else what the machine has
+	Disk      int64  `json:"disk"`
+	DiskSize  int64  `json:"disk_size"`
+	Full      bool   `json:"full,omitempty"`    // it is above maxmemory
+	Missing   int64  `json:"missing,omitempty"` // of old entries that it has yet to fetch
+	// Unsplit says why partitions don't split by themselves, by their numbers. The leader of the meta group sends it.
+	Unsplit map[uint32]string `json:"unsplit,omitempty"`
 }
 
 func (c *Cluster) ownProgress() []Progress {
@@ -58,7 +74,9 @@ func (c *Cluster) ownProgress() []Progress {
 		}
 		if g.number == metaGroup {
 			program := c.ownProgram()
-			p.Program = &program
+			if p.Program = &program; c.o.Load != nil {
+				p.Load = new(c.o.Load())
+			}
 			if p.Leader == c.o.Node {
 				p.RisesIn = time.Duration(c.risesIn.Load())
 			}

@@ -56,6 +56,11 @@ func (c *Cluster) takeStep(ctx context.Context, g *group) time.Duration {
 	if st.do == nothing {
 		return c.settle(ctx, g, s, state)
 	}
+	if state.Arranged() && st.do != transfer { // an older order must not undo a newer one
+		if now, err := c.Current(ctx); err != nil || now.Orders() != state.Orders() {
+			return busyPace
+		}
+	}
 	if st.do == transfer {
 		return c.move(ctx, g, st.node, s.gone(c.o.Node))
 	}
@@ -106,7 +111,10 @@ func (c *Cluster) situation(ctx context.Context, g *group, state *meta.State) (*
 		return there && n.Phase == meta.Leaving || state.Removed(node)
 	}
 	s.held = func(node uint64) bool { return c.held(state, node) }
-	s.preferred = c.chosen(g, members, state)
+	if p, there := state.Partition(g.number - 1); there && p.Nodes != nil {
+		c.placed(ctx, s, g, state, &p)
+	}
+	s.preferred = c.chosen(g, members, s.wanted, state)
 	return s, nil
 }
 
@@ -192,18 +200,21 @@ func (c *Cluster) settle(ctx context.Context, g *group, s *situation, state *met
 		if n.Phase == meta.Joining && c.everywhere(n.ID, true) {
 			c.try(ctx, meta.CmdMember, meta.FormatID(n.ID))
 		}
-		if n.Phase == meta.Leaving && c.everywhere(n.ID, false) {
+		if n.Phase == meta.Leaving && c.everywhere(n.ID, false) && c.hasNoneOfThePlaced(ctx, state, n.ID) {
 			c.try(ctx, meta.CmdForget, meta.FormatID(n.ID))
 		}
 	}
 	return pace
 }
 
-// everywhere reports whether a node is a voter of all groups or, with voter false, a member of no
+// everywhere reports whether a node is a voter of all groups that are on all nodes or, with voter false, a member of no
 // group. It uses committed configurations, which no failure takes back: so an operator may then
 // remove other nodes, or delete the node's folder. This node's replicas may learn of it late.
 func (c *Cluster) everywhere(node uint64, voter bool) bool {
 	for _, g := range c.groups() {
+		if p, _ := c.State().Partition(g.number - 1); p.Nodes != nil {
+			continue
+		}
 		list := g.CommittedMembers()
 		at := slices.IndexFunc(list, func(m replication.Member) bool { return m.Node == node })
 		if len(list) == 0 || voter != (at >= 0) || voter && !list[at].Voter {

@@ -31,6 +31,7 @@ type NodeStatus struct {
 	Answered bool
 	Replicas []ReplicaStatus // in the order of Status.Groups
 	Program  Program
+	Load     Load   // zero: it has not answered
 	Level    uint32 // the lowest level of its replicas; 0: it has not answered
 }
 
@@ -80,6 +81,11 @@ func (c *Cluster) Status(ctx context.Context) Status {
 	for _, p := range s.Layout() {
 		numbers = append(numbers, p.Number+1)
 	}
+	for _, g := range c.groups()[1:] {
+		if !s.Begun() {
+			numbers = append(numbers, g.number)
+		}
+	}
 	for _, number := range numbers {
 		out.Groups = append(out.Groups, groupStatus(number, c.group(number), nodes, answers))
 	}
@@ -87,8 +93,11 @@ func (c *Cluster) Status(ctx context.Context) Status {
 		l := c.look(n.ID)
 		st := NodeStatus{Node: n, Self: n.ID == c.o.Node, Linked: l.up, Since: l.since, Answered: answers[i] != nil,
 			Program: c.program(s, n.ID), Level: lowestLevel(answers[i], s.Arranged())}
+		if p, _ := of(answers[i], metaGroup); p.Load != nil {
+			st.Load = *p.Load
+		}
 		for at, number := range numbers {
-			st.Replicas = append(st.Replicas, replicaStatus(c.group(number), n.ID, answers[i], &out.Groups[at]))
+			st.Replicas = append(st.Replicas, replicaStatus(c.group(number), c.o.Node, n.ID, answers[i], &out.Groups[at]))
 		}
 		out.Nodes = append(out.Nodes, st)
 	}
@@ -118,7 +127,7 @@ func of(list []Progress, group uint32) (Progress, bool) {
 func groupStatus(number uint32, g *group, nodes []meta.Node, answers [][]Progress) GroupStatus {
 	st := GroupStatus{Number: number}
 	if g != nil {
-		if node, term, known := g.Leader(); known {
+		if node, term, known := g.Leader(); known { // a replica that has left may know an old one, which the terms show
 			st.Leader, st.Term = node, term
 		}
 	}
@@ -143,10 +152,10 @@ func groupStatus(number uint32, g *group, nodes []meta.Node, answers [][]Progres
 	return st
 }
 
-func replicaStatus(g *group, node uint64, answer []Progress, in *GroupStatus) ReplicaStatus {
+func replicaStatus(g *group, self, node uint64, answer []Progress, in *GroupStatus) ReplicaStatus {
 	st := ReplicaStatus{Group: in.Number, Leads: in.Leader == node}
 	list := in.Members
-	if g != nil {
+	if g != nil && (list == nil || slices.ContainsFunc(list, func(m replication.Member) bool { return m.Node == self })) {
 		list, _ = g.Members() // a group that has stopped has none
 	}
 	for _, m := range list {

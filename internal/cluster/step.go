@@ -34,7 +34,7 @@ type situation struct {
 	self    uint64   // the leader
 	members []member // Raft's configuration
 	wanted  []uint64 // the nodes that should vote, according to the meta group
-	// gone reports whether a node is leaving or was removed. A member that is neither wanted nor
+	// gone reports whether a node is leaving, was removed, or is to give up its replica. A member that is neither wanted nor
 	// gone is not yet known to this node's meta state, and is left alone.
 	gone func(node uint64) bool
 	up   func(node uint64) bool
@@ -42,6 +42,8 @@ type situation struct {
 	caughtUp func(node uint64) bool
 	// held reports whether a leaving node must stay until its clients have their replies.
 	held func(node uint64) bool
+	// moves says that members which are gone stay until all wanted ones vote, so that no copy is missing meanwhile.
+	moves bool
 	// preferred is the node that should lead, 0 for any.
 	preferred uint64
 }
@@ -50,8 +52,9 @@ type situation struct {
 // members that are up are removed. No step leaves a group without a majority of voters that are
 // up.
 func (s *situation) next() step {
+	arrived := !s.moves || !slices.ContainsFunc(s.wanted, func(node uint64) bool { return !slices.Contains(s.members, member{node, true}) })
 	for _, m := range s.members {
-		if s.gone(m.node) && m.node != s.self && (!m.voter && !s.held(m.node) || !s.up(m.node)) && s.canRemove(m) {
+		if s.gone(m.node) && m.node != s.self && (!m.voter && !s.held(m.node) || !s.up(m.node) && (arrived || !m.voter)) && s.canRemove(m) {
 			return step{remove, m.node}
 		}
 	}
@@ -64,6 +67,9 @@ func (s *situation) next() step {
 		if !m.voter && s.wants(m.node) && s.up(m.node) && s.caughtUp(m.node) && s.canPromote() {
 			return step{promote, m.node}
 		}
+	}
+	if !arrived {
+		return step{}
 	}
 	for _, m := range s.members {
 		if m.voter && s.gone(m.node) && m.node != s.self && !s.held(m.node) && s.canRemove(m) {

@@ -23,68 +23,64 @@ func leaderSetting(partition uint32) string { return fmt.Sprintf("leader-%d", pa
 // leaders gives. Transfer works on any node. It returns when the chosen node leads. With 0 it
 // returns an error at once when that node is down.
 func (c *Cluster) Transfer(ctx context.Context, partition uint32, to uint64) error {
-	g := c.group(partition + 1)
-	if g == nil {
+	state := c.State()
+	p, there := state.Partition(partition)
+	if !there {
 		return errNoPartition
 	}
 	if to == 0 {
 		if err := c.Unset(ctx, leaderSetting(partition)); err != nil {
 			return err
 		}
-		list, err := members(g)
-		if err != nil {
-			return err
+		var list []member
+		if g := c.group(partition + 1); g != nil {
+			list, _ = members(g) // it fails when the node stops
 		}
-		to = preferredLeader(partition, list, wanted(c.State()))
-		if err := c.mayTakeOver(g, to); err != nil {
-			return err
+		to = spreadLeader(state, partition, list, wanted(state))
+		if l := c.look(to); c.leaderOf(ctx, &p) != to && (!l.up || l.stopping) || to == 0 { // it gets the leadership by itself, when it is up
+			return fmt.Errorf("node %s is not up: it leads partition %d when it is", meta.FormatID(to), partition)
 		}
 	} else {
-		if n, ok := c.State().Node(to); !ok || n.Phase == meta.Leaving {
+		if n, ok := state.Node(to); !ok || n.Phase == meta.Leaving {
 			return errNoNode
 		}
 		if err := c.Set(ctx, leaderSetting(partition), meta.FormatID(to)); err != nil {
 			return err
 		}
 	}
-	return c.waitLeader(ctx, g, to)
-}
-
-// mayTakeOver returns why a node can't lead a group now; nil when it can. The node gets the
-// leadership later by itself, when it is up.
-func (c *Cluster) mayTakeOver(g *group, node uint64) error {
-	if leader, _, known := g.Leader(); known && leader == node {
-		return nil
-	}
-	if l := c.look(node); node == 0 || !l.up || l.stopping {
-		return fmt.Errorf("node %s is not up: it leads partition %d when it is", meta.FormatID(node), g.number-1)
+	ticker := time.NewTicker(busyPace / 10)
+	defer ticker.Stop()
+	for c.leaderOf(ctx, &p) != to {
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("node %s is to lead partition %d, and does not yet: %w", meta.FormatID(to), partition, ctx.Err())
+		case <-ticker.C:
+		}
 	}
 	return nil
 }
 
-func (c *Cluster) waitLeader(ctx context.Context, g *group, node uint64) error {
-	ticker := time.NewTicker(busyPace / 10)
-	defer ticker.Stop()
-	for {
-		if leader, _, known := g.Leader(); known && leader == node {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("node %s is to lead partition %d, and does not yet: %w", meta.FormatID(node), g.number-1, ctx.Err())
-		case <-ticker.C:
-		}
+// leaderOf returns the node that leads a partition, 0 if that is not known. Without a replica it asks the other nodes.
+func (c *Cluster) leaderOf(ctx context.Context, p *meta.Partition) uint64 {
+	if g := c.group(p.Number + 1); g != nil && p.On(c.o.Node) {
+		node, _, _ := g.Leader()
+		return node
 	}
+	s := c.Status(ctx)
+	if at := s.Group(p.Number + 1); at >= 0 {
+		return s.Groups[at].Leader
+	}
+	return 0
 }
 
 // chosen returns the node that should lead a group now, 0 for any. The choice of an operator
 // applies at once. To spread the leaders evenly, leadership moves only to a node that has been up
 // for a while.
-func (c *Cluster) chosen(g *group, list []member, state *meta.State) uint64 {
+func (c *Cluster) chosen(g *group, list []member, want []uint64, state *meta.State) uint64 {
 	if g.number == metaGroup {
 		return 0
 	}
-	partition, want := g.number-1, wanted(state)
+	partition := g.number - 1
 	if text, ok := state.Setting(leaderSetting(partition)); ok {
 		s := situation{members: list, wanted: want, up: func(uint64) bool { return true }}
 		if id, err := meta.ParseID(text); err == nil && s.mayLead(id) {
@@ -94,7 +90,7 @@ func (c *Cluster) chosen(g *group, list []member, state *meta.State) uint64 {
 			return id
 		}
 	}
-	if to := preferredLeader(partition, list, want); c.steady(g, to) {
+	if to := spreadLeader(state, partition, list, want); c.steady(g, to) {
 		return to
 	}
 	return 0

@@ -6,15 +6,17 @@
 //	entry    = format (1 byte, 2) level (uvarint) time (8, Unix ms) sized...
 //	sized    = length (4) batch
 //	batch    = kind ('B' or 'A') node (8) boot (8) number (uvarint) count (uvarint) request...
-//	request  = flags (1 byte) slots (uvarint, with 32) database (uvarint) argc (uvarint) argument... note (with 16)
-//	request  = flags (1 byte, with 2) slots (uvarint, with 32) watches (uvarint) watch... count (uvarint) request...
+//	request  = flags (1 byte) way database (uvarint) argc (uvarint) argument... note (with 16)
+//	request  = flags (1 byte, with 2) way watches (uvarint) watch... count (uvarint) request...
+//	way      = slots (uvarint, with 32) node visit number heard (uvarints, with 64)
 //	watch    = database (uvarint) key-length (uvarint) key index (uvarint) ordinal (uvarint)
 //	argument = length (uvarint) bytes
 //	note     = length (uvarint) bytes
 //
 // Numbers of 4 and 8 bytes are little endian. Node is the node's id, boot the number of its process's start.
 // The flags are: 1 RESP3, 2 a transaction, 4 the request of a woken waiter, 8 a command of the node's own, 16 a note,
-// 32 the version of the slots by which it was routed, if that is not 0. A batch of kind 'A' waits for another partition.
+// 32 the version of the slots by which it was routed, if that is not 0, 64 the request of a node without a replica.
+// A batch of kind 'A' waits for another partition.
 // An entry of time 0 has no batches. The log has a checksum for each entry, so there is none here.
 //
 // Format 1 was written by nodes on their own before there were clusters, and can still be read (old.go). It had its proposer

@@ -14,9 +14,22 @@ type Request struct {
 	DB       int
 	Args     [][]byte
 	Note     []byte // what the state machine has to know besides the arguments; nil: nothing
+	Guest    *Guest // nil: a client of the batch's origin has sent it
 	// Transaction is nil for a command. A transaction has no DB, Args and Note.
 	Transaction *Transaction
 }
+
+// Guest names a request that a node without a replica has sent to the batch's origin.
+type Guest struct {
+	Node, Visit uint64 // it runs only during that visit of the node
+	Number      uint64 // among the requests of that node
+	Heard       uint64 // the node has all its replies of the log entries up to this index
+}
+
+// GuestSize is an upper bound for what a Guest adds to a request.
+const GuestSize = 4 * binary.MaxVarintLen64
+
+func (g *Guest) numbers() [4]*uint64 { return [...]*uint64{&g.Node, &g.Visit, &g.Number, &g.Heard} }
 
 // Transaction is the head of a transaction. Its commands stand right behind it, each as a request of its own.
 type Transaction struct {
@@ -41,6 +54,7 @@ const (
 	flagInternal
 	flagNote  // a note stands behind the arguments; from level 2 on
 	flagSlots // the version of the slots stands behind the flags; from level 3 on
+	flagGuest // a Guest stands behind that; from level 3 on
 )
 
 func (r *Request) flags() (flags byte) {
@@ -62,6 +76,9 @@ func (r *Request) flags() (flags byte) {
 	if r.Slots != 0 {
 		flags |= flagSlots
 	}
+	if r.Guest != nil {
+		flags |= flagGuest
+	}
 	return flags
 }
 
@@ -70,6 +87,11 @@ func (r *Request) AppendTo(b []byte) []byte {
 	b = append(b, r.flags())
 	if r.Slots != 0 {
 		b = binary.AppendUvarint(b, r.Slots)
+	}
+	if r.Guest != nil {
+		for _, n := range r.Guest.numbers() {
+			b = binary.AppendUvarint(b, *n)
+		}
 	}
 	if r.Transaction != nil {
 		return r.Transaction.appendTo(b)
@@ -124,10 +146,9 @@ func (r *Request) read(from *fields) error {
 	flags := (*from)[0]
 	*from = (*from)[1:]
 	r.RESP3, r.Woken, r.Internal = flags&flagRESP3 != 0, flags&flagWoken != 0, flags&flagInternal != 0
-	r.Slots, r.DB, r.Args, r.Note, r.Transaction = 0, 0, r.Args[:0], nil, nil
-	if flags&flagSlots != 0 {
-		var err error
-		if r.Slots, err = from.uvarint(); err != nil {
+	r.Slots, r.Guest, r.DB, r.Args, r.Note, r.Transaction = 0, nil, 0, r.Args[:0], nil, nil
+	if flags&(flagSlots|flagGuest) != 0 {
+		if err := r.readWay(from, flags); err != nil {
 			return err
 		}
 	}
@@ -140,6 +161,21 @@ func (r *Request) read(from *fields) error {
 	}
 	var err error
 	r.Note, err = from.bytes()
+	return err
+}
+
+func (r *Request) readWay(from *fields, flags byte) (err error) {
+	if flags&flagSlots != 0 {
+		r.Slots, err = from.uvarint()
+	}
+	if flags&flagGuest != 0 {
+		r.Guest = new(Guest)
+		for _, n := range r.Guest.numbers() {
+			if err == nil {
+				*n, err = from.uvarint()
+			}
+		}
+	}
 	return err
 }
 

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -88,7 +87,7 @@ type openBackup struct {
 // the clients that ask with the id.
 func (b *Backups) Begin(fast bool) (id string, err error) { return b.begin(fast, b.write) }
 
-func (b *Backups) begin(fast bool, write func(io.Writer, []replication.Moment, *pace) error) (id string, err error) {
+func (b *Backups) begin(fast bool, write func(io.Writer, *moment, *pace) error) (id string, err error) {
 	b.beginning <- struct{}{}
 	defer func() { <-b.beginning }()
 	if b.number() >= backupsAtOnce {
@@ -98,6 +97,11 @@ func (b *Backups) begin(fast bool, write func(io.Writer, []replication.Moment, *
 	if err != nil {
 		return "", err
 	}
+	return b.offer(states, fast, write), nil
+}
+
+// offer has states written for the client that asks with the id.
+func (b *Backups) offer(states *moment, fast bool, write func(io.Writer, *moment, *pace) error) (id string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.last++
@@ -111,21 +115,18 @@ func (b *Backups) begin(fast bool, write func(io.Writer, []replication.Moment, *
 	}
 	b.o.Logger.Info("backup begun", "id", id, "pauses", p != nil)
 	go func() { _ = to.CloseWithError(write(to, states, p)) }() // it ends with the reader, or the node's process
-	return id, nil
+	return id
 }
 
 // write writes these states, as fast as it can unless there is a pace.
-func (b *Backups) write(to io.Writer, states []replication.Moment, p *pace) error {
+func (b *Backups) write(to io.Writer, m *moment, p *pace) error {
+	defer b.keepElsewhere(m)()
 	_, level := b.o.Partitions.Levels()
-	node, applied := b.o.Disk.Folder.Node(), uint64(0)
-	for _, s := range states {
-		applied += s.Index()
-	}
+	node, states, all := b.o.Disk.Folder.Node(), m.here, m.summary()
 	buffered := bufio.NewWriterSize(to, backupPart)
 	w, err := backup.NewWriter(buffered, backup.Head{
-		Version: b.o.Program, Level: level, Cluster: node.ClusterID, Node: node.ID, Partitions: len(states), Databases: b.o.Live.Config().Databases,
-		Packs:    slices.ContainsFunc(states, func(s replication.Moment) bool { return stateOf(s).HasPacks() }),
-		Arranged: arranged(states), Applied: applied, Moment: time.Now().UTC().Truncate(time.Millisecond),
+		Version: b.o.Program, Level: level, Cluster: node.ClusterID, Node: node.ID, Partitions: len(all.Shares), Databases: b.o.Live.Config().Databases,
+		Packs: all.Packs, Arranged: all.arranged(), Applied: all.Applied, Moment: time.Now().UTC().Truncate(time.Millisecond),
 	})
 	if err != nil {
 		return err
@@ -138,6 +139,9 @@ func (b *Backups) write(to io.Writer, states []replication.Moment, p *pace) erro
 			return err
 		}
 		states[i] = replication.Moment{} // lets go of its memory
+	}
+	if err := b.copyElsewhere(w, m); err != nil {
+		return err
 	}
 	if err := w.Close(); err != nil {
 		return err

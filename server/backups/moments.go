@@ -14,16 +14,60 @@ import (
 	"github.com/millrace-io/millrace/server/partitions"
 )
 
-// momentWithin is how long the partitions may take to come to one moment.
-const momentWithin = 10 * time.Second
+const (
+	// momentWithin is how long the partitions may take to come to one moment.
+	momentWithin = 10 * time.Second
+	// momentAgain is the time between two tries that have met a parcel, or have waited for another node.
+	momentAgain = 300 * time.Millisecond
+)
 
-// parcelPause is the time between two tries that have met a parcel.
-const parcelPause = 30 * time.Millisecond
+var (
+	errMinority = errors.New("a backup needs most nodes of the cluster. If they are lost for good, millrace recover saves what a folder has")
+	errNoMoment = errors.New("the partitions did not come to one moment, as slots were on their way or nodes answered slowly: try again")
+)
 
-var errMinority = errors.New("a backup needs most nodes of the cluster. If they are lost for good, millrace recover saves what a folder has")
+// moment is the states of all partitions at one moment.
+type moment struct {
+	here      []replication.Moment // the first is that of partition 0
+	elsewhere []held
+}
+
+// summary is what the head of a backup says of some states.
+type summary struct {
+	Shares  []shares.Run
+	Moved   bool // they are not as they were dealt, or not in that order
+	Packs   bool
+	Applied uint64
+}
+
+func (m *moment) summary() (s summary) {
+	for _, state := range m.here {
+		s.add(summary{[]shares.Run{partitions.ShareOf(state).Run}, stateOf(state).Holding() != keyspace.Holding{}, stateOf(state).HasPacks(), state.Index()})
+	}
+	for _, h := range m.elsewhere {
+		s.add(h.Summary)
+		s.Moved = true
+	}
+	return s
+}
+
+func (s *summary) add(o summary) {
+	*s = summary{append(s.Shares, o.Shares...), s.Moved || o.Moved, s.Packs || o.Packs, s.Applied + o.Applied}
+}
+
+// arranged returns backup.Head.Arranged.
+func (s *summary) arranged() (withSlots int) {
+	for _, run := range s.Shares {
+		withSlots += commands.Yes(run.Len() > 0)
+	}
+	if !s.Moved && withSlots == len(s.Shares) {
+		return 0
+	}
+	return withSlots
+}
 
 // moments returns the states of all partitions at one moment. They hold all that was acknowledged before.
-func (b *Backups) moments() ([]replication.Moment, error) {
+func (b *Backups) moments() (*moment, error) {
 	if b.o.Membership != nil {
 		if err := b.beforeMoments(); err != nil {
 			return nil, err
@@ -31,24 +75,44 @@ func (b *Backups) moments() ([]replication.Moment, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), momentWithin)
 	defer cancel()
-	states, err := b.o.Partitions.Moments(ctx)
-	for err == nil && !whole(states) {
-		select {
-		case <-ctx.Done():
-			err = errors.New("slots were on their way to another partition at each try")
-		case <-time.After(parcelPause):
-			states, err = b.o.Partitions.Moments(ctx)
+	for {
+		m, err := b.try(ctx)
+		if err == nil && m != nil {
+			return m, nil
 		}
+		if err == nil {
+			select {
+			case <-time.After(momentAgain):
+				continue
+			case <-ctx.Done():
+				err = errNoMoment
+			}
+		}
+		if b.leaderless() {
+			err = fmt.Errorf("%w: %w", err, errMinority)
+		}
+		return nil, err
 	}
-	if err != nil && b.leaderless() {
-		err = fmt.Errorf("%w: %w", err, errMinority)
+}
+
+// try returns nil if another try may do better.
+func (b *Backups) try(ctx context.Context) (m *moment, err error) {
+	if others := b.elsewhere(); len(others) > 0 {
+		m, err = b.tryWith(ctx, others)
+	} else {
+		m = new(moment)
+		m.here, err = b.o.Partitions.Moments(ctx)
 	}
-	return states, err
+	if err == nil && m != nil && !shares.Whole(m.summary().Shares) { // a parcel is on its way
+		b.forgetElsewhere(m)
+		return nil, nil
+	}
+	return m, err
 }
 
 // beforeMoments has a replica come to all that was acknowledged. The cuts of several partitions do so by themselves.
 func (b *Backups) beforeMoments() error {
-	if len(b.o.Partitions.All()) > 1 {
+	if len(b.o.Membership.Topology().Partitions) > 1 {
 		return b.o.Partitions.Allows(replication.LevelCut, "a backup of several partitions")
 	}
 	if err := b.o.Partitions.LogNothing(); err != nil {
@@ -60,27 +124,4 @@ func (b *Backups) beforeMoments() error {
 // leaderless reports whether this node knows no leader of some partition.
 func (b *Backups) leaderless() bool {
 	return b.o.Membership != nil && slices.ContainsFunc(b.o.Membership.Topology().Partitions, func(p commands.ClusterPartition) bool { return p.Leader == 0 })
-}
-
-// whole reports whether the states have each slot once.
-func whole(states []replication.Moment) bool {
-	runs := make([]shares.Run, len(states))
-	for i, s := range states {
-		runs[i] = partitions.ShareOf(s).Run
-	}
-	return shares.Whole(runs)
-}
-
-// arranged returns backup.Head.Arranged.
-func arranged(states []replication.Moment) (withSlots int) {
-	dealt := true
-	for _, s := range states {
-		has := partitions.ShareOf(s).Len() > 0
-		dealt = dealt && has && stateOf(s).Holding() == keyspace.Holding{}
-		withSlots += commands.Yes(has)
-	}
-	if dealt {
-		return 0
-	}
-	return withSlots
 }

@@ -11,12 +11,18 @@ import (
 	"github.com/millrace-io/millrace/replication"
 )
 
-var errClientGone = errors.New("the client is gone")
+var (
+	errClientGone = errors.New("the client is gone")
+	errNotAllHere = errors.New("this node does not have all partitions: make the file with millrace export")
+)
 
 // SendForRedis passes a file that a Redis loads to send, part by part. It is a backup in another format, with the same pauses and limits.
 func (b *Backups) SendForRedis(functionsOnly bool, send func(part []byte) bool) error {
-	id, err := b.begin(false, func(to io.Writer, states []replication.Moment, p *pace) error {
-		return b.writeForRedis(pacedWriter{to, p}, states, export.Options{Match: "*", NoKeys: functionsOnly, For: rdb.For70})
+	id, err := b.begin(false, func(to io.Writer, m *moment, p *pace) error {
+		if b.forgetElsewhere(m); len(m.elsewhere) > 0 {
+			return errNotAllHere
+		}
+		return b.writeForRedis(pacedWriter{to, p}, m.here, export.Options{Match: "*", NoKeys: functionsOnly, For: rdb.For70})
 	})
 	if err != nil {
 		return err

@@ -116,10 +116,10 @@ func (b *Backups) Others() (all []schedule.Other) {
 	return all
 }
 
-// Holds implements schedule.Node. A node that knows no leader may lack changes.
+// Holds implements schedule.Node. A node that knows no leader may lack changes, and one without all partitions can't tell.
 func (b *Backups) Holds(file io.Reader) bool {
 	head, _, err := backup.Peek(file)
-	if err != nil || b.leaderless() {
+	if err != nil || b.leaderless() || len(b.elsewhere()) > 0 {
 		return false
 	}
 	return head.Applied == b.o.Partitions.Applied()

@@ -15,6 +15,9 @@ type Config struct {
 	SnapshotLogBytes int64
 	Fsync            Fsync
 	Partitions       int
+	AutoPartitions   bool // partitions is auto: a new folder has one, and they split by themselves
+	Replicas         string
+	Zone             string
 
 	BackupTo    string
 	BackupEvery time.Duration

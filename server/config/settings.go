@@ -35,8 +35,20 @@ var settings = []Setting{
 	{
 		Name: "partitions", Type: Int, Default: "1", Group: GroupData, Scope: Cluster, Change: Restart,
 		Min: 1, Max: MaxPartitions,
-		Effect: "Number of partitions of a new folder, which keeps it. Commands on different partitions run in parallel.",
-		field:  func(c *Config) any { return &c.Partitions },
+		Effect: "Number of [partitions](../run/partitions.md) of a new folder. Commands on different partitions run in parallel. " +
+			"`auto`: one, and in a cluster they split by themselves.",
+		field: func(c *Config) any { return numberOrAuto{&c.Partitions, &c.AutoPartitions} },
+	},
+	{
+		Name: "replicas", Type: Enum, Default: "auto", Group: GroupCluster, Scope: Cluster, Change: Runtime,
+		Values: []string{"auto", "3", "5", "all"},
+		Effect: "On how many nodes each [partition](../run/partitions.md) is. `auto`: 3, but all in a cluster that began with an earlier version or with data.",
+		field:  func(c *Config) any { return &c.Replicas },
+	},
+	{
+		Name: "zone", Type: Text, Default: "", Group: GroupCluster, Scope: Node, Change: Restart,
+		Effect: "What fails together with this node, as a rack does. The replicas of a partition go to different zones. Empty: the node is a zone of its own.",
+		field:  func(c *Config) any { return &c.Zone },
 	},
 	{
 		Name: "backup-to", Type: Text, Default: "", Group: GroupBackups, Scope: Cluster, Change: Runtime,
@@ -428,6 +440,3 @@ var settings = []Setting{
 		field:  func(c *Config) any { return (*string)(&c.LogFormat) },
 	},
 }
-
-// MaxPartitions is how many partitions a folder can be made with.
-const MaxPartitions = 256

@@ -42,6 +42,8 @@ func (s *Setting) parse(c *Config, text string) error {
 		return to.parse(text)
 	case *BufferLimits:
 		return to.parse(text)
+	case numberOrAuto:
+		return to.parse(s, text)
 	}
 	panic(fmt.Sprintf("setting %s has a field of type %T", s.Name, s.field(c)))
 }
@@ -73,6 +75,8 @@ func (s *Setting) format(c *Config) string {
 	case *Percentiles:
 		return string(*from)
 	case *BufferLimits:
+		return from.String()
+	case numberOrAuto:
 		return from.String()
 	}
 	panic(fmt.Sprintf("setting %s has a field of type %T", s.Name, s.field(c)))

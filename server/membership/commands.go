@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
@@ -118,6 +119,9 @@ func mayLead(r *overview.Report, partition int, node commands.NodeID) error {
 	for i := range r.Leaders {
 		if partition != commands.AllPartitions && partition != r.Leaders[i].Partition {
 			continue
+		}
+		if l := &r.Leaders[i]; !l.Everywhere && !slices.Contains(l.Voters, node.String()) {
+			return fmt.Errorf("ERR node %v can't lead partition %d: it has no replica of it", node, l.Partition)
 		}
 		if why := r.Lacks(&r.Leaders[i], node.String()); why != "" {
 			return fmt.Errorf("ERR node %v can't lead partition %d now: it %s", node, r.Leaders[i].Partition, why)

@@ -129,7 +129,7 @@ func (h *handing) prepare(ctx context.Context, giver keyspace.Holding) error {
 		}
 	}
 	began, ends := time.Now(), [2]uint64{h.from.LastIndex(), h.to.LastIndex()}
-	for node, a := range h.askAll(ctx, stepWithin, h.upNodes(), question{Kind: askStill, Order: h.Order, Version: giver.Version}) {
+	for node, a := range h.askAll(ctx, stepWithin, h.UpNodes(), question{Kind: askStill, Order: h.Order, Version: giver.Version}) {
 		switch {
 		case a.err != nil && (slices.Contains(voters, node) || !a.starts()):
 			return fmt.Errorf("node %s does not answer: %w", meta.FormatID(node), a.err)
@@ -176,7 +176,7 @@ func (h *handing) end(ctx context.Context, giver keyspace.Holding) error {
 		taker.Run, _ = taker.With(given)
 		taker.Version += giver.Version - before.Version // it has taken each parcel
 	}
-	h.askAll(ctx, stepWithin, h.upNodes(), question{Kind: askKnows, Order: h.Order, Version: giver.Version})
+	h.askAll(ctx, stepWithin, h.UpNodes(), question{Kind: askKnows, Order: h.Order, Version: giver.Version})
 	ctx, cancel := context.WithTimeout(ctx, keepWithin)
 	defer cancel()
 	err := h.Cluster.Order(ctx, meta.HandedArgs(h.Order, giver.Share, taker.Share)...)
@@ -201,8 +201,8 @@ func votersOf(pt *partitions.Partition) (nodes []uint64) {
 	return nodes
 }
 
-// upNodes returns this node, and those to which it has a link.
-func (m *Membership) upNodes() (ids []uint64) {
+// UpNodes returns this node, and those to which it has a link.
+func (m *Membership) UpNodes() (ids []uint64) {
 	for _, n := range m.State().Nodes() {
 		if up, _ := m.Linked(n.ID); up {
 			ids = append(ids, n.ID)

@@ -52,6 +52,10 @@ type Options struct {
 	Move      func() *overview.Move
 	OrderMove func(order overview.Order, id string) error
 
+	Memory func() (used int64, full bool) // as maxmemory counts it
+	// Topics answer what other nodes ask by AskAbout.
+	Topics map[Topic]func(ctx context.Context, question []byte) ([]byte, error)
+
 	Logger *slog.Logger
 }
 
@@ -70,11 +74,12 @@ type Membership struct {
 	changed   chan struct{}          // holds a token when the meta group's state has changed, for arrange
 	ordered   chan struct{}          // the same for handOverSlots
 	waits     atomic.Pointer[string] // what keeps this node from handing slots over
-	started   atomic.Bool            // partitions is set, and the meta group's state is the present one
-	turnAway  sync.Once              // notes ErrCopied in the data folder
-	below     context.Context        // ctx of operators' commands
-	running   *sync.WaitGroup        // Start's caller waits for the goroutines in it; set before there are clients
-	own       map[string]string      // what the node had set on its own; belongs to TakeSettingsAlong
+	unsplit   atomic.Pointer[unsplit]
+	started   atomic.Bool       // partitions is set, and the meta group's state is the present one
+	turnAway  sync.Once         // notes ErrCopied in the data folder
+	below     context.Context   // ctx of operators' commands
+	running   *sync.WaitGroup   // Start's caller waits for the goroutines in it; set before there are clients
+	own       map[string]string // what the node had set on its own; belongs to TakeSettingsAlong
 }
 
 // CheckAlone returns an error if the folder is that of a member of a cluster.
@@ -106,10 +111,13 @@ func Open(o Options) (*Membership, error) {
 		Listener: e.Listener, Dial: e.o.Dial, ElectionTimeout: c.ElectionTimeout, Wall: o.Wall,
 		Stores: replication.Stores{Log: raftstore.NewLog(m.snapshots), Stable: raftstore.NewStable(m.group), Snapshots: m.snapshots},
 		Room:   o.Disk.Refuse, Published: m.published, Subscribers: m.census.Told, SubscribersWanted: m.census.Wanted, Overview: m.TellOverview, Clients: m.tellClients, History: m.tellHistory, Restart: o.Restart,
-		Linked: m.census.Linked, Unblock: func(id uint64, withError bool, done func(bool)) { m.front.Unblock(id, withError, done) },
+		Linked: m.linked, Unblock: func(id uint64, withError bool, done func(bool)) { m.front.Unblock(id, withError, done) },
 		End:  func(id uint64) bool { return m.front.Kill(id) },
 		Move: m.tellMove, Shelf: o.Disk.Shelf.Answer,
-		Arrange: m.answer, Figures: m.figuresOf, Changed: m.look,
+		Arrange: m.answer, Figures: m.figuresOf, Changed: m.look, Load: m.load,
+		Guest: func(from uint64, partition uint32, body []byte) {
+			m.partitions.Receive(from, replication.PartitionID(partition), body)
+		},
 		Fatal: m.fatal, Logger: o.Logger,
 	})
 	if err != nil {
@@ -127,6 +135,12 @@ func Open(o Options) (*Membership, error) {
 func (m *Membership) Serve(front *resp.Server) {
 	m.front = front
 	front.PubSub().Watch(m.census.Changed)
+}
+
+func (m *Membership) linked(node uint64, up bool) {
+	if m.census.Linked(node, up); !up {
+		m.partitions.Unlinked(node)
+	}
 }
 
 // fatal ends the node. If its folder is a copy, the folder can't be started any more.
@@ -180,6 +194,7 @@ func (m *Membership) Start(ctx, below context.Context, wg *sync.WaitGroup, set *
 		return err
 	}
 	m.observe(ctx)
+	wg.Go(func() { m.place(below) })
 	return nil
 }
 

@@ -5,33 +5,43 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/shares"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/partitions"
+	"github.com/millrace-io/millrace/server/routing"
 )
 
 // The questions about partitions that nodes ask each other. The first three are about the handover with a number, at a version of its giver.
 const (
-	askStill  = "still"  // let no change run in all partitions for a moment; how far are your replicas?
-	askSave   = "save"   // have a snapshot of the taker with this parcel
-	askKnows  = "knows"  // answer when your router is done with earlier versions
-	askMiddle = "middle" // at which slot should this partition be split?
+	askStill     = "still"     // let no change run in all partitions for a moment; how far are your replicas?
+	askSave      = "save"      // have a snapshot of the taker with this parcel
+	askKnows     = "knows"     // answer when your router is done with earlier versions
+	askMiddle    = "middle"    // at which slot should this partition be split?
+	askGone      = "gone"      // do you lead this partition, and is this node no member of it?
+	askCrossings = "crossings" // which slots do your clients need together?
 )
 
 type question struct {
-	Kind      string `json:"kind"`
-	Order     uint64 `json:"order,omitempty"`
-	Version   uint64 `json:"version,omitempty"`
-	Partition uint32 `json:"partition,omitempty"`
+	Kind      string       `json:"kind"`
+	Order     uint64       `json:"order,omitempty"`
+	Version   uint64       `json:"version,omitempty"`
+	Partition uint32       `json:"partition,omitempty"`
+	Node      uint64       `json:"node,omitempty"`
+	Whole     []shares.Run `json:"whole,omitzero"` // see shares.Run.Middle
 }
 
 type answer struct {
-	Both    bool      `json:"both,omitempty"`   // the node has replicas of giver and taker
-	Applied [2]uint64 `json:"applied,omitzero"` // by these
-	Slot    uint16    `json:"slot,omitempty"`
+	Both    bool         `json:"both,omitempty"`   // the node has replicas of giver and taker
+	Applied [2]uint64    `json:"applied,omitzero"` // by these
+	Slot    uint16       `json:"slot,omitempty"`
+	Gone    bool         `json:"gone,omitempty"`
+	Whole   []shares.Run `json:"whole,omitempty"`
 
 	err error
 }
@@ -71,22 +81,29 @@ func (m *Membership) askAll(ctx context.Context, within time.Duration, nodes []u
 
 // answer implements cluster.Options.Arrange.
 func (m *Membership) answer(ctx context.Context, b []byte) ([]byte, error) {
+	if !m.started.Load() {
+		return nil, errNotServing
+	}
+	if len(b) > 0 && m.o.Topics[Topic(b[0])] != nil {
+		if !m.o.Serves() {
+			return nil, errNotServing
+		}
+		return m.o.Topics[Topic(b[0])](ctx, b[1:])
+	}
 	var q question
 	if err := json.Unmarshal(b, &q); err != nil {
 		return nil, err
-	}
-	if !m.started.Load() {
-		return nil, errNotServing
 	}
 	var a answer
 	switch q.Kind {
 	case askStill, askSave, askKnows:
 		a.err = m.answerHandover(ctx, q, &a)
-	case askMiddle:
-		if pt := m.partitions.Get(replication.PartitionID(q.Partition)); pt != nil {
-			a.Slot = pt.Middle()
-		} else {
-			a.err = errNoReplica
+	case askMiddle, askGone:
+		a.err = m.answerReplica(ctx, q, &a)
+	case askCrossings:
+		var sure bool
+		if a.Whole, sure = m.partitions.Mover.Crossings().Runs(); !sure {
+			a.err = fmt.Errorf("it has not run with partitions auto for %.0f minutes yet", routing.CrossingsFor.Minutes())
 		}
 	default:
 		a.err = fmt.Errorf("the question %.40q is not known", q.Kind)
@@ -119,4 +136,48 @@ func (m *Membership) answerHandover(ctx context.Context, q question, a *answer) 
 		a.Applied = [2]uint64{from.Applied(), to.Applied()}
 	}
 	return err
+}
+
+func (m *Membership) answerReplica(ctx context.Context, q question, a *answer) error {
+	pt := m.partitions.Get(replication.PartitionID(q.Partition))
+	if pt == nil {
+		return errNoReplica
+	}
+	if q.Kind == askMiddle {
+		a.Slot = pt.Middle(q.Whole)
+		return nil
+	}
+	if err := m.partitions.Confirm(ctx, pt); err != nil {
+		return err
+	}
+	newest, err := pt.Members()
+	a.Gone = pt.Leads() && !slices.ContainsFunc(append(newest, pt.CommittedMembers()...), func(o replication.Member) bool { return o.Node == q.Node })
+	return err
+}
+
+// Topic is what other parts of the node ask each other about.
+type Topic byte
+
+// The topics.
+const (
+	TopicBackup Topic = 'B'
+	TopicViews  Topic = 'V'
+)
+
+// AskAbout asks a node, also this one.
+func (m *Membership) AskAbout(ctx context.Context, node uint64, topic Topic, question []byte) ([]byte, error) {
+	return m.AskArrange(ctx, node, append([]byte{byte(topic)}, question...))
+}
+
+// Elsewhere returns the partitions that no replica of this node serves, by the nodes that lead them; 0 has those without a leader.
+func (m *Membership) Elsewhere() map[uint64][]replication.PartitionID {
+	by := map[uint64][]replication.PartitionID{}
+	serving := m.partitions.Serving()
+	for _, p := range m.Topology().Partitions {
+		id := replication.PartitionID(p.Number)
+		if p.Slots != nil && !slices.ContainsFunc(serving, func(pt *partitions.Partition) bool { return pt.ID == id }) {
+			by[uint64(p.Leader)] = append(by[uint64(p.Leader)], id)
+		}
+	}
+	return by
 }

@@ -36,7 +36,8 @@ func (m *Membership) Describe(r *overview.Report, within time.Duration) {
 	}
 	for i := range t.Partitions {
 		part := &t.Partitions[i]
-		l := overview.Leader{Partition: part.Number, Behind: map[string]uint64{}, Bytes: part.Bytes, Gives: (*overview.Handover)(part.Gives)}
+		l := overview.Leader{Partition: part.Number, Behind: map[string]uint64{}, Bytes: part.Bytes, Gives: (*overview.Handover)(part.Gives),
+			Moves: (*overview.ReplicaMove)(part.Moves), Everywhere: part.Nodes == nil, Pinned: part.Pinned, Unsplit: part.Unsplit}
 		for _, slots := range part.Slots {
 			l.Slots = slots.String()
 		}

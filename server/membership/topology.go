@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -84,16 +85,13 @@ func (m *Membership) topologyPartition(state *meta.State, p *meta.Partition, pol
 			told = polled.Groups[at]
 		}
 	}
-	share, leader, term, members := p.Share, told.Leader, told.Term, told.Members
-	if told.Figures.Share.Version > share.Version {
-		share = told.Figures.Share
-	}
-	if pt := m.partitions.Get(replication.PartitionID(p.Number)); pt != nil {
+	id := replication.PartitionID(p.Number)
+	share, leader, term, members := p.Share.Later(told.Figures.Share), told.Leader, told.Term, told.Members
+	if pt := m.partitions.Get(id); pt != nil && m.served(id) {
 		leader, term, _ = pt.Leader()
-		members = pt.CommittedMembers()
-		if own := pt.Holding().Share; own.Version > share.Version {
-			share = own
-		}
+		share, members = share.Later(pt.Holding().Share), pt.CommittedMembers()
+	} else if known, _ := m.partitions.Away(id); known != 0 {
+		leader = known
 	}
 	if up, _ := m.Linked(leader); !up && leader != m.o.Origin.Node {
 		leader = 0 // this node can't reach the last known leader, so clients must not be redirected to it
@@ -105,6 +103,16 @@ func (m *Membership) topologyPartition(state *meta.State, p *meta.Partition, pol
 	if share.Len() > 0 {
 		part.Slots = []commands.SlotRange{{First: share.First, Last: share.End - 1}}
 	}
+	for _, node := range p.Nodes {
+		part.Nodes = append(part.Nodes, commands.NodeID(node))
+	}
+	part.Pinned = p.Why == byOrder
+	if coming, going := differ(state, p, members); len(coming)+len(going) > 0 && members != nil {
+		part.Moves = &commands.ClusterMove{From: names(going), To: names(coming), Why: p.Why, Percent: arrived(polled, at, coming)}
+	}
+	for i := 0; at >= 0 && i < len(polled.Nodes); i++ {
+		part.Unsplit = cmp.Or(part.Unsplit, polled.Nodes[i].Load.Unsplit[p.Number])
+	}
 	for i, h := range state.Handovers() {
 		if h.From == p.Number && i == 0 {
 			part.Gives = &commands.ClusterHandover{
@@ -114,6 +122,36 @@ func (m *Membership) topologyPartition(state *meta.State, p *meta.Partition, pol
 		}
 	}
 	return part
+}
+
+func names(nodes []uint64) []string {
+	list := make([]string, len(nodes))
+	for i, node := range nodes {
+		list[i] = meta.FormatID(node)
+	}
+	return list
+}
+
+// arrived returns how many percent of a partition the node has that has least of it, of some nodes. Its group has that index in the poll.
+// Old entries come first, then the rest at once.
+func arrived(polled *cluster.Status, at int, nodes []uint64) int {
+	if at < 0 {
+		return 0
+	}
+	all := polled.Groups[at].Figures
+	least := all.Memory + all.Packs
+	for _, n := range polled.Nodes {
+		switch r := n.Replicas[at]; {
+		case !slices.Contains(nodes, n.ID):
+		case r.Applied == 0 && n.Load.Missing > 0:
+			least = min(least, max(all.Packs-n.Load.Missing, 0))
+		case r.Applied == 0 || r.Figures == nil:
+			least = 0
+		default:
+			least = min(least, r.Figures.Memory+r.Figures.Packs)
+		}
+	}
+	return int(100 * least / max(all.Memory+all.Packs, 1))
 }
 
 func (m *Membership) topologyNode(n meta.Node, polled *cluster.Status) commands.ClusterNode {

@@ -19,7 +19,7 @@ func (s *Set) openRouter() {
 		return commands.CursorsAt(lowest, s.o.Cluster == nil)
 	}}
 	if s.o.Cluster != nil {
-		o.Places = s.places
+		o.Places, o.Full = s.places, &s.refusing
 		s.Mover = routing.NewMover(o)
 		s.Router = s.Mover
 		return
@@ -34,6 +34,9 @@ func (s *Set) openRouter() {
 func (s *Set) backlog() (bytes int64) {
 	for _, pt := range s.All() {
 		bytes += pt.Backlog()
+	}
+	for _, a := range s.allAway() {
+		bytes += a.Backlog()
 	}
 	return bytes
 }
@@ -60,10 +63,16 @@ func (s *Set) flush() {
 // AfterAll calls done when all requests that were submitted before have their replies. To learn that, it submits an empty
 // transaction behind them in each partition.
 func (s *Set) AfterAll(done func()) {
-	last, all := &lastFilled{done: done}, s.All()
-	last.open.Store(int64(len(all)))
+	last, all, aways := &lastFilled{done: done}, s.Serving(), s.allAway()
+	last.open.Store(int64(len(all) + len(aways)))
+	empty := func() *replication.Request {
+		return &replication.Request{Kind: replication.Read, Slots: replication.AnySlots, Exec: []*replication.Request{}, To: last}
+	}
 	for _, pt := range all {
-		pt.SubmitLast(&replication.Request{Kind: replication.Read, Slots: replication.AnySlots, Exec: []*replication.Request{}, To: last})
+		pt.SubmitLast(empty())
+	}
+	for _, a := range aways {
+		a.Submit([]*replication.Request{empty()})
 	}
 }
 

@@ -1,6 +1,7 @@
 package partitions
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
@@ -89,12 +90,24 @@ func (s *Set) Streams() figures.Streams {
 	return commands.StreamFigures(views, commands.StreamOptions{Now: time.Now().UnixMilli(), Most: c.MetricsStreams, MayLag: c.GroupMayLag.Of()})
 }
 
-// Views returns the states of all partitions as commands see them.
+// Views returns the states of the replicas that serve this node's clients, as commands see them.
 func (s *Set) Views() (all commands.Views) {
-	for _, pt := range s.All() {
+	for _, pt := range s.Serving() {
 		all = append(all, pt.commands().At(pt.now()))
 	}
 	return all
+}
+
+// ViewsOf is Views for some partitions.
+func (s *Set) ViewsOf(ids []replication.PartitionID) (all commands.Views, err error) {
+	for _, id := range ids {
+		pt := s.Get(id)
+		if pt == nil {
+			return nil, fmt.Errorf("it has no replica of partition %s", id)
+		}
+		all = append(all, pt.commands().At(pt.now()))
+	}
+	return all, nil
 }
 
 // Now returns the time of the first partition, by which all its replicas go.
@@ -102,3 +115,6 @@ func (s *Set) Now() time.Time { return time.UnixMilli(s.All()[0].now()) }
 
 // Sizes returns the bytes of a replica's state, and of its packs.
 func (pt *Partition) Sizes() (memory, packs int64) { return pt.dataset.Load(), pt.packSize.Load() }
+
+// Worked returns for how long the replica has applied log entries since it began.
+func (pt *Partition) Worked() time.Duration { return time.Duration(pt.worked.Load()) }

@@ -62,10 +62,10 @@ func (s *Set) SaveParcel(ctx context.Context, pt *Partition, id keyspace.ParcelI
 	}
 }
 
-// Middle returns the slot at which a split halves the bytes of a replica best. It looks at every key.
-func (pt *Partition) Middle() uint16 {
+// Middle returns the slot at which a split halves the bytes of a replica best, without cutting any of these runs. It looks at every key.
+func (pt *Partition) Middle(whole []shares.Run) uint16 {
 	v := pt.commands()
-	return v.Share().Middle(v.State().Sizes())
+	return v.Share().Middle(v.State().Sizes(), whole)
 }
 
 // Rebuild makes the state anew, from the newest snapshot and the log.
@@ -74,4 +74,11 @@ func (pt *Partition) Rebuild() error {
 		return fmt.Errorf("partition %s is handing slots over: try again later", pt.ID)
 	}
 	return pt.Partition.Rebuild()
+}
+
+// Confirm logs an entry that changes nothing, and returns when the replica has applied it.
+func (s *Set) Confirm(ctx context.Context, pt *Partition) error {
+	done := make(reply, 1)
+	pt.Submit([]*replication.Request{{Slots: replication.AnySlots, Exec: []*replication.Request{}, To: done}})
+	return s.await(ctx.Done(), done)
 }

@@ -26,6 +26,7 @@ type stateMachine struct {
 	set   *Set
 	pt    *Partition
 	laps  *resp.Laps      // measures each command of an entry
+	entry resp.Laps       // measures each entry
 	users *commands.Users // of the node, for the first partition; else nil
 }
 
@@ -51,6 +52,7 @@ func (s *stateMachine) Begin(index uint64, timeMs, ledSince int64) {
 	s.Commands.LedSince(ledSince)
 	s.holds(s.Commands.State().Memory())
 	s.laps.Start()
+	s.entry.Start()
 }
 
 func (s *stateMachine) Apply(r *replication.Request, ordinal uint32, out []byte) ([]byte, *blocking.Wait) {
@@ -145,6 +147,7 @@ func (s *stateMachine) ran(r *replication.Request, took time.Duration) {
 }
 
 func (s *stateMachine) Ready() ([]blocking.Key, bool) {
+	s.pt.worked.Add(int64(s.entry.Lap()))
 	s.holds(s.Commands.State().Memory())
 	return s.Commands.Ready()
 }

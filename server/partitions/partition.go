@@ -16,6 +16,7 @@ import (
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/disk"
 	"github.com/millrace-io/millrace/server/fsm"
+	"github.com/millrace-io/millrace/server/guests"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/snapshot"
 )
@@ -27,12 +28,14 @@ type Partition struct {
 	Ahead   disk.Restored // offered to the state at the start
 
 	group                   *log.Group
+	host                    *guests.Host // nil on a node on its own
 	store                   *snapshot.Store
 	holding                 atomic.Pointer[keyspace.Holding] // as of the last command
 	snapshots               *raftstore.Snapshots
 	watcher                 watcher
 	dataset                 atomic.Int64 // size of the state, as of the last entry
 	scripted                atomic.Int64 // how long scripts have run since the newest snapshot, in ns
+	worked                  atomic.Int64 // how long it has applied log entries, in ns
 	unsaved                 atomic.Bool  // the last try to take a snapshot has failed
 	sealed, packs, packSize atomic.Int64 // the state's StreamSums, as of the last entry
 	packed                  atomic.Int64 // by how much the sealed chunks have shrunk as they were packed, since the start
@@ -96,6 +99,10 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 		s.inCluster(pt, &o)
 	}
 	pt.Partition = replication.New(m, o)
+	if s.o.Cluster != nil {
+		pt.host = s.newHost(pt)
+		pt.watcher.host = pt.host
+	}
 	s.noteHolding(pt)
 	return pt, nil
 }
@@ -106,7 +113,22 @@ func (s *Set) inCluster(pt *Partition, o *replication.Options) {
 	o.Refuse, o.Whole = s.refuse, func() bool { return s.o.Disk.Shelf.Figures().Damaged == 0 }
 	o.Send = s.o.Cluster.Sender(uint32(raftstore.GroupOf(o.ID)))
 	o.TooLarge, o.Before = s.tooLarge, s.remains[o.ID]
-	o.Returned = func(r *replication.Request) { s.Mover.Returned(r) }
+	o.Returned = func(r *replication.Request) {
+		if r.Guest != nil {
+			r.To.Fill(replication.Elsewhere, nil)
+		} else {
+			s.Mover.Returned(r)
+		}
+	}
+	o.Flush = func() {
+		pt.host.Flush()
+		s.flush()
+	}
+	o.Emit = func(to replication.Replier, caused any) {
+		if pt.host.Emit(to, caused.([]commands.Effect)); !s.visitsOthers(pt) {
+			s.emit(to, caused)
+		}
+	}
 	o.ElectionTimeout = s.o.Live.Config().ElectionTimeout
 	o.ReadsFrom = func() replication.Reads {
 		switch s.o.Live.Config().Reads {

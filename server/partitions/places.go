@@ -1,7 +1,10 @@
 package partitions
 
 import (
+	"cmp"
+	"context"
 	"slices"
+	"sync"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/shares"
@@ -13,13 +16,53 @@ import (
 type Wanted struct {
 	ID    replication.PartitionID
 	Share shares.Share // it may have a later one
+	Here  bool         // this node's replica serves its clients
+	Full  bool         // another node with a replica is above maxmemory
 }
 
-// Lay says which partitions the cluster has.
-func (s *Set) Lay(all []Wanted) {
-	s.layout.Store(&all)
-	s.cuts.Count(len(all))
-	s.Mover.Look()
+// Lay says which partitions the cluster has, and how this node reaches them. The ways to those on other nodes run in goroutines of wg, until ctx
+// ends. Lay returns false as long as it has to be called again, to end a way that is still in use.
+func (s *Set) Lay(ctx context.Context, wg *sync.WaitGroup, all []Wanted) (done bool) {
+	var full []replication.PartitionID
+	for _, w := range all {
+		if !w.Here && s.away(w.ID) == nil {
+			s.goAway(ctx, wg, w.ID)
+		}
+		if w.Full {
+			full = append(full, w.ID)
+		}
+	}
+	if full == nil {
+		s.refusing.Store(nil)
+	} else {
+		s.refusing.Store(&full)
+	}
+	if was := s.layout.Swap(&all); was == nil || !slices.Equal(*was, all) {
+		s.cuts.Count(len(all))
+		s.Mover.Look()
+	}
+	return s.comeBack()
+}
+
+// wanted returns what Lay has said of a partition.
+func (s *Set) wanted(id replication.PartitionID) (w Wanted, there bool) {
+	layout := s.layout.Load()
+	if layout == nil {
+		return Wanted{ID: id, Here: true}, true
+	}
+	at, there := slices.BinarySearchFunc(*layout, id, func(w Wanted, id replication.PartitionID) int { return cmp.Compare(w.ID, id) })
+	if there {
+		w = (*layout)[at]
+	}
+	return w, there
+}
+
+// Serving returns the replicas that serve this node's clients. The others are on their way here, or away.
+func (s *Set) Serving() []*Partition {
+	return slices.DeleteFunc(slices.Clone(s.All()), func(pt *Partition) bool {
+		w, _ := s.wanted(pt.ID)
+		return !w.Here
+	})
 }
 
 // places implements routing.Options.Places.
@@ -28,20 +71,43 @@ func (s *Set) places() (all []routing.Place) {
 	if layout == nil {
 		return nil
 	}
+	known := make(map[replication.PartitionID]shares.Share, len(*layout))
 	for _, w := range *layout {
-		pt := s.Get(w.ID)
-		if pt == nil {
-			continue
+		place := routing.Place{ID: w.ID, Share: w.Share.Later(s.known[w.ID])}
+		if a := s.away(w.ID); a != nil {
+			place.Share, place.To = place.Later(a.Share()), a.Away
 		}
-		share := w.Share
-		if own := pt.Holding().Share; own.Version > share.Version {
-			share = own
+		if pt := s.Get(w.ID); pt != nil && w.Here {
+			place.Share, place.To = place.Later(pt.Holding().Share), pt.Partition
 		}
-		if share.Len() > 0 {
-			all = append(all, routing.Place{ID: w.ID, Share: share, To: pt.Partition})
+		if known[w.ID] = place.Share; place.Len() > 0 && place.To != nil {
+			all = append(all, place)
 		}
 	}
+	s.known = known
 	return all
+}
+
+// InUse reports whether clients of any node still need a replica.
+func (s *Set) InUse(pt *Partition) bool {
+	if w, _ := s.wanted(pt.ID); w.Here || s.Mover.Uses(pt.Partition) {
+		return true
+	}
+	if pt.host.Guests() > 0 {
+		return true
+	}
+	pt.ReturnWaiters() // those that were about to be served when the router left it
+	return !pt.Idle()
+}
+
+// IsReady reports whether a replica in a cluster holds all that was acknowledged before it began.
+func (pt *Partition) IsReady() bool {
+	select {
+	case <-pt.ready:
+		return pt.unready == nil
+	default:
+		return false
+	}
 }
 
 // Holding returns what the replica's state knows of its slots.
@@ -58,6 +124,7 @@ func (s *Set) noteHolding(pt *Partition) {
 	if s.Mover != nil {
 		s.dropParcels()
 		s.Mover.Look()
+		pt.host.Moved()
 	}
 }
 

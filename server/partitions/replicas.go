@@ -13,6 +13,9 @@ import (
 	"github.com/millrace-io/millrace/replication/raftstore"
 )
 
+// ErrBack is returned by Drop for a replica that may be a member again.
+var ErrBack = errors.New("it has got log entries again")
+
 var errStopped = errors.New("the node is stopping")
 
 // chanLock is a lock whose holder may wait for the disk or for other goroutines.
@@ -44,6 +47,7 @@ func (s *Set) Add(ctx context.Context, wg *sync.WaitGroup, id replication.Partit
 	}
 	delete(s.remains, id)
 	pt.opened = true
+	defer s.resting.Store(false)
 	s.run(ctx, wg, pt)
 	s.list(append(slices.Clone(s.All()), pt))
 	s.TellEvents(s.o.Live.Config())
@@ -56,8 +60,9 @@ func (s *Set) list(all []*Partition) {
 	s.Mover.Look()
 }
 
-// Drop stops a replica that the router does not use. It deletes its data, and the packs that no other one needs.
-func (s *Set) Drop(ctx context.Context, pt *Partition) error {
+// Drop stops a replica that the router does not use. It deletes its data, and the packs that no other one needs, unless its log has
+// got entries behind an index meanwhile. Add can open it again then.
+func (s *Set) Drop(ctx context.Context, pt *Partition, upto uint64) error {
 	s.changing.Lock()
 	defer s.changing.Unlock()
 	if s.stopped {
@@ -77,6 +82,10 @@ func (s *Set) Drop(ctx context.Context, pt *Partition) error {
 	err := pt.Stop()
 	s.remains[pt.ID] = pt.Retire()
 	s.parcels.Gone(uint32(pt.ID))
+	if pt.group.End() > upto {
+		s.resting.Store(true)
+		return errors.Join(ErrBack, s.Saver.take(nil))
+	}
 	if err == nil {
 		s.o.Disk.Shelf.Outgrown(uint32(pt.group.ID()), math.MaxUint64)
 		err = s.o.Disk.DropReplica(pt.ID)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/shares"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/resp"
@@ -49,6 +50,10 @@ type Options struct {
 type Cluster interface {
 	// Sender returns what sends messages to a group on other nodes.
 	Sender(group uint32) func(to uint64, body ...[]byte) bool
+	// GuestSender returns what sends messages between the hosts of a partition and their guests.
+	GuestSender(partition uint32) func(to uint64, body ...[]byte) bool
+	// Hosts returns the other nodes with a replica that can be reached, the leader first if that is known.
+	Hosts(id replication.PartitionID) []uint64
 	// Behind returns why the cluster does not accept yet what belongs to a level.
 	Behind(level uint32, what string) error
 }
@@ -67,6 +72,11 @@ type Set struct {
 	parcels  fsm.Parcels
 	arranged atomic.Bool // the node has had other partitions than those that its folder was made with
 	layout   atomic.Pointer[[]Wanted]
+	known    map[replication.PartitionID]shares.Share // belongs to places
+	aways    atomic.Pointer[map[replication.PartitionID]*away]
+	resting  atomic.Bool                               // a replica is closed, and still needs its log and its packs
+	visits   atomic.Uint64                             // of this process
+	refusing atomic.Pointer[[]replication.PartitionID] // see Wanted.Full
 
 	changing chanLock // covers what follows, and is held while a replica is added or dropped
 	stopped  bool
@@ -175,6 +185,12 @@ func (s *Set) run(ctx context.Context, wg *sync.WaitGroup, pt *Partition) {
 	})
 	if s.Solo == nil {
 		pt.running.Go(func() { s.getReady(ctx, pt) })
+	}
+	if pt.host != nil {
+		pt.running.Go(func() {
+			<-ctx.Done()
+			pt.host.Close()
+		})
 	}
 	wg.Go(pt.running.Wait)
 }

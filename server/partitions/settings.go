@@ -4,13 +4,14 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
 )
 
 // Follow has changes of the settings take effect that the partitions' states depend on.
 func (s *Set) Follow(live *config.Live) {
 	for i, setting := range settingsOf(live.Config()) {
-		live.OnChange(setting.Name, func(c *config.Config) error { return s.logSettings(s.All(), settingsOf(c)[i]) })
+		live.OnChange(setting.Name, func(c *config.Config) error { return s.logSettings(s.Serving(), settingsOf(c)[i]) })
 	}
 	live.OnChange("notify-keyspace-events", func(c *config.Config) error {
 		s.TellEvents(c)
@@ -37,7 +38,7 @@ func (s *Set) logSettings(in []*Partition, settings ...commands.PartitionSetting
 
 // LogNothing logs an entry in each partition that changes nothing. It returns once that is applied, and with it all that was
 // acknowledged before.
-func (s *Set) LogNothing() error { return s.logSettings(s.All(), settingsOf(s.o.Live.Config())...) }
+func (s *Set) LogNothing() error { return s.logSettings(s.Serving(), settingsOf(s.o.Live.Config())...) }
 
 // SettleSettings makes the configuration agree with the settings in the partitions' states. A new
 // partition takes them from the configuration. After that the state counts, and CONFIG SET changes
@@ -60,14 +61,23 @@ func (s *Set) SettleSettings() error {
 }
 
 // AdoptSettings makes CONFIG GET show the settings in the partitions' states. In a cluster CONFIG
-// SET may have changed them on another node.
+// SET may have changed them on another node. The partitions that this node leads follow partition 0.
 func (s *Set) AdoptSettings() {
 	if !s.settled.Load() {
 		return // the states may lack the settings of this node's configuration
 	}
-	if now := s.All()[0].settings(); s.shown != now {
+	now := s.All()[0].settings()
+	if s.shown != now {
 		s.shown = now
 		s.o.Live.Adopt(showing(now))
+		return
+	}
+	var c config.Config
+	showing(now)(&c)
+	for _, pt := range s.All() { // CONFIG SET has reached only the partitions of its node
+		if pt.Leads() && pt.settings() != now {
+			pt.SubmitInternal(&replication.Request{Args: commands.ChangeSettings(settingsOf(&c)...), To: make(reply, 1)})
+		}
 	}
 }
 

@@ -61,7 +61,7 @@ func (s *Saver) sweep() error {
 		names, known := pt.named.kept(list)
 		kept, sure = append(kept, names...), sure && known && len(store.Damaged()) == 0
 	}
-	if !sure || s.set.parcelsMove() || s.disk.Shelf.Stored() == 0 && s.disk.Shelf.Figures().Files == 0 {
+	if !sure || s.set.resting.Load() || s.set.parcelsMove() || s.disk.Shelf.Stored() == 0 && s.disk.Shelf.Figures().Files == 0 {
 		return nil
 	}
 	return s.disk.Shelf.Sweep(kept, func(group uint32, index uint64) bool {

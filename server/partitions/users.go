@@ -16,7 +16,7 @@ func (s *stateMachine) usersChanged(r *replication.Request) {
 		changed = true
 	})
 	if changed {
-		s.front().EnforceRights()
+		s.enforceRights()
 	}
 }
 
@@ -24,6 +24,13 @@ func (s *stateMachine) usersChanged(r *replication.Request) {
 func (s *stateMachine) usersReplaced() {
 	if s.users != nil {
 		s.users.Replace(s.Commands.State().EachUser)
-		s.front().EnforceRights()
+		s.enforceRights()
+	}
+}
+
+func (s *stateMachine) enforceRights() {
+	s.front().EnforceRights()
+	for _, a := range s.set.allAway() {
+		a.UsersChanged()
 	}
 }

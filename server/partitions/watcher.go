@@ -7,6 +7,7 @@ import (
 	"github.com/millrace-io/millrace/internal/front/tracking"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp"
+	"github.com/millrace-io/millrace/server/guests"
 	"github.com/millrace-io/millrace/server/routing"
 )
 
@@ -16,6 +17,7 @@ import (
 // called by goroutines that read.
 type watcher struct {
 	of   atomic.Pointer[resp.Server] // the node's front; set once, before anything is applied
+	host *guests.Host                // tells other nodes; nil: there are none
 	keys []string                    // keys that the command being applied has changed
 	many bool                        // the command changed too many keys to name them
 }
@@ -30,7 +32,7 @@ func (w *watcher) paused() bool {
 
 // KeyChanged implements keyspace.Observer.
 func (w *watcher) KeyChanged(name string) {
-	if !w.front().Tracked().Active() {
+	if !w.front().Tracked().Active() && !w.host.Tracks() {
 		return
 	}
 	// A command may change one key several times in a row.
@@ -46,6 +48,7 @@ func (w *watcher) ManyChanged() { w.many = true }
 func (w *watcher) tell(r *replication.Request) {
 	if w.many {
 		w.many = false
+		w.host.Changed(r, nil)
 		if table := w.front().Tracked(); table.Active() {
 			table.InvalidateAll()
 		}
@@ -53,6 +56,7 @@ func (w *watcher) tell(r *replication.Request) {
 	if len(w.keys) == 0 {
 		return
 	}
+	w.host.Changed(r, w.keys)
 	w.front().Tracked().Invalidate(w.keys, trackerOf(r))
 	clear(w.keys)
 	if w.keys = w.keys[:0]; cap(w.keys) > maxKeptKeys {
@@ -84,7 +88,7 @@ func (w *watcher) remember(r *replication.Request) {
 
 func (w *watcher) rememberKeys(r *replication.Request, names [][]byte) {
 	reader, _ := r.Client.(tracking.Reader)
-	if reader == nil || len(names) == 0 {
+	if len(names) == 0 || guests.Read(r, names) || reader == nil {
 		return
 	}
 	reader.Looked()

@@ -32,7 +32,9 @@ type Options struct {
 	// While HasPacks is true, Foresee is called with each request before it is routed. It may set Load and Holds. Both may be nil.
 	HasPacks *atomic.Bool
 	Foresee  func(*replication.Request)
-	Cursors  func() keyspace.Cursors // those that SCAN returns
+	// Full has the partitions that take nothing which needs memory; nil, or none: all do.
+	Full    *atomic.Pointer[[]replication.PartitionID]
+	Cursors func() keyspace.Cursors // those that SCAN returns
 }
 
 func (o *Options) foresee(q *replication.Request) {
@@ -59,6 +61,8 @@ type Mover interface {
 	Returned(*replication.Request)
 	// Uses reports whether requests may still be submitted to a partition.
 	Uses(Partition) bool
+	// Crossings returns what counts the slots that commands need together.
+	Crossings() *Crossings
 	// Knows returns when the router goes by a version of a partition's slots, or a later one.
 	Knows(ctx context.Context, id replication.PartitionID, version uint64) error
 	// KeepStill is Knows. It also returns only when no change runs in all partitions, and has none begin before the partition

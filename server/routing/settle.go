@@ -2,7 +2,6 @@ package routing
 
 import (
 	"context"
-	"errors"
 	"runtime"
 	"slices"
 	"time"
@@ -18,8 +17,6 @@ const (
 	// settleEvery is how often the router looks whether that time is over.
 	settleEvery = 100 * time.Millisecond
 )
-
-var errDown = errors.New("CLUSTERDOWN The cluster is down")
 
 // refuse answers a request that has not run.
 func refuse(q *replication.Request, err error) {
@@ -165,7 +162,7 @@ func (r *slotRouter) giveUp(before time.Time) {
 	for _, p := range r.table.Load().places {
 		if reqs := p.overdue(before); len(reqs) > 0 {
 			for _, q := range reqs {
-				refuse(q, errDown)
+				q.To.Fill(replication.NotRun, replication.ReplyDown())
 			}
 			r.Flush()
 		}

@@ -15,11 +15,12 @@ import (
 // partitions is spread over them, or refused.
 type slotRouter struct {
 	Options
-	table   atomic.Pointer[table]
-	bins    sync.Pool // *bins
-	waiting waitingSpreads
-	wide    wideChanges
-	poke    chan struct{} // holds a token when there is something to settle
+	table     atomic.Pointer[table]
+	bins      sync.Pool // *bins
+	waiting   waitingSpreads
+	wide      wideChanges
+	crossings Crossings
+	poke      chan struct{} // holds a token when there is something to settle
 
 	// mu covers strays, changes of the table, and Request.Way of the requests that were submitted. It is taken before the lock of a place.
 	mu     sync.Mutex
@@ -50,7 +51,22 @@ func (r *slotRouter) Route(q *replication.Request) error {
 	if cmd, _ := q.Op.(*commands.Command); r.Places != nil && cmd != nil && cmd.Spread != nil && needsTime(cmd, q) {
 		q.Holds = true // it may be routed anew, when the session does not look at this any more
 	}
-	return r.route(r.table.Load(), q)
+	r.crossings.note(q)
+	if err := r.route(r.table.Load(), q); err != nil || r.Options.Full == nil {
+		return err
+	}
+	if full := r.Options.Full.Load(); full != nil && NeedsMemory(q) {
+		if p, one := q.Way.(*place); one && slices.Contains(*full, p.ID) {
+			return commands.ErrOOM
+		}
+	}
+	return nil
+}
+
+// NeedsMemory reports whether a request is refused above maxmemory.
+func NeedsMemory(q *replication.Request) bool {
+	cmd, _ := q.Op.(*commands.Command)
+	return cmd != nil && cmd.Flags&commands.DenyOOM != 0 || slices.ContainsFunc(q.Exec, NeedsMemory)
 }
 
 // needsTime reports whether a command may be submitted to its partitions later than it was to the router.

@@ -71,7 +71,7 @@ func (w *wideChanges) release() {
 		if runs {
 			e.roundIn(e.all()).submit()
 		} else {
-			refuse(e.r, errDown)
+			e.r.To.Fill(replication.NotRun, replication.ReplyDown())
 			w.router.Flush()
 		}
 	}

@@ -15,10 +15,11 @@ type Moves struct {
 	w      *Workload // whose pauses and connections they use
 	placed bool      // replicas move, too
 
-	mu     sync.Mutex // covers what follows
-	found  []string
-	orders map[string]int // that were taken, by their kind
-	once   map[string]bool
+	mu      sync.Mutex // covers what follows
+	found   []string
+	refused []string       // the first errors that its clients have got
+	orders  map[string]int // that were taken, by their kind
+	once    map[string]bool
 }
 
 // StartMoves starts the orders and the clients, with the options of a workload. With placed replicas move, too. Stop must follow.
@@ -47,10 +48,11 @@ func StartMoves(o Options, placed bool) (*Moves, error) {
 	return m, nil
 }
 
-// Stop ends the orders and the clients. It returns the broken promises, and how many orders of each kind the cluster has taken.
-func (m *Moves) Stop() (found []string, orders map[string]int) {
+// Stop ends the orders and the clients. It returns the broken promises, the first errors that clients have got, and how many orders of each
+// kind the cluster has taken.
+func (m *Moves) Stop() (found, refused []string, orders map[string]int) {
 	m.w.Stop()
-	return m.found, m.orders
+	return m.found, m.refused, m.orders
 }
 
 func (m *Moves) note(format string, args ...any) {
@@ -124,7 +126,9 @@ func (m *Moves) order(c *client) {
 	case c.rng.IntN(6) < len(l.Leaders):
 		words[1] = "MERGE"
 	}
-	if _, ok := c.all(words); ok {
+	if _, err := One(c.conn, words...); err != nil {
+		c.close()
+	} else {
 		m.mu.Lock()
 		m.orders[words[1]]++
 		m.mu.Unlock()
@@ -132,15 +136,26 @@ func (m *Moves) order(c *client) {
 }
 
 // all sends commands together, and returns their replies. false: one has failed, and the connection is closed.
-func (c *client) all(commands ...[]string) (replies []any, ok bool) {
+func (m *Moves) all(c *client, commands ...[]string) (replies []any, ok bool) {
 	replies, err := c.conn.Do(commands...)
-	ok = err == nil
-	for _, r := range replies {
-		_, failed := r.(Error)
-		ok = ok && !failed
+	return replies, m.succeeded(c, commands, replies, err)
+}
+
+func (m *Moves) succeeded(c *client, commands [][]string, replies []any, err error) bool {
+	name := commands[0][0]
+	for i, r := range replies {
+		if failed, is := r.(Error); is {
+			name, err = commands[i][0], failed
+		}
 	}
-	if !ok {
-		c.close()
+	if err == nil {
+		return true
 	}
-	return replies, ok
+	c.close()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if len(m.refused) < 10 {
+		m.refused = append(m.refused, fmt.Sprintf("at %v: %s: %v", m.w.Log.Now(), name, err))
+	}
+	return false
 }

@@ -59,10 +59,10 @@ func (m *Moves) pipelines() func(*client) {
 			do = func(commands ...[]string) ([]any, error) { return s.Stream(time.Millisecond, commands...) }
 		}
 		replies, err := do(commands...)
+		m.succeeded(c, commands, replies, err)
 		last := map[string]int64{}
 		for i, r := range replies {
 			if _, failed := r.(Error); failed {
-				c.close()
 				return
 			}
 			name, key := commands[i][0], commands[i][1]
@@ -72,9 +72,6 @@ func (m *Moves) pipelines() func(*client) {
 			}
 			last[key] = n
 		}
-		if err != nil {
-			c.close()
-		}
 	}
 }
 
@@ -82,7 +79,7 @@ func (m *Moves) pipelines() func(*client) {
 func (m *Moves) scan(c *client) {
 	defer c.pause(200*time.Millisecond, time.Second)
 	pattern := m.w.Prefix + "still:*0"
-	replies, ok := c.all([]string{"KEYS", pattern}, m.keys("EXISTS", "still", 0, 100))
+	replies, ok := m.all(c, []string{"KEYS", pattern}, m.keys("EXISTS", "still", 0, 100))
 	if !ok {
 		return
 	}
@@ -91,7 +88,7 @@ func (m *Moves) scan(c *client) {
 	}
 	seen := 0
 	for cursor := "0"; ; c.pause(time.Millisecond, 20*time.Millisecond) {
-		replies, ok := c.all([]string{"SCAN", cursor, "MATCH", pattern, "COUNT", "700"})
+		replies, ok := m.all(c, []string{"SCAN", cursor, "MATCH", pattern, "COUNT", "700"})
 		if !ok {
 			return
 		}
@@ -109,13 +106,13 @@ func (m *Moves) scan(c *client) {
 // watch counts by transactions. No two may succeed with the same number.
 func (m *Moves) watch(c *client) {
 	key := m.key("watched", c.rng.IntN(2))
-	replies, ok := c.all([]string{"WATCH", key}, []string{"GET", key})
+	replies, ok := m.all(c, []string{"WATCH", key}, []string{"GET", key})
 	if !ok {
 		return
 	}
 	n, _ := strconv.Atoi(fmt.Sprint(replies[1]))
 	c.rest()
-	replies, ok = c.all([]string{"MULTI"}, []string{"SET", key, strconv.Itoa(n + 1)}, []string{"EXEC"})
+	replies, ok = m.all(c, []string{"MULTI"}, []string{"SET", key, strconv.Itoa(n + 1)}, []string{"EXEC"})
 	if ok && replies[2] != nil && !m.first(fmt.Sprint(key, "=", n)) {
 		m.note("two transactions have changed %s from %d: WATCH has missed a change", key, n)
 	}
@@ -127,7 +124,7 @@ func (m *Moves) push() func(*client) {
 	n := 0
 	return func(c *client) {
 		n++
-		c.all([]string{"RPUSH", m.key("list", c.rng.IntN(lists)), strconv.Itoa(n)})
+		m.all(c, []string{"RPUSH", m.key("list", c.rng.IntN(lists)), strconv.Itoa(n)})
 	}
 }
 
@@ -135,7 +132,7 @@ func (m *Moves) push() func(*client) {
 func (m *Moves) pop(c *client) {
 	const wait = 500 * time.Millisecond
 	began := time.Now()
-	replies, ok := c.all(append(m.keys("BLPOP", "list", c.rng.IntN(lists), lists), "0.5"))
+	replies, ok := m.all(c, append(m.keys("BLPOP", "list", c.rng.IntN(lists), lists), "0.5"))
 	if !ok {
 		return
 	}
@@ -152,11 +149,11 @@ func (m *Moves) addOnce() func(*client) {
 	return func(c *client) {
 		n++
 		add := []string{"XADD", m.key("once", n%3), "IDMP", "p", strconv.Itoa(n), "*", "f", "v"}
-		first, ok := c.all(add)
+		first, ok := m.all(c, add)
 		if c.rest(); !ok {
 			return
 		}
-		if second, ok := c.all(add); ok && second[0] != first[0] {
+		if second, ok := m.all(c, add); ok && second[0] != first[0] {
 			m.note("%s returns %v, and then %v", strings.Join(add, " "), first[0], second[0])
 		}
 	}
@@ -164,27 +161,26 @@ func (m *Moves) addOnce() func(*client) {
 
 // swap exchanges two databases of which one has keys. They must all be in the other one then.
 func (m *Moves) swap() func(*client) {
-	round, in := 0, ""
+	const name = "swapped"
+	in := ""
 	return func(c *client) {
-		name := fmt.Sprint("swapped", round)
 		if in == "" {
 			sets := [][]string{{"SELECT", "1"}}
 			for _, key := range m.keys("", name, 0, swapKeys)[1:] {
-				sets = append(sets, []string{"SET", key, "v", "EX", "3600"})
+				sets = append(sets, []string{"SET", key, "v"})
 			}
-			if _, ok := c.all(sets...); ok {
+			if _, ok := m.all(c, sets...); ok {
 				in = "1"
 			}
 			return
 		}
 		in = map[string]string{"1": "2", "2": "1"}[in]
-		replies, ok := c.all([]string{"SWAPDB", "1", "2"}, []string{"SELECT", in}, m.keys("EXISTS", name, 0, swapKeys))
+		replies, ok := m.all(c, []string{"SWAPDB", "1", "2"}, []string{"SELECT", in}, m.keys("EXISTS", name, 0, swapKeys))
 		if !ok { // it may yet run in some partitions
-			round, in = round+1, ""
-			c.pause(time.Hour, 2*time.Hour)
+			<-m.w.over
 		} else if replies[2] != int64(swapKeys) {
 			m.note("after SWAPDB %v of %d keys are in the other database", replies[2], swapKeys)
-			round, in = round+1, ""
+			<-m.w.over
 		}
 	}
 }

@@ -89,6 +89,8 @@ func (s *State) split(args []string) (uint64, error) {
 	})
 }
 
+const merging = "a merge needs the same nodes"
+
 // merge gives all slots of a partition to its neighbour, and moves it to the nodes of that one first. The neighbour is the one
 // with the slots in front, else the one with those behind, else partition 0.
 func (s *State) merge(args []string) (uint64, error) {
@@ -106,9 +108,9 @@ func (s *State) merge(args []string) (uint64, error) {
 		}
 		l.hand(p.Number, to.Number, p.Run, args[1])
 		if p.Number != 0 {
-			p.Nodes, p.Placed, p.Why = to.Nodes, l.orders, args[1]
+			p.Nodes, p.Placed, p.Why = to.Nodes, l.orders, merging
 		} else {
-			to.Nodes, to.Placed, to.Why = nil, l.orders, args[1]
+			to.Nodes, to.Placed, to.Why = nil, l.orders, merging
 		}
 		return nil
 	})

@@ -24,6 +24,10 @@ type Stream struct {
 	Settings    []string // the options that XQ.SET was given for the stream
 	Groups      int
 	Shown       []Group // the first groups by name; if these are not all, the late ones first
+
+	// Late and Rank say where it stands among others: late ones first, then those of the highest rank.
+	Late bool
+	Rank uint64
 }
 
 // Letters is a stream in which groups keep the entries that they have given up.

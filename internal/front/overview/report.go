@@ -100,9 +100,22 @@ type Leader struct {
 	Behind    map[string]uint64 `json:"behind"` // log entries that a node's replica still lacks, by the node's id
 	Voters    []string          `json:"voters"` // the nodes of which a majority commits; none: the node does not report them
 
-	Slots string    `json:"slots,omitempty"` // its first and its last one; "": it has none, or the node does not report them
-	Bytes int64     `json:"bytes,omitempty"` // in memory, and of its old entries
-	Gives *Handover `json:"gives,omitempty"`
+	Slots string       `json:"slots,omitempty"` // its first and its last one; "": it has none, or the node does not report them
+	Bytes int64        `json:"bytes,omitempty"` // in memory, and of its old entries
+	Gives *Handover    `json:"gives,omitempty"`
+	Moves *ReplicaMove `json:"moves,omitempty"`
+	// Everywhere says that it is on all nodes, Pinned that an operator has named its nodes.
+	Everywhere bool   `json:"on_all_nodes,omitempty"`
+	Pinned     bool   `json:"pinned,omitempty"`
+	Unsplit    string `json:"does_not_split,omitempty"` // why not, though it should
+}
+
+// ReplicaMove is replicas on their way to other nodes.
+type ReplicaMove struct {
+	From    []string `json:"from"`
+	To      []string `json:"to"`
+	Percent int      `json:"percent"`
+	Why     string   `json:"why"`
 }
 
 // Handover is slots on their way to another partition.

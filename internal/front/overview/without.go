@@ -158,7 +158,9 @@ type lack struct{ addr, why, first string }
 // quorums returns the groups of nodes that commit together: one for each partition, and the meta group.
 func (r *Report) quorums() (all []*Leader) {
 	for i := range r.Leaders {
-		all = append(all, &r.Leaders[i])
+		if l := &r.Leaders[i]; !r.isNew(l) {
+			all = append(all, l)
+		}
 	}
 	if len(r.Meta.Voters) > 0 {
 		all = append(all, &r.Meta)

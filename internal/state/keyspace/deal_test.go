@@ -36,7 +36,7 @@ func TestDealLosesNothing(t *testing.T) {
 			states = append(states, st)
 		}
 	}
-	again := keyspace.Deal(states, 1, func(uint16) int { return 0 })
+	again := keyspace.Deal(states, 1, func(int, uint16) int { return 0 })
 	if got, want := again[0].Hash(), whole.Hash(); got != want {
 		t.Errorf("hash %x after three deals, want %x", got, want)
 	}

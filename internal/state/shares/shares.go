@@ -1,6 +1,3 @@
-// Package shares says which hash slots a partition has.
-//
-// It is pure, and imports nothing of the module.
 package shares
 
 import (
@@ -109,18 +106,40 @@ func Whole(runs []Run) bool {
 }
 
 // Middle returns the slot in front of which the run has as near to half of the sizes as can be. Among equal ones it takes that
-// nearest to the middle of the run. It is not the first slot, unless there is no other.
-func (r Run) Middle(sizes *[Slots]int64) uint16 {
+// nearest to the middle of the run. Unless whole is nil, it cuts none of those runs, and leaves an eighth on each side. It is the
+// first slot if there is no such one.
+func (r Run) Middle(sizes *[Slots]int64, whole []Run) uint16 {
+	var inside [Slots + 1]int // by how many more of these a slot is behind the first than the one in front of it
+	for _, w := range whole {
+		if w.Len() > 0 && w.Valid() {
+			inside[w.First+1]++
+			inside[w.End]--
+		}
+	}
+	for slot := range Slots {
+		inside[slot+1] += inside[slot]
+	}
 	var all, before int64
 	for _, size := range sizes[r.First:r.End] {
 		all += size
 	}
 	best, off, centre := r.First, all+1, (r.First+r.End)/2
+	if whole != nil {
+		off = all - all/4 // less than an eighth is not worth a partition
+	}
 	for slot := r.First + 1; slot < r.End; slot++ {
 		before += sizes[slot-1]
-		if by := max(all-2*before, 2*before-all); by < off || by == off && slot <= centre {
+		if by := max(all-2*before, 2*before-all); inside[slot] == 0 && (by < off || by == off && slot <= centre) {
 			best, off = slot, by
 		}
 	}
 	return best
+}
+
+// Later returns the share with the higher version, s if they have the same.
+func (s Share) Later(o Share) Share {
+	if o.Version > s.Version {
+		return o
+	}
+	return s
 }

@@ -1,0 +1,73 @@
+package cluster
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/cluster/meta"
+	"github.com/millrace-io/millrace/replication"
+)
+
+// placed changes a situation for a partition that is on some nodes only. A node that leaves is wanted until an order names another one.
+func (c *Cluster) placed(ctx context.Context, s *situation, g *group, state *meta.State, p *meta.Partition) {
+	s.moves, s.wanted = true, p.Nodes
+	s.gone = func(node uint64) bool { return !p.On(node) }
+	if g.unwanted == nil {
+		g.unwanted = map[uint64]time.Time{}
+	}
+	maps.DeleteFunc(g.unwanted, func(node uint64, _ time.Time) bool { return p.On(node) || !s.has(node) })
+	s.held = func(node uint64) bool {
+		if g.unwanted[node].IsZero() {
+			g.unwanted[node] = time.Now()
+		}
+		if !s.up(node) || time.Since(g.unwanted[node]) > leaveWithin {
+			return false
+		}
+		there, err := c.progressOf(ctx, g, node)
+		return err != nil || there.Figures != nil && there.Figures.InUse
+	}
+}
+
+// hasNoneOfThePlaced reports whether no partition that is on some nodes only has a replica on a node, or is to have one.
+func (c *Cluster) hasNoneOfThePlaced(ctx context.Context, state *meta.State, node uint64) bool {
+	var status Status
+	for _, p := range state.Layout() {
+		if p.Nodes == nil {
+			continue
+		}
+		if p.On(node) {
+			return false
+		}
+		if status.Groups == nil {
+			status = c.Status(ctx)
+		}
+		at := status.Group(p.Number + 1)
+		if at < 0 || status.Groups[at].Members == nil || slices.ContainsFunc(status.Groups[at].Members, func(m replication.Member) bool { return m.Node == node }) {
+			return false
+		}
+	}
+	return true
+}
+
+// spreadLeader returns the node that leads a partition when leaders are spread evenly, 0 for none. Of the partitions that are on some
+// nodes only, each in its turn gets the node that leads the fewest so far.
+func spreadLeader(state *meta.State, partition uint32, members []member, wanted []uint64) uint64 {
+	if p, _ := state.Partition(partition); p.Nodes == nil {
+		return preferredLeader(partition, members, wanted)
+	}
+	leads := map[uint64]int{}
+	for _, p := range state.Layout() {
+		holders := state.Holders(&p)
+		if p.Nodes == nil || len(holders) == 0 {
+			continue
+		}
+		least := slices.MinFunc(holders, func(a, b uint64) int { return leads[a] - leads[b] })
+		if p.Number == partition {
+			return least
+		}
+		leads[least]++
+	}
+	return 0
+}

@@ -1,0 +1,274 @@
+package placement
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+)
+
+const (
+	// DownFor is how long a node may be down before others get its replicas.
+	DownFor = 15 * time.Minute
+	// MaxReplicas is how many replicas a node has at most by automatic splits. Each takes a little processor time, even when idle.
+	MaxReplicas = 32
+
+	// Parts of a node's memory or disk.
+	tooFull    = 0.8
+	fullEnough = 0.75 // a node gets no replica that takes it above this, unless a copy is missing
+	uneven     = 0.1
+	tooLarge   = 1.0 / 16
+)
+
+// Size is bytes of memory and of disk.
+type Size struct{ Memory, Disk int64 }
+
+// Node is a node of the cluster.
+type Node struct {
+	ID      uint64
+	Zone    string // "": it is one of its own
+	Up      bool
+	Down    time.Duration // for how long it has not been up
+	Leaving bool
+	Room    Size // 0: not known
+	Other   Size // what it uses besides its replicas
+}
+
+// Partition is a partition of the cluster.
+type Partition struct {
+	Number uint32
+	Slots  int
+	Nodes  []uint64 // that are to have it; nil: all
+	Coming []uint64 // those of them that don't vote yet
+	Going  bool     // another node still has a replica
+	Pinned bool     // an operator has named its nodes
+	Size   Size
+	Busy   bool // it has taken half a core for long
+	Whole  bool // it can't be split at present
+}
+
+// Cluster is all that the rules look at.
+type Cluster struct {
+	Nodes      []Node
+	Partitions []Partition // by their numbers
+	Replicas   int         // of each partition; 0: on all nodes
+	Splits     bool        // partitions split by themselves
+	Waits      bool        // only rule 1 applies: slots are being handed over, or nodes have just come
+}
+
+// Kind is what an order does.
+type Kind uint8
+
+// The kinds. Empty gives all slots of partition 0 to a new partition.
+const (
+	Place Kind = iota
+	Split
+	Empty
+)
+
+// Order is an order for a partition.
+type Order struct {
+	Kind      Kind
+	Partition uint32
+	Nodes     []uint64 // of Place; nil: all
+	Why       string
+}
+
+// Next returns the orders that come next: none, one, or several of rule 1.
+func Next(c *Cluster) []Order {
+	v := look(c)
+	if orders := v.replaceLost(); len(orders) > 0 {
+		return orders
+	}
+	if c.Waits || v.moving || slices.ContainsFunc(c.Nodes, func(n Node) bool { return !n.Up && !n.lost() }) {
+		return nil
+	}
+	for _, rule := range []func() *Order{v.count, v.zones, v.relieve, v.split, v.evenLoads, v.evenCounts} {
+		if o := rule(); o != nil {
+			return []Order{*o}
+		}
+	}
+	return nil
+}
+
+func (n *Node) lost() bool { return n.Leaving || n.Down >= DownFor }
+
+func (v *view) replaceLost() (orders []Order) {
+	for i := range v.Partitions {
+		p := &v.Partitions[i]
+		at := slices.IndexFunc(p.Nodes, func(id uint64) bool { return v.byID[id] == nil || v.byID[id].lost() })
+		if at < 0 {
+			continue
+		}
+		from, why := v.byID[p.Nodes[at]], fmt.Sprintf("node %016x leaves", p.Nodes[at])
+		if from != nil && !from.Leaving {
+			why = fmt.Sprintf("node %016x has been down for %.0f minutes", from.ID, DownFor.Minutes())
+		}
+		stay := slices.Delete(slices.Clone(p.Nodes), at, at+1)
+		switch to := v.target(p, stay); {
+		case to == nil && len(stay) > 0 && (from == nil || from.Leaving):
+			orders = append(orders, Order{Place, p.Number, stay, why})
+		case to == nil:
+		default:
+			if to = v.best(p, stay, func(n *node) bool { return !n.receives && v.zoneCount(stay, n) == v.zoneCount(stay, to) }); to != nil {
+				to.receives = true
+				to.add(p)
+				orders = append(orders, Order{Place, p.Number, append(stay, to.ID), why})
+			}
+		}
+	}
+	return orders
+}
+
+// count gives partitions as many replicas as they should have.
+func (v *view) count() *Order {
+	for i := range v.Partitions {
+		p := &v.Partitions[i]
+		why := fmt.Sprintf("partitions have %d replicas", v.Replicas)
+		switch {
+		case p.Pinned:
+		case !v.spreads && p.Nodes != nil && v.members == len(v.usable):
+			return &Order{Place, p.Number, nil, "partitions are on all nodes"}
+		case !v.spreads:
+		case p.Number == 0:
+			if p.Slots > 0 && len(v.Partitions) > 1 {
+				return &Order{Kind: Empty, Why: "partition 0 stays on all nodes"}
+			}
+		case len(p.Nodes) != v.Replicas:
+			if nodes := v.choose(p); len(nodes) == v.Replicas {
+				return &Order{Place, p.Number, nodes, why}
+			}
+		}
+	}
+	return nil
+}
+
+// choose returns the best nodes for a partition, as many as possible of those that have it.
+func (v *view) choose(p *Partition) (nodes []uint64) {
+	if len(p.Nodes) < v.Replicas {
+		nodes = slices.Clone(p.Nodes)
+	}
+	for len(nodes) < v.Replicas {
+		to := v.best(p, nodes, func(n *node) bool { return len(p.Nodes) < v.Replicas || slices.Contains(p.Nodes, n.ID) })
+		if to == nil {
+			break
+		}
+		nodes = append(nodes, to.ID)
+	}
+	return nodes
+}
+
+func (v *view) zones() *Order {
+	for _, from := range v.usable {
+		for _, p := range from.has {
+			if stay := without(p.Nodes, from.ID); !p.Pinned && v.zoneCount(stay, from) > 0 {
+				to := v.best(p, stay, func(n *node) bool { return n.takes(p) && v.zoneCount(stay, n) < v.zoneCount(stay, from) })
+				if to != nil {
+					return move(p, from, to, fmt.Sprintf("zone %.100q has several of its replicas", from.Zone))
+				}
+			}
+		}
+	}
+	return nil
+}
+
+func (v *view) relieve() *Order {
+	for _, from := range v.usable {
+		used := from.used(Size{})
+		if used <= tooFull {
+			continue
+		}
+		// The smallest that is enough, else the largest.
+		enough := func(p *Partition) bool { return from.used(p.Size.times(-1)) <= tooFull }
+		list := slices.SortedStableFunc(slices.Values(from.has), func(a, b *Partition) int {
+			return cmp.Compare(from.rank(a, enough(a)), from.rank(b, enough(b)))
+		})
+		for _, p := range list {
+			if from.used(p.Size.times(-1)) > used-0.01 {
+				continue // it does not help
+			}
+			if to := v.instead(p, from, func(*node) bool { return true }); to != nil {
+				return move(p, from, to, fmt.Sprintf("node %016x is %.0f %% full", from.ID, 100*used))
+			}
+		}
+	}
+	return nil
+}
+
+// rank orders replicas: first those that are enough, the smallest of them first, then the others, the largest first.
+func (n *node) rank(p *Partition, enough bool) float64 {
+	if enough {
+		return -1 / (n.part(p.Size) + 1)
+	}
+	return 1 / (n.part(p.Size) + 1)
+}
+
+func (v *view) split() *Order {
+	if !v.Splits || !v.spreads {
+		return nil
+	}
+	for i := range v.Partitions {
+		p, large := &v.Partitions[i], false
+		room := p.Slots > 1 && !p.Whole
+		for _, n := range v.usable {
+			if p.Nodes == nil || slices.Contains(p.Nodes, n.ID) {
+				large, room = large || n.part(p.Size) >= tooLarge, room && len(n.has) < MaxReplicas
+			}
+		}
+		switch {
+		case room && large:
+			return &Order{Kind: Split, Partition: p.Number, Why: "it takes a sixteenth of a node"}
+		case room && p.Busy:
+			return &Order{Kind: Split, Partition: p.Number, Why: "it takes half a core"}
+		}
+	}
+	return nil
+}
+
+func (v *view) evenLoads() *Order {
+	least, _ := v.loads(nil, nil, nil)
+	for _, from := range v.sorted(func(n *node) float64 { return -n.load(Size{}) }) {
+		if from.load(Size{})-least <= uneven {
+			break
+		}
+		for _, p := range from.has {
+			to := v.instead(p, from, func(n *node) bool { return from.load(Size{})-n.load(Size{}) > uneven && gain(p, from, n) > 0 })
+			if to != nil && from.part(p.Size) > uneven/10 {
+				return move(p, from, to, fmt.Sprintf("node %016x has more bytes than others", from.ID))
+			}
+		}
+	}
+	return nil
+}
+
+// evenCounts makes no move that evenLoads would take back.
+func (v *view) evenCounts() *Order {
+	byCount := v.sorted(func(n *node) float64 { return -float64(len(n.has)) })
+	for _, from := range byCount {
+		if len(from.has)-len(byCount[len(byCount)-1].has) < 2 {
+			break
+		}
+		for _, p := range from.has {
+			fewer := func(n *node) bool { return len(from.has)-len(n.has) >= 2 }
+			to := v.instead(p, from, func(n *node) bool { return fewer(n) && gain(p, from, n) >= 0 })
+			if to == nil {
+				if to = v.instead(p, from, fewer); to == nil {
+					continue
+				}
+				if least, most := v.loads(p, from, to); most-least > uneven {
+					continue
+				}
+			}
+			return move(p, from, to, fmt.Sprintf("node %016x has more replicas than others", from.ID))
+		}
+	}
+	return nil
+}
+
+func move(p *Partition, from, to *node, why string) *Order {
+	return &Order{Place, p.Number, append(without(p.Nodes, from.ID), to.ID), why}
+}
+
+func without(nodes []uint64, id uint64) []uint64 {
+	return slices.DeleteFunc(slices.Clone(nodes), func(other uint64) bool { return other == id })
+}

@@ -1,0 +1,50 @@
+package config
+
+import (
+	"errors"
+	"strconv"
+	"strings"
+)
+
+// MaxPartitions is how many partitions a folder can be made with.
+const MaxPartitions = 256
+
+// defaultReplicas is what replicas auto comes to.
+const defaultReplicas = 3
+
+// numberOrAuto is the field of the setting partitions.
+type numberOrAuto struct {
+	number *int
+	auto   *bool
+}
+
+func (to numberOrAuto) parse(s *Setting, text string) error {
+	if strings.EqualFold(text, "auto") {
+		*to.number, *to.auto = 1, true
+		return nil
+	}
+	if _, err := strconv.ParseInt(text, 10, 64); err != nil {
+		return errors.New("must be a whole number, or auto")
+	}
+	n, err := s.parseInt(text)
+	if err == nil {
+		*to.number, *to.auto = int(n), false
+	}
+	return err
+}
+
+func (from numberOrAuto) String() string {
+	if *from.auto {
+		return "auto"
+	}
+	return strconv.Itoa(*from.number)
+}
+
+// ReplicasIn returns on how many nodes each partition is to be, 0 for all. spreads says that the cluster does so unless it is told otherwise.
+func (c *Config) ReplicasIn(spreads bool) int {
+	if c.Replicas == "auto" && spreads {
+		return defaultReplicas
+	}
+	n, _ := strconv.Atoi(c.Replicas)
+	return n
+}
