@@ -28,7 +28,7 @@ type floor struct{ folder, imports string }
 // names, and a line names only packages further down.
 var floors = []floor{
 	// measures and tests, from outside
-	{"bench", "bench/load api/millrace/v1 ports"},
+	{"bench", "bench/load api/millrace/v1 front/overview state/keyspace ports"},
 	{"bench/load", ""},
 	{"integration", ""},
 	{"integration/chaos", ""},
@@ -100,7 +100,7 @@ var floors = []floor{
 	{"resp", "relief front/inline front/figures replication commands front/pubsub front/tracking resp/wire"},
 
 	// the cluster, and the way to the log
-	{"cluster", "state/shares replication replication/mesh cluster/meta state/blocking storage/vfs resp/wire"},
+	{"cluster", "cluster/placement state/shares replication replication/mesh cluster/meta state/blocking storage/vfs resp/wire"},
 	{"replication", "replication/entry state/blocking state/decode resp/wire broken relief"},
 	{"replication/entry", ""},
 	{"replication/mesh", ""},

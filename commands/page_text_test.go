@@ -80,7 +80,7 @@ about subscriptions, users, other clients and the node, and later commands wait 
 
 ## Several partitions
 
-This concerns only nodes that were made with [partitions](../reference/settings.md#partitions) above 1. A key is in the partition of its hash slot
+This concerns only nodes with more than one [partition](../run/partitions.md). A key is in the partition of its hash slot
 (CRC16 and hash tags, as in Redis Cluster). What a command does in one partition happens at one moment.
 
 | commands | keys in several partitions |

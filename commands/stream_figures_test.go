@@ -89,7 +89,7 @@ func TestFiguresOfAStream(t *testing.T) {
 	a.do("XGROUP", "CREATECONSUMER", "jobs", "crew", "bob")
 	a.now += 88_000
 	want := figures.Stream{
-		Name: "jobs", Length: 3, AddedEver: 3, Bytes: 25, First: first, Last: first + 2000, Groups: 1,
+		Name: "jobs", Length: 3, AddedEver: 3, Bytes: 25, First: first, Last: first + 2000, Groups: 1, Late: true,
 		Shown: []figures.Group{{
 			Name: "crew", Pending: 1, LastDelivered: first, EntriesRead: 1, Lag: 2, Behind: 88 * time.Second, Stuck: 89 * time.Second, Late: true,
 			Unfinished: 90 * time.Second, Done: figures.Done{Deliveries: 1}, Queue: figures.Queue{InFlight: 1},

@@ -167,6 +167,12 @@
 // A partition that takes long, as it runs a long script, holds up no other one. Its goroutine goes on working for it, but
 // gives the turn to commit to Run, which passes over this partition until then (solo_turn.go).
 //
+// # Slots that move, and guests
+//
+// A request that was routed by another version of the partition's slots does not run, and is returned (request_returned.go). An entry
+// that takes slots waits until this node has applied the entry that gives them (apply_await.go). Nodes without a replica send their
+// requests through one that has (guests.go).
+//
 // # What requests cause
 //
 // A request may cause messages: keyspace notifications. The state machine leaves them in Request.Caused, or nil

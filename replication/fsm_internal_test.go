@@ -20,7 +20,7 @@ func TestSnapshotThatFailsStopsTheNode(t *testing.T) {
 
 // The first section of a snapshot of level 1 must have the form that version 0.1.0 can read.
 func TestGoldenHeads(t *testing.T) {
-	for name, level := range map[string]uint32{"level1": FirstLevel, "level2": 2, "led": 2} {
+	for name, level := range map[string]uint32{"level1": FirstLevel, "level2": 2, "led": 2, "visited": 2} {
 		path := "testdata/head-" + name + ".golden"
 		want, err := os.ReadFile(path)
 		if err != nil {

@@ -278,8 +278,9 @@ func TestPartitionThatHasLostAPackGoesOnWhenOneNodeHasItAgain(t *testing.T) {
 	}
 	c.launch(1)
 	c.launch(2)
-	waittest.Until(t, "halted nodes have led", func() bool {
-		return strings.Count(c.logs[1].end()+c.logs[2].end(), `"this node leads the partition" partition=0`) >= 2
+	waittest.Until(t, "a halted node has led", func() bool {
+		logs := c.logs[1].end() + c.logs[2].end()
+		return strings.Contains(logs, `"this node leads the partition" partition=0`) && strings.Count(logs, "can't apply its log") >= 2
 	})
 	for _, p := range c.nodes[1:] {
 		select {

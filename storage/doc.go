@@ -5,6 +5,7 @@
 //	<dir>/LOCK                      held by flock while a process uses the folder; empty
 //	<dir>/node.json                 the node's identity; this package
 //	<dir>/peers.json                the nodes of the cluster as last known; cluster
+//	<dir>/replicas.json             the partitions that it has, once these have changed; this package
 //	<dir>/boot                      the number of the node's last start; this package
 //	<dir>/databases                 the highest number of databases so far; this package
 //	<dir>/turned-away               why the folder must never be started again, if so; this package

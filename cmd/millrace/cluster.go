@@ -20,11 +20,12 @@ func newCluster() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cluster",
 		Short: "Look at a cluster and change it",
-		Long:  "Look at a cluster through any of its running nodes, and change which nodes belong to it and which ones lead.",
+		Long:  "Look at a cluster through any of its running nodes, and change its nodes and its partitions.",
 		Args:  noArgs,
 		RunE:  showHelp,
 	}
 	cmd.AddCommand(newClusterStatus(), newClusterAdd(), newClusterRemove(), newClusterKeep(), newClusterTransfer(), newClusterRestart(), newClusterSnapshot(), newClusterUpgrade())
+	cmd.AddCommand(newClusterSplit(), newClusterMerge(), newClusterCancel(), newClusterPlace())
 	return cmd
 }
 

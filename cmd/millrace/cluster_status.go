@@ -19,7 +19,8 @@ func newClusterStatus() *cobra.Command {
 		Long: "Show all nodes, as the asked node knows them; * marks that one. LEADS are the partitions that a node leads. LAG is how\n" +
 			"many log entries it is behind the leader of each partition, ? when that is not known. LEVEL says how new the\n" +
 			"commands are that its logs may hold: a program that knows only lower levels can't read them. If its VERSION knows a\n" +
-			"higher level, that is shown, too. WITHOUT IT says whether writes go on while the node is down.",
+			"higher level, that is shown, too. WITHOUT IT says whether writes go on while the node is down. With several\n" +
+			"partitions a second table shows which nodes have them, and what moves.",
 		Example: "  millrace cluster status --addr 10.0.0.1:6379",
 		Args:    noArgs,
 	}
@@ -41,6 +42,9 @@ type clusterStatus struct {
 	Known int          `json:"known" redis:"known"` // the highest that all nodes know
 	// RisesIn is the time until the cluster uses the known level by itself; 0: it does already, or the time is not known.
 	RisesIn int64 `json:"rises_in_seconds" redis:"rises-in"`
+	// Partitions is nil if the node does not tell.
+	Partitions []overview.Leader `json:"partitions,omitempty" redis:"-"`
+	several    bool              // they are worth a table
 }
 
 // nodeStatus is a row of MILLRACE NODES.
@@ -125,12 +129,13 @@ func readClusterStatus(c redis.Conn) (*clusterStatus, error) {
 	return s, nil
 }
 
-// askWithout fills in the field Without of each node. A node that is starting does not tell, nor does version 0.1.0.
+// askWithout fills in the partitions, and the field Without of each node. A node that is starting does not tell, nor does version 0.1.0.
 func (s *clusterStatus) askWithout(c redis.Conn) {
 	r, err := readOverview(c)
 	if err != nil || len(r.Leaders) == 0 {
 		return
 	}
+	s.Partitions, s.several = r.Leaders, r.Arranged()
 	for i := range s.Nodes {
 		if n := &s.Nodes[i]; n.State != "removed" {
 			w := r.Without(n.ID)
@@ -169,7 +174,9 @@ func (s *clusterStatus) String() string {
 		fmt.Fprintf(t, "%s%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n",
 			n.ID, self, n.State, orDash(n.ClusterAddr), orDash(n.ClientAddr), votes, orDash(n.Leads.String()), orDash(n.Lag.String()), orDash(n.Version), n.levels(), n.goesOn())
 	}
-	t.Flush()
+	if t.Flush(); s.several {
+		b.WriteString("\n" + partitionTable(s.Partitions))
+	}
 	if s.Known <= s.Level {
 		return b.String()
 	}

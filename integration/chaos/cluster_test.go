@@ -27,6 +27,7 @@ const minForSpare = 3
 
 // cluster has the nodes of a run. Its methods may be called from any goroutine.
 type cluster struct {
+	moves   bool // its partitions split, merge and move
 	t       *testing.T
 	hurt    bool   // the nodes' disks fail when the test orders it
 	program string // the program that its nodes run at first

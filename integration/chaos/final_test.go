@@ -43,19 +43,19 @@ func (r *round) writes(i int, until time.Time) error {
 	}
 }
 
-// settle waits until all nodes have the same state, and keep it for a moment. By then, commands
+// settle waits until all nodes have the same state, if they hold the same partitions, and keep it for a moment. By then, commands
 // that clients gave up on have ended everywhere.
 func (r *round) settle() (digests map[string]string, same bool) {
 	var last string
 	calm := 0
 	for end := time.Now().Add(resumeIn); time.Now().Before(end); {
 		var err error
-		if digests, err = r.digests(); err == nil && len(history.Equal(digests)) == 0 && digests["node0"] == last {
+		if digests, err = r.digests(); err == nil && (r.placed() || len(history.Equal(digests)) == 0) && fmt.Sprint(digests) == last {
 			if calm++; calm == 4 {
 				return digests, true
 			}
 		} else {
-			calm, last = 0, digests["node0"]
+			calm, last = 0, fmt.Sprint(digests)
 		}
 		if r.cluster.tick() != nil {
 			break

@@ -89,11 +89,16 @@ func (r *round) run() []string {
 	if _, err := workload.One(c, "CONFIG", "SET", "stream-node-max-entries", "7"); err != nil {
 		return []string{err.Error()}
 	}
+	stopMoves, err := r.keepMoving(c)
+	if err != nil {
+		return []string{err.Error()}
+	}
 	q.Start()
 	saved, watching := newBackups(r), newWitnesses(r)
 	stopPacking := r.keepPacking()
-	err := r.tormentBeside(saved)
+	err = r.tormentBeside(saved)
 	stopPacking()
+	err = errors.Join(err, stopMoves())
 	var resumed time.Duration
 	if err == nil {
 		resumed, err = r.resumed()
@@ -127,7 +132,7 @@ func (r *round) run() []string {
 func (r *round) draw() {
 	rng := rand.New(rand.NewPCG(r.seed, 1))
 	r.jumps = rng.IntN(3) == 0 && r.cluster.hurt
-	r.changes = rng.IntN(2) == 0 && r.cluster.spare != nil
+	r.changes = rng.IntN(2) == 0 && r.cluster.spare != nil && !r.cluster.moves
 }
 
 // tormentBeside is torment while backups are taken, if this run has backups.
@@ -194,8 +199,7 @@ func (r *round) place(rng *rand.Rand) int {
 
 // judge compares the replies to the clients with the final state.
 func (r *round) judge() []string {
-	digests, same := r.settle()
-	if !same {
+	if digests, same := r.settle(); !same {
 		return append(history.Equal(digests), "the state of the nodes does not come to rest")
 	}
 	final, err := r.final()

@@ -270,6 +270,9 @@ func (w *world) rot(i int) error {
 	p := w.members[i].process
 	p.doomed.Store(true)
 	p.rotten.Store(true)
+	if w.nodes > nodes { // it may have no partition but that of the users
+		_, _ = w.ask((i+1)%w.nodes, "ACL", "SETUSER", fmt.Sprint("rot", w.rng.Uint64()))
+	}
 	select {
 	case <-p.done:
 	case <-time.After(time.Minute):

@@ -19,6 +19,8 @@ var bugs = []struct{ name, folder, test string }{
 	{broken.RetryOutOfOrder, "replication", "TestLostBatchesComeAgainInOrder"},
 	{broken.WaiterServedTwice, "replication", "TestWaiterIsServedOnceThoughWokenTwice"},
 	{broken.ReplayNotSilent, "replication", "TestReplayEmitsNothing"},
+	{broken.ParcelTakenTwice, "commands", "TestHalvesAgreeWithTheWhole"},
+	{broken.HeldRequestsOvertake, "server/routing", "TestRequestsKeepTheirOrderWhenSlotsMove"},
 	{broken.SkipLogSync, "integration/sim", "TestPowerLossLosesNothing"},
 	{broken.SkipFolderSync, "integration/sim", "TestPowerLossLosesNothing"},
 	{broken.SkipVoteSync, "storage/log", "TestVoteIsSyncedWhateverTheMode"},

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/cluster/meta"
+	"github.com/millrace-io/millrace/internal/cluster/placement"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -51,23 +52,23 @@ func (c *Cluster) hasNoneOfThePlaced(ctx context.Context, state *meta.State, nod
 	return true
 }
 
-// spreadLeader returns the node that leads a partition when leaders are spread evenly, 0 for none. Of the partitions that are on some
-// nodes only, each in its turn gets the node that leads the fewest so far.
+// spreadLeader returns the node that leads a partition when leaders are spread evenly, 0 for none.
 func spreadLeader(state *meta.State, partition uint32, members []member, wanted []uint64) uint64 {
 	if p, _ := state.Partition(partition); p.Nodes == nil {
 		return preferredLeader(partition, members, wanted)
 	}
-	leads := map[uint64]int{}
+	var holders [][]uint64
+	at := -1
 	for _, p := range state.Layout() {
-		holders := state.Holders(&p)
-		if p.Nodes == nil || len(holders) == 0 {
-			continue
+		if nodes := state.Holders(&p); p.Nodes != nil && len(nodes) > 0 {
+			if p.Number == partition {
+				at = len(holders)
+			}
+			holders = append(holders, nodes)
 		}
-		least := slices.MinFunc(holders, func(a, b uint64) int { return leads[a] - leads[b] })
-		if p.Number == partition {
-			return least
-		}
-		leads[least]++
 	}
-	return 0
+	if at < 0 {
+		return 0
+	}
+	return placement.Leaders(holders)[at]
 }

@@ -21,10 +21,14 @@ type batch struct {
 	origin entry.Origin
 	number uint64
 	reqs   []entry.Request // with the commands of transactions
+	awaits bool
 }
 
 func (p *batch) appendTo(b []byte) []byte {
-	b = entry.AppendBatch(b, p.origin, p.number, p.count())
+	at := len(b)
+	if b = entry.AppendBatch(b, p.origin, p.number, p.count()); p.awaits {
+		entry.MarkAwaiting(b[at:])
+	}
 	for i := range p.reqs {
 		b = p.reqs[i].AppendTo(b)
 	}
@@ -89,6 +93,17 @@ func notedBatches() []batch {
 	}}}
 }
 
+// routedBatches are of a partition whose slots move, and that has a guest.
+func routedBatches() []batch {
+	guest := &entry.Guest{Node: 4, Visit: 1<<32 + 3, Number: 300, Heard: 17}
+	return []batch{{origin: entry.Origin{Node: 3, Boot: 2}, number: 6, awaits: true, reqs: []entry.Request{
+		{Args: args("take", "1", "2", "3", "4"), Internal: true},
+		{Args: args("SET", "k", "v"), Slots: 200},
+		{Transaction: &entry.Transaction{Commands: 1}, Slots: 200, Guest: guest},
+		{Args: args("GET", "k")},
+	}}}
+}
+
 const goldenTime = 1_700_000_000_123
 
 func appendEntry(timeMs int64, batches []batch) []byte {
@@ -103,6 +118,7 @@ func appendEntry(timeMs int64, batches []batch) []byte {
 func TestFormat(t *testing.T) {
 	compareGolden(t, "testdata/entry-2.golden", goldenBatches())
 	compareGolden(t, "testdata/entry-2-note.golden", notedBatches())
+	compareGolden(t, "testdata/entry-2-routed.golden", routedBatches())
 }
 
 func compareGolden(t *testing.T, path string, batches []batch) {

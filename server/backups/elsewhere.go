@@ -90,13 +90,6 @@ func (b *Backups) tell(nodes []uint64, q func(i int) question) {
 	told.Wait()
 }
 
-func (b *Backups) elsewhere() map[uint64][]replication.PartitionID {
-	if b.o.Membership == nil {
-		return nil
-	}
-	return b.o.Membership.Elsewhere()
-}
-
 // tryWith is try with the partitions of other nodes.
 func (b *Backups) tryWith(ctx context.Context, others map[uint64][]replication.PartitionID) (*moment, error) {
 	var own []replication.PartitionID

@@ -97,8 +97,8 @@ func (b *Backups) moments() (*moment, error) {
 
 // try returns nil if another try may do better.
 func (b *Backups) try(ctx context.Context) (m *moment, err error) {
-	if others := b.elsewhere(); len(others) > 0 {
-		m, err = b.tryWith(ctx, others)
+	if b.o.Membership != nil && b.o.Membership.State().Arranged() { // each try may find other partitions
+		m, err = b.tryWith(ctx, b.o.Membership.Elsewhere())
 	} else {
 		m = new(moment)
 		m.here, err = b.o.Partitions.Moments(ctx)

@@ -119,7 +119,7 @@ func (b *Backups) Others() (all []schedule.Other) {
 // Holds implements schedule.Node. A node that knows no leader may lack changes, and one without all partitions can't tell.
 func (b *Backups) Holds(file io.Reader) bool {
 	head, _, err := backup.Peek(file)
-	if err != nil || b.leaderless() || len(b.elsewhere()) > 0 {
+	if err != nil || b.leaderless() || b.o.Membership != nil && len(b.o.Membership.Elsewhere()) > 0 {
 		return false
 	}
 	return head.Applied == b.o.Partitions.Applied()

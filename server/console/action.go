@@ -74,6 +74,8 @@ var actions = map[string]action{
 	"/nodes/backup":  backUpNow,
 	"/nodes/add":     addNode,
 	"/nodes/remove":  removeNode,
+	"/nodes/cancel":  cancelHandover,
+	"/nodes/place":   placePartition,
 	"/nodes/keep":    keepNode,
 }
 

@@ -2,7 +2,9 @@ package console
 
 import (
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/gomodule/redigo/redis"
@@ -58,6 +60,8 @@ func (n *nodes) Copy(l overview.Leader, node overview.Node) string {
 	switch votes := len(l.Voters) == 0 || slices.Contains(l.Voters, node.ID); {
 	case node.State == "down" && votes:
 		return "down"
+	case !votes && l.Moves != nil && slices.Contains(l.Moves.To, node.ID):
+		return fmt.Sprintf("copies it, %d %%", l.Moves.Percent)
 	case told && !votes:
 		return "copies it, lacks " + overview.Count(int(behind), "log entry", "log entries")
 	case !votes:
@@ -66,6 +70,17 @@ func (n *nodes) Copy(l overview.Leader, node overview.Node) string {
 		return n.Lacks(&l, node.ID)
 	}
 	return "has it"
+}
+
+// Does says what moves of a partition.
+func (n *nodes) Does(l overview.Leader) string { return l.State(n.Addr) }
+
+// Before returns the nodes of a partition whose replicas are on their way to others; "": that can't be stopped.
+func (n *nodes) Before(l overview.Leader) string {
+	if l.Moves == nil || len(l.Moves.To) == 0 || l.Gives != nil {
+		return ""
+	}
+	return strings.Join(l.Voters, " ")
 }
 
 // Errors counts the errors among the log lines.
@@ -146,4 +161,19 @@ func removeNode(r *request) (string, error) {
 func keepNode(r *request) (string, error) {
 	_, err := r.do("MILLRACE", "KEEP", r.PostFormValue("id"))
 	return "The node " + r.PostFormValue("addr") + " stays. It starts anew.", err
+}
+
+func cancelHandover(r *request) (string, error) {
+	_, err := r.do("MILLRACE", "CANCEL")
+	return "No more slots are moved.", err
+}
+
+func placePartition(r *request) (string, error) {
+	partition := r.PostFormValue("partition")
+	words := []any{"PLACE", partition}
+	for id := range strings.FieldsSeq(r.PostFormValue("nodes")) {
+		words = append(words, id)
+	}
+	_, err := r.do("MILLRACE", words...)
+	return "Partition " + partition + " stays where it is. millrace cluster place " + partition + " leaves that to the cluster again.", err
 }

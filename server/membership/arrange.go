@@ -179,7 +179,10 @@ func (m *Membership) Hosts(id replication.PartitionID) (nodes []uint64) {
 func (m *Membership) load() cluster.Load {
 	c := m.o.Live.Config()
 	l := cluster.Load{Zone: c.Zone, MaxMemory: cmp.Or(c.MaxMemory, machine.Memory()), Missing: m.o.Disk.Shelf.Figures().Missing}
-	l.Memory, l.Full = m.o.Memory()
+	if l.Memory, l.Full = m.o.Memory(); !l.Full || m.hadRoom.Load() == nil {
+		m.hadRoom.Store(new(time.Now()))
+	}
+	l.Full = l.Full && time.Since(*m.hadRoom.Load()) > fullFor
 	if why := m.unsplit.Load(); why != nil && m.LeadsMeta() {
 		l.Unsplit = *why
 	}
@@ -211,3 +214,7 @@ func (m *Membership) figuresOf(partition uint32) *cluster.Figures {
 	}
 	return f
 }
+
+// fullFor is how long a node must be above maxmemory before others refuse changes of its partitions. Under load it may be so for a
+// moment, until old entries are on its disk.
+const fullFor = 5 * time.Second

@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,8 @@ const (
 	saveWithin = 30 * time.Minute
 	// maxBehind is how many log entries a replica may lack when slots are given.
 	maxBehind = 256
+	// clocksWithin is how far the clocks of giver and taker may differ, in ms. The later one counts for the keys of both afterwards.
+	clocksWithin = 100
 )
 
 // handing is a handover as the leader of its giver carries it out. The states of the two partitions say what is next, so another
@@ -129,8 +132,9 @@ func (h *handing) prepare(ctx context.Context, giver keyspace.Holding) error {
 		}
 	}
 	began, ends := time.Now(), [2]uint64{h.from.LastIndex(), h.to.LastIndex()}
+	before, taker := clockOf(h.from), int64(0)
 	for node, a := range h.askAll(ctx, stepWithin, h.UpNodes(), question{Kind: askStill, Order: h.Order, Version: giver.Version}) {
-		switch {
+		switch taker = max(taker, a.Clock); {
 		case a.err != nil && (slices.Contains(voters, node) || !a.starts()):
 			return fmt.Errorf("node %s does not answer: %w", meta.FormatID(node), a.err)
 		case !slices.Contains(voters, node):
@@ -140,10 +144,21 @@ func (h *handing) prepare(ctx context.Context, giver keyspace.Holding) error {
 			return fmt.Errorf("node %s has not caught up", meta.FormatID(node))
 		}
 	}
-	if time.Since(began) > routing.StillFor/2 {
+	ahead, behind := taker-clockOf(h.from), before-taker
+	switch {
+	case time.Since(began) > routing.StillFor/2:
 		return errors.New("the nodes answer slowly")
+	case taker == 0:
+		return fmt.Errorf("partition %d has no leader", h.To)
+	case ahead > clocksWithin, behind > clocksWithin && h.to.Holding().Len() > 0:
+		return fmt.Errorf("the clocks of the partitions differ by %v, and keys would expire early", time.Duration(max(ahead, behind))*time.Millisecond)
 	}
 	return nil
+}
+
+func clockOf(pt *partitions.Partition) (ms int64) {
+	pt.Inspect(func(_ replication.StateMachine, now int64) { ms = now })
+	return ms
 }
 
 // secure has a majority of the taker's voters save the parcels so far, and then logs that. With last it closes the order.
@@ -151,20 +166,43 @@ func (h *handing) secure(ctx context.Context, giver keyspace.Holding, last bool)
 	id := keyspace.ParcelID{Order: h.Order, Version: giver.Version}
 	if giver.Gives() {
 		h.waits.Store(new(fmt.Sprintf("the nodes take snapshots of partition %d", h.To)))
-		voters, saved := votersOf(h.to), 0
-		var failed error
-		for node, a := range h.askAll(ctx, saveWithin, voters, question{Kind: askSave, Order: h.Order, Version: giver.Given.Version}) {
-			if a.err == nil {
-				saved++
-			} else {
-				failed = fmt.Errorf("node %s takes no snapshot of partition %d: %w", meta.FormatID(node), h.To, a.err)
-			}
-		}
-		if saved <= len(voters)/2 {
-			return errors.Join(failed, ctx.Err())
+		if err := h.save(ctx, giver.Given); err != nil {
+			return err
 		}
 	}
 	return h.partitions.Secure(ctx, h.from, id, last)
+}
+
+// save returns nil when a majority of the taker's voters has a snapshot with a parcel. The others get as long again. One that is slower, or
+// has left the partition meanwhile, is not waited for: should it lose the parcel, it gets a snapshot of its leader.
+func (h *handing) save(ctx context.Context, id keyspace.ParcelID) error {
+	ctx, cancel := context.WithTimeout(ctx, saveWithin)
+	defer cancel()
+	voters, began := votersOf(h.to), time.Now()
+	outcomes := make(chan error, len(voters))
+	for _, node := range voters {
+		go func() {
+			err := h.ask(ctx, node, question{Kind: askSave, Order: id.Order, Version: id.Version}).err
+			if err != nil {
+				err = fmt.Errorf("node %s takes no snapshot of partition %d: %w", meta.FormatID(node), h.To, err)
+			}
+			outcomes <- err
+		}()
+	}
+	var failed error
+	saved := 0
+	for range voters {
+		if err := <-outcomes; err != nil {
+			failed = err
+		} else if saved++; saved == len(voters)/2+1 {
+			enough := time.AfterFunc(time.Since(began)+stepWithin, cancel)
+			defer enough.Stop()
+		}
+	}
+	if saved > len(voters)/2 {
+		return nil
+	}
+	return cmp.Or(failed, errors.New("the partition has no voters yet"))
 }
 
 // end tells the meta group the shares of the two partitions. Before that the routers get a moment to finish with the giver, which may be dropped then.

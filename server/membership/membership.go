@@ -71,9 +71,10 @@ type Membership struct {
 	topology  atomic.Pointer[commands.Topology]
 	polled    atomic.Pointer[cluster.Status] // the last answers of the other nodes
 	census    *census.Census
-	changed   chan struct{}          // holds a token when the meta group's state has changed, for arrange
-	ordered   chan struct{}          // the same for handOverSlots
-	waits     atomic.Pointer[string] // what keeps this node from handing slots over
+	changed   chan struct{}             // holds a token when the meta group's state has changed, for arrange
+	ordered   chan struct{}             // the same for handOverSlots
+	waits     atomic.Pointer[string]    // what keeps this node from handing slots over
+	hadRoom   atomic.Pointer[time.Time] // when the node was last seen below maxmemory
 	unsplit   atomic.Pointer[unsplit]
 	started   atomic.Bool       // partitions is set, and the meta group's state is the present one
 	turnAway  sync.Once         // notes ErrCopied in the data folder

@@ -39,6 +39,7 @@ type question struct {
 type answer struct {
 	Both    bool         `json:"both,omitempty"`   // the node has replicas of giver and taker
 	Applied [2]uint64    `json:"applied,omitzero"` // by these
+	Clock   int64        `json:"clock,omitempty"`  // of the taker in Unix ms, if the node leads that
 	Slot    uint16       `json:"slot,omitempty"`
 	Gone    bool         `json:"gone,omitempty"`
 	Whole   []shares.Run `json:"whole,omitempty"`
@@ -134,6 +135,9 @@ func (m *Membership) answerHandover(ctx context.Context, q question, a *answer) 
 	err := m.partitions.Mover.KeepStill(ctx, giver, q.Version)
 	if a.Both = from != nil && to != nil; a.Both {
 		a.Applied = [2]uint64{from.Applied(), to.Applied()}
+		if to.Leads() {
+			a.Clock = clockOf(to)
+		}
 	}
 	return err
 }

@@ -67,7 +67,7 @@ func (r *recovering) dealAnew(ctx context.Context, to *newFolder, made *Recovery
 		owners.claim(p.Commands.State(), p.Commands.Holding())
 	}
 	for _, parcel := range r.parcels.Drop(func(*keyspace.Parcel) bool { return false }) {
-		if !owners.later(parcel) {
+		if onItsWay(parcel, all) && !owners.later(parcel) {
 			alone := keyspace.New(1)
 			alone.Take(parcel, shares.Share{Run: parcel.Slots}, 0)
 			owners.claim(alone, alone.Holding())
@@ -78,6 +78,15 @@ func (r *recovering) dealAnew(ctx context.Context, to *newFolder, made *Recovery
 	}
 	made.Keys = owners.keys()
 	return to.deal(owners.states, last, to.Node().Partitions, owners.has)
+}
+
+// onItsWay reports whether a parcel has the newest keys that the folders can know of. A log also makes parcels again that were taken long
+// ago, by a partition which is in none of the folders.
+func onItsWay(parcel *keyspace.Parcel, all []*replaying) bool {
+	if i := slices.IndexFunc(all, func(p *replaying) bool { return uint32(p.id) == parcel.To }); i >= 0 {
+		return all[i].Commands.Holding().Taken.Compare(parcel.ID) < 0
+	}
+	return slices.ContainsFunc(all, func(p *replaying) bool { return p.Commands.Holding().Given.Order == parcel.ID.Order })
 }
 
 // slotOwners knows which of some states has the newest keys of each slot. The folders may be of different moments, so several

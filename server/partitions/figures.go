@@ -11,23 +11,34 @@ import (
 
 // Figures returns the figures of each partition. t is the topology of the node's cluster; nil: it is on its own.
 func (s *Set) Figures(t *commands.Topology) []figures.Partition {
-	here := s.All()
+	here := s.Serving()
 	all := make([]figures.Partition, len(here))
 	for i, pt := range here {
 		index, bytes := pt.snapshots.Newest()
 		applied, counts := pt.Applied(), pt.Machine.Counts()
 		all[i] = figures.Partition{
-			Number: int(pt.ID), Slots: pt.Holding().Len(), Bytes: pt.dataset.Load(),
+			Number: int(pt.ID), Slots: pt.Holding().Len(), Bytes: pt.dataset.Load() + pt.packSize.Load(),
 			Applied: applied, Unsaved: applied - min(applied, index), SnapshotBytes: bytes, QueuedBytes: pt.Backlog(),
 			Hits: counts.Hits, Misses: counts.Misses, Expired: counts.Expired, ExpiredFields: counts.ExpiredFields, Redelivered: counts.Redelivered, Added: counts.Added, Acknowledged: counts.Acknowledged,
 			Differing: pt.Differing(), Elections: pt.Elections(), Forwarded: pt.Forwarded(),
 		}
 		if all[i].Leads = pt.Leads(); all[i].Leads { // the topology may still name this node
 			all[i].Replicas = otherReplicas(t, int(pt.ID))
+			all[i].ToGive, all[i].Moving = moving(t.Partition(int(pt.ID)))
 		}
 		all[i].Led = all[i].Leads || follows(t, int(pt.ID))
 	}
 	return all
+}
+
+func moving(p *commands.ClusterPartition) (toGive, replicas int) {
+	if p != nil && p.Gives != nil {
+		toGive = 100 - p.Gives.Percent
+	}
+	if p != nil && p.Moves != nil {
+		replicas = len(p.Moves.From) + len(p.Moves.To)
+	}
+	return toGive, replicas
 }
 
 // follows reports whether this node reaches another one that leads a partition.
@@ -53,7 +64,7 @@ func otherReplicas(t *commands.Topology, partition int) (others []figures.Replic
 // Databases returns the figures of the databases that have keys.
 func (s *Set) Databases() (all []figures.Database) {
 	now := time.Now().UnixMilli()
-	for _, pt := range s.All() {
+	for _, pt := range s.Serving() {
 		pt.Inspect(func(replication.StateMachine, int64) {
 			state := pt.Machine.State()
 			for i := range state.Databases() {

@@ -43,7 +43,7 @@ func (s *Set) logOne(ctx context.Context, pt *Partition, r *replication.Request)
 
 // SaveParcel returns when a replica has a snapshot with a parcel.
 func (s *Set) SaveParcel(ctx context.Context, pt *Partition, id keyspace.ParcelID) error {
-	for {
+	for s.Get(pt.ID) == pt {
 		if pt.Holding().Taken.Compare(id) >= 0 {
 			if !pt.unsavedParcel() {
 				return nil
@@ -60,6 +60,7 @@ func (s *Set) SaveParcel(ctx context.Context, pt *Partition, id keyspace.ParcelI
 		case <-time.After(lookBusy):
 		}
 	}
+	return fmt.Errorf("partition %s has left it", pt.ID)
 }
 
 // Middle returns the slot at which a split halves the bytes of a replica best, without cutting any of these runs. It looks at every key.

@@ -210,7 +210,7 @@ func (k *Packer) PackAll(ctx context.Context) error {
 		return ctx.Err()
 	}
 	defer k.end()
-	for _, pt := range k.set.All() {
+	for _, pt := range k.set.Serving() {
 		for made := int64(packedAtOnce); made >= packedAtOnce/2; {
 			before := pt.packed.Load()
 			if err := k.log(ctx, pt, pt.commands().PackAll()); err != nil {

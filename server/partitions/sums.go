@@ -66,7 +66,7 @@ func (s *Set) Blocked() (all replication.Blocked) {
 
 // Inspect calls fn with each partition's machine, under the partition's read lock.
 func (s *Set) Inspect(fn func(*commands.Machine)) {
-	for _, pt := range s.All() {
+	for _, pt := range s.Serving() {
 		pt.Inspect(func(replication.StateMachine, int64) { fn(pt.Machine) })
 	}
 }

@@ -25,7 +25,12 @@ func refuse(q *replication.Request, err error) {
 
 // Returned implements Mover.
 func (r *slotRouter) Returned(q *replication.Request) {
-	if !q.Way.(*place).takeBack(q) {
+	p, routed := q.Way.(*place)
+	if !routed { // a request for this very partition, such as that of drain: a guest's is returned when its visit is over
+		q.To.Fill(replication.NotRun, replication.ReplyDown())
+		return
+	}
+	if !p.takeBack(q) {
 		r.mu.Lock()
 		r.strays = append(r.strays, q)
 		r.mu.Unlock()

@@ -172,6 +172,10 @@ var ofErrors = []metric[figures.Error]{
 var ofPartitions = []metric[figures.Partition]{
 	{"millrace_partition_leads", "1 on the node that leads the partition.", gauge, func(p *figures.Partition) float64 { return oneIf(p.Leads) }},
 	{"millrace_partition_has_leader", "1 while the node reaches the leader of the partition, or leads it.", gauge, func(p *figures.Partition) float64 { return oneIf(p.Led) }},
+	{"millrace_partition_slots", "Hash slots that the node's replica of the partition has.", gauge, func(p *figures.Partition) float64 { return float64(p.Slots) }},
+	{"millrace_partition_bytes", "Size of the node's replica of the partition, in memory and in old entries.", gauge, func(p *figures.Partition) float64 { return float64(p.Bytes) }},
+	{"millrace_partition_giving_ratio", "How far the partition is with giving slots to another one, 1 when it gives none; only the leader reports less.", gauge, func(p *figures.Partition) float64 { return 1 - float64(p.ToGive)/100 }},
+	{"millrace_partition_moving_replicas", "Replicas of the partition that are to come or to go; only the leader reports them.", gauge, func(p *figures.Partition) float64 { return float64(p.Moving) }},
 	{"millrace_partition_applied_entries_total", "Log entries that the partition's state holds.", counter, func(p *figures.Partition) float64 { return float64(p.Applied) }},
 	{"millrace_partition_queued_bytes", "Size of the requests that wait for their place in the log.", gauge, func(p *figures.Partition) float64 { return float64(p.QueuedBytes) }},
 	{"millrace_partition_unsaved_entries", "Log entries after the newest snapshot, which a start applies again.", gauge, func(p *figures.Partition) float64 { return float64(p.Unsaved) }},

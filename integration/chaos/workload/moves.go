@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 )
@@ -94,10 +95,17 @@ func ReadLayout(c Conn) (l Layout, err error) {
 	return l, json.Unmarshal([]byte(text), &l)
 }
 
-// Settled returns an error as long as slots or replicas are on their way.
+// WaitsForClocks is in the reason of a handover that waits until two partitions have the same time.
+const WaitsForClocks = "clocks"
+
+// Settled returns an error as long as slots or replicas are on their way. It cancels a handover that waits for clocks: after a jump
+// that may take hours.
 func Settled(c Conn) error {
 	l, err := ReadLayout(c)
 	for _, p := range l.Leaders {
+		if p.Gives != nil && strings.Contains(p.Gives.Waits, WaitsForClocks) {
+			_, _ = One(c, "MILLRACE", "CANCEL") // it may have ended
+		}
 		if p.Gives != nil || p.Moves != nil || p.Slots == "" && p.Partition != 0 {
 			return fmt.Errorf("partition %d is not at rest: %+v, %+v", p.Partition, p, p.Gives)
 		}

@@ -27,8 +27,15 @@ func full(t *testing.T) *meta.State {
 
 // Every later version must read what version 1 has written.
 func TestGolden(t *testing.T) {
-	const file = "testdata/v1.golden"
-	got := text(dump(t, full(t))) + "\n"
+	compareGolden(t, "testdata/v1.golden", full(t))
+	compareGolden(t, "testdata/v2.golden", arranged(t))
+}
+
+func compareGolden(t *testing.T, file string, s *meta.State) {
+	got := text(dump(t, s)) + "\n"
+	if again, err := meta.Restore(dump(t, s)); err != nil || text(dump(t, again))+"\n" != got {
+		t.Errorf("%s is restored as another state, or not at all: %v", file, err)
+	}
 	if *update {
 		if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
 			t.Fatal(err)
@@ -52,7 +59,7 @@ func TestRestoreRefuses(t *testing.T) {
 		"end missing":                     func(s *sections) { s.kinds, s.bodies = s.kinds[:4], s.bodies[:4] },
 		"section twice":                   func(s *sections) { s.kinds[1] = s.kinds[0] },
 		"a section too many":              func(s *sections) { _ = s.Section(6, nil) },
-		"newer format":                    func(s *sections) { s.bodies[0][0] = 2 },
+		"newer format":                    func(s *sections) { s.bodies[0][0] = 3 },
 		"cut":                             func(s *sections) { s.bodies[1] = s.bodies[1][:9] },
 		"bytes after it":                  func(s *sections) { s.bodies[2] = append(s.bodies[2], 0) },
 		"more nodes than the section has": func(s *sections) { s.bodies[1][0] = 200 },

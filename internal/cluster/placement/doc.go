@@ -15,5 +15,5 @@
 //  1. While nothing else changes, orders come to an end.
 //  2. No order puts two replicas into a zone where it could choose another one.
 //
-// It is pure. Imported by server/membership; it imports nothing of the module.
+// It is pure. Imported by cluster and server/membership; it imports nothing of the module.
 package placement

@@ -241,25 +241,22 @@ func (v *view) evenLoads() *Order {
 	return nil
 }
 
-// evenCounts makes no move that evenLoads would take back.
+// evenCounts makes no move that evenLoads would take back: loads that are even stay so, and others don't get worse.
 func (v *view) evenCounts() *Order {
-	byCount := v.sorted(func(n *node) float64 { return -float64(len(n.has)) })
+	even := func(p *Partition, from, to *node) bool {
+		least, most := v.loads(p, from, to)
+		return most-least <= uneven
+	}
+	byCount, wasEven := v.sorted(func(n *node) float64 { return -float64(len(n.has)) }), even(nil, nil, nil)
 	for _, from := range byCount {
 		if len(from.has)-len(byCount[len(byCount)-1].has) < 2 {
 			break
 		}
 		for _, p := range from.has {
-			fewer := func(n *node) bool { return len(from.has)-len(n.has) >= 2 }
-			to := v.instead(p, from, func(n *node) bool { return fewer(n) && gain(p, from, n) >= 0 })
-			if to == nil {
-				if to = v.instead(p, from, fewer); to == nil {
-					continue
-				}
-				if least, most := v.loads(p, from, to); most-least > uneven {
-					continue
-				}
+			to := v.instead(p, from, func(n *node) bool { return len(from.has)-len(n.has) >= 2 && (wasEven || gain(p, from, n) >= 0) })
+			if to != nil && (!wasEven || even(p, from, to)) {
+				return move(p, from, to, fmt.Sprintf("node %016x has more replicas than others", from.ID))
 			}
-			return move(p, from, to, fmt.Sprintf("node %016x has more replicas than others", from.ID))
 		}
 	}
 	return nil

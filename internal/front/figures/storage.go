@@ -67,15 +67,17 @@ type Backups struct {
 
 // Partition is this node's replica of a partition.
 type Partition struct {
-	Number        int
-	Slots         int
-	Bytes         int64  // of its state
-	Leads         bool   // this node leads it
-	Led           bool   // this node knows its leader, and reaches it
-	Applied       uint64 // log entries that the state holds
-	Unsaved       uint64 // of these, log entries that the newest snapshot lacks
-	SnapshotBytes int64  // of the newest snapshot
-	QueuedBytes   int64  // of requests that wait for their place in the log
+	Number int
+	Slots  int
+	Bytes  int64 // of its state and its packs
+	// If this node leads: the percent of the slots that it is to give and still has, and the replicas that are to come or to go.
+	ToGive, Moving int
+	Leads          bool   // this node leads it
+	Led            bool   // this node knows its leader, and reaches it
+	Applied        uint64 // log entries that the state holds
+	Unsaved        uint64 // of these, log entries that the newest snapshot lacks
+	SnapshotBytes  int64  // of the newest snapshot
+	QueuedBytes    int64  // of requests that wait for their place in the log
 
 	Hits, Misses  uint64 // keys that reads found, and keys that they did not find
 	Expired       uint64 // keys that were deleted at their deadline

@@ -10,8 +10,12 @@ const noClient = "No client"
 
 func (r *Report) lookAtLeaders() {
 	var without []int
+	needed := 0
 	for _, l := range r.Leaders {
-		if l.Node == "" {
+		if r.isNew(&l) {
+			continue
+		}
+		if needed++; l.Node == "" {
 			without = append(without, l.Partition)
 		}
 	}
@@ -25,7 +29,7 @@ func (r *Report) lookAtLeaders() {
 	switch len(without) {
 	case 0:
 		return
-	case len(r.Leaders):
+	case needed:
 		i.About, i.Says = noClient, "can write"+r.since(wait)+": no partition has a leader"
 	default:
 		i.About = plural(len(without), "Partition", "Partitions") + " " + list(without)

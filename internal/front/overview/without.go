@@ -36,7 +36,7 @@ func (r *Report) Without(id string) (w Without) {
 		}
 		stay := slices.DeleteFunc(others, func(v string) bool { return r.stateOf(v) == "leaving" })
 		if fit, lacking := r.fit(g, stay); w.Remove == "" && !down && fit <= len(stay)/2 {
-			w.Remove = "without " + r.addr(id) + " there is no majority: " + reason(lacking, len(voters))
+			w.Remove = "without " + r.Addr(id) + " there is no majority: " + reason(lacking, len(voters))
 			if len(stay) == 0 {
 				w.Remove = "it is the last node of the cluster"
 			}
@@ -240,8 +240,8 @@ func (r *Report) node(id string) *Node {
 	return &r.Nodes[at]
 }
 
-// addr returns the address of a node, or its id if the report does not have the node.
-func (r *Report) addr(id string) string {
+// Addr returns the address of a node, or its id if the report does not have the node.
+func (r *Report) Addr(id string) string {
 	if n := r.node(id); n != nil {
 		return n.Addr
 	}

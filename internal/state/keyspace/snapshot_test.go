@@ -14,6 +14,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/idmp"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
+	"github.com/millrace-io/millrace/internal/state/shares"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -118,7 +119,7 @@ func mixedProducers(s *keyspace.StreamValue, n int) {
 
 // The golden files of older versions stay, as every later version must read them.
 func TestGoldenSnapshot(t *testing.T) {
-	for file, st := range map[string]*keyspace.State{"snapshot-2.golden": goldenState(), "snapshot-3.golden": goldenState3(), "snapshot-4.golden": goldenPacks(), "snapshot-scripts.golden": goldenScripts(), "snapshot-libraries.golden": goldenLibraries(), "snapshot-queues.golden": goldenQueues(), "snapshot-collections.golden": goldenCollections()} {
+	for file, st := range map[string]*keyspace.State{"snapshot-2.golden": goldenState(), "snapshot-3.golden": goldenState3(), "snapshot-4.golden": goldenPacks(), "snapshot-holding.golden": goldenHolding(), "snapshot-scripts.golden": goldenScripts(), "snapshot-libraries.golden": goldenLibraries(), "snapshot-queues.golden": goldenQueues(), "snapshot-collections.golden": goldenCollections()} {
 		t.Run(file, func(t *testing.T) { compareGolden(t, filepath.Join("testdata", file), st) })
 	}
 	old, err := os.ReadFile(filepath.Join("testdata", "snapshot-1.golden"))
@@ -128,6 +129,17 @@ func TestGoldenSnapshot(t *testing.T) {
 	if restored(t, unpack(old)).Hash() != goldenState1().Hash() {
 		t.Error("the golden file of version 1 restores a different state")
 	}
+}
+
+// goldenHolding has taken slots, and given some.
+func goldenHolding() *keyspace.State {
+	st, p := keyspace.New(1), &keyspace.Parcel{ID: keyspace.ParcelID{Order: 3, Version: 4}, Slots: shares.Run{First: 100, End: 900}}
+	keyspace.New(1).Give(p, shares.Share{}, 1, 0)
+	st.Take(p, shares.Share{Run: p.Slots, Version: 1}, 2)
+	st.Secure(keyspace.ParcelID{Order: 5}, true)
+	p = &keyspace.Parcel{ID: keyspace.ParcelID{Order: 6, Version: 2}, Slots: shares.Run{First: 100, End: 200}}
+	st.Give(p, shares.Share{Run: shares.Run{First: 200, End: 900}, Version: 2}, 2, 1_700_000_000_123)
+	return st
 }
 
 // goldenPacks has a stream that begins with a chunk, goes on with two packs, and has lost an entry of one.

@@ -1,0 +1,55 @@
+package sim
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/integration/chaos/workload"
+)
+
+// placed waits until the partitions with slots are at rest, on three nodes each, and not on a node with that id.
+func (w *world) placed(within time.Duration, least int, without string) error {
+	return w.until(within, func() error {
+		time.Sleep(5 * time.Second)
+		return w.with(0, func(c workload.Conn) error {
+			l, err := workload.ReadLayout(c)
+			if err != nil || len(l.Leaders) <= least || l.Leaders[0].Slots != "" {
+				return fmt.Errorf("%+v: %w", l, err)
+			}
+			for _, p := range l.Leaders[1:] {
+				if len(p.Voters) != 3 || slices.Contains(p.Voters, without) {
+					return fmt.Errorf("%+v", p)
+				}
+			}
+			return workload.Settled(c)
+		})
+	})
+}
+
+// A cluster with more nodes than replicas spreads its partitions, and makes the replicas of a node anew that is removed.
+func TestClusterPlacesItsPartitions(t *testing.T) {
+	eachSeed(t, 1, func(t *testing.T, seed uint64) {
+		simulateWith(t, seed, func(w *world) []string {
+			w.grow(5)
+			w.parts, w.compareEvery = 3, time.Minute
+			defer w.end()
+			err := w.form()
+			if err == nil {
+				err = errors.Join(w.writeEverywhere(0), w.placed(5*time.Minute, 3, ""))
+			}
+			if err == nil {
+				id, _ := w.nodeID(4)
+				w.members[4].kill(w.crash)
+				_, _ = w.ask(0, "MILLRACE", "REMOVE", id) // the reply may come late
+				err = w.placed(time.Minute, 3, id)
+			}
+			if n, failed := w.ask(1, "DBSIZE"); err != nil || n != int64(20) {
+				return []string{fmt.Sprint(err, failed, n)}
+			}
+			return nil
+		})
+	})
+}

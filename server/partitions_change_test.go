@@ -1,0 +1,217 @@
+package server
+
+import (
+	"bytes"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/cluster/meta"
+	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+// split leaves the trio with the partitions 2 and 3, which have half of the slots each: the keys s and b are in the first, a is in the second.
+func (c *trio) split() *trio {
+	c.dial(0).must(c.t, "MILLRACE MERGE 1")
+	c.atRest(1)
+	c.dial(0).must(c.t, "MILLRACE SPLIT 0 8192")
+	c.atRest(3)
+	return c
+}
+
+// atRest waits until there are so many partitions, and each node has those that it should.
+func (c *trio) atRest(partitions int) {
+	c.t.Helper()
+	for _, p := range c.nodes {
+		waittest.Until(c.t, "the partitions are at rest", func() bool {
+			state := p.membership.State()
+			wanted := slices.DeleteFunc(slices.Clone(state.Layout()), func(o meta.Partition) bool { return !o.On(p.start.origin.Node) })
+			return state.Orders() == c.orders() && len(state.Layout()) == partitions && len(state.Handovers()) == 0 && len(p.partitions.All()) == len(wanted) &&
+				len(p.partitions.Serving()) == len(wanted) && !slices.ContainsFunc(p.membership.Topology().Partitions, func(o commands.ClusterPartition) bool { return o.Moves != nil || o.Leader == 0 })
+		})
+	}
+}
+
+func (c *trio) orders() (last uint64) {
+	for _, p := range c.nodes {
+		last = max(last, p.membership.State().Orders())
+	}
+	return last
+}
+
+// place moves the partition with the lower slots, or the other one, to some nodes.
+func (c *trio) place(upper bool, nodes ...int) {
+	line := fmt.Sprint("MILLRACE PLACE ", 2+commands.Yes(upper))
+	for _, i := range nodes {
+		line += " " + c.nodes[i].disk.Folder.Node().ID
+	}
+	c.dial(0).must(c.t, line)
+	c.atRest(3)
+}
+
+// apart returns a trio with the packed stream s in partition 2 on node 1, and the key a in partition 3 on node 2. Node 0 has neither.
+func apart(t *testing.T) *trio {
+	c := packedTrio(t).split()
+	c.place(false, 1)
+	c.place(true, 2)
+	return c
+}
+
+func wantReply(t *testing.T, got any, want string) {
+	t.Helper()
+	if fmt.Sprint(got) != want {
+		t.Errorf("got %.200s, want %s", fmt.Sprint(got), want)
+	}
+}
+
+func next(t *testing.T, c *client) any {
+	t.Helper()
+	v, err := c.receive()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+func TestNodeServesPartitionsThatItDoesNotHave(t *testing.T) {
+	t.Parallel()
+	c := apart(t)
+	guest, other := c.dial(0), c.dial(2)
+
+	t.Log("old entries, a long reply, and what is known of streams")
+	wantEntries(t, guest.must(t, "XRANGE s - +"), 1, 2000)
+	wantReply(t, guest.must(t, "XDEL s 7-1"), "1")
+	wantReply(t, guest.must(t, "MILLRACE COUNT s - +"), "1999")
+	for _, line := range []string{"MILLRACE STREAMS", "MILLRACE STREAM s"} {
+		if got := fmt.Sprint(guest.must(t, line)); !strings.Contains(got, `"length":1999`) {
+			t.Errorf("%s: %s", line, got)
+		}
+	}
+
+	t.Log("transactions, and commands for all partitions")
+	for _, line := range []string{"WATCH a", "MULTI", "SET a 5", "GET a"} {
+		guest.must(t, line)
+	}
+	wantReply(t, guest.must(t, "EXEC"), "[OK 5]")
+	wantReply(t, guest.must(t, "DBSIZE"), "3")
+	wantReply(t, guest.must(t, "MGET b a"), "[6 5]")
+
+	t.Log("waits in two partitions, and their ends")
+	waiter := c.dial(0)
+	id := waiter.must(t, "CLIENT ID")
+	_ = waiter.send("BLPOP {a}l {b}l 0", "XREAD BLOCK 0 STREAMS s $")
+	c.nodes[0].blocked(t, 1)
+	other.must(t, "RPUSH {b}l x")
+	wantReply(t, next(t, waiter), "[{b}l x]")
+	waittest.Until(t, "the wait is ended", func() bool { return guest.must(t, fmt.Sprint("CLIENT UNBLOCK ", id)) == int64(1) })
+	wantReply(t, next(t, waiter), "<nil>")
+
+	t.Log("messages of scripts, keyspace events, and cached keys")
+	listener := c.dial(0)
+	cache := listener.must(t, "CLIENT ID")
+	for _, channel := range []string{"news", "__keyevent@0__:del", "__redis__:invalidate"} {
+		listener.must(t, "SUBSCRIBE "+channel)
+	}
+	other.mustWords(t, "EVAL", "redis.call('publish', 'news', 'hello')", "1", "a")
+	wantReply(t, next(t, listener), "[message news hello]")
+	guest.must(t, fmt.Sprint("CLIENT TRACKING ON REDIRECT ", cache))
+	guest.must(t, "GET a")
+	other.must(t, "SET a 6")
+	wantReply(t, next(t, listener), "[message __redis__:invalidate [a]]")
+	guest.must(t, "CLIENT TRACKING OFF")
+	other.must(t, "CONFIG SET notify-keyspace-events Eg")
+	waittest.Until(t, "all nodes have the setting", func() bool { return c.nodes[0].partitions.All()[0].Machine.Interest()&commands.EventKeyevent != 0 })
+	other.must(t, "DEL a")
+	wantReply(t, next(t, listener), "[message __keyevent@0__:del a]")
+
+	t.Log("settings reach all partitions")
+	guest.must(t, "CONFIG SET stream-node-max-entries 9")
+	waittest.Until(t, "the partition has the setting", func() (has bool) {
+		pt := c.nodes[1].partitions.Get(2)
+		pt.Inspect(func(replication.StateMachine, int64) { has = pt.Machine.Settings().StreamNodeMaxEntries == 9 })
+		return has
+	})
+
+	t.Log("a full node")
+	other.must(t, "CONFIG SET maxmemory 1")
+	err, _ := guest.do(t, "SET a 1").(errReply)
+	wantMentions(t, "a change on the full node", err, "OOM")
+	guest.must(t, "SET b 1")
+}
+
+func TestWaitsGoOnWhilePartitionsChange(t *testing.T) {
+	t.Parallel()
+	c := packedTrio(t)
+	reader, first, second := c.dial(0), c.dial(0), c.dial(0)
+	for i, wait := range []struct {
+		*client
+		line string
+	}{{reader, "XREAD BLOCK 0 STREAMS s $"}, {first, "BLPOP {b}l 0"}, {second, "BLPOP {b}l 0"}} {
+		_ = wait.send(wait.line)
+		c.nodes[0].blocked(t, i+1)
+	}
+	c.split().place(false, 1)
+	for range 3 {
+		waittest.Until(t, "a snapshot is taken", func() bool { return c.nodes[0].Snapshot() == nil })
+	}
+	waittest.Until(t, "the node has no old entries any more", func() bool { return c.nodes[0].packs().Files == 0 })
+	c.place(false, 2)
+	c.place(false, 0, 2)
+	c.wantAlone(0, 1, 2000)
+	c.nodes[0].blocked(t, 3)
+	addEntries(t, c.dial(1), "s", 2001, 2001)
+	c.dial(1).must(t, "RPUSH {b}l 1 2")
+	wantEntries(t, next(t, reader).([]any)[0].([]any)[1], 2001, 2001)
+	wantReply(t, []any{next(t, first), next(t, second)}, "[[{b}l 1] [{b}l 2]]")
+}
+
+func TestOrdersThatCannotBeCarriedOut(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t, "all")
+	node := c.nodes[0].disk.Folder.Node().ID
+	c.stop(2)
+	c.dial(0).must(t, "MILLRACE SPLIT 1")
+	waittest.Until(t, "the split says what it waits for", func() bool {
+		return strings.Contains(fmt.Sprint(c.dial(0).must(t, "MILLRACE OVERVIEW")), c.nodes[2].disk.Folder.Node().ID+" is down")
+	})
+	for line, want := range map[string]string{
+		"MILLRACE SPLIT 9": "no partition '9'", "MILLRACE SPLIT 1 16384": "a slot is a number", "MILLRACE MERGE 0": "wait for that, or cancel it",
+		"MILLRACE PLACE 0 " + node: "stays on all nodes", "MILLRACE PLACE 1 " + node + " " + node: "named twice", "MILLRACE PLACE 1 00000000000000aa": "no node",
+	} {
+		err, _ := c.dial(0).do(t, line).(errReply)
+		wantMentions(t, line, err, "ERR", want)
+	}
+	c.dial(0).must(t, "MILLRACE CANCEL")
+	c.start(2)
+	c.atRest(2)
+}
+
+func TestBackupAndRecoveryOfPartitionsOnSeveralNodes(t *testing.T) {
+	t.Parallel()
+	c := apart(t)
+	wantAll := func(p *process) {
+		t.Helper()
+		wantEntries(t, dial(t, p).must(t, "XRANGE s - +"), 1, 2000)
+		wantReply(t, dial(t, p).must(t, "MGET a b"), "[6 6]")
+		wantReply(t, len(p.partitions.All()), "2")
+	}
+	dir := filepath.Join(t.TempDir(), "restored")
+	if _, err := Restore(bytes.NewReader(backupOf(t, c.nodes[0])), dir, RestoreOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	wantAll(start(t, vfs.OS(), func(c *config.Config) { c.Dir = dir }))
+
+	for i := range c.nodes {
+		c.stop(i)
+	}
+	_, err := recoverOn(t, c.mem, newDir, c.dir(0), c.dir(1))
+	wantMentions(t, "without a folder of partition 3", err, "slots 8192-16383")
+	recovered(t, c.mem, c.dir(0), c.dir(1), c.dir(2))
+	wantAll(start(t, c.mem, func(c *config.Config) { c.Dir = newDir }))
+}
