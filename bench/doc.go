@@ -25,6 +25,9 @@
 // through each node. Rule 4 is checked on each node, and a majority must have synced during the
 // round. A cluster is started once and runs until the bench ends.
 //
+// The cases spread/... start clusters whose partitions are on some nodes only. As all nodes share this machine, spread/grow does not
+// report the rate, but the one at which the busiest node would use all its processor time.
+//
 // The cases limit/... show how much the client and the disk allow, by a server that does nothing (bare.go).
 //
 // The cases api/... compare the API with the Redis port of the same binary, and with an echo service, which shows what gRPC

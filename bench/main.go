@@ -25,6 +25,7 @@ type bench struct {
 	scale          float64
 	profiles       []string         // arguments that make Millrace profile itself
 	dayPlot        string           // the file for the picture of disk/three/day; "": none
+	hosts          []string         // see onHost
 	half           float64          // see halfOfRedis
 	clusters       map[kind]*server // running clusters, which are stopped at the end
 }
@@ -44,6 +45,7 @@ func run() error {
 		scale   = flag.Float64("scale", 1, "size of the work: 0.01 shows in seconds that every case runs")
 		write   = flag.String("write", "", "write the report for users into this folder, as benchmarks.md with a picture")
 		plot    = flag.String("plot", "", "write the p99 of each minute of disk/three/day into this file, as SVG")
+		hosts   = flag.String("hosts", "", "run the nodes of spread/... in these network namespaces, six at least: \"name=address name=address ...\"")
 		binary  = flag.String("millrace", "", "measure this binary instead of building one")
 		cpu     = flag.String("cpuprofile", "", "make Millrace write a CPU profile to this file; each start overwrites it")
 		trace   = flag.String("trace", "", "make Millrace write an execution trace to this file; each start overwrites it")
@@ -74,7 +76,7 @@ func run() error {
 	if err := raiseFileLimit(); err != nil {
 		return err
 	}
-	b := &bench{rounds: *rounds, scale: *scale, millrace: *binary, dayPlot: *plot, clusters: make(map[kind]*server)}
+	b := &bench{rounds: *rounds, scale: *scale, millrace: *binary, dayPlot: *plot, hosts: strings.Fields(*hosts), clusters: make(map[kind]*server)}
 	if *cpu != "" {
 		b.profiles = append(b.profiles, "--cpuprofile", *cpu)
 	}
