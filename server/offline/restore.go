@@ -191,7 +191,10 @@ func (f *newFolder) deal(states []*keyspace.State, last replication.Head, partit
 		return int(slots.Of(slot))
 	})
 	for i, view := range views {
-		_, err := f.seed(i, last.Index, func(w replication.SectionWriter) error { return errors.Join(last.Write(w), view.Snapshot(w)) })
+		state, err := f.seed(i, last.Index, func(w replication.SectionWriter) error { return errors.Join(last.Write(w), view.Snapshot(w)) })
+		if err == nil {
+			err = f.packs.Adopt(state)
+		}
 		if err != nil {
 			return err
 		}
