@@ -14,7 +14,8 @@ func (m Moment) Index() uint64 { return m.s.index }
 // View returns the state as the state machine has given it.
 func (m Moment) View() View { return m.s.view }
 
-// Write writes the state as a snapshot of the partition has it. It returns ErrStopped when the partition ends meanwhile.
+// Write writes the state as a snapshot of the partition has it. It returns ErrStopped when the partition ends meanwhile,
+// unless the state is that of a cut.
 func (m Moment) Write(w SectionWriter) error { return m.s.write(w) }
 
 // Moments returns the states of a node's partitions, all of the same moment: if a client has seen one of two changes before

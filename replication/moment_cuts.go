@@ -89,6 +89,7 @@ func (c *Cuts) arriveLocked(p *Partition, name string) *cut {
 			p.Logger.Warn("the state can't be in the backup", "err", err)
 			return k // the cut is not complete then
 		}
+		s.stop = nil // the replica may leave this node while the state is written
 		if k.states = append(k.states, Moment{s, p.ID}); len(k.states) == len(k.wanted) {
 			close(k.got)
 		}
