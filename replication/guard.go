@@ -40,6 +40,7 @@ type guard struct {
 	committed uint64    // how far the log is known to have been committed before the start
 	openedAt  time.Time // set before Raft gets the first message
 	old       oldTerms
+	laterTerm atomic.Uint64 // for which this replica had to step down last
 	known     committedEntry
 	inTurns   atomic.Pointer[time.Time] // until when the replicas take turns to succeed a leader
 }

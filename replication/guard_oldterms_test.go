@@ -83,3 +83,46 @@ func TestStopWhileAskingForVotes(t *testing.T) {
 		}
 	})
 }
+
+// ahead is a transport on which replica 2 agrees to everything. Replica 3 is in a later term, and says so only to a leader, as a learner does.
+type ahead struct {
+	*byHand
+	term     uint64
+	followed atomic.Bool
+}
+
+func (a *ahead) RequestPreVote(id raft.ServerID, _ raft.ServerAddress, r *raft.RequestPreVoteRequest, answer *raft.RequestPreVoteResponse) error {
+	*answer = raft.RequestPreVoteResponse{Term: r.Term, Granted: id == "2"}
+	return nil
+}
+
+func (a *ahead) RequestVote(id raft.ServerID, _ raft.ServerAddress, r *raft.RequestVoteRequest, answer *raft.RequestVoteResponse) error {
+	*answer = raft.RequestVoteResponse{Term: r.Term, Granted: id == "2"}
+	return nil
+}
+
+func (a *ahead) AppendEntries(id raft.ServerID, _ raft.ServerAddress, r *raft.AppendEntriesRequest, answer *raft.AppendEntriesResponse) error {
+	time.Sleep(time.Millisecond)
+	*answer = raft.AppendEntriesResponse{Term: r.Term, Success: true}
+	if id == "3" && r.Term < a.term {
+		*answer = raft.AppendEntriesResponse{Term: a.term}
+	} else if id == "3" {
+		a.followed.Store(true)
+	}
+	return nil
+}
+
+func TestLeaderGoesOnToTheTermOfALearner(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		_, stores := newDiskStores(t)
+		transport := &ahead{byHand: newByHand(), term: 1 << 62}
+		p := openByHand(t, stores, transport, 500*time.Millisecond)
+		time.Sleep(10 * time.Second)
+		if !transport.followed.Load() {
+			t.Error("each leader has to step down")
+		}
+		if err := p.Stop(); err != nil {
+			t.Error(err)
+		}
+	})
+}

@@ -7,8 +7,12 @@ func (g *guard) AppendEntries(id raft.ServerID, target raft.ServerAddress, args 
 	g.group.awaitLink(id, args)
 	number := g.proof.next()
 	err := g.Transport.AppendEntries(id, target, args, resp)
-	if node, ok := nodeOf(id); ok && err == nil && resp.Term == args.Term {
+	if err != nil {
+		return err
+	}
+	g.answeredIn(resp.Term, args.Term)
+	if node, ok := nodeOf(id); ok && resp.Term == args.Term {
 		g.proof.answer(node, args.Term, number)
 	}
-	return err
+	return nil
 }
