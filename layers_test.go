@@ -68,10 +68,10 @@ var floors = []floor{
 	{"messaging", ""},
 
 	// the program, and how a node is put together
-	{"cmd/millrace", "backup/store cmd/millrace/top export front/overview moving nearest server server/config server/memory server/offline"},
+	{"cmd/millrace", "backup backup/archive commands/control storage/vfs backup/store cmd/millrace/top export front/overview moving nearest server server/config server/memory server/offline"},
 	{"cmd/millrace/top", "front/overview"},
 	{"moving", "commands/control commands front/overview glob rdb resp/wire"},
-	{"server", "state/keyspace streams release server/recorder front/history server/certs server/disk server/lately server/supervisor machine textfile front/overview front/figures server/web server/config server/memory server/offline resp cluster replication replication/mesh commands/control commands front/pubsub front/tracking storage storage/log storage/vfs server/partitions server/membership server/backups"},
+	{"server", "state/keyspace streams release server/recorder front/history server/certs server/disk server/lately server/supervisor machine textfile front/overview front/figures server/web server/config server/memory server/offline resp cluster replication replication/mesh commands/control commands front/pubsub front/tracking storage storage/log storage/vfs server/partitions server/membership server/backups server/archiver server/side server/standby backup backup/archive backup/chain backup/store cluster/meta"},
 
 	// the front: what people and clients meet
 	{"server/web", "server/api server/console server/visit front/figures front/overview"},
@@ -81,14 +81,17 @@ var floors = []floor{
 	{"server/visit", ""},
 	{"api/millrace/v1", ""},
 	{"api/apitest", ""},
-	{"server/backups", "state/shares server/shelf streams backup backup/schedule backup/store commands export rdb state/keyspace front/overview replication server/config server/disk server/membership server/partitions storage/vfs"},
+	{"server/backups", "server/archiver server/side cluster/meta backup/archive state/shares server/shelf backup backup/schedule backup/store commands export rdb state/keyspace front/overview replication server/config server/disk server/membership server/partitions"},
+	{"server/standby", "backup backup/archive backup/chain cluster/meta commands front/figures front/overview replication server/archiver server/config server/disk server/membership server/partitions server/side storage"},
+	{"server/archiver", "backup backup/archive backup/chain cluster/meta front/figures replication server/config server/disk server/membership server/partitions server/side state/shares storage"},
+	{"server/side", "backup/chain cluster/meta server/config storage storage/vfs"},
 	{"server/membership", "cluster/placement machine server/routing state/shares cluster cluster/meta commands front/overview front/pubsub replication replication/mesh replication/raftstore resp server/census server/certs server/config server/disk server/partitions server/supervisor state/keyspace storage storage/log storage/snapshot storage/vfs"},
 	{"server/census", "front/pubsub"},
 	{"server/certs", "front/figures server/config textfile"},
 	{"server/supervisor", ""},
 	{"server/recorder", "front/figures front/history front/overview commands"},
-	{"server/offline", "state/shares server/shelf storage/packs streams front/history backup cluster cluster/meta commands glob replication replication/mesh replication/raftstore server/config server/fsm server/routing state/blocking state/keyspace export storage storage/log storage/snapshot storage/vfs"},
-	{"server/partitions", "server/guests state/shares machine server/shelf storage/snapshot streams commands front/figures front/pubsub front/tracking replication replication/raftstore resp server/config server/disk server/fsm server/lately server/memory server/routing state/blocking state/keyspace storage/log"},
+	{"server/offline", "backup/archive backup/chain front/overview replication/entry state/shares server/shelf storage/packs streams front/history backup cluster cluster/meta commands glob replication replication/mesh replication/raftstore server/config server/fsm server/routing state/blocking state/keyspace export storage storage/log storage/snapshot storage/vfs"},
+	{"server/partitions", "backup backup/chain server/guests state/shares machine server/shelf storage/snapshot streams commands front/figures front/pubsub front/tracking replication replication/raftstore resp server/config server/disk server/fsm server/lately server/memory server/routing state/blocking state/keyspace storage/log"},
 	{"server/guests", "commands replication resp/wire server/routing state/decode state/shares"},
 	{"server/memory", "front/figures"},
 	{"server/disk", "server/shelf replication replication/raftstore server/config server/fsm server/lately state/keyspace storage storage/log storage/snapshot storage/vfs"},
@@ -101,7 +104,7 @@ var floors = []floor{
 
 	// the cluster, and the way to the log
 	{"cluster", "cluster/placement state/shares replication replication/mesh cluster/meta state/blocking storage/vfs resp/wire"},
-	{"replication", "replication/entry state/blocking state/decode resp/wire broken relief"},
+	{"replication", "state/shares replication/entry state/blocking state/decode resp/wire broken relief"},
 	{"replication/entry", ""},
 	{"replication/mesh", ""},
 	{"replication/mesh/meshtest", ""},
@@ -112,7 +115,7 @@ var floors = []floor{
 	{"commands/commandstest", "state/keyspace streams front/figures commands/control commands front/pubsub front/tracking resp/wire"},
 	{"commands/control", "front/figures front/pubsub front/tracking front/acl commands state/keyspace resp/wire"},
 	{"commands", "broken state/shares front/logins state/pending front/inline front/acl front/figures front/pubsub front/tracking state/blocking state/keyspace state/collections state/hyperloglog state/geo groups state/idmp rdb state/scheduled streams state/lua resp/wire glob"},
-	{"backup/schedule", "backup/store front/figures"},
+	{"backup/schedule", "backup backup/store front/figures"},
 	{"front/overview", "front/figures"},
 	{"front/history", "front/figures storage/vfs"},
 	{"front/figures", ""},
@@ -123,7 +126,9 @@ var floors = []floor{
 	{"front/logins", ""},
 
 	// files
-	{"backup", "state/decode"},
+	{"backup/archive", "backup backup/chain backup/store"},
+	{"backup/chain", "backup state/decode"},
+	{"backup", "state/decode textfile"},
 	{"backup/store", "storage/vfs"},
 	{"storage", "storage/vfs"},
 	{"storage/storagetest", ""},
@@ -176,7 +181,7 @@ var doors = map[string][]string{
 	"github.com/tidwall/wal":                  {"storage/storagetest"},
 	"github.com/hashicorp/raft":               {"replication", "replication/mesh", "replication/raftstore", "storage/storagetest"},
 	"github.com/KimMachineGun/automemlimit":   {"machine"},
-	"github.com/klauspost/compress":           {"replication/mesh", "backup", "storage/packs"},
+	"github.com/klauspost/compress":           {"replication/mesh", "backup", "backup/archive", "backup/chain", "storage/packs"},
 	"github.com/minio/minio-go":               {"backup/store"},
 	"github.com/redis/go-redis":               {"integration", "messaging/millrace", "messaging/eventstore", "bridge/systems", "examples/shop"},
 	"github.com/gomodule/redigo":              {"cmd/millrace", "moving", "server/console", "server/visit", "server/api", "server/web"},

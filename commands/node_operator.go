@@ -44,6 +44,9 @@ type Operator interface {
 	SendForRedis(functionsOnly bool, send func(part []byte) bool) error
 	// BackupNow begins a backup to the place that the settings name, and returns its name there.
 	BackupNow() (name string, err error)
+	// Promote has a standby take over, and returns a sentence about it. Demote has the cluster become one. Both wait until that is done.
+	Promote(how Promotion) (string, error)
+	Demote() error
 	// Overview returns the report of MILLRACE OVERVIEW.
 	Overview() ([]byte, error)
 	// Settings returns the reply of MILLRACE SETTINGS. ResetSetting forgets what CONFIG SET has set, so that the configuration
@@ -79,4 +82,10 @@ type Operator interface {
 type HistorySpan struct {
 	From, To int64
 	Steps    int
+}
+
+// Promotion says how a standby takes over.
+type Promotion struct {
+	Force      bool // although the old side still writes the archive
+	NewArchive bool // without the archive
 }

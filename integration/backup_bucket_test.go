@@ -1,28 +1,14 @@
 package integration
 
 import (
-	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/johannesboyne/gofakes3"
-	"github.com/johannesboyne/gofakes3/backend/s3mem"
 )
 
 // The node and the program accept addresses in a bucket wherever they accept files.
 func TestBackupsInABucket(t *testing.T) {
-	t.Setenv("AWS_ACCESS_KEY_ID", "key") // of the node, too
-	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
-	backend := s3mem.New()
-	if err := backend.CreateBucket("bucket"); err != nil {
-		t.Fatal(err)
-	}
-	s3 := httptest.NewServer(gofakes3.New(backend).Server())
-	defer s3.Close()
-	at := func(path string) string {
-		return "s3://bucket/" + path + "?endpoint=" + strings.TrimPrefix(s3.URL, "http://")
-	}
+	at := newBucket(t).at
 	p := serve(t, t.TempDir())
 	c := p.client()
 	mustDo(t, c, "SET", "k", "v")

@@ -103,7 +103,7 @@ func TestRestoreRefuses(t *testing.T) {
 		"cut off":           {string(whole[:len(whole)-9]), fmt.Sprintf("take an earlier one: it is cut off after %d bytes", len(whole)-9)},
 		"an RDB file":       {"REDIS0010", "not a backup of Millrace, but an RDB file of Redis"},
 		"packed":            {"\x1f\x8b", "not a backup of Millrace: if it is compressed or encrypted, undo that first"},
-		"of a later format": {"MILLRACE BACKUP 3 {}\n", "use that version"},
+		"of a later format": {"MILLRACE BACKUP 4 {}\n", "use that version"},
 		"of a later level":  {string(newer), "the backup is of Millrace 9.1.0: use that version, or a later one"},
 	} {
 		bad := filepath.Join(folder, "bad")

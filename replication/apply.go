@@ -54,7 +54,7 @@ func (p *Partition) apply(l *raft.Log) {
 	}
 	p.state.index = l.Index
 	p.state.enterLocked(l, &e)
-	if e.Time > 0 && p.ready.Load() && p.term.ours.Load() != l.Term {
+	if e.Time > 0 && p.ready.Load() && p.term.ours.Load() != l.Term && !p.Follows() {
 		p.state.clock.Follow(p.state.time)
 	}
 	a := &application{p: p, told: &p.scratch.told, began: started, time: p.state.time, index: l.Index}
@@ -63,6 +63,7 @@ func (p *Partition) apply(l *raft.Log) {
 		p.state.mu.Unlock()
 		return
 	}
+	p.state.closeLocked()
 	keys, all := p.state.readyLocked()
 	ready := append(append(p.scratch.ready[:0], keys...), a.again...)
 	p.state.shown.Store(l.Index)
@@ -86,7 +87,7 @@ func (p *Partition) apply(l *raft.Log) {
 	p.state.mu.RLock() // Rebuild may be changing the state by now
 	p.upkeep.lookWhenDue()
 	p.state.mu.RUnlock()
-	if took := time.Since(started); took > slowApply && p.ready.Load() && started.Sub(p.scratch.warned) > slowApplyEvery {
+	if took := time.Since(started); took > slowApply && p.ready.Load() && !p.Follows() && started.Sub(p.scratch.warned) > slowApplyEvery {
 		p.scratch.warned = started
 		p.Logger.Warn("slow commands held up other clients, SLOWLOG GET names them", "index", l.Index, "took", took, "bytes", len(l.Data))
 	}
@@ -173,7 +174,7 @@ func (a *application) runDecoded(b *entry.Batch) error {
 
 // arriveLocked notes that the partition has come to the entry's cuts. At a start it does not wait for them.
 func (a *application) arriveLocked() (cuts []*cut) {
-	if a.p.Cuts == nil || !a.p.ready.Load() {
+	if a.p.Cuts == nil || !a.p.ready.Load() || a.p.Follows() {
 		return nil
 	}
 	for _, name := range a.cuts {

@@ -34,6 +34,7 @@ func (a *application) runFrom(reqs []*Request, i int) (next int) {
 		switch r := reqs[i]; {
 		case a.p.state.misrouted(r) && a.exec == nil:
 			a.giveBack(r)
+		case a.runSeal(r):
 		case !r.logged():
 			a.ride(r)
 		case r.Woken:

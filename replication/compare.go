@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"hash"
@@ -49,11 +50,13 @@ type comparison struct {
 	mark     func() <-chan struct{} // gate.mark
 	work     *sync.WaitGroup        // ends before the partition has stopped
 	stop     <-chan struct{}
+	ending   <-chan struct{} // Partition.ending
 
 	health atomic.Uint32
 	spoil  spoil
-	asked  atomic.Bool // a cut is on its way to the log
-	poke   signal      // there is something to do
+	own    atomic.Pointer[Digest] // of this replica, at the newest cut that it has hashed
+	asked  atomic.Bool            // a cut is on its way to the log
+	poke   Signal                 // there is something to do
 	// restored is when the last snapshot of the leader's was restored. Only the goroutine of run uses it.
 	restored time.Time
 
@@ -81,7 +84,7 @@ const (
 // differs reports whether this replica's state is wrong and must not be shown to clients.
 func (c *comparison) differs() bool { return c.health.Load() == healthDiffers }
 
-func (c *comparison) look() { c.poke.give() }
+func (c *comparison) look() { c.poke.Give() }
 
 // compare logs a cut, unless one is on its way.
 func (c *comparison) compare() {
@@ -145,13 +148,13 @@ func (c *comparison) cutLocked(index uint64) {
 		c.index, c.at, c.wrong, c.noMajority = index, time.Now(), nil, false
 	}
 	c.mu.Unlock()
-	if second || c.send == nil || !c.ready.Load() && c.health.Load() != healthRestored {
+	if second || !c.ready.Load() && c.health.Load() != healthRestored {
 		return
 	}
 	view, h := c.state.machine.View(), hashed{sha256.New()}
 	h.Write(c.state.origins.appendTo(binary.AppendUvarint(nil, uint64(c.state.time))))
 	c.work.Go(func() {
-		if view.Snapshot(untilStopped{h, c.stop}) == nil {
+		if view.Snapshot(untilStopped{h, c.ending}) == nil {
 			c.tellDigest(index, h.Sum(nil))
 		}
 	})
@@ -170,6 +173,9 @@ func (h hashed) Section(kind uint8, body []byte) error {
 // tellDigest tells all replicas the hash of this replica's state at a cut. It adds which program this node
 // runs, as another version may hash the same state differently.
 func (c *comparison) tellDigest(index uint64, digest []byte) {
+	if c.own.Store(&Digest{index, hex.EncodeToString(digest)}); c.send == nil {
+		return
+	}
 	said := append(digest, c.program...)
 	for _, m := range c.group.committed() {
 		if m.Node == c.group.self {

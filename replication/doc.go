@@ -173,6 +173,11 @@
 // that takes slots waits until this node has applied the entry that gives them (apply_await.go). Nodes without a replica send their
 // requests through one that has (guests.go).
 //
+// # Another cluster's log
+//
+// A partition of a standby follows: its node stores entries of another cluster, and has them applied (follow.go). It comes to lead by a
+// takeover (takeover.go). The cluster that hands over ends its history with a seal (seal.go).
+//
 // # What requests cause
 //
 // A request may cause messages: keyspace notifications. The state machine leaves them in Request.Caused, or nil

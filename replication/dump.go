@@ -11,16 +11,9 @@ import (
 	"github.com/millrace-io/millrace/replication/entry"
 )
 
-// DumpedEntry is an entry of a partition's log as storage keeps it.
-type DumpedEntry struct {
-	Index, Term uint64
-	Type        uint8 // Raft's
-	Data        []byte
-}
-
 // DumpEntry writes an entry as text: a line for the entry, and one for each
 // command in it.
-func DumpEntry(w io.Writer, l DumpedEntry) error {
+func DumpEntry(w io.Writer, l LogEntry) error {
 	if kind := raft.LogType(l.Type); kind != raft.LogCommand {
 		_, err := fmt.Fprintf(w, "%d term %d %s\n", l.Index, l.Term, logType(kind))
 		return err
@@ -80,6 +73,37 @@ func dumpBatch(b *entry.Batch) (text []byte, err error) {
 	return text, nil
 }
 
+// EachLogged visits the commands of an entry, also those in transactions, and returns its time in Unix ms; 0: it has none.
+func EachLogged(l LogEntry, visit func(r *entry.Request)) (timeMs int64, err error) {
+	if raft.LogType(l.Type) != raft.LogCommand {
+		return 0, nil
+	}
+	e, err := entry.Read(l.Data)
+	for err == nil && visit != nil && e.More() {
+		var b entry.Batch
+		_, err = e.Next(&b)
+		for inside := uint64(0); err == nil && b.Count+inside > 0; {
+			var r entry.Request
+			switch inside, err = max(inside, 1)-1, b.Next(&r); {
+			case err != nil:
+			case r.Transaction != nil:
+				inside = r.Transaction.Commands
+			default:
+				visit(&r)
+			}
+		}
+	}
+	return e.Time, err
+}
+
+// AppendWords appends arguments as redis-cli accepts them, each behind a space.
+func AppendWords(b []byte, args [][]byte) []byte {
+	for _, a := range args {
+		b = appendWord(append(b, ' '), a)
+	}
+	return b
+}
+
 // appendDump appends the line of a request. That of a transaction has the keys that it watches.
 func appendDump(b []byte, r *entry.Request) []byte {
 	if r.Transaction != nil {
@@ -93,11 +117,7 @@ func appendDump(b []byte, r *entry.Request) []byte {
 	}
 	b = append(b, " db "...)
 	b = strconv.AppendInt(b, int64(r.DB), 10)
-	for _, a := range r.Args {
-		b = append(b, ' ')
-		b = appendWord(b, a)
-	}
-	return append(b, '\n')
+	return append(AppendWords(b, r.Args), '\n')
 }
 
 // appendWord appends an argument as redis-cli accepts it: in quotes if it has anything but plain characters.

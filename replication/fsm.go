@@ -29,11 +29,11 @@ func (f fsm) StoreConfiguration(index uint64, c raft.Configuration) {
 	}
 }
 
-var errGives = errors.New("the partition is giving slots away")
+var errGives = errors.New("the partition is giving slots away, or is sealed")
 
 // Snapshot implements raft.FSM. Raft calls it on the apply goroutine, so it only takes a view; Persist writes it.
 func (f fsm) Snapshot() (raft.FSMSnapshot, error) {
-	if f.p.state.gives.Load() {
+	if f.p.needsLog() {
 		return nil, errGives
 	}
 	s, err := f.p.takeView()
@@ -42,6 +42,9 @@ func (f fsm) Snapshot() (raft.FSMSnapshot, error) {
 	}
 	return s, nil
 }
+
+// needsLog reports whether no snapshot may replace the log at the moment.
+func (p *Partition) needsLog() bool { return p.state.gives.Load() || p.Sealed() && !p.Follows() }
 
 // takeView begins a snapshot, unless the state is known to be wrong.
 func (p *Partition) takeView() (*snapshot, error) {

@@ -22,8 +22,9 @@ type gate struct {
 	upkeep     *upkeep
 	comparison *comparison
 	ready      *atomic.Bool // Partition.ready
+	follows    *atomic.Bool // Partition.follows
 
-	poke signal // runGate has something to do
+	poke Signal // runGate has something to do
 	// wanted is the index for which a round waits: the apply goroutine pokes runGate once it has applied it. 0 for none.
 	wanted   atomic.Uint64
 	hasLocal atomic.Bool // local is not empty
@@ -44,7 +45,7 @@ type gate struct {
 	last      uint64     // the number of the last question
 }
 
-func (g *gate) ask() { g.poke.give() }
+func (g *gate) ask() { g.poke.Give() }
 
 // add has reads wait for the leader's answer. after is the number of this origin's newest batch.
 func (g *gate) add(reqs []*Request, after uint64) {

@@ -7,7 +7,7 @@ import (
 
 // The gate has a timer only while requests wait, so that an idle node does not wake up.
 func TestGateHasATimerOnlyWhileSomethingWaits(t *testing.T) {
-	g := gate{poke: newSignal()}
+	g := gate{poke: NewSignal()}
 	if g.pending() {
 		t.Error("a new gate has something pending")
 	}

@@ -9,7 +9,7 @@ import "slices"
 // request that would be logged if it changed something is not local.
 func (g *gate) isLocal(r *Request) bool {
 	return g.ready.Load() && !r.logged() &&
-		(r.Kind == ReadHere || r.Kind == Read && g.office.readsFrom != nil && g.office.readsFrom() == ReadsLocal)
+		(r.Kind == ReadHere || r.Kind == Read && (g.follows.Load() || g.office.readsFrom != nil && g.office.readsFrom() == ReadsLocal))
 }
 
 // readNow implements Partition.ReadNow.

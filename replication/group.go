@@ -30,8 +30,8 @@ type group struct {
 
 	stopped chan struct{} // closed when the partition stops
 
-	// fromLog are the members by the log that was read at the start. A node on its own has no newer ones.
-	fromLog []raft.Server
+	// fromLog are the members by the last configuration that was applied without Raft.
+	fromLog atomic.Pointer[[]raft.Server]
 	peers   atomic.Pointer[[]uint64] // the nodes of the other replicas
 	settled atomic.Pointer[[]Member] // the members by the last committed configuration
 	links   links
@@ -41,13 +41,20 @@ type group struct {
 // servers returns the servers of Raft's newest configuration.
 func (g *group) servers() ([]raft.Server, error) {
 	if g.raft == nil {
-		return g.fromLog, nil
+		return g.logged(), nil
 	}
 	f := g.raft.GetConfiguration()
 	if err := f.Error(); err != nil {
 		return nil, err
 	}
 	return f.Configuration().Servers, nil
+}
+
+func (g *group) logged() []raft.Server {
+	if servers := g.fromLog.Load(); servers != nil {
+		return *servers
+	}
+	return nil
 }
 
 // members implements Partition.Members.

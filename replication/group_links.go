@@ -13,7 +13,7 @@ import (
 
 // links knows which of the other replicas' nodes can be reached.
 type links struct {
-	broken signal // the link to some node has gone down
+	broken Signal // the link to some node has gone down
 
 	mu      sync.Mutex // covers what follows
 	up      map[uint64]bool
@@ -22,7 +22,7 @@ type links struct {
 }
 
 func (l *links) init() {
-	l.broken = newSignal()
+	l.broken = NewSignal()
 	l.up = make(map[uint64]bool)
 	l.changed = make(chan struct{})
 }
@@ -32,7 +32,7 @@ func (l *links) note(node uint64, up bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.up[node] = up; !up {
-		l.broken.give()
+		l.broken.Give()
 	}
 	l.tellLocked()
 }

@@ -32,6 +32,7 @@ type guard struct {
 	stores          Stores
 	terms           termStore // nil if the store does not implement it
 	applied         func() uint64
+	kept            func() uint64 // Partition.kept
 
 	rpcs   chan raft.RPC // messages for Raft
 	nudges chan nudge    // holds the newest nudge that run has not taken

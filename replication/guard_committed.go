@@ -23,7 +23,7 @@ type markedLog interface {
 func (g *guard) keepCommitted() {
 	if l, ok := g.stores.Log.(markedLog); ok {
 		g.committed = l.Committed()
-		l.MarkCommitted(g.applied)
+		l.MarkCommitted(g.kept)
 	}
 }
 
@@ -34,7 +34,7 @@ func (g *guard) otherHistory(rpc raft.RPC) bool {
 	if !ok {
 		return false
 	}
-	committed := max(g.committed, g.applied())
+	committed := max(g.committed, g.kept())
 	differs := func(index, term uint64) bool { return index <= committed && l.Differs(index, term) }
 	var term uint64
 	is := false

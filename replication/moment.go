@@ -4,8 +4,9 @@ import "context"
 
 // Moment is the state of a partition at one moment. It can be written while the state goes on changing.
 type Moment struct {
-	s  *snapshot
-	of PartitionID
+	s    *snapshot // nil: only the mark was wanted
+	mark Mark
+	of   *Partition
 }
 
 // Index returns the index of the last log entry in the state.
@@ -27,11 +28,10 @@ func Moments(ctx context.Context, of []*Partition, solo *Solo) ([]Moment, error)
 	var err error
 	all := make([]Moment, len(of))
 	view := func(i int) {
-		s, failed := of[i].takeView()
-		if failed != nil {
+		var failed error
+		if all[i], failed = of[i].Moment(); failed != nil {
 			err = failed
 		}
-		all[i] = Moment{s, of[i].ID}
 	}
 	if solo != nil {
 		solo.atRest(of, view)
@@ -44,5 +44,16 @@ func Moments(ctx context.Context, of []*Partition, solo *Solo) ([]Moment, error)
 	return all, nil
 }
 
-// Partition returns the partition of the state.
-func (m Moment) Partition() PartitionID { return m.of }
+// Moment returns the state as it is now.
+func (p *Partition) Moment() (Moment, error) {
+	p.state.mu.Lock()
+	defer p.state.mu.Unlock()
+	s, err := p.viewLocked()
+	return Moment{s, p.markLocked(), p}, err
+}
+
+// Mark says of which partition the state is, and how far.
+func (m Moment) Mark() Mark { return m.mark }
+
+// Term returns the term of the last log entry in the state.
+func (m Moment) Term() (uint64, error) { return m.of.TermAt(m.s.index) }

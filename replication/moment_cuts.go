@@ -28,7 +28,7 @@ const (
 	cutAgain = time.Second
 	// knownCuts is how many cuts a node remembers. Only a cut that some partition never comes to, as a snapshot has taken it
 	// past the entry, is forgotten that way.
-	knownCuts = 16
+	knownCuts = 64
 )
 
 // Cuts has the partitions of a node come to their cuts together. They share one.
@@ -45,6 +45,7 @@ type cut struct {
 	all    chan struct{} // closed when all partitions have come
 	over   bool          // all is closed
 	wanted []*Partition  // whose states this node wants
+	marks  bool          // it wants only their marks
 	states []Moment      // of those that have come
 	got    chan struct{} // closed when these are all
 }
@@ -84,13 +85,16 @@ func (c *Cuts) arriveLocked(p *Partition, name string) *cut {
 	defer c.mu.Unlock()
 	k := c.findLocked(name)
 	if slices.Contains(k.wanted, p) {
-		s, err := p.viewLocked()
-		if err != nil {
-			p.Logger.Warn("the state can't be in the backup", "err", err)
-			return k // the cut is not complete then
+		m := Moment{mark: p.markLocked(), of: p}
+		if !k.marks {
+			var err error
+			if m.s, err = p.viewLocked(); err != nil {
+				p.Logger.Warn("the state can't be in the backup", "err", err)
+				return k // the cut is not complete then
+			}
+			m.s.stop = nil // the replica may leave this node while the state is written
 		}
-		s.stop = nil // the replica may leave this node while the state is written
-		if k.states = append(k.states, Moment{s, p.ID}); len(k.states) == len(k.wanted) {
+		if k.states = append(k.states, m); len(k.states) == len(k.wanted) {
 			close(k.got)
 		}
 	}
@@ -141,9 +145,21 @@ func (c *Cuts) moments(ctx context.Context, of []*Partition) ([]Moment, error) {
 
 // Try logs cuts of a new name in some partitions, and returns their states there. It returns nil when they don't come to the cuts within CutWithin.
 func (c *Cuts) Try(ctx context.Context, name string, of []*Partition) []Moment {
+	return c.try(ctx, name, of, false)
+}
+
+// Marks is Try for a caller that needs no states: a view has the next changes copy what they touch.
+func (c *Cuts) Marks(ctx context.Context, name string, of []*Partition) (marks []Mark) {
+	for _, m := range c.try(ctx, name, of, true) {
+		marks = append(marks, m.mark)
+	}
+	return marks
+}
+
+func (c *Cuts) try(ctx context.Context, name string, of []*Partition, marks bool) []Moment {
 	c.mu.Lock()
 	k := c.findLocked(name)
-	k.wanted, k.got = of, make(chan struct{})
+	k.wanted, k.marks, k.got = of, marks, make(chan struct{})
 	c.mu.Unlock()
 	began := of[0].Elapsed()
 	for _, p := range of {
@@ -165,7 +181,7 @@ func (c *Cuts) Try(ctx context.Context, name string, of []*Partition) []Moment {
 	if len(states) < len(of) || took > CutWithin {
 		return nil
 	}
-	slices.SortFunc(states, func(a, b Moment) int { return int(a.of) - int(b.of) })
+	slices.SortFunc(states, func(a, b Moment) int { return int(a.mark.Of) - int(b.mark.Of) })
 	return states
 }
 

@@ -15,7 +15,7 @@ type Obstacles struct {
 
 // Obstacles returns what stands in the way now. Room in this node's own log is a matter of all partitions: see Options.Refuse.
 func (p *Partition) Obstacles() Obstacles {
-	if p.Solo != nil || p.term.alone.Load() {
+	if p.Solo != nil || p.term.alone.Load() || p.Follows() {
 		return Obstacles{}
 	}
 	_, _, known := p.Leader()

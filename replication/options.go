@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/state/shares"
 )
 
 // Options are what a partition needs from its node.
@@ -27,6 +29,13 @@ type Options struct {
 	Committed func(took time.Duration)
 	// Refuse returns why the log has no room for an entry of that many bytes at the moment, nil if it has.
 	Refuse func(bytes int64) error
+	// ReadOnly returns why clients may change nothing at the moment, nil if they may. The node's own commands go on, unless the
+	// partition follows. nil: they always may.
+	ReadOnly func() error
+	// Loads reports whether a partition that follows is to refuse reads, too. nil: it never is.
+	Loads func() bool
+	// Share returns the slots of the state machine, for a Mark. It is called with the state's lock. nil: a Mark has none.
+	Share func() shares.Share
 	// TooLarge returns why a request of that many bytes can never be logged, nil if it can. It must accept
 	// every size up to maxEntryBytes. nil: it accepts all.
 	TooLarge func(bytes int64) error
@@ -83,6 +92,12 @@ func (o Options) withDefaults() Options {
 	}
 	if o.Committed == nil {
 		o.Committed = func(time.Duration) {}
+	}
+	if o.Loads == nil {
+		o.Loads = func() bool { return false }
+	}
+	if o.ReadOnly == nil {
+		o.ReadOnly = func() error { return nil }
 	}
 	if o.Returned == nil {
 		o.Returned = func(r *Request) { r.To.Fill(Elsewhere, nil) }

@@ -122,6 +122,14 @@ func (o *outbox) recycle(b *batch) {
 	o.mu.Unlock()
 }
 
+// renumber drops all batches, which no client waits for. The next one follows a number.
+func (o *outbox) renumber(last uint64) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.drop(len(o.batches))
+	o.last = last
+}
+
 // again begins a new pass: all batches are to be sent once more.
 func (o *outbox) again() {
 	o.mu.Lock()

@@ -39,6 +39,7 @@ type Partition struct {
 	comparison comparison
 
 	answered atomic.Uint64 // see Answered
+	follows  atomic.Bool   // see Follows
 	fresh    bool          // the log was empty when Start returned
 	ready    atomic.Bool   // this replica has applied all that was acknowledged before its start
 	stop     chan struct{} // closed by Stop

@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/hashicorp/raft"
@@ -26,6 +27,7 @@ func (p *Partition) haltLocked(l *raft.Log, err error) {
 	p.state.halted = fmt.Errorf("partition %s, log entry %d: %w", p.ID, l.Index, err)
 	switch {
 	case err == ErrStopped:
+	case p.Follows() && errors.As(err, new(unreadable)): // Follow returns it
 	case p.spoiled():
 		p.awaitSnapshotLocked(l.Index)
 	default:

@@ -6,7 +6,7 @@ import "github.com/hashicorp/raft"
 func (p *Partition) join() {
 	p.group = group{id: p.ID, self: p.Origin.Node, term: &p.term, send: p.Send, stopped: p.stop}
 	p.group.links.init()
-	p.term.self, p.term.begun = p.Origin.Node, newSignal()
+	p.term.self, p.term.begun = p.Origin.Node, NewSignal()
 	p.transfer.attempt = make(chan struct{}, 1)
 	p.office = office{
 		group: &p.group, solo: p.Solo != nil, applied: p.Applied, readsFrom: p.ReadsFrom,
@@ -21,23 +21,23 @@ func (p *Partition) join() {
 		p.queue.bell = p.Solo.bell
 	}
 	p.proposer = proposer{
-		giveUp: p.GiveUp, tooLarge: p.TooLarge, send: p.Send, flush: p.Flush,
+		giveUp: p.GiveUp, readOnly: p.readOnly, loads: p.Loads, follows: &p.follows, tooLarge: p.TooLarge, send: p.Send, flush: p.Flush,
 		queue: &p.queue, outbox: &p.outbox, gate: &p.gate, reader: &p.reader, upkeep: &p.upkeep, waits: &p.waits, state: &p.state,
-		group: &p.group, term: &p.term, room: &p.room, transfer: &p.transfer, early: p.applyEarly, freed: newSignal(),
+		group: &p.group, term: &p.term, room: &p.room, transfer: &p.transfer, early: p.applyEarly, freed: NewSignal(),
 	}
 
 	p.waits.init(hostOfWaits{p})
 	p.reader = reader{state: &p.state, waits: &p.waits, emit: p.emit, returned: p.Returned, flush: p.Flush, long: make(chan struct{}, maxLongReads)}
 	p.gate = gate{
 		reader: &p.reader, office: &p.office, outbox: &p.outbox, queue: &p.queue, upkeep: &p.upkeep,
-		comparison: &p.comparison, ready: &p.ready, poke: newSignal(),
+		comparison: &p.comparison, ready: &p.ready, follows: &p.follows, poke: NewSignal(),
 	}
 
-	p.upkeep = upkeep{state: &p.state, term: &p.term, queue: &p.queue, poke: newSignal()}
+	p.upkeep = upkeep{state: &p.state, term: &p.term, queue: &p.queue, poke: NewSignal()}
 	p.comparison = comparison{
 		every: p.CompareEvery, program: p.Program, send: p.Send, logger: p.Logger,
 		group: &p.group, queue: &p.queue, state: &p.state, ready: &p.ready, snapshot: p.Snapshot, stores: &p.stores, transfer: p.TransferTo,
-		spoil: spoil{whole: p.Whole, fatal: p.Fatal}, mark: p.gate.mark, work: &p.watched, stop: p.stop, poke: newSignal(),
+		spoil: spoil{whole: p.Whole, fatal: p.Fatal}, mark: p.gate.mark, work: &p.watched, stop: p.stop, ending: p.ending, poke: NewSignal(),
 	}
 }
 
@@ -47,7 +47,7 @@ func (p *Partition) newGuard(to Transport) *guard {
 	g := &guard{
 		Transport: to, electionTimeout: p.ElectionTimeout, wall: p.Wall, fatal: p.Fatal, supply: p.Supply, logger: p.Logger,
 		group: &p.group, proof: &p.office.proof, room: &p.room, comparison: &p.comparison, stores: p.stores, terms: terms,
-		applied: p.Applied, rpcs: make(chan raft.RPC), nudges: make(chan nudge, 1), ended: make(chan struct{}),
+		applied: p.Applied, kept: p.kept, rpcs: make(chan raft.RPC), nudges: make(chan nudge, 1), ended: make(chan struct{}),
 	}
 	g.keepCommitted()
 	return g

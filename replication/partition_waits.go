@@ -22,7 +22,7 @@ func (p hostOfWaits) lookLocked(r *Request, out []byte) ([]byte, *blocking.Wait,
 	}
 	// The look may note something that is to be logged, and nothing else may happen for long.
 	defer p.upkeep.lookWhenDue()
-	return p.state.machine.Read(r, now, false, out)
+	return p.state.machine.Read(r, now, p.Follows(), out)
 }
 
 func (p hostOfWaits) lookLong(r *Request) []byte {

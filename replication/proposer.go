@@ -27,6 +27,9 @@ const windowForward = 4
 // is a goroutine; fields without a remark are used by that goroutine alone.
 type proposer struct {
 	giveUp   time.Duration                        // Options.GiveUp
+	readOnly func() error                         // Partition.readOnly
+	loads    func() bool                          // Options.Loads
+	follows  *atomic.Bool                         // Partition.follows
 	tooLarge func(bytes int64) error              // Options.TooLarge
 	send     func(to uint64, body ...[]byte) bool // Options.Send
 	flush    func()
@@ -46,7 +49,7 @@ type proposer struct {
 	forwarded atomic.Uint64 // requests that were sent to another leader, those sent again not counted
 
 	stuck atomic.Bool // requests can't be sent to any leader at the moment
-	freed signal      // an entry or a batch may have made room
+	freed Signal      // an entry or a batch may have made room
 
 	// reqs are the requests taken from the queue. Those from index first on are not in a batch yet.
 	reqs     []*Request
@@ -59,7 +62,7 @@ type proposer struct {
 	buf      []byte  // for a batch that is being sent
 }
 
-func (q *proposer) free() { q.freed.give() }
+func (q *proposer) free() { q.freed.Give() }
 
 // wake has the proposer look at its requests again, though none was submitted.
 func (q *proposer) wake() {
@@ -116,6 +119,13 @@ func (q *proposer) proposeNext() bool {
 // prepare takes the submitted requests from the queue, and answers those at the head that need no place in the log.
 func (q *proposer) prepare() {
 	q.refill()
+	if err := q.readOnly(); err != nil {
+		q.refuseChanges(err)
+	}
+	if q.follows.Load() {
+		q.answerRest()
+		return
+	}
 	if q.term.alone.Load() && q.gate.empty() {
 		q.answerHead()
 	} else {

@@ -27,14 +27,14 @@ type queue struct {
 // bell wakes the goroutine that takes the submitted requests.
 type bell struct {
 	due  atomic.Bool // the queue may hold requests that no goroutine has looked at
-	rung signal      // a goroutine is to look
+	rung Signal      // a goroutine is to look
 }
 
-func newBell() *bell { return &bell{rung: newSignal()} }
+func newBell() *bell { return &bell{rung: NewSignal()} }
 
 func (b *bell) ring() {
 	b.due.Store(true)
-	b.rung.give()
+	b.rung.Give()
 }
 
 // answer reports whether the queue may hold new requests. It resets that, so the caller must look at the queue

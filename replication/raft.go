@@ -230,6 +230,9 @@ func (p *Partition) Stop() error {
 	p.End()
 	if p.Solo != nil {
 		p.Solo.leave(p)
+	}
+	if p.group.raft == nil {
+		p.watched.Wait()
 		return nil
 	}
 	p.group.links.stop()
@@ -247,11 +250,11 @@ func (p *Partition) Stop() error {
 // Snapshot takes a snapshot of the present state and returns when it is durable. It returns false if nothing
 // has changed since the last one, and while the partition gives slots away.
 func (p *Partition) Snapshot() (bool, error) {
-	if p.Solo != nil {
-		return p.snapshotAlone()
-	}
-	if p.state.gives.Load() {
+	if p.needsLog() {
 		return false, nil
+	}
+	if p.Solo != nil || p.Follows() {
+		return p.snapshotAlone()
 	}
 	err := p.group.answer(p.group.raft.Snapshot())
 	for errors.Is(err, raft.ErrLeadershipTransferInProgress) {

@@ -24,6 +24,9 @@ func (p *Partition) Rebuild() error {
 }
 
 func (p *Partition) rebuildLocked() error {
+	if p.Sealed() || p.Follows() {
+		return nil // its log may be ahead of it, or about to be cut
+	}
 	upto := p.state.index
 	p.state.machine.Clear()
 	p.state.noteSlotsLocked()
@@ -43,6 +46,7 @@ func (p *Partition) rebuildLocked() error {
 			return fmt.Errorf("log entry %d: %w", l.Index, err)
 		}
 		p.state.enterLocked(l, &e)
+		defer p.state.closeLocked()
 		a := &application{p: p, told: new(telling), time: p.state.time, index: l.Index} // what the entry causes is told to no client
 		return a.run(&e)
 	})

@@ -26,10 +26,10 @@ func Recover(ctx context.Context, sm StateMachine, o Options, from Stores) (*Rec
 	if _, err := p.replay(ctx, math.MaxUint64); err != nil {
 		return nil, fmt.Errorf("partition %s: %w", p.ID, err)
 	}
-	s, err := p.takeView()
+	m, err := p.Moment()
 	if err != nil {
 		return nil, err
 	}
-	s.stop = ctx.Done()
-	return &Recovered{Moment{s, p.ID}, Head{p.Level(), p.state.time, p.state.index}, time.UnixMilli(p.state.time), votersOf(membersOf(p.group.fromLog))}, nil
+	m.s.stop = ctx.Done()
+	return &Recovered{m, Head{p.Level(), p.state.time, p.state.index}, time.UnixMilli(p.state.time), votersOf(membersOf(p.group.logged()))}, nil
 }

@@ -19,7 +19,8 @@ func (p *Partition) replay(ctx context.Context, upto uint64) (last uint64, err e
 		return 0, err
 	}
 	if len(list) > 0 {
-		p.group.fromLog, p.state.configured = list[0].Configuration.Servers, list[0].ConfigurationIndex
+		p.group.fromLog.Store(&list[0].Configuration.Servers)
+		p.state.configured = list[0].ConfigurationIndex
 		last = list[0].Index
 		p.group.settle(list[0].Configuration)
 	}
@@ -34,19 +35,12 @@ func (p *Partition) replay(ctx context.Context, upto uint64) (last uint64, err e
 	// If the newest snapshot can't be restored, the state begins with an older one, and the log leads to the newest.
 	end = min(end, max(upto, last))
 	err = eachLog(p.stores.Log, from, end, func(l *raft.Log) error {
-		switch l.Type {
-		case raft.LogCommand:
-			if upto != math.MaxUint64 && p.wouldWait(l) {
-				end = l.Index - 1
-				return errWouldWait
-			}
-			if p.apply(l); p.state.halted != nil {
-				return p.state.halted
-			}
-		case raft.LogConfiguration:
-			c := raft.DecodeConfiguration(l.Data)
-			p.group.fromLog = c.Servers
-			fsm{p}.StoreConfiguration(l.Index, c)
+		if upto != math.MaxUint64 && l.Type == raft.LogCommand && p.wouldWait(l) {
+			end = l.Index - 1
+			return errWouldWait
+		}
+		if err := p.applyOwn(l); err != nil {
+			return err
 		}
 		return ctx.Err()
 	})
@@ -57,6 +51,19 @@ func (p *Partition) replay(ctx context.Context, upto uint64) (last uint64, err e
 		}
 	}
 	return max(last, end), err
+}
+
+// applyOwn applies an entry of any type, without Raft.
+func (p *Partition) applyOwn(l *raft.Log) error {
+	switch l.Type {
+	case raft.LogCommand:
+		p.apply(l)
+	case raft.LogConfiguration:
+		c := raft.DecodeConfiguration(l.Data)
+		p.group.fromLog.Store(&c.Servers)
+		fsm{p}.StoreConfiguration(l.Index, c)
+	}
+	return p.state.halted // only this goroutine changes it
 }
 
 // errWouldWait ends the replay of a start in front of an entry that needs another partition. That one may get far enough
@@ -76,7 +83,10 @@ func (p *Partition) wouldWait(l *raft.Log) bool {
 // twice: once to look for configurations, and again, one by one, when a leader has said that they are committed. It returns
 // the snapshots that Raft is to open, behind which it goes on.
 func (p *Partition) replayCommitted(ctx context.Context) (raft.SnapshotStore, error) {
-	last, err := p.replay(ctx, p.guard.committed)
+	last, err := p.Applied(), error(nil)
+	if last == 0 { // else it has the state of another replica: see Succeed
+		last, err = p.replay(ctx, p.guard.committed)
+	}
 	if p.spoiled() {
 		return p.stores.Snapshots, nil
 	}
@@ -93,7 +103,7 @@ func (p *Partition) replayCommitted(ctx context.Context) (raft.SnapshotStore, er
 	}
 	return &replayed{p.stores.Snapshots, &raft.SnapshotMeta{
 		Version: raft.SnapshotVersionMax, Index: last, Term: l.Term,
-		Configuration: raft.Configuration{Servers: p.group.fromLog}, ConfigurationIndex: p.state.configured,
+		Configuration: raft.Configuration{Servers: p.group.logged()}, ConfigurationIndex: p.state.configured,
 	}}, nil
 }
 

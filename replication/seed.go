@@ -12,7 +12,11 @@ import (
 func Seed(to raft.SnapshotStore, node, index uint64, write func(SectionWriter) error) error {
 	id := ServerID(node)
 	alone := raft.Configuration{Servers: []raft.Server{{ID: id, Address: raft.ServerAddress(id)}}}
-	sink, err := to.Create(raft.SnapshotVersionMax, index, 1, alone, min(index, 1), nil)
+	return seed(to, index, 1, alone, write)
+}
+
+func seed(to raft.SnapshotStore, index, term uint64, c raft.Configuration, write func(SectionWriter) error) error {
+	sink, err := to.Create(raft.SnapshotVersionMax, index, term, c, min(index, 1), nil)
 	if err != nil {
 		return err
 	}

@@ -1,12 +1,14 @@
 package replication
 
-// signal wakes a goroutine that has something to do. It holds one token at most, so giving one never blocks, and a goroutine
+// Signal wakes a goroutine that has something to do. It holds one token at most, so giving one never blocks, and a goroutine
 // that is busy finds it later. It is never closed.
-type signal chan struct{}
+type Signal chan struct{}
 
-func newSignal() signal { return make(signal, 1) }
+// NewSignal returns a Signal without a token.
+func NewSignal() Signal { return make(Signal, 1) }
 
-func (s signal) give() {
+// Give gives it a token.
+func (s Signal) Give() {
 	select {
 	case s <- struct{}{}:
 	default:

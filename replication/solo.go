@@ -51,9 +51,8 @@ type Solo struct {
 
 // lone is what Solo keeps for a partition.
 type lone struct {
-	term uint64 // never changed once the partition is open
-
 	// All of these are covered by Solo.turn. While a goroutine works for the partition, entry and buf belong to it.
+	term    uint64
 	working bool     // see Solo.work
 	then    []func() // to be called when the work has ended
 	entry   raft.Log // the entry on its way to the log, if it has data; else the last one that was applied

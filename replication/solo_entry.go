@@ -9,7 +9,7 @@ import (
 // nextAlone makes an entry of the waiting requests, if there is anything to log.
 func (p *Partition) nextAlone() {
 	q, l := &p.proposer, &p.lone
-	if q.prepare(); !q.hasWork() {
+	if q.prepare(); !q.hasWork() || p.Follows() {
 		return
 	}
 	var b []byte

@@ -22,12 +22,16 @@ func (s *Solo) open(ctx context.Context, p *Partition, stores Stores) error {
 	if err != nil {
 		return fmt.Errorf("partition %s: %w", p.ID, err)
 	}
+	s.add(p)
+	p.lead(p.lone.term, p.group.logged())
+	return p.begin()
+}
+
+func (s *Solo) add(p *Partition) {
 	s.takeTurn()
+	defer s.giveTurn()
 	s.flush = p.Flush // all partitions of a node have the same one
 	s.partitions = append(s.partitions, p)
-	s.giveTurn()
-	p.lead(p.lone.term, p.group.fromLog)
-	return p.begin()
 }
 
 func (p *Partition) openAlone(ctx context.Context) error {
@@ -40,10 +44,15 @@ func (p *Partition) openAlone(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !onlyVoter(p.group.fromLog, p.Origin.Node) {
+	return p.beginAlone(last, begun)
+}
+
+// beginAlone begins a term with an entry behind the last one. begun says that this start has begun the log.
+func (p *Partition) beginAlone(last uint64, begun bool) error {
+	if !onlyVoter(p.group.logged(), p.Origin.Node) {
 		return errCompany
 	}
-	if err := p.vote(id, begun); err != nil {
+	if err := p.vote(ServerID(p.Origin.Node), begun); err != nil {
 		return err
 	}
 	if p.state.time == 0 {

@@ -13,7 +13,10 @@ import (
 func (p *Partition) snapshotAlone() (taken bool, err error) {
 	p.saving.Lock()
 	defer p.saving.Unlock()
-	if err := p.save(); err != nil {
+	switch err := p.save(); {
+	case errors.Is(err, errGives):
+		return false, nil
+	case err != nil:
 		return false, fmt.Errorf("snapshot of partition %s: %w", p.ID, err)
 	}
 	return true, nil
@@ -25,6 +28,13 @@ func (p *Partition) save() error {
 		return err
 	}
 	defer s.Release()
+	if p.needsLog() || s.index == 0 { // a seal may have come just before the view
+		return errGives
+	}
+	term, err := p.TermAt(s.index)
+	if err != nil {
+		return err
+	}
 	list, err := p.stores.Snapshots.List()
 	if err != nil {
 		return err
@@ -37,8 +47,7 @@ func (p *Partition) save() error {
 	if err != nil {
 		return err
 	}
-	// The term is right for that index: it began with an entry that was applied, so the index is not before it.
-	sink, err := p.stores.Snapshots.Create(raft.SnapshotVersionMax, s.index, p.lone.term, raft.Configuration{Servers: servers}, configured, nil)
+	sink, err := p.stores.Snapshots.Create(raft.SnapshotVersionMax, s.index, term, raft.Configuration{Servers: servers}, configured, nil)
 	if err != nil {
 		return err
 	}

@@ -28,6 +28,7 @@ type state struct {
 	origins origins
 	guests  guests
 	level   level
+	seal    seal
 	index   uint64 // the index of the last entry that the state holds
 	time    int64  // the time of that entry, in Unix ms
 	reign   reign  // under which that entry was made
@@ -120,6 +121,10 @@ type reign struct {
 
 // enterLocked brings the state to the time, the level and the reign of an entry that is about to be applied.
 func (s *state) enterLocked(l *raft.Log, e *entry.Reader) {
+	if s.seal.index.Load() != 0 {
+		s.enterSealedLocked(l.Index)
+		return
+	}
 	// An old leader may still propose after a new one was elected. Its clock may be behind the state's time.
 	s.time = max(e.Time, s.time)
 	s.atLevelLocked(uint32(e.Level))

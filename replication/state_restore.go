@@ -26,6 +26,10 @@ func (s *state) restoreLocked(source io.ReadCloser) error {
 	if !ok {
 		return fmt.Errorf("%w: its store can't read sections", ErrSnapshot)
 	}
+	return s.restoreSections(sections)
+}
+
+func (s *state) restoreSections(sections SectionReader) error {
 	kind, body, err := nextHead(sections)
 	if err != nil {
 		return err
@@ -55,6 +59,7 @@ func nextHead(r SectionReader) (kind uint8, body []byte, err error) {
 func (s *state) restoreHead(kind uint8, body []byte) error {
 	r := &decode.Reader{Rest: body}
 	s.reign, s.guests = reign{}, guests{}
+	s.seal.index.Store(0)
 	if kind == sectionVisited {
 		s.guests.readFrom(r)
 	}

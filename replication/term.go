@@ -22,7 +22,7 @@ type term struct {
 
 	leads atomic.Bool // this replica leads, and has applied an entry of its term
 	alone atomic.Bool // it also is the only voter: no other replica can know more than it
-	begun signal      // this replica has begun to lead
+	begun Signal      // this replica has begun to lead
 	// ours is the number of the term in which this replica leads, 0 if it does not lead.
 	ours atomic.Uint64
 

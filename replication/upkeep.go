@@ -16,7 +16,7 @@ type upkeep struct {
 	mu      sync.Mutex // covers next and pending
 	next    int64      // when to ask the state machine, in Unix ms; 0: never
 	pending bool
-	poke    signal // next or pending has changed
+	poke    Signal // next or pending has changed
 }
 
 // changed notes when the next upkeep is due.
@@ -57,7 +57,7 @@ func (u *upkeep) Fill(o Outcome, _ []byte) {
 	}
 }
 
-func (u *upkeep) wake() { u.poke.give() }
+func (u *upkeep) wake() { u.poke.Give() }
 
 // due returns how long to wait until upkeep is due. false: there is nothing to do until the next signal.
 func (u *upkeep) due(now int64) (time.Duration, bool) {

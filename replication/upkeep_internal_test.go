@@ -25,7 +25,7 @@ func TestUntilNextNeverOverflows(t *testing.T) {
 func TestUpkeepTriesAgainAfterARefusal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var u upkeep
-		u.poke = newSignal()
+		u.poke = NewSignal()
 		u.pending, u.next = true, 1
 		began := time.Now()
 		u.Fill(NotRun, []byte("-MISCONF no space\r\n"))

@@ -36,7 +36,7 @@ type waits struct {
 	owed     []blocking.Key // keys whose waiters have to look again, as one of them was parked or refused
 	// nextLook is when the timer of looks wakes; poke wakes it earlier.
 	nextLook int64
-	poke     signal
+	poke     Signal
 
 	waiting atomic.Int64 // registry.Len(), to be read without the lock
 }
@@ -92,7 +92,7 @@ type waiter struct {
 
 func (w *waits) init(host waitsHost) {
 	w.host, w.all = host, make(map[*waiter]struct{})
-	w.registry, w.proposed, w.poke = blocking.NewRegistry(), make(map[lineKey][]*waiter), newSignal()
+	w.registry, w.proposed, w.poke = blocking.NewRegistry(), make(map[lineKey][]*waiter), NewSignal()
 }
 
 func (w *waits) none() bool { return w.waiting.Load() == 0 }

@@ -81,3 +81,19 @@ func (w *waits) has(r *Request) bool {
 	defer w.mu.Unlock()
 	return r.waiter != nil && r.waiter.ended == notEnded
 }
+
+// refuseChanges implements Partition.RefuseWaiters. It passes over the waiters that are about to be served.
+func (w *waits) refuseChanges(text []byte) {
+	var refused []*Request
+	w.mu.Lock()
+	for wt := range w.all {
+		if wt.again.changes() && (!wt.Reserved() || wt.parked) {
+			refused = append(refused, w.remove(wt))
+		}
+	}
+	w.mu.Unlock()
+	for _, r := range refused {
+		r.To.Fill(NotRun, text)
+	}
+	w.host.flush()
+}

@@ -86,9 +86,9 @@ func (d *door) close() {
 }
 
 // dataRead returns a channel that is closed when a node that starts has read its data, and so knows the users. It is nil when
-// only the end of the start tells that: on a node on its own, and when the users come from a file.
+// only the end of the start tells that: on a node on its own, on a standby, and when the users come from a file.
 func (n *Node) dataRead() <-chan struct{} {
-	if c := n.live.Config(); n.membership == nil || c.ACLFile != "" || c.FirstUsers() != "" {
+	if c := n.live.Config(); n.membership == nil || c.ACLFile != "" || c.FirstUsers() != "" || n.partitions.Follows() {
 		return nil
 	}
 	return n.membership.Restored()

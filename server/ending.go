@@ -8,6 +8,7 @@ import (
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/server/offline"
+	"github.com/millrace-io/millrace/server/side"
 	"github.com/millrace-io/millrace/storage"
 )
 
@@ -39,7 +40,7 @@ func EndingOf(err error) Ending {
 		return Refused
 	case errors.Is(err, syscall.EADDRINUSE):
 		return AddressTaken
-	case offline.IsDamage(err), errors.Is(err, cluster.ErrSettings):
+	case offline.IsDamage(err), errors.Is(err, cluster.ErrSettings), errors.Is(err, side.ErrDamaged):
 		return Damaged
 	}
 	return Failed

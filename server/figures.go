@@ -36,6 +36,7 @@ func (n *Node) figures(of figures.Kinds) *figures.Node {
 	gather(figures.OfSnapshots, func() { f.Snapshots = n.partitions.Saver.Figures() })
 	gather(figures.OfPacks, func() { f.Packs = n.partitions.Packer.Figures() })
 	gather(figures.OfBackups, func() { f.Backups = n.backups.Schedule.Figures() })
+	gather(figures.OfArchive, func() { f.Archive = n.archiveFigures() })
 	gather(figures.OfPartitions, func() { f.Partitions = n.partitions.Figures(n.topology()) })
 	gather(figures.OfDatabases, func() { f.Databases = n.partitions.Databases() })
 	gather(figures.OfScripts, func() { f.Scripts = n.partitions.Scripts() })

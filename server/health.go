@@ -1,16 +1,20 @@
 package server
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/cluster/meta"
 	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/resp"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/disk"
 	"github.com/millrace-io/millrace/server/membership"
 	"github.com/millrace-io/millrace/server/partitions"
+	"github.com/millrace-io/millrace/server/side"
+	"github.com/millrace-io/millrace/server/standby"
 )
 
 // health finds out whether clients can write on this node, and what will soon keep them from it. It goes by what the node knows, and
@@ -22,6 +26,8 @@ type health struct {
 	memory     *memoryUse
 	partitions *partitions.Set
 	membership *membership.Membership // nil: the node is on its own
+	side       *side.Side
+	standby    *standby.Standby
 	front      *resp.Server
 	note       func(text string, bad bool) // in the history
 	logger     *slog.Logger
@@ -52,6 +58,9 @@ func (h *health) writesAfter(silent time.Duration) overview.Writes {
 	}
 	f.Silent = silent
 	f.DiskFull, f.DiskStill = h.disk.Log.RoomFor(0) != nil, h.disk.Log.Still()
+	r := h.side.Get()
+	f.Standby, f.ReplacedBy = r.Role == meta.Follows || r.Role == meta.Demotes || h.partitions.Follows(), r.By
+	f.ArchiveLate = errors.Is(h.side.Refusal(), side.ErrBehind)
 	f.NoMemory = h.memory.Refuses()
 	if until, paused := h.front.Paused(); paused {
 		f.Paused = until.Format(time.TimeOnly)
@@ -78,6 +87,9 @@ func (h *health) waitsFor() string {
 		if reached, members, is := h.membership.Minority(); is {
 			return fmt.Sprintf("this node waits for a majority of its cluster: it reaches %d of %d nodes", reached, members)
 		}
+	}
+	if text := h.standby.WaitsFor(); text != "" {
+		return text
 	}
 	return fmt.Sprintf("Millrace is starting: it has read %d %% of its data", h.partitions.ReadPercent())
 }

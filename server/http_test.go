@@ -213,7 +213,7 @@ func TestLiveAnswersPassProxies(t *testing.T) {
 
 // The dashboard and the alerts stand beside the program, and ask for its metrics by name.
 func TestDashboardAndAlertsAskForWhatIsExported(t *testing.T) {
-	p := start(t, newDisk(), onHTTP("auto"), func(c *config.Config) { c.BackupTo = "/" })
+	p := start(t, newDisk(), onHTTP("auto"), func(c *config.Config) { c.BackupTo, c.BackupLog = "/", true })
 	c := dial(t, p)
 	c.do(t, "SET k v EX 100")
 	c.do(t, "XADD jobs * task a")
@@ -227,6 +227,7 @@ func TestDashboardAndAlertsAskForWhatIsExported(t *testing.T) {
 		exported[name.FindString(line)] = !strings.HasPrefix(line, "#") || exported[name.FindString(line)]
 	}
 	exported["millrace_partition_behind_entries"], exported["millrace_node_linked"] = true, true // in a cluster only
+	exported["millrace_standby_behind_seconds"] = true                                           // on a standby only
 	for _, path := range []string{"../deploy/prometheus/alerts.yml", "../deploy/grafana/millrace.json"} {
 		text, err := os.ReadFile(path)
 		if err != nil {

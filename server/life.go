@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/millrace-io/millrace/replication"
 )
@@ -89,6 +90,19 @@ func (l *life) untilStopped(ctx context.Context) (context.Context, context.Cance
 	go func() {
 		select {
 		case <-l.quit:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, cancel
+}
+
+// untilStopping returns a ctx that ends after some time, or when the node begins to stop.
+func (l *life) untilStopping(within time.Duration) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithTimeout(context.Background(), within)
+	go func() {
+		select {
+		case <-l.stopping:
 			cancel()
 		case <-ctx.Done():
 		}

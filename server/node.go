@@ -7,6 +7,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/resp"
+	"github.com/millrace-io/millrace/server/archiver"
 	"github.com/millrace-io/millrace/server/backups"
 	"github.com/millrace-io/millrace/server/certs"
 	"github.com/millrace-io/millrace/server/config"
@@ -15,6 +16,8 @@ import (
 	"github.com/millrace-io/millrace/server/membership"
 	"github.com/millrace-io/millrace/server/partitions"
 	"github.com/millrace-io/millrace/server/recorder"
+	"github.com/millrace-io/millrace/server/side"
+	"github.com/millrace-io/millrace/server/standby"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -45,6 +48,11 @@ type Node struct {
 	overviews *overviews
 	recorder  *recorder.Recorder
 	backups   *backups.Backups
+
+	side       *side.Side // the role of the cluster towards its archive
+	archiver   *archiver.Archiver
+	standby    *standby.Standby
+	settleRole func(context.Context) error // see runStandby
 }
 
 // Open opens the data folder and all parts of the node. Run starts them.

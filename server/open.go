@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/backup/chain"
 	"github.com/millrace-io/millrace/internal/cluster"
 	"github.com/millrace-io/millrace/resp"
 	"github.com/millrace-io/millrace/server/backups"
@@ -35,16 +37,21 @@ func open(ctx context.Context, outside Outside, c *config.Config, logger *slog.L
 			return nil, err
 		}
 	}
+	if err := checkKeys(c); err != nil {
+		return nil, err
+	}
 	n.certs = certs.New(n.logger)
 	if err := n.certs.Load(c); err != nil {
 		return nil, err
 	}
 	for _, step := range []func() error{
 		func() error { return n.openDisk(ctx) },
+		n.openSide,
 		n.openMembership,
 		n.openPartitions,
 		n.openSettings,
 		n.openRecorder,
+		n.openArchive,
 		n.openFront,
 		n.openBackups,
 		n.listen,
@@ -77,10 +84,13 @@ func (n *Node) openDisk(ctx context.Context) (err error) {
 		return err
 	}
 	identity, err := n.entrance.Identity(ctx, n.start.at)
+	if err == nil {
+		err = n.asStandby(ctx, &identity)
+	}
 	if err != nil {
 		return err
 	}
-	n.disk, err = disk.Open(c, disk.Options{FS: n.outside.FS, Identity: identity, Lately: n.lately, Fatal: n.life.fail, Logger: n.logger})
+	n.disk, err = disk.Open(n.live.Config(), disk.Options{FS: n.outside.FS, Identity: identity, Lately: n.lately, Fatal: n.life.fail, Logger: n.logger})
 	if err != nil {
 		return err
 	}
@@ -101,13 +111,17 @@ func (n *Node) openMembership() (err error) {
 		History: func(question []byte) ([]byte, error) { return n.recorder.Answer(question) }, Fail: n.life.fail, Restart: n.restart,
 		Memory: func() (int64, bool) { return n.memory.Used(), n.memory.Refuses() },
 		Topics: map[membership.Topic]func(context.Context, []byte) ([]byte, error){
-			membership.TopicViews:  n.answerViews,
-			membership.TopicBackup: func(ctx context.Context, question []byte) ([]byte, error) { return n.backups.Answer(ctx, question) },
+			membership.TopicViews:   n.answerViews,
+			membership.TopicBackup:  func(ctx context.Context, question []byte) ([]byte, error) { return n.backups.Answer(ctx, question) },
+			membership.TopicArchive: func(ctx context.Context, question []byte) ([]byte, error) { return n.archiver.Answer(ctx, question) },
+			membership.TopicStandby: func(ctx context.Context, question []byte) ([]byte, error) { return n.standby.Answer(ctx, question) },
 		},
+		Changed: n.side.Observe, Settle: func(ctx context.Context) error { return n.settleRole(ctx) },
 		Wall: n.outside.Wall, Logger: n.logger,
 	})
 	if err == nil {
 		n.cluster = n.membership
+		n.side.In(n.membership.Order)
 	}
 	return err
 }
@@ -120,6 +134,11 @@ func (n *Node) openPartitions() (err error) {
 		Live: n.live, Disk: n.disk, Table: n.outside.Table, Users: n.users, Lately: n.lately, Memory: n.memory.Footprint,
 		Origin: n.start.origin, Started: n.start.at, Program: Version, Fail: n.life.fail, Broken: n.life.broken, Logger: n.logger,
 		Wall: n.outside.Wall, Suspended: n.outside.Suspended, CompareEvery: n.outside.CompareEvery,
+		ReadOnly: n.side.Refusal, Archived: func() (*chain.Head, bool) { return n.archiver.Archived() },
+	}
+	if at := n.side.Position(); at != nil {
+		o.Follows = chain.Positions{}
+		maps.Copy(o.Follows, at.Moment.At)
 	}
 	if n.membership != nil {
 		o.Cluster, o.Meta = n.membership, n.membership.Meta()
@@ -146,7 +165,7 @@ func (n *Node) openFront() (err error) {
 	n.partitions.Serve(n.front)
 	n.health = &health{
 		life: n.life, live: n.live, disk: n.disk, memory: n.memory, partitions: n.partitions, membership: n.membership,
-		front: n.front, note: n.recorder.Note, logger: n.logger, pulse: pulse{front: n.front, life: n.life},
+		side: n.side, standby: n.standby, front: n.front, note: n.recorder.Note, logger: n.logger, pulse: pulse{front: n.front, life: n.life},
 	}
 	n.overviews = &overviews{make: n.makeOverview, lastHour: n.recorder.LastHour}
 	return nil
@@ -154,7 +173,8 @@ func (n *Node) openFront() (err error) {
 
 func (n *Node) openBackups() (err error) {
 	n.backups, err = backups.New(backups.Options{
-		Live: n.live, Disk: n.disk, Partitions: n.partitions, Membership: n.membership, FS: n.outside.FS, RunID: n.start.runID, Program: Version,
+		Live: n.live, Disk: n.disk, Partitions: n.partitions, Membership: n.membership, Place: n.place, Side: n.side, Archiver: n.archiver,
+		Origin: n.start.origin.Node, RunID: n.start.runID, Program: Version,
 		Scarce: func() bool { return n.health.scarce.is() || n.health.space.is() }, Logger: n.logger,
 	})
 	return err

@@ -16,6 +16,8 @@ import (
 // its place. The operating system provides each field that is nil.
 type Outside struct {
 	FS vfs.FS
+	// Backups has the folder that backup-to names; nil: FS.
+	Backups vfs.FS
 	// Listen listens on a TCP address.
 	Listen func(addr string) (net.Listener, error)
 	// Dial reaches other nodes.
@@ -35,6 +37,9 @@ type Outside struct {
 func (o Outside) withDefaults() Outside {
 	if o.FS == nil {
 		o.FS = vfs.OS()
+	}
+	if o.Backups == nil {
+		o.Backups = o.FS
 	}
 	if o.Table == nil {
 		o.Table = control.NewTable()

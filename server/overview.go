@@ -73,7 +73,7 @@ func (n *Node) makeOverview() *overview.Report {
 
 // ownOverview is what the node reports about itself.
 func (n *Node) ownOverview() overview.Node {
-	f := n.figures(figures.OfServer | figures.OfMemory | figures.OfLog | figures.OfSnapshots | figures.OfBackups | figures.OfPacks | figures.OfPartitions | figures.OfClients)
+	f := n.figures(figures.OfServer | figures.OfMemory | figures.OfLog | figures.OfSnapshots | figures.OfBackups | figures.OfArchive | figures.OfPacks | figures.OfPartitions | figures.OfClients)
 	o := overview.NodeOf(f)
 	o.Writes = n.health.writesAfter(0) // a node that does not answer its clients tells nobody anything
 	if o.Writes.Refused() {

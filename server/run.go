@@ -6,6 +6,7 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/millrace-io/millrace/internal/cluster/meta"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/supervisor"
 )
@@ -41,6 +42,7 @@ func (n *Node) Run(ctx context.Context, ready func(addr string)) error {
 	if err != nil {
 		err = n.life.cause(ctx, err)
 	} else {
+		n.archiver.AwaitStart(ctx)
 		n.runSettled(below, &wg)
 		err = n.serve(ctx, d, ready)
 	}
@@ -67,6 +69,7 @@ func (n *Node) runForStart(below context.Context, wg *sync.WaitGroup) {
 
 // startPartitions starts all partitions, and runs them until below ends.
 func (n *Node) startPartitions(ctx, below context.Context, wg *sync.WaitGroup) error {
+	n.settleRole = n.runStandby(below, wg)
 	if n.membership != nil {
 		return n.membership.Start(ctx, below, wg, n.partitions)
 	}
@@ -77,7 +80,7 @@ func (n *Node) startPartitions(ctx, below context.Context, wg *sync.WaitGroup) e
 		return err
 	}
 	n.partitions.Run(below, wg)
-	return nil
+	return n.settleRole(ctx)
 }
 
 // passBoot has the next start get a higher number, if that is what this one lacked.
@@ -101,6 +104,8 @@ func (n *Node) runStarted(below context.Context, wg *sync.WaitGroup) {
 	n.followSettings()
 	n.partitions.TellEvents(n.live.Config()) // after the log was run again: its old changes are no news to clients
 	n.partitions.ResetCounts()               // they count commands of clients, not those run again at the start
+	n.side.Follow(n.live)
+	wg.Go(func() { n.archiver.Run(below) })
 	wg.Go(func() { n.partitions.Saver.Run(below) })
 	wg.Go(func() { n.health.run(below) })
 	wg.Go(func() { n.lately.CountTraffic(below, n.front.Traffic) })
@@ -112,6 +117,9 @@ func (n *Node) runStarted(below context.Context, wg *sync.WaitGroup) {
 func (n *Node) settle() error {
 	if err := n.partitions.SettleSettings(); err != nil {
 		return err
+	}
+	if n.side.Get().Role != meta.Leads || n.partitions.Follows() { // the users are those of the cluster that does
+		return nil
 	}
 	return n.loadUsers()
 }
@@ -126,6 +134,6 @@ func (n *Node) runSettled(below context.Context, wg *sync.WaitGroup) {
 	if n.membership != nil {
 		wg.Go(func() { n.membership.FollowSettings(below, n.followSettings) })
 	}
-	wg.Go(func() { n.backups.Schedule.Run(below) })
+	wg.Go(func() { n.backups.Run(below) })
 	wg.Go(func() { n.partitions.Packer.Run(below) })
 }

@@ -15,6 +15,9 @@ import (
 func (v node) Users() *commands.Users { return v.n.users }
 
 func (v node) LogUsers(changes ...commands.UserChange) error {
+	if err := v.n.side.Refusal(); err != nil {
+		return err
+	}
 	return v.n.partitions.LogUsers(changes...)
 }
 
@@ -25,7 +28,7 @@ func (n *Node) changeOwnPassword(c *config.Config) error {
 		n.users.SetOwnPassword(c.RequirePass)
 		return nil
 	}
-	return n.users.ChangePassword(c.RequirePass, n.partitions.LogUsers)
+	return n.users.ChangePassword(c.RequirePass, node{n}.LogUsers)
 }
 
 // loadUsers takes the users from the ACL file, or from a redis.conf, when the node or cluster has none yet, or when

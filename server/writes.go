@@ -29,6 +29,11 @@ func (l *writesLog) look(h *health, now time.Time) {
 	if w.State == overview.WritesStart || w.State == overview.WritesStop {
 		return // which have lines of their own
 	}
+	if w.State == overview.WritesStandby { // as it is meant to be
+		l.said, l.other = overview.Writes{}, 0
+		l.begun.Store(time.Time{})
+		return
+	}
 	if w.Refused() && l.since().IsZero() {
 		l.begun.Store(now)
 	}

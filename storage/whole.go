@@ -13,12 +13,15 @@ const tempSuffix = ".tmp"
 
 // WriteWhole replaces the content of a small file in the folder. After an error or a crash the file
 // has the old content or the new one, whole. The new content is durable on return.
-func (f *Folder) WriteWhole(name string, b []byte) error {
-	if err := replaceFile(f.fs, f.dir, name, b); err != nil {
+func (f *Folder) WriteWhole(name string, b []byte) error { return WriteWhole(f.fs, f.dir, name, b) }
+
+// WriteWhole is Folder.WriteWhole for a folder that is being made.
+func WriteWhole(fsys vfs.FS, dir, name string, b []byte) error {
+	if err := replaceFile(fsys, dir, name, b); err != nil {
 		return err
 	}
-	if err := f.fs.SyncDir(f.dir); err != nil {
-		return writeError(f.dir, err)
+	if err := fsys.SyncDir(dir); err != nil {
+		return writeError(dir, err)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 	"github.com/spf13/cobra"
 
+	"github.com/millrace-io/millrace/internal/backup"
 	"github.com/millrace-io/millrace/internal/backup/store"
 	"github.com/millrace-io/millrace/server/config"
 )
@@ -152,8 +154,39 @@ func (s *source) ask(args ...string) ([]byte, error) {
 	return reply, nil
 }
 
-// openBackup opens a backup that shows its progress while it is read.
-func openBackup(cmd *cobra.Command, path string) (from io.ReadCloser, err error) {
+// openBackup is openFile. It decrypts a backup, and fetches the packs that are beside it. Other files stay as they are.
+func openBackup(cmd *cobra.Command, path string, c *config.Config) (io.ReadCloser, error) {
+	file, err := openFile(cmd, path)
+	if err != nil {
+		return nil, err
+	}
+	buffered := bufio.NewReader(file)
+	if !backup.NeedsMore(buffered) {
+		return both{io.NopCloser(buffered), file}, nil
+	}
+	address, _ := store.Split(path)
+	place, err := placeAt(address, c)
+	var alone io.ReadCloser
+	if err == nil {
+		alone, err = place.Alone(cmd.Context(), buffered)
+	}
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return both{alone, file}, nil
+}
+
+// both is what is read from a file. Close closes the file, too.
+type both struct {
+	io.ReadCloser
+	file io.Closer
+}
+
+// Close implements io.Closer.
+func (b both) Close() error { return errors.Join(b.ReadCloser.Close(), b.file.Close()) }
+
+// openFile opens a file that shows its progress while it is read.
+func openFile(cmd *cobra.Command, path string) (from io.ReadCloser, err error) {
 	switch {
 	case path == "-":
 		from = io.NopCloser(cmd.InOrStdin())

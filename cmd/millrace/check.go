@@ -6,30 +6,37 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/millrace-io/millrace/internal/backup/archive"
+	"github.com/millrace-io/millrace/internal/backup/store"
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/offline"
 )
 
 func newCheck(check func(string) (*server.Findings, error)) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check [file]",
-		Short: "Verify a data folder or a backup",
+		Short: "Verify a data folder, a backup or an archive",
 		Long: "Read all of a data folder, verify every checksum, and show what the folder holds, and which file is damaged and\n" +
-			"where. The folder is only read, and must not be in use by a node. With a file: the same for a backup.",
-		Example: "  millrace check --dir /var/lib/millrace\n  millrace check monday.backup\n  millrace check monday.backup --output json",
+			"where. The folder is only read, and must not be in use by a node. With a file: the same for a backup. With the\n" +
+			"place that backup-to names: the same for the archive there, with all its backups.",
+		Example: "  millrace check --dir /var/lib/millrace\n  millrace check monday.backup\n  millrace check monday.backup --output json\n  millrace check s3://bucket/folder",
 		Args:    wantArgs(0, 1),
 	}
 	show := newFlagGroup("What to show")
 	output := addOutput(cmd, show.Flags, server.Findings{})
 	output.withFile(cmd, server.BackupContent{})
-	addFlags(cmd, append([]config.FlagGroup{show}, config.Flags("dir")...))
+	output.withArchive(cmd, offline.ArchiveContent{})
+	addFlags(cmd, append([]config.FlagGroup{show}, archiveFlags("dir")...))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(args) == 1 {
-			return checkBackup(cmd, args[0], output)
-		}
 		c, err := settings(cmd)
-		if err != nil {
+		switch {
+		case err != nil:
 			return err
+		case len(args) == 1 && isPlace(cmd.Context(), args[0]):
+			return checkArchive(cmd, args[0], c, output)
+		case len(args) == 1:
+			return checkBackup(cmd, args[0], c, output)
 		}
 		found, err := check(c.Dir)
 		if found == nil {
@@ -41,8 +48,8 @@ func newCheck(check func(string) (*server.Findings, error)) *cobra.Command {
 }
 
 // checkBackup reads a backup and shows its content, if it is complete.
-func checkBackup(cmd *cobra.Command, path string, o *output) error {
-	from, err := openBackup(cmd, path)
+func checkBackup(cmd *cobra.Command, path string, c *config.Config, o *output) error {
+	from, err := openBackup(cmd, path, c)
 	if err != nil {
 		return err
 	}
@@ -52,4 +59,23 @@ func checkBackup(cmd *cobra.Command, path string, o *output) error {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	return o.write(cmd.OutOrStdout(), content, content.String()+"The backup is whole.\n")
+}
+
+// checkArchive reads all of an archive, and shows what it has.
+func checkArchive(cmd *cobra.Command, address string, c *config.Config, o *output) error {
+	in, err := archiveAt(cmd.Context(), address, c)
+	if errors.Is(err, archive.ErrNone) && !store.InBucket(address) {
+		err = fmt.Errorf("%w. For a data folder give --dir", err)
+	}
+	var content *offline.ArchiveContent
+	if err == nil {
+		content, err = offline.ExamineArchive(cmd.Context(), in)
+	}
+	if err != nil {
+		err = fmt.Errorf("%s: %w", address, err)
+	}
+	if content == nil {
+		return err
+	}
+	return errors.Join(err, o.write(cmd.OutOrStdout(), content, content.String()))
 }

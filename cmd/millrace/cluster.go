@@ -25,7 +25,7 @@ func newCluster() *cobra.Command {
 		RunE:  showHelp,
 	}
 	cmd.AddCommand(newClusterStatus(), newClusterAdd(), newClusterRemove(), newClusterKeep(), newClusterTransfer(), newClusterRestart(), newClusterSnapshot(), newClusterUpgrade())
-	cmd.AddCommand(newClusterSplit(), newClusterMerge(), newClusterCancel(), newClusterPlace())
+	cmd.AddCommand(newClusterSplit(), newClusterMerge(), newClusterCancel(), newClusterPlace(), newClusterPromote(), newClusterDemote())
 	return cmd
 }
 

@@ -44,7 +44,9 @@ type clusterStatus struct {
 	RisesIn int64 `json:"rises_in_seconds" redis:"rises-in"`
 	// Partitions is nil if the node does not tell.
 	Partitions []overview.Leader `json:"partitions,omitempty" redis:"-"`
-	several    bool              // they are worth a table
+	// Archive is zero without backup-log.
+	Archive overview.Archive `json:"archive,omitzero" redis:"-"`
+	several bool             // they are worth a table
 }
 
 // nodeStatus is a row of MILLRACE NODES.
@@ -136,6 +138,7 @@ func (s *clusterStatus) askWithout(c redis.Conn) {
 		return
 	}
 	s.Partitions, s.several = r.Leaders, r.Arranged()
+	s.Archive = r.Archive()
 	for i := range s.Nodes {
 		if n := &s.Nodes[i]; n.State != "removed" {
 			w := r.Without(n.ID)
@@ -176,6 +179,13 @@ func (s *clusterStatus) String() string {
 	}
 	if t.Flush(); s.several {
 		b.WriteString("\n" + partitionTable(s.Partitions))
+	}
+	if brief := s.Archive.Brief(); brief != "" {
+		b.WriteString("\n" + brief)
+		if s.Archive.Trouble != "" {
+			b.WriteString(": " + cell(s.Archive.Trouble))
+		}
+		b.WriteString("\n")
 	}
 	if s.Known <= s.Level {
 		return b.String()

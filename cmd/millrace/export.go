@@ -17,6 +17,7 @@ import (
 
 // exporting is what the flags of export say.
 type exporting struct {
+	moment        past
 	cmd           *cobra.Command
 	from, to      string
 	match, reader string
@@ -40,7 +41,7 @@ func newExport() *cobra.Command {
 	what.Flags.StringVar(&e.from, "from", "", "backup to take the keys from, as a `file`, as s3://bucket/folder/file, or - for the standard input")
 	what.Flags.StringVar(&e.match, "match", "*", "only keys whose names match this `pattern`, as in KEYS")
 	what.Flags.StringVar(&e.reader, "for", "7.0", "oldest `version` of Redis that is to load the file, from 5 on; or valkey; or jsonl")
-	addFlags(e.cmd, append([]config.FlagGroup{what, e.node.flags()}, config.Flags("addr")...))
+	addFlags(e.cmd, append([]config.FlagGroup{what, e.moment.flags(), e.node.flags()}, archiveFlags("addr")...))
 	e.cmd.RunE = func(*cobra.Command, []string) error { return e.run() }
 	return e.cmd
 }
@@ -95,8 +96,11 @@ func (e *exporting) run() error {
 
 // source returns the backup that has the keys: a file, or what a running node sends.
 func (e *exporting) source(c *config.Config) (io.ReadCloser, error) {
+	if e.from == "" && e.moment.given() {
+		return nil, usageError{errors.New("--at and --before need --from, the place of an archive")}
+	}
 	if e.from != "" {
-		from, err := openBackup(e.cmd, e.from)
+		from, err := e.moment.open(e.cmd, e.from, c, "", e.cmd.ErrOrStderr())
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", e.from, err)
 		}

@@ -23,6 +23,7 @@ type importing struct {
 	dryRun   bool
 	leaveOut bool
 	old      oldServer
+	moment   past
 	to       connection
 	settings *config.Config
 }
@@ -34,10 +35,11 @@ func newImport() *cobra.Command {
 		Short: "Put keys of a backup, or the data of a Redis, into a running node",
 		Long: "Put keys of a backup into a running node or its cluster, for example a stream that was deleted, with its groups and\n" +
 			"their pending entries. Existing keys stay as they are, unless --replace is given. If the backup is damaged, nothing is\n" +
-			"written. The keys of a backup must fit in memory here.\n" +
+			"written. The keys of a backup must fit in memory here. With --at or --before, --from is the place of an archive.\n" +
 			"--from can also be the dump.rdb of a Redis or Valkey, or its data folder, or the address of a running one. That is followed\n" +
 			"until you have your clients change over. With an AOF, and for a running Redis, the node must be empty.",
 		Example: "  millrace import --from monday.backup --match jobs --addr 10.0.0.1:6379\n  millrace import --from monday.backup --match 'jobs:*'\n" +
+			"  millrace import --from s3://bucket/folder --before 0/48213 --match orders\n" +
 			"  millrace import --from /var/lib/redis --dry-run\n  millrace import --from redis://10.0.0.5:6379 --addr 10.0.0.1:6379",
 		Args: noArgs,
 	}
@@ -47,7 +49,7 @@ func newImport() *cobra.Command {
 	what.Flags.BoolVar(&i.replace, "replace", false, "replace keys that exist already")
 	what.Flags.BoolVar(&i.dryRun, "dry-run", false, "only say what a Redis has, and what can't come along; no node is needed")
 	what.Flags.BoolVar(&i.leaveOut, "leave-out", false, "import a Redis although some of it can't come along")
-	addFlags(i.cmd, append([]config.FlagGroup{what, i.old.flags(), i.to.flags()}, config.Flags("addr")...))
+	addFlags(i.cmd, append([]config.FlagGroup{what, i.moment.flags(), i.old.flags(), i.to.flags()}, archiveFlags("addr")...))
 	i.cmd.RunE = func(*cobra.Command, []string) error { return i.run() }
 	return i.cmd
 }
@@ -65,10 +67,10 @@ func (i *importing) run() (err error) {
 	if i.old.atOnce || i.old.undo {
 		return usageError{errors.New("--switch and --undo-fence are for a running Redis: --from redis://host:6379")}
 	}
-	if isFolder(i.from) {
+	if isFolder(i.from) && !i.moment.given() {
 		return i.folder()
 	}
-	from, err := openBackup(i.cmd, i.from)
+	from, err := i.moment.open(i.cmd, i.from, i.settings, "", i.cmd.OutOrStdout())
 	if err != nil {
 		return fmt.Errorf("%s: %w", i.from, err)
 	}

@@ -12,10 +12,14 @@ import (
 // untilInterrupt ends the context of a command at SIGINT or SIGTERM, so that the command can remove unfinished files. A second
 // signal ends the process at once.
 func untilInterrupt(cmd *cobra.Command) (stop func()) {
-	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGINT, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop)
+	before := cmd.Context()
+	ctx, end := signal.NotifyContext(before, syscall.SIGINT, syscall.SIGTERM)
+	context.AfterFunc(ctx, end)
 	cmd.SetContext(ctx)
-	return stop
+	return func() {
+		end()
+		cmd.SetContext(before)
+	}
 }
 
 // interruptible is a reader that returns an error once its context has ended.

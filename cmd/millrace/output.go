@@ -17,9 +17,10 @@ import (
 
 // output is the flag --output of a command that reports something: text for people, or JSON for programs.
 type output struct {
-	json   bool
-	result reflect.Type // what is written as JSON; its names are promised
-	file   reflect.Type // the same when the command is given a file; nil: it takes none
+	json    bool
+	result  reflect.Type // what is written as JSON; its names are promised
+	file    reflect.Type // the same when the command is given a file; nil: it takes none
+	archive reflect.Type // the same for an archive
 }
 
 // addOutput adds the flag to cmd, whose help text then lists the names in the JSON of result.
@@ -37,6 +38,12 @@ func addOutput(cmd *cobra.Command, flags *pflag.FlagSet, result any) *output {
 func (o *output) withFile(cmd *cobra.Command, result any) {
 	o.file = reflect.TypeOf(result)
 	cmd.Long += "\n\nWith a file they are:" + help(o.file)
+}
+
+// withArchive adds the names that the JSON has when cmd is given an archive.
+func (o *output) withArchive(cmd *cobra.Command, result any) {
+	o.archive = reflect.TypeOf(result)
+	cmd.Long += "\n\nWith an archive they are:" + help(o.archive)
 }
 
 // String implements pflag.Value.

@@ -19,7 +19,14 @@ var labelName = regexp.MustCompile(`(\w+)="`)
 func metrics() []string {
 	node := new(figures.Node)
 	fill(reflect.ValueOf(node).Elem())
-	return strings.Split(string(web.Metrics(node)), "# HELP ")[1:]
+	all := strings.Split(string(web.Metrics(node)), "# HELP ")[1:]
+	node.Archive.Role = "follows" // a standby has some that other nodes lack
+	for i, metric := range strings.Split(string(web.Metrics(node)), "# HELP ")[1:] {
+		if len(metric) > len(all[i]) {
+			all[i] = metric
+		}
+	}
+	return all
 }
 
 // The pages name metrics that are there.

@@ -36,6 +36,9 @@ func programNamesOf(c *cobra.Command) (lines []string) {
 		}
 		if o, ok := f.Value.(*output); ok {
 			lines = append(lines, outputNames(c.CommandPath(), o.result)...)
+			if o.archive != nil {
+				lines = append(lines, outputNames(c.CommandPath()+" archive", o.archive)...)
+			}
 			if o.file != nil {
 				lines = append(lines, outputNames(c.CommandPath()+" file", o.file)...)
 			}

@@ -95,3 +95,13 @@ func (n *coreNode) DebugLog(string)        {}
 func (n *coreNode) CountEntries(db int, key []byte, start, end streams.ID) (uint64, error) {
 	return n.View().CountEntries(db, key, start, end)
 }
+
+// Promote implements commands.Operator.
+func (*coreNode) Promote(commands.Promotion) (string, error) {
+	return "", errors.New("this cluster leads already")
+}
+
+// Demote implements commands.Operator.
+func (*coreNode) Demote() error {
+	return errors.New("not demoted: backup-log is not set, so no standby can have the changes")
+}

@@ -18,7 +18,7 @@ var info = Command{
 	// millrace_level is the level of the logs, millrace_knows_level the highest that this version knows. INFO waits for
 	// the end of a long command, as MEMORY STATS does; other clients don't wait for it.
 	Differences: "Fields without a meaning in Millrace are left out or constant. Its own are `millrace_version`, `millrace_level`, " +
-		"`millrace_knows_level`, `tls_handshakes`, `tls_handshakes_failed`, `tls_cert_expires`, `backup_...`, and `replicas_differ` " +
+		"`millrace_knows_level`, `tls_handshakes`, `tls_handshakes_failed`, `tls_cert_expires`, `backup_...`, `archive_...`, and `replicas_differ` " +
 		"in a cluster.",
 	History:   [][2]string{{"7.0.0", "Added support for taking multiple section arguments."}},
 	Arguments: []Argument{{Name: "section", Type: "string", Optional: true, Multiple: true}},
@@ -55,7 +55,7 @@ var infoSections = []infoSection{
 	{"Server", figures.OfServer | figures.OfProcess, (*infoText).server},
 	{"Clients", figures.OfClients | figures.OfPubSub | figures.OfTracking, (*infoText).clients},
 	{"Memory", figures.OfMemory | figures.OfClients | figures.OfPartitions | figures.OfScripts, (*infoText).memory},
-	{"Persistence", figures.OfLog | figures.OfSnapshots | figures.OfBackups | figures.OfPacks | figures.OfPartitions, (*infoText).persistence},
+	{"Persistence", figures.OfLog | figures.OfSnapshots | figures.OfBackups | figures.OfArchive | figures.OfPacks | figures.OfPartitions, (*infoText).persistence},
 	{"Stats", figures.OfTraffic | figures.OfPubSub | figures.OfTracking | figures.OfPartitions, (*infoText).stats},
 	{"Replication", figures.OfReplication | figures.OfPartitions | figures.OfServer, (*infoText).replication},
 	{"CPU", figures.OfCPU, (*infoText).cpu},

@@ -43,6 +43,13 @@ func (b *infoText) persistence(f *figures.Node) {
 	if f.Backups.Every > 0 {
 		b.backups(&f.Backups)
 	}
+	if a := &f.Archive; a.On {
+		b.line("archive_role", a.Role)
+		b.line("archive_chain", a.Chain)
+		b.line("archive_file", a.File)
+		b.line("archive_behind_sec", seconds(a.Behind))
+		b.line("archive_status", okUnless(a.Trouble != ""))
+	}
 }
 
 func (b *infoText) packs(f *figures.Packs) {

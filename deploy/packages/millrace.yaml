@@ -22,3 +22,5 @@ addr: 127.0.0.1:6379
 # Backups, in a folder or a store like S3.
 #backup-to: /var/backups/millrace
 #backup-every: 24h
+# The log goes there, too, so that a restore can go to any second.
+#backup-log: yes

@@ -59,7 +59,7 @@ groups:
           action: The page Targets of Prometheus has the cause. 401 is a wrong password, 503 a node that is still starting.
       - alert: MillraceRefusesChanges
         # Nodes of version 0.2.0 have only the second metric.
-        expr: (max without (why) (millrace_writes_refused) or millrace_log_refuses) * on (job, instance) group_left (cluster_id) millrace:node == 1
+        expr: (max without (why) (millrace_writes_refused{why!~"standby|replaced"}) or millrace_log_refuses) * on (job, instance) group_left (cluster_id) millrace:node == 1
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -122,6 +122,33 @@ groups:
         annotations:
           summary: "cluster {{ $labels.cluster_id }} of {{ $labels.job }} has made no backup for {{ $value | humanizeDuration }}"
           action: The log of the nodes says why, in lines with "backup failed". Mostly the folder is full or gone, or the access key has ended. "redis-cli MILLRACE BACKUP NOW" tries again.
+      # One node writes the archive, and the others hear of it. Each node of a standby follows by itself.
+      - alert: MillraceArchiveLate
+        expr: min by (job, cluster_id) (millrace_archive_behind_seconds * on (job, instance) group_left (cluster_id) millrace:node) > 30
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "the archive of cluster {{ $labels.cluster_id }} is {{ $value | humanizeDuration }} behind"
+          action: The changes since would be lost with this cluster. The console and "millrace top" say why. Mostly the bucket can't be reached, or the access key has ended.
+      - alert: MillraceArchiveGap
+        expr: time() - max by (job, cluster_id) ((millrace_archive_last_gap_seconds > 0) * on (job, instance) group_left (cluster_id) millrace:node) < 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "the archive of cluster {{ $labels.cluster_id }} has a gap"
+          action: No restore can go to the time in it. See that the backup behind it is made, and give the log more room to wait in.
+      - alert: MillraceStandbyLate
+        expr: millrace_standby_behind_seconds * on (job, instance) group_left (cluster_id) millrace:node > 45
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "the standby {{ $labels.instance }} is {{ $value | humanizeDuration }} behind"
+          action: Look whether the other side still writes the archive. If it does, the log of this node says why it does not follow.
+      - alert: MillraceReplaced
+        expr: max without (why) (millrace_writes_refused{why="replaced"}) * on (job, instance) group_left (cluster_id) millrace:node == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "another cluster has taken over from {{ $labels.instance }}"
+          action: Send clients there. Keep the folders of this cluster, which may have changes that the other one lacks, and start its nodes with empty ones and --follow.
       - alert: MillraceFallsBehind
         expr: millrace_partition_queued_bytes * on (job, instance) group_left (cluster_id) millrace:node > 16e6
         for: 2m

@@ -227,3 +227,31 @@ tests:
             exp_annotations:
               summary: clients can't write on a2
               action: '"millrace health" on that machine, and the first line of the console, say why and what to do.'
+
+  - name: an archive, its standby, and a cluster that was replaced
+    interval: 15s
+    input_series:
+      - {series: 'millrace_node_info{job="millrace",instance="a1",cluster_id="a",node_id="1"}', values: 1x400}
+      - {series: 'millrace_node_info{job="millrace",instance="a2",cluster_id="a",node_id="2"}', values: 1x400}
+      - {series: 'millrace_node_info{job="millrace",instance="b1",cluster_id="b",node_id="4"}', values: 1x400}
+      - {series: 'millrace_node_info{job="millrace",instance="alone",cluster_id="c",node_id="5"}', values: 1x400}
+      - {series: 'millrace_archive_behind_seconds{job="millrace",instance="a1"}', values: 3x20 3+15x20 3x360}
+      - {series: 'millrace_archive_behind_seconds{job="millrace",instance="a2"}', values: 900x400}
+      - {series: 'millrace_archive_last_gap_seconds{job="millrace",instance="a1"}', values: 0x42 630x358}
+      - {series: 'millrace_standby_behind_seconds{job="millrace",instance="b1"}', values: 6x20 6+15x20 6x360}
+      - {series: 'millrace_writes_refused{job="millrace",instance="b1",why="standby"}', values: 1x400}
+      - {series: 'millrace_writes_refused{job="millrace",instance="b1",why="disk"}', values: 0x400}
+      - {series: 'millrace_writes_refused{job="millrace",instance="alone",why="replaced"}', values: 0x30 1x370}
+    promql_expr_test:
+      - {eval_time: 4m, expr: ALERTS, exp_samples: []}
+      - eval_time: 9m
+        expr: count by (alertname, cluster_id) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="MillraceArchiveLate",cluster_id="a"}', value: 1}
+          - {labels: '{alertname="MillraceStandbyLate",cluster_id="b"}', value: 1}
+          - {labels: '{alertname="MillraceReplaced",cluster_id="c"}', value: 1}
+      - eval_time: 20m
+        expr: count by (alertname, cluster_id) (ALERTS{cluster_id!="c"})
+        exp_samples:
+          - {labels: '{alertname="MillraceArchiveGap",cluster_id="a"}', value: 1}
+      - {eval_time: 80m, expr: 'ALERTS{cluster_id!="c"}', exp_samples: []}

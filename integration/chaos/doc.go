@@ -28,6 +28,7 @@
 //	TestChaos                  the program as it is: killed, frozen, cut off, restarted, removed, replaced
 //	TestChaosOnBadDisks        also full disks, failing fsyncs, lost power and clocks that jump by an hour: each node is a
 //	                           process of the test binary that runs the same server (hurtnode_test.go)
+//	TestChaosAcrossTakeovers   after each round a standby takes over, and must have the history's state; needs -takeovers
 //	TestFailoverIsLatency      the leader is killed, and clients of other nodes get all their replies
 //	TestFollowerCatchesUp      a follower catches up over a slow link, by log and by snapshot
 //	TestRollingRestartIsSmooth all nodes are restarted in turn, and nothing is lost

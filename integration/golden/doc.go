@@ -19,6 +19,9 @@
 // That fails when commands.txt lacks a command that the log can hold, or one of its options. So everything that the log
 // of a release can hold is in a log that is kept. In the transcripts, idle times are written as <int>.
 //
+// The same call writes the archive of a cluster, with its answers, to testdata/archives. Every later version replays it: a restore and a
+// standby apply hours of a log that another version has written.
+//
 // Until a folder is upgraded, its release can open it again. The tests use a program that knows no higher level in
 // place of the release. With a binary of the release they use that:
 //

@@ -1,10 +1,12 @@
 package golden
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -85,11 +87,7 @@ func TestFoldersOfReleasesOpen(t *testing.T) {
 func each(t *testing.T, test func(t *testing.T, release string, k kind)) {
 	t.Helper()
 	t.Parallel()
-	releases, err := filepath.Glob("testdata/*")
-	if err != nil || len(releases) == 0 {
-		t.Fatalf("releases: %v, %v", releases, err)
-	}
-	for _, release := range releases {
+	for _, release := range releases(t) {
 		for _, k := range kinds {
 			t.Run(filepath.Base(release)+"/"+k.name, func(t *testing.T) {
 				t.Parallel()
@@ -97,6 +95,17 @@ func each(t *testing.T, test func(t *testing.T, release string, k kind)) {
 			})
 		}
 	}
+}
+
+// releases returns the folders of the releases, oldest first.
+func releases(t *testing.T) []string {
+	t.Helper()
+	all, err := filepath.Glob("testdata/[0-9]*")
+	if err != nil || len(all) == 0 {
+		t.Fatalf("releases: %v, %v", all, err)
+	}
+	slices.SortFunc(all, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) })
+	return all
 }
 
 func snapshots(t *testing.T, nodes []*running) {

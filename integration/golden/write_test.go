@@ -60,7 +60,7 @@ func write(t *testing.T, release string, k kind) {
 }
 
 // serve starts the release's program on the folders in dir, or on new ones.
-func serve(t *testing.T, dir string, k kind) (nodes []*node.Process) {
+func serve(t *testing.T, dir string, k kind, more ...string) (nodes []*node.Process) {
 	t.Helper()
 	for i, name := range k.nodes() {
 		args := []string{"--partitions", "3", "--log-segment-bytes", "1mb", "--enable-debug-command", "yes"}
@@ -70,7 +70,7 @@ func serve(t *testing.T, dir string, k kind) (nodes []*node.Process) {
 		if i > 0 { // the first node begins the cluster
 			args = append(args, "--join", k.members[0])
 		}
-		p, err := node.Launch(node.Command(*program, filepath.Join(dir, name), args...))
+		p, err := node.Launch(node.Command(*program, filepath.Join(dir, name), append(args, more...)...))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,9 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
-	"github.com/millrace-io/millrace/internal/backup"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
-	"github.com/millrace-io/millrace/replication"
 )
 
 // A backup of a running cluster is of one moment, whichever node makes it and however slow the links are.
@@ -106,6 +104,7 @@ type chains struct {
 
 	mu    sync.Mutex
 	found []string
+	added [][]time.Time // of each client, when each ID was in all its streams
 }
 
 // besideChains runs live in a cluster with that many partitions, beside such clients, which rest after each entry.
@@ -118,15 +117,9 @@ func besideChains(t *testing.T, few, partitions int, rest time.Duration, live fu
 			if err := w.form(); err != nil {
 				return []string{err.Error()}
 			}
-			c := &chains{w: w, keys: make([][]string, clients), done: make([]atomic.Int64, clients), rest: rest, stop: make(chan struct{})}
-			var adding sync.WaitGroup
-			for i := range c.keys {
-				c.keys[i] = keyOfEach(w.parts, fmt.Sprint("client", i, "-"))
-				adding.Go(func() { c.add(i) })
-			}
+			c, stop := w.startChains(clients, rest)
 			err := live(w, c)
-			close(c.stop)
-			adding.Wait()
+			stop()
 			if err != nil {
 				c.found = append(c.found, err.Error())
 			}
@@ -136,6 +129,31 @@ func besideChains(t *testing.T, few, partitions int, rest time.Duration, live fu
 			return c.found
 		})
 	})
+}
+
+// startChains starts so many such clients.
+func (w *world) startChains(clients int, rest time.Duration) (c *chains, stop func()) {
+	c = &chains{w: w, keys: make([][]string, clients), done: make([]atomic.Int64, clients), added: make([][]time.Time, clients), rest: rest, stop: make(chan struct{})}
+	var adding sync.WaitGroup
+	for i := range c.keys {
+		c.keys[i] = keyOfEach(w.parts, fmt.Sprint("client", i, "-"))
+		adding.Go(func() { c.add(i) })
+	}
+	return c, sync.OnceFunc(func() {
+		close(c.stop)
+		adding.Wait()
+	})
+}
+
+// before returns how many IDs each client had added to all its streams before a time.
+func (c *chains) before(t time.Time) (counts []int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, times := range c.added {
+		n, _ := slices.BinarySearchFunc(times, t, time.Time.Compare)
+		counts = append(counts, int64(n))
+	}
+	return counts
 }
 
 func (c *chains) add(client int) {
@@ -177,6 +195,9 @@ func (c *chains) add(client int) {
 			}
 		}
 		c.done[client].Store(n)
+		c.mu.Lock()
+		c.added[client] = append(c.added[client], time.Now())
+		c.mu.Unlock()
 	}
 }
 
@@ -190,6 +211,12 @@ func (c *chains) backUp(node int) error {
 	if err != nil {
 		return err
 	}
+	c.judge(states, acknowledged)
+	return nil
+}
+
+// judge notes what is wrong with the states of a moment before which each client had added so many to all its streams.
+func (c *chains) judge(states []*keyspace.State, acknowledged []int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for i, keys := range c.keys {
@@ -204,7 +231,6 @@ func (c *chains) backUp(node int) error {
 			c.found = append(c.found, fmt.Sprintf("a backup has %v of client %d, which had added %d to all before", has, i, acknowledged[i]))
 		}
 	}
-	return nil
 }
 
 // keyOfEach returns a key of each partition.
@@ -250,22 +276,5 @@ func (w *world) backUp(node int) (states []*keyspace.State, err error) {
 		}
 		fmt.Fprint(&file, part)
 	}
-	b, err := backup.NewReader(strings.NewReader(file.String()))
-	if err != nil {
-		return nil, err
-	}
-	for range b.Head().Partitions {
-		if _, _, err := b.Partition(); err != nil {
-			return nil, err
-		}
-		if _, err := replication.ReadHead(b); err != nil {
-			return nil, err
-		}
-		state, err := keyspace.Restore(b)
-		if err != nil {
-			return nil, err
-		}
-		states = append(states, state)
-	}
-	return states, nil
+	return statesIn(file.String())
 }

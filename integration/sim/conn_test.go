@@ -2,6 +2,7 @@ package sim
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,7 +21,8 @@ const opTimeout = 10 * time.Second
 // conn is the connection of a client. It speaks RESP2.
 type conn struct {
 	net.Conn
-	r *bufio.Reader
+	r        *bufio.Reader
+	patience time.Duration // 0: opTimeout
 }
 
 // connect opens a connection to a member.
@@ -39,7 +41,7 @@ func (c *conn) Do(commands ...[]string) (replies []any, err error) { return c.St
 
 // Stream is Do, but sends the commands at intervals.
 func (c *conn) Stream(every time.Duration, commands ...[]string) (replies []any, err error) {
-	if err := c.SetDeadline(time.Now().Add(opTimeout)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(cmp.Or(c.patience, opTimeout))); err != nil {
 		return nil, err
 	}
 	var b []byte

@@ -49,7 +49,7 @@ type process struct {
 var errDead = errors.New("the process is dead")
 
 func newMember(w *world, i int) *member {
-	return &member{w: w, i: i, bus: fmt.Sprintf("n%d:7000", i), addr: fmt.Sprintf("n%d:6379", i), disk: vfs.NewMem()}
+	return &member{w: w, i: i, bus: fmt.Sprintf("%sn%d:7000", w.name, i), addr: fmt.Sprintf("%sn%d:6379", w.name, i), disk: vfs.NewMem()}
 }
 
 // start starts the machine's process if there is none. It does not wait.
@@ -67,7 +67,7 @@ func (m *member) start() {
 	p := &process{m: m, disk: m.disk, cancel: cancel, ready: make(chan struct{}), done: make(chan struct{})}
 	m.process = p
 	m.clock.Store(0) // a machine sets its clock when it boots
-	m.w.trace.note("node %d starts", m.i)
+	m.w.trace.note("node %s%d starts", m.w.name, m.i)
 	c := m.config()
 	go func() {
 		defer close(p.done)
@@ -75,14 +75,14 @@ func (m *member) start() {
 		for p.err = p.run(ctx, c); errors.As(p.err, &later); { // as server.Run does
 			p.err = p.run(ctx, c)
 		}
-		m.w.trace.note("node %d has ended: %v", m.i, p.err)
+		m.w.trace.note("node %s%d has ended: %v", m.w.name, m.i, p.err)
 	}()
 }
 
 func (p *process) run(ctx context.Context, c *config.Config) error {
 	n, err := server.OpenOn(ctx, server.Outside{
-		FS: vfs.WithFaults(p.disk, p.disturb), Listen: p.listen, Dial: p.dial, Wall: p.m.wall, Table: p.m.table, CompareEvery: p.m.w.compareEvery,
-	}, c, p.m.w.trace.logger(p.m.i))
+		FS: vfs.WithFaults(p.disk, p.disturb), Backups: p.backups(), Listen: p.listen, Dial: p.dial, Wall: p.m.wall, Table: p.m.table, CompareEvery: p.m.w.compareEvery,
+	}, c, p.m.w.trace.logger(fmt.Sprint(p.m.w.name, p.m.i)))
 	if err != nil {
 		return err
 	}
@@ -102,7 +102,12 @@ func (m *member) config() *config.Config {
 			others = append(others, o.bus)
 		}
 	}
-	c.Join = strings.Join(others, ",")
+	if c.Join = strings.Join(others, ","); m.w.lone {
+		c.ClusterAddr, c.ClusterSecret = "", ""
+	}
+	if m.w.tune != nil {
+		m.w.tune(c)
+	}
 	return c
 }
 
@@ -154,7 +159,7 @@ func (m *member) kill(picture func(*vfs.Mem) *vfs.Mem) {
 	if p == nil {
 		return
 	}
-	m.w.trace.note("node %d is killed", m.i)
+	m.w.trace.note("node %s%d is killed", m.w.name, m.i)
 	p.doomed.Store(true)
 	p.unheard.Store(true)
 	m.w.network.Crash(m.bus)

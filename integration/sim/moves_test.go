@@ -13,7 +13,7 @@ import (
 
 // withMoves runs happens while partitions split and merge, and move if there are more nodes than replicas. It waits until they are at rest again.
 func (w *world) withMoves(happens func() error) error {
-	moves, err := workload.StartMoves(w.clients(), w.nodes > nodes)
+	moves, err := workload.StartMoves(w.movers(), w.nodes > nodes)
 	if err != nil {
 		return err
 	}

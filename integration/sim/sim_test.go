@@ -67,7 +67,10 @@ func simulateWith(t *testing.T, seed uint64, live func(*world) []string) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, seed)
 		found := live(w)
-		if w.trace.says("the state of the others") || w.trace.says("different states") {
+		if w.bucket != nil {
+			close(w.bucket.over)
+		}
+		if w.trace.says("the state of the others") || w.trace.says("different states") || w.trace.says("this standby differs") {
 			found = append(found, "the replicas found that they differ")
 		}
 		lived := time.Since(w.trace.began)

@@ -56,7 +56,7 @@ func (tr *trace) fault(what string) {
 }
 
 // logger returns the logger of a node. Its lines have the time since the run began.
-func (tr *trace) logger(node int) *slog.Logger {
+func (tr *trace) logger(node string) *slog.Logger {
 	o := &slog.HandlerOptions{Level: slog.LevelInfo, ReplaceAttr: func(groups []string, a slog.Attr) slog.Attr {
 		if a.Key == slog.TimeKey && len(groups) == 0 {
 			return slog.Duration("at", time.Since(tr.began))

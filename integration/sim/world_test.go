@@ -4,12 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/history"
 	"github.com/millrace-io/millrace/integration/chaos/workload"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
+	"github.com/millrace-io/millrace/server/config"
 )
 
 const (
@@ -40,6 +42,13 @@ type world struct {
 	compareEvery time.Duration
 	// The nodes' snapshot-log-bytes and log-segment-bytes.
 	snapshotBytes, segmentBytes int64
+
+	// A second cluster has a name in front of its addresses. lone has no cluster-addr. tune changes the settings of each node; it may be nil.
+	name   string
+	lone   bool
+	tune   func(*config.Config)
+	bucket *bucket     // nil: each node has its own disk for backups
+	away   atomic.Bool // the bucket can't be reached from here
 
 	ops []history.Op
 }
@@ -101,6 +110,13 @@ func (w *world) clients() workload.Options {
 	}
 }
 
+// movers returns the options of clients that change partitions. They expect none of their keys, so each side has others.
+func (w *world) movers() workload.Options {
+	o := w.clients()
+	o.Prefix = w.name
+	return o
+}
+
 // begin starts the clients.
 func (w *world) begin() error {
 	w.load = workload.New(w.clients())
@@ -125,6 +141,9 @@ func (w *world) form() error {
 		}
 	}
 	for i := range w.members {
+		if w.lone {
+			break
+		}
 		if err := w.votes(i); err != nil {
 			return err
 		}
@@ -162,7 +181,7 @@ func (w *world) wait(from, to time.Duration) {
 
 // until waits for a condition.
 func (w *world) until(within time.Duration, cond func() error) (err error) {
-	for began := time.Now(); time.Since(began) < within; time.Sleep(50 * time.Millisecond) {
+	for began := time.Now(); time.Since(began) <= within; time.Sleep(50 * time.Millisecond) {
 		if err = cond(); err == nil {
 			return nil
 		}

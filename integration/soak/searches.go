@@ -55,6 +55,8 @@ func searches() ([]search, error) {
 		{"chaos, four partitions", []test{{folder: "integration/chaos", run: "^TestChaos$", args: "-seed=% -partitions=4 -backups"}}},
 		{"chaos while partitions change", []test{{folder: "integration/chaos", run: "^TestChaosWhilePartitionsChange$", args: "-seed=% -nodes=5"}}},
 		{"partitions split, merge and move", []test{{folder: "integration/sim", run: "^Test.*PartitionsChange", args: "-seed=% -faults=8"}}},
+		{"chaos across takeovers", []test{{folder: "integration/chaos", run: "^TestChaosAcrossTakeovers$", args: "-seed=% -partitions=3 -takeovers=3"}}},
+		{"archive and standby", []test{{folder: "integration/sim", run: "^Test(ArchiveUnderFaults|SwitchesLoseNothing|NeverTwoSides|PromoteWaitsForSilence|DemotionWithoutABucket|FullDiskMakesANamedGap)$", args: "-seed=%"}}},
 		{"chaos on bad disks", []test{{folder: "integration/chaos", run: "^TestChaosOnBadDisks$", args: "-seed=% -backups"}}},
 		{"upgrade from 0.2.0", []test{{folder: "integration/chaos", run: "^TestUpgradeFromARelease$", args: "-seed=% -partitions=3 -older=6354bcd"}}},
 		{"simulation", []test{{folder: "integration/sim", run: "^Test(Sim|FetchingGoesOnAfterABreak|WorkQueuesUnderFaults|StatesOfDifferentMoments|SnapshotGivesAFullDiskRoom|PowerLossLosesNothing|CopiedFoldersNeverDiffer|BackupUnderFaults)$", args: "-seed=% -faults=8"}}},

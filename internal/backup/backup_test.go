@@ -128,7 +128,7 @@ func TestFileThatCanNotBeRead(t *testing.T) {
 
 func TestOtherFilesAreRefused(t *testing.T) {
 	for text, want := range map[string]error{
-		"": backup.ErrNotABackup, "REDIS0010": backup.ErrNotABackup, "MILLRACE BACKUP 3 {}\n": backup.ErrNewer, "MILLRACE BACKUP 1 {}": backup.ErrDamaged,
+		"": backup.ErrNotABackup, "REDIS0010": backup.ErrNotABackup, "MILLRACE BACKUP 4 {}\n": backup.ErrNewer, "MILLRACE BACKUP 1 {}": backup.ErrDamaged,
 		"MILLRACE BACKUP 1 x\n": backup.ErrDamaged, strings.Repeat("x", 1<<20): backup.ErrNotABackup,
 	} {
 		_, read := contents([]byte(text))

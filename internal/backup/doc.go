@@ -20,5 +20,12 @@
 //
 //	0xE3  a pack, as server/shelf hands it on
 //
+// # Format 3
+//
+// A backup that needs something beside it begins with "MILLRACE BACKUP 3 ". If the head has a key, all behind the first line is
+// encrypted by age. If it names a folder for packs, these are files there (package archive), and in their place stands:
+//
+//	0xE4  names of packs, 32 bytes each
+//
 // The package does not know what the sections mean. It reads no clock. Imported by server.
 package backup

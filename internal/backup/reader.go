@@ -3,6 +3,7 @@ package backup
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -27,7 +28,7 @@ var (
 )
 
 const (
-	maxHead = 64 << 10
+	maxHead = 4 << 20
 	// step is how much memory a body gets at first; more comes with its bytes.
 	step = 1 << 20
 )
@@ -51,23 +52,42 @@ type partition struct {
 
 // Peek returns the head of a backup, and a reader that still returns the whole file.
 func Peek(r io.Reader) (Head, io.Reader, error) {
-	plain := bufio.NewReaderSize(r, maxHead)
-	line, err := plain.Peek(maxHead)
-	if err != nil && err != io.EOF {
+	plain := bufio.NewReader(r)
+	line, err := FirstLine(plain)
+	if err != nil {
 		return Head{}, nil, err
 	}
-	if end := bytes.IndexByte(line, '\n'); end >= 0 {
-		line = line[:end+1]
-	}
 	h, err := parseHead(line)
-	return h, plain, err
+	return h, io.MultiReader(bytes.NewReader(line), plain), err
 }
 
+// NeedsMore reports whether a file is a backup that is encrypted, or has its packs beside it. It takes nothing from r.
+func NeedsMore(r *bufio.Reader) bool {
+	begin, _ := r.Peek(len(magicNotAlone)) // the next read has the error again
+	return string(begin) == magicNotAlone
+}
+
+// FirstLine returns the first line of a file with its line feed, or as much as there is of it, up to the size of the longest head.
+func FirstLine(r *bufio.Reader) (line []byte, err error) {
+	for err = bufio.ErrBufferFull; err == bufio.ErrBufferFull && len(line) < maxHead; {
+		var part []byte
+		part, err = r.ReadSlice('\n')
+		line = append(line, part...)
+	}
+	if err == io.EOF || err == bufio.ErrBufferFull {
+		err = nil
+	}
+	return line, err
+}
+
+// NewReader reads the head of a backup that is not encrypted.
+func NewReader(r io.Reader) (*Reader, error) { return Keys{}.NewReader(r) }
+
 // NewReader reads the head.
-func NewReader(r io.Reader) (*Reader, error) {
-	plain := bufio.NewReaderSize(r, maxHead)
-	line, err := plain.ReadSlice('\n')
-	if err != nil && err != io.EOF && err != bufio.ErrBufferFull {
+func (k Keys) NewReader(r io.Reader) (*Reader, error) {
+	plain := bufio.NewReaderSize(r, 64<<10)
+	line, err := FirstLine(plain)
+	if err != nil {
 		return nil, err
 	}
 	h, err := parseHead(line)
@@ -75,14 +95,22 @@ func NewReader(r io.Reader) (*Reader, error) {
 		return nil, err
 	}
 	from := &source{r: plain, bytes: len(line)}
-	return &Reader{head: h, from: from, digest: xxhash.New(), r: bufio.NewReaderSize(s2.NewReader(from, s2.ReaderMaxBlockSize(1<<20)), step)}, nil
+	records, err := k.Decrypt(from, h.Key)
+	if errors.Is(err, ErrKey) {
+		return nil, err
+	} else if err != nil {
+		return nil, from.explain(err)
+	}
+	return &Reader{head: h, from: from, digest: xxhash.New(), r: bufio.NewReaderSize(s2.NewReader(records, s2.ReaderMaxBlockSize(1<<20)), step)}, nil
 }
 
 func parseHead(line []byte) (h Head, err error) {
 	text, found := strings.CutPrefix(string(line), magic)
-	if !found {
-		text, found = strings.CutPrefix(string(line), magicWithPacks)
-		h.Packs = found
+	for _, later := range []string{magicWithPacks, magicNotAlone} {
+		if !found {
+			text, found = strings.CutPrefix(string(line), later)
+			h.Packs = found
+		}
 	}
 	switch {
 	case !found && strings.HasPrefix(string(line), strings.TrimSuffix(magic, "1 ")):
@@ -117,6 +145,26 @@ func (b *Reader) Partition() (number int, index uint64, err error) {
 	p := b.next
 	b.next = nil
 	return p.number, p.index, nil
+}
+
+// EachPartition begins each partition of a link in turn, and has read read it. It returns nil only if the whole file is sound.
+func (b *Reader) EachPartition(all []Linked, read func(Linked) error) error {
+	for _, l := range all {
+		_, _, err := b.Partition()
+		if err == io.EOF {
+			err = fmt.Errorf("%w: it is not there", ErrDamaged)
+		}
+		if err == nil {
+			err = read(l)
+		}
+		if err != nil {
+			return fmt.Errorf("partition %d: %w", l.Number, err)
+		}
+	}
+	if _, _, err := b.Partition(); err != io.EOF {
+		return cmp.Or(err, ErrDamaged)
+	}
+	return nil
 }
 
 // Next returns the next section of the partition, and io.EOF after the last one. body is valid until the next call.

@@ -34,6 +34,19 @@ func (l *Log) Committed() uint64 {
 	return upto
 }
 
+// Term returns the term of an entry that the log has, or at which a snapshot ends.
+func (l *Log) Term(index uint64) (term uint64, known bool) {
+	if term, err := l.group.Term(index); err == nil {
+		return term, true
+	}
+	for _, info := range l.snapshots.store.List() {
+		if info.Index == index {
+			return info.Term, true
+		}
+	}
+	return 0, false
+}
+
 // Differs reports whether the log has an entry of another term at an index.
 func (l *Log) Differs(index, term uint64) bool {
 	has, err := l.group.Term(index)

@@ -11,16 +11,17 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/backup"
+	"github.com/millrace-io/millrace/internal/backup/archive"
 	"github.com/millrace-io/millrace/internal/backup/schedule"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/archiver"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/disk"
 	"github.com/millrace-io/millrace/server/membership"
 	"github.com/millrace-io/millrace/server/partitions"
 	"github.com/millrace-io/millrace/server/shelf"
-	"github.com/millrace-io/millrace/storage/vfs"
-	"github.com/millrace-io/millrace/streams"
+	"github.com/millrace-io/millrace/server/side"
 )
 
 const (
@@ -42,11 +43,14 @@ type Options struct {
 	Live       *config.Live
 	Disk       *disk.Disk
 	Partitions *partitions.Set
-	Membership *membership.Membership // nil: the node is on its own
-	FS         vfs.FS                 // for backups in a folder
-	RunID      string                 // tells the backups of this start from those of others
-	Program    string                 // the version
-	Scarce     func() bool            // whether memory or the disk is: a backup must end soon then, as it holds on to what is overwritten
+	Membership *membership.Membership             // nil: the node is on its own
+	Place      func(*config.Config) archive.Place // where the node's own backups go
+	Side       *side.Side
+	Archiver   *archiver.Archiver
+	Origin     uint64      // the node
+	RunID      string      // tells the backups of this start from those of others
+	Program    string      // the version
+	Scarce     func() bool // whether memory or the disk is: a backup must end soon then, as it holds on to what is overwritten
 	Logger     *slog.Logger
 }
 
@@ -72,7 +76,7 @@ func New(o Options) (*Backups, error) {
 		}
 	}
 	b.Schedule = schedule.New(schedule.Options{Cluster: o.Disk.Folder.Node().ClusterID, Node: b, Open: b.openStore, Clock: b.clusterTime, Logger: o.Logger})
-	b.Schedule.Follow(planOf(c))
+	b.Schedule.Follow(b.planOf(c))
 	return b, nil
 }
 
@@ -121,52 +125,53 @@ func (b *Backups) offer(states *moment, fast bool, write func(io.Writer, *moment
 // write writes these states, as fast as it can unless there is a pace.
 func (b *Backups) write(to io.Writer, m *moment, p *pace) error {
 	defer b.keepElsewhere(m)()
-	_, level := b.o.Partitions.Levels()
-	node, states, all := b.o.Disk.Folder.Node(), m.here, m.summary()
 	buffered := bufio.NewWriterSize(to, backupPart)
-	w, err := backup.NewWriter(buffered, backup.Head{
-		Version: b.o.Program, Level: level, Cluster: node.ClusterID, Node: node.ID, Partitions: len(all.Shares), Databases: b.o.Live.Config().Databases,
-		Packs: all.Packs, Arranged: all.arranged(), Applied: all.Applied, Moment: time.Now().UTC().Truncate(time.Millisecond),
-	})
+	w, err := backup.NewWriter(buffered, b.headOf(m))
+	if err == nil {
+		err = b.fill(w, m, p, nil)
+	}
 	if err != nil {
-		return err
-	}
-	for i, s := range states {
-		if err := errors.Join(w.Partition(i, s.Index()), writePacks(p.of(w), stateOf(s))); err != nil {
-			return err
-		}
-		if err := s.Write(p.of(w)); err != nil {
-			return err
-		}
-		states[i] = replication.Moment{} // lets go of its memory
-	}
-	if err := b.copyElsewhere(w, m); err != nil {
-		return err
-	}
-	if err := w.Close(); err != nil {
 		return err
 	}
 	return buffered.Flush()
 }
 
-func stateOf(m replication.Moment) *keyspace.View {
-	return m.View().(interface{ State() *keyspace.View }).State()
+func (b *Backups) headOf(m *moment) backup.Head {
+	_, level := b.o.Partitions.Levels()
+	node, all := b.o.Disk.Folder.Node(), m.summary()
+	return backup.Head{
+		Version: b.o.Program, Level: level, Cluster: node.ClusterID, Node: node.ID, Partitions: len(all.Shares), Databases: b.o.Live.Config().Databases,
+		Packs: all.Packs, Arranged: all.arranged(), Applied: all.Applied, Moment: time.Now().UTC().Truncate(time.Millisecond),
+	}
 }
 
-// writePacks writes each pack of a state once, with one at a time in memory.
-func writePacks(w replication.SectionWriter, state *keyspace.View) (err error) {
-	var b []byte
-	written := map[streams.PackNumber]bool{}
-	state.EachPack(func(_ keyspace.StreamName, h streams.Held) bool {
-		if !written[h.Number()] {
-			written[h.Number()] = true
-			if b, err = shelf.AppendPack(b[:0], h.Pack); err == nil {
-				err = w.Section(backup.KindPack, b)
-			}
+// file is a backup that is being written.
+type file interface {
+	Partition(number int, index uint64) error
+	replication.SectionWriter
+	Close() error
+}
+
+// fill writes the states, and the end. named is as in shelf.WritePacks.
+func (b *Backups) fill(w file, m *moment, p *pace, named func(pack []byte) bool) error {
+	for i, s := range m.here {
+		pack := func(b []byte) error { return p.of(w).Section(backup.KindPack, b) }
+		if err := errors.Join(w.Partition(i, s.Index()), shelf.WritePacks(stateOf(s), named, pack)); err != nil {
+			return err
 		}
-		return err == nil
-	})
-	return err
+		if err := s.Write(p.of(w)); err != nil {
+			return err
+		}
+		m.here[i] = replication.Moment{} // lets go of its memory
+	}
+	if err := b.copyElsewhere(w, m); err != nil {
+		return err
+	}
+	return w.Close()
+}
+
+func stateOf(m replication.Moment) *keyspace.View {
+	return m.View().(interface{ State() *keyspace.View }).State()
 }
 
 func (b *Backups) number() int {

@@ -90,12 +90,10 @@ func (b *Backups) tell(nodes []uint64, q func(i int) question) {
 	told.Wait()
 }
 
-// tryWith is try with the partitions of other nodes.
+// tryWith is try with partitions that other nodes answer for.
 func (b *Backups) tryWith(ctx context.Context, others map[uint64][]replication.PartitionID) (*moment, error) {
-	var own []replication.PartitionID
-	for _, pt := range b.o.Partitions.Serving() {
-		own = append(own, pt.ID)
-	}
+	own := others[b.o.Origin]
+	delete(others, b.o.Origin)
 	m, name, began := &moment{elsewhere: make([]held, len(others))}, rand.Text(), time.Now()
 	within, cancel := context.WithTimeout(ctx, stepWithin)
 	defer cancel()
@@ -156,7 +154,7 @@ func (b *Backups) keepElsewhere(m *moment) (forget func()) {
 }
 
 // copyElsewhere writes the partitions of the other nodes behind those of this one.
-func (b *Backups) copyElsewhere(w *backup.Writer, m *moment) error {
+func (b *Backups) copyElsewhere(w file, m *moment) error {
 	number := len(m.here)
 	for _, h := range m.elsewhere {
 		from, err := backup.NewReader(&parts{ask: func() ([]byte, error) { return b.ask(context.Background(), h.node, question{Part: h.ID}) }})

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/backup"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/shares"
 	"github.com/millrace-io/millrace/replication"
-	"github.com/millrace-io/millrace/server/partitions"
 )
 
 const (
@@ -38,11 +38,18 @@ type summary struct {
 	Moved   bool // they are not as they were dealt, or not in that order
 	Packs   bool
 	Applied uint64
+	Ends    []backup.Linked // a term is 0 if it is not known
+	Handed  bool            // slots have moved
 }
 
 func (m *moment) summary() (s summary) {
 	for _, state := range m.here {
-		s.add(summary{[]shares.Run{partitions.ShareOf(state).Run}, stateOf(state).Holding() != keyspace.Holding{}, stateOf(state).HasPacks(), state.Index()})
+		mark := state.Mark()
+		term, _ := state.Term()
+		s.add(summary{
+			[]shares.Run{mark.Share.Run}, stateOf(state).Holding() != keyspace.Holding{}, stateOf(state).HasPacks(), state.Index(),
+			[]backup.Linked{{Number: uint32(mark.Of), Index: state.Index(), Term: term}}, mark.Share.Version > 0,
+		})
 	}
 	for _, h := range m.elsewhere {
 		s.add(h.Summary)
@@ -52,7 +59,7 @@ func (m *moment) summary() (s summary) {
 }
 
 func (s *summary) add(o summary) {
-	*s = summary{append(s.Shares, o.Shares...), s.Moved || o.Moved, s.Packs || o.Packs, s.Applied + o.Applied}
+	*s = summary{append(s.Shares, o.Shares...), s.Moved || o.Moved, s.Packs || o.Packs, s.Applied + o.Applied, append(s.Ends, o.Ends...), s.Handed || o.Handed}
 }
 
 // arranged returns backup.Head.Arranged.
@@ -68,7 +75,7 @@ func (s *summary) arranged() (withSlots int) {
 
 // moments returns the states of all partitions at one moment. They hold all that was acknowledged before.
 func (b *Backups) moments() (*moment, error) {
-	if b.o.Membership != nil {
+	if b.o.Membership != nil && !b.o.Partitions.Follows() {
 		if err := b.beforeMoments(); err != nil {
 			return nil, err
 		}
@@ -97,8 +104,8 @@ func (b *Backups) moments() (*moment, error) {
 
 // try returns nil if another try may do better.
 func (b *Backups) try(ctx context.Context) (m *moment, err error) {
-	if b.o.Membership != nil && b.o.Membership.State().Arranged() { // each try may find other partitions
-		m, err = b.tryWith(ctx, b.o.Membership.Elsewhere())
+	if b.o.Membership != nil && b.o.Membership.State().Arranged() && !b.o.Partitions.Follows() { // each try may find other partitions
+		m, err = b.tryWith(ctx, b.o.Membership.Leaders())
 	} else {
 		m = new(moment)
 		m.here, err = b.o.Partitions.Moments(ctx)

@@ -1,18 +1,17 @@
 package backups
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"slices"
+	"sync"
 	"time"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/backup"
 	"github.com/millrace-io/millrace/internal/backup/schedule"
 	"github.com/millrace-io/millrace/internal/backup/store"
+	"github.com/millrace-io/millrace/internal/cluster/meta"
 	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/server/config"
 )
@@ -28,18 +27,40 @@ func (b *Backups) Follow(live *config.Live) {
 	live.OnSet("backup-to", b.checkPlace)
 	for _, name := range []string{"backup-to", "backup-every", "backup-keep"} {
 		live.OnChange(name, func(c *config.Config) error {
-			b.Schedule.Follow(planOf(c))
+			b.Schedule.Follow(b.planOf(c))
 			return nil
 		})
 	}
 }
 
-func planOf(c *config.Config) schedule.Plan {
-	return schedule.Plan{To: c.BackupTo, Every: c.BackupEvery, Keep: c.BackupKeep}
+// planOf returns no place for a cluster that does not lead: its backups would be taken for those of the one that does.
+func (b *Backups) planOf(c *config.Config) schedule.Plan {
+	r := b.o.Side.Get()
+	if r.Role != meta.Leads {
+		return schedule.Plan{}
+	}
+	return schedule.Plan{To: c.BackupTo, Every: c.BackupEvery, Keep: c.BackupKeep, Chain: r.Chain}
+}
+
+// Run runs the schedule, as the role of the cluster allows, until ctx ends.
+func (b *Backups) Run(ctx context.Context) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	for first := true; ; first = false {
+		changed := b.o.Side.Next()
+		if b.Schedule.Follow(b.planOf(b.o.Live.Config())); first {
+			running.Go(func() { b.Schedule.Run(ctx) })
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-changed:
+		}
+	}
 }
 
 func (b *Backups) openStore(place string) (store.Store, error) {
-	return store.Open(place, store.Options{FS: b.o.FS, Writer: b.o.Disk.Folder.Node().ID})
+	return store.Open(place, b.o.Place(b.o.Live.Config()).Options)
 }
 
 // checkPlace refuses a new place that the node can't read.
@@ -53,7 +74,7 @@ func (b *Backups) checkPlace(c *config.Config) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), backupPlaceWithin)
 	defer cancel()
-	if _, err := to.List(ctx); err != nil {
+	if _, err := to.List(ctx, ""); err != nil {
 		return fmt.Errorf("no backups can go there: %w", err)
 	}
 	return nil
@@ -63,6 +84,8 @@ func (b *Backups) checkPlace(c *config.Config) error {
 func (b *Backups) Now() (name string, err error) {
 	name, err = b.Schedule.Now()
 	switch {
+	case errors.Is(err, schedule.ErrNowhere) && b.o.Side.Get().Role != meta.Leads:
+		err = errors.New("ERR only the cluster that leads writes to backup-to: millrace backup makes a file of this one")
 	case errors.Is(err, schedule.ErrNowhere):
 		err = errors.New("ERR backup-to is not set: it says where backups go")
 	case err != nil:
@@ -84,21 +107,8 @@ func (b *Backups) Turn() int {
 	if b.o.Membership == nil {
 		return 0
 	}
-	return turnOf(b.o.Membership.Topology())
-}
-
-// turnOf returns how many nodes make backups before the node itself does, -1 if it is not up. The first is the one that leads the
-// fewest partitions, of equals the one with the lowest id. Each node works that out for itself. Version 0.2.0 finds the same
-// one, and makes none when it is not the first.
-func turnOf(t *commands.Topology) int {
-	var line []commands.NodeID
-	for i := range t.Nodes {
-		if n := &t.Nodes[i]; n.State == commands.NodeUp {
-			line = append(line, n.ID)
-		}
-	}
-	slices.SortStableFunc(line, func(a, b commands.NodeID) int { return cmp.Compare(len(t.Leads(a)), len(t.Leads(b))) }) // they are sorted by id
-	return slices.Index(line, t.Self)
+	turn, _ := b.o.Membership.Turn()
+	return turn
 }
 
 // Others implements schedule.Node.
@@ -123,15 +133,4 @@ func (b *Backups) Holds(file io.Reader) bool {
 		return false
 	}
 	return head.Applied == b.o.Partitions.Applied()
-}
-
-// Backup implements schedule.Node.
-func (b *Backups) Backup(to io.Writer) error {
-	b.beginning <- struct{}{}
-	states, err := b.moments()
-	<-b.beginning
-	if err != nil {
-		return err
-	}
-	return b.write(to, states, b.newPace())
 }

@@ -19,9 +19,15 @@ type Config struct {
 	Replicas         string
 	Zone             string
 
-	BackupTo    string
-	BackupEvery time.Duration
-	BackupKeep  int
+	BackupTo        string
+	BackupEvery     time.Duration
+	BackupKeep      int
+	BackupLog       bool
+	BackupLogWithin time.Duration
+	BackupKey       string
+	BackupKeyFile   string
+	BackupChain     string
+	Follow          bool
 
 	Addr           string
 	Listener       Listener

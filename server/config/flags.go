@@ -28,6 +28,9 @@ func Flags(only ...string) []FlagGroup {
 		for i := range settings {
 			if s := &settings[i]; s.Group == group && isChosen(s.Name, only) {
 				set.Var(&rawValue{text: s.Default, kind: s.Type.String()}, s.Name, s.help())
+				if s.Name == "follow" { // it says what to do, and reads best alone
+					set.Lookup(s.Name).NoOptDefVal = "yes"
+				}
 			}
 		}
 		if set.HasFlags() {

@@ -170,6 +170,14 @@ func (l *Live) Set(pairs [][2]string) error {
 	return err
 }
 
+// Settled is Config behind a change that is under way. Work that a hook has begun needs it: hooks run before their change counts. A hook
+// must not call it.
+func (l *Live) Settled() *Config {
+	l.setting.Lock()
+	defer l.setting.Unlock()
+	return l.Config()
+}
+
 func (l *Live) noteSet(cs changes) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

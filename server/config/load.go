@@ -59,7 +59,7 @@ func (c *Config) adopt(path string, f fileContent) {
 
 // checked returns c if its settings fit together.
 func (c *Config) checked() (*Config, error) {
-	for _, check := range []func() error{c.checkAddrs, c.CheckTLS, c.checkCluster} {
+	for _, check := range []func() error{c.checkAddrs, c.CheckTLS, c.checkCluster, c.CheckArchive} {
 		if err := check(); err != nil {
 			return nil, err
 		}

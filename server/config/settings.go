@@ -69,6 +69,38 @@ var settings = []Setting{
 		field:  func(c *Config) any { return &c.BackupKeep },
 	},
 	{
+		Name: "backup-log", Type: Bool, Default: "no", Group: GroupBackups, Scope: Cluster, Change: Runtime,
+		Effect: "Also write [the log](../run/archive.md) to `backup-to`, seconds after each change: a restore can go to any second, and a standby can follow.",
+		field:  func(c *Config) any { return &c.BackupLog },
+	},
+	{
+		Name: "backup-log-within", Type: Millis, Default: "0s", Group: GroupBackups, Scope: Cluster, Change: Runtime,
+		Min: 0, Max: 60 * 60_000,
+		Effect: "Refuse changes while the archive is further behind, so that [never two sides](../run/archive.md#never-two-sides) take them. At least 3s; 0: no limit.",
+		field:  func(c *Config) any { return &c.BackupLogWithin },
+	},
+	{
+		Name: "backup-key", Type: Text, Default: "", Group: GroupBackups, Scope: Cluster, Change: Runtime,
+		Effect: "Public key of age, for which all is [encrypted](../run/archive.md#encryption) that goes to `backup-to`. Empty: nothing is.",
+		field:  func(c *Config) any { return &c.BackupKey },
+	},
+	{
+		Name: "backup-key-file", Type: Text, Default: "", Group: GroupBackups, Scope: Node, Change: Restart,
+		Effect: "File with the private keys of `backup-key`, as age-keygen writes it. Only a standby and commands that read backups need it.",
+		field:  func(c *Config) any { return &c.BackupKeyFile },
+	},
+	{
+		Name: "backup-chain", Type: Text, Default: "", Group: GroupBackups, Scope: Node, Change: Restart,
+		Effect: "Which archive to read, where a place has several: the id in the name of its folder. For a standby it counts only with an empty folder.",
+		check:  isChain,
+		field:  func(c *Config) any { return &c.BackupChain },
+	},
+	{
+		Name: "follow", Type: Bool, Default: "no", Group: GroupBackups, Scope: Node, Change: Restart,
+		Effect: "Begin as [a standby](../run/archive.md#a-standby) of the archive in `backup-to`. Counts only with an empty folder, and not for a node that joins.",
+		field:  func(c *Config) any { return &c.Follow },
+	},
+	{
 		Name: "addr", Type: Text, Default: "127.0.0.1:6379", Group: GroupClients, Scope: Node, Change: Restart,
 		Effect: "Address for clients. Without a host: all interfaces. Port 0: a free one, which the ready line names. Empty: only `tls-addr`.",
 		check:  isAddrOrEmpty,

@@ -42,7 +42,7 @@ type AwayOptions struct {
 // Away is a partition on other nodes, as the router of this one uses it.
 type Away struct {
 	AwayOptions
-	poke      signal
+	poke      replication.Signal
 	backlog   atomic.Int64
 	forwarded atomic.Uint64
 	share     atomic.Pointer[shares.Share]
@@ -83,7 +83,7 @@ type call struct {
 
 // NewAway returns an Away that sends nothing before Run.
 func NewAway(o AwayOptions) *Away {
-	a := &Away{AwayOptions: o, poke: newSignal(), calls: map[uint64]*call{}, waiters: map[*replication.Request]*call{}}
+	a := &Away{AwayOptions: o, poke: replication.NewSignal(), calls: map[uint64]*call{}, waiters: map[*replication.Request]*call{}}
 	a.share.Store(new(shares.Share))
 	return a
 }
@@ -149,7 +149,7 @@ func (a *Away) Submit(reqs []*replication.Request) {
 	a.backlog.Add(bytes)
 	a.mu.Unlock()
 	a.forwarded.Add(uint64(len(reqs)))
-	a.poke.give()
+	a.poke.Give()
 }
 
 func sizeOf(r *replication.Request) (bytes int64) {
@@ -185,7 +185,7 @@ func (a *Away) Cancel(r *replication.Request) {
 func (a *Away) cancelLocked(c *call) {
 	if c.cancelled = true; c.sent && a.now.welcomed {
 		a.now.events = appendEvent(a.now.events, eventCancel, c.number)
-		a.poke.give()
+		a.poke.Give()
 	}
 }
 
@@ -199,7 +199,7 @@ func (a *Away) Unblock(r *replication.Request, withError bool, done func(bool)) 
 		a.now.events, a.now.unblocked = appendEvent(a.now.events, eventUnblock, c.number, bit(withError)), append(a.now.unblocked, c)
 	}
 	a.mu.Unlock()
-	if a.poke.give(); !asks {
+	if a.poke.Give(); !asks {
 		done(false)
 	}
 }
@@ -227,7 +227,7 @@ func (a *Away) ReturnWaiters() {
 // UsersChanged has the waits end of those clients that have lost the right to them.
 func (a *Away) UsersChanged() {
 	a.rights.Store(true)
-	a.poke.give()
+	a.poke.Give()
 }
 
 func (a *Away) checkRights() {

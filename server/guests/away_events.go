@@ -52,7 +52,7 @@ func (a *Away) Receive(node uint64, message []byte) {
 	moves := s.host == 0 || s.leader != s.host
 	a.mu.Unlock()
 	if a.Front.Flush(); moves {
-		a.poke.give()
+		a.poke.Give()
 	}
 }
 
@@ -192,7 +192,7 @@ func (a *Away) part(c *call, visit uint64, part []byte) {
 		}
 		fill := c.afterPart
 		a.mu.Unlock()
-		if a.poke.give(); fill != nil {
+		if a.poke.Give(); fill != nil {
 			fill()
 			a.Front.Flush()
 		}
@@ -271,5 +271,5 @@ func (a *Away) welcome(visit, upto uint64, all bool) {
 		a.lose(c, !all && changes(c.r))
 	}
 	a.Front.Changed(nil, nil)
-	a.poke.give()
+	a.poke.Give()
 }

@@ -86,7 +86,7 @@ func (a *Away) Unlinked(node uint64) {
 	defer a.mu.Unlock()
 	if a.now.host == node {
 		a.now.heard = time.Time{}
-		a.poke.give()
+		a.poke.Give()
 	}
 }
 

@@ -121,7 +121,7 @@ func (h *Host) Close() {
 func (h *Host) Flush() {
 	for _, v := range h.visits() {
 		if v.unflushed.Swap(false) {
-			v.due.give()
+			v.due.Give()
 		}
 	}
 }
@@ -129,7 +129,7 @@ func (h *Host) Flush() {
 // Moved tells the guests that the partition has other slots. It does not block.
 func (h *Host) Moved() {
 	for _, v := range h.visits() {
-		v.due.give()
+		v.due.Give()
 	}
 }
 

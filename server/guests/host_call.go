@@ -97,7 +97,7 @@ func (c *guestCall) Waiting(args [][]byte, until time.Time) {
 		left = millisecondsUntil(until)
 	}
 	c.visit.add(func(b []byte) []byte { return appendList(appendEvent(b, eventWaiting, c.guest.Number, left), args...) })
-	c.visit.due.give()
+	c.visit.due.Give()
 }
 
 // FillPart implements replication.PartReplier.
@@ -109,7 +109,7 @@ func (c partsCall) FillPart(part []byte) bool {
 		}
 		return appendBytes(appendEvent(c.openLocked(b), eventPart, c.guest.Number), part)
 	})
-	v.due.give()
+	v.due.Give()
 	select {
 	case <-v.over:
 		return false

@@ -22,7 +22,7 @@ type visit struct {
 	tracks       atomic.Bool
 	welcomed     atomic.Bool
 	unflushed    atomic.Bool // there are new events
-	came, due    signal
+	came, due    replication.Signal
 	over         chan struct{}
 	endOnce      sync.Once
 	heard        uint64 // belongs to read
@@ -35,7 +35,7 @@ type visit struct {
 }
 
 func newVisit(h *Host, node, number uint64) *visit {
-	return &visit{host: h, node: node, number: number, came: newSignal(), due: newSignal(), over: make(chan struct{}), open: map[uint64]*guestCall{}}
+	return &visit{host: h, node: node, number: number, came: replication.NewSignal(), due: replication.NewSignal(), over: make(chan struct{}), open: map[uint64]*guestCall{}}
 }
 
 func (v *visit) end() { v.endOnce.Do(func() { close(v.over) }) }
@@ -49,7 +49,7 @@ func (v *visit) take(count uint64, rest []byte) {
 		return
 	}
 	v.received, v.inbox = count+1, append(v.inbox, rest)
-	v.came.give()
+	v.came.Give()
 }
 
 // add adds events. They are sent at the next flush.
@@ -159,7 +159,7 @@ func (v *visit) welcome() {
 		return appendEvent(b, eventWelcome, upto, bit(all))
 	})
 	v.welcomed.Store(true)
-	v.due.give()
+	v.due.Give()
 }
 
 // call appends the request of a call to reqs. If it needs the disk, it submits those in front, and those behind it wait.
@@ -178,7 +178,7 @@ func (v *visit) call(d *decode.Reader, reqs []*replication.Request) []*replicati
 	}
 	if err != nil {
 		c.Fill(replication.NotRun, wire.AppendError(nil, err.Error()))
-		v.due.give()
+		v.due.Give()
 		return reqs
 	}
 	return append(reqs, &c.req)
@@ -192,7 +192,7 @@ func (v *visit) about(kind byte, d *decode.Reader) {
 	v.mu.Unlock()
 	unblocked := func(did bool) {
 		v.add(func(b []byte) []byte { return appendEvent(b, eventUnblocked, number, bit(did)) })
-		v.due.give()
+		v.due.Give()
 	}
 	switch {
 	case kind != eventCancel && kind != eventUnblock && kind != eventMore:

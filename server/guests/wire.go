@@ -179,14 +179,3 @@ func readExec(d *decode.Reader, r *replication.Request, table *commands.Table) (
 	}
 	return err
 }
-
-type signal chan struct{}
-
-func newSignal() signal { return make(signal, 1) }
-
-func (s signal) give() {
-	select {
-	case s <- struct{}{}:
-	default:
-	}
-}

@@ -20,12 +20,9 @@ const arrangeAgain = time.Second
 
 // look has the goroutines that follow the meta group look at its state.
 func (m *Membership) look() {
-	for _, ch := range []chan struct{}{m.changed, m.ordered} {
-		select {
-		case ch <- struct{}{}:
-		default:
-		}
-	}
+	m.o.Changed(m.State())
+	m.changed.Give()
+	m.ordered.Give()
 }
 
 // arrange gives the node the replicas that the meta group wants it to have, and drops the others, until ctx ends.
@@ -46,7 +43,15 @@ func (m *Membership) arrange(ctx context.Context) {
 
 // arrangeOnce returns when it has to be called again; 0: after the next change.
 func (m *Membership) arrangeOnce(ctx context.Context) (pause time.Duration) {
+	m.arranging <- struct{}{}
+	defer func() { <-m.arranging }()
 	state := m.State()
+	if m.partitions.Follows() { // the archive says which partitions there are
+		if !m.partitions.Lay(ctx, m.running, nil) {
+			return watchEvery
+		}
+		return 0
+	}
 	var layout []partitions.Wanted
 	for _, p := range state.Layout() {
 		id := replication.PartitionID(p.Number)
@@ -74,7 +79,7 @@ func (m *Membership) arrangeOnce(ctx context.Context) (pause time.Duration) {
 }
 
 func (m *Membership) add(ctx context.Context, id replication.PartitionID) bool {
-	pt, err := m.partitions.Add(ctx, m.running, id, m.Cluster.Membership)
+	pt, err := m.partitions.Add(ctx, id, m.Cluster.Membership)
 	if err != nil {
 		if ctx.Err() == nil {
 			m.o.Logger.Warn("this node can't begin a replica", "partition", id, "err", err)
@@ -138,6 +143,9 @@ func (m *Membership) drop(ctx context.Context, pt *partitions.Partition, there b
 	if there {
 		told, _ := m.told(uint32(pt.ID))
 		if told.Members == nil || slices.ContainsFunc(told.Members, func(o replication.Member) bool { return o.Node == m.o.Origin.Node }) {
+			return false
+		}
+		if m.partitions.Unarchived(pt, pt.Mark().Index) { // the new replicas have begun with a snapshot
 			return false
 		}
 		upto = pt.LastIndex()

@@ -40,6 +40,7 @@ type handing struct {
 	meta.Handover
 	from, to *partitions.Partition
 	secured  time.Time // when this leader last knew that no parcel depends on the giver's log
+	closed   [2]uint64 // an order, and an index of the giver's log that is behind its last parcel
 }
 
 // handOverSlots carries out the handovers of the partitions that this node leads, until ctx ends.
@@ -207,6 +208,12 @@ func (h *handing) save(ctx context.Context, id keyspace.ParcelID) error {
 
 // end tells the meta group the shares of the two partitions. Before that the routers get a moment to finish with the giver, which may be dropped then.
 func (h *handing) end(ctx context.Context, giver keyspace.Holding) error {
+	if h.closed[0] != h.Order {
+		h.closed = [2]uint64{h.Order, h.from.Applied()}
+	}
+	if giver.Len() == 0 && h.From != 0 && h.partitions.Unarchived(h.from, h.closed[1]) { // its log goes with it
+		return fmt.Errorf("the archive lacks the last log entries of partition %d", h.From)
+	}
 	state := h.State()
 	before, _ := state.Partition(h.From)
 	taker, _ := state.Partition(h.To)

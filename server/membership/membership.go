@@ -12,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/cluster"
+	"github.com/millrace-io/millrace/internal/cluster/meta"
 	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/internal/front/pubsub"
 	"github.com/millrace-io/millrace/replication"
@@ -56,6 +57,11 @@ type Options struct {
 	// Topics answer what other nodes ask by AskAbout.
 	Topics map[Topic]func(ctx context.Context, question []byte) ([]byte, error)
 
+	// Changed gets each state of the meta group, and must not block. Settle is called during the start, once that state is the present one. It
+	// returns when the partitions follow if the cluster is a standby, and else don't.
+	Changed func(*meta.State)
+	Settle  func(ctx context.Context) error
+
 	Logger *slog.Logger
 }
 
@@ -71,8 +77,9 @@ type Membership struct {
 	topology  atomic.Pointer[commands.Topology]
 	polled    atomic.Pointer[cluster.Status] // the last answers of the other nodes
 	census    *census.Census
-	changed   chan struct{}             // holds a token when the meta group's state has changed, for arrange
-	ordered   chan struct{}             // the same for handOverSlots
+	changed   replication.Signal        // the meta group's state has changed, for arrange
+	ordered   replication.Signal        // the same for handOverSlots
+	arranging chan struct{}             // holds a token while replicas are added, dropped or replaced
 	waits     atomic.Pointer[string]    // what keeps this node from handing slots over
 	hadRoom   atomic.Pointer[time.Time] // when the node was last seen below maxmemory
 	unsplit   atomic.Pointer[unsplit]
@@ -98,7 +105,7 @@ func Open(o Options) (*Membership, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &Membership{o: o, group: o.Disk.Log.Group(metaGroup), changed: make(chan struct{}, 1), ordered: make(chan struct{}, 1)}
+	m := &Membership{o: o, group: o.Disk.Log.Group(metaGroup), changed: replication.NewSignal(), ordered: replication.NewSignal(), arranging: make(chan struct{}, 1)}
 	m.snapshots = raftstore.NewSnapshots(store, m.group)
 	m.census = census.New(m, func() *pubsub.Registry { return m.front.PubSub() }, m.Redirects)
 	if err := raftstore.Reconcile(m.group, m.snapshots, o.Logger.With("partition", replication.Meta)); err != nil {
@@ -168,9 +175,7 @@ func (m *Membership) Start(ctx, below context.Context, wg *sync.WaitGroup, set *
 	if err := m.partitions.OpenIn(ctx, m.Cluster.Membership); err != nil {
 		return err
 	}
-	for _, pt := range m.partitions.All() {
-		m.AddPartition(pt.ID, pt.Partition)
-	}
+	m.addPartitions()
 	m.partitions.Run(below, wg)
 	wg.Go(func() { m.census.Run(below) })
 	wg.Go(func() { m.o.Disk.Shelf.Mend(below) })
@@ -188,11 +193,17 @@ func (m *Membership) Start(ctx, below context.Context, wg *sync.WaitGroup, set *
 		return err
 	}
 	m.started.Store(true)
+	if err := m.o.Settle(ctx); err != nil {
+		return err
+	}
 	m.arrangeOnce(below)
 	wg.Go(func() { m.arrange(below) })
 	wg.Go(func() { m.handOverSlots(below) })
-	if err := m.partitions.Ready(ctx, m.waitsFor); err != nil {
-		return err
+	for waited := (*partitions.Partition)(nil); waited != m.partitions.All()[0]; { // they may be replaced meanwhile
+		waited = m.partitions.All()[0]
+		if err := errors.Join(m.partitions.Ready(ctx, m.waitsFor), m.o.Settle(ctx)); err != nil {
+			return err
+		}
 	}
 	m.observe(ctx)
 	wg.Go(func() { m.place(below) })

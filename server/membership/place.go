@@ -58,7 +58,7 @@ func (m *Membership) place(ctx context.Context) {
 			if m.o.Live.Config().AutoPartitions {
 				m.partitions.Mover.Crossings().Turn(now)
 			}
-			if m.LeadsMeta() && m.Cluster.Level().Now >= commands.LevelParcels {
+			if m.LeadsMeta() && m.Cluster.Level().Now >= commands.LevelParcels && !m.partitions.Follows() {
 				p.look(ctx)
 			}
 		}

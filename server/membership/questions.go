@@ -86,7 +86,7 @@ func (m *Membership) answer(ctx context.Context, b []byte) ([]byte, error) {
 		return nil, errNotServing
 	}
 	if len(b) > 0 && m.o.Topics[Topic(b[0])] != nil {
-		if !m.o.Serves() {
+		if !m.o.Serves() && Topic(b[0]) != TopicArchive {
 			return nil, errNotServing
 		}
 		return m.o.Topics[Topic(b[0])](ctx, b[1:])
@@ -164,13 +164,27 @@ type Topic byte
 
 // The topics.
 const (
-	TopicBackup Topic = 'B'
-	TopicViews  Topic = 'V'
+	TopicBackup  Topic = 'B'
+	TopicViews   Topic = 'V'
+	TopicStandby Topic = 'S'
+	// TopicArchive is also answered by a node that starts: it may wait for the archive before it takes changes.
+	TopicArchive Topic = 'A'
 )
 
 // AskAbout asks a node, also this one.
 func (m *Membership) AskAbout(ctx context.Context, node uint64, topic Topic, question []byte) ([]byte, error) {
 	return m.AskArrange(ctx, node, append([]byte{byte(topic)}, question...))
+}
+
+// AskAll asks some nodes at the same time, and returns their answers and errors in the same order. question returns the one for a node.
+func (m *Membership) AskAll(ctx context.Context, nodes []uint64, topic Topic, question func(node uint64) []byte) (answers [][]byte, errs []error) {
+	answers, errs = make([][]byte, len(nodes)), make([]error, len(nodes))
+	var asked sync.WaitGroup
+	for i, node := range nodes {
+		asked.Go(func() { answers[i], errs[i] = m.AskAbout(ctx, node, topic, question(node)) })
+	}
+	asked.Wait()
+	return answers, errs
 }
 
 // Elsewhere returns the partitions that no replica of this node serves, by the nodes that lead them; 0 has those without a leader.

@@ -58,10 +58,14 @@ func (m *Membership) refresh() {
 		nodes = append(nodes, commands.ClusterNode{ID: commands.NodeID(id), State: commands.NodeRemoved})
 	}
 	var all []commands.ClusterPartition
-	for _, p := range m.layout(state) {
-		part := m.topologyPartition(state, &p, polled)
-		epoch += part.Term
-		all = append(all, part)
+	if m.partitions.Follows() {
+		all = m.followedPartitions(nodes)
+	} else {
+		for _, p := range m.layout(state) {
+			part := m.topologyPartition(state, &p, polled)
+			epoch += part.Term
+			all = append(all, part)
+		}
 	}
 	m.topology.Store(commands.NewTopology(commands.NodeID(m.o.Origin.Node), epoch, nodes, all))
 }

@@ -1,5 +1,6 @@
 // Package offline works with data folders and backups that no node uses: it examines them, shows their log, makes the folder of a
-// new node from a backup (Restore), or from the folders that are left of a cluster (Recover).
+// new node from a backup (Restore), or from the folders that are left of a cluster (Recover). Any moment of an archive can stand in for a
+// backup (GoBack).
 //
 // Invariants:
 //

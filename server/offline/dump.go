@@ -20,25 +20,28 @@ type DumpOptions struct {
 // DumpLog writes the commands in the log of a data folder as text, in the order in which they are
 // on disk. It changes nothing in the folder.
 func DumpLog(dir string, o DumpOptions, w io.Writer) error {
+	return eachInLog(dir, func(folder *storage.Folder, group log.GroupID, e replication.LogEntry) error {
+		if o.Group >= 0 && int64(group) != o.Group || e.Index < o.From || e.Index > o.To {
+			return nil
+		}
+		if o.Group < 0 && folder.Node().Partitions > 1 {
+			fmt.Fprintf(w, "group %s, ", group)
+		}
+		return replication.DumpEntry(w, e)
+	})
+}
+
+// eachInLog visits the entries in the log of a data folder, in the order in which they are on disk.
+func eachInLog(dir string, visit func(*storage.Folder, log.GroupID, replication.LogEntry) error) error {
 	folder, err := openReadOnly(dir)
 	if err != nil {
 		return err
 	}
 	defer folder.Close()
-	several := o.Group < 0 && folder.Node().Partitions > 1
 	_, err = log.Inspect(vfs.OS(), filepath.Join(dir, storage.LogFolder), func(f log.Frame) error {
-		if o.Group >= 0 && int64(f.Group) != o.Group {
-			return nil
-		}
 		for i := range f.Entries {
 			e := &f.Entries[i]
-			if e.Index < o.From || e.Index > o.To {
-				continue
-			}
-			if several {
-				fmt.Fprintf(w, "group %s, ", f.Group)
-			}
-			if err := replication.DumpEntry(w, replication.DumpedEntry{Index: e.Index, Term: e.Term, Type: e.Type, Data: e.Data}); err != nil {
+			if err := visit(folder, f.Group, replication.LogEntry{Index: e.Index, Term: e.Term, Type: e.Type, Data: e.Data}); err != nil {
 				return err
 			}
 		}

@@ -45,6 +45,14 @@ func makeFolder(fs vfs.FS, dir string, partitions int, fill func(*newFolder) err
 	return fs.SyncDir(filepath.Dir(dir))
 }
 
+// CheckNew returns the error that Restore would give for a folder that is not empty.
+func CheckNew(dir string) error {
+	if list, _ := vfs.OS().ReadDir(dir); len(list) > 0 {
+		return fmt.Errorf("%s is not empty: give the name of a new folder", filepath.Clean(dir))
+	}
+	return nil
+}
+
 // makeWay removes an empty folder. That fails where a disk is mounted, so it comes before the work and not after it.
 func makeWay(fs vfs.FS, dir string) error {
 	switch list, err := fs.ReadDir(dir); {

@@ -25,24 +25,6 @@ import (
 // silent is the logger of shelves whose faults the caller reports itself.
 var silent = slog.New(slog.DiscardHandler)
 
-// withoutPacks returns the sections of a backup, and hands its packs to an import.
-type withoutPacks struct {
-	from replication.SectionReader
-	to   *shelf.Import
-}
-
-// Next implements replication.SectionReader.
-func (r withoutPacks) Next() (kind uint8, body []byte, err error) {
-	for {
-		if kind, body, err = r.from.Next(); err != nil || kind != backup.KindPack {
-			return kind, body, err
-		}
-		if err := r.to.Add(body); err != nil {
-			return 0, nil, err
-		}
-	}
-}
-
 // readStates is readBackup for a caller that reads the entries of the states. Their packs are in a temporary folder meanwhile.
 func readStates(from io.Reader, use func(*keyspace.State) error) (_ *BackupContent, err error) {
 	head, from, err := backup.Peek(from)

@@ -62,7 +62,7 @@ type reading struct {
 }
 
 func (how reading) partition(number int, index uint64, from *backup.Reader) (state *keyspace.State, err error) {
-	r := keyspace.Postpone(withoutPacks{from, how.packs}, how.later.Milliseconds())
+	r := keyspace.Postpone(how.packs.Without(from, backup.KindPack), how.later.Milliseconds())
 	if how.take == nil {
 		state, err = fsm.StateIn(r)
 	} else {
@@ -85,6 +85,9 @@ func readBackup(from io.Reader, how reading) (*BackupContent, error) {
 		return nil, err
 	}
 	h := b.Head()
+	if h.PacksIn != "" {
+		return nil, fmt.Errorf("its old entries are in the folder %.80q beside it: name the file where it is, and not a copy", h.PacksIn)
+	}
 	if h.Level > commands.NewestLevel() {
 		return nil, fmt.Errorf("the backup is of Millrace %s: use that version, or a later one", h.Version)
 	}

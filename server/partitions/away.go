@@ -54,7 +54,7 @@ func (s *Set) nextVisit() uint64 { return s.o.Origin.Boot<<32 + s.visits.Add(2) 
 // visitsOthers reports whether another node tells this node's subscribers of a partition.
 func (s *Set) visitsOthers(pt *Partition) bool {
 	visit := pt.Visit(s.o.Origin.Node)
-	return visit%2 == 1 && visit>>32 == s.o.Origin.Boot
+	return !pt.Follows() && visit%2 == 1 && visit>>32 == s.o.Origin.Boot
 }
 
 // comeBack ends the ways to other nodes that are not needed any more, and reports whether none of those is left.
@@ -113,7 +113,7 @@ func (s *Set) newHost(pt *Partition) *guests.Host {
 		Partition: pt.Partition, Table: s.o.Table, Share: func() shares.Share { return pt.Holding().Share }, Send: s.o.Cluster.GuestSender(uint32(pt.ID)),
 		Takes: func() bool {
 			w, _ := s.wanted(pt.ID)
-			return w.Here && pt.IsReady()
+			return w.Here && pt.IsReady() && !pt.Follows()
 		},
 		Prepare: func(r *replication.Request) error {
 			if routing.NeedsMemory(r) && s.o.Memory.Exceeds(0) {

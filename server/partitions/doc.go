@@ -29,5 +29,10 @@
 // the taker's replicas has a snapshot with the parcel, the giver takes none: its log is what makes the parcel again after a crash. A
 // replica whose node will never make a parcel gets a snapshot of its leader.
 //
-// Imported by server, server/membership and server/backups. Its goroutines are started by Set.Run, Saver.Run and Packer.Run, whose caller waits for them.
+// # The archive
+//
+// The log keeps what the archive lacks, within bounds, and so do replicas that are to leave (archived.go). The partitions of a standby follow
+// (follow.go), until a takeover or a demotion switches them (switch.go).
+//
+// Imported by server and the packages beside this one. Its goroutines are started by Set.Run, Saver.Run and Packer.Run, whose caller waits for them.
 package partitions

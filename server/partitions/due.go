@@ -90,10 +90,15 @@ func (s *Saver) takeMeta() error {
 
 // collect deletes the log segments that no group needs. Each group needs the entries behind its
 // second newest snapshot: should the newest be damaged, the one before it and the log are enough.
+// The archive may need earlier ones.
 func (s *Saver) collect() error {
 	keep := map[log.GroupID]uint64{}
+	archived, waits := s.set.archived()
 	for _, pt := range s.set.All() {
 		keep[pt.group.ID()] = pt.snapshots.SecondNewest() + 1
+		if waits {
+			keep[pt.group.ID()] = min(keep[pt.group.ID()], archived[uint32(pt.ID)]+1)
+		}
 	}
 	if s.meta != nil {
 		keep[s.meta.Log.ID()] = s.meta.Snapshots.SecondNewest() + 1

@@ -26,7 +26,7 @@ func (s *Set) Figures(t *commands.Topology) []figures.Partition {
 			all[i].Replicas = otherReplicas(t, int(pt.ID))
 			all[i].ToGive, all[i].Moving = moving(t.Partition(int(pt.ID)))
 		}
-		all[i].Led = all[i].Leads || follows(t, int(pt.ID))
+		all[i].Led = all[i].Leads || pt.Follows() || follows(t, int(pt.ID))
 	}
 	return all
 }

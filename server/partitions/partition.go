@@ -28,6 +28,7 @@ type Partition struct {
 	Ahead   disk.Restored // offered to the state at the start
 
 	group                   *log.Group
+	machine                 *stateMachine
 	host                    *guests.Host // nil on a node on its own
 	store                   *snapshot.Store
 	holding                 atomic.Pointer[keyspace.Holding] // as of the last command
@@ -44,10 +45,11 @@ type Partition struct {
 	replaced                atomic.Bool // by a snapshot of the leader, since its own last one, while packs were damaged
 	opened                  bool        // the Raft group is open, and must be stopped
 
-	end     context.CancelFunc // ends running
-	running sync.WaitGroup
-	ready   chan struct{} // in a cluster: closed when the replica holds all that was acknowledged before, or with unready
-	unready error
+	end      context.CancelFunc // ends running
+	running  sync.WaitGroup
+	ready    chan struct{} // in a cluster: closed when the replica holds all that was acknowledged before, or with unready
+	unready  error
+	replaces chan struct{} // closed when another Partition has taken its place
 }
 
 // open opens a partition's log and snapshots.
@@ -55,7 +57,7 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 	c, id := s.o.Live.Config(), r.ID
 	pt := &Partition{
 		group: s.o.Disk.Log.Group(raftstore.GroupOf(id)), store: r.Snapshots, Machine: commands.NewMachine(s.o.Table, c.Databases, s.o.Logger),
-		ready: make(chan struct{}),
+		ready: make(chan struct{}), replaces: make(chan struct{}),
 	}
 	pt.Machine.Dealt(shares.Dealt(int(id), s.o.Disk.Folder.Node().Partitions), &s.parcels)
 	pt.Machine.InGroup(uint32(raftstore.GroupOf(id)))
@@ -75,7 +77,7 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 		Machine: fsm.Machine{Table: s.o.Table, Commands: pt.Machine, Parcels: &s.parcels},
 		set:     s, pt: pt, watcher: &pt.watcher, laps: new(resp.Laps), lately: s.o.Lately, memory: s.o.Memory, shelf: s.o.Disk.Shelf,
 	}
-	if id == 0 {
+	if pt.machine = m; id == 0 {
 		m.users = s.o.Users
 	}
 	o := replication.Options{
@@ -85,6 +87,9 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 		Emit:      s.emit,
 		Committed: s.o.Lately.Commits.Add,
 		Refuse:    s.o.Disk.Refuse,
+		ReadOnly:  s.o.ReadOnly,
+		Loads:     s.Loads.Load,
+		Share:     func() shares.Share { return pt.Holding().Share },
 		Held:      pt.watcher.paused,
 		Solo:      s.Solo,
 		Cuts:      s.cuts,
@@ -111,7 +116,9 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 func (s *Set) inCluster(pt *Partition, o *replication.Options) {
 	o.Supply = func(ctx context.Context, node uint64) (uint64, error) { return s.supply(ctx, pt, node) }
 	o.Refuse, o.Whole = s.refuse, func() bool { return s.o.Disk.Shelf.Figures().Damaged == 0 }
-	o.Send = s.o.Cluster.Sender(uint32(raftstore.GroupOf(o.ID)))
+	if !s.Follows() {
+		o.Send = s.o.Cluster.Sender(uint32(raftstore.GroupOf(o.ID)))
+	}
 	o.TooLarge, o.Before = s.tooLarge, s.remains[o.ID]
 	o.Returned = func(r *replication.Request) {
 		if r.Guest != nil {

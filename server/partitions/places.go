@@ -47,7 +47,7 @@ func (s *Set) Lay(ctx context.Context, wg *sync.WaitGroup, all []Wanted) (done b
 // wanted returns what Lay has said of a partition.
 func (s *Set) wanted(id replication.PartitionID) (w Wanted, there bool) {
 	layout := s.layout.Load()
-	if layout == nil {
+	if layout == nil || s.Follows() {
 		return Wanted{ID: id, Here: true}, true
 	}
 	at, there := slices.BinarySearchFunc(*layout, id, func(w Wanted, id replication.PartitionID) int { return cmp.Compare(w.ID, id) })
@@ -68,7 +68,12 @@ func (s *Set) Serving() []*Partition {
 // places implements routing.Options.Places.
 func (s *Set) places() (all []routing.Place) {
 	layout := s.layout.Load()
-	if layout == nil {
+	switch {
+	case s.switching.Load():
+		return nil
+	case s.Follows():
+		return s.ownPlaces()
+	case layout == nil:
 		return nil
 	}
 	known := make(map[replication.PartitionID]shares.Share, len(*layout))
@@ -85,6 +90,17 @@ func (s *Set) places() (all []routing.Place) {
 		}
 	}
 	s.known = known
+	return all
+}
+
+// ownPlaces are the places in a standby. Their versions fall when it begins again with a backup.
+func (s *Set) ownPlaces() (all []routing.Place) {
+	s.known = nil
+	for _, pt := range s.All() {
+		if share := pt.Holding().Share; share.Len() > 0 {
+			all = append(all, routing.Place{ID: pt.ID, Share: share, To: pt.Partition})
+		}
+	}
 	return all
 }
 

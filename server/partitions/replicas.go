@@ -6,11 +6,8 @@ import (
 	"errors"
 	"math"
 	"slices"
-	"sync"
-	"time"
 
 	"github.com/millrace-io/millrace/replication"
-	"github.com/millrace-io/millrace/replication/raftstore"
 )
 
 // ErrBack is returned by Drop for a replica that may be a member again.
@@ -24,8 +21,8 @@ type chanLock chan struct{}
 func (l chanLock) Lock()   { l <- struct{}{} }
 func (l chanLock) Unlock() { <-l }
 
-// Add gives a running node of a cluster a replica, and runs that in goroutines of wg until ctx ends.
-func (s *Set) Add(ctx context.Context, wg *sync.WaitGroup, id replication.PartitionID, member func(group uint32) replication.Membership) (*Partition, error) {
+// Add gives a running node of a cluster a replica. member is nil in a standby.
+func (s *Set) Add(ctx context.Context, id replication.PartitionID, member func(group uint32) replication.Membership) (*Partition, error) {
 	s.changing.Lock()
 	defer s.changing.Unlock()
 	if s.stopped {
@@ -39,16 +36,15 @@ func (s *Set) Add(ctx context.Context, wg *sync.WaitGroup, id replication.Partit
 	pt, err := s.open(r)
 	if err == nil {
 		pt.watcher.of.Store(s.front)
-		err = pt.Partition.Open(ctx, pt.stores(), member(uint32(raftstore.GroupOf(id))))
+		err = s.start(ctx, pt, member)
 	}
 	if err != nil {
 		s.parcels.Gone(uint32(id))
 		return nil, err
 	}
 	delete(s.remains, id)
-	pt.opened = true
 	defer s.resting.Store(false)
-	s.run(ctx, wg, pt)
+	s.runs(pt)
 	s.list(append(slices.Clone(s.All()), pt))
 	s.TellEvents(s.o.Live.Config())
 	return pt, nil
@@ -69,19 +65,12 @@ func (s *Set) Drop(ctx context.Context, pt *Partition, upto uint64) error {
 		return errStopped
 	}
 	s.arranged.Store(true)
-	for pt.End(); !s.Saver.begin(); { // a snapshot of it may be running, and a sweep must not miss its packs
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(lookBusy):
-		}
+	pt.End()
+	if err := s.Saver.await(ctx); err != nil { // a snapshot of it may be running, and a sweep must not miss its packs
+		return err
 	}
 	s.list(slices.DeleteFunc(slices.Clone(s.All()), func(other *Partition) bool { return other == pt }))
-	pt.end()
-	pt.running.Wait()
-	err := pt.Stop()
-	s.remains[pt.ID] = pt.Retire()
-	s.parcels.Gone(uint32(pt.ID))
+	err := s.retire(pt)
 	if pt.group.End() > upto {
 		s.resting.Store(true)
 		return errors.Join(ErrBack, s.Saver.take(nil))
@@ -92,4 +81,15 @@ func (s *Set) Drop(ctx context.Context, pt *Partition, upto uint64) error {
 	}
 	s.o.Memory.Counted()
 	return errors.Join(err, s.Saver.take(nil))
+}
+
+// retire stops a replica while its node goes on.
+func (s *Set) retire(pt *Partition) error {
+	pt.end()
+	pt.running.Wait()
+	pt.opened = false
+	err := pt.Stop()
+	s.remains[pt.ID] = pt.Retire()
+	s.parcels.Gone(uint32(pt.ID))
+	return err
 }

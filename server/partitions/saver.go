@@ -126,6 +126,18 @@ func (s *Saver) begin() bool {
 	return true
 }
 
+// await is begin for a caller that waits for its turn. It ends that with take.
+func (s *Saver) await(ctx context.Context) error {
+	for !s.begin() {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(lookBusy):
+		}
+	}
+	return nil
+}
+
 // Figures returns the figures of the snapshots that this process took.
 func (s *Saver) Figures() figures.Snapshots {
 	s.mu.Lock()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/backup/chain"
 	"github.com/millrace-io/millrace/internal/state/shares"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/raftstore"
@@ -40,6 +41,12 @@ type Options struct {
 
 	Fail   func(error)     // ends the node
 	Broken <-chan struct{} // closed when the node has failed
+
+	ReadOnly func() error // why clients may change nothing; nil: they may
+	// Follows has the partitions begin as those of a standby, with their logs applied up to these indexes; nil: they don't.
+	Follows chain.Positions
+	// Archived returns the last file of the archive that the log has to wait for, nil if that is not known yet. false: there is no archive.
+	Archived func() (last *chain.Head, waits bool)
 
 	Wall         func() time.Time
 	Suspended    func() time.Duration
@@ -78,6 +85,13 @@ type Set struct {
 	visits   atomic.Uint64                             // of this process
 	refusing atomic.Pointer[[]replication.PartitionID] // see Wanted.Full
 
+	// Loads is set while the states of a standby are older than clients have seen them, or not whole. Reads are refused then.
+	Loads     atomic.Bool
+	follows   atomic.Bool      // see Follows
+	switching atomic.Bool      // the replicas are being replaced, and requests wait for the new ones
+	applying  chanLock         // held while the states of a standby are between two moments
+	runs      func(*Partition) // has a replica run as long as the others; set by Run
+
 	changing chanLock // covers what follows, and is held while a replica is added or dropped
 	stopped  bool
 	remains  map[replication.PartitionID]replication.Remains // of dropped replicas
@@ -93,8 +107,9 @@ type Set struct {
 
 // Open opens the logs and snapshots of all partitions. Their states are empty until the start.
 func Open(o Options) (*Set, error) {
-	s := &Set{o: o, changing: make(chanLock, 1), remains: map[replication.PartitionID]replication.Remains{}}
+	s := &Set{o: o, changing: make(chanLock, 1), applying: make(chanLock, 1), remains: map[replication.PartitionID]replication.Remains{}}
 	s.arranged.Store(o.Disk.Arranged())
+	s.follows.Store(o.Follows != nil)
 	replicas := o.Disk.Replicas()
 	if o.Cluster == nil {
 		s.Solo = replication.NewSolo(raftstore.NewJournal(o.Disk.Log))
@@ -137,16 +152,26 @@ func (s *Set) Serve(front *resp.Server) {
 
 // Start starts the Raft groups of a node on its own. When it fails, some of them may be open.
 func (s *Set) Start(ctx context.Context) error {
-	return s.sideBySide(func(pt *Partition) error { return pt.Start(ctx) })
+	return s.sideBySide(func(pt *Partition) error { return s.start(ctx, pt, nil) })
 }
 
 // OpenIn opens the Raft groups in a cluster. When it fails, some of them may be open.
 func (s *Set) OpenIn(ctx context.Context, member func(group uint32) replication.Membership) error {
-	return s.sideBySide(func(pt *Partition) error {
-		err := pt.Partition.Open(ctx, pt.stores(), member(uint32(raftstore.GroupOf(pt.ID))))
-		pt.opened = err == nil
-		return err
-	})
+	return s.sideBySide(func(pt *Partition) error { return s.start(ctx, pt, member) })
+}
+
+// start opens a replica in the way in which it is to run. member is nil on a node on its own.
+func (s *Set) start(ctx context.Context, pt *Partition, member func(group uint32) replication.Membership) (err error) {
+	switch {
+	case s.Follows():
+		err = pt.OpenFollowing(ctx, pt.stores(), s.o.Follows[uint32(pt.ID)])
+	case member == nil:
+		err = pt.Start(ctx)
+	default:
+		err = pt.Open(ctx, pt.stores(), member(uint32(raftstore.GroupOf(pt.ID))))
+	}
+	pt.opened = err == nil
+	return err
 }
 
 // Ready returns when the replicas in a cluster hold all that was acknowledged before. It does not wait for those that the node can serve without.
@@ -160,14 +185,17 @@ func (s *Set) Ready(ctx context.Context, needed func(*Partition) bool) error {
 			return ctx.Err()
 		case <-pt.ready:
 			return pt.unready
+		case <-pt.replaces:
+			return nil // the caller asks again
 		}
 	})
 }
 
 // Run runs all partitions in goroutines of wg, until ctx ends.
 func (s *Set) Run(ctx context.Context, wg *sync.WaitGroup) {
+	s.runs = func(pt *Partition) { s.run(ctx, wg, pt) }
 	for _, pt := range s.All() {
-		s.run(ctx, wg, pt)
+		s.runs(pt)
 	}
 	if s.Solo != nil {
 		wg.Go(func() { s.Solo.Run(ctx) })
@@ -197,7 +225,10 @@ func (s *Set) run(ctx context.Context, wg *sync.WaitGroup, pt *Partition) {
 
 // getReady has a replica in a cluster learn when it holds all that was acknowledged before.
 func (s *Set) getReady(ctx context.Context, pt *Partition) {
-	err := pt.Partition.Ready(ctx)
+	var err error
+	if !pt.Follows() {
+		err = pt.Partition.Ready(ctx)
+	}
 	if ctx.Err() != nil {
 		return
 	}

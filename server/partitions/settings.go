@@ -8,8 +8,8 @@ import (
 	"github.com/millrace-io/millrace/server/config"
 )
 
-// Follow has changes of the settings take effect that the partitions' states depend on.
-func (s *Set) Follow(live *config.Live) {
+// FollowSettings has changes of the settings take effect that the partitions' states depend on.
+func (s *Set) FollowSettings(live *config.Live) {
 	for i, setting := range settingsOf(live.Config()) {
 		live.OnChange(setting.Name, func(c *config.Config) error { return s.logSettings(s.Serving(), settingsOf(c)[i]) })
 	}

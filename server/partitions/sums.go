@@ -1,11 +1,8 @@
 package partitions
 
 import (
-	"context"
-
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
-	"github.com/millrace-io/millrace/internal/state/shares"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -85,35 +82,6 @@ func (s *Set) LookAtUpkeep() {
 		pt.LookAtUpkeep()
 	}
 }
-
-// Moments returns the states of all partitions at one moment. The node must have them all.
-func (s *Set) Moments(ctx context.Context) ([]replication.Moment, error) {
-	var of []*replication.Partition
-	for _, pt := range s.Serving() {
-		of = append(of, pt.Partition)
-	}
-	return replication.Moments(ctx, of, s.Solo)
-}
-
-// Cut logs cuts of a name in some partitions, and returns their states there; nil: they have not come to them in time. The other
-// replicas wait at their cuts until their nodes call GoOn.
-func (s *Set) Cut(ctx context.Context, name string, ids []replication.PartitionID) []replication.Moment {
-	var of []*replication.Partition
-	for _, id := range ids {
-		pt := s.Get(id)
-		if pt == nil {
-			return nil
-		}
-		of = append(of, pt.Partition)
-	}
-	return s.cuts.Try(ctx, name, of)
-}
-
-// GoOn ends the wait at the cuts of a name.
-func (s *Set) GoOn(name string) { s.cuts.GoOn(name) }
-
-// ShareOf returns the slots that a partition had at a moment.
-func ShareOf(m replication.Moment) shares.Share { return m.View().(view).Share() }
 
 // packed returns by how much the sealed chunks have shrunk as they were packed, since the start.
 func (s *Set) packed() (bytes int64) {

@@ -39,12 +39,7 @@ func (r *slotRouter) Returned(q *replication.Request) {
 }
 
 // Look implements Mover.
-func (r *slotRouter) Look() {
-	select {
-	case r.poke <- struct{}{}:
-	default:
-	}
-}
+func (r *slotRouter) Look() { r.poke.Give() }
 
 // Uses implements Mover.
 func (r *slotRouter) Uses(to Partition) bool {

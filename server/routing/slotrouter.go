@@ -20,7 +20,7 @@ type slotRouter struct {
 	waiting   waitingSpreads
 	wide      wideChanges
 	crossings Crossings
-	poke      chan struct{} // holds a token when there is something to settle
+	poke      replication.Signal // there is something to settle
 
 	// mu covers strays, changes of the table, and Request.Way of the requests that were submitted. It is taken before the lock of a place.
 	mu     sync.Mutex
@@ -28,7 +28,7 @@ type slotRouter struct {
 }
 
 func newSlotRouter(o Options) *slotRouter {
-	r := &slotRouter{Options: o, poke: make(chan struct{}, 1)}
+	r := &slotRouter{Options: o, poke: replication.NewSignal()}
 	r.wide.router = r
 	r.bins.New = func() any { return &bins{router: r} }
 	var places []*place

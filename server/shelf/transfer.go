@@ -34,6 +34,30 @@ func AppendPack(b []byte, p *streams.Pack) ([]byte, error) {
 	return append(append(binary.AppendUvarint(b, uint64(len(ids))), ids...), entries...), nil
 }
 
+// WritePacks hands each pack of a state to write once, as AppendPack makes it, with one at a time in memory. named may be nil. It gets
+// the name with which a pack begins, and returns true if that takes the pack's place.
+func WritePacks(state *keyspace.View, named func(name []byte) bool, write func(pack []byte) error) (err error) {
+	var b []byte
+	written := map[streams.PackNumber]bool{}
+	state.EachPack(func(_ keyspace.StreamName, h streams.Held) bool {
+		again := written[h.Number()]
+		if written[h.Number()] = true; again || named != nil && named(keyOf(h.Pack).Append(nil)) {
+			return true
+		}
+		if b, err = AppendPack(b[:0], h.Pack); err == nil {
+			err = write(b)
+		}
+		return err == nil
+	})
+	return err
+}
+
+// Has reports whether the shelf has the pack with such a name.
+func (s *Shelf) Has(name []byte) bool {
+	k, _, ok := packs.CutKey(name)
+	return ok && s.store.Find(k) != nil
+}
+
 // Import takes packs that come from elsewhere. One goroutine may use it.
 type Import struct {
 	file newFile
@@ -43,7 +67,7 @@ type Import struct {
 	keptBytes int64
 }
 
-// NewImport returns an import into a shelf that no node uses. With nil it only checks the packs.
+// NewImport returns an import into a shelf, of which nothing may be swept meanwhile. With nil it only checks the packs.
 func NewImport(into *Shelf) *Import {
 	return &Import{file: newFile{shelf: into, pace: packs.Pace{Alone: true}}, seen: map[packs.Key]struct{}{}}
 }
@@ -64,6 +88,31 @@ func (im *Import) Add(b []byte) error {
 		return err
 	}
 	return im.Flush()
+}
+
+// Sections returns sections of a snapshot, as a replication.SectionReader does.
+type Sections interface {
+	Next() (kind uint8, body []byte, err error)
+}
+
+// Without returns the sections of a backup without those of one kind, which are packs: the import takes them.
+func (im *Import) Without(from Sections, kind uint8) Sections { return withoutPacks{from, kind, im} }
+
+type withoutPacks struct {
+	from Sections
+	kind uint8
+	to   *Import
+}
+
+func (r withoutPacks) Next() (kind uint8, body []byte, err error) {
+	for {
+		if kind, body, err = r.from.Next(); err != nil || kind != r.kind {
+			return kind, body, err
+		}
+		if err := r.to.Add(body); err != nil {
+			return 0, nil, err
+		}
+	}
 }
 
 // Keep takes new packs of a state, and has them let go of their memory when enough of them have come.
@@ -112,6 +161,9 @@ func (im *Import) Adopt(state *keyspace.State) error {
 	}
 	return Missing(missing)
 }
+
+// Abort removes what was not flushed.
+func (im *Import) Abort() error { return im.file.abort() }
 
 // Close removes what was not flushed, and closes the shelf.
 func (im *Import) Close() error {

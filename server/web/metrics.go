@@ -11,7 +11,7 @@ import (
 )
 
 const all = figures.OfServer | figures.OfCPU | figures.OfClients | figures.OfPubSub | figures.OfTracking | figures.OfTraffic |
-	figures.OfCommands | figures.OfErrors | figures.OfMemory | figures.OfLog | figures.OfSnapshots | figures.OfBackups | figures.OfPacks | figures.OfPartitions | figures.OfDatabases |
+	figures.OfCommands | figures.OfErrors | figures.OfMemory | figures.OfLog | figures.OfSnapshots | figures.OfBackups | figures.OfArchive | figures.OfPacks | figures.OfPartitions | figures.OfDatabases |
 	figures.OfStreams | figures.OfCluster | figures.OfWrites
 
 // metrics responds with all figures of the node, in the text format of Prometheus. It gathers them for each request, so they

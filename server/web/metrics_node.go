@@ -106,6 +106,12 @@ var ofNode = []metric[figures.Node]{
 	{"millrace_backup_bytes", "Size of the last backup.", gauge, ofBackups(func(f *figures.Node) float64 { return float64(f.Backups.Bytes) })},
 	{"millrace_backup_duration_seconds", "Time that the last backup took; 0 if another node made it.", gauge, ofBackups(func(f *figures.Node) float64 { return f.Backups.Took.Seconds() })},
 	{"millrace_backup_failures_total", "Backups that failed.", counter, ofBackups(func(f *figures.Node) float64 { return float64(f.Backups.Failures) })},
+	{"millrace_archive_behind_seconds", "Time since the archive had all changes. Only with backup-log, where the cluster leads.", gauge, ofArchive(false, func(a *figures.Archive) float64 { return a.Behind.Seconds() })},
+	{"millrace_archive_files_total", "Files that this node has added to the archive.", counter, ofArchive(false, func(a *figures.Archive) float64 { return float64(a.Files) })},
+	{"millrace_archive_bytes_total", "Bytes of these files.", counter, ofArchive(false, func(a *figures.Archive) float64 { return float64(a.Bytes) })},
+	{"millrace_archive_last_gap_seconds", "When the archive had its last gap, in Unix seconds; 0 if it had none.", gauge, ofArchive(false, func(a *figures.Archive) float64 { return float64(max(a.Lost.Unix(), 0)) })},
+	{"millrace_standby_behind_seconds", "How old the state of this node is, as far as the archive tells. Only on a standby.", gauge, ofArchive(true, func(a *figures.Archive) float64 { return a.Behind.Seconds() })},
+	{"millrace_standby_restores_total", "Times that this node has begun with a backup.", counter, ofArchive(true, func(a *figures.Archive) float64 { return float64(a.Seeds) })},
 	{"millrace_tls_handshakes_total", "TLS handshakes of clients that succeeded.", counter, func(f *figures.Node) float64 { return float64(f.Traffic.Handshakes) }},
 	{"millrace_tls_handshakes_failed_total", "TLS handshakes of clients that failed.", counter, func(f *figures.Node) float64 { return float64(f.Traffic.HandshakesFailed) }},
 	{"millrace_tls_certificate_expires_seconds", "When the certificate for clients expires, in Unix seconds; 0 without TLS.", gauge, certificateExpires},
@@ -119,6 +125,16 @@ func ofBackups(value func(*figures.Node) float64) func(*figures.Node) float64 {
 			return math.NaN()
 		}
 		return value(f)
+	}
+}
+
+// ofArchive leaves a metric out but on a standby, or but where an archive is written.
+func ofArchive(standby bool, value func(*figures.Archive) float64) func(*figures.Node) float64 {
+	return func(f *figures.Node) float64 {
+		if a := &f.Archive; a.On && a.Role != "replaced" && (a.Role == "follows") == standby {
+			return value(a)
+		}
+		return math.NaN()
 	}
 }
 

@@ -12,6 +12,7 @@
 //  2. As long as one node can make backups, they are made, whatever the other nodes do: a node that has failed keeps no
 //     other node waiting.
 //  3. If the state has not changed since the last backup, there is no new one, and the last one counts as new.
+//  4. An extra backup, which the log asks for, stands in for no other one, and goes when it is older than all that are kept.
 //
 // The package knows neither the state nor the format of the file. Imported by server.
 package schedule

@@ -1,19 +1,16 @@
 package schedule
 
 import (
-	"slices"
-	"strings"
+	"cmp"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/backup"
 	"github.com/millrace-io/millrace/internal/backup/store"
 )
 
-// moment is the format of a time in a name. Backups sorted by name are sorted by time.
-const moment = "20060102T150405Z"
-
-// nameOf returns the name of a cluster's backup.
-func nameOf(cluster string, at time.Time) string {
-	return "millrace-" + cluster + "-" + at.UTC().Format(moment) + ".backup"
+// nameOf returns the name of a backup.
+func (s *Schedule) nameOf(plan Plan, at time.Time) backup.Name {
+	return backup.Name{Of: cmp.Or(plan.Chain, s.Cluster), At: at}
 }
 
 // made is a backup of the cluster in a store.
@@ -22,15 +19,12 @@ type made struct {
 	at time.Time // in its name
 }
 
-// madeOf returns the backups of a cluster among the files, oldest first.
-func madeOf(cluster string, files []store.File) (all []made) {
+// madeOf returns the backups of an owner among the files, oldest first: the extra ones, or the others.
+func madeOf(owner string, extra bool, files []store.File) (all []made) {
 	for _, f := range files {
-		text := strings.TrimPrefix(f.Name, "millrace-"+cluster+"-")
-		at, err := time.Parse(moment, strings.TrimSuffix(text, ".backup"))
-		if err == nil && f.Name == nameOf(cluster, at) {
-			all = append(all, made{f, at})
+		if name, ok := backup.ParseName(f.Name); ok && name.Of == owner && name.Extra == extra {
+			all = append(all, made{f, name.At})
 		}
 	}
-	slices.SortFunc(all, func(a, b made) int { return a.at.Compare(b.at) })
 	return all
 }

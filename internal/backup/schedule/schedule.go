@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/backup"
 	"github.com/millrace-io/millrace/internal/backup/store"
 	"github.com/millrace-io/millrace/internal/front/figures"
 )
@@ -28,7 +29,8 @@ var (
 type Plan struct {
 	To    string // "": none are made
 	Every time.Duration
-	Keep  int // how many to keep; the oldest are removed first
+	Keep  int    // how many to keep; the oldest are removed first
+	Chain string // after which they are named; "": after the cluster
 }
 
 // Node is what a Schedule needs of the node. Only Run calls it.
@@ -40,8 +42,10 @@ type Node interface {
 	Others() []Other
 	// Holds reports whether a backup still holds the whole present state.
 	Holds(file io.Reader) bool
-	// Backup writes a backup of this moment.
-	Backup(to io.Writer) error
+	// Backup writes a backup of this moment. It calls moved when it gets on without writing.
+	Backup(ctx context.Context, name backup.Name, to io.Writer, moved func()) error
+	// Made is called when a backup is in the store, before older ones are removed. It removes what else the store has for those that are gone.
+	Made(ctx context.Context, plan Plan, name backup.Name) error
 }
 
 // Options are what a Schedule is made of.
@@ -62,6 +66,7 @@ type Schedule struct {
 	mu    sync.Mutex
 	plan  Plan
 	asked time.Time       // when a client asked for a backup that has not begun; zero: there is no such request
+	extra bool            // the log needs a backup
 	known figures.Backups // except Makes
 	// making is the name of the backup that Run makes, and moved when its file last grew.
 	making string
@@ -70,7 +75,7 @@ type Schedule struct {
 	giveUp context.CancelFunc
 
 	// These belong to Run.
-	place   string    // the place that the fields below are about
+	place   [2]string // the place and the chain that the fields below are about
 	settled time.Time // the last slot that needs no further backup
 	missing time.Time // the first slot after the newest backup that this node found without one; zero: there is none
 	missed  time.Time // when this node noticed that, by the monotonic clock
@@ -88,7 +93,7 @@ func New(o Options) *Schedule {
 func (s *Schedule) Follow(p Plan) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if p.To != s.plan.To {
+	if p.To != s.plan.To || p.Chain != s.plan.Chain {
 		s.known = figures.Backups{Last: time.Now(), Running: s.known.Running, Failures: s.known.Failures}
 		if s.giveUp != nil {
 			s.giveUp()
@@ -115,7 +120,17 @@ func (s *Schedule) Now() (name string, err error) {
 	}
 	s.asked = now
 	s.wake()
-	return nameOf(s.Cluster, s.asked), nil
+	return s.nameOf(s.plan, s.asked).String(), nil
+}
+
+// Extra makes this node start a backup that does not count among those to keep, unless it is making one.
+func (s *Schedule) Extra() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.known.Running {
+		s.extra = true
+		s.wake()
+	}
 }
 
 func (s *Schedule) wake() {
@@ -165,15 +180,15 @@ func (s *Schedule) look(ctx context.Context) (rest time.Duration) {
 	ctx, giveUp := context.WithCancel(ctx)
 	defer giveUp()
 	s.mu.Lock()
-	plan, asked := s.plan, s.asked
-	s.asked, s.giveUp = time.Time{}, giveUp
+	plan, asked, extra := s.plan, s.asked, s.extra
+	s.asked, s.extra, s.giveUp = time.Time{}, false, giveUp
 	select {
 	case <-s.changed: // plan and asked are read already
 	default:
 	}
 	s.mu.Unlock()
-	if plan.To != s.place {
-		s.place, s.settled, s.missing = plan.To, time.Time{}, time.Time{}
+	if place := [2]string{plan.To, plan.Chain}; place != s.place {
+		s.place, s.settled, s.missing = place, time.Time{}, time.Time{}
 	}
 	if plan.To == "" {
 		s.leave()
@@ -183,7 +198,9 @@ func (s *Schedule) look(ctx context.Context) (rest time.Duration) {
 	var err error
 	switch {
 	case !asked.IsZero():
-		err = s.makeAsked(ctx, plan, asked)
+		err = s.makeAsked(ctx, plan, s.nameOf(plan, asked))
+	case extra:
+		err = s.makeExtra(ctx, plan, slot)
 	case !slot.Equal(s.settled):
 		wait, err = s.settle(ctx, plan, slot)
 	}
@@ -213,17 +230,16 @@ func (s *Schedule) settle(ctx context.Context, plan Plan, slot time.Time) (wait 
 		return lookEvery, err
 	}
 	s.learn(plan, all)
-	there := slices.ContainsFunc(all, func(m made) bool { return !m.at.Before(slot) && m.at.Before(slot.Add(plan.Every)) })
 	switch {
-	case there:
+	case inSlot(all, plan, slot):
 	case wait > 0:
 		return wait, nil
 	case s.unchanged(ctx, plan, to, all):
-	case s.madeElsewhere(slot):
+	case s.madeElsewhere(s.nameOf(plan, slot)):
 		s.missing = time.Time{}
 		return lookEvery, nil
 	default:
-		err = s.make(ctx, to, plan, slot)
+		err = s.make(ctx, to, plan, s.nameOf(plan, slot))
 	}
 	if err == nil {
 		s.settled, s.missing = slot, time.Time{}
@@ -231,22 +247,18 @@ func (s *Schedule) settle(ctx context.Context, plan Plan, slot time.Time) (wait 
 	return lookEvery, err
 }
 
-func (s *Schedule) makeAsked(ctx context.Context, plan Plan, asked time.Time) error {
-	to, err := s.Open(plan.To)
-	if err != nil {
-		return err
-	}
-	return s.make(ctx, to, plan, asked)
+func inSlot(all []made, plan Plan, slot time.Time) bool {
+	return slices.ContainsFunc(all, func(m made) bool { return !m.at.Before(slot) && m.at.Before(slot.Add(plan.Every)) })
 }
 
-// list returns the backups of the cluster, oldest first.
+// list returns the backups of the cluster without the extra ones, oldest first.
 func (s *Schedule) list(ctx context.Context, plan Plan) (store.Store, []made, error) {
 	from, err := s.Open(plan.To)
 	if err != nil {
 		return nil, nil, err
 	}
-	files, err := from.List(ctx)
-	return from, madeOf(s.Cluster, files), err
+	files, err := from.List(ctx, "")
+	return from, madeOf(s.nameOf(plan, time.Time{}).Of, false, files), err
 }
 
 // newest returns the newest backup, if there is one. It ignores backups from the future, which a wrong clock has made.

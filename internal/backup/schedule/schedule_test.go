@@ -17,6 +17,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/backup"
 	"github.com/millrace-io/millrace/internal/backup/schedule"
 	"github.com/millrace-io/millrace/internal/backup/store"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -75,7 +76,9 @@ func (n *node) Holds(file io.Reader) bool {
 	return err == nil && !n.lively && strings.HasPrefix(string(content), fmt.Sprintf("%05d", n.changes))
 }
 
-func (n *node) Backup(to io.Writer) error {
+func (n *node) Made(context.Context, schedule.Plan, backup.Name) error { return nil }
+
+func (n *node) Backup(_ context.Context, _ backup.Name, to io.Writer, _ func()) error {
 	n.mu.Lock()
 	changes, took, err, bytes := n.changes, n.took, n.err, cmp.Or(n.bytes, 1000)
 	n.busy = true

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/backup"
 	"github.com/millrace-io/millrace/internal/front/figures"
 )
 
@@ -33,9 +34,8 @@ func (s *Schedule) wait(slot time.Time, all []made) time.Duration {
 
 // madeElsewhere reports whether another node is making the backup of a slot. A large backup may take longer than the
 // next node waits.
-func (s *Schedule) madeElsewhere(slot time.Time) bool {
-	name := nameOf(s.Cluster, slot)
-	return slices.ContainsFunc(s.Node.Others(), func(o Other) bool { return o.Makes == name })
+func (s *Schedule) madeElsewhere(name backup.Name) bool {
+	return slices.ContainsFunc(s.Node.Others(), func(o Other) bool { return o.Makes == name.String() })
 }
 
 // leave notes, and logs once, if the cluster's backups come late because this node should make them first and has no

@@ -21,10 +21,11 @@ import (
 type bucket struct {
 	client       minio.Core
 	name, prefix string
+	strict       bool
 }
 
 // openBucket takes s3://bucket/prefix?endpoint=host:port&region=name&credentials=role.
-func openBucket(place string) (Store, error) {
+func openBucket(place string, o Options) (Store, error) {
 	u, err := url.Parse(place)
 	if err != nil {
 		return nil, err
@@ -51,11 +52,11 @@ func openBucket(place string) (Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", place, err)
 	}
-	prefix := strings.Trim(u.Path, "/")
+	prefix := strings.Trim(strings.TrimRight(u.Path, "/")+"/"+o.Below, "/")
 	if prefix != "" {
 		prefix += "/"
 	}
-	return &bucket{client: minio.Core{Client: client}, name: u.Host, prefix: prefix}, nil
+	return &bucket{client: minio.Core{Client: client}, name: u.Host, prefix: prefix, strict: o.Strict}, nil
 }
 
 // endpointOf returns the host and port of a store. It uses plain HTTP on this machine, or where the endpoint says so.
@@ -90,14 +91,18 @@ func credentialsFrom(name string) (*credentials.Credentials, error) {
 	return nil, fmt.Errorf("credentials must be role, or left out for those of the environment and of files, not %s", name)
 }
 
-func (b *bucket) List(ctx context.Context) (files []File, err error) {
+func (b *bucket) List(ctx context.Context, after string) (files []File, err error) {
 	ctx, cancel := context.WithCancel(ctx) // ends the listing after an error
 	defer cancel()
-	for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix}) {
+	options := minio.ListObjectsOptions{Prefix: b.prefix}
+	if after != "" {
+		options.StartAfter = b.prefix + after
+	}
+	for o := range b.client.ListObjectsIter(ctx, b.name, options) {
 		if o.Err != nil {
 			return nil, b.explain("", o.Err)
 		}
-		if name := strings.TrimPrefix(o.Key, b.prefix); name != "" && !strings.HasSuffix(name, "/") {
+		if name := strings.TrimPrefix(o.Key, b.prefix); name > after && !strings.HasSuffix(name, "/") {
 			files = append(files, File{Name: name, Bytes: o.Size, Written: o.LastModified})
 		}
 	}
@@ -105,13 +110,9 @@ func (b *bucket) List(ctx context.Context) (files []File, err error) {
 }
 
 func (b *bucket) Open(ctx context.Context, name string) (Reader, error) {
-	o, err := b.client.Client.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
+	o, info, _, err := b.client.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{}) // one request
 	if err != nil {
 		return nil, b.explain(name, err)
-	}
-	info, err := o.Stat() // the first request
-	if err != nil {
-		return nil, errors.Join(b.explain(name, err), o.Close())
 	}
 	return object{o, info.Size}, nil
 }

@@ -42,13 +42,13 @@ func TestWrongAddressesOfBuckets(t *testing.T) {
 		"s3://": "names no bucket", "s3:///folder": "names no bucket", "s3://b?endpiont=x": "not endpiont", "s3://b?credentials=x": "must be role",
 		"s3://b?endpoint=a/b": "s3://b",
 	} {
-		if _, err := openBucket(place); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := openBucket(place, Options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", place, err)
 		}
 	}
 }
 
-// slow is a store that takes a megabyte of a part every 50 seconds, and stalls after the given
+// slow is a store that takes a megabyte of a file or a part every 50 seconds, and stalls after the given
 // number of them.
 type slow struct{ stalls int }
 
@@ -57,7 +57,7 @@ func (s slow) RoundTrip(r *http.Request) (*http.Response, error) {
 	switch q := r.URL.Query(); {
 	case q.Has("uploads"):
 		answer = "<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>"
-	case q.Has("partNumber"):
+	case r.Method == http.MethodPut:
 		header.Set("ETag", `"a"`)
 		for i := 0; ; i++ {
 			if i == s.stalls {
@@ -78,10 +78,10 @@ func (s slow) RoundTrip(r *http.Request) (*http.Response, error) {
 // A stalled upload must end, as a backup holds memory of the node while it is uploaded.
 func TestStalledUploadIsGivenUp(t *testing.T) {
 	for _, row := range []struct {
-		stalls int
-		err    error
-		took   time.Duration
-	}{{99, nil, 500 * time.Second}, {3, errStalled, 160 * time.Second}} {
+		megabytes, stalls int
+		err               error
+		took              time.Duration
+	}{{10, 99, nil, 500 * time.Second}, {10, 3, errStalled, 160 * time.Second}, {20, 99, nil, 1000 * time.Second}, {20, 3, errStalled, 160 * time.Second}} {
 		synctest.Test(t, func(t *testing.T) {
 			client, err := minio.New("127.0.0.1:1", &minio.Options{
 				Creds: credentials.NewStaticV4("key", "secret", ""), Region: "us-east-1", Transport: copying{slow{row.stalls}},
@@ -90,7 +90,7 @@ func TestStalledUploadIsGivenUp(t *testing.T) {
 				t.Fatal(err)
 			}
 			began, b := time.Now(), patient{&bucket{client: minio.Core{Client: client}, name: "bucket"}}
-			_, err = b.Write(t.Context(), "a", bytes.NewReader(make([]byte, 10<<20)))
+			_, err = b.Write(t.Context(), "a", bytes.NewReader(make([]byte, row.megabytes<<20)))
 			if took := time.Since(began); !errors.Is(err, row.err) || took != row.took {
 				t.Errorf("stalled after %d MB: %v after %v, want %v after %v", row.stalls, err, took, row.err, row.took)
 			}

@@ -4,6 +4,6 @@ package store
 
 import "errors"
 
-func openBucket(string) (Store, error) {
+func openBucket(string, Options) (Store, error) {
 	return nil, errors.New("this program was built without the library for buckets (build tag nos3)")
 }

@@ -5,11 +5,14 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -24,11 +27,13 @@ const (
 // folder is a folder that several writers may share. Each writes to its own temporary name until the file is whole.
 type folder struct {
 	Options
-	dir string
+	place, dir string      // dir is place, or the folder below it
+	preparing  sync.Mutex  // so that no write loses its file to the removal that another one has begun
+	tidy       atomic.Bool // dir is there, and has nothing that this writer has left behind
 }
 
 func (f *folder) Write(ctx context.Context, name string, from io.Reader) (bytes int64, err error) {
-	if err := f.removeParts(); err != nil {
+	if err := f.prepare(); err != nil {
 		return 0, err
 	}
 	path := filepath.Join(f.dir, name)
@@ -38,12 +43,33 @@ func (f *folder) Write(ctx context.Context, name string, from io.Reader) (bytes 
 		err = f.publish(written, path)
 	}
 	if err != nil {
+		f.tidy.Store(errors.Is(err, fs.ErrExist))
 		if left := f.FS.Remove(written); !errors.Is(left, fs.ErrNotExist) {
 			err = errors.Join(err, left)
 		}
 		return 0, err
 	}
 	return bytes, nil
+}
+
+// prepare makes the folder ready for writing. It may have very many files, so that is not done for each.
+func (f *folder) prepare() error {
+	f.preparing.Lock()
+	defer f.preparing.Unlock()
+	if f.tidy.Load() {
+		return nil
+	}
+	if f.Below != "" {
+		if _, err := f.FS.Stat(f.place); err != nil { // a disk that is not mounted must not get a folder in its place
+			return err
+		}
+		if err := errors.Join(f.FS.MkdirAll(f.dir, 0o700), f.FS.SyncDir(f.place)); err != nil {
+			return err
+		}
+	}
+	err := f.removeParts()
+	f.tidy.Store(err == nil)
+	return err
 }
 
 func (f *folder) ending() string { return "." + f.Writer + part }
@@ -75,19 +101,30 @@ func (f *folder) fill(ctx context.Context, path string, from io.Reader) (bytes i
 	return bytes, buffered.Flush()
 }
 
-// publish gives a whole file its final name. If two writers do so at the same moment, the file of the later one
-// remains, and it is whole, too.
+// publish gives a whole file its final name.
 func (f *folder) publish(written, path string) error {
+	err := vfs.Publish(f.FS, written, path)
+	if errors.Is(err, errors.ErrUnsupported) {
+		err = f.rename(written, path)
+	}
+	if err != nil {
+		return err
+	}
+	if err = f.FS.SyncDir(f.dir); err != nil && !f.Strict {
+		err = errors.Join(err, f.FS.Remove(path))
+	}
+	return err
+}
+
+// rename is for file systems without links. If two writers come at the same moment, the file of the later one remains, and it is whole, too.
+func (f *folder) rename(written, path string) error {
+	if f.Strict {
+		return fmt.Errorf("%s: %w, as its file system has no links", f.place, ErrOverwrites)
+	}
 	if _, err := f.FS.Stat(path); err == nil {
 		return &fs.PathError{Op: "write", Path: path, Err: fs.ErrExist}
 	}
-	if err := f.FS.Rename(written, path); err != nil {
-		return err
-	}
-	if err := f.FS.SyncDir(f.dir); err != nil {
-		return errors.Join(err, f.FS.Remove(path))
-	}
-	return nil
+	return f.FS.Rename(written, path)
 }
 
 // synced writes a file from its beginning, and syncs each step.
@@ -104,12 +141,18 @@ func (s *synced) Write(b []byte) (int, error) {
 	return n, err
 }
 
-func (f *folder) List(context.Context) (files []File, err error) {
+func (f *folder) List(_ context.Context, after string) (files []File, err error) {
 	names, err := f.FS.ReadDir(f.dir)
+	if errors.Is(err, fs.ErrNotExist) && f.Below != "" {
+		_, err = f.FS.Stat(f.place)
+	}
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range names {
+		if name <= after {
+			continue
+		}
 		info, err := f.FS.Stat(filepath.Join(f.dir, name))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // another node has removed it since

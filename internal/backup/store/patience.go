@@ -29,10 +29,10 @@ func (p patient) Write(ctx context.Context, name string, from io.Reader) (int64,
 }
 
 // List implements Store.
-func (p patient) List(ctx context.Context) ([]File, error) {
+func (p patient) List(ctx context.Context, after string) ([]File, error) {
 	ctx, w := newWatch(ctx)
 	defer w.end()
-	return await(ctx, func() ([]File, error) { return p.Store.List(ctx) })
+	return await(ctx, func() ([]File, error) { return p.Store.List(ctx, after) })
 }
 
 // Open implements Store.

@@ -61,7 +61,7 @@ func open(t *testing.T, place string, on vfs.FS) store.Store {
 
 func list(t *testing.T, s store.Store) string {
 	t.Helper()
-	files, err := s.List(t.Context())
+	files, err := s.List(t.Context(), "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,7 +164,7 @@ func TestBucketWithFaults(t *testing.T) {
 		}
 	}
 	fake.fails(func(w http.ResponseWriter, r *http.Request) bool {
-		if r.URL.Query().Has("partNumber") {
+		if r.Method == http.MethodPut {
 			w.WriteHeader(http.StatusForbidden)
 			return true
 		}
@@ -185,18 +185,20 @@ func TestBucketsDiffer(t *testing.T) {
 		fmt.Fprintf(w, "<Error><Code>%s</Code></Error>", code)
 		return true
 	}
-	completes := func(r *http.Request) bool { return r.Method == http.MethodPost && r.URL.Query().Has("uploadId") }
+	makes := func(r *http.Request) bool { // the file
+		return r.Method == http.MethodPost && r.URL.Query().Has("uploadId") || r.Method == http.MethodPut && !r.URL.Query().Has("partNumber")
+	}
 	var lost atomic.Bool
 	fake, place := newS3(t)
 	for name, fault := range map[string]func(http.ResponseWriter, *http.Request) bool{
 		"with Object Lock": func(w http.ResponseWriter, r *http.Request) bool {
-			return r.URL.Query().Has("partNumber") && r.Header.Get("Content-Md5") == "" && refuse(w, http.StatusBadRequest, "InvalidRequest")
+			return r.Method == http.MethodPut && r.Header.Get("Content-Md5") == "" && refuse(w, http.StatusBadRequest, "InvalidRequest")
 		},
 		"without conditions": func(w http.ResponseWriter, r *http.Request) bool {
-			return completes(r) && r.Header.Get("If-None-Match") != "" && refuse(w, http.StatusNotImplemented, "NotImplemented")
+			return makes(r) && r.Header.Get("If-None-Match") != "" && refuse(w, http.StatusNotImplemented, "NotImplemented")
 		},
 		"whose last reply is lost": func(w http.ResponseWriter, r *http.Request) bool {
-			if !completes(r) || lost.Swap(true) {
+			if !makes(r) || lost.Swap(true) {
 				return false
 			}
 			fake.ServeHTTP(httptest.NewRecorder(), r)
@@ -206,19 +208,23 @@ func TestBucketsDiffer(t *testing.T) {
 			return true
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			fake.fails(fault)
-			s := open(t, place, nil)
-			if n, err := s.Write(t.Context(), name, strings.NewReader("content")); err != nil || n != 7 {
-				t.Errorf("%d bytes, %v", n, err)
-			}
-			if _, err := s.Write(t.Context(), name, strings.NewReader("other")); !errors.Is(err, fs.ErrExist) {
-				t.Errorf("a name that is taken: %v", err)
-			}
-			if got := list(t, s); !strings.Contains(got, name+":7") {
-				t.Errorf("there are %s", got)
-			}
-		})
+		for _, size := range []int{7, 17 << 20} { // in one request, and in parts
+			name := fmt.Sprint(name, " ", size)
+			t.Run(name, func(t *testing.T) {
+				fake.fails(fault)
+				lost.Store(false)
+				s := open(t, place, nil)
+				if n, err := s.Write(t.Context(), name, bytes.NewReader(make([]byte, size))); err != nil || n != int64(size) {
+					t.Errorf("%d bytes, %v", n, err)
+				}
+				if _, err := s.Write(t.Context(), name, bytes.NewReader(make([]byte, size+1))); !errors.Is(err, fs.ErrExist) {
+					t.Errorf("a name that is taken: %v", err)
+				}
+				if got := list(t, s); !strings.Contains(got, fmt.Sprint(name, ":", size)) {
+					t.Errorf("there are %s", got)
+				}
+			})
+		}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"net/http"
@@ -27,19 +28,54 @@ const (
 	markName = "Millrace-Upload"
 )
 
-// Write uploads the file in parts, as its size is not known before. The library repeats parts that did not arrive.
+// Write uploads a small file with one request, and a large one in parts. The library repeats requests that did not arrive.
 func (b *bucket) Write(ctx context.Context, name string, from io.Reader) (size int64, err error) {
 	key, mark := b.prefix+name, rand.Text()
-	id, err := b.client.NewMultipartUpload(ctx, b.name, key, minio.PutObjectOptions{
-		ContentType: "application/octet-stream", UserMetadata: map[string]string{markName: mark},
-	})
+	options := minio.PutObjectOptions{ContentType: "application/octet-stream", UserMetadata: map[string]string{markName: mark}}
+	var first bytes.Buffer
+	switch size, err = io.CopyN(&first, from, partBytes); err {
+	case nil:
+		size, err = b.writeParts(ctx, key, options, io.MultiReader(&first, from))
+	case io.EOF: // a wrapped io.EOF is not the end
+		err = b.writeWhole(ctx, key, options, first.Bytes())
+	}
 	if err != nil {
 		return 0, b.explain(name, err)
+	}
+	return size, nil
+}
+
+func (b *bucket) writeWhole(ctx context.Context, key string, options minio.PutObjectOptions, file []byte) error {
+	options.DisableContentSha256 = true // it has a checksum already
+	err := b.ifFree(ctx, key, options, func(options minio.PutObjectOptions) error {
+		_, err := b.client.PutObject(ctx, b.name, key, bytes.NewReader(file), int64(len(file)), checksumOf(file), "", options)
+		return err
+	})
+	if err == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortWithin)
+	defer cancel()
+	if b.hasMark(ctx, key, options) { // only the reply was lost
+		return nil
+	}
+	return err
+}
+
+func (b *bucket) writeParts(ctx context.Context, key string, options minio.PutObjectOptions, from io.Reader) (size int64, err error) {
+	id, err := b.client.NewMultipartUpload(ctx, b.name, key, options)
+	if err != nil {
+		return 0, err
 	}
 	parts, size, err := b.upload(ctx, key, id, from)
 	whole := err == nil
 	if whole {
-		err = b.complete(ctx, key, id, parts)
+		// The condition belongs to this request, which makes the file. Client.PutObject would add it to the first request,
+		// where AWS ignores it.
+		err = b.ifFree(ctx, key, minio.PutObjectOptions{}, func(options minio.PutObjectOptions) error {
+			_, err := b.client.CompleteMultipartUpload(ctx, b.name, key, id, parts, options)
+			return err
+		})
 	}
 	if err == nil {
 		return size, nil
@@ -48,10 +84,16 @@ func (b *bucket) Write(ctx context.Context, name string, from io.Reader) (size i
 	defer cancel()
 	_ = b.client.AbortMultipartUpload(ctx, b.name, key, id) // err has the cause
 	// Perhaps only the reply was lost. After the abort, the file either exists for good or never will.
-	if whole && b.hasMark(ctx, key, mark) {
+	if whole && b.hasMark(ctx, key, options) {
 		return size, nil
 	}
-	return 0, b.explain(name, err)
+	return 0, err
+}
+
+// checksumOf returns the checksum without which a bucket with Object Lock takes no bytes.
+func checksumOf(b []byte) string {
+	sum := md5.Sum(b)
+	return base64.StdEncoding.EncodeToString(sum[:])
 }
 
 func (b *bucket) upload(ctx context.Context, key, id string, from io.Reader) (parts []minio.CompletePart, size int64, err error) {
@@ -64,9 +106,8 @@ func (b *bucket) upload(ctx context.Context, key, id string, from io.Reader) (pa
 			return nil, 0, ended
 		}
 		if n > 0 || len(parts) == 0 {
-			sum := md5.Sum(part.Bytes()) // a bucket with Object Lock refuses parts without a checksum
 			sent, err := b.client.PutObjectPart(ctx, b.name, key, id, len(parts)+1, bytes.NewReader(part.Bytes()), n,
-				minio.PutObjectPartOptions{Md5Base64: base64.StdEncoding.EncodeToString(sum[:])})
+				minio.PutObjectPartOptions{Md5Base64: checksumOf(part.Bytes())})
 			if err != nil {
 				return nil, 0, err
 			}
@@ -78,30 +119,30 @@ func (b *bucket) upload(ctx context.Context, key, id string, from io.Reader) (pa
 	}
 }
 
-// complete makes the file from its parts, unless the name is taken.
-func (b *bucket) complete(ctx context.Context, key, id string, parts []minio.CompletePart) error {
-	// The condition belongs to this request, which makes the file. Client.PutObject would add it to the first request,
-	// where AWS ignores it.
-	var free minio.PutObjectOptions
+// ifFree has create make a file, unless the name is taken.
+func (b *bucket) ifFree(ctx context.Context, key string, options minio.PutObjectOptions, create func(minio.PutObjectOptions) error) error {
+	free := options
 	free.SetMatchETagExcept("*")
-	_, err := b.client.CompleteMultipartUpload(ctx, b.name, key, id, parts, free)
+	err := create(free)
 	var answer minio.ErrorResponse
 	if !errors.As(err, &answer) || answer.StatusCode != http.StatusNotImplemented && answer.Code != minio.NotImplemented {
 		return err
 	}
-	// The store does not support conditions. If two writers check at the same moment, the file of the later one remains, as in a folder.
+	if b.strict {
+		return fmt.Errorf("%w, as it does not know If-None-Match", ErrOverwrites)
+	}
+	// The store does not support conditions. If two writers check at the same moment, the file of the later one remains.
 	switch _, err = b.client.StatObject(ctx, b.name, key, minio.StatObjectOptions{}); {
 	case err == nil:
 		return fs.ErrExist
 	case minio.ToErrorResponse(err).Code != minio.NoSuchKey:
 		return err
 	}
-	_, err = b.client.CompleteMultipartUpload(ctx, b.name, key, id, parts, minio.PutObjectOptions{})
-	return err
+	return create(options)
 }
 
-// hasMark reports whether the file with that name was made by the upload with that mark.
-func (b *bucket) hasMark(ctx context.Context, key, mark string) bool {
+// hasMark reports whether the file with that name was made by the upload with these options.
+func (b *bucket) hasMark(ctx context.Context, key string, options minio.PutObjectOptions) bool {
 	info, err := b.client.StatObject(ctx, b.name, key, minio.StatObjectOptions{})
-	return err == nil && info.UserMetadata[markName] == mark
+	return err == nil && info.UserMetadata[markName] == options.UserMetadata[markName]
 }

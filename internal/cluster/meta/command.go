@@ -23,6 +23,7 @@ const (
 	CmdHanded    = "HANDED"
 	CmdCancel    = "CANCEL"
 	CmdPlace     = "PLACE"
+	CmdSide      = "SIDE"
 )
 
 // Errors of commands with valid arguments. The command has then changed nothing. Package cluster finds
@@ -74,6 +75,8 @@ func lookUp(name string) (command, bool) {
 		return command{0, (*State).cancel, false}, true
 	case CmdPlace:
 		return command{3, (*State).place, false}, true
+	case CmdSide:
+		return command{4, (*State).side, false}, true
 	}
 	return command{}, false
 }

@@ -21,6 +21,7 @@
 //	HANDED order (first end version) twice         a handover is over, with these shares of giver and taker
 //	CANCEL                                         the handover is to end with the slots that it has moved
 //	PLACE partition id,id... why                   these nodes, or all, are to have its replicas
+//	SIDE step role text partitions                 the cluster has another role towards its archive, and after a takeover these partitions
 //
 // Ids are 16 hex digits.
 //

@@ -98,6 +98,9 @@ func (l layout) clone() layout {
 
 // arrange runs a change on a copy of the layout, which counts only if there is no error.
 func (s *State) arrange(change func(l *layout) error) (uint64, error) {
+	if err := s.mayArrange(); err != nil {
+		return 0, err
+	}
 	l := s.layout.clone()
 	if !s.Arranged() {
 		l.partitions, l.lastPartition = s.Layout(), s.partitions-1
@@ -105,7 +108,13 @@ func (s *State) arrange(change func(l *layout) error) (uint64, error) {
 	if err := change(&l); err != nil {
 		return 0, err
 	}
-	l.partitions = slices.DeleteFunc(l.partitions, func(p Partition) bool { return p.Len() == 0 && p.Number != 0 && !l.hands(p.Number) })
+	l.partitions = slices.DeleteFunc(l.partitions, func(p Partition) bool {
+		gone := p.Len() == 0 && p.Number != 0 && !l.hands(p.Number)
+		if gone {
+			s.noteLeft(&p)
+		}
+		return gone
+	})
 	s.layout = l
 	s.version++
 	return l.orders, nil

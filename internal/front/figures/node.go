@@ -28,6 +28,7 @@ const (
 	OfCluster
 	OfWrites
 	OfPacks
+	OfArchive
 )
 
 // Node is what a node reports about itself.
@@ -54,6 +55,7 @@ type Node struct {
 	Cluster     Cluster
 	Writes      string // whether clients can write: "ready", or the reason in a word of package overview
 	Packs       Packs
+	Archive     Archive
 }
 
 // Total is what all partitions have together.

@@ -65,6 +65,29 @@ type Backups struct {
 	Left     bool          // this node should make the backups but has no place for them, so other nodes do
 }
 
+// Archive says how far the log is in the archive, or how far a standby has followed that.
+type Archive struct {
+	On    bool   // backup-log is set, or the cluster does not lead
+	Role  string // leads, demotes, follows or replaced
+	Chain string
+	By    string // the cluster that has replaced this one
+	File  uint64 // the last one that the node knows, or has applied
+	// Behind is how long ago the archive had all changes; in a standby, the node.
+	Behind  time.Duration
+	Trouble string        // why it does not get on; "": it does
+	Within  time.Duration // the limit that counts; 0: none
+	Lost    time.Time     // when the last gap was; zero: there was none
+
+	Writes       bool      // this node has the turn
+	Oldest       time.Time // as far back as a restore can go; zero: not known
+	LacksBackup  bool      // no backup leads to the files behind the last gap
+	Files, Bytes uint64    // that this process has written
+
+	Moment  time.Time // of a standby's state
+	Demoted bool      // the last file is that of a demotion, so no cluster takes changes
+	Seeds   uint64    // how often this process has begun with a backup
+}
+
 // Partition is this node's replica of a partition.
 type Partition struct {
 	Number int

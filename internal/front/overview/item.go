@@ -28,33 +28,37 @@ type Kind string
 
 // The kinds. What can stop everything stands above late groups.
 const (
-	Leaderless Kind = "no-leader"
-	Refuses    Kind = "changes-refused"
-	CertEnded  Kind = "certificate-ended"
-	Down       Kind = "node-down"
-	Differs    Kind = "replicas-differ"
-	OldDamaged Kind = "old-entries-damaged"
-	DiskLow    Kind = "disk-low"
-	DiskFills  Kind = "disk-fills"
-	Unsaved    Kind = "snapshot-failed"
-	MemoryLow  Kind = "memory-low"
-	OldBehind  Kind = "old-entries-behind"
-	Late       Kind = "group-late"
-	Fails      Kind = "entry-fails"
-	Moving     Kind = "moving"
-	Letters    Kind = "dead-letters"
-	BackupLate Kind = "backup-late"
-	BackupLeft Kind = "backup-left"
-	CertEnds   Kind = "certificate-ends"
-	OtherValue Kind = "setting-overruled"
-	Older      Kind = "older-version"
-	Untold     Kind = "node-tells-nothing"
+	Leaderless  Kind = "no-leader"
+	Refuses     Kind = "changes-refused"
+	CertEnded   Kind = "certificate-ended"
+	Down        Kind = "node-down"
+	Differs     Kind = "replicas-differ"
+	OldDamaged  Kind = "old-entries-damaged"
+	DiskLow     Kind = "disk-low"
+	DiskFills   Kind = "disk-fills"
+	Unsaved     Kind = "snapshot-failed"
+	MemoryLow   Kind = "memory-low"
+	OldBehind   Kind = "old-entries-behind"
+	Late        Kind = "group-late"
+	Fails       Kind = "entry-fails"
+	Moving      Kind = "moving"
+	Letters     Kind = "dead-letters"
+	ArchiveLate Kind = "archive-late"
+	ArchiveGap  Kind = "archive-gap"
+	StandbyLate Kind = "standby-late"
+	NoSide      Kind = "no-side-leads"
+	BackupLate  Kind = "backup-late"
+	BackupLeft  Kind = "backup-left"
+	CertEnds    Kind = "certificate-ends"
+	OtherValue  Kind = "setting-overruled"
+	Older       Kind = "older-version"
+	Untold      Kind = "node-tells-nothing"
 )
 
 // Kinds are all kinds, in the order of the list.
 var Kinds = []Kind{
 	Leaderless, Refuses, CertEnded, Down, Differs, OldDamaged, DiskLow, DiskFills, Unsaved, MemoryLow, OldBehind,
-	Late, Fails, Moving, Letters, BackupLate, BackupLeft, CertEnds, OtherValue, Older, Untold,
+	NoSide, ArchiveLate, StandbyLate, Late, Fails, Moving, Letters, ArchiveGap, BackupLate, BackupLeft, CertEnds, OtherValue, Older, Untold,
 }
 
 // sorted puts findings in their order. Those of a kind keep theirs.

@@ -5,7 +5,7 @@ import "slices"
 // Judge fills in the sentence and the list from the figures of the report.
 func (r *Report) Judge() {
 	r.Look = []Item{}
-	for _, look := range []func(){r.lookAtLeaders, r.lookAtWrites, r.lookAtNodes, r.lookAtSettings, r.lookAtBackups, r.lookAtGroups, r.lookAtMove, r.lookAtLetters} {
+	for _, look := range []func(){r.lookAtLeaders, r.lookAtWrites, r.lookAtNodes, r.lookAtSettings, r.lookAtBackups, r.lookAtArchive, r.lookAtGroups, r.lookAtMove, r.lookAtLetters} {
 		look()
 	}
 	sorted(r.Look)
@@ -16,6 +16,8 @@ func (r *Report) Judge() {
 func (r *Report) sentence() string {
 	late := r.of(Late)
 	switch {
+	case len(r.Look) == 0 && r.Archive().Follows():
+		return "All is well: this is a " + r.Archive().Brief() + "."
 	case len(r.Look) == 0 && r.InAll == 0:
 		return "Millrace is ready for its first entry."
 	case len(r.Look) == 0:

@@ -22,6 +22,14 @@ func backups(age time.Duration) overview.Backups {
 	return overview.Backups{Every: (6 * time.Hour).Seconds(), Last: noon.Add(-age)}
 }
 
+// archive says how far behind the first nodes see the archive, in seconds, and returns what the first one says.
+func archive(r *overview.Report, role string, behind ...float64) *overview.Archive {
+	for i, seconds := range behind {
+		r.Nodes[i].Archive = overview.Archive{Role: role, File: 7, Behind: seconds}
+	}
+	return &r.Nodes[0].Archive
+}
+
 var ready = overview.Writes{State: overview.WritesReady}
 
 // shop is a cluster of three nodes on which all is well.
@@ -150,6 +158,13 @@ func TestFindings(t *testing.T) {
 		{overview.Moving, "The move from old was completed at 11:01.", func(r shop) { move(r, overview.Moved, 59) }, func(r shop) { move(r, overview.Moved, 59); r.At = noon.Add(time.Minute) }},
 		{overview.Letters, "dead has 17 dead letters, the last of 11:00. See why, then send them back.", func(r shop) { letters(r, time.Hour) }, func(r shop) { letters(r, 25*time.Hour) }},
 		{overview.BackupLate, "No backup was made for 13 hours, and one is due every 6 hours.", func(r shop) { r.Nodes[0].Backups = backups(13 * time.Hour) }, func(r shop) { r.Nodes[0].Backups, r.Nodes[1].Backups = backups(13*time.Hour), backups(11*time.Hour) }},
+		{overview.ArchiveLate, "The archive is 40 seconds behind: SlowDown.", func(r shop) { archive(r, "leads", 40, 50, 60).Trouble = "SlowDown" }, func(r shop) { archive(r, "leads", 40, 3, 60).Trouble = "SlowDown" }},
+		{overview.ArchiveLate, "The archive can't begin: no bucket.", func(r shop) { a := archive(r, "leads", 1); a.File, a.Trouble = 0, "no bucket" }, func(r shop) { archive(r, "leads", 1).Trouble = "no bucket" }},
+		{overview.ArchiveGap, "The archive has a gap, 5 minutes ago.", func(r shop) { archive(r, "leads", 1).Gap = noon.Add(-5 * time.Minute) }, func(r shop) { archive(r, "leads", 1) }},
+		{overview.ArchiveGap, "The archive has a gap, 3 hours ago.", func(r shop) { a := archive(r, "leads", 1); a.Gap, a.Lacks = noon.Add(-3*time.Hour), true }, func(r shop) { archive(r, "leads", 1).Gap = noon.Add(-3 * time.Hour) }},
+		{overview.StandbyLate, "This standby is 50 seconds behind.", func(r shop) { archive(r, "follows", 3, 50, 4) }, func(r shop) { archive(r, "leads", 3, 50, 4) }},
+		{overview.NoSide, "No side takes changes, as the last one was demoted.", func(r shop) { archive(r, "follows", 1).Demoted = true }, func(r shop) { archive(r, "follows", 1) }},
+		{overview.NoSide, "This cluster is being demoted", func(r shop) { archive(r, "demotes", 1) }, func(r shop) { archive(r, "leads", 1) }},
 		{overview.BackupLeft, "Node b:1 is the first to make backups, and has no backup-to.", func(r shop) { r.Nodes[1].Backups.Left = true }, func(r shop) { r.Nodes[1].Backups = backups(0) }},
 		{overview.CertEnds, "Node b:1 shows clients a certificate that ends on 23 December.", func(r shop) { r.Nodes[1].CertEnds = noon.Add(72 * time.Hour) }, func(r shop) { r.Nodes[1].CertEnds = noon.Add(720 * time.Hour) }},
 		{overview.OtherValue, `Node b:1 has group-may-lag "1s" (millrace.yaml), but "60s" counts`, func(r shop) {

@@ -54,7 +54,7 @@ func (r *Report) lookAtWrites() {
 		if n.Refuses && w.State == writesNotTold {
 			w = WritesOf(&Facts{DiskFull: true}) // version 0.2.0 reports only that
 		}
-		if !w.Refused() || w.State == WritesNoLeader {
+		if !w.Refused() || w.State == WritesNoLeader || w.State == WritesStandby {
 			continue
 		}
 		refuse = append(refuse, n)

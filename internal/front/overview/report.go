@@ -52,6 +52,7 @@ type Node struct {
 	Synced       float64    `json:"synced_seconds"`  // 99 of 100 syncs since the start took at most that long
 	Clients      int        `json:"clients"`
 	Backups      Backups    `json:"backups"`
+	Archive      Archive    `json:"archive,omitzero"`
 	OldEntries   OldEntries `json:"old_entries,omitzero"`
 	// DiskFull is when the disk will be full at the pace of the last hours; zero: that is not soon, or not known.
 	DiskFull time.Time `json:"disk_full_at,omitzero"`

@@ -38,6 +38,8 @@ func (r *Report) writes() Vital {
 			is = "refused"
 		}
 		return Vital{Name: "Writes", Is: is, Harm: i.Bad, More: i.About + " " + i.Says}
+	case r.Archive().Follows() || r.Archive().Role == "demotes":
+		return Vital{Name: "Writes", Is: "refused", More: r.Archive().Brief(), Nodes: true}
 	case !r.Alone && r.stopped() != "":
 		return Vital{Name: "Writes", Is: "wait", Harm: true, More: r.stopped()}
 	case told == 0:
@@ -45,9 +47,9 @@ func (r *Report) writes() Vital {
 	case r.MayLose() != "":
 		return Vital{Name: "Writes", Is: "taken", More: r.MayLose()}
 	case slowest > 0:
-		return Vital{Name: "Writes", Is: "taken", More: "on disk after " + Short(slowest) + ", 99 of 100"}
+		return Vital{Name: "Writes", Is: "taken", More: both("on disk after "+Short(slowest)+", 99 of 100", r.Archive().Brief())}
 	}
-	return Vital{Name: "Writes", Is: "taken"}
+	return Vital{Name: "Writes", Is: "taken", More: r.Archive().Brief()}
 }
 
 func (r *Report) up() Vital {
@@ -99,4 +101,4 @@ func (r *Report) on(n *Node) string {
 }
 
 // both joins two texts, of which the first may be empty.
-func both(a, b string) string { return strings.TrimPrefix(a+", "+b, ", ") }
+func both(a, b string) string { return strings.Trim(a+", "+b, ", ") }

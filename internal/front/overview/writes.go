@@ -21,8 +21,11 @@ const (
 	WritesHang     WriteState = "hangs"     // the node does not answer its own PING
 	WritesStart    WriteState = "starting"  // it reads its log, or waits for other nodes
 	WritesStop     WriteState = "stopping"  // it stops, or leaves the cluster
+	WritesReplaced WriteState = "replaced"  // another cluster has taken over
 	WritesNoLeader WriteState = "no-leader" // a partition has no leader
 	WritesNoDisk   WriteState = "disk"      // its log has no room
+	WritesStandby  WriteState = "standby"   // it follows the archive, or is about to
+	WritesArchive  WriteState = "archive"   // that is further behind than backup-log-within
 	WritesFewDisks WriteState = "disks"     // too few nodes can store changes
 	WritesWait     WriteState = "waiting"   // changes are not committed in time
 	WritesNoMemory WriteState = "memory"    // changes are refused for lack of memory
@@ -39,25 +42,28 @@ const (
 )
 
 // WriteStates are all states in which clients can't write.
-var WriteStates = []WriteState{WritesHang, WritesStart, WritesStop, WritesNoLeader, WritesNoDisk, WritesFewDisks, WritesWait, WritesNoMemory, WritesPaused}
+var WriteStates = []WriteState{WritesHang, WritesStart, WritesStop, WritesReplaced, WritesNoLeader, WritesNoDisk, WritesStandby, WritesArchive, WritesFewDisks, WritesWait, WritesNoMemory, WritesPaused}
 
 // Facts are what a node knows about itself when it is asked whether clients can write.
 type Facts struct {
-	Silent    time.Duration // how long it has not answered its own PING
-	Starts    bool          // it does not serve clients yet
-	Read      int           // while it starts: how much of its data it has read, in percent
-	Reached   int           // how many nodes of its cluster it reaches, including itself
-	Members   int           // how many nodes the cluster has, if Reached is not a majority; else 0
-	Stops     bool
-	Leaves    bool          // it leaves the cluster
-	NoLeader  []int         // partitions without a leader
-	DiskFull  bool          // its log has no room
-	DiskStill time.Duration // how long the present write or sync of its log has taken so far
-	CatchesUp bool          // its log had no room, and lacks what the others have
-	FewDisks  bool          // most nodes have no room, or can't be reached
-	Oldest    time.Duration // the age of the oldest change that is not committed
-	NoMemory  bool          // maxmemory is reached, or a command was just refused for it
-	Paused    string        // when CLIENT PAUSE ends, as a time of the day; "": clients are not paused
+	Silent      time.Duration // how long it has not answered its own PING
+	Starts      bool          // it does not serve clients yet
+	Read        int           // while it starts: how much of its data it has read, in percent
+	Reached     int           // how many nodes of its cluster it reaches, including itself
+	Members     int           // how many nodes the cluster has, if Reached is not a majority; else 0
+	Stops       bool
+	Leaves      bool          // it leaves the cluster
+	NoLeader    []int         // partitions without a leader
+	DiskFull    bool          // its log has no room
+	DiskStill   time.Duration // how long the present write or sync of its log has taken so far
+	CatchesUp   bool          // its log had no room, and lacks what the others have
+	FewDisks    bool          // most nodes have no room, or can't be reached
+	Oldest      time.Duration // the age of the oldest change that is not committed
+	Standby     bool
+	ReplacedBy  string // the id of a cluster
+	ArchiveLate bool
+	NoMemory    bool   // maxmemory is reached, or a command was just refused for it
+	Paused      string // when CLIENT PAUSE ends, as a time of the day; "": clients are not paused
 }
 
 // WritesOf returns whether clients can write on a node with these facts.
@@ -73,6 +79,8 @@ func WritesOf(f *Facts) Writes {
 		return Writes{WritesStart, fmt.Sprintf("the node reaches %d of the %d nodes of its cluster", f.Reached, f.Members), "Start the others"}
 	case f.Starts:
 		return Writes{WritesStart, fmt.Sprintf("the node starts, and has read %d %% of its data", f.Read), "Wait"}
+	case f.ReplacedBy != "":
+		return Writes{WritesReplaced, "cluster " + f.ReplacedBy + " has taken over", "Send clients there, and start the nodes here with empty folders and --follow"}
 	case len(f.NoLeader) > 0:
 		return Writes{WritesNoLeader, plural(len(f.NoLeader), "partition ", "partitions ") + list(f.NoLeader) + plural(len(f.NoLeader), " has", " have") + " no leader", "Start the nodes that are down"}
 	case f.DiskFull:
@@ -81,6 +89,10 @@ func WritesOf(f *Facts) Writes {
 		return Writes{WritesNoDisk, "the disk has not answered for " + Age(f.DiskStill), "Look at the disk"}
 	case f.CatchesUp:
 		return Writes{WritesNoDisk, "the disk was full, and the node catches up with the others", "Wait"}
+	case f.Standby:
+		return Writes{WritesStandby, "this is a standby", "Send changes to the side that leads, or promote this one"}
+	case f.ArchiveLate:
+		return Writes{WritesArchive, "the archive is further behind than backup-log-within allows", "Mend the way to backup-to"}
 	case f.FewDisks:
 		return Writes{WritesFewDisks, "too few nodes can store changes", "Free space on disks that are full, and start nodes that are down"}
 	case f.Oldest >= lateAfter:
@@ -99,15 +111,15 @@ func (w *Writes) Refused() bool { return w.State != WritesReady && w.State != wr
 // Serves reports whether a load balancer should send clients to the node: no other node would serve them better.
 func (w *Writes) Serves() bool {
 	switch w.State {
-	case WritesHang, WritesStart, WritesStop, WritesNoLeader, WritesNoDisk:
+	case WritesHang, WritesStart, WritesStop, WritesReplaced, WritesNoLeader, WritesNoDisk:
 		return false
 	}
 	return true
 }
 
-// Alarms reports whether an operator should be alarmed when the state lasts: starts, stops and pauses are intended.
+// Alarms reports whether an operator should be alarmed when the state lasts: starts, stops, pauses and standbys are intended.
 func (w *Writes) Alarms() bool {
-	return w.Refused() && w.State != WritesStart && w.State != WritesStop && w.State != WritesPaused
+	return w.Refused() && w.State != WritesStart && w.State != WritesStop && w.State != WritesPaused && w.State != WritesStandby
 }
 
 // String returns the answer as a sentence or two.

@@ -1,0 +1,156 @@
+package integration
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/johannesboyne/gofakes3"
+	"github.com/johannesboyne/gofakes3/backend/s3mem"
+	"github.com/redis/go-redis/v9"
+)
+
+const (
+	privateKey = "../internal/backup/testdata/key.txt"
+	publicKey  = "age1trglewfggrcw4402jv4dn9ckk4a8syrkkyxk7en63vvyzvk9zeeqa33zu8"
+)
+
+// bucket is a store on this machine.
+type bucket struct {
+	*s3mem.Backend
+	endpoint string
+	careless atomic.Bool // it takes a name twice
+}
+
+func newBucket(t *testing.T) *bucket {
+	t.Helper()
+	t.Setenv("AWS_ACCESS_KEY_ID", "key") // of the node, too
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
+	b := &bucket{Backend: s3mem.New()}
+	if err := b.CreateBucket("bucket"); err != nil {
+		t.Fatal(err)
+	}
+	fake := gofakes3.New(b.Backend).Server()
+	s3 := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if b.careless.Load() {
+			r.Header.Del("If-None-Match")
+		}
+		fake.ServeHTTP(w, r)
+	}))
+	t.Cleanup(s3.Close)
+	b.endpoint = strings.TrimPrefix(s3.URL, "http://")
+	return b
+}
+
+func (b *bucket) at(path string) string { return "s3://bucket/" + path + "?endpoint=" + b.endpoint }
+
+// prints runs the program, and returns its output, which must have these words.
+func prints(t *testing.T, words string, args ...string) string {
+	t.Helper()
+	out, err := run(t, args...)
+	if !strings.Contains(out, words) {
+		t.Fatalf("%v: %v, and no %q in\n%s", args, err, words, out)
+	}
+	return out
+}
+
+func readOnly(t *testing.T, c *redis.Client, words string) {
+	t.Helper()
+	if err := c.Set(t.Context(), "refused", 1, 0).Err(); err == nil || !strings.HasPrefix(err.Error(), words) {
+		t.Errorf("a change gets %v, want %s", err, words)
+	}
+}
+
+// The two sessions of the page about the archive, with an encrypted bucket.
+func TestArchiveSessions(t *testing.T) {
+	place, home := newBucket(t).at("millrace"), t.TempDir()
+	settings := []string{"--backup-to", place, "--backup-log", "yes", "--backup-key", publicKey, "--backup-log-within", "3s", "--partitions", "2"}
+	follow, key := append(slices.Clone(settings), "--follow", "--backup-key-file", privateKey), "--backup-key-file="+privateKey
+	p := serve(t, home, settings...)
+	c := p.client()
+	again := func(args ...any) { // on a busy machine the archive may be 3 s behind
+		eventually(t, fmt.Sprint(args[0]), func() bool { return c.Do(t.Context(), args...).Err() == nil })
+	}
+	archived := func(key string) (out string) {
+		eventually(t, key+" in the archive", func() bool {
+			out, _ = run(t, "log", "dump", place, "--at", "5m", "--match", key, "--backup-key-file", privateKey)
+			return strings.Contains(out, " "+key)
+		})
+		return out
+	}
+	eventually(t, "a backup", func() bool { return infoField(t, c, "persistence", "backup_last_file") != "" })
+	again("XGROUP", "CREATE", "orders", "billing", "0", "MKSTREAM")
+	again("XADD", "orders", "1-1", "item", strings.Repeat("x", 5000))
+	again("XREADGROUP", "GROUP", "billing", "ann", "STREAMS", "orders", ">")
+	again("SET", "before", "1")
+	archived("before") // so a moment is between
+	again("DEL", "orders")
+	again("SET", "after", "1")
+	archived("after")
+
+	lines := strings.Split(strings.TrimSpace(archived("orders")), "\n")
+	entry, last, _ := strings.Cut(lines[len(lines)-1], " ")
+	if len(lines) != 4 || !strings.HasSuffix(last, "db 0 DEL orders") || !strings.HasSuffix(lines[1], "xxx...(5000 bytes)") {
+		t.Fatal(lines)
+	}
+	dir := filepath.Join(t.TempDir(), "new")
+	prints(t, "--backup-key-file", "restore", place, "--before", entry, "--dir", dir)
+	prints(t, "the first command left out is DEL orders", "restore", place, "--before", entry, "--dir", dir, key)
+	restored := serve(t, dir).client()
+	if got := fmt.Sprint(mustDo(t, restored, "XPENDING", "orders", "billing"), mustDo(t, restored, "EXISTS", "after")); got != "[1 1-1 1-1 [[ann 1]]] 0" {
+		t.Errorf("the restored node has %s", got)
+	}
+	prints(t, "1 of 1 keys", "import", "--from", place, "--before", entry, "--match", "orders", "--addr", p.Addr, key)
+	again("SET", "imported", "1")
+	archived("imported")
+
+	standby := serve(t, t.TempDir(), follow...)
+	readOnly(t, standby.client(), "READONLY this is a standby")
+	prints(t, "still writes the archive", "cluster", "promote", "--addr", standby.Addr)
+	p.kill()
+	prints(t, "has taken over, with all that was acknowledged before", "cluster", "promote", "--addr", standby.Addr, "--force")
+	c = standby.client()
+	again("XADD", "orders", "2-1", "item", "8")
+	p = serve(t, home, settings...)
+	readOnly(t, p.client(), "READONLY replaced by cluster")
+	p.stop()
+	p = serve(t, t.TempDir(), follow...)
+	prints(t, "all changes are in the archive", "cluster", "demote", "--addr", standby.Addr)
+	prints(t, "with all changes of the one before", "cluster", "promote", "--addr", p.Addr)
+	if n := mustDo(t, p.client(), "XLEN", "orders"); n != int64(2) {
+		t.Errorf("at home orders has %v entries", n)
+	}
+	readOnly(t, c, "READONLY this is a standby")
+	prints(t, "The archive is whole.", "check", place, key)
+}
+
+// Settings that come with backup-to count for the backup that it begins.
+func TestFirstBackupHasItsKeyAndItsLog(t *testing.T) {
+	t.Parallel()
+	place, c := t.TempDir(), serve(t, t.TempDir()).client()
+	mustDo(t, c, "CONFIG", "SET", "backup-to", place, "backup-log", "yes", "backup-key", publicKey)
+	name := ""
+	eventually(t, "a backup", func() bool {
+		made, _ := filepath.Glob(filepath.Join(place, "*Z.backup"))
+		name = strings.Join(made, "")
+		return name != ""
+	})
+	prints(t, "it is encrypted", "check", name)
+	prints(t, "The archive is whole.", "check", place, "--backup-key-file", privateKey)
+}
+
+func TestStoreThatOverwritesGetsNoChain(t *testing.T) {
+	b := newBucket(t)
+	b.careless.Store(true)
+	p := serve(t, t.TempDir(), "--backup-to", b.at("millrace"), "--backup-log", "yes")
+	eventually(t, "a warning", func() bool { return strings.Contains(p.log(), "can't promise that a name is taken only once") })
+	prints(t, "The archive can't begin", "top", "--once", "--addr", p.Addr)
+	if file := infoField(t, p.client(), "persistence", "archive_file"); file != "0" {
+		t.Errorf("it has written file %s", file)
+	}
+}

@@ -1,0 +1,92 @@
+package chaos
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/integration/chaos/workload"
+)
+
+var takeovers = flag.Int("takeovers", 0, "how often the side changes in TestChaosAcrossTakeovers; 0: it is skipped")
+
+// The archive is written under all faults. After each round the other side takes over, and its state must fit the history of the round.
+// Before the last takeover all nodes are killed, the others are orderly.
+func TestChaosAcrossTakeovers(t *testing.T) {
+	if *takeovers == 0 {
+		t.Skip("needs -takeovers")
+	}
+	besideOthers(t)
+	place := filepath.Join(keptOnFailure(t), "archive")
+	if err := os.Mkdir(place, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	from := newCluster(t, keptOnFailure(t), *nodes, "--backup-to", place, "--backup-log", "yes")
+	if err := insist(from, "The archive is whole", "check", place); err != nil {
+		t.Fatal(err)
+	}
+	to := newCluster(t, keptOnFailure(t), *nodes, "--backup-to", place, "--backup-log", "yes", "--follow")
+	for n := range *takeovers {
+		r := newRound(t, from, *seed+uint64(n))
+		if r.failed(r.run()) {
+			return
+		}
+		var err error
+		if n < *takeovers-1 {
+			err = insist(from, "this cluster is a standby", "cluster", "demote", "--addr", from.members[0].addr)
+		} else {
+			err = from.lose(place)
+		}
+		if err = errors.Join(err, insist(to, "has taken over", "cluster", "promote", "--force", "--addr", to.members[0].addr)); err != nil {
+			t.Fatal(err)
+		}
+		if r.cluster = to; r.failed(r.judge()) {
+			return
+		}
+		from, to = to, from
+	}
+	if err := from.retire(); err != nil {
+		t.Error(err)
+	}
+}
+
+// lose kills all nodes as soon as the archive has what they have acknowledged so far.
+func (c *cluster) lose(place string) error {
+	conn := c.connect(0)
+	defer conn.Close()
+	for range 2 { // the file with the second one ends behind a moment that has the first
+		key := fmt.Sprint("last", time.Now().UnixNano())
+		if _, err := workload.One(conn, "SET", key, "1"); err != nil {
+			return err
+		}
+		if err := insist(c, "SET "+key, "log", "dump", place, "--at", "1m", "--match", key); err != nil {
+			return err
+		}
+	}
+	for _, m := range c.members {
+		m.kill()
+	}
+	return nil
+}
+
+// insist runs the program until its output has these words.
+func insist(c *cluster, words string, args ...string) error {
+	for began := time.Now(); ; {
+		out, err := exec.Command(program, args...).CombinedOutput()
+		if strings.Contains(string(out), words) {
+			return nil
+		}
+		if time.Since(began) > resumeIn {
+			return fmt.Errorf("millrace %v: %v: %s", args, err, out)
+		}
+		if err := c.tick(); err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,70 @@
+package golden
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/backup/archive"
+	"github.com/millrace-io/millrace/internal/backup/store"
+	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/offline"
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+// The archive that a version has written leads to the same answers. Its only backup is empty, so all comes from the log.
+func TestArchivesOfReleasesAreReplayed(t *testing.T) {
+	t.Parallel()
+	versions, err := filepath.Glob("testdata/archives/*")
+	if err != nil || len(versions) == 0 {
+		t.Fatalf("archives: %v, %v", versions, err)
+	}
+	for _, of := range versions {
+		t.Run(filepath.Base(of), func(t *testing.T) {
+			place, dir := archive.Place{Address: t.TempDir(), Options: store.Options{FS: vfs.OS()}}, t.TempDir()
+			unpack(t, filepath.Join(of, "archive.tar.zst"), place.Address)
+			from, err := place.Find(t.Context(), "")
+			if err != nil {
+				t.Fatal(err)
+			}
+			past, err := offline.GoBack(t.Context(), from, offline.Target{}, offline.PastOptions{Table: control.NewTable(), Scratch: t.TempDir()})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer past.Close()
+			if _, err := server.Restore(past, filepath.Join(dir, kinds[0].nodes()[0]), server.RestoreOptions{}); err != nil {
+				t.Fatal(err)
+			}
+			answersAsBefore(t, dir, past.Time, filepath.Join(of, "answers.txt"))
+		})
+	}
+}
+
+// TestWriteArchive writes the archive of a version, with the commands and the questions of the newest release.
+func TestWriteArchive(t *testing.T) {
+	to := filepath.Join("testdata", "archives", filepath.Base(releaseGiven(t)))
+	all, cluster, place := releases(t), kinds[1], t.TempDir()
+	newest := all[len(all)-1]
+	questions, err := os.ReadFile(filepath.Join(newest, cluster.name+".txt"))
+	if err := errors.Join(err, os.MkdirAll(to, 0o755), os.WriteFile(filepath.Join(to, "answers.txt"), questions, 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	rewrite(true)
+	defer rewrite(false)
+	addr := serve(t, t.TempDir(), cluster, "--backup-to", place, "--backup-log", "yes")[0].Addr
+	c := redis.NewClient(&redis.Options{Addr: addr, MaxRetries: -1, ReadTimeout: patience})
+	defer c.Close()
+	eventually(t, func() error {
+		_, err := (archive.Place{Address: place, Options: store.Options{FS: vfs.OS()}}).Find(t.Context(), "")
+		return err
+	})
+	fill(t, c, readSent(t, newest))
+	settle(t, c)
+	ask(t, filepath.Join(to, "answers.txt"), addr)
+	send(t, c, 0, []string{"MILLRACE DEMOTE"}) // so the archive has all
+	pack(t, place, filepath.Join(to, "archive.tar.zst"))
+}

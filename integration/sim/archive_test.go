@@ -1,0 +1,249 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/offline"
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+// steady are the faults after which the clocks are right, and which have no time limit.
+func steady() []fault {
+	return slices.DeleteFunc(slices.Clone(faults), func(f fault) bool {
+		return strings.Contains(f.name, "clock") || strings.Contains(f.name, "has just come back")
+	})
+}
+
+// clockSlack is by how much the clock of partition 0 may differ from that of the clients: it follows a new leader.
+const clockSlack = 600 * time.Millisecond
+
+// Whatever becomes of the nodes, the bucket and the partitions, the archive has each entry once, a restore to any time has all before it and
+// no effect without its cause, and a standby comes to the same keys.
+func TestArchiveUnderFaults(t *testing.T) {
+	eachSize(t, 1, func(w *world) []string {
+		w.parts = 3
+		w.archives(nil)
+		s := w.standby("s", 1)
+		defer w.end()
+		defer s.end()
+		if found := steps(w.form, w.backedUp, s.form); found != nil {
+			return found
+		}
+		began := time.Now()
+		c, stop := w.startChains(4, 40*time.Millisecond)
+		defer stop()
+		w.bucket.set(true, nil)
+		err := w.withPacks(func() error { return w.withMoves(func() error { return w.torment(steady(), *strike) }) })
+		stop()
+		if r, failed := w.overview(0); err != nil && failed == nil {
+			err = fmt.Errorf("%w; %+v", err, r.Archive())
+		}
+		w.bucket.set(false, nil)
+		ended := time.Now()
+		return append(steps(
+			func() error { return err },
+			func() error { return same(resumeIn, w, s) },
+			func() error { return w.isArchived(c) },
+			func() error { return w.goesBack(c, began, ended) },
+			func() error { return w.followedWithoutBackups() },
+		), c.found...)
+	})
+}
+
+// isArchived waits until the last moment of the archive has all that the clients have added.
+func (w *world) isArchived(c *chains) error {
+	time.Sleep(time.Minute)
+	states, _, err := w.goBack("", offline.Target{})
+	if err == nil {
+		c.judge(states, c.before(time.Now()))
+	}
+	return err
+}
+
+// goesBack restores some random times.
+func (w *world) goesBack(c *chains, from, to time.Time) error {
+	for range 4 {
+		at := from.Add(time.Duration(w.rng.Int64N(int64(to.Sub(from)))))
+		states, past, err := w.goBack("", offline.Target{At: at})
+		if err != nil {
+			return fmt.Errorf("back to %v: %w", at, err)
+		}
+		if past.Time.After(at) {
+			return fmt.Errorf("a restore to %v has come to %v", at, past.Time)
+		}
+		c.judge(states, c.before(past.Time.Add(-clockSlack)))
+	}
+	return nil
+}
+
+// followedWithoutBackups returns an error if the standby has had to begin again, other than for a gap. Only a full disk may make one.
+func (w *world) followedWithoutBackups() error {
+	heads, err := w.bucket.heads()
+	gap := err == nil && heads[len(heads)-1].Since > 1
+	switch {
+	case gap && !w.trace.says("disk is full") && !w.trace.says("disks are full"):
+		return errors.New("the archive has a gap")
+	case !gap && w.trace.says("begins again with a backup"):
+		return errors.New("the standby has begun again")
+	}
+	return err
+}
+
+// The log waits for a bucket that is away for an hour, across snapshots and restarts.
+func TestLogWaitsForTheBucket(t *testing.T) {
+	eachKind(t, func(w *world) []string {
+		w.archives(nil)
+		s := w.standby("s", 0)
+		defer w.end()
+		defer s.end()
+		return steps(w.form, w.backedUp, s.form,
+			func() error {
+				w.away.Store(true)
+				for round := range 6 {
+					if err := w.fillLog(fmt.Sprint("round", round)); err != nil {
+						return err
+					}
+					if w.lone { // an hour of a cluster takes the simulation too long
+						time.Sleep(10 * time.Minute)
+					}
+				}
+				return w.shows(time.Minute, "archive-late")
+			},
+			func() error { return s.shows(2*time.Minute, "standby-late") },
+			func() error { return errors.Join(w.unplug(w.rng.Perm(w.nodes)...), w.heal(), w.fillLog("restarted")) },
+			func() error { w.away.Store(false); return same(time.Minute, w, s) },
+			func() error { return errors.Join(w.shows(time.Minute, ""), s.shows(time.Minute, "")) },
+			w.followedWithoutBackups,
+		)
+	})
+}
+
+// The log does not wait in the room that clients need. The gap is named, a backup follows, and a standby goes on from that.
+func TestFullDiskMakesANamedGap(t *testing.T) {
+	eachKind(t, func(w *world) []string {
+		w.archives(nil)
+		s := w.standby("s", 0)
+		defer w.end()
+		defer s.end()
+		var before, between time.Time
+		return steps(w.form, w.backedUp, s.form,
+			func() error {
+				err := w.set("before", "1")
+				time.Sleep(10 * time.Second)
+				before = time.Now()
+				w.away.Store(true)
+				for _, m := range w.members {
+					m.disk.SetLimit(16 << 20)
+				}
+				for round := 0; err == nil && round < 12; round++ {
+					between, err = time.Now(), w.fillLog(fmt.Sprint("round", round))
+				}
+				w.away.Store(false)
+				return err
+			},
+			w.said("the archive has a gap"),
+			func() error { return errors.Join(same(2*time.Minute, w, s), w.shows(time.Minute, "archive-gap")) },
+			func() error {
+				_, past, err := w.goBack("", offline.Target{At: between})
+				if err == nil && (!past.Gap || past.Time.After(before)) {
+					err = fmt.Errorf("a restore into the gap says: %v", past)
+				}
+				return err
+			},
+		)
+	})
+}
+
+// A copy of the folders that runs beside them leaves the chain to the faster one, and both say so.
+func TestCopyBeginsAChainOfItsOwn(t *testing.T) {
+	simulateWith(t, 1, func(w *world) []string {
+		w.alone()
+		w.archives(nil)
+		other := w.standby("copy", 0)
+		other.tune = w.tune
+		defer w.end()
+		defer other.end()
+		return steps(w.form, w.backedUp,
+			func() error {
+				err := w.set("both", "1")
+				other.members[0].disk = w.members[0].disk.KillProcess()
+				err = errors.Join(err, w.set("first", "1"))
+				time.Sleep(10 * time.Second)
+				return errors.Join(err, other.form(), other.set("second", "1"))
+			},
+			w.said("it begins a chain of its own"), w.said("a copy of this cluster runs, too"),
+			func() error {
+				if _, _, err := w.goBack("", offline.Target{}); err == nil || !strings.Contains(err.Error(), "it has 2 archives") {
+					return fmt.Errorf("a restore has to choose: %v", err)
+				}
+				return errors.Join(w.holdsOnly("both", "first"), other.holdsOnly("both", "second"))
+			},
+		)
+	})
+}
+
+// Before each removal a restore works from the oldest backup that was there when the newest one was begun. The bucket does not grow, and a
+// pack goes there once.
+func TestRestoreDuringEachRemoval(t *testing.T) {
+	simulateWith(t, 1, func(w *world) []string {
+		w.alone()
+		w.compareEvery, w.parts = time.Hour, 1
+		w.archives(func(c *config.Config) { c.BackupEvery, c.BackupKeep, c.StreamMemory = time.Hour, 2, "1mb" })
+		defer w.end()
+		var found []string
+		removed, uploads := map[string]int{}, map[string]int{}
+		w.bucket.set(false, func(op vfs.Op) {
+			kind, _, _ := strings.Cut(strings.TrimPrefix(op.Path, bucketPath+"/"), "-")
+			if op.Kind == vfs.OpRename && kind == "packs" {
+				w.bucket.mu.Lock()
+				defer w.bucket.mu.Unlock()
+				uploads[op.To]++
+			}
+			if op.Kind != vfs.OpRemove || strings.HasSuffix(op.Path, ".part") {
+				return
+			}
+			if removed[kind]++; kind != "log" || removed[kind]%20 == 1 {
+				found = append(found, steps(w.oldestGoesOn)...)
+			}
+		})
+		found = append(steps(w.form, func() (err error) {
+			for hour := 0; err == nil && hour < 6; hour++ {
+				for i := 0; err == nil && i < 12; i++ {
+					_, err = w.ask(0, "XADD", "orders", "MAXLEN", "20", "*", "f", fmt.Sprint(hour, i, filler))
+				}
+				time.Sleep(time.Hour)
+			}
+			return err
+		}), found...)
+		w.end()
+		if removed["log"] < 120 || removed["packs"] == 0 || removed["millrace"] < 3 {
+			found = append(found, fmt.Sprint("too little was removed: ", removed))
+		}
+		for name, times := range uploads {
+			if times > 1 {
+				found = append(found, fmt.Sprintf("%s was sent %d times", name, times))
+			}
+		}
+		return found
+	})
+}
+
+// oldestGoesOn restores the oldest backup of the archive, and the hour behind it.
+func (w *world) oldestGoesOn() error {
+	a, err := w.bucket.place().Find(context.Background(), "")
+	if err != nil {
+		return err
+	}
+	oldest, err := a.Oldest(context.Background())
+	if err == nil {
+		_, _, err = w.goBack("", offline.Target{At: oldest.Log.Time.Add(59 * time.Minute)})
+	}
+	return err
+}

@@ -1,0 +1,279 @@
+package sim
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/integration/chaos/history"
+	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/internal/backup"
+	"github.com/millrace-io/millrace/internal/backup/archive"
+	"github.com/millrace-io/millrace/internal/backup/chain"
+	"github.com/millrace-io/millrace/internal/backup/store"
+	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/fsm"
+	"github.com/millrace-io/millrace/server/offline"
+	"github.com/millrace-io/millrace/server/shelf"
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+const bucketPath = "bucket"
+
+// bucket is a place for backups that all nodes of all clusters share.
+type bucket struct {
+	*vfs.Mem
+	over  chan struct{} // closed at the end of the test
+	mu    sync.Mutex    // covers what follows
+	rng   *rand.Rand
+	moody bool            // some requests fail, come late, or lose their answers
+	watch func(op vfs.Op) // is called before each request; may be nil
+}
+
+// archives gives a cluster a bucket, and has it write its log there.
+func (w *world) archives(tune func(*config.Config)) {
+	w.bucket = &bucket{Mem: vfs.NewMem(), over: make(chan struct{}), rng: rand.New(rand.NewPCG(w.seed, 1))}
+	if err := w.bucket.MkdirAll(bucketPath, 0o700); err != nil {
+		w.t.Fatal(err)
+	}
+	w.tune = func(c *config.Config) {
+		if c.BackupTo, c.BackupLog = bucketPath, true; tune != nil {
+			tune(c)
+		}
+	}
+}
+
+// alone makes a world that has not begun a node on its own.
+func (w *world) alone() { w.lone, w.nodes, w.members = true, 1, w.members[:1] }
+
+// standby returns another cluster with the same settings, which follows when it is formed. With 0 machines it is a node on its own.
+func (w *world) standby(name string, machines int) *world {
+	s := &world{
+		t: w.t, seed: w.seed, rng: w.rng, network: w.network, trace: w.trace, parts: 1, name: name, bucket: w.bucket, lone: machines == 0,
+		snapshotBytes: w.snapshotBytes, segmentBytes: w.segmentBytes, compareEvery: w.compareEvery,
+		tune: func(c *config.Config) {
+			w.tune(c)
+			c.Follow = true
+		},
+	}
+	s.grow(max(machines, 1))
+	return s
+}
+
+func (b *bucket) set(moody bool, watch func(vfs.Op)) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.moody, b.watch = moody, watch
+}
+
+// backups returns the bucket as a process reaches it.
+func (p *process) backups() vfs.FS {
+	b := p.m.w.bucket
+	if b == nil {
+		return nil
+	}
+	return vfs.WithFaults(b.Mem, func(op vfs.Op) error {
+		if p.dead.Load() || p.m.w.away.Load() {
+			return syscall.EHOSTUNREACH
+		}
+		b.mu.Lock()
+		dice, late, moody, watch := b.rng.IntN(12), time.Duration(b.rng.Int64N(int64(20*time.Second))), b.moody, b.watch
+		b.mu.Unlock()
+		if watch != nil {
+			watch(op)
+		}
+		switch {
+		case !moody:
+		case op.Kind == vfs.OpRename && dice == 0: // it arrives, whatever has become of its sender
+			select {
+			case <-time.After(late):
+			case <-b.over:
+			}
+		case (op.Kind == vfs.OpRename || op.Kind == vfs.OpSyncDir) && dice == 1: // before the file has its name, or after
+			return syscall.ECONNRESET
+		}
+		return nil
+	})
+}
+
+func (b *bucket) place() archive.Place {
+	return archive.Place{Address: bucketPath, Options: store.Options{FS: b.Mem, Writer: "test"}}
+}
+
+// heads returns the heads of all files of the only archive. It reads them whole, and sees to it that each entry is there once.
+func (b *bucket) heads() (all []*chain.Head, err error) {
+	ctx := context.Background()
+	a, err := b.place().Find(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	l, err := a.List(ctx, 0)
+	var before *chain.Head
+	for number := l.First; err == nil && number <= l.Last; number++ {
+		f, err := a.Read(ctx, number, before)
+		if err != nil {
+			return nil, err
+		}
+		if before != nil && f.Gap == "" {
+			ends := before.Ends()
+			if f.TakesOver() {
+				ends = before.Reached.At
+			}
+			for _, s := range f.Partitions {
+				if s.After != ends[s.Number] || !f.Reached.At.Covers(before.Reached.At) {
+					return nil, fmt.Errorf("file %d has partition %d behind %d, which has ended at %d", number, s.Number, s.After, ends[s.Number])
+				}
+			}
+		}
+		before, all = &f.Head, append(all, &f.Head)
+	}
+	return all, err
+}
+
+// goBack returns the states of a moment in an archive, and its time. id may be "" for the only one.
+func (w *world) goBack(id string, to offline.Target) ([]*keyspace.State, *offline.Past, error) {
+	a, err := w.bucket.place().Find(context.Background(), id)
+	if err != nil {
+		return nil, nil, err
+	}
+	past, err := offline.GoBack(context.Background(), a, to, offline.PastOptions{Table: control.NewTable(), Scratch: w.t.TempDir(), Progress: func(time.Time) {}})
+	if err != nil {
+		return nil, nil, err
+	}
+	file, err := io.ReadAll(past)
+	if err = errors.Join(err, past.Close()); err != nil {
+		return nil, nil, err
+	}
+	if _, err := offline.ExamineBackup(strings.NewReader(string(file))); err != nil {
+		return nil, nil, err
+	}
+	states, err := statesIn(string(file))
+	return states, past, err
+}
+
+// statesIn returns the states in a backup, without their old entries.
+func statesIn(file string) (states []*keyspace.State, err error) {
+	b, err := backup.NewReader(strings.NewReader(file))
+	if err != nil {
+		return nil, err
+	}
+	for range b.Head().Partitions {
+		if _, _, err := b.Partition(); err != nil {
+			return nil, err
+		}
+		state, err := fsm.StateIn(shelf.NewImport(nil).Without(b, backup.KindPack))
+		if err != nil {
+			return nil, err
+		}
+		states = append(states, state)
+	}
+	return states, nil
+}
+
+// overview returns what a node says of itself and its cluster.
+func (w *world) overview(node int) (r overview.Report, err error) {
+	reply, err := w.ask(node, "MILLRACE", "OVERVIEW")
+	if err != nil {
+		return r, err
+	}
+	return r, json.Unmarshal([]byte(reply.(string)), &r)
+}
+
+// shows waits until the overview of the first node has a finding of a kind, or with "" none about the archive.
+func (w *world) shows(within time.Duration, kind overview.Kind) error {
+	return w.until(within, func() error {
+		r, err := w.overview(0)
+		has := overview.Kind("")
+		for _, i := range r.Look {
+			if i.Kind == kind || kind == "" && (i.Kind == overview.ArchiveLate || i.Kind == overview.StandbyLate) {
+				has = i.Kind
+			}
+		}
+		if err == nil && has != kind {
+			err = fmt.Errorf("want the finding %q: %s %+v", kind, r.Sentence, r.Archive())
+		}
+		return err
+	})
+}
+
+// backedUp waits until a standby could begin.
+func (w *world) backedUp() error {
+	return w.until(startIn, func() error {
+		_, err := w.bucket.place().Find(context.Background(), "")
+		return err
+	})
+}
+
+// order sends a node a subcommand of MILLRACE that may take minutes.
+func (w *world) order(node int, args ...string) (string, error) {
+	c, err := w.connect(node)
+	if err != nil {
+		return "", err
+	}
+	defer c.Close()
+	c.patience = 5 * time.Minute
+	reply, err := workload.One(c, append([]string{"MILLRACE"}, args...)...)
+	w.trace.note("%s%d: %v: %v %v", w.name, node, args, reply, err)
+	return fmt.Sprint(reply), err
+}
+
+// insist gives an order to one node after the other, until it is carried out or has been.
+func (w *world) insist(done string, args ...string) error {
+	try := 0
+	return w.until(10*time.Minute, func() error {
+		try++
+		_, err := w.order(try%w.nodes, args...)
+		if err != nil && strings.Contains(err.Error(), done) {
+			return nil
+		}
+		if err != nil {
+			time.Sleep(time.Second)
+		}
+		return err
+	})
+}
+
+// same waits until all nodes of some clusters that have all keys have the same ones.
+func same(within time.Duration, all ...*world) error {
+	return all[0].until(within, func() error {
+		digests := map[string]string{}
+		for _, w := range all {
+			for i := range w.nodes * commands.Yes(w.nodes <= nodes) {
+				reply, err := w.ask(i, "DEBUG", "DIGEST")
+				if err != nil {
+					return err
+				}
+				digests[fmt.Sprint("node ", w.name, i)] = fmt.Sprint(reply)
+			}
+		}
+		return problems(history.Equal(digests))
+	})
+}
+
+func problems(found []string) error {
+	if len(found) == 0 {
+		return nil
+	}
+	return errors.New(strings.Join(found, "\n"))
+}
+
+// steps runs steps until one fails, and returns what went wrong.
+func steps(all ...func() error) []string {
+	for i, step := range all {
+		if err := step(); err != nil {
+			return []string{fmt.Sprintf("step %d: %v", i+1, err)}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,184 @@
+package sim
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/offline"
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+// A standby that is too old stops in front of what it does not know, answers reads, and names the version.
+func TestOlderStandbyStops(t *testing.T) {
+	simulateWith(t, 1, func(w *world) []string {
+		w.alone()
+		w.archives(nil)
+		s := w.standby("s", 0)
+		defer w.end()
+		defer s.end()
+		return steps(w.form, func() error { return w.set("old", "1") }, w.backedUp, s.form,
+			func() error {
+				time.Sleep(10 * time.Second)
+				w.members[0].stop()
+				w.members[0].table = control.NewTable().Knowing(commands.NewestLevel() + 1)
+				err := w.heal()
+				if err == nil {
+					_, err = w.order(0, "UPGRADE")
+				}
+				return errors.Join(err, w.set("new", "1"))
+			},
+			w.said("the archive goes on at level 4: start Millrace"),
+			func() error {
+				return errors.Join(s.has("old", "1"), s.has("new", nil), s.shows(2*time.Minute, "standby-late"))
+			},
+			func() error {
+				if _, err := s.order(0, "PROMOTE", "FORCE"); err == nil {
+					return errors.New("it has taken over without the end of the archive")
+				}
+				s.members[0].stop()
+				s.members[0].table = control.NewTable().Knowing(commands.NewestLevel() + 1)
+				return errors.Join(s.heal(), same(time.Minute, w, s))
+			},
+		)
+	})
+}
+
+// A standby that misses a file says so, and goes on from the next backup.
+func TestStandbyBeginsAgain(t *testing.T) {
+	simulateWith(t, 1, func(w *world) []string {
+		w.alone()
+		w.archives(nil)
+		s := w.standby("s", 0)
+		defer w.end()
+		defer s.end()
+		return steps(w.form, w.backedUp, s.form, func() error {
+			s.away.Store(true)
+			err := w.set("missed", "1")
+			time.Sleep(20 * time.Second)
+			heads, failed := w.bucket.heads()
+			if err = errors.Join(err, failed); err != nil {
+				return err
+			}
+			lost := heads[len(heads)-2]
+			err = w.bucket.Remove(fmt.Sprintf("%s/log-%s/%012d", bucketPath, lost.Chain, lost.Number))
+			s.away.Store(false)
+			return err
+		}, w.said("it is missing"), func() error {
+			if _, _, err := w.goBack("", offline.Target{}); err == nil || !strings.Contains(err.Error(), "it is missing") {
+				return fmt.Errorf("a restore across the hole: %v", err)
+			}
+			if _, err := s.order(0, "PROMOTE", "FORCE"); err == nil {
+				return errors.New("it has taken over in a hole")
+			}
+			_, err := w.order(0, "BACKUP", "NOW")
+			return errors.Join(err, w.set("later", "1"), same(time.Minute, w, s))
+		})
+	})
+}
+
+// A standby does not take over beside a side that still writes. A node that has missed the takeover finds its way, with the archive or without.
+func TestPromoteWaitsForSilence(t *testing.T) {
+	eachSeed(t, 2, func(t *testing.T, seed uint64) {
+		simulateWith(t, seed, func(w *world) []string {
+			w.alone()
+			w.compareEvery = time.Minute
+			w.archives(nil)
+			s := w.standby("s", nodes)
+			defer w.end()
+			defer s.end()
+			how := []string{"PROMOTE"}
+			return steps(w.form, w.backedUp, s.form,
+				func() error {
+					if _, err := s.order(0, "PROMOTE"); err == nil || !strings.Contains(err.Error(), "still writes the archive") {
+						return fmt.Errorf("beside an idle side: %v", err)
+					}
+					s.members[2].stop()
+					err := w.fillLog("missed")
+					time.Sleep(10 * time.Second)
+					if w.end(); seed%2 == 0 {
+						s.away.Store(true)
+						how = append(how, "NEWARCHIVE")
+					}
+					return err
+				},
+				func() error { _, err := s.order(1, how...); return errors.Join(err, s.set("new", "1")) },
+				s.heal, func() error { return s.votes(2) },
+				func() error { return errors.Join(s.has("missed", "1"), s.has("new", "1"), same(resumeIn, s)) },
+				func() error {
+					s.away.Store(false)
+					time.Sleep(time.Minute)
+					return s.holdsOnly("filler", "missed", "new")
+				},
+			)
+		})
+	})
+}
+
+// A demotion that can't write its last file goes on refusing changes, across a restart, and can be given up.
+func TestDemotionWithoutABucket(t *testing.T) {
+	eachKind(t, func(w *world) []string {
+		w.archives(nil)
+		defer w.end()
+		waiting := make(chan error, 1)
+		return steps(w.form, w.backedUp,
+			func() error {
+				_, err := w.ask(0, "XGROUP", "CREATE", "jobs", "crew", "$", "MKSTREAM")
+				go func() {
+					_, err := w.ask(0, "XREADGROUP", "GROUP", "crew", "ann", "BLOCK", "0", "STREAMS", "jobs", ">")
+					waiting <- err
+				}()
+				time.Sleep(2 * time.Second)
+				w.bucket.set(false, func(op vfs.Op) {
+					if op.Kind == vfs.OpWrite {
+						w.away.Store(true)
+					}
+				})
+				if _, failed := w.order(0, "DEMOTE"); failed == nil || !strings.Contains(failed.Error(), "goes on trying") {
+					return fmt.Errorf("demote: %v", failed)
+				}
+				if worker := <-waiting; worker == nil || !strings.HasPrefix(worker.Error(), "READONLY") {
+					return fmt.Errorf("a worker that waits gets %v", worker)
+				}
+				return err
+			},
+			func() error {
+				return errors.Join(w.unplug(w.rng.Perm(w.nodes)...), w.heal(), w.refuses(0, "being demoted"), w.shows(time.Minute, "no-side-leads"))
+			},
+			func() error {
+				_, err := w.order(0, "PROMOTE", "NEWARCHIVE")
+				return errors.Join(err, w.set("again", "1"))
+			},
+			func() error {
+				w.bucket.set(false, nil)
+				w.away.Store(false)
+				time.Sleep(time.Minute)
+				return errors.Join(w.holdsOnly("again", "jobs"), w.unplug(w.rng.Perm(w.nodes)...), w.heal(), w.has("again", "1"))
+			},
+		)
+	})
+}
+
+// An operator sends the clients over when promote has returned.
+func TestEachNodeTakesChangesAfterPromote(t *testing.T) {
+	simulateWith(t, 1, func(w *world) []string {
+		w.compareEvery = time.Minute
+		w.archives(func(c *config.Config) { c.BackupLogWithin = 30 * time.Second })
+		s := w.standby("s", nodes)
+		defer w.end()
+		defer s.end()
+		return steps(w.form, w.backedUp, s.form, func() error {
+			err := errors.Join(w.insist("standby already", "DEMOTE"), s.insist("leads already", "PROMOTE"))
+			for i := range s.nodes {
+				_, refused := s.ask(i, "SET", "k", "v")
+				err = errors.Join(err, refused)
+			}
+			return err
+		})
+	})
+}

@@ -1,0 +1,236 @@
+package sim
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/server/config"
+)
+
+// switched is a connection to the side that led when it was made. The operator ends it before the other side is promoted.
+type switched struct {
+	*conn
+	to    *world
+	leads *atomic.Pointer[world]
+}
+
+func (s switched) Do(commands ...[]string) ([]any, error) {
+	replies, err := s.conn.Do(commands...)
+	if s.leads.Load() != s.to {
+		return nil, errors.New("the side was demoted")
+	}
+	return replies, err
+}
+
+// beside runs an order while a cluster has faults.
+func (w *world) beside(order func() error) error {
+	ordered := make(chan error, 1)
+	wait := time.Duration(w.rng.Int64N(int64(2 * time.Second)))
+	go func() {
+		time.Sleep(wait)
+		ordered <- order()
+	}()
+	if w.lone {
+		w.wait(0, 10*time.Second)
+		return errors.Join(w.unplug(0), w.heal(), <-ordered)
+	}
+	var of []fault // a node that is replaced, or a full disk that makes a gap, would need an operator between the two orders
+	for _, f := range steady() {
+		if !f.whole && !strings.Contains(f.name, "full") {
+			of = append(of, f)
+		}
+	}
+	return errors.Join(w.torment(of, 1), <-ordered)
+}
+
+// Clients that go from side to side see one history, also when nodes fail while they hand over, and partitions change between.
+func TestSwitchesLoseNothing(t *testing.T) {
+	eachSize(t, 1, func(w *world) []string {
+		w.archives(func(c *config.Config) { c.BackupLogWithin = 30 * time.Second * time.Duration(w.seed%2) })
+		s := w.standby("s", nodes)
+		defer w.end()
+		defer s.end()
+		if found := steps(w.form, w.backedUp, s.form); found != nil {
+			return found
+		}
+		var leads atomic.Pointer[world]
+		leads.Store(w)
+		clients := w.clients()
+		clients.Jumps, clients.Connect = true, func(rng *rand.Rand) (workload.Conn, error) {
+			to := leads.Load()
+			if to == nil {
+				return nil, errors.New("no side leads")
+			}
+			node := rng.IntN(to.nodes)
+			if info, err := to.ask(node, "INFO", "persistence"); err != nil || strings.Contains(fmt.Sprint(info), "archive_role:follows") {
+				return nil, errors.New("the node has not heard of the takeover, so its reads are those of a standby")
+			}
+			c, err := to.connect(node)
+			return switched{c, to, &leads}, err
+		}
+		w.load = workload.New(clients)
+		if err := w.with(0, w.load.MakeGroups); err != nil {
+			return []string{err.Error()}
+		}
+		w.load.Start()
+		hand := func(from, to *world) func() error {
+			return func() error {
+				err := from.withPacks(func() error { return from.withMoves(func() error { w.wait(time.Second, 4*time.Second); return nil }) })
+				if err == nil {
+					err = from.beside(func() error { return from.insist("standby already", "DEMOTE") })
+				}
+				if leads.Store(nil); err != nil {
+					return err
+				}
+				return errors.Join(to.beside(func() error {
+					defer leads.Store(to)
+					return errors.Join(to.insist("leads already", "PROMOTE"), to.set("promoted", "1"))
+				}), to.resumed(), from.refuses(resumeIn, "standby"))
+			}
+		}
+		found := steps(hand(w, s), hand(s, w), func() error { time.Sleep(3 * time.Second); return nil })
+		if w.ops = w.load.Stop(); found != nil {
+			return found
+		}
+		return append(w.judge(), steps(func() error { return same(resumeIn, w, s) }, func() error { _, err := w.bucket.heads(); return err })...)
+	})
+}
+
+// witness sends changes to all nodes of a cluster, and knows when the last one was sent that was taken.
+type witness struct {
+	last    atomic.Int64 // in Unix ns
+	over    chan struct{}
+	running sync.WaitGroup
+}
+
+func (w *world) witness() *witness {
+	x := &witness{over: make(chan struct{})}
+	for i := range w.nodes {
+		x.running.Go(func() {
+			for ; !isClosed(x.over); time.Sleep(200 * time.Millisecond) {
+				sent := time.Now().UnixNano()
+				if _, err := w.ask(i, "INCR", "witness"); err == nil {
+					x.last.Store(max(x.last.Load(), sent))
+				}
+			}
+		})
+	}
+	return x
+}
+
+func (x *witness) stop() {
+	close(x.over)
+	x.running.Wait()
+}
+
+// A region is cut off from the bucket while its clients go on, and comes back at any step of the takeover. The new side has all that the last
+// file promises, no effect without its cause, and the old side takes no change once the new one does.
+func TestNeverTwoSides(t *testing.T) {
+	const within = 6 * time.Second
+	eachSeed(t, 2, func(t *testing.T, seed uint64) {
+		simulateWith(t, seed, func(w *world) []string {
+			w.parts, w.compareEvery = 3, time.Minute
+			w.archives(func(c *config.Config) { c.BackupLogWithin = within })
+			s := w.standby("s", int(seed%2)*nodes)
+			defer w.end()
+			defer s.end()
+			if found := steps(w.form, w.backedUp, s.form); found != nil {
+				return found
+			}
+			c, stop := w.startChains(4, 40*time.Millisecond)
+			defer stop()
+			old := w.witness()
+			defer old.stop()
+			w.bucket.set(true, nil)
+			w.wait(3*time.Second, 10*time.Second)
+			w.away.Store(true)
+			back := time.AfterFunc(time.Duration(w.rng.Int64N(int64(4*within))), func() { w.away.Store(false) })
+			defer back.Stop()
+			var first time.Time // when the new side has taken a change
+			return append(steps(
+				func() error {
+					return s.beside(func() error {
+						err := errors.Join(s.insist("leads already", "PROMOTE", "FORCE"), s.set("promoted", "1"))
+						first = time.Now()
+						return err
+					})
+				},
+				func() error { return w.refuses(resumeIn, "replaced by cluster") },
+				func() error {
+					w.bucket.set(false, nil)
+					stop()
+					return s.hasAllOfTheLastFile(c, time.Unix(0, old.last.Load()), first, within)
+				},
+				func() error {
+					w.away.Store(true)
+					return errors.Join(w.unplug(0, 1, 2), w.heal(), w.refuses(0, "replaced"))
+				},
+			), c.found...)
+		})
+	})
+}
+
+// hasAllOfTheLastFile judges a side that has taken over. last is when the last change was sent that the old one took.
+func (w *world) hasAllOfTheLastFile(c *chains, last, first time.Time, within time.Duration) error {
+	heads, err := w.bucket.heads()
+	if err != nil {
+		return err
+	}
+	took := heads[len(heads)-1].Takeover
+	if took.Count != 1 || !last.Before(first) || last.Sub(took.Has) > within+clockSlack {
+		return fmt.Errorf("the old side has taken a change at %v, the new one at %v, after %+v", last, first, took)
+	}
+	return w.until(resumeIn, func() error {
+		states, err := w.backUp(0)
+		if err == nil {
+			c.judge(states, c.before(took.Has.Add(-clockSlack)))
+		}
+		return err
+	})
+}
+
+// A region is lost while its partitions split and merge. The standby goes on, with partitions that change again.
+func TestTakeoverWhilePartitionsChange(t *testing.T) {
+	eachSize(t, 1, func(w *world) []string {
+		w.parts = 3
+		w.archives(nil)
+		s := w.standby("s", nodes)
+		defer w.end()
+		defer s.end()
+		if found := steps(w.form, w.backedUp, s.form); found != nil {
+			return found
+		}
+		c, stop := w.startChains(4, 40*time.Millisecond)
+		defer stop()
+		var lost time.Time
+		return append(steps(
+			func() error {
+				moves, err := workload.StartMoves(w.movers(), w.nodes > nodes)
+				if err != nil {
+					return err
+				}
+				defer moves.Stop()
+				return w.withPacks(func() error {
+					w.wait(8*time.Second, 16*time.Second)
+					lost = time.Now()
+					return w.kill(w.rng.Perm(w.nodes)...)
+				})
+			},
+			func() error { return s.beside(func() error { return s.insist("leads already", "PROMOTE") }) },
+			s.resumed,
+			func() error { stop(); return s.hasAllOfTheLastFile(c, lost, time.Now(), 12*time.Second) },
+			func() error { return errors.Join(s.unplug(0, 1, 2), s.heal(), s.resumed()) },
+			func() error {
+				return errors.Join(s.withMoves(func() error { time.Sleep(4 * time.Second); return nil }), same(resumeIn, s))
+			},
+			func() error { return errors.Join(w.heal(), w.refuses(0, "replaced by cluster")) },
+		), c.found...)
+	})
+}

@@ -1,0 +1,122 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"iter"
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/backup"
+)
+
+// Backup is a backup with a log behind it.
+type Backup struct {
+	Name string
+	backup.Head
+}
+
+// Backups returns the names of the archive's backups, oldest first.
+func (a *Archive) Backups(ctx context.Context) (names []backup.Name, err error) {
+	files, err := a.backups.List(ctx, "")
+	for _, f := range files {
+		if name, ok := backup.ParseName(f.Name); ok && name.Of == a.ID {
+			names = append(names, name)
+		}
+	}
+	return names, err
+}
+
+// Newest returns the newest backup with a log behind it that fits; with nil any does. The error is ErrNone if there is no such one.
+func (a *Archive) Newest(ctx context.Context, fits func(*backup.Link) bool) (*Backup, error) {
+	names, err := a.Backups(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return a.first(ctx, slices.Backward(names), fits)
+}
+
+// Oldest returns the backup with a log behind it that needs the earliest file. The error is ErrNone if there is no such one.
+func (a *Archive) Oldest(ctx context.Context) (oldest *Backup, err error) {
+	names, err := a.Backups(ctx)
+	if err != nil {
+		return nil, err
+	}
+	// The schedule names a backup after its slot, which may have begun long before. So the order of names holds within each kind only.
+	for _, extra := range []bool{false, true} {
+		ofKind := slices.DeleteFunc(slices.Clone(names), func(n backup.Name) bool { return n.Extra != extra })
+		switch b, err := a.first(ctx, slices.All(ofKind), nil); {
+		case errors.Is(err, ErrNone):
+		case err != nil:
+			return nil, err
+		case oldest == nil || b.Log.File < oldest.Log.File:
+			oldest = b
+		}
+	}
+	if oldest == nil {
+		return nil, ErrNone
+	}
+	return oldest, nil
+}
+
+func (a *Archive) first(ctx context.Context, names iter.Seq2[int, backup.Name], fits func(*backup.Link) bool) (*Backup, error) {
+	for _, name := range names {
+		h, err := a.headOf(ctx, name.String())
+		switch {
+		case errors.Is(err, fs.ErrNotExist), errors.Is(err, backup.ErrDamaged), errors.Is(err, backup.ErrNotABackup): // another one will do
+		case err != nil:
+			return nil, fmt.Errorf("%s: %w", name, err)
+		case h.Log != nil && h.Log.Chain == a.ID && (fits == nil || fits(h.Log)):
+			return &Backup{name.String(), h}, nil
+		}
+	}
+	return nil, ErrNone
+}
+
+func (a *Archive) headOf(ctx context.Context, name string) (backup.Head, error) {
+	file, err := a.backups.Open(ctx, name)
+	if err != nil {
+		return backup.Head{}, err
+	}
+	defer file.Close()
+	h, _, err := backup.Peek(file)
+	return h, err
+}
+
+// OpenBackup returns the bytes of a backup.
+func (a *Archive) OpenBackup(ctx context.Context, name string) (io.ReadCloser, error) {
+	return a.backups.Open(ctx, name)
+}
+
+// Alone returns a backup of the place in a form that can be read without anything else: not encrypted, and with its packs.
+func (p Place) Alone(ctx context.Context, file io.Reader) (io.ReadCloser, error) {
+	from, err := p.NewReader(ctx, file, nil)
+	if err != nil {
+		return nil, err
+	}
+	h := from.Head()
+	h.Key, h.PacksIn = "", ""
+	return backup.Piped(h, func(to *backup.Writer) error {
+		for {
+			number, index, err := from.Partition()
+			if err == io.EOF {
+				return nil
+			}
+			if err == nil {
+				err = to.Partition(number, index)
+			}
+			for err == nil {
+				var kind uint8
+				var body []byte
+				if kind, body, err = from.Next(); err == nil {
+					err = to.Section(kind, body)
+				}
+			}
+			if err != io.EOF {
+				return err
+			}
+		}
+	}), nil
+}

@@ -1,0 +1,164 @@
+package archive
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/backup"
+	"github.com/millrace-io/millrace/internal/backup/chain"
+	"github.com/millrace-io/millrace/internal/backup/store"
+)
+
+const (
+	forkPrefix = "forked-"
+	probeName  = "probe"
+)
+
+// ErrMissing is wrapped by the error for a file of the chain that is gone, while later ones are there.
+var ErrMissing = errors.New("it is missing")
+
+func nameOf(number uint64) string { return fmt.Sprintf("%012d", number) }
+
+func numberOf(name string) (uint64, bool) {
+	number, err := strconv.ParseUint(name, 10, 64)
+	return number, err == nil && name == nameOf(number)
+}
+
+func (a *Archive) about(number uint64, err error) error {
+	return fmt.Errorf("%s%s/%s: %w", logPrefix, a.ID, nameOf(number), err)
+}
+
+// Write adds a file to the chain, and returns its size. The error is fs.ErrExist if another writer was faster. After another one the file
+// may be there, or come later.
+func (a *Archive) Write(ctx context.Context, h *chain.Head, entries map[uint32][]byte) (int64, error) {
+	file, err := chain.Encode(h, entries)
+	if err != nil {
+		return 0, err
+	}
+	return a.log.Write(ctx, nameOf(h.Number), bytes.NewReader(file))
+}
+
+// Head reads the first line of a file.
+func (a *Archive) Head(ctx context.Context, number uint64) (*chain.Head, error) {
+	file, err := a.log.Open(ctx, nameOf(number))
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	line, err := backup.FirstLine(bufio.NewReader(file))
+	if err != nil {
+		return nil, err
+	}
+	h, err := chain.ParseHead(line)
+	if err == nil {
+		err = a.checkName(h, number)
+	}
+	if err != nil {
+		return nil, a.about(number, err)
+	}
+	return h, nil
+}
+
+func (a *Archive) checkName(h *chain.Head, number uint64) error {
+	if h.Chain != a.ID || h.Number != number {
+		return fmt.Errorf("%w: it is file %d of chain %.40q", chain.ErrDamaged, h.Number, h.Chain)
+	}
+	return nil
+}
+
+// Read reads a file. before is the head of the one in front of it, or nil. The error is fs.ErrNotExist if there is no such file.
+func (a *Archive) Read(ctx context.Context, number uint64, before *chain.Head) (*chain.File, error) {
+	b, err := readAll(ctx, a.log, nameOf(number))
+	if err != nil {
+		return nil, err
+	}
+	f, err := chain.Decode(b, a.Keys)
+	if err == nil {
+		err = a.checkName(&f.Head, number)
+	}
+	if err == nil && before != nil && f.Before != before.Hash {
+		err = fmt.Errorf("%w: it was written behind another file than the one in front of it", chain.ErrDamaged)
+	}
+	if err != nil {
+		return nil, a.about(number, err)
+	}
+	return f, nil
+}
+
+func readAll(ctx context.Context, from store.Store, name string) ([]byte, error) {
+	file, err := from.Open(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	b := bytes.NewBuffer(make([]byte, 0, min(max(file.Size(), 0), 64<<20)+bytes.MinRead))
+	_, err = io.Copy(b, file)
+	return b.Bytes(), err
+}
+
+// Listing is what the folder of the chain has behind some file.
+type Listing struct {
+	First, Last uint64 // 0: there is no file
+	Bytes       int64
+	Forks       []Fork
+}
+
+// Fork says that a copy of the cluster has left this chain.
+type Fork struct {
+	Chain string
+	At    time.Time
+}
+
+// List returns what the chain has behind the file with a number.
+func (a *Archive) List(ctx context.Context, after uint64) (l Listing, err error) {
+	files, err := a.log.List(ctx, nameOf(after))
+	for _, f := range files {
+		if number, ok := numberOf(f.Name); ok {
+			if l.Last, l.Bytes = number, l.Bytes+f.Bytes; l.First == 0 {
+				l.First = number
+			}
+		} else if id, ok := strings.CutPrefix(f.Name, forkPrefix); ok {
+			l.Forks = append(l.Forks, Fork{id, f.Written})
+		}
+	}
+	return l, err
+}
+
+// Ended returns nil if a file that was not there is behind the end of the chain, or has come since. Else the error wraps ErrMissing.
+func (a *Archive) Ended(ctx context.Context, number uint64) error {
+	l, err := a.List(ctx, number-1)
+	if err != nil || l.First <= number {
+		return err
+	}
+	if _, err := a.Head(ctx, number); !errors.Is(err, fs.ErrNotExist) { // a listing need not be of one moment
+		return err
+	}
+	return a.about(number, ErrMissing)
+}
+
+// NoteFork leaves word for the writer of this chain that a copy of its cluster has begun another one.
+func (a *Archive) NoteFork(ctx context.Context, other string) error {
+	_, err := a.log.Write(ctx, forkPrefix+other, strings.NewReader("A copy of this cluster goes on in "+logPrefix+other+".\n"))
+	return err
+}
+
+// Probe returns an error that wraps store.ErrOverwrites if the store takes a name twice.
+func (a *Archive) Probe(ctx context.Context) error {
+	for range 2 {
+		switch _, err := a.log.Write(ctx, probeName, strings.NewReader("Millrace writes this twice, to see that the store takes a name once.\n")); {
+		case errors.Is(err, fs.ErrExist):
+			return nil
+		case err != nil:
+			return err
+		}
+	}
+	return fmt.Errorf("%w: it has taken one twice", store.ErrOverwrites)
+}

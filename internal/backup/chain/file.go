@@ -1,0 +1,186 @@
+package chain
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"strings"
+
+	"github.com/klauspost/compress/s2"
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/millrace-io/millrace/internal/backup"
+	"github.com/millrace-io/millrace/internal/state/decode"
+)
+
+const (
+	family = "MILLRACE LOG "
+	magic  = family + "1 "
+	// maxBytes bounds the entries of a file. A single one may have a gigabyte.
+	maxBytes = 1 << 31
+)
+
+// The ways to pack a body. Fast takes half the processor time, and half as much room again.
+const (
+	Small = "zstd"
+	Fast  = "s2"
+)
+
+// ErrDamaged is returned for a file that has other bytes than were written.
+var ErrDamaged = errors.New("the file is damaged")
+
+// Entry is a log entry. It has the fields of a replication.LogEntry.
+type Entry struct {
+	Index, Term uint64
+	Type        uint8
+	Data        []byte
+}
+
+// Append appends an entry as a body has it.
+func (e *Entry) Append(b []byte) []byte {
+	b = append(binary.AppendUvarint(b, e.Term), e.Type)
+	return append(binary.AppendUvarint(b, uint64(len(e.Data))), e.Data...)
+}
+
+// Entries reads so many entries that Append has written, the first of which follows an index. They alias b.
+func Entries(b []byte, after, count uint64) (all []Entry, rest []byte, err error) {
+	r := decode.Reader{Rest: b}
+	for i := range count {
+		term, kind := r.Uvarint(), r.Take(1)
+		data := r.Take(r.Uvarint())
+		if r.Failed {
+			return nil, nil, fmt.Errorf("%w: entry %d is cut off", ErrDamaged, after+1+i)
+		}
+		all = append(all, Entry{after + 1 + i, term, kind[0], data})
+	}
+	return all, r.Rest, nil
+}
+
+// File is a file that was read.
+type File struct {
+	Head
+	Entries map[uint32][]Entry // by partition
+}
+
+// Encode returns a file. entries has what Append has made for each partition. Encode completes the head.
+func Encode(h *Head, entries map[uint32][]byte) ([]byte, error) {
+	var body bytes.Buffer
+	sealed, err := backup.Encrypt(&body, h.Key)
+	if err != nil {
+		return nil, err
+	}
+	var packed io.WriteCloser
+	if h.Packing == Fast {
+		packed = s2.NewWriter(sealed, s2.WriterConcurrency(1))
+	} else if packed, err = zstd.NewWriter(sealed, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<20)); err != nil {
+		return nil, err
+	}
+	h.Bytes = 0
+	for _, s := range h.Partitions {
+		if _, err := packed.Write(entries[s.Number]); err != nil {
+			return nil, err
+		}
+		h.Bytes += int64(len(entries[s.Number]))
+	}
+	if err := errors.Join(packed.Close(), sealed.Close()); err != nil {
+		return nil, err
+	}
+	h.Sum = hashOf(body.Bytes())
+	text, err := json.Marshal(h)
+	if err != nil {
+		return nil, err
+	}
+	line := fmt.Appendf(nil, "%s%s %s\n", magic, checksumOf(text), text)
+	h.Hash = hashOf(line)
+	return append(line, body.Bytes()...), nil
+}
+
+func hashOf(b []byte) string {
+	sum := sha256.Sum256(b)
+	return hex.EncodeToString(sum[:])
+}
+
+func checksumOf(b []byte) string {
+	return fmt.Sprintf("%08x", crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)))
+}
+
+// ParseHead reads the first line of a file, with its line feed.
+func ParseHead(line []byte) (*Head, error) {
+	rest, known := strings.CutPrefix(string(line), magic)
+	sum, text, _ := strings.Cut(rest, " ")
+	text, whole := strings.CutSuffix(text, "\n")
+	var format int
+	if _, err := fmt.Sscanf(string(line[:min(len(line), 32)]), family+"%d ", &format); err == nil && format > 1 {
+		return nil, backup.ErrNewer
+	}
+	if !known || !whole || sum != checksumOf([]byte(text)) {
+		return nil, fmt.Errorf("%w: its first line has a wrong checksum", ErrDamaged)
+	}
+	h := &Head{Hash: hashOf(line)}
+	if err := json.Unmarshal([]byte(text), h); err != nil {
+		return nil, fmt.Errorf("%w: its first line: %w", ErrDamaged, err)
+	}
+	return h, nil
+}
+
+// Verify checks all checksums of a file, and returns its head and its body.
+func Verify(file []byte) (h *Head, body []byte, err error) {
+	end := bytes.IndexByte(file, '\n') + 1
+	if h, err = ParseHead(file[:end]); err != nil {
+		return nil, nil, err
+	}
+	if hashOf(file[end:]) != h.Sum || h.Bytes < 0 || h.Bytes > maxBytes {
+		return nil, nil, fmt.Errorf("%w: its entries have a wrong checksum", ErrDamaged)
+	}
+	return h, file[end:], nil
+}
+
+// Decode reads a file.
+func Decode(file []byte, keys backup.Keys) (*File, error) {
+	h, body, err := Verify(file)
+	if err != nil {
+		return nil, err
+	}
+	plain, err := unpack(h, body, keys)
+	if errors.Is(err, backup.ErrKey) {
+		return nil, err
+	} else if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	f := &File{Head: *h, Entries: make(map[uint32][]Entry, len(h.Partitions))}
+	for _, s := range h.Partitions {
+		if f.Entries[s.Number], plain, err = Entries(plain, s.After, s.Last-s.After); err != nil {
+			return nil, err
+		}
+	}
+	if len(plain) > 0 {
+		return nil, fmt.Errorf("%w: it has more entries than its first line says", ErrDamaged)
+	}
+	return f, nil
+}
+
+func unpack(h *Head, body []byte, keys backup.Keys) ([]byte, error) {
+	from, err := keys.Decrypt(bytes.NewReader(body), h.Key)
+	if err != nil {
+		return nil, err
+	}
+	if h.Packing == Fast {
+		from = s2.NewReader(from)
+	} else {
+		frames, err := zstd.NewReader(from, zstd.WithDecoderConcurrency(1))
+		if err != nil {
+			return nil, err
+		}
+		defer frames.Close()
+		from = frames
+	}
+	plain := make([]byte, h.Bytes)
+	_, err = io.ReadFull(from, plain)
+	return plain, err
+}

@@ -1,0 +1,85 @@
+package backup
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"filippo.io/age"
+
+	"github.com/millrace-io/millrace/internal/textfile"
+)
+
+// ErrKey is wrapped by the error for a file that none of the given keys opens.
+var ErrKey = errors.New("name the file with its private key by --backup-key-file")
+
+// CheckKey returns an error for a text that is neither a public key of age nor empty.
+func CheckKey(public string) error {
+	if public == "" {
+		return nil
+	}
+	_, err := recipient(public)
+	return err
+}
+
+func recipient(public string) (age.Recipient, error) {
+	if strings.HasPrefix(strings.ToUpper(public), "AGE-SECRET-KEY") {
+		return nil, errors.New("backup-key must be the public key, which begins with age1, and not the private one")
+	}
+	r, err := age.ParseX25519Recipient(public)
+	if err != nil {
+		return nil, errors.New("backup-key must be a public key of age, as age-keygen shows it: age1 and 58 more letters")
+	}
+	return r, nil
+}
+
+// Encrypt returns a writer that encrypts for a public key, or with "" passes its bytes on. Close does not close to.
+func Encrypt(to io.Writer, public string) (io.WriteCloser, error) {
+	if public == "" {
+		return unclosed{to}, nil
+	}
+	r, err := recipient(public)
+	if err != nil {
+		return nil, err
+	}
+	return age.Encrypt(to, r)
+}
+
+type unclosed struct{ io.Writer }
+
+func (unclosed) Close() error { return nil }
+
+// Keys are private keys. The zero value has none.
+type Keys struct{ all []age.Identity }
+
+// ReadKeys reads a file as age-keygen writes it, which may have several keys. With "" there are none.
+func ReadKeys(path string) (Keys, error) {
+	if path == "" {
+		return Keys{}, nil
+	}
+	file, err := os.ReadFile(path)
+	if err != nil {
+		return Keys{}, fmt.Errorf("backup-key-file: %w", err)
+	}
+	all, err := age.ParseIdentities(bytes.NewReader(textfile.Plain(file)))
+	if err != nil { // its text may quote the file
+		return Keys{}, fmt.Errorf("backup-key-file: %s must have private keys of age, one on each line, which begin with AGE-SECRET-KEY-1", path)
+	}
+	return Keys{all}, nil
+}
+
+// Decrypt undoes Encrypt with the same public key.
+func (k Keys) Decrypt(from io.Reader, public string) (io.Reader, error) {
+	if public == "" {
+		return from, nil
+	}
+	for _, id := range k.all {
+		if own, ok := id.(*age.X25519Identity); ok && own.Recipient().String() == public {
+			return age.Decrypt(from, id)
+		}
+	}
+	return nil, fmt.Errorf("it is encrypted for %.70q: %w", public, ErrKey)
+}

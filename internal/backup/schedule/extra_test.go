@@ -1,0 +1,31 @@
+package schedule_test
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+// Backups that the log asks for push no other one out, and go with the last one in front of them.
+func TestExtraBackupsDoNotCount(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFolder(t, vfs.NewMem())
+		s, _ := f.start(t, "a", &node{lively: true}, 2)
+		extra := func(at string) string { return strings.Replace(first, "000000Z", at+"Z-extra", 1) }
+		for range 3 {
+			time.Sleep(time.Hour)
+			s.Extra()
+			synctest.Wait()
+		}
+		f.has(t, first, extra("010000"), extra("020000"), extra("030000"))
+		time.Sleep(4 * time.Hour)
+		s.Extra()
+		synctest.Wait()
+		f.has(t, first, extra("010000"), extra("020000"), extra("030000"), second, extra("070000"))
+		time.Sleep(every)
+		f.has(t, second, extra("070000"), third)
+	})
+}

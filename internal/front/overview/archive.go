@@ -1,0 +1,110 @@
+package overview
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/front/figures"
+)
+
+const (
+	// archiveLate is from when on an archive or a standby that is behind is worth a look. A standby can't be ahead of its archive.
+	archiveLate = 30 * time.Second
+	standbyLate = 45 * time.Second
+	// gapNews is for how long a gap is worth a look.
+	gapNews = time.Hour
+)
+
+// Archive says how far the log is in the archive, or how far a standby has followed that. It is zero without backup-log.
+type Archive struct {
+	Role    string    `json:"role"` // leads, demotes, follows or replaced
+	Chain   string    `json:"chain"`
+	File    uint64    `json:"file"`
+	Behind  float64   `json:"behind_seconds"`
+	Trouble string    `json:"trouble"`          // why it does not get on; "": it does
+	Within  float64   `json:"within_seconds"`   // 0: no limit
+	BackTo  time.Time `json:"back_to,omitzero"` // the earliest time to which a restore can go
+	Gap     time.Time `json:"last_gap,omitzero"`
+	Demoted bool      `json:"demoted,omitempty"`      // the last file is that of a demotion
+	Lacks   bool      `json:"lacks_backup,omitempty"` // no backup leads to the newest files yet
+}
+
+func archiveOf(f *figures.Archive) Archive {
+	if !f.On {
+		return Archive{}
+	}
+	return Archive{
+		Role: f.Role, Chain: f.Chain, File: f.File, Behind: f.Behind.Seconds(), Trouble: f.Trouble, Within: f.Within.Seconds(),
+		BackTo: f.Oldest, Gap: f.Lost, Demoted: f.Demoted, Lacks: f.LacksBackup,
+	}
+}
+
+// Archive returns what the nodes know together: of an archive the best news, as one node writes it; of a standby the worst, as each follows.
+func (r *Report) Archive() (all Archive) {
+	for i := range r.Nodes {
+		a := r.Nodes[i].Archive
+		if a.Role != "" && (all.Role == "" || a.Follows() == (a.Behind > all.Behind)) {
+			all, a = a, all
+		}
+		all.Trouble = cmp.Or(all.Trouble, a.Trouble)
+	}
+	return all
+}
+
+// Follows reports whether the node is a standby.
+func (a Archive) Follows() bool { return a.Role == "follows" }
+
+// Brief returns a few words: "archive 3 s behind, back to 15 December 06:00". They are "" without an archive.
+func (a Archive) Brief() string {
+	behind := Age(seconds(a.Behind)) + " behind"
+	switch {
+	case a.Role == "":
+		return ""
+	case a.Follows():
+		return "standby, " + behind
+	case a.Role == "replaced":
+		return "replaced by another cluster"
+	case a.Role == "demotes":
+		return "being demoted, archive " + behind
+	case a.BackTo.IsZero():
+		return "archive " + behind + ", no backup leads into it yet"
+	}
+	return "archive " + behind + ", back to " + a.BackTo.Local().Format("2 January 15:04")
+}
+
+func (r *Report) lookAtArchive() {
+	a := r.Archive()
+	behind := "is " + Age(seconds(a.Behind)) + " behind"
+	if a.Trouble != "" {
+		behind += ": " + a.Trouble
+	}
+	switch age := seconds(a.Behind); {
+	case a.Role == "" || a.Role == "replaced":
+		return
+	case a.Role == "demotes":
+		r.add(Item{Kind: NoSide, Bad: true, About: "This cluster", Says: "is being demoted, and its archive " + behind, More: "It refuses changes, and has yet to write its last file."})
+	case a.Follows() && a.Demoted && a.Trouble == "":
+		r.add(Item{Kind: NoSide, Bad: true, About: "No side", Says: "takes changes, as the last one was demoted", More: "Run millrace cluster promote on the one that is to."})
+	case a.Follows() && (age >= standbyLate || a.Trouble != "" && a.Behind == 0):
+		r.add(Item{Kind: StandbyLate, About: "This standby", Says: behind, More: "Look whether the other side still writes the archive."})
+	case !a.Follows() && age >= archiveLate:
+		r.add(Item{Kind: ArchiveLate, About: "The archive", Says: behind, More: "The changes since would be lost with this cluster."})
+	case !a.Follows() && a.Trouble != "" && a.File == 0:
+		r.add(Item{Kind: ArchiveLate, About: "The archive", Says: "can't begin: " + a.Trouble})
+	}
+	if !a.Gap.IsZero() && (r.At.Sub(a.Gap) < gapNews || a.Lacks) {
+		r.add(Item{
+			Kind: ArchiveGap, About: "The archive", Says: "has a gap, " + Age(r.At.Sub(a.Gap)) + " ago",
+			More: "No restore can go to the time between its last file before that and the backup that follows.",
+		})
+	}
+}
+
+// Moment returns a time to the millisecond, here and in UTC.
+func Moment(t time.Time) string {
+	text := t.Local().Format("2006-01-02 15:04:05.000 MST")
+	if _, offset := t.Local().Zone(); offset != 0 {
+		text += t.UTC().Format(" (15:04:05.000 UTC)")
+	}
+	return text
+}

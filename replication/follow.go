@@ -1,0 +1,162 @@
+package replication
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/hashicorp/raft"
+)
+
+// A partition that follows gets its log from its node, which has it from another cluster. Entries keep their index and their term, and the
+// stores are what Raft would have written. The partition answers reads from its state as it is, and refuses all else.
+//
+// One goroutine makes the calls of this file. Store and Follow are apart, as the node applies only whole moments of all partitions, and a
+// takeover drops what is behind the last one.
+
+// ErrAstray is wrapped by the error of a partition that can't follow with the state that it has. Reseed gives it another one.
+var ErrAstray = errors.New("the replica can't go on from its state")
+
+// Follows reports whether the partition follows.
+func (p *Partition) Follows() bool { return p.follows.Load() }
+
+// OpenFollowing opens a partition that follows, and applies its log up to an index. It stops before an entry that needs another
+// partition: Follow goes on there.
+func (p *Partition) OpenFollowing(ctx context.Context, s Stores, upto uint64) error {
+	p.stores = s
+	p.follows.Store(true)
+	if p.Applied() == 0 { // else it has the state of another replica: see Succeed
+		if _, err := p.replay(ctx, upto); err != nil && !errors.As(err, new(unreadable)) { // Follow returns that again
+			return fmt.Errorf("partition %s: %w", p.ID, err)
+		}
+	}
+	if p.Solo != nil {
+		p.Solo.add(p)
+	}
+	p.ready.Store(true)
+	return nil
+}
+
+// Store adds entries to the log that follow each other. It passes over those that the log has. If one of them has another term, it takes the
+// place of that entry and of all behind it.
+func (p *Partition) Store(entries []LogEntry) error {
+	end, err := p.stores.Log.LastIndex()
+	if err != nil {
+		return err
+	}
+	applied := p.Applied()
+	for end = max(end, applied); len(entries) > 0 && entries[0].Index <= end; entries = entries[1:] {
+		e := &entries[0]
+		if term, err := p.TermAt(e.Index); err != nil || term == e.Term {
+			continue
+		}
+		if e.Index <= applied {
+			return fmt.Errorf("%w: partition %s has applied another entry %d", ErrAstray, p.ID, e.Index)
+		}
+		if err := p.dropFrom(e.Index); err != nil {
+			return err
+		}
+		end = e.Index - 1
+		break
+	}
+	if len(entries) == 0 {
+		return nil
+	}
+	if entries[0].Index != end+1 {
+		return fmt.Errorf("%w: partition %s lacks the entries from %d to %d", ErrAstray, p.ID, end+1, entries[0].Index-1)
+	}
+	if err := p.stores.Stable.SetUint64([]byte(keyTerm), entries[len(entries)-1].Term); err != nil { // it never falls
+		return err
+	}
+	return p.append(entries)
+}
+
+func (p *Partition) dropFrom(index uint64) error {
+	last, err := p.stores.Log.LastIndex()
+	if err != nil {
+		return err
+	}
+	return p.stores.Log.DeleteRange(index, last)
+}
+
+// append writes entries in portions as a leader would send them.
+func (p *Partition) append(entries []LogEntry) error {
+	var portion []*raft.Log
+	bytes := 0
+	for i := range entries {
+		portion, bytes = append(portion, entries[i].raft()), bytes+len(entries[i].Data)+entryOverhead
+		if bytes < maxEntryBytes && i < len(entries)-1 {
+			continue
+		}
+		if err := p.stores.Log.StoreLogs(portion); err != nil {
+			return err
+		}
+		portion, bytes = portion[:0], 0
+	}
+	return nil
+}
+
+// Follow applies the log up to an index.
+func (p *Partition) Follow(ctx context.Context, upto uint64) error {
+	err := p.state.halted // only this goroutine changes it
+	if err == nil {
+		err = eachLog(p.stores.Log, p.Applied()+1, upto, func(l *raft.Log) error { return errors.Join(p.applyOwn(l), ctx.Err()) })
+		p.scratch.reqs = nil // it still refers to the bytes of the log
+	}
+	if err != nil && ctx.Err() == nil {
+		return fmt.Errorf("%w: %w", ErrAstray, err)
+	}
+	return err
+}
+
+// Reseed replaces the state by the sections that write writes, as Moment.Write does. They become the only snapshot: the caller has
+// emptied the stores, and has the log go on behind that entry afterwards.
+func (p *Partition) Reseed(index, term uint64, write func(SectionWriter) error) error {
+	if err := seed(p.stores.Snapshots, index, term, raft.Configuration{}, write); err != nil {
+		return err
+	}
+	p.group.fromLog.Store(nil)
+	p.comparison.own.Store(nil)
+	err := p.state.reseed(p.stores.Snapshots)
+	p.waits.serveReady(p.waits.keys(nil))
+	p.Flush()
+	return err
+}
+
+func (s *state) reseed(from raft.SnapshotStore) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.startLevelLocked()
+	_, s.halted = s.restoreNewestLocked(from)
+	s.configured = 0
+	s.shown.Store(s.index)
+	return s.halted
+}
+
+// Replay is a state to which entries are applied that no store has. One goroutine at a time may use it.
+type Replay struct{ p *Partition }
+
+// NewReplay returns a state that begins with the sections of a snapshot, or with nil is empty. ctx ends the wait for another partition.
+func NewReplay(ctx context.Context, sm StateMachine, o Options, from SectionReader) (*Replay, error) {
+	o.Flush, o.Fatal = func() {}, func(error) {} // there are no clients, and Apply returns the error
+	p := New(sm, o)
+	context.AfterFunc(ctx, p.End)
+	if from == nil {
+		return &Replay{p}, nil
+	}
+	err := p.state.restoreSections(from)
+	p.state.shown.Store(p.state.index)
+	return &Replay{p}, err
+}
+
+// Apply applies the next entry.
+func (r *Replay) Apply(e LogEntry) error { return r.p.applyOwn(e.raft()) }
+
+// Moment returns the state. It can be written when ctx has ended, too.
+func (r *Replay) Moment() (Moment, error) {
+	m, err := r.p.Moment()
+	if err == nil {
+		m.s.stop = nil
+	}
+	return m, err
+}

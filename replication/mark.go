@@ -1,0 +1,97 @@
+package replication
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/millrace-io/millrace/internal/state/shares"
+)
+
+// Mark says how far the state of a partition is.
+type Mark struct {
+	Of     PartitionID
+	Index  uint64 // of the last entry in it; behind a seal that of the seal
+	Level  uint32
+	Share  shares.Share
+	Sealed bool
+	Digest Digest // the newest; zero: there is none
+}
+
+// Digest is the hash of a state at the cut of a comparison (compare.go).
+type Digest struct {
+	Index uint64
+	Sum   string
+}
+
+// Mark returns how far the state is now.
+func (p *Partition) Mark() Mark {
+	p.state.mu.RLock()
+	defer p.state.mu.RUnlock()
+	return p.markLocked()
+}
+
+func (p *Partition) markLocked() Mark {
+	m := Mark{Of: p.ID, Index: p.kept(), Level: p.Level(), Sealed: p.Sealed()}
+	if p.Share != nil {
+		m.Share = p.Share()
+	}
+	if d := p.comparison.own.Load(); d != nil {
+		m.Digest = *d
+	}
+	return m
+}
+
+// Marks returns marks that have all that was acknowledged before the call. Those of a node on its own, which has a solo, are of one moment.
+func Marks(ctx context.Context, of []*Partition, solo *Solo) ([]Mark, error) {
+	all := make([]Mark, len(of))
+	if solo != nil {
+		solo.atRest(of, func(i int) { all[i] = of[i].Mark() })
+		return all, nil
+	}
+	current := make([]<-chan struct{}, len(of))
+	for i, p := range of {
+		current[i] = p.gate.mark()
+	}
+	for i, p := range of {
+		select {
+		case <-current[i]:
+			all[i] = p.Mark()
+		case <-ctx.Done():
+			return nil, fmt.Errorf("partition %s has no leader that answers", p.ID)
+		}
+	}
+	return all, nil
+}
+
+// Compare logs the cut of a comparison, at which each replica makes a Digest. A leader with other voters does so by itself.
+func (p *Partition) Compare() { p.comparison.compare() }
+
+// LogEntry is an entry of a partition's log as storage keeps it.
+type LogEntry struct {
+	Index, Term uint64
+	Type        uint8 // Raft's
+	Data        []byte
+}
+
+func (e *LogEntry) raft() *raft.Log {
+	return &raft.Log{Index: e.Index, Term: e.Term, Type: raft.LogType(e.Type), Data: e.Data}
+}
+
+// ErrGone is wrapped by the error for an entry that a snapshot has replaced.
+var ErrGone = errors.New("the log does not have it any more")
+
+// TermAt returns the term of an entry that was applied.
+func (p *Partition) TermAt(index uint64) (uint64, error) {
+	if l, ok := p.stores.Log.(interface{ Term(uint64) (uint64, bool) }); ok {
+		if term, known := l.Term(index); known {
+			return term, nil
+		}
+		return 0, fmt.Errorf("partition %s, log entry %d: %w", p.ID, index, ErrGone)
+	}
+	var l raft.Log
+	err := p.stores.Log.GetLog(index, &l)
+	return l.Term, err
+}

@@ -1,0 +1,127 @@
+package archiver
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/backup"
+	"github.com/millrace-io/millrace/internal/backup/archive"
+	"github.com/millrace-io/millrace/internal/backup/chain"
+	"github.com/millrace-io/millrace/internal/cluster/meta"
+)
+
+const (
+	// maxReplay is how long the log behind the newest backup may take to apply, before another one is due.
+	maxReplay = 10 * time.Minute
+	// lackEvery is how often a writer looks whether a backup has come that is due.
+	lackEvery = 15 * time.Second
+	// linkWithin is how long a backup waits for the chain.
+	linkWithin = 20 * time.Second
+)
+
+// leadsTo returns whether a backup needs no file before the one with a number.
+func leadsTo(number uint64) func(*backup.Link) bool {
+	return func(l *backup.Link) bool { return l.File >= number }
+}
+
+// tendBackups has a backup made if none leads into the chain behind its last gap, or if the log behind it has become long.
+func (j *job) tendBackups(ctx context.Context) {
+	j.mu.Lock()
+	last, writes, backedUp, behind := j.last, j.writes && j.noFile == "", j.backedUp, time.Since(j.current)
+	j.mu.Unlock()
+	if last == nil || !writes || j.o.Side.Get().Role != meta.Leads {
+		return
+	}
+	lacks := func() bool {
+		return backedUp < last.Since || time.Duration(last.Replay-j.replayed)*time.Millisecond > maxReplay
+	}
+	if since := time.Since(j.tended); since < lackEvery && !j.backupMade.Swap(false) || since < findEvery && !lacks() {
+		return
+	}
+	j.tended = time.Now()
+	newest, err := j.Newest(ctx, leadsTo(last.Since))
+	if err == nil {
+		backedUp, j.replayed = newest.Log.File, newest.Log.Replay
+		j.noteBackups(ctx, backedUp)
+	}
+	if (err == nil || errors.Is(err, archive.ErrNone)) && lacks() && behind < linkWithin {
+		j.o.BackUp()
+	}
+}
+
+func (j *job) noteBackups(ctx context.Context, backedUp uint64) {
+	oldest, err := j.Oldest(ctx)
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.backedUp = max(j.backedUp, backedUp); err == nil {
+		j.oldest = oldest.Log.Time
+	}
+}
+
+// BackupMade says that this node has made a backup.
+func (a *Archiver) BackupMade() { a.backupMade.Store(true) }
+
+// Linker gives a backup its link to the chain.
+type Linker struct {
+	j    *job
+	from *chain.Head
+}
+
+// Linker returns nil if the log is not archived. It has to be called before the backup's moment is taken.
+func (a *Archiver) Linker(ctx context.Context) *Linker {
+	ctx, cancel := context.WithTimeout(ctx, linkWithin)
+	defer cancel()
+	for a.wanted() && a.idle.Load() == nil {
+		if j := a.job.Load(); j != nil && j.head() != nil {
+			return &Linker{j, j.head()}
+		}
+		if !pause(ctx, 50*time.Millisecond) {
+			break
+		}
+	}
+	return nil
+}
+
+// Link completes a link that has its partitions. It waits until the chain has a moment that is not before them: so no takeover can drop what
+// the backup has. false: it has not got there in time.
+func (l *Linker) Link(ctx context.Context, link *backup.Link) bool {
+	ctx, cancel := context.WithTimeout(ctx, linkWithin)
+	defer cancel()
+	link.Chain, link.File, link.Replay, link.Dealt = l.j.ID, l.from.Number, l.from.Replay, l.from.Dealt
+	at := chain.Positions{}
+	for _, p := range link.Partitions {
+		at[p.Number] = p.Index
+	}
+	if l.j.Hurry(); l.j.o.Membership != nil {
+		_, _ = l.j.askAll(ctx, l.j.o.Membership.UpNodes(), func(uint64) question { return question{Hurry: true} }) // else the file comes a bit later
+	}
+	for l.j.job.Load() == l.j {
+		if last := l.j.head(); last != nil && last.Reached.At.Covers(at) {
+			return true
+		}
+		if !pause(ctx, 20*time.Millisecond) {
+			break
+		}
+	}
+	return false
+}
+
+// Unfit says why no standby could take over without a loss at the moment; "": one could.
+func (a *Archiver) Unfit(ctx context.Context) string {
+	f, j := a.Figures(), a.job.Load()
+	switch {
+	case !f.On:
+		return "backup-log is not set, so no standby can have the changes"
+	case f.Trouble != "":
+		return "the log can't be archived: " + f.Trouble
+	case j == nil || j.head() == nil || f.Behind > 2*StuckAfter:
+		return "the archive is behind: try again when it has caught up"
+	}
+	if _, err := j.Newest(ctx, leadsTo(j.head().Since)); errors.Is(err, archive.ErrNone) {
+		return "the archive has no backup yet that a standby could begin with"
+	} else if err != nil {
+		return "the archive can't be read: " + plain(err)
+	}
+	return ""
+}

@@ -1,0 +1,162 @@
+package archiver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/backup/archive"
+	"github.com/millrace-io/millrace/internal/backup/chain"
+	"github.com/millrace-io/millrace/internal/cluster/meta"
+	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/storage"
+)
+
+// errOver ends the work on a chain: the cluster has another role now, or another chain.
+var errOver = errors.New("the cluster does not write this chain any more")
+
+// forkNews is for how long a fork is worth a line in the log.
+const forkNews = 24 * time.Hour
+
+// glance looks whether another cluster has taken over.
+func (j *job) glance(ctx context.Context) error {
+	h, err := j.lastFile(ctx)
+	if err != nil || h == nil {
+		return err
+	}
+	return j.judge(ctx, h)
+}
+
+// find finds the file behind which this node may write.
+func (j *job) find(ctx context.Context) error {
+	began := time.Now()
+	j.found = time.Time{}
+	h, err := j.lastFile(ctx)
+	if err == nil && h != nil {
+		if err = j.judge(ctx, h); err == nil {
+			err = j.verify(ctx, h)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.found = began; h == nil {
+		j.last = nil
+	} else {
+		h.Moments = nil
+		j.learnLocked(h)
+	}
+	return nil
+}
+
+// lastFile returns the head of the last file, nil if the chain has none or has lost its end.
+func (j *job) lastFile(ctx context.Context) (*chain.Head, error) {
+	known := uint64(0)
+	if last := j.head(); last != nil {
+		known = last.Number
+	} else if b, err := j.Newest(ctx, nil); err == nil {
+		known = b.Log.File
+	} else if !errors.Is(err, archive.ErrNone) {
+		return nil, err
+	}
+	l, err := j.List(ctx, max(known, 1)-1)
+	if err != nil {
+		return nil, err
+	}
+	for _, fork := range l.Forks {
+		if !slices.Contains(j.forks, fork.Chain) && (fork.At.IsZero() || time.Since(fork.At) < forkNews) {
+			j.forks = append(j.forks, fork.Chain)
+			j.o.Logger.Error("a copy of this cluster runs, too, and has begun a chain of its own: stop the one that is not meant to", "chain", j.ID, "other", fork.Chain)
+			j.o.Note("a copy of this cluster has begun chain "+fork.Chain, true)
+		}
+	}
+	if j.first = max(j.first, known+1); l.Last == 0 {
+		return nil, nil
+	}
+	return j.Head(ctx, l.Last)
+}
+
+// judge returns errOver if a file ends the cluster's part in the chain, and gives the cluster its new role.
+func (j *job) judge(ctx context.Context, h *chain.Head) error {
+	r, took := j.o.Side.Get(), h.Takeover
+	if r.Chain != j.ID || r.Takeovers != j.takeovers || !r.Writes() {
+		return errOver
+	}
+	demoted := h.Demoted && took.Count == r.Takeovers
+	switch {
+	case !demoted && took.Count <= r.Takeovers:
+		return nil
+	case r.Role == meta.Demotes && demoted:
+		r.Role, r.File, r.Start = meta.Follows, h.Number, nil
+	case r.Role == meta.Demotes && took.Orderly && took.Count == r.Takeovers+1:
+		r.Role, r.File, r.Start = meta.Follows, took.File-1, nil
+	default:
+		r.Role, r.By, r.At = meta.Replaced, h.Cluster, later(took.Time, h.Time)
+		if !demoted {
+			r.At = took.Time
+		}
+	}
+	if err := j.change(ctx, r); err != nil {
+		return err
+	}
+	if r.Role == meta.Replaced {
+		j.o.Logger.Error("another cluster has taken over, and this one refuses changes from now on: millrace log dump shows what only its folders have",
+			"by", r.By, "at", r.At, "file", took.File)
+		j.o.Note("replaced by cluster "+r.By, true)
+	}
+	return errOver
+}
+
+// verify makes sure that the partitions have the entries with which a file ends. If not, another process writes as this cluster, and this
+// one leaves the chain to it.
+func (j *job) verify(ctx context.Context, h *chain.Head) error {
+	if last := j.head(); last != nil && last.Hash == h.Hash {
+		return nil
+	}
+	now, err := j.step(ctx, question{Marks: true})
+	if err != nil {
+		return err
+	}
+	if h.Takeover.Count != j.takeovers || h.Cluster != j.o.Disk.Folder.Node().ClusterID {
+		return j.fork(ctx, h, "it is of cluster "+h.Cluster)
+	}
+	for _, s := range h.Partitions {
+		index, there := now.At[s.Number]
+		if !there || s.Last == 0 {
+			continue
+		}
+		if index < s.Last {
+			return j.fork(ctx, h, fmt.Sprintf("it has partition %d up to entry %d, which ends at %d here", s.Number, s.Last, index))
+		}
+		switch own, err := j.fetch(ctx, nil, wanted{Of: replication.PartitionID(s.Number), After: s.Last, Upto: s.Last}); {
+		case errors.Is(err, replication.ErrGone): // nothing can tell, and mostly a gap follows
+		case err != nil:
+			return err
+		case own.Term != s.Term:
+			return j.fork(ctx, h, fmt.Sprintf("it has entry %d of partition %d with term %d, which has term %d here", s.Last, s.Number, s.Term, own.Term))
+		}
+	}
+	return nil
+}
+
+func (j *job) fork(ctx context.Context, h *chain.Head, why string) error {
+	r := j.o.Side.Get()
+	if r.Chain != j.ID {
+		return errOver
+	}
+	r.Role = meta.Leads
+	if _, r.Chain, _ = storage.NewIdentity(); r.Takeovers != j.takeovers {
+		return errOver
+	}
+	if err := errors.Join(j.NoteFork(ctx, r.Chain), j.change(ctx, r)); err != nil {
+		return err
+	}
+	j.o.Logger.Error("the archive has entries that this cluster lacks, so its folders are a copy or an old state: it begins a chain of its own, with a backup",
+		"file", h.Number, "why", why, "chain", r.Chain, "other", j.ID)
+	j.o.Note("has left its chain to a copy, and begins chain "+r.Chain, true)
+	return errOver
+}

@@ -1,0 +1,149 @@
+package archiver
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/backup/chain"
+	"github.com/millrace-io/millrace/internal/state/shares"
+	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/partitions"
+)
+
+// maxMarks bounds the marks of all steps that wait. Beyond it the older steps are thinned out, and fewer moments are left of that time.
+const maxMarks = 200_000
+
+// step is how far all partitions were at some time.
+type step struct {
+	chain.Moment
+	marks []replication.Mark // by partition
+	whole bool               // it is a moment
+	left  uint32             // the highest number of a partition that had left the cluster
+	taken time.Time
+	// current is the last time at which it had all changes. The job's lock covers it.
+	current time.Time
+}
+
+// sealed reports whether no change will follow the step.
+func (s *step) sealed() bool {
+	return !slices.ContainsFunc(s.marks, func(m replication.Mark) bool { return !m.Sealed })
+}
+
+// takeStep notes how far the partitions are, if they have moved.
+func (j *job) takeStep(ctx context.Context) error {
+	s, err := j.step(ctx, question{Marks: true})
+	if err != nil || j.confirm(s) {
+		return err
+	}
+	if j.o.Membership != nil && len(s.marks) > 1 && !s.sealed() {
+		s.whole = false // the entries can be written all the same
+		if cut, err := j.step(ctx, question{Cut: rand.Text()}); err == nil {
+			s = cut
+		}
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.steps = append(j.steps, s); len(j.steps)*len(s.marks) > maxMarks {
+		for i := len(j.steps) / 2; i > 0; i -= 2 {
+			j.steps = slices.Delete(j.steps, i, i+1)
+		}
+	}
+	return nil
+}
+
+// confirm reports whether a step is where the last moment is, and notes that this is still current then.
+func (j *job) confirm(s *step) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if n := len(j.steps); n > 0 {
+		last := j.steps[n-1]
+		same := last.whole && maps.Equal(last.At, s.At)
+		if same {
+			last.current = s.current
+		}
+		return same
+	}
+	same := j.last != nil && maps.Equal(j.last.Reached.At, s.At) && !s.sealed()
+	if same {
+		j.current = s.current
+	}
+	return same
+}
+
+// step asks for the marks of all partitions.
+func (j *job) step(ctx context.Context, q question) (s *step, err error) {
+	s = &step{Moment: chain.Moment{Time: j.o.Partitions.Now().UTC(), At: chain.Positions{}}, taken: time.Now()}
+	if s.current = s.taken; j.o.Membership == nil {
+		s.marks, err = j.o.Partitions.Marks(ctx, nil)
+	} else {
+		s.left = j.o.Membership.State().Left()
+		s.marks, err = j.marksOfAll(ctx, q)
+	}
+	if err != nil {
+		return nil, err
+	}
+	// A new partition comes into the chain with its first slots, and then with all its log.
+	s.marks = slices.DeleteFunc(s.marks, func(m replication.Mark) bool { return m.Share == shares.Share{} })
+	slices.SortFunc(s.marks, func(a, b replication.Mark) int { return cmp.Compare(a.Of, b.Of) })
+	var runs []shares.Run
+	for _, m := range s.marks {
+		s.At[uint32(m.Of)], runs = m.Index, append(runs, m.Share.Run)
+	}
+	s.whole = shares.Whole(runs)
+	return s, nil
+}
+
+var errLate = errors.New("the partitions have not come to their cuts in time")
+
+// marksOfAll asks the nodes that answer for the partitions.
+func (j *job) marksOfAll(ctx context.Context, q question) (all []replication.Mark, err error) {
+	by, began := j.o.Membership.Leaders(), time.Now()
+	if lost := by[0]; lost != nil {
+		return nil, fmt.Errorf("partition %s has no leader", lost[0])
+	}
+	answers, err := j.askAll(ctx, slices.Collect(maps.Keys(by)), func(node uint64) question {
+		own := q
+		own.Partitions = by[node]
+		return own
+	})
+	if q.Cut != "" {
+		if time.Since(began) > replication.CutWithin {
+			err = errLate
+		}
+		soon, cancel := context.WithTimeout(ctx, replication.CutWithin)
+		defer cancel()
+		_, _ = j.askAll(soon, j.o.Membership.UpNodes(), func(uint64) question { return question{GoOn: q.Cut} }) // a node that misses it goes on by itself
+	}
+	for _, a := range answers {
+		all = append(all, a.Marks...)
+	}
+	return all, err
+}
+
+// comparing has the partitions make a digest once a day, for the standbys. Those with several voters do so by themselves.
+type comparing struct {
+	every time.Duration
+	due   time.Time
+}
+
+func (c *comparing) look(set *partitions.Set) {
+	every := cmp.Or(c.every, 24*time.Hour)
+	if c.due.IsZero() {
+		c.due = time.Now().Add(every / 24) // a node may never run for a day
+	}
+	if time.Now().Before(c.due) {
+		return
+	}
+	for _, pt := range set.All() {
+		if pt.Leads() && len(pt.CommittedMembers()) <= 1 {
+			pt.Compare()
+		}
+	}
+	c.due = time.Now().Add(every)
+}

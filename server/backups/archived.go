@@ -1,0 +1,79 @@
+package backups
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/backup"
+	"github.com/millrace-io/millrace/internal/backup/schedule"
+	"github.com/millrace-io/millrace/server/archiver"
+)
+
+// Backup implements schedule.Node. With backup-log the backup says where the log goes on, and its packs are files of their own.
+func (b *Backups) Backup(ctx context.Context, name backup.Name, to io.Writer, moved func()) error {
+	c := b.o.Live.Settled() // the CONFIG SET that has begun this backup may also set backup-key
+	linker := b.o.Archiver.Linker(ctx)
+	b.beginning <- struct{}{}
+	m, err := b.moments()
+	<-b.beginning
+	if err != nil {
+		return err
+	}
+	defer b.keepElsewhere(m)()
+	h := b.headOf(m)
+	if h.Key, h.Log = c.BackupKey, b.link(ctx, linker, m); h.Log == nil && name.Extra {
+		return errors.New("it is for the archive, which has not come to its moment in time")
+	}
+	buffered := bufio.NewWriterSize(to, backupPart)
+	if c.BackupLog && h.Packs {
+		err = b.fillNamed(ctx, name, buffered, h, m, moved)
+	} else if w, failed := backup.NewWriter(buffered, h); failed == nil {
+		err = b.fill(w, m, b.newPace(), nil)
+	} else {
+		err = failed
+	}
+	if err != nil {
+		return err
+	}
+	return buffered.Flush()
+}
+
+// link returns nil if the backup has no log behind it.
+func (b *Backups) link(ctx context.Context, by *archiver.Linker, m *moment) *backup.Link {
+	all := m.summary()
+	link := &backup.Link{Time: b.o.Partitions.Now().UTC(), Partitions: all.Ends, Arranged: all.Handed}
+	if by == nil || slices.ContainsFunc(all.Ends, func(l backup.Linked) bool { return l.Term == 0 }) || !by.Link(ctx, link) {
+		return nil
+	}
+	return link
+}
+
+func (b *Backups) fillNamed(ctx context.Context, name backup.Name, to io.Writer, h backup.Head, m *moment, moved func()) error {
+	in, err := b.o.Place(b.o.Live.Config()).Open(name.Of)
+	if err != nil {
+		return err
+	}
+	w, err := in.NewWriter(ctx, to, name.String(), h, moved)
+	if err != nil {
+		return err
+	}
+	defer w.Wait()
+	return b.fill(w, m, b.newPace(), w.Name)
+}
+
+// Made implements schedule.Node.
+func (b *Backups) Made(ctx context.Context, plan schedule.Plan, name backup.Name) error {
+	if b.o.Archiver.BackupMade(); name.Extra {
+		return nil
+	}
+	c := b.o.Live.Settled()
+	in, err := b.o.Place(c).Open(name.Of)
+	if err != nil {
+		return err
+	}
+	return in.Sweep(ctx, time.Now().Add(-max(plan.Every, time.Hour)), c.BackupLog)
+}

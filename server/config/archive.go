@@ -1,0 +1,31 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+)
+
+// leastWithin is the lowest backup-log-within: a file takes a second to come.
+const leastWithin = 3 * time.Second
+
+func isChain(value string) error {
+	if strings.Trim(strings.TrimPrefix(value, "log-"), "0123456789abcdef") != "" {
+		return errors.New("must be the id of an archive, as 1121a564fe2bed0e")
+	}
+	return nil
+}
+
+// CheckArchive returns an error if the settings for the archive don't fit together.
+func (c *Config) CheckArchive() error {
+	switch {
+	case c.BackupLog && c.BackupTo == "":
+		return errors.New("backup-log needs backup-to, which says where the log goes")
+	case c.BackupLogWithin > 0 && c.BackupLogWithin < leastWithin:
+		return fmt.Errorf("backup-log-within must be 0, or at least %v", leastWithin)
+	case c.BackupLogWithin > 0 && !c.BackupLog:
+		return errors.New("backup-log-within needs backup-log: set both, or neither")
+	}
+	return nil
+}

@@ -1,0 +1,185 @@
+package offline
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/glob"
+	"github.com/millrace-io/millrace/internal/backup/archive"
+	"github.com/millrace-io/millrace/internal/backup/chain"
+	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/entry"
+	"github.com/millrace-io/millrace/storage"
+	"github.com/millrace-io/millrace/storage/log"
+)
+
+// longestWord is how much of an argument is shown. That of a RESTORE would fill the terminal.
+const longestWord = 1000
+
+// Sought chooses the commands that DumpArchive and DumpLog show.
+type Sought struct {
+	Since, Until time.Time // without Until; zero: there is no bound
+	Match        string    // a pattern for keys; "": all commands, also the node's own
+	Table        *commands.Table
+}
+
+// shows reports whether a command is sought. One that changes all keys matches each pattern.
+func (s *Sought) shows(r *entry.Request) bool {
+	if s.Match == "" {
+		return true
+	}
+	cmd, err := s.Table.Find(r.Args)
+	if r.Internal || err != nil {
+		return false
+	}
+	return slices.Contains([]string{"flushall", "flushdb", "swapdb"}, cmd.Name) ||
+		slices.ContainsFunc(new(commands.Keys).Of(cmd, r.Args), func(k commands.Key) bool { return glob.Match(s.Match, string(r.Args[k.Index])) })
+}
+
+// line is a command as DumpArchive shows it.
+type line struct {
+	at   time.Time
+	text []byte
+}
+
+// lines appends the sought commands of an entry.
+func (s *Sought) lines(to []line, partition uint32, e replication.LogEntry) ([]line, error) {
+	at := timeOf((*chain.Entry)(&e))
+	if at.Before(s.Since) || !s.Until.IsZero() && !at.Before(s.Until) {
+		return to, nil
+	}
+	_, err := replication.EachLogged(e, func(r *entry.Request) {
+		if !s.shows(r) {
+			return
+		}
+		text := fmt.Appendf(nil, "%d/%d  %s  ", partition, e.Index, at.Local().Format("2006-01-02 15:04:05.000"))
+		if r.Internal {
+			text = append(text, "internal"...)
+		} else {
+			text = fmt.Appendf(text, "db %d", r.DB)
+		}
+		for _, word := range r.Args {
+			text = replication.AppendWords(text, [][]byte{word[:min(len(word), longestWord)]})
+			if len(word) > longestWord {
+				text = fmt.Appendf(text, "...(%d bytes)", len(word))
+			}
+		}
+		to = append(to, line{at, append(text, '\n')})
+	})
+	return to, err
+}
+
+// firstCommand returns the begin of the first command of a client in an entry, "" if it has none.
+func firstCommand(e *chain.Entry) (text string) {
+	const longest = 100
+	_, _ = replication.EachLogged(replication.LogEntry(*e), func(r *entry.Request) { // an entry that can't be read has none
+		if text == "" && !r.Internal {
+			if text = string(replication.AppendWords(nil, r.Args)[1:]); len(text) > longest {
+				text = text[:longest] + "..."
+			}
+		}
+	})
+	return text
+}
+
+// DumpArchive writes the sought commands of an archive as text, within each file by their times. It returns how many there were, and the time
+// of the last file that it has read.
+func DumpArchive(ctx context.Context, from *archive.Archive, s Sought, w io.Writer) (shown int, upto time.Time, err error) {
+	first, last, err := filesSince(ctx, from, s.Since)
+	for number := first; err == nil && number <= last; number++ {
+		f, err := from.Read(ctx, number, nil)
+		if errors.Is(err, fs.ErrNotExist) {
+			err = from.Ended(ctx, number)
+		}
+		if err != nil || f == nil {
+			return shown, upto, err
+		}
+		upto = f.Time
+		lines, err := s.linesOf(f)
+		if err != nil {
+			return shown, upto, fmt.Errorf("file %d: %w", number, err)
+		}
+		if _, err := io.WriteString(w, remark(&f.Head)); err != nil {
+			return shown, upto, err
+		}
+		for _, l := range lines {
+			if _, err := w.Write(l.text); err != nil {
+				return shown, upto, err
+			}
+		}
+		if shown += len(lines); !s.Until.IsZero() && f.Reached.Time.After(s.Until.Add(time.Second)) {
+			break
+		}
+	}
+	return shown, upto, err
+}
+
+func (s *Sought) linesOf(f *chain.File) (lines []line, err error) {
+	for _, part := range f.Partitions {
+		for _, e := range f.Entries[part.Number] {
+			if lines, err = s.lines(lines, part.Number, replication.LogEntry(e)); err != nil {
+				return nil, err
+			}
+		}
+	}
+	slices.SortStableFunc(lines, func(a, b line) int { return a.at.Compare(b.at) })
+	return lines, nil
+}
+
+// remark returns a line for a file behind which history does not simply go on, else "".
+func remark(h *chain.Head) string {
+	at := h.Time.Local().Format(time.DateTime)
+	switch {
+	case h.Gap != "" && h.Number > 1:
+		return fmt.Sprintf("# %s: a gap, entries are missing here\n", at)
+	case h.TakesOver():
+		return fmt.Sprintf("# %s: cluster %.40s has taken over\n", at, h.Cluster)
+	}
+	return ""
+}
+
+// filesSince returns the first file that may have an entry of some time or a later one, and the last file.
+func filesSince(ctx context.Context, from *archive.Archive, since time.Time) (first, last uint64, err error) {
+	l, err := from.List(ctx, 0)
+	if err != nil || l.Last == 0 {
+		return 0, 0, cmp.Or(err, archive.ErrNone)
+	}
+	first = l.First
+	for end := l.Last; first < end && !since.IsZero(); {
+		middle := (first + end) / 2
+		switch h, err := from.Head(ctx, middle); {
+		case err == nil && h.Time.Add(time.Second).Before(since): // the clocks of the partitions differ a little
+			first = middle + 1
+		case err == nil, errors.Is(err, fs.ErrNotExist), errors.Is(err, chain.ErrDamaged): // the dump says so, if it comes there
+			end = middle
+		default:
+			return 0, 0, err
+		}
+	}
+	return first, l.Last, nil
+}
+
+// DumpSought is DumpLog for some commands, which it shows as DumpArchive does.
+func DumpSought(dir string, s Sought, w io.Writer) (shown int, err error) {
+	err = eachInLog(dir, func(_ *storage.Folder, group log.GroupID, e replication.LogEntry) error {
+		if group == 0 { // the meta group
+			return nil
+		}
+		lines, err := s.lines(nil, uint32(group)-1, e)
+		for _, l := range lines {
+			if _, err := w.Write(l.text); err != nil {
+				return err
+			}
+		}
+		shown += len(lines)
+		return err
+	})
+	return shown, err
+}

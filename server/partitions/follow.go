@@ -1,0 +1,201 @@
+package partitions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/backup"
+	"github.com/millrace-io/millrace/internal/backup/chain"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/shares"
+	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/shelf"
+)
+
+// The partitions of a standby follow: each node has all of them, and gets their logs from the archive. One goroutine makes the calls of this
+// file, and those of switch.go.
+
+// Follows reports whether the partitions follow.
+func (s *Set) Follows() bool { return s.follows.Load() }
+
+// Positions returns how far the states are.
+func (s *Set) Positions() chain.Positions {
+	at := chain.Positions{}
+	for _, pt := range s.All() {
+		at[uint32(pt.ID)] = pt.Mark().Index
+	}
+	return at
+}
+
+// Whole reports whether the node's replicas have each slot once.
+func (s *Set) Whole() bool {
+	var runs []shares.Run
+	for _, pt := range s.All() {
+		runs = append(runs, pt.Holding().Run)
+	}
+	return shares.Whole(runs)
+}
+
+// Store adds entries to the log of a partition. Its first entry makes a partition. Others of one that the node lacks are passed over: it
+// had left before the backup with which the node began.
+func (s *Set) Store(ctx context.Context, number uint32, entries []chain.Entry) (err error) {
+	pt := s.Get(replication.PartitionID(number))
+	if len(entries) == 0 || pt == nil && entries[0].Index > 1 {
+		return nil
+	}
+	if pt == nil {
+		if pt, err = s.Add(ctx, replication.PartitionID(number), nil); err != nil {
+			return err
+		}
+	}
+	all := make([]replication.LogEntry, len(entries))
+	for i, e := range entries {
+		all[i] = replication.LogEntry(e)
+	}
+	return pt.Store(all)
+}
+
+// Apply applies the logs up to a moment, side by side, as one may wait for the parcel of another.
+func (s *Set) Apply(ctx context.Context, upto chain.Positions) error {
+	s.applying.Lock()
+	defer s.applying.Unlock()
+	for _, pt := range s.All() {
+		s.parcels.Reached(uint32(pt.ID), pt.Holding().Version)
+	}
+	err := s.sideBySide(func(pt *Partition) error {
+		defer s.parcels.Gone(uint32(pt.ID)) // a parcel that it has not made by now is waited for in vain
+		return pt.Follow(ctx, upto[uint32(pt.ID)])
+	})
+	if s.Solo != nil {
+		s.AdoptSettings()
+	}
+	if err == nil && !s.Whole() {
+		err = fmt.Errorf("%w: its partitions lack slots", replication.ErrAstray)
+	}
+	return err
+}
+
+func (s *Set) followedMoments(ctx context.Context) (all []replication.Moment, err error) {
+	select {
+	case s.applying <- struct{}{}:
+		defer s.applying.Unlock()
+	case <-ctx.Done():
+		return nil, errors.New("the standby is busy with its archive: try again")
+	}
+	for _, pt := range s.All() {
+		m, err := pt.Moment()
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, m)
+	}
+	return all, nil
+}
+
+// DropUnless drops the partitions without slots that are not wanted any more.
+func (s *Set) DropUnless(ctx context.Context, wanted func(number uint32) bool) error {
+	for _, pt := range s.All() {
+		if pt.ID == 0 || pt.Holding().Len() > 0 || wanted(uint32(pt.ID)) {
+			continue
+		}
+		if err := s.SaveParcels(ctx); err != nil { // its log is what makes them again
+			return err
+		}
+		if err := s.Drop(ctx, pt, math.MaxUint64); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// SaveParcels takes snapshots of the replicas that have taken a parcel since their last one.
+func (s *Set) SaveParcels(ctx context.Context) error {
+	var takers []*Partition
+	for _, pt := range s.All() {
+		if pt.unsavedParcel() {
+			takers = append(takers, pt)
+		}
+	}
+	if takers == nil {
+		return nil
+	}
+	if err := s.Saver.await(ctx); err != nil {
+		return err
+	}
+	return s.Saver.take(takers)
+}
+
+// Seeds is a backup, with its packs among the sections.
+type Seeds interface {
+	EachPartition(all []backup.Linked, read func(backup.Linked) error) error
+	replication.SectionReader
+}
+
+// Reseed replaces all states by those of a backup, one after the other. After an error some may be of the backup, and some older.
+func (s *Set) Reseed(ctx context.Context, from Seeds, of []backup.Linked) error {
+	s.applying.Lock()
+	defer s.applying.Unlock()
+	wanted := map[replication.PartitionID]bool{}
+	for _, l := range of {
+		id := replication.PartitionID(l.Number)
+		if wanted[id] = true; s.Get(id) == nil {
+			if _, err := s.Add(ctx, id, nil); err != nil {
+				return err
+			}
+		}
+	}
+	for _, pt := range s.All() {
+		if !wanted[pt.ID] {
+			if err := s.Drop(ctx, pt, math.MaxUint64); err != nil {
+				return err
+			}
+		}
+	}
+	if err := s.Saver.await(ctx); err != nil { // also keeps the new packs from being swept
+		return err
+	}
+	s.parcels.Drop(func(*keyspace.Parcel) bool { return true })
+	err := from.EachPartition(of, func(l backup.Linked) error { return s.reseed(s.Get(replication.PartitionID(l.Number)), from, l) })
+	return errors.Join(err, s.Saver.take(nil))
+}
+
+func (s *Set) reseed(pt *Partition, from replication.SectionReader, l backup.Linked) (err error) {
+	packs := shelf.NewImport(s.o.Disk.Shelf)
+	defer func() { err = errors.Join(err, packs.Abort()) }()
+	if err := pt.empty(); err != nil {
+		return err
+	}
+	s.parcels.Gone(uint32(pt.ID))
+	err = pt.Reseed(l.Index, l.Term, func(to replication.SectionWriter) error {
+		if err := replication.CopySections(to, packs.Without(from, backup.KindPack)); err != nil {
+			return err
+		}
+		return packs.Flush()
+	})
+	if err != nil {
+		return err
+	}
+	return pt.group.Reset(l.Index, l.Term)
+}
+
+// empty deletes the log and the snapshots of a replica. The log goes first: a start goes on behind a snapshot that is left.
+func (pt *Partition) empty() error {
+	if err := pt.group.Reset(0, 0); err != nil {
+		return err
+	}
+	for _, info := range slices.Backward(pt.store.List()) {
+		if err := pt.store.Delete(info.ID); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// StoredTerm returns the highest term that the replica has met.
+func (pt *Partition) StoredTerm() uint64 {
+	_, term := pt.snapshots.End()
+	return max(term, pt.group.State().Term)
+}

@@ -1,0 +1,164 @@
+package side
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/cluster/meta"
+	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/storage"
+)
+
+// Record is what all nodes of a cluster know of its role.
+type Record struct {
+	Role      string `json:"-"`               // one of those of package meta
+	Chain     string `json:"chain,omitempty"` // that it writes or follows
+	Takeovers uint64 `json:"takeovers,omitempty"`
+	// File is the file with which the cluster has got its role: that of the takeover, or its last one.
+	File uint64 `json:"file,omitempty"`
+	// Within is the backup-log-within that the last file names, in ms. A standby counts on it.
+	Within int64 `json:"within_ms,omitempty"`
+	// By is the cluster that has replaced this one, and At when.
+	By string    `json:"by,omitempty"`
+	At time.Time `json:"at,omitzero"`
+	// Start is the last takeover, if no file has it.
+	Start *Start `json:"start,omitempty"`
+
+	step uint64
+}
+
+// Start is a takeover that begins a new chain.
+type Start struct {
+	Applied uint64   `json:"applied"` // the sum of the positions behind which it stands
+	Term    uint64   `json:"term,string"`
+	Voters  []uint64 `json:"voters"`
+}
+
+// Writes reports whether the cluster writes the chain.
+func (r *Record) Writes() bool { return r.Role == meta.Leads || r.Role == meta.Demotes }
+
+// Side is the role of a node. Any goroutine may use it.
+type Side struct {
+	folder *storage.Folder
+	live   *config.Live
+	order  func(ctx context.Context, words ...string) error // of the meta group; nil: the node is on its own
+
+	known atomic.Pointer[known]
+	lease atomic.Pointer[Lease] // nil: there is none
+
+	saving chan struct{} // holds a token while own is changed
+	own    atomic.Pointer[file]
+	mu     sync.Mutex // held while known is changed
+}
+
+type known struct {
+	Record
+	refusal error
+	next    chan struct{} // closed when another one takes its place
+}
+
+// Open reads what a folder says.
+func Open(folder *storage.Folder, live *config.Live) (*Side, error) {
+	own, err := load(folder.FS(), folder.Dir())
+	if err != nil {
+		return nil, err
+	}
+	s := &Side{folder: folder, live: live, saving: make(chan struct{}, 1)}
+	s.own.Store(&own)
+	own.Record.Role = own.Role
+	s.note(own.Record)
+	return s, nil
+}
+
+// In has the record kept by a meta group. It must be called before the node starts.
+func (s *Side) In(order func(ctx context.Context, words ...string) error) { s.order = order }
+
+// Observe takes the record from a state of the meta group. Until that has one, the folder's counts.
+func (s *Side) Observe(state *meta.State) {
+	step, role, text := state.Side()
+	if step > s.Get().step {
+		r := Record{Role: role, step: step}
+		_ = json.Unmarshal([]byte(text), &r) // a node has written it
+		s.note(r)
+	}
+}
+
+func (s *Side) note(r Record) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	was := s.known.Load()
+	if was != nil && was.step >= r.step {
+		return
+	}
+	r.Chain = cmp.Or(r.Chain, s.folder.Node().ClusterID)
+	if s.known.Store(&known{r, r.refusal(), make(chan struct{})}); was != nil {
+		close(was.next)
+	}
+}
+
+// Get returns the record.
+func (s *Side) Get() Record { return s.known.Load().Record }
+
+// Next returns a channel that is closed when the record changes.
+func (s *Side) Next() <-chan struct{} { return s.known.Load().next }
+
+// Change replaces the record by a changed copy of it. taken is the partitions of a takeover, else nil.
+func (s *Side) Change(ctx context.Context, to Record, taken *meta.Taken) error {
+	if s.order != nil {
+		text, err := json.Marshal(to)
+		if err != nil {
+			return err
+		}
+		return s.order(ctx, meta.SideArgs(to.step, to.Role, string(text), taken)...)
+	}
+	return s.save(func(f *file) error {
+		if to.step != s.Get().step {
+			return meta.ErrOtherStep
+		}
+		to.step++
+		f.Role, f.Record = to.Role, to
+		return nil
+	}, func() { s.note(to) })
+}
+
+// TakeAlong gives a cluster without a record that of this node's folder, which is new or was on its own.
+func (s *Side) TakeAlong(ctx context.Context) error {
+	if r := s.Get(); s.order != nil && r.step == 0 && s.own.Load().Format != 0 {
+		if err := s.Change(ctx, r, nil); err != nil && s.Get().step == 0 {
+			return fmt.Errorf("tell the cluster that it %s: %w", r.Role, err)
+		}
+	}
+	return nil
+}
+
+// Position returns how far this node has followed, nil if it does not. The caller must not change it.
+func (s *Side) Position() *Position { return s.own.Load().Position }
+
+// KeepPosition makes a position durable, or with nil that the node does not follow.
+func (s *Side) KeepPosition(p *Position) error {
+	return s.save(func(f *file) error {
+		r := s.Get()
+		f.Role, f.Record, f.Position = r.Role, r, p
+		return nil
+	}, func() {})
+}
+
+func (s *Side) save(change func(*file) error, saved func()) error {
+	s.saving <- struct{}{}
+	defer func() { <-s.saving }()
+	f := *s.own.Load()
+	if err := change(&f); err != nil {
+		return err
+	}
+	if err := f.save(s.folder.FS(), s.folder.Dir()); err != nil {
+		return err
+	}
+	s.own.Store(&f)
+	saved()
+	return nil
+}

@@ -1,0 +1,57 @@
+package standby
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/millrace-io/millrace/internal/cluster/meta"
+)
+
+// Demote has the cluster refuse changes, write its last file, and follow. It returns when that file is in the archive.
+func (s *Standby) Demote(ctx context.Context) error {
+	if err := s.beginDemotion(ctx); err != nil {
+		return err
+	}
+	over := until(ctx, func() bool {
+		role := s.o.Side.Get().Role
+		return role != meta.Demotes && (role != meta.Follows || s.o.Partitions.Follows())
+	})
+	switch r := s.o.Side.Get(); {
+	case r.Role == meta.Follows:
+		return nil
+	case over != nil:
+		return fmt.Errorf("the cluster refuses changes, and goes on trying to write its last file: %s", cmp.Or(s.o.Archiver.Figures().Trouble, "the archive is behind"))
+	case r.Role == meta.Replaced:
+		return fmt.Errorf("cluster %s has taken over before the last file was written", r.By)
+	}
+	return errors.New("the cluster was promoted meanwhile")
+}
+
+func (s *Standby) beginDemotion(ctx context.Context) error {
+	switch r := s.o.Side.Get(); r.Role {
+	case meta.Demotes:
+		return nil
+	case meta.Follows:
+		return errors.New("this cluster is a standby already")
+	case meta.Replaced:
+		return fmt.Errorf("cluster %s has replaced this one: start its nodes with empty folders and --follow", r.By)
+	}
+	why := s.o.Archiver.Unfit(ctx)
+	if why == "" && s.o.Membership != nil {
+		why = s.o.Membership.CantFollow()
+	}
+	if why != "" {
+		return errors.New("not demoted: " + why)
+	}
+	r := s.o.Side.Get()
+	if r.Role != meta.Leads {
+		return meta.ErrOtherStep
+	}
+	r.Role = meta.Demotes
+	if err := s.o.Side.Change(ctx, r, nil); err != nil {
+		return fmt.Errorf("not demoted, or not yet: %w", err)
+	}
+	return nil
+}

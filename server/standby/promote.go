@@ -1,0 +1,237 @@
+package standby
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/backup/chain"
+	"github.com/millrace-io/millrace/internal/cluster/meta"
+	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/side"
+	"github.com/millrace-io/millrace/storage"
+)
+
+const (
+	// votersWithin is how many files another node may be behind to get a vote at once. The others get theirs when they have caught up.
+	votersWithin = 8
+	// othersWithin is how long a promotion waits for the other nodes to take changes, too.
+	othersWithin = 5 * time.Second
+	// leadWithin is how long a cluster may take to take changes, once it is allowed to.
+	leadWithin = 30 * time.Second
+)
+
+const withoutArchive = "If the archive is gone for good, --new-archive takes over without it, and nothing stops the old side"
+
+// Promote has the cluster take over. It returns when it takes changes, with a sentence that says from which moment on.
+func (s *Standby) Promote(ctx context.Context, how commands.Promotion) (string, error) {
+	if s.o.Membership != nil {
+		if _, err := s.o.Membership.Current(ctx); err != nil {
+			return "", fmt.Errorf("most nodes of this cluster must be up: %w", err)
+		}
+	}
+	type outcome struct {
+		text string
+		wait time.Duration
+		err  error
+	}
+	done := make(chan outcome, 1)
+	order := func(running context.Context) {
+		running, cancel := context.WithCancel(running)
+		defer cancel()
+		defer context.AfterFunc(ctx, cancel)()
+		var o outcome
+		o.text, o.wait, o.err = s.promote(running, how)
+		done <- o
+	}
+	select {
+	case s.orders <- order:
+	case <-ctx.Done():
+		return "", errors.New("the node is busy with the archive: see how far it is, and try again")
+	}
+	o := <-done
+	if o.err != nil {
+		return "", o.err
+	}
+	ctx, cancel := context.WithTimeout(ctx, o.wait+leadWithin)
+	defer cancel()
+	if until(ctx, s.takesChanges) != nil {
+		return "", errors.New("the cluster has taken over, but takes no changes yet: millrace cluster status says why")
+	}
+	soon, cancel := context.WithTimeout(ctx, othersWithin)
+	defer cancel()
+	_ = until(soon, func() bool { // a node that is slower must not hold up the clients of the others
+		return !slices.ContainsFunc(slices.Collect(maps.Values(s.askAll(soon))), func(p *progress) bool { return !p.Takes })
+	})
+	return o.text, nil
+}
+
+func (s *Standby) takesChanges() bool {
+	if s.o.Partitions.Follows() || s.o.Side.Refusal() != nil {
+		return false
+	}
+	for _, pt := range s.o.Partitions.All() {
+		if _, _, known := pt.Leader(); !known || pt.Sealed() {
+			return false
+		}
+	}
+	return true
+}
+
+// promote runs on the goroutine of Run. It returns for how long the cluster has to wait yet.
+func (s *Standby) promote(ctx context.Context, how commands.Promotion) (text string, wait time.Duration, err error) {
+	switch r := s.o.Side.Get(); {
+	case r.Role == meta.Follows && !s.o.Partitions.Follows(), r.Role != meta.Follows && s.o.Partitions.Follows():
+		return "", 0, errors.New("the role of this node is changing: try again")
+	case how.NewArchive:
+		return s.beginAnother(ctx, r)
+	case r.Role == meta.Leads:
+		return "", 0, errors.New("this cluster leads already")
+	case r.Role == meta.Demotes:
+		return "", 0, errors.New("this cluster is being demoted, and has yet to write its last file. " + withoutArchive)
+	case r.Role == meta.Replaced:
+		return "", 0, fmt.Errorf("cluster %s has replaced this one: start its nodes with empty folders and --follow. --new-archive has it go on as a second side", r.By)
+	case !s.o.Live.Config().BackupLog:
+		return "", 0, errors.New("backup-log is not set here, and a cluster that takes over goes on with the archive: CONFIG SET backup-log yes")
+	}
+	for ended := uint64(0); ctx.Err() == nil; {
+		if err := s.readToEnd(ctx); err != nil {
+			return "", 0, fmt.Errorf("this node can't read the archive to its end: %w. %s", err, withoutArchive)
+		}
+		h := s.last
+		if s.isOurs(h) && h.Takeover.Count > s.o.Side.Get().Takeovers {
+			return tookOver(h), time.Duration(h.Takeover.Wait) * time.Millisecond, nil
+		}
+		if !h.Demoted && !how.Force {
+			if ended != 0 && h.Number > ended {
+				return "", 0, fmt.Errorf("cluster %s still writes the archive: demote it first, and nothing is lost. --force takes over all the same", h.Cluster)
+			}
+			if ended = h.Number; s.age() < quietAfter(h) {
+				_ = until(ctx, after(lookEvery/4))
+				continue
+			}
+		}
+		if err := s.writeTakeover(ctx, h); err != nil && !errors.Is(err, fs.ErrExist) { // the next round reads it, or the file of a faster writer
+			return "", 0, fmt.Errorf("the file of the takeover may not be written: %w. Try again", err)
+		}
+	}
+	return "", 0, errors.New("the node has not come to the end of the archive in time: try again")
+}
+
+// after returns a condition that holds when some time is over.
+func after(d time.Duration) func() bool {
+	end := time.Now().Add(d)
+	return func() bool { return time.Now().After(end) }
+}
+
+// age returns how old the last file is. Only of one that it saw come does the node know that by its own clock.
+func (s *Standby) age() time.Duration {
+	if s.watched {
+		return time.Since(s.seen)
+	}
+	return max(time.Since(s.seen), time.Since(s.last.Time))
+}
+
+// readToEnd reads the chain until there is no further file, or up to a takeover of this cluster.
+func (s *Standby) readToEnd(ctx context.Context) error {
+	for s.last == nil || !s.isOurs(s.last) || s.last.Takeover.Count <= s.o.Side.Get().Takeovers {
+		if s.astray != nil || !s.applied {
+			return errors.New(s.trouble)
+		}
+		err := s.readNext(ctx)
+		if errors.Is(err, errEnd) {
+			s.show(ctx, nil)
+			return nil
+		}
+		if s.show(ctx, err); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func tookOver(h *chain.Head) string {
+	if h.Takeover.Orderly {
+		return "this cluster has taken over, with all changes of the one before"
+	}
+	return "this cluster has taken over, with all that was acknowledged before " + overview.Moment(h.Takeover.Has)
+}
+
+// writeTakeover writes the file behind the last one.
+func (s *Standby) writeTakeover(ctx context.Context, last *chain.Head) error {
+	if err := s.from.Probe(ctx); err != nil {
+		return err
+	}
+	if err := s.from.Ended(ctx, last.Number+1); err != nil { // in a hole the name would be free
+		return err
+	}
+	if !last.Reached.At.Covers(s.stayingAt()) {
+		return errors.New("the archive ends before the state of this node")
+	}
+	c, node := s.o.Live.Config(), s.o.Disk.Folder.Node()
+	h, term := last.Following(), s.newTerm()
+	h.Version, h.Cluster, h.Node, h.Key, h.Packing = s.o.Program, node.ClusterID, node.ID, c.BackupKey, chain.Small
+	h.Time, h.Within, h.Partitions = s.o.Partitions.Now().UTC(), max(last.Within, c.BackupLogWithin.Milliseconds()), nil
+	h.Takeover = chain.Takeover{Count: last.Takeover.Count + 1, File: h.Number, Time: h.Time, Orderly: last.Demoted, Has: last.Reached.Time}
+	if last.Idle() {
+		h.Takeover.Has = last.Time
+	}
+	if !last.Demoted {
+		h.Takeover.Wait = max(last.Within*3/2-time.Since(s.seen).Milliseconds(), 0)
+	}
+	own := s.shown.Load()
+	voters := s.voters(ctx, func(p *progress) bool { return p.Trouble == "" && p.File+votersWithin >= own.File })
+	entries, at := map[uint32][]byte{}, chain.Positions{}
+	for number, list := range s.takeover(term, voters) {
+		at[number] = list[len(list)-1].Index
+		h.Partitions = append(h.Partitions, chain.Stretch{Number: number, After: list[0].Index - 1, Last: at[number], Term: term})
+		for _, e := range list {
+			entries[number] = e.Append(entries[number])
+		}
+	}
+	slices.SortFunc(h.Partitions, func(a, b chain.Stretch) int { return int(a.Number) - int(b.Number) })
+	h.Reach(chain.Moment{Time: h.Time, At: at})
+	_, err := s.from.Write(ctx, &h, entries)
+	return err
+}
+
+// newTerm returns a term behind all that this node has stored.
+func (s *Standby) newTerm() uint64 {
+	last := uint64(0)
+	for _, pt := range s.o.Partitions.All() {
+		last = max(last, pt.StoredTerm())
+	}
+	return replication.NewTerm(last, time.Now())
+}
+
+// beginAnother has the cluster take changes without a word to its archive, and begin another one.
+func (s *Standby) beginAnother(ctx context.Context, r side.Record) (text string, wait time.Duration, err error) {
+	var taken *meta.Taken
+	if text = "this cluster takes changes"; r.Role == meta.Follows {
+		own, at := s.shown.Load(), s.o.Side.Position()
+		if !s.applied {
+			return "", 0, fmt.Errorf("this node has no state to go on from, ask another one: %s", s.trouble)
+		}
+		for node, p := range s.others(ctx) {
+			if p.Applied > own.Applied {
+				return "", 0, fmt.Errorf("node %s has more of the archive than this one: ask that node", meta.FormatID(node))
+			}
+		}
+		voters := s.voters(ctx, func(p *progress) bool { return p.Applied == own.Applied })
+		r.Takeovers, r.File, r.Start = max(r.Takeovers, at.Takeovers)+1, 0, &side.Start{Applied: sum(s.stayingAt()), Term: s.newTerm(), Voters: voters}
+		text, taken = "this cluster has taken over, with all that was acknowledged before "+overview.Moment(at.Moment.Time), s.taken(0)
+	}
+	_, id, _ := storage.NewIdentity() // it never fails
+	r.Role, r.Chain, r.Within, r.By, r.At = meta.Leads, id, 0, "", time.Time{}
+	if err := s.o.Side.Change(ctx, r, taken); err != nil {
+		return "", 0, err
+	}
+	s.o.Logger.Warn("this cluster begins a new archive, and nothing stops another one that writes the old one", "chain", id)
+	return text + ", and begins the archive " + id, 0, nil
+}

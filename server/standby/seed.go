@@ -1,0 +1,89 @@
+package standby
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/backup"
+	"github.com/millrace-io/millrace/internal/backup/archive"
+	"github.com/millrace-io/millrace/internal/backup/chain"
+	"github.com/millrace-io/millrace/server/side"
+)
+
+// seedAgain is how long a node does not begin with the same backup again: what has led it astray may well do so again.
+const seedAgain = 10 * time.Minute
+
+// reseed replaces the states by those of the newest backup of a chain.
+func (s *Standby) reseed(ctx context.Context, id string) error {
+	if err := s.open(id); err != nil {
+		return err
+	}
+	b, err := s.from.Newest(ctx, func(l *backup.Link) bool { return l.File >= s.needs })
+	switch {
+	case errors.Is(err, archive.ErrNone), err == nil && b.Name == s.seeded.name && time.Since(s.seeded.at) < seedAgain:
+		return halted{fmt.Errorf("%w; it waits for a later backup", s.astray)}
+	case err != nil:
+		return err
+	}
+	if err := s.able(b.Level, b.Version, b.Log.Arranged); err != nil {
+		return err
+	}
+	if has := s.o.Disk.Folder.Node().Partitions; has != b.Log.Dealt {
+		return halted{fmt.Errorf("the folder was made with %d partitions, the archive with %d: start this node with an empty folder", has, b.Log.Dealt)}
+	}
+	began := time.Now()
+	if err := s.seed(ctx, b); errors.Is(err, backup.ErrDamaged) || errors.Is(err, backup.ErrKey) {
+		return halted{fmt.Errorf("%s: %w", b.Name, err)}
+	} else if err != nil {
+		return fmt.Errorf("%s: %w", b.Name, err)
+	}
+	s.o.Logger.Info("this standby has begun with a backup", "name", b.Name, "chain", id, "took", time.Since(began))
+	if b.Key != "" && s.o.Live.Config().BackupKey == "" {
+		s.o.Logger.Warn("the archive is encrypted, and backup-key is not set here: after a takeover new files would not be", "backup-key", b.Key)
+	}
+	s.seeded.name, s.seeded.at, s.astray, s.needs = b.Name, time.Now(), nil, 0
+	s.seeds.Add(1)
+	return nil
+}
+
+func (s *Standby) seed(ctx context.Context, b *archive.Backup) error {
+	file, err := s.from.OpenBackup(ctx, b.Name)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	from, err := s.from.NewReader(ctx, file, s.o.Disk.Shelf.Has)
+	if err != nil {
+		return err
+	}
+	s.applied = false
+	s.load(s.shown.Load().Moment)
+	s.shown.Store(&progress{Moment: s.shown.Load().Moment, Seeds: true})
+	at := side.Position{Chain: b.Log.Chain, File: b.Log.File}
+	if err := s.o.Side.KeepPosition(new(at)); err != nil {
+		return err
+	}
+	if err := s.o.Partitions.Reseed(ctx, from, b.Log.Partitions); err != nil {
+		return err
+	}
+	at.Moment = chain.Moment{Time: b.Log.Time, At: s.o.Partitions.Positions()}
+	return s.reach(ctx, &at)
+}
+
+// load has reads refused until the node is at a moment again. A backup may be hours older than what clients have seen.
+func (s *Standby) load(had time.Time) {
+	if had.After(s.hadUpto) {
+		s.hadUpto = had
+	}
+	s.asked = time.Time{}
+	s.o.Partitions.Loads.Store(true)
+}
+
+// loaded lets reads run again, when the node is back at that moment, or at the end of the archive.
+func (s *Standby) loaded(at time.Time) {
+	if s.applied && (!at.Before(s.hadUpto) || !s.asked.IsZero()) {
+		s.o.Partitions.Loads.Store(false)
+	}
+}

@@ -1,0 +1,55 @@
+package vfs
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"syscall"
+)
+
+// publisher is an FS that can give a file a name only if that is free.
+type publisher interface {
+	publish(oldName, newName string) error
+}
+
+// Publish is Rename for a file that must not replace another one: the error is fs.ErrExist then. Of two callers at the same moment
+// one gets the name. The error is errors.ErrUnsupported on a file system that can't promise that.
+func Publish(fsys FS, oldName, newName string) error {
+	if p, ok := fsys.(publisher); ok {
+		return p.publish(oldName, newName)
+	}
+	return errors.ErrUnsupported
+}
+
+func (osFS) publish(oldName, newName string) error {
+	err := os.Link(oldName, newName)
+	switch {
+	case err == nil:
+		_ = os.Remove(oldName) // the file has its name, and the old one takes no room
+	case errors.Is(err, syscall.EPERM): // as FAT answers
+		return errors.Join(errors.ErrUnsupported, err)
+	}
+	return err
+}
+
+func (f *faultFS) publish(oldName, newName string) error {
+	return f.do(Op{Kind: OpRename, Path: oldName, To: newName}, func() error { return Publish(f.inner, oldName, newName) })
+}
+
+func (s *slowFS) publish(oldName, newName string) error { return Publish(s.FS, oldName, newName) }
+
+func (m *Mem) publish(oldName, newName string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	dir, base, err := m.parentLocked(newName)
+	if err == nil && dir.entries[base] != nil {
+		err = fs.ErrExist
+	}
+	if err == nil {
+		err = m.renameLocked(oldName, newName)
+	}
+	if err != nil {
+		return &os.LinkError{Op: "link", Old: oldName, New: newName, Err: err}
+	}
+	return nil
+}
