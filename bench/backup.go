@@ -74,23 +74,26 @@ func besideBackups() []metric {
 	}
 }
 
-// hold fills the long stream up to so many entries. They compress to about half their size.
+// hold fills the long stream up to so many entries.
 func (j *job) hold(entries int) error {
 	has, err := j.do("XLEN", longStream)
 	if err != nil {
 		return err
 	}
-	err = j.fillUp(longStream, int(has.Int), j.scaled(entries), func() string {
-		random := ""
-		for range 4 {
-			random += strconv.FormatUint(rand.Uint64()|1<<63, 36) // 13 characters
-		}
-		return random + payload[len(random):]
-	})
+	err = j.fillUp(longStream, int(has.Int), j.scaled(entries), func() string { return halfRandom(len(payload)) })
 	if err != nil {
 		return err
 	}
 	return j.onEach((*job).awaitSnapshot) // filling the stream may have made one due
+}
+
+// halfRandom returns a value that compresses to about half its size.
+func halfRandom(size int) string {
+	b := make([]byte, 0, size+13)
+	for len(b) < size/2 {
+		b = strconv.AppendUint(b, rand.Uint64()|1<<63, 36) // 13 characters
+	}
+	return string(b) + strings.Repeat("x", size-len(b))
 }
 
 // backupSpeed makes a backup, checks it and restores it.

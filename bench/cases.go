@@ -23,6 +23,7 @@ func cases() []*testCase {
 	all = append(all, restartCases()...)
 	all = append(all, diskCases()...)
 	all = append(all, backupCases()...)
+	all = append(all, archiveCases()...)
 	all = append(all, moveCases()...)
 	all = append(all, jetstreamCases()...)
 	all = append(all, apiCases()...)

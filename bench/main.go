@@ -179,7 +179,7 @@ func look(name string) string {
 func (b *bench) installed(kinds []kind) []kind {
 	paths := map[kind]string{
 		millrace: b.millrace, millraceAlone: b.millrace, redisPort: b.millrace, redis: b.redis, jetstream: b.nats, jetstreamSynced: b.nats, echo: b.itself, bare: b.itself,
-		millraceInMemory: b.millrace, kvrocks: b.kvrocks,
+		millraceInMemory: b.millrace, millraceNoArchive: b.millrace, kvrocks: b.kvrocks,
 	}
 	return slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return paths[k] == "" })
 }

@@ -21,16 +21,17 @@ import (
 type kind string
 
 const (
-	millrace         kind = "millrace"
-	millraceAlone    kind = "millrace-1"         // with one partition, to compare with a Millrace of several
-	millraceInMemory kind = "millrace-in-memory" // to compare with a Millrace that keeps old entries on disk
-	kvrocks          kind = "kvrocks"
-	redis            kind = "redis"
-	jetstream        kind = "jetstream"
-	jetstreamSynced  kind = "jetstream-synced"
-	redisPort        kind = "redis-port" // a Millrace used through RESP, to compare with its API
-	echo             kind = "echo"       // see echo.go
-	bare             kind = "bare"       // see bare.go
+	millrace          kind = "millrace"
+	millraceAlone     kind = "millrace-1"          // with one partition, to compare with a Millrace of several
+	millraceInMemory  kind = "millrace-in-memory"  // to compare with a Millrace that keeps old entries on disk
+	millraceNoArchive kind = "millrace-no-archive" // to compare with a Millrace that has backup-log
+	kvrocks           kind = "kvrocks"
+	redis             kind = "redis"
+	jetstream         kind = "jetstream"
+	jetstreamSynced   kind = "jetstream-synced"
+	redisPort         kind = "redis-port" // a Millrace used through RESP, to compare with its API
+	echo              kind = "echo"       // see echo.go
+	bare              kind = "bare"       // see bare.go
 )
 
 // fsync says when a server syncs the changes that it acknowledges.
@@ -170,7 +171,7 @@ func (s *server) kill() {
 // stop ends the process and removes its data.
 func (s *server) stop() {
 	s.end()
-	_ = os.RemoveAll(s.dir) // if this fails, the bench removes the folder at its end
+	_ = errors.Join(os.RemoveAll(s.dir), os.RemoveAll(s.place())) // if this fails, the bench removes the folders at its end
 }
 
 // end has the process stop, and leaves its folder.
