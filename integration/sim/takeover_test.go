@@ -12,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // switched is a connection to the side that led when it was made. The operator ends it before the other side is promoted.
@@ -232,5 +233,35 @@ func TestTakeoverWhilePartitionsChange(t *testing.T) {
 			},
 			func() error { return errors.Join(w.heal(), w.refuses(0, "replaced by cluster")) },
 		), c.found...)
+	})
+}
+
+// The store has a file at once, and its reply comes when a standby has taken over behind it. That reply gives no right to take changes.
+func TestLateReplyGivesNoLease(t *testing.T) {
+	simulateWith(t, 1, func(w *world) []string {
+		w.alone()
+		w.archives(func(c *config.Config) { c.BackupLogWithin = 6 * time.Second })
+		s := w.standby("s", 0)
+		defer w.end()
+		defer s.end()
+		return steps(w.form, w.backedUp, s.form, func() error {
+			old := w.witness()
+			defer old.stop()
+			var slow atomic.Bool
+			w.bucket.set(false, func(op vfs.Op) {
+				if op.Kind == vfs.OpSyncDir && !slow.Swap(true) {
+					time.Sleep(30 * time.Second)
+					w.away.Store(true)
+				}
+			})
+			time.Sleep(5 * time.Second)
+			err := errors.Join(s.insist("leads already", "PROMOTE", "FORCE"), s.set("promoted", "1"))
+			first := time.Now()
+			time.Sleep(time.Minute)
+			if last := time.Unix(0, old.last.Load()); !last.Before(first) {
+				return fmt.Errorf("the old side has taken a change at %v, the new one at %v", last, first)
+			}
+			return err
+		})
 	})
 }
