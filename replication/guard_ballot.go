@@ -106,7 +106,8 @@ func (g *guard) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args
 		return err // there may be a leader, and a later term would make it step down
 	}
 	upto := g.leaveOldTerms(resp.Term)
-	if !g.goesOnToLaterTerm(args) && (upto == 0 || resp.Granted && args.Term > upto) {
+	again := resp.Granted && g.goesOnToLaterTerm(args) // a refusal has a later term itself, which Raft takes up
+	if !again && (upto == 0 || resp.Granted && args.Term > upto) {
 		return nil
 	}
 	if resp.Term > upto {

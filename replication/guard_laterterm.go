@@ -16,7 +16,7 @@ func (g *guard) answeredIn(term, sent uint64) {
 // goesOnToLaterTerm reports whether this replica has to stand again, as it knows of a later term than the one in which it asks.
 func (g *guard) goesOnToLaterTerm(asks *raft.RequestPreVoteRequest) bool {
 	later := g.laterTerm.Load()
-	if later < asks.Term {
+	if later <= asks.Term {
 		return false
 	}
 	g.goOnTo(later)
