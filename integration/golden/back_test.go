@@ -11,13 +11,13 @@ import (
 // finds the same state.
 func TestReleaseTakesItsFoldersBack(t *testing.T) {
 	release := releaseGiven(t)
-	for _, k := range kinds {
+	for _, k := range kindsOf(release) {
 		t.Run(k.name, func(t *testing.T) {
 			dir := t.TempDir()
 			nodes := serve(t, dir, k)
 			c := redis.NewClient(&redis.Options{Addr: nodes[0].Addr, MaxRetries: -1})
 			defer c.Close()
-			fill(t, c, readSent(t, release))
+			fill(t, c, k, readSent(t, release))
 			settle(t, c)
 			kill(nodes)
 

@@ -7,8 +7,11 @@
 //	alone.tar.zst     the folder of a node on its own with three partitions, killed by kill -9
 //	cluster.tar.zst   the folders of three nodes of a cluster, all killed
 //	cluster.backup    a backup of that cluster
+//	split.tar.zst     since 0.3.0: the same for a cluster whose partitions were split and merged
+//	split.backup
 //	alone.txt         the answers of the nodes before that, as a transcript (commandstest)
 //	cluster.txt
+//	split.txt
 //	next.txt          what clients sent when the nodes were started again, and the answers
 //
 // They are never written again. A release adds its own folder: a copy of the last version's texts, with the new

@@ -18,15 +18,17 @@ import (
 	"github.com/millrace-io/millrace/internal/waittest"
 )
 
-// kind is a kind of folder that each release has written.
+// kind is a kind of data directory. A release has written those for which it has a transcript.
 type kind struct {
 	name    string
-	members []string // addresses of the nodes for other nodes; none for a node on its own
+	members []string // cluster addresses of the nodes; none for a standalone node
+	split   bool     // partitions were split and merged
 }
 
 var kinds = []kind{
 	{name: "alone"},
 	{name: "cluster", members: []string{"127.0.0.1:11801", "127.0.0.1:11802", "127.0.0.1:11803"}},
+	{name: "split", members: []string{"127.0.0.1:11804", "127.0.0.1:11805", "127.0.0.1:11806"}, split: true},
 }
 
 const secret = "open sesame"
@@ -46,6 +48,14 @@ func rewrite(on bool) {
 }
 
 func (k kind) clustered() bool { return len(k.members) > 0 }
+
+// kindsOf returns the kinds of directories that a release has written.
+func kindsOf(release string) []kind {
+	return slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool {
+		_, err := os.Stat(filepath.Join(release, k.name+".txt"))
+		return err != nil
+	})
+}
 
 // nodes returns the folders in the archive.
 func (k kind) nodes() []string {
@@ -88,7 +98,7 @@ func each(t *testing.T, test func(t *testing.T, release string, k kind)) {
 	t.Helper()
 	t.Parallel()
 	for _, release := range releases(t) {
-		for _, k := range kinds {
+		for _, k := range kindsOf(release) {
 			t.Run(filepath.Base(release)+"/"+k.name, func(t *testing.T) {
 				t.Parallel()
 				test(t, release, k)

@@ -47,7 +47,7 @@ func TestArchivesOfReleasesAreReplayed(t *testing.T) {
 // TestWriteArchive writes the archive of a version, with the commands and the questions of the newest release.
 func TestWriteArchive(t *testing.T) {
 	to := filepath.Join("testdata", "archives", filepath.Base(releaseGiven(t)))
-	all, cluster, place := releases(t), kinds[1], t.TempDir()
+	all, cluster, place := releases(t), kinds[2], t.TempDir()
 	newest := all[len(all)-1]
 	questions, err := os.ReadFile(filepath.Join(newest, cluster.name+".txt"))
 	if err := errors.Join(err, os.MkdirAll(to, 0o755), os.WriteFile(filepath.Join(to, "answers.txt"), questions, 0o644)); err != nil {
@@ -62,7 +62,7 @@ func TestWriteArchive(t *testing.T) {
 		_, err := (archive.Place{Address: place, Options: store.Options{FS: vfs.OS()}}).Find(t.Context(), "")
 		return err
 	})
-	fill(t, c, readSent(t, newest))
+	fill(t, c, cluster, readSent(t, newest))
 	settle(t, c)
 	ask(t, filepath.Join(to, "answers.txt"), addr)
 	send(t, c, 0, []string{"MILLRACE DEMOTE"}) // so the archive has all

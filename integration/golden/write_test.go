@@ -47,7 +47,7 @@ func write(t *testing.T, release string, k kind) {
 	c := redis.NewClient(&redis.Options{Addr: nodes[0].Addr, MaxRetries: -1})
 	defer c.Close()
 	complete(t, c, sent)
-	fill(t, c, sent)
+	fill(t, c, k, sent)
 	settle(t, c)
 	ask(t, filepath.Join(release, k.name+".txt"), nodes[0].Addr)
 	if k.clustered() { // in a cluster a backup is also an entry of the log
@@ -124,7 +124,7 @@ func backUp(t *testing.T, addr, to string) {
 
 // fill sends the commands for both databases, with snapshots in between. So the state of database 2 is only in the log,
 // which fills several segments.
-func fill(t *testing.T, c *redis.Client, sent sent) {
+func fill(t *testing.T, c *redis.Client, k kind, sent sent) {
 	t.Helper()
 	send(t, c, 0, sent.first)
 	for db := 1; db <= 2; db++ {
@@ -134,6 +134,9 @@ func fill(t *testing.T, c *redis.Client, sent sent) {
 			filler = append(filler, fmt.Sprintf("60 XADD filler:%d:%d MAXLEN 2 %%d-0 zeros %%08000d", db, part))
 		}
 		send(t, c, 0, filler)
+		if db == 1 && k.split {
+			reshard(t, c, "SPLIT 1", "SPLIT 2", "MERGE 4")
+		}
 		if db == 1 {
 			send(t, c, 0, []string{
 				"SAVE",
@@ -141,6 +144,22 @@ func fill(t *testing.T, c *redis.Client, sent sent) {
 				"SAVE",
 			})
 		}
+	}
+}
+
+// reshard runs operations on partitions, and waits for the end of each.
+func reshard(t *testing.T, c *redis.Client, operations ...string) {
+	t.Helper()
+	for _, operation := range operations {
+		send(t, c, 0, []string{"MILLRACE " + operation})
+		<-time.After(2 * time.Second) // the overview may be a second old
+		eventually(t, func() error {
+			overview, err := c.Do(t.Context(), "MILLRACE", "OVERVIEW").Text()
+			if err == nil && strings.Contains(strings.ToLower(overview), `"gives":{`) {
+				err = fmt.Errorf("%s has not ended", operation)
+			}
+			return err
+		})
 	}
 }
 
