@@ -8,7 +8,7 @@ import (
 // anything to the log gets a level, one for all its additions: commands, forms of commands,
 // internal commands, formats and rules. A program knows all these levels, even if no
 // command needs them.
-var versions = []string{1: "0.1.0", 2: "0.2.0", 3: "0.3.0"}
+var versions = []string{1: "0.1.0", 2: "0.2.0", 3: "0.3.0", 4: "0.4.0"}
 
 // NewestLevel returns the highest level that this program knows.
 func NewestLevel() uint32 { return uint32(len(versions) - 1) }

@@ -17,7 +17,7 @@
 // They are never written again. A release adds its own folder: a copy of the last version's texts, with the new
 // commands in commands.txt and questions about them in the transcripts, and then, with a binary of the release,
 //
-//	go test ./integration/golden -run TestWrite -args -version 0.3.0 -program PATH
+//	go test ./integration/golden -run TestWrite -args -version 0.4.0 -program PATH
 //
 // That fails when commands.txt lacks a command that the log can hold, or one of its options. So everything that the log
 // of a release can hold is in a log that is kept. In the transcripts, idle times are written as <int>.
@@ -28,7 +28,7 @@
 // Until a folder is upgraded, its release can open it again. The tests use a program that knows no higher level in
 // place of the release. With a binary of the release they use that:
 //
-//	go test ./integration/golden -run TestReleaseTakesItsFoldersBack -args -version 0.2.0 -program PATH
+//	go test ./integration/golden -run TestReleaseTakesItsFoldersBack -args -version 0.3.0 -program PATH
 //
 // DEBUG DIGEST is a hash over the bytes of a snapshot. A version that computes it differently puts its hashes into the old
 // transcripts, once they have passed with the old way of computing; all other replies stay for ever.

@@ -59,6 +59,7 @@ func searches() ([]search, error) {
 		{"archive and standby", []test{{folder: "integration/sim", run: "^Test(ArchiveUnderFaults|SwitchesLoseNothing|NeverTwoSides|PromoteWaitsForSilence|DemotionWithoutABucket|FullDiskMakesANamedGap)$", args: "-seed=%"}}},
 		{"chaos on bad disks", []test{{folder: "integration/chaos", run: "^TestChaosOnBadDisks$", args: "-seed=% -backups"}}},
 		{"upgrade from 0.2.0", []test{{folder: "integration/chaos", run: "^TestUpgradeFromARelease$", args: "-seed=% -partitions=3 -older=6354bcd"}}},
+		{"upgrade from 0.3.0", []test{{folder: "integration/chaos", run: "^TestUpgradeFromARelease$", args: "-seed=% -partitions=3 -older=18bb523c"}}},
 		{"simulation", []test{{folder: "integration/sim", run: "^Test(Sim|FetchingGoesOnAfterABreak|WorkQueuesUnderFaults|StatesOfDifferentMoments|SnapshotGivesAFullDiskRoom|PowerLossLosesNothing|CopiedFoldersNeverDiffer|BackupUnderFaults)$", args: "-seed=% -faults=8"}}},
 		{"stalls and broken links", []test{{folder: "replication", run: "^TestDisksStallAndLinksBreak$", args: "-stall-seed=% -stall-seeds=300"}}},
 		{"leaders die when nodes are back", []test{{folder: "replication", run: "^TestLeaderDiesWhenANodeIsJustBack$", args: "-return-seed=% -return-seeds=1000"}}},

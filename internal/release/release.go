@@ -3,7 +3,7 @@ package release
 import "runtime/debug"
 
 // Version is the release of this program, or with -dev the release that it will become.
-const Version = "0.3.0"
+const Version = "0.4.0-dev"
 
 // Commit returns the commit that the program was built from, as the Go toolchain recorded it; empty
 // if it did not.
