@@ -142,19 +142,20 @@ var floors = []floor{
 	{"cluster/placement", ""},
 	{"cluster/meta", "state/shares state/decode"},
 	{"state/pending", "groups streams"},
-	{"state/keyspace", "state/shares state/collections groups state/idmp state/scheduled streams state/decode"},
-	{"groups", "streams state/decode"},
-	{"state/idmp", "streams state/decode"},
-	{"state/scheduled", "state/decode"},
+	{"state/keyspace", "state/shares state/collections groups state/idmp state/scheduled streams state/decode state/trees"},
+	{"groups", "streams state/decode state/trees"},
+	{"state/idmp", "streams state/decode state/trees"},
+	{"state/scheduled", "state/decode state/trees"},
 	{"rdb", "streams"},
 	{"state/lua", "state/lua/exact"},
 	{"state/collections", "state/decode"},
-	{"state/blocking", ""},
+	{"state/blocking", "state/trees"},
 	{"state/hyperloglog", ""},
 	{"state/geo", ""},
-	{"streams", "streams/slab"},
+	{"streams", "streams/slab state/trees"},
 	{"streams/slab", ""},
 	{"state/decode", ""},
+	{"state/trees", ""},
 	{"state/shares", ""},
 	{"state/lua/exact", ""},
 	{"resp/wire", ""},
@@ -178,6 +179,7 @@ var floors = []floor{
 // replaced. Tests are not held to it: they may check us against the library.
 var doors = map[string][]string{
 	"github.com/tidwall/redcon":               {"resp"},
+	"github.com/tidwall/btree":                {"state/trees"},
 	"github.com/tidwall/wal":                  {"storage/storagetest"},
 	"github.com/hashicorp/raft":               {"replication", "replication/mesh", "replication/raftstore", "storage/storagetest"},
 	"github.com/KimMachineGun/automemlimit":   {"machine"},
@@ -213,7 +215,7 @@ var doors = map[string][]string{
 // pure are the packages that can be replayed: they do no I/O, read no clock and
 // draw no random number, so they import nothing that does.
 var (
-	pure   = []string{"state/decode", "cluster/meta", "streams", "state/collections", "state/hyperloglog", "state/geo", "groups", "state/idmp", "rdb", "state/pending", "state/keyspace", "resp/wire", "glob", "state/lua", "state/lua/exact", "replication/entry"}
+	pure   = []string{"state/decode", "state/trees", "cluster/meta", "streams", "state/collections", "state/hyperloglog", "state/geo", "groups", "state/idmp", "rdb", "state/pending", "state/keyspace", "resp/wire", "glob", "state/lua", "state/lua/exact", "replication/entry"}
 	impure = []string{"os", "net", "time", "context", "syscall", "io/fs", "log", "log/slog", "math/rand", "math/rand/v2", "crypto/rand", "hash/maphash"}
 )
 

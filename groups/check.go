@@ -1,6 +1,10 @@
 package groups
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/millrace-io/millrace/internal/state/trees"
+)
 
 // Check returns the first broken invariant of the package comment. It visits every row. It is for tests, also those of
 // packages that keep groups.
@@ -46,7 +50,7 @@ func (g *Group) checkRows() (err error) {
 	if counts[NoOwner] != g.nacked {
 		return fmt.Errorf("invariant 4: %d without owner, counted %d", counts[NoOwner], g.nacked)
 	}
-	g.consumers.byID.Scan(func(c consumerByID) bool {
+	trees.Of(g.consumers.byID).Scan(func(c consumerByID) bool {
 		if c.pending != counts[c.id] {
 			err = fmt.Errorf("invariant 4: %v has %d pending, counted %d", c.id, counts[c.id], c.pending)
 		}
@@ -60,9 +64,9 @@ func (t *table) check() (err error) {
 	var rows int
 	var bytes int64
 	var before key
-	t.tree.Scan(func(s span) bool {
+	trees.Of(t.tree).Scan(func(s span) bool {
 		bytes += s.block.size()
-		if s.block.n < 1 && t.tree.Len() > 1 || s.block.n > maxRows {
+		if s.block.n < 1 && trees.Of(t.tree).Len() > 1 || s.block.n > maxRows {
 			err = fmt.Errorf("invariant 5: block of %d rows", s.block.n)
 		}
 		if rows > 0 && before.compare(&s.low) >= 0 {
@@ -88,7 +92,7 @@ func (t *table) check() (err error) {
 // check verifies invariants 7 and 8.
 func (cs *consumers) check() (err error) {
 	var bytes int64
-	cs.byName.Scan(func(n consumerByName) bool {
+	trees.Of(cs.byName).Scan(func(n consumerByName) bool {
 		c := cs.get(n.id)
 		if n.id == NoOwner || c == nil || c.id != n.id || c.name != n.name {
 			err = fmt.Errorf("invariant 7: name %q leads to %v: %+v", n.name, n.id, c)
@@ -96,8 +100,8 @@ func (cs *consumers) check() (err error) {
 		bytes += consumerOverhead + int64(len(n.name))
 		return err == nil
 	})
-	if err == nil && (cs.byID.Len() != cs.byName.Len() || cs.next == NoOwner) {
-		err = fmt.Errorf("invariant 7: %d by ID, %d by name, next %d", cs.byID.Len(), cs.byName.Len(), cs.next)
+	if err == nil && (trees.Of(cs.byID).Len() != trees.Of(cs.byName).Len() || cs.next == NoOwner) {
+		err = fmt.Errorf("invariant 7: %d by ID, %d by name, next %d", trees.Of(cs.byID).Len(), trees.Of(cs.byName).Len(), cs.next)
 	}
 	if err == nil && bytes != cs.bytes {
 		err = fmt.Errorf("invariant 8: consumers take %d bytes, counted %d", bytes, cs.bytes)

@@ -4,8 +4,7 @@ import (
 	"strconv"
 	"unsafe"
 
-	"github.com/tidwall/btree"
-
+	"github.com/millrace-io/millrace/internal/state/trees"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -49,18 +48,17 @@ const consumerOverhead = int64(unsafe.Sizeof(consumer{}) + (unsafe.Sizeof(consum
 
 // consumers holds a group's consumers by ID and by name.
 type consumers struct {
-	byID   *btree.BTreeG[consumerByID]
-	byName *btree.BTreeG[consumerByName]
+	byID   *trees.Tree[consumerByID]
+	byName *trees.Tree[consumerByName]
 	token  *token
 	next   ConsumerID // where the search for a free ID begins; not NoOwner
 	bytes  int64
 }
 
 func newConsumers() consumers {
-	noLocks := btree.Options{NoLocks: true}
 	return consumers{
-		byID:   btree.NewBTreeGOptions(func(a, b consumerByID) bool { return a.id < b.id }, noLocks),
-		byName: btree.NewBTreeGOptions(func(a, b consumerByName) bool { return a.name < b.name }, noLocks),
+		byID:   trees.New(func(a, b consumerByID) bool { return a.id < b.id }),
+		byName: trees.New(func(a, b consumerByName) bool { return a.name < b.name }),
 		token:  new(token),
 		next:   1,
 	}
@@ -69,14 +67,14 @@ func newConsumers() consumers {
 // clone returns a copy that shares everything with cs. It also writes to cs.
 func (cs *consumers) clone() consumers {
 	c := *cs
-	c.byID, c.byName = cs.byID.Copy(), cs.byName.Copy()
+	c.byID, c.byName = trees.Copy(cs.byID), trees.Copy(cs.byName)
 	cs.token, c.token = new(token), new(token)
 	return c
 }
 
 // get returns the consumer for reading, nil when there is none.
 func (cs *consumers) get(id ConsumerID) *consumer {
-	c, _ := cs.byID.Get(consumerByID{id: id})
+	c, _ := trees.Of(cs.byID).Get(consumerByID{id: id})
 	return c.consumer
 }
 
@@ -88,7 +86,7 @@ func (cs *consumers) change(id ConsumerID) *consumer {
 	}
 	own := *c
 	own.owner = cs.token
-	cs.byID.Set(consumerByID{id, &own})
+	trees.Of(cs.byID).Set(consumerByID{id, &own})
 	return &own
 }
 
@@ -96,19 +94,19 @@ func (cs *consumers) change(id ConsumerID) *consumer {
 func (cs *consumers) find(name []byte) (ConsumerID, bool) {
 	// The tree only compares the string and does not keep it, so the name need not be
 	// copied.
-	c, ok := cs.byName.Get(consumerByName{name: unsafe.String(unsafe.SliceData(name), len(name))})
+	c, ok := trees.Of(cs.byName).Get(consumerByName{name: unsafe.String(unsafe.SliceData(name), len(name))})
 	return c.id, ok
 }
 
 func (cs *consumers) add(c *consumer) {
-	cs.byID.Set(consumerByID{c.id, c})
-	cs.byName.Set(consumerByName{c.name, c.id})
+	trees.Of(cs.byID).Set(consumerByID{c.id, c})
+	trees.Of(cs.byName).Set(consumerByName{c.name, c.id})
 	cs.bytes += consumerOverhead + int64(len(c.name))
 }
 
 func (cs *consumers) remove(c *consumer) {
-	cs.byID.Delete(consumerByID{id: c.id})
-	cs.byName.Delete(consumerByName{name: c.name})
+	trees.Of(cs.byID).Delete(consumerByID{id: c.id})
+	trees.Of(cs.byName).Delete(consumerByName{name: c.name})
 	cs.bytes -= consumerOverhead + int64(len(c.name))
 }
 
@@ -176,7 +174,7 @@ func (g *Group) ReleaseConsumer(id ConsumerID) (released int) {
 }
 
 // Consumers returns the number of consumers.
-func (g *Group) Consumers() int { return g.consumers.byID.Len() }
+func (g *Group) Consumers() int { return trees.Of(g.consumers.byID).Len() }
 
 // Name returns the consumer's name; "" for NoOwner and for a consumer that does not exist.
 func (g *Group) Name(id ConsumerID) string {
@@ -232,5 +230,5 @@ func (g *Group) PendingOf(id ConsumerID) int {
 
 // EachConsumer calls fn with every consumer, in byte order of the names, until it returns false.
 func (g *Group) EachConsumer(fn func(ConsumerID) bool) {
-	g.consumers.byName.Scan(func(c consumerByName) bool { return fn(c.id) })
+	trees.Of(g.consumers.byName).Scan(func(c consumerByName) bool { return fn(c.id) })
 }

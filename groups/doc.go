@@ -81,5 +81,5 @@
 // There is no checksum here: storage puts one over each section.
 //
 // The package does no I/O, starts no goroutine, reads no clock and draws no
-// random number. It knows streams; keyspace and commands may import it.
+// random number. It imports streams and trees; keyspace and commands may import it.
 package groups

@@ -3,14 +3,14 @@ package groups
 import (
 	"unsafe"
 
-	"github.com/tidwall/btree"
+	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
 // table is a sorted set of rows with a unique key, packed into the blocks of a
 // tree. All operations are O(log n) in the number of rows; clone is O(1).
 type table struct {
 	schema
-	tree  *btree.BTreeG[span]
+	tree  *trees.Tree[span]
 	token *token
 	rows  int
 	bytes int64
@@ -31,13 +31,13 @@ func (b *block) size() int64 { return blockOverhead + int64(cap(b.data)) }
 
 func newTable(s schema) table {
 	less := func(a, b span) bool { return a.low.compare(&b.low) < 0 }
-	return table{schema: s, token: new(token), tree: btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})}
+	return table{schema: s, token: new(token), tree: trees.New(less)}
 }
 
 // clone returns a table that shares all blocks with t. It also writes to t.
 func (t *table) clone() table {
 	c := *t
-	c.tree = t.tree.Copy()
+	c.tree = trees.Copy(t.tree)
 	t.token, c.token = new(token), new(token)
 	return c
 }
@@ -45,11 +45,11 @@ func (t *table) clone() table {
 // locate returns the block whose range contains k; false when k is below all blocks.
 func (t *table) locate(k *key) (at span, ok bool) {
 	// Most insertions and many look-ups go to the end.
-	if at, ok = t.tree.Max(); !ok || at.low.compare(k) <= 0 {
+	if at, ok = trees.Of(t.tree).Max(); !ok || at.low.compare(k) <= 0 {
 		return at, ok
 	}
 	ok = false
-	t.tree.Descend(span{low: *k}, func(s span) bool {
+	trees.Of(t.tree).Descend(span{low: *k}, func(s span) bool {
 		at, ok = s, true
 		return false
 	})
@@ -70,7 +70,7 @@ func (t *table) get(k *key) (r row, ok bool) {
 
 // min and max return the first and the last row.
 func (t *table) min() (r row, ok bool) {
-	at, ok := t.tree.Min()
+	at, ok := trees.Of(t.tree).Min()
 	if !ok || at.block.n == 0 {
 		return r, false
 	}
@@ -78,7 +78,7 @@ func (t *table) min() (r row, ok bool) {
 }
 
 func (t *table) max() (r row, ok bool) {
-	at, ok := t.tree.Max()
+	at, ok := trees.Of(t.tree).Max()
 	if !ok || at.block.n == 0 {
 		return r, false
 	}
@@ -115,14 +115,14 @@ func (t *table) locateForInsert(k *key) span {
 	if at, ok := t.locate(k); ok {
 		return t.own(at)
 	}
-	first, ok := t.tree.Min()
+	first, ok := trees.Of(t.tree).Min()
 	if !ok {
 		return t.add(*k, newBlock(t.token, t.cols))
 	}
 	first = t.own(first)
-	t.tree.Delete(first)
+	trees.Of(t.tree).Delete(first)
 	first.low = *k
-	t.tree.Set(first)
+	trees.Of(t.tree).Set(first)
 	return first
 }
 
@@ -133,7 +133,7 @@ func (t *table) own(at span) span {
 		t.bytes -= at.block.size()
 		at.block = at.block.clone(t.token)
 		t.bytes += at.block.size()
-		t.tree.Set(at)
+		trees.Of(t.tree).Set(at)
 	}
 	return at
 }
@@ -141,14 +141,14 @@ func (t *table) own(at span) span {
 // add puts a new block into the tree.
 func (t *table) add(low key, b *block) span {
 	at := span{low, b}
-	t.tree.Set(at)
+	trees.Of(t.tree).Set(at)
 	t.bytes += b.size()
 	return at
 }
 
 // drop takes a block out of the tree.
 func (t *table) drop(at span) {
-	t.tree.Delete(at)
+	trees.Of(t.tree).Delete(at)
 	t.bytes -= at.block.size()
 }
 
@@ -183,7 +183,7 @@ func (t *table) ascend(from key, fn func(r *row) bool) {
 	}
 	first := true
 	var r row
-	t.tree.Ascend(start, func(s span) bool {
+	trees.Of(t.tree).Ascend(start, func(s span) bool {
 		i := 0
 		if first {
 			i, _ = s.block.search(&from, t.keys)

@@ -1,5 +1,7 @@
 package groups
 
+import "github.com/millrace-io/millrace/internal/state/trees"
+
 // A full block is split. A block that has become small is joined with a neighbour if both
 // fit well into one.
 const (
@@ -43,7 +45,7 @@ const maxSpareBytes = 128
 // last block of the table if that is small: when each entry is acknowledged right after its
 // delivery, every delivery would otherwise need a new block and a new tree.
 func (t *table) empty(at span) {
-	if t.tree.Len() > 1 || cap(at.block.data) > maxSpareBytes {
+	if trees.Of(t.tree).Len() > 1 || cap(at.block.data) > maxSpareBytes {
 		t.drop(at)
 		return
 	}
@@ -80,12 +82,12 @@ func (t *table) joinNeighbour(at span) bool {
 		other = s
 		return false
 	}
-	t.tree.Ascend(at, pick)
+	trees.Of(t.tree).Ascend(at, pick)
 	if other.block != nil && t.join(at, other) {
 		return true
 	}
 	other = span{}
-	t.tree.Descend(at, pick)
+	trees.Of(t.tree).Descend(at, pick)
 	return other.block != nil && t.join(other, at)
 }
 
@@ -96,6 +98,6 @@ func (t *table) join(left, right span) bool {
 	joined := left.block.join(right.block, t.token)
 	t.drop(right)
 	t.bytes += joined.size() - left.block.size()
-	t.tree.Set(span{left.low, joined})
+	trees.Of(t.tree).Set(span{left.low, joined})
 	return true
 }

@@ -1,6 +1,10 @@
 package streams
 
-import "sort"
+import (
+	"sort"
+
+	"github.com/millrace-io/millrace/internal/state/trees"
+)
 
 // Part is a number of entries, and the bytes that they take as they are stored.
 type Part struct {
@@ -65,7 +69,7 @@ func (s *Stream) chunksAfter(id ID, all Part) Part {
 	}
 	p := holder.after(id)
 	begun := sort.Search(s.numSealed(), func(i int) bool {
-		c, _ := s.sealed.GetAt(i)
+		c, _ := trees.Of(s.sealed).GetAt(i)
 		return id.Less(c.first)
 	})
 	if begun > s.numSealed()/2 {

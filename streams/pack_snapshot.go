@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+
+	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
 const packVersion = 1
@@ -19,7 +21,7 @@ func (s *Stream) ForEachPiece(chunk, pack func([]byte) error) (err error) {
 		}
 	}
 	if s.packs != nil {
-		s.packs.tree.Scan(func(p packItem) bool {
+		trees.Of(s.packs.tree).Scan(func(p packItem) bool {
 			if chunksBelow(p.first); err == nil {
 				block = p.appendTo(block[:0])
 				err = pack(block)

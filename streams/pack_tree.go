@@ -3,7 +3,7 @@ package streams
 import (
 	"slices"
 
-	"github.com/tidwall/btree"
+	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
 // packOverhead is the memory of a pack in a stream, beside its bitmap: heldPack, Pack, and the item in the tree.
@@ -28,7 +28,7 @@ type packItem struct {
 
 // packTree holds the packs of a stream by their first ID. Sealed chunks may stand before and between them.
 type packTree struct {
-	tree    *btree.BTreeG[packItem]
+	tree    *trees.Tree[packItem]
 	sum     Packed
 	chunks  int
 	memory  int64
@@ -59,7 +59,7 @@ func (t *packTree) clone() *packTree {
 	if t == nil {
 		return nil
 	}
-	return &packTree{tree: t.tree.Copy(), sum: t.sum, chunks: t.chunks, memory: t.memory}
+	return &packTree{tree: trees.Copy(t.tree), sum: t.sum, chunks: t.chunks, memory: t.memory}
 }
 
 func (t *packTree) count(p *heldPack, sign int64) {
@@ -74,15 +74,15 @@ func (t *packTree) count(p *heldPack, sign int64) {
 func (s *Stream) addPack(p *heldPack) {
 	if s.packs == nil {
 		less := func(a, b packItem) bool { return a.key.Less(b.key) }
-		s.packs = &packTree{tree: btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})}
+		s.packs = &packTree{tree: trees.New(less)}
 	}
-	s.packs.tree.Set(packItem{p.first, p})
+	trees.Of(s.packs.tree).Set(packItem{p.first, p})
 	s.packs.count(p, 1)
 }
 
 // takeOut removes a pack from the tree, which stays even if it is empty.
 func (t *packTree) takeOut(p *heldPack) {
-	t.tree.Delete(packItem{key: p.first})
+	trees.Of(t.tree).Delete(packItem{key: p.first})
 	t.count(p, -1)
 }
 
@@ -94,7 +94,7 @@ func (s *Stream) removePack(p *heldPack) {
 
 // upTo returns the last pack that begins at or below id, or nil.
 func (t *packTree) upTo(id ID) (found *heldPack) {
-	t.tree.Descend(packItem{key: id}, func(p packItem) bool {
+	trees.Of(t.tree).Descend(packItem{key: id}, func(p packItem) bool {
 		found = p.heldPack
 		return false
 	})
@@ -115,7 +115,7 @@ func (t *packTree) ascend(id ID, fn func(*heldPack) bool) {
 	if p := t.upTo(id); p != nil && !p.last.Less(id) {
 		id = p.first
 	}
-	t.tree.Ascend(packItem{key: id}, func(p packItem) bool { return fn(p.heldPack) })
+	trees.Of(t.tree).Ascend(packItem{key: id}, func(p packItem) bool { return fn(p.heldPack) })
 }
 
 // headPack returns the pack with which the stream begins; nil if it begins with a chunk.
@@ -123,7 +123,7 @@ func (s *Stream) headPack() *heldPack {
 	if s.packs == nil {
 		return nil
 	}
-	p, _ := s.packs.tree.Min()
+	p, _ := trees.Of(s.packs.tree).Min()
 	if c := s.head(); c != nil && c.first.Less(p.first) {
 		return nil
 	}

@@ -1,5 +1,7 @@
 package streams
 
+import "github.com/millrace-io/millrace/internal/state/trees"
+
 // Watcher learns which packs a stream enters.
 type Watcher interface {
 	// EntersPack is called before the stream looks into a pack. waits says that it has to be loaded. EntersPack may panic
@@ -191,9 +193,9 @@ func (w *walk) expectBehind(p *heldPack) {
 		return n < packsAhead
 	}
 	if w.reverse {
-		w.stream.packs.tree.Descend(packItem{key: p.first}, expect)
+		trees.Of(w.stream.packs.tree).Descend(packItem{key: p.first}, expect)
 	} else {
-		w.stream.packs.tree.Ascend(packItem{key: p.first}, expect)
+		trees.Of(w.stream.packs.tree).Ascend(packItem{key: p.first}, expect)
 	}
 }
 

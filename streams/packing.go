@@ -1,6 +1,10 @@
 package streams
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/state/trees"
+)
 
 // Packing says which sealed chunks become packs.
 type Packing struct {
@@ -45,13 +49,13 @@ func (s *Stream) pack(run []*chunk, number PackNumber) *Pack {
 	p := &heldPack{Pack: &Pack{number: number}, first: run[0].first, last: run[len(run)-1].last, firstLive: run[0].firstLive(), epoch: s.epoch}
 	o := &Opened{pack: p.Pack, chunks: make([]chunk, 0, len(run))}
 	for _, c := range run {
-		s.sealed.Delete(sealedChunk{first: c.first})
+		trees.Of(s.sealed).Delete(sealedChunk{first: c.first})
 		s.sealedWeight.remove(c)
 		o.add(*c)
 		p.size += int64(len(c.buf))
 		p.live, p.chunks, p.bytes = p.live+c.live, p.chunks+1, p.bytes+c.entryBytes()
 	}
-	if s.sealed.Len() == 0 {
+	if trees.Of(s.sealed).Len() == 0 {
 		s.sealed = nil
 	}
 	p.fresh.Store(o)
@@ -135,7 +139,7 @@ func (p *heldPack) held() Held { return Held{p.Pack, p.first, p.last, uint64(p.l
 // EachPack calls fn with the packs of the stream, oldest first, until it returns false.
 func (s *Stream) EachPack(fn func(Held) bool) {
 	if s.packs != nil {
-		s.packs.tree.Scan(func(p packItem) bool { return fn(p.held()) })
+		trees.Of(s.packs.tree).Scan(func(p packItem) bool { return fn(p.held()) })
 	}
 }
 
@@ -144,7 +148,7 @@ func (s *Stream) LastPacked() ID {
 	if s.packs == nil {
 		return ID{}
 	}
-	p, _ := s.packs.tree.Max()
+	p, _ := trees.Of(s.packs.tree).Max()
 	return p.last
 }
 

@@ -1,6 +1,10 @@
 package streams
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/state/trees"
+)
 
 // PutBack is the opposite of Drop: it adds an entry at the place of its ID, and changes no counter but the length. The
 // caller must have checked that the ID is not above LastID, and that no entry has it.
@@ -22,7 +26,7 @@ func (s *Stream) PutBack(id ID, fields [][]byte, lim Limits) {
 		parts = parts[:last]
 	} else {
 		s.sealedWeight.remove(c)
-		s.sealed.Delete(sealedChunk{first: c.first})
+		trees.Of(s.sealed).Delete(sealedChunk{first: c.first})
 	}
 	for i := range parts {
 		s.insert(parts[i])
@@ -39,7 +43,7 @@ func (s *Stream) insert(c chunk) {
 		s.sealed = newSealedTree()
 	}
 	c.buf = trimmed(c.buf)
-	s.sealed.Set(sealedChunk{c.first, &c})
+	trees.Of(s.sealed).Set(sealedChunk{c.first, &c})
 	s.sealedWeight.add(&c)
 }
 

@@ -3,8 +3,7 @@ package streams
 import (
 	"slices"
 
-	"github.com/tidwall/btree"
-
+	"github.com/millrace-io/millrace/internal/state/trees"
 	"github.com/millrace-io/millrace/streams/slab"
 )
 
@@ -15,29 +14,29 @@ type sealedChunk struct {
 	*chunk
 }
 
-func newSealedTree() *btree.BTreeG[sealedChunk] {
+func newSealedTree() *trees.Tree[sealedChunk] {
 	less := func(a, b sealedChunk) bool { return a.first.Less(b.first) }
-	return btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})
+	return trees.New(less)
 }
 
 func (s *Stream) numSealed() int {
 	if s.sealed == nil {
 		return 0
 	}
-	return s.sealed.Len()
+	return trees.Of(s.sealed).Len()
 }
 
 // scanSealed calls fn with the sealed chunks, first to last, until fn returns false.
 func (s *Stream) scanSealed(fn func(sealedChunk) bool) {
 	if s.sealed != nil {
-		s.sealed.Scan(fn)
+		trees.Of(s.sealed).Scan(fn)
 	}
 }
 
 // reverseSealed calls fn with the sealed chunks, last to first, until fn returns false.
 func (s *Stream) reverseSealed(fn func(sealedChunk) bool) {
 	if s.sealed != nil {
-		s.sealed.Reverse(fn)
+		trees.Of(s.sealed).Reverse(fn)
 	}
 }
 
@@ -78,7 +77,7 @@ func (s *Stream) load(c chunk) {
 	if s.sealed == nil {
 		s.sealed = newSealedTree()
 	}
-	s.sealed.Load(sealedChunk{c.first, &c})
+	trees.Of(s.sealed).Load(sealedChunk{c.first, &c})
 	s.sealedWeight.add(&c)
 }
 
@@ -89,11 +88,11 @@ func (s *Stream) reopen() {
 	if s.unpackAt(MaxID); s.sealed == nil {
 		return
 	}
-	last, _ := s.sealed.PopMax()
+	last, _ := trees.Of(s.sealed).PopMax()
 	s.sealedWeight.remove(last.chunk)
 	s.tail = *last.chunk
 	s.tail.buf = slices.Clip(s.tail.buf) // a clone may reopen the same buffer
-	if s.sealed.Len() == 0 {
+	if trees.Of(s.sealed).Len() == 0 {
 		s.sealed = nil
 	}
 }
@@ -101,7 +100,7 @@ func (s *Stream) reopen() {
 // head returns the first chunk; nil when the stream is empty. It does not see packs, nor do floor, after and before: a walk does.
 func (s *Stream) head() *chunk {
 	if s.sealed != nil {
-		c, _ := s.sealed.Min()
+		c, _ := trees.Of(s.sealed).Min()
 		return c.chunk
 	}
 	return s.tailOrNil()
@@ -123,7 +122,7 @@ func (s *Stream) floor(id ID) *chunk {
 		return nil
 	}
 	var found *chunk
-	s.sealed.Descend(sealedChunk{first: id}, func(c sealedChunk) bool {
+	trees.Of(s.sealed).Descend(sealedChunk{first: id}, func(c sealedChunk) bool {
 		found = c.chunk
 		return false
 	})
@@ -136,7 +135,7 @@ func (s *Stream) after(c *chunk) *chunk {
 		return nil
 	}
 	var found *chunk
-	s.sealed.Ascend(sealedChunk{first: c.first}, func(next sealedChunk) bool {
+	trees.Of(s.sealed).Ascend(sealedChunk{first: c.first}, func(next sealedChunk) bool {
 		if next.first == c.first {
 			return true
 		}
@@ -159,7 +158,7 @@ func (s *Stream) before(c *chunk) *chunk {
 		return nil
 	}
 	var found *chunk
-	s.sealed.Descend(sealedChunk{first: below}, func(prev sealedChunk) bool {
+	trees.Of(s.sealed).Descend(sealedChunk{first: below}, func(prev sealedChunk) bool {
 		found = prev.chunk
 		return false
 	})
@@ -182,12 +181,12 @@ func (s *Stream) change(c *chunk, fn func(*chunk)) {
 		own := *c
 		own.dead, own.epoch = slices.Clone(c.dead), s.epoch
 		c = &own
-		s.sealed.Set(sealedChunk{c.first, c})
+		trees.Of(s.sealed).Set(sealedChunk{c.first, c})
 	}
 	fn(c)
 	if c.live == 0 {
-		s.sealed.Delete(sealedChunk{first: c.first})
-		if s.sealed.Len() == 0 {
+		trees.Of(s.sealed).Delete(sealedChunk{first: c.first})
+		if trees.Of(s.sealed).Len() == 0 {
 			s.sealed = nil
 		}
 		return

@@ -4,8 +4,7 @@ import (
 	"slices"
 	"unsafe"
 
-	"github.com/tidwall/btree"
-
+	"github.com/millrace-io/millrace/internal/state/trees"
 	"github.com/millrace-io/millrace/streams/slab"
 )
 
@@ -29,11 +28,11 @@ const (
 // A Stream is an ordered set of entries that grows at its end, with the counters that Redis
 // keeps. One goroutine may use it at a time; see Clone.
 type Stream struct {
-	sealed       *btree.BTreeG[sealedChunk] // nil when empty
-	sealedWeight weight                     // of the sealed chunks together
-	packs        *packTree                  // nil when there is none
-	tail         chunk                      // without entries when its count is 0
-	epoch        uint64                     // see invariant 4
+	sealed       *trees.Tree[sealedChunk] // nil when empty
+	sealedWeight weight                   // of the sealed chunks together
+	packs        *packTree                // nil when there is none
+	tail         chunk                    // without entries when its count is 0
+	epoch        uint64                   // see invariant 4
 	length       uint64
 	entriesAdded uint64
 	firstID      ID // lowest live ID
@@ -54,7 +53,7 @@ func (s *Stream) Clone() *Stream {
 	c := *s
 	c.tail.buf = slices.Clip(c.tail.buf) // invariant 5
 	if s.sealed != nil {
-		c.sealed = s.sealed.Copy()
+		c.sealed = trees.Copy(s.sealed)
 	}
 	c.packs, c.loading = s.packs.clone(), nil
 	return &c

@@ -3,6 +3,8 @@ package streams
 import (
 	"math"
 	"sort"
+
+	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
 // TrimKind says by which measure to trim.
@@ -172,7 +174,7 @@ func (s *Stream) trimToBytes(maxBytes int64) {
 // chunksBelow returns how many chunks have only IDs below id.
 func (s *Stream) chunksBelow(id ID) int {
 	chunks := sort.Search(s.numSealed(), func(i int) bool {
-		c, _ := s.sealed.GetAt(i)
+		c, _ := trees.Of(s.sealed).GetAt(i)
 		return !c.last.Less(id)
 	})
 	if chunks == s.numSealed() && s.tail.last.Less(id) {
@@ -191,7 +193,7 @@ func (s *Stream) cut(chunks int) {
 		s.sealed, s.sealedWeight, s.tail, s.length = nil, weight{}, chunk{}, 0
 	case chunks <= sealed/2:
 		for range chunks {
-			c, _ := s.sealed.PopMin()
+			c, _ := trees.Of(s.sealed).PopMin()
 			s.length -= uint64(c.live)
 			s.sealedWeight.remove(c.chunk)
 		}
@@ -205,13 +207,13 @@ func (s *Stream) cut(chunks int) {
 func (s *Stream) keepSealed(from int) {
 	old := s.sealed
 	s.sealed, s.sealedWeight, s.length = nil, weight{}, uint64(s.tail.live)
-	first, ok := old.GetAt(from)
+	first, ok := trees.Of(old).GetAt(from)
 	if !ok {
 		return
 	}
 	s.sealed = newSealedTree()
-	old.Ascend(first, func(c sealedChunk) bool {
-		s.sealed.Load(c)
+	trees.Of(old).Ascend(first, func(c sealedChunk) bool {
+		trees.Of(s.sealed).Load(c)
 		s.length += uint64(c.live)
 		s.sealedWeight.add(c.chunk)
 		return true

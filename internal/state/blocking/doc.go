@@ -16,5 +16,5 @@
 //     looks at a time. The queue of looks has exactly the classes with a time to look, a member in
 //     line, and no member that is looking. A class without members takes no memory.
 //
-// Imported by replication and commands; imports nothing of Millrace.
+// Imported by replication and commands; imports only trees.
 package blocking

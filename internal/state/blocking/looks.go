@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/tidwall/btree"
+	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
 // question is what all members of a class wait for.
@@ -74,11 +74,11 @@ func (r *Registry) Due(now int64) *Waiter {
 	if r.looks == nil {
 		return nil
 	}
-	c, ok := r.looks.Min()
+	c, ok := trees.Of(r.looks).Min()
 	if !ok || c.at > now {
 		return nil
 	}
-	w, _ := c.line.order.Min() // a queued class has a waiter in line
+	w, _ := trees.Of(c.line.order).Min() // a queued class has a waiter in line
 	c.asked = w
 	r.schedule(c, c.at)
 	return w
@@ -87,7 +87,7 @@ func (r *Registry) Due(now int64) *Waiter {
 // NextLook returns when the next class should look, 0 for never.
 func (r *Registry) NextLook() int64 {
 	if r.looks != nil {
-		if c, ok := r.looks.Min(); ok {
+		if c, ok := trees.Of(r.looks).Min(); ok {
 			return c.at
 		}
 	}
@@ -134,7 +134,7 @@ func (r *Registry) part(w *Waiter) {
 // schedule sets when the class looks, and queues it if it has a member that can look.
 func (r *Registry) schedule(c *class, at int64) {
 	if c.queued {
-		r.looks.Delete(c)
+		trees.Of(r.looks).Delete(c)
 	}
 	c.at = at
 	c.queued = at != 0 && c.asked == nil && !c.line.empty()
@@ -142,9 +142,9 @@ func (r *Registry) schedule(c *class, at int64) {
 		return
 	}
 	if r.looks == nil {
-		r.looks = btree.NewBTreeGOptions(looksBefore, btree.Options{NoLocks: true})
+		r.looks = trees.New(looksBefore)
 	}
-	r.looks.Set(c)
+	trees.Of(r.looks).Set(c)
 }
 
 func looksBefore(a, b *class) bool {

@@ -1,6 +1,10 @@
 package blocking
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/state/trees"
+)
 
 // Wake says that elements may have come to a key for which others wait.
 type Wake struct {
@@ -36,7 +40,7 @@ func (r *Registry) EachNext(w Wake, fn func(*Waiter)) {
 // eachOf calls fn with the first waiters in line, until they pop that many elements. It skips waiters that need more
 // than are left.
 func (l *kindLine) eachOf(elements int, fn func(*Waiter)) {
-	l.order.Scan(func(w *Waiter) bool {
+	trees.Of(l.order).Scan(func(w *Waiter) bool {
 		if w.Least <= elements {
 			fn(w)
 			elements -= max(w.Most, 1)

@@ -3,7 +3,7 @@ package blocking
 import (
 	"time"
 
-	"github.com/tidwall/btree"
+	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
 // Key is a key that a command may wait for.
@@ -73,8 +73,8 @@ type Registry struct {
 	last  uint64 // the highest number of a waiter so far
 
 	classes map[question]*class
-	formed  uint64                // how many classes there were so far
-	looks   *btree.BTreeG[*class] // classes with a time to look, in its order; nil until the first one
+	formed  uint64              // how many classes there were so far
+	looks   *trees.Tree[*class] // classes with a time to look, in its order; nil until the first one
 }
 
 // lines are the waiters of one key: of XREAD in one line, of XREADGROUP in one
@@ -97,7 +97,7 @@ func (l *lines) empty() bool { return l.shared.empty() && len(l.groups) == 0 && 
 type groupLine struct{ all, takers line }
 
 type line struct {
-	order *btree.BTreeG[*Waiter] // nil: empty
+	order *trees.Tree[*Waiter] // nil: empty
 }
 
 // NewRegistry returns an empty registry.
@@ -303,32 +303,32 @@ func (l *lines) leave(w *Waiter) {
 	}
 }
 
-func (l *line) empty() bool { return l.order == nil || l.order.Len() == 0 }
+func (l *line) empty() bool { return l.order == nil || trees.Of(l.order).Len() == 0 }
 
 func (l *line) first() (w *Waiter, ok bool) {
 	if l.order == nil {
 		return nil, false
 	}
-	return l.order.Min()
+	return trees.Of(l.order).Min()
 }
 
 func (l *line) add(w *Waiter) {
 	if l.order == nil {
 		// A low degree: most lines are short, and there may be 50,000 of them.
-		l.order = btree.NewBTreeGOptions(arrivedBefore, btree.Options{NoLocks: true, Degree: 4})
+		l.order = trees.NewOfDegree(arrivedBefore, 4)
 	}
-	l.order.Set(w)
+	trees.Of(l.order).Set(w)
 }
 
 func (l *line) remove(w *Waiter) {
 	if l.order != nil {
-		l.order.Delete(w)
+		trees.Of(l.order).Delete(w)
 	}
 }
 
 func (l *line) each(fn func(*Waiter)) {
 	if l.order != nil {
-		l.order.Scan(func(w *Waiter) bool {
+		trees.Of(l.order).Scan(func(w *Waiter) bool {
 			fn(w)
 			return true
 		})

@@ -3,6 +3,7 @@ package idmp
 import (
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/state/trees"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -21,10 +22,10 @@ func TestHashCollisionIsNotADuplicate(t *testing.T) {
 		}
 		p.Record(pair, streams.ID{Ms: uint64(i)})
 	}
-	if n := p.tracked.byIID.Len(); n != len(pairs) {
+	if n := trees.Of(p.tracked.byIID).Len(); n != len(pairs) {
 		t.Fatalf("%d rows", n)
 	}
-	p.tracked.byIID.Scan(func(r row) bool {
+	trees.Of(p.tracked.byIID).Scan(func(r row) bool {
 		if r.hash != 7 {
 			t.Errorf("hash %d: the test proves nothing", r.hash)
 		}

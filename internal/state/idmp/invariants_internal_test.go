@@ -1,5 +1,7 @@
 package idmp
 
+import "github.com/millrace-io/millrace/internal/state/trees"
+
 // CheckInvariants fails the test when a Producers breaks what doc.go promises.
 func CheckInvariants(t interface {
 	Helper()
@@ -11,7 +13,7 @@ func CheckInvariants(t interface {
 		return
 	}
 	records, live, sealed, bytes := 0, 0, 0, int64(0)
-	tr.byPID.Scan(func(item byPID) bool {
+	trees.Of(tr.byPID).Scan(func(item byPID) bool {
 		p := item.producer
 		bytes += p.size()
 		sealed += p.sealed
@@ -28,7 +30,7 @@ func CheckInvariants(t interface {
 			if first && r.ms() != p.oldest {
 				t.Fatalf("invariant 4: producer %q begins with %d, noted %d", p.pid, r.id.Ms, p.oldest)
 			}
-			_, isLive := tr.byIID.Get(row{p.hash(NewPair(nil, r.iid)), r.seq})
+			_, isLive := trees.Of(tr.byIID).Get(row{p.hash(NewPair(nil, r.iid)), r.seq})
 			if isLive != (newest[string(r.iid)] == r.seq) {
 				t.Fatalf("invariant 2: record %d of producer %q is live: %v", r.seq, p.pid, isLive)
 			}
@@ -41,18 +43,18 @@ func CheckInvariants(t interface {
 		if alive != p.live || alive > ps.limits.MaxSize && ps.loading == nil {
 			t.Fatalf("invariant 3: producer %q has %d live records, counted %d of %d", p.pid, alive, p.live, ps.limits.MaxSize)
 		}
-		if _, ok := tr.byAge.Get(byAge{p.oldest, p.pid}); !ok {
+		if _, ok := trees.Of(tr.byAge).Get(byAge{p.oldest, p.pid}); !ok {
 			t.Fatalf("invariant 4: producer %q is missing", p.pid)
 		}
 		records, live = records+n, live+alive
 		return true
 	})
-	tr.sealed.Scan(func(s sealedBlock) bool {
+	trees.Of(tr.sealed).Scan(func(s sealedBlock) bool {
 		bytes += s.sealedSize()
 		return true
 	})
-	if records != tr.records || live != tr.byIID.Len() || sealed != tr.sealed.Len() || tr.byAge.Len() != tr.byPID.Len() || bytes != tr.producer {
+	if records != tr.records || live != trees.Of(tr.byIID).Len() || sealed != trees.Of(tr.sealed).Len() || trees.Of(tr.byAge).Len() != trees.Of(tr.byPID).Len() || bytes != tr.producer {
 		t.Fatalf("counts: %d records of %d, %d live of %d, %d sealed of %d, %d producers by age of %d, %d bytes of %d",
-			tr.records, records, tr.byIID.Len(), live, tr.sealed.Len(), sealed, tr.byAge.Len(), tr.byPID.Len(), tr.producer, bytes)
+			tr.records, records, trees.Of(tr.byIID).Len(), live, trees.Of(tr.sealed).Len(), sealed, trees.Of(tr.byAge).Len(), trees.Of(tr.byPID).Len(), tr.producer, bytes)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"unsafe"
 
-	"github.com/tidwall/btree"
+	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
 // token marks the owner of a producer: the tracked that holds the same token may change it
@@ -49,10 +49,10 @@ const (
 // tracked holds all producers of a stream that have records.
 type tracked struct {
 	token    *token
-	byPID    *btree.BTreeG[byPID]
-	byAge    *btree.BTreeG[byAge]
-	byIID    *btree.BTreeG[row]
-	sealed   *btree.BTreeG[sealedBlock]
+	byPID    *trees.Tree[byPID]
+	byAge    *trees.Tree[byAge]
+	byIID    *trees.Tree[row]
+	sealed   *trees.Tree[sealedBlock]
 	seq      uint64 // of the next record
 	number   uint64 // of the next producer
 	records  int    // live and dead
@@ -61,38 +61,37 @@ type tracked struct {
 }
 
 func newTracked() *tracked {
-	noLocks := btree.Options{NoLocks: true}
 	return &tracked{
 		token: new(token),
-		byPID: btree.NewBTreeGOptions(func(a, b byPID) bool { return a.pid < b.pid }, noLocks),
-		byAge: btree.NewBTreeGOptions(func(a, b byAge) bool {
+		byPID: trees.New(func(a, b byPID) bool { return a.pid < b.pid }),
+		byAge: trees.New(func(a, b byAge) bool {
 			return a.oldest < b.oldest || a.oldest == b.oldest && a.pid < b.pid
-		}, noLocks),
-		byIID: btree.NewBTreeGOptions(func(a, b row) bool {
+		}),
+		byIID: trees.New(func(a, b row) bool {
 			return a.hash < b.hash || a.hash == b.hash && a.seq < b.seq
-		}, noLocks),
-		sealed: btree.NewBTreeGOptions(func(a, b sealedBlock) bool {
+		}),
+		sealed: trees.New(func(a, b sealedBlock) bool {
 			return a.producer < b.producer || a.producer == b.producer && a.low < b.low
-		}, noLocks),
+		}),
 	}
 }
 
 // clone returns a tracked that shares all blocks and producers with t. It also writes to t.
 func (t *tracked) clone() *tracked {
 	c := *t
-	c.byPID, c.byAge, c.byIID, c.sealed = t.byPID.Copy(), t.byAge.Copy(), t.byIID.Copy(), t.sealed.Copy()
+	c.byPID, c.byAge, c.byIID, c.sealed = trees.Copy(t.byPID), trees.Copy(t.byAge), trees.Copy(t.byIID), trees.Copy(t.sealed)
 	t.token, c.token = new(token), new(token)
 	return &c
 }
 
 func (t *tracked) bytes() int64 {
-	return trackedOverhead + t.producer + rowBytes*int64(t.byIID.Len())
+	return trackedOverhead + t.producer + rowBytes*int64(trees.Of(t.byIID).Len())
 }
 
 // get returns a producer for reading, nil when there is none.
 func (t *tracked) get(pid []byte) *producer {
 	// The tree only compares the string and does not keep it, so the ID need not be copied.
-	p, _ := t.byPID.Get(byPID{pid: unsafe.String(unsafe.SliceData(pid), len(pid))})
+	p, _ := trees.Of(t.byPID).Get(byPID{pid: unsafe.String(unsafe.SliceData(pid), len(pid))})
 	return p.producer
 }
 
@@ -105,7 +104,7 @@ func (t *tracked) own(p *producer) *producer {
 	c.owner = t.token
 	c.tail.buf = slices.Clip(c.tail.buf) // a clone may own the spare room after it
 	t.producer += c.size() - p.size()
-	t.byPID.Set(byPID{c.pid, &c})
+	trees.Of(t.byPID).Set(byPID{c.pid, &c})
 	return &c
 }
 
@@ -113,7 +112,7 @@ func (t *tracked) own(p *producer) *producer {
 func (t *tracked) create(pid []byte) *producer {
 	p := &producer{owner: t.token, pid: string(pid), number: t.number}
 	t.number++
-	t.byPID.Set(byPID{p.pid, p})
+	trees.Of(t.byPID).Set(byPID{p.pid, p})
 	t.producer += p.size()
 	return p
 }

@@ -3,6 +3,7 @@ package idmp
 import (
 	"math"
 
+	"github.com/millrace-io/millrace/internal/state/trees"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -77,7 +78,7 @@ func (p *Producers) PIDs() int {
 	if p.tracked == nil {
 		return 0
 	}
-	return p.tracked.byPID.Len()
+	return trees.Of(p.tracked.byPID).Len()
 }
 
 // IIDs returns the number of iids. Expired ones count until Forget removes them.
@@ -85,7 +86,7 @@ func (p *Producers) IIDs() int {
 	if p.tracked == nil {
 		return 0
 	}
-	return p.tracked.byIID.Len()
+	return trees.Of(p.tracked.byIID).Len()
 }
 
 // Bytes returns the memory that the Producers takes beside itself, in O(1).
@@ -138,7 +139,7 @@ func (p *Producers) Each(now int64, fn func(pid, iid []byte, id streams.ID)) {
 	if p.tracked == nil {
 		return
 	}
-	p.tracked.byPID.Scan(func(pr byPID) bool {
+	trees.Of(p.tracked.byPID).Scan(func(pr byPID) bool {
 		pid := []byte(pr.producer.pid)
 		p.tracked.eachRecord(pr.producer, func(r record) bool {
 			if id, found := p.Find(NewPair(pid, r.iid), now); found && id == r.id {
@@ -197,11 +198,11 @@ func (p *Producers) Forget(now int64, limit int) (n int) {
 	}
 	t := p.tracked
 	for n < limit {
-		oldest, ok := t.byAge.Min()
+		oldest, ok := trees.Of(t.byAge).Min()
 		if !ok || oldest.oldest > ms {
 			break
 		}
-		found, _ := t.byPID.Get(byPID{pid: oldest.pid})
+		found, _ := trees.Of(t.byPID).Get(byPID{pid: oldest.pid})
 		pr := t.own(found.producer)
 		for n < limit && !pr.empty() {
 			if first := t.first(pr).at(pr.skip); first.ms() > ms {
@@ -224,7 +225,7 @@ func (p *Producers) NextExpiry() (ms int64, ok bool) {
 	if p.tracked == nil {
 		return 0, false
 	}
-	oldest, ok := p.tracked.byAge.Min()
+	oldest, ok := trees.Of(p.tracked.byAge).Min()
 	duration := int64(p.limits.Duration) * 1000
 	return int64(min(oldest.oldest, uint64(math.MaxInt64-duration))) + duration, ok
 }

@@ -3,6 +3,8 @@ package idmp
 import (
 	"bytes"
 	"slices"
+
+	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
 // push appends a record to the producer's queue. An expired record of the same iid may
@@ -19,7 +21,7 @@ func (t *tracked) push(p *producer, pair Pair, r record) {
 	t.seq++
 	p.tail.add(r)
 	t.producer += p.size() - before
-	t.byIID.Set(row{p.hash(pair), r.seq})
+	trees.Of(t.byIID).Set(row{p.hash(pair), r.seq})
 	p.live++
 	t.records++
 	if r.ahead > 0 {
@@ -27,7 +29,7 @@ func (t *tracked) push(p *producer, pair Pair, r record) {
 	}
 	if first {
 		p.oldest = r.ms()
-		t.byAge.Set(byAge{p.oldest, p.pid})
+		trees.Of(t.byAge).Set(byAge{p.oldest, p.pid})
 	}
 }
 
@@ -35,7 +37,7 @@ func (t *tracked) push(p *producer, pair Pair, r record) {
 func (t *tracked) seal(p *producer) {
 	b := p.tail
 	b.buf = slices.Clone(b.buf)
-	t.sealed.Set(sealedBlock{p.number, b.low, &b})
+	trees.Of(t.sealed).Set(sealedBlock{p.number, b.low, &b})
 	t.producer += b.sealedSize()
 	p.sealed++
 	p.tail = block{}
@@ -43,7 +45,7 @@ func (t *tracked) seal(p *producer) {
 
 // bury makes a record dead. It returns false when the record was dead already.
 func (t *tracked) bury(p *producer, r row) bool {
-	_, was := t.byIID.Delete(r)
+	_, was := trees.Of(t.byIID).Delete(r)
 	if was {
 		p.live--
 	}
@@ -53,7 +55,7 @@ func (t *tracked) bury(p *producer, r row) bool {
 // locate returns the live record of a pair.
 func (t *tracked) locate(p *producer, pair Pair) (found record, ok bool) {
 	hash := p.hash(pair)
-	t.byIID.Ascend(row{hash: hash}, func(r row) bool {
+	trees.Of(t.byIID).Ascend(row{hash: hash}, func(r row) bool {
 		if r.hash != hash {
 			return false
 		}
@@ -72,7 +74,7 @@ func (t *tracked) record(p *producer, seq uint64) (record, bool) {
 		return p.tail.find(seq)
 	}
 	var b *block
-	t.sealed.Descend(sealedBlock{producer: p.number, low: seq}, func(s sealedBlock) bool {
+	trees.Of(t.sealed).Descend(sealedBlock{producer: p.number, low: seq}, func(s sealedBlock) bool {
 		if s.producer == p.number {
 			b = s.block
 		}
@@ -89,7 +91,7 @@ func (t *tracked) first(p *producer) (b *block) {
 	if p.sealed == 0 {
 		return &p.tail
 	}
-	t.sealed.Ascend(sealedBlock{producer: p.number}, func(s sealedBlock) bool {
+	trees.Of(t.sealed).Ascend(sealedBlock{producer: p.number}, func(s sealedBlock) bool {
 		b = s.block
 		return false
 	})
@@ -111,7 +113,7 @@ func (t *tracked) pop(p *producer) (live bool) {
 	}
 	p.skip = 0
 	if p.sealed > 0 {
-		t.sealed.Delete(sealedBlock{producer: p.number, low: b.low})
+		trees.Of(t.sealed).Delete(sealedBlock{producer: p.number, low: b.low})
 		t.producer -= b.sealedSize()
 		p.sealed--
 		return live
@@ -128,8 +130,8 @@ func (p *producer) empty() bool { return p.sealed == 0 && len(p.tail.buf) == 0 }
 // producer without records.
 func (t *tracked) settle(p *producer) {
 	if p.empty() {
-		t.byAge.Delete(byAge{p.oldest, p.pid})
-		t.byPID.Delete(byPID{pid: p.pid})
+		trees.Of(t.byAge).Delete(byAge{p.oldest, p.pid})
+		trees.Of(t.byPID).Delete(byPID{pid: p.pid})
 		t.producer -= p.size()
 		return
 	}
@@ -138,7 +140,7 @@ func (t *tracked) settle(p *producer) {
 	if oldest == p.oldest {
 		return
 	}
-	t.byAge.Delete(byAge{p.oldest, p.pid})
+	trees.Of(t.byAge).Delete(byAge{p.oldest, p.pid})
 	p.oldest = oldest
-	t.byAge.Set(byAge{p.oldest, p.pid})
+	trees.Of(t.byAge).Set(byAge{p.oldest, p.pid})
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/millrace-io/millrace/internal/state/decode"
+	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
 // ErrCorrupt is wrapped by every error of FromHeader, AddBlock and Complete for bytes that
@@ -51,7 +52,7 @@ func (p *Producers) ForEachBlock(fn func(block []byte) error) (err error) {
 		return nil
 	}
 	var out []byte
-	p.tracked.byPID.Scan(func(pr byPID) bool {
+	trees.Of(p.tracked.byPID).Scan(func(pr byPID) bool {
 		out, err = p.tracked.writeQueue(pr.producer, out, fn)
 		return err == nil
 	})
@@ -93,7 +94,7 @@ func (t *tracked) eachRecord(p *producer, fn func(record) bool) {
 		}
 	}
 	skip := p.skip
-	t.sealed.Ascend(sealedBlock{producer: p.number}, func(s sealedBlock) bool {
+	trees.Of(t.sealed).Ascend(sealedBlock{producer: p.number}, func(s sealedBlock) bool {
 		if s.producer != p.number {
 			return false
 		}

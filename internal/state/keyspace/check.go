@@ -3,6 +3,8 @@ package keyspace
 import (
 	"fmt"
 	"slices"
+
+	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
 // Check returns the first broken invariant of all keys. It is for tests, also those of packages that change a state.
@@ -19,7 +21,7 @@ func (st *State) Check() error {
 		}
 		sum += d.memory
 		if d.deadlines != nil {
-			if item, _ := d.deadlines.Min(); next == 0 || item.deadline < next {
+			if item, _ := trees.Of(d.deadlines).Min(); next == 0 || item.deadline < next {
 				next = item.deadline
 			}
 		}
@@ -93,7 +95,7 @@ func (d *DB) check(i int, st *State) error {
 	if err == nil && (memory != d.memory || expires != d.expires || hashes != d.ExpiringHashes()) {
 		err = fmt.Errorf("invariant 7: %d bytes of %d, %d deadlines of %d, %d of hashes of %d", d.memory, memory, d.expires, expires, d.ExpiringHashes(), hashes)
 	}
-	if err == nil && (d.looks != nil) != (looks > 0) || d.looks != nil && d.looks.Len() != looks {
+	if err == nil && (d.looks != nil) != (looks > 0) || d.looks != nil && trees.Of(d.looks).Len() != looks {
 		err = fmt.Errorf("invariant 9: %d planned looks", looks)
 	}
 	return err
@@ -104,17 +106,17 @@ func (d *DB) checkKey(k *Key) error {
 		return fmt.Errorf("invariant 2: key %q", k.Name())
 	}
 	if k.deadline != 0 {
-		if item, ok := d.deadlines.Get(k.due()); !ok || item.key != k {
+		if item, ok := trees.Of(d.deadlines).Get(k.due()); !ok || item.key != k {
 			return fmt.Errorf("invariant 2: deadline of key %q", k.Name())
 		}
 	}
 	if first := k.firstField(); first != 0 {
-		if item, ok := d.deadlines.Get(k.fieldsDue(first)); !ok || item.key != k {
+		if item, ok := trees.Of(d.deadlines).Get(k.fieldsDue(first)); !ok || item.key != k {
 			return fmt.Errorf("invariant 2: deadline of fields of key %q", k.Name())
 		}
 	}
 	if s := k.stream(); s != nil && s.lookedAt != 0 {
-		if _, ok := d.looks.Get(look{s.lookedAt, k.Name()}); !ok {
+		if _, ok := trees.Of(d.looks).Get(look{s.lookedAt, k.Name()}); !ok {
 			return fmt.Errorf("invariant 9: look at key %q", k.Name())
 		}
 	}

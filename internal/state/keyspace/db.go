@@ -1,6 +1,6 @@
 package keyspace
 
-import "github.com/tidwall/btree"
+import "github.com/millrace-io/millrace/internal/state/trees"
 
 // DB is one database. Only the owner of a State changes its DBs. A DB of a View is read
 // only: methods that change it panic. A nil *DB reads as an empty database.
@@ -12,7 +12,7 @@ type DB struct {
 	deadlines *dueTree            // keys with a deadline, or with fields that have one; nil: none, or a view
 	expires   int                 // number of keys with a deadline
 	due       dueSum              // sum of the deadlines; zero in a view
-	looks     *btree.BTreeG[look] // streams by the time of their next look; nil: none, or a view
+	looks     *trees.Tree[look]   // streams by the time of their next look; nil: none, or a view
 	memory    int64               // of its keys, as of the last Begin
 	sums      StreamSums          // likewise
 	large     map[string]struct{} // names of the streams that have packs or are worth packing; nil in a view
@@ -66,7 +66,7 @@ func (d *DB) ExpiringHashes() int {
 	if d == nil || d.deadlines == nil {
 		return 0
 	}
-	return d.deadlines.Len() - d.expires
+	return trees.Of(d.deadlines).Len() - d.expires
 }
 
 // Each calls fn with every key, in the order of slot, hash and name, until it

@@ -1,6 +1,9 @@
 package keyspace
 
-import "github.com/millrace-io/millrace/internal/state/collections"
+import (
+	"github.com/millrace-io/millrace/internal/state/collections"
+	"github.com/millrace-io/millrace/internal/state/trees"
+)
 
 // GetForWrite looks a key up for the command that is being applied. It deletes a key past
 // its deadline, calls the OnExpired hook, and returns nil as for a missing key. The caller
@@ -39,10 +42,10 @@ func (d *DB) swapIn(k *Key) {
 	d.keys.set(k.placed())
 	d.last = k
 	if k.deadline != 0 {
-		d.deadlines.Set(k.due())
+		trees.Of(d.deadlines).Set(k.due())
 	}
 	if first := k.firstField(); first != 0 {
-		d.deadlines.Set(k.fieldsDue(first))
+		trees.Of(d.deadlines).Set(k.fieldsDue(first))
 	}
 }
 

@@ -3,7 +3,7 @@ package keyspace
 import (
 	"slices"
 
-	"github.com/tidwall/btree"
+	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
 // due is a key in the tree of deadlines. A hash whose fields have deadlines is there under the earliest of them and, if
@@ -27,10 +27,10 @@ func (d due) less(e due) bool {
 }
 
 // dueTree orders keys by deadline, those with their own deadline first, then as keyTree does. Views have none.
-type dueTree = btree.BTreeG[due]
+type dueTree = trees.Tree[due]
 
 func newDueTree() *dueTree {
-	return btree.NewBTreeGOptions(due.less, btree.Options{NoLocks: true})
+	return trees.New(due.less)
 }
 
 // SetDeadline sets the Unix time in milliseconds from which on the key counts as
@@ -87,7 +87,7 @@ func (d *DB) addDue(item due) {
 		d.deadlines = newDueTree()
 		st.expiring = append(st.expiring, d)
 	}
-	d.deadlines.Set(item)
+	trees.Of(d.deadlines).Set(item)
 	if st.next == 0 || item.deadline < st.next {
 		st.next = item.deadline
 	}
@@ -95,9 +95,9 @@ func (d *DB) addDue(item due) {
 
 // dropDue undoes addDue.
 func (d *DB) dropDue(item due) {
-	d.deadlines.Delete(item)
+	trees.Of(d.deadlines).Delete(item)
 	switch {
-	case d.deadlines.Len() == 0:
+	case trees.Of(d.deadlines).Len() == 0:
 		d.deadlines = nil
 		d.state.stopExpiring(d)
 	case item.deadline == d.state.next:
@@ -123,7 +123,7 @@ func (st *State) findNext() {
 // deadlines the lowest database comes first, then the first item in order.
 func (st *State) firstDue() (first due, db *DB) {
 	for _, d := range st.expiring {
-		item, ok := d.deadlines.Min()
+		item, ok := trees.Of(d.deadlines).Min()
 		if ok && (db == nil || item.deadline < first.deadline || item.deadline == first.deadline && d.index < db.index) {
 			first, db = item, d
 		}

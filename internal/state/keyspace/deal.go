@@ -1,5 +1,7 @@
 package keyspace
 
+import "github.com/millrace-io/millrace/internal/state/trees"
+
 // Deal distributes the keys of several partitions' states to n other partitions: to returns the partition for a slot of the state
 // with that index, or -1 to leave its keys out.
 // It returns the new states as views. The first of them has the users, and all have the scripts and the libraries. The
@@ -8,15 +10,15 @@ func Deal(from []*State, n int, to func(from int, slot uint16) int) []*View {
 	databases, libraries := 0, from[0].libraries
 	for _, st := range from {
 		databases = max(databases, len(st.dbs))
-		if libraries.sources.Len() == 0 { // a partition without slots has none
+		if trees.OfMap(&libraries.sources).Len() == 0 { // a partition without slots has none
 			libraries = st.libraries
 		}
 	}
 	scripts := new(scriptTree)
 	for _, st := range from {
-		st.scripts.Scan(func(hash string, s script) bool {
-			if had, ok := scripts.Get(hash); !ok || had.used > 0 {
-				scripts.Set(hash, s)
+		trees.OfMap(&st.scripts).Scan(func(hash string, s script) bool {
+			if had, ok := trees.OfMap(scripts).Get(hash); !ok || had.used > 0 {
+				trees.OfMap(scripts).Set(hash, s)
 			}
 			return true
 		})

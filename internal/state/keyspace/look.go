@@ -4,9 +4,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"github.com/millrace-io/millrace/internal/state/idmp"
+	"github.com/millrace-io/millrace/internal/state/trees"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -91,10 +90,10 @@ func (s *StreamValue) planLook() {
 	}
 	s.lookedAt = at
 	if d.looks == nil {
-		d.looks = btree.NewBTreeGOptions(look.less, btree.Options{NoLocks: true})
+		d.looks = trees.New(look.less)
 		d.state.looking = append(d.state.looking, d)
 	}
-	d.looks.Set(look{at, s.name})
+	trees.Of(d.looks).Set(look{at, s.name})
 }
 
 // cancelLook takes a stream out of the tree. It leaves s.lookedAt alone, as a view may see
@@ -104,8 +103,8 @@ func (s *StreamValue) cancelLook() {
 	if s.lookedAt == 0 || d.looks == nil {
 		return
 	}
-	d.looks.Delete(look{s.lookedAt, s.name})
-	if d.looks.Len() == 0 {
+	trees.Of(d.looks).Delete(look{s.lookedAt, s.name})
+	if trees.Of(d.looks).Len() == 0 {
 		d.cancelLooks()
 	}
 }
@@ -123,7 +122,7 @@ func (d *DB) cancelLooks() {
 // is planned.
 func (st *State) NextLook() (ms int64, ok bool) {
 	for _, d := range st.looking {
-		if first, some := d.looks.Min(); some && (!ok || first.at < ms) {
+		if first, some := trees.Of(d.looks).Min(); some && (!ok || first.at < ms) {
 			ms, ok = first.at, true
 		}
 	}
@@ -133,7 +132,7 @@ func (st *State) NextLook() (ms int64, ok bool) {
 // Overdue calls fn with at most limit streams whose look is due. They need a Forget.
 func (st *State) Overdue(now int64, limit int, fn func(db int, name string)) {
 	for _, d := range st.looking {
-		d.looks.Scan(func(r look) bool {
+		trees.Of(d.looks).Scan(func(r look) bool {
 			if r.at > now || limit == 0 {
 				return false
 			}

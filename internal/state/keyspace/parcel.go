@@ -2,6 +2,7 @@ package keyspace
 
 import (
 	"github.com/millrace-io/millrace/internal/state/shares"
+	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
 // Parcel is the keys of some slots on their way from one partition to another. It shares their values with the views of the
@@ -21,7 +22,7 @@ type Parcel struct {
 // on, group its Raft group, now the time of the log entry.
 func (st *State) Give(p *Parcel, left shares.Share, group uint32, now int64) {
 	st.settle()
-	p.keys, p.settings, p.scripts, p.libraries = make([][]*Key, len(st.dbs)), st.settings, st.scripts.Copy(), st.libraries
+	p.keys, p.settings, p.scripts, p.libraries = make([][]*Key, len(st.dbs)), st.settings, trees.CopyMap(&st.scripts), st.libraries
 	for i, d := range st.dbs {
 		d.eachIn(p.Slots, func(k *Key) bool {
 			p.keys[i] = append(p.keys[i], k)
@@ -66,8 +67,8 @@ func (st *State) Take(p *Parcel, has shares.Share, group uint32) {
 	if has.Run == p.Slots { // these are its first
 		st.settings, st.libraries = p.settings, p.libraries
 	}
-	p.scripts.Scan(func(hash string, s script) bool {
-		switch _, had := st.scripts.Get(hash); {
+	trees.OfMap(p.scripts).Scan(func(hash string, s script) bool {
+		switch _, had := trees.OfMap(&st.scripts).Get(hash); {
 		case s.used == 0:
 			st.KeepScript(hash, s.text)
 		case !had:

@@ -10,6 +10,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/collections"
 	"github.com/millrace-io/millrace/internal/state/decode"
 	"github.com/millrace-io/millrace/internal/state/idmp"
+	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
 // Restore reads and checks the sections of a snapshot, and returns their state. It returns
@@ -242,7 +243,7 @@ func (rs *restorer) end(body []byte) error {
 		return errMalformed
 	case rs.packs != (rs.st.sums.Packs > 0):
 		return errors.New("packs do not match the format version")
-	case !rs.packs && rs.more != (rs.st.Users()+rs.st.Scripts()+rs.st.libraries.sources.Len() > 0):
+	case !rs.packs && rs.more != (rs.st.Users()+rs.st.Scripts()+trees.OfMap(&rs.st.libraries.sources).Len() > 0):
 		return errors.New("users, scripts and libraries do not match the format version")
 	case keys != rs.keys || sections != rs.sections:
 		return fmt.Errorf("%d keys in %d sections, found %d in %d", keys, sections, rs.keys, rs.sections)

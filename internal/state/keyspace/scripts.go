@@ -4,9 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"github.com/tidwall/btree"
-
 	"github.com/millrace-io/millrace/internal/state/decode"
+	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
 // maxPassing is how many scripts are kept that were cached by EVAL and not by SCRIPT LOAD.
@@ -18,43 +17,43 @@ type script struct {
 	used uint64 // log entry in which an EVAL or EVALSHA last ran it; 0: SCRIPT LOAD cached it, and it stays until SCRIPT FLUSH
 }
 
-type scriptTree = btree.Map[string, script]
+type scriptTree = trees.Map[script]
 
 // Script returns the text of a cached script.
 func (st *State) Script(hash string) (text string, ok bool) {
-	s, ok := st.scripts.Get(hash)
+	s, ok := trees.OfMap(&st.scripts).Get(hash)
 	return s.text, ok
 }
 
 // Script returns the text of a script that was cached when the view was taken.
 func (v *View) Script(hash string) (text string, ok bool) {
-	s, ok := v.scripts.Get(hash)
+	s, ok := trees.OfMap(v.scripts).Get(hash)
 	return s.text, ok
 }
 
 // Scripts returns the number of cached scripts.
-func (st *State) Scripts() int { return st.scripts.Len() }
+func (st *State) Scripts() int { return trees.OfMap(&st.scripts).Len() }
 
 // KeepScript puts a script into the cache until FlushScripts.
 func (st *State) KeepScript(hash, text string) {
-	if s, ok := st.scripts.Get(hash); ok && s.used > 0 {
+	if s, ok := trees.OfMap(&st.scripts).Get(hash); ok && s.used > 0 {
 		st.passing--
 	}
-	st.scripts.Set(hash, script{text: text})
+	trees.OfMap(&st.scripts).Set(hash, script{text: text})
 	st.changed = true
 }
 
 // UseScript notes that a script runs. If the cache did not have it, the script is added with that text. It is dropped
 // when it is the one unused for the longest time of more than 500 such scripts.
 func (st *State) UseScript(hash string, text []byte) {
-	s, ok := st.scripts.Get(hash)
+	s, ok := trees.OfMap(&st.scripts).Get(hash)
 	if ok && (s.used == 0 || s.used == st.version.Index) {
 		return
 	}
 	if !ok {
 		s.text = string(text)
 	}
-	st.scripts.Set(hash, script{s.text, st.version.Index})
+	trees.OfMap(&st.scripts).Set(hash, script{s.text, st.version.Index})
 	st.changed = true
 	if ok {
 		return
@@ -66,13 +65,13 @@ func (st *State) UseScript(hash string, text []byte) {
 
 func (st *State) dropOldestScript() {
 	oldest, used := "", uint64(0)
-	st.scripts.Scan(func(hash string, s script) bool {
+	trees.OfMap(&st.scripts).Scan(func(hash string, s script) bool {
 		if s.used > 0 && (used == 0 || s.used < used) {
 			oldest, used = hash, s.used
 		}
 		return true
 	})
-	st.scripts.Delete(oldest)
+	trees.OfMap(&st.scripts).Delete(oldest)
 	st.passing--
 }
 
@@ -84,7 +83,7 @@ func (st *State) FlushScripts() {
 
 // writeScripts writes the scripts, if there are any, in sections of some 256 KiB.
 func (s *snapshotter) writeScripts(scripts *scriptTree) (err error) {
-	scripts.Scan(func(hash string, one script) bool {
+	trees.OfMap(scripts).Scan(func(hash string, one script) bool {
 		s.body = append(binary.AppendUvarint(s.body[:0], one.used), hash...)
 		err = s.gather(sectionScripts, append(s.body, one.text...))
 		return err == nil
@@ -106,10 +105,10 @@ func (rs *restorer) script(part []byte) error {
 		return errMalformed
 	}
 	hash, text := string(d.Rest[:hashLength]), string(d.Rest[hashLength:])
-	if last, _, any := rs.st.scripts.Max(); any && last >= hash || rs.key != nil {
+	if last, _, any := trees.OfMap(&rs.st.scripts).Max(); any && last >= hash || rs.key != nil {
 		return errors.New("the scripts are out of order")
 	}
-	rs.st.scripts.Set(hash, script{text, used})
+	trees.OfMap(&rs.st.scripts).Set(hash, script{text, used})
 	if used > 0 {
 		rs.st.passing++
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
 // Snapshot writes all replicated state. Equal states give the same sections.
@@ -60,7 +61,7 @@ func (v *View) write(w SectionWriter, now int64) error {
 
 func (v *View) appendHeader(b []byte) []byte {
 	version, settings := byte(formatVersion), v.settings
-	if v.users.Len()+v.scripts.Len()+v.libraries.sources.Len() > 0 {
+	if trees.OfMap(v.users).Len()+trees.OfMap(v.scripts).Len()+trees.OfMap(&v.libraries.sources).Len() > 0 {
 		version = formatWithMore
 	}
 	if v.packs {

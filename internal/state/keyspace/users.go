@@ -4,9 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"github.com/tidwall/btree"
-
 	"github.com/millrace-io/millrace/internal/state/decode"
+	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
 // Bounds of the users.
@@ -18,36 +17,36 @@ const (
 
 // userTree has the rules of each user under the user's name. The first partition has the users of the whole node or
 // cluster; the trees of all others are empty.
-type userTree = btree.Map[string, string]
+type userTree = trees.Map[string]
 
 // User returns the rules of a user, or "" when there is none of that name.
 func (st *State) User(name string) string {
-	rules, _ := st.users.Get(name)
+	rules, _ := trees.OfMap(&st.users).Get(name)
 	return rules
 }
 
 // Users returns the number of users.
-func (st *State) Users() int { return st.users.Len() }
+func (st *State) Users() int { return trees.OfMap(&st.users).Len() }
 
 // Users returns how many users there were when the view was taken.
-func (v *View) Users() int { return v.users.Len() }
+func (v *View) Users() int { return trees.OfMap(v.users).Len() }
 
 // EachUser calls fn for each user in the order of the names, until fn returns false.
-func (st *State) EachUser(fn func(name, rules string) bool) { st.users.Scan(fn) }
+func (st *State) EachUser(fn func(name, rules string) bool) { trees.OfMap(&st.users).Scan(fn) }
 
 // SetUser changes the rules of a user. Without rules the user is deleted.
 func (st *State) SetUser(name, rules string) {
 	if rules == "" {
-		st.users.Delete(name)
+		trees.OfMap(&st.users).Delete(name)
 	} else {
-		st.users.Set(name, rules)
+		trees.OfMap(&st.users).Set(name, rules)
 	}
 	st.changed = true
 }
 
 // writeNamed writes texts with their names, if there are any, in sections of some 256 KiB.
-func (s *snapshotter) writeNamed(kind uint8, texts *btree.Map[string, string]) (err error) {
-	texts.Scan(func(name, text string) bool {
+func (s *snapshotter) writeNamed(kind uint8, texts *trees.Map[string]) (err error) {
+	trees.OfMap(texts).Scan(func(name, text string) bool {
 		s.body = binary.AppendUvarint(s.body[:0], uint64(len(name)))
 		s.body = append(append(s.body, name...), text...)
 		err = s.gather(kind, s.body)
@@ -60,7 +59,7 @@ func (s *snapshotter) writeNamed(kind uint8, texts *btree.Map[string, string]) (
 }
 
 // named returns a function that reads a text with its name from a section.
-func (rs *restorer) named(texts *btree.Map[string, string]) func(part []byte) error {
+func (rs *restorer) named(texts *trees.Map[string]) func(part []byte) error {
 	return func(part []byte) error {
 		d := decode.Reader{Rest: part}
 		length := d.Uvarint()
@@ -68,10 +67,10 @@ func (rs *restorer) named(texts *btree.Map[string, string]) func(part []byte) er
 			return errMalformed
 		}
 		name, text := string(d.Rest[:length]), string(d.Rest[length:])
-		if last, _, any := texts.Max(); any && last >= name || rs.key != nil {
+		if last, _, any := trees.OfMap(texts).Max(); any && last >= name || rs.key != nil {
 			return errors.New("the names are out of order")
 		}
-		texts.Set(name, text)
+		trees.OfMap(texts).Set(name, text)
 		return nil
 	}
 }

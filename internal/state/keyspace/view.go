@@ -1,5 +1,7 @@
 package keyspace
 
+import "github.com/millrace-io/millrace/internal/state/trees"
+
 // View is the state as it was when the view was taken. Any number of goroutines may read it
 // while the state goes on changing.
 type View struct {
@@ -17,7 +19,7 @@ type View struct {
 func (st *State) View() *View {
 	st.settle()
 	st.epoch++
-	v := &View{dbs: make([]*DB, len(st.dbs)), settings: st.settings, holding: st.holding, users: st.users.Copy(), scripts: st.scripts.Copy(), libraries: st.libraries, packs: st.sums.Packs > 0}
+	v := &View{dbs: make([]*DB, len(st.dbs)), settings: st.settings, holding: st.holding, users: trees.CopyMap(&st.users), scripts: trees.CopyMap(&st.scripts), libraries: st.libraries, packs: st.sums.Packs > 0}
 	empty := &DB{}
 	for i, d := range st.dbs {
 		v.dbs[i] = empty

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/millrace-io/millrace/internal/state/decode"
+	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
 // ErrCorrupt is returned by AddBlock for bytes that ForEachBlock has not written.
@@ -45,7 +46,7 @@ func (l *Entries) AddBlock(b []byte) error {
 		return ErrCorrupt
 	}
 	if l.Len() > 0 {
-		if last, _ := l.byTime.Max(); !earlier(last, e) {
+		if last, _ := trees.Of(l.byTime).Max(); !earlier(last, e) {
 			return ErrCorrupt
 		}
 	}

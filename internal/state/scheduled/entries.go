@@ -3,7 +3,7 @@ package scheduled
 import (
 	"math"
 
-	"github.com/tidwall/btree"
+	"github.com/millrace-io/millrace/internal/state/trees"
 )
 
 // Entry is an entry that will be added later.
@@ -36,8 +36,8 @@ func (e *Entry) After(now int64) *Entry {
 // Entries are the scheduled entries of a stream. The zero value is empty. One goroutine may use it at a time; see
 // Clone.
 type Entries struct {
-	byName *btree.BTreeG[*Entry] // nil until there is an entry
-	byTime *btree.BTreeG[*Entry]
+	byName *trees.Tree[*Entry] // nil until there is an entry
+	byTime *trees.Tree[*Entry]
 	bytes  int64
 }
 
@@ -48,7 +48,7 @@ func earlier(a, b *Entry) bool { return a.At < b.At || a.At == b.At && a.Name < 
 func (l *Entries) Clone() Entries {
 	c := *l
 	if l.byName != nil {
-		c.byName, c.byTime = l.byName.Copy(), l.byTime.Copy()
+		c.byName, c.byTime = trees.Copy(l.byName), trees.Copy(l.byTime)
 	}
 	return c
 }
@@ -58,7 +58,7 @@ func (l *Entries) Len() int {
 	if l.byName == nil {
 		return 0
 	}
-	return l.byName.Len()
+	return trees.Of(l.byName).Len()
 }
 
 // Bytes returns the memory that the entries take.
@@ -69,20 +69,19 @@ func (l *Entries) Get(name string) *Entry {
 	if l.byName == nil {
 		return nil
 	}
-	e, _ := l.byName.Get(&Entry{Name: name})
+	e, _ := trees.Of(l.byName).Get(&Entry{Name: name})
 	return e
 }
 
 // Set adds an entry, in place of any with its name. The entry must not be changed after that.
 func (l *Entries) Set(e *Entry) {
 	if l.byName == nil {
-		noLocks := btree.Options{NoLocks: true}
-		l.byName = btree.NewBTreeGOptions(func(a, b *Entry) bool { return a.Name < b.Name }, noLocks)
-		l.byTime = btree.NewBTreeGOptions(earlier, noLocks)
+		l.byName = trees.New(func(a, b *Entry) bool { return a.Name < b.Name })
+		l.byTime = trees.New(earlier)
 	}
 	l.Remove(e.Name)
-	l.byName.Set(e)
-	l.byTime.Set(e)
+	trees.Of(l.byName).Set(e)
+	trees.Of(l.byTime).Set(e)
 	l.bytes += e.bytes()
 }
 
@@ -92,8 +91,8 @@ func (l *Entries) Remove(name string) bool {
 	if e == nil {
 		return false
 	}
-	l.byName.Delete(e)
-	l.byTime.Delete(e)
+	trees.Of(l.byName).Delete(e)
+	trees.Of(l.byTime).Delete(e)
 	l.bytes -= e.bytes()
 	return true
 }
@@ -103,7 +102,7 @@ func (l *Entries) First() *Entry {
 	if l.byTime == nil {
 		return nil
 	}
-	e, _ := l.byTime.Min()
+	e, _ := trees.Of(l.byTime).Min()
 	return e
 }
 
@@ -123,6 +122,6 @@ func (l *Entries) Due(now int64) (n int) {
 // that time, with the given name.
 func (l *Entries) Ascend(from int64, name string, fn func(*Entry) bool) {
 	if l.byTime != nil {
-		l.byTime.Ascend(&Entry{At: from, Name: name}, fn)
+		trees.Of(l.byTime).Ascend(&Entry{At: from, Name: name}, fn)
 	}
 }
