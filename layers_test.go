@@ -203,7 +203,6 @@ var doors = map[string][]string{
 	"github.com/expr-lang/expr":               {"bridge/expression"},
 	"go.yaml.in/yaml":                         {"server/config", "bridge/routes"},
 	"github.com/spf13/cobra":                  {"cmd/millrace"},
-	"github.com/spf13/viper":                  {"server/config"},
 	"github.com/charmbracelet/x/ansi":         {"cmd/millrace", "cmd/millrace/top"},
 	"charm.land/bubbletea":                    {"cmd/millrace/top"},
 	"github.com/spf13/pflag":                  {"server/config", "cmd/millrace", "cmd/millrace-bridge"},

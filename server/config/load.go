@@ -1,14 +1,12 @@
 package config
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/pflag"
-	"github.com/spf13/viper"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/millrace-io/millrace/internal/textfile"
@@ -69,10 +67,9 @@ func (c *Config) checked() (*Config, error) {
 
 // loader finds the value of a setting in its sources.
 type loader struct {
-	flags  *pflag.FlagSet
-	path   string // of the file, "" for none
-	file   fileContent
-	merged *viper.Viper
+	flags *pflag.FlagSet
+	path  string // of the file, "" for none
+	file  fileContent
 }
 
 // fileContent is what a YAML file or a redis.conf says.
@@ -99,32 +96,7 @@ func newLoader(flags *pflag.FlagSet) (*loader, error) {
 			return nil, err
 		}
 	}
-	return l, l.merge()
-}
-
-// defaultText is the type of defaults in loader.merged, where flags and variables are strings, and values of the file nodes.
-type defaultText string
-
-// merge gives all sources to viper, which knows their order of precedence. viper does not read the file itself, as it would accept
-// a second document, octal numbers, and one name twice in different case. It also folds names to lower case, and takes a dot in a
-// name for a step into a map. So it gets only names of settings, which have neither capitals nor dots, and values that are not maps.
-func (l *loader) merge() error {
-	l.merged = viper.New()
-	l.merged.AllowEmptyEnv(true) // an empty password is a value
-	file := map[string]any{}
-	for name, value := range l.file.values {
-		file[name] = value
-	}
-	errs := []error{l.merged.MergeConfigMap(file)}
-	for i := range settings {
-		s := &settings[i]
-		l.merged.SetDefault(s.Name, defaultText(s.Default))
-		errs = append(errs, l.merged.BindEnv(s.Name, s.EnvName()))
-		if flag := l.flags.Lookup(s.Name); flag != nil {
-			errs = append(errs, l.merged.BindPFlag(s.Name, flag))
-		}
-	}
-	return errors.Join(errs...)
+	return l, nil
 }
 
 func readText(path string) ([]byte, error) {
@@ -168,17 +140,25 @@ func (l *loader) set(c *Config, s *Setting) error {
 // find returns the value of the first source that has one, and the name of that source. "" means
 // that no source has one, so the default counts.
 func (l *loader) find(s *Setting) (origin, text string, err error) {
-	switch value := l.merged.Get(s.Name).(type) {
-	case *yaml.Node:
+	if origin, text := l.override(s); origin != "" {
+		return origin, text, nil
+	}
+	if value, ok := l.file.values[s.Name]; ok {
 		text, err = s.textOf(value)
 		return l.path + ": " + s.Name, text, err
-	case string:
-		if l.flags.Changed(s.Name) {
-			return "--" + s.Name, value, nil
-		}
-		return s.EnvName(), value, nil
 	}
 	return "", "", nil
+}
+
+// override returns the name and the value of the flag or the variable that sets s, or "" if neither does.
+func (l *loader) override(s *Setting) (origin, text string) {
+	if l.flags.Changed(s.Name) {
+		return "--" + s.Name, l.flags.Lookup(s.Name).Value.String()
+	}
+	if text, ok := os.LookupEnv(s.EnvName()); ok { // an empty password is a value
+		return s.EnvName(), text
+	}
+	return "", ""
 }
 
 // quote returns the text in quotes, for an error. It returns nothing if the text may be a secret.

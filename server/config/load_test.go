@@ -66,14 +66,8 @@ func TestFlagBeatsEnvironmentBeatsFileBeatsDefault(t *testing.T) {
 	}
 }
 
-// viper folds the letters of a name, and takes a dot in one for a step into a map. Names of settings must not suffer from it, and
-// values must stay as users wrote them, in each source.
+// Values stay as users wrote them, in each source.
 func TestMergingLeavesTextAsItIs(t *testing.T) {
-	for _, s := range config.Settings() {
-		if s.Name != strings.ToLower(s.Name) || strings.Contains(s.Name, ".") {
-			t.Errorf("viper would not find the setting %s", s.Name)
-		}
-	}
 	const lags = "60s Orders.EU=24h maxclients=1h a.b.c=5s"
 	yaml := "group-may-lag: \"" + lags + "\"\n"
 	if c := load(t, "--config", writeFile(t, yaml)); c.GroupMayLag != lags {

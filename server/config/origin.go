@@ -20,7 +20,7 @@ const (
 func (l *loader) note(c *Config, s *Setting, from, text string) {
 	var found []origin
 	inFile, ok := l.file.values[s.Name]
-	if !ok || l.merged.Get(s.Name) != any(inFile) {
+	if override, _ := l.override(s); override != "" {
 		found = append(found, origin{text, from})
 	}
 	if ok {
