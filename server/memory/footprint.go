@@ -305,14 +305,19 @@ func sampleProcess() processSample {
 	return s
 }
 
+// statm stays open, as opening it costs more than all the rest of a sample. Each read at offset 0 returns current values.
+var statm = sync.OnceValues(func() (*os.File, error) { return os.Open("/proc/self/statm") })
+
 // residentBytes returns the process' resident memory, and how much of it are pages of files, such
 // as its binary. Both are 0 where the system does not tell.
 func residentBytes() (resident, files uint64) {
-	statm, err := os.ReadFile("/proc/self/statm")
+	file, err := statm()
 	if err != nil {
 		return 0, 0
 	}
-	fields := bytes.Fields(statm)
+	var text [128]byte
+	n, _ := file.ReadAt(text[:], 0) // a short read is io.EOF; after a real error there are no fields
+	fields := bytes.Fields(text[:n])
 	if len(fields) < 3 {
 		return 0, 0
 	}
