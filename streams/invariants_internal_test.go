@@ -1,5 +1,7 @@
 package streams
 
+import "slices"
+
 // CheckInvariants fails the test when a stream breaks what doc.go promises.
 func CheckInvariants(t interface {
 	Helper()
@@ -11,6 +13,7 @@ func CheckInvariants(t interface {
 	var prev *chunk
 	chunks := 0
 	var packed Packed
+	parts := naivePartsAfter(s)
 	w, back := walk{stream: s, to: MaxID}, walk{stream: s, to: MaxID, reverse: true}
 	for c := w.first(); c != nil; c = w.next(c, nil) {
 		chunks++
@@ -33,7 +36,7 @@ func CheckInvariants(t interface {
 		case !sameChunk(back.next(c, nil), prev):
 			t.Fatalf("before(%v) is not the chunk before it", c.first)
 		}
-		if got, want := s.PartAfter(c.first), naivePartAfter(s, c.first); got != want {
+		if got, want := s.PartAfter(c.first), parts[c.first]; got != want {
 			t.Fatalf("after %v: %+v, want %+v", c.first, got, want)
 		}
 		if c.in != nil {
@@ -62,17 +65,30 @@ func CheckInvariants(t interface {
 
 func sameChunk(a, b *chunk) bool { return a == b || a != nil && b != nil && a.first == b.first }
 
-// naivePartAfter looks at every entry.
-func naivePartAfter(s *Stream, id ID) (p Part) {
+// naivePartsAfter returns the part after the first ID of each chunk. It counts every entry, from the last chunk to the first.
+func naivePartsAfter(s *Stream) map[ID]Part {
+	var chunks []*chunk
 	w := walk{stream: s, to: MaxID}
 	for c := w.first(); c != nil; c = w.next(c, nil) {
+		chunks = append(chunks, c)
+	}
+	parts := map[ID]Part{}
+	var later Part // the entries of the chunks that were visited
+	for _, c := range slices.Backward(chunks) {
+		after := later
 		for i, off := 0, 0; off < len(c.buf); i++ {
 			e := c.entryAt(off)
 			off = e.end
-			if !c.isDead(i) && id.Less(e.id) {
-				p.add(Part{1, int64(e.end - e.start)})
+			if c.isDead(i) {
+				continue
+			}
+			one := Part{1, int64(e.end - e.start)}
+			later.add(one)
+			if c.first.Less(e.id) {
+				after.add(one)
 			}
 		}
+		parts[c.first] = after
 	}
-	return p
+	return parts
 }
