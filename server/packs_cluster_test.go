@@ -351,10 +351,7 @@ func TestNodeThatCannotWritePacksTakesNoMoreEntries(t *testing.T) {
 // The default must not close the way back to the version that has made a folder, or that another node runs.
 func TestNoPacksBeforeTheLevelAllowsThem(t *testing.T) {
 	t.Parallel()
-	older := commandstest.OlderTable()
-	if older.Level() >= commands.LevelPacks {
-		t.Fatalf("the older version knows level %d", older.Level())
-	}
+	older := commandstest.TableAt(commands.LevelPacks - 1)
 	for name, change := range map[string]func(*config.Config){"alone": func(*config.Config) {}, "in a cluster": clustered(nil)} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -10,8 +10,12 @@ import (
 // OlderTable returns the table of the version before this one. It lacks the newest level,
 // the commands that need it, and the commands in without.
 func OlderTable(without ...string) *commands.Table {
-	newest := commands.NewestLevel()
-	return tableOf(func(c *commands.Command) bool { return c.Level < newest && !slices.Contains(without, c.Name) }).Knowing(newest - 1)
+	return TableAt(commands.NewestLevel()-1, without...)
+}
+
+// TableAt returns the table of the version whose newest level is level, less the commands in without.
+func TableAt(level uint32, without ...string) *commands.Table {
+	return tableOf(func(c *commands.Command) bool { return c.Level <= level && !slices.Contains(without, c.Name) }).Knowing(level)
 }
 
 // NewerTable returns the present table, in which these commands need the newest level.
