@@ -4,11 +4,12 @@
 check:
 	.ci/run
 
-# Random tests and fuzzing with new seeds, for so long.
+# Random tests and fuzzing with new seeds, for the time FOR. With RACE=true every test first runs under the race detector.
 FOR = 30m
+RACE = false
 soak:
 	.ci/run install
-	go run ./integration/soak -for $(FOR)
+	go run ./integration/soak -for $(FOR) -race=$(RACE)
 
 # Client libraries and other foreign programs, in all variants.
 trials:

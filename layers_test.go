@@ -37,7 +37,7 @@ var floors = []floor{
 	{"integration/chaos/workload", "integration/chaos/history"},
 	{"integration/chaos/history", ""},
 	{"integration/chaos/faultnet", ""},
-	{"integration/node", ""},
+	{"integration/node", "suite"},
 	{"integration/soak", ""},
 
 	// the bridge between messaging systems
@@ -171,6 +171,7 @@ var floors = []floor{
 	{"ports", ""},
 	{"release", ""},
 	{"relief", ""},
+	{"suite", ""},
 	{"textfile", ""},
 	{"waittest", ""},
 }
@@ -282,7 +283,7 @@ func mayImport(s source, at int, imported string) bool {
 	if slices.Contains(strings.Fields(floors[at].imports), imported) {
 		return true
 	}
-	return s.test && indexOf(imported) >= at || s.test && (strings.HasSuffix(imported, "test") || imported == "messaging/memory")
+	return s.test && indexOf(imported) >= at || s.test && (strings.HasSuffix(imported, "test") || imported == "messaging/memory" || imported == "integration/node")
 }
 
 func TestLibrariesHaveOneDoor(t *testing.T) {

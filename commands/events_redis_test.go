@@ -14,6 +14,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -228,18 +229,29 @@ func TestRandomEventsAgainstRedis(t *testing.T) {
 }
 
 func TestRandomEventsOfSortedSetsAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further comparison with Redis; see TestRandomKeysAgainstRedis")
 	compareEventsRandomly(t, &commandstest.SortedSets)
 }
 
 func TestRandomEventsOfHashesAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further comparison with Redis; see TestRandomKeysAgainstRedis")
 	compareEventsRandomly(t, &commandstest.Hashes)
 }
 
-func TestRandomEventsOfListsAgainstRedis(t *testing.T) { compareEventsRandomly(t, &commandstest.Lists) }
+func TestRandomEventsOfListsAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further comparison with Redis; see TestRandomKeysAgainstRedis")
+	compareEventsRandomly(t, &commandstest.Lists)
+}
 
-func TestRandomEventsOfSetsAgainstRedis(t *testing.T) { compareEventsRandomly(t, &commandstest.Sets) }
+func TestRandomEventsOfSetsAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further comparison with Redis; see TestRandomKeysAgainstRedis")
+	compareEventsRandomly(t, &commandstest.Sets)
+}
 
-func TestRandomEventsOfBitsAgainstRedis(t *testing.T) { compareEventsRandomly(t, &commandstest.Bits) }
+func TestRandomEventsOfBitsAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further comparison with Redis; see TestRandomKeysAgainstRedis")
+	compareEventsRandomly(t, &commandstest.Bits)
+}
 
 // compareEventsRandomly checks that random commands cause the same events on both sides. A difference is shown with all
 // commands since the databases were last empty.

@@ -8,10 +8,13 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // The same elements lead to the same bytes and estimates as in Redis, so a HyperLogLog can go on elsewhere.
 func TestHyperLogLogsAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further comparison with Redis; see TestRandomKeysAgainstRedis")
 	redis, a := startRedis(t), newApplier()
 	rng := rand.New(rand.NewPCG(newSeed(t), 0))
 	both := func(args ...string) {

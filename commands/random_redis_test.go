@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -19,19 +20,40 @@ var keyGrammar = commandstest.Grammar{Shapes: commandstest.KeyShapes, Holes: com
 
 func TestRandomKeysAgainstRedis(t *testing.T) { compareRandomly(t, &keyGrammar) }
 
-func TestRandomSortedSetsAgainstRedis(t *testing.T) { compareRandomly(t, &commandstest.SortedSets) }
+func TestRandomSortedSetsAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further comparison with Redis; see TestRandomKeysAgainstRedis")
+	compareRandomly(t, &commandstest.SortedSets)
+}
 
-func TestRandomHashesAgainstRedis(t *testing.T) { compareRandomly(t, &commandstest.Hashes) }
+func TestRandomHashesAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further comparison with Redis; see TestRandomKeysAgainstRedis")
+	compareRandomly(t, &commandstest.Hashes)
+}
 
-func TestRandomListsAgainstRedis(t *testing.T) { compareRandomly(t, &commandstest.Lists) }
+func TestRandomListsAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further comparison with Redis; see TestRandomKeysAgainstRedis")
+	compareRandomly(t, &commandstest.Lists)
+}
 
-func TestRandomBitsAgainstRedis(t *testing.T) { compareRandomly(t, &commandstest.Bits) }
+func TestRandomBitsAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further comparison with Redis; see TestRandomKeysAgainstRedis")
+	compareRandomly(t, &commandstest.Bits)
+}
 
-func TestRandomPlacesAgainstRedis(t *testing.T) { compareRandomly(t, &commandstest.Places) }
+func TestRandomPlacesAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further comparison with Redis; see TestRandomKeysAgainstRedis")
+	compareRandomly(t, &commandstest.Places)
+}
 
-func TestRandomSetsAgainstRedis(t *testing.T) { compareRandomly(t, &commandstest.Sets) }
+func TestRandomSetsAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further comparison with Redis; see TestRandomKeysAgainstRedis")
+	compareRandomly(t, &commandstest.Sets)
+}
 
-func TestRandomSortsAgainstRedis(t *testing.T) { compareRandomly(t, &commandstest.Sorts) }
+func TestRandomSortsAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further comparison with Redis; see TestRandomKeysAgainstRedis")
+	compareRandomly(t, &commandstest.Sorts)
+}
 
 // freeOrder are commands whose replies have no order in Redis.
 var freeOrder = []string{"HGETALL", "HKEYS", "HVALS", "HSCAN", "SMEMBERS", "SINTER", "SUNION", "SDIFF", "SSCAN", "ZSCAN"}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -256,7 +257,7 @@ func TestManyConsumersWithOneEntry(t *testing.T) {
 // TestMemoryPerPending checks the memory of all three orders together, after different
 // histories.
 func TestMemoryPerPending(t *testing.T) {
-	if raceDetector {
+	if suite.Race {
 		t.Skip("the race detector adds memory")
 	}
 	const n = 50_000

@@ -11,11 +11,13 @@ import (
 	"google.golang.org/grpc"
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // A program that appends with idempotency keys and a program that follows lose no entry and get none twice, while
 // leaders are killed one after the other: each call goes to the next node when it fails.
 func TestAPIFollowsThroughKills(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
 	t.Parallel()
 	c := serveCluster(t)
 	var conns []*grpc.ClientConn

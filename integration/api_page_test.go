@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 var entryID = regexp.MustCompile(`\b\d{13}-\d+\b`)
@@ -78,6 +80,7 @@ func printed(t *testing.T, command string, lines int) (out []string) {
 }
 
 func TestAPIWorkerOfThePage(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "compiles a program")
 	t.Parallel()
 	p := serve(t, t.TempDir())
 	address := func(url string) string { return strings.TrimPrefix(url, "http://") }

@@ -13,6 +13,8 @@ import (
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/server/side"
 )
 
 const (
@@ -29,8 +31,6 @@ type bucket struct {
 
 func newBucket(t *testing.T) *bucket {
 	t.Helper()
-	t.Setenv("AWS_ACCESS_KEY_ID", "key") // of the node, too
-	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
 	b := &bucket{Backend: s3mem.New()}
 	if err := b.CreateBucket("bucket"); err != nil {
 		t.Fatal(err)
@@ -68,14 +68,12 @@ func readOnly(t *testing.T, c *redis.Client, words string) {
 
 // The two sessions of the page about the archive, with an encrypted bucket.
 func TestArchiveSessions(t *testing.T) {
+	t.Parallel()
 	place, home := newBucket(t).at("millrace"), t.TempDir()
-	settings := []string{"--backup-to", place, "--backup-log", "yes", "--backup-key", publicKey, "--backup-log-within", "3s", "--partitions", "2"}
+	settings := []string{"--backup-to", place, "--backup-log", "yes", "--backup-key", publicKey, "--partitions", "2"}
 	follow, key := append(slices.Clone(settings), "--follow", "--backup-key-file", privateKey), "--backup-key-file="+privateKey
 	p := serve(t, home, settings...)
 	c := p.client()
-	again := func(args ...any) { // on a busy machine the archive may be 3 s behind
-		eventually(t, fmt.Sprint(args[0]), func() bool { return c.Do(t.Context(), args...).Err() == nil })
-	}
 	archived := func(key string) (out string) {
 		eventually(t, key+" in the archive", func() bool {
 			out, _ = run(t, "log", "dump", place, "--at", "5m", "--match", key, "--backup-key-file", privateKey)
@@ -84,13 +82,13 @@ func TestArchiveSessions(t *testing.T) {
 		return out
 	}
 	eventually(t, "a backup", func() bool { return infoField(t, c, "persistence", "backup_last_file") != "" })
-	again("XGROUP", "CREATE", "orders", "billing", "0", "MKSTREAM")
-	again("XADD", "orders", "1-1", "item", strings.Repeat("x", 5000))
-	again("XREADGROUP", "GROUP", "billing", "ann", "STREAMS", "orders", ">")
-	again("SET", "before", "1")
+	mustDo(t, c, "XGROUP", "CREATE", "orders", "billing", "0", "MKSTREAM")
+	mustDo(t, c, "XADD", "orders", "1-1", "item", strings.Repeat("x", 5000))
+	mustDo(t, c, "XREADGROUP", "GROUP", "billing", "ann", "STREAMS", "orders", ">")
+	mustDo(t, c, "SET", "before", "1")
 	archived("before") // so a moment is between
-	again("DEL", "orders")
-	again("SET", "after", "1")
+	mustDo(t, c, "DEL", "orders")
+	mustDo(t, c, "SET", "after", "1")
 	archived("after")
 
 	lines := strings.Split(strings.TrimSpace(archived("orders")), "\n")
@@ -106,17 +104,30 @@ func TestArchiveSessions(t *testing.T) {
 		t.Errorf("the restored node has %s", got)
 	}
 	prints(t, "1 of 1 keys", "import", "--from", place, "--before", entry, "--match", "orders", "--addr", p.Addr, key)
-	again("SET", "imported", "1")
+	mustDo(t, c, "SET", "imported", "1")
 	archived("imported")
 
+	// Only this part has a lease: on a busy machine it can expire at any time, and writes are then rejected.
+	leased := append(slices.Clone(settings), "--backup-log-within", "3s")
+	p.stop()
+	p = serve(t, home, leased...)
+	c = p.client()
+	eventually(t, "the primary has the lease", func() bool {
+		err := c.Set(t.Context(), "leased", 1, 0).Err()
+		if err != nil && err.Error() != side.ErrBehind.Error() {
+			t.Fatal(err)
+		}
+		return err == nil
+	})
+	archived("leased")
 	standby := serve(t, t.TempDir(), follow...)
 	readOnly(t, standby.client(), "READONLY this is a standby")
 	prints(t, "still writes the archive", "cluster", "promote", "--addr", standby.Addr)
 	p.kill()
 	prints(t, "has taken over, with all that was acknowledged before", "cluster", "promote", "--addr", standby.Addr, "--force")
 	c = standby.client()
-	again("XADD", "orders", "2-1", "item", "8")
-	p = serve(t, home, settings...)
+	mustDo(t, c, "XADD", "orders", "2-1", "item", "8")
+	p = serve(t, home, leased...)
 	readOnly(t, p.client(), "READONLY replaced by cluster")
 	p.stop()
 	p = serve(t, t.TempDir(), follow...)
@@ -145,6 +156,7 @@ func TestFirstBackupHasItsKeyAndItsLog(t *testing.T) {
 }
 
 func TestStoreThatOverwritesGetsNoChain(t *testing.T) {
+	t.Parallel()
 	b := newBucket(t)
 	b.careless.Store(true)
 	p := serve(t, t.TempDir(), "--backup-to", b.at("millrace"), "--backup-log", "yes")

@@ -8,6 +8,7 @@ import (
 
 // The node and the program accept addresses in a bucket wherever they accept files.
 func TestBackupsInABucket(t *testing.T) {
+	t.Parallel()
 	at := newBucket(t).at
 	p := serve(t, t.TempDir())
 	c := p.client()

@@ -12,12 +12,14 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/integration/node"
 )
 
 // run runs a command of the binary and returns what it prints.
 func run(t *testing.T, args ...string) (string, error) {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), binary, args...).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), node.Program(t), args...).CombinedOutput()
 	return string(out), err
 }
 

@@ -18,6 +18,8 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/fetch"
 	"github.com/chromedp/chromedp"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // chromium is the browser that all tests of the console share; it ends with the process.
@@ -50,6 +52,7 @@ func (p *process) console() string {
 // browse opens a tab on the console at an address. The test is skipped where there is no Chromium.
 func browse(t *testing.T, base string) *tab {
 	t.Helper()
+	suite.Heavy(t, suite.Gate, "starts a browser")
 	if _, err := exec.LookPath("chromium"); err != nil {
 		t.Skip("no chromium")
 	}

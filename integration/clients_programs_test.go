@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/integration/node"
 )
 
 // These tests run the programs in the folder clients, in the languages of their libraries.
@@ -21,11 +23,13 @@ import (
 // node-redis before 5.10 is left out: when the server dies while the library opens a connection, as at a kill here, it
 // never tries again, not even with Redis.
 func TestClientNodeRedis(t *testing.T) {
+	trial(t)
 	t.Parallel()
 	runNode(t, "node-redis.mjs", "redis", "redis5")
 }
 
 func TestClientIORedis(t *testing.T) {
+	trial(t)
 	t.Parallel()
 	runNode(t, "ioredis.mjs", "ioredis", "ioredis5")
 }
@@ -72,6 +76,7 @@ func TestClientNodeCache(t *testing.T) {
 
 // The iterators of node-redis find all keys, and all of large collections. Version 4 keeps their cursors as numbers of JavaScript.
 func TestClientNodeScan(t *testing.T) {
+	trial(t)
 	t.Parallel()
 	dir := installNode(t, redisPrograms)
 	const keys, members = 5000, 2000
@@ -103,30 +108,43 @@ var redisPrograms, apiPrograms, otherPrograms = nodePrograms("node"), nodeProgra
 
 // nodePrograms installs a folder of clients with its libraries, in the versions of the lock file. The copy is removed
 // together with the binary under test. No script of a package runs, as some would download more.
-func nodePrograms(name string) func() (dir string, err error) {
-	return sync.OnceValues(func() (string, error) {
-		dir := filepath.Join(filepath.Dir(binary), name)
-		if err := os.CopyFS(dir, os.DirFS(filepath.Join("clients", name))); err != nil {
-			return "", err
-		}
-		cmd := exec.Command("npm", "ci", "--no-audit", "--no-fund", "--prefer-offline", "--ignore-scripts")
-		cmd.Dir = dir
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return "", fmt.Errorf("npm ci: %w: %s", err, lastLine(string(out)))
-		}
-		return dir, nil
-	})
+func nodePrograms(name string) func(t *testing.T) (dir string, err error) {
+	var (
+		once sync.Once
+		dir  string
+		err  error
+	)
+	return func(t *testing.T) (string, error) {
+		scratch := filepath.Dir(node.Program(t))
+		once.Do(func() {
+			dir = filepath.Join(scratch, name)
+			err = npmInstall(dir, name)
+		})
+		return dir, err
+	}
+}
+
+func npmInstall(dir, name string) error {
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join("clients", name))); err != nil {
+		return err
+	}
+	cmd := exec.Command("npm", "ci", "--no-audit", "--no-fund", "--prefer-offline", "--ignore-scripts")
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("npm ci: %w: %s", err, lastLine(string(out)))
+	}
+	return nil
 }
 
 // installNode returns the folder of programs for node, or skips the test.
-func installNode(t *testing.T, programs func() (string, error)) (dir string) {
+func installNode(t *testing.T, programs func(*testing.T) (string, error)) (dir string) {
 	t.Helper()
 	tool(t, "npm")
 	tool(t, "node")
 	if err := exec.CommandContext(t.Context(), "node", "-e", "process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)").Run(); err != nil {
 		t.Skip("the clients need node 20")
 	}
-	dir, err := programs()
+	dir, err := programs(t)
 	if err != nil {
 		t.Skip(err)
 	}
@@ -134,24 +152,28 @@ func installNode(t *testing.T, programs func() (string, error)) (dir string) {
 }
 
 func TestClientRedisPy(t *testing.T) {
+	trial(t)
 	t.Parallel()
 	needs(t, "python3-redis", "/usr/bin/python3", "-c", "import redis.cluster")
 	external("clients", "/usr/bin/python3", "redis_py.py").run(t, external("clients", "/usr/bin/python3", "redis_py.py", "cluster"))
 }
 
 func TestClientPerl(t *testing.T) {
+	trial(t)
 	t.Parallel()
 	needs(t, "libredis-perl", "/usr/bin/perl", "-MRedis", "-MJSON::PP", "-e", "1")
 	external("clients", "/usr/bin/perl", "perl_redis.pl").run(t, nil)
 }
 
 func TestClientRuby(t *testing.T) {
+	trial(t)
 	t.Parallel()
 	needs(t, "ruby-redis", "/usr/bin/ruby", "-e", "require 'redis'")
 	external("clients", "/usr/bin/ruby", "ruby_redis.rb").run(t, nil)
 }
 
 func TestClientPHP(t *testing.T) {
+	trial(t)
 	t.Parallel()
 	needs(t, "php-redis", "/usr/bin/php", "-r", "exit(extension_loaded('redis') ? 0 : 1);")
 	external("clients", "/usr/bin/php", "phpredis.php").run(t, nil)

@@ -7,9 +7,12 @@ import (
 	"time"
 
 	"github.com/gomodule/redigo/redis"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 func TestClientRedigo(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further client library")
 	t.Parallel()
 	one := goProgram(func(addr string) (library, error) {
 		r := &redigo{pool: &redis.Pool{DialContext: func(ctx context.Context) (redis.Conn, error) {

@@ -7,10 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/redis/go-redis/v9"
-	"github.com/redis/rueidis"
 )
 
 // Commands that are not only about keys work across nodes, too: each step is sent to one node, and
@@ -26,7 +24,6 @@ func TestClusterAnyNode(t *testing.T) {
 		"blocked readers wake":     wakesAcross,
 		"transactions":             transactsAcross,
 		"subscriptions":            publishesAcross,
-		"client-side caching":      cachesAcross,
 		"CLIENT UNBLOCK":           unblocksAcross,
 		"reads see what was acked": readsAcross,
 		"redis-cli":                toolsAcross,
@@ -116,34 +113,6 @@ func publishesAcross(t *testing.T, c *trio, clients [3]*redis.Client) {
 			if m.Payload != want {
 				t.Errorf("node %d: got %v, want %q", i, m, want)
 			}
-		}
-	}
-}
-
-// cachesAcross starts a caching client on each node while the next node writes. Each client must
-// be told of every change.
-func cachesAcross(t *testing.T, c *trio, clients [3]*redis.Client) {
-	for i, m := range c.nodes {
-		cache, err := rueidis.NewClient(rueidis.ClientOption{InitAddress: []string{m.addr}, ForceSingleClient: true})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer cache.Close()
-		hits := 0
-		for n := range 21 {
-			key, want := fmt.Sprint("cached", n%7), strconv.Itoa(n)
-			mustDo(t, clients[(i+1)%3], "SET", key, want)
-			eventually(t, fmt.Sprintf("node %d hears that %s has changed", i, key), func() bool {
-				reply := cache.DoCache(t.Context(), cache.B().Get().Key(key).Cache(), time.Hour)
-				got, err := reply.ToString()
-				return err == nil && got == want
-			})
-			if cache.DoCache(t.Context(), cache.B().Get().Key(key).Cache(), time.Hour).IsCacheHit() {
-				hits++
-			}
-		}
-		if hits == 0 {
-			t.Errorf("node %d: nothing came from the cache", i)
 		}
 	}
 }

@@ -4,11 +4,14 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // A local read returns the state of the node's own replica. It needs no leader, and works when the
 // other two nodes are dead. In a cluster that redirects, READONLY asks for such reads.
 func TestClusterLocalReads(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "restarts the nodes of a cluster for 10 s or more; see TestChaos")
 	t.Parallel()
 	for _, r := range []struct {
 		name string

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
-	"github.com/redis/rueidis"
 
 	"github.com/millrace-io/millrace/integration/node"
 )
@@ -17,45 +16,40 @@ import (
 // Clients for Redis Cluster keep using all their features while a leader is killed and comes back.
 // Nothing acknowledged is lost, and all errors come from the kill.
 func TestClusterRedirectUnderKill(t *testing.T) {
+	redirectUnderKill(t, func(addrs []string) (clusterLibrary, error) {
+		// A dead leader sends go-redis no MOVED. go-redis dials it again and again until it
+		// reads the slots anew, by default once a minute.
+		c := redis.NewClusterClient(&redis.ClusterOptions{Addrs: addrs, ClusterStateReloadInterval: time.Second})
+		return goRedisCluster{&goRedis{c: c}, c}, c.Ping(context.Background()).Err()
+	})
+}
+
+func redirectUnderKill(t *testing.T, connect func(addrs []string) (clusterLibrary, error)) {
+	trial(t)
 	t.Parallel()
-	for name, connect := range map[string]func(addrs []string) (clusterLibrary, error){
-		"go-redis": func(addrs []string) (clusterLibrary, error) {
-			// A dead leader sends go-redis no MOVED. go-redis dials it again and again until it
-			// reads the slots anew, by default once a minute.
-			c := redis.NewClusterClient(&redis.ClusterOptions{Addrs: addrs, ClusterStateReloadInterval: time.Second})
-			return goRedisCluster{&goRedis{c: c}, c}, c.Ping(context.Background()).Err()
-		},
-		"rueidis": func(addrs []string) (clusterLibrary, error) {
-			c, err := rueidis.NewClient(rueidis.ClientOption{InitAddress: addrs})
-			return rueidisCluster{&rueidisClient{c: c}}, err
-		},
-	} {
-		t.Run(name, variant(false, func(t *testing.T) {
-			// The timeout is long, so that there is no election only because a busy machine delays
-			// a leader.
-			c := serveCluster(t, "--partitions", "3", "--routing", "redirect", "--election-timeout", "3s")
-			lib, err := connect(c.addrs())
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer lib.close()
-			w := startRedirectWork(c, lib)
-			w.more("before the kill", 20)
-			lost := c.leaderOf("jobs0")
-			w.quiet.Store(false)
-			c.nodes[lost].kill()
-			w.more("without the node", 20)
-			w.calm("without the node")
-			w.more("without the node, and without errors", 20)
-			w.quiet.Store(false)
-			c.start(lost)
-			c.settled()
-			w.calm("with the node")
-			w.more("with the node again", 20)
-			w.finish()
-			c.stop()
-		}))
+	// The timeout is long, so that there is no election only because a busy machine delays
+	// a leader.
+	c := serveCluster(t, "--partitions", "3", "--routing", "redirect", "--election-timeout", "3s")
+	lib, err := connect(c.addrs())
+	if err != nil {
+		t.Fatal(err)
 	}
+	defer lib.close()
+	w := startRedirectWork(c, lib)
+	w.more("before the kill", 20)
+	lost := c.leaderOf("jobs0")
+	w.quiet.Store(false)
+	c.nodes[lost].kill()
+	w.more("without the node", 20)
+	w.calm("without the node")
+	w.more("without the node, and without errors", 20)
+	w.quiet.Store(false)
+	c.start(lost)
+	c.settled()
+	w.calm("with the node")
+	w.more("with the node again", 20)
+	w.finish()
+	c.stop()
 }
 
 // addrs returns the addresses at which clients reach the nodes.
@@ -106,21 +100,12 @@ func TestClusterRedirectShowsNodesThatAreDown(t *testing.T) {
 
 func port(addr string) string { return addr[strings.LastIndex(addr, ":")+1:] }
 
-// With proxy routing the default clients stay with their node. None of them takes it for a Redis
-// Cluster, and a command may have keys in several slots.
+// With proxy routing no node looks like one of a Redis Cluster, and a command may have keys in several slots.
 func TestClusterProxyLooksLikeOneServer(t *testing.T) {
 	t.Parallel()
 	c := serveCluster(t, "--partitions", "3")
 	for _, m := range c.nodes {
-		ru, err := rueidis.NewClient(rueidis.ClientOption{InitAddress: []string{m.addr}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer ru.Close()
-		if ru.Mode() != rueidis.ClientModeStandalone {
-			t.Fatalf("rueidis takes it for %s", ru.Mode())
-		}
-		if err := ru.Do(t.Context(), ru.B().Mget().Key("foo", "bar", "b").Build()).Error(); err != nil {
+		if err := m.client().MGet(t.Context(), "foo", "bar", "b").Err(); err != nil {
 			t.Errorf("MGET: %v", err)
 		}
 		const disabled = "ERR This instance has cluster support disabled"
@@ -138,6 +123,7 @@ func TestClusterProxyLooksLikeOneServer(t *testing.T) {
 
 // redis-cli and redis-benchmark follow redirections, also after a leader was killed.
 func TestClusterRedirectTools(t *testing.T) {
+	trial(t)
 	t.Parallel()
 	tool(t, "redis-cli")
 	c := serveCluster(t, "--partitions", "6", "--routing", "redirect")

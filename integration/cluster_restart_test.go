@@ -13,12 +13,15 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // Producers and workers of groups go on, each connected to one node, while all three nodes are
 // stopped and started one after the other. No entry is lost or delivered twice, and a client of a
 // node that is up gets no error.
 func TestClusterRollingRestart(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "restarts the nodes of a cluster for 10 s or more; see TestChaos")
 	t.Parallel()
 	for _, partitions := range []string{"1", "4"} {
 		t.Run("partitions="+partitions, variant(partitions == "4", func(t *testing.T) {

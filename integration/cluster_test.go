@@ -89,7 +89,7 @@ func lastingAddr(t *testing.T) string {
 func (c *trio) start(i int) {
 	c.t.Helper()
 	m := c.nodes[i]
-	p, err := node.Serve(binary, m.dir, m.args...)
+	p, err := node.Serve(node.Program(c.t), m.dir, m.args...)
 	if err != nil {
 		c.t.Errorf("node %d: %v", i, err)
 		return

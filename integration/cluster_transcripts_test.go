@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -35,6 +36,7 @@ func (followerTarget) Protocols(n int) []wire.Proto { return inTurn(n) }
 
 // Any node takes any command, so the transcripts hold on a node that does not lead.
 func TestTranscriptsOverFollower(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further topology; TestTranscriptsOverTCP has the same commands")
 	t.Parallel()
 	for _, listener := range listeners {
 		t.Run(listener, variant(listener == "epoll", func(t *testing.T) {
@@ -56,6 +58,7 @@ var memberOnly = []string{"asking", "cluster", "readonly", "readwrite", "role", 
 
 // Random commands find no difference between a node that does not lead and a real Redis.
 func TestDifferentialOverFollower(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further topology; TestDifferential has the same commands")
 	t.Parallel()
 	redis := startRedis(t)
 	for _, listener := range listeners {

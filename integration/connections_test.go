@@ -14,6 +14,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -22,6 +23,7 @@ func onBoth(t *testing.T, args []string, test func(t *testing.T, p *process)) {
 	t.Helper()
 	for _, listener := range listeners {
 		t.Run(listener, func(t *testing.T) {
+			markListener(t, listener)
 			p := serve(t, t.TempDir(), append([]string{"--listener", listener}, args...)...)
 			test(t, p)
 			p.stop()
@@ -164,6 +166,7 @@ func TestReaderBlockedOnAKeyThatExpires(t *testing.T) {
 // A client that writes and never reads may have unread replies up to its limit, and is then disconnected; when
 // maxmemory is reached it is held back. Other clients are answered, and a stop does not wait for it for ever.
 func TestClientThatNeverReads(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "measures the memory of a process under load")
 	t.Parallel()
 	const size = 100 << 10
 	for _, row := range []struct {
@@ -259,6 +262,7 @@ func TestOutputBeyondTheHardLimit(t *testing.T) {
 // A long reply is built while its client reads it. So it reaches no limit, takes hardly any memory
 // while the client does not read, and is complete when it does.
 func TestLongReplyIsBuiltAsItIsRead(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "measures the memory of a process under load")
 	t.Parallel()
 	onBoth(t, []string{"--client-output-buffer-limit", "normal 1mb 0 0"}, func(t *testing.T, p *process) {
 		const entries, size, readers = 200, 100 << 10, 10

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/integration/node"
 )
 
 // moveInConsole is a Redis with a password, and the import that moves it into a node.
@@ -23,7 +25,7 @@ func beginMove(t *testing.T, p *process, flags ...string) *moveInConsole {
 	m.old = redis.NewClient(&redis.Options{Addr: m.addr, Password: "sesame", ClientName: "checkout", MaxRetries: -1})
 	t.Cleanup(func() { _ = m.old.Close() })
 	fillRedis(t, m.old)
-	m.cmd = exec.CommandContext(t.Context(), binary, append([]string{"import", "--from", "redis://:sesame@" + m.addr, "--addr", p.Addr}, flags...)...)
+	m.cmd = exec.CommandContext(t.Context(), node.Program(t), append([]string{"import", "--from", "redis://:sesame@" + m.addr, "--addr", p.Addr}, flags...)...)
 	_, m.said = startTalking(t, m.cmd)
 	return m
 }

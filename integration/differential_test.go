@@ -22,6 +22,7 @@ func TestDifferential(t *testing.T) {
 	redis := startRedis(t)
 	for _, listener := range listeners {
 		t.Run(listener, func(t *testing.T) {
+			markListener(t, listener)
 			p := serve(t, t.TempDir(), "--listener", listener, "--redis-version", "7.4.0", "--fsync", "no")
 			d := newDuel(t, redis, p.Addr)
 			d.run(startSeed(t), differentialBudget())

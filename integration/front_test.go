@@ -23,6 +23,7 @@ func TestFrontRows(t *testing.T) {
 	t.Parallel()
 	for _, listener := range listeners {
 		t.Run(listener, func(t *testing.T) {
+			markListener(t, listener)
 			open := serve(t, t.TempDir(), "--listener", listener)
 			playRows(t, open.Addr, "", openRows)
 			playRows(t, open.Addr, "", protocolRows)
@@ -40,6 +41,7 @@ func TestFrontProtocolErrorsBeforeLogin(t *testing.T) {
 	t.Parallel()
 	for _, listener := range listeners {
 		t.Run(listener, func(t *testing.T) {
+			markListener(t, listener)
 			p := serve(t, t.TempDir(), "--listener", listener, "--requirepass", "pw")
 			for _, r := range protocolRows {
 				if strings.HasPrefix(r.want, "-ERR Protocol error") {

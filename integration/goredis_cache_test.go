@@ -13,6 +13,7 @@ func TestGoRedisClientSideCache(t *testing.T) {
 	t.Parallel()
 	for _, listener := range listeners {
 		t.Run(listener, func(t *testing.T) {
+			markListener(t, listener)
 			dir := t.TempDir()
 			p := serve(t, dir, "--listener", listener, "--addr", unsharedAddr(t))
 			c := redis.NewClient(&redis.Options{Addr: p.Addr, ClientSideCacheConfig: &redis.ClientSideCacheConfig{}})

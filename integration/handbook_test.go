@@ -25,7 +25,7 @@ func TestHandbookRuns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := &handbook{t: t, dir: t.TempDir(), ports: map[string]string{}, env: append(os.Environ(), "PATH="+filepath.Dir(binary)+":"+os.Getenv("PATH"))}
+	h := &handbook{t: t, dir: t.TempDir(), ports: map[string]string{}, env: append(os.Environ(), "PATH="+filepath.Dir(node.Program(t))+":"+os.Getenv("PATH"))}
 	commands := 0
 	for line := range strings.Lines(string(page)) {
 		if command, is := strings.CutPrefix(line, "    $ "); is {
@@ -103,13 +103,13 @@ func (h *handbook) first() string {
 func (h *handbook) serve(args []string) {
 	h.t.Helper()
 	h.nodes++
-	c := exec.Command(binary, args...)
+	c := exec.Command(node.Program(h.t), args...)
 	c.Dir = h.dir
 	c.Env = append(h.env, "MILLRACE_LOG_FORMAT=json")
 	p, err := node.Start(c, patience)
 	owned(h.t, p, err)
 	eventually(h.t, "all nodes vote", func() bool {
-		status := exec.Command(binary, "cluster", "status", "--addr", p.Addr, "--output", "json")
+		status := exec.Command(node.Program(h.t), "cluster", "status", "--addr", p.Addr, "--output", "json")
 		status.Env = h.env
 		out, _ := status.Output()
 		return strings.Count(string(out), `"voter": true`) == h.nodes

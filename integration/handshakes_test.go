@@ -28,6 +28,7 @@ func TestHandshakes(t *testing.T) {
 	all := readHandshakes(t)
 	for _, listener := range listeners {
 		t.Run(listener, func(t *testing.T) {
+			markListener(t, listener)
 			servers := map[bool]*process{
 				false: serve(t, t.TempDir(), "--listener", listener),
 				true:  serve(t, t.TempDir(), "--listener", listener, "--requirepass", "pw"),

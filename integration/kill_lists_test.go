@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // jobList is a queue in a list: producers use LPUSH, and workers BRPOP. It records what they see.
@@ -124,6 +126,7 @@ func (l *jobList) verify(t *testing.T, c *redis.Client) {
 
 // kill -9 removes no job from a list, except one for each worker whose reply it cuts off, and brings none back.
 func TestKillKeepsJobsInLists(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
 	t.Parallel()
 	dir, l := t.TempDir(), newJobList()
 	p := serve(t, dir)
@@ -140,6 +143,7 @@ func TestKillKeepsJobsInLists(t *testing.T) {
 
 // The clients of the other nodes continue with a list when its leader is killed.
 func TestKilledLeaderKeepsJobsInLists(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
 	t.Parallel()
 	c, l := serveCluster(t), newJobList()
 	leader := c.leaderOf("jobs")

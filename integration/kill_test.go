@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // This test runs producers and workers of consumer groups against a process, kills it with kill -9
@@ -29,6 +31,7 @@ func TestKillLosesNothingAcknowledged(t *testing.T) {
 
 // Each stream is in its own partition.
 func TestKillOfSeveralPartitionsLosesNothingAcknowledged(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
 	t.Parallel()
 	killAgainAndAgain(t, "--partitions", "4")
 }

@@ -21,6 +21,7 @@ func TestArgumentOf512MB(t *testing.T) {
 	const size = 512 * mib
 	for _, listener := range listeners {
 		t.Run(listener, func(t *testing.T) {
+			markListener(t, listener)
 			dir := t.TempDir()
 			p := serve(t, dir, "--listener", listener)
 			raw := dialRaw(t, p.Addr)

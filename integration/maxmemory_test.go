@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 const oom = "OOM command not allowed when used memory > 'maxmemory'."
@@ -59,6 +61,7 @@ var fillings = []filling{
 // A node refuses writes when its process is as large as maxmemory, within a tenth, whatever kind of
 // data it holds.
 func TestMaxMemoryIsTheProcess(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "measures the memory of a process under load")
 	t.Parallel()
 	for _, l := range fillings {
 		t.Run(l.name, func(t *testing.T) {

@@ -55,31 +55,3 @@ func processorTime(t *testing.T, pid int) time.Duration {
 
 // pid returns the id of the process.
 func (p *process) pid() int { return p.Pid() }
-
-// needHeavy skips a test that takes minutes or gigabytes.
-func needHeavy(t *testing.T) {
-	t.Helper()
-	if !*heavy {
-		t.Skip("takes minutes or gigabytes: run with -args -heavy")
-	}
-}
-
-// trial skips a test that make trials runs. In each run of all tests, other tests cover the same
-// code.
-func trial(t *testing.T) {
-	t.Helper()
-	if !*heavy {
-		t.Skip("one of make trials: run with -args -heavy")
-	}
-}
-
-// variant is one of several ways to run a long test. Without -heavy only the variants with chosen
-// run.
-func variant(chosen bool, test func(t *testing.T)) func(t *testing.T) {
-	return func(t *testing.T) {
-		if !chosen && !*heavy {
-			t.Skip("another variant covers this: run with -args -heavy")
-		}
-		test(t)
-	}
-}

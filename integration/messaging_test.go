@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/brokertest"
 	"github.com/millrace-io/millrace/messaging/millrace"
@@ -13,6 +14,7 @@ import (
 // The Go library's suite runs on a cluster whose nodes are killed one after the other. The clients stay with the first
 // node.
 func TestMessagingWhileLeadersDie(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "restarts the nodes of a cluster for 10 s or more; see TestChaos")
 	t.Parallel()
 	c := serveCluster(t, "--partitions", "3")
 	var done atomic.Bool

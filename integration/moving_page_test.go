@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/integration/node"
 )
 
 // The session on the page about moving runs as it stands there. Only its numbers differ.
@@ -26,7 +28,7 @@ func TestSessionOfMovingRuns(t *testing.T) {
 		t.Fatalf("the page has %d commands", len(steps))
 	}
 	for _, step := range steps {
-		cmd := exec.CommandContext(t.Context(), binary, strings.Fields(step[1])...)
+		cmd := exec.CommandContext(t.Context(), node.Program(t), strings.Fields(step[1])...)
 		cmd.Dir, cmd.Stdin, cmd.Env = t.TempDir(), strings.NewReader("\n"), append(os.Environ(), "TZ=UTC")
 		if out, err := cmd.CombinedOutput(); err != nil || words(string(out)) != words(step[2]) {
 			t.Errorf("%s: %v: the page shows\n%s\nbut it prints\n%s", step[1], err, step[2], out)

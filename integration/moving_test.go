@@ -18,7 +18,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/certtest"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // fillRedis gives a Redis a key of each type, in two databases, and what else moves.
@@ -127,6 +129,9 @@ func TestMoveARunningRedis(t *testing.T) {
 	t.Parallel()
 	for _, diskless := range []string{"yes", "no"} {
 		t.Run("diskless="+diskless, func(t *testing.T) {
+			if diskless == "no" {
+				suite.Heavy(t, suite.Gate, "a further way for Redis to send its data")
+			}
 			t.Parallel()
 			addr := startRedis(t, "--repl-diskless-sync", diskless, "--repl-diskless-sync-delay", "0", "--repl-backlog-size", "64mb")
 			old, p := redis.NewClient(&redis.Options{Addr: addr, MaxRetries: -1, ReadTimeout: patience}), serve(t, t.TempDir())
@@ -136,7 +141,7 @@ func TestMoveARunningRedis(t *testing.T) {
 			written, mixed := writeUntilFenced(t, old), mixUntilFenced(t, old, rand.New(rand.NewPCG(startSeed(t), 1)))
 
 			link := newCutter(t, addr)
-			cmd := exec.CommandContext(t.Context(), binary, "import", "--from", "redis://"+link.Addr().String(), "--addr", p.Addr)
+			cmd := exec.CommandContext(t.Context(), node.Program(t), "import", "--from", "redis://"+link.Addr().String(), "--addr", p.Addr)
 			enter, said := startTalking(t, cmd)
 			said.waitFor("in step")
 			random := rand.New(rand.NewPCG(startSeed(t), 0))
@@ -189,7 +194,7 @@ func TestMoveThatFailsChangesNothing(t *testing.T) {
 	old, p := redis.NewClient(&redis.Options{Addr: addr}), serve(t, t.TempDir())
 	t.Cleanup(func() { _ = old.Close() })
 	fillRedis(t, old)
-	cmd := exec.CommandContext(t.Context(), binary, "import", "--from", "redis://"+addr, "--addr", p.Addr)
+	cmd := exec.CommandContext(t.Context(), node.Program(t), "import", "--from", "redis://"+addr, "--addr", p.Addr)
 	enter, said := startTalking(t, cmd)
 	said.waitFor("in step")
 	mustDo(t, p.client(), "SET", "from a program that came too early", 1)

@@ -19,6 +19,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/integration/node"
 )
 
 var moveDuration = flag.Duration("move-duration", time.Minute, "how long the programs of TestMoveUnderLoad work, half of it on each side")
@@ -96,7 +98,7 @@ func TestMoveUnderLoad(t *testing.T) {
 		ordered, mixed := orders.work(t.Context(), t, load), mixUntilFenced(t, load, rand.New(rand.NewPCG(startSeed(t), 1)))
 
 		link := newCutter(t, addr)
-		cmd := exec.CommandContext(t.Context(), binary, "import", "--from", "redis://"+link.Addr().String(), "--addr", p.Addr)
+		cmd := exec.CommandContext(t.Context(), node.Program(t), "import", "--from", "redis://"+link.Addr().String(), "--addr", p.Addr)
 		enter, said := startTalking(t, cmd)
 		said.waitFor("in step")
 		for end := time.Now().Add(*moveDuration / 2); time.Now().Before(end); {

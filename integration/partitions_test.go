@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -56,9 +57,11 @@ func inTurn(n int) []wire.Proto {
 // The transcripts hold with several partitions, too, except for the sections in the list. All of
 // these are refused, and no others.
 func TestTranscriptsOverPartitions(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further topology; TestTranscriptsOverTCP has the same commands")
 	t.Parallel()
 	for _, listener := range listeners {
 		t.Run(listener, func(t *testing.T) {
+			markListener(t, listener)
 			t.Parallel()
 			p := serve(t, t.TempDir(), asRedis("--listener", listener, "--partitions", "4")...)
 			tcp, err := commandstest.DialTarget(p.Addr)

@@ -2,6 +2,7 @@ package integration
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -29,27 +30,18 @@ func startSeed(t *testing.T) uint64 {
 	return *seed
 }
 
-// binary is the path of the millrace under test.
-var binary string
-
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if isHelper() {
 		os.Exit(m.Run())
 	}
 	logging.Disable() // go-redis logs every dial that fails while a server is down
+	// Credentials for the buckets that tests start. t.Setenv would keep these tests from running in parallel.
+	if err := errors.Join(os.Setenv("AWS_ACCESS_KEY_ID", "key"), os.Setenv("AWS_SECRET_ACCESS_KEY", "secret")); err != nil {
+		panic(err)
+	}
 	waittest.SideBySide()
-	dir, err := os.MkdirTemp("", "millrace")
-	if err == nil {
-		binary, err = node.Build(dir)
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	code := m.Run()
-	os.RemoveAll(dir)
-	os.Exit(code)
+	os.Exit(node.Tests{M: m}.Run())
 }
 
 // isHelper reports whether a test has started this process as a node or as clients. It starts no
@@ -65,7 +57,8 @@ type process struct {
 // serve starts a millrace on dir and waits until it is ready.
 func serve(t *testing.T, dir string, args ...string) *process {
 	t.Helper()
-	p, err := node.Serve(binary, dir, args...)
+	small := []string{"--log-segment-bytes", "4mb"} // with the default, each start writes 128 MB
+	p, err := node.Serve(node.Program(t), dir, append(small, args...)...)
 	return owned(t, p, err)
 }
 

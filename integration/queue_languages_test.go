@@ -9,6 +9,7 @@ import (
 
 // The workers of the page in Python and in Node.js do all jobs: also what a dead worker held, and what comes after a crash of the server.
 func TestWorkersInOtherLanguagesGoOn(t *testing.T) {
+	trial(t)
 	t.Parallel()
 	t.Run("python", func(t *testing.T) {
 		needs(t, "python3-redis", "/usr/bin/python3", "-c", "import redis")

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // Two of three nodes are lost for good. The data of the third becomes a new cluster, which two empty nodes join. A node
@@ -76,6 +78,7 @@ func contentOf(t *testing.T, m *member) string {
 // The nodes die one after the other while clients write, and a disk is lost. The two remaining folders together have
 // everything that was acknowledged, though one of them is behind.
 func TestRecoverFromTwoNodesHasEverything(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further case of TestRecoverFromTheLastNode")
 	t.Parallel()
 	old := serveCluster(t, "--partitions", "2")
 	const writers, atATime = 4, 50

@@ -90,6 +90,7 @@ func TestRedisCLIWithAPassword(t *testing.T) {
 // redis-benchmark runs its own tests, as far as the commands exist, and one with a stream. It
 // stops at the first error, and warns when the reply to CONFIG GET is not as expected.
 func TestRedisBenchmark(t *testing.T) {
+	trial(t)
 	t.Parallel()
 	tool(t, "redis-benchmark")
 	onBoth(t, nil, func(t *testing.T, p *process) {

@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // A restarted node keeps its process and its data, and has the program and the settings that are on disk by then.
@@ -17,7 +18,7 @@ func TestRestartTakesWhatIsOnDisk(t *testing.T) {
 	dir := t.TempDir()
 	program, file := filepath.Join(dir, "millrace"), filepath.Join(dir, "millrace.yaml")
 	install := func(settings string) {
-		text, err := os.ReadFile(binary)
+		text, err := os.ReadFile(node.Program(t))
 		if err == nil {
 			err = os.WriteFile(program+".new", text, 0o755)
 		}
@@ -63,6 +64,7 @@ func awaitRestart(t *testing.T, c *redis.Client, id string) {
 
 // Any node of a cluster restarts any other, but none without which clients could not write.
 func TestClusterRestartsNodes(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "restarts the nodes of a cluster for 10 s or more; see TestChaos")
 	t.Parallel()
 	c := serveCluster(t)
 	ask := c.nodes[0].client()

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -31,13 +32,17 @@ const (
 // A client sends far more than the disk can take, as redis-cli --pipe does. The client is held
 // back, so the server's memory does not grow, and other clients are not affected.
 func TestPipeThroughASlowDisk(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "measures the memory of a process under load")
 	t.Parallel()
 	total := 50 * mib
 	if *heavy {
 		total = 1 << 30
 	}
 	for _, listener := range listeners {
-		t.Run(listener, func(t *testing.T) { pipeThroughASlowDisk(t, listener, total) })
+		t.Run(listener, func(t *testing.T) {
+			markListener(t, listener)
+			pipeThroughASlowDisk(t, listener, total)
+		})
 	}
 }
 

@@ -19,6 +19,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/integration/node"
 )
 
 // refusal is a start that must fail.
@@ -35,7 +37,7 @@ func refuses(t *testing.T, r refusal) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, binary, append([]string{"serve"}, r.args...)...)
+	cmd := exec.CommandContext(ctx, node.Program(t), append([]string{"serve"}, r.args...)...)
 	cmd.Env = append(os.Environ(), r.env...)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
@@ -219,6 +221,7 @@ func TestStopUnderLoad(t *testing.T) {
 	t.Parallel()
 	for _, listener := range listeners {
 		t.Run(listener, func(t *testing.T) {
+			markListener(t, listener)
 			dir := t.TempDir()
 			p := serve(t, dir, "--listener", listener)
 			const writers = 8

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
 
@@ -17,7 +18,7 @@ func TestTopInATerminal(t *testing.T) {
 	p := serve(t, dir)
 	mustDo(t, p.client(), "XADD", "\x1b[2Jjobs", "*", "do", "mail")
 
-	cmd := exec.CommandContext(t.Context(), binary, "top", "--addr", p.Addr)
+	cmd := exec.CommandContext(t.Context(), node.Program(t), "top", "--addr", p.Addr)
 	cmd.Env = append(os.Environ(), "TERM=xterm", "HOME="+t.TempDir())
 	tty := openTerminal(t, cmd)
 	tty.shows("there is no group yet.")
@@ -39,7 +40,7 @@ func TestPasswordAtATerminal(t *testing.T) {
 	p := serve(t, t.TempDir())
 	mustDo(t, p.client(), "ACL", "SETUSER", "ann", "on", ">sesame", "+@all", "~*")
 	mustDo(t, p.client(), "ACL", "SETUSER", "default", "off")
-	cmd := exec.CommandContext(t.Context(), binary, "top", "--once", "--addr", p.Addr, "--user", "ann")
+	cmd := exec.CommandContext(t.Context(), node.Program(t), "top", "--once", "--addr", p.Addr, "--user", "ann")
 	tty := openTerminal(t, cmd)
 	tty.shows("Password of ann: ")
 	tty.types("sesame\r")
@@ -53,7 +54,7 @@ func TestTopOnce(t *testing.T) {
 	t.Parallel()
 	p := serve(t, t.TempDir(), "--requirepass", "secret")
 	run := func(args ...string) string {
-		out, err := exec.CommandContext(t.Context(), binary, append([]string{"top", "--addr", p.Addr, "--password", "secret"}, args...)...).Output()
+		out, err := exec.CommandContext(t.Context(), node.Program(t), append([]string{"top", "--addr", p.Addr, "--password", "secret"}, args...)...).Output()
 		if err != nil {
 			t.Fatal(err)
 		}

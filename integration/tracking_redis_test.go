@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // trackingWorld has connections in all modes of tracking.
@@ -166,6 +168,7 @@ func trackingStep(rng *rand.Rand, mode string) []string {
 
 // Random commands over connections in all modes cause the same invalidations as in Redis.
 func TestTrackingAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further comparison with Redis; see TestDifferential")
 	t.Parallel()
 	redisAddr := startRedis(t)
 	p := serve(t, t.TempDir())

@@ -1,14 +1,9 @@
 package integration
 
 import (
-	"context"
 	"fmt"
 	"strings"
-	"sync"
 	"testing"
-	"time"
-
-	"github.com/redis/rueidis"
 )
 
 // speakRESP3 sends HELLO 3 and reads its reply.
@@ -180,72 +175,4 @@ func TestSlowTrackerIsCutOff(t *testing.T) {
 		}
 		eventually(t, "it is forgotten", func() bool { return infoField(t, c, "clients", "tracking_clients") == "0" })
 	})
-}
-
-// Client-side caching with rueidis and its defaults. It sends CLIENT TRACKING ON OPTIN when it
-// connects, and reads in a transaction after CLIENT CACHING YES.
-func TestRueidisCaches(t *testing.T) {
-	t.Parallel()
-	onBoth(t, nil, func(t *testing.T, p *process) {
-		dial := func() rueidis.Client {
-			c, err := rueidis.NewClient(rueidis.ClientOption{InitAddress: []string{p.Addr}})
-			if err != nil {
-				t.Fatal(err)
-			}
-			t.Cleanup(c.Close)
-			return c
-		}
-		ctx, reader, writer := t.Context(), dial(), dial()
-		cached := func(key string) (string, bool) {
-			r := reader.DoCache(ctx, reader.B().Get().Key(key).Cache(), time.Minute)
-			s, err := r.ToString()
-			if err != nil {
-				t.Fatal(err)
-			}
-			return s, r.IsCacheHit()
-		}
-		set := func(key, value string) {
-			if err := writer.Do(ctx, writer.B().Set().Key(key).Value(value).Build()).Error(); err != nil {
-				t.Fatal(err)
-			}
-		}
-		for round := range 30 {
-			want := fmt.Sprint(round)
-			set("k", want)
-			// The push may still have to reach another goroutine of the client.
-			eventually(t, "the new value shows", func() bool { s, _ := cached("k"); return s == want })
-			if s, hit := cached("k"); s != want || !hit {
-				t.Fatalf("round %d: %q, from the cache: %v", round, s, hit)
-			}
-		}
-		keys := []string{"k", "l", "m"}
-		set("l", "1")
-		set("m", "1")
-		cachedMany(ctx, t, reader, keys)
-		if err := writer.Do(ctx, writer.B().Flushall().Build()).Error(); err != nil {
-			t.Fatal(err)
-		}
-		eventually(t, "nothing is there", func() bool {
-			all, err := rueidis.MGetCache(reader, ctx, time.Minute, keys)
-			none := err == nil
-			for _, m := range all {
-				none = none && m.IsNil()
-			}
-			return none
-		})
-	})
-}
-
-// cachedMany reads keys at once from many goroutines.
-func cachedMany(ctx context.Context, t *testing.T, c rueidis.Client, keys []string) {
-	var wg sync.WaitGroup
-	for range 20 {
-		wg.Go(func() {
-			all, err := rueidis.MGetCache(c, ctx, time.Minute, keys)
-			if err != nil || len(all) != len(keys) {
-				t.Errorf("MGetCache: %v, %v", all, err)
-			}
-		})
-	}
-	wg.Wait()
 }

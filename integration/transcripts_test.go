@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // transcripts is the folder of the transcripts. They run here as doc.go of commandstest describes:
@@ -32,6 +33,7 @@ func TestTranscriptsOverTCP(t *testing.T) {
 	t.Parallel()
 	for _, listener := range listeners {
 		t.Run(listener, func(t *testing.T) {
+			markListener(t, listener)
 			t.Parallel()
 			p := serve(t, t.TempDir(), asRedis("--listener", listener)...)
 			playAgainst(t, p.Addr, transcripts, transcripts+"/node")
@@ -42,6 +44,7 @@ func TestTranscriptsOverTCP(t *testing.T) {
 
 // The transcripts have the replies of Redis, so a real Redis must agree.
 func TestTranscriptsAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "checks the expectations of another test against Redis")
 	t.Parallel()
 	playAgainst(t, startRedis(t), transcripts)
 }

@@ -41,6 +41,7 @@ func TestUnixSocket(t *testing.T) {
 	t.Parallel()
 	for _, listener := range listeners {
 		t.Run(listener, func(t *testing.T) {
+			markListener(t, listener)
 			path := filepath.Join(socketDir(t), "s")
 			p := serve(t, t.TempDir(), "--listener", listener, "--unixsocket", path, "--unixsocketperm", "750")
 			info, err := os.Stat(path)

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // waiterBudget is the memory that a blocked client may take, so that 50,000 of them fit in 500
@@ -19,6 +21,7 @@ const waiterBudget = 500 * mib / 50000
 // Many connections, from a separate process, are first idle and then blocked. XADDs wake all of
 // them.
 func TestManyConnections(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "measures the memory of a process under load")
 	t.Parallel()
 	n := 1000
 	if *heavy {

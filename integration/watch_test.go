@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -42,6 +43,7 @@ func TestWatchAcrossRestarts(t *testing.T) {
 
 // A real Redis agrees with the model, except in one case: see watchKey.
 func TestWatchAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "checks the expectations of another test against Redis")
 	t.Parallel()
 	playWatch(t, startRedis(t), 4000, true)
 }

@@ -294,6 +294,7 @@ func TestLastReplySurvivesUnreadBytes(t *testing.T) {
 }
 
 func TestSoftOutputLimit(t *testing.T) {
+	t.Parallel()
 	l := resp.DefaultLimits()
 	l.Output = resp.OutputLimit{Soft: 1 << 20, SoftFor: time.Millisecond}
 	onBoth(t, resp.Options{Limits: l}, "", func(t *testing.T, f *fixture) {
@@ -326,6 +327,7 @@ func TestMaxClients(t *testing.T) {
 }
 
 func TestIdleTimeout(t *testing.T) {
+	t.Parallel()
 	l := resp.DefaultLimits()
 	l.Timeout = time.Millisecond
 	onBoth(t, resp.Options{Limits: l}, "", func(t *testing.T, f *fixture) {

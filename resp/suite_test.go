@@ -20,7 +20,10 @@ import (
 	"github.com/millrace-io/millrace/resp"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	waittest.SideBySide()
+	goleak.VerifyTestMain(m)
+}
 
 const patience = waittest.Patience
 

@@ -66,6 +66,7 @@ func threeBackUp(t *testing.T, disk vfs.FS) (nodes []*backingUp) {
 
 // The first node does not know where backups go. The second one makes them, by the time of the cluster though its own clock shows another one.
 func TestNextNodeBacksUp(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		disk := newDisk()
 		if err := disk.MkdirAll(backupDir, 0o700); err != nil {

@@ -13,6 +13,7 @@ import (
 // The copy of a member's folder is refused for good. A supervisor that starts it again and again
 // does not get it in when the original is down.
 func TestCopiedFolderStaysTurnedAway(t *testing.T) {
+	t.Parallel()
 	nodes, disks := threeNodes(t)
 	copied := disks[2].KillProcess()
 	again := clustered(nodes[0])

@@ -28,7 +28,7 @@ import (
 
 var (
 	seedFlag  = flag.Uint64("seed", 0, "the only seed of the random tests; 0: see -seeds")
-	seedsFlag = flag.Int("seeds", 0, "how many new seeds each crash test tries; 0: a few that are always the same")
+	seedsFlag = flag.Int("seeds", 0, "how many new seeds each crash test tries; 0: one that is always the same")
 )
 
 func TestMain(m *testing.M) {
@@ -41,9 +41,6 @@ func TestMain(m *testing.M) {
 	}
 	os.Exit(code)
 }
-
-// fixedSeeds is how many seeds a crash test tries when no flag says so.
-const fixedSeeds = 4
 
 // firstSeed returns the first seed of a random test, which tries the seeds from there on.
 func firstSeed(t testing.TB) uint64 {
@@ -60,7 +57,7 @@ func firstSeed(t testing.TB) uint64 {
 
 // seeds runs try with each seed that the flags ask for.
 func seeds(t *testing.T, try func(t *testing.T, rng *rand.Rand)) {
-	n, first := cmp.Or(*seedsFlag, fixedSeeds), firstSeed(t)
+	n, first := cmp.Or(*seedsFlag, 1), firstSeed(t)
 	if *seedFlag != 0 {
 		n = 1
 	}
@@ -218,9 +215,6 @@ func (c *client) send(commands ...string) error {
 	return err
 }
 
-// noLeader is the reply when a partition has had no leader for 10 s.
-const noLeader = errReply("CLUSTERDOWN The cluster is down")
-
 // errReply is an error reply.
 type errReply string
 
@@ -283,14 +277,10 @@ func (c *client) do(t testing.TB, command string) any {
 	return v
 }
 
-// must runs a command that has to succeed. As the clients of users do, it tries again when there was no leader: the command has not
-// run then.
+// must runs a command that has to succeed at the first attempt.
 func (c *client) must(t testing.TB, command string) any {
 	t.Helper()
 	v := c.do(t, command)
-	for began := time.Now(); v == noLeader && time.Since(began) < patience; {
-		v = c.do(t, command)
-	}
 	if err, bad := v.(errReply); bad {
 		t.Fatalf("%s: %v", command, err)
 	}

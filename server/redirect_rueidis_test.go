@@ -1,8 +1,6 @@
-//go:build !race
+//go:build gate
 
 package server
-
-// Rueidis takes longer to compile than the test finds races in it: the one with go-redis runs the same code of the server.
 
 import (
 	"context"

@@ -36,6 +36,7 @@ func TestScarcityThatComesAndGoes(t *testing.T) {
 
 // The log says so once, long before changes are refused.
 func TestNearlyFullDiskAndMemoryAreLogged(t *testing.T) {
+	t.Parallel()
 	var mu sync.Mutex
 	var lines strings.Builder
 	logger := slog.New(slog.NewTextHandler(writerFunc(func(line []byte) (int, error) {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // listening takes the place of a supervisor: it hears what the node tells it, as systemd does.
@@ -58,6 +60,7 @@ func TestSupervisorHearsOfTheNode(t *testing.T) {
 
 // A supervisor that starts one node after the other must come to the next one, though a node alone can't do anything.
 func TestSupervisorIsNotHeldUpByMissingNodes(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "waits for 20 s, and sets variables, so it cannot run in parallel")
 	heard := listening(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	p := run(t, func() (*Node, error) {

@@ -146,6 +146,7 @@ func TestSilenceIsNoticed(t *testing.T) {
 
 // The log has one line when clients can't write any more, and one when they can.
 func TestLogSaysWhenClientsCannotWrite(t *testing.T) {
+	t.Parallel()
 	log := &heard{}
 	disk := newDisk()
 	p := run(t, func() (*Node, error) { return OpenFS(disk, testConfig(), slog.New(slog.NewTextHandler(log, nil))) }).awaitReady(t)

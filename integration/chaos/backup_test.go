@@ -58,7 +58,7 @@ func (b *backups) run(ctx context.Context) error {
 		_ = c.Close()
 		file := filepath.Join(b.dir, strconv.FormatInt(b.tried, 10))
 		least := b.acked
-		cmd := exec.CommandContext(ctx, program, "backup", "--addr", b.cluster.members[at].addr, "--to", file, "--wait", "3s")
+		cmd := exec.CommandContext(ctx, node.Program(b.t), "backup", "--addr", b.cluster.members[at].addr, "--to", file, "--wait", "3s")
 		if cmd.Run() == nil {
 			b.kept = append(b.kept, backup{file, least, b.tried})
 		}
@@ -85,10 +85,10 @@ func (b *backups) judge() (found []string) {
 // restored starts a node from a backup, and returns its counter.
 func (b *backups) restored(file string) (int64, error) {
 	dir := file + "-restored"
-	if out, err := exec.Command(program, "restore", file, "--dir", dir).CombinedOutput(); err != nil {
+	if out, err := exec.Command(node.Program(b.t), "restore", file, "--dir", dir).CombinedOutput(); err != nil {
 		return 0, fmt.Errorf("%w: %s", err, out)
 	}
-	p, err := node.Serve(program, dir)
+	p, err := node.Serve(node.Program(b.t), dir)
 	if err != nil {
 		return 0, err
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/faultnet"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 var (
@@ -35,6 +36,7 @@ const (
 // the other nodes have deleted the log that it needs. Meanwhile the leader stays the leader, and
 // writes are as quick as before.
 func TestFollowerCatchesUp(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further kind of chaos; see TestChaos")
 	if *nodes < 3 {
 		t.Skip("needs three nodes: run with -args -nodes 3")
 	}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // The program is unchanged, and has to cope with all faults that can be caused from outside.
@@ -17,6 +19,7 @@ func TestChaos(t *testing.T) {
 // The same with disks that fill up, whose fsync fails, and that lose unsynced data, and with clocks
 // that jump.
 func TestChaosOnBadDisks(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further kind of chaos; see TestChaos")
 	besideOthers(t)
 	chaos(t, newHurtCluster(t, keptOnFailure(t), *nodes))
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/chaos/faultnet"
+	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/ports"
 	"github.com/millrace-io/millrace/internal/waittest"
 )
@@ -40,7 +41,7 @@ type cluster struct {
 // newCluster starts n nodes with their folders under dir. args are settings for all of them.
 func newCluster(t *testing.T, dir string, n int, args ...string) *cluster {
 	t.Helper()
-	return newClusterOf(t, program, dir, n, args...)
+	return newClusterOf(t, node.Program(t), dir, n, args...)
 }
 
 // newClusterOf is newCluster with another program.

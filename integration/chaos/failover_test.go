@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/history"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 var failovers = flag.Int("failovers", 1, "how often the failover test kills the leader")
@@ -31,6 +32,7 @@ const (
 // the right replies in order, even those that the leader had received. No command is refused, and
 // none has an unknown outcome.
 func TestFailoverIsLatency(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further kind of chaos; see TestChaos")
 	if *nodes < 3 {
 		t.Skip("needs three nodes: run with -args -nodes 3")
 	}
@@ -118,6 +120,7 @@ func (r *round) during(what string, happens func() error) []string {
 // A node that is stopped gracefully hands over its partitions first. So all nodes can be restarted
 // in turn: nothing is lost, and no command takes long.
 func TestRollingRestartIsSmooth(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further kind of chaos; see TestChaos")
 	if *nodes < 3 {
 		t.Skip("needs three nodes: run with -args -nodes 3")
 	}

@@ -12,6 +12,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/waittest"
 )
 
 const (
@@ -34,9 +35,6 @@ var (
 	strict = flag.Bool("strict", false, "check how long things take; needs a machine with nothing else to do")
 )
 
-// program is the path of the millrace under test.
-var program string
-
 // quiet drops the log of go-redis, which only says that killed nodes can't be dialled.
 type quiet struct{}
 
@@ -46,19 +44,10 @@ func TestMain(m *testing.M) {
 	if _, hurt := os.LookupEnv(hurtEnv); hurt {
 		os.Exit(hurtNode())
 	}
-	flag.Parse()
+	waittest.SideBySide()
 	fillIn()
 	redis.SetLogger(quiet{})
-	dir, err := os.MkdirTemp("", "millrace")
-	if err == nil {
-		program, err = node.Build(dir)
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	code := m.Run()
-	os.RemoveAll(dir)
+	code := node.Tests{M: m}.Run()
 	if err := leaked(); err != nil && code == 0 {
 		fmt.Fprintln(os.Stderr, err)
 		code = 1

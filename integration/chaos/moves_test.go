@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // The same as TestChaos while partitions split and merge all the time. With more than three nodes they move, too.
 func TestChaosWhilePartitionsChange(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further kind of chaos; see TestChaos")
 	besideOthers(t)
 	c := newCluster(t, keptOnFailure(t), *nodes)
 	c.moves = true

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/integration/node"
 )
 
 var takeovers = flag.Int("takeovers", 0, "how often the side changes in TestChaosAcrossTakeovers; 0: it is skipped")
@@ -78,7 +79,7 @@ func (c *cluster) lose(place string) error {
 // insist runs the program until its output has these words.
 func insist(c *cluster, words string, args ...string) error {
 	for began := time.Now(); ; {
-		out, err := exec.Command(program, args...).CombinedOutput()
+		out, err := exec.Command(node.Program(c.t), args...).CombinedOutput()
 		if strings.Contains(string(out), words) {
 			return nil
 		}

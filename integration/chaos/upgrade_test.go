@@ -27,7 +27,7 @@ func TestUpgradeFromARelease(t *testing.T) {
 	c := newClusterOf(t, *older, keptOnFailure(t), *nodes)
 	r := newRound(t, c, *seed)
 	r.failed(r.during("upgrade, back, and upgrade again", func() error {
-		for turn, next := range []string{program, *older, program} {
+		for turn, next := range []string{node.Program(t), *older, node.Program(t)} {
 			rng := rand.New(rand.NewPCG(*seed, uint64(turn)))
 			for _, i := range rng.Perm(len(c.members)) {
 				if err := c.replaceProgram(i, next, rng); err != nil {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/config"
 )
@@ -18,6 +19,7 @@ import (
 // that a log or a snapshot can hold is lost.
 func TestFoldersOfReleasesCanBeRecovered(t *testing.T) {
 	each(t, func(t *testing.T, release string, k kind) {
+		markOlder(t, release)
 		old, dir := t.TempDir(), t.TempDir()
 		written := unpack(t, filepath.Join(release, k.name+".tar.zst"), old)
 		unreachable := func(context.Context, string) (net.Conn, error) { return nil, errors.New("unreachable") }
@@ -33,6 +35,7 @@ func TestFoldersOfReleasesCanBeRecovered(t *testing.T) {
 // A backup that a release has written can be restored, with everything that was in it.
 func TestBackupsOfReleasesCanBeRestored(t *testing.T) {
 	each(t, func(t *testing.T, release string, k kind) {
+		markOlder(t, release)
 		file, err := os.Open(filepath.Join(release, k.name+".backup"))
 		if errors.Is(err, os.ErrNotExist) {
 			t.Skip("this release has no backup")
@@ -57,4 +60,13 @@ func answersAsBefore(t *testing.T, dir string, written time.Time, transcript str
 	nodes := m.start(t)
 	ask(t, transcript, nodes[0].addr)
 	m.stop(t, nodes)
+}
+
+// markOlder moves the subtest for a release other than the newest to the gate.
+func markOlder(t *testing.T, release string) {
+	t.Helper()
+	all := releases(t)
+	if filepath.Base(release) != filepath.Base(all[len(all)-1]) {
+		suite.Heavy(t, suite.Gate, "a further release; TestFoldersOfReleasesOpen opens each")
+	}
 }

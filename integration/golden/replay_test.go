@@ -25,6 +25,8 @@ func TestArchivesOfReleasesAreReplayed(t *testing.T) {
 	}
 	for _, of := range versions {
 		t.Run(filepath.Base(of), func(t *testing.T) {
+			markOlder(t, of)
+			t.Parallel()
 			place, dir := archive.Place{Address: t.TempDir(), Options: store.Options{FS: vfs.OS()}}, t.TempDir()
 			unpack(t, filepath.Join(of, "archive.tar.zst"), place.Address)
 			from, err := place.Find(t.Context(), "")

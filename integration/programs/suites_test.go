@@ -9,23 +9,22 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/messaging/millracetest"
 )
 
 // These are asynq's own tests. They come with its module.
 func TestSuiteOfAsynq(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes a minute")
-	}
+	suite.Heavy(t, suite.Trials, "takes a minute")
 	folder, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/hibiken/asynq").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
 	s := millracetest.Run(t)
 	// Its examples are left out, as they dial Redis' own port.
-	suite := exec.Command("go", "test", "-vet", "off", "-count", "1", "-p", "1", "-run", "^Test", ".", "./internal/rdb", "-redis_addr", s.Addr)
-	suite.Dir = strings.TrimSpace(string(folder))
-	play(t, suite, "--- FAIL", "_test.go:", "panic:")
+	cmd := exec.Command("go", "test", "-vet", "off", "-count", "1", "-p", "1", "-run", "^Test", ".", "./internal/rdb", "-redis_addr", s.Addr)
+	cmd.Dir = strings.TrimSpace(string(folder))
+	play(t, cmd, "--- FAIL", "_test.go:", "panic:")
 }
 
 // These are BullMQ's own tests. Its package lacks them, so they need a checkout of github.com/taskforcesh/bullmq in
@@ -35,9 +34,7 @@ func TestSuiteOfBullMQ(t *testing.T) {
 	if checkout == "" {
 		t.Skip("BULLMQ_CHECKOUT does not name a checkout of BullMQ")
 	}
-	if testing.Short() {
-		t.Skip("takes ten minutes")
-	}
+	suite.Heavy(t, suite.Trials, "takes ten minutes")
 	host, port, err := net.SplitHostPort(millracetest.Run(t).Addr)
 	if err != nil {
 		t.Fatal(err)
@@ -47,16 +44,16 @@ func TestSuiteOfBullMQ(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Some tests fail when a reply comes late, as on a busy machine, so they are retried.
-	suite := exec.Command("node_modules/.bin/vitest", "run", "--no-file-parallelism", "--silent", "--retry", "3")
-	suite.Dir = checkout
-	suite.Env = append(os.Environ(), "REDIS_HOST="+host, "REDIS_PORT="+port, "NODE_OPTIONS=--require "+preload, "NO_COLOR=1")
-	play(t, suite, "FAIL ", "Error: ")
+	cmd := exec.Command("node_modules/.bin/vitest", "run", "--no-file-parallelism", "--silent", "--retry", "3")
+	cmd.Dir = checkout
+	cmd.Env = append(os.Environ(), "REDIS_HOST="+host, "REDIS_PORT="+port, "NODE_OPTIONS=--require "+preload, "NO_COLOR=1")
+	play(t, cmd, "FAIL ", "Error: ")
 }
 
 // play runs the tests of a library. When they fail, it logs the lines that contain one of the marks.
-func play(t *testing.T, suite *exec.Cmd, marks ...string) {
+func play(t *testing.T, cmd *exec.Cmd, marks ...string) {
 	t.Helper()
-	out, err := suite.CombinedOutput()
+	out, err := cmd.CombinedOutput()
 	if err == nil {
 		return
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/offline"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -27,7 +28,7 @@ const clockSlack = 600 * time.Millisecond
 // Whatever becomes of the nodes, the bucket and the partitions, the archive has each entry once, a restore to any time has all before it and
 // no effect without its cause, and a standby comes to the same keys.
 func TestArchiveUnderFaults(t *testing.T) {
-	eachSize(t, 1, func(w *world) []string {
+	eachSize(t, func(w *world) []string {
 		w.parts = 3
 		w.archives(nil)
 		s := w.standby("s", 1)
@@ -98,6 +99,7 @@ func (w *world) followedWithoutBackups() error {
 
 // The log waits for a bucket that is away for an hour, across snapshots and restarts.
 func TestLogWaitsForTheBucket(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "simulates hours; see TestArchiveUnderFaults")
 	eachKind(t, func(w *world) []string {
 		w.archives(nil)
 		s := w.standby("s", 0)
@@ -192,6 +194,7 @@ func TestCopyBeginsAChainOfItsOwn(t *testing.T) {
 // Before each removal a restore works from the oldest backup that was there when the newest one was begun. The bucket does not grow, and a
 // pack goes there once.
 func TestRestoreDuringEachRemoval(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "simulates hours; see TestArchiveUnderFaults")
 	simulateWith(t, 1, func(w *world) []string {
 		w.alone()
 		w.compareEvery, w.parts = time.Hour, 1

@@ -16,10 +16,10 @@ import (
 
 // A backup of a running cluster is of one moment, whichever node makes it and however slow the links are.
 func TestBackupIsOfOneMoment(t *testing.T) {
-	const few, backups = 4, 30
+	const backups = 30
 	for _, partitions := range []int{1, 3} {
 		t.Run(fmt.Sprint("partitions=", partitions), func(t *testing.T) {
-			besideChains(t, few, partitions, 0, func(w *world, c *chains) error { return c.backUpEach(backups) })
+			besideChains(t, partitions, 0, func(w *world, c *chains) error { return c.backUpEach(backups) })
 		})
 	}
 }
@@ -44,8 +44,8 @@ func (c *chains) backUpEach(backups int) error {
 // Backups that succeed while nodes die, lose power, can't reach each other, or hand over leadership are of one moment,
 // too.
 func TestBackupUnderFaults(t *testing.T) {
-	const few, rest = 6, 20 * time.Millisecond
-	besideChains(t, few, 3, rest, func(w *world, c *chains) error {
+	const rest = 20 * time.Millisecond
+	besideChains(t, 3, rest, func(w *world, c *chains) error {
 		stop := make(chan struct{})
 		var working sync.WaitGroup
 		working.Go(func() {
@@ -108,8 +108,8 @@ type chains struct {
 }
 
 // besideChains runs live in a cluster with that many partitions, beside such clients, which rest after each entry.
-func besideChains(t *testing.T, few, partitions int, rest time.Duration, live func(*world, *chains) error) {
-	eachSeed(t, few, func(t *testing.T, seed uint64) {
+func besideChains(t *testing.T, partitions int, rest time.Duration, live func(*world, *chains) error) {
+	eachSeed(t, 1, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
 			const clients = 8
 			w.parts = partitions

@@ -16,7 +16,7 @@ import (
 // that they have. Either it joins them and all replicas are equal, or it ends, and its folder keeps
 // its data.
 func TestCopiedFoldersNeverDiffer(t *testing.T) {
-	eachSeed(t, fixedSeeds, func(t *testing.T, seed uint64) {
+	eachSeed(t, bothShapes, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
 			defer w.end()
 			found, err := w.startCopies()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // withMoves runs happens while partitions split and merge, and move if there are more nodes than replicas. It waits until they are at rest again.
@@ -45,11 +46,14 @@ func (w *world) atRest() error {
 }
 
 // eachSize runs a test on three nodes, which have all partitions, and on five.
-func eachSize(t *testing.T, seeds int, live func(w *world) []string) {
+func eachSize(t *testing.T, live func(w *world) []string) {
 	for _, size := range []int{nodes, 5} {
 		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) {
+			if size > nodes {
+				suite.Heavy(t, suite.Trials, "a further size; TestBackupWhilePartitionsChange has five nodes in the gate")
+			}
 			t.Parallel()
-			eachSeed(t, seeds, func(t *testing.T, seed uint64) {
+			eachSeed(t, 1, func(t *testing.T, seed uint64) {
 				simulateWith(t, seed, func(w *world) []string {
 					w.grow(size)
 					return live(w)
@@ -61,7 +65,8 @@ func eachSize(t *testing.T, seeds int, live func(w *world) []string) {
 
 // Clients notice nothing but time.
 func TestPartitionsChangeUnnoticed(t *testing.T) {
-	eachSize(t, 1, func(w *world) []string {
+	suite.Heavy(t, suite.Gate, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
+	eachSize(t, func(w *world) []string {
 		w.calm = true
 		found := w.play(func() error {
 			return w.withPacks(func() error { return w.withMoves(func() error { time.Sleep(15 * time.Second); return nil }) })
@@ -86,10 +91,11 @@ func (w *world) tormentMoves() error {
 }
 
 func TestPartitionsChangeUnderFaults(t *testing.T) {
-	eachSize(t, 1, func(w *world) []string { return w.play(func() error { return w.withPacks(w.tormentMoves) }) })
+	eachSize(t, func(w *world) []string { return w.play(func() error { return w.withPacks(w.tormentMoves) }) })
 }
 
 func TestWorkQueuesWhilePartitionsChange(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
 	eachSeed(t, 1, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
 			w.grow(4)
@@ -99,7 +105,8 @@ func TestWorkQueuesWhilePartitionsChange(t *testing.T) {
 }
 
 func TestBackupWhilePartitionsChange(t *testing.T) {
-	besideChains(t, 1, 3, 20*time.Millisecond, func(w *world, c *chains) error {
+	suite.Heavy(t, suite.Gate, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
+	besideChains(t, 3, 20*time.Millisecond, func(w *world, c *chains) error {
 		w.grow(5)
 		if err := w.form(); err != nil {
 			return err

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // placed waits until the partitions with slots are at rest, on three nodes each, and not on a node with that id.
@@ -31,6 +32,7 @@ func (w *world) placed(within time.Duration, least int, without string) error {
 
 // A cluster with more nodes than replicas spreads its partitions, and makes the replicas of a node anew that is removed.
 func TestClusterPlacesItsPartitions(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
 	eachSeed(t, 1, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
 			w.grow(5)

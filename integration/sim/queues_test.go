@@ -13,7 +13,7 @@ import (
 // A work queue loses no job, and no worker gets a finished job, whatever breaks. A job that no worker can do becomes
 // one dead letter. A scheduled job comes once.
 func TestWorkQueuesUnderFaults(t *testing.T) {
-	eachSeed(t, fixedSeeds/2, func(t *testing.T, seed uint64) {
+	eachSeed(t, 1, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string { return w.playQueue(func() error { return w.torment(faults, *strike) }) })
 	})
 }

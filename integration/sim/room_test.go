@@ -12,8 +12,7 @@ import (
 // disk gets no further space, and although the oldest segments hold the last entries of other
 // groups.
 func TestSnapshotGivesAFullDiskRoom(t *testing.T) {
-	const few = 4 // some seeds have one partition, others three
-	eachSeed(t, few, func(t *testing.T, seed uint64) {
+	eachSeed(t, bothShapes, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
 			w.snapshotBytes, w.segmentBytes = 1<<30, 2<<20 // no node takes a snapshot by itself
 			defer w.end()

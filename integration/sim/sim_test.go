@@ -3,6 +3,7 @@ package sim
 import (
 	"flag"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -18,8 +19,18 @@ var (
 	strike = flag.Int("faults", 4, "how many faults a cluster sees")
 )
 
-// fixedSeeds is how many seeds run when no flag says so.
-const fixedSeeds = 6
+// fixedSeeds are the seeds that run when no flag names others. A test takes the first one, or the first few.
+var fixedSeeds = []uint64{1, 20, 3, 4, 5, 6}
+
+// bothShapes is the number of fixed seeds that give both shapes of a cluster: one partition, and three with clocks that jump.
+const bothShapes = 2
+
+func TestFixedSeedsGiveBothShapes(t *testing.T) {
+	one, three := newWorld(t, fixedSeeds[0]), newWorld(t, fixedSeeds[bothShapes-1])
+	if one.parts != 1 || one.jumps || three.parts != 3 || !three.jumps {
+		t.Errorf("%d and %d partitions; clocks jump: %v and %v", one.parts, three.parts, one.jumps, three.jumps)
+	}
+}
 
 // stuckAfter is how much real time a seed may take. After that the run ends and prints all stacks.
 // The bubble's own clock can't do this, as it stands still while a goroutine waits for a lock.
@@ -27,24 +38,24 @@ const stuckAfter = 5 * time.Minute
 
 // Clusters of three nodes under load and faults keep what they promise.
 func TestSim(t *testing.T) {
-	eachSeed(t, fixedSeeds, func(t *testing.T, seed uint64) { simulate(t, seed, faults) })
+	eachSeed(t, bothShapes, func(t *testing.T, seed uint64) { simulate(t, seed, faults) })
 }
 
 // eachSeed runs a test with the seeds that the flags name, in parallel; without flags with the first few.
 func eachSeed(t *testing.T, few int, run func(t *testing.T, seed uint64)) {
-	first, n := uint64(1), few
+	all := fixedSeeds[:few]
 	switch {
 	case *seed != 0:
-		first, n = *seed, *again
+		all = slices.Repeat([]uint64{*seed}, *again)
 	case *seeds > 0:
-		first, n = uint64(time.Now().UnixNano()), *seeds
-	}
-	t.Logf("-seed %d, and the %d after it", first, n-1)
-	for i := range uint64(n) {
-		s := first
-		if *seed == 0 {
-			s += i
+		first := uint64(time.Now().UnixNano())
+		t.Logf("-seed %d, and the %d after it", first, *seeds-1)
+		all = nil
+		for i := range uint64(*seeds) {
+			all = append(all, first+i)
 		}
+	}
+	for _, s := range all {
 		t.Run(fmt.Sprintf("seed=%d", s), func(t *testing.T) {
 			t.Parallel()
 			run(t, s)

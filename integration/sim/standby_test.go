@@ -9,6 +9,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/offline"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -33,7 +34,7 @@ func TestOlderStandbyStops(t *testing.T) {
 				}
 				return errors.Join(err, w.set("new", "1"))
 			},
-			w.said("the archive goes on at level 4: start Millrace"),
+			w.said(fmt.Sprintf("the archive goes on at level %d: start Millrace", commands.NewestLevel()+1)),
 			func() error {
 				return errors.Join(s.has("old", "1"), s.has("new", nil), s.shows(2*time.Minute, "standby-late"))
 			},
@@ -84,6 +85,7 @@ func TestStandbyBeginsAgain(t *testing.T) {
 
 // A standby does not take over beside a side that still writes. A node that has missed the takeover finds its way, with the archive or without.
 func TestPromoteWaitsForSilence(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further simulation of a takeover; see TestNeverTwoSides")
 	eachSeed(t, 2, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
 			w.alone()
@@ -122,6 +124,7 @@ func TestPromoteWaitsForSilence(t *testing.T) {
 
 // A demotion that can't write its last file goes on refusing changes, across a restart, and can be given up.
 func TestDemotionWithoutABucket(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further simulation of a takeover; see TestNeverTwoSides")
 	eachKind(t, func(w *world) []string {
 		w.archives(nil)
 		defer w.end()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -53,7 +54,8 @@ func (w *world) beside(order func() error) error {
 
 // Clients that go from side to side see one history, also when nodes fail while they hand over, and partitions change between.
 func TestSwitchesLoseNothing(t *testing.T) {
-	eachSize(t, 1, func(w *world) []string {
+	suite.Heavy(t, suite.Gate, "a further simulation of a takeover; see TestNeverTwoSides")
+	eachSize(t, func(w *world) []string {
 		w.archives(func(c *config.Config) { c.BackupLogWithin = 30 * time.Second * time.Duration(w.seed%2) })
 		s := w.standby("s", nodes)
 		defer w.end()
@@ -199,7 +201,8 @@ func (w *world) hasAllOfTheLastFile(c *chains, last, first time.Time, within tim
 
 // A region is lost while its partitions split and merge. The standby goes on, with partitions that change again.
 func TestTakeoverWhilePartitionsChange(t *testing.T) {
-	eachSize(t, 1, func(w *world) []string {
+	suite.Heavy(t, suite.Gate, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
+	eachSize(t, func(w *world) []string {
 		w.parts = 3
 		w.archives(nil)
 		s := w.standby("s", nodes)

@@ -13,19 +13,20 @@ import (
 // binaries builds test binaries, each of them once.
 type binaries struct {
 	dir   string
+	race  bool   // build with the race detector
 	cache string // Go's build cache, which also keeps the inputs that fuzzing found interesting
 
 	mu    sync.Mutex // guards built
 	built map[string]func() error
 }
 
-func newBinaries() (*binaries, error) {
+func newBinaries(race bool) (*binaries, error) {
 	cache, err := exec.Command("go", "env", "GOCACHE").Output()
 	if err != nil {
 		return nil, fmt.Errorf("go env: %w", err)
 	}
 	dir, err := os.MkdirTemp("", "soak-build")
-	return &binaries{dir: dir, cache: strings.TrimSpace(string(cache)), built: map[string]func() error{}}, err
+	return &binaries{dir: dir, race: race, cache: strings.TrimSpace(string(cache)), built: map[string]func() error{}}, err
 }
 
 func (b *binaries) close() { os.RemoveAll(b.dir) }
@@ -39,7 +40,7 @@ func (b *binaries) corpus(folder string) string {
 // reaches.
 func (b *binaries) build(ctx context.Context, t test) (path string, err error) {
 	path = filepath.Join(b.dir, strings.ReplaceAll(t.folder, "/", "-")+".test")
-	args := []string{"test", "-c"}
+	args := []string{"test", "-c", fmt.Sprint("-race=", b.race)}
 	if t.fuzz {
 		path += "-fuzz"
 		args = append(args, "-fuzz=.")

@@ -15,10 +15,11 @@ import (
 func main() {
 	lasts := flag.Duration("for", 30*time.Minute, "how long new rounds begin")
 	only := flag.String("only", "", "the one search to run")
+	race := flag.Bool("race", false, "run every test once with the race detector, then the searches with it")
 	flag.Parse()
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer cancel()
-	found, err := soak(ctx, *lasts, *only)
+	found, err := soak(ctx, *lasts, *only, *race)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "soak:", err)
 	}
@@ -28,8 +29,8 @@ func main() {
 }
 
 // soak runs searches, then prints the results. Finds stay in a folder.
-func soak(ctx context.Context, lasts time.Duration, only string) (found bool, err error) {
-	s := &schedule{began: time.Now(), lasts: lasts}
+func soak(ctx context.Context, lasts time.Duration, only string, race bool) (found bool, err error) {
+	s := &schedule{lasts: lasts}
 	all, err := searches()
 	if err != nil {
 		return false, err
@@ -42,16 +43,20 @@ func soak(ctx context.Context, lasts time.Duration, only string) (found bool, er
 	if len(s.progress) == 0 {
 		return false, fmt.Errorf("there is no search %q", only)
 	}
-	r, err := newRunner()
+	r, err := newRunner(race)
 	if err != nil {
 		return false, err
 	}
 	defer r.close()
 	fmt.Println("finds go to", r.finds)
+	if race && only == "" {
+		found = r.everyTest(ctx) == failed
+	}
+	s.began = time.Now()
 	var lanes sync.WaitGroup
 	for range runtime.NumCPU() {
 		lanes.Go(func() { s.work(ctx, r) })
 	}
 	lanes.Wait()
-	return s.summary(r.finds), nil
+	return s.summary(r.finds) || found, nil
 }

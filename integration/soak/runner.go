@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 )
@@ -26,15 +27,17 @@ const (
 type runner struct {
 	finds string // has a folder for each round, which stays if the round fails
 	*binaries
+
+	machine sync.RWMutex // a timed round holds it exclusively, any other round shares it
 }
 
-func newRunner() (*runner, error) {
-	b, err := newBinaries()
+func newRunner(race bool) (*runner, error) {
+	b, err := newBinaries(race)
 	if err != nil {
 		return nil, err
 	}
 	finds, err := os.MkdirTemp("", "soak") // a short path, as tests have unix sockets in it
-	return &runner{finds, b}, err
+	return &runner{finds: finds, binaries: b}, err
 }
 
 // close removes the files that are not needed after the run.
@@ -45,6 +48,16 @@ func (r *runner) close() {
 
 // round runs a test with a new seed.
 func (r *runner) round(ctx context.Context, name string, t test) outcome {
+	if t.timed {
+		r.machine.Lock()
+		defer r.machine.Unlock()
+	} else {
+		r.machine.RLock()
+		defer r.machine.RUnlock()
+	}
+	if t.timed && !r.race && idle() {
+		t.args += " -strict"
+	}
 	seed := strconv.Itoa(1 + rand.IntN(1e9))
 	dir := filepath.Join(r.finds, strings.Map(plain, name)+"-"+seed)
 	began := time.Now()
@@ -58,7 +71,7 @@ func (r *runner) round(ctx context.Context, name string, t test) outcome {
 		return failed
 	}
 	os.RemoveAll(dir)
-	fmt.Printf("passed %s: %s %s, seed %s, %v\n", name, t.folder, t.run, seed, time.Since(began).Round(time.Second))
+	fmt.Printf("passed %s: %s %s %s, %v\n", name, t.folder, t.run, strings.ReplaceAll(t.args, "%", seed), time.Since(began).Round(time.Second))
 	return passed
 }
 
@@ -80,7 +93,7 @@ func (r *runner) try(ctx context.Context, dir string, t test, seed string) error
 		return err
 	}
 	defer output.Close()
-	fmt.Fprintf(output, "%s\n\n", t.repeat(dir, seed))
+	fmt.Fprintf(output, "%s\n\n", t.repeat(dir, seed, r.race))
 	binary, err := r.build(ctx, t)
 	if err != nil {
 		fmt.Fprintln(output, err)
@@ -95,7 +108,7 @@ func (r *runner) try(ctx context.Context, dir string, t test, seed string) error
 			return err
 		}
 	}
-	cmd.Env = append(os.Environ(), "TMPDIR="+filepath.Join(dir, "tmp"))
+	cmd.Env = append(os.Environ(), "TEST_SUITE=all", "TMPDIR="+filepath.Join(dir, "tmp"))
 	cmd.Stdout, cmd.Stderr = output, output
 	return runGroup(ctx, cmd)
 }

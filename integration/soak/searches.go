@@ -15,6 +15,7 @@ type test struct {
 	run    string // which tests, as for go test -run
 	args   string // for the test binary; % stands for the seed
 	fuzz   bool   // run is a fuzz target
+	timed  bool   // it runs alone, and gets -strict on an idle machine
 }
 
 // arguments returns the arguments for the test binary.
@@ -27,11 +28,15 @@ func (t test) arguments(seed string) []string {
 
 // repeat returns the command that runs the test again, from the root of the module. It copies an
 // input that fuzzing has found, in dir, to the inputs of the target.
-func (t test) repeat(dir, seed string) string {
-	if t.fuzz {
-		return fmt.Sprintf("cp -r %s/testdata %s/ && go test ./%s -run '%s'", dir, t.folder, t.folder, t.run)
+func (t test) repeat(dir, seed string, race bool) string {
+	command := "go test -count 1"
+	if race {
+		command += " -race"
 	}
-	return fmt.Sprintf("go test -count 1 ./%s -run '%s' -args %s", t.folder, t.run, strings.ReplaceAll(t.args, "%", seed))
+	if t.fuzz {
+		return fmt.Sprintf("cp -r %s/testdata %s/ && %s ./%s -run '%s'", dir, t.folder, command, t.folder, t.run)
+	}
+	return fmt.Sprintf("%s ./%s -run '%s' -args %s", command, t.folder, t.run, strings.ReplaceAll(t.args, "%", seed))
 }
 
 // search is a way to look for faults. Its rounds take its tests in turn.
@@ -57,10 +62,14 @@ func searches() ([]search, error) {
 		{"partitions split, merge and move", []test{{folder: "integration/sim", run: "^Test.*PartitionsChange", args: "-seed=% -faults=8"}}},
 		{"chaos across takeovers", []test{{folder: "integration/chaos", run: "^TestChaosAcrossTakeovers$", args: "-seed=% -partitions=3 -takeovers=3"}}},
 		{"archive and standby", []test{{folder: "integration/sim", run: "^Test(ArchiveUnderFaults|SwitchesLoseNothing|NeverTwoSides|PromoteWaitsForSilence|DemotionWithoutABucket|FullDiskMakesANamedGap)$", args: "-seed=%"}}},
+		{"timing", []test{
+			{folder: "integration/chaos", run: "^Test(RollingRestartIsSmooth|FollowerCatchesUp)$", args: "-seed=%", timed: true},
+			{folder: "integration/chaos", run: "^TestFailoverIsLatency$", args: "-seed=% -failovers=20", timed: true},
+		}},
 		{"chaos on bad disks", []test{{folder: "integration/chaos", run: "^TestChaosOnBadDisks$", args: "-seed=% -backups"}}},
 		{"upgrade from 0.2.0", []test{{folder: "integration/chaos", run: "^TestUpgradeFromARelease$", args: "-seed=% -partitions=3 -older=6354bcd"}}},
 		{"upgrade from 0.3.0", []test{{folder: "integration/chaos", run: "^TestUpgradeFromARelease$", args: "-seed=% -partitions=3 -older=18bb523c"}}},
-		{"simulation", []test{{folder: "integration/sim", run: "^Test(Sim|FetchingGoesOnAfterABreak|WorkQueuesUnderFaults|StatesOfDifferentMoments|SnapshotGivesAFullDiskRoom|PowerLossLosesNothing|CopiedFoldersNeverDiffer|BackupUnderFaults)$", args: "-seed=% -faults=8"}}},
+		{"simulation", []test{{folder: "integration/sim", run: "^Test(Sim|FetchingGoesOnAfterABreak|WorkQueuesUnderFaults|StatesOfDifferentMoments|SnapshotGivesAFullDiskRoom|PowerLossLosesNothing|CopiedFoldersNeverDiffer|BackupUnderFaults|BackupIsOfOneMoment)$", args: "-seed=% -faults=8"}}},
 		{"stalls and broken links", []test{{folder: "replication", run: "^TestDisksStallAndLinksBreak$", args: "-stall-seed=% -stall-seeds=300"}}},
 		{"leaders die when nodes are back", []test{{folder: "replication", run: "^TestLeaderDiesWhenANodeIsJustBack$", args: "-return-seed=% -return-seeds=1000"}}},
 		{"differential", []test{{folder: "integration", run: "^(TestDifferential|TestCollectionsAfterRestart)$", args: "-seed=% -differential-commands=20000"}}},
@@ -77,7 +86,7 @@ func searches() ([]search, error) {
 		{"crashes of the storage", []test{
 			{folder: "storage/log", run: "Crash|PowerLoss", args: "-seed=%"},
 			{folder: "storage/snapshot", run: "Crash", args: "-seed=%"},
-			{folder: "server", run: "PowerLoss|Kill", args: "-seed=%"},
+			{folder: "server", run: "PowerLoss|Kill|FailedLog", args: "-seed=%"},
 		}},
 		{"properties", properties},
 		{"fuzzing", targets},

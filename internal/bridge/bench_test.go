@@ -8,11 +8,11 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/bridge"
 	"github.com/millrace-io/millrace/internal/bridge/routes"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millrace"
-	"github.com/millrace-io/millrace/messaging/millracetest"
 )
 
 // A route with a condition and a new value, beside the shortest loop that only copies: XREADGROUP, XADD for each entry in a
@@ -22,8 +22,8 @@ func BenchmarkBridge(b *testing.B) {
 	if testing.Short() {
 		n = 2000
 	}
-	s := millracetest.Run(b)
-	broker, err := millrace.Open(s.URL())
+	url := "redis://" + node.Standalone(b, "--fsync", "no")
+	broker, err := millrace.Open(url)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func BenchmarkBridge(b *testing.B) {
 	loop := float64(n) / time.Since(began).Seconds()
 
 	all, err := routes.Read("routes.yaml", []byte(`
-connections: {shop: "`+s.URL()+`"}
+connections: {shop: "`+url+`"}
 routes: [{name: r, from: {connection: shop, topics: [orders]}, if: json.total > 10, to: {connection: shop, topic: '"large"', value: '{"id": json.id, "cents": json.total * 100}'}}]
 `), nil)
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/bridge"
 	"github.com/millrace-io/millrace/internal/bridge/routes"
 	"github.com/millrace-io/millrace/internal/bridge/systems"
@@ -23,7 +24,7 @@ import (
 	"github.com/millrace-io/millrace/messaging/memory"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { goleak.VerifyTestMain(node.Tests{M: m}) }
 
 // bench is two systems, and bridges between them. Its time is that of a synctest bubble.
 type bench struct {

@@ -3,18 +3,21 @@ package moving
 import (
 	"bytes"
 	"errors"
+	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/gomodule/redigo/redis"
 
-	"github.com/millrace-io/millrace/messaging/millracetest"
+	"github.com/millrace-io/millrace/integration/node"
 )
+
+func TestMain(m *testing.M) { os.Exit(node.Tests{M: m}.Run()) }
 
 // settling returns a loader for a new node, a function that plays commands of a Redis there, and one that asks the node for a number.
 func settling(t *testing.T) (l *Loader, play func(...string), ask func(string) int64) {
-	conn, err := redis.Dial("tcp", millracetest.Run(t).Addr)
+	conn, err := redis.Dial("tcp", node.Standalone(t))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 // Several programs write to one aggregate over connections that break, and the server loses power. Each event is stored once, with
 // the version that its writer was told. All events have the same ID: it must not make an event pass for that of another writer.
 func TestWritersKeepTheirEvents(t *testing.T) {
+	t.Parallel()
 	const writers, each = 4, 25
 	t.Logf("-seed %d", *seedFlag)
 	server := millracetest.Run(t)

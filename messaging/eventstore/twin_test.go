@@ -53,12 +53,14 @@ func open(t testing.TB, url string) *millrace.Broker {
 
 // Whatever is appended, expected and read, and however snapshots are damaged, a store returns what its twin does.
 func TestStoreIsAsItsTwin(t *testing.T) {
+	t.Parallel()
 	t.Run("Millrace", func(t *testing.T) { play(t, open(t, millracetest.Run(t).URL())) })
 	t.Run("broken connections", func(t *testing.T) { play(t, breaking(t, millracetest.Run(t).URL(), *seedFlag)) })
 	t.Run("Redis", func(t *testing.T) { play(t, open(t, redistest.Start(t))) })
 }
 
 func play(t *testing.T, b *millrace.Broker) {
+	t.Parallel()
 	t.Logf("-seed %d", *seedFlag)
 	rng := rand.New(rand.NewPCG(*seedFlag, 0))
 	s := &eventstore.Store{Broker: b, Topic: "orders"}

@@ -24,6 +24,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/bridge/systems"
 	"github.com/millrace-io/millrace/internal/ports"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/brokertest"
 	"github.com/millrace-io/millrace/messaging/rabbitmq"
@@ -59,6 +60,7 @@ func freePort(t *testing.T) int {
 // another program than Debian's; its epmd must be on PATH.
 func rabbitServer(t *testing.T) (url string) {
 	t.Helper()
+	suite.Heavy(t, suite.Trials, "starts RabbitMQ")
 	program := cmp.Or(os.Getenv("OTHER_RABBITMQ"), "/usr/lib/rabbitmq/bin/rabbitmq-server") // what is on PATH wants to be its own user
 	if _, err := os.Stat(program); err != nil {
 		t.Skip("rabbitmq-server is not installed: ", err)

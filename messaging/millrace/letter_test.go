@@ -16,6 +16,7 @@ import (
 // A dead letter says how often the message was tried, and whether that was the reason, though the server has delivered the
 // message only once. It can be given back.
 func TestLetterHasTheAttempts(t *testing.T) {
+	t.Parallel()
 	b, err := millrace.Open(millracetest.Run(t).URL())
 	if err != nil {
 		t.Fatal(err)

@@ -34,6 +34,7 @@ func (w *worker) kill() {
 
 // Workers are killed, the server loses power, and handlers fail. Still all messages are processed, and those of a key in their order.
 func TestMessagesSurviveCrashesOfWorkersAndServer(t *testing.T) {
+	t.Parallel()
 	const keys, each, members = 10, 30, 3
 	t.Logf("-seed %d", *seedFlag)
 	rng := rand.New(rand.NewPCG(*seedFlag, 0))

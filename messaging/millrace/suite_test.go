@@ -12,6 +12,7 @@ import (
 )
 
 func TestSuite(t *testing.T) {
+	t.Parallel()
 	s := millracetest.Run(t)
 	open := func(t testing.TB) messaging.Broker {
 		b, err := millrace.Open(s.URL())
@@ -32,6 +33,7 @@ func TestSuite(t *testing.T) {
 }
 
 func TestSuiteOnPubSub(t *testing.T) {
+	t.Parallel()
 	s := millracetest.Run(t)
 	brokertest.Run(t, func(t testing.TB) messaging.Broker {
 		b, err := millrace.Open(s.URL())

@@ -3,13 +3,13 @@ package request_test
 import (
 	"testing"
 
+	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/messaging/millrace"
-	"github.com/millrace-io/millrace/messaging/millracetest"
 )
 
 // The server remembers the IDs of messages, and still a second call with the same ID gets its reply.
 func TestAskTwiceOnMillrace(t *testing.T) {
-	broker, err := millrace.Open(millracetest.Run(t).URL())
+	broker, err := millrace.Open("redis://" + node.Standalone(t))
 	if err != nil {
 		t.Fatal(err)
 	}

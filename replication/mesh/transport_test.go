@@ -18,6 +18,7 @@ import (
 )
 
 func TestGroupsElectAndReplicate(t *testing.T) {
+	t.Parallel()
 	both(t, func(t *testing.T, c *cluster) {
 		c.linked(3, nil)
 		for _, number := range []uint32{0, 7} {
@@ -31,6 +32,7 @@ func TestGroupsElectAndReplicate(t *testing.T) {
 
 // A group that is not open on one node yet does not disturb the other nodes. Once it is open the node takes part.
 func TestGroupOpensLater(t *testing.T) {
+	t.Parallel()
 	both(t, func(t *testing.T, c *cluster) {
 		c.linked(3, nil)
 		all := []uint64{1, 2, 3}

@@ -1,4 +1,4 @@
-//go:build !race
+//go:build gate
 
 package api_test
 

@@ -7,17 +7,6 @@ import (
 	"strings"
 )
 
-// Build compiles the millrace command into a folder and returns the program's path. It works in any
-// folder of the module. The program has no data for debuggers, which halves the time to link it.
-func Build(dir string) (program string, err error) {
-	program = filepath.Join(dir, "millrace")
-	out, err := exec.Command("go", "build", "-ldflags=-w", "-o", program, "github.com/millrace-io/millrace/cmd/millrace").CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("build millrace: %w\n%s", err, out)
-	}
-	return program, nil
-}
-
 // BuildCommit builds the command from a commit of this repository.
 func BuildCommit(dir, commit string) (program string, err error) {
 	root, err := exec.Command("git", "rev-parse", "--show-toplevel").Output()

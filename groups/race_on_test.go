@@ -1,5 +1,0 @@
-//go:build race
-
-package groups_test
-
-const raceDetector = true

@@ -1,0 +1,39 @@
+package integration
+
+import (
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
+)
+
+// needHeavy skips a test that takes minutes or gigabytes, unless the flag -heavy is given.
+func needHeavy(t *testing.T) {
+	t.Helper()
+	if !*heavy {
+		t.Skip("takes minutes or gigabytes: run with -args -heavy")
+	}
+}
+
+// trial marks a test of a further client library or tool.
+func trial(t *testing.T) {
+	t.Helper()
+	suite.Heavy(t, suite.Trials, "a further client; other tests cover the same code of the server")
+}
+
+// variant is one of several ways to run a long test. Only the chosen variants run outside of make trials.
+func variant(chosen bool, test func(t *testing.T)) func(t *testing.T) {
+	return func(t *testing.T) {
+		if !chosen {
+			suite.Heavy(t, suite.Trials, "another variant covers the same code")
+		}
+		test(t)
+	}
+}
+
+// markListener moves the subtest for the listener that is not the default to the gate.
+func markListener(t *testing.T, listener string) {
+	t.Helper()
+	if listener != "epoll" {
+		suite.Heavy(t, suite.Gate, "a further listener; package resp tests both")
+	}
+}

@@ -1,0 +1,108 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
+)
+
+const command = "github.com/millrace-io/millrace/cmd/millrace"
+
+// scratch is the directory that Tests.Run makes for the program and for the race reports of child processes.
+var scratch string
+
+// Tests are the tests of a package that calls Program. Its TestMain must run them by this type.
+type Tests struct{ M *testing.M }
+
+// Run runs the tests and returns the exit code. With -race, a data race in any child process fails the run, also if the
+// process was killed afterwards.
+func (tests Tests) Run() int {
+	dir, err := os.MkdirTemp("", "millrace")
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	defer os.RemoveAll(dir)
+	scratch = dir
+	// This process has read GORACE already, so only child processes use the new value.
+	reports := filepath.Join(dir, "race")
+	if err := os.Setenv("GORACE", os.Getenv("GORACE")+" atexit_sleep_ms=0 log_path="+reports); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	code := tests.M.Run()
+	files, _ := filepath.Glob(reports + ".*") // the pattern is valid
+	for _, file := range files {
+		report, _ := os.ReadFile(file) // the run fails without the text, too
+		fmt.Fprintf(os.Stderr, "FAIL: the race detector reported this in process %s:\n%s\n", filepath.Ext(file)[1:], report)
+		code = 1
+	}
+	return code
+}
+
+// Program returns the path of the millrace program, built with -race if the test is. Its directory is removed after the
+// last test.
+func Program(t testing.TB) string {
+	t.Helper()
+	path, err := program()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// program copies the executable that go run keeps in the build cache. So the server is linked once for all packages and
+// runs, and not at all after go run ./cmd/millrace.
+var program = sync.OnceValues(func() (string, error) {
+	if scratch == "" {
+		return "", errors.New("TestMain must run the tests by node.Tests")
+	}
+	if err := statSources(); err != nil {
+		return "", err
+	}
+	path := filepath.Join(scratch, "millrace")
+	out, err := exec.Command("go", "run", fmt.Sprint("-race=", suite.Race), "-exec", "cp", command, path).CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("build millrace: %w\n%s", err, out)
+	}
+	return path, nil
+})
+
+// statSources makes the cached result of this test run depend on the sources of the program: go test records the files
+// of the module that a test accesses, and runs the test again when one changes. A directory changes with a new file.
+func statSources() error {
+	const files = `{{if and .Module .Module.Main}}{{$dir := .Dir}}{{println .Module.GoMod}}{{println $dir}}` +
+		`{{range .GoFiles}}{{$dir}}/{{println .}}{{end}}{{range .EmbedFiles}}{{$dir}}/{{println .}}{{end}}{{end}}`
+	list := exec.Command("go", "list", "-deps", "-f", files, command)
+	list.Stderr = os.Stderr
+	out, err := list.Output()
+	if err != nil {
+		return fmt.Errorf("list the sources of millrace: %w", err)
+	}
+	for line := range strings.Lines(string(out)) {
+		if path := strings.TrimSpace(line); path != "" {
+			if _, err := os.Stat(path); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// Standalone starts a standalone node for a test of a client, and returns its address. The node ends with the test.
+func Standalone(t testing.TB, args ...string) (addr string) {
+	t.Helper()
+	p, err := Serve(Program(t), t.TempDir(), append([]string{"--http-addr", "", "--log-segment-bytes", "1mb"}, args...)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(p.Kill)
+	return p.Addr
+}

@@ -1,0 +1,13 @@
+package memory_test
+
+import (
+	"os"
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/waittest"
+)
+
+func TestMain(m *testing.M) {
+	waittest.SideBySide()
+	os.Exit(m.Run())
+}
