@@ -4,10 +4,13 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // The nodes of a cluster make one backup for all of them, even when the leader is down.
 func TestClusterBacksItselfUp(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further case of backup and recovery; see TestRecoverFromTheLastNode")
 	t.Parallel()
 	folder := t.TempDir()
 	c := serveCluster(t, "--partitions", "3")

@@ -4,11 +4,14 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // The folder of a member is copied while the member is down, and both are started. The second
 // process ends with a line that says why, and the cluster goes on.
 func TestClusterTurnsAwayACopiedFolder(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further cluster of processes; package server tests the same in one process")
 	t.Parallel()
 	c := serveCluster(t)
 	down := c.follower() // a leader would have to get its leadership back after each start

@@ -5,12 +5,15 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // With proxy routing PUBLISH and PUBSUB count the subscribers of all nodes, whichever node is
 // asked. With redirect they count those of the asked node, as in Redis Cluster. Subscribers of a
 // node that has died are not counted.
 func TestSubscribersOfAllNodesAreCounted(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further cluster of processes; package server tests the same in one process")
 	t.Parallel()
 	for _, routing := range []string{"proxy", "redirect"} {
 		t.Run(routing, func(t *testing.T) {

@@ -215,6 +215,7 @@ func TestClientThatNeverReads(t *testing.T) {
 
 // A client may write a pipeline before it reads a reply, however long both are.
 func TestPipelineIsWrittenBeforeItIsRead(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "fills buffers of many megabytes; package resp tests the limits")
 	t.Parallel()
 	onBoth(t, nil, func(t *testing.T, p *process) {
 		raw := dialRaw(t, p.Addr)
@@ -302,6 +303,7 @@ func TestLongReplyIsBuiltAsItIsRead(t *testing.T) {
 
 // Replies that exceed the soft limit for its whole time end the connection.
 func TestOutputBeyondTheSoftLimit(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "fills buffers of many megabytes; package resp tests the limits")
 	t.Parallel()
 	onBoth(t, []string{"--client-output-buffer-limit", "normal 0 64kb 1"}, func(t *testing.T, p *process) {
 		raw := dialSmall(t, p.Addr)
@@ -314,6 +316,7 @@ func TestOutputBeyondTheSoftLimit(t *testing.T) {
 // With a limit many small replies end the connection, too: the client is not held back before it
 // reaches the limit. With redcon it is, as the server waits in a write.
 func TestSmallRepliesBeyondTheLimit(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "fills buffers of many megabytes; package resp tests the limits")
 	t.Parallel()
 	for _, limit := range []string{"normal 4mb 0 0", "normal 0 4mb 1"} {
 		t.Run(limit, func(t *testing.T) {

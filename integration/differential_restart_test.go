@@ -5,10 +5,13 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // After random commands, collections are the same as in Redis, even when Millrace has been killed and started again.
 func TestCollectionsAfterRestart(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further comparison with Redis; see TestDifferential")
 	t.Parallel()
 	dir := t.TempDir()
 	p := serve(t, dir, "--redis-version", "7.4.0")

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // Producers send again all pairs that were not acknowledged, and many that were, in pipelines and
@@ -21,6 +23,7 @@ const (
 )
 
 func TestKillRepeatsNoIdempotentEntry(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
 	t.Parallel()
 	seed := startSeed(t)
 	rng := rand.New(rand.NewPCG(seed, 2))

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // monitorRows are commands and the lines that a monitor gets for them, without the time, and with
@@ -223,6 +225,7 @@ func TestMonitorsSeeTheSame(t *testing.T) {
 
 // A monitor that does not read is disconnected. Other clients are still served.
 func TestSlowMonitorIsCutOff(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "fills buffers of many megabytes; package resp tests the limits")
 	t.Parallel()
 	onBoth(t, []string{"--client-output-buffer-limit", "pubsub 1mb 0 0"}, func(t *testing.T, p *process) {
 		m := dialSmall(t, p.Addr)

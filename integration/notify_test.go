@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // event returns the message that a subscriber to all keyevent channels of database 0 gets.
@@ -118,6 +120,7 @@ func hear(c io.Reader, n int) (keys []string, err error) {
 // A client that does not read its events is disconnected. The clients that write do not wait for
 // it.
 func TestSlowListenerIsCutOff(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "fills buffers of many megabytes; package resp tests the limits")
 	t.Parallel()
 	onBoth(t, []string{"--client-output-buffer-limit", "pubsub 1mb 0 0", "--notify-keyspace-events", "KEA"}, func(t *testing.T, p *process) {
 		slow, c := dialSmall(t, p.Addr), p.client()

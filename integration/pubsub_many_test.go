@@ -7,11 +7,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // A node with a hundred thousand subscriptions: the test checks their memory, and that they end
 // with their connections.
 func TestManySubscriptions(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "fills buffers of many megabytes; package resp tests the limits")
 	t.Parallel()
 	const connections, each = 100, 1000
 	onBoth(t, nil, func(t *testing.T, p *process) {

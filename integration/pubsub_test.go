@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // Pub/sub with go-redis, with its defaults and with RESP2.
@@ -153,6 +155,7 @@ func (c rawConn) expectOne(want string) {
 
 // A subscriber that does not read is disconnected, and other clients do not notice.
 func TestSlowSubscriberIsCutOff(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "fills buffers of many megabytes; package resp tests the limits")
 	t.Parallel()
 	for _, row := range []struct{ name, limit string }{
 		{"hard", "pubsub 4mb 0 0"},

@@ -5,10 +5,13 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // Scripts and libraries are part of a backup. A new member of a cluster gets them with the snapshot from the others.
 func TestScriptsMoveWithTheKeys(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further case of backup and recovery; see TestRecoverFromTheLastNode")
 	t.Parallel()
 	folder := t.TempDir()
 	p := serve(t, filepath.Join(folder, "old"), "--partitions", "3")

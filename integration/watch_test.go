@@ -25,6 +25,7 @@ func TestWatch(t *testing.T) {
 // After a restart no key is watched. A new WATCH works with the versions that were restored from
 // the log.
 func TestWatchAcrossRestarts(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
 	t.Parallel()
 	dir := t.TempDir()
 	var m *watchModel

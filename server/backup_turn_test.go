@@ -14,6 +14,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/backup/schedule"
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/internal/waittest"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
 	"github.com/millrace-io/millrace/server/config"
@@ -66,6 +67,7 @@ func threeBackUp(t *testing.T, disk vfs.FS) (nodes []*backingUp) {
 
 // The first node does not know where backups go. The second one makes them, by the time of the cluster though its own clock shows another one.
 func TestNextNodeBacksUp(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "simulates a day of a cluster; see TestNodeBacksItselfUp")
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		disk := newDisk()

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/internal/waittest"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -108,6 +109,7 @@ func TestFullDisk(t *testing.T) {
 // A node that dies as soon as its disk is full has taken no snapshot yet. The next start takes it,
 // and the node works. Nothing is lost, wherever that start is killed.
 func TestStartOnAFullDiskMakesRoom(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "waits for 10 s or more")
 	t.Parallel()
 	for _, member := range []bool{false, true} {
 		t.Run(fmt.Sprintf("member=%v", member), func(t *testing.T) {

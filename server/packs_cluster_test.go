@@ -14,6 +14,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/internal/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
@@ -190,6 +191,7 @@ func TestNodeWithPacksFoundsACluster(t *testing.T) {
 }
 
 func TestDamageOnAMinorityIsMended(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
 	t.Parallel()
 	c := packedTrio(t)
 	for _, row := range []struct {
@@ -230,6 +232,7 @@ func TestDamageOnAMinorityIsMended(t *testing.T) {
 
 // The log of the node needs a pack that it has lost, and that the others have dropped long ago.
 func TestReplicaThatCannotRunItsLogGetsASnapshot(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
 	t.Parallel()
 	c := packedTrio(t)
 	for _, line := range []string{"XDEL s 1-1", "SET s2 v", "XDEL s 2-1", "XDEL s 3-1"} {
@@ -245,6 +248,7 @@ func TestReplicaThatCannotRunItsLogGetsASnapshot(t *testing.T) {
 }
 
 func TestDamageOnAllNodesIsAnErrorUntilOneHasThePack(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
 	t.Parallel()
 	c := packedTrio(t)
 	first := c.files(0)[0]
@@ -264,6 +268,7 @@ func TestDamageOnAllNodesIsAnErrorUntilOneHasThePack(t *testing.T) {
 }
 
 func TestPartitionThatHasLostAPackGoesOnWhenOneNodeHasItAgain(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
 	t.Parallel()
 	c := packedTrio(t)
 	for i := range c.nodes {
@@ -329,6 +334,7 @@ func TestRecoveryTakesEachPackFromAFolderThatHasIt(t *testing.T) {
 }
 
 func TestNodeThatCannotWritePacksTakesNoMoreEntries(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
 	t.Parallel()
 	c := newTrio(t, "1mb")
 	c.failing.Store(new(c.dir(2)))

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/front/figures"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/internal/waittest"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/offline"
@@ -203,6 +204,7 @@ func TestDamagedPackIsAnErrorWithItsPlace(t *testing.T) {
 }
 
 func TestRecoveryWritesThePacksThatTheLogMakes(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
 	t.Parallel()
 	mem := newDisk()
 	p := start(t, mem, byHand)
@@ -256,6 +258,7 @@ func TestFullDiskKeepsOldEntriesInMemory(t *testing.T) {
 }
 
 func TestDeletedEntriesFreeTheDisk(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "waits for 10 s or more")
 	t.Parallel()
 	p := start(t, packed(t), streamMemory("1mb"))
 	c := dial(t, p)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/cluster/meta"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/internal/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
@@ -146,6 +147,7 @@ func TestNodeServesPartitionsThatItDoesNotHave(t *testing.T) {
 }
 
 func TestWaitsGoOnWhilePartitionsChange(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further cluster whose partitions move; see TestNodeServesPartitionsThatItDoesNotHave")
 	t.Parallel()
 	c := packedTrio(t)
 	reader, first, second := c.dial(0), c.dial(0), c.dial(0)
@@ -172,6 +174,7 @@ func TestWaitsGoOnWhilePartitionsChange(t *testing.T) {
 }
 
 func TestOrdersThatCannotBeCarriedOut(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further cluster whose partitions move; see TestNodeServesPartitionsThatItDoesNotHave")
 	t.Parallel()
 	c := newTrio(t, "all")
 	node := c.nodes[0].disk.Folder.Node().ID
@@ -193,6 +196,7 @@ func TestOrdersThatCannotBeCarriedOut(t *testing.T) {
 }
 
 func TestBackupAndRecoveryOfPartitionsOnSeveralNodes(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further cluster whose partitions move; see TestNodeServesPartitionsThatItDoesNotHave")
 	t.Parallel()
 	c := apart(t)
 	wantAll := func(p *process) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/internal/waittest"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -90,6 +91,7 @@ func TestNodeSaysWhetherClientsCanWrite(t *testing.T) {
 }
 
 func TestClusterSaysWhetherClientsCanWrite(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "waits for 10 s or more")
 	t.Parallel()
 	nodes, disks := threeNodes(t, segments(1<<20), func(c *config.Config) { c.Partitions = 1 })
 	c := dial(t, nodes[0])

@@ -129,6 +129,7 @@ func TestLogWaitsForTheBucket(t *testing.T) {
 
 // The log does not wait in the room that clients need. The gap is named, a backup follows, and a standby goes on from that.
 func TestFullDiskMakesANamedGap(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further simulation of the archive; see TestArchiveUnderFaults")
 	eachKind(t, func(w *world) []string {
 		w.archives(nil)
 		s := w.standby("s", 0)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // A backup of a running cluster is of one moment, whichever node makes it and however slow the links are.
@@ -44,6 +45,7 @@ func (c *chains) backUpEach(backups int) error {
 // Backups that succeed while nodes die, lose power, can't reach each other, or hand over leadership are of one moment,
 // too.
 func TestBackupUnderFaults(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further simulation under faults; see TestSim")
 	const rest = 20 * time.Millisecond
 	besideChains(t, 3, rest, func(w *world, c *chains) error {
 		stop := make(chan struct{})

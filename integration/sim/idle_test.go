@@ -5,10 +5,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // Waiting readers count as present: their group is kept after GROUPIDLE, even when no other client does anything.
 func TestWaitingReadersKeepTheirGroup(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further simulation under faults; see TestSim")
 	simulateWith(t, 1, func(w *world) []string {
 		defer w.end()
 		w.compareEvery = time.Hour // each comparison is a log entry

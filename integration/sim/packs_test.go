@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -65,6 +66,7 @@ func (w *world) breakFetching() error {
 }
 
 func TestFetchingGoesOnAfterABreak(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further simulation under faults; see TestSim")
 	eachSeed(t, 1, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
 			found := w.play(func() error {

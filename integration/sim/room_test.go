@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // A follower with a full disk has fallen so far behind that the leader has deleted the log that it
@@ -12,6 +14,7 @@ import (
 // disk gets no further space, and although the oldest segments hold the last entries of other
 // groups.
 func TestSnapshotGivesAFullDiskRoom(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further simulation under faults; see TestSim")
 	eachSeed(t, bothShapes, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
 			w.snapshotBytes, w.segmentBytes = 1<<30, 2<<20 // no node takes a snapshot by itself

@@ -241,6 +241,7 @@ func TestTakeoverWhilePartitionsChange(t *testing.T) {
 
 // The store has a file at once, and its reply comes when a standby has taken over behind it. That reply gives no right to take changes.
 func TestLateReplyGivesNoLease(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further simulation of the archive; see TestArchiveUnderFaults")
 	simulateWith(t, 1, func(w *world) []string {
 		w.alone()
 		w.archives(func(c *config.Config) { c.BackupLogWithin = 6 * time.Second })

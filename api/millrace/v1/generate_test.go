@@ -13,12 +13,14 @@ import (
 	"google.golang.org/protobuf/types/pluginpb"
 
 	"github.com/millrace-io/millrace/api/apitest"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // root is the module's folder.
 const root = "../../.."
 
 func TestGeneratedCodeIsNotStale(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "builds and runs the code generators, and starts no goroutine")
 	files, err := generate()
 	if err != nil {
 		t.Fatal(err)
