@@ -141,18 +141,29 @@ func (m *Machine) applying(r Request, out []byte) *Call {
 	return c
 }
 
+// prepare sets up c for a command on the current state.
 func (m *Machine) prepare(c *Call, r Request, now int64, out []byte) {
+	m.reset(c, r, now, out)
+	c.State, c.DB = m.state, m.state.DB(r.DBIndex)
+	c.LedSince, c.Level, c.Limits = m.led, m.level, m.limits()
+}
+
+// reset sets the fields of c that do not depend on the position in the log. Views call it while log entries are applied, so it
+// must not read a field that applying writes.
+func (m *Machine) reset(c *Call, r Request, now int64, out []byte) {
 	scratch, script := c.scratch, c.script
 	clear(scratch[:cap(scratch)])
 	// The fields are set one by one: a composite literal would be built elsewhere and copied, which took 5 % of a pipelined XADD.
 	*c = Call{}
-	c.Request, c.Now, c.LedSince, c.Level, c.interest = r, now, m.led, m.level, m.Interest()
-	c.State, c.DB, c.alone = m.state, m.state.DB(r.DBIndex), m.alone
+	c.Request, c.Now, c.interest, c.alone = r, now, m.Interest(), m.alone
 	c.Out, c.replyStart, c.unbounded = out, len(out), r.InExec
 	c.scratch, c.script, c.seen, c.draws, c.scripts = scratch[:0], script, &m.seen, &m.draws, &m.scripts
 	c.packs.waits = m.waits
+}
+
+func (m *Machine) limits() streams.Limits {
 	settings := m.state.Settings()
-	c.Limits = streams.Limits{MaxBytes: settings.StreamNodeMaxBytes, MaxEntries: settings.StreamNodeMaxEntries}
+	return streams.Limits{MaxBytes: settings.StreamNodeMaxBytes, MaxEntries: settings.StreamNodeMaxEntries}
 }
 
 // run runs the command and turns an error into the reply.
@@ -267,7 +278,9 @@ func (m *Machine) Quiet(r Request, now int64) bool {
 }
 
 // View returns the state as it is now. It can be read while the state changes.
-func (m *Machine) View() *View { return &View{m: m, state: m.state.View()} }
+func (m *Machine) View() *View {
+	return &View{m: m, state: m.state.View(), led: m.led, level: m.level, limits: m.limits()}
+}
 
 // Restore replaces the state by that of a snapshot.
 func (m *Machine) Restore(r keyspace.SectionReader) error {
@@ -287,6 +300,11 @@ type View struct {
 	m     *Machine
 	state *keyspace.View
 	now   int64 // at which single keys are looked up
+
+	// The machine's values at that point.
+	led    int64
+	level  uint32
+	limits streams.Limits
 }
 
 // At sets the time at which the view looks up single keys, in Unix ms.
@@ -308,9 +326,10 @@ func (v *View) Snapshot(w keyspace.SectionWriter) error { return v.state.Snapsho
 func (v *View) Read(r Request, now int64, send func(part []byte) bool) []byte {
 	c := v.m.readers.Get().(*Call)
 	defer v.m.readers.Put(c)
-	v.m.prepare(c, r, now, nil)
+	v.m.reset(c, r, now, nil)
+	c.LedSince, c.Level, c.Limits = v.led, v.level, v.limits
 	c.slots = v.Share().Run
-	c.State, c.DB, c.skipsExpired, c.unbounded = nil, v.state.DB(r.DBIndex), true, true
+	c.DB, c.skipsExpired, c.unbounded = v.state.DB(r.DBIndex), true, true
 	if r.Command.Scripts {
 		c.view = v.state
 	}
