@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -30,8 +31,10 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(node.Tests{M: m}) }
 type bench struct {
 	*testing.T
 	source, target memory.Broker
-	topics         []string     // of the source, for patterns
 	down           atomic.Int64 // which system does not answer: 1 the source, 2 the target
+
+	mu     sync.Mutex // guards topics against the bridge's goroutines
+	topics []string   // of the source, for patterns
 }
 
 var errDown = errors.New("it is down")
@@ -96,6 +99,8 @@ func (b *bench) start(wrap func(messaging.Broker) messaging.Broker, all []*route
 			Broker: wrap(broker),
 			Ping:   func(context.Context) error { return b.failure(system)("ping", messaging.Message{}) },
 			Topics: func(_ context.Context, pattern string) ([]string, error) {
+				b.mu.Lock()
+				defer b.mu.Unlock()
 				return slices.DeleteFunc(slices.Clone(b.topics), func(topic string) bool { return !messaging.Match(pattern, topic) }), nil
 			},
 		}, nil

@@ -19,7 +19,9 @@ func TestNewTopicsAppear(t *testing.T) {
 		time.Sleep(time.Minute)
 		for _, topic := range []string{"orders.eu.paid", "orders.eu.open", "orders.eu.dead", "orders.us.paid"} {
 			b.publish(topic, topic+" 1", topic+" 2")
+			b.mu.Lock()
 			b.topics = append(b.topics, topic)
+			b.mu.Unlock()
 			time.Sleep(11 * time.Second)
 		}
 		if got := r.page("/readyz"); got != "200 ready\n" {
