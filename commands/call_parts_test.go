@@ -7,12 +7,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
 // A long reply in parts equals the reply in one piece. Its last part is never empty, as
 // that would end the connection.
 func TestPartsAreTheWholeReply(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	a := newApplier()
 	value := strings.Repeat("x", 1000)
 	for i := range 3000 {
@@ -62,6 +64,7 @@ func TestPartsAreTheWholeReply(t *testing.T) {
 
 // While a client reads a long reply, the memory of data that is deleted meanwhile is freed.
 func TestLongReplyKeepsOnlyWhatItReads(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	const size = 64 << 20
 	for _, line := range []string{"XRANGE k - +", "XREAD STREAMS k 0", "GET text"} {
 		a := newApplier()

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -34,6 +35,7 @@ var aKeyOfEachKind = []string{"SET string a", "RPUSH list a", "HSET hash a 1", "
 // Of several errors a command reports the one that Redis reports: mostly wrong arguments before a key of another type. Core checks that
 // it is the same in a transaction and on its own.
 func TestErrorsComeInRedisOrder(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	redis, core := startRedis(t), commandstest.NewCore()
 	var conn commandstest.Conn
 	changed := true

@@ -15,6 +15,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // groupsPair is a machine with its model.
@@ -306,6 +307,7 @@ var notModelled = regexp.MustCompile(`"(entries-read|lag|seen-time|active-time)"
 // During and after any sequence of commands all replies, the PELs and the references to
 // entries agree with the model.
 func TestGroupsAgreeWithModel(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	rapid.Check(t, func(t *rapid.T) {
 		a := maybePacking(t)
 		p := &groupsPair{a: a, m: &streamModel{now: a.now, groups: map[string]*groupModel{}}}

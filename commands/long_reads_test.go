@@ -11,6 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -106,6 +107,7 @@ func TestLongRangesArePutOffAtOnce(t *testing.T) {
 
 // Reads of hashes go on a view when they have many fields or long values to show, and are complete there.
 func TestLongHashesGoToAView(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	a := newApplier()
 	many := []string{"HSET", "many"}
 	for i := range 100_001 {
@@ -125,6 +127,7 @@ func TestLongHashesGoToAView(t *testing.T) {
 
 // The same for sets, also for those that a command only looks at.
 func TestLongSetsGoToAView(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	a := newApplier()
 	many := []string{"SADD", "many"}
 	for i := range 100_001 {
@@ -169,6 +172,7 @@ func TestLongLooksAtStringsGoToAView(t *testing.T) {
 }
 
 func TestLongSortedSetsGoToAView(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	a := newApplier()
 	many := []string{"ZADD", "many"}
 	for i := range 100_001 {

@@ -13,6 +13,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -62,6 +63,7 @@ func (a *applier) readLikeAPartition(t *testing.T, r commands.Request) string {
 // Three machines get the same commands. One has no packs. Two have the same packs; one of these has no client for most replies,
 // and starts again from snapshots.
 func TestPacksChangeNoAnswer(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	seed := newSeed(t)
 	rng := rand.New(rand.NewPCG(seed, 12))
 	recent := []string{"1-0"}
@@ -130,6 +132,7 @@ func withPacks(n int, value string) *applier {
 }
 
 func TestTouchedPacksAreAllThatACommandLoads(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	for _, line := range []string{
 		"XREADGROUP GROUP g c COUNT 3000 STREAMS s >", "XREADGROUP GROUP g c COUNT 10 STREAMS s 0", "XDEL s 3000-1 9000-1", "XCLAIM s g c 0 9000-1 FORCE",
 		"XAUTOCLAIM s g c 0 0 COUNT 1", "XTRIM s MAXLEN 5000", "XTRIM s MINID ~ 5000", "XACKDEL s g IDS 1 5-1", "XDELEX s IDS 1 7000-1",
@@ -176,6 +179,7 @@ func TestUnreadableEntriesAreAnError(t *testing.T) {
 }
 
 func TestWholeRepliesFromPacksAreBounded(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	a := withPacks(70, strings.Repeat("x", 1<<20))
 	if reply := a.do("XRANGE", "s", "-", "+"); !strings.Contains(reply, "ask for fewer with COUNT") {
 		t.Errorf("%.100q", reply)

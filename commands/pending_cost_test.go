@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // pendingGroups makes two streams of n entries, all pending in the groups g, h and i. The
@@ -33,6 +34,7 @@ func pendingGroups(n int) *applier {
 // hundred times as many pending entries it is the same, except for the depth of trees and
 // for caches. A scan would take two hundred times as long.
 func TestCostDoesNotGrowWithThePEL(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	const few, many, most = 1000, 200_000, 25
 	small, large := pendingGroups(few), pendingGroups(many)
 	for _, row := range []struct{ name, before, command string }{

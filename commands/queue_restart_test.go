@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // queueShapes are commands for work queues. The holes are those of shapes; %v is the value of a field.
@@ -35,6 +36,7 @@ var keyShapes = []string{"RENAME %k b", "COPY %k b REPLACE", "COPY a b DB 1", "M
 // Two machines have the same replies and the same state after each command, although one is restarted from snapshots again and
 // again, and either may say what is due.
 func TestQueuesAreDeterministicOverRestarts(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	seed := newSeed(t)
 	rng := rand.New(rand.NewPCG(seed, 11))
 	grammar := &commandstest.Grammar{Shapes: slices.Concat(slices.Repeat(queueShapes, 30), slices.Repeat(queueShapes[:12], 90), keyShapes), Holes: map[byte][]string{

@@ -12,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // queueWalk draws commands for the stream s with the groups g and h. It runs them on the
@@ -130,6 +131,7 @@ func TestQueueTwinKeepsPromises(t *testing.T) {
 
 // The machine answers as the twin does, whatever the commands are.
 func TestQueuesAgreeWithTwin(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	rapid.Check(t, func(t *rapid.T) {
 		(&queueWalk{machine: &queueMachine{applier: maybePacking(t)}}).run(t)
 	})

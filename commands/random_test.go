@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -55,6 +56,7 @@ func newSeed(t *testing.T) uint64 {
 // Run agree. A command that Quiet lets run as a read has the same reply as if it were
 // applied, and changes nothing. Core checks all that.
 func TestRandomCommands(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	s := newSeed(t)
 	r := rand.New(rand.NewPCG(s, 2))
 	core, all := commandstest.NewCore(), slices.Concat(shapes, queueShapes)

@@ -4,10 +4,13 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // A script is applied again at each start, so one that takes for ever, or all memory, would end the node for good.
 func TestScriptsAreLimited(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	const doubled = "local t = {} for i = 1, 40 do t = {t, t} end "
 	for _, test := range []struct{ name, script string }{
 		{"a table many times in a reply", doubled + "return t"},
@@ -25,6 +28,7 @@ func TestScriptsAreLimited(t *testing.T) {
 
 // What a command looks at takes steps, also when the reply is short.
 func TestScriptsPayForWhatCommandsLookAt(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	a := newApplier()
 	const fill = "for i = 1, 20000 do redis.call('set', i, '') redis.call('rpush', 'list', i) redis.call('sadd', 'set', i) end redis.call('setrange', 'long', 5e6, 'x') redis.call('setrange', 'scale', 200, 'x') " +
 		"redis.call('zadd', 'scores', 1, 'a', 2, 'b') for i = 1, 2e5 do redis.call('zadd', 'scores', i, i) end " +

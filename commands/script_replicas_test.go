@@ -8,6 +8,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -109,6 +110,7 @@ func TestPanicInScriptBeforeAnyChange(t *testing.T) {
 
 // A view of the state, for a snapshot or a long read, makes changes cost more on one replica. Scripts must not see that.
 func TestScriptsTakeTheSameStepsBesideAView(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	for _, call := range []string{
 		"'setbit', 'text', 7, 1", "'setrange', 'text', 7, 'x'", "'append', 'text', 'x'", "'bitfield', 'text', 'set', 'u8', 0, 1", "'incrby', 'number', 1",
 		"'rpush', 'list', 1", "'lset', 'list', 0, 'y'", "'hset', 'hash', 'f', 1", "'sadd', 'set', 'a'", "'zadd', 'scores', 2, 'a'", "'xadd', 'stream', '*', 'f', 'v'",

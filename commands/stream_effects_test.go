@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // The keys and conditions for which a blocked reader waits.
@@ -147,6 +148,7 @@ func version(a *applier, key string) keyspace.Version {
 
 // The same commands at the same times lead to the same state and replies.
 func TestStreamCommandsAreDeterministic(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	r, s := newApplier(), newApplier()
 	for i := range 300 {
 		for _, line := range []string{

@@ -6,6 +6,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // The commands run in a fake cluster, with each kind of routing. With redirect they also
@@ -28,8 +29,12 @@ func TestClusterTranscripts(t *testing.T) {
 	}
 }
 
-func TestTranscripts(t *testing.T) { commandstest.PlayAll(t, "testdata", commandstest.NewCore()) }
+func TestTranscripts(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
+	commandstest.PlayAll(t, "testdata", commandstest.NewCore())
+}
 
 func TestTranscriptsWithPacks(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	commandstest.PlayAll(t, "testdata", commandstest.NewPackingCore(newSeed(t)))
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // backlog makes a stream with n entries, all pending in the group g.
@@ -39,6 +41,7 @@ func (a *applier) flow(n int, trim ...string) (most int) {
 // A trim must skip all pending entries. XADD with ~ does so only now and then, so its mean
 // cost does not grow with their number.
 func TestApproximateTrimOfAckedIsPaidInShares(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	const few, many, most = 500, 100_000, 10
 	mean := func(n int) time.Duration {
 		a := backlog(n)
@@ -64,6 +67,7 @@ func TestApproximateTrimOfAckedIsPaidInShares(t *testing.T) {
 // Entries that all groups have acknowledged are trimmed, however many pending ones stand in
 // front of them. With ~ and many pending ones that happens a little later.
 func TestTrimOfAckedAfterABacklog(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	for _, row := range []struct {
 		pending int
 		trim    string

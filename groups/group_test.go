@@ -277,6 +277,7 @@ func TestMemoryPerPending(t *testing.T) {
 // TestGoneEntriesAreLookedAtOnce: pending entries that are gone from the stream stay at the
 // head of the claim order. Walks must not visit them again and again.
 func TestGoneEntriesAreLookedAtOnce(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	g := crew()
 	const gone = 100_000
 	for i := range gone {

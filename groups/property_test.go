@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -258,6 +259,7 @@ func (p *pair) freeze(t *rapid.T) {
 }
 
 func TestGroupAgreesWithTwin(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	rapid.Check(t, func(t *rapid.T) {
 		p := &pair{g: groups.New(streams.ID{}, 0), twin: newTwin(), gone: map[streams.ID]bool{}, clock: 1_700_000_000_000}
 		p.create(t)

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // grpcTo connects a gRPC client to an address such as that of process.console.
@@ -91,6 +92,7 @@ func TestAPIStreams(t *testing.T) {
 
 // An answer stays below the size that gRPC clients accept, whatever the size of the entries.
 func TestAPIReadsLargeEntriesInParts(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	p := serve(t, t.TempDir())
 	streams, ctx := api.NewStreamsClient(grpcTo(t, p.console())), t.Context()

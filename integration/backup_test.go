@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // run runs a command of the binary and returns what it prints.
@@ -82,6 +83,7 @@ func TestBackupIsOfOneMoment(t *testing.T) {
 }
 
 func TestRestoreRefuses(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	folder := t.TempDir()
 	p := serve(t, filepath.Join(folder, "old"))

@@ -8,9 +8,11 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
-// The cluster client of go-redis always runs. Those of the other libraries need -heavy.
+// The cluster client of go-redis runs in the gate. Those of the other libraries run in make trials.
 func TestClientGoRedis(t *testing.T) {
 	t.Parallel()
 	one := goProgram(func(addr string) (library, error) {
@@ -22,7 +24,10 @@ func TestClientGoRedis(t *testing.T) {
 		c := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{addr}})
 		return &goRedis{c: c}, c.Ping(context.Background()).Err()
 	})
-	t.Run("redirect", clustered.runOverRedirect)
+	t.Run("redirect", func(t *testing.T) {
+		suite.Heavy(t, suite.Gate, "a further topology")
+		clustered.runOverRedirect(t)
+	})
 }
 
 // goRedis is go-redis with its defaults: RESP3, maintenance notifications in mode auto, and

@@ -34,7 +34,7 @@ func TestClientIORedis(t *testing.T) {
 	runNode(t, "ioredis.mjs", "ioredis", "ioredis5")
 }
 
-// runNode runs a program with each version of its library. Without -heavy only the first version
+// runNode runs a program with each version of its library. Outside of make trials only the first version
 // runs.
 func runNode(t *testing.T, program string, versions ...string) {
 	dir := installNode(t, redisPrograms)

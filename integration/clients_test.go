@@ -68,7 +68,7 @@ func (d *dialogue) trouble() string {
 
 // run runs the scenario with a library against all kinds of servers: one server with each listener,
 // a cluster, and nodes that redirect, if the library has a client for Redis Cluster (clustered).
-// Without -heavy only one server runs.
+// Outside of make trials only one server runs.
 func (start program) run(t *testing.T, clustered program) {
 	for _, listener := range listeners {
 		t.Run(listener, variant(listener == "epoll", func(t *testing.T) { start.runOverServer(t, listener) }))

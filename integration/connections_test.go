@@ -33,6 +33,7 @@ func onBoth(t *testing.T, args []string, test func(t *testing.T, p *process)) {
 
 // The client sends, shuts down its side, and reads, as printf ... | nc does.
 func TestHalfClosedClientGetsAllReplies(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	onBoth(t, nil, func(t *testing.T, p *process) {
 		const n = 20000
@@ -252,6 +253,7 @@ func writeUntilHeld(t *testing.T, c rawConn, command string, n int) (sent int) {
 
 // A single reply beyond the hard limit ends the connection at once.
 func TestOutputBeyondTheHardLimit(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	onBoth(t, []string{"--client-output-buffer-limit", "normal 1mb 0 0"}, func(t *testing.T, p *process) {
 		raw := dialSmall(t, p.Addr)

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 var differentialCommands = flag.Int("differential-commands", 2000, "how many commands TestDifferential runs on each listener; a hundred times as many with -heavy")
@@ -18,6 +20,7 @@ var differentialCommands = flag.Int("differential-commands", 2000, "how many com
 // Redis. Only one connection sends at a time, so that there is one right answer. A scenario that
 // shows a difference is made as short as possible, and printed as a transcript.
 func TestDifferential(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	redis := startRedis(t)
 	for _, listener := range listeners {

@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // A Redis that starts with an exported file answers as the node did.
@@ -88,6 +90,7 @@ func mixedNode(t *testing.T) (*process, *redis.Client) {
 
 // redis-cli --rdb gets a file that a Redis loads. A Redis that wants to be a replica gets nothing, as it would never hear of a change.
 func TestRedisCLIGetsAFile(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	cli := tool(t, "redis-cli")
 	p, c := mixedNode(t)
@@ -118,6 +121,7 @@ func TestRedisCLIGetsAFile(t *testing.T) {
 
 // A client that goes in the middle of its file leaves room for other backups.
 func TestFileForARedisEndsWithItsClient(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	p, _ := mixedNode(t)
 	for range 4 { // more than may be read at once

@@ -11,10 +11,12 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // Every command of the handbook runs, in order, each in its own shell. Nodes keep running until the end.
 func TestHandbookRuns(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestChaos kills nodes under the detector")
 	t.Parallel()
 	for _, program := range []string{"bash", "redis-cli", "curl"} {
 		if _, err := exec.LookPath(program); err != nil {

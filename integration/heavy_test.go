@@ -30,10 +30,10 @@ func variant(chosen bool, test func(t *testing.T)) func(t *testing.T) {
 	}
 }
 
-// markListener moves the subtest for the listener that is not the default to the gate.
+// markListener moves the subtest for the listener that is not the default to make trials.
 func markListener(t *testing.T, listener string) {
 	t.Helper()
 	if listener != "epoll" {
-		suite.Heavy(t, suite.Gate, "a further listener; package resp tests both")
+		suite.Heavy(t, suite.Trials, "a further listener; package resp tests both")
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -25,6 +26,7 @@ const (
 // without a reply was run or not, and an EXEC was run as a whole or not. A key that has expired,
 // even while the server was down, does not come back, and no time to live grows.
 func TestKillKeepsKeysAndTransactions(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestChaos kills nodes under the detector")
 	t.Parallel()
 	seed := startSeed(t)
 	rng := rand.New(rand.NewPCG(seed, 7))

@@ -25,6 +25,7 @@ const (
 )
 
 func TestKillLosesNothingAcknowledged(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestChaos kills nodes under the detector")
 	t.Parallel()
 	killAgainAndAgain(t)
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // An argument of 512 MB is received at the speed of the network. The server holds it three times at
@@ -109,6 +111,7 @@ func putUint64(b []byte, v uint64) {
 // A request of a megabyte comes slowly, at its end byte by byte. Its cost is proportional to its
 // size: the server does not parse it from its beginning each time.
 func TestRequestByteByByte(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	onBoth(t, nil, func(t *testing.T, p *process) {
 		pending := fillGroup(t, p, 100)

@@ -8,11 +8,14 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // LATENCY records what takes long: a command, the expiry of many keys, a sync of the log. The
 // lowest threshold is a millisecond, so the test makes each of them long enough for any machine.
 func TestLatencyEvents(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	onBoth(t, []string{"--latency-monitor-threshold", "1"}, func(t *testing.T, p *process) {
 		c := p.client()

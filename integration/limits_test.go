@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 func TestMaxClients(t *testing.T) {
@@ -32,6 +34,7 @@ func TestMaxClients(t *testing.T) {
 // A request beyond client-query-buffer-limit ends the connection without a reply, long before all
 // its bytes have come.
 func TestClientQueryBufferLimit(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	onBoth(t, []string{"--client-query-buffer-limit", "1mb"}, func(t *testing.T, p *process) {
 		for name, request := range map[string]string{

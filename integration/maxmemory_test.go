@@ -124,7 +124,7 @@ func TestMaxMemoryHoldsWhileTwentyTimesAsMuchIsWritten(t *testing.T) {
 
 func within(t *testing.T, size, limit int64) {
 	t.Helper()
-	if size < limit-limit/10 || size > limit+limit/10 {
+	if size < limit-limit/10 && !suite.Race || size > limit+limit/10 {
 		t.Errorf("refused at resident %d, maxmemory %d: %.3f of it", size, limit, float64(size)/float64(limit))
 	}
 }
@@ -155,6 +155,7 @@ func fillUntilRefused(t *testing.T, c *redis.Client, l filling, i int) int {
 
 // Deleted data makes room at once, before the garbage collector has run.
 func TestMaxMemoryAfterDel(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	onBoth(t, []string{"--maxmemory", "100mb", "--fsync", "no"}, func(t *testing.T, p *process) {
 		c := p.client()
@@ -180,6 +181,7 @@ func TestMaxMemoryAfterDel(t *testing.T) {
 // An argument counts before it is stored. An argument that is too large is refused, and does no
 // harm.
 func TestMaxMemoryAndALargeArgument(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	size := 60 * mib
 	if *heavy {

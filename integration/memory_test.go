@@ -7,14 +7,19 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 const mib = 1 << 20
 
 // memory returns a line of /proc/PID/status in bytes. VmRSS is the process' resident memory, VmHWM
-// the most that it ever had.
+// the most that it ever had. With -race it returns 0, as most of the memory is then the detector's.
 func memory(t *testing.T, pid int, field string) int64 {
 	t.Helper()
+	if suite.Race {
+		return 0
+	}
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		t.Skipf("memory of a process is not known here: %v", err)

@@ -17,6 +17,7 @@ import (
 // Two of three nodes are lost for good. The data of the third becomes a new cluster, which two empty nodes join. A node
 // of the old cluster that comes back is not admitted.
 func TestRecoverFromTheLastNode(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestChaos kills nodes under the detector")
 	t.Parallel()
 	old := serveCluster(t, "--partitions", "2")
 	left := old.nodes[2]

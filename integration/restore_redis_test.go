@@ -9,11 +9,14 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // Keys that a Redis dumps and Millrace restores are the same in both: entries, counters, groups and
 // pending entries. Later trimming removes the same entries.
 func TestRestoreFromRedis(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	addr := startRedis(t)
 	from := redis.NewClient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1})

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // A script that reads for long does not block the partition for others, and still sees the state as it was at its
@@ -23,6 +25,7 @@ func TestLongScriptThatReads(t *testing.T) {
 
 // SCRIPT KILL ends a script that reads, and says why it can't end a script that has written.
 func TestScriptKill(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	c, other := s.client(), s.client()

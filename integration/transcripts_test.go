@@ -30,6 +30,7 @@ func asRedis(args ...string) []string {
 }
 
 func TestTranscriptsOverTCP(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	for _, listener := range listeners {
 		t.Run(listener, func(t *testing.T) {

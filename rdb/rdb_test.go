@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/rdb"
 )
 
@@ -139,6 +140,7 @@ func TestParseRefuses(t *testing.T) {
 // The checksum detects a damaged byte. With a new checksum for the damaged bytes, parsing
 // gives another value or an error, and never panics.
 func TestDamagedPayloads(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	for _, file := range payloads(t) {
 		good := read(t, file)
 		for i := range good {

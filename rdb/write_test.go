@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -23,6 +24,7 @@ type row struct {
 
 // A stream that was written reads as it was, whatever its entries look like.
 func TestWrittenStreamReadsTheSame(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	rng := rand.New(rand.NewPCG(1, 1))
 	for range 300 {
 		var rows []row

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -27,6 +28,7 @@ const succeedIn = 5 * time.Second
 // The leader dies when another node has just come back to a busy group. The two that are left are a majority, and must go on
 // by themselves, also when only the node that is back has the leader's last change.
 func TestLeaderDiesWhenANodeIsJustBack(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestDisksStallAndLinksBreak runs the same goroutines")
 	for i := range *returnSeeds {
 		seed := *returnSeed + i
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { inBubble(t, func(t *testing.T) { leadersDie(t, seed) }) })

@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -517,6 +518,7 @@ func TestUncertain(t *testing.T) {
 
 // Each push is carried out once, whichever links break and whichever node leads.
 func TestLinksBreak(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestDisksStallAndLinksBreak runs the same goroutines")
 	for seed := range uint64(6) {
 		inBubble(t, func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, 1))

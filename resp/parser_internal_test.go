@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 var heavy = flag.Bool("heavy", false, "run tests that take a gigabyte or minutes")
@@ -302,6 +304,7 @@ func TestParserTakesAnySplit(t *testing.T) {
 // Connections of a home are read into one chunk, in turn, and no read may overwrite bytes that another connection has
 // not parsed, or still uses.
 func TestParsersShareAChunk(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	rapid.Check(t, func(rt *rapid.T) {
 		pl := &pool{maxChunks: 8}
 		var feeds []*feed
@@ -411,6 +414,7 @@ func TestLinesUpTo65536(t *testing.T) {
 // TestMillionArguments is an XACK of a million IDs. Parsed bytes are never read again, and the list of arguments is
 // moved only as often as growing lists are.
 func TestMillionArguments(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	const n, element = 1_000_000, len("$15\r\n0000000000000-0\r\n")
 	stream := manyArguments(n)
 	pl := &pool{maxChunks: 8}

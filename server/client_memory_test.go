@@ -8,12 +8,14 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/front/figures"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/internal/waittest"
 	"github.com/millrace-io/millrace/server/config"
 )
 
 // Whatever a client has the node hold for it counts for maxmemory-clients. The client that takes most is closed, no other.
 func TestClientThatTakesMostMemoryIsClosed(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	large := strings.Repeat("x", 4<<20)
 	var names strings.Builder
 	for i := range 20_000 {

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/internal/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -105,6 +106,7 @@ func exchange(t *testing.T, c *client, words ...string) any {
 // an empty state, gets the same hash, also with expired keys. So does one that starts from a
 // snapshot and the rest of the log.
 func TestReplayGivesTheSameState(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it repeats a start or compares states, and other tests run the same goroutines")
 	t.Parallel()
 	first := firstSeed(t)
 	for _, snapshot := range []bool{false, true} {

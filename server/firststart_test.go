@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -11,6 +12,7 @@ import (
 // A first start may die at any step, by kill -9 or power loss. The next start works, with the
 // settings of its configuration.
 func TestFirstStartMayDieAnywhere(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it repeats a start or compares states, and other tests run the same goroutines")
 	t.Parallel()
 	first := firstSeed(t)
 	settings := func(c *config.Config) { c.StreamNodeMaxBytes, c.StreamNodeMaxEntries = 777, 7 }

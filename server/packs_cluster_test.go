@@ -134,6 +134,7 @@ func (c *trio) wantAlone(i, from, to int) {
 }
 
 func TestFollowerFetchesOnlyThePacksThatItLacks(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	c := packedTrio(t)
 	had := c.nodes[2].packs().Files
@@ -321,6 +322,7 @@ func TestPartitionThatHasLostAPackGoesOnWhenOneNodeHasItAgain(t *testing.T) {
 }
 
 func TestRecoveryTakesEachPackFromAFolderThatHasIt(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it repeats a start or compares states, and other tests run the same goroutines")
 	t.Parallel()
 	c := packedTrio(t)
 	for i := range c.nodes {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/storage"
 	"github.com/millrace-io/millrace/storage/log"
 )
@@ -90,6 +91,7 @@ func TestRecoverPassesOverATornEnd(t *testing.T) {
 
 // Whichever byte of a log or a snapshot has changed, recover finds it, or does not need it: the state is never another.
 func TestRecoverFindsEveryFlippedByte(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it repeats a start or compares states, and other tests run the same goroutines")
 	t.Parallel()
 	disk := newDisk()
 	rng := rand.New(rand.NewPCG(firstSeed(t), 0))

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/certtest"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -49,6 +50,7 @@ func (p *process) hashes() (all []uint64) {
 // Whatever clients have done, a recovered folder has the very state that the killed node had, and the old folder is not
 // touched: no operation on it is one that changes anything.
 func TestRecoverGivesTheSameState(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it repeats a start or compares states, and other tests run the same goroutines")
 	t.Parallel()
 	first := firstSeed(t)
 	for _, partitions := range []int{1, 3} {

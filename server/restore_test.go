@@ -12,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/backup"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -71,6 +72,7 @@ func TestBackupSaysWhatIsPendingAndDue(t *testing.T) {
 // A restore with another number of partitions has the same keys with all that belongs to them, and the node finds each
 // in the partition where it looks.
 func TestRestoreWithAnotherNumberOfPartitions(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it repeats a start or compares states, and other tests run the same goroutines")
 	t.Parallel()
 	p := start(t, newDisk(), func(c *config.Config) { c.Partitions = 3 })
 	c := dial(t, p)

@@ -9,11 +9,14 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // A node with several partitions answers any pipeline as a node with one partition does, in the
 // order of the requests. Both end with the same keys and values.
 func TestPartitionsAnswerAsOneDoes(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it repeats a start or compares states, and other tests run the same goroutines")
 	t.Parallel()
 	first := firstSeed(t)
 	for i := range uint64(4) {

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/server/config"
@@ -185,6 +186,7 @@ func TestDamagedSnapshotOfTheWholeLog(t *testing.T) {
 // A crash at any step of a snapshot, or while the log behind it is deleted, does not change the
 // state.
 func TestCrashWithinSnapshot(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it repeats a start or compares states, and other tests run the same goroutines")
 	t.Parallel()
 	first := firstSeed(t)
 	base, _ := withSnapshots(t, rand.New(rand.NewPCG(first, 0)))

@@ -4,12 +4,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/server/config"
 )
 
 // A command that is larger than cluster-max-entry is refused by any node that it is sent to. Its
 // error stands in its place among the replies of the connection, and the command delays no others.
 func TestCommandBeyondClusterMaxEntry(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	nodes, _ := threeNodes(t, func(c *config.Config) { c.ClusterMaxEntry = 2 << 20 })
 	fits, large := strings.Repeat("v", 2<<20-1000), strings.Repeat("v", 2<<20)

@@ -5,12 +5,14 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/streams"
 )
 
 // TestMemoryBudget checks that a stream with one field of 100 bytes takes at most 1.35
 // times the payload, and that Bytes is right within a tenth.
 func TestMemoryBudget(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	const payload = 100
 	for _, n := range []int{200_000, 600_000} { // the second is large enough for the buffers of slab
 		before := heap()
@@ -31,6 +33,7 @@ func TestMemoryBudget(t *testing.T) {
 // The chunks that share a buffer leave little of it unused, whatever the sizes of their
 // entries.
 func TestEntriesOfAllSizesWasteLittle(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	for _, sizes := range [][]int{{16 << 10}, {32 << 10}, {5000, 200}, {33_000, 230_000}, {200, 131_000}, {40_000, 200, 90_000}} {
 		before := heap()
 		s, payload := streams.New(), 0
@@ -74,6 +77,7 @@ func TestSmallStreamIsSmall(t *testing.T) {
 // TestLargeValueIsCopiedOnce: a value beyond the limits of a chunk gets a buffer of its
 // exact size.
 func TestLargeValueIsCopiedOnce(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	const size = 64 << 20
 	for _, lim := range []streams.Limits{streams.DefaultLimits, {}} {
 		s := filled(1, 100)

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -113,6 +114,7 @@ func squeezed(s *streams.Stream) (all []byte) {
 // The twin knows neither bytes nor trims entry by entry. So here a stream without packs is the twin. Its entries have
 // the same names, and are too small to be squeezed.
 func TestPacksChangeNoTrim(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	rapid.Check(t, func(t *rapid.T) {
 		lim := streams.Limits{MaxEntries: rapid.IntRange(1, 6).Draw(t, "max entries")}
 		plain, packed, sh := streams.New(), streams.New(), newShelf()

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -20,6 +21,7 @@ type pair struct {
 // TestStreamMatchesTwin plays random calls against a stream and its naive twin.
 // rapid prints the seed of a failure, and takes one as -rapid.seed.
 func TestStreamMatchesTwin(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	rapid.Check(t, func(t *rapid.T) {
 		lim := streams.Limits{MaxEntries: rapid.SampledFrom([]int{0, 1, 2, 3, 10, 100}).Draw(t, "max entries")}
 		pairs := []pair{{streams.New(), &twin{}}}

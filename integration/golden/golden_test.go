@@ -15,6 +15,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/internal/waittest"
 )
 
@@ -96,6 +97,7 @@ func TestFoldersOfReleasesOpen(t *testing.T) {
 // each runs a test for each folder of each release.
 func each(t *testing.T, test func(t *testing.T, release string, k kind)) {
 	t.Helper()
+	suite.Heavy(t, suite.NoRace, "slow with -race; it checks formats, and package server runs the same goroutines")
 	t.Parallel()
 	for _, release := range releases(t) {
 		for _, k := range kindsOf(release) {

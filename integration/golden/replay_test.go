@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/backup/archive"
 	"github.com/millrace-io/millrace/internal/backup/store"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/offline"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -18,6 +19,7 @@ import (
 
 // The archive that a version has written leads to the same answers. Its only backup is empty, so all comes from the log.
 func TestArchivesOfReleasesAreReplayed(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it checks formats, and package server runs the same goroutines")
 	t.Parallel()
 	versions, err := filepath.Glob("testdata/archives/*")
 	if err != nil || len(versions) == 0 {

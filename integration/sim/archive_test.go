@@ -28,6 +28,7 @@ const clockSlack = 600 * time.Millisecond
 // Whatever becomes of the nodes, the bucket and the partitions, the archive has each entry once, a restore to any time has all before it and
 // no effect without its cause, and a standby comes to the same keys.
 func TestArchiveUnderFaults(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and the shorter archive tests run the same goroutines")
 	eachSize(t, func(w *world) []string {
 		w.parts = 3
 		w.archives(nil)

@@ -17,6 +17,7 @@ import (
 
 // A backup of a running cluster is of one moment, whichever node makes it and however slow the links are.
 func TestBackupIsOfOneMoment(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and the shorter archive tests run the same goroutines")
 	const backups = 30
 	for _, partitions := range []int{1, 3} {
 		t.Run(fmt.Sprint("partitions=", partitions), func(t *testing.T) {

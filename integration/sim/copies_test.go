@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/history"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -16,6 +17,7 @@ import (
 // that they have. Either it joins them and all replicas are equal, or it ends, and its folder keeps
 // its data.
 func TestCopiedFoldersNeverDiffer(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and the shorter archive tests run the same goroutines")
 	eachSeed(t, bothShapes, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
 			defer w.end()

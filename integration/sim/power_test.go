@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -14,6 +15,7 @@ import (
 // A cluster whose machines all lose power at the same time, again and again, keeps everything that
 // it has acknowledged.
 func TestPowerLossLosesNothing(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "TestEachBugIsFound runs it with -race")
 	faults := []fault{
 		{name: "all lose power", strike: func(w *world) error { return w.unplug(w.rng.Perm(nodes)...) }},
 		{name: "a majority loses power", strike: func(w *world) error { return w.unplug(w.majority()...) }},
@@ -26,6 +28,7 @@ func TestPowerLossLosesNothing(t *testing.T) {
 // test kills the leader again and again. While the others elect, it checks their disks after each
 // write: a power loss must never take back a term or a vote.
 func TestVotesSurvivePowerLoss(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and the shorter archive tests run the same goroutines")
 	simulateWith(t, 1, func(w *world) []string {
 		defer w.end()
 		if err := w.form(); err != nil {

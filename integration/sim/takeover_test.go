@@ -136,6 +136,7 @@ func (x *witness) stop() {
 // A region is cut off from the bucket while its clients go on, and comes back at any step of the takeover. The new side has all that the last
 // file promises, no effect without its cause, and the old side takes no change once the new one does.
 func TestNeverTwoSides(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and the shorter archive tests run the same goroutines")
 	const within = 6 * time.Second
 	eachSeed(t, 2, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {

@@ -6,10 +6,13 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // A search whose test has another name by now would pass in each round, and find nothing.
 func TestEachSearchHasItsTests(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	t.Chdir("../..")
 	all, err := searches()
 	if err != nil {

@@ -65,7 +65,7 @@ func build(t *testing.T, to, folder string) string {
 func run(binary, bug, folder, test string) (string, error) {
 	cmd := exec.Command(binary, "-test.timeout", "5m", "-test.v", "-test.run", "^"+test+"$")
 	cmd.Dir = filepath.Join("..", "..", filepath.FromSlash(folder))
-	cmd.Env = append(os.Environ(), "MILLRACE_BROKEN="+bug)
+	cmd.Env = append(os.Environ(), "MILLRACE_BROKEN="+bug, "TEST_SUITE=all")
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }

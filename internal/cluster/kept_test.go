@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/cluster"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -43,6 +44,7 @@ func (n *node) groupsOf(id uint64) (count int) {
 // A removed node goes on voting while the others have no majority without it: clients can write, and the removal can be
 // taken back.
 func TestLeavingNodeVotesWhileItIsNeeded(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; shorter tests run the same goroutines")
 	t.Parallel()
 	bubble(t, func(w *world) {
 		w.growLatest()
@@ -68,6 +70,7 @@ func TestLeavingNodeVotesWhileItIsNeeded(t *testing.T) {
 
 // A removal can be taken back at each of its steps, until the node has left.
 func TestRemovalIsTakenBackAtEachStep(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; shorter tests run the same goroutines")
 	t.Parallel()
 	seen := make(map[int]bool) // the numbers of partitions that the node was still in
 	for wait := time.Duration(0); wait < 400*time.Millisecond; wait += 20 * time.Millisecond {

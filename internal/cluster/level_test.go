@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/cluster"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 var (
@@ -66,6 +67,7 @@ func wantError(t *testing.T, err error, with ...string) {
 // A cluster gets a new level once all members have known it for a while. Until then each member can
 // go back to its older version.
 func TestLevelRisesWhenAllNodesKnowIt(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; shorter tests run the same goroutines")
 	t.Parallel()
 	bubble(t, func(w *world) {
 		w.grow(3)

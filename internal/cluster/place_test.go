@@ -12,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/cluster"
 	"github.com/millrace-io/millrace/internal/cluster/meta"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -73,6 +74,7 @@ func TestClientIDsAreOfTheirNode(t *testing.T) {
 }
 
 func TestTransferHoldsAgainstSpreading(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; shorter tests run the same goroutines")
 	t.Parallel()
 	bubble(t, func(w *world) {
 		w.grow(3)
@@ -226,6 +228,7 @@ func TestFolderPutTogetherIsRefused(t *testing.T) {
 
 // Nodes that were cut off from the others are members again once they are reconnected.
 func TestCutOffNodeStaysAMember(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; shorter tests run the same goroutines")
 	t.Parallel()
 	bubble(t, func(w *world) {
 		w.grow(3)

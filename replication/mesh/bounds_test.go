@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
 )
@@ -75,6 +76,7 @@ func TestDisconnect(t *testing.T) {
 }
 
 func TestCallBodiesAreBounded(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; other tests send smaller calls")
 	synctest.Test(t, func(t *testing.T) { // by the bubble's clock no peer is silent while bytes are copied
 		c := newCluster(t, meshtest.New())
 		c.linked(2, answering)

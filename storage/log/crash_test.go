@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -184,10 +185,14 @@ func crashAt(t *testing.T, n int, script []change, rng *rand.Rand, losses int) (
 	return done
 }
 
-func TestCrashAtEveryStep(t *testing.T) { crashAtEveryStep(t, newRand(t)) }
+func TestCrashAtEveryStep(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestConcurrentUse runs the same goroutines")
+	crashAtEveryStep(t, newRand(t))
+}
 
 // A power loss may take only the padding after the last frame.
 func TestCrashInThePadding(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestConcurrentUse runs the same goroutines")
 	t.Parallel()
 	const seed = 12951333294523209118 // this seed has found a bug
 	crashAtEveryStep(t, rand.New(rand.NewPCG(seed, 0)))
@@ -207,6 +212,7 @@ func crashAtEveryStep(t *testing.T, rng *rand.Rand) {
 // After kill -9 the next process finds entries that are in the page cache only. Once it has
 // started, they survive a power loss, too.
 func TestKillThenPowerLoss(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestConcurrentUse runs the same goroutines")
 	t.Parallel()
 	rng := newRand(t)
 	for n := 5; ; n++ {

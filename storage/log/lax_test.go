@@ -3,12 +3,14 @@ package log_test
 import (
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/storage/log"
 )
 
 // With fsync off a power loss takes entries, but never a vote. The rest is still a whole log:
 // only its end is cut, it is not taken for damaged, and its entries have no gap.
 func TestPowerLossWithFsyncOff(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestConcurrentUse runs the same goroutines")
 	t.Parallel()
 	rng := newRand(t)
 	o := smallLog()

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 	"pgregory.net/rapid"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/storagetest"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -77,6 +78,7 @@ func TestConformsToLogStore(t *testing.T) {
 
 // Random operations leave the same entries in the log and in its twin on tidwall/wal.
 func TestSameAsTwin(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestConcurrentUse runs the same goroutines")
 	t.Parallel()
 	rapid.Check(t, func(r *rapid.T) {
 		mem := newMem(t)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/storage/packs"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -139,6 +140,7 @@ func TestGoldenFileOpens(t *testing.T) {
 
 // One flipped bit costs the entries of one pack at most, and never any IDs.
 func TestEachFlippedBitIsFound(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	for at := range golden(t) {
 		b := golden(t)
 		b[at] ^= 1 << (at % 8)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/storage/snapshot"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -160,6 +161,7 @@ func (p syncPoint) worst(rng *rand.Rand, skip bool) error {
 // The syncs during a write are not for durability: they keep the disk free for the log
 // (invariant 7).
 func TestSyncsDuringWriteBoundUnsyncedBytes(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; other tests write smaller snapshots")
 	const most = 128 << 10
 	unsynced, worst := 0, 0
 	fsys := vfs.WithFaults(newMem(t), func(op vfs.Op) error {

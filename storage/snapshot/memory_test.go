@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/storage/snapshot"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -37,6 +38,7 @@ func openReal(t testing.TB) *snapshot.Store {
 // A huge value is written without a copy, read into one buffer, and verified without a
 // buffer.
 func TestHugeBodyTakesOneCopyAtMost(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; other tests write smaller snapshots")
 	const huge, slack = 64 << 20, 4 << 20
 	s := openReal(t)
 	body := make([]byte, huge)

@@ -21,6 +21,7 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
 	"github.com/millrace-io/millrace/internal/backup/store"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -180,6 +181,7 @@ func TestBucketWithFaults(t *testing.T) {
 
 // Some stores can do less than AWS, and some require more.
 func TestBucketsDiffer(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestBucketWithFaults runs the same goroutines")
 	refuse := func(w http.ResponseWriter, status int, code string) bool {
 		w.WriteHeader(status)
 		fmt.Fprintf(w, "<Error><Code>%s</Code></Error>", code)

@@ -15,6 +15,8 @@ import (
 	"github.com/millrace-io/millrace/internal/front/history"
 	"github.com/millrace-io/millrace/storage/vfs"
 	"pgregory.net/rapid"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 var noon = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
@@ -52,6 +54,7 @@ func same(a, b figures.Step) bool {
 }
 
 func TestHistoryAgainstATwin(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	rapid.Check(t, func(t *rapid.T) {
 		all := []history.Series{history.OfNode(history.Added), history.OfNode(history.Memory), history.OfStream(history.Bytes, 0, "a"), history.OfStream(history.Bytes, 1, "a"),
 			history.OfGroup(history.ToCome, 0, "a", "g"), history.OfGroup(history.Behind, 0, "a", "g")}
@@ -144,6 +147,7 @@ func TestDamageCostsOnlyWhatIsDamaged(t *testing.T) {
 }
 
 func TestAYearIsKeptAndNoMore(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	disk := vfs.NewMem()
 	h := history.Open(disk, "d")
 	const days = 440
@@ -166,6 +170,7 @@ func TestAYearIsKeptAndNoMore(t *testing.T) {
 
 // However many streams come and go, and whatever they do.
 func TestTheFolderIsBounded(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	disk := vfs.NewMem()
 	h := history.Open(disk, "d")
 	rng := rand.New(rand.NewPCG(1, 1))

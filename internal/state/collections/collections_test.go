@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/millrace-io/millrace/internal/state/collections"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // element draws an element. Most collections of a run stay small, and some exceed the bounds.
@@ -61,6 +62,7 @@ func showList(v *collections.Value) string {
 }
 
 func TestListAgainstTwin(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	rapid.Check(t, func(t *rapid.T) {
 		var v collections.Value
 		var twin []string
@@ -170,6 +172,7 @@ func (h twinHash) first() (first int64) {
 }
 
 func TestHashAgainstTwin(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	rapid.Check(t, func(t *rapid.T) {
 		var v collections.Value
 		twin, now := twinHash{}, int64(1)
@@ -277,6 +280,7 @@ func showSet(v *collections.Value) string {
 }
 
 func TestSetAgainstTwin(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	rapid.Check(t, func(t *rapid.T) {
 		var v collections.Value
 		twin := map[string]bool{}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/state/hyperloglog"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 func add(t *testing.T, s []byte, element []byte) []byte {
@@ -93,6 +94,7 @@ func TestUnionHasAllElements(t *testing.T) {
 
 // A string that another program stored may have the header of a sketch, and anything behind it.
 func TestDamagedSketch(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	rng := rand.New(rand.NewPCG(1, 2))
 	for range 20_000 {
 		s := hyperloglog.New()

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/state/idmp"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -24,6 +25,7 @@ func uuid(i int) []byte { return fmt.Appendf(nil, "%08x-b5c6-4f1e-9d3a-%012x", i
 // TestMemoryPerIID checks the figures in docs/reference/settings.md, and that Bytes is right within a
 // tenth.
 func TestMemoryPerIID(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	for _, row := range []struct {
 		name            string
 		producers, iids int

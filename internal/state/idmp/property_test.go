@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/millrace-io/millrace/internal/state/idmp"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -20,6 +21,7 @@ type couple struct {
 // TestProducersMatchTwin plays random calls against a Producers and its naive twin.
 // rapid prints the seed of a failure, and takes one as -rapid.seed.
 func TestProducersMatchTwin(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	rapid.Check(t, func(t *rapid.T) {
 		limits := idmp.Limits{Duration: rapid.IntRange(1, 3).Draw(t, "duration"), MaxSize: rapid.SampledFrom([]int{1, 2, 5, 60}).Draw(t, "max size")}
 		first := idmp.New(limits)

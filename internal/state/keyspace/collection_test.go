@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // collectionsIn shows every collection of a state or a view.
@@ -74,6 +75,7 @@ func fill(k *keyspace.Key, n int) {
 // Views keep the collections that they have seen, the memory adds up, and a snapshot restores everything,
 // whatever happens to the keys.
 func TestCollectionsAmongOtherKeys(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	names := []string{"a", "b", "c", "d"}
 	rapid.Check(t, func(t *rapid.T) {
 		st := keyspace.New(2)

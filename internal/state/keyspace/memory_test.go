@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 func heap() int64 {
@@ -17,6 +18,7 @@ func heap() int64 {
 
 // The memory of a key beside its value, and how exact Memory is.
 func TestMemoryPerKey(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	const keys = 200_000
 	for _, deadline := range []bool{false, true} {
 		before := heap()

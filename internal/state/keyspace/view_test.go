@@ -9,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/idmp"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -200,6 +201,7 @@ func TestViewIsReadOnly(t *testing.T) {
 }
 
 func TestViewTakesTheSameWorkForAnyNumberOfKeys(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	work := func(keys int) float64 {
 		st := mixedState(keys)
 		return testing.AllocsPerRun(20, func() { st.View() })

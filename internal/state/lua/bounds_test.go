@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/state/lua"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // endless has scripts that would take for ever, or all memory, if something that they use took no steps.
@@ -82,6 +83,7 @@ var endless = []string{
 
 // A script always ends: its limits end it when nothing else does.
 func TestEndlessScriptsEnd(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	for _, source := range endless {
 		if err := everything(source, 1e6); err != nil {
 			t.Errorf("%s: %v", source, err)
@@ -91,6 +93,7 @@ func TestEndlessScriptsEnd(t *testing.T) {
 
 // FuzzSources runs any source. It may fail, but neither panic nor go on for long.
 func FuzzSources(f *testing.F) {
+	suite.Heavy(f, suite.NoRace, "slow with -race, and runs on one goroutine")
 	paths, err := filepath.Glob("testdata/programs/*.lua")
 	if err != nil || len(paths) == 0 {
 		f.Fatalf("no programs: %v", err)

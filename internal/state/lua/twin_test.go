@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/state/lua"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 var (
@@ -44,6 +45,7 @@ end
 
 // Generated programs print what they print in lua5.1, errors included.
 func TestGeneratedPrograms(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	path, err := exec.LookPath("lua5.1")
 	if err != nil {
 		t.Skip("lua5.1 is not installed: nothing to compare with")
