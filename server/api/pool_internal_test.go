@@ -28,6 +28,7 @@ type echoing struct {
 	wrong   error         // the login
 	unasked string        // sent behind each reply
 	checked atomic.Int32
+	mute    atomic.Bool // every command is treated as "stuck"
 }
 
 func (e *echoing) Serves() bool           { return true }
@@ -58,7 +59,7 @@ func (e *echoing) Dial(context.Context, net.Addr, net.Addr) (net.Conn, error) {
 			switch {
 			case err != nil || last == "end":
 				return
-			case last == "stuck":
+			case last == "stuck" || e.mute.Load():
 				_, _ = io.Copy(io.Discard, in)
 				return
 			}
@@ -251,6 +252,30 @@ func TestCallsWithAWrongLoginWaitTogether(t *testing.T) {
 		if took := time.Since(began); took != time.Second || node.checked.Load() != 1 || len(a.pool.callers) != 0 || node.dialed.Load() != 0 {
 			t.Errorf("took %s, %d logins, %d connections; %d callers are left", took, node.checked.Load(), node.dialed.Load(), len(a.pool.callers))
 		}
+	})
+}
+
+// Calls wait for the connection that another call is opening. If that call is cancelled, they open one themselves.
+func TestCancelledCallFailsNoOtherCall(t *testing.T) {
+	pooled(t, func(t *testing.T, a *API, node *echoing) {
+		node.mute.Store(true)
+		ctx, cancel := context.WithCancel(context.WithValue(t.Context(), visitorKey{}, visit.Visitor{From: &net.TCPAddr{IP: net.ParseIP("127.0.0.1")}}))
+		var calls sync.WaitGroup
+		calls.Go(func() {
+			if _, err := a.do(ctx, "ECHO", "x"); !errors.Is(err, context.Canceled) {
+				t.Errorf("the cancelled call: %v", err)
+			}
+		})
+		synctest.Wait()
+		node.mute.Store(false)
+		calls.Go(func() {
+			if got, err := callFrom(a, "127.0.0.1", "y"); err != nil || got != "y" {
+				t.Errorf("the other call: %q, %v", got, err)
+			}
+		})
+		synctest.Wait()
+		cancel()
+		calls.Wait()
 	})
 }
 

@@ -82,7 +82,8 @@ func (r *Refused) Error() string { return r.Reason }
 var ErrStops = Refuse(http.StatusServiceUnavailable, "the node is starting, or stops")
 
 // Open connects to the node, as a client with that name in CLIENT LIST. An error that is a *Refused says what the client has to
-// do. A client that may not run any command is refused, but if name is empty only its first command shows that.
+// do. If ctx ends first, the error is that of ctx. A client that may not run any command is refused, but if name is empty only
+// its first command shows that.
 func Open(ctx context.Context, node Node, v Visitor, name string) (*Conn, error) {
 	if !node.Serves() {
 		return nil, ErrStops
@@ -102,7 +103,7 @@ func Open(ctx context.Context, node Node, v Visitor, name string) (*Conn, error)
 	c := &Conn{Conn: redis.NewConn(nc, answerWithin, answerWithin), Wire: nc, node: node, visitor: v, changes: changes}
 	stop := context.AfterFunc(ctx, func() { _ = nc.Close() }) // ends the login
 	err = c.enter(v.Login, name != "")
-	if !stop() && err == nil {
+	if !stop() { // the connection was closed, so any other error is only a consequence
 		err = ctx.Err()
 	}
 	if err != nil {
