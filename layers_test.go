@@ -171,9 +171,9 @@ var floors = []floor{
 	{"ports", ""},
 	{"release", ""},
 	{"relief", ""},
-	{"suite", ""},
 	{"textfile", ""},
-	{"waittest", ""},
+	{"waittest", "suite"},
+	{"suite", ""},
 }
 
 // doors are the libraries that come in by few packages only, so that they can be

@@ -188,7 +188,11 @@ func TestClientThatNeverReads(t *testing.T) {
 				raw := dialRaw(t, p.Addr)
 				raw.write("CLIENT SETNAME deaf\r\n")
 				raw.expectOne("+OK\r\n")
-				sent := writeUntilHeld(t, raw, row.command, row.n)
+				stall := patience // a busy server can stop reading for seconds
+				if row.held || row.closed {
+					stall = 2 * time.Second
+				}
+				sent := writeUntilHeld(t, raw, row.command, row.n, stall)
 				if row.closed {
 					p.cutOff(c, raw)
 				} else {
@@ -235,14 +239,13 @@ func TestPipelineIsWrittenBeforeItIsRead(t *testing.T) {
 	})
 }
 
-// writeUntilHeld writes commands until all are sent, or TCP takes no more. A busy server may take
-// no more for a while, too.
-func writeUntilHeld(t *testing.T, c rawConn, command string, n int) (sent int) {
+// writeUntilHeld writes commands until all are sent, or TCP has taken nothing for the time stall.
+func writeUntilHeld(t *testing.T, c rawConn, command string, n int, stall time.Duration) (sent int) {
 	t.Helper()
 	const together = 100
 	batch := strings.Repeat(command, together)
 	for sent < n {
-		c.SetWriteDeadline(time.Now().Add(2 * time.Second))
+		c.SetWriteDeadline(time.Now().Add(stall))
 		if _, err := io.WriteString(c, batch); err != nil {
 			break
 		}

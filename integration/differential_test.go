@@ -54,7 +54,7 @@ func TestDifferentialWithPacks(t *testing.T) {
 	})
 	defer packing.Wait()
 	defer stop()
-	d.run(startSeed(t), differentialBudget()/4)
+	d.run(startSeed(t), max(differentialBudget()/4, 10_000)) // a shorter run may never read a pack
 	d.close()
 	if info := packer.Info(t.Context(), "persistence").Val(); strings.Contains(info, "pack_reads:0\r") {
 		t.Errorf("no pack was read:\n%s", info)

@@ -118,7 +118,7 @@ func TestPausedClientIsNotRead(t *testing.T) {
 		mustDo(t, c, "CLIENT", "PAUSE", "600000", "WRITE")
 		line := command("SET", "k", string(make([]byte, 64<<10)))
 		const most = 1000 // 64 MB
-		sent := writeUntilHeld(t, writer, line, most)
+		sent := writeUntilHeld(t, writer, line, most, 2*time.Second)
 		if sent == most {
 			t.Error("the server has read all of it")
 		}

@@ -296,7 +296,7 @@ func TestStopWithAClientThatNeverReads(t *testing.T) {
 	onBoth(t, nil, func(t *testing.T, p *process) {
 		raw := dialRaw(t, p.Addr)
 		raw.write("CLIENT SETNAME deaf\r\n")
-		writeUntilHeld(t, raw, "ECHO "+strings.Repeat("x", 1000)+"\r\n", 200_000)
+		writeUntilHeld(t, raw, "ECHO "+strings.Repeat("x", 1000)+"\r\n", 200_000, 2*time.Second)
 		c := p.client()
 		awaitUnread(t, c, "deaf")
 		p.stop()

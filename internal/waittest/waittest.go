@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // Patience is how long a test waits for a condition that must become true. Only a broken program
@@ -32,7 +34,12 @@ func SideBySide() {
 	flag.Parse()
 	asked := false
 	flag.Visit(func(f *flag.Flag) { asked = asked || f.Name == "test.parallel" })
-	if !asked {
-		_ = flag.Set("test.parallel", strconv.Itoa(8*runtime.GOMAXPROCS(0))) // a number is never refused
+	if asked {
+		return
 	}
+	perCPU := 4
+	if suite.Race { // tests then need the CPUs, and clients that are starved of them run into their timeouts
+		perCPU = 2
+	}
+	_ = flag.Set("test.parallel", strconv.Itoa(perCPU*runtime.GOMAXPROCS(0))) // a number is never refused
 }
