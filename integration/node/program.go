@@ -38,13 +38,21 @@ func (tests Tests) Run() int {
 		return 1
 	}
 	code := tests.M.Run()
-	files, _ := filepath.Glob(reports + ".*") // the pattern is valid
-	for _, file := range files {
-		report, _ := os.ReadFile(file) // the run fails without the text, too
-		fmt.Fprintf(os.Stderr, "FAIL: the race detector reported this in process %s:\n%s\n", filepath.Ext(file)[1:], report)
-		code = 1
+	if err := races(reports); err != nil {
+		fmt.Fprintln(os.Stderr, "FAIL:", err)
+		return 1
 	}
 	return code
+}
+
+// races returns the reports that the detector wrote to files with that prefix and a process ID.
+func races(prefix string) error {
+	files, err := filepath.Glob(prefix + ".*")
+	for _, file := range files {
+		report, _ := os.ReadFile(file) // the run fails without the text, too
+		err = errors.Join(err, fmt.Errorf("the race detector reported this in process %s:\n%s", filepath.Ext(file)[1:], report))
+	}
+	return err
 }
 
 // Program returns the path of the millrace program, built with -race if the test is. Its directory is removed after the
@@ -78,22 +86,29 @@ var program = sync.OnceValues(func() (string, error) {
 // statSources makes the cached result of this test run depend on the sources of the program: go test records the files
 // of the module that a test accesses, and runs the test again when one changes. A directory changes with a new file.
 func statSources() error {
+	paths, err := sources()
+	if err != nil {
+		return err
+	}
+	for _, path := range paths {
+		if _, err := os.Stat(path); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sources returns go.mod, and the directories and files of this module that the program is built from.
+func sources() ([]string, error) {
 	const files = `{{if and .Module .Module.Main}}{{$dir := .Dir}}{{println .Module.GoMod}}{{println $dir}}` +
 		`{{range .GoFiles}}{{$dir}}/{{println .}}{{end}}{{range .EmbedFiles}}{{$dir}}/{{println .}}{{end}}{{end}}`
 	list := exec.Command("go", "list", "-deps", "-f", files, command)
 	list.Stderr = os.Stderr
 	out, err := list.Output()
 	if err != nil {
-		return fmt.Errorf("list the sources of millrace: %w", err)
+		return nil, fmt.Errorf("list the sources of millrace: %w", err)
 	}
-	for line := range strings.Lines(string(out)) {
-		if path := strings.TrimSpace(line); path != "" {
-			if _, err := os.Stat(path); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	return strings.FieldsFunc(string(out), func(r rune) bool { return r == '\n' }), nil
 }
 
 // Standalone starts a standalone node for a test of a client, and returns its address. The node ends with the test.

@@ -1,0 +1,81 @@
+package node
+
+import (
+	"debug/buildinfo"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
+)
+
+// asRacer makes the test binary cause a data race and kill itself.
+const asRacer = "TEST_AS_RACER"
+
+func TestMain(m *testing.M) {
+	if os.Getenv(asRacer) != "" {
+		raceAndDie()
+	}
+	os.Exit(Tests{M: m}.Run())
+}
+
+var racedFor int
+
+func raceAndDie() {
+	done := make(chan struct{})
+	go func() {
+		racedFor++
+		close(done)
+	}()
+	racedFor++
+	<-done
+	_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
+}
+
+func TestProgramHasTheDetectorIfTheTestHas(t *testing.T) {
+	info, err := buildinfo.ReadFile(Program(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if has := slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}); has != suite.Race {
+		t.Errorf("the program has the detector: %v; the test: %v", has, suite.Race)
+	}
+}
+
+func TestRaceInAKilledProcessIsReported(t *testing.T) {
+	if !suite.Race {
+		t.Skip("needs -race")
+	}
+	reports := filepath.Join(scratch, "race")
+	racer := exec.Command(os.Args[0])
+	racer.Env = append(os.Environ(), asRacer+"=1")
+	if err := racer.Run(); err == nil {
+		t.Fatal("the process was not killed")
+	}
+	if err := races(reports); err == nil || !strings.Contains(err.Error(), "raceAndDie") {
+		t.Errorf("reported: %v", err)
+	}
+	files, _ := filepath.Glob(reports + ".*")
+	for _, file := range files { // they would fail this package
+		if err := os.Remove(file); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestSourcesIncludeTheCommandAndEmbeddedFiles(t *testing.T) {
+	paths, err := sources()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, suffix := range []string{"/go.mod", "/cmd/millrace", "/cmd/millrace/main.go", "/streams/stream.go", ".html"} {
+		if !slices.ContainsFunc(paths, func(path string) bool { return strings.HasSuffix(path, suffix) }) {
+			t.Errorf("no source ends in %s", suffix)
+		}
+	}
+}
