@@ -4,8 +4,8 @@
 // Client libraries of other languages run as programs in the folder clients. Its README.md has the
 // scenario that all of them run.
 //
-// The checkers run outside of the killed process, and keep their own record of every reply. Tests that take long need
-// the flag -heavy. Tests of whole clusters run in parallel, as they mostly wait for elections and for other nodes.
+// The checkers run outside of the killed process, and keep their own record of every reply. The flag -heavy selects sizes
+// that take minutes or gigabytes. Tests of whole clusters run in parallel, as they mostly wait for elections and for other nodes.
 //
 // # What the differential test does not compare
 //

@@ -34,12 +34,12 @@
 //	TestRollingRestartIsSmooth all nodes are restarted in turn, and nothing is lost
 //	TestUpgradeFromARelease    nodes of a released version are upgraded one by one under faults; needs -older
 //
-//	go test ./integration/chaos -v -args -seed 7 -chaos-duration 1h -longest 10s -nodes 3 -partitions 4
+//	go test ./integration/chaos -v -run Chaos -args -seed 7 -chaos-duration 1h -longest 10s -nodes 3 -partitions 4
 //	go test ./integration/chaos -run TestFailoverIsLatency -args -strict -failovers 200
 //	go test ./integration/chaos -run TestFollowerCatchesUp -args -strict -behind 2048 -behind-state 512
 //
-// Times are checked only with -strict, on a machine with nothing else to do: a busy machine delays even a quick
-// program.
+// Latency bounds are checked only with -strict, as a busy machine delays even a fast program. Soak passes that flag when
+// the machine is idle.
 //
 // # Bugs to try by hand
 //

@@ -20,9 +20,9 @@
 // difference fails the seed. A node may end by itself only where a fault says so. A bubble fails
 // by itself when a goroutine is left behind.
 //
-//	go test ./integration/sim                                        a few fixed seeds
-//	go test ./integration/sim -args -seed 7 -again 20                one seed, 20 times
-//	go test -timeout 3h ./integration/sim -args -seeds 100000 -faults 8
+//	go test ./integration/sim                                        fixed seeds
+//	go test ./integration/sim -run Sim -args -seed 7 -again 20       one seed, 20 times
+//	go test -timeout 3h ./integration/sim -run Sim -args -seeds 100000 -faults 8
 //
 // A seed repeats what is sent and which faults come. It does not repeat the order in which
 // goroutines run within one instant of the bubble's time, so a rare failure may need -again.
