@@ -11,7 +11,6 @@ import (
 // A client may write all its commands before it reads. The commands and their replies are larger than all buffers
 // between client and server.
 func TestPipelineIsWrittenBeforeItIsRead(t *testing.T) {
-	t.Parallel()
 	onBoth(t, resp.Options{}, "", func(t *testing.T, f *fixture) {
 		const n, size = 300, 100_000
 		f.router.set(func() { f.router.holding = true })

@@ -136,7 +136,6 @@ func TestMessageFromElsewhere(t *testing.T) {
 // No message comes before the confirmation of its subscription, and none after the
 // confirmation of its end, however fast others publish.
 func TestNoMessageOutsideOfItsSubscription(t *testing.T) {
-	t.Parallel()
 	const rounds = 300
 	onBoth(t, resp.Options{}, "", func(t *testing.T, f *fixture) {
 		c, stop := f.subscribed(), make(chan struct{})

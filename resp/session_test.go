@@ -294,7 +294,6 @@ func TestLastReplySurvivesUnreadBytes(t *testing.T) {
 }
 
 func TestSoftOutputLimit(t *testing.T) {
-	t.Parallel()
 	l := resp.DefaultLimits()
 	l.Output = resp.OutputLimit{Soft: 1 << 20, SoftFor: time.Millisecond}
 	onBoth(t, resp.Options{Limits: l}, "", func(t *testing.T, f *fixture) {
@@ -327,7 +326,6 @@ func TestMaxClients(t *testing.T) {
 }
 
 func TestIdleTimeout(t *testing.T) {
-	t.Parallel()
 	l := resp.DefaultLimits()
 	l.Timeout = time.Millisecond
 	onBoth(t, resp.Options{Limits: l}, "", func(t *testing.T, f *fixture) {

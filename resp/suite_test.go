@@ -20,10 +20,7 @@ import (
 	"github.com/millrace-io/millrace/resp"
 )
 
-func TestMain(m *testing.M) {
-	waittest.SideBySide()
-	goleak.VerifyTestMain(m)
-}
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const patience = waittest.Patience
 
