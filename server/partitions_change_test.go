@@ -179,7 +179,7 @@ func TestOrdersThatCannotBeCarriedOut(t *testing.T) {
 	c := newTrio(t, "all")
 	node := c.nodes[0].disk.Folder.Node().ID
 	c.stop(2)
-	c.dial(0).must(t, "MILLRACE SPLIT 1")
+	c.dial(0).must(t, "MILLRACE SPLIT 1 12288") // without a slot it would need the leader, which may be changing
 	waittest.Until(t, "the split says what it waits for", func() bool {
 		return strings.Contains(fmt.Sprint(c.dial(0).must(t, "MILLRACE OVERVIEW")), c.nodes[2].disk.Folder.Node().ID+" is down")
 	})
