@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 const troublePage = "docs/run/trouble.md"
@@ -17,6 +19,7 @@ const troublePage = "docs/run/trouble.md"
 // The page has a row for each error code, for each alert, and for each warning in the log that does not say itself, behind a colon,
 // what to do.
 func TestPageHasAllTrouble(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	said := map[string]bool{ // whether the text needs a row
 		"what you see": false, // head of the table
 
@@ -66,6 +69,7 @@ func TestPageHasAllTrouble(t *testing.T) {
 
 // Errors and log records are read in a terminal, without the pages and without Markdown. Backquotes are in some of Redis' errors.
 func TestErrorsAndRecordsArePlainText(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	page := regexp.MustCompile(`\]\(|\*\*|\.md\b|docs/`)
 	texts := 0
 	eachCall(t, func(path string, _ ast.Expr, method string, args []ast.Expr) {

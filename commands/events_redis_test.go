@@ -165,6 +165,7 @@ func (e eventRedis) run(t *testing.T, args ...string) (names []string) {
 }
 
 func TestEventsAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	redis := startEventRedis(t)
 	for _, classes := range append(strings.Split(eventClasses, ""), eventClasses, "") {
 		t.Run("classes="+classes, func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // upkeep runs the internal commands that are due on leader, also on the other machines. It
@@ -174,6 +175,7 @@ func msOf(t *testing.T, reply string) int64 {
 // snapshots again and again. As long as a pair is remembered, by a plain map, it gives the
 // same entry on both.
 func TestIDMPIsDeterministicOverRestarts(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	seed := newSeed(t)
 	rng := rand.New(rand.NewPCG(seed, 9))
 	r, s := newApplier(), newApplier()

@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // A client may try again and again to load libraries whose functions exist already.
 func TestRefusedLibrariesTakeNoMemory(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	const size, most = 64 << 10, 24 // of a library's text; libraries that may be kept, each with its text and a copy for its functions
 	a := newApplier()
 	load := func(i int) string {

@@ -18,6 +18,7 @@ import (
 // A walk over many keys, or over long names, does not hold the partition. It runs on a
 // view, and is complete there.
 func TestLongWalksGoToAView(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	for _, row := range []struct {
 		name      string
 		keys, pad int
@@ -144,6 +145,7 @@ func TestLongSetsGoToAView(t *testing.T) {
 
 // The same for bits of a long string, and for a comparison of two that are not so long.
 func TestLongLooksAtStringsGoToAView(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	a := newApplier()
 	a.do("SETBIT", "long", fmt.Sprint(20<<23), "1")
 	a.do("SETRANGE", "text", "2000", "x")

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -20,6 +21,7 @@ var ownShapes = []string{
 
 // TestRandomCommands for keys and strings, whose deadlines pass meanwhile.
 func TestRandomKeys(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	s := newSeed(t)
 	r := rand.New(rand.NewPCG(s, 4))
 	grammar := keyGrammar

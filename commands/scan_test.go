@@ -12,6 +12,8 @@ import (
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/resp/wire"
 	"pgregory.net/rapid"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // asker sends commands to one core and keeps its state.
@@ -99,6 +101,7 @@ func TestScanGuarantee(t *testing.T) {
 
 // SCAN accepts cursors of any age, and also numbers that it has never returned.
 func TestScanTakesAnyCursor(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	rapid.Check(t, func(rt *rapid.T) {
 		a := newAsker(rt.Fatalf)
 		for i := range 30 {

@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // redis.log writes a line for people, once, and a script can't fill the disk with them.
 func TestScriptsWriteToTheLog(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	a := newApplier()
 	var out bytes.Buffer
 	a.machine = commands.NewMachine(a.table, 16, slog.New(slog.NewTextHandler(&out, nil)))

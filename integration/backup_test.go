@@ -27,6 +27,7 @@ func run(t *testing.T, args ...string) (string, error) {
 // A backup is of one moment. A client writes pairs one after the other, in two partitions: a backup never has the
 // second of a pair without the first, and it has everything that was acknowledged before it began.
 func TestBackupIsOfOneMoment(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	folder := t.TempDir()
 	p := serve(t, filepath.Join(folder, "old"), "--partitions", "4")

@@ -20,6 +20,7 @@ import (
 
 // A Redis that starts with an exported file answers as the node did.
 func TestExportToARedis(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	folder := t.TempDir()
 	p := serve(t, filepath.Join(folder, "d"))

@@ -16,6 +16,7 @@ import (
 // interleavings of several connections, with keys that expire and servers that restart, with a very
 // simple model.
 func TestWatch(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	onBoth(t, nil, func(t *testing.T, p *process) {
 		playWatch(t, p.Addr, 4000, false)

@@ -11,8 +11,6 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
-
-	"github.com/millrace-io/millrace/internal/suite"
 )
 
 const module = "github.com/millrace-io/millrace/"
@@ -47,7 +45,7 @@ func goNames(t *testing.T) (lines []string) {
 // their imports.
 func compiled(t *testing.T) importer.Lookup {
 	t.Helper()
-	args := []string{"list", fmt.Sprint("-race=", suite.Race), "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}
+	args := []string{"list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}
 	for _, folder := range importable {
 		args = append(args, module+folder)
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 var promise = flag.String("promise", "", "the version to be released, whose new names TestPromisedNamesStay adds to the list")
@@ -26,6 +28,7 @@ var corrected = map[string]string{
 // A program that works with a released version works with every later one. If a line of the list is
 // gone or has changed, some program, script or configuration breaks.
 func TestPromisedNamesStay(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "reads the export data of a build without -race")
 	there := slices.Concat(goNames(t), commandNames(t), settingNames(), programNames(), exitNames(t), apiNames(), metricNames(t))
 	text, err := os.ReadFile(promised)
 	if err != nil {

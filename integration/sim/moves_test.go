@@ -125,6 +125,7 @@ func TestBackupWhilePartitionsChange(t *testing.T) {
 
 // A partition's clock takes hours to follow a wall clock that was set, and that of a new partition begins with it.
 func TestSlotsWaitUntilClocksAgree(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and TestPartitionsChangeUnderFaults run the same goroutines")
 	simulateWith(t, 1, func(w *world) []string {
 		defer w.end()
 		if err := w.form(); err != nil {

@@ -8,11 +8,13 @@ import (
 
 	"github.com/millrace-io/millrace/integration/chaos/history"
 	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // A work queue loses no job, and no worker gets a finished job, whatever breaks. A job that no worker can do becomes
 // one dead letter. A scheduled job comes once.
 func TestWorkQueuesUnderFaults(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and TestPartitionsChangeUnderFaults run the same goroutines")
 	eachSeed(t, 1, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string { return w.playQueue(func() error { return w.torment(faults, *strike) }) })
 	})

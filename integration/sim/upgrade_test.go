@@ -9,6 +9,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -16,6 +17,7 @@ import (
 // cluster uses something new. From then on an older version can't belong to it, and says so. In
 // this test the older version is the present one without APPEND.
 func TestRollingUpgrade(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and TestPartitionsChangeUnderFaults run the same goroutines")
 	older, newer := commandstest.OlderTable("append"), commandstest.NewerTable("append")
 	simulateWith(t, 1, func(w *world) []string {
 		for _, m := range w.members {

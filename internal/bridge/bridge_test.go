@@ -21,6 +21,7 @@ import (
 	"github.com/millrace-io/millrace/internal/bridge"
 	"github.com/millrace-io/millrace/internal/bridge/routes"
 	"github.com/millrace-io/millrace/internal/bridge/systems"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/memory"
 )
@@ -219,6 +220,7 @@ func TestKilledBetweenAnyTwoSteps(t *testing.T) {
 
 // While the target is down the source keeps the messages. Nothing becomes a dead letter, and /readyz says what is wrong.
 func TestTargetIsDownForLong(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; shorter tests run the same goroutines")
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		b.down.Store(2)

@@ -1,6 +1,7 @@
 package broken_test
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -8,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/broken"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 const module = "github.com/millrace-io/millrace/"
@@ -52,10 +54,10 @@ func TestEachBugIsFound(t *testing.T) {
 	}
 }
 
-// build compiles the tests of a package once for all its bugs.
+// build compiles the tests of a package once for all its bugs. With -race it reuses the packages that this test was built with.
 func build(t *testing.T, to, folder string) string {
 	file := filepath.Join(to, strings.ReplaceAll(folder, "/", "-")+".test")
-	out, err := exec.Command("go", "test", "-tags", "millrace_broken", "-c", "-o", file, module+folder).CombinedOutput()
+	out, err := exec.Command("go", "test", fmt.Sprint("-race=", suite.Race), "-vet", "off", "-tags", "millrace_broken", "-c", "-o", file, module+folder).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/cluster/meta"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/replication/mesh"
 )
 
@@ -16,6 +17,7 @@ import (
 // cluster, with another secret or version, or a program that claims without proof that the node was
 // removed.
 func TestStrangersAtJoinDoNotEndAServingNode(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; shorter tests run the same goroutines")
 	rows := map[string]func(w *world, addr string){
 		"another cluster": func(w *world, addr string) {
 			w.node(9).addr = addr

@@ -9,6 +9,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	. "github.com/millrace-io/millrace/integration/chaos/history"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 var seed = flag.Uint64("seed", 1, "seed of the random tests, 0 for a new one")
@@ -29,6 +30,7 @@ var growing = porcupine.Model{
 // Streams compares ranks, and porcupine searches for an order. Both must find the same histories
 // linearizable.
 func TestStreamsAgreesWithPorcupine(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and checks only a checker")
 	if *seed == 0 {
 		*seed = uint64(time.Now().UnixNano())
 	}
