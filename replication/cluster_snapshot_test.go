@@ -165,8 +165,8 @@ func TestInstalledSnapshotFreesTheLog(t *testing.T) {
 		value := strings.Repeat("v", log.MinSegmentBytes/4)
 		for n := range 20 {
 			l.submit(replication.Change, "PUSH", "l", value).want(t, fmt.Sprintf(":%d\r\n", n+1))
+			g.settled("l") // a follower that lags writes many entries in one batch, and so into fewer segments
 		}
-		g.settled("l")
 		if taken, err := m.Snapshot(); err != nil || !taken {
 			t.Fatalf("snapshot: %v, %v", taken, err)
 		}
