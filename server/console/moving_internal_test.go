@@ -26,7 +26,7 @@ func movingHTML(t *testing.T, m *overview.Move, mayOrder bool) string {
 	t.Helper()
 	var b strings.Builder
 	page := newMovingPage(m, &overview.Report{At: noon, Alone: true}, mayOrder)
-	if err := templates["moving"].ExecuteTemplate(&b, "main", &view{Data: page}); err != nil {
+	if err := templates()["moving"].ExecuteTemplate(&b, "main", &view{Data: page}); err != nil {
 		t.Fatal(err)
 	}
 	return b.String()

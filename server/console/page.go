@@ -9,6 +9,7 @@ import (
 	"html/template"
 	"net/http"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/millrace-io/millrace/server/visit"
@@ -124,8 +125,8 @@ func navigationAt(path string, m menu, may func(command ...any) bool) (all []lin
 	return all
 }
 
-// templates has each page with the frame around it.
-var templates = parsePages()
+// templates returns each page with the frame around it. Parsing takes 10 ms, so it waits for the first request.
+var templates = sync.OnceValue(parsePages)
 
 func parsePages() map[string]*template.Template {
 	frame := template.Must(template.New("frame.html").Funcs(words).ParseFS(files, "pages/frame.html", "pages/parts.html"))
@@ -176,7 +177,7 @@ func (c *Console) render(w http.ResponseWriter, r *http.Request, status int, p *
 		v.Visitor = c.logins.visitor(r)
 	}
 	var b bytes.Buffer
-	if err := templates[p.name].ExecuteTemplate(&b, "frame.html", v); err != nil {
+	if err := templates()[p.name].ExecuteTemplate(&b, "frame.html", v); err != nil {
 		c.logger.Error("page not shown", "page", p.name, "err", err)
 		http.Error(w, "the page could not be made, see the node's log", http.StatusInternalServerError)
 		return
@@ -217,7 +218,7 @@ func (c *Console) follow(w http.ResponseWriter, r *request, p *page) {
 		event, body := "main", new(bytes.Buffer)
 		title, data, err := p.load(r)
 		if err == nil {
-			err = templates[p.name].ExecuteTemplate(body, "main", &view{Title: title, Live: true, Data: data, may: r.may})
+			err = templates()[p.name].ExecuteTemplate(body, "main", &view{Title: title, Live: true, Data: data, may: r.may})
 		}
 		if err != nil {
 			event, body = "trouble", bytes.NewBufferString(withoutCode(err))
