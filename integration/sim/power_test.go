@@ -15,7 +15,7 @@ import (
 // A cluster whose machines all lose power at the same time, again and again, keeps everything that
 // it has acknowledged.
 func TestPowerLossLosesNothing(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "TestEachBugIsFound runs it with -race")
+	suite.Heavy(t, suite.NoRace, "TestEachBugIsFound runs one of its seeds with -race")
 	faults := []fault{
 		{name: "all lose power", strike: func(w *world) error { return w.unplug(w.rng.Perm(nodes)...) }},
 		{name: "a majority loses power", strike: func(w *world) error { return w.unplug(w.majority()...) }},

@@ -55,9 +55,14 @@ func eachSeed(t *testing.T, few int, run func(t *testing.T, seed uint64)) {
 			all = append(all, first+i)
 		}
 	}
+	parent := t
 	for _, s := range all {
 		t.Run(fmt.Sprintf("seed=%d", s), func(t *testing.T) {
 			t.Parallel()
+			// Package testing applies -failfast only to subtests that have not reached t.Parallel.
+			if parent.Failed() && flag.Lookup("test.failfast").Value.String() == "true" {
+				t.Skip("another seed failed")
+			}
 			run(t, s)
 		})
 	}

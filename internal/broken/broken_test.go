@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -15,7 +16,7 @@ import (
 const module = "github.com/millrace-io/millrace/"
 
 // bugs says which test finds which bug. A single seed of a simulation can miss one, as the runtime decides on the order of goroutines.
-var bugs = []struct{ name, folder, test string }{
+var bugs = []struct{ name, dir, test string }{
 	{broken.ReplyBeforeCommit, "replication", "TestUncertain"},
 	{broken.ReadWithoutBarrier, "replication", "TestFollowerWithoutALeader"},
 	{broken.RetryOutOfOrder, "replication", "TestLostBatchesComeAgainInOrder"},
@@ -28,45 +29,48 @@ var bugs = []struct{ name, folder, test string }{
 	{broken.SkipVoteSync, "storage/log", "TestVoteIsSyncedWhateverTheMode"},
 }
 
-// TestEachBugIsFound runs the test of each bug in a build that can be broken: it must pass without the bug
-// and fail with it.
+// failure matches the name of a failed test or subtest. A subtest follows its parent.
+var failure = regexp.MustCompile(`(?m)^ *--- FAIL: (\S+)`)
+
+// TestEachBugIsFound runs the test of each bug up to its first failure. The subtest that fails must pass without the bug.
 func TestEachBugIsFound(t *testing.T) {
 	if !broken.On {
 		t.Skip("needs -tags millrace_broken")
 	}
-	built, green, to := make(map[string]string), make(map[string]bool), t.TempDir()
+	built, to := make(map[string]string), t.TempDir()
 	for _, bug := range bugs {
 		t.Run(bug.name, func(t *testing.T) {
-			if built[bug.folder] == "" {
-				built[bug.folder] = build(t, to, bug.folder)
+			if built[bug.dir] == "" {
+				built[bug.dir] = build(t, to, bug.dir)
 			}
-			if !green[bug.test] {
-				if out, err := run(built[bug.folder], "", bug.folder, bug.test); err != nil || !strings.Contains(out, "--- PASS: "+bug.test) {
-					t.Fatalf("without the bug: %v\n%s", err, out)
-				}
-				green[bug.test] = true
+			out, err := run(built[bug.dir], bug.name, bug.dir, bug.test)
+			failures := failure.FindAllStringSubmatch(out, -1)
+			if err == nil || len(failures) == 0 {
+				t.Fatalf("%s of %s does not find the bug: %v\n%s", bug.test, bug.dir, err, out)
 			}
-			out, err := run(built[bug.folder], bug.name, bug.folder, bug.test)
-			if err == nil || !strings.Contains(out, "--- FAIL: "+bug.test) {
-				t.Fatalf("%s of %s does not find it: %v\n%s", bug.test, bug.folder, err, out)
+			failed := failures[len(failures)-1][1]
+			out, err = run(built[bug.dir], "", bug.dir, failed)
+			if err != nil || !strings.Contains(out, "--- PASS: "+failed+" ") {
+				t.Fatalf("without the bug: %v\n%s", err, out)
 			}
 		})
 	}
 }
 
 // build compiles the tests of a package once for all its bugs. With -race it reuses the packages that this test was built with.
-func build(t *testing.T, to, folder string) string {
-	file := filepath.Join(to, strings.ReplaceAll(folder, "/", "-")+".test")
-	out, err := exec.Command("go", "test", fmt.Sprint("-race=", suite.Race), "-vet", "off", "-tags", "millrace_broken", "-c", "-o", file, module+folder).CombinedOutput()
+func build(t *testing.T, to, dir string) string {
+	file := filepath.Join(to, strings.ReplaceAll(dir, "/", "-")+".test")
+	out, err := exec.Command("go", "test", fmt.Sprint("-race=", suite.Race), "-vet", "off", "-tags", "millrace_broken", "-c", "-o", file, module+dir).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	return file
 }
 
-func run(binary, bug, folder, test string) (string, error) {
-	cmd := exec.Command(binary, "-test.timeout", "5m", "-test.v", "-test.run", "^"+test+"$")
-	cmd.Dir = filepath.Join("..", "..", filepath.FromSlash(folder))
+func run(binary, bug, dir, test string) (string, error) {
+	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(test), "/", "$/^") + "$"
+	cmd := exec.Command(binary, "-test.timeout", "5m", "-test.v", "-test.failfast", "-test.parallel", "1", "-test.run", pattern)
+	cmd.Dir = filepath.Join("..", "..", filepath.FromSlash(dir))
 	cmd.Env = append(os.Environ(), "MILLRACE_BROKEN="+bug, "TEST_SUITE=all")
 	out, err := cmd.CombinedOutput()
 	return string(out), err
