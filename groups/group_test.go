@@ -232,6 +232,7 @@ func TestWalksStop(t *testing.T) {
 // TestManyConsumersWithOneEntry: the memory of a consumer must not depend on whether it has
 // entries.
 func TestManyConsumersWithOneEntry(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	const n = 20_000
 	g := eachConsumer(n)
 	if got := float64(g.Bytes()) / n; got > 300 {

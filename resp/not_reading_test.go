@@ -5,12 +5,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/resp"
 )
 
 // A client may write all its commands before it reads. The commands and their replies are larger than all buffers
 // between client and server.
 func TestPipelineIsWrittenBeforeItIsRead(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	onBoth(t, resp.Options{}, "", func(t *testing.T, f *fixture) {
 		const n, size = 300, 100_000
 		f.router.set(func() { f.router.holding = true })

@@ -491,6 +491,7 @@ func parseInPieces(t testing.TB, p *parser, stream []byte, each func()) {
 
 // TestMegabyteByteAtATime is a slow client.
 func TestMegabyteByteAtATime(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	for _, row := range []struct {
 		name string
 		args []string

@@ -179,7 +179,7 @@ func TestRules(t *testing.T) {
 
 // With -v it prints the figures of the page on partitions.
 func TestThousandNodesAndTheDayOnWhichTheLargestDies(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further size: 10,000 partitions")
+	suite.Heavy(t, suite.Trials, "a further size: 10,000 partitions")
 	const nodes, partitions = 1000, 10_000
 	w := newWorld(rand.New(rand.NewPCG(1, 1)), nodes, 0, partitions, 200<<20)
 	for i := range partitions { // as the rules would have left it, but the first node has a tenth of all

@@ -464,6 +464,7 @@ func restored(t *rapid.T, kind collections.Kind, v *collections.Value, show func
 
 // A long range is removed by a walk over all members. Some of these have leaves of their own, and many the same score.
 func TestCutOfManyMembers(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	const members = 20_000
 	member := func(i int) []byte { return fmt.Appendf(nil, "%05d%s", i, strings.Repeat("x", i%97/96*2000)) }
 	for _, cut := range [][2]int{{0, members}, {0, 15_003}, {1_001, 19_999}, {7_005, 9_003}, {1, members}} {

@@ -65,6 +65,7 @@ func TestMemoryPerIID(t *testing.T) {
 
 // The memory of iids that expire or are replaced is freed.
 func TestForgottenMemoryComesBack(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	p := idmp.New(idmp.Limits{Duration: 1, MaxSize: 100})
 	var full int64
 	for i := range 100_000 {

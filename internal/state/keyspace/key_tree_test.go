@@ -8,11 +8,13 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // The database grows and shrinks, so that leaves split and join, while views keep what they saw. Names with one hash
 // tag make a deep tree.
 func TestViewsKeepTheirKeysWhileLeavesSplitAndJoin(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	for _, form := range []string{"key:%d", "{tag}%d"} {
 		st, has, random := keyspace.New(1), map[string]string{}, rand.New(rand.NewPCG(1, 2))
 		db, saw := st.DB(0), map[*keyspace.DB]map[string]string{}

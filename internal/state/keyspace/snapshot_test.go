@@ -15,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/internal/state/shares"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -175,6 +176,7 @@ func compareGolden(t *testing.T, path string, st *keyspace.State) {
 }
 
 func TestRestoreGivesTheSameState(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	for name, st := range map[string]*keyspace.State{
 		"empty": keyspace.New(16), "golden": goldenState(), "users": goldenState3(), "scripts": goldenScripts(), "libraries": goldenLibraries(), "many keys": mixedState(5000), "large stream": largeStream(),
 	} {
@@ -229,6 +231,7 @@ func largeStream() *keyspace.State {
 }
 
 func TestSectionsAreBounded(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	large := 0
 	for _, s := range snapshotOf(t, largeStream()) {
 		if len(s.body) > 512<<10 {

@@ -214,6 +214,7 @@ func TestViewTakesTheSameWorkForAnyNumberOfKeys(t *testing.T) {
 // After a view the first change of a key copies only this key, neither the chunks of its
 // stream nor its pending entries.
 func TestChangeAfterViewCopiesOneKey(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	work := func(entries int) float64 {
 		st := keyspace.New(1)
 		s := st.DB(0).PutStream(b("s"))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -24,6 +25,7 @@ func newRandom(t *testing.T) *rand.Rand {
 
 // Both ways of selecting find the same entries as a check of every pending entry.
 func TestSelectFindsWhatAScanFinds(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	r := newRandom(t)
 	const now = 1_000_000
 	for range 60 {
