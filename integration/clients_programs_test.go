@@ -34,14 +34,13 @@ func TestClientIORedis(t *testing.T) {
 	runNode(t, "ioredis.mjs", "ioredis", "ioredis5")
 }
 
-// runNode runs a program with each version of its library. Outside of make trials only the first version
-// runs.
+// runNode runs a program with each version of its library.
 func runNode(t *testing.T, program string, versions ...string) {
 	dir := installNode(t, redisPrograms)
-	for i, version := range versions {
-		t.Run(version, variant(i == 0, func(t *testing.T) {
+	for _, version := range versions {
+		t.Run(version, func(t *testing.T) {
 			external(dir, "node", program, version).run(t, external(dir, "node", program, version, "cluster"))
-		}))
+		})
 	}
 }
 
@@ -94,12 +93,12 @@ func TestClientNodeScan(t *testing.T) {
 	if _, err := pipe.Exec(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	for i, version := range []string{"redis4", "redis5", "redis"} {
-		t.Run(version, variant(i == 0, func(t *testing.T) {
+	for _, version := range []string{"redis4", "redis5", "redis"} {
+		t.Run(version, func(t *testing.T) {
 			s := &clientRun{t: t, p: p, d: startProgram(t.Context(), t, dir, p.Addr, "node", "node-redis-scan.mjs", version)}
 			is(t, "found", s.hear("FOUND"), nil, fmt.Sprint(keys, members, members, members))
 			s.end()
-		}))
+		})
 	}
 }
 
