@@ -52,8 +52,13 @@ func header(from string) raft.RPCHeader {
 // openByHand opens one replica of a group of three. The test plays the other two.
 func openByHand(t *testing.T, stores replication.Stores, transport replication.Transport, electionTimeout time.Duration) *replication.Partition {
 	t.Helper()
-	three := raft.Configuration{Servers: []raft.Server{{ID: "1", Address: "1"}, {ID: "2", Address: "2"}, {ID: "3", Address: "3"}}}
-	first := raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(three)}
+	return openAmong(t, []raft.Server{{ID: "1", Address: "1"}, {ID: "2", Address: "2"}, {ID: "3", Address: "3"}}, stores, transport, electionTimeout)
+}
+
+// openAmong is openByHand in a group with these servers.
+func openAmong(t *testing.T, servers []raft.Server, stores replication.Stores, transport replication.Transport, electionTimeout time.Duration) *replication.Partition {
+	t.Helper()
+	first := raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(raft.Configuration{Servers: servers})}
 	if err := stores.Log.StoreLog(&first); err != nil {
 		t.Fatal(err)
 	}

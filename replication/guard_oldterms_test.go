@@ -1,6 +1,7 @@
 package replication_test
 
 import (
+	"errors"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -120,6 +121,64 @@ func TestLeaderGoesOnToTheTermOfALearner(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		if !transport.followed.Load() {
 			t.Error("each leader has to step down")
+		}
+		if err := p.Stop(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// Raft sends no pre-vote where it is the only voter.
+func TestLoneVoterAdoptsTheTermOfALearner(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		_, stores := newDiskStores(t)
+		transport := &ahead{byHand: newByHand(), term: 1 << 62}
+		p := openAmong(t, []raft.Server{{ID: "1", Address: "1"}, {ID: "3", Address: "3", Suffrage: raft.Nonvoter}}, stores, transport, 500*time.Millisecond)
+		time.Sleep(10 * time.Second)
+		if !transport.followed.Load() {
+			t.Error("the leader steps down again and again")
+		}
+		if err := p.Stop(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// deposing is a transport whose replicas move to a later term. From then on only heartbeats reach them.
+type deposing struct {
+	ahead
+	moved atomic.Bool
+}
+
+func (d *deposing) RequestPreVote(id raft.ServerID, to raft.ServerAddress, r *raft.RequestPreVoteRequest, answer *raft.RequestPreVoteResponse) error {
+	if d.moved.Load() {
+		return errors.New("no answer")
+	}
+	return d.ahead.RequestPreVote(id, to, r, answer)
+}
+
+func (d *deposing) AppendEntries(id raft.ServerID, to raft.ServerAddress, r *raft.AppendEntriesRequest, answer *raft.AppendEntriesResponse) error {
+	switch {
+	case !d.moved.Load():
+		return d.ahead.AppendEntries(id, to, r, answer)
+	case r.PrevLogEntry > 0:
+		return errors.New("no answer")
+	}
+	*answer = raft.AppendEntriesResponse{Term: r.Term + 1}
+	return nil
+}
+
+func TestRejectedHeartbeatsKeepNoLeader(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		_, stores := newDiskStores(t)
+		transport := &deposing{ahead: ahead{byHand: newByHand()}}
+		p := openByHand(t, stores, transport, 500*time.Millisecond)
+		for _, want := range []uint64{1, 0} {
+			time.Sleep(5 * time.Second)
+			if leader, _, _ := p.Leader(); leader != want {
+				t.Errorf("the leader is %d, want %d", leader, want)
+			}
+			transport.moved.Store(true)
 		}
 		if err := p.Stop(); err != nil {
 			t.Error(err)

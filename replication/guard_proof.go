@@ -11,6 +11,9 @@ func (g *guard) AppendEntries(id raft.ServerID, target raft.ServerAddress, args 
 		return err
 	}
 	g.answeredIn(resp.Term, args.Term)
+	if resp.Term > args.Term && args.PrevLogEntry == 0 && len(args.Entries) == 0 {
+		return errHeartbeatRejected
+	}
 	if node, ok := nodeOf(id); ok && resp.Term == args.Term {
 		g.proof.answer(node, args.Term, number)
 	}
