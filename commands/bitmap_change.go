@@ -108,11 +108,19 @@ var bitOp = parsed(Command{
 		{Flags: []string{"RO", "access"}, Begin: 3, Last: -1, Step: 1},
 	},
 	History: [][2]string{{"8.2.0", "Added the `DIFF`, `DIFF1`, `ANDOR`, and `ONE` operations."}},
-	Forms: []Form{{Name: "BITOP with DIFF, DIFF1, ANDOR or ONE", Level: 3, Is: func(args [][]byte) bool {
-		return isAmong(strings.ToLower(string(args[1])), "diff diff1 andor one")
-	}}},
+	Forms:   []Form{{Name: "BITOP with DIFF, DIFF1, ANDOR or ONE", Level: 3, Is: isNewerBitOperation}},
+	FormerCheck: func(c *Call, args [][]byte) error {
+		if c.asIn020() && isNewerBitOperation(args) {
+			return ErrSyntax
+		}
+		return nil
+	},
 	Level: 2, Class: Log, Quiet: areMissing,
 }, bitOperation, runBitOp, nil)
+
+func isNewerBitOperation(args [][]byte) bool {
+	return isAmong(strings.ToLower(string(args[1])), "diff diff1 andor one")
+}
 
 // wordOperation combines 64 bits of each string, those from a byte on.
 type wordOperation func(texts [][]byte, at int) uint64

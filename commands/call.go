@@ -90,6 +90,8 @@ type Call struct {
 	packs  packUse
 
 	alone        bool           // see Machine.Alone
+	rules020     bool           // see Machine.UseRulesOf020
+	inScript     bool           // a script calls the command
 	slots        shares.Run     // of the partition
 	view         *keyspace.View // of a script that runs on one
 	skipsExpired bool           // an expired key counts as missing: the read is within a log entry or on a view, and can't have the expiry logged first
@@ -102,6 +104,9 @@ type Call struct {
 
 // before reports whether the command is applied from a log below that level, and so must do what it did then. A read need not.
 func (c *Call) before(level uint32) bool { return c.Applying && c.Level < level }
+
+// asIn020 reports whether the command is applied from a log of level 2 and must do what version 0.2.0 did.
+func (c *Call) asIn020() bool { return c.rules020 && c.before(3) }
 
 // Signal has the commands that are blocked on the key look at it again.
 func (c *Call) Signal(key []byte) {

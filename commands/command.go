@@ -125,7 +125,8 @@ type KeySpec struct {
 	// apart.
 	Counted bool
 	Notes   string // a text for COMMAND INFO
-	// Find finds the keys when the fields above can't describe their place. COMMAND INFO shows such a specification as unknown.
+	// Find finds the keys when the fields above can't describe their place. COMMAND INFO shows such a specification as unknown,
+	// unless it has a Keyword.
 	Find func(args [][]byte) []int
 	// Varies returns the flags for a call with these arguments; nil: they are always Flags.
 	Varies func(args [][]byte) []string
@@ -208,6 +209,9 @@ type Command struct {
 	// in a queue; nil: there are none to find. It may return only errors that Redis reports
 	// before it looks at a key.
 	Check func(args [][]byte) error
+	// FormerCheck returns the error with which an older version rejected the arguments, if the logged script c must get it. It runs
+	// before Check; nil: no version rejected what is valid now.
+	FormerCheck func(c *Call, args [][]byte) error
 	// Run runs a Log or Read command on the state of its partition.
 	Run func(c *Call) error
 	// MayBlock reports whether the command may wait; nil: it never does.

@@ -1,9 +1,8 @@
 package commands
 
 import (
-	"slices"
-
 	"errors"
+	"slices"
 
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -24,7 +23,7 @@ var commandGetKeys = Command{
 	Arity:     -3, Flags: Loading | Stale, Categories: CatSlow | CatConnection,
 	Class: Own,
 	Serve: func(c *ServeCall) error {
-		found, err := c.Table.getKeys(c.Args[2:])
+		found, err := c.Table.getKeys(c.Args[2:], new(Keys))
 		if err != nil {
 			return err
 		}
@@ -46,7 +45,7 @@ var commandGetKeysAndFlags = Command{
 	Arity:     -3, Flags: Loading | Stale, Categories: CatSlow | CatConnection,
 	Class: Own,
 	Serve: func(c *ServeCall) error {
-		found, err := c.Table.getKeys(c.Args[2:])
+		found, err := c.Table.getKeys(c.Args[2:], new(Keys))
 		if err != nil {
 			return err
 		}
@@ -66,7 +65,7 @@ var fullCommandArguments = []Argument{
 }
 
 // getKeys finds the keys of the command in args. It makes its checks in Redis' order.
-func (t *Table) getKeys(args [][]byte) ([]Key, error) {
+func (t *Table) getKeys(args [][]byte, keys *Keys) ([]Key, error) {
 	cmd := t.Lookup(args[0])
 	if cmd != nil && cmd.Sub != nil && len(args) > 1 {
 		cmd = cmd.subcommand(args[1])
@@ -79,7 +78,7 @@ func (t *Table) getKeys(args [][]byte) ([]Key, error) {
 	case !cmd.arityFits(len(args)):
 		return nil, errGetKeysArity
 	}
-	found := cmd.appendKeys(nil, args)
+	found := keys.Of(cmd, args)
 	if len(found) == 0 && cmd.Flags&NoMandatoryKeys == 0 {
 		return nil, errGetKeysArguments
 	}

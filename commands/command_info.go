@@ -91,7 +91,7 @@ func (k *KeySpec) appendInfo(b []byte, p wire.Proto) []byte {
 	b = wire.AppendBulkString(b, "flags")
 	b = appendSimpleSet(b, p, "", k.Flags)
 	b = wire.AppendBulkString(b, "begin_search")
-	if k.Find != nil {
+	if k.Find != nil && k.Keyword == "" {
 		b = appendSpecHeader(b, p, "unknown", 0)
 		b = wire.AppendBulkString(b, "find_keys")
 		return appendSpecHeader(b, p, "unknown", 0)

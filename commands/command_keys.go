@@ -12,13 +12,15 @@ type Key struct {
 type Keys struct {
 	found  []Key
 	looked bool
+	// byKeyword ignores the Find of a specification that has a Keyword, as logged scripts did before level 4.
+	byKeyword bool
 }
 
 // Of returns the keys of the command among args, whose number must fit the command. Later
 // calls return the same keys without a look at args.
 func (k *Keys) Of(c *Command, args [][]byte) []Key {
 	if !k.looked {
-		k.found, k.looked = c.appendKeys(k.found[:0], args), true
+		k.found, k.looked = c.appendKeys(k.found[:0], args, k.byKeyword), true
 	}
 	return k.found
 }
@@ -46,7 +48,7 @@ func (k *Keys) Emptied() Keys {
 // appendKeys appends the keys among args, whose number must fit the command. FindKeys comes
 // first. When it finds none, because the arguments are invalid, the keys follow from the
 // specifications, as in Redis.
-func (c *Command) appendKeys(to []Key, args [][]byte) []Key {
+func (c *Command) appendKeys(to []Key, args [][]byte, byKeyword bool) []Key {
 	if c.FindKeys != nil && len(c.Keys) > 0 {
 		if found := c.FindKeys(args); found != nil {
 			for _, i := range found {
@@ -56,10 +58,15 @@ func (c *Command) appendKeys(to []Key, args [][]byte) []Key {
 		}
 	}
 	for i := range c.Keys {
-		if c.Keys[i].Counted {
-			to = c.Keys[i].appendCounted(to, args)
-		} else {
-			to = c.Keys[i].appendKeys(to, args)
+		switch spec := &c.Keys[i]; {
+		case spec.Counted:
+			to = spec.appendCounted(to, args)
+		case spec.Find == nil || byKeyword && spec.Keyword != "":
+			to = spec.appendRange(to, args)
+		default:
+			for _, index := range spec.Find(args) {
+				to = append(to, Key{index, spec})
+			}
 		}
 	}
 	return to
@@ -76,14 +83,8 @@ func (k *KeySpec) appendCounted(to []Key, args [][]byte) []Key {
 	return to
 }
 
-// appendKeys appends the keys that a specification finds.
-func (k *KeySpec) appendKeys(to []Key, args [][]byte) []Key {
-	if k.Find != nil {
-		for _, i := range k.Find(args) {
-			to = append(to, Key{i, k})
-		}
-		return to
-	}
+// appendRange appends the keys from Begin, or after the first Keyword, up to Last.
+func (k *KeySpec) appendRange(to []Key, args [][]byte) []Key {
 	first := k.Begin
 	if k.Keyword != "" {
 		if first = findWord(args, k.Begin, k.Keyword) + 1; first == 0 {

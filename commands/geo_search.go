@@ -3,6 +3,7 @@ package commands
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/millrace-io/millrace/internal/state/collections"
 	"github.com/millrace-io/millrace/internal/state/geo"
@@ -32,6 +33,7 @@ var (
 			{Flags: []string{"OW", "update"}, Begin: 1, Step: 1},
 			{Flags: []string{"RO", "access"}, Begin: 2, Step: 1},
 		},
+		Forms: []Form{{Name: "GEOSEARCHSTORE with a repeated FROM or BY option", Level: 4, Is: repeatsOption}},
 		Level: 3, Class: Log, Quiet: noneExists, Run: searchRun(searchForm{from: 3, stores: true}),
 	}
 )
@@ -61,6 +63,8 @@ func searchRun(form searchForm) func(c *Call) error {
 				return err
 			}
 		}
+		form := form
+		form.once = c.before(4)
 		s, err := form.parse(c.Args, z)
 		if err != nil {
 			return err
@@ -209,7 +213,7 @@ func storingRadius(c Command, from int) Command {
 	c.Syntax += " [STORE key | STOREDIST key]"
 	c.Flags, c.Categories = Write|DenyOOM|MovableKeys, c.Categories|CatWrite
 	for i, word := range []string{"STORE", "STOREDIST"} {
-		c.Keys = append(c.Keys, KeySpec{Flags: []string{"OW", "update"}, Begin: from, Keyword: word, Step: 1})
+		c.Keys = append(c.Keys, KeySpec{Flags: []string{"OW", "update"}, Begin: from, Keyword: word, Step: 1, Find: destinations(from, word)})
 		c.Arguments = append(c.Arguments, Argument{Name: "key", Type: "key", Token: word, KeySpec: 2 + i, Optional: true})
 	}
 	c.Level, c.Class = 3, Log
@@ -218,4 +222,21 @@ func storingRadius(c Command, from int) Command {
 	}
 	c.Run = searchRun(searchForm{from: from, radius: true})
 	return c
+}
+
+// destinations returns the search for the key after each STORE or STOREDIST, whichever word names. The options can be repeated, and
+// the last one takes effect, so the first occurrence of the word is not enough.
+func destinations(from int, word string) func(args [][]byte) []int {
+	word = strings.ToLower(word)
+	return func(args [][]byte) (found []int) {
+		for i := from; i+1 < len(args); i++ {
+			if EqualFold(args[i], word) {
+				found = append(found, i+1)
+			}
+			if EqualFold(args[i], "store") || EqualFold(args[i], "storedist") || EqualFold(args[i], "count") {
+				i++ // the option's value
+			}
+		}
+		return found
+	}
 }

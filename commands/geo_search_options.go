@@ -51,13 +51,14 @@ type searchForm struct {
 	radius bool // GEORADIUS and its like, whose center and radius stand before the options
 	reads  bool // one of those that can't store
 	stores bool // GEOSEARCHSTORE
+	once   bool // a repeated FROM or BY option is a syntax error, as before level 4
 }
 
 // placeSearch is what a search is asked for.
 type placeSearch struct {
 	area                              geo.Area
 	unit                              float64 // meters
-	centered, bounded                 bool    // the center and the size are known
+	from, by                          string  // the options that gave the center and the size; "": none did
 	withDistance, withHash, withPlace bool
 	count                             int // 0: no limit
 	any                               bool
@@ -104,7 +105,6 @@ func (s *placeSearch) parseCircle(args [][]byte, z *collections.SortedSet) (err 
 }
 
 func (s *placeSearch) centerOn(member []byte, z *collections.SortedSet) error {
-	s.centered = true
 	if z == nil {
 		return nil
 	}
@@ -117,7 +117,6 @@ func (s *placeSearch) centerOn(member []byte, z *collections.SortedSet) error {
 }
 
 func (s *placeSearch) parseRadius(args [][]byte) (err error) {
-	s.bounded = true
 	radius, err := parseScore(args[0])
 	switch {
 	case err != nil:
@@ -131,7 +130,7 @@ func (s *placeSearch) parseRadius(args [][]byte) (err error) {
 }
 
 func (s *placeSearch) parseBox(args [][]byte) (err error) {
-	s.bounded, s.area.Rectangle = true, true
+	s.area.Rectangle = true
 	width, err := parseScore(args[0])
 	if err != nil {
 		return errWidth
@@ -173,20 +172,35 @@ func (s *placeSearch) parseOption(f searchForm, args [][]byte, at int, z *collec
 		return 2, nil
 	case f.radius:
 		return 0, ErrSyntax
-	case EqualFold(word, "frommember") && left >= 1 && !s.centered:
+	case EqualFold(word, "frommember") && left >= 1 && f.allows("frommember", s.from):
+		s.from = "frommember"
 		return 2, s.centerOn(args[1], z)
-	case EqualFold(word, "fromlonlat") && left >= 2 && !s.centered:
-		s.centered = true
+	case EqualFold(word, "fromlonlat") && left >= 2 && f.allows("fromlonlat", s.from):
+		s.from = "fromlonlat"
 		s.area.Center, err = parsePlace(args[1:])
 		return 3, err
-	case EqualFold(word, "byradius") && left >= 2 && !s.bounded:
+	case EqualFold(word, "byradius") && left >= 2 && f.allows("byradius", s.by):
+		s.by = "byradius"
 		return 3, s.parseRadius(args[1:])
-	case EqualFold(word, "bybox") && left >= 3 && !s.bounded:
+	case EqualFold(word, "bybox") && left >= 3 && f.allows("bybox", s.by):
+		s.by = "bybox"
 		return 4, s.parseBox(args[1:])
 	default:
 		return 0, ErrSyntax
 	}
 	return 1, nil
+}
+
+// allows reports whether an option can follow the one of its group that was given before. A repeated option replaces its value.
+func (f searchForm) allows(option, given string) bool {
+	return given == "" || given == option && !f.once
+}
+
+// repeatsOption reports whether the arguments of GEOSEARCHSTORE repeat a FROM or BY option.
+func repeatsOption(args [][]byte) bool {
+	_, now := searchForm{from: 3, stores: true}.parse(args, nil)
+	_, before := searchForm{from: 3, stores: true, once: true}.parse(args, nil)
+	return now == nil && before != nil
 }
 
 func (s *placeSearch) parseCount(text []byte) error {
@@ -208,9 +222,9 @@ func (s *placeSearch) check(f searchForm, args [][]byte) error {
 			by = "GEOSEARCHSTORE"
 		}
 		return errors.New("ERR " + by + " is not compatible with WITHDIST, WITHHASH and WITHCOORD options")
-	case !f.radius && !s.centered:
+	case !f.radius && s.from == "":
 		return errors.New("ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for " + name)
-	case !f.radius && !s.bounded:
+	case !f.radius && s.by == "":
 		return errors.New("ERR exactly one of BYRADIUS and BYBOX can be specified for " + name)
 	case s.any && s.count == 0:
 		return errAnyWithout

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"encoding/binary"
 	"errors"
 	"math"
 
@@ -40,7 +41,7 @@ var restore = parsed(Command{
 	Forms: []Form{{Name: "RESTORE of such a value", Level: 2, Is: func(args [][]byte) bool {
 		return len(args) > 3 && (keyspace.DumpNeedsLevel2(args[3]) || rdb.IsCollection(args[3]))
 	}}, {Name: "RESTORE of a hash from before Redis 2.6", Level: 3, Is: func(args [][]byte) bool {
-		return len(args) > 3 && len(args[3]) > 0 && rdb.Type(args[3][0]) == rdb.HashZipmap
+		return len(args) > 3 && isZipmap(args[3])
 	}}, {Name: "RESTORE of a value of Redis 8.6", Level: 3, Is: func(args [][]byte) bool {
 		return len(args) > 3 && rdb.IsNew(args[3])
 	}}},
@@ -118,6 +119,9 @@ func runRestore(c *Call, o restoreOptions) error {
 		return errRestoreTTL
 	}
 	value, err := parseRestored(c.Args[3])
+	if c.asIn020() && value.dumped == nil {
+		err = restoreErrorIn020(c.Args[3], err)
+	}
 	if err == nil && value.dumped != nil {
 		err = checkNewName(value.dumped.Stream(), name)
 	}
@@ -137,6 +141,23 @@ func runRestore(c *Call, o restoreOptions) error {
 	}
 	c.Out = wire.AppendSimple(c.Out, "OK")
 	return nil
+}
+
+func isZipmap(payload []byte) bool { return len(payload) > 0 && rdb.Type(payload[0]) == rdb.HashZipmap }
+
+// restoreErrorIn020 returns the error of version 0.2.0 for a payload of Redis, whose error is err now.
+func restoreErrorIn020(payload []byte, err error) error {
+	const footer, newestVersion = 10, 12 // the version of the format, then a checksum
+	_, notOurs := keyspace.ParseDump(payload)
+	switch {
+	case !errors.Is(notOurs, keyspace.ErrNotADump) || errors.Is(err, errDumpChecksum):
+		return err
+	case binary.LittleEndian.Uint16(payload[len(payload)-footer:]) > newestVersion:
+		return errDumpChecksum
+	case isZipmap(payload):
+		return errDumpFormat
+	}
+	return err
 }
 
 // deadline returns the deadline for a TTL, in Unix ms; 0 for none.
@@ -179,10 +200,7 @@ func (v restored) put(c *Call, name []byte, deadline int64) {
 	switch {
 	case v.dumped != nil:
 		if s := v.dumped.Stream(); s != nil {
-			s.EachGroup(func(_ string, g *groups.Group) bool {
-				g.See(c.Now) // the dump may be old, and GROUPIDLE begins now
-				return true
-			})
+			seeGroups(s, c.Now)
 		}
 		c.DB.PutDumped(name, v.dumped, deadline)
 		return

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"errors"
 	"strconv"
 	"strings"
@@ -80,6 +81,12 @@ var scan = parsed(Command{
 	Arity: -2, Flags: ReadOnly, Categories: CatKeyspace | CatRead | CatSlow,
 	Tips:  []string{"nondeterministic_output", "request_policy:special", "response_policy:special"},
 	Class: Read,
+	FormerCheck: func(c *Call, args [][]byte) (err error) {
+		if c.before(4) {
+			_, err = parseScanWith(args, knownKind)
+		}
+		return err
+	},
 }, parseScan, runScan, nil)
 
 // maxScanned is how many keys one call visits at most, whatever COUNT says.
@@ -103,12 +110,17 @@ var (
 	errScanNoValues = errors.New("ERR NOVALUES option can only be used in HSCAN")
 )
 
-func parseScan(args [][]byte) (scanOptions, error) {
+func parseScan(args [][]byte) (scanOptions, error) { return parseScanWith(args, anyKind) }
+
+// kindParser reads the value of TYPE.
+type kindParser func(name []byte) (string, error)
+
+func parseScanWith(args [][]byte, kind kindParser) (scanOptions, error) {
 	cursor, err := parseCursor(args[1])
 	if err != nil {
 		return scanOptions{}, err
 	}
-	o, err := parseScanOptions(args[2:], keyspace.None)
+	o, err := parseScanOptions(args[2:], keyspace.None, kind)
 	o.cursor = cursor
 	return o, err
 }
@@ -122,7 +134,8 @@ func parseCursor(text []byte) (uint64, error) {
 }
 
 // parseScanOptions parses the arguments after the cursor of a scan over a collection of that kind, or over keys: keyspace.None.
-func parseScanOptions(args [][]byte, of keyspace.Kind) (o scanOptions, err error) {
+// Only the latter has a TYPE, and needs kind.
+func parseScanOptions(args [][]byte, of keyspace.Kind, kind kindParser) (o scanOptions, err error) {
 	o.count = 10
 	for i := 0; i < len(args); i += 2 {
 		if EqualFold(args[i], "novalues") {
@@ -150,7 +163,7 @@ func parseScanOptions(args [][]byte, of keyspace.Kind) (o scanOptions, err error
 			}
 			o.count = int(min(n, maxScanned))
 		case EqualFold(args[i], "type") && of == keyspace.None:
-			if o.kind, err = scanKind(value); err != nil {
+			if o.kind, err = kind(value); err != nil {
 				return o, err
 			}
 		default:
@@ -160,8 +173,11 @@ func parseScanOptions(args [][]byte, of keyspace.Kind) (o scanOptions, err error
 	return o, nil
 }
 
-// scanKind accepts all types of Redis. No key has a type that Millrace does not know.
-func scanKind(name []byte) (string, error) {
+// anyKind accepts every name. An unknown type matches no key.
+func anyKind(name []byte) (string, error) { return cmp.Or(strings.ToLower(string(name)), "none"), nil }
+
+// knownKind rejects unknown types, as logged scripts did before level 4.
+func knownKind(name []byte) (string, error) {
 	switch kind := strings.ToLower(string(name)); kind {
 	case "string", "stream", "list", "set", "zset", "hash":
 		return kind, nil

@@ -37,7 +37,7 @@ func scanCollection(c *Call, of keyspace.Kind, cursor uint64) error {
 	case k.Kind() != of:
 		return keyspace.ErrWrongType
 	}
-	o, err := parseScanOptions(c.Args[3:], of)
+	o, err := parseScanOptions(c.Args[3:], of, nil)
 	if err != nil {
 		return err
 	}

@@ -251,6 +251,7 @@ func List() []*Command {
 		&xqInfo,
 		&xqNack,
 		&xqRedrive,
+		&xqRestore,
 		&xqSchedule,
 		&xqScheduled,
 		&xqSet,

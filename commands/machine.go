@@ -48,6 +48,7 @@ type Machine struct {
 	interest atomic.Uint32
 
 	alone    bool              // see Alone
+	rules020 bool              // see UseRulesOf020
 	observer keyspace.Observer // of the state; nil: none
 	lazy     atomic.Bool       // keys past their deadline stay until a command looks them up
 
@@ -67,6 +68,10 @@ func NewMachine(table *Table, databases int, logger *slog.Logger) *Machine {
 // Alone says that no other node answers the clients of this machine. Reads may then use forms of replies that older versions don't
 // know.
 func (m *Machine) Alone() { m.alone = true }
+
+// UseRulesOf020 applies log entries of level 2 as version 0.2.0 did. The default is as version 0.3.0 did, whose scripts get other
+// replies to the options that it added. The entries themselves do not show which version wrote them.
+func (m *Machine) UseRulesOf020() { m.rules020 = true }
 
 // Adopt replaces the state. The new one belongs to the machine from then on.
 func (m *Machine) Adopt(state *keyspace.State) {
@@ -135,7 +140,7 @@ func (m *Machine) Apply(r Request, ordinal uint32, out []byte) ([]byte, *blockin
 func (m *Machine) applying(r Request, out []byte) *Call {
 	c := &m.call
 	m.prepare(c, r, m.time, out)
-	c.slots = m.slots
+	c.slots, c.rules020 = m.slots, m.rules020
 	c.Applying, c.effects = true, &m.effects
 	c.packs.mayWait, c.packs.tolerant = true, true
 	return c

@@ -2,6 +2,7 @@ package commands
 
 import (
 	"errors"
+	"slices"
 )
 
 // versions has the version of Millrace that first knew each level. A release that adds
@@ -13,7 +14,8 @@ var versions = []string{1: "0.1.0", 2: "0.2.0", 3: "0.3.0", 4: "0.4.0"}
 // NewestLevel returns the highest level that this program knows.
 func NewestLevel() uint32 { return uint32(len(versions) - 1) }
 
-// Form is a way to call a command that was added later than the command itself.
+// Form is a way to call a command that was added later than the command itself. Clients are refused until the log has its level.
+// For logged scripts the command must return the older version's error, in FormerCheck or in Run.
 type Form struct {
 	Name  string // for errors, as "XADD with IDMP"
 	Level uint32
@@ -77,4 +79,19 @@ func (t *Table) Resolve(args [][]byte) (*Command, error) {
 
 func unknownInLog(what string) error {
 	return errors.New("it has the " + what + ", which this program does not know")
+}
+
+// redisCommandsOf030 are the commands of Redis that version 0.3.0 added without a level, as they write nothing to the log.
+var redisCommandsOf030 = []string{
+	"bitrangeintarray", "geodist", "geohash", "geopos", "georadius_ro", "georadiusbymember_ro", "geosearch", "himport", "himport|discard",
+	"himport|discardall", "himport|prepare", "pfcount", "psync", "replconf", "sync",
+}
+
+// predates reports whether the log is applied as by a version that lacked a command. A script can store even the error for it.
+func (c *Call) predates(cmd *Command) bool {
+	if c.asIn020() && (cmd.Since == versions[3] || slices.Contains(redisCommandsOf030, cmd.FullName())) {
+		return true
+	}
+	level := slices.Index(versions, cmd.Since)
+	return level > 3 && c.before(uint32(level))
 }

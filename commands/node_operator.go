@@ -48,7 +48,7 @@ type Operator interface {
 	Promote(how Promotion) (string, error)
 	Demote() error
 	// Overview returns the report of MILLRACE OVERVIEW.
-	Overview() ([]byte, error)
+	Overview(reader *User) ([]byte, error)
 	// Settings returns the reply of MILLRACE SETTINGS. ResetSetting forgets what CONFIG SET has set, so that the configuration
 	// files count again for this setting.
 	Settings() ([]byte, error)

@@ -6,17 +6,47 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"github.com/millrace-io/millrace/internal/redact"
 )
 
 // redacted replaces a secret argument.
-var redacted = []byte("(redacted)")
+var redacted = []byte(redact.Mask)
 
 // SecretsOf returns the indexes of the arguments that may be a secret.
-func (c *Command) SecretsOf(args [][]byte, node Node) []int {
-	if c.Secrets == nil {
-		return nil
+func (c *Command) SecretsOf(args [][]byte, node Node) (secret []int) {
+	if c.Secrets != nil {
+		secret = c.Secrets(args, node)
 	}
-	return c.Secrets(args, node)
+	if c.Flags&Admin == 0 {
+		return secret
+	}
+	for i, arg := range args {
+		if redact.IsSecret(string(arg)) {
+			secret = append(secret, i)
+		}
+	}
+	return secret
+}
+
+// MaySeeArguments reports whether the user may see the arguments with which another client has called the command in args. For ACL
+// and CONFIG that takes the right to list what they change.
+func (u *User) MaySeeArguments(t *Table, args [][]byte) bool {
+	switch c := t.Named(args); {
+	case c.In("acl"):
+		return u.MayCall(t.LookupFull([]byte("acl|list")))
+	case c.In("config"):
+		return u.MayCall(t.LookupFull([]byte("config|get")))
+	}
+	return true
+}
+
+// WithoutArguments returns the names of the command and the subcommand in args, followed by a mask for the rest.
+func WithoutArguments(args [][]byte) [][]byte {
+	if len(args) <= 2 {
+		return args
+	}
+	return [][]byte{args[0], args[1], redacted}
 }
 
 // SlowLog keeps the slow commands.

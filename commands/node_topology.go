@@ -145,6 +145,7 @@ type ClusterMove struct {
 	From, To []string
 	Percent  int
 	Why      string
+	Waits    string // what keeps a new replica from being made; "": nothing that is known
 }
 
 // ClusterHandover is slots on their way to another partition.
@@ -155,6 +156,7 @@ type ClusterHandover struct {
 	Why       string
 	Waits     string
 	Cancelled bool
+	Stalled   bool // it has waited for some seconds
 }
 
 // Topology is a node's view of the cluster at one moment. It never changes, and any

@@ -104,10 +104,12 @@ func (tw *queueTwin) addLater(key string, c twinSchedule, onlyNew bool) string {
 // scheduledFrom is XQ.SCHEDULED. after has the name after which it begins, if there is one.
 func (tw *queueTwin) scheduledFrom(key string, start, end int64, after []string, count int) string {
 	var shown []string
+	var last int64
 	for _, c := range tw.peek(key).schedule(start, end) {
-		if len(shown) == count {
+		if len(shown) >= count && (after != nil || c.next != last) {
 			break
 		}
+		last = c.next
 		if after != nil && c.next == start && c.name <= after[0] {
 			continue
 		}

@@ -135,6 +135,7 @@ var scriptDebug = Command{
 type scripts struct {
 	table  *Table
 	logger *slog.Logger
+	slots  ScriptSlots // nil: nobody counts them
 
 	// logged is how many scripts are being applied, viewing how many run on views. Those are ended when ended changes.
 	logged, viewing atomic.Int32

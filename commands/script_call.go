@@ -56,6 +56,11 @@ func (r *scriptRun) perform(cmd *Command, args [][]byte) (reply []byte, ends err
 		}
 		return reply, nil
 	}
+	if cmd.FormerCheck != nil {
+		if err := cmd.FormerCheck(r.call, args); err != nil {
+			return r.refusal(err), nil
+		}
+	}
 	if cmd.Check != nil {
 		if err := cmd.Check(args); err != nil {
 			return r.refusal(err), nil
@@ -68,7 +73,7 @@ func (r *scriptRun) perform(cmd *Command, args [][]byte) (reply []byte, ends err
 // older replicas lack them.
 func (r *scriptRun) knows(args [][]byte) bool {
 	cmd := r.call.scripts.table.Named(args)
-	return cmd != nil && (cmd.Level <= r.call.Level || !r.call.Applying)
+	return cmd != nil && (cmd.Level <= r.call.Level || !r.call.Applying) && !r.call.predates(cmd)
 }
 
 // find returns the command if the script may call it.
@@ -87,10 +92,10 @@ func (r *scriptRun) find(args [][]byte) (*Command, error) {
 	case r.full && !r.changes && !r.script.allowOOM && cmd.Flags&DenyOOM != 0:
 		return nil, ErrOOM
 	}
-	if level, _ := cmd.Needs(args); level > r.call.Level && r.call.Applying {
+	if r.isUnknownForm(cmd, args) {
 		return nil, errScriptUnknown
 	}
-	var keys Keys
+	keys := Keys{byKeyword: r.call.before(4)}
 	if d := r.denied(cmd, args, &keys); d != nil {
 		r.note(d)
 		return nil, errors.New("ERR ACL failure in script: " + strings.TrimPrefix(d.Error(), "NOPERM "))
@@ -98,8 +103,20 @@ func (r *scriptRun) find(args [][]byte) (*Command, error) {
 	if local := r.call.slots; local != shares.All && !isLocal(local, cmd, keys.Of(cmd, args), args) {
 		return nil, errScriptElsewhere
 	}
+	if r.countsSlots() {
+		r.used.addKeys(keys.Of(cmd, args), args)
+	}
 	r.changes = r.changes || cmd.Flags&Write != 0
 	return cmd, nil
+}
+
+// isUnknownForm reports whether the script must treat a form of level 3 as an unknown command, as version 0.3.0 did at level 2. In
+// all other cases a command rejects a form that is too new itself, with the error of the older version.
+func (r *scriptRun) isUnknownForm(cmd *Command, args [][]byte) bool {
+	if !r.call.before(3) || r.call.asIn020() {
+		return false
+	}
+	return slices.ContainsFunc(cmd.Forms, func(f Form) bool { return f.Level == 3 && f.Is(args) })
 }
 
 // mayCall reports whether any script may call the command.
@@ -168,6 +185,7 @@ func (r *scriptRun) apply(cmd *Command, args [][]byte) (reply []byte, ends error
 		Now:     c.Now, LedSince: c.LedSince, Level: c.Level, Limits: c.Limits, State: c.State, DB: r.database(r.db),
 		Out: r.reply[:0], Applying: c.Applying, skipsExpired: c.skipsExpired, unbounded: true, // the script's steps bound its reads
 		effects: c.effects, interest: c.interest, draws: c.draws, drawn: r.drawn, scripts: c.scripts, alone: c.alone, slots: c.slots,
+		rules020: c.rules020, inScript: true,
 		packs: packUse{mayWait: c.packs.mayWait, waits: c.packs.waits},
 	}
 	if !c.Applying {

@@ -51,3 +51,32 @@ func TestScriptsOfOldLogsCopyGroupsWithLetters(t *testing.T) {
 		}
 	}
 }
+
+// Level 4 corrects these results. A script of level 3 may have stored the old ones.
+func TestScriptsOfLevel3(t *testing.T) {
+	for _, row := range []struct{ name, script, was, since string }{
+		{"SCAN with an unknown type", "return redis.pcall('scan', 0, 'type', 'foo')", "-ERR unknown type name 'foo'", "*0"},
+		{"a repeated BY", "return redis.pcall('geosearch', 'g', 'fromlonlat', 0, 0, 'byradius', 1, 'm', 'byradius', 2, 'm')", "-ERR syntax", "*0"},
+		{"a repeated BY that stores", "return redis.pcall('geosearchstore', 'd', 'g', 'fromlonlat', 0, 0, 'byradius', 1, 'm', 'byradius', 2, 'm')", "-ERR syntax", ":0"},
+		{"the keys of a repeated STORE", "return #redis.call('command', 'getkeys', 'georadius', 'g', 0, 0, 1, 'm', 'store', 'a', 'store', 'b')", ":2", ":3"},
+		{"a page of XQ.SCHEDULED", "for i = 1, 3 do redis.call('xq.schedule', 's', i, 'at', 9e12, '*', 'f', 'v') end " +
+			"return #redis.call('xq.scheduled', 's', '-', '+', 'count', 2)", ":2", ":3"},
+	} {
+		for level, want := range map[uint32]string{3: row.was, 4: row.since} {
+			if got := applierAt(level).do("EVAL", row.script, "0"); !strings.Contains(got, want) {
+				t.Errorf("%s, level %d: %q, want %q", row.name, level, got, want)
+			}
+		}
+	}
+}
+
+func TestScriptCannotStoreInAForbiddenKey(t *testing.T) {
+	users := commands.NewUsers(commandstest.Table())
+	users.Put("ann", "on nopass ~shop:* +@all")
+	a := newApplier()
+	r := a.request("EVAL", "return redis.call('georadius', 'shop:g', 0, 0, 1, 'm', 'store', 'shop:d', 'store', 'bank:ledger')", "0")
+	r.Note = commands.ScriptNote(users.Named("ann"), false)
+	if reply := string(a.apply(r)); !strings.HasPrefix(reply, "-ERR ACL failure in script") {
+		t.Errorf("got %q", reply)
+	}
+}

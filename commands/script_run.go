@@ -25,6 +25,8 @@ var errNoScript = errors.New("NOSCRIPT No matching script. Please use EVAL.")
 
 // scriptRun is a script that runs, with what it may do.
 type scriptRun struct {
+	used slotRange // of the keys that the script has used, while they are counted
+
 	call     *Call // EVAL
 	script   *compiled
 	readOnly bool
@@ -124,6 +126,7 @@ func runCompiled(c *Call, s *compiled) error {
 	}
 	err := r.runLua()
 	r.writeLines(err)
+	r.reportSlots()
 	return err
 }
 

@@ -53,6 +53,8 @@ type Session interface {
 	Monitor() bool
 	// SetReadOnly turns the mode of READONLY on or off.
 	SetReadOnly(bool)
+	// SetProxy makes the node forward the commands of the connection, even if it redirects other clients.
+	SetProxy()
 	// SetNoEvict and SetNoTouch set the modes of CLIENT NO-EVICT and CLIENT NO-TOUCH.
 	SetNoEvict(bool)
 	SetNoTouch(bool)

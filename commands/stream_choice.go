@@ -191,10 +191,10 @@ func hasLate(s *keyspace.StreamValue, o StreamOptions) (late bool) {
 func (o *StreamOptions) isLate(s *keyspace.StreamValue, name string, g *groups.Group) bool {
 	mayLag := o.MayLag(name)
 	// What is still to be delivered is above the last-delivered ID, and mostly that is new enough.
-	if int64(g.LastID().Ms) < o.Now-mayLag.Milliseconds() && behind(s.Stream, g, o.Now) > mayLag {
+	if int64(g.LastID().Ms) < o.Now-mayLag.Milliseconds() && unread(s.Stream, g, o.Now) > mayLag {
 		return true
 	}
-	return g.DeliveredBefore(o.Now - max(mayLag.Milliseconds(), g.Policy().AckWait))
+	return unserved(g, o.Now) > mayLag || g.DeliveredBefore(o.Now-max(mayLag.Milliseconds(), g.Policy().AckWait))
 }
 
 func addedLately(s *keyspace.StreamValue, now int64) uint64 {

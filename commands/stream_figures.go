@@ -85,7 +85,7 @@ func (r *streamReporter) group(c chosenStream, s *keyspace.StreamValue, name str
 	f := figures.Group{
 		Name: name, Pending: g.Len(), LastDelivered: g.LastID().Ms, EntriesRead: g.EntriesRead(), Lag: int64(countAfter(s, g.LastID())), Consumers: g.Consumers(),
 		Behind: behind(s.Stream, g, r.Now), Stuck: stuck(g, r.Now), Repeated: repeated(g), Unfinished: unfinished(g, r.Now), Done: done(g),
-		Queue: figures.Queue{Settings: policyArgs(g.Policy()), InFlight: g.InFlight(), Held: g.HeldAt(r.Now), Waiting: g.Waiting()},
+		Queue: figures.Queue{Settings: policyArgs(g.Policy()), InFlight: g.InFlight(), Held: g.HeldAt(r.Now), Waiting: g.Waiting(), Blocked: isBlocked(s.Stream, g, r.Now)},
 	}
 	f.Late = r.isLate(s, name, g)
 	g.EachConsumer(func(id groups.ConsumerID) bool {
@@ -130,8 +130,28 @@ func repeated(g *groups.Group) (most figures.Repeated) {
 // uses lower ones, and their age is not known.
 const minTimeID = 1_000_000_000_000
 
-// behind returns the age of the oldest entry that the group has yet to be delivered, 0 if there is none.
+// behind returns the age of the oldest entry that waits for its delivery, 0 if there is none.
 func behind(s *streams.Stream, g *groups.Group, now int64) time.Duration {
+	return max(unread(s, g, now), unserved(g, now))
+}
+
+// unserved is behind for the pending entries that no consumer has. One that was held counts from when it became due.
+func unserved(g *groups.Group, now int64) time.Duration {
+	u := g.Unserved(now)
+	longest := max(entryAge(u.Released, now), entryAge(u.Waiting, now))
+	if u.Due != 0 {
+		longest = max(longest, age(u.Due, now))
+	}
+	return longest
+}
+
+// isBlocked reports whether ORDERBY, and not a lack of consumers, is what keeps the group behind.
+func isBlocked(s *streams.Stream, g *groups.Group, now int64) bool {
+	return g.Waiting() >= maxWaiting || g.Waiting() > 0 && entryAge(g.Unserved(now).Waiting, now) >= behind(s, g, now)
+}
+
+// unread is behind for the entries after the last-delivered ID.
+func unread(s *streams.Stream, g *groups.Group, now int64) time.Duration {
 	next := s.FirstID()
 	if last, ok := s.LastEntryID(); !ok || !g.LastID().Less(last) {
 		return 0

@@ -47,10 +47,11 @@ func sizeOf(s *keyspace.StreamValue, now int64) uint64 {
 	return size
 }
 
-// latestOf returns how far the stream's latest group is behind: the one with the lowest last-delivered ID.
-func latestOf(s *keyspace.StreamValue, now int64) time.Duration {
+// latestOf returns how far the stream's latest group is behind. For unread entries that is the one with the lowest last-delivered ID.
+func latestOf(s *keyspace.StreamValue, now int64) (longest time.Duration) {
 	var latest *groups.Group
 	s.EachGroup(func(_ string, g *groups.Group) bool {
+		longest = max(longest, unserved(g, now))
 		if latest == nil || g.LastID().Less(latest.LastID()) {
 			latest = g
 		}
@@ -59,5 +60,5 @@ func latestOf(s *keyspace.StreamValue, now int64) time.Duration {
 	if latest == nil {
 		return 0
 	}
-	return behind(s.Stream, latest, now)
+	return max(longest, unread(s.Stream, latest, now))
 }

@@ -8,19 +8,26 @@ import (
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-// XQ.SCHEDULED key start end [AFTER name] [COUNT n]: the entries that are scheduled for an interval of time. If a page ends within
-// a millisecond, the next one begins there, AFTER the last name.
+// XQ.SCHEDULED key start end [AFTER name] [COUNT n]: the entries that are scheduled for an interval of time. Without AFTER a page
+// completes its last millisecond, so the next one can begin at the following millisecond. With AFTER a page ends at COUNT.
 var xqScheduled = parsed(Command{
 	Name: "xq.scheduled", Syntax: "XQ.SCHEDULED key start end [AFTER name] [COUNT count]",
 	Summary: "Returns the entries of a stream that are scheduled for an interval of time.",
-	Differences: "These are 100 entries, or as many as `COUNT` says, each with its name, its time in Unix ms, the ms of EVERY or 0, and its fields. Go on with the " +
-		"time of the last one as `start`, and its name behind `AFTER`.",
+	Differences: "These are 100 entries, or as many as `COUNT` says, each with its name, its time in Unix ms, the ms of EVERY or 0, and its fields. For the next page, pass the " +
+		"time of the last entry as `start` and its name as `AFTER`. Without `AFTER` the reply also has the remaining entries of its last millisecond; " +
+		"`AFTER \"\"` limits the first page to `COUNT`.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(log N + M) with N the number of the stream's scheduled entries and M the number of those returned.",
 	Level: 2,
 	Forms: []Form{{Name: "XQ.SCHEDULED with AFTER", Level: 3, Is: func(args [][]byte) bool {
 		o, err := parseScheduled(args)
 		return err == nil && o.name != ""
 	}}},
+	FormerCheck: func(c *Call, args [][]byte) (err error) {
+		if c.asIn020() {
+			_, err = parseScheduledOptions(args, false)
+		}
+		return err
+	},
 	Arguments: []Argument{
 		KeyArgument, {Name: "start", Type: "string"}, {Name: "end", Type: "string"},
 		{Name: "name", Type: "string", Token: "AFTER", Optional: true, Since: "0.3.0"}, CountArgument,
@@ -38,7 +45,11 @@ type scheduledOptions struct {
 	name              string // at start, the first name to return; "": all
 }
 
-func parseScheduled(args [][]byte) (o scheduledOptions, err error) {
+func parseScheduled(args [][]byte) (scheduledOptions, error) {
+	return parseScheduledOptions(args, true)
+}
+
+func parseScheduledOptions(args [][]byte, knowsAfter bool) (o scheduledOptions, err error) {
 	o.count = defaultScheduled
 	if o.start, err = parseScheduledTime("start", args[2], "-", math.MinInt64); err != nil {
 		return o, err
@@ -51,7 +62,7 @@ func parseScheduled(args [][]byte) (o scheduledOptions, err error) {
 		switch {
 		case r.is("count"):
 			o.count = r.number(1, maxNumber)
-		case r.is("after"):
+		case knowsAfter && r.is("after"):
 			o.name = string(r.text()) + "\x00" // the next name in the order
 		default:
 			r.invalid = true
@@ -79,9 +90,10 @@ func runXQScheduled(c *Call, o scheduledOptions) error {
 	}
 	h := openHeader(&c.Out, min(o.count, defaultScheduled))
 	n, last := int64(0), int64(0)
+	endsAtCount := o.name != "" || c.inScript && c.Level == 3 // version 0.3.0 always ended there
 	if s != nil {
 		s.Scheduled().Ascend(o.start, o.name, func(e *scheduled.Entry) bool {
-			full := n >= o.count && (e.At != last || !c.before(3)) // up to level 2 a page never ended within a millisecond
+			full := n >= o.count && (e.At != last || endsAtCount)
 			if e.At > o.end || full || c.TooLong() {
 				return false
 			}

@@ -21,6 +21,7 @@ type combination struct {
 type combineOptions struct {
 	sources    []scoredSource
 	aggregate  func(a, b float64) float64
+	lacksCount bool // AGGREGATE COUNT is a syntax error
 	withScores bool
 	limit      int64 // of the members that are counted; 0: there is none
 }
@@ -45,7 +46,7 @@ func (f *combination) run(c *Call) error {
 	if err != nil {
 		return err
 	}
-	o := combineOptions{aggregate: sumScores}
+	o := combineOptions{aggregate: sumScores, lacksCount: c.asIn020()}
 	if o.sources, err = sortedSources(c, names); err != nil {
 		return err
 	}
@@ -110,7 +111,8 @@ func (o *combineOptions) parse(f *combination, words [][]byte) (err error) {
 				}
 			}
 		case f.weighs && len(words) > 1 && EqualFold(word, "aggregate"):
-			if o.aggregate = aggregateNamed(words[1]); o.aggregate == nil {
+			o.aggregate = aggregateNamed(words[1])
+			if o.aggregate == nil || o.lacksCount && EqualFold(words[1], "count") {
 				return ErrSyntax
 			}
 			for i := range o.sources {

@@ -1,5 +1,7 @@
 package groups
 
+import "github.com/millrace-io/millrace/streams"
+
 // The metrics and the console want to know which groups have an entry that has long waited for its
 // XACK. Looking into each PEL takes a microsecond or two, so a group keeps a lower bound on the
 // time of the oldest delivery (invariant 10). Mostly the bound is enough: a group that keeps up
@@ -40,4 +42,32 @@ func (g *Group) OldestDelivery() (ms int64, ok bool) {
 		return false
 	})
 	return ms, true
+}
+
+// Unserved describes the pending entries that no consumer has and that are not held on purpose.
+type Unserved struct {
+	Released streams.ID // the next one that a reader can have; zero: there is none
+	Waiting  streams.ID // the first one that waits for another entry of its ORDERBY value; zero: there is none
+	Due      int64      // when the first held entry became due, in Unix ms; 0: none is due
+}
+
+// Unserved returns the oldest such entry of each kind at now.
+func (g *Group) Unserved(now int64) (u Unserved) {
+	if g.nacked == 0 {
+		return u
+	}
+	if g.Released() > 0 {
+		r, _ := g.pel.byTime.min()
+		u.Released = streams.ID{Ms: r[timeMs], Seq: r[timeSeq]}
+	}
+	if due, ok := g.NextHeld(); ok && due <= now {
+		u.Due = due
+	}
+	if g.Waiting() > 0 {
+		g.pel.held.ascend(key{ordered(neverDue)}, func(r *row) bool {
+			u.Waiting = streams.ID{Ms: r[timeMs], Seq: r[timeSeq]}
+			return false
+		})
+	}
+	return u
 }

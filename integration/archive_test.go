@@ -2,18 +2,22 @@ package integration
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/server/side"
 )
 
@@ -25,8 +29,9 @@ const (
 // bucket is a store on this machine.
 type bucket struct {
 	*s3mem.Backend
-	endpoint string
-	careless atomic.Bool // it takes a name twice
+	endpoint    string
+	careless    atomic.Bool // it takes a name twice
+	opensPrefix atomic.Bool // a GET of a prefix succeeds with no bytes, as in SeaweedFS
 }
 
 func newBucket(t *testing.T) *bucket {
@@ -39,6 +44,10 @@ func newBucket(t *testing.T) *bucket {
 	s3 := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if b.careless.Load() {
 			r.Header.Del("If-None-Match")
+		}
+		if b.opensPrefix.Load() && r.URL.Path == "/bucket/millrace" {
+			w.Header().Set("Last-Modified", "Sat, 26 Dec 2026 12:00:00 GMT")
+			return
 		}
 		fake.ServeHTTP(w, r)
 	}))
@@ -69,7 +78,11 @@ func readOnly(t *testing.T, c *redis.Client, words string) {
 // The two sessions of the page about the archive, with an encrypted bucket.
 func TestArchiveSessions(t *testing.T) {
 	t.Parallel()
-	place, home := newBucket(t).at("millrace"), t.TempDir()
+	playArchiveSessions(t, newBucket(t).at("millrace"))
+}
+
+func playArchiveSessions(t *testing.T, place string) {
+	home := t.TempDir()
 	settings := []string{"--backup-to", place, "--backup-log", "yes", "--backup-key", publicKey, "--partitions", "2"}
 	follow, key := append(slices.Clone(settings), "--follow", "--backup-key-file", privateKey), "--backup-key-file="+privateKey
 	p := serve(t, home, settings...)
@@ -165,4 +178,66 @@ func TestStoreThatOverwritesGetsNoChain(t *testing.T) {
 	if file := infoField(t, p.client(), "persistence", "archive_file"); file != "0" {
 		t.Errorf("it has written file %s", file)
 	}
+}
+
+func TestPrefixThatOpensAsAnEmptyFileIsAPlace(t *testing.T) {
+	t.Parallel()
+	b := newBucket(t)
+	c := serve(t, t.TempDir(), "--backup-to", b.at("millrace"), "--backup-log", "yes").client()
+	eventually(t, "a backup", func() bool { return infoField(t, c, "persistence", "backup_last_file") != "" })
+	b.opensPrefix.Store(true)
+	prints(t, "The archive is whole.", "check", b.at("millrace"))
+}
+
+func TestStandbyOffersNoButtonsThatWrite(t *testing.T) {
+	t.Parallel()
+	settings := []string{"--backup-to", t.TempDir(), "--backup-log", "yes"}
+	primary := serve(t, t.TempDir(), settings...)
+	c := primary.client()
+	eventually(t, "a backup", func() bool { return infoField(t, c, "persistence", "backup_last_file") != "" })
+	standby := serve(t, t.TempDir(), append(settings, "--follow")...)
+	for p, want := range map[*process]bool{primary: true, standby: false} {
+		if page := get(t, p.console()+"/users?user=carol"); strings.Contains(page, "Show the command for") != want {
+			t.Errorf("the form is offered: want %v in\n%s", want, page)
+		}
+	}
+}
+
+// get returns the body of a page.
+func get(t *testing.T, url string) string {
+	t.Helper()
+	response, err := http.Get(url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(body)
+}
+
+// Each script takes longer than a cut usually may.
+func TestBusyPartitionReachesARecoveryPoint(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "keeps the processors busy for a minute; see TestSlowPartitionsReachARecoveryPoint of package sim")
+	cluster := serveCluster(t, "--partitions", "2", "--backup-to", t.TempDir(), "--backup-log", "yes", "--backup-log-within", "30s")
+	c := cluster.nodes[0].client()
+	eventually(t, "the lease", func() bool { return codeOf(c, "SET", "probe", "1") == "" })
+	var busy sync.WaitGroup
+	defer busy.Wait()
+	end := time.Now().Add(50 * time.Second)
+	for i := range 2 {
+		scripts := cluster.nodes[i].client()
+		busy.Go(func() {
+			for time.Now().Before(end) {
+				if err := scripts.Eval(t.Context(), "for i = 1, 2e7 do end return redis.call('incr', KEYS[1])", []string{"busy"}).Err(); err != nil {
+					t.Errorf("a script gets %v", err)
+					return
+				}
+			}
+		})
+	}
+	time.Sleep(10 * time.Second)
+	mustDo(t, c, "MILLRACE", "BACKUP", "NOW")
 }

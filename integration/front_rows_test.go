@@ -119,7 +119,7 @@ var openRows = []row{
 	{name: "FLUSHALL FOO", send: "FLUSHALL FOO\r\n", want: "-ERR syntax error\r\n"},
 	{name: "SCAN", send: "SCAN abc\r\nSCAN 0 COUNT 0\r\nSCAN 0 FOO\r\n", want: "-ERR invalid cursor\r\n-ERR syntax error\r\n-ERR syntax error\r\n"},
 	{name: "SCAN -1", send: "SCAN -1\r\n", want: "-ERR invalid cursor\r\n", old: "*2\r\n$1\r\n0\r\n*0\r\n"},
-	{name: "SCAN of an unknown type", send: "SCAN 0 TYPE foo\r\n", want: "-ERR unknown type name 'foo'\r\n", old: "*2\r\n$1\r\n0\r\n*0\r\n"},
+	{name: "SCAN of an unknown type", send: "SCAN 0 TYPE foo\r\n", want: "*2\r\n$1\r\n0\r\n*0\r\n"},
 	{name: "EXPIRE of nothing", send: "EXPIRE front-a 10\r\n", want: ":0\r\n"},
 	{name: "EXPIRE's options", send: "EXPIRE front-a 10 NX GT\r\nEXPIRE front-a 10 FOO\r\nEXPIRE front-a 10 GT LT\r\n", want: "-ERR NX and XX, GT or LT options at the same time are not compatible\r\n-ERR Unsupported option FOO\r\n-ERR GT and LT options at the same time are not compatible\r\n"},
 	{name: "EXPIRE of a stream", send: "XADD front-e 1-1 f v\r\nEXPIRE front-e 10 GT\r\nEXPIRE front-e 10 LT\r\nTTL front-e\r\nPERSIST front-e\r\nTTL front-e\r\nEXPIRE front-e 9223372036854775807\r\nEXPIRE front-e -1\r\nEXISTS front-e\r\n", want: "$3\r\n1-1\r\n:0\r\n:1\r\n:10\r\n:1\r\n:-1\r\n-ERR invalid expire time in 'expire' command\r\n:1\r\n:0\r\n"},

@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 	}
 	logging.Disable() // go-redis logs every dial that fails while a server is down
 	// Credentials for the buckets that tests start. t.Setenv would keep these tests from running in parallel.
-	if err := errors.Join(os.Setenv("AWS_ACCESS_KEY_ID", "key"), os.Setenv("AWS_SECRET_ACCESS_KEY", "secret")); err != nil {
+	if err := errors.Join(os.Setenv("AWS_ACCESS_KEY_ID", "key"), os.Setenv("AWS_SECRET_ACCESS_KEY", "open-sesame")); err != nil {
 		panic(err)
 	}
 	waittest.SideBySide()

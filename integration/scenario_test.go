@@ -217,7 +217,7 @@ var newer = []newerForm{
 	{"XREAD takes + for the last entry since 7.4", func(name string, args [][]byte) bool {
 		return name == "xread" && slices.ContainsFunc(args, func(a []byte) bool { return string(a) == "+" })
 	}},
-	{"SCAN refuses a negative cursor and an unknown type since 7.4", func(name string, args [][]byte) bool {
+	{"SCAN refuses a negative cursor since 7.4", func(name string, args [][]byte) bool {
 		return name == "scan" && len(args) > 1 && strings.HasPrefix(string(args[1]), "-")
 	}},
 	{"in Redis the pattern * does not match the empty name of a channel, only as a whole pattern of KEYS", func(name string, args [][]byte) bool {

@@ -54,7 +54,7 @@ func (p *Partition) apply(l *raft.Log) {
 	}
 	p.state.index = l.Index
 	p.state.enterLocked(l, &e)
-	if e.Time > 0 && p.ready.Load() && p.term.ours.Load() != l.Term && !p.Follows() {
+	if e.Time > 0 && p.ready.Load() && p.isOfAnotherLeader(l) {
 		p.state.clock.Follow(p.state.time)
 	}
 	a := &application{p: p, told: &p.scratch.told, began: started, time: p.state.time, index: l.Index}
@@ -91,6 +91,12 @@ func (p *Partition) apply(l *raft.Log) {
 		p.scratch.warned = started
 		p.Logger.Warn("slow commands held up other clients, SLOWLOG GET names them", "index", l.Index, "took", took, "bytes", len(l.Data))
 	}
+}
+
+// isOfAnotherLeader reports whether an entry is of the current term, which another node leads. An entry of an earlier term can be of
+// any age, as after an outage, and so does not show what time it is.
+func (p *Partition) isOfAnotherLeader(l *raft.Log) bool {
+	return p.term.ours.Load() != l.Term && !p.Follows() && p.group.opened.Load() && p.group.raft.CurrentTerm() == l.Term
 }
 
 // application applies one entry.

@@ -31,9 +31,6 @@ type Clock struct {
 }
 
 const (
-	// lateEntry is how long an entry may be on its way from the leader. When the entry's time is further behind
-	// this clock, the leader's clock shows another time.
-	lateEntry = int64(10 * time.Second)
 	// slowLink is how long each entry may be on its way: a clock that is ahead by no more than this is not set back.
 	slowLink = int64(500 * time.Millisecond)
 	// followFor is how long the clock watches entries before it is set back to their time. Some entries come late, but in that
@@ -102,7 +99,7 @@ func (c *Clock) Follow(entry int64) {
 	c.least = min(c.least, max(ahead, 0))
 	back := int64(0)
 	switch {
-	case ahead < 0 || ahead > lateEntry:
+	case ahead < 0:
 		back = ahead
 	case c.read.Sub(c.since) < followFor:
 		return
@@ -125,6 +122,9 @@ func (c *Clock) Now() int64 {
 	}
 	return c.now / int64(time.Millisecond)
 }
+
+// Now returns the time of the partition's clock in Unix milliseconds.
+func (p *Partition) Now() int64 { return p.state.clock.Now() }
 
 // untilNext returns how long to wait from now to next, both in Unix ms. It is an hour at most, because a
 // deadline may be farther away than a Duration reaches.

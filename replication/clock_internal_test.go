@@ -75,11 +75,11 @@ func TestLateEntryHardlySetsTheClockBack(t *testing.T) {
 	inClock(t, func(t *testing.T, _ *set, c *Clock) {
 		c.Follow(c.Now())
 		entry := c.Now()
-		time.Sleep(9 * time.Second)
+		time.Sleep(time.Minute)
 		c.Follow(entry + 100)
 		c.Follow(entry)
-		if got := time.Duration(c.Now()-entry) * time.Millisecond; got < 8*time.Second {
-			t.Errorf("it shows %v more after 9 s", got)
+		if got := time.Duration(c.Now()-entry) * time.Millisecond; got < 59*time.Second {
+			t.Errorf("it shows %v more after a minute", got)
 		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/millrace-io/millrace/internal/broken"
 	"github.com/millrace-io/millrace/internal/state/decode"
 	"github.com/millrace-io/millrace/replication/entry"
 )
@@ -108,6 +109,9 @@ func (p *Partition) KeptFor(node, heard uint64) (kept []Kept, upto uint64, all b
 	p.state.mu.RLock()
 	defer p.state.mu.RUnlock()
 	g := &p.state.guests
+	if broken.Is(broken.ForwardedRunsTwice) {
+		return nil, p.state.index, true
+	}
 	return slices.DeleteFunc(slices.Clone(g.kept[node]), func(k Kept) bool { return k.index <= heard }), p.state.index, g.since <= heard
 }
 

@@ -5,6 +5,8 @@ import (
 	"crypto/rand"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 )
@@ -16,13 +18,17 @@ import (
 //     partitions have come to their cuts.
 //
 // So a client that has seen something behind a cut was answered by a node whose partitions had all come to theirs. The cuts
-// stand in all logs by then, and what the client does next stands behind them. No node waits longer than cutPause. The
-// states count only if all partitions have come to their cuts within CutWithin: then no node had gone on before.
+// stand in all logs by then, and what the client does next stands behind them. The name of the cuts has a time limit,
+// and each node waits a little longer than that at most. The states count only if all partitions have come to their cuts within
+// the limit: then no node had gone on before. A busy partition needs a higher limit, and the others wait for it.
 
 const (
-	cutPause = 250 * time.Millisecond
-	// CutWithin is how long all partitions may take to come to their cuts.
-	CutWithin = 200 * time.Millisecond
+	// CutWithin is the usual limit, and maxCutWithin the highest. cutMargin is how much longer a node waits.
+	CutWithin    = 200 * time.Millisecond
+	maxCutWithin = 6400 * time.Millisecond
+	cutMargin    = 50 * time.Millisecond
+	// levelLongCuts is the level from which on all nodes read the limit in a name.
+	levelLongCuts = 4
 	// cutTries is how often a node tries to come to all cuts in time, cutAgain the time between two tries.
 	cutTries = 5
 	cutAgain = time.Second
@@ -30,6 +36,29 @@ const (
 	// past the entry, is forgotten that way.
 	knownCuts = 64
 )
+
+// NewCutName returns a new name for cuts with a limit.
+func NewCutName(within time.Duration) string {
+	if within <= CutWithin {
+		return rand.Text()
+	}
+	return rand.Text() + "/" + strconv.FormatInt(within.Milliseconds(), 10)
+}
+
+// CutLimit returns the limit of the cuts with a name.
+func CutLimit(name string) time.Duration {
+	_, text, _ := strings.Cut(name, "/")
+	ms, _ := strconv.ParseInt(text, 10, 32) // without a number it is the usual limit
+	return min(max(time.Duration(ms)*time.Millisecond, CutWithin), maxCutWithin)
+}
+
+// LongerCut returns the limit for the next try after cuts have missed theirs, in a cluster whose logs have that level.
+func LongerCut(within time.Duration, level uint32) time.Duration {
+	if level < levelLongCuts {
+		return CutWithin
+	}
+	return min(4*max(within, CutWithin), maxCutWithin)
+}
 
 // Cuts has the partitions of a node come to their cuts together. They share one.
 type Cuts struct {
@@ -112,9 +141,9 @@ func (c *Cuts) GoOn(name string) {
 	c.findLocked(name).goOn()
 }
 
-// pause waits until all partitions have come to the cut, or for cutPause.
+// pause waits until all partitions have come to the cut, or until its limit is over.
 func (k *cut) pause(stop <-chan struct{}) {
-	timer := time.NewTimer(cutPause)
+	timer := time.NewTimer(CutLimit(k.name) + cutMargin)
 	defer timer.Stop()
 	select {
 	case <-k.all:
@@ -125,13 +154,16 @@ func (k *cut) pause(stop <-chan struct{}) {
 
 // moments returns the states of all partitions at cuts of one name. It returns ErrStopped when the partitions end before.
 func (c *Cuts) moments(ctx context.Context, of []*Partition) ([]Moment, error) {
-	for try := 1; ; try++ {
-		states := c.Try(ctx, rand.Text(), of)
+	for try, within := 1, CutWithin; ; try++ {
+		states := c.Try(ctx, NewCutName(within), of)
 		if states != nil {
 			return states, nil
 		}
 		if try == cutTries {
-			return nil, fmt.Errorf("the partitions did not come to one moment within %v, in %d tries: try again when the cluster is less busy, and all partitions have a leader", CutWithin, cutTries)
+			return nil, fmt.Errorf("the partitions did not come to one moment within %v, in %d tries: try again when the cluster is less busy, and all partitions have a leader", within, cutTries)
+		}
+		if !slices.ContainsFunc(of, (*Partition).lacksLeader) { // else the others would wait in vain
+			within = LongerCut(within, of[0].Level())
 		}
 		select {
 		case <-ctx.Done():
@@ -143,7 +175,12 @@ func (c *Cuts) moments(ctx context.Context, of []*Partition) ([]Moment, error) {
 	}
 }
 
-// Try logs cuts of a new name in some partitions, and returns their states there. It returns nil when they don't come to the cuts within CutWithin.
+func (p *Partition) lacksLeader() bool {
+	_, _, known := p.Leader()
+	return !known
+}
+
+// Try logs cuts of a new name in some partitions, and returns their states there. It returns nil when they don't come to the cuts within their limit.
 func (c *Cuts) Try(ctx context.Context, name string, of []*Partition) []Moment {
 	return c.try(ctx, name, of, false)
 }
@@ -165,7 +202,7 @@ func (c *Cuts) try(ctx context.Context, name string, of []*Partition, marks bool
 	for _, p := range of {
 		p.SubmitInternal(&Request{Args: [][]byte{[]byte(requestCut), []byte(k.name)}, To: noReply{}})
 	}
-	late := time.NewTimer(CutWithin)
+	late := time.NewTimer(CutLimit(name))
 	defer late.Stop()
 	select {
 	case <-k.got:
@@ -178,7 +215,7 @@ func (c *Cuts) try(ctx context.Context, name string, of []*Partition, marks bool
 	defer c.mu.Unlock()
 	states := k.states
 	k.states, k.wanted = nil, nil
-	if len(states) < len(of) || took > CutWithin {
+	if len(states) < len(of) || took > CutLimit(name) {
 		return nil
 	}
 	slices.SortFunc(states, func(a, b Moment) int { return int(a.mark.Of) - int(b.mark.Of) })

@@ -13,6 +13,9 @@ import (
 	"github.com/millrace-io/millrace/replication/entry"
 )
 
+// MaxEntryBytes is the size for which a partition requires space in its log before it accepts any change.
+const MaxEntryBytes = maxEntryBytes
+
 // Bounds for an entry and for a batch. A request larger than maxEntryBytes gets a batch of its own.
 const (
 	maxEntryBytes    = 1 << 20

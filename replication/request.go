@@ -66,6 +66,8 @@ type Request struct {
 	// Holds says that later requests of the connection must not run before this one's reply: they may go to
 	// other partitions, which don't keep an order between them. It is set together with Way.
 	Holds bool
+	// LedOnly limits a read that spans all partitions to those that this node leads, if it leads any. It is for the router.
+	LedOnly bool
 	// InExec marks a command of a transaction: it never waits.
 	InExec bool
 	// Woken marks a request that has waited and looks again.

@@ -80,6 +80,8 @@ type Options struct {
 	// Redirect sends clients to the leaders of slots, as Redis Cluster does, instead of
 	// serving them through any node.
 	Redirect bool
+	// ScansLed limits the reads without keys of redirected clients to the partitions that this node leads, as in Redis Cluster.
+	ScansLed bool
 	// Published, if set, is called for each message that a client has published, after the subscribers of this
 	// node have got it.
 	Published func(k pubsub.Kind, channel, payload []byte)

@@ -12,12 +12,14 @@ func (s *Session) redirects() bool {
 	return s.server.options.Redirect && s.server.node.Cluster() != nil
 }
 
+// followsRedirects reports whether this client is redirected. A client from within the process acts for one that can't follow a
+// redirection, such as a browser. The node forwards its commands, as with routing proxy.
+func (s *Session) followsRedirects() bool { return s.redirects() && !s.inside && !s.info.proxy }
+
 // redirected returns where a command has to go instead, or why it can't be served; nil if it
-// can be served here. In a transaction EXEC stands for the keys of all queued commands. A
-// client from within the process acts for one that can't follow a redirection, such as a
-// browser. The node forwards its commands, as with routing proxy.
+// can be served here. In a transaction EXEC stands for the keys of all queued commands.
 func (s *Session) redirected(cmd *commands.Command, sl *slot) error {
-	if !s.redirects() || s.inside {
+	if !s.followsRedirects() {
 		return nil
 	}
 	if cmd.Class == commands.Transact {

@@ -23,6 +23,7 @@ func (s *Session) route(sl *slot) {
 	}
 	if cmd.Class == commands.Read {
 		r.Kind = replication.Read // before Route, which may make several of it
+		r.LedOnly = s.server.options.ScansLed && s.followsRedirects()
 		if s.info.readOnly {
 			r.Kind = replication.ReadHere
 		}

@@ -126,6 +126,7 @@ type sessionInfo struct {
 	noEvict, noTouch      bool
 	syncWish              commands.SyncWish
 	readOnly              bool
+	proxy                 bool // see SetProxy
 	closing               bool
 	inMulti               bool
 	queued, queuedBytes   int                   // commands of a transaction
@@ -218,6 +219,9 @@ func (s *Session) SetReplyMode(m commands.ReplyMode) {
 	}
 }
 
+// SetProxy implements commands.Session.
+func (s *Session) SetProxy() { s.change(func(i *sessionInfo) { i.proxy = true }) }
+
 // SetReadOnly implements commands.Session.
 func (s *Session) SetReadOnly(on bool) { s.change(func(i *sessionInfo) { i.readOnly = on }) }
 
@@ -251,6 +255,7 @@ func (s *Session) Reset(user *commands.User) {
 	s.change(func(i *sessionInfo) {
 		i.name, i.db, i.proto, i.user = "", 0, wire.RESP2, user
 		i.noEvict, i.noTouch, i.readOnly, i.syncWish = false, false, false, commands.SyncWish{}
+		i.proxy = false
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/internal/backup"
 	"github.com/millrace-io/millrace/internal/backup/archive"
 	"github.com/millrace-io/millrace/internal/backup/store"
+	"github.com/millrace-io/millrace/internal/cluster/meta"
 	"github.com/millrace-io/millrace/internal/front/figures"
 	"github.com/millrace-io/millrace/server/archiver"
 	"github.com/millrace-io/millrace/server/config"
@@ -94,7 +95,26 @@ func checkKeys(c *config.Config) error {
 
 func (n *Node) openSide() (err error) {
 	n.side, err = side.Open(n.disk.Folder, n.live)
+	n.disk.Shelf.RepairFrom(archivedPacks{n})
 	return err
+}
+
+// archivedPacks implements shelf.Archive.
+type archivedPacks struct{ n *Node }
+
+func (a archivedPacks) Available() bool {
+	c := a.n.live.Config()
+	return c.BackupTo != "" && (c.BackupLog || a.Follows())
+}
+
+func (a archivedPacks) Follows() bool { return a.n.side.Get().Role == meta.Follows }
+
+func (a archivedPacks) Pack(ctx context.Context, name []byte) ([]byte, error) {
+	from, err := a.n.archiveToRead(a.n.live.Config(), a.n.side.Get().Chain)
+	if err != nil {
+		return nil, err
+	}
+	return from.Pack(ctx, name)
 }
 
 // openArchive opens what writes the archive, and what follows it.

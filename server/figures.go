@@ -59,7 +59,8 @@ func (n *Node) serverFigures() figures.Server {
 
 func processFigures() figures.Process {
 	exe, _ := os.Executable()
-	return figures.Process{ID: os.Getpid(), Executable: exe, GoVersion: runtime.Version(), System: systemName(), WordBits: strconv.IntSize}
+	return figures.Process{ID: os.Getpid(), Executable: exe, GoVersion: runtime.Version(), System: systemName(), WordBits: strconv.IntSize,
+		Goroutines: runtime.NumGoroutine()}
 }
 
 func (n *Node) clientFigures() figures.Clients {

@@ -4,6 +4,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/front/figures"
 	"github.com/millrace-io/millrace/internal/machine"
+	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -21,7 +22,7 @@ func (n *Node) logFigures() figures.Log {
 	}
 	size, _ := n.disk.Size() // 0: not known
 	return figures.Log{
-		Syncs: s.Syncs, Writes: s.Writes, Written: s.Bytes, Segments: s.Segments, Bytes: s.LogBytes, Fsync: string(n.live.Config().Fsync), Refuses: n.disk.Refuse(0) != nil, Loading: !n.life.serves(), DiskFree: free, DiskSize: size, DiskScarce: n.health.space.is(),
+		Syncs: s.Syncs, Writes: s.Writes, Written: s.Bytes, Segments: s.Segments, Bytes: s.LogBytes, Fsync: string(n.live.Config().Fsync), Refuses: n.disk.Refuse(replication.MaxEntryBytes) != nil, Loading: !n.life.serves(), DiskFree: free, DiskSize: size, DiskScarce: n.health.space.is(),
 		SyncTook: n.lately.Syncs.Figures(), CommitTook: n.lately.Commits.Figures(),
 	}
 }

@@ -20,7 +20,7 @@ func (n *Node) frontOptions(c *config.Config) resp.Options {
 		Served: func(cmd *commands.Command, args [][]byte, by resp.Requester, took time.Duration) {
 			n.lately.Ran(cmd, args, by, took)
 		},
-		Redirect: c.Redirects(), Published: published, Listen: n.outside.Listen,
+		Redirect: c.Redirects(), ScansLed: c.RedirectScan == config.ScanNode, Published: published, Listen: n.outside.Listen,
 		Allows: n.partitions.Allows, Unread: &n.memory.unread,
 	}
 }

@@ -8,7 +8,9 @@ import (
 
 	"github.com/millrace-io/millrace/internal/cluster/meta"
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp"
+	"github.com/millrace-io/millrace/server/archiver"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/disk"
 	"github.com/millrace-io/millrace/server/membership"
@@ -28,6 +30,7 @@ type health struct {
 	membership *membership.Membership // nil: the node is on its own
 	side       *side.Side
 	standby    *standby.Standby
+	archiver   *archiver.Archiver
 	front      *resp.Server
 	note       func(text string, bad bool) // in the history
 	logger     *slog.Logger
@@ -57,10 +60,13 @@ func (h *health) writesAfter(silent time.Duration) overview.Writes {
 		return overview.WritesOf(&f)
 	}
 	f.Silent = silent
-	f.DiskFull, f.DiskStill = h.disk.Log.RoomFor(0) != nil, h.disk.Log.Still()
+	f.DiskFull, f.DiskStill = h.disk.Refuse(replication.MaxEntryBytes) != nil, h.disk.Log.Still()
 	r := h.side.Get()
 	f.Standby, f.ReplacedBy = r.Role == meta.Follows || r.Role == meta.Demotes || h.partitions.Follows(), r.By
 	f.ArchiveLate = errors.Is(h.side.Refusal(), side.ErrBehind)
+	if f.ArchiveLate {
+		f.ArchiveCause = h.archiver.Figures().Cause
+	}
 	f.NoMemory = h.memory.Refuses()
 	if until, paused := h.front.Paused(); paused {
 		f.Paused = until.Format(time.TimeOnly)

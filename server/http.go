@@ -9,11 +9,13 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/cluster/meta"
 	"github.com/millrace-io/millrace/internal/front/figures"
 	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/internal/front/tracking"
@@ -134,7 +136,15 @@ func (w webNode) MayRead(user, certified string) func(string) bool {
 func (w webNode) May(user, certified string, command [][]byte) bool {
 	u := w.user(user, certified)
 	c, err := w.n.outside.Table.Find(command)
-	return u != nil && err == nil && u.Refuses(c, command, &commands.Keys{}, node(w), 0) == nil
+	if u == nil || err != nil || w.n.side.Get().Role != meta.Leads && needsPrimary(c) {
+		return false
+	}
+	return u.Refuses(c, command, &commands.Keys{}, node(w), 0) == nil
+}
+
+// needsPrimary reports whether a standby, or a cluster that was replaced, rejects a command.
+func needsPrimary(c *commands.Command) bool {
+	return c.Class == commands.Log || slices.Contains([]string{"acl|setuser", "acl|deluser", "acl|load"}, c.FullName())
 }
 
 func (w webNode) Dial(ctx context.Context, from, to net.Addr) (net.Conn, error) {

@@ -104,6 +104,10 @@ func TestScrape(t *testing.T) {
 	if status, body := p.scrape(t, "sesame"); status != http.StatusOK {
 		t.Errorf("with the password: %d %s", status, body)
 	}
+	c.do(t, "ACL SETUSER default resetkeys")
+	if _, body := p.scrape(t, "sesame"); !strings.Contains(body, "\nmillrace_streams_unreadable 1\n") {
+		t.Errorf("a user without the right to read keys is not told:\n%s", body)
+	}
 }
 
 // Alerts go by what nodes tell of each other: a node that is down can't be told from one that refuses the scraper's password

@@ -121,7 +121,7 @@ func (n *Node) openMembership() (err error) {
 	})
 	if err == nil {
 		n.cluster = n.membership
-		n.side.In(n.membership.Order)
+		n.side.In(n.membership)
 	}
 	return err
 }
@@ -165,9 +165,9 @@ func (n *Node) openFront() (err error) {
 	n.partitions.Serve(n.front)
 	n.health = &health{
 		life: n.life, live: n.live, disk: n.disk, memory: n.memory, partitions: n.partitions, membership: n.membership,
-		side: n.side, standby: n.standby, front: n.front, note: n.recorder.Note, logger: n.logger, pulse: pulse{front: n.front, life: n.life},
+		side: n.side, standby: n.standby, archiver: n.archiver, front: n.front, note: n.recorder.Note, logger: n.logger, pulse: pulse{front: n.front, life: n.life},
 	}
-	n.overviews = &overviews{make: n.makeOverview, lastHour: n.recorder.LastHour}
+	n.overviews = &overviews{make: n.makeOverview, lastHour: n.recorder.LastHour, epoch: n.topologyEpoch}
 	return nil
 }
 

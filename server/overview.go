@@ -2,12 +2,14 @@ package server
 
 import (
 	"encoding/json"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/front/figures"
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/server/lately"
 	"github.com/millrace-io/millrace/server/membership"
 )
 
@@ -23,17 +25,24 @@ const (
 type overviews struct {
 	make     func() *overview.Report
 	lastHour func() overview.History
+	epoch    func() uint64 // of the cluster's topology
 
 	// mu is held while a report is made: a client that asks meanwhile gets the same one.
 	mu   sync.Mutex
 	last *overview.Report
 	made time.Time
+	of   uint64 // the epoch before last was made
 	walk walk
 }
 
 // Overview implements commands.Operator.
-func (v node) Overview() ([]byte, error) {
-	return json.Marshal(v.n.overviews.withHistory())
+func (v node) Overview(reader *commands.User) ([]byte, error) {
+	r := v.n.overviews.withHistory()
+	r.Nodes = slices.Clone(r.Nodes)
+	for i := range r.Nodes {
+		r.Nodes[i].Lately = lately.VisibleTo(reader, v.n.outside.Table, r.Nodes[i].Lately)
+	}
+	return json.Marshal(r)
 }
 
 // withHistory returns the newest report, with the last hour.
@@ -43,14 +52,21 @@ func (o *overviews) withHistory() overview.Report {
 	return r
 }
 
-// newest returns a report that is at most a second old. It is the caller's, but for its slices.
+// newest returns a report that is at most a second old, and not older than the topology. It is the caller's, but for its slices.
 func (o *overviews) newest() overview.Report {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.last == nil || time.Since(o.made) > overviewFor {
-		o.last, o.made = o.make(), time.Now()
+	if epoch := o.epoch(); o.last == nil || time.Since(o.made) > overviewFor || epoch != o.of {
+		o.last, o.made, o.of = o.make(), time.Now(), epoch
 	}
 	return *o.last
+}
+
+func (n *Node) topologyEpoch() uint64 {
+	if n.membership == nil {
+		return 0
+	}
+	return n.membership.Topology().Epoch
 }
 
 func (n *Node) makeOverview() *overview.Report {

@@ -15,16 +15,30 @@ func (n *Node) openRecorder() error {
 	o := recorder.Options{
 		History: history.Open(folder.FS(), filepath.Join(folder.Dir(), history.Folder)),
 		Node:    func() (id, addr string) { return commands.NodeID(n.start.origin.Node).String(), n.addrs.first() },
-		Figures: n.figures, Streams: func() ([]figures.Stream, time.Duration) {
-			return commands.KeptFigures(node{n}.View(), time.Now().UnixMilli())
-		},
+		Figures: n.figures, Streams: n.keptStreams,
 		Seen: n.seen, Logger: n.logger,
 	}
 	if n.membership != nil {
-		o.Cluster = n.membership
+		o.Cluster, o.Throughput = n.membership, n.membership.Throughput
 	}
 	n.recorder = recorder.New(o)
 	return nil
+}
+
+// keptStreams implements recorder.Options.Streams.
+func (n *Node) keptStreams() (kept []figures.Stream, behind time.Duration) {
+	kept, behind = commands.KeptFigures(node{n}.View(), time.Now().UnixMilli())
+	if n.membership == nil || n.partitions.Follows() || len(n.membership.Elsewhere()) == 0 {
+		return kept, behind
+	}
+	const most = 10                                                                                   // the order also counts entries that are pending for long
+	latest, _, _ := node{n}.streams(commands.StreamOptions{By: commands.ByBehind, Most: most}, false) // after an error some are missing
+	for i := range latest.Streams {
+		for _, g := range latest.Streams[i].Groups {
+			behind = max(behind, time.Duration(g.Behind*float64(time.Second)))
+		}
+	}
+	return kept, behind
 }
 
 // History implements commands.Operator.

@@ -177,11 +177,12 @@ func TestOrdersThatCannotBeCarriedOut(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further cluster whose partitions move; see TestNodeServesPartitionsThatItDoesNotHave")
 	t.Parallel()
 	c := newTrio(t, "all")
-	node := c.nodes[0].disk.Folder.Node().ID
+	node, down := c.nodes[0].disk.Folder.Node().ID, c.nodes[2].addr
 	c.stop(2)
 	c.dial(0).must(t, "MILLRACE SPLIT 1 12288") // without a slot it would need the leader, which may be changing
+	first := c.dial(0)
 	waittest.Until(t, "the split says what it waits for", func() bool {
-		return strings.Contains(fmt.Sprint(c.dial(0).must(t, "MILLRACE OVERVIEW")), c.nodes[2].disk.Folder.Node().ID+" is down")
+		return strings.Contains(fmt.Sprint(first.must(t, "MILLRACE OVERVIEW")), `"waits":"node `+down+" is down")
 	})
 	for line, want := range map[string]string{
 		"MILLRACE SPLIT 9": "no partition '9'", "MILLRACE SPLIT 1 16384": "a slot is a number", "MILLRACE MERGE 0": "wait for that, or cancel it",

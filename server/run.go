@@ -80,6 +80,7 @@ func (n *Node) startPartitions(ctx, below context.Context, wg *sync.WaitGroup) e
 		return err
 	}
 	n.partitions.Run(below, wg)
+	wg.Go(func() { n.disk.Shelf.Mend(below) })
 	return n.settleRole(ctx)
 }
 

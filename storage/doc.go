@@ -8,6 +8,7 @@
 //	<dir>/replicas.json             the partitions that it has, once these have changed; this package
 //	<dir>/boot                      the number of the node's last start; this package
 //	<dir>/databases                 the highest number of databases so far; this package
+//	<dir>/rules-0.2.0               empty; log entries of level 2 are applied as 0.2.0 did; this package
 //	<dir>/turned-away               why the folder must never be started again, if so; this package
 //	<dir>/log/                      one log for all Raft groups of the node; storage/log
 //	<dir>/snapshots/<group>/        the newest two snapshots of each group; storage/snapshot

@@ -11,6 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/bridge/routes"
 	"github.com/millrace-io/millrace/internal/nearest"
+	"github.com/millrace-io/millrace/internal/redact"
 	"github.com/millrace-io/millrace/internal/release"
 )
 
@@ -38,6 +39,12 @@ type options struct {
 
 // run executes the command line args and returns the exit code.
 func run(args []string, stdout, stderr io.Writer) int {
+	fail := func(code int, err error) int {
+		for line := range strings.SplitSeq(redact.Message(err.Error(), args), "\n") {
+			fmt.Fprintln(stderr, "millrace-bridge:", redact.Text(line))
+		}
+		return code
+	}
 	var o options
 	flags := pflag.NewFlagSet("millrace-bridge", pflag.ContinueOnError)
 	flags.SortFlags = false
@@ -52,35 +59,27 @@ func run(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprint(stdout, about, "Flags:\n", flags.FlagUsagesWrapped(110))
 		return 0
 	case err != nil:
-		return fail(stderr, exitUsage, mistyped(flags, err))
+		return fail(exitUsage, mistyped(flags, err))
 	case *version:
 		fmt.Fprintln(stdout, "millrace-bridge", release.Version)
 		return 0
 	case flags.NArg() > 0:
-		return fail(stderr, exitUsage, fmt.Errorf("there is no argument %q: the file is named by --config", flags.Arg(0)))
+		return fail(exitUsage, fmt.Errorf("there is no argument %q: the file is named by --config", flags.Arg(0)))
 	case o.config == "":
-		return fail(stderr, exitUsage, errors.New("--config is missing: it names the file with the routes"))
+		return fail(exitUsage, errors.New("--config is missing: it names the file with the routes"))
 	}
 	all, err := read(o.config)
 	if err != nil {
-		return fail(stderr, exitUsage, err)
+		return fail(exitUsage, err)
 	}
 	if o.check {
 		show(stdout, all)
 		return 0
 	}
 	if err := serve(o, all, stderr); err != nil {
-		return fail(stderr, exitFailed, err)
+		return fail(exitFailed, err)
 	}
 	return 0
-}
-
-// fail prints each error in a line of its own.
-func fail(stderr io.Writer, code int, err error) int {
-	for line := range strings.SplitSeq(err.Error(), "\n") {
-		fmt.Fprintln(stderr, "millrace-bridge:", line)
-	}
-	return code
 }
 
 // mistyped adds the flag that an unknown one was meant to be.

@@ -46,6 +46,7 @@ type clusterStatus struct {
 	Partitions []overview.Leader `json:"partitions,omitempty" redis:"-"`
 	// Archive is zero without backup-log.
 	Archive overview.Archive `json:"archive,omitzero" redis:"-"`
+	refused bool             // no node accepts writes
 	several bool             // they are worth a table
 }
 
@@ -138,7 +139,7 @@ func (s *clusterStatus) askWithout(c redis.Conn) {
 		return
 	}
 	s.Partitions, s.several = r.Leaders, r.Arranged()
-	s.Archive = r.Archive()
+	s.Archive, s.refused = r.Archive(), r.NoneWrites()
 	for i := range s.Nodes {
 		if n := &s.Nodes[i]; n.State != "removed" {
 			w := r.Without(n.ID)
@@ -148,11 +149,13 @@ func (s *clusterStatus) askWithout(c redis.Conn) {
 }
 
 // goesOn says whether writes go on without the node.
-func (n *nodeStatus) goesOn() string {
+func (s *clusterStatus) goesOn(n *nodeStatus) string {
 	switch {
 	case n.Without == nil:
 		return "-"
-	case n.Without.Stopped:
+	case s.Archive.Follows():
+		return "standby, no writes"
+	case n.Without.Stopped || s.refused:
 		return "writes have stopped"
 	case n.Without.Restart != "":
 		return "writes stop"
@@ -175,7 +178,7 @@ func (s *clusterStatus) String() string {
 			votes = "yes"
 		}
 		fmt.Fprintf(t, "%s%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n",
-			n.ID, self, n.State, orDash(n.ClusterAddr), orDash(n.ClientAddr), votes, orDash(n.Leads.String()), orDash(n.Lag.String()), orDash(n.Version), n.levels(), n.goesOn())
+			n.ID, self, n.State, orDash(n.ClusterAddr), orDash(n.ClientAddr), votes, orDash(n.Leads.String()), orDash(n.Lag.String()), orDash(n.Version), n.levels(), s.goesOn(n))
 	}
 	if t.Flush(); s.several {
 		b.WriteString("\n" + partitionTable(s.Partitions))

@@ -5,13 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"time"
 
+	"github.com/gomodule/redigo/redis"
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/internal/moving"
-	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/offline"
 )
 
 // importing is what the flags of import say.
@@ -35,7 +37,8 @@ func newImport() *cobra.Command {
 		Short: "Put keys of a backup, or the data of a Redis, into a running node",
 		Long: "Put keys of a backup into a running node or its cluster, for example a stream that was deleted, with its groups and\n" +
 			"their pending entries. Existing keys stay as they are, unless --replace is given. If the backup is damaged, nothing is\n" +
-			"written. The keys of a backup must fit in memory here. With --at or --before, --from is the place of an archive.\n" +
+			"written. The keys of a backup must fit in memory here, except for cold entries.\n" +
+			"With --at or --before, --from is the place of an archive.\n" +
 			"--from can also be the dump.rdb of a Redis or Valkey, or its data folder, or the address of a running one. That is followed\n" +
 			"until you have your clients change over. With an AOF, and for a running Redis, the node must be empty.",
 		Example: "  millrace import --from monday.backup --match jobs --addr 10.0.0.1:6379\n  millrace import --from monday.backup --match 'jobs:*'\n" +
@@ -87,32 +90,53 @@ func (i *importing) backup(from io.Reader) error {
 	if i.dryRun {
 		return usageError{errors.New("--dry-run is for the data of a Redis: everything in a backup can come along, and millrace check shows what it has")}
 	}
-	keys, moment, err := server.SavedKeys(from, i.match)
-	if err == nil && len(keys) == 0 {
+	large := &moving.LargeKeys{Limit: sync.OnceValues(i.commandLimit)}
+	defer large.Close()
+	keys, moment, err := offline.SavedKeysExcept(from, i.match, large.Take)
+	if err == nil && len(keys)+large.Len() == 0 {
 		err = i.noMatch()
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", i.from, err)
 	}
 	return i.withLoader(func(l *moving.Loader) error {
-		return i.keysAsOf(l, len(keys), moment, func() error {
+		return i.keysAsOf(l, len(keys)+large.Len(), moment, func() error {
 			for _, k := range keys {
 				if err := l.Put(k.Database, k.Name, k.Deadline, k.Value); err != nil {
 					return err
 				}
 			}
-			return nil
+			return l.PutLarge(large)
 		})
 	})
+}
+
+func (i *importing) commandLimit() (int64, error) {
+	conn, err := i.dial()
+	if err != nil {
+		return 0, err
+	}
+	defer conn.Close()
+	return moving.CommandLimit(conn), nil
+}
+
+// dial connects to the node, which is to forward commands even if it redirects other clients.
+func (i *importing) dial() (redis.Conn, error) {
+	conn, err := i.to.dial(i.cmd, i.settings)
+	if err != nil {
+		return nil, fmt.Errorf("ask %s: %w", i.to.addr(i.cmd, i.settings), err)
+	}
+	_, _ = conn.Do("MILLRACE", "PROXY") // an older node lacks it; a later command reports any other error
+	return conn, nil
 }
 
 func (i *importing) noMatch() error { return fmt.Errorf("no key in it matches %q", i.match) }
 
 // withLoader connects to the node.
 func (i *importing) withLoader(do func(*moving.Loader) error) error {
-	conn, err := i.to.dial(i.cmd, i.settings)
+	conn, err := i.dial()
 	if err != nil {
-		return fmt.Errorf("ask %s: %w", i.to.addr(i.cmd, i.settings), err)
+		return err
 	}
 	defer conn.Close()
 	l := moving.NewLoader(conn, i.replace)

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -42,37 +43,45 @@ func (o *oldServer) flags() config.FlagGroup {
 // isAddress reports whether --from names a running Redis.
 func isAddress(from string) bool {
 	scheme, _, found := strings.Cut(from, "://")
-	return found && (scheme == "redis" || scheme == "rediss" || scheme == "unix")
+	return found && slices.Contains([]string{"redis", "rediss", "valkey", "valkeys", "unix"}, strings.ToLower(scheme))
 }
 
 // at returns the Redis at an address like redis://user:password@host:6379, rediss:// for TLS, or unix:///path.
 func (o *oldServer) at(from string) (*moving.Old, error) {
 	u, err := url.Parse(from)
 	if err != nil {
-		return nil, usageError{errors.New("--from is no address like redis://user:password@host:6379")} // err may show the password
+		return nil, usageError{errors.New("--from is not a valid URL: percent-encode special characters in a password, or use --from-password-file")} // err may show the password
 	}
-	password, _ := u.User.Password()
+	user := u.User.Username()
+	password, hasPassword := u.User.Password()
+	if u.Query().Has("password") {
+		password, hasPassword = u.Query().Get("password"), true
+	}
 	if o.passwordFile != "" {
 		if password, err = firstLine(o.passwordFile); err != nil {
 			return nil, usageError{fmt.Errorf("--from-password-file: %w", err)}
 		}
 	}
-	old := &moving.Old{Name: u.Redacted(), User: u.User.Username(), Password: password}
+	_, shown := shownAddress(from, hasPassword || o.passwordFile != "")
+	old := &moving.Old{Name: shown, User: user, Password: password}
 	dialer := &net.Dialer{Timeout: 5 * time.Second}
 	if u.Scheme == "unix" {
 		old.Dial = func(ctx context.Context) (net.Conn, error) { return dialer.DialContext(ctx, "unix", u.Path) }
 		return old, nil
 	}
 	host, port := u.Hostname(), u.Port()
+	if strings.Contains(u.Path+u.RawQuery+u.Fragment, "@") && u.User == nil && !u.Query().Has("password") { // the host may be a password's beginning
+		return nil, usageError{errors.New("--from: write /, ? and # in a password as %2F, %3F and %23, or use --from-password-file")}
+	}
 	if host == "" || strings.Trim(u.Path, "/") != "" {
-		return nil, usageError{fmt.Errorf("--from %s: it must be like redis://host:6379, without a database: all come along", u.Redacted())}
+		return nil, usageError{errors.New("--from must be like redis://host:6379, without a database: all come along")}
 	}
 	if port == "" {
 		port = "6379"
 	}
 	addr := net.JoinHostPort(host, port)
 	old.Dial = func(ctx context.Context) (net.Conn, error) { return dialer.DialContext(ctx, "tcp", addr) }
-	if u.Scheme == "rediss" {
+	if u.Scheme == "rediss" || u.Scheme == "valkeys" {
 		t, err := o.tls.tlsConfig()
 		if err != nil {
 			return nil, err
@@ -119,7 +128,7 @@ func (i *importing) live() error {
 func (i *importing) reported(f *moving.Follower, old *moving.Old) error {
 	to := i.to
 	to.wait = maxReportWait
-	name, from := shownAddress(i.from)
+	name, from := shownAddress(i.from, old.Password != "")
 	first := overview.MoveReport{Name: overview.Text(name), From: overview.Text(from), To: overview.Text(to.addr(i.cmd, i.settings)), AtOnce: i.old.atOnce}
 	r := moving.NewReporter(f, first, func() (redis.Conn, error) { return to.connect(i.cmd, i.settings) })
 	reporting, end := context.WithCancel(context.WithoutCancel(i.cmd.Context())) // an interrupt is reported, too
@@ -133,7 +142,7 @@ func (i *importing) reported(f *moving.Follower, old *moving.Old) error {
 	case errors.Is(err, moving.ErrStopped), i.cmd.Context().Err() != nil:
 		r.Stopped()
 	default:
-		r.Failed(strings.ReplaceAll(err.Error(), old.Name, from))
+		r.Failed(err.Error())
 	}
 	return err
 }
@@ -142,13 +151,14 @@ func (i *importing) reported(f *moving.Follower, old *moving.Old) error {
 const maxReportWait = 3 * time.Second
 
 // shownAddress returns a short name for the Redis at a valid address, and the address without anything that may be a password.
-func shownAddress(address string) (name, from string) {
+// Without a password of its own the user's name may be one: redis-cli reads redis://secret@host so.
+func shownAddress(address string, hasPassword bool) (name, from string) {
 	u, err := url.Parse(address)
 	if err != nil {
 		return "", ""
 	}
 	shown := url.URL{Scheme: u.Scheme, Host: u.Host}
-	if user := u.User.Username(); user != "" {
+	if user := u.User.Username(); user != "" && hasPassword {
 		shown.User = url.User(user)
 	}
 	if u.Scheme == "unix" {

@@ -41,10 +41,12 @@ func isPlace(ctx context.Context, address string) bool {
 		return err == nil && name == ""
 	}
 	file, err := in.Open(ctx, name)
+	absent := errors.Is(err, fs.ErrNotExist)
 	if err == nil {
-		_ = file.Close() // nothing was read
+		absent = file.Size() == 0 // SeaweedFS answers so for a prefix
+		_ = file.Close()          // nothing was read
 	}
-	return errors.Is(err, fs.ErrNotExist) && !strings.HasSuffix(name, ".backup")
+	return absent && !strings.HasSuffix(name, ".backup")
 }
 
 // archiveAt returns the archive at a place.
@@ -148,6 +150,9 @@ func (p *past) open(cmd *cobra.Command, address string, c *config.Config, scratc
 	}})
 	if err != nil {
 		return nil, cmp.Or(context.Cause(cmd.Context()), err)
+	}
+	for _, skipped := range state.Skipped {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: skipped %s. Used %s and the log after it instead\n", skipped, state.Backup)
 	}
 	fmt.Fprintln(messages, state)
 	return state, nil

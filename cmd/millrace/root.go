@@ -1,11 +1,13 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
 
+	"github.com/millrace-io/millrace/internal/redact"
 	"github.com/millrace-io/millrace/server"
 )
 
@@ -30,7 +32,8 @@ func run(args []string, set commandSet, stdout, stderr io.Writer) int {
 	if err == nil {
 		return 0
 	}
-	fmt.Fprintf(stderr, "millrace: %s\n", oneLine(err))
+	message := redact.Text(redact.Message(err.Error(), args))
+	fmt.Fprintf(stderr, "millrace: %s\n", oneLine(errors.New(message)))
 	return exitCode(err)
 }
 

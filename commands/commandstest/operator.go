@@ -36,7 +36,7 @@ func (n *coreNode) BeginBackup(bool) (string, error)               { return "", 
 func (n *coreNode) BackupPart(string) ([]byte, error)              { return nil, nil }
 func (n *coreNode) SendForRedis(bool, func([]byte) bool) error     { return nil }
 func (n *coreNode) BackupNow() (string, error)                     { return "", nil }
-func (n *coreNode) Overview() ([]byte, error)                      { return []byte("{}"), nil }
+func (n *coreNode) Overview(*commands.User) ([]byte, error)        { return []byte("{}"), nil }
 func (n *coreNode) Mark(string, string)                            {}
 func (n *coreNode) History(commands.HistorySpan) ([]byte, error)   { return []byte("{}"), nil }
 func (n *coreNode) SlowLog() commands.SlowLog                      { return &n.slow }

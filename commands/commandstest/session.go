@@ -77,6 +77,9 @@ func (s *coreSession) SetCaching()               { s.info.Tracking.Caching = tru
 
 func (s *coreSession) Track(o tracking.Options) { s.info.Tracking.Start(o) }
 
+// SetProxy has no effect: a Core never redirects.
+func (s *coreSession) SetProxy() {}
+
 // SetReadOnly is only remembered: a Core has one replica.
 func (s *coreSession) SetReadOnly(on bool) { s.info.ReadOnly = on }
 

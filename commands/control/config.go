@@ -1,6 +1,7 @@
 package control
 
 import (
+	"bytes"
 	"cmp"
 	"strings"
 
@@ -125,11 +126,16 @@ func configSecrets(args [][]byte, node commands.Node) (secret []int) {
 		if !known {
 			secret = append(secret, i)
 		}
-		if !known || isSecret {
+		if !known || isSecret || i+1 < len(args) && mayBePrivateKey(args[i], args[i+1]) {
 			secret = append(secret, i+1)
 		}
 	}
 	return secret
+}
+
+// mayBePrivateKey reports whether backup-key is given anything but a public key.
+func mayBePrivateKey(name, value []byte) bool {
+	return commands.EqualFold(name, "backup-key") && len(value) > 0 && !bytes.HasPrefix(value, []byte("age1"))
 }
 
 // CONFIG RESETSTAT.

@@ -18,7 +18,7 @@ var millrace = Command{
 	Arity: -2, Categories: CatSlow,
 	Sub: []*Command{
 		&millraceAdd, &millraceBackup, &millraceCancel, &millraceClients, &millraceCount, &millraceDemote, millraceHelp, &millraceHistory, &millraceKeep, &millraceLevel, &millraceMark,
-		&millraceMerge, &millraceMove, &millraceMoveReport, &millraceMoves, &millraceNodes, &millraceOverview, &millracePlace, &millracePromote, &millraceRemove, &millraceRestart, &millraceSettings, &millraceSnapshot, &millraceSplit, &millraceStream,
+		&millraceMerge, &millraceMove, &millraceMoveReport, &millraceMoves, &millraceNodes, &millraceOverview, &millracePlace, &millracePromote, &millraceProxy, &millraceRemove, &millraceRestart, &millraceSettings, &millraceSnapshot, &millraceSplit, &millraceStream,
 		&millraceStreamHistory, &millraceStreams, &millraceTransfer, &millraceUpgrade,
 	},
 }
@@ -42,6 +42,7 @@ var millraceHelp = commands.HelpCommand("millrace", "cluster", "0.1.0", 0,
 	"OVERVIEW", "    Return the health of the node or its cluster, and what is worth a look, as JSON.",
 	"PLACE <partition> [<node-id> ...]", "    Move the replicas of a partition to these nodes. Without any the cluster places it.",
 	"PROMOTE [FORCE | NEWARCHIVE]", "    Have this standby take over.",
+	"PROXY", "    Forward the commands of this connection instead of redirecting them.",
 	"REMOVE <node-id>", "    Remove a node from the cluster, whether it is up or down.",
 	"RESTART [<node-id>]", "    Restart this node or another one, unless clients could not write meanwhile.",
 	"SETTINGS [RESET <setting>]", "    Return the settings and where their values come from, as JSON. RESET: undo CONFIG SET for one.",

@@ -69,10 +69,12 @@ func appendStatus(t *commands.Topology, b []byte, proto wire.Proto, n *commands.
 	return commands.AppendIntPair(b, "level", int(n.Level))
 }
 
-// votesInAll reports whether a node votes in all its partitions.
+// votesInAll reports whether a node votes in all its partitions. One that a split is creating does not count.
 func votesInAll(t *commands.Topology, id commands.NodeID) bool {
 	for i := range t.Partitions {
-		if p := &t.Partitions[i]; p.Nodes != nil && !slices.Contains(p.Nodes, id) {
+		p := &t.Partitions[i]
+		isNew := p.Number != 0 && (p.Slots == nil || len(p.Replicas) == 0)
+		if isNew || p.Nodes != nil && !slices.Contains(p.Nodes, id) {
 			continue
 		}
 		if r := t.Partitions[i].Replica(id); r == nil || !r.Voter {

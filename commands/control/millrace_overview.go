@@ -11,9 +11,9 @@ var millraceOverview = Command{
 	Arity:       2, Flags: Admin | NoScript, Categories: CatAdmin | CatSlow | CatDangerous,
 	Class: Barrier,
 	Serve: func(c *ServeCall) error {
-		node := c.Node
+		node, reader := c.Node, c.Session.User()
 		c.Background(func() ([]byte, error) {
-			text, err := node.Overview()
+			text, err := node.Overview(reader)
 			return wire.AppendBulk(nil, text), err
 		})
 		return nil

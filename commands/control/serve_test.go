@@ -51,8 +51,9 @@ func replyText(t *testing.T, node commands.Node, command string) string {
 
 type plainSession struct{ commands.Session }
 
-func (plainSession) Proto() wire.Proto { return wire.RESP2 }
-func (plainSession) DB() int           { return 0 }
+func (plainSession) Proto() wire.Proto    { return wire.RESP2 }
+func (plainSession) User() *commands.User { return nil }
+func (plainSession) DB() int              { return 0 }
 
 // failing is a node that has an error instead of an overview.
 type failing struct {
@@ -60,7 +61,7 @@ type failing struct {
 	text string
 }
 
-func (n failing) Overview() ([]byte, error) { return nil, errors.New(n.text) }
+func (n failing) Overview(*commands.User) ([]byte, error) { return nil, errors.New(n.text) }
 
 func TestErrorsOfNodesHaveOneCode(t *testing.T) {
 	for text, want := range map[string]string{

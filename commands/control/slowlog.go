@@ -58,6 +58,9 @@ var slowlogGet = Command{
 		list := c.Node.SlowLog().Newest(int(min(n, math.MaxInt32)))
 		c.Out = wire.AppendArray(c.Out, len(list))
 		for i := range list {
+			if !c.Session.User().MaySeeArguments(c.Table, list[i].Args) {
+				list[i].Args = commands.WithoutArguments(list[i].Args)
+			}
 			c.Out = appendSlow(&list[i], c.Out)
 		}
 		return nil

@@ -136,6 +136,19 @@ groups:
         annotations:
           summary: "the archive of cluster {{ $labels.cluster_id }} has a gap"
           action: No restore can go to the time in it. See that the backup behind it is made, and give the log more room to wait in.
+      - alert: MillraceArchiveLostFiles
+        expr: time() - max by (job, cluster_id) ((millrace_archive_last_loss_seconds > 0) * on (job, instance) group_left (cluster_id) millrace:node) < 3600
+        labels: {severity: critical}
+        annotations:
+          summary: "files have vanished from the archive of cluster {{ $labels.cluster_id }}"
+          action: If the present can no longer be restored, a backup follows at once. Find what deletes the files, such as a lifecycle rule of the bucket. "millrace top" names them.
+      - alert: MillraceStreamsUnreadable
+        expr: max by (job, cluster_id) (millrace_streams_unreadable * on (job, instance) group_left (cluster_id) millrace:node) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} streams of cluster {{ $labels.cluster_id }} have no metrics, so no alert covers their groups"
+          action: Give the user of Prometheus the right to read all keys, by "ACL SETUSER name %R~*".
       - alert: MillraceStandbyLate
         expr: millrace_standby_behind_seconds * on (job, instance) group_left (cluster_id) millrace:node > 45
         for: 1m

@@ -228,6 +228,21 @@ tests:
               summary: clients can't write on a2
               action: '"millrace health" on that machine, and the first line of the console, say why and what to do.'
 
+  - name: files vanish from the archive, and the scraper may not read streams
+    interval: 15s
+    input_series:
+      - {series: 'millrace_node_info{job="millrace",instance="a1",cluster_id="a",node_id="1"}', values: 1x400}
+      - {series: 'millrace_archive_last_loss_seconds{job="millrace",instance="a1"}', values: 0x42 630x358}
+      - {series: 'millrace_streams_unreadable{job="millrace",instance="a1"}', values: 0x42 3x100 0x258}
+    promql_expr_test:
+      - {eval_time: 9m, expr: ALERTS, exp_samples: []}
+      - eval_time: 20m
+        expr: count by (alertname, cluster_id) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="MillraceArchiveLostFiles",cluster_id="a"}', value: 1}
+          - {labels: '{alertname="MillraceStreamsUnreadable",cluster_id="a"}', value: 1}
+      - {eval_time: 80m, expr: ALERTS, exp_samples: []}
+
   - name: an archive, its standby, and a cluster that was replaced
     interval: 15s
     input_series:

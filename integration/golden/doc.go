@@ -25,6 +25,11 @@
 // The same call writes the archive of a cluster, with its answers, to testdata/archives. Every later version replays it: a restore and a
 // standby apply hours of a log that another version has written.
 //
+// testdata/scripts has a log for each version and level, in which scripts run every command of the transcripts and store the
+// replies. With the releases' binaries the same is checked for the current transcripts; -keep-scripts adds missing logs:
+//
+//	go test ./integration/golden -run TestScriptsReplayAs -args -programs DIRECTORY
+//
 // Until a folder is upgraded, its release can open it again. The tests use a program that knows no higher level in
 // place of the release. With a binary of the release they use that:
 //

@@ -60,7 +60,12 @@ func write(t *testing.T, release string, k kind) {
 }
 
 // serve starts the release's program on the folders in dir, or on new ones.
-func serve(t *testing.T, dir string, k kind, more ...string) (nodes []*node.Process) {
+func serve(t *testing.T, dir string, k kind, more ...string) []*node.Process {
+	t.Helper()
+	return serveProgram(t, *program, dir, k, more...)
+}
+
+func serveProgram(t *testing.T, binary, dir string, k kind, more ...string) (nodes []*node.Process) {
 	t.Helper()
 	for i, name := range k.nodes() {
 		args := []string{"--partitions", "3", "--log-segment-bytes", "1mb", "--enable-debug-command", "yes"}
@@ -70,7 +75,7 @@ func serve(t *testing.T, dir string, k kind, more ...string) (nodes []*node.Proc
 		if i > 0 { // the first node begins the cluster
 			args = append(args, "--join", k.members[0])
 		}
-		p, err := node.Launch(node.Command(*program, filepath.Join(dir, name), append(args, more...)...))
+		p, err := node.Launch(node.Command(binary, filepath.Join(dir, name), append(args, more...)...))
 		if err != nil {
 			t.Fatal(err)
 		}

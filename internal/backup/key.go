@@ -71,6 +71,16 @@ func ReadKeys(path string) (Keys, error) {
 	return Keys{all}, nil
 }
 
+// Public returns the public keys that belong to the private ones.
+func (k Keys) Public() (all []string) {
+	for _, id := range k.all {
+		if own, ok := id.(*age.X25519Identity); ok {
+			all = append(all, own.Recipient().String())
+		}
+	}
+	return all
+}
+
 // Decrypt undoes Encrypt with the same public key.
 func (k Keys) Decrypt(from io.Reader, public string) (io.Reader, error) {
 	if public == "" {

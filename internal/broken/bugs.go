@@ -8,9 +8,16 @@ const (
 	RetryOutOfOrder    = "retry-out-of-order"
 	WaiterServedTwice  = "waiter-served-twice"
 	ReplayNotSilent    = "replay-not-silent"
+	ForwardedRunsTwice = "forwarded-runs-twice"
 
 	// commands
 	ParcelTakenTwice = "parcel-taken-twice"
+
+	// server/archiver
+	EmptyPlaceGivesLease = "empty-place-gives-lease"
+
+	// server/standby
+	TakeoverDoesNotWait = "takeover-does-not-wait"
 
 	// server/routing
 	HeldRequestsOvertake = "held-requests-overtake"
@@ -19,4 +26,7 @@ const (
 	SkipLogSync    = "skip-log-sync"
 	SkipFolderSync = "skip-folder-sync"
 	SkipVoteSync   = "skip-vote-sync"
+
+	// storage/packs
+	SkipPackDirectorySync = "skip-pack-directory-sync"
 )

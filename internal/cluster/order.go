@@ -21,6 +21,15 @@ func (c *Cluster) Order(ctx context.Context, words ...string) error {
 	return err
 }
 
+// AllowOrders raises the level of a cluster that has only this node, if it is too low for orders. A standalone standby begins a
+// cluster at the first level, as its own log is empty.
+func (c *Cluster) AllowOrders(ctx context.Context) error {
+	if s := c.State(); levelOf(s) >= orderLevel || len(s.Nodes()) > 1 {
+		return nil
+	}
+	return c.raise(ctx, c.o.Program.Knows)
+}
+
 // AskArrange asks a node about its partitions, also this one.
 func (c *Cluster) AskArrange(ctx context.Context, node uint64, question []byte) ([]byte, error) {
 	if node == c.o.Node {

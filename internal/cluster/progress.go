@@ -41,8 +41,12 @@ type Figures struct {
 	Packs  int64         `json:"packs"`            // bytes of its old entries
 	Worked time.Duration `json:"worked"`           // on log entries, since it began
 	InUse  bool          `json:"in_use,omitempty"` // clients of some node need it
-	// Waits says what keeps its leader from handing slots over.
-	Waits string `json:"waits,omitempty"`
+	// Added and Acknowledged count entries of streams, since the replica began.
+	Added        uint64 `json:"added,omitempty"`
+	Acknowledged uint64 `json:"acknowledged,omitempty"`
+	// Waits says what keeps its leader from handing slots over. Stalled says that it has done so for some seconds.
+	Waits   string `json:"waits,omitempty"`
+	Stalled bool   `json:"stalled,omitempty"`
 }
 
 // Load is what a node tells of its machine. Sizes are in bytes; 0: not known.
@@ -52,6 +56,7 @@ type Load struct {
 	MaxMemory int64  `json:"max_memory"` // that setting, else what the machine has
 	Disk      int64  `json:"disk"`
 	DiskSize  int64  `json:"disk_size"`
+	Reserve   int64  `json:"reserve,omitempty"` // of the disk, for the log
 	Full      bool   `json:"full,omitempty"`    // it is above maxmemory
 	Missing   int64  `json:"missing,omitempty"` // of old entries that it has yet to fetch
 	// Unsplit says why partitions don't split by themselves, by their numbers. The leader of the meta group sends it.

@@ -40,7 +40,11 @@ func (c *Cluster) reconcile(ctx context.Context, g *group) {
 // takeStep takes the next step, if there is one, and returns when to check again.
 func (c *Cluster) takeStep(ctx context.Context, g *group) time.Duration {
 	state := c.State()
-	if !c.leads(g) || !c.ready.Load() || c.stopping.Load() {
+	if !c.leads(g) || c.stopping.Load() {
+		return idlePace
+	}
+	if !c.ready.Load() {
+		c.resign(g)
 		return idlePace
 	}
 	if level := levelOf(state); g.Level() < level {
@@ -70,6 +74,19 @@ func (c *Cluster) takeStep(ctx context.Context, g *group) time.Duration {
 	}
 	c.o.Logger.Info("changed a group's members", "partition", g.id(), "step", st.do.String(), "node", meta.FormatID(st.node))
 	return 0
+}
+
+// resign hands over a partition that this node has led for a while without being ready. A node that restarts after it has left the
+// meta group never gets that group's state, and so could never complete its own removal from the partition.
+func (c *Cluster) resign(g *group) {
+	now := time.Now()
+	if g.number == metaGroup || now.Sub(g.ledSince) < settleFor || now.Before(g.transfers) || !c.hasSuccessor(g) {
+		return
+	}
+	g.transfers = now.Add(settleFor)
+	if err := g.TransferTo(0); err == nil { // else it is tried again
+		c.o.Logger.Info("handed over a partition, as this node is not ready", "partition", g.id())
+	}
 }
 
 func (g *group) take(st step) error {

@@ -28,7 +28,7 @@ type Group struct {
 	Examples []string // names of keys
 }
 
-// add counts a key.
+// add counts a key. A nil key is no example.
 func (b Behind) add(kind string, key []byte) {
 	const maxExamples = 3
 	g := b[kind]
@@ -36,7 +36,8 @@ func (b Behind) add(kind string, key []byte) {
 		g = new(Group)
 		b[kind] = g
 	}
-	if g.Count++; len(g.Examples) < maxExamples && !slices.Contains(g.Examples, string(key)) {
+	g.Count++
+	if key != nil && len(g.Examples) < maxExamples && !slices.Contains(g.Examples, string(key)) {
 		g.Examples = append(g.Examples, string(key))
 	}
 }
@@ -46,7 +47,11 @@ func (b Behind) String() string {
 	var text strings.Builder
 	for _, kind := range slices.Sorted(maps.Keys(b)) {
 		g := b[kind]
-		fmt.Fprintf(&text, "  %d %s, as of %q\n", g.Count, kind, g.Examples)
+		fmt.Fprintf(&text, "  %d %s", g.Count, kind)
+		if len(g.Examples) > 0 {
+			fmt.Fprintf(&text, ", as of %q", g.Examples)
+		}
+		text.WriteByte('\n')
 	}
 	return text.String()
 }

@@ -58,6 +58,11 @@ func (c *Content) addKey(k *rdb.FileKey, now int64) {
 
 func (c *Content) addCommand(args [][]byte, table *commands.Table) {
 	c.Commands++
+	name := played{args: args}.name()
+	if !isStructure(name) && isForbidden(table, args) {
+		c.Behind.add("commands "+name+", which an import never runs", nil) // the arguments may be secrets
+		return
+	}
 	if _, err := table.Find(args); err == nil {
 		return
 	}
@@ -65,5 +70,5 @@ func (c *Content) addCommand(args [][]byte, table *commands.Table) {
 	if len(args) > 1 {
 		key = args[1]
 	}
-	c.Behind.add("commands "+played{args: args}.name(), key)
+	c.Behind.add("commands "+name, key)
 }

@@ -2,6 +2,7 @@ package moving
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/millrace-io/millrace/rdb"
 )
@@ -13,39 +14,61 @@ const (
 )
 
 // inPieces reports whether a value can be put piece by piece. An empty stream has none.
-func inPieces(v rdb.Value) bool { return v.Collection != nil || v.Stream != nil && v.Stream.Length > 0 }
+func inPieces(v rdb.Value) bool { return v.Stream == nil || v.Stream.Length > 0 }
 
 // putPieces puts a large value, piece by piece.
 func (l *Loader) putPieces(database int, name string, deadline int64, value rdb.Value) error {
-	if err := l.use(database); err != nil {
+	if skip, err := l.keeps(database, name); skip || err != nil {
 		return err
 	}
-	there := false
-	err := l.ask(func(reply any) error { there = reply != int64(0); return nil }, "EXISTS", name)
+	err := l.do(name, "DEL", name)
+	switch {
+	case err != nil:
+	case value.Stream != nil:
+		err = l.putStream(name, value.Stream)
+	case value.Collection != nil:
+		err = l.putElements(name, value.Collection)
+	default:
+		err = l.putText(name, value.Text)
+	}
 	if err != nil {
 		return err
 	}
-	if there && !l.replace {
-		l.found(name)
-		return nil
+	return l.finishPieces(name, deadline)
+}
+
+// keeps selects the database, and reports whether the node has the key and must keep it.
+func (l *Loader) keeps(database int, name string) (keeps bool, err error) {
+	if err := l.use(database); err != nil || l.replace {
+		return false, err
 	}
-	if there {
-		if err := l.do(name, "DEL", name); err != nil {
+	err = l.ask(func(reply any) error {
+		keeps = reply != int64(0)
+		return nil
+	}, "EXISTS", name)
+	if keeps {
+		l.found(name)
+	}
+	return keeps, err
+}
+
+// finishPieces sets the deadline of a key that was put in pieces, and counts the key.
+func (l *Loader) finishPieces(name string, deadline int64) error {
+	if deadline != 0 {
+		if err := l.do(name, "PEXPIREAT", name, deadline); err != nil {
 			return err
 		}
 	}
-	if value.Stream != nil {
-		err = l.putStream(name, value.Stream)
-	} else {
-		err = l.putElements(name, value.Collection)
-	}
-	if err == nil && deadline != 0 {
-		err = l.do(name, "PEXPIREAT", name, deadline)
-	}
-	if err != nil {
-		return err
-	}
 	return l.send(command{then: l.putOne(name)}, "EXISTS", name)
+}
+
+func (l *Loader) putText(name string, text []byte) error {
+	for piece := range slices.Chunk(text, 8*pieceBytes) {
+		if err := l.do(name, "APPEND", name, piece); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // do sends a command whose refusal ends the import.

@@ -74,6 +74,12 @@ func (p *player) play(args [][]byte) error {
 }
 
 func (p *player) run(c played) error {
+	if isForbidden(control.NewTable(), c.args) {
+		if err := p.to.wait(); err != nil { // refused is called in the order of the commands, by one goroutine at a time
+			return err
+		}
+		return p.refused(c, errNoDataCommand)
+	}
 	if err := p.to.use(c.database); err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package moving
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"sync"
@@ -123,6 +124,9 @@ func (s *spool) endAt(end int64) {
 
 // fail has Read return err from now on.
 func (s *spool) fail(err error) {
+	if errors.Is(err, io.EOF) { // a reader would take it for the end of the data
+		err = fmt.Errorf("the server closed the connection: %w", io.ErrUnexpectedEOF)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.err = err

@@ -44,12 +44,12 @@ type Options struct {
 
 // Archiver writes the archive, or knows how far another node has. Any goroutine may use it.
 type Archiver struct {
-	o          Options
-	began      atomic.Bool             // the settings that count are known
-	job        atomic.Pointer[job]     // nil: there is nothing to write
-	hurry      replication.Signal      // somebody waits for the next file
-	idle       atomic.Pointer[trouble] // why there is no job, though backup-log is set
-	backupMade atomic.Bool             // since the backups were last looked at
+	o         Options
+	began     atomic.Bool             // the settings that count are known
+	job       atomic.Pointer[job]     // nil: there is nothing to write
+	hurry     replication.Signal      // somebody waits for the next file
+	idle      atomic.Pointer[trouble] // why there is no job, though backup-log is set
+	auditSoon atomic.Bool             // a backup was made, or the chain has a gap, since the last audit
 	// files and bytes count what this process has written.
 	files, bytes atomic.Uint64
 }
@@ -70,7 +70,8 @@ type job struct {
 	stepped   replication.Signal
 	looked    chan struct{} // closed when the node has looked for the end of the chain, or has tried to
 	stalled   outage        // of the steps; belongs to the goroutine of Run
-	writer                  // belongs to the goroutine that writes
+	cuts      cuts
+	writer    // belongs to the goroutine that writes
 
 	mu      sync.Mutex  // covers what follows
 	last    *chain.Head // of the newest file that is known; never changed
@@ -83,6 +84,10 @@ type job struct {
 	noStep, noFile, heard string
 	oldest                time.Time // of the backups that lead into the chain
 	backedUp              uint64    // the newest file that one of them leads to
+	audited               bool      // this node has checked these two against the store
+	inventory             archive.Inventory
+	loss                  figures.ArchiveLoss
+	mayBegin              bool // an operator has moved the chain here from a place where it had a lease
 }
 
 // New returns an Archiver that does nothing until Run.
@@ -123,7 +128,9 @@ func (a *Archiver) settle(ctx context.Context) *job {
 	if j != nil && wanted && j.Address == c.BackupTo && j.ID == r.Chain && j.takeovers == r.Takeovers {
 		return j
 	}
-	if a.endJob(); !wanted {
+	moved := j != nil && j.ID == r.Chain && j.Address != c.BackupTo && a.o.Side.Refusal() == nil
+	a.endJob()
+	if !wanted {
 		a.idle.Store(nil)
 		return nil
 	}
@@ -137,8 +144,10 @@ func (a *Archiver) settle(ctx context.Context) *job {
 		return nil
 	}
 	j = &job{Archiver: a, Archive: at, takeovers: r.Takeovers, stepped: replication.NewSignal(), looked: make(chan struct{}), current: time.Now(), well: time.Now()}
+	j.mayBegin = moved
 	ctx, j.end = context.WithCancel(ctx)
 	j.running.Go(func() { j.keepWriting(ctx) })
+	j.running.Go(func() { j.keepAuditing(ctx) })
 	a.job.Store(j)
 	a.idle.Store(nil)
 	return j
@@ -220,6 +229,7 @@ func (a *Archiver) Figures() figures.Archive {
 		j.mu.Lock()
 		defer j.mu.Unlock()
 		f.Behind, f.Trouble, f.Oldest, f.Writes = time.Since(j.current), j.troubleLocked(), j.oldest, j.writes
+		f.Cause, f.Loss = causeOf(f.Trouble), j.loss
 		if j.last != nil {
 			f.File, f.Lost, f.LacksBackup = j.last.Number, j.last.Lost, j.backedUp < j.last.Since
 		}

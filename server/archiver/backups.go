@@ -8,59 +8,22 @@ import (
 	"github.com/millrace-io/millrace/internal/backup"
 	"github.com/millrace-io/millrace/internal/backup/archive"
 	"github.com/millrace-io/millrace/internal/backup/chain"
-	"github.com/millrace-io/millrace/internal/cluster/meta"
+	"github.com/millrace-io/millrace/internal/front/figures"
 )
 
-const (
-	// maxReplay is how long the log behind the newest backup may take to apply, before another one is due.
-	maxReplay = 10 * time.Minute
-	// lackEvery is how often a writer looks whether a backup has come that is due.
-	lackEvery = 15 * time.Second
-	// linkWithin is how long a backup waits for the chain.
-	linkWithin = 20 * time.Second
-)
-
-// leadsTo returns whether a backup needs no file before the one with a number.
-func leadsTo(number uint64) func(*backup.Link) bool {
-	return func(l *backup.Link) bool { return l.File >= number }
-}
-
-// tendBackups has a backup made if none leads into the chain behind its last gap, or if the log behind it has become long.
-func (j *job) tendBackups(ctx context.Context) {
-	j.mu.Lock()
-	last, writes, backedUp, behind := j.last, j.writes && j.noFile == "", j.backedUp, time.Since(j.current)
-	j.mu.Unlock()
-	if last == nil || !writes || j.o.Side.Get().Role != meta.Leads {
-		return
-	}
-	lacks := func() bool {
-		return backedUp < last.Since || time.Duration(last.Replay-j.replayed)*time.Millisecond > maxReplay
-	}
-	if since := time.Since(j.tended); since < lackEvery && !j.backupMade.Swap(false) || since < findEvery && !lacks() {
-		return
-	}
-	j.tended = time.Now()
-	newest, err := j.Newest(ctx, leadsTo(last.Since))
-	if err == nil {
-		backedUp, j.replayed = newest.Log.File, newest.Log.Replay
-		j.noteBackups(ctx, backedUp)
-	}
-	if (err == nil || errors.Is(err, archive.ErrNone)) && lacks() && behind < linkWithin {
-		j.o.BackUp()
-	}
-}
-
-func (j *job) noteBackups(ctx context.Context, backedUp uint64) {
-	oldest, err := j.Oldest(ctx)
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if j.backedUp = max(j.backedUp, backedUp); err == nil {
-		j.oldest = oldest.Log.Time
-	}
-}
+// linkWithin is how long a backup waits for the chain.
+const linkWithin = 20 * time.Second
 
 // BackupMade says that this node has made a backup.
-func (a *Archiver) BackupMade() { a.backupMade.Store(true) }
+func (a *Archiver) BackupMade() { a.auditSoon.Store(true) }
+
+// Missing returns an error while backup-to lacks the chain. The place may be an unmounted directory, so it must get no backup.
+func (a *Archiver) Missing() error {
+	if a.Figures().Cause == figures.ChainMissing {
+		return errChainMissing
+	}
+	return nil
+}
 
 // Linker gives a backup its link to the chain.
 type Linker struct {
@@ -72,7 +35,7 @@ type Linker struct {
 func (a *Archiver) Linker(ctx context.Context) *Linker {
 	ctx, cancel := context.WithTimeout(ctx, linkWithin)
 	defer cancel()
-	for a.wanted() && a.idle.Load() == nil {
+	for a.wanted() && a.idle.Load() == nil && a.Missing() == nil {
 		if j := a.job.Load(); j != nil && j.head() != nil {
 			return &Linker{j, j.head()}
 		}
@@ -118,7 +81,7 @@ func (a *Archiver) Unfit(ctx context.Context) string {
 	case j == nil || j.head() == nil || f.Behind > 2*StuckAfter:
 		return "the archive is behind: try again when it has caught up"
 	}
-	if _, err := j.Newest(ctx, leadsTo(j.head().Since)); errors.Is(err, archive.ErrNone) {
+	if _, err := j.newestUsable(ctx, j.head().Since); errors.Is(err, archive.ErrNone) {
 		return "the archive has no backup yet that a standby could begin with"
 	} else if err != nil {
 		return "the archive can't be read: " + plain(err)

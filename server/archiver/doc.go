@@ -10,8 +10,9 @@
 //     the name taken, and goes on behind that file.
 //  2. A node writes behind a file only if it has made sure that the file is of its own history (judge.go). If another cluster has taken over,
 //     this one is replaced. If a copy of this one has written it, this one begins another chain.
-//  3. Entries that no node has any more make a gap, which the file names. A backup follows (backups.go).
-//  4. Only a file that a node has written itself gives a lease, for the time before the last step in it was taken.
+//  3. Entries that no node has any more make a gap, which the file names. A backup follows, as it does when files vanish (audit.go).
+//  4. Only a file that a node has written itself gives a lease, for the time before the last step in it was taken. A cluster that has had a lease
+//     begins no chain, unless an operator orders that or moves backup-to while the lease lasts.
 //
 // Imported by server, server/backups and server/standby. Its goroutines are started by Run, which waits for them.
 package archiver

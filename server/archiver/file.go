@@ -198,7 +198,7 @@ func (j *job) describe(ctx context.Context, f *file) error {
 		f.Replay += max(f.worked-j.worked, time.Duration(f.size)*time.Second/replayBytes).Milliseconds()
 	}
 	if f.Demoted {
-		if _, err := j.Newest(ctx, leadsTo(f.Since)); err != nil {
+		if _, err := j.newestUsable(ctx, f.Since); err != nil {
 			return fmt.Errorf("no backup leads to the last file: %w", err)
 		}
 	}

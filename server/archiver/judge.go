@@ -1,6 +1,7 @@
 package archiver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/internal/backup/chain"
 	"github.com/millrace-io/millrace/internal/cluster/meta"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/side"
 	"github.com/millrace-io/millrace/storage"
 )
 
@@ -44,9 +46,11 @@ func (j *job) find(ctx context.Context) error {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.found = began; h == nil {
+	j.found = began
+	if h == nil || j.last != nil && h.Number == j.last.Number { // on some stores a slow write of another node can replace that file
 		j.last = nil
-	} else {
+	}
+	if h != nil {
 		h.Moments = nil
 		j.learnLocked(h)
 	}
@@ -100,12 +104,17 @@ func (j *job) judge(ctx context.Context, h *chain.Head) error {
 			r.At = took.Time
 		}
 	}
+	return j.leave(ctx, r, h)
+}
+
+// leave gives the cluster a role in which it does not write the chain, because of a file. It returns errOver then.
+func (j *job) leave(ctx context.Context, r side.Record, h *chain.Head) error {
 	if err := j.change(ctx, r); err != nil {
 		return err
 	}
 	if r.Role == meta.Replaced {
 		j.o.Logger.Error("another cluster has taken over, and this one refuses changes from now on: millrace log dump shows what only its folders have",
-			"by", r.By, "at", r.At, "file", took.File)
+			"by", r.By, "at", r.At, "file", cmp.Or(h.Takeover.File, h.Number))
 		j.o.Note("replaced by cluster "+r.By, true)
 	}
 	return errOver
@@ -117,12 +126,15 @@ func (j *job) verify(ctx context.Context, h *chain.Head) error {
 	if last := j.head(); last != nil && last.Hash == h.Hash {
 		return nil
 	}
+	if h.Takeover.Count != j.takeovers || h.Cluster != j.o.Disk.Folder.Node().ClusterID {
+		// The file of this cluster's takeover was overwritten, and the other cluster still takes writes. A fork would make two primaries.
+		r := j.o.Side.Get()
+		r.Role, r.By, r.At = meta.Replaced, h.Cluster, h.Time
+		return j.leave(ctx, r, h)
+	}
 	now, err := j.step(ctx, question{Marks: true})
 	if err != nil {
 		return err
-	}
-	if h.Takeover.Count != j.takeovers || h.Cluster != j.o.Disk.Folder.Node().ClusterID {
-		return j.fork(ctx, h, "it is of cluster "+h.Cluster)
 	}
 	for _, s := range h.Partitions {
 		index, there := now.At[s.Number]

@@ -32,6 +32,8 @@ type question struct {
 	Partitions []replication.PartitionID
 	GoOn       string // the cuts of this name are in all logs
 	Wanted     *wanted
+
+	within time.Duration // how long the asker waits, if that is more than askWithin
 }
 
 // wanted is some entries of a partition. If there are none between After and Upto, only the term of that entry is wanted.
@@ -102,8 +104,8 @@ func encoded(v any) []byte {
 // askAll asks nodes at the same time. The answers of those that fail are empty.
 func (a *Archiver) askAll(ctx context.Context, nodes []uint64, q func(node uint64) question) ([]answer, error) {
 	within := askWithin
-	if len(nodes) == 1 && q(nodes[0]).Wanted != nil {
-		within = fetchWithin
+	if len(nodes) > 0 {
+		within = max(within, q(nodes[0]).within)
 	}
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
@@ -172,7 +174,7 @@ func (j *job) others(id replication.PartitionID) (nodes []uint64) {
 
 func (j *job) fetchFrom(ctx context.Context, node uint64, b []byte, w wanted) (found, error) {
 	for w.Room = min(w.Room, fetchBytes); ; {
-		answers, err := j.askAll(ctx, []uint64{node}, func(uint64) question { return question{Wanted: &w} })
+		answers, err := j.askAll(ctx, []uint64{node}, func(uint64) question { return question{Wanted: &w, within: fetchWithin} })
 		f := answers[0].Found
 		w.Skip += len(f.Entries)
 		if b = append(b, f.Entries...); err != nil || !f.More {

@@ -3,8 +3,6 @@ package archiver
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -35,26 +33,35 @@ func (s *step) sealed() bool {
 	return !slices.ContainsFunc(s.marks, func(m replication.Mark) bool { return !m.Sealed })
 }
 
-// takeStep notes how far the partitions are, if they have moved.
-func (j *job) takeStep(ctx context.Context) error {
-	s, err := j.step(ctx, question{Marks: true})
-	if err != nil || j.confirm(s) {
-		return err
+// takeStep notes how far the partitions are, if they have moved. urgent says that somebody waits for a recovery point.
+func (j *job) takeStep(ctx context.Context, urgent bool) error {
+	began := time.Now()
+	s, err := j.step(ctx, question{Marks: true, within: j.cuts.patience})
+	j.cuts.noteMarks(time.Since(began))
+	if err != nil {
+		return fmt.Errorf("%w: %w", errNoRecoveryPoint, err)
+	}
+	if j.confirm(s) {
+		j.cuts.note(nil)
+		return nil
 	}
 	if j.o.Membership != nil && len(s.marks) > 1 && !s.sealed() {
 		s.whole = false // the entries can be written all the same
-		if cut, err := j.step(ctx, question{Cut: rand.Text()}); err == nil {
+		if cut := j.cut(ctx, urgent); cut != nil {
 			s = cut
 		}
+	} else {
+		j.cuts.note(nil)
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.steps = append(j.steps, s); len(j.steps)*len(s.marks) > maxMarks {
+	j.steps = append(j.steps, s)
+	if len(j.steps)*len(s.marks) > maxMarks {
 		for i := len(j.steps) / 2; i > 0; i -= 2 {
 			j.steps = slices.Delete(j.steps, i, i+1)
 		}
 	}
-	return nil
+	return j.cuts.trouble()
 }
 
 // confirm reports whether a step is where the last moment is, and notes that this is still current then.
@@ -99,8 +106,6 @@ func (j *job) step(ctx context.Context, q question) (s *step, err error) {
 	return s, nil
 }
 
-var errLate = errors.New("the partitions have not come to their cuts in time")
-
 // marksOfAll asks the nodes that answer for the partitions.
 func (j *job) marksOfAll(ctx context.Context, q question) (all []replication.Mark, err error) {
 	by, began := j.o.Membership.Leaders(), time.Now()
@@ -113,7 +118,7 @@ func (j *job) marksOfAll(ctx context.Context, q question) (all []replication.Mar
 		return own
 	})
 	if q.Cut != "" {
-		if time.Since(began) > replication.CutWithin {
+		if time.Since(began) > replication.CutLimit(q.Cut) {
 			err = errLate
 		}
 		soon, cancel := context.WithTimeout(ctx, replication.CutWithin)

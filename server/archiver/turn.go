@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/backup/chain"
+	"github.com/millrace-io/millrace/internal/front/figures"
 	"github.com/millrace-io/millrace/server/side"
 )
 
@@ -27,6 +28,8 @@ type report struct {
 	Trouble        string
 	Oldest         time.Time
 	BackedUp       uint64
+	Audited        bool // Oldest and BackedUp were checked against the store, and may be lower than before
+	Loss           figures.ArchiveLoss
 }
 
 func (j *job) report() report {
@@ -36,6 +39,7 @@ func (j *job) report() report {
 	if j.writes {
 		r.Last, r.Current, r.Well = j.last, time.Since(j.current), time.Since(j.well)
 		r.Trouble, r.Oldest, r.BackedUp = j.troubleLocked(), j.oldest, j.backedUp
+		r.Audited, r.Loss = j.audited, j.loss
 	}
 	if l := j.o.Side.Lease(); l != nil {
 		r.Leased, r.Lease, r.Within = true, l.Age(), l.Within
@@ -48,6 +52,17 @@ func (j *job) troubleLocked() string {
 		return cmp.Or(j.noFile, j.noStep)
 	}
 	return j.heard
+}
+
+// causeOf classifies the text of a trouble, which may come from another node.
+func causeOf(trouble string) figures.ArchiveCause {
+	switch {
+	case strings.HasPrefix(trouble, errChainMissing.Error()):
+		return figures.ChainMissing
+	case strings.HasPrefix(trouble, errNoRecoveryPoint.Error()), trouble == errNoMoment.Error():
+		return figures.NoRecoveryPoint
+	}
+	return figures.StoreFails
 }
 
 // plain returns the text of an error without the code that clients get.
@@ -63,7 +78,7 @@ func (j *job) look(ctx context.Context, urgent bool) {
 	if !j.takeTurn(ctx) {
 		return
 	}
-	err := j.takeStep(ctx)
+	err := j.takeStep(ctx, urgent)
 	j.mu.Lock()
 	j.noStep, j.urgent = plain(err), j.urgent || urgent
 	if err == nil && j.noFile == "" && time.Since(j.current) < 2*stepEvery { // nothing has changed
@@ -122,6 +137,12 @@ func (j *job) hearLocked(r *report, asked time.Time) {
 	}
 	j.current, j.well = later(j.current, asked.Add(-r.Current)), later(j.well, asked.Add(-r.Well))
 	j.heard, j.oldest, j.backedUp = r.Trouble, cmp.Or(r.Oldest, j.oldest), max(j.backedUp, r.BackedUp)
+	if r.Audited {
+		j.oldest, j.backedUp = r.Oldest, r.BackedUp
+	}
+	if r.Loss.At.After(j.loss.At) {
+		j.loss = r.Loss
+	}
 	if r.Last != nil {
 		j.learnLocked(r.Last)
 	}
@@ -132,7 +153,7 @@ func (j *job) learnLocked(h *chain.Head) {
 	if j.last != nil && h.Number <= j.last.Number {
 		return
 	}
-	j.last = h
+	j.last, j.mayBegin = h, false
 	ends := h.Ends()
 	j.steps = slices.DeleteFunc(j.steps, func(s *step) bool {
 		if s.whole && h.Reached.At.Covers(s.At) {

@@ -3,12 +3,14 @@ package archiver
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/backup/archive"
 	"github.com/millrace-io/millrace/internal/backup/chain"
+	"github.com/millrace-io/millrace/internal/broken"
 	"github.com/millrace-io/millrace/internal/cluster/meta"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/side"
@@ -27,18 +29,16 @@ const (
 
 // writer is what the goroutine that writes keeps.
 type writer struct {
-	found    time.Time // when it last looked for the end of the chain
-	first    uint64    // the number of the next file, if the chain has none
-	probed   bool
-	wrote    time.Time // when it began its last file
-	logged   uint64    // the bytes that the node's log had written by then
-	worked   time.Duration
-	full     bool      // that file had no room for all steps
-	lowered  time.Time // since when backup-log-within is lower than the files say
-	failed   outage    // of the files
-	forks    []string  // that the log has named
-	tended   time.Time // when it last looked at the backups
-	replayed int64     // Replay of the newest one
+	found   time.Time // when it last looked for the end of the chain
+	first   uint64    // the number of the next file, if the chain has none
+	probed  bool
+	wrote   time.Time // when it began its last file
+	logged  uint64    // the bytes that the node's log had written by then
+	worked  time.Duration
+	full    bool      // that file had no room for all steps
+	lowered time.Time // since when backup-log-within is lower than the files say
+	failed  outage    // of the files
+	forks   []string  // that the log has named
 }
 
 // keepWriting writes the files that are due while this node has the turn, until ctx ends.
@@ -57,12 +57,15 @@ func (j *job) keepWriting(ctx context.Context) {
 				break
 			}
 		}
-		j.tendBackups(ctx)
 	}
 }
 
 // errNoMoment says that a chain has to wait for a moment to begin with.
 var errNoMoment = errors.New("the partitions have not come to one moment yet")
+
+// errChainMissing keeps a cluster that relies on backup-log-within from beginning its chain again. The place may be an empty mount
+// point, while a standby has taken over in the real one.
+var errChainMissing = errors.New("backup-to lacks the log that this cluster has written, so a standby may have taken over")
 
 func (j *job) noteFile(ctx context.Context, err error) {
 	if ctx.Err() != nil || errors.Is(err, errOver) {
@@ -105,6 +108,8 @@ func (j *job) due() bool {
 	switch {
 	case !j.writes:
 		return false
+	case j.demotedLocked():
+		return true // the role has yet to change
 	case len(j.steps) > 0:
 		return j.urgent || j.full || j.wrote.IsZero() || j.steps[len(j.steps)-1].sealed() ||
 			time.Since(j.steps[0].taken) >= j.scaled(fileEvery, 3)-stepEvery*3/2 || // its first change may be a step older
@@ -114,6 +119,11 @@ func (j *job) due() bool {
 		return false
 	}
 	return time.Since(j.wrote) >= time.Duration(j.last.Next)*time.Millisecond-stepEvery/2 || j.last.Within != j.within(j.last).Milliseconds()
+}
+
+// demotedLocked reports whether the cluster has written its last file.
+func (j *job) demotedLocked() bool {
+	return j.last != nil && j.last.Demoted && j.last.Takeover.Count == j.takeovers
 }
 
 // within returns the backup-log-within that the next file names. After it was lowered, nodes may go by the old one for as long as that is.
@@ -136,6 +146,9 @@ func (j *job) within(last *chain.Head) time.Duration {
 func (j *job) write(ctx context.Context) error {
 	if err := j.prepare(ctx); err != nil {
 		return err
+	}
+	if last := j.head(); last != nil && last.Demoted && last.Takeover.Count == j.takeovers {
+		return j.judge(ctx, last) // nothing may follow it
 	}
 	began, logged := time.Now(), j.o.Disk.Log.Stats().Bytes
 	f, err := j.compose(ctx)
@@ -165,10 +178,45 @@ func (j *job) prepare(ctx context.Context) error {
 		}
 		j.probed = true
 	}
-	if j.found.IsZero() || (&side.Lease{At: j.found}).Age() > findEvery {
-		return j.find(ctx)
+	known, err := j.endIsKnown(ctx)
+	if err == nil && !known {
+		err = j.find(ctx)
 	}
-	return nil
+	if err != nil || j.head() != nil {
+		return err
+	}
+	return j.checkBeginning(ctx)
+}
+
+// endIsKnown reports whether the store still has the last file that this node knows. A place can be emptied or replaced at any time.
+func (j *job) endIsKnown(ctx context.Context) (bool, error) {
+	last := j.head()
+	if last == nil || j.found.IsZero() || (&side.Lease{At: j.found}).Age() > findEvery {
+		return false, nil
+	}
+	h, err := j.Head(ctx, last.Number)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	if errors.Is(err, chain.ErrDamaged) {
+		return true, nil // it is there, and the next file does not depend on its bytes
+	}
+	return err == nil && h.Hash == last.Hash, err
+}
+
+// checkBeginning returns an error if the cluster may not write a file that follows no other one.
+func (j *job) checkBeginning(ctx context.Context) error {
+	j.mu.Lock()
+	allowed := j.mayBegin
+	j.mu.Unlock()
+	if allowed || broken.Is(broken.EmptyPlaceGivesLease) || j.o.Side.Get().Within == 0 || j.o.Live.Config().BackupLogWithin == 0 {
+		return nil
+	}
+	l, err := j.List(ctx, 0)
+	if err != nil || l.Last != 0 { // it is the right place, and has lost the last files only
+		return err
+	}
+	return fmt.Errorf("%w: restore access to it. If no standby has taken over, millrace cluster promote --new-archive begins a new archive", errChainMissing)
 }
 
 // written draws the conclusions from a file that this node has written.
@@ -180,7 +228,13 @@ func (j *job) written(ctx context.Context, f *file) error {
 	j.learnLocked(&h)
 	j.current, j.well, j.urgent = later(j.current, f.current), time.Now(), j.urgent && f.full()
 	j.mu.Unlock()
-	if !f.current.IsZero() {
+	var unrecorded error
+	if r := j.o.Side.Get(); r.Within != h.Within && r.Role == meta.Leads {
+		r.Within = h.Within
+		unrecorded = j.change(ctx, r)
+	}
+	// The record must show that the cluster has had a lease before it gets the first one: see checkBeginning.
+	if !f.current.IsZero() && (unrecorded == nil || j.o.Side.Get().Within > 0) {
 		j.o.Side.Extend(side.Lease{At: f.current, Within: time.Duration(h.Within) * time.Millisecond})
 	}
 	switch {
@@ -191,16 +245,12 @@ func (j *job) written(ctx context.Context, f *file) error {
 		j.o.Logger.Info("the log is archived from now on", "to", j.Address, "chain", j.ID)
 	}
 	if h.Gap != "" {
-		j.tended = time.Time{}
+		j.auditSoon.Store(true)
 	}
 	if h.Demoted {
 		return j.judge(ctx, &h)
 	}
-	if r := j.o.Side.Get(); r.Within != h.Within && r.Role == meta.Leads {
-		r.Within = h.Within
-		return j.change(ctx, r)
-	}
-	return nil
+	return unrecorded
 }
 
 // change replaces the cluster's record.

@@ -17,8 +17,11 @@ import (
 func (b *Backups) Backup(ctx context.Context, name backup.Name, to io.Writer, moved func()) error {
 	c := b.o.Live.Settled() // the CONFIG SET that has begun this backup may also set backup-key
 	linker := b.o.Archiver.Linker(ctx)
+	if err := b.o.Archiver.Missing(); err != nil {
+		return err
+	}
 	b.beginning <- struct{}{}
-	m, err := b.moments()
+	m, err := b.moments(ctx.Done())
 	<-b.beginning
 	if err != nil {
 		return err

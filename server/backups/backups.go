@@ -97,7 +97,7 @@ func (b *Backups) begin(fast bool, write func(io.Writer, *moment, *pace) error) 
 	if b.number() >= backupsAtOnce {
 		return "", errBackups
 	}
-	states, err := b.moments()
+	states, err := b.moments(nil)
 	if err != nil {
 		return "", err
 	}

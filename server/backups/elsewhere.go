@@ -2,7 +2,6 @@ package backups
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -90,12 +89,12 @@ func (b *Backups) tell(nodes []uint64, q func(i int) question) {
 	told.Wait()
 }
 
-// tryWith is try with partitions that other nodes answer for.
-func (b *Backups) tryWith(ctx context.Context, others map[uint64][]replication.PartitionID) (*moment, error) {
+// tryWith is try with partitions that other nodes answer for. limit is that of the cuts.
+func (b *Backups) tryWith(ctx context.Context, others map[uint64][]replication.PartitionID, limit time.Duration) (*moment, error) {
 	own := others[b.o.Origin]
 	delete(others, b.o.Origin)
-	m, name, began := &moment{elsewhere: make([]held, len(others))}, rand.Text(), time.Now()
-	within, cancel := context.WithTimeout(ctx, stepWithin)
+	m, name, began := &moment{elsewhere: make([]held, len(others))}, replication.NewCutName(limit), time.Now()
+	within, cancel := context.WithTimeout(ctx, limit+stepWithin)
 	defer cancel()
 	var asked sync.WaitGroup
 	for i, node := range slices.Collect(maps.Keys(others)) {
@@ -108,16 +107,16 @@ func (b *Backups) tryWith(ctx context.Context, others map[uint64][]replication.P
 	}
 	m.here = b.o.Partitions.Cut(ctx, name, own)
 	asked.Wait()
-	late := time.Since(began) > replication.CutWithin
+	late := time.Since(began) > limit
 	b.tell(b.o.Membership.UpNodes(), func(int) question { return question{GoOn: name} })
 	if late || m.here == nil || slices.ContainsFunc(m.elsewhere, func(h held) bool { return h.ID == "" }) {
 		b.forgetElsewhere(m)
-		return nil, nil
+		return nil, errLate
 	}
 	return m, nil
 }
 
-// stepWithin is how long another node may take to say that it has missed the moment.
+// stepWithin is how long another node may take, after the limit, to say that it has missed the moment.
 const stepWithin = time.Second
 
 func (b *Backups) tellHolders(m *moment, q func(id string) question) {

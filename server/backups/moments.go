@@ -16,13 +16,14 @@ import (
 
 const (
 	// momentWithin is how long the partitions may take to come to one moment.
-	momentWithin = 10 * time.Second
+	momentWithin = 15 * time.Second
 	// momentAgain is the time between two tries that have met a parcel, or have waited for another node.
 	momentAgain = 300 * time.Millisecond
 )
 
 var (
 	errMinority = errors.New("a backup needs most nodes of the cluster. If they are lost for good, millrace recover saves what a folder has")
+	errLate     = errors.New("the partitions have missed the limit of their cuts")
 	errNoMoment = errors.New("the partitions did not come to one moment, as slots were on their way or nodes answered slowly: try again")
 )
 
@@ -74,20 +75,24 @@ func (s *summary) arranged() (withSlots int) {
 }
 
 // moments returns the states of all partitions at one moment. They hold all that was acknowledged before.
-func (b *Backups) moments() (*moment, error) {
+func (b *Backups) moments(stop <-chan struct{}) (*moment, error) {
 	if b.o.Membership != nil && !b.o.Partitions.Follows() {
-		if err := b.beforeMoments(); err != nil {
+		if err := b.beforeMoments(stop); err != nil {
 			return nil, err
 		}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), momentWithin)
 	defer cancel()
-	for {
-		m, err := b.try(ctx)
+	for limit := replication.CutWithin; ; {
+		m, err := b.try(ctx, limit)
 		if err == nil && m != nil {
 			return m, nil
 		}
-		if err == nil {
+		if err == errLate && !b.leaderless() {
+			level, _ := b.o.Partitions.Levels()
+			limit = replication.LongerCut(limit, level)
+		}
+		if err == nil || err == errLate {
 			select {
 			case <-time.After(momentAgain):
 				continue
@@ -102,10 +107,10 @@ func (b *Backups) moments() (*moment, error) {
 	}
 }
 
-// try returns nil if another try may do better.
-func (b *Backups) try(ctx context.Context) (m *moment, err error) {
+// try returns nil or errLate if another try may do better.
+func (b *Backups) try(ctx context.Context, limit time.Duration) (m *moment, err error) {
 	if b.o.Membership != nil && b.o.Membership.State().Arranged() && !b.o.Partitions.Follows() { // each try may find other partitions
-		m, err = b.tryWith(ctx, b.o.Membership.Leaders())
+		m, err = b.tryWith(ctx, b.o.Membership.Leaders(), limit)
 	} else {
 		m = new(moment)
 		m.here, err = b.o.Partitions.Moments(ctx)
@@ -118,11 +123,11 @@ func (b *Backups) try(ctx context.Context) (m *moment, err error) {
 }
 
 // beforeMoments has a replica come to all that was acknowledged. The cuts of several partitions do so by themselves.
-func (b *Backups) beforeMoments() error {
+func (b *Backups) beforeMoments(stop <-chan struct{}) error {
 	if len(b.o.Membership.Topology().Partitions) > 1 {
 		return b.o.Partitions.Allows(replication.LevelCut, "a backup of several partitions")
 	}
-	if err := b.o.Partitions.LogNothing(); err != nil {
+	if err := b.o.Partitions.LogNothing(stop); err != nil {
 		return fmt.Errorf("%w: %w", err, errMinority)
 	}
 	return nil

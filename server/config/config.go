@@ -81,6 +81,7 @@ type Config struct {
 	ClusterTLSKey    string
 	ClusterTLSCA     string
 	Routing          Routing
+	RedirectScan     ScanScope
 	Reads            Reads
 	ElectionTimeout  time.Duration
 	ClusterMaxEntry  int64
@@ -236,3 +237,12 @@ func (c *Config) clone() *Config {
 	next := *c
 	return &next
 }
+
+// ScanScope says which keys SCAN and its like cover for redirected clients.
+type ScanScope string
+
+// The values of redirect-scan.
+const (
+	ScanCluster ScanScope = "cluster"
+	ScanNode    ScanScope = "node"
+)

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/millrace-io/millrace/internal/redact"
 	"github.com/millrace-io/millrace/internal/textfile"
 )
 
@@ -163,7 +164,7 @@ func (l *loader) override(s *Setting) (origin, text string) {
 
 // quote returns the text in quotes, for an error. It returns nothing if the text may be a secret.
 func (s *Setting) quote(text string) string {
-	if isSecret(s.Name) || s.Type == Limits {
+	if isSecret(s.Name) || s.Type == Limits || redact.IsSecret(text) {
 		return ""
 	}
 	return strconv.Quote(text) + " "

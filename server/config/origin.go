@@ -3,6 +3,8 @@ package config
 import (
 	"path/filepath"
 	"slices"
+
+	"github.com/millrace-io/millrace/internal/redact"
 )
 
 // origin is the text of a value, and the place that it comes from.
@@ -100,6 +102,10 @@ func (l *Live) show(s *Setting, c, trial *Config) Shown {
 	}
 	if isSecret(s.Name) {
 		shown.hide()
+	}
+	shown.Value = redact.Value(shown.Value)
+	if shown.InsteadOf != nil {
+		shown.InsteadOf.Value = redact.Value(shown.InsteadOf.Value)
 	}
 	return shown
 }

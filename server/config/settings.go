@@ -389,6 +389,12 @@ var settings = []Setting{
 		field: func(c *Config) any { return (*string)(&c.Routing) },
 	},
 	{
+		Name: "redirect-scan", Type: Enum, Default: "cluster", Group: GroupCluster, Scope: Node, Change: Restart,
+		Values: []string{"cluster", "node"},
+		Effect: "Which keys SCAN, KEYS, DBSIZE and RANDOMKEY cover with `routing: redirect`. `cluster`: all. `node`: those that the node leads, as in Redis Cluster.",
+		field:  func(c *Config) any { return (*string)(&c.RedirectScan) },
+	},
+	{
 		Name: "reads", Type: Enum, Default: "linearizable", Group: GroupCluster, Scope: Node, Change: Restart,
 		Values: []string{"linearizable", "lease", "local"},
 		Effect: "What a read may return. `linearizable`: all acknowledged changes. `lease`: the same, while clocks run evenly, and sooner. " +

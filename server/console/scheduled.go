@@ -35,10 +35,7 @@ func (r *request) schedule(p subject, s *overview.Stream) (*schedule, error) {
 		return nil, nil
 	}
 	q := r.URL.Query()
-	ask := redis.Args{p.Stream, cmp.Or(q.Get("due"), "-"), "+", "COUNT", maxScheduled}
-	if q.Has("behind") {
-		ask = ask.Add("AFTER", q.Get("behind"))
-	}
+	ask := redis.Args{p.Stream, cmp.Or(q.Get("due"), "-"), "+", "AFTER", q.Get("behind"), "COUNT", maxScheduled}
 	all, err := redis.Values(r.do("XQ.SCHEDULED", ask...))
 	if mayNot(err) {
 		return nil, nil

@@ -79,9 +79,20 @@ func (r *request) standing(p subject, id, last string) (standing, error) {
 		return standing{}, err
 	case len(found) == 0:
 		return standing{p.Group, "is done with it: acknowledged, or skipped", true}, nil
+	case found[0].Released() && found[0].Count == 0 && r.hasWaiting(p):
+		return is("has not got it yet: ORDERBY delivers it after the earlier entries with its value")
 	case found[0].Released():
 		return is("has it pending, released for the next consumer that claims")
 	}
 	e := found[0]
 	return is("has it pending with " + e.Consumer.Short() + " for " + e.Waits() + ", given " + e.Given())
+}
+
+// hasWaiting reports whether entries of a group wait for others with the same ORDERBY value.
+func (r *request) hasWaiting(p subject) bool {
+	var info struct {
+		Waiting int `redis:"waiting"`
+	}
+	pairs, err := redis.Values(r.do("XQ.INFO", p.Stream, p.Group))
+	return err == nil && redis.ScanStruct(pairs, &info) == nil && info.Waiting > 0
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	iofs "io/fs"
 	"log/slog"
+	"math"
 	"path/filepath"
 	"sync"
 
@@ -30,6 +31,8 @@ type Disk struct {
 	Folder *storage.Folder
 	Log    *log.Log
 	Shelf  *shelf.Shelf // the old entries of streams
+	// Before030 is the result of Folder.FromBefore030 at the start.
+	Before030 bool
 
 	fs       vfs.FS
 	list     storage.Replicas
@@ -51,6 +54,9 @@ func Open(c *config.Config, o Options) (*Disk, error) {
 
 func (d *Disk) open(c *config.Config, o Options) (err error) {
 	if err := d.openReplicas(); err != nil {
+		return err
+	}
+	if d.Before030, err = d.Folder.RecordOrigin(); err != nil {
 		return err
 	}
 	if d.Shelf, err = shelf.Open(d.fs, c.Dir, o.Logger); err != nil {
@@ -81,6 +87,13 @@ func (d *Disk) open(c *config.Config, o Options) (err error) {
 
 // Follow has changes of the settings take effect.
 func (d *Disk) Follow(live *config.Live) {
+	d.Shelf.LimitFetches(func() int64 {
+		free, err := d.Free()
+		if err != nil {
+			return math.MaxInt64
+		}
+		return free - d.LogReserve(live.Config())
+	})
 	live.OnChange("fsync", func(c *config.Config) error {
 		if err := c.CheckFsync(); err != nil {
 			return err
@@ -94,6 +107,13 @@ func (d *Disk) Free() (int64, error) { return d.fs.FreeBytes(d.Folder.Dir()) }
 
 // Size returns how large that disk is, 0 if that is not known.
 func (d *Disk) Size() (int64, error) { return vfs.SizeBytes(d.fs, d.Folder.Dir()) }
+
+// LogReserve returns how many bytes of the disk packs and new replicas leave to the log.
+func (d *Disk) LogReserve(c *config.Config) int64 {
+	const most = 1 << 60 // so that the sum can't overflow
+	size, _ := d.Size()  // 0: not known
+	return 2*min(c.SnapshotLogBytes, most) + size/20
+}
 
 // Refuse returns an error when the log has no room for that many bytes: changes are refused then.
 func (d *Disk) Refuse(bytes int64) error {

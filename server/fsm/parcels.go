@@ -16,6 +16,7 @@ type Parcels struct {
 	waiting map[keyspace.ParcelID]*keyspace.Parcel
 	givers  map[uint32]uint64 // the partitions on this node, and the versions that their slots have come to
 	changed chan struct{}     // closed at the next change; nil: nobody waits
+	blocked chan struct{}     // closed when a partition next waits for a parcel; nil: nobody has asked
 }
 
 var _ commands.Parcels = (*Parcels)(nil)
@@ -61,6 +62,16 @@ func (b *Parcels) Drop(done func(*keyspace.Parcel) bool) (left []*keyspace.Parce
 	return left
 }
 
+// NextWait returns a channel that is closed when a partition next has to wait for a parcel.
+func (b *Parcels) NextWait() <-chan struct{} {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.blocked == nil {
+		b.blocked = make(chan struct{})
+	}
+	return b.blocked
+}
+
 // await returns a channel that is closed when the parcel may have come, nil if it is there.
 func (b *Parcels) await(a commands.Awaited) (<-chan struct{}, error) {
 	b.mu.Lock()
@@ -72,6 +83,10 @@ func (b *Parcels) await(a commands.Awaited) (<-chan struct{}, error) {
 		return nil, fmt.Errorf("partition %d has not made parcel %d here", a.From, a.ID.Version)
 	case b.changed == nil:
 		b.changed = make(chan struct{})
+	}
+	if b.blocked != nil {
+		close(b.blocked)
+		b.blocked = nil
 	}
 	return b.changed, nil
 }

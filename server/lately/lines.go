@@ -1,12 +1,16 @@
 package lately
 
 import (
+	"bytes"
 	"context"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redact"
 )
 
 // linesKept is how many lines of its log a node remembers, for the pages that show what has happened lately.
@@ -39,15 +43,41 @@ func (l *lines) newest() []overview.Event {
 	return all
 }
 
-// rememberer is a handler that passes every record on.
+// rememberer is a handler that passes every record on, without secrets.
 type rememberer struct {
 	slog.Handler
 	to    *lines
 	attrs string // of the logger, as text
 }
 
+// Messages that show what an operator has changed.
+const (
+	operatorCommand = "command of an operator"
+	consoleChange   = "changed in the console"
+)
+
+// VisibleTo returns a copy of the lines without what the reader has no right to see. It works on the text, as lines also come from
+// nodes of other versions.
+func VisibleTo(reader *commands.User, table *commands.Table, lines []overview.Event) []overview.Event {
+	const beforeCommand = operatorCommand + ", command "
+	visible := slices.Clone(lines)
+	for i := range visible {
+		text := string(visible[i].Text)
+		_, call, isCommand := strings.Cut(text, beforeCommand)
+		args := bytes.Fields([]byte(strings.ReplaceAll(call, ",", " ")))
+		switch {
+		case isCommand && len(args) > 0 && !reader.MaySeeArguments(table, args):
+			text = beforeCommand + string(bytes.Join(commands.WithoutArguments(args), []byte(" ")))
+		case strings.HasPrefix(text, consoleChange) && !reader.MaySeeArguments(table, bytes.Fields([]byte("acl setuser"))):
+			text = consoleChange
+		}
+		visible[i].Text = overview.Text(text)
+	}
+	return visible
+}
+
 // told are the messages that are remembered though they are no warnings.
-var told = []string{"command of an operator", "changed in the console", "this node leads the partition", "ready", "stopping", "clients can write again"}
+var told = []string{operatorCommand, consoleChange, "this node leads the partition", "ready", "stopping", "clients can write again"}
 
 func (h *rememberer) wants(r *slog.Record) bool {
 	if r.Level >= slog.LevelWarn {
@@ -68,6 +98,7 @@ func (h *rememberer) Enabled(ctx context.Context, level slog.Level) bool {
 
 // Handle implements slog.Handler.
 func (h *rememberer) Handle(ctx context.Context, r slog.Record) error {
+	r = withoutSecrets(r)
 	if h.wants(&r) {
 		var b strings.Builder
 		b.WriteString(r.Message + h.attrs)
@@ -81,6 +112,21 @@ func (h *rememberer) Handle(ctx context.Context, r slog.Record) error {
 		return nil
 	}
 	return h.Handler.Handle(ctx, r)
+}
+
+// withoutSecrets redacts the texts and errors of a record. An error may repeat a rejected value.
+func withoutSecrets(r slog.Record) slog.Record {
+	clean := slog.NewRecord(r.Time, r.Level, redact.Text(r.Message), r.PC)
+	r.Attrs(func(a slog.Attr) bool {
+		if _, isError := a.Value.Any().(error); isError || a.Value.Kind() == slog.KindString {
+			if text := redact.Text(a.Value.String()); text != a.Value.String() {
+				a.Value = slog.StringValue(text)
+			}
+		}
+		clean.AddAttrs(a)
+		return true
+	})
+	return clean
 }
 
 // maxAttr bounds what is remembered of one attribute.

@@ -46,6 +46,7 @@ func (m *Membership) arrangeOnce(ctx context.Context) (pause time.Duration) {
 	m.arranging <- struct{}{}
 	defer func() { <-m.arranging }()
 	state := m.State()
+	m.partitions.SetMigrations(migrationsOf(state))
 	if m.partitions.Follows() { // the archive says which partitions there are
 		if !m.partitions.Lay(ctx, m.running, nil) {
 			return watchEvery
@@ -76,6 +77,13 @@ func (m *Membership) arrangeOnce(ctx context.Context) (pause time.Duration) {
 	}
 	m.refresh()
 	return pause
+}
+
+func migrationsOf(state *meta.State) (all []partitions.Migration) {
+	for _, h := range state.Handovers() {
+		all = append(all, partitions.Migration{From: replication.PartitionID(h.From), To: replication.PartitionID(h.To), Slots: h.Slots})
+	}
+	return all
 }
 
 func (m *Membership) add(ctx context.Context, id replication.PartitionID) bool {
@@ -196,7 +204,7 @@ func (m *Membership) load() cluster.Load {
 	}
 	free, err := m.o.Disk.Free()
 	if size, failed := m.o.Disk.Size(); err == nil && failed == nil && size > 0 {
-		l.Disk, l.DiskSize = size-free, size
+		l.Disk, l.DiskSize, l.Reserve = size-free, size, m.o.Disk.LogReserve(c)
 	}
 	return l
 }
@@ -217,8 +225,10 @@ func (m *Membership) figuresOf(partition uint32) *cluster.Figures {
 	}
 	f := &cluster.Figures{Share: pt.Holding().Share, Worked: pt.Worked(), InUse: m.partitions.InUse(pt)}
 	f.Memory, f.Packs = pt.Sizes()
+	counts := pt.Machine.Counts()
+	f.Added, f.Acknowledged = counts.Added, counts.Acknowledged
 	if waits, orders := m.waits.Load(), m.State().Handovers(); waits != nil && len(orders) > 0 && orders[0].From == partition {
-		f.Waits = *waits
+		f.Waits, f.Stalled = waits.reason, waits.stalled
 	}
 	return f
 }

@@ -24,13 +24,16 @@ const (
 	secureEvery = time.Minute
 	// secureStuck takes its place while the handover waits for a node.
 	secureStuck = 5 * time.Second
+	// stalledAfter is how long a handover may make no progress before that is a warning.
+	stalledAfter = 5 * time.Second
 	// stepWithin is how long nodes may take to answer, and saveWithin how long they may take for a snapshot.
 	stepWithin = 3 * time.Second
 	saveWithin = 30 * time.Minute
 	// maxBehind is how many log entries a replica may lack when slots are given.
 	maxBehind = 256
-	// clocksWithin is how far the clocks of giver and taker may differ, in ms. The later one counts for the keys of both afterwards.
-	clocksWithin = 100
+	// clocksWithin is how far the clocks of two partitions may differ when they merge, in ms. The later one counts for the keys of both
+	// afterwards. The taker's clock approaches the giver's meanwhile.
+	clocksWithin = 1000
 )
 
 // handing is a handover as the leader of its giver carries it out. The states of the two partitions say what is next, so another
@@ -39,8 +42,16 @@ type handing struct {
 	*Membership
 	meta.Handover
 	from, to *partitions.Partition
-	secured  time.Time // when this leader last knew that no parcel depends on the giver's log
-	closed   [2]uint64 // an order, and an index of the giver's log that is behind its last parcel
+	secured  time.Time    // when this leader last knew that no parcel depends on the giver's log
+	failing  time.Time    // since when each step has failed; zero: the last one has not
+	whole    []shares.Run // that scripts use together, as of the last prepare
+	closed   [2]uint64    // an order, and an index of the giver's log that is behind its last parcel
+}
+
+// obstacle is what a handover waits for.
+type obstacle struct {
+	reason  string
+	stalled bool // for stalledAfter or longer
 }
 
 // handOverSlots carries out the handovers of the partitions that this node leads, until ctx ends.
@@ -67,15 +78,18 @@ func (h *handing) goOn(ctx context.Context) time.Duration {
 	h.from, h.to = h.partitions.Get(replication.PartitionID(h.From)), h.partitions.Get(replication.PartitionID(h.To))
 	if h.from == nil || !h.from.Leads() {
 		h.waits.Store(nil)
-		h.secured = time.Now()
+		h.secured, h.failing = time.Now(), time.Time{}
 		return watchEvery / 2
 	}
+	began := time.Now()
 	pause, err := h.step(ctx)
 	if err != nil {
-		h.waits.Store(new(err.Error()))
+		h.failing = cmp.Or(h.failing, began)
+		h.waits.Store(&obstacle{err.Error(), time.Since(h.failing) >= stalledAfter})
 		return watchEvery
 	}
 	h.waits.Store(nil)
+	h.failing = time.Time{}
 	return pause
 }
 
@@ -103,7 +117,7 @@ func (h *handing) step(ctx context.Context) (pause time.Duration, err error) {
 		return 0, err
 	}
 	began := time.Now()
-	if err = h.partitions.Give(ctx, h.from, h.Order, h.to.ID, left, h.givesLow()); err == nil {
+	if err = h.partitions.Give(ctx, h.from, h.Order, h.to.ID, left, h.givesLow(), h.whole); err == nil {
 		if given := h.from.Holding(); given.Gives() {
 			err = h.partitions.Take(ctx, h.to, h.from.ID, given)
 		}
@@ -132,10 +146,15 @@ func (h *handing) prepare(ctx context.Context, giver keyspace.Holding) error {
 			return fmt.Errorf("node %s is down", meta.FormatID(node))
 		}
 	}
+	if err := h.checkPlaced(); err != nil {
+		return err
+	}
 	began, ends := time.Now(), [2]uint64{h.from.LastIndex(), h.to.LastIndex()}
 	before, taker := clockOf(h.from), int64(0)
+	h.whole = nil
 	for node, a := range h.askAll(ctx, stepWithin, h.UpNodes(), question{Kind: askStill, Order: h.Order, Version: giver.Version}) {
-		switch taker = max(taker, a.Clock); {
+		taker, h.whole = max(taker, a.Clock), append(h.whole, a.Whole...)
+		switch {
 		case a.err != nil && (slices.Contains(voters, node) || !a.starts()):
 			return fmt.Errorf("node %s does not answer: %w", meta.FormatID(node), a.err)
 		case !slices.Contains(voters, node):
@@ -146,13 +165,28 @@ func (h *handing) prepare(ctx context.Context, giver keyspace.Holding) error {
 		}
 	}
 	ahead, behind := taker-clockOf(h.from), before-taker
+	ordered, _ := h.State().Partition(h.To)
 	switch {
 	case time.Since(began) > routing.StillFor/2:
 		return errors.New("the nodes answer slowly")
 	case taker == 0:
 		return fmt.Errorf("partition %d has no leader", h.To)
-	case ahead > clocksWithin, behind > clocksWithin && h.to.Holding().Len() > 0:
-		return fmt.Errorf("the clocks of the partitions differ by %v, and keys would expire early", time.Duration(max(ahead, behind))*time.Millisecond)
+	case ordered.Founders != nil: // a split: the taker's clock has begun with the giver's
+	case ahead > clocksWithin, behind > clocksWithin && ordered.Len() > 0:
+		apart := time.Duration(max(ahead, behind)) * time.Millisecond
+		return fmt.Errorf("the clocks of the partitions differ by %v, and keys would expire early; they meet in about %v", apart, (10 * apart).Round(time.Second))
+	}
+	return nil
+}
+
+// checkPlaced returns an error while a voter has yet to leave the taker. It may have left the giver already. Its replica
+// of the taker would then never get the parcel, and its clients would wait in vain.
+func (h *handing) checkPlaced() error {
+	taker, _ := h.State().Partition(h.To)
+	for _, node := range votersOf(h.to) {
+		if !taker.On(node) {
+			return fmt.Errorf("partition %d is moving away from node %s", h.To, meta.FormatID(node))
+		}
 	}
 	return nil
 }
@@ -166,7 +200,9 @@ func clockOf(pt *partitions.Partition) (ms int64) {
 func (h *handing) secure(ctx context.Context, giver keyspace.Holding, last bool) error {
 	id := keyspace.ParcelID{Order: h.Order, Version: giver.Version}
 	if giver.Gives() {
-		h.waits.Store(new(fmt.Sprintf("the nodes take snapshots of partition %d", h.To)))
+		if h.failing.IsZero() { // else the reason of the failures says more
+			h.waits.Store(&obstacle{reason: fmt.Sprintf("the nodes take snapshots of partition %d", h.To)})
+		}
 		if err := h.save(ctx, giver.Given); err != nil {
 			return err
 		}

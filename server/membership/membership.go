@@ -72,22 +72,23 @@ type Membership struct {
 	partitions *partitions.Set // set by Start
 	front      *resp.Server    // set by Serve
 
-	group     *log.Group // log of the meta group
-	snapshots *raftstore.Snapshots
-	topology  atomic.Pointer[commands.Topology]
-	polled    atomic.Pointer[cluster.Status] // the last answers of the other nodes
-	census    *census.Census
-	changed   replication.Signal        // the meta group's state has changed, for arrange
-	ordered   replication.Signal        // the same for handOverSlots
-	arranging chan struct{}             // holds a token while replicas are added, dropped or replaced
-	waits     atomic.Pointer[string]    // what keeps this node from handing slots over
-	hadRoom   atomic.Pointer[time.Time] // when the node was last seen below maxmemory
-	unsplit   atomic.Pointer[unsplit]
-	started   atomic.Bool       // partitions is set, and the meta group's state is the present one
-	turnAway  sync.Once         // notes ErrCopied in the data folder
-	below     context.Context   // ctx of operators' commands
-	running   *sync.WaitGroup   // Start's caller waits for the goroutines in it; set before there are clients
-	own       map[string]string // what the node had set on its own; belongs to TakeSettingsAlong
+	group      *log.Group // log of the meta group
+	snapshots  *raftstore.Snapshots
+	topology   atomic.Pointer[commands.Topology]
+	polled     atomic.Pointer[cluster.Status] // the last answers of the other nodes
+	census     *census.Census
+	changed    replication.Signal       // the meta group's state has changed, for arrange
+	ordered    replication.Signal       // the same for handOverSlots
+	arranging  chan struct{}            // holds a token while replicas are added, dropped or replaced
+	waits      atomic.Pointer[obstacle] // what keeps this node from handing slots over
+	throughput throughput
+	hadRoom    atomic.Pointer[time.Time] // when the node was last seen below maxmemory
+	unsplit    atomic.Pointer[unsplit]
+	started    atomic.Bool       // partitions is set, and the meta group's state is the present one
+	turnAway   sync.Once         // notes ErrCopied in the data folder
+	below      context.Context   // ctx of operators' commands
+	running    *sync.WaitGroup   // Start's caller waits for the goroutines in it; set before there are clients
+	own        map[string]string // what the node had set on its own; belongs to TakeSettingsAlong
 }
 
 // CheckAlone returns an error if the folder is that of a member of a cluster.

@@ -17,6 +17,7 @@ import (
 	"github.com/millrace-io/millrace/internal/cluster/placement"
 	"github.com/millrace-io/millrace/internal/state/shares"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/routing"
 )
 
 const (
@@ -50,13 +51,16 @@ func (m *Membership) place(ctx context.Context) {
 	p := &placer{Membership: m, began: time.Now(), work: map[uint32]*work{}}
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
+	if m.o.Live.Config().AutoPartitions {
+		m.o.Logger.Info("automatic splits wait until this node has observed which keys are used together", "for", routing.CrossingsFor)
+	}
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case now := <-tick.C:
 			if m.o.Live.Config().AutoPartitions {
-				m.partitions.Mover.Crossings().Turn(now)
+				m.partitions.Crossings.Turn(now)
 			}
 			if m.LeadsMeta() && m.Cluster.Level().Now >= commands.LevelParcels && !m.partitions.Follows() {
 				p.look(ctx)

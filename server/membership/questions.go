@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -14,7 +15,6 @@ import (
 	"github.com/millrace-io/millrace/internal/state/shares"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/partitions"
-	"github.com/millrace-io/millrace/server/routing"
 )
 
 // The questions about partitions that nodes ask each other. The first three are about the handover with a number, at a version of its giver.
@@ -102,9 +102,10 @@ func (m *Membership) answer(ctx context.Context, b []byte) ([]byte, error) {
 	case askMiddle, askGone:
 		a.err = m.answerReplica(ctx, q, &a)
 	case askCrossings:
-		var sure bool
-		if a.Whole, sure = m.partitions.Mover.Crossings().Runs(); !sure {
-			a.err = fmt.Errorf("it has not run with partitions auto for %.0f minutes yet", routing.CrossingsFor.Minutes())
+		var wait time.Duration
+		a.Whole, wait = m.partitions.Crossings.Runs()
+		if wait > 0 {
+			a.err = fmt.Errorf("it observes them for %.0f more minutes", math.Ceil(wait.Minutes()))
 		}
 	default:
 		a.err = fmt.Errorf("the question %.40q is not known", q.Kind)
@@ -133,7 +134,9 @@ func (m *Membership) answerHandover(ctx context.Context, q question, a *answer) 
 		return m.partitions.SaveParcel(ctx, to, keyspace.ParcelID{Order: q.Order, Version: q.Version})
 	}
 	err := m.partitions.Mover.KeepStill(ctx, giver, q.Version)
-	if a.Both = from != nil && to != nil; a.Both {
+	a.Whole = m.partitions.Crossings.ScriptRuns()
+	a.Both = from != nil && to != nil
+	if a.Both {
 		a.Applied = [2]uint64{from.Applied(), to.Applied()}
 		if to.Leads() {
 			a.Clock = clockOf(to)

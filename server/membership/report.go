@@ -38,6 +38,9 @@ func (m *Membership) Describe(r *overview.Report, within time.Duration) {
 		part := &t.Partitions[i]
 		l := overview.Leader{Partition: part.Number, Behind: map[string]uint64{}, Bytes: part.Bytes, Gives: (*overview.Handover)(part.Gives),
 			Moves: (*overview.ReplicaMove)(part.Moves), Everywhere: part.Nodes == nil, Pinned: part.Pinned, Unsplit: part.Unsplit}
+		if part.Nodes != nil && !part.Pinned {
+			l.Wanted = m.o.Live.Config().ReplicasIn(m.Spreads())
+		}
 		for _, slots := range part.Slots {
 			l.Slots = slots.String()
 		}

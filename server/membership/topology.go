@@ -32,6 +32,7 @@ func (m *Membership) watch(ctx context.Context) {
 			m.refresh()
 		case <-poll.C:
 			m.observe(ctx)
+			m.Throughput() // a change of the leader loses what was counted since the last call
 			m.partitions.AdoptSettings()
 		}
 	}
@@ -60,12 +61,17 @@ func (m *Membership) refresh() {
 	var all []commands.ClusterPartition
 	if m.partitions.Follows() {
 		all = m.followedPartitions(nodes)
+		if known := m.topology.Load(); known != nil && !hasEachSlotOnce(all) && hasEachSlotOnce(known.Partitions) {
+			all = known.Partitions // the standby is between two recovery points
+		}
 	} else {
-		for _, p := range m.layout(state) {
+		layout := m.layout(state)
+		for _, p := range layout {
 			part := m.topologyPartition(state, &p, polled)
 			epoch += part.Term
 			all = append(all, part)
 		}
+		completeSlots(all, layout)
 	}
 	m.topology.Store(commands.NewTopology(commands.NodeID(m.o.Origin.Node), epoch, nodes, all))
 }
@@ -112,7 +118,8 @@ func (m *Membership) topologyPartition(state *meta.State, p *meta.Partition, pol
 	}
 	part.Pinned = p.Why == byOrder
 	if coming, going := differ(state, p, members); len(coming)+len(going) > 0 && members != nil {
-		part.Moves = &commands.ClusterMove{From: names(going), To: names(coming), Why: p.Why, Percent: arrived(polled, at, coming)}
+		part.Moves = &commands.ClusterMove{From: names(going), To: names(coming), Why: p.Why, Percent: arrived(polled, at, coming),
+			Waits: moveWaits(polled, at, coming)}
 	}
 	for i := 0; at >= 0 && i < len(polled.Nodes); i++ {
 		part.Unsplit = cmp.Or(part.Unsplit, polled.Nodes[i].Load.Unsplit[p.Number])
@@ -121,7 +128,7 @@ func (m *Membership) topologyPartition(state *meta.State, p *meta.Partition, pol
 		if h.From == p.Number && i == 0 {
 			part.Gives = &commands.ClusterHandover{
 				To: int(h.To), Slots: h.Slots.String(), Percent: 100 - 100*share.Common(h.Slots).Len()/h.Slots.Len(),
-				Why: h.Why, Waits: told.Figures.Waits, Cancelled: h.Cancelled,
+				Why: h.Why, Waits: told.Figures.Waits, Stalled: told.Figures.Stalled, Cancelled: h.Cancelled,
 			}
 		}
 	}
@@ -156,6 +163,26 @@ func arrived(polled *cluster.Status, at int, nodes []uint64) int {
 		}
 	}
 	return int(100 * least / max(all.Memory+all.Packs, 1))
+}
+
+// moveWaits returns what keeps one of the nodes from getting its replica of the group with that index in the poll.
+func moveWaits(polled *cluster.Status, at int, nodes []uint64) string {
+	for i := 0; at >= 0 && i < len(polled.Nodes); i++ {
+		n := &polled.Nodes[i]
+		if !slices.Contains(nodes, n.ID) {
+			continue
+		}
+		if !n.Linked {
+			return "node " + meta.FormatID(n.ID) + " is down"
+		}
+		if n.Replicas[at].Applied > 0 {
+			continue
+		}
+		if lack := lacksSpace(n, n.Load.Missing+polled.Groups[at].Figures.Memory); lack != "" {
+			return lack
+		}
+	}
+	return ""
 }
 
 func (m *Membership) topologyNode(n meta.Node, polled *cluster.Status) commands.ClusterNode {

@@ -1,6 +1,7 @@
 package offline
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"io/fs"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
@@ -54,6 +56,8 @@ type Past struct {
 	Files   int
 	LeftOut string // the first command of a client behind the moment; "": the archive has none
 	Gap     bool   // the archive has one behind the moment, which the target is not before
+	// Skipped has the newer backups that could not be read, each with the reason.
+	Skipped []string
 }
 
 // String says where the restore has come to.
@@ -77,12 +81,45 @@ type PastOptions struct {
 	Progress func(time.Time)
 }
 
-// GoBack makes the state of a moment, from the newest backup before it and the files behind that. All partitions are in memory meanwhile.
-func GoBack(ctx context.Context, from *archive.Archive, to Target, o PastOptions) (_ *Past, err error) {
-	b, err := backupBefore(ctx, from, to)
-	if err != nil {
-		return nil, err
+// maxFallbacks is how many backups GoBack gives up on. Older ones most likely share the cause, such as a damaged pack.
+const maxFallbacks = 5
+
+// errBackup wraps the error of a backup that can't be read.
+type errBackup struct{ error }
+
+func (e errBackup) Unwrap() error { return e.error }
+
+// GoBack makes the state of a moment, from the newest readable backup before it and the files after that. All partitions are in memory
+// meanwhile.
+func GoBack(ctx context.Context, from *archive.Archive, to Target, o PastOptions) (*Past, error) {
+	unusable := archive.Unusable{}
+	var first error
+	for range maxFallbacks + 1 {
+		b, err := backupBefore(ctx, from, to, unusable)
+		if err != nil {
+			return nil, cmp.Or(first, err)
+		}
+		past, err := goBackFrom(ctx, from, b, to, o)
+		if errors.As(err, new(errBackup)) && ctx.Err() == nil {
+			unusable[b.Name], first = errors.Unwrap(errors.Unwrap(err)), cmp.Or(first, err)
+			continue
+		}
+		if err != nil {
+			return nil, errors.Join(first, err)
+		}
+		for _, name := range slices.Sorted(maps.Keys(unusable)) {
+			past.Skipped = append(past.Skipped, fmt.Sprintf("%s: %v", name, unusable[name]))
+		}
+		if past.Gap && len(past.Skipped) > 0 {
+			return nil, errors.Join(fmt.Errorf("%s. The backup before it leads only to %s, where the archive has a gap: --at restores that time",
+				strings.Join(past.Skipped, "; "), overview.Moment(past.Time)), past.Close())
+		}
+		return past, nil
 	}
+	return nil, first
+}
+
+func goBackFrom(ctx context.Context, from *archive.Archive, b *archive.Backup, to Target, o PastOptions) (*Past, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	r, err := newReplay(ctx, b, o)
 	if err != nil {
@@ -94,9 +131,11 @@ func GoBack(ctx context.Context, from *archive.Archive, to Target, o PastOptions
 		return r.close()
 	}
 	w := &walk{replay: r, to: to, pending: map[uint32][]chain.Entry{}, Past: Past{Backup: b.Name, Time: b.Log.Time}}
-	if err = r.begin(ctx, from, b); err == nil {
-		err = w.run(ctx, from, b.Log.File, o.Progress)
+	if err := r.begin(ctx, from, b); err != nil {
+		_ = end() // err says more
+		return nil, errBackup{err}
 	}
+	err = w.run(ctx, from, b.Log.File, o.Progress)
 	if err == nil {
 		w.ReadCloser, err = r.asBackup(w.Time, end)
 	}
@@ -106,8 +145,8 @@ func GoBack(ctx context.Context, from *archive.Archive, to Target, o PastOptions
 	return &w.Past, nil
 }
 
-func backupBefore(ctx context.Context, from *archive.Archive, to Target) (*archive.Backup, error) {
-	b, err := from.Newest(ctx, func(l *backup.Link) bool {
+func backupBefore(ctx context.Context, from *archive.Archive, to Target, except archive.Unusable) (*archive.Backup, error) {
+	b, err := from.NewestExcept(ctx, func(l *backup.Link) bool {
 		m := chain.Moment{Time: l.Time, At: chain.Positions{}}
 		for _, p := range l.Partitions {
 			m.At[p.Number] = p.Index
@@ -115,7 +154,7 @@ func backupBefore(ctx context.Context, from *archive.Archive, to Target) (*archi
 		_, has := m.At[to.Partition]
 		gone := !has && slices.ContainsFunc(l.Partitions, func(p backup.Linked) bool { return p.Number > to.Partition })
 		return to.takes(m) && !(to.Index > 0 && gone)
-	})
+	}, except)
 	if !errors.Is(err, archive.ErrNone) {
 		return b, err
 	}

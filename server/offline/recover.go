@@ -145,6 +145,9 @@ func (r *recovering) replaying(to *newFolder, id replication.PartitionID) (*repl
 	machine := commands.NewMachine(r.Table, r.databaseCount(), r.Logger)
 	machine.Dealt(shares.Dealt(int(id), r.from[0].Node().Partitions), &r.parcels)
 	machine.InGroup(uint32(raftstore.GroupOf(id)))
+	if from.of.FromBefore030() {
+		machine.UseRulesOf020()
+	}
 	r.parcels.Reached(uint32(id), 0)
 	if len(r.from) > 1 {
 		from.of.shelf.Among(otherFolders(slices.DeleteFunc(slices.Clone(r.from), func(f *oldFolder) bool { return f == from.of })))

@@ -20,6 +20,7 @@ func (s *Set) openRouter() {
 	}}
 	if s.o.Cluster != nil {
 		o.Places, o.Full = s.places, &s.refusing
+		o.Crossings, o.Moving, o.Leads = &s.Crossings, s.movingSlots, s.leads
 		s.Mover = routing.NewMover(o)
 		s.Router = s.Mover
 		return

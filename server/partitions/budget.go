@@ -119,12 +119,7 @@ func (k *Packer) hasRoom() bool {
 }
 
 // reserve returns how many bytes of the disk packs leave to the log.
-func (k *Packer) reserve() int64 {
-	size, _ := k.set.o.Disk.Size() // 0: not known
-	return 2*min(k.set.o.Live.Config().SnapshotLogBytes, maxReserve) + size/20
-}
-
-const maxReserve = 1 << 60 // so that the sum can't overflow
+func (k *Packer) reserve() int64 { return k.set.o.Disk.LogReserve(k.set.o.Live.Config()) }
 
 // Needs returns how many bytes of the disk have to be free for packs to be written; 0 if there are none to come soon.
 func (k *Packer) Needs() int64 {

@@ -58,15 +58,27 @@ func (s *Set) Store(ctx context.Context, number uint32, entries []chain.Entry) (
 	return pt.Store(all)
 }
 
-// Apply applies the logs up to a moment, side by side, as one may wait for the parcel of another.
+// Apply applies the logs up to a moment, side by side, as one may wait for the parcel of another. Partition 0 has the users, so it
+// goes first for as long as it can: a client must not get an entry that was added after its right was revoked.
 func (s *Set) Apply(ctx context.Context, upto chain.Positions) error {
 	s.applying.Lock()
 	defer s.applying.Unlock()
 	for _, pt := range s.All() {
 		s.parcels.Reached(uint32(pt.ID), pt.Holding().Version)
 	}
+	usersApplied, usersWait := make(chan struct{}), s.parcels.NextWait()
 	err := s.sideBySide(func(pt *Partition) error {
 		defer s.parcels.Gone(uint32(pt.ID)) // a parcel that it has not made by now is waited for in vain
+		if pt.ID == 0 {
+			defer close(usersApplied)
+		} else {
+			select {
+			case <-usersApplied:
+			case <-usersWait:
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+		}
 		return pt.Follow(ctx, upto[uint32(pt.ID)])
 	})
 	if s.Solo != nil {

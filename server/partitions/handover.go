@@ -14,12 +14,61 @@ import (
 // portionKeys is how many keys a parcel has, about. To give or take so many holds a partition up for some milliseconds.
 const portionKeys = 2000
 
+// Migration is a split or a merge that has been ordered.
+type Migration struct {
+	From, To replication.PartitionID
+	Slots    shares.Run
+}
+
+type migrations struct {
+	all   []Migration
+	slots []shares.Run
+}
+
+// SetMigrations sets the migrations that the cluster has ordered. It must be called before their targets are added.
+func (s *Set) SetMigrations(all []Migration) {
+	if len(all) == 0 {
+		s.migrations.Store(nil)
+		return
+	}
+	known := &migrations{all: all}
+	for _, m := range all {
+		known.slots = append(known.slots, m.Slots)
+	}
+	s.migrations.Store(known)
+}
+
+// movingSlots implements routing.Options.Moving.
+func (s *Set) movingSlots() []shares.Run {
+	if known := s.migrations.Load(); known != nil {
+		return known.slots
+	}
+	return nil
+}
+
+// wallOf returns the time that a partition's clock aims for. The target of a migration aims for the clock of the source, so that the
+// moved keys keep their time to live, whatever the machines' clocks show.
+func (s *Set) wallOf(id replication.PartitionID) time.Time {
+	if known := s.migrations.Load(); known != nil {
+		for _, m := range known.all {
+			if source := s.Get(m.From); m.To == id && source != nil {
+				return time.UnixMilli(source.Now())
+			}
+		}
+	}
+	if s.o.Wall == nil {
+		return time.Now()
+	}
+	return s.o.Wall()
+}
+
 // Give logs that a partition makes the next parcel for an order. It has slots of left, which are at one end of the partition's share.
-func (s *Set) Give(ctx context.Context, from *Partition, order uint64, to replication.PartitionID, left shares.Run, low bool) error {
+// It does not divide any of the runs in whole.
+func (s *Set) Give(ctx context.Context, from *Partition, order uint64, to replication.PartitionID, left shares.Run, low bool, whole []shares.Run) error {
 	var args [][]byte
 	from.Inspect(func(replication.StateMachine, int64) {
 		id := keyspace.ParcelID{Order: order, Version: from.Machine.Holding().Version + 1}
-		args = commands.Give(id, uint32(to), from.Machine.State().Portion(left, low, portionKeys))
+		args = commands.Give(id, uint32(to), from.Machine.State().Portion(left, low, portionKeys).Including(whole, left))
 	})
 	return s.logOne(ctx, from, &replication.Request{Args: args})
 }

@@ -12,7 +12,7 @@ import (
 // LogUsers changes users, which are part of the first partition's state. It returns once the change is applied here, and
 // Options.Users has it.
 func (s *Set) LogUsers(changes ...commands.UserChange) error {
-	err := s.logInternal(s.All()[:1], "a change of users", commands.ChangeUsers(changes...))
+	err := s.logInternal(nil, s.All()[:1], "a change of users", commands.ChangeUsers(changes...))
 	if err != nil && err.Error() == commands.ErrUserChanged.Error() {
 		return commands.ErrUserChanged // it comes back from the log as a text
 	}
@@ -20,8 +20,8 @@ func (s *Set) LogUsers(changes ...commands.UserChange) error {
 }
 
 // logInternal logs an internal command in these partitions. It returns once the command is applied in all of them.
-// what names the command in errors.
-func (s *Set) logInternal(in []*Partition, what string, args [][]byte) error {
+// what names the command in errors. The wait also ends when stop is closed, which may be nil.
+func (s *Set) logInternal(stop <-chan struct{}, in []*Partition, what string, args [][]byte) error {
 	if err := s.Allows(s.o.Table.InternalLevel(args), what); err != nil {
 		return err
 	}
@@ -29,7 +29,7 @@ func (s *Set) logInternal(in []*Partition, what string, args [][]byte) error {
 	for _, pt := range in {
 		pt.SubmitInternal(&replication.Request{Args: args, To: done})
 	}
-	return s.await(nil, done)
+	return s.await(stop, done)
 }
 
 // await returns when a reply has all that it has room for, or stop is closed.

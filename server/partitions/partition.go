@@ -64,6 +64,11 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 	pt.Machine.OnWait(s.waitForDisk)
 	if s.o.Cluster == nil {
 		pt.Machine.Alone()
+	} else {
+		pt.Machine.ReportScriptSlots(&s.Crossings)
+	}
+	if s.o.Disk.Before030 {
+		pt.Machine.UseRulesOf020()
 	}
 	pt.snapshots = raftstore.NewSnapshots(pt.store, pt.group)
 	if err := raftstore.Reconcile(pt.group, pt.snapshots, s.o.Logger.With("partition", id)); err != nil {
@@ -93,7 +98,7 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 		Held:      pt.watcher.paused,
 		Solo:      s.Solo,
 		Cuts:      s.cuts,
-		Wall:      s.o.Wall,
+		Wall:      func() time.Time { return s.wallOf(id) },
 		Suspended: s.o.Suspended,
 		Fatal:     s.o.Fail,
 		Logger:    s.o.Logger,

@@ -104,6 +104,12 @@ func (s *Set) ownPlaces() (all []routing.Place) {
 	return all
 }
 
+// leads implements routing.Options.Leads.
+func (s *Set) leads(id replication.PartitionID) bool {
+	pt := s.Get(id)
+	return pt != nil && pt.Leads()
+}
+
 // InUse reports whether clients of any node still need a replica.
 func (s *Set) InUse(pt *Partition) bool {
 	if w, _ := s.wanted(pt.ID); w.Here || s.Mover.Uses(pt.Partition) {

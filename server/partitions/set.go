@@ -67,6 +67,9 @@ type Cluster interface {
 
 // Set is all partitions of a node.
 type Set struct {
+	Crossings  routing.Crossings // of a cluster
+	migrations atomic.Pointer[migrations]
+
 	o      Options
 	Solo   *replication.Solo // commits for all partitions of a node on its own; else nil
 	Saver  *Saver

@@ -33,12 +33,14 @@ func settingsOf(c *config.Config) []commands.PartitionSetting {
 // logSettings changes settings that are part of the partitions' states. It returns once the change
 // is applied in all these partitions.
 func (s *Set) logSettings(in []*Partition, settings ...commands.PartitionSetting) error {
-	return s.logInternal(in, "this setting", commands.ChangeSettings(settings...))
+	return s.logInternal(nil, in, "this setting", commands.ChangeSettings(settings...))
 }
 
 // LogNothing logs an entry in each partition that changes nothing. It returns once that is applied, and with it all that was
-// acknowledged before.
-func (s *Set) LogNothing() error { return s.logSettings(s.Serving(), settingsOf(s.o.Live.Config())...) }
+// acknowledged before. The wait also ends when stop is closed, which may be nil.
+func (s *Set) LogNothing(stop <-chan struct{}) error {
+	return s.logInternal(stop, s.Serving(), "this setting", commands.ChangeSettings(settingsOf(s.o.Live.Config())...))
+}
 
 // SettleSettings makes the configuration agree with the settings in the partitions' states. A new
 // partition takes them from the configuration. After that the state counts, and CONFIG SET changes

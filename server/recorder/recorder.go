@@ -21,8 +21,10 @@ type Options struct {
 	// Streams returns the streams whose figures are kept, and how far the latest group of any stream is behind.
 	Streams func() (kept []figures.Stream, behind time.Duration)
 	Seen    func() figures.Seen // when users were there last
-	Cluster Cluster             // nil: the node is on its own
-	Logger  *slog.Logger
+	// Throughput returns the entries that the whole cluster has added and acknowledged; nil: the node's own are all.
+	Throughput func() (added, acknowledged uint64)
+	Cluster    Cluster // nil: the node is on its own
+	Logger     *slog.Logger
 }
 
 // Cluster is the cluster that the node belongs to.
@@ -86,6 +88,9 @@ func (r *Recorder) Sample(now time.Time) {
 func (r *Recorder) readings(f *figures.Node) []history.Reading {
 	streams, behind := r.o.Streams()
 	total := f.Total()
+	if r.o.Throughput != nil {
+		total.Added, total.Acknowledged = r.o.Throughput()
+	}
 	synced := f.Log.SyncTook.Since(&r.syncs).Within(0.99)
 	r.syncs = f.Log.SyncTook
 	all := []history.Reading{

@@ -19,14 +19,15 @@ type Crossings struct {
 	now, before atomic.Pointer[reaches]
 }
 
-// reaches has for each slot the highest one that a command has needed with it.
+// reaches is what was counted in one period.
 type reaches struct {
-	began time.Time
-	of    [keyspace.Slots]atomic.Uint32
+	began      time.Time
+	declared   reach // by the keys of commands
+	undeclared reach // by scripts that use further keys
 }
 
-// Crossings implements Mover.
-func (r *slotRouter) Crossings() *Crossings { return &r.crossings }
+// reach has for each slot the highest one that was needed with it.
+type reach [keyspace.Slots]atomic.Uint32
 
 // Turn forgets what is old. One goroutine calls it from time to time.
 func (c *Crossings) Turn(now time.Time) {
@@ -37,14 +38,26 @@ func (c *Crossings) Turn(now time.Time) {
 }
 
 func (c *Crossings) note(q *replication.Request) {
-	to := c.now.Load()
-	if to == nil {
+	if c == nil {
 		return
 	}
+	if to := c.now.Load(); to != nil {
+		to.declared.note(slotSpan(q))
+	}
+}
+
+// CountsScripts implements commands.ScriptSlots.
+func (c *Crossings) CountsScripts() bool { return c.now.Load() != nil }
+
+// NoteScript implements commands.ScriptSlots.
+func (c *Crossings) NoteScript(low, high uint16) { c.now.Load().undeclared.note(low, high) }
+
+// slotSpan returns the lowest and the highest slot that a request needs in one partition. low is not below high if it needs no two.
+func slotSpan(q *replication.Request) (low, high uint16) {
 	if cmd, _ := q.Op.(*commands.Command); cmd != nil && (cmd.Spread != nil || len(KeysOf(q)) < 2) {
-		return
+		return 0, 0
 	}
-	low, high := uint16(keyspace.Slots), uint16(0)
+	low = keyspace.Slots
 	with := func(name []byte) {
 		slot := keyspace.Slot(name)
 		low, high = min(low, slot), max(high, slot)
@@ -59,21 +72,48 @@ func (c *Crossings) note(q *replication.Request) {
 	for i := range q.Watch {
 		with(q.Watch[i].Key)
 	}
+	return low, high
+}
+
+func (r *reach) note(low, high uint16) {
 	for low < high {
-		if was := to.of[low].Load(); was >= uint32(high) || to.of[low].CompareAndSwap(was, uint32(high)) {
+		was := r[low].Load()
+		if was >= uint32(high) || r[low].CompareAndSwap(was, uint32(high)) {
 			return
 		}
 	}
 }
 
-// Runs returns the runs of slots that must stay together, ascending. false: it has not counted for CrossingsFor yet.
-func (c *Crossings) Runs() (runs []shares.Run, sure bool) {
+// Runs returns the runs of slots that must stay together, ascending. wait is how long it has yet to count until they are reliable.
+func (c *Crossings) Runs() (runs []shares.Run, wait time.Duration) {
 	now, before := c.now.Load(), c.before.Load()
-	if before == nil {
-		return nil, false
+	switch {
+	case now == nil:
+		return nil, CrossingsFor
+	case before == nil:
+		return nil, max(CrossingsFor-time.Since(now.began), time.Second)
 	}
-	for slot := range uint16(keyspace.Slots) {
-		end := uint16(max(now.of[slot].Load(), before.of[slot].Load())) + 1
+	return runsOf(&now.declared, &now.undeclared, &before.declared, &before.undeclared), 0
+}
+
+// ScriptRuns returns the runs of slots that scripts have used without declaring all keys. The router can't make such a script wait,
+// so a migration must move each run in one batch.
+func (c *Crossings) ScriptRuns() []shares.Run {
+	var all []*reach
+	for _, period := range []*reaches{c.now.Load(), c.before.Load()} {
+		if period != nil {
+			all = append(all, &period.undeclared)
+		}
+	}
+	return runsOf(all...)
+}
+
+func runsOf(all ...*reach) (runs []shares.Run) {
+	for slot := uint16(0); slot < keyspace.Slots && len(all) > 0; slot++ {
+		end := uint16(0)
+		for _, r := range all {
+			end = max(end, uint16(r[slot].Load())+1)
+		}
 		switch last := len(runs) - 1; {
 		case end <= slot+1:
 		case last >= 0 && slot < runs[last].End:
@@ -82,5 +122,5 @@ func (c *Crossings) Runs() (runs []shares.Run, sure bool) {
 			runs = append(runs, shares.Run{First: slot, End: end})
 		}
 	}
-	return runs, true
+	return runs
 }

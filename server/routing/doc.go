@@ -20,7 +20,8 @@
 // Each request says by which version of its partition's slots it was routed. A partition with another version runs none of them, and
 // returns them, as well as those that wait for a key. The router then holds back all that is new for that partition, and logs an
 // empty transaction there. When that is answered, and each slot has a partition again, it routes the returned requests anew, then
-// the held ones (settle.go). It does the same when it is to reach a partition in another way.
+// the held ones (settle.go). It does the same when it is to reach a partition in another way. A request whose keys are
+// separated only while slots move waits for them (straddling.go).
 //
 // Invariants:
 //

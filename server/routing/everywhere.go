@@ -41,7 +41,19 @@ func (e *everywhere) addTo(b *bins) {
 func (e *everywhere) all() []*place {
 	t := e.router.table.Load()
 	from := t.of[rand.IntN(keyspace.Slots)]
-	return slices.Concat(t.places[from:], t.places[:from])
+	return e.router.scanned(e.r, slices.Concat(t.places[from:], t.places[:from]))
+}
+
+// scanned returns those of the places that a request without keys covers.
+func (r *slotRouter) scanned(q *replication.Request, places []*place) []*place {
+	if !q.LedOnly || r.Leads == nil {
+		return places
+	}
+	led := slices.DeleteFunc(slices.Clone(places), func(p *place) bool { return !r.Leads(p.ID) })
+	if len(led) == 0 { // clients see this node as a replica
+		return places
+	}
+	return led
 }
 
 func (e *everywhere) roundIn(places []*place) *round {

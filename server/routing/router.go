@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/shares"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp"
 )
@@ -26,6 +27,9 @@ type Options struct {
 	Partitions []Partition // of a node on its own, which keep the slots that they were dealt
 	// Places returns the partitions of a cluster that have slots, as far as this node knows. No version is lower than it was.
 	Places func() []Place
+	// Leads reports whether this node leads a partition, and Moving returns the slots of each migration. Both are nil on a standalone node.
+	Leads  func(replication.PartitionID) bool
+	Moving func() []shares.Run
 	Flush  func()            // is called after the router has filled replies
 	Solo   *replication.Solo // runs all partitions of a node on its own; nil in a cluster
 	IsFull func() bool       // whether sessions must be held back
@@ -33,8 +37,10 @@ type Options struct {
 	HasPacks *atomic.Bool
 	Foresee  func(*replication.Request)
 	// Full has the partitions that take nothing which needs memory; nil, or none: all do.
-	Full    *atomic.Pointer[[]replication.PartitionID]
-	Cursors func() keyspace.Cursors // those that SCAN returns
+	Full *atomic.Pointer[[]replication.PartitionID]
+	// Crossings counts the slots that commands need together; nil: they are not counted.
+	Crossings *Crossings
+	Cursors   func() keyspace.Cursors // those that SCAN returns
 }
 
 func (o *Options) foresee(q *replication.Request) {
@@ -61,8 +67,6 @@ type Mover interface {
 	Returned(*replication.Request)
 	// Uses reports whether requests may still be submitted to a partition.
 	Uses(Partition) bool
-	// Crossings returns what counts the slots that commands need together.
-	Crossings() *Crossings
 	// Knows returns when the router goes by a version of a partition's slots, or a later one.
 	Knows(ctx context.Context, id replication.PartitionID, version uint64) error
 	// KeepStill is Knows. It also returns only when no change runs in all partitions, and has none begin before the partition

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -32,8 +31,21 @@ func (r *slotRouter) routeScan(t *table, q *replication.Request) error {
 	s := &scanReply{relay: relay{q.To}, router: r, page: commands.ScanPage{Cursors: r.Cursors()}}
 	s.slot, s.count = s.page.From(q.Args)
 	s.req = *q
+	if first, ok := s.firstFrom(t, s.slot); ok && first != s.slot {
+		s.slot, q.Args = first, s.page.ArgsAt(q.Args, first)
+	}
 	s.aim(t, q)
 	return nil
+}
+
+// firstFrom returns the first slot from that one on that the scan covers.
+func (s *scanReply) firstFrom(t *table, slot uint16) (first uint16, ok bool) {
+	for _, p := range s.router.scanned(&s.req, t.places) {
+		if p.End > slot {
+			return max(p.First, slot), true
+		}
+	}
+	return 0, false
 }
 
 // aim routes the current part.
@@ -49,7 +61,7 @@ func (s *scanReply) Fill(o replication.Outcome, reply []byte) {
 		s.to.Fill(o, reply)
 		return
 	}
-	next, more := s.end, s.end < keyspace.Slots
+	next, more := s.firstFrom(s.router.table.Load(), s.end)
 	if s.page.Cursor == 0 && more {
 		if s.page.Count < s.count {
 			s.goOn(next)

@@ -50,7 +50,8 @@ func (r *slotRouter) Uses(to Partition) bool {
 func (r *slotRouter) Run(ctx context.Context) {
 	for {
 		var again <-chan time.Time
-		if r.settle(); !r.table.Load().settled() || r.wide.waits() {
+		r.settle()
+		if !r.table.Load().settled() || r.wide.waits() || r.straddlers.waits() {
 			again = time.After(settleEvery)
 		}
 		select {
@@ -90,6 +91,7 @@ func (r *slotRouter) settle() {
 	r.Submit(strays)
 	r.giveUp(time.Now().Add(-holdFor))
 	r.wide.release()
+	r.straddlers.retry()
 }
 
 func whole(places []Place) bool {

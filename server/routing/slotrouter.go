@@ -15,12 +15,12 @@ import (
 // partitions is spread over them, or refused.
 type slotRouter struct {
 	Options
-	table     atomic.Pointer[table]
-	bins      sync.Pool // *bins
-	waiting   waitingSpreads
-	wide      wideChanges
-	crossings Crossings
-	poke      replication.Signal // there is something to settle
+	table      atomic.Pointer[table]
+	bins       sync.Pool // *bins
+	waiting    waitingSpreads
+	wide       wideChanges
+	straddlers straddlers
+	poke       replication.Signal // there is something to settle
 
 	// mu covers strays, changes of the table, and Request.Way of the requests that were submitted. It is taken before the lock of a place.
 	mu     sync.Mutex
@@ -51,8 +51,11 @@ func (r *slotRouter) Route(q *replication.Request) error {
 	if cmd, _ := q.Op.(*commands.Command); r.Places != nil && cmd != nil && cmd.Spread != nil && needsTime(cmd, q) {
 		q.Holds = true // it may be routed anew, when the session does not look at this any more
 	}
-	r.crossings.note(q)
-	if err := r.route(r.table.Load(), q); err != nil || r.Options.Full == nil {
+	if r.movesTogether(q) {
+		q.Holds = true // it may have to wait for the migration
+	}
+	r.Crossings.note(q)
+	if err := r.routeOrWait(r.table.Load(), q); err != nil || r.Options.Full == nil {
 		return err
 	}
 	if full := r.Options.Full.Load(); full != nil && NeedsMemory(q) {
@@ -111,7 +114,7 @@ func (r *slotRouter) routeAnew(q *replication.Request) (again *replication.Reque
 	again.Keys = new(commands.Keys)
 	if s, scans := q.To.(*scanReply); scans {
 		s.aim(r.table.Load(), again)
-	} else if err := r.route(r.table.Load(), again); err != nil {
+	} else if err := r.routeOrWait(r.table.Load(), again); err != nil {
 		return nil, err
 	}
 	q.Way = redirected{again}

@@ -45,6 +45,22 @@ func (f *faults) remove(d damage) bool {
 	return known
 }
 
+func (f *faults) has(d damage) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	_, known := f.all[d]
+	return known
+}
+
+// findIntact returns the record of a pack that has a file and no known damage, or nil.
+func (s *Shelf) findIntact(k packs.Key) *packs.Record {
+	r := s.store.Find(k)
+	if r == nil || s.faults.has(damage{pack: r}) {
+		return nil
+	}
+	return r
+}
+
 func (f *faults) list() []damage {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -18,7 +18,7 @@ const (
 	mendRest = 10
 )
 
-// Mend writes the packs anew that are lacking or damaged, with the bytes of other nodes, and replaces their files, until ctx ends.
+// Mend writes the packs anew that are lacking or damaged, with the bytes of other nodes or the archive, and replaces their files, until ctx ends.
 // The states must have been restored.
 func (s *Shelf) Mend(ctx context.Context) {
 	m := mender{Shelf: s}
@@ -31,7 +31,8 @@ func (s *Shelf) Mend(ctx context.Context) {
 		case <-s.faults.found:
 			m.try(ctx)
 		case now := <-tick.C:
-			if m.lookForFiles(); now.After(m.again) {
+			s.CheckFiles()
+			if now.After(m.again) {
 				m.try(ctx)
 			}
 		}
@@ -44,15 +45,21 @@ type mender struct {
 	again  time.Time // before which it is not repeated
 }
 
-func (m *mender) lookForFiles() {
-	gone, _ := m.store.Vanished() // after an error the next look may succeed
+// Unrepairable reports whether packs are damaged that neither another node nor the archive had at the last try.
+func (s *Shelf) Unrepairable() bool {
+	return s.unrepairable.Load() && slices.ContainsFunc(s.faults.list(), func(d damage) bool { return d.pack != nil })
+}
+
+// CheckFiles notes the files that have vanished.
+func (s *Shelf) CheckFiles() {
+	gone, _ := s.store.Vanished() // after an error the next look may succeed
 	for _, f := range gone {
-		m.noteDamage(damage{file: f.Number}, fmt.Errorf("%s is gone", f.Path))
+		s.noteDamage(damage{file: f.Number}, fmt.Errorf("%s is gone", f.Path))
 	}
 }
 
 func (m *mender) try(ctx context.Context) {
-	if m.faults.count() == 0 || len(m.others.Reachable()) == 0 { // the log says already that the node is alone
+	if m.faults.count() == 0 || len(m.reachable()) == 0 && !m.hasArchive() { // the log says already that the node is alone
 		return
 	}
 	began := time.Now()
@@ -80,6 +87,7 @@ func (m *mender) mend(ctx context.Context) error {
 		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Index, b.Index), cmp.Compare(a.Count, b.Count))
 	})
 	err := m.bringAll(ctx, keys)
+	m.unrepairable.Store(errors.Is(err, errNowhere))
 	for _, d := range m.faults.list() {
 		if d.pack != nil {
 			delete(files, d.pack.FileOf()) // it can't be copied yet
@@ -123,7 +131,7 @@ func (m *mender) bringAll(ctx context.Context, keys []packs.Key) error {
 		rest, lost = rest[tried:], lost+nowhere
 	}
 	if lost < len(keys) {
-		m.logger.Info("mended old entries with those of other nodes", "packs", len(keys)-lost)
+		m.logger.Info("mended old entries with those of other nodes or the archive", "packs", len(keys)-lost)
 	}
 	if lost > 0 {
 		return fmt.Errorf("%d packs can't be read, and %w", lost, errNowhere)

@@ -19,7 +19,8 @@ func (f *newFile) add(k packs.Key, size int64, ids, entries []byte) error {
 	if _, added := f.records[k]; added {
 		return nil
 	}
-	if f.note(k, f.shelf.store.Find(k)); f.records[k] != nil {
+	f.note(k, f.shelf.findIntact(k))
+	if f.records[k] != nil {
 		return nil
 	}
 	return f.write(func() error { return f.w.Add(k, size, ids, entries) })

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -163,10 +164,31 @@ func (s *Shelf) takeOffer(of snapshotOf, d *decode.Reader) error {
 	}))
 }
 
+// LimitFetches sets the function that returns how many bytes the packs of other nodes may take. Any goroutine may call it.
+func (s *Shelf) LimitFetches(space func() int64) { s.space.Store(&space) }
+
+// checkSpace returns an error if the missing packs of an offer don't fit on the disk.
+func (s *Shelf) checkSpace(of snapshotOf) error {
+	space := s.space.Load()
+	if space == nil {
+		return nil
+	}
+	available := (*space)()
+	return s.offers.change(of, func(o *offer) error {
+		if o.missing > 0 && o.missing > available {
+			return fmt.Errorf("the cold entries need %d bytes, and %d are free beside the log's reserve", o.missing, max(available, 0))
+		}
+		return nil
+	})
+}
+
 // gather fetches a file of the packs of an offer, and returns how many are left. Those that no node has it passes over: the
 // follower can't do better than the others then.
 func (s *Shelf) gather(ctx context.Context, of snapshotOf, hurry bool) (left int, err error) {
 	var keys []packs.Key
+	if err := s.checkSpace(of); err != nil {
+		return 0, err
+	}
 	err = s.offers.change(of, func(o *offer) error {
 		if keys = o.left; len(keys) > 0 && !o.begun {
 			s.logger.Info("fetching old entries, for a snapshot of the leader", "packs", len(keys), "bytes", o.missing)

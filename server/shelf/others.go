@@ -101,9 +101,10 @@ func (s *Shelf) answerPack(k packs.Key, offset uint64) ([]byte, error) {
 	return append(binary.AppendUvarint(make([]byte, 0, binary.MaxVarintLen64+len(rest)), uint64(len(whole.bytes))), rest...), nil
 }
 
-// fetch returns a pack of the first node that has it. It asks the node first before the others, unless that is 0.
+// fetch returns a pack of the first node that has it. It asks the node first before the others, unless that is 0. The archive
+// comes last.
 func (s *Shelf) fetch(ctx context.Context, k packs.Key, first uint64) (packs.Copy, error) {
-	nodes := slices.DeleteFunc(s.others.Reachable(), func(node uint64) bool { return node == first })
+	nodes := slices.DeleteFunc(s.reachable(), func(node uint64) bool { return node == first })
 	if first != 0 {
 		nodes = slices.Insert(nodes, 0, first)
 	}
@@ -114,7 +115,14 @@ func (s *Shelf) fetch(ctx context.Context, k packs.Key, first uint64) (packs.Cop
 		}
 		s.logger.Debug("a node does not send a pack", "node", fmt.Sprintf("%016x", node), "err", err)
 	}
-	return packs.Copy{}, errNowhere
+	if !s.hasArchive() {
+		return packs.Copy{}, errNowhere
+	}
+	c, err := s.fetchArchived(ctx, k)
+	if err != nil {
+		return c, fmt.Errorf("%w, nor does the archive: %w", errNowhere, err)
+	}
+	return c, nil
 }
 
 func (s *Shelf) fetchFrom(ctx context.Context, node uint64, k packs.Key) (packs.Copy, error) {

@@ -50,7 +50,7 @@ func (at place) Load(p *streams.Pack, half streams.Half) (*streams.Opened, error
 	})
 }
 
-// read returns the bytes of a half. If its file fails they come from another node.
+// read returns the bytes of a half. If its file fails they come from another node, or from the archive.
 func (at place) read(half streams.Half) ([]byte, error) {
 	read := at.record.Entries
 	if half == streams.PackIDs {
@@ -63,7 +63,8 @@ func (at place) read(half streams.Half) ([]byte, error) {
 		}
 		return b, nil
 	}
-	if at.shelf.noteFailed(at.record, err); at.shelf.others == nil {
+	at.shelf.noteFailed(at.record, err)
+	if at.shelf.others == nil && !at.shelf.hasArchive() {
 		return nil, err
 	}
 	c, failed := at.shelf.fetch(context.Background(), at.record.Key(), 0)

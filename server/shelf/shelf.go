@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,13 +23,15 @@ var ErrMissing = errors.New("old entries are missing")
 
 // Shelf has the packs of one data folder. Any goroutine may call its methods.
 type Shelf struct {
-	store  *packs.Store
-	logger *slog.Logger
-	cache  cache
-	queue  queue
-	others Others // nil: no other node has the packs
-	offers offers
-	piece  atomic.Pointer[served]
+	store   *packs.Store
+	logger  *slog.Logger
+	cache   cache
+	queue   queue
+	others  Others  // nil: no other node has the packs
+	archive Archive // nil: there is none
+	offers  offers
+	piece   atomic.Pointer[served]
+	space   atomic.Pointer[func() int64] // see LimitFetches
 
 	expected chan wish     // what is to be loaded in the background. When it is full a wish is dropped
 	swept    chan struct{} // holds a token when files may have become sparse
@@ -36,7 +39,8 @@ type Shelf struct {
 	reads, hits, waits, repaired, fetched atomic.Uint64
 	longestWait                           atomic.Int64
 
-	faults faults
+	faults       faults
+	unrepairable atomic.Bool // the last repair has found some pack nowhere
 }
 
 // Open opens the packs in a data folder.
@@ -93,13 +97,15 @@ func (s *Shelf) FileOf(p *streams.Pack) (uint64, bool) {
 	return r.FileOf(), true
 }
 
-// Adopt gives restored packs their places. Its error names the first that is in no file, unless other nodes may have it.
+// Adopt gives restored packs their places. Its error names the first that is in no file, unless it can be had
+// elsewhere.
 func (s *Shelf) Adopt(restored []keyspace.NewPack) error {
 	var missing []keyspace.NewPack
 	for _, p := range restored {
 		r := s.store.Find(keyOf(p.Pack))
 		if r == nil {
-			if missing = append(missing, p); s.others == nil {
+			missing = append(missing, p)
+			if s.others == nil && !s.hasArchive() {
 				continue
 			}
 			r = s.store.Lacking(keyOf(p.Pack), p.Size())
@@ -107,8 +113,13 @@ func (s *Shelf) Adopt(restored []keyspace.NewPack) error {
 		}
 		p.Shelve(place{s, r})
 	}
-	if s.others == nil || len(missing) == 0 {
+	if s.others == nil && !s.hasArchive() || len(missing) == 0 {
 		return Missing(missing)
+	}
+	if s.others == nil && !s.archive.Follows() { // it does not start without them
+		m := mender{Shelf: s}
+		_ = m.mend(context.Background()) // Missing says more
+		return Missing(slices.DeleteFunc(missing, func(p keyspace.NewPack) bool { return s.store.Find(keyOf(p.Pack)) != nil }))
 	}
 	first := missing[0]
 	s.logger.Error("old entries of streams are in no file, other nodes are asked for them", "packs", len(missing), "first", first.Number(),

@@ -52,10 +52,27 @@ func WritePacks(state *keyspace.View, named func(name []byte) bool, write func(p
 	return err
 }
 
-// Has reports whether the shelf has the pack with such a name.
+// transferred is a pack as AppendPack has made it.
+type transferred struct {
+	key          packs.Key
+	size         int64
+	ids, entries []byte
+}
+
+func parsePack(b []byte) (transferred, error) {
+	k, rest, ok := packs.CutKey(b)
+	d := decode.Reader{Rest: rest}
+	size, ids := d.Uvarint(), d.Take(d.Uvarint())
+	if !ok || d.Failed || streams.HashOfPack(d.Rest) != k.Hash {
+		return transferred{}, errTransfer
+	}
+	return transferred{k, int64(size), ids, d.Rest}, nil
+}
+
+// Has reports whether the shelf has the pack with such a name, and knows of no damage to it.
 func (s *Shelf) Has(name []byte) bool {
 	k, _, ok := packs.CutKey(name)
-	return ok && s.store.Find(k) != nil
+	return ok && s.findIntact(k) != nil
 }
 
 // Import takes packs that come from elsewhere. One goroutine may use it.
@@ -74,17 +91,15 @@ func NewImport(into *Shelf) *Import {
 
 // Add takes what AppendPack has made.
 func (im *Import) Add(b []byte) error {
-	k, rest, ok := packs.CutKey(b)
-	d := decode.Reader{Rest: rest}
-	size, ids := d.Uvarint(), d.Take(d.Uvarint())
-	if !ok || d.Failed || streams.HashOfPack(d.Rest) != k.Hash {
-		return errTransfer
+	p, err := parsePack(b)
+	if err != nil {
+		return err
 	}
 	if im.file.shelf == nil {
-		im.seen[k] = struct{}{}
+		im.seen[p.key] = struct{}{}
 		return nil
 	}
-	if err := im.file.add(k, int64(size), ids, d.Rest); err != nil || !im.file.full() {
+	if err := im.file.add(p.key, p.size, p.ids, p.entries); err != nil || !im.file.full() {
 		return err
 	}
 	return im.Flush()

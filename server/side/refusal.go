@@ -51,7 +51,7 @@ func (s *Side) Extend(l Lease) {
 func (s *Side) Limit() time.Duration { return s.limit(s.live.Config()) }
 
 func (s *Side) limit(c *config.Config) time.Duration {
-	if !c.BackupLog {
+	if !c.BackupLog || c.BackupLogWithin == 0 && s.waived.Load() {
 		return 0
 	}
 	return lower(c.BackupLogWithin, time.Duration(s.known.Load().Within)*time.Millisecond)
@@ -79,7 +79,12 @@ func (s *Side) Refusal() error {
 }
 
 // Follow has a limit that is set while the node runs count from then on. No standby counts on it before a file names it.
+// Removing the limit while the node runs takes effect at once, too; a start without the setting keeps the limit of the last file.
 func (s *Side) Follow(live *config.Live) {
+	live.OnChange("backup-log-within", func(c *config.Config) error {
+		s.waived.Store(c.BackupLogWithin == 0)
+		return nil
+	})
 	for _, name := range []string{"backup-log", "backup-log-within"} {
 		live.OnChange(name, func(c *config.Config) error {
 			if s.Limit() == 0 && s.Get().Within == 0 && s.limit(c) > 0 {

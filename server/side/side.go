@@ -46,10 +46,11 @@ func (r *Record) Writes() bool { return r.Role == meta.Leads || r.Role == meta.D
 type Side struct {
 	folder *storage.Folder
 	live   *config.Live
-	order  func(ctx context.Context, words ...string) error // of the meta group; nil: the node is on its own
+	meta   MetaGroup // nil: the node is on its own
 
-	known atomic.Pointer[known]
-	lease atomic.Pointer[Lease] // nil: there is none
+	known  atomic.Pointer[known]
+	waived atomic.Bool           // an operator has removed the limit
+	lease  atomic.Pointer[Lease] // nil: there is none
 
 	saving chan struct{} // holds a token while own is changed
 	own    atomic.Pointer[file]
@@ -76,7 +77,13 @@ func Open(folder *storage.Folder, live *config.Live) (*Side, error) {
 }
 
 // In has the record kept by a meta group. It must be called before the node starts.
-func (s *Side) In(order func(ctx context.Context, words ...string) error) { s.order = order }
+func (s *Side) In(group MetaGroup) { s.meta = group }
+
+// MetaGroup keeps the record of a cluster.
+type MetaGroup interface {
+	Order(ctx context.Context, words ...string) error
+	AllowOrders(ctx context.Context) error
+}
 
 // Observe takes the record from a state of the meta group. Until that has one, the folder's counts.
 func (s *Side) Observe(state *meta.State) {
@@ -109,12 +116,12 @@ func (s *Side) Next() <-chan struct{} { return s.known.Load().next }
 
 // Change replaces the record by a changed copy of it. taken is the partitions of a takeover, else nil.
 func (s *Side) Change(ctx context.Context, to Record, taken *meta.Taken) error {
-	if s.order != nil {
+	if s.meta != nil {
 		text, err := json.Marshal(to)
 		if err != nil {
 			return err
 		}
-		return s.order(ctx, meta.SideArgs(to.step, to.Role, string(text), taken)...)
+		return s.meta.Order(ctx, meta.SideArgs(to.step, to.Role, string(text), taken)...)
 	}
 	return s.save(func(f *file) error {
 		if to.step != s.Get().step {
@@ -128,10 +135,16 @@ func (s *Side) Change(ctx context.Context, to Record, taken *meta.Taken) error {
 
 // TakeAlong gives a cluster without a record that of this node's folder, which is new or was on its own.
 func (s *Side) TakeAlong(ctx context.Context) error {
-	if r := s.Get(); s.order != nil && r.step == 0 && s.own.Load().Format != 0 {
-		if err := s.Change(ctx, r, nil); err != nil && s.Get().step == 0 {
-			return fmt.Errorf("tell the cluster that it %s: %w", r.Role, err)
-		}
+	r := s.Get()
+	if s.meta == nil || r.step != 0 || s.own.Load().Format == 0 {
+		return nil
+	}
+	err := s.meta.AllowOrders(ctx)
+	if err == nil {
+		err = s.Change(ctx, r, nil)
+	}
+	if err != nil && s.Get().step == 0 {
+		return fmt.Errorf("tell the cluster that it %s: %w", r.Role, err)
 	}
 	return nil
 }

@@ -36,9 +36,12 @@ func (s *Standby) beginDemotion(ctx context.Context) error {
 	case meta.Follows:
 		return errors.New("this cluster is a standby already")
 	case meta.Replaced:
-		return fmt.Errorf("cluster %s has replaced this one: start its nodes with empty folders and --follow", r.By)
+		return replacedBy(r.By)
 	}
 	why := s.o.Archiver.Unfit(ctx)
+	if why == "" {
+		why = s.whoLacksKey(ctx)
+	}
 	if why == "" && s.o.Membership != nil {
 		why = s.o.Membership.CantFollow()
 	}

@@ -39,6 +39,8 @@ type follower struct {
 		name string
 		at   time.Time
 	}
+	unusable archive.Unusable // the backups that the present reseed has found damaged
+	rebuilt  time.Time        // when it last began again because of lost packs
 	trouble  string
 	said     bool      // the log has it
 	troubled time.Time // since when there has been trouble
@@ -63,6 +65,9 @@ func (s *Standby) follow(ctx context.Context, r side.Record) (time.Duration, err
 	}
 	if h := s.last; h != nil && s.isOurs(h) && h.Takeover.Count > r.Takeovers {
 		return s.announce(ctx, r, h)
+	}
+	if r.Role == meta.Follows {
+		s.rebuildLostPacks()
 	}
 	var err error
 	if s.astray == nil {
@@ -103,7 +108,7 @@ func (s *Standby) resume(ctx context.Context, at *side.Position) error {
 func (s *Standby) stray(err error, needs uint64) error {
 	if errors.Is(err, replication.ErrAstray) {
 		s.applied = false
-	} else if !errors.Is(err, archive.ErrMissing) && !errors.Is(err, chain.ErrDamaged) && !errors.Is(err, errGap) {
+	} else if !errors.Is(err, archive.ErrMissing) && !errors.Is(err, chain.ErrDamaged) && !errors.Is(err, errGap) && err != errLostPacks {
 		return err
 	}
 	s.astray, s.needs = err, needs
@@ -124,8 +129,9 @@ func (s *Standby) open(id string) (err error) {
 }
 
 var (
-	errEnd = errors.New("there is no further file")
-	errGap = errors.New("the archive has a gap")
+	errEnd       = errors.New("there is no further file")
+	errLostPacks = errors.New("it has lost cold entries that are newer than the last backup")
+	errGap       = errors.New("the archive has a gap")
 )
 
 // readNext reads the next file, and applies it up to its last moment. The error is errEnd if there is none.

@@ -55,6 +55,6 @@ func (s *Standby) voters(ctx context.Context, fits func(*progress) bool) []uint6
 // Answer tells another node how far this one is.
 func (s *Standby) Answer(context.Context, []byte) ([]byte, error) {
 	p := *s.shown.Load()
-	p.Takes = s.takesChanges()
+	p.Takes, p.LacksKey = s.takesChanges(), s.lacksKey()
 	return json.Marshal(p)
 }

@@ -23,6 +23,8 @@ const (
 	votersWithin = 8
 	// othersWithin is how long a promotion waits for the other nodes to take changes, too.
 	othersWithin = 5 * time.Second
+	// repairWithin is how long a promotion waits for the repair of packs.
+	repairWithin = 15 * time.Second
 	// leadWithin is how long a cluster may take to take changes, once it is allowed to.
 	leadWithin = 30 * time.Second
 )
@@ -36,6 +38,9 @@ func (s *Standby) Promote(ctx context.Context, how commands.Promotion) (string, 
 			return "", fmt.Errorf("most nodes of this cluster must be up: %w", err)
 		}
 	}
+	if err := s.awaitPacks(ctx); err != nil && !how.Force {
+		return "", err
+	}
 	type outcome struct {
 		text string
 		wait time.Duration
@@ -47,6 +52,7 @@ func (s *Standby) Promote(ctx context.Context, how commands.Promotion) (string, 
 		defer cancel()
 		defer context.AfterFunc(ctx, cancel)()
 		var o outcome
+		s.overwritten.Store(nil)
 		o.text, o.wait, o.err = s.promote(running, how)
 		done <- o
 	}
@@ -61,8 +67,11 @@ func (s *Standby) Promote(ctx context.Context, how commands.Promotion) (string, 
 	}
 	ctx, cancel := context.WithTimeout(ctx, o.wait+leadWithin)
 	defer cancel()
-	if until(ctx, s.takesChanges) != nil {
+	if until(ctx, func() bool { return s.takesChanges() || s.overwritten.Load() != nil }) != nil {
 		return "", errors.New("the cluster has taken over, but takes no changes yet: millrace cluster status says why")
+	}
+	if why := s.overwritten.Load(); why != nil {
+		return "", fmt.Errorf("not promoted: %w, so it still runs, and this cluster stays a standby. Stop or demote that cluster, and try again", *why)
 	}
 	soon, cancel := context.WithTimeout(ctx, othersWithin)
 	defer cancel()
@@ -70,6 +79,26 @@ func (s *Standby) Promote(ctx context.Context, how commands.Promotion) (string, 
 		return !slices.ContainsFunc(slices.Collect(maps.Values(s.askAll(soon))), func(p *progress) bool { return !p.Takes })
 	})
 	return o.text, nil
+}
+
+func replacedBy(cluster string) error {
+	return fmt.Errorf("cluster %s has replaced this one. Keep the data directories: they may hold acknowledged writes that the other cluster lacks. "+
+		"To follow it, start the nodes with new directories and --follow", cluster)
+}
+
+// awaitPacks returns an error if the node has cold entries that it can't read, and can't repair within a few seconds.
+func (s *Standby) awaitPacks(ctx context.Context) error {
+	if !s.o.Partitions.Follows() {
+		return nil
+	}
+	shelf := s.o.Disk.Shelf
+	shelf.CheckFiles()
+	ctx, cancel := context.WithTimeout(ctx, repairWithin)
+	defer cancel()
+	if until(ctx, func() bool { return shelf.Figures().Damaged == 0 }) != nil {
+		return errors.New("not promoted: this node has damaged cold entries, and is repairing them. Try again, or ask another node. --force takes over without them")
+	}
+	return nil
 }
 
 func (s *Standby) takesChanges() bool {
@@ -96,7 +125,7 @@ func (s *Standby) promote(ctx context.Context, how commands.Promotion) (text str
 	case r.Role == meta.Demotes:
 		return "", 0, errors.New("this cluster is being demoted, and has yet to write its last file. " + withoutArchive)
 	case r.Role == meta.Replaced:
-		return "", 0, fmt.Errorf("cluster %s has replaced this one: start its nodes with empty folders and --follow. --new-archive has it go on as a second side", r.By)
+		return "", 0, fmt.Errorf("%w. --new-archive makes it a second primary instead", replacedBy(r.By))
 	case !s.o.Live.Config().BackupLog:
 		return "", 0, errors.New("backup-log is not set here, and a cluster that takes over goes on with the archive: CONFIG SET backup-log yes")
 	}
@@ -174,6 +203,9 @@ func (s *Standby) writeTakeover(ctx context.Context, last *chain.Head) error {
 	if !last.Reached.At.Covers(s.stayingAt()) {
 		return errors.New("the archive ends before the state of this node")
 	}
+	if err := s.keepEncrypting(); err != nil {
+		return err
+	}
 	c, node := s.o.Live.Config(), s.o.Disk.Folder.Node()
 	h, term := last.Following(), s.newTerm()
 	h.Version, h.Cluster, h.Node, h.Key, h.Packing = s.o.Program, node.ClusterID, node.ID, c.BackupKey, chain.Small
@@ -222,6 +254,9 @@ func (s *Standby) beginAnother(ctx context.Context, r side.Record) (text string,
 			if p.Applied > own.Applied {
 				return "", 0, fmt.Errorf("node %s has more of the archive than this one: ask that node", meta.FormatID(node))
 			}
+		}
+		if err := s.keepEncrypting(); err != nil {
+			return "", 0, err
 		}
 		voters := s.voters(ctx, func(p *progress) bool { return p.Applied == own.Applied })
 		r.Takeovers, r.File, r.Start = max(r.Takeovers, at.Takeovers)+1, 0, &side.Start{Applied: sum(s.stayingAt()), Term: s.newTerm(), Voters: voters}

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/backup/chain"
+	"github.com/millrace-io/millrace/internal/broken"
 	"github.com/millrace-io/millrace/internal/cluster/meta"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/partitions"
@@ -86,9 +88,12 @@ func (s *Standby) isOurs(h *chain.Head) bool {
 
 // announce tells the cluster that it has taken over by a file, as soon as the one before can take no more changes.
 func (s *Standby) announce(ctx context.Context, r side.Record, h *chain.Head) (time.Duration, error) {
-	if left := time.Duration(h.Takeover.Wait)*time.Millisecond - time.Since(s.seen); left > 0 {
+	if left := time.Duration(h.Takeover.Wait)*time.Millisecond - time.Since(s.seen); left > 0 && !broken.Is(broken.TakeoverDoesNotWait) {
 		s.asked = time.Now()
 		return min(left, lookEvery), nil
+	}
+	if stands, err := s.takeoverStands(ctx, h); !stands {
+		return lookEvery, err
 	}
 	r.Role, r.Takeovers, r.File, r.Within, r.Start = meta.Leads, h.Takeover.Count, h.Number, h.Within, nil
 	ctx, cancel := context.WithTimeout(ctx, lookSeldom)
@@ -97,6 +102,19 @@ func (s *Standby) announce(ctx context.Context, r side.Record, h *chain.Head) (t
 		return lookEvery, err
 	}
 	return 0, nil
+}
+
+// takeoverStands reads the file of the takeover again. On some stores a stalled upload of the old primary can replace it. That cluster
+// then continues the chain, and this node has to drop the entries of the takeover.
+func (s *Standby) takeoverStands(ctx context.Context, h *chain.Head) (bool, error) {
+	stored, err := s.from.Head(ctx, h.Number)
+	if err != nil || stored.Hash == h.Hash {
+		return err == nil, err
+	}
+	why := fmt.Errorf("cluster %s has overwritten the file of the takeover", stored.Cluster)
+	s.overwritten.Store(&why)
+	s.last, s.seeded.name = nil, ""
+	return false, s.stray(fmt.Errorf("%w: %w", replication.ErrAstray, why), 0)
 }
 
 // staying returns the partitions that a takeover keeps.

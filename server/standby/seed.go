@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/backup"
@@ -20,8 +22,15 @@ func (s *Standby) reseed(ctx context.Context, id string) error {
 	if err := s.open(id); err != nil {
 		return err
 	}
-	b, err := s.from.Newest(ctx, func(l *backup.Link) bool { return l.File >= s.needs })
+	if s.unusable == nil {
+		s.unusable = archive.Unusable{}
+	}
+	b, err := s.from.NewestExcept(ctx, func(l *backup.Link) bool { return l.File >= s.needs }, s.unusable)
 	switch {
+	case errors.Is(err, archive.ErrNone) && len(s.unusable) > 0:
+		name := slices.Max(slices.Collect(maps.Keys(s.unusable)))
+		err, s.unusable = s.unusable[name], nil // an operator may repair it
+		return halted{fmt.Errorf("%s: %w", name, err)}
 	case errors.Is(err, archive.ErrNone), err == nil && b.Name == s.seeded.name && time.Since(s.seeded.at) < seedAgain:
 		return halted{fmt.Errorf("%w; it waits for a later backup", s.astray)}
 	case err != nil:
@@ -34,18 +43,33 @@ func (s *Standby) reseed(ctx context.Context, id string) error {
 		return halted{fmt.Errorf("the folder was made with %d partitions, the archive with %d: start this node with an empty folder", has, b.Log.Dealt)}
 	}
 	began := time.Now()
-	if err := s.seed(ctx, b); errors.Is(err, backup.ErrDamaged) || errors.Is(err, backup.ErrKey) {
+	switch err := s.seed(ctx, b); {
+	case errors.Is(err, backup.ErrDamaged):
+		s.unusable[b.Name] = err
+		return nil // the next call tries the backup before it
+	case errors.Is(err, backup.ErrKey):
 		return halted{fmt.Errorf("%s: %w", b.Name, err)}
-	} else if err != nil {
+	case err != nil:
 		return fmt.Errorf("%s: %w", b.Name, err)
 	}
-	s.o.Logger.Info("this standby has begun with a backup", "name", b.Name, "chain", id, "took", time.Since(began))
-	if b.Key != "" && s.o.Live.Config().BackupKey == "" {
-		s.o.Logger.Warn("the archive is encrypted, and backup-key is not set here: after a takeover new files would not be", "backup-key", b.Key)
+	for name, err := range s.unusable {
+		s.o.Logger.Warn("a backup is damaged, and this standby has used an older one", "name", name, "err", err)
 	}
+	s.unusable = nil
+	s.o.Logger.Info("this standby has begun with a backup", "name", b.Name, "chain", id, "took", time.Since(began))
 	s.seeded.name, s.seeded.at, s.astray, s.needs = b.Name, time.Now(), nil, 0
 	s.seeds.Add(1)
 	return nil
+}
+
+// rebuildLostPacks has the node begin again with a backup if it lacks packs that the archive does not have either. These are newer than
+// the backup, and the log makes them again.
+func (s *Standby) rebuildLostPacks() {
+	if s.astray != nil || !s.o.Disk.Shelf.Unrepairable() || !s.rebuilt.IsZero() && time.Since(s.rebuilt) < seedAgain {
+		return
+	}
+	s.rebuilt, s.seeded.name = time.Now(), ""
+	_ = s.stray(errLostPacks, 0) // it returns only other errors
 }
 
 func (s *Standby) seed(ctx context.Context, b *archive.Backup) error {

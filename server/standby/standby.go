@@ -46,11 +46,12 @@ type Options struct {
 
 // Standby follows the archive while the role of the node's cluster says so. Any goroutine may call its methods.
 type Standby struct {
-	o       Options
-	orders  chan func(context.Context) // for the goroutine of Run
-	settled atomic.Bool                // the partitions are as the role wants them, and have a state
-	shown   atomic.Pointer[progress]
-	seeds   atomic.Uint64
+	o           Options
+	orders      chan func(context.Context) // for the goroutine of Run
+	settled     atomic.Bool                // the partitions are as the role wants them, and have a state
+	shown       atomic.Pointer[progress]
+	seeds       atomic.Uint64
+	overwritten atomic.Pointer[error] // why the last takeover was undone; nil: it was not
 
 	// These belong to the goroutine of Run.
 	takeovers uint64    // of the record under which the partitions lead
@@ -60,15 +61,16 @@ type Standby struct {
 
 // progress is how far the node has followed.
 type progress struct {
-	Last    *chain.Head `json:"-"` // of the last file that was read
-	Asked   time.Time   `json:"-"` // when the next one was last found not to be there; zero: it has not been
-	Moment  time.Time   `json:"-"`
-	Trouble string
-	Seeds   bool // it is reading a backup
-	Fit     bool // it has a state from which it can take over
-	Takes   bool // its cluster has taken over, and it takes changes
-	File    uint64
-	Applied uint64 // the sum of the positions
+	Last     *chain.Head `json:"-"` // of the last file that was read
+	Asked    time.Time   `json:"-"` // when the next one was last found not to be there; zero: it has not been
+	Moment   time.Time   `json:"-"`
+	Trouble  string
+	Seeds    bool // it is reading a backup
+	Fit      bool // it has a state from which it can take over
+	Takes    bool // its cluster has taken over, and it takes changes
+	LacksKey bool // it has no private key for backup-key
+	File     uint64
+	Applied  uint64 // the sum of the positions
 }
 
 // New returns a Standby that does nothing until Run.

@@ -2,6 +2,7 @@ package web
 
 import (
 	"fmt"
+	"log/slog"
 	"net/http/httptest"
 	"testing"
 	"time"
@@ -29,7 +30,7 @@ func BenchmarkMetrics(b *testing.B) {
 			Shown: []figures.Group{{Name: "crew", Behind: time.Second, Consumers: 1, Shown: []figures.Consumer{{Name: "ann", Pending: 1, Idle: time.Second}}}},
 		})
 	}
-	page := metrics(node)
+	page := metrics(node, slog.New(slog.DiscardHandler))
 	r := httptest.NewRequest("GET", "/metrics", nil)
 	for b.Loop() {
 		w := httptest.NewRecorder()

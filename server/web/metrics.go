@@ -1,28 +1,40 @@
 package web
 
 import (
+	"cmp"
+	"log/slog"
 	"math"
 	"net/http"
 	"runtime"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/millrace-io/millrace/internal/front/figures"
 )
 
-const all = figures.OfServer | figures.OfCPU | figures.OfClients | figures.OfPubSub | figures.OfTracking | figures.OfTraffic |
+const all = figures.OfServer | figures.OfProcess | figures.OfCPU | figures.OfClients | figures.OfPubSub | figures.OfTracking | figures.OfTraffic |
 	figures.OfCommands | figures.OfErrors | figures.OfMemory | figures.OfLog | figures.OfSnapshots | figures.OfBackups | figures.OfArchive | figures.OfPacks | figures.OfPartitions | figures.OfDatabases |
 	figures.OfStreams | figures.OfCluster | figures.OfWrites
+
+// warnEvery is the time between two warnings about streams that are left out.
+const warnEvery = time.Hour
 
 // metrics responds with all figures of the node, in the text format of Prometheus. It gathers them for each request, so they
 // cost nothing on a node that nobody watches. It handles one request at a time, so that many at once do not slow down the
 // node's clients.
-func metrics(node Node) http.Handler {
+func metrics(node Node, logger *slog.Logger) http.Handler {
 	var making sync.Mutex
+	var warned time.Time
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		making.Lock()
 		f := *node.Figures(all)
 		f.Streams = readable(f.Streams, mayRead(node, r))
+		if f.Streams.Unreadable > 0 && time.Since(warned) > warnEvery {
+			warned = time.Now()
+			user, _, _ := r.BasicAuth()
+			logger.Warn("/metrics omits streams that its user may not read", "user", cmp.Or(user, "default"), "streams", f.Streams.Unreadable, "missing-right", "%R~*")
+		}
 		p := Metrics(&f)
 		making.Unlock()
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
@@ -39,7 +51,8 @@ func readable(s figures.Streams, mayRead func(key string) bool) figures.Streams 
 			shown = append(shown, s.Shown[i])
 		}
 	}
-	return figures.Streams{Shown: shown, NotShown: s.NotShown + len(s.Shown) - len(shown)}
+	unreadable := len(s.Shown) - len(shown)
+	return figures.Streams{Shown: shown, NotShown: s.NotShown + unreadable, Unreadable: unreadable}
 }
 
 // page is the text of /metrics, as far as it is written.

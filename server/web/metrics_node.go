@@ -71,6 +71,7 @@ var ofNode = []metric[figures.Node]{
 	{"redis_evicted_keys_total", "Always 0: no key is deleted for lack of memory.", counter, func(*figures.Node) float64 { return 0 }},
 	{"redis_cpu_user_seconds_total", "Processor time of the process.", counter, func(f *figures.Node) float64 { return f.CPU.User.Seconds() }},
 	{"redis_cpu_sys_seconds_total", "Processor time that the system has spent on the process.", counter, func(f *figures.Node) float64 { return f.CPU.System.Seconds() }},
+	{"go_goroutines", "Goroutines of the process.", gauge, func(f *figures.Node) float64 { return float64(f.Process.Goroutines) }},
 
 	{"redis_memory_used_bytes", "Memory in use, which maxmemory limits.", gauge, func(f *figures.Node) float64 { return float64(f.Memory.Used) }},
 	{"redis_memory_used_peak_bytes", "Highest amount of memory that was in use.", gauge, func(f *figures.Node) float64 { return float64(f.Memory.Peak) }},
@@ -110,6 +111,7 @@ var ofNode = []metric[figures.Node]{
 	{"millrace_archive_files_total", "Files that this node has added to the archive.", counter, ofArchive(false, func(a *figures.Archive) float64 { return float64(a.Files) })},
 	{"millrace_archive_bytes_total", "Bytes of these files.", counter, ofArchive(false, func(a *figures.Archive) float64 { return float64(a.Bytes) })},
 	{"millrace_archive_last_gap_seconds", "When the archive had its last gap, in Unix seconds; 0 if it had none.", gauge, ofArchive(false, func(a *figures.Archive) float64 { return float64(max(a.Lost.Unix(), 0)) })},
+	{"millrace_archive_last_loss_seconds", "When files that a restore needs were last found to be missing from the archive, in Unix seconds; 0 if none were.", gauge, ofArchive(false, func(a *figures.Archive) float64 { return float64(max(a.Loss.At.Unix(), 0)) })},
 	{"millrace_standby_behind_seconds", "How old the state of this node is, as far as the archive tells. Only on a standby.", gauge, ofArchive(true, func(a *figures.Archive) float64 { return a.Behind.Seconds() })},
 	{"millrace_standby_restores_total", "Times that this node has begun with a backup.", counter, ofArchive(true, func(a *figures.Archive) float64 { return float64(a.Seeds) })},
 	{"millrace_tls_handshakes_total", "TLS handshakes of clients that succeeded.", counter, func(f *figures.Node) float64 { return float64(f.Traffic.Handshakes) }},

@@ -32,6 +32,7 @@ func (p *page) streams(f *figures.Streams) {
 
 var ofAllStreams = []metric[figures.Streams]{
 	{"millrace_streams_not_shown", "Streams without metrics of their own: beyond metrics-streams, or not readable for the user.", gauge, func(f *figures.Streams) float64 { return float64(f.NotShown) }},
+	{"millrace_streams_unreadable", "Streams without metrics because the user who scrapes may not read them.", gauge, func(f *figures.Streams) float64 { return float64(f.Unreadable) }},
 }
 
 var ofStreams = []metric[figures.Stream]{

@@ -96,7 +96,7 @@ func handler(node host, calls *api.API, logger *slog.Logger) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { alive(w, node.Writes()) })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) { ready(w, r, node) })
-	mux.Handle("GET /metrics", guarded(node, metrics(node)))
+	mux.Handle("GET /metrics", guarded(node, metrics(node, logger)))
 	pages := console.New(func(r *http.Request, login *visit.Login, name string) (*visit.Conn, error) {
 		return open(node, r, login, name)
 	}, logger)

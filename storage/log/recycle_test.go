@@ -184,6 +184,20 @@ func TestDroppedEntriesHoldNoSegment(t *testing.T) {
 	}
 }
 
+// A node that has dropped a replica keeps nothing of its group, and no longer knows that group.
+func TestDroppedGroupHoldsNoSegmentAfterARestart(t *testing.T) {
+	mem := newMem(t)
+	l := mustOpen(t, mem, dir, smallLog())
+	must(t, l.Group(2).Append(entries(1, 12, 1, 20000)))
+	must(t, l.Group(2).Reset(0, 0))
+	must(t, l.Close())
+	l = mustOpen(t, mem, dir, smallLog())
+	must(t, l.Collect(func(log.GroupID) uint64 { return 0 }))
+	if n := l.Stats().Segments; n != 1 {
+		t.Errorf("%d segments left", n)
+	}
+}
+
 func TestCollectKeepsWhatAnyGroupNeeds(t *testing.T) {
 	mem := newMem(t)
 	l := mustOpen(t, mem, dir, smallLog())

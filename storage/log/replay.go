@@ -140,9 +140,7 @@ func (r *replay) cut(fr *frame) string {
 
 func (r *replay) lowerTop(id GroupID, top uint64) {
 	for _, tops := range r.tops {
-		if tops[id] > top {
-			tops[id] = top
-		}
+		lowerTopIn(tops, id, top)
 	}
 }
 

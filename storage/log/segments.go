@@ -28,12 +28,18 @@ func (l *Log) lowerTop(id GroupID, top uint64) {
 	l.segMu.Lock()
 	defer l.segMu.Unlock()
 	for _, seg := range l.segs {
-		switch {
-		case top == 0:
-			delete(seg.top, id)
-		case seg.top[id] > top:
-			seg.top[id] = top
-		}
+		lowerTopIn(seg.top, id, top)
+	}
+}
+
+// lowerTopIn lowers the group's top in the tops of one segment. A group without entries is removed: a top of 0 would keep the
+// segment forever once the group is dropped.
+func lowerTopIn(tops map[GroupID]uint64, id GroupID, top uint64) {
+	switch {
+	case top == 0:
+		delete(tops, id)
+	case tops[id] > top:
+		tops[id] = top
 	}
 }
 

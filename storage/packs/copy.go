@@ -33,6 +33,11 @@ func (r *Record) Copy() (c Copy, err error) {
 	return c, err
 }
 
+// NewCopy returns the copy of a pack with these IDs and entries.
+func NewCopy(k Key, size int64, ids, entries []byte) Copy {
+	return Copy{k, size, encode(nil, ids, true), encode(nil, entries, true)}
+}
+
 // Key returns the key of the pack.
 func (c Copy) Key() Key { return c.key }
 

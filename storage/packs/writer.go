@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/millrace-io/millrace/internal/broken"
 	"github.com/millrace-io/millrace/storage/steps"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -110,6 +111,9 @@ func (w *Writer) publish() (*file, error) {
 		return nil, err
 	}
 	w.path = f.path // if what follows fails Abort removes it: nothing has used it yet
+	if broken.Is(broken.SkipPackDirectorySync) {
+		return f, w.close()
+	}
 	return f, errors.Join(s.fs.SyncDir(s.dir), w.close())
 }
 

@@ -25,6 +25,7 @@ type Mem struct {
 	root  *memNode
 	locks map[string]*memLock
 	limit int64 // bytes of all files together; 0: none
+	open  int   // files
 }
 
 // memNode is a file or a folder in two states: as the running system sees it, and as it
@@ -141,6 +142,13 @@ func pathError(op, path string, err error) error {
 	return &fs.PathError{Op: op, Path: path, Err: err}
 }
 
+// OpenFiles returns the number of files that are open.
+func (m *Mem) OpenFiles() int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.open
+}
+
 func (m *Mem) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -148,6 +156,7 @@ func (m *Mem) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
 	if err != nil {
 		return nil, pathError("open", name, err)
 	}
+	m.open++
 	return &memFile{fs: m, node: n, name: name, writable: flag&(os.O_WRONLY|os.O_RDWR) != 0}, nil
 }
 

@@ -163,5 +163,6 @@ func (f *memFile) Close() error {
 	}
 	defer unlock()
 	f.closed = true
+	f.fs.open--
 	return nil
 }

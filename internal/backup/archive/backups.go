@@ -31,23 +31,35 @@ func (a *Archive) Backups(ctx context.Context) (names []backup.Name, err error) 
 
 // Newest returns the newest backup with a log behind it that fits; with nil any does. The error is ErrNone if there is no such one.
 func (a *Archive) Newest(ctx context.Context, fits func(*backup.Link) bool) (*Backup, error) {
+	return a.NewestExcept(ctx, fits, Unusable{})
+}
+
+// Unusable has the backups that can't be restored, by their names, each with the reason.
+type Unusable map[string]error
+
+// NewestExcept is Newest without some backups. It adds those whose heads it finds damaged.
+func (a *Archive) NewestExcept(ctx context.Context, fits func(*backup.Link) bool, except Unusable) (*Backup, error) {
 	names, err := a.Backups(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return a.first(ctx, slices.Backward(names), fits)
+	return a.first(ctx, slices.Backward(names), fits, except)
 }
 
 // Oldest returns the backup with a log behind it that needs the earliest file. The error is ErrNone if there is no such one.
-func (a *Archive) Oldest(ctx context.Context) (oldest *Backup, err error) {
+func (a *Archive) Oldest(ctx context.Context) (*Backup, error) {
 	names, err := a.Backups(ctx)
 	if err != nil {
 		return nil, err
 	}
+	return a.oldestOf(ctx, names, nil, Unusable{})
+}
+
+func (a *Archive) oldestOf(ctx context.Context, names []backup.Name, fits func(*backup.Link) bool, except Unusable) (oldest *Backup, err error) {
 	// The schedule names a backup after its slot, which may have begun long before. So the order of names holds within each kind only.
 	for _, extra := range []bool{false, true} {
 		ofKind := slices.DeleteFunc(slices.Clone(names), func(n backup.Name) bool { return n.Extra != extra })
-		switch b, err := a.first(ctx, slices.All(ofKind), nil); {
+		switch b, err := a.first(ctx, slices.All(ofKind), fits, except); {
 		case errors.Is(err, ErrNone):
 		case err != nil:
 			return nil, err
@@ -61,11 +73,16 @@ func (a *Archive) Oldest(ctx context.Context) (oldest *Backup, err error) {
 	return oldest, nil
 }
 
-func (a *Archive) first(ctx context.Context, names iter.Seq2[int, backup.Name], fits func(*backup.Link) bool) (*Backup, error) {
+func (a *Archive) first(ctx context.Context, names iter.Seq2[int, backup.Name], fits func(*backup.Link) bool, except Unusable) (*Backup, error) {
 	for _, name := range names {
+		if except[name.String()] != nil {
+			continue
+		}
 		h, err := a.headOf(ctx, name.String())
 		switch {
-		case errors.Is(err, fs.ErrNotExist), errors.Is(err, backup.ErrDamaged), errors.Is(err, backup.ErrNotABackup): // another one will do
+		case errors.Is(err, fs.ErrNotExist): // another one will do
+		case errors.Is(err, backup.ErrDamaged), errors.Is(err, backup.ErrNotABackup):
+			except[name.String()] = err
 		case err != nil:
 			return nil, fmt.Errorf("%s: %w", name, err)
 		case h.Log != nil && h.Log.Chain == a.ID && (fits == nil || fits(h.Log)):

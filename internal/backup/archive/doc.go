@@ -5,6 +5,7 @@
 //	log-ID/000000004813            a file of the chain
 //	log-ID/forked-OTHER            says that a copy of the cluster has found foreign entries here, and has begun that chain
 //	log-ID/probe                   written twice at each start, to see that the store refuses the second one
+//	log-ID/probe-RANDOM            written by two overlapping requests at each start, and removed
 //	packs-ID/NAME                  a pack, by S2 and encrypted like its backup; NAME is its key in hex, and a mark of backup-key
 //	packs-ID/of-BACKUP             the names of the packs that a backup needs, one on each line
 //

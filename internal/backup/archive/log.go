@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -161,4 +162,12 @@ func (a *Archive) Probe(ctx context.Context) error {
 		}
 	}
 	return fmt.Errorf("%w: it has taken one twice", store.ErrOverwrites)
+}
+
+// Overwrites reports whether a write that is slow can replace the file of a faster one; see store.Overwrites.
+func (a *Archive) Overwrites(ctx context.Context) (bool, error) {
+	if !store.InBucket(a.Address) {
+		return false, nil
+	}
+	return store.Overwrites(ctx, a.log, probeName+"-"+strings.ToLower(rand.Text()[:8]))
 }

@@ -209,19 +209,37 @@ func (r *Reader) fetch() error {
 
 func (r *Reader) pack(name []byte) (pack []byte, err error) {
 	h := r.Head()
-	file := fileOf(name, h.Key)
-	b, err := readAll(r.ctx, r.from, file)
+	pack, err = readPack(r.ctx, r.from, h.PacksIn, name, r.keys, h.Key)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("its old entries are in the folder %s beside it, which lacks %s", h.PacksIn, file)
-	} else if err != nil {
+		return nil, fmt.Errorf("%w: its old entries are in the folder %s beside it, which lacks %s", backup.ErrDamaged, h.PacksIn, fileOf(name, h.Key))
+	}
+	return pack, err
+}
+
+// Pack returns the pack with a name as a backup has it. It is found if it is not encrypted, or the place has its private key.
+func (a *Archive) Pack(ctx context.Context, name []byte) (pack []byte, err error) {
+	for _, key := range append(a.Keys.Public(), "") {
+		pack, err = readPack(ctx, a.packs, packsPrefix+a.ID, name, a.Keys, key)
+		if !errors.Is(err, fs.ErrNotExist) {
+			break
+		}
+	}
+	return pack, err
+}
+
+// readPack reads a pack that is encrypted for a public key. directory is the name of its store, for errors.
+func readPack(ctx context.Context, from store.Store, directory string, name []byte, keys backup.Keys, key string) (pack []byte, err error) {
+	file := fileOf(name, key)
+	b, err := readAll(ctx, from, file)
+	if err != nil {
 		return nil, err
 	}
-	packed, err := r.keys.Decrypt(bytes.NewReader(b), h.Key)
+	packed, err := keys.Decrypt(bytes.NewReader(b), key)
 	if err == nil {
 		pack, err = io.ReadAll(s2.NewReader(packed))
 	}
 	if err != nil || !bytes.HasPrefix(pack, name) {
-		return nil, fmt.Errorf("%w: %s/%s has other bytes than were written; remove it, and the next backup writes it again", backup.ErrDamaged, h.PacksIn, file)
+		return nil, fmt.Errorf("%w: %s/%s has other bytes than were written; remove it, and the next backup writes it again", backup.ErrDamaged, directory, file)
 	}
 	return pack, nil
 }

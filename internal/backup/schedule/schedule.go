@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"io/fs"
 	"log/slog"
 	"slices"
 	"sync"
@@ -201,7 +202,7 @@ func (s *Schedule) look(ctx context.Context) (rest time.Duration) {
 		err = s.makeAsked(ctx, plan, s.nameOf(plan, asked))
 	case extra:
 		err = s.makeExtra(ctx, plan, slot)
-	case !slot.Equal(s.settled):
+	case !slot.Equal(s.settled) || s.vanished(ctx, plan):
 		wait, err = s.settle(ctx, plan, slot)
 	}
 	next := slot.Add(plan.Every).Sub(s.Clock())
@@ -245,6 +246,33 @@ func (s *Schedule) settle(ctx context.Context, plan Plan, slot time.Time) (wait 
 		s.settled, s.missing = slot, time.Time{}
 	}
 	return lookEvery, err
+}
+
+// vanished reports whether the newest backup is no longer in the store. The slot then needs a backup again.
+func (s *Schedule) vanished(ctx context.Context, plan Plan) bool {
+	name := s.Figures().File
+	from, err := s.Open(plan.To)
+	if name == "" || err != nil {
+		return false
+	}
+	file, err := from.Open(ctx, name)
+	if err == nil {
+		_ = file.Close() // nothing was read
+	}
+	if !errors.Is(err, fs.ErrNotExist) {
+		return false
+	}
+	if _, all, err := s.list(ctx, plan); err != nil || slices.ContainsFunc(all, func(m made) bool { return m.Name > name }) {
+		s.learn(plan, all) // another node has made a newer one, and removed this one
+		return false
+	}
+	s.Logger.Error("the newest backup has vanished from the store, and a new one follows", "to", plan.To, "name", name)
+	s.note(plan.To, func(f *figures.Backups) {
+		f.File, f.Bytes, f.Failed = "", 0, true
+		f.Failures++
+	})
+	s.settled = time.Time{}
+	return true
 }
 
 func inSlot(all []made, plan Plan, slot time.Time) bool {

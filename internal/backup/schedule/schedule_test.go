@@ -214,8 +214,8 @@ func TestNothingChanged(t *testing.T) {
 		if err := f.Remove("backups/" + first); err != nil {
 			t.Fatal(err)
 		}
-		pass(every)
-		f.has(t, third) // as the last backup is gone
+		pass(time.Hour)
+		f.has(t, second) // as the last backup is gone
 	})
 }
 

@@ -141,7 +141,7 @@ func (s *synced) Write(b []byte) (int, error) {
 	return n, err
 }
 
-func (f *folder) List(_ context.Context, after string) (files []File, err error) {
+func (f *folder) List(ctx context.Context, after string) (files []File, err error) {
 	names, err := f.FS.ReadDir(f.dir)
 	if errors.Is(err, fs.ErrNotExist) && f.Below != "" {
 		_, err = f.FS.Stat(f.place)
@@ -153,6 +153,10 @@ func (f *folder) List(_ context.Context, after string) (files []File, err error)
 		if name <= after {
 			continue
 		}
+		if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
+		watchOf(ctx).moved()
 		info, err := f.FS.Stat(filepath.Join(f.dir, name))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // another node has removed it since

@@ -100,3 +100,33 @@ func TestWritesSideBySide(t *testing.T) {
 		all.Wait()
 	}
 }
+
+// Some stores check If-None-Match when an upload begins. The fake does it when the body has arrived, unless the test intervenes.
+func TestOverlappingWritesShowAnEarlyCheck(t *testing.T) {
+	for _, early := range []bool{false, true} {
+		fake, place := newS3(t)
+		fake.fails(func(_ http.ResponseWriter, r *http.Request) bool {
+			if early { // the name is free when each of the two uploads begins
+				r.Header.Del("If-None-Match")
+			}
+			return false
+		})
+		s := strict(t, place, "a")
+		if overwrites, err := store.Overwrites(t.Context(), s, "probe"); overwrites != early || err != nil || list(t, s) != "" {
+			t.Errorf("early check %v: got %v, %v, and the files %q", early, overwrites, err, list(t, s))
+		}
+	}
+}
+
+func TestLargeStrictFileIsNoMultipartUpload(t *testing.T) {
+	fake, place := newS3(t)
+	fake.fails(func(_ http.ResponseWriter, r *http.Request) bool {
+		if r.URL.Query().Has("uploads") {
+			t.Error("a multipart upload, whose condition is not probed")
+		}
+		return false
+	})
+	if _, err := strict(t, place, "a").Write(t.Context(), "1", strings.NewReader(strings.Repeat("x", 17<<20))); err != nil {
+		t.Error(err)
+	}
+}

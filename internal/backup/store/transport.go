@@ -33,7 +33,7 @@ func (t copying) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	sent := r.Clone(r.Context())
-	sent.Body = moving{io.NopCloser(&body), w}
+	sent.Body = moving{io.NopCloser(holdOf(r.Context()).around(&body)), w}
 	return w.follow(t.RoundTripper.RoundTrip(sent))
 }
 

@@ -21,6 +21,8 @@ import (
 const (
 	// partBytes is the size of a part, which is held in memory until the store has it. A file has at most 10,000 parts.
 	partBytes = 16 << 20
+	// maxWhole is the largest file that one request can upload.
+	maxWhole = 5 << 30
 	// abortWithin is how long the store may take to delete the parts of a failed upload: a node that stops waits for
 	// it.
 	abortWithin = 3 * time.Second
@@ -33,7 +35,11 @@ func (b *bucket) Write(ctx context.Context, name string, from io.Reader) (size i
 	key, mark := b.prefix+name, rand.Text()
 	options := minio.PutObjectOptions{ContentType: "application/octet-stream", UserMetadata: map[string]string{markName: mark}}
 	var first bytes.Buffer
-	switch size, err = io.CopyN(&first, from, partBytes); err {
+	whole := int64(partBytes)
+	if b.strict { // some stores check the condition of a multipart upload too early, or not at all
+		whole = maxWhole
+	}
+	switch size, err = io.CopyN(&first, from, whole); err {
 	case nil:
 		size, err = b.writeParts(ctx, key, options, io.MultiReader(&first, from))
 	case io.EOF: // a wrapped io.EOF is not the end

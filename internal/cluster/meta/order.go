@@ -99,10 +99,7 @@ func (s *State) merge(args []string) (uint64, error) {
 		if err != nil {
 			return err
 		}
-		at := slices.IndexFunc(l.partitions, func(o Partition) bool {
-			return o.Len() > 0 && (o.End == p.First || p.First == 0 && o.First == p.End)
-		})
-		to := &l.partitions[max(at, 0)]
+		to := &l.partitions[neighbourOf(l.partitions, p)]
 		if to == p {
 			return errors.New("there is no other partition")
 		}
@@ -114,6 +111,23 @@ func (s *State) merge(args []string) (uint64, error) {
 		}
 		return nil
 	})
+}
+
+func neighbourOf(all []Partition, p *Partition) (index int) {
+	return max(0, slices.IndexFunc(all, func(o Partition) bool {
+		return o.Len() > 0 && (o.End == p.First || p.First == 0 && o.First == p.End)
+	}))
+}
+
+// MergeTarget returns the partition that a merge of this one would give its slots to.
+func (s *State) MergeTarget(number uint32) (to Partition, ok bool) {
+	p, there := s.Partition(number)
+	if !there {
+		return to, false
+	}
+	all := s.Layout()
+	to = all[neighbourOf(all, &p)]
+	return to, to.Number != number
 }
 
 // handed ends a handover, with the shares that its two partitions have now.

@@ -28,6 +28,7 @@ type Process struct {
 	GoVersion  string
 	System     string // name and version of the operating system, kind of machine
 	WordBits   int    // of the machine: 32 or 64
+	Goroutines int
 }
 
 // CPU is the time that processors have spent on the process.

@@ -75,17 +75,35 @@ type Archive struct {
 	// Behind is how long ago the archive had all changes; in a standby, the node.
 	Behind  time.Duration
 	Trouble string        // why it does not get on; "": it does
+	Cause   ArchiveCause  // of Trouble
 	Within  time.Duration // the limit that counts; 0: none
 	Lost    time.Time     // when the last gap was; zero: there was none
 
 	Writes       bool      // this node has the turn
 	Oldest       time.Time // as far back as a restore can go; zero: not known
 	LacksBackup  bool      // no backup leads to the files behind the last gap
-	Files, Bytes uint64    // that this process has written
+	Loss         ArchiveLoss
+	Files, Bytes uint64 // that this process has written
 
 	Moment  time.Time // of a standby's state
 	Demoted bool      // the last file is that of a demotion, so no cluster takes changes
 	Seeds   uint64    // how often this process has begun with a backup
+}
+
+// ArchiveCause is the kind of reason for which the log is not archived.
+type ArchiveCause uint8
+
+// The causes. StoreFails stands for all but the named ones.
+const (
+	StoreFails ArchiveCause = iota
+	NoRecoveryPoint
+	ChainMissing
+)
+
+// ArchiveLoss is the last time that files were found to be missing from the archive. The zero value means that none were.
+type ArchiveLoss struct {
+	At   time.Time
+	What string
 }
 
 // Partition is this node's replica of a partition.

@@ -4,8 +4,9 @@ import "time"
 
 // Streams are the streams that the node shows individually, of the partitions that it leads.
 type Streams struct {
-	Shown    []Stream // those with late groups first, then those with the most new entries
-	NotShown int
+	Shown      []Stream // those with late groups first, then those with the most new entries
+	NotShown   int
+	Unreadable int // those of NotShown that the user may not read
 }
 
 // Stream is a single stream. IDs are given by their milliseconds.
@@ -81,6 +82,7 @@ type Queue struct {
 	InFlight int      // pending entries that a consumer has
 	Held     int      // pending entries that are held until they are due
 	Waiting  int      // pending entries that wait for another entry with the same value of ORDERBY
+	Blocked  bool     // these are what the group is behind with
 }
 
 // Consumer is a member of a group.

@@ -27,6 +27,9 @@ type Archive struct {
 	Gap     time.Time `json:"last_gap,omitzero"`
 	Demoted bool      `json:"demoted,omitempty"`      // the last file is that of a demotion
 	Lacks   bool      `json:"lacks_backup,omitempty"` // no backup leads to the newest files yet
+	// Loss is when files that a restore needs were last found to be missing, and Lost says which.
+	Loss time.Time `json:"last_loss,omitzero"`
+	Lost string    `json:"lost,omitempty"`
 }
 
 func archiveOf(f *figures.Archive) Archive {
@@ -35,7 +38,7 @@ func archiveOf(f *figures.Archive) Archive {
 	}
 	return Archive{
 		Role: f.Role, Chain: f.Chain, File: f.File, Behind: f.Behind.Seconds(), Trouble: f.Trouble, Within: f.Within.Seconds(),
-		BackTo: f.Oldest, Gap: f.Lost, Demoted: f.Demoted, Lacks: f.LacksBackup,
+		BackTo: f.Oldest, Gap: f.Lost, Demoted: f.Demoted, Lacks: f.LacksBackup, Loss: f.Loss.At, Lost: f.Loss.What,
 	}
 }
 
@@ -66,7 +69,7 @@ func (a Archive) Brief() string {
 		return "replaced by another cluster"
 	case a.Role == "demotes":
 		return "being demoted, archive " + behind
-	case a.BackTo.IsZero():
+	case a.BackTo.IsZero() || a.Lacks && !a.Loss.IsZero():
 		return "archive " + behind + ", no backup leads into it yet"
 	}
 	return "archive " + behind + ", back to " + a.BackTo.Local().Format("2 January 15:04")
@@ -85,12 +88,22 @@ func (r *Report) lookAtArchive() {
 		r.add(Item{Kind: NoSide, Bad: true, About: "This cluster", Says: "is being demoted, and its archive " + behind, More: "It refuses changes, and has yet to write its last file."})
 	case a.Follows() && a.Demoted && a.Trouble == "":
 		r.add(Item{Kind: NoSide, Bad: true, About: "No side", Says: "takes changes, as the last one was demoted", More: "Run millrace cluster promote on the one that is to."})
-	case a.Follows() && (age >= standbyLate || a.Trouble != "" && a.Behind == 0):
+	case a.Follows() && a.Trouble != "":
+		r.add(Item{Kind: StandbyLate, About: "This standby", Says: behind, More: "It does not follow the archive at the moment."})
+	case a.Follows() && age >= standbyLate:
 		r.add(Item{Kind: StandbyLate, About: "This standby", Says: behind, More: "Look whether the other side still writes the archive."})
 	case !a.Follows() && age >= archiveLate:
 		r.add(Item{Kind: ArchiveLate, About: "The archive", Says: behind, More: "The changes since would be lost with this cluster."})
 	case !a.Follows() && a.Trouble != "" && a.File == 0:
 		r.add(Item{Kind: ArchiveLate, About: "The archive", Says: "can't begin: " + a.Trouble})
+	}
+	if !a.Loss.IsZero() && (r.At.Sub(a.Loss) < gapNews || a.Lacks) {
+		more := "The present can be restored."
+		if a.Lacks {
+			more = "No restore to the present is possible until the next backup, which follows at once."
+		}
+		r.add(Item{Kind: BackupsLost, Bad: a.Lacks, About: "The archive", Says: "lost files " + Age(r.At.Sub(a.Loss)) + " ago: " + a.Lost,
+			More: more + " Find what deletes them, such as a lifecycle rule of the bucket."})
 	}
 	if !a.Gap.IsZero() && (r.At.Sub(a.Gap) < gapNews || a.Lacks) {
 		r.add(Item{

@@ -101,6 +101,9 @@ func (g *Group) Cause(now time.Time) string {
 		return silence
 	case away == g.InAll:
 		return "No consumer has asked for entries since " + Clock(now.Add(-seconds(latest)), now) + "."
+	case g.Blocked:
+		return Count(g.Waiting, "entry waits", "entries wait") + " for an earlier entry with the same ORDERBY value. More consumers will not help: " +
+			"acknowledge that entry, or fix what makes it fail."
 	case !g.isBehind():
 		return "Its consumers still ask for entries: they take long, or have not acknowledged what they did."
 	case away > 0 && len(g.Consumers) == g.InAll: // else it is not known how many are away

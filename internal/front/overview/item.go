@@ -39,6 +39,8 @@ const (
 	Unsaved     Kind = "snapshot-failed"
 	MemoryLow   Kind = "memory-low"
 	OldBehind   Kind = "old-entries-behind"
+	Stalled     Kind = "operation-stalled"
+	BackupsLost Kind = "backups-lost"
 	Late        Kind = "group-late"
 	Fails       Kind = "entry-fails"
 	Moving      Kind = "moving"
@@ -58,7 +60,7 @@ const (
 // Kinds are all kinds, in the order of the list.
 var Kinds = []Kind{
 	Leaderless, Refuses, CertEnded, Down, Differs, OldDamaged, DiskLow, DiskFills, Unsaved, MemoryLow, OldBehind,
-	NoSide, ArchiveLate, StandbyLate, Late, Fails, Moving, Letters, ArchiveGap, BackupLate, BackupLeft, CertEnds, OtherValue, Older, Untold,
+	NoSide, BackupsLost, ArchiveLate, StandbyLate, Stalled, Late, Fails, Moving, Letters, ArchiveGap, BackupLate, BackupLeft, CertEnds, OtherValue, Older, Untold,
 }
 
 // sorted puts findings in their order. Those of a kind keep theirs.

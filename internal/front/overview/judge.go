@@ -5,11 +5,14 @@ import "slices"
 // Judge fills in the sentence and the list from the figures of the report.
 func (r *Report) Judge() {
 	r.Look = []Item{}
-	for _, look := range []func(){r.lookAtLeaders, r.lookAtWrites, r.lookAtNodes, r.lookAtSettings, r.lookAtBackups, r.lookAtArchive, r.lookAtGroups, r.lookAtMove, r.lookAtLetters} {
+	for _, look := range []func(){r.lookAtLeaders, r.lookAtWrites, r.lookAtNodes, r.lookAtPartitions, r.lookAtSettings, r.lookAtBackups, r.lookAtArchive, r.lookAtGroups, r.lookAtMove, r.lookAtLetters} {
 		look()
 	}
 	sorted(r.Look)
 	r.Sentence = r.sentence()
+	if r.Archive().Follows() && len(r.Look) > 0 && r.Look[0].Kind != StandbyLate {
+		r.Sentence = "This is a standby. " + r.Sentence
+	}
 }
 
 // sentence is the first finding, and that groups are late if it is about something else.

@@ -30,6 +30,11 @@ func archive(r *overview.Report, role string, behind ...float64) *overview.Archi
 	return &r.Nodes[0].Archive
 }
 
+func loss(r *overview.Report, ago time.Duration) {
+	a := archive(r, "leads", 1)
+	a.Loss, a.Lost = noon.Add(-ago), "a pack is missing"
+}
+
 var ready = overview.Writes{State: overview.WritesReady}
 
 // shop is a cluster of three nodes on which all is well.
@@ -162,6 +167,9 @@ func TestFindings(t *testing.T) {
 		{overview.ArchiveLate, "The archive can't begin: no bucket.", func(r shop) { a := archive(r, "leads", 1); a.File, a.Trouble = 0, "no bucket" }, func(r shop) { archive(r, "leads", 1).Trouble = "no bucket" }},
 		{overview.ArchiveGap, "The archive has a gap, 5 minutes ago.", func(r shop) { archive(r, "leads", 1).Gap = noon.Add(-5 * time.Minute) }, func(r shop) { archive(r, "leads", 1) }},
 		{overview.ArchiveGap, "The archive has a gap, 3 hours ago.", func(r shop) { a := archive(r, "leads", 1); a.Gap, a.Lacks = noon.Add(-3*time.Hour), true }, func(r shop) { archive(r, "leads", 1).Gap = noon.Add(-3 * time.Hour) }},
+		{overview.BackupsLost, "The archive lost files 5 minutes ago: a pack is missing.", func(r shop) { loss(r, 5*time.Minute) }, func(r shop) { loss(r, 3*time.Hour) }},
+		{overview.Stalled, "Partition 1 can't finish its split or merge: it waits.", func(r shop) { r.Leaders[1].Gives = &overview.Handover{Waits: "it waits", Stalled: true} }, func(r shop) { r.Leaders[1].Gives = &overview.Handover{Waits: "it waits"} }},
+		{overview.Stalled, "Partition 1 can't move its replicas: no space.", func(r shop) { r.Leaders[1].Moves = &overview.ReplicaMove{Waits: "no space"} }, func(r shop) { r.Leaders[1].Moves = &overview.ReplicaMove{} }},
 		{overview.StandbyLate, "This standby is 50 seconds behind.", func(r shop) { archive(r, "follows", 3, 50, 4) }, func(r shop) { archive(r, "leads", 3, 50, 4) }},
 		{overview.NoSide, "No side takes changes, as the last one was demoted.", func(r shop) { archive(r, "follows", 1).Demoted = true }, func(r shop) { archive(r, "follows", 1) }},
 		{overview.NoSide, "This cluster is being demoted", func(r shop) { archive(r, "demotes", 1) }, func(r shop) { archive(r, "leads", 1) }},

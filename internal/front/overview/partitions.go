@@ -14,6 +14,57 @@ func (r *Report) Arranged() bool {
 // isNew reports whether a partition has nothing yet that clients could need.
 func (r *Report) isNew(l *Leader) bool { return l.Partition != 0 && l.Slots == "" && r.Arranged() }
 
+// lookAtPartitions completes the state of each partition from what is known of the nodes, and lists the operations that are stalled.
+func (r *Report) lookAtPartitions() {
+	for i := range r.Leaders {
+		l := &r.Leaders[i]
+		l.Degraded, l.Unsplit = r.degraded(l), r.withAddresses(l.Unsplit)
+		about := fmt.Sprint("Partition ", l.Partition)
+		if l.Gives != nil {
+			g := *l.Gives // the node's topology shares the original
+			g.Waits, l.Gives = r.withAddresses(g.Waits), &g
+			if at := slices.IndexFunc(r.Leaders, func(to Leader) bool { return to.Partition == g.To }); at >= 0 {
+				r.Leaders[at].Takes = new(l.Partition)
+			}
+			if g.Stalled {
+				r.add(Item{Kind: Stalled, About: about, Says: "can't finish its split or merge: " + g.Waits,
+					More: "It continues by itself when that is fixed. millrace cluster cancel ends it."})
+			}
+		}
+		if l.Moves != nil && l.Moves.Waits != "" {
+			m := *l.Moves
+			m.Waits, l.Moves = r.withAddresses(m.Waits), &m
+			r.add(Item{Kind: Stalled, About: about, Says: "can't move its replicas: " + m.Waits,
+				More: "It continues by itself when that is fixed. millrace cluster place chooses other nodes."})
+		}
+	}
+}
+
+// degraded says which replicas of a partition can't store changes at once, or are missing; "": none.
+func (r *Report) degraded(l *Leader) string {
+	if r.isNew(l) {
+		return ""
+	}
+	var all []string
+	if _, lacking := r.fit(l, l.Voters); len(lacking) > 0 {
+		all = append(all, facts(lacking))
+	}
+	if n := len(l.Voters); n > 0 && n < l.Wanted {
+		all = append(all, fmt.Sprintf("%d of %d replicas", n, l.Wanted))
+	}
+	return strings.Join(all, ", ")
+}
+
+// withAddresses replaces the ids of nodes in a text by their addresses, which all pages show.
+func (r *Report) withAddresses(text string) string {
+	for i := range r.Nodes {
+		if n := &r.Nodes[i]; n.ID != "" && !strings.HasPrefix(n.Addr, ":") {
+			text = strings.ReplaceAll(text, "node "+n.ID, "node "+n.Addr)
+		}
+	}
+	return text
+}
+
 // HasSlots says which slots the partition has.
 func (l *Leader) HasSlots() string {
 	switch {
@@ -21,6 +72,8 @@ func (l *Leader) HasSlots() string {
 		return l.Slots
 	case l.Partition == 0:
 		return "users only"
+	case l.Gives != nil:
+		return "none"
 	}
 	return "none yet"
 }
@@ -39,6 +92,12 @@ func (l *Leader) State(name func(id string) string) string {
 	var all []string
 	if l.Node == "" {
 		all = append(all, "has no leader")
+	}
+	if l.Degraded != "" {
+		all = append(all, "degraded: "+l.Degraded)
+	}
+	if l.Takes != nil {
+		all = append(all, fmt.Sprintf("takes slots of partition %d", *l.Takes))
 	}
 	if g := l.Gives; g != nil {
 		text := fmt.Sprintf("gives slots %s to partition %d: %d %% (%s)", g.Slots, g.To, g.Percent, g.Why)
@@ -83,6 +142,9 @@ func (m *ReplicaMove) says(name func(id string) string) (text string) {
 	}
 	if m.Why != "" {
 		text += " (" + m.Why + ")"
+	}
+	if m.Waits != "" {
+		text += ", waits: " + m.Waits
 	}
 	return text
 }

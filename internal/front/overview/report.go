@@ -109,6 +109,10 @@ type Leader struct {
 	Everywhere bool   `json:"on_all_nodes,omitempty"`
 	Pinned     bool   `json:"pinned,omitempty"`
 	Unsplit    string `json:"does_not_split,omitempty"` // why not, though it should
+	// Degraded says which replicas are down, missing or far behind. Takes is the partition whose slots it is getting.
+	Degraded string `json:"degraded,omitempty"`
+	Takes    *int   `json:"takes_from,omitempty"`
+	Wanted   int    `json:"replicas_wanted,omitempty"` // by the setting replicas; 0: that does not apply
 }
 
 // ReplicaMove is replicas on their way to other nodes.
@@ -117,6 +121,7 @@ type ReplicaMove struct {
 	To      []string `json:"to"`
 	Percent int      `json:"percent"`
 	Why     string   `json:"why"`
+	Waits   string   `json:"waits,omitempty"` // what keeps a new replica from being made
 }
 
 // Handover is slots on their way to another partition.
@@ -127,6 +132,7 @@ type Handover struct {
 	Why       string `json:"why"`
 	Waits     string `json:"waits"` // what keeps the next ones back; "": nothing
 	Cancelled bool   `json:"cancelled"`
+	Stalled   bool   `json:"stalled,omitempty"` // it has waited for some seconds
 }
 
 // Streams is the reply of MILLRACE STREAMS.
@@ -177,11 +183,12 @@ type Group struct {
 	Consumers []Consumer `json:"consumers"`
 	InAll     int        `json:"consumers_in_all"`
 
-	Settings []Text `json:"settings"`     // the options that XQ.SET was given; none: it is a plain group
-	InFlight int    `json:"in_flight"`    // pending entries that a consumer has
-	Held     int    `json:"held"`         // pending entries that are held until they are due
-	Waiting  int    `json:"waiting"`      // pending entries that wait for another entry with the same value of ORDERBY
-	Dead     uint64 `json:"dead_letters"` // entries that became dead letters since the group was made
+	Settings []Text `json:"settings"`                   // the options that XQ.SET was given; none: it is a plain group
+	InFlight int    `json:"in_flight"`                  // pending entries that a consumer has
+	Held     int    `json:"held"`                       // pending entries that are held until they are due
+	Waiting  int    `json:"waiting"`                    // pending entries that wait for another entry with the same value of ORDERBY
+	Blocked  bool   `json:"blocked_by_order,omitempty"` // these are what the group is behind with
+	Dead     uint64 `json:"dead_letters"`               // entries that became dead letters since the group was made
 }
 
 // IsQueue reports whether the group is a work queue, whose readers also get what others did not finish.

@@ -54,6 +54,11 @@ func (r *Report) Refusal() string {
 	return r.Look[i].About + " " + r.Look[i].Says + ". "
 }
 
+// NoneWrites reports whether clients can write on no node.
+func (r *Report) NoneWrites() bool {
+	return slices.ContainsFunc(r.of(Refuses), func(i Item) bool { return i.Bad && i.About == noClient })
+}
+
 // Restart says which nodes can be restarted now, and why others can't. That clients can't write comes first.
 func (r *Report) Restart() string {
 	says, leaderless := r.Refusal(), len(r.of(Leaderless)) > 0

@@ -3,6 +3,8 @@ package overview
 import (
 	"fmt"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/front/figures"
 )
 
 // Writes says whether clients can write on a node, and if not, why and what to do. Every page and command that shows
@@ -46,24 +48,25 @@ var WriteStates = []WriteState{WritesHang, WritesStart, WritesStop, WritesReplac
 
 // Facts are what a node knows about itself when it is asked whether clients can write.
 type Facts struct {
-	Silent      time.Duration // how long it has not answered its own PING
-	Starts      bool          // it does not serve clients yet
-	Read        int           // while it starts: how much of its data it has read, in percent
-	Reached     int           // how many nodes of its cluster it reaches, including itself
-	Members     int           // how many nodes the cluster has, if Reached is not a majority; else 0
-	Stops       bool
-	Leaves      bool          // it leaves the cluster
-	NoLeader    []int         // partitions without a leader
-	DiskFull    bool          // its log has no room
-	DiskStill   time.Duration // how long the present write or sync of its log has taken so far
-	CatchesUp   bool          // its log had no room, and lacks what the others have
-	FewDisks    bool          // most nodes have no room, or can't be reached
-	Oldest      time.Duration // the age of the oldest change that is not committed
-	Standby     bool
-	ReplacedBy  string // the id of a cluster
-	ArchiveLate bool
-	NoMemory    bool   // maxmemory is reached, or a command was just refused for it
-	Paused      string // when CLIENT PAUSE ends, as a time of the day; "": clients are not paused
+	Silent       time.Duration // how long it has not answered its own PING
+	Starts       bool          // it does not serve clients yet
+	Read         int           // while it starts: how much of its data it has read, in percent
+	Reached      int           // how many nodes of its cluster it reaches, including itself
+	Members      int           // how many nodes the cluster has, if Reached is not a majority; else 0
+	Stops        bool
+	Leaves       bool          // it leaves the cluster
+	NoLeader     []int         // partitions without a leader
+	DiskFull     bool          // its log has no room
+	DiskStill    time.Duration // how long the present write or sync of its log has taken so far
+	CatchesUp    bool          // its log had no room, and lacks what the others have
+	FewDisks     bool          // most nodes have no room, or can't be reached
+	Oldest       time.Duration // the age of the oldest change that is not committed
+	Standby      bool
+	ReplacedBy   string // the id of a cluster
+	ArchiveLate  bool
+	ArchiveCause figures.ArchiveCause
+	NoMemory     bool   // maxmemory is reached, or a command was just refused for it
+	Paused       string // when CLIENT PAUSE ends, as a time of the day; "": clients are not paused
 }
 
 // WritesOf returns whether clients can write on a node with these facts.
@@ -80,7 +83,8 @@ func WritesOf(f *Facts) Writes {
 	case f.Starts:
 		return Writes{WritesStart, fmt.Sprintf("the node starts, and has read %d %% of its data", f.Read), "Wait"}
 	case f.ReplacedBy != "":
-		return Writes{WritesReplaced, "cluster " + f.ReplacedBy + " has taken over", "Send clients there, and start the nodes here with empty folders and --follow"}
+		return Writes{WritesReplaced, "cluster " + f.ReplacedBy + " has taken over", "Send clients there. Keep the data directories here: they may hold acknowledged writes that the other cluster lacks. " +
+			"To follow it, start these nodes with new directories and --follow"}
 	case len(f.NoLeader) > 0:
 		return Writes{WritesNoLeader, plural(len(f.NoLeader), "partition ", "partitions ") + list(f.NoLeader) + plural(len(f.NoLeader), " has", " have") + " no leader", "Start the nodes that are down"}
 	case f.DiskFull:
@@ -91,6 +95,12 @@ func WritesOf(f *Facts) Writes {
 		return Writes{WritesNoDisk, "the disk was full, and the node catches up with the others", "Wait"}
 	case f.Standby:
 		return Writes{WritesStandby, "this is a standby", "Send changes to the side that leads, or promote this one"}
+	case f.ArchiveLate && f.ArchiveCause == figures.ChainMissing:
+		return Writes{WritesArchive, "the archive of this cluster is not in backup-to, so a standby may have taken over",
+			"Restore access to the archive. If no standby has taken over, millrace cluster promote --new-archive begins a new one"}
+	case f.ArchiveLate && f.ArchiveCause == figures.NoRecoveryPoint:
+		return Writes{WritesArchive, "the partitions reach no recovery point for the archive within backup-log-within",
+			"Stop the slow commands that SLOWLOG GET names, and start nodes that are down"}
 	case f.ArchiveLate:
 		return Writes{WritesArchive, "the archive is further behind than backup-log-within allows", "Mend the way to backup-to"}
 	case f.FewDisks:

@@ -21,7 +21,8 @@ func TestWritesOf(t *testing.T) {
 		{func(f *overview.Facts) { f.Stops, f.Leaves = true, false }, "stopping", "the node stops. Use another one."},
 		{func(f *overview.Facts) { f.Starts, f.Reached, f.Members = true, 1, 3 }, "starting", "the node reaches 1 of the 3 nodes of its cluster. Start the others."},
 		{func(f *overview.Facts) { f.Starts, f.Read, f.Members = true, 40, 0 }, "starting", "the node starts, and has read 40 % of its data. Wait."},
-		{func(f *overview.Facts) { f.ReplacedBy = "5e" }, "replaced", "cluster 5e has taken over. Send clients there, and start the nodes here with empty folders and --follow."},
+		{func(f *overview.Facts) { f.ReplacedBy = "5e" }, "replaced", "cluster 5e has taken over. Send clients there. Keep the data directories here: " +
+			"they may hold acknowledged writes that the other cluster lacks. To follow it, start these nodes with new directories and --follow."},
 		{func(f *overview.Facts) { f.NoLeader = []int{0, 2} }, "no-leader", "partitions 0, 2 have no leader. Start the nodes that are down."},
 		{func(f *overview.Facts) { f.NoLeader = []int{2} }, "no-leader", "partition 2 has no leader. Start the nodes that are down."},
 		{func(f *overview.Facts) { f.DiskFull = true }, "disk", "the disk is full. Free space on it; no restart is needed."},

@@ -90,6 +90,19 @@ func (r Run) String() string {
 	return fmt.Sprintf("%d-%d", r.First, r.End-1)
 }
 
+// Including returns the run extended by all of the others that it overlaps, directly or through another one, as far as they are in within.
+func (r Run) Including(others []Run, within Run) Run {
+	for before := (Run{}); before != r; {
+		before = r
+		for _, o := range others {
+			if part := o.Common(within); part.Common(r).Len() > 0 {
+				r = Run{min(r.First, part.First), max(r.End, part.End)}
+			}
+		}
+	}
+	return r
+}
+
 // Whole reports whether each slot is in exactly one of the runs.
 func Whole(runs []Run) bool {
 	next := uint16(0)

@@ -1,0 +1,54 @@
+package commands
+
+import "github.com/millrace-io/millrace/internal/state/keyspace"
+
+// ScriptSlots is told which slots scripts need together although they do not declare their keys. Any goroutine may call it.
+type ScriptSlots interface {
+	CountsScripts() bool
+	// NoteScript gets the lowest and the highest slot of one run.
+	NoteScript(low, high uint16)
+}
+
+// ReportScriptSlots sets who is told. It must be called before anything is applied.
+func (m *Machine) ReportScriptSlots(to ScriptSlots) { m.scripts.slots = to }
+
+// slotRange is the smallest range that has some slots. The zero value has none.
+type slotRange struct{ first, end uint16 }
+
+func (s *slotRange) add(slot uint16) {
+	if s.end == 0 {
+		s.first = slot
+	}
+	s.first, s.end = min(s.first, slot), max(s.end, slot+1)
+}
+
+func (s *slotRange) addKeys(keys []Key, args [][]byte) {
+	for _, k := range keys {
+		if !k.spec.routedOnly {
+			s.add(keyspace.Slot(args[k.Index]))
+		}
+	}
+}
+
+func (r *scriptRun) countsSlots() bool {
+	to := r.call.scripts.slots
+	return to != nil && to.CountsScripts()
+}
+
+// reportSlots reports the slots of a script that has used a key outside the range of its declared keys.
+func (r *scriptRun) reportSlots() {
+	if r.used.end == 0 {
+		return
+	}
+	var declared slotRange
+	declared.addKeys(new(Keys).Of(r.call.Command, r.call.Args), r.call.Args)
+	if declared.end == 0 {
+		declared.add(0) // a script without keys runs in the partition of that slot
+	}
+	all := declared
+	all.add(r.used.first)
+	all.add(r.used.end - 1)
+	if all != declared {
+		r.call.scripts.slots.NoteScript(all.first, all.end-1)
+	}
+}

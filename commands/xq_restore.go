@@ -1,0 +1,86 @@
+package commands
+
+import (
+	"errors"
+
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/resp/wire"
+)
+
+var errRestoreMisfit = errors.New("ERR the value must be a stream without entries that has the last ID and the counters of the source")
+
+// XQ.RESTORE key source serialized-value [REPLACE]: the last step of restoring a stream that is too large for RESTORE.
+var xqRestore = parsed(Command{
+	Name: "xq.restore", Syntax: "XQ.RESTORE key source serialized-value [REPLACE]", Frequent: true,
+	Summary: "Creates a stream from the entries of another stream and the serialized groups and settings.",
+	Differences: "`millrace import` uses it for large streams. The value is the DUMP of a stream without entries, with the last ID and the counters of " +
+		"`source`. `source` is deleted.",
+	Since: "0.4.0", Group: "queue", Complexity: "O(N) with N the size of the value.",
+	Level: 4,
+	Arguments: []Argument{
+		KeyArgument, {Name: "source", Type: "key", KeySpec: 2}, {Name: "serialized-value", Type: "string"},
+		{Name: "replace", Type: "pure-token", Token: "REPLACE", Optional: true},
+	},
+	Arity: -4, Flags: Write | DenyOOM, Categories: CatKeyspace | CatWrite | CatStream | CatSlow | CatDangerous,
+	Keys: []KeySpec{
+		{Flags: []string{"OW", "update"}, Begin: 1, Step: 1},
+		{Flags: []string{"RW", "access", "delete"}, Begin: 2, Step: 1},
+	},
+	Names: deadLetterStreamsOfDump,
+	Class: Log,
+}, parseXQRestore, runXQRestore, nil)
+
+func parseXQRestore(args [][]byte) (replace bool, err error) {
+	if len(args) > 5 || len(args) == 5 && !EqualFold(args[4], "replace") {
+		return false, ErrSyntax
+	}
+	return len(args) == 5, nil
+}
+
+func runXQRestore(c *Call, replace bool) error {
+	name, sourceName := c.Args[1], c.Args[2]
+	old, err := c.keyToChange(c.DB, name)
+	if err != nil {
+		return err
+	}
+	source, err := c.keyToChange(c.DB, sourceName)
+	switch {
+	case err != nil:
+		return err
+	case source == nil:
+		return ErrNoSuchKey
+	case old != nil && !replace:
+		return errBusyKey
+	}
+	entries, err := source.Stream()
+	if err != nil {
+		return err
+	}
+	value, err := keyspace.ParseDump(c.Args[3])
+	if err != nil {
+		return errDumpFormat
+	}
+	if !value.Fits(entries) {
+		return errRestoreMisfit
+	}
+	if err := checkNewName(value.Stream(), name); err != nil {
+		return err
+	}
+	seeGroups(value.Stream(), c.Now)
+	c.DB.PutDumpedOver(name, value, source, 0)
+	c.Signal(sourceName)
+	c.Signal(name)
+	c.Notify(EventGeneric, "del", sourceName)
+	c.Notify(EventGeneric, "restore", name)
+	c.Out = wire.AppendSimple(c.Out, "OK")
+	return nil
+}
+
+// seeGroups restarts the GROUPIDLE time of a restored stream's groups: the dump may be old.
+func seeGroups(s *keyspace.StreamValue, now int64) {
+	s.EachGroup(func(_ string, g *groups.Group) bool {
+		g.See(now)
+		return true
+	})
+}

@@ -1,0 +1,40 @@
+package integration
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestRejectedSecretsAreRedacted(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir(), "--slowlog-log-slower-than", "0")
+	c := p.client()
+	for _, line := range []string{
+		"CONFIG SET backup-key AGE-SECRET-KEY-1SESAME", "CONFIG SET timeout 7 backup-key AGE-SECRET-KEY-1SESAME", "CONFIG SET requirepas SESAME",
+		"CONFIG SET backup-to s3://key:SESAME@bucket/path?endpoint=127.0.0.1:1", "ACL SETUSER ann on >SESAME +nonsense", "ACL SETUSER ann on SESAME",
+	} {
+		if codeOf(c, anyOf(strings.Fields(line))...) == "" {
+			t.Errorf("%s is accepted", line)
+		}
+	}
+	mustDo(t, c, "CONFIG", "SET", "timeout", "9")
+	eventually(t, "the last command in the log", func() bool { return strings.Contains(p.log(), "CONFIG SET timeout 9") })
+	for where, text := range map[string]any{"log": p.log(), "SLOWLOG": mustDo(t, c, "SLOWLOG", "GET", -1), "OVERVIEW": mustDo(t, c, "MILLRACE", "OVERVIEW")} {
+		if strings.Contains(fmt.Sprint(text), "SESAME") {
+			t.Errorf("a secret is in %s: %v", where, text)
+		}
+	}
+}
+
+func TestOverviewShowsRulesOnlyToThoseWhoMayListUsers(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	c := p.client()
+	mustDo(t, c, "ACL", "SETUSER", "look", "on", ">sesame", "+millrace|overview", "+@connection")
+	mustDo(t, c, "ACL", "SETUSER", "ann", "on", "~payroll:*")
+	eventually(t, "the rule in the overview", func() bool { return strings.Contains(fmt.Sprint(mustDo(t, c, "MILLRACE", "OVERVIEW")), "payroll") })
+	if text := fmt.Sprint(mustDo(t, p.as("look", "sesame"), "MILLRACE", "OVERVIEW")); strings.Contains(text, "payroll") {
+		t.Errorf("a user who may not list users reads their rules: %s", text)
+	}
+}

@@ -1,0 +1,153 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/millrace-io/millrace/internal/backup"
+	"github.com/millrace-io/millrace/internal/backup/chain"
+	"github.com/millrace-io/millrace/internal/backup/store"
+)
+
+// Inventory says what the store still has of an archive. It goes by the names of files, and does not verify their contents. The zero
+// value assumes that nothing is missing.
+type Inventory struct {
+	From     uint64   // the chain has all files from this one on
+	Unusable Unusable // backups that lack packs
+	Files    int      // that were listed
+}
+
+// Take lists the chain up to its last file, and the packs.
+func (a *Archive) Take(ctx context.Context, last *chain.Head) (inv Inventory, err error) {
+	names, err := a.Backups(ctx) // first: all that they need was written before
+	if err != nil {
+		return inv, err
+	}
+	files, err := a.log.List(ctx, "")
+	if err != nil {
+		return inv, err
+	}
+	if inv.From, err = a.intactFrom(ctx, files, last); err != nil {
+		return inv, err
+	}
+	packs, err := a.packs.List(ctx, "")
+	if err != nil {
+		return inv, err
+	}
+	inv.Files = len(names) + len(files) + len(packs)
+	inv.Unusable, err = a.lackingPacks(ctx, names, packs)
+	return inv, err
+}
+
+// intactFrom returns the number of the first file after which none is missing, up to the last one.
+func (a *Archive) intactFrom(ctx context.Context, files []store.File, last *chain.Head) (uint64, error) {
+	from := last.Number + 1
+	for _, f := range slices.Backward(files) {
+		if number, ok := numberOf(f.Name); ok && number == from-1 {
+			from = number
+		}
+	}
+	took := last.Takeover.File
+	if took == 0 || took < from {
+		return from, nil
+	}
+	h, err := a.Head(ctx, took)
+	switch {
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, chain.ErrDamaged):
+	case err != nil:
+		return 0, err
+	case h.TakesOver() && h.Takeover.Time.Equal(last.Takeover.Time):
+		return from, nil
+	}
+	return took + 2, nil // a slow write has replaced it. The next file names it, and a reader checks that only if it has read both
+}
+
+// lackingPacks returns the backups that name a pack which is not among the files.
+func (a *Archive) lackingPacks(ctx context.Context, names []backup.Name, files []store.File) (Unusable, error) {
+	has, unusable := make(map[string]bool, len(files)), Unusable{}
+	lists := map[string][]string{} // by backup
+	for _, f := range files {
+		has[f.Name] = true
+		if of, isList := strings.CutPrefix(f.Name, listPrefix); isList {
+			of = of[:max(strings.LastIndexByte(of, '.'), 0)]
+			lists[of] = append(lists[of], f.Name)
+		}
+	}
+	for _, name := range names {
+		missing, err := a.missingPack(ctx, name.String(), lists[name.String()], has)
+		if errors.Is(err, fs.ErrNotExist) { // it was removed meanwhile
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		if missing != "" {
+			unusable[name.String()] = fmt.Errorf("%s%s/%s is missing", packsPrefix, a.ID, missing)
+		}
+	}
+	return unusable, nil
+}
+
+// missingPack returns the first file that a backup needs and the store lacks; "": there is none.
+func (a *Archive) missingPack(ctx context.Context, name string, lists []string, has map[string]bool) (string, error) {
+	if len(lists) == 0 {
+		h, err := a.headOf(ctx, name)
+		if errors.Is(err, backup.ErrDamaged) || errors.Is(err, backup.ErrNotABackup) {
+			err = nil // Usable skips it
+		}
+		if h.PacksIn == "" {
+			return "", err
+		}
+		return listPrefix + name, nil
+	}
+	for _, list := range lists {
+		text, err := readAll(ctx, a.packs, list)
+		if err != nil {
+			return "", err
+		}
+		for pack := range strings.FieldsSeq(string(text)) {
+			if !has[pack] {
+				return pack, nil
+			}
+		}
+	}
+	return "", nil
+}
+
+// Usable are the backups from which a restore can follow the chain.
+type Usable struct {
+	Oldest *Backup // nil: there is none
+	Newest *Backup // that also leads past the last gap; nil: there is none
+	Names  []string
+	Kept   int // how many of them count for backup-keep
+}
+
+// Usable finds the backups that are usable according to an inventory. since is the number of the last file with a gap. Names has all
+// backups, usable or not.
+func (a *Archive) Usable(ctx context.Context, inv Inventory, since uint64) (u Usable, err error) {
+	names, err := a.Backups(ctx)
+	if err != nil {
+		return u, err
+	}
+	for _, name := range names {
+		u.Names = append(u.Names, name.String())
+		if !name.Extra {
+			u.Kept++
+		}
+	}
+	except := Unusable{}
+	maps.Copy(except, inv.Unusable)
+	u.Oldest, err = a.oldestOf(ctx, names, func(l *backup.Link) bool { return l.File >= inv.From }, except)
+	if err == nil {
+		u.Newest, err = a.first(ctx, slices.Backward(names), func(l *backup.Link) bool { return l.File >= max(inv.From, since) }, except)
+	}
+	if errors.Is(err, ErrNone) {
+		err = nil
+	}
+	return u, err
+}

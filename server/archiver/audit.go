@@ -1,0 +1,157 @@
+package archiver
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/backup/archive"
+	"github.com/millrace-io/millrace/internal/backup/chain"
+	"github.com/millrace-io/millrace/internal/cluster/meta"
+	"github.com/millrace-io/millrace/internal/front/figures"
+)
+
+const (
+	// maxReplay is how long the log after the newest backup may take to apply, before another one is due.
+	maxReplay = 10 * time.Minute
+	// auditEvery is how often the writer checks the backups against the store, and lackEvery how often while one is due.
+	auditEvery = time.Minute
+	lackEvery  = 15 * time.Second
+	// listedPerAudit is how many files one request lists. An archive with n times as many is listed at each nth audit.
+	listedPerAudit = 1000
+)
+
+// auditor checks that the store still has what is reported as restorable, and has a backup made when one is due. It has a goroutine of
+// its own, as a long listing must not delay the next file.
+type auditor struct {
+	*job
+	at     time.Time      // of the last audit
+	listed time.Time      // when the inventory was taken
+	usable archive.Usable // at the last audit
+	probed bool
+}
+
+func (j *job) keepAuditing(ctx context.Context) {
+	a := &auditor{job: j}
+	for pause(ctx, stepEvery/4) {
+		j.mu.Lock()
+		last, writes := j.last, j.writes && j.noFile == ""
+		j.audited = j.audited && j.writes
+		j.mu.Unlock()
+		if last == nil || !writes || j.o.Side.Get().Role != meta.Leads {
+			continue
+		}
+		since := time.Since(a.at)
+		if j.auditSoon.Swap(false) || since >= auditEvery || since >= lackEvery && a.lacksBackup(last) {
+			a.at = time.Now()
+			a.audit(ctx, last)
+			a.probe(ctx)
+		}
+	}
+}
+
+// lacksBackup reports whether no backup leads past the last gap, or the log after the newest one has become long.
+func (a *auditor) lacksBackup(last *chain.Head) bool {
+	newest := a.usable.Newest
+	return newest == nil || newest.Log.File < last.Since || time.Duration(last.Replay-newest.Log.Replay)*time.Millisecond > maxReplay
+}
+
+// audit leaves all as it is after an error of the store, which the writer reports.
+func (a *auditor) audit(ctx context.Context, last *chain.Head) {
+	a.mu.Lock()
+	before := a.inventory
+	a.mu.Unlock()
+	inv, err := before, error(nil)
+	repaired := len(before.Unusable) > 0 && a.usable.Newest == nil // a new backup uploads missing packs again
+	if repaired || time.Since(a.listed) >= time.Duration(1+before.Files/listedPerAudit)*auditEvery-stepEvery {
+		if inv, err = a.Take(ctx, last); err != nil {
+			return
+		}
+		a.listed = a.at
+	}
+	usable, err := a.Usable(ctx, inv, last.Since)
+	if err != nil {
+		return
+	}
+	lost := a.lost(before, inv, usable, last)
+	a.usable = usable
+	behind := a.publish(inv, usable, lost)
+	if lost != "" {
+		a.o.Logger.Error("files have vanished from the archive", "to", a.Address, "what", lost, "new-backup", a.lacksBackup(last))
+		a.o.Note("the archive has lost files", true)
+	}
+	if a.lacksBackup(last) && behind < linkWithin {
+		a.o.BackUp()
+	}
+}
+
+// lost describes what a restore could use at the last audit and can't now; "": nothing. The schedule removes only backups beyond
+// backup-keep, and files that no backup needs.
+func (a *auditor) lost(before, now archive.Inventory, usable archive.Usable, last *chain.Head) string {
+	for _, name := range slices.Backward(usable.Names) {
+		if err := now.Unusable[name]; err != nil && before.Unusable[name] == nil {
+			return fmt.Sprintf("%v, which %s needs", err, name)
+		}
+	}
+	a.mu.Lock()
+	noneLeft := usable.Newest == nil && a.backedUp >= last.Since // another node may have found the last one
+	backedUp := a.backedUp
+	a.mu.Unlock()
+	first := a.usable.Oldest
+	switch newest := a.usable.Newest; {
+	case noneLeft && now.From > backedUp, first != nil && now.From > first.Log.File && slices.Contains(usable.Names, first.Name):
+		return fmt.Sprintf("the log lacks a file before number %d", now.From)
+	case noneLeft:
+		return "the newest backup is missing"
+	case newest != nil && usable.Newest != nil && usable.Newest.Log.File < newest.Log.File && !slices.Contains(usable.Names, newest.Name):
+		return newest.Name + " is missing"
+	}
+	for _, name := range a.usable.Names {
+		if usable.Kept < a.o.Live.Config().BackupKeep && !slices.Contains(usable.Names, name) {
+			return name + " is missing"
+		}
+	}
+	return ""
+}
+
+// publish makes the result of an audit known, and returns how far the archive is behind.
+func (a *auditor) publish(inv archive.Inventory, usable archive.Usable, lost string) (behind time.Duration) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.inventory, a.audited, a.oldest, a.backedUp = inv, true, time.Time{}, 0
+	if usable.Oldest != nil {
+		a.oldest = usable.Oldest.Log.Time
+	}
+	if usable.Newest != nil {
+		a.backedUp = usable.Newest.Log.File
+	}
+	if lost != "" {
+		a.loss = figures.ArchiveLoss{At: time.Now(), What: lost}
+	}
+	return time.Since(a.current)
+}
+
+// probe warns once of a store on which a slow write can replace a file.
+func (a *auditor) probe(ctx context.Context) {
+	if a.probed {
+		return
+	}
+	overwrites, err := a.Overwrites(ctx)
+	a.probed = err == nil
+	if overwrites {
+		a.o.Logger.Warn("the store checks If-None-Match only when an upload begins, so a stalled upload can undo a takeover", "to", a.Address)
+	}
+}
+
+// newestUsable returns the newest backup that leads past a gap. The error is archive.ErrNone if there is none.
+func (j *job) newestUsable(ctx context.Context, since uint64) (*archive.Backup, error) {
+	j.mu.Lock()
+	inv := j.inventory
+	j.mu.Unlock()
+	usable, err := j.Usable(ctx, inv, since)
+	if err == nil && usable.Newest == nil {
+		err = archive.ErrNone
+	}
+	return usable.Newest, err
+}

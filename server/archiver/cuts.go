@@ -1,0 +1,82 @@
+package archiver
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/millrace-io/millrace/replication"
+)
+
+const (
+	// After a slow cut the next one waits cutRest times as long, and at most maxCutRest: all partitions pause at each.
+	cutRest    = 4
+	maxCutRest = 10 * time.Second
+	// maxPatience is how long busy partitions may take to report their positions.
+	maxPatience = 8 * time.Second
+	// noPointAfter is how long cuts may fail before that is reported.
+	noPointAfter = 5 * time.Second
+)
+
+var (
+	errNoRecoveryPoint = errors.New("no recovery point")
+	errLate            = errors.New("timed out waiting for partitions to reach a consistent cut")
+	errSlotsMove       = errors.New("slots are moving between partitions")
+)
+
+// cuts adapts the time limits to how busy the partitions are. It belongs to the goroutine of Run.
+type cuts struct {
+	limit    time.Duration // of the next cut; 0: the usual one
+	patience time.Duration // for the positions; 0: the usual one
+	next     time.Time     // before which no cut is made unless it is urgent
+	failed   error         // why the last cut gave no recovery point
+	since    time.Time     // when the first of the failures was
+}
+
+// cut returns the step at a new cut, or nil if there is none this time.
+func (j *job) cut(ctx context.Context, urgent bool) *step {
+	c, began := &j.cuts, time.Now()
+	if began.Before(c.next) && !urgent {
+		return nil
+	}
+	s, err := j.step(ctx, question{Cut: replication.NewCutName(c.limit), within: c.limit + askWithin})
+	took := time.Since(began)
+	if err != nil {
+		level, _ := j.o.Partitions.Levels()
+		c.limit = replication.LongerCut(c.limit, level)
+		c.note(err)
+		return nil
+	}
+	if c.limit > replication.CutWithin {
+		c.limit = replication.CutLimit(replication.NewCutName(max(3*took, c.limit/2)))
+	}
+	if took > replication.CutWithin {
+		c.next = time.Now().Add(min(cutRest*took, j.scaled(maxCutRest, 4)))
+	}
+	if s.whole {
+		c.note(nil)
+	} else {
+		c.note(errSlotsMove)
+	}
+	return s
+}
+
+func (c *cuts) noteMarks(took time.Duration) { c.patience = min(2*took, maxPatience) }
+
+// note takes why a cut gave no recovery point, or nil.
+func (c *cuts) note(err error) {
+	c.failed, c.since = err, cmp.Or(c.since, time.Now())
+	if err == nil {
+		c.since = time.Time{}
+	}
+}
+
+// trouble returns why there has been no recovery point for a while, or nil.
+func (c *cuts) trouble() error {
+	if c.failed == nil || time.Since(c.since) < noPointAfter {
+		return nil
+	}
+	return fmt.Errorf("%w: %w", errNoRecoveryPoint, c.failed)
+}

@@ -1,0 +1,65 @@
+package membership
+
+import (
+	"sync"
+
+	"github.com/millrace-io/millrace/internal/cluster"
+	"github.com/millrace-io/millrace/replication"
+)
+
+// throughput counts the entries that the whole cluster adds and acknowledges. The counters of a replica begin with the replica, and
+// also grow while it catches up. So it sums what the counters of one current replica of each partition grow by.
+type throughput struct {
+	mu                  sync.Mutex
+	last                map[uint32]counters // by partition
+	added, acknowledged uint64
+}
+
+// counters are those of the replica on one node.
+type counters struct{ node, added, acknowledged uint64 }
+
+// Throughput returns how many entries the cluster has added and acknowledged since this node started.
+func (m *Membership) Throughput() (added, acknowledged uint64) {
+	t := &m.throughput
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	next := map[uint32]counters{}
+	for _, p := range m.Topology().Partitions {
+		number := uint32(p.Number)
+		last, known := t.last[number]
+		now, ok := m.countersOf(number)
+		switch {
+		case !ok:
+			now = last
+		case known && now.node == last.node && now.added >= last.added && now.acknowledged >= last.acknowledged:
+			t.added += now.added - last.added
+			t.acknowledged += now.acknowledged - last.acknowledged
+		}
+		next[number] = now
+	}
+	t.last = next
+	return t.added, t.acknowledged
+}
+
+// countersOf returns the counters of this node's replica if that is current, else those of the leader.
+func (m *Membership) countersOf(partition uint32) (counters, bool) {
+	id := replication.PartitionID(partition)
+	if pt := m.partitions.Get(id); pt != nil && m.served(id) && (pt.IsReady() || m.partitions.Follows()) {
+		own := pt.Machine.Counts()
+		return counters{m.o.Origin.Node, own.Added, own.Acknowledged}, true
+	}
+	if polled := m.polled.Load(); polled != nil {
+		return leaderCounters(polled, partition)
+	}
+	return counters{}, false
+}
+
+func leaderCounters(polled *cluster.Status, partition uint32) (counters, bool) {
+	at := polled.Group(partition + 1)
+	for i := 0; at >= 0 && i < len(polled.Nodes); i++ {
+		if r := polled.Nodes[i].Replicas[at]; r.Leads && r.Figures != nil && r.Behind <= maxBehind {
+			return counters{polled.Nodes[i].ID, r.Figures.Added, r.Figures.Acknowledged}, true
+		}
+	}
+	return counters{}, false
+}

@@ -1,0 +1,51 @@
+package membership
+
+import (
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/cluster/meta"
+	"github.com/millrace-io/millrace/internal/state/shares"
+)
+
+func hasEachSlotOnce(all []commands.ClusterPartition) bool {
+	var runs []shares.Run
+	for i := range all {
+		for _, slots := range all[i].Slots {
+			runs = append(runs, shares.Run{First: slots.First, End: slots.Last + 1})
+		}
+	}
+	return shares.Whole(runs)
+}
+
+// completeSlots gives each slot exactly one partition, as clients require. During a migration this node learns of the source and the
+// target at different times, so both or neither may claim a slot. The slot then stays where the layout has it, unless the target has it
+// already. all has the partitions of the layout, in the same order.
+func completeSlots(all []commands.ClusterPartition, layout []meta.Partition) {
+	if hasEachSlotOnce(all) {
+		return
+	}
+	owners := make([]*commands.ClusterPartition, shares.Slots)
+	for i, p := range layout {
+		for slot := p.First; slot < p.End; slot++ {
+			owners[slot] = &all[i]
+		}
+	}
+	for i, p := range layout {
+		for _, slots := range all[i].Slots {
+			for slot := slots.First; slot <= slots.Last; slot++ {
+				if !p.Has(slot) {
+					owners[slot] = &all[i]
+				}
+			}
+		}
+		all[i].Slots = nil
+	}
+	for slot, owner := range owners {
+		switch {
+		case owner == nil:
+		case slot > 0 && owners[slot-1] == owner:
+			owner.Slots[len(owner.Slots)-1].Last = uint16(slot)
+		default:
+			owner.Slots = append(owner.Slots, commands.SlotRange{First: uint16(slot), Last: uint16(slot)})
+		}
+	}
+}

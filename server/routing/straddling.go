@@ -1,0 +1,126 @@
+package routing
+
+import (
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/shares"
+	"github.com/millrace-io/millrace/replication"
+)
+
+// A migration moves its slots in batches. Two keys that are in one partition before and after it can be in two partitions meanwhile.
+// A command that needs both waits until the migration has moved the second key.
+
+const (
+	// stalledAfter is how long such a command waits while no slot moves.
+	stalledAfter = 30 * time.Second
+	// endedAfter is how long the table may lag behind the end of a migration.
+	endedAfter = time.Second
+)
+
+var errStalled = errors.New("TRYAGAIN the keys are in two partitions until a split or merge ends, and that makes no progress: see millrace cluster status")
+
+// straddler is Request.Way of a request whose keys a migration has separated for now.
+type straddler struct {
+	router *slotRouter
+	r      *replication.Request
+	table  *table    // the last one that separated the keys
+	since  time.Time // when that table, or the migration, was last seen to change
+	moving bool
+}
+
+// straddlers are the requests that wait, in the order in which they came.
+type straddlers struct {
+	mu  sync.Mutex
+	all []*straddler
+}
+
+// movesTogether reports whether one migration moves all keys of a request that has keys in several slots.
+func (r *slotRouter) movesTogether(q *replication.Request) bool {
+	if r.Moving == nil {
+		return false
+	}
+	moving := r.Moving()
+	if len(moving) == 0 {
+		return false
+	}
+	low, high := slotSpan(q)
+	return low < high && slices.ContainsFunc(moving, func(run shares.Run) bool { return run.Has(low) && run.Has(high) })
+}
+
+// routeOrWait is route, except that a request waits for a migration that has separated its keys. Only a request that holds back its
+// connection can wait: later ones would overtake it.
+func (r *slotRouter) routeOrWait(t *table, q *replication.Request) error {
+	err := r.route(t, q)
+	if err != commands.ErrCrossSlot || !q.Holds || !r.movesTogether(q) || slices.ContainsFunc(q.Exec, spansAll) {
+		return err
+	}
+	q.Way = &straddler{router: r, r: q, table: t, since: time.Now(), moving: true}
+	return nil
+}
+
+// spansAll reports whether a command of a transaction runs in all partitions.
+func spansAll(q *replication.Request) bool {
+	cmd, _ := q.Op.(*commands.Command)
+	return len(KeysOf(q)) == 0 && (cmd.Spread != nil || cmd.ScansSlots())
+}
+
+// addTo implements way.
+func (s *straddler) addTo(*bins) {
+	s.router.straddlers.add(s)
+	s.router.Look()
+}
+
+func (s *straddler) cancel()                         { s.r.Abandon() }
+func (s *straddler) unblock(_ bool, done func(bool)) { done(false) }
+func (s *straddler) waits() bool                     { return false }
+
+func (w *straddlers) add(s *straddler) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.all = append(w.all, s)
+}
+
+func (w *straddlers) waits() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return len(w.all) > 0
+}
+
+// retry submits the requests whose keys are together again, and rejects those that wait in vain.
+func (w *straddlers) retry() {
+	w.mu.Lock()
+	all := w.all
+	w.all = nil
+	w.mu.Unlock()
+	for _, s := range all {
+		if !s.retry() {
+			w.add(s)
+		}
+	}
+}
+
+// retry reports whether the request no longer waits.
+func (s *straddler) retry() bool {
+	r := s.router
+	t, moving := r.table.Load(), r.movesTogether(s.r)
+	if t != s.table || moving != s.moving {
+		s.table, s.moving, s.since = t, moving, time.Now()
+	}
+	low, high := slotSpan(s.r)
+	switch waited := time.Since(s.since); {
+	case t.ofSlot(low) == t.ofSlot(high), !moving && waited > endedAfter:
+		b := &bins{router: r}
+		b.addAnew(s.r)
+		b.give(Partition.Submit)
+	case waited > stalledAfter:
+		refuse(s.r, errStalled)
+		r.Flush()
+	default:
+		return false
+	}
+	return true
+}

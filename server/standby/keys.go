@@ -1,0 +1,55 @@
+package standby
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/backup"
+	"github.com/millrace-io/millrace/internal/cluster/meta"
+)
+
+// publicKeys returns the public keys whose private keys the node has.
+func (s *Standby) publicKeys() []string {
+	keys, _ := backup.ReadKeys(s.o.Live.Config().BackupKeyFile) // a file that can't be read has none
+	return keys.Public()
+}
+
+// lacksKey reports whether the node could not read what is encrypted for backup-key.
+func (s *Standby) lacksKey() bool {
+	key := s.o.Live.Config().BackupKey
+	return key != "" && !slices.Contains(s.publicKeys(), key)
+}
+
+// whoLacksKey says which node could not follow the archive for lack of the private key; "": all could.
+func (s *Standby) whoLacksKey(ctx context.Context) string {
+	const lacks = "the archive is encrypted, and %s has no private key for it, so it could not follow: restart it with --backup-key-file"
+	if s.lacksKey() {
+		return fmt.Sprintf(lacks, "this node")
+	}
+	for node, p := range s.askAll(ctx) {
+		if p.LacksKey {
+			return fmt.Sprintf(lacks, "node "+meta.FormatID(node))
+		}
+	}
+	return ""
+}
+
+// keepEncrypting sets backup-key before a takeover, if the archive is encrypted and this cluster has no such setting. If no file was read
+// since the start, a private key shows that it is.
+func (s *Standby) keepEncrypting() error {
+	key := ""
+	if s.last != nil {
+		key = s.last.Key
+	} else if own := s.publicKeys(); len(own) > 0 {
+		key = own[0]
+	}
+	if key == "" || s.o.Live.Config().BackupKey != "" {
+		return nil
+	}
+	if err := s.o.Live.Set([][2]string{{"backup-key", key}}); err != nil {
+		return fmt.Errorf("the archive is encrypted, and backup-key can't be set to its key: %w", err)
+	}
+	s.o.Logger.Info("backup-key is set to the key of the archive", "backup-key", key)
+	return nil
+}
