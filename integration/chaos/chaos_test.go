@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -37,7 +38,7 @@ func chaos(t *testing.T, c *cluster) {
 			t.Fatal(err)
 		}
 	}
-	if err := c.retire(); err != nil {
+	if err := errors.Join(c.healed(), c.retire()); err != nil {
 		t.Error(err)
 	}
 }

@@ -31,6 +31,7 @@ type round struct {
 	away    int          // the node that clients keep away from, -1 for none
 	jumps   bool         // clocks jump, so idle times are not checked
 	changes bool         // nodes join and leave while there are faults
+	before  func() error // runs under load, before the random faults; may be nil
 }
 
 func newRound(t *testing.T, c *cluster, seed uint64) *round {
@@ -96,7 +97,12 @@ func (r *round) run() []string {
 	q.Start()
 	saved, watching := newBackups(r), newWitnesses(r)
 	stopPacking := r.keepPacking()
-	err = r.tormentBeside(saved)
+	if r.before != nil {
+		err = r.before()
+	}
+	if err == nil {
+		err = r.tormentBeside(saved)
+	}
 	stopPacking()
 	err = errors.Join(err, stopMoves())
 	var resumed time.Duration

@@ -2,11 +2,11 @@ package sim
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"path"
 	"strings"
 	"sync"
 	"syscall"
@@ -34,6 +34,7 @@ const bucketPath = "bucket"
 // bucket is a place for backups that all nodes of all clusters share.
 type bucket struct {
 	*vfs.Mem
+	keys  backup.Keys   // of an encrypted archive
 	over  chan struct{} // closed at the end of the test
 	mu    sync.Mutex    // covers what follows
 	rng   *rand.Rand
@@ -52,6 +53,54 @@ func (w *world) archives(tune func(*config.Config)) {
 			tune(c)
 		}
 	}
+}
+
+// keyFile has the private key of an encrypted archive.
+const keyFile = "../../internal/backup/testdata/key.txt"
+
+// encrypts is archives with an encrypted archive. Each node has the private key.
+func (w *world) encrypts(tune func(*config.Config)) {
+	const public = "age1trglewfggrcw4402jv4dn9ckk4a8syrkkyxk7en63vvyzvk9zeeqa33zu8"
+	w.archives(func(c *config.Config) {
+		c.BackupKey, c.BackupKeyFile = public, keyFile
+		if tune != nil {
+			tune(c)
+		}
+	})
+	var err error
+	if w.bucket.keys, err = backup.ReadKeys(keyFile); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+// files returns the paths of the files in the bucket, and in its directories, whose paths there match a pattern.
+func (b *bucket) files(pattern string) (paths []string) {
+	dir, name := path.Split(pattern)
+	dirs := []string{bucketPath}
+	if dir != "" {
+		dirs = b.files(path.Clean(dir))
+	}
+	for _, dir := range dirs {
+		names, _ := b.ReadDir(dir) // a file has none
+		for _, n := range names {
+			if matches, _ := path.Match(name, n); matches {
+				paths = append(paths, path.Join(dir, n))
+			}
+		}
+	}
+	return paths
+}
+
+// delete removes the files that match a pattern. There must be some.
+func (b *bucket) delete(pattern string) (err error) {
+	paths := b.files(pattern)
+	if len(paths) == 0 {
+		return fmt.Errorf("the bucket has no %s", pattern)
+	}
+	for _, p := range paths {
+		err = errors.Join(err, b.Remove(p))
+	}
+	return err
 }
 
 // alone makes a world that has not begun a node on its own.
@@ -108,7 +157,7 @@ func (p *process) backups() vfs.FS {
 }
 
 func (b *bucket) place() archive.Place {
-	return archive.Place{Address: bucketPath, Options: store.Options{FS: b.Mem, Writer: "test"}}
+	return archive.Place{Address: bucketPath, Keys: b.keys, Options: store.Options{FS: b.Mem, Writer: "test"}}
 }
 
 // heads returns the heads of all files of the only archive. It reads them whole, and sees to it that each entry is there once.
@@ -183,11 +232,11 @@ func statesIn(file string) (states []*keyspace.State, err error) {
 
 // overview returns what a node says of itself and its cluster.
 func (w *world) overview(node int) (r overview.Report, err error) {
-	reply, err := w.ask(node, "MILLRACE", "OVERVIEW")
-	if err != nil {
-		return r, err
-	}
-	return r, json.Unmarshal([]byte(reply.(string)), &r)
+	err = w.with(node, func(c workload.Conn) error {
+		r, err = workload.Overview(c)
+		return err
+	})
+	return r, err
 }
 
 // shows waits until the overview of the first node has a finding of a kind, or with "" none about the archive.

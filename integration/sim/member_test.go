@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"runtime/pprof"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -44,6 +45,9 @@ type process struct {
 	rotten  atomic.Bool // the next sync fails
 	doomed  atomic.Bool // it may end by itself
 	writes  atomic.Int64
+	// Renames to a name that ends with refuses fail, after the next spared ones.
+	refuses atomic.Pointer[string]
+	spared  atomic.Int64
 }
 
 var errDead = errors.New("the process is dead")
@@ -71,6 +75,7 @@ func (m *member) start() {
 	c := m.config()
 	go func() {
 		defer close(p.done)
+		pprof.SetGoroutineLabels(pprof.WithLabels(ctx, pprof.Labels("process", p.label())))
 		var later *replication.LaterStartError
 		for p.err = p.run(ctx, c); errors.As(p.err, &later); { // as server.Run does
 			p.err = p.run(ctx, c)
@@ -123,9 +128,11 @@ func (p *process) disturb(op vfs.Op) error {
 	if op.Kind == vfs.OpWrite {
 		p.writes.Add(1)
 	}
-	switch {
+	switch name := p.refuses.Load(); {
 	case p.dead.Load():
 		return vfs.ErrStopped
+	case name != nil && op.Kind == vfs.OpRename && strings.HasSuffix(op.To, *name) && p.spared.Add(-1) < 0:
+		return syscall.ENOSPC
 	case (op.Kind == vfs.OpSync || op.Kind == vfs.OpDataSync) && p.rotten.CompareAndSwap(true, false):
 		return syscall.EIO
 	}

@@ -122,35 +122,3 @@ func TestBackupWhilePartitionsChange(t *testing.T) {
 		})
 	})
 }
-
-// A partition's clock takes hours to follow a wall clock that was set, and that of a new partition begins with it.
-func TestSlotsWaitUntilClocksAgree(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and TestPartitionsChangeUnderFaults run the same goroutines")
-	simulateWith(t, 1, func(w *world) []string {
-		defer w.end()
-		if err := w.form(); err != nil {
-			return []string{err.Error()}
-		}
-		var found []string
-		var l workload.Layout
-		read := func(c workload.Conn) (err error) {
-			l, err = workload.ReadLayout(c)
-			return err
-		}
-		for _, m := range w.members {
-			m.clock.Store(int64(3 * time.Second))
-		}
-		if _, err := w.ask(0, "MILLRACE", "SPLIT", "0", "0"); err != nil {
-			return []string{err.Error()}
-		}
-		time.Sleep(5 * time.Second)
-		if err := w.with(0, read); err != nil || l.Leaders[0].Gives == nil || !strings.Contains(l.Leaders[0].Gives.Waits, workload.WaitsForClocks) {
-			found = append(found, fmt.Sprintf("the split does not wait: %+v, %v", l, err))
-		}
-		time.Sleep(40 * time.Second)
-		if err := w.with(0, read); err != nil || l.Leaders[0].Slots != "" {
-			found = append(found, fmt.Sprintf("the split has not ended: %+v, %v", l, err))
-		}
-		return found
-	})
-}

@@ -69,6 +69,7 @@ func TestStandbyBeginsAgain(t *testing.T) {
 			lost := heads[len(heads)-2]
 			err = w.bucket.Remove(fmt.Sprintf("%s/log-%s/%012d", bucketPath, lost.Chain, lost.Number))
 			s.away.Store(false)
+			w.away.Store(true) // else the primary notices the hole, and makes a backup
 			return err
 		}, w.said("it is missing"), func() error {
 			if _, _, err := w.goBack("", offline.Target{}); err == nil || !strings.Contains(err.Error(), "it is missing") {
@@ -77,8 +78,8 @@ func TestStandbyBeginsAgain(t *testing.T) {
 			if _, err := s.order(0, "PROMOTE", "FORCE"); err == nil {
 				return errors.New("it has taken over in a hole")
 			}
-			_, err := w.order(0, "BACKUP", "NOW")
-			return errors.Join(err, w.set("later", "1"), same(time.Minute, w, s))
+			w.away.Store(false)
+			return errors.Join(w.set("later", "1"), same(3*time.Minute, w, s))
 		})
 	})
 }

@@ -22,6 +22,7 @@ type trace struct {
 	mu     sync.Mutex
 	text   []byte
 	faults []string
+	watch  func(line []byte) // is called with each line, under mu; may be nil
 }
 
 func newTrace() *trace { return &trace{began: time.Now()} }
@@ -30,10 +31,19 @@ func newTrace() *trace { return &trace{began: time.Now()} }
 func (tr *trace) Write(b []byte) (int, error) {
 	tr.mu.Lock()
 	defer tr.mu.Unlock()
+	if tr.watch != nil {
+		tr.watch(b)
+	}
 	if len(tr.text) < maxTrace {
 		tr.text = append(tr.text, b...)
 	}
 	return len(b), nil
+}
+
+func (tr *trace) setWatch(watch func(line []byte)) {
+	tr.mu.Lock()
+	defer tr.mu.Unlock()
+	tr.watch = watch
 }
 
 // says reports whether a node has logged these words.

@@ -97,7 +97,25 @@ func (w *world) play(happens func() error) (found []string) {
 	if err != nil {
 		return []string{err.Error()}
 	}
-	return w.judge()
+	return append(w.judge(), steps(w.truth().Healed, w.truth().LogIsBounded, w.truth().WithinBounds)...)
+}
+
+// truth returns what the test knows about the cluster.
+func (w *world) truth() *workload.Cluster {
+	return &workload.Cluster{
+		Nodes: w.nodes, Replicas: nodes, SnapshotBytes: w.snapshotBytes, SegmentBytes: w.segmentBytes,
+		Connect: func(node int) (workload.Conn, error) { return w.connect(node) },
+		Usage:   func(node int) (workload.Usage, error) { return w.members[node].process.usage() },
+		Until: func(check func() error) error {
+			return w.until(resumeIn, func() error {
+				err := check()
+				if err != nil {
+					time.Sleep(time.Second) // an overview may be that old
+				}
+				return err
+			})
+		},
+	}
 }
 
 // clients returns which clients there are.

@@ -62,6 +62,10 @@ func searches() ([]search, error) {
 		{"partitions split, merge and move", []test{{folder: "integration/sim", run: "^Test.*PartitionsChange", args: "-seed=% -faults=8"}}},
 		{"chaos across takeovers", []test{{folder: "integration/chaos", run: "^TestChaosAcrossTakeovers$", args: "-seed=% -partitions=3 -takeovers=3"}}},
 		{"archive and standby", []test{{folder: "integration/sim", run: "^Test(ArchiveUnderFaults|SwitchesLoseNothing|NeverTwoSides|PromoteWaitsForSilence|DemotionWithoutABucket|FullDiskMakesANamedGap)$", args: "-seed=%"}}},
+		{"everything on", []test{
+			{folder: "integration/sim", run: "^TestEverything$", args: "-seed=%"},
+			{folder: "integration/chaos", run: "^TestChaosWithEverything$", args: "-seed=%"},
+		}},
 		{"timing", []test{
 			{folder: "integration/chaos", run: "^Test(RollingRestartIsSmooth|FollowerCatchesUp)$", args: "-seed=%", timed: true},
 			{folder: "integration/chaos", run: "^TestFailoverIsLatency$", args: "-seed=% -failovers=20", timed: true},

@@ -167,3 +167,9 @@ func (m *Moves) succeeded(c *client, commands [][]string, replies []any, err err
 	}
 	return false
 }
+
+// OperationSteps are the lines that a node logs at the steps of a split, a merge and a move.
+var OperationSteps = []string{
+	"this node has a new replica", `step="add learner"`, "step=promote", "step=remove", "moved leadership", "slots were handed over",
+	"this node has dropped a replica",
+}

@@ -1,0 +1,136 @@
+package chaos
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/suite"
+)
+
+const (
+	keyFile   = "../../internal/backup/testdata/key.txt"
+	publicKey = "age1trglewfggrcw4402jv4dn9ckk4a8syrkkyxk7en63vvyzvk9zeeqa33zu8"
+)
+
+// One cluster has everything on: packs, splits, merges, moves, node removal, an encrypted archive, a standby, queues and scripts. After
+// the faults it must heal, stay within its bounds, and report the truth on every node.
+func TestChaosWithEverything(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "takes five minutes; TestEverything of package sim has the same scenario")
+	besideOthers(t)
+	place := keptOnFailure(t)
+	archiving := []string{"--backup-to", place, "--backup-log", "yes", "--backup-key", publicKey, "--backup-key-file", keyFile}
+	c := newCluster(t, keptOnFailure(t), max(*nodes, 4), archiving...)
+	c.moves = true
+	if err := insist(c, "The archive is whole", "check", place, "--backup-key-file", keyFile); err != nil {
+		t.Fatal(err)
+	}
+	standby := newCluster(t, keptOnFailure(t), 2, append(archiving, "--follow")...)
+	r := newRound(t, c, *seed)
+	r.before = func() error { return inOrder(r.killAtEachStep, r.restartWhileRemoved) }
+	if r.failed(r.run()) {
+		return
+	}
+	err := inOrder(c.healed, c.showsNodeAsDown, c.truth().ShowsRate,
+		func() error { return c.restoresAsReported(place) },
+		func() error {
+			return insist(c, "this cluster is a standby", "cluster", "demote", "--addr", c.members[0].addr)
+		},
+		func() error {
+			return insist(c, "has taken over", "cluster", "promote", "--addr", standby.members[0].addr)
+		},
+	)
+	if err != nil {
+		r.failed([]string{err.Error()})
+		return
+	}
+	r.cluster = standby
+	r.failed(r.judge())
+}
+
+// killAtEachStep kills the node that has logged a step of a split, a merge or a move, once for each step.
+func (r *round) killAtEachStep() error {
+	plain := strings.NewReplacer(`"step":"add learner"`, `step="add learner"`, `"step":"`, "step=")
+	count := func(step string) (counts []int) {
+		for _, m := range r.cluster.members {
+			counts = append(counts, strings.Count(plain.Replace(m.log()), step))
+		}
+		return counts
+	}
+	for _, step := range workload.OperationSteps {
+		before := count(step)
+		err := r.cluster.until(func() error {
+			for i, n := range count(step) {
+				if n > before[i] {
+					r.cluster.members[i].kill()
+					return nil
+				}
+			}
+			return fmt.Errorf("no node has reached the step %q", step)
+		})
+		if err = errors.Join(err, r.cluster.heal()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// restartWhileRemoved removes a node, and restarts it before it has left. A new node takes its place.
+func (r *round) restartWhileRemoved() error {
+	s := &membership{cluster: r.cluster, rng: rand.New(rand.NewPCG(r.seed, 5))}
+	i := s.leader()
+	m, by := r.cluster.members[i], (i+1)%len(r.cluster.members)
+	_ = r.cluster.ask(by, 300*time.Millisecond, "MILLRACE", "REMOVE", fmt.Sprintf("%016x", m.identity())) // rejoin asks again
+	m.kill()
+	p, err := m.launched()
+	if err != nil {
+		return err
+	}
+	m.leave()
+	if err := s.remove(m, by); err != nil {
+		return err
+	}
+	select {
+	case <-p.Done():
+	case <-time.After(joinIn):
+		return fmt.Errorf("node %d was removed and still runs after %v", i, joinIn)
+	}
+	return s.rejoin(i, by)
+}
+
+func (c *cluster) showsNodeAsDown() error {
+	m := c.members[1]
+	m.kill()
+	return errors.Join(c.truth().ShowsAsDown(1, fmt.Sprintf("%016x", m.identity())), c.heal(), c.truth().Healed())
+}
+
+// restoresAsReported judges "back to", also after all backups have vanished.
+func (c *cluster) restoresAsReported(place string) error {
+	restore := func(at time.Time) error {
+		args := []string{"restore", place, "--backup-key-file", keyFile, "--dir", filepath.Join(c.t.TempDir(), "data")}
+		if !at.IsZero() {
+			args = append(args, "--at", at.Format(time.RFC3339Nano))
+		}
+		if out, err := exec.Command(node.Program(c.t), args...).CombinedOutput(); err != nil {
+			return fmt.Errorf("%w: %s", err, out)
+		}
+		return nil
+	}
+	err := c.truth().RestoresAsReported(restore)
+	backups, _ := filepath.Glob(filepath.Join(place, "*.backup")) // the pattern is valid
+	for _, file := range backups {
+		err = errors.Join(err, os.Remove(file))
+	}
+	if err != nil {
+		return err
+	}
+	return c.truth().RestoresAsReported(restore)
+}

@@ -1,0 +1,218 @@
+package workload
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/front/overview"
+)
+
+// Cluster is what a test knows about a cluster whose faults have ended. Its methods compare that with what the nodes do and report.
+type Cluster struct {
+	Nodes    int
+	Replicas int  // of a partition that is not on all nodes
+	HTTP     bool // the nodes have an http-addr
+	// The settings snapshot-log-bytes and log-segment-bytes.
+	SnapshotBytes, SegmentBytes int64
+	Connect                     func(node int) (Conn, error)
+	// Until returns when check succeeds, or its last error after a time that is ample for a healthy cluster.
+	Until func(check func() error) error
+	// Usage returns what the process of a node uses.
+	Usage func(node int) (Usage, error)
+}
+
+// Overview returns the report of a node.
+func Overview(c Conn) (r overview.Report, err error) {
+	reply, err := One(c, "MILLRACE", "OVERVIEW")
+	if err != nil {
+		return r, err
+	}
+	text, _ := reply.(string)
+	return r, json.Unmarshal([]byte(text), &r)
+}
+
+// Info returns a number of INFO.
+func Info(c Conn, section, name string) (int64, error) {
+	reply, err := One(c, "INFO", section)
+	if err != nil {
+		return 0, err
+	}
+	_, rest, _ := strings.Cut(fmt.Sprint(reply), "\n"+name+":")
+	value, _, _ := strings.Cut(rest, "\r")
+	return strconv.ParseInt(value, 10, 64)
+}
+
+// On calls check with a connection to a node.
+func (k *Cluster) On(node int, check func(Conn) error) error {
+	c, err := k.Connect(node)
+	if err == nil {
+		defer c.Close()
+		err = check(c)
+	}
+	if err != nil {
+		return fmt.Errorf("node %d: %w", node, err)
+	}
+	return nil
+}
+
+// OnEach waits until check succeeds on each node, except those in but.
+func (k *Cluster) OnEach(check func(Conn) error, but ...int) error {
+	for node := range k.Nodes {
+		if slices.Contains(but, node) {
+			continue
+		}
+		if err := k.Until(func() error { return k.On(node, check) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Healed waits until every operation has finished, every partition has its replicas, and each node reports that.
+func (k *Cluster) Healed() error {
+	return k.OnEach(func(c Conn) error {
+		if err := Settled(c); err != nil {
+			return fmt.Errorf("an operation has not finished: %w", err)
+		}
+		r, err := Overview(c)
+		if err != nil {
+			return err
+		}
+		for i := range r.Nodes {
+			if n := &r.Nodes[i]; n.State != "up" || n.Writes.State != overview.WritesReady || len(r.Nodes) != k.Nodes {
+				return fmt.Errorf("it reports %d nodes, and %s as %s: %v", len(r.Nodes), n.Addr, n.State, n.Writes)
+			}
+		}
+		for i := range r.Leaders {
+			l, want := &r.Leaders[i], k.Nodes
+			if !l.Everywhere {
+				want = min(k.Replicas, k.Nodes)
+			}
+			if state := l.State(r.Addr); len(l.Voters) < want || !strings.HasPrefix(state, "ok") {
+				return fmt.Errorf("partition %d has %d of %d replicas, and is shown as %q", l.Partition, len(l.Voters), want, state)
+			}
+		}
+		_, err = One(c, "SET", "healed", "1")
+		return err
+	})
+}
+
+// LogIsBounded keeps writing, more than the log of a node may hold, until each log is within its documented bound.
+func (k *Cluster) LogIsBounded() (err error) {
+	// Two intervals between snapshots, what is written while one is taken, and the segments at both ends.
+	bound := 3*k.SnapshotBytes + 3*k.SegmentBytes
+	within := func(c Conn) error {
+		size, err := Info(c, "persistence", "aof_current_size")
+		if err == nil && size > bound {
+			err = fmt.Errorf("its log is not truncated: it has %d bytes, and may have %d", size, bound)
+		}
+		return err
+	}
+	for written := k.SnapshotBytes; written <= 4*bound; written += k.SnapshotBytes {
+		if err := k.fill(k.SnapshotBytes); err != nil {
+			return err
+		}
+		time.Sleep(1500 * time.Millisecond) // snapshots begin once a second
+		if written <= bound {
+			continue
+		}
+		err = nil
+		for node := range k.Nodes {
+			err = errors.Join(err, k.On(node, within))
+		}
+		if err == nil {
+			break
+		}
+	}
+	return err
+}
+
+// fill adds bytes to the log, and leaves no key.
+func (k *Cluster) fill(bytes int64) error {
+	value := strings.Repeat("x", 128<<10)
+	for ; bytes > 0; bytes -= int64(len(value)) {
+		if err := k.Until(func() error { return k.On(0, func(c Conn) error { return do(c, "SET", "bounded", value) }) }); err != nil {
+			return err
+		}
+	}
+	return k.Until(func() error { return k.On(0, func(c Conn) error { return do(c, "DEL", "bounded") }) })
+}
+
+func do(c Conn, args ...string) error {
+	_, err := One(c, args...)
+	return err
+}
+
+// ShowsAsDown waits until all other nodes report that a node is down, and show none of its partitions as ok.
+func (k *Cluster) ShowsAsDown(node int, id string) error {
+	return k.OnEach(func(c Conn) error {
+		r, err := Overview(c)
+		if err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(r.Look, func(i overview.Item) bool { return i.Kind == overview.Down }) {
+			return fmt.Errorf("it does not report that node %d is down: %s", node, r.Sentence)
+		}
+		for i := range r.Leaders {
+			if l := &r.Leaders[i]; slices.Contains(l.Voters, id) && strings.HasPrefix(l.State(r.Addr), "ok") {
+				return fmt.Errorf("it shows partition %d as ok while a replica is down", l.Partition)
+			}
+		}
+		return nil
+	}, node)
+}
+
+// ShowsRate adds entries to one stream at a steady rate, and checks the total that each node reports for the last whole minute. No other
+// client may add entries. It takes two minutes.
+func (k *Cluster) ShowsRate() error {
+	const rate = 5 // a second
+	err := k.On(0, func(c Conn) error {
+		began := time.Now()
+		for n := 0; time.Since(began) < 2*time.Minute+3*time.Second; n++ {
+			time.Sleep(time.Until(began.Add(time.Duration(n) * time.Second / rate)))
+			if err := do(c, "XADD", "steady", "MAXLEN", "10", "*", "f", "v"); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	for node := range k.Nodes {
+		err = errors.Join(err, k.On(node, func(c Conn) error {
+			r, err := Overview(c)
+			added := r.History.Added
+			if err == nil && (len(added) == 0 || added[len(added)-1] < 0.8*rate || added[len(added)-1] > 1.2*rate) {
+				err = fmt.Errorf("it reports %v added entries a second, and the true rate is %d", added[max(len(added)-1, 0):], rate)
+			}
+			return err
+		}))
+	}
+	return err
+}
+
+// RestoresAsReported waits until each node reports a time back to which the archive can be restored, and restore succeeds for that
+// time and for the present, which is the zero time.
+func (k *Cluster) RestoresAsReported(restore func(at time.Time) error) error {
+	tried := map[time.Time]error{}
+	return k.OnEach(func(c Conn) error {
+		r, err := Overview(c)
+		if err != nil {
+			return err
+		}
+		at := r.Archive().BackTo
+		if at.IsZero() {
+			return fmt.Errorf("it reports: %s", r.Archive().Brief())
+		}
+		if _, known := tried[at]; !known {
+			tried[at] = errors.Join(restore(at), restore(time.Time{}))
+		}
+		if tried[at] != nil {
+			return fmt.Errorf("it reports %q, and a restore fails: %w", r.Archive().Brief(), tried[at])
+		}
+		return nil
+	})
+}

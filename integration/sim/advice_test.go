@@ -1,0 +1,192 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+// advice is a message that tells the operator what to do.
+type advice struct {
+	name   string
+	lone   bool
+	within time.Duration // backup-log-within
+	// cause brings about the situation. s is a standalone standby that has not started.
+	cause func(w, s *world) error
+	// says are words of the message, in the overview, in a reply or in the log.
+	says string
+	// follow does what the message says, and returns the cluster that must accept writes then.
+	follow func(w, s *world) (*world, error)
+}
+
+func healing(w, _ *world) (*world, error) { return w, w.heal() }
+
+func commanding(args ...string) func(w, _ *world) (*world, error) {
+	return func(w, _ *world) (*world, error) {
+		_, err := w.ask(0, args...)
+		return w, err
+	}
+}
+
+func losingTheBucket(w, _ *world) error {
+	w.away.Store(true)
+	return nil
+}
+
+// losingTheChain restarts the node with an empty place for its archive.
+func losingTheChain(w, _ *world) error {
+	w.end()
+	return errors.Join(w.bucket.Rename(bucketPath, "real"), w.bucket.MkdirAll(bucketPath, 0o700), w.heal())
+}
+
+func stallingASplit(w, _ *world) error {
+	w.members[2].stop()
+	time.Sleep(3 * time.Second) // it may have led the meta group
+	_, err := w.order(0, "SPLIT", "0")
+	return err
+}
+
+var advices = []advice{
+	{name: "full disk", lone: true, says: "Free space on it", follow: healing, cause: func(w, _ *world) error {
+		w.members[0].disk.SetLimit(1)
+		return nil
+	}},
+	{name: "maxmemory", lone: true, says: "raise maxmemory", follow: commanding("CONFIG", "SET", "maxmemory", "0"), cause: func(w, _ *world) error {
+		_, err := w.ask(0, "CONFIG", "SET", "maxmemory", "1")
+		return err
+	}},
+	{name: "no majority", says: "Start the nodes that are down", follow: healing, cause: func(w, _ *world) error { return w.kill(1, 2) }},
+	{name: "stalled split, start the node", says: "can't finish its split or merge: node n2:6379 is down", cause: stallingASplit,
+		follow: func(w, _ *world) (*world, error) { return w, errors.Join(w.heal(), w.atRest()) }},
+	{name: "stalled split, cancel", says: "millrace cluster cancel ends it", cause: stallingASplit, follow: func(w, _ *world) (*world, error) {
+		_, err := w.order(0, "CANCEL")
+		return w, errors.Join(err, w.atRest(), w.heal())
+	}},
+	{name: "no bucket, repair it", lone: true, within: 6 * time.Second, says: "Mend the way to backup-to", cause: losingTheBucket,
+		follow: func(w, _ *world) (*world, error) {
+			w.away.Store(false)
+			return w, nil
+		}},
+	{name: "no bucket, remove the limit", within: 6 * time.Second, says: "backup-log-within", cause: losingTheBucket,
+		follow: commanding("CONFIG", "SET", "backup-log-within", "0")},
+	{name: "no chain, mount it", lone: true, within: 6 * time.Second, says: "Restore access to the archive", cause: losingTheChain,
+		follow: func(w, _ *world) (*world, error) {
+			return w, errors.Join(w.bucket.Rename(bucketPath, "empty"), w.bucket.Rename("real", bucketPath))
+		}},
+	{name: "no chain, begin another", within: 6 * time.Second, says: "promote --new-archive", cause: losingTheChain,
+		follow: commanding("MILLRACE", "PROMOTE", "NEWARCHIVE")},
+	{name: "replaced", lone: true, says: "Keep the data directories",
+		cause: func(w, s *world) error { return errors.Join(s.form(), s.insist("leads already", "PROMOTE", "FORCE")) },
+		follow: func(w, s *world) (*world, error) {
+			w.end()
+			home := w.standby("home", 0)
+			return home, problems(steps(home.form, func() error { return s.insist("standby already", "DEMOTE") }, func() error { return home.insist("leads already", "PROMOTE") }))
+		}},
+	{name: "a standalone standby meets a split", says: "start this node with a cluster-addr",
+		cause: func(w, s *world) error {
+			err := s.form()
+			_, failed := w.order(0, "SPLIT", "0")
+			return errors.Join(err, failed, w.atRest())
+		},
+		follow: func(w, s *world) (*world, error) {
+			s.end()
+			s.lone = false
+			return s, problems(steps(s.heal, func() error { return w.handsOverTo(s) }))
+		}},
+	{name: "damaged side.json", lone: true, says: "millrace recover copies its data",
+		cause: func(w, s *world) error {
+			if err := problems(steps(s.form, func() error { return w.handsOverTo(s) })); err != nil {
+				return err
+			}
+			s.end()
+			m := s.members[0]
+			err := flipBit(m.disk, "data/side.json", 20)
+			m.start()
+			m.process.doomed.Store(true)
+			return err
+		},
+		follow: func(w, s *world) (*world, error) {
+			s.end()
+			m := s.members[0]
+			s.tune = func(c *config.Config) { c.Dir = "recovered" }
+			_, err := server.Recover(context.Background(), server.Outside{FS: m.disk}, m.config(), []string{"data"}, "recovered", w.trace.logger("recover"))
+			return s, errors.Join(err, s.heal(), s.has("first", "1"))
+		}},
+}
+
+// flipBit flips a bit in the byte of a file at an offset; a negative one counts from the end.
+func flipBit(fs vfs.FS, path string, offset int64) error {
+	f, err := fs.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if size, _ := f.Size(); offset < 0 {
+		offset += size
+	}
+	b := make([]byte, 1)
+	if _, err := f.ReadAt(b, offset); err != nil {
+		return err
+	}
+	b[0] ^= 1
+	_, err = f.WriteAt(b, offset)
+	return errors.Join(err, f.Sync())
+}
+
+// tells waits until the first node shows some words in its overview or in a refusal, or any node has logged them.
+func (w *world) tells(words string) error {
+	return w.until(2*time.Minute, func() error {
+		time.Sleep(time.Second)
+		_, refused := w.ask(0, "SET", "advice", filler)
+		r, _ := w.overview(0) // a node that is down has its log
+		if text := fmt.Sprint(r.Look, r.Nodes, refused); !strings.Contains(text, words) && !w.trace.says(words) {
+			return fmt.Errorf("no message says %q: %s, %v", words, r.Sentence, refused)
+		}
+		return nil
+	})
+}
+
+// Where a message tells the operator what to do, doing that makes the cluster accept writes again, with the data that it had.
+func TestAdviceWorks(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and the shorter archive tests run the same goroutines")
+	for _, a := range advices {
+		t.Run(a.name, func(t *testing.T) {
+			t.Parallel()
+			simulateWith(t, 1, func(w *world) []string {
+				w.compareEvery = time.Hour
+				if a.lone {
+					w.alone()
+				}
+				w.archives(func(c *config.Config) { c.BackupLogWithin = a.within })
+				s := w.standby("s", 0)
+				defer w.end()
+				defer s.end()
+				serves := w
+				defer func() { serves.end() }()
+				return steps(w.form, w.backedUp,
+					func() error {
+						err := w.set("before", "1")
+						time.Sleep(10 * time.Second) // the archive gets it
+						return err
+					},
+					func() error { return a.cause(w, s) },
+					func() error { return w.tells(a.says) },
+					func() (err error) {
+						serves, err = a.follow(w, s)
+						return err
+					},
+					func() error { return errors.Join(serves.resumed(), serves.has("before", "1")) },
+				)
+			})
+		})
+	}
+}

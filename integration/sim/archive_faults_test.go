@@ -1,0 +1,414 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/offline"
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+// withStandby runs a test on a standalone node that has made a backup, and a standalone standby that has not started.
+func withStandby(t *testing.T, tune func(*config.Config), live func(w, s *world) []func() error) {
+	simulateWith(t, 1, func(w *world) []string {
+		w.alone()
+		w.compareEvery = time.Hour
+		w.archives(tune)
+		s := w.standby("s", 0)
+		defer w.end()
+		defer s.end()
+		return steps(append([]func() error{w.form, w.backedUp}, live(w, s)...)...)
+	})
+}
+
+func limited(c *config.Config) { c.BackupLogWithin = 6 * time.Second }
+
+func sleep(d time.Duration) func() error {
+	return func() error {
+		time.Sleep(d)
+		return nil
+	}
+}
+
+func (w *world) setting(key string) func() error { return func() error { return w.set(key, "1") } }
+
+func (w *world) ordering(args ...string) func() error {
+	return func() error {
+		_, err := w.order(0, args...)
+		return err
+	}
+}
+
+// failsToOrder returns a step in which an order must fail with these words.
+func (w *world) failsToOrder(words string, args ...string) func() error {
+	return func() error {
+		if _, err := w.order(0, args...); err == nil || !strings.Contains(err.Error(), words) {
+			return fmt.Errorf("%v: got %v, want %q", args, err, words)
+		}
+		return nil
+	}
+}
+
+// A primary that finds an empty place, at a restart or while it runs, can't know whether it was replaced.
+func TestEmptyPlaceGivesNoLease(t *testing.T) {
+	for _, restarts := range []bool{true, false} {
+		withStandby(t, limited, func(w, s *world) []func() error {
+			return []func() error{s.form, func() error {
+				if restarts {
+					w.end()
+				}
+				w.away.Store(true)
+				return s.insist("leads already", "PROMOTE", "FORCE")
+			}, func() error {
+				w.bucket = &bucket{Mem: vfs.NewMem(), over: w.bucket.over, rng: w.bucket.rng}
+				if !restarts { // the process has the old bucket
+					s.end()
+					w.bucket = s.bucket
+					if err := w.bucket.Rename(bucketPath, "real"); err != nil {
+						return err
+					}
+				}
+				w.away.Store(false)
+				return errors.Join(w.bucket.MkdirAll(bucketPath, 0o700), w.heal())
+			}, sleep(time.Minute), func() error {
+				if _, err := w.ask(0, "SET", "k", "v"); err == nil {
+					return fmt.Errorf("split brain: the replaced primary takes writes with an empty place (restarted: %v)", restarts)
+				}
+				if made := w.bucket.files("*.backup"); len(made) > 0 {
+					return fmt.Errorf("the empty place has got %s", made)
+				}
+				return nil
+			}}
+		})
+	}
+}
+
+// The old primary can't reach the archive, so only the expiry of its lease stops it.
+func TestTakeoverWaitsForTheLease(t *testing.T) {
+	withStandby(t, func(c *config.Config) { c.BackupLogWithin = 30 * time.Second }, func(w, s *world) []func() error {
+		return []func() error{s.form, w.setting("before"), sleep(10 * time.Second), func() error {
+			w.away.Store(true)
+			return s.insist("leads already", "PROMOTE", "FORCE")
+		}, s.setting("promoted"), func() error {
+			if _, err := w.ask(0, "SET", "k", "v"); err == nil {
+				return errors.New("split brain: both clusters take writes")
+			}
+			return nil
+		}}
+	})
+}
+
+func TestOperatorMovesTheArchive(t *testing.T) {
+	withStandby(t, limited, func(w, _ *world) []func() error {
+		return []func() error{func() error {
+			err := w.bucket.MkdirAll("other", 0o700)
+			_, failed := w.ask(0, "CONFIG", "SET", "backup-to", "other")
+			return errors.Join(err, failed)
+		}, sleep(time.Minute), w.setting("moved")}
+	})
+}
+
+// overwriting makes the next file of the chain stall until land is called. It then replaces any file of its name, as on a store that
+// checks If-None-Match when an upload begins.
+func (w *world) overwriting() (land func()) {
+	var stalled atomic.Bool
+	landed := make(chan struct{})
+	w.bucket.set(false, func(op vfs.Op) {
+		if op.Kind == vfs.OpRename && strings.Contains(op.To, "/log-") && !stalled.Swap(true) {
+			<-landed
+			_ = w.bucket.Remove(op.To) // the test fails later if it is not there
+		}
+	})
+	return func() { close(landed) }
+}
+
+func TestOverwrittenTakeoverIsGivenUp(t *testing.T) {
+	withStandby(t, limited, func(w, s *world) []func() error {
+		return []func() error{s.form, func() error {
+			land := w.overwriting()
+			time.Sleep(3 * time.Second)
+			time.AfterFunc(2*time.Second, land) // promote waits for longer
+			return s.failsToOrder("has overwritten the file of the takeover", "PROMOTE", "FORCE")()
+		}, w.setting("still"), func() error { return errors.Join(s.refuses(0, "standby"), same(time.Minute, w, s)) }}
+	})
+}
+
+func TestTakeoverThatIsOverwrittenLaterLeavesOnePrimary(t *testing.T) {
+	withStandby(t, limited, func(w, s *world) []func() error {
+		return []func() error{s.form, func() error {
+			defer w.overwriting()()
+			time.Sleep(3 * time.Second)
+			return errors.Join(s.insist("leads already", "PROMOTE", "FORCE"), s.set("promoted", "1"), sleep(5*time.Second)())
+		}, func() error { return w.refuses(time.Minute, "replaced") }, sleep(2 * time.Minute), s.setting("still"), sleep(10 * time.Second),
+			func() error { return s.holdsOnly("promoted", "still") }}
+	})
+}
+
+// coldEntries adds entries to a stream, and moves them to packs.
+func (w *world) coldEntries() error {
+	for i := range 300 {
+		if _, err := w.ask(0, "XADD", "cold", "*", "f", fmt.Sprint(i, filler[:100])); err != nil {
+			return err
+		}
+	}
+	_, err := w.ask(0, "DEBUG", "PACK")
+	time.Sleep(10 * time.Second)
+	return err
+}
+
+func TestVanishedFilesAreNoticed(t *testing.T) {
+	for _, pattern := range []string{"*.backup", "packs-*/[0-9a-f]*", "packs-*/*", "log-*/*[0-9]"} {
+		t.Run(strings.ReplaceAll(pattern, "/", " "), func(t *testing.T) {
+			withStandby(t, nil, func(w, _ *world) []func() error {
+				return []func() error{w.coldEntries, w.ordering("BACKUP", "NOW"), sleep(2 * time.Minute),
+					func() error { return w.bucket.delete(pattern) }, sleep(3 * time.Minute),
+					func() error {
+						return w.truth().RestoresAsReported(func(at time.Time) error {
+							_, _, err := w.goBack("", offline.Target{At: at})
+							return err
+						})
+					},
+					func() error {
+						r, err := w.overview(0)
+						if text := fmt.Sprint(r.Look); !strings.Contains(text, "backups-lost") && !strings.Contains(text, "archive-gap") {
+							return fmt.Errorf("no warning: %s, %v", r.Sentence, err)
+						}
+						return nil
+					},
+				}
+			})
+		})
+	}
+}
+
+func TestVanishedOldBackupIsReported(t *testing.T) {
+	withStandby(t, nil, func(w, _ *world) []func() error {
+		return []func() error{w.setting("k"), w.ordering("BACKUP", "NOW"), sleep(2 * time.Minute), func() error {
+			return errors.Join(w.bucket.Remove(w.bucket.files("*.backup")[0]), w.shows(2*time.Minute, "backups-lost"))
+		}}
+	})
+}
+
+func TestVanishedBackupWithoutALogIsMadeAgain(t *testing.T) {
+	simulateWith(t, 1, func(w *world) []string {
+		w.alone()
+		w.compareEvery = time.Hour
+		w.archives(func(c *config.Config) { c.BackupLog = false })
+		defer w.end()
+		remove := func() error { return w.bucket.delete("*.backup") }
+		return steps(w.form, sleep(time.Minute), remove, sleep(11*time.Minute), remove, w.said("has vanished"))
+	})
+}
+
+// The node can't change its role at the first try.
+func TestNothingFollowsTheLastFile(t *testing.T) {
+	withStandby(t, limited, func(w, _ *world) []func() error {
+		return []func() error{func() error {
+			w.members[0].process.refuses.Store(new("side.json"))
+			defer w.members[0].process.refuses.Store(nil)
+			w.members[0].process.spared.Store(1) // the change to "demotes"
+			go w.order(0, "DEMOTE")
+			time.Sleep(30 * time.Second)
+			return nil
+		}, func() error { return w.refuses(time.Minute, "this is a standby") }, func() error {
+			heads, err := w.bucket.heads()
+			for i, h := range heads {
+				if h.Demoted != (i == len(heads)-1) {
+					return fmt.Errorf("file %d of %d says demoted: %v", h.Number, len(heads), h.Demoted)
+				}
+			}
+			return err
+		}}
+	})
+}
+
+func TestDamagedBackupIsSkipped(t *testing.T) {
+	for _, offset := range []int64{3, -100, -3} {
+		withStandby(t, nil, func(w, s *world) []func() error {
+			return []func() error{w.coldEntries, w.ordering("BACKUP", "NOW"), sleep(10 * time.Second), w.setting("after"), sleep(10 * time.Second), func() error {
+				all := w.bucket.files("*.backup")
+				return flipBit(w.bucket, all[len(all)-1], offset)
+			}, func() error {
+				_, past, err := w.goBack("", offline.Target{})
+				if err == nil && len(past.Skipped) != 1 {
+					err = fmt.Errorf("a flipped bit at %d: the restore warns of %q", offset, past.Skipped)
+				}
+				return err
+			}, s.form, w.said("has used an older one"), func() error { return same(time.Minute, w, s) }}
+		})
+	}
+}
+
+// losePacks removes the files of the first node's packs.
+func (w *world) losePacks() error {
+	disk := w.members[0].disk
+	names, err := disk.ReadDir("data/packs")
+	if len(names) == 0 {
+		return fmt.Errorf("no packs: %w", err)
+	}
+	for _, name := range names {
+		err = errors.Join(err, disk.Remove(path.Join("data/packs", name)))
+	}
+	return errors.Join(err, disk.SyncDir("data/packs"))
+}
+
+func (w *world) hasColdEntries() error {
+	reply, err := w.ask(0, "XRANGE", "cold", "-", "+")
+	if entries, _ := reply.([]any); len(entries) != 300 {
+		return fmt.Errorf("%d of 300 entries: %w", len(entries), err)
+	}
+	return nil
+}
+
+func TestLostPacksAreRepairedFromTheArchive(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and the shorter archive tests run the same goroutines")
+	restarted := func(w *world) func() error {
+		return func() error {
+			_, err := w.ask(0, "SAVE")
+			w.end()
+			return errors.Join(err, w.losePacks(), w.heal())
+		}
+	}
+	for name, lose := range map[string]func(w, s *world) []func() error{
+		"a primary that starts": func(w, _ *world) []func() error {
+			return []func() error{w.ordering("BACKUP", "NOW"), sleep(10 * time.Second), restarted(w), w.hasColdEntries}
+		},
+		"a standby that is promoted": func(w, s *world) []func() error {
+			return []func() error{w.ordering("BACKUP", "NOW"), sleep(10 * time.Second), w.ordering("DEMOTE"), s.losePacks, s.ordering("PROMOTE"), s.hasColdEntries}
+		},
+		"a standby, packs that no backup has": func(w, s *world) []func() error {
+			return []func() error{s.losePacks, sleep(time.Minute), func() error { return w.handsOverTo(s) }, s.hasColdEntries}
+		},
+		"a standby that starts, packs that no backup has": func(w, s *world) []func() error {
+			return []func() error{restarted(s), sleep(time.Minute), func() error { return w.handsOverTo(s) }, s.hasColdEntries}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withStandby(t, nil, func(w, s *world) []func() error { return append([]func() error{s.form, w.coldEntries}, lose(w, s)...) })
+		})
+	}
+}
+
+func TestEncryptedChainStaysEncrypted(t *testing.T) {
+	simulateWith(t, 1, func(w *world) []string {
+		w.compareEvery = time.Hour
+		keyless := ""
+		w.encrypts(func(c *config.Config) {
+			if c.Addr == keyless {
+				c.BackupKeyFile = ""
+			}
+			if strings.HasPrefix(c.Addr, "s") {
+				c.BackupKey = ""
+			}
+		})
+		keyless = w.members[2].addr
+		s := w.standby("s", 0)
+		defer w.end()
+		defer s.end()
+		return steps(w.form, w.backedUp, s.form, w.failsToOrder("--backup-key-file", "DEMOTE"), func() error {
+			w.members[2].stop()
+			keyless = ""
+			return errors.Join(w.heal(), w.handsOverTo(s))
+		}, func() error { return errors.Join(s.unplug(0), s.heal(), s.set("restarted", "1")) }, s.ordering("BACKUP", "NOW"), sleep(time.Minute), func() error {
+			heads, err := w.bucket.heads()
+			for _, h := range heads {
+				if h.Key == "" {
+					return fmt.Errorf("file %d is not encrypted", h.Number)
+				}
+			}
+			a, failed := w.bucket.place().Find(context.Background(), "")
+			if err = errors.Join(err, failed); err != nil {
+				return err
+			}
+			b, err := a.Newest(context.Background(), nil)
+			if err == nil && b.Key == "" {
+				err = fmt.Errorf("%s is not encrypted", b.Name)
+			}
+			return err
+		})
+	})
+}
+
+// Over slow links no cut succeeds within its usual limit, as with a busy partition.
+func TestSlowPartitionsReachARecoveryPoint(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and the shorter archive tests run the same goroutines")
+	simulateWith(t, 1, func(w *world) []string {
+		w.parts, w.compareEvery = 3, time.Hour
+		w.archives(func(c *config.Config) { c.BackupLogWithin = 30 * time.Second })
+		defer w.end()
+		return steps(w.form, w.backedUp, sleep(30*time.Second), func() error {
+			for i, m := range w.members {
+				for _, other := range w.members[:i] {
+					w.network.Delay(m.bus, other.bus, 80*time.Millisecond)
+				}
+			}
+			for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(time.Second) {
+				if err := w.writeEverywhere(0); err != nil {
+					return fmt.Errorf("after %v without a recovery point: %w", time.Since(began), err)
+				}
+			}
+			_, err := w.backUp(0)
+			return err
+		})
+	})
+}
+
+func TestStandbyReportsItsRoleAndItsTrouble(t *testing.T) {
+	withStandby(t, nil, func(_, s *world) []func() error {
+		return []func() error{s.form, sleep(10 * time.Second), func() error {
+			s.away.Store(true)
+			return s.shows(5*time.Second, "standby-late")
+		}, func() error {
+			s.away.Store(false)
+			s.members[0].disk.SetLimit(1)
+			return s.until(time.Minute, func() error {
+				r, err := s.overview(0)
+				if err == nil && (len(r.Look) == 0 || r.Look[0].Kind == "standby-late" || !strings.Contains(r.Sentence, "standby")) {
+					err = fmt.Errorf("its headline is %q", r.Sentence)
+				}
+				return err
+			})
+		}}
+	})
+}
+
+// The users are in partition 0, and the stream is not.
+func TestStandbyRevokesARightFirst(t *testing.T) {
+	simulateWith(t, 1, func(w *world) []string {
+		w.alone()
+		w.parts = 3
+		w.archives(nil)
+		s := w.standby("s", 0)
+		defer w.end()
+		defer s.end()
+		key := keyOfEach(w.parts, "orders")[2]
+		do := func(line string) error {
+			_, err := w.ask(0, strings.Fields(line)...)
+			return err
+		}
+		revoke := func() error {
+			err := errors.Join(do("ACL SETUSER ann on >pw ~* +@all"), sleep(10*time.Second)())
+			c, failed := s.connect(0)
+			if err = errors.Join(err, failed); err != nil {
+				return err
+			}
+			defer c.Close()
+			c.patience = time.Minute
+			time.AfterFunc(time.Second, func() { _ = errors.Join(do("ACL SETUSER ann resetkeys"), do("XADD "+key+" * secret 1")) })
+			replies, err := c.Do([]string{"AUTH", "ann", "pw"}, []string{"XREAD", "BLOCK", "0", "STREAMS", key, "$"})
+			if err == nil && !strings.HasPrefix(fmt.Sprint(replies[1]), "NOPERM") {
+				err = fmt.Errorf("after its right was revoked the reader gets %v", replies[1])
+			}
+			return err
+		}
+		return steps(w.form, w.backedUp, s.form, revoke, revoke, revoke, revoke)
+	})
+}

@@ -1,0 +1,162 @@
+package sim
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/server/offline"
+)
+
+// restartAtEachStep cuts the power of the node that logs a step, once for each of them.
+func (w *world) restartAtEachStep() error {
+	type reached struct {
+		step string
+		node int
+	}
+	left := map[string]bool{}
+	for _, step := range workload.OperationSteps {
+		left[step] = true
+	}
+	defer w.trace.setWatch(nil)
+	for len(left) > 0 {
+		next, wanted := make(chan reached, 1), maps.Clone(left)
+		w.trace.setWatch(func(line []byte) {
+			for step := range wanted {
+				for node := range w.nodes {
+					if bytes.Contains(line, []byte(step)) && bytes.Contains(line, fmt.Append(nil, " on=", w.name, node, " ")) && len(next) == 0 {
+						next <- reached{step, node}
+					}
+				}
+			}
+		})
+		select {
+		case r := <-next:
+			delete(left, r.step)
+			w.trace.fault("power loss at " + r.step)
+			w.members[r.node].kill(w.crash)
+		case <-time.After(resumeIn):
+			return fmt.Errorf("no node has reached the steps %q", slices.Sorted(maps.Keys(left)))
+		}
+		w.wait(0, time.Second)
+		if err := w.heal(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// One cluster has everything on: packs, splits, merges, moves, node removal, an encrypted archive, a standby, queues and scripts. After
+// the faults it must heal, stay within its bounds, and report the truth on every node.
+func TestEverything(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "the longest simulation; TestPartitionsChangeUnderFaults and TestArchiveUnderFaults have its parts")
+	eachSeed(t, 1, func(t *testing.T, seed uint64) {
+		simulateWith(t, seed, func(w *world) []string {
+			w.grow(5)
+			w.parts, w.jumps, w.compareEvery = 3, false, 10*time.Second
+			w.encrypts(nil)
+			s := w.standby("s", 1)
+			defer w.end()
+			defer s.end()
+			if found := steps(w.form, w.backedUp, s.form, w.begin); found != nil {
+				return found
+			}
+			if found := w.underAllFaults(); found != nil {
+				return found
+			}
+			truth := w.truth()
+			return steps(truth.Healed, truth.LogIsBounded, truth.WithinBounds, w.showsNodeAsDown, truth.ShowsRate, w.restoresAsReported,
+				func() error { return w.handsOverTo(s) })
+		})
+	})
+}
+
+// underAllFaults runs the clients and a work queue under faults, and returns the broken promises.
+func (w *world) underAllFaults() []string {
+	q := &workload.Queue{Seed: w.seed, AckWait: 2 * time.Second, Connect: func(rng *rand.Rand) (workload.Conn, error) { return w.connect(rng.IntN(w.nodes)) }}
+	err := w.with(0, q.Make)
+	if err == nil {
+		q.Start()
+		err = w.withPacks(func() error {
+			return w.withMoves(func() error {
+				return problems(steps(w.restartAtEachStep, w.restartWhileRemoved, func() error { return w.torment(steady(), *strike/2) }))
+			})
+		})
+		if err = errors.Join(err, w.resumed()); err == nil {
+			err = w.until(resumeIn, func() error { return w.with(0, q.Empty) })
+		}
+		q.Stop()
+	}
+	w.ops = w.load.Stop()
+	if err != nil {
+		return []string{err.Error()}
+	}
+	found := w.judge()
+	return append(found, steps(func() error {
+		return w.with(1, func(c workload.Conn) error {
+			broken, err := q.Judge(c)
+			return errors.Join(err, problems(broken))
+		})
+	})...)
+}
+
+// restartWhileRemoved removes a node, and restarts it before it has left. A new node takes its place.
+func (w *world) restartWhileRemoved() error {
+	i := w.rng.IntN(w.nodes)
+	id, err := w.nodeID(i)
+	if err != nil {
+		return err
+	}
+	m, by := w.members[i], (i+1)%w.nodes
+	w.trace.fault("a node restarts while it is removed")
+	m.process.doomed.Store(true)
+	asked := make(chan struct{})
+	go func() {
+		defer close(asked)
+		_, _ = w.ask(by, "MILLRACE", "REMOVE", id) // rejoin asks again
+	}()
+	w.wait(0, time.Second)
+	m.kill(w.crash)
+	w.wait(0, time.Second)
+	m.start()
+	<-asked
+	return w.rejoin(i, by, id)
+}
+
+func (w *world) showsNodeAsDown() error {
+	i := w.rng.IntN(w.nodes)
+	id, err := w.nodeID(i)
+	if err != nil {
+		return err
+	}
+	w.members[i].stop()
+	return errors.Join(w.truth().ShowsAsDown(i, id), w.heal(), w.truth().Healed())
+}
+
+// restoresAsReported judges "back to", also after all backups have vanished.
+func (w *world) restoresAsReported() error {
+	restores := func() error {
+		return w.truth().RestoresAsReported(func(at time.Time) error {
+			_, _, err := w.goBack("", offline.Target{At: at})
+			return err
+		})
+	}
+	return problems(steps(restores, func() error { return w.bucket.delete("*.backup") }, restores, func() error { return w.shows(time.Minute, "backups-lost") }))
+}
+
+// handsOverTo demotes the cluster, and promotes its standby, which must have the last change.
+func (w *world) handsOverTo(s *world) error {
+	return problems(steps(
+		func() error { return w.set("last", "1") },
+		func() error { return w.insist("standby already", "DEMOTE") },
+		func() error { return s.insist("leads already", "PROMOTE") },
+		func() error { return errors.Join(s.has("last", "1"), s.set("first", "1"), same(resumeIn, s)) },
+	))
+}

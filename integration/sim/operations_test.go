@@ -1,0 +1,399 @@
+package sim
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/server/config"
+)
+
+// inCluster runs steps in a cluster with one partition. prepare may be nil.
+func inCluster(t *testing.T, prepare func(w *world), live func(w *world) []func() error) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and TestPartitionsChangeUnderFaults run the same goroutines")
+	t.Parallel()
+	simulateWith(t, 1, func(w *world) []string {
+		w.compareEvery = time.Hour
+		if prepare != nil {
+			prepare(w)
+		}
+		defer w.end()
+		return steps(append([]func() error{w.form}, live(w)...)...)
+	})
+}
+
+// finishes gives an order, which must be carried out within a time.
+func (w *world) finishes(within time.Duration, order ...string) func() error {
+	return func() error {
+		if _, err := w.order(0, order...); err != nil {
+			return err
+		}
+		return w.until(within, func() error {
+			time.Sleep(2 * time.Second) // an overview may be a second old
+			r, err := w.overview(0)
+			for _, l := range r.Leaders {
+				if l.Gives != nil || l.Moves != nil || l.Slots == "" && l.Partition != 0 {
+					return fmt.Errorf("%v has not ended: partition %d %s", order, l.Partition, l.State(r.Addr))
+				}
+			}
+			return err
+		})
+	}
+}
+
+// manyKeys adds enough keys for a split to take several batches.
+func (w *world) manyKeys() error {
+	args := []string{"MSET"}
+	for i := range 20_000 {
+		args = append(args, fmt.Sprint("k", i), "v")
+	}
+	_, err := w.ask(0, args...)
+	return err
+}
+
+// during repeats a check on each node while a step runs.
+func (w *world) during(step func() error, check func(c workload.Conn) error) func() error {
+	return func() error {
+		over, errs := make(chan struct{}), make([]error, w.nodes)
+		var checking sync.WaitGroup
+		for node := range w.nodes {
+			checking.Go(func() {
+				errs[node] = w.with(node, func(c workload.Conn) (err error) {
+					for ; err == nil && !isClosed(over); time.Sleep(5 * time.Millisecond) {
+						err = check(c)
+					}
+					return err
+				})
+			})
+		}
+		err := step()
+		close(over)
+		checking.Wait()
+		return errors.Join(err, errors.Join(errs...))
+	}
+}
+
+// slowLinks gives the batches of a migration some duration.
+func (w *world) slowLinks() error {
+	for i, m := range w.members {
+		for _, other := range w.members[:i] {
+			w.network.Delay(m.bus, other.bus, 5*time.Millisecond)
+		}
+	}
+	return nil
+}
+
+func TestSplitDoesNotWaitForClocks(t *testing.T) {
+	inCluster(t, nil, func(w *world) []func() error {
+		return []func() error{func() error {
+			for i, m := range w.members {
+				m.clock.Store(int64(time.Duration(i+1) * time.Hour))
+			}
+			_, err := w.ask(0, "SET", "k", "v", "EX", "600")
+			return err
+		}, w.finishes(10*time.Second, "SPLIT", "0", "4000"), func() error { return w.has("k", "v") }}
+	})
+}
+
+func TestMergeEndsBetweenMachinesWhoseClocksDiffer(t *testing.T) {
+	inCluster(t, func(w *world) { w.parts = 3 }, func(w *world) []func() error {
+		return []func() error{func() error {
+			for i, m := range w.members {
+				m.clock.Store(int64(time.Duration(i) * 2 * time.Second))
+			}
+			return nil
+		}, sleep(2 * time.Minute), w.finishes(time.Minute, "MERGE", "2")}
+	})
+}
+
+func TestClockIsRightAfterAnOutage(t *testing.T) {
+	inCluster(t, nil, func(w *world) []func() error {
+		outage := func() error {
+			err := errors.Join(w.set("k", "v"), w.kill(0, 1, 2))
+			time.Sleep(time.Minute)
+			if err = errors.Join(err, w.heal(), w.resumed()); err != nil {
+				return err
+			}
+			id, err := w.ask(0, "XADD", "s", "*", "f", "v")
+			var ms int64
+			if fmt.Sscanf(fmt.Sprint(id), "%d-", &ms); err == nil && time.Since(time.UnixMilli(ms)) > time.Second {
+				err = fmt.Errorf("the partition's clock is %v behind", time.Since(time.UnixMilli(ms)))
+			}
+			return err
+		}
+		return []func() error{outage, outage, outage}
+	})
+}
+
+func redirecting(w *world) { w.tune = func(c *config.Config) { c.Routing = config.RoutingRedirect } }
+
+func TestClusterSlotsIsAlwaysComplete(t *testing.T) {
+	complete := func(c workload.Conn) error {
+		reply, err := workload.One(c, "CLUSTER", "SLOTS")
+		ranges, _ := reply.([]any)
+		slots := int64(0)
+		for _, r := range ranges {
+			slots += r.([]any)[1].(int64) - r.([]any)[0].(int64) + 1
+		}
+		if err == nil && slots != keyspace.Slots {
+			err = fmt.Errorf("CLUSTER SLOTS has %d slots: %v", slots, reply)
+		}
+		return err
+	}
+	inCluster(t, nil, func(w *world) []func() error {
+		return []func() error{w.manyKeys, func() error {
+			w.end()
+			redirecting(w)
+			return w.heal()
+		}, w.slowLinks, w.during(w.finishes(time.Minute, "SPLIT", "0"), complete), w.during(w.finishes(time.Minute, "MERGE", "2"), complete)}
+	})
+}
+
+func TestNodeScopeCountsEachKeyOnce(t *testing.T) {
+	inCluster(t, func(w *world) {
+		w.parts = 3
+		w.tune = func(c *config.Config) { c.Routing, c.RedirectScan = config.RoutingRedirect, config.ScanNode }
+	}, func(w *world) []func() error {
+		return []func() error{sleep(30 * time.Second), func() error {
+			return w.with(0, func(c workload.Conn) error {
+				commands := [][]string{{"MILLRACE", "PROXY"}}
+				for i := range 20 {
+					commands = append(commands, []string{"SET", fmt.Sprint("k", i), "v"})
+				}
+				replies, err := c.Do(append(commands, []string{"DBSIZE"})...)
+				if err == nil && replies[len(replies)-1] != int64(20) {
+					err = fmt.Errorf("with PROXY: %v", replies)
+				}
+				return err
+			})
+		}, func() error {
+			var size int64
+			var keys, scanned []any
+			for node := range w.nodes {
+				n, _ := w.ask(node, "DBSIZE")
+				names, _ := w.ask(node, "KEYS", "*")
+				size, keys = size+n.(int64), append(keys, names.([]any)...)
+				for cursor := ""; cursor != "0"; {
+					page, _ := w.ask(node, "SCAN", "0"+cursor, "COUNT", "3")
+					cursor, scanned = page.([]any)[0].(string), append(scanned, page.([]any)[1].([]any)...)
+				}
+			}
+			if size != 20 || len(keys) != 20 || len(scanned) != 20 {
+				return fmt.Errorf("for 20 keys DBSIZE sums to %d, KEYS to %d, SCAN to %d", size, len(keys), len(scanned))
+			}
+			return nil
+		}}
+	})
+}
+
+// keyIn returns a key in a range of slots.
+func keyIn(first, end uint16) string {
+	for i := 0; ; i++ {
+		if slot := keyspace.Slot(fmt.Append(nil, "in", i)); first <= slot && slot < end {
+			return fmt.Sprint("in", i)
+		}
+	}
+}
+
+func TestKeysThatMoveTogetherNeverGetCrossSlot(t *testing.T) {
+	a, b := keyIn(8200, 8500), keyIn(16000, 16384)
+	inCluster(t, nil, func(w *world) []func() error {
+		return []func() error{w.manyKeys, w.slowLinks, w.during(w.finishes(time.Minute, "SPLIT", "0", "8192"), func(c workload.Conn) error {
+			replies, err := c.Do([]string{"MSET", a, "1", b, "1"}, []string{"MULTI"}, []string{"INCR", a}, []string{"INCR", b}, []string{"EXEC"})
+			if text := fmt.Sprint(replies); err == nil && strings.Contains(text, "CROSSSLOT") {
+				err = errors.New(text)
+			}
+			return err
+		})}
+	})
+}
+
+func TestAutomaticSplitKeepsTheKeysOfAScriptTogether(t *testing.T) {
+	declared, other := keyIn(3000, 3500), keyIn(11000, 11500)
+	script := func(c workload.Conn) error {
+		time.Sleep(500 * time.Millisecond)
+		_, err := workload.One(c, "EVAL", "redis.call('incr', KEYS[1]) return redis.call('incr', ARGV[1])", "1", declared, other)
+		return err
+	}
+	inCluster(t, func(w *world) {
+		w.tune = func(c *config.Config) { c.AutoPartitions = true }
+	}, func(w *world) []func() error {
+		return []func() error{w.manyKeys, w.slowLinks, w.said("automatic splits wait"), sleep(2 * time.Second),
+			w.during(func() error {
+				return errors.Join(sleep(2*time.Second)(), w.finishes(time.Minute, "SPLIT", "0", "12000")())
+			}, script)}
+	})
+}
+
+// ids returns the ids of some nodes.
+func (w *world) ids(nodes ...int) (ids []string) {
+	for _, i := range nodes {
+		id, _ := w.nodeID(i) // an order with a wrong id fails
+		ids = append(ids, id)
+	}
+	return ids
+}
+
+// placing moves all slots to partition 1, and that to the first three nodes.
+func (w *world) placing() error {
+	return problems(steps(w.finishes(time.Minute, "SPLIT", "0", "0"), w.finishes(time.Minute, append([]string{"PLACE", "1"}, w.ids(0, 1, 2)...)...), sleep(5*time.Second)))
+}
+
+// The node without a replica loses its link to the leader when a write has run there, and before the reply has come back.
+func TestForwardedWritesRunOnce(t *testing.T) {
+	inCluster(t, func(w *world) { w.grow(4) }, func(w *world) []func() error {
+		return []func() error{w.placing, func() error {
+			for want := int64(1); want <= 3; want++ {
+				r, err := w.overview(0)
+				if err != nil {
+					return err
+				}
+				guest, host := w.members[3], w.members[slices.Index(w.ids(0, 1, 2), r.Leaders[1].Node)]
+				w.network.Delay(guest.bus, host.bus, 50*time.Millisecond)
+				time.AfterFunc(75*time.Millisecond, func() { w.network.Crash(host.bus) })
+				if got, err := w.ask(3, "INCR", "forwarded"); got != want {
+					return fmt.Errorf("forwarded INCR number %d replies %v, %v", want, got, err)
+				}
+				host.kill(w.crash)
+				if err := errors.Join(w.heal(), w.truth().Healed()); err != nil {
+					return err
+				}
+			}
+			return nil
+		}}
+	})
+}
+
+// Each split is followed at once by an order that moves both partitions. No client of any node may get an error.
+func TestPlaceDuringASplitIsUnnoticed(t *testing.T) {
+	keys := []string{keyIn(0, 100), keyIn(8000, 8100), keyIn(16300, 16384)}
+	write := func(c workload.Conn) (err error) {
+		time.Sleep(20 * time.Millisecond)
+		for _, key := range keys {
+			_, failed := workload.One(c, "INCR", key)
+			err = errors.Join(err, failed)
+		}
+		return err
+	}
+	inCluster(t, func(w *world) { w.grow(5) }, func(w *world) []func() error {
+		place := func(partition string, nodes ...int) func() error {
+			return w.finishes(time.Minute, append([]string{"PLACE", partition}, w.ids(nodes...)...)...)
+		}
+		return []func() error{w.placing, w.manyKeys, w.slowLinks, func() error {
+			return w.during(func() error {
+				return problems(steps(w.ordering("SPLIT", "1"), place("1", 0, 3, 4), place("2", 0, 1, 2), w.ordering("MERGE", "2"), place("1", 2, 3, 1)))
+			}, write)()
+		}}
+	})
+}
+
+func TestPlaceOntoASmallDiskIsRefused(t *testing.T) {
+	inCluster(t, func(w *world) { w.grow(4) }, func(w *world) []func() error {
+		return []func() error{w.placing, func() (err error) {
+			for i := range 32 {
+				err = errors.Join(err, w.set(fmt.Sprint("large", i), filler))
+			}
+			w.members[3].disk.SetLimit(w.members[3].disk.Used() + 6<<20)
+			return err
+		}, func() error {
+			return w.failsToOrder("does not fit", append([]string{"PLACE", "1"}, w.ids(0, 1, 3)...)...)()
+		}}
+	})
+}
+
+func TestLogIsTruncatedAfterAReplicaWasDropped(t *testing.T) {
+	inCluster(t, func(w *world) { w.parts = 3 }, func(w *world) []func() error {
+		return []func() error{func() error { return w.writeEverywhere(0) }, w.finishes(time.Minute, "MERGE", "2"), sleep(2 * time.Second),
+			func() error { return errors.Join(w.kill(0, 1, 2), w.heal()) }, w.truth().LogIsBounded}
+	})
+}
+
+// The node has left the meta group, so it never becomes ready again, and it is the only one with the last entries of a partition.
+func TestLeavingNodeThatRestartsAsLeaderHandsOver(t *testing.T) {
+	inCluster(t, func(w *world) { w.grow(4) }, func(w *world) []func() error {
+		return []func() error{w.placing, func() error {
+			id, m := w.ids(2)[0], w.members[2]
+			w.members[3].stop() // so the partition can't replace the node yet
+			m.process.doomed.Store(true)
+			_, _ = w.ask(0, "MILLRACE", "REMOVE", id) // it replies when the node has left
+			w.members[1].stop()
+			if err := w.set("last", "1"); err != nil {
+				return err
+			}
+			err := w.kill(0, 2)
+			w.members[1].start()
+			m.start()
+			m.process.doomed.Store(true)
+			time.Sleep(5 * time.Second) // only the leaving node can win the election
+			w.members[0].start()
+			w.members[3].start()
+			return errors.Join(err, m.wipe())
+		}}
+	})
+}
+
+func TestFullDiskIsReportedWithSmallSegments(t *testing.T) {
+	inCluster(t, (*world).alone, func(w *world) []func() error {
+		return []func() error{sleep(time.Second), func() error {
+			w.members[0].disk.SetLimit(1)
+			_, refused := w.ask(0, "SET", "k", "v")
+			r, err := w.overview(0)
+			if err == nil && (refused != nil) != r.Nodes[0].Writes.Refused() {
+				err = fmt.Errorf("a write gets %v, and health says: %v", refused, r.Nodes[0].Writes)
+			}
+			return err
+		}}
+	})
+}
+
+func TestStatusDuringASplit(t *testing.T) {
+	inCluster(t, nil, func(w *world) []func() error {
+		return []func() error{w.manyKeys, w.slowLinks, sleep(5 * time.Second), w.during(func() error {
+			_, _ = w.overview(0) // it must not be served again after the order
+			_, err := w.order(0, "SPLIT", "0")
+			if r, _ := w.overview(0); err == nil && r.Leaders[0].Gives == nil {
+				return fmt.Errorf("right after the order partition 0 is %s", r.Leaders[0].State(r.Addr))
+			}
+			return errors.Join(err, w.atRest())
+		}, func(c workload.Conn) error {
+			reply, err := workload.One(c, "MILLRACE", "NODES")
+			rows, _ := reply.([]any)
+			if slices.ContainsFunc(rows, func(n any) bool { return workload.Pairs(n)["voter"] != int64(1) }) {
+				return fmt.Errorf("a healthy node does not vote: %v", reply)
+			}
+			return err
+		})}
+	})
+}
+
+func TestGroupThatOrderBlocksIsLate(t *testing.T) {
+	inCluster(t, func(w *world) {
+		w.alone()
+		time.Sleep(2 * 365 * 24 * time.Hour) // IDs of the year 2000 are too low to count as times
+	}, func(w *world) []func() error {
+		return []func() error{func() error {
+			_, err := w.ask(0, "XGROUP", "CREATE", "jobs", "crew", "0", "MKSTREAM")
+			for _, line := range []string{"XQ.SET jobs GROUP crew ACKWAIT 3600000 ORDERBY k", "XADD jobs * k a", "XADD jobs * k a"} {
+				_, failed := w.ask(0, strings.Fields(line)...)
+				err = errors.Join(err, failed)
+			}
+			for range 8 * 6 {
+				_, failed := w.ask(0, "XREADGROUP", "GROUP", "crew", "ann", "STREAMS", "jobs", ">")
+				err = errors.Join(err, failed)
+				time.Sleep(10 * time.Second)
+			}
+			r, failed := w.overview(0)
+			if len(r.Look) != 1 || !strings.Contains(r.Look[0].Text, "is 8 minutes behind") || !strings.Contains(r.Look[0].Text, "ORDERBY") {
+				return fmt.Errorf("a job has waited for 8 minutes: %s %v", r.Sentence, r.Look)
+			}
+			return errors.Join(err, failed)
+		}}
+	})
+}
