@@ -26,6 +26,10 @@ var bugs = []struct{ name, dir, test string }{
 	{broken.HeldRequestsOvertake, "server/routing", "TestRequestsKeepTheirOrderWhenSlotsMove"},
 	{broken.SkipLogSync, "integration/sim", "TestPowerLossLosesNothing"},
 	{broken.SkipFolderSync, "integration/sim", "TestPowerLossLosesNothing"},
+	{broken.ForwardedRunsTwice, "integration/sim", "TestForwardedWritesRunOnce"},
+	{broken.EmptyPlaceGivesLease, "integration/sim", "TestEmptyPlaceGivesNoLease"},
+	{broken.TakeoverDoesNotWait, "integration/sim", "TestTakeoverWaitsForTheLease"},
+	{broken.SkipPackDirectorySync, "storage/packs", "TestCrashLosesNoPack"},
 	{broken.SkipVoteSync, "storage/log", "TestVoteIsSyncedWhateverTheMode"},
 }
 
