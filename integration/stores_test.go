@@ -1,0 +1,79 @@
+package integration
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/millrace-io/millrace/internal/suite"
+)
+
+func TestArchiveInMinIO(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "needs a real store")
+	addr := lastingAddr(t)
+	startStore(t, []string{"MINIO_ROOT_USER=" + os.Getenv("AWS_ACCESS_KEY_ID"), "MINIO_ROOT_PASSWORD=" + os.Getenv("AWS_SECRET_ACCESS_KEY"), "MINIO_UPDATE=off", "MINIO_BROWSER=off"},
+		"minio", "server", "--address", addr, t.TempDir())
+	playStore(t, addr, false)
+}
+
+func TestArchiveInSeaweedFS(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "needs a real store")
+	addr := lastingAddr(t)
+	port := func(addr string) string {
+		_, port, _ := net.SplitHostPort(addr)
+		return port
+	}
+	args := []string{"server", "-dir", t.TempDir(), "-ip", "127.0.0.1", "-ip.bind", "127.0.0.1", "-master.volumeSizeLimitMB", "64", "-volume.max", "100",
+		"-master.telemetry=false", "-s3", "-s3.port", port(addr), "-s3.port.iceberg", "0"}
+	for _, name := range []string{"master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc", "s3.port.grpc"} {
+		args = append(args, "-"+name, port(lastingAddr(t)))
+	}
+	startStore(t, nil, "weed", args...)
+	playStore(t, addr, true)
+}
+
+// startStore starts the server of a store, which ends with the test.
+func startStore(t *testing.T, env []string, program string, args ...string) {
+	t.Helper()
+	if _, err := exec.LookPath(program); err != nil {
+		t.Skipf("needs %s, which conda-forge has", program)
+	}
+	var output strings.Builder
+	cmd := exec.Command(program, args...)
+	cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), env...)
+	cmd.Stdout, cmd.Stderr = &output, &output
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait() // it was killed
+		if t.Failed() {
+			t.Log(output.String()[max(0, output.Len()-3000):])
+		}
+	})
+}
+
+// playStore archives to a store, restores from it, and takes over. checksEarly says that the node must warn of the store.
+func playStore(t *testing.T, addr string, checksEarly bool) {
+	client, err := minio.New(addr, &minio.Options{Creds: credentials.NewEnvAWS(), Region: "us-east-1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the store takes a file", func() bool {
+		_ = client.MakeBucket(t.Context(), "bucket", minio.MakeBucketOptions{}) // it may exist
+		_, err := client.PutObject(t.Context(), "bucket", "ready", strings.NewReader("x"), 1, minio.PutObjectOptions{})
+		return err == nil
+	})
+	b := &bucket{endpoint: addr}
+	p := serve(t, t.TempDir(), "--backup-to", b.at("probed"), "--backup-log", "yes")
+	playArchiveSessions(t, b.at("millrace"))
+	if warns := strings.Contains(p.log(), "only when an upload begins"); warns != checksEarly {
+		t.Errorf("the node warns of the store: %v, want %v\n%s", warns, checksEarly, p.log())
+	}
+}
