@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"path"
 	"strings"
 	"sync/atomic"
@@ -68,7 +69,7 @@ func TestEmptyPlaceGivesNoLease(t *testing.T) {
 				w.away.Store(true)
 				return s.insist("leads already", "PROMOTE", "FORCE")
 			}, func() error {
-				w.bucket = &bucket{Mem: vfs.NewMem(), over: w.bucket.over, rng: w.bucket.rng}
+				w.bucket = &bucket{Mem: vfs.NewMem(), over: w.bucket.over, rng: rand.New(rand.NewPCG(w.seed, 2))}
 				if !restarts { // the process has the old bucket
 					s.end()
 					w.bucket = s.bucket

@@ -56,7 +56,7 @@ func (w *world) restartAtEachStep() error {
 // One cluster has everything on: packs, splits, merges, moves, node removal, an encrypted archive, a standby, queues and scripts. After
 // the faults it must heal, stay within its bounds, and report the truth on every node.
 func TestEverything(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "the longest simulation; TestPartitionsChangeUnderFaults and TestArchiveUnderFaults have its parts")
+	suite.Heavy(t, suite.Trials, "takes a minute of CPU time; TestPartitionsChangeUnderFaults and TestArchiveUnderFaults have its parts")
 	eachSeed(t, 1, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
 			w.grow(5)
