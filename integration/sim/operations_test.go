@@ -397,3 +397,18 @@ func TestGroupThatOrderBlocksIsLate(t *testing.T) {
 		}}
 	})
 }
+
+// A replica cannot be deleted while the disk is full. Until it is deleted, its entries keep the shared log from being truncated.
+func TestLogIsTruncatedAfterAReplicaWasDroppedOnAFullDisk(t *testing.T) {
+	inCluster(t, func(w *world) { w.parts = 3 }, func(w *world) []func() error {
+		fillBeforeTheDrop := func() error {
+			for !w.trace.says(`msg="snapshot taken" on=1 partition=1`) { // it has the migrated keys
+				time.Sleep(100 * time.Microsecond)
+			}
+			w.members[1].disk.SetLimit(1)
+			return nil
+		}
+		return []func() error{func() error { return w.writeEverywhere(0) }, w.ordering("MERGE", "2"), fillBeforeTheDrop,
+			w.said("can't be deleted yet"), w.heal, w.truth().LogIsBounded}
+	})
+}

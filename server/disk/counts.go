@@ -16,7 +16,7 @@ func (d *Disk) Settle(live *config.Live, logger *slog.Logger) error {
 		}
 		live.Adopt(func(c *config.Config) { c.Partitions = has })
 	}
-	if err := d.finishDrops(); err != nil {
+	if err := d.FinishDrops(); err != nil {
 		logger.Warn("a replica that has left this node can't be deleted yet", "err", err)
 	}
 	asked := live.Config().Databases

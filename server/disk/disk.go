@@ -35,8 +35,11 @@ type Disk struct {
 	Before030 bool
 
 	fs       vfs.FS
-	list     storage.Replicas
 	replicas []Replica // until the partitions are open
+
+	listMu      sync.Mutex // covers what follows
+	list        storage.Replicas
+	listChanged bool // list has drops that replicas.json lacks
 }
 
 // Open opens the folder of the configuration, and makes it if it is not there.

@@ -48,11 +48,17 @@ func (d *Disk) openReplica(id replication.PartitionID) (Replica, error) {
 }
 
 // Arranged reports whether the folder has had other partitions than those that it was made with.
-func (d *Disk) Arranged() bool { return d.list.Arranged }
+func (d *Disk) Arranged() bool {
+	d.listMu.Lock()
+	defer d.listMu.Unlock()
+	return d.list.Arranged
+}
 
-// AddReplica gives the folder a replica. It and DropReplica must not be called at the same time.
+// AddReplica adds a replica to the data directory.
 func (d *Disk) AddReplica(id replication.PartitionID) (Replica, error) {
-	if err := d.finishDrops(); err != nil {
+	d.listMu.Lock()
+	defer d.listMu.Unlock()
+	if err := d.finishDropsLocked(); err != nil {
 		return Replica{}, err
 	}
 	r, err := d.openReplica(id)
@@ -64,22 +70,32 @@ func (d *Disk) AddReplica(id replication.PartitionID) (Replica, error) {
 	return r, err
 }
 
-// DropReplica deletes the log entries and the snapshots of a replica that has stopped. Its term and its vote stay.
+// DropReplica deletes the log entries and the snapshots of a replica that has stopped. Its term and its vote stay. After an error,
+// FinishDrops retries the deletion.
 func (d *Disk) DropReplica(id replication.PartitionID) error {
-	err := d.keep(storage.Replicas{
-		Has:   slices.DeleteFunc(slices.Clone(d.list.Has), func(has uint32) bool { return has == uint32(id) }),
-		Drops: append(slices.Clone(d.list.Drops), uint32(id)),
-	})
-	if err != nil {
-		return err
-	}
-	return d.finishDrops()
+	d.listMu.Lock()
+	defer d.listMu.Unlock()
+	d.list.Has = slices.DeleteFunc(d.list.Has, func(has uint32) bool { return has == uint32(id) })
+	d.list.Drops = append(d.list.Drops, uint32(id))
+	d.listChanged = true
+	return d.finishDropsLocked()
 }
 
-// finishDrops deletes what is left of dropped replicas.
-func (d *Disk) finishDrops() error {
+// FinishDrops deletes what is left of dropped replicas. Until then their entries keep the log from being truncated.
+func (d *Disk) FinishDrops() error {
+	d.listMu.Lock()
+	defer d.listMu.Unlock()
+	return d.finishDropsLocked()
+}
+
+func (d *Disk) finishDropsLocked() error {
 	if len(d.list.Drops) == 0 {
 		return nil
+	}
+	if d.listChanged { // a start must not open a replica that is partly deleted
+		if err := d.keep(d.list); err != nil {
+			return err
+		}
 	}
 	for _, id := range d.list.Drops {
 		group := raftstore.GroupOf(replication.PartitionID(id))
@@ -98,6 +114,7 @@ func (d *Disk) keep(list storage.Replicas) error {
 	err := d.Folder.KeepReplicas(list)
 	if err == nil {
 		d.list = list
+		d.listChanged = false
 	}
 	return err
 }

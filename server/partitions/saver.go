@@ -72,6 +72,7 @@ func (s *Saver) Run(ctx context.Context) {
 			continue
 		case <-tick.C:
 		}
+		_ = s.disk.FinishDrops() // the first failure was logged, and the next tick retries
 		// A snapshot from the leader may have replaced the log of a group. The log's old segments
 		// can go then, and the disk may be full.
 		s.note(ctx, s.collect())
