@@ -94,10 +94,17 @@ func (b *builder) object(n *ast.MapNode) step {
 		e.make(n, objectBytes+nameBytes*len(names))
 		out := make(map[string]any, len(names))
 		for i := range names {
-			out[textOf(n, names[i](e))] = values[i](e)
+			out[e.name(n, names[i](e))] = values[i](e)
 		}
 		return out
 	}
+}
+
+// name returns the name of a member of an object. A map hashes all of it.
+func (e *evaluation) name(at ast.Node, v any) string {
+	name := textOf(at, v)
+	e.work(at, len(name))
+	return name
 }
 
 // missing is the panic of ?. when there is nothing on its left. The rest of its chain is skipped.
@@ -125,9 +132,9 @@ func (b *builder) member(n *ast.MemberNode) step {
 		}
 		switch from := from.(type) {
 		case map[string]any:
-			return from[textOf(n.Property, property(e))]
+			return from[e.name(n.Property, property(e))]
 		case map[string]string:
-			return from[textOf(n.Property, property(e))]
+			return from[e.name(n.Property, property(e))]
 		case []any:
 			at := indexOf(n.Property, property(e))
 			if at < 0 {

@@ -3,17 +3,12 @@ package expression
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/expr-lang/expr/ast"
 	"github.com/expr-lang/expr/checker"
 	"github.com/expr-lang/expr/conf"
 	"github.com/expr-lang/expr/file"
-
-	"github.com/millrace-io/millrace/internal/nearest"
 )
 
 // Expression is a compiled expression. It may be evaluated by several goroutines.
@@ -73,7 +68,7 @@ func Compile(text string) (*Expression, error) {
 	c.Disabled["$env"] = true
 	tree, err := checker.ParseCheck(text, c)
 	if e := new(file.Error); errors.As(err, &e) {
-		return nil, &Error{e.From + 1, plain(e.Message)}
+		return nil, &Error{e.From + 1, explain(e, text)}
 	}
 	if err != nil {
 		return nil, &Error{1, err.Error()}
@@ -88,19 +83,6 @@ func Compile(text string) (*Expression, error) {
 		x.fixed = only.Value
 	}
 	return x, nil
-}
-
-// plain returns an error of expr in one line. For an unknown name it says what was probably meant.
-func plain(message string) string {
-	name, is := strings.CutPrefix(message, "unknown name ")
-	if !is {
-		return strings.Join(strings.Fields(message), " ")
-	}
-	known := slices.Concat(slices.Sorted(maps.Keys(variables)), slices.Sorted(maps.Keys(functions)), slices.Sorted(maps.Keys(loops)))
-	if near := nearest.Name(name, known); near != "" {
-		return fmt.Sprintf("unknown name %s: did you mean %s?", name, near)
-	}
-	return fmt.Sprintf("unknown name %s: a text has quotes of its own, as '%q'", name, name)
 }
 
 // Constant returns the text that is the whole expression, if it is one.

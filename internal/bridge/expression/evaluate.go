@@ -7,6 +7,7 @@ import (
 	"io"
 	"strconv"
 	"time"
+	"unicode/utf8"
 
 	"github.com/expr-lang/expr/ast"
 
@@ -45,18 +46,18 @@ func (x *Expression) Bool(m *Message) (bool, error) {
 
 // Text returns the result as a text. It is "" for nil.
 func (x *Expression) Text(m *Message) (string, error) {
-	return run(x, m, func(_ *evaluation, v any) string { return toText(whole, v) })
+	return run(x, m, func(e *evaluation, v any) string { return e.intact(toText(whole, v)) })
 }
 
 // Texts returns one text, or those of a list. None of them is empty.
 func (x *Expression) Texts(m *Message) ([]string, error) {
-	return run(x, m, func(_ *evaluation, v any) (out []string) {
+	return run(x, m, func(e *evaluation, v any) (out []string) {
 		list, is := v.([]any)
 		if !is {
 			list = []any{v}
 		}
 		for _, v := range list {
-			text := toText(whole, v)
+			text := e.intact(toText(whole, v))
 			if text == "" {
 				panic(failed(whole, "the result is empty"))
 			}
@@ -70,9 +71,9 @@ func (x *Expression) Texts(m *Message) ([]string, error) {
 func (x *Expression) Bytes(m *Message) ([]byte, error) {
 	return run(x, m, func(e *evaluation, v any) []byte {
 		if text, is := v.(string); is {
-			return []byte(text)
+			return []byte(e.intact(text))
 		}
-		return e.encode(whole, nil, v)
+		return []byte(e.intact(string(e.encode(whole, nil, v))))
 	})
 }
 
@@ -90,6 +91,7 @@ func (e *evaluation) checkSize(at ast.Node) {
 
 // json returns the value of the message, in which numbers are texts.
 func (e *evaluation) json(at ast.Node) any {
+	e.readJSON = true
 	if e.decoded {
 		return e.content
 	}
@@ -117,9 +119,9 @@ func (e *evaluation) encode(at ast.Node, out []byte, v any) []byte {
 		return append(out, v...)
 	case string:
 		e.make(at, len(v))
-		return appendText(out, v)
+		return e.appendText(out, v)
 	case time.Time:
-		return appendText(out, v.UTC().Format(time.RFC3339Nano))
+		return e.appendText(out, v.UTC().Format(time.RFC3339Nano))
 	case []any:
 		out = append(out, '[')
 		for i := range v {
@@ -143,13 +145,15 @@ func encodeObject[T any](e *evaluation, at ast.Node, out []byte, v map[string]T)
 		if i > 0 {
 			out = append(out, ',')
 		}
-		out = append(appendText(out, name), ':')
+		e.make(at, len(name))
+		out = append(e.appendText(out, name), ':')
 		out = e.encode(at, out, v[name])
 	}
 	return append(out, '}')
 }
 
-func appendText(out []byte, text string) []byte {
+func (e *evaluation) appendText(out []byte, text string) []byte {
+	e.replaced = e.replaced || !utf8.ValidString(text)
 	b := bytes.NewBuffer(out)
 	enc := json.NewEncoder(b)
 	enc.SetEscapeHTML(false)

@@ -55,6 +55,12 @@ func TestExpressions(t *testing.T) {
 		{`text startsWith "{" && topic matches "^orders\\.[a-z]+$"`, `true`},
 		{`upper(key) + string(json.total)`, `ANN19.99`},
 		{`replace(topic, ".", "-") + join(split("a,b", ","), ";")`, `orders-eua;b`},
+		{`trim("__a_b_", "_") + trim(" c ") + trim("äöbä", "öä")`, `a_bcb`},
+		{`split("a,b,c", ",", 2)`, `["a","b,c"]`},
+		{`[split("a,b", ",", 0), split("a,b", ",", -1), split("ab", ""), split("", ",")]`, `[[],["a","b"],["a","b"],[""]]`},
+		{`replace("aaa", "a", "b", 2) + replace("aa", "a", "b", 0) + replace("aa", "a", "b", -1)`, `bbaaabb`},
+		{`replace("aaa", "a", "b", json.id) + replace("ab", "", "-")`, `bbb-a-b-`},
+		{`split("a,b", ",", json.name)`, `column 24: this must be a number, and is a text`},
 		{`json.name + 1`, `column 11: a text and a number can't be added: string() makes a text of a number`},
 		{`time.Format("2006-01") + string(time.Unix())`, `2026-121798009200`},
 		{`time`, `"2026-12-23T07:00:00Z"`},
@@ -83,6 +89,11 @@ func TestExpressions(t *testing.T) {
 		// mistakes
 		{`jsn.total > 1`, `not compiled: column 1: unknown name jsn: did you mean json?`},
 		{`1 + orders`, `not compiled: column 5: unknown name orders: a text has quotes of its own, as '"orders"'`},
+		{`orders.eu`, `not compiled: column 1: unknown name orders: a text has quotes of its own, as '"orders.eu"'`},
+		{`order-events`, `not compiled: column 1: unknown name order: a text has quotes of its own, as '"order-events"'`},
+		{`shop:orders`, `not compiled: column 5: unexpected token Operator(":"): a text has quotes of its own, as '"shop:orders"'`},
+		{`topics.eu`, `not compiled: column 1: unknown name topics: did you mean topic? A text has quotes of its own, as '"topics.eu"'`},
+		{`["größe", orders.eu]`, `not compiled: column 11: unknown name orders: a text has quotes of its own, as '"orders.eu"'`},
 		{`headers["n"] > 5`, `not compiled: column 14: invalid operation: > (mismatched types string and int)`},
 		{`json.total >`, `not compiled: column 12: unexpected token EOF`},
 		{`text matches key`, `not compiled: column 14: the pattern of matches must be a text in quotes`},
@@ -96,11 +107,35 @@ func TestExpressions(t *testing.T) {
 	}
 }
 
+// A result has the bytes of the message, or is an error. It never has U+FFFD in their place.
+func TestBinaryIsNotReplaced(t *testing.T) {
+	const lost = "column 1: the result would lose bytes of the message that are not UTF-8"
+	for _, row := range []struct{ text, value, want string }{
+		{`text + key`, "\xff\ufffd", "\xff\ufffd\xfe"},
+		{`[key]`, ``, lost},
+		{`{(key): 1}`, ``, lost},
+		{`toJSON(text)`, "\xff", lost},
+		{`upper(text)`, "\xff", lost},
+		{`json.a`, "{\"a\": \"\xff\"}", lost},
+		{`json`, `{"a": "\udcff"}`, lost},
+		{`json.b`, `{"a": "\udcff", "b": "2"}`, "2"},
+		{`json`, `"\ufffd \ud83d\ude00 \\udcff"`, "\ufffd 😀 \\udcff"},
+	} {
+		if got := evaluate(t, row.text, &messaging.Message{Key: "\xfe", Value: []byte(row.value)}); got != row.want {
+			t.Errorf("%s of %q\n got %q\nwant %q", row.text, row.value, got, row.want)
+		}
+	}
+}
+
 // No message makes an expression take long, or much memory.
 func TestEvaluationsEnd(t *testing.T) {
 	numbers := []byte("[" + strings.Repeat("1,", 30_000) + "1]")
 	fewer := []byte("[" + strings.Repeat("1,", 9_999) + "1]")
 	texts := []byte(`["` + strings.Repeat("x", 50_000) + `"` + strings.Repeat(`,"y"`, 50_000) + "]")
+	name := []byte(`[{"` + strings.Repeat("x", 50_000) + `": 1}` + strings.Repeat(`,1`, 5_000) + "]")
+	digits := []byte(`["` + strings.Repeat("1", 50_000) + `"` + strings.Repeat(`,1`, 5_000) + "]")
+	exponents := []byte("[" + strings.Repeat("1e-400,", 2_000) + "1]")
+	accents := []byte(`["` + strings.Repeat("ä", 20_000) + `","` + strings.Repeat("ö", 20_000) + `ä"]`)
 	deep := []byte(strings.Repeat("[", 9000) + strings.Repeat("]", 9000))
 	for _, row := range []struct {
 		text  string
@@ -112,6 +147,16 @@ func TestEvaluationsEnd(t *testing.T) {
 		{`map(json, # + json[0])`, texts, "this takes too much memory for the message"},
 		{`map(json, replace(json[0], "", json[0]))`, texts, "this takes too "},
 		{`map(json, text)`, texts, "this takes too much memory for the message"},
+		{`sum(json, len(json[0]))`, texts, "this takes too long for the message"},
+		{`count(json, headers[json[0]] == "")`, texts, "this takes too long for the message"},
+		{`count(json, json[0] in headers)`, texts, "this takes too long for the message"},
+		{`count(json, len({(json[0]): 1}) == 1)`, digits, "this takes too long for the message"},
+		{`count(json, json[0] == json[0])`, name, "this takes too long for the message"},
+		{`count(json, len(keys(json[0])) == 1)`, name, "this takes too long for the message"},
+		{`map(json, json[0])`, name, "this takes too "},
+		{`count(json, float(json[0]) == nil)`, digits, "this takes too long for the message"},
+		{`count(json, # * # != nil)`, exponents, "this takes too long for the message"},
+		{`trim(json[0], json[1])`, accents, "this takes too long for the message"},
 		{`json == json`, deep, "true"},
 		{`json`, deep, "[[[[["},
 		{`sum(json) + len(filter(json, # > 0)) + len(map(json, ({"a": #})))`, fewer, "30000"},

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/expr-lang/expr/ast"
 )
@@ -23,20 +24,33 @@ func (c *call) text(i int) string {
 	return text
 }
 
+// limit returns the optional argument i, the maximum number of parts or replacements. It is negative for no limit.
+func (c *call) limit(i int) int {
+	if i >= len(c.values) {
+		return -1
+	}
+	at := c.at.Arguments[i]
+	n := c.truncated(at, numberOf(at, c.values[i]))
+	if most, is := integer(n); is {
+		return int(most)
+	}
+	return -1 // negative, or more than any text has
+}
+
 // functions have the names, arguments and results of those of expr.
 var functions = map[string]func(*call) any{
-	"len":     func(c *call) any { return number(length(c.at, c.values[0])) },
+	"len":     func(c *call) any { return number(length(c)) },
 	"lower":   func(c *call) any { return changed(c, strings.ToLower) },
 	"upper":   func(c *call) any { return changed(c, strings.ToUpper) },
-	"trim":    func(c *call) any { return strings.TrimSpace(c.text(0)) },
+	"trim":    trim,
 	"replace": replace,
 	"split":   split,
 	"join":    join,
 	"string":  func(c *call) any { return toText(c.at, c.values[0]) },
 	"toJSON":  func(c *call) any { return string(c.encode(c.at, nil, c.values[0])) },
-	"float":   func(c *call) any { return toNumber(c.at, c.values[0]) },
-	"int":     func(c *call) any { return truncated(c.at, toNumber(c.at, c.values[0])) },
-	"round":   func(c *call) any { return rounded(c.at, numberOf(c.at, c.values[0])) },
+	"float":   func(c *call) any { return toNumber(c) },
+	"int":     func(c *call) any { return c.truncated(c.at, toNumber(c)) },
+	"round":   func(c *call) any { return c.rounded(c.at, numberOf(c.at, c.values[0])) },
 	"keys":    keys,
 }
 
@@ -54,10 +68,10 @@ func (b *builder) function(n *ast.BuiltinNode) step {
 	}
 }
 
-func length(at ast.Node, v any) int {
-	switch v := v.(type) {
+func length(c *call) int {
+	switch v := c.values[0].(type) {
 	case string:
-		return len([]rune(v))
+		return utf8.RuneCountInString(c.text(0))
 	case []any:
 		return len(v)
 	case map[string]any:
@@ -65,26 +79,48 @@ func length(at ast.Node, v any) int {
 	case map[string]string:
 		return len(v)
 	}
-	panic(failed(at, "%s has no length", kindOf(v)))
+	panic(failed(c.at, "%s has no length", kindOf(c.values[0])))
 }
 
 // changed returns the text in another form, which may take a few more bytes.
 func changed(c *call, f func(string) string) any {
 	text := c.text(0)
 	c.make(c.at, 2*len(text))
+	c.replaced = c.replaced || !utf8.ValidString(text)
 	return f(text)
+}
+
+func trim(c *call) any {
+	text := c.text(0)
+	if len(c.values) == 1 {
+		return strings.TrimSpace(text)
+	}
+	set := c.text(1)
+	return strings.TrimFunc(text, func(r rune) bool {
+		c.work(c.at, len(set))
+		return strings.ContainsRune(set, r)
+	})
 }
 
 func replace(c *call) any {
 	text, old, with := c.text(0), c.text(1), c.text(2)
-	c.make(c.at, len(text)+strings.Count(text, old)*len(with))
-	return strings.ReplaceAll(text, old, with)
+	n := atMost(strings.Count(text, old), c.limit(3))
+	c.make(c.at, len(text)+n*len(with))
+	return strings.Replace(text, old, with, n)
 }
 
 func split(c *call) any {
 	text, by := c.text(0), c.text(1)
-	c.make(c.at, 4*itemBytes*(1+strings.Count(text, by)))
-	return listFrom(strings.Split(text, by))
+	n := atMost(1+strings.Count(text, by), c.limit(2))
+	c.make(c.at, 4*itemBytes*n)
+	return listFrom(strings.SplitN(text, by, n))
+}
+
+func atMost(n, limit int) int {
+	if limit < 0 {
+		return n
+	}
+	return min(n, limit)
 }
 
 func listFrom(texts []string) []any {
@@ -125,17 +161,22 @@ func keys(c *call) any {
 // sorted returns the names in an object in their order.
 func sorted[T any](e *evaluation, at ast.Node, of map[string]T) []string {
 	e.make(at, 2*itemBytes*len(of))
+	for name := range of {
+		e.work(at, len(name))
+	}
 	return slices.Sorted(maps.Keys(of))
 }
 
 // toNumber reads a number that may be a text.
-func toNumber(at ast.Node, v any) json.Number {
-	text, is := v.(string)
-	if !is {
-		return numberOf(at, v)
+func toNumber(c *call) json.Number {
+	if _, is := c.values[0].(string); !is {
+		return numberOf(c.at, c.values[0])
 	}
-	if text = strings.TrimSpace(text); strings.Trim(text, "0123456789+-.eE") != "" || !json.Valid([]byte(text)) {
-		panic(failed(at, "the text is not a number"))
+	text := c.text(0)
+	c.work(c.at, parseWork*len(text))
+	text = strings.TrimSpace(text)
+	if strings.Trim(text, "0123456789+-.eE") != "" || !json.Valid([]byte(text)) {
+		panic(failed(c.at, "the text is not a number"))
 	}
 	return json.Number(text)
 }

@@ -99,7 +99,7 @@ func mapped(l *looping) any {
 func sum(l *looping) any {
 	total := json.Number("0")
 	for i := range l.list {
-		total = calculate(l.at, "+", total, numberOf(l.at, l.value(i)))
+		total = l.calculate(l.at, "+", total, numberOf(l.at, l.value(i)))
 	}
 	return total
 }

@@ -17,18 +17,23 @@ const (
 	maxValue = 8 << 20
 )
 
-// About how much memory the parts of a value take, and how long a regular expression takes for a byte.
+// About how much memory the parts of a value take, and how long a byte takes to match, to parse as a number, and to calculate with.
 const (
 	itemBytes   = 16
 	objectBytes = 300
 	nameBytes   = 40
 	matchWork   = 50
+	parseWork   = 5
+	digitWork   = 50
 )
 
 // evaluation is an expression at work on a message.
 type evaluation struct {
 	*Message
 	item any // the element that a loop looks at
+
+	readJSON bool // the expression has used json
+	replaced bool // a step has replaced bytes that are not UTF-8 with U+FFFD
 
 	workLeft, bytesLeft int
 }

@@ -15,22 +15,28 @@ const (
 	// A number with more digits, or a larger exponent, can be passed on, but not calculated with.
 	maxDigits   = 400
 	maxExponent = 400
+	// usualDigits is enough for a float64, a 128-bit ID, and sums of such numbers.
+	usualDigits = 50
 	// small numbers can be multiplied as int64.
 	small = math.MaxInt32
 )
 
-// fraction returns a number for calculating.
-func fraction(n ast.Node, number json.Number) *big.Rat {
+// fraction returns a number for calculating. The step that calculates pays for usualDigits; further digits are metered here.
+func (e *evaluation) fraction(n ast.Node, number json.Number) *big.Rat {
 	text := string(number)
+	if len(text) > maxDigits {
+		panic(failed(n, "a number has too many digits to calculate with"))
+	}
+	digits := len(text)
 	if at := strings.IndexAny(text, "eE"); at >= 0 {
-		if exponent, err := strconv.Atoi(text[at+1:]); err != nil || exponent < -maxExponent || exponent > maxExponent {
+		exponent, err := strconv.Atoi(text[at+1:])
+		if err != nil || exponent < -maxExponent || exponent > maxExponent {
 			panic(failed(n, "a number is too large or too small to calculate with"))
 		}
+		digits += max(exponent, -exponent)
 	}
-	r, is := new(big.Rat), len(text) <= maxDigits
-	if is {
-		_, is = r.SetString(text)
-	}
+	e.work(n, digitWork*max(digits-usualDigits, 0))
+	r, is := new(big.Rat).SetString(text)
 	if !is {
 		panic(failed(n, "a number has too many digits to calculate with"))
 	}
@@ -39,19 +45,22 @@ func fraction(n ast.Node, number json.Number) *big.Rat {
 
 // integer returns a number if it is written as an integer, and small.
 func integer(n json.Number) (int64, bool) {
+	if len(n) > usualDigits { // ParseInt would copy it into its error
+		return 0, false
+	}
 	i, err := strconv.ParseInt(string(n), 10, 64)
 	return i, err == nil && -small <= i && i <= small
 }
 
-func compareNumbers(n ast.Node, a, b json.Number) int {
+func (e *evaluation) compareNumbers(n ast.Node, a, b json.Number) int {
 	x, isX := integer(a)
 	if y, isY := integer(b); isX && isY {
 		return int(min(max(x-y, -1), 1))
 	}
-	return fraction(n, a).Cmp(fraction(n, b))
+	return e.fraction(n, a).Cmp(e.fraction(n, b))
 }
 
-func calculate(n ast.Node, operator string, a, b json.Number) json.Number {
+func (e *evaluation) calculate(n ast.Node, operator string, a, b json.Number) json.Number {
 	x, isX := integer(a)
 	if y, isY := integer(b); isX && isY && operator != "/" && operator != "%" {
 		switch operator {
@@ -64,7 +73,7 @@ func calculate(n ast.Node, operator string, a, b json.Number) json.Number {
 		}
 		return json.Number(strconv.FormatInt(x, 10))
 	}
-	p, q := fraction(n, a), fraction(n, b)
+	p, q := e.fraction(n, a), e.fraction(n, b)
 	switch operator {
 	case "+":
 		return numeral(p.Add(p, q))
@@ -98,13 +107,13 @@ func numeral(r *big.Rat) json.Number {
 func number(i int) json.Number { return json.Number(strconv.Itoa(i)) }
 
 // truncated returns a number without what stands behind the point.
-func truncated(at ast.Node, n json.Number) json.Number {
-	r := fraction(at, n)
+func (e *evaluation) truncated(at ast.Node, n json.Number) json.Number {
+	r := e.fraction(at, n)
 	return json.Number(new(big.Int).Quo(r.Num(), r.Denom()).String())
 }
 
 // rounded returns the nearest integer. A half is rounded away from zero.
-func rounded(at ast.Node, n json.Number) json.Number {
-	r := fraction(at, n)
-	return truncated(at, numeral(r.Add(r, big.NewRat(int64(r.Sign()), 2))))
+func (e *evaluation) rounded(at ast.Node, n json.Number) json.Number {
+	r := e.fraction(at, n)
+	return e.truncated(at, numeral(r.Add(r, big.NewRat(int64(r.Sign()), 2))))
 }

@@ -14,7 +14,7 @@ func (b *builder) unary(n *ast.UnaryNode) step {
 	case "!", "not":
 		return func(e *evaluation) any { return !isTrue(n.Node, of(e)) }
 	case "-":
-		return func(e *evaluation) any { return calculate(n, "-", zero, numberOf(n.Node, of(e))) }
+		return func(e *evaluation) any { return e.calculate(n, "-", zero, numberOf(n.Node, of(e))) }
 	case "+":
 		return func(e *evaluation) any { return numberOf(n.Node, of(e)) }
 	}
@@ -64,7 +64,7 @@ func (b *builder) binary(n *ast.BinaryNode) step {
 		return func(e *evaluation) any { return e.add(n, left(e), right(e)) }
 	case "-", "*", "/", "%":
 		return func(e *evaluation) any {
-			return calculate(n, n.Operator, numberOf(n.Left, left(e)), numberOf(n.Right, right(e)))
+			return e.calculate(n, n.Operator, numberOf(n.Left, left(e)), numberOf(n.Right, right(e)))
 		}
 	}
 	return b.refuse(n, "there is no operator %s here", n.Operator)
@@ -99,7 +99,7 @@ func (e *evaluation) add(n *ast.BinaryNode, a, b any) any {
 	if isText || areTexts {
 		panic(failed(n, "%s and %s can't be added: string() makes a text of a number", kindOf(a), kindOf(b)))
 	}
-	return calculate(n, "+", numberOf(n.Left, a), numberOf(n.Right, b))
+	return e.calculate(n, "+", numberOf(n.Left, a), numberOf(n.Right, b))
 }
 
 func (e *evaluation) compare(n *ast.BinaryNode, a, b any) bool {
@@ -113,7 +113,7 @@ func (e *evaluation) compare(n *ast.BinaryNode, a, b any) bool {
 		e.work(n, min(len(x), len(y)))
 		order = strings.Compare(x, y)
 	default:
-		order = compareNumbers(n, numberOf(n.Left, a), numberOf(n.Right, b))
+		order = e.compareNumbers(n, numberOf(n.Left, a), numberOf(n.Right, b))
 	}
 	switch n.Operator {
 	case "<":
@@ -136,7 +136,7 @@ func (e *evaluation) equal(n ast.Node, a, b any) bool {
 		return is && x == y
 	case json.Number:
 		y, is := b.(json.Number)
-		return is && compareNumbers(n, x, y) == 0
+		return is && e.compareNumbers(n, x, y) == 0
 	case []any:
 		y, is := b.([]any)
 		if !is || len(x) != len(y) {
@@ -154,6 +154,7 @@ func (e *evaluation) equal(n ast.Node, a, b any) bool {
 			return false
 		}
 		for name := range x {
+			e.work(n, len(name))
 			if other, has := y[name]; !has || !e.equal(n, x[name], other) {
 				return false
 			}
@@ -176,10 +177,10 @@ func (e *evaluation) in(n *ast.BinaryNode, a, b any) bool {
 		}
 		return false
 	case map[string]any:
-		_, is := of[textOf(n.Left, a)]
+		_, is := of[e.name(n.Left, a)]
 		return is
 	case map[string]string:
-		_, is := of[textOf(n.Left, a)]
+		_, is := of[e.name(n.Left, a)]
 		return is
 	case nil:
 		return false

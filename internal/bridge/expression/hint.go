@@ -1,0 +1,46 @@
+package expression
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/expr-lang/expr/file"
+
+	"github.com/millrace-io/millrace/internal/nearest"
+)
+
+// topicName matches the start of a text that reads like the name of a topic: orders.eu, order-events, {shop}:orders.
+var topicName = regexp.MustCompile(`^[\pL\pN_$.:/{}-]+`)
+
+// dottedName matches the start of a text that is one name within a larger expression, where the other characters are syntax.
+var dottedName = regexp.MustCompile(`^[\pL\pN_$]+([.-][\pL\pN_]+)*`)
+
+// explain returns an error of expr in one line, with what was probably meant: a known name, or a text without its quotes.
+func explain(e *file.Error, text string) string {
+	message := strings.Join(strings.Fields(e.Message), " ")
+	name, unknown := strings.CutPrefix(message, "unknown name ")
+	near := ""
+	if unknown {
+		known := slices.Concat(slices.Sorted(maps.Keys(variables)), slices.Sorted(maps.Keys(functions)), slices.Sorted(maps.Keys(loops)))
+		near = nearest.Name(name, known)
+	}
+	whole := strings.TrimSpace(text)
+	unquoted := whole != "" && topicName.FindString(whole) == whole
+	switch {
+	case unquoted && near != "":
+		return fmt.Sprintf("%s: did you mean %s? A text has quotes of its own, as '%q'", message, near, whole)
+	case unquoted:
+		return fmt.Sprintf("%s: a text has quotes of its own, as '%q'", message, whole)
+	case near != "":
+		return fmt.Sprintf("%s: did you mean %s?", message, near)
+	case unknown:
+		runes := []rune(text)
+		rest := string(runes[min(e.From, len(runes)):])
+		return fmt.Sprintf("%s: a text has quotes of its own, as '%q'", message, cmp.Or(dottedName.FindString(rest), name))
+	}
+	return message
+}
