@@ -1,11 +1,5 @@
 package rdb
 
-import (
-	"encoding/binary"
-	"math"
-	"strconv"
-)
-
 // Collection is a list, a hash, a set or a sorted set.
 type Collection struct {
 	Type Type // List, Hash, Set or SortedSet
@@ -31,6 +25,9 @@ const (
 	HashWithExpiry Type = 24
 )
 
+// StreamType is what FileKey.Type returns for a stream in any encoding.
+const StreamType Type = typeStream1
+
 // HashZipmap is a hash as Redis wrote it before version 2.6.
 const HashZipmap Type = 9
 
@@ -49,190 +46,75 @@ const (
 	typeHashPackEx    = 25
 )
 
-// IsCollection reports whether a payload says that it has a list, a hash, a set or a sorted set.
-func IsCollection(payload []byte) bool {
-	if len(payload) == 0 {
-		return false
-	}
-	switch Type(payload[0]) {
-	case List, Set, Hash, SortedSet, HashWithExpiry, HashZipmap, typeSortedSetText, typeListZiplist, typeSetIntset, typeSortedZiplist, typeHashZiplist,
-		typeListZiplists, typeHashPack, typeSortedPack, typeListPacks, typeSetPack, typeHashPackEx:
-		return true
-	}
-	return false
-}
+// The hashes that FileKey reads and Parse does not, beside those in template.go.
+const (
+	typeHashExpiryRC = 22 // of the release candidates of Redis 7.4: HashWithExpiry with absolute deadlines
+	typeHashPackExRC = 23 // of the same: typeHashPackEx without the earliest deadline
+)
 
-// collection reads a value of a type for which IsCollection is true.
-func (d *decoder) collection(kind Type) *Collection {
-	c := &Collection{}
-	switch kind {
-	case List, Set:
-		c.Type, c.Elements = kind, d.strings(1)
-	case Hash:
-		c.Type, c.Elements = Hash, d.strings(2)
-	case SortedSet, typeSortedSetText:
-		d.scored(c, kind == SortedSet)
-	case HashWithExpiry:
-		d.hashWithExpiry(c)
-	case typeSetIntset:
-		c.Type, c.Elements = Set, d.intset()
+// plain returns the type that an encoding stands for: List, Set, SortedSet, Hash or StreamType. It returns any other type unchanged.
+func (t Type) plain() Type {
+	switch t {
 	case typeListZiplist, typeListZiplists, typeListPacks:
-		c.Type, c.Elements = List, d.packedList(kind)
-	case typeSetPack:
-		c.Type, c.Elements = Set, d.listpack()
-	case typeHashPack:
-		c.Type, c.Elements = Hash, d.listpack()
-	case HashZipmap:
-		c.Type, c.Elements = Hash, d.zipmap()
-	case typeHashZiplist:
-		c.Type, c.Elements = Hash, d.ziplist()
-	case typeSortedPack:
-		c.packedScores(d, d.listpack())
-	case typeSortedZiplist:
-		c.packedScores(d, d.ziplist())
-	case typeHashPackEx:
-		d.hashPackEx(c)
+		return List
+	case typeSetIntset, typeSetPack:
+		return Set
+	case typeSortedSetText, typeSortedZiplist, typeSortedPack:
+		return SortedSet
+	case typeStream2, typeStream3, typeStream4, typeStream5:
+		return StreamType
+	case HashWithExpiry, HashZipmap, typeHashZiplist, typeHashPack, typeHashPackEx:
+		return Hash
 	}
-	if !c.valid() {
-		d.fail()
+	if t.needsConversion() {
+		return Hash
 	}
-	return c
+	return t
 }
 
-// strings reads a count, then per strings for each.
-func (d *decoder) strings(per uint64) (all [][]byte) {
-	for n := d.length(); n > 0 && !d.failed; n-- {
-		for range per {
-			all = append(all, d.string())
-		}
-	}
-	return all
+// needsConversion reports whether t is an encoding of hashes that Parse does not read.
+func (t Type) needsConversion() bool {
+	return t == typeHashExpiryRC || t == typeHashPackExRC || t == typeValkeyHash || typeTemplatePack <= t && t <= typeTemplateArrayRef
 }
 
-// scored reads the members of a sorted set, with their scores as 8 bytes or as text.
-func (d *decoder) scored(c *Collection, binaryScores bool) {
-	c.Type = SortedSet
-	for n := d.length(); n > 0 && !d.failed; n-- {
-		c.Elements = append(c.Elements, d.string())
-		if binaryScores {
-			c.Scores = append(c.Scores, math.Float64frombits(uint64(d.time())))
-		} else {
-			c.Scores = append(c.Scores, d.textScore())
-		}
-	}
+// hasDeadlines reports whether t is an encoding of hashes that stores a deadline for each field.
+func (t Type) hasDeadlines() bool {
+	return t == HashWithExpiry || t == typeHashPackEx || t == typeHashExpiryRC || t == typeHashPackExRC || t == typeValkeyHash
 }
 
-// textScore reads a score as Redis wrote it before version 5 of the format.
-func (d *decoder) textScore() float64 {
-	switch n := d.byte(); n {
-	case 253:
-		return math.NaN()
-	case 254:
-		return math.Inf(1)
-	case 255:
-		return math.Inf(-1)
-	default:
-		return d.number(d.take(uint64(n)))
-	}
-}
-
-// number reads a floating-point number from its text.
-func (d *decoder) number(text []byte) float64 {
-	f, err := strconv.ParseFloat(string(text), 64)
-	if err != nil {
-		d.fail()
-	}
-	return f
-}
-
-// hashWithExpiry reads the earliest deadline, then for each field its deadline minus the earliest, plus 1, or 0 for none.
-func (d *decoder) hashWithExpiry(c *Collection) {
-	c.Type = Hash
-	earliest := d.time()
-	for n := d.length(); n > 0 && !d.failed; n-- {
-		deadline := int64(0)
-		if after := d.length(); after > 0 {
-			deadline = earliest + int64(after) - 1
-		}
-		c.Deadlines = append(c.Deadlines, deadline)
-		c.Elements = append(c.Elements, d.string(), d.string())
-	}
-}
-
-// hashPackEx reads the earliest deadline, then a listpack of field, value and deadline for each field.
-func (d *decoder) hashPackEx(c *Collection) {
-	c.Type = Hash
-	d.time()
-	all := d.listpack()
-	if len(all)%3 != 0 {
-		d.fail()
-		return
-	}
-	for ; len(all) > 0; all = all[3:] {
-		deadline, err := strconv.ParseInt(string(all[2]), 10, 64)
-		if err != nil {
-			d.fail()
-		}
-		c.Elements = append(c.Elements, all[0], all[1])
-		c.Deadlines = append(c.Deadlines, deadline)
-	}
-}
-
-// packedScores takes members and scores, which alternate in all.
-func (c *Collection) packedScores(d *decoder, all [][]byte) {
-	c.Type = SortedSet
-	if len(all)%2 != 0 {
-		d.fail()
-		return
-	}
-	for ; len(all) > 0; all = all[2:] {
-		c.Elements = append(c.Elements, all[0])
-		c.Scores = append(c.Scores, d.number(all[1]))
-	}
-}
-
-func (d *decoder) intset() (all [][]byte) {
-	b := d.string()
-	if len(b) < 8 {
-		d.fail()
-		return nil
-	}
-	width, n := int(binary.LittleEndian.Uint32(b)), int(binary.LittleEndian.Uint32(b[4:]))
-	if b = b[8:]; width != 2 && width != 4 && width != 8 || len(b) != n*width {
-		d.fail()
-		return nil
-	}
-	for ; len(b) > 0; b = b[width:] {
-		all = append(all, strconv.AppendInt(nil, littleEndian(b[:width]), 10))
-	}
-	return all
-}
-
-// valid checks what the contract of Collection says.
-func (c *Collection) valid() bool {
-	if len(c.Elements) == 0 || c.Type == Hash && len(c.Elements)%2 != 0 {
+// IsCollection reports whether a payload says that it has a list, a hash, a set or a sorted set that Parse reads.
+func IsCollection(payload []byte) bool {
+	if len(payload) == 0 || Type(payload[0]).needsConversion() {
 		return false
 	}
-	for _, score := range c.Scores {
-		if math.IsNaN(score) {
-			return false
+	t := Type(payload[0]).plain()
+	return t == List || t == Set || t == Hash || t == SortedSet
+}
+
+// collection reads a whole collection.
+func (d *decoder) collection(kind Type) *Collection {
+	c := &Collection{Type: kind.plain()}
+	seen := map[string]struct{}{}
+	_ = d.walk(kind, func(e Element) error { // an error also fails the decoder
+		c.Elements = append(c.Elements, e.Name)
+		switch c.Type {
+		case List:
+			return nil
+		case SortedSet:
+			c.Scores = append(c.Scores, e.Score)
+		case Hash:
+			c.Elements = append(c.Elements, e.Value)
 		}
-	}
-	for _, deadline := range c.Deadlines {
-		if deadline < 0 {
-			return false
+		if kind.hasDeadlines() {
+			c.Deadlines = append(c.Deadlines, e.Deadline)
 		}
-	}
-	if c.Type == List {
-		return true
-	}
-	step := 1
-	if c.Type == Hash {
-		step = 2
-	}
-	seen := make(map[string]struct{}, len(c.Elements)/step)
-	for i := 0; i < len(c.Elements); i += step {
-		seen[string(c.Elements[i])] = struct{}{}
-	}
-	return len(seen) == len(c.Elements)/step
+		before := len(seen)
+		seen[string(e.Name)] = struct{}{}
+		if len(seen) == before {
+			return errRepeated
+		}
+		return nil
+	})
+	d.expect(len(c.Elements) > 0)
+	return c
 }

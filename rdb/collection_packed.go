@@ -5,72 +5,72 @@ import (
 	"strconv"
 )
 
-// listpack reads a string with a listpack, and returns its elements.
-func (d *decoder) listpack() (all [][]byte) {
-	b := d.string()
-	l := newListpack(b)
-	for !l.done() {
-		all = append(all, l.next().bytes())
+// sequence returns the next string of a container, or false after the last one. It must not be called again after that. A
+// malformed container ends early and fails the decoder that it came from.
+type sequence func() ([]byte, bool)
+
+// counted returns the next n strings.
+func (d *decoder) counted(n uint64) sequence {
+	return func() ([]byte, bool) {
+		if n == 0 {
+			return nil, false
+		}
+		n--
+		b := d.string()
+		return b, !d.failed
 	}
-	if l.failed || !countIs(b, len(all)) {
-		d.fail()
-		return nil
-	}
-	return all
 }
 
-// packedList reads a list of one ziplist, or of several nodes.
-func (d *decoder) packedList(kind Type) (all [][]byte) {
-	if kind == typeListZiplist {
-		return d.ziplist()
+// expect fails the decoder unless ok.
+func (d *decoder) expect(ok bool) {
+	if !ok {
+		d.fail()
 	}
-	const plain, packed = 1, 2
-	for n := d.length(); n > 0 && !d.failed; n-- {
-		form := uint64(packed)
-		if kind == typeListPacks {
-			form = d.length()
-		}
-		switch {
-		case kind == typeListZiplists:
-			all = append(all, d.ziplist()...)
-		case form == plain:
-			all = append(all, d.string())
-		case form == packed:
-			all = append(all, d.listpack()...)
-		default:
-			d.fail()
-		}
-	}
-	return all
 }
+
+// listpack reads a string with a listpack.
+func (d *decoder) listpack() sequence {
+	l := newListpack(d.blob())
+	return func() ([]byte, bool) {
+		if l.done() {
+			d.expect(l.complete())
+			return nil, false
+		}
+		b := l.next().bytes()
+		d.expect(!l.failed)
+		return b, !d.failed
+	}
+}
+
+// containerEnd is the last byte of a listpack, a ziplist and a zipmap.
+const containerEnd = 0xff
+
+// atEnd reports whether only the last byte of a container is left.
+func (w *window) atEnd() bool { return w.left() == 1 && w.fill(1) && w.rest[0] == containerEnd }
 
 // A ziplist: its size, the offset of its last element (4 bytes each), the number of elements (2 bytes), the elements, 0xff.
-const (
-	ziplistHead = 4 + 4 + 2
-	ziplistEnd  = 0xff
-)
+const ziplistHead = 4 + 4 + 2
 
-// ziplist reads a string with a ziplist, the predecessor of listpacks, and returns its elements.
-func (d *decoder) ziplist() (all [][]byte) {
-	b := d.string()
-	if len(b) < ziplistHead+1 || binary.LittleEndian.Uint32(b) != uint32(len(b)) || b[len(b)-1] != ziplistEnd {
-		d.fail()
-		return nil
-	}
-	z := &decoder{rest: b[ziplistHead : len(b)-1]}
-	for before := 0; len(z.rest) > 0; {
-		size := len(z.rest)
-		if z.ziplistBefore() != before {
-			z.fail()
+// ziplist reads a string with a ziplist, the predecessor of listpacks.
+func (d *decoder) ziplist() sequence {
+	b := d.blob()
+	z := &decoder{window: b.open()}
+	head := z.take(ziplistHead)
+	z.expect(head != nil && binary.LittleEndian.Uint32(head) == uint32(b.size))
+	read, before := 0, 0
+	return func() ([]byte, bool) {
+		if z.left() <= 1 {
+			d.expect(z.atEnd() && countIs(int(binary.LittleEndian.Uint16(head[8:])), read))
+			return nil, false
 		}
-		all = append(all, z.ziplistElement())
-		before = size - len(z.rest)
+		left := z.left()
+		z.expect(z.ziplistBefore() == before)
+		text := z.ziplistElement()
+		before = left - z.left()
+		read++
+		d.expect(!z.failed)
+		return text, !d.failed
 	}
-	if n := int(binary.LittleEndian.Uint16(b[8:])); z.failed || n != len(all) && n != uncounted {
-		d.fail()
-		return nil
-	}
-	return all
 }
 
 // ziplistBefore reads the size of the element before, which each element begins with.
@@ -111,30 +111,27 @@ func (d *decoder) ziplistElement() []byte {
 
 // A zipmap: the number of fields, or 254 for more; then for each field the length of its name, the name, the length of
 // the value, the number of spare bytes (1 byte), the value, the spare bytes; 0xff at the end.
-const (
-	zipmapMany = 254
-	zipmapEnd  = 0xff
-)
+const zipmapMany = 254
 
-// zipmap reads a string with a zipmap, and returns its fields, each followed by its value.
-func (d *decoder) zipmap() (all [][]byte) {
-	b := d.string()
-	if len(b) < 2 || b[len(b)-1] != zipmapEnd {
-		d.fail()
-		return nil
-	}
-	z := &decoder{rest: b[1 : len(b)-1]}
-	for len(z.rest) > 0 {
-		name := z.take(z.zipmapLength())
-		n, spare := z.zipmapLength(), z.byte()
-		all = append(all, name, z.take(n))
+// zipmap reads a string with a zipmap: fields, each followed by its value.
+func (d *decoder) zipmap() sequence {
+	z := &decoder{window: d.blob().open()}
+	fields, read := int(z.byte()), 0
+	return func() ([]byte, bool) {
+		if z.left() <= 1 {
+			d.expect(z.atEnd() && (fields >= zipmapMany || fields == read/2))
+			return nil, false
+		}
+		n, spare := z.zipmapLength(), byte(0)
+		if read%2 == 1 {
+			spare = z.byte()
+		}
+		text := z.take(n)
 		z.take(uint64(spare))
+		read++
+		d.expect(!z.failed)
+		return text, !d.failed
 	}
-	if n := int(b[0]); z.failed || n < zipmapMany && n != len(all)/2 {
-		d.fail()
-		return nil
-	}
-	return all
 }
 
 // zipmapLength reads a length of 1 byte, or of 4 after the byte 254.
@@ -145,10 +142,27 @@ func (d *decoder) zipmapLength() uint64 {
 			return uint64(binary.LittleEndian.Uint32(b))
 		}
 		return 0
-	case zipmapEnd:
+	case containerEnd:
 		d.fail()
 		return 0
 	default:
 		return uint64(n)
+	}
+}
+
+// intset reads a string with a set of integers.
+func (d *decoder) intset() sequence {
+	z := &decoder{window: d.blob().open()}
+	width := 0
+	if head := z.take(8); head != nil {
+		width = int(binary.LittleEndian.Uint32(head))
+		z.expect((width == 2 || width == 4 || width == 8) && z.left() == width*int(binary.LittleEndian.Uint32(head[4:])))
+	}
+	d.expect(!z.failed)
+	return func() ([]byte, bool) {
+		if z.left() == 0 {
+			return nil, false
+		}
+		return strconv.AppendInt(nil, littleEndian(z.take(uint64(width))), 10), true
 	}
 }

@@ -13,20 +13,34 @@ const maxUnpacked = 1 << 30
 // decoder reads values one by one. After the first bad read it has failed, and all further
 // reads return zeros.
 type decoder struct {
-	rest   []byte
-	unpack int // bytes that may still be unpacked
-	failed bool
+	window
+	unpack    int       // bytes that may still be unpacked
+	templates templates // of the file that the input is from
+	failed    bool
+}
+
+// newDecoder returns a decoder that unpacks at most that many bytes.
+func newDecoder(b []byte, unpack int) *decoder {
+	return &decoder{window: window{rest: b}, unpack: unpack}
+}
+
+// finish returns ErrFormat unless all of the input was read without a failure.
+func (d *decoder) finish() error {
+	if d.failed || d.left() > 0 {
+		return ErrFormat
+	}
+	return nil
 }
 
 // fail marks the decoder as failed and drops the rest of the input.
 func (d *decoder) fail() {
 	d.failed = true
-	d.rest = nil
+	d.window = window{}
 }
 
 // take returns the next n bytes, or nil when fewer are left.
 func (d *decoder) take(n uint64) []byte {
-	if n > uint64(len(d.rest)) {
+	if n > uint64(d.left()) || !d.fill(int(n)) {
 		d.fail()
 		return nil
 	}
@@ -83,29 +97,29 @@ func (d *decoder) length() uint64 {
 }
 
 // string returns a string. It is never nil unless the decoder has failed.
-func (d *decoder) string() []byte {
+func (d *decoder) string() []byte { return d.blob().bytes() }
+
+// blob reads and checks a string without unpacking it.
+func (d *decoder) blob() blob {
 	n, special := d.lengthOrEncoding()
 	if !special {
-		return d.take(n)
+		return plainBlob(d.take(n))
 	}
 	switch n {
 	case encodedInt8, encodedInt16, encodedInt32:
 		if b := d.take(1 << n); b != nil {
-			return strconv.AppendInt(nil, littleEndian(b), 10)
+			return plainBlob(strconv.AppendInt(nil, littleEndian(b), 10))
 		}
 	case encodedLZF:
 		packed, size := d.length(), d.length()
 		b := d.take(packed)
-		if d.failed || size > uint64(d.unpack) {
-			break
-		}
-		if text, ok := unpackLZF(b, int(size)); ok {
-			d.unpack -= len(text)
-			return text
+		if !d.failed && size <= uint64(d.unpack) && validLZF(b, int(size)) {
+			d.unpack -= int(size)
+			return blob{stored: b, size: int(size), compressed: true}
 		}
 	}
 	d.fail()
-	return nil
+	return blob{}
 }
 
 // littleEndian returns a signed integer of up to 8 bytes.

@@ -10,13 +10,16 @@
 //     claims to have. LZF may unpack at most maxUnpacked bytes in a payload.
 //  3. A value from Parse is checked to the last entry: IDs ascend, the counts agree, and
 //     every pending entry has one consumer.
+//  4. Parse and ParseLibraries accept exactly what they accepted in Millrace 0.3.0, because logs with RESTORE are replayed.
+//     Only FileKey reads later versions and encodings, and it converts them.
+//  5. EachElement, Stream and Measure of a FileKey unpack one element at a time, whatever the whole value unpacks to.
 //
 // A payload, integers little endian unless said otherwise:
 //
 //	type      1 byte: 0 string; 15, 19, 21, 26, 27 stream (of Redis 5, 7.0, 7.2, 8.6, 8.8); lists, hashes,
 //	          sets and sorted sets as in collection.go
 //	value     as below
-//	version   2 bytes, of the format: up to 14
+//	version   2 bytes, of the format: up to 14 for Parse; 15 is Redis 8.10, 80 is Valkey 9
 //	checksum  8 bytes, CRC-64 (Jones) of all before it
 //
 // FUNCTION DUMP has for each library the byte 245 and its source (string) in place of type and value.
@@ -61,6 +64,16 @@
 //	9         hash: a zipmap
 //	16 17 20  hash, sorted set, set: a listpack
 //	25        hash with deadlines: the earliest one (8 bytes), a listpack of field, value, deadline
+//
+// FileKey also reads these hashes:
+//
+//	22        as 24 without the earliest deadline: the deadlines are absolute. In Valkey: number of fields, each:
+//	          field, value, deadline (8 bytes) or -1
+//	23        as 25 without the earliest deadline
+//	29        names: 0 and a listpack, or 1, their number and strings; a listpack of a template's ID and the values
+//	31        names as in 29; the values (strings)
+//	30, 32    only in files: a listpack of a template's ID and the values; the ID and the values (strings). The
+//	          template comes earlier: code 242, ID, number of names, the names
 //
 // In a file a value has no version and no checksum of its own. What stands between the keys is in file_shape.go.
 //

@@ -39,11 +39,13 @@ type FileReader struct {
 	written   int64
 	libraries []string
 	scripts   []string
+	templates templates
+	skipped   []string
 }
 
 // NewFileReader reads the head of a file. After the file's end, from has what follows.
 func NewFileReader(from *bufio.Reader) (*FileReader, error) {
-	f := &FileReader{from: from}
+	f := &FileReader{from: from, templates: templates{}}
 	head := f.take(fileHead)
 	if !IsFile(head) {
 		if f.err != nil && f.err != io.ErrUnexpectedEOF {
@@ -73,13 +75,34 @@ func (f *FileReader) Libraries() []string { return f.libraries }
 // Scripts returns the scripts that came before the last key. Redis before version 7 wrote those that EVALSHA finds.
 func (f *FileReader) Scripts() []string { return f.scripts }
 
+// Skipped describes what came before the last key and was dropped, each kind once: the data that modules store outside
+// their values, and collections without elements, which Redis drops as well.
+func (f *FileReader) Skipped() []string { return f.skipped }
+
+func (f *FileReader) noteSkipped(what string) {
+	const most = 100 // so that a file cannot make the list grow without bound
+	if len(f.skipped) < most && !slices.Contains(f.skipped, what) {
+		f.skipped = append(f.skipped, what)
+	}
+}
+
 // Next returns the next key, which is valid until the next call, and io.EOF after the last one if the file is whole.
 func (f *FileReader) Next() (*FileKey, error) {
-	f.key = FileKey{Database: f.key.Database, version: f.version, valkey: f.valkey}
+	for {
+		k, err := f.next()
+		if err != nil || !k.isEmpty() {
+			return k, err
+		}
+		f.noteSkipped("empty lists, sets, sorted sets or hashes")
+	}
+}
+
+func (f *FileReader) next() (*FileKey, error) {
+	f.key = FileKey{Database: f.key.Database, version: f.version, valkey: f.valkey, templates: f.templates}
 	for f.err == nil {
 		f.sum, f.item = checksum(f.sum, f.item), f.item[:0]
 		code := f.byte()
-		switch shape := f.shape(code); {
+		switch shape := shapeOf(encodingOf(code, f.valkey)); {
 		case f.err != nil:
 		case code == opEnd:
 			f.end()
@@ -107,7 +130,7 @@ func (f *FileReader) Next() (*FileKey, error) {
 
 // decoder returns a decoder for the item from that byte on.
 func (f *FileReader) decoder(at int) *decoder {
-	return &decoder{rest: f.item[at:], unpack: maxUnpacked}
+	return newDecoder(f.item[at:], maxUnpacked)
 }
 
 // note takes what stands between keys.
@@ -125,6 +148,12 @@ func (f *FileReader) note(code byte) {
 		}
 	case typeLibrary:
 		f.libraries = append(f.libraries, string(d.string()))
+	case opTemplate:
+		f.templates.add(d)
+	case opModuleAux:
+		f.noteSkipped("auxiliary data of the module " + moduleName(d.length()))
+	case opKeyMeta:
+		f.noteSkipped("metadata that modules attach to keys")
 	case opMillis:
 		f.key.Deadline = d.time()
 	case opSeconds:

@@ -2,44 +2,101 @@ package rdb
 
 import (
 	"encoding/binary"
-	"math"
+	"fmt"
 )
 
-// FileKey is a key in a file.
+// FileKey is a key in a file, or the value of a payload.
 type FileKey struct {
-	Database int
-	Name     []byte
-	Deadline int64 // in Unix ms, 0: it has none
-	kind     byte
-	value    []byte
-	version  uint64
-	valkey   bool
+	Database  int
+	Name      []byte
+	Deadline  int64 // in Unix ms, 0: it has none
+	kind      byte
+	value     []byte
+	version   uint64
+	valkey    bool
+	templates templates
 }
 
-// The types of values that only files have for us.
+// The types of values that Millrace lacks.
 const (
-	typeModule     = 7
-	typeArray      = 28
-	typeValkeyHash = 22 // fields with deadlines, as Valkey writes them. In a file of Redis it is something else.
+	typeModule      = 7
+	typeArray       = 28
+	typeBitmap      = 33
+	typeSetPackEx   = 34
+	typeSetExpiry   = 35
+	typeRateLimiter = 36
 )
 
-// Foreign names the kind of a value that Parse does not read, in the plural. For all others it returns "".
+// Valkey gives the types 22 and 23 other meanings than Redis. This package renumbers them, to types that neither uses.
+const (
+	valkeyOffset       = 200
+	typeValkeyHash     = valkeyOffset + 22 // fields with deadlines
+	typeValkeyPathHash = valkeyOffset + 23
+)
+
+// unknownType stands for the stored types that collide with the renumbered ones.
+const unknownType = valkeyOffset
+
+// encodingOf returns the type that a stored type stands for.
+func encodingOf(kind byte, valkey bool) Type {
+	switch {
+	case kind == typeValkeyHash || kind == typeValkeyPathHash:
+		return unknownType
+	case valkey && (kind == typeHashExpiryRC || kind == typeHashPackExRC):
+		return valkeyOffset + Type(kind)
+	}
+	return Type(kind)
+}
+
+func (k *FileKey) encoding() Type { return encodingOf(k.kind, k.valkey) }
+
+// versionOfValkey is the first version of the format that only Valkey has.
+const versionOfValkey = 80
+
+// KeyOfPayload returns the value in the output of a DUMP as a key without name and deadline. The key aliases the payload. Like
+// FileReader it accepts every version of Redis and Valkey, because a new encoding always has a new type. The error wraps
+// ErrChecksum for a damaged payload, and ErrFormat for a type that Millrace lacks. Measure checks the value itself.
+func KeyOfPayload(payload []byte) (FileKey, error) {
+	if len(payload) <= footer || !checksumHolds(payload) {
+		return FileKey{}, ErrChecksum
+	}
+	version := versionOf(payload)
+	k := FileKey{kind: payload[0], value: payload[1 : len(payload)-footer], version: version, valkey: version >= versionOfValkey}
+	switch {
+	case k.Foreign() != "":
+		return FileKey{}, fmt.Errorf("%w: Millrace does not support %s", ErrFormat, k.Foreign())
+	case k.kind >= firstOp || shapeOf(k.encoding()) == "":
+		return FileKey{}, fmt.Errorf("%w: unknown type %d in RDB version %d", ErrFormat, k.kind, version)
+	}
+	return k, nil
+}
+
+// Type returns String, List, Set, SortedSet, Hash or StreamType, whatever the encoding is. For a foreign value it returns none of these.
+func (k *FileKey) Type() Type { return k.encoding().plain() }
+
+// Foreign names the kind of a value that Millrace lacks, in the plural. For all others it returns "".
 func (k *FileKey) Foreign() string {
-	switch k.kind {
+	switch k.encoding() {
 	case typeArray:
 		return "arrays"
+	case typeBitmap:
+		return "compressed bitmaps"
+	case typeSetPackEx, typeSetExpiry:
+		return "sets with expiring members"
+	case typeRateLimiter:
+		return "GCRA rate limiters"
+	case typeValkeyPathHash:
+		return "path hashes"
 	case typeModule:
-		return "values of the module " + k.module()
+		return "values of the module " + moduleName(k.decoder().length())
 	}
 	return ""
 }
 
-// module returns the name of the module that the value belongs to.
-func (k *FileKey) module() string {
+// moduleName returns the name in the ID of a module's data type.
+func moduleName(id uint64) string {
 	// The name has 9 characters of 6 bits. The 10 bits behind them are a version.
 	const characters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
-	d := decoder{rest: k.value}
-	id := d.length()
 	name := make([]byte, 9)
 	for i := range name {
 		name[i] = characters[id>>(64-6*(i+1))&63]
@@ -48,65 +105,80 @@ func (k *FileKey) module() string {
 }
 
 // FieldsExpire reports whether the value is a hash some of whose fields have deadlines.
-func (k *FileKey) FieldsExpire() bool {
-	return k.kind == byte(HashWithExpiry) || k.kind == typeHashPackEx || k.valkey && k.kind == typeValkeyHash
-}
+func (k *FileKey) FieldsExpire() bool { return k.encoding().hasDeadlines() }
 
 // Size returns how many bytes the value has in the file.
 func (k *FileKey) Size() int { return len(k.value) }
 
-// Value reads the value. Unlike Parse it unpacks any number of bytes: the caller has chosen the file. The Value may alias the key.
-func (k *FileKey) Value() (Value, error) {
-	if k.valkey && k.kind == typeValkeyHash {
-		return Parse(k.AppendPayload(nil))
-	}
-	return parseValue(k.kind, k.value, math.MaxInt)
-}
-
-// AppendPayload appends to b, which must be empty, the payload that DUMP would return for the key.
+// AppendPayload appends to b, which must be empty, a payload of the value that Parse reads, and so RESTORE since Millrace 0.3.0.
+// Hashes in newer encodings and corrected streams are encoded anew, without compression, so check their Measure first. For a
+// malformed or foreign value it appends a payload that Parse rejects.
 func (k *FileKey) AppendPayload(b []byte) []byte {
-	if k.valkey && k.kind == typeValkeyHash {
-		return k.appendValkeyHash(b)
+	if k.encoding().needsConversion() {
+		return k.appendHash(b)
 	}
 	version := uint64(olderVersion) // for all that it can hold, as nodes of an older level take it, too
 	if k.kind >= typeStream4 {
 		version = maxVersion
 	}
-	b = append(append(b, k.kind), k.value...)
+	b = k.appendValue(append(b, k.kind))
 	b = binary.LittleEndian.AppendUint16(b, uint16(min(k.version, version)))
 	return binary.LittleEndian.AppendUint64(b, Checksum(b))
 }
 
-// versionOfValkey is the first version of the format that only Valkey has.
-const versionOfValkey = 80
-
-// OfRedis returns the output of a DUMP in the form of Redis: Valkey has one of its own since version 9.
-func OfRedis(payload []byte) []byte {
-	end := len(payload) - footer
-	if end < 1 || binary.LittleEndian.Uint16(payload[end:]) < versionOfValkey {
-		return payload
+// appendValue appends the value in its own encoding.
+func (k *FileKey) appendValue(b []byte) []byte {
+	switch {
+	case k.Type() == StreamType:
+		s, err := k.Stream()
+		if err == nil && s.corrected {
+			return s.appendCorrected(b, k.kind)
+		}
+	case k.encoding() == typeValkeyPathHash:
+		return b // Redis would read the value as a hash
 	}
-	k := FileKey{kind: payload[0], value: payload[1:end], version: versionOfValkey, valkey: true}
-	return k.AppendPayload(nil)
+	return append(b, k.value...)
 }
 
-// appendValkeyHash appends a hash of Valkey, in which each field's value is followed by its deadline or -1, in the form of Redis.
-func (k *FileKey) appendValkeyHash(b []byte) []byte {
-	d := &decoder{rest: k.value, unpack: maxUnpacked}
-	var texts [][]byte
-	var deadlines []int64
-	earliest := int64(0)
-	for n := d.length(); n > 0 && !d.failed; n-- {
-		texts = append(texts, d.string(), d.string())
-		deadline := max(d.time(), 0)
-		if deadline != 0 && (earliest == 0 || deadline < earliest) {
-			earliest = deadline
+// appendHash appends the payload of a hash in the plain encoding, or in that of Redis 7.4 if a field has a deadline.
+func (k *FileKey) appendHash(b []byte) []byte {
+	fields, earliest := 0, int64(0)
+	err := k.EachElement(func(e Element) error {
+		fields++
+		if e.Deadline != 0 && (earliest == 0 || e.Deadline < earliest) {
+			earliest = e.Deadline
 		}
-		deadlines = append(deadlines, deadline)
+		return nil
+	})
+	switch {
+	case err != nil:
+		return Seal(AppendHead(b, Hash, 0))
+	case earliest == 0:
+		b = AppendHead(b, Hash, fields)
+	default:
+		b = AppendExpiryHead(b, earliest, fields)
 	}
-	b = AppendExpiryHead(b, earliest, len(deadlines))
-	for i, deadline := range deadlines {
-		b = AppendText(AppendText(AppendExpiry(b, earliest, deadline), texts[2*i]), texts[2*i+1])
-	}
+	_ = k.EachElement(func(e Element) error { // the first pass has checked the value
+		if earliest != 0 {
+			b = AppendExpiry(b, earliest, e.Deadline)
+		}
+		b = AppendText(AppendText(b, e.Name), e.Value)
+		return nil
+	})
 	return Seal(b)
+}
+
+// OfRedis converts the output of a DUMP or FUNCTION DUMP of Valkey 9, Redis 8.10 or later to a payload that Parse or
+// ParseLibraries reads. It returns older and damaged payloads unchanged.
+func OfRedis(payload []byte) []byte {
+	version := versionOf(payload)
+	if version <= maxVersion || !checksumHolds(payload) {
+		return payload
+	}
+	value := payload[:len(payload)-footer]
+	if len(value) == 0 {
+		return Seal(nil) // no libraries
+	}
+	k := FileKey{kind: value[0], value: value[1:], version: version, valkey: version >= versionOfValkey}
+	return k.AppendPayload(nil)
 }

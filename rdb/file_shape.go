@@ -1,10 +1,16 @@
 package rdb
 
-import "strings"
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"strings"
+)
 
 // The codes of what a file has between its keys. Types of values are below firstOp.
 const (
 	firstOp     = 240
+	opTemplate  = 242 // the ID of a hash template and its names
 	opKeyMeta   = 243 // what modules keep beside a key
 	opSlot      = 244 // a hash slot and how many keys it has
 	opModuleAux = 247 // what a module keeps beside its keys
@@ -21,7 +27,7 @@ const (
 // shapes says what stands behind each type and code, so that a value can be taken out of a file without being understood:
 //
 //	s string   l length   1 to 8 that many bytes   i the 16 bytes of an ID   t score as text   m values of a module
-//	a an array of Redis 8.8
+//	a an array of Redis 8.8   n the names of a hash template   r the ID of a template   v a string for each name of that template
 //	*(...) a length, and as many times what stands in the brackets
 var shapes = [256]string{
 	String: "s", List: "*(s)", Set: "*(s)", Hash: "*(ss)", SortedSet: "*(s8)", typeSortedSetText: "*(st)", typeModule: "lm",
@@ -38,19 +44,24 @@ var shapes = [256]string{
 	opMillis: "8", opSeconds: "4", opDatabase: "l", opEnd: "",
 }
 
+// laterShapes has the types and codes that Millrace 0.3.0 did not know. They are not in shapes, on which IsNew depends.
+var laterShapes = [256]string{
+	typeHashExpiryRC: "*(lss)", typeHashPackExRC: "s", typeValkeyHash: "*(ss8)", typeValkeyPathHash: "*(s*(ss))",
+	typeTemplatePack: "ns", typeTemplatePackRef: "s", typeTemplateArray: "nv", typeTemplateArrayRef: "rv",
+	typeBitmap: "ls", typeSetPackEx: "8s", typeSetExpiry: "8*(ls)", typeRateLimiter: "l",
+
+	opTemplate: "l*(s)",
+}
+
 // producers is the shape of what a stream remembers of its idempotent producers.
 const producers = "ll*(s*(sll))ll"
 
-// shape returns what stands behind a type or a code, or "" if that is not known.
-func (f *FileReader) shape(code byte) string {
-	if f.valkey && code == typeValkeyHash {
-		return "*(ss8)"
-	}
-	return shapes[code]
-}
+// shapeOf returns what follows a type or a code, or "" if that is not known.
+func shapeOf(t Type) string { return cmp.Or(shapes[t], laterShapes[t]) }
 
 // skip reads what has that shape into the item.
 func (f *FileReader) skip(shape string) {
+	names := uint64(0) // of the template that was read last
 	for i := 0; i < len(shape) && f.err == nil; i++ {
 		switch c := shape[i]; c {
 		case 's':
@@ -67,6 +78,14 @@ func (f *FileReader) skip(shape string) {
 			f.skipModule()
 		case 'a':
 			f.skipArray()
+		case 'n':
+			names = f.skipNames()
+		case 'r':
+			names = f.templateSize(f.length())
+		case 'v':
+			for ; names > 0 && f.err == nil; names-- {
+				f.skipString()
+			}
 		case '*':
 			inner := brackets(shape[i+1:])
 			for n := f.length(); n > 0 && f.err == nil; n-- {
@@ -77,6 +96,30 @@ func (f *FileReader) skip(shape string) {
 			f.take(uint64(c - '0'))
 		}
 	}
+}
+
+// skipNames reads the names of a template that a hash contains, and returns their number.
+func (f *FileReader) skipNames() uint64 {
+	at := len(f.item)
+	if f.length() == namesPacked {
+		f.skip("s")
+	} else {
+		f.skip("*(s)")
+	}
+	d := newDecoder(f.item[at:], math.MaxInt)
+	n := d.skipNames()
+	if d.failed {
+		f.fail(ErrFormat)
+	}
+	return n
+}
+
+// templateSize returns the number of names in a template that came earlier in the file.
+func (f *FileReader) templateSize(id uint64) uint64 {
+	if f.templates[id] == nil {
+		f.fail(fmt.Errorf("%w: a hash refers to template %d, which the file does not define", ErrFormat, id))
+	}
+	return templateSize(f.templates[id])
 }
 
 // skipArray reads the number of elements, 1 and the place of the last insertion or 0, and for each element its index, its tag and its value.
@@ -125,8 +168,9 @@ func (f *FileReader) lengthOrEncoding() (n uint64, special bool) {
 	if f.err != nil {
 		return 0, false
 	}
-	d := decoder{rest: f.item[at:]}
-	if n, special = d.lengthOrEncoding(); d.failed {
+	d := f.decoder(at)
+	n, special = d.lengthOrEncoding()
+	if d.failed {
 		f.fail(ErrFormat)
 	}
 	return n, special

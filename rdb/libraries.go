@@ -24,7 +24,7 @@ func ParseLibraries(b []byte) (sources []string, err error) {
 	if b, err = unseal(b); err != nil {
 		return nil, err
 	}
-	d := &decoder{rest: b, unpack: maxUnpacked}
+	d := newDecoder(b, maxUnpacked)
 	for len(d.rest) > 0 {
 		switch d.byte() {
 		case typeLibrary:

@@ -10,7 +10,6 @@ import (
 // fixed byte.
 const (
 	listpackHead = 4 + 2
-	listpackEnd  = 0xff
 	// uncounted stands for the number of elements in a listpack that has too many to count.
 	uncounted = 0xffff
 )
@@ -18,30 +17,35 @@ const (
 // listpack reads the elements of a listpack one by one. After the first bad one it has
 // failed, and all further reads return zeros.
 type listpack struct {
-	rest   []byte
+	window
+	count  int // of elements, according to the head
 	read   int // number of elements
 	failed bool
 }
 
-// newListpack checks the head and the end. The elements are checked when they are read.
-func newListpack(b []byte) *listpack {
-	if len(b) < listpackHead+1 || binary.LittleEndian.Uint32(b) != uint32(len(b)) || b[len(b)-1] != listpackEnd {
-		return &listpack{failed: true}
+// newListpack checks the head. The elements are checked when they are read, and the end by complete.
+func newListpack(b blob) *listpack {
+	l := &listpack{window: b.open()}
+	if !l.fill(listpackHead) || binary.LittleEndian.Uint32(l.rest) != uint32(b.size) {
+		l.fail()
+		return l
 	}
-	return &listpack{rest: b[listpackHead : len(b)-1]}
+	l.count = int(binary.LittleEndian.Uint16(l.rest[4:]))
+	l.rest = l.rest[listpackHead:]
+	return l
 }
 
-// countIs reports whether the head of b agrees with that number of elements.
-func countIs(b []byte, elements int) bool {
-	n := int(binary.LittleEndian.Uint16(b[4:]))
-	return n == elements || n == uncounted
-}
+// countIs reports whether the count in the head of a listpack or a ziplist agrees with that number of elements.
+func countIs(count, elements int) bool { return count == elements || count == uncounted }
 
-func (l *listpack) done() bool { return l.failed || len(l.rest) == 0 }
+func (l *listpack) done() bool { return l.left() <= 1 }
+
+// complete reports whether all elements were read and the listpack is well-formed.
+func (l *listpack) complete() bool { return l.atEnd() && countIs(l.count, l.read) }
 
 func (l *listpack) fail() {
 	l.failed = true
-	l.rest = nil
+	l.window = window{}
 }
 
 // element is an integer or, when text is not nil, a string.
@@ -60,14 +64,14 @@ func (e element) bytes() []byte {
 
 func (l *listpack) next() element {
 	e, size := l.peek()
-	if size == 0 || size > len(l.rest) {
+	if size == 0 {
 		l.fail()
 		return element{}
 	}
 	// Each element is followed by its size, for readers that begin at the end.
 	var room [5]byte
 	back := appendBackLength(room[:0], size)
-	if !bytes.HasPrefix(l.rest[size:], back) {
+	if !l.fill(size+len(back)) || !bytes.HasPrefix(l.rest[size:], back) {
 		l.fail()
 		return element{}
 	}
@@ -78,6 +82,8 @@ func (l *listpack) next() element {
 
 // peek decodes the next element and returns its size, or 0 if it is malformed.
 func (l *listpack) peek() (e element, size int) {
+	const longestHead = 1 + 8
+	l.fill(min(longestHead, l.left()))
 	if len(l.rest) == 0 {
 		return e, 0
 	}
@@ -115,7 +121,7 @@ func (l *listpack) peek() (e element, size int) {
 
 // text returns a string of n bytes that begins after head bytes.
 func (l *listpack) text(head, n int) (e element, size int) {
-	if n > len(l.rest)-head {
+	if !l.fill(head + n) {
 		return e, 0
 	}
 	return element{text: l.rest[head : head+n : head+n]}, head + n

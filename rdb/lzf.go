@@ -1,45 +1,122 @@
 package rdb
 
-// unpackLZF unpacks exactly size bytes. Its memory grows with the bytes that it has
-// unpacked, not with size.
-//
-// A control byte below 32 is followed by literal bytes, one more than its value. Any other
-// control byte copies from the output. Its 3 high bits are the length minus 2; for 7 the
-// next byte is added to the length. Its 5 low bits and the last byte are the distance to go
-// back, minus 1.
-func unpackLZF(b []byte, size int) (out []byte, ok bool) {
-	out = make([]byte, 0, min(size, 4*len(b)))
-	for len(b) > 0 {
-		control := int(b[0])
-		b = b[1:]
-		if control < 32 {
-			n := control + 1
-			if n > len(b) || n > size-len(out) {
-				return nil, false
-			}
-			out = append(out, b[:n]...)
-			b = b[n:]
-			continue
+// LZF data is a sequence of runs. A control byte below 32 is followed by literal bytes, one more than its value. Any other
+// control byte copies from the output. Its 3 high bits are the length minus 2; for 7 the next byte is added to the length.
+// Its 5 low bits and the last byte are the distance to go back, minus 1.
+const (
+	lzfHistory = 1 << 13     // the longest distance
+	lzfLongest = 7 + 255 + 2 // the longest run
+)
+
+// lzfRun decodes the run at the start of b, which is not empty. The run yields n bytes and occupies size bytes, 0 if it is
+// truncated. distance is 0 for literal bytes.
+func lzfRun(b []byte) (n, distance, size int) {
+	control := int(b[0])
+	if control < 32 {
+		n = control + 1
+		if n >= len(b) {
+			return 0, 0, 0
 		}
-		n := control>>5 + 2
-		if n == 7+2 {
-			if len(b) == 0 {
-				return nil, false
-			}
-			n += int(b[0])
-			b = b[1:]
-		}
-		if len(b) == 0 {
-			return nil, false
-		}
-		from := len(out) - (control&31)<<8 - int(b[0]) - 1
-		b = b[1:]
-		if from < 0 || n > size-len(out) {
-			return nil, false
-		}
-		for end := len(out) + n; len(out) < end; { // in steps, as the source may reach into what is being written
-			out = append(out, out[from:min(len(out), from+end-len(out))]...)
-		}
+		return n, 0, 1 + n
 	}
-	return out, len(out) == size
+	n, size = control>>5+2, 2
+	if n == 7+2 {
+		size = 3
+	}
+	if size > len(b) {
+		return 0, 0, 0
+	}
+	if size == 3 {
+		n += int(b[1])
+	}
+	return n, (control&31)<<8 + int(b[size-1]) + 1, size
+}
+
+// validLZF reports whether b unpacks to exactly that many bytes. It allocates nothing.
+func validLZF(b []byte, unpacked int) bool {
+	total := 0
+	for len(b) > 0 {
+		n, distance, size := lzfRun(b)
+		if size == 0 || distance > total {
+			return false
+		}
+		total += n
+		b = b[size:]
+	}
+	return total == unpacked
+}
+
+// appendLZF unpacks whole runs of valid LZF data until out has at least n bytes, and returns the remaining runs. out must end
+// with the last lzfHistory bytes that earlier runs have yielded.
+func appendLZF(out, b []byte, n int) (longer, rest []byte) {
+	for len(b) > 0 && len(out) < n {
+		length, distance, size := lzfRun(b)
+		if distance == 0 {
+			out = append(out, b[1:size]...)
+		} else {
+			from := len(out) - distance
+			for end := len(out) + length; len(out) < end; { // in steps, as the source may overlap what is being written
+				out = append(out, out[from:min(len(out), from+end-len(out))]...)
+			}
+		}
+		b = b[size:]
+	}
+	return out, b
+}
+
+// blob is a string as it is stored, possibly compressed.
+type blob struct {
+	stored     []byte
+	size       int  // when unpacked
+	compressed bool // stored is valid LZF data
+}
+
+func plainBlob(b []byte) blob { return blob{stored: b, size: len(b)} }
+
+// bytes returns the whole string.
+func (b blob) bytes() []byte {
+	if !b.compressed {
+		return b.stored
+	}
+	out, _ := appendLZF(make([]byte, 0, b.size), b.stored, b.size)
+	return out
+}
+
+// open returns a window at the start of the string.
+func (b blob) open() window {
+	if b.compressed {
+		return window{runs: b.stored, pending: b.size}
+	}
+	return window{rest: b.stored}
+}
+
+// window is the unread part of a string, which it unpacks on demand. It never reuses a buffer, so slices of rest stay valid.
+type window struct {
+	rest    []byte // unpacked and unread; a suffix of buffer, if there is one
+	buffer  []byte
+	runs    []byte // LZF data that has not been unpacked yet
+	pending int    // the number of bytes that runs yields
+}
+
+// readAhead is how many bytes a window unpacks beyond those that were requested.
+const readAhead = 64 << 10
+
+// left returns the number of unread bytes.
+func (w *window) left() int { return len(w.rest) + w.pending }
+
+// fill extends rest to at least n bytes, and reports whether the string has that many.
+func (w *window) fill(n int) bool { return n <= len(w.rest) || w.unpackMore(n) }
+
+func (w *window) unpackMore(n int) bool {
+	if n > w.left() {
+		return false
+	}
+	unread := len(w.rest)
+	kept := w.buffer[max(0, len(w.buffer)-max(unread, lzfHistory)):]
+	more := min(n-unread+readAhead, w.pending)
+	w.buffer = append(make([]byte, 0, len(kept)+min(more+lzfLongest, w.pending)), kept...)
+	w.buffer, w.runs = appendLZF(w.buffer, w.runs, len(kept)+more)
+	w.pending -= len(w.buffer) - len(kept)
+	w.rest = w.buffer[len(kept)-unread:]
+	return true
 }

@@ -97,7 +97,7 @@ func (w *nodeWriter) appendNode(b []byte) []byte {
 		w.text(name)
 	}
 	w.numbers(0)
-	pack := append(append(w.pack, entries...), listpackEnd)
+	pack := append(append(w.pack, entries...), containerEnd)
 	binary.LittleEndian.PutUint32(pack, uint32(len(pack)))
 	binary.LittleEndian.PutUint16(pack[4:], uint16(min(elements+w.elements, uncounted)))
 

@@ -14,7 +14,7 @@ var (
 	ErrFormat = errors.New("bad data in the payload")
 )
 
-// maxVersion is the newest version of the format that this package reads.
+// maxVersion is the newest version of the format that Parse reads.
 const maxVersion = 14
 
 // olderVersion is the newest version that programs before Millrace 0.3.0 read.
@@ -50,21 +50,31 @@ const (
 
 // unseal returns the payload without its version and checksum, if both are right.
 func unseal(b []byte) ([]byte, error) {
-	end := len(b) - footer
-	if end < 0 || binary.LittleEndian.Uint16(b[end:]) > maxVersion ||
-		Checksum(b[:end+2]) != binary.LittleEndian.Uint64(b[end+2:]) {
+	if !checksumHolds(b) || versionOf(b) > maxVersion {
 		return nil, ErrChecksum
 	}
-	return b[:end], nil
+	return b[:len(b)-footer], nil
+}
+
+func checksumHolds(payload []byte) bool {
+	end := len(payload) - 8
+	return len(payload) >= footer && Checksum(payload[:end]) == binary.LittleEndian.Uint64(payload[end:])
+}
+
+// versionOf returns the version of a payload, or 0 if it is too short to have one.
+func versionOf(payload []byte) uint64 {
+	if len(payload) < footer {
+		return 0
+	}
+	return uint64(binary.LittleEndian.Uint16(payload[len(payload)-footer:]))
 }
 
 // IsNew reports whether a payload is of Redis 8.6 or later, whose version of the format Millrace reads since 0.3.0.
 func IsNew(payload []byte) bool {
-	end := len(payload) - footer
-	return end > 0 && shapes[payload[0]] != "" && binary.LittleEndian.Uint16(payload[end:]) > olderVersion
+	return len(payload) > footer && shapes[payload[0]] != "" && versionOf(payload) > olderVersion
 }
 
-// Parse reads a payload. The Value may alias b.
+// Parse reads a payload of up to version 14. The Value may alias b. KeyOfPayload also reads later versions.
 func Parse(b []byte) (Value, error) {
 	isNew := IsNew(b)
 	b, err := unseal(b)
@@ -74,32 +84,26 @@ func Parse(b []byte) (Value, error) {
 	if b[0] >= typeStream4 && !isNew {
 		return Value{}, ErrFormat // as older programs say
 	}
-	return parseValue(b[0], b[1:], maxUnpacked)
-}
-
-// parseValue reads a value that is all of b. LZF may unpack so many bytes.
-func parseValue(kind byte, b []byte, unpack int) (Value, error) {
-	d := &decoder{rest: b, unpack: unpack}
-	v, known := d.value(kind)
-	if !known || d.failed || len(d.rest) > 0 {
-		return Value{}, ErrFormat
+	d := newDecoder(b[1:], maxUnpacked)
+	v := d.value(b[0])
+	if err := d.finish(); err != nil {
+		return Value{}, err
 	}
 	return v, nil
 }
 
-// value reads a value. known is false, and nothing was read, if this package does not read
-// the type.
-func (d *decoder) value(kind byte) (v Value, known bool) {
-	switch kind {
-	case byte(String):
+// value reads a value of a type that Parse reads.
+func (d *decoder) value(kind byte) (v Value) {
+	switch {
+	case Type(kind) == String:
 		v.Text = d.string()
-	case typeStream1, typeStream2, typeStream3, typeStream4, typeStream5:
+	case Type(kind).plain() == StreamType:
 		v.Stream = d.stream(kind)
-	default:
-		if !IsCollection([]byte{kind}) {
-			return v, false
-		}
+		d.expect(!d.failed && v.Stream.agrees(v.Stream.survey()))
+	case IsCollection([]byte{kind}):
 		v.Collection = d.collection(Type(kind))
+	default:
+		d.fail()
 	}
-	return v, true
+	return v
 }

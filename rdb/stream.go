@@ -1,12 +1,8 @@
 package rdb
 
-import (
-	"math"
+import "github.com/millrace-io/millrace/streams"
 
-	"github.com/millrace-io/millrace/streams"
-)
-
-// Stream is a stream with its groups. Parse has checked it.
+// Stream is a stream with its groups. Parse or FileKey.Stream has checked it.
 type Stream struct {
 	Length       uint64
 	LastID       streams.ID
@@ -18,7 +14,9 @@ type Stream struct {
 	IDMPMaxSize  uint64 // IDs per producer
 	Remembered   []Remembered
 
-	nodes []node
+	nodes     []node
+	measure   Measure // of the live entries; set by correct
+	corrected bool    // the stored stream contradicted itself, so its deleted entries may be out of order
 }
 
 // Remembered is an idempotent ID, with the entry that was added with it.
@@ -30,7 +28,7 @@ type Remembered struct {
 // node holds the entries of one listpack.
 type node struct {
 	first streams.ID
-	pack  []byte
+	pack  blob
 }
 
 // Entry is one entry. Fields are names and values in turn, valid only during the call of
@@ -71,23 +69,29 @@ type Pending struct {
 // EachEntry calls fn with all entries in order, also with deleted ones.
 func (s *Stream) EachEntry(fn func(Entry)) {
 	for _, n := range s.nodes {
-		n.each(fn)
+		first := true
+		n.each(func(e Entry) {
+			if !e.Deleted || !s.corrected {
+				e.First = first
+				first = false
+				fn(e)
+			}
+		})
 	}
 }
 
-// stream reads a stream of the given type.
+// stream reads a stream of the given type. The caller checks the entries, with agrees or correct.
 func (d *decoder) stream(kind byte) *Stream {
 	s := &Stream{}
-	live := s.readNodes(d)
+	for n := d.length(); n > 0 && !d.failed; n-- {
+		s.nodes = append(s.nodes, node{first: bigEndianID(d.string()), pack: d.blob()})
+	}
 	s.Length, s.LastID = d.length(), d.id()
 	s.EntriesAdded = s.Length
 	if kind != typeStream1 {
 		d.id() // the first ID, which follows from the entries
 		s.MaxDeletedID = d.id()
 		s.EntriesAdded = d.length()
-	}
-	if s.Length != live || s.EntriesAdded < s.Length || s.EntriesAdded > math.MaxInt64 || s.LastID.Less(s.MaxDeletedID) || !s.lastIsLast() {
-		d.fail()
 	}
 	s.readGroups(d, kind)
 	if kind >= typeStream4 {
@@ -115,53 +119,19 @@ func (s *Stream) readProducers(d *decoder) {
 	}
 }
 
-// readNodes reads and checks the nodes, and returns the number of live entries.
-func (s *Stream) readNodes(d *decoder) (live uint64) {
-	last, any := streams.ID{}, false
-	for n := d.length(); n > 0 && !d.failed; n-- {
-		nd := node{first: bigEndianID(d.string()), pack: d.string()}
-		if d.failed {
-			return 0
-		}
-		ordered, length := true, uint64(0)
-		ok := nd.each(func(e Entry) {
-			ordered = ordered && (last.Less(e.ID) || !any && !e.ID.IsZero())
-			last, any = e.ID, true
-			if !e.Deleted {
-				length++
-			}
-		})
-		if !ok || !ordered {
-			d.fail()
-			return 0
-		}
-		live += length
-		s.nodes = append(s.nodes, nd)
-	}
-	return live
-}
-
-// lastIsLast reports whether no entry has an ID above LastID.
-func (s *Stream) lastIsLast() bool {
-	ok := true
-	if n := len(s.nodes); n > 0 {
-		s.nodes[n-1].each(func(e Entry) { ok = ok && !s.LastID.Less(e.ID) })
-	}
-	return ok
-}
-
 // Flags of an entry.
 const (
 	flagDeleted   = 1
 	flagSameNames = 2
 )
 
-// each calls fn with all entries. It returns false when the listpack is malformed.
-func (n node) each(fn func(Entry)) bool {
+// each calls fn with all entries. ok is false if the listpack is malformed, and exact is false if its head is wrong
+// about how many of the entries are deleted.
+func (n node) each(fn func(Entry)) (ok, exact bool) {
 	l := newListpack(n.pack)
 	live, dead := l.int(), l.int()
 	names := n.names(l)
-	e := Entry{First: true}
+	var e Entry
 	for !l.done() {
 		before := l.read
 		flags := l.int()
@@ -179,7 +149,7 @@ func (n node) each(fn func(Entry)) bool {
 		}
 		elements := l.read - before
 		if l.int() != int64(elements) || l.failed || len(e.Fields) == 0 {
-			return false
+			return false, false
 		}
 		if e.Deleted {
 			dead--
@@ -187,9 +157,8 @@ func (n node) each(fn func(Entry)) bool {
 			live--
 		}
 		fn(e)
-		e.First = false
 	}
-	return !l.failed && live == 0 && dead == 0 && countIs(n.pack, l.read)
+	return l.complete() && live+dead == 0, dead == 0
 }
 
 // names reads the names that the entries of a node may share, and the 0 after them.

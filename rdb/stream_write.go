@@ -1,6 +1,7 @@
 package rdb
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/binary"
 	"iter"
@@ -32,13 +33,30 @@ func (v Version) streamType() byte {
 func (f *FileWriter) Stream(database int, name []byte, deadline int64, s *Stream, entries Entries) error {
 	kind := f.version.streamType()
 	f.beginKey(database, name, deadline, kind)
+	f.streamValue(kind, s, entries)
+	return f.err
+}
+
+// streamValue writes the value of a stream of that type.
+func (f *FileWriter) streamValue(kind byte, s *Stream, entries Entries) {
 	length, first := f.nodes(entries)
 	b := appendID(appendLength(nil, length), s.LastID)
 	if kind >= typeStream2 {
 		b = appendLength(appendID(appendID(b, first), s.MaxDeletedID), s.EntriesAdded)
 	}
 	f.write(s.appendGroups(b, kind))
-	return f.err
+}
+
+// appendCorrected appends the value of a corrected stream in that type, encoded anew.
+func (s *Stream) appendCorrected(b []byte, kind byte) []byte {
+	out := bytes.NewBuffer(b)
+	f := FileWriter{to: bufio.NewWriter(out)}
+	f.streamValue(kind, s, func(yield func(streams.ID, [][]byte) bool) {
+		more := true
+		s.EachEntry(func(e Entry) { more = more && yield(e.ID, e.Fields) })
+	})
+	_ = f.to.Flush() // a bytes.Buffer returns no error
+	return out.Bytes()
 }
 
 // GroupsPayload returns the payload of a new stream that has the groups and the producers of s. XADD can add the entries of s to it.

@@ -1,0 +1,162 @@
+package rdb
+
+import (
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"math"
+	"slices"
+)
+
+// decoder returns a decoder at the start of the value. It unpacks any number of bytes: the caller has chosen the source.
+func (k *FileKey) decoder() *decoder {
+	d := newDecoder(k.value, math.MaxInt)
+	d.templates = k.templates
+	return d
+}
+
+// Value reads the whole value into memory. Unlike Parse it unpacks any number of bytes, and it corrects a stream as Stream
+// does. The Value may alias the key.
+func (k *FileKey) Value() (v Value, err error) {
+	d := k.decoder()
+	switch k.Type() {
+	case StreamType:
+		v.Stream, err = k.Stream()
+		return v, err
+	case String:
+		v.Text = d.string()
+	default:
+		v.Collection = d.collection(k.encoding())
+	}
+	if err := d.finish(); err != nil {
+		return Value{}, err
+	}
+	return v, nil
+}
+
+// stringPiece is the size of the pieces in which EachElement yields a string.
+const stringPiece = 1 << 20
+
+// EachElement calls f with each element of a collection in the stored order, and returns the first error of f. For a string
+// it calls f with consecutive pieces of at most 1 MiB, at least once. The slices are valid only during the call.
+//
+// It holds one element in memory at a time. It returns ErrFormat for a stream, and for a malformed value, possibly after
+// calls of f: Measure checks a value beforehand.
+func (k *FileKey) EachElement(f func(Element) error) error {
+	d := k.decoder()
+	if k.Type() != String {
+		if err := d.walk(k.encoding(), f); err != nil {
+			return err
+		}
+		return d.finish()
+	}
+	text := decoder{window: d.blob().open()}
+	err := d.finish()
+	for more := true; more && err == nil; more = text.left() > 0 {
+		err = f(Element{Value: text.take(uint64(min(text.left(), stringPiece)))})
+	}
+	return err
+}
+
+// Stream reads and checks a stream. Its entries stay compressed, and EachEntry decodes them one at a time. The Stream aliases
+// the key.
+//
+// Counters and IDs that contradict the entries are corrected, since Redis writes and loads such streams (redis/redis#15364).
+// EachEntry omits the deleted entries of a corrected stream.
+func (k *FileKey) Stream() (*Stream, error) {
+	if k.Type() != StreamType {
+		return nil, fmt.Errorf("%w: the value is not a stream", ErrFormat)
+	}
+	d := k.decoder()
+	s := d.stream(k.kind)
+	d.expect(!d.failed && s.correct())
+	if err := d.finish(); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// Measure is the unpacked size of a value. An element is a whole string, an element of a list, a member without its score, a
+// field with its value, or an entry of a stream with the names and values of its fields.
+type Measure struct {
+	Elements int64
+	Bytes    int64 // of all elements
+	Largest  int64 // bytes of the largest element
+}
+
+func (m *Measure) add(size int) {
+	m.Elements++
+	m.Bytes += int64(size)
+	m.Largest = max(m.Largest, int64(size))
+}
+
+// Measure checks the whole value and returns its size. Beyond one element, it needs 8 bytes for each member or field, and
+// the groups of a stream.
+func (k *FileKey) Measure() (m Measure, err error) {
+	switch k.Type() {
+	case String:
+		d := k.decoder()
+		m.add(d.blob().size)
+		return m, d.finish()
+	case StreamType:
+		s, err := k.Stream()
+		if err != nil {
+			return m, err
+		}
+		return s.measure, nil
+	}
+	// Two distinct names can have the same hash, but not under three seeds.
+	for range 3 {
+		m, err = k.measureCollection(maphash.MakeSeed())
+		if err != errRepeated {
+			break
+		}
+	}
+	return m, err
+}
+
+var (
+	errRepeated = fmt.Errorf("%w: a member or field occurs twice", ErrFormat)
+	errEmpty    = fmt.Errorf("%w: the collection has no elements", ErrFormat)
+	errStop     = errors.New("stop at the first element")
+)
+
+// measureCollection returns errRepeated if two members or fields have the same hash.
+func (k *FileKey) measureCollection(seed maphash.Seed) (m Measure, err error) {
+	unique := k.Type() != List
+	var hashes []uint64
+	checkAt := 1 << 16 // repeated names compress well, so they are detected before their hashes fill the memory
+	err = k.EachElement(func(e Element) error {
+		m.add(len(e.Name) + len(e.Value))
+		if unique {
+			hashes = append(hashes, maphash.Bytes(seed, e.Name))
+		}
+		if len(hashes) < checkAt {
+			return nil
+		}
+		checkAt *= 4
+		return checkDistinct(hashes)
+	})
+	switch {
+	case err != nil:
+		return m, err
+	case m.Elements == 0:
+		return m, errEmpty
+	}
+	return m, checkDistinct(hashes)
+}
+
+// checkDistinct returns errRepeated if a hash occurs twice. It reorders the hashes.
+func checkDistinct(hashes []uint64) error {
+	slices.Sort(hashes)
+	if len(slices.Compact(hashes)) < len(hashes) {
+		return errRepeated
+	}
+	return nil
+}
+
+// isEmpty reports whether the value is a collection without elements. Old versions of Redis wrote these by mistake.
+func (k *FileKey) isEmpty() bool {
+	const largest = 256 // a few empty nodes of a list; larger values are not decoded twice
+	return k.Size() <= largest && k.Type() != String && k.EachElement(func(Element) error { return errStop }) == nil
+}

@@ -1,0 +1,78 @@
+package rdb
+
+import (
+	"math"
+
+	"github.com/millrace-io/millrace/streams"
+)
+
+// survey is the result of decoding all entries of a stream.
+type survey struct {
+	live     Measure
+	last     streams.ID // of all entries
+	lastLive streams.ID
+	// malformed is set if a node cannot be decoded, or the IDs of live entries do not ascend.
+	malformed bool
+	// irregular is set if a deleted entry is out of order, or a node is wrong about how many of its entries are deleted.
+	irregular bool
+}
+
+func (s *Stream) survey() (v survey) {
+	for _, n := range s.nodes {
+		ok, exact := n.each(v.add)
+		v.irregular = v.irregular || !exact
+		if !ok {
+			v.malformed = true
+			break
+		}
+	}
+	return v
+}
+
+func (v *survey) add(e Entry) {
+	v.irregular = v.irregular || !v.last.Less(e.ID)
+	v.last = e.ID
+	if e.Deleted {
+		return
+	}
+	v.malformed = v.malformed || !v.lastLive.Less(e.ID)
+	v.lastLive = e.ID
+	size := 0
+	for _, field := range e.Fields {
+		size += len(field)
+	}
+	v.live.add(size)
+}
+
+// agrees reports whether the counters and IDs of the stream are consistent with its entries.
+func (s *Stream) agrees(v survey) bool {
+	return !v.malformed && !v.irregular && s.Length == uint64(v.live.Elements) && s.Length <= s.EntriesAdded &&
+		s.EntriesAdded <= math.MaxInt64 && !s.LastID.Less(s.MaxDeletedID) && s.lastIsLast()
+}
+
+// lastIsLast reports whether no entry of the last node has an ID above LastID.
+func (s *Stream) lastIsLast() bool {
+	ok := true
+	if n := len(s.nodes); n > 0 {
+		s.nodes[n-1].each(func(e Entry) { ok = ok && !s.LastID.Less(e.ID) })
+	}
+	return ok
+}
+
+// correct makes the counters and IDs of the stream consistent with its live entries. It returns false if those are malformed.
+func (s *Stream) correct() bool {
+	v := s.survey()
+	s.measure = v.live
+	s.corrected = !s.agrees(v) || s.LastID.Less(v.last)
+	s.Length = uint64(v.live.Elements)
+	if s.EntriesAdded < s.Length || s.EntriesAdded > math.MaxInt64 {
+		s.EntriesAdded = s.Length
+	}
+	if s.LastID.Less(v.lastLive) {
+		s.LastID = v.lastLive
+	}
+	if s.LastID.Less(s.MaxDeletedID) {
+		s.MaxDeletedID = s.LastID
+	}
+	return !v.malformed
+}
