@@ -3,6 +3,8 @@ package replication
 import (
 	"errors"
 	"log/slog"
+	"os"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -23,5 +25,24 @@ func TestNodeThatEndsWaitsForNoCut(t *testing.T) {
 				t.Errorf("after %v: %v", time.Since(began), err)
 			}
 		})
+	}
+}
+
+// Each line has a name as a log holds it, and its limit. Nodes of all versions must read the same limit.
+func TestGoldenCutNames(t *testing.T) {
+	golden, err := os.ReadFile("testdata/cut-names.golden")
+	if err != nil {
+		t.Fatal(err)
+	}
+	suffix := func(name string) string { return strings.TrimLeft(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") }
+	for line := range strings.Lines(string(golden)) {
+		name, want, _ := strings.Cut(strings.TrimSpace(line), " ")
+		limit := CutLimit(name)
+		if limit.String() != want {
+			t.Errorf("%s is read as %v, want %s", name, limit, want)
+		}
+		if made := NewCutName(limit); suffix(made) != suffix(name) {
+			t.Errorf("%v is written as %s, want a name like %s", limit, made, name)
+		}
 	}
 }

@@ -80,7 +80,7 @@ func (l *links) wait(node uint64, needed func() bool) {
 // fail, a leader notices that it is cut off, and Raft never waits long before the next one.
 func (g *group) awaitLink(to raft.ServerID, a *raft.AppendEntriesRequest) {
 	node, ok := nodeOf(to)
-	if !ok || a.PrevLogEntry == 0 && len(a.Entries) == 0 {
+	if !ok || isHeartbeat(a) {
 		return
 	}
 	g.links.wait(node, func() bool { return g.leads(node, a.Term) })

@@ -15,7 +15,7 @@ func (g *guard) wantsSnapshot(rpc raft.RPC) bool {
 	}
 	switch r := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
-		if !g.comparison.spoil.waits() && r.Term >= g.group.raft.CurrentTerm() && (r.PrevLogEntry > 0 || len(r.Entries) > 0) {
+		if !g.comparison.spoil.waits() && r.Term >= g.group.raft.CurrentTerm() && !isHeartbeat(r) {
 			rpc.Respond(&raft.AppendEntriesResponse{Term: r.Term}, nil) // as if the log were empty
 			return true
 		}

@@ -16,7 +16,7 @@ func (g *guard) answeredIn(term, sent uint64) {
 		return
 	}
 	g.laterTerm.Store(term)
-	// A lone voter sends no pre-vote. No other replica can lead, so it takes the term up at once.
+	// The only voter sends no pre-vote. No other replica can lead, so it adopts the term at once.
 	if servers, err := g.group.servers(); err == nil && onlyVoter(servers, g.group.self) {
 		g.hand(raft.RPC{
 			Command:  &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: term, LeadershipTransfer: true},
@@ -36,5 +36,5 @@ func (g *guard) goesOnToLaterTerm(asks *raft.RequestPreVoteRequest) bool {
 }
 
 // errHeartbeatRejected replaces the answer of a replica in a later term to a heartbeat. Raft ignores the term in such an answer, and counts
-// it as contact. A deposed leader would so refuse all votes until a message with entries gets an answer.
+// it as contact. A deposed leader would then reject all vote requests until a message with entries gets an answer.
 var errHeartbeatRejected = errors.New("the replica is in a later term")

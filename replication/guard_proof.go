@@ -11,11 +11,16 @@ func (g *guard) AppendEntries(id raft.ServerID, target raft.ServerAddress, args 
 		return err
 	}
 	g.answeredIn(resp.Term, args.Term)
-	if resp.Term > args.Term && args.PrevLogEntry == 0 && len(args.Entries) == 0 {
+	if resp.Term > args.Term && isHeartbeat(args) {
 		return errHeartbeatRejected
 	}
 	if node, ok := nodeOf(id); ok && resp.Term == args.Term {
 		g.proof.answer(node, args.Term, number)
 	}
 	return nil
+}
+
+// isHeartbeat reports whether a request neither carries entries nor checks the follower's log.
+func isHeartbeat(r *raft.AppendEntriesRequest) bool {
+	return r.PrevLogEntry == 0 && len(r.Entries) == 0
 }

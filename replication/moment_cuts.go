@@ -18,9 +18,9 @@ import (
 //     partitions have come to their cuts.
 //
 // So a client that has seen something behind a cut was answered by a node whose partitions had all come to theirs. The cuts
-// stand in all logs by then, and what the client does next stands behind them. The name of the cuts has a time limit,
-// and each node waits a little longer than that at most. The states count only if all partitions have come to their cuts within
-// the limit: then no node had gone on before. A busy partition needs a higher limit, and the others wait for it.
+// stand in all logs by then, and what the client does next stands behind them. The name of the cuts contains a time limit,
+// and each node waits at most a little longer than that. The states are valid only if all partitions reach their cuts within
+// the limit: then no node has resumed early. A busy partition needs a higher limit, and the others wait for it.
 
 const (
 	// CutWithin is the usual limit, and maxCutWithin the highest. cutMargin is how much longer a node waits.
@@ -37,7 +37,8 @@ const (
 	knownCuts = 64
 )
 
-// NewCutName returns a new name for cuts with a limit.
+// NewCutName returns a new name for cuts with a limit. The name is written to the log: random text, followed by a slash and the limit
+// in milliseconds if that is above CutWithin.
 func NewCutName(within time.Duration) string {
 	if within <= CutWithin {
 		return rand.Text()
@@ -50,6 +51,14 @@ func CutLimit(name string) time.Duration {
 	_, text, _ := strings.Cut(name, "/")
 	ms, _ := strconv.ParseInt(text, 10, 32) // without a number it is the usual limit
 	return min(max(time.Duration(ms)*time.Millisecond, CutWithin), maxCutWithin)
+}
+
+// ShorterCut returns the limit for the next cuts after cuts with a limit have succeeded in the time took.
+func ShorterCut(within, took time.Duration) time.Duration {
+	if within <= CutWithin {
+		return CutWithin
+	}
+	return min(max(3*took, within/2, CutWithin), maxCutWithin)
 }
 
 // LongerCut returns the limit for the next try after cuts have missed theirs, in a cluster whose logs have that level.
@@ -141,7 +150,7 @@ func (c *Cuts) GoOn(name string) {
 	c.findLocked(name).goOn()
 }
 
-// pause waits until all partitions have come to the cut, or until its limit is over.
+// pause waits until all partitions have reached the cut, or until its limit has passed.
 func (k *cut) pause(stop <-chan struct{}) {
 	timer := time.NewTimer(CutLimit(k.name) + cutMargin)
 	defer timer.Stop()
@@ -160,7 +169,7 @@ func (c *Cuts) moments(ctx context.Context, of []*Partition) ([]Moment, error) {
 			return states, nil
 		}
 		if try == cutTries {
-			return nil, fmt.Errorf("the partitions did not come to one moment within %v, in %d tries: try again when the cluster is less busy, and all partitions have a leader", within, cutTries)
+			return nil, fmt.Errorf("timed out waiting for partitions to reach a consistent cut (limit %v, %d attempts): try again when the cluster is less busy, and all partitions have a leader", within, cutTries)
 		}
 		if !slices.ContainsFunc(of, (*Partition).lacksLeader) { // else the others would wait in vain
 			within = LongerCut(within, of[0].Level())
@@ -180,7 +189,7 @@ func (p *Partition) lacksLeader() bool {
 	return !known
 }
 
-// Try logs cuts of a new name in some partitions, and returns their states there. It returns nil when they don't come to the cuts within their limit.
+// Try logs cuts of a new name in some partitions, and returns their states there. It returns nil if they don't reach the cuts within the limit.
 func (c *Cuts) Try(ctx context.Context, name string, of []*Partition) []Moment {
 	return c.try(ctx, name, of, false)
 }

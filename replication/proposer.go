@@ -13,7 +13,7 @@ import (
 	"github.com/millrace-io/millrace/replication/entry"
 )
 
-// MaxEntryBytes is the size for which a partition requires space in its log before it accepts any change.
+// MaxEntryBytes is the free space that a partition requires in its log before it accepts any write.
 const MaxEntryBytes = maxEntryBytes
 
 // Bounds for an entry and for a batch. A request larger than maxEntryBytes gets a batch of its own.
