@@ -104,6 +104,7 @@ func TestRestoreRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	newer := regexp.MustCompile(`"version":"[^"]+","level":\d+`).ReplaceAllLiteral(whole, []byte(`"version":"9.1.0","level":900`))
+	newer = regexp.MustCompile(`,"crc32c":"\w+"`).ReplaceAllLiteral(newer, nil) // else the changed head counts as damaged
 	for name, row := range map[string]struct{ bytes, says string }{
 		"cut off":           {string(whole[:len(whole)-9]), fmt.Sprintf("take an earlier one: it is cut off after %d bytes", len(whole)-9)},
 		"an RDB file":       {"REDIS0010", "not a backup of Millrace, but an RDB file of Redis"},

@@ -71,7 +71,7 @@ func contents(file []byte) (string, error) {
 }
 
 func TestGoldenBackup(t *testing.T) {
-	const path, want = "testdata/backup-1.golden", "[0 at 7 1:4 2:0 3:3000][1 at 0]"
+	const path, want = "testdata/backup-1-checksum.golden", "[0 at 7 1:4 2:0 3:3000][1 at 0]"
 	if *update {
 		if err := os.WriteFile(path, sample(t), 0o644); err != nil {
 			t.Fatal(err)
@@ -81,7 +81,11 @@ func TestGoldenBackup(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, file := range map[string][]byte{"golden": golden, "new": sample(t)} {
+	old, err := os.ReadFile("testdata/backup-1.golden")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, file := range map[string][]byte{"without a checksum": old, "golden": golden, "new": sample(t)} {
 		if got, err := contents(file); err != nil || got != want {
 			t.Errorf("%s: %s, %v, want %s", name, got, err, want)
 		}
@@ -106,6 +110,22 @@ func TestDamageIsFound(t *testing.T) {
 		bad[at] ^= 0x10
 		if _, err := contents(bad); err == nil {
 			t.Errorf("a wrong byte at %d is not found", at)
+		}
+	}
+}
+
+// A bit in the name of the checksum hides the checksum, but changes no value.
+func TestFlippedBitInTheHeadIsFound(t *testing.T) {
+	good := sample(t)
+	want, _, err := backup.Peek(bytes.NewReader(good))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for bit := range 8 * (bytes.IndexByte(good, '\n') + 1) {
+		bad := bytes.Clone(good)
+		bad[bit/8] ^= 1 << (bit % 8)
+		if got, _, err := backup.Peek(bytes.NewReader(bad)); err == nil && got != want {
+			t.Fatalf("bit %d of byte %d is not found: %+v", bit%8, bit/8, got)
 		}
 	}
 }

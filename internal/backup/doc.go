@@ -5,6 +5,9 @@
 //	head      the text "MILLRACE BACKUP 1 ", the Head as JSON, a line feed: `head -1 FILE` shows it
 //	records   packed by S2, in its framing format, with a checksum for each block
 //
+// From version 0.4.0 on, in all formats, the last field of the JSON is "crc32c": the CRC32C of the line before that field's comma, as
+// 8 hex digits. A head without the field is accepted.
+//
 // A record is a kind (byte), a length (uvarint) and a body:
 //
 //	0xE1  a partition begins: its number (uvarint), and the index of the last log entry in it (uvarint)

@@ -121,6 +121,8 @@ func parseHead(line []byte) (h Head, err error) {
 		return h, fmt.Errorf("%w: if it is compressed or encrypted, undo that first", ErrNotABackup)
 	case !strings.HasSuffix(text, "\n"):
 		return h, fmt.Errorf("%w: its head is not whole", ErrDamaged)
+	case !checksumMatches(string(line)):
+		return h, fmt.Errorf("%w: checksum mismatch in its head", ErrDamaged)
 	}
 	if err := json.Unmarshal([]byte(text), &h); err != nil {
 		return h, fmt.Errorf("%w: its head: %w", ErrDamaged, err)

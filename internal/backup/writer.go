@@ -67,7 +67,7 @@ func NewWriter(w io.Writer, h Head) (*Writer, error) {
 	case h.Packs:
 		begin = magicWithPacks
 	}
-	if _, err := io.WriteString(w, begin+string(head)+"\n"); err != nil {
+	if _, err := io.WriteString(w, withChecksum(begin+string(head))); err != nil {
 		return nil, err
 	}
 	sealed, err := Encrypt(w, h.Key)

@@ -1,0 +1,23 @@
+package backup
+
+import (
+	"fmt"
+	"hash/crc32"
+	"strings"
+)
+
+// checksumField begins the last field of the head. As a JSON field it needs no new format: older versions ignore it.
+const checksumField = `,"crc32c":"`
+
+// withChecksum returns the first line of a backup. line is that line without a checksum and a line feed.
+func withChecksum(line string) string {
+	covered := strings.TrimSuffix(line, "}")
+	sum := crc32.Checksum([]byte(covered), crc32.MakeTable(crc32.Castagnoli))
+	return fmt.Sprintf("%s%s%08x\"}\n", covered, checksumField, sum)
+}
+
+// checksumMatches reports whether the first line of a backup has the right checksum, or none, as before version 0.4.0.
+func checksumMatches(line string) bool {
+	at := strings.LastIndex(line, checksumField)
+	return at < 0 || line == withChecksum(line[:at]+"}")
+}
