@@ -25,7 +25,7 @@ const otherBackupsWithin = 5 * time.Second
 // Follow has changes of the settings take effect.
 func (b *Backups) Follow(live *config.Live) {
 	live.OnSet("backup-to", b.checkPlace)
-	for _, name := range []string{"backup-to", "backup-every", "backup-keep"} {
+	for _, name := range []string{"backup-to", "backup-every", "backup-keep", "backup-log"} {
 		live.OnChange(name, func(c *config.Config) error {
 			b.Schedule.Follow(b.planOf(c))
 			return nil
@@ -39,7 +39,7 @@ func (b *Backups) planOf(c *config.Config) schedule.Plan {
 	if r.Role != meta.Leads {
 		return schedule.Plan{}
 	}
-	return schedule.Plan{To: c.BackupTo, Every: c.BackupEvery, Keep: c.BackupKeep, Chain: r.Chain}
+	return schedule.Plan{To: c.BackupTo, Every: c.BackupEvery, Keep: c.BackupKeep, Chain: r.Chain, Audited: c.BackupLog}
 }
 
 // Run runs the schedule, as the role of the cluster allows, until ctx ends.

@@ -46,6 +46,9 @@ func (s *Schedule) make(ctx context.Context, to store.Store, plan Plan, of backu
 		return err
 	}
 	if err != nil {
+		if context.Cause(ctx) == errPlanChanged {
+			s.logCancelled(plan, of)
+		}
 		return err
 	}
 	took := time.Since(began)
@@ -55,6 +58,10 @@ func (s *Schedule) make(ctx context.Context, to store.Store, plan Plan, of backu
 		s.Logger.Warn("old backups can't be removed", "to", plan.To, "err", err)
 	}
 	return nil
+}
+
+func (s *Schedule) logCancelled(plan Plan, name backup.Name) {
+	s.Logger.Warn("backup cancelled, as backup-to, the archive or the cluster role has changed", "to", plan.To, "name", name.String())
 }
 
 // run notes which backup is being made; "": none.

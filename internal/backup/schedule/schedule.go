@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"io/fs"
 	"log/slog"
 	"slices"
 	"sync"
@@ -24,6 +23,8 @@ var (
 	ErrNowhere = errors.New("no place for backups is set")
 	// ErrRunning is returned by Now while a backup is being made.
 	ErrRunning = errors.New("a backup is being made already")
+
+	errPlanChanged = errors.New("the place or the chain has changed")
 )
 
 // Plan says where backups go, and when.
@@ -32,6 +33,8 @@ type Plan struct {
 	Every time.Duration
 	Keep  int    // how many to keep; the oldest are removed first
 	Chain string // after which they are named; "": after the cluster
+	// Audited means that the archive's audit detects vanished backups, so the schedule need not.
+	Audited bool
 }
 
 // Node is what a Schedule needs of the node. Only Run calls it.
@@ -73,7 +76,7 @@ type Schedule struct {
 	making string
 	moved  time.Time
 	// giveUp ends what Run is doing, when plan names another place; nil: Run has done nothing yet.
-	giveUp context.CancelFunc
+	giveUp context.CancelCauseFunc
 
 	// These belong to Run.
 	place   [2]string // the place and the chain that the fields below are about
@@ -90,14 +93,18 @@ func New(o Options) *Schedule {
 	return &Schedule{Options: o, changed: make(chan struct{}, 1)}
 }
 
-// Follow sets another plan. A backup that is being written to another place is given up, as that place may be stalled.
+// Follow sets another plan. A backup for another place or chain is cancelled, as that place may be stalled.
 func (s *Schedule) Follow(p Plan) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if p.To != s.plan.To || p.Chain != s.plan.Chain {
 		s.known = figures.Backups{Last: time.Now(), Running: s.known.Running, Failures: s.known.Failures}
 		if s.giveUp != nil {
-			s.giveUp()
+			s.giveUp(errPlanChanged)
+		}
+		if !s.asked.IsZero() {
+			s.logCancelled(s.plan, s.nameOf(s.plan, s.asked))
+			s.asked = time.Time{}
 		}
 	}
 	s.plan, s.known.Every = p, p.Every
@@ -178,8 +185,8 @@ func (s *Schedule) Run(ctx context.Context) {
 
 // look makes the backup that is due, if any, and returns when to look again.
 func (s *Schedule) look(ctx context.Context) (rest time.Duration) {
-	ctx, giveUp := context.WithCancel(ctx)
-	defer giveUp()
+	ctx, giveUp := context.WithCancelCause(ctx)
+	defer giveUp(nil)
 	s.mu.Lock()
 	plan, asked, extra := s.plan, s.asked, s.extra
 	s.asked, s.extra, s.giveUp = time.Time{}, false, giveUp
@@ -248,22 +255,16 @@ func (s *Schedule) settle(ctx context.Context, plan Plan, slot time.Time) (wait 
 	return lookEvery, err
 }
 
-// vanished reports whether the newest backup is no longer in the store. The slot then needs a backup again.
+// vanished reports whether the newest backup is no longer in the store, and no other node has made a newer one. The slot then needs
+// a backup again.
 func (s *Schedule) vanished(ctx context.Context, plan Plan) bool {
 	name := s.Figures().File
-	from, err := s.Open(plan.To)
-	if name == "" || err != nil {
+	if parsed, ok := backup.ParseName(name); !ok || parsed.Extra || plan.Audited {
 		return false
 	}
-	file, err := from.Open(ctx, name)
-	if err == nil {
-		_ = file.Close() // nothing was read
-	}
-	if !errors.Is(err, fs.ErrNotExist) {
-		return false
-	}
-	if _, all, err := s.list(ctx, plan); err != nil || slices.ContainsFunc(all, func(m made) bool { return m.Name > name }) {
-		s.learn(plan, all) // another node has made a newer one, and removed this one
+	_, all, err := s.list(ctx, plan)
+	if err != nil || slices.ContainsFunc(all, func(m made) bool { return m.Name >= name }) {
+		s.learn(plan, all)
 		return false
 	}
 	s.Logger.Error("the newest backup has vanished from the store, and a new one follows", "to", plan.To, "name", name)

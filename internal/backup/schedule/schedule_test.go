@@ -335,6 +335,25 @@ func TestPlaceChangesWhileABackupIsWritten(t *testing.T) {
 	})
 }
 
+// The client was given the name of the backup, so the log must show that it will not appear.
+func TestCancelledBackupIsLogged(t *testing.T) {
+	for _, plan := range []schedule.Plan{{}, {To: "backups", Every: every, Keep: 9, Chain: "new"}} {
+		synctest.Test(t, func(t *testing.T) {
+			f, n := newFolder(t, vfs.NewMem()), &node{took: time.Minute}
+			s, stop := f.start(t, "a", n, 9)
+			pass(time.Hour)
+			name, err := s.Now()
+			synctest.Wait()
+			s.Follow(plan)
+			pass(time.Hour)
+			stop()
+			if log := n.log.String(); err != nil || strings.Count(log, "backup cancelled") != 1 || !strings.Contains(log, name) {
+				t.Errorf("%+v: %v, the log has %q", plan, err, log)
+			}
+		})
+	}
+}
+
 // A new time between backups applies at once.
 func TestPlanChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
