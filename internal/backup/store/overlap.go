@@ -22,6 +22,8 @@ const (
 // an upload begins, and not when it ends. The name must be free; the file is removed afterwards.
 func Overwrites(ctx context.Context, in Store, name string) (bool, error) {
 	h := &hold{reached: make(chan struct{}), released: make(chan struct{})}
+	release := sync.OnceFunc(func() { close(h.released) })
+	defer release() // after an early error the transport may still be reading the body
 	write := func(ctx context.Context) <-chan error {
 		done := make(chan error, 1)
 		go func() {
@@ -37,7 +39,6 @@ func Overwrites(ctx context.Context, in Store, name string) (bool, error) {
 	case <-h.reached:
 	}
 	time.Sleep(overlapAfter)
-	release := sync.OnceFunc(func() { close(h.released) })
 	defer time.AfterFunc(overlapFor, release).Stop()
 	second := <-write(ctx)
 	release()

@@ -44,8 +44,8 @@ type Options struct {
 	Writer string // identifies this writer among all that may use the same folder
 	// Below names a folder in the place, which has the files. It is made with the first one; the place itself never is.
 	Below string
-	// Strict is for files whose writers decide by them who goes on. Write fails on a store that could give a name to two
-	// writers at the same moment. After another error than fs.ErrExist the file may be there, as readers may have seen it.
+	// Strict requires atomic create-if-absent, because writers use such files to elect one of them. Write fails on a store that lacks
+	// it. After an error other than fs.ErrExist the file may exist: it is not removed, as readers may have seen it.
 	Strict bool
 }
 

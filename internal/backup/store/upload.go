@@ -39,7 +39,8 @@ func (b *bucket) Write(ctx context.Context, name string, from io.Reader) (size i
 	if b.strict { // some stores check the condition of a multipart upload too early, or not at all
 		whole = maxWhole
 	}
-	switch size, err = io.CopyN(&first, from, whole); err {
+	size, err = io.CopyN(&first, from, whole)
+	switch err {
 	case nil:
 		size, err = b.writeParts(ctx, key, options, io.MultiReader(&first, from))
 	case io.EOF: // a wrapped io.EOF is not the end
