@@ -130,6 +130,7 @@ var floors = []floor{
 	{"backup/chain", "backup state/decode"},
 	{"backup", "state/decode textfile"},
 	{"backup/store", "storage/vfs"},
+	{"backup/backuptest", ""},
 	{"storage", "storage/vfs"},
 	{"storage/storagetest", ""},
 	{"storage/snapshot", "storage/steps storage/vfs"},

@@ -17,13 +17,9 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/backup/backuptest"
 	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/server/side"
-)
-
-const (
-	privateKey = "../internal/backup/testdata/key.txt"
-	publicKey  = "age1trglewfggrcw4402jv4dn9ckk4a8syrkkyxk7en63vvyzvk9zeeqa33zu8"
 )
 
 // bucket is a store on this machine.
@@ -82,8 +78,8 @@ func TestArchiveSessions(t *testing.T) {
 }
 
 func playArchiveSessions(t *testing.T, place string) {
-	home := t.TempDir()
-	settings := []string{"--backup-to", place, "--backup-log", "yes", "--backup-key", publicKey, "--partitions", "2"}
+	home, privateKey := t.TempDir(), backuptest.KeyFile(t)
+	settings := []string{"--backup-to", place, "--backup-log", "yes", "--backup-key", backuptest.PublicKey, "--partitions", "2"}
 	follow, key := append(slices.Clone(settings), "--follow", "--backup-key-file", privateKey), "--backup-key-file="+privateKey
 	p := serve(t, home, settings...)
 	c := p.client()
@@ -157,7 +153,7 @@ func playArchiveSessions(t *testing.T, place string) {
 func TestFirstBackupHasItsKeyAndItsLog(t *testing.T) {
 	t.Parallel()
 	place, c := t.TempDir(), serve(t, t.TempDir()).client()
-	mustDo(t, c, "CONFIG", "SET", "backup-to", place, "backup-log", "yes", "backup-key", publicKey)
+	mustDo(t, c, "CONFIG", "SET", "backup-to", place, "backup-log", "yes", "backup-key", backuptest.PublicKey)
 	name := ""
 	eventually(t, "a backup", func() bool {
 		made, _ := filepath.Glob(filepath.Join(place, "*Z.backup"))
@@ -165,7 +161,7 @@ func TestFirstBackupHasItsKeyAndItsLog(t *testing.T) {
 		return name != ""
 	})
 	prints(t, "it is encrypted", "check", name)
-	prints(t, "The archive is whole.", "check", place, "--backup-key-file", privateKey)
+	prints(t, "The archive is whole.", "check", place, "--backup-key-file", backuptest.KeyFile(t))
 }
 
 func TestStoreThatOverwritesGetsNoChain(t *testing.T) {
@@ -220,7 +216,7 @@ func get(t *testing.T, url string) string {
 
 // Each script takes longer than a cut usually may.
 func TestBusyPartitionReachesARecoveryPoint(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "keeps the processors busy for a minute; see TestSlowPartitionsReachARecoveryPoint of package sim")
+	suite.Heavy(t, suite.Trials, "keeps the CPUs busy for a minute; see TestSlowPartitionsReachARecoveryPoint of package sim")
 	cluster := serveCluster(t, "--partitions", "2", "--backup-to", t.TempDir(), "--backup-log", "yes", "--backup-log-within", "30s")
 	c := cluster.nodes[0].client()
 	eventually(t, "the lease", func() bool { return codeOf(c, "SET", "probe", "1") == "" })

@@ -13,12 +13,8 @@ import (
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/backup/backuptest"
 	"github.com/millrace-io/millrace/internal/suite"
-)
-
-const (
-	keyFile   = "../../internal/backup/testdata/key.txt"
-	publicKey = "age1trglewfggrcw4402jv4dn9ckk4a8syrkkyxk7en63vvyzvk9zeeqa33zu8"
 )
 
 // One cluster has everything on: packs, splits, merges, moves, node removal, an encrypted archive, a standby, queues and scripts. After
@@ -26,8 +22,8 @@ const (
 func TestChaosWithEverything(t *testing.T) {
 	suite.Heavy(t, suite.Trials, "takes five minutes; TestEverything of package sim has the same scenario")
 	besideOthers(t)
-	place := keptOnFailure(t)
-	archiving := []string{"--backup-to", place, "--backup-log", "yes", "--backup-key", publicKey, "--backup-key-file", keyFile}
+	place, keyFile := keptOnFailure(t), backuptest.KeyFile(t)
+	archiving := []string{"--backup-to", place, "--backup-log", "yes", "--backup-key", backuptest.PublicKey, "--backup-key-file", keyFile}
 	c := newCluster(t, keptOnFailure(t), max(*nodes, 4), archiving...)
 	c.moves = true
 	if err := insist(c, "The archive is whole", "check", place, "--backup-key-file", keyFile); err != nil {
@@ -35,11 +31,11 @@ func TestChaosWithEverything(t *testing.T) {
 	}
 	standby := newCluster(t, keptOnFailure(t), 2, append(archiving, "--follow")...)
 	r := newRound(t, c, *seed)
-	r.before = func() error { return inOrder(r.killAtEachStep, r.restartWhileRemoved) }
+	r.before = func() error { return workload.InOrder(r.killAtEachStep, r.restartWhileRemoved) }
 	if r.failed(r.run()) {
 		return
 	}
-	err := inOrder(c.healed, c.showsNodeAsDown, c.truth().ShowsRate,
+	err := workload.InOrder(c.healed, c.showsNodeAsDown, c.truth().ShowsRate,
 		func() error { return c.restoresAsReported(place) },
 		func() error {
 			return insist(c, "this cluster is a standby", "cluster", "demote", "--addr", c.members[0].addr)
@@ -76,7 +72,7 @@ func (r *round) killAtEachStep() error {
 			}
 			return fmt.Errorf("no node has reached the step %q", step)
 		})
-		if err = errors.Join(err, r.cluster.heal()); err != nil {
+		if err := errors.Join(err, r.cluster.heal()); err != nil {
 			return err
 		}
 	}
@@ -115,7 +111,7 @@ func (c *cluster) showsNodeAsDown() error {
 // restoresAsReported judges "back to", also after all backups have vanished.
 func (c *cluster) restoresAsReported(place string) error {
 	restore := func(at time.Time) error {
-		args := []string{"restore", place, "--backup-key-file", keyFile, "--dir", filepath.Join(c.t.TempDir(), "data")}
+		args := []string{"restore", place, "--backup-key-file", backuptest.KeyFile(c.t), "--dir", filepath.Join(c.t.TempDir(), "data")}
 		if !at.IsZero() {
 			args = append(args, "--at", at.Format(time.RFC3339Nano))
 		}

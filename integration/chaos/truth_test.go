@@ -39,17 +39,7 @@ func (c *cluster) until(check func() error) error {
 // healed is the last phase of a run. The faults have ended, and the cluster must return to its bounds.
 func (c *cluster) healed() error {
 	truth := c.truth()
-	return inOrder(truth.Healed, truth.LogIsBounded, truth.WithinBounds)
-}
-
-// inOrder runs steps up to the first that fails.
-func inOrder(steps ...func() error) error {
-	for _, step := range steps {
-		if err := step(); err != nil {
-			return err
-		}
-	}
-	return nil
+	return workload.InOrder(truth.Healed, truth.LogIsBounded, truth.WithinBounds)
 }
 
 // usage returns what the node's process uses. Descriptors are counted only where /proc has them.

@@ -18,6 +18,7 @@ import (
 	"github.com/millrace-io/millrace/integration/chaos/workload"
 	"github.com/millrace-io/millrace/internal/backup"
 	"github.com/millrace-io/millrace/internal/backup/archive"
+	"github.com/millrace-io/millrace/internal/backup/backuptest"
 	"github.com/millrace-io/millrace/internal/backup/chain"
 	"github.com/millrace-io/millrace/internal/backup/store"
 	"github.com/millrace-io/millrace/internal/front/overview"
@@ -55,22 +56,20 @@ func (w *world) archives(tune func(*config.Config)) {
 	}
 }
 
-// keyFile has the private key of an encrypted archive.
-const keyFile = "../../internal/backup/testdata/key.txt"
-
 // encrypts is archives with an encrypted archive. Each node has the private key.
 func (w *world) encrypts(tune func(*config.Config)) {
-	const public = "age1trglewfggrcw4402jv4dn9ckk4a8syrkkyxk7en63vvyzvk9zeeqa33zu8"
+	keyFile := backuptest.KeyFile(w.t)
 	w.archives(func(c *config.Config) {
-		c.BackupKey, c.BackupKeyFile = public, keyFile
+		c.BackupKey, c.BackupKeyFile = backuptest.PublicKey, keyFile
 		if tune != nil {
 			tune(c)
 		}
 	})
-	var err error
-	if w.bucket.keys, err = backup.ReadKeys(keyFile); err != nil {
+	keys, err := backup.ReadKeys(keyFile)
+	if err != nil {
 		w.t.Fatal(err)
 	}
+	w.bucket.keys = keys
 }
 
 // files returns the paths of the files in the bucket, and in its directories, whose paths there match a pattern.
@@ -319,10 +318,8 @@ func problems(found []string) error {
 
 // steps runs steps until one fails, and returns what went wrong.
 func steps(all ...func() error) []string {
-	for i, step := range all {
-		if err := step(); err != nil {
-			return []string{fmt.Sprintf("step %d: %v", i+1, err)}
-		}
+	if err := workload.InOrder(all...); err != nil {
+		return []string{err.Error()}
 	}
 	return nil
 }

@@ -86,10 +86,11 @@ func (w *world) underAllFaults() []string {
 		q.Start()
 		err = w.withPacks(func() error {
 			return w.withMoves(func() error {
-				return problems(steps(w.restartAtEachStep, w.restartWhileRemoved, func() error { return w.torment(steady(), *strike/2) }))
+				return workload.InOrder(w.restartAtEachStep, w.restartWhileRemoved, func() error { return w.torment(steady(), *strike/2) })
 			})
 		})
-		if err = errors.Join(err, w.resumed()); err == nil {
+		err = errors.Join(err, w.resumed())
+		if err == nil {
 			err = w.until(resumeIn, func() error { return w.with(0, q.Empty) })
 		}
 		q.Stop()
@@ -148,15 +149,15 @@ func (w *world) restoresAsReported() error {
 			return err
 		})
 	}
-	return problems(steps(restores, func() error { return w.bucket.delete("*.backup") }, restores, func() error { return w.shows(time.Minute, "backups-lost") }))
+	return workload.InOrder(restores, func() error { return w.bucket.delete("*.backup") }, restores, func() error { return w.shows(time.Minute, "backups-lost") })
 }
 
 // handsOverTo demotes the cluster, and promotes its standby, which must have the last change.
 func (w *world) handsOverTo(s *world) error {
-	return problems(steps(
+	return workload.InOrder(
 		func() error { return w.set("last", "1") },
 		func() error { return w.insist("standby already", "DEMOTE") },
 		func() error { return s.insist("leads already", "PROMOTE") },
 		func() error { return errors.Join(s.has("last", "1"), s.set("first", "1"), same(resumeIn, s)) },
-	))
+	)
 }

@@ -26,6 +26,16 @@ type Cluster struct {
 	Usage func(node int) (Usage, error)
 }
 
+// InOrder runs steps until one fails. The error has the number of that step.
+func InOrder(steps ...func() error) error {
+	for i, step := range steps {
+		if err := step(); err != nil {
+			return fmt.Errorf("step %d: %w", i+1, err)
+		}
+	}
+	return nil
+}
+
 // Overview returns the report of a node.
 func Overview(c Conn) (r overview.Report, err error) {
 	reply, err := One(c, "MILLRACE", "OVERVIEW")

@@ -10,20 +10,15 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/backup"
+	"github.com/millrace-io/millrace/internal/backup/backuptest"
 	"github.com/millrace-io/millrace/internal/backup/chain"
 )
 
 var update = flag.Bool("update", false, "write the golden files again")
 
-// The key of the golden files.
-const (
-	keyFile = "../testdata/key.txt"
-	public  = "age1trglewfggrcw4402jv4dn9ckk4a8syrkkyxk7en63vvyzvk9zeeqa33zu8"
-)
-
 // kinds are the ways to store a body, by the names of their golden files.
 var kinds = map[string]chain.Head{
-	"zstd": {Packing: chain.Small}, "s2": {Packing: chain.Fast}, "encrypted": {Packing: chain.Small, Key: public},
+	"zstd": {Packing: chain.Small}, "s2": {Packing: chain.Fast}, "encrypted": {Packing: chain.Small, Key: backuptest.PublicKey},
 }
 
 const sampleText = "c1 7 at 10:00:01 map[0:12 3:1], 0: 11 in term 5 has 1 of 1000, 12 in term 4611686018427387905 has 0 of 0, 3: 1 in term 2 has 2 of 3,"
@@ -46,7 +41,7 @@ func sample(t testing.TB, h chain.Head) []byte {
 
 func contents(t testing.TB, file []byte) (string, error) {
 	t.Helper()
-	keys, err := backup.ReadKeys(keyFile)
+	keys, err := backup.ReadKeys(backuptest.KeyFile(t))
 	if err != nil {
 		t.Fatal(err)
 	}
