@@ -151,6 +151,15 @@ func (n *Node) runStandby(below context.Context, wg *sync.WaitGroup) func(contex
 	}
 }
 
+// readOnly returns the error for a client's write, or nil if the cluster accepts writes.
+func (n *Node) readOnly() error {
+	err := n.side.Refusal()
+	if errors.Is(err, side.ErrBehind) && n.archiver.Missing() != nil {
+		return side.ErrArchiveMissing
+	}
+	return err
+}
+
 func (n *Node) archiveFigures() figures.Archive {
 	f := n.archiver.Figures()
 	n.standby.Describe(&f)

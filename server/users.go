@@ -15,7 +15,7 @@ import (
 func (v node) Users() *commands.Users { return v.n.users }
 
 func (v node) LogUsers(changes ...commands.UserChange) error {
-	if err := v.n.side.Refusal(); err != nil {
+	if err := v.n.readOnly(); err != nil {
 		return err
 	}
 	return v.n.partitions.LogUsers(changes...)

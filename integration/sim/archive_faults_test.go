@@ -86,7 +86,7 @@ func TestEmptyPlaceGivesNoLease(t *testing.T) {
 				if made := w.bucket.files("*.backup"); len(made) > 0 {
 					return fmt.Errorf("the empty place has got %s", made)
 				}
-				return nil
+				return w.refuses(0, "is not in backup-to")
 			}}
 		})
 	}
@@ -190,6 +190,56 @@ func TestVanishedFilesAreNoticed(t *testing.T) {
 	}
 }
 
+// check verifies the archive, as millrace check does.
+func (b *bucket) check() (*offline.ArchiveContent, error) {
+	a, err := b.place().Find(context.Background(), "")
+	if err != nil {
+		return nil, err
+	}
+	return offline.ExamineArchive(context.Background(), a)
+}
+
+func TestCheckPassesOnceABackupCoversLostFiles(t *testing.T) {
+	for _, pattern := range []string{"log-*/*02", "log-*/*0[12]"} {
+		withStandby(t, nil, func(w, _ *world) []func() error {
+			return []func() error{w.setting("k"), sleep(3 * time.Minute), func() error {
+				if err := w.bucket.delete(pattern); err != nil {
+					return err
+				}
+				if _, err := w.bucket.check(); err == nil {
+					return errors.New("the check passes, and no backup covers the lost files")
+				}
+				return nil
+			}, sleep(2 * time.Minute), func() error {
+				c, err := w.bucket.check()
+				if err != nil {
+					return err
+				}
+				if text := c.String(); !strings.Contains(text, "\nlost ") || strings.Contains(text, "is whole") {
+					return fmt.Errorf("the check does not report the lost files:\n%s", text)
+				}
+				_, _, err = w.goBack("", offline.Target{At: c.BackTo})
+				return err
+			}}
+		})
+	}
+}
+
+func TestCheckNamesADamagedOnlyBackup(t *testing.T) {
+	withStandby(t, nil, func(w, _ *world) []func() error {
+		return []func() error{func() error {
+			file := w.bucket.files("*.backup")[0]
+			if err := flipBit(w.bucket, file, 30); err != nil {
+				return err
+			}
+			if _, err := w.bucket.check(); err == nil || !strings.Contains(err.Error(), path.Base(file)) {
+				return fmt.Errorf("got %v, want the name of the backup", err)
+			}
+			return nil
+		}}
+	})
+}
+
 func TestVanishedOldBackupIsReported(t *testing.T) {
 	withStandby(t, nil, func(w, _ *world) []func() error {
 		return []func() error{w.setting("k"), w.ordering("BACKUP", "NOW"), sleep(2 * time.Minute), func() error {
@@ -232,7 +282,7 @@ func TestNothingFollowsTheLastFile(t *testing.T) {
 }
 
 func TestDamagedBackupIsSkipped(t *testing.T) {
-	for _, offset := range []int64{3, -100, -3} {
+	for _, offset := range []int64{3, 30, -100, -3} {
 		withStandby(t, nil, func(w, s *world) []func() error {
 			return []func() error{w.coldEntries, w.ordering("BACKUP", "NOW"), sleep(10 * time.Second), w.setting("after"), sleep(10 * time.Second), func() error {
 				all := w.bucket.files("*.backup")
@@ -326,7 +376,7 @@ func TestEncryptedChainStaysEncrypted(t *testing.T) {
 				}
 			}
 			a, failed := w.bucket.place().Find(context.Background(), "")
-			if err = errors.Join(err, failed); err != nil {
+			if err := errors.Join(err, failed); err != nil {
 				return err
 			}
 			b, err := a.Newest(context.Background(), nil)
@@ -398,7 +448,7 @@ func TestStandbyRevokesARightFirst(t *testing.T) {
 		revoke := func() error {
 			err := errors.Join(do("ACL SETUSER ann on >pw ~* +@all"), sleep(10*time.Second)())
 			c, failed := s.connect(0)
-			if err = errors.Join(err, failed); err != nil {
+			if err := errors.Join(err, failed); err != nil {
 				return err
 			}
 			defer c.Close()

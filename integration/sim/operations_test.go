@@ -13,6 +13,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // inCluster runs steps in a cluster with one partition. prepare may be nil.
@@ -113,22 +114,35 @@ func TestMergeEndsBetweenMachinesWhoseClocksDiffer(t *testing.T) {
 	})
 }
 
+// The leader keeps running with a log entry that it can't commit. A minute later it wins the election, and applies that old entry.
 func TestClockIsRightAfterAnOutage(t *testing.T) {
 	inCluster(t, nil, func(w *world) []func() error {
+		leader := 0
 		outage := func() error {
-			err := errors.Join(w.set("k", "v"), w.kill(0, 1, 2))
+			leader = w.leader()
+			w.members[(leader+1)%3].kill((*vfs.Mem).KillProcess)
+			w.members[(leader+2)%3].kill((*vfs.Mem).KillProcess)
+			_, _ = w.ask(leader, "SET", "k", "v") // it has no quorum
 			time.Sleep(time.Minute)
-			if err = errors.Join(err, w.heal(), w.resumed()); err != nil {
+			w.members[(leader+1)%3].start()
+			return w.until(resumeIn, func() error {
+				_, err := w.ask(leader, "SET", "k", "v")
+				return err
+			})
+		}
+		clockIsRight := func() error {
+			id, err := w.ask(leader, "XADD", "s", "*", "f", "v")
+			if err != nil {
 				return err
 			}
-			id, err := w.ask(0, "XADD", "s", "*", "f", "v")
 			var ms int64
-			if fmt.Sscanf(fmt.Sprint(id), "%d-", &ms); err == nil && time.Since(time.UnixMilli(ms)) > time.Second {
-				err = fmt.Errorf("the partition's clock is %v behind", time.Since(time.UnixMilli(ms)))
+			_, err = fmt.Sscanf(fmt.Sprint(id), "%d-", &ms)
+			if lag := time.Since(time.UnixMilli(ms)); err == nil && lag > time.Second {
+				return fmt.Errorf("the partition's clock is %v behind", lag)
 			}
 			return err
 		}
-		return []func() error{outage, outage, outage}
+		return []func() error{w.setting("before"), outage, clockIsRight}
 	})
 }
 
@@ -243,7 +257,7 @@ func (w *world) ids(nodes ...int) (ids []string) {
 
 // placing moves all slots to partition 1, and that to the first three nodes.
 func (w *world) placing() error {
-	return problems(steps(w.finishes(time.Minute, "SPLIT", "0", "0"), w.finishes(time.Minute, append([]string{"PLACE", "1"}, w.ids(0, 1, 2)...)...), sleep(5*time.Second)))
+	return workload.InOrder(w.finishes(time.Minute, "SPLIT", "0", "0"), w.finishes(time.Minute, append([]string{"PLACE", "1"}, w.ids(0, 1, 2)...)...), sleep(5*time.Second))
 }
 
 // The node without a replica loses its link to the leader when a write has run there, and before the reply has come back.
@@ -288,7 +302,7 @@ func TestPlaceDuringASplitIsUnnoticed(t *testing.T) {
 		}
 		return []func() error{w.placing, w.manyKeys, w.slowLinks, func() error {
 			return w.during(func() error {
-				return problems(steps(w.ordering("SPLIT", "1"), place("1", 0, 3, 4), place("2", 0, 1, 2), w.ordering("MERGE", "2"), place("1", 2, 3, 1)))
+				return workload.InOrder(w.ordering("SPLIT", "1"), place("1", 0, 3, 4), place("2", 0, 1, 2), w.ordering("MERGE", "2"), place("1", 2, 3, 1))
 			}, write)()
 		}}
 	})
@@ -353,6 +367,23 @@ func TestFullDiskIsReportedWithSmallSegments(t *testing.T) {
 	})
 }
 
+// showsLeadersFor returns an error if any node reports a missing leader within that time.
+func (w *world) showsLeadersFor(d time.Duration) error {
+	for i, began := 0, time.Now(); time.Since(began) < d; i++ {
+		r, err := w.overview(i % w.nodes)
+		if err != nil {
+			return err
+		}
+		for _, l := range r.Leaders {
+			if state := l.State(r.Addr); strings.Contains(state+r.Sentence, "no leader") {
+				return fmt.Errorf("partition %d is shown as %q: %s", l.Partition, state, r.Sentence)
+			}
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
+	return nil
+}
+
 func TestStatusDuringASplit(t *testing.T) {
 	inCluster(t, nil, func(w *world) []func() error {
 		return []func() error{w.manyKeys, w.slowLinks, sleep(5 * time.Second), w.during(func() error {
@@ -361,7 +392,7 @@ func TestStatusDuringASplit(t *testing.T) {
 			if r, _ := w.overview(0); err == nil && r.Leaders[0].Gives == nil {
 				return fmt.Errorf("right after the order partition 0 is %s", r.Leaders[0].State(r.Addr))
 			}
-			return errors.Join(err, w.atRest())
+			return errors.Join(err, w.showsLeadersFor(3*time.Second), w.atRest())
 		}, func(c workload.Conn) error {
 			reply, err := workload.One(c, "MILLRACE", "NODES")
 			rows, _ := reply.([]any)

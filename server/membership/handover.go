@@ -24,7 +24,7 @@ const (
 	secureEvery = time.Minute
 	// secureStuck takes its place while the handover waits for a node.
 	secureStuck = 5 * time.Second
-	// stalledAfter is how long a handover may make no progress before that is a warning.
+	// stalledAfter is how long a migration may make no progress before it is reported as stalled.
 	stalledAfter = 5 * time.Second
 	// stepWithin is how long nodes may take to answer, and saveWithin how long they may take for a snapshot.
 	stepWithin = 3 * time.Second
@@ -32,7 +32,7 @@ const (
 	// maxBehind is how many log entries a replica may lack when slots are given.
 	maxBehind = 256
 	// clocksWithin is how far the clocks of two partitions may differ when they merge, in ms. The later one counts for the keys of both
-	// afterwards. The taker's clock approaches the giver's meanwhile.
+	// afterwards. The target's clock approaches the source's meanwhile.
 	clocksWithin = 1000
 )
 
@@ -48,7 +48,7 @@ type handing struct {
 	closed   [2]uint64    // an order, and an index of the giver's log that is behind its last parcel
 }
 
-// obstacle is what a handover waits for.
+// obstacle is what a migration waits for.
 type obstacle struct {
 	reason  string
 	stalled bool // for stalledAfter or longer
@@ -117,7 +117,8 @@ func (h *handing) step(ctx context.Context) (pause time.Duration, err error) {
 		return 0, err
 	}
 	began := time.Now()
-	if err = h.partitions.Give(ctx, h.from, h.Order, h.to.ID, left, h.givesLow(), h.whole); err == nil {
+	err = h.partitions.Give(ctx, h.from, h.Order, h.to.ID, left, h.givesLow(), h.whole)
+	if err == nil {
 		if given := h.from.Holding(); given.Gives() {
 			err = h.partitions.Take(ctx, h.to, h.from.ID, given)
 		}
@@ -153,7 +154,8 @@ func (h *handing) prepare(ctx context.Context, giver keyspace.Holding) error {
 	before, taker := clockOf(h.from), int64(0)
 	h.whole = nil
 	for node, a := range h.askAll(ctx, stepWithin, h.UpNodes(), question{Kind: askStill, Order: h.Order, Version: giver.Version}) {
-		taker, h.whole = max(taker, a.Clock), append(h.whole, a.Whole...)
+		taker = max(taker, a.Clock)
+		h.whole = append(h.whole, a.Whole...)
 		switch {
 		case a.err != nil && (slices.Contains(voters, node) || !a.starts()):
 			return fmt.Errorf("node %s does not answer: %w", meta.FormatID(node), a.err)
@@ -169,9 +171,11 @@ func (h *handing) prepare(ctx context.Context, giver keyspace.Holding) error {
 	switch {
 	case time.Since(began) > routing.StillFor/2:
 		return errors.New("the nodes answer slowly")
+	case taker == 0 && ordered.Founders != nil && h.to.Holding().Len() == 0:
+		return fmt.Errorf("partition %d is electing its first leader", h.To)
 	case taker == 0:
 		return fmt.Errorf("partition %d has no leader", h.To)
-	case ordered.Founders != nil: // a split: the taker's clock has begun with the giver's
+	case ordered.Founders != nil: // a split: the target's clock started from the source's
 	case ahead > clocksWithin, behind > clocksWithin && ordered.Len() > 0:
 		apart := time.Duration(max(ahead, behind)) * time.Millisecond
 		return fmt.Errorf("the clocks of the partitions differ by %v, and keys would expire early; they meet in about %v", apart, (10 * apart).Round(time.Second))
@@ -179,8 +183,8 @@ func (h *handing) prepare(ctx context.Context, giver keyspace.Holding) error {
 	return nil
 }
 
-// checkPlaced returns an error while a voter has yet to leave the taker. It may have left the giver already. Its replica
-// of the taker would then never get the parcel, and its clients would wait in vain.
+// checkPlaced returns an error while a voter has yet to leave the target. It may have left the source already. Its replica
+// of the target would then never receive the batch, and its clients would time out.
 func (h *handing) checkPlaced() error {
 	taker, _ := h.State().Partition(h.To)
 	for _, node := range votersOf(h.to) {
@@ -200,7 +204,7 @@ func clockOf(pt *partitions.Partition) (ms int64) {
 func (h *handing) secure(ctx context.Context, giver keyspace.Holding, last bool) error {
 	id := keyspace.ParcelID{Order: h.Order, Version: giver.Version}
 	if giver.Gives() {
-		if h.failing.IsZero() { // else the reason of the failures says more
+		if h.failing.IsZero() { // otherwise keep the cause of the failures
 			h.waits.Store(&obstacle{reason: fmt.Sprintf("the nodes take snapshots of partition %d", h.To)})
 		}
 		if err := h.save(ctx, giver.Given); err != nil {

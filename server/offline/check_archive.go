@@ -29,6 +29,19 @@ type ArchiveContent struct {
 	Gaps      []time.Time `json:"gaps"`    // behind each a restore can go on from the next backup
 	Takeovers []time.Time `json:"takeovers"`
 	Damage    []string    `json:"damage"`
+	Lost      []string    `json:"lost"` // missing files of the chain that a later backup covers
+
+	holes []hole
+}
+
+// hole is a run of missing files of the chain.
+type hole struct{ first, last uint64 }
+
+func (h hole) String() string {
+	if h.first == h.last {
+		return fmt.Sprintf("file %d", h.first)
+	}
+	return fmt.Sprintf("files %d to %d", h.first, h.last)
 }
 
 // String describes the archive to an operator.
@@ -46,7 +59,14 @@ func (c *ArchiveContent) String() string {
 	for _, text := range c.Damage {
 		fmt.Fprintf(&b, "damaged     %s\n", text)
 	}
-	if len(c.Damage) == 0 {
+	for _, text := range c.Lost {
+		fmt.Fprintf(&b, "lost        %s\n", text)
+	}
+	switch {
+	case len(c.Damage) > 0:
+	case len(c.Lost) > 0:
+		b.WriteString("The archive has lost files. A later backup covers them, so the present can be restored.\n")
+	default:
 		b.WriteString("The archive is whole.\n")
 	}
 	return b.String()
@@ -54,18 +74,20 @@ func (c *ArchiveContent) String() string {
 
 // ExamineArchive reads all backups of an archive with their packs, and all files of its chain. With damage it returns the content, and an error.
 func ExamineArchive(ctx context.Context, a *archive.Archive) (*ArchiveContent, error) {
-	c := &ArchiveContent{Chain: a.ID, Gaps: []time.Time{}, Takeovers: []time.Time{}, Damage: []string{}}
+	c := &ArchiveContent{Chain: a.ID, Gaps: []time.Time{}, Takeovers: []time.Time{}, Damage: []string{}, Lost: []string{}}
 	oldest, err := a.Oldest(ctx)
 	if err == nil {
 		c.BackTo, err = oldest.Log.Time, c.readChain(ctx, a, oldest.Log.File)
 	}
-	if err == nil {
-		err = c.readBackups(ctx, a)
-	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
-	case len(c.Damage) > 0:
+	}
+	intact, err := c.readBackups(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	c.classifyHoles(intact)
+	if len(c.Damage) > 0 {
 		return c, errors.New("the archive is damaged: a restore can go up to a damaged file, and on from the next sound backup. MILLRACE BACKUP NOW makes one")
 	}
 	return c, nil
@@ -76,10 +98,49 @@ func (c *ArchiveContent) fault(ctx context.Context, err error) error {
 	if ctx.Err() != nil || errors.Is(err, backup.ErrKey) || errors.Is(err, backup.ErrNewer) {
 		return err
 	}
-	if len(c.Damage) < maxFaults {
-		c.Damage = append(c.Damage, err.Error())
-	}
+	c.addDamage(err.Error())
 	return nil
+}
+
+func (c *ArchiveContent) addDamage(text string) {
+	if len(c.Damage) < maxFaults {
+		c.Damage = append(c.Damage, text)
+	}
+}
+
+func (c *ArchiveContent) addMissing(number uint64) {
+	if n := len(c.holes); n > 0 && c.holes[n-1].last == number-1 {
+		c.holes[n-1].last = number
+		return
+	}
+	c.holes = append(c.holes, hole{number, number})
+}
+
+// classifyHoles counts a hole as damage until an intact backup starts after it. From then on the hole only shortens the range of
+// recovery points, as it does in the status of the cluster.
+func (c *ArchiveContent) classifyHoles(intact []*backup.Link) {
+	from := c.First
+	for _, h := range c.holes {
+		if earliestFrom(intact, h.last+1) == nil {
+			c.addDamage(fmt.Sprintf("%v: %v", h, archive.ErrMissing))
+			continue
+		}
+		c.Lost = append(c.Lost, h.String())
+		from = h.last + 1
+	}
+	if earliest := earliestFrom(intact, from); earliest != nil {
+		c.BackTo = earliest.Time
+	}
+}
+
+// earliestFrom returns the earliest of the links that need no file before a number, or nil.
+func earliestFrom(links []*backup.Link, number uint64) (earliest *backup.Link) {
+	for _, l := range links {
+		if l.File >= number && (earliest == nil || l.Time.Before(earliest.Time)) {
+			earliest = l
+		}
+	}
+	return earliest
 }
 
 // readChain reads the files from the first one on that a backup needs.
@@ -93,7 +154,9 @@ func (c *ArchiveContent) readChain(ctx context.Context, a *archive.Archive, firs
 	for number := c.First; number <= c.Last; number++ {
 		f, err := a.Read(ctx, number, before)
 		if errors.Is(err, fs.ErrNotExist) {
-			err = fmt.Errorf("file %d: %w", number, archive.ErrMissing)
+			c.addMissing(number)
+			before = nil
+			continue
 		}
 		if err != nil {
 			if before = nil; c.fault(ctx, err) != nil {
@@ -112,30 +175,42 @@ func (c *ArchiveContent) readChain(ctx context.Context, a *archive.Archive, firs
 	return nil
 }
 
-func (c *ArchiveContent) readBackups(ctx context.Context, a *archive.Archive) error {
+// readBackups verifies all backups, and returns the links of the intact ones that lead into the chain.
+func (c *ArchiveContent) readBackups(ctx context.Context, a *archive.Archive) (intact []*backup.Link, err error) {
 	names, err := a.Backups(ctx)
 	for _, name := range names {
-		if err := examine(ctx, a, name.String()); errors.Is(err, fs.ErrNotExist) { // the schedule has removed it since
+		link, err := examine(ctx, a, name.String())
+		switch {
+		case errors.Is(err, fs.ErrNotExist): // the schedule has removed it since
 			continue
-		} else if err != nil && c.fault(ctx, fmt.Errorf("%s: %w", name, err)) != nil {
-			return fmt.Errorf("%s: %w", name, err)
+		case err != nil:
+			if err := c.fault(ctx, fmt.Errorf("%s: %w", name, err)); err != nil {
+				return nil, err
+			}
+		case link != nil && link.Chain == a.ID:
+			intact = append(intact, link)
 		}
 		c.Backups++
 	}
-	return err
+	return intact, err
 }
 
-func examine(ctx context.Context, a *archive.Archive, name string) error {
+// examine verifies a backup, and returns its link to the chain, or nil if it has none.
+func examine(ctx context.Context, a *archive.Archive, name string) (*backup.Link, error) {
 	file, err := a.OpenBackup(ctx, name)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer file.Close()
-	alone, err := a.Alone(ctx, file)
+	head, whole, err := backup.Peek(file)
 	if err != nil {
-		return err
+		return nil, err
+	}
+	alone, err := a.Alone(ctx, whole)
+	if err != nil {
+		return nil, err
 	}
 	defer alone.Close()
 	_, err = ExamineBackup(alone)
-	return err
+	return head.Log, err
 }

@@ -84,13 +84,17 @@ type PastOptions struct {
 // maxFallbacks is how many backups GoBack gives up on. Older ones most likely share the cause, such as a damaged pack.
 const maxFallbacks = 5
 
-// errBackup wraps the error of a backup that can't be read.
-type errBackup struct{ error }
+// backupError is the error of a backup that can't be read.
+type backupError struct {
+	name  string
+	cause error
+}
 
-func (e errBackup) Unwrap() error { return e.error }
+func (e *backupError) Error() string { return e.name + ": " + e.cause.Error() }
+func (e *backupError) Unwrap() error { return e.cause }
 
-// GoBack makes the state of a moment, from the newest readable backup before it and the files after that. All partitions are in memory
-// meanwhile.
+// GoBack restores a recovery point from the newest readable backup before it and the log after that backup. All partitions are in
+// memory meanwhile.
 func GoBack(ctx context.Context, from *archive.Archive, to Target, o PastOptions) (*Past, error) {
 	unusable := archive.Unusable{}
 	var first error
@@ -100,8 +104,9 @@ func GoBack(ctx context.Context, from *archive.Archive, to Target, o PastOptions
 			return nil, cmp.Or(first, err)
 		}
 		past, err := goBackFrom(ctx, from, b, to, o)
-		if errors.As(err, new(errBackup)) && ctx.Err() == nil {
-			unusable[b.Name], first = errors.Unwrap(errors.Unwrap(err)), cmp.Or(first, err)
+		if unreadable, ok := errors.AsType[*backupError](err); ok && ctx.Err() == nil {
+			unusable[b.Name] = unreadable.cause
+			first = cmp.Or(first, err)
 			continue
 		}
 		if err != nil {
@@ -132,8 +137,8 @@ func goBackFrom(ctx context.Context, from *archive.Archive, b *archive.Backup, t
 	}
 	w := &walk{replay: r, to: to, pending: map[uint32][]chain.Entry{}, Past: Past{Backup: b.Name, Time: b.Log.Time}}
 	if err := r.begin(ctx, from, b); err != nil {
-		_ = end() // err says more
-		return nil, errBackup{err}
+		_ = end() // err is the cause
+		return nil, &backupError{b.Name, err}
 	}
 	err = w.run(ctx, from, b.Log.File, o.Progress)
 	if err == nil {

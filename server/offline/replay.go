@@ -84,10 +84,7 @@ func (r *replay) begin(ctx context.Context, from *archive.Archive, b *archive.Ba
 			return r.packs.Adopt(s.Commands.State())
 		})
 	}
-	if err != nil {
-		return fmt.Errorf("%s: %w", b.Name, err)
-	}
-	return nil
+	return err
 }
 
 // add adds a state with the sections of a snapshot, or with nil an empty one.

@@ -14,6 +14,9 @@ import (
 // ErrBehind is the refusal of a node whose archive is too far behind.
 var ErrBehind = errors.New("READONLY the archive is further behind than backup-log-within allows")
 
+// ErrArchiveMissing replaces ErrBehind in replies to clients while backup-to lacks the archive.
+var ErrArchiveMissing = errors.New("READONLY the archive of this cluster is not in backup-to, so a standby may have taken over: see millrace health")
+
 func (r *Record) refusal() error {
 	switch r.Role {
 	case meta.Demotes:

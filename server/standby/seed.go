@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/backup"
@@ -28,9 +26,9 @@ func (s *Standby) reseed(ctx context.Context, id string) error {
 	b, err := s.from.NewestExcept(ctx, func(l *backup.Link) bool { return l.File >= s.needs }, s.unusable)
 	switch {
 	case errors.Is(err, archive.ErrNone) && len(s.unusable) > 0:
-		name := slices.Max(slices.Collect(maps.Keys(s.unusable)))
-		err, s.unusable = s.unusable[name], nil // an operator may repair it
-		return halted{fmt.Errorf("%s: %w", name, err)}
+		err = s.unusable.Last()
+		s.unusable = nil // an operator may repair the backups
+		return halted{err}
 	case errors.Is(err, archive.ErrNone), err == nil && b.Name == s.seeded.name && time.Since(s.seeded.at) < seedAgain:
 		return halted{fmt.Errorf("%w; it waits for a later backup", s.astray)}
 	case err != nil:
@@ -62,8 +60,8 @@ func (s *Standby) reseed(ctx context.Context, id string) error {
 	return nil
 }
 
-// rebuildLostPacks has the node begin again with a backup if it lacks packs that the archive does not have either. These are newer than
-// the backup, and the log makes them again.
+// rebuildLostPacks reseeds the node if it lacks packs that the archive does not have either. Such packs are newer than the backup,
+// and replaying the log recreates them.
 func (s *Standby) rebuildLostPacks() {
 	if s.astray != nil || !s.o.Disk.Shelf.Unrepairable() || !s.rebuilt.IsZero() && time.Since(s.rebuilt) < seedAgain {
 		return

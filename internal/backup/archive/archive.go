@@ -63,22 +63,25 @@ func (p Place) Find(ctx context.Context, id string) (*Archive, error) {
 	}
 	var found []*Archive
 	var texts []string
+	damaged := Unusable{}
 	for _, id := range ids {
 		a, err := p.Open(id)
 		if err != nil {
 			return nil, err
 		}
-		switch newest, err := a.Newest(ctx, nil); {
+		switch newest, err := a.NewestExcept(ctx, nil, damaged); {
 		case err == nil:
 			found, texts = append(found, a), append(texts, fmt.Sprintf("%s, last backup %s", id, newest.Log.Time.Local().Format(time.DateTime)))
 		case !errors.Is(err, ErrNone):
 			return nil, err
 		}
 	}
-	switch len(found) {
-	case 0:
+	switch {
+	case len(found) == 0 && len(damaged) > 0:
+		return nil, fmt.Errorf("%w. %w", ErrNone, damaged.Last())
+	case len(found) == 0:
 		return nil, ErrNone
-	case 1:
+	case len(found) == 1:
 		return found[0], nil
 	}
 	return nil, fmt.Errorf("it has %d archives, choose one with --backup-chain: %s", len(found), strings.Join(texts, "; "))

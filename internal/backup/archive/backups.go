@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"iter"
+	"maps"
 	"slices"
 
 	"github.com/millrace-io/millrace/internal/backup"
@@ -36,6 +37,12 @@ func (a *Archive) Newest(ctx context.Context, fits func(*backup.Link) bool) (*Ba
 
 // Unusable has the backups that can't be restored, by their names, each with the reason.
 type Unusable map[string]error
+
+// Last returns the error of the backup whose name sorts last, with that name. u must not be empty.
+func (u Unusable) Last() error {
+	name := slices.Max(slices.Collect(maps.Keys(u)))
+	return fmt.Errorf("%s: %w", name, u[name])
+}
 
 // NewestExcept is Newest without some backups. It adds those whose heads it finds damaged.
 func (a *Archive) NewestExcept(ctx context.Context, fits func(*backup.Link) bool, except Unusable) (*Backup, error) {

@@ -22,7 +22,8 @@ func (r *Report) lookAtPartitions() {
 		about := fmt.Sprint("Partition ", l.Partition)
 		if l.Gives != nil {
 			g := *l.Gives // the node's topology shares the original
-			g.Waits, l.Gives = r.withAddresses(g.Waits), &g
+			g.Waits = r.withAddresses(g.Waits)
+			l.Gives = &g
 			if at := slices.IndexFunc(r.Leaders, func(to Leader) bool { return to.Partition == g.To }); at >= 0 {
 				r.Leaders[at].Takes = new(l.Partition)
 			}
@@ -33,14 +34,15 @@ func (r *Report) lookAtPartitions() {
 		}
 		if l.Moves != nil && l.Moves.Waits != "" {
 			m := *l.Moves
-			m.Waits, l.Moves = r.withAddresses(m.Waits), &m
+			m.Waits = r.withAddresses(m.Waits)
+			l.Moves = &m
 			r.add(Item{Kind: Stalled, About: about, Says: "can't move its replicas: " + m.Waits,
 				More: "It continues by itself when that is fixed. millrace cluster place chooses other nodes."})
 		}
 	}
 }
 
-// degraded says which replicas of a partition can't store changes at once, or are missing; "": none.
+// degraded describes which replicas of a partition can't store changes at once, or are missing; "": none.
 func (r *Report) degraded(l *Leader) string {
 	if r.isNew(l) {
 		return ""
@@ -90,14 +92,18 @@ func (l *Leader) Holders() []string {
 // State says what the partition does: what moves, how far that is, and why. name returns what a node is called.
 func (l *Leader) State(name func(id string) string) string {
 	var all []string
-	if l.Node == "" {
+	switch {
+	case l.Node != "":
+	case l.Partition != 0 && l.Slots == "" && l.Gives == nil: // a split has just created it
+		all = append(all, "is starting")
+	default:
 		all = append(all, "has no leader")
 	}
 	if l.Degraded != "" {
 		all = append(all, "degraded: "+l.Degraded)
 	}
 	if l.Takes != nil {
-		all = append(all, fmt.Sprintf("takes slots of partition %d", *l.Takes))
+		all = append(all, fmt.Sprintf("receives slots from partition %d", *l.Takes))
 	}
 	if g := l.Gives; g != nil {
 		text := fmt.Sprintf("gives slots %s to partition %d: %d %% (%s)", g.Slots, g.To, g.Percent, g.Why)
