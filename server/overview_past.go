@@ -31,7 +31,8 @@ func (n *Node) keptStreams() (kept []figures.Stream, behind time.Duration) {
 	if n.membership == nil || n.partitions.Follows() || len(n.membership.Elsewhere()) == 0 {
 		return kept, behind
 	}
-	const most = 10                                                                                   // the order also counts entries that are pending for long
+	// ByBehind also ranks by long-pending entries, so the first stream need not have the highest lag.
+	const most = 10
 	latest, _, _ := node{n}.streams(commands.StreamOptions{By: commands.ByBehind, Most: most}, false) // after an error some are missing
 	for i := range latest.Streams {
 		for _, g := range latest.Streams[i].Groups {

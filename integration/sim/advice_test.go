@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/integration/chaos/workload"
 	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/config"
@@ -71,7 +72,7 @@ var advices = []advice{
 		_, err := w.order(0, "CANCEL")
 		return w, errors.Join(err, w.atRest(), w.heal())
 	}},
-	{name: "no bucket, repair it", lone: true, within: 6 * time.Second, says: "Mend the way to backup-to", cause: losingTheBucket,
+	{name: "no bucket, repair it", lone: true, within: 6 * time.Second, says: "Restore access to backup-to", cause: losingTheBucket,
 		follow: func(w, _ *world) (*world, error) {
 			w.away.Store(false)
 			return w, nil
@@ -89,7 +90,7 @@ var advices = []advice{
 		follow: func(w, s *world) (*world, error) {
 			w.end()
 			home := w.standby("home", 0)
-			return home, problems(steps(home.form, func() error { return s.insist("standby already", "DEMOTE") }, func() error { return home.insist("leads already", "PROMOTE") }))
+			return home, workload.InOrder(home.form, func() error { return s.insist("standby already", "DEMOTE") }, func() error { return home.insist("leads already", "PROMOTE") })
 		}},
 	{name: "a standalone standby meets a split", says: "start this node with a cluster-addr",
 		cause: func(w, s *world) error {
@@ -100,11 +101,11 @@ var advices = []advice{
 		follow: func(w, s *world) (*world, error) {
 			s.end()
 			s.lone = false
-			return s, problems(steps(s.heal, func() error { return w.handsOverTo(s) }))
+			return s, workload.InOrder(s.heal, func() error { return w.handsOverTo(s) })
 		}},
 	{name: "damaged side.json", lone: true, says: "millrace recover copies its data",
 		cause: func(w, s *world) error {
-			if err := problems(steps(s.form, func() error { return w.handsOverTo(s) })); err != nil {
+			if err := workload.InOrder(s.form, func() error { return w.handsOverTo(s) }); err != nil {
 				return err
 			}
 			s.end()

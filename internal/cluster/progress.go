@@ -44,7 +44,7 @@ type Figures struct {
 	// Added and Acknowledged count entries of streams, since the replica began.
 	Added        uint64 `json:"added,omitempty"`
 	Acknowledged uint64 `json:"acknowledged,omitempty"`
-	// Waits says what keeps its leader from handing slots over. Stalled says that it has done so for some seconds.
+	// Waits describes what blocks its leader's slot migration. Stalled is set when that has lasted for some seconds.
 	Waits   string `json:"waits,omitempty"`
 	Stalled bool   `json:"stalled,omitempty"`
 }

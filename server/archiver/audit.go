@@ -22,7 +22,7 @@ const (
 	listedPerAudit = 1000
 )
 
-// auditor checks that the store still has what is reported as restorable, and has a backup made when one is due. It has a goroutine of
+// auditor checks that the store still has what is reported as restorable, and requests a backup when one is due. It has a goroutine of
 // its own, as a long listing must not delay the next file.
 type auditor struct {
 	*job
@@ -57,7 +57,7 @@ func (a *auditor) lacksBackup(last *chain.Head) bool {
 	return newest == nil || newest.Log.File < last.Since || time.Duration(last.Replay-newest.Log.Replay)*time.Millisecond > maxReplay
 }
 
-// audit leaves all as it is after an error of the store, which the writer reports.
+// audit compares the store with the last audit. After an error of the store it changes nothing: the writer reports that error.
 func (a *auditor) audit(ctx context.Context, last *chain.Head) {
 	a.mu.Lock()
 	before := a.inventory
@@ -65,7 +65,8 @@ func (a *auditor) audit(ctx context.Context, last *chain.Head) {
 	inv, err := before, error(nil)
 	repaired := len(before.Unusable) > 0 && a.usable.Newest == nil // a new backup uploads missing packs again
 	if repaired || time.Since(a.listed) >= time.Duration(1+before.Files/listedPerAudit)*auditEvery-stepEvery {
-		if inv, err = a.Take(ctx, last); err != nil {
+		inv, err = a.TakeInventory(ctx, last)
+		if err != nil {
 			return
 		}
 		a.listed = a.at
@@ -132,7 +133,7 @@ func (a *auditor) publish(inv archive.Inventory, usable archive.Usable, lost str
 	return time.Since(a.current)
 }
 
-// probe warns once of a store on which a slow write can replace a file.
+// probe warns once about a store on which a slow write can replace a file.
 func (a *auditor) probe(ctx context.Context) {
 	if a.probed {
 		return

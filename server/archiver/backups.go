@@ -14,7 +14,7 @@ import (
 // linkWithin is how long a backup waits for the chain.
 const linkWithin = 20 * time.Second
 
-// BackupMade says that this node has made a backup.
+// BackupMade schedules an audit after this node has made a backup.
 func (a *Archiver) BackupMade() { a.auditSoon.Store(true) }
 
 // Missing returns an error while backup-to lacks the chain. The place may be an unmounted directory, so it must get no backup.

@@ -49,9 +49,7 @@ func (j *job) cut(ctx context.Context, urgent bool) *step {
 		c.note(err)
 		return nil
 	}
-	if c.limit > replication.CutWithin {
-		c.limit = replication.CutLimit(replication.NewCutName(max(3*took, c.limit/2)))
-	}
+	c.limit = replication.ShorterCut(c.limit, took)
 	if took > replication.CutWithin {
 		c.next = time.Now().Add(min(cutRest*took, j.scaled(maxCutRest, 4)))
 	}
@@ -65,7 +63,7 @@ func (j *job) cut(ctx context.Context, urgent bool) *step {
 
 func (c *cuts) noteMarks(took time.Duration) { c.patience = min(2*took, maxPatience) }
 
-// note takes why a cut gave no recovery point, or nil.
+// note records why a cut gave no recovery point; nil: it gave one.
 func (c *cuts) note(err error) {
 	c.failed, c.since = err, cmp.Or(c.since, time.Now())
 	if err == nil {

@@ -107,7 +107,7 @@ func (j *job) judge(ctx context.Context, h *chain.Head) error {
 	return j.leave(ctx, r, h)
 }
 
-// leave gives the cluster a role in which it does not write the chain, because of a file. It returns errOver then.
+// leave switches the cluster to a role that does not write the chain, because of the file h. On success it returns errOver.
 func (j *job) leave(ctx context.Context, r side.Record, h *chain.Head) error {
 	if err := j.change(ctx, r); err != nil {
 		return err
@@ -127,7 +127,7 @@ func (j *job) verify(ctx context.Context, h *chain.Head) error {
 		return nil
 	}
 	if h.Takeover.Count != j.takeovers || h.Cluster != j.o.Disk.Folder.Node().ClusterID {
-		// The file of this cluster's takeover was overwritten, and the other cluster still takes writes. A fork would make two primaries.
+		// The file of this cluster's takeover was overwritten, and the other cluster still accepts writes. A fork would make two primaries.
 		r := j.o.Side.Get()
 		r.Role, r.By, r.At = meta.Replaced, h.Cluster, h.Time
 		return j.leave(ctx, r, h)

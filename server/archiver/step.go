@@ -33,7 +33,7 @@ func (s *step) sealed() bool {
 	return !slices.ContainsFunc(s.marks, func(m replication.Mark) bool { return !m.Sealed })
 }
 
-// takeStep notes how far the partitions are, if they have moved. urgent says that somebody waits for a recovery point.
+// takeStep records the positions of the partitions, if they have advanced. urgent means that a caller waits for a recovery point.
 func (j *job) takeStep(ctx context.Context, urgent bool) error {
 	began := time.Now()
 	s, err := j.step(ctx, question{Marks: true, within: j.cuts.patience})

@@ -108,7 +108,7 @@ func (j *job) due() bool {
 	switch {
 	case !j.writes:
 		return false
-	case j.demotedLocked():
+	case j.isDemotion(j.last):
 		return true // the role has yet to change
 	case len(j.steps) > 0:
 		return j.urgent || j.full || j.wrote.IsZero() || j.steps[len(j.steps)-1].sealed() ||
@@ -121,9 +121,9 @@ func (j *job) due() bool {
 	return time.Since(j.wrote) >= time.Duration(j.last.Next)*time.Millisecond-stepEvery/2 || j.last.Within != j.within(j.last).Milliseconds()
 }
 
-// demotedLocked reports whether the cluster has written its last file.
-func (j *job) demotedLocked() bool {
-	return j.last != nil && j.last.Demoted && j.last.Takeover.Count == j.takeovers
+// isDemotion reports whether a file is the last one that this cluster may write. h may be nil.
+func (j *job) isDemotion(h *chain.Head) bool {
+	return h != nil && h.Demoted && h.Takeover.Count == j.takeovers
 }
 
 // within returns the backup-log-within that the next file names. After it was lowered, nodes may go by the old one for as long as that is.
@@ -147,7 +147,7 @@ func (j *job) write(ctx context.Context) error {
 	if err := j.prepare(ctx); err != nil {
 		return err
 	}
-	if last := j.head(); last != nil && last.Demoted && last.Takeover.Count == j.takeovers {
+	if last := j.head(); j.isDemotion(last) {
 		return j.judge(ctx, last) // nothing may follow it
 	}
 	began, logged := time.Now(), j.o.Disk.Log.Stats().Bytes

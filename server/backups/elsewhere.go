@@ -116,7 +116,7 @@ func (b *Backups) tryWith(ctx context.Context, others map[uint64][]replication.P
 	return m, nil
 }
 
-// stepWithin is how long another node may take, after the limit, to say that it has missed the moment.
+// stepWithin is how long another node may take, after the limit, to report that it has missed the cut.
 const stepWithin = time.Second
 
 func (b *Backups) tellHolders(m *moment, q func(id string) question) {

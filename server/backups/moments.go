@@ -23,7 +23,7 @@ const (
 
 var (
 	errMinority = errors.New("a backup needs most nodes of the cluster. If they are lost for good, millrace recover saves what a folder has")
-	errLate     = errors.New("the partitions have missed the limit of their cuts")
+	errLate     = errors.New("timed out waiting for partitions to reach a consistent cut")
 	errNoMoment = errors.New("the partitions did not come to one moment, as slots were on their way or nodes answered slowly: try again")
 )
 

@@ -238,7 +238,7 @@ func (c *Config) clone() *Config {
 	return &next
 }
 
-// ScanScope says which keys SCAN and its like cover for redirected clients.
+// ScanScope selects the keys that SCAN, KEYS, DBSIZE and RANDOMKEY cover for redirected clients.
 type ScanScope string
 
 // The values of redirect-scan.

@@ -59,7 +59,8 @@ func (d *Disk) open(c *config.Config, o Options) (err error) {
 	if err := d.openReplicas(); err != nil {
 		return err
 	}
-	if d.Before030, err = d.Folder.RecordOrigin(); err != nil {
+	d.Before030, err = d.Folder.RecordOrigin()
+	if err != nil {
 		return err
 	}
 	if d.Shelf, err = shelf.Open(d.fs, c.Dir, o.Logger); err != nil {

@@ -58,8 +58,8 @@ func (s *Set) Store(ctx context.Context, number uint32, entries []chain.Entry) (
 	return pt.Store(all)
 }
 
-// Apply applies the logs up to a moment, side by side, as one may wait for the parcel of another. Partition 0 has the users, so it
-// goes first for as long as it can: a client must not get an entry that was added after its right was revoked.
+// Apply applies the logs up to a recovery point, concurrently, as one may wait for a migration batch of another. Partition 0 has the
+// users, so it runs first until it blocks: a client must not get an entry that was added after its right was revoked.
 func (s *Set) Apply(ctx context.Context, upto chain.Positions) error {
 	s.applying.Lock()
 	defer s.applying.Unlock()

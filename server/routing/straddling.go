@@ -23,7 +23,7 @@ const (
 
 var errStalled = errors.New("TRYAGAIN the keys are in two partitions until a split or merge ends, and that makes no progress: see millrace cluster status")
 
-// straddler is Request.Way of a request whose keys a migration has separated for now.
+// straddler is Request.Way of a request whose keys a migration has temporarily separated.
 type straddler struct {
 	router *slotRouter
 	r      *replication.Request
@@ -90,7 +90,7 @@ func (w *straddlers) waits() bool {
 	return len(w.all) > 0
 }
 
-// retry submits the requests whose keys are together again, and rejects those that wait in vain.
+// retry submits the requests whose keys are together again, and rejects those whose migration has stalled.
 func (w *straddlers) retry() {
 	w.mu.Lock()
 	all := w.all

@@ -9,14 +9,14 @@ import (
 
 // Archive has the packs of the node's backups.
 type Archive interface {
-	// Available reports whether the node has an archive, and Follows whether it is a standby, which can make any pack again.
+	// Available reports whether the node has an archive, and Follows whether it is a standby, which can rebuild any pack from the log.
 	Available() bool
 	Follows() bool
 	// Pack returns the pack with a name, as AppendPack has made it.
 	Pack(ctx context.Context, name []byte) ([]byte, error)
 }
 
-// RepairFrom has the shelf read the packs from an archive that no node can give it. It must be called before the first Adopt.
+// RepairFrom sets the archive from which packs are fetched if no node has them. It must be called before the first Adopt.
 func (s *Shelf) RepairFrom(a Archive) { s.archive = a }
 
 func (s *Shelf) hasArchive() bool { return s.archive != nil && s.archive.Available() }

@@ -18,7 +18,7 @@ const (
 	mendRest = 10
 )
 
-// Mend writes the packs anew that are lacking or damaged, with the bytes of other nodes or the archive, and replaces their files, until ctx ends.
+// Mend rewrites missing or damaged packs from other nodes or the archive, and replaces their files, until ctx ends.
 // The states must have been restored.
 func (s *Shelf) Mend(ctx context.Context) {
 	m := mender{Shelf: s}
@@ -50,9 +50,9 @@ func (s *Shelf) Unrepairable() bool {
 	return s.unrepairable.Load() && slices.ContainsFunc(s.faults.list(), func(d damage) bool { return d.pack != nil })
 }
 
-// CheckFiles notes the files that have vanished.
+// CheckFiles records the files that have vanished.
 func (s *Shelf) CheckFiles() {
-	gone, _ := s.store.Vanished() // after an error the next look may succeed
+	gone, _ := s.store.Vanished() // after an error the next check may succeed
 	for _, f := range gone {
 		s.noteDamage(damage{file: f.Number}, fmt.Errorf("%s is gone", f.Path))
 	}
@@ -131,7 +131,7 @@ func (m *mender) bringAll(ctx context.Context, keys []packs.Key) error {
 		rest, lost = rest[tried:], lost+nowhere
 	}
 	if lost < len(keys) {
-		m.logger.Info("mended old entries with those of other nodes or the archive", "packs", len(keys)-lost)
+		m.logger.Info("repaired cold entries from other nodes or the archive", "packs", len(keys)-lost)
 	}
 	if lost > 0 {
 		return fmt.Errorf("%d packs can't be read, and %w", lost, errNowhere)

@@ -97,8 +97,8 @@ func (s *Shelf) FileOf(p *streams.Pack) (uint64, bool) {
 	return r.FileOf(), true
 }
 
-// Adopt gives restored packs their places. Its error names the first that is in no file, unless it can be had
-// elsewhere.
+// Adopt gives restored packs their places. Its error names the first that is in no file, unless another node or the archive
+// may have it.
 func (s *Shelf) Adopt(restored []keyspace.NewPack) error {
 	var missing []keyspace.NewPack
 	for _, p := range restored {
@@ -118,7 +118,7 @@ func (s *Shelf) Adopt(restored []keyspace.NewPack) error {
 	}
 	if s.others == nil && !s.archive.Follows() { // it does not start without them
 		m := mender{Shelf: s}
-		_ = m.mend(context.Background()) // Missing says more
+		_ = m.mend(context.Background()) // the error of Missing is more precise
 		return Missing(slices.DeleteFunc(missing, func(p keyspace.NewPack) bool { return s.store.Find(keyOf(p.Pack)) != nil }))
 	}
 	first := missing[0]

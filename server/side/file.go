@@ -23,7 +23,7 @@ const (
 )
 
 // ErrDamaged is wrapped by the error for a side.json that no node can have written.
-var ErrDamaged = errors.New("it says whether the node may take changes: keep the directory, as it may hold acknowledged writes. " +
+var ErrDamaged = errors.New("it records whether the node may accept writes: keep the directory, as it may hold acknowledged writes. " +
 	"millrace recover copies its data to a new one. A standby, or a node whose cluster runs without it, can start with an empty directory instead")
 
 // Position says how far a node of a standby is.

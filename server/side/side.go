@@ -46,7 +46,7 @@ func (r *Record) Writes() bool { return r.Role == meta.Leads || r.Role == meta.D
 type Side struct {
 	folder *storage.Folder
 	live   *config.Live
-	meta   MetaGroup // nil: the node is on its own
+	meta   MetaGroup // nil: the node is standalone
 
 	known  atomic.Pointer[known]
 	waived atomic.Bool           // an operator has removed the limit
@@ -144,7 +144,7 @@ func (s *Side) TakeAlong(ctx context.Context) error {
 		err = s.Change(ctx, r, nil)
 	}
 	if err != nil && s.Get().step == 0 {
-		return fmt.Errorf("tell the cluster that it %s: %w", r.Role, err)
+		return fmt.Errorf("record the role %q in the cluster: %w", r.Role, err)
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ func (s *Standby) lacksKey() bool {
 	return key != "" && !slices.Contains(s.publicKeys(), key)
 }
 
-// whoLacksKey says which node could not follow the archive for lack of the private key; "": all could.
+// whoLacksKey describes which node could not follow the archive for lack of the private key; "": all could.
 func (s *Standby) whoLacksKey(ctx context.Context) string {
 	const lacks = "the archive is encrypted, and %s has no private key for it, so it could not follow: restart it with --backup-key-file"
 	if s.lacksKey() {

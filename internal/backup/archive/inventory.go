@@ -14,7 +14,7 @@ import (
 	"github.com/millrace-io/millrace/internal/backup/store"
 )
 
-// Inventory says what the store still has of an archive. It goes by the names of files, and does not verify their contents. The zero
+// Inventory describes what the store still has of an archive. It relies on file names, and does not verify the contents. The zero
 // value assumes that nothing is missing.
 type Inventory struct {
 	From     uint64   // the chain has all files from this one on
@@ -22,8 +22,8 @@ type Inventory struct {
 	Files    int      // that were listed
 }
 
-// Take lists the chain up to its last file, and the packs.
-func (a *Archive) Take(ctx context.Context, last *chain.Head) (inv Inventory, err error) {
+// TakeInventory lists the chain up to its last file, and the packs.
+func (a *Archive) TakeInventory(ctx context.Context, last *chain.Head) (inv Inventory, err error) {
 	names, err := a.Backups(ctx) // first: all that they need was written before
 	if err != nil {
 		return inv, err
@@ -32,7 +32,8 @@ func (a *Archive) Take(ctx context.Context, last *chain.Head) (inv Inventory, er
 	if err != nil {
 		return inv, err
 	}
-	if inv.From, err = a.intactFrom(ctx, files, last); err != nil {
+	inv.From, err = a.intactFrom(ctx, files, last)
+	if err != nil {
 		return inv, err
 	}
 	packs, err := a.packs.List(ctx, "")
@@ -121,14 +122,13 @@ func (a *Archive) missingPack(ctx context.Context, name string, lists []string, 
 
 // Usable are the backups from which a restore can follow the chain.
 type Usable struct {
-	Oldest *Backup // nil: there is none
-	Newest *Backup // that also leads past the last gap; nil: there is none
-	Names  []string
-	Kept   int // how many of them count for backup-keep
+	Oldest *Backup  // nil: there is none
+	Newest *Backup  // that also leads past the last gap; nil: there is none
+	Names  []string // of all backups, usable or not
+	Kept   int      // how many of Names count for backup-keep
 }
 
-// Usable finds the backups that are usable according to an inventory. since is the number of the last file with a gap. Names has all
-// backups, usable or not.
+// Usable finds the backups that are usable according to an inventory. since is the number of the last file with a gap.
 func (a *Archive) Usable(ctx context.Context, inv Inventory, since uint64) (u Usable, err error) {
 	names, err := a.Backups(ctx)
 	if err != nil {

@@ -211,12 +211,12 @@ func (r *Reader) pack(name []byte) (pack []byte, err error) {
 	h := r.Head()
 	pack, err = readPack(r.ctx, r.from, h.PacksIn, name, r.keys, h.Key)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%w: its old entries are in the folder %s beside it, which lacks %s", backup.ErrDamaged, h.PacksIn, fileOf(name, h.Key))
+		return nil, fmt.Errorf("%w: its cold entries are in the directory %s beside it, which lacks %s", backup.ErrDamaged, h.PacksIn, fileOf(name, h.Key))
 	}
 	return pack, err
 }
 
-// Pack returns the pack with a name as a backup has it. It is found if it is not encrypted, or the place has its private key.
+// Pack returns a pack by the name that a backup uses for it. An encrypted pack is found only if Keys has its private key.
 func (a *Archive) Pack(ctx context.Context, name []byte) (pack []byte, err error) {
 	for _, key := range append(a.Keys.Public(), "") {
 		pack, err = readPack(ctx, a.packs, packsPrefix+a.ID, name, a.Keys, key)

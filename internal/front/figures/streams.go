@@ -82,7 +82,7 @@ type Queue struct {
 	InFlight int      // pending entries that a consumer has
 	Held     int      // pending entries that are held until they are due
 	Waiting  int      // pending entries that wait for another entry with the same value of ORDERBY
-	Blocked  bool     // these are what the group is behind with
+	Blocked  bool     // the waiting entries cause the group's lag
 }
 
 // Consumer is a member of a group.

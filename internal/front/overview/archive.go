@@ -27,7 +27,7 @@ type Archive struct {
 	Gap     time.Time `json:"last_gap,omitzero"`
 	Demoted bool      `json:"demoted,omitempty"`      // the last file is that of a demotion
 	Lacks   bool      `json:"lacks_backup,omitempty"` // no backup leads to the newest files yet
-	// Loss is when files that a restore needs were last found to be missing, and Lost says which.
+	// Loss is when files that a restore needs were last found to be missing, and Lost names them.
 	Loss time.Time `json:"last_loss,omitzero"`
 	Lost string    `json:"lost,omitempty"`
 }
@@ -89,7 +89,7 @@ func (r *Report) lookAtArchive() {
 	case a.Follows() && a.Demoted && a.Trouble == "":
 		r.add(Item{Kind: NoSide, Bad: true, About: "No side", Says: "takes changes, as the last one was demoted", More: "Run millrace cluster promote on the one that is to."})
 	case a.Follows() && a.Trouble != "":
-		r.add(Item{Kind: StandbyLate, About: "This standby", Says: behind, More: "It does not follow the archive at the moment."})
+		r.add(Item{Kind: StandbyLate, About: "This standby", Says: behind, More: "It is not following the archive."})
 	case a.Follows() && age >= standbyLate:
 		r.add(Item{Kind: StandbyLate, About: "This standby", Says: behind, More: "Look whether the other side still writes the archive."})
 	case !a.Follows() && age >= archiveLate:

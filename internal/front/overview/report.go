@@ -109,7 +109,7 @@ type Leader struct {
 	Everywhere bool   `json:"on_all_nodes,omitempty"`
 	Pinned     bool   `json:"pinned,omitempty"`
 	Unsplit    string `json:"does_not_split,omitempty"` // why not, though it should
-	// Degraded says which replicas are down, missing or far behind. Takes is the partition whose slots it is getting.
+	// Degraded describes the replicas that are down, missing or far behind. Takes is the partition whose slots it is receiving.
 	Degraded string `json:"degraded,omitempty"`
 	Takes    *int   `json:"takes_from,omitempty"`
 	Wanted   int    `json:"replicas_wanted,omitempty"` // by the setting replicas; 0: that does not apply
@@ -187,7 +187,7 @@ type Group struct {
 	InFlight int    `json:"in_flight"`                  // pending entries that a consumer has
 	Held     int    `json:"held"`                       // pending entries that are held until they are due
 	Waiting  int    `json:"waiting"`                    // pending entries that wait for another entry with the same value of ORDERBY
-	Blocked  bool   `json:"blocked_by_order,omitempty"` // these are what the group is behind with
+	Blocked  bool   `json:"blocked_by_order,omitempty"` // the waiting entries cause the group's lag
 	Dead     uint64 `json:"dead_letters"`               // entries that became dead letters since the group was made
 }
 

@@ -102,7 +102,7 @@ func WritesOf(f *Facts) Writes {
 		return Writes{WritesArchive, "the partitions reach no recovery point for the archive within backup-log-within",
 			"Stop the slow commands that SLOWLOG GET names, and start nodes that are down"}
 	case f.ArchiveLate:
-		return Writes{WritesArchive, "the archive is further behind than backup-log-within allows", "Mend the way to backup-to"}
+		return Writes{WritesArchive, "the archive is further behind than backup-log-within allows", "Restore access to backup-to"}
 	case f.FewDisks:
 		return Writes{WritesFewDisks, "too few nodes can store changes", "Free space on disks that are full, and start nodes that are down"}
 	case f.Oldest >= lateAfter:

@@ -29,7 +29,7 @@ func TestWritesOf(t *testing.T) {
 		{func(f *overview.Facts) { f.DiskStill = 7 * time.Second }, "disk", "the disk has not answered for 7 seconds. Look at the disk."},
 		{func(f *overview.Facts) { f.CatchesUp = true }, "disk", "the disk was full, and the node catches up with the others. Wait."},
 		{func(f *overview.Facts) { f.Standby = true }, "standby", "this is a standby. Send changes to the side that leads, or promote this one."},
-		{func(f *overview.Facts) { f.ArchiveLate = true }, "archive", "the archive is further behind than backup-log-within allows. Mend the way to backup-to."},
+		{func(f *overview.Facts) { f.ArchiveLate = true }, "archive", "the archive is further behind than backup-log-within allows. Restore access to backup-to."},
 		{func(f *overview.Facts) { f.FewDisks = true }, "disks", "too few nodes can store changes. Free space on disks that are full, and start nodes that are down."},
 		{func(f *overview.Facts) { f.Oldest = 6 * time.Second }, "waiting", "changes have waited for 6 seconds. Look at the disk of the leader, and at the network between the nodes."},
 		{func(f *overview.Facts) { f.NoMemory = true }, "memory", "maxmemory is reached. Acknowledge and trim entries, or raise maxmemory."},
