@@ -34,6 +34,7 @@ func (d *decoder) listpack() sequence {
 	return func() ([]byte, bool) {
 		if l.done() {
 			d.expect(l.complete())
+			d.short = d.short || l.short
 			return nil, false
 		}
 		b := l.next().bytes()

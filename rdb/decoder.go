@@ -17,6 +17,7 @@ type decoder struct {
 	unpack    int       // bytes that may still be unpacked
 	templates templates // of the file that the input is from
 	failed    bool
+	short     bool // a listpack had the short form of a size, which Parse rejects
 }
 
 // newDecoder returns a decoder that unpacks at most that many bytes.

@@ -11,7 +11,7 @@
 //  3. A value from Parse is checked to the last entry: IDs ascend, the counts agree, and
 //     every pending entry has one consumer.
 //  4. Parse and ParseLibraries accept exactly what they accepted in Millrace 0.3.0, because logs with RESTORE are replayed.
-//     Only FileKey reads later versions and encodings, and it converts them.
+//     ParseVersion15 is fixed in the same way. FileKey reads any version, and converts newer encodings.
 //  5. EachElement, Stream and Measure of a FileKey unpack one element at a time, whatever the whole value unpacks to.
 //
 // A payload, integers little endian unless said otherwise:
@@ -65,7 +65,7 @@
 //	16 17 20  hash, sorted set, set: a listpack
 //	25        hash with deadlines: the earliest one (8 bytes), a listpack of field, value, deadline
 //
-// FileKey also reads these hashes:
+// ParseVersion15 and FileKey also read these hashes:
 //
 //	22        as 24 without the earliest deadline: the deadlines are absolute. In Valkey: number of fields, each:
 //	          field, value, deadline (8 bytes) or -1

@@ -111,11 +111,11 @@ func (k *FileKey) FieldsExpire() bool { return k.encoding().hasDeadlines() }
 func (k *FileKey) Size() int { return len(k.value) }
 
 // AppendPayload appends to b, which must be empty, a payload of the value that Parse reads, and so RESTORE since Millrace 0.3.0.
-// Hashes in newer encodings and corrected streams are encoded anew, without compression, so check their Measure first. For a
+// Collections in newer encodings and corrected streams are encoded anew, without compression, so check their Measure first. For a
 // malformed or foreign value it appends a payload that Parse rejects.
 func (k *FileKey) AppendPayload(b []byte) []byte {
-	if k.encoding().needsConversion() {
-		return k.appendHash(b)
+	if k.encoding().needsConversion() || k.hasShortSizes() {
+		return k.appendPlain(b)
 	}
 	version := uint64(olderVersion) // for all that it can hold, as nodes of an older level take it, too
 	if k.kind >= typeStream4 {
@@ -140,11 +140,22 @@ func (k *FileKey) appendValue(b []byte) []byte {
 	return append(b, k.value...)
 }
 
-// appendHash appends the payload of a hash in the plain encoding, or in that of Redis 7.4 if a field has a deadline.
-func (k *FileKey) appendHash(b []byte) []byte {
-	fields, earliest := 0, int64(0)
+// hasShortSizes reports whether the value is a collection with a listpack that Parse rejects, although it is well-formed.
+func (k *FileKey) hasShortSizes() bool {
+	switch k.encoding() {
+	case typeListPacks, typeSetPack, typeSortedPack, typeHashPack, typeHashPackEx:
+		d := k.decoder()
+		_ = d.walk(k.encoding(), func(Element) error { return nil }) // it returns only errors of the function
+		return d.short
+	}
+	return false
+}
+
+// appendPlain appends the payload of a collection in the plain encoding, or in that of Redis 7.4 if a field has a deadline.
+func (k *FileKey) appendPlain(b []byte) []byte {
+	kind, elements, earliest := k.Type(), 0, int64(0)
 	err := k.EachElement(func(e Element) error {
-		fields++
+		elements++
 		if e.Deadline != 0 && (earliest == 0 || e.Deadline < earliest) {
 			earliest = e.Deadline
 		}
@@ -152,17 +163,23 @@ func (k *FileKey) appendHash(b []byte) []byte {
 	})
 	switch {
 	case err != nil:
-		return Seal(AppendHead(b, Hash, 0))
+		return Seal(AppendHead(b, kind, 0))
 	case earliest == 0:
-		b = AppendHead(b, Hash, fields)
+		b = AppendHead(b, kind, elements)
 	default:
-		b = AppendExpiryHead(b, earliest, fields)
+		b = AppendExpiryHead(b, earliest, elements)
 	}
 	_ = k.EachElement(func(e Element) error { // the first pass has checked the value
 		if earliest != 0 {
 			b = AppendExpiry(b, earliest, e.Deadline)
 		}
-		b = AppendText(AppendText(b, e.Name), e.Value)
+		b = AppendText(b, e.Name)
+		switch kind {
+		case Hash:
+			b = AppendText(b, e.Value)
+		case SortedSet:
+			b = AppendScore(b, e.Score)
+		}
 		return nil
 	})
 	return Seal(b)

@@ -3,7 +3,7 @@ package rdb
 import (
 	"errors"
 	"fmt"
-	"hash/maphash"
+	"hash/fnv"
 	"math"
 	"slices"
 )
@@ -106,8 +106,8 @@ func (k *FileKey) Measure() (m Measure, err error) {
 		return s.measure, nil
 	}
 	// Two distinct names can have the same hash, but not under three seeds.
-	for range 3 {
-		m, err = k.measureCollection(maphash.MakeSeed())
+	for seed := range byte(3) {
+		m, err = k.measureCollection([]byte{seed})
 		if err != errRepeated {
 			break
 		}
@@ -122,14 +122,18 @@ var (
 )
 
 // measureCollection returns errRepeated if two members or fields have the same hash.
-func (k *FileKey) measureCollection(seed maphash.Seed) (m Measure, err error) {
+func (k *FileKey) measureCollection(seed []byte) (m Measure, err error) {
 	unique := k.Type() != List
+	hash := fnv.New64a()
 	var hashes []uint64
 	checkAt := 1 << 16 // repeated names compress well, so they are detected before their hashes fill the memory
 	err = k.EachElement(func(e Element) error {
 		m.add(len(e.Name) + len(e.Value))
 		if unique {
-			hashes = append(hashes, maphash.Bytes(seed, e.Name))
+			hash.Reset()
+			hash.Write(seed)
+			hash.Write(e.Name)
+			hashes = append(hashes, hash.Sum64())
 		}
 		if len(hashes) < checkAt {
 			return nil

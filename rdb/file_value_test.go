@@ -196,6 +196,44 @@ func TestInconsistentStreamsAreCorrected(t *testing.T) {
 	}
 }
 
+// An element of a listpack with 16383 bytes is followed by that size in three bytes, or in two since Redis 8.8 and Valkey 9.1.
+func TestBothFormsOfASizeInAListpack(t *testing.T) {
+	long := strings.Repeat("x", 16378)
+	for size, old := range map[string]error{"\x00\xff\xff": nil, "\x7f\xff": rdb.ErrFormat} {
+		listpack := func(before string, elements int, after string) string {
+			body := before + "\xf0\xfa\x3f\x00\x00" + long + size + after
+			return text(packHead(len(body), elements) + body + "\xff")
+		}
+		node := listpack("\x01\x01\x00\x01\x01\x01\x81f\x02\x00\x01"+"\x02\x01\x00\x01\x01\x01", 10, "\x04\x01")
+		for value, want := range map[string]string{
+			"\x12\x01\x02" + listpack("", 2, "\x07\x01"):                              `type 1 ["x" "7"] [] []`,
+			"\x11" + listpack("", 2, "\x07\x01"):                                      `type 5 ["x"] [7] []`,
+			"\x10" + listpack("", 2, "\x07\x01"):                                      `type 4 ["x" "7"] [] []`,
+			"\x0f\x01" + text(strings.Repeat("\x00", 16)) + node + "\x01\x00\x01\x00": "stream of 1, last 0-1, deleted 0-0, added 1\nnode\n  0-1 [\"f\" \"x\"]\n",
+		} {
+			if got := strings.ReplaceAll(checkKey(t, keyOf(t, value)), long, "x"); got != want {
+				t.Errorf("size %x: got %q, want %q", size, got, want)
+			}
+			_, err := rdb.Parse(sealed([]byte(value), 14))
+			if _, err15 := rdb.ParseVersion15(sealed([]byte(value), 14)); err != old || err15 != nil {
+				t.Errorf("size %x, type %d: Parse: %v, ParseVersion15: %v", size, value[0], err, err15)
+			}
+		}
+	}
+}
+
+func TestDumpsOfRedis810AreConverted(t *testing.T) {
+	v, err := rdb.Parse(rdb.OfRedis(sealed([]byte("\x1f\x01\x01\x01f\x01v"), 15)))
+	if err != nil || show(v) != "type 4 [\"f\" \"v\"] [] []\n" {
+		t.Errorf("a hash: %+v, %v", v, err)
+	}
+	for value, want := range map[string]string{"": "", "\xf5\x01a\xf5\x01b": "ab"} {
+		if got, err := rdb.ParseLibraries(rdb.OfRedis(sealed([]byte(value), 15))); err != nil || strings.Join(got, "") != want {
+			t.Errorf("libraries: %q, %v", got, err)
+		}
+	}
+}
+
 func TestLargeStringComesInPieces(t *testing.T) {
 	unit := make([]byte, 8192) // the longest distance of LZF
 	_, _ = rand.NewChaCha8([32]byte{}).Read(unit)

@@ -19,9 +19,17 @@ func AppendLibrary(b []byte, source string) []byte {
 	return append(appendLength(append(b, typeLibrary), uint64(len(source))), source...)
 }
 
-// ParseLibraries returns the sources of the libraries in a payload.
-func ParseLibraries(b []byte) (sources []string, err error) {
-	if b, err = unseal(b); err != nil {
+// ParseLibraries returns the sources of the libraries in a payload of up to version 14.
+func ParseLibraries(b []byte) (sources []string, err error) { return parseLibraries(b, maxVersion) }
+
+// ParseLibrariesVersion15 is ParseLibraries that also reads version 15.
+func ParseLibrariesVersion15(b []byte) (sources []string, err error) {
+	return parseLibraries(b, version15)
+}
+
+func parseLibraries(b []byte, newest uint64) (sources []string, err error) {
+	b, err = unseal(b, newest)
+	if err != nil {
 		return nil, err
 	}
 	d := newDecoder(b, maxUnpacked)

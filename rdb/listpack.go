@@ -21,6 +21,7 @@ type listpack struct {
 	count  int // of elements, according to the head
 	read   int // number of elements
 	failed bool
+	short  bool // an element had the short form of its size
 }
 
 // newListpack checks the head. The elements are checked when they are read, and the end by complete.
@@ -71,6 +72,12 @@ func (l *listpack) next() element {
 	// Each element is followed by its size, for readers that begin at the end.
 	var room [5]byte
 	back := appendBackLength(room[:0], size)
+	if back[0] == 0 && l.fill(size+1) && l.rest[size] != 0 {
+		// For the sizes 2^14-1, 2^21-1 and 2^28-1, Redis 8.8 and Valkey 9.1 omit the leading zero (redis/redis#15151).
+		back = back[1:]
+		back[0] &= 0x7f
+		l.short = true
+	}
 	if !l.fill(size+len(back)) || !bytes.HasPrefix(l.rest[size:], back) {
 		l.fail()
 		return element{}

@@ -17,6 +17,9 @@ var (
 // maxVersion is the newest version of the format that Parse reads.
 const maxVersion = 14
 
+// version15 is that of Redis 8.10, the newest that ParseVersion15 reads.
+const version15 = 15
+
 // olderVersion is the newest version that programs before Millrace 0.3.0 read.
 const olderVersion = 12
 
@@ -48,9 +51,9 @@ const (
 	typeStream5 = 27
 )
 
-// unseal returns the payload without its version and checksum, if both are right.
-func unseal(b []byte) ([]byte, error) {
-	if !checksumHolds(b) || versionOf(b) > maxVersion {
+// unseal returns the payload without its version and checksum, if the checksum is right and the version is at most newest.
+func unseal(b []byte, newest uint64) ([]byte, error) {
+	if !checksumHolds(b) || versionOf(b) > newest {
 		return nil, ErrChecksum
 	}
 	return b[:len(b)-footer], nil
@@ -74,36 +77,58 @@ func IsNew(payload []byte) bool {
 	return len(payload) > footer && shapes[payload[0]] != "" && versionOf(payload) > olderVersion
 }
 
-// Parse reads a payload of up to version 14. The Value may alias b. KeyOfPayload also reads later versions.
+// Parse reads a payload of up to version 14. The Value may alias b. ParseVersion15 and KeyOfPayload also read later versions.
 func Parse(b []byte) (Value, error) {
 	isNew := IsNew(b)
-	b, err := unseal(b)
+	b, err := unseal(b, maxVersion)
 	if err != nil || len(b) == 0 {
 		return Value{}, ErrChecksum
 	}
 	if b[0] >= typeStream4 && !isNew {
 		return Value{}, ErrFormat // as older programs say
 	}
-	d := newDecoder(b[1:], maxUnpacked)
-	v := d.value(b[0])
+	return parseValue(b, maxVersion)
+}
+
+// NeedsVersion15 reports whether an undamaged payload is of Redis 8.10, or has a type of hash that only ParseVersion15 reads.
+func NeedsVersion15(payload []byte) bool {
+	if len(payload) < footer {
+		return false
+	}
+	newHash := len(payload) > footer && encodingOf(payload[0], false).needsConversion()
+	version := versionOf(payload)
+	return (version == version15 || version < version15 && newHash) && checksumHolds(payload)
+}
+
+// ParseVersion15 is Parse that also reads version 15, hash templates, the hashes of the release candidates of Redis 7.4, and
+// the sizes in listpacks that Redis 8.8 and Valkey 9.1 write one byte shorter.
+func ParseVersion15(b []byte) (Value, error) {
+	b, err := unseal(b, version15)
+	if err != nil || len(b) == 0 {
+		return Value{}, ErrChecksum
+	}
+	return parseValue(b, version15)
+}
+
+// parseValue reads a type and a value that are all of b, in the encodings that are known at that version.
+func parseValue(b []byte, version uint64) (v Value, err error) {
+	kind, d := encodingOf(b[0], false), newDecoder(b[1:], maxUnpacked)
+	switch {
+	case kind == String:
+		v.Text = d.string()
+	case kind.plain() == StreamType:
+		v.Stream = d.stream(byte(kind))
+		entries := v.Stream.survey()
+		d.expect(v.Stream.agrees(entries))
+		d.short = entries.short
+	case IsCollection(b), kind.needsConversion() && version >= version15:
+		v.Collection = d.collection(kind)
+	default:
+		d.fail()
+	}
+	d.expect(!d.short || version >= version15)
 	if err := d.finish(); err != nil {
 		return Value{}, err
 	}
 	return v, nil
-}
-
-// value reads a value of a type that Parse reads.
-func (d *decoder) value(kind byte) (v Value) {
-	switch {
-	case Type(kind) == String:
-		v.Text = d.string()
-	case Type(kind).plain() == StreamType:
-		v.Stream = d.stream(kind)
-		d.expect(!d.failed && v.Stream.agrees(v.Stream.survey()))
-	case IsCollection([]byte{kind}):
-		v.Collection = d.collection(Type(kind))
-	default:
-		d.fail()
-	}
-	return v
 }

@@ -16,7 +16,7 @@ type Stream struct {
 
 	nodes     []node
 	measure   Measure // of the live entries; set by correct
-	corrected bool    // the stored stream contradicted itself, so its deleted entries may be out of order
+	corrected bool    // Parse rejects the stored stream, whose deleted entries may be out of order
 }
 
 // Remembered is an idempotent ID, with the entry that was added with it.
@@ -125,9 +125,15 @@ const (
 	flagSameNames = 2
 )
 
-// each calls fn with all entries. ok is false if the listpack is malformed, and exact is false if its head is wrong
-// about how many of the entries are deleted.
-func (n node) each(fn func(Entry)) (ok, exact bool) {
+// flaws are what is wrong or unusual in the nodes of a stream.
+type flaws struct {
+	malformed bool // a node cannot be decoded, or the IDs of live entries do not ascend
+	irregular bool // a deleted entry is out of order, or a node is wrong about how many of its entries are deleted
+	short     bool // as in decoder
+}
+
+// each calls fn with all entries. It does not check their order.
+func (n node) each(fn func(Entry)) flaws {
 	l := newListpack(n.pack)
 	live, dead := l.int(), l.int()
 	names := n.names(l)
@@ -149,7 +155,7 @@ func (n node) each(fn func(Entry)) (ok, exact bool) {
 		}
 		elements := l.read - before
 		if l.int() != int64(elements) || l.failed || len(e.Fields) == 0 {
-			return false, false
+			return flaws{malformed: true}
 		}
 		if e.Deleted {
 			dead--
@@ -158,7 +164,7 @@ func (n node) each(fn func(Entry)) (ok, exact bool) {
 		}
 		fn(e)
 	}
-	return l.complete() && live+dead == 0, dead == 0
+	return flaws{malformed: !l.complete() || live+dead != 0, irregular: dead != 0, short: l.short}
 }
 
 // names reads the names that the entries of a node may share, and the 0 after them.

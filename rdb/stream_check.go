@@ -11,20 +11,13 @@ type survey struct {
 	live     Measure
 	last     streams.ID // of all entries
 	lastLive streams.ID
-	// malformed is set if a node cannot be decoded, or the IDs of live entries do not ascend.
-	malformed bool
-	// irregular is set if a deleted entry is out of order, or a node is wrong about how many of its entries are deleted.
-	irregular bool
+	flaws
 }
 
 func (s *Stream) survey() (v survey) {
 	for _, n := range s.nodes {
-		ok, exact := n.each(v.add)
-		v.irregular = v.irregular || !exact
-		if !ok {
-			v.malformed = true
-			break
-		}
+		f := n.each(v.add)
+		v.flaws = flaws{v.malformed || f.malformed, v.irregular || f.irregular, v.short || f.short}
 	}
 	return v
 }
@@ -63,7 +56,7 @@ func (s *Stream) lastIsLast() bool {
 func (s *Stream) correct() bool {
 	v := s.survey()
 	s.measure = v.live
-	s.corrected = !s.agrees(v) || s.LastID.Less(v.last)
+	s.corrected = !s.agrees(v) || s.LastID.Less(v.last) || v.short
 	s.Length = uint64(v.live.Elements)
 	if s.EntriesAdded < s.Length || s.EntriesAdded > math.MaxInt64 {
 		s.EntriesAdded = s.Length

@@ -29,9 +29,13 @@ func (v Version) streamType() byte {
 }
 
 // Stream writes a key that is a stream. It goes through the entries twice, so that only one node of them is in memory. s has all the
-// rest, of which the file gets what its version can hold: Released is left out before For88. The IDs of each producer must stand together.
+// rest, of which the file gets what its version can hold: Released is left out before For88, and without an IDMPDuration.
+// The IDs of each producer must stand together.
 func (f *FileWriter) Stream(database int, name []byte, deadline int64, s *Stream, entries Entries) error {
 	kind := f.version.streamType()
+	if s.IDMPDuration == 0 {
+		kind = min(kind, typeStream3) // the later types must state the limits
+	}
 	f.beginKey(database, name, deadline, kind)
 	f.streamValue(kind, s, entries)
 	return f.err
