@@ -26,7 +26,7 @@ var restore = parsed(Command{
 		{"5.0.0", "Added the `IDLETIME` and `FREQ` options."},
 	},
 	// It also accepts that of earlier versions of Millrace.
-	Differences: "It accepts the output of Redis' DUMP, up to version 14 of its format. IDLETIME and FREQ have no effect.",
+	Differences: "It accepts the output of Redis' DUMP, up to version 15 of its format (Redis 8.10). IDLETIME and FREQ have no effect.",
 	Arguments: []Argument{
 		KeyArgument, {Name: "ttl", Type: "integer"}, {Name: "serialized-value", Type: "string"},
 		{Name: "replace", Type: "pure-token", Token: "REPLACE", Optional: true, Since: "3.0.0"},
@@ -44,6 +44,8 @@ var restore = parsed(Command{
 		return len(args) > 3 && isZipmap(args[3])
 	}}, {Name: "RESTORE of a value of Redis 8.6", Level: 3, Is: func(args [][]byte) bool {
 		return len(args) > 3 && rdb.IsNew(args[3])
+	}}, {Name: "RESTORE of a value of Redis 8.10", Level: 4, Is: func(args [][]byte) bool {
+		return len(args) > 3 && rdb.NeedsVersion15(args[3])
 	}}},
 }, parseRestore, runRestore, func(c *Call, o restoreOptions) bool {
 	k, _ := c.quietKey(c.DB, c.Args[1])
@@ -118,7 +120,7 @@ func runRestore(c *Call, o restoreOptions) error {
 	case ttl < 0:
 		return errRestoreTTL
 	}
-	value, err := parseRestored(c.Args[3])
+	value, err := parseRestored(c, c.Args[3])
 	if c.asIn020() && value.dumped == nil {
 		err = restoreErrorIn020(c.Args[3], err)
 	}
@@ -179,9 +181,13 @@ type restored struct {
 
 // parseRestored reads the output of Millrace's or Redis' DUMP. The client gets the text of
 // the error.
-func parseRestored(payload []byte) (v restored, err error) {
+func parseRestored(c *Call, payload []byte) (v restored, err error) {
+	parse := rdb.ParseVersion15
+	if c.before(4) {
+		parse = rdb.Parse
+	}
 	if v.dumped, err = keyspace.ParseDump(payload); errors.Is(err, keyspace.ErrNotADump) {
-		v.redis, err = rdb.Parse(payload)
+		v.redis, err = parse(payload)
 		if s := v.redis.Stream; s != nil && s.IDMPDuration > 0 && !redisLimits(s).Valid() {
 			err = rdb.ErrFormat
 		}

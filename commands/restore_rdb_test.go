@@ -3,6 +3,7 @@ package commands_test
 import (
 	"bufio"
 	"bytes"
+	"encoding/binary"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -50,6 +51,49 @@ func TestRestoredFromRedisIsSound(t *testing.T) {
 		do([]byte("RESTORE"), []byte("b"), []byte("0"), dump)
 		if again := bulkOf(t, do([]byte("DUMP"), []byte("b"))); !bytes.Equal(dump, again) {
 			t.Errorf("%s: another dump after a second round", file)
+		}
+	}
+}
+
+// Version 15 of the format and its hashes wait for level 4. An older log gets the errors that it got then.
+func TestRestoreOfVersion15(t *testing.T) {
+	const (
+		checksum, format = "-ERR DUMP payload version or checksum are wrong", "-ERR Bad data format"
+		values           = "\x0c\x0c\x00\x00\x00\x02\x00\x07\x01\x81v\x02\xff"          // a listpack: template 7, "v"
+		triple           = "\x0f\x0f\x00\x00\x00\x03\x00\x81f\x02\x81v\x02\x00\x01\xff" // a listpack: "f", "v", no deadline
+		library          = "#!lua name=a\nredis.register_function('f', function() return 'v' end)"
+	)
+	for _, row := range []struct {
+		name, value string
+		version     uint16
+		was, since  string // at level 3 and 4
+	}{
+		{"a plain hash", "\x04\x01\x01f\x01v", 15, checksum, "+OK"},
+		{"a template with packed values", "\x1d\x01\x01\x01f" + values, 15, checksum, "+OK"},
+		{"a template with plain values", "\x1f\x01\x01\x01f\x01v", 15, checksum, "+OK"},
+		{"absolute deadlines", "\x16\x01\x81\x00\x00\x10\x00\x00\x00\x00\x00\x01f\x01v", 12, format, "+OK"},
+		{"a listpack with deadlines", "\x17" + triple, 12, format, "+OK"},
+		{"a library", string(rdb.AppendLibrary(nil, library)), 15, checksum, "+OK"},
+		{"a reference to a template", "\x1e" + values, 15, checksum, format},
+		{"a type that stands for Valkey's hash internally", "\xde\x01\x01f\x01v" + strings.Repeat("\xff", 8), 15, checksum, format},
+		{"a later version", "\x04\x01\x01f\x01v", 16, checksum, checksum},
+	} {
+		payload := binary.LittleEndian.AppendUint16([]byte(row.value), row.version)
+		payload = binary.LittleEndian.AppendUint64(payload, rdb.Checksum(payload))
+		restore, read := []string{"RESTORE", "k", "0", string(payload)}, []string{"HGET", "k", "f"}
+		if row.name == "a library" {
+			restore, read = []string{"FUNCTION", "RESTORE", string(payload)}, []string{"FCALL", "f", "0"}
+		}
+		if got := applierAt(3).do(restore...); !strings.HasPrefix(got, row.was) {
+			t.Errorf("%s, level 3: %q", row.name, got)
+		}
+		a := applierAt(4)
+		if got := a.do(restore...); !strings.HasPrefix(got, row.since) {
+			t.Errorf("%s, level 4: %q", row.name, got)
+		}
+		r := a.request(restore...)
+		if level, _ := r.Command.Needs(r.Args); row.since == "+OK" && (level != 4 || a.do(read...) != "$1\r\nv\r\n") {
+			t.Errorf("%s: needs level %d, and has the value %q", row.name, level, a.do(read...))
 		}
 	}
 }

@@ -23,6 +23,9 @@ var functionRestore = Command{
 	Arity: -3, Flags: Write | DenyOOM | NoScript, Categories: CatWrite | scriptCategories,
 	Tips:  []string{"request_policy:all_shards", "response_policy:all_succeeded"},
 	Level: 2, Class: Log, Spread: spreadOK,
+	Forms: []Form{{Name: "FUNCTION RESTORE of libraries of Redis 8.10", Level: 4, Is: func(args [][]byte) bool {
+		return len(args) > 2 && rdb.NeedsVersion15(args[2])
+	}}},
 	Quiet: func(c *Call) bool {
 		_, err := restoredLibraries(c)
 		return err != nil
@@ -73,7 +76,11 @@ func restoredLibraries(c *Call) (*keyspace.Libraries, error) {
 
 // dumpedLibraries returns the libraries of a FUNCTION DUMP.
 func dumpedLibraries(c *Call, payload []byte) (all []*library, err error) {
-	sources, err := rdb.ParseLibraries(payload)
+	parse := rdb.ParseLibrariesVersion15
+	if c.before(4) {
+		parse = rdb.ParseLibraries
+	}
+	sources, err := parse(payload)
 	switch err {
 	case nil:
 	case rdb.ErrChecksum:
