@@ -141,3 +141,29 @@ func TestRedriveKeepsWhatDoesNotFit(t *testing.T) {
 		t.Errorf("%q, and %q are left", got, a.do("XLEN", "{s}dead"))
 	}
 }
+
+func TestDeadLettersInAnotherSlotGetANameThatWorks(t *testing.T) {
+	for _, row := range []struct{ stream, letters, want string }{
+		{"orders", "orders-dlq", "{orders}-dlq"},
+		{"orders", "dlq", "{orders}.dlq"},
+		{"orders", "{dead}letters", "{orders}.{dead}letters"},
+		{"{eu}orders", "orders-dlq", "{eu}.orders-dlq"},
+		{"{eu}orders", "orders", "{eu}.orders"},
+		{"a}b", "dlq", ""},
+		{"a\r\nb", "dlq", ""},
+	} {
+		a := newApplier()
+		a.do("XGROUP", "CREATE", row.stream, "g", "0", "MKSTREAM")
+		set := func(letters string) string {
+			return a.do("XQ.SET", row.stream, "GROUP", "g", "ACKWAIT", "1000", "DEADLETTER", "5", letters)
+		}
+		reply := set(row.letters)
+		_, example, _ := strings.Cut(strings.TrimSuffix(reply, "'\r\n"), ", for example '")
+		if !strings.HasPrefix(reply, "-CROSSSLOT ") || !strings.Contains(reply, "hash tag") || example != row.want {
+			t.Errorf("%q for %q: %q", row.letters, row.stream, reply)
+		}
+		if row.want != "" && set(row.want) != "+OK\r\n" {
+			t.Errorf("%q does not work for %q", row.want, row.stream)
+		}
+	}
+}

@@ -1,7 +1,10 @@
 package commands
 
 import (
+	"errors"
 	"fmt"
+	"strconv"
+	"strings"
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -77,7 +80,35 @@ func (p *groupPolicy) check(key []byte) error {
 	if p.deadAt < 0 {
 		return nil
 	}
-	return checkDeadLetters(p.DeadLetters, key)
+	err := checkDeadLetters(p.DeadLetters, key)
+	if !errors.Is(err, ErrCrossSlot) {
+		return err
+	}
+	err = fmt.Errorf("%w: the dead-letter stream needs the hash tag of its queue", err)
+	if name := taggedLike(string(key), p.DeadLetters); name != "" {
+		err = fmt.Errorf("%w, for example '%s'", err, name)
+	}
+	return err
+}
+
+// taggedLike returns a name like letters in the hash slot of the stream. It returns "" if no hash tag leads to that slot, or if
+// the name is unfit for an error text.
+func taggedLike(stream, letters string) string {
+	const longest = 200
+	tag := stream
+	_, inside, _ := strings.Cut(stream, "{")
+	if end := strings.IndexByte(inside, '}'); end > 0 {
+		tag = inside[:end]
+	}
+	suffix, found := strings.CutPrefix(letters, tag)
+	if !found {
+		suffix = "." + letters
+	}
+	name := "{" + tag + "}" + suffix
+	if len(name) > longest || !strconv.CanBackquote(name) || checkDeadLetters(name, []byte(stream)) != nil {
+		return ""
+	}
+	return name
 }
 
 // checkDeadLetters checks that a stream can have its dead letters under that key.

@@ -149,7 +149,7 @@ var queueRows = []queueRow{
 		R b => 2-0
 		XPENDING jobs g - + 10 => [["1-0", "", -1, 9223372036854775807], ["2-0", "b", 0, 1]]`},
 	{"the dead-letter stream has the same slot", "", `
-		XQ.SET jobs GROUP g ACKWAIT 1000 DEADLETTER 2 other => -CROSSSLOT Keys in request don't hash to the same slot`},
+		XQ.SET jobs GROUP g ACKWAIT 1000 DEADLETTER 2 other => -CROSSSLOT Keys in request don't hash to the same slot: the dead-letter stream needs the hash tag of its queue, for example '{jobs}.other'`},
 	{"the last XACK removes the entry", "", `
 		XGROUP CREATE jobs h 0 => OK
 		XQ.SET jobs MAXLEN 0 ACKED => OK

@@ -97,6 +97,16 @@ func twinSlot(key string) string {
 	return key
 }
 
+// twinLettersElsewhere is the error for a dead-letter stream in another slot. The twin's keys have a hash tag only at their start.
+func twinLettersElsewhere(key, letters string) string {
+	tag, _, _ := strings.Cut(strings.TrimPrefix(key, "{"), "}")
+	name := strings.Replace(letters, tag, "{"+tag+"}", 1)
+	if !strings.HasPrefix(letters, tag) {
+		name = "{" + tag + "}." + letters
+	}
+	return twinSlots + ": the dead-letter stream needs the hash tag of its queue, for example '" + name + "'"
+}
+
 // setGroup is XQ.SET for a group.
 func (tw *queueTwin) setGroup(key, name string, args []string) string {
 	set, failure := readTwinSettings(args, twinGroupOptions)
@@ -112,7 +122,7 @@ func (tw *queueTwin) setGroup(key, name string, args []string) string {
 	if dead := set["DEADLETTER"]; dead != nil && dead[1] == key {
 		return "-ERR A stream can't be its own dead-letter stream"
 	} else if dead != nil && twinSlot(dead[1]) != twinSlot(key) {
-		return twinSlots
+		return twinLettersElsewhere(key, dead[1])
 	}
 	s, g := tw.group(key, name)
 	switch {

@@ -212,5 +212,8 @@ func (r *scriptRun) refusal(err error) []byte {
 			err = short
 		}
 	}
+	if errors.Is(err, ErrCrossSlot) && r.call.before(4) {
+		err = ErrCrossSlot
+	}
 	return AppendError(nil, err)
 }

@@ -59,6 +59,7 @@ func TestScriptsOfLevel3(t *testing.T) {
 		{"a repeated BY", "return redis.pcall('geosearch', 'g', 'fromlonlat', 0, 0, 'byradius', 1, 'm', 'byradius', 2, 'm')", "-ERR syntax", "*0"},
 		{"a repeated BY that stores", "return redis.pcall('geosearchstore', 'd', 'g', 'fromlonlat', 0, 0, 'byradius', 1, 'm', 'byradius', 2, 'm')", "-ERR syntax", ":0"},
 		{"the keys of a repeated STORE", "return #redis.call('command', 'getkeys', 'georadius', 'g', 0, 0, 1, 'm', 'store', 'a', 'store', 'b')", ":2", ":3"},
+		{"dead letters in another slot", "return redis.pcall('xq.set', 's', 'group', 'g', 'ackwait', 1000, 'deadletter', 5, 's-dlq')", "same slot\r\n", "'{s}-dlq'"},
 		{"a page of XQ.SCHEDULED", "for i = 1, 3 do redis.call('xq.schedule', 's', i, 'at', 9e12, '*', 'f', 'v') end " +
 			"return #redis.call('xq.scheduled', 's', '-', '+', 'count', 2)", ":2", ":3"},
 	} {
