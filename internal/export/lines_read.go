@@ -1,0 +1,259 @@
+package export
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"io"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/millrace-io/millrace/internal/jsonbytes"
+	"github.com/millrace-io/millrace/rdb"
+	"github.com/millrace-io/millrace/streams"
+)
+
+const byteOrderMark = "\ufeff"
+
+// IsLines reports whether a file that begins with these bytes has JSON lines. The export of an empty node has no bytes, and is not
+// recognized.
+func IsLines(head []byte) bool {
+	head = bytes.TrimLeft(head, "\xff\xfe\x00") // UTF-16, for which LinesToRDB has an error
+	return bytes.HasPrefix(trimLine(head), []byte("{"))
+}
+
+func trimLine(line []byte) []byte {
+	return bytes.TrimSpace(bytes.TrimPrefix(line, []byte(byteOrderMark)))
+}
+
+// LinesToRDB converts the JSON lines of an export to an RDB file. An RDB file cannot hold scheduled entries, so they are an error;
+// ConvertLines accepts them.
+func LinesToRDB(w io.Writer, r io.Reader) error {
+	return ConvertLines(w, r, func(int, [][]byte) error {
+		return errors.New(`scheduled entries cannot be imported from JSON lines: import a backup, or remove the lines of type "scheduled" to go without them`)
+	})
+}
+
+// ConvertLines converts the JSON lines of an export to an RDB file for rdb.FileReader. For each scheduled entry it calls schedule
+// with an XQ.SCHEDULE command, which must run after the file was loaded. The command's key is command[1], and schedule may keep it.
+//
+// The lines of a key must be consecutive. It holds one key in memory, and a hash of each earlier key's name. An error in the input
+// names its line. After an error the RDB file is incomplete, and rdb.FileReader rejects it at its end.
+func ConvertLines(w io.Writer, r io.Reader, schedule func(database int, command [][]byte) error) error {
+	c := converter{file: rdb.NewFileWriter(w, rdb.For88), schedule: schedule, done: newNameSet()}
+	in := bufio.NewScanner(r)
+	in.Buffer(nil, math.MaxInt)
+	for number := 1; in.Scan() && in.Err() == nil; number++ {
+		text := trimLine(in.Bytes())
+		if len(text) == 0 {
+			continue
+		}
+		l, err := parseLine(text)
+		if err != nil {
+			return atLine(number, err)
+		}
+		l.number = number
+		if err := c.convert(l); err != nil {
+			return err
+		}
+	}
+	if err := in.Err(); err != nil {
+		return fmt.Errorf("read JSON lines: %w", err)
+	}
+	if err := c.flush(); err != nil {
+		return err
+	}
+	return c.file.Close()
+}
+
+// atLine adds the number of a line to an error, which may be nil.
+func atLine(number int, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("line %d: %w", number, err)
+}
+
+// converter writes each key when its last line was read: an RDB file has the number of elements before the elements.
+type converter struct {
+	file     *rdb.FileWriter
+	schedule func(database int, command [][]byte) error
+	key      *partialKey // nil before the first key
+	done     nameSet     // database and name of each key so far
+}
+
+func (c *converter) convert(l *line) error {
+	if l.Type == "library" {
+		c.file.Library(string(l.Source))
+		return nil
+	}
+	if c.key == nil || c.key.first.DB != l.DB || !bytes.Equal(c.key.first.Key, l.Key) {
+		if err := c.flush(); err != nil {
+			return err
+		}
+		if !c.done.add(fmt.Appendf(nil, "%d %s", l.DB, l.Key)) {
+			return atLine(l.number, fmt.Errorf("key %.100q occurred earlier: the lines of a key must be consecutive", l.Key))
+		}
+		c.key = newPartialKey(l)
+	}
+	err := c.key.add(l)
+	if err == nil && l.Type == "scheduled" {
+		err = c.schedule(int(l.DB), l.scheduleCommand())
+	}
+	return atLine(l.number, err)
+}
+
+func (c *converter) flush() error {
+	if c.key == nil {
+		return nil
+	}
+	return c.key.write(c.file)
+}
+
+// nameSet is a set of 128-bit hashes, for which collisions can be ignored.
+type nameSet struct {
+	seeds  [2]maphash.Seed
+	hashes map[[2]uint64]struct{}
+}
+
+func newNameSet() nameSet {
+	return nameSet{[2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, map[[2]uint64]struct{}{}}
+}
+
+// add reports whether the name is new.
+func (s nameSet) add(name []byte) bool {
+	before := len(s.hashes)
+	s.hashes[[2]uint64{maphash.Bytes(s.seeds[0], name), maphash.Bytes(s.seeds[1], name)}] = struct{}{}
+	return len(s.hashes) > before
+}
+
+// line has the members of all types of lines. Those that a line lacks are zero.
+type line struct {
+	number int
+
+	Type                                 string
+	DB, Deliveries, Delivered, At, Every whole
+	Expires                              whole
+	FieldExpires                         whole `json:"field_expires"`
+	Length                               *whole
+	Key, Value, Field, Member, Score     jsonbytes.Text
+	Group, Consumer, Name, Source        jsonbytes.Text
+	Fields                               jsonbytes.Fields
+	ID                                   *entryID
+	LastID                               *entryID `json:"last_id"`
+	LastDeliveredID                      *entryID `json:"last_delivered_id"`
+}
+
+func parseLine(text []byte) (*line, error) {
+	switch {
+	case bytes.IndexByte(text, 0) >= 0:
+		return nil, errors.New("the file is in UTF-16 or is not text: save it as UTF-8")
+	case !utf8.Valid(text): // the decoder would replace such bytes silently
+		return nil, errors.New(`invalid UTF-8: save the file as UTF-8, and write other bytes as {"base64": "..."}`)
+	}
+	l := new(line)
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.DisallowUnknownFields()
+	err := d.Decode(l)
+	_, isSyntax := errors.AsType[*json.SyntaxError](err)
+	_, isType := errors.AsType[*json.UnmarshalTypeError](err)
+	switch {
+	case isSyntax || errors.Is(err, io.ErrUnexpectedEOF):
+		return nil, fmt.Errorf("expected one complete JSON object on each line: %w", err)
+	case isType:
+		return nil, errors.New(`expected a JSON object whose "type" is a string`)
+	case err != nil:
+		return nil, err
+	case d.InputOffset() < int64(len(text)):
+		return nil, errors.New("expected the end of the line after the JSON object")
+	}
+	return l, l.check()
+}
+
+// requiredMembers has the members that each type of line must have.
+var requiredMembers = map[string][]string{
+	"string": {"key", "value"}, "list": {"key", "value"}, "hash": {"key", "field", "value"}, "set": {"key", "member"},
+	"zset": {"key", "member", "score"}, "stream": {"key", "last_id"}, "entry": {"key", "id", "fields"},
+	"group": {"key", "group", "last_delivered_id"}, "pending": {"key", "group", "id"},
+	"scheduled": {"key", "name", "at", "fields"}, "library": {"source"},
+}
+
+// check checks that a line has the members that its type requires, and that its numbers are plausible.
+func (l *line) check() error {
+	required, known := requiredMembers[l.Type]
+	if !known {
+		return fmt.Errorf(`unknown "type" %.40q: expected a line as millrace export writes it`, l.Type)
+	}
+	if name := l.missing(required); name != "" {
+		return fmt.Errorf("a line of type %q needs %q", l.Type, name)
+	}
+	const earliest = 1e11 // 1973 in milliseconds; a deadline in seconds would delete the data at once
+	for _, ms := range []whole{l.Expires, l.FieldExpires} {
+		if ms != 0 && ms < earliest {
+			return fmt.Errorf("the deadline %d is not a Unix time in milliseconds", ms)
+		}
+	}
+	if l.DB > math.MaxInt32 {
+		return fmt.Errorf("there is no database %d", l.DB)
+	}
+	return nil
+}
+
+// missing returns one of the required members that the line lacks, or "".
+func (l *line) missing(required []string) string {
+	for _, m := range []struct {
+		name    string
+		present bool
+	}{
+		{"key", l.Key != nil}, {"value", l.Value != nil}, {"field", l.Field != nil}, {"member", l.Member != nil}, {"score", l.Score != nil},
+		{"id", l.ID != nil}, {"last_id", l.LastID != nil}, {"last_delivered_id", l.LastDeliveredID != nil}, {"fields", l.Fields != nil},
+		{"group", l.Group != nil}, {"name", l.Name != nil}, {"at", l.At != 0}, {"source", l.Source != nil},
+	} {
+		if !m.present && slices.Contains(required, m.name) {
+			return m.name
+		}
+	}
+	return ""
+}
+
+func (l *line) scheduleCommand() [][]byte {
+	command := [][]byte{[]byte("XQ.SCHEDULE"), l.Key, l.Name, []byte("AT"), fmt.Append(nil, l.At)}
+	if l.Every != 0 {
+		command = append(command, []byte("EVERY"), fmt.Append(nil, l.Every))
+	}
+	return append(append(command, []byte("*")), l.Fields...)
+}
+
+// whole is an integer that is not negative. Other programs may have rewritten it as "5" or 5.0.
+type whole int64
+
+func (w *whole) UnmarshalJSON(b []byte) error {
+	if string(b) == "null" {
+		return nil
+	}
+	n, err := strconv.ParseUint(strings.TrimSuffix(strings.Trim(string(b), `"`), ".0"), 10, 63)
+	if err != nil {
+		return fmt.Errorf("expected an integer of 0 or more, not %.40s", b)
+	}
+	*w = whole(n)
+	return nil
+}
+
+type entryID struct{ streams.ID }
+
+func (id *entryID) UnmarshalJSON(b []byte) error {
+	ms, seq, _ := strings.Cut(strings.Trim(string(b), `"`), "-")
+	var errMs, errSeq error
+	id.Ms, errMs = strconv.ParseUint(ms, 10, 64)
+	id.Seq, errSeq = strconv.ParseUint(seq, 10, 64)
+	if errMs != nil || errSeq != nil {
+		return fmt.Errorf(`expected an ID like "1-0", not %.50s`, b)
+	}
+	return nil
+}

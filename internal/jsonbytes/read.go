@@ -1,0 +1,85 @@
+package jsonbytes
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+)
+
+// Text decodes what AppendText writes. It takes a number or a boolean as it is written. It is nil only for null.
+type Text []byte
+
+var (
+	errText   = errors.New(`expected a string or {"base64": "..."}`)
+	errFields = errors.New(`expected fields as an object or as pairs, [["name", "value"]]`)
+)
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (t *Text) UnmarshalJSON(b []byte) error {
+	switch b[0] {
+	case 'n':
+		*t = nil
+	case '[':
+		return errText
+	case '{':
+		var object map[string][]byte
+		err := json.Unmarshal(b, &object)
+		if err != nil || len(object) != 1 || object["base64"] == nil {
+			return errText
+		}
+		*t = object["base64"]
+	case '"':
+		var s string
+		err := json.Unmarshal(b, &s)
+		*t = append(Text{}, s...)
+		return err
+	default:
+		*t = bytes.Clone(b)
+	}
+	return nil
+}
+
+// Fields decodes what AppendFields writes: names and values in turn, in their order.
+type Fields [][]byte
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (f *Fields) UnmarshalJSON(b []byte) error {
+	var pairs [][]Text
+	var err error
+	if b[0] == '{' {
+		pairs, err = pairsOfObject(b)
+	} else {
+		err = json.Unmarshal(b, &pairs)
+	}
+	if errors.Is(err, errText) {
+		return err
+	}
+	if err != nil {
+		return errFields
+	}
+	*f = nil
+	for _, pair := range pairs {
+		if len(pair) != 2 || pair[0] == nil || pair[1] == nil {
+			return errFields
+		}
+		*f = append(*f, pair[0], pair[1])
+	}
+	return nil
+}
+
+// pairsOfObject keeps the order of the members, which a map would lose.
+func pairsOfObject(b []byte) (pairs [][]Text, err error) {
+	d := json.NewDecoder(bytes.NewReader(b))
+	_, err = d.Token() // the opening brace
+	for err == nil && d.More() {
+		var token json.Token
+		token, err = d.Token()
+		name, _ := token.(string)
+		pair := []Text{append(Text{}, name...), nil}
+		if err == nil {
+			err = d.Decode(&pair[1])
+		}
+		pairs = append(pairs, pair)
+	}
+	return pairs, err
+}
