@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"syscall"
 	"time"
 
@@ -107,10 +106,22 @@ func (o *connection) addr(cmd *cobra.Command, c *config.Config) string {
 	return c.Addr
 }
 
+func readKeyPair(certFile, keyFile string) (tls.Certificate, error) {
+	cert, err := readPlainText(certFile)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	key, err := readPlainText(keyFile)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(cert, key)
+}
+
 func (o *connection) tlsConfig() (*tls.Config, error) {
 	t := new(tls.Config)
 	if o.authority != "" {
-		text, err := os.ReadFile(o.authority)
+		text, err := readPlainText(o.authority)
 		if err != nil {
 			return nil, usageError{fmt.Errorf("--ca-cert: %w", err)}
 		}
@@ -120,7 +131,7 @@ func (o *connection) tlsConfig() (*tls.Config, error) {
 		}
 	}
 	if o.cert != "" || o.key != "" {
-		pair, err := tls.LoadX509KeyPair(o.cert, o.key)
+		pair, err := readKeyPair(o.cert, o.key)
 		if err != nil {
 			return nil, usageError{fmt.Errorf("--cert and --key: %w", err)}
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"github.com/millrace-io/millrace/internal/textfile"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -49,8 +50,15 @@ func (o *connection) askPassword(cmd *cobra.Command, terminal *os.File) error {
 	return nil
 }
 
+// firstLine returns the first line of a text file. It keeps spaces, which can be part of a password.
 func firstLine(file string) (string, error) {
-	text, err := os.ReadFile(file)
+	text, err := readPlainText(file)
 	line, _, _ := strings.Cut(string(text), "\n")
-	return strings.TrimSuffix(line, "\r"), err
+	return line, err
+}
+
+// readPlainText reads a text file in any encoding and with any line endings that an editor may have saved it with.
+func readPlainText(file string) ([]byte, error) {
+	text, err := os.ReadFile(file)
+	return textfile.Plain(text), err
 }

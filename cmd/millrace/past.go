@@ -63,7 +63,7 @@ type past struct{ at, before string }
 
 func (p *past) flags() config.FlagGroup {
 	group := newFlagGroup("Which moment of an archive")
-	group.Flags.StringVar(&p.at, "at", "", "the last moment up to this `time`: 14:32:10, \"2026-12-22 14:32:10\", 2026-12-22T13:32:10Z, 5m for so long ago, or now")
+	group.Flags.StringVar(&p.at, "at", "", "the last moment up to this `time`: 14:32:10, \"2026-12-22 14:32:10\", 2026-12-22T13:32:10Z, a Unix time, an entry ID, 5m or 1d ago, or now")
 	group.Flags.StringVar(&p.before, "before", "", "the last moment without this `entry` of the log, as millrace log dump names it: 0/48213")
 	return group
 }
@@ -81,46 +81,10 @@ func (p *past) target() (t offline.Target, err error) {
 			return t, usageError{fmt.Errorf("--before must be a partition and an index, as 0/48213, not %q", p.before)}
 		}
 		t.Partition = uint32(number)
-	case p.at != "" && p.at != "now":
+	case p.at != "" && !strings.EqualFold(strings.TrimSpace(p.at), "now"):
 		t.At, _, err = parseTime(p.at, time.Now())
 	}
 	return t, err
-}
-
-// parseTime reads the value of --at. span is how long the time is that it names: a minute for 14:32. A time of the day is the last one before now.
-func parseTime(text string, now time.Time) (at time.Time, span time.Duration, err error) {
-	if ago, err := time.ParseDuration(text); err == nil {
-		return now.Add(-ago.Abs()), ago.Abs(), nil
-	}
-	text = strings.Join(strings.Fields(strings.Replace(text, "T", " ", strings.Count(text[:min(len(text), 11)], "T"))), " ")
-	zone := now.Location()
-	if rest, found := strings.CutSuffix(text, " UTC"); found {
-		text, zone = rest, time.UTC
-	}
-	for _, form := range []struct {
-		layout string
-		span   time.Duration
-	}{{"15:04:05", time.Second}, {"15:04", time.Minute}} {
-		for _, offset := range []string{"", "Z07:00"} {
-			if at, err = time.ParseInLocation("2006-01-02 "+form.layout+offset, text, zone); err == nil {
-				return at, form.span, notAfter(at, now)
-			}
-			for _, day := range []time.Time{now.In(zone), now.In(zone).AddDate(0, 0, -1)} {
-				if at, err = time.ParseInLocation("2006-01-02 "+form.layout+offset, day.Format(time.DateOnly)+" "+text, zone); err == nil && notAfter(at, now) == nil {
-					return at, form.span, nil
-				}
-			}
-		}
-	}
-	return at, 0, usageError{fmt.Errorf("--at must be a time like 14:32, 14:32:10, \"2026-12-22 14:32:10\" or 2026-12-22T13:32:10Z, or 5m for so long ago, not %q", text)}
-}
-
-// notAfter refuses a time that has not come, which mostly is one of another time zone. The clocks of two machines may differ a little.
-func notAfter(at, now time.Time) error {
-	if at.After(now.Add(time.Minute)) {
-		return usageError{fmt.Errorf("--at %s has not come yet: here it is %s", at.Format("2006-01-02 15:04:05 MST"), now.Format("2006-01-02 15:04:05 MST"))}
-	}
-	return nil
 }
 
 // open returns the bytes of a backup: of the file at an address, or of the moment that the flags name in the archive there. It says which

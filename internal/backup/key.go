@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"unicode"
 
 	"filippo.io/age"
 
@@ -64,11 +65,20 @@ func ReadKeys(path string) (Keys, error) {
 	if err != nil {
 		return Keys{}, fmt.Errorf("backup-key-file: %w", err)
 	}
-	all, err := age.ParseIdentities(bytes.NewReader(textfile.Plain(file)))
+	all, err := age.ParseIdentities(bytes.NewReader(trimLines(textfile.Plain(file))))
 	if err != nil { // its text may quote the file
 		return Keys{}, fmt.Errorf("backup-key-file: %s must have private keys of age, one on each line, which begin with AGE-SECRET-KEY-1", path)
 	}
 	return Keys{all}, nil
+}
+
+// trimLines removes white space and invisible characters from both ends of each line. Copying a key often adds them.
+func trimLines(text []byte) (trimmed []byte) {
+	invisible := func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }
+	for line := range bytes.Lines(text) {
+		trimmed = append(append(trimmed, bytes.TrimFunc(line, invisible)...), '\n')
+	}
+	return trimmed
 }
 
 // Public returns the public keys that belong to the private ones.

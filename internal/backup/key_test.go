@@ -63,3 +63,21 @@ func TestWrongKeysAreNotRepeated(t *testing.T) {
 		t.Errorf("a key that is cut off: %v", err)
 	}
 }
+
+func TestKeyFilesAsPeopleSaveThem(t *testing.T) {
+	text, err := os.ReadFile("testdata/key.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, end := range map[string]string{
+		"trailing spaces": " \t\n", "indented": "\n  ", "Windows": " \r\n", "blank lines": "\n \n", "pasted from a page": "\u00a0\u200b\n", "concatenated": "\n\ufeff",
+	} {
+		file := filepath.Join(t.TempDir(), "key.txt")
+		if err := os.WriteFile(file, []byte("\ufeff"+strings.ReplaceAll("\n"+string(text), "\n", end)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if keys, err := backup.ReadKeys(file); err != nil || strings.Join(keys.Public(), " ") != public {
+			t.Errorf("%s: %v, %v", name, keys.Public(), err)
+		}
+	}
+}

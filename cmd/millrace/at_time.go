@@ -1,0 +1,187 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// parseTime reads the value of --at: a duration before now, a Unix time, an entry ID, or a time of day with an optional date and
+// time zone. span is the length of the period that the text names: a minute for 14:32.
+func parseTime(text string, now time.Time) (at time.Time, span time.Duration, err error) {
+	plain := strings.Join(strings.Fields(text), " ")
+	if ago, ok := parseAgo(plain); ok {
+		return now.Add(-ago), ago, nil
+	}
+	at, span = parseUnixTime(plain)
+	if span == 0 {
+		at, span = parseClockTime(plain, now)
+	}
+	switch {
+	case span == 0:
+		return at, 0, usageError{fmt.Errorf("--at must be a time like 14:32, \"14:32:10 UTC\", \"2026-12-22 14:32:10+01:00\" or \"22 December 14:32\", "+
+			"a Unix time, an entry ID, or a duration before now like 5m or 1d, not %q", text)}
+	case isFuture(at, now):
+		const layout = time.DateTime + " MST"
+		return at, span, usageError{fmt.Errorf("--at %s has not come yet: here it is %s", at.Format(layout), now.Format(layout))}
+	}
+	return at, span, nil
+}
+
+// isFuture reports whether a time has not come, which mostly means the wrong time zone. It allows for clock skew between machines.
+func isFuture(at, now time.Time) bool { return at.After(now.Add(time.Minute)) }
+
+const oneDay = 24 * time.Hour
+
+var (
+	durationPart  = regexp.MustCompile(`^(\d+\.?\d*|\.\d+) ?(\pL+) ?`)
+	durationUnits = map[time.Duration]string{
+		time.Nanosecond: "ns", time.Microsecond: "us µs μs", time.Millisecond: "ms", time.Second: "s sec secs second seconds",
+		time.Minute: "m min mins minute minutes", time.Hour: "h hr hrs hour hours", oneDay: "d day days", 7 * oneDay: "w week weeks",
+	}
+)
+
+// parseAgo reads a duration like 5m, -1d12h or "2 hours ago".
+func parseAgo(text string) (ago time.Duration, ok bool) {
+	if text == "0" || strings.EqualFold(text, "now") {
+		return 0, true
+	}
+	total := 0.0
+	for rest := strings.TrimSuffix(strings.TrimLeft(text, "+-"), " ago"); rest != ""; {
+		part := durationPart.FindStringSubmatch(rest)
+		if part == nil || durationUnit(part[2]) == 0 {
+			return 0, false
+		}
+		n, _ := strconv.ParseFloat(part[1], 64) // too many digits give infinity, which is rejected below
+		total += n * float64(durationUnit(part[2]))
+		rest, ok = rest[len(part[0]):], true
+	}
+	return time.Duration(math.Round(total)), ok && total < math.MaxInt64
+}
+
+// durationUnit returns 0 for an unknown unit, and for M, which can mean minutes or months.
+func durationUnit(name string) time.Duration {
+	for unit, names := range durationUnits {
+		if name != "M" && slices.Contains(strings.Fields(names), strings.ToLower(name)) {
+			return unit
+		}
+	}
+	return 0
+}
+
+// unixTime matches ten digits of seconds. A fraction may follow, or the further digits of ms, µs or ns, or those of an entry ID.
+var unixTime = regexp.MustCompile(`^@?(\d{10})(?:\.(\d{1,9})|((?:\d{3}){1,3})|(\d{3})-\d+)?$`)
+
+// parseUnixTime reads a Unix time or an entry ID. span is 0 for any other text.
+func parseUnixTime(text string) (at time.Time, span time.Duration) {
+	m := unixTime.FindStringSubmatch(text)
+	if m == nil {
+		return at, 0
+	}
+	fraction := m[2] + m[3] + m[4]
+	seconds, _ := strconv.ParseInt(m[1], 10, 64)
+	nanos, _ := strconv.ParseInt((fraction + "000000000")[:9], 10, 64)
+	return time.Unix(seconds, nanos), max(time.Second/time.Duration(math.Pow10(len(fraction))), time.Millisecond)
+}
+
+var (
+	// compactTime matches the times in the names of backups, 20261226T161229Z and 20261226-161229.
+	compactTime = regexp.MustCompile(`(?i)^(\d{4})(\d\d)(\d\d)[T_ -]?(\d\d)(\d\d)(\d\d)`)
+	// clockTime matches what precedes the time of day, the hour and minute, the seconds, AM or PM, and the rest.
+	clockTime = regexp.MustCompile(`(?i)^(?:(.*\d)[T_]|(.*?)[ ,]+)??(\d?\d:\d\d)(:\d\d(?:[.,]\d+)?)?(?: ?([AP]M)\b)?(\D.*)?$`)
+	// finalYear matches the year at the end of the output of date(1).
+	finalYear = regexp.MustCompile(` \d{4}$`)
+)
+
+// parseClockTime reads a time of day with an optional date and time zone. Without a date or without a year it returns the latest
+// such time before now. span is 0 for any other text.
+func parseClockTime(text string, now time.Time) (at time.Time, span time.Duration) {
+	m := clockTime.FindStringSubmatch(compactTime.ReplaceAllString(text, "$1-$2-$3 $4:$5:$6"))
+	if m == nil {
+		return at, 0
+	}
+	year := finalYear.FindString(m[6])
+	zone := parseZone(strings.TrimSpace(strings.TrimSuffix(m[6], year)), now)
+	if zone == nil {
+		return at, 0
+	}
+	span = time.Second
+	if m[4] == "" {
+		span = time.Minute
+	}
+	layout := "15:04:05"
+	if m[5] != "" {
+		layout = "3:04:05PM"
+	}
+	clock := m[3] + cmp.Or(m[4], ":00") + strings.ToUpper(m[5])
+	for _, date := range parseDate(m[1]+m[2]+year, now.In(zone)) {
+		t, err := time.ParseInLocation(time.DateOnly+" "+layout, date.Format(time.DateOnly)+" "+clock, zone)
+		if err != nil {
+			return at, 0
+		}
+		at = t
+		if !isFuture(at, now) {
+			break
+		}
+	}
+	if at.IsZero() {
+		return at, 0
+	}
+	return at, span
+}
+
+// dateFiller matches the parts of a date that add nothing: a weekday, commas, and the word "at".
+var dateFiller = regexp.MustCompile(`(?i)^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*,? |,|\bat\b`)
+
+// parseDate returns the days that a date can mean, the latest first. It accepts no date in which day and month could be confused.
+func parseDate(text string, now time.Time) []time.Time {
+	text = strings.Join(strings.Fields(dateFiller.ReplaceAllString(text, " ")), " ")
+	yesterday := now.AddDate(0, 0, -1)
+	switch strings.ToLower(text) {
+	case "":
+		return []time.Time{now, yesterday}
+	case "today":
+		return []time.Time{now}
+	case "yesterday":
+		return []time.Time{yesterday}
+	}
+	for _, layout := range []string{"2006-1-2", "2006/1/2", "2 January 2006", "2 Jan 2006", "January 2 2006", "Jan 2 2006"} {
+		for _, year := range []string{"", fmt.Sprint(" ", now.Year()), fmt.Sprint(" ", now.Year()-1)} {
+			date, err := time.Parse(layout, text+year) // in UTC, where every day has a midnight
+			// A date just ahead is the wrong time zone rather than last year.
+			if err == nil && (year == "" || date.Before(now.Add(2*oneDay))) {
+				return []time.Time{date}
+			}
+		}
+	}
+	return nil
+}
+
+// zoneOffset matches +01, +0100, +01:00 and UTC+1. Go prints the zone's abbreviation after the offset.
+var zoneOffset = regexp.MustCompile(`(?i)^(?:UTC|GMT)? ?([+-])([01]?\d)(?::?([0-5]\d))?(?: [A-Z]{3,5})?$`)
+
+// parseZone returns the time zone that a text names, or nil. Abbreviations are ambiguous, so it accepts only those of UTC and of the
+// local zone.
+func parseZone(text string, now time.Time) *time.Location {
+	if m := zoneOffset.FindStringSubmatch(text); m != nil {
+		offset, _ := time.ParseDuration(m[1] + m[2] + "h" + cmp.Or(m[3], "0") + "m")
+		return time.FixedZone("", int(offset.Seconds()))
+	}
+	switch strings.ToUpper(text) {
+	case "":
+		return now.Location()
+	case "Z", "UTC", "GMT":
+		return time.UTC
+	}
+	for _, t := range []time.Time{now, now.AddDate(0, -4, 0), now.AddDate(0, -8, 0)} { // with and without daylight saving time
+		if name, offset := t.Zone(); strings.EqualFold(name, text) {
+			return time.FixedZone(name, offset)
+		}
+	}
+	return nil
+}
