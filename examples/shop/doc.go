@@ -3,7 +3,7 @@
 //
 //	go run ./examples/shop
 //
-// It brings its own Millrace, and keeps everything in the folder shop-data.
+// It brings its own Millrace, and keeps everything in the directory shop-data. --help lists the flags for the directory and the ports.
 //
 //   - order.go has the way of an order: it is paid, packed and mailed, or undone. Begin here.
 //   - books.go has the accounts of the customers and the shelves.

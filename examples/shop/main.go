@@ -2,8 +2,12 @@ package main
 
 import (
 	"context"
+	"errors"
+	"flag"
 	"fmt"
+	"io"
 	"log"
+	"math"
 	"net"
 	"os"
 	"os/signal"
@@ -21,16 +25,49 @@ func main() {
 	} else {
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 		defer stop()
-		err = run(ctx, "shop-data", func(page string) { fmt.Println("The shop is open:", page) })
+		err = start(ctx, os.Args[1:], os.Stdout)
 	}
 	if err != nil {
 		log.Fatal(err)
 	}
 }
 
+// options are the flags of the program. A port of 0 is any free one.
+type options struct {
+	dir                  string
+	pagePort, serverPort uint
+}
+
+// start runs the shop with the arguments of the command line, or prints its help.
+func start(ctx context.Context, args []string, out io.Writer) error {
+	var o options
+	flags := flag.NewFlagSet("shop", flag.ContinueOnError)
+	flags.StringVar(&o.dir, "dir", "shop-data", "`directory` for the data")
+	flags.UintVar(&o.pagePort, "port", 0, "`port` of the web page on 127.0.0.1 (default: a free one)")
+	flags.UintVar(&o.serverPort, "redis-port", 0, "`port` of the embedded Millrace on 127.0.0.1, for redis-cli (default: a free one)")
+	flags.SetOutput(io.Discard) // main prints the error
+	err := flags.Parse(args)
+	switch {
+	case errors.Is(err, flag.ErrHelp):
+		fmt.Fprintln(out, "Runs an example web shop with an embedded Millrace, and prints the address of its page.\n\nUsage: shop [flags]")
+		flags.SetOutput(out)
+		flags.PrintDefaults()
+		return nil
+	case err != nil:
+		return fmt.Errorf("%w; see --help", err)
+	case flags.NArg() > 0:
+		return fmt.Errorf("unexpected argument %q; see --help", flags.Arg(0))
+	case max(o.pagePort, o.serverPort) > math.MaxUint16:
+		return errors.New("--port and --redis-port must be at most 65535")
+	}
+	return run(ctx, o, func(page string) { fmt.Fprintln(out, "The shop is open:", page) })
+}
+
+func loopback(port uint) string { return fmt.Sprintf("127.0.0.1:%d", port) }
+
 // run runs the shop until ctx ends.
-func run(ctx context.Context, dir string, ready func(page string)) error {
-	n := node{dir: filepath.Join(dir, "millrace"), ready: make(chan string, 1), cuts: make(chan struct{})}
+func run(ctx context.Context, o options, ready func(page string)) error {
+	n := node{dir: filepath.Join(o.dir, "millrace"), addr: loopback(o.serverPort), ready: make(chan string, 1), cuts: make(chan struct{})}
 	group, ctx := errgroup.WithContext(ctx)
 	power, off := context.WithCancel(context.WithoutCancel(ctx)) // the server ends last
 	group.Go(func() error { return n.run(power) })
@@ -38,7 +75,7 @@ func run(ctx context.Context, dir string, ready func(page string)) error {
 		defer off()
 		select {
 		case addr := <-n.ready:
-			return trade(ctx, "redis://"+addr, dir, n.cuts, ready)
+			return trade(ctx, "redis://"+addr, o, n.cuts, ready)
 		case <-ctx.Done():
 			return nil
 		}
@@ -47,18 +84,18 @@ func run(ctx context.Context, dir string, ready func(page string)) error {
 }
 
 // trade runs the page and three workers until ctx ends.
-func trade(ctx context.Context, url, dir string, cuts chan<- struct{}, ready func(page string)) error {
+func trade(ctx context.Context, url string, o options, cuts chan<- struct{}, ready func(page string)) error {
 	s, err := open(url)
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	till, err := outbox.Open(filepath.Join(dir, "outbox"), s.broker, 0)
+	till, err := outbox.Open(filepath.Join(o.dir, "outbox"), s.broker, 0)
 	if err != nil {
 		return err
 	}
 	defer till.Close()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", loopback(o.pagePort))
 	if err != nil {
 		return err
 	}

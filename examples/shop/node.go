@@ -15,6 +15,7 @@ import (
 // node is a Millrace within this program, with a switch for its power.
 type node struct {
 	dir   string
+	addr  string
 	ready chan string   // gets the address when the node serves for the first time
 	cuts  chan struct{} // never closed: each value cuts the power
 }
@@ -27,9 +28,11 @@ var errNoPower = errors.New("the power is cut")
 // run serves until ctx ends.
 func (n *node) run(ctx context.Context) error {
 	c := config.Default()
-	c.Dir, c.Addr, c.HTTPAddr = n.dir, "127.0.0.1:0", ""
+	c.Dir, c.Addr, c.HTTPAddr = n.dir, n.addr, ""
+	announced := false
 	ready := func(addr string) {
-		if c.Addr != addr {
+		if !announced {
+			announced = true
 			c.Addr = addr // for the next time, too
 			n.ready <- addr
 		}

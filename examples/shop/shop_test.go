@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -106,7 +108,7 @@ func TestBooksBalance(t *testing.T) {
 	server := millracetest.Run(t)
 	b := browser{T: t}
 	b.open(func(ctx context.Context, ready func(string)) error {
-		return trade(ctx, server.URL(), t.TempDir(), nil, ready)
+		return trade(ctx, server.URL(), options{dir: t.TempDir()}, nil, ready)
 	})
 	s, err := open(server.URL())
 	if err != nil {
@@ -183,7 +185,7 @@ func check(t *testing.T, s *shop) {
 func TestSwitchOfTheServer(t *testing.T) {
 	t.Parallel()
 	b, dir := browser{T: t}, t.TempDir()
-	program := func(ctx context.Context, ready func(string)) error { return run(ctx, dir, ready) }
+	program := func(ctx context.Context, ready func(string)) error { return run(ctx, options{dir: dir}, ready) }
 	stop := b.open(program)
 	order := func(name string) { b.press("order", "customer", name, "mail", "a@b", "item", "tea", "count", "5") }
 	order("Ann")
@@ -194,4 +196,51 @@ func TestSwitchOfTheServer(t *testing.T) {
 	b.open(program)
 	order("Cem")
 	b.sees("The books balance", "Of 15 orders", "&lt;b&gt;Ben", "Cem")
+}
+
+func TestHelpAndWrongFlagsStartNothing(t *testing.T) {
+	for args, want := range map[string]string{
+		"--help": "-redis-port port", "-h": "Usage", "--prot 1": "not defined: -prot", "8080": `argument "8080"`, "--port 70000": "at most 65535",
+	} {
+		var out strings.Builder
+		dir := filepath.Join(t.TempDir(), "data")
+		err := start(t.Context(), append([]string{"--dir", dir}, strings.Fields(args)...), &out)
+		_, absent := os.Stat(dir)
+		if !strings.Contains(fmt.Sprint(&out, err), want) || (err == nil) != (out.Len() > 0) || absent == nil {
+			t.Errorf("%s: %q, %v", args, &out, err)
+		}
+	}
+}
+
+// pageWriter passes on the address that the program prints.
+type pageWriter func(page string)
+
+func (w pageWriter) Write(line []byte) (int, error) {
+	words := strings.Fields(string(line))
+	w(words[len(words)-1])
+	return len(line), nil
+}
+
+func TestPortsAreThoseOfTheFlags(t *testing.T) {
+	t.Parallel()
+	var ports []string
+	var listeners []net.Listener
+	for range 2 {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		listeners = append(listeners, l)
+		ports = append(ports, fmt.Sprint(l.Addr().(*net.TCPAddr).Port))
+	}
+	for _, l := range listeners {
+		_ = l.Close() // the port is free for the shop
+	}
+	b, args := browser{T: t}, []string{"--dir", t.TempDir(), "--port", ports[0], "--redis-port", ports[1]}
+	b.open(func(ctx context.Context, ready func(string)) error { return start(ctx, args, pageWriter(ready)) })
+	conn, err := net.Dial("tcp", "127.0.0.1:"+ports[1])
+	if err != nil || b.page != "http://127.0.0.1:"+ports[0] {
+		t.Fatalf("the page is at %s, %v", b.page, err)
+	}
+	_ = conn.Close() // nothing was sent
 }
