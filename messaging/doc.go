@@ -11,6 +11,8 @@
 //  2. Of the messages with one key a Consumer runs one at a time, in their order. One that waits for its next attempt holds
 //     back the others of its key, and nothing else.
 //  3. A message keeps its ID on every try. Publishing it again adds no second message if the system remembers IDs.
+//  4. Other programs may give several messages one ID. Their Origin differs, and this package passes it on as DedupKey when it
+//     publishes them again.
 //
 // It imports the standard library only.
 package messaging

@@ -43,6 +43,7 @@ func Letter(d *Delivery, s Subscription, cause error) Message {
 		m.Headers[name] = value
 	}
 	m.ID += "." + s.Group
+	m.DedupKey = m.Origin
 	m.Topic = s.Letters(d.Topic)
 	return m
 }

@@ -16,6 +16,16 @@ type Message struct {
 	Headers map[string]string
 	Time    time.Time // of publishing; Publish sets it when it is zero
 	Attempt int       // set on delivery: 1 at first
+
+	// Repeated has all values, in their order, of each header that occurs more than once. Headers has one of them. If a program
+	// changes or deletes that one, the others are not published.
+	Repeated map[string][]string
+	// Origin is set on delivery if other messages may have the same ID. It is the DedupKey that the message was published with;
+	// for a message of another program it is its position in the system, or random if the system has no positions. Publish ignores it.
+	Origin string
+	// DedupKey distinguishes messages that share an ID: a system drops a message as a duplicate only if both are equal. It is
+	// empty on delivery.
+	DedupKey string
 }
 
 // Handler processes a message. If it returns nil, the message is acknowledged. After an error, Classify decides what happens to
@@ -61,9 +71,11 @@ func Timeout(d time.Duration) Middleware {
 }
 
 // Forward returns a Handler that publishes each message to another topic. It keeps the ID, so a repetition adds no second message.
+// Messages of other programs that share an ID are all published.
 func Forward(p *Producer, topic string) Handler {
 	return func(ctx context.Context, m Message) error {
 		m.Topic, m.Time = topic, time.Time{}
+		m.DedupKey = m.Origin
 		return p.Publish(ctx, m)
 	}
 }

@@ -59,6 +59,7 @@ func RedriveFrom(ctx context.Context, b Broker, dead, topic, group string) (move
 // redriven returns the original message of a dead letter. It has a new ID, as the system would drop the old one as a duplicate.
 func redriven(m Message, topic, group string) Message {
 	m.ID = fmt.Sprintf("%s.%s", m.ID, m.Headers[headerDeadTime])
+	m.DedupKey = m.Origin
 	m.Headers = maps.Clone(m.Headers)
 	maps.DeleteFunc(m.Headers, func(name, _ string) bool { return strings.HasPrefix(name, "dead-") })
 	m.Headers[headerRedrive] = group

@@ -28,7 +28,7 @@ type topic struct {
 	groups   map[string]*group
 }
 
-// Publish implements messaging.Broker. A message whose ID is there already is not added again.
+// Publish implements messaging.Broker. A message whose ID and DedupKey are there already is not added again.
 func (b *Broker) Publish(_ context.Context, msgs ...messaging.Message) error {
 	for _, m := range msgs {
 		if err := b.fail("publish", m); err != nil {
@@ -46,11 +46,12 @@ func (b *Broker) Publish(_ context.Context, msgs ...messaging.Message) error {
 
 func (b *Broker) addLocked(m messaging.Message) {
 	t := b.topicLocked(m.Topic)
-	if t.ids[m.ID] {
+	if t.ids[m.Identity()] {
 		return
 	}
-	t.ids[m.ID] = true
+	t.ids[m.Identity()] = true
 	m.Attempt = 0
+	m.Origin, m.DedupKey = m.DedupKey, ""
 	t.messages = append(t.messages, m)
 }
 

@@ -2,6 +2,7 @@ package middleware
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"time"
 
@@ -40,9 +41,10 @@ func RateLimit(l *rate.Limiter) messaging.Middleware {
 }
 
 // Dedup skips messages that have succeeded in this process. It remembers up to size of them, each for the time keep. That saves
-// work, but guarantees nothing: other processes do not know of them.
+// work, but guarantees nothing: other processes do not know of them. A message with an Origin may share its ID with others, so it
+// is skipped only if its key and value are equal, too.
 func Dedup(size int, keep time.Duration) messaging.Middleware {
-	done, err := lru.New[[2]string, time.Time](size)
+	done, err := lru.New[identity, time.Time](size)
 	if err != nil {
 		panic("messaging: " + err.Error()) // size is not positive
 	}
@@ -51,7 +53,7 @@ func Dedup(size int, keep time.Duration) messaging.Middleware {
 			if m.ID == "" { // without an ID it can't be recognized
 				return next(ctx, m)
 			}
-			id := [2]string{m.Topic, m.ID}
+			id := identityOf(&m)
 			if at, is := done.Get(id); is && time.Since(at) < keep {
 				return nil
 			}
@@ -62,4 +64,17 @@ func Dedup(size int, keep time.Duration) messaging.Middleware {
 			return err
 		}
 	}
+}
+
+// identity is what Dedup recognizes a message by.
+type identity struct {
+	topic, id, key string
+	value          [sha256.Size]byte
+}
+
+func identityOf(m *messaging.Message) identity {
+	if m.Origin == "" {
+		return identity{topic: m.Topic, id: m.ID}
+	}
+	return identity{m.Topic, m.ID, m.Key, sha256.Sum256(m.Value)}
 }

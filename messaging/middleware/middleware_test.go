@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -76,4 +78,18 @@ func TestDedup(t *testing.T) {
 			t.Errorf("%d calls, %v", calls, err)
 		}
 	})
+}
+
+func TestDedupKeepsDifferentMessagesWithOneID(t *testing.T) {
+	var got []string
+	h := middleware.Dedup(10, time.Minute)(func(_ context.Context, m messaging.Message) error {
+		got = append(got, string(m.Value))
+		return nil
+	})
+	for i, value := range []string{"created", "paid", "paid", "shipped"} {
+		_ = h(t.Context(), messaging.Message{ID: "7", Origin: strconv.Itoa(i), Value: []byte(value)})
+	}
+	if want := []string{"created", "paid", "shipped"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }

@@ -22,11 +22,14 @@ import (
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
-var update = flag.Bool("update", false, "write the golden file")
+var update = flag.Bool("update", false, "write the golden files")
 
-// golden is the segment of an outbox with one refused and two waiting records. It stays as it is for ever: a new format gets a
-// file of its own.
-const golden = "testdata/outbox-v1.seg"
+// Each golden file is the segment of an outbox with one refused and two waiting records. It stays as it is for ever: a new format gets
+// a file of its own.
+const (
+	goldenV1 = "testdata/outbox-v1.seg"
+	goldenV2 = "testdata/outbox-v2.seg"
+)
 
 var goldenMessages = []messaging.Message{
 	{ID: "refused", Topic: "jobs", Value: []byte{}, Time: time.Unix(0, 1)},
@@ -35,7 +38,16 @@ var goldenMessages = []messaging.Message{
 	{ID: "c", Topic: "orders", Value: []byte("milk"), Time: time.Unix(1, 0)},
 }
 
-func TestFormatGolden(t *testing.T) {
+func TestFormatGolden(t *testing.T) { checkGolden(t, goldenV1, goldenMessages) }
+
+func TestDedupKeysAndRepeatedHeadersAreStored(t *testing.T) {
+	msgs := slices.Clone(goldenMessages)
+	msgs[1].Repeated = map[string][]string{"h": {"\xff", "", "1"}}
+	msgs[2].ID, msgs[2].DedupKey = "a", "second"
+	checkGolden(t, goldenV2, msgs)
+}
+
+func checkGolden(t *testing.T, golden string, all []messaging.Message) {
 	synctest.Test(t, func(t *testing.T) {
 		made, target := vfs.NewMem(), newSystem()
 		target.fail(func(m messaging.Message) error {
@@ -45,7 +57,7 @@ func TestFormatGolden(t *testing.T) {
 			return syscall.ECONNREFUSED
 		})
 		o := mustOpen(t, made, target, 0)
-		for _, msgs := range [][]messaging.Message{goldenMessages[:1], goldenMessages[1:3], goldenMessages[3:]} {
+		for _, msgs := range [][]messaging.Message{all[:1], all[1:3], all[3:]} {
 			if err := o.Publish(t.Context(), msgs...); err != nil {
 				t.Fatal(err)
 			}
@@ -60,7 +72,7 @@ func TestFormatGolden(t *testing.T) {
 		}
 
 		kept := vfs.NewMem()
-		restore(t, kept)
+		restore(t, kept, golden)
 		if got, want := entries(t, made), entries(t, kept); !reflect.DeepEqual(got, want) {
 			t.Errorf("the format has changed:\n%+v\n%+v", got, want)
 		}
@@ -70,8 +82,11 @@ func TestFormatGolden(t *testing.T) {
 		synctest.Wait()
 		mustEnd(t, stop, o.Close)
 		got := append(again.Published("jobs"), again.Published("orders")...)
-		if !reflect.DeepEqual(got, goldenMessages) {
-			t.Errorf("read:\n%+v\n%+v", got, goldenMessages)
+		for i := range got {
+			got[i].DedupKey, got[i].Origin = got[i].Origin, ""
+		}
+		if !reflect.DeepEqual(got, all) {
+			t.Errorf("read:\n%+v\n%+v", got, all)
 		}
 	})
 }
@@ -95,8 +110,8 @@ func segment(t *testing.T, disk *vfs.Mem) []byte {
 	return b[:(used+7)/8*8] // frames end at multiples of 8
 }
 
-// restore puts the golden file into the folder of an outbox.
-func restore(t *testing.T, disk *vfs.Mem) {
+// restore puts a golden file into the folder of an outbox.
+func restore(t *testing.T, disk *vfs.Mem, golden string) {
 	b, err := os.ReadFile(golden)
 	if err != nil {
 		t.Fatal(err)
@@ -145,13 +160,13 @@ func TestNewerFormatIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := l.Group(1).Append([]log.Entry{{Index: 1, Type: 2}}); err != nil {
+	if err := l.Group(1).Append([]log.Entry{{Index: 1, Type: 3}}); err != nil {
 		t.Fatal(err)
 	}
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if o, err := outbox.OpenOn(disk, dir, new(memory.Broker), 0); err == nil || !strings.Contains(err.Error(), "format 2") {
+	if o, err := outbox.OpenOn(disk, dir, new(memory.Broker), 0); err == nil || !strings.Contains(err.Error(), "format 3") {
 		t.Errorf("opened: %v, %v", o, err)
 	}
 	names, err := disk.ReadDir(dir)

@@ -78,7 +78,7 @@ func open(disk vfs.FS, dir string, to messaging.Broker, maxBytes int64) (*Outbox
 	}
 	o.waiting, o.refused = o.log.Group(waitingGroup), o.log.Group(refusedGroup)
 	for _, g := range []*log.Group{o.waiting, o.refused} {
-		// The newest record has the newest format.
+		// A newer program has written the last record, if any. Run stops at an earlier one that it can't read.
 		if last := g.LastIndex(); last > 0 {
 			if _, err := get(g, last); err != nil {
 				o.log.TakeBack()

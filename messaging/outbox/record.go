@@ -22,16 +22,26 @@ type record struct {
 	msgs  []messaging.Message
 }
 
-// format is the type of the log entries with records of this format. A new format gets the next number.
-const format = 1
+// The formats of records, which are the types of their log entries. A new format gets the next number.
+const (
+	formatPlain    = 1
+	formatExtended = 2 // only for messages that need it, so that older versions can read all other records
+)
 
 func (r record) entry() log.Entry {
-	b := appendText(nil, r.cause)
-	b = binary.AppendUvarint(b, uint64(len(r.msgs)))
-	for i := range r.msgs {
-		b = appendMessage(b, &r.msgs[i])
+	e := log.Entry{Type: formatPlain}
+	if slices.ContainsFunc(r.msgs, func(m messaging.Message) bool { return m.DedupKey != "" || len(m.Repeated) > 0 }) {
+		e.Type = formatExtended
 	}
-	return log.Entry{Type: format, Data: b}
+	e.Data = appendText(nil, r.cause)
+	e.Data = binary.AppendUvarint(e.Data, uint64(len(r.msgs)))
+	for i := range r.msgs {
+		e.Data = appendMessage(e.Data, &r.msgs[i])
+		if e.Type == formatExtended {
+			e.Data = appendExtension(e.Data, &r.msgs[i])
+		}
+	}
+	return e
 }
 
 func appendMessage(b []byte, m *messaging.Message) []byte {
@@ -48,6 +58,19 @@ func appendMessage(b []byte, m *messaging.Message) []byte {
 	return b
 }
 
+func appendExtension(b []byte, m *messaging.Message) []byte {
+	b = appendText(b, m.DedupKey)
+	b = binary.AppendUvarint(b, uint64(len(m.Repeated)))
+	for _, name := range slices.Sorted(maps.Keys(m.Repeated)) {
+		b = appendText(b, name)
+		b = binary.AppendUvarint(b, uint64(len(m.Repeated[name])))
+		for _, value := range m.Repeated[name] {
+			b = appendText(b, value)
+		}
+	}
+	return b
+}
+
 func appendText[T string | []byte](b []byte, text T) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(text))), text...)
 }
@@ -60,16 +83,20 @@ func get(g *log.Group, index uint64) (record, error) {
 		return r, err
 	}
 	r.size = len(e.Data)
-	if e.Type != format {
-		return r, fmt.Errorf("record %d has format %d, and this program knows only %d", index, e.Type, format)
+	if e.Type != formatPlain && e.Type != formatExtended {
+		return r, fmt.Errorf("record %d has format %d, and this program knows only formats up to %d", index, e.Type, formatExtended)
 	}
 	d := decode.Reader{Rest: e.Data}
 	r.cause = string(d.Bytes())
 	for n := d.Uvarint(); n > 0 && !d.Failed; n-- {
-		r.msgs = append(r.msgs, readMessage(&d))
+		m := readMessage(&d)
+		if e.Type == formatExtended {
+			readExtension(&d, &m)
+		}
+		r.msgs = append(r.msgs, m)
 	}
 	if !d.Done() {
-		return r, fmt.Errorf("record %d: %w", index, errBroken)
+		return r, fmt.Errorf("record %d of format %d: %w", index, e.Type, errBroken)
 	}
 	return r, nil
 }
@@ -88,4 +115,17 @@ func readMessage(d *decode.Reader) messaging.Message {
 		}
 	}
 	return m
+}
+
+func readExtension(d *decode.Reader, m *messaging.Message) {
+	m.DedupKey = string(d.Bytes())
+	for names := d.Uvarint(); names > 0 && !d.Failed; names-- {
+		if m.Repeated == nil {
+			m.Repeated = map[string][]string{}
+		}
+		name := string(d.Bytes())
+		for values := d.Uvarint(); values > 0 && !d.Failed; values-- {
+			m.Repeated[name] = append(m.Repeated[name], string(d.Bytes()))
+		}
+	}
 }

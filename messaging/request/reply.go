@@ -26,6 +26,7 @@ func Reply(replies messaging.Broker, f func(ctx context.Context, m messaging.Mes
 			return err
 		}
 		reply.Topic, reply.ID, reply.Time = to, delivered+".reply", time.Time{}
+		reply.DedupKey = m.Origin
 		reply.Headers = with(reply.Headers, headerRequest, m.ID)
 		if refused {
 			reply.Headers[headerRefused] = err.Error()

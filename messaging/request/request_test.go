@@ -234,3 +234,17 @@ func TestNoSubscription(t *testing.T) {
 		}
 	})
 }
+
+func TestRequestsWithOneIDAreAllAnswered(t *testing.T) {
+	b := new(memory.Broker)
+	h := request.Reply(b, func(context.Context, messaging.Message) (messaging.Message, error) { return messaging.Message{}, nil })
+	for _, origin := range []string{"1-0", "2-0", "2-0"} {
+		err := h(t.Context(), messaging.Message{ID: "7", Origin: origin, Headers: map[string]string{"reply-to": "replies"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if n := len(b.Published("replies")); n != 2 {
+		t.Errorf("%d replies, want 2", n)
+	}
+}

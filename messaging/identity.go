@@ -1,0 +1,18 @@
+package messaging
+
+import "strings"
+
+// Identity returns what a provider deduplicates by: the ID, with the DedupKey if there is one.
+func (m *Message) Identity() string {
+	if m.DedupKey == "" {
+		return m.ID
+	}
+	return m.ID + "\x1f" + m.DedupKey
+}
+
+// IsGeneratedID reports whether an ID has the form of those that a Producer generates, or is derived from one by a suffix after a
+// dot. Providers assume that such an ID is unique.
+func IsGeneratedID(id string) bool {
+	id, _, _ = strings.Cut(id, ".")
+	return len(id) == 26 && strings.Trim(id, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") == ""
+}
