@@ -75,7 +75,7 @@ func (b *Broker) Publish(ctx context.Context, msgs ...messaging.Message) error {
 			n++
 		}
 		if err := b.add(ctx, has, msgs[:n]); err != nil {
-			return err
+			return b.explain(ctx, err, msgs[:n])
 		}
 		msgs = msgs[n:]
 	}
@@ -90,7 +90,8 @@ func (b *Broker) add(ctx context.Context, has *abilities, msgs []messaging.Messa
 	for i := range msgs {
 		adds[i] = &redis.XAddArgs{Stream: msgs[i].Topic, Values: Fields(&msgs[i])}
 		if has.remembers {
-			adds[i].ProducerID, adds[i].IdempotentID = producer(msgs[i].ID), msgs[i].ID
+			identity := msgs[i].Identity()
+			adds[i].ProducerID, adds[i].IdempotentID = producer(identity), identity
 		}
 		if b.MaxLen > 0 && !has.queues {
 			adds[i].MaxLen, adds[i].Approx = b.MaxLen, true

@@ -1,8 +1,8 @@
 package millrace
 
 import (
-	"encoding/json"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -27,12 +27,15 @@ func Fields(m *messaging.Message) []any {
 		out = append(out, fieldKey, m.Key)
 	}
 	out = append(out, fieldData, m.Value)
-	for name, value := range m.Headers {
-		if !taken(name, value) {
+	for name := range m.Headers {
+		if taken(name, "") {
+			continue
+		}
+		for _, value := range m.HeaderValues(name) {
 			out = append(out, name, value)
 		}
 	}
-	if packed := messaging.Pack(m.Headers, taken); packed != "" {
+	if packed := messaging.PackMessage(m, taken); packed != "" {
 		out = append(out, messaging.HeaderPacked, packed)
 	}
 	return out
@@ -43,34 +46,81 @@ func taken(name, _ string) bool {
 	return name == fieldID || name == fieldKey || name == fieldData || name == messaging.HeaderPacked
 }
 
-// Message reads an entry as a message.
+// entry is an entry of a stream. Unlike a redis.XMessage it has every value of a repeated field.
+type entry struct {
+	id         string
+	fields     []field // nil: the entry was deleted
+	deliveries int64   // before this one
+}
+
+type field struct{ name, value string }
+
+// Message reads an entry as a message. go-redis keeps only the last value of a repeated field; a Consumer receives all of them.
 func Message(topic string, e *redis.XMessage) messaging.Message {
-	m := messaging.Message{ID: topic + "/" + e.ID, Topic: topic, Time: timeOf(e.ID), Attempt: int(e.DeliveredCount) + 1}
-	text := func(name string) string {
-		s, _ := e.Values[name].(string)
-		return s
+	read := entry{id: e.ID, deliveries: e.DeliveredCount}
+	for _, name := range slices.Sorted(maps.Keys(e.Values)) {
+		value, _ := e.Values[name].(string)
+		read.fields = append(read.fields, field{name, value})
 	}
-	m.Key = text(fieldKey)
-	if _, is := e.Values[fieldData]; !is { // another program has written it
-		m.Value, _ = json.Marshal(e.Values) // texts always have a JSON
-		return m
+	return read.message(topic)
+}
+
+func (e *entry) message(topic string) messaging.Message {
+	m := messaging.Message{Topic: topic, Time: timeOf(e.id), Attempt: int(e.deliveries) + 1}
+	id, key, data := e.last(fieldID), e.last(fieldKey), e.last(fieldData)
+	if key >= 0 {
+		m.Key = e.fields[key].value
 	}
-	if id := text(fieldID); id != "" {
-		m.ID = id
+	if data < 0 { // another program has written it
+		var plain bool
+		m.Value, plain = e.json()
+		if !plain {
+			m.SetHeaders(e.without())
+		}
+	} else {
+		if id >= 0 {
+			m.ID = e.fields[id].value
+		}
+		m.Value = []byte(e.fields[data].value)
+		if headers := e.without(id, key, data); headers != nil {
+			var packed map[string][]string
+			packed, m.Origin, _ = messaging.UnpackMessage(headers)
+			maps.Copy(headers, packed)
+			m.SetHeaders(headers)
+		}
 	}
-	m.Value = []byte(text(fieldData))
-	for name := range e.Values {
-		if name == fieldID || name == fieldKey || name == fieldData {
+	// Nothing marks the entries of this package, so any other ID may be a field of another program, such as an order number.
+	if m.Origin == "" && !messaging.IsGeneratedID(m.ID) {
+		m.Origin = e.id + "/" + topic
+	}
+	if m.ID == "" {
+		m.ID = topic + "/" + e.id
+	}
+	return m
+}
+
+// last returns the index of the last field with a name, -1 if there is none.
+func (e *entry) last(name string) int {
+	for i, f := range slices.Backward(e.fields) {
+		if f.name == name {
+			return i
+		}
+	}
+	return -1
+}
+
+// without returns the values of all fields but those at some indexes, nil if there are none.
+func (e *entry) without(indexes ...int) (values map[string][]string) {
+	for i, f := range e.fields {
+		if slices.Contains(indexes, i) {
 			continue
 		}
-		if m.Headers == nil {
-			m.Headers = make(map[string]string, len(e.Values))
+		if values == nil {
+			values = make(map[string][]string, len(e.fields))
 		}
-		m.Headers[name] = text(name)
+		values[f.name] = append(values[f.name], f.value)
 	}
-	packed, _ := messaging.Unpack(m.Headers)
-	maps.Copy(m.Headers, packed)
-	return m
+	return values
 }
 
 // timeOf returns the time in an entry's ID.

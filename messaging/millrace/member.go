@@ -2,8 +2,8 @@ package millrace
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -38,23 +38,18 @@ func (m *member) Receive(ctx context.Context, most int) (out []*messaging.Delive
 			return out, nil
 		}
 	}
-	a := &redis.XReadGroupArgs{Group: m.s.Group, Consumer: m.name, Streams: make([]string, 0, 2*len(topics)), Block: time.Second / time.Duration(max(1, len(m.s.Topics)/len(topics)))}
-	a.Streams = append(a.Streams, topics...)
-	for range topics {
-		a.Streams = append(a.Streams, ">")
-	}
+	command := []any{"xreadgroup", "group", m.s.Group, m.name}
 	if m.has.counts {
-		a.MaxCount = int64(most)
+		command = append(command, "maxcount", most)
 	} else {
-		a.Count = int64(max(most/len(topics), 1))
+		command = append(command, "count", max(most/len(topics), 1))
 	}
-	if m.has.claims {
-		a.Claim = m.s.Lease
+	if m.has.claims && m.s.Lease > 0 {
+		command = append(command, "claim", m.s.Lease.Milliseconds())
 	}
-	read, err := m.client.XReadGroup(ctx, a).Result()
+	block := time.Second / time.Duration(max(1, len(m.s.Topics)/len(topics)))
+	out, err = m.reader.read(ctx, command, block, topics, slices.Repeat([]string{">"}, len(topics)))
 	switch {
-	case errors.Is(err, redis.Nil):
-		return nil, nil
 	case err != nil && strings.HasPrefix(err.Error(), "NOGROUP"):
 		for _, topic := range m.s.Topics {
 			if err := m.join(ctx, topic); err != nil {
@@ -65,30 +60,23 @@ func (m *member) Receive(ctx context.Context, most int) (out []*messaging.Delive
 	case err != nil:
 		return nil, m.Failure(err)
 	}
-	for _, stream := range read {
-		for i := range stream.Messages {
-			out = append(out, delivery(stream.Stream, &stream.Messages[i]))
-		}
-	}
 	return out, nil
-}
-
-func delivery(topic string, e *redis.XMessage) *messaging.Delivery {
-	return &messaging.Delivery{Message: Message(topic, e), Receipt: receipt{topic, e.ID}}
 }
 
 // sweep claims the messages of dead members, for servers where XREADGROUP can't do it.
 func (m *member) sweep(ctx context.Context, out []*messaging.Delivery, topic string, most int) ([]*messaging.Delivery, error) {
 	for start := "0-0"; most > 0; {
-		entries, next, err := m.client.XAutoClaim(ctx, &redis.XAutoClaimArgs{
-			Stream: topic, Group: m.s.Group, Consumer: m.name, MinIdle: m.s.Lease, Start: start, Count: int64(most),
-		}).Result()
+		reply, err := m.client.Do(ctx, "xautoclaim", topic, m.s.Group, m.name, m.s.Lease.Milliseconds(), start, "count", most).Result()
 		if err != nil {
 			return out, m.Failure(err)
 		}
+		next, entries, err := parseNamedEntries(reply)
+		if err != nil {
+			return out, err
+		}
 		if len(entries) > 0 {
 			counts, err := m.client.XPendingExt(ctx, &redis.XPendingExtArgs{
-				Stream: topic, Group: m.s.Group, Consumer: m.name, Start: entries[0].ID, End: entries[len(entries)-1].ID, Count: maxHeld,
+				Stream: topic, Group: m.s.Group, Consumer: m.name, Start: entries[0].id, End: entries[len(entries)-1].id, Count: maxHeld,
 			}).Result()
 			if err != nil {
 				return out, m.Failure(err)
@@ -98,8 +86,8 @@ func (m *member) sweep(ctx context.Context, out []*messaging.Delivery, topic str
 				byID[p.ID] = p.RetryCount
 			}
 			for i := range entries {
-				entries[i].DeliveredCount = max(byID[entries[i].ID]-1, 0)
-				out = append(out, delivery(topic, &entries[i]))
+				entries[i].deliveries = max(byID[entries[i].id]-1, 0)
+				out = append(out, entries[i].delivery(topic))
 			}
 			most -= len(entries)
 		}

@@ -15,6 +15,8 @@ import (
 //
 // key is one of the keys that change writes; all of them must be in the same hash slot. The note expires after keep, which must
 // be longer than it can take until a message is acknowledged.
+//
+// Once recognizes a message by its topic and ID. If other programs give several messages one ID, append m.Origin to m.ID.
 func (b *Broker) Once(ctx context.Context, key string, m messaging.Message, keep time.Duration, change func(tx redis.Pipeliner) error) error {
 	if m.ID == "" {
 		return messaging.Permanent(errors.New("a message without an ID can't be recognized"))

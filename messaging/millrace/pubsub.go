@@ -27,6 +27,7 @@ type wire struct {
 	Time    time.Time         `json:"time"`
 	Headers map[string]string `json:"headers,omitempty"`
 	Data    []byte            `json:"data"`
+	Packed  string            `json:"packed,omitempty"` // repeated headers and the DedupKey, as in messaging.HeaderPacked
 }
 
 // isText reports whether all texts of a message are valid UTF-8. JSON would replace other bytes.
@@ -48,7 +49,8 @@ func (c *channels) Publish(ctx context.Context, msgs ...messaging.Message) error
 	}
 	_, err := c.client.Pipelined(ctx, func(p redis.Pipeliner) error {
 		for _, m := range msgs {
-			text, err := json.Marshal(wire{m.ID, m.Key, m.Time, m.Headers, m.Value})
+			packed := messaging.PackMessage(&m, func(name, _ string) bool { return len(m.HeaderValues(name)) > 1 })
+			text, err := json.Marshal(wire{m.ID, m.Key, m.Time, m.Headers, m.Value, packed})
 			if err != nil {
 				return messaging.Permanent(err)
 			}
@@ -88,11 +90,29 @@ func (s *subscriber) Receive(ctx context.Context, most int) (out []*messaging.De
 
 // published reads a message. What another program has published becomes the value.
 func published(m *redis.Message) messaging.Message {
-	var w wire
-	if json.Unmarshal([]byte(m.Payload), &w) != nil || w.ID == "" {
+	w, ours := parseWire(m.Payload)
+	if !ours {
 		return messaging.Message{ID: rand.Text(), Topic: m.Channel, Value: []byte(m.Payload), Time: time.Now(), Attempt: 1}
 	}
-	return messaging.Message{ID: w.ID, Topic: m.Channel, Key: w.Key, Value: w.Data, Headers: w.Headers, Time: w.Time, Attempt: 1}
+	out := messaging.Message{ID: w.ID, Topic: m.Channel, Key: w.Key, Value: w.Data, Headers: w.Headers, Time: w.Time, Attempt: 1}
+	out.Repeated, out.Origin, _ = messaging.UnpackMessage(map[string][]string{messaging.HeaderPacked: {w.Packed}})
+	if len(out.Repeated) == 0 {
+		out.Repeated = nil
+	}
+	return out
+}
+
+// parseWire reports whether a payload is a wire. The JSON of another program may have an id, too, but has other members.
+func parseWire(payload string) (w wire, ours bool) {
+	var members map[string]json.RawMessage
+	if json.Unmarshal([]byte(payload), &members) != nil || members["time"] == nil || members["data"] == nil {
+		return w, false
+	}
+	for _, name := range []string{"id", "key", "time", "headers", "data", "packed"} {
+		delete(members, name)
+	}
+	err := json.Unmarshal([]byte(payload), &w)
+	return w, err == nil && len(members) == 0 && w.ID != ""
 }
 
 // Close implements messaging.Source.

@@ -3,7 +3,6 @@ package millrace
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"strings"
 	"time"
 
@@ -21,7 +20,7 @@ func (b *Broker) Subscribe(ctx context.Context, s messaging.Subscription) (messa
 	if s.Group == "" {
 		return b.listen(ctx, s)
 	}
-	m := &member{Broker: b, s: s, has: has, name: "m-" + rand.Text()[:12], queues: map[string]bool{}}
+	m := &member{Broker: b, reader: newReader(b.client), s: s, has: has, name: "m-" + rand.Text()[:12], queues: map[string]bool{}}
 	for _, topic := range s.Topics {
 		if err := m.join(ctx, topic); err != nil {
 			return nil, err
@@ -33,6 +32,7 @@ func (b *Broker) Subscribe(ctx context.Context, s messaging.Subscription) (messa
 // member is a consumer of a group.
 type member struct {
 	*Broker
+	reader reader
 	s      messaging.Subscription
 	has    *abilities
 	name   string
@@ -115,12 +115,13 @@ func (m *member) Close() error {
 // listener gets all new messages, without a group.
 type listener struct {
 	*Broker
+	reader reader
 	topics []string
 	last   []string // the last ID of each
 }
 
 func (b *Broker) listen(ctx context.Context, s messaging.Subscription) (messaging.Source, error) {
-	l := &listener{Broker: b, topics: s.Topics}
+	l := &listener{Broker: b, reader: newReader(b.client), topics: s.Topics}
 	for _, topic := range s.Topics {
 		newest, err := b.client.XRevRangeN(ctx, topic, "+", "-", 1).Result()
 		if err != nil {
@@ -137,27 +138,15 @@ func (b *Broker) listen(ctx context.Context, s messaging.Subscription) (messagin
 
 // Receive implements messaging.Source.
 func (l *listener) Receive(ctx context.Context, most int) (out []*messaging.Delivery, err error) {
-	read, err := l.client.XRead(ctx, &redis.XReadArgs{
-		Streams: append(append([]string{}, l.topics...), l.last...), Count: int64(max(most/len(l.topics), 1)), Block: time.Second,
-	}).Result()
-	if errors.Is(err, redis.Nil) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, l.Failure(err)
-	}
-	for _, stream := range read {
-		for i := range stream.Messages {
-			e := &stream.Messages[i]
-			out = append(out, &messaging.Delivery{Message: Message(stream.Stream, e), Receipt: receipt{stream.Stream, e.ID}})
-			for at, topic := range l.topics {
-				if topic == stream.Stream {
-					l.last[at] = e.ID
-				}
+	out, err = l.reader.read(ctx, []any{"xread", "count", max(most/len(l.topics), 1)}, time.Second, l.topics, l.last)
+	for _, d := range out {
+		for at, topic := range l.topics {
+			if topic == d.Topic {
+				l.last[at] = d.Receipt.(receipt).id
 			}
 		}
 	}
-	return out, nil
+	return out, l.Failure(err)
 }
 
 // Ack implements messaging.Source.
