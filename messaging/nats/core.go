@@ -5,37 +5,43 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"time"
+	"sync"
 
 	"github.com/nats-io/nats.go"
 
 	"github.com/millrace-io/millrace/messaging"
 )
 
-// Core returns a Broker that stores nothing: messages go to the current subscribers, at most once.
-func Core(nc *nats.Conn) *CoreBroker { return &CoreBroker{nc} }
+// Core returns a Broker that stores nothing: messages go to the current subscribers, at most once. A denied publish shows
+// only as the last error of the connection, so do not share that with subscriptions that may fall behind and overwrite the error.
+func Core(nc *nats.Conn) *CoreBroker { return &CoreBroker{nc: nc} }
 
 // CoreBroker is NATS without JetStream.
-type CoreBroker struct{ nc *nats.Conn }
+type CoreBroker struct {
+	nc *nats.Conn
 
-// Publish implements messaging.Broker. It returns when the server has the messages.
-func (b *CoreBroker) Publish(ctx context.Context, msgs ...messaging.Message) error {
-	for i := range msgs {
-		if err := b.nc.PublishMsg(toNATS(&msgs[i])); err != nil {
-			return failure(err)
-		}
-	}
-	return b.flush(ctx)
+	confirming sync.RWMutex // held by each call of confirmed; exclusively once the server has denied something
 }
 
-// flush waits until the server has what was sent.
-func (b *CoreBroker) flush(ctx context.Context) error {
-	if _, has := ctx.Deadline(); !has { // the client requires a deadline
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, 10*time.Second)
-		defer cancel()
+// Publish implements messaging.Broker. It returns when the server has accepted the messages.
+func (b *CoreBroker) Publish(ctx context.Context, msgs ...messaging.Message) error {
+	err := checkSubjects(msgs)
+	if err != nil {
+		return err
 	}
-	return failure(b.nc.FlushWithContext(ctx))
+	topics := make([]string, len(msgs))
+	for i := range msgs {
+		topics[i] = msgs[i].Topic
+	}
+	return b.confirmed(ctx, "Publish", topics, func() error {
+		for i := range msgs {
+			err := b.nc.PublishMsg(toNATS(&msgs[i]))
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 func failure(err error) error {
@@ -50,21 +56,12 @@ func failure(err error) error {
 // Subscribe implements messaging.Broker.
 func (b *CoreBroker) Subscribe(ctx context.Context, s messaging.Subscription) (messaging.Source, error) {
 	l := &listener{came: make(chan *nats.Msg, maxWaiting), b: b, s: s}
-	for _, topic := range s.Topics {
-		var sub *nats.Subscription
-		var err error
-		if s.Group == "" {
-			sub, err = b.nc.ChanSubscribe(topic, l.came)
-		} else {
-			sub, err = b.nc.ChanQueueSubscribe(topic, s.Group, l.came)
-		}
-		if err != nil {
-			_ = l.Close()
-			return nil, failure(err)
-		}
-		l.subs = append(l.subs, sub)
+	err := b.confirmed(ctx, "Subscription", s.Topics, l.subscribe) // afterwards no message is missed
+	if err != nil {
+		_ = l.Close()
+		return nil, err
 	}
-	return l, b.flush(ctx) // afterwards no message is missed
+	return l, nil
 }
 
 // maxWaiting is how many messages may wait for a listener. NATS drops further ones.
@@ -85,11 +82,22 @@ type listener struct {
 	n    int
 }
 
+func (l *listener) subscribe() error {
+	for _, topic := range l.s.Topics {
+		sub, err := l.b.nc.ChanQueueSubscribe(topic, l.s.Group, l.came) // without a group it is a plain subscription
+		if err != nil {
+			return err
+		}
+		l.subs = append(l.subs, sub)
+	}
+	return nil
+}
+
 // Receive implements messaging.Source.
 func (l *listener) Receive(ctx context.Context, most int) (out []*messaging.Delivery, err error) {
 	for _, m := range messaging.Gather(ctx, l.came, most) {
 		l.n++
-		d := &messaging.Delivery{Message: fromNATS(m.Subject, m.Header, m.Data), Receipt: l.n}
+		d := &messaging.Delivery{Message: fromNATS(m.Subject, m.Header, m.Data, rand.Text), Receipt: l.n}
 		d.ID = cmp.Or(d.ID, rand.Text())
 		out = append(out, d)
 	}
@@ -115,7 +123,9 @@ func (l *listener) Release(ctx context.Context, ds ...*messaging.Delivery) error
 		return nil
 	}
 	for _, d := range ds {
-		if err := l.b.Publish(ctx, d.Message); err != nil {
+		m := d.Message
+		m.DedupKey = m.Origin
+		if err := l.b.Publish(ctx, m); err != nil {
 			return err
 		}
 	}

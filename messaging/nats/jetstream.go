@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -15,12 +16,16 @@ import (
 // JetStream returns a Broker on a stream, which is created if it does not exist. An existing stream is not changed. Its
 // subjects must include all topics, and those for dead letters. The connection should have nats.MaxReconnects(-1): it gives up otherwise.
 func JetStream(nc *nats.Conn, stream jetstream.StreamConfig) (*StreamBroker, error) {
-	js, err := jetstream.New(nc)
+	js, err := jetstream.New(nc, jetstream.WithPublishAsyncTimeout(ackWithin))
 	if err != nil {
 		return nil, err
 	}
 	return &StreamBroker{core: Core(nc), js: js, config: stream}, nil
 }
+
+// ackWithin is how long the client waits for an acknowledgement. A denied publish gets none, and without a timeout the client would
+// keep it pending, until 4000 of them block all further ones.
+const ackWithin = 10 * time.Second
 
 // StreamBroker is NATS with JetStream.
 type StreamBroker struct {
@@ -52,15 +57,31 @@ func (b *StreamBroker) open(ctx context.Context) (jetstream.Stream, error) {
 	return s, nil
 }
 
+// Error codes of JetStream that the client has no names for.
+const (
+	codeAccountFull        jetstream.ErrorCode = 10002
+	codeDuplicateInProcess jetstream.ErrorCode = 10158 // the first publish with this ID is not stored yet
+)
+
+// streamFailure marks errors that another try would not fix.
 func streamFailure(err error) error {
-	if api := new(jetstream.APIError); errors.As(err, &api) && api.Code >= 400 && api.Code < 500 && api.Code != 408 && api.Code != 429 {
+	api := new(jetstream.APIError)
+	switch {
+	case !errors.As(err, &api):
+		return failure(err)
+	case api.ErrorCode == codeAccountFull, api.ErrorCode == codeDuplicateInProcess, api.Code == 408, api.Code == 429:
+		return err
+	case api.Code >= 400 && api.Code < 500:
 		return messaging.Permanent(err)
 	}
-	return failure(err)
+	return err
 }
 
 // Publish implements messaging.Broker. It returns when the stream has all messages.
 func (b *StreamBroker) Publish(ctx context.Context, msgs ...messaging.Message) error {
+	if err := checkSubjects(msgs); err != nil {
+		return err
+	}
 	if _, err := b.open(ctx); err != nil {
 		return err
 	}

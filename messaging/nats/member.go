@@ -55,7 +55,10 @@ func (m *member) take(batch jetstream.MessageBatch, err error) (out []*messaging
 		if err != nil {
 			return out, err
 		}
-		d := &messaging.Delivery{Message: fromNATS(msg.Subject(), msg.Headers(), msg.Data()), Receipt: about.Sequence.Stream}
+		position := func() string { // sequence numbers begin again when a stream is recreated
+			return fmt.Sprintf("%d/%s/%d", about.Timestamp.UnixNano(), about.Stream, about.Sequence.Stream)
+		}
+		d := &messaging.Delivery{Message: fromNATS(msg.Subject(), msg.Headers(), msg.Data(), position), Receipt: about.Sequence.Stream}
 		d.Attempt = int(about.NumDelivered)
 		if d.ID == "" { // another program has published it
 			d.ID = fmt.Sprintf("%s/%d", about.Stream, about.Sequence.Stream)

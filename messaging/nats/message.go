@@ -2,8 +2,10 @@ package nats
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,18 +22,34 @@ const (
 	headerTime = "Millrace-Time"
 )
 
+// maxSubject leaves room for the rest of a control line, which servers limit to 4096 bytes by default. A server answers a longer
+// line with an error on which the client closes the connection for good.
+const maxSubject = 4000
+
+// checkSubjects rejects the topics that the client would send, but a server would not deliver, such as "orders." with its empty token.
+func checkSubjects(msgs []messaging.Message) error {
+	for i := range msgs {
+		topic := msgs[i].Topic
+		if len(topic) > maxSubject || strings.Contains("."+topic+".", "..") {
+			return messaging.Permanent(fmt.Errorf("%w: %.100q", nats.ErrBadSubject, topic))
+		}
+	}
+	return nil
+}
+
 func toNATS(m *messaging.Message) *nats.Msg {
 	out := &nats.Msg{Subject: m.Topic, Data: m.Value, Header: nats.Header{}}
-	for name, value := range m.Headers {
-		if !mustPack(name, value) {
-			out.Header[name] = []string{value}
+	for name := range m.Headers {
+		values := m.HeaderValues(name)
+		if !slices.ContainsFunc(values, func(value string) bool { return mustPack(name, value) }) {
+			out.Header[name] = values
 		}
 	}
 	out.Header[headerID] = []string{escape(m.ID)}
 	// JetStream looks for duplicates in all subjects of a stream. A message with the same ID in another topic is none.
-	out.Header[headerOnce] = []string{escape(m.ID) + " " + m.Topic}
+	out.Header[headerOnce] = []string{escape(m.Identity()) + " " + m.Topic}
 	out.Header[headerTime] = []string{m.Time.UTC().Format(time.RFC3339Nano)}
-	out.Header[messaging.HeaderPacked] = []string{messaging.Pack(m.Headers, mustPack)}
+	out.Header[messaging.HeaderPacked] = []string{messaging.PackMessage(m, mustPack)}
 	if m.Key != "" {
 		out.Header[headerKey] = []string{escape(m.Key)}
 	}
@@ -61,24 +79,26 @@ func escape(s string) string {
 	return s
 }
 
-// fromNATS reads a message. A message of another program may have no ID and no time.
-func fromNATS(topic string, header nats.Header, data []byte) messaging.Message {
-	headers := make(map[string]string, len(header))
-	for name, values := range header {
-		if len(values) > 0 {
-			headers[name] = values[0]
-		}
-	}
-	packed, ours := messaging.Unpack(headers)
-	m := messaging.Message{ID: cmp.Or(headers[headerID], headers[headerOnce]), Topic: topic, Key: headers[headerKey], Value: data, Headers: headers, Attempt: 1}
-	m.Time, _ = time.Parse(time.RFC3339Nano, headers[headerTime]) // the zero time if it is missing
+// fromNATS reads a message. A message of another program may have no ID and no time, and gets position as its Origin.
+func fromNATS(topic string, header nats.Header, data []byte, position func() string) messaging.Message {
+	headers := make(map[string][]string, len(header))
+	maps.Copy(headers, header)
+	packed, origin, ours := messaging.UnpackMessage(headers)
+	m := messaging.Message{ID: cmp.Or(header.Get(headerID), header.Get(headerOnce)), Topic: topic, Key: header.Get(headerKey), Value: data, Attempt: 1, Origin: origin}
+	m.Time, _ = time.Parse(time.RFC3339Nano, header.Get(headerTime)) // the zero time if it is missing
 	if ours {
 		m.ID, _ = url.PathUnescape(m.ID)
 		m.Key, _ = url.PathUnescape(m.Key)
+	} else {
+		m.Origin = position()
 	}
 	for _, name := range []string{headerID, headerOnce, headerKey, headerTime} {
 		delete(headers, name)
 	}
 	maps.Copy(headers, packed)
+	m.SetHeaders(headers)
+	for name, values := range m.Repeated {
+		m.Headers[name] = values[0] // as in the NATS clients
+	}
 	return m
 }
