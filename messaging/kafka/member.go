@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/millrace-io/millrace/messaging"
@@ -42,7 +43,9 @@ type part struct {
 // Subscribe implements messaging.Broker. Each member has a client of its own.
 func (b *Broker) Subscribe(ctx context.Context, s messaging.Subscription) (messaging.Source, error) {
 	m := &member{b: b, s: s, parts: map[topicPartition]*part{}}
-	opts := append(append([]kgo.Opt{}, b.opts...), kgo.ConsumeTopics(s.Topics...))
+	opts := []kgo.Opt{kgo.FetchIsolationLevel(kgo.ReadCommitted())} // first, so that the program's options override it
+	opts = append(opts, b.opts...)
+	opts = append(opts, kgo.ConsumeTopics(s.Topics...))
 	if s.Group == "" {
 		opts = append(opts, kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd()))
 	} else {
@@ -168,7 +171,12 @@ func (m *member) Release(context.Context, ...*messaging.Delivery) error { return
 
 // Bury implements messaging.Source.
 func (m *member) Bury(ctx context.Context, d *messaging.Delivery, cause error) error {
-	if err := m.b.Publish(ctx, messaging.Letter(d, m.s, cause)); err != nil {
+	letter := messaging.Letter(d, m.s, cause)
+	err := m.b.Publish(ctx, letter)
+	if errors.Is(err, kerr.MessageTooLarge) {
+		err = m.b.publishLarge(ctx, &letter)
+	}
+	if err != nil {
 		return err
 	}
 	return m.Ack(ctx, d)

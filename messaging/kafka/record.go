@@ -27,52 +27,60 @@ func record(m *messaging.Message) *kgo.Record {
 	add := func(name, value string) {
 		r.Headers = append(r.Headers, kgo.RecordHeader{Key: name, Value: []byte(value)})
 	}
-	for name, value := range m.Headers {
-		switch attribute, is := strings.CutPrefix(name, eventPrefix); {
-		case name == headerID || name == messaging.HeaderPacked:
-		case is:
-			add(eventInKafka+attribute, value)
-		default:
-			add(name, value)
+	for name := range m.Headers {
+		if name == headerID || name == messaging.HeaderPacked {
+			continue
+		}
+		for _, value := range m.HeaderValues(name) {
+			add(inKafka(name), value)
 		}
 	}
 	add(headerID, m.ID)
-	add(messaging.HeaderPacked, messaging.Pack(m.Headers, ambiguous))
+	add(messaging.HeaderPacked, messaging.PackMessage(m, func(name, _ string) bool { return ambiguous(m, name) }))
 	return r
 }
 
-// ambiguous reports whether a header has a name that this package also gives to something else.
-func ambiguous(name, _ string) bool {
-	return name == headerID || name == messaging.HeaderPacked || strings.HasPrefix(name, eventInKafka)
+// inKafka returns the name that a header has in Kafka.
+func inKafka(name string) string {
+	if attribute, is := strings.CutPrefix(name, eventPrefix); is {
+		return eventInKafka + attribute
+	}
+	return name
+}
+
+// ambiguous reports whether a header has a name in Kafka that this package also gives to something else. That includes ce-type
+// in a message that also has ce_type.
+func ambiguous(m *messaging.Message, name string) bool {
+	name = inKafka(name)
+	_, has := m.Headers[name]
+	return name == headerID || name == messaging.HeaderPacked || has && strings.HasPrefix(name, eventInKafka)
 }
 
 func message(r *kgo.Record) messaging.Message {
-	headers := make(map[string]string, len(r.Headers))
+	headers := make(map[string][]string, len(r.Headers))
+	id := ""
 	for _, h := range r.Headers {
-		headers[h.Key] = string(h.Value)
+		headers[h.Key] = append(headers[h.Key], string(h.Value))
+		if h.Key == headerID {
+			id = string(h.Value)
+		}
 	}
-	packed, ours := messaging.Unpack(headers)
-	m := messaging.Message{Topic: r.Topic, Key: string(r.Key), Value: r.Value, Headers: headers, Time: r.Timestamp, Attempt: 1}
-	if id := headers[headerID]; ours || isGenerated(id) {
-		m.ID = id
+	packed, origin, ours := messaging.UnpackMessage(headers)
+	m := messaging.Message{ID: id, Topic: r.Topic, Key: string(r.Key), Value: r.Value, Time: r.Timestamp, Attempt: 1, Origin: origin}
+	if ours || messaging.IsGeneratedID(id) { // version 0.2.0 did not mark the messages that it published
 		delete(headers, headerID)
 	} else {
 		m.ID = fmt.Sprintf("%s/%d/%d", r.Topic, r.Partition, r.Offset)
+		m.Origin = fmt.Sprintf("%d/%s", r.Timestamp.UnixMilli(), m.ID) // offsets begin again when a topic is recreated
 	}
-	for name, value := range headers {
+	for name, values := range headers {
 		attribute, is := strings.CutPrefix(name, eventInKafka)
-		if _, asItIs := packed[name]; ours && is && !asItIs {
+		if ours && is && packed[name] == nil {
 			delete(headers, name)
-			headers[eventPrefix+attribute] = value
+			headers[eventPrefix+attribute] = values
 		}
 	}
 	maps.Copy(headers, packed)
+	m.SetHeaders(headers)
 	return m
-}
-
-// isGenerated reports whether an ID looks like one that a Producer generates, or one derived from it. Version 0.2.0 did not mark
-// the messages that it published.
-func isGenerated(id string) bool {
-	id, _, _ = strings.Cut(id, ".")
-	return len(id) == 26 && strings.Trim(id, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") == ""
 }
