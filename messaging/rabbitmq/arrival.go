@@ -24,7 +24,7 @@ func newArrival(d amqp.Delivery, channel *amqp.Channel, topic string) *arrival {
 	headers := maps.Clone(d.Headers)
 	delete(headers, headerCount)
 	delete(headers, headerTaken)
-	about := fmt.Sprintf("%q %q %d %v ", topic, d.MessageId, d.Timestamp.Unix(), headers)
+	about := fmt.Sprintf("%q %q %d %v %q ", topic, d.MessageId, d.Timestamp.Unix(), headers, propertyHeaders(&d))
 	return &arrival{Delivery: d, channel: channel, topic: topic, print: sha256.Sum256(append([]byte(about), d.Body...))}
 }
 

@@ -21,6 +21,7 @@ type Broker struct {
 	turn     chan struct{} // full while a Publish uses the fields below
 	link     *link
 	returned chan amqp.Return
+	closed   chan *amqp.Error // the client sends why the channel was closed, and closes it
 	declared map[string]bool
 }
 
@@ -63,6 +64,7 @@ func (b *Broker) open(ctx context.Context) error {
 	if err := l.channel.Confirm(false); err != nil {
 		return errors.Join(failure(err), l.socket.Close())
 	}
+	b.closed = l.channel.NotifyClose(make(chan *amqp.Error, 1))
 	b.link, b.returned, b.declared = l, returned, map[string]bool{}
 	return nil
 }
@@ -93,6 +95,14 @@ func (b *Broker) Publish(ctx context.Context, msgs ...messaging.Message) error {
 }
 
 func (b *Broker) publish(ctx context.Context, msgs []messaging.Message) error {
+	all := make([]amqp.Publishing, len(msgs))
+	for i := range msgs { // before any is sent: the caller would publish the earlier ones again
+		all[i] = publishing(&msgs[i])
+		err := checkHeaderSize(&all[i], b.link.Config.FrameSize)
+		if err != nil {
+			return err
+		}
+	}
 	confirms := make([]*amqp.DeferredConfirmation, len(msgs))
 	for i := range msgs {
 		topic := msgs[i].Topic
@@ -103,15 +113,16 @@ func (b *Broker) publish(ctx context.Context, msgs []messaging.Message) error {
 			b.declared[topic] = true
 		}
 		var err error
-		if confirms[i], err = b.link.channel.PublishWithDeferredConfirmWithContext(ctx, topic, "", true, false, publishing(&msgs[i])); err != nil {
-			return failure(err)
+		confirms[i], err = b.link.channel.PublishWithDeferredConfirmWithContext(ctx, topic, short(msgs[i].Headers[headerRoutingKey]), true, false, all[i])
+		if err != nil {
+			return b.cause(ctx, err)
 		}
 	}
 	for _, c := range confirms {
 		if ok, err := c.WaitContext(ctx); err != nil {
 			return err
 		} else if !ok {
-			return errors.New("the server has not taken the message")
+			return b.cause(ctx, errors.New("the server has not taken the message"))
 		}
 	}
 	select { // a message comes back before it is confirmed
@@ -123,6 +134,22 @@ func (b *Broker) publish(ctx context.Context, msgs []messaging.Message) error {
 	default:
 		return nil
 	}
+}
+
+// cause returns why the server has closed the channel, and otherwise err. That is how the server refuses a message that is too large,
+// or a user without permission; the calls of the client then only report a closed channel, or a negative confirmation.
+func (b *Broker) cause(ctx context.Context, err error) error {
+	if !b.link.channel.IsClosed() {
+		return failure(err)
+	}
+	select {
+	case reason := <-b.closed:
+		if reason != nil {
+			return failure(reason)
+		}
+	case <-ctx.Done():
+	}
+	return failure(err)
 }
 
 // Close implements messaging.Broker.

@@ -9,5 +9,8 @@
 // From version 4 on, queues that this package makes have no delivery limit. A queue that version 0.2.0 has made there drops a
 // message after 20 deliveries, until a policy sets its delivery-limit to -1.
 //
+// The properties of another program's message arrive as the headers amqp-content-type, amqp-content-encoding, amqp-correlation-id,
+// amqp-reply-to, amqp-type, amqp-app-id and amqp-routing-key. Publish sets the properties from these headers.
+//
 // It imports messaging.
 package rabbitmq

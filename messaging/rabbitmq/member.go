@@ -19,9 +19,10 @@ type member struct {
 	mu   sync.Mutex
 	held map[*arrival]bool
 	// These belong to the current connection.
-	link *link
-	came chan *arrival
-	gone chan struct{} // closed when the connection is given up
+	link      *link
+	came      chan *arrival
+	gone      chan struct{} // closed when the connection is given up
+	cancelled chan string   // has a value for each consumer that the server has cancelled
 }
 
 // Subscribe implements messaging.Broker.
@@ -45,6 +46,7 @@ func (m *member) joinLocked(ctx context.Context) (err error) {
 	defer m.link.until(ctx)()
 	prefetch := cmp.Or(m.s.Prefetch, usualPrefetch)
 	m.came, m.gone = make(chan *arrival, prefetch*len(m.s.Topics)), make(chan struct{})
+	m.cancelled = m.link.channel.NotifyCancel(make(chan string, len(m.s.Topics)))
 	if err := m.link.channel.Qos(prefetch, 0, false); err != nil {
 		return failure(err)
 	}
@@ -79,10 +81,7 @@ func (m *member) joinLocked(ctx context.Context) (err error) {
 // Receive implements messaging.Source.
 func (m *member) Receive(ctx context.Context, most int) (out []*messaging.Delivery, err error) {
 	m.mu.Lock()
-	if m.link == nil || m.link.channel.IsClosed() {
-		_ = m.leaveLocked()
-		err = m.joinLocked(ctx)
-	}
+	err = m.rejoinLocked(ctx)
 	came := m.came
 	m.mu.Unlock()
 	if err != nil {
@@ -92,6 +91,28 @@ func (m *member) Receive(ctx context.Context, most int) (out []*messaging.Delive
 		out = append(out, m.take(a))
 	}
 	return out, nil
+}
+
+// errCancelled is returned once by Receive. The server cancels a consumer when its queue is deleted or unavailable.
+var errCancelled = errors.New("the server has cancelled the consumer, and the group is joined again")
+
+// rejoinLocked joins the group again if the member has lost its connection, or one of its queues.
+func (m *member) rejoinLocked(ctx context.Context) error {
+	connected := m.link != nil && !m.link.channel.IsClosed()
+	if connected && len(m.cancelled) == 0 {
+		return nil
+	}
+	_ = m.leaveLocked()
+	err := m.joinLocked(ctx)
+	if err != nil {
+		_ = m.leaveLocked() // otherwise the member would go on with only some of its queues
+		m.link = nil
+		return err
+	}
+	if connected {
+		return errCancelled
+	}
+	return nil
 }
 
 // each calls f for the messages that this member still holds. The server delivers the others again.

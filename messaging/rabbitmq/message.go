@@ -1,6 +1,8 @@
 package rabbitmq
 
 import (
+	"bytes"
+	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
@@ -32,8 +34,21 @@ func mustPack(name, _ string) bool {
 	return len(name) > maxName
 }
 
+// properties returns the properties of an AMQP message that describe its content, by the names of the headers that carry them
+// through other systems.
+func properties(p *amqp.Publishing) map[string]*string {
+	return map[string]*string{
+		"amqp-content-type": &p.ContentType, "amqp-content-encoding": &p.ContentEncoding, "amqp-correlation-id": &p.CorrelationId,
+		"amqp-reply-to": &p.ReplyTo, "amqp-type": &p.Type, "amqp-app-id": &p.AppId,
+	}
+}
+
+// headerRoutingKey carries the routing key of another program. A fanout exchange ignores it, but consumers may read it.
+const headerRoutingKey = "amqp-routing-key"
+
 func publishing(m *messaging.Message) amqp.Publishing {
-	headers := amqp.Table{messaging.HeaderPacked: messaging.Pack(m.Headers, mustPack)}
+	packed := messaging.PackMessage(m, func(name, value string) bool { return mustPack(name, value) || len(m.HeaderValues(name)) > 1 })
+	headers := amqp.Table{messaging.HeaderPacked: packed}
 	for name, value := range m.Headers {
 		if !mustPack(name, value) {
 			headers[name] = value
@@ -46,34 +61,65 @@ func publishing(m *messaging.Message) amqp.Publishing {
 	if len(m.ID) > maxName {
 		p.MessageId, headers[headerID] = "", m.ID
 	}
+	for name, property := range properties(&p) {
+		*property = short(m.Headers[name])
+	}
 	return p
 }
 
-// message reads a delivery. A message without an ID gets a new one at each delivery, as nothing identifies it.
-func message(topic string, d *amqp.Delivery) messaging.Message {
-	headers := make(map[string]string, len(d.Headers))
-	for name, value := range d.Headers {
-		headers[name] = text(value)
+// short returns a value if it fits into a property, and "" otherwise. The header has it in any case.
+func short(value string) string {
+	if len(value) > maxName {
+		return ""
 	}
-	packed, ours := messaging.Unpack(headers)
-	m := messaging.Message{ID: d.MessageId, Topic: topic, Key: headers[headerKey], Value: d.Body, Headers: headers, Time: d.Timestamp, Attempt: 1}
+	return value
+}
+
+// message reads a delivery. Nothing identifies a message of another program, not even its ID, which that program may use again. So it
+// gets a new Origin at each delivery, and a new ID if it has none.
+func message(topic string, d *amqp.Delivery) messaging.Message {
+	headers := make(map[string][]string, len(d.Headers))
+	for name, value := range d.Headers {
+		headers[name] = []string{text(value)}
+	}
+	packed, origin, ours := messaging.UnpackMessage(headers)
+	m := messaging.Message{ID: d.MessageId, Topic: topic, Key: text(d.Headers[headerKey]), Value: d.Body, Time: d.Timestamp, Attempt: 1, Origin: origin}
 	if n, is := d.Headers[headerCount].(int64); is {
 		m.Attempt += int(n)
 	}
 	delete(headers, headerCount)
 	delete(headers, headerTaken)
 	if ours {
-		if m.ID == "" {
-			m.ID = headers[headerID]
-		}
+		m.ID = cmp.Or(m.ID, text(d.Headers[headerID]))
 		delete(headers, headerID)
 		delete(headers, headerKey)
+	} else {
+		m.Origin = rand.Text()
+		for name, value := range propertyHeaders(d) {
+			headers[name] = append(headers[name], value)
+		}
 	}
 	if m.ID == "" {
 		m.ID = rand.Text()
 	}
 	maps.Copy(headers, packed)
+	m.SetHeaders(headers)
 	return m
+}
+
+// propertyHeaders returns the properties that a delivery has, and its routing key.
+func propertyHeaders(d *amqp.Delivery) map[string]string {
+	all := properties(&amqp.Publishing{
+		ContentType: d.ContentType, ContentEncoding: d.ContentEncoding, CorrelationId: d.CorrelationId, ReplyTo: d.ReplyTo, Type: d.Type, AppId: d.AppId,
+	})
+	all[headerRoutingKey] = &d.RoutingKey
+	headers := map[string]string{}
+	for name, value := range all {
+		if *value != "" {
+			headers[name] = *value
+		}
+	}
+	return headers
 }
 
 // text returns the value of a header. Other programs also use numbers, times and lists.
@@ -88,7 +134,10 @@ func text(value any) string {
 	case time.Time:
 		return v.UTC().Format(time.RFC3339)
 	case amqp.Table, []any:
-		out, _ := json.Marshal(v) // "" for a number that JSON does not have
+		out, err := json.Marshal(v)
+		if err != nil || bytes.Contains(out, []byte(`\ufffd`)) { // JSON has no NaN, and replaces bytes that are not UTF-8
+			return fmt.Sprintf("%#v", v)
+		}
 		return string(out)
 	default:
 		return fmt.Sprint(v)

@@ -2,14 +2,20 @@ package rabbitmq
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 
 	amqp "github.com/rabbitmq/amqp091-go"
+
+	"github.com/millrace-io/millrace/messaging"
 )
 
 // declare creates the exchange of a topic if there is none.
 func declare(ch *amqp.Channel, topic string) error {
+	if len(topic) > maxName { // the client would close the connection
+		return messaging.Permanent(fmt.Errorf("the name of topic %.100q is longer than %d bytes", topic, maxName))
+	}
 	return failure(ch.ExchangeDeclare(topic, amqp.ExchangeFanout, true, false, false, false, nil))
 }
 
