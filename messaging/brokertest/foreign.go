@@ -40,10 +40,11 @@ func RunForeign(t *testing.T, open func(testing.TB) messaging.Broker, headers ma
 	}
 }
 
-// Each message is processed once, and has an ID that tells it from others.
+// Each message is processed once, and has an ID or an Origin that distinguishes it from others.
 func (s *suite) foreignArrive(headers map[string]string) {
 	l := newLog()
 	ids := map[string]bool{}
+	identities := map[[2]string]bool{}
 	last := make(chan struct{})
 	handler := func(_ context.Context, m messaging.Message) error {
 		if m.Headers["last"] != "" {
@@ -53,7 +54,11 @@ func (s *suite) foreignArrive(headers map[string]string) {
 		if !maps.Equal(m.Headers, headers) || m.ID == "" || m.ID != "again" && ids[m.ID] {
 			s.Errorf("got %+v", m)
 		}
+		if identities[[2]string{m.ID, m.Origin}] {
+			s.Errorf("two messages have the ID %q and the Origin %q", m.ID, m.Origin)
+		}
 		ids[m.ID] = true
+		identities[[2]string{m.ID, m.Origin}] = true
 		l.done(messaging.Message{Value: m.Value}, false)
 		return nil
 	}

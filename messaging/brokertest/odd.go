@@ -1,7 +1,7 @@
 package brokertest
 
 import (
-	"maps"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -58,7 +58,55 @@ func (s *suite) unusual() (out []messaging.Message) {
 	for _, name := range oddNames {
 		add(messaging.Message{Key: "k", Headers: map[string]string{name: "1", "h": "2"}})
 	}
+	for _, name := range []string{"h", "id", "key", "data", "ce-type", "two words", "CC"} {
+		var m messaging.Message
+		m.SetHeaders(map[string][]string{name: {"1", "", "1", "2"}, "ce_type": {"3", "4"}})
+		add(m)
+	}
+	add(messaging.Message{DedupKey: eachByte})
 	return out
+}
+
+// sameContent reports whether a delivery has all that a message was published with.
+func sameContent(got, want *messaging.Message) bool {
+	for name := range want.Headers {
+		if !slices.Equal(got.HeaderValues(name), want.HeaderValues(name)) {
+			return false
+		}
+	}
+	return got.Key == want.Key && string(got.Value) == string(want.Value) && len(got.Headers) == len(want.Headers) &&
+		got.DedupKey == "" && (want.DedupKey == "" || got.Origin == want.DedupKey)
+}
+
+// Messages with one ID are all delivered if their DedupKeys differ. A system that deduplicates still drops their repetitions.
+func (s *suite) sharedID() {
+	b := s.open()
+	source := s.subscribe(b, messaging.Subscription{Group: "g"})
+	keys := []string{"", "a", "b", "a", "", "last"}
+	for _, key := range keys {
+		err := (&messaging.Producer{Broker: b}).Publish(s.Context(), messaging.Message{ID: "7", Topic: s.topic, Key: "k", Value: []byte(key), DedupKey: key})
+		if err != nil {
+			s.Fatal(err)
+		}
+	}
+	var got []string
+	s.until("the last message has come", func() bool {
+		ds, _ := source.Receive(s.Context(), 100) // after an error the next call tries again
+		for _, d := range ds {
+			if d.ID != "7" {
+				s.Errorf("the ID is %q", d.ID)
+			}
+			if s.lacks.Remembers && slices.Contains(got, string(d.Value)) {
+				continue
+			}
+			got = append(got, string(d.Value))
+		}
+		_ = source.Ack(s.Context(), ds...) // otherwise they come again
+		return slices.Contains(got, "last")
+	})
+	if want := []string{"", "a", "b", "last"}; !slices.Equal(got, want) {
+		s.Errorf("got %q, want %q", got, want)
+	}
 }
 
 // text reports whether all but the value of a message is UTF-8.
@@ -97,7 +145,7 @@ func (s *suite) oddMessages() {
 		}
 		for _, d := range ds {
 			m, is := want[d.ID]
-			if !is || d.Key != m.Key || string(d.Value) != string(m.Value) || !maps.Equal(d.Headers, m.Headers) {
+			if !is || !sameContent(&d.Message, &m) {
 				s.Errorf("got  %#v\nwant %#v", d.Message, m)
 			}
 			came[d.ID] = true

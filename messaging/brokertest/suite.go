@@ -50,6 +50,7 @@ func Run(t *testing.T, open func(testing.TB) messaging.Broker, lacks Lacks) {
 		{"DeadMembersWork", (*suite).deadMember, !lacks.Groups},
 		{"ReleasedAtOnce", (*suite).released, !lacks.Groups},
 		{"PublishedTwice", (*suite).publishedTwice, !lacks.Remembers},
+		{"MessagesShareAnID", (*suite).sharedID, true},
 		{"Everybody", (*suite).everybody, true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
