@@ -2,8 +2,10 @@ package bridge_test
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -118,6 +120,33 @@ func TestDeadLetterIsGivenBack(t *testing.T) {
 		}}
 		if err := reports.Run(ctx); err != nil || read != 1 {
 			t.Errorf("the reports have %d messages, %v", read, err)
+		}
+	})
+}
+
+// A message whose dead letter the source refuses stays there, and the bridge is not ready.
+func TestRefusedDeadLetterIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBench(t)
+		var fixed atomic.Bool
+		b.source.Fail = func(op string, _ messaging.Message) error {
+			if op == "bury" && !fixed.Load() {
+				return messaging.Permanent(errors.New("no permission"))
+			}
+			return nil
+		}
+		b.publish("orders", "broken")
+		r := b.start(asItIs, b.routes(`r | orders | json > 0 | "all"`))
+		for _, want := range []string{"503 route r: source refuses 1 dead letters: no permission\n", "200 ready\n"} {
+			time.Sleep(time.Minute)
+			if got := r.page("/readyz"); got != want {
+				t.Errorf("/readyz says %swant %s", got, want)
+			}
+			fixed.Store(true)
+		}
+		r.end()
+		if got := values(b.source.Published("orders.dead")); !slices.Equal(got, []string{"broken"}) {
+			t.Errorf("dead letters: %q", got)
 		}
 	})
 }

@@ -4,7 +4,7 @@
 // Invariants:
 //
 //  1. A message is acknowledged in the source only after the target has it, or no longer wants it, or once it is a dead letter.
-//  2. It keeps its ID, so a target that knows IDs has it once.
+//  2. It keeps its ID. A target that deduplicates has it once, and never takes it for another message with that ID (routes/identity.go).
 //  3. While a target does not take messages, a route holds as many as fit into its Consumer, and the source keeps the others.
 //     None becomes a dead letter for it.
 //  4. /readyz says ready only if each system answers, each route is subscribed, and no message waits for another try.

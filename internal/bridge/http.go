@@ -51,6 +51,9 @@ func (b *Bridge) problems() (lines []string) {
 		if waiting > 0 {
 			say("route %s: %s does not take %d messages, which wait: %v", r.Name, r.To.Name, waiting, target)
 		}
+		if refused, err := r.state.burialFailure(); refused > 0 {
+			say("route %s: %s refuses %d dead letters: %v", r.Name, r.From.Name, refused, err)
+		}
 	}
 	return lines
 }

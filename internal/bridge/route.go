@@ -91,6 +91,7 @@ func (r *route) consume(ctx context.Context) error {
 		Broker: watched{r.from.system.Broker, &r.state}, Topics: topics, Group: "bridge." + r.Name, Handler: r.send, Logger: r.logger,
 		Concurrency: concurrency, Retry: messaging.Retry{Attempts: -1, Max: lookEvery},
 	}
+	defer r.state.forgetBurials()
 	return c.Run(ctx)
 }
 
@@ -141,7 +142,7 @@ func (r *route) send(ctx context.Context, m messaging.Message) error {
 	}
 	for _, sent := range out {
 		err = r.target.send(ctx, sent)
-		if err != nil && messaging.Classify(err) == messaging.Hopeless && !systems.RefusesUs(err) {
+		if systems.RefusesMessage(err) {
 			return err
 		}
 		if err != nil {

@@ -13,11 +13,17 @@ type state struct {
 	received, published, filtered, retried, dead atomic.Int64
 	tries, nanoseconds                           atomic.Int64 // of all tries together
 
-	mu      sync.Mutex
-	source  error             // why the route receives nothing
-	held    map[any]time.Time // by receipt: when a message was published that the route has not finished
-	waiting map[[2]string]error
+	mu       sync.Mutex
+	source   error             // why the route receives nothing
+	held     map[any]time.Time // by receipt: when a message was published that the route has not finished
+	waiting  map[messageID]error
+	unburied map[any]error // by receipt: why the source has refused the dead letter of a message
 }
+
+// messageID identifies a message of the source.
+type messageID struct{ topic, id, origin string }
+
+func idOf(m *messaging.Message) messageID { return messageID{m.Topic, m.ID, m.Origin} }
 
 // subscribed notes whether the route receives messages.
 func (s *state) subscribed(err error) {
@@ -31,7 +37,8 @@ func (s *state) holds(ds []*messaging.Delivery) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.held == nil {
-		s.held, s.waiting = map[any]time.Time{}, map[[2]string]error{}
+		s.held, s.waiting = map[any]time.Time{}, map[messageID]error{}
+		s.unburied = map[any]error{}
 	}
 	for _, d := range ds {
 		s.held[d.Receipt] = d.Time
@@ -44,7 +51,8 @@ func (s *state) finished(ds []*messaging.Delivery) {
 	defer s.mu.Unlock()
 	for _, d := range ds {
 		delete(s.held, d.Receipt)
-		delete(s.waiting, [2]string{d.Topic, d.ID})
+		delete(s.waiting, idOf(&d.Message))
+		delete(s.unburied, d.Receipt)
 	}
 }
 
@@ -53,7 +61,31 @@ func (s *state) waits(m *messaging.Message, err error) {
 	s.retried.Add(1)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.waiting[[2]string{m.Topic, m.ID}] = err
+	s.waiting[idOf(m)] = err
+}
+
+// notBuried notes that the source has refused a dead letter. The message stays there, and the consumer tries again.
+func (s *state) notBuried(d *messaging.Delivery, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.unburied[d.Receipt] = err
+}
+
+// forgetBurials is called when a consumer has ended. The next one receives its messages again, possibly with other receipts.
+func (s *state) forgetBurials() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	clear(s.unburied)
+}
+
+// burialFailure returns how many dead letters the source has refused, and why it has refused one of them.
+func (s *state) burialFailure() (refused int, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, err = range s.unburied {
+		break
+	}
+	return len(s.unburied), err
 }
 
 func (s *state) took(began time.Time) {

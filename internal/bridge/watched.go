@@ -62,9 +62,11 @@ func (w watchedSource) Renew(ctx context.Context, ds ...*messaging.Delivery) ([]
 // Bury implements messaging.Source.
 func (w watchedSource) Bury(ctx context.Context, d *messaging.Delivery, cause error) error {
 	err := w.Source.Bury(ctx, d, cause)
-	if err == nil {
-		w.state.dead.Add(1)
-		w.state.finished([]*messaging.Delivery{d})
+	if err != nil {
+		w.state.notBuried(d, err)
+		return err
 	}
-	return err
+	w.state.dead.Add(1)
+	w.state.finished([]*messaging.Delivery{d})
+	return nil
 }

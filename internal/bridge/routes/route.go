@@ -76,7 +76,7 @@ func (r *Route) Send(m *messaging.Message) (out []messaging.Message, err error) 
 	if err != nil {
 		return nil, inPart("topic", err)
 	}
-	sent := messaging.Message{ID: m.ID, Key: m.Key, Value: m.Value, Headers: m.Headers, Time: m.Time}
+	sent := messaging.Message{ID: m.ID, Key: m.Key, Value: m.Value, Headers: m.Headers, Repeated: m.Repeated, Time: m.Time}
 	if r.key != nil {
 		if sent.Key, err = r.key.Text(of); err != nil {
 			return nil, inPart("key", err)
@@ -87,11 +87,13 @@ func (r *Route) Send(m *messaging.Message) (out []messaging.Message, err error) 
 			return nil, inPart("value", err)
 		}
 	}
+	dedupKey := r.dedupKeys(m, &sent)
 	for _, topic := range topics {
 		if r.reads(topic) {
 			return nil, errLoop
 		}
 		sent.Topic = topic
+		sent.DedupKey = dedupKey(topic)
 		out = append(out, sent)
 	}
 	return out, nil

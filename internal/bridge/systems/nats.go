@@ -1,6 +1,7 @@
 package systems
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	client "github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/nats"
 )
 
@@ -19,6 +21,7 @@ func connectNATS(a *address) (*client.Conn, error) {
 	u.Scheme, u.Path, u.RawQuery = "nats", "", ""
 	// Without a buffer a message is sent or refused, and not sent later a second time.
 	c, err := client.Connect(u.String(), client.Name("millrace-bridge"), client.MaxReconnects(-1), client.RetryOnFailedConnect(true), client.ReconnectBufSize(-1),
+		client.IgnoreAuthErrorAbort(),                                           // otherwise the client closes the connection for good when a login is refused twice
 		client.ErrorHandler(func(*client.Conn, *client.Subscription, error) {})) // the default prints errors
 	if err != nil {
 		return nil, errors.New("the client refuses the address: " + strings.ReplaceAll(err.Error(), u.String(), "it"))
@@ -32,9 +35,32 @@ func readNATS(a *address) (opener, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &Connection{Broker: nats.Core(c), Ping: c.FlushWithContext, Topics: itself}, nil
+		publishing, err := connectNATS(a)
+		if err != nil {
+			c.Close()
+			return nil, err
+		}
+		ping := func(ctx context.Context) error {
+			return cmp.Or(c.FlushWithContext(ctx), publishing.FlushWithContext(ctx))
+		}
+		return &Connection{Broker: coreNATS{nats.Core(c), nats.Core(publishing)}, Ping: ping, Topics: itself}, nil
 	}, nil
 }
+
+// coreNATS publishes on a connection without subscriptions. A denied publish shows only in the last error of its connection, which
+// a slow subscription would overwrite.
+type coreNATS struct {
+	*nats.CoreBroker
+	publisher *nats.CoreBroker
+}
+
+// Publish implements messaging.Broker.
+func (c coreNATS) Publish(ctx context.Context, msgs ...messaging.Message) error {
+	return c.publisher.Publish(ctx, msgs...)
+}
+
+// Close implements messaging.Broker.
+func (c coreNATS) Close() error { return errors.Join(c.CoreBroker.Close(), c.publisher.Close()) }
 
 // readJetStream takes the stream's name from the path. With subjects the stream is made if there is none.
 func readJetStream(a *address) (opener, error) {

@@ -35,6 +35,8 @@ type Options struct {
 type Address struct {
 	text string
 	open func(Options) (*Connection, error)
+	// Location is the address without login and options. It distinguishes the messages of this system from those of others.
+	Location string
 	// Patterns says that topics can be found by a pattern.
 	Patterns bool
 }
@@ -88,7 +90,7 @@ func Parse(text string) (*Address, error) {
 	for name := range a.options {
 		return nil, fmt.Errorf("%s:// has no option %s", scheme, name)
 	}
-	return &Address{text: text, open: open, Patterns: !strings.HasPrefix(scheme, "amqp")}, nil
+	return &Address{text: text, open: open, Location: u.Host + u.Path, Patterns: !strings.HasPrefix(scheme, "amqp")}, nil
 }
 
 // option removes an option, and returns its value.

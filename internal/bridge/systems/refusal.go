@@ -6,27 +6,45 @@ import (
 	"strings"
 
 	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
 	amqp "github.com/rabbitmq/amqp091-go"
 	"github.com/redis/go-redis/v9"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/millrace-io/millrace/messaging"
 )
 
-// RefusesUs reports whether a system refuses the bridge, and not a message: its login is wrong, or it lacks a right.
-func RefusesUs(err error) bool {
-	for _, refusal := range []error{
-		kerr.TopicAuthorizationFailed, kerr.GroupAuthorizationFailed, kerr.ClusterAuthorizationFailed, kerr.SaslAuthenticationFailed,
-		nats.ErrAuthorization, nats.ErrPermissionViolation, nats.ErrConnectionClosed,
-	} {
-		if errors.Is(err, refusal) {
-			return true
-		}
+// RefusesMessage reports whether an error of Publish is caused by the message itself, so that other messages would be accepted.
+//
+// Most permanent errors are not: a missing permission, a sealed stream or a key of the wrong type hit every message, until a person
+// fixes them. So of the errors that a server sends, only those that are listed here count.
+func RefusesMessage(err error) bool {
+	if messaging.Classify(err) != messaging.Hopeless {
+		return false
+	}
+	if e := new(kerr.Error); errors.As(err, &e) {
+		return slices.Contains([]*kerr.Error{kerr.MessageTooLarge, kerr.RecordListTooLarge, kerr.InvalidRecord, kerr.InvalidTimestamp, kerr.InvalidTopicException}, e)
+	}
+	if e := new(jetstream.APIError); errors.As(err, &e) {
+		return e.ErrorCode == jetStreamMessageTooLarge || e.ErrorCode == jetStreamHeaderTooLarge
 	}
 	if e := new(amqp.Error); errors.As(err, &e) {
-		return e.Code == amqp.AccessRefused || e.Code == amqp.NotAllowed
+		return e.Code == amqp.PreconditionFailed && strings.Contains(e.Reason, "message size")
 	}
 	if reply := redis.Error(nil); errors.As(err, &reply) {
-		word, _, _ := strings.Cut(reply.Error(), " ")
-		return slices.Contains([]string{"NOAUTH", "WRONGPASS", "NOPERM"}, word)
+		return slices.ContainsFunc(redisTooLarge, func(text string) bool { return strings.Contains(reply.Error(), text) })
 	}
-	return false
+	// All other permanent errors come from checks that a client makes before it sends a message.
+	ofConnection := []error{nats.ErrAuthorization, nats.ErrPermissionViolation, nats.ErrConnectionClosed, kgo.ErrClientClosed}
+	return !slices.ContainsFunc(ofConnection, func(target error) bool { return errors.Is(err, target) })
 }
+
+// Error codes of JetStream that the client has no names for.
+const (
+	jetStreamMessageTooLarge jetstream.ErrorCode = 10054
+	jetStreamHeaderTooLarge  jetstream.ErrorCode = 10097
+)
+
+// redisTooLarge has a part of each error with which Redis or Millrace refuses an entry for its size.
+var redisTooLarge = []string{"invalid bulk length", "invalid multibulk length", "too large to be stored", "larger than cluster-max-entry"}
