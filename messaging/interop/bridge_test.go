@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"maps"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -18,7 +17,7 @@ import (
 )
 
 // startBridge runs the routes of a file until the test ends. It returns when the bridge is ready.
-func startBridge(t *testing.T, o systems.Options, file string) {
+func startBridge(t *testing.T, o systems.Options, file string) *bridge.Bridge {
 	t.Helper()
 	all, err := routes.Read("routes.yaml", []byte(file), nil)
 	if err != nil {
@@ -35,13 +34,12 @@ func startBridge(t *testing.T, o systems.Options, file string) {
 		}
 	})
 	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(10 * time.Millisecond) {
-		w := httptest.NewRecorder()
-		b.Handler().ServeHTTP(w, httptest.NewRequest("GET", "/readyz", nil))
-		if w.Code == 200 {
-			return
+		status, text := page(b, "/readyz")
+		if status == 200 {
+			return b
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("the bridge is not ready: %s", w.Body)
+			t.Fatalf("the bridge is not ready: %s", text)
 		}
 	}
 }

@@ -3,7 +3,10 @@ package interop
 import (
 	"context"
 	"errors"
+	"fmt"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -98,4 +101,51 @@ func TestKafkaHasATopicForDeadLetters(t *testing.T) {
 	if err := c.Run(t.Context()); !errors.Is(err, kerr.TopicAuthorizationFailed) {
 		t.Errorf("without the right to make bills.dead: %v", err)
 	}
+}
+
+func TestKafkaSkipsAbortedTransactions(t *testing.T) {
+	_, opts := kafkaCluster(t, kfake.SeedTopics(1, "orders"))
+	b := openKafka(t, opts)
+	defer b.Close()
+	producer, err := kgo.NewClient(append(opts, kgo.TransactionalID("shop"))...)
+	must(t, err)
+	defer producer.Close()
+	for _, end := range []kgo.TransactionEndTry{kgo.TryAbort, kgo.TryCommit} {
+		must(t, producer.BeginTransaction())
+		must(t, producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: fmt.Append(nil, "committed: ", end)}).FirstErr())
+		must(t, producer.EndTransaction(t.Context(), end))
+	}
+	source, err := b.Subscribe(t.Context(), messaging.Subscription{Topics: []string{"orders"}, Group: "g"})
+	must(t, err)
+	defer source.Close()
+	if got := string(receive(t, source, 1)[0].Value); got != "committed: true" {
+		t.Errorf("received %q", got)
+	}
+}
+
+// A broker rejects a whole batch for its size. Each message that fits is published nevertheless.
+func TestKafkaPublishesMessagesOfARejectedBatch(t *testing.T) {
+	_, opts := kafkaCluster(t, kfake.SeedTopics(1, "orders"), kfake.BrokerConfigs(map[string]string{"message.max.bytes": "2000"}))
+	b := openKafka(t, append(opts, kgo.ProducerLinger(50*time.Millisecond)))
+	defer b.Close()
+	var wg sync.WaitGroup
+	for _, size := range []int{900, 900, 3000, 900} {
+		wg.Go(func() {
+			err := b.Publish(t.Context(), messaging.Message{ID: "1", Topic: "orders", Value: []byte(randomBytes(size))})
+			if (err != nil) != (size > 2000) {
+				t.Errorf("a message of %d bytes: %v", size, err)
+			}
+		})
+	}
+	wg.Wait()
+}
+
+// A record that exceeds the client's default limit can become a dead letter. Otherwise it would block its partition.
+func TestKafkaBuriesALargeRecord(t *testing.T) {
+	s := startKafka(t, asSource)
+	s.foreign(t, "orders", 0, sample{value: randomBytes(2 << 20)})
+	source, err := s.broker.Subscribe(t.Context(), messaging.Subscription{Topics: []string{"orders"}, Group: "g"})
+	must(t, err)
+	defer source.Close()
+	must(t, source.Bury(t.Context(), receive(t, source, 1)[0], errors.New("too large for the target")))
 }

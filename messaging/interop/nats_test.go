@@ -1,6 +1,10 @@
 package interop
 
 import (
+	"errors"
+	"slices"
+	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -13,9 +17,13 @@ import (
 	"github.com/millrace-io/millrace/messaging/nats"
 )
 
-func natsServer(t *testing.T) (connect func(testing.TB) *client.Conn) {
+func natsOptions(t *testing.T) *server.Options {
+	return &server.Options{Host: "127.0.0.1", Port: server.RANDOM_PORT, JetStream: true, StoreDir: t.TempDir(), NoLog: true, NoSigs: true}
+}
+
+func runNATS(t *testing.T, o *server.Options) *server.Server {
 	t.Helper()
-	s, err := server.NewServer(&server.Options{Host: "127.0.0.1", Port: server.RANDOM_PORT, JetStream: true, StoreDir: t.TempDir(), NoLog: true, NoSigs: true})
+	s, err := server.NewServer(o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,6 +35,12 @@ func natsServer(t *testing.T) (connect func(testing.TB) *client.Conn) {
 	if !s.ReadyForConnections(10 * time.Second) {
 		t.Fatal("nats-server does not start")
 	}
+	return s
+}
+
+func natsServer(t *testing.T) (connect func(testing.TB) *client.Conn) {
+	t.Helper()
+	s := runNATS(t, natsOptions(t))
 	return func(t testing.TB) *client.Conn {
 		nc, err := client.Connect(s.ClientURL(), client.MaxReconnects(-1))
 		if err != nil {
@@ -120,5 +134,36 @@ func TestJetStreamKeepsSettings(t *testing.T) {
 	}
 	if is := about.Config; is.MaxAge != set.MaxAge || is.MaxMsgs != set.MaxMsgs || is.Duplicates != set.Duplicates || is.Subjects[0] != "orders.>" {
 		t.Errorf("the stream has %+v now", is)
+	}
+}
+
+// Core NATS reports a denied subject only with an error line. Each denied call returns an error, also among many that are allowed.
+func TestNATSReportsDeniedSubjects(t *testing.T) {
+	o := natsOptions(t)
+	denied := &server.SubjectPermission{Deny: []string{"secret.>"}}
+	o.Users = []*server.User{{Username: "clerk", Password: "secret", Permissions: &server.Permissions{Publish: denied, Subscribe: denied}}}
+	nc, err := client.Connect(runNATS(t, o).ClientURL(), client.UserInfo("clerk", "secret"), client.ErrorHandler(func(*client.Conn, *client.Subscription, error) {}))
+	must(t, err)
+	b := nats.Core(nc)
+	defer b.Close()
+	var wg sync.WaitGroup
+	for _, topic := range slices.Repeat([]string{"orders", "secret.a", "secret.b"}, 20) {
+		wg.Go(func() {
+			err := (&messaging.Producer{Broker: b}).Publish(t.Context(), messaging.Message{Topic: topic})
+			if topic == "orders" && err != nil || topic != "orders" && !errors.Is(err, client.ErrPermissionViolation) {
+				t.Errorf("publish to %s: %v", topic, err)
+			}
+		})
+	}
+	wg.Wait()
+	_, err = b.Subscribe(t.Context(), messaging.Subscription{Topics: []string{"secret.a", "orders"}})
+	if !errors.Is(err, client.ErrPermissionViolation) {
+		t.Errorf("subscribe: %v", err)
+	}
+	for _, topic := range []string{"orders.", "a..b", strings.Repeat("x", 5000)} { // the server would drop them, or the connection
+		err = b.Publish(t.Context(), messaging.Message{ID: "1", Topic: topic})
+		if !errors.Is(err, client.ErrBadSubject) {
+			t.Errorf("publish to %.20q: %v", topic, err)
+		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -25,6 +26,7 @@ import (
 	"github.com/millrace-io/millrace/internal/bridge/systems"
 	"github.com/millrace-io/millrace/internal/ports"
 	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/waittest"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/brokertest"
 	"github.com/millrace-io/millrace/messaging/rabbitmq"
@@ -56,9 +58,32 @@ func freePort(t *testing.T) int {
 	return int(netip.MustParseAddrPort(addr).Port())
 }
 
-// rabbitServer starts a RabbitMQ with a name, folders and ports of its own, which ends with the test. OTHER_RABBITMQ may name
-// another program than Debian's; its epmd must be on PATH.
 func rabbitServer(t *testing.T) (url string) {
+	t.Helper()
+	return runRabbit(t, "").url
+}
+
+// rabbitNode is a running RabbitMQ.
+type rabbitNode struct {
+	url      string
+	programs string // the directory of its programs
+	env      []string
+}
+
+// control runs rabbitmqctl.
+func (n *rabbitNode) control(t *testing.T, args ...string) {
+	t.Helper()
+	c := exec.Command(filepath.Join(n.programs, "rabbitmqctl"), args...)
+	c.Env = append(slices.Clone(n.env), "RABBITMQ_CTL_ERL_ARGS=-kernel inet_dist_use_interface {127,0,0,1}")
+	out, err := c.CombinedOutput()
+	if err != nil {
+		t.Fatalf("rabbitmqctl %s: %v\n%s", args, err, out)
+	}
+}
+
+// runRabbit starts a RabbitMQ with further settings, and with directories and ports of its own. It ends with the test. OTHER_RABBITMQ
+// may name another program than Debian's; its epmd must be on PATH.
+func runRabbit(t *testing.T, settings string) *rabbitNode {
 	t.Helper()
 	suite.Heavy(t, suite.Trials, "starts RabbitMQ")
 	program := cmp.Or(os.Getenv("OTHER_RABBITMQ"), "/usr/lib/rabbitmq/bin/rabbitmq-server") // what is on PATH wants to be its own user
@@ -67,7 +92,7 @@ func rabbitServer(t *testing.T) (url string) {
 	}
 	dir, listens := t.TempDir(), freePort(t)
 	config := filepath.Join(dir, "rabbitmq.conf")
-	if err := os.WriteFile(config, fmt.Appendf(nil, "listeners.tcp.1 = 127.0.0.1:%d\n", listens), 0o600); err != nil {
+	if err := os.WriteFile(config, fmt.Appendf(nil, "listeners.tcp.1 = 127.0.0.1:%d\ndistribution.listener.interface = 127.0.0.1\n%s", listens, settings), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	log, err := os.Create(filepath.Join(dir, "log"))
@@ -95,11 +120,11 @@ func rabbitServer(t *testing.T) (url string) {
 		_ = names.Process.Kill()
 		_ = names.Wait()
 	})
-	url = fmt.Sprintf("amqp://guest:guest@127.0.0.1:%d/", listens)
+	url := fmt.Sprintf("amqp://guest:guest@127.0.0.1:%d/", listens)
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
 		if nc, err := amqp.Dial(url); err == nil {
 			_ = nc.Close()
-			return url
+			return &rabbitNode{url, filepath.Dir(program), c.Env}
 		}
 		if time.Now().After(deadline) {
 			text, _ := os.ReadFile(log.Name())
@@ -118,21 +143,24 @@ func openRabbit(t testing.TB, url string, c amqp.Config) messaging.Broker {
 	return b
 }
 
+// rabbitChannel returns a channel of another program.
+func rabbitChannel(t *testing.T, url string) *amqp.Channel {
+	t.Helper()
+	nc, err := amqp.Dial(url)
+	must(t, err)
+	t.Cleanup(func() { _ = nc.Close() })
+	channel, err := nc.Channel()
+	must(t, err)
+	return channel
+}
+
 func TestRabbitMQ(t *testing.T) {
 	url := rabbitServer(t)
 	open := func(t testing.TB) messaging.Broker { return openRabbit(t, url, amqp.Config{}) }
 	lacks := brokertest.Lacks{History: true, KeyOrder: true, Remembers: true, HashTags: true, Leases: true, ReleaseCounts: true}
 	brokertest.Run(t, open, lacks)
 
-	nc, err := amqp.Dial(url)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = nc.Close() })
-	foreign, err := nc.Channel()
-	if err != nil {
-		t.Fatal(err)
-	}
+	foreign := rabbitChannel(t, url)
 	headers := map[string]string{"id": "7", "key": "k", "größe": "2.5", "new": "true", "tags": `["a","b"]`, "none": ""}
 	table := amqp.Table{"id": int32(7), "key": "k", "größe": 2.5, "new": true, "tags": []any{"a", "b"}, "none": nil}
 	brokertest.RunForeign(t, open, headers, func(t testing.TB, topic, id string, value []byte) {
@@ -145,6 +173,36 @@ func TestRabbitMQ(t *testing.T) {
 	t.Run("AMessageIsDeliveredForEver", func(t *testing.T) { deliveredForEver(t, open(t)) })
 	t.Run("AHandlerOutlivesItsConnection", func(t *testing.T) { outlives(t, url) })
 	t.Run("PublishEndsWithItsContext", func(t *testing.T) { publishEnds(t, url) })
+	t.Run("ACancelledMemberJoinsAgain", func(t *testing.T) { cancelledJoins(t, open(t), foreign) })
+	t.Run("HeadersBeyondAFrameAreRefused", func(t *testing.T) { headersBeyondAFrame(t, open(t)) })
+}
+
+// The server cancels the consumers of a deleted queue. The member reports that, and creates the queue again.
+func cancelledJoins(t *testing.T, b messaging.Broker, admin *amqp.Channel) {
+	member, err := b.Subscribe(t.Context(), messaging.Subscription{Topics: []string{"deleted"}, Group: "g", Lease: time.Hour})
+	must(t, err)
+	defer member.Close()
+	_, err = admin.QueueDelete("deleted/g", false, false, false)
+	must(t, err)
+	waittest.Until(t, "Receive reports the cancellation", func() bool {
+		_, err := member.Receive(t.Context(), 1)
+		return err != nil
+	})
+	must(t, b.Publish(t.Context(), messaging.Message{ID: "1", Topic: "deleted"}))
+	receive(t, member, 1)
+}
+
+// Publish rejects a message that would close the connection of the server, or of every consumer.
+func headersBeyondAFrame(t *testing.T, b messaging.Broker) {
+	for _, m := range []messaging.Message{
+		{ID: "1", Topic: "frames", Headers: map[string]string{"long": strings.Repeat("x", 200<<10)}},
+		{ID: "2", Topic: strings.Repeat("x", 300)},
+	} {
+		err := b.Publish(t.Context(), m)
+		if !systems.RefusesMessage(err) {
+			t.Errorf("message %s: %v", m.ID, err)
+		}
+	}
 }
 
 // The server sends a member no more messages than its Prefetch. Other members get the rest.
