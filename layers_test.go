@@ -70,7 +70,7 @@ var floors = []floor{
 	// the program, and how a node is put together
 	{"cmd/millrace", "redact backup backup/archive commands/control storage/vfs backup/store cmd/millrace/top export front/overview moving nearest server server/config server/memory server/offline textfile"},
 	{"cmd/millrace/top", "front/overview"},
-	{"moving", "state/keyspace streams commands/control commands front/overview glob rdb resp/wire"},
+	{"moving", "state/idmp state/keyspace streams commands/control commands front/overview glob rdb resp/wire"},
 	{"server", "state/keyspace streams release server/recorder front/history server/certs server/disk server/lately server/supervisor machine textfile front/overview front/figures server/web server/config server/memory server/offline resp cluster replication replication/mesh commands/control commands front/pubsub front/tracking storage storage/log storage/vfs server/partitions server/membership server/backups server/archiver server/side server/standby backup backup/archive backup/chain backup/store cluster/meta"},
 
 	// the front: what people and clients meet

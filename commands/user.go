@@ -130,6 +130,9 @@ func (k Key) access(args [][]byte) acl.Access {
 	return k.spec.access
 }
 
+// Writes reports whether the command may change the key.
+func (k Key) Writes(args [][]byte) bool { return k.access(args)&acl.Write != 0 }
+
 // flags returns the key's flags in a call with these arguments.
 func (k Key) flags(args [][]byte) []string {
 	if k.spec.Varies != nil {

@@ -2,7 +2,6 @@ package integration
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -17,14 +16,7 @@ func TestImportRunsOnlyDataCommands(t *testing.T) {
 	c := p.client()
 	for _, line := range []string{"ACL SETUSER extra on nopass ~* +@all", "BLPOP q 0", "CONFIG SET timeout 7", "SHUTDOWN", "XREAD BLOCK 0 STREAMS s $"} {
 		words := strings.Fields(line)
-		aof := fmt.Sprintf("*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n*%d\r\n", len(words))
-		for _, word := range words {
-			aof += fmt.Sprintf("$%d\r\n%s\r\n", len(word), word)
-		}
-		file := filepath.Join(t.TempDir(), "appendonly.aof")
-		if err := os.WriteFile(file, []byte(aof), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		file := writeAOF(t, "SELECT 0", line)
 		prints(t, words[0]+", which an import never runs", "import", "--from", file, "--dry-run")
 		prints(t, "nothing was imported", "import", "--from", file, "--addr", p.Addr)
 		if out, err := run(t, "import", "--from", file, "--addr", p.Addr, "--leave-out"); err != nil {

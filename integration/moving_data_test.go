@@ -95,24 +95,38 @@ func plainClient(t *testing.T, addr string) *redis.Client {
 // sameData compares all keys of a Redis and a node, but for those that live only for a moment, and those with the prefixes.
 func sameData(t *testing.T, old, node *redis.Client, but ...string) {
 	t.Helper()
+	if old.DBSize(t.Context()).Val() == 0 {
+		t.Error("there are no keys to compare")
+	}
+	sameKeys(t, old, node, but...)
+}
+
+// sameKeys is sameData for a database that may be empty.
+func sameKeys(t *testing.T, old, node *redis.Client, but ...string) {
+	t.Helper()
 	names := map[string]bool{}
 	for _, c := range []*redis.Client{old, node} {
 		for _, name := range mustDo(t, c, "KEYS", "*").([]any) {
 			names[name.(string)] = true
 		}
 	}
-	if len(names) == 0 {
-		t.Error("there are no keys to compare")
-	}
 	for name := range names {
-		if slices.ContainsFunc(append(but, "brief:"), func(prefix string) bool { return strings.HasPrefix(name, prefix) }) {
-			continue
+		if !slices.ContainsFunc(append(but, "brief:"), func(prefix string) bool { return strings.HasPrefix(name, prefix) }) {
+			sameKey(t, old, node, name)
 		}
-		got := factsOf(t, node, name)
-		for fact, want := range factsOf(t, old, name) { // an older Redis knows fewer
-			if got[fact] != want {
-				t.Errorf("%s, %s: the Redis has %.300s, the node %.300s", name, fact, want, got[fact])
-			}
+	}
+}
+
+func sameKey(t *testing.T, old, node *redis.Client, name string) {
+	t.Helper()
+	facts := factsOf(t, node, name)
+	for fact, want := range factsOf(t, old, name) { // an older Redis knows fewer
+		got, common := facts[fact], 0
+		for common < min(len(got), len(want)) && got[common] == want[common] {
+			common++
+		}
+		if from := max(common-60, 0); got != want {
+			t.Errorf("%q of database %d, %s, from byte %d: the Redis has %.200q, the node %.200q", name, old.Options().DB, fact, from, want[from:], got[from:])
 		}
 	}
 }
@@ -126,7 +140,7 @@ func factsOf(t *testing.T, c *redis.Client, key string) map[string]string {
 		}
 	}
 	facts["type"] = c.Type(ctx, key).Val()
-	facts["expires"] = fmt.Sprint(c.TTL(ctx, key).Val() > 0)
+	facts["expires"] = fmt.Sprint(mustDo(t, c, "PTTL", key).(int64) > 0)
 	note("deadline", c.Do(ctx, "PEXPIRETIME", key))
 	switch facts["type"] {
 	case "string":
@@ -142,7 +156,12 @@ func factsOf(t *testing.T, c *redis.Client, key string) map[string]string {
 	case "hash":
 		fields := c.HGetAll(ctx, key).Val()
 		facts["fields"] = fmt.Sprint(fields)
-		note("deadlines", c.Do(ctx, append([]any{"HPEXPIRETIME", key, "FIELDS", len(fields)}, anyOf(slices.Sorted(maps.Keys(fields)))...)...))
+		if deadlines, err := c.HPExpireTime(ctx, key, slices.Sorted(maps.Keys(fields))...).Result(); err == nil {
+			for i := range deadlines {
+				deadlines[i] = min(deadlines[i], 1<<46-1) // only Valkey allows later ones
+			}
+			facts["deadlines"] = fmt.Sprint(deadlines)
+		}
 	case "stream":
 		note("entries", c.Do(ctx, "XRANGE", key, "-", "+"))
 		noteStream(facts, byName(mustDo(t, c, "XINFO", "STREAM", key, "FULL", "COUNT", 0)))

@@ -8,24 +8,53 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
-// The session on the page about moving runs as it stands there. Only its numbers differ.
+// The sessions on the page about migration run as they stand there. Only their numbers differ.
 func TestSessionOfMovingRuns(t *testing.T) {
 	t.Parallel()
+	old, p := startRedis(t, quickSync...), serve(t, t.TempDir())
+	fillRedis(t, plainClient(t, old))
+	runMovingSession(t, "A standalone Redis", 4, "10.0.0.5:6379", old, "10.0.0.1:6379", p.Addr)
+}
+
+func TestSessionOfMovingFromSentinelRuns(t *testing.T) {
+	t.Parallel()
+	s, p := startSentinel(t, tool(t, "redis-server")), serve(t, t.TempDir())
+	fillRedis(t, plainClient(t, s.master))
+	runMovingSession(t, "Sentinel", 1, "10.0.0.7:26379", s.sentinel, "10.0.0.1:6379", p.Addr)
+	sameData(t, plainClient(t, s.master), plainClient(t, p.Addr))
+	refusesWrites(t, s.failOver())
+}
+
+func TestSessionOfMovingFromAClusterRuns(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a Redis Cluster takes seconds to form")
+	t.Parallel()
+	s, p := startRedisCluster(t, tool(t, "redis-server")), serve(t, t.TempDir())
+	runMovingSession(t, "Redis Cluster", 2, "10.0.0.11:6379", s.masters[0], "10.0.0.12:6379", s.masters[1], "10.0.0.13:6379", s.masters[2], "10.0.0.1:6379", p.Addr)
+	s.equals(t, plainClient(t, p.Addr))
+	refusesWrites(t, s.masters[0])
+	prints(t, "takes writes", "import", "--from", s.replica, "--undo-fence")
+	for _, key := range []string{"a", "b", "c"} { // one on each master
+		mustDo(t, s.client, "SET", key, 1)
+	}
+}
+
+// runMovingSession runs the commands in a section of the page. addresses are pairs of an address on the page and one of the test.
+func runMovingSession(t *testing.T, heading string, commands int, addresses ...string) {
 	page, err := os.ReadFile("../docs/moving/data.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	old, p := startRedis(t, "--repl-diskless-sync-delay", "0"), serve(t, t.TempDir())
-	fillRedis(t, plainClient(t, old))
-	here := strings.NewReplacer("10.0.0.5:6379", old, "10.0.0.1:6379", p.Addr)
+	_, section, _ := strings.Cut(strings.NewReplacer(addresses...).Replace(string(page)), "\n## "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n## ")
 	words := func(text string) string {
 		return strings.Join(strings.Fields(regexp.MustCompile(`(?m)^.* MB.*$|\d+`).ReplaceAllString(text, "")), " ") // without progress
 	}
-	steps := regexp.MustCompile(`(?m)^    \$ millrace (.*)\n((?:    [^$].*\n|\n)*)`).FindAllStringSubmatch(here.Replace(string(page)), -1)
-	if len(steps) != 4 {
-		t.Fatalf("the page has %d commands", len(steps))
+	steps := regexp.MustCompile(`(?m)^    \$ millrace (.*)\n((?:    [^$].*\n|\n)*)`).FindAllStringSubmatch(section, -1)
+	if len(steps) != commands {
+		t.Fatalf("the section has %d commands", len(steps))
 	}
 	for _, step := range steps {
 		cmd := exec.CommandContext(t.Context(), node.Program(t), strings.Fields(step[1])...)

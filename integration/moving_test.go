@@ -187,26 +187,6 @@ func TestMoveARunningRedis(t *testing.T) {
 	}
 }
 
-// When the two differ after the last write, the Redis takes writes again, and its programs stay there.
-func TestMoveThatFailsChangesNothing(t *testing.T) {
-	t.Parallel()
-	addr := startRedis(t, "--repl-diskless-sync-delay", "0")
-	old, p := redis.NewClient(&redis.Options{Addr: addr}), serve(t, t.TempDir())
-	t.Cleanup(func() { _ = old.Close() })
-	fillRedis(t, old)
-	cmd := exec.CommandContext(t.Context(), node.Program(t), "import", "--from", "redis://"+addr, "--addr", p.Addr)
-	enter, said := startTalking(t, cmd)
-	said.waitFor("in step")
-	mustDo(t, p.client(), "SET", "from a program that came too early", 1)
-	if _, err := io.WriteString(enter, "\n"); err != nil {
-		t.Fatal(err)
-	}
-	if err := said.end(cmd); err == nil || !strings.Contains(said.String(), "nothing has changed for its clients") {
-		t.Errorf("%v: %s", err, said)
-	}
-	mustDo(t, old, "SET", "string", "new")
-}
-
 // A Redis that wants a password and a certificate moves, with its users. It loses nothing by that, though its memory is full.
 func TestMoveAGuardedFullRedis(t *testing.T) {
 	t.Parallel()

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -25,18 +26,21 @@ import (
 
 var moveDuration = flag.Duration("move-duration", time.Minute, "how long the programs of TestMoveUnderLoad work, half of it on each side")
 
-// eachRedis runs a test with the machine's Redis, and with those in OTHER_REDIS: paths of programs, as in PATH.
+// eachRedis runs a test with the machine's Redis, and with those in OTHER_REDIS: paths of programs, as in PATH. It fails if one of the
+// versions that the manual names is not among them.
 func eachRedis(t *testing.T, test func(t *testing.T, program, version string)) {
 	trial(t)
 	others := filepath.SplitList(os.Getenv("OTHER_REDIS"))
 	if len(others) == 0 {
 		t.Skip("OTHER_REDIS names no newer Redis")
 	}
+	missing := []string{`Redis server v=6.2.`, `Redis server v=7.0.`, `Redis server v=8.8.`, `Valkey server v=9.1.`}
 	for _, program := range append(others, tool(t, "redis-server")) {
 		out, err := exec.Command(program, "--version").Output()
 		if err != nil {
 			t.Fatal(err)
 		}
+		missing = slices.DeleteFunc(missing, func(name string) bool { return strings.HasPrefix(string(out), name) })
 		version := regexp.MustCompile(`v=(\S+)`).FindStringSubmatch(string(out))[1]
 		if strings.HasPrefix(string(out), "Valkey") {
 			version = "valkey"
@@ -45,6 +49,9 @@ func eachRedis(t *testing.T, test func(t *testing.T, program, version string)) {
 			t.Parallel()
 			test(t, program, version)
 		})
+	}
+	if len(missing) > 0 {
+		t.Errorf("OTHER_REDIS and PATH lack %q", missing)
 	}
 }
 
@@ -72,7 +79,7 @@ func TestMoveToEachRedisAndBack(t *testing.T) {
 		if old.Do(t.Context(), "ARSET", "array", 7, "text", 1, 0.5, strings.Repeat("long", 9)).Err() == nil {
 			mustDo(t, old, "ARINSERT", "array:2", "x")
 			mustDo(t, old, "SAVE")
-			if out, err := run(t, "import", "--from", file, "--dry-run"); err != nil || !strings.Contains(out, "2 arrays") {
+			if out, err := run(t, "import", "--from", file, "--dry-run", "--leave-out"); err != nil || !strings.Contains(out, "2 arrays") {
 				t.Errorf("%v: %s", err, out)
 			}
 		}

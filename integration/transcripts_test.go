@@ -85,8 +85,15 @@ func startRedisOf(t *testing.T, path string, args ...string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(path, "--port", port, "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--slowlog-log-slower-than", "60000000", "--dir", t.TempDir())
-	cmd.Args = append(cmd.Args, args...)
+	common := []string{"--port", port, "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--slowlog-log-slower-than", "60000000", "--dir", t.TempDir()}
+	startRedisProgram(t, addr, path, append(common, args...)...)
+	return addr
+}
+
+// startRedisProgram runs a Redis or a Sentinel until the test ends, and waits until it answers at an address.
+func startRedisProgram(t *testing.T, addr, path string, args ...string) {
+	t.Helper()
+	cmd := exec.Command(path, args...)
 	cmd.Env = append(os.Environ(), "LC_ALL=C") // then SORT with ALPHA compares bytes, as ours does
 	var log bytes.Buffer
 	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &log, &log, time.Second // a child that saves may live longer
@@ -110,7 +117,6 @@ func startRedisOf(t *testing.T, path string, args ...string) string {
 		}
 		return answersPing(addr)
 	})
-	return addr
 }
 
 // answersPing reports whether a Redis answers, and not that it is loading.

@@ -2,6 +2,8 @@ package main
 
 import (
 	"bufio"
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +13,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 	"github.com/spf13/cobra"
 
+	"github.com/millrace-io/millrace/internal/export"
 	"github.com/millrace-io/millrace/internal/moving"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/offline"
@@ -18,16 +21,17 @@ import (
 
 // importing is what the flags of import say.
 type importing struct {
-	cmd      *cobra.Command
-	from     string
-	match    string
-	replace  bool
-	dryRun   bool
-	leaveOut bool
-	old      oldServer
-	moment   past
-	to       connection
-	settings *config.Config
+	cmd       *cobra.Command
+	from      string
+	match     string
+	replace   bool
+	dryRun    bool
+	leaveOut  bool
+	old       oldServer
+	moment    past
+	to        connection
+	settings  *config.Config
+	scheduled *moving.Scheduled // of a .jsonl file; nil: none
 }
 
 func newImport() *cobra.Command {
@@ -39,18 +43,19 @@ func newImport() *cobra.Command {
 			"their pending entries. Existing keys stay as they are, unless --replace is given. If the backup is damaged, nothing is\n" +
 			"written. The keys of a backup must fit in memory here, except for cold entries.\n" +
 			"With --at or --before, --from is the place of an archive.\n" +
-			"--from can also be the dump.rdb of a Redis or Valkey, or its data folder, or the address of a running one. That is followed\n" +
-			"until you have your clients change over. With an AOF, and for a running Redis, the node must be empty.",
+			"--from can also be the dump.rdb or the data directory of a Redis or Valkey, a .jsonl file of millrace export, or the address of a\n" +
+			"running Redis, of its Sentinel, or of any node of a Redis Cluster. A running Redis is followed until you switch over.\n" +
+			"With an AOF, and for a running Redis, the node must be empty. If the import into an empty node fails, the node is emptied again.",
 		Example: "  millrace import --from monday.backup --match jobs --addr 10.0.0.1:6379\n  millrace import --from monday.backup --match 'jobs:*'\n" +
 			"  millrace import --from s3://bucket/folder --before 0/48213 --match orders\n" +
 			"  millrace import --from /var/lib/redis --dry-run\n  millrace import --from redis://10.0.0.5:6379 --addr 10.0.0.1:6379",
 		Args: noArgs,
 	}
 	what := newFlagGroup("What to import")
-	what.Flags.StringVar(&i.from, "from", "", "backup or dump.rdb, as a `file`, as s3://bucket/folder/file, or - for the standard input; the data folder of a Redis; or a running one, as redis://user:password@host:6379")
+	what.Flags.StringVar(&i.from, "from", "", "backup or dump.rdb, as a `file`, as s3://bucket/folder/file, or - for the standard input; the data directory of a Redis; or a running one, as redis://user:password@host:6379")
 	what.Flags.StringVar(&i.match, "match", "*", "only keys whose names match this `pattern`, as in KEYS")
 	what.Flags.BoolVar(&i.replace, "replace", false, "replace keys that exist already")
-	what.Flags.BoolVar(&i.dryRun, "dry-run", false, "only say what a Redis has, and what can't come along; no node is needed")
+	what.Flags.BoolVar(&i.dryRun, "dry-run", false, "check the data of a Redis and write nothing; fails if the import would fail. With --addr the node is checked too")
 	what.Flags.BoolVar(&i.leaveOut, "leave-out", false, "import a Redis although some of it can't come along")
 	addFlags(i.cmd, append([]config.FlagGroup{what, i.moment.flags(), i.old.flags(), i.to.flags()}, archiveFlags("addr")...))
 	i.cmd.RunE = func(*cobra.Command, []string) error { return i.run() }
@@ -67,8 +72,8 @@ func (i *importing) run() (err error) {
 	if isAddress(i.from) {
 		return i.live()
 	}
-	if i.old.atOnce || i.old.undo {
-		return usageError{errors.New("--switch and --undo-fence are for a running Redis: --from redis://host:6379")}
+	if i.old.atOnce || i.old.undo || i.old.master != "" {
+		return usageError{errors.New("--switch, --undo-fence and --from-master are for a running Redis: --from redis://host:6379")}
 	}
 	if isFolder(i.from) && !i.moment.given() {
 		return i.folder()
@@ -79,8 +84,12 @@ func (i *importing) run() (err error) {
 	}
 	defer from.Close()
 	buffered := bufio.NewReader(from)
-	if begin, _ := buffered.Peek(moving.Magic); moving.IsOfRedis(begin) {
+	begin, _ := buffered.Peek(buffered.Size()) // a shorter file is no error
+	switch {
+	case moving.IsOfRedis(begin):
 		return i.file(buffered)
+	case export.IsLines(begin):
+		return i.lines(buffered)
 	}
 	return i.backup(buffered)
 }
@@ -99,16 +108,31 @@ func (i *importing) backup(from io.Reader) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", i.from, err)
 	}
-	return i.withLoader(func(l *moving.Loader) error {
-		return i.keysAsOf(l, len(keys)+large.Len(), moment, func() error {
-			for _, k := range keys {
-				if err := l.Put(k.Database, k.Name, k.Deadline, k.Value); err != nil {
-					return err
-				}
-			}
-			return l.PutLarge(large)
-		})
-	})
+	written, err := i.putKeys(keys, large)
+	return i.reportKeys(written, len(keys)+large.Len(), moment, err)
+}
+
+func (i *importing) putKeys(keys []offline.SavedKey, large *moving.LargeKeys) (written int, err error) {
+	conn, err := i.dial()
+	if err != nil {
+		return 0, err
+	}
+	defer conn.Close()
+	l := moving.NewLoader(conn, i.replace)
+	defer l.Close()
+	highest := large.HighestDatabase()
+	for _, k := range keys {
+		highest = max(highest, k.Database)
+	}
+	err = l.CheckDatabase(highest)
+	for n := 0; n < len(keys) && err == nil; n++ {
+		err = l.Put(keys[n].Database, keys[n].Name, keys[n].Deadline, keys[n].Value)
+	}
+	if err == nil {
+		err = l.PutLarge(large)
+	}
+	written, failed := l.Finish()
+	return written, cmp.Or(err, failed)
 }
 
 func (i *importing) commandLimit() (int64, error) {
@@ -117,7 +141,7 @@ func (i *importing) commandLimit() (int64, error) {
 		return 0, err
 	}
 	defer conn.Close()
-	return moving.CommandLimit(conn), nil
+	return moving.LimitsOf(conn).Command, nil
 }
 
 // dial connects to the node, which is to forward commands even if it redirects other clients.
@@ -132,27 +156,24 @@ func (i *importing) dial() (redis.Conn, error) {
 
 func (i *importing) noMatch() error { return fmt.Errorf("no key in it matches %q", i.match) }
 
-// withLoader connects to the node.
-func (i *importing) withLoader(do func(*moving.Loader) error) error {
-	conn, err := i.dial()
+// withNode connects to the node. The context that do gets ends at an interrupt; the node can still be reached then, for the cleanup.
+func (i *importing) withNode(do func(context.Context, *moving.Node) error) error {
+	uninterrupted := i.cmd.Context()
+	defer untilInterrupt(i.cmd)()
+	ctx := i.cmd.Context()
+	i.cmd.SetContext(uninterrupted)
+	node, err := moving.Connect(i.dial)
 	if err != nil {
 		return err
 	}
-	defer conn.Close()
-	l := moving.NewLoader(conn, i.replace)
-	defer l.Close()
-	return do(l)
+	defer node.Close()
+	return do(ctx, node)
 }
 
-// keysAsOf has put send keys of that moment, and says how many have come.
-func (i *importing) keysAsOf(l *moving.Loader, keys int, moment time.Time, put func() error) error {
-	err := put()
-	done, failed := l.Finish()
-	if err == nil {
-		err = failed
-	}
-	if done > 0 || err == nil {
-		fmt.Fprintf(i.cmd.OutOrStdout(), "%d of %d keys are as they were at %s.\n", done, keys, moment.Local().Format(time.RFC3339))
+// reportKeys prints how many keys of that moment were written, and returns err.
+func (i *importing) reportKeys(written, keys int, moment time.Time, err error) error {
+	if written > 0 || err == nil {
+		fmt.Fprintf(i.cmd.OutOrStdout(), "%d of %d keys are as they were at %s.\n", written, keys, moment.Local().Format(time.RFC3339))
 	}
 	return err
 }

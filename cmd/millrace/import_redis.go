@@ -1,10 +1,13 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 
+	"github.com/millrace-io/millrace/internal/export"
 	"github.com/millrace-io/millrace/internal/moving"
 )
 
@@ -13,82 +16,141 @@ func isFolder(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// folder imports the data folder of a Redis.
+// folder imports the data directory of a Redis.
 func (i *importing) folder() error {
 	files, err := moving.Find(i.from)
 	if err != nil {
 		return fmt.Errorf("%s: %w", i.from, err)
+	}
+	if dump := moving.NewerDump(i.from, files); dump != "" {
+		i.say("Warning: " + dump + " is newer than the AOF. The AOF is read, as a Redis with appendonly yes does. " +
+			"If appendonly was off, the AOF is stale: import the dump.rdb instead.")
 	}
 	return i.redis(files, moving.FileParts(files, i.watch))
 }
 
 func (i *importing) watch(file *os.File) io.ReadCloser { return watch(file, i.cmd.ErrOrStderr()) }
 
-// file imports an RDB file of Redis, or a single AOF. What can't be read twice is copied first.
+// file imports an RDB file, or a single AOF. What can't be read twice is copied first.
 func (i *importing) file(from io.Reader) error {
 	if info, err := os.Stat(i.from); i.from != "-" && err == nil && info.Mode().IsRegular() {
 		return i.redis([]string{i.from}, moving.FileParts([]string{i.from}, i.watch))
 	}
-	copied, done, err := moving.CopiedPart(i.from, from)
+	return i.temporary(func(to io.Writer) error {
+		_, err := io.Copy(to, from)
+		return err
+	})
+}
+
+// lines imports the JSON lines of an export.
+func (i *importing) lines(from io.Reader) error {
+	i.scheduled = new(moving.Scheduled)
+	return i.temporary(func(to io.Writer) error { return export.ConvertLines(to, from, i.scheduled.Add) })
+}
+
+// temporary imports the file that write produces.
+func (i *importing) temporary(write func(io.Writer) error) error {
+	part, done, err := moving.TemporaryPart(i.from, write)
 	if err != nil {
 		return fmt.Errorf("%s: %w", i.from, err)
 	}
 	defer done()
-	return i.redis([]string{i.from}, []moving.Part{copied})
+	return i.redis([]string{i.from}, []moving.Part{part})
 }
 
-// redis imports what a Redis has in files. It reads them twice: whether they are whole, and what can't come along, is known before
-// the first key is put.
-func (i *importing) redis(files []string, parts []moving.Part) error {
-	content, err := moving.Examine(parts, i.match)
-	switch {
-	case err != nil:
-		return err
-	case i.dryRun:
-		_, err := fmt.Fprintf(i.cmd.OutOrStdout(), "%s%s", listed(files), content)
-		return err
-	case content.Commands > 0 && (i.match != "*" || i.replace):
-		return usageError{fmt.Errorf("%s is an AOF: it is imported whole, without --match and --replace", files[len(files)-1])}
-	case content.Commands+content.Keys+content.Libraries == 0:
-		return fmt.Errorf("%s: %w", i.from, i.noMatch())
-	case len(content.Behind) > 0 && !i.leaveOut:
-		return fmt.Errorf("%s has what can't come along, and nothing was imported: see it with --dry-run, import the rest with --leave-out", i.from)
+// withLimits calls do with the node and its limits. A dry run without --addr has no node, and uses the limits of the local settings.
+func (i *importing) withLimits(do func(context.Context, moving.Limits, *moving.Node) error) error {
+	if !i.dryRun || i.cmd.Flags().Changed("addr") {
+		return i.withNode(func(ctx context.Context, node *moving.Node) error { return do(ctx, node.Limits, node) })
 	}
-	return i.withLoader(func(l *moving.Loader) error {
-		if content.Commands == 0 {
-			return i.keysAsOf(l, content.Keys, content.Written, func() error { return l.LoadKeys(parts, i.match) })
+	c := i.settings
+	return do(i.cmd.Context(), moving.Limits{Databases: c.Databases, Memory: c.MaxMemory, Command: c.ProtoMaxBulkLen, String: c.ProtoMaxBulkLen}, nil)
+}
+
+// redis imports the files of a Redis. It reads them twice, so that all checks are done before the first key is written.
+func (i *importing) redis(files []string, parts []moving.Part) error {
+	options := moving.FileOptions{Pattern: i.match, Replace: i.replace, Scheduled: i.scheduled}
+	return i.withLimits(func(ctx context.Context, limits moving.Limits, node *moving.Node) error {
+		content, err := moving.Examine(ctx, parts, i.match, limits)
+		switch {
+		case err != nil:
+			return err
+		case content.Commands > 0 && (i.match != "*" || i.replace):
+			return usageError{fmt.Errorf("%s is an AOF: it is imported whole, without --match and --replace", files[len(files)-1])}
+		case content.Empty() && i.match != "*":
+			return fmt.Errorf("%s: %w", i.from, i.noMatch())
+		case node != nil:
+			err = node.Check(content, options)
 		}
-		return i.history(l, parts, content)
+		if err == nil && node != nil && i.dryRun && content.Commands == 0 {
+			err = node.CheckKeys(ctx, parts, options)
+		}
+		switch {
+		case err != nil:
+			return err
+		case i.dryRun:
+			return i.reportContent(listed("file", files), content)
+		case len(content.Behind) > 0 && !i.leaveOut:
+			return fmt.Errorf("%s has what can't come along, and nothing was imported: see it with --dry-run, import the rest with --leave-out", i.from)
+		}
+		return i.load(ctx, node, parts, content, options)
 	})
 }
 
-func listed(files []string) (text string) {
-	for _, file := range files {
-		text += fmt.Sprintf("%-10s  %s\n", "file", file)
+func listed(label string, names []string) (text string) {
+	for _, name := range names {
+		text += fmt.Sprintf("%-10s  %s\n", label, name)
 	}
 	return text
 }
 
-// history imports an AOF.
-func (i *importing) history(l *moving.Loader, parts []moving.Part, content *moving.Content) error {
-	refused := 0
-	err := l.LoadAll(parts, func(name string, err error) error {
-		if i.leaveOut {
-			refused++
-			return nil
+// reportContent prints the result of a dry run, and fails if the import would.
+func (i *importing) reportContent(heading string, content *moving.Content) error {
+	fmt.Fprint(i.cmd.OutOrStdout(), heading, content)
+	i.say(content.Warnings...)
+	switch {
+	case len(content.Behind) > 0 && !i.leaveOut:
+		return errors.New("the import would fail: give --leave-out to import the rest")
+	case len(content.Behind) > 0:
+		return nil
+	case len(content.Warnings) > 0:
+		_, err := fmt.Fprintln(i.cmd.OutOrStdout(), "All keys can come along.")
+		return err
+	}
+	_, err := fmt.Fprintln(i.cmd.OutOrStdout(), "Everything can come along.")
+	return err
+}
+
+// load writes files that have passed the checks.
+func (i *importing) load(ctx context.Context, node *moving.Node, parts []moving.Part, content *moving.Content, options moving.FileOptions) error {
+	i.say(content.Warnings...)
+	out := i.cmd.OutOrStdout()
+	if content.Commands == 0 {
+		written, err := node.LoadKeys(ctx, parts, options)
+		if err := i.reportKeys(written, content.Keys, content.Written, err); err != nil {
+			return err
 		}
-		return fmt.Errorf("the node has refused %s, and has only a part of the data: %w", name, err)
-	})
-	if err != nil {
-		return err
+	} else {
+		r, err := node.Replay(ctx, parts, i.leaveOut)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(out, "The node has %d keys, after %d keys and %d commands of the Redis.\n", r.Keys, content.Keys+content.Expired, content.Commands)
+		if r.Skipped > 0 {
+			fmt.Fprintf(out, "It has refused %d of the commands: the keys that they wrote differ from the Redis.\n", r.Skipped)
+		}
+		fmt.Fprint(out, crossingWarning(r.Crossing))
 	}
-	keys, err := l.Keys()
-	if err != nil {
-		return err
-	}
-	fmt.Fprintf(i.cmd.OutOrStdout(), "The node has %d keys, after %d keys and %d commands of the Redis.\n", keys, content.Keys+content.Expired, content.Commands)
-	if refused > 0 {
-		fmt.Fprintf(i.cmd.OutOrStdout(), "It has refused %d of the commands.\n", refused)
+	if len(content.Behind) > 0 {
+		fmt.Fprintf(out, "Not imported:\n%s", content.Behind)
 	}
 	return nil
+}
+
+func crossingWarning(crossing moving.Behind) string {
+	if len(crossing) == 0 {
+		return ""
+	}
+	return "Your programs use commands whose keys are in several partitions. Their effect was imported, but the node rejects them with\n" +
+		"CROSSSLOT: give those keys a common hash tag.\n" + crossing.String()
 }

@@ -77,6 +77,7 @@ func searches() ([]search, error) {
 		{"stalls and broken links", []test{{folder: "replication", run: "^TestDisksStallAndLinksBreak$", args: "-stall-seed=% -stall-seeds=300"}}},
 		{"leaders die when nodes are back", []test{{folder: "replication", run: "^TestLeaderDiesWhenANodeIsJustBack$", args: "-return-seed=% -return-seeds=1000"}}},
 		{"differential", []test{{folder: "integration", run: "^(TestDifferential|TestCollectionsAfterRestart)$", args: "-seed=% -differential-commands=20000"}}},
+		{"import", []test{{folder: "integration", run: "^TestImportDifferential$", args: "-seed=% -import-commands=20000"}}},
 		{"kill -9", []test{{folder: "integration", run: "^TestKill", args: "-seed=% -cycles=5"}}},
 		{"WATCH, SCAN, caches", []test{{folder: "integration", run: "^(TestWatch|TestScanWhile|TestCachesAreNeverStale)", args: "-seed=%"}}},
 		{"workers of the Go library", []test{{folder: "messaging/millrace", run: "^TestMessagesSurviveCrashesOfWorkersAndServer$", args: "-seed=%"}}},

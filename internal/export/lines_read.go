@@ -24,20 +24,12 @@ const byteOrderMark = "\ufeff"
 // IsLines reports whether a file that begins with these bytes has JSON lines. The export of an empty node has no bytes, and is not
 // recognized.
 func IsLines(head []byte) bool {
-	head = bytes.TrimLeft(head, "\xff\xfe\x00") // UTF-16, for which LinesToRDB has an error
+	head = bytes.TrimLeft(head, "\xff\xfe\x00") // UTF-16, for which ConvertLines has an error
 	return bytes.HasPrefix(trimLine(head), []byte("{"))
 }
 
 func trimLine(line []byte) []byte {
 	return bytes.TrimSpace(bytes.TrimPrefix(line, []byte(byteOrderMark)))
-}
-
-// LinesToRDB converts the JSON lines of an export to an RDB file. An RDB file cannot hold scheduled entries, so they are an error;
-// ConvertLines accepts them.
-func LinesToRDB(w io.Writer, r io.Reader) error {
-	return ConvertLines(w, r, func(int, [][]byte) error {
-		return errors.New(`scheduled entries cannot be imported from JSON lines: import a backup, or remove the lines of type "scheduled" to go without them`)
-	})
 }
 
 // ConvertLines converts the JSON lines of an export to an RDB file for rdb.FileReader. For each scheduled entry it calls schedule

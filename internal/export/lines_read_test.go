@@ -167,19 +167,18 @@ var wrongLines = map[string]string{
 	"{'type':'string','key':'k','value':'\xfc'}": "line 1: invalid UTF-8",
 	`{}`:  `line 1: unknown "type"`,
 	`[1]`: "line 1: expected a JSON object",
-	`{'type':'string','key':'k','value':'v','ttl':5}`:                     `line 1: json: unknown field "ttl"`,
-	`{'type':'string','key':'k','value':null}`:                            `line 1: a line of type "string" needs "value"`,
-	`{'type':'string','key':'k','value':{'a':'b'}}`:                       "line 1: expected a string or",
-	`{'type':'string','key':'k','value':'v','db':-1}`:                     "line 1: expected an integer",
-	`{'type':'string','key':'k','value':'v','expires':4102444800}`:        "line 1: the deadline 4102444800 is not a Unix time in milliseconds",
-	`{'type':'zset','key':'k','member':'m','score':'nan'}`:                "line 1: the score",
-	`{'type':'entry','key':'k','id':'1','fields':{'f':'v'}}`:              "line 1: expected an ID",
-	`{'type':'entry','key':'k','id':'0-0','fields':{'f':'v'}}`:            "line 1: entry 0-0 is not after",
-	`{'type':'entry','key':'k','id':'1-0','fields':{}}`:                   `needs "fields"`,
-	`{'type':'entry','key':'k','id':'1-0','fields':[['f']]}`:              "line 1: expected fields",
-	`{'type':'stream','key':'k','length':1,'last_id':'1-0'}`:              `line 1: stream "k" has "length" 1 but 0 entries`,
-	`{'type':'pending','key':'k','group':'g','id':'1-0'}`:                 "line 1: a pending entry must follow",
-	`{'type':'scheduled','key':'k','name':'n','at':5,'fields':{'f':'v'}}`: "line 1: scheduled entries cannot be imported",
+	`{'type':'string','key':'k','value':'v','ttl':5}`:              `line 1: json: unknown field "ttl"`,
+	`{'type':'string','key':'k','value':null}`:                     `line 1: a line of type "string" needs "value"`,
+	`{'type':'string','key':'k','value':{'a':'b'}}`:                "line 1: expected a string or",
+	`{'type':'string','key':'k','value':'v','db':-1}`:              "line 1: expected an integer",
+	`{'type':'string','key':'k','value':'v','expires':4102444800}`: "line 1: the deadline 4102444800 is not a Unix time in milliseconds",
+	`{'type':'zset','key':'k','member':'m','score':'nan'}`:         "line 1: the score",
+	`{'type':'entry','key':'k','id':'1','fields':{'f':'v'}}`:       "line 1: expected an ID",
+	`{'type':'entry','key':'k','id':'0-0','fields':{'f':'v'}}`:     "line 1: entry 0-0 is not after",
+	`{'type':'entry','key':'k','id':'1-0','fields':{}}`:            `needs "fields"`,
+	`{'type':'entry','key':'k','id':'1-0','fields':[['f']]}`:       "line 1: expected fields",
+	`{'type':'stream','key':'k','length':1,'last_id':'1-0'}`:       `line 1: stream "k" has "length" 1 but 0 entries`,
+	`{'type':'pending','key':'k','group':'g','id':'1-0'}`:          "line 1: a pending entry must follow",
 
 	`{'type':'string','key':'k','value':'a'}|{'type':'string','key':'k','value':'b'}`:                                   "line 2: key \"k\" has a value in line 1",
 	`{'type':'list','key':'k','value':'a'}|{'type':'set','key':'k','member':'b'}`:                                       `line 2: key "k" is a list in line 1`,
@@ -191,23 +190,25 @@ var wrongLines = map[string]string{
 
 var unquote = strings.NewReplacer("'", `"`, "|", "\n")
 
+func dropScheduled(int, [][]byte) error { return nil }
+
 func TestWrongLinesAreNamed(t *testing.T) {
 	for file, want := range wrongLines {
-		if err := export.LinesToRDB(io.Discard, strings.NewReader(unquote.Replace(file))); err == nil || !strings.Contains(err.Error(), want) {
+		if err := export.ConvertLines(io.Discard, strings.NewReader(unquote.Replace(file)), dropScheduled); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", file, err, want)
 		}
 	}
 }
 
-// FuzzLinesToRDB checks that RESTORE accepts each key of a file that converts without an error.
-func FuzzLinesToRDB(f *testing.F) {
+// FuzzConvertLines checks that RESTORE accepts each key of a file that converts without an error.
+func FuzzConvertLines(f *testing.F) {
 	for file := range wrongLines {
 		f.Add(unquote.Replace(file))
 	}
 	f.Add(unquote.Replace(`{'type':'group','key':'k','group':'g','last_delivered_id':'1-0'}|{'type':'pending','key':'k','group':'g','id':'1-0'}`))
 	f.Fuzz(func(t *testing.T, file string) {
 		var converted bytes.Buffer
-		if export.LinesToRDB(&converted, strings.NewReader(file)) != nil {
+		if export.ConvertLines(&converted, strings.NewReader(file), dropScheduled) != nil {
 			return
 		}
 		keys, err := rdb.NewFileReader(bufio.NewReader(&converted))

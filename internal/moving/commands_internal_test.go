@@ -2,6 +2,7 @@ package moving
 
 import (
 	"bufio"
+	"bytes"
 	"fmt"
 	"io"
 	"strings"
@@ -37,28 +38,42 @@ func TestCommandReader(t *testing.T) {
 	}
 }
 
-func TestDeadlinesAreLater(t *testing.T) {
+func TestCommandsAreRewrittenForTheNode(t *testing.T) {
+	key, field := func(ms int64) string { return fmt.Sprint(int64(keyWindow) + ms) }, fmt.Sprint(int64(fieldWindow)+5)
 	for _, row := range []struct{ command, want string }{
-		{"SET k PX PXAT 5", "SET k PX PXAT 31536000000005"},
-		{"set k v EX 5 NX", "set k v EX 31536000005 NX"},
+		{"SET k PX PXAT 5", "SET k PX PXAT " + key(5)},
+		{"set k v IFEQ EX exat 5", "set k v IFEQ EX PXAT " + key(5000)},
 		{"SET k v", "SET k v"},
-		{"SETEX k 5 v", "SETEX k 31536000005 v"},
-		{"PEXPIREAT k 5", "PEXPIREAT k 31536000000005"},
-		{"RESTORE k 0 v", "RESTORE k 0 v"},
-		{"RESTORE k 5 v ABSTTL", "RESTORE k 31536000000005 v ABSTTL"},
+		{"PEXPIREAT k 5 GT", "PEXPIREAT k " + key(5)},
+		{"PEXPIREAT k -5", "PEXPIREAT k " + key(1)},
+		{"PEXPIREAT k 9223372036854775807", "PEXPIREAT k 9223372036854775807"},
+		{"SETEX k 9223372036854775807 v", "SET k v PXAT 9223372036854775807"},
+		{"PEXPIREAT k " + key(5), "its deadline in the year 99555078 is in the range that the import reserves"},
 		{"EXPIRE k", "EXPIRE k"},
-		{"MSETEX 2 a PX PX 1 PXAT 5", "MSETEX 2 a PX PX 1 PXAT 31536000000005"},
+		{"MSETEX 2 a PX PX 1 PXAT 5", "MSETEX 2 a PX PX 1 PXAT " + key(5)},
 		{"MSETEX", "MSETEX"},
-		{"INCREX k BYINT 1 PXAT 5", "INCREX k BYINT 1 PXAT 31536000000005"},
-		{"GETEX k PX 5", "GETEX k PX 31536000000005"},
+		{"INCREX k BYINT 1 PXAT 5", "INCREX k BYINT 1 PXAT " + key(5)},
+		{"HPEXPIREAT k 5 LT FIELDS 1 NX", "HPEXPIREAT k " + field + " LT FIELDS 1 NX"},
+		{"HPEXPIREAT k 9223372036854775807 FIELDS 1 f", "HPEXPIREAT k 70368744177663 FIELDS 1 f"},
+		{"HSETEX k FIELDS 1 PXAT 7 PXAT 5", "HSETEX k FIELDS 1 PXAT 7 PXAT " + field},
+		{"XADD s MAXLEN = 5 LIMIT 9 1-1 LIMIT 9", "XADD s MAXLEN = 5 1-1 LIMIT 9"},
+		{"XTRIM s MINID ~ 5 LIMIT 9", "XTRIM s MINID ~ 5 LIMIT 9"},
+		{"XADD s KEEPREF IDMP p i 1-1 f v", "XADD s KEEPREF 1-1 f v; XIDMPRECORD s p i 1-1"},
+		{"XADD s IDMP p i * f v", ""},
+		{"XADD s IDMP p", "XADD s IDMP p"},
+		{"FUNCTION LOAD code", "FUNCTION LOAD REPLACE code"},
 	} {
-		var args [][]byte
-		for _, word := range strings.Fields(row.command) {
-			args = append(args, []byte(word))
+		c, _, err := postponeIn(newCommand(0, bytes.Fields([]byte(row.command))))
+		var sent []string
+		for _, one := range rewrite(c) {
+			sent = append(sent, string(bytes.Join(one.args, []byte(" "))))
 		}
-		later(args)
-		if got := strings.Trim(fmt.Sprintf("%s", args), "[]"); got != row.want {
-			t.Errorf("%s: %s, want %s", row.command, got, row.want)
+		got := strings.Join(sent, "; ")
+		if err != nil {
+			got, _, _ = strings.Cut(err.Error(), ":")
+		}
+		if got != row.want {
+			t.Errorf("%s: got %s, want %s", row.command, got, row.want)
 		}
 	}
 }
@@ -68,15 +83,16 @@ func TestHalfACommandIsDroppedAtTheEndOnly(t *testing.T) {
 	part := func(text string) Part {
 		return Part{"f", func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil }}
 	}
+	limits := Limits{Command: 1 << 20}
 	whole, half := part("*1\r\n$4\r\nPING\r\n"), part("*1\r\n$4\r\nPI")
-	if c, err := Examine([]Part{whole, half}, all); err != nil || c.Commands != 1 || c.Dropped != 10 {
+	if c, err := Examine(t.Context(), []Part{whole, half}, all, limits); err != nil || c.Commands != 1 || c.Dropped != 10 {
 		t.Errorf("%+v, %v", c, err)
 	}
-	if _, err := Examine([]Part{half, whole}, all); err == nil {
+	if _, err := Examine(t.Context(), []Part{half, whole}, all, limits); err == nil {
 		t.Error("a file in the middle may be cut off")
 	}
 	unknown := part("*3\r\n$5\r\nx.add\r\n$8\r\nvisitors\r\n$3\r\nann\r\n")
-	if c, err := Examine([]Part{unknown}, all); err != nil || c.Behind["commands X.ADD"].Count != 1 {
+	if c, err := Examine(t.Context(), []Part{unknown}, all, limits); err != nil || c.Behind["commands X.ADD"].Count != 1 {
 		t.Errorf("a command that Millrace lacks: %+v, %v", c, err)
 	}
 }

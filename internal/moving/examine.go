@@ -1,9 +1,11 @@
 package moving
 
 import (
+	"cmp"
+	"context"
+	"fmt"
 	"time"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/glob"
 	"github.com/millrace-io/millrace/rdb"
@@ -16,59 +18,118 @@ func matches(pattern string, k *rdb.FileKey) bool {
 	return pattern == all || glob.Match(pattern, k.Name)
 }
 
-// Examine reads a source to its end, and says what it has. With another pattern than * only keys with such names count.
-func Examine(parts []Part, pattern string) (*Content, error) {
-	c := &Content{Behind: Behind{}}
-	table, now := control.NewTable(), time.Now().UnixMilli()
-	dropped, err := each(parts, visitor{
+// Examine reads a source to its end and returns its content. It returns an error if the source is damaged, or if a node with these
+// limits can't hold it. With another pattern than * only matching keys count.
+func Examine(ctx context.Context, parts []Part, pattern string, limits Limits) (*Content, error) {
+	e, err := examine(ctx, parts, pattern, limits)
+	if err == nil && e.Commands > 0 {
+		err = e.reserved
+	}
+	return e.Content, err
+}
+
+// examination collects the content of a source.
+type examination struct {
+	*Content
+	limits   Limits
+	now      int64
+	memory   int64 // that the keys need at least
+	reserved error // about the first deadline that can't be postponed
+}
+
+func examine(ctx context.Context, parts []Part, pattern string, limits Limits) (*examination, error) {
+	e := &examination{Content: &Content{Behind: Behind{}, libraries: libraries{}}, limits: limits, now: time.Now().UnixMilli()}
+	var commands sequencer
+	var err error
+	e.Dropped, err = each(parts, visitor{
 		key: func(k *rdb.FileKey) error {
-			if matches(pattern, k) {
-				c.addKey(k, now)
+			if ctx.Err() != nil || !matches(pattern, k) {
+				return context.Cause(ctx)
 			}
-			return nil
+			return e.addKey(k)
 		},
 		keyed: func(file *rdb.FileReader) error {
 			if written := file.Written(); written != 0 {
-				c.Written = time.Unix(written, 0)
+				e.Written = time.Unix(written, 0)
 			}
-			if pattern == all {
-				c.Libraries = len(file.Libraries())
+			if pattern != all {
+				return nil
 			}
-			return nil
+			e.Warnings = append(e.Warnings, skippedOf(file)...)
+			return e.libraries.add(file.Libraries()...)
 		},
 		command: func(args [][]byte) error {
-			c.addCommand(args, table)
-			return nil
+			if ctx.Err() != nil {
+				return context.Cause(ctx)
+			}
+			e.Commands++
+			return commands.next(args, e.addCommand)
 		},
 	})
-	c.Dropped = dropped
-	return c, err
+	if err == nil {
+		err = limits.checkMemory(e.memory)
+	}
+	return e, err
 }
 
-func (c *Content) addKey(k *rdb.FileKey, now int64) {
-	switch kind := k.Foreign(); {
-	case kind != "":
-		c.Behind.add(kind, k.Name)
-	case k.Deadline != 0 && k.Deadline <= now:
-		c.Expired++
+func (e *examination) addKey(k *rdb.FileKey) error {
+	a, err := e.limits.admit(k)
+	switch {
+	case err != nil:
+		return err
+	case a.unsupported != "":
+		e.Behind.add(a.unsupported, k.Name)
+		return nil
+	case k.Deadline != 0 && k.Deadline <= e.now:
+		e.Expired++
 	default:
-		c.Keys++
+		e.Keys++
+		e.memory += a.memory
 	}
+	e.reserved = cmp.Or(e.reserved, checkDeadlines(k))
+	return nil
 }
 
-func (c *Content) addCommand(args [][]byte, table *commands.Table) {
-	c.Commands++
-	name := played{args: args}.name()
-	if !isStructure(name) && isForbidden(table, args) {
-		c.Behind.add("commands "+name+", which an import never runs", nil) // the arguments may be secrets
-		return
+func (e *examination) addCommand(c command) error {
+	if err := e.limits.checkDatabasesOf(c); err != nil {
+		return err
 	}
-	if _, err := table.Find(args); err == nil {
-		return
+	table := control.NewTable()
+	if kind := e.limits.unsupported(c); kind != "" {
+		var key []byte
+		if len(c.args) > 1 && !isForbidden(table, c.args) { // the arguments of other commands may be secrets
+			key = c.args[1]
+		}
+		e.Behind.add(kind, key)
+		return nil
 	}
-	key := []byte(nil)
-	if len(args) > 1 {
-		key = args[1]
+	if c.name == "RESTORE" {
+		k, err := c.restoredKey()
+		if err != nil {
+			return err
+		}
+		return checkDeadlines(&k)
 	}
-	c.Behind.add("commands "+name, key)
+	c, _, err := postponeIn(c)
+	if err != nil {
+		return fmt.Errorf("key %.200q: %w", c.keys()[0].name, err)
+	}
+	for _, one := range rewrite(c) {
+		known, err := table.Find(one.args)
+		if err == nil && known.Check != nil {
+			err = known.Check(one.args)
+		}
+		if err != nil {
+			e.Behind.add("commands "+c.name+" with arguments that Millrace rejects", c.firstKey())
+		}
+	}
+	return nil
+}
+
+// skippedOf returns a warning for each kind of data in a file that belongs to no key, such as the indexes of a search module.
+func skippedOf(file *rdb.FileReader) (warnings []string) {
+	for _, kind := range file.Skipped() {
+		warnings = append(warnings, "Not imported: "+kind)
+	}
+	return warnings
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -11,151 +12,233 @@ import (
 	"github.com/gomodule/redigo/redis"
 )
 
-// A fence has a Redis refuse all writes with NOREPLICAS, and go on to answer reads: it says that a write needs a million replicas
-// more than before. So the old number can still be read from the new one. Where a write needed no replica because of a lag of 0, it is
-// two million.
+// A fence makes a Redis reject all writes with NOREPLICAS while it still answers reads. It raises min-replicas-to-write by a million,
+// so the old value can be computed from the new one. If a min-replicas-max-lag of 0 had disabled the check, it raises it by two million.
+//
+// Replicas are fenced too. The setting has no effect on a replica, but holds when a failover promotes it.
 const (
 	fenceReplicas = 1_000_000
 	fenceLag      = "10" // s
 )
 
-// setting returns the name and the value of a setting whose name was another one before Redis 5.
-func (a *asked) setting(pattern string) (name, value string, err error) {
-	found, err := redis.Strings(a.ask("CONFIG", "GET", pattern))
-	if err == nil && len(found) < 2 {
-		err = errors.New("there is no setting " + pattern)
+// writeQuorum are the two settings that a fence changes. Their names were different before Redis 5.
+type writeQuorum struct {
+	replicasName, lagName string
+	replicas              int
+	lag                   string
+}
+
+func (q writeQuorum) fenced() bool { return q.replicas >= fenceReplicas && q.lag != "0" }
+
+func (c *client) writeQuorum(ctx context.Context) (q writeQuorum, err error) {
+	var replicas string
+	if q.replicasName, replicas, err = c.setting(ctx, "min-*-to-write"); err != nil {
+		return q, err
 	}
+	if q.lagName, q.lag, err = c.setting(ctx, "min-*-max-lag"); err != nil {
+		return q, err
+	}
+	q.replicas, err = strconv.Atoi(replicas)
+	return q, err
+}
+
+func (c *client) setting(ctx context.Context, pattern string) (name, value string, err error) {
+	found, err := redis.Strings(c.do(ctx, "CONFIG", "GET", pattern))
 	if err != nil {
 		return "", "", err
+	}
+	if len(found) < 2 {
+		return "", "", errors.New("there is no setting " + pattern)
 	}
 	return found[0], found[1], nil
 }
 
-func (a *asked) set(name string, value any) error {
-	_, err := a.ask("CONFIG", "SET", name, value)
+func (c *client) set(ctx context.Context, name string, value any) error {
+	_, err := c.do(ctx, "CONFIG", "SET", name, value)
 	return err
 }
 
-// scriptsPass reports whether the fence does not hold for scripts, as before Redis 7.
-func (a *asked) scriptsPass() (bool, error) {
-	info, err := a.info("server")
-	major, _, _ := strings.Cut(info["redis_version"], ".")
-	n, _ := strconv.Atoi(major)
-	return n < 7, err
+// checkFence returns an error if the server does not allow the commands of a fence. It changes nothing.
+func (c *client) checkFence(ctx context.Context) error {
+	q, err := c.writeQuorum(ctx)
+	if err == nil {
+		err = c.set(ctx, q.replicasName, q.replicas)
+	}
+	if isReply(err) {
+		return fmt.Errorf("the switch needs CONFIG GET and CONFIG SET to stop writes: %w; allow them, or import a dump.rdb", err)
+	}
+	return err
 }
 
-// holdScripts has scripts wait where the fence lets them pass, or ends that. A Redis before 6.2 can't do it.
-func (a *asked) holdScripts(how ...any) error {
-	passes, err := a.scriptsPass()
-	if err == nil && passes {
-		_, err = a.ask("CLIENT", how...)
+// pauseScripts sends CLIENT with the arguments to a Redis before version 7, whose scripts ignore min-replicas-to-write. A Redis
+// before 6.2 can't pause only writes.
+func (c *client) pauseScripts(ctx context.Context, args ...any) error {
+	about, err := infoOf(c.do(ctx, "INFO", "server"))
+	major, _, _ := strings.Cut(about["redis_version"], ".")
+	if n, _ := strconv.Atoi(major); err != nil || n >= 7 {
+		return err
 	}
-	if refused, is := err.(redis.Error); is && strings.HasPrefix(string(refused), "ERR") {
+	_, err = c.do(ctx, append(call{"CLIENT"}, args...)...)
+	if hasCode(err, "ERR") {
 		return nil
 	}
 	return err
 }
 
-// fence has the Redis take no writes from now on.
-func (a *asked) fence() error {
-	if err := a.refuseWrites(); err != nil {
+// fence makes the server reject writes. It calls changing before it changes a server that was not fenced.
+func (c *client) fence(ctx context.Context, changing func()) error {
+	q, err := c.writeQuorum(ctx)
+	if err != nil {
 		return err
 	}
-	const forEver = 10 * 365 * 24 * time.Hour
-	return a.holdScripts("PAUSE", forEver.Milliseconds(), "WRITE")
+	if !q.fenced() {
+		changing()
+		replicas := q.replicas%fenceReplicas + fenceReplicas
+		if q.lag == "0" {
+			replicas += fenceReplicas
+		}
+		err = c.set(ctx, q.replicasName, replicas)
+	}
+	if err == nil && q.lag == "0" {
+		err = c.set(ctx, q.lagName, fenceLag)
+	}
+	if err != nil {
+		return err
+	}
+	const forever = 10 * 365 * 24 * time.Hour
+	return c.pauseScripts(ctx, "PAUSE", forever.Milliseconds(), "WRITE")
 }
 
-// unfence has the Redis take writes again.
-func (a *asked) unfence() error { return errors.Join(a.takeWrites(), a.holdScripts("UNPAUSE")) }
+// unfence makes the server accept writes again.
+func (c *client) unfence(ctx context.Context) error {
+	q, err := c.writeQuorum(ctx)
+	if err == nil && q.replicas >= 2*fenceReplicas {
+		err = c.set(ctx, q.lagName, 0)
+	}
+	if err == nil && q.replicas >= fenceReplicas {
+		err = c.set(ctx, q.replicasName, q.replicas%fenceReplicas)
+	}
+	return errors.Join(err, c.pauseScripts(ctx, "UNPAUSE"))
+}
 
-func (a *asked) refuseWrites() error {
-	name, value, err := a.setting("min-*-to-write")
-	if err != nil {
-		return err
-	}
-	lagName, lag, err := a.setting("min-*-max-lag")
-	if err != nil {
-		return err
-	}
-	replicas, err := strconv.Atoi(value)
-	if err != nil || replicas >= fenceReplicas {
-		return err
-	}
-	if lag == "0" {
-		replicas += fenceReplicas
-		if err := a.set(lagName, fenceLag); err != nil {
+// Formats of the warning about a replica, with its address and the error.
+const (
+	notFenced   = "The replica %s can't be fenced (%v). Stop it before you stop its master."
+	stillFenced = "The replica %s may still be fenced (%v). Run --undo-fence again when it is reachable."
+)
+
+// eachServer calls f for the replicas of a master, and then for the master. A replica for which f fails gives a warning in that
+// format. It is an error if the replica is to be fenced, is connected, and can be promoted automatically.
+func (m *master) eachServer(ctx context.Context, warning string, f func(*client) error) (warnings []string, err error) {
+	err = m.with(func(c *client) error {
+		replication, err := infoOf(c.do(ctx, "INFO", "replication"))
+		if err != nil {
 			return err
 		}
+		m.see(replication)
+		connected := replication.connectedReplicas()
+		for _, addr := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(m.seen, m.replicas)))) {
+			err := m.source.withReplica(ctx, addr, replication, f)
+			switch {
+			case err == nil:
+			case warning == notFenced && errors.Is(err, errPromoted):
+				return fmt.Errorf("its replica %s %w", addr, err)
+			case warning == notFenced && slices.Contains(connected, addr) && slices.Contains(m.replicas, addr):
+				return fmt.Errorf("its replica %s can't be fenced, and would accept writes after a failover: %w", addr, err)
+			default:
+				warnings = append(warnings, fmt.Sprintf(warning, addr, err))
+			}
+		}
+		return f(c)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", m, err)
 	}
-	return a.set(name, replicas+fenceReplicas)
+	return warnings, nil
 }
 
-func (a *asked) takeWrites() error {
-	name, value, err := a.setting("min-*-to-write")
-	if err != nil {
-		return err
+// withReplica calls f for a replica of the master with this replication section. The address that a master reports can lead to an
+// unrelated server, which must not be fenced.
+func (s *Source) withReplica(ctx context.Context, addr string, ofMaster info, f func(*client) error) error {
+	if strings.HasSuffix(addr, ":0") { // a tool, such as this import
+		return nil
 	}
-	replicas, err := strconv.Atoi(value)
-	if err != nil || replicas < fenceReplicas {
-		return err
-	}
-	if err := a.set(name, replicas%fenceReplicas); err != nil || replicas < 2*fenceReplicas {
-		return err
-	}
-	lagName, _, err := a.setting("min-*-max-lag")
-	if err != nil {
-		return err
-	}
-	return a.set(lagName, 0)
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	return s.at(addr).with(func(c *client) error {
+		replication, err := infoOf(c.do(ctx, "INFO", "replication"))
+		if err != nil {
+			return err
+		}
+		switch id := replication["master_replid"]; {
+		case id == ofMaster["master_replid"], replication["master_link_status"] == "down":
+		case id == ofMaster["master_replid2"]: // also the former master, until the failover has reconfigured it
+		case replication["master_replid2"] == ofMaster["master_replid"]:
+			return errPromoted
+		default:
+			return errors.New("the server at that address is not its replica")
+		}
+		return f(c)
+	})
 }
 
-// Fence has the Redis refuse writes, and Run end when everything from before has come.
-func (f *Follower) Fence() error {
-	f.mu.Lock()
-	r := f.replica
-	f.mu.Unlock()
-	f.fenced.Store(true)
-	if r.snapshot.Load() == 0 {
-		return errors.New("the Redis is being copied again: try it later")
+// errPromoted is about a former replica. During a failover both it and its master accept writes.
+var errPromoted = errors.New("was promoted, and accepts writes that the import does not see: import from the server that programs write to")
+
+// fences are the servers that an import has fenced.
+type fences []server
+
+// fence fences all masters and their replicas, and returns warnings.
+func (f *fences) fence(ctx context.Context, t *topology) (warnings []string, err error) {
+	for _, m := range t.masters {
+		more, err := m.eachServer(ctx, notFenced, func(c *client) error {
+			return c.fence(ctx, func() { *f = append(*f, c.server) })
+		})
+		if err != nil {
+			return nil, fmt.Errorf("stop writes on %w", err)
+		}
+		warnings = append(warnings, more...)
 	}
-	if err := f.asked.fence(); err != nil {
-		return fmt.Errorf("have the Redis refuse writes: %w", err)
-	}
-	offset, err := f.asked.offset()
-	if err != nil {
-		return err
-	}
-	r.endAt(offset)
-	time.AfterFunc(maxFenced, func() { r.to.fail(errLastWrites) }) // harmless once all is read
-	return nil
+	return warnings, nil
 }
 
-// maxFenced is how long programs wait for the last writes to come, as when the link breaks just then.
-const maxFenced = 30 * time.Second
-
-var errLastWrites = fmt.Errorf("the last writes of the Redis have not reached the node within %v", maxFenced)
-
-// offset returns how many bytes the Redis has had for its replicas.
-func (a *asked) offset() (int64, error) {
-	info, err := a.info("replication")
-	if err != nil {
-		return 0, err
+// lift makes the servers accept writes again, even if ctx has ended.
+func (f fences) lift(ctx context.Context) (err error) {
+	for _, s := range slices.Backward(f) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+		if failed := s.with(func(c *client) error { return c.unfence(ctx) }); failed != nil {
+			err = errors.Join(err, fmt.Errorf("%s: %w", s, failed))
+		}
+		cancel()
 	}
-	offset, err := strconv.ParseInt(info["master_repl_offset"], 10, 64)
-	if err != nil {
-		return 0, fmt.Errorf("learn how much the Redis has sent: %w", err)
-	}
-	return offset, nil
+	return err
 }
 
-// Unfence has the Redis take writes again.
-func (f *Follower) Unfence() error { return f.asked.unfence() }
-
-// Unfence has a Redis take writes again that a Follower has left with a fence.
-func Unfence(ctx context.Context, old *Old) error {
-	a, err := old.connect(ctx)
+// Unfence makes all servers of a source accept writes again, and returns warnings.
+func (s *Source) Unfence(ctx context.Context) (warnings []string, err error) {
+	t, err := s.discover(ctx)
 	if err != nil {
-		return err
+		return nil, fmt.Errorf("%s: %w", s.Name, err)
 	}
-	return errors.Join(a.unfence(), a.close())
+	if t.deployment == standalone {
+		t.masters = append(t.masters, s.masterOfSeed(ctx)...)
+	}
+	for _, m := range t.masters {
+		more, failed := m.eachServer(ctx, stillFenced, func(c *client) error { return c.unfence(ctx) })
+		err = errors.Join(err, failed)
+		warnings = append(warnings, more...)
+	}
+	return warnings, err
+}
+
+// masterOfSeed returns the master of the server at the source's address, if a failover has made that server a replica.
+func (s *Source) masterOfSeed(ctx context.Context) (masters []*master) {
+	_ = s.seed().with(func(c *client) error { // the caller asks the same server next, and reports the error
+		replication, err := infoOf(c.do(ctx, "INFO", "replication"))
+		if replication["role"] == "slave" {
+			masters = []*master{{server: s.at(replication.masterAddr())}}
+		}
+		return err
+	})
+	return masters
 }

@@ -32,30 +32,65 @@ func Find(folder string) ([]string, error) {
 	return nil, errors.New("no Redis has its data there: an appendonlydir, an appendonly.aof or a dump.rdb is looked for")
 }
 
-// inManifest returns the files that the manifest of an AOF lists. Each line has pairs of a name and a value: file, seq and type, which
-// is b for the base, i for what came later, and h for a file that counts no more.
-func inManifest(path string) (files []string, err error) {
+// NewerDump returns the path of the dump.rdb in a directory if it was written after all files of the AOF, or "".
+func NewerDump(dir string, aof []string) string {
+	path := filepath.Join(dir, "dump.rdb")
+	dump, err := os.Stat(path)
+	if err != nil {
+		return ""
+	}
+	for _, file := range aof {
+		if info, err := os.Stat(file); err != nil || !dump.ModTime().After(info.ModTime()) {
+			return ""
+		}
+	}
+	return path
+}
+
+// inManifest returns the files that the manifest of an AOF lists: the base (type b), then the increments (type i). History files
+// (type h) are obsolete.
+func inManifest(path string) ([]string, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
+	byType := map[string][]string{}
 	for line := range strings.Lines(string(text)) {
-		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+		line = strings.TrimSpace(line)
+		if line == "" || line[0] == '#' {
 			continue
 		}
-		name, rest, found := strings.Cut(strings.TrimPrefix(line, "file "), " seq ")
-		if unquoted, err := strconv.Unquote(name); err == nil {
-			name = unquoted
+		fields := manifestFields(line)
+		name, kind := fields["file"], fields["type"]
+		if name == "" || filepath.Base(name) != name || kind != "b" && kind != "i" && kind != "h" {
+			return nil, fmt.Errorf("%s: the line %q names no file of a known type", path, line)
 		}
-		_, kind, typed := strings.Cut(rest, " type ")
-		if !found || !typed || filepath.Base(name) != name {
-			return nil, fmt.Errorf("%s: the line %q names no file", path, line)
-		}
-		if kind != "h" {
-			files = append(files, filepath.Join(filepath.Dir(path), name))
-		}
+		byType[kind] = append(byType[kind], filepath.Join(filepath.Dir(path), name))
+	}
+	files := append(byType["b"], byType["i"]...)
+	if len(files) == 0 {
+		return nil, fmt.Errorf("%s lists no file", path)
 	}
 	return files, nil
+}
+
+// manifestFields parses a line of names and values, which may be quoted, in any order.
+func manifestFields(line string) map[string]string {
+	var words []string
+	for line != "" {
+		word, rest, _ := strings.Cut(line, " ")
+		if quoted, err := strconv.QuotedPrefix(line); err == nil {
+			word, _ = strconv.Unquote(quoted) // QuotedPrefix has checked it
+			rest = line[len(quoted):]
+		}
+		words = append(words, word)
+		line = strings.TrimSpace(rest)
+	}
+	fields := map[string]string{}
+	for i := 1; i < len(words); i += 2 {
+		fields[strings.ToLower(words[i-1])] = words[i]
+	}
+	return fields
 }
 
 // FileParts returns the parts for files. watch gets each file that is opened, and returns what is read.
@@ -72,13 +107,13 @@ func FileParts(paths []string, watch func(*os.File) io.ReadCloser) (parts []Part
 	return parts
 }
 
-// CopiedPart returns a part for what can be read only once. done frees the disk again.
-func CopiedPart(name string, from io.Reader) (part Part, done func() error, err error) {
+// TemporaryPart returns a part with what write produces, for a source that can be read only once. done frees the disk space.
+func TemporaryPart(name string, write func(io.Writer) error) (part Part, done func() error, err error) {
 	file, err := unnamedFile()
 	if err != nil {
 		return Part{}, nil, err
 	}
-	if _, err := io.Copy(file, from); err != nil {
+	if err := write(file); err != nil {
 		return Part{}, nil, errors.Join(err, file.Close())
 	}
 	return Part{name, func() (io.ReadCloser, error) {

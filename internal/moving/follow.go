@@ -3,146 +3,261 @@ package moving
 import (
 	"context"
 	"errors"
-	"io"
+	"fmt"
+	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
 )
 
-// Follower copies a running Redis into an empty node, and then runs there each command that changes the Redis.
+// Follower copies a running Redis into an empty node, follows its writes, and switches over on request.
 type Follower struct {
-	old      *Old
-	asked    *asked
-	node     *Loader
-	tell     func(string)
-	fenced   atomic.Bool
-	rounds   atomic.Int32 // of settling, that Prepare has asked for and that are not over
+	node     *Node
 	leaveOut bool
+	say      func(string)
+	topology *topology
+	fences   fences
 
-	mu      sync.Mutex // covers what follows
-	replica *replica
-	inStep  bool           // the node has come up with the Redis
-	again   map[dbKey]bool // keys to copy again when nothing changes any more, as the node may have another value
-	groups  map[dbKey]bool // streams in whose groups something was claimed
-	behind  Behind
-	copying *copying // nil: Run has not begun
+	requestOnce sync.Once
+	requested   chan struct{} // Switch closes it
+	fenced      atomic.Bool
+
+	mu       sync.Mutex // covers what follows
+	attempt  *attempt   // nil: Run has not begun
+	crossing Behind
 }
 
-// dbKey is a key of a database.
-type dbKey struct {
-	database int
-	key      string
+// attempt is one copy of all masters.
+type attempt struct {
+	topology *topology
+	shards   []*shard
+	began    time.Time
+	cancel   context.CancelCauseFunc
+	compared atomic.Bool // all keys have been compared once
+
+	// The Follower's lock covers these.
+	took   time.Duration // until the node had all snapshots; 0: it has not yet
+	probes probes
 }
 
-// Follow connects to the Redis. The node must be empty. The caller must call Close. tell gets messages for people. Without leaveOut,
-// a key that can't come along ends the copying.
-func Follow(ctx context.Context, old *Old, node *Loader, leaveOut bool, tell func(string)) (*Follower, error) {
-	switch keys, err := node.Keys(); {
-	case err != nil:
+// Follow checks that the source can be imported into the node, and writes nothing yet. say receives messages for the operator.
+// Without leaveOut, a key that can't be imported ends the import.
+func Follow(ctx context.Context, source *Source, node *Node, leaveOut bool, say func(string)) (*Follower, error) {
+	if err := node.CheckEmpty(); err != nil {
 		return nil, err
-	case keys > 0:
-		return nil, errNotEmpty
 	}
-	asked, err := old.connect(ctx)
+	t, err := source.discover(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", source.Name, err)
+	}
+	warnings, err := t.preflight(ctx, node.Limits)
 	if err != nil {
 		return nil, err
 	}
-	if err := asked.hasAll(); err != nil {
-		return nil, errors.Join(err, asked.close())
+	for _, warning := range warnings {
+		say(warning)
 	}
-	return &Follower{old: old, node: node, leaveOut: leaveOut, tell: tell, asked: asked}, nil
+	return &Follower{node: node, leaveOut: leaveOut, say: say, topology: t, requested: make(chan struct{}), crossing: Behind{}}, nil
 }
 
-// Close ends the connection to the Redis for ordinary commands.
-func (f *Follower) Close() error { return f.asked.close() }
+// Switch makes Run switch over as soon as all keys are compared. Any goroutine may call it.
+func (f *Follower) Switch() { f.requestOnce.Do(func() { close(f.requested) }) }
 
-// Run copies and follows until the end that Fence sets, or until ctx ends. When the Redis no longer knows what it has sent during a
-// broken link, Run empties the node and begins again. It gives up when the node did not come up with the Redis in three tries.
-func (f *Follower) Run(ctx context.Context) error {
-	const most = 3
+// Fenced reports whether the Redis may be rejecting writes.
+func (f *Follower) Fenced() bool { return f.fenced.Load() }
+
+// Run copies, follows and switches. It calls fencing just before the Redis begins to reject writes. After a failover or a gap in the
+// replication stream it empties the node and begins again, up to three times in a row. If it fails, the Redis accepts writes.
+func (f *Follower) Run(ctx context.Context, fencing func()) (*Outcome, error) {
+	const maxTries = 3
 	for tries := 1; ; tries++ {
-		err := f.once(ctx)
-		if f.State().InStep {
+		outcome, err := f.try(ctx, fencing)
+		if err == nil {
+			return outcome, nil
+		}
+		if f.State().compared {
 			tries = 0
 		}
-		if !errors.Is(err, errAnew) || f.fenced.Load() || tries == most {
-			return err
+		if errors.Is(err, errRestart) && !f.Fenced() && tries < maxTries {
+			f.say("Restarting: " + err.Error() + ".")
+			err = f.restart(ctx)
 		}
-		f.tell(err.Error())
-		if err := f.node.empty(); err != nil {
+		if err != nil {
+			return nil, f.abort(ctx, err)
+		}
+	}
+}
+
+// restart finds the current masters, and empties the node.
+func (f *Follower) restart(ctx context.Context) error {
+	const failoverTakes = time.Minute
+	for began := time.Now(); ; sleep(ctx, 200*time.Millisecond) {
+		t, err := f.topology.refresh(ctx)
+		if err == nil {
+			_, err = t.preflight(ctx, f.node.Limits)
+		}
+		switch {
+		case err == nil:
+			f.topology = t
+			return f.node.reset()
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case f.topology.deployment == standalone, time.Since(began) > failoverTakes:
 			return err
 		}
 	}
 }
 
-// empty removes all keys of a node that had none when the import began.
-func (l *Loader) empty() error { return l.ask(func(any) error { return nil }, "FLUSHALL") }
+// abort lifts the fence and cleans up the node. It returns the cause, with the state in which both are left.
+func (f *Follower) abort(ctx context.Context, cause error) error {
+	if err := f.fences.lift(ctx); err != nil {
+		cause = fmt.Errorf("%w; the Redis may still refuse writes (%v): end that with --undo-fence", cause, err)
+	} else {
+		f.fenced.Store(false)
+		cause = fmt.Errorf("%w; the Redis takes writes as before: nothing has changed for its clients", cause)
+	}
+	if ctx.Err() != nil {
+		return f.node.keep(cause)
+	}
+	return f.node.rollBack(cause)
+}
 
-func (f *Follower) once(ctx context.Context) error {
-	receiving, stop := context.WithCancel(ctx)
-	spool := newSpool()
-	r := &replica{old: f.old, tell: f.tell, to: spool}
-	spool.idle = func() { f.idle(r) }
-	c := &copying{began: time.Now(), position: &position{ReadCloser: spool, node: f.node.pipeline}}
+// try runs one attempt.
+func (f *Follower) try(ctx context.Context, fencing func()) (*Outcome, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	a := &attempt{topology: f.topology, began: time.Now(), cancel: cancel}
+	var background sync.WaitGroup
+	defer func() {
+		cancel(nil)
+		background.Wait()
+		for _, s := range a.shards {
+			s.close()
+		}
+	}()
+	for _, m := range a.topology.masters {
+		node, err := f.node.openForReplay(m.owns)
+		if err != nil {
+			return nil, err
+		}
+		s := newShard(f, m, node)
+		a.shards = append(a.shards, s)
+		background.Go(func() { s.replica.run(ctx) })
+	}
 	f.mu.Lock()
-	f.copying = c
-	f.replica, f.inStep, f.again, f.groups, f.behind = r, false, map[dbKey]bool{}, map[dbKey]bool{}, Behind{}
+	f.attempt = a
 	f.mu.Unlock()
-	var received sync.WaitGroup
-	received.Go(func() { r.run(receiving) })
-	err := f.node.loadAll([]Part{{f.old.Name, func() (io.ReadCloser, error) { return c.position, nil }}}, c.counting(f.hooks()))
-	stop()
-	received.Wait()
+	if a.topology.deployment != standalone {
+		background.Go(func() { a.watchTopology(ctx) })
+	}
+	var memory atomic.Int64
+	if err := a.each(ctx, func(s *shard) error { return s.load(ctx, &memory) }); err != nil {
+		return nil, err
+	}
+	if _, err := a.libraries(ctx); err != nil {
+		return nil, err
+	}
+	a.compared.Store(true)
+	if err := a.each(ctx, func(s *shard) error { return s.follow(ctx, f.requested) }); err != nil {
+		return nil, err
+	}
+	if err := a.prepare(ctx); err != nil {
+		return nil, err
+	}
+	fencing()
+	return f.switchOver(ctx, a)
+}
+
+// each runs a phase on all shards concurrently. The first error ends the attempt.
+func (a *attempt) each(ctx context.Context, phase func(*shard) error) error {
+	var running sync.WaitGroup
+	for _, s := range a.shards {
+		running.Go(func() {
+			if err := phase(s); err != nil {
+				a.cancel(fmt.Errorf("%s: %w", s.master, err))
+			}
+		})
+	}
+	running.Wait()
+	return context.Cause(ctx)
+}
+
+// watchTopology ends the attempt when the masters change. A master that is down or cut off can't report that itself.
+func (a *attempt) watchTopology(ctx context.Context) {
+	for ctx.Err() == nil {
+		sleep(ctx, time.Second)
+		if err := a.checkTopology(ctx); errors.Is(err, errRestart) {
+			a.cancel(err)
+		}
+	}
+}
+
+func (a *attempt) checkTopology(ctx context.Context) error {
+	current, err := a.topology.refresh(ctx)
+	if err == nil && !current.equal(a.topology) {
+		return fmt.Errorf("%w, as the masters or their slots have changed", errRestart)
+	}
 	return err
 }
 
-// idle sends what waits in a buffer, as nothing more comes for the moment.
-func (f *Follower) idle(r *replica) {
-	_ = f.node.conn.Flush() // the next command reports an error
-	if r.snapshot.Load() == 0 {
-		return
-	}
-	if f.rounds.Load() > 0 {
-		if err := f.node.settleEarly(); err != nil {
-			r.to.fail(err)
-			return
-		}
-		f.rounds.Add(-1)
-		r.to.nudge()
-	}
+func (f *Follower) noteCrossing(c command) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.inStep = true
+	f.crossing.addCommand(c)
 }
 
-// Prepare has Run do what need not wait for the fence. The node is not in step until that is done. Fence must follow soon.
-func (f *Follower) Prepare() {
-	f.rounds.Store(3) // each has the keys that were written during the one before
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.replica.to.nudge()
-}
-
-// State is how far a Follower is.
+// State is the progress of a Follower.
 type State struct {
-	Sent    int64 // bytes that the Redis has sent
-	Waiting int64 // bytes of them that the node has still to take
-	InStep  bool  // the node has once had all, and is not being prepared
+	Sent     int64 // bytes that the masters have sent
+	Waiting  int64 // bytes of them that the node has not stored yet
+	Compared int64 // comparisons of keys so far
+	compared bool  // all keys have been compared once
 }
 
 // maxWaiting is how many bytes may wait for a node that is in step.
 const maxWaiting = 1 << 20
 
-// Near reports whether the node has nearly all that the Redis has sent.
-func (s State) Near() bool { return s.InStep && s.Waiting < maxWaiting }
+// InStep reports whether the node has been compared with the Redis, and has nearly all that it has sent.
+func (s State) InStep() bool { return s.compared && s.Waiting < maxWaiting }
 
-// State returns how far the copying is.
-func (f *Follower) State() State {
+// State returns the progress.
+func (f *Follower) State() (state State) {
+	a := f.current()
+	if a == nil {
+		return state
+	}
+	state.compared = a.compared.Load()
+	for _, s := range a.shards {
+		sent, read := s.replica.to.sizes()
+		if s.loaded.Load() {
+			read = s.replica.snapshot.Load() + s.replica.applied.Load()
+		}
+		state.Sent += sent
+		state.Waiting += max(sent-read, 0)
+		state.Compared += s.verifier.compared.Load()
+	}
+	return state
+}
+
+func (f *Follower) current() *attempt {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.replica == nil {
-		return State{}
+	return f.attempt
+}
+
+// libraries returns the function libraries of all masters, or nil if a master does not reveal them.
+func (a *attempt) libraries(ctx context.Context) (libraries, error) {
+	all := libraries{}
+	for _, s := range a.shards {
+		own, err := librariesOf(s.source.do(ctx, "FUNCTION", "LIST", "WITHCODE"))
+		if isReply(err) {
+			return nil, nil
+		}
+		for source := range maps.Values(own) {
+			err = errors.Join(err, all.add(source))
+		}
+		if err != nil {
+			return nil, err
+		}
 	}
-	sent, waiting := f.replica.to.sizes()
-	return State{sent, waiting, f.inStep && f.rounds.Load() == 0}
+	return all, nil
 }

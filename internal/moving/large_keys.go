@@ -3,12 +3,10 @@ package moving
 import (
 	"bufio"
 	"encoding/gob"
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"strconv"
-	"time"
 
 	"github.com/gomodule/redigo/redis"
 
@@ -18,14 +16,8 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
-const (
-	// alwaysWhole is the size up to which a key fits into one command, whatever the node's settings are.
-	alwaysWhole = 256 << 10
-	// commandOverhead is an upper bound for what a command needs besides its key and its value.
-	commandOverhead = 4 << 10
-	// abandonedAfter is when the node deletes the entries of a stream whose import was killed.
-	abandonedAfter = 24 * time.Hour
-)
+// alwaysWhole is the size up to which a key fits into one command, whatever the node's settings are.
+const alwaysWhole = 256 << 10
 
 // LargeKeys holds the keys of a backup that are too large for one command. They wait in a temporary file until the whole backup is
 // known to be intact.
@@ -37,6 +29,7 @@ type LargeKeys struct {
 	buffer  *bufio.Writer
 	encoder *gob.Encoder
 	count   int
+	highest int // database
 }
 
 // largeKey is the head of a key in the file. For a stream its entries follow, each as the arguments of XADD after the key.
@@ -52,6 +45,9 @@ type largeKey struct {
 
 // Len returns the number of keys.
 func (l *LargeKeys) Len() int { return l.count }
+
+// HighestDatabase returns the highest database that has one of the keys.
+func (l *LargeKeys) HighestDatabase() int { return l.highest }
 
 // Take keeps a key if it is too large for one command, and reports whether it has.
 func (l *LargeKeys) Take(database int, k *keyspace.Key) (taken bool, err error) {
@@ -74,6 +70,7 @@ func (l *LargeKeys) Take(database int, k *keyspace.Key) (taken bool, err error) 
 		return false, fmt.Errorf("key %.200q needs a temporary file, whose directory TMPDIR can name: %w", k.Name(), err)
 	}
 	l.count++
+	l.highest = max(l.highest, database)
 	return true, nil
 }
 
@@ -142,11 +139,12 @@ func (l *Loader) putLarge(k *largeKey, entries *gob.Decoder) error {
 	if k.IsStream {
 		return l.putLargeStream(k, entries)
 	}
-	value, err := rdb.Parse(k.Value)
+	value, err := rdb.KeyOfPayload(k.Value)
 	if err != nil {
 		return fmt.Errorf("key %q: %w", k.Name, err)
 	}
-	return l.putPieces(k.Database, k.Name, k.Deadline, value)
+	value.Database, value.Name = k.Database, []byte(k.Name)
+	return l.putPieces(&value, k.Deadline)
 }
 
 // putLargeStream adds the entries to a staging key first. So consumers, timers and retention never see a part of the stream.
@@ -155,77 +153,56 @@ func (l *Loader) putLargeStream(k *largeKey, entries *gob.Decoder) error {
 	if err != nil {
 		return err
 	}
-	staging := stagingName(k.Name)
-	if !skip {
-		err = errors.Join(l.do(k.Name, "DEL", staging), l.do(k.Name, "XGROUP", "CREATE", staging, "import", "0", "MKSTREAM"),
-			l.do(k.Name, "PEXPIRE", staging, abandonedAfter.Milliseconds()))
+	if skip {
+		return eachEntry(k, entries, func([][]byte) error { return nil })
 	}
-	for i := uint64(0); i < k.Entries && err == nil; i++ {
-		var args [][]byte
-		if err = entries.Decode(&args); err == nil && !skip {
-			err = l.do(k.Name, "XADD", append([]any{staging, "NOMKSTREAM"}, toAny(args)...)...)
-		}
-	}
-	if err == nil && !skip {
-		err = l.do(k.Name, "XSETID", append([]any{staging}, toAny(k.SetID)...)...)
-	}
-	if err == nil {
-		err = l.wait() // the last step must not run after a rejected entry
-	}
-	if err != nil || skip {
+	s, err := l.stage(k.Database, k.Name)
+	if err != nil {
 		return err
 	}
-	return l.finishStream(k, staging)
+	if err := s.add(call{"XGROUP", "CREATE", s.staging, "import", "0", "MKSTREAM"}); err != nil {
+		return err
+	}
+	err = eachEntry(k, entries, func(args [][]byte) error {
+		return s.send(append(call{"XADD", s.staging, "NOMKSTREAM"}, toAny(args)...))
+	})
+	if err != nil {
+		return err
+	}
+	if err := s.send(append(call{"XSETID", s.staging}, toAny(k.SetID)...)); err != nil {
+		return err
+	}
+	return s.commitStream(k)
 }
 
-func (l *Loader) finishStream(k *largeKey, staging string) error {
-	var length uint64
-	err := l.ask(func(reply any) (err error) {
-		length, err = redis.Uint64(reply, nil)
-		return err
-	}, "XLEN", staging)
+func eachEntry(k *largeKey, entries *gob.Decoder, f func(args [][]byte) error) error {
+	for range k.Entries {
+		var args [][]byte
+		if err := entries.Decode(&args); err != nil {
+			return err
+		}
+		if err := f(args); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *stagedKey) commitStream(k *largeKey) error {
+	length, err := redis.Uint64(s.node.ask("XLEN", s.staging)) // also: the last step must not run after a rejected entry
 	if err != nil {
 		return err
 	}
 	if length != k.Entries {
-		return fmt.Errorf("key %q: another client has changed %q during the import", k.Name, staging)
+		return fmt.Errorf("key %q: another client has changed %q during the import", k.Name, s.staging)
 	}
-	args := []any{k.Name, staging, k.Value}
-	if l.replace {
-		args = append(args, "REPLACE")
+	restore := call{"XQ.RESTORE", k.Name, s.staging, k.Value}
+	if s.node.replace {
+		restore = append(restore, "REPLACE")
 	}
-	if err := l.do(k.Name, "XQ.RESTORE", args...); err != nil {
-		return err
+	if _, err := s.node.ask(restore...); err != nil {
+		return fmt.Errorf("key %q: XQ.RESTORE: %w", k.Name, err)
 	}
-	if err := l.wait(); err != nil {
-		return err
-	}
-	return l.finishPieces(k.Name, k.Deadline)
-}
-
-// stagingName returns a name that begins with the key's name and has the same hash slot.
-func stagingName(name string) string {
-	slot := keyspace.Slot([]byte(name))
-	for i := 0; ; i++ {
-		if staging := name + ".importing-" + strconv.Itoa(i); keyspace.Slot([]byte(staging)) == slot {
-			return staging
-		}
-	}
-}
-
-// CommandLimit returns the size of the largest command that the node accepts. If the node does not reveal its settings, it is the
-// default of a cluster.
-func CommandLimit(conn redis.Conn) int64 {
-	settings, err := redis.StringMap(conn.Do("CONFIG", "GET", "cluster-addr", "cluster-max-entry", "proto-max-bulk-len"))
-	size := func(name string) int64 {
-		n, failed := strconv.ParseInt(settings[name], 10, 64)
-		if err != nil || failed != nil {
-			return 64 << 20
-		}
-		return n
-	}
-	if err == nil && settings["cluster-addr"] == "" {
-		return size("proto-max-bulk-len")
-	}
-	return min(size("cluster-max-entry"), size("proto-max-bulk-len"))
+	s.node.staging = nil
+	return s.node.send(expiry(k.Name, k.Deadline), s.node.counting(k.Name))
 }

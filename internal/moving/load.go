@@ -1,115 +1,186 @@
 package moving
 
 import (
+	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/millrace-io/millrace/rdb"
 )
 
-// LoadKeys puts the keys of RDB files that match the pattern. With the pattern * it loads functions and scripts, too.
-func (l *Loader) LoadKeys(parts []Part, pattern string) error {
-	now := time.Now().UnixMilli()
-	_, err := each(parts, visitor{
-		key: func(k *rdb.FileKey) error {
-			if k.Foreign() != "" || !matches(pattern, k) || k.Deadline != 0 && k.Deadline <= now {
-				return nil
-			}
-			return l.putOf(k)
-		},
-		keyed: func(file *rdb.FileReader) error {
-			if pattern != all {
-				return nil
-			}
-			return l.loadCode(file, l.replace)
-		},
-	})
-	return err
+// FileOptions say what to import from the files of a Redis.
+type FileOptions struct {
+	Pattern   string     // of the names of keys; * also imports functions and scripts
+	Replace   bool       // overwrite existing keys and libraries
+	Scheduled *Scheduled // may be nil
 }
 
-// hooks are told what happens while the commands of a Redis are run.
-type hooks struct {
-	key     func(*rdb.FileKey) error   // before a key is put
-	command func(played)               // before a command is run; nil: none
-	refused func(played, error) error  // the node has refused a command
-	behind  func(k *rdb.FileKey) error // a key can't come along
-}
-
-// LoadAll puts everything that the files of an AOF have. The node must be empty. refused is called for each command that the node
-// refuses, with the name of the command.
-func (l *Loader) LoadAll(parts []Part, refused func(name string, err error) error) error {
-	keys, err := l.Keys()
-	switch {
-	case err != nil:
-		return err
-	case keys > 0:
-		return errNotEmpty
+// Check returns an error if the node's content prevents the import of what Examine has found.
+func (n *Node) Check(c *Content, o FileOptions) error {
+	if c.Commands > 0 {
+		return n.CheckEmpty()
 	}
-	nothing := func(*rdb.FileKey) error { return nil }
-	return l.loadAll(parts, hooks{key: nothing, behind: nothing, refused: func(c played, err error) error { return refused(c.name(), err) }})
+	for name, source := range c.libraries {
+		if existing, has := n.libraries[name]; has && existing != source && !o.Replace {
+			return fmt.Errorf("the node has another version of the function library %q: give --replace, or delete it first", name)
+		}
+	}
+	return nil
 }
 
-func (l *Loader) loadAll(parts []Part, h hooks) error {
-	l.postponed = postponed{}
-	p := &player{to: l, hooks: h}
-	_, err := each(parts, visitor{
-		key: func(k *rdb.FileKey) error {
-			if k.Foreign() != "" {
-				return h.behind(k)
-			}
-			if err := h.key(k); err != nil {
+// eachWanted calls f for the keys of RDB files that are to be imported.
+func (n *Node) eachWanted(ctx context.Context, o FileOptions, f func(*rdb.FileKey, rdb.Measure) error) func(*rdb.FileKey) error {
+	now := time.Now().UnixMilli()
+	return func(k *rdb.FileKey) error {
+		if !matches(o.Pattern, k) || k.Deadline != 0 && k.Deadline <= now {
+			return nil
+		}
+		a, err := n.admit(k)
+		switch {
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case err != nil || a.unsupported != "":
+			return err
+		}
+		return f(k, a.Measure)
+	}
+}
+
+// CheckKeys returns the error that LoadKeys would return because of keys that the node already has.
+func (n *Node) CheckKeys(ctx context.Context, parts []Part, o FileOptions) error {
+	if o.Replace || n.keys == 0 {
+		return nil
+	}
+	return n.withLoader(func(l *Loader) error {
+		_, err := each(parts, visitor{key: n.eachWanted(ctx, o, func(k *rdb.FileKey, _ rdb.Measure) error {
+			if err := l.use(k.Database); err != nil {
 				return err
 			}
-			if k.Deadline != 0 {
-				k.Deadline += far
-			}
-			return l.putOf(k)
-		},
-		keyed:   func(file *rdb.FileReader) error { return l.loadCode(file, true) },
-		command: p.play,
-	})
-	if err != nil {
+			name := string(k.Name)
+			return l.send(call{"EXISTS", name}, func(reply any, err error) error {
+				if reply == int64(1) {
+					l.countExisting(name)
+				}
+				return err
+			})
+		})})
+		if err == nil {
+			_, err = l.Finish()
+		}
 		return err
-	}
-	return l.settleLast()
+	})
 }
 
-// putOf puts a key of a file.
-func (l *Loader) putOf(k *rdb.FileKey) error {
-	if k.Size() > maxWhole {
-		value, err := k.Value()
-		if err != nil {
-			return fmt.Errorf("key %q: %w", k.Name, err)
-		}
-		if inPieces(value) {
-			return l.putPieces(k.Database, string(k.Name), k.Deadline, value)
-		}
+// LoadKeys imports RDB files, and returns how many of their keys are on the node now.
+func (n *Node) LoadKeys(ctx context.Context, parts []Part, o FileOptions) (written int, err error) {
+	s, err := n.open(o.Replace, ownsAll)
+	if err != nil {
+		return 0, err
 	}
-	l.payload = k.AppendPayload(l.payload[:0])
-	return l.Put(k.Database, string(k.Name), k.Deadline, l.payload)
+	v := visitor{key: n.eachWanted(ctx, o, func(k *rdb.FileKey, m rdb.Measure) error { return o.Scheduled.putWith(s.Loader, k, m) })}
+	if o.Pattern == all {
+		v.keyed = func(file *rdb.FileReader) error { return n.loadCode(s.Loader, file) }
+	}
+	_, err = each(parts, v)
+	written, failed := s.Finish()
+	if err == nil {
+		err = failed
+	}
+	if err == nil {
+		return written, nil
+	}
+	err = n.rollBack(err)
+	if !n.shared {
+		written = 0
+	}
+	return written, err
 }
 
 // loadCode loads the functions and the scripts of a file.
-func (l *Loader) loadCode(file *rdb.FileReader, replace bool) error {
-	loaded := func(_ any, err error) error {
-		if err != nil {
-			return fmt.Errorf("load functions: %w", err)
-		}
-		return nil
-	}
+func (n *Node) loadCode(l *Loader, file *rdb.FileReader) error {
 	for _, source := range file.Libraries() {
-		args := []any{"LOAD", source}
-		if replace {
-			args = []any{"LOAD", "REPLACE", source}
-		}
-		if err := l.send(command{len(source), loaded}, "FUNCTION", args...); err != nil {
+		identical := n.libraries[libraryName(source)] == source
+		if err := l.loadLibrary(source, l.replace || identical); err != nil {
 			return err
 		}
 	}
 	for _, source := range file.Scripts() {
-		if err := l.send(command{size: len(source)}, "SCRIPT", "LOAD", source); err != nil {
+		if err := l.send(call{"SCRIPT", "LOAD", source}, nil); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// Replayed is the result of importing an AOF.
+type Replayed struct {
+	Keys     int // on the node
+	Skipped  int // commands that were left out, or that the node has rejected
+	Crossing Behind
+}
+
+// Replay imports the files of an AOF into an empty node.
+func (n *Node) Replay(ctx context.Context, parts []Part, leaveOut bool) (*Replayed, error) {
+	s, err := n.openForReplay(ownsAll)
+	if err != nil {
+		return nil, err
+	}
+	r, err := n.replay(ctx, s.Loader, parts, leaveOut)
+	if err != nil {
+		return nil, n.rollBack(err)
+	}
+	return r, nil
+}
+
+func (n *Node) replay(ctx context.Context, l *Loader, parts []Part, leaveOut bool) (*Replayed, error) {
+	r := &Replayed{Crossing: Behind{}}
+	var skipped atomic.Int64
+	p := &player{node: l, crossing: r.Crossing.addCommand}
+	p.rejected = func(c command, err error) error {
+		if !leaveOut || isFatal(err) {
+			return fmt.Errorf("the node has rejected %s: %w", c.name, err)
+		}
+		skipped.Add(1)
+		return nil
+	}
+	var commands sequencer
+	run := func(c command) error {
+		switch {
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case n.unsupported(c) != "":
+			skipped.Add(1)
+			return nil
+		}
+		return p.play(c, c.keys())
+	}
+	_, err := each(parts, visitor{
+		key: func(k *rdb.FileKey) error {
+			a, err := n.admit(k)
+			if err != nil || a.unsupported != "" {
+				return err
+			}
+			if err := l.putKey(k, a.Measure); err != nil {
+				return err
+			}
+			return context.Cause(ctx)
+		},
+		keyed:   func(file *rdb.FileReader) error { return n.loadCode(l, file) },
+		command: func(args [][]byte) error { return commands.next(args, run) },
+	})
+	if err == nil {
+		err = l.settleLast()
+	}
+	if err == nil {
+		r.Keys, err = l.keyCount()
+	}
+	r.Skipped = int(skipped.Load())
+	return r, err
+}
+
+// isFatal reports whether an error reply is about the state of the node, not about the command. Leaving the command out would lose
+// data that the node can hold.
+func isFatal(err error) bool {
+	return !hasCode(err, "ERR", "WRONGTYPE", "NOGROUP", "BUSYGROUP", "BUSYKEY", "CROSSSLOT", "INVALIDOBJ", "NOSCRIPT")
 }

@@ -2,77 +2,114 @@ package moving
 
 import (
 	"fmt"
-	"strings"
+	"sync"
 
 	"github.com/gomodule/redigo/redis"
+
+	"github.com/millrace-io/millrace/rdb"
 )
 
-// Loader puts keys into a node.
+// Loader writes keys to a node.
 type Loader struct {
 	*pipeline
+	limits    Limits
 	replace   bool
-	payload   []byte // of the last key
-	postponed postponed
+	payload   []byte     // of the last key
+	postponed *postponed // nil: keys get their own deadlines
+	staging   *dbKey     // holds a part of a large value; nil: there is none
 
-	done  int // keys that were put
-	there int // keys that the node had
-	first string
+	counts   sync.Mutex // covers what follows
+	written  int
+	existing int    // keys that the node already had
+	example  string // the first of them
 }
 
-// NewLoader returns a loader for the node that conn is connected to. Without replace, keys that the node has stay as they are.
-// The caller must call Close.
+// NewLoader returns a loader for the node that conn is connected to. Without replace, existing keys stay as they are. The caller must
+// call Close.
 func NewLoader(conn redis.Conn, replace bool) *Loader {
 	return &Loader{pipeline: newPipeline(conn), replace: replace}
 }
 
-// Put puts a key with a value as DUMP gives it. Errors may come at a later call, or from Finish.
+// CheckDatabase returns an error if the node lacks the database.
+func (l *Loader) CheckDatabase(database int) error { return l.use(database) }
+
+// Put writes a key with a value as DUMP returns it. An error may be returned by a later call, or by Finish.
 func (l *Loader) Put(database int, name string, deadline int64, value []byte) error {
 	if err := l.use(database); err != nil {
 		return err
 	}
-	args := []any{name, deadline, value, "ABSTTL"}
+	restore := call{"RESTORE", name, deadline, value, "ABSTTL"}
 	if l.replace {
-		args = append(args, "REPLACE")
+		restore = append(restore, "REPLACE")
 	}
-	return l.send(command{len(name) + len(value), l.putOne(name)}, "RESTORE", args...)
+	return l.send(restore, l.counting(name))
 }
 
-// putOne returns what counts a key that was put.
-func (l *Loader) putOne(name string) func(any, error) error {
+// putKey writes a key of a Redis.
+func (l *Loader) putKey(k *rdb.FileKey, m rdb.Measure) (err error) {
+	deadline := k.Deadline
+	if l.postponed != nil {
+		if deadline, err = l.postponed.key(k); err != nil {
+			return err
+		}
+	}
+	switch {
+	case l.needsPieces(k, m):
+		return l.putPieces(k, deadline)
+	case k.FieldsExpire():
+		if l.payload, err = appendHash(l.payload[:0], k, m.Elements, l.postponed.field); err != nil {
+			return fmt.Errorf("key %.200q: %w", k.Name, err)
+		}
+	default:
+		l.payload = k.AppendPayload(l.payload[:0])
+	}
+	return l.Put(k.Database, string(k.Name), deadline, l.payload)
+}
+
+// counting returns the handler for the last command that writes a key.
+func (l *Loader) counting(name string) handler {
 	return func(_ any, err error) error {
 		switch {
 		case err == nil:
-			l.mu.Lock()
-			defer l.mu.Unlock()
-			l.done++
-		case strings.HasPrefix(err.Error(), "BUSYKEY"):
-			l.found(name)
+			l.counts.Lock()
+			defer l.counts.Unlock()
+			l.written++
+		case hasCode(err, "BUSYKEY"):
+			l.countExisting(name)
 		default:
-			return fmt.Errorf("key %q: %w", name, err)
+			return fmt.Errorf("key %.200q: %w", name, err)
 		}
 		return nil
 	}
 }
 
-// found counts a key that the node had.
-func (l *Loader) found(name string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.there++; l.there == 1 {
-		l.first = name
+func (l *Loader) countExisting(name string) {
+	l.counts.Lock()
+	defer l.counts.Unlock()
+	l.existing++
+	if l.existing == 1 {
+		l.example = name
 	}
 }
 
-// Finish waits until the node has all keys, and returns how many were put.
-func (l *Loader) Finish() (done int, err error) {
+// Finish waits until the node has all keys, and returns how many were written.
+func (l *Loader) Finish() (written int, err error) {
 	err = l.wait()
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if err == nil && l.there > 0 {
-		err = fmt.Errorf("the node has %d of the keys already, like %q, and they stay as they are: rename or delete them first, or give --replace", l.there, l.first)
+	l.counts.Lock()
+	defer l.counts.Unlock()
+	if err == nil && l.existing > 0 {
+		err = fmt.Errorf("the node has %d of the keys already, like %q, and they stay as they are: rename or delete them first, or give --replace", l.existing, l.example)
 	}
-	return l.done, err
+	return l.written, err
 }
 
-// Close ends the loader. The connection stays open.
-func (l *Loader) Close() { l.close() }
+// Close waits for the commands that were sent, and deletes a value that is incomplete. The connection stays open.
+func (l *Loader) Close() {
+	l.close()
+	if l.staging == nil {
+		return
+	}
+	if _, err := l.conn.Do("SELECT", l.staging.database); err == nil {
+		_, _ = l.conn.Do("DEL", l.staging.name) // otherwise it expires
+	}
+}

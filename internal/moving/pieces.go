@@ -3,140 +3,214 @@ package moving
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"time"
 
+	"github.com/gomodule/redigo/redis"
+
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/rdb"
 )
 
-// A value above maxWhole comes in pieces of about pieceBytes: the node answers nobody else while it takes one command.
 const (
-	maxWhole   = 4 << 20
-	pieceBytes = 64 << 10
+	// A value that unpacks to more than maxWhole is written in pieces: a partition serves no other client during one command.
+	maxWhole       = 4 << 20
+	pieceBytes     = 64 << 10
+	pieceArguments = 1000
+	// abandonedAfter is when the node deletes the staging key of an import that was killed.
+	abandonedAfter = 24 * time.Hour
 )
 
-// inPieces reports whether a value can be put piece by piece. An empty stream has none.
-func inPieces(v rdb.Value) bool { return v.Stream == nil || v.Stream.Length > 0 }
+// needsPieces reports whether a value is too large for one RESTORE. A stream without entries can't be split.
+func (l *Loader) needsPieces(k *rdb.FileKey, m rdb.Measure) bool {
+	size := max(int64(k.Size()), m.Bytes+argumentOverhead*m.Elements)
+	return m.Elements > 0 && size > min(maxWhole, l.limits.Command-commandOverhead-int64(len(k.Name)))
+}
 
-// putPieces puts a large value, piece by piece.
-func (l *Loader) putPieces(database int, name string, deadline int64, value rdb.Value) error {
-	if skip, err := l.keeps(database, name); skip || err != nil {
+// putPieces builds a large value in a staging key and then renames it, so that no client sees a part of it.
+func (l *Loader) putPieces(k *rdb.FileKey, deadline int64) error {
+	name := string(k.Name)
+	if skip, err := l.keeps(k.Database, name); skip || err != nil {
 		return err
 	}
-	err := l.do(name, "DEL", name)
-	switch {
-	case err != nil:
-	case value.Stream != nil:
-		err = l.putStream(name, value.Stream)
-	case value.Collection != nil:
-		err = l.putElements(name, value.Collection)
+	s, err := l.stage(k.Database, name)
+	if err != nil {
+		return err
+	}
+	switch k.Type() {
+	case rdb.StreamType:
+		err = s.putStream(k)
+	case rdb.String:
+		err = k.EachElement(s.appendText)
 	default:
-		err = l.putText(name, value.Text)
+		err = s.putElements(k)
 	}
 	if err != nil {
 		return err
 	}
-	return l.finishPieces(name, deadline)
+	return s.commit(deadline)
 }
 
 // keeps selects the database, and reports whether the node has the key and must keep it.
-func (l *Loader) keeps(database int, name string) (keeps bool, err error) {
+func (l *Loader) keeps(database int, name string) (bool, error) {
 	if err := l.use(database); err != nil || l.replace {
 		return false, err
 	}
-	err = l.ask(func(reply any) error {
-		keeps = reply != int64(0)
-		return nil
-	}, "EXISTS", name)
-	if keeps {
-		l.found(name)
+	exists, err := redis.Bool(l.ask("EXISTS", name))
+	if exists {
+		l.countExisting(name)
 	}
-	return keeps, err
+	return exists, err
 }
 
-// finishPieces sets the deadline of a key that was put in pieces, and counts the key.
-func (l *Loader) finishPieces(name string, deadline int64) error {
-	if deadline != 0 {
-		if err := l.do(name, "PEXPIREAT", name, deadline); err != nil {
-			return err
+// stagedKey is a value under construction.
+type stagedKey struct {
+	node          *Loader
+	name, staging string
+	expires       bool // the staging key has its deadline
+}
+
+func (l *Loader) stage(database int, name string) (*stagedKey, error) {
+	s := &stagedKey{node: l, name: name, staging: nameInSlot(name+".importing-", keyspace.Slot([]byte(name)))}
+	l.staging = &dbKey{database, s.staging}
+	return s, s.send(call{"DEL", s.staging})
+}
+
+// nameInSlot appends the lowest number to a prefix that puts the name into the slot. A hash tag in the prefix must be of that slot.
+func nameInSlot(prefix string, slot uint16) string {
+	for i := int64(0); ; i++ {
+		if name := strconv.AppendInt([]byte(prefix), i, 10); keyspace.Slot(name) == slot {
+			return string(name)
 		}
 	}
-	return l.send(command{then: l.putOne(name)}, "EXISTS", name)
 }
 
-func (l *Loader) putText(name string, text []byte) error {
-	for piece := range slices.Chunk(text, 8*pieceBytes) {
-		if err := l.do(name, "APPEND", name, piece); err != nil {
+// send sends a command whose rejection ends the import.
+func (s *stagedKey) send(c call) error {
+	name := c[0]
+	return s.node.send(c, func(_ any, err error) error {
+		if err != nil {
+			return fmt.Errorf("key %.200q: %s: %w", s.name, name, err)
+		}
+		return nil
+	})
+}
+
+// add sends a command that may create the staging key.
+func (s *stagedKey) add(c call) error {
+	if err := s.send(c); err != nil || s.expires {
+		return err
+	}
+	s.expires = true
+	return s.send(call{"PEXPIRE", s.staging, abandonedAfter.Milliseconds()})
+}
+
+// commit gives the value its deadline and its name.
+func (s *stagedKey) commit(deadline int64) error {
+	if err := s.send(expiry(s.staging, deadline)); err != nil {
+		return err
+	}
+	if err := s.node.wait(); err != nil { // the rename must not run after a rejected piece
+		return err
+	}
+	rename := "RENAMENX"
+	if s.node.replace {
+		rename = "RENAME"
+	}
+	reply, err := s.node.ask(rename, s.staging, s.name)
+	switch {
+	case hasCode(err, "ERR no such key"): // it has expired meanwhile
+	case err != nil:
+		return fmt.Errorf("key %.200q: %w", s.name, err)
+	case reply == int64(0): // another client has created the key meanwhile
+		s.node.countExisting(s.name)
+		return s.send(call{"DEL", s.staging})
+	}
+	s.node.staging = nil
+	return s.node.counting(s.name)(nil, nil)
+}
+
+// expiry returns the call that sets the deadline of a key. 0 removes it.
+func expiry(name string, deadline int64) call {
+	if deadline == 0 {
+		return call{"PERSIST", name}
+	}
+	return call{"PEXPIREAT", name, deadline}
+}
+
+func (s *stagedKey) appendText(e rdb.Element) error {
+	for piece := range slices.Chunk(e.Value, 4*pieceBytes) {
+		if err := s.add(call{"APPEND", s.staging, piece}); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// do sends a command whose refusal ends the import.
-func (l *Loader) do(key, name string, args ...any) error {
-	size := 0
-	for _, arg := range args {
-		if b, is := arg.([]byte); is {
-			size += len(b)
+// putElements writes the elements of a list, a set, a hash or a sorted set.
+func (s *stagedKey) putElements(k *rdb.FileKey) error {
+	name := map[rdb.Type]string{rdb.List: "RPUSH", rdb.Set: "SADD", rdb.Hash: "HSET", rdb.SortedSet: "ZADD"}[k.Type()]
+	piece, size := call{name, s.staging}, 0
+	var expiries []call
+	flush := func() error {
+		err := s.add(piece)
+		for i := 0; i < len(expiries) && err == nil; i++ {
+			err = s.send(expiries[i])
 		}
+		piece, size, expiries = piece[:2], 0, nil
+		return err
 	}
-	return l.send(command{size, func(_ any, err error) error {
-		if err != nil {
-			return fmt.Errorf("key %q: %s: %w", key, name, err)
-		}
-		return nil
-	}}, name, args...)
-}
-
-// putElements puts the elements of a collection.
-func (l *Loader) putElements(name string, c *rdb.Collection) error {
-	add := map[rdb.Type]string{rdb.List: "RPUSH", rdb.Set: "SADD", rdb.Hash: "HSET", rdb.SortedSet: "ZADD"}[c.Type]
-	step := 1
-	if c.Type == rdb.Hash {
-		step = 2
-	}
-	args, size := []any{name}, 0
-	for i := 0; i < len(c.Elements); i += step {
-		if c.Type == rdb.SortedSet {
-			args = append(args, c.Scores[i])
-		}
-		for _, element := range c.Elements[i : i+step] {
-			args = append(args, element)
-			size += len(element)
-		}
-		if size >= pieceBytes || len(args) > 1000 || i+step == len(c.Elements) {
-			if err := l.do(name, add, args...); err != nil {
+	err := k.EachElement(func(e rdb.Element) error {
+		n := len(e.Name) + len(e.Value)
+		if len(piece) > 2 && (size+n > pieceBytes || len(piece) > pieceArguments) {
+			if err := flush(); err != nil {
 				return err
 			}
-			args, size = []any{name}, 0
 		}
-	}
-	for i, deadline := range c.Deadlines {
-		if deadline == 0 {
-			continue
+		size += n
+		piece = appendElement(piece, k.Type(), e)
+		if e.Deadline != 0 {
+			expiries = append(expiries, call{"HPEXPIREAT", s.staging, s.node.postponed.field(e.Deadline), "FIELDS", 1, string(e.Name)})
 		}
-		if err := l.do(name, "HPEXPIREAT", name, deadline, "FIELDS", 1, c.Elements[2*i]); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// putStream puts the groups of a stream, then its entries. No command but RESTORE could make an entry pending that was deleted.
-func (l *Loader) putStream(name string, s *rdb.Stream) error {
-	err := l.do(name, "RESTORE", name, 0, s.GroupsPayload())
-	var args []any
-	s.EachEntry(func(e rdb.Entry) {
-		if err != nil || e.Deleted {
-			return
-		}
-		args = append(args[:0], name, e.ID.String())
-		for _, field := range e.Fields {
-			args = append(args, field)
-		}
-		err = l.do(name, "XADD", args...)
+		return nil
 	})
 	if err != nil {
 		return err
 	}
-	return l.do(name, "XSETID", name, s.LastID.String(), "ENTRIESADDED", s.EntriesAdded, "MAXDELETEDID", s.MaxDeletedID.String())
+	return flush()
+}
+
+// appendElement copies an element to the arguments of the command that adds it.
+func appendElement(c call, kind rdb.Type, e rdb.Element) call {
+	switch kind {
+	case rdb.Hash:
+		return append(c, string(e.Name), string(e.Value))
+	case rdb.SortedSet:
+		return append(c, e.Score, string(e.Name))
+	}
+	return append(c, string(e.Name))
+}
+
+// putStream writes the groups of a stream, then its entries. Only RESTORE can make a deleted entry pending.
+func (s *stagedKey) putStream(k *rdb.FileKey) error {
+	stream, err := k.Stream()
+	if err != nil {
+		return fmt.Errorf("key %.200q: %w", s.name, err)
+	}
+	err = s.add(call{"RESTORE", s.staging, 0, stream.GroupsPayload()})
+	var add call
+	stream.EachEntry(func(e rdb.Entry) {
+		if err != nil || e.Deleted {
+			return
+		}
+		add = append(add[:0], "XADD", s.staging, e.ID.String())
+		for _, field := range e.Fields {
+			add = append(add, field)
+		}
+		err = s.send(add)
+	})
+	if err != nil {
+		return err
+	}
+	return s.send(call{"XSETID", s.staging, stream.LastID.String(), "ENTRIESADDED", stream.EntriesAdded, "MAXDELETEDID", stream.MaxDeletedID.String()})
 }

@@ -1,106 +1,100 @@
 package moving
 
 import (
-	"strconv"
-	"strings"
+	"fmt"
+	"math"
+	"slices"
 
-	"github.com/millrace-io/millrace/commands"
+	"github.com/gomodule/redigo/redis"
+
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
-// player runs the commands of a Redis on the node, in their order.
+// player replays the commands of a Redis on the node, in their order.
 type player struct {
-	to       *Loader
-	database int
-	inMulti  bool
-	queued   []played // since MULTI
-	hooks
+	node *Loader
+	// rejected decides whether the node's error reply ends the import. Any goroutine may call it.
+	rejected func(c command, err error) error
+	// crossing is called for a command whose keys are in several partitions of the node.
+	crossing func(c command)
 }
 
-// played is a command with the database that it is for.
-type played struct {
-	database int
-	args     [][]byte
-}
-
-func (p played) name() string { return strings.ToUpper(string(p.args[0])) }
-
-// keys returns the keys of a command that Millrace has.
-func (p played) keys() (keys []dbKey) {
-	known, err := control.NewTable().Find(p.args)
+// play replays a command that the node's limits allow. keys are the command's keys.
+func (p *player) play(c command, keys []keyRef) error {
+	if err := p.node.use(c.database); err != nil {
+		return err
+	}
+	p.node.noteCommand(c, keys)
+	if c.name == "RESTORE" {
+		return p.restore(c)
+	}
+	c, deadline, err := postponeIn(c)
 	if err != nil {
-		return nil
+		return fmt.Errorf("key %.200q: %w", keys[0].name, err)
 	}
-	for _, k := range new(commands.Keys).Of(known, p.args) {
-		keys = append(keys, dbKey{p.database, string(p.args[k.Index])})
+	p.node.postponed.use(deadline, c.isOnFields())
+	if condition := c.word(3); c.name == "HPEXPIREAT" && p.node.postponed.distant && (condition == "GT" || condition == "LT") {
+		return p.expireFieldsIf(c, fieldWindow.original(deadline), condition)
 	}
-	return keys
-}
-
-// size is about how many bytes the command has.
-func (p played) size() (n int) {
-	for _, arg := range p.args {
-		n += len(arg) + 16
+	if p.node.limits.Partitioned && spansSlots(c, keys) {
+		return p.playAcrossSlots(c, keys)
 	}
-	return n
-}
-
-// play takes the next command. The commands of a transaction wait for its EXEC: a Redis may have crashed before it.
-func (p *player) play(args [][]byte) error {
-	next := played{p.database, args}
-	switch next.name() {
-	case "SELECT":
-		database, err := strconv.Atoi(string(args[len(args)-1]))
-		p.database = database
-		return err
-	case "PING", "REPLCONF", "PUBLISH", "SPUBLISH": // a message is for present subscribers
-		return nil
-	case "MULTI":
-		p.inMulti, p.queued = true, nil
-		return nil
-	case "EXEC":
-		p.inMulti = false
-		return p.transaction()
-	}
-	if p.command != nil {
-		p.command(next)
-	}
-	later(args)
-	if p.inMulti {
-		p.queued = append(p.queued, next)
-		return nil
-	}
-	return p.run(next)
-}
-
-func (p *player) run(c played) error {
-	if isForbidden(control.NewTable(), c.args) {
-		if err := p.to.wait(); err != nil { // refused is called in the order of the commands, by one goroutine at a time
-			return err
-		}
-		return p.refused(c, errNoDataCommand)
-	}
-	if err := p.to.use(c.database); err != nil {
-		return err
-	}
-	p.to.postponed.note(c)
-	then := func(_ any, err error) error {
-		if err != nil {
-			return p.refused(c, err)
-		}
-		return nil
-	}
-	return p.to.send(command{c.size(), then}, string(c.args[0]), toAny(c.args[1:])...)
-}
-
-// transaction runs the queued commands one by one: their keys may be in several partitions, and a refused command would take all others
-// with it. No program uses the node yet, so nobody sees a part.
-func (p *player) transaction() error {
-	for _, c := range p.queued {
-		if err := p.run(c); err != nil {
+	for _, one := range rewrite(c) {
+		if err := p.send(one); err != nil {
 			return err
 		}
 	}
-	p.queued = nil
 	return nil
+}
+
+func (p *player) send(c command) error {
+	return p.node.send(c.call(), func(_ any, err error) error {
+		if err == nil || c.name == "XIDMPRECORD" { // it fails if the same XADD has trimmed the entry away
+			return nil
+		}
+		return p.rejected(c, err)
+	})
+}
+
+// expireFieldsIf evaluates the condition of HPEXPIREAT on the original deadlines. It waits for the node, so it is used only when
+// postponing may have changed their order.
+func (p *player) expireFieldsIf(c command, deadline int64, condition string) error {
+	fields := fieldsOf(c)
+	current, err := redis.Int64s(p.node.ask(c.as("HPEXPIRETIME", slices.Concat(c.args[1:2], fields)...).call()...))
+	if isReply(err) {
+		return p.rejected(c, err)
+	}
+	for i := 0; i < len(current) && err == nil; i++ {
+		has := fieldWindow.original(current[i])
+		if has < 0 {
+			has = math.MaxInt64
+		}
+		if condition == "GT" && deadline > has || condition == "LT" && deadline < has {
+			err = p.send(c.as(c.name, c.args[1], c.args[2], []byte("FIELDS"), []byte("1"), fields[2+i]))
+		}
+	}
+	return err
+}
+
+// restore runs RESTORE through the loader, which converts the payload, postpones its deadlines, and splits a large value.
+func (p *player) restore(c command) error {
+	k, err := c.restoredKey()
+	if err != nil {
+		return err
+	}
+	measure, err := k.Measure()
+	if err != nil {
+		return err
+	}
+	return p.node.putKey(&k, measure)
+}
+
+// spansSlots reports whether a partitioned node may reject a command because of its keys.
+func spansSlots(c command, keys []keyRef) bool {
+	if len(keys) < 2 || control.NewTable().Named(c.args).Spread != nil {
+		return false
+	}
+	slot := keyspace.Slot(c.args[keys[0].index])
+	return slices.ContainsFunc(keys[1:], func(k keyRef) bool { return keyspace.Slot(c.args[k.index]) != slot })
 }

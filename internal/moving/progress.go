@@ -4,11 +4,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/front/overview"
-	"github.com/millrace-io/millrace/rdb"
 )
 
 // Bounds that keep a report smaller than a node allows, whatever the names hold.
@@ -18,62 +16,85 @@ const (
 	maxKinds = 8
 )
 
-// copying is one attempt to copy the Redis and to follow it.
-type copying struct {
-	began    time.Time
-	position *position
-	keys     atomic.Int64 // that were read of the snapshot
-
-	// The lock of the Follower covers these.
-	took   time.Duration // until the node had all keys; 0: it has not yet
-	probes probes
-}
-
-// counting returns hooks that also count the keys.
-func (c *copying) counting(h hooks) hooks {
-	key := h.key
-	h.key = func(k *rdb.FileKey) error {
-		c.keys.Add(1)
-		return key(k)
-	}
-	return h
-}
-
-// probed notes the offset that the history of the Redis has now.
-func (f *Follower) probed(p probe) {
+// probed records the sum of the masters' replication offsets.
+func (f *Follower) probed(a *attempt, p probe) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.copying != nil {
-		f.copying.probes.add(p)
-	}
+	a.probes.add(p)
 }
 
-// describe fills in how far the node is.
+// describe fills in the progress.
 func (f *Follower) describe(to *overview.MoveReport, now time.Time) {
-	state := f.State()
-	f.mu.Lock()
-	defer f.mu.Unlock()
 	to.Stage = overview.Copying
-	c := f.copying
-	if c == nil {
+	a := f.current()
+	if a == nil {
 		return
 	}
-	size, taken := f.replica.snapshot.Load(), c.position.bytes()
-	to.Keys, to.Size, to.Copied, to.Left = c.keys.Load(), size, taken, f.behind.listed()
-	if size > 0 {
-		to.Copied, to.Waiting = min(taken, size), max(state.Sent-max(taken, size), 0)
+	to.Keys, to.Size, to.Copied = 0, 0, 0
+	left, offset := Behind{}, int64(0)
+	received, loaded := true, true
+	for _, s := range a.shards {
+		size := s.replica.snapshot.Load()
+		_, read := s.replica.to.sizes()
+		if size > 0 {
+			read = min(read, size)
+			offset += s.replica.began + s.replica.applied.Load()
+			to.Waiting += s.replica.received.Load() - s.replica.applied.Load()
+		}
+		to.Keys += s.keys.Load()
+		to.Size += size
+		to.Copied += read
+		received, loaded = received && size > 0, loaded && size > 0 && s.loaded.Load()
+		s.leftOut.addTo(left)
 	}
-	if size == 0 || taken < size {
-		to.Copying = now.Sub(c.began).Seconds()
+	to.Left = left.listed()
+	if !received {
+		to.Size = 0
+	}
+	if !loaded {
+		to.Copying = now.Sub(a.began).Seconds()
 		to.Behind = to.Copying
 		return
 	}
-	if c.took == 0 {
-		c.took = now.Sub(c.began)
+	inStep := f.State().InStep()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if a.took == 0 {
+		a.took = now.Sub(a.began)
 	}
-	behind := c.probes.behind(f.replica.began+taken-size, now) // began is set before the size
-	to.Stage, to.Copying, to.Behind = overview.Following, c.took.Seconds(), behind.Round(time.Millisecond).Seconds()
-	to.InStep = state.Near() && behind < time.Second
+	behind := a.probes.behind(offset, now)
+	to.Stage, to.Copying, to.Behind = overview.Following, a.took.Seconds(), behind.Round(time.Millisecond).Seconds()
+	to.InStep = inStep && behind < time.Second
+}
+
+// probes are the offsets that the history of the Redis had at some moments, and that the node has not reached yet. The oldest is first.
+type probes []probe
+
+type probe struct {
+	at     time.Time
+	offset int64
+}
+
+// maxProbes bounds probes. When there are more, every second one is dropped.
+const maxProbes = 4096
+
+func (p *probes) add(next probe) {
+	if len(*p) == maxProbes {
+		for i := range maxProbes / 2 {
+			(*p)[i] = (*p)[2*i]
+		}
+		*p = (*p)[:maxProbes/2]
+	}
+	*p = append(*p, next)
+}
+
+// behind returns how long the Redis has had something that a node lacks which has everything up to that offset.
+func (p *probes) behind(offset int64, now time.Time) time.Duration {
+	*p = slices.DeleteFunc(*p, func(old probe) bool { return old.offset <= offset })
+	if len(*p) == 0 {
+		return 0
+	}
+	return now.Sub((*p)[0].at)
 }
 
 // listed returns the first kinds for a report.

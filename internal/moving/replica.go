@@ -9,27 +9,31 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 )
 
-// replica takes what a Redis sends to its replicas into a spool: its keys as an RDB file, then the commands that change them.
+// replica receives what a master sends to its replicas into a spool: its keys as an RDB file, then the commands that change them.
 type replica struct {
-	old  *Old
-	tell func(string) // for messages
-	to   *spool
-	once bool // only the keys, no commands
+	master       server
+	say          func(string) // for messages
+	to           *spool
+	snapshotOnly bool
 
-	history  string       // its name
-	began    int64        // the offset in the history at which the commands begin
-	snapshot atomic.Int64 // bytes of the RDB file, 0: it is not here yet
-	offset   atomic.Int64 // of the last byte that came
+	// These two are set before the first byte is in the spool.
+	id    string // the replication ID
+	began int64  // the replication offset of the snapshot
+
+	snapshot atomic.Int64 // bytes of the RDB file; 0: it is not complete yet
+	received atomic.Int64 // bytes of commands
+	applied  atomic.Int64 // bytes of commands that the node has stored
 }
 
-// errAnew means that everything must be copied again.
-var errAnew = errors.New("the copy must begin again")
+// errRestart means that everything must be copied again.
+var errRestart = errors.New("the copy must begin again")
 
-// run receives until ctx ends. When the link breaks it goes on where it was, as long as the Redis still knows what came then.
+// run receives until ctx ends. A broken link resumes at the next byte, as long as that is still in the master's backlog.
 func (r *replica) run(ctx context.Context) {
 	for {
 		err := r.receive(ctx)
@@ -39,24 +43,21 @@ func (r *replica) run(ctx context.Context) {
 		case ctx.Err() != nil:
 			r.to.fail(context.Cause(ctx))
 			return
-		case errors.Is(err, errAnew), errors.Is(err, errSpool), r.history == "":
+		case errors.Is(err, errRestart), errors.Is(err, errSpool), r.id == "":
 			r.to.fail(err)
 			return
 		case r.snapshot.Load() == 0:
-			r.to.fail(fmt.Errorf("%w, as the link broke before all keys had come: %w", errAnew, err))
+			r.to.fail(fmt.Errorf("%w, as the link broke before all keys had arrived: %w", errRestart, err))
 			return
 		}
-		r.tell(fmt.Sprintf("The link to %s is broken (%v). It is tried again.", r.old.Name, err))
-		select {
-		case <-ctx.Done():
-		case <-time.After(time.Second):
-		}
+		r.say(fmt.Sprintf("The link to %s is broken (%v). It is tried again.", r.master, err))
+		sleep(ctx, time.Second)
 	}
 }
 
 // receive connects, and receives until the connection ends.
 func (r *replica) receive(ctx context.Context) error {
-	conn, err := r.old.Dial(ctx)
+	conn, err := r.master.dial(ctx)
 	if err != nil {
 		return err
 	}
@@ -66,21 +67,22 @@ func (r *replica) receive(ctx context.Context) error {
 	if err := r.introduce(l); err != nil {
 		return err
 	}
-	acks := make(chan struct{})
+	var acks sync.WaitGroup
 	stop := make(chan struct{})
-	go func() {
-		defer close(acks)
-		r.acknowledge(l, stop)
+	acks.Go(func() { r.acknowledge(l, stop) })
+	defer func() {
+		close(stop)
+		conn.Close()
+		acks.Wait()
 	}()
-	defer func() { close(stop); conn.Close(); <-acks }()
 	if r.snapshot.Load() == 0 {
 		if err := r.takeSnapshot(l); err != nil {
 			return err
 		}
-		if r.once {
-			r.endAt(r.began)
-			return nil
-		}
+	}
+	if r.snapshotOnly {
+		r.to.endAt(r.snapshot.Load())
+		return nil
 	}
 	return r.takeCommands(l)
 }
@@ -90,7 +92,7 @@ const valkeyVersion = "9.0.0"
 
 // introduce logs in, and asks for what is missing.
 func (r *replica) introduce(l *link) error {
-	if login := r.old.login(); login != nil {
+	if login := r.master.login(); login != nil {
 		if _, err := l.ask(login...); err != nil {
 			return err
 		}
@@ -105,34 +107,39 @@ func (r *replica) introduce(l *link) error {
 	if _, err := l.ask("REPLCONF", "version", valkeyVersion); err != nil && !errors.Is(err, errRefused) {
 		return err
 	}
-	history, next := "?", int64(-1)
 	if r.snapshot.Load() > 0 {
-		history, next = r.history, r.offset.Load()+1
+		return r.resume(l)
 	}
-	reply, err := l.ask("PSYNC", history, strconv.FormatInt(next, 10))
+	reply, err := l.ask("PSYNC", "?", "-1")
 	if err != nil {
 		return err
 	}
-	switch words := strings.Fields(reply); {
-	case words[0] == "+CONTINUE" && history != "?":
-		if len(words) > 1 {
-			r.history = words[1]
-		}
-		r.tell("The link is back. Nothing was lost.")
-		return nil
-	case words[0] == "+FULLRESYNC" && len(words) == 3:
-		if history != "?" {
-			return fmt.Errorf("%w, as the Redis no longer knows what it has sent since the link broke (repl-backlog-size)", errAnew)
-		}
-		r.history = words[1]
-		r.began, err = strconv.ParseInt(words[2], 10, 64)
-		r.offset.Store(r.began)
-		return err
+	words := strings.Fields(reply)
+	if len(words) != 3 || words[0] != "+FULLRESYNC" {
+		return fmt.Errorf("%w: it answers PSYNC with %q", errRefused, reply)
 	}
-	return fmt.Errorf("%w: it answers PSYNC with %q", errRefused, reply)
+	r.id = words[1]
+	r.began, err = strconv.ParseInt(words[2], 10, 64)
+	return err
 }
 
-// acknowledge says again and again how far we are. A Redis begins to send commands only after that, and drops replicas that are silent.
+// resume asks for the commands after the last byte that has arrived.
+func (r *replica) resume(l *link) error {
+	reply, err := l.ask("PSYNC", r.id, strconv.FormatInt(r.began+r.received.Load()+1, 10))
+	switch {
+	case err != nil:
+		return err
+	case reply != "+CONTINUE" && reply != "+CONTINUE "+r.id:
+		return fmt.Errorf("%w, as the Redis has restarted, or no longer has what it has sent since the link broke (repl-backlog-size)", errRestart)
+	}
+	r.say("The link is back. Nothing was lost.")
+	return nil
+}
+
+// acknowledge reports the progress periodically. A master sends commands only after the first report, and drops silent replicas.
+//
+// The offset is one byte below what the node has stored. So WAIT counts the import only once the node has the write, and FAILOVER,
+// which looks for a replica that has everything, never chooses it.
 func (r *replica) acknowledge(l *link, stop <-chan struct{}) {
 	each := time.NewTicker(100 * time.Millisecond)
 	defer each.Stop()
@@ -141,7 +148,11 @@ func (r *replica) acknowledge(l *link, stop <-chan struct{}) {
 		case <-stop:
 			return
 		case <-each.C:
-			if l.say("REPLCONF", "ACK", strconv.FormatInt(r.offset.Load(), 10)) != nil {
+			offset := int64(0)
+			if applied := r.applied.Load(); applied > 0 {
+				offset = r.began + applied - 1
+			}
+			if l.say("REPLCONF", "ACK", strconv.FormatInt(offset, 10)) != nil {
 				return // the reader notices it, too
 			}
 		}
@@ -151,7 +162,7 @@ func (r *replica) acknowledge(l *link, stop <-chan struct{}) {
 // errSpool is the error when the disk here takes no more.
 var errSpool = errors.New("keep what the Redis sends in a temporary file")
 
-// takeSnapshot receives the RDB file. It comes behind its length, or between two equal marks.
+// takeSnapshot receives the RDB file. It follows its length, or stands between two equal marks.
 func (r *replica) takeSnapshot(l *link) error {
 	head, err := l.line()
 	if err != nil {
@@ -204,7 +215,7 @@ func (r *replica) copyUntil(to io.Writer, l *link, mark []byte) error {
 
 // takeCommands receives commands until the connection ends.
 func (r *replica) takeCommands(l *link) error {
-	_, err := io.Copy(&counted{to: r.to, offset: &r.offset}, alive{l})
+	_, err := io.Copy(&counted{to: r.to, offset: &r.received}, alive{l})
 	if err == nil {
 		err = io.ErrUnexpectedEOF
 	}
@@ -240,16 +251,4 @@ func (c *counted) Write(b []byte) (int, error) {
 		err = fmt.Errorf("%w: %w", errSpool, err)
 	}
 	return n, err
-}
-
-// endAt has the spool end behind that offset of the history.
-func (r *replica) endAt(offset int64) { r.to.endAt(r.snapshot.Load() + offset - r.began) }
-
-// Snapshot returns all keys of the Redis, as they are when the part is opened. They come as to a replica that then goes away.
-func (o *Old) Snapshot(ctx context.Context, watch func(io.ReadCloser) io.ReadCloser) Part {
-	return Part{o.Name, func() (io.ReadCloser, error) {
-		r := &replica{old: o, to: newSpool(), once: true}
-		go r.run(ctx)
-		return watch(r.to), nil
-	}}
 }

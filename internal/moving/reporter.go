@@ -15,7 +15,7 @@ import (
 )
 
 // ErrStopped is for the caller to end a Follower with when Reporter.Stop says so.
-var ErrStopped = errors.New("the move was stopped in the console: the Redis is as it was, and the node keeps what was copied")
+var ErrStopped = errors.New("the move was stopped in the console")
 
 // reportEvery is how often the node is told how far the move is.
 const reportEvery = time.Second
@@ -146,20 +146,21 @@ func (r *Reporter) Switching() {
 	r.settle(func(m *overview.MoveReport) { m.Stage, m.Fenced = overview.Switching, true })
 }
 
-// Unfenced reports that the Redis takes writes again.
-func (r *Reporter) Unfenced() { r.settle(func(m *overview.MoveReport) { m.Fenced = false }) }
-
 // Moved reports the good end.
-func (r *Reporter) Moved(o *Outcome, took time.Duration) {
+func (r *Reporter) Moved(o *Outcome) {
 	r.settle(func(m *overview.MoveReport) {
-		m.Stage, m.Moved, m.Compared, m.Took, m.Left = overview.Moved, o.Keys, o.Compared, took.Seconds(), o.Behind.listed()
+		m.Stage, m.Moved, m.Compared, m.Took, m.Left = overview.Moved, o.Keys, o.Keys, o.Pause.Seconds(), o.Behind.listed()
 	})
 }
 
 // Stopped reports that somebody has ended the move.
-func (r *Reporter) Stopped() { r.settle(func(m *overview.MoveReport) { m.Stage = overview.Stopped }) }
+func (r *Reporter) Stopped() {
+	r.settle(func(m *overview.MoveReport) { m.Stage, m.Fenced = overview.Stopped, r.follower.Fenced() })
+}
 
 // Failed reports why the move has ended. The text must hold no password.
 func (r *Reporter) Failed(why string) {
-	r.settle(func(m *overview.MoveReport) { m.Stage, m.Error = overview.Failed, cut(why, maxError) })
+	r.settle(func(m *overview.MoveReport) {
+		m.Stage, m.Error, m.Fenced = overview.Failed, cut(why, maxError), r.follower.Fenced()
+	})
 }

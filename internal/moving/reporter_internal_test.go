@@ -3,7 +3,6 @@ package moving
 import (
 	"encoding/json"
 	"fmt"
-	"io"
 	"strings"
 	"testing"
 	"time"
@@ -30,18 +29,6 @@ func TestNodeThatRefusesReportsIsAskedOnce(t *testing.T) {
 		NewReporter(new(Follower), overview.MoveReport{}, func() (redis.Conn, error) { return node, nil }).Run(t.Context())
 		if node.asked != 1 {
 			t.Errorf("%s: asked %d times", refusal, node.asked)
-		}
-	}
-}
-
-func TestPositionWaitsForTheAnswersOfTheNode(t *testing.T) {
-	node := new(pipeline)
-	p := &position{ReadCloser: io.NopCloser(strings.NewReader("0123456789")), node: node}
-	for _, step := range []struct{ sent, flying, want int }{{0, 0, 0}, {2, 2, 0}, {5, 3, 4}, {6, 2, 4}, {6, 0, 10}} {
-		node.total, node.flying = int64(step.sent), step.flying
-		_, _ = p.Read(make([]byte, 4))
-		if got := p.bytes(); got != int64(step.want) {
-			t.Errorf("%+v: %d bytes", step, got)
 		}
 	}
 }

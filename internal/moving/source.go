@@ -16,8 +16,10 @@ type Part struct {
 	Open func() (io.ReadCloser, error)
 }
 
-// Magic is how many bytes IsOfRedis needs.
-const Magic = 6
+const readBuffer = 1 << 20
+
+// magic is how many bytes tell an RDB file from an AOF.
+const magic = 6
 
 // IsOfRedis reports whether a file that begins with these bytes is an RDB file or an AOF.
 func IsOfRedis(begin []byte) bool {
@@ -27,8 +29,8 @@ func IsOfRedis(begin []byte) bool {
 // visitor gets what the parts of a source have, in their order.
 type visitor struct {
 	key     func(*rdb.FileKey) error
-	keyed   func(*rdb.FileReader) error // after the last key of a part
-	command func(args [][]byte) error
+	keyed   func(*rdb.FileReader) error // after the last key of a part; may be nil
+	command func(args [][]byte) error   // nil: the parts must have no commands
 }
 
 // each has v visit all parts. A crash may have left half a command at the end of the last one: Redis drops it when it starts, and so
@@ -52,9 +54,8 @@ func (p *Part) each(v visitor) (dropped int64, err error) {
 		return 0, err
 	}
 	defer opened.Close()
-	const buffer = 1 << 20
-	from := bufio.NewReaderSize(opened, buffer)
-	if begin, _ := from.Peek(Magic); rdb.IsFile(begin) {
+	from := bufio.NewReaderSize(opened, readBuffer)
+	if begin, _ := from.Peek(magic); rdb.IsFile(begin) {
 		if err := eachKey(from, v); err != nil {
 			return 0, err
 		}
@@ -69,6 +70,8 @@ func (p *Part) each(v visitor) (dropped int64, err error) {
 			return commands.read - commands.whole, nil
 		case err != nil:
 			return 0, err
+		case v.command == nil:
+			return 0, errors.New("the file has changed during the import")
 		}
 		if err := v.command(args); err != nil {
 			return 0, err
@@ -83,13 +86,15 @@ func eachKey(from *bufio.Reader, v visitor) error {
 	}
 	for {
 		k, err := file.Next()
-		if err == io.EOF {
+		switch {
+		case err == io.EOF && v.keyed == nil:
+			return nil
+		case err == io.EOF:
 			return v.keyed(file)
+		case err != nil:
+			return err
 		}
-		if err == nil {
-			err = v.key(k)
-		}
-		if err != nil {
+		if err := v.key(k); err != nil {
 			return err
 		}
 	}

@@ -11,8 +11,6 @@ import (
 // spool keeps on disk what a Redis sends faster than the node takes it: a Redis ends the connection of a replica that reads slowly.
 // One goroutine writes, one reads. Its files have no names, and take no space once they are closed.
 type spool struct {
-	// idle is called before Read waits. Nobody else is in Read then.
-	idle func()
 	most int64 // size at which a file gets no more, so that the disk can have back what was read
 
 	mu      sync.Mutex // covers what follows
@@ -24,7 +22,6 @@ type spool struct {
 	end     int64 // where Read returns io.EOF; -1: nowhere yet
 	err     error // what Read returns; nil: what was written
 	closed  bool
-	nudged  bool // idle is to be called again
 }
 
 type segment struct {
@@ -64,16 +61,8 @@ func (s *spool) Write(b []byte) (int, error) {
 func (s *spool) Read(b []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	waits := func() bool { return s.read == s.written && !s.ended() && s.err == nil }
-	for waits() {
-		if s.nudged = false; s.idle != nil {
-			s.mu.Unlock()
-			s.idle()
-			s.mu.Lock()
-		}
-		for waits() && !s.nudged {
-			s.changed.Wait()
-		}
+	for s.read == s.written && !s.ended() && s.err == nil {
+		s.changed.Wait()
 	}
 	switch {
 	case s.err != nil:
@@ -96,22 +85,14 @@ func (s *spool) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// nudge has a Read that waits call idle again.
-func (s *spool) nudge() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.nudged = true
-	s.changed.Broadcast()
-}
-
 // ended reports whether the end is set and reached. What came just before it was set may have been read, too.
 func (s *spool) ended() bool { return s.end >= 0 && s.read >= s.end }
 
-// sizes returns how many bytes have come, and how many of them were not read yet.
-func (s *spool) sizes() (all, waiting int64) {
+// sizes returns how many bytes were written and read.
+func (s *spool) sizes() (written, read int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.written, s.written - s.read
+	return s.written, s.read
 }
 
 // endAt has Read return io.EOF after that many bytes in all, which may be still to come.
@@ -131,6 +112,13 @@ func (s *spool) fail(err error) {
 	defer s.mu.Unlock()
 	s.err = err
 	s.changed.Broadcast()
+}
+
+// failure returns the error that fail was given, or nil.
+func (s *spool) failure() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.err
 }
 
 // Close implements io.Closer.

@@ -3,8 +3,6 @@ package moving
 import (
 	"cmp"
 	"context"
-	"errors"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,9 +13,6 @@ import (
 
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
-
-// clientName is the name of the import's connections to the Redis.
-const clientName = "millrace-import"
 
 const (
 	probeEvery = 250 * time.Millisecond // so how far the node is behind is known to a quarter of a second
@@ -46,33 +41,31 @@ type watcher struct {
 func (w *watcher) run(ctx context.Context) {
 	each := time.NewTicker(probeEvery)
 	defer each.Stop()
-	for {
+	for ctx.Err() == nil {
 		w.watch(ctx, each.C)
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(time.Second):
-		}
+		sleep(ctx, probeEvery)
 	}
 }
 
-// watch connects, and asks until that fails.
+// watch polls the masters of the current attempt, until that fails or another attempt begins.
 func (w *watcher) watch(ctx context.Context, tick <-chan time.Time) {
-	ctx, end := context.WithCancel(ctx)
-	defer end()
-	old := *w.follower.old
-	old.Dial = func(ctx context.Context) (net.Conn, error) {
-		conn, err := w.follower.old.Dial(ctx)
-		if err == nil {
-			context.AfterFunc(ctx, func() { conn.Close() }) // also ends the wait for a Redis that hangs
-		}
-		return conn, err
+	a := w.follower.current()
+	if a == nil {
+		return
 	}
-	a, err := old.connect(ctx)
+	var masters []*client
+	for _, m := range a.topology.masters {
+		c := &client{server: m.server}
+		defer c.close()
+		masters = append(masters, c)
+	}
 	var looked time.Time
-	for err == nil {
-		if err = w.probe(a); err == nil && time.Since(looked) > lookEvery {
-			looked, err = time.Now(), w.look(a)
+	for w.follower.current() == a && w.probe(ctx, a, masters) == nil {
+		if time.Since(looked) > lookEvery {
+			looked = time.Now()
+			if w.look(ctx, masters) != nil {
+				return
+			}
 		}
 		select {
 		case <-ctx.Done():
@@ -82,42 +75,52 @@ func (w *watcher) watch(ctx context.Context, tick <-chan time.Time) {
 	}
 }
 
-// probe asks how far the history of the Redis is.
-func (w *watcher) probe(a *asked) error {
-	offset, err := a.offset()
-	if err != nil {
-		return err
+// probe reads the replication offsets.
+func (w *watcher) probe(ctx context.Context, a *attempt, masters []*client) error {
+	sum := int64(0)
+	for _, c := range masters {
+		replication, err := infoOf(c.do(ctx, "INFO", "replication"))
+		if err != nil {
+			return err
+		}
+		offset, err := replication.replicationOffset()
+		if err != nil {
+			return err
+		}
+		sum += offset
 	}
 	now := time.Now()
-	w.follower.probed(probe{now, offset})
+	w.follower.probed(a, probe{now, sum})
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.answered = now
 	return nil
 }
 
-// look asks for the version, the number of keys and the clients.
-func (w *watcher) look(a *asked) error {
-	server, err := a.info("server")
-	if err != nil {
-		return err
-	}
-	keyspace, err := redis.String(a.ask("INFO", "keyspace"))
-	if err != nil {
-		return err
-	}
-	clients, programs := -1, []overview.OldProgram(nil)
-	if !w.noClients {
-		list, err := redis.String(a.ask("CLIENT", "LIST"))
-		if w.noClients = errors.As(err, new(redis.Error)); err == nil {
-			clients, programs = programsOf(list)
+// look reads the version, the number of keys and the clients.
+func (w *watcher) look(ctx context.Context, masters []*client) error {
+	var version, clients string
+	var keys int64
+	for _, c := range masters {
+		state, err := infoOf(c.do(ctx, "INFO"))
+		if err != nil {
+			return err
+		}
+		version = versionOf(state)
+		for _, counts := range state.databases() {
+			keys += int64(counts.keys)
+		}
+		if !w.noClients {
+			list, err := redis.String(c.do(ctx, "CLIENT", "LIST"))
+			w.noClients = isReply(err)
+			clients += list
 		}
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.version, w.keys, w.clients, w.programs = versionOf(server), 0, clients, programs
-	for _, s := range databasesOf(keyspace) {
-		w.keys += int64(s.keys)
+	w.version, w.keys, w.clients, w.programs = version, keys, -1, nil
+	if !w.noClients {
+		w.clients, w.programs = programsOf(clients)
 	}
 	return nil
 }

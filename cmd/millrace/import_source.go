@@ -1,0 +1,127 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/millrace-io/millrace/internal/moving"
+	"github.com/millrace-io/millrace/server/config"
+)
+
+// oldServer says how to reach the Redis that --from names by an address.
+type oldServer struct {
+	passwordFile         string
+	master               string // its name in a Sentinel
+	sentinelPasswordFile string
+	tls                  connection // only its files
+	atOnce               bool
+	undo                 bool
+}
+
+func (o *oldServer) flags() config.FlagGroup {
+	group := newFlagGroup("A running Redis")
+	group.Flags.BoolVar(&o.atOnce, "switch", false, "as soon as the node is in step with the Redis, have the Redis refuse writes, and end; without it a question is asked")
+	group.Flags.BoolVar(&o.undo, "undo-fence", false, "only have the Redis in --from take writes again")
+	group.Flags.StringVar(&o.passwordFile, "from-password-file", "", "file whose first line is the password for the Redis")
+	group.Flags.StringVar(&o.master, "from-master", "", "`name` of the master, if --from is a Sentinel that monitors several")
+	group.Flags.StringVar(&o.sentinelPasswordFile, "from-sentinel-password-file", "", "file whose first line is the password for the Sentinel, if it differs from that of the Redis")
+	group.Flags.StringVar(&o.tls.authority, "from-ca-cert", "", "file with the authorities that may have signed the certificate of the Redis; without it those of the system")
+	group.Flags.StringVar(&o.tls.cert, "from-cert", "", "file with the certificate to show to the Redis")
+	group.Flags.StringVar(&o.tls.key, "from-key", "", "file with the private key of --from-cert")
+	return group
+}
+
+// isAddress reports whether --from names a running Redis.
+func isAddress(from string) bool {
+	scheme, _, found := strings.Cut(withScheme(from), "://")
+	return found && slices.Contains([]string{"redis", "rediss", "valkey", "valkeys", "unix"}, strings.ToLower(scheme))
+}
+
+// withScheme turns host:port into a URL, unless a file has that name.
+func withScheme(from string) string {
+	_, port, _ := net.SplitHostPort(from)
+	_, notAPort := strconv.ParseUint(port, 10, 16)
+	if _, missing := os.Stat(from); notAPort != nil || missing == nil || strings.ContainsAny(from, `/\@`) {
+		return from
+	}
+	return "redis://" + from
+}
+
+// at returns the source at an address like redis://user:password@host:6379/0, rediss:// for TLS, or unix:///path.
+func (o *oldServer) at(from string) (*moving.Source, error) {
+	u, err := url.Parse(from)
+	if err != nil {
+		return nil, usageError{errors.New("--from is not a valid URL: percent-encode special characters in a password, or use --from-password-file")} // err may show the password
+	}
+	source := &moving.Source{Network: "unix", Addr: u.Path, User: u.User.Username(), Master: o.master}
+	hasPassword, err := o.findPasswords(u, source)
+	if err != nil {
+		return nil, err
+	}
+	_, source.Name = shownAddress(from, hasPassword)
+	if u.Scheme == "unix" {
+		return source, nil
+	}
+	if strings.Contains(u.Path+u.RawQuery+u.Fragment, "@") && u.User == nil && !u.Query().Has("password") { // the host may be a password's beginning
+		return nil, usageError{errors.New("--from: write /, ? and # in a password as %2F, %3F and %23, or use --from-password-file")}
+	}
+	if u.Hostname() == "" || strings.Trim(u.Path, "/0123456789") != "" {
+		return nil, usageError{errors.New("--from must be like redis://host:6379")}
+	}
+	source.Network, source.Addr = "tcp", net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "6379"))
+	if u.Scheme == "rediss" || u.Scheme == "valkeys" {
+		source.TLS, err = o.tls.tlsConfig()
+	}
+	return source, err
+}
+
+// findPasswords sets the passwords of a source, and reports whether one was given for the Redis.
+func (o *oldServer) findPasswords(u *url.URL, source *moving.Source) (given bool, err error) {
+	source.Password, given = u.User.Password()
+	if u.Query().Has("password") {
+		source.Password, given = u.Query().Get("password"), true
+	}
+	if o.passwordFile != "" {
+		given = true
+		if source.Password, err = firstLine(o.passwordFile); err != nil {
+			return false, usageError{fmt.Errorf("--from-password-file: %w", err)}
+		}
+	}
+	if o.sentinelPasswordFile != "" {
+		if source.SentinelPassword, err = firstLine(o.sentinelPasswordFile); err != nil {
+			return false, usageError{fmt.Errorf("--from-sentinel-password-file: %w", err)}
+		}
+	}
+	return given, nil
+}
+
+// namesOneDatabase reports whether a URL selects a database other than the first.
+func namesOneDatabase(address string) bool {
+	u, err := url.Parse(address)
+	return err == nil && u.Scheme != "unix" && strings.Trim(u.Path, "/0") != ""
+}
+
+// shownAddress returns a short name for the Redis at a valid address, and the address without anything that may be a password.
+// Without a password of its own the user's name may be one: redis-cli reads redis://secret@host so.
+func shownAddress(address string, hasPassword bool) (name, from string) {
+	u, err := url.Parse(address)
+	if err != nil {
+		return "", ""
+	}
+	shown := url.URL{Scheme: u.Scheme, Host: u.Host}
+	if user := u.User.Username(); user != "" && hasPassword {
+		shown.User = url.User(user)
+	}
+	if u.Scheme == "unix" {
+		shown.Path = u.Path
+		return u.Path, shown.String()
+	}
+	return strings.TrimSuffix(u.Host, ":6379"), shown.String()
+}

@@ -1,0 +1,242 @@
+package integration
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/suite"
+)
+
+// quickSync are the arguments with which a Redis serves a new replica at once, and can resume a broken link.
+var quickSync = []string{"--repl-diskless-sync-delay", "0", "--repl-backlog-size", "64mb"}
+
+func portOf(addr string) string {
+	_, port, _ := net.SplitHostPort(addr)
+	return port
+}
+
+// startReplicated starts a master, and a replica that is in sync with it.
+func startReplicated(t *testing.T, program string, args ...string) (master, replica string) {
+	args = append(args, quickSync...)
+	master = startRedisOf(t, program, args...)
+	replica = startRedisOf(t, program, append(args, "--replicaof", "127.0.0.1", portOf(master))...)
+	waitForInfo(t, replica, "master_link_status:up")
+	return master, replica
+}
+
+func waitForInfo(t *testing.T, addr, text string) {
+	t.Helper()
+	c := plainClient(t, addr)
+	eventually(t, addr+" reports "+text, func() bool { return strings.Contains(c.Info(t.Context(), "replication").Val(), text) })
+}
+
+// sentinelSetup is a master with a replica and one Sentinel.
+type sentinelSetup struct {
+	t                         *testing.T
+	master, replica, sentinel string
+}
+
+func startSentinel(t *testing.T, program string, args ...string) *sentinelSetup {
+	s := &sentinelSetup{t: t}
+	s.master, s.replica = startReplicated(t, program, args...)
+	s.sentinel = lastingAddr(t)
+	file := filepath.Join(t.TempDir(), "sentinel.conf")
+	config := fmt.Sprintf("port %s\nbind 127.0.0.1\ndir %q\nsentinel monitor mymaster 127.0.0.1 %s 1\n", portOf(s.sentinel), filepath.Dir(file), portOf(s.master))
+	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	startRedisProgram(t, s.sentinel, program, file, "--sentinel")
+	return s
+}
+
+// failOver makes the Sentinel promote the replica, and returns its address.
+func (s *sentinelSetup) failOver() string {
+	c := plainClient(s.t, s.sentinel)
+	eventually(s.t, "the Sentinel can promote the replica", func() bool {
+		err := c.Do(s.t.Context(), "SENTINEL", "FAILOVER", "mymaster").Err()
+		if err != nil && !strings.HasPrefix(err.Error(), "NOGOODSLAVE") {
+			s.t.Fatal(err)
+		}
+		return err == nil
+	})
+	s.master, s.replica = s.replica, s.master
+	waitForInfo(s.t, s.master, "role:master")
+	return s.master
+}
+
+// clusterSetup is a Redis Cluster of three masters, the first of which has a replica.
+type clusterSetup struct {
+	masters []string
+	replica string
+	client  *redis.ClusterClient
+}
+
+func startRedisCluster(t *testing.T, program string) *clusterSetup {
+	s := new(clusterSetup)
+	var nodes []*redis.Client
+	for i := range 4 {
+		bus := portOf(lastingAddr(t))
+		addr := startRedisOf(t, program, append([]string{"--cluster-enabled", "yes", "--cluster-port", bus}, quickSync...)...)
+		c := plainClient(t, addr)
+		for _, other := range nodes {
+			mustDo(t, other, "CLUSTER", "MEET", "127.0.0.1", portOf(addr), bus)
+		}
+		nodes, s.replica = append(nodes, c), addr
+		if i < 3 {
+			mustDo(t, c, "CLUSTER", "ADDSLOTSRANGE", i*16384/3, (i+1)*16384/3-1)
+			s.masters = append(s.masters, addr)
+		}
+	}
+	for _, c := range nodes {
+		eventually(t, "the cluster is formed", func() bool {
+			return strings.Contains(c.ClusterInfo(t.Context()).Val(), "cluster_state:ok") && strings.Count(c.ClusterNodes(t.Context()).Val(), "master") == len(nodes)
+		})
+	}
+	mustDo(t, nodes[3], "CLUSTER", "REPLICATE", mustDo(t, nodes[0], "CLUSTER", "MYID"))
+	waitForInfo(t, s.replica, "master_link_status:up")
+	for _, c := range nodes {
+		eventually(t, "each node knows the replica", func() bool { return strings.Contains(c.ClusterNodes(t.Context()).Val(), "slave") })
+	}
+	s.client = redis.NewClusterClient(&redis.ClusterOptions{Addrs: s.masters, Protocol: 2, ReadTimeout: patience})
+	t.Cleanup(func() { _ = s.client.Close() })
+	for _, c := range nodes[:3] {
+		mustDo(t, c, "FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('one', function() return 1 end)")
+	}
+	for i := range 100 {
+		mustDo(t, s.client, "SET", fmt.Sprint("key", i), i, "EX", 3600+i)
+	}
+	return s
+}
+
+// equals compares all keys of the masters with a node.
+func (s *clusterSetup) equals(t *testing.T, node *redis.Client) {
+	t.Helper()
+	keys := int64(0)
+	for _, addr := range s.masters {
+		master := plainClient(t, addr)
+		for _, name := range master.Keys(t.Context(), "*").Val() {
+			keys++
+			sameKey(t, master, node, name)
+		}
+	}
+	if got := node.DBSize(t.Context()).Val(); got != keys || keys == 0 {
+		t.Errorf("the node has %d keys, the cluster %d", got, keys)
+	}
+}
+
+func refusesWrites(t *testing.T, addr string) {
+	t.Helper()
+	if err := plainClient(t, addr).Del(t.Context(), "b").Err(); !isFenced(err) { // b is in the first third of the slots
+		t.Errorf("a write to %s gets %v", addr, err)
+	}
+}
+
+// All masters are followed through a failover and the migration of a slot, and switch together.
+func TestImportFollowsARedisCluster(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a Redis Cluster takes seconds to form")
+	t.Parallel()
+	s := startRedisCluster(t, tool(t, "redis-server"))
+	i := startImport(t, serve(t, t.TempDir(), "--partitions", "2"), "--from", s.replica)
+	i.said.waitFor("in step")
+	var writer sync.WaitGroup
+	writer.Go(func() {
+		for n := 0; t.Context().Err() == nil && !isFenced(s.client.RPush(t.Context(), fmt.Sprint("list", n%50), n).Err()); n++ {
+		}
+	})
+	mustDo(t, plainClient(t, s.replica), "CLUSTER", "FAILOVER")
+	waitForInfo(t, s.replica, "role:master")
+	s.masters[0], s.replica = s.replica, s.masters[0]
+	i.said.waitFor("must begin again")
+	for _, addr := range s.masters {
+		waitForInfo(t, addr, "port=0,state=online")
+	}
+	s.moveSlot(t, "key1")
+	i.said.waitFor("must begin again")
+	waitForInfo(t, s.replica, "master_link_status:up")
+	i.orderSwitch()
+	if out := i.succeeds(); !strings.Contains(out, "Everything has moved") {
+		t.Error(out)
+	}
+	writer.Wait()
+	s.equals(t, plainClient(t, i.node.Addr))
+	mustDo(t, plainClient(t, s.replica), "CLUSTER", "FAILOVER", "TAKEOVER")
+	refusesWrites(t, s.replica)
+}
+
+// moveSlot moves the slot of a key from the second master to the third one.
+func (s *clusterSetup) moveSlot(t *testing.T, key string) {
+	to, from := plainClient(t, s.masters[2]), plainClient(t, s.masters[1])
+	slot, toID := mustDo(t, from, "CLUSTER", "KEYSLOT", key), mustDo(t, to, "CLUSTER", "MYID")
+	mustDo(t, to, "CLUSTER", "SETSLOT", slot, "IMPORTING", mustDo(t, from, "CLUSTER", "MYID"))
+	mustDo(t, from, "CLUSTER", "SETSLOT", slot, "MIGRATING", toID)
+	if out, err := run(t, "import", "--from", s.masters[0], "--dry-run"); err == nil || !strings.Contains(out, "migrating a slot") {
+		t.Errorf("a dry run during the resharding: %v: %s", err, out)
+	}
+	mustDo(t, from, "MIGRATE", "127.0.0.1", portOf(s.masters[2]), key, 0, patience.Milliseconds())
+	for _, c := range []*redis.Client{to, from, plainClient(t, s.masters[0])} {
+		mustDo(t, c, "CLUSTER", "SETSLOT", slot, "NODE", toID)
+	}
+}
+
+// The dumps of all masters go into one node, although each has the same library.
+func TestImportOfTwoDumpsWithOneLibrary(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	for n, body := range []int{1, 1, 2} {
+		dir := t.TempDir()
+		old := plainClient(t, startRedis(t, "--dir", dir))
+		mustDo(t, old, "FUNCTION", "LOAD", fmt.Sprintf("#!lua name=lib\nredis.register_function('f', function() return %d end)", body))
+		mustDo(t, old, "SET", n, n)
+		mustDo(t, old, "SAVE")
+		if out, err := run(t, "import", "--from", dir, "--addr", p.Addr); (err != nil) != (body == 2) {
+			t.Errorf("dump %d: %v: %s", n, err, out)
+		}
+	}
+	if keys := p.client().DBSize(t.Context()).Val(); keys != 2 {
+		t.Errorf("the node has %d keys; the dump with another library must write none", keys)
+	}
+}
+
+// After a failover the new master takes writes that the fence would not stop. The old one may not know that yet.
+func TestImportFailsAfterAFailoverWithoutSentinel(t *testing.T) {
+	t.Parallel()
+	for _, oldKnows := range []bool{true, false} {
+		t.Run(fmt.Sprint("oldKnows=", oldKnows), func(t *testing.T) {
+			t.Parallel()
+			master, replica := startReplicated(t, tool(t, "redis-server"))
+			fillRedis(t, plainClient(t, master))
+			i := startImport(t, serve(t, t.TempDir()), "--from", "redis://"+master+"/0")
+			i.said.waitFor("in step")
+			if oldKnows {
+				mustDo(t, plainClient(t, master), "FAILOVER")
+			} else {
+				mustDo(t, plainClient(t, replica), "REPLICAOF", "NO", "ONE")
+			}
+			waitForInfo(t, replica, "role:master")
+			i.orderSwitch()
+			i.fails(replica, "the node is empty again")
+			mustDo(t, plainClient(t, replica), "SET", "string", "new")
+		})
+	}
+}
+
+// When the fenced master is stopped, its replica may be promoted. It must not accept writes either.
+func TestImportFencesReplicas(t *testing.T) {
+	t.Parallel()
+	master, replica := startReplicated(t, tool(t, "redis-server"))
+	fillRedis(t, plainClient(t, master))
+	startImport(t, serve(t, t.TempDir()), "--from", master, "--switch").succeeds()
+	mustDo(t, plainClient(t, master), "FAILOVER")
+	waitForInfo(t, replica, "role:master")
+	waitForInfo(t, master, "master_link_status:up")
+	refusesWrites(t, replica)
+	prints(t, "takes writes", "import", "--from", master, "--undo-fence")
+	mustDo(t, plainClient(t, replica), "SET", "string", "new")
+}

@@ -1,0 +1,216 @@
+package integration
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/suite"
+)
+
+// diverge runs a command that Redis replicates, and then one that it does not: as if the node had executed the first one differently.
+func diverge(t *testing.T, old *redis.Client, replicated, hidden string) {
+	t.Helper()
+	first, second := strings.Fields(replicated), strings.Fields(hidden)
+	mustDo(t, old, append([]any{"EVAL", `
+		local n = tonumber(ARGV[1])
+		redis.call(unpack(ARGV, 2, n + 1))
+		redis.set_repl(redis.REPL_NONE)
+		redis.call(unpack(ARGV, n + 2))
+		return 1`, 0, len(first)}, anyOf(append(first, second...))...)...)
+}
+
+// Each key that is written after the copy is compared, however many there are. Of a large key it is the part that was written.
+func TestImportFindsEveryDifference(t *testing.T) {
+	t.Parallel()
+	for name, rows := range map[string][][2]string{
+		"all types": {
+			{"SET many:4321 a", "SET many:4321 b"}, {"RPUSH list x", "LSET list 1 y"}, {"HSET hash f 1", "HSET hash g 2"}, {"SADD set 9", "SREM set 1"},
+			{"ZADD zset 1 m", "ZADD zset 1.0000000000000002 m"}, {"XADD stream 3-1 f v", "XACK stream crew 1-1"}, {"SET string a", "DEL string"},
+			{"PEXPIRE session 7200000", "PEXPIRE session 9200000"}, {"SET a 1 EX 7200", "PERSIST a"},
+			{"RPUSH large:list x", "LSET large:list -1 y"}, {"HSET large:hash 77 a", "HSET large:hash 77 b"}, {"SADD large:set a", "SREM large:set a"},
+			{"ZADD large:zset 300 a", "ZADD large:zset 301 a"}, {"SETRANGE large:string 100000 a", "SETRANGE large:string 100000 b"},
+			{"XREADGROUP GROUP g0 ann COUNT 2 STREAMS large:stream >", "XCLAIM large:stream g0 bob 0 2-1"},
+		},
+		"other parts of large keys": {
+			{"LPUSH large:list x y z", "LSET large:list 2 y"}, {"APPEND large:string a", "SETRANGE large:string 200000 b"},
+			{"XDEL large:stream 7-1", "XDEL large:stream 9-1"}, {"ZPOPMIN large:zset", "ZADD large:zset -1 a"},
+			{"RENAME large:a renamed", "LSET renamed 2222 y"}, {"PEXPIRE large:hash 7200000", "PERSIST large:hash"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			addr := startRedis(t, quickSync...)
+			old := plainClient(t, addr)
+			fillRedis(t, old)
+			(&writeGenerator{t: t}).seedLarge(old)
+			i := startImport(t, serve(t, t.TempDir()), "--from", addr)
+			i.said.waitFor("in step")
+			mustDo(t, old, "EVAL", "for i = 1, 5000 do redis.call('set', 'many:' .. i, i) end return 1", 0)
+			for _, row := range rows {
+				diverge(t, old, row[0], row[1])
+			}
+			i.orderSwitch()
+			if out := i.succeeds(); !strings.Contains(out, "copied again") {
+				t.Error(out)
+			}
+			node := plainClient(t, i.node.Addr)
+			sameData(t, old, node, "many:")
+			sameKey(t, old, node, "many:4321")
+		})
+	}
+}
+
+// A large key that is written all the time is neither copied again nor read as a whole at the switch.
+func TestImportReadsOnlyTheChangedPartsOfLargeKeys(t *testing.T) {
+	t.Parallel()
+	addr := startRedis(t, quickSync...)
+	old := plainClient(t, addr)
+	(&writeGenerator{t: t}).seedLarge(old)
+	i := startImport(t, serve(t, t.TempDir()), "--from", addr)
+	i.said.waitFor("in step")
+	mustDo(t, old, "CONFIG", "RESETSTAT")
+	r := rand.New(rand.NewPCG(startSeed(t), 0))
+	for n := 0; ; n++ {
+		line := oneOf(r, "LPUSH large:list %", "RPOP large:list", "HSET large:hash % v", "ZADD large:zset % m%", "SADD large:set %", "SETBIT large:string % 1",
+			"XADD large:stream * f %", "XREADGROUP GROUP g0 c% COUNT 1 STREAMS large:stream >", "XACK large:stream g0 %-1", "XREADGROUP GROUP g0 c% STREAMS large:stream 0")
+		if isFenced(old.Do(t.Context(), anyOf(strings.Fields(strings.ReplaceAll(line, "%", fmt.Sprint(r.IntN(20)))))...).Err()) {
+			break
+		}
+		if n == 500 {
+			i.orderSwitch()
+		}
+	}
+	out, calls := i.succeeds(), old.Info(t.Context(), "commandstats").Val()
+	for _, whole := range []string{"dump", "hscan", "sscan", "zscan"} {
+		if strings.Contains(calls, "cmdstat_"+whole+":") {
+			t.Errorf("the import has used %s: %s", whole, out)
+		}
+	}
+	sameData(t, old, plainClient(t, i.node.Addr), "large:stream")
+}
+
+// A client that writes to the node too early makes the import fail, and its write is not deleted.
+func TestImportNoticesWritesToTheNode(t *testing.T) {
+	t.Parallel()
+	for name, write := range map[string]string{"new key": "SET early 1", "changed key": "SET string early", "other database": "COPY string early DB 9"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			addr := startRedis(t, quickSync...)
+			old := plainClient(t, addr)
+			fillRedis(t, old)
+			i := startImport(t, serve(t, t.TempDir()), "--from", addr)
+			i.said.waitFor("in step")
+			c := i.node.client()
+			mustDo(t, c, anyOf(strings.Fields(write))...)
+			i.orderSwitch()
+			i.fails("client", "nothing has changed for its clients", "keeps what was copied")
+			mustDo(t, old, "SET", "string", "new")
+			sameKey(t, old, plainClient(t, i.node.Addr), "session")
+		})
+	}
+}
+
+// In a cluster the import's own writes are forwarded and replicated. They must not count as those of another client.
+func TestImportIntoAClusterNoticesOnlyOtherClients(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further kind of node; see TestImportNoticesWritesToTheNode")
+	t.Parallel()
+	addr := startRedis(t, quickSync...)
+	old := plainClient(t, addr)
+	fillRedis(t, old)
+	nodes := serveCluster(t, "--partitions", "3").nodes
+	i := startImport(t, nodes[1].process, "--from", addr)
+	i.said.waitFor("in step")
+	mustDo(t, nodes[2].client(), "SET", "string", "early")
+	i.fails("another client has written")
+
+	mustDo(t, nodes[2].client(), "FLUSHALL")
+	i = startImport(t, nodes[1].process, "--from", addr)
+	i.said.waitFor("in step")
+	for _, line := range []string{"RPUSH inbox a b", "LMOVE inbox {j}work LEFT RIGHT", "LMOVE {j}work {j}done LEFT RIGHT", "RENAME list {a}list", "RENAME hash {b}hash"} {
+		mustDo(t, old, anyOf(strings.Fields(line))...)
+	}
+	i.orderSwitch()
+	if out := i.succeeds(); !strings.Contains(out, "CROSSSLOT") || strings.Contains(out, "copied again") {
+		t.Error(out)
+	}
+	sameData(t, old, plainClient(t, nodes[0].Addr))
+}
+
+func TestInterruptedImportRestoresDeadlines(t *testing.T) {
+	t.Parallel()
+	addr := startRedis(t, quickSync...)
+	old := plainClient(t, addr)
+	fillRedis(t, old)
+	i := startImport(t, serve(t, t.TempDir()), "--from", addr)
+	i.said.waitFor("in step")
+	if err := i.cmd.Process.Signal(os.Interrupt); err != nil {
+		t.Fatal(err)
+	}
+	i.fails("keeps what was copied")
+	sameData(t, old, plainClient(t, i.node.Addr))
+}
+
+// WAIT must not count the import as a replica that has a write while the node lacks it.
+func TestWaitCountsTheImportOnlyWhenTheNodeHasTheWrite(t *testing.T) {
+	t.Parallel()
+	addr := startRedis(t, quickSync...)
+	i := startImport(t, serve(t, t.TempDir()), "--from", addr)
+	i.said.waitFor("in step")
+	old, node := plainClient(t, addr).Conn(), i.node.client()
+	defer old.Close()
+	mustDo(t, node, "CLIENT", "PAUSE", patience.Milliseconds(), "WRITE")
+	old.Set(t.Context(), "order", 1, 0)
+	if n := old.Do(t.Context(), "WAIT", 1, 300).Val(); n != int64(0) {
+		t.Errorf("%v replicas have the write while the node is paused", n)
+	}
+	mustDo(t, node, "CLIENT", "UNPAUSE")
+	if n := old.Do(t.Context(), "WAIT", 1, patience.Milliseconds()/2).Val(); n != int64(1) || node.Get(t.Context(), "order").Val() != "1" {
+		t.Errorf("%v replicas have the write", n)
+	}
+}
+
+// A user with only the rights that the manual lists can import: without MULTI, TIME or FUNCTION.
+func TestImportNeedsOnlyTheDocumentedRights(t *testing.T) {
+	t.Parallel()
+	addr := startRedis(t, quickSync...)
+	old := plainClient(t, addr)
+	fillRedis(t, old)
+	(&writeGenerator{t: t}).seedLarge(old)
+	mustDo(t, old, anyOf(strings.Fields("ACL SETUSER mover on >x ~* +psync +replconf +config +info +client +acl|list +ping +select +@read"))...)
+	mustDo(t, old, "ACL", "SETUSER", "default", "-flushall")
+	i := startImport(t, serve(t, t.TempDir()), "--from", "redis://mover:x@"+addr, "--switch")
+	if out := i.succeeds(); strings.Contains(out, "Everything has moved") || !strings.Contains(out, "user default with limits") {
+		t.Errorf("the limits of default are not reported: %s", out)
+	}
+	sameData(t, old, plainClient(t, i.node.Addr))
+}
+
+// A type that Millrace lacks appears while the import follows.
+func TestImportOfATypeThatAppearsLater(t *testing.T) {
+	eachRedis(t, func(t *testing.T, program, version string) {
+		if !strings.HasPrefix(version, "8.8") {
+			t.Skip("it has no such type")
+		}
+		addr := startRedisOf(t, program, quickSync...)
+		old := plainClient(t, addr)
+		fillRedis(t, old)
+		strict, lenient := startImport(t, serve(t, t.TempDir()), "--from", addr), startImport(t, serve(t, t.TempDir()), "--from", addr, "--leave-out")
+		strict.said.waitFor("in step")
+		lenient.said.waitFor("in step")
+		mustDo(t, old, "ARSET", "array", 0, "x")
+		mustDo(t, old, "RENAME", "array", "hash")
+		strict.fails("arrays can't come along", "the node is empty again")
+		lenient.orderSwitch()
+		if out := lenient.succeeds(); strings.Contains(out, "Everything has moved") || !strings.Contains(out, `1 arrays, such as ["hash"]`) {
+			t.Error(out)
+		}
+		if lenient.node.client().Exists(t.Context(), "hash").Val() != 0 {
+			t.Error("the node has kept the value that the array has replaced")
+		}
+	})
+}
