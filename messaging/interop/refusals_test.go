@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/millrace-io/millrace/internal/bridge/systems"
+	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millrace"
 )
 
@@ -66,13 +67,16 @@ func classify(t *testing.T, target *system, r refusal) {
 		s.id = randomBytes(16)
 		return c.Publish(ctx, s.message("out.classified"))
 	}
-	must(t, publish(sample{}, patience))
+	accepted := func() error { // with retries, as a refusal may close a connection
+		return (&messaging.Producer{Broker: c}).Publish(t.Context(), messaging.Message{Topic: "out.classified"})
+	}
+	must(t, accepted())
 	r.begin(t, "out.classified")
 	if r.victim == nil {
 		err = publish(sample{}, 200*time.Millisecond) // some refusals have no reply
 	} else {
 		err = publish(*r.victim, patience)
-		must(t, publish(sample{}, patience))
+		must(t, accepted())
 	}
 	if err == nil || systems.RefusesMessage(err) != (r.victim != nil) {
 		t.Errorf("error %v, and a dead letter: %t", err, systems.RefusesMessage(err))

@@ -131,7 +131,7 @@ func streamSystem(t *testing.T, name, url string) *system {
 }
 
 // kafkaOptions are for all clients of startKafka's clusters. Without compression, a refusal can search the records.
-var kafkaOptions = []kgo.Opt{kgo.MaxVersions(kversion.V3_8_0()), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.MetadataMinAge(100 * time.Millisecond)}
+var kafkaOptions = []kgo.Opt{kgo.MaxVersions(kversion.V3_8_0()), kgo.ProducerBatchCompression(), kgo.MetadataMinAge(100 * time.Millisecond)}
 
 func startKafka(t *testing.T, r role) *system {
 	cluster, opts := kafkaCluster(t, kfake.AllowAutoTopicCreation(), kfake.BrokerConfigs(map[string]string{"message.max.bytes": strconv.Itoa(r.maxBatch)}))
