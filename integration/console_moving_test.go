@@ -43,7 +43,7 @@ func TestSwitchIsPressedInTheConsole(t *testing.T) {
 	b.looks("moving-in-step")
 	mustDo(t, m.old, "SET", "far1", "written while the page was open")
 	b.press("Switch from " + m.addr + " to Millrace")
-	if err := m.said.end(m.cmd); err != nil {
+	if err := m.said.end(); err != nil {
 		t.Fatalf("%v: %s", err, m.said)
 	}
 	b.says("millrace import --undo-fence --from redis://" + m.addr)
@@ -67,7 +67,7 @@ func TestMoveIsStoppedInTheConsole(t *testing.T) {
 	b.open("/moving")
 	b.press("Stop moving from " + m.addr)
 	b.click("button[name=yes]")
-	if err := m.said.end(m.cmd); err == nil || !strings.Contains(m.said.String(), "stopped in the console") {
+	if err := m.said.end(); err == nil || !strings.Contains(m.said.String(), "stopped in the console") {
 		t.Fatalf("%v: %s", err, m.said)
 	}
 	b.says("was stopped at")
@@ -86,7 +86,7 @@ func TestConsoleSaysThatAnImportIsGone(t *testing.T) {
 	if err := m.cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	_ = m.said.end(m.cmd) // it was killed
+	_ = m.said.end() // it was killed
 	b.says("has gone silent")
 	b.looks("moving-silent")
 }
@@ -96,7 +96,7 @@ func TestMoveNeedsNoRightToReport(t *testing.T) {
 	p := serve(t, t.TempDir())
 	mustDo(t, p.client(), "ACL", "SETUSER", "mover", "on", ">x", "~*", "&*", "+@all", "-millrace")
 	m := beginMove(t, p, "--switch", "--user", "mover", "--password", "x")
-	if err := m.said.end(m.cmd); err != nil || strings.Contains(m.said.String(), "NOPERM") {
+	if err := m.said.end(); err != nil || strings.Contains(m.said.String(), "NOPERM") {
 		t.Fatalf("%v: %s", err, m.said)
 	}
 	sameAnswers(t, m.old, p.client())

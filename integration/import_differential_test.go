@@ -195,7 +195,7 @@ func (i *liveImport) orderSwitch() { _, _ = io.WriteString(i.enter, "\n") }
 // succeeds waits for the end, and returns all output.
 func (i *liveImport) succeeds() string {
 	i.t.Helper()
-	if err := i.said.end(i.cmd); err != nil {
+	if err := i.said.end(); err != nil {
 		i.t.Fatalf("%v: %s", err, i.said)
 	}
 	return i.said.String()
@@ -204,7 +204,7 @@ func (i *liveImport) succeeds() string {
 // fails waits for the end, which must be an error with all the texts.
 func (i *liveImport) fails(texts ...string) {
 	i.t.Helper()
-	err := i.said.end(i.cmd)
+	err := i.said.end()
 	for _, text := range texts {
 		if err == nil || !strings.Contains(i.said.String(), text) || strings.Contains(i.said.String(), "has moved") {
 			i.t.Fatalf("want an error with %q, got %v: %s", text, err, i.said)

@@ -58,6 +58,7 @@ func startSentinel(t *testing.T, program string, args ...string) *sentinelSetup 
 
 // failOver makes the Sentinel promote the replica, and returns its address.
 func (s *sentinelSetup) failOver() string {
+	mustDo(s.t, plainClient(s.t, s.master), "PING")
 	c := plainClient(s.t, s.sentinel)
 	eventually(s.t, "the Sentinel can promote the replica", func() bool {
 		err := c.Do(s.t.Context(), "SENTINEL", "FAILOVER", "mymaster").Err()

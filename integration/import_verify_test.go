@@ -190,6 +190,19 @@ func TestImportNeedsOnlyTheDocumentedRights(t *testing.T) {
 	sameData(t, old, plainClient(t, i.node.Addr))
 }
 
+// In Redis 6.2 a failed HINCRBYFLOAT can leave a hash without fields, which no node can hold.
+func TestImportIgnoresAnEmptyHash(t *testing.T) {
+	eachRedis(t, func(t *testing.T, program, _ string) {
+		addr := startRedisOf(t, program, quickSync...)
+		old := plainClient(t, addr)
+		mustDo(t, old, "SET", "k", "v")
+		old.Do(t.Context(), "HINCRBYFLOAT", "empty", "f", "inf")
+		if out := startImport(t, serve(t, t.TempDir()), "--from", addr, "--switch").succeeds(); !strings.Contains(out, "Everything has moved: 1 keys") {
+			t.Error(out)
+		}
+	})
+}
+
 // A type that Millrace lacks appears while the import follows.
 func TestImportOfATypeThatAppearsLater(t *testing.T) {
 	eachRedis(t, func(t *testing.T, program, version string) {

@@ -155,6 +155,9 @@ func factsOf(t *testing.T, c *redis.Client, key string) map[string]string {
 		facts["members"] = fmt.Sprint(c.ZRangeWithScores(ctx, key, 0, -1).Val())
 	case "hash":
 		fields := c.HGetAll(ctx, key).Val()
+		if len(fields) == 0 { // Redis 6.2 can have such a key until it restarts
+			return map[string]string{"type": "none"}
+		}
 		facts["fields"] = fmt.Sprint(fields)
 		if deadlines, err := c.HPExpireTime(ctx, key, slices.Sorted(maps.Keys(fields))...).Result(); err == nil {
 			for i := range deadlines {

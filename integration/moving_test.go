@@ -153,7 +153,7 @@ func TestMoveARunningRedis(t *testing.T) {
 			if _, err := io.WriteString(enter, "\n"); err != nil {
 				t.Fatal(err)
 			}
-			if err := said.end(cmd); err != nil || !strings.Contains(said.String(), "Point your clients to "+p.Addr) {
+			if err := said.end(); err != nil || !strings.Contains(said.String(), "Point your clients to "+p.Addr) {
 				t.Fatalf("%v: %s", err, said)
 			}
 
@@ -257,7 +257,7 @@ func writeUntilFenced(t *testing.T, old *redis.Client) func() map[string]int {
 // talk is what a program says.
 type talk struct {
 	t     *testing.T
-	to    io.Closer
+	ended chan error
 	lines chan string
 	all   strings.Builder
 }
@@ -284,16 +284,11 @@ func (l *talk) waitFor(text string) {
 }
 
 // end waits for the end of the program, and takes what it says until then.
-func (l *talk) end(cmd *exec.Cmd) error {
-	ended := make(chan error, 1)
-	go func() {
-		ended <- cmd.Wait()
-		_ = l.to.Close()
-	}()
+func (l *talk) end() error {
 	for line := range l.lines {
 		l.all.WriteString(line + "\n")
 	}
-	return <-ended
+	return <-l.ended
 }
 
 // startTalking starts a program, and returns its standard input and what it says.
@@ -308,7 +303,11 @@ func startTalking(t *testing.T, cmd *exec.Cmd) (io.Writer, *talk) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	said := &talk{t: t, to: to, lines: make(chan string, 10_000)}
+	said := &talk{t: t, ended: make(chan error, 1), lines: make(chan string, 10_000)}
+	go func() {
+		said.ended <- cmd.Wait()
+		_ = to.Close()
+	}()
 	go func() {
 		defer close(said.lines)
 		for lines := bufio.NewScanner(from); lines.Scan(); {

@@ -114,7 +114,7 @@ func TestMoveUnderLoad(t *testing.T) {
 			said.waitFor("The link is back")
 		}
 		fmt.Fprintln(enter)
-		if err := said.end(cmd); err != nil {
+		if err := said.end(); err != nil {
 			t.Fatalf("%v: %s", err, said)
 		}
 		t.Log(regexp.MustCompile(`Everything has moved.*`).FindString(said.String()))

@@ -103,7 +103,11 @@ func startRedisProgram(t *testing.T, addr, path string, args ...string) {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		_ = cmd.Wait()
+		err := cmd.Wait()
+		if err != nil && t.Context().Err() == nil {
+			_, report, _ := strings.Cut(log.String(), "BUG REPORT START")
+			t.Logf("%s on %s has ended (%v): %.3000s", path, addr, err, report)
+		}
 	}()
 	t.Cleanup(func() {
 		_ = cmd.Process.Kill()

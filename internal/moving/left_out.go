@@ -9,6 +9,9 @@ type leftOut struct {
 	commands map[string]int
 }
 
+// emptyCollection is the kind of a key that holds no data, but counts among the master's keys.
+const emptyCollection = "empty"
+
 func (l *leftOut) addKey(k dbKey, kind string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -45,7 +48,9 @@ func (l *leftOut) addTo(b Behind) map[int]int {
 	defer l.mu.Unlock()
 	databases := map[int]int{}
 	for k, kind := range l.keys {
-		b.add(kind, []byte(k.name))
+		if kind != emptyCollection {
+			b.add(kind, []byte(k.name))
+		}
 		databases[k.database]++
 	}
 	for kind, n := range l.commands {

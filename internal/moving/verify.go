@@ -384,6 +384,11 @@ func (v *verifier) delete(k dbKey) error {
 }
 
 func (v *verifier) put(value *rdb.FileKey) error {
+	k := dbKey{value.Database, string(value.Name)}
+	if isEmpty(value) {
+		v.shard.leftOut.addKey(k, emptyCollection)
+		return v.dismiss(k)
+	}
 	a, err := v.shard.node.limits.admit(value)
 	if err != nil {
 		return err
@@ -391,10 +396,20 @@ func (v *verifier) put(value *rdb.FileKey) error {
 	if a.unsupported == "" {
 		return v.shard.node.putKey(value, a.Measure)
 	}
-	k := dbKey{value.Database, string(value.Name)}
 	if _, err := v.shard.leaveOut(k, a.unsupported); err != nil {
 		return err
 	}
+	return v.dismiss(k)
+}
+
+// isEmpty reports whether a value is a collection without elements. A failed command can leave one, which Redis drops when it restarts.
+func isEmpty(value *rdb.FileKey) bool {
+	stop := errors.New("an element")
+	return value.Type() != rdb.StreamType && value.EachElement(func(rdb.Element) error { return stop }) == nil
+}
+
+// dismiss removes a key that is left out from the node, and from the comparison until it is written again.
+func (v *verifier) dismiss(k dbKey) error {
 	delete(v.dirty, k)
 	delete(v.copies, k)
 	return v.delete(k)
