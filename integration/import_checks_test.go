@@ -6,10 +6,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/suite"
 )
 
 // The dry run fails whenever the real run would, with the same reason, and neither writes anything.
 func TestDryRunAndImportRejectTheSame(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "it starts a Redis and a node for each case")
 	t.Parallel()
 	for _, row := range []struct {
 		name, redis, node, script, reason string
@@ -51,6 +54,7 @@ func TestDryRunAndImportRejectTheSame(t *testing.T) {
 
 // A backup of a node with more databases must not put their keys into database 0.
 func TestImportOfABackupChecksDatabases(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further case of import; TestImportFromARedis covers RDB files")
 	t.Parallel()
 	source, target := serve(t, t.TempDir(), "--databases", "64"), serve(t, t.TempDir())
 	mustDo(t, source.client(), "SET", "a", "of database 0")
@@ -135,6 +139,7 @@ func TestImportWarnsOfAStaleAOF(t *testing.T) {
 
 // Values that are small in the file but large in memory are written in pieces.
 func TestImportOfCompressedValues(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further case of import; TestImportFromARedis covers RDB files")
 	t.Parallel()
 	dir := t.TempDir()
 	old, p := plainClient(t, startRedis(t, "--dir", dir)), serve(t, t.TempDir(), "--proto-max-bulk-len", "8mb")

@@ -72,7 +72,7 @@ func (g *writeGenerator) expand(word string) string {
 		return "large:" + oneOf(r, "a", "b")
 	case "string", "list", "hash", "set", "zset", "stream":
 		return name + fmt.Sprint(oneOf[any](r, 0, 1, 2, 3, ":\x00\r\n{}"))
-	case "hll", "geo", "lex", "distances", "trimmed", "foreign":
+	case "hll", "geo", "lex", "distances", "foreign":
 		return fmt.Sprint(name, ":", r.IntN(3))
 	case "db":
 		return oneOf(r, "0", "1", "2", "15")

@@ -124,7 +124,7 @@ func importFiles(t *testing.T, program string, source *redis.Client, partitions 
 }
 
 // sameDatabases compares all keys and functions of a Redis and a node, and reports whether the Redis has keys of a type that Millrace
-// lacks. With recomputed, distances may differ in their last digits.
+// lacks. With recomputed it allows the two differences that the manual names for an AOF.
 func sameDatabases(t *testing.T, source, target string, recomputed bool) (hasForeign bool) {
 	t.Helper()
 	for _, database := range []int{0, 1, 2, 15} {
@@ -133,6 +133,8 @@ func sameDatabases(t *testing.T, source, target string, recomputed bool) (hasFor
 		if recomputed {
 			but = append(but, "distances:")
 			sameDistances(t, old, node)
+			ackDeletedEntries(t, old)
+			ackDeletedEntries(t, node)
 		}
 		sameKeys(t, old, node, but...)
 		hasForeign = hasForeign || len(old.Keys(t.Context(), "foreign:*").Val()) > 0
@@ -169,6 +171,20 @@ func sameDistances(t *testing.T, old, node *redis.Client) {
 		}
 		if want, got := fmt.Sprint(rounded(old)), fmt.Sprint(rounded(node)); got != want {
 			t.Errorf("%s: the Redis has %s, the node %s", key, want, got)
+		}
+	}
+}
+
+// ackDeletedEntries clears the pending entries that are no longer in their stream.
+func ackDeletedEntries(t *testing.T, c *redis.Client) {
+	ctx := t.Context()
+	for _, key := range c.Keys(ctx, "*").Val() {
+		for _, group := range c.XInfoGroups(ctx, key).Val() {
+			for _, p := range c.XPendingExt(ctx, &redis.XPendingExtArgs{Stream: key, Group: group.Name, Start: "-", End: "+", Count: 1 << 30}).Val() {
+				if len(c.XRange(ctx, key, p.ID, p.ID).Val()) == 0 {
+					mustDo(t, c, "XACK", key, group.Name, p.ID)
+				}
+			}
 		}
 	}
 }

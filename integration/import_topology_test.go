@@ -188,6 +188,7 @@ func (s *clusterSetup) moveSlot(t *testing.T, key string) {
 
 // The dumps of all masters go into one node, although each has the same library.
 func TestImportOfTwoDumpsWithOneLibrary(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further case of import; TestImportFromARedis covers RDB files")
 	t.Parallel()
 	p := serve(t, t.TempDir())
 	for n, body := range []int{1, 1, 2} {
@@ -207,6 +208,7 @@ func TestImportOfTwoDumpsWithOneLibrary(t *testing.T) {
 
 // After a failover the new master takes writes that the fence would not stop. The old one may not know that yet.
 func TestImportFailsAfterAFailoverWithoutSentinel(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a failover takes seconds; TestSessionOfMovingFromSentinelRuns has one")
 	t.Parallel()
 	for _, oldKnows := range []bool{true, false} {
 		t.Run(fmt.Sprint("oldKnows=", oldKnows), func(t *testing.T) {
@@ -230,6 +232,7 @@ func TestImportFailsAfterAFailoverWithoutSentinel(t *testing.T) {
 
 // When the fenced master is stopped, its replica may be promoted. It must not accept writes either.
 func TestImportFencesReplicas(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a failover takes seconds; TestSessionOfMovingFromSentinelRuns has one")
 	t.Parallel()
 	master, replica := startReplicated(t, tool(t, "redis-server"))
 	fillRedis(t, plainClient(t, master))

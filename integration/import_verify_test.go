@@ -67,6 +67,7 @@ func TestImportFindsEveryDifference(t *testing.T) {
 
 // A large key that is written all the time is neither copied again nor read as a whole at the switch.
 func TestImportReadsOnlyTheChangedPartsOfLargeKeys(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further case of import; TestImportFindsEveryDifference covers the comparison")
 	t.Parallel()
 	addr := startRedis(t, quickSync...)
 	old := plainClient(t, addr)
@@ -157,6 +158,7 @@ func TestInterruptedImportRestoresDeadlines(t *testing.T) {
 
 // WAIT must not count the import as a replica that has a write while the node lacks it.
 func TestWaitCountsTheImportOnlyWhenTheNodeHasTheWrite(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further case of import; TestImportFindsEveryDifference covers the comparison")
 	t.Parallel()
 	addr := startRedis(t, quickSync...)
 	i := startImport(t, serve(t, t.TempDir()), "--from", addr)
@@ -176,6 +178,7 @@ func TestWaitCountsTheImportOnlyWhenTheNodeHasTheWrite(t *testing.T) {
 
 // A user with only the rights that the manual lists can import: without MULTI, TIME or FUNCTION.
 func TestImportNeedsOnlyTheDocumentedRights(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further case of import; TestImportFindsEveryDifference covers the comparison")
 	t.Parallel()
 	addr := startRedis(t, quickSync...)
 	old := plainClient(t, addr)

@@ -46,7 +46,7 @@ func foreignKind(kind string) string {
 
 // pageLength returns how many elements of a large key are compared together.
 func (k *inspected) pageLength() int {
-	return int(min(max(batchBytes*k.length/k.size, 8), 4000))
+	return int(min(max(batchBytes*k.length/k.size, 2), 4000))
 }
 
 // inspect asks the master for the type and the size of keys. They are no longer dirty, so that a write from now on can be noticed.

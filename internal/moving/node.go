@@ -17,6 +17,7 @@ type Node struct {
 	sessions  []*session
 	// shared says that another client may have written to the node, so the import must not empty it.
 	shared    bool
+	written   bool // the node has reported such a write
 	postponed bool // a session has postponed deadlines
 	databases map[int]bool
 }
@@ -85,7 +86,9 @@ func (n *Node) openForReplay(owns func(string) bool) (*session, error) {
 func (n *Node) Close() {
 	for _, s := range n.sessions {
 		s.Close()
-		n.shared = s.others.stop() || n.shared
+		seen, complete := s.others.stop()
+		n.written = n.written || seen
+		n.shared = n.shared || seen || !complete
 		maps.Copy(n.databases, s.databases)
 		_ = s.conn.Close() // nothing waits to be sent
 	}
@@ -108,6 +111,10 @@ func (n *Node) withLoader(f func(*Loader) error) error {
 
 // reset deletes all keys, and the libraries that the node did not have before.
 func (n *Node) reset() error {
+	n.Close()
+	if n.written {
+		return errForeignWrite
+	}
 	return n.withLoader(func(l *Loader) error {
 		if _, err := l.ask("FLUSHALL"); err != nil || n.libraries == nil {
 			return err

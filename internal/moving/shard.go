@@ -268,6 +268,12 @@ func (s *shard) check(c command) error {
 
 // skip handles a command that the node can't run. Its keys are copied again, or found to be of a type that Millrace lacks.
 func (s *shard) skip(ctx context.Context, c command, kind string) error {
+	if keys := c.keys(); len(keys) > 0 {
+		for _, k := range keys {
+			s.verifier.whole(k.dbKey)
+		}
+		return nil
+	}
 	names, err := redis.Strings(s.source.do(ctx, append(call{"COMMAND", "GETKEYS"}, c.call()...)...))
 	switch {
 	case hasCode(err, "NOPERM", "ERR unknown command"):
@@ -289,7 +295,8 @@ func (s *shard) skip(ctx context.Context, c command, kind string) error {
 // rejected decides whether an error reply ends the import. If the command has keys, the comparison finds and repairs the difference.
 func (s *shard) rejected(c command, err error) error {
 	deletedByOtherMaster := s.master.slots != nil && c.name == "FUNCTION" && c.word(1) == "DELETE"
-	if !isFatal(err) && len(c.keys()) > 0 || deletedByOtherMaster {
+	lasting := hasCode(err, "OOM", "MISCONF", "NOPERM", "READONLY") // a repair would be rejected too
+	if !lasting && len(c.keys()) > 0 || deletedByOtherMaster {
 		return nil
 	}
 	return fmt.Errorf("the node has rejected %s: %w", c.name, err)

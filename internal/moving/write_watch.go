@@ -117,8 +117,8 @@ func (w *writeWatch) active() bool {
 	return w.conn != nil
 }
 
-// stop ends the watch, and reports whether another client may have written a key.
-func (w *writeWatch) stop() (shared bool) {
+// stop ends the watch. It reports whether a key was ever reported, and whether the watch has missed nothing.
+func (w *writeWatch) stop() (seen, complete bool) {
 	if w.quit != nil {
 		close(w.quit)
 	}
@@ -126,9 +126,9 @@ func (w *writeWatch) stop() (shared bool) {
 	defer w.mu.Unlock()
 	w.receiveLocked()
 	if w.conn == nil {
-		return true
+		return w.seen, false
 	}
 	_ = w.conn.Close() // nothing waits to be sent
 	w.conn = nil
-	return w.seen
+	return w.seen, true
 }
