@@ -21,6 +21,7 @@ func TestDryRunAndImportRejectTheSame(t *testing.T) {
 		{"a replica", "--replicaof 127.0.0.1 %", "", "", "it is a replica", "l"},
 		{"no CONFIG", "--rename-command CONFIG hidden", "", "", "needs CONFIG", "l"},
 		{"no DUMP", "--rename-command DUMP hidden", "", "", "needs DUMP", "l"},
+		{"no right to XINFO", "--user default on nopass ~* +@all -xinfo", "", "", "needs XINFO", "l"},
 		{"database 40", "--databases 64", "", "redis.call('select', 40) redis.call('set', 'k', 'v')", "--databases 41", "lra"},
 		{"beyond maxmemory", "", "--maxmemory 64mb", "for i = 1, 70 do redis.call('rpush', 'big', string.rep('x', 1e6)) end", "raise maxmemory", "lr"},
 		{"a reserved deadline", "", "", "redis.call('set', 'k', 'v', 'pxat', '3141592653589793300')", "reserves", "la"},
@@ -125,6 +126,18 @@ func TestFailedImportEmptiesTheNode(t *testing.T) {
 	if keys := p.client().DBSize(t.Context()).Val(); keys != 0 {
 		t.Errorf("the node has %d keys", keys)
 	}
+}
+
+func TestImportOfAnIncompleteAOF(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Dir(writeAOF(t, "SET a 1"))
+	for name, text := range map[string]string{"incr.aof": "*3\r\n$3\r\nSET", "a.manifest": "file appendonly.aof seq 1 type b\nfile incr.aof seq 1 type i\n"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	prints(t, "is one of 2 files of an AOF", "import", "--from", filepath.Join(dir, "incr.aof"), "--dry-run")
+	prints(t, "the last command, which is cut off", "import", "--from", filepath.Join(dir, "a.manifest"), "--addr", serve(t, t.TempDir()).Addr)
 }
 
 func TestImportWarnsOfAStaleAOF(t *testing.T) {

@@ -56,7 +56,7 @@ func importDifferential(t *testing.T, program string) {
 	waitForAll("in step")
 	source = plainClient(t, setup.failOver())
 	g.sendRandom(source, *importCommands/4)
-	waitForAll("must begin again")
+	waitForAll("Restarting")
 	eventually(t, "both imports follow the new master", func() bool {
 		return strings.Count(source.Info(t.Context(), "replication").Val(), "port=0,state=online") == len(imports)
 	})

@@ -46,14 +46,19 @@ type sentinelSetup struct {
 func startSentinel(t *testing.T, program string, args ...string) *sentinelSetup {
 	s := &sentinelSetup{t: t}
 	s.master, s.replica = startReplicated(t, program, args...)
-	s.sentinel = lastingAddr(t)
-	file := filepath.Join(t.TempDir(), "sentinel.conf")
-	config := fmt.Sprintf("port %s\nbind 127.0.0.1\ndir %q\nsentinel monitor mymaster 127.0.0.1 %s 1\n", portOf(s.sentinel), filepath.Dir(file), portOf(s.master))
+	s.sentinel = monitor(t, program, s.master)
+	return s
+}
+
+// monitor starts a Sentinel for a master, and returns its address.
+func monitor(t *testing.T, program, master string) string {
+	addr, file := lastingAddr(t), filepath.Join(t.TempDir(), "sentinel.conf")
+	config := fmt.Sprintf("port %s\nbind 127.0.0.1\ndir %q\nsentinel monitor mymaster 127.0.0.1 %s 1\n", portOf(addr), filepath.Dir(file), portOf(master))
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	startRedisProgram(t, s.sentinel, program, file, "--sentinel")
-	return s
+	startRedisProgram(t, addr, program, file, "--sentinel")
+	return addr
 }
 
 // failOver makes the Sentinel promote the replica, and returns its address.
@@ -154,12 +159,12 @@ func TestImportFollowsARedisCluster(t *testing.T) {
 	mustDo(t, plainClient(t, s.replica), "CLUSTER", "FAILOVER")
 	waitForInfo(t, s.replica, "role:master")
 	s.masters[0], s.replica = s.replica, s.masters[0]
-	i.said.waitFor("must begin again")
+	i.said.waitFor("Restarting")
 	for _, addr := range s.masters {
 		waitForInfo(t, addr, "port=0,state=online")
 	}
 	s.moveSlot(t, "key1")
-	i.said.waitFor("must begin again")
+	i.said.waitFor("Restarting")
 	waitForInfo(t, s.replica, "master_link_status:up")
 	i.orderSwitch()
 	if out := i.succeeds(); !strings.Contains(out, "Everything has moved") {
@@ -230,6 +235,22 @@ func TestImportFailsAfterAFailoverWithoutSentinel(t *testing.T) {
 	}
 }
 
+// A failover saves the fence in the configuration file. If it stayed there, the next restart would stop all writes.
+func TestUndoFenceRewritesTheFileOfAMonitoredServer(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further case with Sentinel; see TestSessionOfMovingFromSentinelRuns")
+	t.Parallel()
+	program, addr, file := tool(t, "redis-server"), lastingAddr(t), filepath.Join(t.TempDir(), "redis.conf")
+	config := fmt.Sprintf("port %s\nbind 127.0.0.1\ndir %q\nmin-replicas-to-write 1000000\n", portOf(addr), filepath.Dir(file))
+	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	startRedisProgram(t, addr, program, file)
+	prints(t, "takes writes", "import", "--from", monitor(t, program, addr), "--undo-fence")
+	if saved, err := os.ReadFile(file); err != nil || strings.Contains(string(saved), "min-replicas-to-write 1000000") {
+		t.Errorf("%v: %s", err, saved)
+	}
+}
+
 // When the fenced master is stopped, its replica may be promoted. It must not accept writes either.
 func TestImportFencesReplicas(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a failover takes seconds; TestSessionOfMovingFromSentinelRuns has one")
@@ -240,6 +261,8 @@ func TestImportFencesReplicas(t *testing.T) {
 	mustDo(t, plainClient(t, master), "FAILOVER")
 	waitForInfo(t, replica, "role:master")
 	waitForInfo(t, master, "master_link_status:up")
+	refusesWrites(t, replica)
+	prints(t, "can't be combined", "import", "--from", master, "--undo-fence", "--dry-run")
 	refusesWrites(t, replica)
 	prints(t, "takes writes", "import", "--from", master, "--undo-fence")
 	mustDo(t, plainClient(t, replica), "SET", "string", "new")

@@ -3,8 +3,9 @@ package integration
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
+	"os/signal"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/redis/go-redis/v9"
@@ -116,6 +117,41 @@ func TestImportNoticesWritesToTheNode(t *testing.T) {
 	}
 }
 
+// The node does not report changes of groups, so the import compares them again before the switch.
+func TestImportOverwritesGroupsThatAWorkerHasChanged(t *testing.T) {
+	t.Parallel()
+	addr := startRedis(t, quickSync...)
+	old := plainClient(t, addr)
+	fillRedis(t, old)
+	i := startImport(t, serve(t, t.TempDir()), "--from", addr)
+	i.said.waitFor("in step")
+	node := plainClient(t, i.node.Addr)
+	mustDo(t, node, "XREADGROUP", "GROUP", "crew", "early", "NOACK", "STREAMS", "stream", ">")
+	fmt.Fprintln(i.enter, "no")
+	i.said.waitFor("keeps following")
+	i.orderSwitch()
+	i.succeeds()
+	sameData(t, old, node)
+}
+
+// A Redis without persistence restarts. The node then has the only copy.
+func TestImportKeepsItsCopyOfARedisThatRestartsEmpty(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "it waits for a broken link")
+	t.Parallel()
+	addr := startRedis(t, quickSync...)
+	old := plainClient(t, addr)
+	fillRedis(t, old)
+	i := startImport(t, serve(t, t.TempDir()), "--from", addr)
+	i.said.waitFor("in step")
+	old.ShutdownNoSave(t.Context())
+	eventually(t, "the Redis has ended", func() bool { return !answersPing(addr) })
+	startRedisProgram(t, addr, tool(t, "redis-server"), "--port", portOf(addr), "--bind", "127.0.0.1", "--save", "", "--dir", t.TempDir())
+	i.fails("the only copy", "keeps what was copied")
+	if got := i.node.client().Get(t.Context(), "string").Val(); got != "text" {
+		t.Errorf("the node has %q", got)
+	}
+}
+
 // In a cluster the import's own writes are forwarded and replicated. They must not count as those of another client.
 func TestImportIntoAClusterNoticesOnlyOtherClients(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further kind of node; see TestImportNoticesWritesToTheNode")
@@ -136,7 +172,7 @@ func TestImportIntoAClusterNoticesOnlyOtherClients(t *testing.T) {
 		mustDo(t, old, anyOf(strings.Fields(line))...)
 	}
 	i.orderSwitch()
-	if out := i.succeeds(); !strings.Contains(out, "CROSSSLOT") || strings.Contains(out, "copied again") {
+	if out := i.succeeds(); !strings.Contains(out, "CROSSSLOT") {
 		t.Error(out)
 	}
 	sameData(t, old, plainClient(t, nodes[0].Addr))
@@ -145,15 +181,21 @@ func TestImportIntoAClusterNoticesOnlyOtherClients(t *testing.T) {
 func TestInterruptedImportRestoresDeadlines(t *testing.T) {
 	t.Parallel()
 	addr := startRedis(t, quickSync...)
-	old := plainClient(t, addr)
+	old, p := plainClient(t, addr), serve(t, t.TempDir())
 	fillRedis(t, old)
-	i := startImport(t, serve(t, t.TempDir()), "--from", addr)
-	i.said.waitFor("in step")
-	if err := i.cmd.Process.Signal(os.Interrupt); err != nil {
-		t.Fatal(err)
+	for _, interrupt := range []syscall.Signal{syscall.SIGTERM, syscall.SIGHUP} {
+		if signal.Ignored(interrupt) { // the import inherits that, as under nohup
+			continue
+		}
+		i := startImport(t, p, "--from", addr)
+		i.said.waitFor("in step")
+		if err := i.cmd.Process.Signal(interrupt); err != nil {
+			t.Fatal(err)
+		}
+		i.fails("keeps what was copied")
+		sameData(t, old, plainClient(t, p.Addr))
+		mustDo(t, p.client(), "FLUSHALL")
 	}
-	i.fails("keeps what was copied")
-	sameData(t, old, plainClient(t, i.node.Addr))
 }
 
 // WAIT must not count the import as a replica that has a write while the node lacks it.

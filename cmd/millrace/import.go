@@ -7,7 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os/signal"
+	"path/filepath"
+	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/gomodule/redigo/redis"
@@ -75,6 +79,9 @@ func (i *importing) run() (err error) {
 	if i.old.atOnce || i.old.undo || i.old.master != "" {
 		return usageError{errors.New("--switch, --undo-fence and --from-master are for a running Redis: --from redis://host:6379")}
 	}
+	if strings.HasSuffix(i.from, ".manifest") {
+		i.from = filepath.Dir(i.from)
+	}
 	if isFolder(i.from) && !i.moment.given() {
 		return i.folder()
 	}
@@ -88,7 +95,7 @@ func (i *importing) run() (err error) {
 	switch {
 	case moving.IsOfRedis(begin):
 		return i.file(buffered)
-	case export.IsLines(begin):
+	case export.IsLines(begin), len(begin) == 0 && strings.HasSuffix(i.from, ".jsonl"):
 		return i.lines(buffered)
 	}
 	return i.backup(buffered)
@@ -162,6 +169,10 @@ func (i *importing) withNode(do func(context.Context, *moving.Node) error) error
 	defer untilInterrupt(i.cmd)()
 	ctx := i.cmd.Context()
 	i.cmd.SetContext(uninterrupted)
+	signal.Ignore(syscall.SIGPIPE) // a message to a closed terminal must not prevent the cleanup
+	defer context.AfterFunc(ctx, func() {
+		i.say("Interrupted: cleaning up. After a second interrupt the node needs FLUSHALL, and a running Redis --undo-fence.")
+	})()
 	node, err := moving.Connect(i.dial)
 	if err != nil {
 		return err
@@ -172,7 +183,11 @@ func (i *importing) withNode(do func(context.Context, *moving.Node) error) error
 
 // reportKeys prints how many keys of that moment were written, and returns err.
 func (i *importing) reportKeys(written, keys int, moment time.Time, err error) error {
-	if written > 0 || err == nil {
+	switch {
+	case written == 0 && err != nil:
+	case moment.IsZero():
+		fmt.Fprintf(i.cmd.OutOrStdout(), "%d of %d keys were imported.\n", written, keys)
+	default:
 		fmt.Fprintf(i.cmd.OutOrStdout(), "%d of %d keys are as they were at %s.\n", written, keys, moment.Local().Format(time.RFC3339))
 	}
 	return err

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -23,8 +24,13 @@ func (i *importing) live() error {
 	if err != nil {
 		return err
 	}
-	if i.match != "*" || i.replace {
-		return usageError{errors.New("a running Redis is imported whole: without --match and --replace")}
+	switch {
+	case i.match != "*" || i.replace || i.moment.given():
+		return usageError{errors.New("a running Redis is imported whole, as it is now: without --match, --replace, --at and --before")}
+	case i.old.undo && (i.dryRun || i.old.atOnce):
+		return usageError{errors.New("--undo-fence can't be combined with --dry-run or --switch")}
+	case source.TLS == nil && i.old.tls.authority+i.old.tls.cert != "":
+		i.say("Warning: the connection to the Redis does not use TLS. --from-ca-cert and --from-cert need an address with rediss://.")
 	}
 	if i.old.undo {
 		return i.undoFence(source)
@@ -120,9 +126,9 @@ func (i *importing) follow(ctx context.Context, f *moving.Follower, r *moving.Re
 		}
 	})
 	running.Go(func() {
-		if i.untilInStep(ctx, f) && i.untilOrdered(ctx, r) {
-			f.Switch()
-		}
+		i.untilOrdered(ctx, f, r)
+		f.Switch()
+		i.showWaiting(ctx, f)
 	})
 	return f.Run(ctx, r.Switching)
 }
@@ -147,28 +153,60 @@ func (i *importing) untilInStep(ctx context.Context, f *moving.Follower) bool {
 	return true
 }
 
-// untilOrdered waits for the order to switch. It returns false if ctx ends first.
-func (i *importing) untilOrdered(ctx context.Context, r *moving.Reporter) bool {
-	if i.old.atOnce {
-		return true
+// untilOrdered waits until the node is in step and the switch is ordered, or until ctx ends. It asks again after a restart of the copy.
+func (i *importing) untilOrdered(ctx context.Context, f *moving.Follower, r *moving.Reporter) {
+	enter := sync.OnceValue(i.enter)
+	each := time.NewTicker(50 * time.Millisecond)
+	defer each.Stop()
+	for i.untilInStep(ctx, f) && !i.old.atOnce {
+		i.say("The node is in step with the Redis. Press Enter to change over: the Redis then refuses writes.")
+		for f.State().Verified {
+			select {
+			case <-each.C:
+			case <-ctx.Done():
+				return
+			case <-enter():
+				return
+			case <-r.Switch():
+				i.say("The switch was ordered in the console.")
+				return
+			}
+		}
 	}
-	i.say("The node is in step with the Redis. Press Enter to change over: the Redis then refuses writes.")
-	select {
-	case <-ctx.Done():
-		return false
-	case <-i.enter():
-	case <-r.Switch():
-		i.say("The switch was ordered in the console.")
-	}
-	return true
 }
 
-// enter returns a channel that is closed when a line comes on the standard input. It may never be.
+// showWaiting reports periodically that an ordered switch has not begun yet.
+func (i *importing) showWaiting(ctx context.Context, f *moving.Follower) {
+	each := time.NewTicker(2 * time.Second)
+	defer each.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-each.C:
+		}
+		if s := f.State(); !f.Fenced() {
+			i.say(fmt.Sprintf("The switch waits for the node: %.1f MB behind, %d keys compared. The Redis still takes writes. Ctrl-C cancels.", float64(s.Waiting)/1e6, s.Compared))
+		}
+	}
+}
+
+// enter returns a channel that is closed when the operator confirms on the standard input. It may never be.
 func (i *importing) enter() <-chan struct{} {
 	pressed := make(chan struct{})
 	go func() {
-		if _, err := bufio.NewReader(i.cmd.InOrStdin()).ReadString('\n'); err == nil {
-			close(pressed)
+		for in := bufio.NewReader(i.cmd.InOrStdin()); ; {
+			line, err := in.ReadString('\n')
+			switch answer := strings.ToLower(strings.TrimSpace(line)); {
+			case err != nil:
+				i.say("The standard input is closed: order the switch in the console, or start the import with --switch.")
+				return
+			case slices.Contains([]string{"n", "no", "q", "quit", "exit", "stop", "cancel", "abort"}, answer):
+				i.say("The node keeps following. Enter switches, and Ctrl-C stops the import.")
+			default:
+				close(pressed)
+				return
+			}
 		}
 	}()
 	return pressed

@@ -34,6 +34,9 @@ func (i *importing) watch(file *os.File) io.ReadCloser { return watch(file, i.cm
 // file imports an RDB file, or a single AOF. What can't be read twice is copied first.
 func (i *importing) file(from io.Reader) error {
 	if info, err := os.Stat(i.from); i.from != "-" && err == nil && info.Mode().IsRegular() {
+		if err := moving.CheckWhole(i.from); err != nil {
+			return err
+		}
 		return i.redis([]string{i.from}, moving.FileParts([]string{i.from}, i.watch))
 	}
 	return i.temporary(func(to io.Writer) error {

@@ -3,17 +3,22 @@ package main
 import (
 	"context"
 	"io"
+	"os"
 	"os/signal"
 	"syscall"
 
 	"github.com/spf13/cobra"
 )
 
-// untilInterrupt ends the context of a command at SIGINT or SIGTERM, so that the command can remove unfinished files. A second
-// signal ends the process at once.
+// untilInterrupt ends the context of a command at SIGINT, SIGTERM or SIGHUP, so that the command can remove unfinished files. A
+// second signal ends the process at once.
 func untilInterrupt(cmd *cobra.Command) (stop func()) {
 	before := cmd.Context()
-	ctx, end := signal.NotifyContext(before, syscall.SIGINT, syscall.SIGTERM)
+	signals := []os.Signal{syscall.SIGINT, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) { // as under nohup
+		signals = append(signals, syscall.SIGHUP)
+	}
+	ctx, end := signal.NotifyContext(before, signals...)
 	context.AfterFunc(ctx, end)
 	cmd.SetContext(ctx)
 	return func() {

@@ -15,13 +15,15 @@ type changes struct {
 	dirty map[dbKey]bool
 	// large says which parts of a large key are unverified. A dirty key without a record is unverified as a whole.
 	large map[dbKey]*record
+	// streams are the streams that have been compared. nil: there are too many.
+	streams map[dbKey]bool
 	// scanSource and scanNode say that all keys of that server are unverified.
 	scanSource, scanNode bool
 	epoch                int // how often everything became unverified
 }
 
 func newChanges() *changes {
-	return &changes{dirty: map[dbKey]bool{}, large: map[dbKey]*record{}, scanSource: true}
+	return &changes{dirty: map[dbKey]bool{}, large: map[dbKey]*record{}, streams: map[dbKey]bool{}, scanSource: true}
 }
 
 func (c *changes) pending() bool { return len(c.dirty) > 0 || c.scanSource || c.scanNode }
@@ -44,6 +46,28 @@ func (c *changes) touch(k dbKey) {
 		c.everything()
 	}
 	c.dirty[k] = true
+}
+
+// noteType remembers whether a key is a stream.
+func (c *changes) noteType(k dbKey, kind string) {
+	switch {
+	case kind != "stream":
+		delete(c.streams, k)
+	case len(c.streams) == maxDirty:
+		c.streams = nil
+	case c.streams != nil:
+		c.streams[k] = true
+	}
+}
+
+// allStreams records that the metadata and the groups of any stream may have changed.
+func (c *changes) allStreams() {
+	if c.streams == nil {
+		c.everything()
+	}
+	for k := range c.streams {
+		c.touch(k)
+	}
 }
 
 // command records what a command changes.

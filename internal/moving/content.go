@@ -77,9 +77,6 @@ func (c *Content) String() string {
 	if c.Commands > 0 {
 		line("commands", c.Commands)
 	}
-	if c.Dropped > 0 {
-		line("cut off", fmt.Sprintf("the last command, after %d bytes: it is left out, as Redis does", c.Dropped))
-	}
 	if len(c.Behind) > 0 {
 		text.WriteString("What can't come along:\n" + c.Behind.String())
 	}

@@ -66,6 +66,9 @@ func examine(ctx context.Context, parts []Part, pattern string, limits Limits) (
 			return commands.next(args, e.addCommand)
 		},
 	})
+	if e.Dropped > 0 {
+		e.Warnings = append(e.Warnings, fmt.Sprintf("Not imported: the last command, which is cut off after %d bytes. Redis drops it too.", e.Dropped))
+	}
 	if err == nil {
 		err = limits.checkMemory(e.memory)
 	}

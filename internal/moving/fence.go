@@ -48,7 +48,7 @@ func (c *client) setting(ctx context.Context, pattern string) (name, value strin
 		return "", "", err
 	}
 	if len(found) < 2 {
-		return "", "", errors.New("there is no setting " + pattern)
+		return "", "", errors.New("it has no setting " + pattern + ", so it is no Redis that can be followed")
 	}
 	return found[0], found[1], nil
 }
@@ -116,9 +116,23 @@ func (c *client) unfence(ctx context.Context) error {
 		err = c.set(ctx, q.lagName, 0)
 	}
 	if err == nil && q.replicas >= fenceReplicas {
-		err = c.set(ctx, q.replicasName, q.replicas%fenceReplicas)
+		err = errors.Join(c.set(ctx, q.replicasName, q.replicas%fenceReplicas), c.rewriteUnderSentinel(ctx))
 	}
 	return errors.Join(err, c.pauseScripts(ctx, "UNPAUSE"))
+}
+
+// rewriteUnderSentinel rewrites the configuration file of a server that a Sentinel monitors. A failover has done the same, and may
+// have saved the fence there.
+func (c *client) rewriteUnderSentinel(ctx context.Context) error {
+	subscribers, _ := redis.String(c.do(ctx, "CLIENT", "LIST", "TYPE", "pubsub")) // without the right it is unknown
+	if !c.source.monitored.Load() && !strings.Contains(subscribers, " name=sentinel-") {
+		return nil
+	}
+	_, err := c.do(ctx, "CONFIG", "REWRITE")
+	if err != nil && !strings.Contains(err.Error(), "without a config file") {
+		return fmt.Errorf("it accepts writes, but its configuration file may still have min-replicas-to-write of a million: %w", err)
+	}
+	return nil
 }
 
 // Formats of the warning about a replica, with its address and the error.

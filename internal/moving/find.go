@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -30,6 +31,16 @@ func Find(folder string) ([]string, error) {
 		}
 	}
 	return nil, errors.New("no Redis has its data there: an appendonlydir, an appendonly.aof or a dump.rdb is looked for")
+}
+
+// CheckWhole returns an error if a file is only one of several in an AOF.
+func CheckWhole(path string) error {
+	dir := filepath.Dir(path)
+	files, _ := Find(dir) // a file outside a data directory is whole
+	if len(files) > 1 && slices.Contains(files, filepath.Clean(path)) {
+		return fmt.Errorf("%s is one of %d files of an AOF: give the directory %s, or copy the file elsewhere to import it alone", path, len(files), dir)
+	}
+	return nil
 }
 
 // NewerDump returns the path of the dump.rdb in a directory if it was written after all files of the AOF, or "".

@@ -75,7 +75,7 @@ func (f *Follower) Run(ctx context.Context, fencing func()) (*Outcome, error) {
 		if err == nil {
 			return outcome, nil
 		}
-		if f.State().compared {
+		if f.State().Verified {
 			tries = 0
 		}
 		if errors.Is(err, errRestart) && !f.Fenced() && tries < maxTries {
@@ -91,6 +91,7 @@ func (f *Follower) Run(ctx context.Context, fencing func()) (*Outcome, error) {
 // restart finds the current masters, and empties the node.
 func (f *Follower) restart(ctx context.Context) error {
 	const failoverTakes = time.Minute
+	said := ""
 	for began := time.Now(); ; sleep(ctx, 200*time.Millisecond) {
 		t, err := f.topology.refresh(ctx)
 		if err == nil {
@@ -99,13 +100,47 @@ func (f *Follower) restart(ctx context.Context) error {
 		switch {
 		case err == nil:
 			f.topology = t
-			return f.node.reset()
+			return f.resetNode(ctx)
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case f.topology.deployment == standalone, time.Since(began) > failoverTakes:
 			return err
+		case err.Error() != said:
+			said = err.Error()
+			f.say("Waiting: " + said + ".")
 		}
 	}
+}
+
+// errLost is returned when a Redis has restarted without its data. The node may then have the only copy.
+var errLost = errors.New("the Redis has lost most of its keys")
+
+func (f *Follower) resetNode(ctx context.Context) error {
+	if f.topology.deployment != standalone {
+		return f.node.reset()
+	}
+	var remaining, copied int
+	err := f.topology.masters[0].with(func(c *client) error {
+		keyspace, err := infoOf(c.do(ctx, "INFO", "keyspace"))
+		for _, counts := range keyspace.databases() {
+			remaining += counts.keys
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	err = f.node.withLoader(func(l *Loader) (err error) {
+		copied, err = l.keyCount()
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case 2*remaining < copied:
+		return fmt.Errorf("%w: it has %d, and the node may have the only copy of %d", errLost, remaining, copied)
+	}
+	return f.node.reset()
 }
 
 // abort lifts the fence and cleans up the node. It returns the cause, with the state in which both are left.
@@ -116,7 +151,7 @@ func (f *Follower) abort(ctx context.Context, cause error) error {
 		f.fenced.Store(false)
 		cause = fmt.Errorf("%w; the Redis takes writes as before: nothing has changed for its clients", cause)
 	}
-	if ctx.Err() != nil {
+	if ctx.Err() != nil || errors.Is(cause, errLost) {
 		return f.node.keep(cause)
 	}
 	return f.node.rollBack(cause)
@@ -193,15 +228,21 @@ func (a *attempt) watchTopology(ctx context.Context) {
 
 func (a *attempt) checkTopology(ctx context.Context) error {
 	current, err := a.topology.refresh(ctx)
-	if err == nil && !current.equal(a.topology) {
+	switch {
+	case err != nil:
+		return fmt.Errorf("ask %s for the current masters: %w", a.topology.informants[0], err)
+	case !current.equal(a.topology):
 		return fmt.Errorf("%w, as the masters or their slots have changed", errRestart)
 	}
-	return err
+	return nil
 }
 
 func (f *Follower) noteCrossing(c command) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if len(f.crossing) == 0 {
+		f.say(fmt.Sprintf("Warning: a program uses %s on %.80q with keys of several partitions. After the switch the node rejects that with CROSSSLOT.", c.name, c.firstKey()))
+	}
 	f.crossing.addCommand(c)
 }
 
@@ -210,14 +251,14 @@ type State struct {
 	Sent     int64 // bytes that the masters have sent
 	Waiting  int64 // bytes of them that the node has not stored yet
 	Compared int64 // comparisons of keys so far
-	compared bool  // all keys have been compared once
+	Verified bool  // all keys of the current copy have been compared once
 }
 
 // maxWaiting is how many bytes may wait for a node that is in step.
 const maxWaiting = 1 << 20
 
 // InStep reports whether the node has been compared with the Redis, and has nearly all that it has sent.
-func (s State) InStep() bool { return s.compared && s.Waiting < maxWaiting }
+func (s State) InStep() bool { return s.Verified && s.Waiting < maxWaiting }
 
 // State returns the progress.
 func (f *Follower) State() (state State) {
@@ -225,7 +266,7 @@ func (f *Follower) State() (state State) {
 	if a == nil {
 		return state
 	}
-	state.compared = a.compared.Load()
+	state.Verified = a.compared.Load()
 	for _, s := range a.shards {
 		sent, read := s.replica.to.sizes()
 		if s.loaded.Load() {

@@ -70,6 +70,7 @@ func (v *verifier) inspect(ctx context.Context, database int, names []string) ([
 			return nil, err
 		}
 		keys[i] = &inspected{dbKey: dbKey{database, name}, epoch: epoch, kind: textOf(replies[2*i])}
+		v.noteType(keys[i].dbKey, keys[i].kind)
 		keys[i].size, _ = replies[2*i+1].(int64) // 0: unknown, as before Redis 4
 	}
 	return keys, v.inspectFurther(ctx, keys)

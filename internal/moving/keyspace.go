@@ -1,6 +1,7 @@
 package moving
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -102,6 +103,26 @@ func (l *Loader) scan(filter func(string) bool, count int, f func(database int, 
 				return err
 			}
 			if err := f(database, slices.DeleteFunc(names, func(name string) bool { return !filter(name) })); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// scan calls f with the keys of a Redis, about keysPerBatch at a time.
+func (c *client) scan(ctx context.Context, databases map[int]keyCounts, f func(database int, names []string) error) error {
+	for _, database := range slices.Sorted(maps.Keys(databases)) {
+		for cursor, more := "0", true; more; more = cursor != "0" {
+			replies, err := c.batch(ctx, database, []call{{"SCAN", cursor, "COUNT", keysPerBatch}})
+			if err != nil {
+				return err
+			}
+			var names []string
+			if cursor, names, err = scanResult(resultOf(replies[0])); err != nil {
+				return err
+			}
+			if err := f(database, names); err != nil {
 				return err
 			}
 		}

@@ -16,8 +16,10 @@ type player struct {
 	node *Loader
 	// rejected decides whether the node's error reply ends the import. Any goroutine may call it.
 	rejected func(c command, err error) error
-	// crossing is called for a command whose keys are in several partitions of the node.
+	// crossing is called for a command whose keys are in several partitions of the node. Any goroutine may call it.
 	crossing func(c command)
+	// repairs reports whether the keys of such a command are cheaper to copy again than to emulate it. nil: they never are.
+	repairs func(keys []keyRef) bool
 }
 
 // play replays a command that the node's limits allow. keys are the command's keys.
@@ -37,7 +39,7 @@ func (p *player) play(c command, keys []keyRef) error {
 	if condition := c.word(3); c.name == "HPEXPIREAT" && p.node.postponed.distant && (condition == "GT" || condition == "LT") {
 		return p.expireFieldsIf(c, fieldWindow.original(deadline), condition)
 	}
-	if p.node.limits.Partitioned && spansSlots(c, keys) {
+	if p.node.limits.Partitioned && spansSlots(c, keys) && (p.repairs == nil || !p.repairs(keys)) {
 		return p.playAcrossSlots(c, keys)
 	}
 	for _, one := range rewrite(c) {
@@ -52,6 +54,9 @@ func (p *player) send(c command) error {
 	return p.node.send(c.call(), func(_ any, err error) error {
 		if err == nil || c.name == "XIDMPRECORD" { // it fails if the same XADD has trimmed the entry away
 			return nil
+		}
+		if p.repairs != nil && hasCode(err, "CROSSSLOT") {
+			p.crossing(c)
 		}
 		return p.rejected(c, err)
 	})

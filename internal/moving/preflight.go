@@ -50,14 +50,36 @@ func (m *master) preflight(ctx context.Context, c *client, limits Limits) error 
 			return err
 		}
 	}
-	reads := []call{{"SCAN", "0", "COUNT", 1}, {"TYPE", probeKey}, {"PTTL", probeKey}, {"DUMP", probeKey}}
+	return c.checkReads(ctx, keyspace.databases())
+}
+
+// checkReads returns an error if the user may not run the reads of the comparison, or not on every key.
+func (c *client) checkReads(ctx context.Context, databases map[int]keyCounts) error {
+	const k, ofAllVersions = probeKey, 4
+	reads := []call{
+		{"TYPE", k}, {"SCAN", "0", "COUNT", 1}, {"PTTL", k}, {"DUMP", k}, {"STRLEN", k}, {"GETRANGE", k, 0, 0}, {"LLEN", k}, {"LRANGE", k, 0, 0},
+		{"HLEN", k}, {"HSCAN", k, 0}, {"HMGET", k, k}, {"SCARD", k}, {"SSCAN", k, 0}, {"SISMEMBER", k, k}, {"ZCARD", k}, {"ZSCAN", k, 0}, {"ZSCORE", k, k},
+		{"ZRANGE", k, 0, 0}, {"XLEN", k}, {"XRANGE", k, 0, 0}, {"XPENDING", k, k}, {"XINFO", "STREAM", k}, {"XINFO", "GROUPS", k}, {"XINFO", "CONSUMERS", k, k},
+	}
 	replies, err := c.batch(ctx, 0, reads)
+	if err != nil {
+		return err
+	}
 	for i, reply := range replies {
-		if isUnavailable(reply) {
+		if isUnavailable(reply) && (i < ofAllVersions || hasCode(reply, "NOPERM")) {
 			return fmt.Errorf("the comparison needs %s: %w; allow it, or import a dump.rdb", reads[i][0], reply.(error))
 		}
 	}
-	return err
+	if !hasCode(replies[0], "NOPERM") {
+		return nil
+	}
+	return c.scan(ctx, databases, func(database int, names []string) error { // the user's key patterns may still cover all keys
+		types, err := c.batch(ctx, database, forEachName(names, "TYPE"))
+		if i := slices.IndexFunc(types, func(reply any) bool { return hasCode(reply, "NOPERM") }); i >= 0 {
+			return fmt.Errorf("the comparison must read every key, but the user may not read %.200q: give it the rule ~*", names[i])
+		}
+		return err
+	})
 }
 
 // isUnavailable reports whether a reply says that the server lacks the command, or that the user may not run it on any key.

@@ -31,7 +31,7 @@ type replica struct {
 }
 
 // errRestart means that everything must be copied again.
-var errRestart = errors.New("the copy must begin again")
+var errRestart = errors.New("the copy is obsolete")
 
 // run receives until ctx ends. A broken link resumes at the next byte, as long as that is still in the master's backlog.
 func (r *replica) run(ctx context.Context) {

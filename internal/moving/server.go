@@ -5,7 +5,11 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
+	"io"
 	"net"
+	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/gomodule/redigo/redis"
@@ -19,6 +23,8 @@ type Source struct {
 	User, Password   string
 	Master           string // its name in the Sentinel; "": the only one
 	SentinelPassword string // "": Password, or none
+
+	monitored atomic.Bool // the address is that of a Sentinel
 }
 
 // server is one process of a source.
@@ -85,6 +91,9 @@ type client struct {
 
 // batch runs commands in a database and returns their replies. An error reply is a redis.Error among them.
 func (c *client) batch(ctx context.Context, database int, calls []call) ([]any, error) {
+	if len(calls) == 0 {
+		return nil, nil
+	}
 	for try := 0; ; try++ {
 		connected := c.conn != nil
 		replies, err := c.try(ctx, database, calls)
@@ -120,7 +129,7 @@ func (c *client) try(ctx context.Context, database int, calls []call) ([]any, er
 	if fresh {
 		conn, err := c.dial(ctx)
 		if err != nil {
-			return nil, err
+			return nil, c.explainFirst(err)
 		}
 		c.conn, c.database = redis.NewConn(conn, patience, patience), 0
 	}
@@ -128,7 +137,7 @@ func (c *client) try(ctx context.Context, database int, calls []call) ([]any, er
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	if fresh {
 		if err := c.introduce(); err != nil {
-			return nil, err
+			return nil, c.explainFirst(err)
 		}
 	}
 	if database != c.database {
@@ -160,7 +169,19 @@ func (c *client) introduce() error {
 	// Both are optional. The name excludes the import from the clients in the console. NO-TOUCH keeps its reads out of eviction.
 	_, _ = c.conn.Do("CLIENT", "SETNAME", clientName)
 	_, _ = c.conn.Do("CLIENT", "NO-TOUCH", "ON")
-	return nil
+	return c.conn.Err()
+}
+
+// explainFirst adds the likely cause to an error of the first commands on a connection.
+func (s server) explainFirst(err error) error {
+	switch {
+	case errors.Is(err, syscall.ECONNREFUSED):
+	case s.source.TLS == nil && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)):
+		return fmt.Errorf("%w: the server has closed the connection; if its port is for TLS, use rediss://", err)
+	case s.source.TLS != nil && !isReply(err):
+		return fmt.Errorf("%w: check that the port is for TLS, and whether it needs --from-cert", err)
+	}
+	return err
 }
 
 // do runs a command that does not depend on the database.

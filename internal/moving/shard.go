@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -39,7 +40,7 @@ func newShard(f *Follower, m *master, node *session) *shard {
 	s := &shard{follower: f, master: m, node: node, source: &client{server: m.server, patient: true}}
 	s.replica = &replica{master: m.server, say: f.say, to: newSpool()}
 	s.reader.from = bufio.NewReaderSize(s.replica.to, readBuffer)
-	s.player = player{node: node.Loader, rejected: s.rejected, crossing: f.noteCrossing}
+	s.player = player{node: node.Loader, rejected: s.rejected, crossing: f.noteCrossing, repairs: s.allSmall}
 	s.verifier.shard, s.verifier.changes = s, newChanges()
 	s.verifier.copies, s.verifier.suspects = map[dbKey]int{}, map[dbKey]bool{}
 	return s
@@ -253,9 +254,9 @@ func (s *shard) apply(ctx context.Context, c command) error {
 func (s *shard) check(c command) error {
 	switch c.name {
 	case "DEL", "UNLINK", "HDEL", "SCRIPT": // expiry and eviction continue behind the fence
-	case "FLUSHALL", "FLUSHDB":
-		if s.master.slots != nil { // on the node it would delete the keys of the other masters
-			return fmt.Errorf("%w, as a master was flushed", errRestart)
+	case "FLUSHALL", "FLUSHDB", "CLUSTER", "TRIMSLOTS":
+		if s.master.slots != nil { // on the node it would affect the keys of the other masters
+			return fmt.Errorf("%w, as a master was flushed or is migrating slots", errRestart)
 		}
 		fallthrough
 	default:
@@ -290,6 +291,11 @@ func (s *shard) skip(ctx context.Context, c command, kind string) error {
 		s.verifier.whole(dbKey{c.database, name})
 	}
 	return nil
+}
+
+// allSmall reports whether none of the keys is known to be large.
+func (s *shard) allSmall(keys []keyRef) bool {
+	return !slices.ContainsFunc(keys, func(k keyRef) bool { return s.verifier.large[k.dbKey] != nil })
 }
 
 // rejected decides whether an error reply ends the import. If the command has keys, the comparison finds and repairs the difference.

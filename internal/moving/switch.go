@@ -23,6 +23,7 @@ type Outcome struct {
 func (a *attempt) prepare(ctx context.Context) error {
 	const shortEnough = 100 * time.Millisecond
 	for _, s := range a.shards {
+		s.verifier.allStreams()      // the node does not report changes of groups
 		if !s.node.others.active() { // nothing would have reported a write of another client
 			s.verifier.everything()
 		}
@@ -49,7 +50,7 @@ func (a *attempt) prepare(ctx context.Context) error {
 // maxDrain is how long clients wait for the last writes to arrive and to be compared.
 const maxDrain = 30 * time.Second
 
-var errDrain = fmt.Errorf("the last writes were not copied and compared within %v: try again while less is written", maxDrain)
+var errDrain = fmt.Errorf("the last writes were not copied and compared within %v: check that the Redis and the node respond, or try again while less is written", maxDrain)
 
 // switchOver fences the source, and returns when the node is known to equal it.
 func (f *Follower) switchOver(ctx context.Context, a *attempt) (o *Outcome, err error) {

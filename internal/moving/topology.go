@@ -76,7 +76,11 @@ func (s *Source) discover(ctx context.Context) (*topology, error) {
 			break
 		}
 	}
-	return describe(ctx, seed)
+	t, err := describe(ctx, seed)
+	if hasCode(err, "WRONGPASS", "NOAUTH") && s.SentinelPassword == "" {
+		err = fmt.Errorf("%w (a Sentinel with its own password needs --from-sentinel-password-file)", err)
+	}
+	return t, err
 }
 
 // deploymentOf returns "" if the server does not answer.
@@ -130,6 +134,7 @@ func describe(ctx context.Context, s server) (*topology, error) {
 }
 
 func (t *topology) askSentinel(ctx context.Context, c *client) error {
+	c.source.monitored.Store(true)
 	masters, err := sentinelList(c.do(ctx, "SENTINEL", "MASTERS"))
 	if err != nil {
 		return err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync/atomic"
 
@@ -99,22 +98,7 @@ func (v *verifier) scanMaster(ctx context.Context, f func(database int, names []
 	if err != nil {
 		return err
 	}
-	for _, database := range slices.Sorted(maps.Keys(keyspace.databases())) {
-		for cursor, more := "0", true; more; more = cursor != "0" {
-			replies, err := v.shard.source.batch(ctx, database, []call{{"SCAN", cursor, "COUNT", keysPerBatch}})
-			if err != nil {
-				return err
-			}
-			var names []string
-			if cursor, names, err = scanResult(resultOf(replies[0])); err != nil {
-				return err
-			}
-			if err := f(database, names); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	return v.shard.source.scan(ctx, keyspace.databases(), f)
 }
 
 // compare compares keys of a database. Those that it can't verify now are dirty afterwards.
