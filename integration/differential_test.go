@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -54,9 +55,18 @@ func TestDifferentialWithPacks(t *testing.T) {
 	})
 	defer packing.Wait()
 	defer stop()
-	d.run(startSeed(t), max(differentialBudget()/4, 10_000)) // a shorter run may never read a pack
+	// On a busy machine the loop above may never pack between a write and a read of the same stream.
+	d.beforeTurn = func() { mustDo(t, packer, "DEBUG", "PACK") }
+	for i, f := range d.families {
+		if strings.HasPrefix(f.Shapes[0], "X") { // with the usual weights a stream is rarely long enough to be packed
+			d.families[i].often *= 10
+		}
+	}
+	d.run(startSeed(t), max(differentialBudget()/4, 10_000))
 	d.close()
-	if info := packer.Info(t.Context(), "persistence").Val(); strings.Contains(info, "pack_reads:0\r") {
+	info := packer.Info(t.Context(), "persistence").Val()
+	t.Log(regexp.MustCompile(`pack_reads:\d+`).FindString(info))
+	if strings.Contains(info, "pack_reads:0\r") {
 		t.Errorf("no pack was read:\n%s", info)
 	}
 }
@@ -75,7 +85,8 @@ type duel struct {
 	theirs, ours *stage
 	families     []family
 	commands     int
-	parted       bool // by a known difference
+	parted       bool   // by a known difference
+	beforeTurn   func() // may be nil
 }
 
 func newDuel(t *testing.T, redis, millrace string) *duel {
@@ -146,6 +157,9 @@ func (d *duel) play(sc *scenario) (diff string, err error) {
 
 func (d *duel) turn(i int, t turn) (string, error) {
 	d.commands += len(t.cmds)
+	if d.beforeTurn != nil {
+		d.beforeTurn()
+	}
 	want, err := d.theirs.speak(t)
 	if err != nil {
 		return "", fmt.Errorf("%v: %w", t, err)

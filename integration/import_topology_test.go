@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -110,7 +111,7 @@ func startRedisCluster(t *testing.T, program string) *clusterSetup {
 	for _, c := range nodes {
 		eventually(t, "each node knows the replica", func() bool { return strings.Contains(c.ClusterNodes(t.Context()).Val(), "slave") })
 	}
-	s.client = redis.NewClusterClient(&redis.ClusterOptions{Addrs: s.masters, Protocol: 2, ReadTimeout: patience})
+	s.client = redis.NewClusterClient(&redis.ClusterOptions{Addrs: slices.Clone(s.masters), Protocol: 2, ReadTimeout: patience})
 	t.Cleanup(func() { _ = s.client.Close() })
 	for _, c := range nodes[:3] {
 		mustDo(t, c, "FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('one', function() return 1 end)")

@@ -15,7 +15,7 @@ import (
 	"github.com/millrace-io/millrace/server/config"
 )
 
-// oldServer says how to reach the Redis that --from names by an address.
+// oldServer describes how to reach the Redis that --from names by an address.
 type oldServer struct {
 	passwordFile         string
 	master               string // its name in a Sentinel
@@ -90,12 +90,14 @@ func (o *oldServer) findPasswords(u *url.URL, source *moving.Source) (given bool
 	}
 	if o.passwordFile != "" {
 		given = true
-		if source.Password, err = firstLine(o.passwordFile); err != nil {
+		source.Password, err = firstLine(o.passwordFile)
+		if err != nil {
 			return false, usageError{fmt.Errorf("--from-password-file: %w", err)}
 		}
 	}
 	if o.sentinelPasswordFile != "" {
-		if source.SentinelPassword, err = firstLine(o.sentinelPasswordFile); err != nil {
+		source.SentinelPassword, err = firstLine(o.sentinelPasswordFile)
+		if err != nil {
 			return false, usageError{fmt.Errorf("--from-sentinel-password-file: %w", err)}
 		}
 	}

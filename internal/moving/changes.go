@@ -13,11 +13,11 @@ const maxDirty = 1 << 20
 // changes records what may differ between a master and the node (invariant 5).
 type changes struct {
 	dirty map[dbKey]bool
-	// large says which parts of a large key are unverified. A dirty key without a record is unverified as a whole.
+	// large records which parts of a large key are unverified. A dirty key without a record is unverified as a whole.
 	large map[dbKey]*record
 	// streams are the streams that have been compared. nil: there are too many.
 	streams map[dbKey]bool
-	// scanSource and scanNode say that all keys of that server are unverified.
+	// scanSource and scanNode mean that all keys of that server are unverified.
 	scanSource, scanNode bool
 	epoch                int // how often everything became unverified
 }
@@ -87,7 +87,7 @@ func (c *changes) command(cmd command, keys []keyRef) {
 	}
 }
 
-// record says which parts of a large key are unverified. Its length and its deadline always are. So are both ends of a list, a sorted
+// record lists which parts of a large key are unverified. Its length and its deadline always are. So are both ends of a list, a sorted
 // set or a stream, which is all that is checked after a command that only removes a range.
 type record struct {
 	// members are fields of a hash, members of a set or a sorted set, IDs of deleted entries, or numbers of a string's blocks.

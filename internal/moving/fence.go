@@ -32,10 +32,12 @@ func (q writeQuorum) fenced() bool { return q.replicas >= fenceReplicas && q.lag
 
 func (c *client) writeQuorum(ctx context.Context) (q writeQuorum, err error) {
 	var replicas string
-	if q.replicasName, replicas, err = c.setting(ctx, "min-*-to-write"); err != nil {
+	q.replicasName, replicas, err = c.setting(ctx, "min-*-to-write")
+	if err != nil {
 		return q, err
 	}
-	if q.lagName, q.lag, err = c.setting(ctx, "min-*-max-lag"); err != nil {
+	q.lagName, q.lag, err = c.setting(ctx, "min-*-max-lag")
+	if err != nil {
 		return q, err
 	}
 	q.replicas, err = strconv.Atoi(replicas)

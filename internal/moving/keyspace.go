@@ -99,7 +99,8 @@ func (l *Loader) scan(filter func(string) bool, count int, f func(database int, 
 				return err
 			}
 			var names []string
-			if cursor, names, err = scanResult(l.ask("SCAN", cursor, "COUNT", count)); err != nil {
+			cursor, names, err = scanResult(l.ask("SCAN", cursor, "COUNT", count))
+			if err != nil {
 				return err
 			}
 			if err := f(database, slices.DeleteFunc(names, func(name string) bool { return !filter(name) })); err != nil {
@@ -119,7 +120,8 @@ func (c *client) scan(ctx context.Context, databases map[int]keyCounts, f func(d
 				return err
 			}
 			var names []string
-			if cursor, names, err = scanResult(resultOf(replies[0])); err != nil {
+			cursor, names, err = scanResult(resultOf(replies[0]))
+			if err != nil {
 				return err
 			}
 			if err := f(database, names); err != nil {

@@ -83,7 +83,8 @@ func (n *byteCounter) Write(b []byte) (int, error) {
 
 func (l *LargeKeys) write(database int, k *keyspace.Key, s *keyspace.StreamValue) (err error) {
 	if l.file == nil {
-		if l.file, err = os.CreateTemp("", "millrace-import-"); err != nil {
+		l.file, err = os.CreateTemp("", "millrace-import-")
+		if err != nil {
 			return err
 		}
 		_ = os.Remove(l.file.Name()) // where an open file can't be removed, Close removes it

@@ -37,7 +37,8 @@ func (l *link) line() (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if text = strings.TrimSpace(text); text != "" {
+		text = strings.TrimSpace(text)
+		if text != "" {
 			return text, nil
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/millrace-io/millrace/rdb"
 )
 
-// FileOptions say what to import from the files of a Redis.
+// FileOptions select what to import from the files of a Redis.
 type FileOptions struct {
 	Pattern   string     // of the names of keys; * also imports functions and scripts
 	Replace   bool       // overwrite existing keys and libraries

@@ -49,7 +49,8 @@ func (l *Loader) Put(database int, name string, deadline int64, value []byte) er
 func (l *Loader) putKey(k *rdb.FileKey, m rdb.Measure) (err error) {
 	deadline := k.Deadline
 	if l.postponed != nil {
-		if deadline, err = l.postponed.key(k); err != nil {
+		deadline, err = l.postponed.key(k)
+		if err != nil {
 			return err
 		}
 	}
@@ -57,7 +58,8 @@ func (l *Loader) putKey(k *rdb.FileKey, m rdb.Measure) (err error) {
 	case l.needsPieces(k, m):
 		return l.putPieces(k, deadline)
 	case k.FieldsExpire():
-		if l.payload, err = appendHash(l.payload[:0], k, m.Elements, l.postponed.field); err != nil {
+		l.payload, err = appendHash(l.payload[:0], k, m.Elements, l.postponed.field)
+		if err != nil {
 			return fmt.Errorf("key %.200q: %w", k.Name, err)
 		}
 	default:

@@ -15,7 +15,7 @@ type Node struct {
 	keys      int       // before the import
 	libraries libraries // before the import; nil: unknown
 	sessions  []*session
-	// shared says that another client may have written to the node, so the import must not empty it.
+	// shared means that another client may have written to the node, so the import must not empty it.
 	shared    bool
 	written   bool // the node has reported such a write
 	postponed bool // a session has postponed deadlines

@@ -83,7 +83,7 @@ const clientName = "millrace-import"
 // One goroutine may use it.
 type client struct {
 	server
-	// patient says that the client retries until its context ends, instead of once.
+	// patient means that the client retries until its context ends, instead of once.
 	patient  bool
 	conn     redis.Conn // nil: not connected
 	database int

@@ -220,7 +220,7 @@ func (s *shard) replay(ctx context.Context, bytes int64) error {
 	return context.Cause(ctx)
 }
 
-// reportApplied tells the replica when the node has stored what was replayed so far.
+// reportApplied notifies the replica when the node has stored what was replayed so far.
 func (s *shard) reportApplied() error {
 	if s.sequencer.inMulti {
 		return nil

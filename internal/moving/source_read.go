@@ -42,7 +42,8 @@ func (s *shard) read(ctx context.Context, database int, reads []call, atomically
 	if err := checkReplies(r.replies); err != nil {
 		return r, err
 	}
-	if r.time, err = millisecondsOf(resultOf(stateReplies[len(state)-1])); err != nil {
+	r.time, err = millisecondsOf(resultOf(stateReplies[len(state)-1]))
+	if err != nil {
 		r.time = time.Now().UnixMilli()
 	}
 	replication, err := infoOf(resultOf(stateReplies[0]))

@@ -58,7 +58,8 @@ func (f *Follower) switchOver(ctx context.Context, a *attempt) (o *Outcome, err 
 	f.fenced.Store(true)
 	o = &Outcome{Behind: Behind{}}
 	err = a.withinDrainLimit(ctx, func() (err error) {
-		if o.Warnings, err = f.fences.fence(ctx, a.topology); err != nil {
+		o.Warnings, err = f.fences.fence(ctx, a.topology)
+		if err != nil {
 			return err
 		}
 		return a.each(ctx, func(s *shard) error { return s.drain(ctx) })
@@ -66,7 +67,8 @@ func (f *Follower) switchOver(ctx context.Context, a *attempt) (o *Outcome, err 
 	if err != nil {
 		return nil, err
 	}
-	if o.Keys, err = a.countKeys(o.Behind); err != nil {
+	o.Keys, err = a.countKeys(o.Behind)
+	if err != nil {
 		return nil, err
 	}
 	if err := a.each(ctx, func(s *shard) error { return s.node.settleLast() }); err != nil {

@@ -24,7 +24,7 @@ const (
 	cluster    deployment = "cluster"
 )
 
-// topology says which servers hold the data of a source.
+// topology describes which servers hold the data of a source.
 type topology struct {
 	deployment deployment
 	masters    []*master
@@ -103,7 +103,8 @@ func (c *client) deployment(ctx context.Context) (deployment, error) {
 // refresh returns the current topology, from the first informant that answers.
 func (t *topology) refresh(ctx context.Context) (current *topology, err error) {
 	for _, informant := range t.informants {
-		if current, err = describe(ctx, informant); err == nil {
+		current, err = describe(ctx, informant)
+		if err == nil {
 			break
 		}
 	}
