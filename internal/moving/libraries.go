@@ -51,6 +51,7 @@ func libraryName(source string) string {
 
 // loadLibrary loads a library. With replace it overwrites one of the same name.
 func (l *Loader) loadLibrary(source string, replace bool) error {
+	l.loaded = append(l.loaded, libraryName(source))
 	load := call{"FUNCTION", "LOAD", source}
 	if replace {
 		load = call{"FUNCTION", "LOAD", "REPLACE", source}
@@ -63,14 +64,14 @@ func (l *Loader) loadLibrary(source string, replace bool) error {
 	})
 }
 
-// setLibraries makes the node's libraries equal to the given ones.
-func (l *Loader) setLibraries(want libraries) error {
+// setLibraries loads the wanted libraries where the node differs, and deletes those of the unwanted names that are not among them.
+func (l *Loader) setLibraries(want libraries, unwanted []string) error {
 	has, err := librariesOf(l.ask("FUNCTION", "LIST", "WITHCODE"))
 	if err != nil {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(has)) {
-		if _, wanted := want[name]; !wanted {
+		if _, wanted := want[name]; !wanted && slices.Contains(unwanted, name) {
 			if err := l.send(call{"FUNCTION", "DELETE", name}, nil); err != nil {
 				return err
 			}

@@ -17,6 +17,7 @@ type Loader struct {
 	payload   []byte     // of the last key
 	postponed *postponed // nil: keys get their own deadlines
 	staging   *dbKey     // holds a part of a large value; nil: there is none
+	loaded    []string   // names of libraries
 
 	counts   sync.Mutex // covers what follows
 	written  int

@@ -20,6 +20,7 @@ type Node struct {
 	written   bool // the node has reported such a write
 	postponed bool // a session has postponed deadlines
 	databases map[int]bool
+	loaded    []string // names of the libraries that the sessions have loaded
 }
 
 // session is a loader with its connection, and a watch for the writes of other clients.
@@ -64,16 +65,22 @@ func (n *Node) open(replace bool, owns func(string) bool) (*session, error) {
 	}
 	s := &session{Loader: NewLoader(conn, replace), others: new(writeWatch)}
 	s.limits = n.Limits
-	if n.keys == 0 {
-		s.others.start(n.dial, s.pipeline, owns)
-	}
 	n.sessions = append(n.sessions, s)
-	return s, nil
+	if n.keys > 0 {
+		return s, nil
+	}
+	s.others.start(n.dial, s.pipeline, owns)
+	n.keys, err = s.keyCount() // another client may have written since Connect
+	n.shared = n.shared || n.keys > 0 || err != nil
+	return s, err
 }
 
 // openForReplay starts a session that postpones deadlines.
 func (n *Node) openForReplay(owns func(string) bool) (*session, error) {
 	s, err := n.open(true, owns)
+	if err == nil {
+		err = n.CheckEmpty()
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -90,6 +97,7 @@ func (n *Node) Close() {
 		n.written = n.written || seen
 		n.shared = n.shared || seen || !complete
 		maps.Copy(n.databases, s.databases)
+		n.loaded = append(n.loaded, s.loaded...)
 		_ = s.conn.Close() // nothing waits to be sent
 	}
 	n.sessions = nil
@@ -109,7 +117,7 @@ func (n *Node) withLoader(f func(*Loader) error) error {
 	return f(l)
 }
 
-// reset deletes all keys, and the libraries that the node did not have before.
+// reset deletes all keys, and restores the libraries that the import has loaded or replaced.
 func (n *Node) reset() error {
 	n.Close()
 	if n.written {
@@ -119,7 +127,7 @@ func (n *Node) reset() error {
 		if _, err := l.ask("FLUSHALL"); err != nil || n.libraries == nil {
 			return err
 		}
-		return l.setLibraries(n.libraries)
+		return l.setLibraries(n.libraries, n.loaded)
 	})
 }
 

@@ -31,6 +31,9 @@ func (p *player) play(c command, keys []keyRef) error {
 	if c.name == "RESTORE" {
 		return p.restore(c)
 	}
+	if c.name == "FUNCTION" && c.word(1) == "LOAD" {
+		p.node.loaded = append(p.node.loaded, libraryName(string(c.args[len(c.args)-1])))
+	}
 	c, deadline, err := postponeIn(c)
 	if err != nil {
 		return fmt.Errorf("key %.200q: %w", keys[0].name, err)

@@ -131,7 +131,7 @@ func (f *Follower) finish(ctx context.Context, a *attempt, o *Outcome) error {
 	if libraries != nil && f.node.libraries != nil {
 		want := maps.Clone(f.node.libraries)
 		maps.Copy(want, libraries)
-		if err := a.shards[0].node.setLibraries(want); err != nil {
+		if err := a.shards[0].node.setLibraries(want, nil); err != nil {
 			return err
 		}
 	}
