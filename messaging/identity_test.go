@@ -60,3 +60,19 @@ func TestChangingARepeatedHeaderReplacesAllItsValues(t *testing.T) {
 		}
 	}
 }
+
+// A value of HeaderPacked that no provider can have written stays an ordinary header.
+func TestForeignPackedHeaderIsKept(t *testing.T) {
+	for _, values := range [][]string{{"junk"}, {"a=b", "c=d"}, {"a=%zz"}, {"a=b c"}, {"b=1&a=2"}, {"a=b&junk"}, {";"}, {";x&;y"}, {"&"}} {
+		headers := map[string][]string{messaging.HeaderPacked: values}
+		packed, origin, ours := messaging.UnpackMessage(headers)
+		if ours || len(packed) > 0 || origin != "" || !reflect.DeepEqual(headers[messaging.HeaderPacked], values) {
+			t.Errorf("%q is read as %q with the origin %q, and leaves %q", values, packed, origin, headers)
+		}
+	}
+	headers := map[string]string{messaging.HeaderPacked: "junk"}
+	_, ours := messaging.Unpack(headers)
+	if ours || headers[messaging.HeaderPacked] != "junk" {
+		t.Errorf("Unpack returns %t, and leaves %q", ours, headers)
+	}
+}

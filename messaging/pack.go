@@ -24,29 +24,37 @@ func PackMessage(m *Message, mustPack func(name, value string) bool) string {
 			packed[name] = slices.Clone(values)
 		}
 	}
-	text := packed.Encode()
-	if m.DedupKey == "" {
+	return pack(packed, m.DedupKey)
+}
+
+func pack(headers url.Values, dedupKey string) string {
+	text := headers.Encode()
+	if dedupKey == "" {
 		return text
 	}
 	if text != "" {
 		text += "&"
 	}
-	return text + keySeparator + url.QueryEscape(m.DedupKey)
+	return text + keySeparator + url.QueryEscape(dedupKey)
 }
 
 // UnpackMessage removes HeaderPacked from the headers of a message, and returns the headers and the Origin in it. ours reports
-// whether a provider has published the message.
+// whether a provider has published the message. A HeaderPacked that is repeated, or that PackMessage cannot have returned, belongs
+// to another program and stays in headers.
 func UnpackMessage(headers map[string][]string) (packed map[string][]string, origin string, ours bool) {
 	texts := headers[HeaderPacked]
-	delete(headers, HeaderPacked)
-	if len(texts) == 0 {
+	if len(texts) != 1 {
 		return nil, "", false
 	}
-	packed, origin = unpack(texts[len(texts)-1])
+	packed, origin = unpack(texts[0])
+	if pack(packed, origin) != texts[0] {
+		return nil, "", false
+	}
+	delete(headers, HeaderPacked)
 	return packed, origin, true
 }
 
-// unpack parses the text of PackMessage, which is always valid. url.ParseQuery would return nothing for very many parameters.
+// unpack parses the text of PackMessage, and skips what is invalid. url.ParseQuery would return nothing for very many parameters.
 func unpack(text string) (packed map[string][]string, origin string) {
 	packed = map[string][]string{}
 	for parameter := range strings.SplitSeq(text, "&") {
@@ -68,9 +76,13 @@ func Pack(headers map[string]string, mustPack func(name, value string) bool) str
 
 // Unpack is UnpackMessage for a provider that supports neither repeated headers nor DedupKey.
 func Unpack(headers map[string]string) (packed map[string]string, ours bool) {
-	text, ours := headers[HeaderPacked]
-	delete(headers, HeaderPacked)
-	values, _ := unpack(text)
+	var values map[string][]string
+	if text, has := headers[HeaderPacked]; has {
+		values, _, ours = UnpackMessage(map[string][]string{HeaderPacked: {text}})
+	}
+	if ours {
+		delete(headers, HeaderPacked)
+	}
 	var m Message
 	m.SetHeaders(values)
 	return m.Headers, ours

@@ -33,6 +33,7 @@ var entryRows = []struct {
 	{"binary name", []any{"\xfe", "1"}, "", "", `{"\udcfe":"1"}`, headers{"\xfe": {"1"}}},
 	{"repeated field", []any{"tag", "a", "key", "k", "tag", "b"}, "", "k", `{"tag":"a","key":"k","tag":"b"}`, headers{"tag": {"a", "b"}, "key": {"k"}}},
 	{"repeated header", []any{"tag", "a", "data", "x", "tag", "\xff"}, "", "", "x", headers{"tag": {"a", "\xff"}}},
+	{"foreign Millrace-Headers", []any{"data", "x", "Millrace-Headers", "junk"}, "", "", "x", headers{"Millrace-Headers": {"junk"}}},
 	{"repeated data", []any{"data", "1", "data", "2"}, "", "", "2", headers{"data": {"1"}}},
 }
 
