@@ -83,6 +83,9 @@ func Try(ctx context.Context, timeout time.Duration, f func(ctx context.Context)
 		}
 		select {
 		case <-ctx.Done():
+			if errors.Is(err, context.Cause(ctx)) {
+				return err
+			}
 			return fmt.Errorf("%w: %w", context.Cause(ctx), err)
 		case <-time.After(pause):
 		}

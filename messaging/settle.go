@@ -31,6 +31,9 @@ const (
 	opRelease
 )
 
+// opNames are for the log.
+var opNames = [...]string{opAck: "acknowledgements", opRenew: "lease renewals", opBury: "a dead letter", opRelease: "to release messages"}
+
 // first returns when the next outcome can be sent.
 func (t *unsettled) first(now time.Time) (at time.Time, is bool) {
 	if t.empty() {
@@ -104,7 +107,7 @@ func (s *session) settled(o op, now time.Time) {
 		s.unsettled.notBefore = now.Add(reconnect(s.unsettled.failures))
 	}
 	if refused && s.unsettled.failures == 1 {
-		s.Logger.Warn("the broker refuses to take what became of messages, trying again", "messages", len(o.flights), "err", o.err)
+		s.Logger.Warn("the broker refuses "+opNames[o.kind]+", trying again", "messages", len(o.flights), "err", o.err)
 	}
 	switch {
 	case o.kind == opRenew:

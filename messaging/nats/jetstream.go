@@ -99,12 +99,25 @@ func (b *StreamBroker) Publish(ctx context.Context, msgs ...messaging.Message) e
 			if errors.Is(err, jetstream.ErrNoStreamResponse) {
 				err = fmt.Errorf("no stream takes %s: %w", a.Msg().Subject, err)
 			}
+			if errors.Is(err, jetstream.ErrAsyncPublishTimeout) {
+				return b.unacknowledged(a.Msg().Subject, err)
+			}
 			return streamFailure(err)
 		case <-ctx.Done():
-			return context.Cause(ctx)
+			return b.unacknowledged(a.Msg().Subject, context.Cause(ctx))
 		}
 	}
 	return nil
+}
+
+// unacknowledged explains why a publish has no reply. A denial shows only as the last error of the connection. That may be from
+// an earlier try, so the result is not permanent.
+func (b *StreamBroker) unacknowledged(subject string, cause error) error {
+	last := b.core.nc.LastError()
+	if denies(last, "Publish", []string{subject}) {
+		return fmt.Errorf("no acknowledgement from JetStream (last error of the connection: %s): %w", last, cause)
+	}
+	return fmt.Errorf("no acknowledgement from JetStream for %s: %w", subject, cause)
 }
 
 // Subscribe implements messaging.Broker.
