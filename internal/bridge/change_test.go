@@ -137,16 +137,57 @@ func TestRefusedDeadLetterIsReported(t *testing.T) {
 		}
 		b.publish("orders", "broken")
 		r := b.start(asItIs, b.routes(`r | orders | json > 0 | "all"`))
-		for _, want := range []string{"503 route r: source refuses 1 dead letters: no permission\n", "200 ready\n"} {
-			time.Sleep(time.Minute)
-			if got := r.page("/readyz"); got != want {
-				t.Errorf("/readyz says %swant %s", got, want)
-			}
-			fixed.Store(true)
-		}
-		r.end()
+		r.checkReadyUntilFixed(&fixed, "503 route r: source refuses 1 dead letters: no permission\n")
 		if got := values(b.source.Published("orders.dead")); !slices.Equal(got, []string{"broken"}) {
 			t.Errorf("dead letters: %q", got)
 		}
+	})
+}
+
+// A source that refuses acknowledgements stalls the route, so the bridge is not ready.
+func TestRefusedAcknowledgementIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBench(t)
+		var fixed atomic.Bool
+		b.source.Fail = func(op string, _ messaging.Message) error {
+			if op == "ack" && !fixed.Load() {
+				return messaging.Permanent(errors.New("no permission"))
+			}
+			return nil
+		}
+		b.publish("orders", "1")
+		r := b.start(asItIs, b.routes(`r | orders | true | "all"`))
+		r.checkReadyUntilFixed(&fixed, "503 route r cannot acknowledge messages in source: no permission\n")
+	})
+}
+
+// checkReadyUntilFixed checks that /readyz reports a problem until fixed is set. It ends the bridge.
+func (r *running) checkReadyUntilFixed(fixed *atomic.Bool, problem string) {
+	r.t.Helper()
+	for _, want := range []string{problem, "200 ready\n"} {
+		time.Sleep(time.Minute)
+		got := r.page("/readyz")
+		if got != want {
+			r.t.Errorf("/readyz says %swant %s", got, want)
+		}
+		fixed.Store(true)
+	}
+	r.end()
+}
+
+// /readyz also counts the messages that wait for an earlier one with their key.
+func TestReadyCountsAllPendingMessages(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBench(t)
+		var fixed atomic.Bool
+		b.target.Fail = func(string, messaging.Message) error {
+			if fixed.Load() {
+				return nil
+			}
+			return context.DeadlineExceeded
+		}
+		b.publish("orders", "1", "2", "3")
+		r := b.start(asItIs, b.routes(`r | orders | true | "all"`))
+		r.checkReadyUntilFixed(&fixed, "503 route r cannot publish to target (pending messages: 3): not all messages are confirmed: context deadline exceeded\n")
 	})
 }

@@ -7,7 +7,8 @@
 //  2. It keeps its ID. A target that deduplicates has it once, and never takes it for another message with that ID (routes/identity.go).
 //  3. While a target does not take messages, a route holds as many as fit into its Consumer, and the source keeps the others.
 //     None becomes a dead letter for it.
-//  4. /readyz says ready only if each system answers, each route is subscribed, and no message waits for another try.
+//  4. /readyz says ready only if each system answers, each route is subscribed, and no publish, acknowledgement or dead letter
+//     waits for a retry.
 //
 // routes reads the file, expression evaluates what is in it, and systems connects. Used by cmd/millrace-bridge.
 package bridge

@@ -44,12 +44,15 @@ func (b *Bridge) problems() (lines []string) {
 		}
 	}
 	for _, r := range b.routes {
-		source, waiting, target := r.state.failure()
+		source, held, target := r.state.failure()
 		if source != nil {
 			say("route %s receives nothing from %s: %v", r.Name, r.From.Name, source)
 		}
-		if waiting > 0 {
-			say("route %s: %s does not take %d messages, which wait: %v", r.Name, r.To.Name, waiting, target)
+		if target != nil {
+			say("route %s cannot publish to %s (pending messages: %d): %v", r.Name, r.To.Name, held, target)
+		}
+		if err := r.state.ackFailure(); err != nil {
+			say("route %s cannot acknowledge messages in %s: %v", r.Name, r.From.Name, err)
 		}
 		if refused, err := r.state.burialFailure(); refused > 0 {
 			say("route %s: %s refuses %d dead letters: %v", r.Name, r.From.Name, refused, err)

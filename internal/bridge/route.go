@@ -91,7 +91,7 @@ func (r *route) consume(ctx context.Context) error {
 		Broker: watched{r.from.system.Broker, &r.state}, Topics: topics, Group: "bridge." + r.Name, Handler: r.send, Logger: r.logger,
 		Concurrency: concurrency, Retry: messaging.Retry{Attempts: -1, Max: lookEvery},
 	}
-	defer r.state.forgetBurials()
+	defer r.state.consumerEnded()
 	return c.Run(ctx)
 }
 

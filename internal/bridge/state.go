@@ -15,6 +15,7 @@ type state struct {
 
 	mu       sync.Mutex
 	source   error             // why the route receives nothing
+	ack      error             // why the last acknowledgement failed
 	held     map[any]time.Time // by receipt: when a message was published that the route has not finished
 	waiting  map[messageID]error
 	unburied map[any]error // by receipt: why the source has refused the dead letter of a message
@@ -71,10 +72,25 @@ func (s *state) notBuried(d *messaging.Delivery, err error) {
 	s.unburied[d.Receipt] = err
 }
 
-// forgetBurials is called when a consumer has ended. The next one receives its messages again, possibly with other receipts.
-func (s *state) forgetBurials() {
+// acknowledged records the outcome of an acknowledgement. The consumer repeats a failed one as part of the next.
+func (s *state) acknowledged(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.ack = err
+}
+
+// ackFailure returns why the last acknowledgement failed, nil if it succeeded.
+func (s *state) ackFailure() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.ack
+}
+
+// consumerEnded forgets what the source has refused. The next consumer receives those messages again, possibly with other receipts.
+func (s *state) consumerEnded() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.ack = nil
 	clear(s.unburied)
 }
 
@@ -105,12 +121,12 @@ func (s *state) lag(now time.Time) (oldest time.Duration) {
 	return oldest
 }
 
-// failure returns why the route receives nothing, how many messages wait for another try, and why one of them does.
-func (s *state) failure() (source error, waiting int, target error) {
+// failure returns why the route receives nothing, how many messages it holds, and why one of them waits for another try.
+func (s *state) failure() (source error, held int, target error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, target = range s.waiting {
 		break
 	}
-	return s.source, len(s.waiting), target
+	return s.source, len(s.held), target
 }

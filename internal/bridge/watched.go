@@ -37,7 +37,9 @@ func (w watchedSource) Receive(ctx context.Context, most int) ([]*messaging.Deli
 
 // Ack implements messaging.Source.
 func (w watchedSource) Ack(ctx context.Context, ds ...*messaging.Delivery) error {
-	return w.after(w.Source.Ack(ctx, ds...), ds)
+	err := w.Source.Ack(ctx, ds...)
+	w.state.acknowledged(err)
+	return w.after(err, ds)
 }
 
 // Release implements messaging.Source.
