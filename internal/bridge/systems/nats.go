@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 
 	client "github.com/nats-io/nats.go"
@@ -56,7 +57,20 @@ type coreNATS struct {
 
 // Publish implements messaging.Broker.
 func (c coreNATS) Publish(ctx context.Context, msgs ...messaging.Message) error {
-	return c.publisher.Publish(ctx, msgs...)
+	return publishLiteral(ctx, c.publisher, msgs)
+}
+
+// publishLiteral rejects subjects with wildcards, which a server would accept. The providers allow them, as the dead letter of
+// another program's message may need such a subject.
+func publishLiteral(ctx context.Context, b messaging.Broker, msgs []messaging.Message) error {
+	for i := range msgs {
+		for token := range strings.SplitSeq(msgs[i].Topic, ".") {
+			if token == "*" || token == ">" {
+				return messaging.Permanent(fmt.Errorf("%w: %.100q has a wildcard", client.ErrBadSubject, msgs[i].Topic))
+			}
+		}
+	}
+	return b.Publish(ctx, msgs...)
 }
 
 // Close implements messaging.Broker.
@@ -82,6 +96,11 @@ func readJetStream(a *address) (opener, error) {
 			c.Close()
 			return nil, err
 		}
-		return &Connection{Broker: broker, Ping: c.FlushWithContext, Topics: itself}, nil
+		js, err := jetstream.New(c)
+		if err != nil {
+			c.Close()
+			return nil, err
+		}
+		return &Connection{Broker: jetStream{broker, js, name}, Ping: c.FlushWithContext, Topics: itself}, nil
 	}, nil
 }

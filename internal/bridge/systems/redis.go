@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millrace"
 )
 
@@ -24,6 +25,11 @@ func readRedis(a *address) (opener, error) {
 	u := *a.URL
 	u.RawQuery = a.options.Encode()
 	address, cluster := u.String(), a.options.Has("addr")
+	if !a.options.Has("pool_size") {
+		a.options.Set("pool_size", sourcePoolSize)
+	}
+	u.RawQuery = a.options.Encode()
+	sourceAddress := u.String()
 	clear(a.options) // the client reads the others
 	var err error
 	if cluster {
@@ -39,10 +45,16 @@ func readRedis(a *address) (opener, error) {
 		if err != nil {
 			return nil, err
 		}
+		source, err := openRedis(sourceAddress, cluster)
+		if err != nil {
+			_ = broker.Close() // it has not connected yet
+			return nil, err
+		}
 		broker.Remember = remember
+		source.Remember = remember
 		client := broker.Client()
 		return &Connection{
-			Broker: broker,
+			Broker: redisPools{source, broker},
 			Ping:   func(ctx context.Context) error { return client.Ping(ctx).Err() },
 			Topics: func(ctx context.Context, pattern string) ([]string, error) {
 				topics, err := streams(ctx, client, pattern)
@@ -51,6 +63,25 @@ func readRedis(a *address) (opener, error) {
 		}, nil
 	}, nil
 }
+
+// sourcePoolSize limits the connections of all routes that read from one address. They are opened on demand. A route uses two at
+// most: one blocks in a read, and one acknowledges.
+const sourcePoolSize = "4096"
+
+// redisPools publishes through a connection pool of its own, which blocking reads cannot exhaust. That pool keeps the default size,
+// as a route may publish to many topics at a time.
+type redisPools struct {
+	messaging.Broker
+	publisher messaging.Broker
+}
+
+// Publish implements messaging.Broker.
+func (r redisPools) Publish(ctx context.Context, msgs ...messaging.Message) error {
+	return r.publisher.Publish(ctx, msgs...)
+}
+
+// Close implements messaging.Broker.
+func (r redisPools) Close() error { return errors.Join(r.Broker.Close(), r.publisher.Close()) }
 
 func openRedis(address string, cluster bool) (*millrace.Broker, error) {
 	if !cluster {

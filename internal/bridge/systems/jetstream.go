@@ -1,0 +1,77 @@
+package systems
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/nats"
+)
+
+// jetStream checks the subjects of routes, where the server accepts mistakes without an error.
+type jetStream struct {
+	*nats.StreamBroker
+	js   jetstream.JetStream
+	name string // of the stream
+}
+
+// Publish implements messaging.Broker.
+func (j jetStream) Publish(ctx context.Context, msgs ...messaging.Message) error {
+	return publishLiteral(ctx, j.StreamBroker, msgs)
+}
+
+// Subscribe implements messaging.Broker.
+func (j jetStream) Subscribe(ctx context.Context, s messaging.Subscription) (messaging.Source, error) {
+	source, err := j.StreamBroker.Subscribe(ctx, s) // first, as it may create the stream
+	if err != nil {
+		return nil, err
+	}
+	err = j.checkTopics(ctx, s.Topics)
+	if err != nil {
+		_ = source.Close() // it holds no message
+		return nil, err
+	}
+	return source, nil
+}
+
+// checkTopics returns an error if the stream neither accepts nor stores messages for any of the topics.
+func (j jetStream) checkTopics(ctx context.Context, topics []string) error {
+	stream, err := j.js.Stream(ctx, j.name)
+	if err != nil {
+		return err
+	}
+	config := stream.CachedInfo().Config
+	if config.Mirror != nil || len(config.Sources) > 0 || config.SubjectTransform != nil {
+		return nil // its messages can have any subject
+	}
+	for _, topic := range topics {
+		if slices.ContainsFunc(config.Subjects, func(subject string) bool { return overlap(subject, topic) }) {
+			return nil
+		}
+	}
+	for _, topic := range topics { // the stream may have had other subjects before
+		info, err := stream.Info(ctx, jetstream.WithSubjectFilter(topic))
+		if err != nil || len(info.State.Subjects) > 0 {
+			return err
+		}
+	}
+	return messaging.Permanent(fmt.Errorf("the topics %v match no subject of stream %s, which has %v", topics, j.name, config.Subjects))
+}
+
+// overlap reports whether some subject matches both patterns.
+func overlap(a, b string) bool {
+	x, y := strings.Split(a, "."), strings.Split(b, ".")
+	for i := range min(len(x), len(y)) {
+		if x[i] == ">" || y[i] == ">" {
+			return true
+		}
+		if x[i] != y[i] && x[i] != "*" && y[i] != "*" {
+			return false
+		}
+	}
+	return len(x) == len(y)
+}
