@@ -27,6 +27,7 @@ func (b *builder) build(n ast.Node) step {
 		if n.Name == "" {
 			return func(e *evaluation) any { return e.item }
 		}
+		return b.refuse(n, "#%s is not supported", n.Name)
 	case *ast.UnaryNode:
 		return b.unary(n)
 	case *ast.BinaryNode:
@@ -51,8 +52,14 @@ func (b *builder) build(n ast.Node) step {
 		return b.list(n)
 	case *ast.MapNode:
 		return b.object(n)
+	case *ast.SliceNode:
+		return b.refuse(n, "slices such as [0:2] are not supported")
+	case *ast.VariableDeclaratorNode:
+		return b.refuse(n, "variables (let) are not supported")
+	case *ast.SequenceNode:
+		return b.refuse(n, "sequences of expressions (;) are not supported")
 	}
-	return b.refuse(n, "expressions of the bridge do not have this")
+	return b.refuse(n, "%s is not supported", n)
 }
 
 func constant(v any) step { return func(*evaluation) any { return v } }

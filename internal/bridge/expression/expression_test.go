@@ -61,7 +61,7 @@ func TestExpressions(t *testing.T) {
 		{`replace("aaa", "a", "b", 2) + replace("aa", "a", "b", 0) + replace("aa", "a", "b", -1)`, `bbaaabb`},
 		{`replace("aaa", "a", "b", json.id) + replace("ab", "", "-")`, `bbb-a-b-`},
 		{`split("a,b", ",", json.name)`, `column 24: this must be a number, and is a text`},
-		{`json.name + 1`, `column 11: a text and a number can't be added: string() makes a text of a number`},
+		{`json.name + 1`, `column 11: a text and a number can't be added: use float() to add numbers, or string() to join texts`},
 		{`time.Format("2006-01") + string(time.Unix())`, `2026-121798009200`},
 		{`time`, `"2026-12-23T07:00:00Z"`},
 
@@ -99,6 +99,10 @@ func TestExpressions(t *testing.T) {
 		{`text matches key`, `not compiled: column 14: the pattern of matches must be a text in quotes`},
 		{`repeat(text, 1000)`, `not compiled: column 1: unknown name repeat: a text has quotes of its own, as '"repeat"'`},
 		{`1..1000`, `not compiled: column 2: there is no operator .. here`},
+		{`text[0:2]`, `not compiled: column 5: slices such as [0:2] are not supported`},
+		{`let x = 1; x`, `not compiled: column 5: variables (let) are not supported`},
+		{`id; key`, `not compiled: column 1: sequences of expressions (;) are not supported`},
+		{`map(json, #index)`, `not compiled: column 11: #index is not supported`},
 		{`$env`, `not compiled: column 1: unknown name $env: a text has quotes of its own, as '"$env"'`},
 	} {
 		if got := evaluate(t, row.text, &order); got != row.want {

@@ -97,7 +97,7 @@ func (e *evaluation) add(n *ast.BinaryNode, a, b any) any {
 		return x + y
 	}
 	if isText || areTexts {
-		panic(failed(n, "%s and %s can't be added: string() makes a text of a number", kindOf(a), kindOf(b)))
+		panic(failed(n, "%s and %s can't be added: use float() to add numbers, or string() to join texts", kindOf(a), kindOf(b)))
 	}
 	return e.calculate(n, "+", numberOf(n.Left, a), numberOf(n.Right, b))
 }
