@@ -60,6 +60,9 @@ func (o *connection) connect(cmd *cobra.Command, c *config.Config) (redis.Conn, 
 		options = append(options, redis.DialUseTLS(true), redis.DialTLSConfig(t))
 	}
 	conn, err := redis.DialContext(cmd.Context(), "tcp", o.addr(cmd, c), options...)
+	if err == nil {
+		conn, err = o.loginWithoutPassword(conn)
+	}
 	if !o.secure(c) {
 		if err != nil {
 			return nil, explainEnd(err)
@@ -70,6 +73,25 @@ func (o *connection) connect(cmd *cobra.Command, c *config.Config) (redis.Conn, 
 		return nil, fmt.Errorf("%w: name the file of its authority with --ca-cert", err)
 	}
 	return conn, err
+}
+
+// loginWithoutPassword logs in as a user whose password is empty, for which redigo sends no AUTH. It closes conn if that fails.
+func (o *connection) loginWithoutPassword(conn redis.Conn) (redis.Conn, error) {
+	if o.password != "" || o.user == "" || o.user == "default" {
+		return conn, nil
+	}
+	if o.cert != "" { // with tls-auth-clients-user the certificate may have logged the user in
+		current, err := redis.String(conn.Do("ACL", "WHOAMI"))
+		if err == nil && current == o.user {
+			return conn, nil
+		}
+	}
+	_, err := conn.Do("AUTH", o.user, "")
+	if err != nil {
+		_ = conn.Close() // the error of AUTH is the one to report
+		return nil, fmt.Errorf("log in as %s without a password: %w", o.user, err)
+	}
+	return conn, nil
 }
 
 // plain is a connection without TLS. A node closes it before the first reply if the port is for TLS.

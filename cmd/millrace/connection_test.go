@@ -7,7 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gomodule/redigo/redis"
+
 	"github.com/millrace-io/millrace/internal/certtest"
+	"github.com/millrace-io/millrace/messaging/millracetest"
 )
 
 func TestClusterCommandsOverTLS(t *testing.T) {
@@ -54,5 +57,28 @@ func TestClusterCommandsOverTLS(t *testing.T) {
 				t.Errorf("exit code %d, want %d\nstdout: %s\nstderr: %s", code, row.code, &stdout, &stderr)
 			}
 		})
+	}
+}
+
+// With an empty password a command still logs in as --user, and does not run as the default user.
+func TestUserWithEmptyPasswordLogsIn(t *testing.T) {
+	addr := millracetest.Run(t).Addr
+	conn, err := redis.Dial("tcp", addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	for user, password := range map[string]string{"open": "nopass", "ann": ">pw"} {
+		_, err = conn.Do("ACL", "SETUSER", user, "on", password, "~*", "+@all")
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	for user, accepted := range map[string]bool{"open": true, "default": true, "ann": false, "nosuch": false} {
+		var stdout, stderr bytes.Buffer
+		code := run([]string{"top", "--once", "--addr", addr, "--user", user, "--password-file", os.DevNull}, commandSet{}, &stdout, &stderr)
+		if (code == 0) != accepted || !accepted && !strings.Contains(stderr.String(), "WRONGPASS") {
+			t.Errorf("%s: exit code %d: %s", user, code, &stderr)
+		}
 	}
 }

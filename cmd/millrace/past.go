@@ -63,9 +63,23 @@ type past struct{ at, before string }
 
 func (p *past) flags() config.FlagGroup {
 	group := newFlagGroup("Which moment of an archive")
-	group.Flags.StringVar(&p.at, "at", "", "the last moment up to this `time`: 14:32:10, \"2026-12-22 14:32:10\", 2026-12-22T13:32:10Z, a Unix time, an entry ID, 5m or 1d ago, or now")
-	group.Flags.StringVar(&p.before, "before", "", "the last moment without this `entry` of the log, as millrace log dump names it: 0/48213")
+	group.Flags.Var((*nonEmpty)(&p.at), "at", "the last moment up to this `time`: 14:32:10, \"2026-12-22 14:32:10\", 2026-12-22T13:32:10Z, a Unix time, an entry ID, 5m or 1d ago, or now")
+	group.Flags.Var((*nonEmpty)(&p.before), "before", "the last moment without this `entry` of the log, as millrace log dump names it: 0/48213")
 	return group
+}
+
+// nonEmpty is a string flag that rejects an empty value, such as that of an unset shell variable.
+type nonEmpty string
+
+func (s *nonEmpty) String() string { return string(*s) }
+func (s *nonEmpty) Type() string   { return "string" }
+
+func (s *nonEmpty) Set(value string) error {
+	if value == "" {
+		return errors.New("the value is empty: omit the flag for the latest recovery point")
+	}
+	*s = nonEmpty(value)
+	return nil
 }
 
 func (p *past) given() bool { return p.at != "" || p.before != "" }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"strings"
 	"testing"
 	"time"
@@ -43,5 +44,16 @@ func TestTimeWithoutAYearIsInThePast(t *testing.T) {
 func TestWrongTimeIsQuotedAsTyped(t *testing.T) {
 	if _, _, err := parseTime("16:72:29 UTC", time.Now()); err == nil || !strings.Contains(err.Error(), `"16:72:29 UTC"`) {
 		t.Error(err)
+	}
+}
+
+// An unset shell variable in --at or --before must not select the latest recovery point.
+func TestEmptyRecoveryPointIsAUsageError(t *testing.T) {
+	for _, flag := range []string{"--at", "--before"} {
+		var stdout, stderr bytes.Buffer
+		code := run([]string{"restore", t.TempDir(), "--dir", t.TempDir(), flag + "="}, commandSet{}, &stdout, &stderr)
+		if code != 64 || !strings.Contains(stderr.String(), flag) || !strings.Contains(stderr.String(), "empty") {
+			t.Errorf("%s: exit code %d: %s", flag, code, &stderr)
+		}
 	}
 }
