@@ -80,3 +80,30 @@ routes:
 		}
 	})
 }
+
+// Copies of one message that meet again in a topic are duplicates, unless a route has changed one.
+func TestFanOutThenFanIn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBench(t)
+		all, err := routes.Read("routes.yaml", []byte(`
+connections: {source: 'redis://source:1', target: 'redis://target:1'}
+routes:
+  - {name: out, from: {connection: source, topics: [orders]}, to: {connection: target, topic: '["a", "b"]'}}
+  - {name: same, from: {connection: target, topics: [a, b]}, to: {connection: target, topic: '"same"'}}
+  - {name: changed, from: {connection: target, topics: [a, b]}, to: {connection: target, topic: '"changed"', key: topic}}
+`), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		b.publish("orders", "7")
+		r := b.start(asItIs, all)
+		time.Sleep(time.Minute)
+		r.end()
+		for topic, want := range map[string]int{"same": 1, "changed": 2} {
+			got := len(b.target.Published(topic))
+			if got != want {
+				t.Errorf("%s has %d messages, want %d", topic, got, want)
+			}
+		}
+	})
+}
