@@ -114,7 +114,7 @@ func importFiles(t *testing.T, program string, source *redis.Client, partitions 
 				out, err := run(t, "import", "--from", way.from, "--addr", p.Addr, "--leave-out")
 				_, left, _ := strings.Cut(out, "Not imported:")
 				onlyArrays := strings.Count(left, " commands ") == strings.Count(left, " commands AR")
-				if err != nil || !onlyArrays || strings.Contains(out, "refused") && !strings.Contains(left, " commands AR") {
+				if err != nil || !onlyArrays {
 					t.Fatalf("%v: %s", err, out)
 				}
 				sameDatabases(t, way.equals, p.Addr, way.name == "aof")

@@ -82,7 +82,7 @@ func (o *connection) loginWithoutPassword(conn redis.Conn) (redis.Conn, error) {
 	}
 	if o.cert != "" { // with tls-auth-clients-user the certificate may have logged the user in
 		current, err := redis.String(conn.Do("ACL", "WHOAMI"))
-		if err == nil && current == o.user {
+		if err != nil || current == o.user { // that user may lack the right to ask
 			return conn, nil
 		}
 	}

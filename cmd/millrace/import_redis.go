@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 
 	"github.com/millrace-io/millrace/internal/export"
@@ -139,9 +140,7 @@ func (i *importing) load(ctx context.Context, node *moving.Node, parts []moving.
 			return err
 		}
 		fmt.Fprintf(out, "The node has %d keys, after %d keys and %d commands of the Redis.\n", r.Keys, content.Keys+content.Expired, content.Commands)
-		if r.Skipped > 0 {
-			fmt.Fprintf(out, "It has refused %d of the commands: the keys that they wrote differ from the Redis.\n", r.Skipped)
-		}
+		maps.Copy(content.Behind, r.Rejected)
 		fmt.Fprint(out, crossingWarning(r.Crossing))
 	}
 	if len(content.Behind) > 0 {

@@ -3,7 +3,8 @@ package moving
 import (
 	"context"
 	"fmt"
-	"sync/atomic"
+	"strings"
+	"sync"
 	"time"
 
 	"github.com/millrace-io/millrace/rdb"
@@ -115,8 +116,8 @@ func (n *Node) loadCode(l *Loader, file *rdb.FileReader) error {
 
 // Replayed is the result of importing an AOF.
 type Replayed struct {
-	Keys     int // on the node
-	Skipped  int // commands that were left out, or that the node has rejected
+	Keys     int    // on the node
+	Rejected Behind // commands that the node has rejected
 	Crossing Behind
 }
 
@@ -134,14 +135,17 @@ func (n *Node) Replay(ctx context.Context, parts []Part, leaveOut bool) (*Replay
 }
 
 func (n *Node) replay(ctx context.Context, l *Loader, parts []Part, leaveOut bool) (*Replayed, error) {
-	r := &Replayed{Crossing: Behind{}}
-	var skipped atomic.Int64
+	r := &Replayed{Crossing: Behind{}, Rejected: Behind{}}
+	var rejecting sync.Mutex
 	p := &player{node: l, crossing: r.Crossing.addCommand}
 	p.rejected = func(c command, err error) error {
 		if !leaveOut || isFatal(err) {
 			return fmt.Errorf("the node has rejected %s: %w", c.name, err)
 		}
-		skipped.Add(1)
+		rejecting.Lock()
+		defer rejecting.Unlock()
+		code, _, _ := strings.Cut(err.Error(), "'") // what follows may quote arguments, which would make the kinds unbounded
+		r.Rejected.add(fmt.Sprintf("commands %s that the node has rejected (%.100s)", c.name, strings.TrimSpace(code)), c.firstKey())
 		return nil
 	}
 	var commands sequencer
@@ -150,7 +154,6 @@ func (n *Node) replay(ctx context.Context, l *Loader, parts []Part, leaveOut boo
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case n.unsupported(c) != "":
-			skipped.Add(1)
 			return nil
 		}
 		return p.play(c, c.keys())
@@ -175,7 +178,6 @@ func (n *Node) replay(ctx context.Context, l *Loader, parts []Part, leaveOut boo
 	if err == nil {
 		r.Keys, err = l.keyCount()
 	}
-	r.Skipped = int(skipped.Load())
 	return r, err
 }
 
