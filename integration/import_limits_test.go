@@ -30,7 +30,7 @@ func TestImportRunsOnlyDataCommands(t *testing.T) {
 
 // The cluster redirects clients, and takes no command that is as large as the keys.
 func TestImportOfLargeKeysIntoACluster(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further kind of import; see TestImportFromABackup")
+	suite.Heavy(t, suite.Trials, "it takes ten seconds; TestImportOfCompressedValues also writes values in pieces")
 	t.Parallel()
 	source := serve(t, t.TempDir(), "--enable-debug-command", "local")
 	c, filler := source.client(), strings.Repeat("x", 100_000)

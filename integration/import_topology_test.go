@@ -147,7 +147,7 @@ func refusesWrites(t *testing.T, addr string) {
 
 // All masters are followed through a failover and the migration of a slot, and switch together.
 func TestImportFollowsARedisCluster(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a Redis Cluster takes seconds to form")
+	suite.Heavy(t, suite.Trials, "it takes ten seconds; TestSessionOfMovingFromAClusterRuns also imports a Redis Cluster")
 	t.Parallel()
 	s := startRedisCluster(t, tool(t, "redis-server"))
 	i := startImport(t, serve(t, t.TempDir(), "--partitions", "2"), "--from", s.replica)

@@ -67,7 +67,9 @@ func changeAtRandom(t *testing.T, c *client, rng *rand.Rand, n int) {
 	shapes := slices.Concat(replayed, replayedKeys, replayedScripts)
 	for range n {
 		key := fmt.Sprint("k", rng.IntN(6))
-		words := strings.Split(fmt.Sprintf(shapes[rng.IntN(len(shapes))]+"%.0[1]d%.0[2]d%.0[3]d", rng.IntN(6), rng.IntN(3), rng.IntN(9)), " ")
+		shape := shapes[rng.IntN(len(shapes))]
+		holes := strings.NewReplacer("%[1]d", fmt.Sprint(rng.IntN(6)), "%[2]d", fmt.Sprint(rng.IntN(3)), "%[3]d", fmt.Sprint(rng.IntN(9)))
+		words := strings.Split(holes.Replace(shape), " ")
 		if rng.IntN(40) == 0 {
 			if payload, ok := exchange(t, c, "DUMP", key).(string); ok && payload != "QUEUED" {
 				words = []string{"RESTORE", key + "r", fmt.Sprint(rng.IntN(2) * 20), payload, "REPLACE"}
@@ -134,6 +136,7 @@ func replayAgain(t *testing.T, first uint64, snapshot bool) {
 	for _, cmd := range lasting {
 		c.must(t, cmd)
 	}
+	// Every other short deadline is earlier than this one. So no key expires between the two hashes.
 	c.must(t, "DEL gone")
 	c.must(t, "XADD gone * f v")
 	c.must(t, "EXPIRE gone 1")
