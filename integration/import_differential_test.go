@@ -113,8 +113,9 @@ func importFiles(t *testing.T, program string, source *redis.Client, partitions 
 				p := serve(t, t.TempDir(), "--partitions", n)
 				out, err := run(t, "import", "--from", way.from, "--addr", p.Addr, "--leave-out")
 				_, left, _ := strings.Cut(out, "Not imported:")
-				onlyArrays := strings.Count(left, " commands ") == strings.Count(left, " commands AR")
-				if err != nil || !onlyArrays {
+				// Redis 7.0 can create a key without logging it. A RENAME of that key then also fails when Redis loads the AOF.
+				expected := strings.Count(left, " commands AR") + strings.Count(left, "(ERR no such key)")
+				if err != nil || strings.Count(left, " commands ") != expected {
 					t.Fatalf("%v: %s", err, out)
 				}
 				sameDatabases(t, way.equals, p.Addr, way.name == "aof")
