@@ -82,6 +82,7 @@ func (p *pool) chunk(size int) *chunk {
 	if size <= chunkSize {
 		if n := len(p.chunks); n > 0 {
 			c := p.chunks[n-1]
+			p.chunks[n-1] = nil
 			p.chunks = p.chunks[:n-1]
 			return c
 		}
@@ -136,6 +137,7 @@ func (p *pool) release(m *memory) {
 func (p *pool) slot() *slot {
 	if n := len(p.slots); n > 0 {
 		sl := p.slots[n-1]
+		p.slots[n-1] = nil // a slot that is never recycled would otherwise keep its partition in memory
 		p.slots = p.slots[:n-1]
 		return sl
 	}

@@ -44,7 +44,7 @@ func (r *slotRouter) Refresh() { r.wake.Notify() }
 
 // Uses implements ClusterRouter.
 func (r *slotRouter) Uses(to Partition) bool {
-	return slices.ContainsFunc(r.table.Load().routes, func(p *route) bool { return p.To == to })
+	return slices.ContainsFunc(r.table.Load().routes, func(p *route) bool { return p.to() == to })
 }
 
 // Run implements ClusterRouter.
@@ -75,7 +75,7 @@ func (r *slotRouter) reroute() {
 		switch {
 		case i < 0 || wanted[i].Assignment != p.Assignment:
 			moved, drained = append(moved, p), r.drain(p) && drained
-		case (wanted[i].To != p.To || p.paused.Load()) && r.drain(p):
+		case (wanted[i].To != p.to() || p.paused.Load()) && r.drain(p):
 			r.replace([]*route{p}, wanted[i:i+1])
 		}
 	}
@@ -112,7 +112,7 @@ func (r *slotRouter) drain(p *route) bool {
 		for p.reading.Load() > 0 {
 			runtime.Gosched()
 		}
-		p.To.Submit([]*replication.Request{{SlotsVersion: replication.AnySlots, Exec: []*replication.Request{}, To: drainOf{r, p}}})
+		p.to().Submit([]*replication.Request{{SlotsVersion: replication.AnySlots, Exec: []*replication.Request{}, To: drainOf{r, p}}})
 	}
 	return p.drained.Load()
 }
@@ -131,15 +131,18 @@ func (d drainOf) Fill(replication.Outcome, []byte) {
 
 // replace replaces old routes in the table with new ones that cover the same slots, and reroutes their requests.
 func (r *slotRouter) replace(old []*route, with []Route) {
-	for _, p := range old {
-		if !slices.ContainsFunc(with, func(w Route) bool { return w.To == p.To }) {
-			p.To.ReturnWaiters()
-		}
-	}
 	fresh := make([]*route, len(with))
 	for i, w := range with {
-		fresh[i] = &route{Route: w}
+		fresh[i] = newRoute(w)
 		fresh[i].pause()
+	}
+	for _, p := range old {
+		if i := slices.IndexFunc(with, func(w Route) bool { return w.To == p.to() }); i >= 0 {
+			fresh[i].target = p.target
+			continue
+		}
+		p.to().ReturnWaiters()
+		defer p.target.Store(new(Partition(nowhere{})))
 	}
 	var reqs []*replication.Request
 	r.mu.Lock()
@@ -174,7 +177,8 @@ func (r *slotRouter) giveUp(before time.Time) {
 	}
 }
 
-// nowhere is the placeholder partition of a router that has no routes yet. Its route is paused, so it receives no requests.
+// nowhere is the placeholder partition of a router that has no routes yet, and of a replaced route. Such routes are paused, so it
+// receives no requests.
 type nowhere struct{ Partition }
 
 func (nowhere) Busy() bool                                              { return false }

@@ -20,7 +20,12 @@ type Route struct {
 // route is a Route in a routing table. When the partition's slots change, or it is reached differently, the route is paused, drained
 // and replaced (reroute.go). For a single-partition request, Request.RouteState is its route.
 type route struct {
-	Route
+	ID replication.PartitionID
+	hashslot.Assignment
+	// target is shared by successive routes to one partition, and is cleared when the table no longer uses the partition. An idle
+	// connection may keep a request, and so a replaced route, for any time. That must not keep a dropped replica in memory.
+	target *atomic.Pointer[Partition]
+
 	paused   atomic.Bool // requests are held back
 	replaced atomic.Bool // requests must be rerouted
 	reading  atomic.Int32
@@ -33,6 +38,15 @@ type route struct {
 	held     []*replication.Request
 }
 
+func newRoute(r Route) *route {
+	target := new(atomic.Pointer[Partition])
+	target.Store(&r.To)
+	return &route{ID: r.ID, Assignment: r.Assignment, target: target}
+}
+
+// to returns the route's partition.
+func (r *route) to() Partition { return *r.target.Load() }
+
 // dispatch passes requests to the partition, or holds them while paused. It returns false if the route was replaced.
 func (r *route) dispatch(reqs []*replication.Request, how func(Partition, []*replication.Request)) bool {
 	r.mu.Lock()
@@ -43,7 +57,7 @@ func (r *route) dispatch(reqs []*replication.Request, how func(Partition, []*rep
 	case r.paused.Load():
 		r.held = append(r.held, reqs...)
 	default:
-		how(r.To, reqs)
+		how(r.to(), reqs)
 	}
 	return true
 }
@@ -104,7 +118,7 @@ func (r *route) open(first []*replication.Request) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if all := append(first, r.held...); len(all) > 0 {
-		r.To.Submit(all)
+		r.to().Submit(all)
 	}
 	r.held = nil
 	r.paused.Store(false)
@@ -117,7 +131,7 @@ func (r *route) readNow(reqs []*replication.Request) (taken int, later bool) {
 	if r.paused.Load() {
 		return 0, false
 	}
-	return r.To.ReadNow(reqs)
+	return r.to().ReadNow(reqs)
 }
 
 // assign records the route and its slot version in the request. It does not submit the request.

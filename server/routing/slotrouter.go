@@ -34,10 +34,10 @@ func newSlotRouter(o Options) *slotRouter {
 	r.bins.New = func() any { return &bins{router: r} }
 	var routes []*route
 	for i, to := range o.Partitions {
-		routes = append(routes, &route{Route: Route{replication.PartitionID(i), hashslot.Assignment{Range: hashslot.InitialRange(i, len(o.Partitions))}, to}})
+		routes = append(routes, newRoute(Route{replication.PartitionID(i), hashslot.Assignment{Range: hashslot.InitialRange(i, len(o.Partitions))}, to}))
 	}
 	if routes == nil {
-		first := &route{Route: Route{replication.Meta, hashslot.Assignment{Range: hashslot.All}, nowhere{}}}
+		first := newRoute(Route{replication.Meta, hashslot.Assignment{Range: hashslot.All}, nowhere{}})
 		first.pause()
 		first.drained.Store(true)
 		routes = append(routes, first)
@@ -251,7 +251,7 @@ func (r *slotRouter) Busy() bool {
 		return r.Solo.Busy()
 	}
 	t := r.table.Load()
-	return len(t.routes) == 1 && t.routes[0].To.Busy()
+	return len(t.routes) == 1 && t.routes[0].to().Busy()
 }
 
 // follow returns the latest copy of q, since rerouting replaces a request with a copy, and that copy's RouteState.
@@ -274,7 +274,7 @@ func (r *slotRouter) Cancel(q *replication.Request) {
 	for last, w := r.follow(q); last != done; last, w = r.follow(last) {
 		switch done = last; w := w.(type) {
 		case *route:
-			w.To.Cancel(last)
+			w.to().Cancel(last)
 		case way:
 			w.cancel()
 		}
@@ -285,7 +285,7 @@ func (r *slotRouter) Cancel(q *replication.Request) {
 func (r *slotRouter) Unblock(q *replication.Request, withError bool, done func(bool)) {
 	q, w := r.follow(q)
 	if p, one := w.(*route); one {
-		p.To.Unblock(q, withError, done)
+		p.to().Unblock(q, withError, done)
 	} else {
 		w.(way).unblock(withError, done)
 	}
@@ -295,7 +295,7 @@ func (r *slotRouter) Unblock(q *replication.Request, withError bool, done func(b
 func (r *slotRouter) Waits(q *replication.Request) bool {
 	q, w := r.follow(q)
 	if p, one := w.(*route); one {
-		return p.To.Waits(q)
+		return p.to().Waits(q)
 	}
 	return w.(way).waits()
 }
