@@ -80,7 +80,7 @@ func (m *Mesh) handshakeInbound(raw net.Conn) (*connection, hello, error) {
 		m.conns.release(h)
 		return nil, theirs, err
 	}
-	return &connection{trackedConn: h, conn: conn, peer: theirs.Identity}, theirs, nil
+	return &connection{trackedConn: h, conn: conn, peer: theirs.Identity, version: theirs.version}, theirs, nil
 }
 
 func (m *Mesh) authenticateInbound(h *trackedConn) (net.Conn, hello, error) {
@@ -114,8 +114,10 @@ func (m *Mesh) admitPeer(h hello, conn net.Conn) error {
 		return refuse("node %016x rejected node %016x: %v", self, h.Node, err)
 	}
 	switch h.purpose {
-	case forMessages, forCalls:
-		return nil
+	case forMessages, forCalls, forExpress, forBulk:
+		if h.purpose.existsIn(h.version) {
+			return nil
+		}
 	case forRaft, forSnapshots:
 		if m.openTransport(h.group) == nil {
 			return &RefusedError{NotNow: true, Reason: fmt.Sprintf("raft group %d is not open on node %016x", h.group, self)}
@@ -133,6 +135,8 @@ func (m *Mesh) serve(ctx context.Context, c *connection, h hello) {
 		m.receive(c, replaced)
 	case forCalls:
 		m.serveCalls(ctx, c)
+	case forExpress, forBulk:
+		m.serveLane(c)
 	case forRaft, forSnapshots:
 		m.handToRaft(c, h)
 		return

@@ -36,12 +36,19 @@
 //
 // # Raft
 //
-// Each group has a raft.NetworkTransport with its own connections, so heartbeats are not queued behind entries, nor entries behind a
-// snapshot. Raft addresses are node IDs in hex, resolved when a connection is opened. Deadlines are measured from the last progress,
-// so a larger message may take longer. Snapshots are compressed with S2, and use separate connections. Entries are not compressed,
-// because their latency matters more. An entry larger than 2 MiB is sent ahead of its AppendEntries request, in calls of 512 KiB
-// (pieces.go), so that heartbeats and other calls can interleave. The mesh also works around two bugs of the library: it retries at
-// once if a pooled connection is dead (retryStale), and it keeps a pipeline from blocking forever (pipeline.go).
+// The requests of all groups to a peer share two connections, called lanes, which are opened on demand. Requests that are queued
+// together are sent in one write, and so are their responses. The express lane carries votes, heartbeats, and appends as long as at
+// most 128 KiB of entries await a response. Other appends use the bulk lane, so they never delay a heartbeat. The accepting side
+// handles the requests of each group in order, and independently of other groups. It responds with an error if Raft has not responded
+// after 5 s.
+//
+// Raft addresses are node IDs in hex, resolved when a connection is opened. Each snapshot has a connection of its own, and is
+// compressed with S2. Its deadlines are measured from the last progress. Entries are not compressed, because their latency matters
+// more. An entry larger than 2 MiB is sent ahead of its AppendEntries request, in calls of 512 KiB (pieces.go).
+//
+// With a peer of protocol version 2, each group instead has a raft.NetworkTransport with its own connections. The mesh works around
+// two bugs of that transport: it retries at once if a pooled connection is dead (retryStale), and it keeps a pipeline from blocking
+// forever (pipeline.go).
 //
 // # Wire format
 //
@@ -67,9 +74,9 @@
 // The length in the hello counts the bytes after node. Version, length and node have the same position in every version, so that any
 // two nodes can identify each other. A proof is an HMAC-SHA256, keyed with the secret, of a label that names the side, the whole hello
 // of the dialling side, and the whole hello of the accepting side. In a rejection the label also includes the reason. The purpose is 1
-// for messages, 2 for calls, 3 for Raft, and 4 for Raft snapshots.
+// for messages, 2 for calls, 3 for one Raft group, 4 for a Raft snapshot, 5 for the express lane, and 6 for the bulk lane.
 //
-// After the handshake, for messages and calls:
+// After the handshake, for messages, calls and lanes:
 //
 //	frame   = length (4) body, up to 576 MiB; a length of 0 is a ping
 //	message = kind (1) body
@@ -81,12 +88,26 @@
 //
 //	piece   = group (4) term (8) index (8) offset (8) bytes
 //
+// In the frames of a lane, every field after the first byte is a uvarint, except for bytes and text:
+//
+//	append      = 1 (1) id group term prevIndex prevTerm commitIndex count entry... bytes
+//	entry       = index term type appendedAt (Unix ns, or 0) extensionsLength dataLength
+//	vote        = 2 (1) id group term lastIndex lastTerm isTransfer
+//	pre-vote    = 3 (1) id group term lastIndex lastTerm
+//	timeout now = 4 (1) id group
+//	response    = 5 (1) id, then for an append: term lastIndex success noRetryBackoff; for a vote or pre-vote: term granted
+//	error       = 6 (1) id text
+//
+// The bytes of an append are each entry's extensions and data, in order.
+//
 // Each side sends a ping when it has sent nothing else for a second. A Raft connection carries the output of raft.NetworkTransport. A
 // snapshot connection carries the same, but as an S2 stream in the direction from the dialling side.
 //
 // # Versions
 //
-// The protocol has been at version 2 since release 0.1.0. A node supports its own version and the previous one, which allows rolling
+// Releases 0.1.0 to 0.3.0 use version 2. Version 3 adds the lanes, and is otherwise the same.
+//
+// A node supports its own version and the previous one, which allows rolling
 // upgrades. The accepting side replies in the version of the hello that it received. If it does not support that version, it replies
 // in its own version and closes the connection. If that is the dialling side's previous version, the dialling side redials with it.
 // Neither side caches the result, so both use the newer version as soon as both support it. Until then each connection to the older

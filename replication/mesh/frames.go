@@ -100,6 +100,7 @@ func (f *frames) write() error {
 		if len(taken) == 0 {
 			select {
 			case <-f.out.ready:
+				f.out.awaitBurst()
 				continue
 			case <-idle.C:
 				if _, err := f.conn.Write(ping[:]); err != nil {

@@ -28,6 +28,8 @@ const (
 	forCalls                        // the dialling side's requests, and their responses
 	forRaft                         // a connection of a Raft group's transport
 	forSnapshots                    // like forRaft, for one snapshot; compressed towards the accepting side
+	forExpress                      // the lane for the Raft requests of all groups, as long as they are small
+	forBulk                         // the lane for the appends that exceed the budget of the express lane
 )
 
 func (p purpose) String() string {
@@ -40,9 +42,16 @@ func (p purpose) String() string {
 		return "raft"
 	case forSnapshots:
 		return "snapshots"
+	case forExpress:
+		return "express lane"
+	case forBulk:
+		return "bulk lane"
 	}
 	return fmt.Sprintf("purpose %d", uint8(p))
 }
+
+// existsIn reports whether a protocol version has the purpose.
+func (p purpose) existsIn(version uint16) bool { return p < forExpress || version >= laneProtocol }
 
 const (
 	magic        = "millrace"

@@ -28,7 +28,8 @@ type cluster struct {
 	mu      sync.Mutex        // guards addrs
 	addrs   map[uint64]string
 	nodes   map[uint64]*node
-	queue   int // QueueBytes for new nodes; 0 for the default
+	queue   int    // QueueBytes for new nodes; 0 for the default
+	version uint16 // the protocol version of new nodes; 0 for the newest
 }
 
 type node struct {
@@ -62,6 +63,7 @@ func (c *cluster) addr(id uint64) (string, bool) {
 func (c *cluster) options(id uint64) mesh.Options {
 	c.t.Helper()
 	o := mesh.Options{Secret: "open sesame", Resolve: c.addr, QueueBytes: c.queue}
+	mesh.SpeakVersion(&o, c.version)
 	var err error
 	addr := fmt.Sprintf("node%d", id)
 	if c.network != nil {

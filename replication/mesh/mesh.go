@@ -12,6 +12,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/singleflight"
 )
 
 const (
@@ -84,7 +86,9 @@ type Mesh struct {
 	running    sync.WaitGroup // every goroutine that Run must wait for
 	handshakes chan struct{}  // semaphore for inbound handshakes
 
-	links atomic.Pointer[map[uint64]*link] // copy-on-write, replaced under mu
+	links     atomic.Pointer[map[uint64]*link] // copy-on-write, replaced under mu
+	lanes     sync.Map                         // the open *lane of each laneKey
+	laneDials singleflight.Group
 
 	mu           sync.Mutex      // guards the fields below
 	ctx          context.Context // Run's context, nil before Run; links and callers that are added later run under it

@@ -18,8 +18,8 @@ type pipeline struct {
 	once      sync.Once
 }
 
-// AppendEntriesPipeline implements raft.Transport.
-func (t *transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
+// dedicatedPipeline opens a pipeline with a connection of its own, for a peer that has no lanes.
+func (t *transport) dedicatedPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
 	inner, err := t.NetworkTransport.AppendEntriesPipeline(id, target)
 	if err != nil {
 		return nil, err

@@ -41,7 +41,7 @@ func TestRefused(t *testing.T) {
 		},
 		"another version": {
 			func(_, two *mesh.Options) { mesh.SpeakVersion(two, 77) },
-			[]string{"node 0000000000000001", "node 0000000000000002", "version 77", "version 2"},
+			[]string{"node 0000000000000001", "node 0000000000000002", "version 77", "version 3"},
 		},
 		"not admitted": {
 			func(one, two *mesh.Options) {

@@ -2,12 +2,14 @@ package mesh
 
 import (
 	"encoding/binary"
+	"runtime"
 	"sync"
 )
 
 const (
 	chunkSize  = 64 << 10
 	freeChunks = 16 // chunks kept for reuse, per connection
+	maxYields  = 2  // see awaitBurst
 )
 
 // sendQueue buffers the frames to be written to a connection. Frames are packed into chunks, so that one write sends many. It never
@@ -82,6 +84,21 @@ func (q *sendQueue) wake() {
 	select {
 	case q.ready <- struct{}{}:
 	default:
+	}
+}
+
+// awaitBurst yields the CPU to the goroutines that are about to add frames. The groups of a node send together, and the writer would
+// otherwise run directly after the first of them.
+func (q *sendQueue) awaitBurst() {
+	for yields, before := 0, 0; yields < maxYields; yields++ {
+		q.mu.Lock()
+		queued := q.bytes
+		q.mu.Unlock()
+		if queued == before {
+			return
+		}
+		before = queued
+		runtime.Gosched()
 	}
 }
 

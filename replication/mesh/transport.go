@@ -1,8 +1,10 @@
 package mesh
 
 import (
+	"errors"
 	"io"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -13,13 +15,17 @@ const (
 	// raftTime is how long Raft waits for a peer that makes no progress. The links detect a dead peer sooner; this timeout is for a
 	// peer with a slow disk.
 	raftTime = 5 * time.Second
-	// pooled is the number of pooled connections per group and peer: one for heartbeats, one for the rest. Pipelines and snapshots use
-	// separate connections.
+	// pooled is the number of pooled connections per group and peer without lanes: one for heartbeats, one for the rest. Pipelines and
+	// snapshots use separate connections.
 	pooled = 2
 )
 
-// transport is the Raft transport of one group.
+// transport is the Raft transport of one group. It sends requests on the lanes that all groups share.
 type transport struct {
+	consumer         chan raft.RPC
+	heartbeatHandler atomic.Pointer[func(raft.RPC)]
+
+	// NetworkTransport has connections of its own. It receives snapshots, and exchanges all requests with peers that have no lanes.
 	*raft.NetworkTransport
 	layer *layer
 	// snapshots sends compressed snapshots over separate connections.
@@ -50,13 +56,40 @@ func (m *Mesh) Transport(group uint32) Transport {
 	}
 	layer, sending := newLayer(m, group, forRaft), newLayer(m, group, forSnapshots)
 	t := &transport{
+		consumer:         make(chan raft.RPC),
 		NetworkTransport: raft.NewNetworkTransportWithConfig(m.raftConfig(layer, pooled)),
 		layer:            layer,
 		snapshots:        raft.NewNetworkTransportWithConfig(m.raftConfig(sending, 0)),
 		sending:          sending,
 	}
 	m.transports[group] = t
+	go t.relay()
 	return t
+}
+
+// relay passes the requests that NetworkTransport receives to the consumer, until the transport is closed.
+func (t *transport) relay() {
+	for {
+		select {
+		case <-t.layer.closed:
+			return
+		case rpc := <-t.NetworkTransport.Consumer():
+			select {
+			case <-t.layer.closed:
+				return
+			case t.consumer <- rpc:
+			}
+		}
+	}
+}
+
+// Consumer implements raft.Transport.
+func (t *transport) Consumer() <-chan raft.RPC { return t.consumer }
+
+// SetHeartbeatHandler implements raft.Transport.
+func (t *transport) SetHeartbeatHandler(handler func(raft.RPC)) {
+	t.heartbeatHandler.Store(&handler)
+	t.NetworkTransport.SetHeartbeatHandler(handler)
 }
 
 func (m *Mesh) raftConfig(stream raft.StreamLayer, pool int) *raft.NetworkTransportConfig {
@@ -102,22 +135,59 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 	if err != nil {
 		return err
 	}
-	return t.retryStale(func() error { return t.NetworkTransport.AppendEntries(id, target, message, resp) })
+	return t.exchange(target, message, resp, func() error { return t.NetworkTransport.AppendEntries(id, target, message, resp) })
 }
 
 // RequestVote implements raft.Transport.
 func (t *transport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	return t.retryStale(func() error { return t.NetworkTransport.RequestVote(id, target, args, resp) })
+	return t.exchange(target, args, resp, func() error { return t.NetworkTransport.RequestVote(id, target, args, resp) })
 }
 
 // RequestPreVote implements raft.WithPreVote.
 func (t *transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	return t.retryStale(func() error { return t.NetworkTransport.RequestPreVote(id, target, args, resp) })
+	return t.exchange(target, args, resp, func() error { return t.NetworkTransport.RequestPreVote(id, target, args, resp) })
 }
 
 // TimeoutNow implements raft.Transport.
 func (t *transport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
-	return t.retryStale(func() error { return t.NetworkTransport.TimeoutNow(id, target, args, resp) })
+	return t.exchange(target, args, resp, func() error { return t.NetworkTransport.TimeoutNow(id, target, args, resp) })
+}
+
+// AppendEntriesPipeline implements raft.Transport.
+func (t *transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
+	node, err := t.nodeAt(target)
+	if err != nil {
+		return nil, err
+	}
+	_, err = t.layer.mesh.lane(node, forExpress)
+	if errors.Is(err, errNoLanes) {
+		return t.dedicatedPipeline(id, target)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return newLanePipeline(t.layer.mesh, node, t.layer.group), nil
+}
+
+// exchange sends a request on a lane, and waits for the response. If the peer has no lanes, it calls dedicated instead.
+func (t *transport) exchange(target raft.ServerAddress, request, response any, dedicated func() error) error {
+	node, err := t.nodeAt(target)
+	if err != nil {
+		return err
+	}
+	err = t.layer.mesh.exchange(node, t.layer.group, request, response)
+	if errors.Is(err, errNoLanes) {
+		return t.retryStale(dedicated)
+	}
+	return err
+}
+
+// nodeAt returns the node to which a request is addressed. It fails if the transport is closed.
+func (t *transport) nodeAt(target raft.ServerAddress) (uint64, error) {
+	if t.IsShutdown() {
+		return 0, raft.ErrTransportShutdown
+	}
+	return nodeOf(string(target))
 }
 
 // retryStale retries an RPC that failed on a pooled connection. The connection may have died long ago with the peer's previous

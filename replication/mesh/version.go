@@ -7,7 +7,9 @@ import (
 
 const (
 	// protocol is the version of the protocol between nodes. See doc.go for how to raise it.
-	protocol = 2
+	protocol = 3
+	// laneProtocol is the first version in which the Raft groups share connections.
+	laneProtocol = 3
 	// firstProtocol is the version of the first release. No node supports an older one.
 	firstProtocol = 2
 )

@@ -69,6 +69,11 @@ func wireFormat(t *testing.T, version uint16) {
 	}{{"hello", h.raw}, {"refusal", refusal.Bytes()}, {"proof", proof.Bytes()}, {"copy", copy.Bytes()}, {"denial", denial.Bytes()}, {"frames", frames[0]}} {
 		text.WriteString(part.name + "\n" + hex.Dump(part.bytes))
 	}
+	if version >= laneProtocol {
+		for _, frame := range laneSampleFrames() {
+			text.WriteString("lane\n" + hex.Dump(frame))
+		}
+	}
 	golden := fmt.Sprintf("testdata/wire.%d.golden", version)
 	if *update {
 		if err := os.WriteFile(golden, []byte(text.String()), 0o644); err != nil {
@@ -106,7 +111,7 @@ func TestOtherVersionIsNamed(t *testing.T) {
 	s := &script{Reader: bytes.NewReader(raw)}
 	_, err := (party{self: Identity{Node: 1}, version: protocol}).accept(s, nil)
 	var other *VersionError
-	if !errors.As(err, &other) || !strings.Contains(other.Error(), "node 0000000000000001 uses version 2") || !strings.Contains(other.Error(), "node 0000000000000abc uses version 9") {
+	if !errors.As(err, &other) || !strings.Contains(other.Error(), "node 0000000000000001 uses version 3") || !strings.Contains(other.Error(), "node 0000000000000abc uses version 9") {
 		t.Errorf("got %v", err)
 	}
 	if !bytes.HasPrefix(s.said.Bytes(), []byte(magic)) {
