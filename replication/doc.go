@@ -5,8 +5,8 @@
 // # Request path
 //
 //  1. A session submits a request on any node.
-//  2. That node's proposer collects the queued requests of all connections into a batch. It never waits
-//     for more. The node keeps its batches in an outbox, and numbers them consecutively.
+//  2. That node's proposer collects the queued requests of all connections into a batch. The proposers of a cluster node do so
+//     together, in rounds (rounds.go). The node keeps its batches in an outbox, and numbers them consecutively.
 //  3. The leader's proposer combines its own batches and those forwarded by other nodes into one log entry.
 //  4. Raft stores, syncs and commits the entry. Every node then applies it, which runs the requests in order.
 //  5. On the node that accepted the requests, the apply goroutine fills the replies and serves the waiters.

@@ -47,6 +47,8 @@ type Options struct {
 	Fatal func(error)
 	// Solo commits and applies the partition's entries on a standalone node. If it is nil, Raft is used.
 	Solo *Solo
+	// Rounds makes the partitions of a cluster node propose together. If it is nil, each proposes as soon as it can.
+	Rounds *Rounds
 	// Cuts coordinates consistent cuts across the node's partitions. It is nil if there is only one partition, or with Solo.
 	Cuts *Cuts
 	Wall func() time.Time // defaults to time.Now

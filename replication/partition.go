@@ -27,6 +27,7 @@ type Partition struct {
 	queue    queue
 	proposer proposer
 	outbox   outbox
+	round    roundMember
 
 	// Reads and blocked requests.
 	reader      reader
@@ -63,13 +64,18 @@ func New(sm StateMachine, o Options) *Partition {
 // Submit queues requests to run in order. It does not retain the slice, and never blocks.
 func (p *Partition) Submit(reqs []*Request) { p.queue.add(reqs) }
 
-// Queue is like Submit, but on a standalone node it wakes no goroutine: the caller must call Help next to run the requests.
+// Queue is like Submit, but may wake no goroutine. To run the requests, the caller must next call Help on a standalone node, and
+// Rounds.Start in a cluster.
 func (p *Partition) Queue(reqs []*Request) {
-	if p.Solo == nil {
+	switch {
+	case p.Solo != nil:
+		p.queue.put(reqs)
+	case p.Rounds != nil && reqs[0].logged():
+		p.queue.put(reqs)
+		p.round.join(len(reqs))
+	default:
 		p.Submit(reqs)
-		return
 	}
-	p.queue.put(reqs)
 }
 
 // Help runs the queued requests on the caller's goroutine, if possible. See Solo.Help.

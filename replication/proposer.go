@@ -47,6 +47,7 @@ type proposer struct {
 	term        *term
 	space       *logSpace
 	transfer    *transfer
+	round       *roundMember
 	early       func(*batch) // applier.applyEarly
 
 	forwarded atomic.Uint64 // requests forwarded to the leader, excluding resends
@@ -91,6 +92,14 @@ func (p *proposer) propose(ctx context.Context) error {
 			}
 			more = p.proposeNext()
 		}
+		p.finishRound()
+	}
+}
+
+// finishRound ends this partition's part in the node's round if none of its batches is in flight.
+func (p *proposer) finishRound() {
+	if n, _ := p.outbox.length(); n == 0 {
+		p.round.finish()
 	}
 }
 

@@ -165,9 +165,6 @@ func (cl *Client) Queue(reqs []*replication.Request) { cl.Submit(reqs) }
 // ReadNow implements routing.Partition.
 func (cl *Client) ReadNow([]*replication.Request) (taken int, later bool) { return 0, false }
 
-// Busy implements routing.Partition.
-func (cl *Client) Busy() bool { return false }
-
 // Cancel implements routing.Partition.
 func (cl *Client) Cancel(r *replication.Request) {
 	r.Abandon()

@@ -18,7 +18,7 @@ func (s *Set) openRouter() {
 		return commands.CursorsAt(lowest, s.o.Cluster == nil)
 	}}
 	if s.o.Cluster != nil {
-		o.Routes, o.Full = s.Layout.routes, &s.Layout.refusing
+		o.Routes, o.Full, o.Rounds = s.Layout.routes, &s.Layout.refusing, s.rounds
 		o.CrossSlotUse, o.Moving, o.Leads = &s.CrossSlotUse, s.Layout.movingSlots, s.leads
 		s.ClusterRouter = routing.NewClusterRouter(o)
 		s.Router = s.ClusterRouter

@@ -99,6 +99,7 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 		Share:     func() hashslot.Assignment { return pt.Ownership().Assignment },
 		Held:      pt.watcher.paused,
 		Solo:      s.Solo,
+		Rounds:    s.rounds,
 		Cuts:      s.cuts,
 		Wall:      func() time.Time { return s.Layout.wallOf(id) },
 		Suspended: s.o.Suspended,

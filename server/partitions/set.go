@@ -83,6 +83,7 @@ type Set struct {
 
 	all       atomic.Pointer[[]*Partition] // see All
 	cuts      *replication.Cuts            // brings the partitions of a cluster node to a consistent cut
+	rounds    *replication.Rounds          // nil on a standalone node
 	batches   fsm.BatchStore
 	resharded atomic.Bool // the node's partitions have changed since its data directory was created
 
@@ -115,7 +116,7 @@ func Open(o Options) (*Set, error) {
 	if o.Cluster == nil {
 		s.Solo = replication.NewSolo(raftstore.NewJournal(o.Disk.Log))
 	} else {
-		s.cuts = replication.NewCuts(len(replicas))
+		s.cuts, s.rounds = replication.NewCuts(len(replicas)), replication.NewRounds()
 		s.Forwarder = forward.New(forward.Options{
 			RPC: o.RPC, Boot: o.Origin.Boot, Table: o.Table, Front: forwardingFront{s}, Router: forwardingFront{s}, Cluster: o.Cluster,
 		})

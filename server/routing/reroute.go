@@ -181,7 +181,6 @@ func (r *slotRouter) giveUp(before time.Time) {
 // receives no requests.
 type nowhere struct{ Partition }
 
-func (nowhere) Busy() bool                                              { return false }
 func (nowhere) Cancel(q *replication.Request)                           { q.Abandon() }
 func (nowhere) Unblock(_ *replication.Request, _ bool, done func(bool)) { done(false) }
 func (nowhere) Waits(*replication.Request) bool                         { return false }

@@ -223,8 +223,13 @@ func (r *slotRouter) Submit(qs []*replication.Request) { r.distribute(qs, Partit
 func (r *slotRouter) Queue(qs []*replication.Request) { r.distribute(qs, Partition.Queue) }
 
 // Help implements resp.Router. On a standalone node it lets the calling goroutine process the queued requests. Each partition makes
-// one log entry of its requests, and these entries share a write and a sync.
-func (r *slotRouter) Help() bool { return r.Solo != nil && r.Solo.Help() }
+// one log entry of its requests, and these entries share a write and a sync. In a cluster it starts the next round.
+func (r *slotRouter) Help() bool {
+	if r.Rounds != nil {
+		r.Rounds.Start()
+	}
+	return r.Solo != nil && r.Solo.Help()
+}
 
 // distribute passes each partition all its requests in one call, in order.
 func (r *slotRouter) distribute(qs []*replication.Request, how func(Partition, []*replication.Request)) {
@@ -242,17 +247,8 @@ func (r *slotRouter) distribute(qs []*replication.Request, how func(Partition, [
 	r.bins.Put(b)
 }
 
-// Busy implements resp.Router. In a cluster with several partitions it returns false even when one is busy. An
-// event loop can't hold back requests for one partition only, so the requests for the other
-// partitions would wait, too (measured with 4 partitions at depth 1: a sixth more syncs for the
-// same entries).
-func (r *slotRouter) Busy() bool {
-	if r.Solo != nil {
-		return r.Solo.Busy()
-	}
-	t := r.table.Load()
-	return len(t.routes) == 1 && t.routes[0].to().Busy()
-}
+// Busy implements resp.Router. In a cluster it returns false, because replication.Rounds batches the writes there.
+func (r *slotRouter) Busy() bool { return r.Solo != nil && r.Solo.Busy() }
 
 // follow returns the latest copy of q, since rerouting replaces a request with a copy, and that copy's RouteState.
 func (r *slotRouter) follow(q *replication.Request) (*replication.Request, any) {

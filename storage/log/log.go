@@ -27,8 +27,8 @@ type Log struct {
 	busy       bool       // a goroutine holds the writer
 	queue      []*request // pending requests; at most one per caller and group
 	ended      error      // ErrClosed, ErrReadOnly or a wrapped ErrFailed, once the log rejects writes
-	// contended is set if the last batch had requests from several callers, or if requests queued up while it was written.
-	contended bool
+	// contended counts down the batches since one had requests from several callers, or since requests queued up during a write.
+	contended int
 	idle      idleState
 
 	writer   writer // accessed only by the goroutine that has set busy
@@ -83,15 +83,23 @@ func (l *Log) awaitLocked(r *request, own int) {
 	}
 }
 
+const (
+	maxYields        = 4 // how often leadLocked may yield the CPU for one batch
+	contendedBatches = 8 // for how many batches it does so after contention
+)
+
 // leadLocked writes one batch for all waiting callers. Groups that are written together are acknowledged together, so their next
-// entries arrive at about the same time. Under contention, leadLocked therefore yields the CPU before forming the batch. With 4
-// groups, this saves a fifth of the syncs.
+// entries arrive at about the same time. Under contention, leadLocked therefore yields the CPU before forming the batch, for as
+// long as that adds requests. With 4 groups, this saves a fifth of the syncs.
 func (l *Log) leadLocked(own int) {
-	if l.contended {
+	if l.contended > 0 {
 		l.busy = true
-		l.mu.Unlock()
-		runtime.Gosched()
-		l.mu.Lock()
+		for yields, before := 0, 0; yields < maxYields && len(l.queue) > before; yields++ {
+			before = len(l.queue)
+			l.mu.Unlock()
+			runtime.Gosched()
+			l.mu.Lock()
+		}
 		l.busy = false
 		if l.ended != nil {
 			l.writerFree.Broadcast() // a caller woken by failLocked may have seen busy and be waiting again
@@ -99,7 +107,10 @@ func (l *Log) leadLocked(own int) {
 	}
 	batch := l.nextBatchLocked()
 	err := l.exclusiveLocked(func(w *writer) error { return w.run(batch) })
-	l.contended = len(batch) > own || len(l.queue) > 0
+	l.contended = max(l.contended-1, 0)
+	if len(batch) > own || len(l.queue) > 0 {
+		l.contended = contendedBatches
+	}
 	for _, r := range batch {
 		if err != nil {
 			r.err = l.ended
