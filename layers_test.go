@@ -93,14 +93,14 @@ var layers = []layer{
 	{"server/offline", "backup/archive backup/chain front/overview replication/entry state/hashslot tiered storage/packs streams front/history backup cluster cluster/meta commands glob replication replication/mesh replication/raftstore server/config server/fsm server/routing state/blocking state/keyspace export storage storage/log storage/snapshot storage/vfs"},
 	{"server/partitions", "backup backup/chain forward state/hashslot tiered storage/snapshot commands front/stats front/pubsub front/tracking replication replication/raftstore resp server/config server/disk server/fsm server/diagnostics server/memory server/routing state/blocking state/keyspace storage/log backup/archive rpc syncx"},
 	{"forward", "commands replication resp/wire server/routing state/decode state/hashslot replication/mesh rpc syncx"},
-	{"server/memory", "front/stats"},
+	{"server/memory", "front/stats syncx"},
 	{"server/disk", "tiered replication replication/raftstore server/config server/fsm server/diagnostics state/keyspace storage storage/log storage/snapshot storage/vfs"},
 	{"tiered", "commands front/stats machine replication replication/mesh rpc server/config state/decode state/keyspace storage/packs storage/snapshot storage/vfs streams syncx"},
-	{"server/diagnostics", "redact commands front/stats front/overview resp server/config"},
+	{"server/diagnostics", "redact commands front/stats front/overview resp server/config syncx"},
 	{"server/fsm", "streams commands replication state/blocking state/keyspace"},
 	{"server/config", "redact machine nearest textfile glob"},
 	{"server/routing", "broken state/hashslot resp commands replication state/keyspace resp/wire syncx"},
-	{"resp", "handoff front/inline front/stats replication commands front/pubsub front/tracking resp/wire"},
+	{"resp", "handoff front/inline front/stats replication commands front/pubsub front/tracking resp/wire syncx"},
 
 	// the cluster, and the way to the log
 	{"cluster", "reshard/placement state/hashslot replication replication/mesh cluster/meta state/blocking storage/vfs resp/wire rpc syncx"},
@@ -114,7 +114,7 @@ var layers = []layer{
 
 	// what the front and the commands share
 	{"export", "commands glob groups jsonbytes rdb state/idmp state/keyspace state/scheduled streams"},
-	{"commands/commandstest", "state/keyspace streams front/stats commands/control commands front/pubsub front/tracking resp/wire"},
+	{"commands/commandstest", "state/keyspace streams front/stats commands/control commands front/pubsub front/tracking resp/wire syncx"},
 	{"commands/control", "front/stats front/pubsub front/tracking front/acl commands state/keyspace resp/wire"},
 	{"commands", "redact broken state/hashslot front/logins state/pending front/inline front/acl front/stats front/pubsub front/tracking state/blocking state/keyspace state/collections state/hyperloglog state/geo groups state/idmp rdb state/scheduled streams state/lua resp/wire glob"},
 	{"backup/schedule", "backup backup/store front/stats"},

@@ -47,6 +47,13 @@ func (l *links) wake() {
 	l.wakeLocked()
 }
 
+// nextChange returns a channel that is closed by the next call of set, wake or stop.
+func (l *links) nextChange() <-chan struct{} {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.changed
+}
+
 func (l *links) wakeLocked() {
 	close(l.changed)
 	l.changed = make(chan struct{})
@@ -81,12 +88,10 @@ func (l *links) wait(node uint64, needed func() bool) {
 
 // awaitLink waits for the link to a follower before this leader appends to it. Heartbeats do not wait: their failure is how a leader
 // detects that it is isolated, and Raft's backoff between heartbeats is short.
-func (g *group) awaitLink(to raft.ServerID, a *raft.AppendEntriesRequest) {
-	node, ok := nodeOf(to)
-	if !ok || isHeartbeat(a) {
-		return
+func (g *group) awaitLink(to raft.ServerID, term uint64) {
+	if node, ok := nodeOf(to); ok {
+		g.links.wait(node, func() bool { return g.leads(node, term) })
 	}
-	g.links.wait(node, func() bool { return g.leads(node, a.Term) })
 }
 
 // leads reports whether this replica is the leader of node in the given term.

@@ -46,7 +46,7 @@ func (c *leaderCheck) leased() bool {
 // confirm blocks until a quorum has confirmed this replica's leadership. It returns false if the replica is not the leader, or if
 // confirmation takes longer than an election timeout.
 func (c *leaderCheck) confirm() bool {
-	check, term := c.quorumCheck.next(), c.raft.CurrentTerm()
+	check, term := c.quorumCheck.begin(), c.raft.CurrentTerm()
 	c.raft.VerifyLeader() // makes Raft send heartbeats at once; its answer is not used
 	late := time.NewTimer(c.electionTimeout)
 	defer late.Stop()

@@ -11,6 +11,8 @@ type quorumCheck struct {
 	count    uint64     // the last sequence number; messages and checks share one sequence
 	answered map[uint64]answeredMessage
 	changed  chan struct{} // closed when the next response arrives
+	latest   uint64        // the sequence number of the latest check
+	begins   chan struct{} // closed when the next check begins; nil if no heartbeat waits for that
 }
 
 // answeredMessage is the newest message that a node has answered as a follower, and its term.
@@ -20,7 +22,33 @@ func (c *quorumCheck) init() {
 	c.answered, c.changed = make(map[uint64]answeredMessage), make(chan struct{})
 }
 
-// next returns the sequence number for a new check, or for a message that is about to be sent.
+// begin returns the sequence number of a new check, and releases the heartbeats that wait for their tick.
+func (c *quorumCheck) begin() uint64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.count++
+	c.latest = c.count
+	if c.begins != nil {
+		close(c.begins)
+		c.begins = nil
+	}
+	return c.count
+}
+
+// needs reports whether the latest check still lacks a node's response. If not, begins is closed when the next check begins.
+func (c *quorumCheck) needs(node uint64) (needed bool, begins <-chan struct{}) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.answered[node].number < c.latest {
+		return true, nil
+	}
+	if c.begins == nil {
+		c.begins = make(chan struct{})
+	}
+	return false, c.begins
+}
+
+// next returns the sequence number for a message that is about to be sent.
 func (c *quorumCheck) next() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()

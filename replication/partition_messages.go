@@ -55,6 +55,7 @@ func (p *Partition) Receive(from Origin, body []byte) {
 		p.comparison.receiveDigest(from.Node, number, r.Rest)
 	case msgNeed:
 		p.comparison.receiveSnapshotRequest(number)
+		p.group.links.wake() // the replica gets its snapshot by rejecting an append (shim_idle.go)
 	case msgTaken:
 		p.comparison.quarantine.taken.Store(number)
 	case msgAnswer:

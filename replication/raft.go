@@ -72,6 +72,7 @@ func (p *Partition) Open(ctx context.Context, s Stores, m Membership) error {
 	var err error
 	s.Snapshots, err = p.applier.replayCommitted(ctx)
 	if err == nil {
+		s.Log = watchedLog{s.Log, p.shim}
 		p.group.raft, err = newRaft(conf, fsm{p}, s, p.shim)
 	}
 	if err != nil {

@@ -44,6 +44,9 @@ type shim struct {
 	laterTerm atomic.Uint64 // the term that last forced this replica to step down
 	known     committedEntry
 	inTurns   atomic.Pointer[time.Time] // until when the replicas stagger their elections to replace a leader
+
+	heartbeats heartbeats
+	idle       idleAppends
 }
 
 // Consumer implements raft.Transport.

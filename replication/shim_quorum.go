@@ -1,14 +1,29 @@
 package replication
 
-import "github.com/hashicorp/raft"
+import (
+	"github.com/hashicorp/raft"
 
-// AppendEntries implements raft.Transport. Heartbeats also use this method, so their responses count toward the quorum check.
+	"github.com/millrace-io/millrace/internal/broken"
+)
+
+// AppendEntries implements raft.Transport.
 func (sh *shim) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	sh.group.awaitLink(id, args)
+	if isHeartbeat(args) {
+		return sh.heartbeat(id, target, args, resp)
+	}
+	sh.group.awaitLink(id, args.Term)
+	return sh.appendEntries(id, target, args, resp)
+}
+
+// appendEntries sends an append or a heartbeat, and counts its response toward the quorum check.
+func (sh *shim) appendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	number := sh.quorumCheck.next()
 	err := sh.Transport.AppendEntries(id, target, args, resp)
 	if err != nil {
 		return err
+	}
+	if broken.Is(broken.OldHeartbeatCounts) {
+		number = sh.quorumCheck.next()
 	}
 	sh.observeTerm(resp.Term, args.Term)
 	if resp.Term > args.Term && isHeartbeat(args) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -27,13 +28,11 @@ type timeouts struct {
 // run periodically checks for timed-out requests. The log alone decides whether a request is executed; run only reports the timeout to
 // the client.
 func (tm *timeouts) run(ctx context.Context) {
-	tick := time.NewTicker(readEvery)
-	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case now := <-tick.C:
+		case now := <-syncx.NextTick(readEvery):
 			tm.p.state.clock.Now() // regular readings allow the clock to detect a process stall
 			tm.check(now)
 		}

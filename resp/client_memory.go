@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/syncx"
 )
 
 // Approximate memory overhead of per-client state, in bytes.
@@ -29,18 +31,11 @@ const evictEvery = 100 * time.Millisecond
 
 // limitMemory enforces Limits.Memory until ctx is done.
 func (srv *Server) limitMemory(ctx context.Context) {
-	tick := time.NewTicker(evictEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	syncx.EveryTick(ctx, evictEvery, func() {
 		if limit := srv.limits.Load().Memory; limit > 0 {
 			srv.evict(limit)
 		}
-	}
+	})
 }
 
 // evict disconnects the clients that use the most memory until the total is within the limit. In-process clients and clients with

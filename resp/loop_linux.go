@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/millrace-io/millrace/internal/handoff"
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -207,7 +208,7 @@ func (l *loop) serviceAll() bool {
 func (l *loop) runTimers() {
 	due := l.now.Sub(l.ticked) >= tick
 	if due {
-		l.ticked = l.now
+		l.ticked = l.now.Add(-syncx.SinceTick(l.now, tick))
 		l.flush()
 		l.checkNotReading()
 	}

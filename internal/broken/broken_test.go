@@ -20,6 +20,7 @@ const module = "github.com/millrace-io/millrace/"
 var bugs = []struct{ name, dir, test string }{
 	{broken.ReplyBeforeCommit, "replication", "TestUncertain"},
 	{broken.ReadWithoutBarrier, "replication", "TestFollowerWithoutALeader"},
+	{broken.OldHeartbeatCounts, "replication", "TestOldAnswersProveNothing"},
 	{broken.RetryOutOfOrder, "replication", "TestLostBatchesComeAgainInOrder"},
 	{broken.WaiterServedTwice, "replication", "TestWaiterIsServedOnceThoughWokenTwice"},
 	{broken.ReplayNotSilent, "replication", "TestReplayEmitsNothing"},

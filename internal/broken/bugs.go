@@ -5,6 +5,7 @@ const (
 	// replication
 	ReplyBeforeCommit  = "reply-before-commit"
 	ReadWithoutBarrier = "read-without-barrier"
+	OldHeartbeatCounts = "old-heartbeat-counts"
 	RetryOutOfOrder    = "retry-out-of-order"
 	WaiterServedTwice  = "waiter-served-twice"
 	ReplayNotSilent    = "replay-not-silent"

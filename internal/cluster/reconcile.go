@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/cluster/meta"
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -38,7 +39,11 @@ func (r *reconciler) reconcile(ctx context.Context, g *group) {
 		case <-g.wake:
 		case <-timer.C:
 		}
-		timer.Reset(r.reconcileOnce(ctx, g))
+		pace := r.reconcileOnce(ctx, g)
+		if pace == idlePace {
+			pace -= syncx.SinceTick(time.Now(), pace) // so that one wake-up serves all groups
+		}
+		timer.Reset(pace)
 	}
 }
 

@@ -56,7 +56,7 @@ func (r *Resharder) RunRebalancer(ctx context.Context) {
 	if r.Live.Config().AutoPartitions {
 		r.Logger.Info("automatic splits are deferred until this node has observed which keys are used together", "for", routing.CrossSlotWindow)
 	}
-	syncx.Every(ctx, time.Second, func() {
+	syncx.EveryTick(ctx, time.Second, func() {
 		if r.Live.Config().AutoPartitions {
 			r.CrossSlotUse.Turn(time.Now())
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/front/stats"
+	"github.com/millrace-io/millrace/internal/syncx"
 )
 
 const (
@@ -26,14 +27,12 @@ type rates struct {
 
 // run samples the traffic counters ten times per second until ctx is done.
 func (r *rates) run(ctx context.Context, count func() stats.Traffic) {
-	t := time.NewTicker(rateEvery)
-	defer t.Stop()
 	for {
 		r.add(count(), time.Now())
 		select {
 		case <-ctx.Done():
 			return
-		case <-t.C:
+		case <-syncx.NextTick(rateEvery):
 		}
 	}
 }

@@ -126,7 +126,8 @@ func (rs *Replicas) servesHere(p *meta.Partition) bool {
 
 // served reports whether the local replica currently serves this node's clients.
 func (rs *Replicas) served(id replication.PartitionID) bool {
-	return slices.ContainsFunc(rs.m.partitions.Serving(), func(pt *partitions.Partition) bool { return pt.ID == id })
+	pt := rs.m.partitions.Get(id)
+	return pt != nil && pt.Serving()
 }
 
 // isFull reports whether another node with a replica of p exceeds maxmemory. It returns false for a partition that is on all nodes,

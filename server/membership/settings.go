@@ -60,7 +60,7 @@ func (m *Membership) MoveSettingsToCluster(ctx context.Context) {
 // FollowSettings calls follow whenever the cluster's settings may have changed, until ctx ends.
 func (m *Membership) FollowSettings(ctx context.Context, follow func()) {
 	followed := uint64(0)
-	syncx.Every(ctx, watchEvery, func() {
+	syncx.EveryTick(ctx, watchEvery, func() {
 		if version := m.Cluster.Meta.State().Version(); version != followed {
 			followed = version
 			follow()

@@ -11,8 +11,8 @@ import (
 	"github.com/millrace-io/millrace/internal/cluster"
 	"github.com/millrace-io/millrace/internal/cluster/meta"
 	"github.com/millrace-io/millrace/internal/reshard"
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
-	"github.com/millrace-io/millrace/server/partitions"
 )
 
 const (
@@ -32,16 +32,15 @@ type Observer struct {
 
 // watch keeps the topology that clients are shown up to date.
 func (ob *Observer) watch(ctx context.Context) {
-	refresh, poll := time.NewTicker(watchEvery), time.NewTicker(pollEvery)
-	defer refresh.Stop()
-	defer poll.Stop()
+	poll := syncx.NextTick(pollEvery)
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-refresh.C:
+		case <-syncx.NextTick(watchEvery):
 			ob.refresh()
-		case <-poll.C:
+		case <-poll:
+			poll = syncx.NextTick(pollEvery)
 			ob.Poll(ctx)
 			ob.Throughput() // sample often: a leader change loses the counts since the last call
 			ob.m.partitions.Settings.Adopt()
@@ -275,10 +274,9 @@ func replicas(members []replication.Member, at int, polled *cluster.Status) []co
 // RemotePartitions returns the partitions that no local replica serves, grouped by leader. Partitions without a leader are under key 0.
 func (ob *Observer) RemotePartitions() map[uint64][]replication.PartitionID {
 	by := map[uint64][]replication.PartitionID{}
-	serving := ob.m.partitions.Serving()
 	for _, p := range ob.Topology().Partitions {
 		id := replication.PartitionID(p.Number)
-		if p.Slots != nil && !slices.ContainsFunc(serving, func(pt *partitions.Partition) bool { return pt.ID == id }) {
+		if p.Slots != nil && !ob.m.Replicas.served(id) {
 			by[uint64(p.Leader)] = append(by[uint64(p.Leader)], id)
 		}
 	}

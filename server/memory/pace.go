@@ -5,6 +5,8 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/syncx"
 )
 
 // By default Go lets garbage grow to the size of the live heap, so a node could use twice the memory of its data. The data has few
@@ -33,15 +35,13 @@ func Pace(ctx context.Context) {
 		return
 	}
 	defer debug.SetGCPercent(defaultPercent)
-	tick := time.NewTicker(paceEvery)
-	defer tick.Stop()
 	var p pace
 	var nextRelease time.Time
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-syncx.NextTick(paceEvery):
 		}
 		s := sampleHeap()
 		p.update(last, s)

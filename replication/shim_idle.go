@@ -1,0 +1,94 @@
+package replication
+
+import (
+	"sync/atomic"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/millrace-io/millrace/internal/syncx"
+)
+
+// A hashicorp/raft leader sends each follower an empty append every 50 to 100 ms, in addition to heartbeats, to tell it the commit
+// index. Once a follower has the whole log and knows that it is committed, these appends carry no information. The shim then blocks
+// Raft's replication goroutine, which also stops its timer, until there is a reason to send.
+
+// idleTimeouts is the interval between the empty appends to an idle follower, in election timeouts. They are a fallback for events that
+// nothing else reports, such as a replica that was closed and reopened between two heartbeats.
+const idleTimeouts = 4
+
+// idleAppends tracks the end of the log for the replication goroutines that are blocked.
+type idleAppends struct {
+	stored  atomic.Uint64 // the last index that Raft has begun to store
+	blocked atomic.Int32
+}
+
+// watchedLog is the log store that Raft uses. It unblocks the replication goroutines when the log grows.
+type watchedLog struct {
+	raft.LogStore
+	shim *shim
+}
+
+// StoreLog implements raft.LogStore.
+func (l watchedLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
+
+// StoreLogs implements raft.LogStore.
+func (l watchedLog) StoreLogs(entries []*raft.Log) error {
+	l.shim.idle.stored.Store(entries[len(entries)-1].Index)
+	if l.shim.idle.blocked.Load() > 0 {
+		l.shim.group.links.wake()
+	}
+	return l.LogStore.StoreLogs(entries)
+}
+
+// IsMonotonic implements raft.MonotonicLogStore.
+func (l watchedLog) IsMonotonic() bool {
+	m, ok := l.LogStore.(raft.MonotonicLogStore)
+	return ok && m.IsMonotonic()
+}
+
+// AppendEntriesPipeline implements raft.Transport.
+func (sh *shim) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
+	pipeline, err := sh.Transport.AppendEntriesPipeline(id, target)
+	if err != nil {
+		return nil, err
+	}
+	return &idlePipeline{AppendPipeline: pipeline, shim: sh, follower: sh.heartbeats.to(id)}, nil
+}
+
+// idlePipeline is the pipeline to one follower, without the redundant empty appends.
+type idlePipeline struct {
+	raft.AppendPipeline
+	shim     *shim
+	follower *heartbeatState
+	notified uint64 // the last entry, if the previous append was empty and reported that entry as committed; otherwise 0
+}
+
+// AppendEntries implements raft.AppendPipeline. It returns no future for an append that it omits; Raft does not use the future.
+func (p *idlePipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	last := args.PrevLogEntry
+	switch {
+	case len(args.Entries) > 0 || args.LeaderCommitIndex != last:
+		p.notified = 0
+	case p.notified != last || p.follower.lastLog.Load() != last:
+		p.notified = last
+	case p.shim.awaitLogGrowth(last):
+		return nil, nil
+	}
+	return p.AppendPipeline.AppendEntries(args, resp)
+}
+
+// awaitLogGrowth blocks while the log ends at last, and reports whether it has grown. It returns early when links.wake is called, which
+// happens when a link, the members or the leader change, or when a follower needs attention.
+func (sh *shim) awaitLogGrowth(last uint64) bool {
+	sh.idle.blocked.Add(1)
+	defer sh.idle.blocked.Add(-1)
+	changed := sh.group.links.nextChange()
+	if sh.idle.stored.Load() == last {
+		select {
+		case <-changed:
+		case <-sh.ended:
+		case <-syncx.NextTick(idleTimeouts * sh.electionTimeout):
+		}
+	}
+	return sh.idle.stored.Load() != last
+}
