@@ -27,7 +27,7 @@ type Partition struct {
 	queue    queue
 	proposer proposer
 	outbox   outbox
-	round    roundMember
+	round    *roundMember
 
 	// Reads and blocked requests.
 	reader      reader

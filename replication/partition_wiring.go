@@ -26,11 +26,11 @@ func (p *Partition) connect() {
 	if p.Solo != nil {
 		p.queue.bell = p.Solo.bell
 	}
-	p.round.rounds, p.round.bell = p.Rounds, p.queue.bell
+	p.round = &roundMember{rounds: p.Rounds, bell: p.queue.bell}
 	p.proposer = proposer{
 		giveUp: p.GiveUp, readOnly: p.readOnly, loads: p.Loads, follows: &p.follows, tooLarge: p.TooLarge, send: p.Send, flush: p.Flush,
 		queue: &p.queue, outbox: &p.outbox, readIndexer: &p.readIndexer, reader: &p.reader, maintenance: &p.maintenance, waits: &p.waits, state: &p.state,
-		group: &p.group, term: &p.term, space: &p.space, transfer: &p.transfer, round: &p.round, early: p.applier.applyEarly, freed: syncx.NewSignal(),
+		group: &p.group, term: &p.term, space: &p.space, transfer: &p.transfer, round: p.round, early: p.applier.applyEarly, freed: syncx.NewSignal(),
 	}
 
 	p.waits.init(hostOfWaits{p})

@@ -39,7 +39,8 @@ type Rounds struct {
 	timerAt  time.Time // when timer fires; zero if it is stopped
 }
 
-// roundMember is a partition's part in the rounds of its node.
+// roundMember is a partition's part in the rounds of its node. It must not refer to the partition, because Rounds may keep it after
+// the partition was dropped.
 type roundMember struct {
 	rounds  *Rounds
 	bell    *bell
