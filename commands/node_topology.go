@@ -133,6 +133,7 @@ type ClusterPartition struct {
 	Bytes    int64
 	Gives    *ClusterMigration // outgoing slot migration, or nil
 	Nodes    []NodeID          // nodes that should hold a replica; nil means all nodes
+	Learners []NodeID          // nodes that should hold a replica without a vote
 	Pinned   bool              // an operator chose Nodes
 	Moves    *ClusterMove      // replica rebalancing in progress, or nil
 	Unsplit  string            // why an automatic split that is due has not started

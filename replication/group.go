@@ -14,7 +14,7 @@ import (
 // Member is a node with a replica of the partition.
 type Member struct {
 	Node  uint64
-	Voter bool // a non-voter (learner) only receives the log, until it has caught up
+	Voter bool // a non-voter (learner) only receives the log
 }
 
 // ErrNotLeader is returned when a leader-only method is called on a follower.
@@ -152,6 +152,12 @@ func (g *group) promote(node uint64) error {
 	g.term.alone.Store(false) // cleared first: with a second voter, this replica's state alone is not authoritative
 	id := ServerID(node)
 	err := g.change("promote", node, g.raft.AddVoter(id, raft.ServerAddress(id), 0, 0))
+	return errors.Join(err, g.countVoters())
+}
+
+// demote implements Partition.Demote.
+func (g *group) demote(node uint64) error {
+	err := g.change("demote", node, g.raft.DemoteVoter(ServerID(node), 0, 0))
 	return errors.Join(err, g.countVoters())
 }
 

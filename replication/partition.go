@@ -152,6 +152,9 @@ func (p *Partition) AddLearner(node uint64) error { return p.group.addLearner(no
 // Promote makes a node's replica a voter. It blocks until the change is committed.
 func (p *Partition) Promote(node uint64) error { return p.group.promote(node) }
 
+// Demote makes another node's replica a learner. It blocks until the change is committed.
+func (p *Partition) Demote(node uint64) error { return p.group.demote(node) }
+
 // Remove removes a node's replica from the partition. It blocks until the change is committed. A leader that removes itself steps
 // down.
 func (p *Partition) Remove(node uint64) error { return p.group.remove(node) }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -180,6 +181,9 @@ func (s *clusterStatus) String() string {
 		}
 		if n.Voter {
 			votes = "yes"
+		}
+		if n.Voter && len(s.Partitions) > 0 && slices.Contains(s.Partitions[0].Learners, n.ID) {
+			votes = "learner"
 		}
 		fmt.Fprintf(t, "%s%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n",
 			n.ID, self, n.State, orDash(n.ClusterAddr), orDash(n.ClientAddr), votes, orDash(n.Leads.String()), orDash(n.Lag.String()), orDash(n.Version), n.levels(), s.writesWithout(n))

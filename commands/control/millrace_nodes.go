@@ -18,7 +18,7 @@ var millraceNodes = Command{
 		"| `cluster-addr`, `client-addr` | its addresses for other nodes and for clients |\n" +
 		"| `self` | 1 for this node |\n" +
 		"| `state` | up, down, joining, leaving or removed |\n" +
-		"| `voter` | 1 if it has finished joining, and is a voter in all its partitions |\n" +
+		"| `voter` | 1 if it has finished joining, and is a voter in all its partitions (or a learner because of `max-voters`) |\n" +
 		"| `leads` | the numbers of the partitions that it leads |\n" +
 		"| `lag` | per partition, how many log entries it is behind the leader; null if unknown or not a replica |\n" +
 		"| `version`, `knows` | its Millrace version when last up, and the highest feature level that version supports |\n" +
@@ -69,7 +69,7 @@ func appendStatus(t *commands.Topology, b []byte, proto wire.Proto, n *commands.
 	return commands.AppendIntPair(b, "level", int(n.Level))
 }
 
-// votesInAll reports whether a node is a voter in all of its partitions, ignoring partitions that a split is still creating.
+// votesInAll reports whether a node is a voter or a permanent learner in all of its partitions, except those that a split is creating.
 func votesInAll(t *commands.Topology, id commands.NodeID) bool {
 	for i := range t.Partitions {
 		p := &t.Partitions[i]
@@ -77,7 +77,7 @@ func votesInAll(t *commands.Topology, id commands.NodeID) bool {
 		if isNew || p.Nodes != nil && !slices.Contains(p.Nodes, id) {
 			continue
 		}
-		if r := t.Partitions[i].Replica(id); r == nil || !r.Voter {
+		if r := t.Partitions[i].Replica(id); r == nil || !r.Voter && !slices.Contains(p.Learners, id) {
 			return false
 		}
 	}

@@ -38,6 +38,7 @@ type Options struct {
 	RaiseAfter time.Duration
 	Addr       string // where other nodes reach this one
 	Name       string // human-readable; may be empty
+	Zone       string // failure domain; may be empty
 	// Join lists addresses of cluster nodes. This node contacts them if it has not joined yet, or cannot reach the cluster at the
 	// stored addresses.
 	Join []string
@@ -80,6 +81,8 @@ type Host interface {
 	// resource usage. Both are reported to other nodes.
 	ReplicaStats(partition uint32) *ReplicaStats
 	Load() Load
+	// MaxVoters returns how many nodes may vote in the meta group and in partition 0, or 0 for all.
+	MaxVoters() int
 }
 
 // ErrRemoved stops a node that was removed from its cluster.

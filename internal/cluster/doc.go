@@ -20,7 +20,7 @@
 // periodically.
 //
 // A partition may be placed on a subset of the nodes. Its old replicas then stay until all new ones are voters, and until no client
-// needs them (placed.go).
+// needs them (placed.go). In a large cluster, some nodes stay learners of the meta group and of partition 0 (learners.go).
 //
 // Invariants:
 //

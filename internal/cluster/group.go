@@ -23,6 +23,7 @@ type Group interface {
 	CommittedMembers() []replication.Member
 	AddLearner(node uint64) error
 	Promote(node uint64) error
+	Demote(node uint64) error
 	Remove(node uint64) error
 	TransferTo(node uint64) error
 	LastIndex() uint64

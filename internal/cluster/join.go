@@ -166,6 +166,9 @@ func (jn *joiner) bootstrap(ctx context.Context) error {
 	if jn.c.o.Fresh && level >= operationLevel {
 		err = errors.Join(err, jn.c.Meta.Set(ctx, spreadSetting, "yes"))
 	}
+	if jn.c.o.Fresh && level >= learnerLevel {
+		err = errors.Join(err, jn.c.Meta.Set(ctx, voterLimitSetting, "yes"))
+	}
 	for _, g := range jn.c.Groups.groups() {
 		err = errors.Join(err, g.Raise(level))
 	}

@@ -19,6 +19,7 @@ type link struct {
 	stopping bool      // the node has sent rpc.StoppingMessage
 	drained  bool      // the node has sent rpc.DrainedMessage
 	leaving  time.Time // when this node first noticed that the other is leaving
+	zone     string    // the zone that the other node last reported
 	program  Program   // the other node's version; zero if not queried since the link came up
 }
 

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/cluster/meta"
@@ -22,7 +23,7 @@ func (ls *Links) watchMajority(ctx context.Context) {
 	})
 }
 
-// Minority returns how many members this node reaches, including itself, and how many there are. is reports whether it reaches no
+// Minority returns how many voters this node reaches, which may include itself, and how many there are. is reports whether it reaches no
 // majority.
 func (ls *Links) Minority() (reached, members int, is bool) {
 	members, silent := ls.silent()
@@ -31,14 +32,15 @@ func (ls *Links) Minority() (reached, members int, is bool) {
 
 func isMinority(members, silent int) bool { return members > 0 && members-silent <= members/2 }
 
-// silent returns how many nodes the cluster has, and the addresses of those that don't answer.
+// silent returns how many voters the cluster has, and the addresses of those that don't answer.
 func (ls *Links) silent() (members int, silent []string) {
 	known := ls.c.Meta.State().Nodes()
 	if !ls.c.ready.Load() && ls.c.peers != nil {
 		known = ls.c.peers.Nodes // use peers.json, because the meta state replayed so far may be stale
 	}
+	learners := Learners(ls.c.Meta.State())
 	for _, n := range known {
-		if n.Phase != meta.Member {
+		if n.Phase != meta.Member || slices.Contains(learners, n.ID) {
 			continue
 		}
 		members++

@@ -58,7 +58,7 @@ func (v *Versions) unasked(node uint64) bool {
 	return node != v.c.o.Node && l.up && l.program == (Program{})
 }
 
-// recordProgram records the Program that a node has reported.
+// recordProgram records the Program and the zone that a node has reported.
 func (v *Versions) recordProgram(node uint64, list []Progress) {
 	p := oldest
 	if len(list) > 0 && list[0].Program != nil && list[0].Program.Version != "" {
@@ -70,7 +70,12 @@ func (v *Versions) recordProgram(node uint64, list []Progress) {
 	if v.c.Links.get(node).program == p {
 		return
 	}
-	v.c.Links.update(node, func(l *link) { l.program = p })
+	v.c.Links.update(node, func(l *link) {
+		l.program = p
+		if len(list) > 0 && list[0].Load != nil {
+			l.zone = list[0].Load.Zone
+		}
+	})
 }
 
 // rememberPrograms stores each node's Program in the cluster's settings. It first queries the nodes that have not reported since they

@@ -62,6 +62,10 @@ func (r *reconciler) reconcileOnce(ctx context.Context, g *group) time.Duration 
 			return idlePace
 		}
 	}
+	if g.number == metaGroup {
+		r.updateLearners(ctx, state, g.ledSince)
+		state = r.c.Meta.State()
+	}
 	s, err := r.situation(ctx, g, state)
 	if err != nil {
 		return idlePace
@@ -106,6 +110,8 @@ func (g *group) applyStep(st step) error {
 		return g.AddLearner(st.node)
 	case promote:
 		return g.Promote(st.node)
+	case demote:
+		return g.Demote(st.node)
 	default:
 		return g.Remove(st.node)
 	}
@@ -131,7 +137,7 @@ func (r *reconciler) situation(ctx context.Context, g *group, state *meta.State)
 	if err != nil {
 		return nil, err
 	}
-	s := &situation{self: r.c.o.Node, members: members, wanted: wanted(state)}
+	s := &situation{self: r.c.o.Node, members: members, wanted: wanted(state), learners: g.learners(state)}
 	s.up = func(node uint64) bool { return r.c.Links.get(node).up }
 	s.caughtUp = func(node uint64) bool { return r.caughtUp(ctx, g, node) }
 	s.gone = func(node uint64) bool {
@@ -212,7 +218,7 @@ func (r *reconciler) move(ctx context.Context, g *group, to uint64, must bool) t
 // nodes' versions, raises the log feature level when due, and records which nodes have joined or left all groups.
 func (r *reconciler) maintain(ctx context.Context, g *group, s *situation, state *meta.State) time.Duration {
 	pace := idlePace
-	if slices.ContainsFunc(s.members, func(m member) bool { return !m.voter || !s.wants(m.node) }) {
+	if slices.ContainsFunc(s.members, func(m member) bool { return m.voter != s.shouldVote(m.node) || !s.wants(m.node) }) {
 		pace = busyPace
 	}
 	if g.number != metaGroup {
@@ -225,7 +231,7 @@ func (r *reconciler) maintain(ctx context.Context, g *group, s *situation, state
 			continue
 		}
 		pace = busyPace
-		if n.Phase == meta.Joining && r.everywhere(n.ID, true) {
+		if n.Phase == meta.Joining && r.everywhere(n.ID, true) && r.learnerIsClose(ctx, state, n.ID) {
 			r.c.Meta.try(ctx, meta.CmdMember, meta.FormatID(n.ID))
 		}
 		if n.Phase == meta.Leaving && r.everywhere(n.ID, false) && r.hasNoneOfThePlaced(ctx, state, n.ID) {
@@ -235,17 +241,25 @@ func (r *reconciler) maintain(ctx context.Context, g *group, s *situation, state
 	return pace
 }
 
-// everywhere reports whether a node is a voter in every group that spans all nodes or, if voter is false, a member of none. It uses
-// committed configurations, which survive any failure, so an operator may then remove other nodes or delete the node's data directory.
-// The result may be stale, because this node's replicas may lag.
-func (r *reconciler) everywhere(node uint64, voter bool) bool {
+// learnerIsClose reports whether a node has nearly caught up in each group of which it is a permanent learner.
+func (r *reconciler) learnerIsClose(ctx context.Context, state *meta.State, node uint64) bool {
+	return !slices.ContainsFunc(r.c.Groups.groups(), func(g *group) bool {
+		return slices.Contains(g.learners(state), node) && !r.isClose(ctx, g, node)
+	})
+}
+
+// everywhere reports whether a node is a voter or a permanent learner in every group that spans all nodes or, if joined is false, a
+// member of none. It uses committed configurations, which survive any failure, so an operator may then remove other nodes or delete the
+// node's data directory. The result may be stale, because this node's replicas may lag.
+func (r *reconciler) everywhere(node uint64, joined bool) bool {
+	state := r.c.Meta.State()
 	for _, g := range r.c.Groups.groups() {
-		if p, _ := r.c.Meta.State().Partition(g.number - 1); p.Nodes != nil {
+		if p, _ := state.Partition(g.number - 1); p.Nodes != nil {
 			continue
 		}
 		list := g.CommittedMembers()
 		at := slices.IndexFunc(list, func(m replication.Member) bool { return m.Node == node })
-		if len(list) == 0 || voter != (at >= 0) || voter && !list[at].Voter {
+		if len(list) == 0 || joined != (at >= 0) || joined && !list[at].Voter && !slices.Contains(g.learners(state), node) {
 			return false
 		}
 	}

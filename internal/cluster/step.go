@@ -9,12 +9,13 @@ const (
 	nothing action = iota
 	addLearner
 	promote
+	demote
 	remove
 	transfer // transfer leadership to the node
 )
 
 func (a action) String() string {
-	return [...]string{"nothing", "add learner", "promote", "remove", "transfer leadership"}[a]
+	return [...]string{"nothing", "add learner", "promote", "demote", "remove", "transfer leadership"}[a]
 }
 
 // step is an action and the node that it applies to.
@@ -31,9 +32,10 @@ type member struct {
 
 // situation is the input from which a group's leader chooses the next membership or leadership change.
 type situation struct {
-	self    uint64   // the leader
-	members []member // Raft's configuration
-	wanted  []uint64 // the nodes that should vote, according to the meta group
+	self     uint64   // the leader
+	members  []member // Raft's configuration
+	wanted   []uint64 // the nodes that should have a replica, according to the meta group
+	learners []uint64 // those of wanted that should not vote
 	// gone reports whether a node is leaving, was removed, or is to give up its replica. A member that is neither wanted nor
 	// gone is not yet known to this node's meta state, and is left alone.
 	gone func(node uint64) bool
@@ -51,7 +53,8 @@ type situation struct {
 // next returns the next step towards the configuration in the meta group. It adds new members before it removes live ones. No step
 // leaves a group without a quorum of live voters.
 func (s *situation) next() step {
-	arrived := !s.moves || !slices.ContainsFunc(s.wanted, func(node uint64) bool { return !slices.Contains(s.members, member{node, true}) })
+	complete := !slices.ContainsFunc(s.wanted, func(node uint64) bool { return s.shouldVote(node) && !slices.Contains(s.members, member{node, true}) })
+	arrived := !s.moves || complete
 	for _, m := range s.members {
 		if s.gone(m.node) && m.node != s.self && (!m.voter && !s.held(m.node) || !s.up(m.node) && (arrived || !m.voter)) && s.canRemove(m) {
 			return step{remove, m.node}
@@ -63,7 +66,7 @@ func (s *situation) next() step {
 		}
 	}
 	for _, m := range s.members {
-		if !m.voter && s.wants(m.node) && s.up(m.node) && s.caughtUp(m.node) && s.canPromote() {
+		if !m.voter && s.shouldVote(m.node) && s.up(m.node) && s.caughtUp(m.node) && s.canPromote() {
 			return step{promote, m.node}
 		}
 	}
@@ -74,14 +77,17 @@ func (s *situation) next() step {
 		if m.voter && s.gone(m.node) && m.node != s.self && !s.held(m.node) && s.canRemove(m) {
 			return step{remove, m.node}
 		}
+		if m.voter && slices.Contains(s.learners, m.node) && m.node != s.self && complete && s.canRemove(m) {
+			return step{demote, m.node}
+		}
 	}
 	return s.leadership()
 }
 
-// leadership returns the step that moves leadership: away from a leader that leaves, or to the
+// leadership returns the step that moves leadership: away from a leader that leaves or becomes a learner, or to the
 // preferred node.
 func (s *situation) leadership() step {
-	if s.gone(s.self) {
+	if s.gone(s.self) || slices.Contains(s.learners, s.self) {
 		if to := s.successor(); to != 0 {
 			return step{transfer, to}
 		}
@@ -107,10 +113,14 @@ func (s *situation) successor() uint64 {
 }
 
 func (s *situation) mayLead(node uint64) bool {
-	return s.wants(node) && s.up(node) && slices.Contains(s.members, member{node, true})
+	return s.shouldVote(node) && s.up(node) && slices.Contains(s.members, member{node, true})
 }
 
 func (s *situation) wants(node uint64) bool { return slices.Contains(s.wanted, node) }
+
+func (s *situation) shouldVote(node uint64) bool {
+	return s.wants(node) && !slices.Contains(s.learners, node)
+}
 
 func (s *situation) has(node uint64) bool {
 	return slices.ContainsFunc(s.members, func(m member) bool { return m.node == node })

@@ -396,4 +396,5 @@ type idleHost struct{}
 func (idleHost) MetaChanged()                              {}
 func (idleHost) LinkChanged(uint64, bool)                  {}
 func (idleHost) ReplicaStats(uint32) *cluster.ReplicaStats { return nil }
+func (idleHost) MaxVoters() int                            { return 0 }
 func (idleHost) Load() cluster.Load                        { return cluster.Load{} }

@@ -17,6 +17,7 @@ type Config struct {
 	Partitions       int
 	AutoPartitions   bool // partitions is auto: a new data directory starts with one, and partitions split automatically
 	Replicas         string
+	MaxVoters        string
 	Zone             string
 
 	BackupTo        string

@@ -12,6 +12,9 @@ const MaxPartitions = 256
 // defaultReplicas is the replication factor for replicas=auto.
 const defaultReplicas = 3
 
+// defaultMaxVoters is the number of voters for max-voters=auto.
+const defaultMaxVoters = 5
+
 // numberOrAuto is the field of the setting partitions.
 type numberOrAuto struct {
 	number *int
@@ -47,5 +50,15 @@ func (c *Config) ReplicasIn(spreads bool) int {
 		return defaultReplicas
 	}
 	n, _ := strconv.Atoi(c.Replicas)
+	return n
+}
+
+// MaxVotersIn returns how many nodes vote in partition 0 and the meta group, or 0 for all. limits indicates that the cluster limits its
+// voters by default; otherwise auto means all nodes.
+func (c *Config) MaxVotersIn(limits bool) int {
+	if c.MaxVoters == "auto" && limits && c.Replicas != "all" {
+		return defaultMaxVoters
+	}
+	n, _ := strconv.Atoi(c.MaxVoters)
 	return n
 }

@@ -47,6 +47,13 @@ var settings = []Setting{
 		field: func(c *Config) any { return &c.Replicas },
 	},
 	{
+		Name: "max-voters", Type: Enum, Default: "auto", Group: GroupCluster, Scope: Cluster, Change: Runtime,
+		Values: []string{"auto", "5", "all"},
+		Effect: "Number of [voters](../run/partitions.md#voters-and-learners) for partition 0 and the cluster's metadata. `auto`: 5, but `all` with " +
+			"`replicas all`, and in a cluster created before 0.4.0 or from existing data.",
+		field: func(c *Config) any { return &c.MaxVoters },
+	},
+	{
 		Name: "zone", Type: Text, Default: "", Group: GroupCluster, Scope: Node, Change: Restart,
 		Effect: "Failure domain of this node, such as a rack or availability zone. The replicas of a partition are placed in different zones. " +
 			"Empty: the node is its own zone.",

@@ -58,7 +58,7 @@ func (n *nodes) Restarts(node overview.Node) bool {
 func (n *nodes) Copy(l overview.Leader, node overview.Node) string {
 	behind, reported := l.Behind[node.ID]
 	switch votes := len(l.Voters) == 0 || slices.Contains(l.Voters, node.ID); {
-	case node.State == "down" && votes:
+	case node.State == "down" && (votes || slices.Contains(l.Learners, node.ID)):
 		return "Down"
 	case !votes && l.Moves != nil && slices.Contains(l.Moves.To, node.ID):
 		return fmt.Sprintf("Learner, %d%% copied", l.Moves.Percent)

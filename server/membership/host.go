@@ -25,6 +25,10 @@ func (h clusterHost) LinkChanged(node uint64, up bool) {
 	}
 }
 
+func (h clusterHost) MaxVoters() int {
+	return h.o.Live.Config().MaxVotersIn(h.Cluster.Meta.LimitsVoters())
+}
+
 func (h clusterHost) Load() cluster.Load {
 	c := h.o.Live.Config()
 	l := cluster.Load{Zone: c.Zone, MaxMemory: cmp.Or(c.MaxMemory, machine.Memory()), Missing: h.o.Disk.Packs.Stats().Missing}

@@ -114,7 +114,7 @@ func (rs *Replicas) servesHere(p *meta.Partition) bool {
 	voters := pt.Voters()
 	votes := slices.Contains(voters, self)
 	if _, away := rs.m.partitions.Forwarder.Leader(id); away && !pt.Leads() && !rs.served(id) {
-		return votes && pt.IsReady() && p.On(self)
+		return (votes || slices.Contains(cluster.LearnersOf(rs.m.Cluster.Meta.State(), p.Number), self)) && pt.IsReady() && p.On(self)
 	}
 	if p.On(self) {
 		return votes || p.Nodes == nil || slices.Contains(p.Founders, self)

@@ -2,6 +2,7 @@ package membership
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
@@ -43,6 +44,8 @@ func (ob *Observer) Describe(r *overview.Report, within time.Duration) {
 		for _, replica := range part.Replicas {
 			if replica.Voter {
 				l.Voters = append(l.Voters, replica.Node.String())
+			} else if slices.Contains(part.Learners, replica.Node) {
+				l.Learners = append(l.Learners, replica.Node.String())
 			}
 			if replica.Lag >= 0 {
 				l.Behind[replica.Node.String()] = uint64(replica.Lag)

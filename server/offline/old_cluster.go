@@ -26,11 +26,13 @@ func (r *recoverer) checkLost(ctx context.Context) error {
 		return err
 	}
 	m := mesh.New(mesh.Options{Self: func() mesh.Identity { return mesh.Identity{} }, TLS: secure, NoAuthentication: true, Dial: r.Dial})
+	state, _ := r.metaState(ctx) // if it is unreadable, all members count as voters
+	learners := cluster.Learners(state)
 	members, here := 0, 0
 	var running sync.WaitGroup
 	up := make([]string, len(peers.Nodes)) // addresses of the running nodes
 	for i, n := range peers.Nodes {
-		if n.Phase != meta.Member {
+		if n.Phase != meta.Member || slices.Contains(learners, n.ID) {
 			continue
 		}
 		members++

@@ -206,19 +206,24 @@ func (r *recoverer) databaseCount() int {
 func (r *recoverer) settings(ctx context.Context) map[string]string {
 	found, err := cluster.LoadSettings(r.FS, r.from[0].Dir())
 	if r.peers() != nil {
-		var from *replica
-		from, err = r.newest(replication.Meta)
-		if err == nil {
-			var state *meta.State
-			state, err = cluster.RecoverState(ctx, from.stores, r.Table.Level(), r.Logger)
-			found = cluster.Settings(state)
-		}
+		var state *meta.State
+		state, err = r.metaState(ctx)
+		found = cluster.Settings(state)
 	}
 	if err != nil {
 		r.Logger.Warn("cannot recover the settings persisted by CONFIG SET: set them again", "code", "config-not-recovered", "err", err)
 		return nil
 	}
 	return found
+}
+
+// metaState replays the most up-to-date replica of the meta group. The state is never nil, but is incomplete after an error.
+func (r *recoverer) metaState(ctx context.Context) (*meta.State, error) {
+	from, err := r.newest(replication.Meta)
+	if err != nil {
+		return new(meta.State), err
+	}
+	return cluster.RecoverState(ctx, from.stores, r.Table.Level(), r.Logger)
 }
 
 // missingQuorum returns the addresses of the voters whose data directories were not supplied, or nil if those voters form no quorum.

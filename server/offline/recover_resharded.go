@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/millrace-io/millrace/internal/cluster"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
@@ -17,11 +16,7 @@ import (
 
 // countSlotOwners returns how many partitions of the cluster owned slots, or the initial partition count if that can't be read.
 func (r *recoverer) countSlotOwners(ctx context.Context) (n int) {
-	from, err := r.newest(replication.Meta)
-	if err != nil {
-		return r.from[0].Node().Partitions
-	}
-	state, err := cluster.RecoverState(ctx, from.stores, r.Table.Level(), r.Logger)
+	state, err := r.metaState(ctx)
 	if err != nil || !state.Begun() {
 		return r.from[0].Node().Partitions
 	}

@@ -104,7 +104,7 @@ func (cl *Cluster) Healed() error {
 			if !l.Everywhere {
 				want = min(cl.Replicas, cl.Nodes)
 			}
-			if state := l.State(r.Addr); len(l.Voters) < want || !strings.HasPrefix(state, "ok") {
+			if state := l.State(r.Addr); len(l.Voters) < min(want, 5) || len(l.Holders()) < want || !strings.HasPrefix(state, "ok") {
 				return fmt.Errorf("partition %d has %d of %d replicas, and is shown as %q", l.Partition, len(l.Voters), want, state)
 			}
 		}

@@ -6,7 +6,7 @@
 //
 //	BEGIN cluster partitions id addr client name   bootstrap a cluster with its first node
 //	JOIN id addr client name                       add a node; the reply is its number
-//	MEMBER id                                      a joining node has become a voter in all groups
+//	MEMBER id                                      a joining node has caught up in all groups
 //	READDRESS id addr client name                  change a node's addresses
 //	REMOVE id                                      start removing a node
 //	KEEP id                                        cancel a removal; the node joins again

@@ -54,14 +54,22 @@ func (s *State) Layout() []Partition {
 	}
 	initial := make([]Partition, s.partitions)
 	for i := range initial {
-		initial[i].Number, initial[i].Range = uint32(i), hashslot.InitialRange(i, len(initial))
+		initial[i] = s.initialPartition(i)
 	}
 	return initial
 }
 
+func (s *State) initialPartition(i int) (p Partition) {
+	p.Number, p.Range = uint32(i), hashslot.InitialRange(i, int(s.partitions))
+	return p
+}
+
 // Partition returns the partition with the given number.
 func (s *State) Partition(number uint32) (Partition, bool) {
-	all := s.Layout()
+	if !s.Arranged() && number < s.partitions { // Layout would build all partitions
+		return s.initialPartition(int(number)), true
+	}
+	all := s.layout.partitions
 	if at, found := find(all, number); found {
 		return all[at], true
 	}

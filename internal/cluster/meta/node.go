@@ -21,7 +21,7 @@ type Node struct {
 // Phase is the membership phase of a node: joining, member or leaving.
 type Phase uint8
 
-// The phases. Package cluster makes joining nodes voters of every group, and removes leaving nodes
+// The phases. Package cluster adds joining nodes to every group, and removes leaving nodes
 // from every group.
 const (
 	Joining Phase = 1 + iota

@@ -50,7 +50,7 @@ func (r *Report) degraded(l *Leader) string {
 		return ""
 	}
 	var all []string
-	if _, problems := r.countHealthy(l, l.Voters); len(problems) > 0 {
+	if _, problems := r.countHealthy(l, slices.Concat(l.Voters, l.Learners)); len(problems) > 0 {
 		all = append(all, describeProblems(problems))
 	}
 	if n := len(l.Voters); n > 0 && n < l.Wanted {
@@ -82,9 +82,9 @@ func (l *Leader) HasSlots() string {
 	return "none yet"
 }
 
-// Holders returns the partition's voters, leader first.
+// Holders returns the partition's voters and permanent learners, leader first.
 func (l *Leader) Holders() []string {
-	others := slices.DeleteFunc(slices.Clone(l.Voters), func(id string) bool { return id == l.Node })
+	others := slices.DeleteFunc(slices.Concat(l.Voters, l.Learners), func(id string) bool { return id == l.Node })
 	if l.Node == "" {
 		return others
 	}

@@ -100,6 +100,8 @@ type Leader struct {
 	Node      string            `json:"node"`   // empty if there is no leader
 	Behind    map[string]uint64 `json:"behind"` // replication lag in log entries, by node ID
 	Voters    []string          `json:"voters"` // the nodes that count toward the quorum; empty if the node does not report them
+	// Learners are the nodes whose replicas have no vote because of max-voters.
+	Learners []string `json:"learners,omitempty"`
 
 	Slots string         `json:"slots,omitempty"` // first and last slot; empty if the partition has none or the node does not report them
 	Bytes int64          `json:"bytes,omitempty"` // size in memory plus cold entries
