@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/front/stats"
@@ -165,14 +166,15 @@ type Topology struct {
 	Nodes      []ClusterNode      // sorted by ID
 	Partitions []ClusterPartition // sorted by number
 
-	owners *[keyspace.Slots]int16 // index of the partition of each slot, -1 for none
-	tls    *Topology              // what ForTLS returns
+	owners func() *[keyspace.Slots]int16 // calls indexSlots once; most topologies are replaced before a client needs it
+	tls    *Topology                     // what ForTLS returns
 }
 
 // NewTopology returns a topology that takes ownership of the slices. If two partitions claim the same slot, the later one wins. A
 // partition without a number gets the previous partition's number plus one.
 func NewTopology(self NodeID, epoch uint64, nodes []ClusterNode, partitions []ClusterPartition) *Topology {
-	t := &Topology{Self: self, Epoch: epoch, Nodes: nodes, Partitions: partitions, owners: new([keyspace.Slots]int16)}
+	t := &Topology{Self: self, Epoch: epoch, Nodes: nodes, Partitions: partitions}
+	t.owners = sync.OnceValue(t.indexSlots)
 	slices.SortFunc(t.Nodes, func(a, b ClusterNode) int {
 		switch {
 		case a.ID < b.ID:
@@ -182,17 +184,9 @@ func NewTopology(self NodeID, epoch uint64, nodes []ClusterNode, partitions []Cl
 		}
 		return 0
 	})
-	for slot := range t.owners {
-		t.owners[slot] = -1
-	}
 	for i := range partitions {
 		if i > 0 && partitions[i].Number == 0 {
 			partitions[i].Number = partitions[i-1].Number + 1
-		}
-		for _, r := range partitions[i].Slots {
-			for slot := int(r.First); slot <= int(r.Last) && slot < keyspace.Slots; slot++ {
-				t.owners[slot] = int16(i)
-			}
 		}
 	}
 	secure := *t
@@ -204,12 +198,28 @@ func NewTopology(self NodeID, epoch uint64, nodes []ClusterNode, partitions []Cl
 	return t
 }
 
+// indexSlots returns the index of each slot's partition, or -1 for none.
+func (t *Topology) indexSlots() *[keyspace.Slots]int16 {
+	owners := new([keyspace.Slots]int16)
+	for slot := range owners {
+		owners[slot] = -1
+	}
+	for i := range t.Partitions {
+		for _, r := range t.Partitions[i].Slots {
+			for slot := int(r.First); slot <= int(r.Last) && slot < keyspace.Slots; slot++ {
+				owners[slot] = int16(i)
+			}
+		}
+	}
+	return owners
+}
+
 // ForTLS returns the topology for TLS clients, in which each node's client address is its TLS address.
 func (t *Topology) ForTLS() *Topology { return t.tls }
 
 // Owner returns the partition of a slot, or nil.
 func (t *Topology) Owner(slot uint16) *ClusterPartition {
-	if i := t.owners[slot]; i >= 0 {
+	if i := t.owners()[slot]; i >= 0 {
 		return &t.Partitions[i]
 	}
 	return nil
@@ -328,7 +338,7 @@ func (t *Topology) Peers() (peers []stats.Peer) {
 // SlotCounts returns how many slots belong to a partition, and how many of these have a
 // leader.
 func (t *Topology) SlotCounts() (assigned, served int) {
-	for _, i := range t.owners {
+	for _, i := range t.owners() {
 		if i < 0 {
 			continue
 		}

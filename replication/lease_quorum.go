@@ -10,7 +10,7 @@ type quorumCheck struct {
 	mu       sync.Mutex // guards all fields
 	count    uint64     // the last sequence number; messages and checks share one sequence
 	answered map[uint64]answeredMessage
-	changed  chan struct{} // closed when the next response arrives
+	changed  chan struct{} // closed when the next response arrives; nil if no check waits for that
 	latest   uint64        // the sequence number of the latest check
 	begins   chan struct{} // closed when the next check begins; nil if no heartbeat waits for that
 }
@@ -19,7 +19,7 @@ type quorumCheck struct {
 type answeredMessage struct{ term, number uint64 }
 
 func (c *quorumCheck) init() {
-	c.answered, c.changed = make(map[uint64]answeredMessage), make(chan struct{})
+	c.answered = make(map[uint64]answeredMessage)
 }
 
 // begin returns the sequence number of a new check, and releases the heartbeats that wait for their tick.
@@ -75,8 +75,10 @@ func (c *quorumCheck) wake() {
 }
 
 func (c *quorumCheck) wakeLocked() {
-	close(c.changed)
-	c.changed = make(chan struct{})
+	if c.changed != nil {
+		close(c.changed)
+		c.changed = nil
+	}
 }
 
 // holds reports whether a majority of the voters has responded to messages of the term that were sent after the given check began. If
@@ -89,6 +91,9 @@ func (c *quorumCheck) holds(voters []uint64, self, term, check uint64) (is bool,
 		if a := c.answered[node]; node == self || a.term == term && a.number > check {
 			n++
 		}
+	}
+	if c.changed == nil {
+		c.changed = make(chan struct{})
 	}
 	return n > len(voters)/2, c.changed
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/millrace-io/millrace/internal/handoff"
+	"github.com/millrace-io/millrace/internal/syncx"
 )
 
 // Journal appends to the logs of several partitions at once. One goroutine at a time may use it.
@@ -100,18 +101,11 @@ func (s *Solo) Run(ctx context.Context) {
 
 // readClocks reads the partitions' clocks periodically, so that they can detect a process stall.
 func readClocks(ctx context.Context, partitions []*Partition) {
-	tick := time.NewTicker(readEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	syncx.EveryTick(ctx, readEvery, func() {
 		for _, p := range partitions {
 			p.state.clock.Now()
 		}
-	}
+	})
 }
 
 func (s *Solo) run(ctx context.Context) {

@@ -3,7 +3,6 @@ package resp
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/millrace-io/millrace/internal/syncx"
 )
@@ -27,7 +26,7 @@ func (s *Session) memoryLocked() int {
 }
 
 // evictEvery is how often the total memory of clients is checked against Limits.Memory.
-const evictEvery = 100 * time.Millisecond
+const evictEvery = syncx.Tick
 
 // limitMemory enforces Limits.Memory until ctx is done.
 func (srv *Server) limitMemory(ctx context.Context) {

@@ -23,7 +23,7 @@
 //
 //  3. A goroutine that fills slots must call Server.Flush afterwards. One call per batch
 //     is enough, and a loop may ignore the filled slots until then. A missed flush
-//     delays a reply by at most one tick (100 ms). Slots that Router.ReadNow and
+//     delays a reply by at most one tick (125 ms). Slots that Router.ReadNow and
 //     Router.Submit fill on the caller's goroutine need no flush.
 //
 //  4. Arguments alias the session's read buffers or mapped memory, both of which are

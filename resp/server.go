@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/front/pubsub"
 	"github.com/millrace-io/millrace/internal/front/tracking"
+	"github.com/millrace-io/millrace/internal/syncx"
 )
 
 // ErrClosed is returned by methods of a server that was shut down.
@@ -186,7 +187,7 @@ func (srv *Server) Resumed() {
 }
 
 // tick is how often the event loops wake up to run timers and to send replies for which Flush was not called.
-const tick = 100 * time.Millisecond
+const tick = syncx.Tick
 
 // sweepEvery is how often timeouts are checked.
 const sweepEvery = 500 * time.Millisecond

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -18,7 +19,7 @@ type Status struct {
 	Cluster string
 	Version uint64 // of the meta group's state
 	Nodes   []NodeStatus
-	Groups  []GroupStatus // the meta group, then the partitions
+	Groups  []GroupStatus // sorted by number: the meta group, then the partitions
 }
 
 // NodeStatus is the status of one node.
@@ -109,9 +110,10 @@ func lowestLevel(list []Progress, arranged bool) (lowest uint32) {
 	return lowest
 }
 
+// of returns a group's element of a node's response, which is sorted by group.
 func of(list []Progress, group uint32) (Progress, bool) {
-	at := slices.IndexFunc(list, func(p Progress) bool { return p.Group == group })
-	if at < 0 {
+	at, found := slices.BinarySearchFunc(list, group, func(p Progress, group uint32) int { return cmp.Compare(p.Group, group) })
+	if !found {
 		return Progress{}, false
 	}
 	return list[at], true
@@ -167,5 +169,9 @@ func replicaStatus(g *group, self, node uint64, answer []Progress, in *GroupStat
 
 // Group returns the index of a group in Groups and in the Replicas of each node, -1 if there is no such group.
 func (s *Status) Group(number uint32) int {
-	return slices.IndexFunc(s.Groups, func(g GroupStatus) bool { return g.Number == number })
+	at, found := slices.BinarySearchFunc(s.Groups, number, func(g GroupStatus, number uint32) int { return cmp.Compare(g.Number, number) })
+	if !found {
+		return -1
+	}
+	return at
 }

@@ -5,6 +5,9 @@ import (
 	"time"
 )
 
+// Tick is the interval of a node's frequent periodic tasks. It equals the default heartbeat interval, so they share that wake-up.
+const Tick = 125 * time.Millisecond
+
 // Ticks returns the number of whole intervals since the Unix epoch.
 func Ticks(now time.Time, interval time.Duration) int64 { return now.UnixNano() / int64(interval) }
 

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	rateEvery   = 100 * time.Millisecond
-	rateSamples = 16 // as in Redis: the last 1.6 seconds
+	rateEvery   = syncx.Tick
+	rateSamples = 13 // as in Redis: the last 1.6 seconds
 )
 
 // rates measures traffic rates over the last 1.6 seconds.
@@ -25,7 +25,7 @@ type rates struct {
 	filled int
 }
 
-// run samples the traffic counters ten times per second until ctx is done.
+// run samples the traffic counters until ctx is done.
 func (r *rates) run(ctx context.Context, count func() stats.Traffic) {
 	for {
 		r.add(count(), time.Now())

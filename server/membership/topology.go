@@ -18,7 +18,7 @@ import (
 const (
 	// watchEvery is how often the node checks which nodes lead the partitions. pollEvery is how often it polls the other nodes for
 	// replication progress.
-	watchEvery = 100 * time.Millisecond
+	watchEvery = syncx.Tick
 	pollEvery  = time.Second
 )
 

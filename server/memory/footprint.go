@@ -14,13 +14,15 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/front/stats"
+	"github.com/millrace-io/millrace/internal/syncx"
 )
 
 const (
-	// The process's memory is sampled every sampleInterval while maxmemory is set, and every idleSampleInterval otherwise. Between
-	// samples, growth is estimated from the tracked size of the dataset.
+	// The process's memory is sampled every sampleInterval while maxmemory is set, unless the dataset has been unchanged and below the
+	// limit for idleAfter. Otherwise it is sampled every idleSampleInterval. Between samples, growth is estimated from the dataset's size.
+	idleAfter          = 5 * time.Second
 	sampleInterval     = 20 * time.Millisecond
-	idleSampleInterval = 100 * time.Millisecond
+	idleSampleInterval = syncx.Tick
 
 	// The garbage collector gets a headroom of 1/gcHeadroom of the memory in use. The headroom counts as used memory.
 	gcHeadroom = 20
@@ -93,24 +95,25 @@ func (f *Footprint) Counted() int64 {
 func (f *Footprint) Run(ctx context.Context) {
 	f.setTuning(true)
 	defer f.setTuning(false)
+	counted, active := f.Counted(), time.Now()
 	for {
 		if f.ready.Load() {
 			f.finishStartup()
 		}
 		f.measure()
 		f.maybeForceGC()
-		pause := idleSampleInterval
-		if f.maxMemory.Load() > 0 {
-			pause = sampleInterval
+		if now := f.Counted(); now != counted || f.Used() > f.Max() {
+			counted, active = now, time.Now()
 		}
-		t := time.NewTimer(pause)
+		interval := idleSampleInterval
+		if f.Max() > 0 && time.Since(active) < idleAfter {
+			interval = sampleInterval
+		}
 		select {
 		case <-ctx.Done():
-			t.Stop()
 			return
 		case <-f.retuned:
-			t.Stop()
-		case <-t.C:
+		case <-syncx.NextTick(interval):
 		}
 	}
 }

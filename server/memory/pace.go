@@ -14,7 +14,7 @@ import (
 // runs at the default frequency, or less often while the heap is small.
 
 const (
-	paceEvery = 100 * time.Millisecond
+	paceEvery = syncx.Tick
 	// The garbage collector may use 1/collectorShare of one CPU.
 	collectorShare = 25
 	// Garbage may always grow to minGarbage bytes, and to minPercent of the live heap.
@@ -70,11 +70,13 @@ func (p *pace) update(last, s heapSample) {
 	}
 }
 
-// percent returns the allowed amount of garbage as a GOGC value.
+// percent returns the allowed amount of garbage as a GOGC value. It never lowers the value to less than twice the garbage that exists: a
+// cycle that starts at or near its heap goal blocks every goroutine that allocates until the whole heap is marked.
 func (p *pace) percent(s heapSample) int {
 	live := float64(max(s.live, minGarbage))
 	garbage := min(max(p.rate*p.cycle*collectorShare, minGarbage), max(live, maxSmallGarbage))
-	return int(max(100*garbage/live, minPercent))
+	runway := min(int(200*float64(s.garbage)/live), s.percent)
+	return max(int(100*garbage/live), minPercent, runway)
 }
 
 // shouldRelease reports whether an idle process retains enough unused memory to justify a GC cycle. Without one, the garbage would
@@ -90,6 +92,7 @@ type heapSample struct {
 	allocated  uint64  // cumulative bytes
 	collecting float64 // cumulative CPU seconds
 	live       uint64  // live bytes as of the last cycle
+	garbage    uint64  // bytes of objects beyond live
 	held       uint64  // live, plus garbage and free pages not yet released to the OS
 }
 
@@ -102,6 +105,6 @@ func sampleHeap() heapSample {
 	value := func(i int) uint64 { return m[i].Value.Uint64() }
 	return heapSample{
 		at: time.Now(), percent: int(value(0)), cycles: value(1), allocated: value(2), live: value(3), held: value(4) + value(5),
-		collecting: m[6].Value.Float64(),
+		garbage: value(4) - min(value(4), value(3)), collecting: m[6].Value.Float64(),
 	}
 }

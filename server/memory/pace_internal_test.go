@@ -32,3 +32,13 @@ func TestPaceFollowsWhatACycleCosts(t *testing.T) {
 		}
 	}
 }
+
+func TestLowerPaceLeavesTheCollectorARunway(t *testing.T) {
+	const mb = 1 << 20
+	for garbage, want := range map[uint64]int{10 * mb: 10, 150 * mb: 30, 900 * mb: 100} {
+		var idle pace
+		if got := idle.percent(heapSample{percent: 100, live: 1000 * mb, garbage: garbage}); got != want {
+			t.Errorf("with %d MB of garbage: GOGC %d, want %d", garbage/mb, got, want)
+		}
+	}
+}
