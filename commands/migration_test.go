@@ -87,20 +87,26 @@ func TestHalvesAgreeWithTheWhole(t *testing.T) {
 	whole, table := machineWith(hashslot.All, 0, nil), commandstest.Table()
 	h := &halves{t: t, of: [2]*commands.Machine{machineWith(hashslot.All, 0, batches), machineWith(hashslot.Range{}, 1, batches)}}
 	now := int64(commandstest.CoreTime)
+	checkView := func() {}
 	for index := range uint64(*randomCommands / 4) {
 		now += int64(r.IntN(2))
 		for _, m := range append(h.of[:], whole) {
 			m.Begin(index+1, now)
 		}
 		if r.IntN(40) == 0 {
+			checkView() // the other partition has meanwhile changed keys that the view shares
 			i := r.IntN(2)
-			var before, after sectionList
+			var before sectionList
 			view := h.of[i].View()
 			err := view.Snapshot(&before)
 			h.move(uint16(min(max(r.IntN(2*keyspace.Slots)-keyspace.Slots/2, 0), keyspace.Slots)))
-			if err := errors.Join(err, view.Snapshot(&after), h.of[0].State().Check(), h.of[1].State().Check()); err != nil || !reflect.DeepEqual(before, after) {
-				t.Fatalf("%d: a move has changed a view, or %v", index, err)
+			checkView = func() {
+				var after sectionList
+				if err := errors.Join(err, view.Snapshot(&after), h.of[0].State().Check(), h.of[1].State().Check()); err != nil || !reflect.DeepEqual(before, after) {
+					t.Fatalf("%d: a move has changed a view, or %v", index, err)
+				}
 			}
+			checkView()
 			var snapshot sectionList
 			if err := errors.Join(h.of[i].View().Snapshot(&snapshot), h.of[i].Restore(&snapshot)); err != nil {
 				t.Fatal(err)

@@ -33,7 +33,7 @@ const (
 	// endWithin is how long the meta group may take to record the end of a migration.
 	endWithin = 10 * time.Second
 	// batchKeys is the approximate number of keys per batch. Moving that many blocks a partition for a few milliseconds.
-	batchKeys = 2000
+	batchKeys = 1000
 	// maxBehind is how many log entries a replica may lag when a batch is exported.
 	maxBehind = 256
 	// maxClockSkew is how far the clocks of two merging partitions may differ, in ms. After the merge, the later clock applies to all

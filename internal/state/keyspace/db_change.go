@@ -98,6 +98,14 @@ func (d *DB) Delete(name []byte) bool {
 // remove removes a key from the database. If no view can see the Key, remove also clears its value, because spare capacity in the
 // deadline tree may keep the Key itself alive for a while.
 func (d *DB) remove(k *Key) {
+	d.unlink(k)
+	if k.epoch == d.state.epoch && !k.short() {
+		k.wide().stream, k.wide().value = nil, collections.Value{}
+	}
+}
+
+// unlink removes a key from the database's trees and totals.
+func (d *DB) unlink(k *Key) {
 	st := d.state
 	st.changed = true
 	st.keyChanged(k)
@@ -116,9 +124,6 @@ func (d *DB) remove(k *Key) {
 		if s.epoch == st.epoch {
 			s.removed = true
 		}
-	}
-	if k.epoch == st.epoch && !k.short() {
-		k.wide().stream, k.wide().value = nil, collections.Value{}
 	}
 }
 

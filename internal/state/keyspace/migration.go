@@ -13,6 +13,7 @@ type MigrationBatch struct {
 	To    uint32 // the target partition
 
 	keys      [][]*Key // by database
+	epoch     uint64   // the source's epoch, which no key exceeds
 	settings  Settings
 	scripts   *scriptTree
 	libraries *Libraries
@@ -23,14 +24,14 @@ type MigrationBatch struct {
 func (st *State) ExportBatch(p *MigrationBatch, remaining hashslot.Assignment, group uint32, now int64) {
 	st.flushChanges()
 	p.keys, p.settings, p.scripts, p.libraries = make([][]*Key, len(st.dbs)), st.settings, trees.CopyMap(&st.scripts), st.libraries
+	p.epoch = st.epoch
 	for i, d := range st.dbs {
 		d.eachIn(p.Slots, func(k *Key) bool {
 			p.keys[i] = append(p.keys[i], k)
 			return true
 		})
 		for j, k := range p.keys[i] {
-			p.keys[i][j] = k.forExport(d)
-			d.remove(k)
+			p.keys[i][j] = d.export(k)
 		}
 	}
 	if remaining.Len() == 0 { // without slots, the partition no longer receives changes to scripts and libraries
@@ -41,23 +42,24 @@ func (st *State) ExportBatch(p *MigrationBatch, remaining hashslot.Assignment, g
 	h.Assignment, h.Group, h.Exported, h.ExportTime, st.changed = remaining, group, p.ID, now, true
 }
 
-// forExport returns a copy of the key that belongs to no database, and may be modified without affecting views of k.
-func (k *Key) forExport(from *DB) *Key {
-	c := k.withName(k.Name())
-	switch {
-	case c.kind == StreamKind:
-		c.wide().stream = k.stream().copiedTo(from)
-	case c.kind.isCollection():
-		*c.value() = k.value().Clone()
-	case !k.short():
-		c.wide().shared = true
+// export removes a key, and returns it for another partition. Only a stream is copied, because it refers to its database. Copies of all
+// keys would be enough garbage to start a collection on every replica at the same time.
+func (d *DB) export(k *Key) *Key {
+	if k.kind != StreamKind {
+		d.unlink(k)
+		return k
 	}
+	c := k.withName(k.Name())
+	c.wide().stream = k.stream().copiedTo(d)
+	d.remove(k)
 	return c
 }
 
 // ImportBatch inserts the keys of a batch into the state, unchanged. owned is the partition's Assignment afterwards. The batch must not be
 // used again.
 func (st *State) ImportBatch(p *MigrationBatch, owned hashslot.Assignment, group uint32) {
+	st.flushChanges()
+	st.epoch = max(st.epoch, p.epoch+1) // views of the source may share the keys, so each must be cloned before it changes
 	st.Grow(len(p.keys))
 	for i, keys := range p.keys {
 		for _, k := range keys {
@@ -81,11 +83,11 @@ func (st *State) ImportBatch(p *MigrationBatch, owned hashslot.Assignment, group
 	p.keys = nil
 }
 
-// adopt inserts a key that was exported by another partition (see forExport) into the database.
+// adopt inserts a key that was exported by another partition (see export) into the database.
 func (d *DB) adopt(k *Key) {
-	k.epoch = d.state.epoch
 	d.insert(k)
 	if s := k.stream(); s != nil {
+		k.epoch = d.state.epoch
 		s.db, s.epoch = d, k.epoch
 		for _, g := range s.groups {
 			g.epoch = k.epoch

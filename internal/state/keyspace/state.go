@@ -24,7 +24,7 @@ type State struct {
 	libraries   *Libraries
 	evalScripts int     // number of scripts cached by EVAL rather than by SCRIPT LOAD
 	version     Version // version of the command being applied
-	epoch       uint64  // copy-on-write generation: the number of views taken
+	epoch       uint64  // copy-on-write generation; each view increments it
 	changed     bool    // modified since Begin
 	memory      int64   // memory used by all databases, excluding pending changes
 	changes     []change
