@@ -28,7 +28,7 @@ type layer struct{ dir, imports string }
 // names, and a line names only packages further down.
 var layers = []layer{
 	// measures and tests, from outside
-	{"bench", "bench/load api/millrace/v1 front/overview state/keyspace ports"},
+	{"bench", "bench/load api/millrace/v1 front/overview state/keyspace ports syncx"},
 	{"bench/load", ""},
 	{"integration", ""},
 	{"integration/chaos", ""},
@@ -187,7 +187,7 @@ var restrictedImports = map[string][]string{
 	"github.com/tidwall/redcon":               {"resp"},
 	"github.com/tidwall/btree":                {"state/trees"},
 	"github.com/tidwall/wal":                  {"storage/storagetest"},
-	"github.com/hashicorp/raft":               {"replication", "replication/mesh", "replication/raftstore", "storage/storagetest"},
+	"github.com/hashicorp/raft":               {"replication", "replication/mesh", "replication/raftstore", "storage/storagetest", "bench"},
 	"github.com/KimMachineGun/automemlimit":   {"machine"},
 	"github.com/klauspost/compress":           {"replication/mesh", "backup", "backup/archive", "backup/chain", "storage/packs"},
 	"github.com/minio/minio-go":               {"backup/store"},

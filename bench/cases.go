@@ -10,6 +10,7 @@ func cases() []*testCase {
 	all = append(all, partitionCases()...)
 	all = append(all, stringCases()...)
 	all = append(all, limitCases()...)
+	all = append(all, bareRaftCases()...)
 	all = append(all, scriptCases()...)
 	all = append(all, collectionCases()...)
 	all = append(all, groupCases()...)
@@ -31,6 +32,7 @@ func cases() []*testCase {
 	all = append(all, apiCases()...)
 	all = append(all, followCases()...)
 	all = append(all, spreadCases()...)
+	all = append(all, groupCostCases()...)
 	all = append(all, clusterCases()...)          // their clusters keep running until the benchmark exits
 	all = append(all, backupCasesOfClusters()...) // they leave 500 MB in the cluster
 	all = append(all, diskCasesOfClusters()...)   // last, because they change the cluster's settings

@@ -26,7 +26,8 @@
 // The spread/... cases start clusters in which each partition is replicated on only some nodes. Because all nodes share this machine,
 // spread/grow reports not the measured rate but the rate at which the busiest node would saturate its CPU.
 //
-// The limit/... cases measure the upper bound set by the client and the disk, using a no-op server (bare.go).
+// The limit/... cases measure the upper bound set by the client and the disk, using a no-op server (bare.go), and the CPU time
+// of the Raft library alone (bareraft.go).
 //
 // The api/... cases compare the API with the Redis port of the same binary, and with an echo service that shows the overhead of gRPC
 // alone. The echo service is this program, started with -echo.

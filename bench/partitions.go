@@ -35,15 +35,20 @@ func (j *job) xaddSpread(depth int) ([]float64, error) {
 	if err != nil {
 		return nil, err
 	}
-	total, err := j.entries()
-	if err != nil {
+	if err := j.expectEntries(n); err != nil {
 		return nil, err
-	}
-	if total != n {
-		return nil, fmt.Errorf("%s: %d entries in all streams, not %d", j.kind, total, n)
 	}
 	_, err = j.do("FLUSHALL")
 	return []float64{rate}, err
+}
+
+// expectEntries checks the number of entries in all streams.
+func (j *job) expectEntries(want int) error {
+	total, err := j.entries()
+	if err == nil && total != want {
+		return fmt.Errorf("%s: %d entries in all streams, not %d", j.kind, total, want)
+	}
+	return err
 }
 
 // entries counts the entries of all streams.

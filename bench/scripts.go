@@ -11,6 +11,11 @@ import (
 // unlock releases a lock as lock libraries do: only its holder can.
 const unlock = `if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("del", KEYS[1]) else return 0 end`
 
+// countCall is a fixed-window rate limiter. It returns the number of calls in the window, and the time until the window ends.
+const countCall = `local calls = redis.call("INCR", KEYS[1])
+if calls == 1 then redis.call("PEXPIRE", KEYS[1], ARGV[1]) end
+return {calls, redis.call("PTTL", KEYS[1])}`
+
 // scriptCases acquire and release locks as lock libraries do, and measure how long a script delays other clients.
 func scriptCases() []*testCase {
 	var all []*testCase
@@ -27,6 +32,11 @@ func scriptCases() []*testCase {
 		})
 	}
 	return append(all, &testCase{
+		name: "scripts/limiter", title: "a rate limiter in Lua for 1,000 keys, 50 connections, depth 16, fsync always",
+		mode: always, peers: []kind{redis},
+		metrics: []metric{{unit: "calls/s", goal: 1.1}},
+		measure: (*job).rateLimiter,
+	}, &testCase{
 		name: "scripts/bullmq", title: "jobs of BullMQ added and done, 50 at a time, fsync always",
 		mode: always, peers: []kind{redis},
 		metrics: []metric{{unit: "jobs/s", goal: 1.2}},
@@ -40,6 +50,21 @@ func scriptCases() []*testCase {
 		metrics:    []metric{{name: "PING", unit: "ms", lower: true, limit: 50}, {name: "XADD in the other partition", unit: "ms", lower: true, limit: 50}},
 		measure:    (*job).latencyDuringScript,
 	})
+}
+
+// rateLimiter calls countCall for random keys, and checks that every call was counted.
+func (j *job) rateLimiter() ([]float64, error) {
+	const sum = `local n = 0 for _, key in ipairs(redis.call("KEYS", ARGV[1])) do n = n + redis.call("GET", key) end return n`
+	script, err := j.do("SCRIPT", "LOAD", countCall)
+	if err != nil {
+		return nil, err
+	}
+	n := 16 * j.scaled(15_000)
+	rate, err := j.redisBenchmark(n, 50, 16, "-r", "1000", "EVALSHA", script.Text, "1", j.key+":__rand_int__", "600000")
+	if err != nil {
+		return nil, err
+	}
+	return []float64{rate}, j.expectInt(n, "EVAL", sum, "0", j.key+":*")
 }
 
 // locks acquires and releases a lock n times on each of 50 connections. Each connection has its own lock.

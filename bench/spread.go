@@ -22,16 +22,13 @@ func spreadCases() []*testCase {
 	return []*testCase{{
 		name: "spread/grow", title: "6 nodes / 3 nodes, with 6 partitions of 3 replicas", mode: always, rounds: 3,
 		metrics: []metric{
-			{name: "XADD to leaders, by the processor time of the busiest node", unit: "x", minimum: 1.7},
-			{name: "the same through any node", unit: "x"}, {name: "room, by the memory of the fullest node", unit: "x", minimum: 1.9},
+			{name: "XADD to leaders, by the CPU time of the busiest node", unit: "x", minimum: 1.8},
+			{name: "the same through any node", unit: "x", minimum: 1.5}, {name: "capacity, by the memory of the fullest node", unit: "x", minimum: 1.9},
 		},
 		measure: func(j *job) ([]float64, error) {
 			three, err := j.withSpread(3, spreadPartitions, (*spread).costs)
 			six, failed := j.withSpread(6, spreadPartitions, (*spread).costs)
-			for i := range min(len(three), len(six)) {
-				three[i] /= six[i]
-			}
-			return three, errors.Join(err, failed)
+			return ratios(three, six), errors.Join(err, failed)
 		},
 	}, {
 		name: "spread/away", title: "median latency of XADD through a node without the partition / through a follower", mode: always, rounds: 3,
@@ -39,7 +36,7 @@ func spreadCases() []*testCase {
 		measure: in(4, 1, (*spread).forwardedLatency),
 	}, {
 		name: "spread/split", title: "3 nodes: XADD at 50/s while their partition of 1 GB in a million keys splits", mode: always, rounds: 3,
-		metrics: []metric{{name: "p99 is longer by", unit: "ms", lower: true, limit: 50}, quiet, took},
+		metrics: []metric{{name: "p99 is longer by", unit: "ms", lower: true, limit: 20}, quiet, took},
 		measure: in(3, 1, (*spread).split),
 	}, {
 		name: "spread/move", title: "4 nodes: XADD at 50/s to one partition while a replica of another one moves, with a stream of 10 GB", mode: always, rounds: 1,
@@ -64,25 +61,19 @@ func (s *spread) costs() ([]float64, error) {
 	}
 	var values []float64
 	for _, addrs := range [][]string{leaders, all} {
-		before := map[*server]float64{}
-		_, err := s.maxOverNodes(func(m *server) (_ float64, err error) {
-			before[m], err = m.cpuTime()
-			return 0, err
-		})
-		conns, failed := load.DialSpread(addrs, len(addrs))
-		if err = errors.Join(err, failed); err != nil {
+		conns, err := load.DialSpread(addrs, len(addrs))
+		if err != nil {
 			return nil, err
 		}
-		_, err = load.Each(conns, func(i int, c *load.Conn) error {
-			add := load.Command("XADD", keys[i], "*", "f", payload)
-			return c.Pipeline(s.scaled(20_000), depth, func(int) []byte { return add })
+		used, err := s.maxCPUTime(func() error {
+			_, err := load.Each(conns, func(i int, c *load.Conn) error {
+				add := load.Command("XADD", keys[i], "*", "f", payload)
+				return c.Pipeline(s.scaled(20_000), depth, func(int) []byte { return add })
+			})
+			return err
 		})
 		load.CloseAll(conns)
-		used, failed := s.maxOverNodes(func(m *server) (float64, error) {
-			now, err := m.cpuTime()
-			return now - before[m], err
-		})
-		if err = errors.Join(err, failed); err != nil {
+		if err != nil {
 			return nil, err
 		}
 		values = append(values, used)

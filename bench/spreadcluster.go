@@ -22,6 +22,21 @@ type spread struct {
 
 // withSpread runs measure on a new cluster. Its partitions are numbered from 1, and each is placed on three consecutive nodes.
 func (j *job) withSpread(nodes, partitions int, measure func(*spread) ([]float64, error)) ([]float64, error) {
+	return j.withCluster(nodes, partitions, func(s *spread) ([]float64, error) {
+		err := s.runOperation("SPLIT", "0", "0")
+		for p := 1; p <= partitions && err == nil; p++ {
+			err = s.placeReplicas(p, p-1, p, p+1)
+		}
+		if err != nil {
+			return nil, err
+		}
+		s.awaitBalancedLeaders()
+		return measure(s)
+	})
+}
+
+// withCluster runs measure on a new cluster, once all nodes have joined.
+func (j *job) withCluster(nodes, partitions int, measure func(*spread) ([]float64, error)) ([]float64, error) {
 	members, err := j.bench.members(millrace, always, nodes)
 	if err != nil {
 		return nil, err
@@ -47,16 +62,10 @@ func (j *job) withSpread(nodes, partitions int, measure func(*spread) ([]float64
 	if err := s.await(s.joined); err != nil {
 		return nil, err
 	}
-	err = s.runOperation("SPLIT", "0", "0")
-	for p := 1; p <= partitions && err == nil; p++ {
-		err = s.placeReplicas(p, p-1, p, p+1)
-	}
-	if err != nil {
-		return nil, err
-	}
-	time.Sleep(j.scaledDuration(8 * time.Second)) // let leadership rebalance
 	return measure(s)
 }
+
+func (s *spread) awaitBalancedLeaders() { time.Sleep(s.scaledDuration(8 * time.Second)) }
 
 // onHost configures a node to run in the i-th network namespace of -hosts, if that flag is set.
 func (b *bench) onHost(s *server, i int) error {
@@ -163,4 +172,22 @@ func (s *spread) maxOverNodes(value func(*server) (float64, error)) (largest flo
 		largest, err = max(largest, f), errors.Join(err, failed)
 	}
 	return largest, err
+}
+
+// maxCPUTime returns the CPU seconds that the busiest node uses while work runs.
+func (s *spread) maxCPUTime(work func() error) (used float64, err error) {
+	before := map[*server]float64{}
+	for _, m := range s.members {
+		before[m], err = m.cpuTime()
+		if err != nil {
+			return 0, err
+		}
+	}
+	if err := work(); err != nil {
+		return 0, err
+	}
+	return s.maxOverNodes(func(m *server) (float64, error) {
+		now, err := m.cpuTime()
+		return now - before[m], err
+	})
 }

@@ -30,7 +30,7 @@ func xaddCases() []*testCase {
 	add(never, 50, 1, 1.2)
 	add(never, 50, 16, 1.2)
 	add(never, 50, 128, 1.2)
-	return append(all, largeEntryCase(1<<10, 1.5), largeEntryCase(16<<10, 1.6))
+	return append(all, largeEntryCase(1<<10, 1.5), largeEntryCase(4<<10, 1.5), largeEntryCase(16<<10, 1.6))
 }
 
 // largeEntryCase measures the payload throughput of XADD, and that of the disk in the same round.
