@@ -22,6 +22,9 @@ var (
 	errScriptElsewhere = errors.New("ERR Script attempted to access a non local key in a cluster node")
 )
 
+// processStart is the reference for timing commands: time.Since reads one clock, and time.Now two.
+var processStart = time.Now()
+
 // do runs a command for the script and returns its reply, which may be an error reply. A non-nil fatal error aborts the script.
 func (r *scriptRun) do(args [][]byte) (reply []byte, fatal error) {
 	cmd, err := r.find(args)
@@ -29,8 +32,8 @@ func (r *scriptRun) do(args [][]byte) (reply []byte, fatal error) {
 		return AppendError(nil, err), nil
 	}
 	if listener := r.call.Inner; listener != nil {
-		began := time.Now()
-		defer func() { listener.RanInScript(cmd, len(reply) > 0 && reply[0] == '-', time.Since(began)) }()
+		began := time.Since(processStart)
+		defer func() { listener.RanInScript(cmd, len(reply) > 0 && reply[0] == '-', time.Since(processStart)-began) }()
 	}
 	reply, fatal = r.perform(cmd, args)
 	if r.call.Monitored && cmd.Monitored() {
@@ -183,14 +186,14 @@ func (r *scriptRun) apply(cmd *Command, args [][]byte) (reply []byte, fatal erro
 		c.Reads(Names(new(Keys).Of(cmd, args), args))
 	}
 	n := &r.inner
-	*n = Call{
-		Request: Request{Command: cmd, Args: args, DBIndex: r.db, Proto: r.proto, InExec: true}, // DiscardReply is false, because the script receives the reply
-		Now:     c.Now, LeaderSince: c.LeaderSince, Level: c.Level, Limits: c.Limits, State: c.State, DB: r.database(r.db),
-		Out: r.reply[:0], Applying: c.Applying, skipsExpired: c.skipsExpired, unbounded: true, // the script's step limit bounds its reads
-		effects: c.effects, interest: c.interest, draws: c.draws, drawn: r.drawn, scripts: c.scripts, standalone: c.standalone, slots: c.slots,
-		rules020: c.rules020, inScript: true,
-		packs: packUse{mayWait: c.packs.mayWait, waits: c.packs.waits},
-	}
+	*n = Call{} // as in Machine.reset, a literal with the fields would be built in a temporary and copied
+	n.Command, n.Args, n.DBIndex, n.Proto, n.InExec = cmd, args, r.db, r.proto, true
+	n.Now, n.LeaderSince, n.Level, n.Limits = c.Now, c.LeaderSince, c.Level, c.Limits
+	n.State, n.DB, n.slots = c.State, r.database(r.db), c.slots
+	n.Applying, n.skipsExpired, n.standalone, n.rules020 = c.Applying, c.skipsExpired, c.standalone, c.rules020
+	n.effects, n.interest, n.draws, n.drawn, n.scripts = c.effects, c.interest, c.draws, r.drawn, c.scripts
+	n.packs.mayWait, n.packs.waits = c.packs.mayWait, c.packs.waits
+	n.Out, n.inScript, n.unbounded = r.reply[:0], true, true // the script's step limit bounds its reads
 	if !c.Applying {
 		n.seen = c.seen
 	}

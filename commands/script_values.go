@@ -16,29 +16,29 @@ func valueOf(c *lua.Call, reply []byte) (v lua.Value, rest []byte, err error) {
 	if end < 1 {
 		return v, nil, fmt.Errorf("a reply can't be read: %q", reply[:min(len(reply), 40)])
 	}
-	kind, line, rest := reply[0], string(reply[1:end]), reply[end+2:]
+	kind, line, rest := reply[0], reply[1:end], reply[end+2:]
 	if err := c.Spend(1); err != nil {
 		return v, nil, err
 	}
 	switch kind {
 	case '+':
-		return c.NewMap("ok", lua.Text(line)), rest, nil
+		return c.NewMap("ok", lua.Text(string(line))), rest, nil
 	case '-':
-		return c.NewMap("err", lua.Text(line)), rest, nil
+		return c.NewMap("err", lua.Text(string(line))), rest, nil
 	case ':':
-		n, _ := strconv.ParseInt(line, 10, 64) // the server generated the reply, so it is valid
+		n, _ := strconv.ParseInt(string(line), 10, 64) // the server generated the reply, so it is valid
 		return lua.Num(float64(n)), rest, nil
 	case ',':
-		f, _ := strconv.ParseFloat(line, 64)
+		f, _ := strconv.ParseFloat(string(line), 64)
 		return c.NewMap("double", lua.Num(f)), rest, nil
 	case '#':
-		return lua.Bool(line == "t"), rest, nil
+		return lua.Bool(string(line) == "t"), rest, nil
 	case '_':
 		return v, rest, nil
 	case '(':
-		return c.NewMap("big_number", lua.Text(line)), rest, nil
+		return c.NewMap("big_number", lua.Text(string(line))), rest, nil
 	}
-	n, err := strconv.Atoi(line)
+	n, err := strconv.Atoi(string(line))
 	if err != nil {
 		return v, nil, fmt.Errorf("a reply can't be read: %w", err)
 	}

@@ -69,7 +69,11 @@ func (m Machine) Prefetch(reqs []*replication.Request) {
 	}
 	names := make([][]byte, 0, keyspace.MaxPrefetch)
 	for _, r := range reqs {
-		if cmd, _ := r.Op.(*commands.Command); cmd != nil && r.DB == reqs[0].DB && len(cmd.Keys) > 0 && cmd.Keys[0].Begin == 1 && len(r.Args) > 1 {
+		switch cmd, _ := r.Op.(*commands.Command); {
+		case cmd == nil || r.DB != reqs[0].DB:
+		case cmd.Scripts && len(r.Args) > 3:
+			names = append(names, r.Args[3]) // the script's first key, if it has any
+		case len(cmd.Keys) > 0 && cmd.Keys[0].Begin == 1 && len(r.Args) > 1:
 			names = append(names, r.Args[1])
 		}
 	}

@@ -100,7 +100,7 @@ func coroutineWrap(c *Call) error {
 		return err
 	}
 	t := c.out[0].thread()
-	return c.Return(c.newGoClosure(c.out, "wrap", func(c *Call) error {
+	return c.Return(c.newGoClosure(c.out, func(c *Call) error {
 		results, err := c.resume(t, c.Args)
 		var failed *Error
 		if errors.As(err, &failed) {

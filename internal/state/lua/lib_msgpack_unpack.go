@@ -83,8 +83,16 @@ func (u *unpacker) number(size int) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return binary.BigEndian.Uint64([]byte(strings.Repeat("\x00", 8-size) + s)), nil
+	var padded [8]byte
+	copy(padded[8-size:], s)
+	return binary.BigEndian.Uint64(padded[:]), nil
 }
+
+// The number of bytes that follow a tag: those of a number, and those of the length of a string, an array or a map.
+var (
+	numberSizes = [256]uint8{0xca: 4, 0xcb: 8, 0xcc: 1, 0xcd: 2, 0xce: 4, 0xcf: 8, 0xd0: 1, 0xd1: 2, 0xd2: 4, 0xd3: 8}
+	lengthSizes = [256]uint8{0xc4: 1, 0xc5: 2, 0xc6: 4, 0xd9: 1, 0xda: 2, 0xdb: 4, 0xdc: 2, 0xdd: 4, 0xde: 2, 0xdf: 4}
+)
 
 // maxNestedData is the maximum nesting depth of packed data.
 const maxNestedData = 1000
@@ -122,7 +130,7 @@ func (u *unpacker) value(depth int) (Value, error) {
 
 // long reads the number after a tag.
 func (u *unpacker) long(tag byte) (Value, error) {
-	size := map[byte]int{0xca: 4, 0xcb: 8, 0xcc: 1, 0xcd: 2, 0xce: 4, 0xcf: 8, 0xd0: 1, 0xd1: 2, 0xd2: 4, 0xd3: 8}[tag]
+	size := int(numberSizes[tag])
 	n, err := u.number(size)
 	switch {
 	case err != nil:
@@ -140,8 +148,8 @@ func (u *unpacker) long(tag byte) (Value, error) {
 
 // sized reads a value whose length follows the tag.
 func (u *unpacker) sized(tag byte, depth int) (Value, error) {
-	size, ok := map[byte]int{0xc4: 1, 0xc5: 2, 0xc6: 4, 0xd9: 1, 0xda: 2, 0xdb: 4, 0xdc: 2, 0xdd: 4, 0xde: 2, 0xdf: 4}[tag]
-	if !ok {
+	size := int(lengthSizes[tag])
+	if size == 0 {
 		return Value{}, u.Errorf("Bad data format in input.")
 	}
 	n, err := u.number(size)

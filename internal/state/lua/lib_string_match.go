@@ -65,7 +65,7 @@ func stringGmatch(c *Call) error {
 		return err
 	}
 	s, p, from := first.s, first.p, 0
-	return c.Return(c.newGoClosure(c.Args, "gmatch", func(c *Call) error {
+	return c.Return(c.newGoClosure(c.Args, func(c *Call) error {
 		m := &matcher{Call: c, s: s, p: p}
 		for ; from <= len(s); from++ {
 			m.captures = m.captures[:0]

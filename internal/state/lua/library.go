@@ -3,6 +3,7 @@ package lua
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"sync"
 	"unsafe"
@@ -66,7 +67,7 @@ func (l *Library) add(t *table, functions Functions) {
 func (l *Library) NewFunction(name string, run func(*Call) error) Value { return l.function(name, run) }
 
 func (l *Library) function(name string, run func(*Call) error) Value {
-	return (&closure{header: header{Function}, id: idOf(name), name: name, run: run}).value()
+	return (&closure{header: header{Function}, id: idOf(name), native: &goFunction{run: run}}).value()
 }
 
 // Set sets a field of the named global table.
@@ -115,16 +116,9 @@ func (l *Library) Only(missing func(*Call) error, names ...string) {
 	}
 }
 
-// NewFunction wraps a Go function as a Lua value.
-func (r *Run) NewFunction(name string, run func(*Call) error) Value {
-	return (&closure{header: header{Function}, id: r.newID(), name: name, run: run}).value()
-}
-
 // newGoClosure returns a Go function that retains values between calls.
-func (r *Run) newGoClosure(values []Value, name string, run func(*Call) error) Value {
-	v := r.NewFunction(name, run)
-	v.function().holds = append([]Value(nil), values...)
-	return v
+func (r *Run) newGoClosure(values []Value, run func(*Call) error) Value {
+	return (&closure{header: header{Function}, id: r.newID(), native: &goFunction{run, slices.Clone(values)}}).value()
 }
 
 func ptr(t *thread) unsafe.Pointer { return unsafe.Pointer(t) }

@@ -123,8 +123,10 @@ func (w *walk) inside(v Value) {
 		for _, c := range own.cells {
 			w.add(Value{p: unsafe.Pointer(c)})
 		}
-		for _, one := range own.holds {
-			w.add(one)
+		if own.native != nil {
+			for _, one := range own.native.holds {
+				w.add(one)
+			}
 		}
 		w.code(own.proto)
 	case cellKind:

@@ -148,7 +148,7 @@ func (t *thread) callGo(f *closure, at, args, wanted int) error {
 	c.direct, c.building = !native && len(t.frames) > 0, 0
 	t.free, t.native = at+1+args, true
 	t.run.steps -= stepsOfCall
-	err := f.run(c)
+	err := f.native.run(c)
 	t.free, t.native, t.run.memory.building = free, native, building
 	if err != nil {
 		t.to, t.wanted = at, wanted // where a coroutine continues after a yield

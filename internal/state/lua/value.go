@@ -131,11 +131,14 @@ func (t *table) value() Value { return Value{p: unsafe.Pointer(t)} }
 // closure is a Lua function with its upvalues, or a Go function.
 type closure struct {
 	header
-	proto *proto // nil for a Go function
-	cells []*cell
-	env   *table
-	id    uint32
-	name  string
+	id     uint32
+	proto  *proto // nil for a Go function
+	cells  []*cell
+	env    *table
+	native *goFunction // nil for a Lua function; separate, because a script creates all its closures anew in each run
+}
+
+type goFunction struct {
 	run   func(*Call) error
 	holds []Value // values that a Go function retains between calls
 }
