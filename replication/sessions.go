@@ -1,7 +1,6 @@
 package replication
 
 import (
-	"bytes"
 	"encoding/binary"
 	"maps"
 	"slices"
@@ -24,20 +23,12 @@ type Forwarded = entry.Forwarded
 // requestSession names the internal request that begins a forwarding session. Its arguments are the node ID and the session number.
 const requestSession = "visit"
 
-// Kept is the retained reply to a forwarded request that has run.
-type Kept struct {
-	Number  uint64
-	Outcome Outcome
-	Replies [][]byte // the replies of a transaction's commands, followed by the request's own
-	index   uint64
-}
-
 // sessionTable holds the sessions of the nodes that forward requests to this partition. Only the field current is replicated.
 type sessionTable struct {
-	current map[uint64]uint64 // the latest session of each node
-	kept    map[uint64][]Kept // the retained replies, by forwarding node
-	since   uint64            // all replies after this index were retained
-	inner   [][]byte          // the replies of the transaction that is being applied
+	current map[uint64]uint64       // the latest session of each node
+	kept    map[uint64]*keptReplies // the retained replies, by forwarding node
+	since   uint64                  // all replies after this index were retained
+	inner   []byte                  // the replies of the request or transaction that is being applied; see appendReply
 }
 
 // Sessions is a replica's side of forwarding. The replicated state records the session of each forwarding node. Each replica also keeps,
@@ -65,18 +56,26 @@ func (a *application) keep(r *Request, o Outcome, reply []byte) {
 	g := &a.p.state.sessions
 	switch {
 	case a.exec != nil && a.exec.Forwarded != nil:
-		g.inner = append(g.inner, bytes.Clone(reply))
+		g.inner = appendReply(g.inner, reply)
 	case a.exec == nil && r.Forwarded != nil && r.logged():
-		list := g.kept[r.Forwarded.Node]
-		for len(list) > 0 && list[0].index <= r.Forwarded.Heard {
-			list[0], list = Kept{}, list[1:]
+		kept, replies := g.keptFor(r.Forwarded.Node), appendReply(g.inner, reply)
+		kept.dropUpTo(r.Forwarded.Heard)
+		kept.add(a.index, r.Forwarded.Number, o, replies)
+		g.inner = replies[:0]
+		if cap(replies) > maxPooledReply {
+			g.inner = nil
 		}
-		if g.kept == nil {
-			g.kept = map[uint64][]Kept{}
-		}
-		g.kept[r.Forwarded.Node] = append(list, Kept{r.Forwarded.Number, o, append(g.inner, bytes.Clone(reply)), a.index})
-		g.inner = nil
 	}
+}
+
+func (s *sessionTable) keptFor(node uint64) *keptReplies {
+	if s.kept == nil {
+		s.kept = map[uint64]*keptReplies{}
+	}
+	if s.kept[node] == nil {
+		s.kept[node] = new(keptReplies)
+	}
+	return s.kept[node]
 }
 
 // appendTo encodes the sessions for a snapshot: the count, then each node and its session in node order, all as uvarints.
@@ -123,7 +122,7 @@ func (ss *Sessions) MissedReplies(node, heard uint64) (kept []Kept, upto uint64,
 	if broken.Is(broken.ForwardedRunsTwice) {
 		return nil, ss.p.state.index, true
 	}
-	return slices.DeleteFunc(slices.Clone(g.kept[node]), func(k Kept) bool { return k.index <= heard }), ss.p.state.index, g.since <= heard
+	return g.kept[node].after(heard), ss.p.state.index, g.since <= heard
 }
 
 // Answered returns the index up to which the replies of all log entries are filled.
