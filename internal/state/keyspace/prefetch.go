@@ -62,6 +62,13 @@ func (d *DB) Prefetch(names [][]byte) (sum uint64) {
 	return sum
 }
 
+// PrefetchElements is like Prefetch for the members of a set or the fields of a hash. It ignores a key of another type.
+func (d *DB) PrefetchElements(key []byte, names [][]byte) {
+	if k := d.find(key); k != nil && (k.kind == SetKind || k.kind == HashKind) {
+		k.value().Prefetch(names)
+	}
+}
+
 // near returns a key with the given position, searching a leaf from index i, or nil. It dereferences no key.
 func near(keys []treeItem, i int, pos position) *Key {
 	if len(keys) == 0 || len(keys) > maxLeaf {
