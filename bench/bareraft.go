@@ -21,7 +21,7 @@ func bareRaftCases() (all []*testCase) {
 		all = append(all, &testCase{
 			name: fmt.Sprint("limit/raft/", groups), title: fmt.Sprintf("%d bare Raft groups of 3 replicas, in memory", groups), mode: always, rounds: 3,
 			metrics: []metric{{name: "idle, per node", unit: "% of a core", lower: true}, {name: "CPU per log entry", unit: "us", lower: true}},
-			measure: func(j *job) ([]float64, error) { return j.bareRaft(groups) },
+			measure: func(j *job) ([]float64, error) { return bareRaft(j, groups) },
 		})
 	}
 	return all
@@ -32,7 +32,7 @@ const (
 	bareTimeout  = 500 * time.Millisecond // Millrace's default election-timeout
 )
 
-func (j *job) bareRaft(groups int) (_ []float64, err error) {
+func bareRaft(j *job, groups int) (_ []float64, err error) {
 	var replicas []*raft.Raft
 	defer func() {
 		err = errors.Join(err, errors.Join(syncx.Map(replicas, func(r *raft.Raft) error { return r.Shutdown().Error() })...))

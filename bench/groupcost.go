@@ -18,8 +18,8 @@ func groupCostCases() (all []*testCase) {
 			title:   fmt.Sprintf("3 nodes: XADD to 1,000 streams through each node in turn, %d partitions / 1 partition", c.partitions),
 			metrics: []metric{{name: "depth 1", unit: "x", minimum: c.goal}, {name: "depth 16", unit: "x", minimum: c.goal}},
 			measure: func(j *job) ([]float64, error) {
-				one, err := j.withCluster(3, 1, (*spread).rates)
-				many, failed := j.withCluster(3, c.partitions, (*spread).rates)
+				one, err := withCluster(j, 3, 1, (*spread).rates)
+				many, failed := withCluster(j, 3, c.partitions, (*spread).rates)
 				return ratios(many, one), errors.Join(err, failed)
 			},
 		})
@@ -32,7 +32,7 @@ func groupCostCases() (all []*testCase) {
 			name: fmt.Sprint("spread/idle/", c.partitions), mode: always, rounds: 3,
 			title:   fmt.Sprintf("the busiest of 3 idle nodes with %d partitions", c.partitions),
 			metrics: []metric{{name: "CPU", unit: "% of a core", lower: true, limit: c.goal}, {name: "open", unit: "files", lower: true}},
-			measure: func(j *job) ([]float64, error) { return j.withCluster(3, c.partitions, (*spread).idle) },
+			measure: func(j *job) ([]float64, error) { return withCluster(j, 3, c.partitions, (*spread).idle) },
 		})
 	}
 	return all

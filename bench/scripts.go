@@ -35,7 +35,7 @@ func scriptCases() []*testCase {
 		name: "scripts/limiter", title: "a rate limiter in Lua for 1,000 keys, 50 connections, depth 16, fsync always",
 		mode: always, peers: []kind{redis},
 		metrics: []metric{{unit: "calls/s", goal: 1.1}},
-		measure: (*job).rateLimiter,
+		measure: rateLimiter,
 	}, &testCase{
 		name: "scripts/bullmq", title: "jobs of BullMQ added and done, 50 at a time, fsync always",
 		mode: always, peers: []kind{redis},
@@ -53,7 +53,7 @@ func scriptCases() []*testCase {
 }
 
 // rateLimiter calls countCall for random keys, and checks that every call was counted.
-func (j *job) rateLimiter() ([]float64, error) {
+func rateLimiter(j *job) ([]float64, error) {
 	const sum = `local n = 0 for _, key in ipairs(redis.call("KEYS", ARGV[1])) do n = n + redis.call("GET", key) end return n`
 	script, err := j.do("SCRIPT", "LOAD", countCall)
 	if err != nil {

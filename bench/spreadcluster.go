@@ -21,8 +21,8 @@ type spread struct {
 }
 
 // withSpread runs measure on a new cluster. Its partitions are numbered from 1, and each is placed on three consecutive nodes.
-func (j *job) withSpread(nodes, partitions int, measure func(*spread) ([]float64, error)) ([]float64, error) {
-	return j.withCluster(nodes, partitions, func(s *spread) ([]float64, error) {
+func withSpread(j *job, nodes, partitions int, measure func(*spread) ([]float64, error)) ([]float64, error) {
+	return withCluster(j, nodes, partitions, func(s *spread) ([]float64, error) {
 		err := s.runOperation("SPLIT", "0", "0")
 		for p := 1; p <= partitions && err == nil; p++ {
 			err = s.placeReplicas(p, p-1, p, p+1)
@@ -36,7 +36,7 @@ func (j *job) withSpread(nodes, partitions int, measure func(*spread) ([]float64
 }
 
 // withCluster runs measure on a new cluster, once all nodes have joined.
-func (j *job) withCluster(nodes, partitions int, measure func(*spread) ([]float64, error)) ([]float64, error) {
+func withCluster(j *job, nodes, partitions int, measure func(*spread) ([]float64, error)) ([]float64, error) {
 	members, err := j.bench.members(millrace, always, nodes)
 	if err != nil {
 		return nil, err
