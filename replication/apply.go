@@ -83,8 +83,8 @@ func (ap *applier) apply(l *raft.Log) {
 	}
 	ap.p.waits.serveReady(ready)
 	ap.scratch.ready = ready[:0]
+	ap.p.proposer.finishRound() // before Flush, or a client's next write would count as that of another client
 	ap.p.Flush()
-	ap.p.proposer.finishRound()
 	if wanted := ap.p.readIndexer.wanted.Load(); wanted > 0 && l.Index >= wanted {
 		ap.p.readIndexer.wake()
 	}
