@@ -15,7 +15,8 @@ import (
 // chatter lists the prefixes of messages that Raft logs repeatedly while another node is down, or in normal operation. The mesh logs
 // once when the link to a node is lost, and once when it is restored.
 var chatter = []string{
-	"heartbeat timeout reached", // at every start
+	"heartbeat timeout reached",        // at every start
+	"not part of stable configuration", // on a learner, at every election
 	"failed to heartbeat to", "failed to appendEntries to", "failed to pipeline appendEntries", "failed to start pipeline replication to",
 	"failed to contact", "failed to make requestVote RPC", "rejecting pre-vote request", "rejecting vote request", "duplicate requestVote",
 	"Election timeout reached", "peer has newer term", "appendEntries rejected", "previous log term mis-match", "failed to get previous log",

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -67,6 +68,29 @@ func TestLargeClusterHasFiveVoters(t *testing.T) {
 			},
 			w.finishes(time.Minute, "SPLIT", "0", "0"), w.finishes(time.Minute, "MERGE", "1"),
 			w.truth().Healed,
+		}
+	})
+}
+
+// A learner of partition 0 serves clients, so it must receive and save the batches of a merge as a voter does.
+func TestMergeIntoPartitionZeroWaitsForItsLearners(t *testing.T) {
+	inCluster(t, func(w *world) { w.grow(6) }, func(w *world) []func() error {
+		return []func() error{
+			w.manyKeys, w.finishes(time.Minute, "SPLIT", "0", "0"),
+			func() error { return w.finishes(time.Minute, append([]string{"PLACE", "1"}, w.ids(0, 1, 2)...)...)() },
+			func() error {
+				for _, m := range w.members[:5] {
+					w.network.Rate(m.bus, w.members[5].bus, 150<<10)
+				}
+				return nil
+			},
+			w.finishes(time.Minute, "MERGE", "1"),
+			func() error {
+				if info, err := w.ask(5, "INFO", "persistence"); err != nil || !strings.Contains(fmt.Sprint(info), "rdb_saves:2") {
+					return fmt.Errorf("the learner has not taken a snapshot for both the split and the merge: %v, %w", info, err)
+				}
+				return w.writeEverywhere(5)
+			},
 		}
 	})
 }

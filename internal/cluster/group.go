@@ -43,12 +43,13 @@ type group struct {
 
 	stop func() // stops the reconciler and waits for it; nil before it starts. Guarded by Groups.grouping
 
-	term      uint64               // the term in which this node leads, or 0
-	ledSince  time.Time            // when that term began
-	catchUps  map[uint64]*catchUp  // by learner
-	transfers time.Time            // the earliest time of the next leadership transfer
-	unwanted  map[uint64]time.Time // members that are to be removed, and since when removal has been possible
-	rise      rise                 // the pending raise of the log feature level; only for the meta group
+	term       uint64               // the term in which this node leads, or 0
+	ledSince   time.Time            // when that term began
+	catchUps   map[uint64]*catchUp  // by learner
+	transfers  time.Time            // the earliest time of the next leadership transfer
+	unwanted   map[uint64]time.Time // members that are to be removed, and since when removal has been possible
+	promotions promotions           // only for the meta group
+	rise       rise                 // the pending raise of the log feature level; only for the meta group
 }
 
 // Groups is the set of Raft groups that have a replica on this node. It runs a reconciler goroutine for each.
@@ -70,7 +71,7 @@ func (g *group) id() replication.PartitionID {
 
 // Add adds a group that is open. Partition p is group p+1.
 func (gs *Groups) Add(number uint32, open Group) {
-	g := &group{Group: open, number: number, wake: syncx.NewSignal(), catchUps: make(map[uint64]*catchUp)}
+	g := &group{Group: open, number: number, wake: syncx.NewSignal(), promotions: promotions{}, catchUps: make(map[uint64]*catchUp)}
 	gs.grouping.Lock()
 	defer gs.grouping.Unlock()
 	all := append(slices.Clone(gs.groups()), g)

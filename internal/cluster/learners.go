@@ -3,11 +3,13 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/cluster/meta"
+	"github.com/millrace-io/millrace/replication"
 )
 
 // The meta group and partition 0 have a replica on every node. If all of them voted, the quorum would grow with the cluster. So the
@@ -20,8 +22,10 @@ const (
 	voterLimitSetting = "limits-voters"
 	// learnerLevel is the lowest feature level with permanent learners. An older leader would promote them.
 	learnerLevel = 4
-	// replaceVoterAfter is how long a voter may be down before a learner takes its place.
+	// replaceVoterAfter is how long a voter may be down, or may take to catch up, before a learner takes its place.
 	replaceVoterAfter = time.Minute
+	// retryPromotionAfter is how long other learners are preferred to one that did not catch up.
+	retryPromotionAfter = 10 * time.Minute
 )
 
 // Learners returns the nodes that replicate the meta group and partition 0 without a vote.
@@ -97,11 +101,11 @@ func prefer(a, b bool) int {
 	return 1
 }
 
-// updateLearners records the permanent learners in the meta group, which this node has led since ledSince.
-func (r *reconciler) updateLearners(ctx context.Context, state *meta.State, ledSince time.Time) {
+// updateLearners records the permanent learners in g, the meta group.
+func (r *reconciler) updateLearners(ctx context.Context, g *group, state *meta.State) {
 	var ids []string
 	if limit := r.c.o.Host.MaxVoters(); limit > 0 && LevelOf(state) >= learnerLevel {
-		for _, c := range chooseLearners(r.candidates(state, ledSince), limit) {
+		for _, c := range chooseLearners(r.candidates(g, state), limit) {
 			ids = append(ids, meta.FormatID(c.ID))
 		}
 	}
@@ -112,7 +116,7 @@ func (r *reconciler) updateLearners(ctx context.Context, state *meta.State, ledS
 }
 
 // candidates describes the nodes that are not leaving.
-func (r *reconciler) candidates(state *meta.State, ledSince time.Time) (all []candidate) {
+func (r *reconciler) candidates(g *group, state *meta.State) (all []candidate) {
 	learners := Learners(state)
 	pinned, _ := state.Setting(leaderSetting(0))
 	for _, n := range state.Nodes() {
@@ -126,14 +130,37 @@ func (r *reconciler) candidates(state *meta.State, ledSince time.Time) (all []ca
 		c := candidate{Node: n, zone: l.zone, pinned: pinned == meta.FormatID(n.ID), learner: slices.Contains(learners, n.ID)}
 		known := l.up && !l.stopping && !r.c.Versions.unasked(n.ID) // the node's zone arrives with its version
 		switch {
+		case n.Phase == meta.Member && g.promotions.stalled(&c, r.votes(n.ID), time.Now()):
 		case c.learner:
 			c.fit = known && n.Phase == meta.Member
 		case n.Phase == meta.Joining:
 			c.fit = known
 		default:
-			c.fit = l.up || min(time.Since(l.since), time.Since(ledSince)) < replaceVoterAfter
+			c.fit = l.up || min(time.Since(l.since), time.Since(g.ledSince)) < replaceVoterAfter
 		}
 		all = append(all, c)
 	}
 	return all
+}
+
+// votes reports whether a node is a voter in the meta group and in partition 0.
+func (r *reconciler) votes(node uint64) bool {
+	return !slices.ContainsFunc(r.c.Groups.groups(), func(g *group) bool {
+		return g.number <= metaGroup+1 && !slices.Contains(g.CommittedMembers(), replication.Member{Node: node, Voter: true})
+	})
+}
+
+// promotions holds the time since which each chosen voter has been waiting for its promotion.
+type promotions map[uint64]time.Time
+
+// stalled reports whether the candidate was recently chosen as a voter and did not catch up, for example because its disk is full.
+func (p promotions) stalled(c *candidate, votes bool, now time.Time) bool {
+	maps.DeleteFunc(p, func(node uint64, since time.Time) bool {
+		return node == c.ID && votes || now.Sub(since) > retryPromotionAfter
+	})
+	since, waits := p[c.ID]
+	if !waits && !votes && !c.learner {
+		p[c.ID] = now
+	}
+	return waits && now.Sub(since) > replaceVoterAfter
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/millrace-io/millrace/internal/cluster/meta"
 )
@@ -62,6 +63,18 @@ func TestStepsWithPermanentLearners(t *testing.T) {
 		}
 		if got := s.next(); got != row.want {
 			t.Errorf("a learner %s: %v, want %v", row.name, got, row.want)
+		}
+	}
+}
+
+func TestLearnerThatCannotCatchUpIsPassedOver(t *testing.T) {
+	p, start := promotions{}, time.Now()
+	for _, row := range []struct {
+		minute                  time.Duration
+		learner, votes, stalled bool
+	}{{0, true, false, false}, {2, false, false, false}, {4, false, false, true}, {5, true, false, true}, {13, false, false, false}, {15, false, true, false}} {
+		if got := p.stalled(&candidate{learner: row.learner}, row.votes, start.Add(row.minute*time.Minute)); got != row.stalled {
+			t.Errorf("minute %d: stalled is %v", row.minute, got)
 		}
 	}
 }

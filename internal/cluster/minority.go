@@ -38,15 +38,23 @@ func (ls *Links) silent() (members int, silent []string) {
 	if !ls.c.ready.Load() && ls.c.peers != nil {
 		known = ls.c.peers.Nodes // use peers.json, because the meta state replayed so far may be stale
 	}
-	learners := Learners(ls.c.Meta.State())
-	for _, n := range known {
-		if n.Phase != meta.Member || slices.Contains(learners, n.ID) {
-			continue
-		}
-		members++
-		if !ls.get(n.ID).up {
-			silent = append(silent, n.Addr)
-		}
+	members, down := CountVoters(ls.c.Meta.State(), known, func(n meta.Node) bool { return ls.get(n.ID).up })
+	for _, n := range down {
+		silent = append(silent, n.Addr)
 	}
 	return members, silent
+}
+
+// CountVoters returns how many of the nodes vote in the meta group, and which of these are not up. If that group has a quorum but all
+// nodes vote in some partition, it returns the same for that partition.
+func CountVoters(s *meta.State, nodes []meta.Node, up func(meta.Node) bool) (voters int, down []meta.Node) {
+	count := func(learners []uint64) (int, []meta.Node) {
+		all := slices.DeleteFunc(slices.Clone(nodes), func(n meta.Node) bool { return n.Phase != meta.Member || slices.Contains(learners, n.ID) })
+		return len(all), slices.DeleteFunc(all, up)
+	}
+	voters, down = count(Learners(s))
+	if !isMinority(voters, len(down)) && slices.ContainsFunc(s.Layout(), func(p meta.Partition) bool { return p.Number != 0 && p.Nodes == nil }) {
+		return count(nil)
+	}
+	return voters, down
 }

@@ -63,7 +63,7 @@ func (r *reconciler) reconcileOnce(ctx context.Context, g *group) time.Duration 
 		}
 	}
 	if g.number == metaGroup {
-		r.updateLearners(ctx, state, g.ledSince)
+		r.updateLearners(ctx, g, state)
 		state = r.c.Meta.State()
 	}
 	s, err := r.situation(ctx, g, state)

@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/cluster"
 	"github.com/millrace-io/millrace/internal/cluster/meta"
 	"github.com/millrace-io/millrace/internal/rpc"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
@@ -171,6 +173,7 @@ func (mi *migration) prepare(ctx context.Context, source keyspace.Ownership) err
 			return fmt.Errorf("node %s is down", meta.FormatID(node))
 		}
 	}
+	needed := append(voters, mi.liveLearners()...)
 	if err := mi.checkPlaced(); err != nil {
 		return err
 	}
@@ -182,12 +185,12 @@ func (mi *migration) prepare(ctx context.Context, source keyspace.Ownership) err
 		target = max(target, a.Clock)
 		mi.together = append(mi.together, a.Together...)
 		switch {
-		case result.Err != nil && (slices.Contains(voters, node) || !errors.Is(result.Err, rpc.ErrNotReady)):
+		case result.Err != nil && (slices.Contains(needed, node) || !errors.Is(result.Err, rpc.ErrNotReady)):
 			return fmt.Errorf("node %s is not responding: %w", meta.FormatID(node), result.Err)
-		case !slices.Contains(voters, node):
+		case !slices.Contains(needed, node):
 		case !a.HasBoth:
 			return fmt.Errorf("node %s does not have replicas of both partitions %d and %d", meta.FormatID(node), mi.From, mi.To)
-		case a.Applied[0]+maxBehind < ends[0] || a.Applied[1]+maxBehind < ends[1]:
+		case a.Applied[0] == 0 || a.Applied[0]+maxBehind < ends[0] || a.Applied[1]+maxBehind < ends[1]:
 			return fmt.Errorf("node %s has not caught up", meta.FormatID(node))
 		}
 	}
@@ -207,6 +210,12 @@ func (mi *migration) prepare(ctx context.Context, source keyspace.Ownership) err
 			apart, (10 * apart).Round(time.Second))
 	}
 	return nil
+}
+
+// liveLearners returns the target's permanent learners that are up. They serve clients, so they need each batch as the voters do.
+func (mi *migration) liveLearners() []uint64 {
+	up := mi.Links.UpNodes()
+	return slices.DeleteFunc(cluster.LearnersOf(mi.Meta.State(), mi.To), func(node uint64) bool { return !slices.Contains(up, node) })
 }
 
 // checkPlaced returns an error while a voter is still to be removed from the target partition. That node may have dropped its replica
@@ -237,7 +246,7 @@ func (mi *migration) markDurable(ctx context.Context, source keyspace.Ownership,
 }
 
 // save returns nil once a majority of the target's voters have a snapshot that contains the batch. Before returning, it waits for the
-// other voters about as long again as the majority took. A voter that is slower, or has left the partition, is skipped: if that voter
+// other replicas about as long again as the majority took. One that is slower, or has left the partition, is skipped: if that replica
 // loses the batch, the leader sends it a snapshot.
 func (mi *migration) save(ctx context.Context, id keyspace.BatchID) error {
 	ctx, cancel := context.WithCancel(ctx)
@@ -253,6 +262,10 @@ func (mi *migration) save(ctx context.Context, id keyspace.BatchID) error {
 			outcomes <- err
 		}()
 	}
+	var learners sync.WaitGroup
+	for _, node := range mi.liveLearners() {
+		learners.Go(func() { _, _ = saveBatch.Call(ctx, mi.RPC, node, batchRequest{id.Operation, id.Version}) })
+	}
 	var failed error
 	saved := 0
 	for range voters {
@@ -267,6 +280,7 @@ func (mi *migration) save(ctx context.Context, id keyspace.BatchID) error {
 		}
 	}
 	if saved > len(voters)/2 {
+		learners.Wait()
 		return nil
 	}
 	return cmp.Or(failed, errors.New("the partition has no voters yet"))

@@ -7,6 +7,7 @@ import (
 	"github.com/millrace-io/millrace/internal/cluster"
 	"github.com/millrace-io/millrace/internal/machine"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/config"
 )
 
 // clusterHost implements cluster.Host.
@@ -26,7 +27,9 @@ func (h clusterHost) LinkChanged(node uint64, up bool) {
 }
 
 func (h clusterHost) MaxVoters() int {
-	return h.o.Live.Config().MaxVotersIn(h.Cluster.Meta.LimitsVoters())
+	own, saved := h.o.Live.Config(), cluster.Settings(h.Cluster.Meta.State()) // a node that is starting has not applied the saved settings yet
+	c := config.Config{MaxVoters: cmp.Or(saved["max-voters"], own.MaxVoters), Replicas: cmp.Or(saved["replicas"], own.Replicas)}
+	return c.MaxVotersIn(h.Cluster.Meta.LimitsVoters())
 }
 
 func (h clusterHost) Load() cluster.Load {

@@ -26,18 +26,10 @@ func (r *recoverer) checkLost(ctx context.Context) error {
 		return err
 	}
 	m := mesh.New(mesh.Options{Self: func() mesh.Identity { return mesh.Identity{} }, TLS: secure, NoAuthentication: true, Dial: r.Dial})
-	state, _ := r.metaState(ctx) // if it is unreadable, all members count as voters
-	learners := cluster.Learners(state)
-	members, here := 0, 0
 	var running sync.WaitGroup
 	up := make([]string, len(peers.Nodes)) // addresses of the running nodes
 	for i, n := range peers.Nodes {
-		if n.Phase != meta.Member || slices.Contains(learners, n.ID) {
-			continue
-		}
-		members++
-		if r.has(n.ID) {
-			here++
+		if n.Phase != meta.Member || r.has(n.ID) {
 			continue
 		}
 		running.Go(func() {
@@ -54,7 +46,9 @@ func (r *recoverer) checkLost(ctx context.Context) error {
 	}
 	running.Wait()
 	up = slices.DeleteFunc(up, func(addr string) bool { return addr == "" })
-	if len(up) == 0 || len(up)+here <= members/2 {
+	state, _ := r.metaState(ctx) // if it is unreadable, all members count as voters
+	voters, lost := cluster.CountVoters(state, peers.Nodes, func(n meta.Node) bool { return r.has(n.ID) || slices.Contains(up, n.Addr) })
+	if len(up) == 0 || voters-len(lost) <= voters/2 {
 		return nil
 	}
 	return fmt.Errorf("recovery is not needed: the cluster can still reach a quorum with %s. Start the node on its old data directory %s. To roll "+
