@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 )
@@ -72,7 +71,7 @@ func TestLargeClusterHasFiveVoters(t *testing.T) {
 	})
 }
 
-// A learner of partition 0 serves clients, so it must receive and save the batches of a merge as a voter does.
+// A learner of partition 0 serves clients, so it must receive the batches of a merge as a voter does.
 func TestMergeIntoPartitionZeroWaitsForItsLearners(t *testing.T) {
 	inCluster(t, func(w *world) { w.grow(6) }, func(w *world) []func() error {
 		return []func() error{
@@ -80,17 +79,21 @@ func TestMergeIntoPartitionZeroWaitsForItsLearners(t *testing.T) {
 			func() error { return w.finishes(time.Minute, append([]string{"PLACE", "1"}, w.ids(0, 1, 2)...)...)() },
 			func() error {
 				for _, m := range w.members[:5] {
-					w.network.Rate(m.bus, w.members[5].bus, 150<<10)
+					w.network.Rate(m.bus, w.members[5].bus, 20<<10)
 				}
-				return nil
+				_, err := w.admin(0, "MERGE", "1")
+				time.Sleep(15 * time.Second)
+				return err
 			},
-			w.finishes(time.Minute, "MERGE", "1"),
 			func() error {
-				if info, err := w.ask(5, "INFO", "persistence"); err != nil || !strings.Contains(fmt.Sprint(info), "rdb_saves:2") {
-					return fmt.Errorf("the learner has not taken a snapshot for both the split and the merge: %v, %w", info, err)
+				r, err := w.overview(0)
+				if err == nil && r.Leaders[0].Slots != "" {
+					return fmt.Errorf("slots %s have moved while the learner was still copying the source", r.Leaders[0].Slots)
 				}
-				return w.writeEverywhere(5)
+				w.links()
+				return err
 			},
+			w.truth().Healed,
 		}
 	})
 }
