@@ -42,7 +42,7 @@ func archiveCases() (all []*testCase) {
 		&testCase{
 			name: "archive/cuts", title: "3 nodes, 3 partitions: p99 of XADD at 500/s, with a cut each second", mode: always, fresh: true,
 			metrics: []metric{{name: "without backup-log", unit: "ms", lower: true}, {name: "with it", unit: "ms", lower: true}},
-			measure: func(j *job) ([]float64, error) { return j.withSpread(3, 3, (*spread).besideCuts) },
+			measure: func(j *job) ([]float64, error) { return withPlacedPartitions(j, 3, 3, (*spread).besideCuts) },
 		},
 		&testCase{
 			name: "archive/follow", title: "a standby of a node that gets 20 MB/s", mode: always, rounds: 3, fresh: true,

@@ -16,7 +16,7 @@ const spreadPartitions = 6
 // spreadCases measure clusters in which each partition is replicated on three of the nodes. Each round starts new clusters.
 func spreadCases() []*testCase {
 	in := func(nodes, partitions int, measure func(*spread) ([]float64, error)) func(*job) ([]float64, error) {
-		return func(j *job) ([]float64, error) { return withSpread(j, nodes, partitions, measure) }
+		return func(j *job) ([]float64, error) { return withPlacedPartitions(j, nodes, partitions, measure) }
 	}
 	quiet, took := metric{name: "p99 before", unit: "ms", lower: true}, metric{name: "it takes", unit: "s", lower: true}
 	return []*testCase{{
@@ -26,8 +26,8 @@ func spreadCases() []*testCase {
 			{name: "the same through any node", unit: "x", minimum: 1.5}, {name: "capacity, by the memory of the fullest node", unit: "x", minimum: 1.9},
 		},
 		measure: func(j *job) ([]float64, error) {
-			three, err := withSpread(j, 3, spreadPartitions, (*spread).costs)
-			six, failed := withSpread(j, 6, spreadPartitions, (*spread).costs)
+			three, err := withPlacedPartitions(j, 3, spreadPartitions, (*spread).costs)
+			six, failed := withPlacedPartitions(j, 6, spreadPartitions, (*spread).costs)
 			return ratios(three, six), errors.Join(err, failed)
 		},
 	}, {

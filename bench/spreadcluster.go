@@ -20,8 +20,8 @@ type spread struct {
 	ids []string // node IDs of the members
 }
 
-// withSpread runs measure on a new cluster. Its partitions are numbered from 1, and each is placed on three consecutive nodes.
-func withSpread(j *job, nodes, partitions int, measure func(*spread) ([]float64, error)) ([]float64, error) {
+// withPlacedPartitions runs measure on a new cluster. Its partitions are numbered from 1, and each is placed on three consecutive nodes.
+func withPlacedPartitions(j *job, nodes, partitions int, measure func(*spread) ([]float64, error)) ([]float64, error) {
 	return withCluster(j, nodes, partitions, func(s *spread) ([]float64, error) {
 		err := s.runOperation("SPLIT", "0", "0")
 		for p := 1; p <= partitions && err == nil; p++ {
