@@ -18,6 +18,7 @@ func newClusterStatus() *cobra.Command {
 		Use:   "status",
 		Short: "Show nodes, partition leaders and replication lag",
 		Long: "Show all nodes of the cluster, as seen by the node at --addr, which is marked with *.\n\n" +
+			"  VOTER       no while the node is joining; learner if it has joined, but max-voters leaves it no vote\n" +
 			"  LEADER OF   the partitions that the node leads\n" +
 			"  LAG         for each partition, how many log entries the node is behind the leader; ? if unknown\n" +
 			"  LEVEL       the feature level of the node's logs, which versions with a lower maximum level cannot read;\n" +

@@ -24,6 +24,9 @@ func objects(path string, t reflect.Type) []object {
 	}
 	all := []object{{path: path}}
 	for i := range t.NumField() {
+		if !t.Field(i).IsExported() {
+			continue
+		}
 		name, _, _ := strings.Cut(t.Field(i).Tag.Get("json"), ",")
 		all[0].names, all[0].kinds = append(all[0].names, name), append(all[0].kinds, kindOf(t.Field(i).Type))
 		all = append(all, objects(strings.TrimPrefix(path+"."+name, "."), t.Field(i).Type)...)

@@ -23,6 +23,7 @@ const (
 var corrected = map[string]string{
 	`setting stream-idmp-maxsize: flag --stream-idmp-maxsize, variable MILLRACE_STREAM_IDMP_MAXSIZE, key stream-idmp-maxsize, default "100"`: "a repeated XADD added an entry again long before stream-idmp-duration was over",
 	"command millrace|nodes: arity 2, admin, noscript": "a node that waits for a majority refused it, with flags that say so",
+	"json of millrace cluster status, : bool":          "an unexported field, which the JSON never had",
 }
 
 // A program that works with a released version works with every later one. If a line in the list is removed or changed, some program,
@@ -33,6 +34,11 @@ func TestPromisedNamesStay(t *testing.T) {
 	text, err := os.ReadFile(promised)
 	if err != nil {
 		t.Fatal(err)
+	}
+	for _, line := range there {
+		if strings.HasPrefix(line, "json of ") && strings.Contains(line, ", : ") {
+			t.Errorf("a field has no name: %s", line)
+		}
 	}
 	known := map[string]bool{}
 	version := ""
