@@ -132,6 +132,23 @@ func redrive(t *testing.T, url string) {
 	}
 }
 
+// A worker that has lost its message can still store that the saga is stuck, but makes no dead letter.
+func TestSagaSurvivesAStaleWorkerThatGivesUp(t *testing.T) {
+	t.Parallel()
+	var g *saga.Saga[trip]
+	s := newService(acts{"do a": refuse, "undo a": func(ctx context.Context, n int) (err error) {
+		if n == 1 {
+			stuck := messaging.Event{Type: "saga.stuck", Data: []byte("{}"), Extensions: map[string]string{"steps": "[]", "begun": "2026-01-01T00:00:00Z"}}
+			_, err = g.Store.Append(ctx, "ann", 2, stuck)
+		}
+		return err
+	}})
+	g = trips(open(t, millracetest.Run(t).URL()), "trips", s.steps("a"))
+	start(t, g, "ann")
+	startWorker(t.Context(), t, g)
+	await(t, g, "ann", saga.Undone)
+}
+
 // An ID identifies one saga, however often it is started.
 func TestStartAgain(t *testing.T) {
 	t.Parallel()

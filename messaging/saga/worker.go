@@ -89,7 +89,10 @@ func (w *worker[S]) handle(ctx context.Context, m messaging.Message) error {
 	}
 	stored := w.saga.store(ctx, next, version)
 	if errors.Is(stored, eventstore.ErrConflict) { // another worker was faster
-		return nil
+		if _, advanced, err := w.currentVersion(ctx, r); err != nil || advanced {
+			return storeError(err)
+		}
+		return classifiedError{stored, messaging.Blameless} // it stored Stuck, and may not get to make the dead letter (invariant 4)
 	}
 	if stored == nil && next.status == Stuck {
 		return hopeless(fmt.Errorf("the saga %s is stuck: %w", r.id, err))
