@@ -246,6 +246,9 @@ func writeUntilFenced(t *testing.T, old *redis.Client) func() map[string]int {
 					break
 				}
 				n++
+				if n > 2000 && n%200 == 0 { // an import never catches up with a faster source, which it can be on a busy machine with -race
+					old.Wait(t.Context(), 1, 2*time.Second)
+				}
 			}
 			mu.Lock()
 			defer mu.Unlock()
