@@ -167,13 +167,12 @@ func (mi *migration) prepare(ctx context.Context, source keyspace.Ownership) err
 	if mi.to == nil || mi.from.Level() < commands.LevelMigration || mi.to.Level() < commands.LevelMigration {
 		return fmt.Errorf("partition %d is being created", mi.To)
 	}
-	voters := append(mi.from.Voters(), mi.to.Voters()...)
-	for _, node := range voters {
+	needed := slices.Concat(mi.from.Voters(), mi.to.Voters(), mi.learners())
+	for _, node := range needed {
 		if up, _ := mi.Links.Linked(node); !up {
 			return fmt.Errorf("node %s is down", meta.FormatID(node))
 		}
 	}
-	needed := append(voters, mi.liveLearners()...)
 	if err := mi.checkPlaced(); err != nil {
 		return err
 	}
@@ -212,11 +211,8 @@ func (mi *migration) prepare(ctx context.Context, source keyspace.Ownership) err
 	return nil
 }
 
-// liveLearners returns the target's permanent learners that are up. They serve clients, so they need each batch as the voters do.
-func (mi *migration) liveLearners() []uint64 {
-	up := mi.Links.UpNodes()
-	return slices.DeleteFunc(cluster.LearnersOf(mi.Meta.State(), mi.To), func(node uint64) bool { return !slices.Contains(up, node) })
-}
+// learners returns the target's permanent learners. They serve clients, so they need each batch as the voters do.
+func (mi *migration) learners() []uint64 { return cluster.LearnersOf(mi.Meta.State(), mi.To) }
 
 // checkPlaced returns an error while a voter is still to be removed from the target partition. That node may have dropped its replica
 // of the source already. Its replica of the target would then never receive the batch, and its clients would time out.
@@ -263,7 +259,7 @@ func (mi *migration) save(ctx context.Context, id keyspace.BatchID) error {
 		}()
 	}
 	var learners sync.WaitGroup
-	for _, node := range mi.liveLearners() {
+	for _, node := range mi.learners() {
 		learners.Go(func() { _, _ = saveBatch.Call(ctx, mi.RPC, node, batchRequest{id.Operation, id.Version}) })
 	}
 	var failed error
