@@ -66,7 +66,6 @@ func Field(v Value, name string) (field Value, ok bool) {
 // List returns the elements of a table up to the first nil.
 func List(v Value) (elements []Value) {
 	t := v.table()
-	elements = make([]Value, 0, len(t.array))
 	for i := 1; ; i++ {
 		e := t.get(Int(i))
 		if e.IsNil() {
