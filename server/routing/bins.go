@@ -50,7 +50,7 @@ func (b *bins) addAnew(q *replication.Request) {
 }
 
 func (b *bins) of(p *route) *bin {
-	id := int(p.ID + 1) // add 1, because the placeholder route of a new router has the ID replication.Meta
+	id := int(p.ID + 1) // add 1, because an unowned route has the ID replication.Meta
 	if id >= len(b.index) {
 		b.index = append(b.index, make([]int, id+1-len(b.index))...)
 	}

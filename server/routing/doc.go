@@ -14,9 +14,11 @@
 //
 // Each request carries the version of the partition's slots by which it was routed. A partition with a different version does not run
 // such requests, but returns them, along with its blocked requests. The router then holds new requests for that partition, and submits
-// an empty transaction to drain it. Once that is answered, and every slot has an owner again, the router reroutes the returned
-// requests and then the held ones (reroute.go). It does the same when a partition switches between a local replica and forwarding. A
-// request whose keys are separated only during a migration waits until they are together again (straddling.go).
+// an empty transaction to drain it. Once that is answered, the router reroutes the returned requests and then the held ones
+// (reroute.go). Those for the slots in transit stay held until the target owns them.
+//
+// The router does the same when a partition switches between a local replica and forwarding. A request whose keys are separated only
+// during a migration waits until they are together again (straddling.go).
 //
 // Invariants:
 //

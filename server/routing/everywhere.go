@@ -50,8 +50,9 @@ func (r *slotRouter) scanned(q *replication.Request, routes []*route) []*route {
 	if !q.LedOnly || r.Leads == nil {
 		return routes
 	}
-	led := slices.DeleteFunc(slices.Clone(routes), func(p *route) bool { return !r.Leads(p.ID) })
-	if len(led) == 0 { // this node leads no partition, so clients see it as a replica: cover all partitions
+	// Unowned slots are covered, because this node may lead their next owner.
+	led := slices.DeleteFunc(slices.Clone(routes), func(p *route) bool { return !p.unowned() && !r.Leads(p.ID) })
+	if len(led) == 0 || len(led) == 1 && led[0].unowned() { // this node leads no partition, so clients see it as a replica
 		return routes
 	}
 	return led

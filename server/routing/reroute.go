@@ -1,6 +1,7 @@
 package routing
 
 import (
+	"cmp"
 	"context"
 	"runtime"
 	"slices"
@@ -67,7 +68,7 @@ func (r *slotRouter) Run(ctx context.Context) {
 // reroute updates the routing table to match Options.Routes. It also replaces a route whose partition rejected a request as
 // misrouted. Changes of slot ranges are applied together, once the new ranges cover all slots.
 func (r *slotRouter) reroute() {
-	wanted, t := r.Routes(), r.table.Load()
+	wanted, t := r.withTransit(r.Routes()), r.table.Load()
 	var moved []*route
 	drained := true
 	for _, p := range t.routes {
@@ -75,6 +76,7 @@ func (r *slotRouter) reroute() {
 		switch {
 		case i < 0 || wanted[i].Assignment != p.Assignment:
 			moved, drained = append(moved, p), r.drain(p) && drained
+		case p.unowned():
 		case (wanted[i].To != p.to() || p.paused.Load()) && r.drain(p):
 			r.replace([]*route{p}, wanted[i:i+1])
 		}
@@ -93,6 +95,28 @@ func (r *slotRouter) reroute() {
 	r.giveUp(time.Now().Add(-holdFor))
 	r.broadcasts.release()
 	r.straddlers.retry()
+}
+
+// withTransit adds a route for the slots that a migration's source has exported, but that its target has not imported yet. Only the
+// requests for these slots then wait for the target.
+func (r *slotRouter) withTransit(routes []Route) []Route {
+	if r.Moving == nil {
+		return routes
+	}
+	slices.SortFunc(routes, func(a, b Route) int { return cmp.Compare(a.First, b.First) })
+	gap := hashslot.All
+	for _, p := range routes {
+		if p.First > gap.First {
+			gap.End = p.First
+			break
+		}
+		gap.First = p.End
+	}
+	migrates := func(slots hashslot.Range) bool { return slots.Intersect(gap) == gap }
+	if gap.Len() == 0 || !slices.ContainsFunc(r.Moving(), migrates) {
+		return routes
+	}
+	return append(routes, unownedRoute(gap))
 }
 
 func whole(routes []Route) bool {
@@ -177,8 +201,7 @@ func (r *slotRouter) giveUp(before time.Time) {
 	}
 }
 
-// nowhere is the placeholder partition of a router that has no routes yet, and of a replaced route. Such routes are paused, so it
-// receives no requests.
+// nowhere is the placeholder partition of unowned slots, and of a replaced route. Such routes are paused, so it receives no requests.
 type nowhere struct{ Partition }
 
 func (nowhere) Cancel(q *replication.Request)                           { q.Abandon() }

@@ -41,8 +41,20 @@ type route struct {
 func newRoute(r Route) *route {
 	target := new(atomic.Pointer[Partition])
 	target.Store(&r.To)
-	return &route{ID: r.ID, Assignment: r.Assignment, target: target}
+	p := &route{ID: r.ID, Assignment: r.Assignment, target: target}
+	if p.unowned() {
+		p.pause()
+		p.drained.Store(true)
+	}
+	return p
 }
+
+// unownedRoute returns the placeholder for slots that no partition is known to own. It holds their requests until it is replaced.
+func unownedRoute(slots hashslot.Range) Route {
+	return Route{replication.Meta, hashslot.Assignment{Range: slots}, nowhere{}}
+}
+
+func (r *route) unowned() bool { return r.ID == replication.Meta }
 
 // to returns the route's partition.
 func (r *route) to() Partition { return *r.target.Load() }
@@ -113,12 +125,16 @@ func (r *route) takeLocked() []*replication.Request {
 	return all
 }
 
-// open ends the initial pause of a new route. first holds the requests of the routes that it replaces.
+// open ends the initial pause of a new route, unless it is unowned. first holds the requests of the routes that it replaces.
 func (r *route) open(first []*replication.Request) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if all := append(first, r.held...); len(all) > 0 {
-		r.to().Submit(all)
+	r.held = append(first, r.held...)
+	if r.unowned() {
+		return
+	}
+	if len(r.held) > 0 {
+		r.to().Submit(r.held)
 	}
 	r.held = nil
 	r.paused.Store(false)

@@ -37,10 +37,7 @@ func newSlotRouter(o Options) *slotRouter {
 		routes = append(routes, newRoute(Route{replication.PartitionID(i), hashslot.Assignment{Range: hashslot.InitialRange(i, len(o.Partitions))}, to}))
 	}
 	if routes == nil {
-		first := newRoute(Route{replication.Meta, hashslot.Assignment{Range: hashslot.All}, nowhere{}})
-		first.pause()
-		first.drained.Store(true)
-		routes = append(routes, first)
+		routes = append(routes, newRoute(unownedRoute(hashslot.All)))
 	}
 	r.table.Store(newTable(routes))
 	return r

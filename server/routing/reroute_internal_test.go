@@ -1,0 +1,93 @@
+package routing
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/state/hashslot"
+	"github.com/millrace-io/millrace/replication"
+)
+
+// noting is a partition that only keeps what it is given.
+type noting struct {
+	nowhere
+	got []*replication.Request
+}
+
+func (n *noting) Submit(reqs []*replication.Request) { n.got = append(n.got, reqs...) }
+
+// The first request finds its slot gone, and the second comes before the router knows where it is. The router learns that it has all
+// requests back by the outcome of one of its own. A guest's may be returned, too.
+func TestRequestsKeepTheirOrderWhenSlotsMove(t *testing.T) {
+	source, target := new(noting), new(noting)
+	routes := []Route{{ID: 0, Assignment: hashslot.Assignment{Range: hashslot.All}, To: source}}
+	r := newSlotRouter(Options{Routes: func() []Route { return slices.Clone(routes) }, Flush: func() {}})
+	r.reroute()
+	set(t, r, "k", "first")
+	r.Returned(source.got[0])
+	set(t, r, "k", "second")
+	routes = []Route{{ID: 1, Assignment: hashslot.Assignment{Range: hashslot.All, Version: 1}, To: target}}
+	r.reroute()
+	if len(target.got) > 0 || len(source.got) != 2 {
+		t.Fatalf("before the source is drained it has got %d requests, and the target %d", len(source.got), len(target.got))
+	}
+	r.Returned(source.got[1])
+	r.reroute()
+	if got := target.values(); !slices.Equal(got, []string{"first", "second"}) {
+		t.Errorf("the target has got %q", got)
+	}
+}
+
+func TestOnlySlotsInTransitWaitForTheTarget(t *testing.T) {
+	const stays, moves = "b", "a" // in slots 3300 and 15495
+	low, high := hashslot.InitialRange(0, 2), hashslot.InitialRange(1, 2)
+	source, target := new(noting), new(noting)
+	routes := []Route{{ID: 0, Assignment: hashslot.Assignment{Range: hashslot.All}, To: source}}
+	r := newSlotRouter(Options{
+		Routes: func() []Route { return slices.Clone(routes) },
+		Moving: func() []hashslot.Range { return []hashslot.Range{high} },
+		Flush:  func() {},
+	})
+	r.reroute()
+	set(t, r, moves, "returned")
+	routes[0].Assignment = hashslot.Assignment{Range: low, Version: 1}
+	r.reroute()
+	set(t, r, moves, "held")
+	set(t, r, stays, "held")
+	for _, q := range source.got {
+		r.Returned(q)
+	}
+	source.got = nil
+	r.reroute()
+	set(t, r, moves, "later")
+	set(t, r, stays, "later")
+	r.reroute()
+	if got := source.values(); !slices.Equal(got, []string{"held", "later"}) || r.table.Load().stable() {
+		t.Errorf("before the import, the source received %q, and the table is stable: %t", got, r.table.Load().stable())
+	}
+	routes = append(routes, Route{ID: 1, Assignment: hashslot.Assignment{Range: high, Version: 1}, To: target})
+	r.reroute()
+	if got := target.values(); !slices.Equal(got, []string{"returned", "held", "later"}) || !r.table.Load().stable() {
+		t.Errorf("after the import, the target received %q, and the table is stable: %t", got, r.table.Load().stable())
+	}
+}
+
+func set(t *testing.T, r *slotRouter, key, value string) {
+	t.Helper()
+	q := &replication.Request{Args: [][]byte{[]byte("SET"), []byte(key), []byte(value)}, Keys: new(commands.Keys)}
+	q.Op = commandstest.Table().Lookup(q.Args[0])
+	if err := r.Route(q); err != nil {
+		t.Fatal(err)
+	}
+	r.Submit([]*replication.Request{q})
+}
+
+// values returns the values of the SETs that the partition has received.
+func (n *noting) values() (all []string) {
+	for _, q := range n.got {
+		all = append(all, string(q.Args[2]))
+	}
+	return all
+}
