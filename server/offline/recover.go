@@ -73,7 +73,8 @@ type recoverer struct {
 	RecoverOptions
 	from    []*oldDir
 	batches fsm.BatchStore
-	packing sync.Mutex // held while a partition writes packs to the new directory
+	packing sync.Mutex  // held while a partition writes packs to the new directory
+	meta    *meta.State // the result of metaState, once it has succeeded
 }
 
 // add opens an old directory. All directories must belong to the same cluster.
@@ -219,11 +220,18 @@ func (r *recoverer) settings(ctx context.Context) map[string]string {
 
 // metaState replays the most up-to-date replica of the meta group. The state is never nil, but is incomplete after an error.
 func (r *recoverer) metaState(ctx context.Context) (*meta.State, error) {
+	if r.meta != nil {
+		return r.meta, nil
+	}
 	from, err := r.newest(replication.Meta)
 	if err != nil {
 		return new(meta.State), err
 	}
-	return cluster.RecoverState(ctx, from.stores, r.Table.Level(), r.Logger)
+	state, err := cluster.RecoverState(ctx, from.stores, r.Table.Level(), r.Logger)
+	if err == nil {
+		r.meta = state
+	}
+	return state, err
 }
 
 // missingQuorum returns the addresses of the voters whose data directories were not supplied, or nil if those voters form no quorum.
