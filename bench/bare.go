@@ -22,7 +22,7 @@ func limitCases() (all []*testCase) {
 			mode:  mode, peers: []kind{redis, bare},
 			metrics: []metric{{unit: "commands/s"}},
 			measure: func(j *job) ([]float64, error) {
-				rate, err := j.redisBenchmark(j.appended(100, depth), clients, depth, command...)
+				rate, err := j.redisBenchmark(j.appended(len(command[len(command)-1]), depth), clients, depth, command...)
 				return []float64{rate}, errors.Join(err, j.deleteKey(longStream))
 			},
 		})
@@ -31,6 +31,7 @@ func limitCases() (all []*testCase) {
 		add("get", never, depth, "GET", "x")
 		add("xadd/always", always, depth, "XADD", longStream, "*", "f", payload)
 	}
+	add("xadd/always/4096B", always, 16, "XADD", longStream, "*", "f", strings.Repeat("x", 4096))
 	add("xadd/no", never, 1, "XADD", longStream, "*", "f", payload)
 	return all
 }
