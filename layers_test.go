@@ -57,7 +57,7 @@ var layers = []layer{
 	{"messaging/millracetest", "server server/config storage/vfs"},
 	{"messaging/brokertest", "messaging"},
 	{"messaging/request", "messaging"},
-	{"messaging/millrace", "messaging"},
+	{"messaging/millrace", "messaging state/filter"},
 	{"messaging/kafka", "messaging"},
 	{"messaging/nats", "messaging"},
 	{"messaging/rabbitmq", "messaging"},
@@ -65,7 +65,7 @@ var layers = []layer{
 	{"messaging/telemetry", "messaging"},
 	{"messaging/memory", "messaging"},
 	{"messaging/pipeline", ""},
-	{"messaging", ""},
+	{"messaging", "state/filter"},
 
 	// the program, and how a node is put together
 	{"cmd/millrace", "redact backup backup/archive commands/control storage/vfs backup/store cmd/millrace/top export front/overview redisimport nearest server server/config server/memory server/offline textfile"},
@@ -116,7 +116,7 @@ var layers = []layer{
 	{"export", "commands glob groups jsonbytes rdb state/idmp state/keyspace state/scheduled streams"},
 	{"commands/commandstest", "state/keyspace streams front/stats commands/control commands front/pubsub front/tracking resp/wire"},
 	{"commands/control", "front/stats front/pubsub front/tracking front/acl commands state/keyspace resp/wire"},
-	{"commands", "redact broken state/hashslot front/logins state/pending front/inline front/acl front/stats front/pubsub front/tracking state/blocking state/keyspace state/collections state/hyperloglog state/geo groups state/idmp rdb state/scheduled streams state/lua resp/wire glob"},
+	{"commands", "state/filter redact broken state/hashslot front/logins state/pending front/inline front/acl front/stats front/pubsub front/tracking state/blocking state/keyspace state/collections state/hyperloglog state/geo groups state/idmp rdb state/scheduled streams state/lua resp/wire glob"},
 	{"backup/schedule", "backup backup/store front/stats"},
 	{"front/overview", "front/stats"},
 	{"front/history", "front/stats storage/vfs"},
@@ -145,8 +145,9 @@ var layers = []layer{
 	{"reshard/placement", ""},
 	{"cluster/meta", "state/hashslot state/decode"},
 	{"state/pending", "groups streams"},
-	{"state/keyspace", "state/hashslot state/collections groups state/idmp state/scheduled streams state/decode state/trees"},
-	{"groups", "streams state/decode state/trees"},
+	{"state/keyspace", "state/filter state/hashslot state/collections groups state/idmp state/scheduled streams state/decode state/trees"},
+	{"groups", "streams state/decode state/trees state/filter broken"},
+	{"state/filter", "state/decode"},
 	{"state/idmp", "streams state/decode state/trees"},
 	{"state/scheduled", "state/decode state/trees"},
 	{"rdb", "streams"},
@@ -220,7 +221,7 @@ var restrictedImports = map[string][]string{
 // pure are the packages that can be replayed: they do no I/O, read no clock and
 // draw no random number, so they import nothing that does.
 var (
-	pure   = []string{"state/decode", "state/trees", "cluster/meta", "streams", "state/collections", "state/hyperloglog", "state/geo", "groups", "state/idmp", "rdb", "state/pending", "state/keyspace", "resp/wire", "glob", "state/lua", "state/lua/exact", "replication/entry"}
+	pure   = []string{"state/filter", "state/decode", "state/trees", "cluster/meta", "streams", "state/collections", "state/hyperloglog", "state/geo", "groups", "state/idmp", "rdb", "state/pending", "state/keyspace", "resp/wire", "glob", "state/lua", "state/lua/exact", "replication/entry"}
 	impure = []string{"os", "net", "time", "context", "syscall", "io/fs", "log", "log/slog", "math/rand", "math/rand/v2", "crypto/rand", "hash/maphash"}
 )
 

@@ -15,6 +15,7 @@ func cases() []*testCase {
 	all = append(all, collectionCases()...)
 	all = append(all, groupCases()...)
 	all = append(all, queueCases()...)
+	all = append(all, ruleCases()...)
 	all = append(all, waiterCases()...)
 	all = append(all, deliveryCases()...)
 	all = append(all, rangeCases()...)

@@ -85,16 +85,22 @@ func (j *job) drain(n, count int, settings ...string) ([]float64, error) {
 			return nil, err
 		}
 	}
+	rate, err := drainGroup(j, n, count)
+	return []float64{rate}, err
+}
+
+// drainGroup is like drain for a group that exists, and has n entries to deliver.
+func drainGroup(j *job, n, count int) (float64, error) {
 	conns, err := load.DialMany(j.addr, consumers)
 	if err != nil {
-		return nil, err
+		return 0, err
 	}
 	defer load.CloseAll(conns)
 	last := make([]time.Time, consumers)
 	started := time.Now()
 	_, err = load.Each(conns, func(i int, c *load.Conn) error { return j.consume(c, i, count, &last[i]) })
 	if err != nil {
-		return nil, err
+		return 0, err
 	}
 	end := started
 	for _, t := range last {
@@ -102,7 +108,7 @@ func (j *job) drain(n, count int, settings ...string) ([]float64, error) {
 			end = t
 		}
 	}
-	return []float64{float64(n) / end.Sub(started).Seconds()}, errors.Join(
+	return float64(n) / end.Sub(started).Seconds(), errors.Join(
 		j.onEach(func(at *job) error { return at.expectPending(0, j.key, group) }), j.expectOnEach(n, "XLEN", j.key))
 }
 

@@ -18,6 +18,7 @@ import (
 type applier struct {
 	machine        *commands.Machine
 	table          *commands.Table
+	level          uint32
 	index          uint64
 	now            int64
 	out            []byte
@@ -33,7 +34,7 @@ func applierAt(level uint32) *applier {
 	table := commandstest.Table()
 	machine := commands.NewMachine(table, 16, slog.New(slog.DiscardHandler))
 	machine.AtLevel(level)
-	return &applier{table: table, now: commandstest.CoreTime, machine: machine}
+	return &applier{table: table, level: level, now: commandstest.CoreTime, machine: machine}
 }
 
 func (a *applier) request(args ...string) commands.Request {

@@ -116,10 +116,10 @@ func (c *Call) Signal(key []byte) {
 		return
 	}
 	ready := c.effects.Ready
-	if n := len(ready); n > 0 && ready[n-1].DB == c.DBIndex && ready[n-1].Name == string(key) {
+	if n := len(ready); n > 0 && ready[n-1].DB == c.DBIndex && ready[n-1].Name == string(key) && ready[n-1].Scope == (blocking.Scope{}) {
 		return // a pipeline of XADD signals the same key again and again
 	}
-	c.effects.Ready = append(ready, blocking.Key{DB: c.DBIndex, Name: string(key)})
+	c.effects.Ready = append(ready, blocking.Signal{Key: blocking.Key{DB: c.DBIndex, Name: string(key)}})
 }
 
 // SignalAll wakes all blocked commands, so that they check their keys again.
@@ -174,8 +174,12 @@ func (c *Call) StreamForWrite(name []byte) (*keyspace.Key, *keyspace.StreamValue
 		return nil, nil, nil
 	}
 	s, err := k.StreamForWrite()
-	if err == nil {
-		c.watch(s)
+	if err != nil {
+		return k, s, err
 	}
-	return k, s, err
+	c.watch(s)
+	if s.HasRules() { // any change may leave entries to skip, to sort or to expire
+		s.RequestMaintenance(nextRulesTick(c.Now))
+	}
+	return k, s, nil
 }

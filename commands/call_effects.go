@@ -7,7 +7,7 @@ import "github.com/millrace-io/millrace/internal/state/blocking"
 type Effects struct {
 	// Ready lists the keys that blocked commands should check again, because entries were added, or the key or one of its groups was
 	// deleted.
-	Ready []blocking.Key
+	Ready []blocking.Signal
 	// All is set if every blocked command should check its keys again.
 	All bool
 	// Emitted lists, in order, the effects of the command that is being applied. It is empty unless they were requested with

@@ -129,6 +129,6 @@ func (c *Call) remove(name []byte) {
 // signalIn is Signal for a key of another database.
 func (c *Call) signalIn(db int, name []byte) {
 	if c.effects != nil {
-		c.effects.Ready = append(c.effects.Ready, blocking.Key{DB: db, Name: string(name)})
+		c.effects.Ready = append(c.effects.Ready, blocking.Signal{Key: blocking.Key{DB: db, Name: string(name)}})
 	}
 }

@@ -78,6 +78,6 @@ func (c *Call) signalKey(k *keyspace.Key, name []byte) {
 	case k == nil: // the command has just created the key
 		c.Signal(name)
 	default:
-		c.effects.Ready = append(c.effects.Ready, blocking.Key{DB: c.DBIndex, Name: k.Name()})
+		c.effects.Ready = append(c.effects.Ready, blocking.Signal{Key: blocking.Key{DB: c.DBIndex, Name: k.Name()}})
 	}
 }

@@ -221,7 +221,8 @@ type Command struct {
 	// log entry. If it is nil, they are served one log entry later, after c.Signal is called for the key.
 	Wakes func(args [][]byte) Wake
 	// Quiet reports whether a write command would be a no-op, so that it can run as a read instead of being appended to the log. It is
-	// called when all log entries have been applied. If it is nil, the command always goes through the log.
+	// called when all log entries have been applied. If it is nil, the command always goes through the log. Work that
+	// maintenance does anyway, such as skipping filtered entries, does not count as a change.
 	Quiet func(c *Call) bool
 	// Prefetch loads from disk the stream entries that a write command will need, before the command is appended to the log. The
 	// arguments have passed Check. It is nil if the command needs no entries from disk, or if they cannot be predicted.

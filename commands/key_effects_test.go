@@ -81,7 +81,7 @@ func TestSignalsAndVersionsOfKeys(t *testing.T) {
 		a.machine.Begin(a.index, a.now)
 		a.machine.Apply(r, 0, nil)
 		ready, all := a.machine.Ready()
-		if wakes := all || slices.Contains(ready, blocking.Key{Name: row.key}); wakes != row.wakes {
+		if wakes := all || slices.Contains(ready, blocking.Signal{Key: blocking.Key{Name: row.key}}); wakes != row.wakes {
 			t.Errorf("%s: wakes readers of %s: %v", row.command, row.key, wakes)
 		}
 		if dirty := version(a, row.key) != before; dirty != row.dirty {
@@ -100,7 +100,7 @@ func TestOtherDatabasesAreSignalled(t *testing.T) {
 		a.index++
 		a.machine.Begin(a.index, a.now)
 		a.machine.Apply(a.request(strings.Fields(command)...), 0, nil)
-		if ready, _ := a.machine.Ready(); !slices.Contains(ready, want) {
+		if ready, _ := a.machine.Ready(); !slices.Contains(ready, blocking.Signal{Key: want}) {
 			t.Errorf("%s: wakes %v", command, ready)
 		}
 	}

@@ -45,6 +45,8 @@ var restore = parsed(Command{
 		return len(args) > 3 && rdb.IsNew(args[3])
 	}}, {Name: "RESTORE of a Redis 8.10 payload", Level: 4, Is: func(args [][]byte) bool {
 		return len(args) > 3 && rdb.NeedsVersion15(args[3])
+	}}, {Name: "RESTORE of a stream with delivery rules", Level: levelRules, Is: func(args [][]byte) bool {
+		return len(args) > 3 && keyspace.DumpNeedsLevel4(args[3])
 	}}},
 }, parseRestore, runRestore, func(c *Call, o restoreOptions) bool {
 	k, _ := c.quietKey(c.DB, c.Args[1])
@@ -129,7 +131,7 @@ func runRestore(c *Call, o restoreOptions) error {
 	}
 	value, err := parseRestored(c, c.Args[3])
 	if c.emulates020() && value.dumped == nil {
-		err = restoreErrorIn020(c.Args[3], err)
+		err = restoreErrorIn020(c, c.Args[3], err)
 	}
 	if err == nil && value.dumped != nil {
 		err = checkNewName(value.dumped.Stream(), name)
@@ -152,12 +154,20 @@ func runRestore(c *Call, o restoreOptions) error {
 	return nil
 }
 
+// parseDump is keyspace.ParseDump as in the version of the log's feature level.
+func parseDump(c *Call, payload []byte) (*keyspace.Dumped, error) {
+	if c.belowLevel(levelRules) && keyspace.DumpNeedsLevel4(payload) {
+		return nil, keyspace.ErrNotADump
+	}
+	return keyspace.ParseDump(payload)
+}
+
 func isZipmap(payload []byte) bool { return len(payload) > 0 && rdb.Type(payload[0]) == rdb.HashZipmap }
 
 // restoreErrorIn020 returns the error that version 0.2.0 reported for a Redis payload. err is the current version's error.
-func restoreErrorIn020(payload []byte, err error) error {
+func restoreErrorIn020(c *Call, payload []byte, err error) error {
 	const footer, newestVersion = 10, 12 // the footer is the format version and a checksum
-	_, notOurs := keyspace.ParseDump(payload)
+	_, notOurs := parseDump(c, payload)
 	switch {
 	case !errors.Is(notOurs, keyspace.ErrNotADump) || errors.Is(err, errDumpChecksum):
 		return err
@@ -192,7 +202,7 @@ func parseRestored(c *Call, payload []byte) (v restored, err error) {
 	if c.belowLevel(4) {
 		parse = rdb.Parse
 	}
-	v.dumped, err = keyspace.ParseDump(payload)
+	v.dumped, err = parseDump(c, payload)
 	if errors.Is(err, keyspace.ErrNotADump) {
 		v.redis, err = parse(payload)
 		if s := v.redis.Stream; s != nil && s.IDMPDuration > 0 && !redisLimits(s).Valid() {

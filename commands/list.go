@@ -247,11 +247,15 @@ func List() []*Command {
 		&xtrim,
 
 		// Consumer groups as work queues.
+		&xqAlter,
 		&xqCancel,
 		&xqInfo,
 		&xqNack,
+		&xqPause,
+		&xqRange,
 		&xqRedrive,
 		&xqRestore,
+		&xqResume,
 		&xqSchedule,
 		&xqScheduled,
 		&xqSet,

@@ -97,7 +97,7 @@ func (m *Machine) expired(db int, name string, what keyspace.Expiry, fields int)
 		m.keyEvent(EventHash, "hexpired", db, name)
 		m.keyEvent(EventGeneric, "del", db, name)
 	}
-	m.effects.Ready = append(m.effects.Ready, blocking.Key{DB: db, Name: name})
+	m.effects.Ready = append(m.effects.Ready, blocking.Signal{Key: blocking.Key{DB: db, Name: name}})
 }
 
 // Observe sets the observer of key changes. It must be called before anything is applied.
@@ -203,7 +203,7 @@ func (m *Machine) Changed() bool { return m.state.Changed() }
 
 // Ready returns the keys passed to Call.Signal since the last call, which blocked commands should check again. all is true if every
 // blocked command should check its keys again. The slice is valid until the next Begin.
-func (m *Machine) Ready() (keys []blocking.Key, all bool) {
+func (m *Machine) Ready() (keys []blocking.Signal, all bool) {
 	keys, all = m.effects.Ready, m.effects.All
 	m.effects.Ready, m.effects.All = keys[:0], false
 	return keys, all

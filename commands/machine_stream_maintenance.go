@@ -3,6 +3,7 @@ package commands
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
@@ -19,20 +20,29 @@ type streamMaintenance struct {
 	entries int // number of scheduled entries that may still be added; bytes is their size budget
 	bytes   int64
 	gone    []string // groups of the current stream that were destroyed
+
+	streams    int  // how many streams share the budget for delivery rules
+	unreadable bool // the current stream has unreadableMark
 }
 
 // applyStreamMaintenance applies the internal command "tend". For each stream it removes expired deduplication IDs (XADD IDMP), adds
-// the scheduled entries that are due, and trims old entries. Work that exceeds the limits for one log entry is due again immediately.
+// the scheduled entries that are due, applies delivery rules, and trims old entries. Work that exceeds the limits for one log entry is
+// due again immediately.
 func applyStreamMaintenance(m *Machine, args [][]byte) {
-	t := &streamMaintenance{forget: maxForgotten, entries: maxScheduled, bytes: maxScheduledBytes}
+	t := &streamMaintenance{forget: maxForgotten, entries: maxScheduled, bytes: maxScheduledBytes, streams: len(args) / 2}
 	for ; len(args) >= 2; args = args[2:] {
-		i, err := strconv.Atoi(string(args[0]))
+		db, marked := strings.CutPrefix(string(args[0]), unreadableMark)
+		t.unreadable = marked
+		i, err := strconv.Atoi(db)
 		if err != nil || m.state.DB(i) == nil {
 			continue
 		}
 		c := m.applying(Request{DBIndex: i}, nil)
 		maintainStream(c, args[1], t)
 		m.counts.add(c)
+		if c.deadLetterFailure != nil && !m.silent {
+			m.warnDeadLetterFailure(c.deadLetterFailure)
+		}
 		for _, group := range t.gone {
 			if !m.silent {
 				m.logger.Info("deleted consumer group that was idle for GROUPIDLE", "stream", string(args[1]), "group", group)
@@ -51,6 +61,7 @@ func maintainStream(c *Call, name []byte, t *streamMaintenance) {
 	addScheduled(c, name, k, s, t)
 	idle := dropIdle(c, name, s, t)
 	s.ClearMaintenanceRequest()
+	s.RequestMaintenance(maintainRules(c, name, s, t))
 	retainEntries(c, name, s)
 	s.RequestMaintenance(idle)
 }

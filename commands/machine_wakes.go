@@ -11,7 +11,8 @@ type Wake struct {
 	Keys [][]byte // key names, which alias the command's arguments
 	// Kind is the type of the value that receives the elements, or None if it is unknown or may be any type.
 	Kind     keyspace.Kind
-	Elements int // number of elements added to each key
+	Elements int      // number of elements added to each key
+	Fields   [][]byte // of a new stream entry
 	// Certain is set if the elements are guaranteed to be added, whatever the key currently holds, so that as many blocked clients
 	// will find one. Otherwise, later commands do not wake clients further back in the wait queue until the outcome is known.
 	Certain bool
@@ -31,21 +32,25 @@ func (m *Machine) Wakes(r Request, to []blocking.Wake) []blocking.Wake {
 	}
 	w := r.Command.Wakes(r.Args)
 	for _, name := range w.Keys {
-		to = append(to, blocking.Wake{
+		var k *keyspace.Key
+		if db := m.state.DB(r.DBIndex); db != nil {
+			k, _ = db.Get(name, m.time)
+		}
+		wake := blocking.Wake{
 			Key:  blocking.Key{DB: r.DBIndex, Name: string(name)},
-			Kind: kindToWait(w.Kind), Elements: w.Elements, Certain: w.Certain && m.keepsElements(r.DBIndex, name, w.Kind),
-		})
+			Kind: kindToWait(w.Kind), Elements: w.Elements, Certain: w.Certain && keepsElements(k, w.Kind),
+		}
+		if s := streamOf(k); s != nil && s.HasRules() && w.Fields != nil {
+			to = appendRuleWakes(to, wake, s, w.Fields, m.time)
+			wake.Scope = blocking.Unaddressed()
+		}
+		to = append(to, wake)
 	}
 	return to
 }
 
 // keepsElements reports whether elements of the given type that are added to a key are guaranteed to be visible to the next command.
-func (m *Machine) keepsElements(db int, name []byte, kind keyspace.Kind) bool {
-	in := m.state.DB(db)
-	if in == nil {
-		return true
-	}
-	k, _ := in.Get(name, m.time)
+func keepsElements(k *keyspace.Key, kind keyspace.Kind) bool {
 	return k == nil || k.Kind() == kind && (kind != keyspace.StreamKind || keepsEntry(k))
 }
 

@@ -76,7 +76,9 @@ func (vs Views) StreamStats(db int, name []byte, o StreamOptions) (f stats.Strea
 			return f, false
 		}
 		r := streamReporter{o, maxShownSingleStream, maxShownSingleStream, maxShownSingleStream}
-		return r.stream(chosenStream{view: v, db: db, key: k, added: addedRecently(s, o.Now)}), true
+		f = r.stream(chosenStream{view: v, db: db, key: k, added: addedRecently(s, o.Now)})
+		addRuleDetails(&f, s)
+		return f, true
 	}
 	return f, false
 }

@@ -27,6 +27,8 @@ type PackedStreams map[keyspace.StreamName]*keyspace.StreamValue
 // Prefetcher tracks one pass over the on-disk stream entries that a command will need.
 type Prefetcher struct {
 	streams PackedStreams
+	live    *keyspace.DB // replaces streams if the caller holds the partition lock
+	missing func() error // loads the pack at which a pass without waits has stopped
 	db      int
 	now     int64
 	waits   bool
@@ -60,8 +62,14 @@ func (pr *Prefetcher) run(r Request) (err error) {
 }
 
 // EntersPack implements streams.Watcher.
-func (pr *Prefetcher) EntersPack(p *streams.Pack, _ streams.Half, waits bool) {
+func (pr *Prefetcher) EntersPack(p *streams.Pack, half streams.Half, waits bool) {
 	if waits && !pr.waits {
+		pr.missing = func() error {
+			if _, err := p.Load(half); err != nil {
+				return WithCode(err)
+			}
+			return nil
+		}
 		panic(wouldBlock{})
 	}
 	if waits {
@@ -80,7 +88,14 @@ func (pr *Prefetcher) more() bool {
 
 // stream returns the named stream, or nil if it has no entries on disk. The entries must be read through Prefetcher.watched.
 func (pr *Prefetcher) stream(name []byte) *keyspace.StreamValue {
-	return pr.streams[keyspace.StreamName{DB: pr.db, Name: string(name)}]
+	if pr.live == nil {
+		return pr.streams[keyspace.StreamName{DB: pr.db, Name: string(name)}]
+	}
+	k, _ := pr.live.Get(name, pr.now)
+	if s := streamOf(k); s != nil && s.Packed().Packs > 0 {
+		return s
+	}
+	return nil
 }
 
 func (pr *Prefetcher) watched(s *keyspace.StreamValue) *streams.Stream {
@@ -162,6 +177,10 @@ func prefetchXReadGroup(t *Prefetcher, args [][]byte) {
 		case err != nil || !more:
 		case history && known:
 			g.AscendOwner(consumer, from, t.pending(s, o.limit))
+		case !history && g.Rules() != nil:
+			s.Expect(from, streams.PackEntries, readaheadPacks)
+			step := groups.Step{Stream: t.watched(s), Now: t.now, Budget: groups.StepBudget}
+			step.Prefetch(g.Rules(), o.limit)
 		case !history:
 			prefetchDue(t, s, g)
 			t.from(s, from, o.limit)

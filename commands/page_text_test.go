@@ -128,6 +128,10 @@ XQ.INFO returns the stream's ` + "`length`, `bytes`, `scheduled`, `next-schedule
 | ` + "`oldest-ms`" + ` | the age of the oldest pending job |
 | ` + "`deliveries`, `redeliveries`, `acked`, `dead`" + ` | totals since the group was created |
 | ` + "`consumers`, `settings`" + ` | the number of consumers, and the XQ.SET options |
+| ` + "`skipped`, `expired`" + ` | the entries that FILTER has rejected, and the dead letters that EXPIRE has caused |
+| ` + "`paused`, `paused-until`" + ` | 1 during a pause, and its end (Unix ms, or 0 for none) |
+| ` + "`blocked-by` | why nothing is deliverable: `paused`, `rate`, `maxinflight`, `keys` (every value is at its limit), `backoff`" + ` (with EXCLUSIVE), or empty |
+| ` + "`owner`, `epoch`" + ` | with EXCLUSIVE, the latest owner, and the number of owners so far |
 
 ### Other commands on a queue
 

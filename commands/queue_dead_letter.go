@@ -13,7 +13,9 @@ import (
 // that record where, how often and why it failed.
 func (q *queueGroup) reportOf(p groups.Pending, consumer string, r release) [][]byte {
 	reason := "deliveries"
-	if r.count == math.MaxInt64 {
+	if r.expired {
+		reason = "expired"
+	} else if r.count == math.MaxInt64 {
 		reason = "fatal"
 	}
 	number := func(n int64) []byte { return strconv.AppendInt(nil, n, 10) }

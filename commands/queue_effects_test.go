@@ -41,7 +41,7 @@ func TestQueueEffects(t *testing.T) {
 		a.machine.Begin(a.index, a.now)
 		a.machine.Apply(a.request(strings.Fields(row.command)...), 0, nil)
 		ready, _ := a.machine.Ready()
-		if wakes := slices.Contains(ready, blocking.Key{Name: "s"}); wakes != row.wakes {
+		if wakes := slices.ContainsFunc(ready, func(s blocking.Signal) bool { return s.Name == "s" }); wakes != row.wakes {
 			t.Errorf("%s: wakes readers: %v", row.command, wakes)
 		}
 		changed := version(a, "s") != before

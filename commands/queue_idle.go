@@ -34,7 +34,7 @@ func dropIdleOf(c *Call, name []byte, s *keyspace.StreamValue, group []byte) (ne
 	g := s.GroupForWrite(group)
 	policy := g.Policy()
 	if policy.GroupIdle > 0 {
-		next = policy.GroupGoes(max(g.Seen(), c.LeaderSince))
+		next = policy.GroupGoes(max(g.Seen(), c.LeaderSince, g.Rules().PausedUntil()))
 		if next <= c.Now {
 			s.DropGroup(group)
 			c.Signal(name)

@@ -4,17 +4,20 @@ import (
 	"fmt"
 	"math"
 	"strings"
+
+	"github.com/millrace-io/millrace/internal/state/filter"
 )
 
 // optionReader parses options and their values. Each option may appear at most once. As in Redis, a syntax error (an unknown option or
 // a missing value) takes precedence over an invalid number.
 type optionReader struct {
 	args     [][]byte
-	at       int      // index of the next argument
-	name     []byte   // the current option
-	given    [][]byte // the options seen so far
-	invalid  bool     // an option is unknown, lacks its value or is repeated
-	rangeErr error    // error for the first value that is not a number in range, or nil
+	at       int           // index of the next argument
+	name     []byte        // the current option
+	given    [][]byte      // the options seen so far
+	terms    []filter.Term // the FILTER options seen so far
+	invalid  bool          // an option is unknown, lacks its value or is repeated
+	rangeErr error         // error for the first value that is not a number in range, or nil
 }
 
 // next advances to the next option. It returns false at the end, or if the options are invalid.
@@ -37,6 +40,24 @@ func (r *optionReader) is(name string) bool {
 	}
 	r.given = append(r.given, r.name)
 	return true
+}
+
+// isFilter reports whether the current option is FILTER, which may be repeated, and consumes its values.
+func (r *optionReader) isFilter() bool {
+	if !EqualFold(r.name, "filter") {
+		return false
+	}
+	r.terms = append(r.terms, filter.Term{Field: string(r.text()), Pattern: string(r.text())})
+	return true
+}
+
+// filter compiles the FILTER options.
+func (r *optionReader) filter() (*filter.Filter, error) {
+	f, err := filter.New(r.terms)
+	if err != nil {
+		return nil, fmt.Errorf("ERR %w", err)
+	}
+	return f, nil
 }
 
 // text returns the next value.
@@ -94,4 +115,29 @@ func optionWriter(args *[]string) func(given bool, name string, values ...any) {
 			*args = append(*args, fmt.Sprint(v))
 		}
 	}
+}
+
+// findOption returns the known option with that name, or nil.
+func findOption(known []Argument, name []byte) *Argument {
+	for i := range known {
+		if len(name) == len(known[i].Token) && strings.EqualFold(string(name), known[i].Token) {
+			return &known[i]
+		}
+	}
+	return nil
+}
+
+// splitOptions returns each of the leading known options with its values, and the remaining arguments.
+func splitOptions(args [][]byte, known []Argument) (options [][][]byte, rest [][]byte) {
+	for len(args) > 0 {
+		option, n := findOption(known, args[0]), 1
+		if option != nil && option.Type != "pure-token" {
+			n += max(len(option.Args), 1)
+		}
+		if option == nil || n > len(args) {
+			break
+		}
+		options, args = append(options, args[:n]), args[n:]
+	}
+	return options, args
 }

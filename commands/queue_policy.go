@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -38,6 +39,8 @@ func parsePolicy(args [][]byte) (p groupPolicy, err error) {
 	needsAckWait, backoff := false, false
 	for r.next() {
 		switch {
+		case parseRule(&r, &p.Policy):
+			continue
 		case r.is("ackwait"):
 			p.AckWait = r.number(minAckWait, maxWait)
 			continue
@@ -74,7 +77,9 @@ func parsePolicy(args [][]byte) (p groupPolicy, err error) {
 	if p.AckWait > 0 && !backoff {
 		p.BackoffFirst, p.BackoffLongest = defaultBackoff, defaultMaxBackoff
 	}
-	return p, nil
+	f, err := r.filter()
+	p.Filter = f.Encode()
+	return p, cmp.Or(err, checkRules(&p.Policy))
 }
 
 // check validates the policy for a group of the stream at key.
@@ -134,11 +139,14 @@ func policyArgs(p *groups.Policy) (args []string) {
 	option(p.MaxInFlight > 0, "MAXINFLIGHT", p.MaxInFlight)
 	option(p.ConsumerIdle > 0, "CONSUMERIDLE", p.ConsumerIdle)
 	option(p.GroupIdle > 0, "GROUPIDLE", p.GroupIdle)
-	return args
+	return append(args, ruleArgs(p)...)
 }
 
-// streamOf returns the stream at a key, or nil if the key holds something else.
+// streamOf returns the stream at a key, or nil if the key is nil or holds something else.
 func streamOf(k *keyspace.Key) *keyspace.StreamValue {
+	if k == nil {
+		return nil
+	}
 	s, _ := k.Stream()
 	return s
 }

@@ -135,7 +135,7 @@ func anyDue(c *Call, s *keyspace.StreamValue, g *groups.Group, o *readOptions) b
 		return true
 	}
 	last, any := s.LastEntryID()
-	return any && g.LastID().Less(last) && (o.noAck || g.Room() > 0) && g.Waiting() < maxWaiting
+	return any && g.LastID().Less(last) && (o.noAck || g.Room() > 0) && g.Waiting() < groups.MaxWaiting
 }
 
 // dueAt returns when a blocked reader of a work queue should next check for entries to redeliver. An entry that is delivered in the

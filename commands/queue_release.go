@@ -20,6 +20,11 @@ func newQueueGroup(s *keyspace.StreamValue, g *groups.Group, key, name []byte) *
 	return &queueGroup{Group: g, s: s, key: key, name: name, find: entryFinder{s: s.Stream}}
 }
 
+func (q *queueGroup) owns(consumer groups.ConsumerID, id streams.ID) bool {
+	p, _ := q.Get(id)
+	return p.Owner == consumer
+}
+
 // Reply codes of XQ.NACK for each entry.
 const (
 	entryWaits = 1 // the entry awaits redelivery
@@ -29,10 +34,11 @@ const (
 
 // release specifies how a consumer gives a pending entry back to its group for redelivery.
 type release struct {
-	mode  nackMode
-	count int64 // the entry's new delivery count
-	delay int64 // in ms; if negative, derived from the mode and the group's BACKOFF
-	text  string
+	mode    nackMode
+	count   int64 // the entry's new delivery count
+	delay   int64 // in ms; if negative, derived from the mode and the group's BACKOFF
+	text    string
+	expired bool // the entry is older than EXPIRE
 }
 
 // releaseEntry returns a pending entry to its group, or dead-letters it if it has reached the delivery limit.
@@ -89,6 +95,8 @@ func (m *Machine) warnDeadLetterFailure(k *deadLetterFailure) {
 // entry that is no longer in the stream is only removed from the PEL.
 func deadLetterEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 {
 	q.skipped++
+	q.Rules().AbandonBatch(p)
+	q.isReleased = true // the entry may have held back others
 	cur := q.find.find(p.ID)
 	if cur == nil {
 		q.Ack(p.ID)
@@ -120,6 +128,9 @@ func deadLetterEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 
 	addEntry(c, name, k, deadStream, id, append(fields, q.reportOf(p, q.Name(p.Owner), r)...), &trimOptions{})
 	q.Ack(p.ID)
 	q.Tally().Dead++
+	if r.expired {
+		q.Tally().Expired++
+	}
 	if q.s.Retention() != nil {
 		dropAcked(c, q.key, q.s, []streams.ID{p.ID})
 		q.find = entryFinder{s: q.s.Stream} // the old finder may point at the removed entry

@@ -130,7 +130,10 @@ func (w *queueWalk) set(t *rapid.T) {
 	if rapid.IntRange(0, 5).Draw(t, "queue") > 0 {
 		line += fmt.Sprintf(" ACKWAIT %d", rapid.Int64Range(100, 300).Draw(t, "ms"))
 		line += maybe(t, " BACKOFF 0 0", " BACKOFF 50 150", "") + maybe(t, "", " MAXINFLIGHT 1", " MAXINFLIGHT 3")
-		line += maybe(t, " DEADLETTER 2 {s}.dead", " DEADLETTER 1 {s}.dead", "") + maybe(t, " ORDERBY k", "")
+		line += maybe(t, " DEADLETTER 2 {s}.dead", " DEADLETTER 1 {s}.dead", "")
+		if w.orders {
+			line += maybe(t, " ORDERBY k", "")
+		}
 	}
 	if w.idles {
 		line += maybe(t, "", " CONSUMERIDLE 60000") + maybe(t, "", " GROUPIDLE 60000")

@@ -33,7 +33,7 @@ func (m *queueMachine) restore(t *rapid.T) {
 		t.Fatal(err)
 	}
 	machine := commands.NewMachine(m.table, 16, slog.New(slog.DiscardHandler))
-	machine.AtLevel(m.table.Level())
+	machine.AtLevel(m.level)
 	machine.SetLeaderSince(m.led)
 	if err := machine.Restore(&s); err != nil {
 		t.Fatal(err)

@@ -22,6 +22,7 @@ type queueWalk struct {
 	machine queueTarget // or nil
 	witness *queueWitness
 	byHand  bool     // include commands that override the normal order: SETID, FORCE, explicit counts and times
+	orders  bool     // the log has level 3, whose ORDERBY the twin models; ruleModel covers that of later levels
 	idles   bool     // idle consumers and groups are deleted automatically
 	retains bool     // the stream or its groups have settings that a server may take a second to enforce
 	ids     []string // all IDs that the stream has ever contained
@@ -102,8 +103,12 @@ func (w *queueWalk) compare(t *rapid.T) {
 	}
 }
 
-// sizeless returns a reply of XQ.INFO without sizes, as the twin does not know how entries are stored.
-func sizeless(reply string) string { return entrySizes.ReplaceAllString(reply, `"$1", ?`) }
+// sizeless returns a reply of XQ.INFO without the sizes and the fields of delivery rules, which the twin does not model.
+func sizeless(reply string) string {
+	return entrySizes.ReplaceAllString(ruleFields.ReplaceAllString(reply, ""), `"$1", ?`)
+}
+
+var ruleFields = regexp.MustCompile(`, "skipped", [^]]*`)
 
 var entrySizes = regexp.MustCompile(`"(bytes|lag-bytes)", \d+`)
 
@@ -125,13 +130,16 @@ func (w *queueWalk) run(t *rapid.T) {
 
 // The twin itself satisfies the guarantees of work queues.
 func TestQueueTwinKeepsPromises(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) { (&queueWalk{}).run(t) })
+	rapid.Check(t, func(t *rapid.T) { (&queueWalk{orders: true}).run(t) })
 }
 
 // The machine returns the same replies as the twin for any sequence of commands.
 func TestQueuesAgreeWithTwin(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	rapid.Check(t, func(t *rapid.T) {
-		(&queueWalk{machine: &queueMachine{applier: maybePacking(t)}}).run(t)
+		m := &queueMachine{applier: maybePacking(t)}
+		m.level = rapid.SampledFrom([]uint32{3, m.level}).Draw(t, "level")
+		m.machine.AtLevel(m.level)
+		(&queueWalk{machine: m, orders: m.level == 3}).run(t)
 	})
 }

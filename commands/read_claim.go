@@ -52,10 +52,19 @@ const pollIdle = 10
 // and in a work queue, for entries that are due for redelivery. The caller has checked that there are none yet.
 func waitForPending(c *Call, o *readOptions, list []groupPosition) {
 	w := c.Wait
+	w.Addressed = true
 	for i := range list {
 		var at int64
 		p := &list[i]
+		exclusive := p.g.Policy().Exclusive
+		w.Addressed = w.Addressed && p.g.Rules() != nil && exclusive == list[0].g.Policy().Exclusive
+		if exclusive {
+			w.Exclusive, w.Member = true, string(o.consumer)
+		}
 		switch {
+		case p.g.Rules() != nil:
+			at = nextByRules(c, o, p)
+			w.AcceptsReleased = w.AcceptsReleased || p.g.Policy().Queue() || o.claim && o.minIdle <= c.Now
 		case p.g.Policy().Queue():
 			at, w.AcceptsReleased = dueAt(c, p.g), true
 		case o.claim:

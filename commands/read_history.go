@@ -27,6 +27,9 @@ func readHistory(c *Call, r *readReply, p *groupPosition, consumer groups.Consum
 			break
 		}
 		for _, e := range batch {
+			if q.skipped > 0 && !q.owns(consumer, e.ID) {
+				continue // it was released with the BATCH of a dead letter
+			}
 			if p.g.Policy().UsedUp(e.Count) && q.find.find(e.ID) != nil {
 				full = q.skipped >= maxSkipped
 				if full {

@@ -21,6 +21,11 @@ func addEntry(c *Call, name []byte, k *keyspace.Key, s *keyspace.StreamValue, id
 		retainEntries(c, name, s)
 	}
 	c.DB.Touch(k)
-	c.signalKey(k, name)
+	if s.HasRules() {
+		keepUp(c, s)
+		signalEntry(c, k, s, fields)
+	} else {
+		c.signalKey(k, name)
+	}
 	return s
 }

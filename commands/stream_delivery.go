@@ -6,8 +6,8 @@ import "github.com/millrace-io/millrace/groups"
 const incrementCount = -1
 
 // deliverEntry delivers an entry to a consumer. p is a pending entry, or a new entry with only its ID set. at is the delivery time in
-// Unix ms, and count is the new delivery count. All deliveries pass through deliverEntry: XREADGROUP (new entries, the consumer's own
-// pending entries, and CLAIM), XCLAIM and XAUTOCLAIM. Any rule that applies to every delivery belongs here.
+// Unix ms, and count is the new delivery count. All deliveries pass through deliverEntry, except those that delivery rules select
+// (stepHost.Send).
 func deliverEntry(c *Call, g *groups.Group, p groups.Pending, to groups.ConsumerID, at, count int64) {
 	countDeliveries(c, g, p.Count, 1)
 	assignEntry(c, g, p, to, at, count)

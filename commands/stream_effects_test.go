@@ -129,7 +129,7 @@ func TestSignalsAndVersions(t *testing.T) {
 		a.machine.Begin(a.index, a.now)
 		a.machine.Apply(a.request(strings.Fields(row.command)...), 0, nil)
 		ready, _ := a.machine.Ready()
-		if wakes := slices.Contains(ready, blocking.Key{Name: key}); wakes != row.wakes {
+		if wakes := slices.Contains(ready, blocking.Signal{Key: blocking.Key{Name: key}}); wakes != row.wakes {
 			t.Errorf("%s: wakes readers: %v", row.command, wakes)
 		}
 		if dirty := version(a, key) != before; dirty != row.dirty {

@@ -66,7 +66,7 @@ func (o *StreamOptions) valueOf(s *keyspace.StreamValue, added uint64) (value ui
 	s.EachGroup(func(_ string, g *groups.Group) bool {
 		switch o.By {
 		case ByLag:
-			value = max(value, countAfter(s, g.LastID()))
+			value = max(value, lagOf(s, g))
 		case ByPending:
 			value = max(value, uint64(g.Len()))
 		case ByBehind:
@@ -193,6 +193,9 @@ func hasLate(s *keyspace.StreamValue, o StreamOptions) (late bool) {
 // isLate reports whether a group's time lag exceeds o.MayLag. In a work queue, a consumer may keep an entry unacknowledged for up to
 // ACKWAIT before it counts as lag.
 func (o *StreamOptions) isLate(s *keyspace.StreamValue, name string, g *groups.Group) bool {
+	if g.Rules().Paused(o.Now) {
+		return false
+	}
 	mayLag := o.MayLag(name)
 	// Fast path: undelivered entries are newer than the last-delivered ID, which is usually recent enough.
 	if int64(g.LastID().Ms) < o.Now-mayLag.Milliseconds() && unread(s.Stream, g, o.Now) > mayLag {

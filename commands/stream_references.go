@@ -32,8 +32,7 @@ func parseRefPolicy(b []byte) (p refPolicy, ok bool) {
 // streamRefs finds the references to the entries of a stream. It is valid within one command, as long as no last-delivered ID changes.
 type streamRefs struct {
 	s *keyspace.StreamValue
-	// delivered is the lowest last-delivered ID of all groups, or the maximum ID if there are no groups. Every entry after it counts
-	// as referenced.
+	// delivered is the lowest last-delivered ID of all groups, or the maximum ID if there are no groups.
 	delivered streams.ID
 }
 
@@ -51,7 +50,16 @@ func newStreamRefs(s *keyspace.StreamValue) streamRefs {
 
 // referenced reports whether the entry is undelivered or pending in any group. It costs one lookup per group.
 func (r *streamRefs) referenced(id streams.ID) bool {
-	return r.delivered.Less(id) || r.pending(id)
+	return r.delivered.Less(id) && r.undelivered(id) || r.pending(id)
+}
+
+// undelivered reports whether a group has yet to deliver an entry. Sub-queues deliver entries after the last-delivered ID.
+func (r *streamRefs) undelivered(id streams.ID) (found bool) {
+	r.s.EachGroup(func(_ string, g *groups.Group) bool {
+		found = g.LastID().Less(id) && !g.Rules().Done(id)
+		return !found
+	})
+	return found
 }
 
 func (r *streamRefs) pending(id streams.ID) (found bool) {

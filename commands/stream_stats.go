@@ -83,11 +83,11 @@ func (r *streamReporter) addGroups(f *stats.Stream, c chosenStream, s *keyspace.
 
 func (r *streamReporter) group(c chosenStream, s *keyspace.StreamValue, name string, g *groups.Group) stats.Group {
 	f := stats.Group{
-		Name: name, Pending: g.Len(), LastDelivered: g.LastID().Ms, EntriesRead: g.EntriesRead(), Lag: int64(countAfter(s, g.LastID())), Consumers: g.Consumers(),
+		Name: name, Pending: g.Len(), LastDelivered: g.LastID().Ms, EntriesRead: g.EntriesRead(), Lag: int64(lagOf(s, g)), Consumers: g.Consumers(),
 		Behind: behind(s.Stream, g, r.Now), Stuck: stuck(g, r.Now), Repeated: repeated(g), Unfinished: unfinished(g, r.Now), Done: done(g),
 		Queue: stats.Queue{Settings: policyArgs(g.Policy()), InFlight: g.InFlight(), Held: g.HeldAt(r.Now), Waiting: g.Waiting(), Blocked: isBlocked(s.Stream, g, r.Now)},
 	}
-	f.Late = r.isLate(s, name, g)
+	f.Late, f.Rules = r.isLate(s, name, g), ruleStats(s, g, r.Now)
 	g.EachConsumer(func(id groups.ConsumerID) bool {
 		if r.consumers == 0 || len(f.Shown) == r.perGroup {
 			return false
@@ -148,7 +148,7 @@ func unserved(g *groups.Group, now int64) time.Duration {
 
 // isBlocked reports whether the group lags because of ORDERBY rather than a lack of consumers.
 func isBlocked(s *streams.Stream, g *groups.Group, now int64) bool {
-	return g.Waiting() >= maxWaiting || g.Waiting() > 0 && entryAge(g.Unserved(now).Waiting, now) >= behind(s, g, now)
+	return g.Rules() == nil && g.Waiting() >= groups.MaxWaiting || g.Waiting() > 0 && entryAge(g.Unserved(now).Waiting, now) >= behind(s, g, now)
 }
 
 // unread returns the time lag of the entries after the last-delivered ID.
@@ -157,7 +157,9 @@ func unread(s *streams.Stream, g *groups.Group, now int64) time.Duration {
 	if last, ok := s.LastEntryID(); !ok || !g.LastID().Less(last) {
 		return 0
 	}
-	if !g.LastID().Less(next) {
+	if queued, ok := g.Rules().OldestQueued(); ok && !queued.Less(next) {
+		next = queued
+	} else if !g.LastID().Less(next) {
 		next = idAfter(s, g.LastID())
 	}
 	return entryAge(next, now)
@@ -179,6 +181,13 @@ func countAfter(s *keyspace.StreamValue, id streams.ID) (n uint64) {
 	n = s.Len()
 	defer streams.Catch(new(error))
 	return s.CountAfter(id)
+}
+
+// lagOf is like countAfter for the undelivered entries of a group.
+func lagOf(s *keyspace.StreamValue, g *groups.Group) (n uint64) {
+	n = s.Len()
+	defer streams.Catch(new(error))
+	return groups.Undelivered(g, s.Stream).Entries
 }
 
 // unfinished returns the age of the oldest pending entry, 0 if there is none.

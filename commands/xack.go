@@ -42,7 +42,7 @@ func runXAck(c *Call) error {
 	acked := few[:0]
 	if c.Applying {
 		for _, a := range c.Args[3:] {
-			if id, _ := streams.ParseID(a, 0); g.Ack(id) {
+			if id, _ := streams.ParseID(a, 0); acknowledge(c, g, id) {
 				acked = append(acked, id)
 			}
 		}
@@ -50,6 +50,15 @@ func runXAck(c *Call) error {
 	}
 	c.Out = wire.AppendInt(c.Out, int64(len(acked)))
 	return nil
+}
+
+// acknowledge removes a pending entry. With EXCLUSIVE, that renews the ownership of the entry's consumer.
+func acknowledge(c *Call, g *groups.Group, id streams.ID) bool {
+	if g.Rules().Owner() != groups.NoOwner {
+		p, _ := g.Get(id)
+		g.Rules().Renew(p.Owner, c.Now)
+	}
+	return g.Ack(id)
 }
 
 // noteAcked handles the consequences of acknowledgments: retention may remove the entries, and blocked readers may become eligible for
@@ -60,7 +69,11 @@ func noteAcked(c *Call, k *keyspace.Key, s *keyspace.StreamValue, g *groups.Grou
 		g.Tally().Acked += uint64(len(ids))
 	}
 	dropAcked(c, c.Args[1], s, ids)
-	if n := int64(len(ids)); n > 0 && (g.Room() <= n || g.Policy().Ordered && g.Released() > 0) {
+	switch n := int64(len(ids)); {
+	case n == 0:
+	case g.Rules() != nil && g.Policy().Queue():
+		signalGroup(c, k.Name(), string(c.Args[2]), g)
+	case g.Room() <= n || g.Policy().Ordered && g.Released() > 0:
 		c.signalKey(k, c.Args[1])
 	}
 }

@@ -78,7 +78,7 @@ func wakesReaders(args [][]byte) Wake {
 	o, err := parseAdd(args)
 	sure := err == nil && o.id == addID{} && !o.noMkStream && !o.idmp.given() &&
 		(o.Kind == streams.TrimNone || o.Kind == streams.TrimMaxLen && o.MaxLen > 0)
-	return Wake{Keys: args[1:2], Kind: keyspace.StreamKind, Elements: 1, Certain: sure}
+	return Wake{Keys: args[1:2], Kind: keyspace.StreamKind, Elements: 1, Fields: args[min(o.fields, len(args)):], Certain: sure}
 }
 
 // maxEntryBytes limits the total size of an entry's fields and values.

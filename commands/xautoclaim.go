@@ -95,9 +95,10 @@ func (o *autoClaimOptions) scanLimit() int64 {
 }
 
 // walk scans up to scanLimit pending entries from o.start, until it has found limit entries. It modifies nothing.
-func (o *autoClaimOptions) walk(s *keyspace.StreamValue, g *groups.Group, now, ledSince, limit int64) (w autoClaimWalk) {
+func (o *autoClaimOptions) walk(c *Call, s *keyspace.StreamValue, g *groups.Group, consumer groups.ConsumerID, limit int64) (w autoClaimWalk) {
 	find := entryFinder{s: s.Stream}
-	may := claimRule{g: g, now: now, ledSince: ledSince, minIdle: o.minIdle, capacity: g.Room()}
+	may := claimRule{g: g, now: c.Now, ledSince: c.LeaderSince, minIdle: o.minIdle, capacity: g.Room()}
+	rules := g.Rules().Admission(consumer, c.Now)
 	budget := o.scanLimit()
 	g.Ascend(o.start, func(p groups.Pending) bool {
 		if budget == 0 || int64(len(w.found)) == limit {
@@ -106,7 +107,7 @@ func (o *autoClaimOptions) walk(s *keyspace.StreamValue, g *groups.Group, now, l
 		}
 		budget--
 		gone := find.find(p.ID) == nil
-		if gone || may.claim(p) {
+		if gone || may.claim(p) && rules.Admit(p) {
 			w.found, w.gone = append(w.found, p), append(w.gone, gone)
 		}
 		return true
@@ -114,7 +115,7 @@ func (o *autoClaimOptions) walk(s *keyspace.StreamValue, g *groups.Group, now, l
 	if int64(len(w.found)) == limit {
 		return w
 	}
-	idle, ok := o.idleFrom(s, g, now, w.cursor)
+	idle, ok := o.idleFrom(s, g, c.Now, w.cursor)
 	if !ok {
 		return w
 	}
@@ -159,7 +160,7 @@ func (r *claimRule) claim(p groups.Pending) bool {
 // to any value.
 func (o *autoClaimOptions) idleFrom(s *keyspace.StreamValue, g *groups.Group, now int64, cursor streams.ID) (idle []groups.Pending, ok bool) {
 	lowest, _ := g.MinPending()
-	if g.Policy().Queue() || g.Holds() {
+	if g.Policy().Queue() || g.Holds() || g.Rules().Paused(now) {
 		return nil, false // not all idle entries are claimable
 	}
 	if cursor == (streams.ID{}) || g.Len() <= maxWalkedPEL || !s.MaxDeletedID().Less(lowest) || lowest.Less(s.FirstID()) {
@@ -206,7 +207,7 @@ func runXAutoClaim(c *Call, o autoClaimOptions) error {
 		return nil
 	}
 	c.cost = int(min(o.scanLimit(), int64(g.Len())))
-	w := o.walk(s, g, c.Now, c.LeaderSince, o.limit)
+	w := o.walk(c, s, g, consumer, o.limit)
 	c.Out = appendID(c.Out, w.cursor)
 	gone := claimFound(c, s, g, &o, &w, consumer)
 	c.Out = wire.AppendArray(c.Out, gone)
@@ -241,6 +242,7 @@ func claimFound(c *Call, s *keyspace.StreamValue, g *groups.Group, o *autoClaimO
 		} else {
 			deliverEntry(c, g, p, consumer, c.Now, incrementCount)
 		}
+		g.Rules().Claimed(p.ID, c.Now)
 		appendClaimed(c, find.find(p.ID), o.justID)
 	}
 	if claims > 0 {
@@ -256,8 +258,9 @@ func quietXAutoClaim(c *Call, o autoClaimOptions) bool {
 	if g == nil {
 		return known
 	}
-	if _, ok := g.Consumer(c.Args[3]); !ok {
+	consumer, ok := g.Consumer(c.Args[3])
+	if !ok {
 		return false
 	}
-	return len(o.walk(s, g, c.Now, c.LeaderSince, 1).found) == 0
+	return len(o.walk(c, s, g, consumer, 1).found) == 0
 }

@@ -193,7 +193,7 @@ func claimable(c *Call, s *keyspace.StreamValue, g *groups.Group, id streams.ID,
 			return p, false
 		}
 		p = (groups.Pending{ID: id})
-		if g.Policy().Ordered {
+		if hasSubqueues(g) {
 			p, _ = enterEntry(c, s, g, id)
 		}
 		p.Count = 1

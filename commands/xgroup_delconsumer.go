@@ -30,7 +30,7 @@ func runXGroupDelConsumer(c *Call) error {
 		}
 		dropped = released + g.DeleteConsumer(id)
 		retainLater(c, s)
-		if released > 0 {
+		if released > 0 || g.Policy().Exclusive {
 			c.Signal(c.Args[2])
 		}
 		c.Notify(EventStream, "xgroup-delconsumer", c.Args[2])

@@ -38,6 +38,9 @@ func runXGroupSetID(c *Call, o groupOptions) error {
 	}
 	g.SetLastID(last)
 	g.SetEntriesRead(clampEntriesRead(c, s, o.entriesRead))
+	if g.Rules() != nil {
+		c.Signal(c.Args[2]) // no later XADD may pass the filter
+	}
 	retainLater(c, s)
 	c.Notify(EventStream, "xgroup-setid", c.Args[2])
 	c.Out = wire.AppendSimple(c.Out, "OK")

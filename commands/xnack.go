@@ -153,7 +153,7 @@ func runXNack(c *Call) error {
 		for _, a := range o.ids {
 			id, _ := streams.ParseID(a, 0)
 			if p, ok := o.pending(s, g, id); ok {
-				if _, pending := g.Get(id); !pending && g.Policy().Ordered {
+				if _, pending := g.Get(id); !pending && hasSubqueues(g) {
 					p, _ = enterEntry(c, s, g, id)
 				}
 				releaseEntry(c, q, p, release{mode: o.mode, count: o.count(p.Count), delay: -1})

@@ -84,9 +84,9 @@ func appendTexts(c *Call, name string, texts []string) {
 }
 
 func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.Group) {
-	lag, lagMs, oldestMs := s.PartAfter(g.LastID()), int64(0), int64(0)
+	lag, lagMs, oldestMs := groups.Undelivered(g, s.Stream), int64(0), int64(0)
 	if lag.Entries > 0 {
-		from, _ := g.LastID().Next()
+		from := nextUndelivered(g)
 		cur := s.RangeIDs(from, streams.MaxID)
 		cur.Next()
 		lagMs = ageOf(c, cur.ID().Ms)
@@ -95,7 +95,11 @@ func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.G
 		oldestMs = ageOf(c, oldest.Ms)
 	}
 	t := g.Tally()
-	c.Out = wire.AppendMap(c.Out, c.Proto, 15)
+	fields := 15
+	if c.Level >= levelRules {
+		fields += ruleFields
+	}
+	c.Out = wire.AppendMap(c.Out, c.Proto, fields)
 	appendField(c, "name")
 	c.Out = wire.AppendBulkString(c.Out, name)
 	appendIntField(c, "consumers", int64(g.Consumers()))
@@ -112,6 +116,42 @@ func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.G
 	appendIntField(c, "redeliveries", int64(t.Redeliveries))
 	appendIntField(c, "acked", int64(t.Acked))
 	appendIntField(c, "dead", int64(t.Dead))
+	if c.Level >= levelRules {
+		appendRuleFields(c, s, g)
+	}
+}
+
+// ruleFields is the number of fields that appendRuleFields appends.
+const ruleFields = 7
+
+func appendRuleFields(c *Call, s *keyspace.StreamValue, g *groups.Group) {
+	t, rules := g.Tally(), g.Rules()
+	appendIntField(c, "skipped", int64(t.Skipped))
+	appendIntField(c, "expired", int64(t.Expired))
+	appendIntField(c, "paused", int64(Yes(rules.Paused(c.Now))))
+	appendIntField(c, "paused-until", pauseEnd(g, c.Now))
+	appendField(c, "blocked-by")
+	c.Out = wire.AppendBulkString(c.Out, string(groups.ObstacleOf(g, s.Stream, c.Now)))
+	appendField(c, "owner")
+	c.Out = wire.AppendBulkString(c.Out, g.Name(rules.Owner()))
+	appendIntField(c, "epoch", int64(t.Epoch))
+}
+
+// pauseEnd returns when a group's pause ends by itself, in Unix ms, or 0 if it has no such pause.
+func pauseEnd(g *groups.Group, now int64) int64 {
+	if until := g.Rules().PausedUntil(); now < until && until < math.MaxInt64 {
+		return until
+	}
+	return 0
+}
+
+// nextUndelivered returns a lower bound for the ID of a group's oldest undelivered entry.
+func nextUndelivered(g *groups.Group) streams.ID {
+	id, ok := g.Rules().OldestQueued()
+	if !ok {
+		id, _ = g.LastID().Next()
+	}
+	return id
 }
 
 // ageOf returns the age of an entry by its ID, in ms.

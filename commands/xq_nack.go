@@ -112,6 +112,7 @@ func eachOwned(c *Call, q *queueGroup, ids [][]byte, fn func(groups.Pending) int
 			continue
 		}
 		q.Touch(p.Owner, c.Now)
+		q.Rules().Renew(p.Owner, c.Now)
 		c.Out = wire.AppendInt(c.Out, fn(p))
 	}
 }

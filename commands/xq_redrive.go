@@ -85,7 +85,7 @@ func runXQRedrive(c *Call, o redrive) error {
 	moved := int64(0)
 	for _, l := range found {
 		if redriveEntry(c, k, s, g, l) {
-			deadStream.Delete(l.at)
+			deleteFromStream(deadStream, l.at)
 			moved++
 		}
 	}
@@ -123,6 +123,7 @@ func redriveEntry(c *Call, k *keyspace.Key, s *keyspace.StreamValue, g *groups.G
 		reinsert(c, k, s, l)
 	}
 	if s.Has(l.id) {
+		g.Rules().Exempt(l.id)
 		if _, pending := g.Get(l.id); !pending {
 			enterEntry(c, s, g, l.id)
 		}
@@ -130,6 +131,7 @@ func redriveEntry(c *Call, k *keyspace.Key, s *keyspace.StreamValue, g *groups.G
 	}
 	id, err := addID{}.next(s.LastID(), c.Now)
 	if err == nil {
+		g.Rules().Exempt(id)
 		addEntry(c, c.Args[2], k, s, id, l.fields, &trimOptions{})
 	}
 	return err == nil

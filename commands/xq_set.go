@@ -1,6 +1,8 @@
 package commands
 
 import (
+	"slices"
+
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -11,35 +13,24 @@ var xqSet = Command{
 	Name: "xq.set",
 	Syntax: "XQ.SET key [MAXLEN count] [MAXBYTES bytes] [MAXAGE milliseconds] [ACKED] [REFUSE count] [REFUSEBYTES bytes] " +
 		"| XQ.SET key GROUP group [ACKWAIT milliseconds [BACKOFF first longest] [DEADLETTER deliveries stream] " +
-		"[ORDERBY field] [MAXINFLIGHT count]] [CONSUMERIDLE milliseconds] [GROUPIDLE milliseconds]",
-	Summary: "Sets a stream's retention policy, or how a consumer group handles unacknowledged entries.",
-	Differences: "Each call replaces all settings of the stream or group: omitted options are turned off. [Work " +
+		"[ORDERBY field [BATCH count] | FAIRBY field [KEYLIMIT count] | PRIORITYBY field] [MAXINFLIGHT count] [RATE count milliseconds] " +
+		"[KEYRATE count milliseconds] [EXPIRE milliseconds] [EXCLUSIVE]] [FILTER field pattern ...] [CONSUMERIDLE milliseconds] [GROUPIDLE milliseconds]",
+	Summary: "Sets a stream's retention policy, or how a consumer group delivers and retries entries.",
+	Differences: "Each call replaces all settings of the stream or group: omitted options are turned off; XQ.ALTER keeps them. [Work " +
 		"queues](../build/queues.md#retries-and-other-group-settings) explains each option. ACKWAIT ranges from 100 to 2592000000 (30 days), which is also " +
-		"the maximum for BACKOFF and for DELAY in XQ.NACK. CONSUMERIDLE and GROUPIDLE must be at least 60000, and GROUPIDLE must exceed ACKWAIT.",
+		"the maximum for BACKOFF, for the windows of RATE and KEYRATE, and for DELAY in XQ.NACK. BATCH is at most 10000. " +
+		"CONSUMERIDLE and GROUPIDLE must be at least 60000, and GROUPIDLE must exceed ACKWAIT.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(1)",
 	Level: 2,
-	Arguments: []Argument{
-		KeyArgument,
-		{Name: "maxlen", Type: "integer", Token: "MAXLEN", Optional: true},
-		{Name: "maxbytes", Type: "integer", Token: "MAXBYTES", Optional: true},
-		{Name: "maxage", Type: "integer", Token: "MAXAGE", Optional: true},
-		{Name: "acked", Type: "pure-token", Token: "ACKED", Optional: true},
-		{Name: "refuse", Type: "integer", Token: "REFUSE", Optional: true},
-		{Name: "refusebytes", Type: "integer", Token: "REFUSEBYTES", Optional: true},
-		{Name: "group", Type: "string", Token: "GROUP", Optional: true},
-		{Name: "ackwait", Type: "integer", Token: "ACKWAIT", Optional: true},
-		{Name: "backoff", Type: "block", Token: "BACKOFF", Optional: true, Args: []Argument{
-			{Name: "first", Type: "integer"}, {Name: "longest", Type: "integer"},
-		}},
-		{Name: "deadletter", Type: "block", Token: "DEADLETTER", Optional: true, Args: []Argument{
-			{Name: "deliveries", Type: "integer"}, {Name: "stream", Type: "key", KeySpec: 1},
-		}},
-		{Name: "orderby", Type: "string", Token: "ORDERBY", Optional: true},
-		{Name: "maxinflight", Type: "integer", Token: "MAXINFLIGHT", Optional: true},
-		{Name: "consumeridle", Type: "integer", Token: "CONSUMERIDLE", Optional: true},
-		{Name: "groupidle", Type: "integer", Token: "GROUPIDLE", Optional: true},
+	Forms: []Form{{Name: "XQ.SET with delivery rules", Level: levelRules, Is: setsRules}},
+	FormerCheck: func(c *Call, args [][]byte) error {
+		if c.belowLevel(levelRules) && setsRules(args) {
+			return ErrSyntax
+		}
+		return nil
 	},
-	Arity: -2, Flags: Write | Fast | MovableKeys, Categories: CatWrite | CatStream | CatFast,
+	Arguments: settingsArguments,
+	Arity:     -2, Flags: Write | Fast | MovableKeys, Categories: CatWrite | CatStream | CatFast,
 	Keys:     OneKey(1, "RW", "update"),
 	FindKeys: findQueueKeys,
 	DeadLetterSource: func(args [][]byte, _ func([]byte) *keyspace.Key) int {
@@ -60,6 +51,33 @@ var xqSet = Command{
 	Run:   runXQSet,
 	Quiet: quietXQSet,
 }
+
+// The options of XQ.SET for a stream, for a group, and all of its arguments.
+var (
+	retentionArguments = []Argument{
+		{Name: "maxlen", Type: "integer", Token: "MAXLEN", Optional: true},
+		{Name: "maxbytes", Type: "integer", Token: "MAXBYTES", Optional: true},
+		{Name: "maxage", Type: "integer", Token: "MAXAGE", Optional: true},
+		{Name: "acked", Type: "pure-token", Token: "ACKED", Optional: true},
+		{Name: "refuse", Type: "integer", Token: "REFUSE", Optional: true},
+		{Name: "refusebytes", Type: "integer", Token: "REFUSEBYTES", Optional: true},
+	}
+	groupArguments = append([]Argument{
+		{Name: "ackwait", Type: "integer", Token: "ACKWAIT", Optional: true},
+		{Name: "backoff", Type: "block", Token: "BACKOFF", Optional: true, Args: []Argument{
+			{Name: "first", Type: "integer"}, {Name: "longest", Type: "integer"},
+		}},
+		{Name: "deadletter", Type: "block", Token: "DEADLETTER", Optional: true, Args: []Argument{
+			{Name: "deliveries", Type: "integer"}, {Name: "stream", Type: "key", KeySpec: 1},
+		}},
+		{Name: "orderby", Type: "string", Token: "ORDERBY", Optional: true},
+		{Name: "maxinflight", Type: "integer", Token: "MAXINFLIGHT", Optional: true},
+		{Name: "consumeridle", Type: "integer", Token: "CONSUMERIDLE", Optional: true},
+		{Name: "groupidle", Type: "integer", Token: "GROUPIDLE", Optional: true},
+	}, ruleArguments...)
+	settingsArguments = slices.Concat([]Argument{KeyArgument}, retentionArguments,
+		[]Argument{{Name: "group", Type: "string", Token: "GROUP", Optional: true}}, groupArguments)
+)
 
 // setsGroup reports whether an XQ.SET configures a consumer group rather than the stream.
 func setsGroup(args [][]byte) bool { return len(args) > 2 && EqualFold(args[2], "group") }
@@ -85,9 +103,14 @@ func findQueueKeys(args [][]byte) []int {
 
 func runXQSet(c *Call) error {
 	if !setsGroup(c.Args) {
-		return setRetention(c)
+		return setRetention(c, c.Args[2:])
 	}
-	p, err := parseQueueSet(c.Args)
+	return setPolicy(c, c.Args)
+}
+
+// setPolicy configures a group by the arguments of an XQ.SET.
+func setPolicy(c *Call, args [][]byte) error {
+	p, err := parseQueueSet(args)
 	if err != nil {
 		return err
 	}
@@ -104,6 +127,10 @@ func runXQSet(c *Call) error {
 	}
 	if c.Applying && *g.Policy() != p.Policy {
 		g.SetPolicy(p.Policy)
+		if awaitsRules(c, g) || g.Rules() != nil {
+			g.EnableRules().DropIfUnused(c.Now)
+			rulesChanged(c, c.Args[1], s)
+		}
 		if p.LongestAway() > 0 {
 			g.See(c.Now) // start the idle timer
 			s.RequestMaintenance(c.Now)
@@ -114,8 +141,8 @@ func runXQSet(c *Call) error {
 	return nil
 }
 
-func setRetention(c *Call) error {
-	r, err := parseRetention(c.Args[2:])
+func setRetention(c *Call, options [][]byte) error {
+	r, err := parseRetention(options)
 	if err != nil {
 		return err
 	}

@@ -46,7 +46,7 @@ func runXQTouch(c *Call, ids [][]byte) error {
 	return nil
 }
 
-// groupOfOwner looks up the key and the group of XQ.TOUCH or XQ.NACK.
+// groupOfOwner looks up the key and the group that the first two arguments name.
 func groupOfOwner(c *Call) (*keyspace.Key, *queueGroup, error) {
 	k, s, err := c.streamToChange(c.Args[1])
 	if err != nil {

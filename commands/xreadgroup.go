@@ -1,6 +1,8 @@
 package commands
 
 import (
+	"slices"
+
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -46,12 +48,13 @@ var xreadgroup = parsed(Command{
 // groupPosition is a group and the position that a consumer reads from: new entries, or, if history is set, its own pending entries
 // after an ID.
 type groupPosition struct {
-	key     []byte
-	name    []byte // of the group
-	s       *keyspace.StreamValue
-	g       *groups.Group
-	history bool
-	after   streams.ID
+	key        []byte
+	name       []byte // of the group
+	s          *keyspace.StreamValue
+	g          *groups.Group
+	history    bool
+	after      streams.ID
+	unfinished bool // the step of its delivery rules has ended before its work
 }
 
 func parseXReadGroup(args [][]byte) (o readOptions, err error) {
@@ -72,12 +75,13 @@ func runXReadGroup(c *Call, o readOptions) error {
 	if readGroups(c, &o, list) {
 		return nil
 	}
-	if !o.block || c.InExec {
+	unfinished := slices.ContainsFunc(list, func(p groupPosition) bool { return p.unfinished })
+	if !o.block && !unfinished || c.InExec {
 		c.Out = wire.AppendNullArray(c.Out, c.Proto)
 		return nil
 	}
 	c.Wait = o.wait(c.DBIndex)
-	c.Wait.Group = string(o.group)
+	c.Wait.Group, c.Wait.Unfinished = string(o.group), !o.block
 	waitForPending(c, &o, list)
 	return nil
 }
@@ -136,6 +140,14 @@ func readGroups(c *Call, o *readOptions, list []groupPosition) bool {
 // enough. It caches nothing between calls, because a command may name the same stream twice.
 func deliverEntries(c *Call, r *readReply, o *readOptions, p *groupPosition, key []byte, consumer groups.ConsumerID) {
 	if !c.Applying {
+		return
+	}
+	if awaitsRules(c, p.g) {
+		p.g.EnableRules()
+		rulesChanged(c, key, p.s)
+	}
+	if p.g.Rules() != nil {
+		deliverByRules(c, r, o, p, consumer)
 		return
 	}
 	if p.g.Policy().Queue() {
@@ -207,14 +219,18 @@ func seeConsumer(c *Call, g *groups.Group, key, group, name []byte) groups.Consu
 		return g.CreateConsumer(name, c.Now)
 	default:
 		g.Touch(id, c.Now)
+		g.Rules().Renew(id, c.Now)
 	}
 	return id
 }
 
 // anyToRead reports whether a read for new entries would return any, including pending entries with CLAIM.
 func anyToRead(c *Call, s *keyspace.StreamValue, g *groups.Group, o *readOptions) bool {
-	if g.Policy().Queue() {
-		return anyDue(c, s, g, o)
+	switch {
+	case g.Rules() != nil:
+		return anyByRules(c, s, g, o)
+	case g.Policy().Queue():
+		return awaitsRules(c, g) || anyDue(c, s, g, o)
 	}
 	last, any := s.LastEntryID()
 	return any && g.LastID().Less(last) || o.claim && anyClaim(s, g, o.minIdle, c.Now)

@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/millrace-io/millrace/internal/state/trees"
@@ -20,7 +21,41 @@ func (g *Group) Check() error {
 	if err := g.checkRows(); err != nil {
 		return err
 	}
-	return g.consumers.check()
+	return errors.Join(g.consumers.check(), g.rules.check())
+}
+
+// check verifies invariants 12 and 13 in doc.go. It visits every sub-queue.
+func (r *Rules) check() (err error) {
+	if r == nil {
+		return nil
+	}
+	g, s := r.g, r.g.subs
+	switch {
+	case r.owner != NoOwner && (g.consumers.get(r.owner) == nil || !g.Policy().Exclusive):
+		return fmt.Errorf("invariant 13: the owner is %v", r.owner)
+	case s == nil:
+		return nil
+	case !r.reindex.running && s.values.rows != g.Len() || s.nextTurn < firstTurn || s.nextTurn >= 1<<rankShift:
+		return fmt.Errorf("invariant 12: %d of %d pending entries are in sub-queues, and the next turn is %d", s.values.rows, g.Len(), s.nextTurn)
+	}
+	queued := 0
+	s.states.ascend(key{}, func(state *row) bool {
+		q, want := s.get(state[0]), uint64(firstTurn)
+		queued += s.queued.count(key{q.value}, key{q.value + 1})
+		if s.full(q) || s.empty(q) {
+			want = noTurn
+		} else if s.overRate(q) {
+			want = throttledTurn
+		}
+		if _, waits, _ := s.firstParked(q); waits && !s.taken(q) || q.value < s.recheckFrom && min(q.turn, firstTurn) != want {
+			err = fmt.Errorf("invariant 12: sub-queue %+v", q)
+		}
+		return err == nil
+	})
+	if err == nil && queued != s.queued.rows {
+		err = fmt.Errorf("invariant 12: %d of %d queued entries are in sub-queues", queued, s.queued.rows)
+	}
+	return err
 }
 
 // checkRows verifies that each pending entry is consistent with the indexes and counters (invariants 1 to 4 and 10 in doc.go). The

@@ -6,18 +6,19 @@ import (
 	"github.com/millrace-io/millrace/internal/state/decode"
 )
 
-// The first byte of a header is the format version. A group that uses no feature of version 2 is written in version 1, which release
-// 0.1.0 can read.
+// The first byte of a header is the format version. A group is written in the lowest version that can represent it, so that older
+// releases can read it.
 const (
 	formatPlain = 1
 	formatQueue = 2
+	formatRules = 3
 )
 
 // Kinds of blocks.
 const (
 	consumersBlock = 1
 	pendingBlock   = 2
-	valuesBlock    = 3 // only in formatQueue
+	valuesBlock    = 3 // only with ORDERBY and without Rules
 )
 
 // A block ends after a fixed number of pending entries, or with the consumer that makes it reach a fixed size, so equal states produce
@@ -29,7 +30,7 @@ const (
 
 // NeedsLevel2 reports whether the group has state that release 0.1.0 cannot read.
 func (g *Group) NeedsLevel2() bool {
-	return g.policy != nil || g.tally != (Tally{}) || g.pel.held.rows > 0
+	return g.policy != nil || g.tally != (Tally{}) || g.pel.held.rows > 0 || g.rules != nil
 }
 
 // AppendHeader appends the group without its consumers and pending entries.
@@ -37,6 +38,9 @@ func (g *Group) AppendHeader(b []byte) []byte {
 	version := byte(formatPlain)
 	if g.NeedsLevel2() {
 		version = formatQueue
+	}
+	if NeedsLevel4(g) {
+		version = formatRules
 	}
 	b = append(b, version)
 	b = binary.AppendUvarint(b, g.last.Ms)
@@ -46,13 +50,16 @@ func (g *Group) AppendHeader(b []byte) []byte {
 	b = binary.AppendUvarint(b, uint64(g.consumers.next))
 	b = binary.AppendUvarint(b, uint64(g.Consumers()))
 	b = binary.AppendUvarint(b, uint64(g.Len()))
-	if version == formatQueue {
+	if version >= formatQueue {
 		b = g.Policy().appendTo(g.tally.appendTo(b))
 		if g.Policy().GroupIdle > 0 {
 			b = binary.AppendVarint(b, g.seen)
 		}
 	}
-	return b
+	if version == formatRules {
+		b = appendFields(b, ruleFields(&g.tally, g.Policy(), new(g.rules != nil)))
+	}
+	return g.rules.appendHeader(b)
 }
 
 // ForEachBlock calls fn with each block of the snapshot, in the order that AddBlock expects. fn must not retain the block.
@@ -63,10 +70,13 @@ func (g *Group) ForEachBlock(fn func(block []byte) error) error {
 	if err := eachBlock(pendingBlock, &g.pel.byID, appendPending, fn); err != nil {
 		return err
 	}
-	if g.order == nil {
-		return nil
+	switch {
+	case g.rules != nil:
+		return g.rules.eachBlock(fn)
+	case g.subs != nil:
+		return eachBlock(valuesBlock, &g.subs.values, appendValue, fn)
 	}
-	return eachBlock(valuesBlock, &g.order.values, appendValue, fn)
+	return nil
 }
 
 func (g *Group) eachConsumersBlock(fn func(block []byte) error) (err error) {

@@ -5,7 +5,6 @@ import (
 	"unsafe"
 
 	"github.com/millrace-io/millrace/internal/state/trees"
-	"github.com/millrace-io/millrace/streams"
 )
 
 // ConsumerID identifies a consumer within its group. It is stable for the lifetime of the consumer, including in clones and snapshots.
@@ -144,28 +143,29 @@ func (g *Group) DeleteConsumer(id ConsumerID) (dropped int) {
 	if c == nil {
 		return 0
 	}
-	if g.order != nil {
+	if g.subs != nil {
 		dropped = g.ReleaseConsumer(id) // release the entries instead of dropping them, because others with the same ORDERBY value wait for them
 	} else {
 		dropped = g.pel.dropOwner(id)
+	}
+	if id == g.rules.Owner() {
+		g.rules.owner = NoOwner
 	}
 	g.consumers.remove(c)
 	return dropped
 }
 
 // ReleaseConsumer releases all pending entries of a consumer for redelivery, in ID order, and returns their number. Their delivery
-// counts are unchanged.
+// counts are unchanged, except that only the first entry of a batch counts as an attempt.
 func (g *Group) ReleaseConsumer(id ConsumerID) (released int) {
+	released = g.PendingOf(id)
 	for g.PendingOf(id) > 0 {
-		var batch []Pending // the group must not be modified during iteration
-		g.AscendOwner(id, streams.MinID, func(p Pending) bool {
-			batch = append(batch, p)
-			return len(batch) < maxRows
-		})
-		for _, p := range batch {
-			g.Put(p.Released(p.Count))
+		first, _ := g.pel.byOwner.seek(&key{uint64(id)})
+		p, _ := g.Get(first.id(ownerMs))
+		g.Put(p.Released(p.Count))
+		if g.subs != nil && id == g.rules.Owner() {
+			g.subs.promote(p.ID) // the next owner begins with these entries
 		}
-		released += len(batch)
 	}
 	return released
 }

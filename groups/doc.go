@@ -17,6 +17,15 @@
 // by release. The unowned entries form the NACK zone, which sorts before all other entries. The order number is part of the replicated
 // state.
 //
+// # Delivery rules
+//
+// A group with a filter, sub-queues, limits, an owner or a pause has Rules, and delivers through a Step. Everything that depends on the
+// size of the backlog is charged to the step's budget, and a later step continues it. A step that is exhausted selects nothing.
+//
+// ORDERBY, FAIRBY and PRIORITYBY share one mechanism. The group examines entries ahead of its last-delivered ID (lookahead.go), and sorts
+// them, and its pending entries, into one sub-queue per value (subqueues.go). A sub-queue that can deliver has a turn. The lowest turn
+// is served, and its sub-queue gets a new turn after all others of its rank. Only priorities differ in rank.
+//
 // # Invariants
 //
 //  1. The three tables have the same entries: each entry has one row in each table, and the columns agree.
@@ -42,10 +51,15 @@
 //
 //  10. No owned pending entry was delivered before Group.since (oldest.go).
 //
-//  11. With ORDERBY, Group.order holds the values of pending entries. Among the entries with the same value, at most one is not
-//     waiting, except for entries that were pending before the option was set.
+//  11. With ORDERBY, at most one pending entry of a value, or one batch, is not waiting. Entries that were pending before the option
+//     was set have no value.
 //
-// Check verifies all invariants except 9, which would require the stream.
+//  12. With Rules and sub-queues, each entry of the PEL and of the lookahead is in one sub-queue, and exactly the sub-queues that can
+//     deliver have a turn. After a change of the settings this holds only when the rebuild has finished; until then nothing is delivered.
+//
+//  13. Only a group with EXCLUSIVE has an owner, which is one of its consumers.
+//
+// Check verifies all invariants except 9, which would require the stream, and 11.
 //
 // An unowned entry can be held (delayed) until it is due. Its time row is then in a separate table, held, instead of byTime. An entry
 // that waits for another entry with the same ORDERBY value is never due.
@@ -55,22 +69,27 @@
 // A snapshot is a header followed by blocks: first the consumers in byte order of their names, then the pending entries by ID. Numbers
 // are varints; s marks signed (zigzag) ones. Equal states produce equal blocks.
 //
-//	header:    version (byte, 1; 2 for work queues), last-delivered ms, seq, entries-read s, next order,
+//	header:    version (byte, 1; 2 for work queues; 3 for delivery rules), last-delivered ms, seq, entries-read s, next order,
 //	           next consumer, number of consumers, number of pending entries
 //	           version 2 continues: deliveries, redeliveries, acked, dead; ackwait, first and
 //	           longest backoff, max deliveries, max in flight, consumeridle, groupidle;
 //	           the length-prefixed dead-letter stream; 1 (byte) and the length-prefixed ORDERBY
 //	           field, or 0; with groupidle, the time at which a consumer was last seen s
+//	           version 3 continues with the fields that ruleFields and Rules.fields list: numbers,
+//	           0 or 1 for a flag, and length-prefixed texts. The ID at the start is that of the
+//	           last entry examined
 //	consumers: kind (byte, 1), then each: length of the name, name, ID, seen time s, active time s
 //	pending:   kind (byte, 2), then each: ms delta, seq (a delta if the ms is unchanged), owner,
 //	           time delta s, count s, order delta s; deltas are relative to the previous entry,
 //	           or to 0 at the start of a block; the time of an unowned entry is its due time
 //	           (version 2 only)
 //	values:    kind (byte, 3), then for each entry with an ORDERBY value: ms delta, seq,
-//	           hash of the value (8 bytes)
+//	           hash of the value (8 bytes); not with Rules
+//	rules:     kind (byte, 4 to 11, see Rules.stored), then for each row of that table, each
+//	           column as a delta s from the previous row of the block
 //
 // The format has no checksum; package storage adds one per section.
 //
-// The package does no I/O, starts no goroutines, and uses neither a clock nor random numbers. It imports streams and trees; keyspace
+// The package does no I/O, starts no goroutines, and uses neither a clock nor random numbers. It imports streams, filter and trees; keyspace
 // and commands may import it.
 package groups

@@ -12,8 +12,8 @@ const unknown = -1
 // Group is a consumer group: its position in the stream, its consumers and its pending entries. It is not safe for concurrent use; see
 // Clone.
 type Group struct {
-	last        streams.ID // last-delivered ID
-	entriesRead int64      // entries ever delivered up to last, or unknown
+	last        streams.ID // the last entry examined; the last-delivered ID, unless the rules have a lookahead
+	entriesRead int64      // entries ever added up to last, or unknown
 	nextOrder   uint64     // sequence number for the next Put; breaks ties between entries with the same time
 	nacked      int        // number of pending entries that are assigned to no consumer
 	since       int64      // lower bound on the delivery times of owned entries, in Unix ms (oldest.go)
@@ -21,9 +21,10 @@ type Group struct {
 	consumers   consumers
 	policy      *Policy // immutable, replaced by SetPolicy; nil for the default policy
 	tally       Tally
-	seen        int64  // when any consumer was last seen, in Unix ms; see Seen
-	freeAt      int64  // earliest time at which an idle consumer may be deleted; see TakeFree
-	order       *order // nil without ORDERBY
+	seen        int64      // when any consumer was last seen, in Unix ms; see Seen
+	freeAt      int64      // earliest time at which an idle consumer may be deleted; see TakeFree
+	subs        *subqueues // nil without ORDERBY, FAIRBY and PRIORITYBY
+	rules       *Rules
 	skip        *skipMarks
 	load        *loader // nil once a restored group is complete
 }
@@ -43,7 +44,7 @@ func (g *Group) Clone() *Group {
 	c := *g
 	c.pel = g.pel.clone()
 	c.consumers = g.consumers.clone()
-	c.order = g.order.clone()
+	c.subs, c.rules = g.subs.clone(&c), g.rules.clone(&c)
 	c.skip = g.skip.clone()
 	if g.load != nil {
 		c.load = new(*g.load)
@@ -51,14 +52,31 @@ func (g *Group) Clone() *Group {
 	return &c
 }
 
-// LastID returns the last-delivered ID.
-func (g *Group) LastID() streams.ID { return g.last }
+// LastID returns the last-delivered ID. Sub-queues may have delivered later entries.
+func (g *Group) LastID() streams.ID {
+	if g.rules != nil && !g.rules.ahead.empty() {
+		return g.rules.ahead.floor
+	}
+	return g.last
+}
 
-// SetLastID moves the last-delivered ID forwards or backwards. The PEL is unchanged.
-func (g *Group) SetLastID(id streams.ID) { g.last = id }
+// SetLastID moves the last-delivered ID forwards or backwards. All later entries count as undelivered. The PEL is unchanged.
+func (g *Group) SetLastID(id streams.ID) {
+	g.last = id
+	if r := g.rules; r != nil && !r.ahead.empty() {
+		g.entriesRead = g.EntriesRead()
+		r.ahead = newLookahead()
+		r.clearQueued()
+	}
+}
 
-// EntriesRead returns how many entries were ever delivered, or -1 if that is unknown.
-func (g *Group) EntriesRead() int64 { return g.entriesRead }
+// EntriesRead returns how many entries were ever delivered or skipped, or -1 if that is unknown.
+func (g *Group) EntriesRead() int64 {
+	if g.rules == nil || g.entriesRead == unknown {
+		return g.entriesRead
+	}
+	return max(0, g.entriesRead-int64(g.rules.ahead.queued.rows))
+}
 
 // SetEntriesRead sets the number of entries ever delivered. A negative number means that it is
 // unknown.
@@ -66,7 +84,7 @@ func (g *Group) SetEntriesRead(n int64) { g.entriesRead = max(n, unknown) }
 
 // Bytes returns the memory used by the group, in O(1).
 func (g *Group) Bytes() int64 {
-	return groupOverhead + g.pel.byID.bytes + g.pel.byOwner.bytes + g.pel.byTime.bytes + g.pel.held.bytes + g.consumers.bytes + g.policy.bytes() + g.order.bytes()
+	return groupOverhead + g.pel.byID.bytes + g.pel.byOwner.bytes + g.pel.byTime.bytes + g.pel.held.bytes + g.consumers.bytes + g.policy.bytes() + g.subs.bytes() + g.rules.bytes()
 }
 
 // Len returns the number of pending entries, including unowned ones.
@@ -91,7 +109,10 @@ func (g *Group) Get(id streams.ID) (Pending, bool) {
 //
 // The owner must be NoOwner or a consumer of the group. Otherwise Put panics before it changes anything, because no command could
 // reach an entry of a missing consumer.
-func (g *Group) Put(p Pending) {
+func (g *Group) Put(p Pending) { g.put(p, 0, noDelivery) }
+
+// put implements Put. value selects the sub-queue of an entry that is not pending yet.
+func (g *Group) put(p Pending, value uint64, how delivery) {
 	if p.Owner == NoOwner {
 		p.Time = 0
 	} else {
@@ -105,23 +126,42 @@ func (g *Group) Put(p Pending) {
 	g.skip.put(r.timeKey())
 	g.noteDelivery(p)
 	old, replaced := g.pel.put(&r)
-	if replaced && ConsumerID(old[idOwner]) == p.Owner {
-		return
+	switch was := ConsumerID(old[idOwner]); {
+	case !replaced:
+		g.countPending(p.Owner, 1)
+	case was != p.Owner:
+		g.countPending(was, -1)
+		g.countPending(p.Owner, 1)
 	}
-	if replaced {
-		g.countPending(ConsumerID(old[idOwner]), -1)
+	if g.rules != nil {
+		g.rules.indexExpiry(p)
+		if queued, ok := g.rules.dequeue(p.ID); ok && !g.rules.ahead.resort.awaits(p.ID) {
+			value = queued
+		}
 	}
-	g.countPending(p.Owner, 1)
+	switch {
+	case g.subs == nil:
+	case replaced:
+		g.subs.replaced(old.pending(), p, how)
+	default:
+		g.subs.inserted(p, value, how)
+	}
 }
 
 // Ack removes the pending entry with this ID, whichever consumer owns it. It returns false if there is no such entry.
 func (g *Group) Ack(id streams.ID) bool {
 	old, ok := g.pel.remove(id)
-	if ok {
-		g.countPending(ConsumerID(old[idOwner]), -1)
-		g.releaseNext(id)
+	if !ok {
+		return false
 	}
-	return ok
+	g.countPending(ConsumerID(old[idOwner]), -1)
+	if g.rules != nil {
+		g.rules.forgetExpiry(id)
+	}
+	if g.subs != nil {
+		g.subs.removed(old.pending())
+	}
+	return true
 }
 
 // countPending adds n to the pending count of a consumer or, for NoOwner, to the count of unassigned entries.

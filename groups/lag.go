@@ -74,7 +74,7 @@ func (g *Group) Lag(s *streams.Stream) (lag int64, known bool) {
 	if !g.lagKnown(s) {
 		return 0, false
 	}
-	return int64(s.CountAfter(g.last)), true
+	return int64(Undelivered(g, s).Entries), true
 }
 
 func (g *Group) lagKnown(s *streams.Stream) bool {

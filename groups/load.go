@@ -24,43 +24,53 @@ type loader struct {
 	lastName  string
 	lastRow   row
 	anyRow    bool
-	holds     bool // the format version supports delayed (held) entries
+	holds     bool   // the format version supports delayed (held) entries
+	ruleRows  uint64 // number of rows still to be added to the Rules
+	lastKind  byte   // the kind of block and the key of the last such row
+	lastKey   key
 }
 
 // NewFromHeader starts restoring a group. The caller must then call AddBlock for each block, and finally Complete.
 func NewFromHeader(b []byte) (*Group, error) {
 	d := decode.Reader{Rest: b}
 	version := d.Byte()
-	if !d.Failed && (version < formatPlain || version > formatQueue) {
-		return nil, corrupt("format version %d, known is %d", version, formatQueue)
+	if !d.Failed && (version < formatPlain || version > formatRules) {
+		return nil, corrupt("format version %d, known is %d", version, formatRules)
 	}
 	last := streams.ID{Ms: d.Uvarint(), Seq: d.Uvarint()}
 	entriesRead := d.Varint()
 	nextOrder, nextConsumer := d.Uvarint(), d.Uvarint()
-	load := loader{consumers: d.Uvarint(), pending: d.Uvarint(), holds: version == formatQueue}
+	load := loader{consumers: d.Uvarint(), pending: d.Uvarint(), holds: version >= formatQueue}
 	var policy Policy
 	var tally Tally
 	var seen int64
-	if version == formatQueue {
+	if version >= formatQueue {
 		tally.readFrom(&d)
 		policy.readFrom(&d)
 		if policy.GroupIdle > 0 {
 			seen = d.Varint()
 		}
 	}
+	hasRules := false
+	if version == formatRules {
+		readFields(&d, ruleFields(&tally, &policy, &hasRules))
+	}
+	g := New(last, entriesRead)
+	g.tally, g.seen = tally, seen
+	g.SetPolicy(policy)
+	if hasRules {
+		readFields(&d, g.EnableRules().fields(&load.ruleRows))
+	}
 	switch {
-	case !d.Done():
+	case !d.Done() || hasRules != (g.rules != nil) || NeedsLevel4(g) != (version == formatRules):
 		return nil, corrupt("header of %d bytes cannot be read", len(b))
 	case entriesRead < unknown:
 		return nil, corrupt("entries-read %d", entriesRead)
 	case nextConsumer == 0 || nextConsumer > math.MaxUint32:
 		return nil, corrupt("next consumer %d", nextConsumer)
-	case !policy.valid():
+	case !policy.valid() || hasRules && !policy.validRules():
 		return nil, corrupt("policy %+v", policy)
 	}
-	g := New(last, entriesRead)
-	g.tally, g.seen = tally, seen
-	g.SetPolicy(policy)
 	g.nextOrder, g.consumers.next, g.load = nextOrder, ConsumerID(nextConsumer), &load
 	return g, nil
 }
@@ -75,15 +85,16 @@ func (g *Group) AddBlock(b []byte) error {
 		return corrupt("block of %d bytes", len(b))
 	}
 	d := decode.Reader{Rest: b[1:]}
-	switch b[0] {
-	case consumersBlock:
+	switch kind := b[0]; {
+	case kind == consumersBlock:
 		return g.addConsumers(&d)
-	case pendingBlock:
+	case kind == pendingBlock:
 		return g.addPending(&d)
-	case valuesBlock:
-		if g.order != nil && g.load.consumers == 0 && g.load.pending == 0 {
-			return g.addValues(&d)
-		}
+	case g.load.consumers > 0 || g.load.pending > 0:
+	case g.rules != nil:
+		return g.rules.addBlock(kind, &d)
+	case kind == valuesBlock && g.subs != nil:
+		return g.subs.addValues(&d)
 	}
 	return corrupt("block of kind %d", b[0])
 }
@@ -92,6 +103,9 @@ func (g *Group) AddBlock(b []byte) error {
 func (g *Group) Complete() error {
 	if l := g.load; l != nil && (l.consumers > 0 || l.pending > 0) {
 		return corrupt("%d consumers and %d pending entries are missing", l.consumers, l.pending)
+	}
+	if l := g.load; l != nil && l.ruleRows > 0 {
+		return corrupt("%d rows of the delivery rules are missing", l.ruleRows)
 	}
 	g.load = nil
 	return nil

@@ -38,6 +38,9 @@ func unordered(v uint64) int64 { return int64(v ^ 1<<63) }
 
 func idKey(id streams.ID) key { return key{id.Ms, id.Seq} }
 
+// id returns the ID that begins at a column.
+func (r *row) id(column int) streams.ID { return streams.ID{Ms: r[column], Seq: r[column+1]} }
+
 // pendingRow builds the byID row of an entry. The time column holds the delivery time or, for an unowned entry, the due time.
 func pendingRow(p Pending, order uint64) row {
 	return row{p.ID.Ms, p.ID.Seq, uint64(p.Owner), ordered(p.Time + p.Due), ordered(p.Count), order}

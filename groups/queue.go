@@ -29,17 +29,34 @@ type Policy struct {
 	// ConsumerIdle is how long a consumer without pending entries may be idle before it is deleted, in ms. 0 means no limit. GroupIdle
 	// is how long all consumers may be idle before the group is deleted.
 	ConsumerIdle, GroupIdle int64
+
+	// The fields below are delivery rules, which a Step applies. Zero disables a rule. All but Filter need AckWait.
+
+	// Filter holds the field and the pattern of each FILTER, each prefixed with its length (uvarint).
+	Filter string
+	// If Fair is set, the values of the field FairBy are served in turn. If Prioritized is set, the highest number in the field
+	// PriorityBy is served first. At most one of Ordered, Fair and Prioritized is set.
+	Fair, Prioritized  bool
+	FairBy, PriorityBy string
+	Batch              int64 // the maximum number of entries with one value of OrderBy in a read
+	KeyLimit           int64 // the maximum number of entries in flight for each value of FairBy
+	Rate, KeyRate      Rate  // for the group, and for each value
+	Expire             int64 // the age at which an entry that is not in flight becomes a dead letter, in ms
+	Exclusive          bool  // one consumer receives all entries
 }
 
 // Queue reports whether the group is a work queue, which redelivers entries that are not acknowledged within AckWait.
 func (p *Policy) Queue() bool { return p != nil && p.AckWait > 0 }
+
+// filterCopies approximates the memory of a filter with its compiled forms, as a multiple of its encoding.
+const filterCopies = 8
 
 // bytes returns the memory used by the policy.
 func (p *Policy) bytes() int64 {
 	if p == nil {
 		return 0
 	}
-	return int64(unsafe.Sizeof(*p)) + int64(len(p.DeadLetters)+len(p.OrderBy))
+	return int64(unsafe.Sizeof(*p)) + int64(len(p.DeadLetters)+len(p.OrderBy)+len(p.FairBy)+len(p.PriorityBy)+filterCopies*len(p.Filter))
 }
 
 // UsedUp reports whether an entry that was delivered count times has reached the delivery limit.
@@ -53,6 +70,9 @@ type Tally struct {
 	Redeliveries uint64 // deliveries of entries that were already pending
 	Acked        uint64
 	Dead         uint64 // dead-lettered entries
+	Expired      uint64 // the subset of Dead that EXPIRE has caused
+	Skipped      uint64 // entries that the filter has rejected
+	Epoch        uint64 // how often a consumer has become the owner, with EXCLUSIVE
 }
 
 // Tally returns the counters, which the commands update.
@@ -71,10 +91,11 @@ func (g *Group) Policy() *Policy {
 // SetPolicy sets the group's policy. If ORDERBY changes, all entries that wait for another entry become deliverable, and the new order
 // applies to entries that become pending afterwards.
 func (g *Group) SetPolicy(p Policy) {
-	if was := g.Policy(); was.Ordered != p.Ordered || was.OrderBy != p.OrderBy {
-		g.clearOrder()
-		if p.Ordered {
-			g.order = newOrder()
+	was := g.Policy()
+	if !p.sortsLike(was) {
+		g.subs.discard()
+		if _, sorts := p.SortedBy(); sorts {
+			g.subs = newSubqueues(g)
 		}
 	}
 	g.policy = &p
@@ -83,6 +104,9 @@ func (g *Group) SetPolicy(p Policy) {
 	}
 	if p.GroupIdle == 0 {
 		g.seen = 0
+	}
+	if g.rules != nil || p.NeedsRules() {
+		g.EnableRules().reconfigure(was)
 	}
 }
 

@@ -58,7 +58,7 @@ func appendValue(b []byte, r, before *row) []byte {
 }
 
 // addValues restores a block of ORDERBY values. The pending entries must already be restored.
-func (g *Group) addValues(d *decode.Reader) error {
+func (s *subqueues) addValues(d *decode.Reader) error {
 	ms := uint64(0)
 	for len(d.Rest) > 0 {
 		ms += d.Uvarint()
@@ -68,12 +68,12 @@ func (g *Group) addValues(d *decode.Reader) error {
 			return corrupt("values block ends within a value")
 		}
 		value := binary.LittleEndian.Uint64(b)
-		p, pending := g.Get(id)
-		last, any := g.order.last()
-		if !pending || value == 0 || value > maxValue || any && !last.Less(id) {
+		p, pending := s.g.Get(id)
+		last, any := s.values.max()
+		if !pending || value == 0 || value > maxValue || any && !last.id(0).Less(id) {
 			return corrupt("value %d of entry %s", value, id)
 		}
-		g.order.add(id, value, p.Waits())
+		s.inserted(p, value, noDelivery)
 	}
 	return nil
 }

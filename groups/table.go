@@ -27,6 +27,9 @@ type span struct {
 // and full.
 const blockOverhead = int64(unsafe.Sizeof(block{}) + unsafe.Sizeof(span{})*3/2)
 
+// tableOverhead is the memory used by an empty table.
+const tableOverhead = int64(unsafe.Sizeof(table{})) + 128
+
 func (b *block) size() int64 { return blockOverhead + int64(cap(b.data)) }
 
 func newTable(s schema) table {
@@ -68,6 +71,44 @@ func (t *table) get(k *key) (r row, ok bool) {
 	}
 	return at.block.row(i), true
 }
+
+// seek returns the first row at or above k.
+func (t *table) seek(k *key) (r row, ok bool) {
+	at, ok := t.locate(k)
+	if !ok {
+		return t.min()
+	}
+	if i, _ := at.block.search(k, t.keys); i < int(at.block.n) {
+		return at.block.row(i), true
+	}
+	trees.Of(t.tree).Ascend(at, func(s span) bool {
+		ok = s.block != at.block
+		if ok {
+			r = s.block.row(0)
+		}
+		return !ok
+	})
+	return r, ok
+}
+
+// count returns the number of rows in [from, to). It visits their blocks.
+func (t *table) count(from, to key) (n int) {
+	start, ok := t.locate(&from)
+	if ok {
+		below, _ := start.block.search(&from, t.keys)
+		n = -below
+	} else {
+		start.low = from
+	}
+	trees.Of(t.tree).Ascend(start, func(s span) bool {
+		i, _ := s.block.search(&to, t.keys)
+		n += i
+		return i == int(s.block.n)
+	})
+	return n
+}
+
+func (t *table) clear() { *t = newTable(t.schema) }
 
 // min and max return the first and the last row.
 func (t *table) min() (r row, ok bool) {

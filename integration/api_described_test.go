@@ -27,6 +27,8 @@ var describedCalls = []struct{ operation, query, body string }{
 	{"POST /v1/streams/{stream}/groups/{group}/release", "", `{"consumer": "ann", "ids": ["1-0", "2-0"], "failed": true}`},
 	{"POST /v1/streams/{stream}/groups/{group}/acknowledge", "", `{"ids": ["1-0"]}`},
 	{"PUT /v1/streams/{stream}/groups/{group}/position", "", `{"after": "$"}`},
+	{"POST /v1/streams/{stream}/groups/{group}/pause", "", `{"duration_ms": 60000}`},
+	{"POST /v1/streams/{stream}/groups/{group}/resume", "", ""},
 	{"GET /v1/streams/{stream}/groups/{group}", "", ""},
 	{"GET /v1/streams/{stream}/groups", "", ""},
 	{"DELETE /v1/streams/{stream}/groups/{group}", "", ""},

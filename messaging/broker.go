@@ -23,8 +23,9 @@ type Subscription struct {
 	DeadLetter string // dead-letter topic; if empty, the provider's default
 	FromNow    bool   // a new group starts at the next message instead of the oldest
 	Lease      time.Duration
-	Attempts   int // maximum deliveries of a message; negative for unlimited
-	Prefetch   int // maximum number of messages that the consumer holds at a time; 0 if unknown
+	Attempts   int   // maximum deliveries of a message; negative for unlimited
+	Prefetch   int   // maximum number of messages that the consumer holds at a time; 0 if unknown
+	Rules      Rules // see RuleSource
 }
 
 // Delivery is a message that a group member holds until it acknowledges, dead-letters (Bury) or releases it.
@@ -33,6 +34,8 @@ type Delivery struct {
 	// Receipt is the broker implementation's handle for the message. Two deliveries of one message have equal receipts if the system
 	// can recognize the redelivery; different messages never do. A receipt can be used as a map key.
 	Receipt any
+	// Skipped is set by a RuleSource for a message that does not match Rules.Filter. It is acknowledged without being processed.
+	Skipped bool
 }
 
 // Source receives and acknowledges messages as one member of a consumer group. Receive runs concurrently with the other methods, which

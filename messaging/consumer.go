@@ -26,6 +26,7 @@ type Consumer struct {
 	Lease       time.Duration         // time without a renewal after which messages are redelivered; default 30 s
 	Drain       time.Duration         // how long shutdown waits for running handlers; default 25 s, within Kubernetes' grace period of 30 s
 	FromNow     bool                  // a new group skips existing messages
+	Rules       Rules                 // filters, fairness, priorities, rate limits and one active member
 	Classify    func(err error) Class // default messaging.Classify
 	Logger      *slog.Logger          // nil disables logging
 }
@@ -55,7 +56,12 @@ func (c *Consumer) Run(ctx context.Context) error {
 	if source == nil {
 		return err
 	}
-	return newSession(w, source).run(ctx)
+	s := newSession(w, source)
+	s.filter, err = w.Rules.localFilter(source)
+	if err != nil {
+		return errors.Join(err, source.Close())
+	}
+	return s.run(ctx)
 }
 
 func (c *Consumer) withDefaults() (*Consumer, error) {
@@ -89,6 +95,7 @@ func (c *Consumer) subscribe(ctx context.Context) (Source, error) {
 	for try := 1; ; try++ {
 		source, err := c.Broker.Subscribe(ctx, Subscription{
 			Topics: c.Topics, Group: c.Group, DeadLetter: c.DeadLetter, FromNow: c.FromNow, Lease: c.Lease, Attempts: c.Retry.Attempts, Prefetch: c.Prefetch,
+			Rules: c.Rules,
 		})
 		if err == nil {
 			lost.ended(c.Logger, receiving)

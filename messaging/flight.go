@@ -53,7 +53,7 @@ func (s *session) enqueue(ds []*Delivery, now time.Time) {
 			s.outcomes.releases = append(s.outcomes.releases, f)
 			continue
 		}
-		if to := d.Headers[headerRedrive]; to != "" && to != s.Group { // a dead letter that was redriven to another group
+		if to := d.Headers[headerRedrive]; s.skips(d) || to != "" && to != s.Group { // the latter was redriven to another group
 			s.outcomes.acks = append(s.outcomes.acks, f)
 			continue
 		}
@@ -149,6 +149,7 @@ func (s *session) finish(f *flight, err error) {
 func (s *session) bury(f *flight, cause error) {
 	s.Logger.Warn("moving message to the dead-letter queue", "topic", f.Topic, "id", f.ID, "attempt", f.Attempt, "err", cause)
 	f.finished, f.cause = true, cause
+	s.abandonBatch(f)
 	s.outcomes.burials = append(s.outcomes.burials, f)
 }
 

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/state/filter"
 )
 
 // session is the state of one call of Consumer.Run, and is accessed only by that call's goroutine. A second goroutine receives
@@ -12,6 +14,7 @@ import (
 type session struct {
 	*Consumer
 	source Source
+	filter *filter.Filter // nil if the source applies it
 	lost   outage
 
 	held     map[any]*flight // by receipt

@@ -25,7 +25,7 @@ const internalError = "ERR internal error"
 type applyScratch struct {
 	reqs   []*Request // decoded from the current entry
 	reply  []byte
-	ready  []blocking.Key
+	ready  []blocking.Signal
 	notes  notifier
 	warned time.Time // when a slow entry was last logged
 }
@@ -79,7 +79,7 @@ func (ap *applier) apply(l *raft.Log) {
 	a.notes.deliver(ap.p.emit)
 	ap.p.Sessions.answered.Store(l.Index)
 	if all {
-		ready = ap.p.waits.keys(ready[:0])
+		ready = ap.p.waits.everyKey()
 	}
 	ap.p.waits.serveReady(ready)
 	ap.scratch.ready = ready[:0]
@@ -116,8 +116,8 @@ type application struct {
 	time    int64
 	index   uint64
 	ordinal uint32
-	cuts    []string       // the names of the consistent-cut markers in the entry (cut.go)
-	again   []blocking.Key // keys whose blocked requests must be polled again after the woken requests in this entry have run
+	cuts    []string          // the names of the consistent-cut markers in the entry (cut.go)
+	again   []blocking.Signal // keys whose blocked requests must be polled again after the woken requests in this entry have run
 }
 
 // run runs the entry's batches. If this node proposed a batch and still has it in its outbox, run uses those requests, because they

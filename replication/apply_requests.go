@@ -142,7 +142,7 @@ func (a *application) runWoken(r *Request) {
 	if !here || wait != nil {
 		a.notes.add(nil, r.Caused)
 	}
-	var again []blocking.Key
+	var again []blocking.Signal
 	switch {
 	case !here:
 	case wait != nil:

@@ -23,10 +23,10 @@ type busywork struct {
 	applied uint64
 }
 
-func (*busywork) Begin(uint64, int64, int64)    {}
-func (*busywork) Ready() ([]blocking.Key, bool) { return nil, false }
-func (*busywork) NextUpkeep(bool) int64         { return 0 }
-func (*busywork) View() View                    { return nil }
+func (*busywork) Begin(uint64, int64, int64)       {}
+func (*busywork) Ready() ([]blocking.Signal, bool) { return nil, false }
+func (*busywork) NextUpkeep(bool) int64            { return 0 }
+func (*busywork) View() View                       { return nil }
 
 func (b *busywork) Apply(_ *Request, _ uint32, out []byte) ([]byte, *blocking.Wait) {
 	b.applied++

@@ -126,7 +126,7 @@ func (fw *Follower) Reseed(index, term uint64, write func(SectionWriter) error) 
 	fw.p.group.fromLog.Store(nil)
 	fw.p.comparison.own.Store(nil)
 	err := fw.p.state.reseed(fw.p.stores.Snapshots)
-	fw.p.waits.serveReady(fw.p.waits.keys(nil))
+	fw.p.waits.serveReady(fw.p.waits.everyKey())
 	fw.p.Flush()
 	return err
 }

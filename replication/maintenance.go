@@ -111,6 +111,7 @@ func (m *maintenance) propose(timer *time.Timer) {
 		}
 		return
 	}
+	_ = m.state.preload(r) // see Preloading
 	m.mu.Lock()
 	m.pending = true
 	m.mu.Unlock()

@@ -152,10 +152,10 @@ func (l *lists) Unchanged(w *replication.Watched, _ int64) bool {
 }
 
 func (l *lists) Changed() bool { return l.changed }
-func (l *lists) Ready() ([]blocking.Key, bool) {
+func (l *lists) Ready() ([]blocking.Signal, bool) {
 	r := l.ready
 	l.ready = nil
-	return r, false
+	return blocking.Signals(r, blocking.Scope{}), false
 }
 
 func (l *lists) Read(r *replication.Request, now int64, piggybacked bool, out []byte) ([]byte, *blocking.Wait, replication.ReadOutcome) {

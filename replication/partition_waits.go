@@ -36,6 +36,4 @@ func (w hostOfWaits) pollLong(r *Request) []byte {
 
 func (w hostOfWaits) returned(r *Request) { w.Returned(r) }
 
-func (w hostOfWaits) logWoken(reqs []*Request) { w.queue.addWoken(reqs) }
-
 func (w hostOfWaits) flush() { w.Flush() }

@@ -141,7 +141,7 @@ func (s *state) enterLocked(l *raft.Log, e *entry.Reader) {
 }
 
 // readyLocked returns the keys whose waiters should be polled. If all is true, the waiters of every key should be.
-func (s *state) readyLocked() (keys []blocking.Key, all bool) {
+func (s *state) readyLocked() (keys []blocking.Signal, all bool) {
 	if s.keyed == nil {
 		return nil, false
 	}

@@ -34,7 +34,7 @@ type Keyed interface {
 	Begin(index uint64, timeMs, ledSince int64)
 	// Ready returns the keys that have changed since the last call, whose waiters should be polled. If all is true, the waiters of
 	// every key should be.
-	Ready() (keys []blocking.Key, all bool)
+	Ready() (keys []blocking.Signal, all bool)
 	// Unchanged reports whether a watched key is still in the version that a client saw.
 	Unchanged(w *Watched, timeMs int64) bool
 	// Quiet reports whether a request that is to be logged would change nothing if it ran now.
@@ -70,6 +70,13 @@ type OnDisk interface {
 	// state, because the data may be readable on another replica or after a restart, and the request would then have a different
 	// outcome.
 	Unreadable(panicked any) error
+}
+
+// Preloading is an OnDisk state machine that can predict which files a request reads.
+type Preloading interface {
+	// Missing is called like Read. It returns a function that loads the next missing data without the lock, or nil if none is missing.
+	// For an internal request the function returns no error; it may change the arguments instead.
+	Missing(r *Request, timeMs int64) (load func() error)
 }
 
 // Referring is a View whose snapshot refers to the files of an OnDisk state machine.

@@ -135,7 +135,7 @@ func (tm *timeouts) restored(seen originState) {
 	}
 	tm.p.proposer.free()
 	tm.p.readIndexer.wake()
-	tm.p.waits.serveReady(tm.p.waits.keys(nil))
+	tm.p.waits.serveReady(tm.p.waits.everyKey())
 	tm.p.Flush()
 }
 

@@ -33,8 +33,8 @@ type waits struct {
 	// proposed holds, for each wait queue, the waiters whose retry is in flight and may get nothing. Until that outcome is known, no
 	// waiter after them may be selected for data from a later request.
 	proposed  map[queueKey][]*waiter
-	timed     int            // the number of waiters with a deadline
-	scheduled []blocking.Key // keys whose waiters must be polled because one of them was suspended or rejected
+	timed     int               // the number of waiters with a deadline
+	scheduled []blocking.Signal // keys whose waiters must be polled because one of them was suspended or rejected
 	// nextPoll is when the poll timer fires; poke wakes it earlier.
 	nextPoll int64
 	poke     syncx.Signal
@@ -70,11 +70,11 @@ type waitsHost interface {
 type queueKey struct {
 	key   blocking.Key
 	kind  blocking.Kind
-	group string
+	group blocking.Address
 }
 
 // queueOf returns the waiter's wait queue for k.
-func queueOf(k blocking.Key, bw *blocking.Waiter) queueKey { return queueKey{k, bw.Kind, bw.Group} }
+func queueOf(k blocking.Key, bw *blocking.Waiter) queueKey { return queueKey{k, bw.Kind, bw.Address()} }
 
 // waiter is a blocked request.
 type waiter struct {
@@ -153,11 +153,11 @@ func (w *waits) add(r *Request, want *blocking.Wait) {
 	}
 }
 
-// keys appends every key for which a request waits.
-func (w *waits) keys(to []blocking.Key) []blocking.Key {
+// everyKey returns a signal for every key for which a request waits.
+func (w *waits) everyKey() []blocking.Signal {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.registry.AppendKeys(to)
+	return blocking.Signals(w.registry.AppendKeys(nil), blocking.Scope{})
 }
 
 // reserveFor selects the blocked requests that the data described by wake may serve. It marks them as in flight, and returns their
@@ -197,7 +197,7 @@ func (w *waits) overtakes(at queueKey, bw *blocking.Waiter) bool {
 }
 
 // served ends the wait of a woken request, and calls fill to answer it. It returns the keys whose next waiter may also find data.
-func (w *waits) served(woken *Request, fill func(Replier)) []blocking.Key {
+func (w *waits) served(woken *Request, fill func(Replier)) []blocking.Signal {
 	wt := woken.waiter
 	w.mu.Lock()
 	r := w.remove(wt)
@@ -207,18 +207,18 @@ func (w *waits) served(woken *Request, fill func(Replier)) []blocking.Key {
 	if done != nil {
 		done(false) // CLIENT UNBLOCK came too late
 	}
-	return wt.Keys
+	return blocking.Signals(wt.Keys, wt.Neighbors())
 }
 
 // unserved handles a woken request that got nothing. Its waiter returns to its original position with its original deadline, or is
 // removed if its wait has ended meanwhile. want describes what it waits for now, including the next poll time, as determined when the
 // request ran in the log. unserved returns the keys whose waiters must be polled.
-func (w *waits) unserved(woken *Request, want *blocking.Wait) (again []blocking.Key) {
+func (w *waits) unserved(woken *Request, want *blocking.Wait) (again []blocking.Signal) {
 	wt := woken.waiter
 	defer wt.again.Turn.release(wt) // runs after the lock is released
 	w.mu.Lock()
 	if wt.Claim {
-		again = wt.Keys // other waiters with the same CLAIM condition may have waited for this outcome
+		again = blocking.Signals(wt.Keys, wt.Neighbors()) // other waiters with the same CLAIM condition may have waited for this outcome
 	}
 	w.outcomeKnown(wt)
 	if wt.MinElements > 1 {
@@ -226,7 +226,7 @@ func (w *waits) unserved(woken *Request, want *blocking.Wait) (again []blocking.
 	}
 	if wt.ended == notEnded {
 		w.registry.Release(&wt.Waiter)
-		w.registry.Revise(&wt.Waiter, want)
+		w.revise(wt, want)
 		w.registry.SetNextPoll(&wt.Waiter, want.PollAt)
 		w.rearm()
 		w.mu.Unlock()
@@ -238,10 +238,21 @@ func (w *waits) unserved(woken *Request, want *blocking.Wait) (again []blocking.
 	return again
 }
 
+// revise updates what a waiter waits for. If new settings of its group move it to another queue, the waiters that were after it are
+// polled, so that they follow. The caller holds mu.
+func (w *waits) revise(wt *waiter, want *blocking.Wait) {
+	left := wt.Neighbors()
+	if w.registry.Revise(&wt.Waiter, want) {
+		w.scheduled = append(w.scheduled, blocking.Signals(wt.Keys, left)...)
+		w.pollNow()
+	}
+}
+
 // refuse ends the wait of a woken request with an error, because the request could not be logged. The data that it would have received
 // goes to later waiters.
 func (w *waits) refuse(woken *Request, o Outcome, text []byte) {
-	keys := w.served(woken, func(to Replier) { to.Fill(o, text) })
+	keys := woken.waiter.Keys
+	w.served(woken, func(to Replier) { to.Fill(o, text) })
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.schedulePoll(keys)
@@ -249,7 +260,7 @@ func (w *waits) refuse(woken *Request, o Outcome, text []byte) {
 
 // schedulePoll makes the polling goroutine poll the waiters of keys. The caller holds mu.
 func (w *waits) schedulePoll(keys []blocking.Key) {
-	w.scheduled = append(w.scheduled, keys...)
+	w.scheduled = append(w.scheduled, blocking.Signals(keys, blocking.Scope{})...)
 	w.pollNow()
 }
 

@@ -7,16 +7,20 @@ import (
 )
 
 // serveReady polls the waiters of keys. It is called by the apply goroutine after each entry, and by the polling goroutine.
-func (w *waits) serveReady(keys []blocking.Key) {
+func (w *waits) serveReady(keys []blocking.Signal) {
 	if w.none() {
 		return
 	}
 	w.polling.Lock()
 	defer w.polling.Unlock()
 	for _, k := range keys {
-		w.serveShared(k)
+		if k.IsAddressed() {
+			w.serveGroups(k)
+			continue
+		}
+		w.serveShared(k.Key)
 		w.serveGroups(k)
-		w.servePops(k)
+		w.servePops(k.Key)
 	}
 }
 
@@ -59,12 +63,12 @@ func (w *waits) serveShared(k blocking.Key) {
 
 // serveGroups polls the first waiter of each consumer group, and the first waiter that accepts entries released by XNACK. A request
 // that must be logged is proposed. If a waiter is answered without a change because its group was deleted, the next waiter is polled.
-func (w *waits) serveGroups(k blocking.Key) {
+func (w *waits) serveGroups(k blocking.Signal) {
 	w.serveFirst(k, (*blocking.Registry).EachFirst)
 	w.serveFirst(k, (*blocking.Registry).EachFirstForReleased)
 }
 
-func (w *waits) serveFirst(k blocking.Key, each func(*blocking.Registry, blocking.Key, func(*blocking.Waiter))) {
+func (w *waits) serveFirst(k blocking.Signal, each func(*blocking.Registry, blocking.Signal, func(*blocking.Waiter))) {
 	var log []*Request
 	for left := true; left; {
 		left = false

@@ -35,7 +35,7 @@ func TestPollsAreSerialized(t *testing.T) {
 	sm.meanwhile = func() {
 		polls++
 		if polls == 1 {
-			p.waits.serveGroups(key)
+			p.waits.serveGroups(blocking.Signal{Key: key})
 		}
 	}
 	p.waits.pollDue()
@@ -56,7 +56,7 @@ func inLine(sm StateMachine, want blocking.Wait) (p *Partition, key blocking.Key
 func TestPollAnswers(t *testing.T) {
 	sm := &pollMachine{meanwhile: func() {}}
 	p, key, to := inLine(sm, blocking.Wait{Group: "g"})
-	p.waits.serveGroups(key)
+	p.waits.serveGroups(blocking.Signal{Key: key})
 	if n := p.Blocked().Requests; n != 0 || len(to.replies) != 1 {
 		t.Errorf("%d wait, replies %q", n, to.replies)
 	}
@@ -69,7 +69,7 @@ func TestPollDoesNotAnswerAReservedWaiter(t *testing.T) {
 	p, key, to := inLine(sm, blocking.Wait{Group: "g"})
 	var reserved []*Request
 	sm.meanwhile = func() { reserved = append(reserved, p.waits.reserveFor(blocking.Wake{Key: key, Certain: true})...) }
-	p.waits.serveGroups(key)
+	p.waits.serveGroups(blocking.Signal{Key: key})
 	if n := p.Blocked().Requests; n != 1 || len(to.replies) != 0 || len(reserved) != 1 {
 		t.Fatalf("%d wait, %d reserved, replies %q: the entry has nobody to serve", n, len(reserved), to.replies)
 	}
@@ -93,7 +93,7 @@ func TestPollSchedulesMaintenance(t *testing.T) {
 	sm := &noting{pollMachine: &pollMachine{}}
 	sm.meanwhile = func() { sm.next = 12345 }
 	p, key, _ := inLine(sm, blocking.Wait{Group: "g"})
-	p.waits.serveGroups(key)
+	p.waits.serveGroups(blocking.Signal{Key: key})
 	if p.maintenance.next != sm.next {
 		t.Errorf("upkeep is due at %d, want %d", p.maintenance.next, sm.next)
 	}

@@ -75,7 +75,7 @@ func (w *waits) polled(wt *waiter, want *blocking.Wait) {
 	defer w.mu.Unlock()
 	if wt.request != nil && !wt.Reserved() {
 		// A waiter whose retry is in flight by now is skipped: applying the retry sets its next poll time.
-		w.registry.Revise(&wt.Waiter, want)
+		w.revise(wt, want)
 		w.registry.SetNextPoll(&wt.Waiter, want.PollAt)
 		w.rearm()
 	}

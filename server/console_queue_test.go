@@ -204,3 +204,29 @@ func TestConsoleCancelsWhatIsScheduled(t *testing.T) {
 		t.Errorf("%d entries are scheduled", len(all))
 	}
 }
+
+func TestConsoleShowsDeliveryRules(t *testing.T) {
+	p := start(t, newDisk(), onHTTP("auto"))
+	c, r := dial(t, p), p.reader(t, "")
+	const group = "?key=mails&group=g"
+	for _, line := range []string{
+		"XADD mails * tenant <b>.eu", "XADD mails * tenant <b>.eu", "XGROUP CREATE mails g 0",
+		"XQ.SET mails GROUP g ACKWAIT 600000 FILTER tenant *.eu FAIRBY tenant KEYLIMIT 1 RATE 50 500", "XREADGROUP GROUP g w STREAMS mails >",
+	} {
+		c.do(t, line)
+	}
+	page := r.source("/group"+group, nil)
+	r.says(page, "Every value with a backlog is at its limit", true)
+	r.says(page, `<bdi>&lt;b&gt;.eu</bdi></th><td class="n" data-is="Backlog">1<`, true)
+	r.says(page, "Check its spelling", false)
+	r.says(r.open("/stream"+group, nil), `These are the current settings.</p></td>`, true)
+	r.says(r.open("/stream?key=mails&text=tenant=*.eu", nil), "Matches: 2 · Scanned: 2", true)
+	back := url.Values{"to": {"/group" + group}}
+	r.says(r.open("/group/pause"+group, back), "Delivery is paused until", true)
+	metrics := r.open("/metrics", nil)
+	r.says(metrics, `group="g",reason="paused"} 1`, true)
+	r.says(metrics, `group="g",setting="rate"} 100`, true)
+	r.says(r.open("/group/resume"+group, back), "Delivery is paused", false)
+	c.do(t, "XQ.ALTER mails GROUP g FAIRBY tennant")
+	r.says(r.open("/group"+group, nil), "No recent entry has the field <bdi>tennant", true)
+}

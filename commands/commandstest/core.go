@@ -243,17 +243,30 @@ func (c *coreConn) groups(cmd *commands.Command, args [][]byte) string {
 	var keys commands.Keys
 	var all []byte
 	for _, k := range keys.Of(cmd, args) {
-		for _, query := range [][][]byte{
+		queries := [][][]byte{
 			{[]byte("XINFO"), []byte("GROUPS"), args[k.Index]},
 			{[]byte("XPENDING"), args[k.Index], groupOf(args)},
 			{[]byte("XPENDING"), args[k.Index], groupOf(args), []byte("-"), []byte("+"), []byte("1000")},
-		} {
+		}
+		if c.hasRules(args[k.Index]) {
+			queries = queries[1:] // a logged read also skips entries, which an unlogged one leaves to maintenance
+		}
+		for _, query := range queries {
 			r := commands.Request{Args: query, DBIndex: c.session.DB(), Proto: wire.RESP2}
 			r.Command, _ = c.core.table.Find(query)
 			all, _, _ = c.core.machine.Read(r, c.core.now, false, all)
 		}
 	}
 	return string(all)
+}
+
+func (c *coreConn) hasRules(key []byte) bool {
+	k, _ := c.core.machine.State().DB(c.session.DB()).Get(key, c.core.now)
+	if k == nil {
+		return false
+	}
+	s, _ := k.Stream()
+	return s != nil && s.HasRules()
 }
 
 // groupOf returns the group that a command names.

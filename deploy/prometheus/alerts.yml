@@ -23,6 +23,8 @@ groups:
 
       # Consumer group metrics, as reported by the stream's leader. After a leader change, these series continue from the next
       # scrape. Until then, alerts use the last value, so that "for" does not restart.
+      - record: millrace:group_paused
+        expr: max by (job, cluster_id, db, stream, group) (millrace_group_paused * on (job, instance) group_left (cluster_id) millrace:node)
       - record: millrace:group_late
         expr: max by (job, cluster_id, db, stream, group) (millrace_group_late * on (job, instance) group_left (cluster_id) millrace:node)
       - record: millrace:group_repeated_deliveries
@@ -170,34 +172,34 @@ groups:
           summary: "writes are queuing for the log of partition {{ $labels.partition }} on {{ $labels.instance }}"
           action: Clients are writing faster than the disk can keep up. Check the load on the disk, and what else writes to it.
       - alert: MillraceGroupLate
-        expr: last_over_time(millrace:group_late[3m]) == 1
+        expr: last_over_time(millrace:group_late[3m]) == 1 unless last_over_time(millrace:group_paused[3m]) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "group {{ $labels.group }} of stream {{ $labels.stream }} is lagging"
           action: XINFO CONSUMERS shows which consumers are idle while holding pending entries; XAUTOCLAIM transfers those entries to another consumer. If none is idle, start more consumers.
       - alert: MillraceEntryFails
-        expr: last_over_time(millrace:group_repeated_deliveries[3m]) > 0
+        expr: last_over_time(millrace:group_repeated_deliveries[3m]) > 0 unless last_over_time(millrace:group_paused[3m]) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "group {{ $labels.group }} of stream {{ $labels.stream }} has an entry that was delivered {{ $value }} times"
           action: Consumers may be failing on this entry. The console lists it under "Warnings", and XPENDING shows its delivery count. Once you know the cause, XACK it.
       - alert: MillraceDeadLetters
-        expr: increase(millrace:group_dead_letters[10m]) > 0
+        expr: increase(millrace:group_dead_letters[10m]) > 0 unless last_over_time(millrace:group_paused[3m]) == 1
         labels: {severity: warning}
         annotations:
           summary: "group {{ $labels.group }} of stream {{ $labels.stream }} has dead-lettered {{ $value | printf \"%.0f\" }} entries"
           action: The console shows the dead-letter queue with the causes. After fixing them, redrive the entries from the console or with XQ.REDRIVE.
       - alert: MillraceRedeliversOften
-        expr: increase(millrace:group_redeliveries[10m]) > 10 + 0.1 * increase(millrace:group_deliveries[10m])
+        expr: increase(millrace:group_redeliveries[10m]) > 10 + 0.1 * increase(millrace:group_deliveries[10m]) unless last_over_time(millrace:group_paused[3m]) == 1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "group {{ $labels.group }} of stream {{ $labels.stream }} had {{ $value | printf \"%.0f\" }} redeliveries in 10 minutes"
           action: Its consumers are failing, exiting, or taking longer than the ACKWAIT of XQ.SET. Check their logs. A consumer can extend the deadline of a long job with XQ.TOUCH.
       - alert: MillraceEntryUnfinished
-        expr: last_over_time(millrace:group_unfinished_seconds[3m]) > 3600
+        expr: last_over_time(millrace:group_unfinished_seconds[3m]) > 3600 unless last_over_time(millrace:group_paused[3m]) == 1
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -270,3 +270,13 @@ tests:
         exp_samples:
           - {labels: '{alertname="MillraceArchiveGap",cluster_id="a"}', value: 1}
       - {eval_time: 80m, expr: 'ALERTS{cluster_id!="c"}', exp_samples: []}
+
+  - name: a paused group raises no alert
+    interval: 15s
+    input_series:
+      - {series: 'millrace_node_info{job="millrace",instance="a1",cluster_id="a",node_id="1"}', values: 1x80}
+      - {series: 'millrace_group_repeated_deliveries{job="millrace",instance="a1",db="db0",stream="jobs",group="crew"}', values: 7x80}
+      - {series: 'millrace_group_paused{job="millrace",instance="a1",db="db0",stream="jobs",group="crew"}', values: 1x40 0x40}
+    promql_expr_test:
+      - {eval_time: 9m, expr: ALERTS, exp_samples: []}
+      - {eval_time: 19m, expr: count(ALERTS), exp_samples: [{labels: '{}', value: 1}]}

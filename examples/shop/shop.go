@@ -45,6 +45,7 @@ func open(url string) (*shop, error) {
 	broker.Remember = dedupWindow
 	s := &shop{broker: broker}
 	s.orders = saga.Saga[Order]{Store: &eventstore.Store{Broker: broker, Topic: "orders"}, Steps: s.steps(), Worker: s.worker("orders", nil)}
+	s.orders.Worker.Rules.Filter = map[string][]string{"ce-type": {"saga.running", "saga.undoing"}} // a finished order has no next step
 	s.books = eventstore.Aggregate[Book]{Store: &eventstore.Store{Broker: broker, Topic: "books"}, Apply: apply}
 	s.keeper = request.Client{Requests: broker, Replies: millrace.PubSub(broker.Client()), ReplyTo: "answers"}
 	return s, nil

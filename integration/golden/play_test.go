@@ -2,7 +2,9 @@ package golden
 
 import (
 	"path/filepath"
+	"regexp"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
@@ -24,6 +26,29 @@ func ask(t *testing.T, transcript, addr string) {
 type keepData struct{ *commandstest.TCP }
 
 func (d keepData) Reset(p wire.Proto) (commandstest.Conn, error) { return d.Dial(p) }
+
+// Dial implements commandstest.Target.
+func (d keepData) Dial(p wire.Proto) (commandstest.Conn, error) {
+	c, err := d.TCP.Dial(p)
+	return withoutRules{c}, err
+}
+
+// withoutRules removes the fields that 0.4.0 has appended to each group in XQ.INFO, as a program for an older release ignores them.
+type withoutRules struct{ commandstest.Conn }
+
+var (
+	ruleFields   = regexp.MustCompile(`(?s)\$7\r\nskipped\r\n.*?\$5\r\nepoch\r\n:\d+\r\n`)
+	groupHeaders = strings.NewReplacer("*44\r\n", "*30\r\n", "%22\r\n", "%15\r\n")
+)
+
+// Do implements commandstest.Conn.
+func (c withoutRules) Do(args [][]byte) ([]byte, error) {
+	reply, err := c.Conn.Do(args)
+	if string(args[0]) == "XQ.INFO" {
+		reply = []byte(groupHeaders.Replace(ruleFields.ReplaceAllString(string(reply), "")))
+	}
+	return reply, err
+}
 
 // once is a target on which a transcript runs only once, on one database.
 type once struct {

@@ -11,6 +11,12 @@ const (
 	ReplayNotSilent    = "replay-not-silent"
 	ForwardedRunsTwice = "forwarded-runs-twice"
 
+	// groups
+	SkipsOneMore       = "skips-one-more"
+	WindowEndsEarly    = "window-ends-early"
+	BatchStaysInFlight = "batch-stays-in-flight"
+	TwoOwners          = "two-owners"
+
 	// commands
 	BatchImportedTwice = "parcel-taken-twice"
 

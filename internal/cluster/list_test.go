@@ -26,7 +26,7 @@ func (l *list) Apply(r *replication.Request, _ uint32, out []byte) ([]byte, *blo
 }
 func (l *list) Unchanged(*replication.Watched, int64) bool { return true }
 func (l *list) Changed() bool                              { return l.changed }
-func (l *list) Ready() ([]blocking.Key, bool)              { return nil, false }
+func (l *list) Ready() ([]blocking.Signal, bool)           { return nil, false }
 func (l *list) Read(_ *replication.Request, _ int64, _ bool, out []byte) ([]byte, *blocking.Wait, replication.ReadOutcome) {
 	return fmt.Appendf(out, ":%d\r\n", len(l.words)), nil, replication.ReadDone
 }

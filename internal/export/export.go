@@ -38,6 +38,8 @@ const (
 	lostProducers
 	lostRelease
 	lostUsers
+	lostPauses
+	lostLookahead
 	losses // number of categories
 )
 
@@ -49,6 +51,8 @@ func (l Loss) String() string {
 		lostCounters:       "streams that lose their entries-added and entries-read counters",
 		lostActiveTimes:    "consumers that lose their last delivery time",
 		lostQueueSettings:  "streams that lose their XQ.SET settings",
+		lostPauses:         "paused consumer groups, which resume",
+		lostLookahead:      "consumer groups that have delivered out of order, and may deliver those entries again",
 		lostScheduled:      "scheduled entries",
 		lostProducers:      "streams that lose idempotent producer IDs",
 		lostRelease:        fmt.Sprintf("pending entries without a consumer, assigned to consumer %q", releasedTo),

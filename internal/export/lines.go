@@ -96,7 +96,7 @@ func (l *lines) stream(s *keyspace.StreamValue) {
 		return true
 	})
 	l.loseProducers(s)
-	l.loseQueueSettings(s)
+	l.loseQueueSettings(s, l.now)
 }
 
 func (l *lines) close() error { return l.to.Flush() }

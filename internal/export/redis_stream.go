@@ -30,7 +30,7 @@ func (f *redisFile) stream(s *keyspace.StreamValue) *rdb.Stream {
 	if f.version < rdb.For70 {
 		f.Losses[lostCounters]++
 	}
-	f.loseQueueSettings(s)
+	f.loseQueueSettings(s, f.now)
 	f.Losses[lostScheduled] += s.Scheduled().Len()
 	return out
 }
@@ -68,11 +68,17 @@ func (r *Report) loseProducers(s *keyspace.StreamValue) {
 	}
 }
 
-func (r *Report) loseQueueSettings(s *keyspace.StreamValue) {
+func (r *Report) loseQueueSettings(s *keyspace.StreamValue, now int64) {
 	has := s.Retention() != nil
 	s.EachGroup(func(_ string, g *groups.Group) bool {
 		has = has || *g.Policy() != groups.Policy{}
-		return !has
+		if g.Rules().Paused(now) {
+			r.Losses[lostPauses]++
+		}
+		if _, any := g.Rules().OldestQueued(); any && groups.Undelivered(g, s.Stream).Entries < s.CountAfter(g.LastID()) {
+			r.Losses[lostLookahead]++
+		}
+		return true
 	})
 	if has {
 		r.Losses[lostQueueSettings]++

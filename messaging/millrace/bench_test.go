@@ -54,23 +54,24 @@ func count(b *testing.B) int {
 }
 
 // A Consumer with an empty handler, to compare with BenchmarkLoop.
-func BenchmarkConsumer(b *testing.B) { consume(b, count(b), 0) }
+func BenchmarkConsumer(b *testing.B) { consume(b, count(b), 0, 0) }
 
 // The same with keys, each of which is processed one message at a time.
 func BenchmarkConsumerWithKeys(b *testing.B) {
 	for _, keys := range []int{1, 100, 1000} {
-		b.Run(fmt.Sprint("keys=", keys), func(b *testing.B) { consume(b, min(count(b), count(b)*keys/10), keys) })
+		b.Run(fmt.Sprint("keys=", keys), func(b *testing.B) { consume(b, min(count(b), count(b)*keys/10), keys, 0) })
 	}
+	b.Run("keys=1/batch=500", func(b *testing.B) { consume(b, count(b), 1, 500) })
 }
 
-func consume(b *testing.B, n, keys int) {
+func consume(b *testing.B, n, keys, batch int) {
 	broker := full(b, n, keys)
 	ctx, stop := context.WithCancel(b.Context())
 	var done atomic.Int64
 	var took time.Duration
 	began := time.Now()
 	worker := messaging.Consumer{
-		Broker: broker, Topics: []string{"orders"}, Group: "g", Prefetch: 1000,
+		Broker: broker, Topics: []string{"orders"}, Group: "g", Prefetch: 1000, Rules: messaging.Rules{Batch: batch},
 		Handler: func(context.Context, messaging.Message) error {
 			if done.Add(1) == int64(n) {
 				took = time.Since(began)

@@ -14,6 +14,7 @@ import (
 // capabilities lists the optional server commands that this package can use.
 type capabilities struct {
 	queues      bool // the XQ commands
+	rules       bool // delivery rules in XQ.SET
 	idempotent  bool // XADD ... IDMP
 	claims      bool // XREADGROUP ... CLAIM
 	nacks       bool // XNACK
@@ -56,7 +57,7 @@ func capabilitiesOf(info string) *capabilities {
 		}
 	}
 	if millrace {
-		return &capabilities{queues: level >= 2, idempotent: true, claims: true, nacks: true, maxCount: level >= 2, maxIDMPSize: 1_000_000}
+		return &capabilities{queues: level >= 2, rules: level >= 4, idempotent: true, claims: true, nacks: true, maxCount: level >= 2, maxIDMPSize: 1_000_000}
 	}
 	since := func(wantMajor, wantMinor int) bool {
 		return major > wantMajor || major == wantMajor && minor >= wantMinor

@@ -87,7 +87,7 @@ func (m *member) sweep(ctx context.Context, out []*messaging.Delivery, topic str
 			}
 			for i := range entries {
 				entries[i].deliveries = max(byID[entries[i].id]-1, 0)
-				out = append(out, entries[i].delivery(topic))
+				out = append(out, entries[i].delivery(topic, m.reader.filter))
 			}
 			limit -= len(entries)
 		}
@@ -190,7 +190,15 @@ func (m *member) Bury(ctx context.Context, d *messaging.Delivery, cause error) e
 	if err := m.Publish(ctx, deadLetter); err != nil {
 		return err
 	}
-	return m.Ack(ctx, d)
+	if m.s.Rules.Batch <= 1 {
+		return m.Ack(ctx, d)
+	}
+	_, err := m.client.TxPipelined(ctx, func(p redis.Pipeliner) error {
+		p.Do(ctx, "XQ.NACK", r.topic, m.s.Group, m.name, "SILENT", "IDS", 1, r.id) // releases the rest of the batch
+		p.XAck(ctx, r.topic, m.s.Group, r.id)
+		return nil
+	})
+	return m.Failure(err)
 }
 
 // nack makes the server create the dead letter. Most attempts were made in this process, so it first sets the delivery count on the

@@ -7,6 +7,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/messaging"
 )
 
@@ -20,22 +21,23 @@ const replyWithin = 11 * time.Second
 type reader struct {
 	client   redis.UniversalClient
 	maxBlock time.Duration
+	filter   *filter.Filter // nil if the server applies it
 }
 
 func newReader(c redis.UniversalClient) reader {
 	var timeout time.Duration
 	switch c := c.(type) {
 	case *redis.Client:
-		return reader{c.WithTimeout(replyWithin), time.Second}
+		return reader{client: c.WithTimeout(replyWithin), maxBlock: time.Second}
 	case *redis.ClusterClient:
 		timeout = c.Options().ReadTimeout
 	case *redis.Ring:
 		timeout = c.Options().ReadTimeout
 	}
 	if timeout <= 0 {
-		return reader{c, time.Second}
+		return reader{client: c, maxBlock: time.Second}
 	}
-	return reader{c, min(time.Second, timeout/2)}
+	return reader{client: c, maxBlock: min(time.Second, timeout/2)}
 }
 
 // read sends XREAD or XREADGROUP: command holds the arguments that precede BLOCK, and after holds the start ID for each topic.
@@ -60,15 +62,15 @@ func (r reader) read(ctx context.Context, command []any, block time.Duration, to
 	}
 	for _, topic := range topics {
 		for _, e := range streams[topic] {
-			out = append(out, e.delivery(topic))
+			out = append(out, e.delivery(topic, r.filter))
 		}
 		delete(streams, topic) // a topic may be named twice
 	}
 	return out, nil
 }
 
-func (e *entry) delivery(topic string) *messaging.Delivery {
-	return &messaging.Delivery{Message: e.message(topic), Receipt: receipt{topic, e.id}}
+func (e *entry) delivery(topic string, f *filter.Filter) *messaging.Delivery {
+	return &messaging.Delivery{Message: e.message(topic), Receipt: receipt{topic, e.id}, Skipped: !e.passes(f)}
 }
 
 var errReply = errors.New("unexpected reply to a command that reads entries")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/messaging"
 )
 
@@ -17,10 +18,18 @@ func (b *Broker) Subscribe(ctx context.Context, s messaging.Subscription) (messa
 	if err != nil {
 		return nil, err
 	}
-	if s.Group == "" {
-		return b.listen(ctx, s)
+	wanted, err := checkRules(&s, has)
+	if err != nil {
+		return nil, messaging.Permanent(err)
 	}
-	m := &member{Broker: b, reader: newReader(b.client), s: s, has: has, name: "m-" + rand.Text()[:12], queues: map[string]bool{}}
+	reader := newReader(b.client)
+	if s.Group == "" || !has.rules {
+		reader.filter = wanted
+	}
+	if s.Group == "" {
+		return b.listen(ctx, s, reader)
+	}
+	m := &member{Broker: b, reader: reader, filter: wanted, s: s, has: has, name: "m-" + rand.Text()[:12], queues: map[string]bool{}}
 	for _, topic := range s.Topics {
 		if err := m.join(ctx, topic); err != nil {
 			return nil, err
@@ -34,6 +43,7 @@ type member struct {
 	*Broker
 	reader reader
 	s      messaging.Subscription
+	filter *filter.Filter
 	has    *capabilities
 	name   string
 	queues map[string]bool // topics in which the group is a work queue
@@ -66,7 +76,7 @@ func (m *member) join(ctx context.Context, topic string) error {
 		args = append(args, "DEADLETTER", attempts, deadTopic)
 		m.queues[topic] = true
 	}
-	return m.Failure(m.client.Do(ctx, append(args, "ORDERBY", fieldKey)...).Err())
+	return m.Failure(m.client.Do(ctx, m.appendRules(args)...).Err())
 }
 
 // deadLetterTopic returns the dead-letter topic for a topic. By default it is in the same hash slot as the topic, so that the server
@@ -120,8 +130,8 @@ type listener struct {
 	last   []string // the last ID read from each topic
 }
 
-func (b *Broker) listen(ctx context.Context, s messaging.Subscription) (messaging.Source, error) {
-	l := &listener{Broker: b, reader: newReader(b.client), topics: s.Topics}
+func (b *Broker) listen(ctx context.Context, s messaging.Subscription, reader reader) (messaging.Source, error) {
+	l := &listener{Broker: b, reader: reader, topics: s.Topics}
 	for _, topic := range s.Topics {
 		newest, err := b.client.XRevRangeN(ctx, topic, "+", "-", 1).Result()
 		if err != nil {

@@ -23,7 +23,7 @@ type Saga[S any] struct {
 	// reused.
 	Keep time.Duration
 	// Worker holds the settings for Run: Concurrency, Prefetch, Retry, Lease, Drain, Classify and Logger. Retry applies to each step.
-	// The other fields are ignored.
+	// Rules.Filter may skip the events that need no work: Stuck and, without Keep, Done and Undone. The other fields are ignored.
 	Worker messaging.Consumer
 }
 

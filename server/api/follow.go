@@ -34,24 +34,20 @@ func (s *streams) Follow(r *millracev1.FollowRequest, stream grpc.ServerStreamin
 	lags := r.After != "$" && position != beginning // the reader is catching up, so entries after its position may have been trimmed
 	for first := true; ; first = false {
 		w.remember(r.Stream)
-		entries, err := s.readNext(ctx, r.Stream, position)
+		page, err := s.readNext(ctx, r, position)
 		if err != nil {
 			return err
 		}
-		response := &millracev1.FollowResponse{Entries: entries, Position: position}
+		response := &millracev1.FollowResponse{Entries: page.entries, Position: page.position}
 		if lags && s.trimmedPast(ctx, r.Stream, position) {
 			response.TrimmedAfter = position
 		}
-		if len(entries) > 0 {
-			position = entries[len(entries)-1].Id
-			response.Position = position
-		}
-		if len(entries) > 0 || first {
+		if len(page.entries) > 0 || first || response.TrimmedAfter != "" {
 			if err := stream.Send(response); err != nil {
 				return err
 			}
 		}
-		lags = mayHaveMore(entries)
+		position, lags = page.position, page.more
 		if lags {
 			continue
 		}
@@ -102,7 +98,12 @@ func (s *streams) positionOf(ctx context.Context, r *millracev1.FollowRequest) (
 	if err != nil || after != "$" {
 		return after, err
 	}
-	reply, err := s.do(ctx, "XREVRANGE", r.Stream, "+", "-", "COUNT", 1)
+	return s.lastID(ctx, r.Stream)
+}
+
+// lastID returns the ID of a stream's last entry.
+func (s *streams) lastID(ctx context.Context, stream string) (string, error) {
+	reply, err := s.do(ctx, "XREVRANGE", stream, "+", "-", "COUNT", 1)
 	if err != nil {
 		return "", err
 	}
@@ -113,25 +114,45 @@ func (s *streams) positionOf(ctx context.Context, r *millracev1.FollowRequest) (
 	return last[0].Id, nil
 }
 
+// followPage is the result of one read of a Follow call.
+type followPage struct {
+	entries  []*millracev1.Entry
+	position string // the next read begins after this ID
+	more     bool   // the next read should not wait for a change
+}
+
 // readNext reads the entries after position. It retries while reads are unavailable.
-func (s *streams) readNext(ctx context.Context, stream, position string) ([]*millracev1.Entry, error) {
+func (s *streams) readNext(ctx context.Context, r *millracev1.FollowRequest, position string) (followPage, error) {
+	read := s.followPlain
+	if len(r.Filter) > 0 {
+		read = s.followFiltered
+	}
 	for {
-		reply, err := s.do(ctx, "XREAD", "COUNT", maxFollowed, "MAXSIZE", maxFollowedBytes, "STREAMS", stream, position)
-		if err == nil && reply == nil {
-			return nil, nil
-		}
+		page, err := read(ctx, r, position)
 		if err == nil {
-			return entriesOfFirst(reply)
+			return page, nil
 		}
 		if c := code(err); c != codes.Unavailable && c != codes.Unknown || !s.node.Serves() {
-			return nil, err
+			return page, err
 		}
 		select {
 		case <-time.After(retryAfter):
 		case <-ctx.Done():
-			return nil, ctx.Err()
+			return page, ctx.Err()
 		}
 	}
+}
+
+func (s *streams) followPlain(ctx context.Context, r *millracev1.FollowRequest, position string) (followPage, error) {
+	reply, err := s.do(ctx, "XREAD", "COUNT", maxFollowed, "MAXSIZE", maxFollowedBytes, "STREAMS", r.Stream, position)
+	if err != nil || reply == nil {
+		return followPage{position: position}, err
+	}
+	entries, err := entriesOfFirst(reply)
+	if len(entries) > 0 {
+		position = entries[len(entries)-1].Id
+	}
+	return followPage{entries, position, mayHaveMore(entries)}, err
 }
 
 // entriesOfFirst parses the entries of the only stream in an XREAD reply.

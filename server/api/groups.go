@@ -124,7 +124,7 @@ func (g *groups) List(ctx context.Context, r *millracev1.ListGroupsRequest) (*mi
 	if err != nil {
 		return nil, err
 	}
-	response := new(millracev1.ListGroupsResponse)
+	response, rules := new(millracev1.ListGroupsResponse), g.rulesOf(ctx, r.Stream)
 	for _, one := range list {
 		fields, err := readInfo(one)
 		if err != nil {
@@ -132,6 +132,7 @@ func (g *groups) List(ctx context.Context, r *millracev1.ListGroupsRequest) (*mi
 		}
 		info := &millracev1.GroupInfo{
 			Group: textOf(fields.text("name")), Consumers: fields.int("consumers"), Pending: fields.int("pending"), LastDeliveredId: fields.text("last-delivered-id"),
+			Rules: rules[fields.text("name")],
 		}
 		if lag, known := fields["lag"].(int64); known {
 			info.Lag = &lag

@@ -19,6 +19,9 @@ func (s *streams) Read(ctx context.Context, r *millracev1.ReadRequest) (*millrac
 	if err != nil {
 		return nil, err
 	}
+	if len(r.Filter) > 0 {
+		return s.readFiltered(ctx, r, count)
+	}
 	from, to := rangeEnd(r.From, "-"), rangeEnd(r.To, "+")
 	response := new(millracev1.ReadResponse)
 	for page, size := firstPage, 0; ; {

@@ -33,6 +33,8 @@ var Routes = []Route{
 	{"POST /v1/streams/{stream}/groups/{group}/extend", "Groups", "Extend", "*"},
 	{"GET /v1/streams/{stream}/groups/{group}/pending", "Groups", "Pending", ""},
 	{"PUT /v1/streams/{stream}/groups/{group}/position", "Groups", "SetPosition", "*"},
+	{"POST /v1/streams/{stream}/groups/{group}/pause", "Groups", "Pause", "*"},
+	{"POST /v1/streams/{stream}/groups/{group}/resume", "Groups", "Resume", "*"},
 
 	{"POST /v1/channels/{channel}/messages", "Messages", "Publish", "*"},
 	{"GET /v1/channels/{channels}/messages", "Messages", "Subscribe", ""},

@@ -48,6 +48,8 @@ var actions = map[string]action{
 
 	"/group/make":    withSubject(makeGroup),
 	"/group/move":    withSubject(moveGroup),
+	"/group/pause":   withSubject(pauseGroup),
+	"/group/resume":  withSubject(resumeGroup),
 	"/group/skip":    withSubject(skipAll),
 	"/group/remove":  withSubject(removeGroup),
 	"/group/drop":    withSubject(removeConsumer),

@@ -1,6 +1,9 @@
 package console
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/gomodule/redigo/redis"
 
 	"github.com/millrace-io/millrace/internal/front/overview"
@@ -21,8 +24,16 @@ func (r *request) entryStatuses(p subject, id string) (all []entryStatus, err er
 	if err != nil {
 		return nil, err
 	}
+	stream, err := r.stream(p)
+	if err != nil {
+		return nil, err
+	}
 	for _, g := range groups[:min(len(groups), maxEntryStatuses)] {
-		s, err := r.entryStatus(p.To(g.name), id, g.id)
+		i := slices.IndexFunc(stream.Groups, func(known overview.Group) bool { return known.Name == g.name })
+		if i < 0 {
+			continue
+		}
+		s, err := r.entryStatus(p.To(g.name), &stream.Groups[i], id, g.id)
 		if err != nil {
 			return nil, err
 		}
@@ -61,37 +72,31 @@ func (r *request) lastIDs(p subject) ([]groupPosition, error) {
 	return all, nil
 }
 
-func (r *request) entryStatus(p subject, id, last string) (entryStatus, error) {
+func (r *request) entryStatus(p subject, g *overview.Group, id, last string) (entryStatus, error) {
 	is := func(status, details string) (entryStatus, error) { return entryStatus{p.Group, status, details}, nil }
-	undelivered, err := redis.Int(r.do("MILLRACE", "COUNT", p.Stream, "("+last, id))
-	switch {
+	undelivered, countErr := redis.Int(r.do("MILLRACE", "COUNT", p.Stream, "("+last, id))
+	found, err := pendingOf(r.do("XPENDING", p.Stream, p.Group, id, id, 1))
+	switch err := cmp.Or(countErr, err); {
 	case err != nil:
 		return entryStatus{}, err
+	case len(found) > 0:
+		return is(pendingStatus(found[0], g))
+	case undelivered == 0:
+		return is("Done", "acknowledged or skipped")
+	case len(g.Rules.Backlogs) > 0:
+		return is("Not pending", "queued by its value, or finished ahead of older entries")
 	case undelivered == 1:
 		return is("Undelivered", "next in line")
-	case undelivered > 1:
-		return is("Undelivered", overview.Count(undelivered-1, "entry", "entries")+" ahead of it")
 	}
-	found, err := pendingOf(r.do("XPENDING", p.Stream, p.Group, id, id, 1))
-	switch {
-	case err != nil:
-		return entryStatus{}, err
-	case len(found) == 0:
-		return is("Done", "acknowledged or skipped")
-	case found[0].Released() && found[0].Count == 0 && r.hasWaiting(p):
-		return is("Undelivered", "waiting for earlier entries with the same ORDERBY value")
-	case found[0].Released():
-		return is("Pending", "released for the next consumer to claim")
-	}
-	e := found[0]
-	return is("Pending", "consumer "+e.Consumer.Short()+", idle "+e.Waits()+", deliveries: "+e.Given())
+	return is("Undelivered", overview.Count(undelivered-1, "entry", "entries")+" ahead of it")
 }
 
-// hasWaiting reports whether any of a group's entries are waiting for earlier entries with the same ORDERBY value.
-func (r *request) hasWaiting(p subject) bool {
-	var info struct {
-		Waiting int `redis:"waiting"`
+func pendingStatus(e pending, g *overview.Group) (status, details string) {
+	switch {
+	case e.Released() && e.Count == 0 && g.Waiting > 0:
+		return "Undelivered", "waiting for earlier entries with the same ORDERBY value"
+	case e.Released():
+		return "Pending", "released for the next consumer to claim"
 	}
-	pairs, err := redis.Values(r.do("XQ.INFO", p.Stream, p.Group))
-	return err == nil && redis.ScanStruct(pairs, &info) == nil && info.Waiting > 0
+	return "Pending", "consumer " + e.Consumer.Short() + ", idle " + e.Waits() + ", deliveries: " + e.Given()
 }

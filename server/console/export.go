@@ -2,7 +2,9 @@ package console
 
 import (
 	"encoding/json"
+	"math"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -52,16 +54,12 @@ func (s *search) export(w http.ResponseWriter, r *request, p subject) error {
 	out, control := json.NewEncoder(w), http.NewResponseController(w)
 	out.SetEscapeHTML(false)
 	for s.Next != "" {
-		count := s.pageSize
-		page, err := redis.Values(s.page(r, p, count))
+		page, err := s.nextMatches(r, p)
 		if err != nil {
 			return err
 		}
 		_ = control.SetWriteDeadline(time.Now().Add(keepaliveEvery)) // a large export outlives the server's write timeout
 		for _, raw := range page {
-			if !s.matches(raw) {
-				continue
-			}
 			e := entryOf(raw)
 			line := exported{e.ID, make([][2]overview.Text, len(e.Fields))}
 			for j, f := range e.Fields {
@@ -71,7 +69,16 @@ func (s *search) export(w http.ResponseWriter, r *request, p subject) error {
 				return err
 			}
 		}
-		s.advance(page, count)
 	}
 	return nil
+}
+
+// nextMatches returns the raw matches of the next page.
+func (s *search) nextMatches(r *request, p subject) ([]any, error) {
+	if found, ok := s.filteredPage(r, p, math.MaxInt32); ok {
+		return found, nil
+	}
+	page, err := redis.Values(s.page(r, p, s.pageSize))
+	s.advance(page, s.pageSize)
+	return slices.DeleteFunc(page, func(raw any) bool { return !s.matches(raw) }), err
 }

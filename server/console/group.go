@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/gomodule/redigo/redis"
@@ -89,6 +90,14 @@ func lagsInDelivery(g *overview.Group) bool { return g.Late && g.Behind >= 1 }
 
 // Policy returns the group's work queue settings and entry counts.
 func (page *groupPage) Policy() queue { return page.Queue(*page.Group) }
+
+// Obstacle explains why the group delivers nothing now, unless the warning already does.
+func (page *groupPage) Obstacle() string {
+	if text := page.Rules.Obstacle(time.Now()); !strings.Contains(page.Warning, text) {
+		return text
+	}
+	return ""
+}
 
 // Drop returns the URL of the action that removes a consumer.
 func (page *groupPage) Drop(consumer overview.Text) string {

@@ -68,20 +68,27 @@ func moveGroup(r *request, p subject) (string, error) {
 
 // skipAll sets the position of a group after the last entry.
 func skipAll(r *request, p subject) (string, error) {
-	last, err := r.lastDelivered(p)
+	g, err := r.group(p)
 	if err != nil {
 		return "", err
 	}
-	n, err := redis.Int(r.do("MILLRACE", "COUNT", p.Stream, "("+last, "+"))
-	if err != nil {
-		return "", err
-	}
+	n := int(g.Lag)
 	skipped := overview.Count(n, "entry", "entries")
 	if err := r.confirm("Skip "+overview.Count(n, "undelivered entry", "undelivered entries")+" for consumer group "+p.Group.String()+"?", "Skip "+skipped); err != nil {
 		return "", err
 	}
 	_, err = r.do("XGROUP", "SETID", p.Stream, p.Group, "$")
 	return "Skipped " + skipped + ".", err
+}
+
+func pauseGroup(r *request, p subject) (string, error) {
+	_, err := r.do("XQ.PAUSE", p.Stream, p.Group)
+	return "Paused consumer group " + p.Group.String() + ".", err
+}
+
+func resumeGroup(r *request, p subject) (string, error) {
+	_, err := r.do("XQ.RESUME", p.Stream, p.Group)
+	return "Resumed consumer group " + p.Group.String() + ".", err
 }
 
 func removeGroup(r *request, p subject) (string, error) {

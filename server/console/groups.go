@@ -36,12 +36,15 @@ type groupStatus int
 const (
 	groupOK groupStatus = iota
 	groupUnread
+	groupPaused
 	groupRedelivers
 	groupLags
 )
 
 func statusOf(g *overview.Group) groupStatus {
 	switch {
+	case g.Rules.Paused:
+		return groupPaused
 	case g.Late:
 		return groupLags
 	case g.Repeated != "":
@@ -53,11 +56,11 @@ func statusOf(g *overview.Group) groupStatus {
 }
 
 func (s groupStatus) String() string {
-	return [...]string{"OK", "No consumers", "Redelivering", "Lagging"}[s]
+	return [...]string{"OK", "No consumers", "Paused", "Redelivering", "Lagging"}[s]
 }
 
 // Class returns the CSS class that colors the status.
-func (s groupStatus) Class() string { return [...]string{"", "soft", "wait", "harm"}[s] }
+func (s groupStatus) Class() string { return [...]string{"", "soft", "wait", "wait", "harm"}[s] }
 
 // groupOrders holds the sort order of each column. streams is the order of MILLRACE STREAMS that returns the streams of the top
 // groups first, which matters if there are more than maxScannedStreams.

@@ -12,20 +12,7 @@ import (
 // stream's policy determines its retention.
 type policy [][]overview.Text
 
-func policyOf(settings []overview.Text) (p policy) {
-	for len(settings) > 0 {
-		words := 2
-		switch settings[0] {
-		case "ACKED":
-			words = 1
-		case "BACKOFF", "DEADLETTER":
-			words = 3
-		}
-		words = min(words, len(settings))
-		p, settings = append(p, settings[:words]), settings[words:]
-	}
-	return p
-}
+func policyOf(settings []overview.Text) policy { return overview.Options(settings) }
 
 // value returns the i-th value of an option, or "" if the option is not set.
 func (p policy) value(option overview.Text, i int) overview.Text {
@@ -84,6 +71,24 @@ func (p policy) Options() (all []stat) {
 			all = append(all, stat{Name: "Ordered by", Value: value})
 		case "MAXINFLIGHT":
 			all = append(all, stat{Name: "Max in flight", Value: value})
+		case "FILTER":
+			all = append(all, stat{Name: "Filter", Value: o[1].String() + " = " + o[2].String()})
+		case "BATCH":
+			all = append(all, stat{Name: "Batch size", Value: value})
+		case "FAIRBY":
+			all = append(all, stat{Name: "Fair by", Value: value})
+		case "KEYLIMIT":
+			all = append(all, stat{Name: "Max in flight per value", Value: value})
+		case "PRIORITYBY":
+			all = append(all, stat{Name: "Priority by", Value: value})
+		case "RATE":
+			all = append(all, stat{Name: "Rate limit", Value: value + " in " + p.short(o[0], 1)})
+		case "KEYRATE":
+			all = append(all, stat{Name: "Rate limit per value", Value: value + " in " + p.short(o[0], 1)})
+		case "EXPIRE":
+			all = append(all, stat{Name: "Expire after", Value: p.short(o[0], 0)})
+		case "EXCLUSIVE":
+			all = append(all, stat{Name: "Active consumers", Value: "one"})
 		case "CONSUMERIDLE":
 			all = append(all, stat{Name: "Consumer idle timeout", Value: p.short(o[0], 0)})
 		case "GROUPIDLE":
@@ -103,6 +108,9 @@ type queue struct {
 // Queue returns the work queue settings and entry counts of g, a consumer group of this stream.
 func (s subject) Queue(g overview.Group) queue { return queue{s.To(g.Name), policyOf(g.Settings), &g} }
 
+// MissingFields returns the fields that the group's rules name, but that no recent entry has.
+func (q queue) MissingFields() []overview.Text { return q.group.Rules.MissingFields }
+
 // Work returns the number of the group's entries in each state that has any.
 func (q queue) Work() (all []stat) {
 	for _, part := range []struct {
@@ -111,6 +119,7 @@ func (q queue) Work() (all []stat) {
 	}{
 		{q.group.InFlight, "In flight"}, {q.group.Held, "Delayed"}, {q.group.Waiting, "Waiting (ORDERBY)"},
 		{q.group.Pending - q.group.InFlight - q.group.Held - q.group.Waiting, "Released"}, {int(q.group.Dead), "Dead-lettered"},
+		{int(q.group.Rules.Expired), "Expired"}, {int(q.group.Rules.Skipped), "Skipped"},
 	} {
 		if part.n > 0 {
 			all = append(all, stat{Name: part.what, Value: overview.Number(int64(part.n))})

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"errors"
 	"net/url"
 	"slices"
@@ -24,6 +25,7 @@ func (r *request) policyForm(q queue) *policyForm {
 	f := &policyForm{Values: r.URL.Query(), queue: q}
 	if !f.Has("wait") {
 		f.Values = fieldsOf(q)
+		fillRules(f.Values, q.policy)
 	}
 	words, err := f.settings()
 	if err != nil {
@@ -96,6 +98,8 @@ func deadLetterName(stream overview.Text) string {
 	return "{" + string(stream) + "}.dead"
 }
 
+var errSeconds = errors.New("enter durations in seconds, such as 30 or 0.5")
+
 // settings converts the form's fields to XQ.SET options.
 func (f *policyForm) settings() (all []overview.Text, err error) {
 	ms := func(field, usual string) overview.Text {
@@ -105,7 +109,7 @@ func (f *policyForm) settings() (all []overview.Text, err error) {
 		}
 		n, ok := units(text, 1000)
 		if !ok {
-			err = errors.New("enter durations in seconds, such as 30 or 0.5")
+			err = errSeconds
 		}
 		return n
 	}
@@ -133,7 +137,8 @@ func (f *policyForm) settings() (all []overview.Text, err error) {
 	if f.Get("unread") != "" {
 		all = append(all, "GROUPIDLE", ms("unread", ""))
 	}
-	return all, err
+	rules, invalid := ruleSettings(f.Values)
+	return append(all, rules...), cmp.Or(err, invalid)
 }
 
 // parseName parses a name that a user typed, either plain or quoted as in redis-cli.

@@ -35,6 +35,7 @@ type search struct {
 
 	text        []byte
 	pair        bool // the text has the form name=value
+	byNode      bool // the node has matched the pair; see filteredPage
 	name, value string
 	pageSize    int // number of entries to read in the next page
 }
@@ -45,6 +46,9 @@ var idPattern = regexp.MustCompile(`^[0-9]+-[0-9]+$`)
 func newSearch(from, text, next string) (*search, error) {
 	s := &search{From: from, Text: text, Next: "+", Forward: from != "", text: []byte(text), pageSize: firstPage}
 	s.name, s.value, s.pair = strings.Cut(text, "=")
+	if plain := string(parseName(text)); plain != text && s.pair { // quotes select a text that contains =
+		s.text, s.pair = []byte(plain), false
+	}
 	if from != "" {
 		at, err := parseTime(from)
 		if err != nil {
@@ -65,17 +69,30 @@ func (s *search) filters() bool { return s.Text != "" }
 func (s *search) run(r *request, p subject) error {
 	until := time.Now().Add(searchTimeout)
 	for s.hasMore() && r.Context().Err() == nil {
-		count := s.count(len(s.Entries))
-		page, err := redis.Values(s.page(r, p, count))
-		if err != nil {
+		if err := s.step(r, p); err != nil {
 			return err
 		}
-		s.collect(page, count)
 		if time.Now().After(until) {
 			break
 		}
 	}
 	return nil
+}
+
+// step adds the matches of the next page.
+func (s *search) step(r *request, p subject) error {
+	if found, ok := s.filteredPage(r, p, maxShownEntries-len(s.Entries)); ok {
+		for _, raw := range found {
+			s.add(raw)
+		}
+		return nil
+	}
+	count := s.count(len(s.Entries))
+	page, err := redis.Values(s.page(r, p, count))
+	if err == nil {
+		s.collect(page, count)
+	}
+	return err
 }
 
 // count returns the number of entries to read next, given the number already shown.
@@ -100,11 +117,9 @@ func (s *search) collect(page []any, count int) {
 		if !s.matches(raw) {
 			continue
 		}
-		e := entryOf(raw)
-		s.mark(&e)
-		s.Entries = append(s.Entries, e)
+		s.add(raw)
 		if len(s.Entries) == maxShownEntries {
-			s.Next = "(" + e.ID
+			s.Next = "(" + s.Entries[maxShownEntries-1].ID
 			return
 		}
 	}
@@ -150,12 +165,18 @@ func (s *search) matches(raw any) bool {
 	return false
 }
 
+func (s *search) add(raw any) {
+	e := entryOf(raw)
+	s.mark(&e)
+	s.Entries = append(s.Entries, e)
+}
+
 // mark marks the fields that match the search.
 func (s *search) mark(e *entry) {
 	for i := range e.Fields {
 		f := &e.Fields[i]
-		f.Found = s.filters() && (s.pair && string(f.Name) == s.name && string(f.Value) == s.value ||
-			strings.Contains(string(f.Value), s.Text) || strings.Contains(string(f.Name), s.Text))
+		f.Found = s.filters() && (s.pair && string(f.Name) == s.name && (s.byNode || string(f.Value) == s.value) ||
+			strings.Contains(string(f.Value), string(s.text)) || strings.Contains(string(f.Name), string(s.text)))
 	}
 }
 

@@ -104,9 +104,14 @@ func (m Machine) Unreadable(panicked any) error {
 	return nil
 }
 
+// Missing implements replication.Preloading.
+func (m Machine) Missing(r *replication.Request, timeMs int64) func() error {
+	return m.Commands.Missing(RequestOf(r), timeMs)
+}
+
 func (m Machine) Changed() bool { return m.Commands.Changed() }
 
-func (m Machine) Ready() ([]blocking.Key, bool) { return m.Commands.Ready() }
+func (m Machine) Ready() ([]blocking.Signal, bool) { return m.Commands.Ready() }
 
 func (m Machine) Unchanged(w *replication.Watched, timeMs int64) bool {
 	return m.Commands.Version(w.DB, w.Key, timeMs) == keyspace.Version{Index: w.Index, Ordinal: w.Ordinal}

@@ -125,7 +125,7 @@ func (s *stateMachine) ran(r *replication.Request, took time.Duration) {
 	s.diagnostics.RecordCommand(cmd, r.Args, r.To, took)
 }
 
-func (s *stateMachine) Ready() ([]blocking.Key, bool) {
+func (s *stateMachine) Ready() ([]blocking.Signal, bool) {
 	s.pt.worked.Add(int64(s.entry.Lap()))
 	s.recordSize(s.Commands.State().Memory())
 	return s.Commands.Ready()

@@ -215,9 +215,12 @@ func (ro *rounds) consume(list []keysAt) bool {
 		if args == nil {
 			return false
 		}
-		r.add(*ro.r, k.at, k.keys).req.Args = args
+		// A command that could block runs as in a transaction. Another one may take several log entries, as XREADGROUP with a filter does.
+		q := &r.add(*ro.r, k.at, k.keys).req
+		cmd, _ := q.Op.(*commands.Command)
+		q.Args, q.InExec = args, cmd.MayBlock == nil || cmd.MayBlock(args)
 	}
-	ro.begin(withoutWaits(r))
+	ro.begin(r)
 	return true
 }
 

@@ -2,13 +2,18 @@ package web
 
 import (
 	"math"
+	"strconv"
+	"strings"
 
+	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/internal/front/stats"
 )
 
 func (p *page) streams(f *stats.Streams) {
 	var streams []labeled[stats.Stream]
 	var groups []labeled[stats.Group]
+	var blocked []labeled[stats.Group]
+	var settings []labeled[float64]
 	var consumers []labeled[stats.Consumer]
 	for i := range f.Shown {
 		s := &f.Shown[i]
@@ -18,6 +23,10 @@ func (p *page) streams(f *stats.Streams) {
 			g := &s.Shown[j]
 			ofGroup := ofStream + "," + labels("group", g.Name)
 			groups = append(groups, labeled[stats.Group]{ofGroup, g})
+			if reason := g.Rules.BlockedBy; reason != "" {
+				blocked = append(blocked, labeled[stats.Group]{ofGroup + "," + labels("reason", reason), g})
+			}
+			settings = appendSettings(settings, ofGroup, g.Queue.Settings)
 			for k := range g.Shown {
 				c := &g.Shown[k]
 				consumers = append(consumers, labeled[stats.Consumer]{ofGroup + "," + labels("consumer", c.Name), c})
@@ -27,7 +36,31 @@ func (p *page) streams(f *stats.Streams) {
 	writeMetrics(p, ofAllStreams, []labeled[stats.Streams]{{"", f}})
 	writeMetrics(p, ofStreams, streams)
 	writeMetrics(p, ofGroups, groups)
+	writeMetrics(p, ofBlockedGroups, blocked)
+	writeMetrics(p, ofSettings, settings)
 	writeMetrics(p, ofConsumers, consumers)
+}
+
+// appendSettings appends one sample for each setting of a group.
+func appendSettings(to []labeled[float64], ofGroup string, settings []string) []labeled[float64] {
+	previous := ""
+	for _, option := range overview.Options(settings) {
+		name, value := option[0], 1.0
+		switch name {
+		case previous:
+			continue
+		case "FILTER", "ORDERBY", "FAIRBY", "PRIORITYBY", "EXCLUSIVE":
+		case "RATE", "KEYRATE":
+			count, _ := strconv.ParseFloat(option[1], 64)
+			ms, _ := strconv.ParseFloat(option[2], 64)
+			value = 1000 * count / ms
+		default:
+			value, _ = strconv.ParseFloat(option[1], 64)
+		}
+		previous = name
+		to = append(to, labeled[float64]{ofGroup + "," + labels("setting", strings.ToLower(name)), &value})
+	}
+	return to
 }
 
 var ofAllStreams = []metric[stats.Streams]{
@@ -57,6 +90,17 @@ var ofGroups = []metric[stats.Group]{
 	{"millrace_group_redeliveries_total", "Pending entries redelivered.", counter, func(g *stats.Group) float64 { return float64(g.Done.Redeliveries) }},
 	{"millrace_group_acknowledged_total", "Entries acknowledged.", counter, func(g *stats.Group) float64 { return float64(g.Done.Acknowledged) }},
 	{"millrace_group_dead_letters_total", "Entries moved to the dead-letter queue.", counter, func(g *stats.Group) float64 { return float64(g.Done.Dead) }},
+	{"millrace_group_expired_total", "Dead letters that EXPIRE has caused.", counter, func(g *stats.Group) float64 { return float64(g.Rules.Expired) }},
+	{"millrace_group_skipped_total", "Entries that did not match the group's FILTER.", counter, func(g *stats.Group) float64 { return float64(g.Rules.Skipped) }},
+	{"millrace_group_paused", "1 while the group is paused.", gauge, func(g *stats.Group) float64 { return oneIf(g.Rules.Paused) }},
+}
+
+var ofBlockedGroups = []metric[stats.Group]{
+	{"millrace_group_blocked", "1 while a pause or a limit stops all deliveries; absent otherwise.", gauge, func(*stats.Group) float64 { return 1 }},
+}
+
+var ofSettings = []metric[float64]{
+	{"millrace_group_setting", "The first number of a setting of XQ.SET, or 1 if it has none. Rates are per second.", gauge, func(v *float64) float64 { return *v }},
 }
 
 var ofConsumers = []metric[stats.Consumer]{

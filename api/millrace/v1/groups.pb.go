@@ -7,11 +7,12 @@
 package millracev1
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -1213,7 +1214,9 @@ type GroupInfo struct {
 	// The ID of the last delivered entry.
 	LastDeliveredId string `protobuf:"bytes,4,opt,name=last_delivered_id,json=lastDeliveredId,proto3" json:"last_delivered_id,omitempty"`
 	// The number of entries not yet delivered. Absent if unknown.
-	Lag           *int64 `protobuf:"varint,5,opt,name=lag,proto3,oneof" json:"lag,omitempty"`
+	Lag *int64 `protobuf:"varint,5,opt,name=lag,proto3,oneof" json:"lag,omitempty"`
+	// Absent if the user may not run XQ.INFO.
+	Rules         *DeliveryRules `protobuf:"bytes,6,opt,name=rules,proto3" json:"rules,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1283,6 +1286,296 @@ func (x *GroupInfo) GetLag() int64 {
 	return 0
 }
 
+func (x *GroupInfo) GetRules() *DeliveryRules {
+	if x != nil {
+		return x.Rules
+	}
+	return nil
+}
+
+// The settings of a group, and their effects.
+type DeliveryRules struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The arguments of XQ.SET after the group's name.
+	Settings []string `protobuf:"bytes,1,rep,name=settings,proto3" json:"settings,omitempty"`
+	// The number of entries that did not match the filter.
+	Skipped int64 `protobuf:"varint,2,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	// The number of dead letters that EXPIRE has caused.
+	Expired int64 `protobuf:"varint,3,opt,name=expired,proto3" json:"expired,omitempty"`
+	Paused  bool  `protobuf:"varint,4,opt,name=paused,proto3" json:"paused,omitempty"`
+	// Why the group delivers nothing now: paused, rate, maxinflight, keys or backoff. Empty otherwise.
+	BlockedBy string `protobuf:"bytes,5,opt,name=blocked_by,json=blockedBy,proto3" json:"blocked_by,omitempty"`
+	// With EXCLUSIVE, the active consumer, and a number that increases with each new one.
+	Owner         string `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
+	Epoch         int64  `protobuf:"varint,7,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeliveryRules) Reset() {
+	*x = DeliveryRules{}
+	mi := &file_millrace_v1_groups_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeliveryRules) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeliveryRules) ProtoMessage() {}
+
+func (x *DeliveryRules) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_groups_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeliveryRules.ProtoReflect.Descriptor instead.
+func (*DeliveryRules) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *DeliveryRules) GetSettings() []string {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
+}
+
+func (x *DeliveryRules) GetSkipped() int64 {
+	if x != nil {
+		return x.Skipped
+	}
+	return 0
+}
+
+func (x *DeliveryRules) GetExpired() int64 {
+	if x != nil {
+		return x.Expired
+	}
+	return 0
+}
+
+func (x *DeliveryRules) GetPaused() bool {
+	if x != nil {
+		return x.Paused
+	}
+	return false
+}
+
+func (x *DeliveryRules) GetBlockedBy() string {
+	if x != nil {
+		return x.BlockedBy
+	}
+	return ""
+}
+
+func (x *DeliveryRules) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
+func (x *DeliveryRules) GetEpoch() int64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+type PauseRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	Group  string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	// How long the pause lasts. Default: until Resume.
+	DurationMs    int64 `protobuf:"varint,3,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PauseRequest) Reset() {
+	*x = PauseRequest{}
+	mi := &file_millrace_v1_groups_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PauseRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PauseRequest) ProtoMessage() {}
+
+func (x *PauseRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_groups_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
+func (*PauseRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *PauseRequest) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *PauseRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *PauseRequest) GetDurationMs() int64 {
+	if x != nil {
+		return x.DurationMs
+	}
+	return 0
+}
+
+type PauseResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PauseResponse) Reset() {
+	*x = PauseResponse{}
+	mi := &file_millrace_v1_groups_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PauseResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PauseResponse) ProtoMessage() {}
+
+func (x *PauseResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_groups_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PauseResponse.ProtoReflect.Descriptor instead.
+func (*PauseResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{22}
+}
+
+type ResumeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stream        string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	Group         string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResumeRequest) Reset() {
+	*x = ResumeRequest{}
+	mi := &file_millrace_v1_groups_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResumeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResumeRequest) ProtoMessage() {}
+
+func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_groups_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
+func (*ResumeRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *ResumeRequest) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *ResumeRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+type ResumeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResumeResponse) Reset() {
+	*x = ResumeResponse{}
+	mi := &file_millrace_v1_groups_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResumeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResumeResponse) ProtoMessage() {}
+
+func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_groups_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
+func (*ResumeResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{24}
+}
+
 type ListGroupsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Stream        string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
@@ -1292,7 +1585,7 @@ type ListGroupsRequest struct {
 
 func (x *ListGroupsRequest) Reset() {
 	*x = ListGroupsRequest{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[20]
+	mi := &file_millrace_v1_groups_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1304,7 +1597,7 @@ func (x *ListGroupsRequest) String() string {
 func (*ListGroupsRequest) ProtoMessage() {}
 
 func (x *ListGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[20]
+	mi := &file_millrace_v1_groups_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1317,7 +1610,7 @@ func (x *ListGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGroupsRequest.ProtoReflect.Descriptor instead.
 func (*ListGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{20}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListGroupsRequest) GetStream() string {
@@ -1336,7 +1629,7 @@ type ListGroupsResponse struct {
 
 func (x *ListGroupsResponse) Reset() {
 	*x = ListGroupsResponse{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[21]
+	mi := &file_millrace_v1_groups_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1348,7 +1641,7 @@ func (x *ListGroupsResponse) String() string {
 func (*ListGroupsResponse) ProtoMessage() {}
 
 func (x *ListGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[21]
+	mi := &file_millrace_v1_groups_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1361,7 +1654,7 @@ func (x *ListGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGroupsResponse.ProtoReflect.Descriptor instead.
 func (*ListGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{21}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListGroupsResponse) GetGroups() []*GroupInfo {
@@ -1381,7 +1674,7 @@ type DeleteGroupRequest struct {
 
 func (x *DeleteGroupRequest) Reset() {
 	*x = DeleteGroupRequest{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[22]
+	mi := &file_millrace_v1_groups_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1393,7 +1686,7 @@ func (x *DeleteGroupRequest) String() string {
 func (*DeleteGroupRequest) ProtoMessage() {}
 
 func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[22]
+	mi := &file_millrace_v1_groups_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1406,7 +1699,7 @@ func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupRequest.ProtoReflect.Descriptor instead.
 func (*DeleteGroupRequest) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{22}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DeleteGroupRequest) GetStream() string {
@@ -1432,7 +1725,7 @@ type DeleteGroupResponse struct {
 
 func (x *DeleteGroupResponse) Reset() {
 	*x = DeleteGroupResponse{}
-	mi := &file_millrace_v1_groups_proto_msgTypes[23]
+	mi := &file_millrace_v1_groups_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1444,7 +1737,7 @@ func (x *DeleteGroupResponse) String() string {
 func (*DeleteGroupResponse) ProtoMessage() {}
 
 func (x *DeleteGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_millrace_v1_groups_proto_msgTypes[23]
+	mi := &file_millrace_v1_groups_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1457,7 +1750,7 @@ func (x *DeleteGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupResponse.ProtoReflect.Descriptor instead.
 func (*DeleteGroupResponse) Descriptor() ([]byte, []int) {
-	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{23}
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DeleteGroupResponse) GetDeleted() bool {
@@ -1558,14 +1851,34 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x13SetPositionResponse\"@\n" +
 	"\x10GroupInfoRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
-	"\x05group\x18\x02 \x01(\tR\x05group\"\xa4\x01\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\"\xd6\x01\n" +
 	"\tGroupInfo\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1c\n" +
 	"\tconsumers\x18\x02 \x01(\x03R\tconsumers\x12\x18\n" +
 	"\apending\x18\x03 \x01(\x03R\apending\x12*\n" +
 	"\x11last_delivered_id\x18\x04 \x01(\tR\x0flastDeliveredId\x12\x15\n" +
-	"\x03lag\x18\x05 \x01(\x03H\x00R\x03lag\x88\x01\x01B\x06\n" +
-	"\x04_lag\"+\n" +
+	"\x03lag\x18\x05 \x01(\x03H\x00R\x03lag\x88\x01\x01\x120\n" +
+	"\x05rules\x18\x06 \x01(\v2\x1a.millrace.v1.DeliveryRulesR\x05rulesB\x06\n" +
+	"\x04_lag\"\xc2\x01\n" +
+	"\rDeliveryRules\x12\x1a\n" +
+	"\bsettings\x18\x01 \x03(\tR\bsettings\x12\x18\n" +
+	"\askipped\x18\x02 \x01(\x03R\askipped\x12\x18\n" +
+	"\aexpired\x18\x03 \x01(\x03R\aexpired\x12\x16\n" +
+	"\x06paused\x18\x04 \x01(\bR\x06paused\x12\x1d\n" +
+	"\n" +
+	"blocked_by\x18\x05 \x01(\tR\tblockedBy\x12\x14\n" +
+	"\x05owner\x18\x06 \x01(\tR\x05owner\x12\x14\n" +
+	"\x05epoch\x18\a \x01(\x03R\x05epoch\"]\n" +
+	"\fPauseRequest\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x12\x1f\n" +
+	"\vduration_ms\x18\x03 \x01(\x03R\n" +
+	"durationMs\"\x0f\n" +
+	"\rPauseResponse\"=\n" +
+	"\rResumeRequest\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\"\x10\n" +
+	"\x0eResumeResponse\"+\n" +
 	"\x11ListGroupsRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\"D\n" +
 	"\x12ListGroupsResponse\x12.\n" +
@@ -1574,7 +1887,7 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\"/\n" +
 	"\x13DeleteGroupResponse\x12\x18\n" +
-	"\adeleted\x18\x01 \x01(\bR\adeleted2\xae\x06\n" +
+	"\adeleted\x18\x01 \x01(\bR\adeleted2\xb1\a\n" +
 	"\x06Groups\x12K\n" +
 	"\x06Create\x12\x1f.millrace.v1.CreateGroupRequest\x1a .millrace.v1.CreateGroupResponse\x12H\n" +
 	"\aConsume\x12\x1b.millrace.v1.ConsumeRequest\x1a\x1c.millrace.v1.ConsumeResponse(\x010\x01\x12E\n" +
@@ -1585,7 +1898,9 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\aPending\x12\x1b.millrace.v1.PendingRequest\x1a\x1c.millrace.v1.PendingResponse\x12P\n" +
 	"\vSetPosition\x12\x1f.millrace.v1.SetPositionRequest\x1a .millrace.v1.SetPositionResponse\x12=\n" +
 	"\x04Info\x12\x1d.millrace.v1.GroupInfoRequest\x1a\x16.millrace.v1.GroupInfo\x12G\n" +
-	"\x04List\x12\x1e.millrace.v1.ListGroupsRequest\x1a\x1f.millrace.v1.ListGroupsResponse\x12K\n" +
+	"\x04List\x12\x1e.millrace.v1.ListGroupsRequest\x1a\x1f.millrace.v1.ListGroupsResponse\x12>\n" +
+	"\x05Pause\x12\x19.millrace.v1.PauseRequest\x1a\x1a.millrace.v1.PauseResponse\x12A\n" +
+	"\x06Resume\x12\x1a.millrace.v1.ResumeRequest\x1a\x1b.millrace.v1.ResumeResponse\x12K\n" +
 	"\x06Delete\x12\x1f.millrace.v1.DeleteGroupRequest\x1a .millrace.v1.DeleteGroupResponseB<Z:github.com/millrace-io/millrace/api/millrace/v1;millracev1b\x06proto3"
 
 var (
@@ -1600,7 +1915,7 @@ func file_millrace_v1_groups_proto_rawDescGZIP() []byte {
 	return file_millrace_v1_groups_proto_rawDescData
 }
 
-var file_millrace_v1_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_millrace_v1_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_millrace_v1_groups_proto_goTypes = []any{
 	(*CreateGroupRequest)(nil),  // 0: millrace.v1.CreateGroupRequest
 	(*CreateGroupResponse)(nil), // 1: millrace.v1.CreateGroupResponse
@@ -1622,45 +1937,55 @@ var file_millrace_v1_groups_proto_goTypes = []any{
 	(*SetPositionResponse)(nil), // 17: millrace.v1.SetPositionResponse
 	(*GroupInfoRequest)(nil),    // 18: millrace.v1.GroupInfoRequest
 	(*GroupInfo)(nil),           // 19: millrace.v1.GroupInfo
-	(*ListGroupsRequest)(nil),   // 20: millrace.v1.ListGroupsRequest
-	(*ListGroupsResponse)(nil),  // 21: millrace.v1.ListGroupsResponse
-	(*DeleteGroupRequest)(nil),  // 22: millrace.v1.DeleteGroupRequest
-	(*DeleteGroupResponse)(nil), // 23: millrace.v1.DeleteGroupResponse
-	(*Field)(nil),               // 24: millrace.v1.Field
+	(*DeliveryRules)(nil),       // 20: millrace.v1.DeliveryRules
+	(*PauseRequest)(nil),        // 21: millrace.v1.PauseRequest
+	(*PauseResponse)(nil),       // 22: millrace.v1.PauseResponse
+	(*ResumeRequest)(nil),       // 23: millrace.v1.ResumeRequest
+	(*ResumeResponse)(nil),      // 24: millrace.v1.ResumeResponse
+	(*ListGroupsRequest)(nil),   // 25: millrace.v1.ListGroupsRequest
+	(*ListGroupsResponse)(nil),  // 26: millrace.v1.ListGroupsResponse
+	(*DeleteGroupRequest)(nil),  // 27: millrace.v1.DeleteGroupRequest
+	(*DeleteGroupResponse)(nil), // 28: millrace.v1.DeleteGroupResponse
+	(*Field)(nil),               // 29: millrace.v1.Field
 }
 var file_millrace_v1_groups_proto_depIdxs = []int32{
-	24, // 0: millrace.v1.Delivery.fields:type_name -> millrace.v1.Field
+	29, // 0: millrace.v1.Delivery.fields:type_name -> millrace.v1.Field
 	2,  // 1: millrace.v1.ConsumeResponse.deliveries:type_name -> millrace.v1.Delivery
 	2,  // 2: millrace.v1.ReadGroupResponse.deliveries:type_name -> millrace.v1.Delivery
 	15, // 3: millrace.v1.PendingResponse.entries:type_name -> millrace.v1.PendingEntry
-	19, // 4: millrace.v1.ListGroupsResponse.groups:type_name -> millrace.v1.GroupInfo
-	0,  // 5: millrace.v1.Groups.Create:input_type -> millrace.v1.CreateGroupRequest
-	3,  // 6: millrace.v1.Groups.Consume:input_type -> millrace.v1.ConsumeRequest
-	5,  // 7: millrace.v1.Groups.Read:input_type -> millrace.v1.ReadGroupRequest
-	7,  // 8: millrace.v1.Groups.Acknowledge:input_type -> millrace.v1.AcknowledgeRequest
-	9,  // 9: millrace.v1.Groups.Release:input_type -> millrace.v1.ReleaseRequest
-	11, // 10: millrace.v1.Groups.Extend:input_type -> millrace.v1.ExtendRequest
-	13, // 11: millrace.v1.Groups.Pending:input_type -> millrace.v1.PendingRequest
-	16, // 12: millrace.v1.Groups.SetPosition:input_type -> millrace.v1.SetPositionRequest
-	18, // 13: millrace.v1.Groups.Info:input_type -> millrace.v1.GroupInfoRequest
-	20, // 14: millrace.v1.Groups.List:input_type -> millrace.v1.ListGroupsRequest
-	22, // 15: millrace.v1.Groups.Delete:input_type -> millrace.v1.DeleteGroupRequest
-	1,  // 16: millrace.v1.Groups.Create:output_type -> millrace.v1.CreateGroupResponse
-	4,  // 17: millrace.v1.Groups.Consume:output_type -> millrace.v1.ConsumeResponse
-	6,  // 18: millrace.v1.Groups.Read:output_type -> millrace.v1.ReadGroupResponse
-	8,  // 19: millrace.v1.Groups.Acknowledge:output_type -> millrace.v1.AcknowledgeResponse
-	10, // 20: millrace.v1.Groups.Release:output_type -> millrace.v1.ReleaseResponse
-	12, // 21: millrace.v1.Groups.Extend:output_type -> millrace.v1.ExtendResponse
-	14, // 22: millrace.v1.Groups.Pending:output_type -> millrace.v1.PendingResponse
-	17, // 23: millrace.v1.Groups.SetPosition:output_type -> millrace.v1.SetPositionResponse
-	19, // 24: millrace.v1.Groups.Info:output_type -> millrace.v1.GroupInfo
-	21, // 25: millrace.v1.Groups.List:output_type -> millrace.v1.ListGroupsResponse
-	23, // 26: millrace.v1.Groups.Delete:output_type -> millrace.v1.DeleteGroupResponse
-	16, // [16:27] is the sub-list for method output_type
-	5,  // [5:16] is the sub-list for method input_type
-	5,  // [5:5] is the sub-list for extension type_name
-	5,  // [5:5] is the sub-list for extension extendee
-	0,  // [0:5] is the sub-list for field type_name
+	20, // 4: millrace.v1.GroupInfo.rules:type_name -> millrace.v1.DeliveryRules
+	19, // 5: millrace.v1.ListGroupsResponse.groups:type_name -> millrace.v1.GroupInfo
+	0,  // 6: millrace.v1.Groups.Create:input_type -> millrace.v1.CreateGroupRequest
+	3,  // 7: millrace.v1.Groups.Consume:input_type -> millrace.v1.ConsumeRequest
+	5,  // 8: millrace.v1.Groups.Read:input_type -> millrace.v1.ReadGroupRequest
+	7,  // 9: millrace.v1.Groups.Acknowledge:input_type -> millrace.v1.AcknowledgeRequest
+	9,  // 10: millrace.v1.Groups.Release:input_type -> millrace.v1.ReleaseRequest
+	11, // 11: millrace.v1.Groups.Extend:input_type -> millrace.v1.ExtendRequest
+	13, // 12: millrace.v1.Groups.Pending:input_type -> millrace.v1.PendingRequest
+	16, // 13: millrace.v1.Groups.SetPosition:input_type -> millrace.v1.SetPositionRequest
+	18, // 14: millrace.v1.Groups.Info:input_type -> millrace.v1.GroupInfoRequest
+	25, // 15: millrace.v1.Groups.List:input_type -> millrace.v1.ListGroupsRequest
+	21, // 16: millrace.v1.Groups.Pause:input_type -> millrace.v1.PauseRequest
+	23, // 17: millrace.v1.Groups.Resume:input_type -> millrace.v1.ResumeRequest
+	27, // 18: millrace.v1.Groups.Delete:input_type -> millrace.v1.DeleteGroupRequest
+	1,  // 19: millrace.v1.Groups.Create:output_type -> millrace.v1.CreateGroupResponse
+	4,  // 20: millrace.v1.Groups.Consume:output_type -> millrace.v1.ConsumeResponse
+	6,  // 21: millrace.v1.Groups.Read:output_type -> millrace.v1.ReadGroupResponse
+	8,  // 22: millrace.v1.Groups.Acknowledge:output_type -> millrace.v1.AcknowledgeResponse
+	10, // 23: millrace.v1.Groups.Release:output_type -> millrace.v1.ReleaseResponse
+	12, // 24: millrace.v1.Groups.Extend:output_type -> millrace.v1.ExtendResponse
+	14, // 25: millrace.v1.Groups.Pending:output_type -> millrace.v1.PendingResponse
+	17, // 26: millrace.v1.Groups.SetPosition:output_type -> millrace.v1.SetPositionResponse
+	19, // 27: millrace.v1.Groups.Info:output_type -> millrace.v1.GroupInfo
+	26, // 28: millrace.v1.Groups.List:output_type -> millrace.v1.ListGroupsResponse
+	22, // 29: millrace.v1.Groups.Pause:output_type -> millrace.v1.PauseResponse
+	24, // 30: millrace.v1.Groups.Resume:output_type -> millrace.v1.ResumeResponse
+	28, // 31: millrace.v1.Groups.Delete:output_type -> millrace.v1.DeleteGroupResponse
+	19, // [19:32] is the sub-list for method output_type
+	6,  // [6:19] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_groups_proto_init() }
@@ -1676,7 +2001,7 @@ func file_millrace_v1_groups_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_groups_proto_rawDesc), len(file_millrace_v1_groups_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   24,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -8,6 +8,7 @@ package millracev1
 
 import (
 	context "context"
+
 	grpc "google.golang.org/grpc"
 	codes "google.golang.org/grpc/codes"
 	status "google.golang.org/grpc/status"
@@ -29,6 +30,8 @@ const (
 	Groups_SetPosition_FullMethodName = "/millrace.v1.Groups/SetPosition"
 	Groups_Info_FullMethodName        = "/millrace.v1.Groups/Info"
 	Groups_List_FullMethodName        = "/millrace.v1.Groups/List"
+	Groups_Pause_FullMethodName       = "/millrace.v1.Groups/Pause"
+	Groups_Resume_FullMethodName      = "/millrace.v1.Groups/Resume"
 	Groups_Delete_FullMethodName      = "/millrace.v1.Groups/Delete"
 )
 
@@ -60,6 +63,10 @@ type GroupsClient interface {
 	Info(ctx context.Context, in *GroupInfoRequest, opts ...grpc.CallOption) (*GroupInfo, error)
 	// Returns the groups of a stream.
 	List(ctx context.Context, in *ListGroupsRequest, opts ...grpc.CallOption) (*ListGroupsResponse, error)
+	// Stops the deliveries of a group. Its consumers can still acknowledge, extend and release entries.
+	Pause(ctx context.Context, in *PauseRequest, opts ...grpc.CallOption) (*PauseResponse, error)
+	// Ends a pause.
+	Resume(ctx context.Context, in *ResumeRequest, opts ...grpc.CallOption) (*ResumeResponse, error)
 	// Deletes a group. The entries stay in the stream.
 	Delete(ctx context.Context, in *DeleteGroupRequest, opts ...grpc.CallOption) (*DeleteGroupResponse, error)
 }
@@ -175,6 +182,26 @@ func (c *groupsClient) List(ctx context.Context, in *ListGroupsRequest, opts ...
 	return out, nil
 }
 
+func (c *groupsClient) Pause(ctx context.Context, in *PauseRequest, opts ...grpc.CallOption) (*PauseResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(PauseResponse)
+	err := c.cc.Invoke(ctx, Groups_Pause_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *groupsClient) Resume(ctx context.Context, in *ResumeRequest, opts ...grpc.CallOption) (*ResumeResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ResumeResponse)
+	err := c.cc.Invoke(ctx, Groups_Resume_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *groupsClient) Delete(ctx context.Context, in *DeleteGroupRequest, opts ...grpc.CallOption) (*DeleteGroupResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(DeleteGroupResponse)
@@ -213,6 +240,10 @@ type GroupsServer interface {
 	Info(context.Context, *GroupInfoRequest) (*GroupInfo, error)
 	// Returns the groups of a stream.
 	List(context.Context, *ListGroupsRequest) (*ListGroupsResponse, error)
+	// Stops the deliveries of a group. Its consumers can still acknowledge, extend and release entries.
+	Pause(context.Context, *PauseRequest) (*PauseResponse, error)
+	// Ends a pause.
+	Resume(context.Context, *ResumeRequest) (*ResumeResponse, error)
 	// Deletes a group. The entries stay in the stream.
 	Delete(context.Context, *DeleteGroupRequest) (*DeleteGroupResponse, error)
 	mustEmbedUnimplementedGroupsServer()
@@ -254,6 +285,12 @@ func (UnimplementedGroupsServer) Info(context.Context, *GroupInfoRequest) (*Grou
 }
 func (UnimplementedGroupsServer) List(context.Context, *ListGroupsRequest) (*ListGroupsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method List not implemented")
+}
+func (UnimplementedGroupsServer) Pause(context.Context, *PauseRequest) (*PauseResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Pause not implemented")
+}
+func (UnimplementedGroupsServer) Resume(context.Context, *ResumeRequest) (*ResumeResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Resume not implemented")
 }
 func (UnimplementedGroupsServer) Delete(context.Context, *DeleteGroupRequest) (*DeleteGroupResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Delete not implemented")
@@ -448,6 +485,42 @@ func _Groups_List_Handler(srv interface{}, ctx context.Context, dec func(interfa
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Groups_Pause_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PauseRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(GroupsServer).Pause(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Groups_Pause_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(GroupsServer).Pause(ctx, req.(*PauseRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Groups_Resume_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ResumeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(GroupsServer).Resume(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Groups_Resume_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(GroupsServer).Resume(ctx, req.(*ResumeRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Groups_Delete_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(DeleteGroupRequest)
 	if err := dec(in); err != nil {
@@ -508,6 +581,14 @@ var Groups_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "List",
 			Handler:    _Groups_List_Handler,
+		},
+		{
+			MethodName: "Pause",
+			Handler:    _Groups_Pause_Handler,
+		},
+		{
+			MethodName: "Resume",
+			Handler:    _Groups_Resume_Handler,
 		},
 		{
 			MethodName: "Delete",

@@ -7,11 +7,12 @@
 package millracev1
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -381,7 +382,10 @@ type ReadRequest struct {
 	To          string `protobuf:"bytes,3,opt,name=to,proto3" json:"to,omitempty"`
 	NewestFirst bool   `protobuf:"varint,4,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
 	// The maximum number of entries to return. Default: 100.
-	Count         int32 `protobuf:"varint,5,opt,name=count,proto3" json:"count,omitempty"`
+	Count int32 `protobuf:"varint,5,opt,name=count,proto3" json:"count,omitempty"`
+	// Filters of the form field=pattern, such as type=order.*.paid. Patterns for one field are alternatives, and all fields must
+	// match. A page can then be short or empty before the end.
+	Filter        []string `protobuf:"bytes,6,rep,name=filter,proto3" json:"filter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -451,6 +455,13 @@ func (x *ReadRequest) GetCount() int32 {
 	return 0
 }
 
+func (x *ReadRequest) GetFilter() []string {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
 type ReadResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Entries []*Entry               `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
@@ -508,7 +519,10 @@ type FollowRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
 	// The position after which to start. Default: the start of the stream. Use $ for new entries only.
-	After         string `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
+	After string `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
+	// Filters of the form field=pattern, such as type=order.*.paid. Patterns for one field are alternatives, and all fields must
+	// match.
+	Filter        []string `protobuf:"bytes,3,rep,name=filter,proto3" json:"filter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -555,6 +569,13 @@ func (x *FollowRequest) GetAfter() string {
 		return x.After
 	}
 	return ""
+}
+
+func (x *FollowRequest) GetFilter() []string {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
 }
 
 type FollowResponse struct {
@@ -1253,19 +1274,21 @@ const file_millrace_v1_streams_proto_rawDesc = "" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\"V\n" +
 	"\x14AppendStreamResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12.\n" +
-	"\afailure\x18\x02 \x01(\v2\x14.millrace.v1.FailureR\afailure\"\x82\x01\n" +
+	"\afailure\x18\x02 \x01(\v2\x14.millrace.v1.FailureR\afailure\"\x9a\x01\n" +
 	"\vReadRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x03 \x01(\tR\x02to\x12!\n" +
 	"\fnewest_first\x18\x04 \x01(\bR\vnewestFirst\x12\x14\n" +
-	"\x05count\x18\x05 \x01(\x05R\x05count\"P\n" +
+	"\x05count\x18\x05 \x01(\x05R\x05count\x12\x16\n" +
+	"\x06filter\x18\x06 \x03(\tR\x06filter\"P\n" +
 	"\fReadResponse\x12,\n" +
 	"\aentries\x18\x01 \x03(\v2\x12.millrace.v1.EntryR\aentries\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"=\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"U\n" +
 	"\rFollowRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
-	"\x05after\x18\x02 \x01(\tR\x05after\"\x7f\n" +
+	"\x05after\x18\x02 \x01(\tR\x05after\x12\x16\n" +
+	"\x06filter\x18\x03 \x03(\tR\x06filter\"\x7f\n" +
 	"\x0eFollowResponse\x12,\n" +
 	"\aentries\x18\x01 \x03(\v2\x12.millrace.v1.EntryR\aentries\x12\x1a\n" +
 	"\bposition\x18\x02 \x01(\tR\bposition\x12#\n" +

@@ -4,9 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/history"
@@ -28,11 +31,15 @@ type Queue struct {
 	Jumps   bool
 	Connect func(rng *rand.Rand) (Conn, error)
 
-	over chan struct{} // closed by Stop
-	work sync.WaitGroup
-	mu   sync.Mutex // guards the fields below
-	idle bool       // no more jobs are added
-	jobs map[string]*queuedJob
+	over       chan struct{} // closed by Stop
+	work       sync.WaitGroup
+	publishing atomic.Bool // a burst of events may be in progress
+	mu         sync.Mutex  // guards the fields below
+	idle       bool        // no more jobs are added
+	jobs       map[string]*queuedJob
+
+	ruled  map[string]*ruledHistory // by group; nil without delivery rules
+	events []ruledEvent             // those whose XADD succeeded
 }
 
 // queuedJob is what the clients know about one job. Jobs are identified by payload.
@@ -58,12 +65,16 @@ func (q *Queue) deadLetterKey() string { return q.key() + "dead" }
 // Create creates the queue.
 func (q *Queue) Create(c Conn) error {
 	q.over, q.jobs = make(chan struct{}), make(map[string]*queuedJob)
-	for _, line := range []string{
-		"XGROUP CREATE " + q.key() + " crew 0 MKSTREAM",
+	err := runLines(c,
+		"XGROUP CREATE "+q.key()+" crew 0 MKSTREAM",
 		fmt.Sprintf("XQ.SET %s MAXLEN 0 ACKED REFUSE %d", q.key(), maxJobs),
 		fmt.Sprintf("XQ.SET %s GROUP crew ACKWAIT %d BACKOFF 100 500 DEADLETTER %d %s ORDERBY k MAXINFLIGHT %d",
-			q.key(), q.AckWait.Milliseconds(), maxTries, q.deadLetterKey(), maxInFlight),
-	} {
+			q.key(), q.AckWait.Milliseconds(), maxTries, q.deadLetterKey(), maxInFlight))
+	return errors.Join(err, q.createRules(c))
+}
+
+func runLines(c Conn, lines ...string) error {
+	for _, line := range lines {
 		if _, err := One(c, strings.Fields(line)...); err != nil {
 			return fmt.Errorf("%s: %w", line, err)
 		}
@@ -73,12 +84,17 @@ func (q *Queue) Create(c Conn) error {
 
 // Start starts the clients.
 func (q *Queue) Start() {
-	for i := range uint64(7) {
-		c := &queueClient{Queue: q, rng: rand.New(rand.NewPCG(q.Seed, 1000+i)), name: fmt.Sprint("c", i)}
-		turn := c.consume
-		if i < 3 {
-			turn = c.produce
-		}
+	type role = func(*queueClient)
+	roles := slices.Concat(slices.Repeat([]role{(*queueClient).produce}, 3), slices.Repeat([]role{(*queueClient).consume}, 4))
+	for _, group := range slices.Sorted(maps.Keys(q.ruled)) {
+		subscribe := func(c *queueClient) { c.subscribe(group) }
+		roles = append(roles, subscribe, subscribe)
+	}
+	if q.ruled != nil {
+		roles = append(roles, (*queueClient).publish)
+	}
+	for i, turn := range roles {
+		c := &queueClient{Queue: q, rng: rand.New(rand.NewPCG(q.Seed, 1000+uint64(i))), name: fmt.Sprint("c", i)}
 		q.work.Go(func() {
 			defer c.close()
 			for {
@@ -86,7 +102,7 @@ func (q *Queue) Start() {
 				case <-q.over:
 					return
 				case <-time.After(time.Duration(c.rng.Int64N(int64(100 * time.Millisecond)))):
-					turn()
+					turn(c)
 				}
 			}
 		})
@@ -105,7 +121,19 @@ func (q *Queue) Drain(c Conn) error {
 	if info := Pairs(reply); info["length"] != int64(0) || info["scheduled"] != int64(0) {
 		return fmt.Errorf("there are jobs left: %v", reply)
 	}
-	return nil
+	publishing := q.publishing.Load()
+	n, err := One(c, "XLEN", q.eventsKey())
+	if err == nil && (n != int64(0) || publishing) {
+		reply, _ = One(c, "XQ.INFO", q.eventsKey())
+		return fmt.Errorf("there are events left: %v", reply)
+	}
+	return err
+}
+
+func (q *Queue) isIdle() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.idle
 }
 
 // Stop stops the clients.
@@ -159,10 +187,7 @@ func (c *queueClient) update(payload string, change func(*queuedJob)) {
 }
 
 func (c *queueClient) produce() {
-	c.mu.Lock()
-	idle := c.idle
-	c.mu.Unlock()
-	if idle {
+	if c.isIdle() {
 		return
 	}
 	c.made++

@@ -45,6 +45,7 @@ func (q *Queue) Check(c Conn) (broken []string, err error) {
 	}
 	broken = append(broken, q.checkOrder()...)
 	broken = append(broken, q.checkInFlight()...)
+	broken = append(broken, q.checkRules()...)
 	reply, err = One(c, "XQ.INFO", q.key(), "crew")
 	if err != nil {
 		return broken, err
@@ -73,7 +74,7 @@ func (j *queuedJob) check(deadLetters int, q *Queue) (broken []string) {
 		// A partition's clock may run 10% fast, and jump slightly forward on a leader change.
 		is("came too early", j.later.Sub(g.back) > 200*time.Millisecond)
 		for _, other := range j.deliveries[:i] {
-			alone := q.AckWait * 7 / 10
+			alone := surely(q.AckWait)
 			is("has two workers", !other.mayPrecede(g, alone) && !g.mayPrecede(other, alone))
 		}
 	}
@@ -140,7 +141,11 @@ func (q *Queue) checkInFlight() []string {
 	var all []change
 	for _, j := range q.jobs {
 		for nth, g := range j.deliveries {
-			if end := j.heldFor(nth); !end.IsZero() && !j.twice {
+			end := j.heldFor(nth)
+			if timeout := g.call.Add(surely(q.AckWait)); timeout.Before(end) {
+				end = timeout // a read releases a job that has timed out, and may deliver another value first
+			}
+			if end.After(g.back) && !j.twice {
 				all = append(all, change{g.back, 1}, change{end, -1})
 			}
 		}

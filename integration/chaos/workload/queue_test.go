@@ -1,6 +1,8 @@
 package workload
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -66,12 +68,45 @@ func TestJudgeOfOrderAndFlight(t *testing.T) {
 		"as many as allowed":         {[]*queuedJob{job(1, "a", 0, 10, 20), job(2, "b", 0, 10, 20), job(3, "c", 0, 10, 20), job(4, "d", 0, 20, 30)}, 0, 0},
 		"more than may be in flight": {[]*queuedJob{job(1, "a", 0, 10, 20), job(2, "b", 0, 10, 20), job(3, "c", 0, 10, 20), job(4, "d", 0, 19, 30)}, 0, 1},
 	} {
-		q := &Queue{jobs: map[string]*queuedJob{}}
+		q := &Queue{AckWait: time.Second, jobs: map[string]*queuedJob{}}
 		for _, j := range row.jobs {
 			q.jobs[j.id.String()] = j
 		}
 		if order, flight := q.checkOrder(), q.checkInFlight(); len(order) != row.order || len(flight) != row.flight {
 			t.Errorf("%s: %v %v", name, order, flight)
+		}
+	}
+}
+
+func TestJudgeOfDeliveryRules(t *testing.T) {
+	t.Parallel()
+	at := func(ms int64) time.Time { return time.UnixMilli(ms) }
+	a, b := ruledEvent{history.ID{Ms: 1}, "k", true}, ruledEvent{history.ID{Ms: 2}, "k", true}
+	read := func(consumer string, ms int64, events ...ruledEvent) ruledRead {
+		return ruledRead{consumer, at(ms), at(ms + 1), events}
+	}
+	for _, row := range []struct {
+		group string
+		reads []ruledRead
+		want  string
+	}{
+		{"batch", []ruledRead{read("x", 0, a, b)}, "[]"},
+		{"batch", []ruledRead{read("x", 0, b)}, "was processed: false"},
+		{"batch", []ruledRead{read("x", 0, a), read("y", 2, b)}, "overtaken"},
+		{"fair", []ruledRead{read("x", 0, a, b), read("y", 500, a, b)}, "[]"},
+		{"fair", []ruledRead{read("x", 0, a, b), read("y", 100, a, b)}, "more than 3"},
+		{"exclusive", []ruledRead{read("x", 0, a), read("y", 1000, b)}, "[]"},
+		{"exclusive", []ruledRead{read("x", 0, a), read("y", 100, b)}, "two owners"},
+	} {
+		h := &ruledHistory{reads: row.reads, acking: map[history.ID]time.Time{}}
+		for _, r := range row.reads {
+			for _, e := range r.events {
+				h.acking[e.id] = r.back.Add(10 * time.Millisecond)
+			}
+		}
+		q := &Queue{AckWait: time.Second, events: []ruledEvent{a, b}, ruled: map[string]*ruledHistory{row.group: h}}
+		if got := fmt.Sprint(q.checkRules()); !strings.Contains(got, row.want) {
+			t.Errorf("%+v: got %s", row, got)
 		}
 	}
 }

@@ -22,7 +22,7 @@ func (r *Report) checkGroups() {
 			if g.Late {
 				late = append(late, member{s, g})
 			}
-			if g.Repeated != "" {
+			if g.Repeated != "" && !g.Rules.Paused {
 				fail = append(fail, member{s, g})
 			}
 		}
@@ -104,6 +104,8 @@ func (g *Group) Cause(now time.Time) string {
 	case g.Blocked:
 		return Count(g.Waiting, "entry is waiting", "entries are waiting") + " for an earlier entry with the same ORDERBY value. More consumers will not help: " +
 			"acknowledge that entry, or fix what makes it fail."
+	case g.Rules.BlockedBy != "":
+		return g.Rules.Obstacle(now)
 	case !g.isBehind():
 		return "Its consumers are still reading, but process entries slowly or do not acknowledge them."
 	case inactive > 0 && len(g.Consumers) == g.InAll: // otherwise the number of inactive consumers is unknown

@@ -36,7 +36,7 @@ func StreamOf(f *stats.Stream, mayLag func(group string) time.Duration) Stream {
 			Name: Text(g.Name), Lag: g.Lag, Pending: g.Pending, Behind: g.Behind.Seconds(), Stuck: g.Stuck.Seconds(), Late: g.Late,
 			Repeated: g.Repeated.ID, Times: g.Repeated.Times,
 			Settings: texts(g.Queue.Settings), InFlight: g.Queue.InFlight, Held: g.Queue.Held, Waiting: g.Queue.Waiting, Blocked: g.Queue.Blocked, Dead: g.Done.Dead,
-			InAll: g.Consumers, Consumers: make([]Consumer, len(g.Shown)),
+			Rules: rulesOf(&g.Rules), InAll: g.Consumers, Consumers: make([]Consumer, len(g.Shown)),
 		}
 		for j, c := range g.Shown {
 			inactive := c.Idle > mayLag(g.Name)

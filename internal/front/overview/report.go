@@ -191,10 +191,11 @@ type Group struct {
 	Waiting  int    `json:"waiting"`                    // pending entries that wait for another entry with the same value of ORDERBY
 	Blocked  bool   `json:"blocked_by_order,omitempty"` // the group lags because entries wait for their ORDERBY predecessor
 	Dead     uint64 `json:"dead_letters"`               // entries dead-lettered since the group was created
+	Rules    Rules  `json:"rules,omitzero"`
 }
 
 // IsQueue reports whether the group is a work queue, which redelivers unfinished entries to other consumers.
-func (g *Group) IsQueue() bool { return slices.Contains(g.Settings, "ACKWAIT") }
+func (g *Group) IsQueue() bool { return len(g.Settings) > 0 && g.Settings[0] == "ACKWAIT" }
 
 // Consumer is a member of a group.
 type Consumer struct {

@@ -56,6 +56,7 @@ type Group struct {
 	Unfinished time.Duration
 	Done       Done
 	Queue      Queue
+	Rules      Rules `json:",omitzero"`
 
 	Consumers int
 	Shown     []Consumer // the first consumers by name
@@ -83,6 +84,26 @@ type Queue struct {
 	Held     int      // pending entries whose redelivery is delayed until a due time
 	Waiting  int      // pending entries that wait for another entry with the same value of ORDERBY
 	Blocked  bool     // the group lags because entries wait for their ORDERBY predecessor
+}
+
+// Rules describes the state of a group's delivery rules.
+type Rules struct {
+	Skipped, Expired uint64
+	Paused           bool
+	PausedUntil      int64  // in Unix ms; 0 unless the pause ends by itself
+	BlockedBy        string // why the group delivers nothing now; see groups.Obstacle
+	Owner            string // with EXCLUSIVE
+	Epoch            uint64
+
+	// These fields are set only if a single stream was requested.
+	Backlogs      []Backlog // the longest sub-queues
+	MissingFields []string  // fields that a rule names, but that no recent entry has
+}
+
+// Backlog is the sub-queue of one value.
+type Backlog struct {
+	Value             string // empty for the entries that have none
+	Entries, InFlight int
 }
 
 // Consumer is a member of a group.

@@ -14,6 +14,8 @@ type classKey struct {
 	group   string
 	member  string
 	minIdle int64
+
+	addressed, exclusive, unfinished bool
 }
 
 // class is a set of waiters that wait for the same pending entries: those with the same keys, group and idle time. When an entry may
@@ -93,9 +95,9 @@ func (r *Registry) NextPoll() int64 {
 	return 0
 }
 
-// EachFirstForReleased calls fn, for each group, with the first waiter queued for k that accepts released entries (Wait.AcceptsReleased).
-func (r *Registry) EachFirstForReleased(k Key, fn func(*Waiter)) {
-	r.eachFirst(k, fn, func(g *groupQueue) *queue { return &g.released })
+// EachFirstForReleased is like EachFirst for the waiters that accept released entries (Wait.AcceptsReleased).
+func (r *Registry) EachFirstForReleased(s Signal, fn func(*Waiter)) {
+	r.eachFirst(s, fn, func(g *groupQueue) *queue { return &g.released })
 }
 
 // joinClass adds w to the class of waiters for the same pending entries, creating the class if necessary.
@@ -154,6 +156,7 @@ func pollsBefore(a, b *class) bool {
 
 func (w *Waiter) classKey() classKey {
 	q := classKey{first: w.Keys[0], group: w.Group, member: w.Member, minIdle: w.MinIdle}
+	q.addressed, q.exclusive, q.unfinished = w.Addressed, w.Exclusive, w.Unfinished
 	if len(w.Keys) == 1 {
 		return q
 	}

@@ -186,7 +186,7 @@ func dueStep(t *rapid.T, r *blocking.Registry, tw *pollTwin) {
 func compareReleased(t *rapid.T, r *blocking.Registry, tw *pollTwin) {
 	for _, k := range keys {
 		var got, want []*blocking.Waiter
-		r.EachFirstForReleased(k, func(w *blocking.Waiter) { got = append(got, w) })
+		r.EachFirstForReleased(blocking.Signal{Key: k}, func(w *blocking.Waiter) { got = append(got, w) })
 		seen := map[string]bool{}
 		for _, w := range tw.order {
 			if w.AcceptsReleased && !w.Reserved() && slices.Contains(w.Keys, k) && !seen[w.Group] {

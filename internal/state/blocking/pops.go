@@ -9,6 +9,7 @@ import (
 // Wake reports that elements may have been added to a key that has waiters.
 type Wake struct {
 	Key      Key
+	Scope    Scope
 	Kind     Kind
 	Elements int  // number of elements, at least one
 	Certain  bool // the elements are certain to arrive, and to remain until the waiters are served
@@ -24,7 +25,7 @@ func (r *Registry) Pops(k Key) bool {
 // there are elements for. fn must not modify the registry.
 func (r *Registry) EachNext(w Wake, fn func(*Waiter)) {
 	if w.Kind == Streams || w.Kind == AnyKind {
-		r.EachFirst(w.Key, fn)
+		r.EachFirst(Signal{w.Key, w.Scope}, fn)
 	}
 	l := r.queues[w.Key]
 	if l == nil {

@@ -1,6 +1,8 @@
 package blocking
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/state/trees"
@@ -46,6 +48,12 @@ type Wait struct {
 	MinIdle         int64
 	PollAt          int64
 	AcceptsReleased bool
+	// Addressed is set if the group has delivery rules for every key. The scope Unaddressed then omits the waiter.
+	Addressed bool
+	// Exclusive is set if only one consumer of the group is served. The waiter then queues only with those of the same Member.
+	Exclusive bool
+	// Unfinished marks a command without BLOCK that must run again, because its work takes several log entries.
+	Unfinished bool
 	// Args is the command to run again, when it differs from the received one: IDs like '$' are resolved when the wait
 	// begins.
 	Args [][]byte
@@ -82,9 +90,9 @@ type Registry struct {
 // keyQueues holds the waiters of one key: one queue for XREAD, one per group for XREADGROUP, and one per kind for commands that pop
 // elements.
 type keyQueues struct {
-	shared queue
-	groups map[string]*groupQueue
-	pops   []kindQueue
+	shared            queue
+	groups, addressed groupQueues // without and with Wait.Addressed
+	pops              []kindQueue
 }
 
 type kindQueue struct {
@@ -92,7 +100,18 @@ type kindQueue struct {
 	queue
 }
 
-func (q *keyQueues) empty() bool { return q.shared.empty() && len(q.groups) == 0 && len(q.pops) == 0 }
+func (q *keyQueues) empty() bool {
+	return q.shared.empty() && len(q.groups)+len(q.addressed) == 0 && len(q.pops) == 0
+}
+
+type groupQueues map[Address]*groupQueue
+
+func (q *keyQueues) groupsOf(w *Waiter) *groupQueues {
+	if w.Addressed {
+		return &q.addressed
+	}
+	return &q.groups
+}
 
 // groupQueue holds the waiters of one group for one key. Waiters that accept released entries are also in a second queue, so that the
 // first of them can be found quickly.
@@ -116,7 +135,7 @@ func (r *Registry) Keys() int { return len(r.queues) }
 // KeysOfGroups returns the number of keys with a queued consumer group waiter.
 func (r *Registry) KeysOfGroups() (n int) {
 	for _, l := range r.queues {
-		if len(l.groups) > 0 {
+		if len(l.groups)+len(l.addressed) > 0 {
 			n++
 		}
 	}
@@ -164,10 +183,11 @@ func (r *Registry) Release(w *Waiter) {
 }
 
 // Revise updates what w waits for, except the keys, because the settings of its group may have changed since it started waiting. w
-// keeps its queue position.
-func (r *Registry) Revise(w *Waiter, want *Wait) {
-	if w.Claim == want.Claim && w.MinIdle == want.MinIdle && w.Member == want.Member && w.AcceptsReleased == want.AcceptsReleased {
-		return
+// keeps its queue position. Revise reports whether w has moved to other queues, in which case its former neighbors may have to follow.
+func (r *Registry) Revise(w *Waiter, want *Wait) (moved bool) {
+	moved = w.Addressed != want.Addressed || w.Exclusive != want.Exclusive
+	if !moved && w.Claim == want.Claim && w.MinIdle == want.MinIdle && w.Member == want.Member && w.AcceptsReleased == want.AcceptsReleased {
+		return false
 	}
 	if !w.reserved {
 		r.dequeue(w)
@@ -176,12 +196,14 @@ func (r *Registry) Revise(w *Waiter, want *Wait) {
 		r.leaveClass(w)
 	}
 	w.Claim, w.MinIdle, w.Member, w.AcceptsReleased, w.PollAt = want.Claim, want.MinIdle, want.Member, want.AcceptsReleased, want.PollAt
+	w.Addressed, w.Exclusive = want.Addressed, want.Exclusive
 	if w.Claim {
 		r.joinClass(w)
 	}
 	if !w.reserved {
 		r.enqueue(w)
 	}
+	return moved
 }
 
 // Remove removes w. It reports whether w was in the registry.
@@ -207,24 +229,42 @@ func (r *Registry) EachShared(k Key, fn func(*Waiter)) {
 	}
 }
 
-// EachFirst calls fn, for each group, with the first waiter queued for k. The calls are in order of arrival, so they do not depend on
+// EachFirst calls fn, for each group in the scope, with its first waiter. The calls are in order of arrival, so they do not depend on
 // map iteration order.
-func (r *Registry) EachFirst(k Key, fn func(*Waiter)) {
-	r.eachFirst(k, fn, func(g *groupQueue) *queue { return &g.all })
+func (r *Registry) EachFirst(s Signal, fn func(*Waiter)) {
+	r.eachFirst(s, fn, func(g *groupQueue) *queue { return &g.all })
 }
 
-func (r *Registry) eachFirst(k Key, fn func(*Waiter), of func(*groupQueue) *queue) {
-	l := r.queues[k]
+func (r *Registry) eachFirst(s Signal, fn func(*Waiter), of func(*groupQueue) *queue) {
+	l := r.queues[s.Key]
 	if l == nil {
 		return
 	}
-	first := queue{}
-	for _, g := range l.groups {
+	first := make([]*Waiter, 0, 4)
+	add := func(g *groupQueue) {
 		if w, ok := of(g).first(); ok {
-			first.add(w)
+			first = append(first, w)
 		}
 	}
-	first.each(fn)
+	switch s.reach {
+	case addressed:
+		if g := l.addressed[s.to]; g != nil {
+			add(g)
+		}
+	case everyone:
+		for _, g := range l.addressed {
+			add(g)
+		}
+		fallthrough
+	case unaddressed:
+		for _, g := range l.groups {
+			add(g)
+		}
+	}
+	slices.SortFunc(first, func(a, b *Waiter) int { return cmp.Compare(a.number, b.number) })
+	for _, w := range first {
+		fn(w)
+	}
 }
 
 func (r *Registry) enqueue(w *Waiter) {
@@ -268,13 +308,14 @@ func (q *keyQueues) enqueue(w *Waiter) {
 		q.shared.add(w)
 		return
 	}
-	g := q.groups[w.Group]
+	groups := q.groupsOf(w)
+	g := (*groups)[w.Address()]
 	if g == nil {
-		if q.groups == nil {
-			q.groups = make(map[string]*groupQueue, 1)
+		if *groups == nil {
+			*groups = make(groupQueues, 1)
 		}
 		g = &groupQueue{}
-		q.groups[w.Group] = g
+		(*groups)[w.Address()] = g
 	}
 	g.all.add(w)
 	if w.AcceptsReleased {
@@ -291,7 +332,8 @@ func (q *keyQueues) dequeue(w *Waiter) {
 		q.shared.remove(w)
 		return
 	}
-	g := q.groups[w.Group]
+	groups := q.groupsOf(w)
+	g := (*groups)[w.Address()]
 	if g == nil {
 		return // already removed, because the command names the key twice
 	}
@@ -300,7 +342,7 @@ func (q *keyQueues) dequeue(w *Waiter) {
 		g.released.remove(w)
 	}
 	if g.all.empty() {
-		delete(q.groups, w.Group)
+		delete(*groups, w.Address())
 	}
 }
 

@@ -96,7 +96,7 @@ func compare(t *rapid.T, r *blocking.Registry, tw *twin) {
 			t.Fatalf("%v: shared line %v, want %v", k, shared, want)
 		}
 		got := map[*blocking.Waiter]bool{}
-		r.EachFirst(k, func(w *blocking.Waiter) { got[w] = true })
+		r.EachFirst(blocking.Signal{Key: k}, func(w *blocking.Waiter) { got[w] = true })
 		want := map[*blocking.Waiter]bool{}
 		for _, g := range []string{"g", "h"} {
 			if line := tw.line(k, false, g); len(line) > 0 {
@@ -143,7 +143,7 @@ func TestEachFirstKeepsTheOrderOfArrival(t *testing.T) {
 		want = append(want, w)
 	}
 	var got []*blocking.Waiter
-	r.EachFirst(keys[0], func(w *blocking.Waiter) { got = append(got, w) })
+	r.EachFirst(blocking.Signal{Key: keys[0]}, func(w *blocking.Waiter) { got = append(got, w) })
 	if !slices.Equal(got, want) {
 		t.Fatal("the groups' first waiters do not come in the order of their arrival")
 	}

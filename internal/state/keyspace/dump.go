@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/decode"
 )
 
@@ -15,7 +16,7 @@ import (
 //
 //	magic     "MR", which no RDB type begins with
 //	version   byte: 1; 2 for a stream with a producers section; 3 for one with anything
-//	          that version 0.1.0 cannot read
+//	          that version 0.1.0 cannot read; 4 for a stream with delivery rules
 //	sections  as in a snapshot, from the key's own section on, each as kind (byte),
 //	          length (varint), body. Database, name, deadline and version are empty
 //	checksum  CRC-64 (ECMA) of all preceding bytes, 8 bytes, little endian
@@ -24,6 +25,7 @@ const (
 	dumpVersion  = 1
 	dumpWithIDMP = 2 // a stream with sections that version 1 does not have
 	dumpLevel2   = 3 // a value that requires feature level 2
+	dumpLevel4   = 4 // a value that requires feature level 4
 	dumpHead     = len(dumpMagic) + 1
 	dumpTail     = 8
 )
@@ -57,6 +59,9 @@ func (k *Key) writeDump(w io.Writer, form chunkForm) {
 	if k.needsLevel2() {
 		version = dumpLevel2
 	}
+	if k.needsLevel4() {
+		version = dumpLevel4
+	}
 	p := dumpPacker{to: w}
 	p.write(append([]byte(dumpMagic), version))
 	s := snapshotter{w: &p, form: form}
@@ -69,8 +74,17 @@ func (k *Key) writeDump(w io.Writer, form chunkForm) {
 }
 
 // DumpNeedsLevel2 reports whether reading the dump requires a release that supports feature level 2.
-func DumpNeedsLevel2(b []byte) bool {
-	return len(b) >= dumpHead && string(b[:len(dumpMagic)]) == dumpMagic && b[len(dumpMagic)] == dumpLevel2
+func DumpNeedsLevel2(b []byte) bool { return hasDumpVersion(b, dumpLevel2) || DumpNeedsLevel4(b) }
+
+// DumpNeedsLevel4 is like DumpNeedsLevel2.
+func DumpNeedsLevel4(b []byte) bool { return hasDumpVersion(b, dumpLevel4) }
+
+func hasDumpVersion(b []byte, version byte) bool {
+	return len(b) >= dumpHead && string(b[:len(dumpMagic)]) == dumpMagic && b[len(dumpMagic)] == version
+}
+
+func (k *Key) needsLevel4() bool {
+	return k.stream() != nil && slices.ContainsFunc(k.stream().groups, func(g *heldGroup) bool { return groups.NeedsLevel4(g.group) })
 }
 
 func (k *Key) needsLevel2() bool {
@@ -112,7 +126,7 @@ func (d *Dumped) Stream() *StreamValue { return d.key.stream() }
 // valid value. It never panics.
 func ParseDump(b []byte) (*Dumped, error) {
 	end := len(b) - dumpTail
-	if end < dumpHead || string(b[:len(dumpMagic)]) != dumpMagic || b[len(dumpMagic)] > dumpLevel2 || b[len(dumpMagic)] < dumpVersion ||
+	if end < dumpHead || string(b[:len(dumpMagic)]) != dumpMagic || b[len(dumpMagic)] > dumpLevel4 || b[len(dumpMagic)] < dumpVersion ||
 		crc64.Checksum(b[:end], dumpTable) != binary.LittleEndian.Uint64(b[end:]) {
 		return nil, ErrNotADump
 	}
@@ -130,8 +144,15 @@ func ParseDump(b []byte) (*Dumped, error) {
 	if err := rs.endKey(); err != nil || rs.key == nil {
 		return nil, rs.corrupt(sectionKey, errors.Join(errOrder, err))
 	}
-	if rs.key.needsLevel2() != DumpNeedsLevel2(b) {
-		return nil, rs.corrupt(sectionKey, errMalformed) // release 0.1.0 also rejects it
+	if rs.key.needsLevel2() != DumpNeedsLevel2(b) || rs.key.needsLevel4() != DumpNeedsLevel4(b) {
+		return nil, rs.corrupt(sectionKey, errMalformed) // older releases also reject it
+	}
+	if DumpNeedsLevel4(b) { // a client may have altered the sub-queues
+		for _, g := range rs.key.stream().groups {
+			if err := g.group.Check(); err != nil {
+				return nil, rs.corrupt(sectionKey, err)
+			}
+		}
 	}
 	return &Dumped{rs.key}, nil
 }

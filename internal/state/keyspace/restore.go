@@ -211,6 +211,7 @@ func (rs *restorer) endKey() error {
 		if err := rs.endStream(); err != nil {
 			return err
 		}
+		k.stream().RulesChanged()
 		k.stream().requestedAt = k.stream().initialMaintenance()
 		k.stream().scheduleMaintenance()
 	}

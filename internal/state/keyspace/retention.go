@@ -104,9 +104,9 @@ func (s *StreamValue) ClearMaintenanceRequest() {
 }
 
 // initialMaintenance returns when a restored stream first needs maintenance: 1 (immediately) if it has a retention policy or a group
-// with an idle limit, and otherwise 0 (never).
+// with delivery rules or an idle limit, and otherwise 0 (never).
 func (s *StreamValue) initialMaintenance() int64 {
-	if s.retention != nil || slices.ContainsFunc(s.groups, func(g *heldGroup) bool { return g.group.Policy().LongestAway() > 0 }) {
+	if s.retention != nil || s.HasRules() || slices.ContainsFunc(s.groups, func(g *heldGroup) bool { return g.group.Policy().LongestAway() > 0 }) {
 		return 1
 	}
 	return 0

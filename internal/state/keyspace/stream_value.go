@@ -22,6 +22,7 @@ type StreamValue struct {
 	groupBytes    int64        // sum of the groups' bytes
 	sums          StreamSums   // tiered storage totals, when last measured
 	retention     *Retention   // nil if none is set
+	rules         *RuleIndex   // nil if no group has delivery rules
 	scheduled     scheduled.Entries
 	requestedAt   int64 // see RequestMaintenance; may differ between replicas
 	maintenanceAt int64 // its time in the database's maintenance queue; 0 if it is not queued
@@ -57,7 +58,7 @@ func (s *StreamValue) withEntries(entries *streams.Stream, epoch uint64) *Stream
 	return &StreamValue{
 		Stream: entries, db: s.db, name: s.name, producers: s.producers.Clone(), groups: slices.Clone(s.groups),
 		epoch: epoch, bytes: s.bytes, groupBytes: s.groupBytes, sums: s.sums, maintenanceAt: s.maintenanceAt,
-		retention: s.retention, scheduled: s.scheduled.Clone(), requestedAt: s.requestedAt,
+		retention: s.retention, rules: s.rules, scheduled: s.scheduled.Clone(), requestedAt: s.requestedAt,
 	}
 }
 
@@ -170,6 +171,9 @@ func (s *StreamValue) DropGroup(name []byte) bool {
 		g.removed = true
 	}
 	s.groups = slices.Delete(s.groups, i, i+1)
+	if g.group.Rules() != nil {
+		s.RulesChanged()
+	}
 	s.db.state.changed = true
 	return true
 }

@@ -1,0 +1,92 @@
+package commands
+
+import (
+	"math"
+
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/streams"
+)
+
+const (
+	// rulesEvery is the interval, in ms, at which the groups of a stream that changes skip, sort and expire entries without a reader.
+	rulesEvery = 500
+	// rulesAfterError replaces rulesEvery for an idle stream whose cold entries cannot be read.
+	rulesAfterError = 10_000
+	// keepUpEvery is after how many new entries XADD itself sorts them into sub-queues.
+	keepUpEvery = 256
+	// unreadableMark precedes the database of a stream in "tend" if the leader could not load the cold entries for its rules.
+	unreadableMark = "!"
+)
+
+// nextRulesTick rounds a time up, so that one log entry serves many streams.
+func nextRulesTick(after int64) int64 {
+	return min(after, math.MaxInt64-rulesEvery)/rulesEvery*rulesEvery + rulesEvery
+}
+
+// rulesChanged is called after a group has gained, changed or lost delivery rules.
+func rulesChanged(c *Call, key []byte, s *keyspace.StreamValue) {
+	s.RulesChanged()
+	s.RequestMaintenance(c.Now)
+	c.Signal(key)
+}
+
+// maintenanceBudget returns the budget for each group of one among several streams.
+func maintenanceBudget(s *keyspace.StreamValue, streams int) int {
+	return max(2*groups.StepBudget/streams/len(s.RuleIndex().All), minStepBudget)
+}
+
+// maintainRules runs a step for each group that has delivery rules. It returns when to run again, or 0 for never.
+func maintainRules(c *Call, key []byte, s *keyspace.StreamValue, t *streamMaintenance) (next int64) {
+	switch {
+	case !s.HasRules():
+		return 0
+	case t.unreadable:
+		return c.Now + rulesAfterError
+	}
+	next = math.MaxInt64
+	budget, dropped := maintenanceBudget(s, t.streams), false
+	for _, name := range s.RuleIndex().All {
+		g := s.GroupForWrite([]byte(name))
+		host := stepHost{c: c, q: newQueueGroup(s, g, key, []byte(name))}
+		step := host.step(budget)
+		next = min(next, step.Maintain(g.Rules()))
+		if step.Budget < budget && g.Policy().Queue() {
+			signalGroup(c, string(key), name, g)
+		}
+		g.See(min(g.Rules().PausedUntil(), c.Now)) // a pause does not count toward GROUPIDLE
+		dropped = g.Rules().DropIfUnused(c.Now) || dropped
+	}
+	if dropped {
+		rulesChanged(c, key, s)
+	}
+	switch {
+	case next == math.MaxInt64:
+		return 0
+	case next <= c.Now:
+		return c.Now
+	}
+	return nextRulesTick(next - 1)
+}
+
+// keepUp sorts the latest entries into sub-queues. The lookahead thus keeps up with any rate of XADD.
+func keepUp(c *Call, s *keyspace.StreamValue) {
+	if s.EntriesAdded()%keepUpEvery != 0 {
+		return
+	}
+	for _, name := range s.RuleIndex().Sorting {
+		step := groups.Step{Stream: s.Stream, Now: c.Now, Budget: groups.StepBudget / 8}
+		step.KeepUp(s.GroupForWrite([]byte(name)).Rules())
+	}
+}
+
+// deleteFromStream deletes an entry from a stream and from the sub-queues of its groups, so that their lag stays exact.
+func deleteFromStream(s *keyspace.StreamValue, id streams.ID) bool {
+	deleted := s.Delete(id)
+	if deleted && s.HasRules() {
+		for _, name := range s.RuleIndex().Sorting {
+			s.GroupForWrite([]byte(name)).Rules().Forget(id)
+		}
+	}
+	return deleted
+}

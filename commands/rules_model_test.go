@@ -1,0 +1,247 @@
+package commands_test
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// ruleModel is a naive model of one work queue with delivery rules. It does not predict which entry is delivered, but decides for each
+// entry whether the rules allow that.
+type ruleModel struct {
+	ruleSettings
+	jobs       []*modelJob
+	now, began int64
+	changes    int
+	served     []modelDelivery
+	passed     map[string][]string // for each value that could deliver, the values that were served before it
+
+	pausedUntil, renewed int64
+	owner                string
+	epoch                int
+}
+
+// ruleSettings are the optional settings; zero is off.
+type ruleSettings struct {
+	sortBy                                      string
+	batch, keyLimit, maxInFlight, rate, keyRate int
+	expire                                      int64
+	filtered, exclusive                         bool
+}
+
+// The fixed settings. The window is so short that its buckets are single milliseconds.
+const (
+	modelAckWait  = 100
+	modelWindow   = 50
+	modelAttempts = 3
+)
+
+type modelJob struct {
+	id, value string
+	added     int64
+	done      bool
+	owner     string
+	since     int64 // when it was delivered, or when its delay ends
+	change    int   // orders the jobs with the same time
+	count     int
+	retry     bool
+	redriven  bool
+}
+
+type modelDelivery struct {
+	at    int64
+	value string
+}
+
+func (s *ruleSettings) String() string {
+	text := fmt.Sprintf("ACKWAIT %d BACKOFF 0 0 DEADLETTER %d {s}.dead", modelAckWait, modelAttempts)
+	add := func(on bool, format string, args ...any) {
+		if on {
+			text += " " + fmt.Sprintf(format, args...)
+		}
+	}
+	add(s.sortBy != "", "%s k", s.sortBy)
+	add(s.batch > 0, "BATCH %d", s.batch)
+	add(s.keyLimit > 0, "KEYLIMIT %d", s.keyLimit)
+	add(s.maxInFlight > 0, "MAXINFLIGHT %d", s.maxInFlight)
+	add(s.rate > 0, "RATE %d %d", s.rate, modelWindow)
+	add(s.keyRate > 0, "KEYRATE %d %d", s.keyRate, modelWindow)
+	add(s.expire > 0, "EXPIRE %d", s.expire)
+	add(s.filtered, "FILTER type yes.*")
+	add(s.exclusive, "EXCLUSIVE")
+	return text
+}
+
+// open returns the unfinished jobs that meet a condition, oldest first.
+func (m *ruleModel) open(is func(*modelJob) bool) []*modelJob {
+	return slices.DeleteFunc(slices.Clone(m.jobs), func(j *modelJob) bool { return j.done || !is(j) })
+}
+
+func (m *ruleModel) any(is func(*modelJob) bool) bool { return len(m.open(is)) > 0 }
+
+func (m *ruleModel) find(id string) *modelJob {
+	return m.jobs[slices.IndexFunc(m.jobs, func(j *modelJob) bool { return j.id == id })]
+}
+
+func (m *ruleModel) before(a, b *modelJob) bool {
+	return slices.Index(m.jobs, a) < slices.Index(m.jobs, b)
+}
+func (m *ruleModel) ordered(j *modelJob) bool { return m.sortBy == "ORDERBY" && j.value != "" }
+func (m *ruleModel) delayed(j *modelJob) bool { return j.owner == "" && j.since > m.now }
+func (m *ruleModel) dead(j *modelJob) bool    { return j.count >= modelAttempts || m.expired(j, m.now) }
+
+func (m *ruleModel) timedOut(j *modelJob) bool {
+	return j.owner != "" && max(j.since, m.began)+modelAckWait <= m.now
+}
+
+func (m *ruleModel) expired(j *modelJob, at int64) bool {
+	return m.expire > 0 && !j.redriven && at-j.added > m.expire
+}
+
+// overRate reports whether a limit is reached for one value, or for all if value is nil.
+func (m *ruleModel) overRate(limit int, value *string) bool {
+	n := 0
+	for _, d := range m.served {
+		if m.now-d.at <= modelWindow && (value == nil || *value == d.value) {
+			n++
+		}
+	}
+	return limit > 0 && n >= limit
+}
+
+func (m *ruleModel) closedTo(consumer string) bool {
+	return m.now < m.pausedUntil || m.overRate(m.rate, nil) || m.exclusive && consumer != m.owner
+}
+
+// obstacle returns the rule that forbids the delivery of a job now, or "". batch holds the jobs that it would join.
+func (m *ruleModel) obstacle(j *modelJob, consumer string, batch []*modelJob) string {
+	others := m.open(func(o *modelJob) bool { return o != j && o.owner != "" })
+	switch {
+	case m.closedTo(consumer):
+		return "a pause, RATE or EXCLUSIVE"
+	case m.maxInFlight > 0 && len(others) >= m.maxInFlight:
+		return "MAXINFLIGHT"
+	}
+	return m.ownObstacle(j, batch)
+}
+
+// ownObstacle is like obstacle for the rules that do not concern the whole group.
+func (m *ruleModel) ownObstacle(j *modelJob, batch []*modelJob) string {
+	sibling := func(o *modelJob) bool { return o != j && o.value == j.value && !slices.Contains(batch, o) }
+	inFlight := len(m.open(func(o *modelJob) bool { return sibling(o) && o.owner != "" }))
+	switch {
+	case j.done || m.dead(j):
+		return "it is filtered, finished or dead"
+	case j.owner != "" && !m.timedOut(j), m.delayed(j):
+		return "it is not due"
+	case m.overRate(m.keyRate, &j.value):
+		return "KEYRATE"
+	case m.keyLimit > 0 && inFlight >= m.keyLimit:
+		return "KEYLIMIT"
+	case m.ordered(j) && (inFlight > 0 || m.any(func(o *modelJob) bool { return sibling(o) && m.delayed(o) })):
+		return "its value is busy"
+	case m.exclusive && m.sortBy == "" && m.any(func(o *modelJob) bool { return m.before(o, j) && o.owner == "" && (m.delayed(o) || !m.dead(o)) }):
+		return "an earlier job"
+	}
+	return ""
+}
+
+// overtaken returns a job that a read must deliver before j, or nil. The position of a redriven job is not modeled.
+func (m *ruleModel) overtaken(j *modelJob, consumer string, batch []*modelJob) *modelJob {
+	for _, o := range m.open(func(o *modelJob) bool { return o != j && m.obstacle(o, consumer, batch) == "" }) {
+		switch {
+		case m.sortBy == "PRIORITYBY" && o.value > j.value:
+			return o
+		case m.sortBy != "" && o.value != j.value, o.redriven, j.redriven:
+		case m.before(o, j) && (m.sortBy != "" || !j.retry && j.owner == ""):
+			return o
+		}
+	}
+	return nil
+}
+
+// takeTurn returns a value that has waited while j's value was served twice, if there is one.
+func (m *ruleModel) takeTurn(j *modelJob) (starved string, ok bool) {
+	m.forgetIdleValues()
+	delete(m.passed, j.value)
+	for _, value := range modelValues {
+		if value == j.value || !m.canDeliver(value) || m.sortBy != "FAIRBY" && m.sortBy != "ORDERBY" {
+			continue
+		}
+		if slices.Contains(m.passed[value], j.value) {
+			return value, true
+		}
+		m.passed[value] = append(m.passed[value], j.value)
+	}
+	return "", false
+}
+
+// modelValues are the values of the field k; "" stands for an entry without it.
+var modelValues = []string{"1", "2", "3", ""}
+
+func (m *ruleModel) canDeliver(value string) bool {
+	return m.any(func(o *modelJob) bool { return o.value == value && m.ownObstacle(o, nil) == "" })
+}
+
+func (m *ruleModel) forgetIdleValues() {
+	for value := range m.passed {
+		if !m.canDeliver(value) {
+			delete(m.passed, value)
+		}
+	}
+}
+
+func (m *ruleModel) assign(j *modelJob, consumer string) {
+	m.changes++
+	j.owner, j.since, j.change = consumer, m.now, m.changes
+}
+
+func (m *ruleModel) deliver(j *modelJob, consumer string) {
+	m.assign(j, consumer)
+	j.count++
+	m.served = append(m.served, modelDelivery{m.now, j.value})
+}
+
+// release takes a job from its consumer, and with it the rest of its batch.
+func (m *ruleModel) release(j *modelJob, delay int64) {
+	if j.owner == "" {
+		return
+	}
+	for _, later := range m.open(func(o *modelJob) bool { return m.ordered(j) && o.value == j.value && o.owner != "" && m.before(j, o) }) {
+		later.owner, later.since, later.retry = "", 0, true
+		later.count--
+	}
+	j.owner, j.since, j.retry = "", m.now+delay, true
+}
+
+func (m *ruleModel) releaseAll(consumer string) {
+	for _, j := range m.open(func(j *modelJob) bool { return j.owner == consumer }) {
+		m.release(j, 0)
+	}
+	if m.exclusive {
+		clear(m.passed) // these jobs precede all others
+	}
+}
+
+func (m *ruleModel) renew(consumer string) {
+	if consumer == m.owner {
+		m.renewed = m.now
+	}
+}
+
+// beginRead applies what a read does before it delivers.
+func (m *ruleModel) beginRead(consumer string) {
+	if m.exclusive && consumer != m.owner && (m.owner == "" || max(m.renewed, m.began)+modelAckWait <= m.now) {
+		m.releaseAll(m.owner)
+		m.owner = consumer
+		m.epoch++
+	}
+	if m.closedTo(consumer) || m.sortBy == "" && !m.exclusive {
+		return
+	}
+	late := m.open(m.timedOut)
+	slices.SortFunc(late, func(a, b *modelJob) int { return cmp.Compare(a.change, b.change) })
+	for _, j := range late {
+		m.release(j, 0)
+	}
+}

@@ -1,0 +1,138 @@
+package commands_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/commands"
+)
+
+// expect runs lines of the form "command => part of the reply".
+func (m *queueMachine) expect(t *testing.T, lines string) {
+	t.Helper()
+	for line := range strings.Lines(strings.TrimSpace(lines)) {
+		command, want, _ := strings.Cut(strings.TrimSpace(line), " => ")
+		if got := runLine(t, m, command); !strings.Contains(got, want) || want == "" && strings.HasPrefix(got, "-") {
+			t.Fatalf("%s\n got %s\nwant %s", command, got, want)
+		}
+	}
+}
+
+func TestRulesWithoutAReader(t *testing.T) {
+	for name, lines := range map[string]string{
+		"skipped entries count as acknowledged, but not during a pause": `
+			XQ.SET jobs MAXLEN 0 ACKED
+			XQ.SET jobs GROUP g FILTER k a
+			XQ.PAUSE jobs g 2000
+			XADD jobs * k b
+			~
+			XLEN jobs => 1
+			~
+			XLEN jobs => 0
+			XQ.INFO jobs => "skipped", 1,`,
+		"a pause does not count toward GROUPIDLE": `
+			XQ.SET jobs GROUP g GROUPIDLE 60000
+			XQ.PAUSE jobs g
+			PASS 100000
+			XQ.RESUME jobs g
+			PASS 0
+			PASS 59000
+			XQ.INFO jobs g => "paused", 0
+			PASS 2000
+			XQ.INFO jobs g => NOGROUP`,
+		"a trim empties the sub-queues": `
+			XQ.SET jobs GROUP g ACKWAIT 1000 FAIRBY k
+			XADD jobs 1 k a
+			XADD jobs 2 k a
+			XADD jobs 3 k a
+			~
+			XTRIM jobs MAXLEN 2
+			XDEL jobs 3
+			XQ.INFO jobs => "lag", 1,
+			~
+			XINFO GROUPS jobs => "last-delivered-id", "1-0"`,
+		"an expired entry waits for its dead-letter stream": `
+			XQ.SET jobs GROUP g ACKWAIT 1000 DEADLETTER 5 {jobs}.dead EXPIRE 1
+			SET {jobs}.dead text
+			XADD jobs 1 k a
+			~
+			DEL {jobs}.dead
+			PASS 61000
+			R c => nil
+			XRANGE {jobs}.dead - + => "expired"`,
+		"a redriven entry with a new ID does not expire": `
+			XQ.SET jobs GROUP g ACKWAIT 1000 DEADLETTER 5 {jobs}.dead EXPIRE 1
+			XADD jobs 1 k a
+			~
+			XDEL jobs 1
+			XQ.REDRIVE {jobs}.dead jobs g - +
+			XADD jobs * k b
+			~
+			XLEN {jobs}.dead => 1
+			XREADGROUP GROUP g c STREAMS jobs > => ["k", "a"]]]`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := &queueMachine{applier: newApplier()}
+			m.expect(t, "XGROUP CREATE jobs g 0 MKSTREAM"+lines)
+		})
+	}
+}
+
+func TestFilteredGroupsShareOneLogEntry(t *testing.T) {
+	a := newApplier()
+	for _, group := range strings.Split("abcdefghij", "") {
+		a.do("XGROUP", "CREATE", "s", group, "0", "MKSTREAM")
+		a.do("XQ.SET", "s", "GROUP", group, "FILTER", "k", group)
+	}
+	runMaintenance(a)
+	entries := 0
+	for range 100 {
+		a.do("XADD", "s", "*", "k", "a")
+		a.now += 10
+		entries += runMaintenance(a)
+	}
+	if wakes := a.machine.Wakes(a.request("XADD", "s", "*", "k", "a"), nil); entries != 2 || a.machine.NextMaintenance() != 0 || len(wakes) != 2 {
+		t.Errorf("%d log entries in a second, the next at %d; an XADD wakes %v", entries, a.machine.NextMaintenance(), wakes)
+	}
+}
+
+func TestOrderSurvivesTheUpgradeToRules(t *testing.T) {
+	m := &queueMachine{applier: applierAt(3)}
+	m.expect(t, `
+		XGROUP CREATE jobs g 0 MKSTREAM
+		XQ.SET jobs GROUP g ACKWAIT 1000 ORDERBY k
+		XADD jobs 1 k a
+		XADD jobs 2 k a
+		XADD jobs 3 k a
+		XREADGROUP GROUP g c STREAMS jobs >
+		XACK jobs g 1
+		EVAL return(redis.call('XQ.SET','jobs','GROUP','g','FILTER','k','a')) 0 => syntax error`)
+	m.machine.AtLevel(4)
+	m.expect(t, `
+		R c => 2-0
+		R c => nil
+		XACK jobs g 2
+		COPY jobs copy
+		R c => 3-0
+		EVAL return(redis.call('RESTORE','jobs',0,redis.call('DUMP','copy'),'REPLACE')) 0 => OK
+		R c => 3-0`)
+}
+
+func TestMaintenanceLoadsColdEntriesBeforeItIsLogged(t *testing.T) {
+	a := newApplier().packing(1, 2)
+	for range 60 {
+		a.do("XADD", "s", "*", "k", "b")
+	}
+	a.do("XGROUP", "CREATE", "s", "g", "0")
+	a.do("XQ.SET", "s", "GROUP", "g", "FILTER", "k", "a")
+	r := commands.Request{Args: a.machine.Maintenance(a.now)}
+	if a.machine.Missing(r, a.now) == nil {
+		t.Fatal("no pack is missing")
+	}
+	r.Args[1] = slices.Concat([]byte("!"), r.Args[1]) // as after a failed load
+	loads := a.packer.Loads
+	if err := a.machine.ApplyInternal(r, 0); err != nil || a.packer.Loads != loads || a.machine.NextMaintenance() <= a.now {
+		t.Errorf("%d loads, the next maintenance at %d: %v", a.packer.Loads-loads, a.machine.NextMaintenance(), err)
+	}
+}

@@ -1,0 +1,106 @@
+package commands
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+)
+
+// XQ.ALTER key [GROUP group] [setting ...] [UNSET name ...]: like XQ.SET, but keeps the settings that are not named.
+var xqAlter = parsed(Command{
+	Name: "xq.alter", Syntax: "XQ.ALTER key [GROUP group] [setting ...] [UNSET name [name ...]]",
+	Summary: "Changes the named settings of a stream or a consumer group, and keeps the others.",
+	Differences: "It accepts the settings of XQ.SET. `UNSET` comes last, and turns settings off. The given FILTER options replace all " +
+		"earlier ones. If the result is not a valid combination, nothing changes.",
+	Since: "0.4.0", Group: "queue", Complexity: "O(1)",
+	Level:     levelRules,
+	Arguments: slices.Concat(settingsArguments, []Argument{{Name: "name", Type: "string", Token: "UNSET", Optional: true, Multiple: true}}),
+	Arity:     -3, Flags: Write | Fast | MovableKeys, Categories: CatWrite | CatStream | CatFast,
+	Keys:     OneKey(1, "RW", "update"),
+	FindKeys: findAlteredKeys,
+	DeadLetterSource: func(args [][]byte, _ func([]byte) *keyspace.Key) int {
+		return int(Yes(findAlteredKeys(args) != nil))
+	},
+	Class: Log,
+}, parseAlter, runXQAlter, nil)
+
+// alteration holds the arguments of XQ.ALTER.
+type alteration struct {
+	first int        // index of the first setting
+	known []Argument // the settings of a stream, or of a group
+	set   [][][]byte // each setting with its values
+	named []*Argument
+}
+
+func parseAlter(args [][]byte) (a alteration, err error) {
+	a.first, a.known = 2, retentionArguments
+	if setsGroup(args) {
+		a.first, a.known = 4, groupArguments
+	}
+	if len(args) <= a.first {
+		return a, ErrSyntax
+	}
+	var unset [][]byte
+	a.set, unset = splitOptions(args[a.first:], a.known)
+	for _, option := range a.set {
+		a.named = append(a.named, findOption(a.known, option[0]))
+	}
+	if len(unset) == 0 {
+		return a, nil
+	}
+	if len(unset) == 1 || !EqualFold(unset[0], "unset") {
+		return a, ErrSyntax
+	}
+	for _, name := range unset[1:] {
+		switch option := findOption(a.known, name); {
+		case option == nil:
+			return a, Instead(errors.New("ERR UNSET needs the names of settings"), name)
+		case slices.Contains(a.named, option):
+			return a, fmt.Errorf("ERR %s is named twice", option.Token)
+		default:
+			a.named = append(a.named, option)
+		}
+	}
+	return a, nil
+}
+
+// findAlteredKeys is findQueueKeys for XQ.ALTER.
+func findAlteredKeys(args [][]byte) []int {
+	a, _ := parseAlter(args)
+	at := a.first
+	for _, option := range a.set {
+		at += len(option)
+		if EqualFold(option[0], "deadletter") {
+			return []int{1, at - 1}
+		}
+	}
+	return nil
+}
+
+func runXQAlter(c *Call, a alteration) error {
+	_, s, err := c.StreamForWrite(c.Args[1])
+	switch {
+	case err != nil:
+		return err
+	case s == nil:
+		return ErrNoSuchKey
+	case !setsGroup(c.Args):
+		return setRetention(c, a.applyTo(retentionArgs(s.Retention())))
+	case s.Group(c.Args[3]) == nil:
+		return noSuchGroup(c.Args[1], c.Args[3])
+	}
+	return setPolicy(c, slices.Concat(c.Args[:a.first], a.applyTo(policyArgs(s.Group(c.Args[3]).Policy()))))
+}
+
+// applyTo returns the options of XQ.SET for the altered settings.
+func (a *alteration) applyTo(current []string) [][]byte {
+	var args [][]byte
+	for _, text := range current {
+		args = append(args, []byte(text))
+	}
+	kept, _ := splitOptions(args, a.known)
+	kept = slices.DeleteFunc(kept, func(option [][]byte) bool { return slices.Contains(a.named, findOption(a.known, option[0])) })
+	return slices.Concat(append(kept, a.set...)...)
+}

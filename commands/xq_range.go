@@ -1,0 +1,107 @@
+package commands
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/state/filter"
+	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// XQ.RANGE key start end [REV] [COUNT n] [FILTER field pattern ...]: the entries of an interval that pass a filter.
+var xqRange = parsed(Command{
+	Name: "xq.range", Syntax: "XQ.RANGE key start end [REV] [COUNT count] [FILTER field pattern ...]",
+	Summary: "Searches a range of a stream. Returns the ID to resume from (`0-0` at the end) and the matching entries.",
+	Differences: "[Patterns](../build/routing.md#patterns) are those of XQ.SET. One call examines at most 65,536 entries, so it can return " +
+		"none before the end. Repeat it with the returned ID as the lower bound, or as the upper bound with `REV`. `REV` accepts the " +
+		"bounds in either order.",
+	Since: "0.4.0", Group: "queue", Complexity: "O(N) with N the number of entries examined.",
+	Level: levelRules,
+	Arguments: []Argument{
+		KeyArgument, {Name: "start", Type: "string"}, {Name: "end", Type: "string"},
+		{Name: "rev", Type: "pure-token", Token: "REV", Optional: true}, CountArgument, filterArgument,
+	},
+	Arity: -4, Flags: ReadOnly, Categories: CatRead | CatStream | CatSlow,
+	Keys:  OneKey(1, "RO", "access"),
+	Class: Read,
+}, parseXQRange, runXQRange, nil)
+
+// Limits for one call of XQ.RANGE. The bytes are those that it compares or reads from disk.
+const (
+	maxSearched      = 1 << 16
+	maxSearchedBytes = 8 << 20
+	maxFoundBytes    = maxReply
+)
+
+// search holds the arguments of XQ.RANGE.
+type search struct {
+	rangeOptions
+	filter *filter.Filter
+}
+
+func parseXQRange(args [][]byte) (o search, err error) {
+	o.rangeOptions, err = parseRange(nil, args[2], args[3])
+	if err != nil {
+		return o, err
+	}
+	r := optionReader{args: args[4:]}
+	for r.next() {
+		switch {
+		case r.isFilter():
+		case r.is("rev"):
+			o.reverse = true
+		case r.is("count"):
+			o.limit = r.number(1, maxNumber)
+		default:
+			r.invalid = true
+		}
+	}
+	if swapped, err := parseRange(nil, args[3], args[2]); err == nil && o.reverse && o.end.Less(o.start) {
+		o.start, o.end = swapped.start, swapped.end
+	}
+	o.filter, err = r.filter()
+	return o, cmp.Or(r.err(), err)
+}
+
+func runXQRange(c *Call, o search) error {
+	s, err := c.Stream(c.Args[1])
+	if err != nil {
+		return err
+	}
+	var cur streams.Cursor
+	switch {
+	case s == nil:
+	case o.reverse:
+		cur = s.RevRange(o.start, o.end)
+	default:
+		cur = s.Range(o.start, o.end)
+	}
+	c.Out = wire.AppendArray(c.Out, 2)
+	at := len(c.Out)
+	next := o.appendMatches(c, &cur)
+	c.Out = slices.Insert(c.Out, at, appendID(nil, next)...)
+	return nil
+}
+
+// appendMatches appends an array of matching entries, and returns the first entry that it has not examined.
+func (o *search) appendMatches(c *Call, cur *streams.Cursor) (next streams.ID) {
+	h := openHeader(&c.Out, o.limit)
+	found, examined, bytes := int64(0), 0, 0
+	for ; cur.Next(); examined++ {
+		if found == o.limit || examined == maxSearched || bytes >= maxSearchedBytes || len(c.Out)-h.at >= maxFoundBytes {
+			next = cur.ID()
+			break
+		}
+		c.scratch = cur.AppendFields(c.scratch[:0])
+		matches, compared := o.filter.Examine(c.scratch)
+		bytes += compared + cur.PackedSize()
+		if matches {
+			c.appendEntry(cur)
+			found++
+		}
+	}
+	c.cost = examined + bytes>>8
+	h.close(&c.Out, '*', found)
+	return next
+}

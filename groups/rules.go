@@ -1,0 +1,183 @@
+package groups
+
+import (
+	"math"
+
+	"github.com/millrace-io/millrace/internal/state/filter"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// Rules is the state of a group's delivery rules, which decide which entries it delivers, when, and to whom. A group that has Rules
+// delivers through a Step. The methods that only report something accept a nil receiver.
+type Rules struct {
+	g      *Group
+	filter *filter.Filter // the compiled Policy.Filter
+	ahead  lookahead
+	window window // deliveries that count against RATE
+
+	expirable table // the IDs of the unowned pending entries to which EXPIRE applies
+	redriven  table // the IDs that are exempt from EXPIRE
+	// After a change of the settings, reindex adds the pending entries to their sub-queues and to expirable.
+	reindex rebuild
+
+	pausedUntil int64
+	owner       ConsumerID // with EXCLUSIVE
+	renewed     int64      // when the owner last renewed its ownership
+}
+
+// Rules returns the state of the group's delivery rules, or nil if it has none.
+func (g *Group) Rules() *Rules { return g.rules }
+
+// EnableRules returns the group's Rules, and creates them if necessary. SetPolicy does the same for every rule except ORDERBY, which
+// also works without them, as in version 0.3.0.
+func (g *Group) EnableRules() *Rules {
+	if g.rules == nil {
+		ids := schema{cols: 2, keys: 2}
+		g.rules = &Rules{g: g, ahead: newLookahead(), window: newWindow(), expirable: newTable(ids), redriven: newTable(ids)}
+		g.rules.reindex.running = g.subs != nil
+	}
+	return g.rules
+}
+
+// DropIfUnused removes the Rules from their group if it has no rule, is not paused, and has delivered its lookahead.
+func (r *Rules) DropIfUnused(now int64) (dropped bool) {
+	if r == nil || r.g.subs != nil || r.g.Policy().NeedsRules() || r.Paused(now) || !r.ahead.empty() {
+		return false
+	}
+	r.g.rules = nil
+	return true
+}
+
+func (r *Rules) tables() [5]*table {
+	return [...]*table{&r.ahead.queued, &r.ahead.skipped, &r.window.table, &r.expirable, &r.redriven}
+}
+
+func (r *Rules) clone(g *Group) *Rules {
+	if r == nil {
+		return nil
+	}
+	c := *r
+	c.g = g
+	for i, t := range r.tables() {
+		*c.tables()[i] = t.clone()
+	}
+	return &c
+}
+
+func (r *Rules) bytes() (n int64) {
+	if r == nil {
+		return 0
+	}
+	for _, t := range r.tables() {
+		n += tableOverhead + t.bytes
+	}
+	return n
+}
+
+// reconfigure adapts the state to a new policy. Later steps do the work that depends on the size of the backlog.
+func (r *Rules) reconfigure(was *Policy) {
+	p := r.g.Policy()
+	r.filter, _ = filter.Decode(p.Filter)
+	sorted := !p.sortsLike(was)
+	if sorted || p.Filter != was.Filter {
+		r.ahead.resort = rebuild{running: !r.ahead.empty()}
+		r.clearQueued()
+	}
+	if sorted && r.g.subs != nil || p.Expire > 0 && was.Expire == 0 {
+		r.reindex.restart()
+	}
+	if s := r.g.subs; s != nil && (p.KeyLimit != was.KeyLimit || p.KeyRate != was.KeyRate) {
+		s.recheckFrom = 0
+	}
+	if p.Expire == 0 {
+		r.expirable.clear()
+		r.redriven.clear()
+	}
+	if p.Rate.Count == 0 {
+		r.window.clear()
+	}
+	if !p.Exclusive {
+		r.owner = NoOwner
+	}
+}
+
+// clearQueued removes the entries of the lookahead from their sub-queues.
+func (r *Rules) clearQueued() {
+	if s := r.g.subs; s != nil {
+		s.queued.clear()
+		s.recheckFrom = 0
+	}
+}
+
+// rebuilding reports whether steps must finish a change of the settings before the group delivers again.
+func (r *Rules) rebuilding() bool {
+	return r.reindex.running || r.ahead.resort.running || r.g.subs.rechecks()
+}
+
+// dequeue removes an entry from the lookahead. The caller must schedule its sub-queue.
+func (r *Rules) dequeue(id streams.ID) (value uint64, ok bool) {
+	if r.ahead.queued.rows == 0 {
+		return 0, false
+	}
+	old, ok := r.ahead.queued.delete(new(idKey(id)))
+	if ok && r.g.subs != nil {
+		r.g.subs.queued.delete(new(valueKey(old[2], id)))
+	}
+	return old[2], ok
+}
+
+// Forget removes an entry that was deleted from the stream from the lookahead.
+func (r *Rules) Forget(id streams.ID) {
+	value, ok := r.dequeue(id)
+	if s := r.g.subs; ok && s != nil {
+		s.schedule(s.get(value))
+	}
+}
+
+// Done reports whether the group has delivered an entry ahead of its last-delivered ID, or has made it pending.
+func (r *Rules) Done(id streams.ID) bool { return r != nil && !r.g.last.Less(id) && !r.ahead.has(id) }
+
+// Pause stops deliveries until the given time, or for ever if it is math.MaxInt64. A time that has passed resumes them.
+func (r *Rules) Pause(until int64) { r.pausedUntil = until }
+
+// PausedUntil returns when the latest pause ends or has ended, or 0.
+func (r *Rules) PausedUntil() int64 {
+	if r == nil {
+		return 0
+	}
+	return r.pausedUntil
+}
+
+// Paused reports whether the group is paused.
+func (r *Rules) Paused(now int64) bool { return r != nil && now < r.pausedUntil }
+
+// Allowance returns how many deliveries a pause and RATE allow at now.
+func (r *Rules) Allowance(now int64) int64 {
+	switch {
+	case r == nil:
+		return math.MaxInt64
+	case r.Paused(now):
+		return 0
+	}
+	n, _ := r.window.allowance(r.g.Policy().Rate, now)
+	return n
+}
+
+// countDeliveries counts n deliveries against RATE.
+func (r *Rules) countDeliveries(now, n int64) {
+	rate := r.g.Policy().Rate
+	if rate.Count == 0 || n == 0 {
+		return
+	}
+	for r.window.nextExpiry(rate) <= now {
+		r.window.pop(rate, now)
+	}
+	r.window.add(rate, now, 0, uint64(n))
+}
+
+// AbandonBatch releases the entries that follow an entry in its batch. It must be called before an entry that has failed leaves the PEL.
+func (r *Rules) AbandonBatch(failed Pending) {
+	if r != nil && failed.Owner != NoOwner {
+		r.g.subs.releaseBatch(failed.ID)
+	}
+}

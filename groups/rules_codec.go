@@ -1,0 +1,205 @@
+package groups
+
+import (
+	"encoding/binary"
+	"math"
+
+	"github.com/millrace-io/millrace/internal/state/decode"
+)
+
+// NeedsLevel4 reports whether a group has state that release 0.3.0 cannot read.
+func NeedsLevel4(g *Group) bool {
+	return g.rules != nil || g.tally.Skipped|g.tally.Expired|g.tally.Epoch != 0
+}
+
+// Kinds of blocks in formatRules, in the order in which they are written. The other tables are derived from them.
+const (
+	queuedBlock = valuesBlock + 1 + iota
+	skippedBlock
+	windowBlock
+	expirableBlock
+	redrivenBlock
+	flagsBlock
+	keyWindowBlock
+	turnsBlock
+)
+
+// ruleFields returns the fields of the header that formatRules adds, in encoding order.
+func ruleFields(t *Tally, p *Policy, hasRules *bool) []any {
+	return []any{
+		&t.Skipped, &t.Expired, &t.Epoch, &p.Filter, &p.Fair, &p.FairBy, &p.Prioritized, &p.PriorityBy, &p.Batch, &p.KeyLimit,
+		&p.Rate.Count, &p.Rate.Window, &p.KeyRate.Count, &p.KeyRate.Window, &p.Expire, &p.Exclusive, hasRules,
+	}
+}
+
+// fields returns the fields of the header that follow if the group has Rules. rows is the number of rows in their blocks.
+func (r *Rules) fields(rows *uint64) []any {
+	a := &r.ahead
+	all := []any{
+		rows, &r.pausedUntil, &r.owner, &r.renewed, &a.floor.Ms, &a.floor.Seq,
+		&a.resort.running, &a.resort.from.Ms, &a.resort.from.Seq, &r.reindex.running, &r.reindex.from.Ms, &r.reindex.from.Seq,
+	}
+	if s := r.g.subs; s != nil {
+		all = append(all, &s.nextTurn, &s.recheckFrom)
+	}
+	return all
+}
+
+func appendFields(b []byte, fields []any) []byte {
+	for _, f := range fields {
+		n, text := uint64(0), ""
+		switch f := f.(type) {
+		case *uint64:
+			n = *f
+		case *int64:
+			n = uint64(*f)
+		case *ConsumerID:
+			n = uint64(*f)
+		case *string:
+			n, text = uint64(len(*f)), *f
+		case *bool:
+			if *f {
+				n = 1
+			}
+		}
+		b = append(binary.AppendUvarint(b, n), text...)
+	}
+	return b
+}
+
+func readFields(d *decode.Reader, fields []any) {
+	for _, f := range fields {
+		n, limit := d.Uvarint(), uint64(math.MaxUint64)
+		switch f := f.(type) {
+		case *uint64:
+			*f = n
+		case *int64:
+			*f, limit = int64(n), math.MaxInt64
+		case *ConsumerID:
+			*f, limit = ConsumerID(n), math.MaxUint32
+		case *string:
+			*f = string(d.Take(n))
+		case *bool:
+			*f, limit = n == 1, 1
+		}
+		if n > limit {
+			d.Fail()
+		}
+	}
+}
+
+// stored returns the tables that a snapshot contains, in the order of the kinds of their blocks.
+func (r *Rules) stored() []*table {
+	all := r.tables()
+	if s := r.g.subs; s != nil {
+		return append(all[:], &s.values, &s.window.table, &s.states)
+	}
+	return all[:]
+}
+
+// storedColumns returns how many columns of a table a block contains.
+func storedColumns(kind byte, t *table) int {
+	if kind == turnsBlock {
+		return 2
+	}
+	return t.cols
+}
+
+func (r *Rules) appendHeader(b []byte) []byte {
+	if r == nil {
+		return b
+	}
+	rows := uint64(0)
+	for _, t := range r.stored() {
+		rows += uint64(t.rows)
+	}
+	return appendFields(b, r.fields(&rows))
+}
+
+func (r *Rules) eachBlock(fn func(block []byte) error) error {
+	for i, t := range r.stored() {
+		kind := byte(queuedBlock + i)
+		appendRow := func(b []byte, r, before *row) []byte {
+			for c := range storedColumns(kind, t) {
+				b = binary.AppendVarint(b, int64(r[c]-before[c]))
+			}
+			return b
+		}
+		if err := eachBlock(kind, t, appendRow, fn); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addBlock restores a block that eachBlock has written. The pending entries must already be restored.
+func (r *Rules) addBlock(kind byte, d *decode.Reader) error {
+	l, tables := r.g.load, r.stored()
+	if kind < max(queuedBlock, l.lastKind) || int(kind-queuedBlock) >= len(tables) {
+		return corrupt("block of kind %d", kind)
+	}
+	t := tables[kind-queuedBlock]
+	for next := (row{}); len(d.Rest) > 0; l.ruleRows-- {
+		for c := range storedColumns(kind, t) {
+			next[c] += uint64(d.Varint())
+		}
+		k := t.keyOf(&next)
+		if d.Failed || l.ruleRows == 0 || kind == l.lastKind && k.compare(&l.lastKey) <= 0 || !r.validRow(kind, &next) {
+			return corrupt("row %v in a block of kind %d", next, kind)
+		}
+		l.lastKind, l.lastKey = kind, k
+		r.addRow(kind, t, &next)
+	}
+	return nil
+}
+
+func (r *Rules) validRow(kind byte, next *row) bool {
+	id := next.id(0)
+	p, pending := r.g.Get(id)
+	switch kind {
+	case queuedBlock:
+		return r.ahead.floor.Less(id) && !r.g.last.Less(id) && next[2] <= maxValue && !pending
+	case skippedBlock:
+		previous, _ := r.ahead.skipped.max()
+		queued, any := r.ahead.queued.seek(new(idKey(next.id(2))))
+		inOrder := r.ahead.floor.Less(next.id(2)) && previous.id(0).Less(next.id(2)) && !id.Less(next.id(2)) && !r.g.last.Less(id)
+		return inOrder && (!any || id.Less(queued.id(0)))
+	case windowBlock, keyWindowBlock:
+		return next[0] <= math.MaxInt64 && next[1] <= maxValue && next[2] <= math.MaxUint32
+	case expirableBlock:
+		return pending && p.Owner == NoOwner && r.g.Policy().Expire > 0
+	case redrivenBlock:
+		_, expires := r.expirable.get(new(idKey(id)))
+		return !expires
+	case flagsBlock:
+		return pending && next[2] <= maxValue && next[3] <= follower|returned && (next[3]&follower == 0 || p.Owner != NoOwner)
+	}
+	_, taken := r.g.subs.turns.get(&key{next[1]})
+	return next[0] <= maxValue && !taken && next[1]&(1<<rankShift-1) < r.g.subs.nextTurn
+}
+
+func (r *Rules) addRow(kind byte, t *table, next *row) {
+	s := r.g.subs
+	switch kind {
+	case flagsBlock:
+		p, _ := r.g.Get(next.id(0))
+		q := s.get(next[2])
+		s.add(&q, p, next[3])
+		s.store(q)
+		return
+	case turnsBlock:
+		q := s.get(next[0])
+		s.setTurn(&q, next[1])
+		s.store(q)
+		return
+	case keyWindowBlock:
+		q := s.get(next[1])
+		q.recent += next[2]
+		s.store(q)
+	case queuedBlock:
+		if s != nil && !r.ahead.resort.awaits(next.id(0)) {
+			s.queued.insert(&row{next[2], next[0], next[1]})
+		}
+	}
+	t.insert(next)
+}

@@ -1,0 +1,362 @@
+package groups
+
+import "github.com/millrace-io/millrace/streams"
+
+// subqueues sorts a group's entries by their value of ORDERBY, FAIRBY or PRIORITYBY, and selects the sub-queue that delivers next.
+// Without Rules it tracks only the pending entries that have an ORDERBY value, and gives no turns.
+type subqueues struct {
+	g *Group
+
+	values    table  // ID -> value, flags: the pending entries
+	parked    table  // parkedColumn, ID: the pending entries that are released or waiting
+	queued    table  // value, ID: the entries of the lookahead, which are not pending
+	followers table  // value, ID: the pending entries with the flag follower
+	states    table  // the columns of subqueue; a row of zeros is omitted
+	turns     table  // turn -> value: the sub-queues that can deliver
+	window    window // deliveries that count against KEYRATE
+
+	nextTurn  uint64
+	waiting   int // entries that wait for another one
+	throttled int // sub-queues with throttledTurn
+	// After a change of the limits, the turns of the values from recheckFrom on may be outdated. It is above maxValue otherwise.
+	recheckFrom uint64
+}
+
+// subqueue holds the counters for one value.
+type subqueue struct {
+	value                     uint64
+	turn                      uint64
+	inFlight, delayed, parked uint64 // its pending entries
+	recent                    uint64 // its deliveries in the window
+}
+
+// Flags of a pending entry.
+const (
+	follower = 1 << iota // it is in flight, and not the first of its batch
+	returned             // it was in flight before, so it is delivered alone
+)
+
+// maxValue is the highest value. Values have 63 bits, because parkedColumn adds one.
+const maxValue = 1<<63 - 1
+
+// A turn is a rank followed by a sequence number, and the lowest turn is served first. Sequence numbers start at firstTurn.
+const (
+	noTurn        = 0 // the sub-queue is empty, or has its maximum in flight
+	throttledTurn = 1 // only KEYRATE holds the sub-queue back
+	firstTurn     = 2
+	rankShift     = 55
+	takeoverRank  = 0 // precedes all priorities
+)
+
+func newSubqueues(g *Group) *subqueues {
+	byValue := schema{cols: 3, keys: 3}
+	return &subqueues{
+		g: g, values: newTable(schema{cols: 4, keys: 2}), parked: newTable(byValue), queued: newTable(byValue), followers: newTable(byValue),
+		states: newTable(schema{cols: 6, keys: 1}), turns: newTable(schema{cols: 2, keys: 1}), window: newWindow(), nextTurn: firstTurn,
+	}
+}
+
+func (s *subqueues) tables() [7]*table {
+	return [...]*table{&s.values, &s.parked, &s.queued, &s.followers, &s.states, &s.turns, &s.window.table}
+}
+
+func (s *subqueues) clone(g *Group) *subqueues {
+	if s == nil {
+		return nil
+	}
+	c := *s
+	c.g = g
+	for i, t := range s.tables() {
+		*c.tables()[i] = t.clone()
+	}
+	return &c
+}
+
+func (s *subqueues) bytes() (n int64) {
+	if s == nil {
+		return 0
+	}
+	for _, t := range s.tables() {
+		n += tableOverhead + t.bytes
+	}
+	return n
+}
+
+func valueKey(value uint64, id streams.ID) key { return key{value, id.Ms, id.Seq} }
+
+// parkedColumn sorts the released entries of a value before its waiting entries.
+func parkedColumn(value uint64, waits bool) uint64 {
+	if waits {
+		return value<<1 | 1
+	}
+	return value << 1
+}
+
+// valueOf returns the value and the flags of a pending entry.
+func (s *subqueues) valueOf(id streams.ID) (value, flags uint64, ok bool) {
+	r, ok := s.values.get(new(idKey(id)))
+	return r[2], r[3], ok
+}
+
+func (s *subqueues) get(value uint64) subqueue {
+	r, _ := s.states.get(&key{value})
+	return subqueue{value, r[1], r[2], r[3], r[4], r[5]}
+}
+
+// store saves the counters of a sub-queue.
+func (s *subqueues) store(q subqueue) {
+	if q == (subqueue{value: q.value}) {
+		s.states.delete(&key{q.value})
+		return
+	}
+	s.states.insert(&row{q.value, q.turn, q.inFlight, q.delayed, q.parked, q.recent})
+}
+
+// schedule is like store, but first gives the sub-queue a turn if it can deliver, and otherwise withdraws its turn.
+func (s *subqueues) schedule(q subqueue) {
+	switch {
+	case s.g.rules == nil:
+	case s.full(q) || s.empty(q):
+		s.setTurn(&q, noTurn)
+	case s.overRate(q):
+		s.setTurn(&q, throttledTurn)
+	case q.turn < firstTurn:
+		s.setTurn(&q, s.newTurn(s.rank(q.value)))
+	}
+	s.store(q)
+}
+
+func (s *subqueues) rank(value uint64) uint64 {
+	if s.g.policy.Prioritized {
+		return 1 + maxPriority - min(value, maxPriority)
+	}
+	return 1
+}
+
+func (s *subqueues) newTurn(rank uint64) uint64 {
+	s.nextTurn++
+	return rank<<rankShift | (s.nextTurn - 1)
+}
+
+func (s *subqueues) setTurn(q *subqueue, turn uint64) {
+	switch q.turn {
+	case turn:
+		return
+	case noTurn:
+	case throttledTurn:
+		s.throttled--
+	default:
+		s.turns.delete(&key{q.turn})
+	}
+	q.turn = turn
+	switch turn {
+	case noTurn:
+	case throttledTurn:
+		s.throttled++
+	default:
+		s.turns.insert(&row{turn, q.value})
+	}
+}
+
+// full reports whether a sub-queue must wait for its pending entries.
+func (s *subqueues) full(q subqueue) bool {
+	if s.ordered(q.value) {
+		return q.inFlight+q.delayed > 0
+	}
+	limit := s.g.policy.KeyLimit
+	return limit > 0 && q.inFlight >= uint64(limit)
+}
+
+func (s *subqueues) overRate(q subqueue) bool {
+	limit := s.g.policy.KeyRate.Count
+	return limit > 0 && q.recent >= uint64(limit)
+}
+
+func (s *subqueues) empty(q subqueue) bool {
+	if q.parked > 0 {
+		return false
+	}
+	_, ok := s.firstQueued(q.value)
+	return !ok
+}
+
+func (s *subqueues) firstParked(q subqueue) (id streams.ID, waits, ok bool) {
+	if q.parked == 0 {
+		return id, false, false
+	}
+	r, ok := s.parked.seek(&key{parkedColumn(q.value, false)})
+	return r.id(1), r[0]&1 == 1, ok
+}
+
+func (s *subqueues) firstQueued(value uint64) (streams.ID, bool) {
+	r, ok := s.queued.seek(&key{value})
+	return r.id(1), ok && r[0] == value
+}
+
+// head returns the next entry of a sub-queue: a retry if there is one, and otherwise the oldest entry.
+func (s *subqueues) head(q subqueue) (c candidate, ok bool) {
+	c.value = q.value
+	id, _, ok := s.firstParked(q)
+	if !ok {
+		c.ID, ok = s.firstQueued(q.value)
+		c.source = inLookahead
+		return c, ok
+	}
+	c.Pending, _ = s.g.Get(id)
+	_, flags, _ := s.valueOf(id)
+	c.retry = c.Count > 0 || flags&returned != 0
+	return c, true
+}
+
+// enqueue adds an entry of the lookahead to its sub-queue.
+func (s *subqueues) enqueue(id streams.ID, value uint64) {
+	s.queued.insert(&row{value, id.Ms, id.Seq})
+	if q := s.get(value); q.turn == noTurn && !s.full(q) {
+		s.schedule(q)
+	}
+}
+
+// add records a pending entry in its sub-queue.
+func (s *subqueues) add(q *subqueue, p Pending, flags uint64) {
+	s.values.insert(&row{p.ID.Ms, p.ID.Seq, q.value, flags})
+	if flags&follower != 0 {
+		s.followers.insert(&row{q.value, p.ID.Ms, p.ID.Seq})
+	}
+	switch {
+	case p.Owner != NoOwner:
+		q.inFlight++
+	case p.Due != 0 && !p.Waits():
+		q.delayed++
+	default:
+		q.parked++
+		s.parked.insert(&row{parkedColumn(q.value, p.Waits()), p.ID.Ms, p.ID.Seq})
+	}
+	if p.Waits() {
+		s.waiting++
+	}
+}
+
+// subtract reverses add, except for the entry's row in values.
+func (s *subqueues) subtract(q *subqueue, p Pending, flags uint64) {
+	if flags&follower != 0 {
+		s.followers.delete(new(valueKey(q.value, p.ID)))
+	}
+	switch {
+	case p.Owner != NoOwner:
+		q.inFlight--
+	case p.Due != 0 && !p.Waits():
+		q.delayed--
+	default:
+		q.parked--
+		s.parked.delete(new(valueKey(parkedColumn(q.value, p.Waits()), p.ID)))
+	}
+	if p.Waits() {
+		s.waiting--
+	}
+}
+
+// inserted is called after an entry has become pending.
+func (s *subqueues) inserted(p Pending, value uint64, how delivery) {
+	if value == 0 && s.g.rules == nil {
+		return
+	}
+	q := s.get(value)
+	s.add(&q, p, s.serve(&q, how, p.Time))
+	s.schedule(q)
+}
+
+// replaced is called after a pending entry has changed.
+func (s *subqueues) replaced(old, p Pending, how delivery) {
+	value, flags, ok := s.valueOf(p.ID)
+	if !ok {
+		return
+	}
+	q := s.get(value)
+	s.subtract(&q, old, flags)
+	givenBack := old.Owner != NoOwner && p.Owner == NoOwner && s.g.rules != nil
+	if givenBack {
+		flags = returned
+	}
+	s.add(&q, p, flags|s.serve(&q, how, p.Time))
+	s.schedule(q)
+	if givenBack {
+		s.releaseBatch(p.ID)
+	}
+}
+
+// removed is called after an entry has left the PEL.
+func (s *subqueues) removed(old Pending) {
+	r, ok := s.values.delete(new(idKey(old.ID)))
+	if !ok {
+		return
+	}
+	q := s.get(r[2])
+	s.subtract(&q, old, r[3])
+	s.schedule(q)
+	s.releaseNext(q)
+}
+
+// delivery is the reason for a change of a pending entry.
+type delivery uint8
+
+const (
+	noDelivery  delivery = iota // the change uses no turn, and counts against no limit
+	inItsTurn                   // the entry is delivered alone, or as the first of a batch
+	withinBatch                 // the entry follows another one in a batch
+)
+
+// serve ends the turn of a sub-queue that delivers an entry, and counts the delivery. It returns the entry's new flags.
+func (s *subqueues) serve(q *subqueue, how delivery, now int64) (flags uint64) {
+	if how == noDelivery {
+		return 0
+	}
+	s.setTurn(q, noTurn)
+	if rate := s.g.policy.KeyRate; rate.Count > 0 {
+		s.window.add(rate, now, q.value, 1)
+		q.recent++
+	}
+	if how == withinBatch {
+		return follower
+	}
+	return 0
+}
+
+// served is like serve, for a delivery that has not passed through inserted or replaced.
+func (s *subqueues) served(value uint64, now int64) {
+	q := s.get(value)
+	s.serve(&q, inItsTurn, now)
+	s.schedule(q)
+}
+
+// slideWindow removes one bucket that has left the window of KEYRATE. It returns false if there is none.
+func (s *subqueues) slideWindow(now int64) bool {
+	value, n, ok := s.window.pop(s.g.policy.KeyRate, now)
+	if ok {
+		q := s.get(value)
+		q.recent -= n
+		s.schedule(q)
+	}
+	return ok
+}
+
+func (s *subqueues) rechecks() bool { return s != nil && s.recheckFrom <= maxValue }
+
+// recheck updates the turn of the next sub-queue after a change of the limits.
+func (s *subqueues) recheck() {
+	r, ok := s.states.seek(&key{s.recheckFrom})
+	if !ok {
+		s.recheckFrom = maxValue + 1
+		return
+	}
+	s.recheckFrom = r[0] + 1
+	s.schedule(s.get(r[0]))
+}
+
+// promote lets the sub-queue of a pending entry deliver before all that were not promoted earlier.
+func (s *subqueues) promote(id streams.ID) {
+	value, _, _ := s.valueOf(id)
+	if q := s.get(value); q.turn>>rankShift > takeoverRank {
+		s.setTurn(&q, s.newTurn(takeoverRank))
+		s.store(q)
+	}
+}

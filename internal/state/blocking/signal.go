@@ -1,0 +1,63 @@
+package blocking
+
+// Address names the queue of the XREADGROUP waiters that compete for the same entries of a key.
+type Address struct {
+	Group string
+	// In a group with EXCLUSIVE, each consumer has a queue of its own.
+	Exclusive bool
+	Consumer  string
+}
+
+// Scope selects among the waiters of a key. The zero value selects all.
+type Scope struct {
+	reach reach
+	to    Address
+}
+
+type reach uint8
+
+const (
+	everyone reach = iota
+	unaddressed
+	addressed
+)
+
+// Unaddressed selects all waiters except those with Wait.Addressed.
+func Unaddressed() Scope { return Scope{reach: unaddressed} }
+
+// AddressedTo selects the waiters with Wait.Addressed in one queue.
+func AddressedTo(a Address) Scope { return Scope{addressed, a} }
+
+// IsAddressed reports whether the scope is limited to one queue.
+func (s Scope) IsAddressed() bool { return s.reach == addressed }
+
+// Signal asks waiters of a key to check it again.
+type Signal struct {
+	Key
+	Scope
+}
+
+// Signals returns a signal for each key.
+func Signals(keys []Key, scope Scope) []Signal {
+	all := make([]Signal, len(keys))
+	for i, k := range keys {
+		all[i] = Signal{k, scope}
+	}
+	return all
+}
+
+// Neighbors returns a scope that includes the waiters in the same queues.
+func (w *Wait) Neighbors() Scope {
+	if w.Addressed {
+		return AddressedTo(w.Address())
+	}
+	return Unaddressed()
+}
+
+// Address returns the name of the waiter's queues.
+func (w *Wait) Address() Address {
+	if w.Exclusive {
+		return Address{w.Group, true, w.Member}
+	}
+	return Address{Group: w.Group}
+}

@@ -1,0 +1,47 @@
+package keyspace
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/millrace-io/millrace/internal/state/filter"
+)
+
+// RuleIndex lists the groups of a stream that have delivery rules, so that an XADD need not visit all groups. It is derived from the
+// groups when it is first used, and is immutable afterwards.
+type RuleIndex struct {
+	Filters filter.Index
+	Sorting []string // the groups with sub-queues
+	All     []string
+	built   sync.Once
+}
+
+// HasRules reports whether a group of the stream has delivery rules.
+func (s *StreamValue) HasRules() bool { return s.rules != nil }
+
+// RuleIndex returns the index of a stream that HasRules. It may be called concurrently.
+func (s *StreamValue) RuleIndex() *RuleIndex {
+	x := s.rules
+	x.built.Do(func() {
+		for _, g := range s.groups {
+			if g.group.Rules() == nil {
+				continue
+			}
+			f, _ := filter.Decode(g.group.Policy().Filter)
+			x.Filters.Add(g.name, f)
+			x.All = append(x.All, g.name)
+			if _, sorts := g.group.Policy().SortedBy(); sorts {
+				x.Sorting = append(x.Sorting, g.name)
+			}
+		}
+	})
+	return x
+}
+
+// RulesChanged must be called after a group has gained, changed or lost delivery rules.
+func (s *StreamValue) RulesChanged() {
+	s.rules = nil
+	if slices.ContainsFunc(s.groups, func(g *heldGroup) bool { return g.group.Rules() != nil }) {
+		s.rules = new(RuleIndex)
+	}
+}

@@ -1,0 +1,58 @@
+package millrace
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/state/filter"
+	"github.com/millrace-io/millrace/messaging"
+)
+
+// AppliesRules implements messaging.RuleSource.
+func (*member) AppliesRules() {}
+
+// AppliesRules implements messaging.RuleSource.
+func (*listener) AppliesRules() {}
+
+// checkRules returns the filter of a subscription, or an error if not all of its rules can be applied.
+func checkRules(s *messaging.Subscription, has *capabilities) (*filter.Filter, error) {
+	if s.Rules.NeedServer() && (s.Group == "" || !has.rules) {
+		return nil, fmt.Errorf("%w: all Rules except Filter need a Group, and Millrace 0.4.0 on every node", errors.ErrUnsupported)
+	}
+	return filter.ByField(s.Rules.Filter)
+}
+
+// appendRules appends the options of XQ.SET that select and order the messages.
+func (m *member) appendRules(args []any) []any {
+	r := &m.s.Rules
+	option := func(given bool, words ...any) {
+		if given {
+			args = append(args, words...)
+		}
+	}
+	for _, t := range m.filter.Terms() {
+		option(m.has.rules, "FILTER", t.Field, t.Pattern)
+	}
+	option(r.FairBy == "" && r.PriorityBy == "", "ORDERBY", fieldKey)
+	option(r.Batch != 0, "BATCH", r.Batch)
+	option(r.FairBy != "", "FAIRBY", r.FairBy)
+	option(r.KeyLimit != 0, "KEYLIMIT", r.KeyLimit)
+	option(r.PriorityBy != "", "PRIORITYBY", r.PriorityBy)
+	option(r.Rate != messaging.Rate{}, "RATE", r.Rate.Count, r.Rate.Per.Milliseconds())
+	option(r.KeyRate != messaging.Rate{}, "KEYRATE", r.KeyRate.Count, r.KeyRate.Per.Milliseconds())
+	option(r.Expire != 0, "EXPIRE", r.Expire.Milliseconds())
+	option(r.Exclusive, "EXCLUSIVE")
+	return args
+}
+
+// passes reports whether the entry matches a filter, which may be nil.
+func (e *entry) passes(f *filter.Filter) bool {
+	var fields [][]byte
+	for _, t := range f.Terms() {
+		if i := slices.IndexFunc(e.fields, func(has field) bool { return has.name == t.Field }); i >= 0 {
+			fields = append(fields, []byte(t.Field), []byte(e.fields[i].value))
+		}
+	}
+	return f.Matches(fields)
+}

@@ -1,0 +1,80 @@
+package api
+
+import (
+	"context"
+	"strconv"
+	"strings"
+
+	"github.com/gomodule/redigo/redis"
+
+	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+)
+
+// maxSearches limits how often one Read calls XQ.RANGE while it has found nothing.
+const maxSearches = 16
+
+// search calls XQ.RANGE with these arguments and filters. next is empty at the end of the range.
+func (s *streams) search(ctx context.Context, filters []string, args ...any) (found []*millracev1.Entry, next string, err error) {
+	for _, f := range filters {
+		field, pattern, ok := strings.Cut(f, "=")
+		if !ok {
+			return nil, "", invalid("filter " + strconv.Quote(f) + " must have the form field=pattern")
+		}
+		args = append(args, "FILTER", field, pattern)
+	}
+	var entries any
+	reply, err := redis.Values(s.do(ctx, "XQ.RANGE", args...))
+	if err == nil {
+		_, err = redis.Scan(reply, &next, &entries)
+	}
+	if err != nil {
+		return nil, "", err
+	}
+	if next == beginning {
+		next = ""
+	}
+	found, err = entriesOf(entries)
+	return found, next, err
+}
+
+// readFiltered implements Read with filters.
+func (s *streams) readFiltered(ctx context.Context, r *millracev1.ReadRequest, count int) (_ *millracev1.ReadResponse, err error) {
+	args, resume := []any{r.Stream, rangeEnd(r.From, "-"), rangeEnd(r.To, "+"), "COUNT", count}, 1
+	if r.NewestFirst {
+		args, resume = append(args, "REV"), 2
+	}
+	response := new(millracev1.ReadResponse)
+	for range maxSearches {
+		response.Entries, response.Next, err = s.search(ctx, r.Filter, args...)
+		if len(response.Entries) > 0 || response.Next == "" {
+			break
+		}
+		args[resume] = response.Next
+	}
+	return response, err
+}
+
+// followFiltered is followPlain with filters. The position also advances over entries that do not match.
+func (s *streams) followFiltered(ctx context.Context, r *millracev1.FollowRequest, position string) (page followPage, err error) {
+	last, err := s.lastID(ctx, r.Stream)
+	if err != nil {
+		return page, err
+	}
+	entries, next, err := s.search(ctx, r.Filter, r.Stream, "("+position, last, "COUNT", maxFollowed)
+	switch {
+	case next != "":
+		position = idBefore(next)
+	case isHigher(last, position):
+		position = last
+	}
+	return followPage{entries, position, next != ""}, err
+}
+
+// idBefore returns the highest possible ID below that of an entry.
+func idBefore(id string) string {
+	n := numbersOf(id)
+	if n[1] == 0 {
+		n[0]--
+	}
+	return strconv.FormatUint(n[0], 10) + "-" + strconv.FormatUint(n[1]-1, 10)
+}
