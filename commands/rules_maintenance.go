@@ -46,7 +46,12 @@ func maintainRules(c *Call, key []byte, s *keyspace.StreamValue, t *streamMainte
 	}
 	next = math.MaxInt64
 	budget, dropped := maintenanceBudget(s, t.streams), false
+	exhausted := skipTogether(s, c.Now, budget)
 	for _, name := range s.RuleIndex().All {
+		if exhausted[name] != nil {
+			next = c.Now
+			continue
+		}
 		g := s.GroupForWrite([]byte(name))
 		host := stepHost{c: c, q: newQueueGroup(s, g, key, []byte(name))}
 		step := host.step(budget)

@@ -31,6 +31,20 @@ func TestRulesWithoutAReader(t *testing.T) {
 			~
 			XLEN jobs => 0
 			XQ.INFO jobs => "skipped", 1,`,
+		"groups that skip together stop at their own matches": `
+			XGROUP CREATE jobs h 0
+			XGROUP CREATE jobs i 0
+			XQ.SET jobs GROUP g FILTER k a
+			XQ.SET jobs GROUP h FILTER k b
+			XQ.SET jobs GROUP i FILTER k c
+			XADD jobs 1 k b
+			XADD jobs 2 k a
+			XADD jobs 3 k x
+			~
+			XQ.INFO jobs h => "skipped", 0,
+			XQ.INFO jobs g => "skipped", 1,
+			XINFO GROUPS jobs => "3-0", "entries-read", 3, "lag", 0
+			R c => 2-0`,
 		"a pause does not count toward GROUPIDLE": `
 			XQ.SET jobs GROUP g GROUPIDLE 60000
 			XQ.PAUSE jobs g

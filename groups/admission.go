@@ -54,15 +54,15 @@ func (a *Admission) admitValue(p Pending) bool {
 	value, _, _ := s.valueOf(p.ID)
 	q, known := a.selected[value]
 	if !known {
-		q = s.get(value)
+		q = *s.get(value)
 	}
 	if p.Owner != NoOwner {
 		q.inFlight--
 	} else if p.Due != 0 {
 		q.delayed--
 	}
-	first, waits, ok := s.firstParked(q)
-	if s.full(q) || s.overRate(q) || s.ordered(value) && ok && !waits && first.Less(p.ID) {
+	first, waits, ok := s.firstParked(&q)
+	if s.full(&q) || s.overRate(&q) || s.ordered(value) && ok && !waits && first.Less(p.ID) {
 		return false
 	}
 	q.inFlight++

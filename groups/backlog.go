@@ -15,7 +15,7 @@ func Undelivered(g *Group, s *streams.Stream) streams.Part {
 		return all
 	}
 	queued := &g.rules.ahead.queued
-	n := s.CountAfter(g.last) + uint64(queued.rows-queued.count(key{}, idKey(s.FirstID())))
+	n := s.CountAfter(g.last) + uint64(queued.rows-queued.countBelow(idKey(s.FirstID())))
 	if n >= all.Entries {
 		return all
 	}
@@ -59,7 +59,7 @@ func ObstacleOf(g *Group, s *streams.Stream, now int64) Obstacle {
 		return ByMaxInFlight
 	case r == nil || r.rebuilding():
 	case subs != nil:
-		if subs.turns.rows == 0 && subs.queued.rows+subs.parked.rows > 0 {
+		if subs.turns.rows == 0 && r.ahead.queued.rows+subs.parked.rows > 0 {
 			return ByKeyLimits
 		}
 	case g.Policy().Exclusive:
@@ -84,9 +84,8 @@ func (r *Rules) LongestBacklogs(n int) (top []Backlog) {
 		return nil
 	}
 	s := r.g.subs
-	s.states.ascend(key{}, func(state *row) bool {
-		q := s.get(state[0])
-		entries := int(q.parked+q.delayed) + s.queued.count(key{q.value}, key{q.value + 1})
+	s.ascend(0, func(q *subqueue) bool {
+		entries := int(q.parked+q.delayed) + s.queued(q)
 		if len(top) == n && entries <= top[n-1].Entries {
 			return true
 		}

@@ -91,32 +91,28 @@ func (b *block) write(i int, r *row) {
 
 // search returns the index of the first row at or above k, and whether that row's key is k.
 func (b *block) search(k *key, keys int) (index int, found bool) {
+	if b.n == 0 || k[0] < b.base[0] {
+		return 0, false
+	}
+	// The first column decides most comparisons, so it is compared without being decoded.
+	data, stride, mask, first := b.data, int(b.stride), widthMask[b.width[0]], k[0]-b.base[0]
 	low, high := 0, int(b.n)
 	for low < high {
 		mid := int(uint(low+high) >> 1)
-		switch b.compare(mid, k, keys) {
-		case -1:
+		v, want := binary.LittleEndian.Uint64(data[mid*stride:])&mask, first
+		for c := 1; v == want; c++ {
+			if c == keys {
+				return mid, true
+			}
+			v, want = b.at(mid, c), k[c]
+		}
+		if v < want {
 			low = mid + 1
-		case 0:
-			return mid, true
-		default:
+		} else {
 			high = mid
 		}
 	}
 	return low, false
-}
-
-// compare compares the key of row i with k.
-func (b *block) compare(i int, k *key, keys int) int {
-	for c := range keys {
-		if v := b.at(i, c); v != k[c] {
-			if v < k[c] {
-				return -1
-			}
-			return 1
-		}
-	}
-	return 0
 }
 
 // insert inserts r at index i.

@@ -39,9 +39,9 @@ func (r *Rules) check() (err error) {
 		return fmt.Errorf("invariant 12: %d of %d pending entries are in sub-queues, and the next turn is %d", s.values.rows, g.Len(), s.nextTurn)
 	}
 	queued := 0
-	s.states.ascend(key{}, func(state *row) bool {
-		q, want := s.get(state[0]), uint64(firstTurn)
-		queued += s.queued.count(key{q.value}, key{q.value + 1})
+	s.ascend(0, func(q *subqueue) bool {
+		want := uint64(firstTurn)
+		queued += s.queued(q)
 		if s.full(q) || s.empty(q) {
 			want = noTurn
 		} else if s.overRate(q) {
@@ -52,8 +52,8 @@ func (r *Rules) check() (err error) {
 		}
 		return err == nil
 	})
-	if err == nil && queued != s.queued.rows {
-		err = fmt.Errorf("invariant 12: %d of %d queued entries are in sub-queues", queued, s.queued.rows)
+	if err == nil && !r.ahead.resort.running && queued != r.ahead.queued.rows {
+		err = fmt.Errorf("invariant 12: %d of %d queued entries are in sub-queues", queued, r.ahead.queued.rows)
 	}
 	return err
 }

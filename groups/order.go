@@ -51,7 +51,7 @@ func (g *Group) Waiting() int {
 func (s *subqueues) ordered(value uint64) bool { return value != 0 && s.g.policy.Ordered }
 
 // taken reports whether an ordered sub-queue has a pending entry that is not waiting.
-func (s *subqueues) taken(q subqueue) bool {
+func (s *subqueues) taken(q *subqueue) bool {
 	if !s.ordered(q.value) {
 		return false
 	}
@@ -63,7 +63,7 @@ func (s *subqueues) taken(q subqueue) bool {
 }
 
 // releaseNext makes the first waiting entry of a sub-queue deliverable, if no other entry holds it back.
-func (s *subqueues) releaseNext(q subqueue) {
+func (s *subqueues) releaseNext(q *subqueue) {
 	if q.inFlight+q.delayed > 0 {
 		return
 	}

@@ -104,8 +104,8 @@ func (r *Rules) reconfigure(was *Policy) {
 // clearQueued removes the entries of the lookahead from their sub-queues.
 func (r *Rules) clearQueued() {
 	if s := r.g.subs; s != nil {
-		s.queued.clear()
-		s.recheckFrom = 0
+		s.generation++
+		s.queuedBytes, s.recheckFrom = 0, 0
 	}
 }
 
@@ -120,8 +120,8 @@ func (r *Rules) dequeue(id streams.ID) (value uint64, ok bool) {
 		return 0, false
 	}
 	old, ok := r.ahead.queued.delete(new(idKey(id)))
-	if ok && r.g.subs != nil {
-		r.g.subs.queued.delete(new(valueKey(old[2], id)))
+	if ok && r.g.subs != nil && !r.ahead.resort.awaits(id) {
+		r.g.subs.dequeue(id, old[2])
 	}
 	return old[2], ok
 }
@@ -130,12 +130,23 @@ func (r *Rules) dequeue(id streams.ID) (value uint64, ok bool) {
 func (r *Rules) Forget(id streams.ID) {
 	value, ok := r.dequeue(id)
 	if s := r.g.subs; ok && s != nil {
-		s.schedule(s.get(value))
+		s.schedule(s.edit(value))
 	}
 }
 
 // Done reports whether the group has delivered an entry ahead of its last-delivered ID, or has made it pending.
 func (r *Rules) Done(id streams.ID) bool { return r != nil && !r.g.last.Less(id) && !r.ahead.has(id) }
+
+// MaySkip reports whether Skip may be called.
+func (r *Rules) MaySkip(now int64) bool {
+	return r.filter != nil && r.g.subs == nil && r.ahead.empty() && !r.Paused(now)
+}
+
+// Skip passes the n entries from first to last, which follow the last-delivered ID and do not match the filter.
+func (r *Rules) Skip(s *streams.Stream, first, last streams.ID, n int) {
+	r.g.Advance(s, first, last, n)
+	r.g.tally.Skipped += uint64(n)
+}
 
 // Pause stops deliveries until the given time, or for ever if it is math.MaxInt64. A time that has passed resumes them.
 func (r *Rules) Pause(until int64) { r.pausedUntil = until }

@@ -92,17 +92,21 @@ func readFields(d *decode.Reader, fields []any) {
 func (r *Rules) stored() []*table {
 	all := r.tables()
 	if s := r.g.subs; s != nil {
-		return append(all[:], &s.values, &s.window.table, &s.states)
+		return append(all[:], &s.values, &s.window.table, s.turnsByValue())
 	}
 	return all[:]
 }
 
-// storedColumns returns how many columns of a table a block contains.
-func storedColumns(kind byte, t *table) int {
-	if kind == turnsBlock {
-		return 2
+// turnsByValue returns a table of each sub-queue's value and turn. It is empty while the group is being restored.
+func (s *subqueues) turnsByValue() *table {
+	t := newTable(schema{cols: 2, keys: 1})
+	if s.g.load == nil {
+		s.ascend(0, func(q *subqueue) bool {
+			t.insert(&row{q.value, q.turn})
+			return true
+		})
 	}
-	return t.cols
+	return &t
 }
 
 func (r *Rules) appendHeader(b []byte) []byte {
@@ -120,7 +124,7 @@ func (r *Rules) eachBlock(fn func(block []byte) error) error {
 	for i, t := range r.stored() {
 		kind := byte(queuedBlock + i)
 		appendRow := func(b []byte, r, before *row) []byte {
-			for c := range storedColumns(kind, t) {
+			for c := range t.cols {
 				b = binary.AppendVarint(b, int64(r[c]-before[c]))
 			}
 			return b
@@ -140,7 +144,7 @@ func (r *Rules) addBlock(kind byte, d *decode.Reader) error {
 	}
 	t := tables[kind-queuedBlock]
 	for next := (row{}); len(d.Rest) > 0; l.ruleRows-- {
-		for c := range storedColumns(kind, t) {
+		for c := range t.cols {
 			next[c] += uint64(d.Varint())
 		}
 		k := t.keyOf(&next)
@@ -183,22 +187,19 @@ func (r *Rules) addRow(kind byte, t *table, next *row) {
 	switch kind {
 	case flagsBlock:
 		p, _ := r.g.Get(next.id(0))
-		q := s.get(next[2])
-		s.add(&q, p, next[3])
-		s.store(q)
+		q := s.edit(next[2])
+		s.add(q, p, next[3])
 		return
 	case turnsBlock:
-		q := s.get(next[0])
-		s.setTurn(&q, next[1])
-		s.store(q)
+		q := s.edit(next[0])
+		s.setTurn(q, next[1])
 		return
 	case keyWindowBlock:
-		q := s.get(next[1])
+		q := s.edit(next[1])
 		q.recent += next[2]
-		s.store(q)
 	case queuedBlock:
 		if s != nil && !r.ahead.resort.awaits(next.id(0)) {
-			s.queued.insert(&row{next[2], next[0], next[1]})
+			s.enqueue(next.id(0), next[2])
 		}
 	}
 	t.insert(next)

@@ -158,7 +158,7 @@ func (st *Step) sort(at *streams.Cursor, run *skippedRun) {
 	st.Budget -= costRow + size/bytesFromDisk
 	st.r.ahead.queued.insert(&row{id.Ms, id.Seq, value})
 	if s := st.g.subs; s != nil {
-		s.enqueue(id, value)
+		s.schedule(s.enqueue(id, value))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"math/rand/v2"
 	"reflect"
 	"slices"
 	"testing"
@@ -86,6 +87,7 @@ func TestChangesOfSettingsLoseAndRepeatNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		st, pattern := newStepper(policies.Draw(t, "policy")), "*"
 		open := map[streams.ID]string{} // the types of the entries that must still be acknowledged or skipped
+		var clone, twin *groups.Group
 		read := func(t *rapid.T, limit int64) {
 			for _, p := range st.read(limit, budget.Draw(t, "budget")) {
 				if open[p.ID] == "" {
@@ -125,7 +127,13 @@ func TestChangesOfSettingsLoseAndRepeatNothing(t *testing.T) {
 				if err := errors.Join(st.g.Check(), restored.Check()); err != nil || !reflect.DeepEqual(save(restored), save(st.g)) {
 					t.Fatalf("the restored group differs, or: %v", err)
 				}
-				st.g = restored.Clone()
+				if clone != nil && !reflect.DeepEqual(drained(st, clone), drained(st, twin)) {
+					t.Fatal("a change has affected an earlier clone")
+				}
+				if rapid.Bool().Draw(t, "restart") {
+					st.g = restore(t, st.g)
+				}
+				clone, twin = st.g.Clone(), restored
 			},
 		})
 		st.g.SetPolicy(groups.Policy{AckWait: 1})
@@ -136,6 +144,12 @@ func TestChangesOfSettingsLoseAndRepeatNothing(t *testing.T) {
 			t.Fatalf("the lookahead is not empty, or these entries were lost: %v", open)
 		}
 	})
+}
+
+// drained returns what another group on the same stream delivers at once, and its state afterwards.
+func drained(like *stepper, g *groups.Group) []any {
+	st := &stepper{s: like.s, g: g, now: like.now}
+	return []any{st.read(-1, 20), save(g)}
 }
 
 func TestRateHoldsInEveryWindow(t *testing.T) {
@@ -213,4 +227,22 @@ func TestAlteredSnapshotIsRejectedOrUsable(t *testing.T) {
 			restore(t, st.g)
 		}
 	})
+}
+
+// Measures sorting, delivering and acknowledging one entry of a backlog, with 800 entries in flight.
+func BenchmarkSubqueues(b *testing.B) {
+	for name, p := range map[string]groups.Policy{"rule=none": {AckWait: 100}, "rule=FAIRBY": {AckWait: 100, Fair: true, FairBy: "k"}} {
+		b.Run(name, func(b *testing.B) {
+			st := newStepper(p)
+			for range b.N {
+				st.add(fmt.Sprint("k ", rand.IntN(1000)))
+			}
+			b.ResetTimer()
+			for len(st.read(800, groups.StepBudget)) > 0 {
+				for _, p := range st.sent {
+					st.g.Ack(p.ID)
+				}
+			}
+		})
+	}
 }

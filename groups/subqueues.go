@@ -1,17 +1,26 @@
 package groups
 
-import "github.com/millrace-io/millrace/streams"
+import (
+	"slices"
+	"unsafe"
+
+	"github.com/millrace-io/millrace/internal/state/trees"
+	"github.com/millrace-io/millrace/streams"
+)
 
 // subqueues sorts a group's entries by their value of ORDERBY, FAIRBY or PRIORITYBY, and selects the sub-queue that delivers next.
 // Without Rules it tracks only the pending entries that have an ORDERBY value, and gives no turns.
 type subqueues struct {
-	g *Group
+	g       *Group
+	byValue *trees.IntMap[*subqueue] // omits the sub-queues that have no state
+	token   *token
+	// generation is increased to empty all queues of IDs at once. queuedBytes is their memory.
+	generation  uint64
+	queuedBytes int64
 
 	values    table  // ID -> value, flags: the pending entries
 	parked    table  // parkedColumn, ID: the pending entries that are released or waiting
-	queued    table  // value, ID: the entries of the lookahead, which are not pending
 	followers table  // value, ID: the pending entries with the flag follower
-	states    table  // the columns of subqueue; a row of zeros is omitted
 	turns     table  // turn -> value: the sub-queues that can deliver
 	window    window // deliveries that count against KEYRATE
 
@@ -22,13 +31,20 @@ type subqueues struct {
 	recheckFrom uint64
 }
 
-// subqueue holds the counters for one value.
+// subqueue is the state of one value. It is shared with a clone, and immutable, unless it has the token of its subqueues.
 type subqueue struct {
+	owner      *token
+	queued     idQueue // its entries in the lookahead, which are not pending
+	generation uint64  // queued counts as empty unless this is the current generation
+
 	value                     uint64
 	turn                      uint64
 	inFlight, delayed, parked uint64 // its pending entries
 	recent                    uint64 // its deliveries in the window
 }
+
+// subqueueOverhead is the memory used by a sub-queue and its item in the tree.
+const subqueueOverhead = int64(unsafe.Sizeof(subqueue{})) + 24
 
 // Flags of a pending entry.
 const (
@@ -51,13 +67,14 @@ const (
 func newSubqueues(g *Group) *subqueues {
 	byValue := schema{cols: 3, keys: 3}
 	return &subqueues{
-		g: g, values: newTable(schema{cols: 4, keys: 2}), parked: newTable(byValue), queued: newTable(byValue), followers: newTable(byValue),
-		states: newTable(schema{cols: 6, keys: 1}), turns: newTable(schema{cols: 2, keys: 1}), window: newWindow(), nextTurn: firstTurn,
+		g: g, values: newTable(schema{cols: 4, keys: 2}), parked: newTable(byValue), followers: newTable(byValue),
+		byValue: new(trees.IntMap[*subqueue]), token: new(token),
+		turns: newTable(schema{cols: 2, keys: 1}), window: newWindow(), nextTurn: firstTurn,
 	}
 }
 
-func (s *subqueues) tables() [7]*table {
-	return [...]*table{&s.values, &s.parked, &s.queued, &s.followers, &s.states, &s.turns, &s.window.table}
+func (s *subqueues) tables() [5]*table {
+	return [...]*table{&s.values, &s.parked, &s.followers, &s.turns, &s.window.table}
 }
 
 func (s *subqueues) clone(g *Group) *subqueues {
@@ -65,7 +82,8 @@ func (s *subqueues) clone(g *Group) *subqueues {
 		return nil
 	}
 	c := *s
-	c.g = g
+	c.g, c.byValue = g, trees.CopyIntMap(s.byValue)
+	s.token, c.token = new(token), new(token)
 	for i, t := range s.tables() {
 		*c.tables()[i] = t.clone()
 	}
@@ -79,7 +97,7 @@ func (s *subqueues) bytes() (n int64) {
 	for _, t := range s.tables() {
 		n += tableOverhead + t.bytes
 	}
-	return n
+	return n + s.queuedBytes + subqueueOverhead*int64(trees.OfIntMap(s.byValue).Len())
 }
 
 func valueKey(value uint64, id streams.ID) key { return key{value, id.Ms, id.Seq} }
@@ -98,32 +116,55 @@ func (s *subqueues) valueOf(id streams.ID) (value, flags uint64, ok bool) {
 	return r[2], r[3], ok
 }
 
-func (s *subqueues) get(value uint64) subqueue {
-	r, _ := s.states.get(&key{value})
-	return subqueue{value, r[1], r[2], r[3], r[4], r[5]}
-}
-
-// store saves the counters of a sub-queue.
-func (s *subqueues) store(q subqueue) {
-	if q == (subqueue{value: q.value}) {
-		s.states.delete(&key{q.value})
-		return
+// get returns a sub-queue for reading.
+func (s *subqueues) get(value uint64) *subqueue {
+	if q, ok := trees.OfIntMap(s.byValue).Get(value); ok {
+		return q
 	}
-	s.states.insert(&row{q.value, q.turn, q.inFlight, q.delayed, q.parked, q.recent})
+	return &subqueue{value: value}
 }
 
-// schedule is like store, but first gives the sub-queue a turn if it can deliver, and otherwise withdraws its turn.
-func (s *subqueues) schedule(q subqueue) {
+// edit returns a sub-queue for writing. It is valid until it is passed to schedule.
+func (s *subqueues) edit(value uint64) *subqueue {
+	q := s.get(value)
+	if q.owner != s.token {
+		q = new(*q)
+		q.owner, q.queued.blocks = s.token, slices.Clone(q.queued.blocks)
+		trees.OfIntMap(s.byValue).Set(value, q)
+	}
+	if q.generation != s.generation {
+		q.queued, q.generation = idQueue{}, s.generation
+	}
+	return q
+}
+
+// ascend calls fn with the sub-queues from a value on, until it returns false.
+func (s *subqueues) ascend(from uint64, fn func(*subqueue) bool) {
+	trees.OfIntMap(s.byValue).Ascend(from, func(_ uint64, q *subqueue) bool { return fn(q) })
+}
+
+// queued returns how many entries of the lookahead a sub-queue has.
+func (s *subqueues) queued(q *subqueue) int {
+	if q.generation != s.generation {
+		return 0
+	}
+	return q.queued.length
+}
+
+// schedule gives a sub-queue a turn if it can deliver, and otherwise withdraws its turn. It drops a sub-queue that has no state left.
+func (s *subqueues) schedule(q *subqueue) {
 	switch {
 	case s.g.rules == nil:
 	case s.full(q) || s.empty(q):
-		s.setTurn(&q, noTurn)
+		s.setTurn(q, noTurn)
 	case s.overRate(q):
-		s.setTurn(&q, throttledTurn)
+		s.setTurn(q, throttledTurn)
 	case q.turn < firstTurn:
-		s.setTurn(&q, s.newTurn(s.rank(q.value)))
+		s.setTurn(q, s.newTurn(s.rank(q.value)))
 	}
-	s.store(q)
+	if s.empty(q) && q.inFlight+q.delayed+q.recent == 0 {
+		trees.OfIntMap(s.byValue).Delete(q.value)
+	}
 }
 
 func (s *subqueues) rank(value uint64) uint64 {
@@ -159,7 +200,7 @@ func (s *subqueues) setTurn(q *subqueue, turn uint64) {
 }
 
 // full reports whether a sub-queue must wait for its pending entries.
-func (s *subqueues) full(q subqueue) bool {
+func (s *subqueues) full(q *subqueue) bool {
 	if s.ordered(q.value) {
 		return q.inFlight+q.delayed > 0
 	}
@@ -167,20 +208,14 @@ func (s *subqueues) full(q subqueue) bool {
 	return limit > 0 && q.inFlight >= uint64(limit)
 }
 
-func (s *subqueues) overRate(q subqueue) bool {
+func (s *subqueues) overRate(q *subqueue) bool {
 	limit := s.g.policy.KeyRate.Count
 	return limit > 0 && q.recent >= uint64(limit)
 }
 
-func (s *subqueues) empty(q subqueue) bool {
-	if q.parked > 0 {
-		return false
-	}
-	_, ok := s.firstQueued(q.value)
-	return !ok
-}
+func (s *subqueues) empty(q *subqueue) bool { return q.parked == 0 && s.queued(q) == 0 }
 
-func (s *subqueues) firstParked(q subqueue) (id streams.ID, waits, ok bool) {
+func (s *subqueues) firstParked(q *subqueue) (id streams.ID, waits, ok bool) {
 	if q.parked == 0 {
 		return id, false, false
 	}
@@ -188,19 +223,16 @@ func (s *subqueues) firstParked(q subqueue) (id streams.ID, waits, ok bool) {
 	return r.id(1), r[0]&1 == 1, ok
 }
 
-func (s *subqueues) firstQueued(value uint64) (streams.ID, bool) {
-	r, ok := s.queued.seek(&key{value})
-	return r.id(1), ok && r[0] == value
-}
-
 // head returns the next entry of a sub-queue: a retry if there is one, and otherwise the oldest entry.
-func (s *subqueues) head(q subqueue) (c candidate, ok bool) {
+func (s *subqueues) head(q *subqueue) (c candidate, ok bool) {
+	if s.empty(q) {
+		return c, false
+	}
 	c.value = q.value
 	id, _, ok := s.firstParked(q)
 	if !ok {
-		c.ID, ok = s.firstQueued(q.value)
-		c.source = inLookahead
-		return c, ok
+		c.ID, c.source = firstID(q.queued.blocks[0]), inLookahead
+		return c, true
 	}
 	c.Pending, _ = s.g.Get(id)
 	_, flags, _ := s.valueOf(id)
@@ -208,12 +240,21 @@ func (s *subqueues) head(q subqueue) (c candidate, ok bool) {
 	return c, true
 }
 
-// enqueue adds an entry of the lookahead to its sub-queue.
-func (s *subqueues) enqueue(id streams.ID, value uint64) {
-	s.queued.insert(&row{value, id.Ms, id.Seq})
-	if q := s.get(value); q.turn == noTurn && !s.full(q) {
-		s.schedule(q)
-	}
+// enqueue adds an entry of the lookahead to its sub-queue, which the caller must schedule.
+func (s *subqueues) enqueue(id streams.ID, value uint64) *subqueue {
+	q := s.edit(value)
+	s.queuedBytes -= q.queued.bytes
+	q.queued.push(id, s.token)
+	s.queuedBytes += q.queued.bytes
+	return q
+}
+
+// dequeue reverses enqueue.
+func (s *subqueues) dequeue(id streams.ID, value uint64) {
+	q := s.edit(value)
+	s.queuedBytes -= q.queued.bytes
+	q.queued.remove(id, s.token)
+	s.queuedBytes += q.queued.bytes
 }
 
 // add records a pending entry in its sub-queue.
@@ -260,8 +301,8 @@ func (s *subqueues) inserted(p Pending, value uint64, how delivery) {
 	if value == 0 && s.g.rules == nil {
 		return
 	}
-	q := s.get(value)
-	s.add(&q, p, s.serve(&q, how, p.Time))
+	q := s.edit(value)
+	s.add(q, p, s.serve(q, how, p.Time))
 	s.schedule(q)
 }
 
@@ -271,13 +312,13 @@ func (s *subqueues) replaced(old, p Pending, how delivery) {
 	if !ok {
 		return
 	}
-	q := s.get(value)
-	s.subtract(&q, old, flags)
+	q := s.edit(value)
+	s.subtract(q, old, flags)
 	givenBack := old.Owner != NoOwner && p.Owner == NoOwner && s.g.rules != nil
 	if givenBack {
 		flags = returned
 	}
-	s.add(&q, p, flags|s.serve(&q, how, p.Time))
+	s.add(q, p, flags|s.serve(q, how, p.Time))
 	s.schedule(q)
 	if givenBack {
 		s.releaseBatch(p.ID)
@@ -290,8 +331,8 @@ func (s *subqueues) removed(old Pending) {
 	if !ok {
 		return
 	}
-	q := s.get(r[2])
-	s.subtract(&q, old, r[3])
+	q := s.edit(r[2])
+	s.subtract(q, old, r[3])
 	s.schedule(q)
 	s.releaseNext(q)
 }
@@ -323,8 +364,8 @@ func (s *subqueues) serve(q *subqueue, how delivery, now int64) (flags uint64) {
 
 // served is like serve, for a delivery that has not passed through inserted or replaced.
 func (s *subqueues) served(value uint64, now int64) {
-	q := s.get(value)
-	s.serve(&q, inItsTurn, now)
+	q := s.edit(value)
+	s.serve(q, inItsTurn, now)
 	s.schedule(q)
 }
 
@@ -332,7 +373,7 @@ func (s *subqueues) served(value uint64, now int64) {
 func (s *subqueues) slideWindow(now int64) bool {
 	value, n, ok := s.window.pop(s.g.policy.KeyRate, now)
 	if ok {
-		q := s.get(value)
+		q := s.edit(value)
 		q.recent -= n
 		s.schedule(q)
 	}
@@ -343,20 +384,21 @@ func (s *subqueues) rechecks() bool { return s != nil && s.recheckFrom <= maxVal
 
 // recheck updates the turn of the next sub-queue after a change of the limits.
 func (s *subqueues) recheck() {
-	r, ok := s.states.seek(&key{s.recheckFrom})
-	if !ok {
-		s.recheckFrom = maxValue + 1
-		return
+	next := uint64(maxValue + 1)
+	s.ascend(s.recheckFrom, func(q *subqueue) bool {
+		next = q.value
+		return false
+	})
+	s.recheckFrom = min(next, maxValue) + 1
+	if next <= maxValue {
+		s.schedule(s.edit(next))
 	}
-	s.recheckFrom = r[0] + 1
-	s.schedule(s.get(r[0]))
 }
 
 // promote lets the sub-queue of a pending entry deliver before all that were not promoted earlier.
 func (s *subqueues) promote(id streams.ID) {
 	value, _, _ := s.valueOf(id)
-	if q := s.get(value); q.turn>>rankShift > takeoverRank {
-		s.setTurn(&q, s.newTurn(takeoverRank))
-		s.store(q)
+	if s.get(value).turn>>rankShift > takeoverRank {
+		s.setTurn(s.edit(value), s.newTurn(takeoverRank))
 	}
 }

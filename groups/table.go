@@ -91,16 +91,9 @@ func (t *table) seek(k *key) (r row, ok bool) {
 	return r, ok
 }
 
-// count returns the number of rows in [from, to). It visits their blocks.
-func (t *table) count(from, to key) (n int) {
-	start, ok := t.locate(&from)
-	if ok {
-		below, _ := start.block.search(&from, t.keys)
-		n = -below
-	} else {
-		start.low = from
-	}
-	trees.Of(t.tree).Ascend(start, func(s span) bool {
+// countBelow returns the number of rows below a key. It visits their blocks.
+func (t *table) countBelow(to key) (n int) {
+	trees.Of(t.tree).Scan(func(s span) bool {
 		i, _ := s.block.search(&to, t.keys)
 		n += i
 		return i == int(s.block.n)

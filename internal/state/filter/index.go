@@ -61,8 +61,10 @@ func (f *field) prefixes() (kept []string) {
 	return kept
 }
 
-// EachMatch calls fn once with the name of each filter that matches the entry.
-func (x *Index) EachMatch(entry [][]byte, fn func(name string)) {
+// EachMatch calls fn once with the name of each filter that matches the entry. It returns its work in the unit of Filter.Examine.
+func (x *Index) EachMatch(entry [][]byte, fn func(name string)) (compared int) {
+	const perCall = 16
+	compared = perCall*len(x.unfiltered) + len(entry)*len(x.fields)
 	for _, name := range x.unfiltered {
 		fn(name)
 	}
@@ -71,11 +73,14 @@ func (x *Index) EachMatch(entry [][]byte, fn func(name string)) {
 		value, more := Value(entry, in.name)
 		for n := 0; more && n <= in.longest; n = min(n+wordLen(value[n:])+1, len(value)) {
 			for _, candidate := range in.byPrefix[string(value[:n])] {
-				if candidate.filter.Matches(entry) {
+				matches, work := candidate.filter.Examine(entry)
+				compared += perCall + work
+				if matches {
 					fn(candidate.name)
 				}
 			}
 			more = n < len(value)
 		}
 	}
+	return compared
 }

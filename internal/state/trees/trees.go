@@ -27,3 +27,12 @@ func OfMap[V any](m *Map[V]) *btree.Map[string, V] { return (*btree.Map[string, 
 
 // CopyMap returns a copy-on-write clone of m. It also writes to m.
 func CopyMap[V any](m *Map[V]) *Map[V] { return (*Map[V])(OfMap(m).Copy()) }
+
+// IntMap is like Map, with integer keys.
+type IntMap[V any] btree.Map[uint64, V]
+
+// OfIntMap returns m as the library's type.
+func OfIntMap[V any](m *IntMap[V]) *btree.Map[uint64, V] { return (*btree.Map[uint64, V])(m) }
+
+// CopyIntMap is like CopyMap.
+func CopyIntMap[V any](m *IntMap[V]) *IntMap[V] { return (*IntMap[V])(OfIntMap(m).Copy()) }
