@@ -11,7 +11,7 @@ import (
 const (
 	// rulesEvery is the interval, in ms, at which the groups of a stream that changes skip, sort and expire entries without a reader.
 	rulesEvery = 500
-	// rulesAfterError replaces rulesEvery for an idle stream whose cold entries cannot be read.
+	// rulesAfterError replaces rulesEvery for an idle stream whose cold entries or dead-letter stream are unusable.
 	rulesAfterError = 10_000
 	// keepUpEvery is after how many new entries XADD itself sorts them into sub-queues.
 	keepUpEvery = 256
@@ -55,6 +55,10 @@ func maintainRules(c *Call, key []byte, s *keyspace.StreamValue, t *streamMainte
 		g := s.GroupForWrite([]byte(name))
 		host := stepHost{c: c, q: newQueueGroup(s, g, key, []byte(name))}
 		step := host.step(budget)
+		step.KeepExpired = cannotExpire(c, key, g.Policy())
+		if step.KeepExpired {
+			next = min(next, c.Now+rulesAfterError)
+		}
 		next = min(next, step.Maintain(g.Rules()))
 		if step.Budget < budget && g.Policy().Queue() {
 			signalGroup(c, string(key), name, g)
@@ -72,6 +76,19 @@ func maintainRules(c *Call, key []byte, s *keyspace.StreamValue, t *streamMainte
 		return c.Now
 	}
 	return nextRulesTick(next - 1)
+}
+
+// cannotExpire reports whether the dead-letter key for EXPIRE holds another type. Each attempt would then leave a pending entry.
+func cannotExpire(c *Call, key []byte, p *groups.Policy) bool {
+	if p.Expire == 0 {
+		return false
+	}
+	k, _ := c.DB.Get([]byte(p.DeadLetters), c.Now)
+	if k == nil || k.Kind() == keyspace.StreamKind {
+		return false
+	}
+	c.deadLetterFailure = &deadLetterFailure{stream: string(key), deadKey: p.DeadLetters, why: keyspace.ErrWrongType}
+	return true
 }
 
 // keepUp sorts the latest entries into sub-queues. The lookahead thus keeps up with any rate of XADD.

@@ -55,6 +55,23 @@ func TestRulesWithoutAReader(t *testing.T) {
 			XQ.INFO jobs g => "paused", 0
 			PASS 2000
 			XQ.INFO jobs g => NOGROUP`,
+		"LASTID repeats no entry": `
+			XQ.SET jobs GROUP g ACKWAIT 1000 PRIORITYBY k
+			XADD jobs 1 k 0
+			XADD jobs 2 k 1
+			R c => 2-0
+			XACK jobs g 2
+			XCLAIM jobs g c 0 9 LASTID 1
+			R c => 1-0
+			R c => nil`,
+		"a dead letter stays if the filter would skip its new entry": `
+			XQ.SET jobs GROUP g ACKWAIT 1000 DEADLETTER 5 {jobs}.dead EXPIRE 1
+			XADD jobs 1 k a
+			~
+			XDEL jobs 1
+			XQ.ALTER jobs GROUP g FILTER k b
+			XQ.REDRIVE {jobs}.dead jobs g - + => ["0-0", 0]
+			XLEN {jobs}.dead => 1`,
 		"a trim empties the sub-queues": `
 			XQ.SET jobs GROUP g ACKWAIT 1000 FAIRBY k
 			XADD jobs 1 k a
@@ -71,9 +88,9 @@ func TestRulesWithoutAReader(t *testing.T) {
 			SET {jobs}.dead text
 			XADD jobs 1 k a
 			~
+			XQ.INFO jobs => "pending", 0,
 			DEL {jobs}.dead
-			PASS 61000
-			R c => nil
+			PASS 11000
 			XRANGE {jobs}.dead - + => "expired"`,
 		"a redriven entry with a new ID does not expire": `
 			XQ.SET jobs GROUP g ACKWAIT 1000 DEADLETTER 5 {jobs}.dead EXPIRE 1

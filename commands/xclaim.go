@@ -116,6 +116,12 @@ func (o *claimOptions) parseOption(args [][]byte, now int64) (n int, err error) 
 	return 2, err
 }
 
+// advances reports whether LASTID moves the group. An ID among the entries of its sub-queues does not, because entries that were finished
+// out of order would be delivered again.
+func (o *claimOptions) advances(g *groups.Group) bool {
+	return g.LastID().Less(o.lastID) && !g.Rules().Examined(o.lastID)
+}
+
 func runXClaim(c *Call) error {
 	k, s, err := c.streamOrMiss(c.Args[1])
 	if err != nil {
@@ -129,7 +135,7 @@ func runXClaim(c *Call) error {
 	if err != nil {
 		return err
 	}
-	if c.Applying && g.LastID().Less(o.lastID) {
+	if c.Applying && o.advances(g) {
 		g.SetLastID(o.lastID)
 	}
 	consumer := seeConsumer(c, g, c.Args[1], c.Args[2], c.Args[3])
@@ -221,7 +227,7 @@ func quietXClaim(c *Call) bool {
 	if err != nil {
 		return true
 	}
-	if _, ok := g.Consumer(c.Args[3]); !ok || g.LastID().Less(o.lastID) {
+	if _, ok := g.Consumer(c.Args[3]); !ok || o.advances(g) {
 		return false
 	}
 	for _, b := range o.ids {

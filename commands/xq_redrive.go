@@ -2,6 +2,7 @@ package commands
 
 import (
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
@@ -117,7 +118,7 @@ func (r *redrive) find(deadStream *keyspace.StreamValue, key, group []byte) (fou
 
 // redriveEntry makes a dead-lettered entry deliverable in its group again, as if it had never been delivered. An entry that is no
 // longer in the stream is added again: under its old ID if retention will keep it until the group acknowledges it, and otherwise as a
-// new entry. redriveEntry returns false if the stream has exhausted its IDs.
+// new entry. redriveEntry returns false if the stream has exhausted its IDs, or the group would skip the new entry.
 func redriveEntry(c *Call, k *keyspace.Key, s *keyspace.StreamValue, g *groups.Group, l deadLetter) bool {
 	if c.Level >= 3 && !s.Has(l.id) && canReinsert(s, l.id) {
 		reinsert(c, k, s, l)
@@ -128,6 +129,9 @@ func redriveEntry(c *Call, k *keyspace.Key, s *keyspace.StreamValue, g *groups.G
 			enterEntry(c, s, g, l.id)
 		}
 		return true
+	}
+	if f, _ := filter.Decode(g.Policy().Filter); !f.Matches(l.fields) {
+		return false
 	}
 	id, err := addID{}.next(s.LastID(), c.Now)
 	if err == nil {

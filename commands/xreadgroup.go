@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
@@ -82,6 +83,11 @@ func runXReadGroup(c *Call, o readOptions) error {
 	}
 	c.Wait = o.wait(c.DBIndex)
 	c.Wait.Group, c.Wait.Unfinished = string(o.group), !o.block
+	if c.Wait.Unfinished { // a session reuses the arguments of a command without BLOCK, while a poll may still read them
+		for _, arg := range c.Args {
+			c.Wait.Args = append(c.Wait.Args, bytes.Clone(arg))
+		}
+	}
 	waitForPending(c, &o, list)
 	return nil
 }

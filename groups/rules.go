@@ -134,6 +134,9 @@ func (r *Rules) Forget(id streams.ID) {
 	}
 }
 
+// Examined reports whether the group has looked ahead beyond an ID.
+func (r *Rules) Examined(id streams.ID) bool { return r != nil && id.Less(r.g.last) }
+
 // Done reports whether the group has delivered an entry ahead of its last-delivered ID, or has made it pending.
 func (r *Rules) Done(id streams.ID) bool { return r != nil && !r.g.last.Less(id) && !r.ahead.has(id) }
 

@@ -33,10 +33,11 @@ type Host interface {
 // Step is a bounded amount of work on a group that has Rules. The caller sets the exported fields, and then calls one method that takes
 // the Rules. Deliveries are bounded by the reader, and cost no budget.
 type Step struct {
-	Stream     *streams.Stream
-	Host       Host
-	Now, Began int64 // as in Group.NextDue
-	Budget     int   // decreases with the work done
+	Stream      *streams.Stream
+	Host        Host
+	Now, Began  int64 // as in Group.NextDue
+	Budget      int   // decreases with the work done
+	KeepExpired bool  // Maintain leaves expired entries alone
 
 	r *Rules
 	g *Group
@@ -127,7 +128,7 @@ func (st *Step) Maintain(r *Rules) (next int64) {
 	case r.filter != nil && r.ahead.empty():
 		st.nextMatch()
 	}
-	if st.g.Policy().Expire > 0 {
+	if st.g.Policy().Expire > 0 && !st.KeepExpired {
 		next = min(next, st.expire())
 		st.dropExemptions()
 	}

@@ -166,7 +166,9 @@ func (m *member) Release(ctx context.Context, ds ...*messaging.Delivery) error {
 	_, err := m.client.Pipelined(ctx, func(p redis.Pipeliner) error {
 		for _, d := range ds {
 			r, count := d.Receipt.(receipt), uint64(max(d.Attempt-1, 0))
-			if m.has.nacks {
+			if m.s.Rules.Batch > 1 { // the first release frees the whole batch, so the others must check the owner
+				p.Do(ctx, "XQ.NACK", r.topic, m.s.Group, m.name, "SILENT", "IDS", 1, r.id)
+			} else if m.has.nacks {
 				p.XNack(ctx, &redis.XNackArgs{Stream: r.topic, Group: m.s.Group, Mode: "SILENT", IDs: []string{r.id}, RetryCount: &count})
 			} else {
 				p.Do(ctx, "XCLAIM", r.topic, m.s.Group, m.name, 0, r.id, "IDLE", m.s.Lease.Milliseconds(), "RETRYCOUNT", count, "JUSTID")

@@ -80,7 +80,7 @@ func (e *everywhere) answered() {
 	switch routes, exactly := e.router.table.Load().having(left); {
 	case len(left) == 0:
 		e.fill(replication.Ran, e.of.Merge(e.r.Args, e.r.Proto, e.ran))
-	case exactly:
+	case exactly && (e.changes() || !e.r.LedOnly): // another node may lead the new owner
 		e.roundIn(routes).submit()
 	case !e.changes():
 		e.ran = nil
