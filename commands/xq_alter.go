@@ -36,8 +36,9 @@ type alteration struct {
 
 func parseAlter(args [][]byte) (a alteration, err error) {
 	a.first, a.known = 2, retentionArguments
+	other := "a group"
 	if setsGroup(args) {
-		a.first, a.known = 4, groupArguments
+		a.first, a.known, other = 4, groupArguments, "a stream"
 	}
 	if len(args) <= a.first {
 		return a, ErrSyntax
@@ -51,7 +52,7 @@ func parseAlter(args [][]byte) (a alteration, err error) {
 		return a, nil
 	}
 	if len(unset) == 1 || !EqualFold(unset[0], "unset") {
-		return a, ErrSyntax
+		return a, fmt.Errorf("%w: '%s' is unknown, lacks a value, or is a setting of %s", ErrSyntax, cString(unset[0], maxQuoted), other)
 	}
 	for _, name := range unset[1:] {
 		switch option := findOption(a.known, name); {

@@ -9,9 +9,9 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
-// XQ.RANGE key start end [REV] [COUNT n] [FILTER field pattern ...]: the entries of an interval that pass a filter.
+// XQ.RANGE key start end [REV] [COUNT n] [FILTER field pattern [FILTER ...]]: the entries of an interval that pass a filter.
 var xqRange = parsed(Command{
-	Name: "xq.range", Syntax: "XQ.RANGE key start end [REV] [COUNT count] [FILTER field pattern ...]",
+	Name: "xq.range", Syntax: "XQ.RANGE key start end [REV] [COUNT count] [FILTER field pattern [FILTER ...]]",
 	Summary: "Searches a range of a stream. Returns the ID to resume from (`0-0` at the end) and the matching entries.",
 	Differences: "[Patterns](../build/routing.md#patterns) are those of XQ.SET. One call examines at most 65,536 entries, so it can return " +
 		"none before the end. Repeat it with the returned ID as the lower bound, or as the upper bound with `REV`. `REV` accepts the " +

@@ -14,7 +14,7 @@ var xqSet = Command{
 	Syntax: "XQ.SET key [MAXLEN count] [MAXBYTES bytes] [MAXAGE milliseconds] [ACKED] [REFUSE count] [REFUSEBYTES bytes] " +
 		"| XQ.SET key GROUP group [ACKWAIT milliseconds [BACKOFF first longest] [DEADLETTER deliveries stream] " +
 		"[ORDERBY field [BATCH count] | FAIRBY field [KEYLIMIT count] | PRIORITYBY field] [MAXINFLIGHT count] [RATE count milliseconds] " +
-		"[KEYRATE count milliseconds] [EXPIRE milliseconds] [EXCLUSIVE]] [FILTER field pattern ...] [CONSUMERIDLE milliseconds] [GROUPIDLE milliseconds]",
+		"[KEYRATE count milliseconds] [EXPIRE milliseconds] [EXCLUSIVE]] [FILTER field pattern [FILTER ...]] [CONSUMERIDLE milliseconds] [GROUPIDLE milliseconds]",
 	Summary: "Sets a stream's retention policy, or how a consumer group delivers and retries entries.",
 	Differences: "Each call replaces all settings of the stream or group: omitted options are turned off; XQ.ALTER keeps them. [Work " +
 		"queues](../build/queues.md#retries-and-other-group-settings) explains each option. ACKWAIT ranges from 100 to 2592000000 (30 days), which is also " +

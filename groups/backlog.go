@@ -59,7 +59,7 @@ func ObstacleOf(g *Group, s *streams.Stream, now int64) Obstacle {
 		return ByMaxInFlight
 	case r == nil || r.rebuilding():
 	case subs != nil:
-		if subs.turns.rows == 0 && r.ahead.queued.rows+subs.parked.rows > 0 {
+		if subs.turns.rows == 0 && r.ahead.queued.rows+subs.parked.rows > 0 && !g.last.Less(s.LastPacked()) { // else it is still sorting
 			return ByKeyLimits
 		}
 	case g.Policy().Exclusive:
