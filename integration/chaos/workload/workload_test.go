@@ -127,7 +127,7 @@ func TestRefusedIsRecordedNotSentIsNot(t *testing.T) {
 		return validReply(words), nil
 	})
 	for _, op := range ops {
-		if op.Conn%2 == 0 && op.Seq == 1 {
+		if op.Outcome == history.Unknown || op.Err == ErrNotSent.Error() {
 			t.Fatalf("it was not sent: %v", &op)
 		}
 		if refused := op.Seq == 2; refused != (op.Outcome == history.Refused) {
