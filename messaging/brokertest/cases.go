@@ -214,19 +214,22 @@ func (s *suite) released() {
 
 // Publishing again after a lost reply adds no duplicate. In another topic, the same ID is a different message.
 func (s *suite) publishedTwice() {
-	msgs := []messaging.Message{{Value: []byte("0")}, {Value: []byte("1")}}
+	msgs := []messaging.Message{{Key: "k", Value: []byte("0")}, {Key: "k", Value: []byte("1")}}
 	for _, topic := range []string{s.topic + ".before", s.topic, s.topic, s.topic} {
 		msgs[0].Topic, msgs[1].Topic = topic, topic
 		if err := (&messaging.Producer{Broker: s.open()}).Publish(s.Context(), msgs...); err != nil {
 			s.Fatal(err)
 		}
 	}
-	s.publish(s.open(), 1, 1)
+	end := messaging.Message{Topic: s.topic, Key: "k", Value: []byte("end")} // only the same key makes it the last to arrive
+	if err := (&messaging.Producer{Broker: s.open()}).Publish(s.Context(), end); err != nil {
+		s.Fatal(err)
+	}
 	var got atomic.Int64
 	last := make(chan struct{})
 	s.consume(s.open(), func(_ context.Context, m messaging.Message) error {
 		got.Add(1)
-		if m.Key != "" {
+		if string(m.Value) == "end" {
 			close(last)
 		}
 		return nil
