@@ -24,7 +24,7 @@ var ErrNotLeader = errors.New("this node is not the leader of the partition")
 type group struct {
 	id   PartitionID
 	self uint64
-	raft *raft.Raft // nil until Partition.Open, and on a standalone node
+	raft *raft.Raft // set by Partition.Open, so concurrent readers must check opened first; nil on a standalone node
 	term *term
 	send func(to uint64, body ...[]byte) bool // Options.Send
 
@@ -40,7 +40,7 @@ type group struct {
 
 // servers returns the servers of Raft's newest configuration.
 func (g *group) servers() ([]raft.Server, error) {
-	if g.raft == nil {
+	if !g.opened.Load() {
 		return g.logged(), nil
 	}
 	f := g.raft.GetConfiguration()

@@ -2,6 +2,7 @@ package replication_test
 
 import (
 	"reflect"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -65,6 +66,13 @@ func openAmong(t *testing.T, servers []raft.Server, stores replication.Stores, t
 	p := replication.New(&lists{}, replication.Options{
 		Origin: replication.Origin{Node: 1, Boot: 1}, Flush: func() {}, Refuse: func(int64) error { return nil },
 		Fatal: func(err error) { t.Error(err) }, Logger: new(logged).logger(), ElectionTimeout: electionTimeout,
+	})
+	var status sync.WaitGroup // a node reports its status while its partitions open, which the race detector checks here
+	defer status.Wait()
+	status.Go(func() {
+		if _, err := p.Members(); err != nil {
+			t.Error(err)
+		}
 	})
 	if err := p.Open(t.Context(), stores, replication.Membership{Transport: transport, Joins: true}); err != nil {
 		t.Fatal(err)
