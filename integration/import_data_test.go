@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -75,10 +76,22 @@ func mixUntilFenced(t *testing.T, old *redis.Client, r *rand.Rand) <-chan struct
 	fenced := make(chan struct{})
 	go func() {
 		defer close(fenced)
-		for t.Context().Err() == nil && !isFenced(old.Do(context.WithoutCancel(t.Context()), mixedCommand(r)...).Err()) {
+		for n := 1; t.Context().Err() == nil && !isFenced(old.Do(context.WithoutCancel(t.Context()), mixedCommand(r)...).Err()); n++ {
+			keepPace(t, old, n)
 		}
 	}()
 	return fenced
+}
+
+// keepPace is called after the nth write of a client. It regularly blocks until the import has stored the writes so far, if one is
+// connected. An import never catches up with a faster source, and a node with the race detector can be much slower than Redis.
+func keepPace(t *testing.T, old *redis.Client, n int) {
+	for n%200 == 0 {
+		stored, err := old.Wait(t.Context(), 1, 200*time.Millisecond).Result()
+		if err != nil || stored > 0 || !strings.Contains(old.Info(t.Context(), "replication").Val(), "state=online") {
+			return
+		}
+	}
 }
 
 func isFenced(err error) bool {

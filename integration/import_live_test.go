@@ -246,9 +246,7 @@ func writeUntilFenced(t *testing.T, old *redis.Client) func() map[string]int {
 					break
 				}
 				n++
-				if n > 2000 && n%200 == 0 { // an import never catches up with a faster source, which it can be on a busy machine with -race
-					old.Wait(t.Context(), 1, 2*time.Second)
-				}
+				keepPace(t, old, n)
 			}
 			mu.Lock()
 			defer mu.Unlock()
