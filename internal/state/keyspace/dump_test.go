@@ -4,8 +4,11 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/crc64"
+	"os"
 	"testing"
 
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/state/idmp"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
@@ -148,6 +151,47 @@ func TestFormIsKept(t *testing.T) {
 		}
 		if back := st.DB(0).PutDumped(b("k"), v, 0); k.Form() != form || back.Form() != form || back.Kind() != keyspace.StringKind {
 			t.Errorf("form %d became %d, then %d", form, k.Form(), back.Form())
+		}
+	}
+}
+
+// The golden file is a node's DUMP of a stream whose groups use all delivery rules and have delivered entries. Never rewrite it.
+func TestGoldenDumpWithDeliveryRules(t *testing.T) {
+	golden, err := os.ReadFile("testdata/dump-4.golden")
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, err := keyspace.ParseDump(golden)
+	if err != nil {
+		t.Fatal(err)
+	}
+	st := keyspace.New(1)
+	k := st.DB(0).PutDumped(b("s"), v, 0)
+	if got := k.AppendDump(nil); got[2] != 4 || string(got) != string(golden) {
+		t.Errorf("dump %q, want %q", got, golden)
+	}
+	if err := st.Check(); err != nil {
+		t.Error(err)
+	}
+	s, _ := k.Stream()
+	type policy = *groups.Policy
+	for name, intact := range map[string]func(*groups.Group, policy) bool{
+		"filter": func(g *groups.Group, p policy) bool {
+			f, _ := filter.Decode(p.Filter)
+			return len(f.Terms()) == 1 && f.Terms()[0].Pattern == "order.*.paid" && g.Tally().Skipped == 4
+		},
+		"fair": func(g *groups.Group, p policy) bool {
+			return p.FairBy == "tenant" && p.KeyLimit == 2 && p.KeyRate == groups.Rate{Count: 5, Window: 1000} &&
+				g.Rules().LongestBacklogs(1)[0].Entries == 4
+		},
+		"rate":      func(_ *groups.Group, p policy) bool { return p.Rate == groups.Rate{Count: 3, Window: 600_000} },
+		"ordered":   func(_ *groups.Group, p policy) bool { return p.Ordered && p.Batch == 2 && p.Expire == 9e12 },
+		"priority":  func(_ *groups.Group, p policy) bool { return p.Prioritized && p.PriorityBy == "p" },
+		"exclusive": func(g *groups.Group, p policy) bool { return p.Exclusive && g.Name(g.Rules().Owner()) == "w1" },
+		"paused":    func(g *groups.Group, _ policy) bool { return g.Rules().Paused(1 << 50) },
+	} {
+		if g := s.Group(b(name)); !intact(g, g.Policy()) {
+			t.Errorf("group %s: %+v, %+v", name, g.Policy(), g.Tally())
 		}
 	}
 }
