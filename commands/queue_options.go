@@ -71,11 +71,14 @@ func (r *optionReader) text() []byte {
 }
 
 // number returns the next value, a number from low to high.
-func (r *optionReader) number(low, high int64) int64 {
+func (r *optionReader) number(low, high int64) int64 { return r.labeledNumber("", low, high) }
+
+// labeledNumber is like number for an option with several values. In a range error, label precedes the option's name.
+func (r *optionReader) labeledNumber(label string, low, high int64) int64 {
 	b := r.text()
 	n, ok := ParseInt(b)
 	if b != nil && (!ok || n < low || n > high) && r.rangeErr == nil {
-		r.rangeErr = OutOfRange(strings.ToUpper(string(r.name)), b, low, high)
+		r.rangeErr = OutOfRange(label+strings.ToUpper(string(r.name)), b, low, high)
 	}
 	return n
 }

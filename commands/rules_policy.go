@@ -55,9 +55,9 @@ func parseRule(r *optionReader, p *groups.Policy) bool {
 	case r.is("priorityby"):
 		p.Prioritized, p.PriorityBy = true, string(r.text())
 	case r.is("rate"):
-		p.Rate = groups.Rate{Count: r.number(1, maxRate), Window: r.number(1, maxWait)}
+		p.Rate = parseRate(r)
 	case r.is("keyrate"):
-		p.KeyRate = groups.Rate{Count: r.number(1, maxRate), Window: r.number(1, maxWait)}
+		p.KeyRate = parseRate(r)
 	case r.is("expire"):
 		p.Expire = r.number(1, maxNumber)
 	case r.is("exclusive"):
@@ -66,6 +66,10 @@ func parseRule(r *optionReader, p *groups.Policy) bool {
 		return false
 	}
 	return true
+}
+
+func parseRate(r *optionReader) groups.Rate {
+	return groups.Rate{Count: r.labeledNumber("the count of ", 1, maxRate), Window: r.labeledNumber("the window (ms) of ", 1, maxWait)}
 }
 
 // checkRules returns an error that names two options that do not fit together.
