@@ -88,7 +88,7 @@ func (p policy) Options() (all []stat) {
 		case "EXPIRE":
 			all = append(all, stat{Name: "Expire after", Value: p.short(o[0], 0)})
 		case "EXCLUSIVE":
-			all = append(all, stat{Name: "Active consumers", Value: "one"})
+			all = append(all, stat{Name: "Exclusive", Value: "one active consumer"})
 		case "CONSUMERIDLE":
 			all = append(all, stat{Name: "Consumer idle timeout", Value: p.short(o[0], 0)})
 		case "GROUPIDLE":
