@@ -203,6 +203,41 @@ func TestDamagedPackIsAnErrorWithItsPlace(t *testing.T) {
 	wantEntries(t, c.must(t, "XRANGE s - +"), int(made.Lost[0].Entries)+1, 2000)
 }
 
+func TestDamagedPackOfAFilteredGroupDoesNotStopTheNode(t *testing.T) {
+	t.Parallel()
+	for name, offset := range map[string]int64{"first pack": 20_000, "later pack": 700_000} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			mem := packed(t)
+			damage(t, mem, firstPacks, offset)
+			p := start(t, mem, byHand)
+			c := dial(t, p)
+			c.must(t, "DEBUG PACK")
+			c.must(t, "XQ.SET s GROUP g FILTER f wanted")
+			waittest.Until(t, "maintenance has reached the damaged pack", func() bool { return p.packs().Damaged == 1 })
+
+			for _, line := range []string{"XADD t 7-7 f other", "XGROUP CREATE t g 0", "XQ.SET t GROUP g FILTER f wanted"} {
+				c.must(t, line)
+			}
+			waittest.Until(t, "maintenance has skipped the entry of another stream", func() bool {
+				return strings.Contains(fmt.Sprint(c.must(t, "XINFO GROUPS t")), "last-delivered-id 7-7")
+			})
+			c.must(t, "XADD s * f wanted")
+			for _, line := range []string{"XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >", "XREADGROUP GROUP g c STREAMS s >"} {
+				err, _ := c.do(t, line).(errReply)
+				wantMentions(t, line, err, "ERR", firstPacks, "offset")
+			}
+			c.must(t, "SET k after")
+			if err := p.stop(t); err != nil {
+				t.Fatal(err)
+			}
+			if got := dial(t, start(t, mem, byHand)).must(t, "GET k"); got != "after" {
+				t.Errorf("k is %v after a restart", got)
+			}
+		})
+	}
+}
+
 func TestRecoveryWritesThePacksThatTheLogMakes(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
 	t.Parallel()

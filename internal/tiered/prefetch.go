@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -74,8 +75,13 @@ func (p *Packer) Prefetch(q *replication.Request) {
 		return
 	}
 	now := time.Now().UnixMilli()
+	// A command that reaches a damaged pack after it is logged can stop the node. The copy is too stale to rule that out.
+	damaged := p.store.damaged.count() > 0
+	needsRecheck := func(r *Replica, one commands.Request) bool { return damaged && r.namesPackedStream(one) }
 	lacks := func(r *Replica) bool {
-		return slices.ContainsFunc(touching, func(one commands.Request) bool { return r.packedStreams().NeedsLoad(one, now) })
+		return slices.ContainsFunc(touching, func(one commands.Request) bool {
+			return needsRecheck(r, one) || r.packedStreams().NeedsLoad(one, now)
+		})
 	}
 	if !slices.ContainsFunc(p.all(), lacks) {
 		return
@@ -85,6 +91,11 @@ func (p *Packer) Prefetch(q *replication.Request) {
 		for _, r := range p.all() {
 			for _, one := range touching {
 				err = errors.Join(err, r.packedStreams().Load(one, now))
+				if err == nil && needsRecheck(r, one) {
+					if err := r.loadCurrent(one, now); err != nil {
+						return err
+					}
+				}
 			}
 		}
 		if err != nil {
@@ -92,4 +103,30 @@ func (p *Packer) Prefetch(q *replication.Request) {
 		}
 		return nil
 	}
+}
+
+// namesPackedStream reports whether an argument of a request is the name of a stream with cold entries.
+func (r *Replica) namesPackedStream(q commands.Request) bool {
+	return slices.ContainsFunc(q.Args[1:], func(arg []byte) bool {
+		return r.packedStreams()[keyspace.StreamName{DB: q.DBIndex, Name: string(arg)}] != nil
+	})
+}
+
+// loadCurrent loads the packs that a request needs in the replica's current state. Its error is a reply for the client.
+func (r *Replica) loadCurrent(q commands.Request, now int64) error {
+	const maxLoads = 64 // the cache may be too small for all of them
+	if valid := q.Command.Check == nil || q.Command.Check(q.Args) == nil; !valid {
+		return nil
+	}
+	for range maxLoads {
+		var load func() error
+		r.partition.WithMachine(func(m *commands.Machine) { load = m.Missing(q, now) })
+		if load == nil {
+			break
+		}
+		if err := load(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
