@@ -20,6 +20,9 @@ func (s *Session) denied(sl *slot, cmd *commands.Command, db int) *commands.Deni
 
 // Refused implements replication.Guarded.
 func (sl *slot) Refused() []byte {
+	if !sl.blocking { // its arguments may be in use for another request already
+		return nil
+	}
 	s := sl.session
 	s.mu.Lock()
 	user, db := s.info.user, s.info.db

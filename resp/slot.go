@@ -71,6 +71,13 @@ func (sl *slot) Fill(o replication.Outcome, reply []byte) {
 // call.
 func (sl *slot) Took(d time.Duration, again bool) { sl.stats.ran(d, again) }
 
+// Waiting implements replication.WaitingReplier. Even a command without BLOCK can wait, and a poll may outlast its reply.
+func (sl *slot) Waiting([][]byte, time.Time) {
+	sl.session.mu.Lock()
+	defer sl.session.mu.Unlock()
+	sl.final = true
+}
+
 // RanInScript implements commands.ScriptListener.
 func (sl *slot) RanInScript(c *commands.Command, failed bool, took time.Duration) {
 	st := sl.session.stats.commands[c]
