@@ -91,7 +91,8 @@ var layers = []layer{
 	{"server/supervisor", ""},
 	{"server/recorder", "redact front/stats front/history front/overview commands replication/mesh rpc"},
 	{"server/offline", "backup/archive backup/chain front/overview replication/entry state/hashslot tiered storage/packs streams front/history backup cluster cluster/meta commands glob replication replication/mesh replication/raftstore server/config server/fsm server/routing state/blocking state/keyspace export storage storage/log storage/snapshot storage/vfs"},
-	{"server/partitions", "backup backup/chain forward state/hashslot tiered storage/snapshot commands front/stats front/pubsub front/tracking replication replication/raftstore resp server/config server/disk server/fsm server/diagnostics server/memory server/routing state/blocking state/keyspace storage/log backup/archive rpc syncx"},
+	{"server/partitions", "topics state/topic backup backup/chain forward state/hashslot tiered storage/snapshot commands front/stats front/pubsub front/tracking replication replication/raftstore resp server/config server/disk server/fsm server/diagnostics server/memory server/routing state/blocking state/keyspace storage/log backup/archive rpc syncx"},
+	{"topics", "commands replication resp resp/wire server/routing state/hashslot state/keyspace state/topic streams syncx"},
 	{"forward", "commands replication resp/wire server/routing state/decode state/hashslot replication/mesh rpc syncx"},
 	{"server/memory", "front/stats syncx"},
 	{"server/disk", "tiered replication replication/raftstore server/config server/fsm server/diagnostics state/keyspace storage storage/log storage/snapshot storage/vfs"},
@@ -116,7 +117,7 @@ var layers = []layer{
 	{"export", "commands glob groups jsonbytes rdb state/idmp state/keyspace state/scheduled streams"},
 	{"commands/commandstest", "state/keyspace streams front/stats commands/control commands front/pubsub front/tracking resp/wire"},
 	{"commands/control", "front/stats front/pubsub front/tracking front/acl commands state/keyspace resp/wire"},
-	{"commands", "state/filter redact broken state/hashslot front/logins state/pending front/inline front/acl front/stats front/pubsub front/tracking state/blocking state/keyspace state/collections state/hyperloglog state/geo groups state/idmp rdb state/scheduled streams state/lua resp/wire glob"},
+	{"commands", "state/topic state/filter redact broken state/hashslot front/logins state/pending front/inline front/acl front/stats front/pubsub front/tracking state/blocking state/keyspace state/collections state/hyperloglog state/geo groups state/idmp rdb state/scheduled streams state/lua resp/wire glob"},
 	{"backup/schedule", "backup backup/store front/stats"},
 	{"front/overview", "front/stats"},
 	{"front/history", "front/stats storage/vfs"},
@@ -145,7 +146,8 @@ var layers = []layer{
 	{"reshard/placement", ""},
 	{"cluster/meta", "state/hashslot state/decode"},
 	{"state/pending", "groups streams"},
-	{"state/keyspace", "state/filter state/hashslot state/collections groups state/idmp state/scheduled streams state/decode state/trees"},
+	{"state/keyspace", "state/topic state/filter state/hashslot state/collections groups state/idmp state/scheduled streams state/decode state/trees"},
+	{"state/topic", "broken state/decode state/hashslot state/idmp streams"},
 	{"groups", "streams state/decode state/trees state/filter broken"},
 	{"state/filter", "state/decode"},
 	{"state/idmp", "streams state/decode state/trees"},
@@ -221,7 +223,7 @@ var restrictedImports = map[string][]string{
 // pure are the packages that can be replayed: they do no I/O, read no clock and
 // draw no random number, so they import nothing that does.
 var (
-	pure   = []string{"state/filter", "state/decode", "state/trees", "cluster/meta", "streams", "state/collections", "state/hyperloglog", "state/geo", "groups", "state/idmp", "rdb", "state/pending", "state/keyspace", "resp/wire", "glob", "state/lua", "state/lua/exact", "replication/entry"}
+	pure   = []string{"state/topic", "state/filter", "state/decode", "state/trees", "cluster/meta", "streams", "state/collections", "state/hyperloglog", "state/geo", "groups", "state/idmp", "rdb", "state/pending", "state/keyspace", "resp/wire", "glob", "state/lua", "state/lua/exact", "replication/entry"}
 	impure = []string{"os", "net", "time", "context", "syscall", "io/fs", "log", "log/slog", "math/rand", "math/rand/v2", "crypto/rand", "hash/maphash"}
 )
 

@@ -23,7 +23,7 @@ type Request struct {
 	Woken        bool // the command was blocked and is being retried
 	DiscardReply bool // no client receives the reply, so it may be omitted
 	// Note is metadata that is written to the log with the command. For a script it holds the restrictions that ScriptNote encodes, or
-	// nil if there are none. For HIMPORT SET it holds the field names; see Fieldsets.
+	// nil if there are none. For HIMPORT SET it holds the field names; see Fieldsets. For other commands it is a topic.Note.
 	Note []byte
 	// Inner is notified of each command that a script runs. It is nil if the script's client is not connected to this node.
 	Inner ScriptListener

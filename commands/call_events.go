@@ -1,5 +1,7 @@
 package commands
 
+import "github.com/millrace-io/millrace/internal/state/topic"
+
 // The two kinds of channel and the classes of events, as in Redis' notify-keyspace-events.
 const (
 	EventKeyspace Interest = 1 << iota // K: __keyspace@<db>__:<key>
@@ -40,7 +42,7 @@ func (c *Call) miss(name []byte) {
 // notifyIn is Notify for a key of another database.
 func (c *Call) notifyIn(class Interest, event string, db int, key []byte) {
 	if c.interest&class != 0 {
-		c.collect(Effect{Event: event, DB: db, Key: string(key)})
+		c.collect(Effect{Event: event, DB: db, Key: string(topic.NameOf(key))})
 	}
 }
 
@@ -77,7 +79,7 @@ func (m *Machine) Interest() Interest { return Interest(m.interest.Load()) }
 
 // keyEvent emits an event that originates in the keyspace rather than in a command.
 func (m *Machine) keyEvent(class Interest, event string, db int, name string) {
-	if m.Interest()&class != 0 {
+	if m.Interest()&class != 0 && topic.NameOf(name) == name {
 		m.effects.Emitted = append(m.effects.Emitted, Effect{Event: event, DB: db, Key: name})
 	}
 }

@@ -227,6 +227,10 @@ type Command struct {
 	// Prefetch loads from disk the stream entries that a write command will need, before the command is appended to the log. The
 	// arguments have passed Check. It is nil if the command needs no entries from disk, or if they cannot be predicted.
 	Prefetch func(t *Prefetcher, args [][]byte)
+	// NeedsTopics, if non-nil, reports whether the router must look up topics before it can run the command. If Check returns
+	// ErrCrossSlot, the router decides, because topics need not share a slot.
+	NeedsTopics func(args [][]byte) bool
+	unguarded   bool // the command itself checks for definitions and shards; see guardTopics
 	// Scripts is set if the command runs a script. The request must then carry the restrictions that the node and the user place on
 	// the script; see ScriptNote.
 	Scripts bool

@@ -5,6 +5,8 @@ package commands
 import (
 	"errors"
 	"strings"
+
+	"github.com/millrace-io/millrace/internal/state/topic"
 )
 
 // Except for Millrace's own commands, these messages match Redis exactly, because clients compare them.
@@ -142,17 +144,17 @@ var (
 
 // noSuchKeyOrGroup returns the error for a missing stream or group, for commands that work on a group's pending entries.
 func noSuchKeyOrGroup(key, group []byte) error {
-	return errors.New("NOGROUP No such key '" + Quoted(key) + "' or consumer group '" + Quoted(group) + "'")
+	return errors.New("NOGROUP No such key '" + Quoted(topic.NameOf(key)) + "' or consumer group '" + Quoted(group) + "'")
 }
 
 // noSuchGroup is the error of XGROUP and XINFO if the key exists but the group does not.
 func noSuchGroup(key, group []byte) error {
-	return errors.New("NOGROUP No such consumer group '" + Quoted(group) + "' for key name '" + Quoted(key) + "'")
+	return errors.New("NOGROUP No such consumer group '" + Quoted(group) + "' for key name '" + Quoted(topic.NameOf(key)) + "'")
 }
 
 // noGroupToRead is the error of XREADGROUP.
 func noGroupToRead(key, group []byte) error {
-	return errors.New("NOGROUP No such key '" + Quoted(key) + "' or consumer group '" + Quoted(group) + "' in XREADGROUP with GROUP option")
+	return errors.New("NOGROUP No such key '" + Quoted(topic.NameOf(key)) + "' or consumer group '" + Quoted(group) + "' in XREADGROUP with GROUP option")
 }
 
 func unrecognizedClaimOption(option []byte) error {

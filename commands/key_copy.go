@@ -103,6 +103,8 @@ func runCopy(c *Call) error {
 	case k == nil, old != nil && !o.replace:
 		c.Out = wire.AppendInt(c.Out, 0)
 		return nil
+	case to.TopicKey(c.Args[2]) != nil:
+		return notOnTopic(c.Command)
 	}
 	if err := checkNewName(streamOf(k), c.Args[2]); err != nil {
 		return err

@@ -17,7 +17,7 @@ var del = Command{
 	Arity:      -2, Flags: Write, Categories: CatKeyspace | CatWrite | CatSlow,
 	Tips:  []string{"request_policy:multi_shard", "response_policy:agg_sum"},
 	Keys:  []KeySpec{{Flags: []string{"RM", "delete"}, Begin: 1, Last: -1, Step: 1}},
-	Class: Log, Run: runDel, Quiet: noneExists, Spread: spreadSum,
+	Class: Log, Run: runDel, Quiet: noneExists, Spread: spreadDelete,
 }
 
 // UNLINK key [key ...]: the same as DEL, since both free memory in the background.
@@ -30,20 +30,25 @@ var unlink = Command{
 	Arguments:  del.Arguments,
 	Arity:      -2, Flags: Write | Fast, Categories: CatKeyspace | CatWrite | CatFast,
 	Tips: del.Tips, Keys: del.Keys,
-	Class: Log, Run: runDel, Quiet: noneExists, Spread: spreadSum,
+	Class: Log, Run: runDel, Quiet: noneExists, Spread: spreadDelete,
 }
 
 func runDel(c *Call) error {
-	n := int64(0)
+	n, topics := int64(0), false
 	for i, name := range c.Args[1:] {
 		c.prefetch(c.Args[1:], i, 1)
-		if c.DB.GetForWrite(name, c.Now) != nil && c.DB.Delete(name) {
+		if c.DB.TopicKey(name) != nil {
+			topics = true
+		} else if c.DB.GetForWrite(name, c.Now) != nil {
 			n++
-			c.Signal(name)
-			c.Notify(EventGeneric, "del", name)
+			c.remove(name)
 		}
 	}
-	c.Out = wire.AppendInt(c.Out, n)
+	if topics {
+		c.Out = appendTopicsRemain(c.Out, n)
+	} else {
+		c.Out = wire.AppendInt(c.Out, n)
+	}
 	return nil
 }
 

@@ -104,6 +104,7 @@ var swapDB = parsed(Command{
 	Arguments: []Argument{{Name: "index1", Type: "integer"}, {Name: "index2", Type: "integer"}},
 	Arity:     3, Flags: Write | Fast, Categories: CatKeyspace | CatWrite | CatFast | CatDangerous,
 	Class: Log, Spread: spreadOK,
+	NeedsTopics: func([][]byte) bool { return true },
 }, parseSwap, runSwapDB, func(c *Call, s swap) bool {
 	return s.i == s.j || !c.hasDB(s.i) || !c.hasDB(s.j)
 })
@@ -126,6 +127,9 @@ func runSwapDB(c *Call, s swap) error {
 		return ErrDBIndex
 	}
 	if s.i != s.j {
+		if c.State.DB(s.i).HasTopics() || c.State.DB(s.j).HasTopics() {
+			return ErrSwapWithTopic
+		}
 		c.State.Swap(s.i, s.j)
 		c.SignalAll()
 	}

@@ -3,6 +3,7 @@ package commands
 import (
 	"cmp"
 	"errors"
+	"math"
 	"strconv"
 	"strings"
 
@@ -37,7 +38,7 @@ func runKeys(c *Call) error {
 	var before [][]byte // filled buffers; growing a single buffer would copy it repeatedly
 	pattern := c.Args[1]
 	c.DB.Each(func(k *keyspace.Key) bool {
-		if !k.Expired(c.Now) && glob.Match(pattern, k.Name()) {
+		if !k.Expired(c.Now) && !k.IsShard() && glob.Match(pattern, k.Name()) {
 			if len(names) >= minPartBytes && c.unbounded {
 				before = append(before, names)
 				names = make([]byte, 0, minPartBytes+minPartBytes/8)
@@ -189,7 +190,7 @@ func runScan(c *Call, o scanOptions) error {
 	n := 0
 	var names []byte
 	next := c.DB.Scan(o.cursor, o.count, CursorsAt(c.Level, c.standalone && !c.Applying), func(k *keyspace.Key) bool {
-		if !k.Expired(c.Now) && (o.kind == "" || o.kind == k.Kind().String()) &&
+		if !k.Expired(c.Now) && !k.IsShard() && (o.kind == "" || o.kind == k.Kind().String()) &&
 			o.matches([]byte(k.Name())) {
 			n++
 			names = wire.AppendBulkString(names, k.Name())
@@ -223,7 +224,7 @@ var dbSize = Command{
 	Tips:  []string{"request_policy:all_shards", "response_policy:agg_sum"},
 	Class: Read, Spread: spreadCount,
 	Run: func(c *Call) error {
-		c.Out = wire.AppendInt(c.Out, int64(c.DB.Len()))
+		c.Out = wire.AppendInt(c.Out, int64(c.DB.Visible()))
 		return nil
 	},
 }
@@ -248,15 +249,18 @@ func runRandomKey(c *Call) error {
 	var found *keyspace.Key
 	tries := 0
 	visit := func(k *keyspace.Key) bool {
+		if k.IsShard() {
+			return found == nil
+		}
 		tries++
 		if found == nil && !k.Expired(c.Now) {
 			found = k
 		}
 		return found == nil && tries < maxRandomKeyTries
 	}
-	c.DB.Scan(c.draw()>>1, maxRandomKeyTries, keyspace.LongCursors, visit)
+	c.DB.Scan(c.draw()>>1, math.MaxInt, keyspace.LongCursors, visit)
 	if found == nil && tries < maxRandomKeyTries {
-		c.DB.Scan(0, maxRandomKeyTries, keyspace.LongCursors, visit)
+		c.DB.Scan(0, math.MaxInt, keyspace.LongCursors, visit)
 	}
 	switch {
 	case found != nil:

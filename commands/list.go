@@ -259,6 +259,8 @@ func List() []*Command {
 		&xqSchedule,
 		&xqScheduled,
 		&xqSet,
+		&xqShards,
+		&xqTopic,
 		&xqTouch,
 	}
 }

@@ -173,7 +173,7 @@ func (m *Machine) limits() streams.Limits {
 
 // run runs the command and turns an error into the reply.
 func (c *Call) run() ([]byte, *blocking.Wait) {
-	if err := c.Command.Run(c); err != nil {
+	if err := runGuarded(c); err != nil {
 		return AppendError(c.Out[:c.replyStart], err), nil
 	}
 	if c.packs.readErr != nil {
@@ -259,7 +259,7 @@ func (m *Machine) runRead(c *Call) (reply []byte, wait *blocking.Wait, err error
 			reply = nil // the client would mistake an error for part of the reply
 		}
 	}()
-	if err := c.Command.Run(c); err != nil {
+	if err := runGuarded(c); err != nil {
 		if err == ErrExpired || err == ErrLong {
 			return c.Out[:c.replyStart], nil, err
 		}
@@ -279,7 +279,7 @@ func (m *Machine) Quiet(r Request, now int64) bool {
 	if m.state.StreamSums().Packs > 0 {
 		defer recoverWouldBlock(new(bool))
 	}
-	return r.Command.Quiet(c)
+	return guardTopics(c) != nil || r.Command.Quiet(c)
 }
 
 // View returns a point-in-time view of the state, which can be read while the state changes.

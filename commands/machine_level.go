@@ -69,6 +69,9 @@ func (t *Table) Resolve(args [][]byte) (*Command, error) {
 	if err == nil && c.Run != nil {
 		return c, nil
 	}
+	if c := t.Routed(string(args[0])); c != nil && t.level >= LevelTopics {
+		return c, nil
+	}
 	name := Quoted(args[0])
 	if c := t.Lookup(args[0]); c != nil && c.Sub != nil && len(args) > 1 {
 		name += " " + Quoted(args[1])

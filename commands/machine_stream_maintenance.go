@@ -77,7 +77,7 @@ func addScheduled(c *Call, name []byte, k *keyspace.Key, s *keyspace.StreamValue
 		if e.Every > 0 {
 			s.Schedule(e.After(c.Now))
 		}
-		id, err := addID{}.next(s.LastID(), c.Now)
+		id, err := addID{}.next(s, c.Now)
 		if err != nil {
 			continue // the stream has exhausted its IDs
 		}

@@ -124,7 +124,7 @@ func (c *byteCount) Write(b []byte) (int, error) {
 func (vs Views) Count(db int) (keys, expires int, found bool) {
 	for _, v := range vs {
 		if d := v.state.DB(db); d != nil {
-			keys, expires, found = keys+d.Len(), expires+d.Expires(), true
+			keys, expires, found = keys+d.Visible(), expires+d.Expires(), true
 		}
 	}
 	return keys, expires, found

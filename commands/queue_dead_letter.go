@@ -6,6 +6,8 @@ import (
 	"strconv"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -20,7 +22,7 @@ func (q *queueGroup) reportOf(p groups.Pending, consumer string, r release) [][]
 	}
 	number := func(n int64) []byte { return strconv.AppendInt(nil, n, 10) }
 	return [][]byte{
-		[]byte("dead-stream"), q.key, []byte("dead-group"), q.name, []byte("dead-id"), p.ID.AppendText(nil),
+		[]byte("dead-stream"), topic.NameOf(q.key), []byte("dead-group"), q.name, []byte("dead-id"), p.ID.AppendText(nil),
 		[]byte("dead-consumer"), []byte(consumer), []byte("dead-deliveries"), number(p.Count), []byte("dead-delivered"), number(p.Time),
 		[]byte("dead-reason"), []byte(reason), []byte("dead-error"), []byte(r.text[:min(len(r.text), maxDeadError)]),
 	}
@@ -62,11 +64,46 @@ func (q *queueGroup) deadLetterFields(fields [][]byte) (own [][]byte, err error)
 	own = fields
 	for l, ok := parseDeadLetter(fields); ok; l, ok = parseDeadLetter(l.fields) {
 		switch string(l.stream) {
-		case string(q.key):
+		case string(topic.NameOf(q.key)):
 			own, err = l.fields, nil
 		case q.Policy().DeadLetters:
 			err = errFailedThere
 		}
 	}
 	return own, err
+}
+
+// DeadLetterKey returns the key that receives the dead letters of a stream's group. For a shard, it is the shard with the same number.
+func DeadLetterKey(s *keyspace.StreamValue, p *groups.Policy) []byte {
+	if shard := s.Shard(); shard != nil {
+		return shard.ShardKey(p.DeadLetters, shard.Number)
+	}
+	return []byte(p.DeadLetters)
+}
+
+var (
+	errNoDeadLetterTopic = errors.New("no topic of that name has the same SHARDS and KEY; it is created if the name is free")
+	// ErrDeadLettersToTopic is the error for a queue and a dead-letter stream that do not fit together.
+	ErrDeadLettersToTopic = errors.New("ERR a queue and its dead-letter stream must be two plain streams, or two topics with the same SHARDS and KEY")
+)
+
+// matchDeadLetters returns an error unless dead, which may be nil, can receive the dead letters of s. If s is a shard, it records
+// whether the topic is missing.
+func matchDeadLetters(s, dead *keyspace.StreamValue, p *groups.Policy) (err error) {
+	from, to := s.Shard(), dead.Shard()
+	if from == nil {
+		if to != nil || dead.Definition() != nil {
+			return ErrDeadLettersToTopic
+		}
+		return nil
+	}
+	shard := *from
+	shard.MissingDeadLetters = ""
+	if to == nil || to.Token != 0 || !to.SameLayout(from.Spec) {
+		shard.MissingDeadLetters, err = p.DeadLetters, errNoDeadLetterTopic
+	}
+	if shard.MissingDeadLetters != from.MissingDeadLetters {
+		s.SetShard(&shard)
+	}
+	return err
 }

@@ -144,3 +144,10 @@ func splitOptions(args [][]byte, known []Argument) (options [][][]byte, rest [][
 	}
 	return options, args
 }
+
+func argsOf(texts []string) (args [][]byte) {
+	for _, text := range texts {
+		args = append(args, []byte(text))
+	}
+	return args
+}

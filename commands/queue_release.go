@@ -3,6 +3,7 @@ package commands
 import (
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -74,6 +75,8 @@ const (
 	// deadLetterLater is how long to wait before trying again to dead-letter an entry, in ms, for example if the dead-letter key holds
 	// another type.
 	deadLetterLater = 60_000
+	// deadLetterTopicLater replaces deadLetterLater while a deleted dead-letter topic is created again.
+	deadLetterTopicLater = 2000
 )
 
 // deadLetterFailure records why entries of a stream could not be dead-lettered.
@@ -87,7 +90,7 @@ func (m *Machine) warnDeadLetterFailure(k *deadLetterFailure) {
 	if m.time-m.warned >= deadLetterLater {
 		m.warned = m.time
 		m.logger.Warn("cannot write to dead-letter stream; entries stay pending", "code", "queue-dead-letter-failed",
-			"stream", k.stream, "deadletter", k.deadKey, "err", k.why)
+			"stream", topic.NameOf(k.stream), "deadletter", k.deadKey, "err", k.why)
 	}
 }
 
@@ -102,25 +105,28 @@ func deadLetterEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 
 		q.Ack(p.ID)
 		return entryDead
 	}
-	name, fields := []byte(q.Policy().DeadLetters), cur.AppendFields(nil)
+	name, fields := DeadLetterKey(q.s, q.Policy()), cur.AppendFields(nil)
 	k, deadStream, err := c.StreamForWrite(name)
+	if err == nil {
+		err = matchDeadLetters(q.s, deadStream, q.Policy())
+	}
 	if err == nil && c.Level >= 3 {
 		fields, err = q.deadLetterFields(fields)
 	}
 	var id streams.ID
 	if err == nil {
-		var last streams.ID
-		if deadStream != nil {
-			last = deadStream.LastID()
-		}
-		id, err = addID{}.next(last, c.Now)
+		id, err = addID{}.next(deadStream, c.Now)
 	}
 	if err != nil {
 		if c.deadLetterFailure == nil {
-			c.deadLetterFailure = &deadLetterFailure{stream: string(q.key), deadKey: string(name), why: err}
+			c.deadLetterFailure = &deadLetterFailure{stream: string(q.key), deadKey: q.Policy().DeadLetters, why: err}
+		}
+		delay := int64(deadLetterLater)
+		if err == errNoDeadLetterTopic {
+			delay = deadLetterTopicLater
 		}
 		if !p.Waits() {
-			holdDelivery(c, q, p, r.count, deadLetterLater)
+			holdDelivery(c, q, p, r.count, delay)
 		}
 		return entryWaits
 	}

@@ -26,7 +26,7 @@ const (
 
 // parseRetention parses the stream options of XQ.SET. Without options, the stream retains all entries.
 func parseRetention(args [][]byte) (*keyspace.Retention, error) {
-	if len(args) == 0 {
+	if len(args) == 0 || len(args) == 1 && isPerShard(args) {
 		return nil, nil
 	}
 	const no = keyspace.Unlimited
@@ -40,6 +40,7 @@ func parseRetention(args [][]byte) (*keyspace.Retention, error) {
 			keep.MaxBytes = r.number(0, maxNumber)
 		case r.is("maxage"):
 			keep.MaxAge = r.number(0, maxNumber)
+		case r.is("pershard"):
 		case r.is("acked"):
 			keep.Acked = true
 		case r.is("refuse"):

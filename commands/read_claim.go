@@ -62,6 +62,8 @@ func waitForPending(c *Call, o *readOptions, list []groupPosition) {
 			w.Exclusive, w.Member = true, string(o.consumer)
 		}
 		switch {
+		case isAssigned(p.s, p.g):
+			at, w.AcceptsReleased = assignmentOf(c, p.s, p.g, o.group, o.consumer).nextPoll(o, p), true
 		case p.g.Rules() != nil:
 			at = nextByRules(c, o, p)
 			w.AcceptsReleased = w.AcceptsReleased || p.g.Policy().Queue() || o.claim && o.minIdle <= c.Now

@@ -81,10 +81,10 @@ func (g *groupRead) Consumed(reply []byte) {
 	if IsNull(reply) || IsError(reply) {
 		return
 	}
-	_, body := replyHead(reply)
+	_, body := wire.Head(reply)
 	g.bytes += int64(len(body))
 	eachStream(reply, g.proto, func(_, entries []byte) {
-		n, _ := replyHead(entries)
+		n, _ := wire.Head(entries)
 		g.entries += int64(n)
 	})
 }

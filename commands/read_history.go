@@ -1,8 +1,12 @@
 package commands
 
 import (
+	"cmp"
+
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // historyBatch is how many pending entries are collected before they are modified, because a group must not change during iteration.
@@ -16,10 +20,13 @@ func readHistory(c *Call, r *readReply, p *groupPosition, consumer groups.Consum
 	from, more := p.after.Next()
 	q := newQueueGroup(p.s, p.g, p.key, p.name)
 	batch := make([]groups.Pending, 0, historyBatch)
-	full := false
+	full, last := false, cmp.Or(topic.ParseNote(c.Note).Last, streams.MaxID)
 	for more && !full && n != limit {
 		batch = batch[:0]
 		p.g.AscendOwner(consumer, from, func(e groups.Pending) bool {
+			if last.Less(e.ID) {
+				return false
+			}
 			batch = append(batch, e)
 			return len(batch) < historyBatch && n+int64(len(batch)) != limit
 		})

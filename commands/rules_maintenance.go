@@ -55,7 +55,7 @@ func maintainRules(c *Call, key []byte, s *keyspace.StreamValue, t *streamMainte
 		g := s.GroupForWrite([]byte(name))
 		host := stepHost{c: c, q: newQueueGroup(s, g, key, []byte(name))}
 		step := host.step(budget)
-		step.KeepExpired = cannotExpire(c, key, g.Policy())
+		step.KeepExpired = cannotExpire(c, key, s, g.Policy())
 		if step.KeepExpired {
 			next = min(next, c.Now+rulesAfterError)
 		}
@@ -78,17 +78,19 @@ func maintainRules(c *Call, key []byte, s *keyspace.StreamValue, t *streamMainte
 	return nextRulesTick(next - 1)
 }
 
-// cannotExpire reports whether the dead-letter key for EXPIRE holds another type. Each attempt would then leave a pending entry.
-func cannotExpire(c *Call, key []byte, p *groups.Policy) bool {
-	if p.Expire == 0 {
+// cannotExpire reports whether the dead-letter key for EXPIRE is unusable. Each attempt would then leave a pending entry.
+func cannotExpire(c *Call, key []byte, s *keyspace.StreamValue, p *groups.Policy) bool {
+	if p.Expire == 0 || s.Len() == 0 {
 		return false
 	}
-	k, _ := c.DB.Get([]byte(p.DeadLetters), c.Now)
-	if k == nil || k.Kind() == keyspace.StreamKind {
-		return false
+	err := keyspace.ErrWrongType
+	if k, _ := c.DB.Get(DeadLetterKey(s, p), c.Now); k == nil || k.Kind() == keyspace.StreamKind {
+		err = matchDeadLetters(s, streamOf(k), p)
 	}
-	c.deadLetterFailure = &deadLetterFailure{stream: string(key), deadKey: p.DeadLetters, why: keyspace.ErrWrongType}
-	return true
+	if err != nil {
+		c.deadLetterFailure = &deadLetterFailure{stream: string(key), deadKey: p.DeadLetters, why: err}
+	}
+	return err != nil
 }
 
 // keepUp sorts the latest entries into sub-queues. The lookahead thus keeps up with any rate of XADD.

@@ -31,12 +31,14 @@ var ruleArguments = []Argument{
 	{Name: "keyrate", Type: "block", Token: "KEYRATE", Optional: true, Args: rateArguments},
 	{Name: "expire", Type: "integer", Token: "EXPIRE", Optional: true},
 	{Name: "exclusive", Type: "pure-token", Token: "EXCLUSIVE", Optional: true},
+	perShardArgument,
 }
 
 // setsRules reports whether an XQ.SET has an option that needs levelRules.
 func setsRules(args [][]byte) bool {
 	if !setsGroup(args) || len(args) < 4 {
-		return false
+		options, _ := splitOptions(args[2:], retentionArguments)
+		return slices.ContainsFunc(options, isPerShard)
 	}
 	options, _ := splitOptions(args[4:], groupArguments)
 	return slices.ContainsFunc(options, func(option [][]byte) bool { return findOption(ruleArguments, option[0]) != nil })
@@ -45,7 +47,7 @@ func setsRules(args [][]byte) bool {
 // parseRule parses the current option if it is a delivery rule.
 func parseRule(r *optionReader, p *groups.Policy) bool {
 	switch {
-	case r.isFilter():
+	case r.isFilter(), r.is("pershard"):
 	case r.is("batch"):
 		p.Batch = r.number(1, maxBatch)
 	case r.is("fairby"):

@@ -197,7 +197,7 @@ func (r *scriptRun) apply(cmd *Command, args [][]byte) (reply []byte, fatal erro
 	if !c.Applying {
 		n.seen = c.seen
 	}
-	err := cmd.Run(n)
+	err := runGuarded(n)
 	r.reply = n.Out
 	c.hits, c.misses = c.hits+n.hits, c.misses+n.misses
 	c.redelivered, c.added, c.acknowledged = c.redelivered+n.redelivered, c.added+n.added, c.acknowledged+n.acknowledged

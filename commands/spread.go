@@ -16,6 +16,8 @@ type Spread struct {
 	split func(args [][]byte, all []Key, some []int) [][]byte
 	// merge merges the replies of the partitions into one. None of them is an error.
 	merge func(m *merging, out []byte) []byte
+	// mergesUnresolved makes an exception for the replies that IsUnresolved recognizes.
+	mergesUnresolved bool
 	// rounds, if non-nil, makes the command run in two phases (see Rounds): all partitions are probed before any of them is modified.
 	// Otherwise all partitions run the command concurrently.
 	rounds func(cmd *Command, args [][]byte, proto wire.Proto) (Rounds, error)
@@ -54,7 +56,7 @@ func (s *Spread) Split(args [][]byte, all []Key, some []int) [][]byte {
 // first error is the reply.
 func (s *Spread) Merge(args [][]byte, proto wire.Proto, parts []SpreadPart) []byte {
 	for _, p := range parts {
-		if IsError(p.Reply) {
+		if IsError(p.Reply) && !(s.mergesUnresolved && IsUnresolved(p.Reply)) {
 			return p.Reply
 		}
 	}
@@ -64,22 +66,24 @@ func (s *Spread) Merge(args [][]byte, proto wire.Proto, parts []SpreadPart) []by
 // The merge strategies. spreadSum and spreadCount add up numbers, spreadOK returns a single OK, spreadNames concatenates arrays, and
 // spreadAny picks one reply. spreadList, spreadRead and spreadGroup put the reply for each key or stream in argument order.
 var (
-	spreadSum   = &Spread{split: splitKeys, merge: mergeSum}
-	spreadCount = &Spread{merge: mergeSum}
-	spreadOK    = &Spread{merge: func(m *merging, out []byte) []byte { return append(out, m.parts[0].Reply...) }}
-	spreadNames = &Spread{merge: mergeLists}
-	spreadAny   = &Spread{merge: mergeAny}
-	spreadList  = &Spread{split: splitKeys, merge: mergeByKey}
-	spreadRead  = &Spread{split: splitStreams, merge: mergeReads}
-	spreadAll   = &Spread{merge: mergeAll}
-	spreadSame  = &Spread{merge: mergeSame}
-	spreadGroup = &Spread{merge: mergeStreams, rounds: newGroupRead}
-	spreadPop   = &Spread{merge: mergeAny, rounds: newPopRounds}
+	spreadSum    = &Spread{split: splitKeys, merge: mergeSum}
+	spreadDelete = &Spread{split: splitKeys, merge: mergeDeleted, mergesUnresolved: true}
+	spreadCount  = &Spread{merge: mergeSum}
+	spreadOK     = &Spread{merge: func(m *merging, out []byte) []byte { return append(out, m.parts[0].Reply...) }}
+	spreadNames  = &Spread{merge: mergeLists}
+	spreadAny    = &Spread{merge: mergeAny}
+	spreadList   = &Spread{split: splitKeys, merge: mergeByKey}
+	spreadRead   = &Spread{split: splitStreams, merge: mergeReads}
+	spreadAll    = &Spread{merge: mergeAll}
+	spreadSame   = &Spread{merge: mergeSame}
+	spreadGroup  = &Spread{merge: mergeStreams, rounds: newGroupRead}
+	spreadPop    = &Spread{merge: mergeAny, rounds: newPopRounds}
 )
 
-// splitKeys implements Spread.split for commands whose arguments are all keys.
-func splitKeys(args [][]byte, _ []Key, some []int) [][]byte {
-	part := append(make([][]byte, 0, len(some)+1), args[0])
+// splitKeys implements Spread.split for commands whose last arguments are the keys.
+func splitKeys(args [][]byte, all []Key, some []int) [][]byte {
+	first := all[0].Index
+	part := append(make([][]byte, 0, first+len(some)), args[:first]...)
 	for _, i := range some {
 		part = append(part, args[i])
 	}
@@ -95,15 +99,30 @@ func mergeSum(m *merging, out []byte) []byte {
 	return wire.AppendInt(out, total)
 }
 
+// mergeDeleted is mergeSum for DEL, whose parts may have left topics to the router.
+func mergeDeleted(m *merging, out []byte) []byte {
+	total, appendTotal := int64(0), wire.AppendInt
+	for _, p := range m.parts {
+		n, _ := DeletedBesideTopics(p.Reply)
+		if IsUnresolved(p.Reply) {
+			appendTotal = appendTopicsRemain
+		} else {
+			n, _ = ParseInt(bytes.TrimSpace(p.Reply[1:]))
+		}
+		total += n
+	}
+	return appendTotal(out, total)
+}
+
 func mergeLists(m *merging, out []byte) []byte {
 	total := 0
 	for _, p := range m.parts {
-		n, _ := replyHead(p.Reply)
+		n, _ := wire.Head(p.Reply)
 		total += n
 	}
 	out = wire.AppendArray(out, total)
 	for _, p := range m.parts {
-		_, rest := replyHead(p.Reply)
+		_, rest := wire.Head(p.Reply)
 		out = append(out, rest...)
 	}
 	return out
@@ -133,8 +152,8 @@ func mergeAll(m *merging, out []byte) []byte {
 // mergeSame returns the elements that are in all of the arrays.
 func mergeSame(m *merging, out []byte) []byte {
 	var same [][]byte
-	for n, rest := replyHead(m.parts[0].Reply); n > 0; n-- {
-		element := rest[:replyLen(rest)]
+	for n, rest := wire.Head(m.parts[0].Reply); n > 0; n-- {
+		element := rest[:wire.Len(rest)]
 		rest = rest[len(element):]
 		if !slices.ContainsFunc(m.parts, func(p SpreadPart) bool { return !bytes.Contains(p.Reply, element) }) {
 			same = append(same, element)
@@ -153,9 +172,9 @@ type replyOf struct {
 func mergeByKey(m *merging, out []byte) []byte {
 	var all []replyOf
 	for _, p := range m.parts {
-		_, rest := replyHead(p.Reply)
+		_, rest := wire.Head(p.Reply)
 		for _, i := range p.Keys {
-			n := replyLen(rest)
+			n := wire.Len(rest)
 			all = append(all, replyOf{i, rest[:n]})
 			rest = rest[n:]
 		}

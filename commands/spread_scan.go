@@ -38,9 +38,9 @@ func (p *ScanPage) Add(reply []byte) bool {
 	if !ok {
 		return false
 	}
-	n, rest := replyHead(rest)
+	n, rest := wire.Head(rest)
 	p.Cursor, _ = strconv.ParseUint(string(rest[:n]), 10, 64) // the server generated the reply, so it is a number
-	n, names := replyHead(rest[n+2:])
+	n, names := wire.Head(rest[n+2:])
 	p.Count += n
 	p.names = append(p.names, names...)
 	return true

@@ -75,7 +75,7 @@ func (m *merging) appendStreams(out []byte, o *readOptions) []byte {
 	c := &Call{Out: out, Request: Request{Proto: m.proto}}
 	r := openReadReply(c, o)
 	for _, s := range m.streams() {
-		_, name := replyHead(s.name)
+		_, name := wire.Head(s.name)
 		name = name[:len(name)-len("\r\n")]
 		if !r.budget.stream(c, name, o.limit) {
 			break
@@ -95,11 +95,11 @@ func (m *merging) appendStreams(out []byte, o *readOptions) []byte {
 
 // entries appends as many entries of a stream as fit in the reply.
 func (r *readReply) entries(c *Call, o *readOptions, all []byte) {
-	left, rest := replyHead(all)
+	left, rest := wire.Head(all)
 	h := openHeader(&c.Out, o.limit)
 	n := 0
 	for ; n < left && r.budget.entry(c); n++ {
-		size := replyLen(rest)
+		size := wire.Len(rest)
 		c.Out = append(c.Out, rest[:size]...)
 		rest = rest[size:]
 	}
@@ -114,7 +114,7 @@ func (m *merging) streams() (all []streamReply) {
 		}
 		next := 0 // index in the part's keys
 		eachStream(p.Reply, m.proto, func(name, entries []byte) {
-			length, text := replyHead(name)
+			length, text := wire.Head(name)
 			for next < len(p.Keys)-1 && !bytes.Equal(m.args[p.Keys[next]], text[:length]) {
 				next++
 			}
@@ -129,13 +129,13 @@ func (m *merging) streams() (all []streamReply) {
 // eachStream calls fn with the parts of an XREAD's reply: an array of [name, entries], or
 // in RESP3 a map.
 func eachStream(reply []byte, proto wire.Proto, fn func(name, entries []byte)) {
-	n, rest := replyHead(reply)
+	n, rest := wire.Head(reply)
 	for range n {
 		if proto == wire.RESP2 {
-			_, rest = replyHead(rest)
+			_, rest = wire.Head(rest)
 		}
-		at := replyLen(rest)
-		end := at + replyLen(rest[at:])
+		at := wire.Len(rest)
+		end := at + wire.Len(rest[at:])
 		fn(rest[:at], rest[at:end])
 		rest = rest[end:]
 	}

@@ -3,6 +3,7 @@ package commands
 import (
 	"errors"
 
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -89,9 +90,18 @@ func hasDash(b []byte) bool {
 	return false
 }
 
-// next returns the ID of the next entry in a stream with the last ID last. IDs never go
-// backwards, even if the clock does.
-func (a addID) next(last streams.ID, nowMs int64) (streams.ID, error) {
+// next returns the ID of the next entry in a stream, which may be nil. IDs never go backwards, even if the clock does.
+func (a addID) next(s *keyspace.StreamValue, nowMs int64) (streams.ID, error) {
+	var last streams.ID
+	if s != nil {
+		last = s.LastID()
+	}
+	if shard := s.Shard(); shard != nil {
+		if a.kind != addAuto {
+			return streams.ID{}, errIDInTopic
+		}
+		return shard.NextID(last, nowMs), nil
+	}
 	if last == streams.MaxID {
 		return streams.ID{}, errLastIDUsed
 	}

@@ -10,6 +10,7 @@ type Table struct {
 	list    []*Command
 	buckets [256][]*Command // indexed by bucketOf; four times as fast as a map lookup
 
+	routed    []*Command // the commands that only routers send
 	internals []internal
 	level     uint32 // the highest feature level that a binary with this table supports
 	numbers   int    // number of commands and subcommands registered so far
@@ -27,7 +28,18 @@ func NewTableOf(list []*Command) *Table {
 			t.register(sub, c)
 		}
 	}
+	t.routed = append(definitionCommands(t), shardCommands()...)
 	return t
+}
+
+// Routed returns the named command that only routers send, or nil.
+func (t *Table) Routed(name string) *Command {
+	for _, c := range t.routed {
+		if c.Name == name {
+			return c
+		}
+	}
+	return nil
 }
 
 func (t *Table) register(c, container *Command) {

@@ -132,10 +132,7 @@ func runXAdd(c *Call, o addOptions) error {
 	if err != nil {
 		return err
 	}
-	var last streams.ID
-	if s != nil {
-		last = s.LastID()
-	} else if o.noMkStream {
+	if s == nil && o.noMkStream {
 		c.Out = wire.AppendNull(c.Out, c.Proto)
 		return nil
 	}
@@ -151,7 +148,7 @@ func runXAdd(c *Call, o addOptions) error {
 	if err := checkCapacity(s); err != nil {
 		return err
 	}
-	id, err := o.id.next(last, c.Now)
+	id, err := o.id.next(s, c.Now)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
@@ -134,6 +135,9 @@ func runXClaim(c *Call) error {
 	o, err := parseClaim(c.Args, c.Now)
 	if err != nil {
 		return err
+	}
+	if s.Shard() != nil && !o.lastID.IsZero() {
+		return errors.New("ERR LASTID is not supported on a topic: use XGROUP SETID")
 	}
 	if c.Applying && o.advances(g) {
 		g.SetLastID(o.lastID)

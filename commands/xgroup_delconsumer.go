@@ -29,6 +29,9 @@ func runXGroupDelConsumer(c *Call) error {
 			released = g.ReleaseConsumer(id)
 		}
 		dropped = released + g.DeleteConsumer(id)
+		if isAssigned(s, g) {
+			assignmentOf(c, s, g, c.Args[3], c.Args[4]).leave(c.Args[2])
+		}
 		retainLater(c, s)
 		if released > 0 || g.Policy().Exclusive {
 			c.Signal(c.Args[2])

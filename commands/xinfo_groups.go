@@ -4,6 +4,7 @@ import (
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // XINFO GROUPS key: the consumer groups of a stream, in the order of their names.
@@ -37,7 +38,7 @@ func runXInfoGroups(c *Call) error {
 		appendIntField(c, "consumers", int64(g.Consumers()))
 		appendIntField(c, "pending", int64(g.Len()))
 		appendField(c, "last-delivered-id")
-		c.Out = appendID(c.Out, g.LastID())
+		c.Out = appendID(c.Out, LastDelivered(s, g))
 		appendGroupCounters(c, s, g)
 		return true
 	})
@@ -54,10 +55,14 @@ func lagNeedsView(c *Call, s *keyspace.StreamValue) bool {
 
 // appendGroupCounters appends the fields entries-read and lag. An unknown value is null.
 func appendGroupCounters(c *Call, s *keyspace.StreamValue, g *groups.Group) {
-	appendField(c, "entries-read")
-	appendKnown(c, g.EntriesRead(), g.EntriesRead() >= 0)
-	appendField(c, "lag")
+	read := g.EntriesRead()
 	lag, known := g.Lag(s.Stream)
+	if read < 0 && known && s.Shard() != nil { // one shard that has delivered nothing would hide the topic's total
+		read = int64(s.EntriesAdded()) - lag
+	}
+	appendField(c, "entries-read")
+	appendKnown(c, read, read >= 0)
+	appendField(c, "lag")
 	appendKnown(c, lag, known)
 }
 
@@ -67,4 +72,16 @@ func appendKnown(c *Call, n int64, known bool) {
 		return
 	}
 	c.Out = wire.AppendInt(c.Out, n)
+}
+
+// LastDelivered returns the last-delivered ID that clients see. A topic reports the lowest of its shards, so a shard without lag counts
+// with its watermark.
+func LastDelivered(s *keyspace.StreamValue, g *groups.Group) streams.ID {
+	if s.Shard() == nil || watermarkOf(s).Less(g.LastID()) {
+		return g.LastID()
+	}
+	if last, any := s.LastEntryID(); any && g.LastID().Less(last) {
+		return g.LastID()
+	}
+	return watermarkOf(s)
 }

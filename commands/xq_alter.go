@@ -18,8 +18,9 @@ var xqAlter = parsed(Command{
 	Level:     levelRules,
 	Arguments: slices.Concat(settingsArguments, []Argument{{Name: "name", Type: "string", Token: "UNSET", Optional: true, Multiple: true}}),
 	Arity:     -3, Flags: Write | Fast | MovableKeys, Categories: CatWrite | CatStream | CatFast,
-	Keys:     OneKey(1, "RW", "update"),
-	FindKeys: findAlteredKeys,
+	Keys:        OneKey(1, "RW", "update"),
+	FindKeys:    findAlteredKeys,
+	NeedsTopics: inTwoSlots(findAlteredKeys),
 	DeadLetterSource: func(args [][]byte, _ func([]byte) *keyspace.Key) int {
 		return int(Yes(findAlteredKeys(args) != nil))
 	},
@@ -97,11 +98,7 @@ func runXQAlter(c *Call, a alteration) error {
 
 // applyTo returns the options of XQ.SET for the altered settings.
 func (a *alteration) applyTo(current []string) [][]byte {
-	var args [][]byte
-	for _, text := range current {
-		args = append(args, []byte(text))
-	}
-	kept, _ := splitOptions(args, a.known)
+	kept, _ := splitOptions(argsOf(current), a.known)
 	kept = slices.DeleteFunc(kept, func(option [][]byte) bool { return slices.Contains(a.named, findOption(a.known, option[0])) })
 	return slices.Concat(append(kept, a.set...)...)
 }

@@ -61,7 +61,7 @@ func runXQInfo(c *Call) error {
 		next = e.At
 	}
 	appendIntField(c, "next-scheduled", next)
-	appendTexts(c, "settings", retentionArgs(s.Retention()))
+	appendTexts(c, "settings", shownSettings(s, retentionArgs(s.Retention())))
 	appendField(c, "groups")
 	c.Out = wire.AppendArray(c.Out, shown)
 	if len(c.Args) == 3 {
@@ -103,7 +103,7 @@ func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.G
 	appendField(c, "name")
 	c.Out = wire.AppendBulkString(c.Out, name)
 	appendIntField(c, "consumers", int64(g.Consumers()))
-	appendTexts(c, "settings", policyArgs(g.Policy()))
+	appendTexts(c, "settings", shownSettings(s, policyArgs(g.Policy())))
 	appendIntField(c, "lag", int64(lag.Entries))
 	appendIntField(c, "lag-bytes", lag.Bytes)
 	appendIntField(c, "lag-ms", lagMs)

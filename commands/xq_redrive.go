@@ -1,9 +1,12 @@
 package commands
 
 import (
+	"errors"
+
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -21,9 +24,10 @@ var xqRedrive = parsed(Command{
 		{Name: "start", Type: "string"}, {Name: "end", Type: "string"}, CountArgument,
 	},
 	Arity: -6, Flags: Write, Categories: CatWrite | CatStream | CatSlow,
-	Keys:     []KeySpec{{Flags: []string{"RW", "update"}, Begin: 1, Last: 1, Step: 1}},
-	Class:    Log,
-	Prefetch: prefetchRedrive,
+	Keys:        []KeySpec{{Flags: []string{"RW", "update"}, Begin: 1, Last: 1, Step: 1}},
+	Class:       Log,
+	Prefetch:    prefetchRedrive,
+	NeedsTopics: inTwoSlots(func([][]byte) []int { return []int{1, 2} }),
 }, parseRedrive, runXQRedrive, nil)
 
 // redrive are XQ.REDRIVE's arguments.
@@ -42,7 +46,16 @@ const (
 	maxRedriveBytes = 1 << 20
 )
 
-func parseRedrive(args [][]byte) (o redrive, err error) {
+func parseRedrive(args [][]byte) (redrive, error) {
+	o, err := parseRedriveOptions(args)
+	optionsValid := !errors.Is(err, ErrSyntax) && !errors.Is(err, ErrNotInteger)
+	if optionsValid && keyspace.Slot(args[1]) != keyspace.Slot(args[2]) {
+		return o, ErrCrossSlot
+	}
+	return o, err
+}
+
+func parseRedriveOptions(args [][]byte) (o redrive, err error) {
 	r := optionReader{args: args[6:]}
 	o.count = defaultRedrive
 	for r.next() {
@@ -53,9 +66,6 @@ func parseRedrive(args [][]byte) (o redrive, err error) {
 		}
 	}
 	err = r.err()
-	if err == nil && keyspace.Slot(args[1]) != keyspace.Slot(args[2]) {
-		err = ErrCrossSlot
-	}
 	if err == nil {
 		o.start, err = ParseRangeStart(args[4])
 	}
@@ -81,7 +91,7 @@ func runXQRedrive(c *Call, o redrive) error {
 	var next streams.ID
 	var found []deadLetter
 	if deadStream != nil {
-		found, next = o.find(deadStream, c.Args[2], c.Args[3])
+		found, next = o.find(deadStream, topic.NameOf(c.Args[2]), c.Args[3])
 	}
 	moved := int64(0)
 	for _, l := range found {
@@ -133,7 +143,7 @@ func redriveEntry(c *Call, k *keyspace.Key, s *keyspace.StreamValue, g *groups.G
 	if f, _ := filter.Decode(g.Policy().Filter); !f.Matches(l.fields) {
 		return false
 	}
-	id, err := addID{}.next(s.LastID(), c.Now)
+	id, err := addID{}.next(s, c.Now)
 	if err == nil {
 		g.Rules().Exempt(id)
 		addEntry(c, c.Args[2], k, s, id, l.fields, &trimOptions{})
@@ -145,7 +155,7 @@ func redriveEntry(c *Call, k *keyspace.Key, s *keyspace.StreamValue, g *groups.G
 // remove it.
 func canReinsert(s *keyspace.StreamValue, id streams.ID) bool {
 	r := s.Retention()
-	return r != nil && r.Acked && !id.IsZero() && !s.LastID().Less(id)
+	return r != nil && r.Acked && !id.IsZero() && !s.LastID().Less(id) && (s.Shard() == nil || s.Shard().ShardOfID(id) == s.Shard().Number)
 }
 
 // reinsert adds the original entry of a dead letter under its old ID.

@@ -1,8 +1,10 @@
 package commands
 
 import (
+	"errors"
 	"slices"
 
+	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -11,10 +13,10 @@ import (
 // group again.
 var xqSet = Command{
 	Name: "xq.set",
-	Syntax: "XQ.SET key [MAXLEN count] [MAXBYTES bytes] [MAXAGE milliseconds] [ACKED] [REFUSE count] [REFUSEBYTES bytes] " +
+	Syntax: "XQ.SET key [MAXLEN count] [MAXBYTES bytes] [MAXAGE milliseconds] [ACKED] [REFUSE count] [REFUSEBYTES bytes] [PERSHARD] " +
 		"| XQ.SET key GROUP group [ACKWAIT milliseconds [BACKOFF first longest] [DEADLETTER deliveries stream] " +
 		"[ORDERBY field [BATCH count] | FAIRBY field [KEYLIMIT count] | PRIORITYBY field] [MAXINFLIGHT count] [RATE count milliseconds] " +
-		"[KEYRATE count milliseconds] [EXPIRE milliseconds] [EXCLUSIVE]] [FILTER field pattern [FILTER ...]] [CONSUMERIDLE milliseconds] [GROUPIDLE milliseconds]",
+		"[KEYRATE count milliseconds] [EXPIRE milliseconds] [EXCLUSIVE] [PERSHARD]] [FILTER field pattern [FILTER ...]] [CONSUMERIDLE milliseconds] [GROUPIDLE milliseconds]",
 	Summary: "Sets a stream's retention policy, or how a consumer group delivers and retries entries.",
 	Differences: "Each call replaces all settings of the stream or group: omitted options are turned off; XQ.ALTER keeps them. [Work " +
 		"queues](../build/queues.md#retries-and-other-group-settings) explains each option. ACKWAIT ranges from 100 to 2592000000 (30 days), which is also " +
@@ -22,7 +24,7 @@ var xqSet = Command{
 		"CONSUMERIDLE and GROUPIDLE must be at least 60000, and GROUPIDLE must exceed ACKWAIT.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(1)",
 	Level: 2,
-	Forms: []Form{{Name: "XQ.SET with delivery rules", Level: levelRules, Is: setsRules}},
+	Forms: []Form{{Name: "XQ.SET with delivery rules or PERSHARD", Level: levelRules, Is: setsRules}},
 	FormerCheck: func(c *Call, args [][]byte) error {
 		if c.belowLevel(levelRules) && setsRules(args) {
 			return ErrSyntax
@@ -31,8 +33,9 @@ var xqSet = Command{
 	},
 	Arguments: settingsArguments,
 	Arity:     -2, Flags: Write | Fast | MovableKeys, Categories: CatWrite | CatStream | CatFast,
-	Keys:     OneKey(1, "RW", "update"),
-	FindKeys: findQueueKeys,
+	Keys:        OneKey(1, "RW", "update"),
+	FindKeys:    findQueueKeys,
+	NeedsTopics: inTwoSlots(findQueueKeys),
 	DeadLetterSource: func(args [][]byte, _ func([]byte) *keyspace.Key) int {
 		if findQueueKeys(args) != nil {
 			return 1
@@ -61,6 +64,7 @@ var (
 		{Name: "acked", Type: "pure-token", Token: "ACKED", Optional: true},
 		{Name: "refuse", Type: "integer", Token: "REFUSE", Optional: true},
 		{Name: "refusebytes", Type: "integer", Token: "REFUSEBYTES", Optional: true},
+		perShardArgument,
 	}
 	groupArguments = append([]Argument{
 		{Name: "ackwait", Type: "integer", Token: "ACKWAIT", Optional: true},
@@ -75,7 +79,7 @@ var (
 		{Name: "consumeridle", Type: "integer", Token: "CONSUMERIDLE", Optional: true},
 		{Name: "groupidle", Type: "integer", Token: "GROUPIDLE", Optional: true},
 	}, ruleArguments...)
-	settingsArguments = slices.Concat([]Argument{KeyArgument}, retentionArguments,
+	settingsArguments = slices.Concat([]Argument{KeyArgument}, retentionArguments[:len(retentionArguments)-1],
 		[]Argument{{Name: "group", Type: "string", Token: "GROUP", Optional: true}}, groupArguments)
 )
 
@@ -95,7 +99,7 @@ func parseQueueSet(args [][]byte) (p groupPolicy, err error) {
 
 // findQueueKeys returns the indexes of the stream and of its dead-letter stream, which readers of the group write to later.
 func findQueueKeys(args [][]byte) []int {
-	if p, err := parseQueueSet(args); err == nil && p.deadAt >= 0 {
+	if p, err := parseQueueSet(args); (err == nil || errors.Is(err, ErrCrossSlot)) && p.deadAt >= 0 {
 		return []int{1, 4 + p.deadAt}
 	}
 	return nil
@@ -111,7 +115,8 @@ func runXQSet(c *Call) error {
 // setPolicy configures a group by the arguments of an XQ.SET.
 func setPolicy(c *Call, args [][]byte) error {
 	p, err := parseQueueSet(args)
-	if err != nil {
+	betweenTopics := errors.Is(err, ErrCrossSlot) && c.DB.TopicKey(c.Args[1]) != nil
+	if err != nil && !betweenTopics {
 		return err
 	}
 	k, s, err := c.streamToChange(c.Args[1])
@@ -126,19 +131,23 @@ func setPolicy(c *Call, args [][]byte) error {
 		return noSuchGroup(c.Args[1], c.Args[3])
 	}
 	if c.Applying && *g.Policy() != p.Policy {
-		g.SetPolicy(p.Policy)
-		if awaitsRules(c, g) || g.Rules() != nil {
-			g.EnableRules().DropIfUnused(c.Now)
-			rulesChanged(c, c.Args[1], s)
-		}
-		if p.LongestAway() > 0 {
-			g.See(c.Now) // start the idle timer
-			s.RequestMaintenance(c.Now)
-		}
+		applyPolicy(c, c.Args[1], s, g, p.Policy)
 		c.signalKey(k, c.Args[1]) // the new policy may change which entries blocked readers wait for
 	}
 	c.Out = wire.AppendSimple(c.Out, "OK")
 	return nil
+}
+
+func applyPolicy(c *Call, key []byte, s *keyspace.StreamValue, g *groups.Group, p groups.Policy) {
+	g.SetPolicy(p)
+	if awaitsRules(c, g) || g.Rules() != nil {
+		g.EnableRules().DropIfUnused(c.Now)
+		rulesChanged(c, key, s)
+	}
+	if p.LongestAway() > 0 {
+		g.See(c.Now) // start the idle timer
+		s.RequestMaintenance(c.Now)
+	}
 }
 
 func setRetention(c *Call, options [][]byte) error {

@@ -131,6 +131,9 @@ func readGroups(c *Call, o *readOptions, list []groupPosition) bool {
 		if !r.budget.stream(c, o.keys[i], o.limit) {
 			break // the other streams are not touched
 		}
+		if c.Applying && !p.history && isAssigned(p.s, p.g) && !assignmentOf(c, p.s, p.g, o.group, o.consumer).admit(p.key) {
+			continue
+		}
 		consumer := seeConsumer(c, p.g, o.keys[i], o.group, o.consumer)
 		if p.history {
 			r.stream(c, o.keys[i])
@@ -233,6 +236,8 @@ func seeConsumer(c *Call, g *groups.Group, key, group, name []byte) groups.Consu
 // anyToRead reports whether a read for new entries would return any, including pending entries with CLAIM.
 func anyToRead(c *Call, s *keyspace.StreamValue, g *groups.Group, o *readOptions) bool {
 	switch {
+	case isAssigned(s, g):
+		return assignmentOf(c, s, g, o.group, o.consumer).hasWork(o)
 	case g.Rules() != nil:
 		return anyByRules(c, s, g, o)
 	case g.Policy().Queue():

@@ -60,3 +60,9 @@ func (r *Rules) firstUnowned() (Pending, bool) {
 	first, _ := r.g.pel.byOwner.min()
 	return r.g.Get(first.id(ownerMs))
 }
+
+// LeaseEnd returns when another consumer may take over from the owner.
+func (r *Rules) LeaseEnd(began int64) int64 { return r.leaseDue(NoOwner, began) }
+
+// Resign lets the next reader become the owner. The present owner must have no pending entries.
+func (r *Rules) Resign() { r.owner = NoOwner }

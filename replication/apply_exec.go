@@ -5,8 +5,7 @@ import "github.com/millrace-io/millrace/resp/wire"
 // runExec runs a transaction at its position in the log: all of its commands, or none if a watched key has changed. A failing command
 // does not roll back the others.
 func (a *application) runExec(r *Request) {
-	if !a.p.state.unchanged(r, a.time) {
-		reply := wire.AppendNullArray(a.p.applier.scratch.reply[:0], r.Proto)
+	if reply := a.p.state.rejects(r, a.time); reply != nil {
 		a.keep(r, NotRun, reply)
 		if r.To != nil {
 			r.To.Fill(NotRun, reply)

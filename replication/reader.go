@@ -55,8 +55,8 @@ func (re *reader) readInto(buf []byte, r *Request, now int64, piggybacked bool, 
 // the transaction has to be logged. A long read in it builds its whole reply at once, because all commands of a
 // transaction must see the same state.
 func (re *reader) readExec(r *Request, timeMs int64, piggybacked bool, t *notifier) ReadOutcome {
-	if !re.state.unchanged(r, timeMs) {
-		r.To.Fill(NotRun, wire.AppendNullArray(nil, r.Proto))
+	if reply := re.state.rejects(r, timeMs); reply != nil {
+		r.To.Fill(NotRun, reply)
 		return ReadDone
 	}
 	replies := make([][]byte, len(r.Exec))

@@ -96,6 +96,10 @@ type Request struct {
 	Client any
 	// RouteState is the router's state for the request. It is set before the request is submitted, and is not logged.
 	RouteState any
+	// Plan is like RouteState, for a request that package topics replaces with requests to shards. CatalogVersion is the version of that
+	// package's cache by which the request was routed.
+	Plan           any
+	CatalogVersion uint64
 	// Turn is a token that one client's requests in several partitions share, so that at most one of them is served after they block.
 	// It is nil if the client has only this request.
 	Turn *Turn

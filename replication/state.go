@@ -9,6 +9,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/replication/entry"
+	"github.com/millrace-io/millrace/resp/wire"
 )
 
 // state is this replica's copy of the replicated state: the state machine and the partition's own metadata.
@@ -98,15 +99,24 @@ func (s *state) forLeader() (taken map[uint64]originState, last, maintenance int
 	return taken, s.time, s.nextMaintenance(true)
 }
 
-// unchanged reports whether every key that a transaction watches is still in the version that its client saw.
-// The caller holds the lock.
-func (s *state) unchanged(r *Request, timeMs int64) bool {
+// rejects returns the reply to a transaction that must not run, for example because a watched key has changed, and otherwise nil. The
+// caller holds the lock.
+func (s *state) rejects(r *Request, timeMs int64) []byte {
 	for i := range r.Watch {
 		if s.keyed != nil && !s.keyed.Unchanged(&r.Watch[i], timeMs) {
-			return false
+			return wire.AppendNullArray(nil, r.Proto)
 		}
 	}
-	return true
+	m, ok := s.machine.(Admitting)
+	for _, c := range r.Exec {
+		if !ok || r.logged() && !c.logged() { // all replicas must decide alike, and only this one has the reads
+			continue
+		}
+		if reply := m.Rejects(c); reply != nil {
+			return reply
+		}
+	}
+	return nil
 }
 
 // levelStall is the lowest feature level at which an empty entry records that leadership was interrupted, for example by a process

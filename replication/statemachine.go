@@ -45,6 +45,12 @@ type Keyed interface {
 	Has(k blocking.Key) blocking.Wake
 }
 
+// Admitting is a StateMachine that can reject a transaction before any of its commands runs.
+type Admitting interface {
+	// Rejects is called like Read. It returns the reply to the whole transaction if one of its commands must not run, and otherwise nil.
+	Rejects(command *Request) []byte
+}
+
 // Maintainer is a StateMachine with time-driven work, such as key expiry. Its methods are called like Read.
 type Maintainer interface {
 	// Maintenance returns an internal request for the work that is due, or nil. On a follower, the request logs what only this replica

@@ -19,6 +19,14 @@ type Turn struct {
 // blocked. When it could be, wanted is called in a new goroutine, and must end the wait.
 func TurnElsewhere(wanted func()) *Turn { return &Turn{holder: new(waiter), wanted: wanted} }
 
+// Revoke ensures that no further waiter is served. It calls done, from any goroutine, once no waiter has the turn. It never calls done
+// if the present holder is served or fails.
+func (t *Turn) Revoke(done func()) {
+	if t.acquire(new(waiter), func() { t.Revoke(done) }) {
+		done()
+	}
+}
+
 // acquire gives a waiter the exclusive right to serve its client. It returns false if another waiter has that right; parked is then
 // called when that waiter releases it.
 func (t *Turn) acquire(wt *waiter, parked func()) bool {

@@ -2,6 +2,7 @@ package resp
 
 import (
 	"bytes"
+	"errors"
 	"net/netip"
 
 	"github.com/millrace-io/millrace/commands"
@@ -73,7 +74,11 @@ func (s *Session) checkArguments(cmd *commands.Command, args [][]byte) error {
 	if cmd.Check == nil {
 		return nil
 	}
-	return cmd.Check(args)
+	err := cmd.Check(args)
+	if cmd.NeedsTopics != nil && errors.Is(err, commands.ErrCrossSlot) {
+		return nil
+	}
+	return err
 }
 
 // check returns an error if the command must be rejected or redirected.

@@ -45,7 +45,9 @@ func (s *Session) exec(sl *slot) {
 	sl.req = r
 	if err := s.server.router.Route(&sl.req); err != nil {
 		s.refuseRoute(sl, err)
-		s.feedMonitors(sl)
+		if sl.state == slotFilled {
+			s.feedMonitors(sl)
+		}
 		return
 	}
 	s.submit(sl, slices.ContainsFunc(tx.queue, func(q *queued) bool { return q.command.Scripts }))
@@ -105,7 +107,9 @@ func (s *Session) predict(q *queued, db int, proto wire.Proto) (int, wire.Proto)
 // changed, or an error occurred.
 func (e *execution) Fill(o replication.Outcome, reply []byte) {
 	if o != replication.Ran {
-		e.feedMonitors(nil)
+		if !e.returns(reply) {
+			e.feedMonitors(nil)
+		}
 		e.slot.Fill(o, reply)
 		return
 	}

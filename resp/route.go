@@ -37,14 +37,14 @@ func (s *Session) route(sl *slot) {
 		return
 	}
 	if r.Holds {
-		s.wait = sl
+		s.wait, sl.final = sl, true
 	}
 	if cmd.Has(commands.Watches) {
 		// The next command may be EXEC, which needs the versions of the watched keys.
 		r.To, sl.final = watchReply{sl}, true
 		s.wait = sl
 	}
-	if cmd.Class == commands.Read && s.nothingBefore() {
+	if cmd.Class == commands.Read && r.CatalogVersion == s.catalogVersion && s.nothingBefore() {
 		s.addRead(sl)
 		return
 	}
@@ -54,7 +54,7 @@ func (s *Session) route(sl *slot) {
 // submit adds a request to those submitted when Session.run ends. If it runs a script and an earlier command such as PUBLISH has not
 // run yet, it waits for that command and blocks later ones, so that a connection's messages are published in command order.
 func (s *Session) submit(sl *slot, scripts bool) {
-	if scripts && s.deferred != nil {
+	if sl.mustAwaitEarlier() || scripts && s.deferred != nil {
 		sl.state, s.wait = slotHeld, sl
 		return
 	}
@@ -66,8 +66,13 @@ func (s *Session) scriptNote() []byte {
 	return commands.ScriptNote(s.info.user, s.server.node.OutOfMemory(0))
 }
 
-// refuseRoute fails a request that cannot be routed. To the client, the command ran and failed.
+// refuseRoute fails a request that cannot be routed. To the client, the command ran and failed. A request that needs the
+// definition of a topic is retried instead.
 func (s *Session) refuseRoute(sl *slot, err error) {
+	if err == commands.ErrTopicUnknown {
+		sl.state, sl.final, s.wait = slotReturned, true, sl
+		return
+	}
 	if s.wait == sl {
 		s.wait, sl.blocking = nil, false
 	}

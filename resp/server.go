@@ -24,6 +24,7 @@ type Server struct {
 	table      *commands.Table
 	node       commands.Node
 	router     Router
+	resolver   Resolver // the router, if it knows topics
 	log        *slog.Logger
 	pubsub     *pubsub.Registry
 	tracked    *tracking.Table
@@ -65,8 +66,9 @@ func NewServer(o Options, table *commands.Table, node commands.Node, router Rout
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
+	resolver, _ := router.(Resolver)
 	srv := &Server{
-		options: o.withDefaults(), table: table, node: node, router: router, log: log,
+		options: o.withDefaults(), table: table, node: node, router: router, resolver: resolver, log: log,
 		pubsub: pubsub.New(), tracked: tracking.New(o.TrackedKeys), lasting: lastingOf(table),
 		clients:   registry{byID: make(map[uint64]*Session)},
 		inProcess: newInProcessListener(),

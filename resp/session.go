@@ -42,6 +42,8 @@ type Session struct {
 	// received counts the bytes read since Session.run last started. now is the current time, cached by the session's goroutine.
 	received int
 	now      time.Time
+	// catalogVersion is Request.CatalogVersion of the latest request; see unresolved.go.
+	catalogVersion uint64
 	// fresh holds the reply slots of newly parsed requests that are not in queue yet. reqs holds their requests for the router.
 	fresh      slotList
 	freshCount int

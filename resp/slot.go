@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"bytes"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
@@ -12,9 +13,10 @@ import (
 type slotState uint8
 
 const (
-	slotWaiting slotState = iota // waits for its reply, which Fill delivers
-	slotParked                   // runs when it reaches the head of the queue
-	slotHeld                     // its request is submitted when it reaches the head of the queue
+	slotWaiting  slotState = iota // waits for its reply, which Fill delivers
+	slotParked                    // runs when it reaches the head of the queue
+	slotHeld                      // its request is submitted when it reaches the head of the queue
+	slotReturned                  // its request is retried when it reaches the head of the queue; reply holds the reason
 	slotFilled
 )
 
@@ -60,6 +62,11 @@ func (sl *slot) Fill(o replication.Outcome, reply []byte) {
 	case o == replication.Dropped:
 		s.aborted = true
 	case len(reply) > 0 && reply[0] == '-' && !sl.begun:
+		if sl.returns(reply) {
+			sl.state, sl.final, sl.reply = slotReturned, true, bytes.Clone(reply)
+			s.unlockAndNotify()
+			return
+		}
 		sl.stats.Failed.Add(1)
 		s.server.errors.count(reply)
 	}

@@ -36,7 +36,7 @@ func (s *Session) collect() (parked *slot) {
 	s.notified = false
 	done := s.done
 	s.done = slotList{}
-	if head := s.queue.head; head != nil && (head.state == slotParked || head.state == slotHeld) {
+	if head := s.queue.head; head != nil && head.state != slotWaiting && head.state != slotFilled {
 		parked = head
 	}
 	if s.wait != nil && s.wait.state == slotFilled {
@@ -68,10 +68,14 @@ func (s *Session) collect() (parked *slot) {
 func (s *Session) serveParked(sl *slot) {
 	s.pool.laps.Stop()
 	s.mu.Lock()
-	held := sl.state == slotHeld
-	sl.state = slotWaiting
+	state, reason := sl.state, sl.reply
+	sl.state, sl.reply = slotWaiting, sl.reply[:0]
 	s.mu.Unlock()
-	if held {
+	switch state {
+	case slotReturned:
+		sl.retry(reason)
+		return
+	case slotHeld:
 		s.owner.submit([]*replication.Request{&sl.req})
 		return
 	}

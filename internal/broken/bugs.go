@@ -17,7 +17,12 @@ const (
 	BatchStaysInFlight = "batch-stays-in-flight"
 	TwoOwners          = "two-owners"
 
+	// internal/state/topic
+	NoFloor         = "no-floor"
+	StaleDefinition = "stale-definition"
+
 	// commands
+	ShardMovesEarly    = "shard-moves-early"
 	BatchImportedTwice = "parcel-taken-twice"
 
 	// server/archiver

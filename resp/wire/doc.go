@@ -2,7 +2,7 @@
 //
 // Invariants:
 //
-//  1. Every function appends one complete value, or one header whose elements the caller
+//  1. Every Append function appends one complete value, or one header whose elements the caller
 //     appends next, and returns the extended slice.
 //  2. A value that only RESP3 has (map, set, null, double, push, verbatim) takes the form
 //     that Redis sends to a RESP2 client.

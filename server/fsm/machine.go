@@ -20,6 +20,7 @@ type Machine struct {
 var _ interface {
 	replication.StateMachine
 	replication.Keyed
+	replication.Admitting
 	replication.Versioned
 	replication.Prefetching
 	replication.OnDisk
@@ -108,6 +109,9 @@ func (m Machine) Unreadable(panicked any) error {
 func (m Machine) Missing(r *replication.Request, timeMs int64) func() error {
 	return m.Commands.Missing(RequestOf(r), timeMs)
 }
+
+// Rejects implements replication.Admitting.
+func (m Machine) Rejects(r *replication.Request) []byte { return m.Commands.Unresolved(RequestOf(r)) }
 
 func (m Machine) Changed() bool { return m.Commands.Changed() }
 

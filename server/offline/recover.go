@@ -280,6 +280,6 @@ func (r *Recovery) add(of *partitionReplay, found *replication.Recovered) {
 // count counts the keys of a state.
 func (r *Recovery) count(state *keyspace.State) {
 	for i := range state.Databases() {
-		r.Keys += state.DB(i).Len()
+		r.Keys += state.DB(i).Visible()
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/topics"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/routing"
 )
@@ -21,13 +22,13 @@ func (s *Set) openRouter() {
 		o.Routes, o.Full, o.Rounds = s.Layout.routes, &s.Layout.refusing, s.rounds
 		o.CrossSlotUse, o.Moving, o.Leads = &s.CrossSlotUse, s.Layout.movingSlots, s.leads
 		s.ClusterRouter = routing.NewClusterRouter(o)
-		s.Router = s.ClusterRouter
+		s.Router = topics.NewRouter(s.ClusterRouter, s.o.Table, topicsNode{s})
 		return
 	}
 	for _, pt := range s.All() {
 		o.Partitions = append(o.Partitions, pt.Partition)
 	}
-	s.Router = routing.New(o)
+	s.Router = topics.NewRouter(routing.New(o), s.o.Table, topicsNode{s})
 }
 
 // backlog is the size of all requests that wait to be proposed.

@@ -41,6 +41,9 @@ func (s *stateMachine) recordSize(bytes int64) {
 	s.pt.packs.Update()
 	s.pt.dataset.Store(bytes)
 	s.memory.Counted()
+	if s.Commands.State().HasTopics() {
+		s.set.Router.Notify()
+	}
 }
 
 func (s *stateMachine) Begin(index uint64, timeMs, ledSince int64) {

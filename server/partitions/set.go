@@ -16,6 +16,7 @@ import (
 	"github.com/millrace-io/millrace/internal/rpc"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/internal/tiered"
+	"github.com/millrace-io/millrace/internal/topics"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/resp"
@@ -78,8 +79,8 @@ type Set struct {
 	Stats         *Stats
 	Snapshotter   *Snapshotter
 	Packer        *tiered.Packer
-	Router        routing.Router        // routes requests to their partitions
-	ClusterRouter routing.ClusterRouter // Router in a cluster; nil on a standalone node
+	Router        *topics.Router        // routes requests to their partitions
+	ClusterRouter routing.ClusterRouter // below Router in a cluster; nil on a standalone node
 
 	all       atomic.Pointer[[]*Partition] // see All
 	cuts      *replication.Cuts            // brings the partitions of a cluster node to a consistent cut
@@ -202,6 +203,7 @@ func (s *Set) Run(ctx context.Context, wg *sync.WaitGroup) {
 	for _, pt := range s.All() {
 		s.runs(pt)
 	}
+	wg.Go(func() { s.Router.Run(ctx) })
 	if s.Solo != nil {
 		wg.Go(func() { s.Solo.Run(ctx) })
 	} else {

@@ -74,9 +74,9 @@ func (st *Stats) Databases() (all []stats.Database) {
 		pt.Inspect(func(replication.StateMachine, int64) {
 			state := pt.Machine.State()
 			for i := range state.Databases() {
-				if db := state.DB(i); db.Len() > 0 {
+				if db := state.DB(i); db.Visible() > 0 {
 					all = append(all, stats.Database{
-						Partition: int(pt.ID), Number: i, Keys: db.Len(),
+						Partition: int(pt.ID), Number: i, Keys: db.Visible(),
 						Expiring: db.Expires(), ExpiringHashes: db.ExpiringHashes(), AverageTTL: db.AverageTTL(now),
 					})
 				}

@@ -6,6 +6,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/forward"
 	"github.com/millrace-io/millrace/internal/front/tracking"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp"
 	"github.com/millrace-io/millrace/server/routing"
@@ -82,7 +83,11 @@ func trackerOf(r *replication.Request) *tracking.Tracker {
 // lock under which the keys were read, so that no change can intervene.
 func (w *watcher) remember(r *replication.Request) {
 	if r.Tracks {
-		w.rememberKeys(r, commands.Names(routing.KeysOf(r), r.Args))
+		names := commands.Names(routing.KeysOf(r), r.Args)
+		for i := range names {
+			names[i] = topic.NameOf(names[i])
+		}
+		w.rememberKeys(r, names)
 	}
 }
 

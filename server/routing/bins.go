@@ -34,8 +34,8 @@ func (b *bins) add(q *replication.Request) {
 
 // addAnew reroutes and adds a request whose route was replaced.
 func (b *bins) addAnew(q *replication.Request) {
-	if part, ok := q.To.(*spreadPart); ok && part.round.whole {
-		b.after = append(b.after, func() { part.Fill(replication.Elsewhere, nil) })
+	if isPinned(q) {
+		b.after = append(b.after, func() { q.To.Fill(replication.Elsewhere, nil) })
 		return
 	}
 	again, err := b.router.routeAnew(q)

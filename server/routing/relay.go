@@ -13,38 +13,54 @@ type Timed interface {
 	Took(d time.Duration, again bool)
 }
 
-// relay is a replier that wraps a client's replier. It forwards execution times, the client's identity, and permission checks.
-type relay struct{ to replication.Replier }
+// Relay is a replier that wraps a client's replier. It forwards execution times, the client's identity, and permission checks.
+type Relay struct{ To replication.Replier }
 
 var (
-	_ resp.Requester = relay{}
-	_ Timed          = relay{}
+	_ resp.Requester = Relay{}
+	_ Timed          = Relay{}
 )
 
 // client returns the replier that finally gets the reply.
-func (r relay) client() replication.Replier { return ClientOf(r.to) }
+func (r Relay) client() replication.Replier { return ClientOf(r.To) }
 
 // Took implements Timed.
-func (r relay) Took(d time.Duration, again bool) {
-	if t, ok := r.to.(Timed); ok {
+func (r Relay) Took(d time.Duration, again bool) {
+	if t, ok := r.To.(Timed); ok {
 		t.Took(d, again)
 	}
 }
 
 // Client implements resp.Requester.
-func (r relay) Client() (addr, name string) {
-	if r, ok := r.to.(resp.Requester); ok {
+func (r Relay) Client() (addr, name string) {
+	if r, ok := r.To.(resp.Requester); ok {
 		return r.Client()
 	}
 	return "", ""
 }
 
 // Refused implements the method of replication.Guarded.
-func (r relay) Refused() []byte {
-	if g, ok := r.to.(replication.Guarded); ok {
+func (r Relay) Refused() []byte {
+	if g, ok := r.To.(replication.Guarded); ok {
 		return g.Refused()
 	}
 	return nil
+}
+
+// Waiting implements the method of replication.WaitingReplier.
+func (r Relay) Waiting(args [][]byte, until time.Time) {
+	if w, ok := r.To.(replication.WaitingReplier); ok {
+		w.Waiting(args, until)
+	}
+}
+
+// Pinned is the replier of a request that must run in the one partition to which it is routed. If its slots move, the request ends with
+// the outcome Elsewhere.
+type Pinned interface{ IsPinned() bool }
+
+func isPinned(q *replication.Request) bool {
+	p, ok := q.To.(Pinned)
+	return ok && p.IsPinned()
 }
 
 // ClientOf unwraps any relays around a replier, and returns the client's own replier.

@@ -32,7 +32,7 @@ type spreadPart struct {
 	req replication.Request
 	answer
 	keys commands.Keys // positions in the part's arguments
-	relay
+	Relay
 	round *round
 	at    *route
 	timed *atomic.Bool // shared by all parts: set once the command was counted as a call
@@ -56,7 +56,7 @@ func newRound(router *slotRouter, to replication.Replier, done func()) *round {
 // add adds a part for the keys at these indexes. The part's request is a copy of q; the caller may
 // change its arguments before it is submitted.
 func (r *round) add(q replication.Request, at *route, keys []int) *spreadPart {
-	p := &spreadPart{req: q, answer: answer{SpreadPart: commands.SpreadPart{Keys: keys}}, relay: relay{r.to}, round: r, at: at}
+	p := &spreadPart{req: q, answer: answer{SpreadPart: commands.SpreadPart{Keys: keys}}, Relay: Relay{r.to}, round: r, at: at}
 	p.req.Keys, p.req.To = &p.keys, p
 	at.assign(&p.req)
 	if len(r.parts) > 0 {
@@ -102,6 +102,9 @@ func (p *spreadPart) Fill(o replication.Outcome, reply []byte) {
 		r.cancel()
 	}
 }
+
+// IsPinned implements Pinned.
+func (p *spreadPart) IsPinned() bool { return p.round.whole }
 
 func (r *round) isDecided() bool {
 	r.mu.Lock()
@@ -180,5 +183,5 @@ func (r *round) waitingParts() (n int) {
 
 // Took implements Timed. All parts count as one call.
 func (p *spreadPart) Took(d time.Duration, again bool) {
-	p.relay.Took(d, p.timed.Swap(true) || again)
+	p.Relay.Took(d, p.timed.Swap(true) || again)
 }

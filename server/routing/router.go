@@ -56,6 +56,8 @@ type Router interface {
 	// Surplus returns by how much the partitions overcount blocked requests: a request that is blocked in three partitions is counted
 	// three times.
 	Surplus() int
+	// PartitionOf returns the partition that owns a slot, as far as the router knows.
+	PartitionOf(slot uint16) replication.PartitionID
 }
 
 // ClusterRouter is the Router of a cluster, in which slots migrate and partitions are added and removed.
@@ -104,3 +106,6 @@ func (r *singleRouter) Full() bool { return r.o.IsFull() }
 
 // Surplus implements Router.
 func (r *singleRouter) Surplus() int { return 0 }
+
+// PartitionOf implements Router.
+func (r *singleRouter) PartitionOf(uint16) replication.PartitionID { return 0 }

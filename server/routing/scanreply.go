@@ -11,7 +11,7 @@ import (
 // COUNT keys. A cursor is a position in the order of all keys, which sorts by slot first. So a cursor never becomes invalid, and the
 // guarantees of SCAN hold across partitions.
 type scanReply struct {
-	relay
+	Relay
 	router *slotRouter
 	req    replication.Request // the original request
 	slot   uint16              // the slot at which the scan of the current partition starts
@@ -27,7 +27,7 @@ func (r *slotRouter) routeScan(t *table, q *replication.Request) error {
 	if q.InExec {
 		return commands.ErrCrossSlot
 	}
-	s := &scanReply{relay: relay{q.To}, router: r, page: commands.ScanPage{Cursors: r.Cursors()}}
+	s := &scanReply{Relay: Relay{q.To}, router: r, page: commands.ScanPage{Cursors: r.Cursors()}}
 	s.slot, s.count = s.page.From(q.Args)
 	s.req = *q
 	if first, ok := s.firstFrom(t, s.slot); ok && first != s.slot {
@@ -57,7 +57,7 @@ func (s *scanReply) aim(t *table, q *replication.Request) {
 // Fill implements replication.Replier.
 func (s *scanReply) Fill(o replication.Outcome, reply []byte) {
 	if !s.page.Add(reply) {
-		s.to.Fill(o, reply)
+		s.To.Fill(o, reply)
 		return
 	}
 	next, more := s.firstFrom(s.router.table.Load(), s.end)
@@ -68,7 +68,7 @@ func (s *scanReply) Fill(o replication.Outcome, reply []byte) {
 		}
 		s.page.ResumeAt(next)
 	}
-	s.to.Fill(replication.Ran, s.page.Reply())
+	s.To.Fill(replication.Ran, s.page.Reply())
 }
 
 func (s *scanReply) resumeAt(slot uint16) {
@@ -80,4 +80,4 @@ func (s *scanReply) resumeAt(slot uint16) {
 }
 
 // Took implements Timed. All parts count as one call.
-func (s *scanReply) Took(d time.Duration, again bool) { s.relay.Took(d, again || s.again) }
+func (s *scanReply) Took(d time.Duration, again bool) { s.Relay.Took(d, again || s.again) }

@@ -136,7 +136,7 @@ func (r *slotRouter) routeKeys(t *table, q *replication.Request, cmd *commands.C
 			continue
 		}
 		switch {
-		case cmd.Spread == nil:
+		case cmd.Spread == nil || isPinned(q):
 			return commands.ErrCrossSlot
 		case cmd.Spread.InRounds():
 			return r.routeInRounds(q, cmd, keys)
@@ -295,6 +295,11 @@ func (r *slotRouter) Waits(q *replication.Request) bool {
 
 // Full implements resp.Router.
 func (r *slotRouter) Full() bool { return r.IsFull() }
+
+// PartitionOf implements Router.
+func (r *slotRouter) PartitionOf(slot uint16) replication.PartitionID {
+	return r.table.Load().ofSlot(slot).ID
+}
 
 // Surplus implements Router.
 func (r *slotRouter) Surplus() int { return r.waiting.surplus() }

@@ -143,3 +143,18 @@ func Decode(encoded string) (*Filter, error) {
 	}
 	return New(terms)
 }
+
+// Literals returns the only values of a field that can pass the filter, or nil if there is no such list.
+func (f *Filter) Literals(field string) (values []string) {
+	for _, t := range f.Terms() {
+		if t.Field != field {
+			continue
+		}
+		p, _ := parsePattern(t.Pattern) // New has validated it
+		if p.open || len(p.literals) > 1 {
+			return nil
+		}
+		values = append(values, p.literals[0])
+	}
+	return values
+}

@@ -81,7 +81,7 @@ func (d *DB) check(i int, st *State) error {
 		if k.stream() != nil && k.stream().maintenanceAt != 0 {
 			queued++
 		}
-		err = d.checkKey(k)
+		err = k.checkIn(d)
 		if k.deadline != 0 {
 			expires++
 			memory += deadlineOverhead
@@ -104,7 +104,7 @@ func (d *DB) check(i int, st *State) error {
 	return err
 }
 
-func (d *DB) checkKey(k *Key) error {
+func (k *Key) checkIn(d *DB) error {
 	if d.keys.find(asBytes(k.Name())) != k || k.epoch > d.state.epoch {
 		return fmt.Errorf("invariant 2: key %q", k.Name())
 	}

@@ -15,7 +15,8 @@ type DB struct {
 	maintenance *trees.Tree[maintenanceItem] // maintenance queue of streams, by time; nil if empty or in a view
 	memory      int64                        // memory used by the keys, as of the start of the current command
 	sums        StreamSums                   // tiered storage totals, as of the start of the current command
-	large       map[string]struct{}          // names of the streams that have packs or are worth packing; nil in a view
+	topics      topicKeys
+	large       map[string]struct{} // names of the streams that have packs or are worth packing; nil in a view
 }
 
 // Index returns the number of the database.

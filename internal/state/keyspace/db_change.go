@@ -82,6 +82,7 @@ func (d *DB) replace(k *Key) {
 func (d *DB) insert(k *Key) {
 	d.keys.set(k.item())
 	d.account(keyMemory(k) + k.valueMemory())
+	k.stream().indexRole(d, 1)
 }
 
 // Delete removes a key, even one past its deadline. It returns false if the key does not exist. The garbage collector frees the value
@@ -119,6 +120,7 @@ func (d *DB) unlink(k *Key) {
 	d.account(-keyMemory(k) - k.valueMemory())
 	if s := k.stream(); s != nil {
 		s.cancelMaintenance()
+		s.indexRole(d, -1)
 		d.account(-s.bytes - s.groupBytes)
 		d.countStream(s.name, s.sums, StreamSums{})
 		if s.epoch == st.epoch {
@@ -142,6 +144,8 @@ func (d *DB) Flush() {
 	st.memory -= d.memory
 	st.sums.Add(d.sums, -1)
 	d.keys, d.last, d.memory, d.sums, d.large = keyTree{}, nil, 0, StreamSums{}, nil
+	st.topicKeys -= d.topics.all
+	d.topics = topicKeys{}
 	d.clearMaintenance()
 	if d.deadlines != nil {
 		d.deadlines, d.expires = nil, 0

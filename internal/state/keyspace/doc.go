@@ -33,7 +33,8 @@
 //
 // A snapshot is a sequence of sections. Integers are varints; s marks signed ones:
 //
-//	header  version (byte: 2, or 3 when there are users, scripts or libraries, or 4 when there are packs), number of databases, number of settings (4), then
+//	header  version (byte: 2, or 3 when there are users, scripts or libraries, or 4 when there are packs, or 5 when there are
+//	        topics), number of databases, number of settings (4), then
 //	        stream-node-max-bytes s, stream-node-max-entries s,
 //	        stream-idmp-duration s, stream-idmp-maxsize s
 //	holding  once the partition has taken part in a slot migration: first slot, end, version, group, the exported
@@ -68,6 +69,9 @@
 //	and for each group, in byte order of the names:
 //	group   length of the name, name, header as encoded by package groups
 //	blocks  its blocks, length-prefixed; about 256 KiB per section
+//	then, for a part of a topic, one of:
+//	topic   its Definition, as encoded by package topic
+//	shard   its Shard, likewise
 //	finally
 //	end     number of keys, number of sections before this one
 //

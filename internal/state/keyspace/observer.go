@@ -1,5 +1,7 @@
 package keyspace
 
+import "github.com/millrace-io/millrace/internal/state/topic"
+
 // Observer is notified of each change that WATCH must detect: a key is created, deleted, expired or given a new version. It must not
 // read the state. It may be called several times for one command, which may modify a key in several steps.
 type Observer interface {
@@ -14,7 +16,7 @@ func (st *State) Observe(o Observer) { st.observer = o }
 
 func (st *State) keyChanged(k *Key) {
 	if st.observer != nil {
-		st.observer.KeyChanged(k.Name())
+		st.observer.KeyChanged(topic.NameOf(k.Name()))
 	}
 }
 

@@ -45,6 +45,7 @@ type restorer struct {
 	produced bool          // the stream's producers section was read
 	more     bool          // the header declares users, scripts or libraries
 	packs    bool          // the header declares packs; users, scripts and libraries may or may not be present
+	topics   bool          // the header declares topics; packs may or may not be present
 	sections uint64        // read so far
 	keys     uint64
 	ended    bool
@@ -115,6 +116,8 @@ func (rs *restorer) section(kind uint8, body []byte) error {
 		return rs.newGroup(body)
 	case sectionBlocks:
 		return eachPart(body, rs.block)
+	case sectionTopic, sectionShard:
+		return rs.role(kind, body)
 	case sectionEnd:
 		return rs.end(body)
 	}
@@ -124,7 +127,7 @@ func (rs *restorer) section(kind uint8, body []byte) error {
 func (rs *restorer) header(body []byte) error {
 	d := decode.Reader{Rest: body}
 	version := d.Byte()
-	if (version < formatWithoutIDMP || version > formatWithPacks) && !d.Failed {
+	if (version < formatWithoutIDMP || version > formatWithTopics) && !d.Failed {
 		return fmt.Errorf("format version %d", version)
 	}
 	databases := d.Uvarint()
@@ -143,7 +146,8 @@ func (rs *restorer) header(body []byte) error {
 	case databases == 0 || databases > MaxDatabases:
 		return fmt.Errorf("%d databases", databases)
 	}
-	rs.st, rs.more, rs.packs = New(int(databases)), version >= formatWithMore, version == formatWithPacks
+	rs.st, rs.more, rs.packs = New(int(databases)), version >= formatWithMore, version >= formatWithPacks
+	rs.topics = version == formatWithTopics
 	rs.st.settings = settings
 	return nil
 }
@@ -240,7 +244,9 @@ func (rs *restorer) end(body []byte) error {
 	switch {
 	case !d.Done():
 		return errMalformed
-	case rs.packs != (rs.st.sums.Packs > 0):
+	case rs.topics != rs.st.HasTopics():
+		return errors.New("topics do not match the format version")
+	case !rs.topics && rs.packs != (rs.st.sums.Packs > 0):
 		return errors.New("packs do not match the format version")
 	case !rs.packs && rs.more != (rs.st.Users()+rs.st.Scripts()+trees.OfMap(&rs.st.libraries.sources).Len() > 0):
 		return errors.New("users, scripts and libraries do not match the format version")

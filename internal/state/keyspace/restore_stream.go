@@ -24,7 +24,9 @@ func (rs *restorer) newStream(body []byte) error {
 }
 
 // inStream reports whether the restorer is reading the value of a stream.
-func (rs *restorer) inStream() bool { return rs.key != nil && rs.key.stream() != nil }
+func (rs *restorer) inStream() bool {
+	return rs.key != nil && rs.key.stream() != nil && rs.stream.role == nil
+}
 
 func (rs *restorer) chunk(body []byte) error {
 	if !rs.inStream() || rs.group != nil || rs.produced {

@@ -33,11 +33,13 @@ const (
 	sectionLibraries
 	sectionPacks
 	sectionOwnership
+	sectionTopic
+	sectionShard
 )
 
 func sectionName(kind uint8) string {
-	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding"}
-	if kind < sectionHeader || kind > sectionOwnership {
+	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding", "topic", "shard"}
+	if kind < sectionHeader || kind > sectionShard {
 		return "unknown"
 	}
 	return names[kind-sectionHeader]
@@ -47,6 +49,7 @@ const (
 	formatVersion     = 2
 	formatWithMore    = 3         // written when there are users, scripts or libraries
 	formatWithPacks   = 4         // written when there are packs
+	formatWithTopics  = 5         // written when there are topics
 	formatWithoutIDMP = 1         // read, but not written
 	gatherBytes       = 256 << 10 // approximate size up to which chunks and blocks share a section
 )

@@ -2,6 +2,7 @@ package keyspace
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/trees"
@@ -67,6 +68,9 @@ func (v *View) appendHeader(b []byte) []byte {
 	if v.packs {
 		version = formatWithPacks
 	}
+	if slices.ContainsFunc(v.dbs, (*DB).HasTopics) {
+		version = formatWithTopics
+	}
 	b = append(b, version)
 	b = binary.AppendUvarint(b, uint64(len(v.dbs)))
 	b = binary.AppendUvarint(b, 4) // number of settings
@@ -103,7 +107,10 @@ func (s *snapshotter) key(db int, k *Key) error {
 	case k.kind.isCollection():
 		return s.collection(k)
 	}
-	return s.stream(k.stream())
+	if err := s.stream(k.stream()); err != nil {
+		return err
+	}
+	return s.role(k.stream().role)
 }
 
 func appendKey(b []byte, db int, k *Key) []byte {

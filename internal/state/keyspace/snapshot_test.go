@@ -15,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/idmp"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -120,7 +121,7 @@ func mixedProducers(s *keyspace.StreamValue, n int) {
 
 // The golden files of older versions are kept, because every later version must read them.
 func TestGoldenSnapshot(t *testing.T) {
-	for file, st := range map[string]*keyspace.State{"snapshot-2.golden": goldenState(), "snapshot-3.golden": goldenState3(), "snapshot-4.golden": goldenPacks(), "snapshot-holding.golden": goldenOwnership(), "snapshot-scripts.golden": goldenScripts(), "snapshot-libraries.golden": goldenLibraries(), "snapshot-queues.golden": goldenQueues(), "snapshot-collections.golden": goldenCollections()} {
+	for file, st := range map[string]*keyspace.State{"snapshot-2.golden": goldenState(), "snapshot-3.golden": goldenState3(), "snapshot-4.golden": goldenPacks(), "snapshot-5.golden": goldenTopic(), "snapshot-holding.golden": goldenOwnership(), "snapshot-scripts.golden": goldenScripts(), "snapshot-libraries.golden": goldenLibraries(), "snapshot-queues.golden": goldenQueues(), "snapshot-collections.golden": goldenCollections()} {
 		t.Run(file, func(t *testing.T) { compareGolden(t, filepath.Join("testdata", file), st) })
 	}
 	old, err := os.ReadFile(filepath.Join("testdata", "snapshot-1.golden"))
@@ -140,6 +141,21 @@ func goldenOwnership() *keyspace.State {
 	st.MarkBatchDurable(keyspace.BatchID{Operation: 5}, true)
 	p = &keyspace.MigrationBatch{ID: keyspace.BatchID{Operation: 6, Version: 2}, Slots: hashslot.Range{First: 100, End: 200}}
 	st.ExportBatch(p, hashslot.Assignment{Range: hashslot.Range{First: 200, End: 900}, Version: 2}, 2, 1_700_000_000_123)
+	return st
+}
+
+// goldenTopic has the definition of a topic, and one of its shards.
+func goldenTopic() *keyspace.State {
+	st, spec := keyspace.New(1), topic.Spec{ID: 77, Shards: 4, Key: "customer"}
+	definition := st.DB(0).PutStream([]byte("orders"))
+	definition.CreateGroup([]byte("billing"), groups.New(streams.ID{Ms: 3}, -1))
+	definition.SetDefinition(&topic.Definition{Spec: spec, Version: 4, Settled: 3, Groups: []topic.GroupVersions{{Name: "billing", Created: 2, Moved: 3}}})
+	shard := st.DB(0).PutStream(spec.ShardKey("orders", 2))
+	shard.Append(streams.ID{Ms: 5, Seq: 1002}, [][]byte{[]byte("customer"), []byte("1")}, streams.DefaultLimits)
+	shard.SetShard(&topic.Shard{
+		Spec: spec, Number: 2, Version: 3, Floor: streams.ID{Ms: 9, Seq: 1}, MissingDeadLetters: "dead",
+		Rosters: []topic.Roster{{Group: "billing", Assignee: "b", Members: []topic.Member{{Name: "a", Seen: 7}, {Name: "b", Seen: 8}}}},
+	})
 	return st
 }
 

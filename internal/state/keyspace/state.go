@@ -29,6 +29,7 @@ type State struct {
 	memory      int64   // memory used by all databases, excluding pending changes
 	changes     []change
 	sums        StreamSums // tiered storage totals of all databases
+	topicKeys   int        // definitions and shards in all databases
 	newPacks    []NewPack  // packs added since the last TakePacks
 	expiring    []*DB      // databases that have keys with a deadline, unordered
 	maintained  []*DB      // databases with a non-empty maintenance queue, unordered

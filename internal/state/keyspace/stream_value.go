@@ -23,6 +23,7 @@ type StreamValue struct {
 	sums          StreamSums   // tiered storage totals, when last measured
 	retention     *Retention   // nil if none is set
 	rules         *RuleIndex   // nil if no group has delivery rules
+	role          *topicRole   // nil unless the stream is part of a topic
 	scheduled     scheduled.Entries
 	requestedAt   int64 // see RequestMaintenance; may differ between replicas
 	maintenanceAt int64 // its time in the database's maintenance queue; 0 if it is not queued
@@ -58,12 +59,12 @@ func (s *StreamValue) withEntries(entries *streams.Stream, epoch uint64) *Stream
 	return &StreamValue{
 		Stream: entries, db: s.db, name: s.name, producers: s.producers.Clone(), groups: slices.Clone(s.groups),
 		epoch: epoch, bytes: s.bytes, groupBytes: s.groupBytes, sums: s.sums, maintenanceAt: s.maintenanceAt,
-		retention: s.retention, rules: s.rules, scheduled: s.scheduled.Clone(), requestedAt: s.requestedAt,
+		retention: s.retention, rules: s.rules, role: s.role, scheduled: s.scheduled.Clone(), requestedAt: s.requestedAt,
 	}
 }
 
 func (s *StreamValue) memory() int64 {
-	n := streamOverhead + s.Stream.Bytes() + s.producers.Bytes() + s.scheduled.Bytes() + 8*int64(cap(s.groups))
+	n := streamOverhead + s.Stream.Bytes() + s.producers.Bytes() + s.scheduled.Bytes() + s.role.memory() + 8*int64(cap(s.groups))
 	if s.maintenanceAt != 0 {
 		n += maintenanceOverhead
 	}

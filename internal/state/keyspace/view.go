@@ -23,7 +23,7 @@ func (st *State) View() *View {
 	for i, d := range st.dbs {
 		v.dbs[i] = empty
 		if d.Len() > 0 {
-			v.dbs[i] = &DB{index: i, keys: d.keys.copy(), expires: d.expires}
+			v.dbs[i] = &DB{index: i, keys: d.keys.copy(), expires: d.expires, topics: topicKeys{all: d.topics.all, shards: d.topics.shards}}
 		}
 	}
 	return v

@@ -1,0 +1,156 @@
+package commands
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/resp/wire"
+)
+
+// LevelTopics is the feature level of topics.
+const LevelTopics = 4
+
+// unresolved begins the errors with which a command returns to the router, which then resolves its topics and runs it again.
+const unresolved = "TRYAGAIN unresolved topic: "
+
+var (
+	// ErrTopicUnknown means that the command was routed as for a plain key, and has changed nothing.
+	ErrTopicUnknown = errors.New(unresolved + "this node has not loaded its definition")
+	// ErrShardMissing means that the command was routed to a shard that does not exist, and has changed nothing.
+	ErrShardMissing = errors.New(unresolved + "a shard was deleted")
+	// ErrSwapWithTopic is the error of SWAPDB.
+	ErrSwapWithTopic = errors.New("ERR SWAPDB is not supported for a database with a topic: delete the topic first")
+
+	errShardKey      = errors.New("ERR the key is reserved for a shard of a topic: use the topic's name")
+	errTopicInScript = errors.New("ERR scripts cannot use topics: use MULTI, or a plain stream")
+)
+
+// topicsRemain is followed by the number of other keys that DEL has deleted.
+const topicsRemain = unresolved + "other keys deleted: "
+
+// IsUnresolved reports whether a reply asks the router to resolve the command's topics.
+func IsUnresolved(reply []byte) bool { return bytes.HasPrefix(reply, []byte("-"+unresolved)) }
+
+// DeletedBesideTopics parses the reply of a DEL that has deleted its other keys, and has left the topics to the router.
+func DeletedBesideTopics(reply []byte) (n int64, ok bool) {
+	count, ok := bytes.CutPrefix(reply, []byte("-"+topicsRemain))
+	if !ok {
+		return 0, false
+	}
+	return ParseInt(bytes.TrimSpace(count))
+}
+
+func appendTopicsRemain(out []byte, deleted int64) []byte {
+	return wire.AppendError(out, topicsRemain+strconv.FormatInt(deleted, 10))
+}
+
+// TakesTopicNote reports whether Request.Note is a topic.Note for the command.
+func (c *Command) TakesTopicNote() bool { return !c.Scripts && !c.Has(UsesFieldsets) }
+
+// runGuarded runs a command unless it must not touch one of its keys.
+func runGuarded(c *Call) error {
+	if err := guardTopics(c); err != nil {
+		return err
+	}
+	return c.Command.Run(c)
+}
+
+// guardTopics keeps commands away from definitions and shards, unless a router has addressed them.
+func guardTopics(c *Call) error {
+	if c.Note == nil && !c.DB.HasTopics() {
+		return nil
+	}
+	return checkTopicKeys(c)
+}
+
+func checkTopicKeys(c *Call) error {
+	if c.Command.Scripts || c.Command.unguarded { // the commands that a script calls are guarded
+		return nil
+	}
+	var note topic.Note
+	if c.Command.TakesTopicNote() {
+		note = topic.ParseNote(c.Note)
+	}
+	var few [topic.DefaultShards]Key
+	keys := c.Command.appendKeys(few[:0], c.Args, false)
+	for _, k := range keys {
+		if note.ID != 0 {
+			key, _ := c.DB.Get(c.Args[k.Index], c.Now)
+			if !streamOf(key).Shard().Serves(note.ID) {
+				return ErrShardMissing
+			}
+			note.ID = cmp.Or(note.Second, note.ID)
+			continue
+		}
+		switch s := c.DB.TopicKey(c.Args[k.Index]); {
+		case s == nil || k.spec.routedOnly:
+		case s.Shard() != nil:
+			return errShardKey
+		default:
+			if err := checkTopicName(c, len(keys)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// checkTopicName decides about a command with the given number of keys, one of which is the name of a topic.
+//
+// Even a command that the router does not change returns to it, because earlier commands of the connection may have done so. A command
+// with other keys cannot, because later commands for those keys would overtake it.
+func checkTopicName(c *Call, keys int) error {
+	cmd := c.Command
+	forStreams := cmd.Categories&CatStream != 0 || cmd.In("memory")
+	harmless := cmd.Flags&ReadOnly != 0 && !forStreams && cmd.Name != "dump" && !cmd.Has(Watches)
+	deletes := cmd.Name == "del" || cmd.Name == "unlink"
+	returns := c.Note == nil && cmd.TakesTopicNote()
+	switch {
+	case harmless && (c.InExec || keys > 1 || !returns), deletes && keys > 1 && !c.InExec:
+		return nil
+	case c.inScript:
+		return errTopicInScript
+	case returns && (forStreams || deletes || keys == 1):
+		return ErrTopicUnknown
+	}
+	return notOnTopic(cmd)
+}
+
+// notOnTopic returns the error for a command that cannot work on a topic.
+func notOnTopic(cmd *Command) error {
+	var advice string
+	switch cmd.Name {
+	case "expire", "expireat", "pexpire", "pexpireat", "persist":
+		advice = "limit the age of its entries with XQ.SET MAXAGE"
+	case "rename", "renamenx", "copy", "move":
+		advice = "create another topic, and copy the entries with XREAD and XADD"
+	case "dump":
+		advice = "use millrace backup or millrace export"
+	case "watch":
+		advice = "use MULTI without WATCH, and XADD with IDMP"
+	case "xsetid":
+		advice = "its shards assign the IDs; use a plain stream to set them"
+	default:
+		return fmt.Errorf("WRONGTYPE %s is not supported on a topic: use another key, or DEL the topic with all its entries", cmd.Title())
+	}
+	return fmt.Errorf("ERR %s is not supported on a topic: %s", cmd.Title(), advice)
+}
+
+// Unresolved returns the reply with which a whole transaction must return to the router because of one of its commands, or nil. It has
+// the same concurrency rules as Read.
+func (m *Machine) Unresolved(r Request) []byte {
+	if r.Command == nil || r.Note == nil && !m.state.HasTopics() {
+		return nil
+	}
+	c := m.readers.Get().(*Call)
+	defer m.readers.Put(c)
+	m.prepare(c, r, m.time, nil)
+	if err := guardTopics(c); err == ErrTopicUnknown || err == ErrShardMissing {
+		return AppendError(nil, err)
+	}
+	return nil
+}

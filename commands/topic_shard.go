@@ -1,0 +1,214 @@
+package commands
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"slices"
+
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// The commands that routers send to shards. Clients cannot send them. Request.Note identifies the topic. Unless noted, the reply has
+// the topic.Status of each key.
+const (
+	ShardStatus   = "shard.status"   // key...
+	ShardSync     = "shard.sync"     // config key...: applies a topic.Config, and creates missing shards without activating them
+	ShardActivate = "shard.activate" // tokens floor key...: activates the shards that have one of the tokens, of 8 bytes each
+	ShardDrop     = "shard.drop"     // key...
+	ShardFloor    = "shard.floor"    // floor key...
+	ShardAnnounce = "shard.announce" // group consumer key...: replies for each key after how many ms to announce the consumer again
+	ShardPeek     = "shard.peek"     // the arguments of XAUTOCLAIM: replies with its cursor, and the IDs that it would claim or drop
+)
+
+func shardCommands() []*Command {
+	keysFrom := func(first int) []KeySpec { return []KeySpec{{Flags: []string{"RW"}, Begin: first, Last: -1, Step: 1}} }
+	return []*Command{
+		{Name: ShardStatus, Class: Read, Keys: keysFrom(1), Spread: spreadList, Run: appendStatuses},
+		{Name: ShardSync, Keys: keysFrom(2), Spread: spreadList, unguarded: true, Run: runShardSync},
+		{Name: ShardActivate, Keys: keysFrom(3), Spread: spreadList, unguarded: true, Run: runShardActivate},
+		{Name: ShardDrop, Keys: keysFrom(1), Spread: spreadList, unguarded: true, Run: runShardDrop},
+		{Name: ShardFloor, Keys: keysFrom(2), Spread: spreadList, Run: runShardFloor, Quiet: quietShardFloor},
+		{Name: ShardAnnounce, Keys: keysFrom(3), Spread: spreadList, Run: runShardAnnounce, Quiet: quietShardAnnounce},
+		{Name: ShardPeek, Class: Read, Keys: OneKey(1, "RO"), Run: runShardPeek},
+	}
+}
+
+func shardKeys(c *Call) [][]byte { return c.Args[c.Command.Keys[0].Begin:] }
+
+func watermarkOf(s *keyspace.StreamValue) streams.ID { return s.Shard().Watermark(s.LastID()) }
+
+func appendStatuses(c *Call) error {
+	c.Out = wire.AppendArray(c.Out, len(shardKeys(c)))
+	var scratch [80]byte
+	for _, key := range shardKeys(c) {
+		var status topic.Status
+		if s := c.DB.TopicKey(key); s.Shard() != nil {
+			status = topic.Status{ID: s.Shard().ID, Token: s.Shard().Token, Length: s.Len(), Last: s.LastID(), Watermark: watermarkOf(s)}
+		}
+		c.Out = wire.AppendBulk(c.Out, status.AppendTo(scratch[:0]))
+	}
+	return nil
+}
+
+// shardConfig is a topic.Config with its options parsed.
+type shardConfig struct {
+	*topic.Config
+	retention *keyspace.Retention
+	policies  []groups.Policy
+}
+
+func parseShardConfig(b []byte) (config shardConfig, err error) {
+	config.Config, err = topic.ParseConfig(b)
+	if err != nil {
+		return config, WithCode(err)
+	}
+	for _, g := range config.Settings {
+		p, err := parsePolicy(argsOf(g.Policy))
+		if err != nil {
+			return config, err
+		}
+		config.policies = append(config.policies, p.Policy)
+	}
+	config.retention, err = parseRetention(argsOf(config.Retention))
+	return config, err
+}
+
+func runShardSync(c *Call) error {
+	config, err := parseShardConfig(c.Args[1])
+	if err != nil {
+		return err
+	}
+	for _, key := range shardKeys(c) {
+		if k, _ := c.DB.Get(key, c.Now); k != nil && !k.IsShard() {
+			return fmt.Errorf("ERR key %q is reserved for a shard of the topic: rename that key", key)
+		}
+	}
+	token := c.draw() | 1
+	for _, key := range shardKeys(c) {
+		if c.DB.GetForWrite(key, c.Now) == nil {
+			number := int(keyspace.Slot(key)) * config.Shards / keyspace.Slots
+			c.DB.PutStream(key).SetShard(&topic.Shard{Spec: config.Spec, Number: number, Token: token})
+		}
+		if shard := c.DB.TopicKey(key).Shard(); shard.ID == config.ID && shard.Version < config.Version {
+			config.applyTo(c, key, topicKeyForWrite(c, key))
+		}
+	}
+	return appendStatuses(c)
+}
+
+// applyTo updates a shard from any earlier version.
+func (config *shardConfig) applyTo(c *Call, key []byte, s *keyspace.StreamValue) {
+	shard := new(*s.Shard())
+	var gone []string
+	s.EachGroup(func(name string, _ *groups.Group) bool {
+		i, found := findGroupVersions(config.Groups, name)
+		kept := found && config.Groups[i].Created <= shard.Version
+		if !kept {
+			gone = append(gone, name)
+		}
+		if !kept || !config.policies[i].Exclusive {
+			shard = shard.WithRoster(topic.Roster{Group: name})
+		}
+		return true
+	})
+	for _, name := range gone {
+		s.DropGroup([]byte(name))
+	}
+	for i := range config.Groups {
+		config.applyGroup(c, key, s, i)
+	}
+	s.SetRetention(config.retention)
+	s.SetIDMP(config.IDMP)
+	shard.Version, shard.MissingDeadLetters = config.Version, ""
+	s.SetShard(shard)
+	rulesChanged(c, key, s)
+}
+
+func (config *shardConfig) applyGroup(c *Call, key []byte, s *keyspace.StreamValue, i int) {
+	const unknownEntriesRead = -1
+	name, settings := []byte(config.Groups[i].Name), config.Settings[i]
+	if s.Group(name) == nil {
+		s.CreateGroup(name, groups.New(settings.Start, unknownEntriesRead))
+	}
+	g := s.GroupForWrite(name)
+	if config.Groups[i].Moved > s.Shard().Version {
+		g.SetLastID(settings.Start)
+		g.SetEntriesRead(unknownEntriesRead)
+	}
+	if *g.Policy() != config.policies[i] {
+		applyPolicy(c, key, s, g, config.policies[i])
+	}
+	if g.Rules().PausedUntil() != settings.PausedUntil {
+		g.EnableRules().Pause(settings.PausedUntil)
+	}
+}
+
+func runShardActivate(c *Call) error {
+	floor, err := parseID(c.Args[2])
+	if err != nil {
+		return err
+	}
+	for _, key := range shardKeys(c) {
+		shard := c.DB.TopicKey(key).Shard()
+		if shard != nil && shard.Token != 0 && bytes.Contains(c.Args[1], binary.BigEndian.AppendUint64(nil, shard.Token)) {
+			shard = new(*shard)
+			shard.Token, shard.Floor = 0, floor
+			topicKeyForWrite(c, key).SetShard(shard)
+		}
+	}
+	return appendStatuses(c)
+}
+
+func runShardDrop(c *Call) error {
+	for _, key := range shardKeys(c) {
+		if shard := c.DB.TopicKey(key).Shard(); shard != nil && shard.ID == topic.ParseNote(c.Note).ID {
+			c.DB.Delete(key)
+			c.Signal(key)
+		}
+	}
+	return appendStatuses(c)
+}
+
+func runShardFloor(c *Call) error {
+	floor, err := parseID(c.Args[1])
+	if err != nil {
+		return err
+	}
+	for _, key := range shardKeys(c) {
+		if s := c.DB.TopicKey(key); watermarkOf(s).Less(floor) {
+			shard := *s.Shard()
+			shard.Floor = floor
+			topicKeyForWrite(c, key).SetShard(&shard)
+		}
+	}
+	return appendStatuses(c)
+}
+
+func quietShardFloor(c *Call) bool {
+	floor, _ := parseID(c.Args[1])
+	return !slices.ContainsFunc(shardKeys(c), func(key []byte) bool { return watermarkOf(c.DB.TopicKey(key)).Less(floor) })
+}
+
+func runShardPeek(c *Call) error {
+	o, err := parseAutoClaim(c.Args)
+	if err != nil {
+		return err
+	}
+	s, g, _ := c.quietGroup(c.Args[1], c.Args[2])
+	if g == nil {
+		return noSuchKeyOrGroup(c.Args[1], c.Args[2])
+	}
+	consumer, _ := g.Consumer(c.Args[3])
+	w := o.walk(c, s, g, consumer, o.limit)
+	c.Out = appendID(wire.AppendArray(c.Out, 2), w.cursor)
+	c.Out = wire.AppendArray(c.Out, len(w.found))
+	for _, p := range w.found {
+		c.Out = appendID(c.Out, p.ID)
+	}
+	return nil
+}

@@ -1,0 +1,61 @@
+package topic
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/millrace-io/millrace/internal/state/hashslot"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// The number of shards of a topic is a power of two up to MaxShards.
+const (
+	DefaultShards = 16
+	MaxShards     = 256
+)
+
+// seqStride is the distance between the sequence numbers of one shard.
+const seqStride = 1000
+
+// ID distinguishes a topic from earlier and later topics with the same name.
+type ID uint64
+
+// Spec is the part of a topic's definition that never changes.
+type Spec struct {
+	ID     ID
+	Shards int
+	Key    string // the field that selects the shard; empty if there is none
+}
+
+// ValidShards reports whether a topic can have n shards.
+func ValidShards(n int) bool { return n >= 1 && n <= MaxShards && n&(n-1) == 0 }
+
+// SameLayout reports whether two topics put each entry into the same hash slot.
+func (s Spec) SameLayout(other Spec) bool { return s.Shards == other.Shards && s.Key == other.Key }
+
+// Slot returns the hash slot of a shard.
+func (s Spec) Slot(shard int) uint16 { return uint16((2*shard + 1) * hashslot.Slots / 2 / s.Shards) }
+
+// ShardOfValue returns the shard for a value of the key field.
+func (s Spec) ShardOfValue(value []byte) int {
+	return int(hashslot.OfTag(value)) * s.Shards / hashslot.Slots
+}
+
+// ShardOfID returns the only shard that can have an entry.
+func (s Spec) ShardOfID(id streams.ID) int { return int(id.Seq%seqStride) % s.Shards }
+
+// shardPrefix begins the key of each shard. It is not valid UTF-8.
+const shardPrefix = "\xffshard{"
+
+// ShardKey returns the key under which a shard of the named topic is stored. Clients can neither see nor use it.
+func (s Spec) ShardKey(name string, shard int) []byte {
+	return []byte(shardPrefix + hashslot.TagOf(s.Slot(shard)) + "}" + strconv.Itoa(shard) + ":" + name)
+}
+
+// NameOf returns the name under which clients know a key: the topic's name for a shard, and otherwise the key itself.
+func NameOf[T string | []byte](key T) T {
+	if len(key) < len(shardPrefix) || string(key[:len(shardPrefix)]) != shardPrefix {
+		return key
+	}
+	return key[strings.IndexByte(string(key), ':')+1:]
+}

@@ -1,0 +1,128 @@
+package topics
+
+import (
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/replication"
+)
+
+// probe asks each partition of an XREADGROUP whether it has entries. A probe that blocks is served in the log entry that adds the next
+// entry. All of its parts share a replication.Turn, so only one can deliver, and those of a silent partition can be abandoned.
+type probe struct {
+	*groupRead
+	patience time.Duration // for the answers, once no part blocks any more
+
+	shares   []share
+	parts    []*part  // for each share; nil if it was not probed
+	answered chan int // indexes of parts; has room for all
+	slow     []bool   // the partition was slow before
+	heard    []bool
+	open     int // parts that were sent and have not answered
+	awaited  int // those of them whose partitions were not slow
+	err      error
+
+	ready     []share // the shares that have entries
+	silent    int     // the number of shares about which nothing is known
+	delivered bool
+}
+
+func (p *probe) run(block bool) error {
+	c, turn := p.call, new(replication.Turn)
+	sent := p.prepare(block, turn)
+	if block {
+		c.router.blocked.Store(c, nil)
+		defer c.router.blocked.Delete(c)
+	}
+	if err := c.submit(sent...); err != nil {
+		return err
+	}
+	if block {
+		var recheck <-chan time.Time
+		if !p.Block || p.awaited < len(p.shares) {
+			recheck = time.After(p.patience)
+		}
+		p.receive(recheck)
+		c.cancelAll(sent)
+	}
+	late := time.After(p.patience)
+	for p.awaited > 0 && !p.delivered && p.receive(late) {
+	}
+	if p.open > 0 && !p.delivered {
+		revoked := make(chan time.Time)
+		turn.Revoke(func() { close(revoked) })
+		for p.open > 0 && !p.delivered && p.receive(revoked) {
+		}
+	}
+	if !p.delivered {
+		p.conclude()
+	}
+	return p.err
+}
+
+// prepare returns the parts to send.
+func (p *probe) prepare(block bool, turn *replication.Turn) (sent []*part) {
+	health := &p.call.router.health
+	p.shares = p.groupRead.shares()
+	n := len(p.shares)
+	p.parts, p.answered, p.heard, p.slow = make([]*part, n), make(chan int, n), make([]bool, n), make([]bool, n)
+	for i, s := range p.shares {
+		p.slow[i] = health.isSlow(s.partition)
+		if !health.mayProbe(s.partition) {
+			continue
+		}
+		one := p.requestFor(s, p.room(s.source), block && !p.slow[i])
+		one.req.Kind, one.req.Turn = replication.Ask, turn
+		one.done = func(one *part) {
+			health.set(s.partition, one.err.hasCode("CLUSTERDOWN"))
+			p.answered <- i
+		}
+		p.parts[i], sent = one, append(sent, one)
+		p.open++
+		if !p.slow[i] {
+			p.awaited++
+		}
+	}
+	return sent
+}
+
+// receive processes one answer. It returns false if stop is ready first.
+func (p *probe) receive(stop <-chan time.Time) bool {
+	var i int
+	select {
+	case i = <-p.answered:
+	case <-stop:
+		return false
+	case <-p.call.router.stopped:
+		p.err = errGone
+		return false
+	}
+	p.open--
+	if !p.slow[i] {
+		p.awaited--
+	}
+	one := p.parts[i]
+	p.heard[i] = !one.err.hasCode("CLUSTERDOWN")
+	switch {
+	case one.err == nil && !commands.IsNull(one.reply):
+		p.shares[i].entries.addStreams(one.reply)
+		p.delivered = true
+	case one.err != nil && commands.IsError(one.err.reply) && (!isFatal(p.err) || one.err.outcome == replication.Uncertain):
+		p.err = one.err
+	}
+	return true
+}
+
+func (p *probe) conclude() {
+	for i, s := range p.shares {
+		switch {
+		case !p.heard[i]:
+			p.silent++
+			if !p.slow[i] {
+				p.call.router.health.set(s.partition, true)
+			}
+		case p.parts[i].err != nil && p.parts[i].err.outcome == replication.WouldChange:
+			p.ready = append(p.ready, s)
+		}
+	}
+}

@@ -1,0 +1,106 @@
+package topics
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/resp/wire"
+)
+
+// readers holds what a node remembers about the consumers of one topic. Losing it costs only time.
+type readers struct {
+	mu    sync.Mutex
+	known map[readerName]*reader
+}
+
+type readerName struct{ group, consumer string }
+
+// maxReaders bounds the consumers of a topic that are remembered.
+const maxReaders = 1 << 14
+
+type reader struct {
+	reads   atomic.Uint32 // selects the shard at which a read starts
+	backlog atomic.Bool   // the last read was full without having waited
+
+	// Times are in Unix ms.
+	announced, announceEvery atomic.Int64
+}
+
+func (rs *readers) of(group, consumer []byte) *reader {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	if r := rs.known[readerName{string(group), string(consumer)}]; r != nil {
+		return r
+	}
+	if rs.known == nil || len(rs.known) >= maxReaders {
+		rs.known = map[readerName]*reader{}
+	}
+	r := new(reader)
+	r.reads.Store(uint32(len(rs.known)))
+	r.announceEvery.Store(slowAfter.Milliseconds())
+	rs.known[readerName{string(group), string(consumer)}] = r
+	return r
+}
+
+// announcement returns a request that makes a consumer known to all shards, or nil if none is due. A read itself stops at COUNT, and so
+// may visit only one shard.
+func (rd *reader) announcement(r *reading, t *resolved) *part {
+	now := time.Now().UnixMilli()
+	if since := now - rd.announced.Load(); r.call.q.InExec || since >= 0 && since < rd.announceEvery.Load() {
+		return nil
+	}
+	rd.announced.Store(now)
+	p := r.call.command(t, commands.ShardAnnounce, string(r.Group), string(r.Consumer), t.keys).detach()
+	p.done = func(p *part) {
+		every := slowAfter.Milliseconds()
+		if p.err == nil {
+			every = int64(numberOf(lowest(wire.Elements(p.reply))))
+		}
+		rd.announceEvery.Store(every)
+	}
+	return p
+}
+
+// slowAfter is how long XREADGROUP waits for the answer of a partition before it goes on with the others.
+const slowAfter = 250 * time.Millisecond
+
+// health tracks the partitions that do not answer, so that reads neither wait for them nor flood them.
+type health struct {
+	mu   sync.Mutex
+	slow map[replication.PartitionID]time.Time // when each was last probed
+}
+
+func (h *health) isSlow(id replication.PartitionID) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	_, slow := h.slow[id]
+	return slow
+}
+
+func (h *health) set(id replication.PartitionID, slow bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.slow == nil {
+		h.slow = map[replication.PartitionID]time.Time{}
+	}
+	if _, was := h.slow[id]; slow && !was {
+		h.slow[id] = time.Time{}
+	} else if !slow {
+		delete(h.slow, id)
+	}
+}
+
+// mayProbe reports whether a partition may get another probe.
+func (h *health) mayProbe(id replication.PartitionID) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	last, slow := h.slow[id]
+	if slow && time.Since(last) >= slowAfter {
+		h.slow[id] = time.Now()
+		return true
+	}
+	return !slow
+}

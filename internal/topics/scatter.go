@@ -1,0 +1,74 @@
+package topics
+
+import (
+	"slices"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/replication"
+)
+
+// scatter is a command that takes one round of requests.
+type scatter struct {
+	parts  []*part
+	merge  func(replies [][]byte) []byte // none of them is an error
+	before *part                         // is sent first, and is not awaited; may be nil
+}
+
+// only returns a scatter with the reply of one part.
+func only(p *part) *scatter { return &scatter{parts: []*part{p}, merge: first} }
+
+// result merges the replies. A change that has succeeded in only some shards is uncertain.
+func (s *scatter) result(c *call) ([]byte, error) {
+	replies, err := repliesOf(s.parts)
+	if err == nil {
+		return s.merge(replies), nil
+	}
+	mayHaveRun := func(p *part) bool { return p.err == nil || p.err.outcome == replication.Uncertain }
+	if len(s.parts) > 1 && c.cmd.Class == commands.Log && slices.ContainsFunc(s.parts, mayHaveRun) {
+		return nil, uncertain("the command may have run in only some shards of the topic", err)
+	}
+	return nil, err
+}
+
+// finishWith makes the last reply to a scatter answer the client.
+func (c *call) finishWith(s *scatter) { afterAll(s.parts, func() { c.finish(s.result(c)) }) }
+
+// route prepares a scatter for Router.Submit. holds is Request.Holds.
+func (c *call) route(s *scatter) (holds bool, err error) {
+	if s.before != nil && s.before.route() != nil {
+		s.before = nil
+	}
+	for _, p := range s.parts {
+		if err := p.route(); err != nil {
+			return false, err
+		}
+		holds = holds || p.req.Holds
+	}
+	c.scatter = s
+	c.finishWith(s)
+	c.watch(s.parts)
+	return holds, nil
+}
+
+func (s *scatter) appendRequests(to []*replication.Request) []*replication.Request {
+	if s.before != nil {
+		to = append(to, &s.before.req)
+	}
+	for _, p := range s.parts {
+		to = append(to, &p.req)
+	}
+	return to
+}
+
+// gather runs a scatter from a goroutine.
+func (c *call) gather(s *scatter) ([]byte, error) {
+	if s.before != nil {
+		if err := c.submit(s.before); err != nil {
+			return nil, err
+		}
+	}
+	if err := c.await(s.parts...); err != nil {
+		return nil, err
+	}
+	return s.result(c)
+}
