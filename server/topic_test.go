@@ -1,0 +1,205 @@
+package server
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/internal/waittest"
+)
+
+// onTopic runs a test on nodes with one and with four partitions. Each has the topic t with the group g. The values 3, 2, 1 and 0 of its
+// KEY are in the shards 0 to 3.
+func onTopic(t *testing.T, test func(t *testing.T, p *process, c *client)) {
+	t.Parallel()
+	for _, partitions := range []int{1, 4} {
+		t.Run(fmt.Sprint("partitions=", partitions), func(t *testing.T) {
+			p := start(t, newDisk(), inPartitions(partitions))
+			c := dial(t, p)
+			c.must(t, "XQ.TOPIC t SHARDS 4 KEY k")
+			c.must(t, "XGROUP CREATE t g 0")
+			test(t, p, c)
+		})
+	}
+}
+
+// expect pipelines the lines "command => pattern", and matches each reply with its regular expression. A line without a pattern must
+// succeed.
+func (cl *client) expect(t *testing.T, script string) {
+	t.Helper()
+	var commands, patterns []string
+	for line := range strings.Lines(strings.TrimSpace(script)) {
+		command, pattern, _ := strings.Cut(strings.TrimSpace(line), " => ")
+		commands, patterns = append(commands, command), append(patterns, pattern)
+	}
+	for i, reply := range cl.pipelined(t, commands...) {
+		if _, failed := reply.(errReply); failed && patterns[i] == "" || !regexp.MustCompile(patterns[i]).MatchString(fmt.Sprint(reply)) {
+			t.Errorf("%s: %v, want %s", commands[i], reply, patterns[i])
+		}
+	}
+}
+
+func (cl *client) expectNext(t *testing.T, pattern string) {
+	t.Helper()
+	if reply, err := cl.receive(); err != nil || !regexp.MustCompile(pattern).MatchString(fmt.Sprint(reply)) {
+		t.Errorf("received %v, %v, want %s", reply, err, pattern)
+	}
+}
+
+func TestTopicRejectsWhatItCannotDo(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		shard := string(topic.Spec{Shards: 4}.ShardKey("t", 2))
+		c.expect(t, `
+			XADD t * k 1 => -2$
+			SET {t}s v
+			XQ.TOPIC t KEY k SHARDS 4 => OK
+			XQ.TOPIC t => exists with SHARDS 4 KEY k
+			XQ.TOPIC {t}s => holds a string
+			XQ.TOPIC u SHARDS 3 => power of two
+			XQ.TOPIC u SHARDS 512 => from 1 to 256
+			XQ.TOPIC u KEY a KEY b => syntax
+			XADD t 9999999999999-2 k 1 => assigns its own IDs
+			XSETID t 9999999999999 => XSETID is not supported
+			XGROUP CREATE t h 0 ENTRIESREAD 1 => ENTRIESREAD is not supported
+			XCLAIM t g c 0 1-1 1-2 LASTID 5 => LASTID is not supported
+			XQ.SET t REFUSE 5 => add PERSHARD
+			XQ.ALTER t GROUP g ACKWAIT 1000 RATE 1 1 => add PERSHARD
+			XQ.SET t GROUP g ACKWAIT 1000 ORDERBY other => must name its KEY
+			XQ.SET t GROUP g GROUPIDLE 100000 => GROUPIDLE is not supported
+			XQ.SET t GROUP g ACKWAIT 1000 DEADLETTER 1 {t}s => holds a string
+			XGROUP CREATE {t}p g 0 MKSTREAM
+			XQ.SET {t}p GROUP g ACKWAIT 1000 DEADLETTER 1 t => two topics
+			XQ.SET {t}p GROUP g ACKWAIT 1000 DEADLETTER 1 far => CROSSSLOT.*hash tag
+			XQ.SHARDS {t}p => plain stream
+			SET t v => SET is not supported
+			MSET {t}s v t v => MSET is not supported
+			RENAME {t}s t => RENAME is not supported
+			COPY t {t}c => COPY is not supported
+			MOVE t 1 => MOVE is not supported
+			DUMP t => DUMP is not supported
+			EXPIRE t 0 => MAXAGE
+			WATCH t => WATCH is not supported
+			SWAPDB 1 0 => SWAPDB is not supported
+			SWAPDB 1 2 => OK
+			EVAL return(redis.call('DEL','t')) 1 t => scripts cannot
+			XRANGE `+shard+` - + => reserved
+			DEL `+shard+` => reserved
+			shard.drop `+shard+` => unknown command
+			MULTI
+			XADD t * k 1
+			DEL t
+			EXEC => EXECABORT.*outside MULTI
+			SELECT 1
+			SET {t}s v
+			COPY {t}s t DB 0 REPLACE => COPY is not supported
+			SELECT 0
+			XLEN t => ^1$
+			XQ.SHARDS t 1 => shard 2 slot 10240 tag .2821. .* length 1
+			DEL {t}s far t t => ^2$
+			XADD t 1-1 k 1 => ^1-1$
+			DBSIZE => ^2$`)
+	})
+}
+
+func TestTopicChecksPermissionsByItsName(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		c.expect(t, `
+			ACL SETUSER ann on >secret ~t +@all
+			AUTH ann secret
+			XADD t * k 1
+			XREADGROUP GROUP g c STREAMS t > => k 1
+			XQ.SET t GROUP g ACKWAIT 1000 DEADLETTER 1 far => NOPERM
+			XQ.ALTER t GROUP g ACKWAIT 1000 DEADLETTER 1 far => NOPERM`)
+	})
+}
+
+func TestTopicsShareTransactionsAndDeadLetters(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		id := c.must(t, "XADD t * k 2").(string)
+		c.expect(t, `
+			XQ.TOPIC out SHARDS 4 KEY k
+			XQ.SET t GROUP g ACKWAIT 9000000 DEADLETTER 5 dead MAXINFLIGHT 9 PERSHARD
+			XQ.INFO t => MAXINFLIGHT 9 PERSHARD
+			XREADGROUP GROUP g c STREAMS t > => k 2
+			XQ.NACK t g c FATAL IDS 1 `+id+` => 2
+			XRANGE dead - + => -1 .k 2 dead-stream t dead-group g
+			XQ.REDRIVE dead t g - + => 0-0 1
+			XREADGROUP GROUP g c STREAMS t > => `+id+strings.Repeat(`
+			MULTI
+			XADD out IDMP g `+id+` * k 2
+			XACK t g `+id+`
+			INCR {1296}n
+			EXEC => -1 \d \d`, 2)+`
+			XLEN out => ^1$
+			XPENDING t g => ^.0
+			DEL dead
+			XNACK t g FATAL IDS 1 `+id+` FORCE`)
+		waittest.Until(t, "the dead-letter topic is created again", func() bool {
+			return c.must(t, "XREADGROUP GROUP g c BLOCK 100 STREAMS t >") == nil && c.must(t, "XLEN dead") == int64(1)
+		})
+	})
+}
+
+func TestTopicWakesAndUnblocksReaders(t *testing.T) {
+	onTopic(t, func(t *testing.T, p *process, c *client) {
+		reader := dial(t, p)
+		unblock := fmt.Sprint("CLIENT UNBLOCK ", reader.must(t, "CLIENT ID"))
+		c.must(t, "XGROUP CREATE plain g 0 MKSTREAM")
+		const group, mixed, read = "XREADGROUP GROUP g c BLOCK 0 STREAMS t >", "XREADGROUP GROUP g c BLOCK 0 STREAMS plain t > >", "XREAD BLOCK 0 STREAMS plain t $ $"
+		for _, row := range [][3]string{
+			{group, "XADD t * k 0", `^..t .*k 0`}, {group, unblock + " => 1", "nil"}, {group, unblock + " ERROR => 1", "UNBLOCKED"},
+			{mixed, "XADD t * k 3", `^..t .*k 3`}, {mixed, "XADD plain * k 4", `^..plain .*k 4`}, {group, "XGROUP DESTROY t g", "NOGROUP No such key 't'"},
+			{read, "XADD t * k 1", `^..t \S* .k 1]*$`}, {read, "XADD plain * k 5", `^..plain \S* .k 5]*$`}, {read, unblock + " ERROR => 1", "UNBLOCKED"},
+		} {
+			if err := reader.send(row[0]); err != nil {
+				t.Fatal(err)
+			}
+			p.blocked(t, 1)
+			c.expect(t, row[1])
+			reader.expectNext(t, row[2])
+			p.blocked(t, 0)
+		}
+		c.must(t, "XGROUP CREATE t g $")
+		c.expect(t, "XREADGROUP GROUP g c BLOCK 1 STREAMS t > => nil\nXREAD BLOCK 1 STREAMS t $ => nil")
+		if err := reader.send(group); err != nil {
+			t.Fatal(err)
+		}
+		p.blocked(t, 1)
+		reader.Close()
+		p.blocked(t, 0)
+	})
+}
+
+func TestTopicServesItsShardsInTurn(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		c.expect(t, strings.Repeat("XADD t * f v\n", 12)+`
+			XQ.PAUSE t g
+			XREADGROUP GROUP g c STREAMS t > => nil
+			XQ.RESUME t g`[1:])
+		shards := map[byte]bool{}
+		for range 4 {
+			id := entriesRead(c.must(t, "XREADGROUP GROUP g c COUNT 1 STREAMS t >"))[0].([]any)[0].(string)
+			shards[id[len(id)-1]] = true
+		}
+		if rest := entriesRead(c.must(t, "XREADGROUP GROUP g c COUNT 7 STREAMS t >")); len(shards) != 4 || len(rest) != 7 {
+			t.Errorf("four reads visited %d shards, and COUNT 7 then got %d of 8 entries", len(shards), len(rest))
+		}
+	})
+}
+
+func TestTopicNotifiesUnderItsName(t *testing.T) {
+	onTopic(t, func(t *testing.T, p *process, c *client) {
+		listener := dial(t, p)
+		c.must(t, fmt.Sprint("CLIENT TRACKING ON REDIRECT ", listener.must(t, "CLIENT ID")))
+		listener.must(t, "SUBSCRIBE __redis__:invalidate")
+		c.expect(t, "XRANGE t - +\nXADD t * k 1")
+		listener.expectNext(t, `invalidate \[t\]`)
+		listener.must(t, "PSUBSCRIBE __keyspace@*")
+		c.expect(t, "CONFIG SET notify-keyspace-events KAn\nXADD t * k 2\nXGROUP CREATE t h 0\nDEL t\nXQ.TOPIC t\nDEL t")
+		for _, event := range []string{"xadd", "xgroup-create", "del", "new", "del"} {
+			listener.expectNext(t, "__keyspace@0__:t "+event)
+		}
+	})
+}
