@@ -16,6 +16,7 @@ func cases() []*testCase {
 	all = append(all, groupCases()...)
 	all = append(all, queueCases()...)
 	all = append(all, ruleCases()...)
+	all = append(all, topicCases()...)
 	all = append(all, waiterCases()...)
 	all = append(all, deliveryCases()...)
 	all = append(all, rangeCases()...)

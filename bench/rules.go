@@ -25,14 +25,7 @@ func ruleCases() (all []*testCase) {
 		all = append(all, &testCase{
 			name: "rules/" + name, title: title, mode: always,
 			metrics: []metric{goal, {name: "baseline", unit: unit}},
-			measure: func(j *job) (_ []float64, err error) {
-				var results [2]float64
-				for i := j.round; i < j.round+2 && err == nil; i++ { // the variants take turns in running first
-					results[i%2], err = measure(ruleJob{j}, i%2 == 1)
-					err = errors.Join(err, j.deleteKey(j.key))
-				}
-				return []float64{results[0] / results[1], results[1]}, err
-			},
+			measure: againstBaseline(func(j *job, baseline bool) (float64, error) { return measure(ruleJob{j}, baseline) }),
 		})
 	}
 	drain := func(common, rule string) func(ruleJob, bool) (float64, error) {
@@ -53,6 +46,19 @@ func ruleCases() (all []*testCase) {
 	}
 	add("quiet", "FAIRBY: median delay of a quiet value behind a backlog of 5 million / with none", "ms", metric{lower: true, limit: 2}, ruleJob.quietDelay)
 	return all
+}
+
+// againstBaseline returns a measurement of two values: the ratio of a variant to its baseline, and the baseline. They take turns in
+// running first, and each begins without the job's key.
+func againstBaseline(measure func(j *job, baseline bool) (float64, error)) func(*job) ([]float64, error) {
+	return func(j *job) (_ []float64, err error) {
+		var results [2]float64
+		for i := j.round; i < j.round+2 && err == nil; i++ {
+			results[i%2], err = measure(j, i%2 == 1)
+			err = errors.Join(err, j.deleteKey(j.key))
+		}
+		return []float64{results[0] / results[1], results[1]}, err
+	}
 }
 
 func (j ruleJob) createGroup(name, settings string) error {
