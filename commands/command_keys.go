@@ -11,8 +11,8 @@ type Key struct {
 type Keys struct {
 	found    []Key
 	searched bool
-	// byKeyword ignores KeySpec.Find in specifications that have a Keyword. Replicated scripts need this old behavior below feature
-	// level 4.
+	// byKeyword ignores KeySpec.Find in specifications that have a Keyword, and a dead-letter key in another slot. Replicated scripts
+	// need this old behavior below feature level 4.
 	byKeyword bool
 }
 
@@ -48,7 +48,7 @@ func (k *Keys) Emptied() Keys {
 // appendKeys appends the keys in args, which must match the command's arity. It tries FindKeys first. If that finds none because the
 // arguments are invalid, it falls back to the key specifications, as Redis does.
 func (c *Command) appendKeys(to []Key, args [][]byte, byKeyword bool) []Key {
-	if c.FindKeys != nil && len(c.Keys) > 0 {
+	if c.FindKeys != nil && len(c.Keys) > 0 && !(byKeyword && c.NeedsTopics != nil && c.NeedsTopics(args)) {
 		if found := c.FindKeys(args); found != nil {
 			for _, i := range found {
 				to = append(to, Key{i, &c.Keys[0]})

@@ -138,7 +138,7 @@ var (
 	errOwnDeadLetters = errors.New("ERR A stream can't be its own dead-letter stream")
 
 	errGroupNeedsKey   = errors.New("ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM option to create an empty stream automatically.")
-	errBusyGroup       = errors.New("BUSYGROUP Consumer Group name already exists")
+	ErrBusyGroup       = errors.New("BUSYGROUP Consumer Group name already exists")
 	errEntriesReadSign = errors.New("ERR value for ENTRIESREAD must be positive or -1")
 )
 

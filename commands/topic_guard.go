@@ -20,6 +20,8 @@ const unresolved = "TRYAGAIN unresolved topic: "
 var (
 	// ErrTopicUnknown means that the command was routed as for a plain key, and has changed nothing.
 	ErrTopicUnknown = errors.New(unresolved + "this node has not loaded its definition")
+	// ErrTopicCreated is like ErrTopicUnknown for a command that was blocked before the topic existed.
+	ErrTopicCreated = errors.New(unresolved + "it was just created")
 	// ErrShardMissing means that the command was routed to a shard that does not exist, and has changed nothing.
 	ErrShardMissing = errors.New(unresolved + "a shard was deleted")
 	// ErrSwapWithTopic is the error of SWAPDB.
@@ -79,7 +81,7 @@ func checkTopicKeys(c *Call) error {
 	keys := c.Command.appendKeys(few[:0], c.Args, false)
 	for _, k := range keys {
 		if note.ID != 0 {
-			key, _ := c.DB.Get(c.Args[k.Index], c.Now)
+			key, _ := c.keyToChange(c.DB, c.Args[k.Index]) // the database caches a lookup for writing
 			if !streamOf(key).Shard().Serves(note.ID) {
 				return ErrShardMissing
 			}
@@ -114,6 +116,10 @@ func checkTopicName(c *Call, keys int) error {
 		return nil
 	case c.inScript:
 		return errTopicInScript
+	case c.Woken && !forStreams: // a blocked pop ignores keys of other types
+		return nil
+	case c.Woken:
+		return ErrTopicCreated
 	case returns && (forStreams || deletes || keys == 1):
 		return ErrTopicUnknown
 	}

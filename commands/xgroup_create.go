@@ -46,7 +46,7 @@ func runXGroupCreate(c *Call, o groupOptions) error {
 		last = s.LastID()
 	}
 	if s != nil && s.Group(c.Args[3]) != nil {
-		return errBusyGroup
+		return ErrBusyGroup
 	}
 
 	if s == nil {

@@ -25,8 +25,11 @@ func (sl *slot) Refused() []byte {
 	}
 	s := sl.session
 	s.mu.Lock()
-	user, db := s.info.user, s.info.db
+	user, db, answered := s.info.user, s.info.db, sl.state == slotFilled
 	s.mu.Unlock()
+	if answered { // a request to a shard can outlast the reply
+		return nil
+	}
 	var keys commands.Keys // sl.keys belongs to the goroutine that runs the request
 	d := user.Refuses(sl.command, sl.args, &keys, s.server.node, db)
 	if d == nil {

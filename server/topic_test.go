@@ -69,6 +69,8 @@ func TestTopicRejectsWhatItCannotDo(t *testing.T) {
 			XQ.SET t GROUP g ACKWAIT 1000 ORDERBY other => must name its KEY
 			XQ.SET t GROUP g GROUPIDLE 100000 => GROUPIDLE is not supported
 			XQ.SET t GROUP g ACKWAIT 1000 DEADLETTER 1 {t}s => holds a string
+			XQ.ALTER t GROUP g DEADLETTER many far => not an integer
+			XREADGROUP GROUP g c BLOCK 1 STREAMS t $ => meaningless
 			XGROUP CREATE {t}p g 0 MKSTREAM
 			XQ.SET {t}p GROUP g ACKWAIT 1000 DEADLETTER 1 t => two topics
 			XQ.SET {t}p GROUP g ACKWAIT 1000 DEADLETTER 1 far => CROSSSLOT.*hash tag
@@ -201,5 +203,38 @@ func TestTopicNotifiesUnderItsName(t *testing.T) {
 		for _, event := range []string{"xadd", "xgroup-create", "del", "new", "del"} {
 			listener.expectNext(t, "__keyspace@0__:t "+event)
 		}
+	})
+}
+
+func TestTopicThatIsGoneKeepsTheOrderOfCommands(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		for _, script := range []string{
+			"XADD t * k 1\nEXPIRE t 9000 => 1",
+			"XADD t * k 1\nEVAL return(redis.call('XLEN','t')) 1 t => 1",
+			"XADD t * k 1\nFLUSHALL\nDBSIZE => 0",
+			"MULTI\nSET {t}x 1\nXLEN t\nEXEC => OK 0",
+		} {
+			c.expect(t, "DEL t\nXQ.TOPIC t\nFLUSHALL")
+			c.expect(t, script)
+		}
+	})
+}
+
+func TestTopicIsCreatedUnderABlockedReader(t *testing.T) {
+	onTopic(t, func(t *testing.T, p *process, c *client) {
+		reader := dial(t, p)
+		if err := reader.send("XREAD BLOCK 0 STREAMS new $"); err != nil {
+			t.Fatal(err)
+		}
+		p.blocked(t, 1)
+		c.expect(t, "XQ.TOPIC new\nXADD new * f first")
+		reader.expectNext(t, "first")
+	})
+}
+
+func TestTopicThatCannotBeCreatedCanBeDeleted(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		c.must(t, "SET "+string(topic.Spec{Shards: 1}.ShardKey("u", 0))+" v")
+		c.expect(t, "XQ.TOPIC u SHARDS 1 => reserved\nDEL u => 1\nEXISTS u => 0")
 	})
 }

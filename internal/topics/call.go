@@ -14,15 +14,17 @@ import (
 
 // call is one command of a client on topics, or one task of the maintenance.
 type call struct {
-	router *Router
-	q      *replication.Request // the client's request
-	cmd    *commands.Command    // nil for a transaction
-	args   [][]byte
-	proto  wire.Proto
-	topics []*resolved // for each key; nil for a key that is no topic
+	router   *Router
+	q        *replication.Request // the client's request
+	cmd      *commands.Command    // nil for a transaction
+	args     [][]byte
+	proto    wire.Proto
+	topics   []*resolved // for each key; nil for a key that is no topic
+	predates bool        // the client was blocked before its topics existed
 
-	scatter *scatter    // set by route
-	timed   atomic.Bool // the command was counted in the statistics
+	received atomic.Int64 // bytes that the reads of the current round have returned
+	scatter  *scatter     // set by route
+	timed    atomic.Bool  // the command was counted in the statistics
 	blocker
 }
 
@@ -120,6 +122,8 @@ func (p *part) Fill(o replication.Outcome, reply []byte) {
 		p.err = errMoved
 	case o != replication.Ran || commands.IsError(reply):
 		p.err = &failure{o, bytes.Clone(reply)}
+	case p.req.Kind == replication.Read && p.call.received.Add(int64(len(reply))) > maxRound:
+		p.err = failureOf(errLargeReply)
 	default:
 		p.reply = bytes.Clone(reply)
 	}
@@ -153,6 +157,7 @@ func (c *call) submit(parts ...*part) error {
 		}
 		reqs[i] = &p.req
 	}
+	c.received.Store(0)
 	c.watch(parts)
 	c.router.Router.Submit(reqs)
 	return nil

@@ -67,7 +67,10 @@ func placeGroup(c *call) ([]byte, error) {
 	if err := commands.CheckOnTopic(t.Spec, c.cmd, args); err != nil {
 		return nil, err
 	}
-	if string(args[idAt]) == "$" && !(c.cmd.Name == "create" && hasGroup(c, t, args[3])) {
+	if string(args[idAt]) == "$" {
+		if c.cmd.Name == "create" && hasGroup(c, t, args[3]) {
+			return nil, cmp.Or(settle(c, t.name), commands.ErrBusyGroup)
+		}
 		end, err := endOf(c, t)
 		if err != nil {
 			return nil, err
@@ -92,23 +95,28 @@ func configure(c *call) ([]byte, error) {
 	if err := commands.CheckOnTopic(t.Spec, c.cmd, c.args); err != nil {
 		return nil, err
 	}
-	if len(c.topics) > 1 && hasGroup(c, t, c.args[3]) {
-		if dead := c.topics[1]; dead != nil && !dead.SameLayout(t.Spec) {
-			return nil, commands.ErrDeadLettersToTopic
-		}
-		if err := createLike(c, t, namesOf(c)[1].key); err != nil {
+	if len(c.topics) == 1 || c.topics[1] != nil && c.topics[1].SameLayout(t.Spec) {
+		return change(c, c.args)
+	}
+	deadLetters := namesOf(c)[1].key
+	p := c.command(nil, "exists", deadLetters)
+	p.req.Note = topic.Note{}.Encode()
+	switch exists, err := c.one(p); {
+	case err != nil:
+		return nil, err
+	case numberOf(exists) > 0:
+		if err := createLike(c, t, deadLetters); err != nil { // the error says what the key holds
 			return nil, err
 		}
 	}
-	return change(c, c.args)
-}
-
-// deleteKeys runs DEL and UNLINK. With several keys, the partitions delete the others first, and retry then calls deleteTopics.
-func deleteKeys(c *call) ([]byte, error) {
-	if len(c.args) > 2 {
-		return runUnchanged(c)
+	reply, err := change(c, c.args)
+	if err != nil {
+		return nil, err
 	}
-	return deleteTopics(c, 0)
+	if err := createLike(c, t, deadLetters); err != nil {
+		return nil, uncertain("the settings are stored, but the dead-letter topic was not created", err)
+	}
+	return reply, nil
 }
 
 // deleteTopics deletes those keys of the call that are topics, and adds their number to deleted.

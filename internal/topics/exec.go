@@ -12,6 +12,7 @@ import (
 func (r *Router) routeExec(q *replication.Request, known *catalogVersion) error {
 	usesTopic := func(one *replication.Request) bool { return known.topicsOf(one, nil) != nil }
 	if len(known.topics) > 0 && slices.ContainsFunc(q.Exec, usesTopic) {
+		q.CatalogVersion |= afterReturns
 		c := r.newCall(q)
 		s, err := planExec(c, known)
 		return r.attach(c, s, err)
@@ -40,6 +41,11 @@ func planExec(c *call, known *catalogVersion) (*scatter, error) {
 		s, err := planInExec(one)
 		if err != nil {
 			return nil, fmt.Errorf("EXECABORT Transaction discarded because of: %w", err)
+		}
+		for _, p := range s.parts {
+			if c.q.Kind == replication.Change { // only a logged command can make the transaction return
+				p.req.Kind = replication.Change
+			}
 		}
 		one.finishWith(s)
 		whole.req.Exec = s.appendRequests(whole.req.Exec)

@@ -15,8 +15,9 @@ type handler struct {
 	// run may block.
 	run func(c *call) ([]byte, error)
 
-	fresh  bool // the definition must be read first, because the command may be rejected on its basis
-	always bool // run is called even if no key is a topic
+	fresh   bool // the definition must be read first, because the command may be rejected on its basis
+	deletes bool // retry deletes the topics. If there are several keys, the partitions first delete the others
+	always  bool // run is called even if no key is a topic
 }
 
 func handlersOf(table *commands.Table) map[*commands.Command]*handler {
@@ -45,7 +46,7 @@ func handlersOf(table *commands.Table) map[*commands.Command]*handler {
 		"xgroup|create xgroup|setid":        {run: placeGroup, fresh: true},
 		"xq.set xq.alter":                   {run: configure, fresh: true},
 		"xgroup|destroy xq.pause xq.resume xcfgset": {run: func(c *call) ([]byte, error) { return change(c, c.args) }},
-		"del unlink": {run: deleteKeys, fresh: true},
+		"del unlink": {run: runUnchanged, fresh: true, deletes: true},
 		"xq.topic":   {run: create, fresh: true, always: true},
 		"swapdb":     {run: swapDatabases, always: true},
 	} {

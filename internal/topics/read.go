@@ -1,9 +1,11 @@
 package topics
 
 import (
+	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -16,10 +18,11 @@ func read(c *call) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, src := range r.sources {
+	for i, src := range r.sources {
 		if err := pin(c, src); err != nil {
 			return nil, err
 		}
+		r.IDs[i] = src.id // a retry of the call continues from there
 	}
 	for woken := false; ; woken = true {
 		for _, src := range r.sources {
@@ -43,6 +46,7 @@ func read(c *call) ([]byte, error) {
 func pin(c *call, src *source) (err error) {
 	var after streams.ID
 	switch id := string(src.id); {
+	case (id == "$" || id == "+") && src.topic != nil && c.predates:
 	case id == "$" && src.topic != nil:
 		after, err = endOf(c, src.topic)
 	case id == "$" || id == "+":
@@ -89,7 +93,7 @@ func readSource(r *reading, src *source) error {
 	if r.Block {
 		e = untilAny
 	}
-	found, err := readByID(r.call, src.topic, commands.Selection{Start: start, End: streams.MaxID, Count: limit}, e)
+	found, err := readUpTo(r.call, src, commands.Selection{Start: start, End: streams.MaxID, Count: limit}, e)
 	n := 0
 	for ; n < len(found.entries) && bytesLeft != 0; n++ {
 		bytesLeft = remaining(bytesLeft, int64(len(found.entries[n].value)))
@@ -98,8 +102,22 @@ func readSource(r *reading, src *source) error {
 	return err
 }
 
-// awaitEntry blocks until any shard or stream has an entry after its ID.
-func awaitEntry(r *reading) (found bool, err error) {
+// readUpTo is like readByID. A reader that an entry has woken knows an assigned ID, and saves the round that asks for the watermarks.
+func readUpTo(c *call, src *source, wanted commands.Selection, e effort) (page, error) {
+	t := src.topic
+	if !src.woken.IsZero() {
+		s := scan{call: c, topic: t, statuses: make([]topic.Status, t.Shards), Selection: wanted, effort: e}
+		s.End, src.woken = src.woken, streams.ID{}
+		found, err := s.run(raiseFloors(c, t, s.End))
+		if err == nil || !isReadOnly(err) {
+			return found, err
+		}
+	}
+	return readByID(c, t, wanted, e)
+}
+
+// awaitEntry blocks until any shard or stream has an entry after its ID, and reports whether one has.
+func awaitEntry(r *reading) (bool, error) {
 	c := r.call
 	answered := make(chan *part, len(r.sources))
 	var parts []*part
@@ -126,6 +144,11 @@ func awaitEntry(r *reading) (found bool, err error) {
 		if p.err != nil {
 			return false, p.err
 		}
-		return !commands.IsNull(p.reply), nil
+		var found entries
+		found.addStreams(p.reply)
+		for _, e := range found {
+			r.sources[slices.Index(parts, p)].woken = e.id
+		}
+		return len(found) > 0, nil
 	}
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
-	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -47,7 +46,7 @@ func newGroupRead(r *reading) (g *groupRead, announcements []*part) {
 			announcements = append(announcements, p)
 		}
 		if g.reader == nil {
-			g.reader, g.turn = rd, int((rd.reads.Add(1)-1)%topic.MaxShards)
+			g.reader, g.turn = rd, src.topic.readers.turnOf(rd)
 		}
 	}
 	return g, announcements

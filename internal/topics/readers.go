@@ -1,6 +1,7 @@
 package topics
 
 import (
+	"hash/maphash"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,35 +15,59 @@ import (
 type readers struct {
 	mu    sync.Mutex
 	known map[readerName]*reader
+
+	// The reader that has chosen the current turn, when it did so, and whether others have joined it.
+	leader *reader
+	since  time.Time
+	joined bool
 }
 
-type readerName struct{ group, consumer string }
+// readerName holds hashes, because names can be long.
+type readerName struct{ group, consumer uint64 }
+
+var nameSeed = maphash.MakeSeed()
 
 // maxReaders bounds the consumers of a topic that are remembered.
 const maxReaders = 1 << 14
 
 type reader struct {
-	reads   atomic.Uint32 // selects the shard at which a read starts
-	backlog atomic.Bool   // the last read was full without having waited
+	turn    uint8       // selects the shard at which a read starts; guarded by readers.mu
+	backlog atomic.Bool // the last read was full without having waited
 
 	// Times are in Unix ms.
 	announced, announceEvery atomic.Int64
 }
 
 func (rs *readers) of(group, consumer []byte) *reader {
+	name := readerName{maphash.Bytes(nameSeed, group), maphash.Bytes(nameSeed, consumer)}
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
-	if r := rs.known[readerName{string(group), string(consumer)}]; r != nil {
+	if r := rs.known[name]; r != nil {
 		return r
 	}
 	if rs.known == nil || len(rs.known) >= maxReaders {
 		rs.known = map[readerName]*reader{}
 	}
-	r := new(reader)
-	r.reads.Store(uint32(len(rs.known)))
+	r := &reader{turn: uint8(len(rs.known) - 1)}
 	r.announceEvery.Store(slowAfter.Milliseconds())
-	rs.known[readerName{string(group), string(consumer)}] = r
+	rs.known[name] = r
 	return r
+}
+
+// sharedTurn is for how long concurrent readers start at the same shard. Their reads and acknowledgments then share log entries, instead of
+// costing each partition an entry of its own.
+const sharedTurn = 20 * time.Millisecond
+
+// turnOf returns the shard at which a read starts, modulo the number of shards.
+func (rs *readers) turnOf(rd *reader) int {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	rs.joined = rs.joined || rd != rs.leader
+	if !rs.joined || time.Since(rs.since) > sharedTurn {
+		rd.turn++
+		rs.leader, rs.since, rs.joined = rd, time.Now(), false
+	}
+	return int(rs.leader.turn)
 }
 
 // announcement returns a request that makes a consumer known to all shards, or nil if none is due. A read itself stops at COUNT, and so

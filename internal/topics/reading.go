@@ -6,6 +6,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // reading is an XREAD or XREADGROUP of which at least one stream is a topic.
@@ -20,7 +21,8 @@ type source struct {
 	key, id []byte
 	topic   *resolved // nil for a plain stream
 	entries entries
-	listed  bool // it is in the reply even without entries
+	woken   streams.ID // the entry that has ended the wait of an XREAD
+	listed  bool       // it is in the reply even without entries
 }
 
 func newReading(c *call) (*reading, error) {

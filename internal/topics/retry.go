@@ -25,7 +25,7 @@ func (r *Router) Retry(q *replication.Request, reply []byte) {
 		c.args[1] = topic.NameOf(c.args[1]) // routeTopics has replaced the name
 	}
 	if first, ok := q.Plan.(*call); ok {
-		c.deadline = first.deadline
+		c.args, c.deadline = first.args, first.deadline
 	} else if q.Until != nil {
 		c.deadline = *q.Until
 	}
@@ -44,6 +44,12 @@ func retry(c *call, reason *failure) ([]byte, error) {
 		if deleted, ok := commands.DeletedBesideTopics(reason.reply); ok {
 			return deleteTopics(c, deleted)
 		}
+		if h := c.router.handlers[c.cmd]; h != nil && h.deletes && len(c.args) == 2 { // even if its creation cannot be finished
+			if reply, err := deleteTopics(c, 0); err != nil || numberOf(reply) > 0 {
+				return reply, err
+			}
+		}
+		c.predates = reason.is(commands.ErrTopicCreated)
 		known, err := resolve(c, namesOf(c), reason.is(commands.ErrShardMissing))
 		if err != nil {
 			return nil, err

@@ -54,6 +54,10 @@ func NewRouter(slots routing.Router, table *commands.Table, node Node) *Router {
 	return r
 }
 
+// afterReturns marks the CatalogVersion of a request that would run even if the cache is outdated, while earlier requests for the same
+// key return. The different version makes its session wait for those.
+const afterReturns = 1 << 62
+
 // Route implements resp.Router.
 func (r *Router) Route(q *replication.Request) error {
 	known := r.catalog.current.Load()
@@ -69,7 +73,10 @@ func (r *Router) Route(q *replication.Request) error {
 		if err := cmd.Check(q.Args); err != nil {
 			return err
 		}
-	case len(known.topics) > 0 && cmd.TakesTopicNote():
+	case len(known.topics) == 0:
+	case len(cmd.Keys) == 0:
+		q.CatalogVersion |= afterReturns
+	default:
 		var few [4]*resolved
 		if topics := known.topicsOf(q, few[:0]); topics != nil {
 			return r.routeTopics(q, cmd, topics)
@@ -83,7 +90,10 @@ func (r *Router) routeTopics(q *replication.Request, cmd *commands.Command, topi
 	h := r.handlers[cmd]
 	switch {
 	case h == nil:
-		q.Note = topic.Note{}.Encode()
+		q.CatalogVersion |= afterReturns
+		if cmd.TakesTopicNote() {
+			q.Note = topic.Note{}.Encode()
+		}
 		return r.Router.Route(q)
 	case h.fresh:
 		return commands.ErrTopicUnknown

@@ -13,6 +13,9 @@ import (
 // maxReply limits a reply that is merged by ID, because it is built in memory.
 const maxReply = 128 << 20
 
+// maxRound limits what the shards return together, of which a reply may need only a part.
+const maxRound = 4 * maxReply
+
 var errLargeReply = fmt.Errorf("ERR the reply from a topic is limited to %d MiB: read the range in pages, with a lower COUNT", maxReply>>20)
 
 // effort says when a read by ID may stop before it has COUNT entries.

@@ -277,10 +277,13 @@ func (r *slotRouter) Cancel(q *replication.Request) {
 // Unblock implements resp.Router.
 func (r *slotRouter) Unblock(q *replication.Request, withError bool, done func(bool)) {
 	q, w := r.follow(q)
-	if p, one := w.(*route); one {
-		p.to().Unblock(q, withError, done)
-	} else {
-		w.(way).unblock(withError, done)
+	switch w := w.(type) {
+	case *route:
+		w.to().Unblock(q, withError, done)
+	case way:
+		w.unblock(withError, done)
+	default: // it waits for its topics to be resolved
+		done(false)
 	}
 }
 
@@ -290,7 +293,8 @@ func (r *slotRouter) Waits(q *replication.Request) bool {
 	if p, one := w.(*route); one {
 		return p.to().Waits(q)
 	}
-	return w.(way).waits()
+	several, routed := w.(way)
+	return routed && several.waits()
 }
 
 // Full implements resp.Router.
