@@ -35,6 +35,8 @@ var describedCalls = []struct{ operation, query, body string }{
 	{"DELETE /v1/streams/{stream}/entries/{id}", "", ""},
 	{"POST /v1/streams/{stream}/trim", "", `{"max_length": 0}`},
 	{"DELETE /v1/streams/{stream}", "", ""},
+	{"PUT /v1/streams/{stream}/topic", "", `{"shards": 4, "key": "f"}`},
+	{"GET /v1/streams/{stream}/shards", "?value=v", ""},
 	{"GET /v1/channels/{channel}/messages", "?patterns=a*&patterns=b*", ""},
 	{"POST /v1/channels/{channel}/messages", "", `{"data": "hello"}`},
 	{"GET /v1/nodes", "", ""},

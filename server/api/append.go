@@ -57,32 +57,6 @@ func (s *streams) Append(ctx context.Context, r *millracev1.AppendRequest) (*mil
 	return &millracev1.AppendResponse{Id: id}, err
 }
 
-func (s *streams) AppendBatch(ctx context.Context, r *millracev1.AppendBatchRequest) (*millracev1.AppendBatchResponse, error) {
-	if len(r.Entries) == 0 {
-		return nil, invalid("a batch must have at least one entry")
-	}
-	commands := make([]command, 0, len(r.Entries))
-	for _, one := range r.Entries {
-		e := newEntry{r.Stream, "", r.Producer, one.IdempotencyKey, r.MaxLength, one.Fields}
-		add, err := e.command()
-		if err != nil {
-			return nil, err
-		}
-		commands = append(commands, add)
-	}
-	ids, err := redis.Values(s.transact(ctx, commands))
-	if err != nil {
-		return nil, err
-	}
-	response := &millracev1.AppendBatchResponse{Ids: make([]string, len(ids))}
-	for i, id := range ids {
-		if response.Ids[i], err = redis.String(id, nil); err != nil {
-			return nil, err
-		}
-	}
-	return response, nil
-}
-
 // pendingAppend is an entry of an AppendStream call that is awaiting its response.
 type pendingAppend struct {
 	*exchange

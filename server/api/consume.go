@@ -8,7 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gomodule/redigo/redis"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 )
@@ -235,10 +237,17 @@ func (c *consumeCall) finish(ctx context.Context, temporary bool) {
 	}
 	c.mu.Unlock()
 	err := c.release(ctx, ids)
-	if err == nil && temporary && c.conn.Err() == nil {
+	if err == nil && temporary && c.conn.Err() == nil && !c.mayHavePending(ctx) {
 		_, err = c.do(ctx, "XGROUP", "DELCONSUMER", c.key, c.group, c.consumer)
 	}
 	if err != nil {
 		c.logger.Debug("failed to release entries of a Consume call; they stay pending until another consumer claims them", "entries", len(ids), "err", err)
 	}
+}
+
+// mayHavePending reports whether entries that never arrived may be pending for the consumer. A read of a topic succeeds even if the
+// reply of one partition is lost.
+func (c *consumeCall) mayHavePending(ctx context.Context) bool {
+	pending, err := redis.Values(c.do(ctx, "XPENDING", c.key, c.group, "-", "+", 1, c.consumer))
+	return len(pending) > 0 || err != nil && code(err) != codes.PermissionDenied
 }

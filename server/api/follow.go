@@ -72,7 +72,7 @@ func mayHaveMore(entries []*millracev1.Entry) bool {
 // trimmedPast reports whether all entries up to position have been removed, and possibly some after it; the stream does not record
 // which. Deleted entries do not count as long as an older entry remains.
 func (s *streams) trimmedPast(ctx context.Context, stream, position string) bool {
-	info, err := s.Info(ctx, &millracev1.StreamInfoRequest{Stream: stream})
+	info, err := s.streamInfo(ctx, stream)
 	if err != nil {
 		return false // the stream is gone, or the user may not run XINFO
 	}

@@ -22,6 +22,8 @@ var Routes = []Route{
 	{"DELETE /v1/streams/{stream}/entries/{ids}", "Streams", "DeleteEntries", ""},
 	{"GET /v1/streams/{stream}/follow", "Streams", "Follow", ""},
 	{"POST /v1/streams/{stream}/trim", "Streams", "Trim", "*"},
+	{"PUT /v1/streams/{stream}/topic", "Streams", "CreateTopic", "*"},
+	{"GET /v1/streams/{stream}/shards", "Streams", "ListShards", ""},
 
 	{"GET /v1/streams/{stream}/groups", "Groups", "List", ""},
 	{"GET /v1/streams/{stream}/groups/{group}", "Groups", "Info", ""},

@@ -11,7 +11,7 @@ import (
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
 
-// streams implements the Streams service. The calls for entries are in append.go, read.go and follow.go.
+// streams implements the Streams service. The calls for entries are in append.go, batch.go, read.go and follow.go.
 type streams struct {
 	millracev1.UnimplementedStreamsServer
 	*API
@@ -55,7 +55,18 @@ func (s *streams) List(ctx context.Context, r *millracev1.ListStreamsRequest) (*
 }
 
 func (s *streams) Info(ctx context.Context, r *millracev1.StreamInfoRequest) (*millracev1.StreamInfo, error) {
-	reply, err := s.do(ctx, "XINFO", "STREAM", r.Stream)
+	info, err := s.streamInfo(ctx, r.Stream)
+	if err != nil {
+		return nil, err
+	}
+	l, err := s.layoutOf(ctx, r.Stream)
+	info.Shards, info.Key = l.shards, textOf(l.key)
+	return info, err
+}
+
+// streamInfo returns what XINFO STREAM reports.
+func (s *streams) streamInfo(ctx context.Context, stream string) (*millracev1.StreamInfo, error) {
+	reply, err := s.do(ctx, "XINFO", "STREAM", stream)
 	if err != nil {
 		return nil, err
 	}

@@ -25,13 +25,13 @@ type AppendRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
 	Fields []*Field               `protobuf:"bytes,2,rep,name=fields,proto3" json:"fields,omitempty"`
-	// The entry's ID. If empty, the server generates one.
+	// The entry's ID. If empty, the server generates one. On a topic it must be empty.
 	Id string `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`
 	// With a producer and an idempotency key, a repeated request adds nothing and returns the original entry's ID.
 	// A producer identifies one sender, such as a process. Keys are deduplicated per producer.
 	Producer       string `protobuf:"bytes,4,opt,name=producer,proto3" json:"producer,omitempty"`
 	IdempotencyKey string `protobuf:"bytes,5,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
-	// Trims the oldest entries, keeping this many or slightly more. 0 disables trimming.
+	// Trims the oldest entries, keeping this many or slightly more. 0 disables trimming. On a topic it applies to each shard.
 	MaxLength     int64 `protobuf:"varint,6,opt,name=max_length,json=maxLength,proto3" json:"max_length,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -159,7 +159,7 @@ type AppendBatchRequest struct {
 	Entries []*NewEntry            `protobuf:"bytes,2,rep,name=entries,proto3" json:"entries,omitempty"`
 	// The producer that the idempotency keys belong to.
 	Producer string `protobuf:"bytes,3,opt,name=producer,proto3" json:"producer,omitempty"`
-	// Trims the oldest entries, keeping this many or slightly more. 0 disables trimming.
+	// Trims the oldest entries, keeping this many or slightly more. 0 disables trimming. On a topic it applies to each shard.
 	MaxLength     int64 `protobuf:"varint,4,opt,name=max_length,json=maxLength,proto3" json:"max_length,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -583,6 +583,7 @@ type FollowResponse struct {
 	// Pass this as after to resume from the end of this response. The first response includes it even if there are no entries.
 	Position string `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
 	// If set, the stream was trimmed past this position. Entries between it and the first entry of this response may be missing.
+	// On a topic it is set only if all shards were trimmed past the position.
 	TrimmedAfter  string `protobuf:"bytes,3,opt,name=trimmed_after,json=trimmedAfter,proto3" json:"trimmed_after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -868,8 +869,12 @@ type StreamInfo struct {
 	// The highest ID ever added to the stream.
 	LastGeneratedId string `protobuf:"bytes,4,opt,name=last_generated_id,json=lastGeneratedId,proto3" json:"last_generated_id,omitempty"`
 	// The total number of entries ever added.
-	EntriesAdded  int64 `protobuf:"varint,5,opt,name=entries_added,json=entriesAdded,proto3" json:"entries_added,omitempty"`
-	Groups        int64 `protobuf:"varint,6,opt,name=groups,proto3" json:"groups,omitempty"`
+	EntriesAdded int64 `protobuf:"varint,5,opt,name=entries_added,json=entriesAdded,proto3" json:"entries_added,omitempty"`
+	Groups       int64 `protobuf:"varint,6,opt,name=groups,proto3" json:"groups,omitempty"`
+	// The number of shards of a topic. 0 for a plain stream, and if the user may not run XQ.INFO.
+	Shards int32 `protobuf:"varint,7,opt,name=shards,proto3" json:"shards,omitempty"`
+	// The field that selects the shard of a topic's entry.
+	Key           string `protobuf:"bytes,8,opt,name=key,proto3" json:"key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -946,10 +951,24 @@ func (x *StreamInfo) GetGroups() int64 {
 	return 0
 }
 
+func (x *StreamInfo) GetShards() int32 {
+	if x != nil {
+		return x.Shards
+	}
+	return 0
+}
+
+func (x *StreamInfo) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
 type TrimRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
-	// The number of entries to keep.
+	// The number of entries to keep; on a topic, in each shard.
 	MaxLength *int64 `protobuf:"varint,2,opt,name=max_length,json=maxLength,proto3,oneof" json:"max_length,omitempty"`
 	// The position before which all entries are deleted.
 	Before string `protobuf:"bytes,3,opt,name=before,proto3" json:"before,omitempty"`
@@ -1245,6 +1264,279 @@ func (x *DeleteStreamResponse) GetDeleted() bool {
 	return false
 }
 
+type CreateTopicRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	// A power of two from 1 to 256, which cannot be changed later. Default: 16.
+	Shards int32 `protobuf:"varint,2,opt,name=shards,proto3" json:"shards,omitempty"`
+	// The name of a field. Entries with the same value in it are in one shard, and keep their order. Default: entries are spread evenly.
+	Key           string `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreateTopicRequest) Reset() {
+	*x = CreateTopicRequest{}
+	mi := &file_millrace_v1_streams_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreateTopicRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreateTopicRequest) ProtoMessage() {}
+
+func (x *CreateTopicRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_streams_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreateTopicRequest.ProtoReflect.Descriptor instead.
+func (*CreateTopicRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *CreateTopicRequest) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *CreateTopicRequest) GetShards() int32 {
+	if x != nil {
+		return x.Shards
+	}
+	return 0
+}
+
+func (x *CreateTopicRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+type CreateTopicResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreateTopicResponse) Reset() {
+	*x = CreateTopicResponse{}
+	mi := &file_millrace_v1_streams_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreateTopicResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreateTopicResponse) ProtoMessage() {}
+
+func (x *CreateTopicResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_streams_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreateTopicResponse.ProtoReflect.Descriptor instead.
+func (*CreateTopicResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{22}
+}
+
+type ListShardsRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	// Returns only the shard for this value of the topic's key. Default: all shards.
+	Value         string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListShardsRequest) Reset() {
+	*x = ListShardsRequest{}
+	mi := &file_millrace_v1_streams_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListShardsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListShardsRequest) ProtoMessage() {}
+
+func (x *ListShardsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_streams_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListShardsRequest.ProtoReflect.Descriptor instead.
+func (*ListShardsRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *ListShardsRequest) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *ListShardsRequest) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+type ListShardsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Shards        []*Shard               `protobuf:"bytes,1,rep,name=shards,proto3" json:"shards,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListShardsResponse) Reset() {
+	*x = ListShardsResponse{}
+	mi := &file_millrace_v1_streams_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListShardsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListShardsResponse) ProtoMessage() {}
+
+func (x *ListShardsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_streams_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListShardsResponse.ProtoReflect.Descriptor instead.
+func (*ListShardsResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *ListShardsResponse) GetShards() []*Shard {
+	if x != nil {
+		return x.Shards
+	}
+	return nil
+}
+
+type Shard struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The shard's number, starting at 0. It equals the sequence part of its entries' IDs, modulo 1000.
+	Shard int32 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
+	// The shard's hash slot, and a hash tag of that slot.
+	Slot          int32  `protobuf:"varint,2,opt,name=slot,proto3" json:"slot,omitempty"`
+	Tag           string `protobuf:"bytes,3,opt,name=tag,proto3" json:"tag,omitempty"`
+	Partition     int32  `protobuf:"varint,4,opt,name=partition,proto3" json:"partition,omitempty"`
+	Length        int64  `protobuf:"varint,5,opt,name=length,proto3" json:"length,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Shard) Reset() {
+	*x = Shard{}
+	mi := &file_millrace_v1_streams_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Shard) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Shard) ProtoMessage() {}
+
+func (x *Shard) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_streams_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Shard.ProtoReflect.Descriptor instead.
+func (*Shard) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *Shard) GetShard() int32 {
+	if x != nil {
+		return x.Shard
+	}
+	return 0
+}
+
+func (x *Shard) GetSlot() int32 {
+	if x != nil {
+		return x.Slot
+	}
+	return 0
+}
+
+func (x *Shard) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
+}
+
+func (x *Shard) GetPartition() int32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *Shard) GetLength() int64 {
+	if x != nil {
+		return x.Length
+	}
+	return 0
+}
+
 var File_millrace_v1_streams_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_streams_proto_rawDesc = "" +
@@ -1304,7 +1596,7 @@ const file_millrace_v1_streams_proto_rawDesc = "" +
 	"\x06length\x18\x02 \x01(\x03R\x06length\x12\x16\n" +
 	"\x06groups\x18\x03 \x01(\x03R\x06groups\"+\n" +
 	"\x11StreamInfoRequest\x12\x16\n" +
-	"\x06stream\x18\x01 \x01(\tR\x06stream\"\xc1\x01\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\"\xeb\x01\n" +
 	"\n" +
 	"StreamInfo\x12\x16\n" +
 	"\x06length\x18\x01 \x01(\x03R\x06length\x12\x19\n" +
@@ -1312,7 +1604,9 @@ const file_millrace_v1_streams_proto_rawDesc = "" +
 	"\alast_id\x18\x03 \x01(\tR\x06lastId\x12*\n" +
 	"\x11last_generated_id\x18\x04 \x01(\tR\x0flastGeneratedId\x12#\n" +
 	"\rentries_added\x18\x05 \x01(\x03R\fentriesAdded\x12\x16\n" +
-	"\x06groups\x18\x06 \x01(\x03R\x06groups\"\x9d\x01\n" +
+	"\x06groups\x18\x06 \x01(\x03R\x06groups\x12\x16\n" +
+	"\x06shards\x18\a \x01(\x05R\x06shards\x12\x10\n" +
+	"\x03key\x18\b \x01(\tR\x03key\"\x9d\x01\n" +
 	"\vTrimRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\"\n" +
 	"\n" +
@@ -1330,7 +1624,23 @@ const file_millrace_v1_streams_proto_rawDesc = "" +
 	"\x13DeleteStreamRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\"0\n" +
 	"\x14DeleteStreamResponse\x12\x18\n" +
-	"\adeleted\x18\x01 \x01(\bR\adeleted2\xe3\x05\n" +
+	"\adeleted\x18\x01 \x01(\bR\adeleted\"V\n" +
+	"\x12CreateTopicRequest\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x16\n" +
+	"\x06shards\x18\x02 \x01(\x05R\x06shards\x12\x10\n" +
+	"\x03key\x18\x03 \x01(\tR\x03key\"\x15\n" +
+	"\x13CreateTopicResponse\"A\n" +
+	"\x11ListShardsRequest\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"@\n" +
+	"\x12ListShardsResponse\x12*\n" +
+	"\x06shards\x18\x01 \x03(\v2\x12.millrace.v1.ShardR\x06shards\"y\n" +
+	"\x05Shard\x12\x14\n" +
+	"\x05shard\x18\x01 \x01(\x05R\x05shard\x12\x12\n" +
+	"\x04slot\x18\x02 \x01(\x05R\x04slot\x12\x10\n" +
+	"\x03tag\x18\x03 \x01(\tR\x03tag\x12\x1c\n" +
+	"\tpartition\x18\x04 \x01(\x05R\tpartition\x12\x16\n" +
+	"\x06length\x18\x05 \x01(\x03R\x06length2\x84\a\n" +
 	"\aStreams\x12A\n" +
 	"\x06Append\x12\x1a.millrace.v1.AppendRequest\x1a\x1b.millrace.v1.AppendResponse\x12P\n" +
 	"\vAppendBatch\x12\x1f.millrace.v1.AppendBatchRequest\x1a .millrace.v1.AppendBatchResponse\x12Q\n" +
@@ -1341,7 +1651,10 @@ const file_millrace_v1_streams_proto_rawDesc = "" +
 	"\x04Info\x12\x1e.millrace.v1.StreamInfoRequest\x1a\x17.millrace.v1.StreamInfo\x12;\n" +
 	"\x04Trim\x12\x18.millrace.v1.TrimRequest\x1a\x19.millrace.v1.TrimResponse\x12V\n" +
 	"\rDeleteEntries\x12!.millrace.v1.DeleteEntriesRequest\x1a\".millrace.v1.DeleteEntriesResponse\x12M\n" +
-	"\x06Delete\x12 .millrace.v1.DeleteStreamRequest\x1a!.millrace.v1.DeleteStreamResponseB<Z:github.com/millrace-io/millrace/api/millrace/v1;millracev1b\x06proto3"
+	"\x06Delete\x12 .millrace.v1.DeleteStreamRequest\x1a!.millrace.v1.DeleteStreamResponse\x12P\n" +
+	"\vCreateTopic\x12\x1f.millrace.v1.CreateTopicRequest\x1a .millrace.v1.CreateTopicResponse\x12M\n" +
+	"\n" +
+	"ListShards\x12\x1e.millrace.v1.ListShardsRequest\x1a\x1f.millrace.v1.ListShardsResponseB<Z:github.com/millrace-io/millrace/api/millrace/v1;millracev1b\x06proto3"
 
 var (
 	file_millrace_v1_streams_proto_rawDescOnce sync.Once
@@ -1355,7 +1668,7 @@ func file_millrace_v1_streams_proto_rawDescGZIP() []byte {
 	return file_millrace_v1_streams_proto_rawDescData
 }
 
-var file_millrace_v1_streams_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_millrace_v1_streams_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_millrace_v1_streams_proto_goTypes = []any{
 	(*AppendRequest)(nil),         // 0: millrace.v1.AppendRequest
 	(*AppendResponse)(nil),        // 1: millrace.v1.AppendResponse
@@ -1378,43 +1691,53 @@ var file_millrace_v1_streams_proto_goTypes = []any{
 	(*DeleteEntriesResponse)(nil), // 18: millrace.v1.DeleteEntriesResponse
 	(*DeleteStreamRequest)(nil),   // 19: millrace.v1.DeleteStreamRequest
 	(*DeleteStreamResponse)(nil),  // 20: millrace.v1.DeleteStreamResponse
-	(*Field)(nil),                 // 21: millrace.v1.Field
-	(*Failure)(nil),               // 22: millrace.v1.Failure
-	(*Entry)(nil),                 // 23: millrace.v1.Entry
+	(*CreateTopicRequest)(nil),    // 21: millrace.v1.CreateTopicRequest
+	(*CreateTopicResponse)(nil),   // 22: millrace.v1.CreateTopicResponse
+	(*ListShardsRequest)(nil),     // 23: millrace.v1.ListShardsRequest
+	(*ListShardsResponse)(nil),    // 24: millrace.v1.ListShardsResponse
+	(*Shard)(nil),                 // 25: millrace.v1.Shard
+	(*Field)(nil),                 // 26: millrace.v1.Field
+	(*Failure)(nil),               // 27: millrace.v1.Failure
+	(*Entry)(nil),                 // 28: millrace.v1.Entry
 }
 var file_millrace_v1_streams_proto_depIdxs = []int32{
-	21, // 0: millrace.v1.AppendRequest.fields:type_name -> millrace.v1.Field
+	26, // 0: millrace.v1.AppendRequest.fields:type_name -> millrace.v1.Field
 	3,  // 1: millrace.v1.AppendBatchRequest.entries:type_name -> millrace.v1.NewEntry
-	21, // 2: millrace.v1.NewEntry.fields:type_name -> millrace.v1.Field
-	22, // 3: millrace.v1.AppendStreamResponse.failure:type_name -> millrace.v1.Failure
-	23, // 4: millrace.v1.ReadResponse.entries:type_name -> millrace.v1.Entry
-	23, // 5: millrace.v1.FollowResponse.entries:type_name -> millrace.v1.Entry
+	26, // 2: millrace.v1.NewEntry.fields:type_name -> millrace.v1.Field
+	27, // 3: millrace.v1.AppendStreamResponse.failure:type_name -> millrace.v1.Failure
+	28, // 4: millrace.v1.ReadResponse.entries:type_name -> millrace.v1.Entry
+	28, // 5: millrace.v1.FollowResponse.entries:type_name -> millrace.v1.Entry
 	12, // 6: millrace.v1.ListStreamsResponse.streams:type_name -> millrace.v1.StreamSummary
-	0,  // 7: millrace.v1.Streams.Append:input_type -> millrace.v1.AppendRequest
-	2,  // 8: millrace.v1.Streams.AppendBatch:input_type -> millrace.v1.AppendBatchRequest
-	0,  // 9: millrace.v1.Streams.AppendStream:input_type -> millrace.v1.AppendRequest
-	6,  // 10: millrace.v1.Streams.Read:input_type -> millrace.v1.ReadRequest
-	8,  // 11: millrace.v1.Streams.Follow:input_type -> millrace.v1.FollowRequest
-	10, // 12: millrace.v1.Streams.List:input_type -> millrace.v1.ListStreamsRequest
-	13, // 13: millrace.v1.Streams.Info:input_type -> millrace.v1.StreamInfoRequest
-	15, // 14: millrace.v1.Streams.Trim:input_type -> millrace.v1.TrimRequest
-	17, // 15: millrace.v1.Streams.DeleteEntries:input_type -> millrace.v1.DeleteEntriesRequest
-	19, // 16: millrace.v1.Streams.Delete:input_type -> millrace.v1.DeleteStreamRequest
-	1,  // 17: millrace.v1.Streams.Append:output_type -> millrace.v1.AppendResponse
-	4,  // 18: millrace.v1.Streams.AppendBatch:output_type -> millrace.v1.AppendBatchResponse
-	5,  // 19: millrace.v1.Streams.AppendStream:output_type -> millrace.v1.AppendStreamResponse
-	7,  // 20: millrace.v1.Streams.Read:output_type -> millrace.v1.ReadResponse
-	9,  // 21: millrace.v1.Streams.Follow:output_type -> millrace.v1.FollowResponse
-	11, // 22: millrace.v1.Streams.List:output_type -> millrace.v1.ListStreamsResponse
-	14, // 23: millrace.v1.Streams.Info:output_type -> millrace.v1.StreamInfo
-	16, // 24: millrace.v1.Streams.Trim:output_type -> millrace.v1.TrimResponse
-	18, // 25: millrace.v1.Streams.DeleteEntries:output_type -> millrace.v1.DeleteEntriesResponse
-	20, // 26: millrace.v1.Streams.Delete:output_type -> millrace.v1.DeleteStreamResponse
-	17, // [17:27] is the sub-list for method output_type
-	7,  // [7:17] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	25, // 7: millrace.v1.ListShardsResponse.shards:type_name -> millrace.v1.Shard
+	0,  // 8: millrace.v1.Streams.Append:input_type -> millrace.v1.AppendRequest
+	2,  // 9: millrace.v1.Streams.AppendBatch:input_type -> millrace.v1.AppendBatchRequest
+	0,  // 10: millrace.v1.Streams.AppendStream:input_type -> millrace.v1.AppendRequest
+	6,  // 11: millrace.v1.Streams.Read:input_type -> millrace.v1.ReadRequest
+	8,  // 12: millrace.v1.Streams.Follow:input_type -> millrace.v1.FollowRequest
+	10, // 13: millrace.v1.Streams.List:input_type -> millrace.v1.ListStreamsRequest
+	13, // 14: millrace.v1.Streams.Info:input_type -> millrace.v1.StreamInfoRequest
+	15, // 15: millrace.v1.Streams.Trim:input_type -> millrace.v1.TrimRequest
+	17, // 16: millrace.v1.Streams.DeleteEntries:input_type -> millrace.v1.DeleteEntriesRequest
+	19, // 17: millrace.v1.Streams.Delete:input_type -> millrace.v1.DeleteStreamRequest
+	21, // 18: millrace.v1.Streams.CreateTopic:input_type -> millrace.v1.CreateTopicRequest
+	23, // 19: millrace.v1.Streams.ListShards:input_type -> millrace.v1.ListShardsRequest
+	1,  // 20: millrace.v1.Streams.Append:output_type -> millrace.v1.AppendResponse
+	4,  // 21: millrace.v1.Streams.AppendBatch:output_type -> millrace.v1.AppendBatchResponse
+	5,  // 22: millrace.v1.Streams.AppendStream:output_type -> millrace.v1.AppendStreamResponse
+	7,  // 23: millrace.v1.Streams.Read:output_type -> millrace.v1.ReadResponse
+	9,  // 24: millrace.v1.Streams.Follow:output_type -> millrace.v1.FollowResponse
+	11, // 25: millrace.v1.Streams.List:output_type -> millrace.v1.ListStreamsResponse
+	14, // 26: millrace.v1.Streams.Info:output_type -> millrace.v1.StreamInfo
+	16, // 27: millrace.v1.Streams.Trim:output_type -> millrace.v1.TrimResponse
+	18, // 28: millrace.v1.Streams.DeleteEntries:output_type -> millrace.v1.DeleteEntriesResponse
+	20, // 29: millrace.v1.Streams.Delete:output_type -> millrace.v1.DeleteStreamResponse
+	22, // 30: millrace.v1.Streams.CreateTopic:output_type -> millrace.v1.CreateTopicResponse
+	24, // 31: millrace.v1.Streams.ListShards:output_type -> millrace.v1.ListShardsResponse
+	20, // [20:32] is the sub-list for method output_type
+	8,  // [8:20] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_streams_proto_init() }
@@ -1430,7 +1753,7 @@ func file_millrace_v1_streams_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_streams_proto_rawDesc), len(file_millrace_v1_streams_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   21,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -29,6 +29,8 @@ const (
 	Streams_Trim_FullMethodName          = "/millrace.v1.Streams/Trim"
 	Streams_DeleteEntries_FullMethodName = "/millrace.v1.Streams/DeleteEntries"
 	Streams_Delete_FullMethodName        = "/millrace.v1.Streams/Delete"
+	Streams_CreateTopic_FullMethodName   = "/millrace.v1.Streams/CreateTopic"
+	Streams_ListShards_FullMethodName    = "/millrace.v1.Streams/ListShards"
 )
 
 // StreamsClient is the client API for Streams service.
@@ -41,7 +43,7 @@ const (
 type StreamsClient interface {
 	// Appends an entry to a stream. The entry is on disk before the response is sent; in a cluster, on a quorum of replicas.
 	Append(ctx context.Context, in *AppendRequest, opts ...grpc.CallOption) (*AppendResponse, error)
-	// Appends entries atomically, in one transaction.
+	// Appends entries atomically, in one transaction. On a topic, that holds for the entries with the same value of its key.
 	AppendBatch(ctx context.Context, in *AppendBatchRequest, opts ...grpc.CallOption) (*AppendBatchResponse, error)
 	// Appends entries in a pipeline, without waiting for each response. Responses are sent in request order.
 	AppendStream(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[AppendRequest, AppendStreamResponse], error)
@@ -59,6 +61,11 @@ type StreamsClient interface {
 	DeleteEntries(ctx context.Context, in *DeleteEntriesRequest, opts ...grpc.CallOption) (*DeleteEntriesResponse, error)
 	// Deletes a stream and its consumer groups.
 	Delete(ctx context.Context, in *DeleteStreamRequest, opts ...grpc.CallOption) (*DeleteStreamResponse, error)
+	// Creates a topic: a stream whose entries are spread over shards, and so over partitions. All other calls accept its name. Repeating
+	// the same definition succeeds.
+	CreateTopic(ctx context.Context, in *CreateTopicRequest, opts ...grpc.CallOption) (*CreateTopicResponse, error)
+	// Returns the shards of a topic.
+	ListShards(ctx context.Context, in *ListShardsRequest, opts ...grpc.CallOption) (*ListShardsResponse, error)
 }
 
 type streamsClient struct {
@@ -181,6 +188,26 @@ func (c *streamsClient) Delete(ctx context.Context, in *DeleteStreamRequest, opt
 	return out, nil
 }
 
+func (c *streamsClient) CreateTopic(ctx context.Context, in *CreateTopicRequest, opts ...grpc.CallOption) (*CreateTopicResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CreateTopicResponse)
+	err := c.cc.Invoke(ctx, Streams_CreateTopic_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *streamsClient) ListShards(ctx context.Context, in *ListShardsRequest, opts ...grpc.CallOption) (*ListShardsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListShardsResponse)
+	err := c.cc.Invoke(ctx, Streams_ListShards_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // StreamsServer is the server API for Streams service.
 // All implementations must embed UnimplementedStreamsServer
 // for forward compatibility.
@@ -191,7 +218,7 @@ func (c *streamsClient) Delete(ctx context.Context, in *DeleteStreamRequest, opt
 type StreamsServer interface {
 	// Appends an entry to a stream. The entry is on disk before the response is sent; in a cluster, on a quorum of replicas.
 	Append(context.Context, *AppendRequest) (*AppendResponse, error)
-	// Appends entries atomically, in one transaction.
+	// Appends entries atomically, in one transaction. On a topic, that holds for the entries with the same value of its key.
 	AppendBatch(context.Context, *AppendBatchRequest) (*AppendBatchResponse, error)
 	// Appends entries in a pipeline, without waiting for each response. Responses are sent in request order.
 	AppendStream(grpc.BidiStreamingServer[AppendRequest, AppendStreamResponse]) error
@@ -209,6 +236,11 @@ type StreamsServer interface {
 	DeleteEntries(context.Context, *DeleteEntriesRequest) (*DeleteEntriesResponse, error)
 	// Deletes a stream and its consumer groups.
 	Delete(context.Context, *DeleteStreamRequest) (*DeleteStreamResponse, error)
+	// Creates a topic: a stream whose entries are spread over shards, and so over partitions. All other calls accept its name. Repeating
+	// the same definition succeeds.
+	CreateTopic(context.Context, *CreateTopicRequest) (*CreateTopicResponse, error)
+	// Returns the shards of a topic.
+	ListShards(context.Context, *ListShardsRequest) (*ListShardsResponse, error)
 	mustEmbedUnimplementedStreamsServer()
 }
 
@@ -248,6 +280,12 @@ func (UnimplementedStreamsServer) DeleteEntries(context.Context, *DeleteEntriesR
 }
 func (UnimplementedStreamsServer) Delete(context.Context, *DeleteStreamRequest) (*DeleteStreamResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Delete not implemented")
+}
+func (UnimplementedStreamsServer) CreateTopic(context.Context, *CreateTopicRequest) (*CreateTopicResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method CreateTopic not implemented")
+}
+func (UnimplementedStreamsServer) ListShards(context.Context, *ListShardsRequest) (*ListShardsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListShards not implemented")
 }
 func (UnimplementedStreamsServer) mustEmbedUnimplementedStreamsServer() {}
 func (UnimplementedStreamsServer) testEmbeddedByValue()                 {}
@@ -432,6 +470,42 @@ func _Streams_Delete_Handler(srv interface{}, ctx context.Context, dec func(inte
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Streams_CreateTopic_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CreateTopicRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(StreamsServer).CreateTopic(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Streams_CreateTopic_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(StreamsServer).CreateTopic(ctx, req.(*CreateTopicRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Streams_ListShards_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListShardsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(StreamsServer).ListShards(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Streams_ListShards_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(StreamsServer).ListShards(ctx, req.(*ListShardsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Streams_ServiceDesc is the grpc.ServiceDesc for Streams service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -470,6 +544,14 @@ var Streams_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Delete",
 			Handler:    _Streams_Delete_Handler,
+		},
+		{
+			MethodName: "CreateTopic",
+			Handler:    _Streams_CreateTopic_Handler,
+		},
+		{
+			MethodName: "ListShards",
+			Handler:    _Streams_ListShards_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

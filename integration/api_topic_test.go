@@ -1,0 +1,199 @@
+package integration
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	grpccodes "google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	api "github.com/millrace-io/millrace/api/millrace/v1"
+)
+
+// apiTopic is a test with a topic. The values 3, 2, 1 and 0 of its KEY k are in the shards 0 to 3, each in its own partition.
+type apiTopic struct {
+	name    string
+	p       *process
+	streams api.StreamsClient
+	groups  api.GroupsClient
+}
+
+func TestAPIOnTopics(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir(), "--partitions", "4")
+	conn := grpcTo(t, p.console())
+	for name, test := range map[string]func(apiTopic, context.Context, *testing.T){
+		"batches": apiTopic.batches, "reads": apiTopic.reads, "follows": apiTopic.follows, "consumes": apiTopic.consumes, "lists": apiTopic.lists,
+	} {
+		t.Run(name, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), patience)
+			defer cancel()
+			a := apiTopic{name, p, api.NewStreamsClient(conn), api.NewGroupsClient(conn)}
+			a.create(t)
+			test(a, ctx, t)
+		})
+	}
+}
+
+func (a apiTopic) create(t *testing.T) {
+	got(a.streams.CreateTopic(t.Context(), &api.CreateTopicRequest{Stream: a.name, Shards: 4, Key: "k"}))(t)
+}
+
+// batch has an entry for each digit, with the digit as its key. The entry for "-" has no key.
+func (a apiTopic) batch(keys string) *api.AppendBatchRequest {
+	r := &api.AppendBatchRequest{Stream: a.name, Producer: keys}
+	for i, key := range keys {
+		e := &api.NewEntry{Fields: fields("f", "v", "k", string(key)), IdempotencyKey: fmt.Sprint(i)}
+		if key == '-' {
+			e.Fields = e.Fields[:1]
+		}
+		r.Entries = append(r.Entries, e)
+	}
+	return r
+}
+
+func (a apiTopic) add(t *testing.T, keys string) []string {
+	t.Helper()
+	return got(a.streams.AppendBatch(t.Context(), a.batch(keys)))(t).Ids
+}
+
+func wantSameIDs[E interface{ GetId() string }](t *testing.T, entries []E, want []string) {
+	t.Helper()
+	var ids []string
+	for _, e := range entries {
+		ids = append(ids, e.GetId())
+	}
+	slices.Sort(ids)
+	if !slices.Equal(ids, slices.Sorted(slices.Values(want))) {
+		t.Errorf("got the entries %q, want %q", ids, want)
+	}
+}
+
+func (a apiTopic) batches(ctx context.Context, t *testing.T) {
+	c := a.p.client()
+	mustDo(t, c, "XQ.SET", a.name, "REFUSE", 1, "PERSHARD")
+	a.add(t, "0")
+	for keys, want := range map[string]grpccodes.Code{"00": grpccodes.ResourceExhausted, "01": grpccodes.Unknown} {
+		if _, err := a.streams.AppendBatch(ctx, a.batch(keys)); status.Code(err) != want {
+			t.Errorf("batch %s with a full shard: %v, want %v", keys, err, want)
+		}
+	}
+	got(a.streams.Delete(ctx, &api.DeleteStreamRequest{Stream: a.name}))(t)
+	a.add(t, "01") // the API now knows the name as a plain stream
+	mustDo(t, c, "DEL", a.name)
+	a.create(t)
+	ids := a.add(t, "012301---")
+	for i, shard := range "321032" {
+		if !strings.HasSuffix(ids[i], string(shard)) {
+			t.Errorf("entry %d has the ID %s, want one of shard %c", i, ids[i], shard)
+		}
+	}
+	if again := a.add(t, "012301---"); !slices.Equal(again, ids) {
+		t.Errorf("the retry returned %q, want %q", again, ids)
+	}
+}
+
+func (a apiTopic) reads(ctx context.Context, t *testing.T) {
+	ids := a.add(t, "0123012")
+	first := got(a.streams.Read(ctx, &api.ReadRequest{Stream: a.name, Count: 3}))(t)
+	rest := got(a.streams.Read(ctx, &api.ReadRequest{Stream: a.name, From: first.Next}))(t)
+	wantSameIDs(t, append(first.Entries, rest.Entries...), ids)
+	filtered := got(a.streams.Read(ctx, &api.ReadRequest{Stream: a.name, NewestFirst: true, Filter: []string{"k=1"}}))(t)
+	wantSameIDs(t, filtered.Entries, []string{ids[1], ids[5]})
+	deleted := got(a.streams.DeleteEntries(ctx, &api.DeleteEntriesRequest{Stream: a.name, Ids: ids[:2]}))(t).Deleted
+	trimmed := got(a.streams.Trim(ctx, &api.TrimRequest{Stream: a.name, MaxLength: new(int64(1))}))(t).Deleted
+	if deleted != 2 || trimmed != 1 {
+		t.Errorf("%d entries deleted and %d trimmed", deleted, trimmed)
+	}
+}
+
+func (a apiTopic) follows(ctx context.Context, t *testing.T) {
+	position := ""
+	for keys, filter := range map[string][]string{"01230123": nil, "32103210": {"f=v"}} {
+		follow := got(a.streams.Follow(ctx, &api.FollowRequest{Stream: a.name, After: "$", Filter: filter}))(t)
+		entries := got(follow.Recv())(t).Entries
+		ids := a.add(t, keys)
+		for len(entries) < len(ids) {
+			response := got(follow.Recv())(t)
+			entries = append(entries, response.Entries...)
+			position = response.Position
+		}
+		wantSameIDs(t, entries, ids)
+	}
+	ids := a.add(t, "0123")
+	r := got(http.NewRequestWithContext(ctx, http.MethodGet, a.p.console()+"/v1/streams/"+a.name+"/follow", nil))(t)
+	r.Header.Set("Last-Event-ID", position)
+	response, err := http.DefaultClient.Do(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	var events []*api.Entry
+	for in := bufio.NewScanner(response.Body); len(events) < len(ids) && in.Scan(); {
+		if id, is := strings.CutPrefix(in.Text(), "id: "); is {
+			events = append(events, &api.Entry{Id: id})
+		}
+	}
+	wantSameIDs(t, events, ids)
+}
+
+func (a apiTopic) consumes(ctx context.Context, t *testing.T) {
+	info := func() *api.GroupInfo {
+		return got(a.groups.Info(ctx, &api.GroupInfoRequest{Stream: a.name, Group: "g"}))(t)
+	}
+	read := func() []*api.Delivery {
+		return got(a.groups.Read(ctx, &api.ReadGroupRequest{Stream: a.name, Group: "g", Consumer: "ann"}))(t).Deliveries
+	}
+	got(a.groups.Create(ctx, &api.CreateGroupRequest{Stream: a.name, Group: "g", After: "$"}))(t)
+	consume := got(a.groups.Consume(ctx))(t)
+	if err := consume.Send(&api.ConsumeRequest{Stream: a.name, Group: "g"}); err != nil {
+		t.Fatal(err)
+	}
+	ids := a.add(t, "0123")
+	for n := 0; n < len(ids); {
+		n += len(got(consume.Recv())(t).Deliveries)
+	}
+	if err := consume.CloseSend(); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the temporary consumer is deleted", func() bool { return info().Consumers == 0 })
+	wantSameIDs(t, read(), ids)
+	wantSameIDs(t, got(a.groups.Pending(ctx, &api.PendingRequest{Stream: a.name, Group: "g", Consumer: "ann"}))(t).Entries, ids)
+	got(a.groups.Release(ctx, &api.ReleaseRequest{Stream: a.name, Group: "g", Consumer: "ann", Ids: ids[:2]}))(t)
+	if lost := got(a.groups.Extend(ctx, &api.ExtendRequest{Stream: a.name, Group: "g", Consumer: "ann", Ids: ids}))(t).Lost; !slices.Equal(lost, ids[:2]) {
+		t.Errorf("lost %q, want %q", lost, ids[:2])
+	}
+	got(a.groups.Acknowledge(ctx, &api.AcknowledgeRequest{Stream: a.name, Group: "g", Ids: ids}))(t)
+	got(a.groups.SetPosition(ctx, &api.SetPositionRequest{Stream: a.name, Group: "g"}))(t)
+	got(a.groups.Pause(ctx, &api.PauseRequest{Stream: a.name, Group: "g"}))(t)
+	if g := info(); g.Pending != 0 || g.GetLag() != 4 || !g.Rules.Paused {
+		t.Errorf("group %v", g)
+	}
+	got(a.groups.Resume(ctx, &api.ResumeRequest{Stream: a.name, Group: "g"}))(t)
+	wantSameIDs(t, read(), ids)
+	if !got(a.groups.Delete(ctx, &api.DeleteGroupRequest{Stream: a.name, Group: "g"}))(t).Deleted {
+		t.Error("the group was not deleted")
+	}
+}
+
+func (a apiTopic) lists(ctx context.Context, t *testing.T) {
+	a.add(t, "0123")
+	got(a.streams.Append(ctx, &api.AppendRequest{Stream: a.name, Fields: fields("k", "0")}))(t)
+	if info := got(a.streams.Info(ctx, &api.StreamInfoRequest{Stream: a.name}))(t); info.Length != 5 || info.Shards != 4 || info.Key != "k" {
+		t.Errorf("info %v", info)
+	}
+	for value, want := range map[string]int{"": 4, "0": 1} {
+		shards := got(a.streams.ListShards(ctx, &api.ListShardsRequest{Stream: a.name, Value: value}))(t).Shards
+		if len(shards) != want || shards[want-1].Shard != 3 || shards[want-1].Length != 2 {
+			t.Errorf("shards for %q: %v", value, shards)
+		}
+	}
+	if all := got(a.streams.List(ctx, &api.ListStreamsRequest{Pattern: a.name}))(t); all.Total != 1 || all.Streams[0].Stream != a.name || all.Streams[0].Length != 5 {
+		t.Errorf("streams %v", all)
+	}
+}

@@ -1,0 +1,117 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gomodule/redigo/redis"
+
+	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+)
+
+// AppendBatch splits a batch for a topic even if all shards are in one partition, because a transaction over several shards would keep
+// that partition from being split automatically.
+func (s *streams) AppendBatch(ctx context.Context, r *millracev1.AppendBatchRequest) (*millracev1.AppendBatchResponse, error) {
+	if len(r.Entries) == 0 {
+		return nil, invalid("a batch must have at least one entry")
+	}
+	commands := make([]command, 0, len(r.Entries))
+	for _, one := range r.Entries {
+		e := newEntry{r.Stream, "", r.Producer, one.IdempotencyKey, r.MaxLength, one.Fields}
+		add, err := e.command()
+		if err != nil {
+			return nil, err
+		}
+		commands = append(commands, add)
+	}
+	stream := streamOfCaller{keyOf(clientOf(ctx), common), r.Stream}
+	if len(commands) == 1 || s.plain.has(stream, time.Now()) {
+		response, err := s.appendAtomically(ctx, commands)
+		if err == nil || !strings.Contains(err.Error(), "CROSSSLOT") { // otherwise nothing was added, and the name is now a topic
+			return response, err
+		}
+	}
+	l, err := s.layoutOf(ctx, r.Stream)
+	if err != nil {
+		return nil, err
+	}
+	if l.shards > 0 {
+		return s.appendByKey(ctx, commands, indexesByKey(r.Entries, l.key))
+	}
+	s.plain.add(stream, time.Now())
+	return s.appendAtomically(ctx, commands)
+}
+
+func (s *streams) appendAtomically(ctx context.Context, commands []command) (*millracev1.AppendBatchResponse, error) {
+	replies, err := s.transact(ctx, commands)
+	if err != nil {
+		return nil, err
+	}
+	ids, err := redis.Values(replies[0], nil)
+	if err != nil {
+		return nil, err
+	}
+	response := &millracev1.AppendBatchResponse{Ids: make([]string, len(ids))}
+	for i, id := range ids {
+		if response.Ids[i], err = redis.String(id, nil); err != nil {
+			return nil, err
+		}
+	}
+	return response, nil
+}
+
+// appendByKey runs one transaction for each list of indexes into commands.
+func (s *streams) appendByKey(ctx context.Context, commands []command, lists [][]int) (*millracev1.AppendBatchResponse, error) {
+	transactions := make([][]command, len(lists))
+	for i, indexes := range lists {
+		for _, at := range indexes {
+			transactions[i] = append(transactions[i], commands[at])
+		}
+	}
+	replies, err := s.transact(ctx, transactions...)
+	if err != nil {
+		return nil, err
+	}
+	response := &millracev1.AppendBatchResponse{Ids: make([]string, len(commands))}
+	var failed error
+	changed := false // an entry was added, or may have been
+	for i, reply := range replies {
+		ids, err := redis.Values(reply, nil)
+		failed = cmp.Or(failed, err)
+		changed = changed || code(err) == codeOf["UNCERTAIN"]
+		for n, id := range ids {
+			response.Ids[lists[i][n]], err = redis.String(id, nil)
+			failed = cmp.Or(failed, err)
+			changed = changed || err == nil
+		}
+	}
+	if failed != nil && changed {
+		return nil, redis.Error("UNCERTAIN only some entries of the batch may have been added (" + failed.Error() + ")")
+	}
+	return response, failed
+}
+
+// indexesByKey lists the indexes of the entries for each value of the field key. An entry without that field has its own list.
+func indexesByKey(entries []*millracev1.NewEntry, key string) (lists [][]int) {
+	isKey := func(f *millracev1.Field) bool { return key != "" && cmp.Or(string(f.RawName), f.Name) == key }
+	listOf := map[string]int{}
+	for i, e := range entries {
+		field := slices.IndexFunc(e.Fields, isKey)
+		if field < 0 {
+			lists = append(lists, []int{i})
+			continue
+		}
+		value := string(e.Fields[field].Value)
+		at, seen := listOf[value]
+		if !seen {
+			at = len(lists)
+			listOf[value] = at
+			lists = append(lists, nil)
+		}
+		lists[at] = append(lists[at], i)
+	}
+	return lists
+}
