@@ -71,11 +71,11 @@ var layers = []layer{
 	{"cmd/millrace", "redact backup backup/archive commands/control storage/vfs backup/store cmd/millrace/top export front/overview redisimport nearest server server/config server/memory server/offline textfile"},
 	{"cmd/millrace/top", "front/overview"},
 	{"redisimport", "state/idmp state/keyspace streams commands/control commands front/overview glob rdb resp/wire"},
-	{"server", "state/keyspace streams release server/recorder front/history server/certs server/disk server/diagnostics server/supervisor machine textfile front/overview front/stats server/web server/config server/memory server/offline resp cluster replication replication/mesh commands/control commands front/pubsub front/tracking storage storage/log storage/vfs server/partitions server/membership server/backups server/archiver standby backup backup/archive backup/chain backup/store cluster/meta rpc syncx"},
+	{"server", "state/topic state/keyspace streams release server/recorder front/history server/certs server/disk server/diagnostics server/supervisor machine textfile front/overview front/stats server/web server/config server/memory server/offline resp cluster replication replication/mesh commands/control commands front/pubsub front/tracking storage storage/log storage/vfs server/partitions server/membership server/backups server/archiver standby backup backup/archive backup/chain backup/store cluster/meta rpc syncx"},
 
 	// the front: what people and clients meet
 	{"server/web", "server/api server/console server/loopback front/stats front/overview"},
-	{"server/console", "server/console/plot server/loopback front/stats front/overview glob resp/wire"},
+	{"server/console", "state/topic streams server/console/plot server/loopback front/stats front/overview glob resp/wire"},
 	{"server/api", "server/loopback api/millrace/v1 front/overview jsonbytes"},
 	{"server/console/plot", "front/overview front/stats"},
 	{"server/loopback", ""},
@@ -97,7 +97,7 @@ var layers = []layer{
 	{"server/memory", "front/stats syncx"},
 	{"server/disk", "tiered replication replication/raftstore server/config server/fsm server/diagnostics state/keyspace storage storage/log storage/snapshot storage/vfs"},
 	{"tiered", "commands front/stats machine replication replication/mesh rpc server/config state/decode state/keyspace storage/packs storage/snapshot storage/vfs streams syncx"},
-	{"server/diagnostics", "redact commands front/stats front/overview resp server/config syncx"},
+	{"server/diagnostics", "state/topic redact commands front/stats front/overview resp server/config syncx"},
 	{"server/fsm", "streams commands replication state/blocking state/keyspace"},
 	{"server/config", "redact machine nearest textfile glob"},
 	{"server/routing", "broken state/hashslot resp commands replication state/keyspace resp/wire syncx"},

@@ -64,7 +64,7 @@ func (vs Views) key(db int, name []byte) *keyspace.Key {
 	return nil
 }
 
-// StreamStats returns the statistics of one stream, or false if there is no such stream. It uses only o.Now and o.MayLag.
+// StreamStats returns the statistics of one plain stream, or false if there is no such stream. It uses only o.Now and o.MayLag.
 func (vs Views) StreamStats(db int, name []byte, o StreamOptions) (f stats.Stream, ok bool) {
 	for _, v := range vs {
 		k := Views{v}.key(db, name)
@@ -72,7 +72,7 @@ func (vs Views) StreamStats(db int, name []byte, o StreamOptions) (f stats.Strea
 			continue
 		}
 		s, err := k.Stream()
-		if err != nil {
+		if err != nil || inTopic(s) {
 			return f, false
 		}
 		r := streamReporter{o, maxShownSingleStream, maxShownSingleStream, maxShownSingleStream}
@@ -134,7 +134,7 @@ func (vs Views) Count(db int) (keys, expires int, found bool) {
 func (vs Views) CountEntries(db int, name []byte, start, end streams.ID) (n uint64, err error) {
 	defer streams.Catch(&err)
 	k := vs.key(db, name)
-	if k == nil {
+	if k == nil || k.IsShard() {
 		return 0, nil
 	}
 	s, err := k.Stream()

@@ -28,7 +28,7 @@ func (vs Views) DeadLetters() []stats.DeadLetterStream {
 					runtime.Gosched()
 				}
 				s, err := k.Stream()
-				if err != nil {
+				if err != nil || inTopic(s) {
 					return true
 				}
 				s.EachGroup(func(_ string, g *groups.Group) bool {
@@ -47,11 +47,32 @@ func (vs Views) DeadLetters() []stats.DeadLetterStream {
 		if k == nil {
 			continue
 		}
-		if s, err := k.Stream(); err == nil && s.Len() > 0 {
+		if s, err := k.Stream(); err == nil && !inTopic(s) && s.Len() > 0 {
 			last, _ := s.LastEntryID()
 			all = append(all, stats.DeadLetterStream{Database: at.db, Stream: at.name, Length: s.Len(), Last: last.Ms})
 		}
 	}
+	return newestDeadLetters(all)
+}
+
+// DeadLetterTopics is like Views.DeadLetters for the result of WholeTopics.
+func DeadLetterTopics(topics []stats.Stream) []stats.DeadLetterStream {
+	targets := map[stats.StreamName]bool{}
+	for i := range topics {
+		for _, name := range topics[i].Topic.DeadLetters {
+			targets[stats.StreamName{Database: topics[i].Database, Name: name}] = true
+		}
+	}
+	var all []stats.DeadLetterStream
+	for i := range topics {
+		if f := &topics[i]; f.Length > 0 && targets[f.FullName()] {
+			all = append(all, stats.DeadLetterStream{Database: f.Database, Stream: f.Name, Length: f.Length, Last: f.Last, Partial: f.Topic.Missing() > 0})
+		}
+	}
+	return newestDeadLetters(all)
+}
+
+func newestDeadLetters(all []stats.DeadLetterStream) []stats.DeadLetterStream {
 	slices.SortFunc(all, func(a, b stats.DeadLetterStream) int {
 		return cmp.Or(cmp.Compare(b.Last, a.Last), cmp.Compare(a.Database, b.Database), cmp.Compare(a.Stream, b.Stream))
 	})

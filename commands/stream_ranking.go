@@ -122,7 +122,7 @@ func walkStreams(views []*View, now int64, fn func(v *View, db int, k *keyspace.
 func chooseStreams(views []*View, o StreamOptions) (chosen []chosenStream, all int) {
 	c := topStreams{StreamOptions: o, limit: o.Skip + o.Most}
 	walkStreams(views, o.Now, func(v *View, db int, k *keyspace.Key, s *keyspace.StreamValue) {
-		if !o.matches(k.Name(), s) {
+		if inTopic(s) || !o.matches(k.Name(), s) {
 			return
 		}
 		all++
@@ -216,7 +216,7 @@ func addedRecently(s *keyspace.StreamValue, now int64) uint64 {
 }
 
 // MergeStreams merges per-partition results into what StreamStats would return for all partitions. Each part must hold the first
-// Skip+Most streams of its partitions.
+// Skip+Most streams of its partitions, or the result of WholeTopics.
 func MergeStreams(parts []stats.Streams, o StreamOptions) (f stats.Streams) {
 	for _, p := range parts {
 		f.Shown, f.NotShown = append(f.Shown, p.Shown...), f.NotShown+p.NotShown
@@ -227,5 +227,12 @@ func MergeStreams(parts []stats.Streams, o StreamOptions) (f stats.Streams) {
 	all := len(f.Shown)
 	f.Shown = f.Shown[min(o.Skip, all):min(o.Skip+o.Most, all)]
 	f.NotShown += all - len(f.Shown)
+	capacity := maxShownPerStream * len(f.Shown)
+	limits := streamReporter{o, capacity, capacity, maxShownConsumers}
+	for i := range f.Shown {
+		if f.Shown[i].Topic != nil {
+			limits.truncate(&f.Shown[i])
+		}
+	}
 	return f
 }

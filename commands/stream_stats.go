@@ -33,6 +33,7 @@ const (
 // StreamStats returns the statistics of the streams in the views, which must be of distinct partitions.
 func StreamStats(views []*View, o StreamOptions) (f stats.Streams) {
 	chosen, all := chooseStreams(views, o)
+	f.TopicParts = Views(views).TopicParts(o)
 	f.NotShown = all - len(chosen)
 	f.Shown = make([]stats.Stream, len(chosen))
 	capacity := maxShownPerStream * len(chosen)

@@ -19,15 +19,18 @@ const (
 )
 
 // TrackedStats returns the statistics of the streams and groups that are recorded over time. The selection is mostly stable between
-// calls. maxLag is the largest time lag of any group in any stream.
-func TrackedStats(views []*View, now int64) (kept []stats.Stream, maxLag time.Duration) {
+// calls. maxLag is the largest time lag of any group in any stream of the views. topics is the result of WholeTopics.
+func TrackedStats(views []*View, topics []stats.Stream, now int64) (kept []stats.Stream, maxLag time.Duration) {
 	o := StreamOptions{Now: now, MayLag: func(string) time.Duration { return 0 }, By: ByName}
-	c := topStreams{StreamOptions: o, limit: maxTrackedStreams}
+	kept, topicGroups := trackedTopics(topics)
+	c := topStreams{StreamOptions: o, limit: maxTrackedStreams - len(kept)}
 	walkStreams(views, now, func(v *View, db int, k *keyspace.Key, s *keyspace.StreamValue) {
-		c.add(chosenStream{view: v, db: db, key: k, value: trackingRank(s, now)}, s)
+		if !inTopic(s) {
+			c.add(chosenStream{view: v, db: db, key: k, value: trackingRank(s, now)}, s)
+		}
 		maxLag = max(maxLag, maxLagOf(s, now))
 	})
-	capacity := maxTrackedGroups
+	capacity := maxTrackedGroups - topicGroups
 	for _, stream := range c.best() {
 		r := streamReporter{StreamOptions: o, groups: min(capacity, TrackedPerStream)}
 		f := r.stream(stream)
@@ -36,6 +39,19 @@ func TrackedStats(views []*View, now int64) (kept []stats.Stream, maxLag time.Du
 		runtime.Gosched()
 	}
 	return kept, maxLag
+}
+
+// trackedTopics selects the first topics, up to half of the limits. It omits a topic that lacks a shard, which leaves a gap in its history
+// instead of wrong values.
+func trackedTopics(topics []stats.Stream) (kept []stats.Stream, groupCount int) {
+	for _, f := range topics[:min(len(topics), maxTrackedStreams/2)] {
+		if f.Topic.Missing() == 0 {
+			f.Shown = f.Shown[:min(len(f.Shown), TrackedPerStream, maxTrackedGroups/2-groupCount)]
+			groupCount += len(f.Shown)
+			kept = append(kept, f)
+		}
+	}
+	return kept, groupCount
 }
 
 // trackingRank ranks a stream by the magnitude of its total number of added entries, which rarely changes. Streams that have been

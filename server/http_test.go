@@ -223,6 +223,7 @@ func TestDashboardAndAlertsAskForWhatIsExported(t *testing.T) {
 	c.do(t, "XADD jobs * task a")
 	c.do(t, "XGROUP CREATE jobs crew 0")
 	c.do(t, "XREADGROUP GROUP crew ann STREAMS jobs >")
+	c.do(t, "XQ.TOPIC orders SHARDS 1")
 	c.do(t, "XADD")
 	_, body := p.scrape(t, "")
 	name := regexp.MustCompile(`\b(?:redis|millrace)_[a-z_]+\b`)

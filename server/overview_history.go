@@ -27,7 +27,12 @@ func (n *Node) openRecorder() error {
 
 // trackedStreams implements recorder.Options.Streams.
 func (n *Node) trackedStreams() (kept []stats.Stream, behind time.Duration) {
-	kept, behind = commands.TrackedStats(node{n}.View(), time.Now().UnixMilli())
+	views := node{n}.View()
+	var topics []stats.Stream
+	if views.HasTopics() {
+		topics = topicReporter{n}.allTopics()
+	}
+	kept, behind = commands.TrackedStats(views, topics, time.Now().UnixMilli())
 	if n.membership == nil || n.partitions.Follows() || len(n.membership.Observer.RemotePartitions()) == 0 {
 		return kept, behind
 	}

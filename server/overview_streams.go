@@ -23,7 +23,8 @@ func (no node) Streams(o commands.StreamOptions) ([]byte, error) {
 func (no node) streams(o commands.StreamOptions, withDeadLetters bool) (r overview.Streams, deadLetters []stats.DeadLetterStream, err error) {
 	q := viewQuestion{Options: o, Letters: withDeadLetters}
 	others := no.n.remotePartitions(&q)
-	if len(others) > 0 {
+	merges := len(others) > 0 || o.Skip == 0 || no.View().HasTopics() // otherwise the skipped streams need no statistics
+	if merges {
 		q.Options.Skip, q.Options.Most = 0, o.Skip+o.Most
 	}
 	answers, err := no.n.askViews(q, others)
@@ -32,8 +33,12 @@ func (no node) streams(o commands.StreamOptions, withDeadLetters bool) (r overvi
 		parts, deadLetters = append(parts, a.Streams), append(deadLetters, a.Letters...)
 	}
 	f, mayLag := parts[0], no.n.live.Config().GroupMayLag.Of()
-	if len(others) > 0 {
-		f = commands.MergeStreams(parts, o)
+	if merges {
+		topics := commands.WholeTopics(topicReporter{no.n}.topicParts(answers), o.By, err == nil)
+		if withDeadLetters {
+			deadLetters = append(deadLetters, commands.DeadLetterTopics(topics)...)
+		}
+		f = commands.MergeStreams(append(parts, stats.Streams{Shown: topics}), o)
 		slices.SortStableFunc(deadLetters, func(a, b stats.DeadLetterStream) int { return cmp.Compare(b.Last, a.Last) })
 	}
 	r = overview.Streams{Streams: make([]overview.Stream, len(f.Shown)), InAll: len(f.Shown) + f.NotShown}
@@ -49,13 +54,21 @@ func (no node) Stream(db int, key []byte) ([]byte, error) {
 	if err != nil || f == nil {
 		return []byte("null"), err
 	}
-	return json.Marshal(overview.StreamOf(f, no.n.live.Config().GroupMayLag.Of()))
+	s := overview.StreamOf(f, no.n.live.Config().GroupMayLag.Of())
+	if f.Topic != nil {
+		s.Topic.Shards = topicReporter{no.n}.placedShards(f.Topic)
+	}
+	return json.Marshal(s)
 }
 
 // streamStats returns the statistics of a stream, or nil if it does not exist.
 func (no node) streamStats(db int, key []byte) (*stats.Stream, error) {
 	q := viewQuestion{One: true, DB: db, Key: key}
 	answers, err := no.n.askViews(q, no.n.remotePartitions(&q))
+	q.Topic = topicSpecOf(answers)
+	if q.Topic != nil {
+		return topicReporter{no.n}.topicStats(q), nil
+	}
 	for _, a := range answers {
 		if len(a.Streams.Shown) > 0 {
 			return &a.Streams.Shown[0], nil

@@ -40,7 +40,7 @@ func (n *Node) collectStats(of stats.Kinds) *stats.Node {
 	gather(stats.OfPartitions, func() { f.Partitions = n.partitions.Stats.Partitions(n.topology()) })
 	gather(stats.OfDatabases, func() { f.Databases = n.partitions.Stats.Databases() })
 	gather(stats.OfScripts, func() { f.Scripts = n.partitions.Stats.Scripts() })
-	gather(stats.OfStreams, func() { f.Streams = n.partitions.Stats.Streams() })
+	gather(stats.OfStreams, func() { f.Streams = topicReporter{n}.streamMetrics() })
 	gather(stats.OfReplication, func() { f.Replication = control.ReplicationStats(n.cluster) })
 	gather(stats.OfCluster, func() { f.Cluster = control.ClusterStats(n.cluster) })
 	return f

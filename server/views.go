@@ -13,6 +13,7 @@ import (
 	"github.com/millrace-io/millrace/internal/front/stats"
 	"github.com/millrace-io/millrace/internal/rpc"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/streams"
@@ -33,6 +34,9 @@ type viewQuestion struct {
 	DB          int
 	Key         []byte
 	Start, End  streams.ID
+
+	Topic      *topic.Spec // with One: the query covers the shards of this topic instead of its name
+	OnlyTopics bool        // without One: return only the parts of topics
 }
 
 type viewAnswer struct {
@@ -40,17 +44,27 @@ type viewAnswer struct {
 	Letters []stats.DeadLetterStream
 	Count   uint64
 	Err     string
+
+	Topic       *topic.Spec    // set if Key names a topic; the caller then repeats the query for its shards
+	ShardCounts map[int]uint64 // Count, by shard
 }
 
 func (n *Node) runQuery(views commands.Views, q *viewQuestion) (a viewAnswer) {
 	o := q.Options
 	o.Now, o.MayLag = time.Now().UnixMilli(), n.live.Config().GroupMayLag.Of()
+	if q.One {
+		a.Topic = views.TopicSpec(q.DB, q.Key)
+	}
+	var err error
 	switch {
+	case q.OnlyTopics:
+		a.Streams.TopicParts = views.TopicParts(o)
+	case q.Topic != nil && q.Counts:
+		a.ShardCounts, err = views.CountInShards(q.DB, q.Key, q.Topic, q.Start, q.End)
+	case q.Topic != nil:
+		a.Streams.TopicParts = views.PartsOfTopic(q.DB, q.Key, q.Topic, o)
 	case q.Counts:
-		var err error
-		if a.Count, err = views.CountEntries(q.DB, q.Key, q.Start, q.End); err != nil {
-			a.Err = string(bytes.TrimSpace(commands.AppendError(nil, err)[1:]))
-		}
+		a.Count, err = views.CountEntries(q.DB, q.Key, q.Start, q.End)
 	case q.One:
 		if f, ok := views.StreamStats(q.DB, q.Key, o); ok {
 			a.Streams.Shown = []stats.Stream{f}
@@ -60,6 +74,9 @@ func (n *Node) runQuery(views commands.Views, q *viewQuestion) (a viewAnswer) {
 		if q.Letters {
 			a.Letters = views.DeadLetters()
 		}
+	}
+	if err != nil {
+		a.Err = string(bytes.TrimSpace(commands.AppendError(nil, err)[1:]))
 	}
 	return a
 }
@@ -78,7 +95,7 @@ func (n *Node) remotePartitions(q *viewQuestion) map[uint64][]replication.Partit
 		return nil
 	}
 	by := n.membership.Observer.RemotePartitions()
-	if q.One {
+	if q.One && q.Topic == nil {
 		p := n.membership.Observer.Topology().Owner(keyspace.Slot(q.Key))
 		maps.DeleteFunc(by, func(_ uint64, ids []replication.PartitionID) bool {
 			return p != nil && !slices.Contains(ids, replication.PartitionID(p.Number))
@@ -110,6 +127,10 @@ func (n *Node) askViews(q viewQuestion, others map[uint64][]replication.Partitio
 func (no node) CountEntries(db int, key []byte, start, end streams.ID) (count uint64, err error) {
 	q := viewQuestion{One: true, Counts: true, DB: db, Key: key, Start: start, End: end}
 	answers, err := no.n.askViews(q, no.n.remotePartitions(&q))
+	q.Topic = topicSpecOf(answers)
+	if q.Topic != nil {
+		return topicReporter{no.n}.countInTopic(q)
+	}
 	for _, a := range answers {
 		count = max(count, a.Count)
 		if a.Err != "" {

@@ -151,6 +151,13 @@ groups:
         annotations:
           summary: "{{ $value }} streams of cluster {{ $labels.cluster_id }} have no metrics, so no alert covers their consumer groups"
           action: Grant the Prometheus user permission to read all keys with "ACL SETUSER name %R~*".
+      - alert: MillraceShardsUnavailable
+        expr: max by (job, cluster_id, db, stream) (millrace_topic_shards_unavailable * on (job, instance) group_left (cluster_id) millrace:node) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} shards of topic {{ $labels.stream }} are unavailable, so no alert covers its consumer groups"
+          action: The topic's page in the console lists their partitions. Start the nodes that are down; "millrace cluster status" lists them.
       - alert: MillraceStandbyLate
         expr: millrace_standby_behind_seconds * on (job, instance) group_left (cluster_id) millrace:node > 45
         for: 1m

@@ -280,3 +280,14 @@ tests:
     promql_expr_test:
       - {eval_time: 9m, expr: ALERTS, exp_samples: []}
       - {eval_time: 19m, expr: count(ALERTS), exp_samples: [{labels: '{}', value: 1}]}
+
+  - name: a topic raises one alert if its shards stay unavailable
+    interval: 15s
+    input_series:
+      - {series: 'millrace_node_info{job="millrace",instance="a1",cluster_id="a",node_id="1"}', values: 1x40}
+      - {series: 'millrace_topic_shards_unavailable{job="millrace",instance="a1",db="db0",stream="orders"}', values: 4 0x10 4x29}
+    promql_expr_test:
+      - {eval_time: 2m, expr: ALERTS, exp_samples: []}
+      - eval_time: 6m
+        expr: count by (alertname, stream) (ALERTS{alertstate="firing"})
+        exp_samples: [{labels: '{alertname="MillraceShardsUnavailable",stream="orders"}', value: 1}]

@@ -27,7 +27,7 @@ func briefly(s overview.Stream) brief {
 		most.Lag, most.Behind, most.Stuck = max(most.Lag, g.Lag), max(most.Behind, g.Behind), max(most.Stuck, g.Stuck)
 	}
 	b.Lag, b.Oldest = overview.Number(most.Lag), oldest(most.Behind, most.Stuck)
-	if len(s.Groups) < s.InAll {
+	if len(s.Groups) < s.InAll || s.Incomplete() != "" {
 		b.Lag, b.Oldest = "≥ "+b.Lag, "≥ "+overview.Short(max(most.Behind, most.Stuck))
 	}
 	return b

@@ -24,7 +24,7 @@ func (r *request) entryStatuses(p subject, id string) (all []entryStatus, err er
 	if err != nil {
 		return nil, err
 	}
-	stream, err := r.stream(p)
+	stream, err := r.completeStream(p)
 	if err != nil {
 		return nil, err
 	}
@@ -74,6 +74,11 @@ func (r *request) lastIDs(p subject) ([]groupPosition, error) {
 
 func (r *request) entryStatus(p subject, g *overview.Group, id, last string) (entryStatus, error) {
 	is := func(status, details string) (entryStatus, error) { return entryStatus{p.Group, status, details}, nil }
+	var shard overview.GroupShard
+	if len(g.Shards) > 0 {
+		shard = shardOfEntry(g, id)
+		last = shard.LastDelivered
+	}
 	undelivered, countErr := redis.Int(r.do("MILLRACE", "COUNT", p.Stream, "("+last, id))
 	found, err := pendingOf(r.do("XPENDING", p.Stream, p.Group, id, id, 1))
 	switch err := cmp.Or(countErr, err); {
@@ -85,6 +90,8 @@ func (r *request) entryStatus(p subject, g *overview.Group, id, last string) (en
 		return is("Done", "acknowledged or skipped")
 	case len(g.Rules.Backlogs) > 0:
 		return is("Not pending", "queued by its value, or finished ahead of older entries")
+	case len(g.Shards) > 0: // the count includes entries of other shards
+		return is("Undelivered", "in shard "+overview.Number(int64(shard.Number))+", which has a lag of "+overview.Number(shard.Lag))
 	case undelivered == 1:
 		return is("Undelivered", "next in line")
 	}

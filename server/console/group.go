@@ -126,6 +126,16 @@ type move struct {
 	At    string // as typed by the user
 	Again int    // entries that would be redelivered
 	Skips int    // entries that would never be delivered
+	// Mixed means that Skips is an upper bound, and that entries may be redelivered too: each shard of a topic has its own position.
+	Mixed bool
+}
+
+// Skipped formats the number of entries that would be skipped.
+func (m *move) Skipped() string {
+	if m.Mixed {
+		return "up to " + overview.Count(m.Skips, "entry", "entries")
+	}
+	return overview.Count(m.Skips, "entry", "entries")
 }
 
 func (r *request) countMove(p subject, at string) (*move, error) {
@@ -142,6 +152,18 @@ func (r *request) countMove(p subject, at string) (*move, error) {
 		return nil, err
 	}
 	m.Skips, err = redis.Int(r.do("MILLRACE", "COUNT", p.Stream, "("+last, "("+idAt(to)))
+	if err != nil {
+		return nil, err
+	}
+	g, err := r.group(p)
+	if err != nil || len(g.Shards) == 0 {
+		return m, err
+	}
+	// On a topic, last is the position of the slowest shard.
+	later, err := redis.Int(r.do("MILLRACE", "COUNT", p.Stream, idAt(to), "+"))
+	m.Skips = min(m.Skips, int(g.Lag))
+	m.Again = max(m.Again, later-int(g.Lag))
+	m.Mixed = m.Skips > 0 && later > 0
 	return m, err
 }
 

@@ -48,7 +48,7 @@ func moveGroup(r *request, p subject) (string, error) {
 		return "", err
 	}
 	if m.Skips > 0 {
-		skipped := overview.Count(m.Skips, "entry", "entries")
+		skipped := m.Skipped()
 		if err := r.confirm("Skip "+skipped+" for consumer group "+p.Group.String()+"?", "Skip "+skipped); err != nil {
 			return "", err
 		}
@@ -61,7 +61,7 @@ func moveGroup(r *request, p subject) (string, error) {
 		return "", err
 	}
 	if m.Skips > 0 {
-		return "Skipped " + overview.Count(m.Skips, "entry", "entries") + ".", nil
+		return "Skipped " + m.Skipped() + ".", nil
 	}
 	return "Reset the position of " + p.Group.String() + ": " + overview.Count(m.Again, "entry", "entries") + " will be redelivered.", nil
 }

@@ -18,6 +18,7 @@ type groupsPage struct {
 	// Streams is the number of streams that match the filter, and Scanned is how many of them were read. Omitted counts the groups of
 	// scanned streams that could not be loaded.
 	Streams, Scanned, Omitted int
+	Incomplete                int // topics whose totals lack a shard
 }
 
 // groupRow is a consumer group with its stream.
@@ -100,6 +101,9 @@ func loadGroups(r *request) (string, any, error) {
 		s := &found.Streams[i]
 		if len(s.Groups) < s.InAll && len(page.Groups) < maxGroups && time.Now().Before(until) {
 			s = withAllGroups(r, s)
+		}
+		if s.Incomplete() != "" {
+			page.Incomplete++
 		}
 		page.add(s)
 	}

@@ -53,8 +53,8 @@ func (p policy) short(option overview.Text, i int) string {
 // DeadLetters returns the dead-letter stream, or "" if there is none.
 func (p policy) DeadLetters() overview.Text { return p.value("DEADLETTER", 1) }
 
-// Options lists a group's options with their values, except the dead-letter stream.
-func (p policy) Options() (all []stat) {
+// describe lists a group's options with their values, except the dead-letter stream. scope follows those that a topic applies per shard.
+func (p policy) describe(scope string) (all []stat) {
 	if !p.has("ACKWAIT") {
 		all = append(all, stat{Name: "Redelivery", Value: "off"})
 	}
@@ -70,7 +70,7 @@ func (p policy) Options() (all []stat) {
 		case "ORDERBY":
 			all = append(all, stat{Name: "Ordered by", Value: value})
 		case "MAXINFLIGHT":
-			all = append(all, stat{Name: "Max in flight", Value: value})
+			all = append(all, stat{Name: "Max in flight", Value: value + scope})
 		case "FILTER":
 			all = append(all, stat{Name: "Filter", Value: o[1].String() + " = " + o[2].String()})
 		case "BATCH":
@@ -82,13 +82,13 @@ func (p policy) Options() (all []stat) {
 		case "PRIORITYBY":
 			all = append(all, stat{Name: "Priority by", Value: value})
 		case "RATE":
-			all = append(all, stat{Name: "Rate limit", Value: value + " in " + p.short(o[0], 1)})
+			all = append(all, stat{Name: "Rate limit", Value: value + " in " + p.short(o[0], 1) + scope})
 		case "KEYRATE":
 			all = append(all, stat{Name: "Rate limit per value", Value: value + " in " + p.short(o[0], 1)})
 		case "EXPIRE":
 			all = append(all, stat{Name: "Expire after", Value: p.short(o[0], 0)})
 		case "EXCLUSIVE":
-			all = append(all, stat{Name: "Exclusive", Value: "one active consumer"})
+			all = append(all, stat{Name: "Exclusive", Value: "one active consumer" + scope})
 		case "CONSUMERIDLE":
 			all = append(all, stat{Name: "Consumer idle timeout", Value: p.short(o[0], 0)})
 		case "GROUPIDLE":
@@ -107,6 +107,12 @@ type queue struct {
 
 // Queue returns the work queue settings and entry counts of g, a consumer group of this stream.
 func (s subject) Queue(g overview.Group) queue { return queue{s.To(g.Name), policyOf(g.Settings), &g} }
+
+// OnTopic reports whether the group belongs to a topic.
+func (q queue) OnTopic() bool { return len(q.group.Shards) > 0 }
+
+// Options lists the group's options with their values.
+func (q queue) Options() []stat { return q.describe(perShard(q.OnTopic())) }
 
 // MissingFields returns the fields that the group's rules name, but that no recent entry has.
 func (q queue) MissingFields() []overview.Text { return q.group.Rules.MissingFields }

@@ -32,8 +32,11 @@ func (r *request) policyForm(q queue) *policyForm {
 		f.Wrong = "Invalid settings: " + err.Error()
 		return f
 	}
-	f.Will = queue{q.subject, policyOf(words), &overview.Group{}}
+	f.Will = queue{q.subject, policyOf(words), &overview.Group{Shards: q.group.Shards}}
 	if !slices.Equal(words, q.group.Settings) {
+		if q.OnTopic() {
+			words = withPerShard(words)
+		}
 		f.Command, f.Wrong = r.preview(append([]overview.Text{"XQ.SET", q.Stream, "GROUP", q.subject.Group}, words...))
 	}
 	return f

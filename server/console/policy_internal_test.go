@@ -27,7 +27,7 @@ func TestPolicyInWords(t *testing.T) {
 	} {
 		p := policyOf(settings(set))
 		var all []string
-		for _, o := range p.Options() {
+		for _, o := range p.describe("") {
 			all = append(all, o.Name+" "+o.Value)
 		}
 		if p.DeadLetters() != "" {
@@ -90,7 +90,7 @@ func TestRetentionInWords(t *testing.T) {
 		"MAXLEN 1000 MAXBYTES 2000000 MAXAGE 172800000": "max 1,000 entries, 2 MB, 2 days",
 		"MAXAGE 172800000 ACKED REFUSEBYTES 1000":       "max 2 days, plus unacknowledged entries; rejects writes above 1 KB",
 	} {
-		if got := describeRetention(policyOf(settings(set))); got != want {
+		if got := describeRetention(policyOf(settings(set)), ""); got != want {
 			t.Errorf("%s: %q, want %q", set, got, want)
 		}
 	}

@@ -18,24 +18,28 @@ const (
 type retentionForm struct {
 	url.Values // the form's fields
 	subject
+	OnTopic bool
 	Asked   bool   // the user has submitted the form
 	Will    string // describes the retention after the change
 	Command string // the XQ.SET command; "" if nothing would change
 	Wrong   string // why the command cannot be sent
 }
 
-func (r *request) retentionForm(p subject, settings []overview.Text) *retentionForm {
-	f := &retentionForm{Values: r.URL.Query(), subject: p, Asked: r.URL.Query().Has("entries")}
+func (r *request) retentionForm(p subject, s *overview.Stream) *retentionForm {
+	f := &retentionForm{Values: r.URL.Query(), subject: p, OnTopic: s.Topic != nil, Asked: r.URL.Query().Has("entries")}
 	if !f.Asked {
-		f.Values = retentionFields(policyOf(settings))
+		f.Values = retentionFields(policyOf(s.Settings))
 	}
 	words, err := f.settings()
 	if err != nil {
 		f.Wrong = "Invalid settings: " + err.Error()
 		return f
 	}
-	f.Will = describeRetention(policyOf(words))
-	if !slices.Equal(words, settings) {
+	f.Will = describeRetention(policyOf(words), perShard(f.OnTopic))
+	if !slices.Equal(words, s.Settings) {
+		if f.OnTopic {
+			words = withPerShard(words)
+		}
 		f.Command, f.Wrong = r.preview(append([]overview.Text{"XQ.SET", p.Stream}, words...))
 	}
 	return f

@@ -44,6 +44,9 @@ func loadStream(r *request) (string, any, error) {
 		return "", nil, err
 	}
 	page := &streamPage{pageURL: pageURL{r.URL}, subject: p, Stream: s, Zone: time.Now().Format("MST")}
+	if s.Incomplete() != "" { // reading entries would fail
+		return s.Name.Short(), page, nil
+	}
 	if err := page.loadQueues(r, chosen); err != nil {
 		return "", nil, err
 	}
@@ -64,7 +67,7 @@ func (s *streamPage) loadQueues(r *request, chosen overview.Text) (err error) {
 		return err
 	}
 	s.MaySet = r.may("XQ.SET", s.subject.Stream, "GROUP", "")
-	s.Retain = r.retentionForm(s.subject, s.Settings)
+	s.Retain = r.retentionForm(s.subject, s.Stream)
 	for _, g := range s.Groups {
 		if g.Name == chosen && s.MaySet {
 			s.Form = r.policyForm(s.Queue(g))
@@ -75,7 +78,9 @@ func (s *streamPage) loadQueues(r *request, chosen overview.Text) (err error) {
 }
 
 // Keeps describes the stream's retention.
-func (s *streamPage) Keeps() string { return describeRetention(policyOf(s.Settings)) }
+func (s *streamPage) Keeps() string {
+	return describeRetention(policyOf(s.Settings), perShard(s.Topic != nil))
+}
 
 // Since formats the time at which the first entry was added.
 func (s *streamPage) Since() string { return timeOf(strconv.FormatInt(s.First, 10)) }

@@ -10,7 +10,7 @@ import (
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
 
-// makeStream creates an empty stream, with a first group if the form names one.
+// makeStream creates an empty stream or topic, with a first group if the form names one.
 func makeStream(r *request) (string, error) {
 	name, group := r.PostFormValue("name"), r.PostFormValue("group")
 	if name == "" {
@@ -18,6 +18,9 @@ func makeStream(r *request) (string, error) {
 	}
 	if n, err := redis.Int(r.do("EXISTS", name)); err != nil || n > 0 {
 		return "", errors.Join(err, errors.New("key "+overview.Text(name).String()+" already exists"))
+	}
+	if r.PostForm.Has("shards") {
+		return makeTopic(r, name, group)
 	}
 	made := "Created stream " + overview.Text(name).String()
 	if group != "" {
@@ -100,7 +103,12 @@ func trimStream(r *request, p subject) (string, error) {
 		if err != nil || keep < 0 {
 			return "", errors.New("enter the number of entries to keep, or a time")
 		}
-		how, gone = append(how, "MAXLEN", "=", keep), max(inAll-keep, 0)
+		s, err := r.completeStream(p)
+		if err != nil {
+			return "", err
+		}
+		inAll = int(s.Length)
+		how, gone = append(how, "MAXLEN", "=", keep), beyondMaxLen(s, keep)
 	}
 	oldest := overview.Count(gone, "entry", "entries")
 	if gone == 0 {
@@ -114,14 +122,18 @@ func trimStream(r *request, p subject) (string, error) {
 }
 
 func deleteStream(r *request, p subject) (string, error) {
-	s, err := r.stream(p)
+	s, err := r.completeStream(p)
 	if err != nil {
 		return "", err
 	}
+	kind := "stream"
+	if s.Topic != nil {
+		kind = "topic"
+	}
 	what := overview.Count(int(s.Length), "entry", "entries") + " and " + overview.Count(s.InAll, "consumer group", "consumer groups")
-	if err := r.confirm("Delete stream "+p.Stream.String()+" with "+what+"?", "Delete stream"); err != nil {
+	if err := r.confirm("Delete "+kind+" "+p.Stream.String()+" with "+what+"?", "Delete "+kind); err != nil {
 		return "", err
 	}
 	_, err = r.do("DEL", p.Stream)
-	return "Deleted stream " + p.Stream.String() + " with " + what + ".", err
+	return "Deleted " + kind + " " + p.Stream.String() + " with " + what + ".", err
 }

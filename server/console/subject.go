@@ -71,7 +71,7 @@ func (r *request) stream(p subject) (*overview.Stream, error) {
 
 // group loads the state of a group.
 func (r *request) group(p subject) (*overview.Group, error) {
-	s, err := r.stream(p)
+	s, err := r.completeStream(p)
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/resp"
 	"github.com/millrace-io/millrace/server/config"
 )
@@ -42,11 +43,20 @@ func (l *SlowLog) record(c *commands.Command, args [][]byte, by any, took time.D
 	if !l.isSlow(c, took) {
 		return
 	}
-	s := commands.SlowCommand{At: time.Now().Add(-took), Took: took, Args: commands.SlowArguments(c, args, l.node)}
+	s := commands.SlowCommand{At: time.Now().Add(-took), Took: took, Args: commands.SlowArguments(c, withTopicNames(args), l.node)}
 	if r, ok := by.(resp.Requester); ok {
 		s.Client, s.Name = r.Client()
 	}
 	l.add(s)
+}
+
+// withTopicNames returns a copy of args in which the name of its topic replaces the key of each shard.
+func withTopicNames(args [][]byte) [][]byte {
+	named := make([][]byte, len(args))
+	for i, a := range args {
+		named[i] = topic.NameOf(a)
+	}
+	return named
 }
 
 func (l *SlowLog) isSlow(c *commands.Command, took time.Duration) bool {

@@ -11,6 +11,7 @@ import (
 
 func (p *page) streams(f *stats.Streams) {
 	var streams []labeled[stats.Stream]
+	var topics []labeled[stats.Topic]
 	var groups []labeled[stats.Group]
 	var blocked []labeled[stats.Group]
 	var settings []labeled[float64]
@@ -18,6 +19,12 @@ func (p *page) streams(f *stats.Streams) {
 	for i := range f.Shown {
 		s := &f.Shown[i]
 		ofStream := labels("db", "db"+number(s.Database), "stream", s.Name)
+		if s.Topic != nil {
+			topics = append(topics, labeled[stats.Topic]{ofStream, s.Topic})
+		}
+		if s.Topic.Missing() > 0 { // partial sums would look like a shorter backlog, and like counter resets
+			continue
+		}
 		streams = append(streams, labeled[stats.Stream]{ofStream, s})
 		for j := range s.Shown {
 			g := &s.Shown[j]
@@ -35,6 +42,7 @@ func (p *page) streams(f *stats.Streams) {
 	}
 	writeMetrics(p, ofAllStreams, []labeled[stats.Streams]{{"", f}})
 	writeMetrics(p, ofStreams, streams)
+	writeMetrics(p, ofTopics, topics)
 	writeMetrics(p, ofGroups, groups)
 	writeMetrics(p, ofBlockedGroups, blocked)
 	writeMetrics(p, ofSettings, settings)
@@ -73,6 +81,11 @@ var ofStreams = []metric[stats.Stream]{
 	{"redis_stream_first_entry_id", "Unix time of the first entry, in milliseconds.", gauge, func(s *stats.Stream) float64 { return float64(s.First) }},
 	{"redis_stream_last_entry_id", "Unix time of the last entry, in milliseconds.", gauge, func(s *stats.Stream) float64 { return float64(s.Last) }},
 	{"redis_stream_groups", "Consumer groups of the stream.", gauge, func(s *stats.Stream) float64 { return float64(s.Groups) }},
+}
+
+var ofTopics = []metric[stats.Topic]{
+	{"millrace_topic_shards", "Shards of the topic.", gauge, func(t *stats.Topic) float64 { return float64(t.Shards) }},
+	{"millrace_topic_shards_unavailable", "Shards that could not be read. Unless this is 0, the topic has no stream or group metrics.", gauge, func(t *stats.Topic) float64 { return float64(t.Missing()) }},
 }
 
 var ofGroups = []metric[stats.Group]{

@@ -180,6 +180,15 @@ func TestFindingsAreForThoseWhoMaySeeThem(t *testing.T) {
 	}
 }
 
+func TestIncompleteTopicExportsNoTotals(t *testing.T) {
+	node := &fake{serves: true, replies: "$2\r\nhi\r\n"}
+	node.f.Streams.Shown = []stats.Stream{{Name: "t", Shown: []stats.Group{{Name: "g"}}, Topic: &stats.Topic{Shards: 4, Found: make([]stats.Shard, 3)}}}
+	_, body := get(t, serve(t, node), "/metrics", "", "")
+	if !strings.Contains(body, `millrace_topic_shards_unavailable{db="db0",stream="t"} 1`) || strings.Count(body, `stream="t"`) != 2 {
+		t.Errorf("want only the numbers of shards in\n%s", body)
+	}
+}
+
 // Clients choose the names of errors, streams and groups. They must become valid labels, and no two may become the same:
 // Prometheus would then reject all metrics.
 func TestHostileNamesAreText(t *testing.T) {

@@ -1,6 +1,7 @@
 package top
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/millrace-io/millrace/internal/front/overview"
@@ -52,7 +53,8 @@ func (p *page) streams(r *overview.Report) {
 		if s.Database > 0 {
 			stream += fmt.Sprintf(" (db%d)", s.Database)
 		}
-		t.add(s.Late(), stream, s.Brief().String(), overview.Decimal(float64(s.Added)/60), overview.Number(int64(s.Length)))
+		status := cmp.Or(s.Incomplete(), s.Brief().String())
+		t.add(s.Late() || s.Incomplete() != "", stream, status, s.Total(overview.Decimal(float64(s.Added)/60)), s.Total(overview.Number(int64(s.Length))))
 	}
 	p.lines = append(p.lines, t.lines(p.width, p.colours)...)
 }

@@ -32,6 +32,7 @@ const (
 	Refuses     Kind = "changes-refused"
 	CertEnded   Kind = "certificate-ended"
 	Down        Kind = "node-down"
+	ShardsDown  Kind = "shards-unavailable"
 	Differs     Kind = "replicas-differ"
 	ColdDamaged Kind = "old-entries-damaged"
 	DiskLow     Kind = "disk-low"
@@ -59,7 +60,7 @@ const (
 
 // Kinds lists all kinds in display order.
 var Kinds = []Kind{
-	Leaderless, Refuses, CertEnded, Down, Differs, ColdDamaged, DiskLow, DiskFills, Unsaved, MemoryLow, ColdBehind,
+	Leaderless, Refuses, CertEnded, Down, ShardsDown, Differs, ColdDamaged, DiskLow, DiskFills, Unsaved, MemoryLow, ColdBehind,
 	NoPrimary, BackupsLost, ArchiveLate, StandbyLate, Stalled, Late, Fails, Importing, DeadLetters, ArchiveGap, BackupLate, BackupLeft, CertEnds, OtherValue, Older, NoStats,
 }
 

@@ -59,7 +59,7 @@ func (r *Report) lateGroup(s *Stream, g *Group) Finding {
 	i := Finding{Kind: Late, Bad: true, About: s.Name.Short() + " / " + g.Name.Short(), Database: s.Database, Stream: s.Name, Group: g.Name, Says: g.Why()}
 	_, i.Silent, i.Held = g.Silence(r.At)
 	if g.Lag > 0 {
-		i.Says += " (lag: " + Count(int(g.Lag), "entry", "entries") + ")"
+		i.Says += " (lag: " + s.Total(Count(int(g.Lag), "entry", "entries")) + ")"
 	}
 	i.More = g.Cause(r.At)
 	if g.Stuck > 0 && g.isBehind() {

@@ -28,7 +28,7 @@ func StreamOf(f *stats.Stream, mayLag func(group string) time.Duration) Stream {
 	s := Stream{
 		Database: f.Database, Name: Text(f.Name), Length: f.Length, First: int64(f.First), Last: int64(f.Last), Added: f.Added,
 		Scheduled: f.Scheduled, Settings: texts(f.Settings), OnDisk: OnDisk{f.OnDisk, f.BytesOnDisk, int64(f.LastOnDisk)},
-		InAll: f.Groups, Groups: make([]Group, len(f.Shown)),
+		InAll: f.Groups, Groups: make([]Group, len(f.Shown)), Topic: topicOf(f.Topic),
 	}
 	for i := range f.Shown {
 		g := &f.Shown[i]
@@ -36,7 +36,7 @@ func StreamOf(f *stats.Stream, mayLag func(group string) time.Duration) Stream {
 			Name: Text(g.Name), Lag: g.Lag, Pending: g.Pending, Behind: g.Behind.Seconds(), Stuck: g.Stuck.Seconds(), Late: g.Late,
 			Repeated: g.Repeated.ID, Times: g.Repeated.Times,
 			Settings: texts(g.Queue.Settings), InFlight: g.Queue.InFlight, Held: g.Queue.Held, Waiting: g.Queue.Waiting, Blocked: g.Queue.Blocked, Dead: g.Done.Dead,
-			Rules: rulesOf(&g.Rules), InAll: g.Consumers, Consumers: make([]Consumer, len(g.Shown)),
+			Rules: rulesOf(&g.Rules), InAll: g.Consumers, Consumers: make([]Consumer, len(g.Shown)), Shards: groupShardsOf(g.Shards),
 		}
 		for j, c := range g.Shown {
 			inactive := c.Idle > mayLag(g.Name)

@@ -157,6 +157,7 @@ type Stream struct {
 	Settings  []Text  `json:"settings"`  // the stream's XQ.SET options
 	Groups    []Group `json:"groups"`
 	InAll     int     `json:"groups_in_all"`
+	Topic     *Topic  `json:"topic,omitempty"` // nil for a plain stream
 }
 
 // OnDisk describes a stream's cold entries, which have been moved from memory to disk.
@@ -192,6 +193,8 @@ type Group struct {
 	Blocked  bool   `json:"blocked_by_order,omitempty"` // the group lags because entries wait for their ORDERBY predecessor
 	Dead     uint64 `json:"dead_letters"`               // entries dead-lettered since the group was created
 	Rules    Rules  `json:"rules,omitzero"`
+
+	Shards []GroupShard `json:"shards,omitempty"` // only if a single topic was requested
 }
 
 // IsQueue reports whether the group is a work queue, which redelivers unfinished entries to other consumers.

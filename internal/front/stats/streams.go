@@ -7,6 +7,15 @@ type Streams struct {
 	Shown      []Stream // streams with late groups first, then those with the most new entries
 	NotShown   int
 	Unreadable int // the subset of NotShown that the user may not read
+
+	// TopicParts holds each partition's part of each topic. Shown and NotShown include topics only after the parts are merged.
+	TopicParts []Stream `json:",omitzero"`
+}
+
+// StreamName identifies a stream or a topic.
+type StreamName struct {
+	Database int
+	Name     string
 }
 
 // Stream describes one stream. IDs are represented by their millisecond part.
@@ -25,11 +34,15 @@ type Stream struct {
 	Settings    []string // the stream's XQ.SET options
 	Groups      int
 	Shown       []Group // the first groups by name; if the list is truncated, late groups come first
+	Topic       *Topic  `json:",omitzero"` // nil for a plain stream
 
 	// Late and Rank determine the sort order: late streams first, then by descending rank.
 	Late bool
 	Rank uint64
 }
+
+// FullName returns the database and name of the stream.
+func (s *Stream) FullName() StreamName { return StreamName{s.Database, s.Name} }
 
 // DeadLetterStream is a stream that receives the entries that consumer groups have failed to process.
 type DeadLetterStream struct {
@@ -37,6 +50,7 @@ type DeadLetterStream struct {
 	Stream   string
 	Length   uint64
 	Last     uint64 // millisecond part of the last entry's ID
+	Partial  bool   // it is a topic, and Length lacks a shard
 }
 
 // Group is a consumer group of a stream.
@@ -56,7 +70,8 @@ type Group struct {
 	Unfinished time.Duration
 	Done       Done
 	Queue      Queue
-	Rules      Rules `json:",omitzero"`
+	Rules      Rules        `json:",omitzero"`
+	Shards     []GroupShard `json:",omitzero"` // only if a single topic was requested
 
 	Consumers int
 	Shown     []Consumer // the first consumers by name

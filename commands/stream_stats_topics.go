@@ -1,0 +1,199 @@
+package commands
+
+import (
+	"cmp"
+	"runtime"
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/front/stats"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// A topic's statistics are collected in parts, one from each partition. It can be ranked only after WholeTopics has merged them.
+
+func inTopic(s *keyspace.StreamValue) bool { return s.Shard() != nil || s.Definition() != nil }
+
+// HasTopics reports whether a view has a definition or a shard.
+func (vs Views) HasTopics() bool {
+	for _, v := range vs {
+		for i := range v.state.Databases() {
+			if v.state.DB(i).HasTopics() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// TopicParts returns the parts of all topics that match o.Match.
+func (vs Views) TopicParts(o StreamOptions) (all []stats.Stream) {
+	for one := range slices.Chunk(vs, 1) {
+		if !one.HasTopics() {
+			continue
+		}
+		var parts []stats.Stream
+		walkStreams(one, o.Now, func(v *View, db int, k *keyspace.Key, s *keyspace.StreamValue) {
+			active := s.Definition() != nil || s.Shard() != nil && s.Shard().Token == 0
+			if active && o.matches(topic.NameOf(k.Name()), s) {
+				parts = append(parts, topicPart(chosenStream{view: v, db: db, key: k}, o, maxShownConsumers))
+			}
+		})
+		all = append(all, stats.MergeTopics(parts)...)
+	}
+	return all
+}
+
+// topicPart returns the statistics of a definition or a shard. All shards select their groups and consumers alike, by name.
+func topicPart(c chosenStream, o StreamOptions, consumers int) stats.Stream {
+	defer runtime.Gosched() // do not delay clients
+	s := streamOf(c.key)
+	c.added = addedRecently(s, o.Now)
+	r := streamReporter{o, s.NumGroups(), consumers * s.NumGroups(), consumers}
+	f := r.stream(c)
+	f.Name = topic.NameOf(f.Name)
+	if d := s.Definition(); d != nil {
+		f.Topic = &stats.Topic{ID: uint64(d.ID), Shards: d.Shards, Key: d.Key, Defined: true, Unusable: !d.Usable()}
+		return f
+	}
+	shard := s.Shard()
+	f.Topic = &stats.Topic{ID: uint64(shard.ID), Shards: shard.Shards, Key: shard.Key}
+	f.Topic.Found = []stats.Shard{{Number: shard.Number, Length: f.Length, Added: f.Added}}
+	for i := range f.Shown {
+		g := &f.Shown[i]
+		g.Rules.Owner, g.Rules.Epoch = "", 0 // each shard has its own
+		if f.AddedEver == 0 {
+			g.EntriesRead = 0
+		}
+		if to := s.Group([]byte(g.Name)).Policy().DeadLetters; to != "" {
+			f.Topic.DeadLetters = append(f.Topic.DeadLetters, topic.NameOf(to))
+		}
+	}
+	return f
+}
+
+// TopicSpec returns the layout of the topic with a name, or nil if the views have no usable definition of it.
+func (vs Views) TopicSpec(db int, name []byte) *topic.Spec {
+	if d := streamOf(vs.key(db, name)).Definition(); d != nil && d.Usable() {
+		return &d.Spec
+	}
+	return nil
+}
+
+func (v *View) eachShard(db int, name []byte, spec *topic.Spec, fn func(*keyspace.Key, *keyspace.StreamValue)) {
+	for i := range spec.Shards {
+		k := Views{v}.key(db, spec.ShardKey(string(name), i))
+		if s := streamOf(k); s.Shard().Serves(spec.ID) {
+			fn(k, s)
+		}
+	}
+}
+
+// PartsOfTopic returns the shards of one topic as parts, with the details that are shown for a single stream.
+func (vs Views) PartsOfTopic(db int, name []byte, spec *topic.Spec, o StreamOptions) (all []stats.Stream) {
+	for _, v := range vs {
+		var parts []stats.Stream
+		v.eachShard(db, name, spec, func(k *keyspace.Key, s *keyspace.StreamValue) {
+			f := topicPart(chosenStream{view: v, db: db, key: k}, o, maxShownSingleStream)
+			addShardDetails(&f, s)
+			parts = append(parts, f)
+		})
+		all = append(all, stats.MergeTopics(parts)...)
+	}
+	return all
+}
+
+func addShardDetails(f *stats.Stream, s *keyspace.StreamValue) {
+	addRuleDetails(f, s)
+	for i := range f.Shown {
+		shown := &f.Shown[i]
+		g := s.Group([]byte(shown.Name))
+		shown.Shards = []stats.GroupShard{{
+			Number: s.Shard().Number, Lag: shown.Lag, Pending: shown.Pending, LastDelivered: g.LastID().String(), Owner: g.Name(g.Rules().Owner()),
+		}}
+		if s.Len() == 0 { // a field is missing in the topic if it is missing in all shards
+			shown.Rules.MissingFields = fieldsOfRules(g.Policy())
+		}
+	}
+}
+
+// WholeTopic merges the results of PartsOfTopic.
+func WholeTopic(db int, name []byte, spec *topic.Spec, parts []stats.Stream) *stats.Stream {
+	f := &stats.Stream{Database: db, Name: string(name), Topic: &stats.Topic{ID: uint64(spec.ID), Shards: spec.Shards, Key: spec.Key, Defined: true}}
+	for i := range parts {
+		f.AddPart(&parts[i])
+	}
+	limits := streamReporter{groups: maxShownSingleStream, consumers: maxShownSingleStream, perGroup: maxShownSingleStream}
+	limits.truncate(f)
+	for i := range f.Shown {
+		g := &f.Shown[i]
+		slices.SortFunc(g.Shards, func(a, b stats.GroupShard) int { return cmp.Compare(a.Number, b.Number) })
+		slices.SortStableFunc(g.Rules.Backlogs, func(a, b stats.Backlog) int { return cmp.Compare(b.Entries, a.Entries) })
+		g.Rules.Backlogs = g.Rules.Backlogs[:min(len(g.Rules.Backlogs), maxShownBacklogs)]
+		if f.Length == 0 {
+			g.Rules.MissingFields = nil
+		}
+	}
+	return f
+}
+
+// WholeTopics merges the results of TopicParts, and sets the rank of each topic. Shards without a definition are about to be dropped,
+// so they are omitted, unless the definition may be in a partition that has not responded.
+func WholeTopics(parts []stats.Stream, by StreamOrder, allResponded bool) []stats.Stream {
+	topics := slices.DeleteFunc(stats.MergeTopics(parts), func(f stats.Stream) bool { return f.Topic.Unusable || allResponded && !f.Topic.Defined })
+	for i := range topics {
+		rankTopic(&topics[i], by)
+	}
+	return topics
+}
+
+// rankTopic is the equivalent of StreamOptions.valueOf. An incomplete topic needs attention, like a late one.
+func rankTopic(f *stats.Stream, by StreamOrder) {
+	switch by {
+	case ByNeed, ByAdded:
+		f.Rank = f.Added
+	case ByEntries:
+		f.Rank = f.Length
+	}
+	f.Late = by == ByNeed && f.Topic.Missing() > 0
+	for i := range f.Shown {
+		g := &f.Shown[i]
+		switch by {
+		case ByNeed:
+			f.Late = f.Late || g.Late
+		case ByLag:
+			f.Rank = max(f.Rank, uint64(g.Lag))
+		case ByPending:
+			f.Rank = max(f.Rank, uint64(g.Pending))
+		case ByBehind:
+			f.Rank = max(f.Rank, uint64(max(g.Behind, g.Stuck)))
+		}
+	}
+}
+
+// truncate applies the limits on groups and consumers to a merged topic.
+func (r *streamReporter) truncate(f *stats.Stream) {
+	if len(f.Shown) > r.groups {
+		slices.SortStableFunc(f.Shown, func(a, b stats.Group) int { return cmp.Compare(Yes(b.Late), Yes(a.Late)) })
+		f.Shown = f.Shown[:r.groups]
+	}
+	r.groups -= len(f.Shown)
+	for i := range f.Shown {
+		g := &f.Shown[i]
+		g.Shown = g.Shown[:min(len(g.Shown), r.consumers, r.perGroup)]
+		r.consumers -= len(g.Shown)
+	}
+}
+
+// CountInShards is CountEntries for a topic. It returns the count of each shard in the views.
+func (vs Views) CountInShards(db int, name []byte, spec *topic.Spec, start, end streams.ID) (counts map[int]uint64, err error) {
+	defer streams.Catch(&err)
+	counts = map[int]uint64{}
+	for _, v := range vs {
+		v.eachShard(db, name, spec, func(_ *keyspace.Key, s *keyspace.StreamValue) {
+			counts[s.Shard().Number] = countBetween(s.Stream, start, end)
+		})
+	}
+	return counts, nil
+}

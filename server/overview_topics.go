@@ -1,0 +1,125 @@
+package server
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/front/stats"
+	"github.com/millrace-io/millrace/internal/state/topic"
+)
+
+var errShardUnavailable = errors.New("CLUSTERDOWN a shard of the topic is unavailable")
+
+// topicReporter collects the statistics of topics from all partitions.
+type topicReporter struct{ n *Node }
+
+// topicParts returns the parts of topics in the answers. It omits the shards of partitions without a leader, whose local replicas may
+// be stale, so all nodes report the same shards as unavailable.
+func (r topicReporter) topicParts(answers []viewAnswer) (parts []stats.Stream) {
+	for i := range answers {
+		parts = append(parts, answers[i].Streams.TopicParts...)
+	}
+	if r.n.membership == nil || len(parts) == 0 {
+		return parts
+	}
+	topology := r.n.topology()
+	for i := range parts {
+		t := parts[i].Topic
+		if len(t.Found) > 0 && isLeaderless(topology, topic.Spec{Shards: t.Shards}.Slot(t.Found[0].Number)) {
+			t.Found = nil
+			parts[i] = stats.Stream{Database: parts[i].Database, Name: parts[i].Name, Groups: parts[i].Groups, Topic: t}
+		}
+	}
+	return parts
+}
+
+func isLeaderless(t *commands.Topology, slot uint16) bool {
+	p := t.Owner(slot)
+	return p != nil && p.Leader == 0
+}
+
+// topicSpecOf returns the layout of the topic that a query for one stream has found, or nil.
+func topicSpecOf(answers []viewAnswer) (spec *topic.Spec) {
+	for i := range answers {
+		spec = cmp.Or(spec, answers[i].Topic)
+	}
+	return spec
+}
+
+// allTopics returns the statistics of the cluster's topics. Some may lack shards.
+func (r topicReporter) allTopics() []stats.Stream {
+	q := viewQuestion{OnlyTopics: true}
+	answers, err := r.n.askViews(q, r.n.remotePartitions(&q))
+	return commands.WholeTopics(r.topicParts(answers), commands.ByNeed, err == nil)
+}
+
+// streamMetrics returns the streams and topics whose names are in the partitions that this node leads, so one node reports each.
+func (r topicReporter) streamMetrics() stats.Streams {
+	own := r.n.partitions.Stats.Streams()
+	led := map[stats.StreamName]bool{}
+	for i := range own.TopicParts {
+		if part := &own.TopicParts[i]; part.Topic.Defined {
+			led[part.FullName()] = true
+		}
+	}
+	if len(led) == 0 {
+		return own
+	}
+	topics := slices.DeleteFunc(r.allTopics(), func(f stats.Stream) bool { return !f.Topic.Defined || !led[f.FullName()] })
+	return commands.MergeStreams([]stats.Streams{own, {Shown: topics}}, commands.StreamOptions{Most: r.n.live.Config().MetricsStreams})
+}
+
+// topicStats returns the statistics of q.Topic.
+func (r topicReporter) topicStats(q viewQuestion) *stats.Stream {
+	answers, _ := r.n.askViews(q, r.n.remotePartitions(&q)) // the result reports the shards that it lacks
+	return commands.WholeTopic(q.DB, q.Key, q.Topic, r.topicParts(answers))
+}
+
+// countInTopic counts entries of q.Topic. It fails unless all shards respond.
+func (r topicReporter) countInTopic(q viewQuestion) (total uint64, err error) {
+	answers, err := r.n.askViews(q, r.n.remotePartitions(&q))
+	counts := map[int]uint64{}
+	for _, a := range answers {
+		if a.Err != "" {
+			return 0, errors.New(a.Err)
+		}
+		maps.Copy(counts, a.ShardCounts)
+	}
+	if len(counts) < q.Topic.Shards {
+		return 0, cmp.Or(err, errShardUnavailable)
+	}
+	for _, count := range counts {
+		total += count
+	}
+	return total, nil
+}
+
+// placedShards lists all shards of a topic, with their partitions and leaders.
+func (r topicReporter) placedShards(t *stats.Topic) []overview.Shard {
+	shards, spec, topology := overview.ShardsOf(t), topic.Spec{Shards: t.Shards}, r.n.topology()
+	for i := range shards {
+		s := &shards[i]
+		s.Partition = int(r.n.partitions.Router.PartitionOf(spec.Slot(i)))
+		if r.n.membership == nil {
+			s.Node = r.n.addrs.first()
+		} else if p := topology.Partition(s.Partition); p != nil {
+			s.Node = clientAddrOf(topology.Node(p.Leader))
+		}
+	}
+	return shards
+}
+
+// clientAddrOf returns the address at which clients reach a node, or "" for nil.
+func clientAddrOf(node *commands.ClusterNode) string {
+	switch {
+	case node == nil:
+		return ""
+	case node.Client.Port == 0:
+		return node.TLS.String()
+	}
+	return node.Client.String()
+}
