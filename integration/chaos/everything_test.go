@@ -17,7 +17,7 @@ import (
 	"github.com/millrace-io/millrace/internal/suite"
 )
 
-// One cluster uses all features: packs, splits, merges, moves, node removal, an encrypted archive, a standby, queues and scripts.
+// One cluster uses all features: packs, splits, merges, moves, node removal, an encrypted archive, a standby, queues, topics and scripts.
 // After the faults it must recover, stay within its resource bounds, and report accurate status on every node.
 func TestChaosWithEverything(t *testing.T) {
 	suite.Heavy(t, suite.Trials, "takes five minutes; TestEverything of package sim has the same scenario")
@@ -31,6 +31,7 @@ func TestChaosWithEverything(t *testing.T) {
 	}
 	standby := newCluster(t, keptOnFailure(t), 2, append(archiving, "--follow")...)
 	r := newRound(t, c, *seed)
+	r.topics = true
 	r.before = func() error { return workload.InOrder(r.killAtEachStep, r.restartWhileRemoved) }
 	if r.failed(r.run()) {
 		return

@@ -99,6 +99,9 @@ func (r *round) clean() error {
 	for _, op := range r.ops {
 		keys[op.Key] = true
 	}
+	if r.topic != nil {
+		keys[r.topic.Key] = true
+	}
 	for key := range keys {
 		if err := c.Del(r.t.Context(), key).Err(); err != nil {
 			return fmt.Errorf("clean up after the round: %w", err)

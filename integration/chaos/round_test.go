@@ -26,16 +26,18 @@ type round struct {
 	seed    uint64
 	name    string // prefix of its keys
 	load    *workload.Workload
-	events  []string     // descriptions of the injected faults
-	ops     []history.Op // set after the clients have stopped
-	away    int          // the node that clients avoid, or -1 for none
-	jumps   bool         // clocks jump, so idle times are not checked
-	changes bool         // nodes join and leave during the faults
-	before  func() error // runs under load, before the random faults; may be nil
+	events  []string        // descriptions of the injected faults
+	ops     []history.Op    // set after the clients have stopped
+	away    int             // the node that clients avoid, or -1 for none
+	jumps   bool            // clocks jump, so idle times are not checked
+	changes bool            // nodes join and leave during the faults
+	topics  bool            // the clients also use a topic
+	topic   *workload.Topic // set by startTopic
+	before  func() error    // runs under load, before the random faults; may be nil
 }
 
 func newRound(t *testing.T, c *cluster, seed uint64) *round {
-	return &round{t: t, cluster: c, seed: seed, name: fmt.Sprint("r", seed), away: -1}
+	return &round{t: t, cluster: c, seed: seed, name: fmt.Sprint("r", seed), away: -1, topics: *withTopics}
 }
 
 // begin starts the clients.
@@ -60,12 +62,12 @@ func (r *round) connect(rng *rand.Rand) (workload.Conn, error) {
 	return r.cluster.connect(r.pickNode(rng)), nil
 }
 
-// drain waits until all jobs of a work queue are done or dead.
-func (r *round) drain(q *workload.Queue) error {
+// drain waits until the clients of a work queue or a topic have processed everything.
+func (r *round) drain(drained func(workload.Conn) error) error {
 	c := r.cluster.connect(0)
 	defer c.Close()
 	for began := time.Now(); ; {
-		err := q.Drain(c)
+		err := drained(c)
 		if err == nil || time.Since(began) > resumeIn {
 			return err
 		}
@@ -90,9 +92,13 @@ func (r *round) run() []string {
 	if _, err := workload.One(c, "CONFIG", "SET", "stream-node-max-entries", "7"); err != nil {
 		return []string{err.Error()}
 	}
-	stopMoves, err := r.keepMoving(c)
+	stopTopic, err := r.startTopic(c)
 	if err != nil {
 		return []string{err.Error()}
+	}
+	stopMoves, err := r.keepMoving(c)
+	if err != nil {
+		return []string{errors.Join(err, stopTopic()).Error()}
 	}
 	q.Start()
 	saved, watching := newBackups(r), newWitnesses(r)
@@ -110,9 +116,10 @@ func (r *round) run() []string {
 		resumed, err = r.resumed()
 	}
 	if err == nil {
-		err = r.drain(q)
+		err = r.drain(q.Drain)
 	}
 	q.Stop()
+	err = errors.Join(err, stopTopic())
 	r.ops = r.load.Stop()
 	untrue := watching.end()
 	if err != nil {
@@ -212,6 +219,7 @@ func (r *round) check() []string {
 		return []string{fmt.Sprint("read the final state: ", err)}
 	}
 	found, undecided := history.CheckAll(r.ops, final, checkTimeout)
+	found = append(found, r.checkTopic()...)
 	if undecided > 0 {
 		r.t.Logf("-seed %d: %d histories of keys were not decided within %v", r.seed, undecided, checkTimeout)
 	}

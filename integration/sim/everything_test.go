@@ -53,7 +53,7 @@ func (w *world) restartAtEachStep() error {
 	return nil
 }
 
-// One cluster uses all features: packs, splits, merges, moves, node removal, an encrypted archive, a standby, queues and scripts.
+// One cluster uses all features: packs, splits, merges, moves, node removal, an encrypted archive, a standby, queues, topics and scripts.
 // After the faults it must recover, stay within its resource bounds, and report accurate status on every node.
 func TestEverything(t *testing.T) {
 	suite.Heavy(t, suite.Trials, "takes a minute of CPU time; TestPartitionsChangeUnderFaults and TestArchiveUnderFaults have its parts")
@@ -78,15 +78,17 @@ func TestEverything(t *testing.T) {
 	})
 }
 
-// underAllFaults runs the clients and a work queue under faults, and returns the violations.
+// underAllFaults runs the clients, a work queue and a topic under faults, and returns the violations.
 func (w *world) underAllFaults() []string {
 	q := &workload.Queue{Seed: w.seed, AckWait: 2 * time.Second, Connect: func(rng *rand.Rand) (workload.Conn, error) { return w.connect(rng.IntN(w.nodes)) }}
 	err := w.with(0, q.Create)
 	if err == nil {
 		q.Start()
 		err = w.withPacks(func() error {
-			return w.withMoves(func() error {
-				return workload.InOrder(w.restartAtEachStep, w.restartWhileRemoved, func() error { return w.injectFaults(steady(), *faultCount/2) })
+			return w.withTopic(func() error {
+				return w.withMoves(func() error {
+					return workload.InOrder(w.restartAtEachStep, w.restartWhileRemoved, func() error { return w.injectFaults(steady(), *faultCount/2) })
+				})
 			})
 		})
 		err = errors.Join(err, w.resumed())

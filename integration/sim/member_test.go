@@ -26,7 +26,8 @@ type member struct {
 	bus, addr string
 	disk      *vfs.Mem // disk of the current or next process
 	clock     atomic.Int64
-	process   *process // nil while the node is down
+	skew      time.Duration // the offset of its clock after a boot
+	process   *process      // nil while the node is down
 	dead      []*process
 	table     *commands.Table // command table of the version that it runs; nil for the current version
 }
@@ -69,7 +70,7 @@ func (m *member) start() {
 	ctx, cancel := context.WithCancel(context.Background())
 	p := &process{m: m, disk: m.disk, cancel: cancel, ready: make(chan struct{}), done: make(chan struct{})}
 	m.process = p
-	m.clock.Store(0) // a machine sets its clock when it boots
+	m.clock.Store(int64(m.skew)) // a machine sets its clock when it boots
 	m.w.trace.note("node %s%d starts", m.w.name, m.i)
 	c := m.config()
 	go func() {

@@ -57,10 +57,15 @@ func searches() ([]search, error) {
 	}
 	return []search{
 		{"chaos", []test{{pkgDir: "integration/chaos", run: "^TestChaos$", args: "-seed=% -backups"}}},
-		{"chaos, four partitions", []test{{pkgDir: "integration/chaos", run: "^TestChaos$", args: "-seed=% -partitions=4 -backups"}}},
+		{"chaos, four partitions", []test{{pkgDir: "integration/chaos", run: "^TestChaos$", args: "-seed=% -partitions=4 -backups -topics"}}},
 		{"chaos while partitions change", []test{{pkgDir: "integration/chaos", run: "^TestChaosWhilePartitionsChange$", args: "-seed=% -nodes=5"}}},
 		{"partitions split, merge and move", []test{{pkgDir: "integration/sim", run: "^Test.*PartitionsChange", args: "-seed=% -faults=8"}}},
-		{"chaos across takeovers", []test{{pkgDir: "integration/chaos", run: "^TestChaosAcrossTakeovers$", args: "-seed=% -partitions=3 -takeovers=3"}}},
+		{"topics", []test{
+			{pkgDir: "integration/sim", run: "^TestTopic(UnderFaults|WhileShardsMove)$", args: "-seed=% -faults=8"},
+			{pkgDir: "integration/chaos", run: "^TestChaosWhilePartitionsChange$", args: "-seed=% -nodes=5 -topics"},
+			{pkgDir: "integration/chaos", run: "^TestChaosOnBadDisks$", args: "-seed=% -partitions=3 -topics"},
+		}},
+		{"chaos across takeovers", []test{{pkgDir: "integration/chaos", run: "^TestChaosAcrossTakeovers$", args: "-seed=% -partitions=3 -takeovers=3 -topics"}}},
 		{"archive and standby", []test{{pkgDir: "integration/sim", run: "^Test(ArchiveUnderFaults|SwitchesLoseNothing|NoSplitBrain|PromoteWaitsForSilence|DemotionWithoutABucket|FullDiskMakesANamedGap)$", args: "-seed=%"}}},
 		{"everything on", []test{
 			{pkgDir: "integration/sim", run: "^TestEverything$", args: "-seed=%"},

@@ -35,6 +35,9 @@ var bugs = []struct{ name, dir, test string }{
 	{broken.ForwardedRunsTwice, "integration/sim", "TestForwardedWritesRunOnce"},
 	{broken.EmptyPlaceGivesLease, "integration/sim", "TestEmptyArchiveLocationGivesNoLease"},
 	{broken.TakeoverDoesNotWait, "integration/sim", "TestTakeoverWaitsForTheLease"},
+	{broken.NoFloor, "integration/sim", "TestTopicCursorSurvivesClockSkew"},
+	{broken.StaleDefinition, "integration/sim", "TestTopicIsRecreatedBehindACache"},
+	{broken.ShardMovesEarly, "integration/sim", "TestTopicShardWaitsForItsOwner"},
 	{broken.SkipPackDirectorySync, "storage/packs", "TestCrashLosesNoPack"},
 	{broken.SkipVoteSync, "storage/log", "TestVoteIsSyncedWhateverTheMode"},
 }

@@ -5,6 +5,8 @@
 // Every operation is recorded in a history.Log, and the workload follows the rules of package history: each payload is sent once, a
 // connection is closed after an operation with an unknown outcome, and streams are append-only.
 //
+// [Queue], [Topic] and [Moves] have their own clients and checks.
+//
 // The seed determines what each client sends, given the same replies.
 //
 // The caller provides connections to the nodes, as a [Conn] that never retries. The package reads no configuration, does not manage

@@ -94,18 +94,8 @@ func (q *Queue) Start() {
 		roles = append(roles, (*queueClient).publish)
 	}
 	for i, turn := range roles {
-		c := &queueClient{Queue: q, rng: rand.New(rand.NewPCG(q.Seed, 1000+uint64(i))), name: fmt.Sprint("c", i)}
-		q.work.Go(func() {
-			defer c.close()
-			for {
-				select {
-				case <-q.over:
-					return
-				case <-time.After(time.Duration(c.rng.Int64N(int64(100 * time.Millisecond)))):
-					turn(c)
-				}
-			}
-		})
+		c := &queueClient{Queue: q, session: newSession(q.Connect, q.Seed, 1000+i), name: fmt.Sprint("c", i)}
+		q.work.Go(func() { c.repeat(q.over, 100*time.Millisecond, func() { turn(c) }) })
 	}
 }
 
@@ -142,38 +132,12 @@ func (q *Queue) Stop() {
 	q.work.Wait()
 }
 
-// queueClient is a client that reconnects when a reply is lost.
+// queueClient is a producer or a worker of a Queue.
 type queueClient struct {
 	*Queue
-	rng  *rand.Rand
-	conn Conn
+	*session
 	name string
 	made int
-}
-
-func (c *queueClient) close() {
-	if c.conn != nil {
-		_ = c.conn.Close()
-		c.conn = nil
-	}
-}
-
-// do runs a command, and also returns its call time.
-func (c *queueClient) do(args ...string) (reply any, called time.Time, err error) {
-	called = time.Now()
-	if c.conn == nil {
-		conn, err := c.Connect(c.rng)
-		if err != nil {
-			return nil, called, err
-		}
-		c.conn = conn
-	}
-	reply, err = One(c.conn, args...)
-	var refused Error
-	if err != nil && !errors.As(err, &refused) {
-		c.close()
-	}
-	return reply, called, err
 }
 
 // update updates the record of a job.
