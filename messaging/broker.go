@@ -8,8 +8,8 @@ import (
 // Broker is a connection to a messaging system. Programs pass it to a Producer or a Consumer, and do not call its methods directly.
 type Broker interface {
 	// Publish makes a single attempt. It returns nil once the system has acknowledged all messages, if the system sends
-	// acknowledgements. The caller has set IDs and times. Messages of one topic are stored in order. If Classify returns Hopeless for
-	// the error, the failure is permanent and must not be retried.
+	// acknowledgements. The caller has set IDs and times. Messages of one topic are stored in order, at least for each key. If Classify
+	// returns Hopeless for the error, the failure is permanent and must not be retried.
 	Publish(ctx context.Context, msgs ...Message) error
 	// Subscribe joins the group of s, and creates the group if it does not exist.
 	Subscribe(ctx context.Context, s Subscription) (Source, error)

@@ -16,6 +16,7 @@ type Message struct {
 	Headers map[string]string
 	Time    time.Time // publish time; Publish sets it if it is zero
 	Attempt int       // set on delivery, starting at 1
+	Shard   int       // set on delivery from a sharded Millrace topic, starting at 0; Publish ignores it
 
 	// Repeated holds all values, in order, of each header that occurs more than once. Headers holds one of them. If a program changes
 	// or deletes that value, the others are not published.

@@ -27,6 +27,9 @@ type Rules struct {
 	KeyRate   Rate          // for each value of FairBy, or else for each Key
 	Expire    time.Duration // a message that is not delivered by this age becomes a dead letter
 	Exclusive bool          // one member receives all messages, and another takes over if it fails for Lease
+	// RatePerShard confirms that Rate applies to each shard of a sharded topic. Without it, Run rejects a Rate for such a topic.
+	// PriorityBy and Exclusive also apply to each shard.
+	RatePerShard bool
 }
 
 // KeyField stands for Message.Key in Rules.

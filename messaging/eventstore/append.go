@@ -10,6 +10,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -39,6 +40,9 @@ func (s *Store) Append(ctx context.Context, id string, expected int64, events ..
 		return 0, messaging.Permanent(fmt.Errorf("append to aggregate %q after version %d: the ID must not be empty, and the version must not be negative",
 			id, expected))
 	}
+	if s.Broker.Shards != 0 {
+		return 0, s.shardedError()
+	}
 	if len(events) == 0 {
 		return expected, nil
 	}
@@ -64,6 +68,8 @@ func (s *Store) Append(ctx context.Context, id string, expected int64, events ..
 		return s.Broker.Failure(err)
 	})
 	switch {
+	case err != nil && strings.Contains(err.Error(), "scripts cannot use topics"):
+		return 0, s.shardedError()
 	case err != nil && messaging.Classify(err) == messaging.Hopeless:
 		return 0, fmt.Errorf("append to %s: %w", id, err)
 	case err != nil:

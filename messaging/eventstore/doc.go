@@ -5,6 +5,8 @@
 // aggregate's version after that event. The topic holds the same events in the format of messaging.Producer, so a messaging.Consumer
 // of the topic receives the events of all aggregates. Snapshots are in the hash {topic}.snapshots.<id>.
 //
+// The topic must be a plain stream, not a sharded one: a script writes to it and to the aggregate atomically.
+//
 // Invariants:
 //
 //  1. Append is atomic: its events are all stored, in the aggregate and in the topic, or none is.

@@ -23,12 +23,16 @@ type Broker struct {
 	// even if they are unread.
 	MaxLen int64
 	MaxAge time.Duration
+	// Shards, if not 0, creates missing topics with this many shards, which spread over the partitions of a cluster. It is a power of two
+	// up to 256, and needs Millrace 0.4.0 on every node. Message.Key selects the shard. Existing topics are used as they are, with or
+	// without Shards. MaxLen applies to each shard.
+	Shards int
 
 	client redis.UniversalClient
 
 	mu         sync.Mutex
-	server     *capabilities   // nil if not known yet
-	configured map[string]bool // topics whose settings were sent to the server
+	server     *capabilities     // nil if not known yet
+	configured map[string]layout // topics whose settings were sent to the server
 }
 
 // Open returns a Broker for the server at url, such as "redis://127.0.0.1:6379". It connects lazily.
@@ -45,7 +49,7 @@ func Open(url string) (*Broker, error) {
 // New returns a Broker that uses an existing client, which Close closes. The client's own retries should be disabled.
 func New(c redis.UniversalClient) *Broker {
 	silence(c)
-	return &Broker{client: c, configured: map[string]bool{}}
+	return &Broker{client: c, configured: map[string]layout{}}
 }
 
 // Client returns the client, for commands that package messaging does not cover.
@@ -64,7 +68,8 @@ func producer(id string) string {
 	return fmt.Sprintf("m%02x", h.Sum32()%producers)
 }
 
-// Publish implements messaging.Broker. The messages of a topic are added in one transaction: all or none.
+// Publish implements messaging.Broker. The messages of a topic are added in one transaction: all or none. In a sharded topic,
+// that holds for the messages of each key.
 func (b *Broker) Publish(ctx context.Context, msgs ...messaging.Message) error {
 	has, err := b.capabilities(ctx)
 	if err != nil {
@@ -75,7 +80,11 @@ func (b *Broker) Publish(ctx context.Context, msgs ...messaging.Message) error {
 		for n < len(msgs) && msgs[n].Topic == msgs[0].Topic {
 			n++
 		}
-		if err := b.add(ctx, has, msgs[:n]); err != nil {
+		err := b.add(ctx, has, msgs[:n])
+		if redis.HasErrorPrefix(err, "CROSSSLOT") { // the topic was recreated with shards, and the failure has dropped its cached layout
+			err = b.add(ctx, has, msgs[:n])
+		}
+		if err != nil {
 			return b.explain(ctx, err, msgs[:n])
 		}
 		msgs = msgs[n:]
@@ -84,8 +93,12 @@ func (b *Broker) Publish(ctx context.Context, msgs ...messaging.Message) error {
 }
 
 func (b *Broker) add(ctx context.Context, has *capabilities, msgs []messaging.Message) error {
-	if err := b.configureTopic(ctx, has, msgs[0].Topic); err != nil {
+	l, err := b.configureTopic(ctx, has, msgs[0].Topic)
+	if err != nil {
 		return err
+	}
+	if l.sharded() {
+		return b.addSharded(ctx, l, msgs)
 	}
 	adds := make([]*redis.XAddArgs, len(msgs))
 	for i := range msgs {
@@ -123,41 +136,62 @@ func (b *Broker) transaction(ctx context.Context, commands func(p redis.Pipeline
 	return err
 }
 
-// configureTopic sends the settings of a topic to the server, once.
-func (b *Broker) configureTopic(ctx context.Context, has *capabilities, topic string) error {
+// configureTopic sends the settings of a topic to the server, once, and returns the topic's layout.
+func (b *Broker) configureTopic(ctx context.Context, has *capabilities, topic string) (layout, error) {
 	b.mu.Lock()
-	done := b.configured[topic]
+	l, done := b.configured[topic]
 	b.mu.Unlock()
 	if done {
-		return nil
+		return l, nil
 	}
-	if has.queues && (b.MaxLen > 0 || b.MaxAge > 0) {
-		args := []any{"XQ.SET", topic}
-		if b.MaxLen > 0 {
-			args = append(args, "MAXLEN", b.MaxLen)
-		}
-		if b.MaxAge > 0 {
-			args = append(args, "MAXAGE", b.MaxAge.Milliseconds())
-		}
-		if err := b.client.Do(ctx, append(args, "ACKED")...).Err(); err != nil {
-			return b.Failure(err)
-		}
+	l, err := b.ensureTopic(ctx, has, topic)
+	if err != nil {
+		return l, err
 	}
-	if has.idempotent && b.Remember > 0 {
-		// XCFGSET needs an existing stream, so a temporary group is created with MKSTREAM. The group is destroyed again, because an
-		// unused group would keep entries from being deleted.
-		const maker = "messaging.maker"
-		err := b.transaction(ctx, func(p redis.Pipeliner) {
-			p.XGroupCreateMkStream(ctx, topic, maker, "0")
-			p.XGroupDestroy(ctx, topic, maker)
-			p.Do(ctx, "XCFGSET", topic, "IDMP-DURATION", int64(b.Remember/time.Second), "IDMP-MAXSIZE", has.maxIDMPSize)
-		})
-		if err != nil && !strings.HasPrefix(err.Error(), "BUSYGROUP") {
-			return b.Failure(err)
-		}
+	if err := b.setRetention(ctx, has, topic); err != nil {
+		return l, b.Failure(err)
+	}
+	if err := b.setDeduplication(ctx, has, topic, l); err != nil {
+		return l, b.Failure(err)
 	}
 	b.mu.Lock()
-	b.configured[topic] = true
+	b.configured[topic] = l
 	b.mu.Unlock()
-	return nil
+	return l, nil
+}
+
+func (b *Broker) setRetention(ctx context.Context, has *capabilities, topic string) error {
+	if !has.queues || b.MaxLen <= 0 && b.MaxAge <= 0 {
+		return nil
+	}
+	args := []any{"XQ.SET", topic}
+	if b.MaxLen > 0 {
+		args = append(args, "MAXLEN", b.MaxLen)
+	}
+	if b.MaxAge > 0 {
+		args = append(args, "MAXAGE", b.MaxAge.Milliseconds())
+	}
+	return b.client.Do(ctx, append(args, "ACKED")...).Err()
+}
+
+func (b *Broker) setDeduplication(ctx context.Context, has *capabilities, topic string, l layout) error {
+	if !has.idempotent || b.Remember <= 0 {
+		return nil
+	}
+	set := []any{"XCFGSET", topic, "IDMP-DURATION", int64(b.Remember / time.Second), "IDMP-MAXSIZE", has.maxIDMPSize}
+	if l.sharded() {
+		return b.client.Do(ctx, set...).Err()
+	}
+	// XCFGSET needs an existing stream, so a temporary group is created with MKSTREAM. The group is destroyed again, because an unused
+	// group would keep entries from being deleted.
+	const maker = "messaging.maker"
+	err := b.transaction(ctx, func(p redis.Pipeliner) {
+		p.XGroupCreateMkStream(ctx, topic, maker, "0")
+		p.XGroupDestroy(ctx, topic, maker)
+		p.Do(ctx, set...)
+	})
+	if err != nil && strings.HasPrefix(err.Error(), "BUSYGROUP") {
+		return nil
+	}
+	return err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
@@ -15,6 +16,7 @@ import (
 type capabilities struct {
 	queues      bool // the XQ commands
 	rules       bool // delivery rules in XQ.SET
+	shards      bool // XQ.TOPIC
 	idempotent  bool // XADD ... IDMP
 	claims      bool // XREADGROUP ... CLAIM
 	nacks       bool // XNACK
@@ -57,7 +59,10 @@ func capabilitiesOf(info string) *capabilities {
 		}
 	}
 	if millrace {
-		return &capabilities{queues: level >= 2, rules: level >= 4, idempotent: true, claims: true, nacks: true, maxCount: level >= 2, maxIDMPSize: 1_000_000}
+		return &capabilities{
+			queues: level >= 2, rules: level >= 4, shards: level >= 4,
+			idempotent: true, claims: true, nacks: true, maxCount: level >= 2, maxIDMPSize: 1_000_000,
+		}
 	}
 	since := func(wantMajor, wantMinor int) bool {
 		return major > wantMajor || major == wantMajor && minor >= wantMinor
@@ -79,7 +84,8 @@ func (b *Broker) Failure(err error) error {
 	}
 	b.mu.Lock()
 	b.server = nil
-	clear(b.configured)
+	// Configuring a sharded topic again would need all its partitions, so one that is down would stop the messages for the others.
+	maps.DeleteFunc(b.configured, func(_ string, l layout) bool { return !l.sharded() })
 	b.mu.Unlock()
 	reply := redis.Error(nil)
 	if !errors.As(err, &reply) || errors.Is(err, redis.Nil) {

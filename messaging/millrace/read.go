@@ -22,6 +22,8 @@ type reader struct {
 	client   redis.UniversalClient
 	maxBlock time.Duration
 	filter   *filter.Filter // nil if the server applies it
+	// layoutOf returns the layout of a topic from which entries were read.
+	layoutOf func(ctx context.Context, topic string) (layout, error)
 }
 
 func newReader(c redis.UniversalClient) reader {
@@ -61,8 +63,17 @@ func (r reader) read(ctx context.Context, command []any, block time.Duration, to
 		return nil, err
 	}
 	for _, topic := range topics {
+		if len(streams[topic]) == 0 {
+			continue
+		}
+		l, err := r.layoutOf(ctx, topic)
+		if err != nil {
+			return nil, err
+		}
 		for _, e := range streams[topic] {
-			out = append(out, e.delivery(topic, r.filter))
+			d := e.delivery(topic, r.filter)
+			l.locate(&d.Message, &e)
+			out = append(out, d)
 		}
 		delete(streams, topic) // a topic may be named twice
 	}

@@ -23,9 +23,21 @@ func checkRules(s *messaging.Subscription, has *capabilities) (*filter.Filter, e
 	return filter.ByField(s.Rules.Filter)
 }
 
+// checkRate rejects a Rate for the whole group that the server would apply to each of several shards.
+func checkRate(r *messaging.Rules, topic string, l layout) error {
+	if l.shards <= 1 || r.Rate == (messaging.Rate{}) || r.RatePerShard {
+		return nil
+	}
+	return fmt.Errorf("%w: Rules.Rate applies to each of the %d shards of %q: give the rate for one shard, and set RatePerShard",
+		errors.ErrUnsupported, l.shards, topic)
+}
+
 // appendRules appends the options of XQ.SET that select and order the messages.
-func (m *member) appendRules(args []any) []any {
-	r := &m.s.Rules
+func (m *member) appendRules(args []any, l layout) []any {
+	r := m.s.Rules
+	if r.FairBy == messaging.KeyField && l.key != "" {
+		r.FairBy = l.key
+	}
 	option := func(given bool, words ...any) {
 		if given {
 			args = append(args, words...)
@@ -34,12 +46,13 @@ func (m *member) appendRules(args []any) []any {
 	for _, t := range m.filter.Terms() {
 		option(m.has.rules, "FILTER", t.Field, t.Pattern)
 	}
-	option(r.FairBy == "" && r.PriorityBy == "", "ORDERBY", fieldKey)
+	option(r.FairBy == "" && r.PriorityBy == "" && l.orderField() != "", "ORDERBY", l.orderField())
 	option(r.Batch != 0, "BATCH", r.Batch)
 	option(r.FairBy != "", "FAIRBY", r.FairBy)
 	option(r.KeyLimit != 0, "KEYLIMIT", r.KeyLimit)
 	option(r.PriorityBy != "", "PRIORITYBY", r.PriorityBy)
 	option(r.Rate != messaging.Rate{}, "RATE", r.Rate.Count, r.Rate.Per.Milliseconds())
+	option(r.Rate != messaging.Rate{} && (r.RatePerShard || l.shards == 1), "PERSHARD")
 	option(r.KeyRate != messaging.Rate{}, "KEYRATE", r.KeyRate.Count, r.KeyRate.Per.Milliseconds())
 	option(r.Expire != 0, "EXPIRE", r.Expire.Milliseconds())
 	option(r.Exclusive, "EXCLUSIVE")

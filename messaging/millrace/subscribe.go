@@ -27,9 +27,11 @@ func (b *Broker) Subscribe(ctx context.Context, s messaging.Subscription) (messa
 		reader.filter = wanted
 	}
 	if s.Group == "" {
-		return b.listen(ctx, s, reader)
+		return b.listen(ctx, has, s, reader)
 	}
 	m := &member{Broker: b, reader: reader, filter: wanted, s: s, has: has, name: "m-" + rand.Text()[:12], queues: map[string]bool{}}
+	m.layouts = map[string]layout{}
+	m.reader.layoutOf = func(_ context.Context, topic string) (layout, error) { return m.layouts[topic], nil }
 	for _, topic := range s.Topics {
 		if err := m.join(ctx, topic); err != nil {
 			return nil, err
@@ -41,14 +43,15 @@ func (b *Broker) Subscribe(ctx context.Context, s messaging.Subscription) (messa
 // member is a consumer in a group.
 type member struct {
 	*Broker
-	reader reader
-	s      messaging.Subscription
-	filter *filter.Filter
-	has    *capabilities
-	name   string
-	queues map[string]bool // topics in which the group is a work queue
-	swept  time.Time       // when sweep last claimed the messages of dead members
-	turn   int             // counts reads, to choose the next topic if each is read separately
+	reader  reader
+	s       messaging.Subscription
+	filter  *filter.Filter
+	has     *capabilities
+	name    string
+	queues  map[string]bool   // topics in which the group is a work queue
+	layouts map[string]layout // as of the last join
+	swept   time.Time         // when sweep last claimed the messages of dead members
+	turn    int               // counts reads, to choose the next topic if each is read separately
 }
 
 // maxDeliveries is the largest number that DEADLETTER accepts.
@@ -56,11 +59,19 @@ const maxDeliveries = 1_000_000
 
 // join creates the group on a topic if it does not exist, and makes it a work queue if the server supports that.
 func (m *member) join(ctx context.Context, topic string) error {
+	l, err := m.ensureTopic(ctx, m.has, topic)
+	if err != nil {
+		return err
+	}
+	if err := checkRate(&m.s.Rules, topic, l); err != nil {
+		return messaging.Permanent(err)
+	}
+	m.layouts[topic] = l
 	from := "0"
 	if m.s.FromNow {
 		from = "$"
 	}
-	err := m.client.XGroupCreateMkStream(ctx, topic, m.s.Group, from).Err()
+	err = m.client.XGroupCreateMkStream(ctx, topic, m.s.Group, from).Err()
 	if err != nil && !strings.HasPrefix(err.Error(), "BUSYGROUP") {
 		return m.Failure(err)
 	}
@@ -76,7 +87,7 @@ func (m *member) join(ctx context.Context, topic string) error {
 		args = append(args, "DEADLETTER", attempts, deadTopic)
 		m.queues[topic] = true
 	}
-	return m.Failure(m.client.Do(ctx, m.appendRules(args)...).Err())
+	return m.Failure(m.client.Do(ctx, m.appendRules(args, l)...).Err())
 }
 
 // deadLetterTopic returns the dead-letter topic for a topic. By default it is in the same hash slot as the topic, so that the server
@@ -125,13 +136,16 @@ func (m *member) Close() error {
 // listener receives all new messages, without a group.
 type listener struct {
 	*Broker
-	reader reader
-	topics []string
-	last   []string // the last ID read from each topic
+	reader  reader
+	topics  []string
+	last    []string // the last ID read from each topic
+	has     *capabilities
+	layouts map[string]layout // of the topics that have had a message
 }
 
-func (b *Broker) listen(ctx context.Context, s messaging.Subscription, reader reader) (messaging.Source, error) {
-	l := &listener{Broker: b, reader: reader, topics: s.Topics}
+func (b *Broker) listen(ctx context.Context, has *capabilities, s messaging.Subscription, reader reader) (messaging.Source, error) {
+	l := &listener{Broker: b, reader: reader, topics: s.Topics, has: has, layouts: map[string]layout{}}
+	l.reader.layoutOf = l.layoutOf
 	for _, topic := range s.Topics {
 		newest, err := b.client.XRevRangeN(ctx, topic, "+", "-", 1).Result()
 		if err != nil {
@@ -144,6 +158,19 @@ func (b *Broker) listen(ctx context.Context, s messaging.Subscription, reader re
 		l.last = append(l.last, last)
 	}
 	return l, nil
+}
+
+// layoutOf reads the layout of a topic at its first message, because the topic need not exist before.
+func (l *listener) layoutOf(ctx context.Context, topic string) (layout, error) {
+	known, cached := l.layouts[topic]
+	if cached || !l.has.shards {
+		return known, nil
+	}
+	known, _, err := l.readLayout(ctx, topic)
+	if err == nil {
+		l.layouts[topic] = known
+	}
+	return known, err
 }
 
 // Receive implements messaging.Source.

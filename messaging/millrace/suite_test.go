@@ -13,12 +13,21 @@ import (
 
 func TestSuite(t *testing.T) {
 	t.Parallel()
-	s := millracetest.Run(t)
+	runSuite(t, millracetest.Run(t), 0)
+}
+
+func TestSuiteOnShardedTopics(t *testing.T) {
+	t.Parallel()
+	runSuite(t, millracetest.RunPartitioned(t, 4), 8)
+}
+
+func runSuite(t *testing.T, s *millracetest.Server, shards int) {
 	open := func(t testing.TB) messaging.Broker {
 		b, err := millrace.Open(s.URL())
 		if err != nil {
 			t.Fatal(err)
 		}
+		b.Shards = shards
 		return b
 	}
 	brokertest.Run(t, open, brokertest.Lacks{})
@@ -26,6 +35,11 @@ func TestSuite(t *testing.T) {
 	foreign := open(t).(*millrace.Broker).Client()
 	t.Cleanup(func() { _ = foreign.Close() })
 	brokertest.RunForeign(t, open, map[string]string{"h": "1"}, func(t testing.TB, topic, _ string, value []byte) {
+		if shards > 0 {
+			if err := foreign.Do(t.Context(), "XQ.TOPIC", topic, "SHARDS", 4).Err(); err != nil {
+				t.Fatal(err)
+			}
+		}
 		if err := foreign.XAdd(t.Context(), &redis.XAddArgs{Stream: topic, Values: []any{"data", value, "h", "1"}}).Err(); err != nil {
 			t.Fatal(err)
 		}

@@ -17,17 +17,25 @@ import (
 type Server struct {
 	Addr string // client address; unchanged by restarts
 
-	t     testing.TB
-	disk  *vfs.Mem
-	power *atomic.Bool // whether the disk has power
-	slept atomic.Int64 // total simulated suspend time, in ns
-	stop  func() error // stops the node
+	t          testing.TB
+	partitions int
+	disk       *vfs.Mem
+	power      *atomic.Bool // whether the disk has power
+	slept      atomic.Int64 // total simulated suspend time, in ns
+	stop       func() error // stops the node
 }
 
 // Run starts a server, and stops it when the test ends.
 func Run(t testing.TB) *Server {
 	t.Helper()
-	s := &Server{Addr: "127.0.0.1:0", t: t, disk: vfs.NewMem()}
+	return RunPartitioned(t, 0)
+}
+
+// RunPartitioned is like Run, with a number of partitions; 0 means the server's default. With several, a transaction over keys or shards
+// of different partitions fails as it would in production.
+func RunPartitioned(t testing.TB, partitions int) *Server {
+	t.Helper()
+	s := &Server{Addr: "127.0.0.1:0", t: t, partitions: partitions, disk: vfs.NewMem()}
 	s.start()
 	t.Cleanup(func() {
 		if err := s.stop(); err != nil {
@@ -79,6 +87,9 @@ func (s *Server) start() {
 	})
 	c := config.Default()
 	c.Dir, c.Addr, c.HTTPAddr, c.LogSegmentBytes = "/data", s.Addr, "", 1<<20
+	if s.partitions != 0 {
+		c.Partitions, c.AutoPartitions = s.partitions, false
+	}
 	sleeping := func() time.Duration { return time.Duration(s.slept.Load()) }
 	outside := server.Outside{FS: fs, Wall: func() time.Time { return time.Now().Add(sleeping()) }, Suspended: sleeping}
 

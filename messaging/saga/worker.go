@@ -30,12 +30,26 @@ func newWorker[S any](g *Saga[S]) *worker[S] {
 	if w.Logger == nil {
 		w.Logger = slog.New(slog.DiscardHandler)
 	}
-	w.Broker, w.Topics, w.Group = g.Store.Broker, []string{g.Store.Topic}, Group
+	w.Broker, w.Topics, w.Group = checkedBroker{g.Store.Broker, g.Store}, []string{g.Store.Topic}, Group
 	w.FromNow, w.DeadLetter = false, ""
 	w.Rules = messaging.Rules{Filter: w.Rules.Filter}
 	w.Retry.Attempts = -1 // a step that runs out of attempts must be undone; a dead letter would leave the saga unfinished
 	w.Handler, w.Classify = w.handle, w.class
 	return w
+}
+
+// checkedBroker subscribes only to a topic that the store can use. The Consumer retries the check while the server is down.
+type checkedBroker struct {
+	messaging.Broker
+	store *eventstore.Store
+}
+
+// Subscribe implements messaging.Broker.
+func (b checkedBroker) Subscribe(ctx context.Context, s messaging.Subscription) (messaging.Source, error) {
+	if err := b.store.Check(ctx); err != nil {
+		return nil, err
+	}
+	return b.Broker.Subscribe(ctx, s)
 }
 
 // classifiedError is an error with a fixed class, which bypasses classify.

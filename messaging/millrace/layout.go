@@ -1,0 +1,131 @@
+package millrace
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/messaging"
+)
+
+// layout describes how the server stores a topic. The zero value is a plain stream.
+type layout struct {
+	shards int
+	key    string // the field that selects the shard; empty if there is none
+}
+
+func (l layout) sharded() bool { return l.shards > 0 }
+
+// orderField returns the field by which a group can order the messages, or "" if there is none.
+func (l layout) orderField() string {
+	if l.sharded() {
+		return l.key
+	}
+	return fieldKey
+}
+
+// fields returns the entry for a message. Message.Key is the default for the field that selects the shard.
+func (l layout) fields(m *messaging.Message) []any {
+	fields := Fields(m)
+	if _, found := l.keyOf(fields); !found && l.key != "" && m.Key != "" {
+		fields = append(fields, l.key, m.Key)
+	}
+	return fields
+}
+
+// keyOf returns the value that selects the shard of an entry.
+func (l layout) keyOf(fields []any) (key string, found bool) {
+	for i := 0; l.key != "" && i < len(fields); i += 2 {
+		if fields[i] == l.key {
+			text, _ := fields[i+1].(string)
+			data, _ := fields[i+1].([]byte)
+			return text + string(data), true
+		}
+	}
+	return "", false
+}
+
+// shardModulus yields the shard of an entry from the sequence number in its ID.
+const shardModulus = 1000
+
+// locate sets the shard of a received message, and its key if another program wrote the entry.
+func (l layout) locate(m *messaging.Message, e *entry) {
+	if !l.sharded() {
+		return
+	}
+	_, text, _ := strings.Cut(e.id, "-")
+	sequence, _ := strconv.ParseUint(text, 10, 64) // the server has assigned the ID
+	m.Shard = int(sequence % shardModulus)
+	if m.Key != "" || l.key == "" {
+		return
+	}
+	if i := slices.IndexFunc(e.fields, func(f field) bool { return f.name == l.key }); i >= 0 {
+		m.Key = e.fields[i].value
+	}
+}
+
+// ShardsOf returns the number of shards of a topic. It returns 0 if the topic is a plain stream or does not exist, or if the user may
+// not run XQ.INFO.
+func (b *Broker) ShardsOf(ctx context.Context, topic string) (int, error) {
+	has, err := b.capabilities(ctx)
+	if err != nil || !has.shards {
+		return 0, err
+	}
+	l, _, err := b.readLayout(ctx, topic)
+	return l.shards, err
+}
+
+// readLayout asks the server for the layout of a topic. found is false if the topic does not exist, or the user may not ask.
+func (b *Broker) readLayout(ctx context.Context, topic string) (l layout, found bool, err error) {
+	info := redis.NewMapStringInterfaceCmd(ctx, "XQ.INFO", topic)
+	err = b.client.Process(ctx, info)
+	if redis.HasErrorPrefix(err, "no such key") || redis.HasErrorPrefix(err, "NOPERM") {
+		return l, false, nil
+	}
+	if err != nil {
+		return l, false, b.Failure(err)
+	}
+	shards, _ := info.Val()["shards"].(int64)
+	key, _ := info.Val()["key"].(string)
+	return layout{int(shards), key}, true, nil
+}
+
+// ensureTopic returns the layout of a topic. It creates a missing topic if that must have shards.
+func (b *Broker) ensureTopic(ctx context.Context, has *capabilities, topic string) (layout, error) {
+	if !has.shards && b.Shards == 0 {
+		return layout{}, nil
+	}
+	l, found, err := b.readLayout(ctx, topic)
+	if err != nil || found {
+		return l, err
+	}
+	l, err = b.newLayout(ctx, topic)
+	if err != nil || l.shards == 0 {
+		return l, err
+	}
+	args := []any{"XQ.TOPIC", topic, "SHARDS", l.shards}
+	if l.key != "" {
+		args = append(args, "KEY", l.key)
+	}
+	return l, b.Failure(b.client.Do(ctx, args...).Err())
+}
+
+// newLayout returns the layout for a missing topic. The server requires that a dead-letter topic has the layout of its source.
+func (b *Broker) newLayout(ctx context.Context, topic string) (layout, error) {
+	for _, source := range []string{tag(topic), strings.TrimSuffix(topic, ".dead")} {
+		if (&member{}).deadLetterTopic(source) != topic {
+			continue
+		}
+		l, found, err := b.readLayout(ctx, source)
+		if err != nil || found {
+			return l, err
+		}
+	}
+	if b.Shards == 0 {
+		return layout{}, nil
+	}
+	return layout{b.Shards, fieldKey}, nil
+}

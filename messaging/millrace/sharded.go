@@ -1,0 +1,102 @@
+package millrace
+
+import (
+	"context"
+	"errors"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/messaging"
+)
+
+var errTopicDeleted = errors.New("the sharded topic was deleted, and the next attempt recreates it")
+
+// addSharded adds messages to a sharded topic in one pipeline. The messages of each key are a transaction: otherwise one could fail
+// while a later one succeeds, and the retry would reverse their order.
+func (b *Broker) addSharded(ctx context.Context, l layout, msgs []messaging.Message) error {
+	topic := msgs[0].Topic
+	server, err := b.serverOf(ctx, topic)
+	if err != nil {
+		return b.Failure(err)
+	}
+	p := server.Pipeline()
+	for _, adds := range addsByKey(l, msgs) {
+		if len(adds) == 1 {
+			p.Do(ctx, adds[0]...)
+			continue
+		}
+		p.Do(ctx, "MULTI")
+		for _, add := range adds {
+			p.Do(ctx, add...)
+		}
+		p.Do(ctx, "EXEC")
+	}
+	err = pipelineError(p.Exec(ctx))
+	if cluster, is := b.client.(*redis.ClusterClient); is && err != nil {
+		cluster.ReloadState(ctx) // the client of one node follows no redirection
+	}
+	if errors.Is(err, redis.Nil) {
+		err = errTopicDeleted
+	}
+	err = b.Failure(err)
+	if errors.Is(err, errTopicDeleted) || messaging.Classify(err) == messaging.Hopeless {
+		b.mu.Lock()
+		delete(b.configured, topic)
+		b.mu.Unlock()
+	}
+	return err
+}
+
+// serverOf returns the client for the server of a topic. A client of several servers would send MULTI and EXEC to any of them.
+func (b *Broker) serverOf(ctx context.Context, topic string) (redis.Cmdable, error) {
+	switch c := b.client.(type) {
+	case *redis.ClusterClient:
+		return c.MasterForKey(ctx, topic)
+	case *redis.Ring:
+		return c.GetShardClientForKey(topic)
+	}
+	return b.client, nil
+}
+
+// addsByKey returns the XADD commands for each key. A message without a key is a group of its own. NOMKSTREAM keeps a deleted topic from
+// coming back as a plain stream.
+func addsByKey(l layout, msgs []messaging.Message) (groups [][][]any) {
+	groupOf := map[string]int{}
+	for i := range msgs {
+		identity, fields := msgs[i].Identity(), l.fields(&msgs[i])
+		key, keyed := l.keyOf(fields)
+		at, seen := groupOf[key]
+		if !keyed || !seen {
+			at = len(groups)
+			groups = append(groups, nil)
+		}
+		if keyed {
+			groupOf[key] = at
+		}
+		add := []any{"XADD", msgs[i].Topic, "NOMKSTREAM"}
+		if identity != "" {
+			add = append(add, "IDMP", producer(identity), identity)
+		}
+		groups[at] = append(groups[at], append(append(add, "*"), fields...))
+	}
+	return groups
+}
+
+// pipelineError returns err, or else the first error or null within the reply to an EXEC.
+func pipelineError(sent []redis.Cmder, err error) error {
+	if err != nil {
+		return err
+	}
+	for _, c := range sent {
+		replies, _ := c.(*redis.Cmd).Val().([]any)
+		for _, reply := range replies {
+			switch reply := reply.(type) {
+			case nil:
+				return redis.Nil
+			case error:
+				return reply
+			}
+		}
+	}
+	return nil
+}
