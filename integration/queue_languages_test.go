@@ -14,17 +14,20 @@ func TestWorkersInOtherLanguagesGoOn(t *testing.T) {
 	t.Parallel()
 	t.Run("python", func(t *testing.T) {
 		needs(t, "python3-redis", "/usr/bin/python3", "-c", "import redis")
-		workerRecovers(t, t.TempDir(), "python", "worker.py", "/usr/bin/python3")
+		onStreamAndTopic(t, func(t *testing.T, p *process, data string) {
+			workerRecovers(t, p, data, t.TempDir(), "python", "worker.py", "/usr/bin/python3")
+		})
 	})
 	t.Run("js", func(t *testing.T) {
-		workerRecovers(t, installNode(t, redisPrograms), "js", "worker-of-the-page.mjs", "node")
+		installed := installNode(t, redisPrograms)
+		onStreamAndTopic(t, func(t *testing.T, p *process, data string) {
+			workerRecovers(t, p, data, installed, "js", "worker-of-the-page.mjs", "node")
+		})
 	})
 }
 
 // workerRecovers runs the worker for a language in a directory that contains its dependencies.
-func workerRecovers(t *testing.T, baseDir, language, file, interpreter string) {
-	data := t.TempDir()
-	p := serve(t, data, "--addr", unsharedAddr(t))
+func workerRecovers(t *testing.T, p *process, data, baseDir, language, file, interpreter string) {
 	c := p.client()
 	add := func(to string) { mustDo(t, p.client(), "XADD", "jobs", "*", "task", "mail", "to", to) }
 	mustDo(t, c, "XGROUP", "CREATE", "jobs", "crew", "0", "MKSTREAM")

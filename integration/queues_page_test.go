@@ -50,14 +50,31 @@ func TestWorkerOfThePageRuns(t *testing.T) {
 		"../docs/build/go.md": {"XADD", "jobs", "*", "Task", "mail", "To", "ann"},
 	} {
 		t.Run(filepath.Base(path), func(t *testing.T) {
-			p := serve(t, t.TempDir())
-			worker := runCode(t, codeOn(t, path, "go", "127.0.0.1:6379", p.Addr))
-			mustDo(t, p.client(), job...)
-			if line, err := worker.ReadString('\n'); line != "mail ann\n" {
-				t.Errorf("the worker says %q, %v", line, err)
-			}
+			onStreamAndTopic(t, func(t *testing.T, p *process, _ string) {
+				worker := runCode(t, codeOn(t, path, "go", "127.0.0.1:6379", p.Addr))
+				c := p.client()
+				mustDo(t, c, job...)
+				if line, err := worker.ReadString('\n'); line != "mail ann\n" {
+					t.Errorf("the worker says %q, %v", line, err)
+				}
+				eventually(t, "the job is acknowledged", func() bool { return got(c.XPending(t.Context(), "jobs", "crew").Result())(t).Count == 0 })
+			})
 		})
 	}
+}
+
+// onStreamAndTopic runs a test on an empty node, and on one with four partitions and the topic jobs. data is the node's directory.
+func onStreamAndTopic(t *testing.T, test func(t *testing.T, p *process, data string)) {
+	t.Run("stream", func(t *testing.T) {
+		data := t.TempDir()
+		test(t, serve(t, data, "--addr", unsharedAddr(t)), data)
+	})
+	t.Run("topic", func(t *testing.T) {
+		data := t.TempDir()
+		p := serve(t, data, "--addr", unsharedAddr(t), "--partitions", "4")
+		mustDo(t, p.client(), "XQ.TOPIC", "jobs", "KEY", "to")
+		test(t, p, data)
+	})
 }
 
 // codeOn returns the first code block in a language on a page, with the server address in it replaced by a node's address.
