@@ -250,6 +250,7 @@ func List() []*Command {
 		&xqAlter,
 		&xqCancel,
 		&xqInfo,
+		&xqLayout,
 		&xqNack,
 		&xqPause,
 		&xqRange,

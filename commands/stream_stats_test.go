@@ -120,7 +120,7 @@ func TestTrackedStatsAreOfLargeStreams(t *testing.T) {
 	a := newApplier()
 	begin := a.now
 	kept := func() []stats.Stream {
-		kept, latest := commands.TrackedStats([]*commands.View{a.machine.View()}, a.now)
+		kept, latest := commands.TrackedStats([]*commands.View{a.machine.View()}, nil, a.now)
 		if want := time.Duration(a.now-begin) * time.Millisecond; latest != want {
 			t.Errorf("the latest group is %s behind, want %s", latest, want)
 		}

@@ -107,7 +107,7 @@ func checkTopicKeys(c *Call) error {
 // with other keys cannot, because later commands for those keys would overtake it.
 func checkTopicName(c *Call, keys int) error {
 	cmd := c.Command
-	forStreams := cmd.Categories&CatStream != 0 || cmd.In("memory")
+	forStreams := cmd.Categories&CatStream != 0 && cmd.Name != "xq.layout" || cmd.In("memory")
 	harmless := cmd.Flags&ReadOnly != 0 && !forStreams && cmd.Name != "dump" && !cmd.Has(Watches)
 	deletes := cmd.Name == "del" || cmd.Name == "unlink"
 	returns := c.Note == nil && cmd.TakesTopicNote()

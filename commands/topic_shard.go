@@ -184,6 +184,7 @@ func runShardFloor(c *Call) error {
 			shard := *s.Shard()
 			shard.Floor = floor
 			topicKeyForWrite(c, key).SetShard(&shard)
+			c.DB.Touch(c.DB.GetForWrite(key, c.Now)) // on a standby, more entries become readable
 		}
 	}
 	return appendStatuses(c)

@@ -57,7 +57,8 @@ func lagNeedsView(c *Call, s *keyspace.StreamValue) bool {
 func appendGroupCounters(c *Call, s *keyspace.StreamValue, g *groups.Group) {
 	read := g.EntriesRead()
 	lag, known := g.Lag(s.Stream)
-	if read < 0 && known && s.Shard() != nil { // one shard that has delivered nothing would hide the topic's total
+	if s.Shard() != nil && (read < 0 || !known) { // one unknown shard would hide the topic's total
+		lag, known = int64(groups.Undelivered(g, s.Stream).Entries), true
 		read = int64(s.EntriesAdded()) - lag
 	}
 	appendField(c, "entries-read")

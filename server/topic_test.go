@@ -55,6 +55,7 @@ func TestTopicRejectsWhatItCannotDo(t *testing.T) {
 			XADD t * k 1 => -2$
 			SET {t}s v
 			XQ.TOPIC t KEY k SHARDS 4 => OK
+			XQ.LAYOUT t => shards 4 key k
 			XQ.TOPIC t => exists with SHARDS 4 KEY k
 			XQ.TOPIC {t}s => holds a string
 			XQ.TOPIC u SHARDS 3 => power of two

@@ -37,6 +37,7 @@ func TestTopicBehavesLikeItsPlainTwin(t *testing.T) {
 		tw.add(rt)
 		rt.Repeat(map[string]func(*rapid.T){
 			"add": tw.add, "deliver": tw.deliver, "read": tw.read, "change": tw.change, "regroup": tw.regroup, "claim": tw.claim,
+			"lag": tw.lag,
 		})
 		tw.same(rt, "XRANGE s - +")
 		tw.same(rt, "XPENDING s g - + 1000")
@@ -64,8 +65,6 @@ func comparableReply(command string, reply any) any {
 		switch row, _ := e.([]any); {
 		case strings.HasPrefix(command, "XPENDING s g "):
 			row[2] = nil
-		case strings.HasPrefix(command, "XINFO GROUPS"):
-			list[i] = []any{row[1], row[5], row[11]}
 		case strings.HasPrefix(command, "XINFO CONSUMERS"):
 			list[i] = row[:4]
 		}
@@ -75,7 +74,7 @@ func comparableReply(command string, reply any) any {
 
 // oneOf runs a command in which #i is an ID, #n a small number and #c a consumer.
 func (tw *topicTwin) oneOf(rt *rapid.T, templates ...string) {
-	words := strings.Fields(rapid.SampledFrom(templates).Draw(rt, "command"))
+	words := strings.Fields(rapid.Permutation(templates).Draw(rt, "command")[len(templates)/2])
 	for i, word := range words {
 		if prefix, kind, found := strings.Cut(word, "#"); found {
 			values := map[string][]string{"i": tw.ids, "n": {"1", "2", "3", "7", "30"}, "c": {"ann", "bob"}}[kind]
@@ -114,7 +113,7 @@ func (tw *topicTwin) read(rt *rapid.T) {
 	tw.oneOf(rt, "XRANGE s #i + COUNT #n", "XRANGE s (#i #i", "XREVRANGE s #i - COUNT #n", "XRANGE s - + COUNT 0", "XLEN s",
 		"XREAD COUNT #n STREAMS s #i", "XREAD MAXCOUNT #n STREAMS s other s #i 0 #i", "XREAD STREAMS s >",
 		"XQ.RANGE s #i + COUNT #n FILTER n 1", "XQ.RANGE s - + REV COUNT #n FILTER k #n FILTER k #n", "XQ.SCHEDULED s - + COUNT #n",
-		"XPENDING s g", "XPENDING s g #i + #n", "XPENDING s g - + #n #c", "XPENDING s h", "XINFO GROUPS s", "XINFO CONSUMERS s g",
+		"XPENDING s g", "XPENDING s g #i + #n", "XPENDING s g - + #n #c", "XPENDING s h", "XINFO CONSUMERS s g",
 		"XREADGROUP GROUP g #c COUNT #n STREAMS s #i", "XREADGROUP GROUP g #c STREAMS s 0", "XREADGROUP GROUP h #c STREAMS s 0",
 		"TYPE s", "EXISTS s other", "KEYS *", "DBSIZE", "RANDOMKEY", "SCAN 0 COUNT 1000")
 }
@@ -156,6 +155,15 @@ func (tw *topicTwin) deliver(rt *rapid.T) {
 
 func (tw *topicTwin) claim(rt *rapid.T) {
 	tw.oneOf(rt, "XAUTOCLAIM s g #c 0 #i COUNT #n", "XAUTOCLAIM s g #c 0 0 COUNT #n JUSTID", "XAUTOCLAIM s x #c 0 0")
+}
+
+// lag compares with XQ.INFO, because XINFO GROUPS of a plain stream has no lag where Redis has none.
+func (tw *topicTwin) lag(rt *rapid.T) {
+	got := tw.topic.must(tw.t, "XINFO GROUPS s").([]any)[0].([]any)
+	want := tw.plain.must(tw.t, "XQ.INFO s g").([]any)[11].([]any)[0].([]any)
+	if got[5] != want[13] || got[11] != want[7] {
+		rt.Fatalf("pending or lag differs:\ntopic  %v\nstream %v", got, want)
+	}
 }
 
 func entriesRead(reply any) []any {

@@ -8,7 +8,7 @@
 // sequentially across all members. Without the XQ commands this package emulates that with Redis commands, except for the ordering
 // across members.
 //
-// A topic can also be sharded (XQ.TOPIC, or Broker.Shards). The package detects that with XQ.INFO. The topic's KEY then determines the
+// A topic can also be sharded (XQ.TOPIC, or Broker.Shards). The package detects that with XQ.LAYOUT. The topic's KEY then determines the
 // order. If KEY is a field other than key, that field and Message.Key are each other's default. A topic without a KEY keeps no order.
 //
 // It imports messaging.

@@ -68,7 +68,7 @@ func (l layout) locate(m *messaging.Message, e *entry) {
 }
 
 // ShardsOf returns the number of shards of a topic. It returns 0 if the topic is a plain stream or does not exist, or if the user may
-// not run XQ.INFO.
+// not run XQ.LAYOUT.
 func (b *Broker) ShardsOf(ctx context.Context, topic string) (int, error) {
 	has, err := b.capabilities(ctx)
 	if err != nil || !has.shards {
@@ -80,7 +80,7 @@ func (b *Broker) ShardsOf(ctx context.Context, topic string) (int, error) {
 
 // readLayout asks the server for the layout of a topic. found is false if the topic does not exist, or the user may not ask.
 func (b *Broker) readLayout(ctx context.Context, topic string) (l layout, found bool, err error) {
-	info := redis.NewMapStringInterfaceCmd(ctx, "XQ.INFO", topic)
+	info := redis.NewMapStringInterfaceCmd(ctx, "XQ.LAYOUT", topic)
 	err = b.client.Process(ctx, info)
 	if redis.HasErrorPrefix(err, "no such key") || redis.HasErrorPrefix(err, "NOPERM") {
 		return l, false, nil

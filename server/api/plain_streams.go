@@ -19,7 +19,7 @@ type plainStreams struct {
 	expires time.Time
 }
 
-// streamOfCaller includes the caller, because a topic counts as plain for a user who may not run XQ.INFO.
+// streamOfCaller includes the caller, because a topic counts as plain for a user who may not run XQ.LAYOUT.
 type streamOfCaller struct {
 	caller callerKey
 	stream string

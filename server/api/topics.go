@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"strings"
 
 	"github.com/gomodule/redigo/redis"
 	"google.golang.org/grpc/codes"
@@ -50,10 +51,11 @@ type layout struct {
 }
 
 // layoutOf returns the layout of a stream. A stream counts as plain if it does not exist, or if the user's permissions or the cluster's
-// feature level do not allow XQ.INFO.
+// feature level do not allow XQ.LAYOUT.
 func (s *streams) layoutOf(ctx context.Context, stream string) (layout, error) {
-	reply, err := s.do(ctx, "XQ.INFO", stream)
-	if c := code(err); c == codes.NotFound || c == codes.PermissionDenied || c == codes.InvalidArgument {
+	reply, err := s.do(ctx, "XQ.LAYOUT", stream)
+	unknown := err != nil && strings.Contains(err.Error(), "XQ.LAYOUT") // a node of version 0.3.0 has the stream
+	if c := code(err); unknown || c == codes.NotFound || c == codes.PermissionDenied || c == codes.InvalidArgument {
 		return layout{}, nil
 	}
 	if err != nil {

@@ -871,7 +871,7 @@ type StreamInfo struct {
 	// The total number of entries ever added.
 	EntriesAdded int64 `protobuf:"varint,5,opt,name=entries_added,json=entriesAdded,proto3" json:"entries_added,omitempty"`
 	Groups       int64 `protobuf:"varint,6,opt,name=groups,proto3" json:"groups,omitempty"`
-	// The number of shards of a topic. 0 for a plain stream, and if the user may not run XQ.INFO.
+	// The number of shards of a topic. 0 for a plain stream, and if the user may not run XQ.LAYOUT.
 	Shards int32 `protobuf:"varint,7,opt,name=shards,proto3" json:"shards,omitempty"`
 	// The field that selects the shard of a topic's entry.
 	Key           string `protobuf:"bytes,8,opt,name=key,proto3" json:"key,omitempty"`
