@@ -26,6 +26,7 @@ type waits struct {
 
 	// polling is held while waiters are polled, because a poll writes to the waiter's request.
 	polling sync.Mutex
+	pass    uint64 // increases with each serveReady, and is never 0; guarded by polling
 
 	mu       sync.Mutex // guards the fields below, the fields of all waiters, and Request.waiter
 	registry *blocking.Registry
@@ -89,10 +90,11 @@ type waiter struct {
 	parked  bool        // the waiter is in no queue, because its request in another partition may be served
 	ended   ending      // why the wait has ended, if it ended while the waiter's retry was in flight
 	done    func(unblocked bool)
+	idleIn  uint64 // the last waits.pass in which a poll found nothing; guarded by waits.polling
 }
 
 func (w *waits) init(host waitsHost) {
-	w.host, w.all = host, make(map[*waiter]struct{})
+	w.host, w.all, w.pass = host, make(map[*waiter]struct{}), 1
 	w.registry, w.proposed, w.poke = blocking.NewRegistry(), make(map[queueKey][]*waiter), syncx.NewSignal()
 }
 

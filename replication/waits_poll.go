@@ -6,13 +6,15 @@ import (
 	"github.com/millrace-io/millrace/internal/state/blocking"
 )
 
-// serveReady polls the waiters of keys. It is called by the apply goroutine after each entry, and by the polling goroutine.
+// serveReady polls the waiters of keys. It is called by the apply goroutine after each entry, and by the polling goroutine. A poll
+// examines all keys of its waiter, so one that finds nothing is not repeated for the next key.
 func (w *waits) serveReady(keys []blocking.Signal) {
 	if w.none() {
 		return
 	}
 	w.polling.Lock()
 	defer w.polling.Unlock()
+	w.pass++
 	for _, k := range keys {
 		if k.IsAddressed() {
 			w.serveGroups(k)
@@ -48,7 +50,7 @@ func (w *waits) serveShared(k blocking.Key) {
 	w.registry.EachShared(k, func(bw *blocking.Waiter) { all = append(all, bw.Owner.(*waiter)) })
 	w.mu.Unlock()
 	for _, wt := range all {
-		if w.poll(wt) != mustLog {
+		if wt.idleIn == w.pass || w.poll(wt) != mustLog {
 			continue
 		}
 		if reserved, _ := w.reserve(wt); reserved {
@@ -78,7 +80,7 @@ func (w *waits) serveFirst(k blocking.Signal, each func(*blocking.Registry, bloc
 			first = append(first, bw.Owner.(*waiter))
 		})
 		// Of the waiters with the same condition, only one is polled at a time. The others continue after that poll.
-		first = slices.DeleteFunc(first, func(wt *waiter) bool { return !w.registry.BeginPoll(&wt.Waiter) })
+		first = slices.DeleteFunc(first, func(wt *waiter) bool { return wt.idleIn == w.pass || !w.registry.BeginPoll(&wt.Waiter) })
 		w.mu.Unlock()
 		for _, wt := range first {
 			switch w.poll(wt) {
@@ -122,6 +124,7 @@ func (w *waits) poll(wt *waiter) pollResult {
 	case outcome == ReadExpired:
 		return mustLog
 	case wait != nil:
+		wt.idleIn = w.pass
 		return nothing
 	case outcome == ReadLong:
 		long := w.host.pollLong(&wt.again)

@@ -11,13 +11,14 @@ type pollMachine struct {
 	StateMachine
 	Keyed
 	meanwhile func()
+	wait      *blocking.Wait // if set, the request stays blocked
 }
 
 func (m *pollMachine) Quiet(*Request, int64) bool { return true }
 
 func (m *pollMachine) Read(_ *Request, _ int64, _ bool, out []byte) ([]byte, *blocking.Wait, ReadOutcome) {
 	m.meanwhile()
-	return append(out, "-gone\r\n"...), nil, ReadDone
+	return append(out, "-gone\r\n"...), m.wait, ReadDone
 }
 
 // filled counts replies.
@@ -51,6 +52,19 @@ func inLine(sm StateMachine, want blocking.Wait) (p *Partition, key blocking.Key
 	want.Keys = []blocking.Key{key}
 	p.waits.add(&Request{To: to}, &want)
 	return p, key, to
+}
+
+func TestWaiterIsPolledOnceForAllItsKeys(t *testing.T) {
+	keys, polls := []blocking.Key{{Name: "a"}, {Name: "b"}, {Name: "c"}}, 0
+	sm := &pollMachine{meanwhile: func() { polls++ }, wait: &blocking.Wait{Group: "g", Keys: keys}}
+	p := New(sm, Options{Flush: func() {}})
+	p.waits.add(&Request{To: &filled{}}, sm.wait)
+	for range 2 {
+		p.waits.serveReady(blocking.Signals(keys, blocking.Scope{}))
+	}
+	if polls != 2 {
+		t.Errorf("two changes caused %d polls", polls)
+	}
 }
 
 func TestPollAnswers(t *testing.T) {
