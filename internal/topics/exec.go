@@ -10,8 +10,7 @@ import (
 
 // routeExec routes a transaction.
 func (r *Router) routeExec(q *replication.Request, known *catalogVersion) error {
-	usesTopic := func(one *replication.Request) bool { return known.topicsOf(one, nil) != nil }
-	if len(known.topics) > 0 && slices.ContainsFunc(q.Exec, usesTopic) {
+	if usesTopics(q, known) {
 		q.CatalogVersion |= afterReturns
 		c := r.newCall(q)
 		s, err := planExec(c, known)
@@ -25,6 +24,23 @@ func (r *Router) routeExec(q *replication.Request, known *catalogVersion) error 
 		return commands.ErrTopicUnknown // the shards may be in one partition although the names are not
 	}
 	return err
+}
+
+func usesTopics(q *replication.Request, known *catalogVersion) bool {
+	return len(known.topics) > 0 && slices.ContainsFunc(q.Exec, func(one *replication.Request) bool { return known.topicsOf(one, nil) != nil })
+}
+
+// runExec runs a transaction whose keys are resolved.
+func runExec(c *call, known *catalogVersion) ([]byte, error) {
+	s, err := planExec(c, known)
+	if err != nil {
+		return nil, err
+	}
+	reply, err := c.gather(s)
+	if err == commands.ErrCrossSlot && usesTopics(c.q, known) {
+		err = fmt.Errorf("%w: the shards are in several partitions; use one KEY value in a transaction, or a pipeline without MULTI", err)
+	}
+	return reply, err
 }
 
 // planExec returns a transaction in which requests to shards replace the commands on topics.

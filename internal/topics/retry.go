@@ -111,11 +111,7 @@ func resolve(c *call, names []name, repair bool) (*catalogVersion, error) {
 
 func runResolved(c *call, known *catalogVersion) ([]byte, error) {
 	if c.cmd == nil {
-		s, err := planExec(c, known)
-		if err != nil {
-			return nil, err
-		}
-		return c.gather(s)
+		return runExec(c, known)
 	}
 	c.topics = known.topicsOf(c.original(), nil)
 	h := c.router.handlers[c.cmd]

@@ -35,7 +35,7 @@ var settings = []Setting{
 	{
 		Name: "partitions", Type: Int, Default: "1", Group: GroupData, Scope: Cluster, Change: Restart,
 		Min: 1, Max: MaxPartitions,
-		Effect: "Number of [partitions](../run/partitions.md) (shards) in a new data directory. Partitions run commands in parallel. `auto`: start " +
+		Effect: "Number of [partitions](../run/partitions.md) in a new data directory. Partitions run commands in parallel. `auto`: start " +
 			"with one; a cluster splits them automatically.",
 		field: func(c *Config) any { return numberOrAuto{&c.Partitions, &c.AutoPartitions} },
 	},
