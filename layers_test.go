@@ -70,7 +70,7 @@ var layers = []layer{
 	// the program, and how a node is put together
 	{"cmd/millrace", "redact backup backup/archive commands/control storage/vfs backup/store cmd/millrace/top export front/overview redisimport nearest server server/config server/memory server/offline textfile"},
 	{"cmd/millrace/top", "front/overview"},
-	{"redisimport", "state/idmp state/keyspace streams commands/control commands front/overview glob rdb resp/wire"},
+	{"redisimport", "backup/merged groups state/idmp state/keyspace streams commands/control commands front/overview glob rdb resp/wire"},
 	{"server", "state/topic state/keyspace streams release server/recorder front/history server/certs server/disk server/diagnostics server/supervisor machine textfile front/overview front/stats server/web server/config server/memory server/offline resp cluster replication replication/mesh commands/control commands front/pubsub front/tracking storage storage/log storage/vfs server/partitions server/membership server/backups server/archiver standby backup backup/archive backup/chain backup/store cluster/meta rpc syncx"},
 
 	// the front: what people and clients meet
@@ -90,13 +90,13 @@ var layers = []layer{
 	{"server/certs", "front/stats server/config textfile"},
 	{"server/supervisor", ""},
 	{"server/recorder", "redact front/stats front/history front/overview commands replication/mesh rpc"},
-	{"server/offline", "backup/archive backup/chain front/overview replication/entry state/hashslot tiered storage/packs streams front/history backup cluster cluster/meta commands glob replication replication/mesh replication/raftstore server/config server/fsm server/routing state/blocking state/keyspace export storage storage/log storage/snapshot storage/vfs"},
+	{"server/offline", "backup/merged state/topic backup/archive backup/chain front/overview replication/entry state/hashslot tiered storage/packs streams front/history backup cluster cluster/meta commands glob replication replication/mesh replication/raftstore server/config server/fsm server/routing state/blocking state/keyspace export storage storage/log storage/snapshot storage/vfs"},
 	{"server/partitions", "topics state/topic backup backup/chain forward state/hashslot tiered storage/snapshot commands front/stats front/pubsub front/tracking replication replication/raftstore resp server/config server/disk server/fsm server/diagnostics server/memory server/routing state/blocking state/keyspace storage/log backup/archive rpc syncx"},
 	{"topics", "commands replication resp resp/wire server/routing state/hashslot state/keyspace state/topic streams syncx"},
 	{"forward", "commands replication resp/wire server/routing state/decode state/hashslot replication/mesh rpc syncx"},
 	{"server/memory", "front/stats syncx"},
 	{"server/disk", "tiered replication replication/raftstore server/config server/fsm server/diagnostics state/keyspace storage storage/log storage/snapshot storage/vfs"},
-	{"tiered", "commands front/stats machine replication replication/mesh rpc server/config state/decode state/keyspace storage/packs storage/snapshot storage/vfs streams syncx"},
+	{"tiered", "state/topic commands front/stats machine replication replication/mesh rpc server/config state/decode state/keyspace storage/packs storage/snapshot storage/vfs streams syncx"},
 	{"server/diagnostics", "state/topic redact commands front/stats front/overview resp server/config syncx"},
 	{"server/fsm", "streams commands replication state/blocking state/keyspace"},
 	{"server/config", "redact machine nearest textfile glob"},
@@ -114,7 +114,8 @@ var layers = []layer{
 	{"replication/raftstore", "storage/snapshot storage/log"},
 
 	// what the front and the commands share
-	{"export", "commands glob groups jsonbytes rdb state/idmp state/keyspace state/scheduled streams"},
+	{"export", "backup/merged commands glob groups jsonbytes rdb state/idmp state/keyspace state/scheduled state/topic streams"},
+	{"backup/merged", "commands groups resp/wire state/idmp state/keyspace state/scheduled state/topic streams"},
 	{"commands/commandstest", "state/keyspace streams front/stats commands/control commands front/pubsub front/tracking resp/wire"},
 	{"commands/control", "front/stats front/pubsub front/tracking front/acl commands state/keyspace resp/wire"},
 	{"commands", "state/topic state/filter redact broken state/hashslot front/logins state/pending front/inline front/acl front/stats front/pubsub front/tracking state/blocking state/keyspace state/collections state/hyperloglog state/geo groups state/idmp rdb state/scheduled streams state/lua resp/wire glob"},

@@ -49,7 +49,7 @@ func Restore(from io.Reader, dir string, o RestoreOptions) (*BackupContent, erro
 }
 
 // SavedKeys returns the keys in a backup that match the pattern, and the time of the backup. It omits expired keys. It reads the whole
-// backup first, and returns no keys if the backup is damaged.
+// backup first, and returns no keys if the backup is damaged. A matching topic is an error, because it has no DUMP format.
 func SavedKeys(from io.Reader, pattern string) ([]SavedKey, time.Time, error) {
 	return offline.SavedKeys(from, pattern)
 }

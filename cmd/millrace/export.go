@@ -33,7 +33,7 @@ func newExport() *cobra.Command {
 			"startup. If the file name ends in .jsonl, write JSON Lines instead: one line per string, element and stream\n" +
 			"entry. With --from, read the keys from a backup.\n\n" +
 			"Data that the format cannot represent is omitted, and counted in the output. Each partition must fit in the\n" +
-			"memory of the machine that runs this command.",
+			"memory of the machine that runs this command, together with all topics except their cold entries.",
 		Example: "  millrace export --addr 10.0.0.1:6379 --to dump.rdb\n  millrace export --from monday.backup --to dump.rdb --for 8.8\n" +
 			"  millrace export --match 'orders:*' --to orders.jsonl",
 		Args: noArgs,

@@ -112,18 +112,23 @@ func (i *importCommand) backup(from io.Reader) error {
 	}
 	large := &redisimport.LargeKeys{Limit: sync.OnceValues(i.commandLimit)}
 	defer large.Close()
-	keys, point, err := offline.SavedKeysExcept(from, i.match, large.AddIfLarge)
-	if err == nil && len(keys)+large.Len() == 0 {
-		err = i.noMatch()
-	}
+	var found, written int
+	var failed error // concerns the node, not the backup
+	point, err := offline.ReadSaved(from, i.match, large.AddIfLarge, func(saved offline.Saved) error {
+		found = len(saved.Keys) + len(saved.Topics) + large.Len()
+		if found == 0 {
+			return i.noMatch()
+		}
+		written, failed = i.putKeys(saved, large)
+		return nil
+	})
 	if err != nil {
 		return fmt.Errorf("%s: %w", i.from, err)
 	}
-	written, err := i.putKeys(keys, large)
-	return i.reportKeys(written, len(keys)+large.Len(), point, err)
+	return i.reportKeys(written, found, point, failed)
 }
 
-func (i *importCommand) putKeys(keys []offline.SavedKey, large *redisimport.LargeKeys) (written int, err error) {
+func (i *importCommand) putKeys(saved offline.Saved, large *redisimport.LargeKeys) (written int, err error) {
 	conn, err := i.dial()
 	if err != nil {
 		return 0, err
@@ -131,7 +136,10 @@ func (i *importCommand) putKeys(keys []offline.SavedKey, large *redisimport.Larg
 	defer conn.Close()
 	l := redisimport.NewLoader(conn, i.replace)
 	defer l.Close()
-	highest := large.HighestDatabase()
+	keys, highest := saved.Keys, large.HighestDatabase()
+	for _, t := range saved.Topics {
+		highest = max(highest, t.Database)
+	}
 	for _, k := range keys {
 		highest = max(highest, k.Database)
 	}
@@ -141,6 +149,9 @@ func (i *importCommand) putKeys(keys []offline.SavedKey, large *redisimport.Larg
 	}
 	if err == nil {
 		err = l.PutLarge(large)
+	}
+	if err == nil {
+		err = l.PutTopics(saved.Topics, i.cmd.OutOrStdout())
 	}
 	written, failed := l.Finish()
 	return written, cmp.Or(err, failed)

@@ -6,6 +6,7 @@
 //  1. Whatever the output format can't represent is counted in the Report. Expired keys and fields no longer exist, and are not
 //     counted.
 //  2. Apart from the partitions' keyspaces, only one value is in memory at a time; for a stream, only its groups and a few entries.
+//     The shards of topics are retained until the end, where each topic is written as one stream.
 //     The conversion of JSON lines holds one whole key, and a hash of the name of each earlier key.
 //  3. The conversion drops nothing silently: a line that it cannot convert is an error with the line number.
 //

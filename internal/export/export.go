@@ -6,7 +6,12 @@ import (
 	"iter"
 
 	"github.com/millrace-io/millrace/glob"
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/backup/merged"
+	"github.com/millrace-io/millrace/internal/state/idmp"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/scheduled"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -40,6 +45,10 @@ const (
 	lostUsers
 	lostPauses
 	lostLookahead
+	lostSharding
+	lostDeliveries
+	lostShardProducers
+	lostScheduleNames
 	losses // number of categories
 )
 
@@ -57,6 +66,10 @@ func (l Loss) String() string {
 		lostProducers:      "streams that lose idempotent producer IDs",
 		lostRelease:        fmt.Sprintf("pending entries without a consumer, assigned to consumer %q", releasedTo),
 		lostUsers:          "users",
+		lostSharding:       "topics, which become plain streams",
+		lostDeliveries:     "entries of topics that a consumer group will deliver again",
+		lostShardProducers: "idempotent IDs of topics that exceed IDMP-MAXSIZE or occur in several shards",
+		lostScheduleNames:  "scheduled entries of topics that get a suffix such as #2, because shards share their name",
 	}[l]
 }
 
@@ -74,7 +87,19 @@ func (r *Report) Lost() (lines []string) {
 type format interface {
 	library(name, source string)
 	key(database int, k *keyspace.Key) error
+	topic(t *flatTopic) error
 	close() error
+}
+
+// stream is a plain stream or a flatTopic, without its entries.
+type stream interface {
+	Len() uint64
+	EntriesAdded() uint64
+	LastID() streams.ID
+	MaxDeletedID() streams.ID
+	EachGroup(func(name string, g *groups.Group) bool)
+	Producers() *idmp.Producers
+	Scheduled() *scheduled.Entries
 }
 
 // Writer writes an export, partition by partition. After an error the file is unusable.
@@ -84,6 +109,7 @@ type Writer struct {
 	now     int64
 	format  format
 	begun   bool
+	topics  merged.Collector
 }
 
 // NewWriter starts an export. now is in Unix ms.
@@ -97,7 +123,7 @@ func NewWriter(to io.Writer, o Options, now int64) *Writer {
 	return w
 }
 
-// Partition writes the keys of a partition.
+// Partition writes the keys of a partition. Topics are written by Close, so their cold entries must stay readable until then.
 func (w *Writer) Partition(state *keyspace.View) (err error) {
 	defer streams.Catch(&err)
 	if !w.begun { // write the function libraries only once: every partition that owns slots has all of them
@@ -109,14 +135,22 @@ func (w *Writer) Partition(state *keyspace.View) (err error) {
 	w.Losses[lostUsers] += state.Users()
 	for i := 0; i < state.Databases() && err == nil && !w.options.NoKeys; i++ {
 		state.DB(i).Each(func(k *keyspace.Key) bool {
-			if glob.Match(w.options.Match, k.Name()) && !w.isExpired(k) {
-				err = w.format.key(i, k)
-				w.Keys++
+			if glob.Match(w.options.Match, topic.NameOf(k.Name())) && !w.isExpired(k) {
+				err = w.key(state.DB(i), k)
 			}
 			return err == nil
 		})
 	}
 	return err
+}
+
+func (w *Writer) key(db *keyspace.DB, k *keyspace.Key) error {
+	taken, err := w.topics.Add(db, k, w.now)
+	if taken {
+		return err
+	}
+	w.Keys++
+	return w.format.key(db.Index(), k)
 }
 
 // isExpired reports whether a key has expired, or all of its hash fields have.
@@ -125,8 +159,17 @@ func (w *Writer) isExpired(k *keyspace.Key) bool {
 	return k.Expired(w.now) || err == nil && h.Len(w.now) == 0
 }
 
-// Close finishes the export. It does not close the underlying writer.
-func (w *Writer) Close() error { return w.format.close() }
+// Close finishes the export and its Report. It does not close the underlying writer.
+func (w *Writer) Close() (err error) {
+	defer streams.Catch(&err)
+	for _, t := range w.topics.Topics() {
+		if err := w.format.topic(w.flatten(t)); err != nil {
+			return err
+		}
+		w.Keys++
+	}
+	return w.format.close()
+}
 
 func entriesOf(s *keyspace.StreamValue) iter.Seq2[streams.ID, [][]byte] {
 	return func(yield func(streams.ID, [][]byte) bool) {

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"io"
+	"iter"
 	"math"
 	"strconv"
 
@@ -68,15 +69,23 @@ func (l *lines) key(database int, k *keyspace.Key) error {
 		}
 	case keyspace.StreamKind:
 		s, _ := k.Stream()
-		l.stream(s)
+		l.stream(s, entriesOf(s))
+		l.loseQueueSettings(s, l.now)
 	}
 	_, err := l.to.Write(nil)
 	return err
 }
 
-func (l *lines) stream(s *keyspace.StreamValue) {
+func (l *lines) topic(t *flatTopic) error {
+	l.ofKey = appendMembers(l.ofKey[:0], member{"db", t.Database}, member{"key", t.Name})
+	l.stream(t, t.Entries)
+	_, err := l.to.Write(nil)
+	return err
+}
+
+func (l *lines) stream(s stream, entries iter.Seq2[streams.ID, [][]byte]) {
 	l.write("stream", member{"length", s.Len()}, member{"last_id", s.LastID()})
-	for id, fields := range entriesOf(s) {
+	for id, fields := range entries {
 		l.write("entry", member{"id", id}, member{"fields", fields})
 	}
 	s.EachGroup(func(name string, g *groups.Group) bool {
@@ -96,7 +105,6 @@ func (l *lines) stream(s *keyspace.StreamValue) {
 		return true
 	})
 	l.loseProducers(s)
-	l.loseQueueSettings(s, l.now)
 }
 
 func (l *lines) close() error { return l.to.Flush() }

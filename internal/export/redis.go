@@ -25,12 +25,17 @@ func (f *redisFile) library(_, source string) {
 
 func (f *redisFile) key(database int, k *keyspace.Key) error {
 	if s, err := k.Stream(); err == nil {
+		f.loseQueueSettings(s, f.now)
 		return f.file.Stream(database, []byte(k.Name()), k.Deadline(), f.stream(s), entriesOf(s))
 	}
 	if h, err := k.Hash(); err == nil && h.FirstDeadline() != 0 && f.version < rdb.For74 {
 		f.Losses[lostFieldDeadlines]++
 	}
 	return f.file.Key(database, []byte(k.Name()), k.Deadline(), commands.PayloadForRedis(k, f.now, f.version >= rdb.For74))
+}
+
+func (f *redisFile) topic(t *flatTopic) error {
+	return f.file.Stream(t.Database, []byte(t.Name), 0, f.stream(t), t.Entries)
 }
 
 func (f *redisFile) close() error { return f.file.Close() }

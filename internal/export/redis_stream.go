@@ -14,7 +14,7 @@ import (
 const releasedTo = "released"
 
 // stream returns the metadata of a stream, and counts what the RDB version can't represent.
-func (f *redisFile) stream(s *keyspace.StreamValue) *rdb.Stream {
+func (f *redisFile) stream(s stream) *rdb.Stream {
 	out := &rdb.Stream{LastID: s.LastID(), MaxDeletedID: s.MaxDeletedID(), EntriesAdded: s.EntriesAdded()}
 	s.EachGroup(func(name string, g *groups.Group) bool {
 		group := f.group(name, g)
@@ -30,7 +30,6 @@ func (f *redisFile) stream(s *keyspace.StreamValue) *rdb.Stream {
 	if f.version < rdb.For70 {
 		f.Losses[lostCounters]++
 	}
-	f.loseQueueSettings(s, f.now)
 	f.Losses[lostScheduled] += s.Scheduled().Len()
 	return out
 }
@@ -62,7 +61,7 @@ func (f *redisFile) copyProducerIDs(to *rdb.Stream, p *idmp.Producers) {
 	}
 }
 
-func (r *Report) loseProducers(s *keyspace.StreamValue) {
+func (r *Report) loseProducers(s stream) {
 	if s.Producers().IIDs() > 0 {
 		r.Losses[lostProducers]++
 	}

@@ -203,7 +203,7 @@ func (s *stagedKey) commitStream(k *largeKey) error {
 		restore = append(restore, "REPLACE")
 	}
 	if _, err := s.node.do(restore...); err != nil {
-		return fmt.Errorf("key %q: XQ.RESTORE: %w", k.Name, err)
+		return keyError(k.Name, fmt.Errorf("XQ.RESTORE: %w", err))
 	}
 	s.node.staging = nil
 	return s.node.send(expiry(k.Name, k.Deadline), s.node.counting(k.Name))

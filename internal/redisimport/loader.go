@@ -77,10 +77,10 @@ func (l *Loader) counting(name string) handler {
 			l.counts.Lock()
 			defer l.counts.Unlock()
 			l.written++
-		case hasCode(err, "BUSYKEY"):
+		case hasCode(err, "BUSYKEY"), isTopicError(err) && !l.replace:
 			l.countExisting(name)
 		default:
-			return fmt.Errorf("key %.200q: %w", name, err)
+			return keyError(name, err)
 		}
 		return nil
 	}

@@ -122,7 +122,7 @@ func (s *stagedKey) commit(deadline int64) error {
 	switch {
 	case hasCode(err, "ERR no such key"): // it has expired meanwhile
 	case err != nil:
-		return fmt.Errorf("key %.200q: %w", s.name, err)
+		return keyError(s.name, err)
 	case reply == int64(0): // another client has created the key meanwhile
 		s.node.countExisting(s.name)
 		return s.send(call{"DEL", s.staging})

@@ -26,6 +26,9 @@ func (s *Scheduled) putWith(l *Loader, k *rdb.FileKey, m rdb.Measure) error {
 	if err := l.putKey(k, m); err != nil {
 		return err
 	}
+	if err := l.wait(); err != nil { // after a rejected key, the entries would go to the existing one
+		return err
+	}
 	for _, c := range s.byStream[dbKey{k.Database, string(k.Name)}] {
 		if err := l.send(c.call(), nil); err != nil {
 			return err

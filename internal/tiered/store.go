@@ -14,6 +14,7 @@ import (
 	"github.com/millrace-io/millrace/internal/front/stats"
 	"github.com/millrace-io/millrace/internal/rpc"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/storage/packs"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -127,7 +128,7 @@ func (s *Store) Adopt(restored []keyspace.NewPack) error {
 	}
 	first := missing[0]
 	s.logger.Error("cold entries are missing from the pack files; requesting them from other nodes",
-		"code", "pack-damaged", "packs", len(missing), "first", first.Number(), "database", first.Of.DB, "stream", first.Of.Name)
+		"code", "pack-damaged", "packs", len(missing), "first", first.Number(), "database", first.Of.DB, "stream", topic.NameOf(first.Of.Name))
 	return nil
 }
 
@@ -142,7 +143,7 @@ func Missing(all []keyspace.NewPack) error {
 	}
 	return fmt.Errorf("%w: pack %v of stream %.200q in database %d is not in any file in directory %s%s; restore the files, or run "+
 		"millrace recover to create a new data directory without these entries",
-		ErrMissing, all[0].Number(), all[0].Of.Name, all[0].Of.DB, packs.DirName, others)
+		ErrMissing, all[0].Number(), topic.NameOf(all[0].Of.Name), all[0].Of.DB, packs.DirName, others)
 }
 
 // Names lists the packs that a snapshot references.

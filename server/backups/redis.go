@@ -48,9 +48,12 @@ func (b *Backups) writeForRedis(to io.Writer, states []replication.Checkpoint, o
 		}
 		states[i] = replication.Checkpoint{} // release its memory
 	}
+	if err := w.Close(); err != nil {
+		return err
+	}
 	if lost := w.Lost(); lost != nil && !o.NoKeys {
 		b.o.Logger.Warn("RDB file omits data that the format cannot hold: use millrace backup for a complete copy",
 			"code", "backup-rdb-incomplete", "lacks", strings.Join(lost, "; "))
 	}
-	return w.Close()
+	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/millrace-io/millrace/glob"
 	"github.com/millrace-io/millrace/internal/backup/archive"
 	"github.com/millrace-io/millrace/internal/backup/chain"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/entry"
 	"github.com/millrace-io/millrace/storage"
@@ -35,12 +36,15 @@ func (d *DumpFilter) matches(r *entry.Request) bool {
 	if d.Match == "" {
 		return true
 	}
+	if len(r.Args) > 1 && slices.Contains([]string{commands.TopicChange, commands.TopicDelete}, string(r.Args[0])) {
+		return glob.Match(d.Match, string(r.Args[1]))
+	}
 	cmd, err := d.Table.Find(r.Args)
 	if r.Internal || err != nil {
 		return false
 	}
 	return slices.Contains([]string{"flushall", "flushdb", "swapdb"}, cmd.Name) ||
-		slices.ContainsFunc(new(commands.Keys).Of(cmd, r.Args), func(k commands.Key) bool { return glob.Match(d.Match, string(r.Args[k.Index])) })
+		slices.ContainsFunc(new(commands.Keys).Of(cmd, r.Args), func(k commands.Key) bool { return glob.Match(d.Match, string(topic.NameOf(r.Args[k.Index]))) })
 }
 
 // line is a command as DumpArchive prints it.
@@ -65,7 +69,7 @@ func (d *DumpFilter) lines(to []line, partition uint32, e replication.LogEntry) 
 		} else {
 			text = fmt.Appendf(text, "db %d", r.DB)
 		}
-		for _, word := range r.Args {
+		for _, word := range shownArgs(r) {
 			text = replication.AppendWords(text, [][]byte{word[:min(len(word), maxArgBytes)]})
 			if len(word) > maxArgBytes {
 				text = fmt.Appendf(text, "...(%d bytes)", len(word))
@@ -76,12 +80,21 @@ func (d *DumpFilter) lines(to []line, partition uint32, e replication.LogEntry) 
 	return to, err
 }
 
+// shownArgs returns the arguments of a command, with the topic's name in place of each shard's key.
+func shownArgs(r *entry.Request) [][]byte {
+	args := make([][]byte, len(r.Args))
+	for i, arg := range r.Args {
+		args[i] = topic.NameOf(arg)
+	}
+	return args
+}
+
 // firstCommand returns the start of the first client command in an entry, or "" if there is none.
 func firstCommand(e *chain.Entry) (text string) {
 	const longest = 100
 	_, _ = replication.EachLogged(replication.LogEntry(*e), func(r *entry.Request) { // an undecodable entry has no commands
 		if text == "" && !r.Internal {
-			text = string(replication.AppendWords(nil, r.Args)[1:])
+			text = string(replication.AppendWords(nil, shownArgs(r))[1:])
 			if len(text) > longest {
 				text = text[:longest] + "..."
 			}

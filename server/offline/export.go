@@ -12,9 +12,9 @@ import (
 // an error the file is unusable.
 func Export(from io.Reader, to io.Writer, o export.Options) (*export.Report, time.Time, error) {
 	w := export.NewWriter(to, o, time.Now().UnixMilli())
-	content, err := readStates(from, func(state *keyspace.State) error { return w.Partition(state.View()) })
+	content, err := readStates(from, func(state *keyspace.State) error { return w.Partition(state.View()) }, w.Close)
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	return &w.Report, content.Moment, w.Close()
+	return &w.Report, content.Moment, nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/internal/backup"
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/tiered"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/raftstore"
@@ -25,8 +26,9 @@ import (
 // silent discards log output. It is passed to tiered storage where the caller reports errors itself.
 var silent = slog.New(slog.DiscardHandler)
 
-// readStates is like readBackup, for callers that read stream entries. It keeps the packs in a temporary directory meanwhile.
-func readStates(from io.Reader, use func(*keyspace.State) error) (_ *BackupContent, err error) {
+// readStates is like readBackup, for callers that read stream entries. It keeps the packs in a temporary directory meanwhile. It calls
+// finish when the whole backup has been verified, while the packs are still readable.
+func readStates(from io.Reader, use func(*keyspace.State) error, finish func() error) (_ *BackupContent, err error) {
 	head, from, err := backup.Peek(from)
 	if err != nil {
 		return nil, err
@@ -44,10 +46,14 @@ func readStates(from io.Reader, use func(*keyspace.State) error) (_ *BackupConte
 	}
 	into := tiered.NewImport(temporary)
 	defer func() { err = errors.Join(err, into.Close()) }()
-	return readBackup(from, readOptions{packs: into, use: func(state *keyspace.State) (err error) {
+	content, err := readBackup(from, readOptions{packs: into, use: func(state *keyspace.State) (err error) {
 		defer streams.Catch(&err)
 		return use(state)
 	}})
+	if err != nil {
+		return nil, err
+	}
+	return content, finish()
 }
 
 // LostEntries is a range of stream entries that a recovery could not read.
@@ -86,7 +92,7 @@ func (m *salvageMachine) Restore(r replication.SectionReader) error {
 		s, _ := state.DB(of.DB).GetForWrite([]byte(of.Name), 0).StreamForWrite()
 		s.DropPack(h.First)
 		state.End(0)
-		m.lost = append(m.lost, LostEntries{of.DB, of.Name, h.First, h.Last, h.Entries, errors.Unwrap(why).Error()})
+		m.lost = append(m.lost, LostEntries{of.DB, topic.NameOf(of.Name), h.First, h.Last, h.Entries, errors.Unwrap(why).Error()})
 		return nil
 	})
 }
@@ -185,7 +191,7 @@ func (f *Findings) findReferenced(dir string, s *tiered.Store) (missing []keyspa
 				files[file] = true
 			} else if !reported[p.Number()] {
 				reported[p.Number()], missing = true, append(missing, p)
-				f.Packs.Missing = append(f.Packs.Missing, fmt.Sprintf("pack %v of stream %.200q in database %d", p.Number(), p.Of.Name, p.Of.DB))
+				f.Packs.Missing = append(f.Packs.Missing, fmt.Sprintf("pack %v of stream %.200q in database %d", p.Number(), topic.NameOf(p.Of.Name), p.Of.DB))
 			}
 		}
 	}

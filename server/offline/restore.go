@@ -93,11 +93,12 @@ func readBackup(from io.Reader, opts readOptions) (*BackupContent, error) {
 	if h.Level > commands.NewestLevel() {
 		return nil, fmt.Errorf("the backup was written by Millrace %s: use that version or a later one", h.Version)
 	}
-	c := &BackupContent{Moment: h.Moment, Version: h.Version, Cluster: h.Cluster, Partitions: h.Partitions, Databases: h.Databases}
+	c := BackupContent{Moment: h.Moment, Version: h.Version, Cluster: h.Cluster, Partitions: h.Partitions, Databases: h.Databases}
+	counts := newCensus(c)
 	for i := 0; ; i++ {
 		number, index, err := b.Partition()
 		if err == io.EOF && i == h.Partitions {
-			return c, nil
+			return counts.total(), nil
 		}
 		if err == io.EOF || err == nil && number != i {
 			err = fmt.Errorf("%w: partition %d of %d is missing", backup.ErrDamaged, i, h.Partitions)
@@ -109,27 +110,7 @@ func readBackup(from io.Reader, opts readOptions) (*BackupContent, error) {
 		if err != nil {
 			return nil, fmt.Errorf("partition %d: %w", number, err)
 		}
-		c.count(state)
-	}
-}
-
-func (c *BackupContent) count(state *keyspace.State) {
-	now := time.Now().UnixMilli()
-	c.Users += state.Users()
-	for i := range state.Databases() {
-		state.DB(i).Each(func(k *keyspace.Key) bool {
-			c.Keys++
-			if k.Expired(now) {
-				c.Overdue++
-			}
-			if s, err := k.Stream(); err == nil {
-				c.Streams++
-				c.Entries += s.Len()
-				c.Due += s.Scheduled().Due(now)
-				c.Pending += s.Pending()
-			}
-			return true
-		})
+		counts.add(state)
 	}
 }
 

@@ -7,7 +7,9 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/glob"
+	"github.com/millrace-io/millrace/internal/backup/merged"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
 )
 
 // SavedKey is a key in a backup.
@@ -19,37 +21,57 @@ type SavedKey struct {
 }
 
 // SavedKeys returns the unexpired keys of a backup that match the pattern, and the time of the backup. It reads the whole backup
-// first, and returns no keys from a corrupt one.
+// first, and returns no keys from a corrupt one. A matching topic is an error.
 func SavedKeys(from io.Reader, pattern string) (keys []SavedKey, moment time.Time, err error) {
-	return SavedKeysExcept(from, pattern, func(int, *keyspace.Key) (bool, error) { return false, nil })
+	moment, err = ReadSaved(from, pattern, func(int, *keyspace.Key) (bool, error) { return false, nil }, func(s Saved) error {
+		if len(s.Topics) > 0 {
+			return fmt.Errorf("topic %.200q has no DUMP format: exclude it from the pattern, or use millrace import", s.Topics[0].Name)
+		}
+		keys = s.Keys
+		return nil
+	})
+	return keys, moment, err
 }
 
-// SavedKeysExcept is like SavedKeys, but omits the keys for which intercept returns true. The key passed to intercept is valid only
-// during the call.
-func SavedKeysExcept(from io.Reader, pattern string, intercept func(database int, k *keyspace.Key) (bool, error)) (keys []SavedKey, moment time.Time, err error) {
+// Saved is the part of a backup that matches a pattern.
+type Saved struct {
+	Keys   []SavedKey
+	Topics []*merged.Topic
+}
+
+// ReadSaved is like SavedKeys, but passes the keys and topics to use, and omits the keys for which intercept returns true. The key passed to
+// intercept, and the topics, are valid only during the calls.
+func ReadSaved(from io.Reader, pattern string, intercept func(database int, k *keyspace.Key) (bool, error), use func(Saved) error) (time.Time, error) {
 	now := time.Now().UnixMilli()
+	var keys []SavedKey
+	var topics merged.Collector
+	add := func(db *keyspace.DB, k *keyspace.Key) error {
+		taken, err := topics.Add(db, k, now)
+		if !taken {
+			taken, err = intercept(db.Index(), k)
+		}
+		switch {
+		case err != nil || taken:
+			return err
+		case commands.TooLargeToDump(k):
+			return fmt.Errorf("stream %.200q is too large to import into a running node: exclude it with --match, or use millrace restore", k.Name())
+		}
+		keys = append(keys, SavedKey{db.Index(), string(k.Name()), k.Deadline(), k.AppendDump(nil)})
+		return nil
+	}
 	content, err := readStates(from, func(state *keyspace.State) (err error) {
-		for i := range state.Databases() {
+		for i := 0; i < state.Databases() && err == nil; i++ {
 			state.DB(i).Each(func(k *keyspace.Key) bool {
-				if err != nil || !glob.Match(pattern, k.Name()) || k.Expired(now) {
-					return err == nil
-				}
-				var taken bool
-				taken, err = intercept(i, k)
-				switch {
-				case err != nil || taken:
-				case commands.TooLargeToDump(k):
-					err = fmt.Errorf("stream %.200q is too large to import into a running node: exclude it with --match, or use millrace restore", k.Name())
-				default:
-					keys = append(keys, SavedKey{i, string(k.Name()), k.Deadline(), k.AppendDump(nil)})
+				if glob.Match(pattern, topic.NameOf(k.Name())) && !k.Expired(now) {
+					err = add(state.DB(i), k)
 				}
 				return err == nil
 			})
 		}
 		return err
-	})
+	}, func() error { return use(Saved{keys, topics.Topics()}) })
 	if err != nil {
-		return nil, time.Time{}, err
+		return time.Time{}, err
 	}
-	return keys, content.Moment, nil
+	return content.Moment, nil
 }

@@ -1,0 +1,208 @@
+package integration
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/suite"
+)
+
+// fillOrders creates the topic orders, with 60 entries in three of its four shards, most of them cold. The group billing has read 40,
+// of which 2 are pending. The group audit has read and acknowledged 5, out of order. It returns the entries.
+func fillOrders(t *testing.T, c *redis.Client) []redis.XMessage {
+	do := func(line string) { mustDo(t, c, anyOf(strings.Fields(line))...) }
+	add := func(from, to int) {
+		for n := from; n < to; n++ {
+			do(fmt.Sprintf("XADD orders IDMP shop %d * k %d n %d", n, n%3, n))
+		}
+	}
+	do("CONFIG SET stream-node-max-entries 5")
+	do("XQ.TOPIC orders SHARDS 4 KEY k")
+	do("XCFGSET orders IDMP-DURATION 3600")
+	do("XGROUP CREATE orders billing 0")
+	do("XGROUP CREATE orders audit 0")
+	add(0, 40)
+	do("XREADGROUP GROUP billing ann STREAMS orders >")
+	read := ordersOf(t, c)
+	for _, e := range read[2:] {
+		do("XACK orders billing " + e.ID)
+	}
+	do("XNACK orders billing FAIL IDS 1 " + read[1].ID)
+	add(40, 60)
+	do("XREADGROUP GROUP audit bob COUNT 5 NOACK STREAMS orders >")
+	do("XQ.SET orders GROUP billing ACKWAIT 3600000 DEADLETTER 5 dead MAXINFLIGHT 100 PERSHARD")
+	do("XQ.SET orders MAXLEN 1000")
+	do("XQ.PAUSE orders billing")
+	do("XQ.SCHEDULE orders later IN 3600000 * k 0")
+	do("XQ.SCHEDULE orders later IN 3600000 * k 1")
+	do("XADD dead * k 1")
+	do("DEBUG PACK")
+	return ordersOf(t, c)
+}
+
+func ordersOf(t *testing.T, c *redis.Client) []redis.XMessage {
+	return got(c.XRange(t.Context(), "orders", "-", "+").Result())(t)
+}
+
+// unaudited reads the rest of the group audit, and returns the numbers of the entries.
+func unaudited(t *testing.T, c *redis.Client) map[any]bool {
+	numbers := map[any]bool{}
+	args := &redis.XReadGroupArgs{Group: "audit", Consumer: "bob", Streams: []string{"orders", ">"}, Block: -1, NoAck: true}
+	for _, e := range got(c.XReadGroup(t.Context(), args).Result())(t)[0].Messages {
+		numbers[e.Values["n"]] = true
+	}
+	return numbers
+}
+
+func sameReplies(t *testing.T, c, source *redis.Client, lines ...string) {
+	t.Helper()
+	for _, line := range lines {
+		args := anyOf(strings.Fields(line))
+		if have, want := fmt.Sprint(mustDo(t, c, args...)), fmt.Sprint(mustDo(t, source, args...)); have != want {
+			t.Errorf("%s: %s, want %s", line, have, want)
+		}
+	}
+}
+
+func mentions(t *testing.T, output any, all ...string) {
+	t.Helper()
+	text := fmt.Sprint(output)
+	for _, want := range all {
+		if !strings.Contains(text, want) || strings.Contains(text, "shard{") {
+			t.Errorf("want %q, and no key of a shard, in\n%s", want, text)
+		}
+	}
+}
+
+func TestToolsTreatATopicAsOneKey(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
+	t.Parallel()
+	dir := t.TempDir()
+	in := func(name string) string { return filepath.Join(dir, name) }
+	p := serve(t, in("data"), "--partitions", "3", "--enable-debug-command", "local")
+	source := plainClient(t, p.Addr)
+	orders := fillOrders(t, source)
+	prints(t, in("backup"), "backup", "--addr", p.Addr, "--to", in("backup"))
+	owed := unaudited(t, source)
+
+	losesNothing := func(t *testing.T, c *redis.Client) (repeated int) {
+		t.Helper()
+		if billing := got(c.XInfoGroups(t.Context(), "orders").Result())(t)[1]; billing.Pending != 2 || billing.Lag != 20 {
+			t.Errorf("the group is %+v", billing)
+		}
+		delivered := unaudited(t, c)
+		for n := range owed {
+			if !delivered[n] {
+				t.Errorf("the group audit has lost entry %v", n)
+			}
+		}
+		return len(delivered) - len(owed)
+	}
+	isCopy := func(t *testing.T, addr string) (repeated int) {
+		t.Helper()
+		c := plainClient(t, addr)
+		sameReplies(t, c, source, "XRANGE orders - +", "DBSIZE")
+		return losesNothing(t, c)
+	}
+	t.Run("restore", func(t *testing.T) {
+		mentions(t, prints(t, "", "check", in("backup")), "keys        2\n", "2, with 61 entries", "pending     2\n")
+		for _, n := range []string{"3", "2"} {
+			prints(t, "2, with 61 entries", "restore", in("backup"), "--dir", in(n), "--partitions", n)
+			restored := serve(t, in(n))
+			if n := isCopy(t, restored.Addr); n != 0 {
+				t.Errorf("%d entries were delivered again", n)
+			}
+			restored.stop()
+		}
+	})
+	t.Run("recover", func(t *testing.T) {
+		prints(t, "61 entries", "restore", in("backup"), "--dir", in("old"))
+		serve(t, in("old")).stop()
+		prints(t, ": 2 keys", "recover", "--dir", in("old"), "--to", in("recovered"))
+		isCopy(t, serve(t, in("recovered")).Addr)
+		if err := os.RemoveAll(in("old/packs")); err != nil {
+			t.Fatal(err)
+		}
+		mentions(t, prints(t, "missing", "check", "--dir", in("old")), `of stream "orders"`)
+		mentions(t, prints(t, "lost: ", "recover", "--dir", in("old"), "--to", in("salvaged")), `of stream "orders"`)
+	})
+	t.Run("rdb", func(t *testing.T) {
+		out := prints(t, ": 2 keys", "export", "--from", in("backup"), "--to", in("dump.rdb"))
+		mentions(t, out, "become plain streams: 2", "XQ.SET settings: 1", "scheduled entries: 2", "which resume: 1")
+		if n := isCopy(t, startRedis(t, "--dir", dir)); n > 0 {
+			mentions(t, out, fmt.Sprintf("deliver again: %d\n", n))
+		}
+		sent := t.TempDir()
+		redisTool(t, p, "", "redis-cli", "--rdb", filepath.Join(sent, "dump.rdb"))
+		sameReplies(t, plainClient(t, startRedis(t, "--dir", sent)), source, "XRANGE orders - +", "DBSIZE")
+	})
+	t.Run("import", func(t *testing.T) {
+		target := serve(t, t.TempDir(), "--partitions", "2")
+		c := plainClient(t, target.Addr)
+		imports := func(want, file string, args ...string) {
+			t.Helper()
+			prints(t, want, append([]string{"import", "--from", in(file), "--addr", target.Addr}, args...)...)
+		}
+		prints(t, "share their name: 1", "export", "--from", in("backup"), "--to", in("all.jsonl"))
+		imports("Imported 2 of 2", "all.jsonl")
+		isCopy(t, target.Addr)
+
+		imports("no key matches", "backup", "--match", "*shard*")
+		imports("already exist", "backup")
+		imports("Imported 2 of 2", "backup", "--replace")
+		mustDo(t, c, "DEL", "orders")
+		imports("Imported 1 of 1", "backup", "--match", "orders")
+		imports("already exist", "all.jsonl")
+		imports(`"orders" is a topic on the node`, "all.jsonl", "--replace", "--match", "orders")
+		mustDo(t, c, "XADD", "orders", "IDMP", "shop", 7, "*", "k", 1, "n", "duplicate")
+		if have, want := numbersByKey(ordersOf(t, c)), numbersByKey(orders); have != want {
+			t.Errorf("the topic has %s, want %s", have, want)
+		}
+		losesNothing(t, c)
+		sameReplies(t, c, source, "XQ.SCHEDULED orders - +", "XLEN dead")
+		mentions(t, mustDo(t, c, "XQ.INFO", "orders"), "shards 4", "MAXLEN 1000")
+		mentions(t, mustDo(t, c, "XQ.INFO", "orders", "billing"), "DEADLETTER 5 dead", "MAXINFLIGHT 100")
+		if reply, err := c.Do(t.Context(), "XREADGROUP", "GROUP", "billing", "ann", "STREAMS", "orders", ">").Result(); err != redis.Nil {
+			t.Errorf("the paused group delivers %v (%v)", reply, err)
+		}
+	})
+}
+
+func numbersByKey(entries []redis.XMessage) string {
+	numbers := map[any][]any{}
+	for _, e := range entries {
+		numbers[e.Values["k"]] = append(numbers[e.Values["k"]], e.Values["n"])
+	}
+	return fmt.Sprint(numbers)
+}
+
+func TestDeletedTopicIsRestoredFromTheArchive(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
+	t.Parallel()
+	location, dir := t.TempDir(), filepath.Join(t.TempDir(), "restored")
+	c := serve(t, t.TempDir(), "--backup-to", location, "--backup-log", "yes", "--partitions", "3", "--enable-debug-command", "local").client()
+	archived := func(key, command string) (out string) {
+		eventually(t, command+" in the archive", func() bool {
+			out, _ = run(t, "log", "dump", location, "--at", "5m", "--match", key)
+			return strings.Contains(out, command+" "+key)
+		})
+		return out
+	}
+	eventually(t, "a backup", func() bool { return infoField(t, c, "persistence", "backup_last_file") != "" })
+	orders := fillOrders(t, c)
+	mustDo(t, c, "SET", "before", "1")
+	archived("before", "SET") // ensures a recovery point before the deletion
+	mustDo(t, c, "DEL", "orders")
+	out := strings.TrimSpace(archived("orders", "topic.delete"))
+	mentions(t, out, "XADD orders")
+	position := strings.Fields(out[strings.LastIndex(out, "\n"):])[0]
+	prints(t, "2, with 61 entries", "restore", location, "--before", position, "--dir", dir)
+	if restored := ordersOf(t, serve(t, dir).client()); fmt.Sprint(restored) != fmt.Sprint(orders) {
+		t.Errorf("the topic has %v, want %v", restored, orders)
+	}
+}

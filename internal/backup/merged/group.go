@@ -1,0 +1,81 @@
+package merged
+
+import (
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// Group is a consumer group with one position for all shards.
+type Group struct {
+	Name     string
+	Settings topic.GroupSettings
+	State    *groups.Group // has no policy
+	Repeated uint64        // delivered entries that are after the last-delivered ID
+}
+
+// Groups returns the consumer groups, in order of name.
+func (t *Topic) Groups() (all []Group) {
+	for i, versions := range t.Config.Groups {
+		all = append(all, t.group(versions, t.Config.Settings[i]))
+	}
+	return all
+}
+
+func (t *Topic) group(versions topic.GroupVersions, settings topic.GroupSettings) Group {
+	placed := func(s shard) *groups.Group {
+		if max(versions.Created, versions.Moved) > s.Version {
+			return groups.New(settings.Start, 0)
+		}
+		return s.groups[versions.Name]
+	}
+	last := t.deliveredUpTo(func(s shard) streams.ID { return placed(s).LastID() })
+	lag := t.sum(func(s shard) uint64 { return s.CountAfter(last) })
+	undelivered := t.sum(func(s shard) uint64 { return groups.Undelivered(placed(s), s.Stream).Entries })
+	state := groups.New(last, int64(t.EntriesAdded()-lag))
+	for _, s := range t.shards {
+		if versions.Created <= s.Version {
+			addConsumers(state, s.groups[versions.Name])
+		}
+	}
+	return Group{versions.Name, settings, state, lag - undelivered}
+}
+
+// deliveredUpTo returns the ID up to which all shards have delivered their entries. The lowest position would be safe too, but one idle
+// shard would then repeat everything.
+func (t *Topic) deliveredUpTo(position func(shard) streams.ID) streams.ID {
+	limit := streams.MaxID
+	for _, s := range t.shards {
+		from, ok := position(s).Next()
+		undelivered := s.Range(from, limit)
+		if ok && undelivered.Next() {
+			limit, _ = undelivered.ID().Prev()
+		}
+	}
+	return t.highest(func(s shard) streams.ID {
+		if !limit.Less(position(s)) {
+			return position(s)
+		}
+		delivered := s.RevRange(streams.ID{}, limit)
+		if delivered.Next() {
+			return delivered.ID()
+		}
+		return streams.ID{}
+	})
+}
+
+// addConsumers copies the consumers and the pending entries of a shard's group.
+func addConsumers(to, from *groups.Group) {
+	owners := map[groups.ConsumerID]groups.ConsumerID{groups.NoOwner: groups.NoOwner}
+	from.EachConsumer(func(id groups.ConsumerID) bool {
+		owner := to.CreateConsumer([]byte(from.Name(id)), from.SeenTime(id))
+		to.Touch(owner, max(to.SeenTime(owner), from.SeenTime(id)))
+		to.SetActive(owner, max(to.ActiveTime(owner), from.ActiveTime(id)))
+		owners[id] = owner
+		return true
+	})
+	from.Ascend(streams.ID{}, func(p groups.Pending) bool {
+		to.Put(groups.Pending{ID: p.ID, Owner: owners[p.Owner], Time: p.Time, Count: p.Count})
+		return true
+	})
+}
