@@ -27,7 +27,7 @@ func TestHandbookRuns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := &handbook{t: t, dir: t.TempDir(), ports: map[string]string{}, env: append(os.Environ(), "PATH="+filepath.Dir(node.Program(t))+":"+os.Getenv("PATH"))}
+	h := newHandbook(t)
 	commands := 0
 	for line := range strings.Lines(string(page)) {
 		if command, is := strings.CutPrefix(line, "    $ "); is {
@@ -45,11 +45,15 @@ type handbook struct {
 	dir   string
 	ports map[string]string // maps each port in the handbook to the port actually used
 	env   []string
-	nodes int
+	nodes []*process
+}
+
+func newHandbook(t *testing.T) *handbook {
+	return &handbook{t: t, dir: t.TempDir(), ports: map[string]string{}, env: append(os.Environ(), "PATH="+filepath.Dir(node.Program(t))+":"+os.Getenv("PATH"))}
 }
 
 var (
-	pagePort = regexp.MustCompile(`\b[79][67]0[1-4]\b`)
+	pagePort = regexp.MustCompile(`\b[79][67]0[1-6]\b`)
 	pageNode = regexp.MustCompile(`\b[0-9a-f]{16}\b`)
 )
 
@@ -103,16 +107,18 @@ func (h *handbook) first() string {
 // serve starts a node, and waits until all nodes are voters.
 func (h *handbook) serve(args []string) {
 	h.t.Helper()
-	h.nodes++
 	c := exec.Command(node.Program(h.t), args...)
 	c.Dir = h.dir
 	c.Env = append(h.env, "MILLRACE_LOG_FORMAT=json")
 	p, err := node.Start(c, patience)
-	owned(h.t, p, err)
+	h.nodes = append(h.nodes, owned(h.t, p, err))
+	if len(h.nodes) > 4 { // further nodes may remain learners
+		return
+	}
 	eventually(h.t, "all nodes vote", func() bool {
 		status := exec.Command(node.Program(h.t), "cluster", "status", "--addr", p.Addr, "--output", "json")
 		status.Env = h.env
 		out, _ := status.Output()
-		return strings.Count(string(out), `"voter": true`) == h.nodes
+		return strings.Count(string(out), `"voter": true`) == len(h.nodes)
 	})
 }

@@ -264,22 +264,30 @@ func lastIn(state *keyspace.State, key string) int64 {
 }
 
 // backUp takes a backup from a node and returns the partition states in it.
-func (w *world) backUp(node int) (states []*keyspace.State, err error) {
-	c, err := w.connect(node)
+func (w *world) backUp(node int) ([]*keyspace.State, error) {
+	file, err := w.backupFile(node)
 	if err != nil {
 		return nil, err
+	}
+	return statesIn(file)
+}
+
+func (w *world) backupFile(node int) (string, error) {
+	c, err := w.connect(node)
+	if err != nil {
+		return "", err
 	}
 	defer c.Close()
 	id, err := workload.One(c, "MILLRACE", "BACKUP")
 	if err != nil {
-		return nil, err
+		return "", err
 	}
 	var file strings.Builder
 	for part := any("first"); part != ""; {
 		if part, err = workload.One(c, "MILLRACE", "BACKUP", fmt.Sprint(id)); err != nil {
-			return nil, err
+			return "", err
 		}
 		fmt.Fprint(&file, part)
 	}
-	return statesIn(file.String())
+	return file.String(), nil
 }
