@@ -25,7 +25,7 @@ const AnyShard = -1
 func ShardOfEntry(spec *topic.Spec, cmd *Command, args [][]byte) int {
 	var o addOptions
 	var err error
-	if cmd == &xqSchedule {
+	if cmd.Name == xqSchedule.Name {
 		o.fields, o.idmp.iid = findWord(args, 3, "*")+1, args[2]
 	} else {
 		o, err = parseAdd(args)
@@ -63,30 +63,30 @@ func FindIDs(cmd *Command, args [][]byte) IDList {
 		return IDList{}
 	}
 	first := cap(args) - cap(ids) // ids is a part of args
-	return IDList{first, first + len(ids), cmd != &xack && cmd != &xdel && cmd != &xclaim && cmd != &xidmprecord}
+	return IDList{first, first + len(ids), cmd.Name != xack.Name && cmd.Name != xdel.Name && cmd.Name != xclaim.Name && cmd.Name != xidmprecord.Name}
 }
 
 func idArguments(cmd *Command, args [][]byte) ([][]byte, error) {
-	switch cmd {
-	case &xack:
+	switch cmd.Name {
+	case xack.Name:
 		return args[3:], nil
-	case &xdel:
+	case xdel.Name:
 		return args[2:], nil
-	case &xidmprecord:
+	case xidmprecord.Name:
 		return args[4:], nil
-	case &xackdel:
+	case xackdel.Name:
 		o, err := parseDelete(args[3:])
 		return o.ids, err
-	case &xdelex:
+	case xdelex.Name:
 		o, err := parseDelete(args[2:])
 		return o.ids, err
-	case &xnack:
+	case xnack.Name:
 		o, err := parseNack(args)
 		return o.ids, err
-	case &xqNack:
+	case xqNack.Name:
 		o, err := parseXQNack(args)
 		return o.ids, err
-	case &xclaim:
+	case xclaim.Name:
 		o, err := parseClaim(args, 0)
 		return o.ids, err
 	}
@@ -140,26 +140,26 @@ type Selection struct {
 // SelectionOf returns the selection of a command that reads a range. It is meaningless if the arguments are invalid.
 func SelectionOf(cmd *Command, args [][]byte) Selection {
 	var s search
-	switch cmd {
-	case &xrange:
+	switch cmd.Name {
+	case xrange.Name:
 		s.rangeOptions, _ = parseXRange(args)
-	case &xrevrange:
+	case xrevrange.Name:
 		s.rangeOptions, _ = parseRange(args, args[3], args[2])
 		s.reverse = true
-	case &xqRange:
+	case xqRange.Name:
 		s, _ = parseXQRange(args)
-	case &xinfoStream:
+	case xinfoStream.Name:
 		s.limit, _ = parseInfoFull(args)
-	case &xpending:
+	case xpending.Name:
 		o, _ := parsePending(args)
 		s.limit = max(o.limit, 0)
-	case &xqRedrive:
+	case xqRedrive.Name:
 		o, _ := parseRedriveOptions(args)
 		return Selection{Start: o.start, End: o.end, Count: o.count}
-	case &xautoclaim:
+	case xautoclaim.Name:
 		o, _ := parseAutoClaim(args)
 		return Selection{Count: o.limit, JustID: o.justID}
-	case &xqScheduled:
+	case xqScheduled.Name:
 		o, _ := parseScheduled(args)
 		return Selection{Count: o.count, After: o.name != ""}
 	}
@@ -168,15 +168,15 @@ func SelectionOf(cmd *Command, args [][]byte) Selection {
 
 // CheckOnTopic validates the arguments of a command that changes a whole topic.
 func CheckOnTopic(spec topic.Spec, cmd *Command, args [][]byte) error {
-	switch cmd {
-	case &xqRedrive:
+	switch cmd.Name {
+	case xqRedrive.Name:
 		_, err := parseRedriveOptions(args)
 		return err
-	case &xgroupCreate, &xgroupSetID:
+	case xgroupCreate.Name, xgroupSetID.Name:
 		if o, _ := parseGroupOptions(args, true); o.entriesRead > 0 {
 			return errors.New("ERR ENTRIESREAD is not supported on a topic: omit it, as the lag is exact without it")
 		}
-	case &xqSet, &xqAlter:
+	case xqSet.Name, xqAlter.Name:
 		first := 2
 		if setsGroup(args) {
 			first = 4
