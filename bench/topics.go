@@ -49,6 +49,9 @@ func topicCases() (all []*testCase) {
 			measure: againstBaseline(func(j *job, plain bool) (float64, error) { return topicJob{j, plain}.inCluster(c.measure) }),
 		})
 	}
+	for _, depth := range []int{1, 16} {
+		all = append(all, limitOfTopic("node", depth, topicJob.run), limitOfTopic("cluster", depth, topicJob.inCluster))
+	}
 	return append(all, &testCase{
 		name: "topic/grow", title: "one topic on 6 nodes, with 8 partitions of 3 replicas", mode: always, rounds: 3,
 		metrics: []metric{
@@ -57,6 +60,29 @@ func topicCases() (all []*testCase) {
 		},
 		measure: func(j *job) ([]float64, error) { return withCluster(j, 6, 8, growTopic) },
 	})
+}
+
+// limitOfTopic measures what sharding costs without a topic: the client itself chooses among 16 plain streams.
+func limitOfTopic(where string, depth int, run func(topicJob, func(topicJob) (float64, error)) (float64, error)) *testCase {
+	add := func(j topicJob) (float64, error) {
+		if j.plain {
+			return j.add(depth)
+		}
+		rate, err := addOrders([]string{j.addr}, j.adds(depth), depth, streamOfCustomer)
+		_, failed := j.do("FLUSHALL")
+		return rate, errors.Join(err, failed)
+	}
+	name := fmt.Sprintf("topic/%s/xadd/%d", where, depth)
+	return &testCase{
+		name: "limit/" + name, title: "like " + name + ", with 16 plain streams in place of the topic", mode: always,
+		metrics: []metric{{unit: "x"}, {name: "baseline", unit: "entries/s"}},
+		measure: againstBaseline(func(j *job, plain bool) (float64, error) { return run(topicJob{j, plain}, add) }),
+	}
+}
+
+// streamOfCustomer returns one of 16 keys that are spread evenly over the hash slots.
+func streamOfCustomer(customer int) string {
+	return hashslot.TagOf(uint16(customer % 16 * hashslot.Slots / 16))
 }
 
 func (j topicJob) run(measure func(topicJob) (float64, error)) (float64, error) {
@@ -94,8 +120,10 @@ func (j topicJob) size(n int) int {
 	return j.scaled(n)
 }
 
+func (j topicJob) adds(depth int) int { return j.size(60_000 + 40_000*depth) }
+
 func (j topicJob) add(depth int) (float64, error) {
-	return addOrders([]string{j.addr}, j.size(60_000+40_000*depth), depth, func(int) string { return j.key })
+	return addOrders([]string{j.addr}, j.adds(depth), depth, func(int) string { return j.key })
 }
 
 // addOrders adds about n entries for random customers over 48 connections, and returns the rate.
@@ -171,8 +199,7 @@ func growTopic(s *spread) ([]float64, error) {
 	share := 0.0
 	rates, err := againstBaseline(func(j *job, plain bool) (float64, error) {
 		if plain {
-			key := func(customer int) string { return hashslot.TagOf(uint16(customer % 16 * hashslot.Slots / 16)) }
-			rate, err := addOrders(addrs, j.scaled(200_000), 16, key)
+			rate, err := addOrders(addrs, j.scaled(200_000), 16, streamOfCustomer)
 			_, failed := j.do("FLUSHALL")
 			return rate, errors.Join(err, failed)
 		}

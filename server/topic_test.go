@@ -239,3 +239,10 @@ func TestTopicThatCannotBeCreatedCanBeDeleted(t *testing.T) {
 		c.expect(t, "XQ.TOPIC u SHARDS 1 => reserved\nDEL u => 1\nEXISTS u => 0")
 	})
 }
+
+func TestTopicFillsCountWhenOnlyOneShardHasABacklog(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		c.expect(t, strings.Repeat("XADD t * f v\n", 80)+strings.Repeat("XADD t * k 1\n", 80))
+		c.expect(t, strings.Repeat("XREADGROUP GROUP g c COUNT 2 BLOCK 0 STREAMS t > => -.*-\n", 80)+"XPENDING t g => ^.160")
+	})
+}

@@ -52,22 +52,41 @@ func newGroupRead(r *reading) (g *groupRead, announcements []*part) {
 	return g, announcements
 }
 
-// planGroupRead handles a read of new entries from one topic whose shards are in one partition.
+// planGroupRead handles a read of new entries from one topic, if one request is likely to be enough.
 func planGroupRead(c *call) (*scatter, error) {
 	t := c.topics[0]
-	if len(c.topics) > 1 || c.router.PartitionOf(t.Slot(0)) != c.router.PartitionOf(t.Slot(t.Shards-1)) {
-		return nil, nil
-	}
 	r, err := newReading(c)
-	if err != nil || r.sources[0].readsHistory() {
+	if err != nil || len(r.sources) > 1 || r.sources[0].readsHistory() {
 		return nil, err
 	}
+	src := r.sources[0]
+	// A second round is possible only with BLOCK, which makes later commands of the connection wait.
+	oneShard := r.Block && !c.q.InExec && t.readers.of(r.Group, r.Consumer).fullReads.Load() >= minFullReads &&
+		!c.router.health.recentlySlow()
+	if !oneShard && c.router.PartitionOf(t.Slot(0)) != c.router.PartitionOf(t.Slot(t.Shards-1)) {
+		return nil, nil
+	}
 	g, announcements := newGroupRead(r)
-	src, from := r.sources[0], g.turn%t.Shards
-	s := only(g.requestFor(share{source: src, keys: slices.Concat(t.keys[from:], t.keys[:from])}, r.room(src), r.Block))
+	from := g.turn % t.Shards
+	keys := t.keys[from : from+1]
+	if !oneShard {
+		keys = slices.Concat(t.keys[from:], t.keys[:from])
+	}
+	s := only(g.requestFor(share{source: src, keys: keys}, r.room(src), r.Block && !oneShard))
+	rest := func(*call) ([]byte, error) { return r.result(g.readNew()) }
 	s.merge = func(replies [][]byte) []byte {
 		src.entries.addStreams(replies[0])
+		g.reader.record(r.room(src) == 0)
+		if oneShard && r.room(src) != 0 {
+			s.rest = rest
+		}
 		return r.reply()
+	}
+	s.failed = func(err error) {
+		g.reader.record(false)
+		if oneShard && !isFatal(err) {
+			s.rest = rest
+		}
 	}
 	if len(announcements) > 0 {
 		s.before = announcements[0]
@@ -103,6 +122,11 @@ func readGroup(c *call) ([]byte, error) {
 		}
 		src.listed = err == nil
 	}
+	return r.result(err)
+}
+
+// result prefers entries that were delivered to an error.
+func (r *reading) result(err error) ([]byte, error) {
 	if err != nil && r.count() == 0 {
 		return nil, err
 	}
@@ -143,13 +167,15 @@ func (g *groupRead) readNew() error {
 		_, err := g.probeAndConsume()
 		return err
 	}
-	if g.reader.backlog.Load() && !g.call.router.health.isSlow(shares[0].partition) { // it probably has entries, so save the probes
+	if g.reader.fullReads.Load() > 0 && !g.call.router.health.isSlow(shares[0].partition) { // it probably has entries, so save the probes
 		if err := g.consume(shares[:1]); isFatal(err) || g.room(g.sources[0]) == 0 {
+			g.reader.record(err == nil)
 			return err
 		}
 	}
+	g.reader.record(false)
 	waited, err := g.probeAndConsume()
-	g.reader.backlog.Store(!waited && g.room(g.sources[0]) == 0)
+	g.reader.record(!waited && g.room(g.sources[0]) == 0)
 	return err
 }
 

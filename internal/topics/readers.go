@@ -31,11 +31,22 @@ var nameSeed = maphash.MakeSeed()
 const maxReaders = 1 << 14
 
 type reader struct {
-	turn    uint8       // selects the shard at which a read starts; guarded by readers.mu
-	backlog atomic.Bool // the last read was full without having waited
+	turn      uint8        // selects the shard at which a read starts; guarded by readers.mu
+	fullReads atomic.Int64 // how many reads in a row have reached COUNT
 
 	// Times are in Unix ms.
 	announced, announceEvery atomic.Int64
+}
+
+// minFullReads is after how many full reads a consumer expects a backlog in every shard, and first asks only one.
+const minFullReads = 32
+
+func (rd *reader) record(full bool) {
+	if full {
+		rd.fullReads.Add(1)
+	} else {
+		rd.fullReads.Store(0)
+	}
 }
 
 func (rs *readers) of(group, consumer []byte) *reader {
@@ -98,6 +109,18 @@ type health struct {
 	slow map[replication.PartitionID]time.Time // when each was last probed
 }
 
+// recentlySlow reports whether any partition is slow. It ignores those that are no longer probed, which may have been merged away.
+func (h *health) recentlySlow() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, probed := range h.slow {
+		if time.Since(probed) < 2*downAfter {
+			return true
+		}
+	}
+	return false
+}
+
 func (h *health) isSlow(id replication.PartitionID) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -112,7 +135,7 @@ func (h *health) set(id replication.PartitionID, slow bool) {
 		h.slow = map[replication.PartitionID]time.Time{}
 	}
 	if _, was := h.slow[id]; slow && !was {
-		h.slow[id] = time.Time{}
+		h.slow[id] = time.Now().Add(-slowAfter)
 	} else if !slow {
 		delete(h.slow, id)
 	}

@@ -12,6 +12,9 @@ type scatter struct {
 	parts  []*part
 	merge  func(replies [][]byte) []byte // none of them is an error
 	before *part                         // is sent first, and is not awaited; may be nil
+	failed func(error)                   // replaces merge after an error; may be nil
+	// rest is set by merge or failed if the round was not enough. It may block, and its result replaces theirs.
+	rest func(*call) ([]byte, error)
 }
 
 // only returns a scatter with the reply of one part.
@@ -23,6 +26,9 @@ func (s *scatter) result(c *call) ([]byte, error) {
 	if err == nil {
 		return s.merge(replies), nil
 	}
+	if s.failed != nil {
+		s.failed(err)
+	}
 	mayHaveRun := func(p *part) bool { return p.err == nil || p.err.outcome == replication.Uncertain }
 	if len(s.parts) > 1 && c.cmd.Class == commands.Log && slices.ContainsFunc(s.parts, mayHaveRun) {
 		return nil, uncertain("the command may have run in only some shards of the topic", err)
@@ -31,7 +37,16 @@ func (s *scatter) result(c *call) ([]byte, error) {
 }
 
 // finishWith makes the last reply to a scatter answer the client.
-func (c *call) finishWith(s *scatter) { afterAll(s.parts, func() { c.finish(s.result(c)) }) }
+func (c *call) finishWith(s *scatter) {
+	afterAll(s.parts, func() {
+		reply, err := s.result(c)
+		if s.rest != nil {
+			c.router.start(c, s.rest)
+			return
+		}
+		c.finish(reply, err)
+	})
+}
 
 // route prepares a scatter for Router.Submit. holds is Request.Holds.
 func (c *call) route(s *scatter) (holds bool, err error) {
@@ -70,5 +85,9 @@ func (c *call) gather(s *scatter) ([]byte, error) {
 	if err := c.await(s.parts...); err != nil {
 		return nil, err
 	}
-	return s.result(c)
+	reply, err := s.result(c)
+	if s.rest != nil {
+		return s.rest(c)
+	}
+	return reply, err
 }
