@@ -76,6 +76,8 @@ func (s *Session) serveParked(sl *slot) {
 		sl.retry(reason)
 		return
 	case slotHeld:
+		s.server.pause.enter()
+		defer s.server.pause.exit()
 		s.owner.submit([]*replication.Request{&sl.req})
 		return
 	}

@@ -1,12 +1,16 @@
 package server
 
 import (
+	"context"
 	"fmt"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/internal/waittest"
 )
 
@@ -244,5 +248,17 @@ func TestTopicFillsCountWhenOnlyOneShardHasABacklog(t *testing.T) {
 	onTopic(t, func(t *testing.T, _ *process, c *client) {
 		c.expect(t, strings.Repeat("XADD t * f v\n", 80)+strings.Repeat("XADD t * k 1\n", 80))
 		c.expect(t, strings.Repeat("XREADGROUP GROUP g c COUNT 2 BLOCK 0 STREAMS t > => -.*-\n", 80)+"XPENDING t g => ^.160")
+	})
+}
+
+// TYPE waits for the XADD before it. The race detector checks its late submission against a pause, which submits for all event loops.
+func TestTopicCommandsRunBesideAPause(t *testing.T) {
+	onTopic(t, func(t *testing.T, p *process, c *client) {
+		var pausing sync.WaitGroup
+		defer pausing.Wait()
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		pausing.Go(func() { syncx.Every(ctx, time.Millisecond, func() { p.front.Pause(time.Now(), true) }) })
+		c.expect(t, strings.Repeat("XADD t * k 1\nTYPE t => stream\n", 100)+"XLEN t => 100")
 	})
 }
