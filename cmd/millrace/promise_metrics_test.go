@@ -19,6 +19,7 @@ var labelName = regexp.MustCompile(`(\w+)="`)
 func metrics() []string {
 	node := new(stats.Node)
 	fill(reflect.ValueOf(node).Elem())
+	node.Streams.Shown[1].Topic = &stats.Topic{Shards: 1, Found: make([]stats.Shard, 1)}
 	all := strings.Split(string(web.Metrics(node)), "# HELP ")[1:]
 	node.Archive.Role = "follows" // a standby has metrics that other nodes lack
 	for i, metric := range strings.Split(string(web.Metrics(node)), "# HELP ")[1:] {
