@@ -115,7 +115,7 @@ var layers = []layer{
 
 	// what the front and the commands share
 	{"export", "backup/merged commands glob groups jsonbytes rdb state/idmp state/keyspace state/scheduled state/topic streams"},
-	{"backup/merged", "commands groups resp/wire state/idmp state/keyspace state/scheduled state/topic streams"},
+	{"backup/merged", "commands groups state/idmp state/keyspace state/scheduled state/topic streams"},
 	{"commands/commandstest", "state/keyspace streams front/stats commands/control commands front/pubsub front/tracking resp/wire"},
 	{"commands/control", "front/stats front/pubsub front/tracking front/acl commands state/keyspace resp/wire"},
 	{"commands", "state/topic state/filter redact broken state/hashslot front/logins state/pending front/inline front/acl front/stats front/pubsub front/tracking state/blocking state/keyspace state/collections state/hyperloglog state/geo groups state/idmp rdb state/scheduled streams state/lua resp/wire glob"},

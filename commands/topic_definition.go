@@ -36,15 +36,15 @@ func definitionCommands(t *Table) []*Command {
 
 func runTopicLookup(c *Call) error {
 	if s := c.DB.TopicKey(c.Args[1]); s.Definition() != nil {
-		c.Out = wire.AppendBulk(c.Out, configOf(s, c.Now).AppendTo(nil))
+		c.Out = wire.AppendBulk(c.Out, TopicConfig(s, c.Now).AppendTo(nil))
 	} else {
 		c.Out = wire.AppendNull(c.Out, c.Proto)
 	}
 	return nil
 }
 
-// configOf returns the configuration in a topic's definition.
-func configOf(s *keyspace.StreamValue, now int64) *topic.Config {
+// TopicConfig returns the configuration in a topic's definition.
+func TopicConfig(s *keyspace.StreamValue, now int64) *topic.Config {
 	config := &topic.Config{Definition: *s.Definition(), Retention: retentionArgs(s.Retention()), IDMP: s.Producers().Limits()}
 	s.EachGroup(func(_ string, g *groups.Group) bool {
 		settings := topic.GroupSettings{Start: g.LastID(), Policy: policyArgs(g.Policy())}
@@ -78,7 +78,7 @@ func runTopicChange(c *Call, t *Table) error {
 	if d == nil || d.Deleting {
 		return ErrTopicUnknown
 	}
-	before := configOf(s, c.Now).AppendTo(nil)
+	before := TopicConfig(s, c.Now).AppendTo(nil)
 	c.Args = c.Args[2:]
 	cmd, err := t.Resolve(c.Args)
 	if err == nil {
@@ -88,7 +88,7 @@ func runTopicChange(c *Call, t *Table) error {
 		return err
 	}
 	moves := cmd.Name == "setid"
-	if !moves && bytes.Equal(before, configOf(s, c.Now).AppendTo(nil)) {
+	if !moves && bytes.Equal(before, TopicConfig(s, c.Now).AppendTo(nil)) {
 		return nil
 	}
 	d.Version++

@@ -145,9 +145,8 @@ func (w *Writer) Partition(state *keyspace.View) (err error) {
 }
 
 func (w *Writer) key(db *keyspace.DB, k *keyspace.Key) error {
-	taken, err := w.topics.Add(db, k, w.now)
-	if taken {
-		return err
+	if w.topics.Add(db, k, w.now) {
+		return nil
 	}
 	w.Keys++
 	return w.format.key(db.Index(), k)

@@ -46,10 +46,10 @@ func ReadSaved(from io.Reader, pattern string, intercept func(database int, k *k
 	var keys []SavedKey
 	var topics merged.Collector
 	add := func(db *keyspace.DB, k *keyspace.Key) error {
-		taken, err := topics.Add(db, k, now)
-		if !taken {
-			taken, err = intercept(db.Index(), k)
+		if topics.Add(db, k, now) {
+			return nil
 		}
+		taken, err := intercept(db.Index(), k)
 		switch {
 		case err != nil || taken:
 			return err

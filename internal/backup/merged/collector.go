@@ -1,7 +1,6 @@
 package merged
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -9,7 +8,6 @@ import (
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
-	"github.com/millrace-io/millrace/resp/wire"
 )
 
 // Collector gathers the parts of topics, in any order. The zero value is ready to use.
@@ -38,23 +36,17 @@ func IdentityOf(database int, k *keyspace.Key) (Identity, bool) {
 }
 
 // Add keeps a key if it is a part of a topic, and reports whether it is. The key must not change afterwards. now is in Unix ms.
-func (c *Collector) Add(db *keyspace.DB, k *keyspace.Key, now int64) (bool, error) {
+func (c *Collector) Add(db *keyspace.DB, k *keyspace.Key, now int64) bool {
 	of, ok := IdentityOf(db.Index(), k)
 	if !ok {
-		return false, nil
+		return false
 	}
 	if s, _ := k.Stream(); s.Shard() != nil {
 		c.addShard(of, s)
-		return true, nil
+	} else if !s.Definition().Deleting {
+		c.topics = append(c.topics, &Topic{Identity: of, Config: commands.TopicConfig(s, now)})
 	}
-	config, err := configOf(db, of.Name, now)
-	if err != nil {
-		return true, fmt.Errorf("topic %.200q: %w", of.Name, err)
-	}
-	if !config.Deleting {
-		c.topics = append(c.topics, &Topic{Identity: of, Config: config})
-	}
-	return true, nil
+	return true
 }
 
 func (c *Collector) addShard(of Identity, s *keyspace.StreamValue) {
@@ -67,16 +59,6 @@ func (c *Collector) addShard(of Identity, s *keyspace.StreamValue) {
 		c.shards = map[Identity][]shard{}
 	}
 	c.shards[of] = append(c.shards[of], kept)
-}
-
-// configOf reads a definition as a router does.
-func configOf(db *keyspace.DB, name string, now int64) (*topic.Config, error) {
-	var call commands.Call
-	call.DB, call.Now, call.Args = db, now, [][]byte{[]byte(commands.TopicLookup), []byte(name)}
-	if err := commands.NewTableOf(nil).Routed(commands.TopicLookup).Run(&call); err != nil {
-		return nil, err
-	}
-	return topic.ParseConfig(wire.Text(call.Out))
 }
 
 // Topics returns the topics, after the keys of all partitions have been added.
