@@ -34,7 +34,7 @@ func (no node) streams(o commands.StreamOptions, withDeadLetters bool) (r overvi
 	}
 	f, mayLag := parts[0], no.n.live.Config().GroupMayLag.Of()
 	if merges {
-		topics := commands.WholeTopics(topicReporter{no.n}.topicParts(answers), o.By, err == nil)
+		topics := commands.WholeTopics(topicReporter(no).topicParts(answers), o.By, err == nil)
 		if withDeadLetters {
 			deadLetters = append(deadLetters, commands.DeadLetterTopics(topics)...)
 		}
@@ -56,7 +56,7 @@ func (no node) Stream(db int, key []byte) ([]byte, error) {
 	}
 	s := overview.StreamOf(f, no.n.live.Config().GroupMayLag.Of())
 	if f.Topic != nil {
-		s.Topic.Shards = topicReporter{no.n}.placedShards(f.Topic)
+		s.Topic.Shards = topicReporter(no).placedShards(f.Topic)
 	}
 	return json.Marshal(s)
 }
@@ -67,7 +67,7 @@ func (no node) streamStats(db int, key []byte) (*stats.Stream, error) {
 	answers, err := no.n.askViews(q, no.n.remotePartitions(&q))
 	q.Topic = topicSpecOf(answers)
 	if q.Topic != nil {
-		return topicReporter{no.n}.topicStats(q), nil
+		return topicReporter(no).topicStats(q), nil
 	}
 	for _, a := range answers {
 		if len(a.Streams.Shown) > 0 {

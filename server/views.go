@@ -129,7 +129,7 @@ func (no node) CountEntries(db int, key []byte, start, end streams.ID) (count ui
 	answers, err := no.n.askViews(q, no.n.remotePartitions(&q))
 	q.Topic = topicSpecOf(answers)
 	if q.Topic != nil {
-		return topicReporter{no.n}.countInTopic(q)
+		return topicReporter(no).countInTopic(q)
 	}
 	for _, a := range answers {
 		count = max(count, a.Count)
