@@ -45,8 +45,11 @@ func (p *probe) run(block bool) error {
 		p.receive(recheck)
 		c.cancelAll(sent)
 	}
-	late := time.After(p.patience)
-	for p.awaited > 0 && !p.delivered && p.receive(late) {
+	const periods = 4 // a stall of this process uses up only one of them, and so is not blamed on the partitions
+	for i := 0; i < periods && p.awaited > 0 && !p.delivered; i++ {
+		late := time.After(p.patience / periods)
+		for p.awaited > 0 && !p.delivered && p.receive(late) {
+		}
 	}
 	if p.open > 0 && !p.delivered {
 		revoked := make(chan time.Time)
