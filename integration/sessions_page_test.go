@@ -3,6 +3,7 @@ package integration
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -62,12 +63,16 @@ func (s *session) play(block string) {
 	}
 }
 
+// elapsedTime is the line that redis-cli adds to a reply that took half a second or more.
+var elapsedTime = regexp.MustCompile(`(?m)^\(\d+\.\d+s\)$`)
+
 // ask sends a command with redis-cli and compares the reply.
 func (s *session) ask(command, want string) {
 	s.t.Helper()
 	s.commands++
 	ours := func(id string) string { return s.ids[id] }
 	got := redisTool(s.t, s.node, entryID.ReplaceAllStringFunc(command, ours), "redis-cli", "--no-raw")
+	got = elapsedTime.ReplaceAllString(got, "")
 	came := entryID.FindAllString(got, -1)
 	for i, id := range entryID.FindAllString(want, -1) {
 		if s.ids[id] == "" && i < len(came) {
