@@ -50,7 +50,8 @@ func (l *Loader) PutTopics(topics []*merged.Topic, report io.Writer) (err error)
 	for _, step := range []func(*topicCopy) error{(*topicCopy).create, (*topicCopy).putEntries, (*topicCopy).configure} {
 		for _, c := range copies {
 			if err := c.run(step); err != nil {
-				return fmt.Errorf("topic %.200q: %w; the imported topics may be incomplete: repeat the import with --replace to overwrite them", c.Name, err)
+				return fmt.Errorf("topic %.200q: %w; the imported topics may lack entries and settings: make sure that no other key has the name of a dead-letter topic, "+
+					"and repeat the import with --replace to overwrite them", c.Name, err)
 			}
 		}
 	}
@@ -188,7 +189,7 @@ func (c *topicCopy) consumersOf(g merged.Group) (calls []call) {
 	})
 	g.State.Ascend(streams.ID{}, func(p groups.Pending) bool {
 		switch id, exists := c.newIDs[p.ID]; {
-		case !exists, g.State.LastID().Less(p.ID): // the entry was deleted, or will be delivered anyway
+		case !exists: // the entry was deleted
 		case p.Owner == groups.NoOwner:
 			calls = append(calls, call{"XNACK", c.Name, g.Name, "FAIL", "IDS", 1, id, "RETRYCOUNT", p.Count, "FORCE"})
 		default:
@@ -216,7 +217,7 @@ func (c *topicCopy) describe(to io.Writer) {
 	fmt.Fprintf(to, "Topic %.200q: %d entries, with new IDs.\n", c.Name, c.Len())
 	for _, g := range c.groups {
 		if g.Repeated > 0 {
-			fmt.Fprintf(to, "  Group %.200q will deliver %d entries again.\n", g.Name, g.Repeated)
+			fmt.Fprintf(to, "  Group %.200q may deliver up to %d entries again.\n", g.Name, g.Repeated)
 		}
 	}
 }
