@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -96,6 +97,16 @@ func callFrom(a *API, host, text string) (string, error) {
 	return redis.String(a.do(ctx, "ECHO", text))
 }
 
+// pipesOf returns the connections of the caller at an address. It returns a copy, as a closed pipe removes itself from the list.
+func pipesOf(a *API, host string) []*pipe {
+	a.pool.mu.Lock()
+	defer a.pool.mu.Unlock()
+	c := a.pool.callers[callerKey{host: host}]
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.pipes)
+}
+
 // withPool runs a test with a connection pool for a node.
 func withPool(t *testing.T, test func(t *testing.T, a *API, node *echoNode)) {
 	synctest.Test(t, func(t *testing.T) {
@@ -178,7 +189,7 @@ func TestAWaitingCallDelaysNoOther(t *testing.T) {
 		if got, err := callFrom(a, "127.0.0.1", "x"); err != nil || got != "x" {
 			t.Errorf("beside it: %q, %v", got, err)
 		}
-		a.pool.callers[callerKey{host: "127.0.0.1"}].pipes[0].close()
+		pipesOf(a, "127.0.0.1")[0].close()
 		if err := <-stuck; !errors.Is(err, errUncertain) {
 			t.Errorf("a call whose connection has ended: %v", err)
 		}
@@ -225,7 +236,7 @@ func TestLoginIsCheckedAgainAfterAChangeOfUsers(t *testing.T) {
 		if n := node.open.Load(); n != 2 {
 			t.Errorf("%d connections are open: one waits for a reply, and one is good", n)
 		}
-		for _, one := range a.pool.callers[callerKey{host: "127.0.0.1"}].pipes {
+		for _, one := range pipesOf(a, "127.0.0.1") {
 			one.close()
 		}
 		if err := <-stuck; !errors.Is(err, errUncertain) {
