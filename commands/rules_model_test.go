@@ -179,8 +179,9 @@ func (m *ruleModel) takeTurn(j *modelJob) (starved string, ok bool) {
 // modelValues are the values of the field k; "" stands for an entry without it.
 var modelValues = []string{"1", "2", "3", ""}
 
+// canDeliver reports whether a value is waiting for its turn. A job that has timed out counts only once a read has released it.
 func (m *ruleModel) canDeliver(value string) bool {
-	return m.any(func(o *modelJob) bool { return o.value == value && m.ownObstacle(o, nil) == "" })
+	return m.any(func(o *modelJob) bool { return o.value == value && o.owner == "" && m.ownObstacle(o, nil) == "" })
 }
 
 func (m *ruleModel) forgetIdleValues() {
