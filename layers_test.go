@@ -96,7 +96,7 @@ var layers = []layer{
 	{"forward", "commands replication resp/wire server/routing state/decode state/hashslot replication/mesh rpc syncx"},
 	{"server/memory", "front/stats syncx"},
 	{"server/disk", "tiered replication replication/raftstore server/config server/fsm server/diagnostics state/keyspace storage storage/log storage/snapshot storage/vfs"},
-	{"tiered", "state/topic commands front/stats machine replication replication/mesh rpc server/config state/decode state/keyspace storage/packs storage/snapshot storage/vfs streams syncx"},
+	{"tiered", "front/overview state/topic commands front/stats machine replication replication/mesh rpc server/config state/decode state/keyspace storage/packs storage/snapshot storage/vfs streams syncx"},
 	{"server/diagnostics", "state/topic redact commands front/stats front/overview resp server/config syncx"},
 	{"server/fsm", "streams commands replication state/blocking state/keyspace"},
 	{"server/config", "redact machine nearest textfile glob"},

@@ -10,7 +10,8 @@ import (
 const (
 	// stepsPerPack is how much each pack (a block of stream entries on disk) that a script reads counts against its step limit. Cached
 	// packs cost the same, because all replicas must abort the script at the same step.
-	stepsPerPack = 20_000
+	stepsPerPack  = 20_000
+	stepsPerBlock = stepsPerPack / blocksPerPack
 	// maxFromPacks limits how many bytes of a reply may come from stream entries on disk, unless the reply is streamed in parts.
 	// Nothing else bounds such a reply, because the stream may be larger than memory.
 	maxFromPacks = 64 << 20
@@ -58,9 +59,13 @@ type packWatcher Call
 
 // EntersPack implements streams.Watcher.
 func (w *packWatcher) EntersPack(p *streams.Pack, half streams.Half, waits bool) {
-	if last := w.packs.last; last == nil || last.Number() != p.Number() {
+	if last := w.packs.last; last == nil || !last.Is(p) {
 		w.packs.last = p
-		w.packs.steps += stepsPerPack
+		if _, isBlock := p.Offset(); isBlock {
+			w.packs.steps += stepsPerBlock
+		} else {
+			w.packs.steps += stepsPerPack
+		}
 	}
 	switch {
 	case !waits:

@@ -1,5 +1,7 @@
 package commands
 
+import "github.com/millrace-io/millrace/streams"
+
 // internal is a command that only the server itself appends to the log. Clients cannot send it.
 type internal struct {
 	name  string
@@ -20,6 +22,8 @@ func internals() []internal {
 		{name: internalMarkDurable, run: applyMarkDurable, level: LevelMigration},
 		{name: internalPack, run: applyPack, level: LevelPacks},
 		{name: internalUnpack, run: applyUnpack, level: LevelPacks},
+		{name: internalOffload, run: applyRanges((*streams.PackBuilder).Add), level: LevelSharedPacks},
+		{name: internalRepack, run: applyRanges((*streams.PackBuilder).Rewrite), level: LevelSharedPacks},
 		{name: "seen", run: infallible(func(m *Machine, args [][]byte) { applySeen(m.state, args, m.time) })},
 		{name: "setting", run: infallible(func(m *Machine, args [][]byte) { applySettings(m.state, args) }), unknown: unknownSetting},
 		{name: "tend", run: infallible(applyStreamMaintenance), level: 2},

@@ -1,8 +1,6 @@
 package commands
 
 import (
-	"cmp"
-	"slices"
 	"strconv"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -27,10 +25,6 @@ const (
 	packsAtOnce = 32
 	// maxPackBytes is the size at which a pack (a block of stream entries on disk) is complete, and the next one begins.
 	maxPackBytes = 256 << 10
-	// The tail of a stream stays in memory, because most readers are there. The tail is 1/tailDivisor of the stream, up to
-	// maxTailBytes.
-	tailDivisor  = 8
-	maxTailBytes = 1 << 20
 )
 
 // SetGroup sets the Raft group whose log the machine applies. The group is part of the number of every pack (block of stream entries
@@ -54,51 +48,10 @@ func packCommand(name string, of keyspace.StreamName, id streams.ID) [][]byte {
 	return [][]byte{[]byte(name), strconv.AppendInt(nil, int64(of.DB), 10), []byte(of.Name), id.AppendText(nil)}
 }
 
-// Packable is a stream with chunks of entries that can be moved from memory to disk.
-type Packable struct {
-	keyspace.StreamName
-	Bytes int64 // memory used by those chunks
-}
-
-// Packable returns the streams that have enough entries in memory to be worth moving to disk, largest first. It has the same
-// concurrency rules as Read.
-func (m *Machine) Packable() (all []Packable) {
-	m.state.EachLarge(func(name keyspace.StreamName, s *keyspace.StreamValue) {
-		if s.SealedBytes() >= keyspace.MinPackable {
-			all = append(all, Packable{name, s.SealedBytes()})
-		}
-	})
-	slices.SortFunc(all, func(a, b Packable) int { return cmp.Compare(b.Bytes, a.Bytes) })
-	return all
-}
-
-// NextPack returns the internal command that moves about the given number of bytes of a stream to disk, capped at the limit for one
-// command. It returns nil if there is nothing to move. It has the same concurrency rules as Read.
-func (m *Machine) NextPack(of keyspace.StreamName, bytes int64) [][]byte {
-	k, _ := m.state.DB(of.DB).Get([]byte(of.Name), 0)
-	if k == nil || k.Kind() != keyspace.StreamKind {
-		return nil
-	}
-	s := streamOf(k)
-	upTo, ok := s.PackUpTo(min(max(bytes, maxPackBytes), packsAtOnce*maxPackBytes), min(s.SealedBytes()/tailDivisor, maxTailBytes))
-	if !ok {
-		return nil
-	}
-	return Pack(of, upTo, maxPackBytes)
-}
-
-// PackAll returns internal commands that move the completed chunks of all streams to disk, however small the streams are. The commands
-// may leave some chunks for the next call. PackAll scans every key.
-func (v *View) PackAll() (all [][][]byte) {
-	for i := range v.state.Databases() {
-		v.state.DB(i).Each(func(k *keyspace.Key) bool {
-			if s := streamOf(k); s != nil && s.SealedBytes() > 0 {
-				all = append(all, Pack(keyspace.StreamName{DB: i, Name: k.Name()}, streams.MaxID, maxPackBytes))
-			}
-			return true
-		})
-	}
-	return all
+// packNumber returns the number of the first pack that the current command creates.
+func (m *Machine) packNumber() streams.PackNumber {
+	at := m.state.Version()
+	return streams.PackNumber{Group: m.group, Index: at.Index, Count: at.Ordinal * packsAtOnce}
 }
 
 func applyPack(m *Machine, args [][]byte) error {
@@ -111,11 +64,7 @@ func applyPack(m *Machine, args [][]byte) error {
 	}
 	s, upTo, err := m.streamAndID(args)
 	if s != nil {
-		at := m.state.Version()
-		s.Pack(streams.Packing{
-			UpTo: upTo, MaxBytes: bytes, MaxPacks: packsAtOnce,
-			Number: streams.PackNumber{Group: m.group, Index: at.Index, Count: at.Ordinal * packsAtOnce},
-		})
+		s.NotePacks(s.Pack(streams.Packing{UpTo: upTo, MaxBytes: bytes, MaxPacks: packsAtOnce, Number: m.packNumber()}))
 	}
 	return err
 }

@@ -13,7 +13,7 @@ func (m *Machine) Missing(r Request, now int64) (load func() error) {
 	switch {
 	case m.state.StreamSums().Packs == 0:
 	case r.Command == nil && string(r.Args[0]) == "tend":
-		return m.missingForRules(r.Args[1:], now)
+		return m.missingForMaintenance(r.Args[1:], now)
 	case r.Command != nil && r.Command.Prefetch != nil:
 		return m.firstMissing(r.DBIndex, now, func(pr *Prefetcher) { r.Command.Prefetch(pr, r.Args) })
 	}
@@ -21,7 +21,7 @@ func (m *Machine) Missing(r Request, now int64) (load func() error) {
 }
 
 func (m *Machine) firstMissing(db int, now int64, prefetch func(*Prefetcher)) (load func() error) {
-	pr := &Prefetcher{live: m.state.DB(db), now: now}
+	pr := &Prefetcher{streams: m.state.PackedStream, db: db, now: now}
 	defer func() { load = pr.missing }()
 	defer recoverWouldBlock(new(bool))
 	defer streams.Catch(new(error))
@@ -29,22 +29,15 @@ func (m *Machine) firstMissing(db int, now int64, prefetch func(*Prefetcher)) (l
 	return nil
 }
 
-// missingForRules is Missing for the arguments of "tend". If a load fails, it marks that stream in the arguments: applying a step over
+// missingForMaintenance is Missing for the arguments of "tend". If a load fails, it marks that stream in the arguments: applying a step over
 // unreadable entries would stop the node.
-func (m *Machine) missingForRules(args [][]byte, now int64) func() error {
+func (m *Machine) missingForMaintenance(args [][]byte, now int64) func() error {
 	for i := 0; i+1 < len(args); i += 2 {
 		db, err := strconv.Atoi(string(args[i]))
 		if err != nil {
 			continue
 		}
-		load := m.firstMissing(db, now, func(pr *Prefetcher) {
-			if s := pr.stream(args[i+1]); s != nil && s.HasRules() {
-				for _, name := range s.RuleIndex().All {
-					step := groups.Step{Stream: pr.watched(s), Now: now, Budget: maintenanceBudget(s, len(args)/2)}
-					step.Prefetch(s.Group([]byte(name)).Rules(), 0)
-				}
-			}
-		})
+		load := m.firstMissing(db, now, func(pr *Prefetcher) { prefetchMaintenance(pr, args[i+1], len(args)/2) })
 		if load != nil {
 			return func() error {
 				if load() != nil {
@@ -55,4 +48,20 @@ func (m *Machine) missingForRules(args [][]byte, now int64) func() error {
 		}
 	}
 	return nil
+}
+
+// prefetchMaintenance prefetches what "tend" reads of one of so many streams.
+func prefetchMaintenance(pr *Prefetcher, name []byte, streams int) {
+	s := pr.stream(name)
+	if s != nil && s.HasRules() {
+		for _, group := range s.RuleIndex().All {
+			step := groups.Step{Stream: pr.watched(s), Now: pr.now, Budget: maintenanceBudget(s, streams)}
+			step.Prefetch(s.Group([]byte(group)).Rules(), 0)
+		}
+	}
+	if s != nil && s.Retention() != nil && !s.Retention().Acked && s.Packed().Blocks > 0 {
+		for _, t := range retentionTrims(s.Retention(), pr.now) {
+			pr.watched(s).LoadForTrim(t)
+		}
+	}
 }

@@ -13,8 +13,8 @@ type Debugger interface {
 	// Reload rebuilds the state from the latest snapshot and the log after it, and blocks until that is done. If save is set, it takes
 	// a snapshot first.
 	Reload(save bool) error
-	// PackAll moves the completed chunks of all streams to disk, and returns when they are written.
-	PackAll() error
+	// PackAll moves the completed chunks of all streams to disk, or with tails all chunks, and returns when they are written.
+	PackAll(tails bool) error
 	// SetActiveExpire sets whether expired keys are deleted even if no command looks them up.
 	SetActiveExpire(bool)
 	// DebugLog writes a client's text to the log.

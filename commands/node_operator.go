@@ -28,6 +28,8 @@ type Operator interface {
 	CountEntries(db int, key []byte, start, end streams.ID) (uint64, error)
 	// OutOfMemory reports whether the node's memory usage plus more bytes exceeds maxmemory.
 	OutOfMemory(more int64) bool
+	// MemoryError returns ErrOOM, with its cause if that is known.
+	MemoryError() error
 	// FreeMemory returns unused memory to the operating system, and blocks until that is done.
 	FreeMemory()
 	// Latencies returns the node's latency measurements.

@@ -9,11 +9,12 @@ import (
 )
 
 // A write command that waits for disk I/O stalls its whole partition, so the packs (blocks of stream entries on disk) that it will
-// need are loaded before it is appended to the log. Command.Prefetch reads the relevant entries from a slightly stale copy of the
-// stream. The command itself loads any packs that the prefetch missed.
+// need are loaded before it is appended to the log. Command.Prefetch reads the relevant entries from the stream or a recent
+// copy. The command itself loads any packs that the prefetch missed.
 
 const (
-	// maxPrefetchEntries and maxPrefetchBytes limit how many entries one prefetch reads, and how many bytes it loads from disk.
+	// maxPrefetchEntries and maxPrefetchBytes limit how many entries one prefetch reads, and how many bytes it loads
+	// without being able to pin them.
 	maxPrefetchEntries = 20_000
 	maxPrefetchBytes   = 8 << 20
 	// readaheadPacks is how many packs (blocks of entries on disk) are loaded in the background from a consumer group's position
@@ -21,41 +22,44 @@ const (
 	readaheadPacks = 4
 )
 
-// PackedStreams holds copies of the streams that have entries on disk. It is safe for concurrent use.
-type PackedStreams map[keyspace.StreamName]*keyspace.StreamValue
+// PackedStreams returns a stream for reading, or nil unless it has entries on disk.
+type PackedStreams func(db int, name []byte) *keyspace.StreamValue
+
+// Prefetches reports whether a write command may need entries that are on disk.
+func (c *Command) Prefetches(args [][]byte) bool {
+	return c.Prefetch != nil && (c.Name != "xadd" || len(args[2]) >= len("idmp") && args[2][0] > '9') // only options can trim
+}
 
 // Prefetcher tracks one pass over the on-disk stream entries that a command will need.
 type Prefetcher struct {
 	streams PackedStreams
-	live    *keyspace.DB // replaces streams if the caller holds the partition lock
-	missing func() error // loads the pack at which a pass without waits has stopped
+	pin     func(*streams.Pack, streams.Half) bool // nil in a pass without waits
+	missing func() error                           // loads the pack at which a pass without waits has stopped
 	db      int
 	now     int64
-	waits   bool
 	entries int   // entries read so far
-	bytes   int64 // bytes of packs loaded so far
+	bytes   int64 // bytes of packs loaded so far that are not pinned
 }
 
 // NeedsLoad reports whether a write command would have to wait for disk I/O when it is applied. It does not block.
 func (p PackedStreams) NeedsLoad(r Request, now int64) (lacks bool) {
-	if r.Command.Prefetch == nil || len(p) == 0 {
-		return false
-	}
 	defer recoverWouldBlock(&lacks)
 	return (&Prefetcher{streams: p, db: r.DBIndex, now: now}).run(r) != nil
 }
 
 // Load loads from disk the stream entries that a write command needs. If it fails, the command must not be appended to the log.
-func (p PackedStreams) Load(r Request, now int64) error {
-	if r.Command.Prefetch == nil {
-		return nil
-	}
-	return (&Prefetcher{streams: p, db: r.DBIndex, now: now, waits: true}).run(r)
+// It calls pin for each loaded pack or block, which reports whether that will stay in memory.
+func (p PackedStreams) Load(r Request, now int64, pin func(*streams.Pack, streams.Half) bool) error {
+	return (&Prefetcher{streams: p, db: r.DBIndex, now: now, pin: pin}).run(r)
 }
 
 func (pr *Prefetcher) run(r Request) (err error) {
 	defer streams.Catch(&err)
-	if r.Command.Check == nil || r.Command.Check(r.Args) == nil {
+	switch {
+	case r.Command == nil && string(r.Args[0]) == internalRepack:
+		prefetchRepack(pr, r.Args)
+	case r.Command == nil || r.Command.Prefetch == nil:
+	case r.Command.Check == nil || r.Command.Check(r.Args) == nil:
 		r.Command.Prefetch(pr, r.Args)
 	}
 	return nil
@@ -63,7 +67,7 @@ func (pr *Prefetcher) run(r Request) (err error) {
 
 // EntersPack implements streams.Watcher.
 func (pr *Prefetcher) EntersPack(p *streams.Pack, half streams.Half, waits bool) {
-	if waits && !pr.waits {
+	if waits && pr.pin == nil {
 		pr.missing = func() error {
 			if _, err := p.Load(half); err != nil {
 				return WithCode(err)
@@ -72,7 +76,13 @@ func (pr *Prefetcher) EntersPack(p *streams.Pack, half streams.Half, waits bool)
 		}
 		panic(wouldBlock{})
 	}
-	if waits {
+	if pr.pin == nil {
+		return
+	}
+	if _, err := p.Load(half); err != nil {
+		panic(err)
+	}
+	if !pr.pin(p, half) && waits {
 		pr.bytes += p.Size()
 	}
 }
@@ -88,14 +98,7 @@ func (pr *Prefetcher) more() bool {
 
 // stream returns the named stream, or nil if it has no entries on disk. The entries must be read through Prefetcher.watched.
 func (pr *Prefetcher) stream(name []byte) *keyspace.StreamValue {
-	if pr.live == nil {
-		return pr.streams[keyspace.StreamName{DB: pr.db, Name: string(name)}]
-	}
-	k, _ := pr.live.Get(name, pr.now)
-	if s := streamOf(k); s != nil && s.Packed().Packs > 0 {
-		return s
-	}
-	return nil
+	return pr.streams(pr.db, name)
 }
 
 func (pr *Prefetcher) watched(s *keyspace.StreamValue) *streams.Stream {
@@ -215,17 +218,19 @@ func prefetchRedrive(t *Prefetcher, args [][]byte) {
 // prefetchXTrim prefetches the pack (block of entries on disk) in which the trim ends.
 func prefetchXTrim(t *Prefetcher, args [][]byte) {
 	how, _ := parseTrim(args)
-	s := t.stream(args[1])
-	if s == nil {
+	if s := t.stream(args[1]); s != nil {
+		t.watched(s).LoadForTrim(how.Trim)
+	}
+}
+
+// prefetchXAdd is like prefetchXTrim.
+func prefetchXAdd(t *Prefetcher, args [][]byte) {
+	o, _ := parseAdd(args)
+	if o.Kind == streams.TrimNone {
 		return
 	}
-	length := s.Len()
-	s.EachPack(func(h streams.Held) bool {
-		ends := how.Kind == streams.TrimMaxLen && length-h.Entries < how.MaxLen || how.Kind == streams.TrimMinID && !h.Last.Less(how.MinID)
-		length -= h.Entries
-		if ends {
-			t.one(s, h.First, streams.PackIDs)
-		}
-		return !ends
-	})
+	if s := t.stream(args[1]); s != nil {
+		o.MaxLen -= min(o.MaxLen, 1) // the trim follows the new entry
+		t.watched(s).LoadForTrim(o.Trim)
+	}
 }

@@ -27,7 +27,9 @@ func (a *applier) packing(seed uint64, nodeEntries int) *applier {
 // maybePacking returns an applier for a model-based test, whose results must not depend on packing.
 func maybePacking(t *rapid.T) *applier {
 	if seed := rapid.Uint64Range(0, 9).Draw(t, "packs"); seed%2 == 1 {
-		return newApplier().packing(seed, 2)
+		a := newApplier().packing(seed, 2)
+		a.packer.Shared = seed > 1
+		return a
 	}
 	return newApplier()
 }
@@ -64,6 +66,11 @@ func (a *applier) readLikeAPartition(t *testing.T, r commands.Request) string {
 // restarts from snapshots.
 func TestPacksChangeNoAnswer(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
+	t.Run("own packs", func(t *testing.T) { comparePacking(t, 3, false) })
+	t.Run("shared packs", func(t *testing.T) { comparePacking(t, 1, true) }) // they would close larger chunks early
+}
+
+func comparePacking(t *testing.T, nodeEntries int, shared bool) {
 	seed := newSeed(t)
 	rng := rand.New(rand.NewPCG(seed, 12))
 	recent := []string{"1-0"}
@@ -73,10 +80,12 @@ func TestPacksChangeNoAnswer(t *testing.T) {
 		Holes:  map[byte][]string{'k': {"a", "a", "a", "{a}dead", "b"}, 'g': {"g", "g", "h"}, 'c': {"c", "d"}, 'v': {"x", "y", "z"}, 'n': {"0", "1", "5", "30", "90"}},
 		Made:   map[byte]func(*rand.Rand) string{'i': id, 'r': func(r *rand.Rand) string { return []string{"-", "+", id(r)}[r.IntN(3)] }},
 	}
-	// A stream's size may differ by the field names of some entries, which byte limits would expose.
-	grammar.Shapes = slices.DeleteFunc(grammar.Shapes, func(s string) bool { return strings.Contains(s, "BYTES") })
-	plain, replying, discarded := newApplier(), newApplier().packing(seed, 3), newApplier().packing(seed, 3)
-	plain.internal("setting stream-node-max-entries 3")
+	// A stream's size may differ by the field names of some entries, which byte limits would expose. Sub-queues are filled later
+	// if their entries are cold, which the last-delivered ID would expose; TestDeliveryRulesAgreeWithModel covers them.
+	grammar.Shapes = slices.DeleteFunc(grammar.Shapes, func(s string) bool { return strings.Contains(s, "BYTES") || strings.Contains(s, "BY ") })
+	plain, replying, discarded := newApplier(), newApplier().packing(seed, nodeEntries), newApplier().packing(seed, nodeEntries)
+	plain.internal(fmt.Sprint("setting stream-node-max-entries ", nodeEntries))
+	replying.packer.Shared, discarded.packer.Shared = shared, shared
 	for i := range *randomCommands {
 		plain.now += int64(rng.IntN(10))
 		replying.now, discarded.now, discarded.discardReplies = plain.now, plain.now, rng.IntN(4) > 0
@@ -106,8 +115,11 @@ func TestPacksChangeNoAnswer(t *testing.T) {
 		}
 		runMaintenance(plain, replying, discarded)
 		discarded.restart(t)
-		if replying.machine.State().Hash() != discarded.machine.State().Hash() || replying.digest(t) != plain.digest(t) {
-			t.Fatalf("%d: the states differ", i)
+		if replying.machine.State().Hash() != discarded.machine.State().Hash() {
+			t.Fatalf("%d: the replicas differ", i)
+		}
+		if replying.digest(t) != plain.digest(t) {
+			t.Fatalf("%d: packing has changed the data", i)
 		}
 		if err := errors.Join(replying.machine.State().Check(), discarded.machine.State().Check()); err != nil {
 			t.Fatalf("%d: %v", i, err)
@@ -126,32 +138,33 @@ func withPacks(n int, value string) *applier {
 	}
 	a.do("XGROUP", "CREATE", "s", "g", "0")
 	a.do("XGROUP", "CREATECONSUMER", "s", "g", "c")
-	for range 10 {
-		a.index++
-		a.machine.Begin(a.index, a.now)
-		_ = a.machine.ApplyInternal(commands.Request{Args: commands.Pack(keyspace.StreamName{Name: "s"}, streams.MaxID, 256<<10)}, 0)
-	}
+	a.index++
+	a.machine.Begin(a.index, a.now)
+	_ = a.machine.ApplyInternal(commands.Request{Args: commands.Offload(commands.BlockBytes, commands.PackRange{StreamName: keyspace.StreamName{Name: "s"}, To: streams.MaxID})}, 0)
 	a.packer = commandstest.NewPacker(1)
 	a.attachPacks()
 	return a
 }
+
+func pinAll(*streams.Pack, streams.Half) bool { return true }
 
 func TestTouchedPacksAreAllThatACommandLoads(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	for _, line := range []string{
 		"XREADGROUP GROUP g c COUNT 3000 STREAMS s >", "XREADGROUP GROUP g c COUNT 10 STREAMS s 0", "XDEL s 3000-1 9000-1", "XCLAIM s g c 0 9000-1 FORCE",
 		"XAUTOCLAIM s g c 0 0 COUNT 1", "XTRIM s MAXLEN 5000", "XTRIM s MINID ~ 5000", "XACKDEL s g IDS 1 5-1", "XDELEX s IDS 1 7000-1",
+		"XADD s MAXLEN 5000 * f v",
 	} {
 		a := withPacks(10_000, strings.Repeat("x", 100))
 		a.discardReplies = true // so only the IDs are loaded
 		a.do("XREADGROUP", "GROUP", "g", "c", "COUNT", "10", "STREAMS", "s", ">")
 		a.discardReplies = false
-		r, copies := a.request(strings.Fields(line)...), commands.PackedStreams(a.machine.State().PackedStreams())
+		r, copies := a.request(strings.Fields(line)...), commands.PackedStreams(a.machine.State().PackedStream)
 		loads := a.packer.Loads
 		if lacks := copies.NeedsLoad(r, a.now); lacks == strings.HasPrefix(line, "XACKDEL") || a.packer.Loads > loads {
 			t.Errorf("%s: lacks %v, and has loaded %d", line, lacks, a.packer.Loads-loads)
 		}
-		if err := copies.Load(r, a.now); err != nil || copies.NeedsLoad(r, a.now) {
+		if err := copies.Load(r, a.now, pinAll); err != nil || copies.NeedsLoad(r, a.now) {
 			t.Errorf("%s: still lacks something: %v", line, err)
 		}
 		a.machine.OnWait(func(func()) { t.Errorf("%s waits for the disk", line) })
@@ -168,7 +181,7 @@ func TestUnreadableEntriesAreAnError(t *testing.T) {
 	for what, reply := range map[string]string{
 		"XRANGE": a.readLikeAPartition(t, a.request("XRANGE", "s", "-", "+")),
 		"DUMP":   a.readLikeAPartition(t, a.request("DUMP", "s")),
-		"load":   fmt.Sprint("-ERR ", commands.PackedStreams(a.machine.State().PackedStreams()).Load(a.request(read...), a.now)),
+		"load":   fmt.Sprint("-ERR ", commands.PackedStreams(a.machine.State().PackedStream).Load(a.request(read...), a.now, pinAll)),
 	} {
 		if !strings.HasPrefix(reply, "-ERR ") || !strings.Contains(reply, "000001.packs is damaged at offset 77") {
 			t.Errorf("%s: %.100q", what, reply)

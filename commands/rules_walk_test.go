@@ -21,6 +21,10 @@ type ruleWalk struct {
 func TestDeliveryRulesAgreeWithModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := &ruleWalk{leader: &queueMachine{applier: newApplier()}, replica: &queueMachine{applier: newApplier()}}
+		if seed := rapid.Uint64Range(0, 3).Draw(t, "packs"); seed == 1 {
+			w.leader.packing(seed, 2).packer.Shared = true
+			w.replica.packing(seed, 2).packer.Shared = true
+		}
 		w.ruleModel = ruleModel{ruleSettings: drawRules(t), now: commandstest.CoreTime, passed: map[string][]string{}}
 		w.do(t, "XGROUP CREATE s g 0 MKSTREAM")
 		w.do(t, "XQ.SET s %s", maybe(t, "", "MAXLEN 0 ACKED"))

@@ -22,7 +22,7 @@ func (f *entryFinder) find(id streams.ID) *streams.Cursor {
 		f.seek(id)
 	}
 	for steps := 0; !f.ended && f.cur.ID().Less(id); steps++ {
-		if steps == maxFinderSteps {
+		if steps == maxFinderSteps || f.cur.InBlockBefore(id) {
 			f.seek(id)
 			break
 		}

@@ -52,6 +52,7 @@ var xadd = parsed(Command{
 		Notes: "UPDATE instead of INSERT because of the optional trimming feature",
 	}},
 	Class: Log, Wakes: wakesReaders,
+	Prefetch: prefetchXAdd,
 }, parseAdd, runXAdd, nil)
 
 // idmpArgument documents IDMPAUTO pid and IDMP pid iid.

@@ -66,3 +66,12 @@ func (q *queue) addLoaded(woken *Request) bool {
 	}
 	return !q.closed
 }
+
+// ReadLock is the read lock of a partition's state, for callers that must not wait.
+type ReadLock interface {
+	TryRLock() bool
+	RUnlock()
+}
+
+// ReadLock returns the lock under which the state machine may be read.
+func (p *Partition) ReadLock() ReadLock { return &p.state.mu }

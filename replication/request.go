@@ -84,6 +84,8 @@ type Request struct {
 	// Load, if not nil, loads into memory the data that the request will need. It may block on disk I/O while other requests overtake
 	// this one, so Holds must be set too. If it fails, its error is the reply.
 	Load func() error
+	// Release, if not nil, frees what Load has loaded. The state machine calls it when the request has run.
+	Release func()
 	// To gets the reply; nil if no client waits for one.
 	To Replier
 

@@ -102,7 +102,7 @@ func (s *Session) check(cmd *commands.Command, sl *slot) error {
 		return err
 	}
 	if s.needsMemory(cmd) && s.server.node.OutOfMemory(int64(sl.size)) {
-		return commands.ErrOOM
+		return s.server.node.MemoryError()
 	}
 	if s.refusedInSubscribed(cmd) {
 		return commands.ErrInSubscribed(cmd)

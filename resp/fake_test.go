@@ -152,6 +152,7 @@ type fakeNode struct {
 	log []string // what was published, and what the router ran
 }
 
+func (n *fakeNode) MemoryError() error                         { return commands.ErrOOM }
 func (n *fakeNode) OutOfMemory(int64) bool                     { return n.outOfMemory.Load() }
 func (n *fakeNode) Config() commands.Config                    { return nil }
 func (n *fakeNode) Users() *commands.Users                     { return n.users }

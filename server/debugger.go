@@ -57,10 +57,10 @@ func (no node) Reload(save bool) error {
 	return nil
 }
 
-func (no node) PackAll() error {
+func (no node) PackAll(tails bool) error {
 	ctx, cancel := no.n.life.untilStopped(context.Background())
 	defer cancel()
-	return no.n.partitions.Packer.PackAll(ctx)
+	return no.n.partitions.Packer.PackAll(ctx, tails)
 }
 
 func (no node) SetActiveExpire(on bool) {

@@ -37,6 +37,8 @@ func (no node) Upgrade() error { return no.n.partitions.Upgrade() }
 
 func (no node) OutOfMemory(more int64) bool { return no.n.memory.Exceeds(more) }
 
+func (no node) MemoryError() error { return no.n.partitions.Packer.MemoryError() }
+
 func (no node) FreeMemory() { debug.FreeOSMemory() }
 
 func (no node) ACLLog() *commands.ACLLog { return &no.n.diagnostics.Denied }

@@ -134,7 +134,7 @@ func TestConsumersFromTheBeginningHoldNobodyUp(t *testing.T) {
 		t.Errorf("%v are pending", pending)
 	}
 	// Nothing can be foreseen of a script. It holds up its partition, but no event loop.
-	_ = script.sendWords("EVAL", "redis.call('set', 'k', 1) return #redis.call('xrange', 's', '1500', '1501')", "0")
+	_ = script.sendWords("EVAL", "redis.call('set', 'k', 1) return #redis.call('xrange', 's', '1501', '1502')", "0")
 	waittest.Until(t, "the script has begun", func() bool {
 		for range 20 {
 			dial(t, p).must(t, "PING")

@@ -93,7 +93,7 @@ func (o *ordeal) live(disk *vfs.Mem, steps int, picture func(*vfs.Mem) *vfs.Mem)
 func (o *ordeal) between(p *process, w *worker) func(int) {
 	return func(batch int) {
 		if o.packs && w == o.workers[1] && batch%3 == 2 {
-			if err := p.partitions.Packer.PackAll(context.Background()); err != nil {
+			if err := p.partitions.Packer.PackAll(context.Background(), true); err != nil {
 				o.t.Errorf("pack: %v", err)
 			}
 		}

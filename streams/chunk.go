@@ -202,3 +202,13 @@ func (s *chunkSizes) remove(c *chunk) {
 func (c *chunk) memory() int64 {
 	return int64(cap(c.buf)) + 8*int64(len(c.dead)) + chunkOverhead
 }
+
+func isSet(bitmap []uint64, i int) bool { return i>>6 < len(bitmap) && bitmap[i>>6]&(1<<(i&63)) != 0 }
+
+func withSet(bitmap []uint64, i int) []uint64 {
+	if missing := i>>6 + 1 - len(bitmap); missing > 0 {
+		bitmap = append(bitmap, make([]uint64, missing)...)
+	}
+	bitmap[i>>6] |= 1 << (i & 63)
+	return bitmap
+}

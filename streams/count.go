@@ -23,7 +23,7 @@ func (p Part) without(o Part) Part { return Part{p.Entries - o.Entries, p.Bytes 
 func (s *Stream) CountAfter(id ID) uint64 { return s.PartAfter(id).Entries }
 
 // PartAfter returns the number and size of the entries above id. It visits every chunk between id and the nearer end of the stream,
-// and every pack above id.
+// and every page of pack references above id.
 func (s *Stream) PartAfter(id ID) Part {
 	packed := s.Packed()
 	p := s.chunksAfter(id, Part{s.length, s.EntryBytes()}.without(Part{packed.Entries, packed.Bytes}))
@@ -37,12 +37,21 @@ func (s *Stream) PartAfter(id ID) Part {
 
 // packsAfter counts the packed entries above id.
 func (s *Stream) packsAfter(id ID) (sum Part) {
-	s.packs.ascend(id, func(p *heldPack) bool {
+	wholePage := func(page pageItem) bool {
+		if id.Less(page.key) {
+			sum.add(page.part())
+		}
+		return id.Less(page.key)
+	}
+	s.packs.scan(id, wholePage, func(p packRef) bool {
 		if id.Less(p.firstLive) {
 			sum.add(Part{uint64(p.live), p.bytes})
 			return true
 		}
-		o := s.loadPack(p.Pack, PackIDs)
+		if id == p.last && p.pack.shared {
+			return true
+		}
+		o := s.loadPack(p.target(), PackIDs)
 		for i := range o.chunks {
 			if !id.Less(o.chunks[i].last) {
 				continue

@@ -92,7 +92,7 @@ func (c *Cursor) prev() bool {
 // Count returns the number of remaining entries, capped at limit unless limit is negative. It decodes entries only in the first and
 // the last chunk.
 func (c Cursor) Count(limit int64) (n int64) {
-	whole := func(p *heldPack) bool {
+	whole := func(p packRef) bool {
 		n += int64(p.live)
 		return limit < 0 || n < limit
 	}
@@ -129,7 +129,7 @@ func (c Cursor) Exceeds(bytes int, limit int64) bool {
 		over = bytes < 0
 		return !over
 	}
-	whole := func(p *heldPack) bool { return consume(p.live, p.bytes) }
+	whole := func(p packRef) bool { return consume(p.live, p.bytes) }
 	for first := true; c.chunk != nil; first = false {
 		size := int64(0)
 		if begin, _ := c.ends(); c.off == begin && c.coversChunk() {
@@ -157,7 +157,7 @@ func (c *Cursor) ends() (begin, end int) {
 func (c *Cursor) coversChunk() bool { return !c.chunk.first.Less(c.from) && !c.to.Less(c.chunk.last) }
 
 // nextChunk advances to the next chunk; see walk.next.
-func (c *Cursor) nextChunk(whole func(*heldPack) bool) { c.enter(c.next(c.chunk, whole)) }
+func (c *Cursor) nextChunk(whole func(packRef) bool) { c.enter(c.next(c.chunk, whole)) }
 
 // needEntries loads the full entries of the current pack if the cursor has only their IDs. The cursor keeps its position.
 func (c *Cursor) needEntries() {
@@ -179,6 +179,16 @@ func (c *Cursor) PackedSize() int {
 		return 0
 	}
 	return c.chunk.sizeOf(c.entry)
+}
+
+// InBlockBefore reports whether the current entry is in a block of a shared pack that ends below id. Advancing to id may then load more
+// blocks than a new cursor would.
+func (c *Cursor) InBlockBefore(id ID) bool {
+	if !c.atEntry() || c.chunk.opened == nil {
+		return false
+	}
+	o := c.chunk.opened
+	return o.pack.whole != nil && o.chunks[len(o.chunks)-1].last.Less(id)
 }
 
 // FramedSize returns the size of the current entry's names and values when encoded as a RESP array of bulk strings. For a packed entry

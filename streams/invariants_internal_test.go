@@ -51,14 +51,19 @@ func CheckInvariants(t interface {
 		t.Fatalf("invariant 8: %d entries, %d chunks, %+v, counted %d, %d, %+v",
 			s.length, s.Chunks(), s.sealedSize, live, chunks, bytes)
 	}
+	var last ID
 	s.EachPack(func(h Held) bool {
-		packed.Packs, packed.Size = packed.Packs+1, packed.Size+h.Size()
+		packed.Packs, packed.Size = packed.Packs+1, packed.Size+h.Occupied
+		if h.Shared() {
+			packed.Blocks++
+		}
+		last = h.Last
 		return true
 	})
-	if packed != s.Packed() || s.HasPacks() != (packed.Packs > 0) {
+	if packed != s.Packed() || last != s.LastPacked() || s.HasPacks() != (packed.Packs > 0) {
 		t.Fatalf("invariant 10: %+v in packs, counted %+v", s.Packed(), packed)
 	}
-	if prev != nil && prev != &s.tail {
+	if prev != nil && prev != &s.tail && (prev.opened == nil || prev.opened.pack.whole == nil) {
 		t.Fatalf("invariant 2: no tail")
 	}
 }

@@ -38,7 +38,10 @@ const (
 // is shared between streams and their clones, and is safe for concurrent use.
 type Pack struct {
 	number   PackNumber
-	size     int64 // total size of the chunks' buffers
+	size     int64 // total size of the chunks' buffers; for a shared pack or a block, of their encodings
+	whole    *Pack // for a block, its shared pack
+	offset   int64 // for a block, its position
+	shared   bool
 	hashing  sync.Once
 	hash     PackHash
 	resident atomic.Pointer[Opened] // the in-memory copy; nil after Shelve, and for a pack restored from a snapshot
@@ -93,13 +96,30 @@ func (p *Pack) Halves(forIDs, forEntries []byte) (ids, entries []byte) {
 	}
 	entries = o.appendEntries(slices.Grow(forEntries[:0], int(o.memory)))
 	p.hashing.Do(func() { p.hash = HashOfPack(entries) })
-	return o.appendIDs(forIDs[:0]), entries
+	if p.shared {
+		return o.appendSharedIDs(forIDs[:0]), entries
+	}
+	return appendIDs(forIDs[:0], o.chunks), entries
+}
+
+// Memory returns the memory that Shelve will release.
+func (p *Pack) Memory() int64 {
+	if o := p.resident.Load(); o != nil {
+		return o.memory
+	}
+	return 0
 }
 
 // Place returns where the pack is stored, or nil if Shelve has not been called.
 func (p *Pack) Place() Place {
 	if at := p.place.Load(); at != nil {
 		return *at
+	}
+	if p.whole == nil {
+		return nil
+	}
+	if at, ok := p.whole.Place().(SharedPlace); ok {
+		return at.Block(p.offset)
 	}
 	return nil
 }
@@ -123,6 +143,11 @@ func (p *Pack) Load(half Half) (*Opened, error) {
 func (p *Pack) inMemory(half Half) *Opened {
 	if o := p.resident.Load(); o != nil {
 		return o
+	}
+	if p.whole != nil {
+		if o := p.whole.resident.Load(); o != nil {
+			return o.block(p)
+		}
 	}
 	if at := p.Place(); at != nil {
 		return at.InMemory(half)

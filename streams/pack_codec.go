@@ -10,8 +10,9 @@ type Opened struct {
 	pack   *Pack
 	half   Half
 	chunks []chunk
-	starts []int // for each chunk, the position of its first entry within the pack
-	stored []int // PackIDs only: for each chunk, the size of its buffer with the full entries
+	starts []int        // for each chunk, the position of its first entry within the pack
+	stored []int        // PackIDs only: for each chunk, the size of its buffer with the full entries
+	blocks []blockRange // only for a whole shared pack
 	memory int64
 }
 
@@ -40,10 +41,16 @@ func (o *Opened) appendEntries(b []byte) []byte {
 	return b
 }
 
-func (o *Opened) appendIDs(b []byte) []byte {
-	var block []byte
-	for i := range o.chunks {
-		c := &o.chunks[i]
+// packedSize returns the size of the chunk in the entries half.
+func (c *chunk) packedSize() int64 {
+	n := len(c.appendBlockHead(make([]byte, 0, 128))) + len(c.buf)
+	return int64(uvarintLen(uint64(n)) + n)
+}
+
+func appendIDs(b []byte, chunks []chunk) []byte {
+	block := make([]byte, 0, 1024)
+	for i := range chunks {
+		c := &chunks[i]
 		block = c.appendSizes(c.appendBlockHead(block[:0]))
 		b = append(binary.AppendUvarint(b, uint64(len(block))), block...)
 	}
@@ -95,7 +102,8 @@ func framedParts(buf []byte, at, n int) (all, odd int) {
 	return all, odd
 }
 
-// Open validates and decodes one of the two encodings that Halves returns. The result aliases b.
+// Open validates and decodes one of the two encodings that Halves returns, or the part of it that belongs to a block (see Cut). The
+// result aliases b.
 func (p *Pack) Open(half Half, b []byte) (*Opened, error) {
 	o := &Opened{pack: p, half: half}
 	size := 0
@@ -119,6 +127,10 @@ func (p *Pack) Open(half Half, b []byte) (*Opened, error) {
 			o.stored = append(o.stored, stored)
 		}
 		o.add(c)
+		if p.whole != nil {
+			stored += len(block) - len(c.buf)
+			stored += uvarintLen(uint64(stored))
+		}
 		size += stored
 	}
 	if int64(size) != p.size {

@@ -29,8 +29,15 @@ func (f *fakePlace) Load(p *streams.Pack, half streams.Half) (*streams.Opened, e
 	if f.broken[half] != nil {
 		return nil, f.broken[half]
 	}
-	return p.Open(half, f.halves[half])
+	b, err := p.Cut(half, f.halves[half])
+	if err != nil {
+		return nil, err
+	}
+	return p.Open(half, b)
 }
+
+func (f *fakePlace) Block(int64) streams.Place                       { return f }
+func (*fakePlace) ExpectBlocks(*streams.Pack, streams.Half, []int64) {}
 
 type fakeStore struct {
 	places map[streams.PackNumber]*fakePlace
@@ -43,7 +50,36 @@ func newFakeStore() *fakeStore { return &fakeStore{places: map[streams.PackNumbe
 func (sh *fakeStore) pack(s *streams.Stream, how streams.Packing, shelved bool) (made []*fakePlace) {
 	sh.index++
 	how.Number.Index = sh.index
-	for _, p := range s.Pack(how) {
+	return sh.store(s.Pack(how), shelved)
+}
+
+func (sh *fakeStore) builder(blockBytes int64) *streams.PackBuilder {
+	sh.index++
+	return &streams.PackBuilder{BlockBytes: blockBytes, PackBytes: 40 * blockBytes, Number: streams.PackNumber{Index: sh.index}, MaxPacks: 8}
+}
+
+// shareSome moves ranges of all streams into the same packs.
+func (sh *fakeStore) shareSome(t *rapid.T, pairs []pair) {
+	b := sh.builder(rapid.SampledFrom([]int64{1, 100, 2000}).Draw(t, "block bytes"))
+	for _, p := range pairs {
+		from := rapid.SampledFrom([]streams.ID{streams.MinID, someID(t, p)}).Draw(t, "from")
+		to := rapid.SampledFrom([]streams.ID{streams.MaxID, someID(t, p)}).Draw(t, "to")
+		if rapid.Bool().Draw(t, "rewrite") {
+			b.Rewrite(p.stream, from, to)
+		} else {
+			b.Add(p.stream, from, to)
+		}
+		if p.stream.AllPacked() {
+			idle := p.stream.Idle()
+			*p.stream = *idle.Stream()
+			p.stream.Unshare()
+		}
+	}
+	sh.store(b.Packs(), rapid.Bool().Draw(t, "shelved"))
+}
+
+func (sh *fakeStore) store(packs []*streams.Pack, shelved bool) (made []*fakePlace) {
+	for _, p := range packs {
 		at := new(fakePlace)
 		at.halves[streams.PackIDs], at.halves[streams.PackEntries] = p.Halves(nil, nil)
 		sh.places[p.Number()], made = at, append(made, at)
@@ -80,19 +116,22 @@ func pieces(s *streams.Stream) (all [][]byte) {
 // restored round-trips the stream through a snapshot that references its packs.
 func (sh *fakeStore) restored(t fataler, s *streams.Stream) *streams.Stream {
 	r, err := streams.NewFromHeader(s.AppendHeader(nil))
+	var table streams.PackTable
 	for _, b := range pieces(s) {
 		if b[0] == 'c' {
 			err = errors.Join(err, r.AddChunk(b[1:]))
 			continue
 		}
-		p, failed := r.AddPack(b[1:])
+		fresh, failed := table.Restore(r, b[1:])
 		if failed != nil {
 			t.Fatalf("restore: %v", failed)
 		}
-		at := sh.places[p.Number()]
-		p.Shelve(at)
-		if p.Hash() != streams.HashOfPack(at.halves[streams.PackEntries]) {
-			t.Fatalf("pack %v has another hash than its bytes", p.Number())
+		for _, p := range fresh {
+			at := sh.places[p.Number()]
+			p.Shelve(at)
+			if p.Hash() != streams.HashOfPack(at.halves[streams.PackEntries]) {
+				t.Fatalf("pack %v has another hash than its bytes", p.Number())
+			}
 		}
 	}
 	err = errors.Join(err, r.Complete())
@@ -133,6 +172,13 @@ func TestPacksChangeNoTrim(t *testing.T) {
 			},
 			"pack": func(t *rapid.T) {
 				sh.pack(packed, streams.Packing{UpTo: id(), MaxBytes: rapid.Int64Range(1, 400).Draw(t, "most"), MaxPacks: 32}, true)
+			},
+			"share": func(t *rapid.T) {
+				b := sh.builder(rapid.Int64Range(1, 100).Draw(t, "block bytes"))
+				if upTo, ok := packed.PackUpTo(1<<20, 0); ok {
+					b.Add(packed, streams.MinID, upTo)
+				}
+				sh.store(b.Packs(), true)
 			},
 			"trim": func(t *rapid.T) {
 				how := streams.Trim{
@@ -236,6 +282,27 @@ func FuzzOpenPack(f *testing.F) {
 		}
 		if _, err := first.Open(half, b); err != nil && !errors.Is(err, streams.ErrCorrupt) {
 			t.Error(err)
+		}
+	})
+}
+
+func FuzzRestoreBlocks(f *testing.F) {
+	s, _ := tenPacks()
+	newFakeStore().builder(5000).Rewrite(s, streams.MinID, streams.MaxID)
+	s.Delete(streams.ID{Ms: 7})
+	f.Add(pieces(s)[0][1:])
+	f.Fuzz(func(t *testing.T, b []byte) {
+		r, _ := streams.NewFromHeader(s.AppendHeader(nil))
+		if _, err := new(streams.PackTable).Restore(r, b); err != nil && !errors.Is(err, streams.ErrCorrupt) {
+			t.Error(err)
+		}
+		got := uint64(0)
+		r.EachPack(func(h streams.Held) bool {
+			got += h.Entries
+			return true
+		})
+		if got != r.Len() {
+			t.Errorf("%d of %d entries are counted", got, r.Len())
 		}
 	})
 }

@@ -8,9 +8,9 @@ func (s *Stream) trimPacked(t Trim, limit uint64) (more bool) {
 	if !t.Approx {
 		limit = math.MaxUint64
 	}
-	before, packs := s.length, s.packs.sum.Packs
-	removes := func(live uint32, bytes int64, last ID) bool {
-		return before-s.length+uint64(live) <= limit && t.removesAll(s, uint64(live), bytes, last)
+	before, packs := s.length, s.Packed().Packs
+	removes := func(live uint64, bytes int64, last ID) bool {
+		return before-s.length+live <= limit && t.removesAll(s, live, bytes, last)
 	}
 	defer func() {
 		if s.Packed().Packs < packs {
@@ -18,18 +18,24 @@ func (s *Stream) trimPacked(t Trim, limit uint64) (more bool) {
 		}
 	}()
 	for s.packs != nil {
-		p := s.headPack()
-		if p != nil && removes(p.live, p.bytes, p.last) {
-			s.removePack(p)
+		if page := s.headPage(); page != nil && removes(uint64(page.entries), page.bytes, page.last) {
+			s.packs.removeOlder(page)
+			s.packs.count(page.refTotals, -1)
+			s.length -= uint64(page.entries)
+			continue
+		}
+		p, packed := s.headPack()
+		if packed && removes(uint64(p.live), p.bytes, p.last) {
+			s.removePack(&p)
 			s.length -= uint64(p.live)
 			continue
 		}
-		if p != nil && !t.removes(p.firstLive, s.length, s.EntryBytes()) {
+		if packed && !t.enters(&p, s.length, s.EntryBytes()) {
 			return false
 		}
 		w := s.walkIDs()
 		c := w.first()
-		if !removes(c.live, c.entryBytes(), c.last) {
+		if !removes(uint64(c.live), c.entryBytes(), c.last) {
 			if !t.Approx {
 				s.trimChunk(c, t, MaxID, func(ID) bool { return true })
 			}
@@ -39,6 +45,45 @@ func (s *Stream) trimPacked(t Trim, limit uint64) (more bool) {
 		s.modify(c, func(c *chunk) { c.markDeletedIf(func(int) bool { return true }) })
 	}
 	return true
+}
+
+// headPage returns the first page of pack references, unless it is the only one, or there are sealed chunks among or before its packs.
+func (s *Stream) headPage() *olderPage {
+	if _, page := s.packs.pageFor(MinID); page != nil && s.onlyPackedUpTo(page.last) {
+		return page
+	}
+	return nil
+}
+
+// enters reports whether a trim that does not remove all of a pack may remove a part. The pack is the head of a stream of the given
+// length and size.
+func (t Trim) enters(p *packRef, length uint64, bytes int64) bool {
+	indivisible := t.Approx && p.chunks == 1 && p.pack.shared
+	return !indivisible && t.removes(p.firstLive, length, bytes)
+}
+
+// LoadForTrim loads the IDs of the pack in which a trim would end, and changes nothing.
+func (s *Stream) LoadForTrim(t Trim) {
+	if s.packs == nil || t.Kind == TrimNone {
+		return
+	}
+	var gone Part
+	removes := func(totals refTotals, last ID) bool {
+		all := t.removesAll(s, gone.Entries+uint64(totals.entries), gone.Bytes+totals.bytes, last)
+		if all {
+			gone.add(totals.part())
+		}
+		return all
+	}
+	s.packs.scan(MinID, func(page pageItem) bool { return removes(page.refTotals, page.last) }, func(p packRef) bool {
+		if removes(p.totals(), p.last) {
+			return true
+		}
+		if t.enters(&p, s.length-gone.Entries, s.EntryBytes()-gone.Bytes) {
+			s.loadPack(p.target(), PackIDs)
+		}
+		return false
+	})
 }
 
 // removesAll reports whether the trim removes an entire prefix of s, given the prefix's entry count, size and last ID.

@@ -1,7 +1,5 @@
 package streams
 
-import "github.com/millrace-io/millrace/internal/state/trees"
-
 // Watcher is notified when a stream accesses a pack.
 type Watcher interface {
 	// EntersPack is called before the stream reads a pack. waits is true if the pack is not in memory and must be loaded. EntersPack
@@ -64,6 +62,7 @@ type walk struct {
 	from, to ID // inclusive bounds
 	half     Half
 	reverse  bool
+	crossed  uint8 // how many boundaries between packs the walk has crossed, up to 3
 }
 
 // walkIDs returns a walk over all chunks that loads only the IDs of packs.
@@ -79,7 +78,7 @@ func (w *walk) first() *chunk {
 
 // next returns the chunk that follows c, or nil. If the callback whole is not nil, next passes it each pack that lies entirely within
 // the range, and skips that pack without loading it. The walk ends if the callback returns false.
-func (w *walk) next(c *chunk, whole func(*heldPack) bool) *chunk {
+func (w *walk) next(c *chunk, whole func(packRef) bool) *chunk {
 	s := w.stream
 	switch {
 	case s.packs == nil && w.reverse:
@@ -92,79 +91,93 @@ func (w *walk) next(c *chunk, whole func(*heldPack) bool) *chunk {
 		}
 		return nil
 	}
-	id, _ := c.last.Next() // cannot overflow, because c is not the last chunk
-	return w.forward(id, c, whole)
-}
-
-// forward returns the first chunk that ends at or above id, or else the tail. prev is the previously visited chunk, or nil.
-func (w *walk) forward(id ID, prev *chunk, whole func(*heldPack) bool) *chunk {
-	s := w.stream
-	for {
-		c := s.floor(id)
-		switch {
-		case c == &s.tail:
-			return c
-		case c == nil:
-			c = s.head()
-		case c.last.Less(id):
-			c = s.after(c)
-		}
-		if s.packs == nil {
-			return c
-		}
-		p := s.packs.ceiling(id)
-		switch {
-		case p == nil || c.first.Less(p.first):
-			return c
-		case w.to.Less(p.first):
-			return nil
-		case whole == nil || p.first.Less(id) || w.to.Less(p.last):
-			return p.chunkFrom(w.open(p, prev), id)
-		case !whole(p):
-			return nil
-		}
-		id, _ = p.last.Next()
-	}
-}
-
-// backward is the mirror image of forward: it returns the last chunk that begins at or below id.
-func (w *walk) backward(id ID, prev *chunk, whole func(*heldPack) bool) *chunk {
-	s := w.stream
-	for more := true; more; {
-		c := s.floor(id)
-		if c == &s.tail || s.packs == nil {
-			return c
-		}
-		p := s.packs.floor(id)
-		switch {
-		case p == nil || c != nil && p.first.Less(c.first):
-			return c
-		case p.last.Less(w.from):
-			return nil
-		case whole == nil || id.Less(p.last) || p.first.Less(w.from):
-			return p.chunkUpTo(w.open(p, prev), id)
-		case !whole(p):
-			return nil
-		}
-		id, more = p.first.Prev()
+	if id, ok := c.last.Next(); ok {
+		return w.forward(id, c, whole)
 	}
 	return nil
 }
 
-// open loads the IDs or the full entries of pack p, whichever the walk needs. prev is the previously visited chunk, or nil.
-func (w *walk) open(p *heldPack, prev *chunk) *Opened {
-	if prev != nil && prev.opened != nil {
-		if prev.opened.pack.number == p.number {
-			return prev.opened
+// forward returns the first chunk that ends at or above id, or else the tail or nil. prev is the previously visited chunk, or nil.
+func (w *walk) forward(id ID, prev *chunk, whole func(packRef) bool) *chunk {
+	s := w.stream
+	c := s.floor(id)
+	switch {
+	case c == &s.tail:
+		return c
+	case c == nil:
+		c = s.head()
+	case c.last.Less(id):
+		c = s.after(c)
+	}
+	if s.packs == nil {
+		return c
+	}
+	s.packs.ascend(id, func(p packRef) bool {
+		switch {
+		case c != nil && c.first.Less(p.first):
+		case w.to.Less(p.first):
+			c = nil
+		case whole == nil || p.first.Less(id) || w.to.Less(p.last):
+			c = p.chunkFrom(w.open(&p, prev), id)
+		case whole(p):
+			return true
+		default:
+			c = nil
 		}
-		if at := prev.opened.pack.Place(); at != nil {
-			at.Passed(prev.opened.half)
+		return false
+	})
+	return c
+}
+
+// backward is the mirror image of forward: it returns the last chunk that begins at or below id.
+func (w *walk) backward(id ID, prev *chunk, whole func(packRef) bool) *chunk {
+	s := w.stream
+	c := s.floor(id)
+	if c == &s.tail || s.packs == nil {
+		return c
+	}
+	s.packs.descend(id, func(p packRef) bool {
+		switch {
+		case c != nil && p.first.Less(c.first):
+		case p.last.Less(w.from):
+			c = nil
+		case whole == nil || id.Less(p.last) || p.first.Less(w.from):
+			c = p.chunkUpTo(w.open(&p, prev), id)
+		case whole(p):
+			return true
+		default:
+			c = nil
+		}
+		return false
+	})
+	return c
+}
+
+// leave is called when the walk continues from a chunk into another pack or block. A walk that has crossed one boundary may just be a
+// short read, so prefetching starts at the second.
+func (w *walk) leave(prev *chunk, next *packRef) {
+	samePack := false
+	if o := prev.opened; o != nil {
+		samePack = o.pack.number == next.pack.number
+		if at := o.pack.Place(); at != nil {
+			at.Passed(o.half)
 		}
 	}
+	w.crossed = min(w.crossed+1, 3)
+	if !next.pack.shared || w.crossed == 2 || w.crossed > 2 && !samePack {
+		w.prefetchFrom(next.first, 1+prefetchDepth)
+	}
+}
+
+// open loads the IDs or the full entries of a pack, whichever the walk needs. prev is the previously visited chunk, or nil.
+func (w *walk) open(p *packRef, prev *chunk) *Opened {
 	if prev != nil {
-		w.prefetchAfter(p)
+		if o := prev.opened; o != nil && o.pack.number == p.pack.number && o.pack.offset == p.offset {
+			return o
+		}
+		w.leave(prev, p)
 	}
-	o, err := w.stream.tryLoadPack(p.Pack, w.half)
+	o, err := w.stream.tryLoadPack(p.target(), w.half)
 	if err == nil {
 		return o
 	}
@@ -172,45 +185,7 @@ func (w *walk) open(p *heldPack, prev *chunk) *Opened {
 		panic(err)
 	}
 	w.half = PackIDs
-	return w.stream.loadPack(p.Pack, PackIDs)
-}
-
-// prefetchDepth is the number of packs prefetched ahead of a sequential walk, and ahead of trims.
-const prefetchDepth = 2
-
-// prefetchAfter prefetches the packs that follow p in the direction of the walk.
-func (w *walk) prefetchAfter(p *heldPack) {
-	n := 0
-	prefetch := func(next packItem) bool {
-		if next.heldPack == p {
-			return true
-		}
-		if w.to.Less(next.first) || next.last.Less(w.from) {
-			return false
-		}
-		next.prefetch(w.half)
-		n++
-		return n < prefetchDepth
-	}
-	if w.reverse {
-		trees.Of(w.stream.packs.tree).Descend(packItem{key: p.first}, prefetch)
-	} else {
-		trees.Of(w.stream.packs.tree).Ascend(packItem{key: p.first}, prefetch)
-	}
-}
-
-// prefetchHead prefetches the IDs of the first packs, which the next trims will need.
-func (s *Stream) prefetchHead() { s.Expect(MinID, PackIDs, prefetchDepth) }
-
-// Expect prefetches the IDs or the full entries of n packs in the background, starting at the ID from.
-func (s *Stream) Expect(from ID, half Half, n int) {
-	if s.packs != nil {
-		s.packs.ascend(from, func(p *heldPack) bool {
-			p.prefetch(half)
-			n--
-			return n > 0
-		})
-	}
+	return w.stream.loadPack(p.target(), PackIDs)
 }
 
 // chunkFor returns the only chunk that can contain the entry with this ID. It may return nil if the entry does not exist.

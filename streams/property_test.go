@@ -34,6 +34,7 @@ func TestStreamMatchesTwin(t *testing.T) {
 			"put back": func(t *rapid.T) { putBackSome(t, pick(), lim) },
 			"trim":     func(t *rapid.T) { trimSome(t, pick(), lim) },
 			"pack":     func(t *rapid.T) { store.packSome(t, pick()) },
+			"share":    func(t *rapid.T) { store.shareSome(t, pairs) },
 			"unpack":   func(t *rapid.T) { unpackSome(t, pick()) },
 			"set id":   func(t *rapid.T) { setSome(t, pick()) },
 			"clone": func(t *rapid.T) {
@@ -67,6 +68,9 @@ var fieldSets = rapid.OneOf(
 )
 
 func appendSome(t *rapid.T, p pair, lim streams.Limits) {
+	if p.stream.TailBytes() == 0 && p.stream.Len() > 0 { // a chunk in a shared pack is closed
+		p.twin.chunks = append(p.twin.chunks, twinChunk{})
+	}
 	for range rapid.IntRange(1, 30).Draw(t, "entries") {
 		id := p.twin.last
 		switch rapid.IntRange(0, 3).Draw(t, "step") {

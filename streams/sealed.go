@@ -81,11 +81,18 @@ func (s *Stream) appendSealed(c chunk) {
 	s.sealedSize.add(&c)
 }
 
-// reopen moves the last chunk out of the tree and makes it the tail, which receives appends. As in Redis, the last chunk receives the
-// next entry, even if it was once full or followed by other chunks.
+// reopen makes the last chunk the tail, if there is no tail. As in Redis, the last chunk receives the next entry, even if it was once
+// full or followed by other chunks. A chunk in a shared pack stays there (invariant 2).
 func (s *Stream) reopen() {
-	s.tail = chunk{}
-	s.unpackAt(MaxID)
+	if s.tail.count > 0 {
+		return
+	}
+	switch p, packed := s.packAt(MaxID); {
+	case packed && p.pack.shared:
+		return
+	case packed:
+		s.unpack(&p)
+	}
 	if s.sealed == nil {
 		return
 	}
@@ -145,7 +152,7 @@ func (s *Stream) after(c *chunk) *chunk {
 		return false
 	})
 	if found == nil {
-		return &s.tail
+		return s.tailOrNil()
 	}
 	return found
 }
@@ -207,6 +214,7 @@ func (s *Stream) modifyTail(fn func(*chunk)) {
 	fn(&s.tail)
 	switch {
 	case s.tail.live == 0:
+		s.tail = chunk{}
 		s.reopen()
 	case s.tail.needsCompaction():
 		s.tail.compact()

@@ -30,7 +30,7 @@ const (
 type Stream struct {
 	sealed       *trees.Tree[sealedChunk] // all unpacked chunks but the last; nil if there are none
 	sealedSize   chunkSizes               // total size of the sealed chunks
-	packs        *packTree                // nil if there are no packs
+	packs        *watchedPacks            // nil if there are no packs
 	tail         chunk                    // the last chunk, which receives appends; unused if its count is 0
 	epoch        uint64                   // copy-on-write generation, incremented by Clone (invariant 4 in doc.go)
 	length       uint64
@@ -87,7 +87,7 @@ func (s *Stream) Chunks() int {
 		n++
 	}
 	if s.packs != nil {
-		n += s.packs.chunks
+		n += int(s.packs.chunks)
 	}
 	return n
 }
@@ -96,7 +96,7 @@ func (s *Stream) Chunks() int {
 func (s *Stream) Bytes() int64 {
 	n := int64(unsafe.Sizeof(*s)) + s.sealedSize.memory + int64(cap(s.tail.buf)) + 8*int64(len(s.tail.dead))
 	if s.packs != nil {
-		n += s.packs.memory
+		n += int64(unsafe.Sizeof(*s.packs)) + s.packs.memory()
 	}
 	return n
 }
@@ -110,6 +110,10 @@ func (s *Stream) EntryBytes() int64 {
 func (s *Stream) LastEntryID() (ID, bool) {
 	if s.length == 0 {
 		return ID{}, false
+	}
+	if s.tail.count == 0 {
+		p, _ := s.packs.floor(MaxID)
+		return p.lastLive, true
 	}
 	return s.tail.lastLive(), true
 }
@@ -200,6 +204,9 @@ func (s *Stream) remove(id ID) bool {
 // SetID sets LastID. The caller must ensure that no live entry has a higher ID. Deleted entries may have had higher IDs.
 func (s *Stream) SetID(last ID) {
 	s.lastID = last
+	if last.Less(s.LastPacked()) {
+		s.unpackAt(MaxID)
+	}
 	if s.tail.count > 0 && last.Less(s.tail.last) {
 		s.purgeTombstones()
 	}
@@ -222,7 +229,7 @@ func (s *Stream) SetMaxDeletedID(id ID) { s.maxDeletedID = id }
 // findFirst updates firstID after a removal.
 func (s *Stream) findFirst() {
 	s.firstID = ID{}
-	if p := s.headPack(); p != nil {
+	if p, ok := s.headPack(); ok {
 		s.firstID = p.firstLive
 	} else if c := s.head(); c != nil {
 		s.firstID = c.firstLive()

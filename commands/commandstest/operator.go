@@ -25,6 +25,7 @@ func (n *coreNode) StartSnapshot(done func(error)) bool {
 func (n *coreNode) SyncLog() error                                 { return nil }
 func (n *coreNode) Shutdown()                                      {}
 func (n *coreNode) Restart(_ commands.NodeID, done func(error))    { done(nil) }
+func (n *coreNode) MemoryError() error                             { return commands.ErrOOM }
 func (n *coreNode) OutOfMemory(int64) bool                         { return false }
 func (n *coreNode) FreeMemory()                                    {}
 func (n *coreNode) Upgrade() error                                 { return nil }
@@ -88,7 +89,7 @@ func (n *coreNode) DebugAllowed(bool) bool { return false }
 func (n *coreNode) View() commands.Views   { return nil }
 func (n *coreNode) Stall(time.Duration)    {}
 func (n *coreNode) Reload(bool) error      { return nil }
-func (n *coreNode) PackAll() error         { return nil }
+func (n *coreNode) PackAll(bool) error     { return nil }
 func (n *coreNode) SetActiveExpire(bool)   {}
 func (n *coreNode) DebugLog(string)        {}
 

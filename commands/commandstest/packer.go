@@ -14,14 +14,21 @@ type Packer struct {
 	// Unreadable, if non-nil, is returned by every load of entries.
 	Unreadable error
 	Loads      int // number of loads so far
+	// Shared adds shared packs. They close chunks early, which changes approximate trims and sizes.
+	Shared bool
 
 	rng   *rand.Rand
-	files map[streams.PackHash]*packFile
+	files map[packName]*packFile
 }
 
 // NewPacker returns a Packer. Packers with the same seed issue the same commands for equal states.
 func NewPacker(seed uint64) *Packer {
-	return &Packer{rng: rand.New(rand.NewPCG(seed, 43)), files: map[streams.PackHash]*packFile{}}
+	return &Packer{rng: rand.New(rand.NewPCG(seed, 43)), files: map[packName]*packFile{}}
+}
+
+type packName struct {
+	number streams.PackNumber
+	hash   streams.PackHash
 }
 
 // packFile is an in-memory stand-in for a pack's file. Loaded data stays cached until the next Stir.
@@ -29,7 +36,17 @@ type packFile struct {
 	of     *Packer
 	halves [2][]byte
 	opened [2]*streams.Opened
+	blocks map[int64]*packFile
 }
+
+func (f *packFile) Block(offset int64) streams.Place {
+	if f.blocks[offset] == nil {
+		f.blocks[offset] = &packFile{of: f.of, halves: f.halves}
+	}
+	return f.blocks[offset]
+}
+
+func (f *packFile) ExpectBlocks(*streams.Pack, streams.Half, []int64) {}
 
 func (f *packFile) InMemory(half streams.Half) *streams.Opened { return f.opened[half] }
 func (f *packFile) Expect(*streams.Pack, streams.Half)         {}
@@ -40,21 +57,34 @@ func (f *packFile) Load(p *streams.Pack, half streams.Half) (o *streams.Opened, 
 	if f.of.Unreadable != nil && half == streams.PackEntries {
 		return nil, f.of.Unreadable
 	}
-	f.opened[half], err = p.Open(half, f.halves[half])
+	b, err := p.Cut(half, f.halves[half])
+	if err == nil {
+		f.opened[half], err = p.Open(half, b)
+	}
 	return f.opened[half], err
 }
 
 // Stir applies random pack and unpack commands, as part of the log entry that the machine applied last.
 func (pa *Packer) Stir(m *commands.Machine) {
 	var all [][][]byte
+	var ranges []commands.PackRange
 	state := m.State()
 	for i := range state.Databases() {
 		state.DB(i).Each(func(key *keyspace.Key) bool {
 			if s, err := key.Stream(); err == nil {
-				all = pa.draw(all, keyspace.StreamName{DB: i, Name: key.Name()}, s)
+				name := keyspace.StreamName{DB: i, Name: key.Name()}
+				all = pa.draw(all, name, s)
+				ranges = append(ranges, commands.PackRange{StreamName: name, To: s.LastID()})
 			}
 			return true
 		})
+	}
+	switch {
+	case !pa.Shared:
+	case pa.rng.IntN(4) == 0:
+		all = append(all, commands.Offload(1+pa.rng.Int64N(100), ranges...))
+	case pa.rng.IntN(30) == 0:
+		all = append(all, commands.Repack(1+pa.rng.Int64N(100), ranges...))
 	}
 	for i, args := range all {
 		if err := m.ApplyInternal(commands.Request{Args: args}, uint32(1+i)); err != nil {
@@ -74,6 +104,7 @@ func (pa *Packer) draw(all [][][]byte, name keyspace.StreamName, s *keyspace.Str
 	}
 	s.EachPack(func(h streams.Held) bool {
 		h.Place().(*packFile).opened = [2]*streams.Opened{}
+		clear(h.Place().(*packFile).blocks)
 		if pa.rng.IntN(50) == 0 && pa.Unreadable == nil {
 			all = append(all, commands.Unpack(name, h.First))
 		}
@@ -85,11 +116,11 @@ func (pa *Packer) draw(all [][][]byte, name keyspace.StreamName, s *keyspace.Str
 // AttachPacks backs a machine's new packs with in-memory files, including the packs of a restored state.
 func (pa *Packer) AttachPacks(m *commands.Machine) {
 	for _, p := range m.State().TakePacks() {
-		at := pa.files[p.Hash()]
+		at := pa.files[packName{p.Number(), p.Hash()}]
 		if ids, entries := p.Halves(nil, nil); entries != nil {
-			at = &packFile{of: pa}
+			at = &packFile{of: pa, blocks: map[int64]*packFile{}}
 			at.halves[streams.PackIDs], at.halves[streams.PackEntries] = ids, entries
-			pa.files[p.Hash()] = at
+			pa.files[packName{p.Number(), p.Hash()}] = at
 		}
 		p.Shelve(at)
 	}

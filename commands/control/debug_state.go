@@ -51,7 +51,13 @@ func debugObject(c *ServeCall) error {
 	return nil
 }
 
-func debugPack(c *ServeCall) error { return inBackground(c, commands.Node.PackAll) }
+func debugPack(c *ServeCall) error {
+	tails := len(c.Args) == 3
+	if tails && !commands.EqualFold(c.Args[2], "all") {
+		return commands.ErrSyntax
+	}
+	return inBackground(c, func(n commands.Node) error { return n.PackAll(tails) })
+}
 
 func debugTables(c *ServeCall) error {
 	i, err := commands.ParseInteger(c.Args[2])

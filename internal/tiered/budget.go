@@ -22,6 +22,8 @@ const (
 	processBytes = 32 << 20
 	// minBudget is the smallest memory budget, however small maxmemory is. A budget of 0 would keep all entries in memory.
 	minBudget = 1 << 20
+	// unpackedOverhead is approximately how much more memory a block needs than its size.
+	unpackedOverhead = 256
 	// maxBehind is how many bytes above stream-memory may wait to be written before compression is turned off.
 	maxBehind = 64 << 20
 )
@@ -39,16 +41,20 @@ func budgetOf(c *config.Config, other int64) (bytes int64, all bool) {
 	if c.MaxMemory > 0 {
 		available = c.MaxMemory / 2
 	}
-	return max(available-other-processBytes/2, available/8, minBudget), c.StreamMemory == config.StreamMemoryAll
+	least := min(available/8, (memoryLimit(c)-other-other/8-processBytes)/2)
+	return max(available-other-processBytes/2, least, minBudget), c.StreamMemory == config.StreamMemoryAll
 }
 
 // fitsIntoMemory reports whether a state of that size leaves the node enough headroom.
 func fitsIntoMemory(c *config.Config, bytes int64) bool {
-	limit := c.MaxMemory
-	if limit == 0 {
-		limit = memoryOfMachine()
+	return bytes+processBytes <= memoryLimit(c)/4*3
+}
+
+func memoryLimit(c *config.Config) int64 {
+	if c.MaxMemory > 0 {
+		return c.MaxMemory
 	}
-	return bytes+processBytes <= limit/4*3
+	return memoryOfMachine()
 }
 
 func memoryOfMachine() int64 {
@@ -61,14 +67,24 @@ func memoryOfMachine() int64 {
 // recentPart returns the part of the memory budget that is for recent stream entries rather than the cache.
 func recentPart(budget int64) int64 { return budget - budget/cachePart }
 
+// movable returns the memory of the entries that the feature level allows to move to disk.
+func (p *Packer) movable(sums keyspace.StreamSums) int64 {
+	if lowest, _ := p.o.Node.Levels(); lowest < commands.LevelSharedPacks {
+		return sums.Sealed
+	}
+	return sums.Recent
+}
+
 // updateBudget computes the memory budget for stream entries, and sets the store's cache size and write throttling accordingly.
 func (p *Packer) updateBudget(sums keyspace.StreamSums, now time.Time) (budget int64) {
 	c := p.o.Live.Config()
-	budget, all := budgetOf(c, p.o.Node.Dataset()-sums.Sealed)
+	budget, all := budgetOf(c, p.o.Node.Dataset()-p.movable(sums))
 	p.store.SetCache(budget / cachePart)
-	pace, over := Gentle, sums.Sealed+p.store.Unwritten()-budget
+	pace, over := Gentle, p.movable(sums)+p.store.Unwritten()-budget
+	// Only what this node can write counts. The leader of another partition may have a larger budget.
+	p.farBehind.Store(min(over, p.store.Unwritten()) > min(2*maxBehind, memoryLimit(c)/8))
 	switch {
-	case p.store.Unwritten() == 0 || over <= 0:
+	case p.store.Unwritten() == 0 || over <= 0 && !p.throttled.Load():
 		p.behind.Store(0)
 	case over > maxBehind:
 		pace = Plain
@@ -81,7 +97,7 @@ func (p *Packer) updateBudget(sums keyspace.StreamSums, now time.Time) (budget i
 	}
 	var warn bool
 	switch held := p.checkLevel(c); {
-	case all && (sums.Packs == 0 || fitsIntoMemory(c, p.o.Node.Dataset()+sums.PackSize)):
+	case all && (sums.Packs == 0 || fitsIntoMemory(c, p.o.Node.Dataset()+sums.PackSize+sums.Blocks*unpackedOverhead)):
 		budget = 0
 	case all:
 		warn = true
@@ -97,6 +113,7 @@ func (p *Packer) updateBudget(sums keyspace.StreamSums, now time.Time) (budget i
 		budget = 0
 	}
 	p.warned = warn
+	p.unpacks.Store(all && budget == 0)
 	p.budget.Store(budget)
 	return budget
 }
@@ -128,7 +145,7 @@ func (p *Packer) reserve() int64 { return p.o.Disk.LogReserve(p.o.Live.Config())
 
 // Needs returns the free disk space that is required to write packs, or 0 if no packs are expected soon.
 func (p *Packer) Needs() int64 {
-	if budget, sums := p.budget.Load(), p.sums(); budget == 0 || sums.Packs == 0 && sums.Sealed < budget/2 {
+	if budget, sums := p.budget.Load(), p.sums(); budget == 0 || sums.Packs == 0 && p.movable(sums) < budget/2 {
 		return 0
 	}
 	return p.reserve()

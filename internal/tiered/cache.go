@@ -2,6 +2,7 @@ package tiered
 
 import (
 	"container/list"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -15,30 +16,44 @@ const (
 	// maxPassed limits the cached bytes of packs that a reader has read to the end. Such packs stay cached briefly, because the other
 	// consumers of the reader's group lag slightly. A scan of any length therefore leaves no more than this in the cache.
 	maxPassed = 2 << 20
+	// minPinned is how many bytes may be pinned if the cache is smaller than that.
+	minPinned = 32 << 20
+	// itemOverhead is the memory of an item, apart from its chunks.
+	itemOverhead = 512
 )
 
-// cache is an LRU cache of packs. The two halves of a pack, its IDs and its entries, are cached separately.
+// cache is an LRU cache of packs and blocks. The two halves of each, its IDs and its entries, are cached separately.
 type cache struct {
 	bytes atomic.Int64
 
-	mu           sync.Mutex // guards the fields below
-	limit        int64
-	items        map[half]*item
-	kept, passed list.List // LRU lists of *item, newest first; passed holds the packs that a reader has finished
-	passedBytes  int64
+	mu    sync.Mutex // guards the fields below, and those of the items
+	limit int64
+	items map[half]*item
+	// Each loaded item is in one list. passed has those that a reader has finished, and pinned those that a command is about to use.
+	kept, passed, pinned itemList
+}
+
+type itemList struct {
+	list.List // of *item, newest first
+	bytes     int64
 }
 
 type half struct {
-	of *packs.Record
-	is streams.Half
+	of     *packs.Record
+	offset int64 // of a block
+	is     streams.Half
 }
 
 type item struct {
 	half
-	loaded chan struct{} // closed by the goroutine that loads it, when opened or err is set
+	pack *streams.Pack // the pack or the block
+	// load blocks until opened or err is set. Its first caller does the work, for all items that were reserved together. It is nil
+	// afterwards.
+	load   func()
 	opened *streams.Opened
 	err    error
-	in     *list.List // the LRU list that holds the item; nil while the item is being loaded
+	pins   int
+	in     *itemList // nil while the item is being loaded, and after its eviction
 	at     *list.Element
 }
 
@@ -52,31 +67,29 @@ func (s *Store) SetCache(bytes int64) {
 	s.cache.shrinkLocked()
 }
 
-// findLocked returns the cache item for a pack's IDs or entries, which may still be loading. If the IDs are not cached, it returns the
-// entries, which include them.
-func (c *cache) findLocked(r *packs.Record, is streams.Half) *item {
-	it := c.items[half{r, is}]
-	if it == nil && is == streams.PackIDs {
-		it = c.items[half{r, streams.PackEntries}]
-		if it != nil && it.in == nil {
-			return nil // do not wait for the entries: loading them may fail although the IDs are readable
-		}
+// findLocked returns a loaded item, or nil. If the IDs are not loaded, it returns the entries, which include them.
+func (c *cache) findLocked(h half) *item {
+	if it := c.items[h]; it != nil && it.in != nil {
+		return it
 	}
-	return it
+	if h.is == streams.PackIDs {
+		return c.findLocked(half{h.of, h.offset, streams.PackEntries})
+	}
+	return nil
 }
 
-// has reports whether the given half of a pack (IDs or entries) is cached or being loaded.
-func (c *cache) has(r *packs.Record, is streams.Half) bool {
+// has reports whether an item is cached or reserved.
+func (c *cache) has(h half) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.items[half{r, is}] != nil
+	return c.items[h] != nil
 }
 
-func (c *cache) get(r *packs.Record, is streams.Half) *streams.Opened {
+func (c *cache) get(h half) *streams.Opened {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	it := c.findLocked(r, is)
-	if it == nil || it.in == nil {
+	it := c.findLocked(h)
+	if it == nil {
 		return nil
 	}
 	if it.in == &c.kept {
@@ -85,63 +98,115 @@ func (c *cache) get(r *packs.Record, is streams.Half) *streams.Opened {
 	return it.opened
 }
 
-// load returns a pack's IDs or entries from the cache, and calls read on a miss. Concurrent callers share one call of read.
-func (c *cache) load(r *packs.Record, is streams.Half, read func() (*streams.Opened, error)) (*streams.Opened, error) {
-	c.mu.Lock()
-	if it := c.items[half{r, is}]; it != nil {
-		c.mu.Unlock()
-		<-it.loaded
-		return it.opened, it.err
+// reserveLocked adds items that one call of read loads, and returns their item.load. read must set opened or err of each.
+func (c *cache) reserveLocked(items []*item, read func([]*item)) (load func()) {
+	load = sync.OnceFunc(func() {
+		read(items)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		for _, it := range items {
+			it.load = nil
+			if it.err != nil {
+				delete(c.items, it.half)
+			} else {
+				c.moveLocked(it, &c.kept)
+			}
+		}
+		c.shrinkLocked()
+	})
+	for _, it := range items {
+		it.load = load
+		c.items[it.half] = it
 	}
-	it := &item{half: half{r, is}, loaded: make(chan struct{})}
-	c.items[it.half] = it
-	c.mu.Unlock()
-
-	opened, err := read()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	it.opened, it.err = opened, err
-	close(it.loaded)
-	if err != nil {
-		delete(c.items, it.half)
-		return nil, err
-	}
-	it.in, it.at = &c.kept, c.kept.PushFront(it)
-	c.bytes.Add(opened.Memory())
-	c.shrinkLocked()
-	return opened, nil
+	return load
 }
 
-// pass marks the entries of a pack for early eviction.
-func (c *cache) pass(r *packs.Record) {
+// load returns the content of an item, and calls read on a miss. Concurrent callers share one call of read.
+func (c *cache) load(wanted *item, read func([]*item)) (*streams.Opened, error) {
+	c.mu.Lock()
+	if c.items[wanted.half] == nil {
+		c.reserveLocked([]*item{wanted}, read)
+	}
+	it := c.items[wanted.half]
+	load := it.load
+	c.mu.Unlock()
+	if load != nil {
+		load()
+	}
+	return it.opened, it.err
+}
+
+// expect reserves the missing ones of some items, and sends their load to a queue, unless that is full. There must be no other sender.
+func (c *cache) expect(items []*item, read func([]*item), queue chan<- func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if it := c.items[half{r, streams.PackEntries}]; it != nil && it.in == &c.kept {
-		c.kept.Remove(it.at)
-		it.in, it.at = &c.passed, c.passed.PushFront(it)
-		c.passedBytes += it.opened.Memory()
+	items = slices.DeleteFunc(items, func(it *item) bool { return c.items[it.half] != nil })
+	if len(items) > 0 && len(queue) < cap(queue) {
+		queue <- c.reserveLocked(items, read)
+	}
+}
+
+// pass marks an item for early eviction.
+func (c *cache) pass(h half) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if it := c.items[h]; it != nil && it.in == &c.kept {
+		c.moveLocked(it, &c.passed)
 		c.shrinkLocked()
 	}
+}
+
+// pin protects an item from eviction until unpin. It returns nil if the item is not loaded, or if too much is pinned.
+func (c *cache) pin(h half) *item {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	it := c.findLocked(h)
+	if it == nil || it.pins == 0 && c.pinned.bytes >= max(c.limit, minPinned) {
+		return nil
+	}
+	it.pins++
+	c.moveLocked(it, &c.pinned)
+	return it
+}
+
+func (c *cache) unpin(items []*item) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, it := range items {
+		it.pins--
+		if it.pins == 0 && it.in != nil {
+			c.moveLocked(it, &c.kept)
+		}
+	}
+	c.shrinkLocked()
 }
 
 // shrinkLocked evicts items until the cache is within its limits. It keeps the newest item even if that is larger than the cache,
 // because a command is about to use it.
 func (c *cache) shrinkLocked() {
-	for c.passedBytes > maxPassed {
-		c.removeLocked(c.passed.Back().Value.(*item))
+	for c.passed.bytes > maxPassed {
+		c.moveLocked(c.passed.Back().Value.(*item), nil)
 	}
-	for c.bytes.Load() > c.limit && c.kept.Len() > 1 {
-		c.removeLocked(c.kept.Back().Value.(*item))
+	for c.kept.bytes+c.passed.bytes > c.limit && c.kept.Len() > 1 {
+		c.moveLocked(c.kept.Back().Value.(*item), nil)
 	}
 }
 
-func (c *cache) removeLocked(it *item) {
-	if it.in == &c.passed {
-		c.passedBytes -= it.opened.Memory()
+// moveLocked moves a loaded item to the front of a list, or evicts it if the list is nil.
+func (c *cache) moveLocked(it *item, to *itemList) {
+	bytes := it.opened.Memory() + itemOverhead
+	if it.in != nil {
+		it.in.Remove(it.at)
+		it.in.bytes -= bytes
 	}
-	it.in.Remove(it.at)
-	delete(c.items, it.half)
-	c.bytes.Add(-it.opened.Memory())
+	it.in = to
+	if to != nil {
+		it.at = to.PushFront(it)
+		to.bytes += bytes
+	} else {
+		delete(c.items, it.half)
+	}
+	c.bytes.Store(c.kept.bytes + c.passed.bytes + c.pinned.bytes)
 }
 
 // drop evicts the packs for which gone returns true.
@@ -150,7 +215,7 @@ func (c *cache) drop(gone func(*packs.Record) bool) {
 	defer c.mu.Unlock()
 	for _, it := range c.items {
 		if it.in != nil && gone(it.of) {
-			c.removeLocked(it)
+			c.moveLocked(it, nil)
 		}
 	}
 }

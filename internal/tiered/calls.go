@@ -18,6 +18,17 @@ var (
 	fetchFile = rpc.Method[fetchRequest, fetchResponse]{Name: "tiered.FetchFile", Timeout: 10 * time.Minute}
 )
 
+// prefetchPacks makes the called node load the packs for commands that are about to be logged.
+var prefetchPacks = rpc.Method[prefetchRequest, rpc.None]{Name: "tiered.Prefetch", Timeout: time.Second}
+
+type prefetchRequest struct{ Commands []announced }
+
+type announced struct {
+	DB       int
+	Args     [][]byte
+	Internal bool
+}
+
 type packRequest struct {
 	Key    packs.Key
 	Offset uint64

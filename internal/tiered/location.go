@@ -1,10 +1,12 @@
 package tiered
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 
 	"github.com/millrace-io/millrace/storage/packs"
 	"github.com/millrace-io/millrace/streams"
@@ -16,22 +18,21 @@ const (
 	maxExpected = 64
 )
 
-// location is the on-disk location of a pack. It implements streams.Place.
+// location is the on-disk location of a pack, or of a block. It implements streams.SharedPlace.
 type location struct {
 	store  *Store
 	record *packs.Record
+	offset int64
 }
 
-// readAhead is a request to load a pack's IDs or entries, which will be needed soon.
-type readAhead struct {
-	at   location
-	pack *streams.Pack
-	half streams.Half
-}
+func (l location) half(is streams.Half) half { return half{l.record, l.offset, is} }
+
+// Block implements streams.SharedPlace.
+func (l location) Block(offset int64) streams.Place { return location{l.store, l.record, offset} }
 
 // InMemory implements streams.Place.
-func (l location) InMemory(half streams.Half) *streams.Opened {
-	o := l.store.cache.get(l.record, half)
+func (l location) InMemory(is streams.Half) *streams.Opened {
+	o := l.store.cache.get(l.half(is))
 	if o != nil {
 		l.store.hits.Add(1)
 	}
@@ -39,15 +40,46 @@ func (l location) InMemory(half streams.Half) *streams.Opened {
 }
 
 // Load implements streams.Place.
-func (l location) Load(p *streams.Pack, half streams.Half) (*streams.Opened, error) {
-	return l.store.cache.load(l.record, half, func() (*streams.Opened, error) {
-		l.store.reads.Add(1)
-		b, err := l.read(half)
-		if err != nil {
-			return nil, err
+func (l location) Load(p *streams.Pack, is streams.Half) (*streams.Opened, error) {
+	return l.store.cache.load(&item{half: l.half(is), pack: p}, l.readItems)
+}
+
+// readItems reads the same half of the pack, or of some of its blocks in ascending order.
+func (l location) readItems(items []*item) {
+	l.store.reads.Add(1)
+	_, isBlock := items[0].pack.Offset()
+	byRange := isBlock && items[0].is == streams.PackEntries
+	if byRange && l.readRange(items) {
+		return
+	}
+	whole, err := l.read(items[0].is)
+	for i, it := range items {
+		if err != nil && byRange && l.readRange(items[i:i+1]) {
+			continue // the damage is elsewhere in the pack
 		}
-		return p.Open(half, b)
-	})
+		b, cutErr := it.pack.Cut(it.is, whole)
+		it.err = cmp.Or(err, cutErr)
+		if it.err == nil {
+			it.opened, it.err = it.pack.Open(it.is, b)
+		}
+	}
+}
+
+// readRange reads the entries of blocks from the local file, and reports whether it could.
+func (l location) readRange(items []*item) bool {
+	start, last := items[0].offset, items[len(items)-1]
+	all, err := l.record.Range(start, last.offset+last.pack.Size()-start)
+	if err != nil {
+		return false
+	}
+	for _, it := range items {
+		b := all[it.offset-start:][:it.pack.Size()]
+		if len(items) > 1 {
+			b = slices.Clone(b) // the blocks are evicted separately
+		}
+		it.opened, it.err = it.pack.Open(it.is, b)
+	}
+	return true
 }
 
 // read returns the bytes of a pack's IDs or entries. If the local read fails, it fetches them from another node or from the archive.
@@ -85,20 +117,27 @@ func (s *Store) noteFailed(r *packs.Record, err error) {
 }
 
 // Expect implements streams.Place.
-func (l location) Expect(p *streams.Pack, half streams.Half) {
-	if l.store.cache.has(l.record, half) {
+func (l location) Expect(p *streams.Pack, is streams.Half) {
+	l.store.cache.expect([]*item{{half: l.half(is), pack: p}}, l.readItems, l.store.expected)
+}
+
+// ExpectBlocks implements streams.SharedPlace.
+func (l location) ExpectBlocks(p *streams.Pack, is streams.Half, bounds []int64) {
+	starts := bounds[:len(bounds)-1]
+	if l.store.cache.has(half{l.record, starts[0], is}) && l.store.cache.has(half{l.record, starts[len(starts)-1], is}) {
 		return
 	}
-	select {
-	case l.store.expected <- readAhead{l, p, half}:
-	default:
+	items := make([]*item, len(starts))
+	for i, offset := range starts {
+		items[i] = &item{half: half{l.record, offset, is}, pack: p.Block(offset, bounds[i+1]-offset)}
 	}
+	l.store.cache.expect(items, l.readItems, l.store.expected)
 }
 
 // Passed implements streams.Place.
 func (l location) Passed(half streams.Half) {
 	if half == streams.PackEntries { // keep the IDs cached: they are small, and acknowledgements need them soon after
-		l.store.cache.pass(l.record)
+		l.store.cache.pass(l.half(half))
 	}
 }
 
@@ -107,8 +146,8 @@ func (s *Store) loadExpected(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case w := <-s.expected:
-			_, _ = w.at.Load(w.pack, w.half) // ignore the error; a reader gets it when it loads the pack
+		case load := <-s.expected:
+			load()
 		}
 	}
 }

@@ -3,6 +3,7 @@ package tiered
 import (
 	"context"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -12,7 +13,6 @@ import (
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/streams"
 )
 
 const (
@@ -22,13 +22,6 @@ const (
 	pollIdle    = 50 * time.Millisecond
 	pollSeldom  = time.Second
 	fastestFill = 1 << 30
-	// packedAtOnce is the approximate number of bytes of stream entries that one log entry moves to disk.
-	packedAtOnce = 8 << 20
-	// unpackedAtOnce is how many packs one log entry moves back to memory. That many fit in the cache.
-	unpackedAtOnce = 8
-	// sparseEvery is how often the packer checks for sparse packs, in which less than 1/sparsePart of the bytes are live.
-	sparseEvery = 10 * time.Second
-	sparsePart  = 4
 )
 
 // Node is the set of replicas on this node.
@@ -41,6 +34,14 @@ type Node interface {
 	Allows(level uint32, what string) error
 	// PacksInTransit reports whether packs that no snapshot references may be in use, by a migration batch or a closed replica.
 	PacksInTransit() bool
+	// Snapshotting reports whether a snapshot is being written.
+	Snapshotting() bool
+}
+
+// Memory reports the memory that the node uses, and maxmemory.
+type Memory interface {
+	Used() int64
+	Max() int64
 }
 
 // Disk reports the space in the data directory.
@@ -54,6 +55,8 @@ type PackerOptions struct {
 	Live       *config.Live
 	Node       Node
 	Disk       Disk
+	Memory     Memory
+	Table      *commands.Table
 	Standalone bool
 	Logger     *slog.Logger
 }
@@ -65,21 +68,29 @@ type Packer struct {
 	store    *Store
 	replicas atomic.Pointer[[]*Replica]
 
-	// HasPacks is true if any replica has packs, and so commands may need Prefetch.
-	HasPacks atomic.Bool
+	// Active is true if any replica has packs or is about to have some, and so commands may need Prefetch.
+	Active atomic.Bool
 
 	unused unusedPacks
 
 	budget atomic.Int64 // the effective stream-memory limit in bytes; 0 if all entries stay in memory
 	behind atomic.Int64 // since when packs waiting for the disk have kept memory above the budget, in Unix ns; 0 if they do not
 
+	unpacks atomic.Bool // all entries are to return to memory
+	failed  atomic.Bool // the last proposal failed
+
+	// See backpressure.go.
+	throttled atomic.Bool  // writes may have to wait
+	farBehind atomic.Bool  // the entries in memory exceed the budget by far
+	progress  atomic.Int64 // when entries last moved or began to move to disk, in Unix ns
+	cause     atomic.Pointer[string]
+
 	// logging is held while pack commands are proposed, and guards the fields below.
-	logging  syncx.Mutex
-	failed   bool      // the last proposal failed
-	until    int64     // the value of packed() at which packing stops
-	pause    time.Time // nothing is proposed before this time, after a failure
-	sparseAt time.Time // the time of the next check for sparse packs
-	warned   bool      // a warning was logged that the budget differs from stream-memory
+	logging syncx.Mutex
+	until   int64     // the value of packed() at which packing stops
+	pause   time.Time // nothing is proposed before this time, after a failure
+	seen    int64     // the value of packed() at the last poll
+	warned  bool      // a warning was logged that the budget differs from stream-memory
 }
 
 // NewPacker returns a Packer for the replicas whose packs are in this store. SetReplicas must be called before it is used.
@@ -88,7 +99,10 @@ func (s *Store) NewPacker(o PackerOptions) *Packer {
 }
 
 // SetReplicas replaces the list of the node's replicas.
-func (p *Packer) SetReplicas(all []*Replica) { p.replicas.Store(&all) }
+func (p *Packer) SetReplicas(all []*Replica) {
+	p.replicas.Store(&all)
+	p.store.packer.Store(p)
+}
 
 func (p *Packer) all() []*Replica { return *p.replicas.Load() }
 
@@ -110,10 +124,16 @@ func (p *Packer) packed() (bytes int64) {
 
 // Run moves stream entries between memory and disk until ctx ends.
 func (p *Packer) Run(ctx context.Context) {
+	var rewriting sync.WaitGroup
+	defer rewriting.Wait()
+	defer p.Active.Store(false) // ends the waits of writes
+	rewriting.Go(func() { (&rewriter{Packer: p}).run(ctx) })
 	for {
 		pause := pollIdle
-		if p.copyPacked() {
-			pause = pollBusy
+		for _, r := range p.all() {
+			if r.renewCopies() {
+				pause = pollBusy
+			}
 		}
 		switch more, sums, budget := p.runOnce(ctx), p.sums(), p.budget.Load(); {
 		case more:
@@ -121,7 +141,7 @@ func (p *Packer) Run(ctx context.Context) {
 		case sums.Packs == 0 && budget == 0:
 			pause = pollSeldom
 		case sums.Packs == 0:
-			pause = max(pause, time.Duration(min(float64(recentPart(budget)-sums.Sealed)/fastestFill, 1)*float64(pollSeldom)))
+			pause = max(pause, time.Duration(min(float64(recentPart(budget)-sums.Recent)/fastestFill, 1)*float64(pollSeldom)))
 		}
 		if !syncx.Sleep(ctx, pause) {
 			return
@@ -129,7 +149,7 @@ func (p *Packer) Run(ctx context.Context) {
 	}
 }
 
-// runOnce proposes the pack or unpack commands that are due, and reports whether there may be more.
+// runOnce proposes the pack commands that are due, and reports whether there may be more.
 func (p *Packer) runOnce(ctx context.Context) (more bool) {
 	if p.logging.LockContext(ctx) != nil {
 		return false
@@ -137,20 +157,17 @@ func (p *Packer) runOnce(ctx context.Context) (more bool) {
 	defer p.logging.Unlock()
 	sums, now := p.sums(), time.Now()
 	budget := p.updateBudget(sums, now)
-	var err error
-	switch {
-	case now.Before(p.pause), budget == 0 && sums.Packs == 0:
-	case budget == 0:
-		more, err = p.unpack(ctx, func(streams.Held, bool) bool { return true })
-	case p.owed(sums, budget) > 0:
-		more, err = p.pack(ctx, sums)
-	case now.After(p.sparseAt) && sums.Packs > 0:
-		// Skip the first pack of a stream, which is about to be trimmed anyway.
-		more, err = p.unpack(ctx, func(h streams.Held, first bool) bool { return !first && h.Bytes < h.Size()/sparsePart })
-		if !more {
-			p.sparseAt = now.Add(sparseEvery)
-		}
+	p.Active.Store(sums.Packs > 0 || budget > 0 && sums.Recent > budget/2)
+	if packed := p.packed(); packed != p.seen || p.store.Unwritten() > 0 {
+		p.seen = packed
+		p.noteProgress()
 	}
+	p.throttled.Store(p.congested())
+	p.updateCause(sums)
+	if now.Before(p.pause) || budget == 0 || p.owed(sums, budget) <= 0 {
+		return false
+	}
+	more, err := p.pack(ctx, sums)
 	if err != nil { // retry soon: an election can cause this error, and memory fills up during a long pause
 		p.pause = time.Now().Add(pollSeldom)
 	}
@@ -161,22 +178,22 @@ func (p *Packer) runOnce(ctx context.Context) (more bool) {
 // recent entries exceed their part of the memory budget, and stops when 1/packedPart of that part is free.
 func (p *Packer) owed(sums keyspace.StreamSums, budget int64) int64 {
 	limit, packed := recentPart(budget), p.packed()
-	owed := sums.Sealed - limit + limit/packedPart
-	if p.until <= packed && sums.Sealed > limit && p.hasSpace() {
+	owed := p.movable(sums) - limit + limit/packedPart
+	if p.until <= packed && p.movable(sums) > limit && p.hasSpace() {
 		p.until = packed + owed
 	}
 	p.until = min(p.until, packed+owed) // a trim or a leader's snapshot may have freed the memory already
 	return p.until - packed
 }
 
-// pack proposes one log entry that packs the largest streams of the largest partition that this node leads. It skips partitions below
+// pack proposes one log entry that packs streams of the largest partition that this node leads. It skips partitions below
 // half the average size, because the leaders of larger ones will free the memory.
 func (p *Packer) pack(ctx context.Context, sums keyspace.StreamSums) (more bool, err error) {
 	var largest *Replica
-	least := sums.Sealed / int64(2*len(p.all()))
+	least := p.movable(sums) / int64(2*len(p.all()))
 	for _, r := range p.all() {
-		if sealed := r.Sums().Sealed; r.partition.Leads() && sealed >= least {
-			largest, least = r, sealed
+		if bytes := p.movable(r.Sums()); r.partition.Leads() && bytes >= least {
+			largest, least = r, bytes
 		}
 	}
 	if largest == nil {
@@ -184,53 +201,15 @@ func (p *Packer) pack(ctx context.Context, sums keyspace.StreamSums) (more bool,
 	}
 	before := p.packed()
 	var all [][][]byte
-	largest.partition.WithMachine(func(m *commands.Machine) {
-		left := min(p.until-before, packedAtOnce)
-		for _, s := range m.Packable() {
-			if left <= 0 {
-				break
-			}
-			if args := m.NextPack(s.StreamName, left); args != nil {
-				all, left = append(all, args), left-s.Bytes
-			}
-		}
-	})
+	largest.partition.WithMachine(func(m *commands.Machine) { all = m.NextPacks(p.until - before) })
+	if len(all) > 0 && !p.failed.Load() {
+		p.noteProgress()
+	}
 	err = p.propose(ctx, largest, all)
-	if p.packed() == before { // nothing was packed: the streams are too small, or have been trimmed meanwhile
-		p.until, p.pause = 0, time.Now().Add(pollSeldom)
+	if p.packed() == before { // nothing was packed: the streams are too small, or have changed meanwhile
+		p.until, p.pause = 0, time.Now().Add(pollIdle)
 	}
 	return p.until > p.packed(), err
-}
-
-// unpack proposes one log entry that moves some of the wanted packs back to memory. first is true for a stream's oldest pack.
-func (p *Packer) unpack(ctx context.Context, wanted func(h streams.Held, first bool) bool) (more bool, err error) {
-	for _, r := range p.all() {
-		if !r.partition.Leads() {
-			continue
-		}
-		r.copyPacked()
-		var all [][][]byte
-		for name, s := range r.packedStreams() {
-			if len(all) == unpackedAtOnce {
-				break
-			}
-			first := true
-			s.EachPack(func(h streams.Held) bool {
-				if len(all) < unpackedAtOnce && wanted(h, first) {
-					if _, err := h.Load(streams.PackEntries); err == nil { // an unreadable pack stays on disk, and the store reports the error
-						all = append(all, commands.Unpack(name, h.First))
-					}
-				}
-				first = false
-				return len(all) < unpackedAtOnce
-			})
-		}
-		if len(all) > 0 {
-			return true, p.propose(ctx, r, all)
-		}
-	}
-	p.pause = time.Now().Add(pollIdle)
-	return false, nil
 }
 
 // propose proposes pack commands, and blocks until they are applied.
@@ -246,15 +225,16 @@ func (p *Packer) propose(ctx context.Context, r *Replica, all [][][]byte) error 
 		}
 		err = r.partition.Propose(ctx, requests...)
 	}
-	if err != nil && !p.failed && ctx.Err() == nil {
+	if err != nil && !p.failed.Load() && ctx.Err() == nil {
 		p.o.Logger.Error("cannot move cold entries between memory and disk", "code", "pack-write-failed", "err", err)
 	}
-	p.failed = err != nil
+	p.failed.Store(err != nil)
 	return err
 }
 
-// PackAll moves all sealed (no longer appended to) chunks of stream entries into packs, and returns when the packs are on disk.
-func (p *Packer) PackAll(ctx context.Context) error {
+// PackAll moves all sealed (no longer appended to) chunks of stream entries into packs, and returns when the packs are on disk. With
+// tails, it moves all chunks.
+func (p *Packer) PackAll(ctx context.Context, tails bool) error {
 	if p.logging.LockContext(ctx) != nil {
 		return ctx.Err()
 	}
@@ -263,17 +243,30 @@ func (p *Packer) PackAll(ctx context.Context) error {
 		if !r.partition.Serving() {
 			continue
 		}
-		for made := int64(packedAtOnce); made >= packedAtOnce/2; {
-			before := r.packed.Load()
-			if err := p.propose(ctx, r, r.partition.Commands().PackAll()); err != nil {
-				return err
-			}
-			made = r.packed.Load() - before
+		if err := p.packReplica(ctx, r, tails); err != nil {
+			return err
 		}
-		r.copyPacked()
 	}
-	p.copyPacked()
+	p.Active.Store(p.sums().Packs > 0)
 	return p.store.Flush()
+}
+
+// packReplica is PackAll for one replica. It stops after as many bytes as were in memory, because clients may keep writing.
+func (p *Packer) packReplica(ctx context.Context, r *Replica, tails bool) error {
+	left := r.Sums().Sealed
+	if tails {
+		left = r.Sums().Recent
+	}
+	for freed := int64(1); freed > 0 && left > 0; left -= freed {
+		before := r.packed.Load()
+		var all [][][]byte
+		r.partition.WithMachine(func(m *commands.Machine) { all = m.PackAll(tails) })
+		if err := p.propose(ctx, r, all); err != nil {
+			return err
+		}
+		freed = r.packed.Load() - before
+	}
+	return nil
 }
 
 // Stats returns the statistics of tiered storage.

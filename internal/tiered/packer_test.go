@@ -27,7 +27,7 @@ var table = control.NewTable()
 
 // node has one partition with real state, and a store on a disk in memory.
 type node struct {
-	mu        sync.Mutex
+	mu        sync.RWMutex
 	machine   *commands.Machine
 	index     uint64
 	snapshots []snapshot.Info
@@ -41,7 +41,7 @@ func (n *node) apply(request commands.Request) (reply []byte, err error) {
 		n.index++
 		n.machine.Begin(n.index, 1000)
 		state := n.machine.State()
-		before := state.StreamSums().Sealed
+		before := state.StreamSums().Recent
 		if request.Command == nil {
 			err = n.machine.ApplyInternal(request, 0)
 		} else {
@@ -49,7 +49,7 @@ func (n *node) apply(request commands.Request) (reply []byte, err error) {
 		}
 		n.replica.Update()
 		if made := state.TakePacks(); made != nil {
-			n.replica.Enqueue(made, before-state.StreamSums().Sealed, false)
+			n.replica.Enqueue(made, before-state.StreamSums().Recent, false)
 		}
 	})
 	return reply, err
@@ -77,8 +77,10 @@ func (n *node) WithWriteLock(f func()) {
 }
 
 func (n *node) WithMachine(f func(*commands.Machine)) { n.WithWriteLock(func() { f(n.machine) }) }
-func (n *node) Commands() *commands.View              { return n.machine.View() }
-func (n *node) Applied() uint64                       { return n.index }
+func (n *node) ReadLock() replication.ReadLock        { return &n.mu }
+func (*node) Snapshotting() bool                      { return false }
+func (n *node) Used() int64                           { return n.replica.Sums().Recent + n.store.Unwritten() }
+func (n *node) Max() int64                            { return 2 * budget }
 func (n *node) Snapshots() ([]snapshot.Info, bool)    { return n.snapshots, true }
 func (*node) Leads() bool                             { return true }
 func (*node) Serving() bool                           { return true }
@@ -89,6 +91,16 @@ func (*node) PacksInTransit() bool                    { return false }
 func (*node) Free() (int64, error)                    { return 1 << 40, nil }
 func (*node) LogReserve(*config.Config) int64         { return 0 }
 func (*node) Reachable() []uint64                     { return nil }
+
+func (n *node) Commands() (v *commands.View) {
+	n.WithWriteLock(func() { v = n.machine.View() })
+	return v
+}
+
+func (n *node) Applied() (index uint64) {
+	n.WithWriteLock(func() { index = n.index })
+	return index
+}
 
 // snapshot makes the current state the only snapshot.
 func (n *node) snapshot(t *testing.T) {
@@ -115,7 +127,7 @@ func newNode(t *testing.T, peers *rpc.Peers) *node {
 	n.machine.AtLevel(table.Level())
 	n.machine.SetGroup(1)
 	n.replica = store.NewReplica(n, n.machine, 1)
-	n.packer = store.NewPacker(tiered.PackerOptions{Live: config.NewLive(settings), Node: n, Disk: n, Logger: logger})
+	n.packer = store.NewPacker(tiered.PackerOptions{Live: config.NewLive(settings), Node: n, Disk: n, Memory: n, Table: table, Logger: logger})
 	n.packer.SetReplicas([]*tiered.Replica{n.replica})
 	store.Join(peers, n)
 	go store.Run(t.Context())

@@ -48,6 +48,7 @@ func (s *Store) Join(peers *rpc.Peers, others Peers) {
 	s.peers, s.others = peers, others
 	readPack.Handle(peers, s.handleReadPack)
 	offerPacks.Handle(peers, s.handleOffer)
+	prefetchPacks.Handle(peers, s.handlePrefetch)
 	fetchFile.Handle(peers, s.handleFetchFile)
 }
 

@@ -1,132 +1,211 @@
 package tiered
 
 import (
-	"errors"
+	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/rpc"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/mesh"
+	"github.com/millrace-io/millrace/streams"
 )
 
-// packedCopy is a recent copy of those streams of a partition that have cold entries. Prefetch reads it without the partition's lock.
-type packedCopy struct {
-	streams commands.PackedStreams
-	applied uint64
-	stale   time.Time // when a newer copy becomes worth its cost
-}
+const (
+	// keepPinned is how long the packs of a command stay pinned if nothing reports that it has run.
+	keepPinned = 2 * time.Second
+	// manyPacks is the number of packs from which other nodes are asked to prefetch a command too. Its arguments may have up to
+	// maxAnnounced bytes.
+	manyPacks    = 16
+	maxAnnounced = 512 << 10
+)
 
-// copyShare limits how often a packedCopy is renewed: copying blocks a partition for at most 1/copyShare of the time.
-const copyShare = 100
-
-// copyPacked renews each replica's copy of its streams with cold entries, if that is due. It reports whether any replica has applied
-// log entries since its last copy.
-func (p *Packer) copyPacked() (changed bool) {
-	any := false
-	for _, r := range p.all() {
-		if c := r.copied.Load(); c == nil || c.applied != r.partition.Applied() {
-			changed = true
-			if c == nil || time.Now().After(c.stale) {
-				r.copyPacked()
-			}
-		}
-		any = any || len(r.packedStreams()) > 0
-	}
-	p.HasPacks.Store(any)
-	return changed
-}
-
-func (r *Replica) copyPacked() {
-	c := &packedCopy{applied: r.partition.Applied()}
-	if r.Sums().Packs > 0 {
-		r.partition.WithWriteLock(func() {
-			began := time.Now()
-			c.streams, c.applied = r.machine.State().PackedStreams(), r.partition.Applied()
-			c.stale = began.Add(copyShare * time.Since(began))
-		})
-	}
-	r.copied.Store(c)
-}
-
-func (r *Replica) packedStreams() commands.PackedStreams {
-	if c := r.copied.Load(); c != nil {
-		return c.streams
-	}
-	return nil
-}
-
-// Prefetch makes a write wait until the packs that it needs are loaded. Only the write's own connection is blocked.
+// Prefetch makes a write wait until there is memory for it, and until the packs that it needs are loaded. Only the write's own
+// connection is blocked.
 func (p *Packer) Prefetch(q *replication.Request) {
 	if q.Kind != replication.Change {
 		return
 	}
-	all := q.Exec
-	if all == nil {
-		all = []*replication.Request{q}
-	}
-	var touching []commands.Request
-	for _, one := range all {
-		if cmd, _ := one.Op.(*commands.Command); cmd != nil && cmd.Prefetch != nil {
-			touching = append(touching, commands.Request{Command: cmd, Args: one.Args, DBIndex: one.DB})
-		}
-	}
-	if touching == nil {
+	throttled := p.throttled.Load() && mayGrow(q)
+	touching := appendTouching(nil, q)
+	if !throttled && (touching == nil || !p.needsLoad(touching)) {
 		return
 	}
-	now := time.Now().UnixMilli()
-	// A command that reaches a damaged pack after it is logged can stop the node. The copy is too stale to rule that out.
-	damaged := p.store.damaged.count() > 0
-	needsRecheck := func(r *Replica, one commands.Request) bool { return damaged && r.namesPackedStream(one) }
-	lacks := func(r *Replica) bool {
-		return slices.ContainsFunc(touching, func(one commands.Request) bool {
-			return needsRecheck(r, one) || r.packedStreams().NeedsLoad(one, now)
-		})
+	pinned, last := &pins{cache: &p.store.cache}, q
+	if n := len(q.Exec); n > 0 {
+		last = q.Exec[n-1]
 	}
-	if !slices.ContainsFunc(p.all(), lacks) {
-		return
-	}
-	q.Holds = true
-	q.Load = func() (err error) {
-		for _, r := range p.all() {
-			for _, one := range touching {
-				err = errors.Join(err, r.packedStreams().Load(one, now))
-				if err == nil && needsRecheck(r, one) {
-					if err := r.loadCurrent(one, now); err != nil {
-						return err
-					}
-				}
-			}
+	q.Holds, last.Release = true, pinned.release
+	rejectable := needsMemory(q)
+	q.Load = func() error {
+		if throttled && !p.awaitMemory() && rejectable {
+			return p.MemoryError()
 		}
-		if err != nil {
+		defer pinned.expire()
+		if err := p.load(pinned, touching...); err != nil {
 			return commands.WithCode(err)
 		}
-		return nil
-	}
-}
-
-// namesPackedStream reports whether an argument of a request is the name of a stream with cold entries.
-func (r *Replica) namesPackedStream(q commands.Request) bool {
-	return slices.ContainsFunc(q.Args[1:], func(arg []byte) bool {
-		return r.packedStreams()[keyspace.StreamName{DB: q.DBIndex, Name: string(arg)}] != nil
-	})
-}
-
-// loadCurrent loads the packs that a request needs in the replica's current state. Its error is a reply for the client.
-func (r *Replica) loadCurrent(q commands.Request, now int64) error {
-	const maxLoads = 64 // the cache may be too small for all of them
-	if valid := q.Command.Check == nil || q.Command.Check(q.Args) == nil; !valid {
-		return nil
-	}
-	for range maxLoads {
-		var load func() error
-		r.partition.WithMachine(func(m *commands.Machine) { load = m.Missing(q, now) })
-		if load == nil {
-			break
+		if pinned.packs() >= manyPacks {
+			p.announce(context.Background(), touching...)
 		}
-		if err := load(); err != nil {
+		return nil
+	}
+}
+
+// appendTouching appends the commands of a request that may read cold entries.
+func appendTouching(to []commands.Request, q *replication.Request) []commands.Request {
+	if cmd, _ := q.Op.(*commands.Command); cmd != nil && q.Exec == nil && cmd.Prefetches(q.Args) {
+		return append(to, commands.Request{Command: cmd, Args: q.Args, DBIndex: q.DB})
+	}
+	for _, one := range q.Exec {
+		to = appendTouching(to, one)
+	}
+	return to
+}
+
+// findPacked calls find for the replicas that may have a stream with packs under that name, and returns the first result.
+func (p *Packer) findPacked(name []byte, find func(*Replica) *keyspace.StreamValue) *keyspace.StreamValue {
+	slot := keyspace.Slot(name)
+	for _, r := range p.all() {
+		if slots := r.coldSlots.Load(); slots == nil || !slots.Has(slot) {
+			continue
+		}
+		if s := find(r); s != nil {
+			return s
+		}
+	}
+	return nil
+}
+
+// needsLoad reports whether commands may have to wait for the disk. It never waits for a lock of a partition.
+func (p *Packer) needsLoad(touching []commands.Request) bool {
+	var locked []*Replica
+	defer func() {
+		for _, r := range locked {
+			r.partition.ReadLock().RUnlock()
+		}
+	}()
+	unknown := false
+	packed := commands.PackedStreams(func(db int, name []byte) *keyspace.StreamValue {
+		return p.findPacked(name, func(r *Replica) *keyspace.StreamValue {
+			if r.partition.ReadLock().TryRLock() {
+				locked = append(locked, r)
+				return r.machine.State().PackedStream(db, name)
+			}
+			s, ok := r.copies.get(keyspace.StreamName{DB: db, Name: string(name)})
+			// A command that reaches a damaged pack after it is logged can stop the node. A copy is too stale to rule that out.
+			unknown = unknown || !ok || p.store.damaged.count() > 0
+			return s
+		})
+	})
+	now := time.Now().UnixMilli()
+	return slices.ContainsFunc(touching, func(one commands.Request) bool { return packed.NeedsLoad(one, now) || unknown })
+}
+
+// load loads and pins the packs that commands need in the current state.
+func (p *Packer) load(pinned *pins, touching ...commands.Request) error {
+	packed := commands.PackedStreams(func(db int, name []byte) *keyspace.StreamValue {
+		return p.findPacked(name, func(r *Replica) (s *keyspace.StreamValue) {
+			r.partition.WithWriteLock(func() { s = r.copyLocked(keyspace.StreamName{DB: db, Name: string(name)}) })
+			return s
+		})
+	})
+	for _, one := range touching {
+		if err := packed.Load(one, time.Now().UnixMilli(), pinned.add); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// announce asks the other nodes to load the packs that commands need, and waits briefly for them. Otherwise their replicas would wait
+// for the disk while they apply the commands.
+func (p *Packer) announce(ctx context.Context, touching ...commands.Request) {
+	var q prefetchRequest
+	bytes := 0
+	for _, one := range touching {
+		q.Commands = append(q.Commands, announced{DB: one.DBIndex, Args: one.Args, Internal: one.Command == nil})
+		for _, arg := range one.Args {
+			bytes += len(arg)
+		}
+	}
+	if nodes := p.store.reachable(); len(nodes) > 0 && bytes <= maxAnnounced {
+		prefetchPacks.All(ctx, p.store.peers, nodes, q) // a node that fails loads the packs when it needs them
+	}
+}
+
+func (s *Store) handlePrefetch(_ context.Context, _ mesh.Identity, q prefetchRequest) (_ rpc.None, err error) {
+	p, pinned := s.packer.Load(), &pins{cache: &s.cache}
+	defer pinned.expire()
+	for _, one := range q.Commands {
+		if p == nil || err != nil || len(one.Args) == 0 {
+			break
+		}
+		r := commands.Request{DBIndex: one.DB, Args: one.Args}
+		if !one.Internal {
+			r.Command, err = p.o.Table.Resolve(one.Args)
+		}
+		if err == nil {
+			err = p.load(pinned, r)
+		}
+	}
+	return rpc.None{}, err
+}
+
+// pins keeps the packs of a command in the cache. It is safe for concurrent use, as a request may be split among partitions.
+type pins struct {
+	cache *cache
+	mu    sync.Mutex // guards the fields below
+	items []*item
+	timer *time.Timer
+}
+
+// add pins a pack or block that was just loaded, and reports whether it could.
+func (ps *pins) add(p *streams.Pack, is streams.Half) bool {
+	at, ok := p.Place().(location)
+	if !ok {
+		return true // it has not left memory yet
+	}
+	it := ps.cache.pin(at.half(is))
+	if it == nil {
+		return false
+	}
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	ps.items = append(ps.items, it)
+	return true
+}
+
+// packs returns approximately how many different packs are pinned.
+func (ps *pins) packs() (n int) {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	for i, it := range ps.items {
+		if i == 0 || it.of != ps.items[i-1].of {
+			n++
+		}
+	}
+	return n
+}
+
+// expire schedules release.
+func (ps *pins) expire() {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	if len(ps.items) > 0 {
+		ps.timer = time.AfterFunc(keepPinned, ps.release)
+	}
+}
+
+func (ps *pins) release() {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	if ps.timer != nil {
+		ps.timer.Stop()
+	}
+	ps.cache.unpin(ps.items)
+	ps.items = nil
 }

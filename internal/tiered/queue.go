@@ -35,7 +35,7 @@ const (
 	Plain               // unthrottled and uncompressed
 )
 
-// queue holds the packs that have no file yet. It is bounded by the node's memory limit, at which writes are rejected.
+// queue holds the packs that have no file yet. It is bounded by backpressure on writes.
 type queue struct {
 	bytes     atomic.Int64
 	pace      atomic.Int32
@@ -64,7 +64,7 @@ func (s *Store) Add(made []keyspace.NewPack) {
 	q.mu.Lock()
 	for _, p := range made {
 		q.packs = append(q.packs, p.Pack)
-		q.bytes.Add(p.Size())
+		q.bytes.Add(p.Memory())
 	}
 	q.mu.Unlock()
 	q.more.Notify()
@@ -130,9 +130,6 @@ func (q *queue) peek(i int) (p *streams.Pack, urgent, enough bool) {
 func (q *queue) ended(n int, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for _, p := range q.packs[:n] {
-		q.bytes.Add(-p.Size())
-	}
 	q.packs, q.done = slices.Delete(q.packs, 0, n), q.done+n
 	q.stopped = errors.Is(err, errStopped)
 	q.completeFlushesLocked(err)
@@ -187,7 +184,7 @@ func (s *Store) writeFile(ctx context.Context) (n int, err error) {
 		if err := f.add(keyOf(p), p.Size(), ids, entries); err != nil {
 			return 0, err
 		}
-		bytes += p.Size()
+		bytes += p.Memory()
 	}
 	if ctx.Err() != nil { // it is safe to discard the file: log replay recreates the packs at the next start
 		return 0, errors.Join(errStopped, f.abort())
@@ -197,7 +194,9 @@ func (s *Store) writeFile(ctx context.Context) (n int, err error) {
 	}
 	for i := range n {
 		p, _, _ := s.queue.peek(i)
-		p.Shelve(location{s, f.records[keyOf(p)]})
+		memory := p.Memory()
+		p.Shelve(location{store: s, record: f.records[keyOf(p)]})
+		s.queue.bytes.Add(-memory)
 	}
 	return n, nil
 }

@@ -2,7 +2,9 @@ package tiered
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -20,6 +22,7 @@ type Partition interface {
 	WithMachine(f func(*commands.Machine))
 	WithWriteLock(f func())
 	Commands() *commands.View
+	ReadLock() replication.ReadLock
 	// Propose appends internal commands to the log, and blocks until they are applied.
 	Propose(ctx context.Context, requests ...*replication.Request) error
 	// Snapshots returns the snapshots, newest first, and whether none is damaged.
@@ -33,15 +36,20 @@ type Replica struct {
 	group     uint32 // the number of the replica's Raft group
 	store     *Store
 
-	sealed, packs, packSize atomic.Int64 // the sizes of the replica's streams, as of the last log entry
-	packed                  atomic.Int64 // bytes of memory freed by moving entries into packs since the start
-	copied                  atomic.Pointer[packedCopy]
-	named                   *snapshotRefs
+	mu   sync.Mutex          // guards sums, except for reads by the apply goroutine
+	sums keyspace.StreamSums // as of the last log entry
+
+	packed    atomic.Int64                       // bytes of memory freed by moving entries into packs since the start
+	coldSlots atomic.Pointer[keyspace.ColdSlots] // nil while there are no packs
+	copies    streamCopies
+	named     *snapshotRefs
 }
 
 // NewReplica returns the tracker for a replica whose packs are in this store.
 func (s *Store) NewReplica(p Partition, m *commands.Machine, group uint32) *Replica {
-	return &Replica{partition: p, machine: m, group: group, store: s, named: &snapshotRefs{by: map[uint64]Names{}}}
+	r := &Replica{partition: p, machine: m, group: group, store: s, named: &snapshotRefs{by: map[uint64]Names{}}}
+	r.copies.by = map[keyspace.StreamName]*streamCopy{}
+	return r
 }
 
 // Inherit takes over the snapshot references of a replica that r replaces.
@@ -50,14 +58,24 @@ func (r *Replica) Inherit(old *Replica) { r.named = old.named }
 // Update records the sizes of the state's streams. Only the apply goroutine may call it.
 func (r *Replica) Update() {
 	sums := r.machine.State().StreamSums()
-	r.sealed.Store(sums.Sealed)
-	r.packs.Store(sums.Packs)
-	r.packSize.Store(sums.PackSize)
+	var slots *keyspace.ColdSlots
+	if sums.Packs > 0 {
+		slots = r.machine.State().ColdSlots()
+	}
+	if sums == r.sums && slots == r.coldSlots.Load() {
+		return
+	}
+	r.coldSlots.Store(slots)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.sums = sums
 }
 
 // Sums returns the sizes as of the last Update.
 func (r *Replica) Sums() keyspace.StreamSums {
-	return keyspace.StreamSums{Sealed: r.sealed.Load(), Packs: r.packs.Load(), PackSize: r.packSize.Load()}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.sums
 }
 
 // Enqueue queues new packs for writing. freed is the size of the in-memory entries that they replace. If throttle is set, Enqueue
@@ -72,7 +90,7 @@ func (r *Replica) Enqueue(made []keyspace.NewPack, freed int64, throttle bool) {
 }
 
 // Reset drops the references to a state that is about to be replaced.
-func (r *Replica) Reset() { r.copied.Store(nil) }
+func (r *Replica) Reset() { r.copies.inUse(time.Now()) }
 
 // Adopt links the packs of a state that was restored from a snapshot to their files.
 func (r *Replica) Adopt(from replication.SectionReader) error {

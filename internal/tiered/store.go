@@ -35,11 +35,12 @@ type Store struct {
 	others    Peers   // nil on a standalone node
 	archive   Archive // nil without an archive
 	offers    offers
+	packer    atomic.Pointer[Packer] // nil until it has its replicas
 	piece     atomic.Pointer[served]
 	space     atomic.Pointer[func() int64] // returns the disk space available for fetched packs; see LimitFetches
 
-	expected chan readAhead // the read-ahead queue; requests are dropped when it is full
-	swept    syncx.Signal   // notified when files may have become sparse
+	expected chan func()  // the read-ahead queue; requests are dropped when it is full
+	swept    syncx.Signal // notified when files may have become sparse
 
 	reads, hits, waits, repaired, fetched atomic.Uint64
 	longestWait                           atomic.Int64
@@ -59,7 +60,7 @@ func OpenReadOnly(fs vfs.FS, dir string, logger *slog.Logger) (*Store, error) {
 }
 
 func open(store func(vfs.FS, string) (*packs.Store, error), fs vfs.FS, dir string, logger *slog.Logger) (s *Store, err error) {
-	s = &Store{logger: logger, expected: make(chan readAhead, maxExpected), swept: syncx.NewSignal()}
+	s = &Store{logger: logger, expected: make(chan func(), maxExpected), swept: syncx.NewSignal()}
 	if s.files, err = store(fs, dir); err != nil {
 		return nil, err
 	}
@@ -93,6 +94,11 @@ func keyOf(p *streams.Pack) packs.Key {
 	return packs.Key{Index: n.Index, Group: n.Group, Count: n.Count, Hash: p.Hash()}
 }
 
+// content returns a pack for the files.
+func content(k packs.Key, size int64, ids, entries []byte) packs.Pack {
+	return packs.Pack{Key: k, Size: size, IDs: ids, Entries: entries, Framed: streams.IsShared(ids)}
+}
+
 // FileOf returns the number of the file that contains a pack, or false if there is none.
 func (s *Store) FileOf(p *streams.Pack) (uint64, bool) {
 	r := s.files.Find(keyOf(p))
@@ -116,7 +122,7 @@ func (s *Store) Adopt(restored []keyspace.NewPack) error {
 			r = s.files.RecordFor(keyOf(p.Pack), p.Size())
 			s.damaged.add(damage{pack: r})
 		}
-		p.Shelve(location{s, r})
+		p.Shelve(location{store: s, record: r})
 	}
 	if !s.hasReplicas() && !s.hasArchive() || len(missing) == 0 {
 		return Missing(missing)
@@ -157,8 +163,12 @@ func (s *Store) NamesOf(v *keyspace.View) (names Names, err error) {
 	if err := s.Flush(); err != nil {
 		return nil, err
 	}
+	seen := map[*streams.Pack]bool{}
 	v.EachPack(func(_ keyspace.StreamName, h streams.Held) bool {
-		names = names.With(h.Pack)
+		if !seen[h.Pack] {
+			seen[h.Pack] = true
+			names = names.With(h.Pack)
+		}
 		return true
 	})
 	return names, nil

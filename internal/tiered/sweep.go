@@ -3,6 +3,7 @@ package tiered
 import (
 	"maps"
 	"sync"
+	"sync/atomic"
 
 	"github.com/millrace-io/millrace/storage/snapshot"
 )
@@ -76,6 +77,8 @@ const (
 
 // unusedPacks is the size of the packs on disk that no stream uses, and the number of snapshots taken since that size last changed.
 type unusedPacks struct {
+	slack atomic.Int64 // usage.slack, as of the last rewrite pass: what only rewriting can free
+
 	mu    sync.Mutex
 	bytes int64
 	tries int
@@ -86,6 +89,9 @@ type unusedPacks struct {
 func (p *Packer) SnapshotDue() bool {
 	stored, used := p.store.Stored(), p.sums().PackSize
 	unused := stored - used
+	if used > 0 {
+		unused -= p.unused.slack.Load()
+	}
 	if unused <= 0 || used > 0 && unused < max(min(maxUnusedPacks, stored/unusedPart), p.o.Node.Dataset()) {
 		return false
 	}

@@ -55,7 +55,8 @@ type Footprint struct {
 	ready   atomic.Bool   // startup is complete, but its garbage has not been collected yet
 	retuned chan struct{} // signaled when maxMemory or ready changes; never closed
 
-	refused   atomic.Bool // a write was rejected since the last GC cycle
+	refused   atomic.Bool                 // a write was rejected since the last GC cycle
+	throttle  atomic.Pointer[func() bool] // see SetThrottle
 	refusedAt atomic.Pointer[time.Time]
 
 	lastForcedGC time.Duration // duration of the last forced GC; owned by Run
@@ -130,16 +131,28 @@ func (f *Footprint) Max() int64 { return f.maxMemory.Load() }
 // Used returns the memory in use, including the headroom for the garbage collector.
 func (f *Footprint) Used() int64 { return max(f.base.Load()+withHeadroom(f.Counted()), 0) }
 
-// Exceeds reports whether using more additional bytes would exceed maxmemory.
+// Exceeds reports whether using more additional bytes would exceed maxmemory, and waiting would not help (see SetThrottle).
 func (f *Footprint) Exceeds(more int64) bool {
 	limit := f.maxMemory.Load()
 	if limit == 0 || f.Used()+more <= limit {
 		return false
 	}
 	f.refused.Store(true)
+	if f.throttles(more) {
+		return false
+	}
 	now := time.Now()
 	f.refusedAt.Store(&now)
 	return true
+}
+
+// SetThrottle sets a function that is called while the node is above maxmemory by at most a quarter. It returns true if it delays
+// writes until memory has been freed, so that they need not be rejected.
+func (f *Footprint) SetThrottle(throttle func() bool) { f.throttle.Store(&throttle) }
+
+func (f *Footprint) throttles(more int64) bool {
+	throttle, limit := f.throttle.Load(), f.Max()
+	return throttle != nil && more < limit/gcHeadroom && f.Used()-limit <= limit/4 && (*throttle)()
 }
 
 // refusedFor is how long Refuses keeps reporting true after the last rejected command.
@@ -149,7 +162,7 @@ const refusedFor = 10 * time.Second
 func (f *Footprint) Refuses() bool {
 	if limit := f.maxMemory.Load(); limit == 0 {
 		return false
-	} else if f.Used() > limit {
+	} else if f.Used() > limit && !f.throttles(0) {
 		return true
 	}
 	last := f.refusedAt.Load()

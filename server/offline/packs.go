@@ -88,10 +88,17 @@ func (m *salvageMachine) Restore(r replication.SectionReader) error {
 	state := m.Commands.State()
 	_ = m.from.Adopt(state.TakePacks()) // packs without a file are detected below
 	m.lost = nil
+	var previous keyspace.NewPack
 	return copyPacks(state.View(), m.to, func(of keyspace.StreamName, h streams.Held, why error) error {
 		s, _ := state.DB(of.DB).GetForWrite([]byte(of.Name), 0).StreamForWrite()
 		s.DropPack(h.First)
 		state.End(0)
+		if n := len(m.lost); n > 0 && previous == (keyspace.NewPack{Pack: h.Pack, Of: of}) { // another block of the same pack
+			m.lost[n-1].Last = h.Last
+			m.lost[n-1].Entries += h.Entries
+			return nil
+		}
+		previous = keyspace.NewPack{Pack: h.Pack, Of: of}
 		m.lost = append(m.lost, LostEntries{of.DB, topic.NameOf(of.Name), h.First, h.Last, h.Entries, errors.Unwrap(why).Error()})
 		return nil
 	})
@@ -108,13 +115,19 @@ func (m *salvageMachine) Apply(r *replication.Request, ordinal uint32, out []byt
 	return out, wait
 }
 
-// copyPacks copies the packs of a view, and calls unreadable for each pack that it can't read.
+// copyPacks copies the packs of a view, and calls unreadable for each use of a pack that it can't read.
 func copyPacks(v *keyspace.View, to *tiered.Import, unreadable func(keyspace.StreamName, streams.Held, error) error) (err error) {
 	var b []byte
+	results := map[*streams.Pack]error{}
 	v.EachPack(func(of keyspace.StreamName, h streams.Held) bool {
-		if b, err = tiered.AppendPack(b[:0], h.Pack); err != nil {
-			err = unreadable(of, h, err)
-		} else {
+		why, again := results[h.Pack]
+		if !again {
+			b, why = tiered.AppendPack(b[:0], h.Pack)
+			results[h.Pack] = why
+		}
+		if why != nil {
+			err = unreadable(of, h, why)
+		} else if !again {
 			err = to.Add(b)
 		}
 		return err == nil

@@ -14,7 +14,7 @@ import (
 const maxBacklog = 64 << 20
 
 func (s *Set) openRouter() {
-	o := routing.Options{Solo: s.Solo, IsFull: s.full, Flush: s.flush, HasPacks: &s.Packer.HasPacks, Prefetch: s.Packer.Prefetch, Cursors: func() keyspace.Cursors {
+	o := routing.Options{Solo: s.Solo, IsFull: s.full, Flush: s.flush, HasPacks: &s.Packer.Active, Prefetch: s.Packer.Prefetch, Cursors: func() keyspace.Cursors {
 		lowest, _ := s.Levels()
 		return commands.CursorsAt(lowest, s.o.Cluster == nil)
 	}}

@@ -20,9 +20,9 @@ func (r forwardingReplica) Accepts() bool { return r.Serving() && r.IsReady() &&
 
 func (r forwardingReplica) Prepare(q *replication.Request) error {
 	if routing.NeedsMemory(q) && r.set.o.Memory.Exceeds(0) {
-		return commands.ErrOOM
+		return r.set.Packer.MemoryError()
 	}
-	if r.set.Packer.HasPacks.Load() {
+	if r.set.Packer.Active.Load() {
 		r.set.Packer.Prefetch(q)
 	}
 	return nil

@@ -170,6 +170,11 @@ func (pt *Partition) unsavedBatch() bool {
 	return pt.Ownership().ImportIndex > index
 }
 
+// packerNode implements tiered.Node.
+type packerNode struct{ *Set }
+
+func (n packerNode) Snapshotting() bool { return n.Snapshotter.Stats().Running }
+
 // PacksInTransit implements tiered.Node.
 func (s *Set) PacksInTransit() bool {
 	return s.resting.Load() || s.dropBatches() || slices.ContainsFunc(s.All(), (*Partition).unsavedBatch)

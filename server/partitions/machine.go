@@ -93,7 +93,7 @@ func (s *stateMachine) enqueuePacks(before keyspace.StreamSums, throttle bool) {
 	state := s.Commands.State()
 	if made := state.TakePacks(); len(made) > 0 {
 		s.recordSize(state.Memory()) // before Enqueue, so that the packs' memory is never counted both in the state and in the queue
-		s.pt.packs.Enqueue(made, before.Sealed-state.StreamSums().Sealed, throttle)
+		s.pt.packs.Enqueue(made, before.Recent-state.StreamSums().Recent, throttle)
 	}
 }
 
@@ -116,8 +116,11 @@ func (s *stateMachine) watch(r *replication.Request, q *commands.Request, applyi
 	}
 }
 
-// ran records the execution time of a request.
+// ran releases the packs of a request, and records its execution time.
 func (s *stateMachine) ran(r *replication.Request, took time.Duration) {
+	if r.Release != nil {
+		r.Release()
+	}
 	cmd, _ := r.Op.(*commands.Command)
 	if cmd == nil {
 		return

@@ -112,7 +112,10 @@ func Open(o Options) (*Set, error) {
 	s.Stats, s.Settings, s.Layout = &Stats{s}, &Settings{set: s}, &Layout{set: s}
 	s.resharded.Store(o.Disk.Resharded())
 	s.follows.Store(o.Follows != nil)
-	s.Packer = o.Disk.Packs.NewPacker(tiered.PackerOptions{Live: o.Live, Node: s, Disk: o.Disk, Standalone: o.Cluster == nil, Logger: o.Logger})
+	s.Packer = o.Disk.Packs.NewPacker(tiered.PackerOptions{
+		Live: o.Live, Node: packerNode{s}, Disk: o.Disk, Memory: o.Memory, Table: o.Table, Standalone: o.Cluster == nil, Logger: o.Logger,
+	})
+	o.Memory.SetThrottle(s.Packer.Throttle)
 	replicas := o.Disk.Replicas()
 	if o.Cluster == nil {
 		s.Solo = replication.NewSolo(raftstore.NewJournal(o.Disk.Log))

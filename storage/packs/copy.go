@@ -20,7 +20,7 @@ var errCopy = errors.New("the copied pack does not match its key")
 // Copy reads the pack without decompressing it, for transfer to another file or node.
 func (r *Record) Copy() (c Copy, err error) {
 	c = Copy{key: r.key, size: r.size}
-	err = r.read(func(from *reader, at extent) error {
+	err = r.read(func(from *reader, at *location) error {
 		ids, err := at.readIDs(from.part)
 		if err != nil {
 			return err
@@ -33,9 +33,28 @@ func (r *Record) Copy() (c Copy, err error) {
 	return c, err
 }
 
-// NewCopy returns the copy of a pack with these IDs and entries.
-func NewCopy(k Key, size int64, ids, entries []byte) Copy {
-	return Copy{k, size, encode(nil, ids, true), encode(nil, entries, true)}
+// Pack is the content of a pack.
+type Pack struct {
+	Key          Key
+	Size         int64 // a caller-defined measure, which Stats sums; with Framed, the length of Entries
+	IDs, Entries []byte
+	Framed       bool // enables Record.Range
+}
+
+// NewCopy returns the copy of a pack.
+func NewCopy(p Pack) (c Copy) {
+	c.set(p, true)
+	return c
+}
+
+// set encodes a pack, and reuses the buffers of c.
+func (c *Copy) set(p Pack, compress bool) {
+	c.key, c.size, c.ids = p.Key, p.Size, encode(c.ids, p.IDs, true)
+	if p.Framed {
+		c.entries = encodeFrames(c.entries, p.Key, p.Entries, compress)
+	} else {
+		c.entries = encode(c.entries, p.Entries, compress)
+	}
 }
 
 // Key returns the key of the pack.

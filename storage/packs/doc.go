@@ -23,7 +23,7 @@
 // formats: the magic "MILLPACK", the format (4), and the CRC32C of those 12 bytes (4). The rest
 // of the file consists of parts:
 //
-//	part     codec (1: 0 plain, 1 an S2 block), data, and the CRC32C (4) of the file's number (8), the part's offset (8),
+//	part     codec (1: 0 plain, 1 an S2 block, 2 frames), data, and the CRC32C (4) of the file's number (8), the part's offset (8),
 //	         the codec and the data. A part is therefore valid only at its own position.
 //
 // The parts appear in this order:
@@ -36,6 +36,11 @@
 //
 //	head     index (8), group (4) and count (4) of the pack's number, XXH3-128 of its entries (16), its caller-defined
 //	         size (8), and the lengths of the parts with its IDs (8) and its entries (8)
+//
+// From feature level 4, entries are stored as frames of 16 KiB, which can be read and verified separately:
+//
+//	frames   the uncompressed length (8); for each frame its stored length (2) and CRC32C (4); the CRC32C (4) of the pack's
+//	         key and of the part up to here; then the frames. A frame is an S2 block if it is shorter than its content.
 //
 // If the trailer or the table is corrupt, Open finds the records by scanning their heads.
 //

@@ -26,6 +26,7 @@ const (
 const (
 	codecPlain = iota
 	codecS2
+	codecFrames
 )
 
 var (
@@ -143,6 +144,8 @@ func decode(part []byte) ([]byte, error) {
 		return bytes.Clone(part[1:]), nil
 	case codecS2:
 		return s2.Decode(nil, part[1:])
+	case codecFrames:
+		return decodeFrames(part)
 	}
 	return nil, fmt.Errorf("unknown codec %d", part[0])
 }

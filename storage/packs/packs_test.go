@@ -62,7 +62,7 @@ func write(s *packs.Store, size int, numbers ...int) ([]*packs.Record, error) {
 	}
 	for _, i := range numbers {
 		k, ids, entries := pack(i, size)
-		if err := w.Add(k, int64(size), ids, entries); err != nil {
+		if err := w.Add(packs.Pack{Key: k, Size: int64(size), IDs: ids, Entries: entries}); err != nil {
 			return nil, errors.Join(err, w.Abort())
 		}
 	}

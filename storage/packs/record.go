@@ -24,10 +24,10 @@ type Record struct {
 type location struct {
 	file *file
 	extent
+	frames atomic.Pointer[frameTable] // nil until a range is read
 }
 
-// file is a complete pack file. It is opened for each read, because a store may have thousands of files and opening costs only a
-// thirtieth of a read.
+// file is a complete pack file. It is opened for each read, because a store may have thousands of files.
 type file struct {
 	fs       vfs.FS
 	path     string
@@ -58,7 +58,7 @@ func (r *Record) FileOf() uint64 {
 
 // Entries reads the entries of the pack.
 func (r *Record) Entries() (b []byte, err error) {
-	err = r.read(func(from *reader, at extent) error {
+	err = r.read(func(from *reader, at *location) error {
 		b, err = from.plain(at.entriesAt(), at.entries)
 		return err
 	})
@@ -67,7 +67,7 @@ func (r *Record) Entries() (b []byte, err error) {
 
 // IDs reads the pack's IDs, falling back to the second copy if the first is corrupt.
 func (r *Record) IDs() (b []byte, err error) {
-	err = r.read(func(from *reader, at extent) error {
+	err = r.read(func(from *reader, at *location) error {
 		b, err = at.readIDs(from.plain)
 		return err
 	})
@@ -84,12 +84,12 @@ func (e extent) readIDs(read func(offset, n int64) ([]byte, error)) ([]byte, err
 	return b, err
 }
 
-func (r *Record) read(fn func(*reader, extent) error) error {
+func (r *Record) read(fn func(*reader, *location) error) error {
 	at := r.at.Load()
 	if at == nil {
 		return ErrMissing
 	}
-	return at.file.read(func(from *reader) error { return fn(from, at.extent) })
+	return at.file.read(func(from *reader) error { return fn(from, at) })
 }
 
 var buffers = sync.Pool{New: func() any { return new([]byte) }}

@@ -131,7 +131,7 @@ func (s *Store) add(f *file, rows []row) []*Record {
 		default:
 			old.file.live -= old.bytes()
 		}
-		r.at.Store(&location{f, row.extent})
+		r.at.Store(&location{file: f, extent: row.extent})
 		f.live += row.bytes()
 	}
 	return records

@@ -197,7 +197,7 @@ func (s *Store) move(records []*Record, to *file, rows []row) {
 	s.files[to.number] = to
 	for i, r := range records {
 		if s.records[r.key] == r {
-			old := r.at.Swap(&location{to, rows[i].extent})
+			old := r.at.Swap(&location{file: to, extent: rows[i].extent})
 			old.file.live -= old.bytes()
 			to.live += rows[i].bytes()
 		}

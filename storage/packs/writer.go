@@ -23,14 +23,14 @@ type Pace struct {
 
 // Writer writes one file. It is not safe for concurrent use. After an error, only Abort may be called.
 type Writer struct {
-	store        *Store
-	pace         Pace
-	number       uint64
-	path         string // current path of the file
-	out          steps.Writer
-	rows         []row
-	spares       [][]byte // the encoded IDs of each pack, to be written again as a redundant copy
-	ids, entries []byte   // buffers
+	store  *Store
+	pace   Pace
+	number uint64
+	path   string // current path of the file
+	out    steps.Writer
+	rows   []row
+	spares [][]byte // the encoded IDs of each pack, to be written again as a redundant copy
+	last   Copy     // its buffers are reused
 }
 
 // Create starts a new file.
@@ -51,11 +51,10 @@ func (s *Store) Create(pace Pace) (*Writer, error) {
 	return w, nil
 }
 
-// Add adds a pack. size is a caller-defined measure, which Stats sums.
-func (w *Writer) Add(k Key, size int64, ids, entries []byte) error {
-	compress := w.pace.Plain == nil || !w.pace.Plain()
-	w.ids, w.entries = encode(w.ids, ids, true), encode(w.entries, entries, compress)
-	return w.AddCopy(Copy{k, size, w.ids, w.entries})
+// Add adds a pack.
+func (w *Writer) Add(p Pack) error {
+	w.last.set(p, w.pace.Plain == nil || !w.pace.Plain())
+	return w.AddCopy(w.last)
 }
 
 // AddCopy adds a pack copied from another file.

@@ -2,6 +2,7 @@ package keyspace
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/millrace-io/millrace/internal/state/trees"
@@ -39,22 +40,25 @@ func (st *State) checkSums() error {
 	var all StreamSums
 	for i, d := range st.dbs {
 		var sums StreamSums
-		large, listed := 0, 0
+		large, recent := nameSet{}, nameSet{}
 		d.Each(func(k *Key) bool {
+			var size streamSize
 			if s := k.stream(); s != nil {
-				sums.Add(s.measure(), 1)
-				if s.measure().large() {
-					large++
-					if _, ok := d.large[k.Name()]; ok {
-						listed++
-					}
-				}
+				size = s.measure()
+			}
+			sums.Add(size.sums(), 1)
+			if size.large() {
+				large.set(k.Name(), true)
+			}
+			if size.recent > 0 {
+				recent.set(k.Name(), true)
 			}
 			return true
 		})
 		all.Add(sums, 1)
-		if sums != d.sums || large != listed || large != len(d.large) {
-			return fmt.Errorf("invariant 10: database %d: %+v of %+v, %d large streams of %d", i, d.sums, sums, len(d.large), large)
+		if sums != d.sums || !maps.Equal(large, d.large) || !maps.Equal(recent, d.recent) {
+			return fmt.Errorf("invariant 10: database %d: %+v of %+v, %d large and %d recent streams of %d and %d",
+				i, d.sums, sums, len(d.large), len(d.recent), len(large), len(recent))
 		}
 	}
 	if all != st.sums {
@@ -89,7 +93,7 @@ func (d *DB) check(i int, st *State) error {
 		if k.firstField() != 0 {
 			hashes++
 		}
-		memory += keyMemory(k) + k.valueMemory() + checkedMemory(k.stream())
+		memory += keyMemory(k) + k.valueMemory() + checkedMemory(k.active())
 		return err == nil
 	})
 	if err == nil && keys != d.Len() {

@@ -34,7 +34,7 @@ func (d *DB) unshare(k *Key) {
 		d.account(k.valueMemory() - shared)
 	}
 	if !k.short() {
-		k.wide().shared = k.kind == StringKind
+		k.wide().setShared(k.kind == StringKind)
 	}
 }
 

@@ -16,7 +16,8 @@ type DB struct {
 	memory      int64                        // memory used by the keys, as of the start of the current command
 	sums        StreamSums                   // tiered storage totals, as of the start of the current command
 	topics      topicKeys
-	large       map[string]struct{} // names of the streams that have packs or are worth packing; nil in a view
+	large       nameSet // the large streams (see MinPackable); nil in a view
+	recent      nameSet // the streams that have entries in memory; nil in a view
 }
 
 // Index returns the number of the database.

@@ -21,9 +21,12 @@ func (d *DB) GetForWrite(name []byte, now int64) *Key {
 		d.state.expired(d.index, k.Name(), what, fields)
 		return nil
 	case k.epoch != d.state.epoch:
-		return d.own(k)
+		k = d.own(k)
 	}
 	d.last = k
+	if k.idle() != nil {
+		k.wide().activate(d)
+	}
 	return k
 }
 
@@ -82,7 +85,10 @@ func (d *DB) replace(k *Key) {
 func (d *DB) insert(k *Key) {
 	d.keys.set(k.item())
 	d.account(keyMemory(k) + k.valueMemory())
-	k.stream().indexRole(d, 1)
+	k.active().indexRole(d, 1)
+	if idle := k.idle(); idle != nil {
+		d.countStream(k.Name(), streamSize{}, idle.size())
+	}
 }
 
 // Delete removes a key, even one past its deadline. It returns false if the key does not exist. The garbage collector frees the value
@@ -101,7 +107,7 @@ func (d *DB) Delete(name []byte) bool {
 func (d *DB) remove(k *Key) {
 	d.unlink(k)
 	if k.epoch == d.state.epoch && !k.short() {
-		k.wide().stream, k.wide().value = nil, collections.Value{}
+		k.wide().stream, k.wide().idle, k.wide().value = nil, nil, collections.Value{}
 	}
 }
 
@@ -118,11 +124,14 @@ func (d *DB) unlink(k *Key) {
 	d.keys.delete(k.item())
 	d.last = nil
 	d.account(-keyMemory(k) - k.valueMemory())
-	if s := k.stream(); s != nil {
+	if idle := k.idle(); idle != nil {
+		d.countStream(k.Name(), idle.size(), streamSize{})
+	}
+	if s := k.active(); s != nil {
 		s.cancelMaintenance()
 		s.indexRole(d, -1)
 		d.account(-s.bytes - s.groupBytes)
-		d.countStream(s.name, s.sums, StreamSums{})
+		d.countStream(s.name, s.size, streamSize{})
 		if s.epoch == st.epoch {
 			s.removed = true
 		}
@@ -143,7 +152,8 @@ func (d *DB) Flush() {
 	st.discardChanges(d)
 	st.memory -= d.memory
 	st.sums.Add(d.sums, -1)
-	d.keys, d.last, d.memory, d.sums, d.large = keyTree{}, nil, 0, StreamSums{}, nil
+	d.keys, d.last, d.memory, d.sums = keyTree{}, nil, 0, StreamSums{}
+	d.large, d.recent = nil, nil
 	st.topicKeys -= d.topics.all
 	d.topics = topicKeys{}
 	d.clearMaintenance()

@@ -24,7 +24,7 @@
 //  9. A stream that remembers idempotent IDs is in its database's maintenance queue, under the time maintenanceAt. Replicas may
 //     schedule maintenance at different times: only the effect of Forget is replicated, and the log names the streams to maintain.
 //  10. The StreamSums of a database are the totals of its streams as of the last Begin, and the database lists the streams that have
-//     packs or are worth packing.
+//     entries in memory. Whether a stream is idle (idle.go) is not part of the replicated state.
 //  11. A key that migrates to another state in a MigrationBatch is unchanged, including its version. No two modifications of a key
 //     give it the same version, even if different states apply them.
 //
@@ -34,7 +34,7 @@
 // A snapshot is a sequence of sections. Integers are varints; s marks signed ones:
 //
 //	header  version (byte: 2, or 3 when there are users, scripts or libraries, or 4 when there are packs, or 5 when there are
-//	        topics), number of databases, number of settings (4), then
+//	        topics, or 6 when there are shared packs), number of databases, number of settings (4), then
 //	        stream-node-max-bytes s, stream-node-max-entries s,
 //	        stream-idmp-duration s, stream-idmp-maxsize s
 //	holding  once the partition has taken part in a slot migration: first slot, end, version, group, the exported

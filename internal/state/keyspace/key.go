@@ -58,14 +58,6 @@ type Key struct {
 	nameBytes, textBytes uint8
 }
 
-// stream returns the key's stream, or nil for other kinds.
-func (k *Key) stream() *StreamValue {
-	if k.kind != StreamKind {
-		return nil
-	}
-	return k.wide().stream
-}
-
 // value returns the value of a collection.
 func (k *Key) value() *collections.Value { return &k.wide().value }
 
@@ -98,7 +90,7 @@ func (k *Key) Stream() (*StreamValue, error) {
 	if k.kind != StreamKind {
 		return nil, ErrWrongType
 	}
-	return k.wide().stream, nil
+	return k.stream(), nil
 }
 
 // StreamForWrite returns the stream, which may be modified until the next command starts, or ErrWrongType. The key must have come from

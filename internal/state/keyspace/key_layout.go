@@ -28,7 +28,17 @@ type wideKey struct {
 	name   string
 	stream *StreamValue
 	value  collections.Value // a string uses only Bytes
-	shared bool              // a view or another key may share the string's bytes
+	idle   *idleStream       // replaces stream
+}
+
+// shared reports whether a view or another key may share the string's bytes. A wide key has no other use for textBytes.
+func (k *wideKey) shared() bool { return k.textBytes != 0 }
+
+func (k *wideKey) setShared(shared bool) {
+	k.textBytes = 0
+	if shared {
+		k.textBytes = 1
+	}
 }
 
 // newWide returns a wide key without a value. Its header is a copy of head.

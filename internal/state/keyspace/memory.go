@@ -25,13 +25,13 @@ func keyMemory(k *Key) int64 {
 	return treeItemOverhead + wideOverhead + int64(len(k.Name())+7)&^7
 }
 
-// valueMemory returns the memory used by a long string or a collection, including the deadline tree item of a hash with field
-// deadlines.
+// valueMemory returns the memory used by a long string, an idle stream or a collection, including the deadline tree item of a hash
+// with field deadlines.
 func (k *Key) valueMemory() int64 {
 	if k.short() {
 		return 0
 	}
-	n := k.value().Memory()
+	n := k.value().Memory() + k.idle().memory()
 	if k.firstField() != 0 {
 		n += deadlineOverhead
 	}
@@ -45,9 +45,9 @@ func (k *Key) Memory() int64 {
 	if k.deadline != 0 {
 		n += deadlineOverhead
 	}
-	if k.stream() != nil {
-		n += k.stream().memory()
-		for _, g := range k.stream().groups {
+	if k.active() != nil {
+		n += k.active().memory()
+		for _, g := range k.active().groups {
 			n += g.memory()
 		}
 	}
@@ -117,7 +117,10 @@ func (st *State) flushChanges() {
 			c.stream.noted = false
 			c.stream.Watch(nil, streams.PackEntries)
 			if !c.stream.removed {
-				c.stream.recount(c.stream.sums)
+				c.stream.recount(c.stream.size)
+			}
+			if c.stream.mayIdle() {
+				st.cold = append(st.cold, c.stream)
 			}
 		} else {
 			c.group.bytes += delta

@@ -42,10 +42,10 @@ func (st *State) ExportBatch(p *MigrationBatch, remaining hashslot.Assignment, g
 	h.Assignment, h.Group, h.Exported, h.ExportTime, st.changed = remaining, group, p.ID, now, true
 }
 
-// export removes a key, and returns it for another partition. Only a stream is copied, because it refers to its database. Copies of all
+// export removes a key, and returns it for another partition. Only a StreamValue is copied, because it refers to its database. Copies of all
 // keys would be enough garbage to start a collection on every replica at the same time.
 func (d *DB) export(k *Key) *Key {
-	if k.kind != StreamKind {
+	if k.active() == nil {
 		d.unlink(k)
 		return k
 	}
@@ -86,14 +86,14 @@ func (st *State) ImportBatch(p *MigrationBatch, owned hashslot.Assignment, group
 // adopt inserts a key that was exported by another partition (see export) into the database.
 func (d *DB) adopt(k *Key) {
 	d.insert(k)
-	if s := k.stream(); s != nil {
+	if s := k.active(); s != nil {
 		k.epoch = d.state.epoch
 		s.db, s.epoch = d, k.epoch
 		for _, g := range s.groups {
 			g.epoch = k.epoch
 		}
 		d.account(s.bytes + s.groupBytes)
-		s.recount(StreamSums{})
+		s.recount(streamSize{})
 		s.scheduleMaintenance()
 		d.state.flushChanges()
 	}
@@ -129,10 +129,7 @@ func (v *View) Sizes() *[Slots]int64 {
 	sizes := new([Slots]int64)
 	for _, d := range v.dbs {
 		d.keys.ascend(0, func(p treeItem) bool {
-			sizes[p.pos.slot()] += p.key.Memory()
-			if s := p.key.stream(); s != nil {
-				sizes[p.pos.slot()] += s.Packed().Size
-			}
+			sizes[p.pos.slot()] += p.key.Memory() + p.key.packed().Size
 			return true
 		})
 	}

@@ -11,6 +11,7 @@ import (
 // the header.
 func NamedPacks(r SectionReader) (packs []NewPack, err error) {
 	var of StreamName
+	var table streams.PackTable
 	for err == nil {
 		var kind uint8
 		var body []byte
@@ -25,8 +26,10 @@ func NamedPacks(r SectionReader) (packs []NewPack, err error) {
 			of = StreamName{int(db), string(d.Rest)}
 		case kind == sectionPacks:
 			err = eachPart(body, func(b []byte) error {
-				p, err := streams.NamedPack(b)
-				packs = append(packs, NewPack{p, of})
+				fresh, err := table.Restore(nil, b)
+				for _, p := range fresh {
+					packs = append(packs, NewPack{p, of})
+				}
 				return err
 			})
 		}

@@ -2,100 +2,51 @@ package keyspace
 
 import "github.com/millrace-io/millrace/streams"
 
-// MinPackable is the minimum memory in a stream's sealed chunks for which it is worth grouping them into packs for tiered storage.
-const MinPackable = 32 << 10
-
-// StreamSums holds the tiered storage totals of a set of streams: the data that could be packed, and the data already in packs.
-type StreamSums struct {
-	Sealed   int64 // memory of the chunks that could be packed
-	Packs    int64
-	PackSize int64 // size of the packed entries, including those deleted after packing
-}
-
-// Add adds o to s, or subtracts it if sign is -1.
-func (s *StreamSums) Add(o StreamSums, sign int64) {
-	s.Sealed, s.Packs, s.PackSize = s.Sealed+sign*o.Sealed, s.Packs+sign*o.Packs, s.PackSize+sign*o.PackSize
-}
-
-func (s StreamSums) large() bool { return s.Sealed >= MinPackable || s.Packs > 0 }
-
-func (s *StreamValue) measure() StreamSums {
-	packed := s.Packed()
-	return StreamSums{s.SealedBytes(), int64(packed.Packs), packed.Size}
-}
-
-// countStream updates the StreamSums of the database and the state after a stream's totals have changed from was to is.
-func (d *DB) countStream(name string, was, is StreamSums) {
-	if was == is {
-		return
-	}
-	for _, sums := range []*StreamSums{&d.sums, &d.state.sums} {
-		sums.Add(was, -1)
-		sums.Add(is, 1)
-	}
-	switch {
-	case is.large() == was.large():
-	case !is.large():
-		delete(d.large, name)
-	case d.large == nil:
-		d.large = map[string]struct{}{name: {}}
-	default:
-		d.large[name] = struct{}{}
-	}
-}
-
-// recount recomputes the stream's StreamSums and updates the totals of its database. was is the stream's previous value.
-func (s *StreamValue) recount(was StreamSums) {
-	s.sums = s.measure()
-	s.db.countStream(s.name, was, s.sums)
-}
-
-// StreamSums returns the tiered storage totals of all streams, as of the end of the last command.
-func (st *State) StreamSums() StreamSums { return st.sums }
-
 // StreamName identifies a stream within a state.
 type StreamName struct {
 	DB   int
 	Name string
 }
 
-// EachLarge calls fn for each stream that has packs or is worth packing, in unspecified order. It does not modify the state.
-func (st *State) EachLarge(fn func(StreamName, *StreamValue)) {
-	for _, d := range st.dbs {
-		for name := range d.large {
-			fn(StreamName{d.index, name}, d.keys.find(asBytes(name)).stream())
-		}
+// PackedCopy returns a copy of a stream with its groups, or nil unless the stream has packs. Any goroutine may read the copy. Unlike a
+// view, it imposes no copy-on-write cost on other keys. Only the goroutine that modifies the state may call it.
+func (st *State) PackedCopy(of StreamName) *StreamValue {
+	s := st.PackedStream(of.DB, asBytes(of.Name))
+	if s == nil || s.db == nil { // an idle stream is immutable
+		return s
 	}
+	return s.copiedTo(s.db)
 }
 
-// PackedStreams returns copies of the streams that have packs, with their groups. Any goroutine may read the copies. Unlike a view,
-// they impose no copy-on-write cost on other keys. Only the goroutine that modifies the state may call it.
-func (st *State) PackedStreams() map[StreamName]*StreamValue {
-	all := map[StreamName]*StreamValue{}
-	st.EachLarge(func(name StreamName, s *StreamValue) {
-		if s.HasPacks() {
-			all[name] = s.copiedTo(s.db)
-		}
-	})
-	return all
+// PackedStream returns a stream for reading, or nil unless it has packs.
+func (st *State) PackedStream(db int, name []byte) *StreamValue {
+	if k := st.DB(db).find(name); k != nil && k.packed().Packs > 0 {
+		return k.stream()
+	}
+	return nil
 }
 
-// NewPack is a pack that was added to a state by Pack or by Restore.
+func (k *Key) packed() streams.Packed {
+	switch {
+	case k.idle() != nil:
+		return k.idle().Packed()
+	case k.active() != nil:
+		return k.active().Packed()
+	}
+	return streams.Packed{}
+}
+
+// NewPack is a pack that was added to a state by NotePacks or by Restore.
 type NewPack struct {
 	*streams.Pack
-	Of StreamName
+	Of StreamName // one of the streams that use it
 }
 
-// Pack groups the stream's chunks into packs. The stream must have come from StreamForWrite.
-func (s *StreamValue) Pack(how streams.Packing) {
-	s.assertWritable()
-	for _, p := range s.Stream.Pack(how) {
-		s.notePack(p)
+// NotePacks records the packs that were created for the stream, for TakePacks.
+func (s *StreamValue) NotePacks(made []*streams.Pack) {
+	for _, p := range made {
+		s.db.state.newPacks = append(s.db.state.newPacks, NewPack{p, StreamName{s.db.index, s.name}})
 	}
-}
-
-func (s *StreamValue) notePack(p *streams.Pack) {
-	s.db.state.newPacks = append(s.db.state.newPacks, NewPack{p, StreamName{s.db.index, s.name}})
 }
 
 // TakePacks returns the packs added since the previous call. The caller must set the storage location (Pack.Shelve) of packs restored
@@ -106,17 +57,19 @@ func (st *State) TakePacks() []NewPack {
 	return packs
 }
 
-// EachPack calls fn for each pack of each stream, until fn returns false. A pack shared by several streams is reported once per
-// stream.
+// EachPack calls fn for each pack or block of each stream, until fn returns false. So a pack may be reported many times.
 func (v *View) EachPack(fn func(StreamName, streams.Held) bool) {
 	more := v.packs
 	for i := 0; more && i < len(v.dbs); i++ {
 		v.dbs[i].Each(func(k *Key) bool {
-			if s := k.stream(); s != nil {
-				s.EachPack(func(h streams.Held) bool {
-					more = fn(StreamName{i, k.Name()}, h)
-					return more
-				})
+			visit := func(h streams.Held) bool {
+				more = fn(StreamName{i, k.Name()}, h)
+				return more
+			}
+			if idle := k.idle(); idle != nil {
+				idle.EachPack(visit)
+			} else if s := k.active(); s != nil {
+				s.EachPack(visit)
 			}
 			return more
 		})
@@ -128,11 +81,16 @@ func (v *View) HasPacks() bool { return v.packs }
 
 // Watched returns the key with a pack watcher set; see streams.Stream.Watched. The result is valid until the key is modified.
 func (k *Key) Watched(w streams.Watcher, begin streams.Half) *Key {
-	s := k.stream()
-	if s == nil || !s.HasPacks() {
+	if k.packed().Packs == 0 {
 		return k
 	}
-	key, value := *k.wide(), *s
-	value.Stream, key.stream = s.Stream.Watched(w, begin), &value
+	key := *k.wide()
+	if key.idle != nil {
+		key.stream, key.idle = k.stream(), nil
+		key.stream.Watch(w, begin)
+		return &key.Key
+	}
+	value := *key.stream
+	value.Stream, key.stream = value.Stream.Watched(w, begin), &value
 	return &key.Key
 }

@@ -40,8 +40,9 @@ func Redistribute(from []*State, n int, to func(from int, slot uint16) int) []*V
 				}
 				v := views[at]
 				v.dbs[i].keys.set(p)
-				k.stream().indexRole(v.dbs[i], 1)
-				v.packs = v.packs || k.stream() != nil && k.stream().HasPacks()
+				k.active().indexRole(v.dbs[i], 1)
+				v.packs = v.packs || k.packed().Packs > 0
+				v.blocks = v.blocks || k.packed().Blocks > 0
 				return true
 			})
 		}

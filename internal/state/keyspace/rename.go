@@ -30,7 +30,8 @@ func (d *DB) Copy(k *Key, to *DB, name []byte) *Key {
 		*c.value() = k.value().Clone()
 		d.unshare(k) // both keys may be modified afterwards
 	case !k.short():
-		c.wide().shared, k.wide().shared = true, true
+		c.wide().setShared(true)
+		k.wide().setShared(true)
 		// Only one key may own the spare capacity of a string, because AppendString writes there.
 		c.value().Bytes = slices.Clip(c.text())
 	}
@@ -54,7 +55,7 @@ func (d *DB) attach(k *Key, deadline int64) *Key {
 	if s := k.stream(); s != nil {
 		d.account(s.bytes + s.groupBytes)
 		s.name = k.Name()
-		s.recount(StreamSums{})
+		s.recount(streamSize{})
 		s.scheduleMaintenance()
 	}
 	d.Touch(k)

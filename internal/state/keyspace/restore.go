@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/decode"
 	"github.com/millrace-io/millrace/internal/state/idmp"
 	"github.com/millrace-io/millrace/internal/state/trees"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // Restore reads and validates the sections of a snapshot, and returns the state. It passes on errors of the reader. For sections that
@@ -46,7 +47,9 @@ type restorer struct {
 	more     bool          // the header declares users, scripts or libraries
 	packs    bool          // the header declares packs; users, scripts and libraries may or may not be present
 	topics   bool          // the header declares topics; packs may or may not be present
-	sections uint64        // read so far
+	blocks   bool          // the header declares shared packs; topics may or may not be present
+	table    streams.PackTable
+	sections uint64 // read so far
 	keys     uint64
 	ended    bool
 }
@@ -127,7 +130,7 @@ func (rs *restorer) section(kind uint8, body []byte) error {
 func (rs *restorer) header(body []byte) error {
 	d := decode.Reader{Rest: body}
 	version := d.Byte()
-	if (version < formatWithoutIDMP || version > formatWithTopics) && !d.Failed {
+	if (version < formatWithoutIDMP || version > formatWithBlocks) && !d.Failed {
 		return fmt.Errorf("format version %d", version)
 	}
 	databases := d.Uvarint()
@@ -147,7 +150,7 @@ func (rs *restorer) header(body []byte) error {
 		return fmt.Errorf("%d databases", databases)
 	}
 	rs.st, rs.more, rs.packs = New(int(databases)), version >= formatWithMore, version >= formatWithPacks
-	rs.topics = version == formatWithTopics
+	rs.topics, rs.blocks = version >= formatWithTopics, version >= formatWithBlocks
 	rs.st.settings = settings
 	return nil
 }
@@ -224,6 +227,10 @@ func (rs *restorer) endKey() error {
 		rs.db.addDeadline(k)
 	}
 	rs.db.updateFieldDeadline(k, 0)
+	if k.kind == StreamKind {
+		rs.st.flushChanges()
+		rs.st.deactivateCold()
+	}
 	return nil
 }
 
@@ -244,7 +251,9 @@ func (rs *restorer) end(body []byte) error {
 	switch {
 	case !d.Done():
 		return errMalformed
-	case rs.topics != rs.st.HasTopics():
+	case rs.blocks != (rs.st.sums.Blocks > 0):
+		return errors.New("shared packs do not match the format version")
+	case !rs.blocks && rs.topics != rs.st.HasTopics():
 		return errors.New("topics do not match the format version")
 	case !rs.topics && rs.packs != (rs.st.sums.Packs > 0):
 		return errors.New("packs do not match the format version")

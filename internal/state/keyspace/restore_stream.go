@@ -39,9 +39,9 @@ func (rs *restorer) pack(body []byte) error {
 	if !rs.inStream() || rs.group != nil || rs.produced || !rs.packs {
 		return errOrder
 	}
-	p, err := rs.stream.AddPack(body)
+	fresh, err := rs.table.Restore(rs.stream.Stream, body)
 	if err == nil {
-		rs.stream.notePack(p)
+		rs.stream.NotePacks(fresh)
 	}
 	return err
 }
@@ -146,7 +146,7 @@ func (rs *restorer) endStream() error {
 	}
 	s.bytes = s.memory()
 	rs.db.account(s.bytes + s.groupBytes)
-	s.recount(StreamSums{})
+	s.recount(streamSize{})
 	return nil
 }
 

@@ -50,6 +50,7 @@ const (
 	formatWithMore    = 3         // written when there are users, scripts or libraries
 	formatWithPacks   = 4         // written when there are packs
 	formatWithTopics  = 5         // written when there are topics
+	formatWithBlocks  = 6         // written when there are shared packs
 	formatWithoutIDMP = 1         // read, but not written
 	gatherBytes       = 256 << 10 // approximate size up to which chunks and blocks share a section
 )

@@ -6,6 +6,7 @@ import (
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/trees"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // Snapshot writes all replicated state. Equal states produce the same sections.
@@ -19,6 +20,7 @@ type snapshotter struct {
 	gathered []byte // chunks or blocks for the next section
 	kind     uint8  // kind of the next section
 	form     chunkForm
+	packs    streams.PackTable
 	keys     uint64
 	sections uint64
 }
@@ -71,6 +73,9 @@ func (v *View) appendHeader(b []byte) []byte {
 	if slices.ContainsFunc(v.dbs, (*DB).HasTopics) {
 		version = formatWithTopics
 	}
+	if v.blocks {
+		version = formatWithBlocks
+	}
 	b = append(b, version)
 	b = binary.AppendUvarint(b, uint64(len(v.dbs)))
 	b = binary.AppendUvarint(b, 4) // number of settings
@@ -107,10 +112,11 @@ func (s *snapshotter) key(db int, k *Key) error {
 	case k.kind.isCollection():
 		return s.collection(k)
 	}
-	if err := s.stream(k.stream()); err != nil {
+	stream := k.stream()
+	if err := s.stream(stream); err != nil {
 		return err
 	}
-	return s.role(k.stream().role)
+	return s.role(stream.role)
 }
 
 func appendKey(b []byte, db int, k *Key) []byte {
@@ -160,7 +166,7 @@ func (s *snapshotter) entries(v *StreamValue) (err error) {
 	case compactedChunks:
 		err = v.ForEachSqueezed(s.chunk)
 	default:
-		err = v.ForEachPiece(s.chunk, func(pack []byte) error { return s.gather(sectionPacks, pack) })
+		err = s.packs.ForEachPiece(v.Stream, s.chunk, func(pack []byte) error { return s.gather(sectionPacks, pack) })
 	}
 	if err != nil {
 		return err

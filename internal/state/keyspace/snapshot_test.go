@@ -121,7 +121,7 @@ func mixedProducers(s *keyspace.StreamValue, n int) {
 
 // The golden files of older versions are kept, because every later version must read them.
 func TestGoldenSnapshot(t *testing.T) {
-	for file, st := range map[string]*keyspace.State{"snapshot-2.golden": goldenState(), "snapshot-3.golden": goldenState3(), "snapshot-4.golden": goldenPacks(), "snapshot-5.golden": goldenTopic(), "snapshot-holding.golden": goldenOwnership(), "snapshot-scripts.golden": goldenScripts(), "snapshot-libraries.golden": goldenLibraries(), "snapshot-queues.golden": goldenQueues(), "snapshot-collections.golden": goldenCollections()} {
+	for file, st := range map[string]*keyspace.State{"snapshot-2.golden": goldenState(), "snapshot-3.golden": goldenState3(), "snapshot-4.golden": goldenPacks(), "snapshot-5.golden": goldenTopic(), "snapshot-6.golden": goldenBlocks(), "snapshot-holding.golden": goldenOwnership(), "snapshot-scripts.golden": goldenScripts(), "snapshot-libraries.golden": goldenLibraries(), "snapshot-queues.golden": goldenQueues(), "snapshot-collections.golden": goldenCollections()} {
 		t.Run(file, func(t *testing.T) { compareGolden(t, filepath.Join("testdata", file), st) })
 	}
 	old, err := os.ReadFile(filepath.Join("testdata", "snapshot-1.golden"))
@@ -169,6 +169,24 @@ func goldenPacks() *keyspace.State {
 	s.Pack(streams.Packing{UpTo: streams.MaxID, MaxBytes: 40, MaxPacks: 3, Number: streams.PackNumber{Group: 1, Index: 7}})
 	s.Unpack(streams.ID{Ms: 1})
 	s.Delete(streams.ID{Ms: 6})
+	return st
+}
+
+// goldenBlocks adds two streams to goldenPacks. All three have blocks in the same pack.
+func goldenBlocks() *keyspace.State {
+	st := goldenPacks()
+	b := streams.PackBuilder{BlockBytes: 40, PackBytes: 1000, MaxPacks: 3, Number: streams.PackNumber{Group: 1, Index: 8}}
+	for _, name := range []string{"one", "eleven"} {
+		s := st.DB(0).PutStream([]byte(name))
+		for i := range map[string]uint64{"one": 1, "eleven": 11}[name] {
+			s.Append(streams.ID{Ms: 1000 * i, Seq: 1}, [][]byte{[]byte("f"), []byte("value")}, streams.Limits{MaxEntries: 2})
+		}
+		b.Add(s.Stream, streams.MinID, streams.MaxID)
+		s.Delete(streams.ID{Ms: 4000, Seq: 1})
+	}
+	s, _ := st.DB(0).GetForWrite([]byte("s"), 0).StreamForWrite()
+	b.Add(s.Stream, streams.MinID, streams.ID{Ms: 2})
+	st.End(0)
 	return st
 }
 

@@ -28,12 +28,14 @@ type State struct {
 	changed     bool    // modified since Begin
 	memory      int64   // memory used by all databases, excluding pending changes
 	changes     []change
-	sums        StreamSums // tiered storage totals of all databases
-	topicKeys   int        // definitions and shards in all databases
-	newPacks    []NewPack  // packs added since the last TakePacks
-	expiring    []*DB      // databases that have keys with a deadline, unordered
-	maintained  []*DB      // databases with a non-empty maintenance queue, unordered
-	next        int64      // earliest deadline of all; 0 if none
+	sums        StreamSums     // tiered storage totals of all databases
+	cold        []*StreamValue // changed streams that may become idle at End
+	coldSlots   *ColdSlots
+	topicKeys   int       // definitions and shards in all databases
+	newPacks    []NewPack // packs added since the last TakePacks
+	expiring    []*DB     // databases that have keys with a deadline, unordered
+	maintained  []*DB     // databases with a non-empty maintenance queue, unordered
+	next        int64     // earliest deadline of all; 0 if none
 	onExpired   func(db int, name string, what Expiry, fields int)
 	onCreated   func(db int, name string)
 	observer    Observer // may be nil
@@ -44,7 +46,7 @@ const MaxDatabases = 1 << 16
 
 // New returns an empty state.
 func New(databases int) *State {
-	st := &State{libraries: new(Libraries), settings: Settings{streams.DefaultLimits.MaxBytes, streams.DefaultLimits.MaxEntries, idmp.DefaultLimits}}
+	st := &State{coldSlots: new(ColdSlots), libraries: new(Libraries), settings: Settings{streams.DefaultLimits.MaxBytes, streams.DefaultLimits.MaxEntries, idmp.DefaultLimits}}
 	st.Grow(max(databases, 1))
 	return st
 }
@@ -88,6 +90,7 @@ func (st *State) End(soon int64) {
 		}
 	}
 	st.flushChanges()
+	st.deactivateCold()
 }
 
 // Version returns the log position of the command being applied.

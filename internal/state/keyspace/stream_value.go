@@ -20,7 +20,7 @@ type StreamValue struct {
 	epoch         uint64       // the state's epoch when this value was created
 	bytes         int64        // memory without the groups, when last measured
 	groupBytes    int64        // sum of the groups' bytes
-	sums          StreamSums   // tiered storage totals, when last measured
+	size          streamSize   // tiered storage totals, when last measured
 	retention     *Retention   // nil if none is set
 	rules         *RuleIndex   // nil if no group has delivery rules
 	role          *topicRole   // nil unless the stream is part of a topic
@@ -58,7 +58,7 @@ func (s *StreamValue) successor(epoch uint64) *StreamValue {
 func (s *StreamValue) withEntries(entries *streams.Stream, epoch uint64) *StreamValue {
 	return &StreamValue{
 		Stream: entries, db: s.db, name: s.name, producers: s.producers.Clone(), groups: slices.Clone(s.groups),
-		epoch: epoch, bytes: s.bytes, groupBytes: s.groupBytes, sums: s.sums, maintenanceAt: s.maintenanceAt,
+		epoch: epoch, bytes: s.bytes, groupBytes: s.groupBytes, size: s.size, maintenanceAt: s.maintenanceAt,
 		retention: s.retention, rules: s.rules, role: s.role, scheduled: s.scheduled.Clone(), requestedAt: s.requestedAt,
 	}
 }

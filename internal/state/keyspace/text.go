@@ -70,7 +70,7 @@ func (d *DB) SetString(k *Key, value []byte, form Form) *Key {
 	case k.short() && k.overwrite(value):
 	case k.short() || fitsShort(k.Name(), value):
 		k = d.supersede(k, newString(*k, k.Name(), value))
-	case !k.wide().shared && len(value) <= cap(k.text()) && len(value) >= cap(k.text())/8*7:
+	case !k.wide().shared() && len(value) <= cap(k.text()) && len(value) >= cap(k.text())/8*7:
 		d.setText(k.wide(), append(k.text()[:0], value...))
 	default:
 		d.setText(k.wide(), copyText(value))
@@ -92,9 +92,9 @@ func (d *DB) SetOwnedString(k *Key, value []byte, form Form) *Key {
 // spare capacity, even if a view shares the string.
 func (d *DB) AppendString(k *Key, tail []byte) {
 	w := d.widen(k)
-	shared := w.shared && len(tail) <= cap(w.value.Bytes)-len(w.value.Bytes)
+	shared := w.shared() && len(tail) <= cap(w.value.Bytes)-len(w.value.Bytes)
 	d.setText(w, append(w.value.Bytes, tail...))
-	w.shared = shared
+	w.setShared(shared)
 	d.finishEdit(&w.Key, Edited)
 }
 
@@ -106,7 +106,7 @@ func (d *DB) EditString(k *Key, length int) []byte {
 	}
 	w := d.widen(k)
 	text := w.value.Bytes
-	if w.shared {
+	if w.shared() {
 		text = append(make([]byte, 0, max(len(text), length)), text...)
 	}
 	if more := length - len(text); more > 0 {
@@ -137,7 +137,8 @@ func (d *DB) supersede(old, next *Key) *Key {
 
 func (d *DB) setText(k *wideKey, text []byte) {
 	d.account(int64(cap(text)) - int64(cap(k.value.Bytes)))
-	k.value.Bytes, k.shared = text, false
+	k.value.Bytes = text
+	k.setShared(false)
 }
 
 // finishEdit completes a modification of a string: it sets the key's version and form.

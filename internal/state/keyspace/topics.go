@@ -36,7 +36,7 @@ func (s *StreamValue) Shard() *topic.Shard {
 }
 
 // IsShard reports whether the key holds a shard of a topic, and is therefore hidden from clients.
-func (k *Key) IsShard() bool { return k.stream().Shard() != nil }
+func (k *Key) IsShard() bool { return k.active().Shard() != nil }
 
 // SetDefinition stores the definition of a topic. The stream must have come from StreamForWrite or PutStream.
 func (s *StreamValue) SetDefinition(d *topic.Definition) { s.setRole(&topicRole{definition: d}) }
@@ -98,8 +98,8 @@ func (d *DB) TopicKey(name []byte) *StreamValue {
 	if _, listed := d.topics.names[string(name)]; !listed && d.state != nil {
 		return nil
 	}
-	if k := d.find(name); k != nil && k.stream() != nil && k.stream().role != nil {
-		return k.stream()
+	if k := d.find(name); k != nil && k.active() != nil && k.active().role != nil {
+		return k.active()
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func (st *State) EachTopicKey(fn func(d *DB, key string, s *StreamValue)) {
 	for i := 0; st.HasTopics() && i < len(st.dbs); i++ {
 		d := st.dbs[i]
 		for name := range d.topics.names {
-			fn(d, name, d.find(asBytes(name)).stream())
+			fn(d, name, d.find(asBytes(name)).active())
 		}
 	}
 }

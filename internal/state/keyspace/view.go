@@ -11,6 +11,7 @@ type View struct {
 	scripts   *scriptTree
 	libraries *Libraries
 	packs     bool // at least one stream has a pack
+	blocks    bool // at least one pack is shared
 }
 
 // View returns a point-in-time view of the state. Its cost depends only on the number of databases. Only the goroutine that modifies
@@ -19,6 +20,7 @@ func (st *State) View() *View {
 	st.flushChanges()
 	st.epoch++
 	v := &View{dbs: make([]*DB, len(st.dbs)), settings: st.settings, ownership: st.ownership, users: trees.CopyMap(&st.users), scripts: trees.CopyMap(&st.scripts), libraries: st.libraries, packs: st.sums.Packs > 0}
+	v.blocks = st.sums.Blocks > 0
 	empty := &DB{}
 	for i, d := range st.dbs {
 		v.dbs[i] = empty

@@ -1,0 +1,113 @@
+package tiered
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/storage/packs"
+	"github.com/millrace-io/millrace/streams"
+)
+
+const (
+	// One pass plans at most about this many ranges and bytes.
+	maxPlanned      = 1 << 17
+	maxPlannedBytes = 1 << 30
+	// Blocks below smallBlock are merged, up to maxMerged bytes at a time.
+	smallBlock = commands.BlockBytes / 2
+	maxMerged  = 1 << 20
+)
+
+// packUsage is how much of a pack the streams of this node use.
+type packUsage struct {
+	size, occupied, needed int64
+	ranges                 int
+	led                    bool // a partition that this node leads uses it
+	sparse                 bool // it is to be rewritten
+}
+
+type usage map[packs.Key]*packUsage
+
+func (u usage) count(v *keyspace.View, led bool) {
+	v.EachPack(func(_ keyspace.StreamName, h streams.Held) bool {
+		one := u[keyOf(h.Pack)]
+		if one == nil {
+			one = &packUsage{size: h.Size()}
+			u[keyOf(h.Pack)] = one
+		}
+		one.occupied += h.Occupied
+		one.needed += h.Needed
+		one.ranges++
+		one.led = one.led || led
+		return true
+	})
+}
+
+// slack returns by how much the size of the packs exceeds that of the streams' blocks.
+func (u usage) slack() (bytes int64) {
+	for _, one := range u {
+		bytes += one.size - one.occupied
+	}
+	return bytes
+}
+
+// markSparse selects the sparsest packs, until at most the given share of the rest is garbage. At least a third of each is.
+func (u usage) markSparse(garbageShare float64) (any bool) {
+	var total, garbage, planned int64
+	for _, one := range u {
+		total += one.size
+		garbage += max(one.size-one.needed, 0)
+	}
+	all := slices.DeleteFunc(slices.Collect(maps.Values(u)), func(one *packUsage) bool { return !one.led || 3*one.needed > 2*one.size })
+	slices.SortFunc(all, func(a, b *packUsage) int { return cmp.Compare(a.needed*b.size, b.needed*a.size) })
+	ranges := 0
+	for _, one := range all {
+		if float64(garbage) <= garbageShare*float64(total) || ranges >= maxPlanned || planned >= maxPlannedBytes {
+			break
+		}
+		one.sparse = true
+		ranges += one.ranges
+		planned += one.needed
+		total -= one.size - one.needed
+		garbage -= one.size - one.needed
+	}
+	return ranges > 0
+}
+
+// plannedRange is a run of a stream's consecutive packs or blocks.
+type plannedRange struct {
+	commands.PackRange
+	blocks int
+	bytes  int64
+}
+
+// planRuns returns up to limit runs of wanted blocks, each with minBlocks to maxBlocks.
+func planRuns(v *keyspace.View, limit, minBlocks, maxBlocks int, wanted func(streams.Held) bool) (plan []plannedRange) {
+	var run plannedRange
+	end := func() {
+		if run.blocks >= minBlocks {
+			plan = append(plan, run)
+		}
+		run = plannedRange{}
+	}
+	v.EachPack(func(name keyspace.StreamName, h streams.Held) bool {
+		selected := wanted(h)
+		if !selected || name != run.StreamName || run.blocks == maxBlocks || run.bytes >= maxMerged {
+			end()
+		}
+		if !selected {
+			return true
+		}
+		if run.blocks == 0 {
+			run.StreamName, run.From = name, h.First
+		}
+		run.To = h.Last
+		run.blocks++
+		run.bytes += h.Occupied
+		return len(plan) < limit
+	})
+	end()
+	return plan
+}

@@ -1,0 +1,130 @@
+package streams
+
+// watchedPacks are the packs of a stream that has at least one.
+type watchedPacks struct {
+	packIndex
+	watcher Watcher // may be nil
+	begin   Half    // what cursors load from a pack (IDs or full entries) until they are asked for names or values
+}
+
+func (w *watchedPacks) clone() *watchedPacks {
+	if w == nil {
+		return nil
+	}
+	return &watchedPacks{packIndex: w.packIndex.clone()}
+}
+
+// Packed holds the totals of a set of packs. Each block of a shared pack counts as a pack.
+type Packed struct {
+	Packs   int
+	Entries uint64 // number of live entries
+	Bytes   int64  // size of the live entries, as EntryBytes counts it
+	Size    int64  // size of the packed entries, including those deleted after packing
+	Blocks  int    // how many of the packs are blocks of shared packs
+}
+
+func (t *refTotals) packed() Packed {
+	return Packed{Packs: int(t.refs), Entries: uint64(t.entries), Bytes: t.bytes, Size: t.size, Blocks: int(t.blocks)}
+}
+
+// Packed returns the totals of the stream's packs.
+func (s *Stream) Packed() Packed {
+	if s.packs == nil {
+		return Packed{}
+	}
+	return s.packs.packed()
+}
+
+// HasPacks reports whether the stream has a pack.
+func (s *Stream) HasPacks() bool { return s.packs != nil }
+
+// LastPacked returns an upper bound on the IDs of packed entries, or 0-0 if there are no packs.
+func (s *Stream) LastPacked() ID {
+	if s.packs == nil {
+		return ID{}
+	}
+	return s.packs.last
+}
+
+// Held describes the part of a pack that is still live in a stream. For a shared pack, it describes one block.
+type Held struct {
+	*Pack
+	First, Last ID // all live entries lie within these bounds
+	Entries     uint64
+	Bytes       int64 // size of the live entries
+	Occupied    int64 // the part of the pack's size that belongs to the stream
+	Needed      int64 // approximately what would remain of Occupied if the entries were packed again
+}
+
+// EachPack calls fn for each pack or block of the stream, oldest first, until fn returns false.
+func (s *Stream) EachPack(fn func(Held) bool) {
+	if s.packs != nil {
+		s.packs.eachHeld(fn)
+	}
+}
+
+func (x *packIndex) eachHeld(fn func(Held) bool) {
+	x.ascend(MinID, func(r packRef) bool {
+		h := Held{Pack: r.pack, First: r.first, Last: r.last, Entries: uint64(r.live), Bytes: r.bytes, Occupied: r.size, Needed: r.size}
+		if len(r.removed) > 0 {
+			h.Needed = r.bytes
+		}
+		return fn(h)
+	})
+}
+
+func (s *Stream) addPack(r *packRef) {
+	if s.packs == nil {
+		s.packs = new(watchedPacks)
+	}
+	s.packs.insert(r)
+}
+
+// removePack removes a reference. If that may have been the end of the stream, the caller must call reopen.
+func (s *Stream) removePack(r *packRef) {
+	if s.packs.refs == 1 {
+		s.packs = nil
+		return
+	}
+	s.packs.remove(r)
+}
+
+// headPack returns the pack at the head of the stream, or false if the stream begins with an unpacked chunk.
+func (s *Stream) headPack() (packRef, bool) {
+	if s.packs == nil {
+		return packRef{}, false
+	}
+	r, _ := s.packs.floor(MinID)
+	return r, s.onlyPackedUpTo(r.first)
+}
+
+// onlyPackedUpTo reports whether no unpacked chunk begins at or below id.
+func (s *Stream) onlyPackedUpTo(id ID) bool {
+	c := s.head()
+	return c == nil || id.Less(c.first)
+}
+
+// packAt returns the pack in which an entry with this ID belongs, or false if it belongs in an unpacked chunk.
+func (s *Stream) packAt(id ID) (packRef, bool) {
+	if s.packs == nil {
+		return packRef{}, false
+	}
+	c := s.floor(id)
+	r, ok := s.packs.floor(id)
+	if c == nil && !ok {
+		return s.headPack()
+	}
+	return r, ok && (c == nil || c.first.Less(r.first))
+}
+
+// DropPack removes the pack that begins at first without reading it, as if its entries had been deleted. It is meant for lost packs.
+func (s *Stream) DropPack(first ID) {
+	r, _ := s.packs.floor(first)
+	s.removePack(&r)
+	s.reopen()
+	s.length -= uint64(r.live)
+	if s.maxDeletedID.Less(r.last) {
+		s.maxDeletedID = r.last
+	}
+	s.findFirst()
+}
