@@ -105,8 +105,11 @@ func await(what string, holds func() bool) error {
 }
 
 // archivedBytes returns the size of the files in the archive.
-func (s *server) archivedBytes() (all float64) {
-	_ = filepath.WalkDir(s.archiveDir(), func(_ string, d fs.DirEntry, err error) error { // a file may be renamed during the walk
+func (s *server) archivedBytes() float64 { return directoryBytes(s.archiveDir()) }
+
+// directoryBytes returns the size of the files in a directory tree.
+func directoryBytes(dir string) (all float64) {
+	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error { // a file may be renamed during the walk
 		if err == nil {
 			if info, err := d.Info(); err == nil {
 				all += float64(info.Size())

@@ -20,6 +20,8 @@ type metric struct {
 	minimum float64
 	// limit is an absolute upper bound for Millrace's value, or 0 if there is no such bound.
 	limit float64
+	// zero requires Millrace's value to be 0.
+	zero bool
 }
 
 // job is one round of a case on one server.
@@ -57,7 +59,7 @@ type testCase struct {
 	metrics []metric
 	// setup, if not nil, runs once on each server before the rounds.
 	setup func(*job) error
-	// measure runs one round and returns a value for each metric.
+	// measure runs one round and returns a value for each metric. On a peer, it may omit the last metrics.
 	measure func(*job) ([]float64, error)
 	// fresh makes the case start a new server for each round.
 	fresh bool
@@ -90,6 +92,9 @@ func (r *result) ratio(peer kind, metric int) float64 {
 // goal, or there was no peer to compare with.
 func (r *result) met(metric int) (met, known bool) {
 	m := r.metrics[metric]
+	if m.zero {
+		return r.median(millrace, metric) == 0, true
+	}
 	if m.limit > 0 && (m.goal == 0 || r.median(millrace, metric) > m.limit) {
 		return r.median(millrace, metric) <= m.limit, true
 	}
@@ -109,7 +114,7 @@ func (r *result) met(metric int) (met, known bool) {
 // measurement.
 func (r *result) metAgainst(metric int, peer kind) (met, known bool) {
 	m := &r.metrics[metric]
-	if m.goal == 0 && m.limit > 0 || m.minimum > 0 {
+	if m.goal == 0 && m.limit > 0 || m.minimum > 0 || m.zero {
 		return r.met(metric)
 	}
 	goal := m.against(peer)

@@ -35,6 +35,8 @@ func TestRatioAndGoal(t *testing.T) {
 		"goal and limit": {metric{lower: true, goal: 2, limit: 2}, 1, 2, 2, true},
 		"only the goal":  {metric{lower: true, goal: 2, limit: 2}, 3, 6, 2, false},
 		"only the limit": {metric{lower: true, goal: 2, limit: 2}, 1, 1, 1, false},
+		"zero":           {metric{lower: true, zero: true}, 0, 0, 0, true},
+		"not zero":       {metric{lower: true, zero: true}, 1, 2, 2, false},
 		"own least":      {metric{minimum: 95}, 95, 1000, 0.095, true},
 		"below it":       {metric{minimum: 95}, 94, 1, 94, false},
 		"a peer's own":   {metric{goal: 9, goals: map[kind]float64{redis: 1.5}}, 300, 200, 1.5, true},

@@ -27,6 +27,7 @@ func cases() []*testCase {
 	all = append(all, memoryCases()...)
 	all = append(all, restartCases()...)
 	all = append(all, diskCases()...)
+	all = append(all, tieredCases()...)
 	all = append(all, backupCases()...)
 	all = append(all, archiveCases()...)
 	all = append(all, importCases()...)
@@ -37,7 +38,9 @@ func cases() []*testCase {
 	all = append(all, groupCostCases()...)
 	all = append(all, clusterCases()...)          // their clusters keep running until the benchmark exits
 	all = append(all, backupCasesOfClusters()...) // they leave 500 MB in the cluster
-	all = append(all, diskCasesOfClusters()...)   // last, because they change the cluster's settings
+	// These are last, because they change the cluster's settings.
+	all = append(all, tieredClusterCase())
+	all = append(all, diskCasesOfClusters()...)
 	for _, c := range all {
 		if slices.Contains(c.peers, redis) {
 			c.peers = append(slices.Clip(c.peers), valkey)

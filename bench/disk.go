@@ -54,14 +54,20 @@ func diskCases() []*testCase {
 }
 
 // setOwn changes a setting if the server is the Millrace under test, and does nothing on a baseline server.
-func (j *job) setOwn(name, value string) (err error) {
-	if j.kind == millrace {
-		_, err = j.do("CONFIG", "SET", name, value)
+func (j *job) setOwn(name, value string) error { return j.doOwn("CONFIG", "SET", name, value) }
+
+// doOwn is like setOwn for any command.
+func (s *server) doOwn(args ...string) (err error) {
+	if s.kind == millrace {
+		_, err = s.do(args...)
 	}
 	return err
 }
 
-func (j *job) memoryLimit() int { return max(j.scaled(diskMemory), 128<<20) }
+// minMemory is the lowest maxmemory of a scaled case.
+const minMemory = 128 << 20
+
+func (j *job) memoryLimit() int { return max(j.scaled(diskMemory), minMemory) }
 
 func (j *job) limitMemory() error {
 	return errors.Join(j.setOwn("maxmemory", strconv.Itoa(j.memoryLimit())), j.setOwn("stream-memory", "auto"))

@@ -5,14 +5,14 @@
 //	go run ./bench -list               the names and goals of all cases
 //	go run ./bench -case xadd/always   the cases that match the expression, with their rounds and goals
 //
-// It builds and starts Millrace and, if they are installed, redis-server, valkey-server and nats-server. The servers listen on free
+// It builds and starts Millrace and, if they are installed, redis-server, valkey-server, kvrocks and nats-server. The servers listen on free
 // ports of 127.0.0.1 and store their data on the same disk. Each server runs the same workload, in alternating rounds. Only the ratios within
 // one run are meaningful: absolute numbers vary between machines and over time.
 //
 // A case is fair only if it
 //
 //  1. runs each server with its default settings, except for the durability mode;
-//  2. reads every reply, and ends the run on an error;
+//  2. reads every reply, and ends the run on an error (the tiered/... cases count OOM errors instead);
 //  3. checks at the end of a round that the server holds what was acknowledged
 //     (XLEN, XPENDING);
 //  4. checks by Millrace's counters, in mode always, that each write to the log

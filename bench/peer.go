@@ -96,8 +96,7 @@ func (b *bench) arguments(k kind, mode fsync, addr, dir string) []string {
 		}
 		return append(args, "--appendonly", "yes", "--appendfsync", string(mode))
 	case kvrocks:
-		sync := map[bool]string{true: "yes", false: "no"}[mode == always]
-		return []string{b.kvrocks, "--bind", host, "--port", port, "--dir", dir, "--log-dir", dir, "--rocksdb.write_options.sync", sync}
+		return []string{b.kvrocks, "--bind", host, "--port", port, "--dir", dir, "--log-dir", dir, "--rocksdb.write_options.sync", kvrocksSync(mode)}
 	case jetstream, jetstreamSynced:
 		return []string{b.nats, "-c", filepath.Join(dir, "nats.conf")}
 	case echo:
@@ -108,8 +107,16 @@ func (b *bench) arguments(k kind, mode fsync, addr, dir string) []string {
 		}
 		return []string{b.executable, "-bare", addr}
 	}
-	args := []string{b.millrace, "serve", "--addr", addr, "--dir", dir, "--fsync", string(mode), "--log-level", "error"}
+	args := []string{b.millrace, "serve", "--addr", addr, "--dir", dir, "--fsync", string(mode), "--log-level", "error", "--enable-debug-command", "local"}
 	return append(args, b.profiles...)
+}
+
+// kvrocksSync returns the value of rocksdb.write_options.sync that matches a mode.
+func kvrocksSync(mode fsync) string {
+	if mode == always {
+		return "yes"
+	}
+	return "no"
 }
 
 func (s *server) isNATS() bool { return s.kind == jetstream || s.kind == jetstreamSynced }
@@ -185,17 +192,22 @@ func (s *server) shutDown() {
 
 // rss returns the resident memory of the process, in bytes.
 func (s *server) rss() (float64, error) {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.cmd.Process.Pid))
+	kb, err := s.procValue("status", "VmRSS")
+	return kb * 1024, err
+}
+
+// procValue returns a numeric field of one of the process's files in /proc.
+func (s *server) procValue(file, field string) (float64, error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", s.cmd.Process.Pid, file))
 	if err != nil {
 		return 0, err
 	}
-	for line := range strings.Lines(string(status)) {
-		if rest, ok := strings.CutPrefix(line, "VmRSS:"); ok {
-			kb, err := strconv.ParseFloat(strings.Fields(rest)[0], 64)
-			return kb * 1024, err
+	for line := range strings.Lines(string(text)) {
+		if rest, ok := strings.CutPrefix(line, field+":"); ok {
+			return strconv.ParseFloat(strings.Fields(rest)[0], 64)
 		}
 	}
-	return 0, errors.New("no VmRSS in /proc")
+	return 0, fmt.Errorf("no %s in /proc", field)
 }
 
 // do sends one command on a new connection.

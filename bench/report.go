@@ -23,6 +23,8 @@ func (m *metric) describeGoal(peers ...kind) string {
 		name = " (" + m.name + ")"
 	}
 	switch {
+	case m.zero:
+		return name + ": goal 0"
 	case m.limit > 0 && m.goal > 0:
 		return fmt.Sprintf("%s: goal %gx and at most %g %s", name, m.goal, m.limit, m.unit)
 	case m.limit > 0:
@@ -87,6 +89,9 @@ func (r *result) row(metric int) []string {
 	for _, k := range r.peers {
 		if r.values[k] == nil {
 			cells = append(cells, fmt.Sprintf("%s is not installed", k))
+			continue
+		}
+		if len(r.values[k][metric]) == 0 {
 			continue
 		}
 		cells = append(cells, r.summary(k, metric), fmt.Sprintf("ratio %.2f", r.ratio(k, metric)))

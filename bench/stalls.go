@@ -21,7 +21,7 @@ func stallCases() []*testCase {
 				if err != nil {
 					return nil, err
 				}
-				return j.longestWait(args)
+				return j.longestWait(args, load.Command("GET", "other"))
 			},
 		}
 	}
@@ -53,8 +53,8 @@ func (j *job) deletedNames() ([]string, error) {
 	return set, j.expectInt(len(del)-1, del...)
 }
 
-// longestWait runs a command and returns the maximum latency of concurrent GETs, in milliseconds.
-func (j *job) longestWait(args []string) ([]float64, error) {
+// longestWait runs a command and returns the maximum latency of another client that repeats probe, in milliseconds.
+func (j *job) longestWait(args []string, probe []byte) ([]float64, error) {
 	conns, err := load.DialMany(j.addr, 2)
 	if err != nil {
 		return nil, err
@@ -64,7 +64,7 @@ func (j *job) longestWait(args []string) ([]float64, error) {
 		return nil, err
 	}
 	var longest time.Duration
-	done, get := make(chan struct{}), load.Command("GET", "other")
+	done := make(chan struct{})
 	_, err = load.Each(conns, func(i int, c *load.Conn) error {
 		if i == 0 {
 			defer close(done)
@@ -72,7 +72,7 @@ func (j *job) longestWait(args []string) ([]float64, error) {
 		}
 		for {
 			began := time.Now()
-			if _, err := c.Call(get); err != nil {
+			if _, err := c.Call(probe); err != nil {
 				return err
 			}
 			longest = max(longest, time.Since(began))
