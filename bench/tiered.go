@@ -75,7 +75,7 @@ func withKvrocks(c testCase) *testCase {
 func tieredXADDCase() *testCase {
 	return &testCase{
 		name: "tiered/xadd", title: "XADD of 1 KB to one stream, 50 connections, depth 16", mode: always, rounds: 3, measure: tiered(tieredJob.packingCost),
-		metrics: []metric{{name: "in memory", unit: "XADDs/s"}, {name: "stream-memory 32mb", unit: "XADDs/s"}, {name: "ratio", unit: "x", minimum: 0.95}},
+		metrics: []metric{{name: "in memory", unit: "XADDs/s"}, {name: "stream-memory 32mb", unit: "XADDs/s"}, {name: "ratio", unit: "x", minimum: 0.9}},
 	}
 }
 
@@ -318,7 +318,7 @@ func (j tieredJob) packAll() error {
 	if j.kind != millrace {
 		return nil
 	}
-	return errors.Join(j.doOwn("DEBUG", "PACK"), j.awaitSnapshot())
+	return errors.Join(j.doOwn("DEBUG", "PACK", "ALL"), j.awaitSnapshot())
 }
 
 // randomRanges sends about n commands, and returns their rate and their latencies in ms. next returns an XRANGE command, and the

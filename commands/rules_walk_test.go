@@ -112,6 +112,9 @@ func (w *ruleWalk) read(t *rapid.T) {
 	if left := w.open(func(j *modelJob) bool { return w.obstacle(j, consumer, nil) == "" }); len(left) > 0 {
 		t.Fatalf("%s did not deliver %+v", line, left[0])
 	}
+	if w.leader.packer != nil {
+		return // a read that lacks a pack is always logged, and the packer empties the cache after each command
+	}
 	if !quiet() {
 		t.Fatal("a blocked reader would be logged again and again")
 	}
@@ -223,7 +226,9 @@ func (w *ruleWalk) disturb(t *rapid.T) {
 }
 
 func (w *ruleWalk) peek(line string) string {
-	reply, _, _ := w.leader.machine.Read(w.leader.request(strings.Fields(line)...), w.now, false, nil)
+	r := w.leader.request(strings.Fields(line)...)
+	r.InExec = true // it may then wait for packs
+	reply, _, _ := w.leader.machine.Read(r, w.now, false, nil)
 	text, _, _ := commandstest.Render(reply)
 	return text
 }
