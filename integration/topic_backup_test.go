@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -171,6 +172,35 @@ func TestToolsTreatATopicAsOneKey(t *testing.T) {
 			t.Errorf("the paused group delivers %v (%v)", reply, err)
 		}
 	})
+}
+
+// The imported group has one position, before the first undelivered entry. A shard that was ahead has pending entries after it.
+func TestImportKeepsPendingEntriesAfterTheGroupsPosition(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	c := plainClient(t, p.Addr)
+	mustDo(t, c, "XQ.TOPIC", "orders", "SHARDS", 4, "KEY", "k")
+	mustDo(t, c, "XGROUP", "CREATE", "orders", "billing", 0)
+	for n := range 3 {
+		mustDo(t, c, "XADD", "orders", "*", "k", 0, "n", n)
+	}
+	orders := ordersOf(t, c) // FORCE gives that state whichever shard XREADGROUP would choose
+	mustDo(t, c, "XCLAIM", "orders", "billing", "ann", 0, orders[1].ID, "RETRYCOUNT", 3, "FORCE", "JUSTID")
+	mustDo(t, c, "XNACK", "orders", "billing", "FAIL", "IDS", 1, orders[2].ID, "RETRYCOUNT", 4, "FORCE")
+	file := filepath.Join(t.TempDir(), "backup")
+	prints(t, file, "backup", "--addr", p.Addr, "--to", file)
+	mustDo(t, c, "DEL", "orders")
+	prints(t, "Imported 1 of 1", "import", "--from", file, "--addr", p.Addr)
+
+	pending := got(c.XPendingExt(t.Context(), &redis.XPendingExtArgs{Stream: "orders", Group: "billing", Start: "-", End: "+", Count: 10}).Result())(t)
+	for i := range pending {
+		pending[i].Idle = 0
+	}
+	orders = ordersOf(t, c)
+	want := []redis.XPendingExt{{ID: orders[1].ID, Consumer: "ann", RetryCount: 3}, {ID: orders[2].ID, RetryCount: 4}}
+	if !slices.Equal(pending, want) {
+		t.Errorf("the pending entries are %+v, want %+v", pending, want)
+	}
 }
 
 func numbersByKey(entries []redis.XMessage) string {
