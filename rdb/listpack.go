@@ -135,6 +135,11 @@ func (l *listpack) text(head, n int) (e element, size int) {
 
 // int reads the next element as an integer.
 func (l *listpack) int() int64 {
+	if b := l.rest; len(b) >= 2 && b[0] < 0x80 && b[1] == 1 { // 7 bits: most flags, counts and ID deltas of a stream
+		l.rest = b[2:]
+		l.read++
+		return int64(b[0])
+	}
 	e := l.next()
 	if e.text == nil {
 		return e.n

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"syscall"
 	"time"
 
@@ -48,18 +49,38 @@ func (co *connection) dial(cmd *cobra.Command, c *config.Config) (redis.Conn, er
 
 // connect is like dial, but assumes that the password is already known.
 func (co *connection) connect(cmd *cobra.Command, c *config.Config) (redis.Conn, error) {
+	socket, err := co.openSocket(cmd, c)
+	if err != nil {
+		return nil, err
+	}
+	return co.login(socket, c)
+}
+
+// openSocket connects to the node, with TLS if required.
+func (co *connection) openSocket(cmd *cobra.Command, c *config.Config) (net.Conn, error) {
+	dialer := &net.Dialer{Timeout: min(co.wait, 5*time.Second)}
+	if !co.secure(c) {
+		return dialer.DialContext(cmd.Context(), "tcp", co.addr(cmd, c))
+	}
+	t, err := co.tlsConfig()
+	if err != nil {
+		return nil, err
+	}
+	dialer.Timeout += 10 * time.Second // for the handshake
+	socket, err := (&tls.Dialer{NetDialer: dialer, Config: t}).DialContext(cmd.Context(), "tcp", co.addr(cmd, c))
+	if unknown := (x509.UnknownAuthorityError{}); errors.As(err, &unknown) {
+		return nil, fmt.Errorf("%w: specify the CA certificate with --ca-cert", err)
+	}
+	return socket, err
+}
+
+// login authenticates on a new socket. It closes the socket if that fails.
+func (co *connection) login(socket net.Conn, c *config.Config) (redis.Conn, error) {
 	options := []redis.DialOption{
-		redis.DialConnectTimeout(min(co.wait, 5*time.Second)), redis.DialReadTimeout(co.wait), redis.DialWriteTimeout(co.wait),
+		redis.DialNetDial(func(_, _ string) (net.Conn, error) { return socket, nil }), redis.DialReadTimeout(co.wait), redis.DialWriteTimeout(co.wait),
 		redis.DialUsername(co.user), redis.DialPassword(co.password),
 	}
-	if co.secure(c) {
-		t, err := co.tlsConfig()
-		if err != nil {
-			return nil, err
-		}
-		options = append(options, redis.DialUseTLS(true), redis.DialTLSConfig(t))
-	}
-	conn, err := redis.DialContext(cmd.Context(), "tcp", co.addr(cmd, c), options...)
+	conn, err := redis.Dial("", "", options...)
 	if err == nil {
 		conn, err = co.loginWithoutPassword(conn)
 	}
@@ -68,9 +89,6 @@ func (co *connection) connect(cmd *cobra.Command, c *config.Config) (redis.Conn,
 			return nil, explainEOF(err)
 		}
 		return &plain{Conn: conn}, nil
-	}
-	if unknown := (x509.UnknownAuthorityError{}); errors.As(err, &unknown) {
-		return nil, fmt.Errorf("%w: specify the CA certificate with --ca-cert", err)
 	}
 	return conn, err
 }

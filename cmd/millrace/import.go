@@ -14,7 +14,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/internal/export"
@@ -167,13 +166,28 @@ func (i *importCommand) commandLimit() (int64, error) {
 }
 
 // dial connects to the node, and asks it to forward commands even if it redirects other clients.
-func (i *importCommand) dial() (redis.Conn, error) {
-	conn, err := i.to.dial(i.cmd, i.settings)
+func (i *importCommand) dial() (*redisimport.Conn, error) {
+	conn, err := i.connect()
 	if err != nil {
 		return nil, fmt.Errorf("node %s: %w", i.to.addr(i.cmd, i.settings), err)
 	}
 	_, _ = conn.Do("MILLRACE", "PROXY") // older nodes lack this command; any other error resurfaces later
 	return conn, nil
+}
+
+func (i *importCommand) connect() (*redisimport.Conn, error) {
+	if err := i.to.findPassword(i.cmd, i.settings); err != nil {
+		return nil, err
+	}
+	socket, err := i.to.openSocket(i.cmd, i.settings)
+	if err != nil {
+		return nil, err
+	}
+	conn, err := i.to.login(socket, i.settings)
+	if err != nil {
+		return nil, err
+	}
+	return redisimport.NewConn(conn, socket, i.to.wait), nil
 }
 
 func (i *importCommand) noMatch() error { return fmt.Errorf("no key matches %q", i.match) }

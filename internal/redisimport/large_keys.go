@@ -165,9 +165,11 @@ func (l *Loader) putLargeStream(k *largeKey, entries *gob.Decoder) error {
 	if err := s.add(call{"XGROUP", "CREATE", s.staging, "import", "0", "MKSTREAM"}); err != nil {
 		return err
 	}
-	err = eachEntry(k, entries, func(args [][]byte) error {
-		return s.send(append(call{"XADD", s.staging, "NOMKSTREAM"}, toAny(args)...))
-	})
+	w := newEntryWriter(s, "NOMKSTREAM")
+	err = eachEntry(k, entries, func(args [][]byte) error { return w.add(args[0], args[1:]) })
+	if err == nil {
+		err = w.flush()
+	}
 	if err != nil {
 		return err
 	}

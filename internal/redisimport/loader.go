@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/rdb"
 )
 
@@ -27,7 +25,7 @@ type Loader struct {
 
 // NewLoader returns a loader for the node that conn is connected to. Unless replace is set, existing keys are left unchanged. The
 // caller must call Close.
-func NewLoader(conn redis.Conn, replace bool) *Loader {
+func NewLoader(conn *Conn, replace bool) *Loader {
 	return &Loader{pipeline: newPipeline(conn), replace: replace}
 }
 

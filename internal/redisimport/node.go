@@ -4,14 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-
-	"github.com/gomodule/redigo/redis"
 )
 
 // Node is the target of an import. It records the node's prior contents, so that a failed import can be rolled back.
 type Node struct {
 	Limits
-	dial      func() (redis.Conn, error)
+	dial      func() (*Conn, error)
 	keys      int       // key count before the import
 	libraries libraries // libraries before the import; nil if unknown
 	sessions  []*session
@@ -30,7 +28,7 @@ type session struct {
 }
 
 // Connect reads a node's limits, key count and libraries. The caller must call Close.
-func Connect(dial func() (redis.Conn, error)) (*Node, error) {
+func Connect(dial func() (*Conn, error)) (*Node, error) {
 	conn, err := dial()
 	if err != nil {
 		return nil, err

@@ -19,7 +19,7 @@ func TestRollbackKeepsWhatOthersHaveWritten(t *testing.T) {
 	)
 	aof := []redisimport.Part{{Name: "aof", Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(failing)), nil }}}
 	addr := node.Standalone(t)
-	dial := func() (redis.Conn, error) { return redis.Dial("tcp", addr) }
+	dial := func() (*redisimport.Conn, error) { return redisimport.Dial(addr) }
 	other, err := dial()
 	if err != nil {
 		t.Fatal(err)

@@ -61,6 +61,9 @@ func sameReply(a, b any) bool {
 	case []byte:
 		b, is := b.([]byte)
 		return is && bytes.Equal(a, b)
+	case encodedEntries:
+		b, is := b.(encodedEntries)
+		return is && bytes.Equal(a, b)
 	case []any:
 		b, is := b.([]any)
 		return is && slices.EqualFunc(a, b, sameReply)

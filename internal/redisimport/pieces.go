@@ -87,14 +87,16 @@ func nameInSlot(prefix string, slot uint16) string {
 }
 
 // send sends a command whose rejection aborts the import.
-func (s *stagedKey) send(c call) error {
-	name := c[0]
-	return s.node.send(c, func(_ any, err error) error {
+func (s *stagedKey) send(c call) error { return s.node.send(c, s.mustSucceed(c[0])) }
+
+// mustSucceed returns the reply handler of send.
+func (s *stagedKey) mustSucceed(command any) handler {
+	return func(_ any, err error) error {
 		if err != nil {
-			return fmt.Errorf("key %.200q: %s: %w", s.name, name, err)
+			return fmt.Errorf("key %.200q: %s: %w", s.name, command, err)
 		}
 		return nil
-	})
+	}
 }
 
 // add sends a command that may create the temporary key, and sets the key's TTL after the first such command.
@@ -200,17 +202,18 @@ func (s *stagedKey) putStream(k *rdb.FileKey) error {
 		return fmt.Errorf("key %.200q: %w", s.name, err)
 	}
 	err = s.add(call{"RESTORE", s.staging, 0, stream.GroupsPayload()})
-	var add call
+	w := newEntryWriter(s)
+	var id []byte
 	stream.EachEntry(func(e rdb.Entry) {
 		if err != nil || e.Deleted {
 			return
 		}
-		add = append(add[:0], "XADD", s.staging, e.ID.String())
-		for _, field := range e.Fields {
-			add = append(add, field)
-		}
-		err = s.send(add)
+		id = e.ID.AppendText(id[:0])
+		err = w.add(id, e.Fields)
 	})
+	if err == nil {
+		err = w.flush()
+	}
 	if err != nil {
 		return err
 	}

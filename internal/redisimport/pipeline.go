@@ -1,6 +1,7 @@
 package redisimport
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"sync"
@@ -16,8 +17,6 @@ const (
 
 // call is the name of a command, followed by its arguments.
 type call []any
-
-func (c call) sendTo(conn redis.Conn) error { return conn.Send(c[0].(string), c[1:]...) }
 
 // size returns the approximate size of the call in bytes.
 func (c call) size() (n int) {
@@ -48,7 +47,7 @@ type handler func(reply any, err error) error
 
 // pipeline sends commands to a node without waiting for each reply. Only one goroutine may send.
 type pipeline struct {
-	conn      redis.Conn
+	conn      *Conn
 	sent      chan inFlight // in send order; closed by close
 	database  int
 	databases map[int]bool // databases known to exist on the node
@@ -62,13 +61,15 @@ type pipeline struct {
 
 // inFlight is a command that awaits its reply, or a callback (marker) to run once all earlier commands are answered.
 type inFlight struct {
+	name    any // of the command
+	more    int // further commands that were sent with it by sendEncoded
 	size    int
 	handler handler // if nil, an error reply fails the pipeline
 	marker  func()  // if not nil, a callback to run; no command was sent
 }
 
 // newPipeline starts a pipeline. Its goroutine exits after close.
-func newPipeline(conn redis.Conn) *pipeline {
+func newPipeline(conn *Conn) *pipeline {
 	p := &pipeline{conn: conn, sent: make(chan inFlight, maxSent), databases: map[int]bool{0: true}}
 	p.answered.L = &p.mu
 	go func() {
@@ -87,7 +88,7 @@ func (p *pipeline) receive(c inFlight) error {
 		}
 		return nil
 	}
-	reply, err := p.conn.Receive()
+	reply, err := p.readReply(c)
 	switch {
 	case err != nil && !isReply(err):
 		return fmt.Errorf("connection to the node lost: %w", err)
@@ -97,13 +98,32 @@ func (p *pipeline) receive(c inFlight) error {
 	return c.handler(reply, err)
 }
 
+// readReply returns the reply to c. For several commands, it returns the first error reply, or else the last reply.
+func (p *pipeline) readReply(c inFlight) (any, error) {
+	var rejected error
+	for range c.more {
+		reply, err := p.conn.read()
+		if err != nil {
+			return nil, err
+		}
+		if reply[0] == '-' && rejected == nil {
+			_, rejected = resultOf(decodeReply(c.name, reply))
+		}
+	}
+	reply, err := p.conn.readOwned()
+	if err := cmp.Or(err, rejected); err != nil {
+		return nil, err
+	}
+	return resultOf(decodeReply(c.name, reply))
+}
+
 // isReply reports whether err is an error reply from a server, as opposed to a connection error.
 func isReply(err error) bool { return errors.As(err, new(redis.Error)) }
 
 func (p *pipeline) complete(c inFlight, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.outstanding--
+	p.outstanding -= 1 + c.more
 	p.bytes -= c.size
 	if p.err == nil {
 		p.err = err
@@ -122,10 +142,22 @@ func (p *pipeline) send(c call, h handler) error {
 	if err := p.waitFor(p.hasCapacityLocked); err != nil {
 		return err
 	}
-	if err := c.sendTo(p.conn); err != nil {
+	if err := p.conn.writeCall(c); err != nil {
 		return fmt.Errorf("connection to the node lost: %w", err)
 	}
-	p.enqueue(inFlight{size: c.size(), handler: h})
+	p.enqueue(inFlight{name: c[0], size: c.size(), handler: h})
+	return nil
+}
+
+// sendEncoded is like send for one or more encoded commands. It calls h once: see readReply.
+func (p *pipeline) sendEncoded(commands []byte, count int, h handler) error {
+	if err := p.waitFor(p.hasCapacityLocked); err != nil {
+		return err
+	}
+	if err := p.conn.write(commands); err != nil {
+		return fmt.Errorf("connection to the node lost: %w", err)
+	}
+	p.enqueue(inFlight{more: count - 1, size: len(commands), handler: h})
 	return nil
 }
 
@@ -135,14 +167,14 @@ func (p *pipeline) after(f func()) error {
 		return err
 	}
 	p.enqueue(inFlight{marker: f})
-	return p.conn.Flush()
+	return p.conn.flush()
 }
 
 func (p *pipeline) hasCapacityLocked() bool { return p.outstanding < maxSent && p.bytes < maxBytes }
 
 func (p *pipeline) enqueue(c inFlight) {
 	p.mu.Lock()
-	p.outstanding++
+	p.outstanding += 1 + c.more
 	p.bytes += c.size
 	p.mu.Unlock()
 	p.sent <- c // never blocks: fewer than maxSent commands are in flight
@@ -156,7 +188,7 @@ func (p *pipeline) waitFor(holds func() bool) error {
 		return p.err
 	}
 	p.mu.Unlock()
-	err := p.conn.Flush()
+	err := p.conn.flush()
 	p.mu.Lock()
 	for err == nil && p.err == nil && !holds() {
 		p.answered.Wait()
@@ -228,7 +260,7 @@ func (p *pipeline) use(database int) error {
 
 // close waits until the node has run all commands sent, and stops the goroutine. The connection stays open.
 func (p *pipeline) close() {
-	_ = p.conn.Flush() // on a broken connection every Receive fails at once
+	_ = p.conn.flush() // on a broken connection every read fails at once
 	close(p.sent)
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -18,7 +18,7 @@ func TestMain(m *testing.M) { os.Exit(node.Tests{M: m}.Run()) }
 // newDeadlineFixture returns a loader for a new node, a function that replays Redis commands on the node, and one that runs a command
 // with an integer reply.
 func newDeadlineFixture(t *testing.T) (l *Loader, play func(...string), ask func(string) int64) {
-	conn, err := redis.Dial("tcp", node.Standalone(t))
+	conn, err := Dial(node.Standalone(t))
 	if err != nil {
 		t.Fatal(err)
 	}

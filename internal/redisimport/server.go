@@ -85,7 +85,7 @@ type client struct {
 	server
 	// retryForever makes the client retry until its context is done, instead of once.
 	retryForever bool
-	conn         redis.Conn // nil if not connected
+	conn         *Conn // nil if not connected
 	database     int
 }
 
@@ -131,7 +131,7 @@ func (c *client) try(ctx context.Context, database int, calls []call) ([]any, er
 		if err != nil {
 			return nil, c.explainConnectError(err)
 		}
-		c.conn, c.database = redis.NewConn(conn, ioTimeout, ioTimeout), 0
+		c.conn, c.database = NewConn(redis.NewConn(conn, ioTimeout, ioTimeout), conn, ioTimeout), 0
 	}
 	conn := c.conn
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
@@ -146,12 +146,7 @@ func (c *client) try(ctx context.Context, database int, calls []call) ([]any, er
 		}
 		c.database = database
 	}
-	for _, one := range calls {
-		if err := one.sendTo(conn); err != nil {
-			return nil, err
-		}
-	}
-	replies, err := redis.Values(conn.Do(""))
+	replies, err := conn.roundTrip(calls)
 	for _, reply := range replies {
 		if isTemporary(reply) {
 			return nil, reply.(error)

@@ -137,23 +137,23 @@ func (g *groupComparison) comparePending(source, node any) bool {
 }
 
 func (p *streamPage) advance(source []any) (more bool) {
-	entries := listOf(source[streamEntries])
-	if len(entries) > 0 {
-		p.dirty.entries = idAfter(entries)
+	last, count := source[streamEntries].(encodedEntries).last() // it equals the node's reply, and is not an error
+	if count > 0 {
+		p.dirty.entries = idAfter(last)
 	}
-	more = len(entries) == p.length
+	more = count == p.length
 	for i := range p.key.groups {
 		if pending := listOf(source[firstGroup+2*i+1]); len(pending) == p.length {
-			p.dirty.pending = lowerID(p.dirty.pending, idAfter(pending))
+			p.dirty.pending = lowerID(p.dirty.pending, idAfter(pending[p.length-1]))
 			more = true
 		}
 	}
 	return more
 }
 
-// idAfter returns the ID that follows the last element of a reply of XRANGE or XPENDING.
-func idAfter(elements []any) streams.ID {
-	last, _ := streams.ParseID([]byte(textOf(listOf(elements[len(elements)-1])[0])), 0)
+// idAfter returns the ID that follows an element of a reply of XRANGE or XPENDING.
+func idAfter(element any) streams.ID {
+	last, _ := streams.ParseID([]byte(textOf(listOf(element)[0])), 0)
 	if next, exists := last.Next(); exists {
 		return next
 	}

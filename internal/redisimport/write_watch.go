@@ -27,7 +27,7 @@ type writeReport struct {
 
 // start subscribes to invalidation messages for all writes except the import's own, which use the pipeline own. If the node rejects
 // the subscription, the watch stays inactive.
-func (w *writeWatch) start(dial func() (redis.Conn, error), own *pipeline, owns func(string) bool) {
+func (w *writeWatch) start(dial func() (*Conn, error), own *pipeline, owns func(string) bool) {
 	conn, err := dial()
 	if err != nil {
 		return
