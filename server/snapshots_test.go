@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/server/config"
@@ -127,6 +128,44 @@ func TestStartFromSnapshots(t *testing.T) {
 			t.Errorf("start: %v; want one line that says that no snapshot is left", err)
 		}
 	})
+}
+
+// The node serves while it verifies the older snapshot. It then reports the damage.
+func TestOlderSnapshotIsVerifiedAfterStart(t *testing.T) {
+	t.Parallel()
+	disk := newDisk()
+	p := start(t, disk)
+	c := dial(t, p)
+	c.must(t, "SETRANGE big 1500000 x") // longer than the read that gets the header
+	for range 2 {
+		c.must(t, "XADD s * f v")
+		if err := p.Snapshot(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := p.stop(t); err != nil {
+		t.Fatal(err)
+	}
+	older := snapshotFiles(t, disk)[1]
+	damage(t, disk, older, middle(t, disk, older))
+
+	paused, resume := context.WithCancel(t.Context())
+	defer resume()
+	slow := vfs.WithFaults(disk, func(op vfs.Op) error {
+		if op.Kind == vfs.OpRead && op.Path == older && op.Offset > 0 {
+			<-paused.Done()
+		}
+		return nil
+	})
+	log := new(heard)
+	p = launchHeard(t, slow, testConfig(), log).awaitReady(t)
+	dial(t, p).must(t, "XADD s * f v")
+	reported := func() bool { return strings.Contains(log.end(), "snapshot-damaged") }
+	if reported() {
+		t.Error("the damage was reported before the snapshot was read")
+	}
+	resume()
+	waittest.Until(t, "the damage is reported", reported)
 }
 
 // The state that was restored from the newest snapshot while the log was read is the one that the

@@ -38,7 +38,7 @@ func (l *Log) Term(index uint64) (term uint64, known bool) {
 	if term, err := l.group.Term(index); err == nil {
 		return term, true
 	}
-	for _, info := range l.snapshots.store.List() {
+	for _, info := range l.snapshots.store.Candidates() {
 		if info.Index == index {
 			return info.Term, true
 		}

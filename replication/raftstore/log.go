@@ -50,7 +50,7 @@ func (l *Log) GetLog(index uint64, to *raft.Log) error {
 	var e log.Entry
 	if err := l.group.Entry(index, &e); err != nil {
 		if errors.Is(err, log.ErrNotFound) {
-			if list := l.snapshots.store.List(); len(list) > 0 && list[0].Index == index {
+			if list := l.snapshots.store.Candidates(); len(list) > 0 && list[0].Index == index {
 				*to = raft.Log{Index: index, Term: list[0].Term, Type: raft.LogNoop} // Raft checks the next entry's predecessor against this one
 				return nil
 			}
@@ -69,7 +69,7 @@ func (l *Log) GetLog(index uint64, to *raft.Log) error {
 
 // Each visits the entries in an index range, in order. visit must not retain an entry or its bytes.
 func (l *Log) Each(from, to uint64, visit func(*raft.Log) error) error {
-	return l.group.Each(from, to, func(e *log.Entry) error {
+	return l.group.EachAhead(from, to, func(e *log.Entry) error {
 		return visit(&raft.Log{Index: e.Index, Term: e.Term, Type: raft.LogType(e.Type), Data: e.Data})
 	})
 }
@@ -106,7 +106,7 @@ func (l *Log) DeleteRange(first, last uint64) error {
 	if _, truncating := l.old.state(); truncating {
 		return nil
 	}
-	if list := l.snapshots.store.List(); len(list) > 0 && (l.old.kept() || first <= list[0].Index) {
+	if list := l.snapshots.store.Candidates(); len(list) > 0 && (l.old.kept() || first <= list[0].Index) {
 		return l.compact(last, list[0])
 	}
 	if last < l.group.LastIndex() {

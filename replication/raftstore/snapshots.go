@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -17,13 +18,14 @@ const sectionFormat = 1
 
 // Snapshots is Raft's snapshot store for one group.
 type Snapshots struct {
-	store *snapshot.Store
-	group *log.Group
+	store    *snapshot.Store
+	group    *log.Group
+	deferred bool // ReconcileNewest has left the older snapshots to VerifyOlder
 }
 
 // NewSnapshots returns the snapshot store of a group.
 func NewSnapshots(store *snapshot.Store, group *log.Group) *Snapshots {
-	return &Snapshots{store, group}
+	return &Snapshots{store: store, group: group}
 }
 
 // Create implements raft.SnapshotStore.
@@ -39,20 +41,19 @@ func (s *Snapshots) Create(version raft.SnapshotVersion, index, term uint64, con
 	return &sink{Writer: w, index: index}, nil
 }
 
-// List implements raft.SnapshotStore. It returns the usable snapshots, newest first.
+// List implements raft.SnapshotStore. It returns the snapshots, newest first. The first one is verified, and Open verifies the others.
 func (s *Snapshots) List() ([]*raft.SnapshotMeta, error) {
 	var list []*raft.SnapshotMeta
-	for _, info := range s.usable() {
+	for _, info := range s.continued(s.store.Candidates()) {
 		list = append(list, meta(info))
 	}
 	return list, nil
 }
 
-// usable returns the verified snapshots after which the log continues without a gap. Only these can rebuild the state at the end of
-// the log.
-func (s *Snapshots) usable() []snapshot.Info {
+// continued returns the snapshots after which the log continues without a gap. Only these can rebuild the state at the end of the log.
+func (s *Snapshots) continued(all []snapshot.Info) []snapshot.Info {
 	var list []snapshot.Info
-	for _, info := range s.store.List() {
+	for _, info := range all {
 		if follows(s.group, info.Index) {
 			list = append(list, info)
 		}
@@ -79,31 +80,29 @@ func meta(info snapshot.Info) *raft.SnapshotMeta {
 
 // Open implements raft.SnapshotStore.
 func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
-	for _, info := range s.store.List() {
-		if info.ID != id {
-			continue
-		}
-		r, err := s.store.Open(id)
-		if err != nil {
-			return nil, nil, err
-		}
-		return meta(info), &source{Reader: r}, nil
+	info, err := s.store.Verify(id)
+	if err != nil {
+		return nil, nil, fmt.Errorf("verify snapshot %s: %w", id, err)
 	}
-	return nil, nil, fmt.Errorf("open snapshot %s: %w", id, snapshot.ErrNotFound)
+	r, err := s.store.Open(id)
+	if err != nil {
+		return nil, nil, err
+	}
+	return meta(info), &source{Reader: r}, nil
 }
 
 // Newest returns the last index and the size of the newest snapshot, or zeros if there is none.
 func (s *Snapshots) Newest() (index uint64, bytes int64) {
-	if list := s.store.List(); len(list) > 0 {
+	if list := s.store.Candidates(); len(list) > 0 {
 		return list[0].Index, list[0].Bytes
 	}
 	return 0, 0
 }
 
 // SecondNewest returns the last index of the second-newest usable snapshot, or 0 if there is none. The log after that index is
-// retained.
+// retained. It blocks until all snapshots are verified.
 func (s *Snapshots) SecondNewest() uint64 {
-	if list := s.usable(); len(list) > 1 {
+	if list := s.continued(s.store.List()); len(list) > 1 {
 		return list[1].Index
 	}
 	return 0
@@ -116,7 +115,7 @@ func (s *Snapshots) End() (index, term uint64) {
 	if term, err := s.group.Term(index); err == nil {
 		return index, term
 	}
-	if list := s.store.List(); len(list) > 0 {
+	if list := s.store.Candidates(); len(list) > 0 {
 		return list[0].Index, list[0].Term
 	}
 	return 0, 0
@@ -179,6 +178,32 @@ func Reconcile(g *log.Group, s *Snapshots, logger *slog.Logger) error {
 		}
 		logger.Warn("skipping a damaged snapshot", "code", "snapshot-damaged", "err", damaged)
 	}
+	return reconcileLog(g, s, list, logger)
+}
+
+// ReconcileNewest is like Reconcile, but does not read the older snapshots if the newest is intact. The caller must call VerifyOlder
+// later.
+func ReconcileNewest(g *log.Group, s *Snapshots, logger *slog.Logger) error {
+	if _, err := s.store.Verify(s.store.Newest()); err != nil {
+		return Reconcile(g, s, logger)
+	}
+	s.deferred = true
+	return reconcileLog(g, s, s.store.Candidates(), logger)
+}
+
+// VerifyOlder verifies the snapshots that ReconcileNewest has not read. It returns their damage, or the error of ctx.
+func (s *Snapshots) VerifyOlder(ctx context.Context) error {
+	if !s.deferred {
+		return nil
+	}
+	if err := s.store.VerifyAll(ctx); err != nil {
+		return err
+	}
+	return errors.Join(s.store.Damaged()...)
+}
+
+// reconcileLog makes the log continue after the first snapshot in list, which must be verified.
+func reconcileLog(g *log.Group, s *Snapshots, list []snapshot.Info, logger *slog.Logger) error {
 	if len(list) > 0 && !leadsUpTo(g, list[0].Index, list[0].Term) {
 		if g.End() > 0 { // an empty log needs no warning
 			logger.Warn("log does not reach the newest snapshot; continuing the log after the snapshot",
@@ -186,7 +211,7 @@ func Reconcile(g *log.Group, s *Snapshots, logger *slog.Logger) error {
 		}
 		return g.Reset(list[0].Index, list[0].Term)
 	}
-	if follows(g, 0) || len(s.usable()) > 0 {
+	if follows(g, 0) || len(s.continued(list)) > 0 {
 		return nil
 	}
 	first := g.FirstIndex()

@@ -73,7 +73,7 @@ func (d *Disk) open(c *config.Config, o Options) (err error) {
 		r := &d.replicas[i]
 		restored.Go(func() {
 			r.Restored = restore(r.Snapshots)
-			r.Snapshots.List() // verifies the other snapshots
+			r.Snapshots.Candidates() // verifies the previous snapshot if the newest is damaged
 		})
 	}
 	d.Log, err = log.Open(d.fs, filepath.Join(c.Dir, storage.LogDirName), log.Options{

@@ -72,7 +72,7 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 		pt.Machine.UseRulesOf020()
 	}
 	pt.snapshots = raftstore.NewSnapshots(pt.store, pt.group)
-	if err := raftstore.Reconcile(pt.group, pt.snapshots, s.o.Logger.With("partition", id)); err != nil {
+	if err := raftstore.ReconcileNewest(pt.group, pt.snapshots, s.o.Logger.With("partition", id)); err != nil {
 		return nil, err
 	}
 	if list, err := pt.snapshots.List(); err == nil && len(list) > 0 && list[0].Index == r.Restored.Meta.Index {
@@ -220,7 +220,7 @@ func (pt *Partition) Serving() bool {
 	return w.Local
 }
 
-// Snapshots returns the replica's snapshots, newest first, and whether none is damaged.
+// Snapshots returns the replica's snapshots, newest first, and whether none is damaged. It blocks until all are verified.
 func (pt *Partition) Snapshots() (list []snapshot.Info, intact bool) {
 	return pt.store.List(), len(pt.store.Damaged()) == 0
 }

@@ -57,8 +57,9 @@ func newSnapshotter(set *Set) *Snapshotter {
 	}
 }
 
-// Run takes the snapshots that are due, and those that clients ask for.
+// Run verifies the snapshots that startup has not read. It then takes the snapshots that are due, and those that clients ask for.
 func (s *Snapshotter) Run(ctx context.Context) {
+	s.verifyOlder(ctx)
 	tick := time.NewTicker(snapshotCheck)
 	defer tick.Stop()
 	var failed time.Time // when a snapshot that was due last failed
@@ -85,6 +86,20 @@ func (s *Snapshotter) Run(ctx context.Context) {
 		if err := s.TakeDue(); err != nil {
 			failed = time.Now()
 			s.logFailure(ctx, err)
+		}
+	}
+}
+
+// verifyOlder reports damage in the snapshots that startup has not read.
+func (s *Snapshotter) verifyOlder(ctx context.Context) {
+	for _, pt := range s.set.All() {
+		err := pt.snapshots.VerifyOlder(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		dropped := !slices.ContainsFunc(s.set.All(), func(has *Partition) bool { return has.store == pt.store })
+		if err != nil && !dropped {
+			s.logger.Warn("older snapshot is damaged; the newest is intact", "code", "snapshot-damaged", "partition", pt.ID, "err", err)
 		}
 	}
 }

@@ -10,7 +10,8 @@
 //  3. A snapshot is removed only after two newer ones are durable and verified. A crash never
 //     leaves fewer usable snapshots than before.
 //  4. List returns only snapshots that this process has verified completely: while writing
-//     them, on receiving them, or by reading the whole file.
+//     them, on receiving them, or by reading the whole file. Candidates guarantees this only
+//     for its first result, so that startup need not read the older snapshot.
 //  5. A name is never reused, and no snapshot is removed while it is being read, so a reader
 //     always sees a single snapshot to its end.
 //  6. Reading allocates memory for one body, and never more than the bytes left in the file,

@@ -3,6 +3,7 @@ package snapshot
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -21,6 +22,11 @@ type Info struct {
 	ID string
 	Meta
 	Bytes int64 // size of the file, which is also what Reader.Raw returns
+}
+
+func (i Info) clone() Info {
+	i.Configuration = slices.Clone(i.Configuration)
+	return i
 }
 
 const (

@@ -65,7 +65,9 @@ func Groups(fsys vfs.FS, dir string) ([]uint32, error) {
 
 func newStore(fsys vfs.FS, dir string, group uint32) *Store {
 	path := filepath.Join(dir, dirName, strconv.FormatUint(uint64(group), 10))
-	return &Store{fs: fsys, dir: path, group: group, files: map[name]*fileState{}, reserved: map[name]bool{}}
+	s := &Store{fs: fsys, dir: path, group: group, files: map[name]*fileState{}, reserved: map[name]bool{}}
+	s.verified.L = &s.mu
+	return s
 }
 
 // prepare creates the directories and syncs them, even if they exist. A killed process may have created them, or renamed a snapshot,

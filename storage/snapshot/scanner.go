@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -201,10 +202,13 @@ func (s *scanner) bodySum(sec section, have uint32) error {
 }
 
 // verify reads everything after the header.
-func (s *scanner) verify() error {
+func (s *scanner) verify(ctx context.Context) error {
 	// Use less than the reader's buffer size. Larger reads would go directly to the file and not be page-aligned.
 	buf := make([]byte, min(s.size, readBuffer/4))
 	for {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
 		sec, err := s.next()
 		if err == io.EOF {
 			return nil

@@ -29,10 +29,10 @@ type Store struct {
 	unthrottled bool          // see OpenUnthrottled
 	logged      func() uint64 // returns the total bytes written to the log; see KeepUpWith
 
-	// mu protects files and reserved. It is held while a file is verified, so that no file is verified twice concurrently. A Reader
-	// does not hold mu while it reads.
-	mu    sync.Mutex
-	files map[name]*fileState
+	// mu protects files and reserved. It is not held while sections are read.
+	mu       sync.Mutex
+	verified sync.Cond // signaled when the verification of a file ends
+	files    map[name]*fileState
 	// reserved holds the names of the snapshots being written.
 	reserved map[name]bool
 }
@@ -42,6 +42,8 @@ type fileState struct {
 	info Info
 	good bool
 	err  error // why the file is unusable; corruption is permanent, and other errors are retried
+	// verifying is set while a goroutine verifies the file. Others wait for its result.
+	verifying bool
 	// readers counts the open Readers of the file.
 	readers atomic.Int32
 }
