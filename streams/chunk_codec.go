@@ -141,6 +141,10 @@ func (d *decoder) uvarint() uint64 {
 	if d.failed {
 		return 0
 	}
+	if d.off < len(d.buf) && d.buf[d.off] < 0x80 { // most numbers have one byte
+		d.off++
+		return uint64(d.buf[d.off-1])
+	}
 	v, n := binary.Uvarint(d.buf[d.off:])
 	if n <= 0 || n != uvarintLen(v) {
 		d.failed = true
