@@ -28,7 +28,7 @@ const method = `- **Equal durability.** Unless a row says otherwise, each server
   where their ranges overlap, the cost of TLS is below the noise.
 - **Latency** is measured from each entry's scheduled send time, so it has no coordinated omission.
 - **Memory** is the growth of the process, five seconds after the load. Under load, Millrace's uncollected garbage can double it or add 32 MB.
-- **Restart time** is measured after writing at full speed. Millrace verifies both its snapshots and replays the log after the newer one.
+- **Restart time** is measured after writing random values at full speed. Millrace loads its newest snapshot and replays the log after it.
 - **Three nodes** share this machine's cores and disk.
 `
 

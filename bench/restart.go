@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/rand"
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
@@ -8,11 +9,11 @@ import (
 
 func restartCases() []*testCase {
 	return []*testCase{{
-		name: "restart", title: "from kill -9 to the first reply, 5M entries of 100 B", mode: always, peers: []kind{redis}, fresh: true, rounds: 3,
-		metrics: []metric{{unit: "s", lower: true, goal: 2.0}},
+		name: "restart", title: "from kill -9 to the first reply, 5M entries of 100 random bytes", mode: always, peers: []kind{redis}, fresh: true, rounds: 3,
+		metrics: []metric{{unit: "s", lower: true, goal: 1.0}},
 		measure: func(j *job) ([]float64, error) {
 			n := j.scaled(5_000_000)
-			if err := j.fill(j.key, n); err != nil {
+			if err := j.fillUp(j.key, 0, n, incompressible); err != nil {
 				return nil, err
 			}
 			return j.restart(n, "XLEN", j.key)
@@ -27,6 +28,14 @@ func restartCases() []*testCase {
 			return j.restart(0, "LLEN", j.key)
 		},
 	}}
+}
+
+// incompressible returns a random value of the size of payload. Redis compresses its snapshots, and would have almost nothing to read
+// if all values were equal.
+func incompressible() string {
+	b := make([]byte, len(payload))
+	_, _ = rand.Read(b) // it never fails
+	return string(b)
 }
 
 // restart returns the time from kill -9 to the server's first reply. It then checks that command replies with want.
