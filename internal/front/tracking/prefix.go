@@ -51,19 +51,25 @@ func (ps *prefixes) drop(t *Tracker) {
 }
 
 // match returns the prefixes that match any of the keys, in byte order. Each prefix lists its matching keys in their original order.
-func (ps *prefixes) match(keys []string) []matched {
+// It omits a prefix whose only tracker ignores the writer by.
+func (ps *prefixes) match(keys []string, by *Tracker) []matched {
 	if len(ps.byText) == 0 {
 		return nil
 	}
-	found := make(map[*prefix][]string)
+	var found map[*prefix][]string
 	for _, k := range keys {
 		for n := range ps.lengths {
 			if n > len(k) {
 				continue
 			}
-			if p := ps.byText[k[:n]]; p != nil {
-				found[p] = append(found[p], k)
+			p := ps.byText[k[:n]]
+			if p == nil || len(p.trackers) == 1 && p.trackers[0].ignores(by) {
+				continue
 			}
+			if found == nil {
+				found = make(map[*prefix][]string)
+			}
+			found[p] = append(found[p], k)
 		}
 	}
 	var all []matched

@@ -129,10 +129,10 @@ func (t *Table) Invalidate(keys []string, by *Tracker) {
 		}
 	}
 	slices.Sort(keys)
-	for _, m := range t.prefixes.match(slices.Compact(keys)) {
+	for _, m := range t.prefixes.match(slices.Compact(keys), by) {
 		i := Invalidation{Keys: m.keys}
 		for _, tr := range m.trackers {
-			if tr != by || !tr.noLoop {
+			if !tr.ignores(by) {
 				tr.to.Invalidate(&i)
 			}
 		}
@@ -145,7 +145,7 @@ func (t *Table) invalidateKey(e *entry, by *Tracker) {
 	i := Invalidation{Keys: []string{e.key}}
 	for _, tr := range e.trackers {
 		delete(tr.keys, e)
-		if tr != by || !tr.noLoop {
+		if !tr.ignores(by) {
 			tr.to.Invalidate(&i)
 		}
 	}

@@ -190,3 +190,12 @@ func BenchmarkInvalidate(b *testing.B) {
 		table.Invalidate(keys, nil)
 	}
 }
+
+func TestOwnWriteWithNoLoopDoesNotAllocate(t *testing.T) {
+	table, c := tracking.New(0), newClient()
+	table.Start(c.Tracker, tracking.Options{BCast: true, NoLoop: true})
+	keys := []string{"k"}
+	if n := testing.AllocsPerRun(10, func() { table.Invalidate(keys, c.Tracker) }); n > 0 {
+		t.Errorf("%v allocations", n)
+	}
+}

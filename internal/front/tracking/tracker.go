@@ -30,6 +30,9 @@ func NewTracker(to Receiver) *Tracker {
 	return &Tracker{to: to, keys: make(map[*entry]int), prefixes: make(map[*prefix]int)}
 }
 
+// ignores reports whether NOLOOP suppresses t's invalidations for a write by the client with the tracker by.
+func (t *Tracker) ignores(by *Tracker) bool { return t == by && t.noLoop }
+
 // Reader is a client whose reads may need to be tracked.
 type Reader interface {
 	// Tracker returns the client's tracker, or nil if it has none.
