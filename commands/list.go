@@ -256,6 +256,7 @@ func List() []*Command {
 		&xqRange,
 		&xqRedrive,
 		&xqRestore,
+		&xqAppend,
 		&xqResume,
 		&xqSchedule,
 		&xqScheduled,

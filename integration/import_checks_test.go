@@ -168,7 +168,7 @@ func TestImportOfCompressedValues(t *testing.T) {
 		return redis.call('expire', 'hash', 3600)`, 0)
 	mustDo(t, old, "SAVE")
 	prints(t, "4 of 4 keys", "import", "--from", dir, "--addr", p.Addr)
-	if calls := p.client().Info(t.Context(), "commandstats").Val(); !strings.Contains(calls, "cmdstat_renamenx:calls=4,") {
+	if calls := p.client().Info(t.Context(), "commandstats").Val(); !strings.Contains(calls, "cmdstat_renamenx:calls=4,") || strings.Contains(calls, "cmdstat_xadd:") {
 		t.Errorf("not all values came in pieces: %s", calls)
 	}
 	sameData(t, old, plainClient(t, p.Addr))

@@ -91,6 +91,12 @@ func (m *Measure) add(size int) {
 	m.Largest = max(m.Largest, int64(size))
 }
 
+func (m *Measure) merge(other Measure) {
+	m.Elements += other.Elements
+	m.Bytes += other.Bytes
+	m.Largest = max(m.Largest, other.Largest)
+}
+
 // Measure validates the whole value and returns its size. It needs memory for one element, plus 8 bytes per member or field, plus the
 // groups of a stream.
 func (k *FileKey) Measure() (m Measure, err error) {

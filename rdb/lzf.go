@@ -82,6 +82,17 @@ func (b blob) bytes() []byte {
 	return out
 }
 
+// appendStored appends the string in RDB format, without decompressing it.
+func (b blob) appendStored(to []byte) []byte {
+	if !b.compressed {
+		return AppendText(to, b.stored)
+	}
+	to = append(to, encoded<<6|encodedLZF)
+	to = appendLength(to, uint64(len(b.stored)))
+	to = appendLength(to, uint64(b.size))
+	return append(to, b.stored...)
+}
+
 // open returns a window at the start of the string.
 func (b blob) open() window {
 	if b.compressed {

@@ -29,6 +29,7 @@ type Remembered struct {
 type node struct {
 	first streams.ID
 	pack  blob
+	live  Measure // size of the live entries; set by scan
 }
 
 // Entry is one stream entry. Fields holds alternating names and values, and is valid only during the EachEntry callback.
@@ -77,6 +78,18 @@ func (s *Stream) EachEntry(fn func(Entry)) {
 			}
 		})
 	}
+}
+
+// FirstID returns the ID of the first live entry, or 0-0 if there is none.
+func (s *Stream) FirstID() (first streams.ID) {
+	for i := 0; i < len(s.nodes) && first.IsZero(); i++ {
+		s.nodes[i].each(func(e Entry) {
+			if first.IsZero() && !e.Deleted {
+				first = e.ID
+			}
+		})
+	}
+	return first
 }
 
 // stream reads a stream of the given type. The caller must validate the entries with isConsistent or correct.

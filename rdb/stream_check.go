@@ -15,14 +15,18 @@ type scanResult struct {
 }
 
 func (s *Stream) scan() (v scanResult) {
-	for _, n := range s.nodes {
-		f := n.each(v.add)
+	for i, n := range s.nodes {
+		var live Measure
+		f := n.each(func(e Entry) { v.add(e, &live) })
+		s.nodes[i].live = live
+		v.live.merge(live)
 		v.flaws = flaws{v.malformed || f.malformed, v.irregular || f.irregular, v.short || f.short}
 	}
 	return v
 }
 
-func (r *scanResult) add(e Entry) {
+// add checks the order of an entry, and counts it in live unless it is deleted.
+func (r *scanResult) add(e Entry, live *Measure) {
 	r.irregular = r.irregular || !r.last.Less(e.ID)
 	r.last = e.ID
 	if e.Deleted {
@@ -34,7 +38,7 @@ func (r *scanResult) add(e Entry) {
 	for _, field := range e.Fields {
 		size += len(field)
 	}
-	r.live.add(size)
+	live.add(size)
 }
 
 // isConsistent reports whether the counters and IDs of the stream are consistent with its entries.

@@ -145,7 +145,7 @@ func (l *Loader) putLarge(k *largeKey, entries *gob.Decoder) error {
 		return fmt.Errorf("key %q: %w", k.Name, err)
 	}
 	value.Database, value.Name = k.Database, []byte(k.Name)
-	return l.putPieces(&value, k.Deadline)
+	return l.putPieces(&value, measured{}, k.Deadline)
 }
 
 // putLargeStream writes a stream that is too large for one command. It adds the entries to a temporary key first, so that consumers,

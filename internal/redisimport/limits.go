@@ -89,9 +89,27 @@ func (l Limits) checkMemory(bytes int64) error {
 	return nil
 }
 
+// measured is the result of validating a value.
+type measured struct {
+	rdb.Measure
+	stream *rdb.Stream // nil for other types; kept because reading it again would decode every entry
+}
+
+func measureKey(k *rdb.FileKey) (measured, error) {
+	if k.Type() != rdb.StreamType {
+		m, err := k.Measure()
+		return measured{Measure: m}, err
+	}
+	stream, err := k.Stream()
+	if err != nil {
+		return measured{}, err
+	}
+	return measured{stream.Measure(), stream}, nil
+}
+
 // admission is the result of checking one key against the node's limits.
 type admission struct {
-	rdb.Measure
+	measured
 	memory      int64  // lower bound on the memory that the key needs
 	unsupported string // category under which the key is skipped; empty if it can be imported
 }
@@ -104,11 +122,11 @@ func (l Limits) admit(k *rdb.FileKey) (admission, error) {
 	if err := l.checkDatabase(k.Database); err != nil {
 		return admission{}, err
 	}
-	measure, err := k.Measure()
+	measure, err := measureKey(k)
 	if err != nil {
 		return admission{}, fmt.Errorf("key %.200q: %w", k.Name, err)
 	}
-	a := admission{Measure: measure, memory: int64(len(k.Name))}
+	a := admission{measured: measure, memory: int64(len(k.Name))}
 	if k.Type() != rdb.StreamType { // tiered storage can move entries to disk
 		a.memory += measure.Bytes
 	}

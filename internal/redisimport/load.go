@@ -31,7 +31,7 @@ func (n *Node) Check(c *Content, o FileOptions) error {
 }
 
 // eachWanted returns a key visitor that calls f for the keys to be imported.
-func (n *Node) eachWanted(ctx context.Context, o FileOptions, f func(*rdb.FileKey, rdb.Measure) error) func(*rdb.FileKey) error {
+func (n *Node) eachWanted(ctx context.Context, o FileOptions, f func(*rdb.FileKey, measured) error) func(*rdb.FileKey) error {
 	now := time.Now().UnixMilli()
 	return func(k *rdb.FileKey) error {
 		if !matches(o.Pattern, k) || k.Deadline != 0 && k.Deadline <= now {
@@ -44,7 +44,7 @@ func (n *Node) eachWanted(ctx context.Context, o FileOptions, f func(*rdb.FileKe
 		case err != nil || a.unsupported != "":
 			return err
 		}
-		return f(k, a.Measure)
+		return f(k, a.measured)
 	}
 }
 
@@ -54,7 +54,7 @@ func (n *Node) CheckKeys(ctx context.Context, parts []Part, o FileOptions) error
 		return nil
 	}
 	return n.withLoader(func(l *Loader) error {
-		_, err := each(parts, visitor{key: n.eachWanted(ctx, o, func(k *rdb.FileKey, _ rdb.Measure) error {
+		_, err := each(parts, visitor{key: n.eachWanted(ctx, o, func(k *rdb.FileKey, _ measured) error {
 			if err := l.use(k.Database); err != nil {
 				return err
 			}
@@ -79,7 +79,7 @@ func (n *Node) LoadKeys(ctx context.Context, parts []Part, o FileOptions) (writt
 	if err != nil {
 		return 0, err
 	}
-	v := visitor{key: n.eachWanted(ctx, o, func(k *rdb.FileKey, m rdb.Measure) error { return o.Scheduled.putWith(s.Loader, k, m) })}
+	v := visitor{key: n.eachWanted(ctx, o, func(k *rdb.FileKey, m measured) error { return o.Scheduled.putWith(s.Loader, k, m) })}
 	if o.Pattern == all {
 		v.afterKeys = func(file *rdb.FileReader) error { return n.loadCode(s.Loader, file) }
 	}
@@ -164,7 +164,7 @@ func (n *Node) replay(ctx context.Context, l *Loader, parts []Part, leaveOut boo
 			if err != nil || a.unsupported != "" {
 				return err
 			}
-			if err := l.putKey(k, a.Measure); err != nil {
+			if err := l.putKey(k, a.measured); err != nil {
 				return err
 			}
 			return context.Cause(ctx)

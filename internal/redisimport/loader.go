@@ -45,7 +45,7 @@ func (l *Loader) Put(database int, name string, deadline int64, value []byte) er
 }
 
 // putKey writes a key that was read from Redis.
-func (l *Loader) putKey(k *rdb.FileKey, m rdb.Measure) (err error) {
+func (l *Loader) putKey(k *rdb.FileKey, m measured) (err error) {
 	deadline := k.Deadline
 	if l.postponed != nil {
 		deadline, err = l.postponed.key(k)
@@ -55,7 +55,7 @@ func (l *Loader) putKey(k *rdb.FileKey, m rdb.Measure) (err error) {
 	}
 	switch {
 	case l.needsPieces(k, m):
-		return l.putPieces(k, deadline)
+		return l.putPieces(k, m, deadline)
 	case k.FieldsExpire():
 		l.payload, err = appendHash(l.payload[:0], k, m.Elements, l.postponed.field)
 		if err != nil {

@@ -23,13 +23,14 @@ const (
 )
 
 // needsPieces reports whether a value is too large for one RESTORE. A stream without entries can't be split.
-func (l *Loader) needsPieces(k *rdb.FileKey, m rdb.Measure) bool {
+func (l *Loader) needsPieces(k *rdb.FileKey, m measured) bool {
 	size := max(int64(k.Size()), m.Bytes+argumentOverhead*m.Elements)
 	return m.Elements > 0 && size > min(maxWhole, l.limits.Command-commandOverhead-int64(len(k.Name)))
 }
 
 // putPieces builds a large value in a temporary (staging) key and then renames that key, so that no client sees a partial value.
-func (l *Loader) putPieces(k *rdb.FileKey, deadline int64) error {
+// Only a stream needs m.
+func (l *Loader) putPieces(k *rdb.FileKey, m measured, deadline int64) error {
 	name := string(k.Name)
 	if skip, err := l.keepsExisting(k.Database, name); skip || err != nil {
 		return err
@@ -40,7 +41,7 @@ func (l *Loader) putPieces(k *rdb.FileKey, deadline int64) error {
 	}
 	switch k.Type() {
 	case rdb.StreamType:
-		err = s.putStream(k)
+		err = s.putStream(m.stream)
 	case rdb.String:
 		err = k.EachElement(s.appendText)
 	default:
@@ -192,30 +193,4 @@ func appendElement(c call, kind rdb.Type, e rdb.Element) call {
 		return append(c, e.Score, string(e.Name))
 	}
 	return append(c, string(e.Name))
-}
-
-// putStream writes the groups of a stream with RESTORE, and then adds its entries. The groups need RESTORE because no other command
-// can create a pending entry for a deleted entry.
-func (s *stagedKey) putStream(k *rdb.FileKey) error {
-	stream, err := k.Stream()
-	if err != nil {
-		return fmt.Errorf("key %.200q: %w", s.name, err)
-	}
-	err = s.add(call{"RESTORE", s.staging, 0, stream.GroupsPayload()})
-	w := newEntryWriter(s)
-	var id []byte
-	stream.EachEntry(func(e rdb.Entry) {
-		if err != nil || e.Deleted {
-			return
-		}
-		id = e.ID.AppendText(id[:0])
-		err = w.add(id, e.Fields)
-	})
-	if err == nil {
-		err = w.flush()
-	}
-	if err != nil {
-		return err
-	}
-	return s.send(call{"XSETID", s.staging, stream.LastID.String(), "ENTRIESADDED", stream.EntriesAdded, "MAXDELETEDID", stream.MaxDeletedID.String()})
 }

@@ -201,6 +201,18 @@ func (p *pipeline) wait() error { return p.waitFor(func() bool { return p.outsta
 
 // batch runs commands in a database and returns their replies. Error replies appear in the result as redis.Error values.
 func (p *pipeline) batch(database int, calls []call) ([]any, error) {
+	replies, err := p.startBatch(database, calls)
+	if err == nil {
+		err = p.wait()
+	}
+	if err != nil {
+		return nil, err
+	}
+	return replies, nil
+}
+
+// startBatch is like batch, but does not wait. The replies may be read only after wait has succeeded.
+func (p *pipeline) startBatch(database int, calls []call) ([]any, error) {
 	if err := p.use(database); err != nil {
 		return nil, err
 	}
@@ -217,10 +229,7 @@ func (p *pipeline) batch(database int, calls []call) ([]any, error) {
 			return nil, err
 		}
 	}
-	if err := p.wait(); err != nil {
-		return nil, err
-	}
-	return replies, nil
+	return replies, p.conn.flush()
 }
 
 // do runs one command in the current database. An error reply does not fail the pipeline.

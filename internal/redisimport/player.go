@@ -92,7 +92,7 @@ func (p *player) restore(c command) error {
 	if err != nil {
 		return err
 	}
-	measure, err := k.Measure()
+	measure, err := measureKey(&k)
 	if err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ func (s *Scheduled) Add(database int, args [][]byte) error {
 }
 
 // putWith writes a key and then its scheduled entries, unless the node keeps an existing key of that name. s may be nil.
-func (s *Scheduled) putWith(l *Loader, k *rdb.FileKey, m rdb.Measure) error {
+func (s *Scheduled) putWith(l *Loader, k *rdb.FileKey, m measured) error {
 	if s == nil || s.byStream[dbKey{k.Database, string(k.Name)}] == nil {
 		return l.putKey(k, m)
 	}

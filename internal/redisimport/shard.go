@@ -30,6 +30,7 @@ type shard struct {
 
 	hasExpireTime, hasFieldDeadlines bool              // the master supports PEXPIRETIME, HPEXPIRETIME
 	fenced                           bool              // the master rejects writes, and all its earlier writes have been replayed
+	quiet                            bool              // the master wrote nothing during the last readBoth
 	databases                        map[int]keyCounts // the master's key counts after its writes were stopped
 
 	keys    atomic.Int64 // snapshot keys loaded so far
@@ -94,7 +95,7 @@ func (s *shard) loadKey(k *rdb.FileKey, memory *atomic.Int64) error {
 		return err
 	}
 	s.keys.Add(1)
-	return s.node.putKey(k, a.Measure)
+	return s.node.putKey(k, a.measured)
 }
 
 // roundEvery is the pause between comparison rounds while following, so that many writes to one key cost one comparison.

@@ -53,6 +53,28 @@ func (s *shard) read(ctx context.Context, database int, reads []call, atomically
 	return r, s.replayTo(ctx, replication)
 }
 
+// readBoth is like read, and also reads the node at the master's offset. While the master is quiet, it reads both concurrently. If
+// anything had to be replayed after all, the node's replies are outdated, and it reads the node again.
+func (s *shard) readBoth(ctx context.Context, database int, onSource, onNode []call, atomically bool) (source sourceRead, node []any, err error) {
+	concurrent, position := s.quiet, s.reader.complete
+	if concurrent {
+		node, err = s.node.startBatch(database, onNode)
+		if err != nil {
+			return source, nil, err
+		}
+	}
+	source, err = s.read(ctx, database, onSource, atomically)
+	if err != nil {
+		return source, nil, err
+	}
+	s.quiet = s.reader.complete == position
+	if concurrent && s.quiet {
+		return source, node, s.node.wait()
+	}
+	node, err = s.node.batch(database, onNode)
+	return source, node, err
+}
+
 // checkReplies returns an error for an error reply that a retry would not fix.
 func checkReplies(replies []any) error {
 	for _, reply := range replies {

@@ -24,7 +24,7 @@ const (
 // verifier compares the keys of a master with the node, and recopies those that differ.
 //
 // The master changes while it is read. The verifier therefore reads keys together with the master's replication offset, replays up to
-// that offset, and only then reads the node. A small key that was written meanwhile remains unverified. A large key may be written
+// that offset, and reads the node in that state. A small key that was written meanwhile remains unverified. A large key may be written
 // continuously, so each of its pages is read in a transaction, at an exact offset.
 type verifier struct {
 	*changes
@@ -261,11 +261,7 @@ func (v *verifier) run(ctx context.Context, all []*comparison, atomically bool) 
 		onNode = append(append(onNode, call{"TYPE", c.name}, call{"PEXPIRETIME", c.name}), reads...)
 		ends[i] = len(onSource)
 	}
-	source, err := v.shard.read(ctx, all[0].database, onSource, atomically)
-	if err != nil {
-		return false, err
-	}
-	node, err := v.shard.node.batch(all[0].database, onNode)
+	source, node, err := v.shard.readBoth(ctx, all[0].database, onSource, onNode, atomically)
 	if err != nil {
 		return false, err
 	}
@@ -381,7 +377,7 @@ func (v *verifier) put(value *rdb.FileKey) error {
 		return err
 	}
 	if a.unsupported == "" {
-		return v.shard.node.putKey(value, a.Measure)
+		return v.shard.node.putKey(value, a.measured)
 	}
 	if _, err := v.shard.leaveOut(k, a.unsupported); err != nil {
 		return err
