@@ -4,7 +4,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io/fs"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -53,7 +56,7 @@ func tieredCases() []*testCase {
 	}, {
 		name: "tiered/point", title: "one random cold entry of a 1 GB stream, from the page cache, 50 connections, loaded with fsync no",
 		mode: never, rounds: 3, setup: fillCold, measure: tiered(tieredJob.readColdEntries),
-		metrics: []metric{{unit: "reads/s"}, cost("p50", "ms")},
+		metrics: []metric{{unit: "reads/s"}, cost("p50", "ms"), {name: "cached entries", unit: "reads/s"}},
 	}}
 	for _, c := range all {
 		all = append(all, withKvrocks(*c))
@@ -216,14 +219,14 @@ func (j tieredJob) writeCosts(s *streamSet, maxmemory int) ([]float64, error) {
 	return []float64{rejected, accepted / took, peakKiB * 1024 / 1e6, written / (accepted * randomBytes)}, errors.Join(err, failed, j.verifyLengths(s))
 }
 
-// stableDiskSpace returns the size of the data directory once it has been constant for the given time, or after six times that time.
+// stableDiskSpace returns the size of the data directory once it has been constant for the given time, or after 20 times that time.
 func (j tieredJob) stableDiskSpace(quiet time.Duration) float64 {
 	began := time.Now()
 	size, changed := directoryBytes(j.dir), began
 	if j.bench.scale < 0.01 { // a smoke test; other runs need the full time, because the servers' timers do not scale
 		return size
 	}
-	for time.Since(changed) < quiet && time.Since(began) < 6*quiet {
+	for time.Since(changed) < quiet && time.Since(began) < 20*quiet {
 		time.Sleep(250 * time.Millisecond)
 		if now := directoryBytes(j.dir); now != size {
 			size, changed = now, time.Now()
@@ -355,12 +358,33 @@ func fillCold(on *job) error {
 	return errors.Join(j.setStreamMemory(128<<20), j.fillUp(longStream, 0, j.scaled(coldEntries), randomValue), j.packAll())
 }
 
+// readColdEntries runs tiered/point. Reading only a few entries, which stay cached, shows what the client and the network allow.
 func (j tieredJob) readColdEntries() ([]float64, error) {
-	rate, latencies, err := j.randomRanges(j.scaled(100_000), func() ([]byte, int) {
-		id := strconv.Itoa(1+rand.IntN(j.scaled(coldEntries))) + "-1"
-		return load.Command("XRANGE", longStream, id, id), 1
+	if err := readFiles(j.dir); err != nil {
+		return nil, err
+	}
+	read := func(entries int) (float64, []float64, error) {
+		return j.randomRanges(j.scaled(100_000), func() ([]byte, int) {
+			id := strconv.Itoa(1+rand.IntN(entries)) + "-1"
+			return load.Command("XRANGE", longStream, id, id), 1
+		})
+	}
+	rate, latencies, err := read(j.scaled(coldEntries))
+	limit, _, failed := read(j.scaled(100))
+	return []float64{rate, median(latencies), limit}, errors.Join(err, failed)
+}
+
+// readFiles loads the files in a directory into the page cache. The server may delete some meanwhile.
+func readFiles(dir string) error {
+	return filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.Type().IsRegular() {
+			_, err = os.ReadFile(path)
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		return err
 	})
-	return []float64{rate, median(latencies)}, err
 }
 
 // scatteredIDs returns evenly spaced IDs from one third of the stream of fillCold.

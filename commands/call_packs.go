@@ -11,7 +11,9 @@ const (
 	// stepsPerPack is how much each pack (a block of stream entries on disk) that a script reads counts against its step limit. Cached
 	// packs cost the same, because all replicas must abort the script at the same step.
 	stepsPerPack  = 20_000
-	stepsPerBlock = stepsPerPack / blocksPerPack
+	stepsPerBlock = 1250
+	// maxTriedBytes limits what a read loads from the page cache while it holds the partition lock.
+	maxTriedBytes = 4 * BlockBytes
 	// maxFromPacks limits how many bytes of a reply may come from stream entries on disk, unless the reply is streamed in parts.
 	// Nothing else bounds such a reply, because the stream may be larger than memory.
 	maxFromPacks = 64 << 20
@@ -50,6 +52,7 @@ type packUse struct {
 	tolerant   bool              // a read error fails only the reply, not the command; see packWatcher.Tolerates
 	last       *streams.Pack     // the pack read most recently
 	steps      int               // script steps charged for the packs read so far
+	tried      int64             // bytes counted by loadOrAbort
 	replyBytes int               // bytes of the reply that came from packs
 	readErr    error             // set if entries of the reply could not be read
 }
@@ -70,9 +73,22 @@ func (w *packWatcher) EntersPack(p *streams.Pack, half streams.Half, waits bool)
 	switch {
 	case !waits:
 	case !w.packs.mayWait:
-		panic(wouldBlock{})
+		w.loadOrAbort(p, half)
 	case w.packs.waits != nil:
 		w.packs.waits(func() { _, _ = p.Load(half) }) // the error is ignored here, because the stream reports it when it reads the pack
+	}
+}
+
+// loadOrAbort loads a block for a read that must not wait. A few blocks from the page cache cost less than a retry on a view.
+func (w *packWatcher) loadOrAbort(p *streams.Pack, half streams.Half) {
+	at, ok := p.Place().(streams.SharedPlace)
+	if _, isBlock := p.Offset(); !ok || !isBlock {
+		panic(wouldBlock{})
+	}
+	w.packs.tried += max(p.Size(), BlockBytes)
+	if w.packs.tried > maxTriedBytes || !at.TryLoad(p, half) {
+		at.Expect(p, half) // only a few retries run at a time, which would leave the disk idle
+		panic(wouldBlock{})
 	}
 }
 

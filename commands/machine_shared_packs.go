@@ -19,8 +19,8 @@ const (
 
 	// LevelSharedPacks is the feature level of these commands.
 	LevelSharedPacks = 4
-	// BlockBytes is the usual size of a block.
-	BlockBytes    = 16 << 10
+	// BlockBytes is the size at which a block is closed. With the default chunks, it then has about 16 KiB.
+	BlockBytes    = 14 << 10
 	blocksPerPack = maxPackBytes / BlockBytes
 	// MaxPackRanges is the number of ranges that one command can process in a few milliseconds.
 	MaxPackRanges = 2048

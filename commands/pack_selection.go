@@ -14,8 +14,8 @@ const (
 	// maxTailBytes.
 	tailDivisor  = 8
 	maxTailBytes = 1 << 20
-	// sampledStreams is how many streams are compared to find the largest ones, or those that have been idle the longest.
-	sampledStreams = 3 * MaxPackRanges
+	// sampledStreams is how many streams are compared to find the largest ones, or at most to find the idlest.
+	sampledStreams = 2 * MaxPackRanges
 	// maxPackedAtOnce is approximately how many bytes one command moves to disk.
 	maxPackedAtOnce = packsAtOnce * maxPackBytes
 )
@@ -33,11 +33,16 @@ func (m *Machine) NextPacks(bytes int64) [][][]byte {
 		ranges = selectRanges(all, bytes, oldestEntries)
 	}
 	if shared && len(ranges) == 0 {
-		all := m.state.SampleRecent(sampledStreams)
+		all := m.state.SampleRecent(sampleSize(bytes, sums))
 		slices.SortFunc(all, func(a, b keyspace.Candidate) int { return cmp.Compare(b.Idle, a.Idle) })
-		ranges = selectRanges(all, bytes, allEntries)
+		ranges = selectRanges(all[:(len(all)+1)/2], bytes, allEntries)
 	}
 	return m.packCommands(ranges)
+}
+
+// sampleSize returns twice the number of average streams that hold so many bytes, within limits. Each costs a lookup under the lock.
+func sampleSize(bytes int64, sums keyspace.StreamSums) int {
+	return int(min(64+2*bytes*sums.Warm/max(sums.Recent, 1), sampledStreams))
 }
 
 // PackAll is like NextPacks, but selects any entries. The last chunk of each stream stays in memory, unless tails is set.

@@ -15,9 +15,12 @@ const (
 	peerDescriptors      = 32
 )
 
+// packDescriptors returns how many pack files stay open. They get none of the first 1024 descriptors.
+func packDescriptors(descriptors uint64) int { return int(min((max(descriptors, 1024)-1024)/64, 1024)) }
+
 // clientLimit returns how many clients a process can serve with the given descriptor limit.
 func clientLimit(descriptors uint64, partitions int, clustered bool) int {
-	reserve := ownDescriptors + partitionDescriptors*partitions
+	reserve := ownDescriptors + partitionDescriptors*partitions + packDescriptors(descriptors)
 	if clustered {
 		reserve += peerDescriptors
 	}

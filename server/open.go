@@ -146,6 +146,7 @@ func (n *Node) openPartitions() (err error) {
 // openFront creates the RESP server and the health checks.
 func (n *Node) openFront() (err error) {
 	n.lowerMaxClients()
+	n.disk.Packs.KeepOpen(packDescriptors(maxDescriptors()))
 	n.front, err = resp.NewServer(n.frontOptions(n.live.Config()), n.outside.Table, node{n}, n.partitions.Router, n.logger)
 	if err != nil {
 		return err

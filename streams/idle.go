@@ -25,8 +25,8 @@ func (i *Idle) Stream() *Stream {
 	return s
 }
 
-// Unshare separates a result of Idle.Stream from the Idle. Like Clone, it writes to what they share, so calls must not be concurrent.
-func (s *Stream) Unshare() { s.packs.packIndex = s.packs.packIndex.clone() }
+// Unshare separates a result of Idle.Stream from the Idle. Like Successor, it must be called only once for each Idle.
+func (s *Stream) Unshare() { s.packs.packIndex = s.packs.successor() }
 
 // Bytes returns the memory that i uses in addition to its own size.
 func (i *Idle) Bytes() int64 { return i.packs.memory() }
@@ -36,3 +36,6 @@ func (i *Idle) Packed() Packed { return i.packs.packed() }
 
 // EachPack is like Stream.EachPack.
 func (i *Idle) EachPack(fn func(Held) bool) { i.packs.eachHeld(fn) }
+
+// AppendPacks is like Stream.AppendPacks.
+func (i *Idle) AppendPacks(to []*Pack) []*Pack { return i.packs.appendPacks(to) }

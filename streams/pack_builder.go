@@ -54,7 +54,11 @@ func (b *PackBuilder) Rewrite(s *Stream, from, to ID) {
 
 // LoadPacks loads what Rewrite would, and changes nothing.
 func (s *Stream) LoadPacks(from, to ID) {
-	for _, r := range s.refsWithin(from, to) {
+	w, refs := walk{stream: s, from: from, to: to}, s.refsWithin(from, to)
+	for i, r := range refs {
+		if i%(bytesPerPack/bytesPerRead) == 0 && len(refs) > 1 {
+			w.prefetchFrom(r.first, prefetchDepth)
+		}
 		s.loadPack(r.target(), PackEntries)
 	}
 }

@@ -105,7 +105,8 @@ func framedParts(buf []byte, at, n int) (all, odd int) {
 // Open validates and decodes one of the two encodings that Halves returns, or the part of it that belongs to a block (see Cut). The
 // result aliases b.
 func (p *Pack) Open(half Half, b []byte) (*Opened, error) {
-	o := &Opened{pack: p, half: half}
+	chunks := int(min(1+p.size>>12, 64)) // by the default limits
+	o := &Opened{pack: p, half: half, chunks: make([]chunk, 0, chunks), starts: make([]int, 0, chunks)}
 	size := 0
 	for d := (decoder{buf: b}); d.off < len(b); {
 		block := d.bytes(d.uvarint())

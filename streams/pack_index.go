@@ -60,7 +60,8 @@ func (t *refTotals) part() Part { return Part{uint64(t.entries), t.bytes} }
 
 func (x *packIndex) memory() int64 { return x.olderMemory + x.newest.memory() }
 
-func (x *packIndex) clone() packIndex {
+// successor returns a copy that takes over the spare capacity.
+func (x *packIndex) successor() packIndex {
 	c := *x
 	if x.older != nil {
 		c.older = trees.Copy(x.older)
@@ -129,13 +130,13 @@ func (x *packIndex) descend(id ID, fn func(packRef) bool) {
 }
 
 func (x *packIndex) insert(r *packRef) {
-	switch end := len(x.newest.data); {
+	switch {
 	case x.refs == 0:
 		x.newest = newPage([]packRef{*r})
 	case r.first.Less(x.last):
 		x.edit(r.first, r)
 	case x.newest.len() < maxPageRefs:
-		x.newest = x.newest.spliced(end, end, r)
+		x.newest = x.newest.appended(r)
 	default:
 		x.addOlder(summarize(x.newest))
 		x.newest = newPage([]packRef{*r})
@@ -181,7 +182,7 @@ func (x *packIndex) edit(first ID, insert *packRef) {
 	case older == nil:
 		end, _ := trees.Of(x.older).Max()
 		x.removeOlder(end.olderPage)
-		x.newest = end.refPage
+		x.newest = end.clipped()
 	}
 }
 
@@ -196,13 +197,12 @@ func (x *packIndex) update(old, r *packRef) {
 	}
 	adjust(&x.refTotals, &x.last)
 	page, older := x.pageFor(old.first)
-	start := page.seek(old.first)
-	_, end := lengthPrefixed(page.data, start)
+	page = page.replaced(page.seek(old.first), r)
 	if older == nil {
-		x.newest = page.spliced(start, end, r)
+		x.newest = page
 		return
 	}
-	changed := &olderPage{page.spliced(start, end, r), older.last, older.refTotals}
+	changed := &olderPage{page, older.last, older.refTotals}
 	adjust(&changed.refTotals, &changed.last)
 	x.removeOlder(older)
 	x.addOlder(changed)

@@ -15,6 +15,8 @@ type SharedPlace interface {
 	// ExpectBlocks is like Expect for adjacent blocks of p. bounds holds the offset of each, and the end of the last one. It must not be
 	// retained.
 	ExpectBlocks(p *Pack, half Half, bounds []int64)
+	// TryLoad loads a block like Load if that needs no wait for the disk, and reports whether it has.
+	TryLoad(block *Pack, half Half) bool
 }
 
 // Shared reports whether the pack consists of blocks, which may belong to different streams.

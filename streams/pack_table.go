@@ -10,8 +10,11 @@ const blocksVersion = 2
 // A PackTable numbers the shared packs of one snapshot, which describes each of them only where it is first used. The same table must
 // be used for all streams of a snapshot, in order, either to write or to read them. The zero value is an empty table.
 type PackTable struct {
-	packs     []*Pack
-	positions map[packIdentity]int // only for writing
+	packs []*Pack
+	// For writing. A pack has several Pack values if partitions have restored it separately.
+	positions  map[*Pack]int
+	identities map[packIdentity]int
+	buf        []byte
 }
 
 type packIdentity struct {
@@ -21,34 +24,32 @@ type packIdentity struct {
 
 // ForEachPiece is like Stream.ForEachPiece, but one call of pack may cover several blocks.
 func (t *PackTable) ForEachPiece(s *Stream, chunk, pack func([]byte) error) (err error) {
-	var b []byte
-	blocks := make([]packRef, 0, maxPageRefs)
+	blocks, base := 0, uint64(0) // of the record in t.buf
 	flush := func() {
-		if err == nil && len(blocks) > 0 {
-			b = t.appendBlocks(b[:0], blocks)
-			err = pack(b)
+		if err == nil && blocks > 0 {
+			err = pack(t.buf)
 		}
-		blocks = blocks[:0]
+		blocks, base = 0, 0
 	}
 	c := s.head()
 	chunksUpTo := func(id ID) {
 		for ; err == nil && c != nil && !id.Less(c.first); c = s.after(c) {
-			b = c.appendBlock(b[:0])
-			err = chunk(b)
+			t.buf = c.appendBlock(t.buf[:0])
+			err = chunk(t.buf)
 		}
 	}
 	if s.packs != nil {
 		s.packs.ascend(MinID, func(r packRef) bool {
-			if !r.pack.shared || len(blocks) == maxPageRefs || c != nil && c.first.Less(r.first) {
+			if blocks == 0 || !r.pack.shared || blocks == maxPageRefs || c != nil && c.first.Less(r.first) {
 				flush()
 				chunksUpTo(r.first)
+				t.buf = append(t.buf[:0], blocksVersion)
 			}
 			if r.pack.shared {
-				blocks = blocks[:len(blocks)+1]
-				blocks[len(blocks)-1] = r
+				t.buf = r.appendTo(t.appendPack(t.buf, r.pack), base, 0)
+				blocks, base = blocks+1, r.last.Ms
 			} else if err == nil {
-				b = r.appendUnshared(b[:0])
-				err = pack(b)
+				err = pack(r.appendUnshared(t.buf[:0]))
 			}
 			return err == nil
 		})
@@ -58,24 +59,21 @@ func (t *PackTable) ForEachPiece(s *Stream, chunk, pack func([]byte) error) (err
 	return err
 }
 
-func (t *PackTable) appendBlocks(b []byte, refs []packRef) []byte {
+// appendPack appends the position of a pack, or its description if it is new.
+func (t *PackTable) appendPack(b []byte, p *Pack) []byte {
+	if at := t.positions[p]; at > 0 {
+		return binary.AppendUvarint(b, uint64(at))
+	}
 	if t.positions == nil {
-		t.positions = map[packIdentity]int{}
+		t.positions, t.identities = map[*Pack]int{}, map[packIdentity]int{}
 	}
-	b = append(b, blocksVersion)
-	base := uint64(0)
-	for i := range refs {
-		r := &refs[i]
-		id := packIdentity{r.pack.number, r.pack.Hash()}
-		if at, known := t.positions[id]; known {
-			b = binary.AppendUvarint(b, uint64(at))
-		} else {
-			t.positions[id] = len(t.positions) + 1
-			b = binary.AppendUvarint(r.pack.appendName(append(b, 0)), uint64(r.pack.size))
-		}
-		b = r.appendTo(b, base, 0)
-		base = r.last.Ms
+	id := packIdentity{p.number, p.Hash()}
+	b = binary.AppendUvarint(b, uint64(t.identities[id]))
+	if t.identities[id] == 0 {
+		t.identities[id] = len(t.identities) + 1
+		b = binary.AppendUvarint(p.appendName(b), uint64(p.size))
 	}
+	t.positions[p] = t.identities[id]
 	return b
 }
 

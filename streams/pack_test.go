@@ -37,6 +37,7 @@ func (f *fakePlace) Load(p *streams.Pack, half streams.Half) (*streams.Opened, e
 }
 
 func (f *fakePlace) Block(int64) streams.Place                       { return f }
+func (*fakePlace) TryLoad(*streams.Pack, streams.Half) bool          { return false }
 func (*fakePlace) ExpectBlocks(*streams.Pack, streams.Half, []int64) {}
 
 type fakeStore struct {

@@ -1,5 +1,7 @@
 package streams
 
+import "github.com/millrace-io/millrace/internal/state/trees"
+
 // watchedPacks are the packs of a stream that has at least one.
 type watchedPacks struct {
 	packIndex
@@ -11,7 +13,9 @@ func (w *watchedPacks) clone() *watchedPacks {
 	if w == nil {
 		return nil
 	}
-	return &watchedPacks{packIndex: w.packIndex.clone()}
+	c := &watchedPacks{packIndex: w.successor()}
+	c.newest = c.newest.clipped()
+	return c
 }
 
 // Packed holds the totals of a set of packs. Each block of a shared pack counts as a pack.
@@ -61,6 +65,24 @@ func (s *Stream) EachPack(fn func(Held) bool) {
 	if s.packs != nil {
 		s.packs.eachHeld(fn)
 	}
+}
+
+// AppendPacks appends the packs of the stream, some of them repeatedly. It is much faster than EachPack.
+func (s *Stream) AppendPacks(to []*Pack) []*Pack {
+	if s.packs == nil {
+		return to
+	}
+	return s.packs.appendPacks(to)
+}
+
+func (x *packIndex) appendPacks(to []*Pack) []*Pack {
+	if x.older != nil {
+		trees.Of(x.older).Scan(func(p pageItem) bool {
+			to = append(to, p.packs...)
+			return true
+		})
+	}
+	return append(to, x.newest.packs...)
 }
 
 func (x *packIndex) eachHeld(fn func(Held) bool) {

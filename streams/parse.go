@@ -46,7 +46,9 @@ func ParseID(b []byte, missingSeq uint64) (ID, bool) {
 
 // parseNumber reads an unsigned decimal of 64 bits. It returns false for any other text.
 func parseNumber(b []byte) (uint64, bool) {
-	b = bytes.TrimLeft(b, " \t\n\v\f\r")
+	if len(b) > 0 && b[0] <= ' ' {
+		b = bytes.TrimLeft(b, " \t\n\v\f\r")
+	}
 	if len(b) > 0 && b[0] == '+' {
 		b = b[1:]
 	}

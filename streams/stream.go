@@ -62,6 +62,9 @@ func (s *Stream) Clone() *Stream {
 func (s *Stream) Successor() *Stream {
 	c := s.Clone()
 	c.tail.buf = s.tail.buf
+	if s.packs != nil {
+		c.packs.newest = s.packs.newest
+	}
 	return c
 }
 

@@ -46,6 +46,7 @@ func (f *packFile) Block(offset int64) streams.Place {
 	return f.blocks[offset]
 }
 
+func (f *packFile) TryLoad(*streams.Pack, streams.Half) bool          { return false }
 func (f *packFile) ExpectBlocks(*streams.Pack, streams.Half, []int64) {}
 
 func (f *packFile) InMemory(half streams.Half) *streams.Opened { return f.opened[half] }

@@ -49,7 +49,7 @@ func (p *Packer) reclaims() bool {
 		return false
 	}
 	since := time.Since(time.Unix(0, p.progress.Load()))
-	return p.store.Unwritten() > 0 || since < reclaimDelay || since < snapshotDelay && p.o.Node.Snapshotting()
+	return p.store.Unwritten() > 0 || p.merging.Load() || since < reclaimDelay || since < snapshotDelay && p.o.Node.Snapshotting()
 }
 
 func (p *Packer) noteProgress() { p.progress.Store(time.Now().UnixNano()) }

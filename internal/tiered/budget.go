@@ -24,13 +24,17 @@ const (
 	minBudget = 1 << 20
 	// unpackedOverhead is approximately how much more memory a block needs than its size.
 	unpackedOverhead = 256
+	// The approximate memory of an idle stream, and of the reference to a block.
+	idleBytes = 400
+	refBytes  = 24
 	// maxBehind is how many bytes above stream-memory may wait to be written before compression is turned off.
 	maxBehind = 64 << 20
 )
 
-// budgetOf returns the memory budget for recent stream entries and the cache. other is the memory used by the rest of the state. If
-// stream-memory is "all", it returns the budget for "auto" and true.
-func budgetOf(c *config.Config, other int64) (bytes int64, all bool) {
+// budgetOf returns the memory budget for recent stream entries and the cache. other is the memory used by the rest of the state. index
+// is the part of that for cold streams. It counts twice, as it is costly for the garbage collector. If stream-memory is "all", it returns
+// the budget for "auto" and true.
+func budgetOf(c *config.Config, other, index int64) (bytes int64, all bool) {
 	bytes = c.StreamMemoryBytes()
 	if bytes > 0 {
 		return bytes, false
@@ -42,7 +46,7 @@ func budgetOf(c *config.Config, other int64) (bytes int64, all bool) {
 		available = c.MaxMemory / 2
 	}
 	least := min(available/8, (memoryLimit(c)-other-other/8-processBytes)/2)
-	return max(available-other-processBytes/2, least, minBudget), c.StreamMemory == config.StreamMemoryAll
+	return max(available-other-index-processBytes/2, least, minBudget), c.StreamMemory == config.StreamMemoryAll
 }
 
 // fitsIntoMemory reports whether a state of that size leaves the node enough headroom.
@@ -78,7 +82,7 @@ func (p *Packer) movable(sums keyspace.StreamSums) int64 {
 // updateBudget computes the memory budget for stream entries, and sets the store's cache size and write throttling accordingly.
 func (p *Packer) updateBudget(sums keyspace.StreamSums, now time.Time) (budget int64) {
 	c := p.o.Live.Config()
-	budget, all := budgetOf(c, p.o.Node.Dataset()-p.movable(sums))
+	budget, all := budgetOf(c, p.o.Node.Dataset()-p.movable(sums), sums.Cold*idleBytes+sums.Blocks*refBytes)
 	p.store.SetCache(budget / cachePart)
 	pace, over := Gentle, p.movable(sums)+p.store.Unwritten()-budget
 	// Only what this node can write counts. The leader of another partition may have a larger budget.

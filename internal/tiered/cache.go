@@ -136,6 +136,19 @@ func (c *cache) load(wanted *item, read func([]*item)) (*streams.Opened, error) 
 	return it.opened, it.err
 }
 
+// add adds a loaded item, unless another goroutine has reserved or added it.
+func (c *cache) add(it *item) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.items[it.half] != nil {
+		return false
+	}
+	c.items[it.half] = it
+	c.moveLocked(it, &c.kept)
+	c.shrinkLocked()
+	return true
+}
+
 // expect reserves the missing ones of some items, and sends their load to a queue, unless that is full. There must be no other sender.
 func (c *cache) expect(items []*item, read func([]*item), queue chan<- func()) {
 	c.mu.Lock()

@@ -14,7 +14,7 @@ import (
 
 const (
 	// loaders is the number of read-ahead goroutines, and maxExpected the capacity of their queue.
-	loaders     = 2
+	loaders     = 8
 	maxExpected = 64
 )
 
@@ -44,17 +44,27 @@ func (l location) Load(p *streams.Pack, is streams.Half) (*streams.Opened, error
 	return l.store.cache.load(&item{half: l.half(is), pack: p}, l.readItems)
 }
 
+// TryLoad implements streams.SharedPlace.
+func (l location) TryLoad(block *streams.Pack, is streams.Half) bool {
+	it := &item{half: l.half(is), pack: block}
+	if is != streams.PackEntries || !readRange([]*item{it}, l.record.CachedRange) || it.err != nil {
+		return false
+	}
+	l.store.reads.Add(1)
+	return l.store.cache.add(it)
+}
+
 // readItems reads the same half of the pack, or of some of its blocks in ascending order.
 func (l location) readItems(items []*item) {
 	l.store.reads.Add(1)
 	_, isBlock := items[0].pack.Offset()
 	byRange := isBlock && items[0].is == streams.PackEntries
-	if byRange && l.readRange(items) {
+	if byRange && readRange(items, l.record.Range) {
 		return
 	}
 	whole, err := l.read(items[0].is)
 	for i, it := range items {
-		if err != nil && byRange && l.readRange(items[i:i+1]) {
+		if err != nil && byRange && readRange(items[i:i+1], l.record.Range) {
 			continue // the damage is elsewhere in the pack
 		}
 		b, cutErr := it.pack.Cut(it.is, whole)
@@ -66,9 +76,9 @@ func (l location) readItems(items []*item) {
 }
 
 // readRange reads the entries of blocks from the local file, and reports whether it could.
-func (l location) readRange(items []*item) bool {
+func readRange(items []*item, read func(offset, n int64) ([]byte, error)) bool {
 	start, last := items[0].offset, items[len(items)-1]
-	all, err := l.record.Range(start, last.offset+last.pack.Size()-start)
+	all, err := read(start, last.offset+last.pack.Size()-start)
 	if err != nil {
 		return false
 	}

@@ -81,6 +81,7 @@ type Packer struct {
 
 	// See backpressure.go.
 	throttled atomic.Bool  // writes may have to wait
+	merging   atomic.Bool  // blocks are being merged to free memory
 	farBehind atomic.Bool  // the entries in memory exceed the budget by far
 	progress  atomic.Int64 // when entries last moved or began to move to disk, in Unix ns
 	cause     atomic.Pointer[string]

@@ -11,18 +11,15 @@ import (
 )
 
 const (
-	// A pass visits every key. After one that finds nothing, the next follows after passEvery, or after passShare times its duration.
+	// A pass visits every key. The next follows after passShare times its duration, or after passEvery if it is urgent.
 	passEvery = 5 * time.Second
 	passShare = 50
 	// The share of the packs that may be garbage. Tolerating more while entries move to disk keeps the write amplification low.
 	busyGarbage  = 1.0 / 2
 	quietGarbage = 1.0 / 8
-	// A stream's consecutive small blocks are merged when there are manyBlocks. fewBlocks suffice when the references to all blocks, of
-	// about refBytes each, use more than 1/indexPart of the memory.
+	// A stream's consecutive small blocks are merged when there are manyBlocks. fewBlocks suffice when memory is short.
 	manyBlocks = 64
 	fewBlocks  = 4
-	refBytes   = 24
-	indexPart  = 4
 	// rewrittenAtOnce is the approximate number of bytes that one log entry reads from packs.
 	rewrittenAtOnce = 4 << 20
 )
@@ -30,56 +27,84 @@ const (
 // rewriter moves entries out of their packs: to reclaim disk space, to merge small blocks, or back to memory.
 type rewriter struct {
 	*Packer
-	applied uint64 // the sum of the replicas' log indexes at the last pass
-	packed  int64  // Packer.packed then
-	settled bool   // the last pass was quiet and found nothing
-	next    time.Time
+	packed   int64     // Packer.packed at the last poll
+	packedAt time.Time // when that last changed
+	last     passResult
+}
+
+// conditions determine the plan of a pass.
+type conditions struct {
+	applied    uint64 // the sum of the replicas' log indexes
+	bytes      int64  // StreamSums.PackSize
+	quiet      bool   // no entries have moved to disk lately
+	fragmented bool   // memory is short, and merging blocks may help
+	unpacks    bool
+}
+
+type passResult struct {
+	conditions
+	planned, rewritten bool
+	ended              time.Time
+	pause              time.Duration
 }
 
 func (w *rewriter) run(ctx context.Context) {
-	for more := false; more || syncx.Sleep(ctx, pollSeldom); {
-		more = w.due() && w.pass(ctx)
+	for syncx.Sleep(ctx, pollSeldom) {
+		now := w.conditions()
+		w.merging.Store(now.fragmented && (w.last.rewritten || !w.last.fragmented))
+		if now.bytes > 0 && w.due(now) {
+			w.last = w.pass(ctx, now)
+		}
 	}
 }
 
-func (w *rewriter) due() bool {
-	applied := uint64(0)
+func (w *rewriter) conditions() conditions {
+	if packed := w.Packer.packed(); packed != w.packed {
+		w.packed, w.packedAt = packed, time.Now()
+	}
+	sums := w.sums()
+	c := conditions{bytes: sums.PackSize, quiet: time.Since(w.packedAt) > passEvery, unpacks: w.unpacks.Load()}
+	c.fragmented = sums.Blocks >= fewBlocks*sums.Cold && sums.PackSize < sums.Blocks*smallBlock &&
+		w.o.Node.Dataset()-sums.Recent > memoryLimit(w.o.Live.Config())/2-processBytes/2
 	for _, r := range w.all() {
-		applied += r.partition.Applied()
+		c.applied += r.partition.Applied()
 	}
-	if w.sums().Packs == 0 || time.Now().Before(w.next) || w.settled && applied == w.applied && !w.unpacks.Load() {
-		return false
-	}
-	w.applied = applied
-	return true
+	return c
 }
 
-// pass plans and executes the rewrites that are due, and reports whether it has rewritten anything.
-func (w *rewriter) pass(ctx context.Context) (more bool) {
-	if w.store.Flush() != nil { // a pack that is written has its hash
+func (w *rewriter) due(now conditions) bool {
+	last, since := &w.last, time.Since(w.last.ended)
+	switch {
+	case now == last.conditions && !last.planned:
 		return false
+	case w.merging.Load(), now.unpacks && (last.rewritten || !last.unpacks), since >= last.pause:
+		return true
 	}
-	began, packed := time.Now(), w.Packer.packed()
-	quiet := packed == w.packed
+	urgent := now.bytes < last.bytes/8*7 || now.quiet && !last.quiet && w.unused.slack.Load() > now.bytes/8
+	return urgent && since >= passEvery
+}
+
+// pass plans and executes the rewrites that are due.
+func (w *rewriter) pass(ctx context.Context, now conditions) passResult {
+	began := time.Now()
 	level, _ := w.o.Node.Levels()
-	toMemory := w.unpacks.Load() || level < commands.LevelSharedPacks
-	plans := w.plan(quiet, toMemory)
-	pause := max(passEvery, passShare*time.Since(began))
-	w.packed, w.settled = packed, quiet
+	toMemory := now.unpacks || level < commands.LevelSharedPacks
+	plans := w.plan(now, toMemory)
+	planning := time.Since(began)
+	result := passResult{conditions: now, pause: max(passEvery, passShare*planning)}
 	for r, plan := range plans {
-		w.settled = w.settled && len(plan) == 0
+		result.planned = result.planned || len(plan) > 0
 		for len(plan) > 0 && ctx.Err() == nil && (toMemory || w.mayRewrite()) {
 			var done bool
 			plan, done = w.rewrite(ctx, r, plan, toMemory)
-			more = more || done
+			result.rewritten = result.rewritten || done
 		}
 	}
-	// Deletions make more packs sparse all the time, so only a backlog justifies another pass at once.
-	more = more && (w.unpacks.Load() || time.Since(began) > passEvery)
-	if !more {
-		w.next = time.Now().Add(pause)
+	result.ended = time.Now()
+	if result.rewritten && time.Since(began) > 2*planning { // there may be a backlog
+		result.pause = 0
 	}
-	return more
+	return result
 }
 
 // mayRewrite allows rewriting to use half of the log's reserve, because a full disk could not be freed otherwise.
@@ -89,7 +114,7 @@ func (w *rewriter) mayRewrite() bool {
 }
 
 // plan returns the ranges to rewrite in each partition that this node leads.
-func (w *rewriter) plan(quiet, toMemory bool) map[*Replica][]plannedRange {
+func (w *rewriter) plan(now conditions, toMemory bool) map[*Replica][]plannedRange {
 	used, views := usage{}, map[*Replica]*keyspace.View{}
 	for _, r := range w.all() {
 		if r.Sums().Packs == 0 {
@@ -103,17 +128,17 @@ func (w *rewriter) plan(quiet, toMemory bool) map[*Replica][]plannedRange {
 	}
 	w.unused.slack.Store(used.slack())
 	garbage, minBlocks, maxBlocks := busyGarbage, manyBlocks, commands.MaxPackRanges
-	if quiet {
+	if now.quiet {
 		garbage = quietGarbage
 	}
-	if w.sums().Blocks*refBytes > memoryLimit(w.o.Live.Config())/indexPart {
+	if now.fragmented {
 		minBlocks = fewBlocks
 	}
 	if toMemory {
 		maxBlocks = 1
 	}
-	all := toMemory && w.unpacks.Load()
-	wanted := func(h streams.Held) bool { return all || used[keyOf(h.Pack)].sparse }
+	all := now.unpacks
+	wanted := func(h streams.Held) bool { return all || used[h.Number()].sparse }
 	small := func(h streams.Held) bool { return h.Occupied < smallBlock && !wanted(h) }
 	any, plans := all || used.markSparse(garbage), map[*Replica][]plannedRange{}
 	for r, v := range views {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
-	"github.com/millrace-io/millrace/storage/packs"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -28,14 +27,14 @@ type packUsage struct {
 	sparse                 bool // it is to be rewritten
 }
 
-type usage map[packs.Key]*packUsage
+type usage map[streams.PackNumber]*packUsage
 
 func (u usage) count(v *keyspace.View, led bool) {
 	v.EachPack(func(_ keyspace.StreamName, h streams.Held) bool {
-		one := u[keyOf(h.Pack)]
+		one := u[h.Number()]
 		if one == nil {
 			one = &packUsage{size: h.Size()}
-			u[keyOf(h.Pack)] = one
+			u[h.Number()] = one
 		}
 		one.occupied += h.Occupied
 		one.needed += h.Needed

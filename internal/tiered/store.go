@@ -75,6 +75,9 @@ func open(store func(vfs.FS, string) (*packs.Store, error), fs vfs.FS, dir strin
 	return s, nil
 }
 
+// KeepOpen sets how many pack files may stay open between reads. The default is none.
+func (s *Store) KeepOpen(files int) { s.files.KeepOpen(files) }
+
 // Close closes the store. Run must have returned.
 func (s *Store) Close() error { return s.files.Close() }
 
@@ -163,14 +166,9 @@ func (s *Store) NamesOf(v *keyspace.View) (names Names, err error) {
 	if err := s.Flush(); err != nil {
 		return nil, err
 	}
-	seen := map[*streams.Pack]bool{}
-	v.EachPack(func(_ keyspace.StreamName, h streams.Held) bool {
-		if !seen[h.Pack] {
-			seen[h.Pack] = true
-			names = names.With(h.Pack)
-		}
-		return true
-	})
+	for _, p := range v.Packs() {
+		names = names.With(p)
+	}
 	return names, nil
 }
 

@@ -3,6 +3,7 @@ package tiered
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 
 	"github.com/millrace-io/millrace/internal/state/decode"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -39,19 +40,16 @@ func AppendPack(b []byte, p *streams.Pack) ([]byte, error) {
 // it is called first with the pack's name (its encoded key), and returns true to skip the pack because a reference suffices.
 func WritePacks(state *keyspace.View, named func(name []byte) bool, write func(pack []byte) error) (err error) {
 	var b []byte
-	written := map[streams.PackNumber]bool{}
-	state.EachPack(func(_ keyspace.StreamName, h streams.Held) bool {
-		again := written[h.Number()]
-		written[h.Number()] = true
-		if again || named != nil && named(keyOf(h.Pack).Append(nil)) {
-			return true
+	all := slices.CompactFunc(state.Packs(), func(a, b *streams.Pack) bool { return keyOf(a) == keyOf(b) })
+	for i := 0; i < len(all) && err == nil; i++ {
+		if named != nil && named(keyOf(all[i]).Append(nil)) {
+			continue
 		}
-		b, err = AppendPack(b[:0], h.Pack)
+		b, err = AppendPack(b[:0], all[i])
 		if err == nil {
 			err = write(b)
 		}
-		return err == nil
-	})
+	}
 	return err
 }
 

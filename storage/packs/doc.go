@@ -37,7 +37,7 @@
 //	head     index (8), group (4) and count (4) of the pack's number, XXH3-128 of its entries (16), its caller-defined
 //	         size (8), and the lengths of the parts with its IDs (8) and its entries (8)
 //
-// From feature level 4, entries are stored as frames of 16 KiB, which can be read and verified separately:
+// From feature level 4, entries are stored as frames of 8 KiB, which can be read and verified separately:
 //
 //	frames   the uncompressed length (8); for each frame its stored length (2) and CRC32C (4); the CRC32C (4) of the pack's
 //	         key and of the part up to here; then the frames. A frame is an S2 block if it is shorter than its content.

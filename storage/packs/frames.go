@@ -1,21 +1,25 @@
 package packs
 
 import (
+	"bytes"
 	"errors"
 	"hash/crc32"
+	"io"
 	"slices"
 
 	"github.com/klauspost/compress/s2"
+
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 const (
 	// frameBytes is the uncompressed size of each frame but the last.
-	frameBytes = 16 << 10
+	frameBytes = 8 << 10
 	// frameHeadBytes is the size of the codec byte and the total length, and frameRowBytes that of a frame's length and checksum.
 	frameHeadBytes = 1 + 8
 	frameRowBytes  = 2 + 4
 	// probeEvery is how often compression is tried again after it has failed.
-	probeEvery = 8
+	probeEvery = 16
 )
 
 var errFrames = errors.New("malformed frames")
@@ -82,11 +86,12 @@ func decodeFrames(part []byte) ([]byte, error) {
 }
 
 // extract returns n uncompressed bytes at an offset. frames begins with the frame that contains the offset.
-func (t frameTable) extract(frames []byte, offset, n int64) (out []byte, err error) {
+func (t frameTable) extract(frames []byte, offset, n int64) (_ []byte, err error) {
 	scratch := buffers.Get().(*[]byte)
-	defer buffers.Put(scratch)
-	out = make([]byte, 0, n)
-	for i := offset / frameBytes; int64(len(out)) < n; i++ {
+	defer putBuffer(scratch)
+	*scratch = slices.Grow((*scratch)[:0], int(n)+2*frameBytes)
+	parts, free := make([][]byte, 0, 4), (*scratch)[:cap(*scratch)]
+	for i := offset / frameBytes; i*frameBytes < offset+n; i++ {
 		start := i * frameBytes
 		frame, size := frames[:min(int(t.stored(i, i+1)), len(frames))], int(min(frameBytes, t.size()-start))
 		frames = frames[len(frame):]
@@ -94,41 +99,77 @@ func (t frameTable) extract(frames []byte, offset, n int64) (out []byte, err err
 			return nil, errors.New("checksum mismatch")
 		}
 		if len(frame) != size {
-			*scratch = slices.Grow((*scratch)[:0], frameBytes)
-			frame, err = s2.Decode((*scratch)[:frameBytes], frame)
+			frame, err = s2.Decode(free[:size:size], frame)
+			free = free[size:]
 		}
 		if err != nil || len(frame) != size {
 			return nil, errFrames
 		}
-		out = append(out, frame[max(offset-start, 0):min(offset+n-start, int64(size))]...)
+		parts = append(parts, frame[max(offset-start, 0):min(offset+n-start, int64(size))])
 	}
-	return out, nil
+	return bytes.Join(parts, nil), nil // unlike make, this does not zero the memory first
 }
 
 // Range reads a part of the entries of a pack that was added with frames. That takes one read, and another one in the first call for
 // the pack.
 func (r *Record) Range(offset, n int64) (b []byte, err error) {
+	if b, ok := r.keptRange(func(f vfs.File) io.ReaderAt { return f }, offset, n); ok {
+		return b, nil
+	}
 	err = r.read(func(from *reader, at *location) error {
-		table, err := r.frameTable(from, at)
-		if err != nil {
-			return err
+		b, err = r.readRange(from, at, offset, n)
+		if f := at.file; err == nil && f.removed == nil {
+			f.open.keep(f)
 		}
-		if offset+n > r.size {
-			return from.damage(at.entriesAt(), "the pack is shorter than the state expects")
-		}
-		first, end := offset/frameBytes, (offset+n+frameBytes-1)/frameBytes
-		start := at.entriesAt() + int64(len(table)) + table.stored(0, first)
-		frames, err := from.bytes(start, table.stored(first, end))
-		if err != nil {
-			return err
-		}
-		b, err = table.extract(frames, offset, n)
-		if err != nil {
-			return from.damage(start, err.Error())
-		}
-		return nil
+		return err
 	})
 	return b, err
+}
+
+// CachedRange is like Range, but fails rather than wait for the disk.
+func (r *Record) CachedRange(offset, n int64) ([]byte, error) {
+	if b, ok := r.keptRange(vfs.Cached, offset, n); ok {
+		return b, nil
+	}
+	return nil, vfs.ErrNotCached
+}
+
+// keptRange reads a range if the file is kept open.
+func (r *Record) keptRange(through func(vfs.File) io.ReaderAt, offset, n int64) (b []byte, ok bool) {
+	at := r.at.Load()
+	if at == nil {
+		return nil, false
+	}
+	open := at.file.kept.Load()
+	if open == nil {
+		return nil, false
+	}
+	err := at.file.readFrom(through(*open), func(from *reader) (err error) {
+		b, err = r.readRange(from, at, offset, n)
+		return err
+	})
+	return b, err == nil
+}
+
+func (r *Record) readRange(from *reader, at *location, offset, n int64) ([]byte, error) {
+	table, err := r.frameTable(from, at)
+	if err != nil {
+		return nil, err
+	}
+	if offset+n > r.size {
+		return nil, from.damage(at.entriesAt(), "the pack is shorter than the state expects")
+	}
+	first, end := offset/frameBytes, (offset+n+frameBytes-1)/frameBytes
+	start := at.entriesAt() + int64(len(table)) + table.stored(0, first)
+	frames, err := from.bytes(start, table.stored(first, end))
+	if err != nil {
+		return nil, err
+	}
+	b, err := table.extract(frames, offset, n)
+	if err != nil {
+		return nil, from.damage(start, err.Error())
+	}
+	return b, nil
 }
 
 func (r *Record) frameTable(from *reader, at *location) (frameTable, error) {

@@ -12,7 +12,7 @@ import (
 	"github.com/millrace-io/millrace/storage/packs"
 )
 
-const frameBytes = 16 << 10
+const frameBytes = 8 << 10
 
 // framed has two frames that can be compressed, and a short one that cannot.
 func framed() packs.Pack {
@@ -43,6 +43,7 @@ func TestRangesOfFrames(t *testing.T) {
 	bounds := []int64{0, 1, frameBytes - 1, frameBytes, frameBytes + 1, 2 * frameBytes, p.Size - 1, p.Size}
 	for _, file := range [][]byte{released, framedFile(t)} {
 		s := open(t, withFile(t, file))
+		s.KeepOpen(1)
 		must(t, errors.Join(corruptions(s)...))
 		for i, from := range bounds {
 			for _, to := range bounds[i+1:] {

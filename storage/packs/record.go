@@ -3,6 +3,7 @@ package packs
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -27,9 +28,11 @@ type location struct {
 	frames atomic.Pointer[frameTable] // nil until a range is read
 }
 
-// file is a complete pack file. It is opened for each read, because a store may have thousands of files.
+// file is a complete pack file. A store may have thousands, so most are opened for each read.
 type file struct {
 	fs       vfs.FS
+	open     *openFiles
+	kept     atomic.Pointer[vfs.File] // nil unless the file is in open
 	path     string
 	number   uint64
 	size     int64
@@ -108,12 +111,20 @@ func (f *file) read(fn func(*reader) error) (err error) {
 		}
 		defer func() { err = errors.Join(err, from.Close()) }()
 	}
+	return f.readFrom(from, fn)
+}
+
+func (f *file) readFrom(from io.ReaderAt, fn func(*reader) error) error {
 	buf := buffers.Get().(*[]byte)
 	r := reader{from: from, path: f.path, number: f.number, size: f.size, buf: *buf}
-	err = fn(&r)
-	if cap(r.buf) <= maxPooled {
-		*buf = r.buf
+	err := fn(&r)
+	*buf = r.buf
+	putBuffer(buf)
+	return err
+}
+
+func putBuffer(buf *[]byte) {
+	if cap(*buf) <= maxPooled {
 		buffers.Put(buf)
 	}
-	return err
 }

@@ -31,6 +31,7 @@ type Store struct {
 	fs       vfs.FS
 	dir      string
 	readOnly bool
+	open     openFiles
 
 	changing sync.Mutex // held while files are removed
 
@@ -52,7 +53,7 @@ func OpenReadOnly(fs vfs.FS, dir string) (*Store, error) { return open(fs, dir, 
 
 func open(fs vfs.FS, dir string, readOnly bool) (*Store, error) {
 	s := &Store{
-		fs: fs, dir: filepath.Join(dir, DirName), readOnly: readOnly,
+		fs: fs, dir: filepath.Join(dir, DirName), readOnly: readOnly, open: openFiles{files: map[*file]struct{}{}},
 		records: map[Key]*Record{}, files: map[uint64]*file{}, removals: map[uint64]removal{},
 	}
 	names, err := fs.ReadDir(s.dir)
@@ -94,7 +95,7 @@ func (s *Store) path(number uint64, suffix string) string {
 
 // load reads the table of contents of a file, and registers its packs.
 func (s *Store) load(number uint64) error {
-	f := &file{fs: s.fs, path: s.path(number, fileSuffix), number: number}
+	f := &file{fs: s.fs, open: &s.open, path: s.path(number, fileSuffix), number: number}
 	info, err := s.fs.Stat(f.path)
 	if err != nil {
 		return err

@@ -73,6 +73,7 @@ type removal struct {
 func (s *Store) remove(f *file) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	s.open.drop(f)
 	open, err := s.fs.OpenFile(f.path, os.O_RDWR, 0)
 	if err == nil {
 		if err = s.fs.Remove(f.path); err != nil {
@@ -101,8 +102,9 @@ func (s *Store) free(number uint64) {
 	}
 }
 
-// Close closes the unlinked files. Their records become unreadable.
+// Close closes the files. The records of unlinked ones become unreadable.
 func (s *Store) Close() (err error) {
+	s.KeepOpen(0)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, r := range s.removals {

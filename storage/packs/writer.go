@@ -100,7 +100,7 @@ func (w *Writer) publish() (*file, error) {
 		return nil, w.err()
 	}
 	s := w.store
-	f := &file{fs: s.fs, path: s.path(w.number, fileSuffix), number: w.number, size: w.out.Size()}
+	f := &file{fs: s.fs, open: &s.open, path: s.path(w.number, fileSuffix), number: w.number, size: w.out.Size()}
 	// Read the file back, because it will be the only copy. The writes bypassed the page cache, so this reads from the disk.
 	var verifyErr error
 	back := reader{from: vfs.Once(w.out.File), path: w.path, number: f.number, size: f.size}

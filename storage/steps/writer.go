@@ -1,6 +1,7 @@
 package steps
 
 import (
+	"sync"
 	"time"
 
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -20,6 +21,9 @@ const step = 128 << 10
 // longStep is the write size when Hurry returns true. Short steps with pauses reach only a fifth of the log's throughput under full
 // load.
 const longStep = 4 << 20
+
+// longBuffers are reused, because a pack file may be no larger than one of them.
+var longBuffers = sync.Pool{New: func() any { return new([longStep]byte) }}
 
 // Writer writes a file sequentially, in fixed-size chunks called steps. The first error is sticky, and the file is not used after it.
 type Writer struct {
@@ -58,7 +62,11 @@ func (w *Writer) Put(b []byte) error {
 }
 
 func (w *Writer) begin(size int) {
-	if len(w.memory) < size {
+	switch {
+	case len(w.memory) >= size:
+	case size == longStep:
+		w.memory = longBuffers.Get().(*[longStep]byte)[:]
+	default:
 		w.memory = make([]byte, size)
 	}
 	w.buf = w.memory[:0:size]
@@ -95,6 +103,10 @@ func (w *Writer) Finish() error {
 		w.wrote(w.File.WriteSync(w.buf, w.written))
 	default:
 		w.wrote(w.File.WriteAt(w.buf, w.written))
+	}
+	if len(w.memory) == longStep {
+		longBuffers.Put((*[longStep]byte)(w.memory))
+		w.memory, w.buf = nil, nil
 	}
 	if w.err == nil {
 		w.err = w.File.Sync()

@@ -107,3 +107,12 @@ func (o *osFile) retry(call func(fd int) error) (err error) {
 	}
 	return err
 }
+
+// readCached reports whether it could fill b from the page cache.
+func (o *osFile) readCached(b []byte, off int64) (ok bool) {
+	err := o.raw.Control(func(fd uintptr) {
+		n, err := unix.Preadv2(int(fd), [][]byte{b}, off, unix.RWF_NOWAIT)
+		ok = err == nil && n == len(b)
+	})
+	return ok && err == nil
+}

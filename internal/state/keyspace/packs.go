@@ -1,6 +1,12 @@
 package keyspace
 
-import "github.com/millrace-io/millrace/streams"
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/millrace-io/millrace/streams"
+)
 
 // StreamName identifies a stream within a state.
 type StreamName struct {
@@ -74,6 +80,30 @@ func (v *View) EachPack(fn func(StreamName, streams.Held) bool) {
 			return more
 		})
 	}
+}
+
+// Packs returns the packs of all streams, oldest first in each Raft group. A pack may be listed again if it was restored more than once.
+func (v *View) Packs() []*streams.Pack {
+	var some []*streams.Pack
+	all := map[*streams.Pack]bool{}
+	for i := 0; v.packs && i < len(v.dbs); i++ {
+		v.dbs[i].Each(func(k *Key) bool {
+			some = some[:0]
+			if idle := k.idle(); idle != nil {
+				some = idle.AppendPacks(some)
+			} else if s := k.active(); s != nil {
+				some = s.AppendPacks(some)
+			}
+			for _, p := range some {
+				all[p] = true
+			}
+			return true
+		})
+	}
+	return slices.SortedFunc(maps.Keys(all), func(p, o *streams.Pack) int {
+		a, b := p.Number(), o.Number()
+		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Index, b.Index), cmp.Compare(a.Count, b.Count))
+	})
 }
 
 // HasPacks reports whether a stream of the view has a pack.

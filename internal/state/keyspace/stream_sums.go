@@ -18,6 +18,7 @@ type StreamSums struct {
 	Sealed   int64 // memory of the sealed chunks
 	Large    int64 // the part of Sealed that belongs to large streams
 	Recent   int64 // memory that is freed if all entries are packed
+	Warm     int64 // streams that have entries in memory
 	Cold     int64 // streams that have packs
 	Packs    int64 // packs and blocks
 	Blocks   int64 // blocks of shared packs
@@ -29,6 +30,7 @@ func (s *StreamSums) Add(o StreamSums, sign int64) {
 	s.Sealed += sign * o.Sealed
 	s.Large += sign * o.Large
 	s.Recent += sign * o.Recent
+	s.Warm += sign * o.Warm
 	s.Cold += sign * o.Cold
 	s.Packs += sign * o.Packs
 	s.Blocks += sign * o.Blocks
@@ -66,7 +68,10 @@ func (s *StreamValue) RecentBytes() int64 {
 func (s streamSize) large() bool { return s.sealed >= MinPackable }
 
 func (s streamSize) sums() StreamSums {
-	sums := StreamSums{Sealed: s.sealed, Recent: s.recent, Cold: int64(min(s.packs, 1)), Packs: int64(s.packs), Blocks: int64(s.blocks), PackSize: s.packSize}
+	sums := StreamSums{
+		Sealed: s.sealed, Recent: s.recent, Warm: min(s.recent, 1),
+		Cold: int64(min(s.packs, 1)), Packs: int64(s.packs), Blocks: int64(s.blocks), PackSize: s.packSize,
+	}
 	if s.large() {
 		sums.Large = s.sealed
 	}
