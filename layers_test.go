@@ -28,7 +28,7 @@ type layer struct{ dir, imports string }
 // names, and a line names only packages further down.
 var layers = []layer{
 	// measures and tests, from outside
-	{"bench", "state/hashslot bench/load api/millrace/v1 front/overview state/keyspace ports syncx"},
+	{"bench", "storage/vfs state/hashslot bench/load api/millrace/v1 front/overview state/keyspace ports syncx"},
 	{"bench/load", ""},
 	{"integration", ""},
 	{"integration/chaos", ""},

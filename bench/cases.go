@@ -39,7 +39,7 @@ func cases() []*testCase {
 	all = append(all, clusterCases()...)          // their clusters keep running until the benchmark exits
 	all = append(all, backupCasesOfClusters()...) // they leave 500 MB in the cluster
 	// These are last, because they change the cluster's settings.
-	all = append(all, tieredClusterCase())
+	all = append(all, packingCases(3)...)
 	all = append(all, diskCasesOfClusters()...)
 	for _, c := range all {
 		if slices.Contains(c.peers, redis) {

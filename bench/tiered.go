@@ -61,10 +61,10 @@ func tieredCases() []*testCase {
 	for _, c := range all {
 		all = append(all, withKvrocks(*c))
 	}
-	return append(all, &testCase{
+	return append(append(all, packingCases(1)...), &testCase{
 		name: "tiered/scattered", title: "commands on 1,000 scattered cold entries of a 1 GB stream",
 		mode: always, fresh: true, rounds: 1, setup: fillCold, measure: tiered(tieredJob.scatteredCommands), metrics: waits,
-	}, tieredXADDCase())
+	})
 }
 
 // withKvrocks returns a case with Kvrocks as its peer. It is a separate case because Kvrocks needs many minutes to load the same data.
@@ -75,21 +75,6 @@ func withKvrocks(c testCase) *testCase {
 	return &c
 }
 
-func tieredXADDCase() *testCase {
-	return &testCase{
-		name: "tiered/xadd", title: "XADD of 1 KB to one stream, 50 connections, depth 16", mode: always, rounds: 3, measure: tiered(tieredJob.packingCost),
-		metrics: []metric{{name: "in memory", unit: "XADDs/s"}, {name: "stream-memory 32mb", unit: "XADDs/s"}, {name: "ratio", unit: "x", minimum: 0.9}},
-	}
-}
-
-func tieredClusterCase() *testCase {
-	c := tieredXADDCase()
-	c.name = "tiered/three/xadd"
-	c.title = "3 nodes: " + c.title
-	c.measure = func(j *job) ([]float64, error) { return j.throughLeader(tiered(tieredJob.packingCost)) }
-	return clusterCase(*c)
-}
-
 // tieredJob is a round of a tiered/... case.
 type tieredJob struct{ *job }
 
@@ -98,12 +83,14 @@ func tiered(measure func(tieredJob) ([]float64, error)) func(*job) ([]float64, e
 	return func(j *job) ([]float64, error) { return measure(tieredJob{j}) }
 }
 
-func randomValue() string {
-	b := make([]byte, 0, randomBytes)
-	for len(b) < randomBytes {
+func randomValue() string { return randomText(randomBytes) }
+
+func randomText(size int) string {
+	b := make([]byte, 0, size+8)
+	for len(b) < size {
 		b = binary.LittleEndian.AppendUint64(b, rand.Uint64())
 	}
-	return string(b)
+	return string(b[:size])
 }
 
 // onFifty runs work on 50 connections, and returns the elapsed seconds.
@@ -429,28 +416,4 @@ func (j tieredJob) leaveColdPending(ids []string) error {
 	}
 	j.shutDown()
 	return j.run()
-}
-
-// packingCost returns the rate of XADD in memory, the rate with tiered storage, and their ratio. The order alternates between rounds.
-func (j tieredJob) packingCost() ([]float64, error) {
-	each := j.scaled(400_000 / 50)
-	settings := []func() error{
-		func() error { return j.setOwn("stream-memory", "all") },
-		func() error { return j.setStreamMemory(32 << 20) },
-	}
-	rates := make([]float64, len(settings))
-	for turn := range settings {
-		i := (turn + j.round) % len(settings)
-		if err := errors.Join(j.deleteKey(j.key), settings[i](), j.awaitSnapshot()); err != nil {
-			return nil, err
-		}
-		took, err := j.onFifty(func(_ int, c *load.Conn) error {
-			return c.Pipeline(each, 16, func(int) []byte { return load.Command("XADD", j.key, "*", "f", randomValue()) })
-		})
-		if err := errors.Join(err, j.expectInt(50*each, "XLEN", j.key)); err != nil {
-			return nil, err
-		}
-		rates[i] = float64(50*each) / took
-	}
-	return append(rates, rates[1]/rates[0]), nil
 }

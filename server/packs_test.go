@@ -354,21 +354,27 @@ func TestBackupHasTheOldEntries(t *testing.T) {
 
 var updateGolden = flag.Bool("update-packs", false, "write the golden backup with packs")
 
-// The file has a pack with both of its halves, and a snapshot that names it.
+// Each file has a pack with both of its halves, and a snapshot that names it.
 func TestGoldenBackupWithPacksOpens(t *testing.T) {
 	t.Parallel()
-	const path = "testdata/backup-2.golden"
+	const path = "testdata/backup-shared-pack.golden"
 	if *updateGolden {
 		p := start(t, newDisk(), byHand)
 		c := dial(t, p)
 		addEntries(t, c, "s", 1, 9)
 		c.must(t, "XDEL s 1-1")
-		c.must(t, "DEBUG PACK")
+		addEntries(t, c, "other", 1, 1)
+		c.must(t, "DEBUG PACK ALL")
 		c.must(t, "XDEL s 2-1")
 		if err := os.WriteFile(path, backupOf(t, p), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
+	restoreGolden(t, "testdata/backup-2.golden")
+	wantEntries(t, restoreGolden(t, path).must(t, "XRANGE other - +"), 1, 1)
+}
+
+func restoreGolden(t *testing.T, path string) *client {
 	file, err := os.ReadFile(path)
 	dir := filepath.Join(t.TempDir(), "new")
 	if err == nil {
@@ -382,4 +388,5 @@ func TestGoldenBackupWithPacksOpens(t *testing.T) {
 		t.Errorf("%v deleted", deleted)
 	}
 	wantEntries(t, c.must(t, "XRANGE s - +"), 4, 9)
+	return c
 }

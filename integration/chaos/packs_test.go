@@ -14,7 +14,7 @@ import (
 	"github.com/millrace-io/millrace/integration/chaos/workload"
 )
 
-// keepPacking makes random nodes write all sealed chunks to small packs, until the returned function is called.
+// keepPacking makes random nodes write all chunks, or the sealed ones, to small packs, until the returned function is called.
 func (r *round) keepPacking() (stop func()) {
 	over, done := make(chan struct{}), make(chan struct{})
 	go func() {
@@ -25,7 +25,7 @@ func (r *round) keepPacking() (stop func()) {
 				return
 			case <-time.After(time.Duration(rng.Int64N(int64(time.Second)))):
 				c := r.cluster.connect(r.pickNode(rng))
-				_, _ = workload.One(c, "DEBUG", "PACK") // may fail under faults, like any command
+				_, _ = workload.One(c, []string{"DEBUG", "PACK", "ALL"}[:2+rng.IntN(2)]...) // may fail under faults, like any command
 				_ = c.Close()
 			}
 		}

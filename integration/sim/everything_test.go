@@ -68,27 +68,29 @@ func TestEverything(t *testing.T) {
 			if found := steps(w.form, w.backedUp, s.form, w.begin); found != nil {
 				return found
 			}
-			if found := w.underAllFaults(); found != nil {
+			small := smallStreams{}
+			if found := w.underAllFaults(small); found != nil {
 				return found
 			}
 			truth := w.truth()
 			return steps(truth.Healed, truth.LogIsBounded, truth.WithinBounds, w.showsNodeAsDown, truth.ShowsRate, w.restoresAsReported,
-				func() error { return w.switchOverTo(s) })
+				func() error { return w.hasSmallStreams(small) }, func() error { return w.switchOverTo(s) }, func() error { return s.hasSmallStreams(small) })
 		})
 	})
 }
 
-// underAllFaults runs the clients, a work queue and a topic under faults, and returns the violations.
-func (w *world) underAllFaults() []string {
+// underAllFaults runs the clients, a work queue, a topic and small streams under faults, and returns the violations.
+func (w *world) underAllFaults(small smallStreams) []string {
 	q := &workload.Queue{Seed: w.seed, AckWait: 2 * time.Second, Connect: func(rng *rand.Rand) (workload.Conn, error) { return w.connect(rng.IntN(w.nodes)) }}
 	err := w.with(0, q.Create)
 	if err == nil {
 		q.Start()
+		faults := func() error {
+			return workload.InOrder(w.restartAtEachStep, w.restartWhileRemoved, func() error { return w.injectFaults(steady(), *faultCount/2) })
+		}
 		err = w.withPacks(func() error {
 			return w.withTopic(func() error {
-				return w.withMoves(func() error {
-					return workload.InOrder(w.restartAtEachStep, w.restartWhileRemoved, func() error { return w.injectFaults(steady(), *faultCount/2) })
-				})
+				return w.withSmallStreams(small, func() error { return w.withMoves(faults) })
 			})
 		})
 		err = errors.Join(err, w.resumed())

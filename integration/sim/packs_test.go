@@ -10,7 +10,7 @@ import (
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
-// keepPacking makes random nodes write all sealed chunks to small packs, until the returned function is called.
+// keepPacking makes random nodes write all chunks, or the sealed ones, to small packs, until the returned function is called.
 func (w *world) keepPacking() (stop func()) {
 	over, done := make(chan struct{}), make(chan struct{})
 	go func() {
@@ -20,7 +20,7 @@ func (w *world) keepPacking() (stop func()) {
 			case <-over:
 				return
 			case <-time.After(time.Duration(rng.Int64N(int64(2 * time.Second)))):
-				_, _ = w.ask(rng.IntN(w.nodes), "DEBUG", "PACK") // may fail under faults, like any command
+				_, _ = w.ask(rng.IntN(w.nodes), []string{"DEBUG", "PACK", "ALL"}[:2+rng.IntN(2)]...) // may fail under faults, like any command
 			}
 		}
 	}()

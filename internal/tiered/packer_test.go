@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -31,6 +32,9 @@ type node struct {
 	machine   *commands.Machine
 	index     uint64
 	snapshots []snapshot.Info
+	peers     []uint64
+	reserve   int64        // of the disk
+	other     atomic.Int64 // memory apart from stream entries
 	store     *tiered.Store
 	replica   *tiered.Replica
 	packer    *tiered.Packer
@@ -79,7 +83,7 @@ func (n *node) WithWriteLock(f func()) {
 func (n *node) WithMachine(f func(*commands.Machine)) { n.WithWriteLock(func() { f(n.machine) }) }
 func (n *node) ReadLock() replication.ReadLock        { return &n.mu }
 func (*node) Snapshotting() bool                      { return false }
-func (n *node) Used() int64                           { return n.replica.Sums().Recent + n.store.Unwritten() }
+func (n *node) Used() int64                           { return n.replica.Sums().Recent + n.store.Unwritten() + n.other.Load() }
 func (n *node) Max() int64                            { return 2 * budget }
 func (n *node) Snapshots() ([]snapshot.Info, bool)    { return n.snapshots, true }
 func (*node) Leads() bool                             { return true }
@@ -89,8 +93,8 @@ func (*node) Levels() (lowest, highest uint32)        { return table.Level(), ta
 func (*node) Allows(uint32, string) error             { return nil }
 func (*node) PacksInTransit() bool                    { return false }
 func (*node) Free() (int64, error)                    { return 1 << 40, nil }
-func (*node) LogReserve(*config.Config) int64         { return 0 }
-func (*node) Reachable() []uint64                     { return nil }
+func (n *node) LogReserve(*config.Config) int64       { return n.reserve }
+func (n *node) Reachable() []uint64                   { return n.peers }
 
 func (n *node) Commands() (v *commands.View) {
 	n.WithWriteLock(func() { v = n.machine.View() })
@@ -140,10 +144,7 @@ func withColdEntries(t *testing.T, peers *rpc.Peers) *node {
 	for i := range 4000 {
 		n.do(fmt.Sprintf("XADD s %d-1 f %01000d", i, i))
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
-	defer cancel()
-	n.packer.Run(ctx)
-	must(t, n.store.Flush())
+	n.run(t, 5*time.Second)
 	return n
 }
 

@@ -1,0 +1,194 @@
+package tiered_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/rpc/rpctest"
+	"github.com/millrace-io/millrace/replication"
+)
+
+// run runs the packer for some time.
+func (n *node) run(t *testing.T, d time.Duration) {
+	ctx, cancel := context.WithTimeout(t.Context(), d)
+	defer cancel()
+	n.packer.Run(ctx)
+	must(t, n.store.Flush())
+}
+
+func smallValue(stream, entry int) string { return fmt.Sprintf("%0500d%0500d", stream, entry) }
+
+// addRound adds one entry to each of so many streams.
+func (n *node) addRound(streams, entry int) {
+	for i := range streams {
+		n.do(fmt.Sprintf("XADD s%d %d-1 f %s", i, entry, smallValue(i, entry)))
+	}
+}
+
+// read checks the entries of a stream, and returns the number of disk reads.
+func (n *node) read(t *testing.T, stream, entries int) uint64 {
+	t.Helper()
+	before, got := n.store.Stats().Reads, n.do(fmt.Sprintf("XRANGE s%d - +", stream))
+	for entry := range entries {
+		if !strings.Contains(got, smallValue(stream, entry)) {
+			t.Fatalf("s%d lacks entry %d: %.100q", stream, entry, got)
+		}
+	}
+	return n.store.Stats().Reads - before
+}
+
+func withNode(t *testing.T, test func(*testing.T, *node)) {
+	synctest.Test(t, func(t *testing.T) { test(t, newNode(t, new(rpctest.Network).Add(1))) })
+}
+
+func TestIdleStreamsLeaveMemoryFirst(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		n.addRound(800, 0)
+		n.addRound(10, 1)
+		n.run(t, time.Second)
+		if sums := n.replica.Sums(); sums.Recent > budget || n.read(t, 0, 2) != 0 || sums.Cold < 200 {
+			t.Errorf("%+v", sums)
+		}
+	})
+}
+
+func TestIdleStreamIsSmallAndTakesOneRead(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		for entry := range 20 {
+			n.addRound(50, entry)
+		}
+		must(t, n.packer.PackAll(t.Context(), true))
+		state := n.machine.State()
+		if each, reads := state.Memory()/50, n.read(t, 7, 20); each > 400 || reads != 1 {
+			t.Errorf("%d bytes for each stream, %d reads", each, reads)
+		}
+		before := n.store.Stats().Reads
+		n.addRound(50, 20)
+		if n.store.Stats().Reads != before {
+			t.Error("XADD has read from disk")
+		}
+		n.read(t, 8, 21)
+		must(t, state.Check())
+	})
+}
+
+func TestSpaceOfDeletedStreamsIsReclaimed(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		n.addRound(800, 0)
+		must(t, n.packer.PackAll(t.Context(), true))
+		stored := n.store.Stored()
+		for i := 100; i < 800; i++ {
+			n.do(fmt.Sprint("DEL s", i))
+		}
+		n.run(t, time.Minute)
+		if written := n.store.Stored() - stored; written > stored/7 || !n.packer.SnapshotDue() {
+			t.Errorf("%d bytes were rewritten of %d, or no snapshot is due", written, stored)
+		}
+		n.snapshot(t)
+		must(t, n.packer.Sweep())
+		if left := n.store.Stored(); left > stored/4 {
+			t.Errorf("%d of %d bytes are left", left, stored)
+		}
+		for i := range 100 {
+			n.read(t, i, 1)
+		}
+	})
+}
+
+func TestSmallBlocksAreMerged(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		for entry := range 70 {
+			n.addRound(3, entry)
+			must(t, n.packer.PackAll(t.Context(), true))
+		}
+		n.run(t, time.Minute)
+		if blocks, reads := n.replica.Sums().Blocks, n.read(t, 1, 70); blocks > 3*5 || reads > 5 {
+			t.Errorf("%d blocks, %d reads", blocks, reads)
+		}
+	})
+}
+
+// prefetched returns a write as the router passes it on.
+func (n *node) prefetched(line string) *replication.Request {
+	q := &replication.Request{Args: bytes.Fields([]byte(line)), Kind: replication.Change}
+	q.Op, _ = table.Resolve(q.Args)
+	n.packer.Prefetch(q)
+	return q
+}
+
+// The entries that each command needs exceed the cache. The second node learns of the command from the first.
+func TestScatteredEntriesAreLoadedBeforeTheirCommand(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var network rpctest.Network
+		nodes := []*node{newNode(t, network.Add(1)), newNode(t, network.Add(2))}
+		nodes[0].peers = []uint64{2}
+		value, ids := strings.Repeat("x", 16<<10), ""
+		for i := range 350 {
+			ids += fmt.Sprintf(" %d-1", i*13%350)
+		}
+		for i, n := range nodes {
+			for id := range 350 {
+				n.do(fmt.Sprintf("XADD s %d-1 f %s", id, value))
+			}
+			n.do("XGROUP CREATE s g $")
+			must(t, n.packer.PackAll(t.Context(), true))
+			n.machine.OnWait(func(func()) { t.Fatalf("node %d waits for the disk", i) })
+		}
+		for _, line := range []string{"XCLAIM s g a 0" + ids + " FORCE", "XAUTOCLAIM s g b 0 0 COUNT 350", "XDEL s" + ids} {
+			must(t, nodes[0].prefetched(line).Load())
+			for _, n := range nodes {
+				if reply := n.do(line); !strings.Contains(reply[:min(len(reply), 30)], "350\r\n") {
+					t.Errorf("%.20s: %.30q", line, reply)
+				}
+			}
+			time.Sleep(time.Minute)
+			if cached := nodes[0].store.Stats().Cached; cached > 4<<20 {
+				t.Errorf("%.20s: %d bytes stay pinned", line, cached)
+			}
+		}
+	})
+}
+
+func TestWritesWaitOnlyWhileMemoryIsBeingFreed(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		n.addRound(2000, 0)
+		go n.packer.Run(t.Context())
+		synctest.Wait()
+		n.other.Store(n.Max())
+		if !n.packer.Throttle() || n.prefetched("DEL s1").Load != nil {
+			t.Fatal("writes are rejected while entries move to disk, or DEL must wait")
+		}
+		time.AfterFunc(2*time.Second, func() { n.other.Store(0) })
+		began := time.Now()
+		if err := n.prefetched("SET k v").Load(); err != nil || time.Since(began) < 2*time.Second {
+			t.Errorf("after %s: %v", time.Since(began), err)
+		}
+
+		n.other.Store(n.Max())
+		n.packer.Throttle()
+		err := n.prefetched("SET k v").Load()
+		cause := fmt.Sprintf("cannot move to disk: keys, consumer groups, and the index of %d streams", n.replica.Sums().Cold)
+		if !errors.Is(err, commands.ErrOOM) || !strings.Contains(err.Error(), cause) || n.packer.Throttle() {
+			t.Errorf("when nothing more can be freed: %v", err)
+		}
+	})
+}
+
+func TestRejectionNamesAFullDisk(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		n.reserve = 2 << 40
+		n.addRound(2000, 0)
+		go n.packer.Run(t.Context())
+		synctest.Wait()
+		if err := n.packer.MemoryError(); n.packer.Throttle() || !strings.Contains(err.Error(), "of stream entries cannot move to disk: the disk has 1") {
+			t.Error(err)
+		}
+	})
+}
