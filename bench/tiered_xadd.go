@@ -21,7 +21,7 @@ func packingCases(nodes int) (all []*testCase) {
 			mode: always, measure: measure,
 			metrics: []metric{
 				{name: "in memory", unit: "XADDs/s"}, {name: "stream-memory 16mb / in memory", unit: "x", minimum: 0.9},
-				{name: "limit: in memory while another file receives the same bytes / in memory", unit: "x"},
+				{name: "in memory while a file receives the same bytes / in memory", unit: "x"},
 			},
 		}
 		if nodes > 1 {

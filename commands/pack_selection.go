@@ -37,7 +37,7 @@ func (m *Machine) NextPacks(bytes int64) [][][]byte {
 		slices.SortFunc(all, func(a, b keyspace.Candidate) int { return cmp.Compare(b.Idle, a.Idle) })
 		ranges = selectRanges(all[:(len(all)+1)/2], bytes, allEntries)
 	}
-	return m.packCommands(ranges)
+	return packCommands(m, ranges)
 }
 
 // sampleSize returns twice the number of average streams that hold so many bytes, within limits. Each costs a lookup under the lock.
@@ -48,11 +48,11 @@ func sampleSize(bytes int64, sums keyspace.StreamSums) int {
 // PackAll is like NextPacks, but selects any entries. The last chunk of each stream stays in memory, unless tails is set.
 func (m *Machine) PackAll(tails bool) [][][]byte {
 	if tails && m.level >= LevelSharedPacks {
-		return m.packCommands(selectRanges(m.state.SampleRecent(MaxPackRanges), maxPackedAtOnce, allEntries))
+		return packCommands(m, selectRanges(m.state.SampleRecent(MaxPackRanges), maxPackedAtOnce, allEntries))
 	}
 	all := m.state.SampleRecent(math.MaxInt32)
 	slices.SortFunc(all, func(a, b keyspace.Candidate) int { return cmp.Or(cmp.Compare(a.DB, b.DB), cmp.Compare(a.Name, b.Name)) })
-	return m.packCommands(selectRanges(all, maxPackedAtOnce, sealedEntries))
+	return packCommands(m, selectRanges(all, maxPackedAtOnce, sealedEntries))
 }
 
 // A selector returns up to which ID a stream is packed in order to free at most about the given number of bytes.
@@ -87,7 +87,7 @@ func selectRanges(from []keyspace.Candidate, bytes int64, selects selector) (ran
 	return ranges
 }
 
-func (m *Machine) packCommands(ranges []PackRange) (all [][][]byte) {
+func packCommands(m *Machine, ranges []PackRange) (all [][][]byte) {
 	if m.level >= LevelSharedPacks && len(ranges) > 0 {
 		return append(all, Offload(BlockBytes, ranges...))
 	}

@@ -73,5 +73,5 @@ type ReadLock interface {
 	RUnlock()
 }
 
-// ReadLock returns the lock under which the state machine may be read.
-func (p *Partition) ReadLock() ReadLock { return &p.state.mu }
+// ReadLockOf returns the lock under which a partition's state machine may be read.
+func ReadLockOf(p *Partition) ReadLock { return &p.state.mu }

@@ -30,13 +30,13 @@ func (s *Stream) PartAfter(id ID) Part {
 	if id.Less(s.firstID) {
 		p.add(Part{packed.Entries, packed.Bytes})
 	} else if id.Less(s.LastPacked()) {
-		p.add(s.packsAfter(id))
+		p.add(packsAfter(s, id))
 	}
 	return p
 }
 
 // packsAfter counts the packed entries above id.
-func (s *Stream) packsAfter(id ID) (sum Part) {
+func packsAfter(s *Stream, id ID) (sum Part) {
 	wholePage := func(page pageItem) bool {
 		if id.Less(page.key) {
 			sum.add(page.part())

@@ -35,7 +35,7 @@ func (b *PackBuilder) Add(s *Stream, from, to ID) {
 		s.appendSealed(tail)
 	}
 	for {
-		b.run = s.takeRun(b.run[:0], from, to, math.MaxInt64)
+		b.run = takeRun(s, b.run[:0], from, to, math.MaxInt64)
 		if len(b.run) == 0 {
 			return
 		}
@@ -46,7 +46,7 @@ func (b *PackBuilder) Add(s *Stream, from, to ID) {
 // Rewrite is like Add, but first loads the packs and blocks that lie within [from, to]. So it merges small blocks, drops deleted
 // entries, and releases the old packs.
 func (b *PackBuilder) Rewrite(s *Stream, from, to ID) {
-	for _, r := range s.refsWithin(from, to) {
+	for _, r := range refsWithin(s, from, to) {
 		s.unpack(&r)
 	}
 	b.Add(s, from, to)
@@ -54,7 +54,7 @@ func (b *PackBuilder) Rewrite(s *Stream, from, to ID) {
 
 // LoadPacks loads what Rewrite would, and changes nothing.
 func (s *Stream) LoadPacks(from, to ID) {
-	w, refs := walk{stream: s, from: from, to: to}, s.refsWithin(from, to)
+	w, refs := walk{stream: s, from: from, to: to}, refsWithin(s, from, to)
 	for i, r := range refs {
 		if i%(bytesPerPack/bytesPerRead) == 0 && len(refs) > 1 {
 			w.prefetchFrom(r.first, prefetchDepth)
@@ -63,7 +63,7 @@ func (s *Stream) LoadPacks(from, to ID) {
 	}
 }
 
-func (s *Stream) refsWithin(from, to ID) (refs []packRef) {
+func refsWithin(s *Stream, from, to ID) (refs []packRef) {
 	if s.packs == nil {
 		return nil
 	}
@@ -78,7 +78,7 @@ func (s *Stream) refsWithin(from, to ID) (refs []packRef) {
 
 // takeRun removes the first sealed chunks within [from, to] from the stream, and appends them to run. It stops before a pack, and
 // after maxBytes.
-func (s *Stream) takeRun(run []*chunk, from, to ID, maxBytes int64) []*chunk {
+func takeRun(s *Stream, run []*chunk, from, to ID, maxBytes int64) []*chunk {
 	if s.sealed == nil {
 		return run
 	}

@@ -65,7 +65,7 @@ func (w *walk) prefetchFrom(id ID, n int) {
 }
 
 // prefetchHead prefetches the IDs of the first packs, which the next trims will need. A small stream is trimmed too rarely for that.
-func (s *Stream) prefetchHead() {
+func prefetchHead(s *Stream) {
 	if s.Packed().Size >= bytesPerPack {
 		s.Expect(MinID, PackIDs, prefetchDepth)
 	}

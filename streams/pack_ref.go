@@ -160,7 +160,7 @@ func (r *packRef) chunkUpTo(o *Opened, id ID) *chunk {
 func (r *packRef) mismatch() *PackError { return &PackError{r.pack.number, ErrCorrupt} }
 
 // modifyPacked calls fn to delete entries of a packed chunk. A pack is immutable, so the deletions are recorded in its reference.
-func (s *Stream) modifyPacked(c *chunk, fn func(*chunk)) {
+func modifyPacked(s *Stream, c *chunk, fn func(*chunk)) {
 	after := *c
 	after.dead = slices.Clone(c.dead)
 	fn(&after)
@@ -168,7 +168,7 @@ func (s *Stream) modifyPacked(c *chunk, fn func(*chunk)) {
 	if after.live == 0 && old.chunks == 1 {
 		s.removePack(&old)
 		s.reopen()
-		s.prefetchHead()
+		prefetchHead(s)
 		return
 	}
 	r := old

@@ -82,7 +82,7 @@ func NamedPack(b []byte) (*Pack, error) {
 func (s *Stream) AddPack(b []byte) (*Pack, error) {
 	r, err := decodePack(b)
 	if err == nil {
-		err = s.restoreRef(&r)
+		err = restoreRef(s, &r)
 	}
 	if err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func (s *Stream) AddPack(b []byte) (*Pack, error) {
 	return r.pack, nil
 }
 
-func (s *Stream) restoreRef(r *packRef) error {
+func restoreRef(s *Stream, r *packRef) error {
 	if s.loading == nil || uint64(r.chunks) > s.loading.chunks {
 		return fmt.Errorf("%w: more chunks than the header has", ErrCorrupt)
 	}

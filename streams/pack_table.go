@@ -83,7 +83,7 @@ func (t *PackTable) Restore(s *Stream, b []byte) ([]*Pack, error) {
 	if len(b) < 2 || b[0] != blocksVersion {
 		r, err := decodePack(b)
 		if err == nil && s != nil {
-			err = s.restoreRef(&r)
+			err = restoreRef(s, &r)
 		}
 		return []*Pack{r.pack}, err
 	}
@@ -98,7 +98,7 @@ func (t *PackTable) Restore(s *Stream, b []byte) ([]*Pack, error) {
 		if s == nil {
 			continue
 		}
-		if err := s.restoreRef(&r); err != nil {
+		if err := restoreRef(s, &r); err != nil {
 			return nil, err
 		}
 	}

@@ -4,7 +4,7 @@ import "math"
 
 // trimPacked applies a trim up to the stream's last pack. It drops whole packs based on their counters, and loads only the pack in
 // which the trim ends. It returns true if the trim must continue with the sealed chunks.
-func (s *Stream) trimPacked(t Trim, limit uint64) (more bool) {
+func trimPacked(s *Stream, t Trim, limit uint64) (more bool) {
 	if !t.Approx {
 		limit = math.MaxUint64
 	}
@@ -14,17 +14,17 @@ func (s *Stream) trimPacked(t Trim, limit uint64) (more bool) {
 	}
 	defer func() {
 		if s.Packed().Packs < packs {
-			s.prefetchHead()
+			prefetchHead(s)
 		}
 	}()
 	for s.packs != nil {
-		if page := s.headPage(); page != nil && removes(uint64(page.entries), page.bytes, page.last) {
+		if page := headPage(s); page != nil && removes(uint64(page.entries), page.bytes, page.last) {
 			s.packs.removeOlder(page)
 			s.packs.count(page.refTotals, -1)
 			s.length -= uint64(page.entries)
 			continue
 		}
-		p, packed := s.headPack()
+		p, packed := headPack(s)
 		if packed && removes(uint64(p.live), p.bytes, p.last) {
 			s.removePack(&p)
 			s.length -= uint64(p.live)
@@ -48,8 +48,8 @@ func (s *Stream) trimPacked(t Trim, limit uint64) (more bool) {
 }
 
 // headPage returns the first page of pack references, unless it is the only one, or there are sealed chunks among or before its packs.
-func (s *Stream) headPage() *olderPage {
-	if _, page := s.packs.pageFor(MinID); page != nil && s.onlyPackedUpTo(page.last) {
+func headPage(s *Stream) *olderPage {
+	if _, page := s.packs.pageFor(MinID); page != nil && onlyPackedUpTo(s, page.last) {
 		return page
 	}
 	return nil

@@ -112,29 +112,29 @@ func (s *Stream) removePack(r *packRef) {
 }
 
 // headPack returns the pack at the head of the stream, or false if the stream begins with an unpacked chunk.
-func (s *Stream) headPack() (packRef, bool) {
+func headPack(s *Stream) (packRef, bool) {
 	if s.packs == nil {
 		return packRef{}, false
 	}
 	r, _ := s.packs.floor(MinID)
-	return r, s.onlyPackedUpTo(r.first)
+	return r, onlyPackedUpTo(s, r.first)
 }
 
 // onlyPackedUpTo reports whether no unpacked chunk begins at or below id.
-func (s *Stream) onlyPackedUpTo(id ID) bool {
+func onlyPackedUpTo(s *Stream, id ID) bool {
 	c := s.head()
 	return c == nil || id.Less(c.first)
 }
 
 // packAt returns the pack in which an entry with this ID belongs, or false if it belongs in an unpacked chunk.
-func (s *Stream) packAt(id ID) (packRef, bool) {
+func packAt(s *Stream, id ID) (packRef, bool) {
 	if s.packs == nil {
 		return packRef{}, false
 	}
 	c := s.floor(id)
 	r, ok := s.packs.floor(id)
 	if c == nil && !ok {
-		return s.headPack()
+		return headPack(s)
 	}
 	return r, ok && (c == nil || c.first.Less(r.first))
 }

@@ -17,7 +17,7 @@ type Packing struct {
 // invisible to readers.
 func (s *Stream) Pack(how Packing) (made []*Pack) {
 	for len(made) < how.MaxPacks {
-		run := s.takeRun(nil, MinID, how.UpTo, how.MaxBytes)
+		run := takeRun(s, nil, MinID, how.UpTo, how.MaxBytes)
 		if len(run) == 0 {
 			break
 		}
@@ -75,8 +75,8 @@ func (s *Stream) unpack(p *packRef) {
 }
 
 // unpackAt unpacks the pack in which an entry with this ID belongs, if any.
-func (s *Stream) unpackAt(id ID) {
-	if p, ok := s.packAt(id); ok {
+func unpackAt(s *Stream, id ID) {
+	if p, ok := packAt(s, id); ok {
 		s.Unpack(p.first)
 	}
 }

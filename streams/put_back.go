@@ -9,7 +9,7 @@ import (
 // PutBack is the inverse of Drop: it inserts an entry in ID order, and changes no counter except the length. The caller must ensure
 // that the ID is not above LastID and not in use.
 func (s *Stream) PutBack(id ID, fields [][]byte, lim Limits) {
-	s.unpackAt(id)
+	unpackAt(s, id)
 	c := s.floor(id)
 	if c == nil {
 		c = s.head()

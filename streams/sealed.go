@@ -87,7 +87,7 @@ func (s *Stream) reopen() {
 	if s.tail.count > 0 {
 		return
 	}
-	switch p, packed := s.packAt(MaxID); {
+	switch p, packed := packAt(s, MaxID); {
 	case packed && p.pack.shared:
 		return
 	case packed:
@@ -182,7 +182,7 @@ func (s *Stream) modify(c *chunk, fn func(*chunk)) {
 		return
 	}
 	if c.opened != nil {
-		s.modifyPacked(c, fn)
+		modifyPacked(s, c, fn)
 		return
 	}
 	s.sealedSize.remove(c)

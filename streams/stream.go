@@ -208,7 +208,7 @@ func (s *Stream) remove(id ID) bool {
 func (s *Stream) SetID(last ID) {
 	s.lastID = last
 	if last.Less(s.LastPacked()) {
-		s.unpackAt(MaxID)
+		unpackAt(s, MaxID)
 	}
 	if s.tail.count > 0 && last.Less(s.tail.last) {
 		s.purgeTombstones()
@@ -232,7 +232,7 @@ func (s *Stream) SetMaxDeletedID(id ID) { s.maxDeletedID = id }
 // findFirst updates firstID after a removal.
 func (s *Stream) findFirst() {
 	s.firstID = ID{}
-	if p, ok := s.headPack(); ok {
+	if p, ok := headPack(s); ok {
 		s.firstID = p.firstLive
 	} else if c := s.head(); c != nil {
 		s.firstID = c.firstLive()

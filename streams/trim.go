@@ -46,7 +46,7 @@ func (s *Stream) Trim(t Trim, lim Limits) (removed uint64) {
 	switch {
 	case s.length == 0 || t.Kind == TrimNone:
 		return 0
-	case s.packs != nil && !s.trimPacked(t, t.limit(lim)):
+	case s.packs != nil && !trimPacked(s, t, t.limit(lim)):
 	case t.Approx:
 		s.trimChunks(t, t.limit(lim)-(before-s.length))
 	case t.Kind == TrimMaxLen:

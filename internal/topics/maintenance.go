@@ -117,7 +117,7 @@ func (m *maintenance) schedule(all map[incarnation]findings) {
 	})
 	for of, f := range all {
 		t := m.tracked[of]
-		if t == nil { // whoever creates it gets time to finish
+		if t == nil { // skip one round, as the command that creates the topic may still be running
 			m.tracked[of] = &tracked{topic: newResolved(of.name, of.Spec)}
 			continue
 		}

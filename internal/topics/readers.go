@@ -100,7 +100,7 @@ func (rd *reader) announcement(r *reading, t *resolved) *part {
 	return p
 }
 
-// slowAfter is how long XREADGROUP waits for the answer of a partition before it goes on with the others.
+// slowAfter is how long XREADGROUP waits for the reply of a partition before it reads the other partitions.
 const slowAfter = 250 * time.Millisecond
 
 // health tracks the partitions that do not answer, so that reads neither wait for them nor flood them.

@@ -199,6 +199,9 @@ func (pt *Partition) Clock() (ms int64) {
 	return ms
 }
 
+// ReadLock implements tiered.Partition.
+func (pt *Partition) ReadLock() replication.ReadLock { return replication.ReadLockOf(pt.Partition) }
+
 // WithMachine calls f under the replica's read lock.
 func (pt *Partition) WithMachine(f func(*commands.Machine)) {
 	pt.Inspect(func(replication.StateMachine, int64) { f(pt.Machine) })

@@ -13,7 +13,7 @@ import (
 func (st *State) Check() error {
 	st.flushChanges()
 	sum, next := int64(0), int64(0)
-	if err := st.checkSums(); err != nil {
+	if err := checkSums(st); err != nil {
 		return err
 	}
 	for i, d := range st.dbs {
@@ -36,7 +36,7 @@ func (st *State) Check() error {
 	return nil
 }
 
-func (st *State) checkSums() error {
+func checkSums(st *State) error {
 	var all StreamSums
 	for i, d := range st.dbs {
 		var sums StreamSums

@@ -90,7 +90,7 @@ func (k *wideKey) deactivate() {
 }
 
 // deactivateCold deactivates the streams that the last command has left without entries in memory.
-func (st *State) deactivateCold() {
+func deactivateCold(st *State) {
 	for _, s := range st.cold {
 		if k := s.db.find(asBytes(s.name)); k != nil && k.active() == s && k.epoch == st.epoch {
 			k.wide().deactivate()

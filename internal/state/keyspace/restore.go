@@ -229,7 +229,7 @@ func (rs *restorer) endKey() error {
 	rs.db.updateFieldDeadline(k, 0)
 	if k.kind == StreamKind {
 		rs.st.flushChanges()
-		rs.st.deactivateCold()
+		deactivateCold(rs.st)
 	}
 	return nil
 }

@@ -90,7 +90,7 @@ func (st *State) End(soon int64) {
 		}
 	}
 	st.flushChanges()
-	st.deactivateCold()
+	deactivateCold(st)
 }
 
 // Version returns the log position of the command being applied.

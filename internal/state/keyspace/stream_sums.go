@@ -127,15 +127,15 @@ type Candidate struct {
 
 // SampleLarge returns about n arbitrary large streams, or all if there are fewer. It does not modify the state.
 func (st *State) SampleLarge(n int) []Candidate {
-	return st.sample(n, func(d *DB) nameSet { return d.large })
+	return sample(st, n, func(d *DB) nameSet { return d.large })
 }
 
 // SampleRecent is like SampleLarge for all streams that have entries in memory.
 func (st *State) SampleRecent(n int) []Candidate {
-	return st.sample(n, func(d *DB) nameSet { return d.recent })
+	return sample(st, n, func(d *DB) nameSet { return d.recent })
 }
 
-func (st *State) sample(n int, of func(*DB) nameSet) []Candidate {
+func sample(st *State, n int, of func(*DB) nameSet) []Candidate {
 	total := 0
 	for _, d := range st.dbs {
 		total += len(of(d))
