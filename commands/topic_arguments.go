@@ -212,7 +212,7 @@ var perShardArgument = Argument{Name: "pershard", Type: "pure-token", Token: "PE
 func isPerShard(option [][]byte) bool { return EqualFold(option[0], "pershard") }
 
 func countsPerShard(option [][]byte) bool {
-	return slices.Contains([]string{"MAXINFLIGHT", "RATE", "REFUSE", "REFUSEBYTES"}, strings.ToUpper(string(option[0])))
+	return slices.Contains(topic.PerShardOptions[string](), strings.ToUpper(string(option[0])))
 }
 
 // shownSettings adds PERSHARD to the settings of a topic if XQ.SET needs it.

@@ -105,7 +105,7 @@ func configure(c *call) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case numberOf(exists) > 0:
-		if err := createLike(c, t, deadLetters); err != nil { // the error says what the key holds
+		if err := createLike(c, t, deadLetters); err != nil {
 			return nil, err
 		}
 	}

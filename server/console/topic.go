@@ -88,7 +88,7 @@ func makeTopic(r *request, name, group string) (string, error) {
 
 // withPerShard appends PERSHARD to the options of XQ.SET if a topic requires it.
 func withPerShard(options []overview.Text) []overview.Text {
-	if slices.ContainsFunc([]overview.Text{"MAXINFLIGHT", "RATE", "REFUSE", "REFUSEBYTES"}, policyOf(options).has) {
+	if slices.ContainsFunc(topic.PerShardOptions[overview.Text](), policyOf(options).has) {
 		return append(options, "PERSHARD")
 	}
 	return options
