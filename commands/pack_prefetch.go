@@ -234,3 +234,12 @@ func prefetchXAdd(t *Prefetcher, args [][]byte) {
 		t.watched(s).LoadForTrim(o.Trim)
 	}
 }
+
+// prefetchXSetID implements Command.Prefetch for XSETID, which reopens the last block if the new ID is within it.
+func prefetchXSetID(t *Prefetcher, args [][]byte) {
+	s := t.stream(args[1])
+	if id, err := parseID(args[2]); s != nil && err == nil && id.Less(s.LastPacked()) {
+		last, _ := s.LastEntryID()
+		t.one(s, last, streams.PackEntries)
+	}
+}

@@ -198,7 +198,7 @@ func (o *StreamOptions) isLate(s *keyspace.StreamValue, name string, g *groups.G
 	}
 	mayLag := o.MayLag(name)
 	// Fast path: undelivered entries are newer than the last-delivered ID, which is usually recent enough.
-	if int64(g.LastID().Ms) < o.Now-mayLag.Milliseconds() && unread(s.Stream, g, o.Now) > mayLag {
+	if int64(g.LastID().Ms) < o.Now-mayLag.Milliseconds() && unreadBetween(s.Stream, g, o.Now, mayLag, mayLag) > mayLag {
 		return true
 	}
 	return unserved(g, o.Now) > mayLag || g.DeliveredBefore(o.Now-max(mayLag.Milliseconds(), g.Policy().AckWait))

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"math"
 	"runtime"
 	"time"
 
@@ -154,6 +155,12 @@ func isBlocked(s *streams.Stream, g *groups.Group, now int64) bool {
 
 // unread returns the time lag of the entries after the last-delivered ID.
 func unread(s *streams.Stream, g *groups.Group, now int64) time.Duration {
+	return unreadBetween(s, g, now, 0, math.MaxInt64)
+}
+
+// unreadBetween is like unread, but the result is exact only if it is between least and most. Otherwise it is on the same side of
+// them as the exact value. That saves most disk reads in a scan of all streams.
+func unreadBetween(s *streams.Stream, g *groups.Group, now int64, least, most time.Duration) time.Duration {
 	next := s.FirstID()
 	if last, ok := s.LastEntryID(); !ok || !g.LastID().Less(last) {
 		return 0
@@ -161,6 +168,12 @@ func unread(s *streams.Stream, g *groups.Group, now int64) time.Duration {
 	if queued, ok := g.Rules().OldestQueued(); ok && !queued.Less(next) {
 		next = queued
 	} else if !g.LastID().Less(next) {
+		low, high, packed := streams.PackedAfter(s, g.LastID())
+		sameAge := low.Ms == high.Ms || high.Ms < minTimeID
+		outside := low.Ms >= minTimeID && (entryAge(low, now) <= least || entryAge(high, now) > most)
+		if packed && (sameAge || outside) {
+			return entryAge(high, now)
+		}
 		next = idAfter(s, g.LastID())
 	}
 	return entryAge(next, now)

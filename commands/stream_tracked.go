@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"math"
 	"math/bits"
 	"runtime"
 	"time"
@@ -28,7 +29,7 @@ func TrackedStats(views []*View, topics []stats.Stream, now int64) (kept []stats
 		if !inTopic(s) {
 			c.add(chosenStream{view: v, db: db, key: k, value: trackingRank(s, now)}, s)
 		}
-		maxLag = max(maxLag, maxLagOf(s, now))
+		maxLag = maxLagOf(s, now, maxLag)
 	})
 	capacity := maxTrackedGroups - topicGroups
 	for _, stream := range c.best() {
@@ -64,9 +65,9 @@ func trackingRank(s *keyspace.StreamValue, now int64) uint64 {
 	return size
 }
 
-// maxLagOf returns the largest time lag among the stream's groups. For unread entries, it checks only the group with the lowest
-// last-delivered ID.
-func maxLagOf(s *keyspace.StreamValue, now int64) (longest time.Duration) {
+// maxLagOf returns the largest time lag among the stream's groups, or longest if that is larger. For unread entries, it checks only the
+// group with the lowest last-delivered ID.
+func maxLagOf(s *keyspace.StreamValue, now int64, longest time.Duration) time.Duration {
 	var slowest *groups.Group
 	s.EachGroup(func(_ string, g *groups.Group) bool {
 		longest = max(longest, unserved(g, now))
@@ -76,7 +77,7 @@ func maxLagOf(s *keyspace.StreamValue, now int64) (longest time.Duration) {
 		return true
 	})
 	if slowest == nil {
-		return 0
+		return longest
 	}
-	return max(longest, unread(s.Stream, slowest, now))
+	return max(longest, unreadBetween(s.Stream, slowest, now, longest, math.MaxInt64))
 }

@@ -23,8 +23,9 @@ var xsetid = parsed(Command{
 		{Name: "max-deleted-id", Type: "string", Token: "MAXDELETEDID", Optional: true, Since: "7.0.0"},
 	},
 	Arity: -3, Flags: Write | DenyOOM | Fast, Categories: CatWrite | CatStream | CatFast,
-	Keys:  OneKey(1, "RW", "update"),
-	Class: Log,
+	Keys:     OneKey(1, "RW", "update"),
+	Class:    Log,
+	Prefetch: prefetchXSetID,
 }, parseSetID, runXSetID, nil)
 
 // setIDOptions are XSETID's arguments. A max-deleted-id of 0-0 counts as not given.

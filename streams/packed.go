@@ -150,3 +150,19 @@ func (s *Stream) DropPack(first ID) {
 	}
 	s.findFirst()
 }
+
+// PackedAfter returns bounds on the ID of the entry after id, without reading from disk. ok is false if that entry may not be in a pack.
+func PackedAfter(s *Stream, id ID) (low, high ID, ok bool) {
+	if !id.Less(s.LastPacked()) {
+		return low, high, false
+	}
+	from, _ := id.Next()
+	r, ok := s.packs.ceiling(from)
+	switch c := s.floor(r.first); {
+	case !ok || r.lastLive.Less(from) || c != nil && id.Less(c.last):
+		return low, high, false
+	case id.Less(r.firstLive):
+		return r.firstLive, r.firstLive, true
+	}
+	return from, r.lastLive, true
+}

@@ -12,7 +12,7 @@ func (k *Key) AppendDumpWithoutEntries(b []byte) []byte {
 	none.SetEntriesAdded(s.EntriesAdded())
 	none.SetMaxDeletedID(s.MaxDeletedID())
 	bare := k.detached(nil)
-	bare.wide().stream = s.withEntries(none, s.epoch)
+	bare.wide().stream, bare.wide().idle = s.withEntries(none, s.epoch), nil
 	return bare.AppendDump(b)
 }
 
