@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
@@ -65,11 +66,11 @@ func (r *replica) MissedReplies(_, heard uint64) ([]replication.Kept, uint64, bo
 	return r.kept[heard:], uint64(len(r.kept)), true
 }
 
-func (r *replica) Leader() (node, term uint64, known bool) { return r.leader.Load(), 1, true }
-func (*replica) Answered() uint64                          { return 0 }
-func (*replica) Slots() hashslot.Assignment                { return hashslot.Assignment{Range: hashslot.All} }
-func (*replica) Accepts() bool                             { return true }
-func (*replica) Prepare(*replication.Request) error        { return nil }
+func (r *replica) Leader() (node, term uint64, known bool)     { return r.leader.Load(), 1, true }
+func (*replica) Answered() uint64                              { return 0 }
+func (*replica) Slots() hashslot.Assignment                    { return hashslot.Assignment{Range: hashslot.All} }
+func (*replica) Accepts() bool                                 { return true }
+func (*replica) Prepare(*replication.Request, time.Time) error { return nil }
 
 // world is node 1, which forwards, and nodes 2 and 3, which have the replicas. It is also each node's router, frontend and cluster.
 type world struct {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/rpc"
@@ -35,8 +36,8 @@ type Replica interface {
 	Serving() bool
 	Accepts() bool
 	// Prepare returns the error reply for a request that must not run. It sets the request's Load function if data must first be read
-	// from disk.
-	Prepare(*replication.Request) error
+	// from disk, or memory be freed. Load does not wait for memory beyond the deadline.
+	Prepare(r *replication.Request, deadline time.Time) error
 }
 
 // Server is the forwarding server of a local replica. It executes requests that other nodes forward.

@@ -16,6 +16,9 @@ import (
 // maxUnsent limits the bytes of events queued for a client. A session that exceeds it is ended.
 const maxUnsent = 1 << 30
 
+// maxThrottle limits how long the messages that have arrived together wait for memory. All other requests of the session wait with them.
+const maxThrottle = 250 * time.Millisecond
+
 // session is the server's state of a forwarding session. One goroutine handles the client's messages, and another sends events.
 type session struct {
 	server       *Server
@@ -26,7 +29,8 @@ type session struct {
 	arrived, due syncx.Signal
 	over         chan struct{}
 	endOnce      sync.Once
-	heard        uint64 // the log index up to which the client has all replies; owned by the read goroutine
+	heard        uint64    // the log index up to which the client has all replies; owned by the read goroutine
+	deadline     time.Time // see maxThrottle; owned by the read goroutine
 
 	mu       sync.Mutex // guards the fields below
 	received uint64
@@ -91,6 +95,7 @@ func (s *session) read() {
 			inbox := s.inbox
 			s.inbox = nil
 			s.mu.Unlock()
+			s.deadline = time.Now().Add(maxThrottle)
 			for _, message := range inbox {
 				s.handle(&decode.Reader{Rest: message})
 			}
@@ -167,7 +172,7 @@ func (s *session) call(d *decode.Reader, reqs []*replication.Request) []*replica
 		return reqs
 	}
 	if err == nil {
-		err = s.server.Partition.Prepare(&c.req)
+		err = s.server.Partition.Prepare(&c.req, s.deadline)
 	}
 	if load := c.req.Load; err == nil && load != nil {
 		s.server.Partition.Submit(reqs)

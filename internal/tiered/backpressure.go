@@ -18,8 +18,8 @@ const (
 	// retains such entries, and is awaited for up to snapshotDelay.
 	reclaimDelay  = 5 * time.Second
 	snapshotDelay = time.Minute
-	// maxThrottle is the longest time for which a write is delayed.
-	maxThrottle = time.Minute
+	// maxThrottle is the longest time for which a write is delayed. It is below the timeouts of clients.
+	maxThrottle = time.Second
 )
 
 // needsMemory reports whether a request is rejected above maxmemory.
@@ -64,12 +64,10 @@ func (p *Packer) congested() bool {
 	return p.reclaims() && (p.aboveMaxMemory() || p.farBehind.Load())
 }
 
-// awaitMemory blocks while writes must wait, and reports whether the node is within maxmemory then.
-func (p *Packer) awaitMemory() bool {
-	for until := time.Now().Add(maxThrottle); p.congested(); time.Sleep(pollBusy) {
-		if time.Now().After(until) {
-			return !p.aboveMaxMemory()
-		}
+// awaitMemory blocks while writes must wait, for at most the given time. It reports whether a write may use memory then.
+func (p *Packer) awaitMemory(limit time.Duration) bool {
+	for until := time.Now().Add(limit); p.congested() && time.Now().Before(until); {
+		time.Sleep(pollBusy)
 	}
 	return p.reclaims() || !p.aboveMaxMemory()
 }
@@ -86,7 +84,8 @@ func (p *Packer) MemoryError() error {
 // updateCause finds the explanation for MemoryError. Unlike that, it may wait for the file system.
 func (p *Packer) updateCause(sums keyspace.StreamSums) {
 	c := p.o.Live.Config()
-	if c.MaxMemory == 0 || p.o.Memory.Used() < c.MaxMemory/2 || sums.Packs == 0 && sums.Recent < c.MaxMemory/8 || c.StreamMemory == config.StreamMemoryAll {
+	unused := sums.Packs == 0 && sums.Recent < max(c.MaxMemory/8, minBudget) || c.StreamMemory == config.StreamMemoryAll
+	if c.MaxMemory == 0 || p.o.Memory.Used() < c.MaxMemory/2 || unused {
 		p.cause.Store(nil)
 		return
 	}
@@ -95,6 +94,7 @@ func (p *Packer) updateCause(sums keyspace.StreamSums) {
 	if why := p.obstacle(c, sums); why != "" {
 		cause = fmt.Sprintf("%s of stream entries cannot move to disk: %s", overview.Bytes(sums.Recent+p.store.Unwritten()), why)
 	}
+	cause += fmt.Sprintf(". The process and its buffers use %s", overview.Bytes(max(p.o.Memory.Used()-p.o.Node.Dataset(), 0)))
 	p.cause.Store(&cause)
 }
 

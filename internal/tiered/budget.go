@@ -29,6 +29,8 @@ const (
 	refBytes  = 24
 	// maxBehind is how many bytes above stream-memory may wait to be written before compression is turned off.
 	maxBehind = 64 << 20
+	// pressureLasts is how long the budget stays reduced; see underPressure.
+	pressureLasts = 10 * time.Second
 )
 
 // budgetOf returns the memory budget for recent stream entries and the cache. other is the memory used by the rest of the state. index
@@ -83,6 +85,9 @@ func (p *Packer) movable(sums keyspace.StreamSums) int64 {
 func (p *Packer) updateBudget(sums keyspace.StreamSums, now time.Time) (budget int64) {
 	c := p.o.Live.Config()
 	budget, all := budgetOf(c, p.o.Node.Dataset()-p.movable(sums), sums.Cold*idleBytes+sums.Blocks*refBytes)
+	if c.StreamMemoryBytes() == 0 && p.underPressure(now) {
+		budget = max(budget/4, minBudget)
+	}
 	p.store.SetCache(budget / cachePart)
 	pace, over := Gentle, p.movable(sums)+p.store.Unwritten()-budget
 	// Only what this node can write counts. The leader of another partition may have a larger budget.
@@ -120,6 +125,16 @@ func (p *Packer) updateBudget(sums keyspace.StreamSums, now time.Time) (budget i
 	p.unpacks.Store(all && budget == 0)
 	p.budget.Store(budget)
 	return budget
+}
+
+// underPressure reports whether the node has recently been above maxmemory although no entries were due to move to disk. That happens
+// when large requests and replies use the memory that the budget leaves free.
+func (p *Packer) underPressure(now time.Time) bool {
+	stalled := now.Sub(time.Unix(0, p.progress.Load())) > maxThrottle/2
+	if stalled && p.aboveMaxMemory() && !p.o.Node.Snapshotting() {
+		p.pressure = now.Add(pressureLasts)
+	}
+	return now.Before(p.pressure)
 }
 
 // checkLevel returns an error if the log feature level does not allow tiered storage yet. On a standalone node, only an explicit

@@ -87,11 +87,12 @@ type Packer struct {
 	cause     atomic.Pointer[string]
 
 	// logging is held while pack commands are proposed, and guards the fields below.
-	logging syncx.Mutex
-	until   int64     // the value of packed() at which packing stops
-	pause   time.Time // nothing is proposed before this time, after a failure
-	seen    int64     // the value of packed() at the last poll
-	warned  bool      // a warning was logged that the budget differs from stream-memory
+	logging  syncx.Mutex
+	until    int64     // the value of packed() at which packing stops
+	pause    time.Time // nothing is proposed before this time, after a failure
+	seen     int64     // the value of packed() at the last poll
+	warned   bool      // a warning was logged that the budget differs from stream-memory
+	pressure time.Time // until when the budget is reduced
 }
 
 // NewPacker returns a Packer for the replicas whose packs are in this store. SetReplicas must be called before it is used.

@@ -35,6 +35,7 @@ type node struct {
 	peers     []uint64
 	reserve   int64        // of the disk
 	other     atomic.Int64 // memory apart from stream entries
+	live      *config.Live
 	store     *tiered.Store
 	replica   *tiered.Replica
 	packer    *tiered.Packer
@@ -84,7 +85,7 @@ func (n *node) WithMachine(f func(*commands.Machine)) { n.WithWriteLock(func() {
 func (n *node) ReadLock() replication.ReadLock        { return &n.mu }
 func (*node) Snapshotting() bool                      { return false }
 func (n *node) Used() int64                           { return n.replica.Sums().Recent + n.store.Unwritten() + n.other.Load() }
-func (n *node) Max() int64                            { return 2 * budget }
+func (n *node) Max() int64                            { return n.live.Config().MaxMemory }
 func (n *node) Snapshots() ([]snapshot.Info, bool)    { return n.snapshots, true }
 func (*node) Leads() bool                             { return true }
 func (*node) Serving() bool                           { return true }
@@ -127,11 +128,11 @@ func newNode(t *testing.T, peers *rpc.Peers) *node {
 	must(t, vfs.MakeFolder(disk, "data"))
 	store, err := tiered.Open(disk, "data", logger)
 	must(t, err)
-	n := &node{machine: commands.NewMachine(table, 1, logger), store: store}
+	n := &node{machine: commands.NewMachine(table, 1, logger), store: store, live: config.NewLive(settings)}
 	n.machine.AtLevel(table.Level())
 	n.machine.SetGroup(1)
 	n.replica = store.NewReplica(n, n.machine, 1)
-	n.packer = store.NewPacker(tiered.PackerOptions{Live: config.NewLive(settings), Node: n, Disk: n, Memory: n, Table: table, Logger: logger})
+	n.packer = store.NewPacker(tiered.PackerOptions{Live: n.live, Node: n, Disk: n, Memory: n, Table: table, Logger: logger})
 	n.packer.SetReplicas([]*tiered.Replica{n.replica})
 	store.Join(peers, n)
 	go store.Run(t.Context())

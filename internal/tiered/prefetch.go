@@ -25,7 +25,10 @@ const (
 
 // Prefetch makes a write wait until there is memory for it, and until the packs that it needs are loaded. Only the write's own
 // connection is blocked.
-func (p *Packer) Prefetch(q *replication.Request) {
+func (p *Packer) Prefetch(q *replication.Request) { p.PrefetchWithin(q, maxThrottle) }
+
+// PrefetchWithin is like Prefetch, with a limit on the wait for memory.
+func (p *Packer) PrefetchWithin(q *replication.Request, limit time.Duration) {
 	if q.Kind != replication.Change {
 		return
 	}
@@ -41,7 +44,7 @@ func (p *Packer) Prefetch(q *replication.Request) {
 	q.Holds, last.Release = true, pinned.release
 	rejectable := needsMemory(q)
 	q.Load = func() error {
-		if throttled && !p.awaitMemory() && rejectable {
+		if throttled && !p.awaitMemory(limit) && rejectable {
 			return p.MemoryError()
 		}
 		defer pinned.expire()

@@ -165,15 +165,23 @@ func TestWritesWaitOnlyWhileMemoryIsBeingFreed(t *testing.T) {
 		if !n.packer.Throttle() || n.prefetched("DEL s1").Load != nil {
 			t.Fatal("writes are rejected while entries move to disk, or DEL must wait")
 		}
-		time.AfterFunc(2*time.Second, func() { n.other.Store(0) })
+		time.AfterFunc(time.Second/2, func() { n.other.Store(0) })
 		began := time.Now()
-		if err := n.prefetched("SET k v").Load(); err != nil || time.Since(began) < 2*time.Second {
+		if err := n.prefetched("SET k v").Load(); err != nil || time.Since(began).Round(time.Second/2) != time.Second/2 {
 			t.Errorf("after %s: %v", time.Since(began), err)
 		}
 
+		synctest.Wait()
 		n.other.Store(n.Max())
 		n.packer.Throttle()
-		err := n.prefetched("SET k v").Load()
+		first, second := n.prefetched("SET k v"), n.prefetched("SET k v")
+		began = time.Now()
+		if err := first.Load(); err != nil || time.Since(began).Round(time.Second) != time.Second {
+			t.Errorf("the longest delay is %s: %v", time.Since(began), err)
+		}
+
+		time.Sleep(time.Minute)
+		err := second.Load()
 		cause := fmt.Sprintf("cannot move to disk: keys, consumer groups, and the index of %d streams", n.replica.Sums().Cold)
 		if !errors.Is(err, commands.ErrOOM) || !strings.Contains(err.Error(), cause) || n.packer.Throttle() {
 			t.Errorf("when nothing more can be freed: %v", err)
@@ -189,6 +197,72 @@ func TestRejectionNamesAFullDisk(t *testing.T) {
 		synctest.Wait()
 		if err := n.packer.MemoryError(); n.packer.Throttle() || !strings.Contains(err.Error(), "of stream entries cannot move to disk: the disk has 1") {
 			t.Error(err)
+		}
+	})
+}
+
+func TestDumpWithoutEntriesOfAnIdleStream(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		n.addRound(1, 0)
+		dump := func() []byte {
+			k, _ := n.machine.State().DB(0).Get([]byte("s0"), 0)
+			return k.AppendDumpWithoutEntries(nil)
+		}
+		want := dump()
+		must(t, n.packer.PackAll(t.Context(), true))
+		if got := dump(); !bytes.Equal(got, want) {
+			t.Errorf("%d bytes, want %d", len(got), len(want))
+		}
+	})
+}
+
+func TestXSetIDLoadsTheBlockThatItReopens(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		n.addRound(1, 1)
+		n.addRound(1, 2)
+		must(t, n.packer.PackAll(t.Context(), true))
+		n.do("XDEL s0 2-1")
+		n.do("XSETID s0 2-1 MAXDELETEDID 0-1")
+		n.machine.OnWait(func(func()) { t.Fatal("the partition waits for the disk") })
+		if load := n.prefetched("XSETID s0 1-1").Load; load != nil {
+			must(t, load())
+		}
+		if got := n.do("XSETID s0 1-1"); got != "+OK\r\n" {
+			t.Error(got)
+		}
+	})
+}
+
+func TestLagOfColdStreamsIsKnownWithoutReadingThem(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		const first, count = 1_700_000_000_000, 3000
+		for entry := range 2 {
+			n.addRound(count, first+entry*1000)
+			must(t, n.packer.PackAll(t.Context(), true))
+		}
+		for i := range count {
+			n.do(fmt.Sprintf("XGROUP CREATE s%d g %d-1", i, first))
+		}
+		before := n.store.Stats().Reads
+		_, lag := commands.TrackedStats([]*commands.View{n.machine.View()}, nil, first+5000)
+		if reads := n.store.Stats().Reads - before; lag != 4*time.Second || reads > 0 {
+			t.Errorf("lag %s, %d reads", lag, reads)
+		}
+	})
+}
+
+func TestEntriesMakeRoomForLargeRequests(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		must(t, n.live.Set([][2]string{{"maxmemory", "48mb"}}))
+		n.addRound(2000, 0)
+		n.run(t, time.Second)
+		if n.replica.Sums().Packs > 0 {
+			t.Fatal("the entries exceed the budget")
+		}
+		n.other.Store(n.Max() - n.Used() + 100_000)
+		n.run(t, 2*time.Second)
+		if n.Used() > n.Max() {
+			t.Errorf("%d bytes above maxmemory, with %+v", n.Used()-n.Max(), n.replica.Sums())
 		}
 	})
 }

@@ -1,6 +1,8 @@
 package partitions
 
 import (
+	"time"
+
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/forward"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
@@ -18,12 +20,12 @@ func (r forwardingReplica) Slots() hashslot.Assignment { return r.Ownership().As
 
 func (r forwardingReplica) Accepts() bool { return r.Serving() && r.IsReady() && !r.Follows() }
 
-func (r forwardingReplica) Prepare(q *replication.Request) error {
+func (r forwardingReplica) Prepare(q *replication.Request, deadline time.Time) error {
 	if routing.NeedsMemory(q) && r.set.o.Memory.Exceeds(0) {
 		return r.set.Packer.MemoryError()
 	}
 	if r.set.Packer.Active.Load() {
-		r.set.Packer.Prefetch(q)
+		r.set.Packer.PrefetchWithin(q, time.Until(deadline))
 	}
 	return nil
 }
