@@ -20,7 +20,8 @@ func TestClientsLeaveDescriptorsToTheNode(t *testing.T) {
 		{"few", 64, 1, false, 20},
 		{"with peers", 1024, 4, true, 936},
 		{"too few for anything", 16, 1, false, 1},
-		{"no limit", 1<<64 - 1, 1, false, 1<<32 - 44},
+		{"some for pack files", 2048, 1, false, 2048 - 44 - 16},
+		{"no limit", 1<<64 - 1, 1, false, 1<<32 - 44 - 1024},
 	} {
 		if got := clientLimit(row.limit, row.partitions, row.clustered); got != row.want {
 			t.Errorf("%s: %d clients, want %d", row.name, got, row.want)

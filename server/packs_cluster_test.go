@@ -201,7 +201,7 @@ func TestDamageOnAMinorityIsRepaired(t *testing.T) {
 		hurt func()
 	}{
 		{"flipped bits, met by a script", func() {
-			damage(t, c.mem, c.files(2)[0], 20_000)
+			damage(t, c.mem, c.files(2)[0], inFirstBlock)
 			damage(t, c.mem, c.files(2)[0], 900_000)
 			if got := c.dial(0).mustWords(t, "EVAL", "redis.call('xdel', KEYS[1], '9-9') return #redis.call('xrange', KEYS[1], '1', '3')", "1", "s"); got != int64(3) {
 				t.Errorf("the script returns %v", got)
@@ -256,14 +256,14 @@ func TestDamageOnAllNodesIsAnErrorUntilOneHasThePack(t *testing.T) {
 	c := packedTrio(t)
 	first := c.files(0)[0]
 	for i := range c.nodes {
-		damage(t, c.mem, c.files(i)[0], 20_000)
+		damage(t, c.mem, c.files(i)[0], inFirstBlock)
 	}
 	for i := range c.nodes {
 		err, _ := c.dial(i).do(t, "XRANGE s - + COUNT 1").(errReply)
 		wantMentions(t, "a read", err, c.files(i)[0], "offset", "no reachable node has a copy")
 		wantEntries(t, c.dial(i).must(t, "XRANGE s 1000 1010"), 1000, 1010)
 	}
-	damage(t, c.mem, first, 20_000) // as it was
+	damage(t, c.mem, first, inFirstBlock) // as it was
 	for i := range c.nodes {
 		c.dial(i).must(t, "XRANGE s - + COUNT 1")
 		c.wantAlone(i, 1, 2000)
@@ -275,7 +275,7 @@ func TestPartitionThatHasLostAPackGoesOnWhenOneNodeHasItAgain(t *testing.T) {
 	t.Parallel()
 	c := packedTrio(t)
 	for i := range c.nodes {
-		damage(t, c.mem, c.files(i)[0], 20_000)
+		damage(t, c.mem, c.files(i)[0], inFirstBlock)
 	}
 	_ = c.dial(0).sendWords("EVAL", "return redis.call('set', KEYS[2], #redis.call('xrange', KEYS[1], '1', '3'))", "2", "s", "{s}n")
 	if err := c.nodes[0].wait(t); !errors.Is(err, replication.ErrStartAgain) {
@@ -297,7 +297,7 @@ func TestPartitionThatHasLostAPackGoesOnWhenOneNodeHasItAgain(t *testing.T) {
 		default:
 		}
 	}
-	damage(t, c.mem, c.files(0)[0], 20_000) // as it was
+	damage(t, c.mem, c.files(0)[0], inFirstBlock) // as it was
 	c.launch(0)
 	waittest.Until(t, "all nodes serve", func() bool {
 		serving := 0
@@ -329,7 +329,7 @@ func TestRecoveryTakesEachPackFromADirectoryThatHasIt(t *testing.T) {
 	c := packedTrio(t)
 	for i := range c.nodes {
 		c.stop(i)
-		damage(t, c.mem, c.files(i)[0], 20_000+int64(i)*600_000)
+		damage(t, c.mem, c.files(i)[0], inFirstBlock+int64(i)*600_000)
 	}
 	if made := recovered(t, c.mem, c.dir(0), c.dir(1), c.dir(2)); len(made.Lost) > 0 {
 		t.Error(made)

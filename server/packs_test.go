@@ -177,10 +177,13 @@ func TestNothingOvertakesATransactionThatWaitsForItsPacks(t *testing.T) {
 	}
 }
 
+// inFirstBlock is an offset in a pack file that is within the entries of its first block.
+const inFirstBlock = 5000
+
 func TestDamagedPackIsAnErrorWithItsPlace(t *testing.T) {
 	t.Parallel()
 	mem := packed(t)
-	damage(t, mem, firstPacks, 20_000)
+	damage(t, mem, firstPacks, inFirstBlock)
 	p := start(t, mem, byHand)
 	c := dial(t, p)
 	c.must(t, "DEBUG PACK")
@@ -205,7 +208,7 @@ func TestDamagedPackIsAnErrorWithItsPlace(t *testing.T) {
 
 func TestDamagedPackOfAFilteredGroupDoesNotStopTheNode(t *testing.T) {
 	t.Parallel()
-	for name, offset := range map[string]int64{"first pack": 20_000, "later pack": 700_000} {
+	for name, offset := range map[string]int64{"first pack": inFirstBlock, "later pack": 700_000} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			mem := packed(t)
