@@ -36,6 +36,7 @@ type node struct {
 	reserve   int64        // of the disk
 	other     atomic.Int64 // memory apart from stream entries
 	live      *config.Live
+	disk      *vfs.Mem
 	store     *tiered.Store
 	replica   *tiered.Replica
 	packer    *tiered.Packer
@@ -128,7 +129,7 @@ func newNode(t *testing.T, peers *rpc.Peers) *node {
 	must(t, vfs.MakeFolder(disk, "data"))
 	store, err := tiered.Open(disk, "data", logger)
 	must(t, err)
-	n := &node{machine: commands.NewMachine(table, 1, logger), store: store, live: config.NewLive(settings)}
+	n := &node{machine: commands.NewMachine(table, 1, logger), disk: disk, store: store, live: config.NewLive(settings)}
 	n.machine.AtLevel(table.Level())
 	n.machine.SetGroup(1)
 	n.replica = store.NewReplica(n, n.machine, 1)

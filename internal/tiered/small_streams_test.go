@@ -266,3 +266,19 @@ func TestEntriesMakeRoomForLargeRequests(t *testing.T) {
 		}
 	})
 }
+
+func TestIdleNodeClosesItsPackFiles(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		n.store.KeepOpen(10)
+		n.addRound(1, 0)
+		must(t, n.packer.PackAll(t.Context(), true))
+		synctest.Wait()
+		before := n.disk.OpenFiles()
+		n.read(t, 0, 1)
+		kept := n.disk.OpenFiles() - before
+		time.Sleep(time.Minute)
+		if left := n.disk.OpenFiles() - before; kept != 1 || left > 0 {
+			t.Errorf("%d files are kept open, and %d a minute later", kept, left)
+		}
+	})
+}

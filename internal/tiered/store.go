@@ -75,6 +75,9 @@ func open(store func(vfs.FS, string) (*packs.Store, error), fs vfs.FS, dir strin
 	return s, nil
 }
 
+// keepOpenFor limits how long a pack file stays open, so that an idle node holds no descriptors for them.
+const keepOpenFor = 5 * time.Second
+
 // KeepOpen sets how many pack files may stay open between reads. The default is none.
 func (s *Store) KeepOpen(files int) { s.files.KeepOpen(files) }
 
@@ -86,6 +89,11 @@ func (s *Store) Run(ctx context.Context) {
 	var all sync.WaitGroup
 	all.Go(func() { s.write(ctx) })
 	all.Go(func() { s.scrub(ctx) })
+	all.Go(func() {
+		for syncx.Sleep(ctx, keepOpenFor) {
+			s.files.CloseKept()
+		}
+	})
 	for range loaders {
 		all.Go(func() { s.loadExpected(ctx) })
 	}

@@ -8,6 +8,13 @@ import (
 // KeepOpen sets how many files the store keeps open for Record.Range. Opening a file costs as much as reading a block.
 func (s *Store) KeepOpen(files int) { s.open.setLimit(files) }
 
+// CloseKept closes the files that are kept open. Reads open them again.
+func (s *Store) CloseKept() {
+	s.open.mu.Lock()
+	defer s.open.mu.Unlock()
+	s.open.shrinkLocked(0)
+}
+
 // openFiles is the set of files that are kept open.
 type openFiles struct {
 	mu    sync.Mutex // protects the fields below, and changes of file.kept
