@@ -3,6 +3,7 @@ package sim
 import (
 	"flag"
 	"fmt"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -77,7 +78,10 @@ func simulate(t *testing.T, seed uint64, of []fault) {
 
 // simulateWith creates the world for a seed and passes it to live, which returns the violations.
 func simulateWith(t *testing.T, seed uint64, live func(*world) []string) {
-	stuck := time.AfterFunc(stuckAfter, func() { panic(fmt.Sprintf("-seed %d hangs", seed)) })
+	stuck := time.AfterFunc(stuckAfter, func() {
+		debug.SetTraceback("all")
+		panic(fmt.Sprintf("-seed %d hangs", seed))
+	})
 	defer stuck.Stop()
 	began := time.Now()
 	synctest.Test(t, func(t *testing.T) {
