@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/raftstore"
@@ -187,6 +188,33 @@ func TestInstalledSnapshotFreesTheLog(t *testing.T) {
 		if len(values) != 40 || slices.ContainsFunc(values, func(v string) bool { return v != value }) {
 			t.Errorf("%d values", len(values))
 		}
+	})
+}
+
+// The log is retained from the second newest snapshot, so an idle replica must be able to take another one.
+func TestRestartedFollowerOfAnIdleGroupTakesASnapshot(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		g := newDiskGroup(t, 3)
+		l := g.leader()
+		m := g.others(l)[0]
+		l.submit(replication.Change, "PUSH", "l", "a").want(t, ":1\r\n")
+		g.converged("l")
+		if taken, err := m.Snapshot(); err != nil || !taken {
+			t.Fatalf("first snapshot: %v, %v", taken, err)
+		}
+		m.end()
+		g.mu.Lock()
+		g.nodes = g.others(m)
+		g.mu.Unlock()
+		m = g.startCopy(m)
+		g.ready(m)
+		for range 2 {
+			time.Sleep(time.Second)
+			if taken, _ := m.Snapshot(); taken {
+				return
+			}
+		}
+		t.Error("no snapshot was taken")
 	})
 }
 

@@ -263,6 +263,10 @@ func (p *Partition) Snapshot() (bool, error) {
 		p.transfer.wait()
 		err = p.group.await(p.group.raft.Snapshot())
 	}
+	if errors.Is(err, raft.ErrNothingNewToSnapshot) && p.ready.Load() {
+		// After a start, Raft takes no snapshot until it has applied an entry. An idle group would pin the node's log forever.
+		p.Submit([]*Request{{Exec: []*Request{}, To: discarded{}}})
+	}
 	if errors.Is(err, raft.ErrNothingNewToSnapshot) || err != nil && strings.Contains(err.Error(), errNeedsLog.Error()) { // Raft returns only the text of errNeedsLog, so errors.Is cannot find it
 		return false, nil
 	}

@@ -168,6 +168,11 @@ type Replier interface {
 	Fill(o Outcome, reply []byte)
 }
 
+// discarded is a Replier that ignores the reply.
+type discarded struct{}
+
+func (discarded) Fill(Outcome, []byte) {}
+
 // Guarded is a Replier whose client may lose its permissions while it is blocked.
 type Guarded interface {
 	Replier
