@@ -71,7 +71,7 @@ var layers = []layer{
 	{"cmd/millrace", "redact backup backup/archive commands/control storage/vfs backup/store cmd/millrace/top export front/overview redisimport nearest server server/config server/memory server/offline textfile"},
 	{"cmd/millrace/top", "front/overview"},
 	{"redisimport", "backup/merged groups state/idmp state/keyspace streams commands/control commands front/overview glob rdb resp/wire"},
-	{"server", "state/topic state/keyspace streams release server/recorder front/history server/certs server/disk server/diagnostics server/supervisor machine textfile front/overview front/stats server/web server/config server/memory server/offline resp cluster replication replication/mesh commands/control commands front/pubsub front/tracking storage storage/log storage/vfs server/partitions server/membership server/backups server/archiver standby backup backup/archive backup/chain backup/store cluster/meta rpc syncx"},
+	{"server", "state/topic server/routing streams release server/recorder front/history server/certs server/disk server/diagnostics server/supervisor machine textfile front/overview front/stats server/web server/config server/memory server/offline resp cluster replication replication/mesh commands/control commands front/pubsub front/tracking storage storage/log storage/vfs server/partitions server/membership server/backups server/archiver standby backup backup/archive backup/chain backup/store cluster/meta rpc syncx"},
 
 	// the front: what people and clients meet
 	{"server/web", "server/api server/console server/loopback front/stats front/overview"},
@@ -91,7 +91,8 @@ var layers = []layer{
 	{"server/supervisor", ""},
 	{"server/recorder", "redact front/stats front/history front/overview commands replication/mesh rpc"},
 	{"server/offline", "backup/merged state/topic backup/archive backup/chain front/overview replication/entry state/hashslot tiered storage/packs streams front/history backup cluster cluster/meta commands glob replication replication/mesh replication/raftstore server/config server/fsm server/routing state/blocking state/keyspace export storage storage/log storage/snapshot storage/vfs"},
-	{"server/partitions", "topics state/topic backup backup/chain forward state/hashslot tiered storage/snapshot commands front/stats front/pubsub front/tracking replication replication/raftstore resp server/config server/disk server/fsm server/diagnostics server/memory server/routing state/blocking state/keyspace storage/log backup/archive rpc syncx"},
+	{"server/partitions", "dbmode resp/wire topics state/topic backup backup/chain forward state/hashslot tiered storage/snapshot commands front/stats front/pubsub front/tracking replication replication/raftstore resp server/config server/disk server/fsm server/diagnostics server/memory server/routing state/blocking state/keyspace storage/log backup/archive rpc syncx"},
+	{"dbmode", "commands replication/mesh rpc state/keyspace syncx"},
 	{"topics", "commands replication resp resp/wire server/routing state/hashslot state/keyspace state/topic streams syncx"},
 	{"forward", "commands replication resp/wire server/routing state/decode state/hashslot replication/mesh rpc syncx"},
 	{"server/memory", "front/stats syncx"},

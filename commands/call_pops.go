@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"math"
 	"math/big"
 	"slices"
 	"strings"
@@ -57,7 +58,7 @@ func (c *Call) waitToPop(kind keyspace.Kind, names [][]byte, timeout time.Durati
 	if c.InExec {
 		return false
 	}
-	c.Wait = &wait{Kind: kindToWait(kind), MaxElements: limit, Timeout: timeout, Keys: make([]blocking.Key, len(names))}
+	c.Wait = &wait{Kind: kindToWait(kind), MaxElements: min(limit, math.MaxInt32), Timeout: timeout, Keys: make([]blocking.Key, len(names))}
 	for i, name := range names {
 		c.Wait.Keys[i] = blocking.Key{DB: c.DBIndex, Name: string(name)}
 	}

@@ -230,7 +230,9 @@ type Command struct {
 	// NeedsTopics, if non-nil, reports whether the router must look up topics before it can run the command. If Check returns
 	// ErrCrossSlot, the router decides, because topics need not share a slot.
 	NeedsTopics func(args [][]byte) bool
-	unguarded   bool // the command itself checks for definitions and shards; see guardTopics
+	unguarded   bool // the command itself checks for definitions and shards; see checkTopicKeys
+	// CoversDatabase is set if the command has no keys, and works on all keys of the selected database.
+	CoversDatabase bool
 	// Scripts is set if the command runs a script. The request must then carry the restrictions that the node and the user place on
 	// the script; see ScriptNote.
 	Scripts bool

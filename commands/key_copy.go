@@ -63,7 +63,7 @@ func parseCopy(c *Call) (o copyOptions, err error) {
 	if o.db == c.DBIndex && bytes.Equal(c.Args[1], c.Args[2]) {
 		return o, errSameObject
 	}
-	return o, nil
+	return o, checkExchange(c, c.DBIndex, o.db)
 }
 
 // deadLetterStreamsOfSource returns the dead-letter streams of the groups in the source key of COPY or RENAME.
@@ -140,7 +140,7 @@ func checkMove(c *Call, db int) error {
 	case db == c.DBIndex:
 		return errSameObject
 	}
-	return nil
+	return checkExchange(c, c.DBIndex, db)
 }
 
 func quietMove(c *Call, db int) bool {

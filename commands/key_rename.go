@@ -130,6 +130,9 @@ func runSwapDB(c *Call, s swap) error {
 		if c.State.DB(s.i).HasTopics() || c.State.DB(s.j).HasTopics() {
 			return ErrSwapWithTopic
 		}
+		if err := checkExchange(c, s.i, s.j); err != nil {
+			return err
+		}
 		c.State.Swap(s.i, s.j)
 		c.SignalAll()
 	}

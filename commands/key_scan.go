@@ -15,7 +15,7 @@ import (
 // KEYS pattern: the names of all matching keys, in any order.
 // https://redis.io/docs/latest/commands/keys/
 var keys = Command{
-	Name: "keys", Syntax: "KEYS pattern", Frequent: true,
+	Name: "keys", Syntax: "KEYS pattern", Frequent: true, CoversDatabase: true,
 	Summary: "Returns all key names that match a pattern.",
 	Since:   "1.0.0", Group: "generic", Complexity: "O(N) with N being the number of keys in the database.",
 	Arguments: []Argument{{Name: "pattern", Type: "pattern"}},
@@ -66,7 +66,7 @@ func runKeys(c *Call) error {
 // the node keeps no state between calls, and a cursor never becomes invalid.
 // https://redis.io/docs/latest/commands/scan/
 var scan = parsed(Command{
-	Name: "scan", Syntax: "SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]",
+	Name: "scan", Syntax: "SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]", CoversDatabase: true,
 	Summary: "Iterates over the key names in the database.",
 	Since:   "2.8.0", Group: "generic",
 	Complexity: "O(log K + COUNT) for every call, with K being the number of keys.",
@@ -217,7 +217,7 @@ func CursorsAt(level uint32, free bool) keyspace.Cursors {
 // DBSIZE: the number of keys in the selected database.
 // https://redis.io/docs/latest/commands/dbsize/
 var dbSize = Command{
-	Name: "dbsize", Syntax: "DBSIZE",
+	Name: "dbsize", Syntax: "DBSIZE", CoversDatabase: true,
 	Summary: "Returns the number of keys in the database.",
 	Since:   "1.0.0", Group: "server", Complexity: "O(1)",
 	Arity: 1, Flags: ReadOnly | Fast, Categories: CatKeyspace | CatRead | CatFast,
@@ -232,7 +232,7 @@ var dbSize = Command{
 // RANDOMKEY: the name of a random key, or null when the database is empty.
 // https://redis.io/docs/latest/commands/randomkey/
 var randomKey = Command{
-	Name: "randomkey", Syntax: "RANDOMKEY",
+	Name: "randomkey", Syntax: "RANDOMKEY", CoversDatabase: true,
 	Summary: "Returns a random key name from the database.",
 	Since:   "1.0.0", Group: "generic", Complexity: "O(log K) with K being the number of keys.",
 	Arity: 1, Flags: ReadOnly, Categories: CatKeyspace | CatRead | CatSlow,

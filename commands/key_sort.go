@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
@@ -125,10 +124,10 @@ func sortDestination(args [][]byte) []int {
 	return nil
 }
 
-// staysInSlot reports whether all keys of a pattern are in the slot of the sorted key. It is always true with a single partition. The
-// hash tag must precede the "*", because the substituted element may itself contain braces.
+// staysInSlot reports whether all keys of a pattern are in the slot of the sorted key. It is always true if one partition has all keys.
+// The hash tag must precede the "*", because the substituted element may itself contain braces.
 func staysInSlot(c *Call, pattern []byte) bool {
-	if c.slots == hashslot.All {
+	if hasWholeDatabase(c) {
 		return true
 	}
 	start, _, _ := bytes.Cut(pattern, []byte("*"))

@@ -140,7 +140,7 @@ func (m *Machine) Apply(r Request, ordinal uint32, out []byte) ([]byte, *blockin
 func (m *Machine) applying(r Request, out []byte) *Call {
 	c := &m.call
 	m.prepare(c, r, m.time, out)
-	c.slots, c.rules020 = m.slots, m.rules020
+	c.rules020 = m.rules020
 	c.Applying, c.effects = true, &m.effects
 	c.packs.mayWait, c.packs.tolerant = true, true
 	return c
@@ -150,6 +150,7 @@ func (m *Machine) applying(r Request, out []byte) *Call {
 func (m *Machine) prepare(c *Call, r Request, now int64, out []byte) {
 	m.reset(c, r, now, out)
 	c.State, c.DB = m.state, m.state.DB(r.DBIndex)
+	c.slots, c.sharding = m.slots, m.state.Sharding()
 	c.LeaderSince, c.Level, c.Limits = m.leaderSince, m.level, m.limits()
 }
 
@@ -222,7 +223,7 @@ func (m *Machine) Read(r Request, now int64, skipsExpired bool, out []byte) ([]b
 	c := m.readers.Get().(*Call)
 	defer m.readers.Put(c)
 	m.prepare(c, r, now, out)
-	c.skipsExpired, c.slots = skipsExpired, m.slots
+	c.skipsExpired = skipsExpired
 	c.packs.mayWait = r.InExec || skipsExpired && retriesInLog(r.Command) // these reads cannot be retried on a snapshot view, so they wait for the disk
 	reply, wait, err := m.runRead(c)
 	if err == nil {
@@ -279,7 +280,7 @@ func (m *Machine) Quiet(r Request, now int64) bool {
 	if m.state.StreamSums().Packs > 0 {
 		defer recoverWouldBlock(new(bool))
 	}
-	return guardTopics(c) != nil || r.Command.Quiet(c)
+	return guard(c) != nil || r.Command.Quiet(c)
 }
 
 // View returns a point-in-time view of the state, which can be read while the state changes.
@@ -332,7 +333,7 @@ func (v *View) Read(r Request, now int64, send func(part []byte) bool) []byte {
 	defer v.m.readers.Put(c)
 	v.m.reset(c, r, now, nil)
 	c.LeaderSince, c.Level, c.Limits = v.leaderSince, v.level, v.limits
-	c.slots = v.Assignment().Range
+	c.slots, c.sharding = v.Assignment().Range, v.state.Sharding()
 	c.DB, c.skipsExpired, c.unbounded = v.state.DB(r.DBIndex), true, true
 	if r.Command.Scripts {
 		c.view = v.state

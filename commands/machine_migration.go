@@ -2,6 +2,7 @@ package commands
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
 
 	"github.com/millrace-io/millrace/internal/broken"
@@ -117,6 +118,11 @@ func applyExport(m *Machine, args [][]byte) error {
 	h, slots := m.Ownership(), hashslot.Range{First: uint16(n[1]), End: uint16(n[2])}
 	if id.Version != h.Version+1 || id.Operation <= h.ClosedOperation {
 		return nil
+	}
+	for db, mode := range m.state.Sharding().All() {
+		if mode.Changing() { // the slots of its keys are undecided
+			return fmt.Errorf("TRYAGAIN the mode of database %d is changing", db)
+		}
 	}
 	left, ok := h.Without(slots)
 	if !ok {

@@ -31,6 +31,8 @@ type Cluster interface {
 	// Snapshot takes a local snapshot of a partition, or of AllPartitions. The operation completes when the snapshot is durable.
 	Snapshot(partition int, done func(error))
 
+	// CheckSplit returns warnings about the recent commands that a split would break. It blocks while it asks the other nodes.
+	CheckSplit(partition, slot int) ([]string, error)
 	// Split migrates a partition's slots, starting at slot, to a new partition. Merge migrates all of its slots to its neighbor.
 	// Cancel stops a split or merge, and leaves migrated slots where they are. done is called as soon as the cluster has accepted the
 	// operation.

@@ -1,6 +1,9 @@
 package commands
 
-import "github.com/millrace-io/millrace/streams"
+import (
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/streams"
+)
 
 // Operator is the administrative part of Node. It is safe for concurrent use. Its methods do not block unless documented otherwise.
 type Operator interface {
@@ -24,6 +27,8 @@ type Operator interface {
 	// Upgrade raises the feature level of a standalone node's log to the highest that the node supports, and blocks until the change
 	// is durable.
 	Upgrade() error
+	// Modes returns the modes of the databases.
+	Modes() Modes
 	// CountEntries returns the number of stream entries from start to end, whichever node holds the key. It may be slow.
 	CountEntries(db int, key []byte, start, end streams.ID) (uint64, error)
 	// OutOfMemory reports whether the node's memory usage plus more bytes exceeds maxmemory.
@@ -88,4 +93,12 @@ type HistorySpan struct {
 type Promotion struct {
 	Force      bool // promote even if the old primary is still writing to the log archive
 	NewArchive bool // promote without the old log archive, because it is lost
+}
+
+// Modes reports and changes which databases are unsharded.
+type Modes interface {
+	// Sharding returns the modes by which this node routes.
+	Sharding() *keyspace.Sharding
+	// Change sets the mode of a database, and blocks until all reachable nodes use it.
+	Change(db int, unsharded bool) error
 }

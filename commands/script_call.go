@@ -105,11 +105,12 @@ func (r *scriptRun) find(args [][]byte) (*Command, error) {
 		r.logDenial(d)
 		return nil, errors.New("ERR ACL failure in script: " + strings.TrimPrefix(d.Error(), "NOPERM "))
 	}
-	if local := r.call.slots; local != hashslot.All && !isLocal(local, cmd, keys.Of(cmd, args), args) {
+	mode := r.call.sharding.Of(r.db)
+	if local := r.call.slots; local != hashslot.All && !isLocal(local, mode, cmd, keys.Of(cmd, args), args) {
 		return nil, errScriptElsewhere
 	}
 	if r.countsSlots() {
-		r.used.addKeys(keys.Of(cmd, args), args)
+		r.used.addKeys(mode, keys.Of(cmd, args), args)
 	}
 	r.changes = r.changes || cmd.Flags&Write != 0
 	return cmd, nil
@@ -160,11 +161,14 @@ func (r *scriptRun) logDenial(d *Denial) {
 }
 
 // isLocal reports whether the script's partition owns everything that the command modifies, and the keys that it reads.
-func isLocal(local hashslot.Range, cmd *Command, keys []Key, args [][]byte) bool {
+func isLocal(local hashslot.Range, mode keyspace.Mode, cmd *Command, keys []Key, args [][]byte) bool {
+	if mode.Unsharded && cmd.CoversDatabase {
+		return local.Has(keyspace.UnshardedSlot)
+	}
 	if len(keys) == 0 {
 		return cmd.Class != Log || cmd.Spread == nil // FLUSHALL affects all partitions
 	}
-	return !slices.ContainsFunc(keys, func(k Key) bool { return !k.spec.routedOnly && !local.Has(keyspace.Slot(args[k.Index])) })
+	return !slices.ContainsFunc(keys, func(k Key) bool { return !k.spec.routedOnly && !local.Has(mode.Slot(args[k.Index])) })
 }
 
 // database returns database i, or nil if it does not exist.
@@ -189,7 +193,7 @@ func (r *scriptRun) apply(cmd *Command, args [][]byte) (reply []byte, fatal erro
 	*n = Call{} // as in Machine.reset, a literal with the fields would be built in a temporary and copied
 	n.Command, n.Args, n.DBIndex, n.Proto, n.InExec = cmd, args, r.db, r.proto, true
 	n.Now, n.LeaderSince, n.Level, n.Limits = c.Now, c.LeaderSince, c.Level, c.Limits
-	n.State, n.DB, n.slots = c.State, r.database(r.db), c.slots
+	n.State, n.DB, n.slots, n.sharding = c.State, r.database(r.db), c.slots, c.sharding
 	n.Applying, n.skipsExpired, n.standalone, n.rules020 = c.Applying, c.skipsExpired, c.standalone, c.rules020
 	n.effects, n.interest, n.draws, n.drawn, n.scripts = c.effects, c.interest, c.draws, r.drawn, c.scripts
 	n.packs.mayWait, n.packs.waits = c.packs.mayWait, c.packs.waits

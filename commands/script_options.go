@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/front/inline"
-	"github.com/millrace-io/millrace/internal/state/hashslot"
 )
 
 // options are the flags in a script's shebang line (#!lua flags=...), or the flags with which a function is registered.
@@ -117,7 +116,7 @@ func (r *scriptRun) checkFlags() error {
 		return nil
 	case r.outOfMemory && !o.allowOOM && !o.noWrites:
 		return ErrOOM
-	case o.noCluster && r.call.slots != hashslot.All:
+	case o.noCluster && !hasWholeDatabase(r.call):
 		return errors.New("ERR Can not run script on cluster, 'no-cluster' flag is set.")
 	case !o.noWrites && r.call.Command.Flags&ReadOnly != 0:
 		return errors.New("ERR Can not execute a script with write flag using *_ro command.")

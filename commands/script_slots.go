@@ -7,7 +7,7 @@ import "github.com/millrace-io/millrace/internal/state/keyspace"
 type ScriptSlots interface {
 	CountsScripts() bool
 	// NoteScript receives the lowest and the highest slot that one script run used.
-	NoteScript(low, high uint16)
+	NoteScript(db int, low, high uint16)
 }
 
 // ReportScriptSlots sets the receiver of slot reports. It must be called before anything is applied.
@@ -23,10 +23,10 @@ func (s *slotRange) add(slot uint16) {
 	s.first, s.end = min(s.first, slot), max(s.end, slot+1)
 }
 
-func (s *slotRange) addKeys(keys []Key, args [][]byte) {
+func (s *slotRange) addKeys(mode keyspace.Mode, keys []Key, args [][]byte) {
 	for _, k := range keys {
 		if !k.spec.routedOnly {
-			s.add(keyspace.Slot(args[k.Index]))
+			s.add(mode.Slot(args[k.Index]))
 		}
 	}
 }
@@ -42,7 +42,7 @@ func (r *scriptRun) reportSlots() {
 		return
 	}
 	var declared slotRange
-	declared.addKeys(new(Keys).Of(r.call.Command, r.call.Args), r.call.Args)
+	declared.addKeys(modeOf(r.call), new(Keys).Of(r.call.Command, r.call.Args), r.call.Args)
 	if declared.end == 0 {
 		declared.add(0) // a script without keys runs in the partition of slot 0
 	}
@@ -50,6 +50,6 @@ func (r *scriptRun) reportSlots() {
 	all.add(r.used.first)
 	all.add(r.used.end - 1)
 	if all != declared {
-		r.call.scripts.slots.NoteScript(all.first, all.end-1)
+		r.call.scripts.slots.NoteScript(r.db, all.first, all.end-1)
 	}
 }

@@ -28,7 +28,7 @@ func NewTableOf(list []*Command) *Table {
 			t.register(sub, c)
 		}
 	}
-	t.routed = append(definitionCommands(t), shardCommands()...)
+	t.routed = slices.Concat(definitionCommands(t), shardCommands(), modeCommands())
 	return t
 }
 

@@ -53,22 +53,7 @@ func appendTopicsRemain(out []byte, deleted int64) []byte {
 // TakesTopicNote reports whether Request.Note is a topic.Note for the command.
 func (c *Command) TakesTopicNote() bool { return !c.Scripts && !c.Has(UsesFieldsets) }
 
-// runGuarded runs a command unless it must not touch one of its keys.
-func runGuarded(c *Call) error {
-	if err := guardTopics(c); err != nil {
-		return err
-	}
-	return c.Command.Run(c)
-}
-
-// guardTopics keeps commands away from definitions and shards, unless a router has addressed them.
-func guardTopics(c *Call) error {
-	if c.Note == nil && !c.DB.HasTopics() {
-		return nil
-	}
-	return checkTopicKeys(c)
-}
-
+// checkTopicKeys keeps commands away from definitions and shards, unless a router has addressed them.
 func checkTopicKeys(c *Call) error {
 	if c.Command.Scripts || c.Command.unguarded { // the commands that a script calls are guarded
 		return nil
@@ -144,19 +129,4 @@ func notOnTopic(cmd *Command) error {
 		return fmt.Errorf("WRONGTYPE %s is not supported on a topic: use another key, or DEL the topic with all its entries", cmd.Title())
 	}
 	return fmt.Errorf("ERR %s is not supported on a topic: %s", cmd.Title(), advice)
-}
-
-// Unresolved returns the reply with which a whole transaction must return to the router because of one of its commands, or nil. It has
-// the same concurrency rules as Read.
-func (m *Machine) Unresolved(r Request) []byte {
-	if r.Command == nil || r.Note == nil && !m.state.HasTopics() {
-		return nil
-	}
-	c := m.readers.Get().(*Call)
-	defer m.readers.Put(c)
-	m.prepare(c, r, m.time, nil)
-	if err := guardTopics(c); err == ErrTopicUnknown || err == ErrShardMissing {
-		return AppendError(nil, err)
-	}
-	return nil
 }

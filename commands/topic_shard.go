@@ -79,6 +79,9 @@ func parseShardConfig(b []byte) (config shardConfig, err error) {
 }
 
 func runShardSync(c *Call) error {
+	if err := checkTopicsAllowed(c); err != nil {
+		return err
+	}
 	config, err := parseShardConfig(c.Args[1])
 	if err != nil {
 		return err

@@ -65,6 +65,9 @@ func ParseTopic(args [][]byte) (spec topic.Spec, err error) {
 }
 
 func runXQTopic(c *Call, spec topic.Spec) error {
+	if err := checkTopicsAllowed(c); err != nil {
+		return err
+	}
 	name := c.Args[1]
 	k, err := c.keyToChange(c.DB, name)
 	switch d := streamOf(k).Definition(); {

@@ -107,6 +107,9 @@ func (s *Session) predict(q *queued, db int, proto wire.Proto) (int, wire.Proto)
 // changed, or an error occurred.
 func (e *execution) Fill(o replication.Outcome, reply []byte) {
 	if o != replication.Ran {
+		if isCrossSlot(reply) { // the router has looked for topics first
+			e.reportCrossSlot()
+		}
 		if !e.returns(reply) {
 			e.feedMonitors(nil)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/front/pubsub"
+	"github.com/millrace-io/millrace/replication"
 )
 
 // Limits are the limits on clients. They can be changed while the server runs.
@@ -88,6 +89,8 @@ type Options struct {
 	// Served, if set, is called for each command that ran in the session instead of a partition, with the time taken so far. It must
 	// not retain args or by.
 	Served func(c *commands.Command, args [][]byte, by Requester, took time.Duration)
+	// CrossSlot, if set, is called for each request that the router rejects with commands.ErrCrossSlot. It must not retain the request.
+	CrossSlot func(*replication.Request)
 	// Allows returns an error if the log does not yet allow commands of the given feature level. what names the command in the error.
 	// If Allows is nil, all commands are allowed.
 	Allows func(level uint32, what string) error

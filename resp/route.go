@@ -1,6 +1,8 @@
 package resp
 
 import (
+	"bytes"
+
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/replication"
 )
@@ -76,6 +78,20 @@ func (s *Session) refuseRoute(sl *slot, err error) {
 	if s.wait == sl {
 		s.wait, sl.blocking = nil, false
 	}
+	if err == commands.ErrCrossSlot {
+		sl.reportCrossSlot()
+	}
 	sl.stats.Failed.Add(1)
 	s.answer(sl, s.errorReply(s.pool.scratch[:0], err))
+}
+
+// isCrossSlot reports whether a reply is commands.ErrCrossSlot, without further advice.
+func isCrossSlot(reply []byte) bool {
+	return commands.IsError(reply) && string(bytes.TrimSpace(reply[1:])) == commands.ErrCrossSlot.Error()
+}
+
+func (sl *slot) reportCrossSlot() {
+	if report := sl.session.server.options.CrossSlot; report != nil {
+		report(&sl.req)
+	}
 }

@@ -63,3 +63,5 @@ func (no node) PubSub() *pubsub.Registry { return no.n.front.PubSub() }
 func (no node) Cluster() commands.Cluster { return no.n.cluster }
 
 func (no node) Stats(of stats.Kinds) *stats.Node { return no.n.collectStats(of) }
+
+func (no node) Modes() commands.Modes { return no.n.partitions.Modes }

@@ -4,9 +4,12 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/internal/front/pubsub"
+	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/routing"
 )
 
 func (n *Node) frontOptions(c *config.Config) resp.Options {
@@ -22,6 +25,10 @@ func (n *Node) frontOptions(c *config.Config) resp.Options {
 		},
 		Redirect: c.Redirects(), ScanLedOnly: c.RedirectScan == config.ScanNode, Published: published, Listen: n.outside.Listen,
 		Allows: n.partitions.Allows, Unread: &n.memory.unread,
+		CrossSlot: func(q *replication.Request) {
+			s := routing.SpanOf(n.partitions.Modes.Sharding(), q)
+			n.diagnostics.CrossSlot.Record(n.logger, overview.CrossSlotError{At: time.Now(), Command: s.Command, Database: s.DB, Keys: s.Keys})
+		},
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/backup/chain"
 	"github.com/millrace-io/millrace/internal/cluster"
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/resp"
 	"github.com/millrace-io/millrace/server/backups"
 	"github.com/millrace-io/millrace/server/certs"
@@ -159,7 +160,7 @@ func (n *Node) openFront() (err error) {
 		life: n.life, live: n.live, disk: n.disk, memory: n.memory, partitions: n.partitions, membership: n.membership,
 		role: n.role, standby: n.standby, archiver: n.archiver, front: n.front, note: n.recorder.Note, logger: n.logger, pulse: pulse{front: n.front, life: n.life},
 	}
-	n.overviews = &overviews{make: n.makeOverview, lastHour: n.recorder.LastHour, epoch: n.topologyEpoch}
+	n.overviews = &overviews{mu: syncx.NewMutex(), make: n.makeOverview, lastHour: n.recorder.LastHour, epoch: n.topologyEpoch}
 	return nil
 }
 

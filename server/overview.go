@@ -3,12 +3,12 @@ package server
 import (
 	"encoding/json"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/internal/front/stats"
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/server/diagnostics"
 	"github.com/millrace-io/millrace/server/membership"
 )
@@ -27,7 +27,7 @@ type overviews struct {
 	epoch    func() uint64 // returns the epoch of the cluster's topology
 
 	// mu is held while a report is built, so that concurrent clients share it.
-	mu   sync.Mutex
+	mu   syncx.Mutex
 	last *overview.Report
 	made time.Time
 	of   uint64 // the topology epoch just before o.last was built
@@ -40,6 +40,10 @@ func (no node) Overview(reader *commands.User) ([]byte, error) {
 	r.Nodes = slices.Clone(r.Nodes)
 	for i := range r.Nodes {
 		r.Nodes[i].Events = diagnostics.VisibleTo(reader, no.n.outside.Table, r.Nodes[i].Events)
+		if r.Nodes[i].CrossSlot.Keys != "" && !reader.MayCall(no.n.outside.Table.Lookup([]byte("scan"))) {
+			r.Nodes[i].CrossSlot.Keys = ""
+			r.Evaluate()
+		}
 	}
 	return json.Marshal(r)
 }
@@ -83,6 +87,7 @@ func (n *Node) makeOverview() *overview.Report {
 	w := &n.overviews.walk
 	w.renew(node{n}, r.At)
 	r.Streams, r.InAll, r.DeadLetters = w.streams.Streams, w.streams.InAll, w.deadLetters
+	r.Unsharded = n.partitions.Modes.Sharding().Unsharded()
 	r.Evaluate()
 	return r
 }
@@ -97,6 +102,7 @@ func (n *Node) ownOverview() overview.Node {
 	}
 	o.ID, o.Addr, o.Self, o.Events = commands.NodeID(n.start.origin.Node).String(), n.addrs.plain, true, n.diagnostics.Lines()
 	o.Overruled, o.HTTP, o.DiskFull = n.overruled(), n.http.addr(), n.recorder.DiskFull()
+	o.CrossSlot = n.diagnostics.CrossSlot.Recent()
 	if m := n.ownImport(); m != nil {
 		o.Import = m.Brief()
 	}

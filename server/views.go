@@ -12,7 +12,6 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/front/stats"
 	"github.com/millrace-io/millrace/internal/rpc"
-	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh"
@@ -96,7 +95,7 @@ func (n *Node) remotePartitions(q *viewQuestion) map[uint64][]replication.Partit
 	}
 	by := n.membership.Observer.RemotePartitions()
 	if q.One && q.Topic == nil {
-		p := n.membership.Observer.Topology().Owner(keyspace.Slot(q.Key))
+		p := n.membership.Observer.Topology().Owner(n.partitions.Modes.Sharding().Of(q.DB).Slot(q.Key))
 		maps.DeleteFunc(by, func(_ uint64, ids []replication.PartitionID) bool {
 			return p != nil && !slices.Contains(ids, replication.PartitionID(p.Number))
 		})

@@ -187,7 +187,7 @@ func nodeCommand(cmd *cobra.Command, run func(connect dial, cmd *cobra.Command, 
 
 // isReadOnly reports whether a MILLRACE subcommand is read-only.
 func isReadOnly(name string, args []string) bool {
-	return slices.Contains([]string{"backup", "level", "nodes", "overview"}, name) || name == "settings" && len(args) == 0
+	return slices.Contains([]string{"backup", "checksplit", "level", "nodes", "overview"}, name) || name == "settings" && len(args) == 0
 }
 
 // call sends a MILLRACE subcommand and returns the reply.

@@ -12,18 +12,6 @@ import (
 
 const seeStatus = ": follow its progress with millrace cluster status"
 
-func newClusterSplit() *cobra.Command {
-	return clusterCommand(&cobra.Command{
-		Use:   "split partition [slot]",
-		Short: "Split a partition in two",
-		Long: "Split a partition online: its hash slots from the given slot upward migrate to a new partition. Without a\n" +
-			"slot, about half of its data (by size) migrates. After the split, transactions, scripts and MSET on keys in\n" +
-			"both partitions fail with CROSSSLOT. Use millrace cluster merge to undo a split.",
-		Example: "  millrace cluster split 0\n  millrace cluster split 2 12000",
-		Args:    wantArgs(1, 2),
-	}, forwardTo("split", "split started"+seeStatus))
-}
-
 func newClusterMerge() *cobra.Command {
 	return clusterCommand(&cobra.Command{
 		Use:   "merge partition",

@@ -170,6 +170,9 @@ func (c *Cluster) Snapshot(partition int, done func(error)) {
 
 var errFixed = errors.New("ERR the partitions of this cluster don't change")
 
+// CheckSplit implements commands.Cluster.
+func (c *Cluster) CheckSplit(_, _ int) ([]string, error) { return nil, errFixed }
+
 // Split implements commands.Cluster.
 func (c *Cluster) Split(_, _ int, done func(error)) { done(errFixed) }
 

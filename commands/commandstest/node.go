@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/front/pubsub"
 	"github.com/millrace-io/millrace/internal/front/stats"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
 // coreNode is the fake commands.Node of a Core, the in-process test target.
@@ -142,3 +143,11 @@ func (c *coreConfig) Rewrite() error {
 
 // ResetStat implements commands.Config.
 func (c *coreConfig) ResetStat() {}
+
+// Modes returns modes that cannot change, because a Core has no log.
+func (n *coreNode) Modes() commands.Modes { return fixedModes{} }
+
+type fixedModes struct{}
+
+func (fixedModes) Sharding() *keyspace.Sharding { return nil }
+func (fixedModes) Change(int, bool) error       { return errFixed }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/resp/wire"
 )
 
 // MILLRACE SPLIT partition [slot]: starts migrating some of a partition's hash slots to a new partition.
@@ -17,23 +18,53 @@ var millraceSplit = Command{
 	Arity:       -3, Flags: Admin | NoScript, Categories: CatAdmin | CatSlow | CatDangerous,
 	Class: Barrier,
 	Serve: requireCluster(func(c *ServeCall, cluster commands.Cluster) error {
-		partition, err := partitionOf(cluster.Topology(), c.Args[2])
-		slot := commands.Halves
-		switch {
-		case err != nil:
-			return err
-		case len(c.Args) > 4:
-			return commands.ErrSyntax
-		case len(c.Args) == 4:
-			n, ok := commands.ParseInt(c.Args[3])
-			if !ok || n < 0 || n >= keyspace.Slots {
-				return errors.New("ERR invalid slot '" + commands.Quoted(c.Args[3]) + "': expected a number from 0 to 16383")
-			}
-			slot = int(n)
+		partition, slot, err := parseSplit(cluster, c.Args)
+		if err == nil {
+			cluster.Split(partition, slot, whenDone(c))
 		}
-		cluster.Split(partition, slot, whenDone(c))
+		return err
+	}),
+}
+
+// MILLRACE CHECKSPLIT partition [slot]: reports the commands that a split would break.
+var millraceCheckSplit = Command{
+	Name: "checksplit", Syntax: "MILLRACE CHECKSPLIT partition [slot]", Frequent: true,
+	Summary: "Returns warnings about recent commands that would fail after a split.",
+	Since:   "0.4.0", Group: "cluster", Complexity: "O(N) where N is the number of keys in the partition",
+	Differences: "Each node remembers the commands of the last 10 to 20 minutes, until it restarts. Without warnings, the array is empty.",
+	Arguments:   millraceSplit.Arguments,
+	Arity:       -3, Flags: Admin | NoScript, Categories: CatAdmin | CatSlow | CatDangerous,
+	Class: Barrier,
+	Serve: requireCluster(func(c *ServeCall, cluster commands.Cluster) error {
+		partition, slot, err := parseSplit(cluster, c.Args)
+		if err != nil {
+			return err
+		}
+		c.Background(func() ([]byte, error) {
+			warnings, err := cluster.CheckSplit(partition, slot)
+			reply := wire.AppendArray(nil, len(warnings))
+			for _, w := range warnings {
+				reply = wire.AppendBulkString(reply, w)
+			}
+			return reply, err
+		})
 		return nil
 	}),
+}
+
+func parseSplit(cluster commands.Cluster, args [][]byte) (partition, slot int, err error) {
+	partition, err = partitionOf(cluster.Topology(), args[2])
+	switch {
+	case err != nil || len(args) == 3:
+		return partition, commands.Halves, err
+	case len(args) > 4:
+		return 0, 0, commands.ErrSyntax
+	}
+	n, ok := commands.ParseInt(args[3])
+	if !ok || n < 0 || n >= keyspace.Slots {
+		return 0, 0, errors.New("ERR invalid slot '" + commands.Quoted(args[3]) + "': expected a number from 0 to 16383")
+	}
+	return partition, int(n), nil
 }
 
 // MILLRACE MERGE partition: starts migrating all of a partition's hash slots to a neighboring partition.

@@ -53,8 +53,8 @@ func (w *world) restartAtEachStep() error {
 	return nil
 }
 
-// One cluster uses all features: packs, splits, merges, moves, node removal, an encrypted archive, a standby, queues, topics and scripts.
-// After the faults it must recover, stay within its resource bounds, and report accurate status on every node.
+// One cluster uses all features: packs, splits, merges, moves, node removal, an encrypted archive, a standby, queues, topics, scripts
+// and unsharded databases. After the faults it must recover, stay within its resource bounds, and report accurate status on every node.
 func TestEverything(t *testing.T) {
 	suite.Heavy(t, suite.Trials, "takes a minute of CPU time; TestPartitionsChangeUnderFaults and TestArchiveUnderFaults have its parts")
 	eachSeed(t, 1, func(t *testing.T, seed uint64) {
@@ -68,19 +68,20 @@ func TestEverything(t *testing.T) {
 			if found := steps(w.form, w.backedUp, s.form, w.begin); found != nil {
 				return found
 			}
-			small := smallStreams{}
-			if found := w.underAllFaults(small); found != nil {
+			small, unsharded := smallStreams{}, new(unshardedKeys)
+			if found := w.underAllFaults(small, unsharded); found != nil {
 				return found
 			}
 			truth := w.truth()
 			return steps(truth.Healed, truth.LogIsBounded, truth.WithinBounds, w.showsNodeAsDown, truth.ShowsRate, w.restoresAsReported,
-				func() error { return w.hasSmallStreams(small) }, func() error { return w.switchOverTo(s) }, func() error { return s.hasSmallStreams(small) })
+				func() error { return w.hasSmallStreams(small) }, func() error { return w.switchOverTo(s) }, func() error { return s.hasSmallStreams(small) },
+				func() error { return s.hasUnshardedKeys(*unsharded) })
 		})
 	})
 }
 
 // underAllFaults runs the clients, a work queue, a topic and small streams under faults, and returns the violations.
-func (w *world) underAllFaults(small smallStreams) []string {
+func (w *world) underAllFaults(small smallStreams, unsharded *unshardedKeys) []string {
 	q := &workload.Queue{Seed: w.seed, AckWait: 2 * time.Second, Connect: func(rng *rand.Rand) (workload.Conn, error) { return w.connect(rng.IntN(w.nodes)) }}
 	err := w.with(0, q.Create)
 	if err == nil {
@@ -90,7 +91,9 @@ func (w *world) underAllFaults(small smallStreams) []string {
 		}
 		err = w.withPacks(func() error {
 			return w.withTopic(func() error {
-				return w.withSmallStreams(small, func() error { return w.withMoves(faults) })
+				return w.withSmallStreams(small, func() error {
+					return w.withModes(unsharded, func() error { return w.withMoves(faults) })
+				})
 			})
 		})
 		err = errors.Join(err, w.resumed())

@@ -14,5 +14,6 @@ func TestCallsKeepTheirWireFormat(t *testing.T) {
 	rpctest.Golden(t, saveBatch, batchRequest{3, 4}, rpc.None{})
 	rpctest.Golden(t, awaitVersion, batchRequest{3, 4}, rpc.None{})
 	rpctest.Golden(t, splitPoint, splitRequest{2, []hashslot.Range{}}, splitResponse{8192})
+	rpctest.Golden(t, brokenBy, plannedSplit{together[0], 4}, map[string]string{"0 MSET": `MSET on "a" and "b" in database 0`})
 	rpctest.Golden(t, crossSlotUse, rpc.None{}, usedTogether{together})
 }

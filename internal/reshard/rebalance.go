@@ -57,9 +57,7 @@ func (r *Resharder) RunRebalancer(ctx context.Context) {
 		r.Logger.Info("automatic splits are deferred until this node has observed which keys are used together", "for", routing.CrossSlotWindow)
 	}
 	syncx.EveryTick(ctx, time.Second, func() {
-		if r.Live.Config().AutoPartitions {
-			r.CrossSlotUse.Turn(time.Now())
-		}
+		r.CrossSlotUse.Turn(time.Now())
 		if r.Meta.IsLeader() && cluster.LevelOf(r.Meta.State()) >= commands.LevelMigration && !r.Replicas.Follows() {
 			p.rebalance(ctx)
 		}

@@ -103,6 +103,8 @@ func New(o Options) *Resharder {
 	awaitVersion.Handle(o.RPC, r.handleAwaitVersion)
 	splitPoint.Handle(o.RPC, r.handleSplitPoint)
 	crossSlotUse.Handle(o.RPC, r.handleCrossSlotUse)
+	brokenBy.Handle(o.RPC, r.handleBrokenBy)
+	r.CrossSlotUse.Turn(time.Now())
 	return r
 }
 

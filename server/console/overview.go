@@ -133,6 +133,8 @@ func (f finding) Page() string {
 	switch {
 	case f.Kind == overview.DeadLetters:
 		return "/letters"
+	case f.Kind == overview.CrossSlot:
+		return "/clients"
 	case f.Kind == overview.Importing:
 		return "/moving"
 	case f.Group != "":

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gomodule/redigo/redis"
+
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
 
@@ -29,6 +31,10 @@ func splitPartition(r *request) (string, error) {
 	effect := "About half of its data migrates to a new partition."
 	if r.PostFormValue("partition") == "0" {
 		effect = "All its hash slots migrate to new partitions; partition 0 keeps only the ACL users."
+	}
+	if r.PostFormValue(yes) == "" {
+		warnings, _ := redis.Strings(r.do("MILLRACE", "CHECKSPLIT", r.PostFormValue("partition"))) // the split reports its own errors
+		effect = strings.Join(append(warnings, effect), " ")
 	}
 	return reshard(r, "Split", "Splitting", effect)
 }

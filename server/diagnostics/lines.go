@@ -81,7 +81,7 @@ var keptMessages = []string{operatorCommand, consoleChange, "became partition le
 
 func (h *recordingHandler) wants(r *slog.Record) bool {
 	if r.Level >= slog.LevelWarn {
-		return true
+		return r.Message != crossSlotMessage
 	}
 	for _, message := range keptMessages {
 		if r.Message == message {

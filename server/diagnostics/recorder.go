@@ -18,6 +18,7 @@ type Recorder struct {
 	Latencies Latencies
 	Denied    commands.ACLLog
 	Import    Import
+	CrossSlot CrossSlotErrors
 	Syncs     resp.Histogram // latency of log syncs
 	Commits   resp.Histogram // commit latency of request batches
 

@@ -111,7 +111,7 @@ func (m Machine) Missing(r *replication.Request, timeMs int64) func() error {
 }
 
 // Rejects implements replication.Admitting.
-func (m Machine) Rejects(r *replication.Request) []byte { return m.Commands.Unresolved(RequestOf(r)) }
+func (m Machine) Rejects(r *replication.Request) []byte { return m.Commands.Misrouted(RequestOf(r)) }
 
 func (m Machine) Changed() bool { return m.Commands.Changed() }
 

@@ -171,6 +171,13 @@ func (ad *Admin) Split(partition, slot int, done func(error)) {
 	ad.reshard(func(ctx context.Context) error { return ad.m.resharder.Split(ctx, partition, slot) }, done)
 }
 
+// CheckSplit implements commands.Cluster.
+func (ad *Admin) CheckSplit(partition, slot int) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ad.m.runCtx, removeWithin)
+	defer cancel()
+	return ad.m.resharder.CheckSplit(ctx, partition, slot)
+}
+
 // Merge implements commands.Cluster.
 func (ad *Admin) Merge(partition int, done func(error)) {
 	ad.reshard(func(ctx context.Context) error { return ad.m.resharder.Merge(ctx, partition) }, done)

@@ -122,7 +122,7 @@ func (o *slotOwners) keys() (n int) {
 	for i, state := range o.states {
 		for db := range state.Databases() {
 			state.DB(db).Each(func(k *keyspace.Key) bool {
-				if !k.IsShard() && o.has(i, keyspace.Slot([]byte(k.Name()))) {
+				if !k.IsShard() && o.has(i, state.Sharding().Of(db).Slot([]byte(k.Name()))) {
 					n++
 				}
 				return true

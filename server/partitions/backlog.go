@@ -18,6 +18,8 @@ func (s *Set) openRouter() {
 		lowest, _ := s.Levels()
 		return commands.CursorsAt(lowest, s.o.Cluster == nil)
 	}}
+	o.Modes = routing.Modes{Current: &s.Modes.routed}
+	s.CrossSlotUse.Modes = o.Modes
 	if s.o.Cluster != nil {
 		o.Routes, o.Full, o.Rounds = s.Layout.routes, &s.Layout.refusing, s.rounds
 		o.CrossSlotUse, o.Moving, o.Leads = &s.CrossSlotUse, s.Layout.movingSlots, s.leads

@@ -37,18 +37,33 @@ func (s *Set) logInternal(stop <-chan struct{}, in []*Partition, what string, ar
 func (s *Set) await(stop <-chan struct{}, done reply) error {
 	var errs []error
 	for range cap(done) {
-		select {
-		case text := <-done:
-			if bytes.HasPrefix(text, []byte("-")) {
-				errs = append(errs, errors.New(strings.TrimSpace(string(text[1:]))))
-			}
-		case <-stop:
-			return errors.New("the node is stopping")
-		case <-s.o.Broken:
-			return errors.New("the node has failed")
+		_, err := s.receive(stop, done)
+		if err == errStopping || err == errFailed {
+			return err
 		}
+		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
+}
+
+var (
+	errStopping = errors.New("the node is stopping")
+	errFailed   = errors.New("the node has failed")
+)
+
+// receive is like await for one reply. It returns an error reply as an error.
+func (s *Set) receive(stop <-chan struct{}, done reply) ([]byte, error) {
+	select {
+	case text := <-done:
+		if commands.IsError(text) {
+			return nil, errors.New(strings.TrimSpace(string(text[1:])))
+		}
+		return text, nil
+	case <-stop:
+		return nil, errStopping
+	case <-s.o.Broken:
+		return nil, errFailed
+	}
 }
 
 // reply receives the replies of internal commands. It is buffered for all of them, so Fill never blocks.

@@ -36,11 +36,12 @@ var _ interface {
 	replication.Versioned
 } = &stateMachine{}
 
-// recordSize records the size of the state.
+// recordSize records the size of the state, and what else the node reads without the state's lock.
 func (s *stateMachine) recordSize(bytes int64) {
 	s.pt.packs.Update()
 	s.pt.dataset.Store(bytes)
 	s.memory.Counted()
+	s.set.Modes.update(s.pt)
 	if s.Commands.State().HasTopics() {
 		s.set.Router.Notify()
 	}

@@ -35,6 +35,7 @@ type Partition struct {
 	forwardServer *forward.Server // nil on a standalone node
 	store         *snapshot.Store
 	ownership     atomic.Pointer[keyspace.Ownership] // the slots that the state owns, as of the last command
+	sharding      atomic.Pointer[keyspace.Sharding]
 	snapshots     *raftstore.Snapshots
 	watcher       watcher
 	dataset       atomic.Int64 // size of the state, as of the last entry

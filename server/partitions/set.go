@@ -62,6 +62,8 @@ type Options struct {
 // Cluster is the cluster of the node.
 type Cluster interface {
 	forward.Cluster
+	// UpNodes returns this node, and the nodes to which it has a link.
+	UpNodes() []uint64
 	// LevelError returns the error for a command whose feature level the cluster has not reached yet.
 	LevelError(level uint32, what string) error
 }
@@ -76,6 +78,7 @@ type Set struct {
 	Layout        *Layout
 	Follower      *Follower
 	Settings      *Settings
+	Modes         *Modes
 	Stats         *Stats
 	Snapshotter   *Snapshotter
 	Packer        *tiered.Packer
@@ -110,6 +113,7 @@ func Open(o Options) (*Set, error) {
 	s := &Set{o: o, changing: syncx.NewMutex(), remains: map[replication.PartitionID]replication.Remains{}}
 	s.Follower = &Follower{set: s, applying: syncx.NewMutex()}
 	s.Stats, s.Settings, s.Layout = &Stats{s}, &Settings{set: s}, &Layout{set: s}
+	s.Modes = newModes(s)
 	s.resharded.Store(o.Disk.Resharded())
 	s.follows.Store(o.Follows != nil)
 	s.Packer = o.Disk.Packs.NewPacker(tiered.PackerOptions{
@@ -207,6 +211,7 @@ func (s *Set) Run(ctx context.Context, wg *sync.WaitGroup) {
 		s.runs(pt)
 	}
 	wg.Go(func() { s.Router.Run(ctx) })
+	wg.Go(func() { s.Modes.coordinator.Run(ctx) })
 	if s.Solo != nil {
 		wg.Go(func() { s.Solo.Run(ctx) })
 	} else {

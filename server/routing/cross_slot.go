@@ -1,10 +1,11 @@
 package routing
 
 import (
+	"fmt"
+	"iter"
 	"sync/atomic"
 	"time"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
@@ -16,6 +17,7 @@ const CrossSlotWindow = 10 * time.Minute
 // CrossSlotUse tracks which slots are used together by commands that must run in a single partition. A split between such slots would
 // make those commands fail with CROSSSLOT. It records nothing before the first Turn.
 type CrossSlotUse struct {
+	Modes
 	now, before atomic.Pointer[window]
 }
 
@@ -26,8 +28,8 @@ type window struct {
 	undeclared spans // from scripts that use undeclared keys
 }
 
-// spans[low] is the highest slot of any multi-key request whose lowest slot is low.
-type spans [keyspace.Slots]atomic.Uint32
+// spans[low] is the widest span whose lowest slot is low.
+type spans [keyspace.Slots]atomic.Pointer[Span]
 
 // Turn rotates the recording window once the current one is CrossSlotWindow old. A single goroutine calls it periodically.
 func (c *CrossSlotUse) Turn(now time.Time) {
@@ -38,11 +40,11 @@ func (c *CrossSlotUse) Turn(now time.Time) {
 }
 
 func (c *CrossSlotUse) note(q *replication.Request) {
-	if c == nil {
+	if c == nil || !c.CountsScripts() {
 		return
 	}
-	if to := c.now.Load(); to != nil {
-		to.declared.note(slotSpan(q))
+	if low, high := slotSpan(c.sharding(), q); low < high {
+		c.widen(&c.now.Load().declared[low], high, func() Span { return SpanOf(c.sharding(), q) })
 	}
 }
 
@@ -50,36 +52,43 @@ func (c *CrossSlotUse) note(q *replication.Request) {
 func (c *CrossSlotUse) CountsScripts() bool { return c.now.Load() != nil }
 
 // NoteScript implements commands.ScriptSlots.
-func (c *CrossSlotUse) NoteScript(low, high uint16) { c.now.Load().undeclared.note(low, high) }
-
-// slotSpan returns the lowest and the highest slot that a request needs in one partition. low >= high if it needs at most one slot.
-func slotSpan(q *replication.Request) (low, high uint16) {
-	if cmd, _ := q.Op.(*commands.Command); cmd != nil && (cmd.Spread != nil || len(KeysOf(q)) < 2) {
-		return 0, 0
-	}
-	low = keyspace.Slots
-	with := func(name []byte) {
-		slot := keyspace.Slot(name)
-		low, high = min(low, slot), max(high, slot)
-	}
-	for _, one := range append([]*replication.Request{q}, q.Exec...) {
-		if one.Exec == nil {
-			for _, k := range KeysOf(one) {
-				with(one.Args[k.Index])
-			}
-		}
-	}
-	for i := range q.Watch {
-		with(q.Watch[i].Key)
-	}
-	return low, high
+func (c *CrossSlotUse) NoteScript(db int, low, high uint16) {
+	c.widen(&c.now.Load().undeclared[low], high, func() Span {
+		return Span{Command: "a script with undeclared keys", DB: db, Low: low, High: high}
+	})
 }
 
-func (s *spans) note(low, high uint16) {
-	for low < high {
-		was := s[low].Load()
-		if was >= uint32(high) || s[low].CompareAndSwap(was, uint32(high)) {
+// widen replaces a recorded span unless it reaches the slot high.
+func (c *CrossSlotUse) widen(recorded *atomic.Pointer[Span], high uint16, span func() Span) {
+	for {
+		was := recorded.Load()
+		if c.applies(was) && was.High >= high || recorded.CompareAndSwap(was, new(span())) {
 			return
+		}
+	}
+}
+
+// applies returns false for nil, and for a span whose database has become unsharded.
+func (c *CrossSlotUse) applies(s *Span) bool { return s != nil && !c.sharding().Of(s.DB).Unsharded }
+
+// recorded iterates over the spans of both windows, by their lowest slot.
+func (c *CrossSlotUse) recorded(withDeclared bool) iter.Seq[*Span] {
+	var all []*spans
+	for _, period := range []*window{c.now.Load(), c.before.Load()} {
+		if period != nil {
+			all = append(all, &period.undeclared)
+		}
+		if period != nil && withDeclared {
+			all = append(all, &period.declared)
+		}
+	}
+	return func(yield func(*Span) bool) {
+		for slot := range keyspace.Slots {
+			for _, some := range all {
+				if s := some[slot].Load(); c.applies(s) && !yield(s) {
+					return
+				}
+			}
 		}
 	}
 }
@@ -94,34 +103,32 @@ func (c *CrossSlotUse) Runs() (runs []hashslot.Range, wait time.Duration) {
 	case before == nil:
 		return nil, max(CrossSlotWindow-time.Since(now.began), time.Second)
 	}
-	return runsOf(&now.declared, &now.undeclared, &before.declared, &before.undeclared), 0
+	return runsOf(c.recorded(true)), 0
 }
 
 // ScriptRuns returns the slot ranges that scripts have used without declaring all keys. The router cannot make such a script wait, so
 // a migration must move each range in one batch.
-func (c *CrossSlotUse) ScriptRuns() []hashslot.Range {
-	var all []*spans
-	for _, period := range []*window{c.now.Load(), c.before.Load()} {
-		if period != nil {
-			all = append(all, &period.undeclared)
-		}
-	}
-	return runsOf(all...)
-}
+func (c *CrossSlotUse) ScriptRuns() []hashslot.Range { return runsOf(c.recorded(false)) }
 
-func runsOf(all ...*spans) (runs []hashslot.Range) {
-	for slot := uint16(0); slot < keyspace.Slots && len(all) > 0; slot++ {
-		end := uint16(0)
-		for _, r := range all {
-			end = max(end, uint16(r[slot].Load())+1)
-		}
-		switch last := len(runs) - 1; {
-		case end <= slot+1:
-		case last >= 0 && slot < runs[last].End:
-			runs[last].End = max(runs[last].End, end)
-		default:
-			runs = append(runs, hashslot.Range{First: slot, End: end})
+func runsOf(all iter.Seq[*Span]) (runs []hashslot.Range) {
+	for s := range all {
+		if last := len(runs) - 1; last >= 0 && s.Low < runs[last].End {
+			runs[last].End = max(runs[last].End, s.High+1)
+		} else {
+			runs = append(runs, hashslot.Range{First: s.Low, End: s.High + 1})
 		}
 	}
 	return runs
+}
+
+// BrokenBy returns the recent requests that would fail if a partition with the given slots were split at a slot. It maps each
+// combination of database and command to one example.
+func (c *CrossSlotUse) BrokenBy(partition hashslot.Range, slot uint16) map[string]string {
+	examples := map[string]string{}
+	for s := range c.recorded(true) {
+		if partition.Has(s.Low) && partition.Has(s.High) && s.Low < slot && slot <= s.High {
+			examples[fmt.Sprint(s.DB, " ", s.Command)] = s.String()
+		}
+	}
+	return examples
 }

@@ -1,6 +1,8 @@
 // Package routing routes client requests to the partitions that own their keys.
 //
-// A key's hash slot determines its partition. A command with keys in several partitions is handled in one of three ways:
+// A key's hash slot determines its partition, and all keys of an unsharded database have the same slot.
+//
+// A command with keys in several partitions is handled in one of three ways:
 //
 //   - Scatter-gather: each partition runs the command for its own keys, and the replies are merged (spread.go; see commands.Spread). A
 //     blocking command waits in all of these partitions until one of them has data.

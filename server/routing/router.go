@@ -42,6 +42,19 @@ type Options struct {
 	// CrossSlotUse records the slots that commands use together. It may be nil.
 	CrossSlotUse *CrossSlotUse
 	Cursors      func() keyspace.Cursors // returns the cursor format for SCAN
+	Modes
+}
+
+// Modes points to the current modes of the databases. With the zero value, all databases are sharded.
+type Modes struct {
+	Current *atomic.Pointer[keyspace.Sharding]
+}
+
+func (m Modes) sharding() *keyspace.Sharding {
+	if m.Current == nil {
+		return nil
+	}
+	return m.Current.Load()
 }
 
 func (o *Options) prefetch(q *replication.Request) {

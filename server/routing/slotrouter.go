@@ -46,15 +46,18 @@ func newSlotRouter(o Options) *slotRouter {
 // Route implements resp.Router.
 func (r *slotRouter) Route(q *replication.Request) error {
 	r.prefetch(q) // must precede routing, which copies q for each partition that it spans
-	if cmd, _ := q.Op.(*commands.Command); r.Routes != nil && cmd != nil && cmd.Spread != nil && needsTime(cmd, q) {
+	if cmd, _ := q.Op.(*commands.Command); r.Routes != nil && cmd != nil && cmd.Spread != nil && needsTime(r.sharding().Of(q.DB), cmd, q) {
 		q.Holds = true // hold back the connection's later commands; set this now, because the connection reads the field before any rerouting
 	}
 	if r.movesTogether(q) {
 		q.Holds = true // hold back the connection's later commands, because q may have to wait for the slot migration
 	}
-	r.CrossSlotUse.note(q)
-	if err := r.routeOrWait(r.table.Load(), q); err != nil || r.Options.Full == nil {
+	if err := r.routeOrWait(r.table.Load(), q); err != nil {
 		return err
+	}
+	r.CrossSlotUse.note(q)
+	if r.Options.Full == nil {
+		return nil
 	}
 	if full := r.Options.Full.Load(); full != nil && NeedsMemory(q) {
 		if p, one := q.RouteState.(*route); one && slices.Contains(*full, p.ID) {
@@ -71,13 +74,13 @@ func NeedsMemory(q *replication.Request) bool {
 }
 
 // needsTime reports whether the router may delay submitting a command to its partitions.
-func needsTime(cmd *commands.Command, q *replication.Request) bool {
+func needsTime(mode keyspace.Mode, cmd *commands.Command, q *replication.Request) bool {
 	if len(cmd.Keys) > 0 && !cmd.Spread.InRounds() {
 		return false
 	}
 	keys := KeysOf(q)
 	return len(keys) == 0 || slices.ContainsFunc(keys[1:], func(k commands.Key) bool {
-		return keyspace.Slot(q.Args[k.Index]) != keyspace.Slot(q.Args[keys[0].Index])
+		return mode.Slot(q.Args[k.Index]) != mode.Slot(q.Args[keys[0].Index])
 	})
 }
 
@@ -92,6 +95,9 @@ func (r *slotRouter) route(t *table, q *replication.Request) error {
 	cmd, _ := q.Op.(*commands.Command)
 	keys := KeysOf(q)
 	switch {
+	case r.sharding().Of(q.DB).Unsharded && (len(keys) > 0 || cmd.ScansSlots() || cmd.CoversDatabase && q.InExec):
+		// Outside a transaction, FLUSHDB and the like run in all partitions, which is correct even if the mode is outdated.
+		t.ofSlot(keyspace.UnshardedSlot).assign(q)
 	case len(keys) > 0:
 		return r.routeKeys(t, q, cmd, keys)
 	case cmd.ScansSlots():
@@ -169,15 +175,15 @@ func (r *slotRouter) routeExec(t *table, q *replication.Request) error {
 		if !one {
 			return commands.ErrCrossSlot
 		}
-		if len(KeysOf(c)) == 0 { // a command without keys, or with wrong arguments
+		if cmd, _ := c.Op.(*commands.Command); len(KeysOf(c)) == 0 && !cmd.CoversDatabase { // a command without keys, or with wrong arguments
 			continue
 		}
 		if err := at(p); err != nil {
 			return err
 		}
 	}
-	for i := range q.Watch {
-		if err := at(t.ofKey(q.Watch[i].Key)); err != nil {
+	for _, w := range q.Watch {
+		if err := at(t.ofSlot(r.sharding().Of(w.DB).Slot(w.Key))); err != nil {
 			return err
 		}
 	}

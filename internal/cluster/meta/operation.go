@@ -59,22 +59,17 @@ func (s *State) split(args []string) (uint64, error) {
 		if err != nil {
 			return err
 		}
-		p, least := *source, source.First+1
-		if p.Number == 0 {
-			least = p.First
-		}
-		slot, err := strconv.ParseUint(args[1], 10, 16)
+		p := *source
+		slot, err := p.SplitSlot(args[1])
 		switch {
-		case least == p.End:
-			return fmt.Errorf("partition %d has only slot %d, and a single slot cannot be split", p.Number, p.First)
-		case err != nil || slot < uint64(least) || slot >= uint64(p.End):
-			return fmt.Errorf("partition %d can be split at a slot from %d to %d, not at %.40q", p.Number, least, p.End-1, args[1])
+		case err != nil:
+			return err
 		case l.lastPartition+2 > maxNumber:
 			return fmt.Errorf("partition number limit reached (%d): %w", maxNumber, ErrFull)
 		}
-		parts := []hashslot.Range{{First: uint16(slot), End: p.End}}
-		if p.Number == 0 && uint16(slot) > p.First {
-			parts = slices.Insert(parts, 0, hashslot.Range{First: p.First, End: uint16(slot)})
+		parts := []hashslot.Range{{First: slot, End: p.End}}
+		if p.Number == 0 && slot > p.First {
+			parts = slices.Insert(parts, 0, hashslot.Range{First: p.First, End: slot})
 		}
 		founders := slices.DeleteFunc(s.Holders(&p), func(id uint64) bool { n, _ := s.Node(id); return n.Phase != Member })
 		if len(founders) == 0 {
@@ -87,6 +82,24 @@ func (s *State) split(args []string) (uint64, error) {
 		}
 		return nil
 	})
+}
+
+// SplitSlot parses the slot at which to split the partition, and checks that it is possible.
+func (p *Partition) SplitSlot(text string) (uint16, error) {
+	least := p.First + 1
+	if p.Number == 0 {
+		least = p.First
+	}
+	slot, err := strconv.ParseUint(text, 10, 16)
+	switch {
+	case p.Len() == 0:
+		return 0, fmt.Errorf("partition %d has no slots", p.Number)
+	case least == p.End:
+		return 0, fmt.Errorf("partition %d has only slot %d, and a single slot cannot be split", p.Number, p.First)
+	case err != nil || slot < uint64(least) || slot >= uint64(p.End):
+		return 0, fmt.Errorf("partition %d can be split at a slot from %d to %d, not at %.40q", p.Number, least, p.End-1, text)
+	}
+	return uint16(slot), nil
 }
 
 const merging = "a merge needs the same nodes"

@@ -175,6 +175,9 @@ func TestFindings(t *testing.T) {
 		{overview.NoPrimary, "This cluster is being demoted", func(r shop) { archive(r, "demotes", 1) }, func(r shop) { archive(r, "leads", 1) }},
 		{overview.BackupLeft, "Node b:1 is responsible for backups, but has no backup-to setting.", func(r shop) { r.Nodes[1].Backups.Left = true }, func(r shop) { r.Nodes[1].Backups = backups(0) }},
 		{overview.CertEnds, "Node b:1 has a TLS certificate that expires on 23 December.", func(r shop) { r.Nodes[1].CertEnds = noon.Add(72 * time.Hour) }, func(r shop) { r.Nodes[1].CertEnds = noon.Add(720 * time.Hour) }},
+		{overview.CrossSlot, "A client recently got CROSSSLOT for MSET in database 2", func(r shop) {
+			r.Nodes[1].CrossSlot = overview.CrossSlotError{At: time.Unix(1, 0), Command: "MSET", Database: 2}
+		}, none},
 		{overview.OtherValue, `Node b:1 has group-may-lag set to "1s" (millrace.yaml), but the value "60s"`, func(r shop) {
 			r.Nodes[1].Overruled = []overview.Overruled{{Setting: "group-may-lag", Value: "60s", InsteadOf: "1s", From: "millrace.yaml"}}
 		}, none},

@@ -44,6 +44,7 @@ const (
 	BackupsLost Kind = "backups-lost"
 	Late        Kind = "group-late"
 	Fails       Kind = "entry-fails"
+	CrossSlot   Kind = "cross-slot"
 	Importing   Kind = "moving"
 	DeadLetters Kind = "dead-letters"
 	ArchiveLate Kind = "archive-late"
@@ -61,7 +62,7 @@ const (
 // Kinds lists all kinds in display order.
 var Kinds = []Kind{
 	Leaderless, Refuses, CertEnded, Down, ShardsDown, Differs, ColdDamaged, DiskLow, DiskFills, Unsaved, MemoryLow, ColdBehind,
-	NoPrimary, BackupsLost, ArchiveLate, StandbyLate, Stalled, Late, Fails, Importing, DeadLetters, ArchiveGap, BackupLate, BackupLeft, CertEnds, OtherValue, Older, NoStats,
+	NoPrimary, BackupsLost, ArchiveLate, StandbyLate, Stalled, Late, Fails, CrossSlot, Importing, DeadLetters, ArchiveGap, BackupLate, BackupLeft, CertEnds, OtherValue, Older, NoStats,
 }
 
 // sortFindings sorts findings by kind. The sort is stable.

@@ -19,6 +19,8 @@ type Report struct {
 	Meta       Leader    `json:"meta"`    // the Raft group for cluster metadata; has no voters if the node does not report them
 	Streams    []Stream  `json:"streams"` // streams with late groups first, then those with the most new entries
 	InAll      int       `json:"streams_in_all"`
+	// Unsharded lists the numbers of the unsharded databases.
+	Unsharded []int `json:"unsharded_databases,omitempty"`
 	// DeadLetters lists the streams with dead letters, most recent first.
 	DeadLetters []DeadLetterStream `json:"dead_letters"`
 	History     History            `json:"history"`
@@ -63,6 +65,8 @@ type Node struct {
 	Events   []Event   `json:"lately"` // newest first
 	// Overruled lists the settings whose local value is overridden by the cluster-wide value from CONFIG SET.
 	Overruled []Overruled `json:"settings_overruled"`
+	// CrossSlot is the last command that the node has rejected with CROSSSLOT, if that was recent.
+	CrossSlot CrossSlotError `json:"cross_slot,omitzero"`
 	// Import is a redacted view of the import from Redis that reports its progress to this node, or nil if there is none.
 	Import *Import `json:"move,omitempty"`
 }

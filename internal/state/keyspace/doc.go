@@ -5,7 +5,8 @@
 //
 // Invariants:
 //
-//  1. The keys of a database are stored in a tree ordered by slot, hash and name. This order must never change (position.go).
+//  1. The keys of a database are stored in a tree ordered by the slot of their name, hash and name. This order must never change
+//     (position.go), and does not depend on the database's Mode.
 //  2. The key tree and the deadline tree hold the same *Key for a key.
 //  3. Data visible to a view never changes. Taking a view copies the roots of the trees and increments the state's epoch. A Key,
 //     collection, StreamValue or group from an earlier epoch is cloned before its first modification, and the clone replaces it
@@ -34,11 +35,13 @@
 // A snapshot is a sequence of sections. Integers are varints; s marks signed ones:
 //
 //	header  version (byte: 2, or 3 when there are users, scripts or libraries, or 4 when there are packs, or 5 when there are
-//	        topics, or 6 when there are shared packs), number of databases, number of settings (4), then
+//	        topics, or 6 when there are shared packs, or 7 when there are modes), number of databases,
+//	        number of settings (4), then
 //	        stream-node-max-bytes s, stream-node-max-entries s,
 //	        stream-idmp-duration s, stream-idmp-maxsize s
 //	holding  once the partition has taken part in a slot migration: first slot, end, version, group, the exported
 //	        batch (operation, version), its time, the imported batch (operation, version), its log index, the closed operation
+//	modes   for each database whose Mode is not zero: number, version, unsharded (byte, 0 or 1)
 //	users   length-prefixed users in order of name, each: length of the
 //	        name, name, rules; about 256 KiB per section
 //	scripts  length-prefixed scripts in order of hash, each: log index of the last

@@ -2,7 +2,8 @@ package keyspace
 
 import "github.com/millrace-io/millrace/internal/state/hashslot"
 
-// EachInSlot calls fn for each key of a hash slot, in order of hash and name, until fn returns false. fn must not modify the database.
+// EachInSlot calls fn for each key of a hash slot, in key order, until fn returns false. fn must not modify the database, which must not
+// belong to a view.
 func (d *DB) EachInSlot(slot uint16, fn func(*Key) bool) {
 	if slot < Slots {
 		d.eachIn(hashslot.Range{First: slot, End: slot + 1}, fn)
@@ -10,7 +11,13 @@ func (d *DB) EachInSlot(slot uint16, fn func(*Key) bool) {
 }
 
 func (d *DB) eachIn(slots hashslot.Range, fn func(*Key) bool) {
-	if d.Len() > 0 {
+	switch {
+	case d.Len() == 0:
+	case d.state.sharding.Of(d.index).Unsharded:
+		if slots.Has(UnshardedSlot) {
+			d.Each(fn)
+		}
+	default:
 		d.keys.ascend(position(slots.First)<<hashBits, func(p treeItem) bool { return p.pos.slot() < slots.End && fn(p.key) })
 	}
 }

@@ -17,6 +17,7 @@ type MigrationBatch struct {
 	settings  Settings
 	scripts   *scriptTree
 	libraries *Libraries
+	sharding  *Sharding
 }
 
 // ExportBatch moves the keys of the batch's slots from the state into the batch. remaining is the partition's Assignment afterwards, group is
@@ -24,7 +25,7 @@ type MigrationBatch struct {
 func (st *State) ExportBatch(p *MigrationBatch, remaining hashslot.Assignment, group uint32, now int64) {
 	st.flushChanges()
 	p.keys, p.settings, p.scripts, p.libraries = make([][]*Key, len(st.dbs)), st.settings, trees.CopyMap(&st.scripts), st.libraries
-	p.epoch = st.epoch
+	p.epoch, p.sharding = st.epoch, st.sharding
 	for i, d := range st.dbs {
 		d.eachIn(p.Slots, func(k *Key) bool {
 			p.keys[i] = append(p.keys[i], k)
@@ -61,6 +62,7 @@ func (st *State) ImportBatch(p *MigrationBatch, owned hashslot.Assignment, group
 	st.flushChanges()
 	st.epoch = max(st.epoch, p.epoch+1) // views of the source may share the keys, so each must be cloned before it changes
 	st.Grow(len(p.keys))
+	st.sharding = st.sharding.Merge(p.sharding)
 	for i, keys := range p.keys {
 		for _, k := range keys {
 			st.dbs[i].adopt(k)
@@ -127,9 +129,9 @@ func (st *State) NextBatchSlots(of hashslot.Range, low bool, keys int) hashslot.
 // Sizes returns the size of each slot in bytes, counting both memory and packs (tiered storage). It visits every key.
 func (v *View) Sizes() *[Slots]int64 {
 	sizes := new([Slots]int64)
-	for _, d := range v.dbs {
+	for i, d := range v.dbs {
 		d.keys.ascend(0, func(p treeItem) bool {
-			sizes[p.pos.slot()] += p.key.Memory() + p.key.packed().Size
+			sizes[v.sharding.Of(i).slotAt(p.pos)] += p.key.Memory() + p.key.packed().Size
 			return true
 		})
 	}

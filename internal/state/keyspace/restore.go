@@ -48,6 +48,7 @@ type restorer struct {
 	packs    bool          // the header declares packs; users, scripts and libraries may or may not be present
 	topics   bool          // the header declares topics; packs may or may not be present
 	blocks   bool          // the header declares shared packs; topics may or may not be present
+	hasModes bool          // the header declares modes; shared packs may or may not be present
 	table    streams.PackTable
 	sections uint64 // read so far
 	keys     uint64
@@ -85,6 +86,8 @@ func (rs *restorer) section(kind uint8, body []byte) error {
 		return rs.header(body)
 	case sectionOwnership:
 		return rs.ownership(body)
+	case sectionModes:
+		return rs.modes(body)
 	case sectionUsers:
 		return eachPart(body, rs.named(&rs.st.users))
 	case sectionScripts:
@@ -130,7 +133,7 @@ func (rs *restorer) section(kind uint8, body []byte) error {
 func (rs *restorer) header(body []byte) error {
 	d := decode.Reader{Rest: body}
 	version := d.Byte()
-	if (version < formatWithoutIDMP || version > formatWithBlocks) && !d.Failed {
+	if (version < formatWithoutIDMP || version > formatWithModes) && !d.Failed {
 		return fmt.Errorf("format version %d", version)
 	}
 	databases := d.Uvarint()
@@ -150,7 +153,7 @@ func (rs *restorer) header(body []byte) error {
 		return fmt.Errorf("%d databases", databases)
 	}
 	rs.st, rs.more, rs.packs = New(int(databases)), version >= formatWithMore, version >= formatWithPacks
-	rs.topics, rs.blocks = version >= formatWithTopics, version >= formatWithBlocks
+	rs.topics, rs.blocks, rs.hasModes = version >= formatWithTopics, version >= formatWithBlocks, version >= formatWithModes
 	rs.st.settings = settings
 	return nil
 }
@@ -251,7 +254,9 @@ func (rs *restorer) end(body []byte) error {
 	switch {
 	case !d.Done():
 		return errMalformed
-	case rs.blocks != (rs.st.sums.Blocks > 0):
+	case rs.hasModes != (rs.st.sharding != nil):
+		return errors.New("database modes do not match the format version")
+	case !rs.hasModes && rs.blocks != (rs.st.sums.Blocks > 0):
 		return errors.New("shared packs do not match the format version")
 	case !rs.blocks && rs.topics != rs.st.HasTopics():
 		return errors.New("topics do not match the format version")

@@ -35,11 +35,12 @@ const (
 	sectionOwnership
 	sectionTopic
 	sectionShard
+	sectionModes
 )
 
 func sectionName(kind uint8) string {
-	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding", "topic", "shard"}
-	if kind < sectionHeader || kind > sectionShard {
+	names := [...]string{"header", "key", "string", "stream", "chunk", "chunks", "group", "blocks", "end", "producers", "iids", "users", "retention", "scheduled", "scripts", "rows", "members", "libraries", "packs", "holding", "topic", "shard", "modes"}
+	if kind < sectionHeader || kind > sectionModes {
 		return "unknown"
 	}
 	return names[kind-sectionHeader]
@@ -51,6 +52,7 @@ const (
 	formatWithPacks   = 4         // written when there are packs
 	formatWithTopics  = 5         // written when there are topics
 	formatWithBlocks  = 6         // written when there are shared packs
+	formatWithModes   = 7         // written when the mode of a database is not zero
 	formatWithoutIDMP = 1         // read, but not written
 	gatherBytes       = 256 << 10 // approximate size up to which chunks and blocks share a section
 )

@@ -44,6 +44,11 @@ func (v *View) write(w SectionWriter, now int64) error {
 			return err
 		}
 	}
+	if v.sharding != nil {
+		if err := s.section(sectionModes, v.sharding.appendTo(nil)); err != nil {
+			return err
+		}
+	}
 	if err := s.writeNamed(sectionUsers, v.users); err != nil {
 		return err
 	}
@@ -75,6 +80,9 @@ func (v *View) appendHeader(b []byte) []byte {
 	}
 	if v.blocks {
 		version = formatWithBlocks
+	}
+	if v.sharding != nil {
+		version = formatWithModes
 	}
 	b = append(b, version)
 	b = binary.AppendUvarint(b, uint64(len(v.dbs)))

@@ -16,6 +16,7 @@ type Settings struct {
 // State is the replicated state of a partition. It is owned by the goroutine that applies the log. Other goroutines may read it while
 // the owner is not modifying it.
 type State struct {
+	databaseModes
 	dbs         []*DB
 	settings    Settings
 	ownership   Ownership

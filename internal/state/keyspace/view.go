@@ -4,6 +4,7 @@ import "github.com/millrace-io/millrace/internal/state/trees"
 
 // View is an immutable point-in-time copy of a State. Any number of goroutines may read it while the state is being modified.
 type View struct {
+	databaseModes
 	dbs       []*DB
 	settings  Settings
 	ownership Ownership
@@ -20,7 +21,7 @@ func (st *State) View() *View {
 	st.flushChanges()
 	st.epoch++
 	v := &View{dbs: make([]*DB, len(st.dbs)), settings: st.settings, ownership: st.ownership, users: trees.CopyMap(&st.users), scripts: trees.CopyMap(&st.scripts), libraries: st.libraries, packs: st.sums.Packs > 0}
-	v.blocks = st.sums.Blocks > 0
+	v.blocks, v.sharding = st.sums.Blocks > 0, st.sharding
 	empty := &DB{}
 	for i, d := range st.dbs {
 		v.dbs[i] = empty

@@ -1,0 +1,56 @@
+package main
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/gomodule/redigo/redis"
+	"github.com/spf13/cobra"
+)
+
+func newClusterSplit() *cobra.Command {
+	own := newFlagGroup("Split")
+	dryRun := own.Flags.Bool("dry-run", false, "Only check, and fail if there are warnings")
+	yes := own.Flags.Bool("yes", false, "Do not ask for confirmation after warnings")
+	return clusterCommand(&cobra.Command{
+		Use:   "split partition [slot]",
+		Short: "Split a partition in two",
+		Long: "Split a partition online: its hash slots from the given slot upward migrate to a new partition. Without a\n" +
+			"slot, about half of its data (by size) migrates. After the split, transactions, scripts and MSET on keys in\n" +
+			"both partitions fail with CROSSSLOT. If clients have recently run such commands, it prints warnings first, and\n" +
+			"in a terminal asks for confirmation. Use millrace cluster merge to undo a split.",
+		Example: "  millrace cluster split 0\n  millrace cluster split 2 12000",
+		Args:    wantArgs(1, 2),
+	}, func(c redis.Conn, cmd *cobra.Command, args []string) error {
+		warnings, err := redis.Strings(call(c, "checksplit", args...))
+		if err != nil && (*dryRun || c.Err() != nil) { // otherwise the node is older, the user may only split, or the split fails likewise
+			return err
+		}
+		if len(warnings) > 0 {
+			fmt.Fprintln(cmd.ErrOrStderr(), "Warning: "+strings.Join(warnings, "\n"))
+		}
+		switch {
+		case len(warnings) > 0 && (*dryRun || !*yes && declines(cmd, "Split anyway?")):
+			return errors.New("partition not split because of the warnings")
+		case *dryRun:
+			_, err := fmt.Fprintln(cmd.OutOrStdout(), "no recent command would fail after this split")
+			return err
+		}
+		return manage(c, cmd, "split started"+seeStatus, "split", args...)
+	}, own)
+}
+
+// declines asks a question, and reports whether the answer is anything but yes. Without a terminal it returns false, so that scripts continue.
+func declines(cmd *cobra.Command, question string) bool {
+	in, _ := cmd.InOrStdin().(*os.File)
+	if in == nil || !isTerminal(in) || !isTerminal(cmd.ErrOrStderr()) {
+		return false
+	}
+	fmt.Fprint(cmd.ErrOrStderr(), question+" [y/N] ")
+	answer, _ := bufio.NewReader(in).ReadString('\n') // the end of the input means no
+	answer = strings.ToLower(strings.TrimSpace(answer))
+	return answer != "y" && answer != "yes"
+}

@@ -1,0 +1,37 @@
+package commands
+
+// runGuarded runs a command unless it must not touch one of its keys.
+func runGuarded(c *Call) error {
+	if err := guard(c); err != nil {
+		return err
+	}
+	return c.Command.Run(c)
+}
+
+// guard rejects a command whose router did not know the mode of its database, or a topic among its keys.
+func guard(c *Call) error {
+	if c.sharding != nil {
+		if err := checkMode(c); err != nil {
+			return err
+		}
+	}
+	if c.Note == nil && !c.DB.HasTopics() {
+		return nil
+	}
+	return checkTopicKeys(c)
+}
+
+// Misrouted returns the reply with which a whole transaction is rejected because of one of its commands, or nil. It has the same
+// concurrency rules as Read.
+func (m *Machine) Misrouted(r Request) []byte {
+	if r.Command == nil || r.Note == nil && !m.state.HasTopics() && m.state.Sharding() == nil {
+		return nil
+	}
+	c := m.readers.Get().(*Call)
+	defer m.readers.Put(c)
+	m.prepare(c, r, m.time, nil)
+	if err := guard(c); err == ErrTopicUnknown || err == ErrShardMissing || err == errModeChanging {
+		return AppendError(nil, err)
+	}
+	return nil
+}

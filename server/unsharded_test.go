@@ -1,0 +1,148 @@
+package server
+
+import (
+	"bytes"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+// expectLines runs lines of the form "command; command => start of the last reply". With three partitions, the keys b, c and a are in
+// partitions 0, 1 and 2.
+func (cl *client) expectLines(t *testing.T, lines string) {
+	t.Helper()
+	for line := range strings.Lines(strings.TrimSpace(lines)) {
+		sent, want, _ := strings.Cut(strings.TrimSpace(line), " => ")
+		replies := cl.pipe(t, strings.Split(sent, "; "))
+		if got := fmt.Sprint(replies[len(replies)-1]); !strings.HasPrefix(got, want) {
+			t.Errorf("%s: %v, want %s", sent, replies, want)
+		}
+	}
+}
+
+func TestUnshardedDatabaseIsLikeOnePartition(t *testing.T) {
+	t.Parallel()
+	disk := newDisk()
+	p := start(t, disk, inPartitions(3))
+	dial(t, p).expectLines(t, `
+		MILLRACE DATABASE 1 => sharded
+		MILLRACE DATABASE 16 UNSHARDED => ERR DB index is out of range
+		MILLRACE DATABASE -1 => ERR DB index is out of range
+		MILLRACE DATABASE 1 UNSHARDED UNSHARDED => ERR syntax error
+		SET a 0; MILLRACE DATABASE 0 UNSHARDED => ERR database 0 is not empty
+		MILLRACE DATABASE 0 SHARDED => OK
+		MILLRACE DATABASE 1 UNSHARDED; MILLRACE DATABASE 2 unsharded; MILLRACE DATABASE 1 => unsharded
+		SELECT 1; MSET a 1 b 2 c 3 => OK
+		MILLRACE DATABASE 1 UNSHARDED => OK
+		MILLRACE DATABASE 1 SHARDED => ERR database 1 is not empty
+		WATCH a b c; MULTI; DBSIZE; KEYS a; SCAN 0; MGET a b c; EXEC => [3 [a] [0 [b c a]] [1 2 3]]
+		SCAN 0 => [0 [b c a]]
+		EVAL return(redis.call('mget','b','c')) 1 a => [2 3]
+		RPUSH l a c; SORT l ALPHA GET * => [1 3]
+		XQ.TOPIC t => ERR database 1 is unsharded
+		MOVE b 0 => ERR a sharded and an unsharded
+		COPY b b DB 0 => ERR a sharded and an unsharded
+		SWAPDB 0 1 => ERR a sharded and an unsharded
+		MULTI; DBSIZE; SELECT 0; GET a; EXEC => CROSSSLOT
+		MOVE a 2; COPY b c DB 2; SWAPDB 1 2; MGET a b c => [1 <nil> 2]
+		SELECT 0; MOVE a 1 => ERR a sharded and an unsharded
+		EVAL redis.call('select',1)return(redis.call('set','a',9)) 1 a => ERR Script attempted to access a non local key
+		SELECT 2; EVAL return(redis.call('flushdb')) 1 a; DBSIZE => 0
+		MILLRACE DATABASE 2 SHARDED; MSET a 1 b 2 => CROSSSLOT
+		SET a 1; XQ.TOPIC t => OK`)
+	for _, before := range []string{"PING", "SAVE"} { // from the log, and from snapshots
+		dial(t, p).must(t, before)
+		if err := p.stop(t); err != nil {
+			t.Fatal(err)
+		}
+		p = start(t, disk, inPartitions(3))
+		dial(t, p).expectLines(t, "SELECT 1; MULTI; MGET a b c; EXEC => [[1 <nil> 2]]")
+	}
+	dial(t, p).expectLines(t, "FLUSHALL; SELECT 1; MSET a 1 b 2 => OK")
+}
+
+func TestUnshardedDatabaseIsRestoredToMorePartitions(t *testing.T) {
+	t.Parallel()
+	p := start(t, newDisk())
+	dial(t, p).expectLines(t, `
+		SELECT 2; XQ.TOPIC t; MILLRACE DATABASE 2 UNSHARDED => ERR database 2 has a topic
+		SELECT 1; MSET a 1 b 2; MILLRACE DATABASE 1 UNSHARDED => OK
+		SELECT 0; MSET a 3 b 4; SWAPDB 0 1 => OK`)
+	dir := filepath.Join(t.TempDir(), "data")
+	if _, err := Restore(bytes.NewReader(backupOf(t, p)), dir, RestoreOptions{Partitions: 3}); err != nil {
+		t.Fatal(err)
+	}
+	dial(t, start(t, vfs.OS(), func(c *config.Config) { c.Dir = dir })).expectLines(t, `
+		MGET a b => [1 2]
+		MSET a 1 b 2 => CROSSSLOT
+		SELECT 1; MULTI; MGET a b; EXEC => [[3 4]]`)
+}
+
+func TestPartitionsRejectWhatAnOutdatedModeHasRouted(t *testing.T) {
+	t.Parallel()
+	p := start(t, newDisk(), inPartitions(3))
+	c, blocked, routed := dial(t, p), dial(t, p), p.partitions.CrossSlotUse.Current
+	if err := blocked.send("BLPOP a c 0"); err != nil {
+		t.Fatal(err)
+	}
+	p.blocked(t, 1)
+	c.must(t, "MILLRACE DATABASE 0 UNSHARDED")
+	if got := fmt.Sprint(next(t, blocked)); !strings.HasPrefix(got, "TRYAGAIN") {
+		t.Errorf("a client that waits in other partitions got %s", got)
+	}
+	// An entry in partition 0 would correct the router, so each line gets the outdated modes anew.
+	expectWith := func(outdated *keyspace.Sharding, lines ...string) {
+		for _, line := range lines {
+			c.must(t, "DBSIZE")
+			routed.Store(outdated)
+			c.expectLines(t, line+" => TRYAGAIN")
+		}
+	}
+	unsharded := routed.Load()
+	expectWith(nil, "SET a 1", "GET a", "SCAN 0", "MULTI; SET a 1; EXEC", "EVAL return 1 a")
+	c.must(t, "MILLRACE DATABASE 0 SHARDED")
+	expectWith(unsharded, "GET a", "MULTI; DBSIZE; EXEC", "MULTI; SET b 1; SET a 1; EXEC")
+	c.expectLines(t, "DBSIZE => 0")
+}
+
+// A key that arrives between the first check and the prepare must abort the change.
+func TestPrepareFailsInAPartitionWithKeys(t *testing.T) {
+	t.Parallel()
+	p := start(t, newDisk(), inPartitions(3))
+	c := dial(t, p)
+	c.expectLines(t, "MILLRACE UPGRADE; SET a 1 => OK")
+	if err := p.partitions.Modes.RunInAll(t.Context(), 0, commands.ModeSetArgs(keyspace.Mode{}.Prepared())); err == nil {
+		t.Error("all partitions are prepared")
+	}
+	c.expectLines(t, "MILLRACE DATABASE 0 SHARDED; SET c 2; MGET a c => [1 2]")
+}
+
+func TestCrossSlotIsExplainedInTheLogAndTheOverview(t *testing.T) {
+	t.Parallel()
+	log := new(heard)
+	c := dial(t, launchHeard(t, newDisk(), testConfig(inPartitions(3)), log).awaitReady(t))
+	c.expectLines(t, `
+		MILLRACE UPGRADE; MSET a 1 c 2 b 3 => CROSSSLOT Keys in request don't hash to the same slot
+		RENAME a b => CROSSSLOT
+		SELECT 3; MULTI; XADD secret{a} * f v; INCR c; EXEC => CROSSSLOT`)
+	if !log.has(`command=MSET db=0 keys="\"b\" and \"a\"" remedy="Give the keys the same {hash tag}, or use an unsharded`) || log.has("RENAME") {
+		t.Error("the log does not have exactly the first error of the database")
+	}
+	const finding = "recently got CROSSSLOT for a transaction (XADD, INCR) in database 3"
+	for _, row := range []struct {
+		rules    string
+		seesKeys bool
+	}{{"-scan", false}, {"+scan", true}} {
+		c.must(t, "ACL SETUSER default "+row.rules)
+		got := fmt.Sprint(c.must(t, "MILLRACE OVERVIEW"))
+		if !strings.Contains(got, finding) || strings.Contains(got, "secret") != row.seesKeys {
+			t.Errorf("%s: %.600s", row.rules, got)
+		}
+	}
+}
