@@ -71,7 +71,7 @@ var layers = []layer{
 	{"cmd/millrace", "redact backup backup/archive commands/control storage/vfs backup/store cmd/millrace/top export front/overview redisimport nearest server server/config server/memory server/offline textfile"},
 	{"cmd/millrace/top", "front/overview"},
 	{"redisimport", "backup/merged groups state/idmp state/keyspace streams commands/control commands front/overview glob rdb resp/wire"},
-	{"server", "state/topic server/routing streams release server/recorder front/history server/certs server/disk server/diagnostics server/supervisor machine textfile front/overview front/stats server/web server/config server/memory server/offline resp cluster replication replication/mesh commands/control commands front/pubsub front/tracking storage storage/log storage/vfs server/partitions server/membership server/backups server/archiver standby backup backup/archive backup/chain backup/store cluster/meta rpc syncx"},
+	{"server", "state/topic server/routing streams release server/recorder front/history server/certs server/disk server/diagnostics server/supervisor machine textfile front/overview front/stats server/web server/config server/memory server/offline resp cluster replication replication/mesh commands/control commands front/pubsub front/tracking storage storage/log storage/vfs server/partitions server/membership server/backups server/archiver sentinel standby backup backup/archive backup/chain backup/store cluster/meta rpc syncx"},
 
 	// the front: what people and clients meet
 	{"server/web", "server/api server/console server/loopback front/stats front/overview"},
@@ -86,6 +86,7 @@ var layers = []layer{
 	{"standby", "backup backup/archive backup/chain broken cluster/meta commands front/overview front/stats replication replication/mesh rpc server/config state/keyspace storage storage/vfs syncx"},
 	{"server/membership", "machine state/hashslot cluster cluster/meta commands front/overview front/pubsub replication replication/mesh replication/raftstore resp server/subcount server/certs server/config server/disk server/partitions server/supervisor storage storage/log storage/snapshot storage/vfs reshard rpc state/decode syncx"},
 	{"reshard", "cluster cluster/meta commands front/overview replication replication/mesh reshard/placement rpc server/config server/routing state/hashslot state/keyspace syncx"},
+	{"sentinel", "front/logins glob release replication/mesh resp resp/wire rpc syncx"},
 	{"server/subcount", "front/pubsub replication/mesh rpc syncx"},
 	{"server/certs", "front/stats server/config textfile"},
 	{"server/supervisor", ""},

@@ -15,7 +15,7 @@ func Absent() []AbsentCommands {
 	return []AbsentCommands{
 		{"HyperLogLogs", "pfdebug pfselftest"},
 		{"Modules", "module|load module|loadex module|unload"},
-		{"Redis replication", "sentinel"},
+		{"Served only on `sentinel-addr`", "sentinel"},
 		{"Keys", "migrate restore-asking"},
 		{"Set member expiration (8.12)", "saddex sexpire sexpireat sexpiretime spersist spexpire spexpireat spexpiretime spttl sttl"},
 		{"Redis 8 administration", "backup bless hotkeys trimslots cluster|migration cluster|slot-stats cluster|syncslots"},

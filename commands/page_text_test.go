@@ -34,7 +34,7 @@ its ` + "`command`" + `. Startup warnings list the differences; ` + "`millrace c
 - listens only on 127.0.0.1 unless ` + "`bind`" + ` is set, except in the container image;
 - runs in the foreground and logs to standard error;
 - persists all data, regardless of ` + "`save` and `appendonly`" + `. It does not load dump.rdb: [import](data.md) the file;
-- does not evict keys or load modules, and cannot run as a Redis replica, Sentinel or Redis Cluster node.
+- does not evict keys or load modules, and cannot run as a Redis replica or Redis Cluster node. SENTINEL is served on [its own port](../run/sentinel.md).
 
 ## Durability
 

@@ -125,6 +125,18 @@ func (srv *Server) Kill(id uint64) bool {
 	return true
 }
 
+// KillTCP closes the TCP connections that match, and returns their number.
+func (srv *Server) KillTCP(match func(*commands.ClientInfo) bool) (killed int) {
+	for _, s := range srv.clients.all() {
+		info := s.Info()
+		if !s.inProcess && !info.Unix && match(&info) {
+			s.abort()
+			killed++
+		}
+	}
+	return killed
+}
+
 // abort closes the connection immediately. Any goroutine may call it.
 func (s *Session) abort() {
 	s.mu.Lock()

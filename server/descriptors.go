@@ -18,6 +18,14 @@ const (
 // packDescriptors returns how many pack files stay open. They get none of the first 1024 descriptors.
 func packDescriptors(descriptors uint64) int { return int(min((max(descriptors, 1024)-1024)/64, 1024)) }
 
+// sentinelDescriptors returns how many connections the Sentinel port accepts.
+func sentinelDescriptors(c *config.Config, descriptors uint64) int {
+	if c.SentinelAddr == "" {
+		return 0
+	}
+	return int(min(descriptors/4, 10_000))
+}
+
 // clientLimit returns how many clients a process can serve with the given descriptor limit.
 func clientLimit(descriptors uint64, partitions int, clustered bool) int {
 	reserve := ownDescriptors + partitionDescriptors*partitions + packDescriptors(descriptors)
@@ -29,7 +37,8 @@ func clientLimit(descriptors uint64, partitions int, clustered bool) int {
 
 // clientLimit returns how many clients the node can serve within the system's limit on open files.
 func (n *Node) clientLimit() int {
-	return clientLimit(maxDescriptors(), len(n.partitions.All()), n.membership != nil)
+	limit := clientLimit(maxDescriptors(), len(n.partitions.All()), n.membership != nil)
+	return max(1, limit-sentinelDescriptors(n.live.Config(), maxDescriptors()))
 }
 
 // lowerMaxClients lowers maxclients to what the system allows.

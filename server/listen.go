@@ -70,5 +70,14 @@ func tryAddrs(c *config.Config, listen func(string) (net.Listener, error)) error
 			return err
 		}
 	}
+	if c.SentinelAddr != "" {
+		ln, err := listenForSentinel(listen, c.SentinelAddr)
+		if err != nil {
+			return err
+		}
+		if err := ln.Close(); err != nil {
+			return err
+		}
+	}
 	return tryHTTP(c)
 }

@@ -39,6 +39,8 @@ type Node struct {
 	certs *certs.Clients
 	http  *httpServer // nil if the node does not listen for HTTP
 
+	sentinel *sentinelPort // nil without sentinel-addr
+
 	bootstrap  *membership.Bootstrap  // the listener for other nodes
 	membership *membership.Membership // nil on a standalone node
 	observer   observer               // nil on a standalone node
@@ -79,6 +81,7 @@ func (n *Node) Close() error {
 		n.bootstrap.Close()
 	}
 	n.http.close()
+	n.sentinel.close()
 	if n.disk != nil {
 		err = errors.Join(err, n.disk.Close()) // last, because it holds the directory's lock
 	}

@@ -56,6 +56,7 @@ func open(ctx context.Context, outside Outside, c *config.Config, logger *slog.L
 		n.openFront,
 		n.openBackups,
 		n.listen,
+		func() error { return openSentinel(n) },
 	} {
 		if err := step(); err != nil {
 			return nil, n.abandon(err)

@@ -58,6 +58,7 @@ func (n *Node) runForStart(runCtx context.Context, wg *sync.WaitGroup) {
 		secure = n.certs.Next
 	}
 	n.http.run(runCtx, wg, secure)
+	n.sentinel.runServer(runCtx, wg)
 	wg.Go(func() { n.memory.Run(runCtx) }) // before log replay, which fills the heap
 	wg.Go(func() { n.life.report(n.disk.Log.Run(runCtx)) })
 	wg.Go(func() { n.disk.Packs.Run(runCtx) }) // before log replay, which also moves cold entries to disk
@@ -106,6 +107,7 @@ func (n *Node) runStarted(runCtx context.Context, wg *sync.WaitGroup) {
 	n.partitions.ConfigureNotifications(n.live.Config()) // only after log replay, which must not notify clients
 	n.partitions.Stats.ResetCounts()                     // do not count replayed commands
 	n.role.Follow(n.live)
+	n.sentinel.runMonitor(runCtx, wg)
 	wg.Go(func() { n.archiver.Run(runCtx) })
 	wg.Go(func() { n.partitions.Snapshotter.Run(runCtx) })
 	wg.Go(func() { n.health.run(runCtx) })

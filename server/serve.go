@@ -28,6 +28,7 @@ func (n *Node) serve(ctx context.Context, d *acceptor, ready func(addr string)) 
 	if n.addrs.plain != "" && n.addrs.tls != "" {
 		n.logger.Info("also accepting TLS connections", "addr", n.addrs.tls)
 	}
+	n.sentinel.update()
 	supervisor.Ready(n.logger, supervised{n}.Status())
 	ready(n.addrs.first())
 	n.recorder.Note("started, version "+Version, false)
@@ -41,6 +42,7 @@ func (n *Node) serve(ctx context.Context, d *acceptor, ready func(addr string)) 
 		n.logStop()
 		n.finish(ctx)
 	case <-n.leaving():
+		n.sentinel.resign(ctx)
 		n.http.endStreams(ctx)
 		close(n.life.stopping)
 		n.drain(ctx)
@@ -53,7 +55,8 @@ func (n *Node) serve(ctx context.Context, d *acceptor, ready func(addr string)) 
 
 // finish stops the node gracefully: it transfers leadership to other nodes, and completes the commands already received.
 func (n *Node) finish(ctx context.Context) {
-	n.http.endStreams(ctx) // first, because ending a streaming call runs commands
+	n.sentinel.resign(ctx)
+	n.http.endStreams(ctx) // before the drain, because ending a streaming call runs commands
 	n.handOver(ctx)
 	close(n.life.stopping)
 	n.drain(ctx)

@@ -57,8 +57,13 @@ func (c *Config) ClientTLSAddress(bound string) string {
 	case c.Addr:
 		return c.ClientAddress(bound)
 	}
+	return c.advertisedBeside(c.TLSAddr, bound)
+}
+
+// advertisedBeside returns the advertised address of an additional listener for clients. Only the host of client-advertise applies.
+func (c *Config) advertisedBeside(listener, bound string) string {
 	host, _, _ := net.SplitHostPort(c.ClusterAddress(c.ClusterAddr))
-	addr := advertised("", c.TLSAddr, bound, host)
+	addr := advertised("", listener, bound, host)
 	host, _, _ = net.SplitHostPort(c.ClientAdvertise)
 	if host == "" {
 		return addr

@@ -36,6 +36,8 @@ func TestSettingsOfAClusterGoTogether(t *testing.T) {
 		{"join something that is not an address", "--cluster-addr 127.0.0.1:0 --join 10.0.0.1:7001,x", `--join: "10.0.0.1:7001,x" must be host:port (separate multiple addresses with commas)`},
 		{"redirect on its own", "--routing redirect", "routing: redirect requires cluster-addr"},
 		{"redirect", "--routing redirect --cluster-addr 127.0.0.1:7001", ""},
+		{"redirect with a Sentinel", "--routing redirect --cluster-addr 127.0.0.1:7001 --sentinel-addr :7002", "sentinel-addr: requires routing proxy"},
+		{"a master name with a comma", "--sentinel-name a,b", `--sentinel-name: "a,b" must be a name without spaces or commas`},
 		{"synced later on its own", "--fsync no", ""},
 		{"synced later", "--cluster-addr 127.0.0.1:7001 --fsync everysec", "fsync: must be \"always\" in a cluster (cluster-addr is set): otherwise a node could lose acknowledged writes in a crash and vote"},
 		{"never synced", "--cluster-addr 127.0.0.1:7001 --fsync no", "fsync: must be \"always\""},

@@ -73,6 +73,10 @@ type Config struct {
 	MetricsStreams   int
 	GroupMayLag      GroupLags
 
+	SentinelAddr     string
+	SentinelName     string
+	SentinelPassword string
+
 	ClusterAddr      string
 	ClusterAdvertise string
 	ClientAdvertise  string

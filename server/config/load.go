@@ -57,7 +57,7 @@ func (c *Config) adopt(path string, f fileContent) {
 
 // checked returns c if its settings are consistent.
 func (c *Config) checked() (*Config, error) {
-	for _, check := range []func() error{c.checkAddrs, c.CheckTLS, c.checkCluster, c.CheckArchive} {
+	for _, check := range []func() error{c.checkAddrs, c.CheckTLS, c.checkCluster, c.checkSentinel, c.CheckArchive} {
 		if err := check(); err != nil {
 			return nil, err
 		}

@@ -143,6 +143,24 @@ var settings = []Setting{
 		field:  func(c *Config) any { return &c.RequirePass },
 	},
 	{
+		Name: "sentinel-addr", Type: Text, Default: "", Group: GroupClients, Scope: Node, Change: Restart,
+		Effect: "Address at which the node answers as a [Redis Sentinel](../run/sentinel.md), such as `:26379`. It accepts TLS if `tls-addr` is " +
+			"set. Empty: disabled.",
+		check: isAddrOrEmpty,
+		field: func(c *Config) any { return &c.SentinelAddr },
+	},
+	{
+		Name: "sentinel-name", Type: Text, Default: "mymaster", Group: GroupClients, Scope: Node, Change: Restart,
+		Effect: "Master name that Sentinel clients ask for. Use the same name on all nodes.",
+		check:  isSentinelName,
+		field:  func(c *Config) any { return &c.SentinelName },
+	},
+	{
+		Name: "sentinel-password", Type: Text, Default: "", Group: GroupClients, Scope: Node, Change: Restart, Secret: true,
+		Effect: "Password for `sentinel-addr`. Empty: no password. Set it in the environment or the file, because all local users can see a command line.",
+		field:  func(c *Config) any { return &c.SentinelPassword },
+	},
+	{
 		Name: "aclfile", Type: Text, Default: "", Group: GroupClients, Scope: Node, Change: Restart,
 		Effect: "ACL file, with lines such as `user ann on >secret ~* +@all`. ACL LOAD reads it, and ACL SAVE writes it.",
 		field:  func(c *Config) any { return &c.ACLFile },

@@ -1,0 +1,26 @@
+package config
+
+import (
+	"errors"
+	"strings"
+)
+
+// SentinelAddress returns the Sentinel address that is advertised to clients. bound is the address of the Sentinel listener.
+func (c *Config) SentinelAddress(bound string) string {
+	return c.advertisedBeside(c.SentinelAddr, bound)
+}
+
+// isSentinelName rejects the characters that separate the fields of Sentinel's events and of INFO.
+func isSentinelName(value string) error {
+	if value == "" || strings.ContainsFunc(value, func(r rune) bool { return r <= ' ' || r == ',' }) {
+		return errors.New("must be a name without spaces or commas, such as mymaster")
+	}
+	return nil
+}
+
+func (c *Config) checkSentinel() error {
+	if c.SentinelAddr != "" && c.Redirects() {
+		return &Error{Origin: "sentinel-addr", Reason: "requires routing proxy on this node: Sentinel clients do not follow MOVED redirects"}
+	}
+	return nil
+}
