@@ -49,9 +49,10 @@ type Options struct {
 
 // Monitor agrees on a master with the Monitors of the other nodes. It is safe for concurrent use.
 type Monitor struct {
-	o    Options
-	node Node
-	rpc  *rpc.Peers
+	o      Options
+	node   Node
+	rpc    *rpc.Peers
+	joined syncx.Signal // a node that is not polled yet has called
 
 	mu          sync.Mutex // guards the fields below, and those of the peers
 	peers       map[uint64]*peer
@@ -78,7 +79,7 @@ type peer struct {
 // NewMonitor returns a Monitor, and registers its handler. peers is nil on a standalone node.
 func NewMonitor(o Options, node Node, peers *rpc.Peers) *Monitor {
 	m := &Monitor{
-		o: o, node: node, rpc: peers, peers: map[uint64]*peer{},
+		o: o, node: node, rpc: peers, joined: syncx.NewSignal(), peers: map[uint64]*peer{},
 		own:      report{Instance: o.Self, Name: o.Name, Health: Starting},
 		selector: selector{downAfter: o.DownAfter},
 		evictor:  evictor{downAfter: o.DownAfter},
@@ -92,7 +93,9 @@ func NewMonitor(o Options, node Node, peers *rpc.Peers) *Monitor {
 func (m *Monitor) handlePoll(_ context.Context, from mesh.Identity, r pollRequest) (report, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if p := m.peers[from.Node]; p != nil && r.Changed {
+	if p := m.peers[from.Node]; p == nil {
+		m.joined.Notify()
+	} else if r.Changed {
 		p.wake.Notify()
 	}
 	return m.own, nil
@@ -102,12 +105,15 @@ func (m *Monitor) handlePoll(_ context.Context, from mesh.Identity, r pollReques
 func (m *Monitor) Run(ctx context.Context) {
 	var pollers sync.WaitGroup
 	defer pollers.Wait()
-	tick := func() {
+	for ctx.Err() == nil {
 		m.reconcilePollers(ctx, &pollers)
 		m.Update()
+		select {
+		case <-ctx.Done():
+		case <-m.joined:
+		case <-syncx.NextTick(pollEvery):
+		}
 	}
-	tick()
-	syncx.EveryTick(ctx, pollEvery, tick)
 }
 
 // reconcilePollers runs one goroutine per peer, so that a frozen peer does not delay the reports of the others.
