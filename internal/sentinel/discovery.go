@@ -182,7 +182,7 @@ func (s *session) info(args []string) error {
 		"tcp_port:"+port, fmt.Sprint("uptime_in_seconds:", int(time.Since(s.srv.started).Seconds())))
 	add("Clients", fmt.Sprint("connected_clients:", s.srv.clients()), fmt.Sprint("maxclients:", s.srv.access.MaxClients))
 	add("Sentinel", s.sentinelInfo(s.srv.view.Load())...)
-	s.out = wire.AppendVerbatim(s.out, s.proto, strings.Join(sections, "\r\n"))
+	s.appendStrings(strings.Join(sections, "\r\n")) // Redis Sentinel sends a bulk string in RESP3 too
 	return nil
 }
 
