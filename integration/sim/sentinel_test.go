@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -123,6 +124,7 @@ func (s sentinels) expectHandOver(stop func()) {
 }
 
 func TestSentinelsSwitchOnce(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestSentinelsWorkBesideANodeWithout runs the same goroutines")
 	for name, fault := range map[string]func(s sentinels){
 		"killed": func(s sentinels) { s.members[0].kill((*vfs.Mem).KillProcess) },
 		"cut off": func(s sentinels) {
@@ -192,6 +194,7 @@ func simulateSentinels(t *testing.T, tune func(*config.Config), test func(sentin
 }
 
 func TestSentinelsKeepTheMasterAcrossElectionsAndRestarts(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestSentinelsWorkBesideANodeWithout runs the same goroutines")
 	simulateSentinels(t, withSentinel, func(s sentinels) {
 		events := s.subscribe(s.agree(0, 1, 2))
 		s.must(s.transfer())
@@ -207,6 +210,7 @@ func TestSentinelsKeepTheMasterAcrossElectionsAndRestarts(t *testing.T) {
 }
 
 func TestOneBrokenLinkCausesNoEndlessSwitching(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestSentinelsWorkBesideANodeWithout runs the same goroutines")
 	simulateSentinels(t, withSentinel, func(s sentinels) {
 		s.agree(0, 1, 2)
 		events := s.subscribe(2)
@@ -242,6 +246,7 @@ func TestSentinelsWorkBesideANodeWithout(t *testing.T) {
 }
 
 func TestOnlyThePrimaryNamesAMaster(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestSentinelsWorkBesideANodeWithout runs the same goroutines")
 	simulateWith(t, 1, func(w *world) []string {
 		w.compareEvery = time.Minute
 		w.makeStandalone()
