@@ -194,6 +194,8 @@ func TestConsoleSplitsAndMergesPartitions(t *testing.T) {
 	admin.says(admin.source("/nodes/merge", confirmed(markup)), "invalid partition number: &lt;img", true)
 	admin.says(admin.open("/nodes/split?partition=0&yes=yes", nil), "Method Not Allowed", true)
 	admin.says(admin.open("/nodes/split", url.Values{"partition": {"0"}}), "Split partition 0?", true)
+	c.must(t, "MSET {06S} 1 c 2") // slots 0 and 7365
+	admin.says(admin.open("/nodes/split", url.Values{"partition": {"0"}}), "A client recently ran MSET", true)
 	admin.says(admin.open("/nodes/merge", url.Values{"partition": {"1"}}), "Merge partition 1?", true)
 
 	// The cluster rejects an operation while it is busy with another.

@@ -1,0 +1,21 @@
+package integration
+
+import "testing"
+
+func TestSplitWarnsUntilTheDatabaseIsUnsharded(t *testing.T) {
+	t.Parallel()
+	tool(t, "redis-cli")
+	h := newHandbook(t)
+	const split = "millrace cluster split 0 8000 --addr 127.0.0.1:7601"
+	for _, command := range []string{
+		"millrace serve --dir d1 --addr 127.0.0.1:7601 --cluster-addr 127.0.0.1:7701",
+		"redis-cli -p 7601 -n 1 MSET a 1 b 2",
+		"! " + split + ` --dry-run 2>warnings && grep 'MSET on "b" and "a" in database 1' warnings`,
+		"redis-cli -p 7601 MILLRACE DATABASE 1 UNSHARDED",
+		split + " --dry-run | grep 'no recent command'",
+		"redis-cli -p 7601 MSET a 1 b 2",
+		split + " 2>warnings | grep 'split started' && grep 'in database 0' warnings", // a script is not asked
+	} {
+		h.run(command)
+	}
+}
