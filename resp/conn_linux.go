@@ -126,7 +126,7 @@ func (c *conn) service() {
 	case c.lingering:
 	case s.end == closing && s.finished():
 		c.shutDown()
-	case c.loop.drained && s.drained():
+	case c.loop.drained && s.finished():
 		s.cancelWait()
 		c.shutDown()
 	case (c.lost || c.socket.more()) && !s.ended && !s.stopped && s.end == open:

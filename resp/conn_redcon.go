@@ -138,7 +138,7 @@ func (c *redconConn) turn() {
 	case c.eof:
 	case s.end == closing && s.finished():
 		c.shutDown()
-	case s.server.stopping.Load() && s.drained():
+	case s.server.stopping.Load() && s.finished():
 		s.cancelWait()
 		c.shutDown()
 	}

@@ -12,6 +12,11 @@ import (
 func (s *Session) route(sl *slot) {
 	cmd := sl.command
 	if cmd.MayBlock != nil && cmd.MayBlock(sl.args) {
+		if sl.mustDismiss() {
+			s.answer(sl, nil)
+			s.CloseAfterReply()
+			return
+		}
 		sl.blocking, sl.final = true, true
 		sl.detach(s.pool)
 		s.wait = sl

@@ -35,14 +35,15 @@ type Server struct {
 	handshakes handshakeCounts
 	errors     errorStats
 
-	clients   registry
-	lastID    atomic.Uint64
-	received  atomic.Uint64
-	rejected  atomic.Uint64
-	evicted   atomic.Uint64 // clients disconnected because of Limits.Memory
-	postponed atomic.Int64  // connections with a request postponed by a pause
-	stopping  atomic.Bool
-	waits     atomic.Pointer[func() string] // returns the text of the LOADING error; set by SetWaiting
+	clients    registry
+	lastID     atomic.Uint64
+	received   atomic.Uint64
+	rejected   atomic.Uint64
+	evicted    atomic.Uint64 // clients disconnected because of Limits.Memory
+	postponed  atomic.Int64  // connections with a request postponed by a pause
+	stopping   atomic.Bool
+	dismissing atomic.Bool                   // see DismissBlocked
+	waits      atomic.Pointer[func() string] // returns the text of the LOADING error; set by SetWaiting
 
 	open  atomic.Int64  // connections, including rejected ones
 	idle  chan struct{} // closed when the server stops and no connection is left
@@ -152,7 +153,7 @@ func (srv *Server) awaitStop(ctx context.Context, frontends map[frontend][]net.L
 }
 
 // Shutdown stops accepting and reading, waits until all received requests are answered and the replies sent, and closes the
-// connections. It does not wait for blocked clients. If ctx is done first, Shutdown returns its error, and the caller must cancel
+// connections. It ends the waits of blocked clients. If ctx is done first, Shutdown returns its error, and the caller must cancel
 // Run's context. If the server never ran, Shutdown only closes the listeners.
 func (srv *Server) Shutdown(ctx context.Context) error {
 	srv.mu.Lock()

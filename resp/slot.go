@@ -48,6 +48,8 @@ type slot struct {
 	final bool
 	// begun is set once part of the reply is in the output; see FillPart.
 	begun bool
+	// dismissed is set once the server has cancelled the wait; see dismiss.go.
+	dismissed bool
 }
 
 // Fill implements replication.Replier. Any goroutine may call it. Only the first call has an effect.
@@ -59,6 +61,8 @@ func (sl *slot) Fill(o replication.Outcome, reply []byte) {
 		return
 	}
 	switch {
+	case sl.endsEmptyLocked(o, reply):
+		sl.silent = true
 	case o == replication.Dropped:
 		s.aborted = true
 	case len(reply) > 0 && reply[0] == '-' && !sl.begun:

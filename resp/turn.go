@@ -18,6 +18,9 @@ func (s *Session) turn() bool {
 			s.serveParked(parked)
 			continue
 		}
+		if s.wait != nil && s.wait.blocking && s.wait.mustDismiss() {
+			s.wait.dismiss()
+		}
 		if !s.mayResume() {
 			s.parser.releaseIfIdle()
 			return false
@@ -130,17 +133,9 @@ func (s *Session) mayResume() bool {
 	return s.mayRun()
 }
 
-// finished reports whether a closing session has sent all its replies.
+// finished reports whether a session has sent all its replies.
 func (s *Session) finished() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.queue.head == nil && s.unsentLocked() == 0
-}
-
-// drained reports whether the connection can be closed during shutdown: all its commands, except a blocked one, are answered.
-func (s *Session) drained() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	waits := s.wait != nil && s.wait.blocking && s.wait == s.queue.head
-	return (s.queue.head == nil || waits) && s.unsentLocked() == 0
 }

@@ -42,7 +42,7 @@ func (sl *slot) retry(reply []byte) {
 	s := sl.session
 	s.catalogVersion = noCatalog
 	s.server.resolver.Retry(&sl.req, reply)
-	if s.hungUp {
+	if s.hungUp || sl.dismissed {
 		s.cancelWait()
 	}
 }

@@ -146,6 +146,8 @@ func (s *sentinelPort) DisconnectClients() int {
 	return s.n.front.KillTCP(func(c *commands.ClientInfo) bool { return !strings.HasPrefix(c.Command, "millrace") })
 }
 
+func (s *sentinelPort) DismissBlocked() { s.n.front.DismissBlocked() }
+
 func (s *sentinelPort) Announce(v *sentinel.View) {
 	s.server.Announce(v)
 	isMaster := v.Master.ID == s.n.start.origin.Node

@@ -114,12 +114,16 @@ func (s sentinels) expectClosed(c *conn) {
 	}
 }
 
-// expectHandOver checks that node 0 publishes its successor after stop, and still accepts writes then.
+// expectHandOver checks that node 0 publishes its successor after stop, disconnects a waiting worker, and still accepts writes then.
 func (s sentinels) expectHandOver(stop func()) {
 	events, data := s.subscribe(0), s.dial(s.members[0].addr)
+	worker := s.dial(s.members[0].addr)
+	_, err := fmt.Fprint(worker, "BLPOP jobs 0\r\n")
+	s.must(err)
 	stop()
 	s.expectSwitch(events, 0, s.agree(1, 2))
-	_, err := workload.One(data, "SET", "k", "v")
+	s.expectClosed(worker)
+	_, err = workload.One(data, "SET", "k", "v")
 	s.must(err)
 }
 

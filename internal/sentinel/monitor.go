@@ -33,6 +33,8 @@ type Node interface {
 	HasQuorum(reached func(node uint64) bool) bool
 	// DisconnectClients closes the connections of applications to the data port, and returns their number.
 	DisconnectClients() int
+	// DismissBlocked disconnects the clients that wait for jobs, and those that ask for jobs later.
+	DismissBlocked()
 	// Announce receives the current view after each update.
 	Announce(*View)
 }
@@ -317,9 +319,16 @@ func (m *Monitor) Resign(ctx context.Context) {
 
 	ctx, cancel := context.WithTimeout(ctx, resignWithin+switchGrace)
 	defer cancel()
+	m.awaitSinceMaster(ctx, switchGrace/4)
+	m.node.DismissBlocked() // Celery and RQ ignore the switch, and lose a job that they receive but cannot record
+	m.awaitSinceMaster(ctx, switchGrace)
+}
+
+// awaitSinceMaster blocks until the node has not been the master for the given time, or has no possible successor.
+func (m *Monitor) awaitSinceMaster(ctx context.Context, d time.Duration) {
 	_ = syncx.Until(ctx, syncx.Tick, func() bool { // after a timeout, clients fail over as after a crash
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		return time.Since(m.masterAt) >= switchGrace || len(m.peerReportsLocked().in(Writable, Degraded)) == 0
+		return time.Since(m.masterAt) >= d || len(m.peerReportsLocked().in(Writable, Degraded)) == 0
 	})
 }
