@@ -13,6 +13,7 @@ type MigrationBatch struct {
 	To    uint32 // the target partition
 
 	keys      [][]*Key // by database
+	whole     []DB     // the keys of unsharded databases, except for streams
 	epoch     uint64   // the source's epoch, which no key exceeds
 	settings  Settings
 	scripts   *scriptTree
@@ -27,12 +28,19 @@ func (st *State) ExportBatch(p *MigrationBatch, remaining hashslot.Assignment, g
 	p.keys, p.settings, p.scripts, p.libraries = make([][]*Key, len(st.dbs)), st.settings, trees.CopyMap(&st.scripts), st.libraries
 	p.epoch, p.sharding = st.epoch, st.sharding
 	for i, d := range st.dbs {
+		whole := st.sharding.Of(i).Unsharded && p.Slots.Has(UnshardedSlot)
 		d.eachIn(p.Slots, func(k *Key) bool {
-			p.keys[i] = append(p.keys[i], k)
+			if !whole || k.kind == StreamKind {
+				p.keys[i] = append(p.keys[i], k)
+			}
 			return true
 		})
 		for j, k := range p.keys[i] {
 			p.keys[i][j] = d.export(k)
+		}
+		if whole && d.Len() > 0 {
+			p.whole = append(p.whole, DB{index: i, keys: d.keys, deadlines: d.deadlines, expires: d.expires, due: d.due, memory: d.memory})
+			d.Flush()
 		}
 	}
 	if remaining.Len() == 0 { // without slots, the partition no longer receives changes to scripts and libraries
@@ -63,6 +71,9 @@ func (st *State) ImportBatch(p *MigrationBatch, owned hashslot.Assignment, group
 	st.epoch = max(st.epoch, p.epoch+1) // views of the source may share the keys, so each must be cloned before it changes
 	st.Grow(len(p.keys))
 	st.sharding = st.sharding.Merge(p.sharding)
+	for i := range p.whole {
+		adoptAll(st.dbs[p.whole[i].index], &p.whole[i])
+	}
 	for i, keys := range p.keys {
 		for _, k := range keys {
 			st.dbs[i].adopt(k)
@@ -82,7 +93,25 @@ func (st *State) ImportBatch(p *MigrationBatch, owned hashslot.Assignment, group
 	})
 	h := &st.ownership
 	h.Assignment, h.Group, h.Imported, h.ImportIndex, st.changed = owned, group, p.ID, st.version.Index, true
-	p.keys = nil
+	p.keys, p.whole = nil, nil
+}
+
+// adoptAll moves the trees of an unsharded database to d. One by one, a million keys would take seconds.
+func adoptAll(d, from *DB) {
+	if d.Len() > 0 { // possible after a recovery from partitions of different ages
+		from.Each(func(k *Key) bool {
+			d.Delete(asBytes(k.Name()))
+			d.adopt(k)
+			return true
+		})
+		return
+	}
+	d.keys, d.deadlines, d.expires, d.due = from.keys, from.deadlines, from.expires, from.due
+	d.account(from.memory)
+	if d.deadlines != nil {
+		d.state.expiring = append(d.state.expiring, d)
+		d.state.findNext()
+	}
 }
 
 // adopt inserts a key that was exported by another partition (see export) into the database.
