@@ -123,7 +123,7 @@ func checkTopicsAllowed(c *Call) error {
 	case m.Changing():
 		return errModeChanging
 	case m.Unsharded:
-		return fmt.Errorf("ERR database %d is unsharded, so it cannot have topics: SELECT another database, or use a plain stream", c.DBIndex)
+		return fmt.Errorf("ERR database %d is unsharded, so it cannot have topics: use a plain stream, or a sharded database", c.DBIndex)
 	}
 	return nil
 }

@@ -6,8 +6,8 @@ import "github.com/millrace-io/millrace/internal/state/keyspace"
 // concurrent use.
 type ScriptSlots interface {
 	CountsScripts() bool
-	// NoteScript receives the lowest and the highest slot that one script run used.
-	NoteScript(db int, low, high uint16)
+	// NoteScript receives the lowest and the highest slot that one run of a script used. name is its SHA-1, or the function.
+	NoteScript(name string, db int, low, high uint16)
 }
 
 // ReportScriptSlots sets the receiver of slot reports. It must be called before anything is applied.
@@ -50,6 +50,6 @@ func (r *scriptRun) reportSlots() {
 	all.add(r.used.first)
 	all.add(r.used.end - 1)
 	if all != declared {
-		r.call.scripts.slots.NoteScript(r.db, all.first, all.end-1)
+		r.call.scripts.slots.NoteScript(r.script.hash, r.db, all.first, all.end-1)
 	}
 }

@@ -25,11 +25,18 @@ func (n *Node) frontOptions(c *config.Config) resp.Options {
 		},
 		Redirect: c.Redirects(), ScanLedOnly: c.RedirectScan == config.ScanNode, Published: published, Listen: n.outside.Listen,
 		Allows: n.partitions.Allows, Unread: &n.memory.unread,
-		CrossSlot: func(q *replication.Request) {
-			s := routing.SpanOf(n.partitions.Modes.Sharding(), q)
-			n.diagnostics.CrossSlot.Record(n.logger, overview.CrossSlotError{At: time.Now(), Command: s.Command, Database: s.DB, Keys: s.Keys})
-		},
+		CrossSlot: func(q *replication.Request) { recordCrossSlot(n, q) },
 	}
+}
+
+func recordCrossSlot(n *Node, q *replication.Request) {
+	sharding := n.partitions.Modes.Sharding()
+	s := routing.SpanOf(sharding, q)
+	e := overview.CrossSlotError{At: time.Now(), Command: s.Command, Database: s.DB, Keys: s.Keys, Remedy: overview.CrossSlotRemedies}
+	if name := routing.CoversAll(sharding, q); name != "" {
+		e.Keys, e.Remedy = "", name+" covers all partitions: send it outside the transaction."
+	}
+	n.diagnostics.CrossSlot.Record(n.logger, e)
 }
 
 func frontLimits(c *config.Config) resp.Limits {

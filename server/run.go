@@ -133,6 +133,7 @@ func (n *Node) runConfigured(runCtx context.Context, wg *sync.WaitGroup) {
 		n.warnProtected(n.live.Config())
 	}
 	n.warnOpen(n.live.Config())
+	warnRedirect(n)
 	n.warnOverruled()
 	if n.membership != nil {
 		wg.Go(func() { n.membership.FollowSettings(runCtx, n.followSettings) })

@@ -48,3 +48,11 @@ func (n *Node) warnOpen(c *config.Config) {
 		}
 	}
 }
+
+// warnRedirect warns if redirects defeat an unsharded database.
+func warnRedirect(n *Node) {
+	if dbs := n.partitions.Modes.Sharding().Unsharded(); len(dbs) > 0 && n.redirects() {
+		n.logger.Warn("unsharded databases need routing proxy: this node serves only database 0, and rejects commands on several hash slots",
+			"code", "config-redirect-unsharded", "databases", dbs)
+	}
+}

@@ -130,9 +130,13 @@ func TestCrossSlotIsExplainedInTheLogAndTheOverview(t *testing.T) {
 	c.expectLines(t, `
 		MILLRACE UPGRADE; MSET a 1 c 2 b 3 => CROSSSLOT Keys in request don't hash to the same slot
 		RENAME a b => CROSSSLOT
+		SELECT 2; MULTI; SET a 1; FLUSHALL; EXEC => CROSSSLOT
 		SELECT 3; MULTI; XADD secret{a} * f v; INCR c; EXEC => CROSSSLOT`)
 	if !log.has(`command=MSET db=0 keys="\"b\" and \"a\"" remedy="Give the keys the same {hash tag}, or use an unsharded`) || log.has("RENAME") {
 		t.Error("the log does not have exactly the first error of the database")
+	}
+	if !log.has("FLUSHALL covers all partitions") {
+		t.Error("the log does not name the command without keys")
 	}
 	const finding = "recently got CROSSSLOT for a transaction (XADD, INCR) in database 3"
 	for _, row := range []struct {

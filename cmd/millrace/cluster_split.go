@@ -26,17 +26,22 @@ func newClusterSplit() *cobra.Command {
 		Args:    wantArgs(1, 2),
 	}, func(c redis.Conn, cmd *cobra.Command, args []string) error {
 		warnings, err := redis.Strings(call(c, "checksplit", args...))
-		if err != nil && (*dryRun || c.Err() != nil) { // otherwise the node is older, the user may only split, or the split fails likewise
+		if err != nil && (*dryRun || c.Err() != nil) {
 			return err
 		}
+		if err != nil { // the node may be older, or the user may only split
+			fmt.Fprintln(cmd.ErrOrStderr(), "Warning: recent commands were not checked:", err)
+		}
 		if len(warnings) > 0 {
-			fmt.Fprintln(cmd.ErrOrStderr(), "Warning: "+strings.Join(warnings, "\n"))
+			fmt.Fprintln(cmd.ErrOrStderr(), "Warning:\n  "+strings.Join(warnings, "\n  "))
 		}
 		switch {
-		case len(warnings) > 0 && (*dryRun || !*yes && declines(cmd, "Split anyway?")):
-			return errors.New("partition not split because of the warnings")
+		case len(warnings) > 0 && *dryRun:
+			return errors.New("the split may break clients")
+		case len(warnings) > 0 && !*yes && declines(cmd, "Split anyway?"):
+			return errors.New("partition not split")
 		case *dryRun:
-			_, err := fmt.Fprintln(cmd.OutOrStdout(), "no recent command would fail after this split")
+			_, err := fmt.Fprintln(cmd.OutOrStdout(), "no recent command uses keys that this split would separate")
 			return err
 		}
 		return manage(c, cmd, "split started"+seeStatus, "split", args...)

@@ -133,6 +133,9 @@ func (i *importCommand) putKeys(saved offline.Saved, large *redisimport.LargeKey
 		return 0, err
 	}
 	defer conn.Close()
+	if i.match == "*" {
+		i.unshard(conn, saved.Unsharded)
+	}
 	l := redisimport.NewLoader(conn, i.replace)
 	defer l.Close()
 	keys, highest := saved.Keys, large.HighestDatabase()
@@ -154,6 +157,17 @@ func (i *importCommand) putKeys(saved offline.Saved, large *redisimport.LargeKey
 	}
 	written, failed := l.Finish()
 	return written, cmp.Or(err, failed)
+}
+
+// unshard must precede the keys, because only an empty database can become unsharded if there are several partitions.
+func (i *importCommand) unshard(conn *redisimport.Conn, databases []int) {
+	for _, db := range databases {
+		if _, err := conn.Do("MILLRACE", "DATABASE", db, "UNSHARDED"); err != nil {
+			fmt.Fprintf(i.cmd.ErrOrStderr(), "Warning: database %d is unsharded in the backup, but its mode could not be set on the node: %v\n", db, err)
+		} else {
+			fmt.Fprintf(i.cmd.OutOrStdout(), "Database %d is unsharded, as in the backup.\n", db)
+		}
+	}
 }
 
 func (i *importCommand) commandLimit() (int64, error) {

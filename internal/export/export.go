@@ -49,6 +49,7 @@ const (
 	lostDeliveries
 	lostShardProducers
 	lostScheduleNames
+	lostModes
 	losses // number of categories
 )
 
@@ -65,6 +66,7 @@ func (l Loss) String() string {
 		lostScheduled:      "scheduled entries",
 		lostProducers:      "streams that lose idempotent producer IDs",
 		lostRelease:        fmt.Sprintf("pending entries without a consumer, assigned to consumer %q", releasedTo),
+		lostModes:          "unsharded databases, whose mode must be set again before an import",
 		lostUsers:          "users",
 		lostSharding:       "topics, which become plain streams",
 		lostDeliveries:     "entries of topics that a consumer group will deliver again",
@@ -133,6 +135,7 @@ func (w *Writer) Partition(state *keyspace.View) (err error) {
 		})
 	}
 	w.Losses[lostUsers] += state.Users()
+	w.Losses[lostModes] = max(w.Losses[lostModes], len(state.Sharding().Unsharded()))
 	for i := 0; i < state.Databases() && err == nil && !w.options.NoKeys; i++ {
 		state.DB(i).Each(func(k *keyspace.Key) bool {
 			if glob.Match(w.options.Match, topic.NameOf(k.Name())) && !w.isExpired(k) {

@@ -50,8 +50,8 @@ func (l *Loader) PutTopics(topics []*merged.Topic, report io.Writer) (err error)
 	for _, step := range []func(*topicCopy) error{(*topicCopy).create, (*topicCopy).putEntries, (*topicCopy).configure} {
 		for _, c := range copies {
 			if err := c.run(step); err != nil {
-				return fmt.Errorf("topic %.200q: %w; the imported topics may lack entries and settings: make sure that no other key has the name of a dead-letter topic, "+
-					"and repeat the import with --replace to overwrite them", c.Name, err)
+				return fmt.Errorf("topic %.200q: %w; the imported topics may lack entries and settings: make sure that the database is sharded and that "+
+					"no other key has the name of a dead-letter topic, and repeat the import with --replace to overwrite them", c.Name, err)
 			}
 		}
 	}

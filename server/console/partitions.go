@@ -33,7 +33,10 @@ func splitPartition(r *request) (string, error) {
 		effect = "All its hash slots migrate to new partitions; partition 0 keeps only the ACL users."
 	}
 	if r.PostFormValue(yes) == "" {
-		warnings, _ := redis.Strings(r.do("MILLRACE", "CHECKSPLIT", r.PostFormValue("partition"))) // the split reports its own errors
+		warnings, err := redis.Strings(r.do("MILLRACE", "CHECKSPLIT", r.PostFormValue("partition")))
+		if err != nil {
+			warnings = []string{fmt.Sprintf("Recent commands were not checked: %v.", err)}
+		}
 		effect = strings.Join(append(warnings, effect), " ")
 	}
 	return reshard(r, "Split", "Splitting", effect)

@@ -25,7 +25,7 @@ type CrossSlotErrors struct {
 // Record keeps an error, and logs it if it is the first in its database.
 func (c *CrossSlotErrors) Record(logger *slog.Logger, e overview.CrossSlotError) {
 	if c.keep(e) {
-		logger.Warn(crossSlotMessage, "code", "client-cross-slot", "command", e.Command, "db", e.Database, "keys", e.Keys, "remedy", overview.CrossSlotRemedies)
+		logger.Warn(crossSlotMessage, "code", "client-cross-slot", "command", e.Command, "db", e.Database, "keys", e.Keys, "remedy", e.Remedy)
 	}
 }
 

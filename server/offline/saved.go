@@ -35,8 +35,9 @@ func SavedKeys(from io.Reader, pattern string) (keys []SavedKey, moment time.Tim
 
 // Saved is the part of a backup that matches a pattern.
 type Saved struct {
-	Keys   []SavedKey
-	Topics []*merged.Topic
+	Keys      []SavedKey
+	Topics    []*merged.Topic
+	Unsharded []int // all unsharded databases
 }
 
 // ReadSaved is like SavedKeys, but passes the keys and topics to use, and omits the keys for which intercept returns true. The key passed to
@@ -45,6 +46,7 @@ func ReadSaved(from io.Reader, pattern string, intercept func(database int, k *k
 	now := time.Now().UnixMilli()
 	var keys []SavedKey
 	var topics merged.Collector
+	var sharding *keyspace.Sharding
 	add := func(db *keyspace.DB, k *keyspace.Key) error {
 		if topics.Add(db, k, now) {
 			return nil
@@ -60,6 +62,7 @@ func ReadSaved(from io.Reader, pattern string, intercept func(database int, k *k
 		return nil
 	}
 	content, err := readStates(from, func(state *keyspace.State) (err error) {
+		sharding = sharding.Merge(state.Sharding())
 		for i := 0; i < state.Databases() && err == nil; i++ {
 			state.DB(i).Each(func(k *keyspace.Key) bool {
 				if glob.Match(pattern, topic.NameOf(k.Name())) && !k.Expired(now) {
@@ -69,7 +72,7 @@ func ReadSaved(from io.Reader, pattern string, intercept func(database int, k *k
 			})
 		}
 		return err
-	}, func() error { return use(Saved{keys, topics.Topics()}) })
+	}, func() error { return use(Saved{keys, topics.Topics(), sharding.Unsharded()}) })
 	if err != nil {
 		return time.Time{}, err
 	}

@@ -52,9 +52,9 @@ func (c *CrossSlotUse) note(q *replication.Request) {
 func (c *CrossSlotUse) CountsScripts() bool { return c.now.Load() != nil }
 
 // NoteScript implements commands.ScriptSlots.
-func (c *CrossSlotUse) NoteScript(db int, low, high uint16) {
+func (c *CrossSlotUse) NoteScript(name string, db int, low, high uint16) {
 	c.widen(&c.now.Load().undeclared[low], high, func() Span {
-		return Span{Command: "a script with undeclared keys", DB: db, Low: low, High: high}
+		return Span{Command: fmt.Sprintf("the script %.64s with undeclared keys", name), DB: db, Low: low, High: high}
 	})
 }
 

@@ -41,16 +41,21 @@ func SpanOf(sharding *keyspace.Sharding, q *replication.Request) Span {
 		s.DB = q.Exec[0].DB
 	}
 	var lowest, highest []byte
+	var lowestDB int
 	eachKey(q, func(db int, name []byte) {
 		slot := sharding.Of(db).Slot(name)
 		if slot < s.Low {
-			s.Low, lowest = slot, name
+			s.Low, lowestDB, lowest = slot, db, name
 		}
 		if slot >= s.High {
 			s.High, s.DB, highest = slot, db, name
 		}
 	})
-	if s.Low < s.High {
+	switch {
+	case s.Low >= s.High:
+	case lowestDB != s.DB:
+		s.Keys = fmt.Sprintf("%s (database %d) and %s", quoted(lowest), lowestDB, quoted(highest))
+	default:
 		s.Keys = quoted(lowest) + " and " + quoted(highest)
 	}
 	return s
@@ -108,4 +113,14 @@ func eachKey(q *replication.Request, fn func(db int, name []byte)) {
 	for _, w := range q.Watch {
 		fn(w.DB, w.Key)
 	}
+}
+
+// CoversAll returns the name of a command that needs all partitions although it is in a transaction, or "" if there is none.
+func CoversAll(sharding *keyspace.Sharding, q *replication.Request) string {
+	for _, one := range q.Exec {
+		if cmd, _ := one.Op.(*commands.Command); spansAll(one) && !(cmd.CoversDatabase && sharding.Of(one.DB).Unsharded) {
+			return cmd.Title()
+		}
+	}
+	return ""
 }

@@ -14,6 +14,7 @@ type CrossSlotError struct {
 	Command  string    `json:"command"`
 	Database int       `json:"database"`
 	Keys     string    `json:"keys"` // two quoted names; empty if the reader may not list keys, or if the command covers all partitions
+	Remedy   string    `json:"remedy"`
 }
 
 func (r *Report) checkCrossSlot() {
@@ -26,10 +27,10 @@ func (r *Report) checkCrossSlot() {
 	if newest.At.IsZero() {
 		return
 	}
-	cause := "It needs several partitions. "
+	cause := ""
 	if newest.Keys != "" {
 		cause = "The keys " + newest.Keys + " are in different partitions. "
 	}
-	r.add(Finding{Kind: CrossSlot, About: "A client", More: cause + CrossSlotRemedies,
+	r.add(Finding{Kind: CrossSlot, About: "A client", More: cause + newest.Remedy,
 		Says: fmt.Sprintf("recently got CROSSSLOT for %s in database %d", newest.Command, newest.Database)})
 }

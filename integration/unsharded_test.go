@@ -1,8 +1,13 @@
 package integration
 
-import "testing"
+import (
+	"path/filepath"
+	"testing"
 
-func TestSplitWarnsUntilTheDatabaseIsUnsharded(t *testing.T) {
+	"github.com/redis/go-redis/v9"
+)
+
+func TestSplitAndImportWithAnUnshardedDatabase(t *testing.T) {
 	t.Parallel()
 	tool(t, "redis-cli")
 	h := newHandbook(t)
@@ -14,8 +19,16 @@ func TestSplitWarnsUntilTheDatabaseIsUnsharded(t *testing.T) {
 		"redis-cli -p 7601 MILLRACE DATABASE 1 UNSHARDED",
 		split + " --dry-run | grep 'no recent command'",
 		"redis-cli -p 7601 MSET a 1 b 2",
+		"millrace backup --to saved.backup --addr 127.0.0.1:7601",
 		split + " 2>warnings | grep 'split started' && grep 'in database 0' warnings", // a script is not asked
 	} {
 		h.run(command)
+	}
+	target := serve(t, t.TempDir(), "--partitions", "3")
+	prints(t, "Database 1 is unsharded", "import", "--from", filepath.Join(h.dir, "saved.backup"), "--addr", target.Addr)
+	c := redis.NewClient(&redis.Options{Addr: target.Addr, DB: 1, ReadTimeout: patience})
+	defer c.Close()
+	if err := c.Rename(t.Context(), "a", "b").Err(); err != nil {
+		t.Error(err)
 	}
 }
