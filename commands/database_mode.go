@@ -7,6 +7,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -77,6 +78,15 @@ func runModeSet(c *Call) error {
 	return nil
 }
 
+// UnshardedScanNote returns the Request.Note of a SCAN that the router sends only to the partition of keyspace.UnshardedSlot.
+func UnshardedScanNote() []byte { return topic.Note{}.Encode() }
+
+// isElsewhere reports whether a change of its database's mode has assigned a key to another partition.
+func isElsewhere(m *Machine, db int, name []byte) bool {
+	mode := m.state.Sharding().Of(db)
+	return mode.Version > 0 && !m.slots.Has(mode.Slot(name))
+}
+
 func modeOf(c *Call) keyspace.Mode { return c.sharding.Of(c.DBIndex) }
 
 // hasWholeDatabase reports whether the partition has all keys of the selected database.
@@ -94,7 +104,7 @@ func checkMode(c *Call) error {
 	if m.Version == 0 || !fenced && hasWholeDatabase(c) {
 		return nil
 	}
-	if c.Command.CoversDatabase && c.InExec && !c.inScript || m.Unsharded && c.Command.ScansSlots() {
+	if c.Command.CoversDatabase && c.InExec && !c.inScript || c.Command.ScansSlots() && (m.Unsharded || c.Note != nil) {
 		return errModeChanging // the router has asked no other partition
 	}
 	var few [4]Key

@@ -2,6 +2,7 @@ package commands
 
 import (
 	"bytes"
+	"errors"
 
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -103,11 +104,13 @@ var swapDB = parsed(Command{
 	// Two swaps that cancel each other out do not abort a transaction that watches a key in either database.
 	Arguments: []Argument{{Name: "index1", Type: "integer"}, {Name: "index2", Type: "integer"}},
 	Arity:     3, Flags: Write | Fast, Categories: CatKeyspace | CatWrite | CatFast | CatDangerous,
-	Class: Log, Spread: spreadOK,
+	Class: Log, Spread: &Spread{merge: spreadOK.merge, partly: errSwappedPartly},
 	NeedsTopics: func([][]byte) bool { return true },
 }, parseSwap, runSwapDB, func(c *Call, s swap) bool {
 	return s.i == s.j || !c.hasDB(s.i) || !c.hasDB(s.j)
 })
+
+var errSwappedPartly = errors.New("UNCERTAIN only some partitions have confirmed the swap, and a retry would swap those back: check both databases")
 
 // swap has the indexes of two databases.
 type swap struct{ i, j int }

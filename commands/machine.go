@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
@@ -193,6 +194,9 @@ func AppendError(out []byte, err error) []byte {
 
 // Version returns the log position of a key's last modification. It is zero if the key is missing or expired.
 func (m *Machine) Version(db int, key []byte, now int64) keyspace.Version {
+	if isElsewhere(m, db, key) {
+		return keyspace.Version{Index: math.MaxUint64} // it may have changed, so no watched version must match
+	}
 	if k, _ := m.state.DB(db).Get(key, now); k != nil {
 		return k.Version()
 	}

@@ -58,7 +58,7 @@ func keepsElements(k *keyspace.Key, kind keyspace.Kind) bool {
 
 // Has returns the number of elements that can be popped from a key.
 func (m *Machine) Has(key blocking.Key) blocking.Wake {
-	if mode := m.state.Sharding().Of(key.DB); mode.Version > 0 && !m.slots.Has(mode.Slot([]byte(key.Name))) {
+	if isElsewhere(m, key.DB, []byte(key.Name)) {
 		return blocking.Wake{Key: key, Kind: blocking.AnyKind, Elements: math.MaxInt} // nothing can arrive, so all waiters must run and fail
 	}
 	k, _ := m.state.DB(key.DB).Get([]byte(key.Name), m.time)

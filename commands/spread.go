@@ -2,6 +2,7 @@ package commands
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 	"strconv"
 
@@ -18,6 +19,8 @@ type Spread struct {
 	merge func(m *merging, out []byte) []byte
 	// mergesUnresolved makes an exception for the replies that IsUnresolved recognizes.
 	mergesUnresolved bool
+	// partly, if non-nil, replaces the error if other partitions have succeeded.
+	partly error
 	// rounds, if non-nil, makes the command run in two phases (see Rounds): all partitions are probed before any of them is modified.
 	// Otherwise all partitions run the command concurrently.
 	rounds func(cmd *Command, args [][]byte, proto wire.Proto) (Rounds, error)
@@ -57,6 +60,9 @@ func (s *Spread) Split(args [][]byte, all []Key, some []int) [][]byte {
 func (s *Spread) Merge(args [][]byte, proto wire.Proto, parts []SpreadPart) []byte {
 	for _, p := range parts {
 		if IsError(p.Reply) && !(s.mergesUnresolved && IsUnresolved(p.Reply)) {
+			if s.partly != nil && slices.ContainsFunc(parts, func(p SpreadPart) bool { return !IsError(p.Reply) }) {
+				return AppendError(nil, fmt.Errorf("%w (%s)", s.partly, bytes.TrimSpace(p.Reply[1:])))
+			}
 			return p.Reply
 		}
 	}

@@ -265,6 +265,7 @@ func (p *Partition) Snapshot() (bool, error) {
 	}
 	if errors.Is(err, raft.ErrNothingNewToSnapshot) && p.ready.Load() {
 		// After a start, Raft takes no snapshot until it has applied an entry. An idle group would pin the node's log forever.
+		// The empty transaction is logged even if its slot version is outdated.
 		p.Submit([]*Request{{Exec: []*Request{}, To: discarded{}}})
 	}
 	if errors.Is(err, raft.ErrNothingNewToSnapshot) || err != nil && strings.Contains(err.Error(), errNeedsLog.Error()) { // Raft returns only the text of errNeedsLog, so errors.Is cannot find it

@@ -8,7 +8,9 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -92,6 +94,8 @@ func TestPartitionsRejectWhatAnOutdatedModeHasRouted(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.blocked(t, 1)
+	watcher := dial(t, p)
+	watcher.must(t, "WATCH a")
 	c.must(t, "MILLRACE DATABASE 0 UNSHARDED")
 	if got := fmt.Sprint(next(t, blocked)); !strings.HasPrefix(got, "TRYAGAIN") {
 		t.Errorf("a client that waits in other partitions got %s", got)
@@ -106,9 +110,21 @@ func TestPartitionsRejectWhatAnOutdatedModeHasRouted(t *testing.T) {
 	}
 	unsharded := routed.Load()
 	expectWith(nil, "SET a 1", "GET a", "SCAN 0", "MULTI; SET a 1; EXEC", "EVAL return 1 a")
+	watcher.expectLines(t, "SELECT 2; MULTI; SET a 1; EXEC => <nil>")
+	routed.Store(unsharded)
 	c.must(t, "MILLRACE DATABASE 0 SHARDED")
-	expectWith(unsharded, "GET a", "MULTI; DBSIZE; EXEC", "MULTI; SET b 1; SET a 1; EXEC")
+	expectWith(unsharded, "GET a", "SCAN 0", "MULTI; DBSIZE; EXEC", "MULTI; SET b 1; SET a 1; EXEC")
 	c.expectLines(t, "DBSIZE => 0")
+}
+
+func TestPartialSwapIsUncertain(t *testing.T) {
+	ok, refused := commands.SpreadPart{Reply: []byte("+OK\r\n")}, commands.SpreadPart{Reply: []byte("-TRYAGAIN later\r\n")}
+	swap := control.NewTable().Lookup([]byte("swapdb")).Spread
+	for want, parts := range map[string][]commands.SpreadPart{"+OK": {ok, ok}, "-UNCERTAIN": {refused, ok}, "-TRYAGAIN": {refused, refused}} {
+		if got := swap.Merge(nil, wire.RESP2, parts); !bytes.HasPrefix(got, []byte(want)) {
+			t.Errorf("got %q, want %s", got, want)
+		}
+	}
 }
 
 // A key that arrives between the first check and the prepare must abort the change.

@@ -65,6 +65,9 @@ func New(node Node, peers *rpc.Peers, logger *slog.Logger) *Coordinator {
 
 // Change sets the mode of a database, and blocks until all reachable nodes use it. Its error is a reply for the client.
 func (c *Coordinator) Change(ctx context.Context, db int, unsharded bool) error {
+	if c.peers == nil && !unsharded && c.node.Sharding() == nil {
+		return nil // Allows would raise the feature level of a standalone node for nothing
+	}
 	if err := c.node.Allows(commands.LevelUnsharded, "MILLRACE DATABASE"); err != nil {
 		return err
 	}

@@ -147,6 +147,7 @@ func (s *Set) ownershipChanged(pt *Partition) {
 		return
 	}
 	pt.ownership.Store(&h)
+	s.Modes.coordinator.Notify() // it ignores replicas without slots
 	s.batches.Reached(uint32(pt.ID), h.Version)
 	if s.ClusterRouter != nil {
 		s.dropBatches()

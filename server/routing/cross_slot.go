@@ -1,8 +1,10 @@
 package routing
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -28,8 +30,11 @@ type window struct {
 	undeclared spans // from scripts that use undeclared keys
 }
 
-// spans[low] is the widest span whose lowest slot is low.
-type spans [keyspace.Slots]atomic.Pointer[Span]
+// spans[low] holds, for each database, the widest span whose lowest slot is low. The lists are immutable, and begin with the widest.
+type spans [keyspace.Slots]atomic.Pointer[[]Span]
+
+// maxSpansPerSlot bounds the memory of spans.
+const maxSpansPerSlot = 4
 
 // Turn rotates the recording window once the current one is CrossSlotWindow old. A single goroutine calls it periodically.
 func (c *CrossSlotUse) Turn(now time.Time) {
@@ -43,8 +48,8 @@ func (c *CrossSlotUse) note(q *replication.Request) {
 	if c == nil || !c.CountsScripts() {
 		return
 	}
-	if low, high := slotSpan(c.sharding(), q); low < high {
-		c.widen(&c.now.Load().declared[low], high, func() Span { return SpanOf(c.sharding(), q) })
+	if db, low, high := slotSpan(c.sharding(), q); low < high {
+		c.widen(&c.now.Load().declared[low], db, high, func() Span { return SpanOf(c.sharding(), q) })
 	}
 }
 
@@ -53,23 +58,44 @@ func (c *CrossSlotUse) CountsScripts() bool { return c.now.Load() != nil }
 
 // NoteScript implements commands.ScriptSlots.
 func (c *CrossSlotUse) NoteScript(name string, db int, low, high uint16) {
-	c.widen(&c.now.Load().undeclared[low], high, func() Span {
+	c.widen(&c.now.Load().undeclared[low], db, high, func() Span {
 		return Span{Command: fmt.Sprintf("the script %.64s with undeclared keys", name), DB: db, Low: low, High: high}
 	})
 }
 
-// widen replaces a recorded span unless it reaches the slot high.
-func (c *CrossSlotUse) widen(recorded *atomic.Pointer[Span], high uint16, span func() Span) {
+// widen records a span that reaches the slot high, unless the list covers it.
+func (c *CrossSlotUse) widen(recorded *atomic.Pointer[[]Span], db int, high uint16, span func() Span) {
 	for {
 		was := recorded.Load()
-		if c.applies(was) && was.High >= high || recorded.CompareAndSwap(was, new(span())) {
+		next := make([]Span, 0, maxSpansPerSlot+1)
+		for _, s := range listAt(was) {
+			switch {
+			case !c.applies(&s):
+			case s.High >= high && (s.DB == db || len(next) == maxSpansPerSlot-1):
+				return
+			case s.DB != db:
+				next = append(next, s)
+			}
+		}
+		next = append(next, span())
+		slices.SortFunc(next, func(a, b Span) int { return cmp.Compare(b.High, a.High) })
+		list := make([]Span, min(len(next), maxSpansPerSlot))
+		copy(list, next)
+		if recorded.CompareAndSwap(was, &list) {
 			return
 		}
 	}
 }
 
-// applies returns false for nil, and for a span whose database has become unsharded.
-func (c *CrossSlotUse) applies(s *Span) bool { return s != nil && !c.sharding().Of(s.DB).Unsharded }
+func listAt(p *[]Span) []Span {
+	if p == nil {
+		return nil
+	}
+	return *p
+}
+
+// applies returns false for a span whose database has become unsharded.
+func (c *CrossSlotUse) applies(s *Span) bool { return !c.sharding().Of(s.DB).Unsharded }
 
 // recorded iterates over the spans of both windows, by their lowest slot.
 func (c *CrossSlotUse) recorded(withDeclared bool) iter.Seq[*Span] {
@@ -85,8 +111,10 @@ func (c *CrossSlotUse) recorded(withDeclared bool) iter.Seq[*Span] {
 	return func(yield func(*Span) bool) {
 		for slot := range keyspace.Slots {
 			for _, some := range all {
-				if s := some[slot].Load(); c.applies(s) && !yield(s) {
-					return
+				for _, s := range listAt(some[slot].Load()) {
+					if c.applies(&s) && !yield(&s) {
+						return
+					}
 				}
 			}
 		}

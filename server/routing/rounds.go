@@ -69,7 +69,7 @@ func (r *slotRouter) routeInRounds(q *replication.Request, cmd *commands.Command
 
 // probe returns the first round: requests that check each partition for data without consuming it, and block for up to wait.
 func (ro *rounds) probe(wait time.Duration) *round {
-	ro.at = ro.router.table.Load().byPartition(ro.r, ro.keys)
+	ro.at = ro.router.table.Load().byPartition(ro.router.sharding().Of(ro.r.DB), ro.r, ro.keys)
 	return ro.ask(ro.at, ro.probed, wait)
 }
 

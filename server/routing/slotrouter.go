@@ -98,6 +98,9 @@ func (r *slotRouter) route(t *table, q *replication.Request) error {
 	case r.sharding().Of(q.DB).Unsharded && (len(keys) > 0 || cmd.ScansSlots() || cmd.CoversDatabase && q.InExec):
 		// Outside a transaction, FLUSHDB and the like run in all partitions, which is correct even if the mode is outdated.
 		t.ofSlot(keyspace.UnshardedSlot).assign(q)
+		if cmd.ScansSlots() && !q.InExec {
+			q.Note = commands.UnshardedScanNote()
+		}
 	case len(keys) > 0:
 		return r.routeKeys(t, q, cmd, keys)
 	case cmd.ScansSlots():

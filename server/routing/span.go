@@ -88,16 +88,20 @@ func titleOf(q *replication.Request) string {
 }
 
 // slotSpan returns the lowest and the highest slot that a request needs in one partition. low >= high if it needs at most one slot.
-func slotSpan(sharding *keyspace.Sharding, q *replication.Request) (low, high uint16) {
+// highDB is the database of the key in the highest slot.
+func slotSpan(sharding *keyspace.Sharding, q *replication.Request) (highDB int, low, high uint16) {
 	if cmd, _ := q.Op.(*commands.Command); cmd != nil && (cmd.Spread != nil || len(KeysOf(q)) < 2) {
-		return 0, 0
+		return 0, 0, 0
 	}
 	low = keyspace.Slots
 	eachKey(q, func(db int, name []byte) {
 		slot := sharding.Of(db).Slot(name)
-		low, high = min(low, slot), max(high, slot)
+		low = min(low, slot)
+		if slot >= high {
+			highDB, high = db, slot
+		}
 	})
-	return low, high
+	return highDB, low, high
 }
 
 // eachKey calls fn for the keys of a command, or for those that a transaction uses or watches.

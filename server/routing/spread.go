@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -26,7 +27,7 @@ func (r *slotRouter) spreadByKeys(t *table, q *replication.Request, cmd *command
 	s := &spread{r: q, of: cmd.Spread, waiting: &r.waiting}
 	s.round = newRound(r, q.To, s.answered)
 	s.blocks = cmd.MayBlock != nil && cmd.MayBlock(q.Args)
-	for _, k := range t.byPartition(q, keys) {
+	for _, k := range t.byPartition(r.sharding().Of(q.DB), q, keys) {
 		s.add(*q, k.at, k.keys).req.Args = cmd.Spread.Split(q.Args, keys, k.keys)
 	}
 	return s
@@ -59,10 +60,10 @@ type keysAt struct {
 }
 
 // byPartition groups keys by their partition. The partitions are in the order of their first keys.
-func (t *table) byPartition(q *replication.Request, keys []commands.Key) (list []keysAt) {
+func (t *table) byPartition(mode keyspace.Mode, q *replication.Request, keys []commands.Key) (list []keysAt) {
 	index := map[*route]int{}
 	for _, k := range keys {
-		at := t.ofKey(q.Args[k.Index])
+		at := t.ofSlot(mode.Slot(q.Args[k.Index]))
 		n, known := index[at]
 		if !known {
 			n = len(list)

@@ -47,7 +47,7 @@ func (r *slotRouter) movesTogether(q *replication.Request) bool {
 	if len(moving) == 0 {
 		return false
 	}
-	low, high := slotSpan(r.sharding(), q)
+	_, low, high := slotSpan(r.sharding(), q)
 	return low < high && slices.ContainsFunc(moving, func(run hashslot.Range) bool { return run.Has(low) && run.Has(high) })
 }
 
@@ -111,7 +111,7 @@ func (s *straddler) retry() bool {
 	if t != s.table || moving != s.moving {
 		s.table, s.moving, s.since = t, moving, time.Now()
 	}
-	low, high := slotSpan(r.sharding(), s.r)
+	_, low, high := slotSpan(r.sharding(), s.r)
 	switch waited := time.Since(s.since); {
 	case t.ofSlot(low) == t.ofSlot(high), !moving && waited > endedAfter:
 		b := &bins{router: r}
