@@ -31,10 +31,11 @@ func newConfig() *cobra.Command {
 func newConfigFrom() *cobra.Command {
 	return &cobra.Command{
 		Use:   "from file",
-		Short: "Convert a redis.conf to a Millrace YAML file",
+		Short: "Convert a redis.conf or sentinel.conf to a Millrace YAML file",
 		Long: "Print the YAML equivalent of a redis.conf, with comments that list the parameters that have no effect in\n" +
 			"Millrace. The output includes any passwords in the file.\n\n" +
-			"Conversion is optional: millrace redis-server and millrace serve --config accept a redis.conf unchanged.",
+			"Conversion is optional: millrace redis-server and millrace serve --config accept a redis.conf unchanged.\n\n" +
+			"For a sentinel.conf, print the settings with which the nodes of a cluster replace the Sentinels.",
 		Example: "  millrace config from /etc/redis/redis.conf > millrace.yaml",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {

@@ -8,7 +8,7 @@ import (
 )
 
 // FromRedisConf converts a redis.conf to an equivalent YAML file. Comments in the result list the parameters that have no effect, and
-// those that only a redis.conf can express.
+// those that only a redis.conf can express. For a sentinel.conf, it returns the settings that replace the Sentinel.
 func FromRedisConf(path string) (string, error) {
 	body, err := readText(path)
 	if err != nil {
@@ -21,8 +21,12 @@ func FromRedisConf(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	origin := strings.Join(strings.Fields(path), " ")
+	if len(r.sentinel.masters) > 0 {
+		return r.sentinelYAML(origin)
+	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "# Converted from %s. Millrace also accepts that file unchanged: millrace redis-server FILE\n", strings.Join(strings.Fields(path), " "))
+	fmt.Fprintf(&b, "# Converted from %s. Millrace also accepts that file unchanged: millrace redis-server FILE\n", origin)
 	for i := range settings {
 		value := r.values[settings[i].Name]
 		if value == nil {

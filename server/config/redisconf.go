@@ -29,6 +29,7 @@ type redisConf struct {
 	noAppend            bool                  // the last "appendonly" was no
 	bound               bool                  // a line has set the host
 	unbound             bool                  // the last "bind" had no address
+	sentinel            sentinelConf
 }
 
 // isRedisConf reports whether body is a redis.conf, judging by the first line that is not a comment. The name is followed by a colon
@@ -75,6 +76,7 @@ func (r *redisConf) end() {
 
 func (r *redisConf) applyLine(name string, words []string) error {
 	name, value := r.translate(name, strings.Join(words, " "))
+	r.sentinel.applyLine(name, words)
 	p := findParameter(name)
 	switch name {
 	case "appendonly":
