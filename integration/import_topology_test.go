@@ -236,6 +236,17 @@ func TestImportFailsAfterAFailoverWithoutSentinel(t *testing.T) {
 	}
 }
 
+func TestImportExplainsHowToReplaceSentinels(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further case with Sentinel; see TestSentinelMigrationSessionRuns")
+	t.Parallel()
+	program := tool(t, "redis-server")
+	master, p := startRedisOf(t, program, quickSync...), serve(t, t.TempDir())
+	sentinel, c := monitor(t, program, master), plainClient(t, master)
+	eventually(t, "the Sentinel has subscribed", func() bool { return len(c.PubSubChannels(t.Context(), "__sentinel__:*").Val()) > 0 })
+	prints(t, `sentinel-name to "mymaster"`, "import", "--addr", p.Addr, "--from", sentinel, "--dry-run")
+	prints(t, "sentinel-name to the name of your master", "import", "--addr", p.Addr, "--from", master, "--switch")
+}
+
 // A failover persists the fence in the configuration file. If it stayed there, Redis would reject all writes after its next restart.
 func TestUndoFenceRewritesTheFileOfAMonitoredServer(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further case with Sentinel; see TestSentinelMigrationSessionRuns")

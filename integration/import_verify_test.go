@@ -173,7 +173,7 @@ func TestImportIntoAClusterNoticesOnlyOtherClients(t *testing.T) {
 		mustDo(t, old, anyOf(strings.Fields(line))...)
 	}
 	i.orderSwitch()
-	if out := i.succeeds(); !strings.Contains(out, "CROSSSLOT") {
+	if out := i.succeeds(); !strings.Contains(out, "CROSSSLOT") || !strings.Contains(out, "unsharded database") {
 		t.Error(out)
 	}
 	sameData(t, old, plainClient(t, nodes[0].Addr))

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -73,7 +74,22 @@ func (i *importCommand) examineLive(ctx context.Context, source *redisimport.Sou
 	if err != nil {
 		return err
 	}
-	return i.reportContent(listed("master", masters), content)
+	err = i.reportContent(listed("master", masters), content)
+	fmt.Fprint(i.cmd.OutOrStdout(), sentinelAdvice(content.Sentinels))
+	return err
+}
+
+// sentinelAdvice explains how to replace the Sentinels of a source. It returns "" if there are none.
+func sentinelAdvice(m redisimport.Monitoring) string {
+	if !m.Active {
+		return ""
+	}
+	name := "the name of your master"
+	if m.MasterName != "" {
+		name = strconv.Quote(m.MasterName)
+	}
+	return "To replace the Sentinels, set sentinel-addr on every node, and sentinel-name to " + name + ".\n" +
+		"Give Sentinel clients those addresses. \"millrace config from sentinel.conf\" prints the settings.\n"
 }
 
 // followAndReport replicates from Redis, and reports progress to the node's web console. Reports use their own connection, so that
@@ -226,6 +242,7 @@ func (i *importCommand) reportOutcome(o *redisimport.Outcome) error {
 		fmt.Fprintf(&text, "Keys that differed and were copied again: %d, such as %.80q.\n", o.Recopied.Count, o.Recopied.Examples)
 	}
 	fmt.Fprintf(&text, "Point your clients to %s. Redis now rejects writes.\n", i.to.addr(i.cmd, i.settings))
+	text.WriteString(sentinelAdvice(o.Sentinels))
 	if len(o.Skipped) > 0 {
 		fmt.Fprintf(&text, "Not imported:\n%s", o.Skipped)
 	}

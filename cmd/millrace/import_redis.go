@@ -154,5 +154,6 @@ func crossingWarning(crossing redisimport.Skipped) string {
 		return ""
 	}
 	return "Your applications use commands whose keys span several partitions. Their effects were imported, but the node\n" +
-		"rejects such commands with CROSSSLOT: give those keys a common hash tag.\n" + crossing.String()
+		"rejects such commands with CROSSSLOT: give those keys a common hash tag, or import into an unsharded database\n" +
+		"(run MILLRACE DATABASE <number> UNSHARDED while the database is empty).\n" + crossing.String()
 }

@@ -18,6 +18,8 @@ type Content struct {
 	Skipped   Skipped
 	Warnings  []string // problems that don't prevent the import
 	libraries libraries
+
+	Sentinels Monitoring // set only for a running source
 }
 
 // Empty reports whether there is nothing to import.

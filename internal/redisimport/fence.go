@@ -130,8 +130,7 @@ func (c *client) unfence(ctx context.Context) error {
 // rewriteUnderSentinel runs CONFIG REWRITE on a server that a Sentinel monitors. A failover also runs CONFIG REWRITE, and may have
 // saved the settings that block writes to the configuration file.
 func (c *client) rewriteUnderSentinel(ctx context.Context) error {
-	subscribers, _ := redis.String(c.do(ctx, "CLIENT", "LIST", "TYPE", "pubsub")) // the user may lack permission
-	if !c.source.monitored.Load() && !strings.Contains(subscribers, " name=sentinel-") {
+	if !c.isMonitored(ctx) {
 		return nil
 	}
 	_, err := c.do(ctx, "CONFIG", "REWRITE")

@@ -244,8 +244,8 @@ func (f *Follower) recordCrossSlot(c command) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if len(f.crossSlot) == 0 {
-		f.notify(fmt.Sprintf("Warning: a client runs %s on %.80q with keys in different partitions. After the cutover, the node rejects this with CROSSSLOT.",
-			c.name, c.firstKey()))
+		f.notify(fmt.Sprintf("Warning: a client runs %s on %.80q with keys in different partitions. After the cutover, the node rejects this with CROSSSLOT, "+
+			"unless the keys share a hash tag or their database is unsharded.", c.name, c.firstKey()))
 	}
 	f.crossSlot.addCommand(c)
 }

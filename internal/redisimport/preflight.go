@@ -114,5 +114,6 @@ func (s *Source) Examine(ctx context.Context, limits Limits, watch func(io.ReadC
 		err = e.reserved
 	}
 	e.Warnings = slices.Compact(slices.Sorted(slices.Values(append(warnings, e.Warnings...))))
+	e.Sentinels = t.monitoring
 	return e.Content, names, err
 }

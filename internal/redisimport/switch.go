@@ -15,6 +15,7 @@ type Outcome struct {
 	Pause     time.Duration // time from stopping the Redis' writes until the node had everything
 	Skipped   Skipped
 	CrossSlot Skipped // cross-slot commands, which the node would have rejected
+	Sentinels Monitoring
 	Warnings  []string
 }
 
@@ -57,7 +58,7 @@ var errDrain = fmt.Errorf("timed out after %v copying and verifying the last wri
 func (f *Follower) switchOver(ctx context.Context, a *attempt) (o *Outcome, err error) {
 	began := time.Now()
 	f.fenced.Store(true)
-	o = &Outcome{Skipped: Skipped{}}
+	o = &Outcome{Skipped: Skipped{}, Sentinels: a.topology.monitoring}
 	err = a.withinDrainLimit(ctx, func() (err error) {
 		o.Warnings, err = f.fences.fence(ctx, a.topology)
 		if err != nil {

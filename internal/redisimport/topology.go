@@ -28,8 +28,15 @@ const (
 type topology struct {
 	deployment deployment
 	masters    []*master
+	monitoring Monitoring
 	// seeds are the servers that can report the current topology: the Sentinels, or the nodes of the cluster.
 	seeds []server
+}
+
+// Monitoring describes the Sentinels of a source.
+type Monitoring struct {
+	Active     bool   // Sentinels monitor the source
+	MasterName string // empty unless the source's address is that of a Sentinel
 }
 
 // master is a server that accepts writes.
@@ -126,12 +133,19 @@ func describe(ctx context.Context, s server) (*topology, error) {
 			return t.queryCluster(ctx, c)
 		}
 		t.masters = []*master{{server: s}}
+		t.monitoring.Active = c.isMonitored(ctx)
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
 	return t, nil
+}
+
+// isMonitored reports whether a Sentinel is known to monitor the server.
+func (c *client) isMonitored(ctx context.Context) bool {
+	subscribers, _ := redis.String(c.do(ctx, "CLIENT", "LIST", "TYPE", "pubsub")) // the user may lack permission
+	return c.source.monitored.Load() || strings.Contains(subscribers, " name=sentinel-")
 }
 
 func (t *topology) querySentinel(ctx context.Context, c *client) error {
@@ -158,6 +172,7 @@ func (t *topology) querySentinel(ctx context.Context, c *client) error {
 	}
 	m := &master{server: c.source.at(net.JoinHostPort(addr[0], addr[1]))}
 	t.masters = []*master{m}
+	t.monitoring = Monitoring{Active: true, MasterName: name}
 	replicas, err := sentinelList(c.do(ctx, "SENTINEL", "SLAVES", name))
 	if err != nil {
 		return err
