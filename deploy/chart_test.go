@@ -200,6 +200,43 @@ func TestChartWithSecretsOfItsOwn(t *testing.T) {
 	}
 }
 
+func TestChartWithSentinel(t *testing.T) {
+	// "helm upgrade --reuse-values" from an older chart has no sentinel values.
+	for _, values := range []string{"", "sentinel: null"} {
+		text, err := yaml.Marshal(render(t, values))
+		if err != nil || strings.Contains(strings.ToLower(string(text)), "sentinel") {
+			t.Errorf("Sentinel is not disabled with %q: %v\n%s", values, err, text)
+		}
+	}
+	all := render(t, "sentinel: {enabled: true, name: jobs}")
+	c := get[*apps.StatefulSet](t, all, "StatefulSet orders-millrace").Spec.Template.Spec.Containers[0]
+	vars := variables(c)
+	port := c.Ports[len(c.Ports)-1]
+	for name, want := range map[string]string{
+		"MILLRACE_SENTINEL_ADDR":    fmt.Sprint(":", port.ContainerPort),
+		"MILLRACE_SENTINEL_NAME":    "jobs",
+		"MILLRACE_CLIENT_ADVERTISE": "$(POD_NAME).orders-millrace-nodes.shop.svc:6379",
+	} {
+		if vars[name].Value != want {
+			t.Errorf("%s is %q, want %q", name, vars[name].Value, want)
+		}
+	}
+	for _, name := range []string{"Service orders-millrace", "Service orders-millrace-nodes"} {
+		ports := get[*core.Service](t, all, name).Spec.Ports
+		if last := ports[len(ports)-1]; last.Port != 26379 || last.TargetPort.StrVal != port.Name {
+			t.Errorf("%s has the ports %v", name, ports)
+		}
+	}
+	ref := vars["MILLRACE_SENTINEL_PASSWORD"].ValueFrom.SecretKeyRef
+	if generated := get[*core.Secret](t, all, "Secret "+ref.Name).Data[ref.Key]; len(generated) != 32 {
+		t.Errorf("the generated password is %q", generated)
+	}
+	all = render(t, "sentinel: {enabled: true, password: mine}")
+	if given := get[*core.Secret](t, all, "Secret "+ref.Name).Data[ref.Key]; string(given) != "mine" {
+		t.Errorf("the given password became %q", given)
+	}
+}
+
 // Every setting that the chart or the image refers to exists in Millrace.
 func TestVariablesAreSettings(t *testing.T) {
 	known := read(t, "../docs/reference/settings.md")

@@ -4,6 +4,9 @@
 #
 # Clients connect to 127.0.0.1:6379, 6380 or 6381. The password and the cluster secret default to change-me; set MILLRACE_REQUIREPASS
 # and MILLRACE_CLUSTER_SECRET to change them. The console and the API are at http://127.0.0.1:8379, Grafana at http://127.0.0.1:3000.
+#
+# Containers on the same network can use n1:26379, n2:26379 and n3:26379 as Sentinels for mymaster. MILLRACE_SENTINEL_PASSWORD sets
+# their password, which also defaults to change-me. The port is not published, because the host cannot resolve the nodes' names.
 x-node: &node
   image: millrace
   build:
@@ -18,6 +21,8 @@ x-settings: &settings
   MILLRACE_CLUSTER_ADDR: ":7379"
   MILLRACE_JOIN: n1:7379,n2:7379,n3:7379
   MILLRACE_PARTITIONS: "3"
+  MILLRACE_SENTINEL_ADDR: ":26379"
+  MILLRACE_SENTINEL_PASSWORD: ${MILLRACE_SENTINEL_PASSWORD:-change-me}
 
 services:
   n1:

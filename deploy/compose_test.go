@@ -40,6 +40,11 @@ func TestCompose(t *testing.T) {
 			if *own != name+":7379" {
 				t.Errorf("%s is %s", name, *own)
 			}
+			for _, variable := range []string{"MILLRACE_SENTINEL_ADDR", "MILLRACE_SENTINEL_PASSWORD"} {
+				if value := service.Environment[variable]; value == nil || *value == "" {
+					t.Errorf("%s has no %s", name, variable)
+				}
+			}
 		}
 	}
 	if nodes != 3 {

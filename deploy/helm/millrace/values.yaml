@@ -15,6 +15,12 @@ clusterSecret: ""
 # Name of an existing Secret with the keys password and cluster-secret, to use instead of the two values above.
 existingSecret: ""
 
+# The Redis Sentinel protocol on port 26379; see docs/run/kubernetes.md.
+sentinel:
+  enabled: false
+  name: mymaster
+  password: "" # empty: generated. With existingSecret, its key sentinel-password is used instead
+
 # Millrace settings; see docs/reference/settings.md. partitions and databases take effect only in a new cluster.
 settings:
   partitions: 3

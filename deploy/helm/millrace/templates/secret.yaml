@@ -1,12 +1,16 @@
 {{- if not .Values.existingSecret }}
 {{- $old := (lookup "v1" "Secret" .Release.Namespace (include "millrace.name" .)).data | default dict }}
+{{- $secrets := dict "password" .Values.password "cluster-secret" .Values.clusterSecret }}
+{{- if (.Values.sentinel).enabled }}
+{{- $_ := set $secrets "sentinel-password" .Values.sentinel.password }}
+{{- end }}
 apiVersion: v1
 kind: Secret
 metadata:
   name: {{ include "millrace.name" . }}
   labels: {{- include "millrace.labels" . | nindent 4 }}
 data:
-  {{- range $key, $given := dict "password" .Values.password "cluster-secret" .Values.clusterSecret }}
+  {{- range $key, $given := $secrets }}
   {{ $key }}: {{ if $given }}{{ $given | toString | b64enc }}{{ else }}{{ index $old $key | default (randAlphaNum 32 | b64enc) }}{{ end }}
   {{- end }}
 {{- end }}

@@ -10,6 +10,9 @@ spec:
   ports:
     - {name: redis, port: 6379, targetPort: redis}
     - {name: http, port: 8379, targetPort: http}
+    {{- if (.Values.sentinel).enabled }}
+    - {name: sentinel, port: 26379, targetPort: sentinel}
+    {{- end }}
 ---
 # Gives each node a stable DNS name. The name must resolve before the node is ready, because a node must reach the others to become ready.
 apiVersion: v1
@@ -25,3 +28,6 @@ spec:
     - {name: redis, port: 6379, targetPort: redis}
     - {name: nodes, port: 7379, targetPort: nodes}
     - {name: http, port: 8379, targetPort: http}
+    {{- if (.Values.sentinel).enabled }}
+    - {name: sentinel, port: 26379, targetPort: sentinel}
+    {{- end }}

@@ -66,6 +66,16 @@ spec:
               valueFrom: {secretKeyRef: {name: {{ include "millrace.secret" . }}, key: password}}
             - name: MILLRACE_CLUSTER_SECRET
               valueFrom: {secretKeyRef: {name: {{ include "millrace.secret" . }}, key: cluster-secret}}
+            {{- if (.Values.sentinel).enabled }}
+            - {name: MILLRACE_SENTINEL_ADDR, value: ":26379"}
+            - {name: MILLRACE_SENTINEL_NAME, value: {{ .Values.sentinel.name | default "mymaster" | quote }}}
+            - name: MILLRACE_SENTINEL_PASSWORD
+              valueFrom: {secretKeyRef: {name: {{ include "millrace.secret" . }}, key: sentinel-password}}
+            {{- if not (hasKey .Values.settings "client-advertise") }}
+            # Sentinel clients connect to this name, so it must also resolve in other namespaces.
+            - {name: MILLRACE_CLIENT_ADVERTISE, value: "$(POD_NAME).{{ $name }}-nodes.{{ .Release.Namespace }}.svc:6379"}
+            {{- end }}
+            {{- end }}
             {{- range $setting, $value := .Values.settings }}
             - {name: MILLRACE_{{ $setting | upper | replace "-" "_" }}, value: {{ if kindIs "float64" $value }}{{ $value | int64 | quote }}{{ else }}{{ $value | toString | quote }}{{ end }}}
             {{- end }}
@@ -73,6 +83,9 @@ spec:
             - {name: redis, containerPort: 6379}
             - {name: nodes, containerPort: 7379}
             - {name: http, containerPort: 8379}
+            {{- if (.Values.sentinel).enabled }}
+            - {name: sentinel, containerPort: 26379}
+            {{- end }}
           # At startup a node loads its whole state, and may have to wait for the other nodes.
           startupProbe:
             httpGet: {path: /healthz, port: http}
