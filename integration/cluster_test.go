@@ -41,6 +41,14 @@ func serveCluster(t *testing.T, args ...string) *trio {
 // empty.
 func serveClusterFrom(t *testing.T, first string, args ...string) *trio {
 	t.Helper()
+	c := newTrio(t, first, args...)
+	c.form()
+	return c
+}
+
+// newTrio assigns the directories, addresses and flags of three nodes, and starts none.
+func newTrio(t *testing.T, first string, args ...string) *trio {
+	t.Helper()
 	c := &trio{t: t}
 	dir, join := t.TempDir(), ""
 	for i := range c.nodes {
@@ -57,22 +65,27 @@ func serveClusterFrom(t *testing.T, first string, args ...string) *trio {
 		}
 		c.nodes[i] = m
 	}
-	c.start(0) // the first node bootstraps the cluster
+	return c
+}
+
+// form starts the nodes for the first time, and waits until the cluster is stable.
+func (tr *trio) form() {
+	tr.t.Helper()
+	tr.start(0) // the first node bootstraps the cluster
 	var wg sync.WaitGroup
 	for i := 1; i < 3; i++ {
-		wg.Go(func() { c.start(i) })
+		wg.Go(func() { tr.start(i) })
 	}
 	wg.Wait()
-	if t.Failed() {
-		t.FailNow()
+	if tr.t.Failed() {
+		tr.t.FailNow()
 	}
-	c.awaitStable()
-	for i, m := range c.nodes {
+	tr.awaitStable()
+	for i, m := range tr.nodes {
 		if log := m.log(); strings.Contains(log, `"level":"ERROR"`) {
-			t.Errorf("nothing has failed, and node %d logs errors:\n%s", i, log)
+			tr.t.Errorf("nothing has failed, and node %d logs errors:\n%s", i, log)
 		}
 	}
-	return c
 }
 
 // reservedAddr returns an address that stays free while its node is down.

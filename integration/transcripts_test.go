@@ -89,8 +89,9 @@ func startRedisOf(t *testing.T, path string, args ...string) string {
 	return addr
 }
 
-// startRedisProgram runs a Redis or a Sentinel until the test ends, and waits until it responds at addr.
-func startRedisProgram(t *testing.T, addr, path string, args ...string) {
+// startRedisProgram runs a Redis or a Sentinel until the test ends, and waits until it responds at addr. The returned channel is
+// closed when the process has exited.
+func startRedisProgram(t *testing.T, addr, path string, args ...string) (*os.Process, <-chan struct{}) {
 	t.Helper()
 	cmd := exec.Command(path, args...)
 	cmd.Env = append(os.Environ(), "LC_ALL=C") // makes SORT ALPHA compare bytes, as Millrace does
@@ -120,6 +121,7 @@ func startRedisProgram(t *testing.T, addr, path string, args ...string) {
 		}
 		return answersPing(addr)
 	})
+	return cmd.Process, ended
 }
 
 // answersPing reports whether a Redis responds and has finished loading.
