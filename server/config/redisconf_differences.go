@@ -15,7 +15,7 @@ var instead = map[string]string{
 	"logfile":          "the node logs to standard error",
 	"maxmemory-policy": "keys are never evicted: above maxmemory, commands that may need more memory are rejected",
 	"replicaof":        `this node is not a replica: it has its own data and accepts writes. Use "millrace import" to migrate from Redis`,
-	"sentinel":         "this node is not a Sentinel: it stores data, and does not monitor other servers",
+	"sentinel":         `this node stores data, and does not monitor other servers. Use "millrace config from sentinel.conf" to replace a Sentinel`,
 }
 
 // differences returns one sentence for each important way in which Redis would behave differently.
