@@ -179,6 +179,24 @@ func TestImportIntoAClusterNoticesOnlyOtherClients(t *testing.T) {
 	sameData(t, old, plainClient(t, nodes[0].Addr))
 }
 
+// An unsharded database needs no cross-slot emulation, and the sharded databases of the same node still get it.
+func TestImportIntoUnshardedAndShardedDatabases(t *testing.T) {
+	t.Parallel()
+	old := plainClient(t, startRedis(t, "--appendonly", "yes", "--appendfsync", "always"))
+	mustDo(t, old, "EVAL", `
+		redis.call('MSET', 'a', 1, 'b', 2)
+		redis.call('SELECT', 1)
+		redis.call('SET', 'a', 3)
+		return redis.call('RENAME', 'a', 'b')`, 0)
+	p := serve(t, t.TempDir(), "--partitions", "4")
+	mustDo(t, p.client(), "MILLRACE", "DATABASE", 0, "UNSHARDED")
+	out := prints(t, "unsharded database", "import", "--addr", p.Addr, "--from", old.ConfigGet(t.Context(), "dir").Val()["dir"])
+	if strings.Contains(out, "MSET") || !strings.Contains(out, "RENAME") {
+		t.Error(out)
+	}
+	sameData(t, old, plainClient(t, p.Addr))
+}
+
 func TestInterruptedImportRestoresDeadlines(t *testing.T) {
 	t.Parallel()
 	addr := startRedis(t, quickSync...)

@@ -44,8 +44,12 @@ func LimitsOf(conn redis.Conn) Limits {
 	return l
 }
 
-// isPartitioned reports whether a node rejects a command whose keys span many slots.
+// isPartitioned reports whether a node may reject a command whose keys span many slots, in any database.
 func isPartitioned(conn redis.Conn) bool {
+	// Database 0 accepts the probe if it is unsharded, although the other databases may not.
+	if mode, _ := redis.String(conn.Do("MILLRACE", "DATABASE", 0)); strings.EqualFold(mode, "unsharded") {
+		return true
+	}
 	const keys = 1024
 	args := []any{keys}
 	for i := range keys {
