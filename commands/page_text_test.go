@@ -52,7 +52,8 @@ always free memory in the background.
 - Server commands return only what is identical on all nodes: INFO and COMMAND are abridged, MEMORY USAGE is estimated from the value alone,
   and PUBSUB NUMSUB always returns 1, because a script cannot see whether a channel has subscribers.
 - redis.log writes at most 100 lines, after the script finishes, to the server log of the client's node.
-- With multiple partitions, a script can access only keys in the partition of its first key. Other partitions are not blocked.
+- With multiple partitions, a script can access only keys in the partition of its first key, and its KEYS, SCAN and DBSIZE cover only
+  that partition. Other partitions are not blocked.
 
 ## Users
 
@@ -87,9 +88,10 @@ This section applies only with more than one [partition](../run/partitions.md) (
 | DEL, UNLINK, EXISTS, TOUCH, MGET | Supported. Each partition handles its own keys |
 | DBSIZE, KEYS, SCAN, RANDOMKEY, FLUSHALL, FLUSHDB, SWAPDB | Cover all partitions, but not atomically |
 | XREAD, XREADGROUP | Supported, with the exceptions below |
+| BLPOP, BRPOP, BLMPOP, BZPOPMIN, BZPOPMAX, BZMPOP | Supported. The elements come from one partition |
 | WATCH, transactions, all other multi-key commands | Fail with ` + "`-CROSSSLOT`" + `, as do transactions with a command that covers all partitions |
 
-Give related keys the same hash tag. Without one, they share a partition only by chance.
+Give related keys the same hash tag, or use an [unsharded database](../run/unsharded.md). Otherwise they share a partition only by chance.
 
 XREAD and XREADGROUP behave as if all streams were in one partition, except that:
 
