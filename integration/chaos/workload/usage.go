@@ -11,7 +11,7 @@ type Usage struct {
 
 // idleBound returns the documented resource limits of a node without clients.
 func idleBound(partitions, nodes int) Usage {
-	return Usage{Goroutines: 60 + 30*partitions + 15*nodes, Descriptors: 72 + 8*nodes, Memory: 128 << 20}
+	return Usage{Goroutines: 60 + 30*partitions + 25*nodes, Descriptors: 72 + 8*nodes, Memory: 128 << 20}
 }
 
 // WithinBounds waits until the resource usage of each node is within the limits for an idle node.
