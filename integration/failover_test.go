@@ -13,7 +13,7 @@ import (
 	"github.com/redis/rueidis"
 )
 
-// These trials fail the master under clients that use Sentinel, in Millrace and in Redis. They log the figures for docs/benchmarks.md.
+// These trials test the failover of Sentinel clients, with Millrace and with Redis. They log the results for docs/benchmarks.md.
 
 // hostFault takes a host out of service, and returns it to service.
 type hostFault struct {
