@@ -80,7 +80,7 @@ that concern subscriptions, users, other clients or the node; these also block l
 
 ## Multiple partitions
 
-This section applies only with more than one [partition](../run/partitions.md) (shard). A key's hash slot determines its partition
+This section applies only with more than one [partition](../run/partitions.md). A key's hash slot determines its partition
 (CRC16 and hash tags, as in Redis Cluster). Commands are atomic within each partition.
 
 | commands | behavior across partitions |
