@@ -63,6 +63,9 @@ func TestMigrateToEachRedisAndBack(t *testing.T) {
 		if strings.HasPrefix(version, "8.8") {
 			mustDo(t, c, "XNACK", "large:stream", "crew", "FAIL", "IDS", 1, "7-1")
 		}
+		if version != "valkey" { // the encoding of this size depends on the version
+			mustDo(t, c, "XADD", "boundary", "1-0", "f", strings.Repeat("x", 16378), "g", "v")
+		}
 		mustDo(t, c, "XGROUP", "CREATE", "set ahead", "g", "0", "MKSTREAM", "ENTRIESREAD", 5)
 		dir := t.TempDir()
 		file := filepath.Join(dir, "dump.rdb")

@@ -14,6 +14,8 @@ type FileWriter struct {
 	sum      uint64
 	database int
 	err      error // the first error
+
+	unreadableIn88 int
 }
 
 // Version is an RDB version. Redis loads files of its own version and of older ones.
@@ -66,6 +68,10 @@ func (f *FileWriter) beginKey(database int, name []byte, deadline int64, kind by
 	}
 	f.write(AppendText(append(head, kind), name))
 }
+
+// UnreadableIn88 returns how many of the stream fields written so far crash Redis 8.8 and Valkey 9.1 when they are read. These
+// versions changed the encoding of a few sizes, such as 16,378 bytes. A file for For88 has no such fields.
+func (f *FileWriter) UnreadableIn88() int { return f.unreadableIn88 }
 
 // Close finishes the file. It does not close the underlying writer.
 func (f *FileWriter) Close() error {

@@ -72,9 +72,7 @@ func (l *listpack) next() element {
 	var scratch [5]byte
 	back := appendBackLength(scratch[:0], size)
 	if back[0] == 0 && l.fill(size+1) && l.rest[size] != 0 {
-		// For the sizes 2^14-1, 2^21-1 and 2^28-1, Redis 8.8 and Valkey 9.1 omit the leading zero (redis/redis#15151).
-		back = back[1:]
-		back[0] &= 0x7f
+		back = shortenBackLength(back)
 		l.short = true
 	}
 	if !l.fill(size+len(back)) || !bytes.HasPrefix(l.rest[size:], back) {
@@ -171,4 +169,11 @@ func appendBackLength(b []byte, size int) []byte {
 		b = append(b, c)
 	}
 	return b
+}
+
+// shortenBackLength removes the leading zero that a back length has for the sizes 2^14-1, 2^21-1 and 2^28-1. Redis 8.8 and Valkey 9.1
+// omit it (redis/redis#15151), and crash when they read a stream that has it. Earlier versions require it.
+func shortenBackLength(back []byte) []byte {
+	back[1] &= 0x7f
+	return append(back[:0], back[1:]...)
 }

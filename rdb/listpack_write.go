@@ -20,8 +20,9 @@ func appendPackedNumber(b []byte, n int64) []byte {
 	return appendBackLength(b, len(b)-start)
 }
 
-// appendPackedText appends a string as an element of a listpack.
-func appendPackedText(b, text []byte) []byte {
+// appendPackedText appends a string as an element of a listpack, for a file of the given version. padded reports whether its back
+// length has a leading zero.
+func appendPackedText(b, text []byte, v Version) (_ []byte, padded bool) {
 	start, n := len(b), len(text)
 	switch {
 	case n < 1<<6:
@@ -32,5 +33,10 @@ func appendPackedText(b, text []byte) []byte {
 		b = binary.LittleEndian.AppendUint32(append(b, 0xf0), uint32(n))
 	}
 	b = append(b, text...)
-	return appendBackLength(b, len(b)-start)
+	var scratch [5]byte
+	back := appendBackLength(scratch[:0], len(b)-start)
+	if back[0] == 0 && v >= For88 {
+		back = shortenBackLength(back)
+	}
+	return append(b, back...), back[0] == 0
 }

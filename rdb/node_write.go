@@ -30,6 +30,7 @@ func (f *nodeFill) add(fields [][]byte) (begins bool) {
 
 // nodeWriter encodes the nodes of a stream, one at a time.
 type nodeWriter struct {
+	file     *FileWriter
 	head     streams.ID // ID of the first entry, whose field names the other entries can share
 	names    [][]byte
 	entries  int64
@@ -81,7 +82,11 @@ func (w *nodeWriter) numbers(list ...int64) {
 }
 
 func (w *nodeWriter) text(b []byte) {
-	w.pack = appendPackedText(w.pack, b)
+	var padded bool
+	w.pack, padded = appendPackedText(w.pack, b, w.file.version)
+	if padded {
+		w.file.unreadableIn88++
+	}
 	w.elements++
 }
 
@@ -102,6 +107,6 @@ func (w *nodeWriter) appendNode(b []byte) []byte {
 	binary.LittleEndian.PutUint16(pack[4:], uint16(min(elements+w.elements, uncounted)))
 
 	b = AppendText(AppendText(b, appendRawID(nil, w.head)), pack)
-	*w = nodeWriter{pack: entries[:0]}
+	*w = nodeWriter{file: w.file, pack: entries[:0]}
 	return b
 }

@@ -100,7 +100,7 @@ func (f *FileWriter) nodes(entries Entries) (length uint64, first streams.ID) {
 		}
 	}
 	b := appendLength(nil, nodes)
-	var node nodeWriter
+	node := nodeWriter{file: f}
 	fill = nodeFill{}
 	for id, fields := range entries {
 		if fill.add(fields) {

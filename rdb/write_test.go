@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"reflect"
 	"slices"
@@ -160,5 +161,30 @@ func TestWrittenFileReadsTheSame(t *testing.T) {
 	}
 	if _, err := r.Next(); err != io.EOF || len(r.Libraries()) != 1 {
 		t.Errorf("%v, %d libraries", err, len(r.Libraries()))
+	}
+}
+
+func TestBackLengthMatchesTheVersion(t *testing.T) {
+	for _, row := range []struct {
+		version    rdb.Version
+		size       int
+		back       string
+		unreadable int
+	}{
+		{rdb.For86, 16377, "\x7f\xfe", 0},
+		{rdb.For86, 16378, "\x00\xff\xff", 1},
+		{rdb.For88, 16378, "\x7f\xff", 0},
+		{rdb.For88, 16379, "\x01\x80\x80", 0},
+		{rdb.For88, 2097146, "\x7f\xff\xff", 0},
+	} {
+		var file bytes.Buffer
+		w, id := rdb.NewFileWriter(&file, row.version), streams.ID{Ms: 1}
+		entries := map[streams.ID][][]byte{id: {[]byte("f"), bytes.Repeat([]byte("x"), row.size)}}
+		if err := errors.Join(w.Stream(0, []byte("s"), 0, &rdb.Stream{LastID: id}, maps.All(entries)), w.Close()); err != nil {
+			t.Fatal(err)
+		}
+		if found := bytes.Contains(file.Bytes(), []byte("xxx"+row.back+"\x04")); !found || w.UnreadableIn88() != row.unreadable {
+			t.Errorf("version %d, %d bytes: back length found: %t, unreadable fields: %d", row.version, row.size, found, w.UnreadableIn88())
+		}
 	}
 }

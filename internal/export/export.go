@@ -50,6 +50,7 @@ const (
 	lostShardProducers
 	lostScheduleNames
 	lostModes
+	lostIn88
 	losses // number of categories
 )
 
@@ -67,6 +68,7 @@ func (l Loss) String() string {
 		lostProducers:      "streams that lose idempotent producer IDs",
 		lostRelease:        fmt.Sprintf("pending entries without a consumer, assigned to consumer %q", releasedTo),
 		lostModes:          "unsharded databases, whose mode must be set again before an import",
+		lostIn88:           "stream fields that are intact for older servers, but crash Redis 8.8 (export with --for 8.8) and Valkey 9.1",
 		lostUsers:          "users",
 		lostSharding:       "topics, which become plain streams",
 		lostDeliveries:     "entries of topics that a consumer group will deliver again",

@@ -38,4 +38,7 @@ func (f *redisFile) topic(t *flatTopic) error {
 	return f.file.Stream(t.Database, []byte(t.Name), 0, f.stream(t), t.Entries)
 }
 
-func (f *redisFile) close() error { return f.file.Close() }
+func (f *redisFile) close() error {
+	f.Losses[lostIn88] = f.file.UnreadableIn88()
+	return f.file.Close()
+}
