@@ -34,7 +34,7 @@ func modeCommands() []*Command {
 
 // ModeSetArgs returns the ModeSet command for a mode.
 func ModeSetArgs(m keyspace.Mode) [][]byte {
-	return batchCommand(ModeSet, m.Version, uint64(Yes(m.Unsharded)))
+	return numericCommand(ModeSet, m.Version, uint64(Yes(m.Unsharded)))
 }
 
 // ParseMode parses the reply of ModeSet.

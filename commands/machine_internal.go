@@ -1,6 +1,10 @@
 package commands
 
-import "github.com/millrace-io/millrace/streams"
+import (
+	"strconv"
+
+	"github.com/millrace-io/millrace/streams"
+)
 
 // internal is a command that only the server itself appends to the log. Clients cannot send it.
 type internal struct {
@@ -82,6 +86,15 @@ func (m *Machine) ApplyInternal(r Request, ordinal uint32) error {
 func (m *Machine) allowed(args [][]byte) [][]byte {
 	if args == nil || m.table.InternalLevel(args) > m.level {
 		return nil
+	}
+	return args
+}
+
+// numericCommand returns the arguments of an internal command that takes only numbers.
+func numericCommand(name string, numbers ...uint64) [][]byte {
+	args := [][]byte{[]byte(name)}
+	for _, n := range numbers {
+		args = append(args, strconv.AppendUint(nil, n, 10))
 	}
 	return args
 }

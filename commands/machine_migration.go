@@ -55,19 +55,19 @@ func (m *Machine) ownership(h keyspace.Ownership) keyspace.Ownership {
 // ExportBatch returns the internal command that moves the keys in the given slots out of the source partition, into a migration batch
 // for the target partition.
 func ExportBatch(id keyspace.BatchID, to uint32, slots hashslot.Range) [][]byte {
-	return batchCommand(internalExport, id.Operation, id.Version, uint64(to), uint64(slots.First), uint64(slots.End))
+	return numericCommand(internalExport, id.Operation, id.Version, uint64(to), uint64(slots.First), uint64(slots.End))
 }
 
 // ImportBatch returns the internal command that imports the source partition's latest migration batch. h is the source's slot
 // ownership, which identifies the batch.
 func ImportBatch(from uint32, h keyspace.Ownership) [][]byte {
-	return batchCommand(internalImport, h.Exported.Operation, h.Exported.Version, uint64(from), uint64(h.ExportTime))
+	return numericCommand(internalImport, h.Exported.Operation, h.Exported.Version, uint64(from), uint64(h.ExportTime))
 }
 
 // MarkBatchDurable returns the internal command that records that a migration batch is in the target partition's snapshots. The source
 // partition may then take snapshots again.
 func MarkBatchDurable(id keyspace.BatchID, last bool) [][]byte {
-	return batchCommand(internalMarkDurable, id.Operation, id.Version, uint64(Yes(last)))
+	return numericCommand(internalMarkDurable, id.Operation, id.Version, uint64(Yes(last)))
 }
 
 // RequiredBatch identifies a slot migration batch that must be present before a command from the log can be applied.
@@ -85,14 +85,6 @@ func (m *Machine) RequiredBatch(args [][]byte) (RequiredBatch, bool) {
 		return RequiredBatch{}, false
 	}
 	return RequiredBatch{id, uint32(n[0]), int64(n[1])}, true
-}
-
-func batchCommand(name string, numbers ...uint64) [][]byte {
-	args := [][]byte{[]byte(name)}
-	for _, n := range numbers {
-		args = append(args, strconv.AppendUint(nil, n, 10))
-	}
-	return args
 }
 
 // parseBatchArgs parses a batch ID and the numbers that follow it. The parameter more is how many numbers must follow.

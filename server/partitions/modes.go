@@ -51,7 +51,7 @@ func (m *Modes) Change(db int, unsharded bool) error {
 func (m *Modes) Replicas() (all []dbmode.Replica) {
 	for _, pt := range m.set.All() {
 		if pt.ID == 0 || pt.Ownership().Len() > 0 {
-			all = append(all, dbmode.Replica{Sharding: pt.sharding.Load(), Leads: !pt.Follows() && (m.set.Solo != nil || pt.Leads())})
+			all = append(all, dbmode.Replica{Sharding: pt.sharding.Load(), Leads: m.set.maintains(pt)})
 		}
 	}
 	return all

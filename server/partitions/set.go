@@ -146,6 +146,9 @@ func Open(o Options) (*Set, error) {
 // All returns the node's replicas, sorted by partition number. The first is partition 0. The caller must not change the slice.
 func (s *Set) All() []*Partition { return *s.all.Load() }
 
+// maintains reports whether this node proposes a partition's background changes: it leads the partition, and is not a standby.
+func (s *Set) maintains(pt *Partition) bool { return !pt.Follows() && (s.Solo != nil || pt.Leads()) }
+
 // Get returns the node's replica of a partition, or nil.
 func (s *Set) Get(id replication.PartitionID) *Partition {
 	all := s.All()

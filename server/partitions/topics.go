@@ -17,7 +17,7 @@ func (n topicsNode) AllowsTopics() bool {
 func (n topicsNode) EachState(fn func(state *keyspace.State, maintains bool)) {
 	_, paused := n.front.Paused()
 	for _, pt := range n.All() {
-		maintains := !paused && !pt.Follows() && (n.Solo != nil || pt.Leads())
+		maintains := !paused && n.maintains(pt)
 		pt.Inspect(func(replication.StateMachine, int64) { fn(pt.Machine.State(), maintains) })
 	}
 }

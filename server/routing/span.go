@@ -36,27 +36,21 @@ func (s *Span) String() string {
 // SpanOf describes a request. A partition's slots are contiguous, so if any of the keys are in different partitions, those in
 // Span.Keys are.
 func SpanOf(sharding *keyspace.Sharding, q *replication.Request) Span {
-	s := Span{Command: titleOf(q), DB: q.DB, Low: keyspace.Slots}
+	s := Span{Command: titleOf(q), DB: q.DB}
 	if len(q.Exec) > 0 {
 		s.DB = q.Exec[0].DB
 	}
-	var lowest, highest []byte
-	var lowestDB int
-	eachKey(q, func(db int, name []byte) {
-		slot := sharding.Of(db).Slot(name)
-		if slot < s.Low {
-			s.Low, lowestDB, lowest = slot, db, name
-		}
-		if slot >= s.High {
-			s.High, s.DB, highest = slot, db, name
-		}
-	})
+	low, high := outerKeys(sharding, q)
+	s.Low, s.High = low.slot, high.slot
+	if s.Low <= s.High {
+		s.DB = high.db
+	}
 	switch {
 	case s.Low >= s.High:
-	case lowestDB != s.DB:
-		s.Keys = fmt.Sprintf("%s (database %d) and %s", quoted(lowest), lowestDB, quoted(highest))
+	case low.db != high.db:
+		s.Keys = fmt.Sprintf("%s (database %d) and %s", quoted(low.name), low.db, quoted(high.name))
 	default:
-		s.Keys = quoted(lowest) + " and " + quoted(highest)
+		s.Keys = quoted(low.name) + " and " + quoted(high.name)
 	}
 	return s
 }
@@ -93,15 +87,29 @@ func slotSpan(sharding *keyspace.Sharding, q *replication.Request) (highDB int, 
 	if cmd, _ := q.Op.(*commands.Command); cmd != nil && (cmd.Spread != nil || len(KeysOf(q)) < 2) {
 		return 0, 0, 0
 	}
-	low = keyspace.Slots
+	lowest, highest := outerKeys(sharding, q)
+	return highest.db, lowest.slot, highest.slot
+}
+
+type slottedKey struct {
+	db   int
+	name []byte
+	slot uint16
+}
+
+// outerKeys returns a request's keys with the lowest and the highest slot. Without keys, low.slot > high.slot.
+func outerKeys(sharding *keyspace.Sharding, q *replication.Request) (low, high slottedKey) {
+	low.slot = keyspace.Slots
 	eachKey(q, func(db int, name []byte) {
-		slot := sharding.Of(db).Slot(name)
-		low = min(low, slot)
-		if slot >= high {
-			highDB, high = db, slot
+		key := slottedKey{db, name, sharding.Of(db).Slot(name)}
+		if key.slot < low.slot {
+			low = key
+		}
+		if key.slot >= high.slot {
+			high = key
 		}
 	})
-	return highDB, low, high
+	return low, high
 }
 
 // eachKey calls fn for the keys of a command, or for those that a transaction uses or watches.
