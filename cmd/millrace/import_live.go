@@ -158,7 +158,7 @@ func (i *importCommand) waitCaughtUp(ctx context.Context, f *redisimport.Followe
 	for s := f.State(); !s.CaughtUp(); s = f.State() {
 		p.bytes = s.Sent
 		p.show(func() string {
-			return fmt.Sprintf("%s, %.1f MB buffered on the local disk, %d keys compared", p.total(), float64(s.Waiting)/1e6, s.Compared)
+			return fmt.Sprintf("%s, %.1f MB buffered on the local disk, %d key comparisons", p.total(), float64(s.Waiting)/1e6, s.Compared)
 		})
 		select {
 		case <-ctx.Done():
@@ -203,7 +203,7 @@ func (i *importCommand) showWaiting(ctx context.Context, f *redisimport.Follower
 		case <-each.C:
 		}
 		if s := f.State(); !f.Fenced() {
-			i.notify(fmt.Sprintf("Cutover is waiting for the node: %.1f MB behind, %d keys compared. Redis still accepts writes. "+
+			i.notify(fmt.Sprintf("Cutover is waiting for the node: %.1f MB behind, %d key comparisons. Redis still accepts writes. "+
 				"Press Ctrl-C to cancel.", float64(s.Waiting)/1e6, s.Compared))
 		}
 	}

@@ -131,7 +131,11 @@ func reason(problems []problem, voters int) string {
 	if len(problems) == 0 {
 		return fmt.Sprintf("failover needs 3 voters, and there %s only %d", plural(voters, "is", "are"), voters)
 	}
-	return describeProblems(problems) + "; " + problems[0].remedy + " first"
+	remedy := problems[0].remedy
+	if slices.ContainsFunc(problems[1:], func(p problem) bool { return p.remedy == remedy }) {
+		remedy = strings.Replace(remedy, " it", " them", 1)
+	}
+	return describeProblems(problems) + "; " + remedy + " first"
 }
 
 // describeProblems lists the nodes' problems, such as "b is down" or "b and c are down".

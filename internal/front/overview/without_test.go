@@ -64,6 +64,7 @@ func TestWithout(t *testing.T) {
 		{"two nodes", up("a b"), "a", "failover needs 3 voters, and there are only 2", ""},
 		{"one node", up("a"), "a", "there is only 1", "it is the last node of the cluster"},
 		{"one of five is down", append(up("a b d e"), down), "a", "", ""},
+		{"two of five are down", append(up("a d e"), down, member{id: "b", state: "down"}), "a", "start or remove them first", "b:1 and c:1 are down"},
 		{"two are down", append(up("a"), down, member{id: "b", state: "down"}), "a", "b:1 and c:1 are down", "b:1 and c:1 are down"},
 		{"the others leave", append(up("a b"), member{id: "c", state: "leaving"}), "b", "", ""},
 		{"all others leave", []member{{id: "a", state: "up"}, {id: "b", state: "leaving"}}, "a", "there are only 2", "it is the last node"},
