@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strconv"
 	"strings"
 	"testing"
@@ -163,5 +164,23 @@ func TestNewCommandInATransaction(t *testing.T) {
 	}
 	if err := live(t, disk, commandstest.OlderTable("append"), nil); !errors.Is(err, replication.ErrNewer) {
 		t.Errorf("the older version: %v", err)
+	}
+}
+
+func TestStandaloneNodeWarnsUntilItsLevelIsRaised(t *testing.T) {
+	disk := newDisk()
+	if err := live(t, disk, commandstest.TableAt(3), func(*client) {}); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []bool{true, false} {
+		var log strings.Builder
+		p := run(t, func() (*Node, error) { return OpenFS(disk, testConfig(), slog.New(slog.NewTextHandler(&log, nil))) }).awaitReady(t)
+		dial(t, p).must(t, "MILLRACE UPGRADE")
+		if err := p.stop(t); err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(log.String(), "node-level-too-low") != want {
+			t.Errorf("want a warning: %t; log: %s", want, &log)
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -379,7 +380,9 @@ func TestNoPacksBeforeTheLevelAllowsThem(t *testing.T) {
 			}
 			p = life(control.NewTable(), "auto")
 			dial(t, p).must(t, "CONFIG SET maxmemory 16mb") // auto comes to 1 MiB
-			waittest.Until(t, "the log says why", func() bool { return strings.Contains(log.end(), "millrace cluster upgrade") })
+			waittest.Until(t, "the log says why", func() bool {
+				return regexp.MustCompile("pack-level-too-low.*millrace cluster upgrade").MatchString(log.end())
+			})
 			if lowest, _ := p.partitions.Levels(); lowest != older.Level() || p.packs().Count > 0 {
 				t.Fatalf("level %d, %+v", lowest, p.packs())
 			}

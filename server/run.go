@@ -134,6 +134,7 @@ func (n *Node) runConfigured(runCtx context.Context, wg *sync.WaitGroup) {
 	}
 	n.warnOpen(n.live.Config())
 	warnRedirect(n)
+	warnLevel(n)
 	n.warnOverruled()
 	if n.membership != nil {
 		wg.Go(func() { n.membership.FollowSettings(runCtx, n.followSettings) })

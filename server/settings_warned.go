@@ -56,3 +56,12 @@ func warnRedirect(n *Node) {
 			"code", "config-redirect-unsharded", "databases", dbs)
 	}
 }
+
+// warnLevel warns while the feature level lets scripts bypass ACL checks. A standalone node does not raise its level over time.
+func warnLevel(n *Node) {
+	const checksScripts = 4
+	if level, _ := n.partitions.Levels(); level < checksScripts && n.membership == nil {
+		n.logger.Warn("scripts can bypass some ACL checks below feature level 4: run millrace cluster upgrade, which prevents a rollback",
+			"code", "node-level-too-low", "feature-level", level)
+	}
+}

@@ -190,6 +190,16 @@ func TestVanishedFilesAreNoticed(t *testing.T) {
 	}
 }
 
+func TestDeniedListingIsLogged(t *testing.T) {
+	withStandby(t, nil, func(w, _ *world) []func() error {
+		deny := func() error {
+			w.bucket.unlisted.Store(true)
+			return nil
+		}
+		return []func() error{deny, sleep(2 * time.Minute), w.said("archive-audit-failed")}
+	})
+}
+
 // check verifies the archive, as millrace check does.
 func (b *bucket) check() (*offline.ArchiveContent, error) {
 	a, err := b.location().Find(context.Background(), "")

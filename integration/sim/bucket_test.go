@@ -9,6 +9,7 @@ import (
 	"path"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -41,6 +42,8 @@ type bucket struct {
 	rng   *rand.Rand
 	flaky bool            // some requests fail, arrive late, or lose their responses
 	watch func(op vfs.Op) // called before each request; may be nil
+
+	unlisted atomic.Bool // listings are denied
 }
 
 // archives gives a cluster a bucket, and enables log archiving to it.
@@ -144,6 +147,8 @@ func (p *process) backups() vfs.FS {
 			watch(op)
 		}
 		switch {
+		case op.Kind == vfs.OpReadDir && b.unlisted.Load():
+			return syscall.EACCES
 		case !flaky:
 		case op.Kind == vfs.OpRename && dice == 0: // the request arrives even if its sender has died
 			select {

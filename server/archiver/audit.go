@@ -32,6 +32,7 @@ type auditor struct {
 	listed time.Time      // when the archive's files were last listed
 	usable archive.Usable // the backups that were restorable at the last audit
 	probed bool
+	failed bool // the last audit failed
 }
 
 func (j *job) keepAuditing(ctx context.Context) {
@@ -47,7 +48,11 @@ func (j *job) keepAuditing(ctx context.Context) {
 		since := time.Since(a.at)
 		if j.auditSoon.Swap(false) || since >= auditEvery || since >= lackEvery && a.lacksBackup(last) {
 			a.at = time.Now()
-			a.audit(ctx, last)
+			err := a.audit(ctx, last)
+			if err != nil && !a.failed && ctx.Err() == nil {
+				a.o.Logger.Warn("cannot check the archive for missing files", "code", "archive-audit-failed", "to", a.Address, "err", err)
+			}
+			a.failed = err != nil
 			a.probe(ctx)
 		}
 	}
@@ -61,8 +66,8 @@ func (a *auditor) lacksBackup(last *chain.Head) bool {
 }
 
 // audit checks which backups and log files are still in the store, reports those that have vanished, and requests a backup if one is
-// due. After a store error it changes nothing; the writer reports such errors.
-func (a *auditor) audit(ctx context.Context, last *chain.Head) {
+// due. After a store error it changes nothing.
+func (a *auditor) audit(ctx context.Context, last *chain.Head) error {
 	a.mu.Lock()
 	before := a.inventory
 	a.mu.Unlock()
@@ -71,13 +76,13 @@ func (a *auditor) audit(ctx context.Context, last *chain.Head) {
 	if repaired || time.Since(a.listed) >= time.Duration(1+before.Files/listedPerAudit)*auditEvery-sampleEvery {
 		inv, err = a.TakeInventory(ctx, last)
 		if err != nil {
-			return
+			return err
 		}
 		a.listed = a.at
 	}
 	usable, err := a.Usable(ctx, inv, last.Since)
 	if err != nil {
-		return
+		return err
 	}
 	lost := a.lost(before, inv, usable, last)
 	a.usable = usable
@@ -90,6 +95,7 @@ func (a *auditor) audit(ctx context.Context, last *chain.Head) {
 	if a.lacksBackup(last) && behind < linkWithin {
 		a.o.BackUp()
 	}
+	return nil
 }
 
 // lost describes what was restorable at the last audit and no longer is, or returns "". Retention deletes only backups beyond
