@@ -13,7 +13,7 @@ var xqAlter = parsed(Command{
 	Name: "xq.alter", Syntax: "XQ.ALTER key [GROUP group] [setting ...] [UNSET name [name ...]]",
 	Summary: "Changes the named settings of a stream or a consumer group, and keeps the others.",
 	Differences: "It accepts the settings of XQ.SET. `UNSET` comes last, and turns settings off. The given FILTER options replace all " +
-		"earlier ones. If the result is not a valid combination, nothing changes.",
+		"earlier ones. If the result is not a valid combination, nothing changes. For a group, it needs read permission on the stream.",
 	Since: "0.4.0", Group: "queue", Complexity: "O(1)",
 	Level:     levelRules,
 	Arguments: slices.Concat(settingsArguments, []Argument{{Name: "name", Type: "string", Token: "UNSET", Optional: true, Multiple: true}}),
@@ -22,7 +22,7 @@ var xqAlter = parsed(Command{
 	FindKeys:    findAlteredKeys,
 	NeedsTopics: inTwoSlots(findAlteredKeys),
 	DeadLetterSource: func(args [][]byte, _ func([]byte) *keyspace.Key) int {
-		return int(Yes(findAlteredKeys(args) != nil))
+		return int(Yes(setsGroup(args))) // the group may have a dead-letter stream already
 	},
 	Class: Log,
 }, parseAlter, runXQAlter, nil)

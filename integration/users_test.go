@@ -256,6 +256,7 @@ func TestDeadLetterStreamNeedsReadPermissionOnItsSource(t *testing.T) {
 	dump := mustDo(t, eve, "DUMP", "{cards}.own")
 	attempts := [][]any{
 		append([]any{"XQ.SET", "cards"}, policy...),
+		{"XQ.ALTER", "cards", "GROUP", "spy", "EXPIRE", "1"},
 		{"RESTORE", "cards", "0", dump, "REPLACE"},
 		{"XQ.RESTORE", "cards", "{cards}.own", dump, "REPLACE"},
 		{"COPY", "{cards}.own", "cards", "REPLACE"},
