@@ -32,9 +32,6 @@ var xqTopic = parsed(Command{
 	return known && k != nil
 })
 
-// maxTopicText limits the name and the KEY of a topic, in bytes, because each shard stores both.
-const maxTopicText = 1024
-
 // ParseTopic parses the arguments of XQ.TOPIC.
 func ParseTopic(args [][]byte) (spec topic.Spec, err error) {
 	spec.Shards = topic.DefaultShards
@@ -56,8 +53,8 @@ func ParseTopic(args [][]byte) (spec topic.Spec, err error) {
 		return spec, fmt.Errorf("ERR SHARDS must be a power of two, not '%d'", spec.Shards)
 	case keyed && spec.Key == "":
 		return spec, errors.New("ERR KEY needs the name of a field")
-	case max(len(spec.Key), len(args[1])) > maxTopicText:
-		return spec, fmt.Errorf("ERR the name and the KEY of a topic are limited to %d bytes", maxTopicText)
+	case max(len(spec.Key), len(args[1])) > topic.MaxName:
+		return spec, fmt.Errorf("ERR the name and the KEY of a topic are limited to %d bytes", topic.MaxName)
 	case len(topic.NameOf(args[1])) != len(args[1]):
 		return spec, errShardKey
 	}

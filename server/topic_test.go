@@ -110,6 +110,27 @@ func TestTopicRejectsWhatItCannotDo(t *testing.T) {
 	})
 }
 
+func TestTopicLimitsWhatItRepeatsForEachShard(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		longest := strings.Repeat("x", topic.MaxName)
+		c.expect(t, strings.ReplaceAll(`
+			XGROUP CREATE t @ 0
+			XGROUP CREATE t @x 0 => limited to 1024
+			XREADGROUP GROUP g @x STREAMS t > => limited to 1024
+			XCLAIM t g @x 0 1-1 => limited to 1024
+			XQ.SCHEDULE t @x IN 1 * k 1 => limited to 1024
+			XQ.SET t GROUP g ACKWAIT 1000 PRIORITYBY @x => limited to 1024
+			XQ.SET t GROUP g ACKWAIT 1000 DEADLETTER 1 @x => ^ERR .*limited to 1024
+			XADD t * k @x
+			XQ.SCHEDULE t @ IN 100000 * k @x
+			XQ.NACK t g c FAIL IDS 2 1-1 1-2 ERROR @x
+			XQ.TOPIC wide SHARDS 256
+			XQ.CANCEL wide`+strings.Repeat(" a", 3000)+` => exceed 16 MiB
+			DEL t @x => ^1$
+			XGROUP CREATE t @x 0 MKSTREAM`, "@", longest))
+	})
+}
+
 func TestTopicChecksPermissionsByItsName(t *testing.T) {
 	onTopic(t, func(t *testing.T, _ *process, c *client) {
 		c.expect(t, `

@@ -15,6 +15,8 @@ type handler struct {
 	// run may block.
 	run func(c *call) ([]byte, error)
 
+	dataFrom int // the index from which arguments may exceed topic.MaxName; 0 if none may
+
 	fresh   bool // the definition must be read first, because the command may be rejected on its basis
 	deletes bool // retry deletes the topics. If there are several keys, the partitions first delete the others
 	always  bool // run is called even if no key is a topic
@@ -23,9 +25,12 @@ type handler struct {
 func handlersOf(table *commands.Table) map[*commands.Command]*handler {
 	all := map[*commands.Command]*handler{}
 	for names, h := range map[string]*handler{
-		"xadd xq.schedule":                  {single: shardOfEntry},
-		"xack xdel xnack xidmprecord":       byID(sumOfParts),
-		"xackdel xdelex xq.nack xq.touch":   byID(resultPerID),
+		"xadd":                              {single: shardOfEntry, dataFrom: 2},
+		"xq.schedule":                       {single: shardOfEntry, dataFrom: 3},
+		"xidmprecord":                       byID(sumOfParts).withDataFrom(2),
+		"xq.nack":                           byID(resultPerID).withDataFrom(4),
+		"xack xdel xnack":                   byID(sumOfParts),
+		"xackdel xdelex xq.touch":           byID(resultPerID),
 		"xclaim":                            byID(claimedInOrder),
 		"xlen xtrim xq.cancel memory|usage": {round: onAllShards(sum)},
 		"xgroup|delconsumer":                {round: onAllShards(sum)},
@@ -36,18 +41,18 @@ func handlersOf(table *commands.Table) map[*commands.Command]*handler {
 		"xinfo|consumers":                   {round: onAllShards(report{}.consumers)},
 		"xinfo|stream":                      {run: streamInfo},
 		"xq.info":                           {round: planQueueInfo},
-		"xq.shards":                         {run: listShards},
+		"xq.shards":                         {run: listShards, dataFrom: 2},
 		"xreadgroup":                        {round: planGroupRead, run: readGroup},
 		"xautoclaim":                        {run: autoClaim},
-		"xread":                             {run: read},
+		"xread":                             {run: read, dataFrom: 1},
 		"xrange xrevrange":                  {run: readRange},
 		"xq.range":                          {run: search},
 		"xq.redrive":                        {run: redrive, fresh: true},
 		"xgroup|create xgroup|setid":        {run: placeGroup, fresh: true},
 		"xq.set xq.alter":                   {run: configure, fresh: true},
 		"xgroup|destroy xq.pause xq.resume xcfgset": {run: func(c *call) ([]byte, error) { return change(c, c.args) }},
-		"del unlink": {run: runUnchanged, fresh: true, deletes: true},
-		"xq.topic":   {run: create, fresh: true, always: true},
+		"del unlink": {run: runUnchanged, fresh: true, deletes: true, dataFrom: 1},
+		"xq.topic":   {run: create, fresh: true, always: true, dataFrom: 1},
 		"swapdb":     {run: swapDatabases, always: true},
 	} {
 		for name := range strings.FieldsSeq(names) {
@@ -59,6 +64,9 @@ func handlersOf(table *commands.Table) map[*commands.Command]*handler {
 
 // plan returns the requests for a command, or nil if it needs run.
 func (h *handler) plan(c *call) (*scatter, error) {
+	if c.topics != nil && h.hasLongName(c.args) {
+		return nil, errLongName
+	}
 	if h.single != nil {
 		if shard, ok := h.single(c.topics[0], c.cmd, c.args); ok {
 			return only(c.onShard(shard)), nil
@@ -67,7 +75,11 @@ func (h *handler) plan(c *call) (*scatter, error) {
 	if h.round == nil {
 		return nil, nil
 	}
-	return h.round(c)
+	s, err := h.round(c)
+	if s != nil && repeatedBytes(c.args, s.parts) > maxRepeated {
+		return nil, errLargeRequest
+	}
+	return s, err
 }
 
 func shardOfEntry(t *resolved, cmd *commands.Command, args [][]byte) (int, bool) {

@@ -14,6 +14,9 @@ const (
 	MaxShards     = 256
 )
 
+// MaxName limits the name and the KEY of a topic, and the names of its groups and consumers, in bytes, because each shard stores them.
+const MaxName = 1024
+
 // seqStride is the distance between the sequence numbers of one shard.
 const seqStride = 1000
 
