@@ -203,6 +203,29 @@ func TestImportKeepsPendingEntriesAfterTheGroupsPosition(t *testing.T) {
 	}
 }
 
+func TestImportContinuesIfADeadLetterNameIsTaken(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	c := plainClient(t, p.Addr)
+	for _, name := range []string{"a", "b", "c"} {
+		mustDo(t, c, "XQ.TOPIC", name, "SHARDS", 2)
+		mustDo(t, c, "XGROUP", "CREATE", name, "g", 0)
+		mustDo(t, c, "XQ.SET", name, "GROUP", "g", "ACKWAIT", 1000, "DEADLETTER", 1, name+".dead")
+	}
+	mustDo(t, c, "DEL", "b.dead")
+	mustDo(t, c, "SET", "b.dead", "taken")
+	file := filepath.Join(t.TempDir(), "backup")
+	prints(t, file, "backup", "--addr", p.Addr, "--to", file)
+	target := serve(t, t.TempDir())
+	out, err := run(t, "import", "--from", file, "--addr", target.Addr)
+	if err == nil || !strings.Contains(out, `of topic "b" was imported paused`) {
+		t.Errorf("%v: %s", err, out)
+	}
+	for name, want := range map[string]string{"a": "a.dead", "b": "blocked-by pause", "c": "c.dead"} {
+		mentions(t, mustDo(t, plainClient(t, target.Addr), "XQ.INFO", name, "g"), want)
+	}
+}
+
 func numbersByKey(entries []redis.XMessage) string {
 	numbers := map[any][]any{}
 	for _, e := range entries {

@@ -1,7 +1,6 @@
 package redisimport
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -50,14 +49,14 @@ func (l *Loader) PutTopics(topics []*merged.Topic, report io.Writer) (err error)
 	for _, step := range []func(*topicCopy) error{(*topicCopy).create, (*topicCopy).putEntries, (*topicCopy).configure} {
 		for _, c := range copies {
 			if err := c.run(step); err != nil {
-				return fmt.Errorf("topic %.200q: %w; the imported topics may lack entries and settings: make sure that the database is sharded and that "+
-					"no other key has the name of a dead-letter topic, and repeat the import with --replace to overwrite them", c.Name, err)
+				return fmt.Errorf("topic %.200q: %w; the imported topics may lack entries and settings: fix the cause, "+
+					"and repeat the import with --replace to overwrite them", c.Name, err)
 			}
 		}
 	}
 	for _, c := range copies {
 		c.describe(report)
-		err = cmp.Or(err, l.counting(c.Name)(nil, nil))
+		err = errors.Join(err, l.counting(c.Name)(nil, nil), c.rejected)
 	}
 	return err
 }
@@ -69,6 +68,8 @@ type topicCopy struct {
 	groups []merged.Group        // in order of last-delivered ID
 	starts []any                 // the new last-delivered IDs of the groups that the copy has passed
 	newIDs map[streams.ID]string // of the pending entries; the reply handlers own it while entries are in flight
+
+	rejected error // group settings that the node has rejected
 }
 
 func newTopicCopy(l *Loader, t *merged.Topic) *topicCopy {
@@ -162,12 +163,16 @@ func (c *topicCopy) recordIfPending(id streams.ID) handler {
 
 // configure creates the groups, the scheduled entries, and last the retention, which depends on the groups.
 func (c *topicCopy) configure() error {
-	var calls []call
 	for i, g := range c.groups {
-		calls = append(calls, call{"XGROUP", "CREATE", c.Name, g.Name, c.starts[i]})
-		calls = append(calls, c.consumersOf(g)...)
-		calls = append(calls, c.settingsOf(g)...)
+		create := []call{{"XGROUP", "CREATE", c.Name, g.Name, c.starts[i]}}
+		if err := c.do(slices.Concat(create, c.consumersOf(g), c.pauseOf(g))...); err != nil {
+			return err
+		}
+		if err := c.setPolicy(g); err != nil {
+			return err
+		}
 	}
+	var calls []call
 	for _, e := range c.Scheduled() {
 		schedule := call{"XQ.SCHEDULE", c.Name, e.Name, "AT", e.At}
 		if e.Every != 0 {
@@ -200,17 +205,29 @@ func (c *topicCopy) consumersOf(g merged.Group) (calls []call) {
 	return calls
 }
 
-func (c *topicCopy) settingsOf(g merged.Group) (calls []call) {
+func (c *topicCopy) pauseOf(g merged.Group) (calls []call) {
 	switch left := g.Settings.PausedUntil - time.Now().UnixMilli(); {
 	case g.Settings.PausedUntil == math.MaxInt64:
 		calls = append(calls, call{"XQ.PAUSE", c.Name, g.Name})
 	case left > 0:
 		calls = append(calls, call{"XQ.PAUSE", c.Name, g.Name, left})
 	}
-	if len(g.Settings.Policy) > 0 {
-		calls = append(calls, slices.Concat(call{"XQ.SET", c.Name, "GROUP", g.Name}, toAny(g.Settings.Policy), call{"PERSHARD"}))
-	}
 	return calls
+}
+
+// setPolicy applies a group's settings. If another key has the name of its dead-letter topic, it pauses the group instead, which must not
+// deliver without its rules, and lets the import continue.
+func (c *topicCopy) setPolicy(g merged.Group) error {
+	if len(g.Settings.Policy) == 0 {
+		return nil
+	}
+	_, err := c.node.do(slices.Concat(call{"XQ.SET", c.Name, "GROUP", g.Name}, toAny(g.Settings.Policy), call{"PERSHARD"})...)
+	if !hasCode(err, "WRONGTYPE", "ERR topic") {
+		return err
+	}
+	c.rejected = errors.Join(c.rejected, fmt.Errorf("group %.200q of topic %.200q was imported paused, without its settings %q (%w): "+
+		"run XQ.SET with another dead-letter topic, then XQ.RESUME", g.Name, c.Name, g.Settings.Policy, err))
+	return c.do(call{"XQ.PAUSE", c.Name, g.Name})
 }
 
 func (c *topicCopy) describe(to io.Writer) {
