@@ -1,6 +1,8 @@
 package integration
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -51,6 +53,26 @@ func TestRestartTakesWhatIsOnDisk(t *testing.T) {
 		t.Errorf("%q, %v", got, err)
 	}
 	p.stop()
+}
+
+func TestRestartFollowsAChangedSymlink(t *testing.T) {
+	t.Parallel()
+	link := filepath.Join(t.TempDir(), "millrace")
+	if err := os.Symlink(node.Program(t), link); err != nil {
+		t.Fatal(err)
+	}
+	started, err := node.Serve(link, t.TempDir(), "--addr", reservedAddr(t))
+	c := owned(t, started, err).client()
+	newer := fmt.Appendf(nil, "#!/bin/sh\nexec '%s' \"$@\" --slowlog-max-len 8\n", node.Program(t))
+	if err := errors.Join(os.WriteFile(link+"-newer", newer, 0o755), os.Remove(link), os.Symlink(link+"-newer", link)); err != nil {
+		t.Fatal(err)
+	}
+	id := infoField(t, c, "server", "run_id")
+	mustDo(t, c, "MILLRACE", "RESTART")
+	awaitRestart(t, c, id)
+	if got, err := c.ConfigGet(t.Context(), "slowlog-max-len").Result(); got["slowlog-max-len"] != "8" {
+		t.Errorf("the old binary runs: %v, %v", got, err)
+	}
 }
 
 // awaitRestart waits until the node's run_id changes.

@@ -40,6 +40,7 @@ func newServe(serve serveFunc) *cobra.Command {
 func serveLogged(cmd *cobra.Command, load func() (*config.Config, error), profiles *profiles, serve serveFunc) error {
 	stderr := cmd.ErrOrStderr()
 	logger := config.Default().NewLogger(stderr, isTerminal(stderr))
+	path := startPath()
 	c, err := load()
 	if err == nil {
 		logger = c.NewLogger(stderr, isTerminal(stderr))
@@ -47,7 +48,7 @@ func serveLogged(cmd *cobra.Command, load func() (*config.Config, error), profil
 	}
 	if server.EndingOf(err) == server.Restarts {
 		logger.Info("restarting")
-		err = reexec()
+		err = reexec(path)
 	}
 	if err != nil { // run also prints the error, but as plain text rather than a log record
 		logger.Error("node exited with an error", "code", "node-exited", "err", redact.Text(oneLine(err)), "exit-code", exitCode(err))
