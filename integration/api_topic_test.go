@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	grpccodes "google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
@@ -95,6 +96,11 @@ func (a apiTopic) batches(ctx context.Context, t *testing.T) {
 	}
 	if again := a.add(t, "012301---"); !slices.Equal(again, ids) {
 		t.Errorf("the retry returned %q, want %q", again, ids)
+	}
+	mustDo(t, c, "ACL", "SETUSER", "shop", "on", ">sesame", "~*", "+@all", "-xq.layout")
+	asShop := metadata.AppendToOutgoingContext(ctx, "authorization", "Basic c2hvcDpzZXNhbWU=")
+	if _, err := a.streams.AppendBatch(asShop, a.batch("0123")); status.Code(err) != grpccodes.PermissionDenied {
+		t.Errorf("a batch without the permission for XQ.LAYOUT: %v", err)
 	}
 }
 

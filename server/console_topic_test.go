@@ -66,6 +66,15 @@ func TestConsoleShowsATopicAsOneStream(t *testing.T) {
 	}
 }
 
+func TestConsoleExplainsRejectedRequests(t *testing.T) {
+	_, c, r := topicConsole(t)
+	for _, number := range []string{"nan", "inf", "-1", "1e30"} {
+		r.shows("/stream?key=t&entries="+number, "enter numbers")
+	}
+	c.must(t, "ACL SETUSER default -xrange")
+	r.shows("/stream/export?key=t", "xrange")
+}
+
 func TestConsoleChangesATopic(t *testing.T) {
 	_, c, r := topicConsole(t)
 	const policy = "XQ.SET t GROUP g ACKWAIT 600000 DEADLETTER 1 dead MAXINFLIGHT 1 PERSHARD"

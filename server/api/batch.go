@@ -42,7 +42,12 @@ func (s *streams) AppendBatch(ctx context.Context, r *millracev1.AppendBatchRequ
 		return s.appendByKey(ctx, commands, indexesByKey(r.Entries, l.key))
 	}
 	s.plain.add(stream, time.Now())
-	return s.appendAtomically(ctx, commands)
+	response, err := s.appendAtomically(ctx, commands)
+	if err != nil && strings.Contains(err.Error(), "CROSSSLOT") { // a topic after all: report why its layout is unknown
+		_, cause := s.do(ctx, "XQ.LAYOUT", r.Stream)
+		return nil, cmp.Or(cause, err)
+	}
+	return response, err
 }
 
 func (s *streams) appendAtomically(ctx context.Context, commands []command) (*millracev1.AppendBatchResponse, error) {

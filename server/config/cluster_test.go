@@ -37,6 +37,7 @@ func TestSettingsOfAClusterGoTogether(t *testing.T) {
 		{"redirect on its own", "--routing redirect", "routing: redirect requires cluster-addr"},
 		{"redirect", "--routing redirect --cluster-addr 127.0.0.1:7001", ""},
 		{"redirect with a Sentinel", "--routing redirect --cluster-addr 127.0.0.1:7001 --sentinel-addr :7002", "sentinel-addr: requires routing proxy"},
+		{"a password that no request can hold", "--sentinel-password " + strings.Repeat("x", 20000), "limited to 4096 bytes"},
 		{"a master name with a comma", "--sentinel-name a,b", `--sentinel-name: "a,b" must be a name without spaces or commas`},
 		{"synced later on its own", "--fsync no", ""},
 		{"synced later", "--cluster-addr 127.0.0.1:7001 --fsync everysec", "fsync: must be \"always\" in a cluster (cluster-addr is set): otherwise a node could lose acknowledged writes in a crash and vote"},

@@ -22,5 +22,9 @@ func (c *Config) checkSentinel() error {
 	if c.SentinelAddr != "" && c.Redirects() {
 		return &Error{Origin: "sentinel-addr", Reason: "requires routing proxy on this node: Sentinel clients do not follow MOVED redirects"}
 	}
+	const maxText = 4096 // it must fit in a request to the Sentinel port
+	if max(len(c.SentinelName), len(c.SentinelPassword)) > maxText {
+		return &Error{Origin: "sentinel-name, sentinel-password", Reason: "are limited to 4096 bytes each"}
+	}
 	return nil
 }

@@ -42,22 +42,24 @@ func (c *Console) export(w http.ResponseWriter, hr *http.Request) {
 	if !s.Forward {
 		s.Forward, s.Next = true, "-"
 	}
+	page, err := s.nextMatches(r, p)
+	if err != nil {
+		c.fail(w, hr, err)
+		return
+	}
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	w.Header().Set("Content-Disposition", `attachment; filename="entries.jsonl"`)
-	if err := s.export(w, r, p); err != nil {
+	if err := s.export(w, r, p, page); err != nil {
 		c.logger.Warn("console export aborted", "code", "http-export-aborted", "err", err)
 		panic(http.ErrAbortHandler) // so that the browser does not treat the file as complete
 	}
 }
 
-func (s *search) export(w http.ResponseWriter, r *request, p subject) error {
+// export writes a page of matches, and all later ones.
+func (s *search) export(w http.ResponseWriter, r *request, p subject, page []any) (err error) {
 	out, control := json.NewEncoder(w), http.NewResponseController(w)
 	out.SetEscapeHTML(false)
-	for s.Next != "" {
-		page, err := s.nextMatches(r, p)
-		if err != nil {
-			return err
-		}
+	for ; err == nil; page, err = s.nextMatches(r, p) {
 		_ = control.SetWriteDeadline(time.Now().Add(keepaliveEvery)) // a large export outlives the server's write timeout
 		for _, raw := range page {
 			e := entryOf(raw)
@@ -69,8 +71,11 @@ func (s *search) export(w http.ResponseWriter, r *request, p subject) error {
 				return err
 			}
 		}
+		if s.Next == "" {
+			break
+		}
 	}
-	return nil
+	return err
 }
 
 // nextMatches returns the raw matches of the next page.

@@ -36,7 +36,7 @@ func (p policy) in(unit float64, option overview.Text, i int) string {
 // units converts a number that a user typed in a larger unit to the option's unit.
 func units(text string, unit float64) (n overview.Text, ok bool) {
 	number, err := strconv.ParseFloat(text, 64)
-	return overview.Text(strconv.FormatFloat(math.Round(number*unit), 'f', 0, 64)), err == nil
+	return overview.Text(strconv.FormatFloat(math.Round(number*unit), 'f', 0, 64)), err == nil && number >= 0 && number*unit < math.MaxInt64
 }
 
 // has reports whether an option is set.
