@@ -74,8 +74,11 @@ func parseRate(r *optionReader) groups.Rate {
 	return groups.Rate{Count: r.labeledNumber("the count of ", 1, maxRate), Window: r.labeledNumber("the window (ms) of ", 1, maxWait)}
 }
 
-// checkRules returns an error that names two options that do not fit together.
+// checkRules returns an error if a field is too long, or if two options do not fit together.
 func checkRules(p *groups.Policy) error {
+	if max(len(p.FairBy), len(p.PriorityBy)) > filter.MaxText {
+		return fmt.Errorf("ERR the field of FAIRBY or PRIORITYBY can have at most %d bytes", filter.MaxText)
+	}
 	for _, rule := range []struct {
 		violated bool
 		text     string

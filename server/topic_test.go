@@ -127,7 +127,8 @@ func TestTopicLimitsWhatItRepeatsForEachShard(t *testing.T) {
 			XQ.TOPIC wide SHARDS 256
 			XQ.CANCEL wide`+strings.Repeat(" a", 3000)+` => exceed 16 MiB
 			DEL t @x => ^1$
-			XGROUP CREATE t @x 0 MKSTREAM`, "@", longest))
+			XGROUP CREATE t @x 0 MKSTREAM
+			XQ.ALTER t GROUP @x ACKWAIT 1000 FAIRBY @x => at most 1024`, "@", longest))
 	})
 }
 
