@@ -2,7 +2,6 @@ package commands
 
 import (
 	"cmp"
-	"runtime"
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
@@ -19,28 +18,15 @@ func (vs Views) DeadLetters() []stats.DeadLetterStream {
 		db   int
 		name string
 	}
-	deadKeys, seen := make(map[dbKey]bool), 0
-	for _, v := range vs {
-		for i := range v.state.Databases() {
-			v.state.DB(i).Each(func(k *keyspace.Key) bool {
-				seen++
-				if seen%yieldEvery == 0 {
-					runtime.Gosched()
-				}
-				s, err := k.Stream()
-				if err != nil || inTopic(s) {
-					return true
-				}
-				s.EachGroup(func(_ string, g *groups.Group) bool {
-					if to := g.Policy().DeadLetters; to != "" {
-						deadKeys[dbKey{i, to}] = true
-					}
-					return true
-				})
-				return true
-			})
-		}
-	}
+	deadKeys := make(map[dbKey]bool)
+	walkStreams(vs, 0, skipIdle, func(_ *View, db int, _ *keyspace.Key, s *keyspace.StreamValue) {
+		s.EachGroup(func(_ string, g *groups.Group) bool {
+			if to := g.Policy().DeadLetters; to != "" && !inTopic(s) {
+				deadKeys[dbKey{db, to}] = true
+			}
+			return true
+		})
+	})
 	var all []stats.DeadLetterStream
 	for at := range deadKeys {
 		k := vs.key(at.db, []byte(at.name))

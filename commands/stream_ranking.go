@@ -77,7 +77,16 @@ func (o *StreamOptions) valueOf(s *keyspace.StreamValue, added uint64) (value ui
 	return value
 }
 
-// yieldEvery is the number of streams after which a scan yields the CPU, so that it does not delay clients.
+// maxValueOf returns an upper bound of valueOf for an idle stream.
+func (o *StreamOptions) maxValueOf(s *streams.Idle) uint64 {
+	recent := s.LastID().Ms >= uint64(max(o.Now-recentWindow, 0))
+	if o.By == ByEntries || recent && (o.By == ByNeed || o.By == ByAdded) {
+		return s.Len()
+	}
+	return 0
+}
+
+// yieldEvery is the number of keys after which a scan yields the CPU, so that it does not delay clients.
 const yieldEvery = 1000
 
 // recentWindow is how long an entry counts as recently added, in ms.
@@ -97,21 +106,27 @@ func (s chosenStream) compare(o chosenStream) int {
 	return strings.Compare(s.key.Name(), o.key.Name())
 }
 
-// walkStreams calls fn for each stream of all databases.
-func walkStreams(views []*View, now int64, fn func(v *View, db int, k *keyspace.Key, s *keyspace.StreamValue)) {
+// idleFilter reports whether a scan must expand an idle stream. Expanding a million makes a node near maxmemory collect garbage for minutes.
+type idleFilter func(*keyspace.Key, *streams.Idle) bool
+
+func skipIdle(*keyspace.Key, *streams.Idle) bool { return false }
+
+// walkStreams calls fn for each stream of all databases, except the idle ones that wants rejects.
+func walkStreams(views []*View, now int64, wants idleFilter, fn func(v *View, db int, k *keyspace.Key, s *keyspace.StreamValue)) {
 	seen := 0
 	for _, v := range views {
 		for i := range v.state.Databases() {
 			v.state.DB(i).Each(func(k *keyspace.Key) bool {
-				s, err := k.Stream()
-				if err != nil || k.Expired(now) {
-					return true
-				}
 				seen++
 				if seen%yieldEvery == 0 {
 					runtime.Gosched()
 				}
-				fn(v, i, k, s)
+				if idle := k.IdleStream(); k.Expired(now) || idle != nil && !wants(k, idle) {
+					return true
+				}
+				if s, err := k.Stream(); err == nil {
+					fn(v, i, k, s)
+				}
 				return true
 			})
 		}
@@ -121,7 +136,17 @@ func walkStreams(views []*View, now int64, fn func(v *View, db int, k *keyspace.
 // chooseStreams returns the streams to show, in order, and the total number of matching streams.
 func chooseStreams(views []*View, o StreamOptions) (chosen []chosenStream, all int) {
 	c := topStreams{StreamOptions: o, limit: o.Skip + o.Most}
-	walkStreams(views, o.Now, func(v *View, db int, k *keyspace.Key, s *keyspace.StreamValue) {
+	mayRank := func(k *keyspace.Key, s *streams.Idle) bool {
+		if o.Match != "" && !glob.Match(o.Match, k.Name()) {
+			return false
+		}
+		if c.outranks(chosenStream{key: k, value: o.maxValueOf(s)}) {
+			all++
+			return false
+		}
+		return true
+	}
+	walkStreams(views, o.Now, mayRank, func(v *View, db int, k *keyspace.Key, s *keyspace.StreamValue) {
 		if inTopic(s) || !o.matches(k.Name(), s) {
 			return
 		}

@@ -34,7 +34,7 @@ func (vs Views) TopicParts(o StreamOptions) (all []stats.Stream) {
 			continue
 		}
 		var parts []stats.Stream
-		walkStreams(one, o.Now, func(v *View, db int, k *keyspace.Key, s *keyspace.StreamValue) {
+		walkStreams(one, o.Now, skipIdle, func(v *View, db int, k *keyspace.Key, s *keyspace.StreamValue) {
 			active := s.Definition() != nil || s.Shard() != nil && s.Shard().Token == 0
 			if active && o.matches(topic.NameOf(k.Name()), s) {
 				parts = append(parts, topicPart(chosenStream{view: v, db: db, key: k}, o, maxShownConsumers))

@@ -9,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/front/stats"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // maxTrackedStreams and maxTrackedGroups limit how many streams and groups have their statistics recorded over time. TrackedPerStream
@@ -25,9 +26,12 @@ func TrackedStats(views []*View, topics []stats.Stream, now int64) (kept []stats
 	o := StreamOptions{Now: now, MayLag: func(string) time.Duration { return 0 }, By: ByName}
 	kept, topicGroups := trackedTopics(topics)
 	c := topStreams{StreamOptions: o, limit: maxTrackedStreams - len(kept)}
-	walkStreams(views, now, func(v *View, db int, k *keyspace.Key, s *keyspace.StreamValue) {
+	mayRank := func(k *keyspace.Key, s *streams.Idle) bool {
+		return !c.outranks(chosenStream{key: k, value: trackingRank(s.EntriesAdded(), s.LastID(), now)})
+	}
+	walkStreams(views, now, mayRank, func(v *View, db int, k *keyspace.Key, s *keyspace.StreamValue) {
 		if !inTopic(s) {
-			c.add(chosenStream{view: v, db: db, key: k, value: trackingRank(s, now)}, s)
+			c.add(chosenStream{view: v, db: db, key: k, value: trackingRank(s.EntriesAdded(), s.LastID(), now)}, s)
 		}
 		maxLag = maxLagOf(s, now, maxLag)
 	})
@@ -57,9 +61,9 @@ func trackedTopics(topics []stats.Stream) (kept []stats.Stream, groupCount int) 
 
 // trackingRank ranks a stream by the magnitude of its total number of added entries, which rarely changes. Streams that have been
 // inactive for a day rank last.
-func trackingRank(s *keyspace.StreamValue, now int64) uint64 {
-	size := uint64(bits.Len64(s.EntriesAdded()))
-	if size > 0 && entryAge(s.LastID(), now) < 24*time.Hour {
+func trackingRank(added uint64, last streams.ID, now int64) uint64 {
+	size := uint64(bits.Len64(added))
+	if size > 0 && entryAge(last, now) < 24*time.Hour {
 		size += 64
 	}
 	return size

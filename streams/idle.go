@@ -31,6 +31,15 @@ func (s *Stream) Unshare() { s.packs.packIndex = s.packs.successor() }
 // Bytes returns the memory that i uses in addition to its own size.
 func (i *Idle) Bytes() int64 { return i.packs.memory() }
 
+// Len is like Stream.Len.
+func (i *Idle) Len() uint64 { return uint64(i.packs.entries) }
+
+// LastID is like Stream.LastID.
+func (i *Idle) LastID() ID { return i.lastID }
+
+// EntriesAdded is like Stream.EntriesAdded.
+func (i *Idle) EntriesAdded() uint64 { return i.entriesAdded }
+
 // Packed is like Stream.Packed.
 func (i *Idle) Packed() Packed { return i.packs.packed() }
 

@@ -251,6 +251,28 @@ func TestLagOfColdStreamsIsKnownWithoutReadingThem(t *testing.T) {
 	})
 }
 
+func TestRankingExpandsFewIdleStreams(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		const first, count = 1_700_000_000_000, 3000
+		n.addRound(count, first)
+		n.do(fmt.Sprintf("XADD s777 %d-1 f v", first+1000))
+		must(t, n.packer.PackAll(t.Context(), true))
+		views := commands.Views{n.machine.View()}
+		for by, want := range map[commands.StreamOrder]string{commands.ByNeed: "s777", commands.ByEntries: "s777", commands.ByLag: "s0"} {
+			allocations := testing.AllocsPerRun(1, func() {
+				views.DeadLetters()
+				got := commands.StreamStats(views, commands.StreamOptions{Now: first + 5000, By: by, Most: 1})
+				if got.Shown[0].Name != want || got.NotShown != count-1 {
+					t.Errorf("by %q: %s and %d others, want %s", by, got.Shown[0].Name, got.NotShown, want)
+				}
+			})
+			if allocations > count {
+				t.Errorf("by %q: %.0f allocations for %d streams", by, allocations, count)
+			}
+		}
+	})
+}
+
 func TestEntriesMakeRoomForLargeRequests(t *testing.T) {
 	withNode(t, func(t *testing.T, n *node) {
 		must(t, n.live.Set([][2]string{{"maxmemory", "48mb"}}))

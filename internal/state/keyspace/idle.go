@@ -45,6 +45,15 @@ func (k *Key) idle() *idleStream {
 	return k.wide().idle
 }
 
+// IdleStream returns the compact form of the key's stream, or nil if it has none. Such a stream has no groups, and is not part of a topic.
+// Scans of all keys check it first, because Stream allocates for it.
+func (k *Key) IdleStream() *streams.Idle {
+	if idle := k.idle(); idle != nil {
+		return &idle.Idle
+	}
+	return nil
+}
+
 // active returns the key's stream unless it is idle, and otherwise nil.
 func (k *Key) active() *StreamValue {
 	if k.kind != StreamKind {
