@@ -42,16 +42,15 @@ func workerRecovers(t *testing.T, p *process, data, baseDir, language, file, int
 	cmd := exec.Command(interpreter, file)
 	cmd.Dir = baseDir
 	worker := startCommand(t, cmd)
+	printed := map[string]bool{} // a worker that takes longer than ACKWAIT to start receives ann before bob
 	does := func(want string) {
 		t.Helper()
-		for { // between jobs the worker logs that the server is unreachable
+		for !printed["mail "+want+"\n"] { // between jobs the worker logs that the server is unreachable
 			line, err := worker.ReadString('\n')
 			if err != nil {
 				t.Fatalf("%v, want %q", err, want)
 			}
-			if line == "mail "+want+"\n" {
-				return
-			}
+			printed[line] = true
 			t.Logf("%s", line)
 		}
 	}

@@ -128,7 +128,8 @@ func (g *topicGroup) checkOwners(lease time.Duration) error {
 				break
 			}
 			if a.consumer != b.consumer && ShardOf(a.ID) == ShardOf(b.ID) && inFlight(b, b.back) {
-				return fmt.Errorf("two owners of a shard: %s received %v while %s had %v", b.consumer, b.Entry, a.consumer, a.Entry)
+				return fmt.Errorf("two owners of a shard: %s received %v while %s had %v, at %s and %s after its read",
+					b.consumer, b.Entry, a.consumer, a.Entry, b.back.Format(time.StampMilli), b.back.Sub(a.call))
 			}
 		}
 	}
