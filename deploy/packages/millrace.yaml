@@ -13,7 +13,7 @@ addr: 127.0.0.1:6379
 #addr: ":6379"
 #requirepass: "..."
 
-# To form a cluster, use the same first three lines on all three nodes, and a different cluster-advertise on each.
+# To form a cluster, use the next three lines on all three nodes, and a different cluster-advertise on each.
 #cluster-addr: ":7379"
 #cluster-secret: "..."
 #join: "node1:7379,node2:7379,node3:7379"
