@@ -119,7 +119,7 @@ func TestTopicLimitsWhatItRepeatsForEachShard(t *testing.T) {
 			XREADGROUP GROUP g @x STREAMS t > => limited to 1024
 			XCLAIM t g @x 0 1-1 => limited to 1024
 			XQ.SCHEDULE t @x IN 1 * k 1 => limited to 1024
-			XQ.SET t GROUP g ACKWAIT 1000 PRIORITYBY @x => limited to 1024
+			XQ.SET t GROUP g ACKWAIT 1000 PRIORITYBY @x => at most 1024
 			XQ.SET t GROUP g ACKWAIT 1000 DEADLETTER 1 @x => ^ERR .*limited to 1024
 			XADD t * k @x
 			XQ.SCHEDULE t @ IN 100000 * k @x
