@@ -44,8 +44,9 @@ func (ap *applier) apply(l *raft.Log) {
 		err = ap.p.state.checkLevel(e.Level)
 	}
 	ap.p.group.notifyCommit(l)
+	shifted := false
 	if err == nil {
-		err = ap.await(&e)
+		shifted, err = ap.await(&e)
 	}
 	ap.p.state.mu.Lock()
 	if err != nil && ap.p.state.halted == nil {
@@ -59,7 +60,7 @@ func (ap *applier) apply(l *raft.Log) {
 		ap.p.proposer.free()
 	}
 	ap.p.state.index = l.Index
-	ap.p.state.enterLocked(l, &e)
+	ap.p.state.enterLocked(l, &e, shifted)
 	if e.Time > 0 && ap.p.ready.Load() && ap.isOfAnotherLeader(l) {
 		ap.p.state.clock.Follow(ap.p.state.time)
 	}

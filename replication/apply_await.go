@@ -12,6 +12,13 @@ import (
 // replica's state is intact.
 var errUnmet = errors.New("a log entry requires hash slots of another partition that are not on this node")
 
+// From levelImportGap on, an import of hash slots begins a new tenure if its time differs from that of the export by more than
+// maxImportGap ms. Both values determine the replicated state.
+const (
+	levelImportGap = 4
+	maxImportGap   = 200
+)
+
 // awaited asks the state machine (Sharing.Await) whether an entry must wait for another partition. Decoding errors are left for apply
 // to report.
 func (ap *applier) awaited(e entry.Reader) (notBefore int64, wait <-chan struct{}, err error) {
@@ -47,21 +54,24 @@ func (s *state) await(r *Request) (notBefore int64, wait <-chan struct{}, err er
 	return notBefore, wait, err
 }
 
-// await blocks until an entry can be applied, and advances the entry's time if necessary.
-func (ap *applier) await(e *entry.Reader) error {
+// await blocks until an entry can be applied, and advances the entry's time if necessary. shifted reports that the entry imports keys
+// across a gap in time, which must not count toward the timeouts of work queues: the two partitions' clocks differ, or the keys were
+// unavailable in transit.
+func (ap *applier) await(e *entry.Reader) (shifted bool, err error) {
 	for {
 		notBefore, wait, err := ap.awaited(*e)
 		if wait == nil {
+			shifted = e.Level >= levelImportGap && notBefore > 0 && max(notBefore-e.Time, e.Time-notBefore) > maxImportGap
 			if notBefore > e.Time {
 				e.Time = notBefore
 				ap.p.state.clock.reach(notBefore)
 			}
-			return err
+			return shifted, err
 		}
 		select {
 		case <-wait:
 		case <-ap.p.ending:
-			return ErrStopped
+			return false, ErrStopped
 		}
 	}
 }

@@ -131,7 +131,8 @@ type tenure struct {
 }
 
 // enterLocked updates the state's time, feature level and start of uninterrupted leadership from an entry that is about to be applied.
-func (s *state) enterLocked(l *raft.Log, e *entry.Reader) {
+// If shifted is set, the entry begins a new tenure; see applier.await.
+func (s *state) enterLocked(l *raft.Log, e *entry.Reader, shifted bool) {
 	if s.seal.index.Load() != 0 {
 		s.enterSealedLocked(l.Index)
 		return
@@ -142,7 +143,7 @@ func (s *state) enterLocked(l *raft.Log, e *entry.Reader) {
 	switch level := s.level.applied.Load(); {
 	case e.Time == 0 && level >= levelStall:
 		s.tenure.term = 0
-	case e.Time > 0 && l.Term != s.tenure.term && level > FirstLevel:
+	case shifted, e.Time > 0 && l.Term != s.tenure.term && level > FirstLevel:
 		s.tenure = tenure{l.Term, s.time}
 	}
 	if s.keyed != nil {

@@ -114,6 +114,45 @@ func TestMergeEndsBetweenMachinesWhoseClocksDiffer(t *testing.T) {
 	})
 }
 
+// The clocks differ by too little to delay the merge. Afterwards, the later clock applies to the jobs of both partitions.
+func TestMergeDoesNotShortenAckWait(t *testing.T) {
+	const ackWait = 3 * time.Second
+	for name, skew := range map[string]time.Duration{"source ahead": 900 * time.Millisecond, "target ahead": -900 * time.Millisecond} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, threePartitions, func(w *world) []func() error {
+				skewSource := func() error {
+					r, err := w.overview(0)
+					for _, m := range w.members {
+						if err == nil && m.addr == r.Addr(r.Leaders[2].Node) {
+							m.clock.Store(int64(skew))
+						}
+					}
+					return err
+				}
+				all := []func() error{sleep(time.Minute), skewSource, sleep(time.Minute)}
+				for _, key := range []string{"c", "a"} { // in the partitions 1 and 2
+					all = append(all,
+						w.expect(0, "XADD "+key+" 1-0 f v", "1-0"),
+						w.expect(0, "XGROUP CREATE "+key+" g 0", "OK"),
+						w.expect(0, fmt.Sprintf("XQ.SET %s GROUP g ACKWAIT %d EXCLUSIVE", key, ackWait.Milliseconds()), "OK"),
+						w.expect(0, "XREADGROUP GROUP g owner STREAMS "+key+" >", "[["+key+" [[1-0 [f v]]]]]"))
+				}
+				return append(all, func() error {
+					delivered := time.Now()
+					if err := w.finishes(ackWait, "MERGE", "2")(); err != nil {
+						return err
+					}
+					ids, err := w.readIDs(0, "XREADGROUP GROUP g standby BLOCK 3000 STREAMS c a > >")
+					if after := time.Since(delivered); len(ids) == 0 || after < ackWait*85/100 { // a clock may run 10% fast
+						return fmt.Errorf("the standby received %v (%v) after %v", ids, err, after)
+					}
+					return nil
+				})
+			})
+		})
+	}
+}
+
 // The leader keeps running with a log entry that it cannot commit. A minute later it wins the election, and applies that old entry.
 func TestClockIsRightAfterAnOutage(t *testing.T) {
 	inCluster(t, nil, func(w *world) []func() error {
