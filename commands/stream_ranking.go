@@ -106,7 +106,7 @@ func (s chosenStream) compare(o chosenStream) int {
 	return strings.Compare(s.key.Name(), o.key.Name())
 }
 
-// idleFilter reports whether a scan must expand an idle stream. Expanding a million makes a node near maxmemory collect garbage for minutes.
+// idleFilter reports whether a scan must expand an idle stream. Expanding allocates, and a node can have millions.
 type idleFilter func(*keyspace.Key, *streams.Idle) bool
 
 func skipIdle(*keyspace.Key, *streams.Idle) bool { return false }

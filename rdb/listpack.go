@@ -175,5 +175,5 @@ func appendBackLength(b []byte, size int) []byte {
 // omit it (redis/redis#15151), and crash when they read a stream that has it. Earlier versions require it.
 func shortenBackLength(back []byte) []byte {
 	back[1] &= 0x7f
-	return append(back[:0], back[1:]...)
+	return back[1:]
 }

@@ -209,8 +209,8 @@ func call(c redis.Conn, name string, args ...string) (any, error) {
 	case err == io.EOF: // not errors.Is: a wrapped EOF from explainEOF has a better message
 		return nil, errors.New("the node closed the connection")
 	case errors.As(err, &network) && network.Timeout() && isReadOnly(name, args): // nothing can have changed
-		return nil, errors.New("timed out waiting for a reply: after a start, a node accepts no commands until it reaches a quorum of its cluster. " +
-			"Try another node, and check that a majority of the nodes are up")
+		return nil, errors.New("timed out waiting for a reply: the node is overloaded, or has not reached a quorum of its cluster since its start. " +
+			"Raise --wait or try another node, and check that a majority of the nodes are up")
 	case errors.As(err, &network) && network.Timeout():
 		return nil, errors.New("timed out waiting for a reply: the command may still take effect; check with millrace cluster status")
 	}

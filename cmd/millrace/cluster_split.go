@@ -13,8 +13,8 @@ import (
 
 func newClusterSplit() *cobra.Command {
 	own := newFlagGroup("Split")
-	dryRun := own.Flags.Bool("dry-run", false, "Only check, and fail if there are warnings")
-	yes := own.Flags.Bool("yes", false, "Do not ask for confirmation after warnings")
+	dryRun := own.Flags.Bool("dry-run", false, "only check, and fail if there are warnings")
+	yes := own.Flags.Bool("yes", false, "do not ask for confirmation after warnings")
 	return clusterCommand(&cobra.Command{
 		Use:   "split partition [slot]",
 		Short: "Split a partition in two",

@@ -229,8 +229,8 @@ func TestClusterCommandGivesUpInTime(t *testing.T) {
 	defer listener.Close() // accepts connections but never replies
 	for name, want := range map[string]string{
 		"cluster snapshot": "timed out waiting for a reply: the command may still take effect; check with millrace cluster status",
-		"cluster status":   "timed out waiting for a reply: after a start, a node accepts no commands until it reaches a quorum of its cluster",
-		"backup --to -":    "timed out waiting for a reply: after a start, a node accepts no commands until it reaches a quorum of its cluster",
+		"cluster status":   "timed out waiting for a reply: the node is overloaded, or has not reached a quorum of its cluster",
+		"backup --to -":    "timed out waiting for a reply: the node is overloaded, or has not reached a quorum of its cluster",
 	} {
 		var stdout, stderr bytes.Buffer
 		code := run(append(strings.Fields(name), "--wait", "50ms", "--addr", listener.Addr().String()), commandSet{}, &stdout, &stderr)

@@ -23,13 +23,13 @@ func objects(path string, t reflect.Type) []object {
 		return nil
 	}
 	all := []object{{path: path}}
-	for i := range t.NumField() {
-		if !t.Field(i).IsExported() {
+	for _, field := range reflect.VisibleFields(t) {
+		if !field.IsExported() || field.Anonymous { // the fields of an embedded struct follow it
 			continue
 		}
-		name, _, _ := strings.Cut(t.Field(i).Tag.Get("json"), ",")
-		all[0].names, all[0].kinds = append(all[0].names, name), append(all[0].kinds, kindOf(t.Field(i).Type))
-		all = append(all, objects(strings.TrimPrefix(path+"."+name, "."), t.Field(i).Type)...)
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		all[0].names, all[0].kinds = append(all[0].names, name), append(all[0].kinds, kindOf(field.Type))
+		all = append(all, objects(strings.TrimPrefix(path+"."+name, "."), field.Type)...)
 	}
 	return all
 }

@@ -24,6 +24,7 @@ var corrected = map[string]string{
 	`setting stream-idmp-maxsize: flag --stream-idmp-maxsize, variable MILLRACE_STREAM_IDMP_MAXSIZE, key stream-idmp-maxsize, default "100"`: "a repeated XADD added an entry again long before stream-idmp-duration was over",
 	"command millrace|nodes: arity 2, admin, noscript": "a node that waits for a majority refused it, with flags that say so",
 	"json of millrace cluster status, : bool":          "an unexported field, which the JSON never had",
+	"json of millrace top, nodes.move.: object":        "an embedded struct, whose fields the JSON has directly in nodes.move",
 }
 
 // A program that works with a released version works with every later one. If a line in the list is removed or changed, some program,
@@ -36,7 +37,7 @@ func TestPromisedNamesStay(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, line := range there {
-		if strings.HasPrefix(line, "json of ") && strings.Contains(line, ", : ") {
+		if strings.HasPrefix(line, "json of ") && (strings.Contains(line, ", : ") || strings.Contains(line, ".: ")) {
 			t.Errorf("a field has no name: %s", line)
 		}
 	}
@@ -44,6 +45,7 @@ func TestPromisedNamesStay(t *testing.T) {
 	version := ""
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSuffix(line, "\n")
+		line = strings.Replace(line, " nodes.move..", " nodes.move.", 1) // 0.3.0 listed these paths wrongly; see corrected
 		if v, ok := strings.CutPrefix(line, "== "); ok {
 			version = v
 		}

@@ -24,7 +24,7 @@ func newServe(serve serveFunc) *cobra.Command {
 		Long: "Run a node until SIGTERM or SIGINT. By default, the node stores its data in ./millrace-data and listens on\n" +
 			"127.0.0.1:6379. When it accepts commands, it logs the message \"ready\" with its address.",
 		Example: "  millrace serve\n" +
-			"  millrace serve --dir /var/lib/millrace --addr :6379 --config /etc/millrace.yaml\n" +
+			"  millrace serve --dir /var/lib/millrace --addr :6379 --config /etc/millrace/millrace.yaml\n" +
 			"  MILLRACE_REQUIREPASS=secret millrace serve --fsync everysec",
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -95,7 +95,7 @@ func (r *Router) routeTopics(q *replication.Request, cmd *commands.Command, topi
 			q.Note = topic.Note{}.Encode()
 		}
 		return r.Router.Route(q)
-	case h.fresh, h.hasLongName(q.Args):
+	case h.fresh, h.hasLongName(q.Args): // the cache may be stale, and plain streams have no such limit
 		return commands.ErrTopicUnknown
 	case h.single != nil:
 		if shard, ok := h.single(topics[0], cmd, q.Args); ok {

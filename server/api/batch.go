@@ -30,7 +30,7 @@ func (s *streams) AppendBatch(ctx context.Context, r *millracev1.AppendBatchRequ
 	stream := streamOfCaller{keyOf(clientOf(ctx), common), r.Stream}
 	if len(commands) == 1 || s.plain.has(stream, time.Now()) {
 		response, err := s.appendAtomically(ctx, commands)
-		if err == nil || !strings.Contains(err.Error(), "CROSSSLOT") { // otherwise nothing was added, and the name is now a topic
+		if !isCrossSlot(err) { // otherwise nothing was added, and the name is now a topic
 			return response, err
 		}
 	}
@@ -43,12 +43,13 @@ func (s *streams) AppendBatch(ctx context.Context, r *millracev1.AppendBatchRequ
 	}
 	s.plain.add(stream, time.Now())
 	response, err := s.appendAtomically(ctx, commands)
-	if err != nil && strings.Contains(err.Error(), "CROSSSLOT") { // a topic after all: report why its layout is unknown
-		_, cause := s.do(ctx, "XQ.LAYOUT", r.Stream)
-		return nil, cmp.Or(cause, err)
+	if isCrossSlot(err) { // a topic after all
+		return nil, cmp.Or(l.hidden, err)
 	}
 	return response, err
 }
+
+func isCrossSlot(err error) bool { return err != nil && strings.Contains(err.Error(), "CROSSSLOT") }
 
 func (s *streams) appendAtomically(ctx context.Context, commands []command) (*millracev1.AppendBatchResponse, error) {
 	replies, err := s.transact(ctx, commands)

@@ -48,6 +48,7 @@ func (s *streams) ListShards(ctx context.Context, r *millracev1.ListShardsReques
 type layout struct {
 	shards int32
 	key    string
+	hidden error // why XQ.LAYOUT failed, if the stream only counts as plain
 }
 
 // layoutOf returns the layout of a stream. A stream counts as plain if it does not exist, or if the user's permissions or the cluster's
@@ -56,11 +57,11 @@ func (s *streams) layoutOf(ctx context.Context, stream string) (layout, error) {
 	reply, err := s.do(ctx, "XQ.LAYOUT", stream)
 	unknown := err != nil && strings.Contains(err.Error(), "XQ.LAYOUT") // a node of version 0.3.0 has the stream
 	if c := code(err); unknown || c == codes.NotFound || c == codes.PermissionDenied || c == codes.InvalidArgument {
-		return layout{}, nil
+		return layout{hidden: err}, nil
 	}
 	if err != nil {
 		return layout{}, err
 	}
 	f, err := readInfo(reply)
-	return layout{int32(f.int("shards")), f.text("key")}, err
+	return layout{shards: int32(f.int("shards")), key: f.text("key")}, err
 }
