@@ -34,6 +34,7 @@ type applyScratch struct {
 type applier struct {
 	p       *Partition
 	scratch applyScratch
+	bound   commitBound
 }
 
 // apply runs one committed entry. Raft calls it on its own goroutine, in order.
@@ -89,13 +90,14 @@ func (ap *applier) apply(l *raft.Log) {
 	if wanted := ap.p.readIndexer.wanted.Load(); wanted > 0 && l.Index >= wanted {
 		ap.p.readIndexer.wake()
 	}
+	took := time.Since(started) // waiting at a cut is not a slow command
 	for _, k := range cuts {
-		k.pause(ap.p.stop)
+		k.pause(ap.bound.timeOf(l.Index, ap.p.CommitIndex()), ap.p.stop)
 	}
 	ap.p.state.mu.RLock() // Rebuild may be changing the state by now
 	ap.p.maintenance.reschedule()
 	ap.p.state.mu.RUnlock()
-	if took := time.Since(started); took > slowApply && ap.p.ready.Load() && !ap.p.Follows() && started.Sub(ap.scratch.warned) > slowApplyEvery {
+	if took > slowApply && ap.p.ready.Load() && !ap.p.Follows() && started.Sub(ap.scratch.warned) > slowApplyEvery {
 		ap.scratch.warned = started
 		ap.p.Logger.Warn("slow commands delayed other clients: see SLOWLOG GET",
 			"code", "client-slow-commands", "index", l.Index, "took", took, "bytes", len(l.Data))

@@ -33,8 +33,8 @@ const (
 	// cutTries is the number of attempts to reach a consistent cut within the time limit, and cutAgain is the delay between attempts.
 	cutTries = 5
 	cutAgain = time.Second
-	// knownCuts is how many incomplete consistent cuts a node remembers. One is evicted only if some partition never reaches it
-	// because a snapshot skipped the entry.
+	// knownCuts is how many incomplete consistent cuts a node remembers. One is evicted if some partition lags far behind, or never
+	// reaches it because a snapshot skipped the entry.
 	knownCuts = 64
 )
 
@@ -158,9 +158,24 @@ func (c *Cuts) Resume(name string) {
 	c.findLocked(name).resume()
 }
 
-// pause waits until all partitions have reached the consistent cut, or until its time limit has passed.
-func (c *cut) pause(stop <-chan struct{}) {
-	timer := time.NewTimer(CutLimit(c.name) + cutMargin)
+// commitBound records that a partition's log was committed up to an index at some time. The consistent cuts in that part of the log
+// began before that time, so a lagging replica waits for all of them at once. Waiting for each could keep it from ever catching up.
+type commitBound struct {
+	index uint64
+	at    time.Time
+}
+
+// timeOf returns a time by which the entry at index was committed. committed is the current commit index.
+func (b *commitBound) timeOf(index, committed uint64) time.Time {
+	if index > b.index {
+		b.index, b.at = committed, time.Now()
+	}
+	return b.at
+}
+
+// pause waits until all partitions have reached the consistent cut, or until its time limit has passed. The cut began before since.
+func (c *cut) pause(since time.Time, stop <-chan struct{}) {
+	timer := time.NewTimer(CutLimit(c.name) + cutMargin - time.Since(since))
 	defer timer.Stop()
 	select {
 	case <-c.all:

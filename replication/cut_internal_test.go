@@ -28,6 +28,25 @@ func TestNodeThatEndsWaitsForNoCut(t *testing.T) {
 	}
 }
 
+// The node's other partitions have passed these cuts long ago, and never arrive again.
+func TestLaggingReplicaWaitsOnceForCommittedCuts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const backlog = 10 * knownCuts
+		cuts, began := NewCuts(2), time.Now()
+		var bound commitBound
+		for index := uint64(1); index <= backlog+1; index++ {
+			cuts.arriveLocked(nil, NewCutName(CutWithin)).pause(bound.timeOf(index, max(index, backlog)), nil)
+			want := CutWithin + cutMargin
+			if index > backlog { // a new cut gets its full time
+				want *= 2
+			}
+			if waited := time.Since(began); waited != want {
+				t.Fatalf("waited %v up to cut %d, want %v", waited, index, want)
+			}
+		}
+	})
+}
+
 // Each line has a name as a log holds it, and its limit. Nodes of all versions must read the same limit.
 func TestGoldenCutNames(t *testing.T) {
 	golden, err := os.ReadFile("testdata/cut-names.golden")
