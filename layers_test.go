@@ -76,7 +76,7 @@ var layers = []layer{
 	// the front: what people and clients meet
 	{"server/web", "server/api server/console server/loopback front/stats front/overview"},
 	{"server/console", "state/topic streams server/console/plot server/loopback front/stats front/overview glob resp/wire"},
-	{"server/api", "server/loopback api/millrace/v1 front/overview jsonbytes"},
+	{"server/api", "server/loopback api/millrace/v1 front/overview jsonbytes state/topic"},
 	{"server/console/plot", "front/overview front/stats"},
 	{"server/loopback", ""},
 	{"api/millrace/v1", ""},

@@ -102,6 +102,21 @@ func (a apiTopic) batches(ctx context.Context, t *testing.T) {
 	if _, err := a.streams.AppendBatch(asShop, a.batch("0123")); status.Code(err) != grpccodes.PermissionDenied {
 		t.Errorf("a batch without the permission for XQ.LAYOUT: %v", err)
 	}
+	mustDo(t, c, "ACL", "SETUSER", "shop", "+xq.layout", "-multi")
+	for _, name := range []string{a.name, "plain"} {
+		batch, before := a.batch("-100"), mustDo(t, c, "XLEN", name)
+		batch.Stream = name
+		_, err := a.streams.AppendBatch(asShop, batch)
+		if after := mustDo(t, c, "XLEN", name); status.Code(err) != grpccodes.PermissionDenied || after != before {
+			t.Errorf("a batch for %s without the permission for MULTI: %v; the length went from %d to %d", name, err, before, after)
+		}
+	}
+	for i, id := range a.add(t, "abcdefghijabcdefghij") {
+		shard := mustDo(t, c, "XQ.SHARDS", a.name, string(rune('a'+i%10)))
+		if !strings.Contains(fmt.Sprint(shard), "shard:"+id[len(id)-1:]) {
+			t.Errorf("entry %d has the ID %s, want one of %v", i, id, shard)
+		}
+	}
 }
 
 func (a apiTopic) reads(ctx context.Context, t *testing.T) {

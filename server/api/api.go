@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -134,56 +133,6 @@ func (a *API) doAll(ctx context.Context, commands ...command) ([]any, error) {
 		}
 	}
 	return replies, nil
-}
-
-// transact pipelines transactions. For each it returns the reply of EXEC, or its first error reply. It uses a dedicated connection,
-// because a user who may not run EXEC would leave a shared one inside the transaction.
-func (a *API) transact(ctx context.Context, transactions ...[]command) (results []any, err error) {
-	conn, err := a.pool.dial(ctx, clientOf(ctx))
-	if err != nil {
-		return nil, err
-	}
-	var sending sync.WaitGroup
-	defer sending.Wait()
-	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })() // interrupts the wait for the replies
-	sending.Go(func() { sendTransactions(conn, transactions) })
-	for _, commands := range transactions {
-		result, err := receiveTransaction(conn, len(commands))
-		if err != nil {
-			return nil, cmp.Or(ctx.Err(), errUncertain)
-		}
-		results = append(results, result)
-	}
-	return results, nil
-}
-
-// sendTransactions ignores errors: they close the connection, which the receiver detects.
-func sendTransactions(conn redis.Conn, transactions [][]command) {
-	for _, commands := range transactions {
-		_ = conn.Send("MULTI")
-		for _, c := range commands {
-			_ = conn.Send(c.name, c.args...)
-		}
-		_ = conn.Send("EXEC")
-	}
-	_ = conn.Flush()
-}
-
-// receiveTransaction reads the replies to MULTI, a number of commands, and EXEC. It returns an error only if the connection fails.
-func receiveTransaction(conn redis.Conn, commands int) (result any, err error) {
-	var first, failed redis.Error
-	for range commands + 2 {
-		result, err = redis.ReceiveWithTimeout(conn, 0)
-		if err != nil && !errors.As(err, &failed) {
-			return nil, err
-		}
-		first = cmp.Or(first, failed)
-	}
-	if first != "" {
-		return first, nil
-	}
-	return result, nil
 }
 
 func (a *API) start(ctx context.Context, commands ...command) (*exchange, error) {

@@ -10,6 +10,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/state/topic"
 )
 
 // AppendBatch splits a batch for a topic even if all shards are in one partition, because a transaction over several shards would keep
@@ -39,7 +40,7 @@ func (s *streams) AppendBatch(ctx context.Context, r *millracev1.AppendBatchRequ
 		return nil, err
 	}
 	if l.shards > 0 {
-		return s.appendByKey(ctx, commands, indexesByKey(r.Entries, l.key))
+		return s.appendByShard(ctx, commands, indexesByShard(r.Entries, topic.Spec{Shards: int(l.shards), Key: l.key}))
 	}
 	s.plain.add(stream, time.Now())
 	response, err := s.appendAtomically(ctx, commands)
@@ -69,8 +70,8 @@ func (s *streams) appendAtomically(ctx context.Context, commands []command) (*mi
 	return response, nil
 }
 
-// appendByKey runs one transaction for each list of indexes into commands.
-func (s *streams) appendByKey(ctx context.Context, commands []command, lists [][]int) (*millracev1.AppendBatchResponse, error) {
+// appendByShard runs one transaction for each list of indexes into commands.
+func (s *streams) appendByShard(ctx context.Context, commands []command, lists [][]int) (*millracev1.AppendBatchResponse, error) {
 	transactions := make([][]command, len(lists))
 	for i, indexes := range lists {
 		for _, at := range indexes {
@@ -100,21 +101,21 @@ func (s *streams) appendByKey(ctx context.Context, commands []command, lists [][
 	return response, failed
 }
 
-// indexesByKey lists the indexes of the entries for each value of the field key. An entry without that field has its own list.
-func indexesByKey(entries []*millracev1.NewEntry, key string) (lists [][]int) {
-	isKey := func(f *millracev1.Field) bool { return key != "" && cmp.Or(string(f.RawName), f.Name) == key }
-	listOf := map[string]int{}
+// indexesByShard lists the indexes of the entries for each shard. An entry without the topic's KEY has its own list.
+func indexesByShard(entries []*millracev1.NewEntry, spec topic.Spec) (lists [][]int) {
+	isKey := func(f *millracev1.Field) bool { return spec.Key != "" && cmp.Or(string(f.RawName), f.Name) == spec.Key }
+	listOf := map[int]int{}
 	for i, e := range entries {
 		field := slices.IndexFunc(e.Fields, isKey)
 		if field < 0 {
 			lists = append(lists, []int{i})
 			continue
 		}
-		value := string(e.Fields[field].Value)
-		at, seen := listOf[value]
+		shard := spec.ShardOfValue(e.Fields[field].Value)
+		at, seen := listOf[shard]
 		if !seen {
 			at = len(lists)
-			listOf[value] = at
+			listOf[shard] = at
 			lists = append(lists, nil)
 		}
 		lists[at] = append(lists[at], i)
