@@ -22,6 +22,8 @@ func TestConsoleMakesAWorkQueue(t *testing.T) {
 	b.fill("[name=times]", "7")
 	b.waitForText("Max deliveries 7")
 	b.waitForText("ACKWAIT 30000 DEADLETTER 7")
+	b.press("Preview command")
+	b.in("#policy:target", `e.id`) // the page has scrolled to the form
 	b.checkLayout("policy")
 	b.press("Apply")
 	b.waitForText("Applied: XQ.SET")

@@ -47,7 +47,7 @@ func TestConsoleGetsALateGroupGoing(t *testing.T) {
 	b.shoot("group-late")
 	b.fill("form[action*='/group/give'] [name=name]", "bob")
 	b.press("Reassign 20 entries")
-	b.waitForText("Reassigned 20 entries to bob. The consumer receives them when it reads its pending entries")
+	b.waitForText("Reassigned 20 entries to bob. The consumer receives reassigned entries when it reads its pending entries")
 	if held := mustDo(t, c, "XPENDING", "payments", "ledger", "-", "+", "100", "bob").([]any); len(held) != 20 {
 		t.Errorf("bob holds %d entries", len(held))
 	}

@@ -63,6 +63,7 @@ func TestConsoleClientsKeysAndChannels(t *testing.T) {
 	b.fill("[name=channel]", "news")
 	b.fill("[name=message]", "x\r")
 	b.waitForText("Published to 1 subscriber of news.")
+	b.waitForText("hello") // publishing keeps the subscription and its messages
 	if n := ask[int](b, `document.querySelectorAll("main script, main img").length`); n != 0 {
 		t.Errorf("a name has made %d elements", n)
 	}

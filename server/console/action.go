@@ -1,8 +1,6 @@
 package console
 
 import (
-	"github.com/millrace-io/millrace/server/loopback"
-
 	"encoding/base64"
 	"errors"
 	"net"
@@ -13,6 +11,8 @@ import (
 	"time"
 
 	"github.com/gomodule/redigo/redis"
+
+	"github.com/millrace-io/millrace/server/loopback"
 )
 
 // action handles a form submission. It returns a sentence for the user that describes what it did, using the verb on the form's

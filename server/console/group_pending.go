@@ -32,8 +32,8 @@ func (r *request) claim(consumer overview.Text) pendingOp {
 
 // Hints on how a consumer receives entries that were assigned to it or released.
 const (
-	whenGiven    = " The consumer receives them when it reads its pending entries (XREADGROUP with ID 0), which most workers do at startup."
-	whenReleased = " The next consumer that reads with CLAIM or calls XAUTOCLAIM receives them; in a work queue, the next consumer that reads."
+	whenGiven    = " The consumer receives reassigned entries when it reads its pending entries (XREADGROUP with ID 0), which most workers do at startup."
+	whenReleased = " The next consumer that reads with CLAIM or calls XAUTOCLAIM receives released entries; in a work queue, the next consumer that reads."
 )
 
 // reassignSilent assigns to another consumer all entries that are pending for consumers that have stopped reading.

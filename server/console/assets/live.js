@@ -70,7 +70,8 @@ main?.addEventListener("input", (event) => {
   if (!form) return;
   clearTimeout(typing);
   typing = setTimeout(() => {
-    history.replaceState(null, "", form.getAttribute("action") + "?" + new URLSearchParams(new FormData(form)));
+    const path = form.getAttribute("action").split("#")[0];
+    history.replaceState(null, "", path + "?" + new URLSearchParams(new FormData(form)));
     follow();
   }, 200);
 });
