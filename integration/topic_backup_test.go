@@ -113,7 +113,7 @@ func TestToolsTreatATopicAsOneKey(t *testing.T) {
 	t.Run("restore", func(t *testing.T) {
 		mentions(t, prints(t, "", "check", in("backup")), "keys        2\n", "2, with 61 entries", "pending     2\n")
 		for _, n := range []string{"3", "2"} {
-			prints(t, "2, with 61 entries", "restore", in("backup"), "--dir", in(n), "--partitions", n)
+			prints(t, "(partitions: "+n+")", "restore", in("backup"), "--dir", in(n), "--partitions", n)
 			restored := serve(t, in(n))
 			if n := isCopy(t, restored.Addr); n != 0 {
 				t.Errorf("%d entries were delivered again", n)
@@ -122,7 +122,7 @@ func TestToolsTreatATopicAsOneKey(t *testing.T) {
 		}
 	})
 	t.Run("recover", func(t *testing.T) {
-		prints(t, "61 entries", "restore", in("backup"), "--dir", in("old"))
+		prints(t, "2, with 61 entries", "restore", in("backup"), "--dir", in("old"))
 		serve(t, in("old")).stop()
 		prints(t, ": 2 keys", "recover", "--dir", in("old"), "--to", in("recovered"))
 		isCopy(t, serve(t, in("recovered")).Addr)

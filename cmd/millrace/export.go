@@ -41,7 +41,7 @@ func newExport() *cobra.Command {
 	what := newFlagGroup("Export")
 	what.Flags.StringVar(&e.to, "to", "", "output `file`: a local path, s3://bucket/prefix/file, or - for standard output")
 	what.Flags.StringVar(&e.from, "from", "", "backup `file` to read the keys from: a local path, s3://bucket/prefix/file, or - for standard input")
-	what.Flags.StringVar(&e.match, "match", "*", "export only keys that match this glob `pattern`, as in KEYS")
+	what.Flags.StringVar(&e.match, "match", "*", "export only keys that match this glob `pattern`, as in KEYS; if repeated, the last one applies")
 	what.Flags.StringVar(&e.reader, "for", "7.0", "oldest Redis `version` that must be able to load the file (5 or later), or valkey, or jsonl")
 	addFlags(e.cmd, append([]config.FlagGroup{what, e.point.flags(), e.node.flags()}, archiveFlags("addr")...))
 	e.cmd.RunE = func(*cobra.Command, []string) error { return e.run() }

@@ -59,7 +59,7 @@ func newImport() *cobra.Command {
 	what := newFlagGroup("Import")
 	what.Flags.StringVar(&i.from, "from", "", "backup or dump.rdb `file` (a local path, s3://bucket/prefix/file, or - for standard input), Redis "+
 		"data directory, or running Redis server (redis://user:password@host:6379)")
-	what.Flags.StringVar(&i.match, "match", "*", "import only keys that match this glob `pattern`, as in KEYS")
+	what.Flags.StringVar(&i.match, "match", "*", "import only keys that match this glob `pattern`, as in KEYS; if repeated, the last one applies")
 	what.Flags.BoolVar(&i.replace, "replace", false, "overwrite existing keys")
 	what.Flags.BoolVar(&i.dryRun, "dry-run", false, "check the Redis data without writing anything, and fail if the import would fail; with "+
 		"--addr, also check the node")

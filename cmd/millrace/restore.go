@@ -56,8 +56,12 @@ func newRestore() *cobra.Command {
 		if err != nil {
 			return fmt.Errorf("restore %s: %w", args[0], err)
 		}
+		target := c.Dir
+		if options.Partitions > 0 {
+			target += fmt.Sprintf(" (partitions: %d)", options.Partitions)
+		}
 		_, err = fmt.Fprintf(cmd.OutOrStdout(), "%sEntries that consumer groups acknowledged after that time will be redelivered.\nRestored to %s. "+
-			"Start the node with: millrace serve --dir %s\n", content, c.Dir, c.Dir)
+			"Start the node with: millrace serve --dir %s\n", content, target, c.Dir)
 		return err
 	}
 	return cmd

@@ -34,7 +34,7 @@ func FromRedisConf(path string) (string, error) {
 		}
 		line, err := yaml.Marshal(map[string]*yaml.Node{settings[i].Name: value})
 		if err != nil {
-			return "", err
+			return "", fmt.Errorf("%s: %s cannot be written as YAML; use the file unchanged with millrace redis-server: %w", origin, settings[i].Name, err)
 		}
 		b.Write(line)
 	}

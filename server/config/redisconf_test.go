@@ -75,6 +75,9 @@ func TestRedisConfAsYAML(t *testing.T) {
 	if _, err := config.FromRedisConf(writeFile(t, "addr: 127.0.0.1:1\n")); err == nil || !strings.Contains(err.Error(), "not a redis.conf") {
 		t.Errorf("a YAML file: %v", err)
 	}
+	if _, err := config.FromRedisConf(writeFile(t, `requirepass "\xff"`)); err == nil || !strings.Contains(err.Error(), "requirepass cannot be") {
+		t.Errorf("a binary password: %v", err)
+	}
 }
 
 // Editors save files with various encodings and line endings.
