@@ -19,24 +19,31 @@ func ask(t *testing.T, transcript, addr string) {
 		t.Fatal(err)
 	}
 	defer target.Close()
-	commandstest.Play(t, transcript, keepData{target})
+	commandstest.Play(t, transcript, keepData{target, transcript})
 }
 
 // keepData is a target that keeps its data between the sections of a transcript.
-type keepData struct{ *commandstest.TCP }
+type keepData struct {
+	*commandstest.TCP
+	path string // in testdata; it contains the version that wrote the transcript
+}
 
 func (d keepData) Reset(p wire.Proto) (commandstest.Conn, error) { return d.Dial(p) }
 
 // Dial implements commandstest.Target.
 func (d keepData) Dial(p wire.Proto) (commandstest.Conn, error) {
 	c, err := d.TCP.Dial(p)
-	return withoutRules{c}, err
+	if beforeRules.MatchString(d.path) {
+		c = withoutRules{c}
+	}
+	return c, err
 }
 
 // withoutRules removes the fields that 0.4.0 has appended to each group in XQ.INFO, as a program for an older release ignores them.
 type withoutRules struct{ commandstest.Conn }
 
 var (
+	beforeRules  = regexp.MustCompile(`\b0\.[123]\.0\b`)
 	ruleFields   = regexp.MustCompile(`(?s)\$7\r\nskipped\r\n.*?\$5\r\nepoch\r\n:\d+\r\n`)
 	groupHeaders = strings.NewReplacer("*44\r\n", "*30\r\n", "%22\r\n", "%15\r\n")
 )
@@ -87,6 +94,6 @@ func resume(t *testing.T, release, addr string) {
 	}
 	defer target.Close()
 	for db := 1; db <= 2; db++ {
-		commandstest.Play(t, filepath.Join(release, "next.txt"), once{keepData{target}, t, db})
+		commandstest.Play(t, filepath.Join(release, "next.txt"), once{keepData{target, release}, t, db})
 	}
 }

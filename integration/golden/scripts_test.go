@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	programs    = flag.String("programs", "", "a directory with the binaries millrace-0.2.0 and millrace-0.3.0")
+	programs    = flag.String("programs", "", "a directory with the binary of each release, such as millrace-0.3.0")
 	keepScripts = flag.Bool("keep-scripts", false, "add the logs of scripts that testdata/scripts lacks")
 )
 
@@ -26,7 +26,7 @@ type scriptLog struct {
 	level           uint32
 }
 
-var scriptLogs = []scriptLog{{"0.2.0", "0.2.0", 2}, {"0.2.0", "0.3.0", 2}, {"0.3.0", "0.3.0", 3}}
+var scriptLogs = []scriptLog{{"0.2.0", "0.2.0", 2}, {"0.2.0", "0.3.0", 2}, {"0.3.0", "0.3.0", 3}, {"0.4.0", "0.4.0", 4}}
 
 func (l scriptLog) name() string { return fmt.Sprintf("%s-level-%d", l.writer, l.level) }
 
