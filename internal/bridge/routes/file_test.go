@@ -24,7 +24,6 @@ func TestMistakesInFiles(t *testing.T) {
 		{"SECRET}@", "SECRT}@", "x:1: connection shop: environment variable SECRT is not set"},
 		{":6379", ":port", "x:1: connection shop: expected a host and port after redis://, such as 127.0.0.1:6379; in a password, write %40 for @ and %2F for /"},
 		{":6379", ":6379?rember=1h", "x:1: connection shop: redis: unexpected option: rember"},
-		{":6379", ":6379?remember=721h", "x:1: connection shop: remember must be a duration from 1s to 720h"},
 		{":9092", ":9092?tls=yes", "x:1: connection events: kafka:// has no option tls"},
 		{"  if:", "  iff:", "x:5: a route: unknown key iff: did you mean if?"},
 		{"{connection: shop, topics: [orders]}", "shop", "x:4: route large-orders: from must be a mapping with the keys connection, topics"},

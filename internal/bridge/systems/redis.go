@@ -13,16 +13,13 @@ import (
 	"github.com/millrace-io/millrace/messaging/millrace"
 )
 
-// maxRemember is the longest deduplication window that a Millrace server accepts.
-const maxRemember = 30 * 24 * time.Hour
-
 // readRedis parses a Redis or Millrace address. An addr option selects cluster mode.
 func readRedis(a *address) (opener, error) {
 	var remember time.Duration
 	if text := a.option("remember"); text != "" {
 		var err error
-		if remember, err = time.ParseDuration(text); err != nil || remember > maxRemember || remember > 0 && remember < time.Second {
-			return nil, errors.New("remember must be a duration from 1s to 720h")
+		if remember, err = time.ParseDuration(text); err != nil {
+			return nil, errors.New("remember must be a duration such as 1h")
 		}
 	}
 	u := *a.URL
