@@ -72,13 +72,16 @@ func (m *machine) launch(t *testing.T, i int) *running {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	n := &running{cancel: cancel, ready: make(chan struct{}), done: make(chan error, 1)}
-	go func() { n.done <- n.run(ctx, m.outside(), c) }()
+	logger := slog.New(slog.NewTextHandler(t.Output(), nil)).With("on", i)
+	var process sync.WaitGroup
+	process.Go(func() { n.done <- n.run(ctx, m.outside(), c, logger) })
+	t.Cleanup(process.Wait) // the node must not log after the test
 	t.Cleanup(cancel)
 	return n
 }
 
-func (r *running) run(ctx context.Context, o server.Outside, c *config.Config) (err error) {
-	if r.Node, err = server.OpenOn(ctx, o, c, slog.New(slog.DiscardHandler)); err != nil {
+func (r *running) run(ctx context.Context, o server.Outside, c *config.Config, logger *slog.Logger) (err error) {
+	if r.Node, err = server.OpenOn(ctx, o, c, logger); err != nil {
 		return err
 	}
 	err = r.Run(ctx, func(addr string) {
