@@ -69,6 +69,7 @@ func (m *machine) launch(t *testing.T, i int) *running {
 	c.HTTPAddr = ""
 	if m.kind.clustered() {
 		c.ClusterAddr, c.ClusterSecret = m.kind.members[i], secret
+		c.ElectionTimeout = 3 * time.Second // parallel tests replay logs in this process, and delay heartbeats beyond the default
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	n := &running{cancel: cancel, ready: make(chan struct{}), done: make(chan error, 1)}
