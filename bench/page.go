@@ -79,7 +79,7 @@ func (b *bench) writePage(dir string, results []*result) error {
 
 // machine describes the hardware and the versions of the baseline servers.
 func (b *bench) machine() string {
-	text := fmt.Sprintf("Measured on %d cores (%s)", runtime.NumCPU(), cpuModel())
+	text := fmt.Sprintf("The benchmarks ran on %d CPU cores (%s)", runtime.NumCPU(), cpuModel())
 	var peers []string
 	if b.redis != "" {
 		peers = append(peers, "Redis "+version(b.redis))
@@ -91,7 +91,7 @@ func (b *bench) machine() string {
 		peers = append(peers, "NATS JetStream "+version(b.nats))
 	}
 	if len(peers) > 0 {
-		text += ", against " + strings.Join(peers, ", ")
+		text += ". Baseline servers: " + strings.Join(peers, ", ")
 	}
 	return text + "."
 }
@@ -109,7 +109,7 @@ func cpuModel() string {
 	}
 	for line := range strings.Lines(string(info)) {
 		if name, value, ok := strings.Cut(line, ":"); ok && strings.TrimSpace(name) == "model name" {
-			return strings.TrimSpace(value)
+			return strings.NewReplacer("(R)", "", "(TM)", "", " Processor", "", " @", ",").Replace(strings.TrimSpace(value))
 		}
 	}
 	return runtime.GOARCH
