@@ -113,7 +113,10 @@ func TestToolsTreatATopicAsOneKey(t *testing.T) {
 	t.Run("restore", func(t *testing.T) {
 		mentions(t, prints(t, "", "check", in("backup")), "keys        2\n", "2, with 61 entries", "pending     2\n")
 		for _, n := range []string{"3", "2"} {
-			prints(t, "(partitions: "+n+")", "restore", in("backup"), "--dir", in(n), "--partitions", n)
+			out := prints(t, "2, with 61 entries", "restore", in("backup"), "--dir", in(n), "--partitions", n)
+			if !strings.Contains(out, "(partitions: "+n+")") {
+				t.Errorf("the output does not confirm %s partitions:\n%s", n, out)
+			}
 			restored := serve(t, in(n))
 			if n := isCopy(t, restored.Addr); n != 0 {
 				t.Errorf("%d entries were delivered again", n)
