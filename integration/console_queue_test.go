@@ -93,6 +93,8 @@ func TestConsoleShowsDeadLetters(t *testing.T) {
 	giveUp("mails", "48214", "no such address")
 	giveUp("mails", "48215", "no such address")
 	b.waitForText("Redrive 2")
+	b.fill("main [name=text]", "customer=none") // typing searches, although the form's action has a fragment
+	b.waitForText("No matching dead letters.")
 	b.open("/letters?text=customer%3D48213")
 	b.click("main td.whole a")
 	b.waitForText("Original entry")
