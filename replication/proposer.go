@@ -58,6 +58,7 @@ type proposer struct {
 	// reqs are the requests taken from the queue. Those from index first on are not in a batch yet.
 	reqs     []*Request
 	first    int
+	skipped  bool       // the last refill left the queue untouched, because reqs was not consumed yet
 	woken    []*Request // retries of blocked requests
 	internal []*Request
 	wakes    []blocking.Wake
@@ -77,10 +78,15 @@ func (p *proposer) wake() {
 // propose is the proposer's goroutine.
 func (p *proposer) propose(ctx context.Context) error {
 	for {
+		var freed syncx.Signal
+		if p.hasWork() { // it may wait for a batch that could not be resent, but is applied anyway
+			freed = p.freed
+		}
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-p.queue.bell.rung:
+		case <-freed:
 		}
 		for more := true; more; {
 			for p.full() && !p.stuck.Load() {

@@ -16,7 +16,8 @@ func (p *proposer) nextSize() int64 {
 
 // refill dequeues all submitted requests, once the previous ones are consumed.
 func (p *proposer) refill() {
-	if p.first < len(p.reqs) {
+	p.skipped = p.first < len(p.reqs)
+	if p.skipped {
 		return
 	}
 	clear(p.reqs)
@@ -25,6 +26,15 @@ func (p *proposer) refill() {
 	p.first = 0
 	p.woken = append(p.woken, p.waits.allowed(woken)...)
 	p.internal = append(p.internal, internal...)
+}
+
+// consumed must be called with the size of the requests that were removed from reqs. After the last one, it repeats the wakeup of any
+// requests that refill had to leave in the queue.
+func (p *proposer) consumed(bytes int64) {
+	p.queue.done(bytes)
+	if p.skipped && p.first == len(p.reqs) {
+		p.queue.poke()
+	}
 }
 
 // nextBatch builds a batch from the next requests, in this order: internal requests, retries of blocked requests, requests that wait
@@ -55,7 +65,7 @@ func (p *proposer) nextBatch() *batch {
 		}
 	}
 	b.bytes = taken
-	p.queue.done(taken)
+	p.consumed(taken)
 	if p.first < len(p.reqs) {
 		p.queue.poke()
 	}

@@ -11,7 +11,7 @@ func (p *proposer) answerHead() {
 	bytes := int64(0)
 	for p.answerRun(&bytes) {
 	}
-	p.queue.done(bytes)
+	p.consumed(bytes)
 	p.flush()
 }
 
@@ -87,7 +87,7 @@ func (p *proposer) askHead() {
 	p.readIndexer.addReads(reqs)
 	clear(p.reqs[p.first:])
 	p.first = len(p.reqs)
-	p.queue.done(bytes)
+	p.consumed(bytes)
 }
 
 // needNoEntry reports whether all of reqs are reads or, as far as this replica knows, no-ops. The readIndexer checks again once this

@@ -51,11 +51,8 @@ func (p *proposer) refuseChanges(err error) {
 		}
 		return refused
 	})
-	p.queue.done(bytes)
+	p.consumed(bytes)
 	p.flush()
-	if bytes > 0 {
-		p.queue.poke() // more requests may have arrived while these were at the head
-	}
 }
 
 // answerRest answers the requests that remain in a standby partition after refuseChanges has rejected the writes. Reads run on the
@@ -80,9 +77,8 @@ func (p *proposer) answerRest() {
 		r.To.Fill(NotRun, wire.AppendError(nil, cmp.Or(p.readOnly(), errFollows).Error()))
 	}
 	p.internal = nil
-	p.queue.done(bytes)
+	p.consumed(bytes)
 	p.flush()
-	p.queue.poke()
 }
 
 // RefuseWaiters fails the blocked requests that would write, if the partition is read-only.

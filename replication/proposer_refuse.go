@@ -56,7 +56,7 @@ func (p *proposer) refuseQueue(text []byte, read func(*Request) bool) {
 		bytes += size
 		p.reqs[p.first] = nil
 	}
-	p.queue.done(bytes)
+	p.consumed(bytes)
 	for _, r := range p.woken {
 		p.waits.refuse(r, NotRun, text)
 	}
@@ -89,7 +89,7 @@ func (p *proposer) refuseTooLarge() {
 		p.reqs[p.first] = nil
 	}
 	if bytes > 0 {
-		p.queue.done(bytes)
+		p.consumed(bytes)
 		p.flush()
 		p.queue.poke()
 	}
