@@ -6,6 +6,7 @@ import (
 	"net"
 	"strconv"
 	"sync"
+	"syscall"
 )
 
 // The ports are below the ephemeral range, which the system uses for outgoing connections and for listeners on port 0. They are
@@ -37,13 +38,29 @@ func Addr() (string, error) {
 				return "", err
 			}
 		}
-		addr := local(block.next)
+		port := block.next
 		block.next++
-		if l, err := net.Listen("tcp", addr); err == nil {
-			return addr, l.Close()
+		if isFree(port) {
+			return local(port), nil
 		}
 	}
 	return "", errors.New("no free port")
+}
+
+// isFree reports whether a server can listen on port. It binds without listening: a copy of the socket can outlive Close, as in a
+// forked child, and on Linux only a copy that listens keeps the server from binding.
+func isFree(port int) bool {
+	syscall.ForkLock.RLock() // the socket is not close-on-exec
+	defer syscall.ForkLock.RUnlock()
+	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
+	if err != nil {
+		return false
+	}
+	defer syscall.Close(fd)
+	if err := syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1); err != nil {
+		return false
+	}
+	return syscall.Bind(fd, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}, Port: port}) == nil
 }
 
 // reserveBlock reserves a block that no process holds.
