@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -148,26 +147,12 @@ type clientRun struct {
 	got     result
 }
 
-// open starts the server on a port that it keeps across restarts. The port is below the kernel's ephemeral range, so no other process
-// gets it while the server is down, and a client that keeps dialling it cannot connect to itself.
+// open starts the server on a port that it keeps across restarts.
 func (r *clientRun) open() {
 	r.t.Helper()
-	r.p = serve(r.t, r.dir, append([]string{"--addr", unsharedAddr(r.t)}, r.args...)...)
-	r.args = append([]string{"--addr", r.p.Addr}, r.args...)
+	r.args = append([]string{"--addr", reservedAddr(r.t)}, r.args...)
+	r.p = serve(r.t, r.dir, r.args...)
 	r.c = r.p.client()
-}
-
-func unsharedAddr(t *testing.T) string {
-	t.Helper()
-	for port := 20000 + int(time.Now().UnixNano()/1000%10000); port < 32000; port++ {
-		ln, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
-		if err == nil {
-			defer ln.Close()
-			return ln.Addr().String()
-		}
-	}
-	t.Fatal("no free port below the ephemeral ones")
-	return ""
 }
 
 // kill sends SIGKILL to the server or, in a cluster, to the leader for key.

@@ -15,7 +15,7 @@ func TestGoRedisClientSideCache(t *testing.T) {
 		t.Run(listener, func(t *testing.T) {
 			markListener(t, listener)
 			dir := t.TempDir()
-			p := serve(t, dir, "--listener", listener, "--addr", unsharedAddr(t))
+			p := serve(t, dir, "--listener", listener, "--addr", reservedAddr(t))
 			c := redis.NewClient(&redis.Options{Addr: p.Addr, ClientSideCacheConfig: &redis.ClientSideCacheConfig{}})
 			defer c.Close()
 			cached(t, p, c, "before the kill")

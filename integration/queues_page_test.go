@@ -67,11 +67,11 @@ func TestWorkerOfThePageRuns(t *testing.T) {
 func onStreamAndTopic(t *testing.T, test func(t *testing.T, p *process, data string)) {
 	t.Run("stream", func(t *testing.T) {
 		data := t.TempDir()
-		test(t, serve(t, data, "--addr", unsharedAddr(t)), data)
+		test(t, serve(t, data, "--addr", reservedAddr(t)), data)
 	})
 	t.Run("topic", func(t *testing.T) {
 		data := t.TempDir()
-		p := serve(t, data, "--addr", unsharedAddr(t), "--partitions", "4")
+		p := serve(t, data, "--addr", reservedAddr(t), "--partitions", "4")
 		mustDo(t, p.client(), "XQ.TOPIC", "jobs", "KEY", "to")
 		test(t, p, data)
 	})

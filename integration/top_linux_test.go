@@ -15,7 +15,7 @@ import (
 func TestTopInATerminal(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	p := serve(t, dir)
+	p := serve(t, dir, "--addr", reservedAddr(t))
 	mustDo(t, p.client(), "XADD", "\x1b[2Jjobs", "*", "do", "mail")
 
 	cmd := exec.CommandContext(t.Context(), node.Program(t), "top", "--addr", p.Addr)

@@ -114,9 +114,7 @@ func TestToolsTreatATopicAsOneKey(t *testing.T) {
 		mentions(t, prints(t, "", "check", in("backup")), "keys        2\n", "2, with 61 entries", "pending     2\n")
 		for _, n := range []string{"3", "2"} {
 			out := prints(t, "2, with 61 entries", "restore", in("backup"), "--dir", in(n), "--partitions", n)
-			if !strings.Contains(out, "(partitions: "+n+")") {
-				t.Errorf("the output does not confirm %s partitions:\n%s", n, out)
-			}
+			mentions(t, out, "(partitions: "+n+")")
 			restored := serve(t, in(n))
 			if n := isCopy(t, restored.Addr); n != 0 {
 				t.Errorf("%d entries were delivered again", n)

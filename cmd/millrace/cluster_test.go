@@ -190,7 +190,8 @@ func narrow(table string) string {
 }
 
 func TestClusterCommandOnAnotherServer(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	addr := reservedAddr(t)
+	listener, err := net.Listen("tcp", addr)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -205,17 +206,17 @@ func TestClusterCommandOnAnotherServer(t *testing.T) {
 		}, func(redcon.Conn) bool { return true }, nil)
 	}()
 	var stdout, stderr bytes.Buffer
-	code := run([]string{"cluster", "status", "--addr", listener.Addr().String()}, commandSet{}, &stdout, &stderr)
+	code := run([]string{"cluster", "status", "--addr", addr}, commandSet{}, &stdout, &stderr)
 	if code != 1 || !strings.Contains(stderr.String(), "the server is not a Millrace node with cluster support") {
 		t.Errorf("exit code %d: %s", code, &stderr)
 	}
-	if code := run([]string{"top", "--once", "--addr", listener.Addr().String()}, commandSet{}, &stdout, &stderr); code != 1 || !strings.Contains(stderr.String(), "the node runs an older version") {
+	if code := run([]string{"top", "--once", "--addr", addr}, commandSet{}, &stdout, &stderr); code != 1 || !strings.Contains(stderr.String(), "the node runs an older version") {
 		t.Errorf("top: exit code %d: %s", code, &stderr)
 	}
 	listener.Close()
 	<-served
 	stderr.Reset()
-	if code := run([]string{"cluster", "status", "--addr", listener.Addr().String()}, commandSet{}, &stdout, &stderr); code != 1 || !strings.Contains(stderr.String(), "connection refused") {
+	if code := run([]string{"cluster", "status", "--addr", addr}, commandSet{}, &stdout, &stderr); code != 1 || !strings.Contains(stderr.String(), "connection refused") {
 		t.Errorf("exit code %d: %s", code, &stderr)
 	}
 }

@@ -11,24 +11,27 @@ import (
 
 	"github.com/tidwall/redcon"
 
+	"github.com/millrace-io/millrace/internal/ports"
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/config"
 )
 
+// reservedAddr returns an address that no other test uses, even while nothing listens on it.
+func reservedAddr(t *testing.T) string {
+	t.Helper()
+	addr, err := ports.Addr()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return addr
+}
+
 // health checks a running node, with and without HTTP, and detects when no node is running.
 func TestHealth(t *testing.T) {
-	for name, row := range map[string]struct{ http, want string }{"with HTTP": {"127.0.0.1:0", "ready\n"}, "without": {"", "the node is responding\n"}} {
+	for name, row := range map[string]struct{ http, want string }{"with HTTP": {reservedAddr(t), "ready\n"}, "without": {"", "the node is responding\n"}} {
 		t.Run(name, func(t *testing.T) {
 			c := config.Default()
-			c.Dir, c.Addr, c.HTTPAddr = t.TempDir(), "127.0.0.1:0", row.http
-			if row.http != "" {
-				l, err := net.Listen("tcp", row.http)
-				if err != nil {
-					t.Fatal(err)
-				}
-				c.HTTPAddr = l.Addr().String()
-				_ = l.Close()
-			}
+			c.Dir, c.Addr, c.HTTPAddr = t.TempDir(), reservedAddr(t), row.http
 			ctx, stop := context.WithCancel(t.Context())
 			ready, ended := make(chan string, 1), make(chan error, 1)
 			go func() {
@@ -77,7 +80,8 @@ func TestHealthWithoutHTTP(t *testing.T) {
 		{name: "a missing password", ping: "NOAUTH no", want: "NOAUTH no\n", code: 1},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			listener, err := net.Listen("tcp", "127.0.0.1:0")
+			addr := reservedAddr(t)
+			listener, err := net.Listen("tcp", addr)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -97,7 +101,7 @@ func TestHealthWithoutHTTP(t *testing.T) {
 				}, func(redcon.Conn) bool { return true }, nil)
 			}()
 			var out bytes.Buffer
-			args := strings.Fields("health --http-addr= --addr " + listener.Addr().String() + " " + row.flag)
+			args := strings.Fields("health --http-addr= --addr " + addr + " " + row.flag)
 			if code := run(args, commandSet{}, &out, &out); code != row.code || !strings.HasSuffix(out.String(), row.want) {
 				t.Errorf("exit code %d, want %d: %s", code, row.code, &out)
 			}

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/ports"
 	"github.com/millrace-io/millrace/internal/waittest"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millracetest"
@@ -223,23 +224,18 @@ func (w pageWriter) Write(line []byte) (int, error) {
 
 func TestPortsAreThoseOfTheFlags(t *testing.T) {
 	t.Parallel()
-	var ports []string
-	var listeners []net.Listener
+	var free []string
 	for range 2 {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+		addr, err := ports.Addr()
 		if err != nil {
 			t.Fatal(err)
 		}
-		listeners = append(listeners, l)
-		ports = append(ports, fmt.Sprint(l.Addr().(*net.TCPAddr).Port))
+		free = append(free, strings.TrimPrefix(addr, "127.0.0.1:"))
 	}
-	for _, l := range listeners {
-		_ = l.Close() // frees the port for the shop
-	}
-	b, args := browser{T: t}, []string{"--dir", t.TempDir(), "--port", ports[0], "--redis-port", ports[1]}
+	b, args := browser{T: t}, []string{"--dir", t.TempDir(), "--port", free[0], "--redis-port", free[1]}
 	b.open(func(ctx context.Context, ready func(string)) error { return start(ctx, args, pageWriter(ready)) })
-	conn, err := net.Dial("tcp", "127.0.0.1:"+ports[1])
-	if err != nil || b.page != "http://127.0.0.1:"+ports[0] {
+	conn, err := net.Dial("tcp", "127.0.0.1:"+free[1])
+	if err != nil || b.page != "http://127.0.0.1:"+free[0] {
 		t.Fatalf("the page is at %s, %v", b.page, err)
 	}
 	_ = conn.Close() // nothing was sent
