@@ -9,10 +9,10 @@ import (
 	"github.com/millrace-io/millrace/internal/syncx"
 )
 
-var (
-	errNoPartition = errors.New("no such partition")
-	errNoNode      = errors.New("no such node in the cluster, or it is leaving")
-)
+// ErrNoPartition means that a partition does not exist, or was merged into another.
+var ErrNoPartition = errors.New("no such partition")
+
+var errNoNode = errors.New("no such node in the cluster, or it is leaving")
 
 // leaderSetting returns the name of the cluster setting that holds the operator's choice of leader for a partition. If it is unset, or
 // that node is not a voter, leader balancing chooses the leader.
@@ -24,19 +24,15 @@ func (c *Cluster) Transfer(ctx context.Context, partition uint32, to uint64) err
 	state := c.Meta.State()
 	p, there := state.Partition(partition)
 	if !there {
-		return errNoPartition
+		return ErrNoPartition
 	}
 	if to == 0 {
 		if err := c.Meta.Unset(ctx, leaderSetting(partition)); err != nil {
 			return err
 		}
-		var list []member
-		if g := c.Groups.group(partition + 1); g != nil {
-			list, _ = members(g) // fails only while this node is stopping
-		}
-		to = spreadLeader(state, partition, list, wanted(state))
-		if l := c.Links.get(to); c.leaderOf(ctx, &p) != to && (!l.up || l.stopping) || to == 0 { // do not wait for a node that is down; it becomes leader once it is up
-			return fmt.Errorf("node %s is down: it becomes the leader of partition %d when it is back up", meta.FormatID(to), partition)
+		next := c.balancedLeader(state, partition)
+		if l := c.Links.get(next); c.leaderOf(ctx, &p) != next && (!l.up || l.stopping) || next == 0 { // do not wait for a node that is down; it becomes leader once it is up
+			return fmt.Errorf("node %s is down: it becomes the leader of partition %d when it is back up", meta.FormatID(next), partition)
 		}
 	} else {
 		if n, ok := state.Node(to); !ok || n.Phase == meta.Leaving {
@@ -46,10 +42,38 @@ func (c *Cluster) Transfer(ctx context.Context, partition uint32, to uint64) err
 			return err
 		}
 	}
-	if err := syncx.Until(ctx, busyPace/10, func() bool { return c.leaderOf(ctx, &p) == to }); err != nil {
-		return fmt.Errorf("node %s is the preferred leader of partition %d, but has not become the leader yet: %w", meta.FormatID(to), partition, err)
+	return c.waitForLeader(ctx, partition, to)
+}
+
+// waitForLeader blocks until the pinned node leads a partition or, if pinned is 0, the node that leader balancing chooses. It reads the
+// layout for each check, because a split, merge or move can change that choice, or remove the partition.
+func (c *Cluster) waitForLeader(ctx context.Context, partition uint32, pinned uint64) error {
+	for {
+		state := c.Meta.State()
+		p, there := state.Partition(partition)
+		if !there {
+			return ErrNoPartition
+		}
+		to := pinned
+		if to == 0 {
+			to = c.balancedLeader(state, partition)
+		}
+		if to != 0 && c.leaderOf(ctx, &p) == to {
+			return nil
+		}
+		if !syncx.Sleep(ctx, busyPace/10) {
+			return fmt.Errorf("node %s is the preferred leader of partition %d, but has not become the leader yet: %w", meta.FormatID(to), partition, ctx.Err())
+		}
 	}
-	return nil
+}
+
+// balancedLeader returns the node that leader balancing chooses for a partition, or 0 if there is none.
+func (c *Cluster) balancedLeader(state *meta.State, partition uint32) uint64 {
+	var list []member
+	if g := c.Groups.group(partition + 1); g != nil {
+		list, _ = members(g) // fails only while this node is stopping
+	}
+	return spreadLeader(state, partition, list, wanted(state))
 }
 
 // leaderOf returns the node that leads a partition, 0 if that is not known. Without a replica it asks the other nodes.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/cluster"
 	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/partitions"
@@ -110,9 +111,14 @@ func (ad *Admin) Transfer(partition int, to commands.NodeID, done func(error)) {
 			}
 		}
 		for _, p := range ad.m.Observer.Topology().Partitions {
-			if partition == commands.AllPartitions || partition == p.Number {
-				err = errors.Join(err, ad.m.Cluster.Transfer(ctx, uint32(p.Number), uint64(to)))
+			if partition != commands.AllPartitions && partition != p.Number {
+				continue
 			}
+			failed := ad.m.Cluster.Transfer(ctx, uint32(p.Number), uint64(to))
+			if partition == commands.AllPartitions && errors.Is(failed, cluster.ErrNoPartition) {
+				continue // merged in the meantime
+			}
+			err = errors.Join(err, failed)
 		}
 		return err
 	}, done)
