@@ -130,6 +130,7 @@ var layers = []layer{
 	{"front/tracking", ""},
 	{"front/inline", ""},
 	{"front/logins", ""},
+	{"redisconn", "resp/wire"},
 
 	// files
 	{"backup/archive", "backup backup/chain backup/store"},
@@ -197,7 +198,7 @@ var restrictedImports = map[string][]string{
 	"github.com/KimMachineGun/automemlimit":   {"machine"},
 	"github.com/klauspost/compress":           {"replication/mesh", "backup", "backup/archive", "backup/chain", "storage/packs"},
 	"github.com/minio/minio-go":               {"backup/store"},
-	"github.com/redis/go-redis":               {"integration", "messaging/millrace", "messaging/eventstore", "bridge/systems", "examples/shop"},
+	"github.com/redis/go-redis":               {"integration", "messaging/millrace", "messaging/eventstore", "bridge/systems", "examples/shop", "redisconn", "cmd/millrace", "redisimport", "server/console", "server/api"},
 	"github.com/gomodule/redigo":              {"cmd/millrace", "redisimport", "server/console", "server/loopback", "server/api", "server/web"},
 	"google.golang.org/grpc":                  {"server/api", "api/millrace/v1", "bench"},
 	"google.golang.org/protobuf":              {"server/api", "api/millrace/v1", "api/apitest"},
