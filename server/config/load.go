@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/spf13/pflag"
+	"github.com/spf13/viper"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/millrace-io/millrace/internal/redact"
@@ -67,9 +68,10 @@ func (c *Config) checked() (*Config, error) {
 
 // loader looks up the values of settings in their sources.
 type loader struct {
-	flags *pflag.FlagSet
-	path  string // path of the file, or ""
-	file  fileContent
+	flags  *pflag.FlagSet
+	path   string // path of the file, or ""
+	file   fileContent
+	merged *viper.Viper
 }
 
 // fileContent is a parsed YAML file or redis.conf.
@@ -79,7 +81,7 @@ type fileContent struct {
 	missing, users, withheld, differences string
 }
 
-func newLoader(flags *pflag.FlagSet) (*loader, error) {
+func newLoader(flags *pflag.FlagSet) (_ *loader, err error) {
 	if flags == nil {
 		flags = newFlagSet()
 	}
@@ -96,7 +98,8 @@ func newLoader(flags *pflag.FlagSet) (*loader, error) {
 			return nil, err
 		}
 	}
-	return l, nil
+	l.merged, err = merge(flags, l.file.values)
+	return l, err
 }
 
 func readText(path string) ([]byte, error) {
@@ -121,43 +124,35 @@ func (r *redisConf) content() fileContent {
 	return fileContent{r.values, strings.Join(r.missing, ", "), r.users.String(), strings.Join(r.withheld, " "), strings.Join(r.differences(), "\n")}
 }
 
-// set sets s in c from its highest-precedence source. If there is none, c keeps the default.
+// set sets s in c from its highest-precedence source.
 func (l *loader) set(c *Config, s *Setting) error {
 	origin, text, err := l.find(s)
-	if origin == "" {
-		return nil
-	}
 	if err != nil {
 		return &Error{Origin: origin, Reason: err.Error()}
 	}
 	if err := s.parse(c, text); err != nil {
 		return &Error{Origin: origin, Reason: s.quote(text) + err.Error()}
 	}
-	l.recordOrigin(c, s, origin, text)
+	if origin != "" {
+		l.recordOrigin(c, s, origin, text)
+	}
 	return nil
 }
 
-// find returns the name of the highest-precedence source that sets s, and its value. origin is "" if no source sets s.
+// find returns the name of the highest-precedence source that sets s, and its value. origin is "" for the default.
 func (l *loader) find(s *Setting) (origin, text string, err error) {
-	if origin, text := l.override(s); origin != "" {
-		return origin, text, nil
-	}
-	if value, ok := l.file.values[s.Name]; ok {
+	switch value := l.merged.Get(s.Name).(type) {
+	case defaultText:
+		return "", string(value), nil
+	case *yaml.Node:
 		text, err = s.textOf(value)
 		return l.path + ": " + s.Name, text, err
 	}
-	return "", "", nil
-}
-
-// override returns the name and the value of the flag or the variable that sets s, or "" if neither does.
-func (l *loader) override(s *Setting) (origin, text string) {
+	origin = s.EnvName()
 	if l.flags.Changed(s.Name) {
-		return "--" + s.Name, l.flags.Lookup(s.Name).Value.String()
+		origin = "--" + s.Name
 	}
-	if text, ok := os.LookupEnv(s.EnvName()); ok { // an empty password is a value
-		return s.EnvName(), text
-	}
-	return "", ""
+	return origin, l.merged.GetString(s.Name), nil
 }
 
 // quote quotes text for an error message. It returns "" if the text may be a secret.

@@ -85,6 +85,20 @@ func TestMergingLeavesTextAsItIs(t *testing.T) {
 	}
 }
 
+// A program that embeds the server may declare its own flags, with types.
+func TestTypedFlagsSetSettings(t *testing.T) {
+	set := pflag.NewFlagSet("", pflag.ContinueOnError)
+	set.Int("maxclients", 1, "")
+	set.Int("databases", 1, "")
+	set.Bool("protected-mode", true, "")
+	if err := set.Parse([]string{"--maxclients=7", "--protected-mode=false"}); err != nil {
+		t.Fatal(err)
+	}
+	if c, err := config.Load(set); err != nil || c.MaxClients != 7 || c.ProtectedMode || c.Databases != 16 {
+		t.Errorf("%+v, %v", c, err)
+	}
+}
+
 func TestFileIsNamedByTheEnvironment(t *testing.T) {
 	t.Setenv("MILLRACE_CONFIG", writeFile(t, "databases: 3\n"))
 	if c := load(t); c.Databases != 3 {

@@ -4,6 +4,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/millrace-io/millrace/internal/redact"
 )
 
@@ -22,7 +24,7 @@ const (
 func (l *loader) recordOrigin(c *Config, s *Setting, from, text string) {
 	var found []origin
 	inFile, ok := l.file.values[s.Name]
-	if override, _ := l.override(s); override != "" {
+	if _, fileWins := l.merged.Get(s.Name).(*yaml.Node); !fileWins {
 		found = append(found, origin{text, from})
 	}
 	if ok {
