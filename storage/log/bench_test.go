@@ -7,15 +7,29 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/tidwall/wal"
+
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // BenchmarkAppend appends entries to one group in b.TempDir, syncing each. The segments are recycled, as on a long-running node, so
-// their blocks were written before. Opening and the first lap over new segments are not timed.
+// their blocks were written before. Opening and the first lap over new segments are not timed. tidwall/wal, which
+// cannot recycle segments, appends the same entries.
 func BenchmarkAppend(b *testing.B) {
 	for _, size := range []int{100, 6 << 10, 1 << 20} {
-		b.Run("bytes="+byteCount(size), func(b *testing.B) {
+		b.Run("log=tidwall/bytes="+byteCount(size), func(b *testing.B) {
+			w, err := wal.Open(b.TempDir(), &wal.Options{SegmentSize: 8 << 20})
+			must(b, err)
+			data := payload(1, 1, size)
+			b.SetBytes(int64(size))
+			b.ReportAllocs()
+			for next := uint64(1); b.Loop(); next++ {
+				must(b, w.Write(next, data))
+			}
+			must(b, w.Close())
+		})
+		b.Run("log=millrace/bytes="+byteCount(size), func(b *testing.B) {
 			l := mustOpen(b, vfs.OS(), b.TempDir(), log.Options{SegmentBytes: 8 << 20})
 			g := l.Group(1)
 			data := payload(1, 1, size)
