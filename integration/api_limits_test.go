@@ -128,3 +128,39 @@ func TestAPILogin(t *testing.T) {
 		}
 	}
 }
+
+// The default user may do everything here, so a connection that omitted AUTH would go unnoticed.
+func TestEveryConnectionOfAUserWithoutPasswordLogsIn(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	c := p.client()
+	const ann = "Basic YW5uOg=="
+	ctx := metadata.AppendToOutgoingContext(t.Context(), "authorization", ann)
+	conn := grpcTo(t, p.console())
+	streams, entry := api.NewStreamsClient(conn), &api.NewEntry{Fields: fields("f", "v")}
+	codeOf := func(_ any, err error) grpccodes.Code { return status.Code(err) }
+	for _, keys := range []string{"~a", "~b"} { // each change of a user replaces the connections
+		mustDo(t, c, "ACL", "SETUSER", "ann", "on", "nopass", "+@all", "resetchannels", keys)
+		for call, code := range map[string]grpccodes.Code{
+			"Append":      codeOf(streams.Append(ctx, &api.AppendRequest{Stream: "s", Fields: entry.Fields})),
+			"AppendBatch": codeOf(streams.AppendBatch(ctx, &api.AppendBatchRequest{Stream: "s", Entries: []*api.NewEntry{entry, entry}})),
+			"Read":        codeOf(streams.Read(ctx, &api.ReadRequest{Stream: "s"})),
+			"Info":        codeOf(streams.Info(ctx, &api.StreamInfoRequest{Stream: "s"})),
+			"group Read":  codeOf(api.NewGroupsClient(conn).Read(ctx, &api.ReadGroupRequest{Stream: "s", Group: "g", Consumer: "c"})),
+			"Subscribe":   codeOf(got(api.NewMessagesClient(conn).Subscribe(ctx, &api.SubscribeRequest{Channels: []string{"c"}}))(t).Recv()),
+		} {
+			if code != grpccodes.PermissionDenied {
+				t.Errorf("%s with %s: %s", call, keys, code)
+			}
+		}
+		denials := got(c.ACLLog(ctx, 100).Result())(t)
+		if len(denials) == 0 {
+			t.Error("the ACL log is empty")
+		}
+		for _, d := range denials {
+			if d.Username != "ann" || !strings.HasPrefix(d.ClientInfo.Addr, "127.0.0.1:") {
+				t.Errorf("a denial for %s at %s", d.Username, d.ClientInfo.Addr)
+			}
+		}
+	}
+}

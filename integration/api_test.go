@@ -2,6 +2,7 @@ package integration
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 
@@ -87,6 +88,25 @@ func TestAPIStreams(t *testing.T) {
 	}
 	if !got(streams.Delete(ctx, &api.DeleteStreamRequest{Stream: "s"}))(t).Deleted {
 		t.Error("the stream was not deleted")
+	}
+}
+
+func TestAPIKeepsTheOrderAndRepeatsOfFields(t *testing.T) {
+	t.Parallel()
+	conn, ctx := grpcTo(t, serve(t, t.TempDir()).console()), t.Context()
+	streams, groups := api.NewStreamsClient(conn), api.NewGroupsClient(conn)
+	want := fields("z", "1", "a", "", "z", "3")
+	got(streams.Append(ctx, &api.AppendRequest{Stream: "s", Fields: want}))(t)
+	got(groups.Create(ctx, &api.CreateGroupRequest{Stream: "s", Group: "g"}))(t)
+	follow := got(streams.Follow(ctx, &api.FollowRequest{Stream: "s"}))(t)
+	for call, have := range map[string][]*api.Field{
+		"Read":       got(streams.Read(ctx, &api.ReadRequest{Stream: "s"}))(t).Entries[0].Fields,
+		"Follow":     got(follow.Recv())(t).Entries[0].Fields,
+		"group Read": got(groups.Read(ctx, &api.ReadGroupRequest{Stream: "s", Group: "g", Consumer: "c"}))(t).Deliveries[0].Fields,
+	} {
+		if !slices.EqualFunc(have, want, func(a, b *api.Field) bool { return a.String() == b.String() }) {
+			t.Errorf("%s: %v", call, have)
+		}
 	}
 }
 

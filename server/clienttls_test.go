@@ -207,7 +207,7 @@ func TestHTTPSAsksForCertificates(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer nc.Close()
-	newClient(nc).must(t, "ACL SETUSER ann on +@all ~*")
+	newClient(nc).must(t, "ACL SETUSER ann on +@all ~ann:*")
 	for _, row := range []struct {
 		name, path, certificate string
 		status                  int
@@ -220,6 +220,8 @@ func TestHTTPSAsksForCertificates(t *testing.T) {
 		{"a command", "/run", "", 403, "tls-auth-clients"},
 		{"a command with a certificate", "/run", "ann", 200, `"ann"`},
 		{"the API with a certificate", "/v1/streams", "ann", 200, "streams"},
+		{"a stream of another user", "/v1/streams/bob:s", "ann", 403, "NOPERM"},
+		{"entries of another user", "/v1/streams/bob:s/entries", "ann", 403, "NOPERM"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			browser := http.Client{Transport: &http.Transport{TLSClientConfig: ca.Config(row.certificate), DisableKeepAlives: true}}

@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -122,6 +123,29 @@ func TestCloseInterruptsACommand(t *testing.T) {
 
 func TestNullIsNotAnErrorReply(t *testing.T) {
 	if err := redisconn.Value(nil).Err(); err != redis.Nil || redisconn.IsReply(err) {
+		t.Errorf("got %v", err)
+	}
+}
+
+// The caller may then send the command on a new connection.
+func TestCommandIsNotSentIfTheServerHasClosedAnIdleConnection(t *testing.T) {
+	fds, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	served, file := os.NewFile(uintptr(fds[0]), "served"), os.NewFile(uintptr(fds[1]), "client")
+	defer file.Close()
+	client, err := net.FileConn(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := redisconn.New(client, time.Minute)
+	defer c.Close()
+	_, _ = served.WriteString("+PONG\r\n")
+	if err := errors.Join(c.Ping(t.Context()).Err(), served.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.Incr(t.Context(), "a").Err(); !errors.Is(err, redisconn.ErrClosed) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -3,6 +3,7 @@ package redisconn
 import (
 	"bytes"
 	"errors"
+	"unsafe"
 
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -54,8 +55,18 @@ func parseNumber(text []byte) (n int64, valid bool) {
 	return sign * n, len(text) > 0
 }
 
-// Decode converts the well-formed value at the start of b to the types of go-redis.
-func Decode(b []byte) (value any, rest []byte) {
+// Decode converts the well-formed value at the start of b to the types of go-redis. The value does
+// not alias b.
+func Decode(b []byte) (value any, rest []byte) { return decode(b, false) }
+
+// DecodeOwned is like Decode for a reply of ReadOwned, but does not copy bulk strings. They alias b,
+// which must never be modified afterwards.
+func DecodeOwned(b []byte) any {
+	value, _ := decode(b, true)
+	return value
+}
+
+func decode(b []byte, alias bool) (value any, rest []byte) {
 	switch b[0] {
 	case '+':
 		end := wire.Len(b)
@@ -72,12 +83,14 @@ func Decode(b []byte) (value any, rest []byte) {
 	switch {
 	case n < 0:
 		return nil, rest
+	case b[0] == '$' && alias:
+		return unsafe.String(&rest[0], n), rest[n+2:]
 	case b[0] == '$':
 		return string(rest[:n]), rest[n+2:]
 	}
 	elements := make([]any, n)
 	for i := range elements {
-		elements[i], rest = Decode(rest)
+		elements[i], rest = decode(rest, alias)
 	}
 	return elements, rest
 }

@@ -13,7 +13,7 @@
 //  3. An error reply leaves the connection usable.
 //
 // Two of go-redis' result types must be avoided. XMessage loses the order and the repeats of fields:
-// read entries with Do. Cmd stops reading an array at a nested error such as OOM, so EXEC needs
+// use Do and Entry. Cmd stops reading an array at a nested error such as OOM, so EXEC needs
 // TxPipeline or a Duplex.
 //
 // Imported by cmd/millrace, internal/redisimport, server/loopback, server/console and server/api.

@@ -18,10 +18,11 @@ const maxCopied = 4 << 20
 // is too slow: its pipelines send nothing while replies are outstanding, and it allocates for every
 // element of a reply. One goroutine may write while another reads. Any error ends the connection.
 type Duplex struct {
-	socket *socket
-	out    *bufio.Writer
-	in     []byte // received bytes
-	start  int    // position of the next reply in those bytes
+	socket   *socket
+	out      *bufio.Writer
+	in       []byte // received bytes
+	start    int    // position of the next reply in those bytes
+	received int64  // total number of bytes
 }
 
 // NewDuplex extends an idle connection. c may run commands whenever the Duplex awaits no reply.
@@ -86,11 +87,12 @@ func (d *Duplex) Read() ([]byte, error) {
 
 // fill discards the replies that were returned, and receives more bytes.
 func (d *Duplex) fill() error {
-	const minRead = 64 << 10
-	d.in = slices.Grow(slices.Delete(d.in, 0, d.start), minRead)
+	free := int(min(bufferSize+d.received, 64<<10)) // a short-lived connection needs no large buffer
+	d.in = slices.Grow(slices.Delete(d.in, 0, d.start), free)
 	d.start = 0
 	n, err := io.ReadAtLeast(d.socket, d.in[len(d.in):cap(d.in)], 1)
 	d.in = d.in[:len(d.in)+n]
+	d.received += int64(n)
 	return err
 }
 

@@ -28,6 +28,9 @@ func ReplyOf(err error) string {
 // IsReply reports whether err wraps an error reply.
 func IsReply(err error) bool { return ReplyOf(err) != "" }
 
+// IsFailure reports whether a command's error means that it got no reply.
+func IsFailure(err error) bool { return err != nil && err != redis.Nil && !IsReply(err) }
+
 // Value gives an element of a reply the accessors of a command, such as Int64 and StringSlice. They
 // return redis.Nil for a null, and the error for an error reply.
 func Value(element any) *redis.Cmd {
@@ -65,13 +68,23 @@ func Scan(reply *redis.Cmd, targets ...any) error {
 		case *[]any:
 			*target, err = value.Slice()
 		default:
-			err = fmt.Errorf("cannot scan a reply into %T", target)
+			err = errors.New("cannot scan a reply into a target of this type")
 		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// Entry splits a stream entry into its ID, and its alternating names and values, which are strings.
+// The ID is empty if element is not an entry.
+func Entry(element any) (id string, texts []any) {
+	if parts, _ := element.([]any); len(parts) >= 2 {
+		id, _ = parts[0].(string)
+		texts, _ = parts[1].([]any)
+	}
+	return id, texts
 }
 
 // Fields is a reply of alternating names and values, for which go-redis has no type. Its methods

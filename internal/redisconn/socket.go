@@ -70,10 +70,10 @@ func (s *socket) Close() error {
 func (s *socket) afterCommand(err error) error {
 	switch {
 	case !s.discarded.Swap(false), redis.IsReadOnlyError(err):
-	case err == nil, err == redis.Nil, IsReply(err): // unsolicited data followed the reply
-		s.fail(ErrClosed)
-	default:
+	case IsFailure(err):
 		s.fail(err)
+	default: // unsolicited data followed the reply
+		s.fail(ErrClosed)
 	}
 	return err
 }

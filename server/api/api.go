@@ -5,10 +5,11 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/keepalive"
@@ -109,41 +110,28 @@ func (a *API) endCalls() {
 }
 
 // do runs a command as the caller.
-func (a *API) do(ctx context.Context, name string, args ...any) (any, error) {
-	replies, err := a.doAll(ctx, command{name, args})
-	if err != nil {
-		return nil, err
+func (a *API) do(ctx context.Context, name string, args ...any) *redis.Cmd {
+	cmd := redis.NewCmd(ctx, slices.Concat([]any{name}, args)...)
+	if err := a.process(ctx, cmd); err != nil {
+		return redis.NewCmdResult(nil, err)
 	}
-	return replies[0], nil
+	return cmd
 }
 
-// doAll runs commands in order as the caller. It returns the error of the first command that failed.
-func (a *API) doAll(ctx context.Context, commands ...command) ([]any, error) {
-	x, err := a.start(ctx, commands...)
-	if err != nil {
-		return nil, err
-	}
-	replies, err := x.wait(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, reply := range replies {
-		if failed, ok := reply.(redis.Error); ok {
-			return nil, failed
-		}
-	}
-	return replies, nil
-}
-
-func (a *API) start(ctx context.Context, commands ...command) (*exchange, error) {
+// process runs a command as the caller, on a shared connection. After an error, the connection may
+// still be using cmd.
+func (a *API) process(ctx context.Context, cmd redis.Cmder) error {
 	for {
-		p, err := a.pool.pipe(ctx, clientOf(ctx), laneOf(commands[0]))
+		p, err := a.pool.pipe(ctx, clientOf(ctx), laneOf(cmd))
 		if err != nil {
-			return nil, err
+			return err
 		}
-		x, err := p.start(ctx, commands...)
+		x, err := p.start(ctx, cmd)
+		if err == nil {
+			err = x.wait(ctx)
+		}
 		if !errors.Is(err, errClosed) { // on errClosed nothing was sent, so retry on another connection
-			return x, err
+			return err
 		}
 	}
 }

@@ -5,11 +5,14 @@ import (
 	"errors"
 	"io"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 	"google.golang.org/grpc"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 )
+
+// command is the name of a command, followed by its arguments.
+type command []any
 
 // newEntry is an entry to append, with its options.
 type newEntry struct {
@@ -22,14 +25,14 @@ type newEntry struct {
 func (e *newEntry) command() (command, error) {
 	switch {
 	case e.maxLength < 0:
-		return command{}, invalid("max_length must be positive")
+		return nil, invalid("max_length must be positive")
 	case e.key != "" && e.producer == "":
-		return command{}, invalid("idempotency_key requires producer: keys are deduplicated per producer")
+		return nil, invalid("idempotency_key requires producer: keys are deduplicated per producer")
 	case len(e.fields) == 0:
-		return command{}, invalid("an entry must have at least one field")
+		return nil, invalid("an entry must have at least one field")
 	}
-	args := make([]any, 0, 8+2*len(e.fields))
-	args = append(args, e.stream)
+	args := make([]any, 0, 9+2*len(e.fields))
+	args = append(args, "XADD", e.stream)
 	if e.maxLength > 0 {
 		args = append(args, "MAXLEN", "~", e.maxLength)
 	}
@@ -40,7 +43,7 @@ func (e *newEntry) command() (command, error) {
 		e.id = "*"
 	}
 	args = append(args, e.id)
-	return command{"XADD", appendFields(args, e.fields)}, nil
+	return appendFields(args, e.fields), nil
 }
 
 func commandOf(r *millracev1.AppendRequest) (command, error) {
@@ -53,7 +56,11 @@ func (s *streams) Append(ctx context.Context, r *millracev1.AppendRequest) (*mil
 	if err != nil {
 		return nil, err
 	}
-	id, err := redis.String(s.do(ctx, add.name, add.args...))
+	cmd := redis.NewCmd(ctx, add...)
+	if err := s.process(ctx, cmd); err != nil {
+		return nil, err
+	}
+	id, err := cmd.Text()
 	return &millracev1.AppendResponse{Id: id}, err
 }
 
@@ -67,7 +74,7 @@ type pendingAppend struct {
 func (s *streams) AppendStream(stream grpc.BidiStreamingServer[millracev1.AppendRequest, millracev1.AppendStreamResponse]) error {
 	ctx, cancel := context.WithCancelCause(stream.Context())
 	defer cancel(nil)
-	p, err := s.pool.pipe(ctx, clientOf(ctx), common)
+	p, err := s.pool.pipe(ctx, clientOf(ctx), writes)
 	if err != nil {
 		return err
 	}
@@ -93,7 +100,7 @@ func sendAll(ctx context.Context, stream grpc.BidiStreamingServer[millracev1.App
 		var add command
 		add, next.err = commandOf(r)
 		if next.err == nil {
-			next.exchange, err = p.start(ctx, add)
+			next.exchange, err = p.start(ctx, redis.NewCmd(ctx, add...))
 		}
 		if err != nil {
 			return err
@@ -111,11 +118,10 @@ func respondAll(ctx context.Context, cancel context.CancelCauseFunc, stream grpc
 	for next := range pending {
 		response, err := new(millracev1.AppendStreamResponse), next.err
 		if err == nil {
-			var replies []any
-			replies, err = next.wait(ctx)
-			if err == nil {
-				response.Id, err = redis.String(replies[0], nil)
-			}
+			err = next.wait(ctx)
+		}
+		if err == nil {
+			response.Id, err = next.cmd.(*redis.Cmd).Text()
 		}
 		if err != nil {
 			response.Failure = failureOf(err)

@@ -7,9 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/topic"
 )
 
@@ -57,13 +56,13 @@ func (s *streams) appendAtomically(ctx context.Context, commands []command) (*mi
 	if err != nil {
 		return nil, err
 	}
-	ids, err := redis.Values(replies[0], nil)
+	ids, err := redisconn.Value(replies[0]).Slice()
 	if err != nil {
 		return nil, err
 	}
 	response := &millracev1.AppendBatchResponse{Ids: make([]string, len(ids))}
 	for i, id := range ids {
-		if response.Ids[i], err = redis.String(id, nil); err != nil {
+		if response.Ids[i], err = redisconn.Value(id).Text(); err != nil {
 			return nil, err
 		}
 	}
@@ -86,17 +85,17 @@ func (s *streams) appendByShard(ctx context.Context, commands []command, lists [
 	var failed error
 	changed := false // an entry was added, or may have been
 	for i, reply := range replies {
-		ids, err := redis.Values(reply, nil)
+		ids, err := redisconn.Value(reply).Slice()
 		failed = cmp.Or(failed, err)
 		changed = changed || code(err) == codeOf["UNCERTAIN"]
 		for n, id := range ids {
-			response.Ids[lists[i][n]], err = redis.String(id, nil)
+			response.Ids[lists[i][n]], err = redisconn.Value(id).Text()
 			failed = cmp.Or(failed, err)
 			changed = changed || err == nil
 		}
 	}
 	if failed != nil && changed {
-		return nil, redis.Error("UNCERTAIN only some entries of the batch may have been added (" + failed.Error() + ")")
+		return nil, redisconn.Error("UNCERTAIN only some entries of the batch may have been added (" + failed.Error() + ")")
 	}
 	return response, failed
 }

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 
@@ -188,7 +187,7 @@ func (c *consumeCall) handleRequests(ctx context.Context, r *millracev1.ConsumeR
 func (c *consumeCall) handleRequest(ctx context.Context, r *millracev1.ConsumeRequest) error {
 	response := new(millracev1.ConsumeResponse)
 	if len(r.Acknowledge) > 0 {
-		if _, err := c.do(ctx, "XACK", appendTexts([]any{c.key, c.group}, r.Acknowledge)...); err != nil {
+		if err := c.do(ctx, "XACK", appendTexts([]any{c.key, c.group}, r.Acknowledge)...).Err(); err != nil {
 			return err
 		}
 		response.Acknowledged = r.Acknowledge
@@ -238,7 +237,7 @@ func (c *consumeCall) finish(ctx context.Context, temporary bool) {
 	c.mu.Unlock()
 	err := c.release(ctx, ids)
 	if err == nil && temporary && c.conn.Err() == nil && !c.mayHavePending(ctx) {
-		_, err = c.do(ctx, "XGROUP", "DELCONSUMER", c.key, c.group, c.consumer)
+		err = c.do(ctx, "XGROUP", "DELCONSUMER", c.key, c.group, c.consumer).Err()
 	}
 	if err != nil {
 		c.logger.Debug("failed to release entries of a Consume call; they stay pending until another consumer claims them", "entries", len(ids), "err", err)
@@ -248,6 +247,6 @@ func (c *consumeCall) finish(ctx context.Context, temporary bool) {
 // mayHavePending reports whether entries that never arrived may be pending for the consumer. A read of a topic succeeds even if the
 // reply of one partition is lost.
 func (c *consumeCall) mayHavePending(ctx context.Context) bool {
-	pending, err := redis.Values(c.do(ctx, "XPENDING", c.key, c.group, "-", "+", 1, c.consumer))
+	pending, err := c.do(ctx, "XPENDING", c.key, c.group, "-", "+", 1, c.consumer).Slice()
 	return len(pending) > 0 || err != nil && code(err) != codes.PermissionDenied
 }

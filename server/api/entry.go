@@ -1,17 +1,15 @@
 package api
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
-
-	"github.com/gomodule/redigo/redis"
+	"unsafe"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // appendFields appends the names and values of fields to a command's arguments.
@@ -26,49 +24,42 @@ func appendFields(args []any, fields []*millracev1.Field) []any {
 	return args
 }
 
-var errShortReply = errors.New("reply has too few elements")
+var errMalformedEntry = errors.New("the node's reply contains a malformed entry")
 
-// fieldsOf parses a reply of alternating names and values.
-func fieldsOf(reply any) ([]*millracev1.Field, error) {
-	texts, err := redis.ByteSlices(reply, nil)
-	if err != nil || len(texts)%2 != 0 {
-		return nil, fmt.Errorf("parse entry fields: %w", cmp.Or(err, errShortReply))
-	}
+// fieldsOf converts alternating names and values.
+func fieldsOf(texts []any) []*millracev1.Field {
 	fields := make([]*millracev1.Field, len(texts)/2)
 	stored := make([]millracev1.Field, len(fields))
 	for i := range fields {
 		f := &stored[i]
-		if name := texts[2*i]; utf8.Valid(name) {
-			f.Name = string(name)
+		name, _ := texts[2*i].(string)
+		value, _ := texts[2*i+1].(string)
+		if utf8.ValidString(name) {
+			f.Name = name
 		} else {
-			f.RawName = name
+			f.RawName = []byte(name)
 		}
-		f.Value = texts[2*i+1]
+		f.Value = bytesOf(value)
 		fields[i] = f
 	}
-	return fields, nil
+	return fields
 }
 
-// entriesOf parses a list of entries, such as an XRANGE reply.
-func entriesOf(reply any) ([]*millracev1.Entry, error) {
-	list, err := redis.Values(reply, nil)
+// bytesOf converts a value for a response without copying it. The result must not be modified.
+func bytesOf(value string) []byte { return unsafe.Slice(unsafe.StringData(value), len(value)) }
+
+// entriesOf converts a list of entries, such as an XRANGE reply. It passes err through.
+func entriesOf(list []any, err error) ([]*millracev1.Entry, error) {
 	if err != nil {
 		return nil, err
 	}
 	entries := make([]*millracev1.Entry, len(list))
 	for i, one := range list {
-		parts, err := redis.Values(one, nil)
-		if err != nil || len(parts) < 2 {
-			return nil, fmt.Errorf("parse entry: %w", cmp.Or(err, errShortReply))
+		id, texts := redisconn.Entry(one)
+		if id == "" {
+			return nil, errMalformedEntry
 		}
-		e := new(millracev1.Entry)
-		if e.Id, err = redis.String(parts[0], nil); err != nil {
-			return nil, err
-		}
-		if e.Fields, err = fieldsOf(parts[1]); err != nil {
-			return nil, err
-		}
-		entries[i] = e
+		entries[i] = &millracev1.Entry{Id: id, Fields: fieldsOf(texts)}
 	}
 	return entries, nil
 }

@@ -7,12 +7,12 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/gomodule/redigo/redis"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/protoadapt"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/loopback"
 )
 
@@ -21,6 +21,8 @@ var codeOf = map[string]codes.Code{
 	"NOGROUP":     codes.NotFound,
 	"BUSYGROUP":   codes.AlreadyExists,
 	"WRONGTYPE":   codes.FailedPrecondition,
+	"NOAUTH":      codes.Unauthenticated,
+	"DENIED":      codes.PermissionDenied,
 	"NOPERM":      codes.PermissionDenied,
 	"OOM":         codes.ResourceExhausted,
 	"FULL":        codes.ResourceExhausted,
@@ -64,7 +66,6 @@ func statusOf(err error) error {
 // code returns the gRPC code of an error.
 func code(err error) codes.Code {
 	var refused *loopback.Refused
-	var reply redis.Error
 	var large *tooLarge
 	switch {
 	case errors.As(err, &large):
@@ -80,12 +81,12 @@ func code(err error) codes.Code {
 		return codes.FailedPrecondition
 	case errors.Is(err, errUncertain):
 		return codes.Unknown
-	case errors.Is(err, errClosed):
+	case errors.Is(err, errClosed), errors.Is(err, redisconn.ErrClosed):
 		return codes.Unavailable
-	case !errors.As(err, &reply):
+	case !redisconn.IsReply(err):
 		return status.Code(err)
 	}
-	word, text, _ := strings.Cut(string(reply), " ")
+	word, text, _ := strings.Cut(redisconn.ReplyOf(err), " ")
 	if c, ok := codeOf[word]; ok {
 		return c
 	}
@@ -104,13 +105,13 @@ func failureOf(err error) *millracev1.Failure {
 	if s, ok := status.FromError(err); ok {
 		f.Message = s.Message()
 	}
-	var reply redis.Error
+	reply := redisconn.ReplyOf(err)
 	if errors.Is(err, errUncertain) {
-		reply = redis.Error(errUncertain.Error())
+		reply = errUncertain.Error()
 	}
-	if reply != "" || errors.As(err, &reply) {
+	if reply != "" {
 		var word string
-		word, f.Message, _ = strings.Cut(string(reply), " ")
+		word, f.Message, _ = strings.Cut(reply, " ")
 		f.Redis = &word
 		if word == "UNCERTAIN" {
 			f.Message += retryText

@@ -5,9 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gomodule/redigo/redis"
-
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // maxSearches limits how often one Read calls XQ.RANGE while it has found nothing.
@@ -22,18 +21,15 @@ func (s *streams) search(ctx context.Context, filters []string, args ...any) (fo
 		}
 		args = append(args, "FILTER", field, pattern)
 	}
-	var entries any
-	reply, err := redis.Values(s.do(ctx, "XQ.RANGE", args...))
-	if err == nil {
-		_, err = redis.Scan(reply, &next, &entries)
-	}
+	var entries []any
+	err = redisconn.Scan(s.do(ctx, "XQ.RANGE", args...), &next, &entries)
 	if err != nil {
 		return nil, "", err
 	}
 	if next == beginning {
 		next = ""
 	}
-	found, err = entriesOf(entries)
+	found, err = entriesOf(entries, nil)
 	return found, next, err
 }
 

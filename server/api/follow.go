@@ -6,11 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 const (
@@ -103,11 +104,7 @@ func (s *streams) positionOf(ctx context.Context, r *millracev1.FollowRequest) (
 
 // lastID returns the ID of a stream's last entry.
 func (s *streams) lastID(ctx context.Context, stream string) (string, error) {
-	reply, err := s.do(ctx, "XREVRANGE", stream, "+", "-", "COUNT", 1)
-	if err != nil {
-		return "", err
-	}
-	last, err := entriesOf(reply)
+	last, err := entriesOf(s.do(ctx, "XREVRANGE", stream, "+", "-", "COUNT", 1).Slice())
 	if err != nil || len(last) == 0 {
 		return beginning, err // the stream is empty, so every entry is new
 	}
@@ -144,35 +141,24 @@ func (s *streams) readNext(ctx context.Context, r *millracev1.FollowRequest, pos
 }
 
 func (s *streams) followPlain(ctx context.Context, r *millracev1.FollowRequest, position string) (followPage, error) {
-	reply, err := s.do(ctx, "XREAD", "COUNT", maxFollowed, "MAXSIZE", maxFollowedBytes, "STREAMS", r.Stream, position)
-	if err != nil || reply == nil {
-		return followPage{position: position}, err
-	}
-	entries, err := entriesOfFirst(reply)
+	reply := s.do(ctx, "XREAD", "COUNT", maxFollowed, "MAXSIZE", maxFollowedBytes, "STREAMS", r.Stream, position)
+	entries, err := entriesOf(onlyStream(reply))
 	if len(entries) > 0 {
 		position = entries[len(entries)-1].Id
 	}
 	return followPage{entries, position, mayHaveMore(entries)}, err
 }
 
-// entriesOfFirst parses the entries of the only stream in an XREAD reply.
-func entriesOfFirst(reply any) ([]*millracev1.Entry, error) {
-	entries, err := onlyStream(reply)
-	if err != nil || entries == nil {
-		return nil, err
-	}
-	return entriesOf(entries)
-}
-
 // onlyStream returns the raw entries of the only stream in an XREAD or XREADGROUP reply.
-func onlyStream(reply any) (entries any, err error) {
-	streams, err := redis.Values(reply, nil)
+func onlyStream(reply *redis.Cmd) (entries []any, err error) {
+	streams, err := reply.Slice()
+	if err == redis.Nil {
+		return nil, nil
+	}
 	if err != nil || len(streams) == 0 {
 		return nil, err
 	}
-	first, err := redis.Values(streams[0], nil)
-	if err != nil || len(first) < 2 {
-		return nil, err
-	}
-	return first[1], nil
+	var name string
+	err = redisconn.Scan(redisconn.Value(streams[0]), &name, &entries)
+	return entries, err
 }

@@ -4,9 +4,10 @@ import (
 	"context"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 const (
@@ -22,7 +23,7 @@ const (
 // groupReader reads entries for a consumer. It has a dedicated connection, on which it can block.
 type groupReader struct {
 	*API
-	conn                 redis.Conn
+	conn                 *redisconn.Conn
 	id                   int64 // client ID of conn
 	key, group, consumer string
 	claimAfter           int64
@@ -40,7 +41,7 @@ func (a *API) newGroupReader(ctx context.Context, stream, group, consumer string
 	if after == 0 {
 		r.claimAfter = claimAfter
 	}
-	r.id, _ = redis.Int64(conn.Do("CLIENT", "ID")) // 0 if the user may not run CLIENT ID; a blocked read then cannot be interrupted
+	r.id = conn.ClientID(ctx).Val() // 0 if the user may not run CLIENT ID; a blocked read then cannot be interrupted
 	return r, nil
 }
 
@@ -48,7 +49,7 @@ func (r *groupReader) close() { _ = r.conn.Close() } // no command is in flight
 
 // read waits for entries and returns them. They are pending for the consumer even if ctx is done.
 func (r *groupReader) read(ctx context.Context, count int, wait time.Duration) ([]*millracev1.Delivery, error) {
-	args := []any{"GROUP", r.group, r.consumer, "COUNT", count, "MAXSIZE", maxRead, "CLAIM", r.claimAfter}
+	args := []any{"XREADGROUP", "GROUP", r.group, r.consumer, "COUNT", count, "MAXSIZE", maxRead, "CLAIM", r.claimAfter}
 	if wait > 0 {
 		args = append(args, "BLOCK", max(min(wait, maxWait).Milliseconds(), 1)) // 0 would block forever
 	}
@@ -56,17 +57,13 @@ func (r *groupReader) read(ctx context.Context, count int, wait time.Duration) (
 	defer close(over)
 	stop := context.AfterFunc(ctx, func() { r.unblock(context.WithoutCancel(ctx), over) })
 	defer stop()
-	reply, err := redis.DoWithTimeout(r.conn, 0, "XREADGROUP", append(args, "STREAMS", r.key, ">")...)
-	if err != nil || reply == nil {
-		return nil, err
-	}
-	return deliveriesOf(reply)
+	return deliveriesOf(r.conn.Do(ctx, append(args, "STREAMS", r.key, ">")...))
 }
 
 // unblock interrupts a blocked read.
 func (r *groupReader) unblock(ctx context.Context, over <-chan struct{}) {
 	for r.id != 0 {
-		if _, err := r.do(ctx, "CLIENT", "UNBLOCK", r.id); err != nil {
+		if err := r.do(ctx, "CLIENT", "UNBLOCK", r.id).Err(); err != nil {
 			return
 		}
 		select {
@@ -82,37 +79,25 @@ func (r *groupReader) release(ctx context.Context, ids []string) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	_, err := r.do(ctx, "XQ.NACK", appendTexts([]any{r.key, r.group, r.consumer, "SILENT", "IDS", len(ids)}, ids)...)
+	err := r.do(ctx, "XQ.NACK", appendTexts([]any{r.key, r.group, r.consumer, "SILENT", "IDS", len(ids)}, ids)...).Err()
 	return err
 }
 
 // deliveriesOf parses the reply to XREADGROUP with CLAIM for one stream.
-func deliveriesOf(reply any) ([]*millracev1.Delivery, error) {
-	entries, err := onlyStream(reply)
-	if err != nil || entries == nil {
-		return nil, err
-	}
-	list, err := redis.Values(entries, nil)
+func deliveriesOf(reply *redis.Cmd) ([]*millracev1.Delivery, error) {
+	list, err := onlyStream(reply)
 	if err != nil {
 		return nil, err
 	}
 	out := make([]*millracev1.Delivery, len(list))
 	for i, one := range list {
-		parts, err := redis.Values(one, nil)
-		if err != nil {
-			return nil, err
-		}
-		d := new(millracev1.Delivery)
-		var fields any
+		var id string
+		var texts []any
 		var idle, before int64
-		if _, err := redis.Scan(parts, &d.Id, &fields, &idle, &before); err != nil {
+		if err := redisconn.Scan(redisconn.Value(one), &id, &texts, &idle, &before); err != nil {
 			return nil, err
 		}
-		if d.Fields, err = fieldsOf(fields); err != nil {
-			return nil, err
-		}
-		d.Deliveries = before + 1
-		out[i] = d
+		out[i] = &millracev1.Delivery{Id: id, Fields: fieldsOf(texts), Deliveries: before + 1}
 	}
 	return out, nil
 }

@@ -1,29 +1,27 @@
 package api
 
 import (
-	"io"
-	"slices"
+	"bytes"
+	"net"
+	"sync"
 	"testing"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/tidwall/redcon"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
-// recordingConn records the arguments of the last command, and fails it.
-type recordingConn struct {
-	redis.ConnWithTimeout
-	args []any
-}
-
-func (c *recordingConn) DoWithTimeout(_ time.Duration, _ string, args ...any) (any, error) {
-	c.args = args
-	return nil, io.EOF
-}
-
 func TestWaitBelowAMillisecondDoesNotBlockForever(t *testing.T) {
-	conn := new(recordingConn)
-	_, _ = (&groupReader{conn: conn}).read(t.Context(), 1, time.Microsecond)
-	if at := slices.Index(conn.args, any("BLOCK")); at < 0 || conn.args[at+1] != int64(1) {
-		t.Errorf("XREADGROUP %v", conn.args)
+	served, client := net.Pipe()
+	var reading sync.WaitGroup
+	defer reading.Wait()
+	defer served.Close()
+	reading.Go(func() {
+		_, _ = (&groupReader{conn: redisconn.New(client, 0)}).read(t.Context(), 1, time.Microsecond)
+	})
+	command, err := redcon.NewReader(served).ReadCommand()
+	if text := bytes.Join(command.Args, []byte(" ")); !bytes.Contains(text, []byte(" BLOCK 1 ")) {
+		t.Errorf("%s, %v", text, err)
 	}
 }

@@ -3,7 +3,7 @@ package api
 import (
 	"context"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -21,7 +21,7 @@ func (g *groups) Create(ctx context.Context, r *millracev1.CreateGroupRequest) (
 	if err != nil {
 		return nil, err
 	}
-	_, err = g.do(ctx, "XGROUP", "CREATE", r.Stream, r.Group, after, "MKSTREAM")
+	err = g.do(ctx, "XGROUP", "CREATE", r.Stream, r.Group, after, "MKSTREAM").Err()
 	return &millracev1.CreateGroupResponse{}, err
 }
 
@@ -30,17 +30,17 @@ func (g *groups) SetPosition(ctx context.Context, r *millracev1.SetPositionReque
 	if err != nil {
 		return nil, err
 	}
-	_, err = g.do(ctx, "XGROUP", "SETID", r.Stream, r.Group, after)
+	err = g.do(ctx, "XGROUP", "SETID", r.Stream, r.Group, after).Err()
 	return &millracev1.SetPositionResponse{}, err
 }
 
 func (g *groups) Delete(ctx context.Context, r *millracev1.DeleteGroupRequest) (*millracev1.DeleteGroupResponse, error) {
-	deleted, err := redis.Int64(g.do(ctx, "XGROUP", "DESTROY", r.Stream, r.Group))
+	deleted, err := g.do(ctx, "XGROUP", "DESTROY", r.Stream, r.Group).Int64()
 	return &millracev1.DeleteGroupResponse{Deleted: deleted == 1}, err
 }
 
 func (g *groups) Acknowledge(ctx context.Context, r *millracev1.AcknowledgeRequest) (*millracev1.AcknowledgeResponse, error) {
-	done, err := redis.Int64(g.do(ctx, "XACK", appendTexts([]any{r.Stream, r.Group}, r.Ids)...))
+	done, err := g.do(ctx, "XACK", appendTexts([]any{r.Stream, r.Group}, r.Ids)...).Int64()
 	return &millracev1.AcknowledgeResponse{Acknowledged: done}, err
 }
 
@@ -70,7 +70,7 @@ func (g *groups) Extend(ctx context.Context, r *millracev1.ExtendRequest) (*mill
 
 // lostOf runs a command that replies with a number per ID, and returns the IDs that the consumer did not own.
 func (g *groups) lostOf(ctx context.Context, ids []string, name string, args []any) (lost []string, err error) {
-	states, err := redis.Ints(g.do(ctx, name, args...))
+	states, err := g.do(ctx, name, args...).Int64Slice()
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +91,7 @@ func (g *groups) Pending(ctx context.Context, r *millracev1.PendingRequest) (*mi
 	if r.After != "" {
 		from = "(" + r.After
 	}
-	args := []any{r.Stream, r.Group}
+	args := []any{"XPENDING", r.Stream, r.Group}
 	if r.MinIdleMs > 0 {
 		args = append(args, "IDLE", r.MinIdleMs)
 	}
@@ -99,43 +99,32 @@ func (g *groups) Pending(ctx context.Context, r *millracev1.PendingRequest) (*mi
 	if r.Consumer != "" {
 		args = append(args, r.Consumer)
 	}
-	list, err := redis.Values(g.do(ctx, "XPENDING", args...))
-	if err != nil {
+	pending := redis.NewXPendingExtCmd(ctx, args...)
+	if err := g.process(ctx, pending); err != nil {
 		return nil, err
 	}
-	response := &millracev1.PendingResponse{Entries: make([]*millracev1.PendingEntry, len(list))}
-	for i, one := range list {
-		e := new(millracev1.PendingEntry)
-		parts, err := redis.Values(one, nil)
-		if err == nil {
-			_, err = redis.Scan(parts, &e.Id, &e.Consumer, &e.IdleMs, &e.Deliveries)
-		}
-		if err != nil {
-			return nil, err
-		}
-		e.Consumer, e.IdleMs = textOf(e.Consumer), max(e.IdleMs, 0)
-		response.Entries[i] = e
+	response := new(millracev1.PendingResponse)
+	for _, e := range pending.Val() {
+		response.Entries = append(response.Entries, &millracev1.PendingEntry{
+			Id: e.ID, Consumer: textOf(e.Consumer), IdleMs: max(e.Idle.Milliseconds(), 0), Deliveries: e.RetryCount,
+		})
 	}
 	return response, nil
 }
 
 func (g *groups) List(ctx context.Context, r *millracev1.ListGroupsRequest) (*millracev1.ListGroupsResponse, error) {
-	list, err := redis.Values(g.do(ctx, "XINFO", "GROUPS", r.Stream))
-	if err != nil {
+	list := redis.NewXInfoGroupsCmd(ctx, r.Stream)
+	if err := g.process(ctx, list); err != nil {
 		return nil, err
 	}
 	response, rules := new(millracev1.ListGroupsResponse), g.rulesOf(ctx, r.Stream)
-	for _, one := range list {
-		fields, err := readInfo(one)
-		if err != nil {
-			return nil, err
-		}
+	for _, one := range list.Val() {
 		info := &millracev1.GroupInfo{
-			Group: textOf(fields.text("name")), Consumers: fields.int("consumers"), Pending: fields.int("pending"), LastDeliveredId: fields.text("last-delivered-id"),
-			Rules: rules[fields.text("name")],
+			Group: textOf(one.Name), Consumers: one.Consumers, Pending: one.Pending, LastDeliveredId: one.LastDeliveredID,
+			Rules: rules[one.Name],
 		}
-		if lag, known := fields["lag"].(int64); known {
-			info.Lag = &lag
+		if one.Lag != -1 { // go-redis' value for an unknown lag
+			info.Lag = &one.Lag
 		}
 		response.Groups = append(response.Groups, info)
 	}

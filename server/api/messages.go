@@ -3,10 +3,11 @@ package api
 import (
 	"context"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 	"google.golang.org/grpc"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 type messages struct {
@@ -15,7 +16,7 @@ type messages struct {
 }
 
 func (m *messages) Publish(ctx context.Context, r *millracev1.PublishRequest) (*millracev1.PublishResponse, error) {
-	receivers, err := redis.Int64(m.do(ctx, "PUBLISH", r.Channel, r.Data))
+	receivers, err := m.do(ctx, "PUBLISH", r.Channel, r.Data).Int64()
 	return &millracev1.PublishResponse{Receivers: receivers}, err
 }
 
@@ -31,27 +32,22 @@ func (m *messages) Subscribe(r *millracev1.SubscribeRequest, stream grpc.ServerS
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() }) // interrupts the wait for the next message
 	defer stop()
-	if err := subscribe(conn, r); err != nil {
+	subscription, err := subscribe(ctx, conn, r)
+	if err != nil {
 		return err
 	}
 	if err := stream.Send(&millracev1.Message{}); err != nil {
 		return err
 	}
 	for {
-		parts, err := redis.ByteSlices(redis.ReceiveWithTimeout(conn, 0))
+		received, err := subscription.ReceiveMessage(context.WithoutCancel(ctx))
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if err != nil {
 			return errUncertain
 		}
-		message := new(millracev1.Message)
-		switch {
-		case len(parts) == 3:
-			message.Channel, message.Data = textOf(string(parts[1])), parts[2]
-		case len(parts) == 4:
-			message.Pattern, message.Channel, message.Data = textOf(string(parts[1])), textOf(string(parts[2])), parts[3]
-		}
+		message := &millracev1.Message{Pattern: textOf(received.Pattern), Channel: textOf(received.Channel), Data: bytesOf(received.Payload)}
 		if err := stream.Send(message); err != nil {
 			return err
 		}
@@ -59,25 +55,21 @@ func (m *messages) Subscribe(r *millracev1.SubscribeRequest, stream grpc.ServerS
 }
 
 // subscribe subscribes to the channels and patterns, and waits until the node has confirmed all of them.
-func subscribe(conn redis.Conn, r *millracev1.SubscribeRequest) error {
-	for _, one := range []struct {
-		name  string
-		about []string
-	}{{"SUBSCRIBE", r.Channels}, {"PSUBSCRIBE", r.Patterns}} {
-		if len(one.about) == 0 {
-			continue
-		}
-		if err := conn.Send(one.name, appendTexts(nil, one.about)...); err != nil {
-			return err
-		}
-		if err := conn.Flush(); err != nil {
-			return err
-		}
-		for range one.about {
-			if _, err := conn.Receive(); err != nil {
-				return err
-			}
+func subscribe(ctx context.Context, conn *redisconn.Conn, r *millracev1.SubscribeRequest) (*redis.PubSub, error) {
+	subscription := conn.Subscribe(ctx, r.Channels...) // Receive reports any error
+	if len(r.Patterns) > 0 {
+		if err := subscription.PSubscribe(ctx, r.Patterns...); err != nil {
+			return nil, err
 		}
 	}
-	return nil
+	for unconfirmed := len(r.Channels) + len(r.Patterns); unconfirmed > 0; {
+		reply, err := subscription.Receive(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if _, confirms := reply.(*redis.Subscription); confirms {
+			unconfirmed--
+		}
+	}
+	return subscription, nil
 }

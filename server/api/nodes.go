@@ -7,7 +7,6 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/gomodule/redigo/redis"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/health/grpc_health_v1"
 
@@ -50,11 +49,11 @@ func (n *nodes) Health(context.Context, *millracev1.HealthRequest) (*millracev1.
 
 // query runs a MILLRACE subcommand and decodes its JSON reply.
 func (a *API) query(ctx context.Context, into any, args ...any) error {
-	text, err := redis.Bytes(a.do(ctx, "MILLRACE", args...))
+	text, err := a.do(ctx, "MILLRACE", args...).Text()
 	if err != nil {
 		return err
 	}
-	if err := json.Unmarshal(text, into); err != nil {
+	if err := json.Unmarshal([]byte(text), into); err != nil {
 		return fmt.Errorf("parse MILLRACE %s reply: %w", args[0], err)
 	}
 	return nil

@@ -8,110 +8,164 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
-// command is a command with its arguments.
-type command struct {
-	name string
-	args []any
-}
-
-// maxInFlight is the maximum number of command batches on one connection that are awaiting replies. Further batches block before they
-// are sent.
+// maxInFlight is the maximum number of commands on one connection that are awaiting replies. Further
+// commands block before they are queued.
 const maxInFlight = 1024
 
 // errUncertain means that the connection was closed before the reply arrived.
 var errUncertain = errors.New("UNCERTAIN the node closed the connection, so the outcome is unknown")
 
-// errClosed means that the pipe accepts no more commands. The rejected commands were not sent.
+// errClosed means that the pipe accepts no more commands. The rejected command was not sent.
 var errClosed = errors.New("the connection to the node is closed")
 
 // pipe pipelines the commands of many calls over one connection.
 type pipe struct {
-	conn     redis.Conn
+	conn     *redisconn.Conn
 	changes  uint64         // value of Node.UserChanges before the connection was opened
-	inFlight chan struct{}  // semaphore with one element per in-flight exchange
-	sent     chan *exchange // in-flight exchanges in reply order; closed with the pipe
-	flush    chan struct{}  // signaled when there is data to flush
+	inFlight chan struct{}  // semaphore with one element per unfinished exchange
+	queued   chan *exchange // exchanges that are not yet sent; closed with the pipe
 
-	mu     sync.Mutex // held while commands are written
+	mu     sync.Mutex // held while an exchange is queued
 	closed bool
 
 	// lastProgress is when an exchange last completed, or started on an idle pipe, in Unix nanoseconds.
 	lastProgress atomic.Int64
 }
 
-// exchange is a batch of commands that were sent together, and their replies.
+// exchange is a command on a pipe.
 type exchange struct {
-	commands int
-	replies  []any         // a redis.Error for each failed command
-	err      error         // connection error
-	done     chan struct{} // closed after the last reply, or when the connection ends
+	cmd  redis.Cmder
+	done chan struct{} // closed when cmd has its reply or error
 }
 
-func newPipe(conn redis.Conn, changes uint64) *pipe {
-	p := &pipe{conn: conn, changes: changes, inFlight: make(chan struct{}, maxInFlight), sent: make(chan *exchange, maxInFlight), flush: make(chan struct{}, 1)}
+func newPipe(conn *redisconn.Conn, changes uint64) *pipe {
+	p := &pipe{conn: conn, changes: changes, inFlight: make(chan struct{}, maxInFlight), queued: make(chan *exchange, maxInFlight)}
 	p.lastProgress.Store(time.Now().UnixNano())
 	return p
 }
 
-// run flushes commands and receives replies until the connection ends.
-func (p *pipe) run() {
-	var flushing sync.WaitGroup
-	flushing.Go(func() {
-		for range p.flush {
-			runtime.Gosched() // lets runnable calls add their commands, so that one write sends them all
-			p.mu.Lock()
-			err := p.conn.Flush()
-			p.mu.Unlock()
-			if err != nil {
-				p.close()
-			}
+// run sends commands and receives replies until the pipe is closed.
+func (p *pipe) run(in lane) {
+	if in == writes {
+		p.runDuplex()
+		return
+	}
+	for batch := range p.batches {
+		for len(batch) > 0 {
+			n := pipelineLength(batch)
+			p.runPipeline(batch[:n])
+			batch = batch[n:]
 		}
-	})
-	defer flushing.Wait()
-	var x *exchange
-	for {
-		reply, err := redis.ReceiveWithTimeout(p.conn, 0) // reads even when no reply is expected, to detect a closed connection immediately
-		var failed redis.Error
-		if errors.As(err, &failed) {
-			reply = failed
-		} else if err != nil {
-			p.close()
-			p.fail(x)
+	}
+}
+
+// batches yields the exchanges that were queued since the previous batch, until the pipe is closed.
+func (p *pipe) batches(yield func([]*exchange) bool) {
+	var batch []*exchange
+	for first := range p.queued {
+		runtime.Gosched() // lets runnable calls add their commands, so that one write sends them all
+		batch = append(batch[:0], first)
+		for range len(p.queued) {
+			batch = append(batch, <-p.queued)
+		}
+		if !yield(batch) {
 			return
 		}
-		if x == nil {
-			x = <-p.sent // queued before its commands were sent; blocks only after an unsolicited reply
+		clear(batch)
+	}
+}
+
+// pipelineLength returns how many of the exchanges fit into any socket's buffer, and at least 1.
+// go-redis writes a whole pipeline before it reads, while the node may stop reading until its replies
+// are read.
+func pipelineLength(batch []*exchange) int {
+	const socketBuffer, perArgument = 4 << 10, 32 // perArgument covers a header and a number
+	size := 0
+	for i, x := range batch {
+		for _, arg := range x.cmd.Args() {
+			text, _ := arg.(string)
+			size += perArgument + len(text)
 		}
-		if x == nil {
-			return // the pipe was closed with no command in flight
+		if size > socketBuffer {
+			return max(i, 1)
 		}
-		x.replies = append(x.replies, reply)
-		if len(x.replies) == x.commands {
-			p.end(x)
-			x = nil
+	}
+	return len(batch)
+}
+
+// runPipeline runs a batch as a go-redis pipeline.
+func (p *pipe) runPipeline(batch []*exchange) {
+	ctx := context.Background() // the batch belongs to many calls
+	err := redisconn.ErrClosed
+	if p.conn.Err() == nil {
+		pipeline := p.conn.Pipeline()
+		for _, x := range batch {
+			_ = pipeline.Process(ctx, x.cmd) // only queues the command
 		}
+		_, err = pipeline.Exec(ctx)
+	}
+	if p.conn.Err() != nil {
+		p.close()
+	}
+	for _, x := range batch {
+		switch {
+		case errors.Is(err, redisconn.ErrClosed):
+			p.end(x, errClosed)
+		case redisconn.IsFailure(x.cmd.Err()):
+			p.end(x, errUncertain)
+		default:
+			p.end(x, x.cmd.Err())
+		}
+	}
+}
+
+// runDuplex sends commands while earlier ones await their commit, which a go-redis pipeline cannot.
+func (p *pipe) runDuplex() {
+	duplex := redisconn.NewDuplex(p.conn)
+	sent := make(chan *exchange, maxInFlight)
+	var receiving sync.WaitGroup
+	receiving.Go(func() { p.receive(duplex, sent) })
+	for batch := range p.batches {
+		for _, x := range batch {
+			args := x.cmd.Args()
+			sent <- x
+			_ = duplex.WriteCommand(args) // an error closes the connection, which receive detects
+		}
+		_ = duplex.Flush()
+	}
+	close(sent)
+	receiving.Wait()
+}
+
+// receive completes the sent exchanges, which must be untyped commands.
+func (p *pipe) receive(duplex *redisconn.Duplex, sent <-chan *exchange) {
+	for {
+		encoded, err := duplex.ReadOwned() // also when no reply is expected, to detect a closed connection immediately
+		if err != nil || len(sent) == 0 {
+			break
+		}
+		x := <-sent
+		reply := redisconn.DecodeOwned(encoded)
+		x.cmd.(*redis.Cmd).SetVal(reply)
+		p.end(x, redisconn.Value(reply).Err())
+	}
+	p.close()
+	for x := range sent {
+		p.end(x, errUncertain)
 	}
 }
 
 // end completes an exchange.
-func (p *pipe) end(x *exchange) {
+func (p *pipe) end(x *exchange, err error) {
+	x.cmd.SetErr(err)
 	p.lastProgress.Store(time.Now().UnixNano())
 	close(x.done)
 	<-p.inFlight
-}
-
-// fail fails x, the partially answered exchange if there is one, and all later exchanges.
-func (p *pipe) fail(x *exchange) {
-	if x == nil {
-		x = <-p.sent // nil if there is none
-	}
-	for ; x != nil; x = <-p.sent {
-		x.err = errUncertain
-		p.end(x)
-	}
 }
 
 // idle returns the time of the last progress, and reports whether no exchange is in flight.
@@ -119,7 +173,6 @@ func (p *pipe) idle() (since int64, idle bool) { return p.lastProgress.Load(), l
 
 // close closes the pipe. In-flight exchanges fail.
 func (p *pipe) close() {
-	_ = p.conn.Close() // before locking, to interrupt a blocked write; an error surfaces as missing replies
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.closeLocked()
@@ -131,7 +184,6 @@ func (p *pipe) closeIdle() {
 	defer p.mu.Unlock()
 	if len(p.inFlight) == 0 {
 		p.closeLocked()
-		_ = p.conn.Close() // nothing was sent
 	}
 }
 
@@ -140,18 +192,18 @@ func (p *pipe) closeLocked() {
 		return
 	}
 	p.closed = true
-	close(p.sent)
-	close(p.flush)
+	close(p.queued)
+	_ = p.conn.Close() // an error surfaces as missing replies
 }
 
-// start sends commands in order. If it returns errClosed, no command was sent.
-func (p *pipe) start(ctx context.Context, commands ...command) (*exchange, error) {
+// start queues a command. Commands are sent in the order in which they were queued.
+func (p *pipe) start(ctx context.Context, cmd redis.Cmder) (*exchange, error) {
 	select {
 	case p.inFlight <- struct{}{}:
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	x := &exchange{commands: len(commands), replies: make([]any, 0, len(commands)), done: make(chan struct{})}
+	x := &exchange{cmd: cmd, done: make(chan struct{})}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed {
@@ -161,25 +213,16 @@ func (p *pipe) start(ctx context.Context, commands ...command) (*exchange, error
 	if len(p.inFlight) == 1 {
 		p.lastProgress.Store(time.Now().UnixNano())
 	}
-	p.sent <- x // cannot block: inFlight bounds the queue
-	for _, c := range commands {
-		if p.conn.Send(c.name, c.args...) != nil {
-			break // the connection is closed; run fails the exchange
-		}
-	}
-	select {
-	case p.flush <- struct{}{}:
-	default:
-	}
+	p.queued <- x // cannot block: inFlight bounds the queue
 	return x, nil
 }
 
-// wait blocks until the exchange completes and returns its replies.
-func (e *exchange) wait(ctx context.Context) ([]any, error) {
+// wait blocks until the exchange completes, and returns the command's error.
+func (e *exchange) wait(ctx context.Context) error {
 	select {
 	case <-e.done:
-		return e.replies, e.err
+		return e.cmd.Err()
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return ctx.Err()
 	}
 }

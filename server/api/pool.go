@@ -8,8 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/loopback"
 )
 
@@ -43,14 +44,25 @@ type callerKey struct {
 	lane      lane
 }
 
-// lane is true for reads of stream entries, which may wait for the disk. They use separate connections, so that they do not delay
-// other commands.
-type lane bool
+// lane is a class of commands that has its own connections.
+type lane int
 
-const common lane = false
+const (
+	common lane = iota
+	// reads of stream entries may wait for the disk, and must not delay other commands.
+	reads
+	// writes are the commands that producers and workers send for each entry.
+	writes
+)
 
-func laneOf(c command) lane {
-	return c.name == "XRANGE" || c.name == "XREVRANGE" || c.name == "XREAD"
+func laneOf(cmd redis.Cmder) lane {
+	switch cmd.Args()[0] {
+	case "XRANGE", "XREVRANGE", "XREAD", "XQ.RANGE":
+		return reads
+	case "XADD", "XACK", "XQ.NACK", "XQ.TOUCH", "PUBLISH":
+		return writes
+	}
+	return common
 }
 
 func keyOf(v loopback.Client, in lane) callerKey {
@@ -91,7 +103,7 @@ func (p *pool) pipe(ctx context.Context, v loopback.Client, in lane) (*pipe, err
 		case one != nil:
 			return one, nil
 		case mine:
-			p.open(ctx, c, o, v)
+			p.open(ctx, c, o, v, in)
 			p.forget(keyOf(v, in), c) // removes the caller only if it has no connection, so that failed logins do not accumulate
 		case o != nil:
 			select {
@@ -140,7 +152,7 @@ func (c *caller) pipe(changes uint64) (one *pipe, o *opening, mine bool) {
 		since, idle := one.idle()
 		switch {
 		case one.changes != changes: // a user has changed since the pipe was opened, so its login may no longer be valid
-			go one.closeIdle()
+			one.closeIdle()
 			continue
 		case idle || now-since < int64(slowAfter):
 			return one, nil, false
@@ -159,9 +171,9 @@ func (c *caller) pipe(changes uint64) (one *pipe, o *opening, mine bool) {
 }
 
 // open opens a shared connection for c, and reports the result through o.
-func (p *pool) open(ctx context.Context, c *caller, o *opening, v loopback.Client) {
+func (p *pool) open(ctx context.Context, c *caller, o *opening, v loopback.Client, in lane) {
 	changes := p.node.UserChanges() // read first, so that a change during the login forces another login
-	conn, err := p.dial(ctx, v)
+	conn, err := loopback.Open(ctx, p.node, v, clientName)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	defer close(o.done)
@@ -174,22 +186,24 @@ func (p *pool) open(ctx context.Context, c *caller, o *opening, v loopback.Clien
 	if err != nil {
 		return
 	}
-	one := newPipe(conn, changes)
+	conn.SetTimeout(0) // calls have their own deadlines
+	one := newPipe(conn.Conn, changes)
 	c.pipes = append(c.pipes, one)
 	p.running.Go(func() {
-		one.run()
+		one.run(in)
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.pipes = slices.DeleteFunc(c.pipes, func(other *pipe) bool { return other == one })
 	})
 }
 
-// dial opens a connection for a client.
-func (p *pool) dial(ctx context.Context, v loopback.Client) (redis.Conn, error) {
-	conn, err := loopback.Open(ctx, p.node, v, clientName)
+// dial opens a dedicated connection for a client that has been admitted.
+func (p *pool) dial(ctx context.Context, v loopback.Client) (*redisconn.Conn, error) {
+	conn, err := loopback.OpenUnprobed(ctx, p.node, v, clientName)
 	if err != nil {
 		return nil, err
 	}
+	conn.SetTimeout(0) // commands may block
 	return conn.Conn, nil
 }
 
@@ -221,9 +235,9 @@ func (p *pool) closeUnused(since int64) {
 		c.mu.Lock()
 		for _, one := range c.pipes {
 			if p.closed {
-				go one.close() // close waits for a write in progress
+				one.close()
 			} else if last, idle := one.idle(); idle && last < since {
-				go one.closeIdle()
+				one.closeIdle()
 			}
 		}
 		c.mu.Unlock()

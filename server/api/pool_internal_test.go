@@ -15,22 +15,21 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
 	"google.golang.org/grpc/codes"
 
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/loopback"
 )
 
 // echoNode is a node that replies to each command with its last argument. It never replies to "stuck", and closes the connection on
-// "end".
+// "end". It adds an unsolicited reply after "twice".
 type echoNode struct {
-	dialed      atomic.Int32
-	open        atomic.Int32
-	changes     atomic.Uint64 // returned by UserChanges
-	loginErr    error         // returned by CheckLogin
-	unsolicited string        // sent after each reply
-	checked     atomic.Int32
-	mute        atomic.Bool // every command is treated as "stuck"
+	dialed   atomic.Int32
+	open     atomic.Int32
+	changes  atomic.Uint64 // returned by UserChanges
+	loginErr error         // returned by CheckLogin
+	checked  atomic.Int32
+	mute     atomic.Bool // every command is treated as "stuck"
 }
 
 func (e *echoNode) Serves() bool           { return true }
@@ -65,7 +64,11 @@ func (e *echoNode) Dial(context.Context, net.Addr, net.Addr) (net.Conn, error) {
 				_, _ = io.Copy(io.Discard, in)
 				return
 			}
-			if _, err := fmt.Fprintf(served, "$%d\r\n%s\r\n%s", len(last), last, e.unsolicited); err != nil {
+			reply := fmt.Sprintf("$%d\r\n%s\r\n", len(last), last)
+			if last == "twice" {
+				reply += "-ERR this connection ends\r\n"
+			}
+			if _, err := io.WriteString(served, reply); err != nil {
 				return
 			}
 		}
@@ -92,9 +95,11 @@ func lastArgument(in *bufio.Reader) (last string, err error) {
 }
 
 // callFrom runs a command for a caller at an address.
-func callFrom(a *API, host, text string) (string, error) {
+func callFrom(a *API, host, text string) (string, error) { return runFrom(a, host, "ECHO", text) }
+
+func runFrom(a *API, host, name, text string) (string, error) {
 	ctx := context.WithValue(context.Background(), clientKey{}, loopback.Client{From: &net.TCPAddr{IP: net.ParseIP(host), Port: 1}})
-	return redis.String(a.do(ctx, "ECHO", text))
+	return a.do(ctx, name, text).Text()
 }
 
 // pipesOf returns the connections of the caller at an address. It returns a copy, as a closed pipe removes itself from the list.
@@ -153,13 +158,18 @@ func TestCallsAtTheSameTimeShareAConnection(t *testing.T) {
 	})
 }
 
+// laneCommands has one command for each lane.
+var laneCommands = []string{"ECHO", "XRANGE", "XADD"}
+
 func TestAPipeWithAReplyAndNoCommandEnds(t *testing.T) {
 	withPool(t, func(t *testing.T, a *API, node *echoNode) {
-		node.unsolicited = "-ERR this connection ends\r\n"
-		if _, err := a.pool.pipe(t.Context(), loopback.Client{From: &net.TCPAddr{IP: net.ParseIP("127.0.0.1")}}, common); err != nil {
-			t.Fatal(err)
+		for _, name := range laneCommands {
+			got, err := runFrom(a, "127.0.0.1", name, "twice")
+			synctest.Wait()
+			if n := node.open.Load(); got != "twice" || err != nil || n != 0 {
+				t.Errorf("%s: %q, %v, with %d open connections", name, got, err, n)
+			}
 		}
-		synctest.Wait()
 	})
 }
 
@@ -167,11 +177,11 @@ func TestAReadOfEntriesDelaysNoOtherCommand(t *testing.T) {
 	withPool(t, func(t *testing.T, a *API, _ *echoNode) {
 		ctx, stop := context.WithCancel(context.WithValue(t.Context(), clientKey{}, loopback.Client{From: &net.TCPAddr{IP: net.ParseIP("127.0.0.1")}}))
 		defer stop()
-		go func() { _, _ = a.do(ctx, "XRANGE", "stuck") }()
+		go func() { _ = a.do(ctx, "XRANGE", "stuck").Err() }()
 		synctest.Wait()
 		ctx, cancel := context.WithTimeout(ctx, slowAfter/2)
 		defer cancel()
-		if _, err := a.do(ctx, "XADD", "x"); err != nil {
+		if err := a.do(ctx, "XADD", "x").Err(); err != nil {
 			t.Error(err)
 		}
 	})
@@ -199,12 +209,12 @@ func TestAWaitingCallDelaysNoOther(t *testing.T) {
 // A call whose connection was closed may have been executed. The next call gets a new connection.
 func TestACallGoesOnANewConnection(t *testing.T) {
 	withPool(t, func(t *testing.T, a *API, _ *echoNode) {
-		for range 10 {
-			if _, err := callFrom(a, "127.0.0.1", "end"); !errors.Is(err, errUncertain) {
+		for _, name := range slices.Repeat(laneCommands, 10) {
+			if _, err := runFrom(a, "127.0.0.1", name, "end"); !errors.Is(err, errUncertain) {
 				t.Errorf("a call that ends the connection: %v", err)
 			}
 			synctest.Wait()
-			if got, err := callFrom(a, "127.0.0.1", "x"); err != nil || got != "x" {
+			if got, err := runFrom(a, "127.0.0.1", name, "x"); err != nil || got != "x" {
 				t.Errorf("the next one: %q, %v", got, err)
 			}
 		}
@@ -254,7 +264,7 @@ func TestCallsWithAWrongLoginWaitTogether(t *testing.T) {
 		var calls sync.WaitGroup
 		for range 1000 {
 			calls.Go(func() {
-				if _, err := a.do(ctx, "ECHO", "x"); code(err) != codes.Unauthenticated {
+				if err := a.do(ctx, "ECHO", "x").Err(); code(err) != codes.Unauthenticated {
 					t.Errorf("a wrong login: %v", err)
 				}
 			})
@@ -273,7 +283,7 @@ func TestCancelledCallFailsNoOtherCall(t *testing.T) {
 		ctx, cancel := context.WithCancel(context.WithValue(t.Context(), clientKey{}, loopback.Client{From: &net.TCPAddr{IP: net.ParseIP("127.0.0.1")}}))
 		var calls sync.WaitGroup
 		calls.Go(func() {
-			if _, err := a.do(ctx, "ECHO", "x"); !errors.Is(err, context.Canceled) {
+			if err := a.do(ctx, "ECHO", "x").Err(); !errors.Is(err, context.Canceled) {
 				t.Errorf("the cancelled call: %v", err)
 			}
 		})
@@ -295,10 +305,10 @@ func TestErrorsHaveTheirCodes(t *testing.T) {
 		err  error
 		want string
 	}{
-		{redis.Error("NOGROUP No such key"), "NOT_FOUND NOGROUP No such key"},
-		{redis.Error("ERR no such key"), "NOT_FOUND ERR no such key"},
-		{redis.Error("ERR syntax error"), "INVALID_ARGUMENT ERR syntax error"},
-		{redis.Error("UNCERTAIN no leader"), "UNKNOWN UNCERTAIN no leader" + retryText},
+		{redisconn.Error("NOGROUP No such key"), "NOT_FOUND NOGROUP No such key"},
+		{redisconn.Error("ERR no such key"), "NOT_FOUND ERR no such key"},
+		{redisconn.Error("ERR syntax error"), "INVALID_ARGUMENT ERR syntax error"},
+		{redisconn.Error("UNCERTAIN no leader"), "UNKNOWN UNCERTAIN no leader" + retryText},
 		{errUncertain, "UNKNOWN UNCERTAIN the node closed the connection, so the outcome is unknown" + retryText},
 		{loopback.ErrUnavailable, "UNAVAILABLE  the node is starting or shutting down"},
 		{invalid("wrong"), "INVALID_ARGUMENT  wrong"},

@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
 	"golang.org/x/time/rate"
 
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/loopback"
 )
 
@@ -41,7 +41,7 @@ func (r *rates) allow(v loopback.Client, limit int, now time.Time) error {
 	if l.AllowN(now, 1) {
 		return nil
 	}
-	return redis.Error(fmt.Sprintf("RATE rate limit exceeded: http-rate allows %d calls per second", limit))
+	return redisconn.Error(fmt.Sprintf("RATE rate limit exceeded: http-rate allows %d calls per second", limit))
 }
 
 // sweep drops the limiters whose buckets are full, which a new limiter replaces without loss.

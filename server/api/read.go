@@ -56,9 +56,5 @@ func (s *streams) readPage(ctx context.Context, r *millracev1.ReadRequest, from,
 	if r.NewestFirst {
 		name, first, last = "XREVRANGE", to, from
 	}
-	reply, err := s.do(ctx, name, r.Stream, first, last, "COUNT", count)
-	if err != nil {
-		return nil, err
-	}
-	return entriesOf(reply)
+	return entriesOf(s.do(ctx, name, r.Stream, first, last, "COUNT", count).Slice())
 }

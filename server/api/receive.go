@@ -8,7 +8,6 @@ import (
 	"io"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/encoding"
@@ -16,6 +15,8 @@ import (
 	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 const (
@@ -30,7 +31,7 @@ const (
 )
 
 // errNoMemory rejects a request that does not fit in memory.
-var errNoMemory = redis.Error("OOM not enough memory for a request of this size: see maxmemory")
+var errNoMemory = redisconn.Error("OOM not enough memory for a request of this size: see maxmemory")
 
 // source is the transport stream from which the gRPC library reads a call. It is read directly, because the library would read a whole
 // request before the request could be rejected for lack of memory.

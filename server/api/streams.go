@@ -2,13 +2,13 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // streams implements the Streams service. The calls for entries are in append.go, batch.go, read.go and follow.go.
@@ -66,19 +66,15 @@ func (s *streams) Info(ctx context.Context, r *millracev1.StreamInfoRequest) (*m
 
 // streamInfo returns what XINFO STREAM reports.
 func (s *streams) streamInfo(ctx context.Context, stream string) (*millracev1.StreamInfo, error) {
-	reply, err := s.do(ctx, "XINFO", "STREAM", stream)
-	if err != nil {
+	cmd := redis.NewXInfoStreamCmd(ctx, stream)
+	if err := s.process(ctx, cmd); err != nil {
 		return nil, err
 	}
-	fields, err := readInfo(reply)
-	if err != nil {
-		return nil, err
-	}
-	info := &millracev1.StreamInfo{
-		Length: fields.int("length"), LastGeneratedId: fields.text("last-generated-id"), EntriesAdded: fields.int("entries-added"), Groups: fields.int("groups"),
-	}
-	info.FirstId, info.LastId = fields.entry("first-entry"), fields.entry("last-entry")
-	return info, nil
+	info := cmd.Val()
+	return &millracev1.StreamInfo{
+		Length: info.Length, LastGeneratedId: info.LastGeneratedID, EntriesAdded: info.EntriesAdded, Groups: info.Groups,
+		FirstId: info.FirstEntry.ID, LastId: info.LastEntry.ID,
+	}, nil
 }
 
 func (s *streams) Trim(ctx context.Context, r *millracev1.TrimRequest) (*millracev1.TrimResponse, error) {
@@ -94,24 +90,24 @@ func (s *streams) Trim(ctx context.Context, r *millracev1.TrimRequest) (*millrac
 	if r.AcknowledgedOnly {
 		args = append(args, "ACKED")
 	}
-	deleted, err := redis.Int64(s.do(ctx, "XTRIM", args...))
+	deleted, err := s.do(ctx, "XTRIM", args...).Int64()
 	return &millracev1.TrimResponse{Deleted: deleted}, err
 }
 
 func (s *streams) DeleteEntries(ctx context.Context, r *millracev1.DeleteEntriesRequest) (*millracev1.DeleteEntriesResponse, error) {
-	deleted, err := redis.Int64(s.do(ctx, "XDEL", appendTexts([]any{r.Stream}, r.Ids)...))
+	deleted, err := s.do(ctx, "XDEL", appendTexts([]any{r.Stream}, r.Ids)...).Int64()
 	return &millracev1.DeleteEntriesResponse{Deleted: deleted}, err
 }
 
 func (s *streams) Delete(ctx context.Context, r *millracev1.DeleteStreamRequest) (*millracev1.DeleteStreamResponse, error) {
-	replies, err := s.doAll(ctx, command{"TYPE", []any{r.Stream}})
+	kind, err := s.do(ctx, "TYPE", r.Stream).Text()
 	if err != nil {
 		return nil, err
 	}
-	if kind, _ := redis.String(replies[0], nil); kind != "stream" && kind != "none" {
-		return nil, redis.Error("WRONGTYPE the key holds a " + kind + ", not a stream")
+	if kind != "stream" && kind != "none" {
+		return nil, redisconn.Error("WRONGTYPE the key holds a " + kind + ", not a stream")
 	}
-	deleted, err := redis.Int64(s.do(ctx, "DEL", r.Stream))
+	deleted, err := s.do(ctx, "DEL", r.Stream).Int64()
 	return &millracev1.DeleteStreamResponse{Deleted: deleted == 1}, err
 }
 
@@ -121,36 +117,4 @@ func appendTexts(args []any, texts []string) []any {
 		args = append(args, text)
 	}
 	return args
-}
-
-// infoFields is an XINFO reply, keyed by field name.
-type infoFields map[string]any
-
-func readInfo(reply any) (infoFields, error) {
-	list, err := redis.Values(reply, nil)
-	if err != nil {
-		return nil, fmt.Errorf("parse reply: %w", err)
-	}
-	m := make(infoFields, len(list)/2)
-	for i := 0; i+1 < len(list); i += 2 {
-		name, err := redis.String(list[i], nil)
-		if err != nil {
-			return nil, err
-		}
-		m[name] = list[i+1]
-	}
-	return m, nil
-}
-
-// int, text and entry return the value of a field, or the zero value if the field is missing.
-func (f infoFields) int(name string) int64 { n, _ := redis.Int64(f[name], nil); return n }
-
-func (f infoFields) text(name string) string { s, _ := redis.String(f[name], nil); return s }
-
-func (f infoFields) entry(name string) string {
-	if parts, err := redis.Values(f[name], nil); err == nil && len(parts) > 0 {
-		id, _ := redis.String(parts[0], nil)
-		return id
-	}
-	return ""
 }

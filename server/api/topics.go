@@ -4,10 +4,10 @@ import (
 	"context"
 	"strings"
 
-	"github.com/gomodule/redigo/redis"
 	"google.golang.org/grpc/codes"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 func (s *streams) CreateTopic(ctx context.Context, r *millracev1.CreateTopicRequest) (*millracev1.CreateTopicResponse, error) {
@@ -18,7 +18,7 @@ func (s *streams) CreateTopic(ctx context.Context, r *millracev1.CreateTopicRequ
 	if r.Key != "" {
 		args = append(args, "KEY", r.Key)
 	}
-	_, err := s.do(ctx, "XQ.TOPIC", args...)
+	err := s.do(ctx, "XQ.TOPIC", args...).Err()
 	return &millracev1.CreateTopicResponse{}, err
 }
 
@@ -27,18 +27,15 @@ func (s *streams) ListShards(ctx context.Context, r *millracev1.ListShardsReques
 	if r.Value != "" {
 		args = append(args, r.Value)
 	}
-	list, err := redis.Values(s.do(ctx, "XQ.SHARDS", args...))
+	list, err := s.do(ctx, "XQ.SHARDS", args...).Slice()
 	if err != nil {
 		return nil, err
 	}
 	response := new(millracev1.ListShardsResponse)
 	for _, one := range list {
-		f, err := readInfo(one)
-		if err != nil {
-			return nil, err
-		}
+		f := redisconn.FieldsOf(one)
 		response.Shards = append(response.Shards, &millracev1.Shard{
-			Shard: int32(f.int("shard")), Slot: int32(f.int("slot")), Tag: f.text("tag"), Partition: int32(f.int("partition")), Length: f.int("length"),
+			Shard: int32(f.Int("shard")), Slot: int32(f.Int("slot")), Tag: f.Text("tag"), Partition: int32(f.Int("partition")), Length: f.Int("length"),
 		})
 	}
 	return response, nil
@@ -54,7 +51,7 @@ type layout struct {
 // layoutOf returns the layout of a stream. A stream counts as plain if it does not exist, or if the user's permissions or the cluster's
 // feature level do not allow XQ.LAYOUT.
 func (s *streams) layoutOf(ctx context.Context, stream string) (layout, error) {
-	reply, err := s.do(ctx, "XQ.LAYOUT", stream)
+	reply, err := s.do(ctx, "XQ.LAYOUT", stream).Result()
 	unknown := err != nil && strings.Contains(err.Error(), "XQ.LAYOUT") // a node of version 0.3.0 has the stream
 	if c := code(err); unknown || c == codes.NotFound || c == codes.PermissionDenied || c == codes.InvalidArgument {
 		return layout{hidden: err}, nil
@@ -62,6 +59,6 @@ func (s *streams) layoutOf(ctx context.Context, stream string) (layout, error) {
 	if err != nil {
 		return layout{}, err
 	}
-	f, err := readInfo(reply)
-	return layout{shards: int32(f.int("shards")), key: f.text("key")}, err
+	f := redisconn.FieldsOf(reply)
+	return layout{shards: int32(f.Int("shards")), key: f.Text("key")}, nil
 }

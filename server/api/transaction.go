@@ -3,11 +3,10 @@ package api
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"sync"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // transact pipelines transactions. For each it returns the array of its replies, or its first error reply. It uses a dedicated
@@ -22,13 +21,14 @@ func (a *API) transact(ctx context.Context, transactions ...[]command) (results 
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })() // interrupts the wait for the replies
 	if slices.ContainsFunc(transactions, needsMulti) {
-		if err := checkMulti(conn); err != nil {
+		if err := checkMulti(ctx, conn); err != nil {
 			return nil, cmp.Or(ctx.Err(), err)
 		}
 	}
-	sending.Go(func() { sendTransactions(conn, transactions) })
+	duplex := redisconn.NewDuplex(conn) // the node stops reading a large batch until its replies are read
+	sending.Go(func() { sendTransactions(duplex, transactions) })
 	for _, commands := range transactions {
-		result, err := receiveTransaction(conn, commands)
+		result, err := receiveTransaction(duplex, commands)
 		if err != nil {
 			return nil, cmp.Or(ctx.Err(), errUncertain)
 		}
@@ -41,37 +41,41 @@ func (a *API) transact(ctx context.Context, transactions ...[]command) (results 
 func needsMulti(commands []command) bool { return len(commands) > 1 }
 
 // checkMulti runs an empty transaction. If MULTI were rejected in a pipeline, the commands after it would run one by one.
-func checkMulti(conn redis.Conn) error {
-	_ = conn.Send("MULTI") // Do returns the first error
-	_, err := conn.Do("EXEC")
+func checkMulti(ctx context.Context, conn *redisconn.Conn) error {
+	pipeline := conn.Pipeline()
+	pipeline.Do(ctx, "MULTI")
+	pipeline.Do(ctx, "EXEC")
+	_, err := pipeline.Exec(ctx)
 	return err
 }
 
 // sendTransactions ignores errors: they close the connection, which the receiver detects.
-func sendTransactions(conn redis.Conn, transactions [][]command) {
+func sendTransactions(conn *redisconn.Duplex, transactions [][]command) {
 	for _, commands := range transactions {
 		if needsMulti(commands) {
-			commands = slices.Concat([]command{{name: "MULTI"}}, commands, []command{{name: "EXEC"}})
+			commands = slices.Concat([]command{{"MULTI"}}, commands, []command{{"EXEC"}})
 		}
 		for _, c := range commands {
-			_ = conn.Send(c.name, c.args...)
+			_ = conn.WriteCommand(c)
 		}
 	}
 	_ = conn.Flush()
 }
 
 // receiveTransaction reads the replies to one transaction. It returns an error only if the connection fails.
-func receiveTransaction(conn redis.Conn, commands []command) (result any, err error) {
+func receiveTransaction(conn *redisconn.Duplex, commands []command) (result any, err error) {
 	replies := len(commands)
 	if needsMulti(commands) {
 		replies += 2
 	}
-	var first, failed redis.Error
+	var first redisconn.Error
 	for range replies {
-		result, err = redis.ReceiveWithTimeout(conn, 0)
-		if err != nil && !errors.As(err, &failed) {
+		encoded, err := conn.Read()
+		if err != nil {
 			return nil, err
 		}
+		result, _ = redisconn.Decode(encoded)
+		failed, _ := result.(redisconn.Error)
 		first = cmp.Or(first, failed)
 	}
 	switch {

@@ -10,8 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/loopback"
 )
 
@@ -234,12 +233,12 @@ const leaderless = "The partition that holds these keys has no leader, so they c
 
 // withoutCode formats an error for users, without the ERR or NOPERM prefix of an error reply.
 func withoutCode(err error) string {
-	var reply redis.Error
-	if errors.As(err, &reply) {
-		if strings.HasPrefix(string(reply), "CLUSTERDOWN") {
-			return leaderless
-		}
-		return strings.TrimPrefix(strings.TrimPrefix(string(reply), "ERR "), "NOPERM ")
+	reply := redisconn.ReplyOf(err)
+	switch {
+	case reply == "":
+		return err.Error()
+	case strings.HasPrefix(reply, "CLUSTERDOWN"):
+		return leaderless
 	}
-	return err.Error()
+	return strings.TrimPrefix(strings.TrimPrefix(reply, "ERR "), "NOPERM ")
 }

@@ -1,7 +1,7 @@
 package console
 
 import (
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
@@ -26,29 +26,29 @@ const maxChannels = 100
 func loadChannels(r *request) (string, any, error) {
 	page := &channelsPage{Text: r.URL.Query().Get("text")}
 	for _, kind := range []string{"", "SHARD"} {
-		names, err := redis.Strings(r.do("PUBSUB", kind+"CHANNELS", patternOf(page.Text)))
+		names, err := r.do("PUBSUB", kind+"CHANNELS", patternOf(page.Text)).StringSlice()
 		if err != nil {
 			return "", nil, err
 		}
 		page.Found += len(names)
 		names = names[:min(len(names), maxChannels)]
-		subscribers, err := redis.Values(r.do("PUBSUB", redis.Args{kind + "NUMSUB"}.AddFlat(names)...))
-		if err != nil {
+		subscribers := redis.NewMapStringIntCmd(r.Context(), append([]any{"PUBSUB", kind + "NUMSUB"}, arguments(names)...)...)
+		if err := r.conn.Process(r.Context(), subscribers); err != nil {
 			return "", nil, err
 		}
-		for i, name := range names {
-			n, _ := redis.Int(subscribers[2*i+1], nil)
+		for _, name := range names {
+			n := int(subscribers.Val()[name])
 			page.Channels = append(page.Channels, channel{overview.Text(name), n, kind != ""})
 		}
 	}
 	var err error
-	page.Patterns, err = redis.Int(r.do("PUBSUB", "NUMPAT"))
+	page.Patterns, err = r.do("PUBSUB", "NUMPAT").Int()
 	return "Channels", page, err
 }
 
 // publish sends a message to a channel.
 func publish(r *request) (string, error) {
 	name := r.PostFormValue("channel")
-	n, err := redis.Int(r.do("PUBLISH", name, r.PostFormValue("message")))
+	n, err := r.do("PUBLISH", name, r.PostFormValue("message")).Int()
 	return "Published to " + overview.Count(n, "subscriber", "subscribers") + " of " + overview.Text(name).String() + ".", err
 }

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
 
@@ -169,7 +167,7 @@ func killClient(r *request) (string, error) {
 	if err := r.confirm(fmt.Sprintf("Disconnect client %s?", overview.Text(address)), "Disconnect client"); err != nil {
 		return "", err
 	}
-	ended, err := redis.Int(r.do("CLIENT", "KILL", "ID", id))
+	ended, err := r.do("CLIENT", "KILL", "ID", id).Int()
 	if err != nil {
 		return "", err
 	}

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
 
@@ -28,7 +26,7 @@ const (
 
 // commandStats returns the commands with the highest total time.
 func (r *request) commandStats() ([]commandStat, error) {
-	text, err := redis.String(r.do("INFO", "commandstats"))
+	text, err := r.do("INFO", "commandstats").Text()
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +72,7 @@ type slow struct {
 
 // slowest returns the latest slow log entries, excluding the console's own commands.
 func (r *request) slowest() ([]slow, error) {
-	log, err := redis.SlowLogs(r.do("SLOWLOG", "GET", 10*maxSlow))
+	log, err := r.conn.SlowLogGet(r.Context(), 10*maxSlow).Result()
 	var all []slow
 	for _, s := range log {
 		if s.ClientName == ClientName || len(all) == maxSlow {
@@ -84,7 +82,7 @@ func (r *request) slowest() ([]slow, error) {
 		for i, a := range s.Args {
 			args[i] = quoted(a)
 		}
-		all = append(all, slow{s.ID, s.Time, s.ExecutionTime.Seconds(), strings.Join(args, " "), overview.Text(s.ClientAddr), overview.Text(s.ClientName)})
+		all = append(all, slow{s.ID, s.Time, s.Duration.Seconds(), strings.Join(args, " "), overview.Text(s.ClientAddr), overview.Text(s.ClientName)})
 	}
 	return all, err
 }

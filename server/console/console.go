@@ -1,6 +1,7 @@
 package console
 
 import (
+	"context"
 	"embed"
 	"encoding/json"
 	"errors"
@@ -10,11 +11,11 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
-	"strings"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/loopback"
 )
 
@@ -98,26 +99,47 @@ func (r *request) reportProgress(text string) {
 	}
 }
 
-// do runs a command.
-func (r *request) do(name string, args ...any) (any, error) { return r.conn.Do(name, args...) }
+// do runs a command, even if the browser has disconnected: an action must not stop halfway.
+func (r *request) do(name string, args ...any) *redis.Cmd {
+	return r.conn.Do(context.WithoutCancel(r.Context()), withRawTexts(append([]any{name}, args...))...)
+}
+
+// pipeline is like do for n commands. It returns an error only if the connection fails.
+func (r *request) pipeline(n int, command func(i int) []any) ([]*redis.Cmd, error) {
+	ctx := context.WithoutCancel(r.Context())
+	pipeline := r.conn.Pipeline()
+	replies := make([]*redis.Cmd, n)
+	for i := range replies {
+		replies[i] = pipeline.Do(ctx, withRawTexts(command(i))...)
+	}
+	_, _ = pipeline.Exec(ctx) // each reply has its own error
+	return replies, r.conn.Err()
+}
+
+// withRawTexts replaces each overview.Text in args with its raw bytes.
+func withRawTexts(args []any) []any {
+	for i, arg := range args {
+		if text, ok := arg.(overview.Text); ok {
+			args[i] = string(text)
+		}
+	}
+	return args
+}
 
 // read runs a MILLRACE subcommand and decodes its JSON reply.
 func (r *request) read(into any, subcommand string, args ...any) error {
-	text, err := redis.Bytes(r.do("MILLRACE", append([]any{subcommand}, args...)...))
+	text, err := r.do("MILLRACE", append([]any{subcommand}, args...)...).Text()
 	if err != nil {
 		return err
 	}
-	if err := json.Unmarshal(text, into); err != nil {
+	if err := json.Unmarshal([]byte(text), into); err != nil {
 		return fmt.Errorf("parse the reply to MILLRACE %s: %w", subcommand, err)
 	}
 	return nil
 }
 
 // isNoPerm reports whether err is a NOPERM reply. A page then omits the data from that command.
-func isNoPerm(err error) bool {
-	var reply redis.Error
-	return errors.As(err, &reply) && strings.HasPrefix(string(reply), "NOPERM")
-}
+func isNoPerm(err error) bool { return redis.HasErrorPrefix(err, "NOPERM") }
 
 // may reports whether the user may run a command, which must include all its arguments. Pages hide the buttons for other commands.
 func (r *request) may(command ...any) bool {
@@ -149,9 +171,8 @@ func (c *Console) connect(w http.ResponseWriter, r *http.Request) *request {
 func (c *Console) fail(w http.ResponseWriter, r *http.Request, err error) {
 	status := http.StatusBadGateway
 	var refused *loopback.Refused
-	var reply redis.Error
 	switch {
-	case errors.As(err, &refused) && refused.Status == http.StatusUnauthorized, errors.As(err, &reply) && strings.HasPrefix(string(reply), "NOAUTH"):
+	case errors.As(err, &refused) && refused.Status == http.StatusUnauthorized, redis.HasErrorPrefix(err, "NOAUTH"):
 		if wantsText(r) {
 			http.Error(w, "Log in first.", http.StatusUnauthorized)
 			return
@@ -160,9 +181,9 @@ func (c *Console) fail(w http.ResponseWriter, r *http.Request, err error) {
 		return
 	case errors.As(err, &refused):
 		status = refused.Status
-	case isNoPerm(err), errors.As(err, &reply) && strings.HasPrefix(string(reply), "DENIED"):
+	case isNoPerm(err), redis.HasErrorPrefix(err, "DENIED"):
 		status = http.StatusForbidden
-	case errors.As(err, &reply):
+	case redisconn.IsReply(err):
 		status = http.StatusConflict
 	}
 	if wantsText(r) {

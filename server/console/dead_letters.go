@@ -7,9 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // deadLetter is an entry of a dead-letter stream: the copy of an entry that a consumer group failed to process.
@@ -32,7 +31,7 @@ var deadLetterFields = []string{"dead-stream", "dead-group", "dead-id", "dead-co
 
 // parseDeadLetter parses an entry as a dead letter. ok is false if it is not one.
 func parseDeadLetter(database int, raw any) (l deadLetter, ok bool) {
-	id, texts := partsOf(raw)
+	id, texts := redisconn.Entry(raw)
 	own := len(texts) - 2*len(deadLetterFields)
 	if own < 0 {
 		return l, false
@@ -44,7 +43,7 @@ func parseDeadLetter(database int, raw any) (l deadLetter, ok bool) {
 		}
 		values[i] = textOf(texts[own+2*i+1])
 	}
-	l = deadLetter{string(id), string(values[2]), values[7], cause{subject: subject{database, values[0], values[1]}, Error: mask(values[7])}}
+	l = deadLetter{id, string(values[2]), values[7], cause{subject: subject{database, values[0], values[1]}, Error: mask(values[7])}}
 	if l.Error == "" {
 		l.Reason = values[6]
 	}
@@ -131,7 +130,7 @@ func (r *request) summarizeDeadLetters(p subject) (*deadLetterSummary, error) {
 	count, counts, from := 1, map[cause]causeCount{}, "+"
 	found := &deadLetterSummary{Partly: true}
 	for until := time.Now().Add(searchTimeout); found.Counted < maxDeadLetters && time.Now().Before(until); count = deadLetterPage {
-		page, err := redis.Values(r.do("XREVRANGE", p.Stream, from, "-", "COUNT", count))
+		page, err := r.do("XREVRANGE", p.Stream, from, "-", "COUNT", count).Slice()
 		if err != nil {
 			return nil, err
 		}
@@ -149,8 +148,8 @@ func (r *request) summarizeDeadLetters(p subject) (*deadLetterSummary, error) {
 		if !found.Partly {
 			break
 		}
-		id, _ := partsOf(page[count-1])
-		from = "(" + string(id)
+		id, _ := redisconn.Entry(page[count-1])
+		from = "(" + id
 	}
 	if found.Counted == 0 {
 		return nil, nil

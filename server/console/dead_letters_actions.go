@@ -4,9 +4,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // handleDeadLetters redrives or deletes the selected dead letters, which may be in several streams.
@@ -27,7 +26,7 @@ func handleDeadLetters(r *request) (string, error) {
 		if !ok {
 			return "", errors.New("invalid dead letter reference: " + key)
 		}
-		if _, err := r.do("SELECT", in.Database); err != nil {
+		if err := r.do("SELECT", in.Database).Err(); err != nil {
 			return "", err
 		}
 		if !clears {
@@ -37,7 +36,7 @@ func handleDeadLetters(r *request) (string, error) {
 			}
 			continue
 		}
-		n, err := redis.Int(r.do("XDEL", in.Stream, id))
+		n, err := r.do("XDEL", in.Stream, id).Int()
 		if err != nil {
 			return "", err
 		}
@@ -57,7 +56,7 @@ func deleteDeadLetters(r *request, p subject) (string, error) {
 	}
 	var ids []any
 	for from, more := "-", true; more && r.Context().Err() == nil; {
-		page, err := redis.Values(r.do("XRANGE", p.Stream, from, to, "COUNT", deadLetterPage))
+		page, err := r.do("XRANGE", p.Stream, from, to, "COUNT", deadLetterPage).Slice()
 		if err != nil {
 			return "", err
 		}
@@ -68,8 +67,8 @@ func deleteDeadLetters(r *request, p subject) (string, error) {
 		}
 		more = len(page) == deadLetterPage
 		if more {
-			last, _ := partsOf(page[len(page)-1])
-			from = "(" + string(last)
+			last, _ := redisconn.Entry(page[len(page)-1])
+			from = "(" + last
 		}
 	}
 	if len(ids) == 0 {
@@ -81,7 +80,7 @@ func deleteDeadLetters(r *request, p subject) (string, error) {
 	}
 	deleted := 0
 	for part := range slices.Chunk(ids, deadLetterPage) {
-		n, err := redis.Int(r.do("XDEL", append([]any{p.Stream}, part...)...))
+		n, err := r.do("XDEL", append([]any{p.Stream}, part...)...).Int()
 		deleted += n
 		if err != nil {
 			return "Deleted " + overview.Count(deleted, "dead letter", "dead letters") + ".", err

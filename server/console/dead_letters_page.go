@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/server/loopback"
 )
@@ -115,7 +113,7 @@ func countDeadLetters(report *overview.Report) (n int) {
 
 // add adds the causes and the newest entries of a dead-letter stream.
 func (page *deadLettersPage) add(r *request, in subject, before string) error {
-	if _, err := r.do("SELECT", in.Database); err != nil {
+	if err := r.do("SELECT", in.Database).Err(); err != nil {
 		return err
 	}
 	found, err := r.summarizeDeadLetters(in)
@@ -167,10 +165,10 @@ func (page *deadLettersPage) open(r *request, key string) error {
 	if !ok {
 		return nil
 	}
-	if _, err := r.do("SELECT", in.Database); err != nil {
+	if err := r.do("SELECT", in.Database).Err(); err != nil {
 		return err
 	}
-	found, err := redis.Values(r.do("XRANGE", in.Stream, id, id))
+	found, err := r.do("XRANGE", in.Stream, id, id).Slice()
 	if err != nil || len(found) == 0 {
 		return err // already redriven or deleted
 	}
@@ -226,7 +224,7 @@ func (s *search) each(r *request, p subject, take func(raw any) bool) error {
 	n := 0
 	for until := time.Now().Add(searchTimeout); s.Next != "" && n < maxShownEntries && time.Now().Before(until); {
 		count := s.pageSize
-		page, err := redis.Values(s.page(r, p, count))
+		page, err := s.page(r, p, count).Slice()
 		if err != nil {
 			return err
 		}

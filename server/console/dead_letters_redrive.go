@@ -4,9 +4,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // redrive returns dead letters to their original groups: a single one, those with the selected causes, or all.
@@ -67,7 +66,7 @@ type redriver struct {
 func (r *redriver) all(from, to string, wants func(deadLetter) bool) error {
 	reported := time.Now()
 	for more := true; more && r.Context().Err() == nil; {
-		page, err := redis.Values(r.do("XRANGE", r.Stream, from, to, "COUNT", deadLetterPage))
+		page, err := r.do("XRANGE", r.Stream, from, to, "COUNT", deadLetterPage).Slice()
 		if err != nil || len(page) == 0 {
 			return err
 		}
@@ -78,8 +77,8 @@ func (r *redriver) all(from, to string, wants func(deadLetter) bool) error {
 			reported = time.Now()
 			r.reportProgress("Redrove " + overview.Count(r.redriven, "dead letter", "dead letters") + " so far.")
 		}
-		last, _ := partsOf(page[len(page)-1])
-		from, more = "("+string(last), len(page) == deadLetterPage
+		last, _ := redisconn.Entry(page[len(page)-1])
+		from, more = "("+last, len(page) == deadLetterPage
 	}
 	return nil
 }
@@ -113,36 +112,31 @@ func redriveRanges(database int, page []any, wants func(deadLetter) bool) (parts
 
 // send redrives the ranges in one pipeline. Before each range, it checks which of the original entries still exist.
 func (r *redriver) send(parts []*redriveRange) error {
+	var commands [][]any
 	for _, part := range parts {
 		for _, id := range part.entries {
-			if err := r.conn.Send("MILLRACE", "COUNT", part.Stream, id, id); err != nil {
-				return err
-			}
+			commands = append(commands, []any{"MILLRACE", "COUNT", part.Stream, id, id})
 		}
-		if err := r.conn.Send("XQ.REDRIVE", r.Stream, part.Stream, part.Group, part.first, part.last, "COUNT", deadLetterPage); err != nil {
-			return err
-		}
+		commands = append(commands, []any{"XQ.REDRIVE", r.Stream, part.Stream, part.Group, part.first, part.last, "COUNT", deadLetterPage})
 	}
-	if err := r.conn.Flush(); err != nil {
+	replies, err := r.pipeline(len(commands), func(i int) []any { return commands[i] })
+	if err != nil {
 		return err
 	}
 	for _, part := range parts {
-		gone := 0
-		for range part.entries {
-			if n, err := redis.Int(r.conn.Receive()); err == nil && n == 0 {
-				gone++
-			}
-		}
-		reply, err := redis.Values(r.conn.Receive())
-		var refused redis.Error
-		switch {
-		case errors.As(err, &refused):
+		counts, redrive := replies[:len(part.entries)], replies[len(part.entries)]
+		replies = replies[len(counts)+1:]
+		var next string
+		var moved int64
+		if err := redisconn.Scan(redrive, &next, &moved); err != nil {
 			r.failed, r.cause = r.failed+len(part.entries), err
-		case err != nil:
-			return err
-		default:
-			moved, _ := redis.Int(reply[1], nil)
-			r.redriven, r.readded = r.redriven+moved, r.readded+gone
+			continue
+		}
+		r.redriven += int(moved)
+		for _, count := range counts {
+			if n, err := count.Int(); err == nil && n == 0 {
+				r.readded++
+			}
 		}
 	}
 	return nil

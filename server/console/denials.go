@@ -5,9 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // denial is an ACL LOG entry.
@@ -25,25 +24,18 @@ const maxDenials = 20
 
 // denials returns the latest denials. users lists the names of all users.
 func (r *request) denials(users []string) ([]denial, error) {
-	log, err := redis.Values(r.do("ACL", "LOG", maxDenials))
+	log, err := r.do("ACL", "LOG", maxDenials).Slice()
 	var all []denial
 	for _, raw := range log {
-		facts, _ := redis.Values(raw, nil)
-		has := make(map[string]any)
-		for i := 0; i+1 < len(facts); i += 2 {
-			name, _ := redis.String(facts[i], nil)
-			has[name] = facts[i+1]
-		}
-		reason, _ := redis.String(has["reason"], nil)
-		client := readClient(string(textOf(has["client-info"])))
+		has := redisconn.FieldsOf(raw) // go-redis' ACLLog fails if a client's name contains "="
+		client := readClient(has.Text("client-info"))
 		d := denial{User: textOf(has["username"]), From: client.Address}
-		d.Times, _ = redis.Int64(has["count"], nil)
-		last, _ := redis.Int64(has["timestamp-last-updated"], nil)
-		d.Last = time.UnixMilli(last)
+		d.Times = has.Int("count")
+		d.Last = time.UnixMilli(has.Int("timestamp-last-updated"))
 		if !slices.Contains(users, string(d.User)) {
 			d.User = ""
 		}
-		switch object := textOf(has["object"]); reason {
+		switch object := textOf(has["object"]); has.Text("reason") {
 		case "command":
 			d.What, d.Why = overview.Text(strings.ToUpper(strings.ReplaceAll(string(object), "|", " "))), "command not permitted"
 		case "key":

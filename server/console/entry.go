@@ -6,9 +6,10 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // entry is an entry of a stream.
@@ -25,8 +26,8 @@ type field struct {
 }
 
 // entriesOf parses an XRANGE reply.
-func entriesOf(reply any, err error) ([]entry, error) {
-	all, err := redis.Values(reply, err)
+func entriesOf(reply *redis.Cmd) ([]entry, error) {
+	all, err := reply.Slice()
 	if err != nil {
 		return nil, err
 	}
@@ -39,26 +40,17 @@ func entriesOf(reply any, err error) ([]entry, error) {
 
 // entryOf parses an entry in a reply.
 func entryOf(raw any) entry {
-	id, texts := partsOf(raw)
-	e := entry{ID: string(id), Fields: make([]field, len(texts)/2)}
+	id, texts := redisconn.Entry(raw)
+	e := entry{ID: id, Fields: make([]field, len(texts)/2)}
 	for i := range e.Fields {
 		e.Fields[i] = field{Name: textOf(texts[2*i]), Value: textOf(texts[2*i+1])}
 	}
 	return e
 }
 
-// partsOf returns the ID of an entry in a reply, and its alternating names and values.
-func partsOf(raw any) (id []byte, texts []any) {
-	if pair, _ := raw.([]any); len(pair) == 2 {
-		id, _ = pair[0].([]byte)
-		texts, _ = pair[1].([]any)
-	}
-	return id, texts
-}
-
 func textOf(raw any) overview.Text {
-	b, _ := raw.([]byte)
-	return overview.Text(b)
+	text, _ := raw.(string)
+	return overview.Text(text)
 }
 
 // entry reads one entry. It returns nil if the stream does not have the entry.

@@ -3,8 +3,7 @@ package console
 import (
 	"net/http"
 
-	"github.com/gomodule/redigo/redis"
-
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/loopback"
 )
 
@@ -34,7 +33,7 @@ func loadEntry(r *request) (string, any, error) {
 	if !idPattern.MatchString(page.ID) {
 		return "", nil, loopback.Refuse(http.StatusBadRequest, "Invalid entry ID: expected two numbers, such as 1797935215140-0.")
 	}
-	found, err := redis.Values(r.do("XRANGE", p.Stream, page.ID, page.ID))
+	found, err := r.do("XRANGE", p.Stream, page.ID, page.ID).Slice()
 	if err != nil {
 		return "", nil, err
 	}
@@ -57,12 +56,12 @@ func loadEntry(r *request) (string, any, error) {
 
 // neighbour returns the ID of the adjacent entry in one direction, or "" if there is none.
 func (r *request) neighbour(p subject, command, id, end string) (string, error) {
-	found, err := redis.Values(r.do(command, p.Stream, "("+id, end, "COUNT", 1))
+	found, err := r.do(command, p.Stream, "("+id, end, "COUNT", 1).Slice()
 	if err != nil || len(found) == 0 {
 		return "", err
 	}
-	next, _ := partsOf(found[0])
-	return string(next), nil
+	next, _ := redisconn.Entry(found[0])
+	return next, nil
 }
 
 // Known reports whether the page has the entry, even if the stream no longer does.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
@@ -49,25 +49,13 @@ type groupPosition struct {
 }
 
 func (r *request) lastIDs(p subject) ([]groupPosition, error) {
-	groups, err := redis.Values(r.do("XINFO", "GROUPS", p.Stream))
+	groups, err := r.conn.XInfoGroups(r.Context(), string(p.Stream)).Result()
 	if err != nil {
 		return nil, err
 	}
 	all := make([]groupPosition, len(groups))
 	for i, g := range groups {
-		fields, err := redis.Values(g, nil)
-		if err != nil {
-			return nil, err
-		}
-		for j := 0; j+1 < len(fields); j += 2 {
-			switch name, _ := redis.String(fields[j], nil); name {
-			case "name":
-				text, _ := redis.String(fields[j+1], nil)
-				all[i].name = overview.Text(text)
-			case "last-delivered-id":
-				all[i].id, _ = redis.String(fields[j+1], nil)
-			}
-		}
+		all[i] = groupPosition{name: overview.Text(g.Name), id: g.LastDeliveredID}
 	}
 	return all, nil
 }
@@ -79,8 +67,8 @@ func (r *request) entryStatus(p subject, g *overview.Group, id, last string) (en
 		shard = shardOfEntry(g, id)
 		last = shard.LastDelivered
 	}
-	undelivered, countErr := redis.Int(r.do("MILLRACE", "COUNT", p.Stream, "("+last, id))
-	found, err := pendingOf(r.do("XPENDING", p.Stream, p.Group, id, id, 1))
+	undelivered, countErr := r.do("MILLRACE", "COUNT", p.Stream, "("+last, id).Int()
+	found, err := r.pending(p, redis.XPendingExtArgs{Start: id, End: id, Count: 1})
 	switch err := cmp.Or(countErr, err); {
 	case err != nil:
 		return entryStatus{}, err

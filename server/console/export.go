@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
 
@@ -83,7 +81,7 @@ func (s *search) nextMatches(r *request, p subject) ([]any, error) {
 	if found, ok := s.filteredPage(r, p, math.MaxInt32); ok {
 		return found, nil
 	}
-	page, err := redis.Values(s.page(r, p, s.pageSize))
+	page, err := s.page(r, p, s.pageSize).Slice()
 	s.advance(page, s.pageSize)
 	return slices.DeleteFunc(page, func(raw any) bool { return !s.matches(raw) }), err
 }

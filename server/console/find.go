@@ -61,7 +61,7 @@ func (r *request) streamsWith(id string) (found []subject, err error) {
 			if s.Length == 0 || ms < s.First || ms > s.Last {
 				continue
 			}
-			if _, err := r.do("SELECT", s.Database); err != nil {
+			if err := r.do("SELECT", s.Database).Err(); err != nil {
 				return nil, err
 			}
 			p := subjectOf(s.Database, s.Name, "")
@@ -71,6 +71,6 @@ func (r *request) streamsWith(id string) (found []subject, err error) {
 		}
 		more = skip+maxStreams < part.InAll
 	}
-	_, err = r.do("SELECT", 0)
+	err = r.do("SELECT", 0).Err()
 	return found, err
 }

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/server/console/plot"
 )
@@ -148,10 +146,10 @@ func (r *request) countMove(p subject, at string) (*move, error) {
 		return nil, err
 	}
 	m := &move{At: at}
-	if m.Again, err = redis.Int(r.do("MILLRACE", "COUNT", p.Stream, idAt(to), last)); err != nil {
+	if m.Again, err = r.do("MILLRACE", "COUNT", p.Stream, idAt(to), last).Int(); err != nil {
 		return nil, err
 	}
-	m.Skips, err = redis.Int(r.do("MILLRACE", "COUNT", p.Stream, "("+last, "("+idAt(to)))
+	m.Skips, err = r.do("MILLRACE", "COUNT", p.Stream, "("+last, "("+idAt(to)).Int()
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +158,7 @@ func (r *request) countMove(p subject, at string) (*move, error) {
 		return m, err
 	}
 	// On a topic, last is the position of the slowest shard.
-	later, err := redis.Int(r.do("MILLRACE", "COUNT", p.Stream, idAt(to), "+"))
+	later, err := r.do("MILLRACE", "COUNT", p.Stream, idAt(to), "+").Int()
 	m.Skips = min(m.Skips, int(g.Lag))
 	m.Again = max(m.Again, later-int(g.Lag))
 	m.Mixed = m.Skips > 0 && later > 0

@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
 
@@ -27,7 +25,7 @@ func makeGroup(r *request, p subject) (string, error) {
 			return "", err
 		}
 	}
-	_, err := r.do("XGROUP", "CREATE", p.Stream, name, from)
+	err := r.do("XGROUP", "CREATE", p.Stream, name, from).Err()
 	return "Created consumer group " + name.String() + ".", err
 }
 
@@ -57,7 +55,7 @@ func moveGroup(r *request, p subject) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if _, err := r.do("XGROUP", "SETID", p.Stream, p.Group, to); err != nil {
+	if err := r.do("XGROUP", "SETID", p.Stream, p.Group, to).Err(); err != nil {
 		return "", err
 	}
 	if m.Skips > 0 {
@@ -77,17 +75,17 @@ func skipAll(r *request, p subject) (string, error) {
 	if err := r.confirm("Skip "+overview.Count(n, "undelivered entry", "undelivered entries")+" for consumer group "+p.Group.String()+"?", "Skip "+skipped); err != nil {
 		return "", err
 	}
-	_, err = r.do("XGROUP", "SETID", p.Stream, p.Group, "$")
+	err = r.do("XGROUP", "SETID", p.Stream, p.Group, "$").Err()
 	return "Skipped " + skipped + ".", err
 }
 
 func pauseGroup(r *request, p subject) (string, error) {
-	_, err := r.do("XQ.PAUSE", p.Stream, p.Group)
+	err := r.do("XQ.PAUSE", p.Stream, p.Group).Err()
 	return "Paused consumer group " + p.Group.String() + ".", err
 }
 
 func resumeGroup(r *request, p subject) (string, error) {
-	_, err := r.do("XQ.RESUME", p.Stream, p.Group)
+	err := r.do("XQ.RESUME", p.Stream, p.Group).Err()
 	return "Resumed consumer group " + p.Group.String() + ".", err
 }
 
@@ -100,7 +98,7 @@ func removeGroup(r *request, p subject) (string, error) {
 		"? The entries remain in the stream.", "Delete group"); err != nil {
 		return "", err
 	}
-	_, err = r.do("XGROUP", "DESTROY", p.Stream, p.Group)
+	err = r.do("XGROUP", "DESTROY", p.Stream, p.Group).Err()
 	return "Deleted consumer group " + p.Group.String() + ".", err
 }
 
@@ -122,7 +120,7 @@ func removeConsumer(r *request, p subject) (string, error) {
 			return "", err
 		}
 	}
-	n, err := redis.Int(r.do("XGROUP", "DELCONSUMER", p.Stream, p.Group, name))
+	n, err := r.do("XGROUP", "DELCONSUMER", p.Stream, p.Group, name).Int()
 	if g.IsQueue() {
 		return "Deleted consumer " + name.String() + " and released " + overview.Count(n, "entry", "entries") + ".", err
 	}

@@ -4,8 +4,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
 
@@ -13,19 +11,19 @@ import (
 type pendingOp func(p subject, ids []any) (int, error)
 
 func (r *request) acknowledge(p subject, ids []any) (int, error) {
-	return redis.Int(r.do("XACK", append([]any{p.Stream, p.Group}, ids...)...))
+	return r.do("XACK", append([]any{p.Stream, p.Group}, ids...)...).Int()
 }
 
 // release releases entries but keeps their delivery count, so that an entry that always fails still stands out.
 func (r *request) release(p subject, ids []any) (int, error) {
-	return redis.Int(r.do("XNACK", append([]any{p.Stream, p.Group, "FAIL", "IDS", len(ids)}, ids...)...))
+	return r.do("XNACK", append([]any{p.Stream, p.Group, "FAIL", "IDS", len(ids)}, ids...)...).Int()
 }
 
 // claim returns an operation that assigns entries to a consumer without delivering them.
 func (r *request) claim(consumer overview.Text) pendingOp {
 	return func(p subject, ids []any) (int, error) {
 		args := append([]any{p.Stream, p.Group, consumer, 0}, ids...)
-		claimed, err := redis.Values(r.do("XCLAIM", append(args, "JUSTID")...))
+		claimed, err := r.do("XCLAIM", append(args, "JUSTID")...).Slice()
 		return len(claimed), err
 	}
 }

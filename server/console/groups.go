@@ -126,7 +126,7 @@ func withAllGroups(r *request, s *overview.Stream) *overview.Stream {
 	if !r.may("MILLRACE", "STREAM", s.Name) {
 		return s // trying would fill the ACL log
 	}
-	if _, err := r.do("SELECT", s.Database); err != nil {
+	if err := r.do("SELECT", s.Database).Err(); err != nil {
 		return s
 	}
 	whole, err := r.stream(subjectOf(s.Database, s.Name, ""))

@@ -5,8 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/internal/front/stats"
 	"github.com/millrace-io/millrace/server/console/plot"
@@ -140,11 +138,11 @@ func (r *request) lagLimits() (seconds []float64) {
 	if !r.may("CONFIG", "GET", "group-may-lag") {
 		return nil // trying would fill the ACL log
 	}
-	setting, err := redis.Strings(r.do("CONFIG", "GET", "group-may-lag"))
-	if err != nil || len(setting) != 2 {
+	setting, err := r.conn.ConfigGet(r.Context(), "group-may-lag").Result()
+	if err != nil {
 		return nil
 	}
-	for word := range strings.FieldsSeq(setting[1]) { // such as "60s analytics=24h"
+	for word := range strings.FieldsSeq(setting["group-may-lag"]) { // such as "60s analytics=24h"
 		if d, err := time.ParseDuration(word[strings.LastIndexByte(word, '=')+1:]); err == nil {
 			seconds = append(seconds, d.Seconds())
 		}
@@ -155,6 +153,6 @@ func (r *request) lagLimits() (seconds []float64) {
 // addAnnotation adds an annotation to the history.
 func addAnnotation(r *request) (string, error) {
 	text := r.PostFormValue("text")
-	_, err := r.do("MILLRACE", "MARK", text)
+	err := r.do("MILLRACE", "MARK", text).Err()
 	return "Added annotation: " + overview.Text(text).Short(), err
 }

@@ -123,7 +123,7 @@ func shellQuote(text overview.Text) string {
 func importName(r *request) string { return overview.Text(r.PostFormValue("name")).Short() }
 
 func switchImport(r *request) (string, error) {
-	_, err := r.do("MILLRACE", "MOVE", "SWITCH", r.PostFormValue("id"))
+	err := r.do("MILLRACE", "MOVE", "SWITCH", r.PostFormValue("id")).Err()
 	return "Requested the cutover from " + importName(r) + " to Millrace.", err
 }
 
@@ -131,11 +131,11 @@ func stopImport(r *request) (string, error) {
 	if err := r.confirm("Stop the import from "+importName(r)+"? A new import has to copy everything again.", "Stop import"); err != nil {
 		return "", err
 	}
-	_, err := r.do("MILLRACE", "MOVE", "STOP", r.PostFormValue("id"))
+	err := r.do("MILLRACE", "MOVE", "STOP", r.PostFormValue("id")).Err()
 	return "Stopping the import from " + importName(r) + ".", err
 }
 
 func forgetImport(r *request) (string, error) {
-	_, err := r.do("MILLRACE", "MOVE", "FORGET", r.PostFormValue("id"))
+	err := r.do("MILLRACE", "MOVE", "FORGET", r.PostFormValue("id")).Err()
 	return "Dismissed the import from " + importName(r) + ".", err
 }

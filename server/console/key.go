@@ -8,8 +8,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/server/loopback"
 )
@@ -38,7 +36,7 @@ func loadKey(r *request) (string, any, error) {
 	if err != nil {
 		return "", nil, err
 	}
-	kind, err := redis.String(r.do("TYPE", p.Stream))
+	kind, err := r.do("TYPE", p.Stream).Text()
 	if err != nil {
 		return "", nil, err
 	}
@@ -54,7 +52,7 @@ func loadKey(r *request) (string, any, error) {
 		page.Rows, page.Next, err = page.Columns.rows(r, p, cmp.Or(r.URL.Query().Get("after"), "0"))
 		return p.Stream.String(), page, err
 	}
-	value, err := redis.Bytes(r.do("GETRANGE", p.Stream, 0, maxOfValue))
+	value, err := r.do("GETRANGE", p.Stream, 0, maxOfValue).Text()
 	page.Whole = len(value) <= maxOfValue
 	if isJSON(overview.Text(value)) {
 		page.Indented = formatJSON(overview.Text(value), "  ", 4*maxOfValue)
@@ -67,7 +65,7 @@ func loadKey(r *request) (string, any, error) {
 func changeDeadline(r *request, p subject) (string, error) {
 	in := r.PostFormValue("in")
 	if in == "" {
-		had, err := redis.Bool(r.do("PERSIST", p.Stream))
+		had, err := r.do("PERSIST", p.Stream).Bool()
 		if err == nil && !had {
 			return "The key had no TTL.", nil
 		}
@@ -77,7 +75,7 @@ func changeDeadline(r *request, p subject) (string, error) {
 	if err != nil || after <= 0 {
 		return "", errors.New("the TTL must be a number greater than 0")
 	}
-	set, err := redis.Bool(r.do("PEXPIRE", p.Stream, after.Milliseconds()))
+	set, err := r.do("PEXPIRE", p.Stream, after.Milliseconds()).Bool()
 	if err == nil && !set {
 		err = errors.New("the key no longer exists")
 	}
@@ -88,7 +86,7 @@ func deleteKey(r *request, p subject) (string, error) {
 	if err := r.confirm("Delete key "+p.Stream.String()+"?", "Delete key"); err != nil {
 		return "", err
 	}
-	n, err := redis.Int(r.do("DEL", p.Stream))
+	n, err := r.do("DEL", p.Stream).Int()
 	if n == 0 && err == nil {
 		return "The key " + p.Stream.String() + " no longer exists.", nil
 	}

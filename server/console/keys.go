@@ -7,9 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // keysPage lists the keys that are not streams.
@@ -85,12 +84,9 @@ func (p *keysPage) pattern() string {
 
 // scanKeys returns the next non-stream keys, and advances the page's cursor.
 func (r *request) scanKeys(page *keysPage, count int) (keys []key, err error) {
-	reply, err := redis.Values(r.do("SCAN", page.Next, "MATCH", page.pattern(), "COUNT", count))
-	if err != nil {
-		return nil, err
-	}
 	var names []string
-	if _, err = redis.Scan(reply, &page.Next, &names); err != nil {
+	reply := r.do("SCAN", page.Next, "MATCH", page.pattern(), "COUNT", count)
+	if err := redisconn.Scan(reply, &page.Next, &names); err != nil {
 		return nil, err
 	}
 	types, err := r.pipeline(len(names), func(i int) []any { return []any{"TYPE", names[i]} })
@@ -98,7 +94,7 @@ func (r *request) scanKeys(page *keysPage, count int) (keys []key, err error) {
 		return nil, err
 	}
 	for i, name := range names {
-		if kind, _ := types[i].(string); valueTypes[kind].length != "" {
+		if kind, _ := types[i].Text(); valueTypes[kind].length != "" {
 			keys = append(keys, key{subject: subject{Database: page.Database, Stream: overview.Text(name)}, Type: kind})
 		}
 	}
@@ -143,7 +139,7 @@ func (r *request) findLargest(page *keysPage) error {
 			return err
 		}
 		for i := range found {
-			found[i].Memory, _ = sizes[i].(int64) // nil if the key is gone
+			found[i].Memory, _ = sizes[i].Int64() // nil if the key is gone
 		}
 		page.Keys = append(page.Keys, found...)
 		slices.SortStableFunc(page.Keys, func(a, b key) int { return cmp.Compare(b.Memory, a.Memory) })
@@ -153,27 +149,6 @@ func (r *request) findLargest(page *keysPage) error {
 			return nil
 		}
 	}
-}
-
-// pipeline sends n commands in one batch and returns their replies. If a command fails, for example because its key has changed type,
-// the error is its reply.
-func (r *request) pipeline(n int, command func(i int) []any) ([]any, error) {
-	for i := range n {
-		words := command(i)
-		_ = r.conn.Send(words[0].(string), words[1:]...) // Flush reports any error
-	}
-	if err := r.conn.Flush(); err != nil {
-		return nil, err
-	}
-	replies := make([]any, n)
-	for i := range replies {
-		reply, err := r.conn.Receive()
-		if r.conn.Err() != nil {
-			return nil, err
-		}
-		replies[i] = reply
-	}
-	return replies, nil
 }
 
 // maxPreview is the maximum number of bytes of a value in the list.
@@ -193,10 +168,10 @@ func (r *request) describe(keys []key) error {
 	}
 	for i := range keys {
 		k, of := &keys[i], facts[each*i:]
-		value, _ := of[0].([]byte) // the reply is an error for non-string keys
-		length, _ := of[1].(int64)
-		left, _ := of[2].(int64)
-		k.Memory, _ = of[3].(int64)
+		value, _ := of[0].Text() // the reply is an error for non-string keys
+		length, _ := of[1].Int64()
+		left, _ := of[2].Int64()
+		k.Memory, _ = of[3].Int64()
 		k.Value, k.Length, k.Deadline = overview.Text(value).String(), valueTypes[k.Type].formatLength(length), deadline(left)
 	}
 	return nil
@@ -212,7 +187,7 @@ func deadline(left int64) string {
 
 // countKeys returns the number of non-stream keys, and adds the non-empty databases to the page.
 func (r *request) countKeys(page *keysPage) (int, error) {
-	text, err := redis.String(r.do("INFO", "keyspace"))
+	text, err := r.do("INFO", "keyspace").Text()
 	if err != nil {
 		return -1, err
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // manual is the documentation of a command, from COMMAND DOCS.
@@ -14,49 +14,34 @@ type manual struct{ Name, Arguments, Summary string }
 func manuals(docs []any) []manual {
 	var all []manual
 	for i := 0; i+1 < len(docs); i += 2 {
-		name, _ := redis.String(docs[i], nil)
-		facts := pairsToMap(docs[i+1])
-		if subs, _ := redis.Values(facts["subcommands"], nil); len(subs) > 0 {
+		name, _ := docs[i].(string)
+		facts := redisconn.FieldsOf(docs[i+1])
+		if subs := facts.Slice("subcommands"); len(subs) > 0 {
 			all = append(all, manuals(subs)...)
 			continue
 		}
-		summary, _ := redis.String(facts["summary"], nil)
+		summary := facts.Text("summary")
 		all = append(all, manual{strings.ToUpper(strings.ReplaceAll(name, "|", " ")), syntaxOfAll(facts["arguments"], " "), summary})
 	}
 	slices.SortFunc(all, func(a, b manual) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }
 
-// pairsToMap converts a list of alternating names and values to a map.
-func pairsToMap(list any) map[string]any {
-	all, _ := redis.Values(list, nil)
-	facts := make(map[string]any, len(all)/2)
-	for i := 0; i+1 < len(all); i += 2 {
-		name, _ := redis.String(all[i], nil)
-		facts[name] = all[i+1]
-	}
-	return facts
-}
-
 func syntaxOfAll(arguments any, between string) string {
-	all, _ := redis.Values(arguments, nil)
+	all, _ := arguments.([]any)
 	texts := make([]string, len(all))
 	for i, a := range all {
-		texts[i] = syntaxOf(pairsToMap(a))
+		texts[i] = syntaxOf(redisconn.FieldsOf(a))
 	}
 	return strings.Join(texts, between)
 }
 
 // syntaxOf formats an argument as in the command reference, such as [COUNT count].
-func syntaxOf(argument map[string]any) string {
-	word := func(name string) string {
-		text, _ := redis.String(argument[name], nil)
-		return text
-	}
-	flags, _ := redis.Strings(argument["flags"], nil)
+func syntaxOf(argument redisconn.Fields) string {
+	flags := argument.Strings("flags")
 	optional := slices.Contains(flags, "optional")
-	text := word("display_text")
-	switch word("type") {
+	text := argument.Text("display_text")
+	switch argument.Text("type") {
 	case "pure-token":
 		text = ""
 	case "block":
@@ -67,8 +52,8 @@ func syntaxOf(argument map[string]any) string {
 			text = "<" + text + ">"
 		}
 	}
-	if text == "" || word("token") != "" {
-		text = strings.TrimSpace(word("token") + " " + text)
+	if text == "" || argument.Text("token") != "" {
+		text = strings.TrimSpace(argument.Text("token") + " " + text)
 	}
 	if slices.Contains(flags, "multiple") {
 		text += " [" + text + " ...]"

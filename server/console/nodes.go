@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
 
@@ -126,26 +124,26 @@ func restartNode(r *request) (string, error) {
 	id, addr := r.PostFormValue("id"), r.PostFormValue("addr")
 	message := "Restarting " + addr + ". It takes a snapshot first, to speed up its startup."
 	if id == "" {
-		_, err := r.do("MILLRACE", "RESTART")
+		err := r.do("MILLRACE", "RESTART").Err()
 		if err == nil {
 			err = &outcome{message: message, page: awayPage, title: "Restarting", data: message, back: "/nodes"}
 		}
 		return "", err
 	}
-	_, err := r.do("MILLRACE", "RESTART", id)
+	err := r.do("MILLRACE", "RESTART", id).Err()
 	return message, err
 }
 
 var awayPage = &page{name: "away", nav: "/nodes"}
 
 func backUpNow(r *request) (string, error) {
-	name, err := redis.String(r.do("MILLRACE", "BACKUP", "NOW"))
+	name, err := r.do("MILLRACE", "BACKUP", "NOW").Text()
 	return "Started backup " + name + ".", err
 }
 
 func addNode(r *request) (string, error) {
 	addr := r.PostFormValue("addr")
-	_, err := r.do("MILLRACE", "ADD", addr)
+	err := r.do("MILLRACE", "ADD", addr).Err()
 	return "Added node " + addr + ". It is catching up.", err
 }
 
@@ -155,17 +153,17 @@ func removeNode(r *request) (string, error) {
 	if r.PostFormValue("sure") != addr {
 		return "", errors.New("the node was not removed: type " + addr + " to confirm its removal")
 	}
-	_, err := r.do("MILLRACE", "REMOVE", id)
+	err := r.do("MILLRACE", "REMOVE", id).Err()
 	return "Removed node " + addr + ".", err
 }
 
 func keepNode(r *request) (string, error) {
-	_, err := r.do("MILLRACE", "KEEP", r.PostFormValue("id"))
+	err := r.do("MILLRACE", "KEEP", r.PostFormValue("id")).Err()
 	return "Canceled the removal of node " + r.PostFormValue("addr") + ". The node is restarting.", err
 }
 
 func cancelMigration(r *request) (string, error) {
-	_, err := r.do("MILLRACE", "CANCEL")
+	err := r.do("MILLRACE", "CANCEL").Err()
 	return "Canceled the slot migration. Slots that have already migrated stay where they are.", err
 }
 
@@ -175,6 +173,6 @@ func placePartition(r *request) (string, error) {
 	for id := range strings.FieldsSeq(r.PostFormValue("nodes")) {
 		words = append(words, id)
 	}
-	_, err := r.do("MILLRACE", words...)
+	err := r.do("MILLRACE", words...).Err()
 	return "Partition " + partition + " is pinned to its current nodes. To unpin it, run millrace cluster place " + partition + ".", err
 }

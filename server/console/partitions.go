@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
 
@@ -33,7 +31,7 @@ func splitPartition(r *request) (string, error) {
 		effect = "All its hash slots migrate to new partitions; partition 0 keeps only the ACL users."
 	}
 	if r.PostFormValue(yes) == "" {
-		warnings, err := redis.Strings(r.do("MILLRACE", "CHECKSPLIT", r.PostFormValue("partition")))
+		warnings, err := r.do("MILLRACE", "CHECKSPLIT", r.PostFormValue("partition")).StringSlice()
 		if err != nil {
 			warnings = []string{fmt.Sprintf("Recent commands were not checked: %v.", err)}
 		}
@@ -57,6 +55,6 @@ func reshard(r *request, verb, doing, effect string) (string, error) {
 	if err := q.ask(r); err != nil {
 		return "", err
 	}
-	_, err = r.do("MILLRACE", strings.ToUpper(verb), partition)
+	err = r.do("MILLRACE", strings.ToUpper(verb), partition).Err()
 	return fmt.Sprintf("%s partition %d.", doing, partition), err
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
@@ -32,24 +32,16 @@ func (p pending) Given() string {
 	return overview.Number(p.Count)
 }
 
-// pendingOf parses the extended form of an XPENDING reply.
-func pendingOf(reply any, err error) ([]pending, error) {
-	all, err := redis.Values(reply, err)
+// pending runs XPENDING for a group.
+func (r *request) pending(p subject, args redis.XPendingExtArgs) ([]pending, error) {
+	args.Stream, args.Group = string(p.Stream), string(p.Group)
+	all, err := r.conn.XPendingExt(r.Context(), &args).Result()
 	if err != nil {
 		return nil, err
 	}
 	found := make([]pending, len(all))
-	for i := range all {
-		one, err := redis.Values(all[i], nil)
-		if err != nil {
-			return nil, err
-		}
-		var consumer string
-		var idle int64
-		if _, err := redis.Scan(one, &found[i].ID, &consumer, &idle, &found[i].Count); err != nil {
-			return nil, err
-		}
-		found[i].Consumer, found[i].Idle = overview.Text(consumer), time.Duration(idle)*time.Millisecond
+	for i, e := range all {
+		found[i] = pending{entry: entry{ID: e.ID}, Consumer: overview.Text(e.Consumer), Idle: e.Idle, Count: e.RetryCount}
 	}
 	return found, nil
 }
@@ -71,11 +63,7 @@ func (r *request) eachPending(p subject, after string, consumer overview.Text, i
 		if after != "" {
 			from = "(" + after
 		}
-		args := []any{p.Stream, p.Group, "IDLE", idle.Milliseconds(), from, "+", pendingPage}
-		if consumer != "" {
-			args = append(args, consumer)
-		}
-		page, err := pendingOf(r.do("XPENDING", args...))
+		page, err := r.pending(p, redis.XPendingExtArgs{Idle: idle, Start: from, End: "+", Count: pendingPage, Consumer: string(consumer)})
 		if err != nil || len(page) == 0 {
 			return err
 		}
@@ -92,14 +80,11 @@ func (r *request) eachPending(p subject, after string, consumer overview.Text, i
 // counts.
 func (r *request) pendingShown(p subject, after string, consumer overview.Text, byCount bool) ([]pending, error) {
 	if !byCount {
-		args := []any{p.Stream, p.Group, "-", "+", maxShownPending}
+		args := redis.XPendingExtArgs{Start: "-", End: "+", Count: maxShownPending, Consumer: string(consumer)}
 		if after != "" {
-			args[2] = "(" + after
+			args.Start = "(" + after
 		}
-		if consumer != "" {
-			args = append(args, consumer)
-		}
-		shown, err := pendingOf(r.do("XPENDING", args...))
+		shown, err := r.pending(p, args)
 		if err != nil {
 			return nil, err
 		}
@@ -122,16 +107,12 @@ func (r *request) pendingShown(p subject, after string, consumer overview.Text, 
 
 // readPending loads the fields of pending entries in one pipeline. Entries that are no longer in the stream get no fields.
 func (r *request) readPending(p subject, all []pending) error {
-	for _, e := range all {
-		if err := r.conn.Send("XRANGE", p.Stream, e.ID, e.ID); err != nil {
-			return err
-		}
-	}
-	if err := r.conn.Flush(); err != nil {
+	replies, err := r.pipeline(len(all), func(i int) []any { return []any{"XRANGE", p.Stream, all[i].ID, all[i].ID} })
+	if err != nil {
 		return err
 	}
 	for i := range all {
-		found, err := entriesOf(r.conn.Receive())
+		found, err := entriesOf(replies[i])
 		if err != nil {
 			return err
 		}

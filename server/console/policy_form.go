@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
@@ -160,8 +160,8 @@ func setPolicy(r *request, _ subject) (string, error) {
 	if err != nil || len(words) == 0 || words[0] != "XQ.SET" {
 		return "", errors.New("the form does not contain an XQ.SET command")
 	}
-	_, err = r.do(words[0], arguments(words[1:])...)
-	if reply := redis.Error(""); errors.As(err, &reply) && strings.HasPrefix(string(reply), "CROSSSLOT") {
+	err = r.do(words[0], arguments(words[1:])...).Err()
+	if redis.HasErrorPrefix(err, "CROSSSLOT") {
 		return "", errors.New("the dead-letter queue must be in the same hash slot as its stream: use a name such as " + quoted(deadLetterName(overview.Text(words[1]))))
 	}
 	return "Applied: " + r.PostFormValue("command"), err

@@ -5,9 +5,8 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // scheduled is an entry that will be added, once or repeatedly.
@@ -35,8 +34,8 @@ func (r *request) schedule(p subject, s *overview.Stream) (*schedule, error) {
 		return nil, nil
 	}
 	q := r.URL.Query()
-	ask := redis.Args{p.Stream, cmp.Or(q.Get("due"), "-"), "+", "AFTER", q.Get("behind"), "COUNT", maxScheduled}
-	all, err := redis.Values(r.do("XQ.SCHEDULED", ask...))
+	ask := []any{p.Stream, cmp.Or(q.Get("due"), "-"), "+", "AFTER", q.Get("behind"), "COUNT", maxScheduled}
+	all, err := r.do("XQ.SCHEDULED", ask...).Slice()
 	if isNoPerm(err) {
 		return nil, nil
 	}
@@ -45,17 +44,14 @@ func (r *request) schedule(p subject, s *overview.Stream) (*schedule, error) {
 	}
 	page := &schedule{MayCancel: r.may("XQ.CANCEL", p.Stream, "")}
 	for _, one := range all {
-		facts, err := redis.Values(one, nil)
-		if err != nil {
-			return nil, err
-		}
 		var e scheduled
 		var name string
 		var every int64
-		if _, err := redis.Scan(facts, &name, &e.Due, &every); err != nil {
+		var texts []any
+		if err := redisconn.Scan(redisconn.Value(one), &name, &e.Due, &every, &texts); err != nil {
 			return nil, err
 		}
-		e.entry = entryOf([]any{[]byte(strconv.FormatInt(e.Due, 10)), facts[3]})
+		e.entry = entryOf([]any{strconv.FormatInt(e.Due, 10), texts})
 		e.Name, e.Every = overview.Text(name), float64(every)/1000
 		page.Shown = append(page.Shown, e)
 	}
@@ -75,7 +71,7 @@ func cancel(r *request, p subject) (string, error) {
 	if err := r.confirm("Cancel scheduled entry "+shown+"? It will not be added to "+p.Stream.String()+".", "Cancel scheduled entry"); err != nil {
 		return "", err
 	}
-	switch n, err := redis.Int(r.do("XQ.CANCEL", p.Stream, name)); {
+	switch n, err := r.do("XQ.CANCEL", p.Stream, name).Int(); {
 	case err != nil:
 		return "", err
 	case n == 0:

@@ -1,16 +1,16 @@
 package console
 
 import (
-	"bytes"
 	"net/http"
 	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/loopback"
 )
 
@@ -33,7 +33,7 @@ type search struct {
 	Next       string // ID at which the search continues; "" once all entries are scanned
 	Forward    bool   // oldest first
 
-	text        []byte
+	text        string
 	pair        bool // the text has the form name=value
 	byNode      bool // the node has matched the pair; see filteredPage
 	name, value string
@@ -44,10 +44,10 @@ var idPattern = regexp.MustCompile(`^[0-9]+-[0-9]+$`)
 
 // newSearch returns a search for the page's fields: a start time, a text, and the ID at which to continue.
 func newSearch(from, text, next string) (*search, error) {
-	s := &search{From: from, Text: text, Next: "+", Forward: from != "", text: []byte(text), pageSize: firstPage}
+	s := &search{From: from, Text: text, Next: "+", Forward: from != "", text: text, pageSize: firstPage}
 	s.name, s.value, s.pair = strings.Cut(text, "=")
 	if plain := string(parseName(text)); plain != text && s.pair { // quotes select a text that contains =
-		s.text, s.pair = []byte(plain), false
+		s.text, s.pair = plain, false
 	}
 	if from != "" {
 		at, err := parseTime(from)
@@ -88,7 +88,7 @@ func (s *search) step(r *request, p subject) error {
 		return nil
 	}
 	count := s.count(len(s.Entries))
-	page, err := redis.Values(s.page(r, p, count))
+	page, err := s.page(r, p, count).Slice()
 	if err == nil {
 		s.collect(page, count)
 	}
@@ -103,7 +103,7 @@ func (s *search) count(shown int) int {
 	return maxShownEntries - shown
 }
 
-func (s *search) page(r *request, p subject, count int) (any, error) {
+func (s *search) page(r *request, p subject, count int) *redis.Cmd {
 	if s.Forward {
 		return r.do("XRANGE", p.Stream, s.Next, "+", "COUNT", count)
 	}
@@ -132,16 +132,16 @@ func (s *search) advance(page []any, count int) {
 	if len(page) < count {
 		return
 	}
-	id, _ := partsOf(page[count-1])
+	id, _ := redisconn.Entry(page[count-1])
 	size := 0
 	for _, raw := range page {
-		_, texts := partsOf(raw)
+		_, texts := redisconn.Entry(raw)
 		for _, t := range texts {
-			text, _ := t.([]byte)
+			text, _ := t.(string)
 			size += textBytes + len(text)
 		}
 	}
-	s.Next, s.pageSize = "("+string(id), max(1, count*pageBytes/max(size, 1))
+	s.Next, s.pageSize = "("+id, max(1, count*pageBytes/max(size, 1))
 }
 
 // matches reports whether an entry matches: it has the field and value of a text such as customer=48213, or contains the text in any
@@ -150,14 +150,14 @@ func (s *search) matches(raw any) bool {
 	if !s.filters() {
 		return true
 	}
-	_, texts := partsOf(raw)
+	_, texts := redisconn.Entry(raw)
 	for i, t := range texts {
-		text, _ := t.([]byte)
-		if bytes.Contains(text, s.text) {
+		text, _ := t.(string)
+		if strings.Contains(text, s.text) {
 			return true
 		}
-		if i%2 == 1 && s.pair && string(text) == s.value {
-			if name, _ := texts[i-1].([]byte); string(name) == s.name {
+		if i%2 == 1 && s.pair && text == s.value {
+			if name, _ := texts[i-1].(string); name == s.name {
 				return true
 			}
 		}
@@ -176,7 +176,7 @@ func (s *search) mark(e *entry) {
 	for i := range e.Fields {
 		f := &e.Fields[i]
 		f.Found = s.filters() && (s.pair && string(f.Name) == s.name && (s.byNode || string(f.Value) == s.value) ||
-			strings.Contains(string(f.Value), string(s.text)) || strings.Contains(string(f.Name), string(s.text)))
+			strings.Contains(string(f.Value), s.text) || strings.Contains(string(f.Name), s.text))
 	}
 }
 

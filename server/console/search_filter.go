@@ -3,7 +3,7 @@ package console
 import (
 	"slices"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // filteredPage lets the node search for field=pattern, and advances the search. It returns the raw matches. ok is false if the search
@@ -20,10 +20,8 @@ func (s *search) filteredPage(r *request, p subject, count int) (found []any, ok
 		far = &bounds[0]
 	}
 	var next string
-	reply, err := redis.Values(r.do("XQ.RANGE", slices.Concat([]any{p.Stream}, bounds, options)...))
-	if err == nil {
-		_, err = redis.Scan(reply, &next, &found)
-	}
+	reply := r.do("XQ.RANGE", slices.Concat([]any{p.Stream}, bounds, options)...)
+	err := redisconn.Scan(reply, &next, &found)
 	s.byNode = err == nil
 	if err != nil {
 		return nil, false
@@ -32,7 +30,7 @@ func (s *search) filteredPage(r *request, p subject, count int) (found []any, ok
 	if next != "0-0" {
 		s.Next, *far = next, "("+next
 	}
-	scanned, _ := redis.Int(r.do("MILLRACE", "COUNT", p.Stream, bounds[0], bounds[1])) // only for the progress line
+	scanned, _ := r.do("MILLRACE", "COUNT", p.Stream, bounds[0], bounds[1]).Int() // only for the progress line
 	s.Scanned += scanned
 	return found, true
 }

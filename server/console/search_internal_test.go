@@ -10,9 +10,9 @@ import (
 func rawEntry(id string, texts ...string) any {
 	fields := make([]any, len(texts))
 	for i := range texts {
-		fields[i] = []byte(texts[i])
+		fields[i] = texts[i]
 	}
-	return []any{[]byte(id), fields}
+	return []any{id, fields}
 }
 
 func TestSearchFindsFieldsAndTexts(t *testing.T) {

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/server/console/plot"
 )
@@ -54,7 +52,7 @@ func loadStream(r *request) (string, any, error) {
 		page.Day = append(newTrend("Added", lastStep, false, past.Streams[0].Added.At(past), plot.Plot{}),
 			newTrend("Size", lastStep, false, past.Streams[0].Bytes.At(past), plot.Plot{Unit: plot.Bytes})...)
 	}
-	page.Memory, _ = redis.Int64(r.do("MEMORY", "USAGE", p.Stream)) // the user may lack permission
+	page.Memory, _ = r.do("MEMORY", "USAGE", p.Stream).Int64() // the user may lack permission
 	if page.Search, err = r.runSearch(p); err != nil {
 		return "", nil, err
 	}

@@ -5,8 +5,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
 
@@ -16,7 +14,7 @@ func makeStream(r *request) (string, error) {
 	if name == "" {
 		return "", errors.New("enter a name for the stream")
 	}
-	if n, err := redis.Int(r.do("EXISTS", name)); err != nil || n > 0 {
+	if n, err := r.do("EXISTS", name).Int(); err != nil || n > 0 {
 		return "", errors.Join(err, errors.New("key "+overview.Text(name).String()+" already exists"))
 	}
 	if r.PostForm.Has("shards") {
@@ -24,12 +22,12 @@ func makeStream(r *request) (string, error) {
 	}
 	made := "Created stream " + overview.Text(name).String()
 	if group != "" {
-		_, err := r.do("XGROUP", "CREATE", name, group, "0", "MKSTREAM")
+		err := r.do("XGROUP", "CREATE", name, group, "0", "MKSTREAM").Err()
 		return made + " with consumer group " + overview.Text(group).String() + ".", err
 	}
 	// No command creates just an empty stream, so a group is created with it and removed again.
 	for _, command := range [][]any{{"MULTI"}, {"XGROUP", "CREATE", name, "-", "0", "MKSTREAM"}, {"XGROUP", "DESTROY", name, "-"}, {"EXEC"}} {
-		if _, err := r.do(command[0].(string), command[1:]...); err != nil {
+		if err := r.do(command[0].(string), command[1:]...).Err(); err != nil {
 			return "", err
 		}
 	}
@@ -53,7 +51,7 @@ func addEntry(r *request, p subject) (string, error) {
 	if len(args) == 2 {
 		return "", errors.New("an entry needs at least one field")
 	}
-	id, err := redis.String(r.do("XADD", args...))
+	id, err := r.do("XADD", args...).Text()
 	return "Added " + id + ".", err
 }
 
@@ -69,7 +67,7 @@ func addAgain(r *request, p subject) (string, error) {
 	for _, f := range e.Fields {
 		args = append(args, f.Name, f.Value)
 	}
-	id, err := redis.String(r.do("XADD", args...))
+	id, err := r.do("XADD", args...).Text()
 	return "Added a copy as " + id + ". Every consumer group will receive it.", err
 }
 
@@ -78,13 +76,13 @@ func deleteEntry(r *request, p subject) (string, error) {
 	if err := r.confirm("Delete entry "+id+" from "+p.Stream.String()+"?", "Delete 1 entry"); err != nil {
 		return "", err
 	}
-	n, err := redis.Int(r.do("XDEL", p.Stream, id))
+	n, err := r.do("XDEL", p.Stream, id).Int()
 	return "Deleted " + overview.Count(n, "entry", "entries") + ".", err
 }
 
 // trimStream trims a stream to a number of entries, or to the entries since a given time.
 func trimStream(r *request, p subject) (string, error) {
-	inAll, err := redis.Int(r.do("XLEN", p.Stream))
+	inAll, err := r.do("XLEN", p.Stream).Int()
 	if err != nil {
 		return "", err
 	}
@@ -95,7 +93,7 @@ func trimStream(r *request, p subject) (string, error) {
 			return "", err
 		}
 		how = append(how, "MINID", "=", idAt(at))
-		if gone, err = redis.Int(r.do("MILLRACE", "COUNT", p.Stream, "-", "("+idAt(at))); err != nil {
+		if gone, err = r.do("MILLRACE", "COUNT", p.Stream, "-", "("+idAt(at)).Int(); err != nil {
 			return "", err
 		}
 	} else {
@@ -117,7 +115,7 @@ func trimStream(r *request, p subject) (string, error) {
 	if err := r.confirm("Trim the oldest "+oldest+" of "+p.Stream.String()+" and keep "+overview.Number(int64(inAll-gone))+"?", "Trim "+oldest); err != nil {
 		return "", err
 	}
-	n, err := redis.Int(r.do("XTRIM", how...))
+	n, err := r.do("XTRIM", how...).Int()
 	return "Trimmed " + overview.Count(n, "entry", "entries") + ".", err
 }
 
@@ -134,6 +132,6 @@ func deleteStream(r *request, p subject) (string, error) {
 	if err := r.confirm("Delete "+kind+" "+p.Stream.String()+" with "+what+"?", "Delete "+kind); err != nil {
 		return "", err
 	}
-	_, err = r.do("DEL", p.Stream)
+	err = r.do("DEL", p.Stream).Err()
 	return "Deleted " + kind + " " + p.Stream.String() + " with " + what + ".", err
 }

@@ -28,7 +28,7 @@ func (r *request) subject() (subject, error) {
 	if q.Has("db") && err != nil {
 		return subject{}, loopback.Refuse(http.StatusBadRequest, "Invalid database in the URL: "+q.Get("db"))
 	}
-	_, err = r.do("SELECT", db)
+	err = r.do("SELECT", db).Err()
 	return subject{db, overview.Text(q.Get("key")), overview.Text(q.Get("group"))}, err
 }
 

@@ -6,8 +6,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
 
@@ -28,23 +26,26 @@ func (c *Console) tail(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), runTimeout)
 	defer cancel()
-	if _, err := req.do("PSUBSCRIBE", pattern); err != nil {
+	req.conn.SetTimeout(0)
+	defer context.AfterFunc(ctx, func() { _ = req.conn.Close() })() // interrupts the wait for a message
+	subscription := req.conn.PSubscribe(ctx, pattern)
+	if _, err := subscription.Receive(ctx); err != nil {
 		c.fail(w, r, err)
 		return
 	}
 	out := streamText(w)
 	fmt.Fprintf(out, "Subscribed to %s at %s\n", overview.Text(pattern), time.Now().Format(time.TimeOnly))
 	for remaining := maxPrinted; remaining > 0; {
-		message, err := redis.ByteSlices(redis.ReceiveContext(req.conn.Conn, ctx))
-		if err != nil || len(message) < 4 {
+		message, err := subscription.ReceiveMessage(ctx)
+		if err != nil {
 			fmt.Fprintln(out, "(stopped)") // the write fails if the client has disconnected
 			return
 		}
-		text, more := message[3], ""
+		text, more := message.Payload, ""
 		if n := len(text); n > maxOfMessage {
 			text, more = text[:maxOfMessage], "... ("+overview.Bytes(int64(n))+" total)"
 		}
-		n, err := fmt.Fprintf(out, "%s  %s  %s%s\n", time.Now().Format(time.TimeOnly), overview.Text(message[2]), overview.Text(text), more)
+		n, err := fmt.Fprintf(out, "%s  %s  %s%s\n", time.Now().Format(time.TimeOnly), overview.Text(message.Channel), overview.Text(text), more)
 		if err != nil {
 			return
 		}

@@ -3,8 +3,6 @@ package console
 import (
 	"crypto/rand"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
 
@@ -28,12 +26,12 @@ var terminalPage = &page{name: "terminal", nav: "/terminal", load: loadTerminal,
 
 func loadTerminal(r *request) (string, any, error) {
 	t := &terminal{Session: rand.Text(), Prompt: prompt{}.String()}
-	user, err := redis.String(r.do("ACL", "WHOAMI"))
+	user, err := r.do("ACL", "WHOAMI").Text()
 	if err == nil {
 		t.User = overview.Text(user)
 	}
 	// Without permission for COMMAND DOCS there is no help, but everything else works.
-	if docs, err := redis.Values(r.do("COMMAND", "DOCS")); err == nil {
+	if docs, err := r.do("COMMAND", "DOCS").Slice(); err == nil {
 		t.Commands = manuals(docs)
 	}
 	return "Terminal", t, r.conn.Err()

@@ -73,14 +73,14 @@ func makeTopic(r *request, name, group string) (string, error) {
 	if field := r.PostFormValue("field"); field != "" {
 		args = append(args, "KEY", field)
 	}
-	if _, err := r.do("XQ.TOPIC", args...); err != nil {
+	if err := r.do("XQ.TOPIC", args...).Err(); err != nil {
 		return "", err
 	}
 	made := "Created topic " + overview.Text(name).String()
 	if group == "" {
 		return made + ".", nil
 	}
-	if _, err := r.do("XGROUP", "CREATE", name, group, "0"); err != nil {
+	if err := r.do("XGROUP", "CREATE", name, group, "0").Err(); err != nil {
 		return "", errors.New("the topic was created, but not its consumer group: " + withoutCode(err))
 	}
 	return made + " with consumer group " + overview.Text(group).String() + ".", nil

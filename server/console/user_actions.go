@@ -6,8 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
 )
 
@@ -31,7 +29,7 @@ func changeUser(r *request) (string, error) {
 		hash := sha256.Sum256([]byte(password))
 		words = append(words, "resetpass", "#"+hex.EncodeToString(hash[:]))
 	}
-	if _, err := r.do(words[0], arguments(words[1:])...); err != nil {
+	if err := r.do(words[0], arguments(words[1:])...).Err(); err != nil {
 		return "", err
 	}
 	if password != "" {
@@ -49,7 +47,7 @@ func deleteUser(r *request) (string, error) {
 	if err := r.confirm("Delete user "+name.String()+clients+"?", "Delete "+name.Short()); err != nil {
 		return "", err
 	}
-	n, err := redis.Int(r.do("ACL", "DELUSER", name))
+	n, err := r.do("ACL", "DELUSER", name).Int()
 	if err == nil && n == 0 {
 		return "", errors.New("there is no user " + name.String())
 	}
@@ -59,7 +57,7 @@ func deleteUser(r *request) (string, error) {
 // logOutOther ends a browser's login on any node.
 func logOutOther(r *request) (string, error) {
 	user := overview.Text(r.PostFormValue("user"))
-	ended, err := redis.Int(r.do("CLIENT", "KILL", "ID", r.PostFormValue("id")))
+	ended, err := r.do("CLIENT", "KILL", "ID", r.PostFormValue("id")).Int()
 	if err == nil && ended == 0 {
 		return user.String() + " was already logged out.", nil
 	}

@@ -6,9 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // usersPage shows the users' permissions and who is logged in. It never contains a password or a password hash.
@@ -37,11 +38,11 @@ type user struct {
 
 func loadUsers(r *request) (string, any, error) {
 	page := &usersPage{Now: time.Now(), MayChange: r.mayChangeUsers(), MayDelete: r.may("ACL", "DELUSER", "name"), MayEnd: r.may("CLIENT", "KILL", "ID", 1)}
-	names, err := redis.Strings(r.do("ACL", "USERS"))
+	names, err := r.do("ACL", "USERS").StringSlice()
 	if err != nil {
 		return "", nil, err
 	}
-	self, _ := redis.String(r.do("ACL", "WHOAMI")) // without permission, no user is marked as the current one
+	self, _ := r.do("ACL", "WHOAMI").Text() // without permission, no user is marked as the current one
 	if page.presence, err = r.presence(); err != nil {
 		return "", nil, err
 	}
@@ -87,27 +88,16 @@ func (r *request) mayChangeUsers() bool { return r.may("ACL", "SETUSER", "name",
 
 // user loads a user. It returns nil if the user does not exist.
 func (r *request) user(name string) (*user, error) {
-	facts, err := redis.Values(r.do("ACL", "GETUSER", name))
-	if err == redis.ErrNil {
+	facts, err := r.do("ACL", "GETUSER", name).Slice()
+	if err == redis.Nil {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	u := &user{Name: overview.Text(name)}
-	for i := 0; i+1 < len(facts); i += 2 {
-		switch fact, _ := redis.String(facts[i], nil); fact {
-		case "flags":
-			flags, _ := redis.Strings(facts[i+1], nil)
-			u.On, u.AnyPass = slices.Contains(flags, "on"), slices.Contains(flags, "nopass")
-		case "commands":
-			u.Commands = textOf(facts[i+1])
-		case "keys":
-			u.Keys = textOf(facts[i+1])
-		case "selectors":
-			more, _ := redis.Values(facts[i+1], nil)
-			u.More = len(more)
-		}
-	}
+	has := redisconn.FieldsOf(facts)
+	flags := has.Strings("flags")
+	u := &user{Name: overview.Text(name), Commands: textOf(has["commands"]), Keys: textOf(has["keys"]), More: len(has.Slice("selectors"))}
+	u.On, u.AnyPass = slices.Contains(flags, "on"), slices.Contains(flags, "nopass")
 	return u, nil
 }

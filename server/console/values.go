@@ -1,12 +1,10 @@
 package console
 
 import (
-	"errors"
 	"strconv"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // valueType describes how to show the values of a non-stream type.
@@ -51,13 +49,13 @@ func truncateCell(text string) string { return overview.Text(text[:min(len(text)
 // listRows and sortedSetRows paginate by index; hashRows and setRows paginate by cursor.
 func listRows(r *request, p subject, after string) ([]row, string, error) {
 	from, _ := strconv.Atoi(after)
-	elements, err := redis.Strings(r.do("LRANGE", p.Stream, from, from+maxRows-1))
+	elements, err := r.do("LRANGE", p.Stream, from, from+maxRows-1).StringSlice()
 	return rowsOf(elements, 1), nextIndex(from, len(elements)), err
 }
 
 func sortedSetRows(r *request, p subject, after string) ([]row, string, error) {
 	from, _ := strconv.Atoi(after)
-	scored, err := redis.Strings(r.do("ZRANGE", p.Stream, from, from+maxRows-1, "WITHSCORES"))
+	scored, err := r.do("ZRANGE", p.Stream, from, from+maxRows-1, "WITHSCORES").StringSlice()
 	return rowsOf(scored, 2), nextIndex(from, len(scored)/2), err
 }
 
@@ -74,12 +72,12 @@ func hashRows(r *request, p subject, after string) ([]row, string, error) {
 	if err != nil || len(rows) == 0 {
 		return rows, next, err
 	}
-	ask := redis.Args{p.Stream, "FIELDS", len(rows)}
+	ask := []any{p.Stream, "FIELDS", len(rows)}
 	for i := range rows {
 		ask = append(ask, texts[2*i])
 	}
-	left, err := redis.Int64s(r.do("HPTTL", ask...))
-	if errors.As(err, new(redis.Error)) {
+	left, err := r.do("HPTTL", ask...).Int64Slice()
+	if redisconn.IsReply(err) {
 		return rows, next, nil // the user may read the fields, but not their TTLs
 	}
 	for i := range min(len(left), len(rows)) {
@@ -94,11 +92,7 @@ func setRows(r *request, p subject, after string) ([]row, string, error) {
 }
 
 func (r *request) scan(command string, p subject, after string) (texts []string, next string, err error) {
-	reply, err := redis.Values(r.do(command, p.Stream, after, "COUNT", maxRows))
-	if err != nil {
-		return nil, "0", err
-	}
-	_, err = redis.Scan(reply, &next, &texts)
+	err = redisconn.Scan(r.do(command, p.Stream, after, "COUNT", maxRows), &next, &texts)
 	return texts, next, err
 }
 

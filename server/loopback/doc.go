@@ -3,5 +3,5 @@
 //
 // Invariant: a client can do exactly what its user can do with redis-cli, and no more.
 //
-// Imported by server/web, server/console and server/api. Imports nothing of Millrace.
+// Imported by server/web, server/console and server/api.
 package loopback

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // Node is the node that clients connect to. Its methods may be called from any goroutine, including during startup and shutdown.
@@ -47,7 +47,7 @@ type Client struct {
 
 // Conn is a connection to the node. Callers may also bypass the Redis client library and use Wire directly.
 type Conn struct {
-	redis.Conn
+	*redisconn.Conn
 	Wire net.Conn
 
 	node    Node
@@ -82,9 +82,18 @@ func (r *Refused) Error() string { return r.Reason }
 var ErrUnavailable = Refuse(http.StatusServiceUnavailable, "the node is starting or shutting down")
 
 // Open connects to the node as a client that CLIENT LIST shows under name. A *Refused error describes what the client must do to be
-// accepted. If ctx is done first, Open returns ctx.Err(). A client that may not run any command is rejected; if name is empty, the
-// rejection is deferred to its first command.
+// accepted. If ctx is done first, Open returns ctx.Err(). A client that may not run any command is rejected.
 func Open(ctx context.Context, node Node, v Client, name string) (*Conn, error) {
+	return open(ctx, node, v, name, true)
+}
+
+// OpenUnprobed is like Open, but saves a round trip: a client that may not run any command is
+// rejected only at its first one.
+func OpenUnprobed(ctx context.Context, node Node, v Client, name string) (*Conn, error) {
+	return open(ctx, node, v, name, false)
+}
+
+func open(ctx context.Context, node Node, v Client, name string, probe bool) (*Conn, error) {
 	if !node.Serves() {
 		return nil, ErrUnavailable
 	}
@@ -100,9 +109,9 @@ func Open(ctx context.Context, node Node, v Client, name string) (*Conn, error) 
 	if err != nil {
 		return nil, err
 	}
-	c := &Conn{Conn: redis.NewConn(nc, replyTimeout, replyTimeout), Wire: nc, node: node, client: v, changes: changes}
+	c := &Conn{Conn: redisconn.New(nc, replyTimeout), Wire: nc, node: node, client: v, changes: changes}
 	stop := context.AfterFunc(ctx, func() { _ = nc.Close() }) // aborts the login
-	err = c.authenticate(v.Login, name != "")
+	err = c.authenticate(ctx, v.Login, probe)
 	if !stop() { // the connection was closed, so any other error is only a consequence
 		err = ctx.Err()
 	}
@@ -114,20 +123,20 @@ func Open(ctx context.Context, node Node, v Client, name string) (*Conn, error) 
 }
 
 // authenticate logs in. If probe is set, it also sends PING to detect whether the node rejects the client.
-func (c *Conn) authenticate(login *Login, probe bool) error {
+func (c *Conn) authenticate(ctx context.Context, login *Login, probe bool) error {
 	if login != nil {
-		if _, err := c.Do("AUTH", login.user(), login.Password); err != nil {
+		if err := c.Do(ctx, "AUTH", login.user(), login.Password).Err(); err != nil {
 			return AsRefused(err)
 		}
 	}
 	if !probe {
 		return nil
 	}
-	_, err := c.Do("PING")
+	err := c.Ping(ctx).Err()
 	var refused *Refused
 	err = AsRefused(err)
 	if errors.As(err, &refused) || c.Err() != nil {
-		return err
+		return cmp.Or(err, c.Err())
 	}
 	return nil // a user who may not run PING may still run other commands
 }

@@ -4,9 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"net/http"
-	"strings"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/server/loopback"
 )
@@ -36,14 +35,13 @@ func authorize(node host, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	c, err := loopback.Open(r.Context(), node, v, "") // an empty name skips Open's PING; INFO below reveals whether the client is rejected
+	c, err := loopback.OpenUnprobed(r.Context(), node, v, "") // INFO below reveals whether the client is rejected
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	_, err = c.Do("INFO", "cluster") // the shortest section
-	var reply redis.Error
-	if errors.As(err, &reply) && strings.HasPrefix(string(reply), "NOPERM") {
+	err = c.Info(r.Context(), "cluster").Err() // the shortest section
+	if redis.IsPermissionError(err) {
 		return loopback.Refuse(http.StatusForbidden, "the user has no permission to run INFO")
 	}
 	if err != nil {

@@ -7,8 +7,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/server/loopback"
 )
@@ -57,7 +55,7 @@ func findings(node host, r *http.Request) []string {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), findingsTimeout)
 	defer cancel()
-	c, err := loopback.Open(ctx, node, v, "")
+	c, err := loopback.OpenUnprobed(ctx, node, v, "")
 	if err != nil {
 		return nil
 	}
@@ -65,12 +63,13 @@ func findings(node host, r *http.Request) []string {
 	if !c.May([]byte("MILLRACE"), []byte("OVERVIEW")) {
 		return nil
 	}
-	text, err := redis.Bytes(redis.DoWithTimeout(c.Conn, findingsTimeout, "MILLRACE", "OVERVIEW"))
+	c.SetTimeout(findingsTimeout)
+	text, err := c.Do(ctx, "MILLRACE", "OVERVIEW").Text()
 	if err != nil {
 		return nil
 	}
 	report := &overview.Report{}
-	if json.Unmarshal(text, report) != nil {
+	if json.Unmarshal([]byte(text), report) != nil {
 		return nil
 	}
 	return report.Lines()

@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/tidwall/redcon"
+
 	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/internal/front/stats"
 	"github.com/millrace-io/millrace/internal/waittest"
@@ -59,15 +61,25 @@ func (f *fake) Reserve(bytes int) bool {
 	return true
 }
 
-// Dial returns a connection that is preloaded with the replies.
+// Dial returns a connection that sends the next reply after each command.
 func (f *fake) Dial(context.Context, net.Addr, net.Addr) (net.Conn, error) {
 	if f.replies == "" {
 		return nil, errors.New("the node is gone")
 	}
 	served, client := net.Pipe()
 	go func() {
-		go io.Copy(io.Discard, served)
-		io.WriteString(served, f.replies)
+		commands := redcon.NewReader(served)
+		for rest := []byte(f.replies); ; {
+			if _, err := commands.ReadCommand(); err != nil {
+				return
+			}
+			size, _ := redcon.ReadNextRESP(rest)
+			size = cmp.Or(size, len(rest)) // a malformed reply is sent as it is
+			if size > 0 {
+				served.Write(rest[:size])
+			}
+			rest = rest[size:]
+		}
 	}()
 	return client, nil
 }

@@ -26,8 +26,8 @@ func (l *late) Dial(context.Context, net.Addr, net.Addr) (net.Conn, error) {
 	first := l.dialed.Add(1) == 1
 	go func() {
 		go io.Copy(io.Discard, served)
-		io.WriteString(served, pingReply)
 		if first { // the first connection only checks the login
+			io.WriteString(served, pingReply)
 			return
 		}
 		io.WriteString(served, ":1\r\n") // reply to CLIENT ID

@@ -40,9 +40,6 @@ func (t *Text) UnmarshalJSON(b []byte) error {
 	return json.Unmarshal(b, (*string)(t))
 }
 
-// RedisArg implements redigo's redis.Argument, so that commands receive the raw bytes rather than the output of String.
-func (t Text) RedisArg() any { return string(t) }
-
 // String returns the name in a form that is safe to display. Invalid UTF-8 and control characters are escaped, as in \xff or \u202e.
 // If the name itself contains such an escape sequence, its backslash is escaped too, so different names always display differently.
 func (t Text) String() string {
