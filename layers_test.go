@@ -68,9 +68,9 @@ var layers = []layer{
 	{"messaging", "state/filter"},
 
 	// the program, and how a node is put together
-	{"cmd/millrace", "redact backup backup/archive commands/control storage/vfs backup/store cmd/millrace/top export front/overview redisimport nearest server server/config server/memory server/offline textfile"},
+	{"cmd/millrace", "redact backup backup/archive commands/control storage/vfs backup/store cmd/millrace/top export front/overview redisconn redisimport nearest server server/config server/memory server/offline textfile"},
 	{"cmd/millrace/top", "front/overview"},
-	{"redisimport", "backup/merged groups state/idmp state/keyspace streams commands/control commands front/overview glob rdb resp/wire"},
+	{"redisimport", "backup/merged groups state/idmp state/keyspace streams commands/control commands front/overview glob rdb redisconn resp/wire"},
 	{"server", "state/topic server/routing streams release server/recorder front/history server/certs server/disk server/diagnostics server/supervisor machine textfile front/overview front/stats server/web server/config server/memory server/offline resp cluster replication replication/mesh commands/control commands front/pubsub front/tracking storage storage/log storage/vfs server/partitions server/membership server/backups server/archiver sentinel standby backup backup/archive backup/chain backup/store cluster/meta rpc syncx"},
 
 	// the front: what people and clients meet

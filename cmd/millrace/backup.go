@@ -11,11 +11,11 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/internal/backup"
 	"github.com/millrace-io/millrace/internal/backup/store"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -112,7 +112,7 @@ func (d *destination) save(from *source, cmd *cobra.Command) error {
 
 // source is the node that produces a backup.
 type source struct {
-	redis.Conn
+	conn *redisconn.Conn
 	addr string
 	fast bool // disables throttling
 }
@@ -148,7 +148,7 @@ func (s *source) begin() (id []byte, err error) {
 
 // request sends MILLRACE BACKUP. Its errors name the node, to distinguish them from local disk errors.
 func (s *source) request(args ...string) ([]byte, error) {
-	reply, err := redis.Bytes(call(s.Conn, "backup", args...))
+	reply, err := callBytes(s.conn, "backup", args...)
 	if err != nil {
 		return nil, fmt.Errorf("node %s: %w", s.addr, err)
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -8,9 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 	"github.com/spf13/cobra"
 
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -37,7 +39,7 @@ func newClusterAdd() *cobra.Command {
 			"joins automatically, without this command.",
 		Example: "  millrace cluster add 10.0.0.4:7379",
 		Args:    wantArgs(1, 1),
-	}, func(c redis.Conn, cmd *cobra.Command, args []string) error {
+	}, func(c *redisconn.Conn, cmd *cobra.Command, args []string) error {
 		return manage(c, cmd, "node at "+args[0]+" was added", "add", args...)
 	})
 }
@@ -51,7 +53,7 @@ func newClusterRemove() *cobra.Command {
 			"no quorum.",
 		Example: "  millrace cluster remove 5f1c22d07a9be431",
 		Args:    wantArgs(1, 1),
-	}, func(c redis.Conn, cmd *cobra.Command, args []string) error {
+	}, func(c *redisconn.Conn, cmd *cobra.Command, args []string) error {
 		return manage(c, cmd, "node "+args[0]+" was removed", "remove", args...)
 	})
 }
@@ -64,7 +66,7 @@ func newClusterKeep() *cobra.Command {
 			"The node then restarts and serves clients again.",
 		Example: "  millrace cluster keep 5f1c22d07a9be431",
 		Args:    wantArgs(1, 1),
-	}, func(c redis.Conn, cmd *cobra.Command, args []string) error {
+	}, func(c *redisconn.Conn, cmd *cobra.Command, args []string) error {
 		return manage(c, cmd, "removal of node "+args[0]+" was canceled", "keep", args...)
 	})
 }
@@ -114,7 +116,7 @@ func newClusterUpgrade() *cobra.Command {
 			"previous version did not support.",
 		Example: "  millrace cluster upgrade --addr 10.0.0.1:6379",
 		Args:    noArgs,
-	}, func(c redis.Conn, cmd *cobra.Command, _ []string) error {
+	}, func(c *redisconn.Conn, cmd *cobra.Command, _ []string) error {
 		// A node of an older version replies OK, as its own level is already in use. A standalone node has no status.
 		if s, err := readClusterStatus(c); err == nil {
 			if err := s.checkSameVersion(); err != nil {
@@ -138,15 +140,15 @@ func (s *clusterStatus) checkSameVersion() error {
 }
 
 // forwardTo returns a command body that forwards its arguments to a MILLRACE subcommand, and prints done on success.
-func forwardTo(name, done string) func(c redis.Conn, cmd *cobra.Command, args []string) error {
-	return func(c redis.Conn, cmd *cobra.Command, args []string) error {
+func forwardTo(name, done string) func(c *redisconn.Conn, cmd *cobra.Command, args []string) error {
+	return func(c *redisconn.Conn, cmd *cobra.Command, args []string) error {
 		return manage(c, cmd, done, name, args...)
 	}
 }
 
 // manage sends a MILLRACE subcommand that replies OK, and prints done on success.
-func manage(c redis.Conn, cmd *cobra.Command, done, name string, args ...string) error {
-	if _, err := call(c, name, args...); err != nil {
+func manage(c *redisconn.Conn, cmd *cobra.Command, done, name string, args ...string) error {
+	if err := call(c, name, args...).Err(); err != nil {
 		return err
 	}
 	_, err := fmt.Fprintln(cmd.OutOrStdout(), done)
@@ -154,7 +156,7 @@ func manage(c redis.Conn, cmd *cobra.Command, done, name string, args ...string)
 }
 
 // clusterCommand adds the connection flags to cmd, and makes it call run with a connection to the node. own holds additional flags.
-func clusterCommand(cmd *cobra.Command, run func(c redis.Conn, cmd *cobra.Command, args []string) error, own ...config.FlagGroup) *cobra.Command {
+func clusterCommand(cmd *cobra.Command, run func(c *redisconn.Conn, cmd *cobra.Command, args []string) error, own ...config.FlagGroup) *cobra.Command {
 	return nodeCommand(cmd, func(connect dial, cmd *cobra.Command, args []string) error {
 		conn, err := connect()
 		if err != nil {
@@ -166,7 +168,7 @@ func clusterCommand(cmd *cobra.Command, run func(c redis.Conn, cmd *cobra.Comman
 }
 
 // dial connects to the node named by the flags, and logs in.
-type dial func() (redis.Conn, error)
+type dial func() (*redisconn.Conn, error)
 
 // nodeCommand is like clusterCommand, for a command that may connect several times.
 func nodeCommand(cmd *cobra.Command, run func(connect dial, cmd *cobra.Command, args []string) error, own ...config.FlagGroup) *cobra.Command {
@@ -177,7 +179,7 @@ func nodeCommand(cmd *cobra.Command, run func(connect dial, cmd *cobra.Command, 
 		if err != nil {
 			return err
 		}
-		if err := run(func() (redis.Conn, error) { return to.dial(cmd, c) }, cmd, args); err != nil {
+		if err := run(func() (*redisconn.Conn, error) { return to.dial(cmd, c) }, cmd, args); err != nil {
 			return fmt.Errorf("node %s: %w", to.addr(cmd, c), err)
 		}
 		return nil
@@ -190,29 +192,49 @@ func isReadOnly(name string, args []string) bool {
 	return slices.Contains([]string{"backup", "checksplit", "level", "nodes", "overview"}, name) || name == "settings" && len(args) == 0
 }
 
-// call sends a MILLRACE subcommand and returns the reply.
-func call(c redis.Conn, name string, args ...string) (any, error) {
-	words := []any{name}
+// call sends a MILLRACE subcommand and returns the reply. Only --wait limits its duration.
+func call(c *redisconn.Conn, name string, args ...string) *redis.Cmd {
+	reply := c.Do(context.Background(), subcommand(name, args)...)
+	reply.SetErr(explainCallError(reply.Err(), name, args))
+	return reply
+}
+
+// callBytes is like call for a bulk string reply, which it does not copy.
+func callBytes(c *redisconn.Conn, name string, args ...string) ([]byte, error) {
+	ctx := context.Background()
+	reply := redis.NewStringCmd(ctx, subcommand(name, args)...)
+	if err := c.Process(ctx, reply); err != nil {
+		return nil, explainCallError(err, name, args)
+	}
+	return reply.Bytes()
+}
+
+func subcommand(name string, args []string) []any {
+	words := []any{"MILLRACE", name}
 	for _, a := range args {
 		words = append(words, a)
 	}
-	reply, err := c.Do("MILLRACE", words...)
-	var refused redis.Error
+	return words
+}
+
+// explainCallError rewords the error of a MILLRACE subcommand for the operator. err may be nil.
+func explainCallError(err error, name string, args []string) error {
+	refused := redisconn.ReplyOf(err)
 	var network net.Error
 	switch {
-	case errors.As(err, &refused) && strings.Contains(err.Error(), "unknown command"):
-		return nil, fmt.Errorf("the server is not a Millrace node with cluster support: %w", err)
-	case errors.As(err, &refused) && strings.Contains(err.Error(), "unknown subcommand"):
-		return nil, errors.New("the node runs an older version that does not support this command")
-	case errors.As(err, &refused):
-		return nil, errors.New(strings.TrimPrefix(err.Error(), "ERR "))
+	case strings.Contains(refused, "unknown command"):
+		return fmt.Errorf("the server is not a Millrace node with cluster support: %w", err)
+	case strings.Contains(refused, "unknown subcommand"):
+		return errors.New("the node runs an older version that does not support this command")
+	case refused != "":
+		return errors.New(strings.TrimPrefix(err.Error(), "ERR "))
 	case err == io.EOF: // not errors.Is: a wrapped EOF from explainEOF has a better message
-		return nil, errors.New("the node closed the connection")
+		return errors.New("the node closed the connection")
 	case errors.As(err, &network) && network.Timeout() && isReadOnly(name, args): // nothing can have changed
-		return nil, errors.New("timed out waiting for a reply: the node is overloaded, or has not reached a quorum of its cluster since its start. " +
+		return errors.New("timed out waiting for a reply: the node is overloaded, or has not reached a quorum of its cluster since its start. " +
 			"Raise --wait or try another node, and check that a majority of the nodes are up")
 	case errors.As(err, &network) && network.Timeout():
-		return nil, errors.New("timed out waiting for a reply: the command may still take effect; check with millrace cluster status")
+		return errors.New("timed out waiting for a reply: the command may still take effect; check with millrace cluster status")
 	}
-	return reply, err
+	return err
 }

@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
 	"github.com/spf13/cobra"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // withDefaultWait sets the default of a command's --wait flag to d.
@@ -32,7 +33,7 @@ func newClusterPromote() *cobra.Command {
 			"accepting writes.",
 		Example: "  millrace cluster promote --addr 10.1.0.1:6379",
 		Args:    noArgs,
-	}, func(c redis.Conn, cmd *cobra.Command, _ []string) error {
+	}, func(c *redisconn.Conn, cmd *cobra.Command, _ []string) error {
 		var args []string
 		switch {
 		case force && newArchive:
@@ -47,7 +48,7 @@ func newClusterPromote() *cobra.Command {
 			defer close(printed)
 			fmt.Fprintln(cmd.ErrOrStderr(), "waiting to confirm that the old primary has stopped")
 		})
-		text, err := redis.String(call(c, "promote", args...))
+		text, err := call(c, "promote", args...).Text()
 		if !long.Stop() {
 			<-printed
 		}

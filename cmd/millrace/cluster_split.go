@@ -7,8 +7,9 @@ import (
 	"os"
 	"strings"
 
-	"github.com/gomodule/redigo/redis"
 	"github.com/spf13/cobra"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 func newClusterSplit() *cobra.Command {
@@ -24,8 +25,8 @@ func newClusterSplit() *cobra.Command {
 			"in a terminal asks for confirmation. Use millrace cluster merge to undo a split.",
 		Example: "  millrace cluster split 0\n  millrace cluster split 2 12000",
 		Args:    wantArgs(1, 2),
-	}, func(c redis.Conn, cmd *cobra.Command, args []string) error {
-		warnings, err := redis.Strings(call(c, "checksplit", args...))
+	}, func(c *redisconn.Conn, cmd *cobra.Command, args []string) error {
+		warnings, err := call(c, "checksplit", args...).StringSlice()
 		if err != nil && (*dryRun || c.Err() != nil) {
 			return err
 		}

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/gomodule/redigo/redis"
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 func newClusterStatus() *cobra.Command {
@@ -30,7 +30,7 @@ func newClusterStatus() *cobra.Command {
 	}
 	show := newFlagGroup("Output")
 	output := addOutput(cmd, show.Flags, clusterStatus{})
-	return clusterCommand(cmd, func(c redis.Conn, cmd *cobra.Command, _ []string) error {
+	return clusterCommand(cmd, func(c *redisconn.Conn, cmd *cobra.Command, _ []string) error {
 		s, err := readClusterStatus(c)
 		if err != nil {
 			return err
@@ -41,63 +41,73 @@ func newClusterStatus() *cobra.Command {
 
 // clusterStatus holds the replies to MILLRACE NODES and MILLRACE LEVEL.
 type clusterStatus struct {
-	Nodes []nodeStatus `json:"nodes" redis:"-"`
-	Level int          `json:"level" redis:"level"` // feature level of the cluster's logs; 0 if unknown
-	Known int          `json:"known" redis:"known"` // highest feature level that all nodes support
+	Nodes []nodeStatus `json:"nodes"`
+	Level int          `json:"level"` // feature level of the cluster's logs; 0 if unknown
+	Known int          `json:"known"` // highest feature level that all nodes support
 	// RisesIn is the number of seconds until the cluster upgrades automatically to the feature level in Known. It is 0 if the cluster
 	// has already upgraded, or if the time is unknown.
-	RisesIn int64 `json:"rises_in_seconds" redis:"rises-in"`
+	RisesIn int64 `json:"rises_in_seconds"`
 	// Partitions is nil if the node does not report them.
-	Partitions []overview.Leader `json:"partitions,omitempty" redis:"-"`
+	Partitions []overview.Leader `json:"partitions,omitempty"`
 	// Archive is the status of log archiving. It is zero if backup-log is off.
-	Archive        overview.Archive `json:"archive,omitzero" redis:"-"`
+	Archive        overview.Archive `json:"archive,omitzero"`
 	refused        bool             // no node accepts writes
 	showPartitions bool             // whether to print the table of partitions
 }
 
 // nodeStatus is a row of MILLRACE NODES.
 type nodeStatus struct {
-	ID          string  `json:"id" redis:"id"`
-	State       string  `json:"state" redis:"state"`
-	ClusterAddr address `json:"cluster_addr" redis:"cluster-addr"`
-	ClientAddr  address `json:"client_addr" redis:"client-addr"`
-	Self        bool    `json:"self" redis:"self"`
-	Voter       bool    `json:"voter" redis:"voter"`
-	Leads       numbers `json:"leads" redis:"leads"`
-	Lag         numbers `json:"lag" redis:"lag"`
-	Version     string  `json:"version" redis:"version"`
-	Level       int     `json:"level" redis:"level"`
-	Knows       int     `json:"knows" redis:"knows"`
+	ID          string  `json:"id"`
+	State       string  `json:"state"`
+	ClusterAddr string  `json:"cluster_addr"`
+	ClientAddr  string  `json:"client_addr"`
+	Self        bool    `json:"self"`
+	Voter       bool    `json:"voter"`
+	Leads       numbers `json:"leads"`
+	Lag         numbers `json:"lag"`
+	Version     string  `json:"version"`
+	Level       int     `json:"level"`
+	Knows       int     `json:"knows"`
 	// Without describes the impact of this node being down. It is nil if the queried node does not report it.
-	Without *overview.Without `json:"without" redis:"-"`
+	Without *overview.Without `json:"without"`
 }
 
-// address is a node's network address. It is empty if the node was removed or has not yet served clients.
-type address string
-
-// RedisScan implements redis.Scanner. An address without a host is treated as unknown.
-func (a *address) RedisScan(reply any) error {
-	text, err := redis.String(reply, nil)
-	if !strings.HasPrefix(text, ":") {
-		*a = address(text)
+func nodeStatusOf(f redisconn.Fields) nodeStatus {
+	return nodeStatus{
+		ID:          f.Text("id"),
+		State:       f.Text("state"),
+		ClusterAddr: knownAddress(f.Text("cluster-addr")),
+		ClientAddr:  knownAddress(f.Text("client-addr")),
+		Self:        f.Int("self") != 0,
+		Voter:       f.Int("voter") != 0,
+		Leads:       numbersOf(f.Slice("leads")),
+		Lag:         numbersOf(f.Slice("lag")),
+		Version:     f.Text("version"),
+		Level:       int(f.Int("level")),
+		Knows:       int(f.Int("knows")),
 	}
-	return err
+}
+
+// knownAddress returns "" for an address without a host: the node was removed, or has not yet
+// served clients.
+func knownAddress(addr string) string {
+	if strings.HasPrefix(addr, ":") {
+		return ""
+	}
+	return addr
 }
 
 // numbers is a list of numbers in which nil means unknown.
 type numbers []*int64
 
-// RedisScan implements redis.Scanner.
-func (n *numbers) RedisScan(reply any) error {
-	values, err := redis.Values(reply, nil)
-	*n = make(numbers, len(values))
-	for i, v := range values {
-		if v != nil && err == nil {
-			(*n)[i] = new(int64)
-			*(*n)[i], err = redis.Int64(v, nil)
+func numbersOf(elements []any) numbers {
+	list := make(numbers, len(elements))
+	for i, element := range elements {
+		if n, known := element.(int64); known {
+			list[i] = &n
 		}
 	}
-	return err
+	return list
 }
 
 // String lists the numbers, with ? for an unknown one.
@@ -112,34 +122,30 @@ func (n numbers) String() string {
 	return strings.Join(words, ",")
 }
 
-func readClusterStatus(c redis.Conn) (*clusterStatus, error) {
-	reply, err := redis.Values(call(c, "nodes"))
+func readClusterStatus(c *redisconn.Conn) (*clusterStatus, error) {
+	reply, err := call(c, "nodes").Slice()
 	if err != nil {
 		return nil, err
 	}
 	s := &clusterStatus{Nodes: make([]nodeStatus, len(reply))}
 	for i := range reply {
-		pairs, err := redis.Values(reply[i], nil)
-		if err == nil {
-			err = redis.ScanStruct(pairs, &s.Nodes[i])
-		}
+		pairs, err := redisconn.Value(reply[i]).Slice()
 		if err != nil {
 			return nil, fmt.Errorf("parse the reply: %w", err)
 		}
+		s.Nodes[i] = nodeStatusOf(redisconn.FieldsOf(pairs))
 	}
-	if pairs, err := redis.Values(call(c, "level")); err == nil { // version 0.1.0 lacks this command, and has only one feature level
-		err = redis.ScanStruct(pairs, s)
-		if err != nil {
-			return nil, fmt.Errorf("parse the reply: %w", err)
-		}
-	}
+	levels := redisconn.FieldsOf(call(c, "level").Val()) // version 0.1.0 lacks this command, and has only one feature level
+	s.Level = int(levels.Int("level"))
+	s.Known = int(levels.Int("known"))
+	s.RisesIn = levels.Int("rises-in")
 	s.loadOverview(c)
 	return s, nil
 }
 
 // loadOverview fills in the partitions, and the impact of each node being down, from MILLRACE OVERVIEW. A node that is still starting
 // or runs version 0.1.0 does not report them.
-func (s *clusterStatus) loadOverview(c redis.Conn) {
+func (s *clusterStatus) loadOverview(c *redisconn.Conn) {
 	r, err := readOverview(c)
 	if err != nil || len(r.Leaders) == 0 {
 		return
@@ -212,7 +218,7 @@ func (s *clusterStatus) String() string {
 }
 
 // orDash returns a dash for an empty string, which means none or unknown.
-func orDash[T ~string](text T) T {
+func orDash(text string) string {
 	if text == "" {
 		return "-"
 	}

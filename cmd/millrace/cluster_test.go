@@ -231,6 +231,7 @@ func TestClusterCommandGivesUpInTime(t *testing.T) {
 	for name, want := range map[string]string{
 		"cluster snapshot": "timed out waiting for a reply: the command may still take effect; check with millrace cluster status",
 		"cluster status":   "timed out waiting for a reply: the node is overloaded, or has not reached a quorum of its cluster",
+		"top --password x": "timed out waiting for a reply: the node is overloaded, or has not reached a quorum of its cluster",
 		"backup --to -":    "timed out waiting for a reply: the node is overloaded, or has not reached a quorum of its cluster",
 	} {
 		var stdout, stderr bytes.Buffer

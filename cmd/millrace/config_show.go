@@ -6,9 +6,9 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/gomodule/redigo/redis"
 	"github.com/spf13/cobra"
 
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server"
 )
 
@@ -24,8 +24,8 @@ func newConfigShow() *cobra.Command {
 	}
 	show := newFlagGroup("Output")
 	output := addOutput(cmd, show.Flags, server.Settings{})
-	return clusterCommand(cmd, func(c redis.Conn, cmd *cobra.Command, _ []string) error {
-		text, err := redis.Bytes(call(c, "settings"))
+	return clusterCommand(cmd, func(c *redisconn.Conn, cmd *cobra.Command, _ []string) error {
+		text, err := callBytes(c, "settings")
 		if err != nil {
 			return err
 		}
@@ -45,7 +45,7 @@ func newConfigReset() *cobra.Command {
 			"and configuration file specified at startup. A cluster-wide setting is reset on all nodes.",
 		Example: "  millrace config reset backup-to",
 		Args:    wantArgs(1, 1),
-	}, func(c redis.Conn, cmd *cobra.Command, args []string) error {
+	}, func(c *redisconn.Conn, cmd *cobra.Command, args []string) error {
 		return manage(c, cmd, args[0]+": reset to its configured value", "settings", "reset", args[0])
 	})
 }

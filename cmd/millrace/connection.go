@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -10,9 +11,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
 	"github.com/spf13/cobra"
 
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -40,7 +41,7 @@ func (co *connection) flags() config.FlagGroup {
 }
 
 // dial connects to the node, and logs in.
-func (co *connection) dial(cmd *cobra.Command, c *config.Config) (redis.Conn, error) {
+func (co *connection) dial(cmd *cobra.Command, c *config.Config) (*redisconn.Conn, error) {
 	if err := co.findPassword(cmd, c); err != nil {
 		return nil, err
 	}
@@ -48,12 +49,18 @@ func (co *connection) dial(cmd *cobra.Command, c *config.Config) (redis.Conn, er
 }
 
 // connect is like dial, but assumes that the password is already known.
-func (co *connection) connect(cmd *cobra.Command, c *config.Config) (redis.Conn, error) {
+func (co *connection) connect(cmd *cobra.Command, c *config.Config) (*redisconn.Conn, error) {
 	socket, err := co.openSocket(cmd, c)
 	if err != nil {
 		return nil, err
 	}
-	return co.login(socket, c)
+	if co.secure(c) {
+		return co.login(cmd.Context(), socket)
+	}
+	p := &plain{Conn: socket}
+	conn, err := co.login(cmd.Context(), p)
+	p.explain = true
+	return conn, explainEOF(err)
 }
 
 // openSocket connects to the node, with TLS if required.
@@ -75,57 +82,58 @@ func (co *connection) openSocket(cmd *cobra.Command, c *config.Config) (net.Conn
 }
 
 // login authenticates on a new socket. It closes the socket if that fails.
-func (co *connection) login(socket net.Conn, c *config.Config) (redis.Conn, error) {
-	options := []redis.DialOption{
-		redis.DialNetDial(func(_, _ string) (net.Conn, error) { return socket, nil }), redis.DialReadTimeout(co.wait), redis.DialWriteTimeout(co.wait),
-		redis.DialUsername(co.user), redis.DialPassword(co.password),
+func (co *connection) login(ctx context.Context, socket net.Conn) (*redisconn.Conn, error) {
+	conn := redisconn.New(socket, co.wait)
+	var err error
+	switch {
+	case co.password == "":
+		err = co.loginWithoutPassword(ctx, conn)
+	case co.user == "":
+		err = conn.Do(ctx, "AUTH", co.password).Err()
+	default:
+		err = conn.Do(ctx, "AUTH", co.user, co.password).Err()
 	}
-	conn, err := redis.Dial("", "", options...)
-	if err == nil {
-		conn, err = co.loginWithoutPassword(conn)
-	}
-	if !co.secure(c) {
-		if err != nil {
-			return nil, explainEOF(err)
-		}
-		return &plain{Conn: conn}, nil
-	}
-	return conn, err
-}
-
-// loginWithoutPassword logs in as a user whose password is empty, for which redigo sends no AUTH. It closes conn if that fails.
-func (co *connection) loginWithoutPassword(conn redis.Conn) (redis.Conn, error) {
-	if co.password != "" || co.user == "" || co.user == "default" {
-		return conn, nil
-	}
-	if co.cert != "" { // with tls-auth-clients-user, the certificate may already have authenticated the user
-		current, err := redis.String(conn.Do("ACL", "WHOAMI"))
-		if err != nil || current == co.user { // that user may lack permission for ACL WHOAMI
-			return conn, nil
-		}
-	}
-	_, err := conn.Do("AUTH", co.user, "")
 	if err != nil {
 		_ = conn.Close() // the AUTH error takes precedence
-		return nil, fmt.Errorf("authenticate as %s without a password: %w", co.user, err)
+		return nil, err
 	}
 	return conn, nil
 }
 
-// plain is a connection without TLS. If the port expects TLS, the node closes the connection before the first reply.
-type plain struct {
-	redis.Conn
-	answered bool
+// loginWithoutPassword logs in as a user with nopass or a client certificate.
+func (co *connection) loginWithoutPassword(ctx context.Context, conn *redisconn.Conn) error {
+	if co.user == "" || co.user == "default" {
+		return nil
+	}
+	if co.cert != "" { // with tls-auth-clients-user, the certificate may already have authenticated the user
+		current, err := conn.ACLWhoAmI(ctx).Result()
+		if redisconn.IsReply(err) || current == co.user { // that user may lack permission for ACL WHOAMI
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := conn.Do(ctx, "AUTH", co.user, "").Err(); err != nil {
+		return fmt.Errorf("authenticate as %s without a password: %w", co.user, err)
+	}
+	return nil
 }
 
-// Do implements redis.Conn.
-func (p *plain) Do(command string, args ...any) (any, error) {
-	reply, err := p.Conn.Do(command, args...)
-	if !p.answered {
+// plain is a socket without TLS. If the port expects TLS, the node closes the connection before the first reply.
+type plain struct {
+	net.Conn
+	explain bool // the next read is the first after the login
+}
+
+// Read implements io.Reader.
+func (p *plain) Read(b []byte) (int, error) {
+	n, err := p.Conn.Read(b)
+	if p.explain {
 		err = explainEOF(err)
 	}
-	p.answered = true
-	return reply, err
+	p.explain = false
+	return n, err
 }
 
 // explainEOF adds the likely cause to the error of a closed connection.

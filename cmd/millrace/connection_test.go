@@ -2,15 +2,22 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"crypto/tls"
+	"log/slog"
 	"os"
 	"strings"
 	"testing"
+	"time"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
+	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/internal/certtest"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/messaging/millracetest"
+	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/config"
 )
 
 func TestClusterCommandsOverTLS(t *testing.T) {
@@ -60,25 +67,96 @@ func TestClusterCommandsOverTLS(t *testing.T) {
 	}
 }
 
-// With an empty password a command still logs in as --user, and does not run as the default user.
-func TestUserWithEmptyPasswordLogsIn(t *testing.T) {
-	addr := millracetest.Run(t).Addr
-	conn, err := redis.Dial("tcp", addr)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
-	for user, password := range map[string]string{"open": "nopass", "ann": ">pw"} {
-		_, err = conn.Do("ACL", "SETUSER", user, "on", password, "~*", "+@all")
-		if err != nil {
+// addUsers creates users with all permissions and one more rule each. It returns a client of the
+// default user.
+func addUsers(t *testing.T, addr string, rules map[string]string) *redis.Client {
+	t.Helper()
+	admin := redis.NewClient(&redis.Options{Addr: addr})
+	t.Cleanup(func() { admin.Close() })
+	for user, rule := range rules {
+		if err := admin.ACLSetUser(t.Context(), user, "on", "~*", "+@all", rule).Err(); err != nil {
 			t.Fatal(err)
 		}
 	}
+	return admin
+}
+
+// With an empty password a command still logs in as --user, and does not run as the default user.
+func TestUserWithEmptyPasswordLogsIn(t *testing.T) {
+	addr := millracetest.Run(t).Addr
+	addUsers(t, addr, map[string]string{"open": "nopass", "ann": ">pw"})
 	for user, accepted := range map[string]bool{"open": true, "default": true, "ann": false, "nosuch": false} {
 		var stdout, stderr bytes.Buffer
 		code := run([]string{"top", "--once", "--addr", addr, "--user", user, "--password-file", os.DevNull}, commandSet{}, &stdout, &stderr)
 		if (code == 0) != accepted || !accepted && !strings.Contains(stderr.String(), "WRONGPASS") {
 			t.Errorf("%s: exit code %d: %s", user, code, &stderr)
 		}
+	}
+}
+
+// startTLSNode starts a node that authenticates clients by their certificates.
+func startTLSNode(t *testing.T, ca *certtest.Authority) (addr, tlsAddr string) {
+	t.Helper()
+	ca.Sign("node", nil)
+	addr, tlsAddr = reservedAddr(t), reservedAddr(t)
+	args := []string{
+		"serve", "--dir", t.TempDir(), "--addr", addr, "--http-addr", reservedAddr(t), "--tls-addr", tlsAddr,
+		"--tls-cert-file", ca.Path("node.pem"), "--tls-key-file", ca.Path("node.key"),
+		"--tls-ca-cert-file", ca.Path("ca.pem"), "--tls-auth-clients-user", "CN",
+	}
+	ready, exited := make(chan struct{}), make(chan struct{})
+	serve := func(_ context.Context, c *config.Config, logger *slog.Logger, _ func(string)) error {
+		return server.Run(t.Context(), c, logger, func(string) { close(ready) })
+	}
+	go func() {
+		defer close(exited)
+		run(args, commandSet{Serve: serve}, t.Output(), t.Output())
+	}()
+	t.Cleanup(func() { <-exited })
+	select {
+	case <-ready:
+	case <-exited:
+		t.Fatal("the node did not start")
+	}
+	return addr, tlsAddr
+}
+
+func TestTopKeepsItsUserAfterAReconnect(t *testing.T) {
+	ca := certtest.New(t)
+	addr, tlsAddr := startTLSNode(t, ca)
+	admin := addUsers(t, addr, map[string]string{"ann": ">pw", "open": "nopass", "signed": "resetpass", "limited": "-acl"})
+	ca.Sign("signed", nil)
+	ca.Sign("limited", nil)
+	for _, row := range []struct{ name, user, password, cert, want string }{
+		{name: "password", user: "ann", password: "pw", want: "ann"},
+		{name: "nopass", user: "open", want: "open"},
+		{name: "certificate", cert: "signed", want: "signed"},
+		{name: "certificate and its user", user: "signed", cert: "signed", want: "signed"},
+		{name: "certificate and another user", user: "open", cert: "signed", want: "open"},
+		{name: "certificate without ACL WHOAMI", user: "limited", cert: "limited", want: "limited"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			to := connection{user: row.user, password: row.password, wait: time.Minute}
+			if row.cert != "" {
+				to.tls, to.authority = true, ca.Path("ca.pem")
+				to.cert, to.key = ca.Path(row.cert+".pem"), ca.Path(row.cert+".key")
+			}
+			cmd := new(cobra.Command)
+			cmd.SetContext(t.Context())
+			settings := &config.Config{Addr: addr, TLSAddr: tlsAddr}
+			node := &overviewSource{connect: func() (*redisconn.Conn, error) { return to.connect(cmd, settings) }}
+			defer node.close()
+			for range 2 {
+				if _, err := node.fetch(); err != nil {
+					t.Fatal(err)
+				}
+				if killed := admin.ClientKillByFilter(t.Context(), "USER", row.want); killed.Val() == 0 {
+					t.Fatalf("the user is not connected: %v", killed)
+				}
+				if _, err := node.fetch(); err == nil {
+					t.Fatal("the closed connection was not reported")
+				}
+			}
+		})
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/internal/front/overview"
@@ -123,9 +123,9 @@ func checkRESP(cmd *cobra.Command, to *connection, c *config.Config, alive bool)
 	conn, err := to.dial(cmd, c)
 	if err == nil {
 		defer conn.Close()
-		_, err = conn.Do("PING")
+		err = conn.Ping(cmd.Context()).Err()
 	}
-	if refused := redis.Error(""); alive && errors.As(err, &refused) && strings.HasPrefix(string(refused), "LOADING ") {
+	if alive && redis.IsLoadingError(err) {
 		return answers, nil // the node is replaying its log or waiting for peers, so a restart would not help
 	}
 	if alive || err != nil {

@@ -88,7 +88,7 @@ func TestHealthWithoutHTTP(t *testing.T) {
 			served := make(chan error, 1)
 			go func() {
 				served <- redcon.Serve(listener, func(c redcon.Conn, cmd redcon.Command) {
-					switch isPing := string(cmd.Args[0]) == "PING"; {
+					switch isPing := strings.EqualFold(string(cmd.Args[0]), "PING"); {
 					case isPing && row.ping == "":
 						c.WriteString("PONG")
 					case isPing:

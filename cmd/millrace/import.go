@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/internal/export"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/redisimport"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/offline"
@@ -160,9 +161,9 @@ func (i *importCommand) putKeys(saved offline.Saved, large *redisimport.LargeKey
 }
 
 // unshard must precede the keys, because only an empty database can become unsharded if there are several partitions.
-func (i *importCommand) unshard(conn *redisimport.Conn, databases []int) {
+func (i *importCommand) unshard(conn *redisconn.Conn, databases []int) {
 	for _, db := range databases {
-		if _, err := conn.Do("MILLRACE", "DATABASE", db, "UNSHARDED"); err != nil {
+		if err := conn.Do(i.cmd.Context(), "MILLRACE", "DATABASE", db, "UNSHARDED").Err(); err != nil {
 			fmt.Fprintf(i.cmd.ErrOrStderr(), "Warning: database %d is unsharded in the backup, but its mode could not be set on the node: %v\n", db, err)
 		} else {
 			fmt.Fprintf(i.cmd.OutOrStdout(), "Database %d is unsharded, as in the backup.\n", db)
@@ -176,32 +177,17 @@ func (i *importCommand) commandLimit() (int64, error) {
 		return 0, err
 	}
 	defer conn.Close()
-	return redisimport.LimitsOf(conn).Command, nil
+	return redisimport.LimitsOf(i.cmd.Context(), conn).Command, nil
 }
 
 // dial connects to the node, and asks it to forward commands even if it redirects other clients.
-func (i *importCommand) dial() (*redisimport.Conn, error) {
-	conn, err := i.connect()
+func (i *importCommand) dial() (*redisconn.Conn, error) {
+	conn, err := i.to.dial(i.cmd, i.settings)
 	if err != nil {
 		return nil, fmt.Errorf("node %s: %w", i.to.addr(i.cmd, i.settings), err)
 	}
-	_, _ = conn.Do("MILLRACE", "PROXY") // older nodes lack this command; any other error resurfaces later
+	conn.Do(i.cmd.Context(), "MILLRACE", "PROXY") // older nodes lack this command; any other error resurfaces later
 	return conn, nil
-}
-
-func (i *importCommand) connect() (*redisimport.Conn, error) {
-	if err := i.to.findPassword(i.cmd, i.settings); err != nil {
-		return nil, err
-	}
-	socket, err := i.to.openSocket(i.cmd, i.settings)
-	if err != nil {
-		return nil, err
-	}
-	conn, err := i.to.login(socket, i.settings)
-	if err != nil {
-		return nil, err
-	}
-	return redisimport.NewConn(conn, socket, i.to.wait), nil
 }
 
 func (i *importCommand) noMatch() error { return fmt.Errorf("no key matches %q", i.match) }
@@ -218,7 +204,7 @@ func (i *importCommand) withNode(do func(context.Context, *redisimport.Node) err
 		i.notify("Interrupted; cleaning up. A second interrupt skips the cleanup: a node that was empty then needs FLUSHALL (which deletes all its " +
 			"keys), and a running Redis server needs --undo-fence.")
 	})()
-	node, err := redisimport.Connect(i.dial)
+	node, err := redisimport.Connect(uninterrupted, i.dial)
 	if err != nil {
 		return err
 	}

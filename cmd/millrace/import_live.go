@@ -12,9 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/redisimport"
 )
 
@@ -99,7 +98,7 @@ func (i *importCommand) followAndReport(ctx context.Context, f *redisimport.Foll
 	to.wait = maxReportWait
 	name, from := shownAddress(i.from, source.Password != "")
 	first := overview.ImportReport{Name: overview.Text(name), From: overview.Text(from), To: overview.Text(to.addr(i.cmd, i.settings)), AtOnce: i.source.atOnce}
-	r := redisimport.NewReporter(f, first, func() (redis.Conn, error) { return to.connect(i.cmd, i.settings) })
+	r := redisimport.NewReporter(f, first, func() (*redisconn.Conn, error) { return to.connect(i.cmd, i.settings) })
 	reporting, end := context.WithCancel(context.WithoutCancel(ctx)) // outlives ctx, so that an interrupt is also reported
 	var running sync.WaitGroup
 	defer running.Wait()

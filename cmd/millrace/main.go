@@ -6,12 +6,15 @@ import (
 	"os"
 	"sync"
 
+	"github.com/redis/go-redis/v9/logging"
+
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/memory"
 )
 
 func main() {
+	logging.Disable() // go-redis would print errors that it also returns
 	set := commandSet{Serve: serveDedicated, Check: server.Examine, DumpLog: server.DumpLog}
 	os.Exit(run(argumentsOf(os.Args), set, os.Stdout, os.Stderr))
 }

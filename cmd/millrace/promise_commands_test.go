@@ -2,13 +2,11 @@ package main
 
 import (
 	"fmt"
-	"net"
 	"slices"
 	"testing"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -19,7 +17,7 @@ func commandNames(t *testing.T) (lines []string) {
 		lines = append(lines, commandInfo(info.([]any))...)
 	}
 	for pair := range slices.Chunk(runOnCore(t, "COMMAND", "DOCS"), 2) {
-		lines = append(lines, commandArguments(text(pair[0]), fields(pair[1]))...)
+		lines = append(lines, commandArguments(text(pair[0]), redisconn.FieldsOf(pair[1]))...)
 	}
 	return lines
 }
@@ -41,7 +39,7 @@ func commandArguments(name string, doc map[string]any) (lines []string) {
 	lines = arguments("command "+name+" argument", doc["arguments"])
 	subs, _ := doc["subcommands"].([]any)
 	for pair := range slices.Chunk(subs, 2) {
-		lines = append(lines, commandArguments(text(pair[0]), fields(pair[1]))...)
+		lines = append(lines, commandArguments(text(pair[0]), redisconn.FieldsOf(pair[1]))...)
 	}
 	return lines
 }
@@ -50,7 +48,7 @@ func commandArguments(name string, doc map[string]any) (lines []string) {
 func arguments(under string, list any) (lines []string) {
 	all, _ := list.([]any)
 	for _, a := range all {
-		f := fields(a)
+		f := redisconn.FieldsOf(a)
 		path := under + " " + text(f["name"])
 		line := path + ": " + text(f["type"])
 		if token := text(f["token"]); token != "" {
@@ -66,16 +64,8 @@ func arguments(under string, list any) (lines []string) {
 	return lines
 }
 
-func fields(list any) map[string]any {
-	m := map[string]any{}
-	for pair := range slices.Chunk(list.([]any), 2) {
-		m[text(pair[0])] = pair[1]
-	}
-	return m
-}
-
 func text(v any) string {
-	s, _ := redis.String(v, nil)
+	s, _ := v.(string)
 	return s
 }
 
@@ -94,13 +84,8 @@ func runOnCore(t *testing.T, words ...string) []any {
 	if err != nil {
 		t.Fatal(err)
 	}
-	there, here := net.Pipe()
-	defer there.Close()
-	go func() {
-		_, _ = here.Write(reply)
-		_ = here.Close()
-	}()
-	list, err := redis.Values(redis.NewConn(there, 0, 0).Receive())
+	value, _ := redisconn.Decode(reply)
+	list, err := redisconn.Value(value).Slice()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,12 +3,13 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"sync/atomic"
 
-	"github.com/gomodule/redigo/redis"
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/cmd/millrace/top"
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 func newTop() *cobra.Command {
@@ -25,10 +26,9 @@ func newTop() *cobra.Command {
 	once := show.Flags.Bool("once", false, "print the overview once, as plain text, and exit")
 	output := addOutput(cmd, show.Flags, overview.Report{})
 	cmd = nodeCommand(cmd, func(connect dial, cmd *cobra.Command, _ []string) error {
-		node := &redis.Pool{Dial: connect, MaxIdle: 1} // reconnects after an error
-		defer node.Close()
-		ask := func() (*overview.Report, error) { return fetchOverview(node) }
-		r, err := ask()
+		node := &overviewSource{connect: connect}
+		defer node.close()
+		r, err := node.fetch()
 		if err != nil {
 			return err
 		}
@@ -36,7 +36,7 @@ func newTop() *cobra.Command {
 		if *once || output.json || !isTerminal(w) {
 			return output.write(w, r, top.Text(r, columns(w)))
 		}
-		return top.Run(r, ask, w)
+		return top.Run(r, node.fetch, w)
 	}, show)
 	wait := cmd.Flags().Lookup("wait")
 	wait.DefValue = "5s" // with a longer timeout, stale metrics would look current
@@ -44,14 +44,36 @@ func newTop() *cobra.Command {
 	return cmd
 }
 
-func fetchOverview(node *redis.Pool) (*overview.Report, error) {
-	c := node.Get()
-	defer c.Close()
-	return readOverview(c)
+// overviewSource reads the overview of a node repeatedly. After a connection error, the next fetch
+// connects and logs in again.
+type overviewSource struct {
+	connect dial
+	idle    atomic.Pointer[redisconn.Conn] // atomic, because the user may quit during a fetch
 }
 
-func readOverview(c redis.Conn) (*overview.Report, error) {
-	text, err := redis.Bytes(call(c, "overview"))
+func (s *overviewSource) fetch() (r *overview.Report, err error) {
+	conn := s.idle.Swap(nil)
+	if conn == nil {
+		conn, err = s.connect()
+		if err != nil {
+			return nil, explainCallError(err, "overview", nil)
+		}
+	}
+	r, err = readOverview(conn)
+	if conn.Err() != nil || !s.idle.CompareAndSwap(nil, conn) {
+		_ = conn.Close() // no writes are pending
+	}
+	return r, err
+}
+
+func (s *overviewSource) close() {
+	if conn := s.idle.Swap(nil); conn != nil {
+		_ = conn.Close() // no writes are pending
+	}
+}
+
+func readOverview(c *redisconn.Conn) (*overview.Report, error) {
+	text, err := callBytes(c, "overview")
 	if err != nil {
 		return nil, err
 	}

@@ -4,20 +4,24 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
 // playAcrossSlots replays a command whose keys may be in several partitions. If the node rejects it with CROSSSLOT, the command is
 // emulated in several steps. No client uses the node yet, so the steps need not be atomic.
 func (p *player) playAcrossSlots(c command, keys []keyRef) error {
-	_, err := p.node.do(c.call()...)
+	err := p.node.do(c.call()...).Err()
+	if err == redis.Nil { // as from LMOVE with an empty source
+		return nil
+	}
 	if hasCode(err, "CROSSSLOT") {
 		p.onCrossSlot(c)
 		err = p.emulate(c, keys)
 	}
-	if isReply(err) {
+	if redisconn.IsReply(err) {
 		return p.rejected(c, err)
 	}
 	return err
@@ -37,7 +41,7 @@ func (p *player) emulate(c command, keys []keyRef) error {
 	case "LMOVE":
 		return p.moveElement(c, c.word(3), c.word(4))
 	case "SMOVE":
-		removed, err := redis.Bool(p.node.do("SREM", c.args[1], c.args[3]))
+		removed, err := p.node.do("SREM", c.args[1], c.args[3]).Bool()
 		if err != nil || !removed {
 			return err
 		}
@@ -47,11 +51,14 @@ func (p *player) emulate(c command, keys []keyRef) error {
 }
 
 func (p *player) moveElement(c command, from, to string) error {
-	element, err := p.node.do(from[:1]+"POP", c.args[1])
-	if err != nil || element == nil {
+	element, err := p.node.do(from[:1]+"POP", c.args[1]).Text()
+	if err == redis.Nil {
+		return nil
+	}
+	if err != nil {
 		return err
 	}
-	return p.send(c.as(to[:1]+"PUSH", c.args[2], element.([]byte)))
+	return p.send(c.as(to[:1]+"PUSH", c.args[2], []byte(element)))
 }
 
 // runInOneSlot copies the keys to temporary keys in the slot of the first one, runs the command there, and copies the results back.

@@ -11,6 +11,9 @@
 // fence (make the Redis reject writes), and drain. For a running Redis, correctness rests on the comparison, not on the replay: a key
 // that differs is copied again.
 //
+// Control commands use go-redis. The pipeline and the verifier's batches use a redisconn.Duplex on
+// the same connections, and the replica uses a raw socket.
+//
 // Invariants:
 //
 //  1. Memory holds only one source value in serialized form, the commands in flight to the node, and a bounded set of unverified keys.

@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // A fence makes a Redis reject all writes with NOREPLICAS while it still serves reads. Fencing adds a million to
@@ -47,19 +50,21 @@ func (c *client) writeQuorum(ctx context.Context) (q writeQuorum, err error) {
 }
 
 func (c *client) setting(ctx context.Context, pattern string) (name, value string, err error) {
-	found, err := redis.Strings(c.do(ctx, "CONFIG", "GET", pattern))
+	get := redis.NewMapStringStringCmd(ctx, "CONFIG", "GET", pattern)
+	c.process(ctx, get)
+	found, err := get.Result()
 	if err != nil {
 		return "", "", err
 	}
-	if len(found) < 2 {
+	if len(found) == 0 {
 		return "", "", errors.New("the server has no setting " + pattern + ", so it does not support live migration")
 	}
-	return found[0], found[1], nil
+	name = slices.Sorted(maps.Keys(found))[0] // any others are aliases
+	return name, found[name], nil
 }
 
 func (c *client) set(ctx context.Context, name string, value any) error {
-	_, err := c.do(ctx, "CONFIG", "SET", name, value)
-	return err
+	return c.do(ctx, "CONFIG", "SET", name, value).Err()
 }
 
 // checkFence returns an error if the server does not permit the CONFIG commands with which the import stops writes. It changes
@@ -69,7 +74,7 @@ func (c *client) checkFence(ctx context.Context) error {
 	if err == nil {
 		err = c.set(ctx, q.replicasName, q.replicas)
 	}
-	if isReply(err) {
+	if redisconn.IsReply(err) {
 		return fmt.Errorf("the cutover needs CONFIG GET and CONFIG SET to stop writes: %w; allow them, or import a dump.rdb", err)
 	}
 	return err
@@ -83,7 +88,7 @@ func (c *client) pauseScripts(ctx context.Context, args ...any) error {
 	if n, _ := strconv.Atoi(major); err != nil || n >= 7 {
 		return err
 	}
-	_, err = c.do(ctx, append(call{"CLIENT"}, args...)...)
+	err = c.do(ctx, append(call{"CLIENT"}, args...)...).Err()
 	if hasCode(err, "ERR") {
 		return nil
 	}
@@ -133,7 +138,7 @@ func (c *client) rewriteUnderSentinel(ctx context.Context) error {
 	if !c.isMonitored(ctx) {
 		return nil
 	}
-	_, err := c.do(ctx, "CONFIG", "REWRITE")
+	err := c.do(ctx, "CONFIG", "REWRITE").Err()
 	if err != nil && !strings.Contains(err.Error(), "without a config file") {
 		return fmt.Errorf("the server accepts writes again, but its configuration file may still set min-replicas-to-write to a million: %w", err)
 	}

@@ -8,6 +8,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // Follower copies a running Redis into an empty node, follows its writes, and switches over on request.
@@ -293,8 +297,10 @@ func (f *Follower) current() *attempt {
 func (a *attempt) libraries(ctx context.Context) (libraries, error) {
 	all := libraries{}
 	for _, s := range a.shards {
-		own, err := librariesOf(s.source.do(ctx, "FUNCTION", "LIST", "WITHCODE"))
-		if isReply(err) {
+		list := redis.NewFunctionListCmd(ctx, "FUNCTION", "LIST", "WITHCODE")
+		s.source.process(ctx, list)
+		own, err := librariesOf(list)
+		if redisconn.IsReply(err) {
 			return nil, nil
 		}
 		for source := range maps.Values(own) {

@@ -7,14 +7,16 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // info is a parsed INFO reply, keyed by field name.
 type info map[string]string
 
-func infoOf(reply any, err error) (info, error) {
-	text, err := redis.String(reply, err)
+func infoOf(reply *redis.Cmd) (info, error) {
+	text, err := reply.Text()
 	fields := info{}
 	for line := range strings.Lines(text) {
 		if name, value, found := strings.Cut(strings.TrimSpace(line), ":"); found {
@@ -44,11 +46,8 @@ func (i info) databases() map[int]keyCounts {
 }
 
 // scanResult converts the reply of SCAN, HSCAN, SSCAN or ZSCAN.
-func scanResult(reply any, err error) (cursor string, names []string, _ error) {
-	parts, err := redis.Values(reply, err)
-	if err == nil {
-		_, err = redis.Scan(parts, &cursor, &names)
-	}
+func scanResult(reply any) (cursor string, names []string, err error) {
+	err = redisconn.Scan(redisconn.Value(reply), &cursor, &names)
 	return cursor, names, err
 }
 
@@ -72,7 +71,8 @@ func (l *Loader) sizes() (map[int]int, error) {
 		if err := l.use(database); err != nil {
 			return nil, err
 		}
-		if sizes[database], err = redis.Int(l.do("DBSIZE")); err != nil {
+		sizes[database], err = l.do("DBSIZE").Int()
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -113,7 +113,7 @@ func scanKeys(batch func(database int, calls []call) ([]any, error), databases [
 				return err
 			}
 			var names []string
-			cursor, names, err = scanResult(resultOf(replies[0]))
+			cursor, names, err = scanResult(replies[0])
 			if err != nil {
 				return err
 			}

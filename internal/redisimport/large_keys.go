@@ -8,8 +8,6 @@ import (
 	"os"
 	"strconv"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/rdb"
@@ -193,7 +191,7 @@ func eachEntry(k *largeKey, entries *gob.Decoder, f func(args [][]byte) error) e
 }
 
 func (s *stagedKey) commitStream(k *largeKey) error {
-	length, err := redis.Uint64(s.node.do("XLEN", s.staging)) // also waits for the XADDs: XQ.RESTORE must not run if one was rejected
+	length, err := s.node.do("XLEN", s.staging).Uint64() // also waits for the XADDs: XQ.RESTORE must not run if one was rejected
 	if err != nil {
 		return err
 	}
@@ -204,7 +202,7 @@ func (s *stagedKey) commitStream(k *largeKey) error {
 	if s.node.replace {
 		restore = append(restore, "REPLACE")
 	}
-	if _, err := s.node.do(restore...); err != nil {
+	if err := s.node.do(restore...).Err(); err != nil {
 		return keyError(k.Name, fmt.Errorf("XQ.RESTORE: %w", err))
 	}
 	s.node.staging = nil

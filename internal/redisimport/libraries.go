@@ -1,27 +1,27 @@
 package redisimport
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 )
 
 // libraries maps the names of function libraries to their source code.
 type libraries map[string]string
 
 // librariesOf converts the reply of FUNCTION LIST WITHCODE.
-func librariesOf(reply any, err error) (libraries, error) {
-	all, err := redis.Values(reply, err)
+func librariesOf(list *redis.FunctionListCmd) (libraries, error) {
+	all, err := list.Result()
 	if err != nil {
 		return nil, err
 	}
 	found := libraries{}
-	for _, one := range all {
-		library := byName(one)
-		found[textOf(library["library_name"])] = textOf(library["library_code"])
+	for _, library := range all {
+		found[library.Name] = library.Code
 	}
 	return found, nil
 }
@@ -67,7 +67,14 @@ func (l *Loader) loadLibrary(source string, replace bool) error {
 // setLibraries loads each library in want that the node lacks or has in another version. It deletes the libraries that are in unwanted
 // but not in want.
 func (l *Loader) setLibraries(want libraries, unwanted []string) error {
-	has, err := librariesOf(l.do("FUNCTION", "LIST", "WITHCODE"))
+	if err := l.wait(); err != nil {
+		return err
+	}
+	ctx := context.Background() // a rollback must also run after an interrupt
+	has, err := librariesOf(l.conn.FunctionList(ctx, redis.FunctionListQuery{WithCode: true}))
+	if l.conn.Err() != nil {
+		return connectionLost(l.conn.Err())
+	}
 	if err != nil {
 		return err
 	}

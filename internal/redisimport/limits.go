@@ -1,14 +1,17 @@
 package redisimport
 
 import (
+	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/rdb"
 )
 
@@ -25,49 +28,44 @@ type Limits struct {
 const commandOverhead = 4 << 10
 
 // LimitsOf reads the limits from a node's settings. If the settings can't be read, it returns the defaults of a cluster.
-func LimitsOf(conn redis.Conn) Limits {
-	settings, err := redis.StringMap(conn.Do("CONFIG", "GET", "cluster-addr", "cluster-max-entry", "proto-max-bulk-len", "databases", "maxmemory"))
-	if err != nil {
+func LimitsOf(ctx context.Context, conn *redisconn.Conn) Limits {
+	get := redis.NewMapStringStringCmd(ctx, "CONFIG", "GET", "cluster-addr", "cluster-max-entry", "proto-max-bulk-len", "databases", "maxmemory")
+	var settings struct {
+		ClusterAddr string `redis:"cluster-addr"`
+		MaxEntry    int64  `redis:"cluster-max-entry"`
+		MaxBulk     int64  `redis:"proto-max-bulk-len"`
+		Databases   int    `redis:"databases"`
+		MaxMemory   int64  `redis:"maxmemory"`
+	}
+	if conn.Process(ctx, get) != nil || get.Scan(&settings) != nil {
 		return Limits{Command: 64 << 20, String: 512 << 20}
 	}
-	number := func(name string) int64 {
-		n, _ := strconv.ParseInt(settings[name], 10, 64) // every release has these settings
-		return n
-	}
-	l := Limits{Databases: int(number("databases")), Memory: number("maxmemory"), String: number("proto-max-bulk-len")}
-	l.Command = l.String
-	if settings["cluster-addr"] != "" {
-		nodes, _ := redis.Values(conn.Do("MILLRACE", "NODES")) // on error the memory limit is unknown
+	l := Limits{Databases: settings.Databases, Memory: settings.MaxMemory, Command: settings.MaxBulk, String: settings.MaxBulk}
+	if settings.ClusterAddr != "" {
+		nodes, _ := conn.Do(ctx, "MILLRACE", "NODES").Slice() // on error the memory limit is unknown
 		l.Memory *= int64(len(nodes))
-		l.Command = min(l.Command, number("cluster-max-entry"))
+		l.Command = min(l.Command, settings.MaxEntry)
 	}
 	return l
 }
 
 // isPartitioned reports whether a node may reject a command whose keys span many slots, in any database.
-func isPartitioned(conn redis.Conn) bool {
+func isPartitioned(ctx context.Context, conn *redisconn.Conn) bool {
 	// Database 0 accepts the probe if it is unsharded, although the other databases may not.
-	if mode, _ := redis.String(conn.Do("MILLRACE", "DATABASE", 0)); strings.EqualFold(mode, "unsharded") {
+	if mode, _ := conn.Do(ctx, "MILLRACE", "DATABASE", 0).Text(); strings.EqualFold(mode, "unsharded") {
 		return true
 	}
-	const keys = 1024
-	args := []any{keys}
+	keys := make([]string, 1024)
 	for i := range keys {
-		args = append(args, "millrace-import-probe:"+strconv.Itoa(i))
+		keys[i] = "millrace-import-probe:" + strconv.Itoa(i)
 	}
-	_, err := conn.Do("SINTERCARD", args...)
-	return hasCode(err, "CROSSSLOT")
+	return hasCode(conn.SInterCard(ctx, 0, keys...).Err(), "CROSSSLOT")
 }
 
 // hasCode reports whether a reply is an error that begins with one of the prefixes.
 func hasCode(reply any, prefixes ...string) bool {
-	text, _ := reply.(redis.Error)
-	for _, prefix := range prefixes {
-		if strings.HasPrefix(string(text), prefix) {
-			return true
-		}
-	}
-	return false
+	err, is := reply.(redis.Error)
+	return is && slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(err.Error(), prefix) })
 }
 
 func (l Limits) checkDatabase(database int) error {

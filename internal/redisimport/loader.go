@@ -1,9 +1,11 @@
 package redisimport
 
 import (
+	"context"
 	"fmt"
 	"sync"
 
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/rdb"
 )
 
@@ -25,7 +27,7 @@ type Loader struct {
 
 // NewLoader returns a loader for the node that conn is connected to. Unless replace is set, existing keys are left unchanged. The
 // caller must call Close.
-func NewLoader(conn *Conn, replace bool) *Loader {
+func NewLoader(conn *redisconn.Conn, replace bool) *Loader {
 	return &Loader{pipeline: newPipeline(conn), replace: replace}
 }
 
@@ -111,7 +113,8 @@ func (l *Loader) Close() {
 	if l.staging == nil {
 		return
 	}
-	if _, err := l.conn.Do("SELECT", l.staging.database); err == nil {
-		_, _ = l.conn.Do("DEL", l.staging.name) // if this fails, the key's TTL removes it later
+	ctx := context.Background() // the cleanup must also run after an interrupt
+	if l.conn.Do(ctx, "SELECT", l.staging.database).Err() == nil {
+		l.conn.Del(ctx, l.staging.name) // if this fails, the key's TTL removes it later
 	}
 }

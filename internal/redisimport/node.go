@@ -1,15 +1,20 @@
 package redisimport
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // Node is the target of an import. It records the node's prior contents, so that a failed import can be rolled back.
 type Node struct {
 	Limits
-	dial      func() (*Conn, error)
+	dial      func() (*redisconn.Conn, error)
 	keys      int       // key count before the import
 	libraries libraries // libraries before the import; nil if unknown
 	sessions  []*session
@@ -28,15 +33,15 @@ type session struct {
 }
 
 // Connect reads a node's limits, key count and libraries. The caller must call Close.
-func Connect(dial func() (*Conn, error)) (*Node, error) {
+func Connect(ctx context.Context, dial func() (*redisconn.Conn, error)) (*Node, error) {
 	conn, err := dial()
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close()
-	n := &Node{Limits: LimitsOf(conn), dial: dial, databases: map[int]bool{}}
-	n.Partitioned = isPartitioned(conn)
-	n.libraries, _ = librariesOf(conn.Do("FUNCTION", "LIST", "WITHCODE")) // the user may lack permission
+	n := &Node{Limits: LimitsOf(ctx, conn), dial: dial, databases: map[int]bool{}}
+	n.Partitioned = isPartitioned(ctx, conn)
+	n.libraries, _ = librariesOf(conn.FunctionList(ctx, redis.FunctionListQuery{WithCode: true})) // the user may lack permission
 	l := NewLoader(conn, false)
 	defer l.Close()
 	n.keys, err = l.keyCount()
@@ -123,7 +128,7 @@ func (n *Node) reset() error {
 		return errForeignWrite
 	}
 	return n.withLoader(func(l *Loader) error {
-		if _, err := l.do("FLUSHALL"); err != nil || n.libraries == nil {
+		if err := l.do("FLUSHALL").Err(); err != nil || n.libraries == nil {
 			return err
 		}
 		return l.setLibraries(n.libraries, n.loaded)

@@ -5,9 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/redisimport"
 )
 
@@ -19,18 +20,18 @@ func TestRollbackKeepsWhatOthersHaveWritten(t *testing.T) {
 	)
 	aof := []redisimport.Part{{Name: "aof", Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(failing)), nil }}}
 	addr := node.Standalone(t)
-	dial := func() (*redisimport.Conn, error) { return redisimport.Dial(addr) }
+	dial := func() (*redisconn.Conn, error) { return redisimport.Dial(addr) }
 	other, err := dial()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer other.Close()
 	for _, write := range [][]any{{"FUNCTION", "LOAD", library}, {"SET", "order", 1}} {
-		n, err := redisimport.Connect(dial)
+		n, err := redisimport.Connect(t.Context(), dial)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := other.Do(write[0].(string), write[1:]...); err != nil {
+		if err := other.Do(t.Context(), write...).Err(); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := n.Replay(t.Context(), aof, false); err == nil {
@@ -38,8 +39,8 @@ func TestRollbackKeepsWhatOthersHaveWritten(t *testing.T) {
 		}
 		n.Close()
 	}
-	keys, _ := redis.Strings(other.Do("KEYS", "*"))
-	if _, err := other.Do("FCALL", "f", 0); err != nil || len(keys) != 1 || keys[0] != "order" {
+	keys := other.Keys(t.Context(), "*").Val()
+	if err := other.FCall(t.Context(), "f", nil).Err(); err != redis.Nil || len(keys) != 1 || keys[0] != "order" {
 		t.Errorf("the node has the keys %q, and the function returns %v", keys, err)
 	}
 }

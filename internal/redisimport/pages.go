@@ -58,9 +58,6 @@ func (p plainPage) advance([]any) bool                        { return false }
 // sameReply reports whether two replies are equal. An error equals nothing.
 func sameReply(a, b any) bool {
 	switch a := a.(type) {
-	case []byte:
-		b, is := b.([]byte)
-		return is && bytes.Equal(a, b)
 	case encodedEntries:
 		b, is := b.(encodedEntries)
 		return is && bytes.Equal(a, b)
@@ -75,9 +72,6 @@ func sameReply(a, b any) bool {
 
 // textOf returns a string reply, or "" for any other type.
 func textOf(reply any) string {
-	if b, is := reply.([]byte); is {
-		return string(b)
-	}
 	text, _ := reply.(string)
 	return text
 }
@@ -86,15 +80,6 @@ func textOf(reply any) string {
 func listOf(reply any) []any {
 	elements, _ := reply.([]any)
 	return elements
-}
-
-// byName converts a reply of alternating names and values to a map.
-func byName(reply any) map[string]any {
-	values := map[string]any{}
-	for pair := range slices.Chunk(listOf(reply), 2) {
-		values[textOf(pair[0])] = pair[len(pair)-1]
-	}
-	return values
 }
 
 // dumpPage compares a whole key that is not a stream.
@@ -270,7 +255,7 @@ func (v *verifier) scanMembers(ctx context.Context, k *keyInfo, p *memberPage) (
 	if err := checkReplies(replies); err != nil {
 		return nil, err
 	}
-	cursor, found, err := scanResult(resultOf(replies[0]))
+	cursor, found, err := scanResult(replies[0])
 	if cursor != "0" {
 		p.cursor = cursor
 	}

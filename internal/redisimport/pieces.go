@@ -6,8 +6,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/rdb"
 )
@@ -58,7 +56,7 @@ func (l *Loader) keepsExisting(database int, name string) (bool, error) {
 	if err := l.use(database); err != nil || l.replace {
 		return false, err
 	}
-	exists, err := redis.Bool(l.do("EXISTS", name))
+	exists, err := l.do("EXISTS", name).Bool()
 	if exists {
 		l.countExisting(name)
 	}
@@ -121,7 +119,7 @@ func (s *stagedKey) commit(deadline int64) error {
 	if s.node.replace {
 		rename = "RENAME"
 	}
-	reply, err := s.node.do(rename, s.staging, s.name)
+	reply, err := s.node.do(rename, s.staging, s.name).Result()
 	switch {
 	case hasCode(err, "ERR no such key"): // it has expired meanwhile
 	case err != nil:

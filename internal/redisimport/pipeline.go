@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // Limits on the commands that a pipeline has in flight.
@@ -47,7 +49,8 @@ type handler func(reply any, err error) error
 
 // pipeline sends commands to a node without waiting for each reply. Only one goroutine may send.
 type pipeline struct {
-	conn      *Conn
+	conn      *redisconn.Conn // usable only while no command is in flight
+	duplex    *redisconn.Duplex
 	sent      chan inFlight // in send order; closed by close
 	database  int
 	databases map[int]bool // databases known to exist on the node
@@ -69,8 +72,8 @@ type inFlight struct {
 }
 
 // newPipeline starts a pipeline. Its goroutine exits after close.
-func newPipeline(conn *Conn) *pipeline {
-	p := &pipeline{conn: conn, sent: make(chan inFlight, maxSent), databases: map[int]bool{0: true}}
+func newPipeline(conn *redisconn.Conn) *pipeline {
+	p := &pipeline{conn: conn, duplex: redisconn.NewDuplex(conn), sent: make(chan inFlight, maxSent), databases: map[int]bool{0: true}}
 	p.answered.L = &p.mu
 	go func() {
 		for c := range p.sent {
@@ -90,35 +93,35 @@ func (p *pipeline) receive(c inFlight) error {
 	}
 	reply, err := p.readReply(c)
 	switch {
-	case err != nil && !isReply(err):
-		return fmt.Errorf("connection to the node lost: %w", err)
+	case err != nil && !redisconn.IsReply(err):
+		return connectionLost(err)
 	case c.handler == nil:
 		return err
 	}
 	return c.handler(reply, err)
 }
 
+func connectionLost(err error) error { return fmt.Errorf("connection to the node lost: %w", err) }
+
 // readReply returns the reply to c. For several commands, it returns the first error reply, or else the last reply.
 func (p *pipeline) readReply(c inFlight) (any, error) {
 	var rejected error
 	for range c.more {
-		reply, err := p.conn.read()
+		reply, err := p.duplex.Read()
 		if err != nil {
 			return nil, err
 		}
 		if reply[0] == '-' && rejected == nil {
-			_, rejected = resultOf(decodeReply(c.name, reply))
+			value, _ := redisconn.Decode(reply)
+			rejected = value.(error)
 		}
 	}
-	reply, err := p.conn.readOwned()
+	reply, err := p.duplex.ReadOwned()
 	if err := cmp.Or(err, rejected); err != nil {
 		return nil, err
 	}
 	return resultOf(decodeReply(c.name, reply))
 }
-
-// isReply reports whether err is an error reply from a server, as opposed to a connection error.
-func isReply(err error) bool { return errors.As(err, new(redis.Error)) }
 
 func (p *pipeline) complete(c inFlight, err error) {
 	p.mu.Lock()
@@ -142,8 +145,8 @@ func (p *pipeline) send(c call, h handler) error {
 	if err := p.waitFor(p.hasCapacityLocked); err != nil {
 		return err
 	}
-	if err := p.conn.writeCall(c); err != nil {
-		return fmt.Errorf("connection to the node lost: %w", err)
+	if err := p.duplex.WriteCommand(c); err != nil {
+		return connectionLost(err)
 	}
 	p.enqueue(inFlight{name: c[0], size: c.size(), handler: h})
 	return nil
@@ -154,8 +157,8 @@ func (p *pipeline) sendEncoded(commands []byte, count int, h handler) error {
 	if err := p.waitFor(p.hasCapacityLocked); err != nil {
 		return err
 	}
-	if err := p.conn.write(commands); err != nil {
-		return fmt.Errorf("connection to the node lost: %w", err)
+	if err := p.duplex.Write(commands); err != nil {
+		return connectionLost(err)
 	}
 	p.enqueue(inFlight{more: count - 1, size: len(commands), handler: h})
 	return nil
@@ -167,7 +170,7 @@ func (p *pipeline) after(f func()) error {
 		return err
 	}
 	p.enqueue(inFlight{marker: f})
-	return p.conn.flush()
+	return p.duplex.Flush()
 }
 
 func (p *pipeline) hasCapacityLocked() bool { return p.outstanding < maxSent && p.bytes < maxBytes }
@@ -188,7 +191,7 @@ func (p *pipeline) waitFor(holds func() bool) error {
 		return p.err
 	}
 	p.mu.Unlock()
-	err := p.conn.flush()
+	err := p.duplex.Flush()
 	p.mu.Lock()
 	for err == nil && p.err == nil && !holds() {
 		p.answered.Wait()
@@ -229,16 +232,17 @@ func (p *pipeline) startBatch(database int, calls []call) ([]any, error) {
 			return nil, err
 		}
 	}
-	return replies, p.conn.flush()
+	return replies, p.duplex.Flush()
 }
 
-// do runs one command in the current database. An error reply does not fail the pipeline.
-func (p *pipeline) do(c ...any) (any, error) {
+// do runs one command in the current database, after those in flight. An error reply does not fail
+// the pipeline. A null reply is the error redis.Nil.
+func (p *pipeline) do(c ...any) *redis.Cmd {
 	replies, err := p.batch(p.database, []call{c})
 	if err != nil {
-		return nil, err
+		return redis.NewCmdResult(nil, err)
 	}
-	return resultOf(replies[0])
+	return redisconn.Value(replies[0])
 }
 
 // resultOf separates an error reply from other replies.
@@ -259,7 +263,7 @@ func (p *pipeline) use(database int) error {
 		p.database = database
 		return p.send(call{"SELECT", database}, nil)
 	}
-	if _, err := p.do("SELECT", database); err != nil {
+	if err := p.do("SELECT", database).Err(); err != nil {
 		return fmt.Errorf("select database %d on the node (its databases setting must be greater than that number): %w", database, err)
 	}
 	p.database = database
@@ -269,7 +273,7 @@ func (p *pipeline) use(database int) error {
 
 // close waits until the node has run all commands sent, and stops the goroutine. The connection stays open.
 func (p *pipeline) close() {
-	_ = p.conn.flush() // on a broken connection every read fails at once
+	_ = p.duplex.Flush() // on a broken connection every read fails at once
 	close(p.sent)
 	p.mu.Lock()
 	defer p.mu.Unlock()

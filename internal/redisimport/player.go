@@ -5,9 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
@@ -70,8 +69,8 @@ func (p *player) send(c command) error {
 // ones. It needs a round trip to the node, so it is used only when postponing may have changed the order of the times.
 func (p *player) expireFieldsIf(c command, deadline int64, condition string) error {
 	fields := fieldsOf(c)
-	current, err := redis.Int64s(p.node.do(c.as("HPEXPIRETIME", slices.Concat(c.args[1:2], fields)...).call()...))
-	if isReply(err) {
+	current, err := p.node.do(c.as("HPEXPIRETIME", slices.Concat(c.args[1:2], fields)...).call()...).Int64Slice()
+	if redisconn.IsReply(err) {
 		return p.rejected(c, err)
 	}
 	for i := 0; i < len(current) && err == nil; i++ {

@@ -1,59 +1,34 @@
 package redisimport
 
 import (
-	"bytes"
-	"errors"
-
-	"github.com/gomodule/redigo/redis"
-
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-var errMalformedReply = errors.New("the server's reply is not in the Redis protocol")
-
-// scanValue validates the scalar or the array header at the start of b. It returns its size, which is 0 if b is incomplete, and the
-// number of elements that follow.
-func scanValue(b []byte) (size, elements int, err error) {
-	size = bytes.IndexByte(b, '\n') + 1
-	switch {
-	case size == 0:
-		return 0, 0, nil
-	case size < 3 || b[size-2] != '\r':
-		return 0, 0, errMalformedReply
-	case b[0] == '+' || b[0] == '-':
-		return size, 0, nil
-	}
-	n, valid := parseNumber(b[1 : size-2])
-	switch {
-	case valid && b[0] == ':':
-		return size, 0, nil
-	case !valid || b[0] != '*' && b[0] != '$' || n < -1 || n > 1<<40:
-		return 0, 0, errMalformedReply
-	case b[0] == '*' || n == -1:
-		return size, int(max(n, 0)), nil
-	case n+2 > int64(len(b)-size):
-		return 0, 0, nil
-	}
-	size += int(n) + 2
-	if string(b[size-2:size]) != "\r\n" {
-		return 0, 0, errMalformedReply
-	}
-	return size, 0, nil
-}
-
-// parseNumber parses an integer or a length. Like redigo, it lets an unsigned 64-bit number wrap around.
-func parseNumber(text []byte) (n int64, valid bool) {
-	sign := int64(1)
-	if len(text) > 0 && text[0] == '-' {
-		sign, text = -1, text[1:]
-	}
-	for _, digit := range text {
-		if digit < '0' || digit > '9' {
-			return 0, false
+// roundTrip runs commands and returns their replies. Error replies appear in the result as redis.Error values. A transaction must span
+// all the calls.
+func roundTrip(d *redisconn.Duplex, calls []call) ([]any, error) {
+	for _, one := range calls {
+		if err := d.WriteCommand(one); err != nil {
+			return nil, err
 		}
-		n = 10*n + int64(digit-'0')
 	}
-	return sign * n, len(text) > 0
+	if err := d.Flush(); err != nil {
+		return nil, err
+	}
+	replies := make([]any, len(calls))
+	for i, one := range calls {
+		reply, err := d.ReadOwned()
+		switch {
+		case err != nil:
+			return nil, err
+		case one[0] == "EXEC":
+			replies[i] = decodeTransaction(calls[1:i], reply)
+		default:
+			replies[i] = decodeReply(one[0], reply)
+		}
+	}
+	return replies, nil
 }
 
 // encodedEntries is a reply of XRANGE. It is compared without decoding, because RESP2 has only one encoding for it.
@@ -68,17 +43,21 @@ func (e encodedEntries) last() (entry any, count int) {
 	for range count - 1 {
 		rest = rest[wire.Len(rest):]
 	}
-	entry, _ = decodeValue(rest)
-	return entry, count
+	return redisconn.DecodeOwned(rest), count
 }
 
-// decodeReply decodes the well-formed reply to a command. The result aliases b.
+// decodeReply decodes the well-formed reply to a command. The result aliases b, which must not be
+// reused. It has the types of go-redis, except that XRANGE yields encodedEntries, and DUMP a []byte.
 func decodeReply(command any, b []byte) any {
-	if command == "XRANGE" && b[0] == '*' {
+	switch {
+	case command == "XRANGE" && b[0] == '*':
 		return encodedEntries(b)
+	case command == "DUMP" && b[0] == '$':
+		if n, payload := wire.Head(b); n >= 0 {
+			return payload[:n:n]
+		}
 	}
-	value, _ := decodeValue(b)
-	return value
+	return redisconn.DecodeOwned(b)
 }
 
 // decodeTransaction is like decodeReply for the EXEC of the queued commands.
@@ -95,32 +74,4 @@ func decodeTransaction(queued []call, b []byte) any {
 		replies[i] = decodeReply(c[0], elements[i])
 	}
 	return replies
-}
-
-// decodeValue converts the value at the start of b to redigo's types.
-func decodeValue(b []byte) (value any, rest []byte) {
-	switch b[0] {
-	case '+':
-		end := wire.Len(b)
-		return string(b[1 : end-2]), b[end:]
-	case '-':
-		end := wire.Len(b)
-		return redis.Error(b[1 : end-2]), b[end:]
-	case ':':
-		end := wire.Len(b)
-		n, _ := parseNumber(b[1 : end-2])
-		return n, b[end:]
-	}
-	n, rest := wire.Head(b)
-	switch {
-	case n < 0:
-		return nil, rest
-	case b[0] == '$':
-		return rest[:n:n], rest[n+2:]
-	}
-	elements := make([]any, n)
-	for i := range elements {
-		elements[i], rest = decodeValue(rest)
-	}
-	return elements, rest
 }

@@ -9,9 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // ErrStopped is the cause with which the caller should cancel a Follower when Reporter.Stop fires.
@@ -25,8 +24,8 @@ const reportEvery = time.Second
 type Reporter struct {
 	follower *Follower
 	watcher  *watcher
-	dial     func() (redis.Conn, error)
-	conn     redis.Conn                        // nil if not connected; used only by Run
+	dial     func() (*redisconn.Conn, error)
+	conn     *redisconn.Conn                   // nil if not connected; used only by Run
 	actions  map[overview.Action]chan struct{} // capacity 1 each; further actions are dropped
 	changed  chan struct{}                     // capacity 1; requests an immediate report
 
@@ -37,7 +36,7 @@ type Reporter struct {
 }
 
 // NewReporter returns a reporter whose reports copy their names and addresses from first. dial connects to the node.
-func NewReporter(f *Follower, first overview.ImportReport, dial func() (redis.Conn, error)) *Reporter {
+func NewReporter(f *Follower, first overview.ImportReport, dial func() (*redisconn.Conn, error)) *Reporter {
 	const idLength = 12
 	first.ID = strings.ToLower(rand.Text()[:idLength])
 	return &Reporter{
@@ -61,7 +60,7 @@ func (r *Reporter) Run(ctx context.Context) {
 	defer running.Wait()
 	defer end()
 	defer r.disconnect()
-	if !r.report() {
+	if !r.report(ctx) {
 		return
 	}
 	running.Go(func() { r.watcher.run(watching) })
@@ -74,15 +73,15 @@ func (r *Reporter) Run(ctx context.Context) {
 		case <-r.changed:
 		}
 		last = ctx.Err() != nil
-		last = !r.report() || last
+		last = !r.report(ctx) || last
 	}
 }
 
 // report sends one report, and forwards any requested action. It returns false if the node will reject all further reports.
-func (r *Reporter) report() bool {
-	action, err := r.send()
-	if refused := redis.Error(""); errors.As(err, &refused) {
-		return !strings.HasPrefix(string(refused), "NOPERM") && !strings.HasPrefix(strings.ToLower(string(refused)), "err unknown")
+func (r *Reporter) report(ctx context.Context) bool {
+	action, err := r.send(context.WithoutCancel(ctx)) // the final report follows the cancellation
+	if refused := redisconn.ReplyOf(err); refused != "" {
+		return !strings.HasPrefix(refused, "NOPERM") && !strings.HasPrefix(strings.ToLower(refused), "err unknown")
 	}
 	if err != nil {
 		r.disconnect()
@@ -94,7 +93,7 @@ func (r *Reporter) report() bool {
 	return true
 }
 
-func (r *Reporter) send() (action string, err error) {
+func (r *Reporter) send(ctx context.Context) (action string, err error) {
 	if r.conn == nil {
 		conn, err := r.dial()
 		if err != nil {
@@ -109,7 +108,7 @@ func (r *Reporter) send() (action string, err error) {
 	if err != nil {
 		return "", err
 	}
-	return redis.String(r.conn.Do("MILLRACE", "MOVEREPORT", text))
+	return r.conn.Do(ctx, "MILLRACE", "MOVEREPORT", text).Text()
 }
 
 func (r *Reporter) disconnect() {

@@ -1,35 +1,42 @@
 package redisimport
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
-
-// refusing is a node that rejects every command.
-type refusing struct {
-	redis.Conn
-	with  redis.Error
-	asked int
-}
-
-func (r *refusing) Do(string, ...any) (any, error) { r.asked++; return nil, r.with }
-func (r *refusing) Close() error                   { return nil }
 
 // The Follower has no Redis here, so the test also fails if the Redis is queried.
 func TestNodeThatRefusesReportsIsAskedOnce(t *testing.T) {
-	for _, refusal := range []redis.Error{"ERR unknown subcommand 'MOVEREPORT'. Try MILLRACE HELP.", "NOPERM User ann has no permissions to run the 'millrace|movereport' command"} {
-		node := &refusing{with: refusal}
-		NewReporter(new(Follower), overview.ImportReport{}, func() (redis.Conn, error) { return node, nil }).Run(t.Context())
-		if node.asked != 1 {
-			t.Errorf("%s: asked %d times", refusal, node.asked)
+	for _, refusal := range []string{"ERR unknown subcommand 'MOVEREPORT'. Try MILLRACE HELP.", "NOPERM User ann has no permissions to run the 'millrace|movereport' command"} {
+		asked := 0
+		node := answeringConn(t, func(string) string {
+			asked++
+			return "-" + refusal
+		})
+		NewReporter(new(Follower), overview.ImportReport{}, func() (*redisconn.Conn, error) { return node, nil }).Run(t.Context())
+		if asked != 1 {
+			t.Errorf("%s: asked %d times", refusal, asked)
 		}
+	}
+}
+
+func TestFinalReportIsSentOnANewConnection(t *testing.T) {
+	r := NewReporter(new(Follower), overview.ImportReport{}, func() (*redisconn.Conn, error) {
+		return answeringConn(t, func(string) string { return "+" + string(overview.Stop) }), nil
+	})
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	r.conn = answeringConn(t, func(string) string { return "not a reply" })
+	r.Run(ctx)
+	if len(r.Stop()) != 1 {
+		t.Error("the node has received no report")
 	}
 }
 

@@ -8,8 +8,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/rdb"
 )
 
@@ -128,8 +129,8 @@ func (l *Loader) now() (int64, error) {
 }
 
 // millisecondsOf converts the reply of TIME.
-func millisecondsOf(reply any, err error) (int64, error) {
-	parts, err := redis.Int64s(reply, err)
+func millisecondsOf(reply *redis.Cmd) (int64, error) {
+	parts, err := reply.Int64Slice()
 	if err != nil {
 		return 0, err
 	}
@@ -197,7 +198,7 @@ func (l *Loader) restoreKeyDeadlines(database int, names []string, after int64) 
 		return err
 	}
 	for i, name := range names {
-		deadline, err := redis.Int64(resultOf(replies[i]))
+		deadline, err := redisconn.Value(replies[i]).Int64()
 		if err != nil {
 			return err
 		}
@@ -238,7 +239,7 @@ func (l *Loader) restoreHashDeadlines(database int, names []string, after int64)
 			if hasCode(reply, "WRONGTYPE") {
 				continue
 			}
-			cursor, fields, err := scanResult(resultOf(reply))
+			cursor, fields, err := scanResult(reply)
 			if err != nil {
 				return err
 			}
@@ -270,7 +271,7 @@ func (l *Loader) restoreFieldDeadlines(database int, reads []call, after int64) 
 		return err
 	}
 	for i, read := range reads {
-		deadlines, err := redis.Int64s(resultOf(replies[i]))
+		deadlines, err := redisconn.Value(replies[i]).Int64Slice()
 		if err != nil {
 			return err
 		}

@@ -8,9 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 func TestMain(m *testing.M) { os.Exit(node.Tests{M: m}.Run()) }
@@ -38,11 +37,11 @@ func newDeadlineFixture(t *testing.T) (l *Loader, play func(...string), ask func
 		}
 	}
 	return l, play, func(line string) int64 {
-		reply, err := l.do(toAny(strings.Fields(line))...)
-		if fields := listOf(reply); fields != nil {
-			reply = fields[0]
+		reply := l.do(toAny(strings.Fields(line))...)
+		if fields := listOf(reply.Val()); fields != nil {
+			reply = redisconn.Value(fields[0])
 		}
-		n, err := redis.Int64(reply, err)
+		n, err := reply.Int64()
 		if err != nil {
 			t.Fatal(err)
 		}

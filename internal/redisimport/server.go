@@ -8,11 +8,14 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // Source is the running Redis or Valkey to import: a standalone server, a Sentinel, or any node of a Redis Cluster.
@@ -85,7 +88,8 @@ type client struct {
 	server
 	// retryForever makes the client retry until its context is done, instead of once.
 	retryForever bool
-	conn         *Conn // nil if not connected
+	conn         *redisconn.Conn   // nil if not connected
+	duplex       *redisconn.Duplex // extends conn
 	database     int
 }
 
@@ -94,18 +98,56 @@ func (c *client) batch(ctx context.Context, database int, calls []call) ([]any, 
 	if len(calls) == 0 {
 		return nil, nil
 	}
+	var replies []any
+	err := c.retry(ctx, database, func() (err error) {
+		replies, err = roundTrip(c.duplex, calls)
+		if i := slices.IndexFunc(replies, isTemporary); i >= 0 {
+			return replies[i].(error)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return replies, nil
+}
+
+// process runs a command that does not depend on the database, and stores the result in cmd.
+func (c *client) process(ctx context.Context, cmd redis.Cmder) {
+	err := c.retry(ctx, c.database, func() error {
+		err := c.conn.Process(ctx, cmd)
+		if err == redis.Nil || redisconn.IsReply(err) && !isTemporary(err) {
+			return nil
+		}
+		return err
+	})
+	if err != nil {
+		cmd.SetErr(err)
+	}
+}
+
+// do is like process for a reply that needs no special type.
+func (c *client) do(ctx context.Context, args ...any) *redis.Cmd {
+	cmd := redis.NewCmd(ctx, args...)
+	c.process(ctx, cmd)
+	return cmd
+}
+
+// retry calls run once the client is authenticated and has selected the database. If run fails, it
+// is repeated on a new connection.
+func (c *client) retry(ctx context.Context, database int, run func() error) error {
 	for try := 0; ; try++ {
 		connected := c.conn != nil
-		replies, err := c.try(ctx, database, calls)
+		err := c.try(ctx, database, run)
 		if err == nil {
-			return replies, nil
+			return nil
 		}
 		c.close()
 		switch {
 		case ctx.Err() != nil:
-			return nil, context.Cause(ctx)
-		case isReply(err) && !isTemporary(err), !c.retryForever && !connected:
-			return nil, err
+			return context.Cause(ctx)
+		case redisconn.IsReply(err) && !isTemporary(err), !c.retryForever && !connected:
+			return err
 		case try > 0:
 			sleep(ctx, 200*time.Millisecond)
 		}
@@ -124,47 +166,43 @@ func sleep(ctx context.Context, d time.Duration) {
 	}
 }
 
-func (c *client) try(ctx context.Context, database int, calls []call) ([]any, error) {
+func (c *client) try(ctx context.Context, database int, run func() error) error {
 	fresh := c.conn == nil
 	if fresh {
 		conn, err := c.dial(ctx)
 		if err != nil {
-			return nil, c.explainConnectError(err)
+			return c.explainConnectError(err)
 		}
-		c.conn, c.database = NewConn(redis.NewConn(conn, ioTimeout, ioTimeout), conn, ioTimeout), 0
+		c.conn = redisconn.New(conn, ioTimeout)
+		c.duplex = redisconn.NewDuplex(c.conn)
+		c.database = 0
 	}
 	conn := c.conn
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	if fresh {
-		if err := c.handshake(); err != nil {
-			return nil, c.explainConnectError(err)
+		if err := c.handshake(ctx); err != nil {
+			return c.explainConnectError(err)
 		}
 	}
 	if database != c.database {
-		if _, err := conn.Do("SELECT", database); err != nil {
-			return nil, err
+		if err := conn.Do(ctx, "SELECT", database).Err(); err != nil {
+			return err
 		}
 		c.database = database
 	}
-	replies, err := conn.roundTrip(calls)
-	for _, reply := range replies {
-		if isTemporary(reply) {
-			return nil, reply.(error)
-		}
-	}
-	return replies, err
+	return run()
 }
 
-func (c *client) handshake() error {
+func (c *client) handshake(ctx context.Context) error {
 	if login := c.login(); login != nil {
-		if _, err := c.conn.Do(login[0], toAny(login[1:])...); err != nil {
+		if err := c.conn.Do(ctx, toAny(login)...).Err(); err != nil {
 			return err
 		}
 	}
 	// Errors of both commands are ignored. The name hides the import from the web console's client list. NO-TOUCH keeps the import's
 	// reads from affecting eviction.
-	_, _ = c.conn.Do("CLIENT", "SETNAME", clientName)
-	_, _ = c.conn.Do("CLIENT", "NO-TOUCH", "ON")
+	c.conn.Do(ctx, "CLIENT", "SETNAME", clientName)
+	c.conn.Do(ctx, "CLIENT", "NO-TOUCH", "ON")
 	return c.conn.Err()
 }
 
@@ -172,27 +210,18 @@ func (c *client) handshake() error {
 func (s server) explainConnectError(err error) error {
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
-	case s.source.TLS == nil && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)):
+	case s.source.TLS == nil && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, redisconn.ErrClosed)):
 		return fmt.Errorf("%w: the server closed the connection; if the port uses TLS, use rediss://", err)
-	case s.source.TLS != nil && !isReply(err):
+	case s.source.TLS != nil && !redisconn.IsReply(err):
 		return fmt.Errorf("%w: check that the port uses TLS, and whether the server requires a client certificate (--from-cert)", err)
 	}
 	return err
 }
 
-// do runs a command that does not depend on the database.
-func (c *client) do(ctx context.Context, one ...any) (any, error) {
-	replies, err := c.batch(ctx, c.database, []call{one})
-	if err != nil {
-		return nil, err
-	}
-	return resultOf(replies[0])
-}
-
 func (c *client) close() {
 	if c.conn != nil {
 		_ = c.conn.Close() // no writes are pending
-		c.conn = nil
+		c.conn, c.duplex = nil, nil
 	}
 }
 

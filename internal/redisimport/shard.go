@@ -9,8 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/rdb"
 )
 
@@ -279,12 +278,12 @@ func (s *shard) skip(ctx context.Context, c command, kind string) error {
 		}
 		return nil
 	}
-	names, err := redis.Strings(s.source.do(ctx, append(call{"COMMAND", "GETKEYS"}, c.call()...)...))
+	names, err := s.source.do(ctx, append(call{"COMMAND", "GETKEYS"}, c.call()...)...).StringSlice()
 	switch {
 	case hasCode(err, "NOPERM", "ERR unknown command"):
 		s.verifier.markAll()
 		return nil
-	case err != nil && !isReply(err):
+	case err != nil && !redisconn.IsReply(err):
 		return err
 	case len(names) == 0 && !s.follower.leaveOut:
 		return fmt.Errorf("the source ran %s, which cannot be imported: use --leave-out to import the rest", c.name)

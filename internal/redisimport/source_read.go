@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // sourceRead is the result of reading from a master.
@@ -42,11 +44,11 @@ func (s *shard) read(ctx context.Context, database int, reads []call, atomically
 	if err := checkReplies(r.replies); err != nil {
 		return r, err
 	}
-	r.time, err = millisecondsOf(resultOf(stateReplies[len(state)-1]))
+	r.time, err = millisecondsOf(redisconn.Value(stateReplies[len(state)-1]))
 	if err != nil {
 		r.time = time.Now().UnixMilli()
 	}
-	replication, err := infoOf(resultOf(stateReplies[0]))
+	replication, err := infoOf(redisconn.Value(stateReplies[0]))
 	if err != nil {
 		return r, err
 	}

@@ -3,6 +3,7 @@ package redisimport
 import (
 	"slices"
 
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -46,7 +47,7 @@ func (p *streamPage) reads() []call {
 // namesOf returns the names in the reply of XINFO GROUPS or XINFO CONSUMERS.
 func namesOf(reply any) (names []string) {
 	for _, one := range listOf(reply) {
-		names = append(names, textOf(byName(one)["name"]))
+		names = append(names, redisconn.FieldsOf(one).Text("name"))
 	}
 	return names
 }
@@ -56,7 +57,7 @@ func (p *streamPage) obsolete(source []any) bool {
 }
 
 // sameFields compares only the fields that the source reports, because older Redis versions report fewer.
-func sameFields(source, node map[string]any, names ...string) bool {
+func sameFields(source, node redisconn.Fields, names ...string) bool {
 	return !slices.ContainsFunc(names, func(name string) bool {
 		want, reported := source[name]
 		return reported && !sameReply(want, node[name])
@@ -66,7 +67,7 @@ func sameFields(source, node map[string]any, names ...string) bool {
 func (p *streamPage) compare(source, node []any) (fixes []call, equal bool) {
 	deleted := firstGroup + 2*len(p.key.groups)
 	if firstError(source) != nil || firstError(node) != nil || p.obsolete(source) || p.obsolete(node) ||
-		!sameFields(byName(source[streamInfo]), byName(node[streamInfo]), "length", "last-generated-id", "max-deleted-entry-id", "entries-added", "first-entry", "last-entry") ||
+		!sameFields(redisconn.FieldsOf(source[streamInfo]), redisconn.FieldsOf(node[streamInfo]), "length", "last-generated-id", "max-deleted-entry-id", "entries-added", "first-entry", "last-entry") ||
 		!sameReply(source[streamEntries], node[streamEntries]) || !sameReply(source[deleted:], node[deleted:]) {
 		return nil, false
 	}
@@ -90,7 +91,7 @@ type groupComparison struct {
 }
 
 func (g *groupComparison) compareInfo(source, node any) bool {
-	want, has := byName(source), byName(node)
+	want, has := redisconn.FieldsOf(source), redisconn.FieldsOf(node)
 	if !sameFields(want, has, "entries-read") {
 		read, known := want["entries-read"].(int64)
 		if !known {
@@ -104,12 +105,12 @@ func (g *groupComparison) compareInfo(source, node any) bool {
 func (g *groupComparison) compareConsumers(source, node any) bool {
 	pendingOf := map[string]any{}
 	for _, consumer := range listOf(node) {
-		fields := byName(consumer)
-		pendingOf[textOf(fields["name"])] = fields["pending"]
+		fields := redisconn.FieldsOf(consumer)
+		pendingOf[fields.Text("name")] = fields["pending"]
 	}
 	for _, consumer := range listOf(source) {
-		fields := byName(consumer)
-		name := textOf(fields["name"])
+		fields := redisconn.FieldsOf(consumer)
+		name := fields.Text("name")
 		has, exists := pendingOf[name]
 		if !exists {
 			has = int64(0)

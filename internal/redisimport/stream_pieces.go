@@ -66,7 +66,7 @@ func (s *stagedKey) runWithMemory(c call) error {
 	}
 	deadline := time.Now().Add(memoryTimeout)
 	for {
-		reply, err := s.node.do(c...)
+		reply, err := s.node.do(c...).Result()
 		if !hasCode(err, "OOM") || time.Now().After(deadline) {
 			return s.mustSucceed(c[0])(reply, err)
 		}

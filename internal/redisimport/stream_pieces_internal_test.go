@@ -10,13 +10,15 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/rdb"
 )
 
 // answeringConn returns a connection to a server that answers each command by its name.
-func answeringConn(t *testing.T, answer func(name string) string) *Conn {
+func answeringConn(t *testing.T, answer func(name string) string) *redisconn.Conn {
 	near, far := net.Pipe()
-	t.Cleanup(func() { near.Close() })
+	conn := redisconn.New(near, 0)
+	t.Cleanup(func() { conn.Close() })
 	replies := make(chan string, maxSent) // closed by the reader
 	go func() {
 		defer close(replies)
@@ -30,7 +32,7 @@ func answeringConn(t *testing.T, answer func(name string) string) *Conn {
 			_, _ = io.WriteString(far, reply+"\r\n") // fails only after the test
 		}
 	}()
-	return NewConn(nil, near, 0)
+	return conn
 }
 
 func TestPutStreamAdaptsToTheNode(t *testing.T) {

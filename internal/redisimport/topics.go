@@ -9,11 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/backup/merged"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -97,7 +96,7 @@ func (c *topicCopy) do(calls ...call) error {
 
 func (c *topicCopy) create() error {
 	create := append(call{"XQ.TOPIC", c.Name}, toAny(commands.TopicOptions(c.Config.Spec))...)
-	_, err := c.node.do(create...) // a node without topics must fail before DEL
+	err := c.node.do(create...).Err() // a node without topics must fail before DEL
 	if c.node.replace && (err == nil || hasCode(err, "WRONGTYPE", "ERR topic")) {
 		err = c.do(call{"DEL", c.Name}, create)
 	}
@@ -124,7 +123,7 @@ func (c *topicCopy) putEntries() error {
 	if err := c.placeGroups(func(streams.ID) bool { return true }); err != nil {
 		return err
 	}
-	length, err := redis.Uint64(c.node.do("XLEN", c.Name))
+	length, err := c.node.do("XLEN", c.Name).Uint64()
 	if err == nil && length != c.Len() { // the groups might skip that client's entries
 		return errors.New("another client has changed it during the import")
 	}
@@ -135,10 +134,10 @@ func (c *topicCopy) putEntries() error {
 // assign higher IDs.
 func (c *topicCopy) placeGroups(passed func(last streams.ID) bool) error {
 	for len(c.starts) < len(c.groups) && passed(c.groups[len(c.starts)].State.LastID()) {
-		newest, err := redis.Values(c.node.do("XREVRANGE", c.Name, "+", "-", "COUNT", 1))
+		newest, err := c.node.do("XREVRANGE", c.Name, "+", "-", "COUNT", 1).Slice()
 		entry := []any{"0"}
 		if len(newest) > 0 {
-			entry, err = redis.Values(newest[0], err)
+			entry, err = redisconn.Value(newest[0]).Slice()
 		}
 		if err != nil {
 			return err
@@ -153,7 +152,10 @@ func (c *topicCopy) recordIfPending(id streams.ID) handler {
 	for _, g := range c.groups {
 		if _, pending := g.State.Get(id); pending {
 			return func(reply any, err error) error {
-				c.newIDs[id], err = redis.String(reply, err)
+				if err != nil {
+					return err
+				}
+				c.newIDs[id], err = redisconn.Value(reply).Text()
 				return err
 			}
 		}
@@ -221,7 +223,7 @@ func (c *topicCopy) setPolicy(g merged.Group) error {
 	if len(g.Settings.Policy) == 0 {
 		return nil
 	}
-	_, err := c.node.do(slices.Concat(call{"XQ.SET", c.Name, "GROUP", g.Name}, toAny(g.Settings.Policy), call{"PERSHARD"})...)
+	err := c.node.do(slices.Concat(call{"XQ.SET", c.Name, "GROUP", g.Name}, toAny(g.Settings.Policy), call{"PERSHARD"})...).Err()
 	if !hasCode(err, "WRONGTYPE", "ERR topic") {
 		return err
 	}

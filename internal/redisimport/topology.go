@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
@@ -144,13 +144,13 @@ func describe(ctx context.Context, s server) (*topology, error) {
 
 // isMonitored reports whether a Sentinel is known to monitor the server.
 func (c *client) isMonitored(ctx context.Context) bool {
-	subscribers, _ := redis.String(c.do(ctx, "CLIENT", "LIST", "TYPE", "pubsub")) // the user may lack permission
+	subscribers, _ := c.do(ctx, "CLIENT", "LIST", "TYPE", "pubsub").Text() // the user may lack permission
 	return c.source.monitored.Load() || strings.Contains(subscribers, " name=sentinel-")
 }
 
 func (t *topology) querySentinel(ctx context.Context, c *client) error {
 	c.source.monitored.Store(true)
-	masters, err := sentinelList(c.do(ctx, "SENTINEL", "MASTERS"))
+	masters, err := c.sentinelList(ctx, "MASTERS")
 	if err != nil {
 		return err
 	}
@@ -166,14 +166,14 @@ func (t *topology) querySentinel(ctx context.Context, c *client) error {
 		return fmt.Errorf("this Sentinel monitors the masters %q: select one with --from-master", names)
 	}
 	// During a failover this command already names the new master, and SENTINEL MASTERS does not.
-	addr, err := redis.Strings(c.do(ctx, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", name))
+	addr, err := c.do(ctx, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", name).StringSlice()
 	if err != nil || len(addr) != 2 {
-		return fmt.Errorf("the Sentinel has no address for the master %q: %w", name, cmp.Or(err, redis.ErrNil))
+		return fmt.Errorf("the Sentinel has no address for the master %q: %w", name, cmp.Or[error](err, redis.Nil))
 	}
 	m := &master{server: c.source.at(net.JoinHostPort(addr[0], addr[1]))}
 	t.masters = []*master{m}
 	t.monitoring = Monitoring{Active: true, MasterName: name}
-	replicas, err := sentinelList(c.do(ctx, "SENTINEL", "SLAVES", name))
+	replicas, err := c.sentinelList(ctx, "SLAVES", name)
 	if err != nil {
 		return err
 	}
@@ -182,24 +182,18 @@ func (t *topology) querySentinel(ctx context.Context, c *client) error {
 			m.replicas = append(m.replicas, addr)
 		}
 	}
-	others, err := sentinelList(c.do(ctx, "SENTINEL", "SENTINELS", name))
+	others, err := c.sentinelList(ctx, "SENTINELS", name)
 	for _, other := range others {
 		t.seeds = append(t.seeds, server{c.source, "tcp", net.JoinHostPort(other["ip"], other["port"]), c.user, c.password})
 	}
 	return err
 }
 
-// sentinelList converts a Sentinel's list of servers.
-func sentinelList(reply any, err error) (servers []map[string]string, _ error) {
-	all, err := redis.Values(reply, err)
-	for _, one := range all {
-		fields, err := redis.StringMap(one, nil)
-		if err != nil {
-			return nil, err
-		}
-		servers = append(servers, fields)
-	}
-	return servers, err
+// sentinelList runs a SENTINEL subcommand that lists servers.
+func (c *client) sentinelList(ctx context.Context, args ...any) ([]map[string]string, error) {
+	list := redis.NewMapStringStringSliceCmd(ctx, append(call{"SENTINEL"}, args...)...)
+	c.process(ctx, list)
+	return list.Result()
 }
 
 func (t *topology) queryCluster(ctx context.Context, c *client) error {
@@ -238,7 +232,7 @@ type clusterNode struct {
 }
 
 func (c *client) clusterNodes(ctx context.Context) (nodes []clusterNode, err error) {
-	text, err := redis.String(c.do(ctx, "CLUSTER", "NODES"))
+	text, err := c.do(ctx, "CLUSTER", "NODES").Text()
 	if err != nil {
 		return nil, fmt.Errorf("list the nodes of the cluster: %w", err)
 	}

@@ -6,14 +6,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // usersOf returns the ACL rules of all users except default, by name, and what the import can't copy. The node keeps its own default
 // user, because the rules of that user in Redis could lock the import out.
 func usersOf(ctx context.Context, c *client) (users map[string][]string, skipped Skipped) {
 	users, skipped = map[string][]string{}, Skipped{}
-	lines, err := redis.Strings(c.do(ctx, "ACL", "LIST"))
+	lines, err := c.do(ctx, "ACL", "LIST").StringSlice()
 	if err != nil && !hasCode(err, "ERR") { // Redis before version 6 has no users
 		skipped.add("user list, which cannot be read ("+err.Error()+")", nil)
 	}
@@ -56,8 +56,8 @@ func copyUsers(ctx context.Context, shards []*shard) (Skipped, error) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(users)) {
-		_, err := shards[0].node.do(append(call{"ACL", "SETUSER", name, "reset"}, toAny(users[name])...)...)
-		if isReply(err) {
+		err := shards[0].node.do(append(call{"ACL", "SETUSER", name, "reset"}, toAny(users[name])...)...).Err()
+		if redisconn.IsReply(err) {
 			skipped.add("users ("+err.Error()+")", []byte(name))
 		} else if err != nil {
 			return nil, err

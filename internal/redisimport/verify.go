@@ -7,8 +7,9 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/rdb"
 )
 
@@ -344,12 +345,13 @@ func (v *verifier) copyAgain(ctx context.Context, k dbKey) error {
 	}
 	v.recopied.add([]byte(k.name))
 	deadline, exists := v.shard.deadlineOf(read.replies[1], read.time)
-	payload, err := redis.Bytes(resultOf(read.replies[2]))
-	if err == redis.ErrNil || !exists {
+	dump, err := redisconn.Value(read.replies[2]).Result()
+	if err == redis.Nil || !exists {
 		return v.delete(k)
 	}
 	var value rdb.FileKey
 	if err == nil {
+		payload, _ := dump.([]byte) // any other reply is an invalid payload
 		value, err = rdb.KeyOfPayload(payload)
 	}
 	if err != nil {

@@ -9,9 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
-
 	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 const (
@@ -111,8 +110,8 @@ func (w *watcher) pollStats(ctx context.Context, masters []*client) error {
 			keys += int64(counts.keys)
 		}
 		if !w.noClients {
-			list, err := redis.String(c.do(ctx, "CLIENT", "LIST"))
-			w.noClients = isReply(err)
+			list, err := c.do(ctx, "CLIENT", "LIST").Text()
+			w.noClients = redisconn.IsReply(err)
 			clients += list
 		}
 	}

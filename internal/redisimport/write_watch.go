@@ -1,10 +1,11 @@
 package redisimport
 
 import (
+	"context"
 	"sync"
 	"time"
 
-	"github.com/gomodule/redigo/redis"
+	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // writeWatch detects which keys other clients write on the node, using the invalidation messages of CLIENT TRACKING. It may also
@@ -13,10 +14,11 @@ type writeWatch struct {
 	owns func(string) bool
 	quit chan struct{} // closed by stop
 
-	mu     sync.Mutex // guards the fields below
-	conn   redis.Conn // nil if the watch is inactive
-	seen   bool       // at least one key was reported
-	report writeReport
+	mu       sync.Mutex        // guards the fields below
+	conn     *redisconn.Conn   // nil if the watch is inactive
+	messages *redisconn.Duplex // extends conn; redis.PubSub rejects the null message of a flush
+	seen     bool              // at least one key was reported
+	report   writeReport
 }
 
 // writeReport lists the writes that a writeWatch has seen since the last drain.
@@ -27,23 +29,25 @@ type writeReport struct {
 
 // start subscribes to invalidation messages for all writes except the import's own, which use the pipeline own. If the node rejects
 // the subscription, the watch stays inactive.
-func (w *writeWatch) start(dial func() (*Conn, error), own *pipeline, owns func(string) bool) {
+func (w *writeWatch) start(dial func() (*redisconn.Conn, error), own *pipeline, owns func(string) bool) {
 	conn, err := dial()
 	if err != nil {
 		return
 	}
-	id, err := redis.Int64(conn.Do("CLIENT", "ID"))
+	ctx := context.Background() // a rollback depends on the watch, also after an interrupt
+	id, err := conn.ClientID(ctx).Result()
 	if err == nil {
-		_, err = conn.Do("SUBSCRIBE", "__redis__:invalidate")
+		err = conn.Do(ctx, "SUBSCRIBE", "__redis__:invalidate").Err()
 	}
 	if err == nil {
-		_, err = own.do("CLIENT", "TRACKING", "ON", "REDIRECT", id, "BCAST", "NOLOOP")
+		err = own.do("CLIENT", "TRACKING", "ON", "REDIRECT", id, "BCAST", "NOLOOP").Err()
 	}
 	if err != nil {
 		_ = conn.Close() // no writes are pending
 		return
 	}
 	w.conn, w.owns, w.quit = conn, owns, make(chan struct{})
+	w.messages = redisconn.NewDuplex(conn)
 	go w.poll()
 }
 
@@ -68,13 +72,13 @@ func (w *writeWatch) receiveLocked() {
 	if w.conn == nil {
 		return
 	}
-	err := w.conn.Send("PING")
+	err := w.messages.WriteCommand(call{"PING"})
 	if err == nil {
-		err = w.conn.Flush()
+		err = w.messages.Flush()
 	}
 	for err == nil {
 		var message []any
-		message, err = redis.Values(w.conn.Receive())
+		message, err = w.nextLocked()
 		if len(message) == 2 { // the reply to PING
 			return
 		}
@@ -86,8 +90,17 @@ func (w *writeWatch) receiveLocked() {
 	w.conn = nil
 }
 
+func (w *writeWatch) nextLocked() ([]any, error) {
+	encoded, err := w.messages.Read()
+	if err != nil {
+		return nil, err
+	}
+	message, _ := redisconn.Decode(encoded)
+	return redisconn.Value(message).Slice()
+}
+
 func (w *writeWatch) recordLocked(payload any) {
-	names, err := redis.Strings(payload, nil)
+	names, err := redisconn.Value(payload).StringSlice()
 	w.report.all = w.report.all || err != nil
 	for _, name := range names {
 		if !w.owns(name) {
