@@ -191,7 +191,7 @@ var layers = []layer{
 // restrictedImports lists the libraries that only a few packages may import, so that they can be
 // replaced. Tests are not held to it: they may check us against the library.
 var restrictedImports = map[string][]string{
-	"github.com/tidwall/redcon":               {"resp"},
+	"github.com/tidwall/redcon":               {"resp", "resp/wire", "sentinel"},
 	"github.com/tidwall/btree":                {"state/trees"},
 	"github.com/tidwall/wal":                  {"storage/storagetest"},
 	"github.com/hashicorp/raft":               {"replication", "replication/mesh", "replication/raftstore", "storage/storagetest", "bench"},

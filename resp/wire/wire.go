@@ -2,6 +2,9 @@ package wire
 
 import (
 	"strconv"
+	"strings"
+
+	"github.com/tidwall/redcon"
 )
 
 // Proto is a connection's protocol version.
@@ -15,6 +18,7 @@ const (
 
 // AppendSimple appends a simple string. s must not contain CR or LF.
 func AppendSimple(b []byte, s string) []byte {
+	// redcon.AppendString takes twice as long, because it searches s for line endings.
 	b = append(b, '+')
 	b = append(b, s...)
 	return append(b, '\r', '\n')
@@ -23,46 +27,31 @@ func AppendSimple(b []byte, s string) []byte {
 // AppendError appends an error reply. s is the text without the leading '-'. As in Redis, the text is truncated at a NUL byte and each
 // CR or LF becomes a space, so that a name quoted in an error cannot break the protocol.
 func AppendError(b []byte, s string) []byte {
-	b = append(b, '-')
-	for i := 0; i < len(s) && s[i] != 0; i++ {
-		c := s[i]
-		if c == '\r' || c == '\n' {
-			c = ' '
-		}
-		b = append(b, c)
-	}
-	return append(b, '\r', '\n')
+	s, _, _ = strings.Cut(s, "\x00")
+	return redcon.AppendError(b, s)
 }
 
 // AppendInt appends an integer.
-func AppendInt(b []byte, n int64) []byte { return appendHeader(b, ':', n) }
+func AppendInt(b []byte, n int64) []byte { return redcon.AppendInt(b, n) }
 
 // AppendBulk appends a bulk string.
-func AppendBulk(b, v []byte) []byte {
-	b = AppendBulkHeader(b, len(v))
-	b = append(b, v...)
-	return append(b, '\r', '\n')
-}
+func AppendBulk(b, v []byte) []byte { return redcon.AppendBulk(b, v) }
 
 // AppendBulkHeader appends the header of a bulk string of n bytes. The caller must append the bytes and CR LF.
 func AppendBulkHeader(b []byte, n int) []byte { return appendHeader(b, '$', int64(n)) }
 
 // AppendBulkString appends a bulk string.
-func AppendBulkString(b []byte, v string) []byte {
-	b = appendHeader(b, '$', int64(len(v)))
-	b = append(b, v...)
-	return append(b, '\r', '\n')
-}
+func AppendBulkString(b []byte, v string) []byte { return redcon.AppendBulkString(b, v) }
 
 // AppendArray appends the header of an array of n elements.
-func AppendArray(b []byte, n int) []byte { return appendHeader(b, '*', int64(n)) }
+func AppendArray(b []byte, n int) []byte { return redcon.AppendArray(b, n) }
 
 // AppendMap appends the header of a map of n pairs, or of an array of 2n elements in RESP2.
 func AppendMap(b []byte, p Proto, n int) []byte {
 	if p == RESP3 {
 		return appendHeader(b, '%', int64(n))
 	}
-	return appendHeader(b, '*', 2*int64(n))
+	return AppendArray(b, 2*n)
 }
 
 // AppendSet appends the header of a set of n elements, or of an array in RESP2.
@@ -70,7 +59,7 @@ func AppendSet(b []byte, p Proto, n int) []byte {
 	if p == RESP3 {
 		return appendHeader(b, '~', int64(n))
 	}
-	return appendHeader(b, '*', int64(n))
+	return AppendArray(b, n)
 }
 
 // AppendPush appends the header of a push of n elements, or of an array in RESP2.
@@ -78,7 +67,7 @@ func AppendPush(b []byte, p Proto, n int) []byte {
 	if p == RESP3 {
 		return appendHeader(b, '>', int64(n))
 	}
-	return appendHeader(b, '*', int64(n))
+	return AppendArray(b, n)
 }
 
 // AppendNull appends a null, or a null bulk string in RESP2.
@@ -86,7 +75,7 @@ func AppendNull(b []byte, p Proto) []byte {
 	if p == RESP3 {
 		return append(b, "_\r\n"...)
 	}
-	return append(b, "$-1\r\n"...)
+	return redcon.AppendNull(b)
 }
 
 // AppendNullArray appends a null array in RESP2, or a null in RESP3.

@@ -17,6 +17,8 @@ func TestAppend(t *testing.T) {
 		{"error", func(wire.Proto) []byte { return wire.AppendError(nil, "ERR x") }, "-ERR x\r\n", "-ERR x\r\n"},
 		{"error stays one line", func(wire.Proto) []byte { return wire.AppendError(nil, "ERR 'a\r\nb'") }, "-ERR 'a  b'\r\n", "-ERR 'a  b'\r\n"},
 		{"error ends at NUL", func(wire.Proto) []byte { return wire.AppendError(nil, "ERR a\x00b") }, "-ERR a\r\n", "-ERR a\r\n"},
+		{"error keeps invalid UTF-8", func(wire.Proto) []byte { return wire.AppendError(nil, "\xff\n\xc3") }, "-\xff \xc3\r\n", "-\xff \xc3\r\n"},
+		{"bulk string is binary", func(wire.Proto) []byte { return wire.AppendBulkString(nil, "\xff\x00\n") }, "$3\r\n\xff\x00\n\r\n", "$3\r\n\xff\x00\n\r\n"},
 		{"int", func(wire.Proto) []byte { return wire.AppendInt(nil, -12) }, ":-12\r\n", ":-12\r\n"},
 		{"one digit", func(wire.Proto) []byte { return wire.AppendInt(nil, 7) }, ":7\r\n", ":7\r\n"},
 		{"bulk", func(wire.Proto) []byte { return wire.AppendBulk(nil, []byte("a\r\n")) }, "$3\r\na\r\n\r\n", "$3\r\na\r\n\r\n"},
