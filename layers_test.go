@@ -199,9 +199,9 @@ var restrictedImports = map[string][]string{
 	"github.com/klauspost/compress":           {"replication/mesh", "backup", "backup/archive", "backup/chain", "storage/packs"},
 	"github.com/minio/minio-go":               {"backup/store"},
 	"github.com/redis/go-redis":               {"integration", "messaging/millrace", "messaging/eventstore", "bridge/systems", "examples/shop", "redisconn", "cmd/millrace", "redisimport", "server/console", "server/api", "server/web"},
-	"github.com/gomodule/redigo":              {"cmd/millrace", "redisimport", "server/console", "server/loopback", "server/api", "server/web"},
-	"google.golang.org/grpc":                  {"server/api", "redisconn api/millrace/v1", "bench"},
-	"google.golang.org/protobuf":              {"server/api", "redisconn api/millrace/v1", "api/apitest"},
+	"github.com/gomodule/redigo":              {}, // only a client under test
+	"google.golang.org/grpc":                  {"server/api", "api/millrace/v1", "bench"},
+	"google.golang.org/protobuf":              {"server/api", "api/millrace/v1", "api/apitest"},
 	"github.com/bufbuild/protocompile":        {"api/apitest"},
 	"github.com/anishathalye/porcupine":       {"integration/chaos/history"},
 	"github.com/chromedp/chromedp":            {"integration"},

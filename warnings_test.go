@@ -29,7 +29,7 @@ func TestPageHasAllTrouble(t *testing.T) {
 	errorCode := regexp.MustCompile(`^[A-Z]{3,} `)
 	eachCall(t, func(path string, on ast.Expr, method string, args []ast.Expr) {
 		receiver, _ := on.(*ast.Ident)
-		reply := receiver != nil && (receiver.Name == "http" || receiver.Name == "redis")
+		reply := receiver != nil && (receiver.Name == "http" || receiver.Name == "redis" || receiver.Name == "redisconn")
 		switch {
 		case method == "New" || method == "Errorf" || reply:
 			switch word := strings.TrimSpace(errorCode.FindString(constant(args[0]))); word {
