@@ -33,7 +33,9 @@ func TestTranscriptsOverTCP(t *testing.T) {
 	t.Parallel()
 	for _, listener := range listeners {
 		t.Run(listener, func(t *testing.T) {
-			markListener(t, listener)
+			if listener != "epoll" {
+				suite.Heavy(t, suite.Gate, "a further listener")
+			}
 			t.Parallel()
 			p := serve(t, t.TempDir(), asRedis("--listener", listener)...)
 			playAgainst(t, p.Addr, transcripts, transcripts+"/node")

@@ -71,7 +71,8 @@ func (c *redconConn) awaitFills() {
 	c.finish()
 	s := c.session
 	for {
-		s.turn()
+		s.advanceQueue()
+		s.flushPublished()
 		s.mu.Lock()
 		none := s.queue.head == nil
 		s.mu.Unlock()

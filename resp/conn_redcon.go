@@ -4,24 +4,41 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"time"
+
+	"github.com/tidwall/redcon"
 
 	"github.com/millrace-io/millrace/replication"
 )
 
-// maxAhead limits the read-ahead buffer, in bytes.
-const maxAhead = 256 << 10
+const (
+	// maxAhead limits the read-ahead buffer, in bytes.
+	maxAhead = 256 << 10
+	// maxRedconRequest is the size as received above which a request bypasses redcon's reader,
+	// which would copy it several times and retain a buffer of its size.
+	maxRedconRequest = 64 << 10
+)
 
-// redconConn is the connection handed to the redcon library. Reading from it yields a dummy command whenever the session has work, and
-// EOF when the session is finished. Read, turn and their callees run on redcon's goroutine, which owns the session.
+// redconConn is the connection handed to the redcon library. redcon's goroutine owns the session,
+// and alternates between Read, which yields a request, and dispatch, which runs it.
+//
+// Until a request may run, Read does the session's other work, so blocked replies, pushes and
+// disconnects need no input. Detaching the connection would achieve that too, but redcon's server
+// never dispatches the commands of a detached connection again.
 type redconConn struct {
 	net.Conn
-	frontend    *redconFrontend
-	session     *Session
-	pool        pool
-	work        chan struct{} // holds a token while there is work; never closed
-	unreadDummy string        // the part of the dummy command that redcon has not read yet
+	frontend *redconFrontend
+	session  *Session
+	pool     pool
+	work     chan struct{} // holds a token while there is work; never closed
+	guard    guard
+	// reading is the slot of the request that redcon is reading. It is set only during a pass.
+	reading *slot
+	// inPass is set during a pass, which spans redcon's calls so that a pipeline is submitted as
+	// one batch. The pass holds pauses.gate; redcon neither blocks nor exits between those calls.
+	inPass bool
 
 	refused   bool
 	lingering bool
@@ -48,6 +65,7 @@ func newRedconConn(f *redconFrontend, nc net.Conn) *redconConn {
 		Conn: nc, frontend: f, work: make(chan struct{}, 1),
 		pool: pool{maxChunks: 2, maxSlots: 256},
 	}
+	c.guard.next = c.nextRequest
 	c.space.L = &c.mu
 	c.session = f.server.newSession(c, &c.pool, f.stats, nc)
 	c.sent.L = &c.session.mu
@@ -93,66 +111,103 @@ func (c *redconConn) readAhead() {
 	}
 }
 
-// Read blocks until the session has work, then returns the dummy command.
-func (c *redconConn) Read(p []byte) (int, error) {
-	if c.unreadDummy == "" {
+// Read blocks until a request may run, and yields it. It returns EOF when the session is finished.
+func (c *redconConn) Read(p []byte) (int, error) { return c.guard.Read(p) }
+
+// Write discards redcon's own output. There is none, because the session sends the replies itself, in order.
+func (c *redconConn) Write(p []byte) (int, error) { return len(p), nil }
+
+// nextRequest implements guard.next.
+func (c *redconConn) nextRequest() [][]byte {
+	s := c.session
+	for c.inPass || c.awaitPass() {
+		switch sl := s.nextRequest(); {
+		case sl == nil:
+			c.endPass()
+		case sl.size-len(sl.args)*argBookkeeping > maxRedconRequest:
+			s.dispatch(sl)
+		default:
+			c.reading = sl
+			return sl.args
+		}
+	}
+	c.awaitFills()
+	return nil
+}
+
+// dispatch runs a command that redcon has read. The command owns its memory, so the slot no longer
+// needs the session's read buffer.
+func (c *redconConn) dispatch(cmd redcon.Command) {
+	sl := c.reading
+	c.reading = nil
+	c.pool.release(&sl.mem)
+	sl.args = sl.args[:0]
+	for _, arg := range cmd.Args {
+		sl.args = append(sl.args, slices.Clip(arg)) // an append must not overwrite the next argument
+	}
+	c.session.dispatch(sl)
+}
+
+// awaitPass serves the session until it can run input, and begins a pass. It returns false if the
+// connection is closed first.
+func (c *redconConn) awaitPass() bool {
+	s := c.session
+	for !c.turn() {
 		if c.eof {
-			c.awaitFills()
-			return 0, io.EOF
+			return false
 		}
 		select {
 		case <-c.work:
 		case <-c.frontend.done:
 			c.eof = true
+			return false
 		}
-		c.unreadDummy = dummyCommand
+		s.now = time.Now()
+		s.stats.Rounds.Add(1)
 	}
-	n := copy(p, c.unreadDummy)
-	c.unreadDummy = c.unreadDummy[n:]
-	return n, nil
+	s.server.pause.enter()
+	s.begin()
+	c.inPass = true
+	return true
 }
 
-// Write discards redcon's own output. There is none, because the session sends the replies itself, in order.
-func (c *redconConn) Write(p []byte) (int, error) { return len(p), nil }
+func (c *redconConn) endPass() {
+	c.inPass = false
+	c.session.commit()
+	c.session.server.pause.exit()
+}
 
-// turn runs the buffered input, sends the output, and closes the connection when it is finished.
-func (c *redconConn) turn() {
+// turn advances the reply queue, sends the output, and closes the connection when it is finished.
+// It reports whether the session can run input.
+func (c *redconConn) turn() bool {
 	s := c.session
-	s.now = time.Now()
-	s.stats.Rounds.Add(1)
-	for more := true; more && !c.eof; {
-		if c.lingering {
-			c.linger()
-			return
-		}
-		c.feed()
-		more = s.turn()
-		if s.end == aborting {
-			c.abort()
-			return
-		}
-		c.write()
-		more = more || s.mayResume() || c.mayFeed()
+	if c.lingering {
+		c.linger()
+		return false
 	}
+	c.feed()
+	s.advanceQueue()
+	s.flushPublished()
+	if s.end == aborting {
+		c.abort()
+		return false
+	}
+	c.write()
+	if s.mayResume() {
+		return true
+	}
+	s.parser.releaseIfIdle()
 	switch {
-	case c.eof:
 	case s.end == closing && s.finished():
 		c.shutDown()
 	case s.server.stopping.Load() && s.finished():
 		s.cancelWait()
 		c.shutDown()
 	}
+	return false
 }
 
-// mayFeed reports whether the session can accept more of the buffered input.
-func (c *redconConn) mayFeed() bool {
-	s := c.session
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return !s.stopped && s.end == open && !s.ended && (len(c.ahead) > 0 || c.ended)
-}
-
-// feed copies buffered input to the session's parser, unless the session is throttled. The session runs the input in its next turn.
+// feed copies buffered input to the session's parser, unless the session is throttled. The session runs the input in its next pass.
 func (c *redconConn) feed() {
 	s := c.session
 	c.mu.Lock()

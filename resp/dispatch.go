@@ -83,7 +83,7 @@ func (s *Session) checkArguments(cmd *commands.Command, args [][]byte) error {
 
 // check returns an error if the command must be rejected or redirected.
 func (s *Session) check(cmd *commands.Command, sl *slot) error {
-	if cmd.Has(commands.NeedsDebug) && !s.server.node.DebugAllowed(s.isLocal()) {
+	if cmd.Has(commands.NeedsDebug) && !s.server.node.DebugAllowed(isLocal(s.remote)) {
 		return commands.ErrDebugNotAllowed
 	}
 	if s.info.user == nil && cmd.Flags&commands.NoAuth == 0 {
@@ -123,9 +123,9 @@ func (s *Session) checkLevel(cmd *commands.Command, args [][]byte) error {
 	return s.server.options.Allows(level, what)
 }
 
-// isLocal reports whether the client is on this machine. A client without an IP address counts as local.
-func (s *Session) isLocal() bool {
-	addr, err := netip.ParseAddrPort(s.remote)
+// isLocal reports whether a client's address is on this machine. A client without an IP address counts as local.
+func isLocal(remote string) bool {
+	addr, err := netip.ParseAddrPort(remote)
 	return err != nil || addr.Addr().Unmap().IsLoopback()
 }
 

@@ -10,6 +10,11 @@
 // (Session.turn) recycles the session's completed requests and runs any passes that
 // have become possible.
 //
+// With redcon, the parser only validates a request. A guard then passes it to redcon's
+// reader, and redcon's handler dispatches the command that the reader returns. Requests
+// above 64 KiB bypass the reader. redcon drives the loop, so redconConn has its own
+// passes and turns, made of the same steps.
+//
 // Invariants:
 //
 //  1. Every request gets the next slot in its session's reply queue. Any goroutine may
@@ -93,6 +98,6 @@
 //     empty, which socket.more reports.
 //
 // The package knows commands only through the command table, and has no access to the
-// state: requests for a partition go to the Router. Imported by server. No other
-// package imports redcon.
+// state: requests for a partition go to the Router. Imported by server, and by sentinel
+// for Guard.
 package resp

@@ -10,11 +10,12 @@ import (
 	"github.com/tidwall/redcon"
 )
 
-// redconFrontend serves connections through redcon's server, which accepts them and runs a goroutine per connection. That goroutine
-// owns the session. Our own parser reads the requests and enforces the limits, because redcon's reader has no limits and copies a
-// large argument several times. redcon only reads a short dummy command whenever the session has work.
+// redconFrontend serves connections through redcon's server, which accepts them and runs a
+// goroutine per connection. That goroutine owns the session: it reads the client's commands through
+// a guard, and dispatches them.
 type redconFrontend struct {
 	server *Server
+	handle redcon.HandlerFunc // dispatchRedcon; tests wrap it
 	stats  *ownerStats
 	wg     sync.WaitGroup // per-connection goroutines
 	done   chan struct{}  // closed when run's context is done
@@ -23,12 +24,9 @@ type redconFrontend struct {
 	conns map[*redconConn]struct{}
 }
 
-// dummyCommand is fed to redcon whenever a session has work, so that redcon calls the handler that does the work.
-const dummyCommand = "*1\r\n$4\r\nturn\r\n"
-
 func newRedconFrontend(srv *Server) frontend {
 	return &redconFrontend{
-		server: srv, stats: srv.newOwnerStats(), done: make(chan struct{}),
+		server: srv, handle: dispatchRedcon, stats: srv.newOwnerStats(), done: make(chan struct{}),
 		conns: make(map[*redconConn]struct{}),
 	}
 }
@@ -52,9 +50,9 @@ func (f *redconFrontend) run(ctx context.Context, listeners []net.Listener) erro
 	return nil
 }
 
-// handle is redcon's command handler. It ignores the dummy command and does the session's pending work.
-func (f *redconFrontend) handle(rc redcon.Conn, _ redcon.Command) {
-	rc.NetConn().(*redconConn).turn()
+// dispatchRedcon is redcon's command handler.
+func dispatchRedcon(rc redcon.Conn, cmd redcon.Command) {
+	rc.NetConn().(*redconConn).dispatch(cmd)
 }
 
 // closed is called by redcon when a connection's goroutine exits.

@@ -3,49 +3,78 @@ package resp
 import (
 	"errors"
 	"io"
-	"iter"
+
+	"github.com/millrace-io/millrace/resp/wire"
 )
+
+// guard is the input of redcon's reader. It passes on only whole requests that a parser has
+// accepted, because that reader has no limits, has its own error texts, and drops the commands
+// that precede an error in the same read.
+//
+// Each request is passed as an array of bulk strings, which for a well-formed array is exactly
+// what the client sent. Unlike Redis, redcon rejects empty arrays and irregular line endings, and
+// it has other quoting rules for inline commands.
+//
+// A read never spans two requests, so redcon's handler has returned before the next request is
+// checked. A command can therefore change the limits for the next one (AUTH), or delay it (BLPOP).
+type guard struct {
+	// next blocks until there is a valid request, and returns its arguments, or nil if there will
+	// be no more. The guard does not retain them.
+	next   func() [][]byte
+	unread []byte // the rest of a request that did not fit in the last read
+}
+
+func (g *guard) Read(p []byte) (int, error) {
+	b := g.unread
+	if b == nil {
+		args := g.next()
+		if args == nil {
+			return 0, io.EOF
+		}
+		b = wire.AppendArray(p[:0:len(p)], len(args)) // allocates only if p is too short
+		for _, arg := range args {
+			b = wire.AppendBulk(b, arg)
+		}
+	}
+	n := copy(p, b)
+	g.unread = nil
+	if n < len(b) {
+		g.unread = b[n:]
+	}
+	return n, nil
+}
 
 const errBigRequest = protocolError("too big request")
 
-// Requests parses the requests of a connection that no Server serves. The sequence ends when a read fails. After a request that is
-// malformed or exceeds maxBytes, its last element is the error reply for the client.
-func Requests(r io.Reader, maxBytes int64) iter.Seq2[[]string, error] {
-	return func(yield func([]string, error) bool) {
-		p := parser{pool: &pool{}, limits: parseLimits{bulk: maxBytes, query: maxBytes, authenticated: true}}
-		defer p.close()
+// Guard protects the reader of a redcon server other than Server's own. The returned reader yields
+// the valid requests of r, one at a time, and io.EOF once r fails. At a request that is malformed
+// or exceeds maxBytes, it calls reject with the error reply for the client, and then returns
+// io.EOF. It must not be read after io.EOF.
+//
+// maxBytes must be below 1 MiB, so that the reader maps no memory and needs no Close.
+func Guard(r io.Reader, maxBytes int64, reject func(error)) io.Reader {
+	p := parser{pool: &pool{}, limits: parseLimits{bulk: maxBytes, query: maxBytes, authenticated: true}}
+	var req request
+	return &guard{next: func() [][]byte {
+		p.pool.release(&req.mem)
 		for {
 			complete, err := p.next()
 			switch {
 			case errors.Is(err, errQueryLimit), complete && p.sum > maxBytes:
-				yield(nil, errBigRequest)
-				return
+				reject(errBigRequest)
+				return nil
 			case err != nil:
-				yield(nil, err)
-				return
+				reject(err)
+				return nil
 			case complete:
-				if !yield(p.moveStrings(), nil) {
-					return
-				}
-			default:
-				n, err := r.Read(p.space())
-				if n == 0 && err != nil {
-					return
-				}
-				p.wrote(n)
+				p.moveRequest(&req)
+				return req.args
 			}
+			n, err := r.Read(p.space())
+			if n == 0 && err != nil {
+				return nil
+			}
+			p.wrote(n)
 		}
-	}
-}
-
-// moveStrings is like moveRequest, but returns copies of the arguments.
-func (p *parser) moveStrings() []string {
-	var r request
-	p.moveRequest(&r)
-	defer p.pool.release(&r.mem)
-	args := make([]string, len(r.args))
-	for i, arg := range r.args {
-		args[i] = string(arg)
-	}
-	return args
+	}}
 }

@@ -16,6 +16,15 @@ func (s *Session) run() {
 	s.server.pause.enter()
 	defer s.server.pause.exit()
 	s.begin()
+	for sl := s.nextRequest(); sl != nil; sl = s.nextRequest() {
+		s.dispatch(sl)
+	}
+	s.commit()
+}
+
+// nextRequest returns the next request of a pass, which the caller must dispatch, or nil if the
+// pass is over. A request that a pause has postponed is dispatched first.
+func (s *Session) nextRequest() *slot {
 	for s.mayRun() {
 		if sl := s.takePostponed(); sl != nil {
 			s.dispatch(sl)
@@ -24,20 +33,20 @@ func (s *Session) run() {
 		ok, err := s.parser.next()
 		if err != nil {
 			s.rejectInput(err)
-			break
+			return nil
 		}
 		if !ok {
 			s.stopped = false
 			if s.ended {
 				s.CloseAfterReply()
 			}
-			break
+			return nil
 		}
 		sl := s.pool.slot()
 		s.parser.moveRequest(&sl.request)
-		s.dispatch(sl)
+		return sl
 	}
-	s.commit()
+	return nil
 }
 
 // begin prepares the session for running its buffered requests. It sets notified to suppress wakeups, because the session's goroutine

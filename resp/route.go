@@ -8,7 +8,7 @@ import (
 )
 
 // route sends a request to its partition. A read joins the current batch of reads if all requests before that batch are answered. Any
-// other request is submitted when Session.run ends.
+// other request is submitted when the pass ends.
 func (s *Session) route(sl *slot) {
 	cmd := sl.command
 	if cmd.MayBlock != nil && cmd.MayBlock(sl.args) {
@@ -58,7 +58,7 @@ func (s *Session) route(sl *slot) {
 	s.submit(sl, cmd.Scripts)
 }
 
-// submit adds a request to those submitted when Session.run ends. If it runs a script and an earlier command such as PUBLISH has not
+// submit adds a request to those submitted when the pass ends. If it runs a script and an earlier command such as PUBLISH has not
 // run yet, it waits for that command and blocks later ones, so that a connection's messages are published in command order.
 func (s *Session) submit(sl *slot, scripts bool) {
 	if sl.mustAwaitEarlier() || scripts && s.deferred != nil {

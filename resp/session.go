@@ -39,7 +39,7 @@ type Session struct {
 	fd        int
 
 	parser parser
-	// received counts the bytes read since Session.run last started. now is the current time, cached by the session's goroutine.
+	// received counts the bytes read since the last pass began. now is the current time, cached by the session's goroutine.
 	received int
 	now      time.Time
 	// catalogVersion is Request.CatalogVersion of the latest request; see unresolved.go.
@@ -61,7 +61,7 @@ type Session struct {
 	deferred *slot
 	// base is a snapshot of the session's unfinished commands and unsent bytes, so that mayRun can check the limits without the lock.
 	base load
-	// stopped is set if Session.run last returned while there may be more input to run.
+	// stopped is set if the last pass ended while there may be more input to run.
 	stopped bool
 	// full is set while the session is throttled because a partition's queue is full.
 	full bool

@@ -14,13 +14,7 @@ const maxRounds = 8
 func (s *Session) turn() bool {
 	defer s.flushPublished()
 	for round := 0; ; round++ {
-		if parked := s.collect(); parked != nil {
-			s.serveParked(parked)
-			continue
-		}
-		if s.wait != nil && s.wait.blocking && s.wait.mustDismiss() {
-			s.wait.dismiss()
-		}
+		round += s.advanceQueue()
 		if !s.mayResume() {
 			s.parser.releaseIfIdle()
 			return false
@@ -30,6 +24,19 @@ func (s *Session) turn() bool {
 		}
 		s.run()
 	}
+}
+
+// advanceQueue does the part of a turn that needs no input. It returns the number of parked
+// commands that it has served.
+func (s *Session) advanceQueue() (served int) {
+	for parked := s.collect(); parked != nil; parked = s.collect() {
+		s.serveParked(parked)
+		served++
+	}
+	if s.wait != nil && s.wait.blocking && s.wait.mustDismiss() {
+		s.wait.dismiss()
+	}
+	return served
 }
 
 // collect recycles the slots of answered requests, and clears notified so that the next reply wakes the session's goroutine again. It

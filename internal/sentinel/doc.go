@@ -4,7 +4,8 @@
 // no write is lost. The choice therefore needs no consensus, and is not stored.
 //
 // A Monitor polls the other nodes for their reports, and runs the state machines in selector.go and evictor.go on them. A Server
-// answers clients from the Monitor's View, and publishes its changes.
+// answers clients from the Monitor's View, and publishes its changes. It is a redcon server that
+// reads through resp.Guard.
 //
 // Invariants:
 //

@@ -1,7 +1,6 @@
 package sentinel
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -59,16 +58,11 @@ func (s *session) enqueue(events []event) {
 	}
 }
 
-func (s *session) sendEvents(ctx context.Context) {
+func (s *session) sendEvents() {
 	defer s.close()
-	for {
-		select {
-		case <-ctx.Done():
+	for events := range s.events {
+		if err := s.publish(events); err != nil {
 			return
-		case events := <-s.events:
-			if err := s.publish(events); err != nil {
-				return
-			}
 		}
 	}
 }

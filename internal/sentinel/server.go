@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/tidwall/redcon"
+
 	"github.com/millrace-io/millrace/internal/front/logins"
 	"github.com/millrace-io/millrace/internal/syncx"
 )
@@ -46,30 +48,57 @@ func NewServer(o Options, access Access) *Server {
 
 // Run serves the clients of ln until ctx ends. It then closes ln and all connections.
 func (srv *Server) Run(ctx context.Context, ln net.Listener) {
-	var sessions sync.WaitGroup
-	defer sessions.Wait()
+	var running sync.WaitGroup // redcon's goroutines, which it does not wait for, and the publishers
+	defer running.Wait()
 	context.AfterFunc(ctx, func() { _ = ln.Close() })
+	accepted := func(redcon.Conn) bool {
+		running.Add(1)
+		return true
+	}
+	handle := func(rc redcon.Conn, cmd redcon.Command) {
+		s := rc.NetConn().(*guardedConn).session
+		if !s.respond(ctx, cmd) {
+			_ = rc.Close()
+		} else if s.subscribed.Load() {
+			s.publisher.Do(func() { running.Go(s.sendEvents) })
+		}
+	}
+	closed := func(rc redcon.Conn, _ error) {
+		srv.remove(rc.NetConn().(*guardedConn).session)
+		running.Done()
+	}
+	admitting := listener{ln, func() (net.Conn, error) { return srv.accept(ctx, ln) }}
+	_ = redcon.Serve(admitting, handle, accepted, closed) // returns nil when the listener is closed
+}
+
+// listener replaces the Accept method of a net.Listener.
+type listener struct {
+	net.Listener
+	accept func() (net.Conn, error)
+}
+
+func (l listener) Accept() (net.Conn, error) { return l.accept() }
+
+// accept returns the next admitted connection. Its only error is net.ErrClosed, because redcon
+// retries any other without a delay.
+func (srv *Server) accept(ctx context.Context, ln net.Listener) (net.Conn, error) {
 	for ctx.Err() == nil {
 		nc, err := ln.Accept()
 		if errors.Is(err, net.ErrClosed) {
-			return
+			break
 		}
 		if err != nil {
 			syncx.Sleep(ctx, syncx.Tick) // the process may be out of file descriptors
 			continue
 		}
-		s := srv.admit(nc)
-		if s == nil {
-			_ = nc.SetDeadline(time.Now().Add(syncx.Tick))
-			_, _ = io.WriteString(nc, "-ERR max number of clients reached\r\n")
-			_ = nc.Close()
-			continue
+		if s := srv.admit(nc); s != nil {
+			return &guardedConn{Conn: nc, session: s}, nil
 		}
-		sessions.Go(func() {
-			defer srv.remove(s)
-			s.run(ctx)
-		})
+		_ = nc.SetDeadline(time.Now().Add(syncx.Tick))
+		_, _ = io.WriteString(nc, "-ERR max number of clients reached\r\n")
+		_ = nc.Close()
 	}
+	return nil, net.ErrClosed
 }
 
 // admit returns a session for a new connection, or nil if there are too many.
@@ -89,6 +118,7 @@ func (srv *Server) remove(s *session) {
 	srv.mu.Lock()
 	defer srv.mu.Unlock()
 	delete(srv.sessions, s)
+	close(s.events)
 }
 
 func (srv *Server) clients() int {

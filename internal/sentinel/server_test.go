@@ -136,6 +136,19 @@ func TestRequestsAreRejected(t *testing.T) {
 	}
 }
 
+func TestPipelineIsAnsweredUntilTheConnectionCloses(t *testing.T) {
+	for last, want := range map[string]string{
+		"QUIT":      "+OK",
+		"*1\r\n$-2": "-ERR Protocol error: invalid bulk length",
+	} {
+		c := serve(t, sentinel.Access{}).dial()
+		c.expect("*0\r\nPING \"\\x41\"\r\n*1\r\n$4\r\nPINGxx"+last+"\r\nPING", "$A")
+		c.expect("", "+PONG")
+		c.expect("", want)
+		c.expect("", "EOF")
+	}
+}
+
 func TestPasswordIsRequiredAndThrottled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := serve(t, sentinel.Access{Password: "secret"})

@@ -5,10 +5,13 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"io"
 	"net"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/tidwall/redcon"
 
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/resp"
@@ -33,7 +36,8 @@ type session struct {
 	id         int64
 	socket     net.Conn
 	subscribed atomic.Bool
-	events     chan []event // never closed; a subscriber whose queue is full is disconnected
+	events     chan []event // closed by Server.remove; a subscriber whose queue is full is disconnected
+	publisher  sync.Once    // starts sendEvents
 
 	mu        sync.Mutex // held while a command runs or events are sent; guards the fields below
 	conn      net.Conn   // socket, or TLS over it
@@ -55,27 +59,29 @@ func newSession(srv *Server, nc net.Conn, id int64) *session {
 // close ends the session. Any goroutine may call it.
 func (s *session) close() { _ = s.socket.Close() }
 
-func (s *session) run(ctx context.Context) {
-	var publisher sync.WaitGroup
-	defer publisher.Wait()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	context.AfterFunc(ctx, s.close)
-	startPublisher := sync.OnceFunc(func() { publisher.Go(func() { s.sendEvents(ctx) }) })
-
-	if err := s.handshake(ctx); err != nil {
-		return
-	}
-	for args, err := range resp.Requests(s.conn, maxRequestBytes) {
-		open := s.respond(ctx, args, err)
-		if !open {
-			return
-		}
-		if s.subscribed.Load() {
-			startPublisher()
-		}
-	}
+// guardedConn is a session's socket as redcon sees it.
+type guardedConn struct {
+	net.Conn
+	session  *session
+	requests io.Reader // nil before the handshake
 }
+
+// Read yields the client's valid requests. The first call performs the handshake, which would delay
+// other clients if Accept did it.
+func (c *guardedConn) Read(b []byte) (int, error) {
+	if c.requests == nil {
+		s := c.session
+		if err := s.handshake(); err != nil {
+			return 0, err
+		}
+		c.requests = resp.Guard(s.conn, maxRequestBytes, s.reject)
+	}
+	return c.requests.Read(b)
+}
+
+// Write discards redcon's own output. There is none: the session writes under its lock, so that an
+// event cannot overtake a reply.
+func (c *guardedConn) Write(b []byte) (int, error) { return len(b), nil }
 
 // peekedConn is a connection whose first bytes are already buffered.
 type peekedConn struct {
@@ -88,7 +94,7 @@ func (c peekedConn) Read(b []byte) (int, error) { return c.buffered.Read(b) }
 var errNeedsTLS = errors.New("ERR this Sentinel requires TLS")
 
 // handshake detects whether the client uses TLS, and sets s.conn.
-func (s *session) handshake(ctx context.Context) error {
+func (s *session) handshake() error {
 	if tcp, ok := s.socket.(*net.TCPConn); ok {
 		_ = tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true}) // subscribers are idle, so nothing else detects a dead one
 	}
@@ -109,11 +115,11 @@ func (s *session) handshake(ctx context.Context) error {
 	case s.secure:
 		secured := tls.Server(s.conn, access.TLS())
 		s.conn = secured
-		ctx, cancel := context.WithTimeout(ctx, loginWithin)
+		ctx, cancel := context.WithTimeout(context.Background(), loginWithin) // a shutdown closes the socket
 		defer cancel()
 		err = secured.HandshakeContext(ctx)
 	case access.RequireTLS:
-		s.respond(ctx, nil, errNeedsTLS)
+		s.reject(errNeedsTLS)
 		return errNeedsTLS
 	}
 	if s.loggedIn {
@@ -122,14 +128,23 @@ func (s *session) handshake(ctx context.Context) error {
 	return err
 }
 
-// respond runs a command and sends its reply, or sends err if that is not nil. It reports whether the connection stays open.
-func (s *session) respond(ctx context.Context, args []string, err error) (open bool) {
+// reject sends the error for which the connection is about to be closed.
+func (s *session) reject(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err == nil {
-		err = s.dispatch(args)
+	s.out = wire.AppendError(s.out, err.Error())
+	_ = s.flush()
+}
+
+// respond runs a command and sends its reply. It reports whether the connection stays open.
+func (s *session) respond(ctx context.Context, cmd redcon.Command) (open bool) {
+	args := make([]string, len(cmd.Args))
+	for i, arg := range cmd.Args {
+		args[i] = string(arg)
 	}
-	if err != nil {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := s.dispatch(args); err != nil {
 		s.out = wire.AppendError(s.out, err.Error())
 	}
 	if s.throttled {

@@ -134,7 +134,7 @@ var settings = []Setting{
 	{
 		Name: "listener", Type: Enum, Default: "auto", Group: GroupClients, Scope: Node, Change: Restart,
 		Values: []string{"auto", "epoll", "redcon"},
-		Effect: "Network I/O implementation. `epoll`: a few event loops (Linux only). `redcon`: one goroutine per connection. `auto`: `epoll` where available.",
+		Effect: "Network I/O implementation. `epoll`: a few event loops (Linux only). `redcon`: a redcon server, with goroutines per connection. `auto`: `epoll` where available.",
 		field:  func(c *Config) any { return (*string)(&c.Listener) },
 	},
 	{
