@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/tidwall/redcon"
@@ -50,6 +51,9 @@ type redconConn struct {
 	// session's lock protects both.
 	sending bool
 	sent    sync.Cond
+	// awaitsSend is set while the session is throttled or closing, and so must be woken when output
+	// has been sent. The owner sets it before it checks the unsent bytes.
+	awaitsSend atomic.Bool
 
 	mu     sync.Mutex
 	space  sync.Cond // signalled when ahead has free space, or on close
@@ -156,11 +160,14 @@ func (c *redconConn) awaitPass() bool {
 		if c.eof {
 			return false
 		}
+		// The frontend signals every connection when it is done. Waiting for both channels would
+		// make all connections contend for the lock of done.
+		<-c.work
 		select {
-		case <-c.work:
 		case <-c.frontend.done:
 			c.eof = true
 			return false
+		default:
 		}
 		s.now = time.Now()
 		s.stats.Rounds.Add(1)
@@ -192,6 +199,7 @@ func (c *redconConn) turn() bool {
 		c.abort()
 		return false
 	}
+	c.awaitsSend.Store(s.stopped || s.end != open || s.server.stopping.Load())
 	c.write()
 	if s.mayResume() {
 		return true

@@ -29,12 +29,15 @@ func (c *redconConn) send() {
 			return
 		}
 		s.mu.Unlock()
-		if err := c.writePieces(buf); err != nil {
+		err := c.writePieces(buf)
+		if err != nil {
 			c.mu.Lock()
 			c.failed = true
 			c.mu.Unlock()
 		}
-		c.signal() // the session may be throttled, or may need to be closed
+		if err != nil || c.awaitsSend.Load() {
+			c.signal()
+		}
 	}
 }
 
