@@ -77,7 +77,10 @@ func newRedconConn(f *redconFrontend, nc net.Conn) *redconConn {
 }
 
 // notify implements owner.
-func (c *redconConn) notify(*Session) { c.signal() }
+func (c *redconConn) notify(*Session) {
+	c.frontend.woken.Store(true)
+	c.signal()
+}
 
 // submit implements owner.
 func (c *redconConn) submit(reqs []*replication.Request) { c.frontend.server.router.Submit(reqs) }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"net"
+	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/tidwall/redcon"
@@ -19,6 +21,7 @@ type redconFrontend struct {
 	stats  *ownerStats
 	wg     sync.WaitGroup // per-connection goroutines
 	done   chan struct{}  // closed when run's context is done
+	woken  atomic.Bool    // a session was notified since the last flush
 
 	mu    sync.Mutex
 	conns map[*redconConn]struct{}
@@ -79,8 +82,13 @@ func (f *redconFrontend) each(fn func(*redconConn)) {
 
 func (f *redconFrontend) drain() { f.each((*redconConn).signal) }
 
-// flush is a no-op: notify has already woken the connection's goroutine.
-func (f *redconFrontend) flush() {}
+// flush yields to the goroutines that notify has woken. They are queued on the caller's thread,
+// which would otherwise block in its next sync before they have sent their replies.
+func (f *redconFrontend) flush() {
+	if f.woken.Swap(false) {
+		runtime.Gosched()
+	}
+}
 
 // discard is a no-op.
 func (f *redconFrontend) discard() {}
