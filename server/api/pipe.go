@@ -49,9 +49,10 @@ func newPipe(conn *redisconn.Conn, changes uint64) *pipe {
 	return p
 }
 
-// run sends commands and receives replies until the pipe is closed.
+// run sends commands and receives replies until the pipe is closed. Only the common lane supports
+// go-redis' typed commands.
 func (p *pipe) run(in lane) {
-	if in == writes {
+	if in != common {
 		p.runDuplex()
 		return
 	}
@@ -124,7 +125,8 @@ func (p *pipe) runPipeline(batch []*exchange) {
 	}
 }
 
-// runDuplex sends commands while earlier ones await their commit, which a go-redis pipeline cannot.
+// runDuplex sends commands while earlier ones await their commit or the disk, which a go-redis
+// pipeline cannot.
 func (p *pipe) runDuplex() {
 	duplex := redisconn.NewDuplex(p.conn)
 	sent := make(chan *exchange, maxInFlight)
