@@ -15,7 +15,7 @@ import (
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/bench/load"
-	"github.com/millrace-io/millrace/internal/ports"
+	"github.com/millrace-io/millrace/internal/testing/ports"
 )
 
 // inFlight is the number of entries that the API clients have outstanding at a time.

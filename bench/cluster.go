@@ -11,7 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/millrace-io/millrace/bench/load"
-	"github.com/millrace-io/millrace/internal/ports"
+	"github.com/millrace-io/millrace/internal/testing/ports"
 )
 
 // cluster starts a cluster and returns one of its nodes. It reuses a running cluster, because forming one takes seconds.

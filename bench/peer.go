@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
-	"github.com/millrace-io/millrace/internal/ports"
+	"github.com/millrace-io/millrace/internal/testing/ports"
 )
 
 // kind is a kind of server that can be measured.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // spread is a cluster whose partitions are assigned to nodes explicitly. The embedded job sends commands to the first node.

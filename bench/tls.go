@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/ports"
+	"github.com/millrace-io/millrace/internal/testing/ports"
 )
 
 // tlsCases measure XADD over TLS 1.3, with fsync always, at three pipeline depths. Each round also measures XADD without TLS, because

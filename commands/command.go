@@ -3,7 +3,7 @@ package commands
 import (
 	"strings"
 
-	"github.com/millrace-io/millrace/internal/front/acl"
+	"github.com/millrace-io/millrace/internal/clients/acl"
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"

@@ -43,7 +43,7 @@
 //	stream_   shared by the stream commands: adding, delivering, finding, trimming, replies;
 //	          and per-stream statistics for monitoring
 //	queue_    the life cycle of an entry in a work queue
-//	topic_    definitions and shards of topics, and what their router needs (internal/topics)
+//	topic_    definitions and shards of topics, and what their router needs (server/routing/topics)
 //	spread_   commands that span partitions, and the merging of their replies
 //	serve, session_, node_  the interfaces for commands without partition state: the client's session and the node
 //	user_     ACL users and their permissions

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // runMaintenance applies the maintenance commands that are due on leader to all of the machines. It returns the number of log entries

@@ -3,8 +3,8 @@ package commands
 import (
 	"time"
 
-	"github.com/millrace-io/millrace/internal/front/pubsub"
-	"github.com/millrace-io/millrace/internal/front/stats"
+	"github.com/millrace-io/millrace/internal/clients/pubsub"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // Node is the server's interface to commands. Any session may call its methods while it runs a command.

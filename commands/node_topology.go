@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/front/stats"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // NodeID identifies a node. It is chosen at random when the node's data directory is created, and is never reused. 0 means no node.

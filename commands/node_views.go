@@ -7,8 +7,8 @@ import (
 
 	"github.com/millrace-io/millrace/streams"
 
-	"github.com/millrace-io/millrace/internal/front/stats"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // valueDigest is a hash of a value, including the groups of a stream. Equal values have equal hashes, regardless of their history. The

@@ -1,7 +1,7 @@
 package commands
 
 import (
-	"github.com/millrace-io/millrace/internal/front/pubsub"
+	"github.com/millrace-io/millrace/internal/clients/pubsub"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/groups"
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // queueWalk generates random commands for the stream s with the groups g and h. It runs them on the twin (the reference model),

@@ -13,7 +13,7 @@ import (
 	"github.com/millrace-io/millrace/resp/wire"
 	"pgregory.net/rapid"
 
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // asker sends commands to one core and keeps its state.

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/millrace-io/millrace/internal/front/stats"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/lua"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // library is a script that registers functions.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // redis.log writes each line to the server log once, and a script cannot fill the disk with log lines.

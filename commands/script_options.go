@@ -6,7 +6,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/millrace-io/millrace/internal/front/inline"
+	"github.com/millrace-io/millrace/internal/clients/inline"
 )
 
 // options are the flags in a script's shebang line (#!lua flags=...), or the flags with which a function is registered.

@@ -1,8 +1,8 @@
 package commands
 
 import (
-	"github.com/millrace-io/millrace/internal/front/pubsub"
-	"github.com/millrace-io/millrace/internal/front/tracking"
+	"github.com/millrace-io/millrace/internal/clients/pubsub"
+	"github.com/millrace-io/millrace/internal/clients/tracking"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 

@@ -5,7 +5,7 @@ package commands
 import (
 	"errors"
 
-	"github.com/millrace-io/millrace/internal/front/tracking"
+	"github.com/millrace-io/millrace/internal/clients/tracking"
 )
 
 var (

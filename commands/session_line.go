@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/millrace-io/millrace/internal/front/pubsub"
-	"github.com/millrace-io/millrace/internal/front/tracking"
+	"github.com/millrace-io/millrace/internal/clients/pubsub"
+	"github.com/millrace-io/millrace/internal/clients/tracking"
 )
 
 // Kind returns the client type, as used by the TYPE filter.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
-	"github.com/millrace-io/millrace/internal/front/stats"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // maxDeadLetterStreams limits how many dead-letter streams are shown.

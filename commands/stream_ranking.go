@@ -9,8 +9,8 @@ import (
 
 	"github.com/millrace-io/millrace/glob"
 	"github.com/millrace-io/millrace/groups"
-	"github.com/millrace-io/millrace/internal/front/stats"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/streams"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/groups"
-	"github.com/millrace-io/millrace/internal/front/stats"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/streams"
 )
 

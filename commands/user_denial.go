@@ -5,7 +5,7 @@ package commands
 import (
 	"errors"
 
-	"github.com/millrace-io/millrace/internal/front/acl"
+	"github.com/millrace-io/millrace/internal/clients/acl"
 )
 
 // Denial is the error for a command that the user has no permission to run.

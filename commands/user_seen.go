@@ -3,7 +3,7 @@ package commands
 import (
 	"time"
 
-	"github.com/millrace-io/millrace/internal/front/stats"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // RecordLastSeen records the client's last activity for its user. Sessions call it when they end or switch users, not for every command. A client

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/front/acl"
-	"github.com/millrace-io/millrace/internal/front/logins"
+	"github.com/millrace-io/millrace/internal/clients/acl"
+	"github.com/millrace-io/millrace/internal/clients/logins"
 )
 
 // DefaultUser is the name of the user that always exists.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/millrace-io/millrace/internal/front/acl"
+	"github.com/millrace-io/millrace/internal/clients/acl"
 )
 
 // LogUsers changes users through the log, and blocks until the change is visible in this node's Users.

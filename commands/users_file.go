@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/millrace-io/millrace/internal/front/acl"
+	"github.com/millrace-io/millrace/internal/clients/acl"
 )
 
 // parseFile returns the rules of each user in an ACL file, which has one line "user name rule ..." per user, and may have comments. As

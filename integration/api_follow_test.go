@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc"
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // While leaders are killed in turn, a producer with idempotency keys and a Follow client neither lose nor duplicate an entry. Each

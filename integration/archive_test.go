@@ -17,9 +17,9 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 	"github.com/redis/go-redis/v9"
 
-	"github.com/millrace-io/millrace/internal/backup/backuptest"
-	"github.com/millrace-io/millrace/internal/standby"
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/server/backup/backuptest"
+	"github.com/millrace-io/millrace/server/backup/standby"
 )
 
 // bucket is a local, in-memory S3 store.

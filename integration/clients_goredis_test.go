@@ -9,7 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // The go-redis cluster client is tested in the merge gate. The cluster clients of the other libraries are tested by make trials.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // With proxy routing, PUBLISH and PUBSUB on any node count the subscribers of all nodes. With redirect routing they count only local

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // A Redis that loads an exported file gives the same replies as the node.

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/integration/node"
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // Every command of the handbook runs, in order, each in its own shell. Nodes keep running until the end.

@@ -3,7 +3,7 @@ package integration
 import (
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // needHeavy skips a test that takes minutes or gigabytes, unless the flag -heavy is given.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // Producers resend all unacknowledged (producer ID, idempotency ID) pairs, and many acknowledged ones, in pipelines and after kill -9.

@@ -19,8 +19,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
-	"github.com/millrace-io/millrace/internal/certtest"
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/certtest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // fillRedis populates a Redis with a key of each type, in two databases, and with the other state that an import copies.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // LATENCY records slow events: a command, the expiry of many keys, and a log sync. The lowest threshold is one millisecond, so the

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // monitorRows lists commands and the lines that a monitor receives for them, without the timestamp, and with <addr> for the caller's

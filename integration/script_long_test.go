@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // A long-running read-only script does not block the partition, and still sees the state as of its start. It can also be called by its

@@ -8,7 +8,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/rueidis"
 
-	"github.com/millrace-io/millrace/internal/certtest"
+	"github.com/millrace-io/millrace/internal/testing/certtest"
 )
 
 func TestSentinelPortWithTLSAndItsOwnPassword(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/millrace-io/millrace/internal/certtest"
+	"github.com/millrace-io/millrace/internal/testing/certtest"
 )
 
 // onTLS runs a test with a node that requires TLS and a client certificate. The certificate is ann's, and determines the user.

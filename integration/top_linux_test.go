@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/integration/node"
-	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 func TestTopInATerminal(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // waiterBudget is the memory allowed per blocked client, so that 50,000 fit in 500 MiB.

@@ -3,7 +3,7 @@ package replication_test
 import (
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
 )
 

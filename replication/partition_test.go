@@ -19,7 +19,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
-	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp/wire"
 )

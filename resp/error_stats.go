@@ -7,7 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/millrace-io/millrace/internal/front/stats"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // maxErrorKinds limits how many error codes are counted separately, as in Redis.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/front/stats"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // Histogram buckets are log-linear: each power of two of nanoseconds is divided into stepsPerPower buckets, so the relative width of a

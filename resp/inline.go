@@ -3,7 +3,7 @@ package resp
 import (
 	"bytes"
 
-	"github.com/millrace-io/millrace/internal/front/inline"
+	"github.com/millrace-io/millrace/internal/clients/inline"
 )
 
 // inline parses an inline command, which is a single line of words. A blank line yields no arguments.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/front/pubsub"
+	"github.com/millrace-io/millrace/internal/clients/pubsub"
 	"github.com/millrace-io/millrace/replication"
 )
 

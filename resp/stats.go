@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/front/stats"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // CommandStats counts a command's calls by result.

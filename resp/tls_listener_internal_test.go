@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/certtest"
+	"github.com/millrace-io/millrace/internal/testing/certtest"
 )
 
 // pipeListener accepts the server ends of pipes. It is for timer tests, which cannot use sockets.

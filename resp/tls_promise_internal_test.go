@@ -11,7 +11,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/certtest"
+	"github.com/millrace-io/millrace/internal/testing/certtest"
 )
 
 // halting is a connection whose reads can time out before any byte.

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/millrace-io/millrace/internal/certtest"
+	"github.com/millrace-io/millrace/internal/testing/certtest"
 )
 
 // changer is a connection that modifies the bytes written to it.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/certtest"
+	"github.com/millrace-io/millrace/internal/testing/certtest"
 	"github.com/millrace-io/millrace/resp"
 )
 

@@ -4,14 +4,14 @@ import (
 	"context"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/cluster/meta"
-	"github.com/millrace-io/millrace/internal/front/overview"
-	"github.com/millrace-io/millrace/internal/standby"
 	"github.com/millrace-io/millrace/replication"
-	"github.com/millrace-io/millrace/server/backups"
-	"github.com/millrace-io/millrace/server/membership"
+	"github.com/millrace-io/millrace/server/backup/online"
+	"github.com/millrace-io/millrace/server/backup/standby"
+	"github.com/millrace-io/millrace/server/cluster/membership"
+	"github.com/millrace-io/millrace/server/cluster/meta"
+	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/observe/recorder"
 	"github.com/millrace-io/millrace/server/partitions"
-	"github.com/millrace-io/millrace/server/recorder"
 )
 
 // clusterNode implements membership.Node.
@@ -70,7 +70,7 @@ func (r standbyReplicas) Lead(ctx context.Context, anew bool) error {
 // observer is the interface of *membership.Observer. On a standalone node it is nil, so that the components get a nil interface rather
 // than one that holds a nil pointer.
 type observer interface {
-	backups.Cluster
+	online.Cluster
 	standby.Cluster
 	recorder.Cluster
 	partitions.Cluster

@@ -9,15 +9,15 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/backup"
-	"github.com/millrace-io/millrace/internal/backup/archive"
-	"github.com/millrace-io/millrace/internal/backup/store"
-	"github.com/millrace-io/millrace/internal/cluster/meta"
-	"github.com/millrace-io/millrace/internal/front/stats"
-	"github.com/millrace-io/millrace/internal/standby"
-	"github.com/millrace-io/millrace/server/archiver"
+	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/server/backup"
+	"github.com/millrace-io/millrace/server/backup/archive"
+	"github.com/millrace-io/millrace/server/backup/archiver"
+	"github.com/millrace-io/millrace/server/backup/standby"
+	"github.com/millrace-io/millrace/server/backup/store"
+	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/disk"
+	"github.com/millrace-io/millrace/server/partitions/disk"
 	"github.com/millrace-io/millrace/storage"
 )
 

@@ -12,12 +12,12 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/backup/schedule"
-	"github.com/millrace-io/millrace/internal/front/overview"
-	"github.com/millrace-io/millrace/internal/suite"
-	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
+	"github.com/millrace-io/millrace/server/backup/schedule"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 var loginOfOps = regexp.MustCompile(`name="id" value="(\d+)"><input type="hidden" name="user" value="ops"`)

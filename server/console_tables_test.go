@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // markup is a name that is not UTF-8, and that would add an element to a page that does not escape it.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/cluster"
-	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/storage"
 )
 

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/suite"
-	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )

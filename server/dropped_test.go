@@ -6,7 +6,7 @@ import (
 	"testing"
 	"weak"
 
-	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // A replica that has moved to another node must become garbage, or its memory and the disk blocks of its pack files are never freed.

@@ -4,11 +4,11 @@ import (
 	"errors"
 	"syscall"
 
-	"github.com/millrace-io/millrace/internal/cluster"
-	"github.com/millrace-io/millrace/internal/standby"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh"
-	"github.com/millrace-io/millrace/server/offline"
+	"github.com/millrace-io/millrace/server/backup/offline"
+	"github.com/millrace-io/millrace/server/backup/standby"
+	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/storage"
 )
 

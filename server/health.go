@@ -6,17 +6,17 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/cluster/meta"
-	"github.com/millrace-io/millrace/internal/front/overview"
-	"github.com/millrace-io/millrace/internal/standby"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp"
-	"github.com/millrace-io/millrace/server/archiver"
+	"github.com/millrace-io/millrace/server/backup/archiver"
+	"github.com/millrace-io/millrace/server/backup/standby"
+	"github.com/millrace-io/millrace/server/cluster/membership"
+	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/disk"
-	"github.com/millrace-io/millrace/server/membership"
+	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/partitions"
+	"github.com/millrace-io/millrace/server/partitions/disk"
 )
 
 // health determines whether clients can write on this node, and what will soon prevent that. It uses local knowledge only, and sends

@@ -15,11 +15,11 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
-	"github.com/millrace-io/millrace/internal/cluster/meta"
-	"github.com/millrace-io/millrace/internal/front/overview"
-	"github.com/millrace-io/millrace/internal/front/stats"
-	"github.com/millrace-io/millrace/internal/front/tracking"
+	"github.com/millrace-io/millrace/internal/clients/tracking"
+	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/front/overview"
-	"github.com/millrace-io/millrace/server/diagnostics"
+	"github.com/millrace-io/millrace/server/observe/diagnostics"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // ReportMove implements commands.Operator.

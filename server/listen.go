@@ -8,8 +8,8 @@ import (
 	"strconv"
 
 	"github.com/millrace-io/millrace/resp"
-	"github.com/millrace-io/millrace/server/certs"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/host/certs"
 )
 
 // A node binds all its addresses while it is opened, before it contacts other nodes. Otherwise a node could join a cluster, find its

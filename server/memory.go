@@ -3,7 +3,7 @@ package server
 import (
 	"sync/atomic"
 
-	"github.com/millrace-io/millrace/server/memory"
+	"github.com/millrace-io/millrace/server/host/memory"
 )
 
 // memoryUse accounts for the node's memory: that of the partitions, plus HTTP requests and reply backlogs.

@@ -6,18 +6,18 @@ import (
 	"log/slog"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/rpc"
-	"github.com/millrace-io/millrace/internal/standby"
 	"github.com/millrace-io/millrace/resp"
-	"github.com/millrace-io/millrace/server/archiver"
-	"github.com/millrace-io/millrace/server/backups"
-	"github.com/millrace-io/millrace/server/certs"
+	"github.com/millrace-io/millrace/server/backup/archiver"
+	"github.com/millrace-io/millrace/server/backup/online"
+	"github.com/millrace-io/millrace/server/backup/standby"
+	"github.com/millrace-io/millrace/server/cluster/membership"
+	"github.com/millrace-io/millrace/server/cluster/rpc"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/diagnostics"
-	"github.com/millrace-io/millrace/server/disk"
-	"github.com/millrace-io/millrace/server/membership"
+	"github.com/millrace-io/millrace/server/host/certs"
+	"github.com/millrace-io/millrace/server/observe/diagnostics"
+	"github.com/millrace-io/millrace/server/observe/recorder"
 	"github.com/millrace-io/millrace/server/partitions"
-	"github.com/millrace-io/millrace/server/recorder"
+	"github.com/millrace-io/millrace/server/partitions/disk"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -51,7 +51,7 @@ type Node struct {
 	health      *health
 	overviews   *overviews
 	recorder    *recorder.Recorder
-	backups     *backups.Backups
+	backups     *online.Backups
 
 	role      *standby.Role // the cluster's role: primary or standby
 	archiver  *archiver.Archiver

@@ -7,9 +7,9 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/millrace-io/millrace/server/certs"
+	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/offline"
+	"github.com/millrace-io/millrace/server/host/certs"
 )
 
 // Result types of Examine, ExamineBackup, Recover and SavedKeys, and option types of Restore and DumpLog.

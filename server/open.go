@@ -8,18 +8,18 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/backup/chain"
-	"github.com/millrace-io/millrace/internal/cluster"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/resp"
-	"github.com/millrace-io/millrace/server/backups"
-	"github.com/millrace-io/millrace/server/certs"
+	"github.com/millrace-io/millrace/server/backup/chain"
+	"github.com/millrace-io/millrace/server/backup/offline"
+	"github.com/millrace-io/millrace/server/backup/online"
+	"github.com/millrace-io/millrace/server/cluster"
+	"github.com/millrace-io/millrace/server/cluster/membership"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/diagnostics"
-	"github.com/millrace-io/millrace/server/disk"
-	"github.com/millrace-io/millrace/server/membership"
-	"github.com/millrace-io/millrace/server/offline"
+	"github.com/millrace-io/millrace/server/host/certs"
+	"github.com/millrace-io/millrace/server/observe/diagnostics"
 	"github.com/millrace-io/millrace/server/partitions"
+	"github.com/millrace-io/millrace/server/partitions/disk"
 )
 
 // open opens a node. If the data directory is empty and there is a cluster to join, open blocks until a node of that cluster responds,
@@ -166,7 +166,7 @@ func (n *Node) openFront() (err error) {
 }
 
 func (n *Node) openBackups() (err error) {
-	n.backups, err = backups.New(backups.Options{
+	n.backups, err = online.New(online.Options{
 		Live: n.live, Disk: n.disk, Partitions: n.partitions, Cluster: n.observer, RPC: n.rpc, Place: n.backupLocation, Role: n.role, Archiver: n.archiver,
 		Origin: n.start.origin.Node, RunID: n.start.runID, Program: Version,
 		Scarce: func() bool { return n.health.scarce.is() || n.health.space.is() }, Logger: n.logger,

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/front/overview"
-	"github.com/millrace-io/millrace/internal/front/stats"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/syncx"
-	"github.com/millrace-io/millrace/server/diagnostics"
-	"github.com/millrace-io/millrace/server/membership"
+	"github.com/millrace-io/millrace/server/cluster/membership"
+	"github.com/millrace-io/millrace/server/observe/diagnostics"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 const (

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/front/history"
-	"github.com/millrace-io/millrace/internal/front/stats"
-	"github.com/millrace-io/millrace/server/recorder"
+	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/server/observe/history"
+	"github.com/millrace-io/millrace/server/observe/recorder"
 )
 
 func (n *Node) openRecorder() error {

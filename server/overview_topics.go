@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/front/overview"
-	"github.com/millrace-io/millrace/internal/front/stats"
 	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 var errShardUnavailable = errors.New("CLUSTERDOWN a shard of the topic is unavailable")

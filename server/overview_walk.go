@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // walkRest is how long the result of a scan of all streams is cached, as a multiple of the scan's duration. A scan of 100,000 streams

@@ -13,11 +13,11 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/front/stats"
-	"github.com/millrace-io/millrace/internal/suite"
-	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/offline"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 

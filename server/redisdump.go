@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/disk"
+	"github.com/millrace-io/millrace/server/partitions/disk"
 )
 
 // redisDump is the default name of Redis' RDB file.

@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/server/supervisor"
+	"github.com/millrace-io/millrace/server/host/supervisor"
 )
 
 // errRestart stops a node that must restart. The program restarts itself, so it rereads its settings, and may be a newer version.

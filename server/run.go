@@ -6,9 +6,9 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/millrace-io/millrace/internal/cluster/meta"
 	"github.com/millrace-io/millrace/replication"
-	"github.com/millrace-io/millrace/server/supervisor"
+	"github.com/millrace-io/millrace/server/cluster/meta"
+	"github.com/millrace-io/millrace/server/host/supervisor"
 )
 
 // Run serves until ctx ends or the node fails. It returns when all its goroutines have exited. Call Close afterwards.

@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/cluster"
-	"github.com/millrace-io/millrace/internal/cluster/meta"
-	"github.com/millrace-io/millrace/internal/front/overview"
-	"github.com/millrace-io/millrace/internal/sentinel"
 	"github.com/millrace-io/millrace/resp"
+	"github.com/millrace-io/millrace/server/cluster"
+	"github.com/millrace-io/millrace/server/cluster/meta"
+	"github.com/millrace-io/millrace/server/cluster/sentinel"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // sentinelPort is the node's Sentinel. It implements sentinel.Node. Its unexported methods do nothing on a nil pointer.

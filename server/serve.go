@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/rpc"
-	"github.com/millrace-io/millrace/server/supervisor"
+	"github.com/millrace-io/millrace/server/cluster/rpc"
+	"github.com/millrace-io/millrace/server/host/supervisor"
 )
 
 // stopWithin is how long a graceful stop waits for the commands that the node has read.

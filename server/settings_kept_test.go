@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/cluster"
-	"github.com/millrace-io/millrace/internal/front/overview"
-	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // lags is a value for a setting of the cluster, as a node's file may have it.

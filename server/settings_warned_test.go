@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/certtest"
+	"github.com/millrace-io/millrace/internal/testing/certtest"
 	"github.com/millrace-io/millrace/server/config"
 )
 

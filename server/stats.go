@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands/control"
-	"github.com/millrace-io/millrace/internal/front/pubsub"
-	"github.com/millrace-io/millrace/internal/front/stats"
+	"github.com/millrace-io/millrace/internal/clients/pubsub"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // collectStats collects the node's statistics for INFO and other commands. It holds each lock only briefly, and reads per-key data

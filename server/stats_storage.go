@@ -2,8 +2,8 @@ package server
 
 import (
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/front/stats"
 	"github.com/millrace-io/millrace/internal/machine"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/storage/vfs"
 )

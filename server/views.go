@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/front/stats"
-	"github.com/millrace-io/millrace/internal/rpc"
 	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh"
+	"github.com/millrace-io/millrace/server/cluster/rpc"
 	"github.com/millrace-io/millrace/streams"
 )
 

@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/front/stats"
-	"github.com/millrace-io/millrace/internal/rpc/rpctest"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/cluster/rpc/rpctest"
 	"github.com/millrace-io/millrace/streams"
 )
 

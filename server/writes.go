@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // writesLog tracks since when writes have been unavailable, and logs when that begins and ends. It does not log brief outages, such as

@@ -13,7 +13,7 @@
 //	<dir>/log/                      one log for all Raft groups of the node; storage/log
 //	<dir>/snapshots/<group>/        the two newest snapshots of each group; storage/snapshot
 //	<dir>/packs/                    old stream entries; storage/packs
-//	<dir>/history/                  historical metrics, for plots; internal/front/history
+//	<dir>/history/                  historical metrics, for plots; server/observe/history
 //
 // These packages access files only through storage/vfs. The log and the snapshots store
 // opaque bytes.

@@ -22,7 +22,7 @@ func Current(t *testing.T, root string, files map[string][]byte) {
 			}
 		}
 		if had, err := os.ReadFile(path); err != nil || !bytes.Equal(had, text) {
-			t.Errorf("%s is stale; write it again: go generate ./api/... ./server/api (%v)", name, err)
+			t.Errorf("%s is stale; write it again: go generate ./api/... ./server/web/api (%v)", name, err)
 		}
 	}
 }

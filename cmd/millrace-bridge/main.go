@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/millrace-io/millrace/internal/bridge/routes"
 	"github.com/millrace-io/millrace/internal/nearest"
 	"github.com/millrace-io/millrace/internal/redact"
 	"github.com/millrace-io/millrace/internal/release"
+	"github.com/millrace-io/millrace/messaging/bridge/routes"
 )
 
 func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }

@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/millrace-io/millrace/internal/bridge"
-	"github.com/millrace-io/millrace/internal/bridge/routes"
+	"github.com/millrace-io/millrace/messaging/bridge"
+	"github.com/millrace-io/millrace/messaging/bridge/routes"
 	"github.com/millrace-io/millrace/server/config"
 )
 

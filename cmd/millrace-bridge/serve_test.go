@@ -14,9 +14,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/ports"
-	"github.com/millrace-io/millrace/internal/redistest"
-	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/redistest"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millrace"
 	"github.com/millrace-io/millrace/messaging/millracetest"

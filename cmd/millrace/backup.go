@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/millrace-io/millrace/internal/backup"
-	"github.com/millrace-io/millrace/internal/backup/store"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/backup"
+	"github.com/millrace-io/millrace/server/backup/store"
 	"github.com/millrace-io/millrace/server/config"
 )
 

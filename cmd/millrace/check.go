@@ -6,11 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/millrace-io/millrace/internal/backup/archive"
-	"github.com/millrace-io/millrace/internal/backup/store"
 	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/backup/archive"
+	"github.com/millrace-io/millrace/server/backup/offline"
+	"github.com/millrace-io/millrace/server/backup/store"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/offline"
 )
 
 func newCheck(check func(string) (*server.Findings, error)) *cobra.Command {

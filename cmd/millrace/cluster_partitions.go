@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 const seeStatus = ": follow its progress with millrace cluster status"

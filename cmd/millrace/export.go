@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/millrace-io/millrace/internal/backup/store"
-	"github.com/millrace-io/millrace/internal/export"
+	"github.com/millrace-io/millrace/server/backup/offline"
+	"github.com/millrace-io/millrace/server/backup/store"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/offline"
+	"github.com/millrace-io/millrace/server/migrate/export"
 )
 
 // exportCommand holds the flags of the export command.

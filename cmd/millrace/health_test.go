@@ -11,7 +11,7 @@ import (
 
 	"github.com/tidwall/redcon"
 
-	"github.com/millrace-io/millrace/internal/ports"
+	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/config"
 )

@@ -16,11 +16,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/millrace-io/millrace/internal/export"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/internal/redisimport"
+	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/offline"
+	"github.com/millrace-io/millrace/server/migrate/export"
+	"github.com/millrace-io/millrace/server/migrate/redisimport"
 )
 
 // importCommand holds the flags of the import command.

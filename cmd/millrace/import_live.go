@@ -12,9 +12,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/front/overview"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/internal/redisimport"
+	"github.com/millrace-io/millrace/server/migrate/redisimport"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // live replicates from a running Redis until clients can switch over.

@@ -8,8 +8,8 @@ import (
 	"maps"
 	"os"
 
-	"github.com/millrace-io/millrace/internal/export"
-	"github.com/millrace-io/millrace/internal/redisimport"
+	"github.com/millrace-io/millrace/server/migrate/export"
+	"github.com/millrace-io/millrace/server/migrate/redisimport"
 )
 
 func isDirectory(path string) bool {

@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/millrace-io/millrace/internal/redisimport"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/migrate/redisimport"
 )
 
 // sourceFlags holds the flags for connecting to the running Redis that --from names.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/offline"
 )
 
 func newLog(dump func(string, server.DumpOptions, io.Writer) error) *cobra.Command {

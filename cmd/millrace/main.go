@@ -10,7 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/memory"
+	"github.com/millrace-io/millrace/server/host/memory"
 )
 
 func main() {

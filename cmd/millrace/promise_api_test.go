@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"github.com/millrace-io/millrace/server/api"
+	"github.com/millrace-io/millrace/server/web/api"
 )
 
 // apiNames lists what API clients depend on: calls, fields with their numbers and types, and routes.

@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/cluster"
 	"github.com/millrace-io/millrace/replication/raftstore"
+	"github.com/millrace-io/millrace/server/cluster"
 )
 
 // exitNames lists the program's exit codes and their causes. Supervisors and scripts depend on them.

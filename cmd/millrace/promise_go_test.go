@@ -129,7 +129,7 @@ func methodLines(name string, t types.Type) (lines []string) {
 }
 
 // forwarded maps a package to the package that re-exports its types as aliases.
-var forwarded = map[string]string{"server/offline": "server"}
+var forwarded = map[string]string{"server/backup/offline": "server"}
 
 // typeText formats a type without parameter names, since no program depends on them.
 func typeText(t types.Type) string {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 var promise = flag.String("promise", "", "the version to be released, whose new names TestPromisedNamesStay adds to the list")

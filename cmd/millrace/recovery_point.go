@@ -15,11 +15,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/commands/control"
-	"github.com/millrace-io/millrace/internal/backup"
-	"github.com/millrace-io/millrace/internal/backup/archive"
-	"github.com/millrace-io/millrace/internal/backup/store"
+	"github.com/millrace-io/millrace/server/backup"
+	"github.com/millrace-io/millrace/server/backup/archive"
+	"github.com/millrace-io/millrace/server/backup/offline"
+	"github.com/millrace-io/millrace/server/backup/store"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/offline"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 

@@ -2,7 +2,7 @@ package commandstest
 
 import (
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/front/pubsub"
+	"github.com/millrace-io/millrace/internal/clients/pubsub"
 )
 
 // coreSubscriptions has the subscriptions of a coreSession. A Core has one connection,

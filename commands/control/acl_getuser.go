@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/front/acl"
+	"github.com/millrace-io/millrace/internal/clients/acl"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 

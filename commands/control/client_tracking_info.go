@@ -2,7 +2,7 @@ package control
 
 import (
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/front/tracking"
+	"github.com/millrace-io/millrace/internal/clients/tracking"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 

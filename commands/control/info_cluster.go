@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/front/stats"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // replication writes the Replication section of INFO, which is a superset of the reply of ROLE.

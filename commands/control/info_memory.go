@@ -3,7 +3,7 @@ package control
 import (
 	"fmt"
 
-	"github.com/millrace-io/millrace/internal/front/stats"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 func (it *infoText) memory(f *stats.Node) {

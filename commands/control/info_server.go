@@ -5,7 +5,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/front/stats"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 func (it *infoText) server(f *stats.Node) {

@@ -6,7 +6,7 @@ import (
 	"errors"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/front/pubsub"
+	"github.com/millrace-io/millrace/internal/clients/pubsub"
 )
 
 // errShardInExec rejects SSUBSCRIBE in a transaction, where Redis allows only SUBSCRIBE and PSUBSCRIBE to send several replies.

@@ -1,6 +1,6 @@
 package control
 
-import "github.com/millrace-io/millrace/internal/front/pubsub"
+import "github.com/millrace-io/millrace/internal/clients/pubsub"
 
 // UNSUBSCRIBE [channel [channel ...]]: ends subscriptions, or without arguments all
 // subscriptions to channels. The client gets a confirmation for each, also for a channel

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/faultnet"
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 var (

@@ -16,8 +16,8 @@ import (
 
 	"github.com/millrace-io/millrace/integration/chaos/faultnet"
 	"github.com/millrace-io/millrace/integration/node"
-	"github.com/millrace-io/millrace/internal/ports"
-	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // probeTimeout limits the wait for a node's view of the cluster, because the node may be frozen.

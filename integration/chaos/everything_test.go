@@ -13,8 +13,8 @@ import (
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
 	"github.com/millrace-io/millrace/integration/node"
-	"github.com/millrace-io/millrace/internal/backup/backuptest"
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/server/backup/backuptest"
 )
 
 // One cluster uses all features: packs, splits, merges, moves, node removal, an encrypted archive, a standby, queues, topics and scripts.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
-	"github.com/millrace-io/millrace/internal/suite"
-	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // kind is a kind of data directory. A release provides the kinds for which it has a transcript.

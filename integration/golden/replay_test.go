@@ -9,11 +9,11 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/commands/control"
-	"github.com/millrace-io/millrace/internal/backup/archive"
-	"github.com/millrace-io/millrace/internal/backup/store"
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server"
-	"github.com/millrace-io/millrace/server/offline"
+	"github.com/millrace-io/millrace/server/backup/archive"
+	"github.com/millrace-io/millrace/server/backup/offline"
+	"github.com/millrace-io/millrace/server/backup/store"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 

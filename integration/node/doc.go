@@ -4,5 +4,5 @@
 // A process retains the tail of its log, for failure messages. A test that starts a process must end it with Kill or Stop.
 //
 // Client tests use this package instead of linking the server, unless they need to simulate power loss or change its clock
-// (messaging/millracetest). It imports only internal/suite.
+// (messaging/millracetest). It imports only internal/testing/suite.
 package node

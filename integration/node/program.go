@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 const command = "github.com/millrace-io/millrace/cmd/millrace"

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // asRacer makes the test binary cause a data race and kill itself.

@@ -13,7 +13,7 @@ import (
 	"github.com/adjust/rmq/v5"
 	"github.com/hibiken/asynq"
 
-	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/messaging/millracetest"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
-	"github.com/millrace-io/millrace/server/offline"
+	"github.com/millrace-io/millrace/server/backup/offline"
 )
 
 // eachKind runs a test on a standalone node and on a cluster.

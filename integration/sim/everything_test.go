@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
-	"github.com/millrace-io/millrace/internal/suite"
-	"github.com/millrace-io/millrace/server/offline"
+	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/server/backup/offline"
 )
 
 // restartAtEachStep cuts the power of the node that logs a step of a partition operation, once per step.

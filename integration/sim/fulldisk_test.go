@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // A follower with a full disk lags so far that the leader has truncated the log that it needs, so it receives a snapshot. The snapshot

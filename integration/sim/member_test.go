@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/cluster"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server"
+	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )

@@ -8,7 +8,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/chaos/history"
 	"github.com/millrace-io/millrace/integration/chaos/workload"
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // Under any fault, a work queue loses no job and never redelivers a finished job. A poison job becomes exactly one dead letter. A

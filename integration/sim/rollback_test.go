@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/cluster"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 

@@ -14,8 +14,8 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/integration/chaos/workload"
-	"github.com/millrace-io/millrace/internal/export"
-	"github.com/millrace-io/millrace/server/offline"
+	"github.com/millrace-io/millrace/server/backup/offline"
+	"github.com/millrace-io/millrace/server/migrate/export"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/integration/chaos/workload"
-	"github.com/millrace-io/millrace/internal/suite"
 	"github.com/millrace-io/millrace/internal/syncx"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // askIn runs a command in a database.

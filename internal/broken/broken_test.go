@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/broken"
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 const module = "github.com/millrace-io/millrace/"

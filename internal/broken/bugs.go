@@ -25,10 +25,10 @@ const (
 	ShardMovesEarly    = "shard-moves-early"
 	BatchImportedTwice = "parcel-taken-twice"
 
-	// server/archiver
+	// server/backup/archiver
 	EmptyPlaceGivesLease = "empty-place-gives-lease"
 
-	// internal/standby
+	// server/backup/standby
 	TakeoverDoesNotWait = "takeover-does-not-wait"
 
 	// server/routing

@@ -3,5 +3,5 @@
 // It recognizes secrets by their format, so it also finds secrets that were passed in the wrong place or rejected. A bare password has
 // no recognizable format, so the code that accepts one must not print it.
 //
-// Imported by the programs, commands, server/config, server/diagnostics and server/recorder. It imports nothing of the module.
+// Imported by the programs, commands, server/config, server/observe/diagnostics and server/observe/recorder. It imports nothing of the module.
 package redact

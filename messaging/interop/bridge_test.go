@@ -10,10 +10,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kfake"
 
-	"github.com/millrace-io/millrace/internal/bridge"
-	"github.com/millrace-io/millrace/internal/bridge/routes"
-	"github.com/millrace-io/millrace/internal/bridge/systems"
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/bridge"
+	"github.com/millrace-io/millrace/messaging/bridge/routes"
+	"github.com/millrace-io/millrace/messaging/bridge/systems"
 )
 
 // startBridge runs the routes of a file until the test ends. It returns when the bridge is ready.

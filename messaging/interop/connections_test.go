@@ -13,8 +13,8 @@ import (
 	client "github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/millrace-io/millrace/internal/bridge/systems"
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/bridge/systems"
 	"github.com/millrace-io/millrace/messaging/millrace"
 	"github.com/millrace-io/millrace/messaging/millracetest"
 )

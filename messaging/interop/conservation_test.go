@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/bridge"
-	"github.com/millrace-io/millrace/internal/bridge/systems"
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/bridge"
+	"github.com/millrace-io/millrace/messaging/bridge/systems"
 )
 
 // For each pair of systems, every message of the source reaches the target byte for byte. All sources share one topic of the target.

@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/millrace-io/millrace/internal/bridge/systems"
 	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/bridge/systems"
 	"github.com/millrace-io/millrace/messaging/millrace"
 )
 

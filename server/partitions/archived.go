@@ -3,8 +3,8 @@ package partitions
 import (
 	"errors"
 
-	"github.com/millrace-io/millrace/internal/backup/chain"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/backup/chain"
 	"github.com/millrace-io/millrace/storage/log"
 )
 

@@ -5,9 +5,9 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
-	"github.com/millrace-io/millrace/internal/topics"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/routing"
+	"github.com/millrace-io/millrace/server/routing/topics"
 )
 
 // maxBacklog limits the bytes of requests that wait to be proposed. Above it, sessions are paused until the backlog has halved.

@@ -8,14 +8,14 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/millrace-io/millrace/internal/backup"
-	"github.com/millrace-io/millrace/internal/backup/archive"
-	"github.com/millrace-io/millrace/internal/backup/chain"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/syncx"
-	"github.com/millrace-io/millrace/internal/tiered"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/backup"
+	"github.com/millrace-io/millrace/server/backup/archive"
+	"github.com/millrace-io/millrace/server/backup/chain"
+	"github.com/millrace-io/millrace/server/partitions/tiered"
 )
 
 // On a standby, each node has all partitions, and gets their logs from the archive. The Follower methods in this file and in switch.go

@@ -3,7 +3,7 @@ package partitions
 import (
 	"fmt"
 
-	"github.com/millrace-io/millrace/server/disk"
+	"github.com/millrace-io/millrace/server/partitions/disk"
 )
 
 // FreeSpace frees space in a log that was opened on a full disk, by taking the snapshots that are due. If they do not free enough,

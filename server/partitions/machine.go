@@ -6,12 +6,12 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
-	"github.com/millrace-io/millrace/internal/tiered"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp"
-	"github.com/millrace-io/millrace/server/diagnostics"
-	"github.com/millrace-io/millrace/server/fsm"
-	"github.com/millrace-io/millrace/server/memory"
+	"github.com/millrace-io/millrace/server/host/memory"
+	"github.com/millrace-io/millrace/server/observe/diagnostics"
+	"github.com/millrace-io/millrace/server/partitions/fsm"
+	"github.com/millrace-io/millrace/server/partitions/tiered"
 	"github.com/millrace-io/millrace/server/routing"
 )
 

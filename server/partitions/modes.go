@@ -5,10 +5,10 @@ import (
 	"sync/atomic"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/dbmode"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/server/routing/dbmode"
 )
 
 // Modes gives access to the modes of the databases. It implements commands.Modes and dbmode.Node.

@@ -7,8 +7,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/millrace-io/millrace/internal/tiered"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/partitions/tiered"
 )
 
 // ErrBack is returned by Drop if the replica has received new log entries, and so may have rejoined its Raft group.

@@ -8,11 +8,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/front/stats"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/disk"
+	"github.com/millrace-io/millrace/server/partitions/disk"
 	"github.com/millrace-io/millrace/storage/log"
 )
 

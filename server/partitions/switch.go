@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/replication"
-	"github.com/millrace-io/millrace/server/disk"
+	"github.com/millrace-io/millrace/server/partitions/disk"
 )
 
 // idleWithin is how long a cluster node's replicas may take to drain their backlog before they are replaced.

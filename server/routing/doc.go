@@ -30,6 +30,6 @@
 //     part has delivered is in the reply.
 //  3. A request without keys runs exactly once for each slot, or its client gets an error (everywhere.go).
 //
-// Imported by server/partitions, server/offline, internal/forward, internal/topics and internal/reshard. Its only goroutine is that of
+// Imported by server/partitions, server/backup/offline, server/routing/forward, server/routing/topics and server/partitions/reshard. Its only goroutine is that of
 // ClusterRouter.Run: the partitions fill the parts of a request on their own goroutines.
 package routing

@@ -7,7 +7,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/millrace-io/millrace/server/loopback"
+	"github.com/millrace-io/millrace/server/web/loopback"
 )
 
 // requireInfo calls next only for clients that may run INFO.

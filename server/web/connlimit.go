@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"sync"
 
-	"github.com/millrace-io/millrace/server/loopback"
+	"github.com/millrace-io/millrace/server/web/loopback"
 )
 
 // spareConns is the number of connections allowed beyond http-maxclients, so that health checks can always connect.

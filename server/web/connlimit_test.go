@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // unfinished lists ways to hold a connection open without logging in.

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/millrace-io/millrace/server/loopback"
+	"github.com/millrace-io/millrace/server/web/loopback"
 )
 
 // demux accepts connections and routes gRPC connections to one listener and all others to a second. With TLS, a gRPC client offers

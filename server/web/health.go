@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/front/overview"
-	"github.com/millrace-io/millrace/server/loopback"
+	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/web/loopback"
 )
 
 // serveHealthz serves /healthz. Supervisors restart a node that fails this check, and a restart helps only if the node hangs.

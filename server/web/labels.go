@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 func number(i int) string { return strconv.Itoa(i) }

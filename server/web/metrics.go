@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/front/stats"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 const all = stats.OfServer | stats.OfProcess | stats.OfCPU | stats.OfClients | stats.OfPubSub | stats.OfTracking | stats.OfTraffic |

@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/front/stats"
-	"github.com/millrace-io/millrace/server/api"
-	"github.com/millrace-io/millrace/server/console"
-	"github.com/millrace-io/millrace/server/loopback"
+	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/server/web/api"
+	"github.com/millrace-io/millrace/server/web/console"
+	"github.com/millrace-io/millrace/server/web/loopback"
 )
 
 // Node is the interface that the package needs from the node. Its methods may be called from any goroutine, including during startup

@@ -47,6 +47,6 @@
 // Nodes send a pack to each other as a Copy: its head, the codec and data of its IDs and of its
 // entries, and the CRC32C of all of these (4). The lengths in this head exclude checksums.
 //
-// Imported by internal/tiered and server/offline. Imports storage/steps and storage/vfs. It starts
+// Imported by server/partitions/tiered and server/backup/offline. Imports storage/steps and storage/vfs. It starts
 // no goroutines.
 package packs

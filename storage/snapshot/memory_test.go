@@ -7,7 +7,7 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/storage/snapshot"
 	"github.com/millrace-io/millrace/storage/vfs"
 )

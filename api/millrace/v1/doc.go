@@ -3,7 +3,7 @@
 //
 // All but this file is generated, and a test fails as long as it is stale.
 //
-// Imported by clients and by server/api. Imports nothing of Millrace.
+// Imported by clients and by server/web/api. Imports nothing of Millrace.
 package millracev1
 
 //go:generate go test . -run TestGeneratedCodeIsNotStale -update

@@ -8,7 +8,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"github.com/millrace-io/millrace/cmd/millrace/top"
-	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 var noon = time.Date(2026, 12, 20, 12, 0, 0, 0, time.Local)

@@ -8,7 +8,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // refreshEvery is the interval between reports.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
-	"github.com/millrace-io/millrace/internal/front/overview"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // rightToLeft covers the Unicode blocks that are reserved for right-to-left scripts.

@@ -9,7 +9,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	. "github.com/millrace-io/millrace/integration/chaos/history"
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 var seed = flag.Uint64("seed", 1, "seed of the random tests, 0 for a new one")

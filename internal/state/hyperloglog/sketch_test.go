@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/state/hyperloglog"
-	"github.com/millrace-io/millrace/internal/suite"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 func add(t *testing.T, s []byte, element []byte) []byte {

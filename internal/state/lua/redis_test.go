@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/ports"
 	"github.com/millrace-io/millrace/internal/state/lua"
-	"github.com/millrace-io/millrace/internal/waittest"
+	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // helpers are what the lines of testdata/libraries.txt use: S joins values, P calls a function and joins what it returns or its

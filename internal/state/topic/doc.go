@@ -1,5 +1,5 @@
 // Package topic defines the replicated state of topics. A topic is one logical stream whose entries are stored in shards: ordinary
-// streams, each in its own hash slot. Package internal/topics runs commands on them.
+// streams, each in its own hash slot. Package server/routing/topics runs commands on them.
 //
 // The key with the topic's name holds the Definition, and a stream without entries that has the topic's groups and settings. Each change
 // to that stream increments the version of the definition. A shard catches up by applying the Config of any later version.

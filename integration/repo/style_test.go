@@ -1,0 +1,81 @@
+package repo_test
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// legacyWire is the only file that may use gob, or recognize another node's error by its text.
+const legacyWire = "server/cluster/rpc/legacy.go"
+
+// eachNode calls f for each syntax node of each Go file that is not generated.
+func eachNode(t *testing.T, f func(s source, at token.Position, n ast.Node)) {
+	t.Helper()
+	for _, s := range sources(t) {
+		files := token.NewFileSet()
+		file, err := parser.ParseFile(files, s.file, nil, parser.ParseComments|parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if ast.IsGenerated(file) {
+			continue
+		}
+		for n := range ast.Preorder(file) {
+			f(s, files.Position(n.Pos()), n)
+		}
+	}
+}
+
+func TestHeadersHideNoStateChange(t *testing.T) {
+	t.Chdir(root)
+	eachNode(t, func(_ source, at token.Position, n ast.Node) {
+		hidden := false
+		switch n := n.(type) {
+		case *ast.IfStmt:
+			hidden = !declares(n.Init) && !assignsAndTestsError(n)
+		case *ast.SwitchStmt:
+			hidden = !declares(n.Init)
+		}
+		if hidden {
+			t.Errorf("%s: move the statement in the header to a line of its own", at)
+		}
+	})
+}
+
+// declares reports whether the first statement of a header is missing, or only declares variables.
+func declares(init ast.Stmt) bool {
+	assignment, ok := init.(*ast.AssignStmt)
+	return init == nil || ok && assignment.Tok == token.DEFINE
+}
+
+// assignsAndTestsError reports whether a header has the form "x, err = f(); err != nil".
+func assignsAndTestsError(n *ast.IfStmt) bool {
+	assignment, ok := n.Init.(*ast.AssignStmt)
+	return ok && types.ExprString(assignment.Lhs[len(assignment.Lhs)-1]) == "err" && types.ExprString(n.Cond) == "err != nil"
+}
+
+func TestLegacyWireFormsStayInOneFile(t *testing.T) {
+	t.Chdir(root)
+	callers := map[string]bool{}
+	for _, s := range sources(t) {
+
+		callers[s.dir] = callers[s.dir] || !s.test && slices.Contains(s.imports, module+"server/cluster/rpc")
+		if !s.test && s.file != legacyWire && slices.Contains(s.imports, "encoding/gob") && s.dir != "server/migrate/redisimport" { // for a temporary file
+			t.Errorf("%s imports encoding/gob: declare an rpc.Method instead", s.file)
+		}
+	}
+	eachNode(t, func(s source, at token.Position, n ast.Node) {
+		call, ok := n.(*ast.CallExpr)
+		if !ok || s.test || !callers[s.dir] || types.ExprString(call.Fun) != "strings.Contains" {
+			return
+		}
+		if text := types.ExprString(call.Args[0]); strings.HasSuffix(text, ".Error()") || strings.HasSuffix(text, ".Text") || strings.HasSuffix(text, ".Reason") {
+			t.Errorf("%s: matches the text of an error: use errors.Is, with a code in %s if the error is another node's", at, legacyWire)
+		}
+	})
+}

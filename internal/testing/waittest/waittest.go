@@ -1,0 +1,44 @@
+package waittest
+
+import (
+	"flag"
+	"runtime"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/testing/suite"
+)
+
+// Patience is how long a test waits for a condition that must become true. Only a broken program takes that long, even on a busy
+// machine. It is shorter than the timeout of go test, which would not report the condition.
+const Patience = 5 * time.Minute
+
+// Until polls until ok returns true. It sleeps between polls, to leave the CPU to the program under test.
+func Until(t testing.TB, what string, ok func() bool) {
+	t.Helper()
+	deadline := time.After(Patience)
+	for pause := time.Millisecond; !ok(); pause = min(2*pause, 20*time.Millisecond) {
+		select {
+		case <-deadline:
+			t.Fatalf("waited in vain until %s", what)
+		case <-time.After(pause):
+		}
+	}
+}
+
+// RaiseParallelism lets more tests run in parallel than there are CPUs, because they mostly wait. An explicit -parallel flag takes
+// precedence. Call it from TestMain.
+func RaiseParallelism() {
+	flag.Parse()
+	asked := false
+	flag.Visit(func(f *flag.Flag) { asked = asked || f.Name == "test.parallel" })
+	if asked {
+		return
+	}
+	perCPU := 4
+	if suite.Race { // with -race tests are CPU-bound, and starved clients hit their timeouts
+		perCPU = 2
+	}
+	_ = flag.Set("test.parallel", strconv.Itoa(perCPU*runtime.GOMAXPROCS(0))) // a number is always valid
+}

@@ -1,4 +1,0 @@
-// Package waittest helps tests that wait in real time, for processes, disks and elections.
-//
-// Imported by tests only. It imports only internal/suite.
-package waittest

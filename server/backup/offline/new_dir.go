@@ -1,0 +1,131 @@
+package offline
+
+import (
+	"errors"
+	"fmt"
+	iofs "io/fs"
+	"path/filepath"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/raftstore"
+	"github.com/millrace-io/millrace/server/partitions/fsm"
+	"github.com/millrace-io/millrace/server/partitions/tiered"
+	"github.com/millrace-io/millrace/storage"
+	"github.com/millrace-io/millrace/storage/snapshot"
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+// newDir is the data directory for the first node of a new cluster, while it is being seeded with existing partition states.
+type newDir struct {
+	*storage.DataDir
+	node  uint64
+	packs *tiered.Import
+}
+
+// createDir creates the data directory dir, and calls fill to seed its partitions. dir must be absent or empty. After an error, or a
+// crash before completion, dir does not exist.
+func createDir(fs vfs.FS, dir string, partitions int, fill func(*newDir) error) error {
+	dir = filepath.Clean(dir)
+	if err := removeEmptyDir(fs, dir); err != nil {
+		return fmt.Errorf("%w: specify a new directory", err)
+	}
+	part := dir + ".part"
+	if err := removeAll(fs, part); err != nil { // left over from a killed attempt
+		return err
+	}
+	err := fillDir(fs, part, partitions, fill)
+	if err == nil {
+		err = fs.Rename(part, dir)
+	}
+	if err != nil {
+		return errors.Join(err, removeAll(fs, part))
+	}
+	return fs.SyncDir(filepath.Dir(dir))
+}
+
+// CheckNew returns the error that Restore would return for a non-empty directory.
+func CheckNew(dir string) error {
+	if list, _ := vfs.OS().ReadDir(dir); len(list) > 0 {
+		return fmt.Errorf("%s is not empty: specify a new directory", filepath.Clean(dir))
+	}
+	return nil
+}
+
+// removeEmptyDir removes dir if it is empty. That fails for a mount point, so it is done before the work rather than after.
+func removeEmptyDir(fs vfs.FS, dir string) error {
+	switch list, err := fs.ReadDir(dir); {
+	case errors.Is(err, iofs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	case len(list) > 0:
+		return fmt.Errorf("%s is not empty", dir)
+	}
+	return fs.Remove(dir)
+}
+
+func fillDir(fs vfs.FS, dir string, partitions int, fill func(*newDir) error) (err error) {
+	dataDir, err := storage.Open(fs, dir, storage.Options{Identity: storage.NewIdentity, Now: time.Now(), Partitions: partitions})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, dataDir.Close()) }()
+	node, err := dataDir.Node().Number()
+	if err != nil {
+		return err
+	}
+	// The log is empty until the first start. Without the log directory, check would report the log as lost.
+	if err := errors.Join(fs.MkdirAll(filepath.Join(dir, storage.LogDirName), 0o700), fs.SyncDir(dir)); err != nil {
+		return err
+	}
+	into, err := tiered.Open(fs, dir, silent)
+	if err != nil {
+		return err
+	}
+	f := &newDir{dataDir, node, tiered.NewImport(into)}
+	defer func() { err = errors.Join(err, f.packs.Close()) }()
+	return fill(f)
+}
+
+// seed creates a partition's initial snapshot from the sections that write produces. index is the snapshot's last log index. seed
+// reads the snapshot back and returns its state, so that a new directory never holds an unreadable snapshot.
+func (d *newDir) seed(partition int, index uint64, write func(replication.SectionWriter) error) (*keyspace.State, error) {
+	store, err := snapshot.OpenUnthrottled(d.FS(), d.Dir(), uint32(raftstore.GroupOf(replication.PartitionID(partition))))
+	if err != nil {
+		return nil, err
+	}
+	if err := replication.Seed(raftstore.NewSnapshots(store, nil), d.node, index, write); err != nil {
+		return nil, err
+	}
+	written, err := store.Open(store.Newest())
+	if err != nil {
+		return nil, err
+	}
+	defer written.Close()
+	return fsm.StateIn(written)
+}
+
+// removeAll removes a file or a directory tree, if it exists.
+func removeAll(fs vfs.FS, path string) error {
+	st, err := fs.Stat(path)
+	if errors.Is(err, iofs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if st.IsDir() {
+		names, err := fs.ReadDir(path)
+		if err != nil {
+			return err
+		}
+		for _, name := range names {
+			if err := removeAll(fs, filepath.Join(path, name)); err != nil {
+				return err
+			}
+		}
+	}
+	return fs.Remove(path)
+}

@@ -1,0 +1,40 @@
+package online
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// slowSections takes a millisecond for each section.
+type slowSections struct{}
+
+func (slowSections) Section(uint8, []byte) error {
+	time.Sleep(time.Millisecond)
+	return nil
+}
+
+func TestBackupPauses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hurry := false
+		took := func(p *pace) time.Duration {
+			began := time.Now()
+			w := p.of(slowSections{})
+			for range 8 {
+				_ = w.Section(1, make([]byte, paceStep/2))
+			}
+			return time.Since(began)
+		}
+		p := &pace{hurry: func() bool { return hurry }}
+		if d := took(p); d != 8*4*time.Millisecond {
+			t.Errorf("8 ms of work take %v", d)
+		}
+		hurry = true
+		if d := took(p); d != 8*time.Millisecond {
+			t.Errorf("without memory for pauses 8 ms of work take %v", d)
+		}
+		if d := took(nil); d != 8*time.Millisecond {
+			t.Errorf("without a pace 8 ms of work take %v", d)
+		}
+	})
+}

@@ -1,0 +1,18 @@
+package cluster
+
+import "github.com/millrace-io/millrace/server/cluster/rpc"
+
+// The RPCs for cluster membership.
+var (
+	// hello returns the cluster that the called node belongs to.
+	hello = rpc.Method[rpc.None, peersJSON]{Name: "cluster.Hello", Public: true}
+	// requestJoin adds the caller to the cluster, and returns the cluster.
+	requestJoin = rpc.Method[nodeJSON, peersJSON]{Name: "cluster.Join", Public: true}
+	// recruit makes a node that waits for a cluster join the caller's.
+	recruit = rpc.Method[peersJSON, rpc.None]{Name: "cluster.Recruit", Public: true}
+	// getProgress returns the progress of all replicas on the called node.
+	getProgress = rpc.Method[rpc.None, []Progress]{Name: "cluster.Progress"}
+	// lastBoot returns the last start of the calling node that the called node has recorded. The called node then records the start in
+	// the request, unless it is zero.
+	lastBoot = rpc.Method[start, start]{Name: "cluster.LastBoot", Timeout: askWithin}
+)

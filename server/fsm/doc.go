@@ -1,5 +1,0 @@
-// Package fsm adapts commands.Machine to replication.StateMachine. Package replication manages the log, but does not know what its
-// requests do.
-//
-// Imported by server/disk, server/offline and server/partitions. It has no clients and starts no goroutine.
-package fsm

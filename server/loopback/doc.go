@@ -1,7 +1,0 @@
-// Package loopback gives clients of protocols other than RESP access to a node. Each client gets an in-process connection and acts as
-// a Redis client with its own address and login.
-//
-// Invariant: a client can do exactly what its user can do with redis-cli, and no more.
-//
-// Imported by server/web, server/console and server/api.
-package loopback

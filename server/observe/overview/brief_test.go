@@ -1,0 +1,28 @@
+package overview_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+// This node's reason for refusing writes is displayed before the lines, which include the reasons of other nodes.
+func TestLinesFollowTheAnswer(t *testing.T) {
+	r := overview.Report{Nodes: []overview.Node{{Self: true}, {Addr: "b"}}, Findings: []overview.Finding{
+		{Kind: overview.Refuses, About: "Clients", Text: "cannot write on b."},
+		{Kind: overview.Down, About: "Node c", Text: "is down."},
+	}}
+	for _, row := range []struct {
+		state overview.WriteState
+		want  []string
+	}{
+		{overview.WritesReady, []string{"Clients cannot write on b.", "Node c is down."}},
+		{overview.WritesNoDisk, []string{"Node c is down."}},
+	} {
+		r.Nodes[0].Writes.State = row.state
+		if got := r.Lines(); !slices.Equal(got, row.want) {
+			t.Errorf("%s: %q, want %q", row.state, got, row.want)
+		}
+	}
+}

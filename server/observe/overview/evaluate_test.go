@@ -1,0 +1,323 @@
+package overview_test
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+var noon = time.Date(2026, 12, 20, 12, 0, 0, 0, time.Local)
+
+// streamWith is a stream "payments" with these groups.
+func streamWith(groups ...overview.Group) overview.Stream {
+	return overview.Stream{Name: "payments", Length: 100, Groups: groups, InAll: len(groups)}
+}
+
+// backups returns the backups of a node whose last known backup has the given age.
+func backups(age time.Duration) overview.Backups {
+	return overview.Backups{Every: (6 * time.Hour).Seconds(), Last: noon.Add(-age)}
+}
+
+// archive sets the archive lag, in seconds, that the first nodes report. It returns the first node's archive state.
+func archive(r *overview.Report, role string, behind ...float64) *overview.Archive {
+	for i, seconds := range behind {
+		r.Nodes[i].Archive = overview.Archive{Role: role, File: 7, Behind: seconds}
+	}
+	return &r.Nodes[0].Archive
+}
+
+func loss(r *overview.Report, ago time.Duration) {
+	a := archive(r, "leads", 1)
+	a.Loss, a.Lost = noon.Add(-ago), "a pack is missing"
+}
+
+var ready = overview.Writes{State: overview.WritesReady}
+
+// shop returns the report of a healthy three-node cluster.
+func shop() *overview.Report {
+	r := &overview.Report{At: noon, InAll: 2, Streams: []overview.Stream{
+		streamWith(overview.Group{Name: "ledger", InAll: 2, Consumers: []overview.Consumer{{Name: "ann"}, {Name: "bob"}}}), {Name: "clicks"},
+	}}
+	all := overview.Leader{Node: "a", Voters: []string{"a", "b", "c"}, Behind: map[string]uint64{"a": 0, "b": 0, "c": 0}}
+	for _, id := range all.Voters {
+		r.Nodes = append(r.Nodes, overview.Node{ID: id, Addr: id + ":1", Self: id == "a", State: "up", Since: noon.Add(-time.Hour), Version: "2", Known: true, Writes: ready})
+	}
+	second := all
+	second.Partition = 1
+	r.Leaders, r.Meta = []overview.Leader{all, second}, all
+	return r
+}
+
+// late makes the shop's group late, with undelivered entries.
+func late(r *overview.Report) *overview.Group {
+	g := &r.Streams[0].Groups[0]
+	g.Late, g.Behind, g.Lag = true, 480, 18240
+	return g
+}
+
+// idleConsumer makes a consumer of the shop's group idle for the given minutes while it has pending entries.
+func idleConsumer(r *overview.Report, at, minutes, holds int) {
+	c := &r.Streams[0].Groups[0].Consumers[at]
+	c.Idle, c.Away, c.Pending, c.Silent = float64(60*minutes), true, holds, holds > 0
+}
+
+// down marks a node of the shop as down.
+func down(r *overview.Report, at int) {
+	n := &r.Nodes[at]
+	*n = overview.Node{ID: n.ID, Addr: n.Addr, State: "down", Since: noon.Add(-5 * time.Minute), Version: "2"}
+	for i := range r.Leaders {
+		r.Leaders[i].Behind = map[string]uint64{"a": 0, "b": 0, "c": 0}
+		delete(r.Leaders[i].Behind, n.ID)
+	}
+}
+
+// fills marks a node's disk as soon to be full.
+func fills(r *overview.Report, at int) {
+	n := &r.Nodes[at]
+	n.DiskFree, n.DiskSize, n.DiskFull = 52e9, 500e9, noon.Add(9*time.Hour)
+}
+
+// refuse makes nodes of the shop refuse writes.
+func refuse(r *overview.Report, f overview.Facts, nodes ...int) {
+	for _, at := range nodes {
+		r.Nodes[at].Writes, r.Nodes[at].Refuses = overview.WritesOf(&f), f.DiskFull
+	}
+}
+
+// since sets how many minutes the first nodes have been refusing writes.
+func since(r *overview.Report, minutes ...int) {
+	for at, m := range minutes {
+		r.Nodes[at].RefusedSince = noon.Add(-time.Duration(m) * time.Minute)
+	}
+}
+
+// Each finding appears in the state that it describes, and not in a slightly different state.
+func TestFindings(t *testing.T) {
+	type shop = *overview.Report
+	none := func(shop) {}
+	tested := make(map[overview.Kind]bool)
+	for _, row := range []struct {
+		kind   overview.Kind
+		says   string
+		state  func(shop)
+		beside func(shop)
+	}{
+		{overview.Leaderless, "No client can write: no partition has a leader. A quorum (a majority of the nodes) must be up.", func(r shop) { r.Leaders[0].Node, r.Leaders[1].Node = "", "" }, func(r shop) { r.Leaders[0].Node = "" }},
+		{overview.Leaderless, "Partition 1 has no leader: commands on its keys are blocked. A quorum (a majority of the nodes) must be up.", func(r shop) { r.Leaders[1].Node = "" }, none},
+		{overview.Refuses, "No client can write: the disk is full. Free up disk space; no restart is needed.", func(r shop) { refuse(r, overview.Facts{DiskFull: true}, 0, 1, 2) }, func(r shop) { refuse(r, overview.Facts{DiskFull: true}, 0, 1) }},
+		{overview.Refuses, "No client can write: the disk is full on a:1 and b:1.", func(r shop) {
+			refuse(r, overview.Facts{DiskFull: true}, 0, 1)
+			refuse(r, overview.Facts{FewDisks: true}, 2)
+		}, func(r shop) { refuse(r, overview.Facts{DiskFull: true}, 0, 1) }},
+		{overview.Refuses, "Clients cannot write on b:1: the disk is full.", func(r shop) { refuse(r, overview.Facts{DiskFull: true}, 1) }, func(r shop) { r.Nodes[1].DiskLow = true }},
+		{overview.Refuses, "Clients cannot write on b:1: the disk is full.", func(r shop) { r.Nodes[1].Writes, r.Nodes[1].Refuses = overview.Writes{}, true }, func(r shop) { r.Nodes[1].Writes = overview.Writes{} }}, // as version 0.2.0 reports it
+		{overview.Refuses, "No client can write: writes have been waiting to commit for 7 seconds.", func(r shop) {
+			refuse(r, overview.Facts{Oldest: 7 * time.Second}, 0)
+			refuse(r, overview.Facts{Oldest: 6 * time.Second}, 1, 2)
+		}, func(r shop) { refuse(r, overview.Facts{Oldest: 4 * time.Second}, 0, 1, 2) }},
+		{overview.Refuses, "No client can write: maxmemory is reached.", func(r shop) { refuse(r, overview.Facts{NoMemory: true}, 0, 1, 2) }, func(r shop) { r.Nodes[0].MemoryLow = true }},
+		{overview.Refuses, "No client can write since 11:57: the disk is full on a:1 and b:1.", func(r shop) {
+			refuse(r, overview.Facts{DiskFull: true}, 0, 1)
+			refuse(r, overview.Facts{FewDisks: true}, 2)
+			since(r, 9, 5, 3)
+		}, func(r shop) { refuse(r, overview.Facts{DiskFull: true}, 0, 1, 2); since(r, 9, 5, 3) }},
+		{overview.Refuses, "Clients cannot write on a:1 and b:1 since 11:55: the disk is full.", func(r shop) { refuse(r, overview.Facts{DiskFull: true}, 0, 1); since(r, 9, 5) }, func(r shop) { refuse(r, overview.Facts{DiskFull: true}, 0, 1); since(r, 9) }}, // b:1 does not report the time
+		{overview.Leaderless, "No client can write since 11:57: no partition has a leader.", func(r shop) {
+			r.Leaders[0].Node, r.Leaders[1].Node = "", ""
+			refuse(r, overview.Facts{NoLeader: []int{0, 1}}, 0)
+			since(r, 3)
+		}, none},
+		{overview.CertEnded, "Node b:1 has an expired TLS certificate.", func(r shop) { r.Nodes[1].CertEnds = noon }, func(r shop) { r.Nodes[1].CertEnds = noon.Add(time.Hour) }},
+		{overview.Down, "Node b:1 has been down since 11:55. Start it, or remove it if it is permanently lost.", func(r shop) { down(r, 1) }, func(r shop) { r.Nodes[1].State = "joining" }},
+		{overview.Down, "Node b:1 is down. Start it", func(r shop) { down(r, 1); r.Nodes[1].Since = time.Time{} }, func(r shop) { down(r, 1) }},
+		{overview.Down, "Node b:1 has been down since 11:55. Start it.\n", func(r shop) { down(r, 1); down(r, 2) }, func(r shop) { down(r, 1) }},
+		{overview.Differs, "Node b:1 has 2 replicas that diverged from the other replicas.", func(r shop) { r.Nodes[1].Differing = 2 }, none},
+		{overview.DiskLow, "Node b:1 has 40 GB of free disk space, not enough for the next snapshot.", func(r shop) { r.Nodes[1].DiskLow, r.Nodes[1].DiskFree = true, 40e9 }, func(r shop) { r.Nodes[1].DiskFree = 40e9 }},
+		{overview.DiskLow, "Node b:1 has 0 bytes of free disk space", func(r shop) { r.Nodes[1].DiskLow = true }, func(r shop) { r.Nodes[1].DiskLow = true; refuse(r, overview.Facts{DiskFull: true}, 1) }},
+		{overview.DiskLow, "writes will be rejected in 9 hours.", func(r shop) { r.Nodes[1].DiskLow = true; fills(r, 1) }, func(r shop) { fills(r, 1) }},
+		{overview.DiskFills, "Node b:1 will run out of disk space in 9 hours at the current rate. Free space: 52 GB.", func(r shop) { fills(r, 1) }, func(r shop) { fills(r, 1); refuse(r, overview.Facts{DiskFull: true}, 1) }},
+		{overview.ColdDamaged, "Node b:1 has corrupt pack files", func(r shop) { r.Nodes[1].ColdEntries.Damaged = 1 }, none},
+		{overview.ColdBehind, "Node b:1 is receiving entries faster than", func(r shop) { r.Nodes[1].ColdEntries.Behind = 10 }, func(r shop) { r.Nodes[1].ColdEntries.Behind = 9 }},
+		{overview.Unsaved, "Node b:1 failed to write its last snapshot.", func(r shop) { r.Nodes[1].SaveFailed = true }, none},
+		{overview.MemoryLow, "Node b:1 is using 15 GB of its 16 GB memory limit.", func(r shop) { r.Nodes[1].MemoryLow, r.Nodes[1].Memory, r.Nodes[1].MaxMemory = true, 15e9, 16e9 }, func(r shop) { r.Nodes[1].Memory, r.Nodes[1].MaxMemory = 14e9, 16e9 }},
+		{overview.MemoryLow, "memory limit", func(r shop) { r.Nodes[1].MemoryLow = true }, func(r shop) { r.Nodes[1].MemoryLow = true; refuse(r, overview.Facts{NoMemory: true}, 1) }},
+
+		{overview.Late, "payments / ledger is 8 minutes behind (lag: 18,240 entries). ", func(r shop) { late(r) }, func(r shop) { late(r).Late = false }},
+		{overview.Late, "entries). 224 entries are pending, the oldest for 19 minutes. ", func(r shop) { late(r).Pending = 224; late(r).Stuck = 1140 }, func(r shop) { late(r) }},
+		{overview.Late, "payments / ledger has had unacknowledged entries for 5 minutes. Its consumers are still reading, ", func(r shop) { g := late(r); g.Behind, g.Lag, g.Stuck = 0, 0, 300 }, func(r shop) { late(r).Stuck = 300 }},
+		{overview.Late, "It has no consumers.", func(r shop) { g := late(r); g.InAll, g.Consumers = 0, nil }, func(r shop) { late(r) }},
+		{overview.Late, "Its consumers are reading, but are too few or too slow.", func(r shop) { late(r) }, func(r shop) { late(r); idleConsumer(r, 0, 7, 0) }},
+		{overview.Late, "Its only consumer is reading, but too slowly.", func(r shop) { g := late(r); g.InAll, g.Consumers = 1, g.Consumers[:1] }, func(r shop) { late(r) }},
+		{overview.Late, "Only 1 of its 2 consumers is still reading.", func(r shop) { late(r); idleConsumer(r, 0, 7, 0) }, func(r shop) { late(r); idleConsumer(r, 0, 7, 0); late(r).InAll = 200 }},
+		{overview.Late, "No consumer has read since 11:53.", func(r shop) { late(r); idleConsumer(r, 0, 7, 0); idleConsumer(r, 1, 9, 0) }, func(r shop) { late(r); idleConsumer(r, 0, 7, 0) }},
+		{overview.Late, "Consumer ann has been idle since 11:41, and holds 200 pending entries that no other consumer will receive.", func(r shop) { late(r); idleConsumer(r, 0, 19, 200) }, func(r shop) { late(r); idleConsumer(r, 0, 19, 0) }},
+		{overview.Late, "Consumers ann and bob have been idle since 11:53, and hold 201 pending entries", func(r shop) { late(r); idleConsumer(r, 0, 19, 200); idleConsumer(r, 1, 7, 1) }, func(r shop) { late(r); idleConsumer(r, 0, 19, 200) }},
+		{overview.Late, "will receive. No other consumer is reading.", func(r shop) { late(r); idleConsumer(r, 0, 19, 200); idleConsumer(r, 1, 7, 0) }, func(r shop) { late(r); idleConsumer(r, 0, 19, 200) }},
+		{overview.Late, "ann has been idle since 11:41. Its pending entries will be redelivered", func(r shop) { late(r).Settings = []overview.Text{"ACKWAIT", "30000"}; idleConsumer(r, 0, 19, 200) }, func(r shop) { late(r); idleConsumer(r, 0, 19, 200) }},
+		{overview.Fails, "payments / ledger has delivered entry 5-0 12 times without an acknowledgment.", func(r shop) { g := &r.Streams[0].Groups[0]; g.Repeated, g.Times = "5-0", 12 }, none},
+		{overview.Importing, "The import from old is in sync. You can cut over now.", func(r shop) { addImport(r, overview.Following, 0) }, func(r shop) { addImport(r, overview.Following, 0).Silent = true }},
+		{overview.Importing, "The import from old completed at 11:01.", func(r shop) { addImport(r, overview.Moved, 59) }, func(r shop) { addImport(r, overview.Moved, 59); r.At = noon.Add(time.Minute) }},
+		{overview.DeadLetters, "dead has 17 dead letters, the latest at 11:00. Fix the cause, then redrive them.", func(r shop) { deadLetters(r, time.Hour) }, func(r shop) { deadLetters(r, 25*time.Hour) }},
+		{overview.BackupLate, "No backup has completed for 13 hours (the interval is 6 hours).", func(r shop) { r.Nodes[0].Backups = backups(13 * time.Hour) }, func(r shop) { r.Nodes[0].Backups, r.Nodes[1].Backups = backups(13*time.Hour), backups(11*time.Hour) }},
+		{overview.ArchiveLate, "The archive is 40 seconds behind: SlowDown.", func(r shop) { archive(r, "leads", 40, 50, 60).Trouble = "SlowDown" }, func(r shop) { archive(r, "leads", 40, 3, 60).Trouble = "SlowDown" }},
+		{overview.ArchiveLate, "The archive cannot start: no bucket.", func(r shop) { a := archive(r, "leads", 1); a.File, a.Trouble = 0, "no bucket" }, func(r shop) { archive(r, "leads", 1).Trouble = "no bucket" }},
+		{overview.ArchiveGap, "The archive has a gap from 5 minutes ago.", func(r shop) { archive(r, "leads", 1).Gap = noon.Add(-5 * time.Minute) }, func(r shop) { archive(r, "leads", 1) }},
+		{overview.ArchiveGap, "The archive has a gap from 3 hours ago.", func(r shop) { a := archive(r, "leads", 1); a.Gap, a.Lacks = noon.Add(-3*time.Hour), true }, func(r shop) { archive(r, "leads", 1).Gap = noon.Add(-3 * time.Hour) }},
+		{overview.BackupsLost, "The archive lost files 5 minutes ago: a pack is missing.", func(r shop) { loss(r, 5*time.Minute) }, func(r shop) { loss(r, 3*time.Hour) }},
+		{overview.Stalled, "Partition 1 cannot finish its split or merge: it waits.", func(r shop) { r.Leaders[1].Gives = &overview.SlotMigration{Waits: "it waits", Stalled: true} }, func(r shop) { r.Leaders[1].Gives = &overview.SlotMigration{Waits: "it waits"} }},
+		{overview.Stalled, "Partition 1 cannot move its replicas: no space.", func(r shop) { r.Leaders[1].Moves = &overview.ReplicaMove{Waits: "no space"} }, func(r shop) { r.Leaders[1].Moves = &overview.ReplicaMove{} }},
+		{overview.StandbyLate, "This standby is 50 seconds behind.", func(r shop) { archive(r, "follows", 3, 50, 4) }, func(r shop) { archive(r, "leads", 3, 50, 4) }},
+		{overview.NoPrimary, "No cluster accepts writes: the primary was demoted.", func(r shop) { archive(r, "follows", 1).Demoted = true }, func(r shop) { archive(r, "follows", 1) }},
+		{overview.NoPrimary, "This cluster is being demoted", func(r shop) { archive(r, "demotes", 1) }, func(r shop) { archive(r, "leads", 1) }},
+		{overview.BackupLeft, "Node b:1 is responsible for backups, but has no backup-to setting.", func(r shop) { r.Nodes[1].Backups.Left = true }, func(r shop) { r.Nodes[1].Backups = backups(0) }},
+		{overview.CertEnds, "Node b:1 has a TLS certificate that expires on 23 December.", func(r shop) { r.Nodes[1].CertEnds = noon.Add(72 * time.Hour) }, func(r shop) { r.Nodes[1].CertEnds = noon.Add(720 * time.Hour) }},
+		{overview.CrossSlot, "A client recently got CROSSSLOT for MSET in database 2", func(r shop) {
+			r.Nodes[1].CrossSlot = overview.CrossSlotError{At: time.Unix(1, 0), Command: "MSET", Database: 2}
+		}, none},
+		{overview.OtherValue, `Node b:1 has group-may-lag set to "1s" (millrace.yaml), but the value "60s"`, func(r shop) {
+			r.Nodes[1].Overruled = []overview.Overruled{{Setting: "group-may-lag", Value: "60s", InsteadOf: "1s", From: "millrace.yaml"}}
+		}, none},
+		{overview.ShardsDown, "clicks has 1 of 4 shards unavailable.", func(r shop) { r.Streams[1].Topic = &overview.Topic{InAll: 4, Missing: 1} }, func(r shop) { r.Streams[1].Topic = &overview.Topic{InAll: 4} }},
+		{overview.Older, "Node b:1 runs version 1, but the queried node runs 2.", func(r shop) { r.Nodes[1].Version = "1" }, none},
+		{overview.NoStats, "Node b:1 has not reported its status.", func(r shop) { r.Nodes[1].Known = false }, func(r shop) { down(r, 1) }},
+	} {
+		tested[row.kind] = true
+		r, beside := newShop(row.state), newShop(row.beside)
+		if text := findingsText(r); !strings.Contains(text, row.says) || !slices.ContainsFunc(r.Findings, func(i overview.Finding) bool { return i.Kind == row.kind }) || strings.Contains(r.Sentence, "Healthy") {
+			t.Errorf("%s: %q is not in %q, under %q", row.kind, row.says, text, r.Sentence)
+		}
+		if text := findingsText(beside); strings.Contains(text, row.says) {
+			t.Errorf("%s: %q is also in %q", row.kind, row.says, text)
+		}
+	}
+	for _, kind := range overview.Kinds {
+		if !tested[kind] {
+			t.Errorf("%s has no row", kind)
+		}
+	}
+}
+
+func newShop(state func(*overview.Report)) *overview.Report {
+	r := shop()
+	state(r)
+	r.Evaluate()
+	return r
+}
+
+func findingsText(r *overview.Report) string {
+	var b strings.Builder
+	for _, i := range r.Findings {
+		b.WriteString(i.About + " " + i.Text + "\n")
+	}
+	return b.String()
+}
+
+// deadLetters adds dead letters to the shop, the newest of which has the given age.
+func deadLetters(r *overview.Report, ago time.Duration) {
+	r.DeadLetters = []overview.DeadLetterStream{{Stream: "dead", Length: 17, Last: noon.Add(-ago).UnixMilli()}}
+}
+
+func TestHeadline(t *testing.T) {
+	type shop = *overview.Report
+	other := overview.Group{Name: "mail", Pending: 1, Stuck: 300, Late: true}
+	for _, row := range []struct {
+		name  string
+		state func(shop)
+		says  string
+	}{
+		{"new", func(r shop) { r.InAll, r.Streams = 0, nil }, "Ready: no streams yet."},
+		{"new, and a node is down", func(r shop) { r.InAll, r.Streams = 0, nil; down(r, 1) }, "Node b:1 has been down since 11:55."},
+		{"one group", func(shop) {}, "Healthy: accepting writes, no consumer group is lagging."},
+		{"two groups", func(r shop) { r.Streams[0].InAll = 2 }, "Healthy: accepting writes, no consumer group is lagging."},
+		{"no group", func(r shop) { r.Streams = r.Streams[1:]; r.InAll = 1 }, "Healthy: accepting writes, no consumer groups yet."},
+		{"more streams than are shown", func(r shop) { r.InAll = 3 }, "Healthy: accepting writes, no consumer group is lagging."},
+		{"a node does not tell whether clients can write", func(r shop) { r.Nodes[1].Writes = overview.Writes{} }, "Healthy: no consumer group is lagging."},
+		{"a late group", func(r shop) { late(r) }, "payments / ledger is 8 minutes behind."},
+		{"two late groups", func(r shop) {
+			late(r)
+			r.Streams[0].Groups = append(r.Streams[0].Groups, other)
+			r.Streams[0].InAll = 2
+		}, "payments / ledger is 8 minutes behind, and 1 other group is lagging."},
+		{"more late groups than are shown", func(r shop) {
+			late(r)
+			r.Streams[0].Groups = append(r.Streams[0].Groups, other)
+			r.Streams[0].InAll = 50
+		}, "payments / ledger is 8 minutes behind, and at least 1 other group is lagging."},
+		{"a node is down, and a group late", func(r shop) { late(r); down(r, 1) }, "Node b:1 has been down since 11:55, and payments / ledger is 8 minutes behind."},
+		{"a node is down, and two groups are late", func(r shop) {
+			late(r)
+			down(r, 1)
+			r.Streams[0].Groups = append(r.Streams[0].Groups, other)
+			r.Streams[0].InAll = 2
+		}, "Node b:1 has been down since 11:55, and 2 consumer groups are lagging."},
+		{"no majority", func(r shop) { late(r); down(r, 1); down(r, 2); r.Leaders[0].Node, r.Leaders[1].Node = "", "" }, "No client can write: no partition has a leader, and payments / ledger is 8 minutes behind."},
+		{"little disk, and a group is late", func(r shop) { late(r); r.Nodes[0].DiskLow, r.Nodes[0].DiskFree = true, 40e9 }, "Node a:1 has 40 GB of free disk space, not enough for the next snapshot, and payments / ledger is 8 minutes behind."},
+		{"an old version, and letters", func(r shop) { r.Nodes[1].Version = "1"; deadLetters(r, time.Hour) }, "dead has 17 dead letters, the latest at 11:00."},
+		{"a long name", func(r shop) { late(r); r.Streams[0].Name = overview.Text(strings.Repeat("x", 5000)) }, strings.Repeat("x", 40) + "…" + strings.Repeat("x", 40) + " / ledger is 8 minutes behind."},
+	} {
+		if r := newShop(row.state); r.Sentence != row.says {
+			t.Errorf("%s: %q, want %q", row.name, r.Sentence, row.says)
+		}
+	}
+}
+
+// Problems that can cause an outage rank above late groups, whichever is detected first.
+func TestOrderOfFindings(t *testing.T) {
+	r := newShop(func(r *overview.Report) {
+		late(r)
+		deadLetters(r, time.Hour)
+		r.Nodes[0].DiskLow, r.Nodes[0].MemoryLow, r.Nodes[2].Version = true, true, "1"
+		down(r, 1)
+		refuse(r, overview.Facts{DiskFull: true}, 2)
+	})
+	var got []overview.Kind
+	for _, i := range r.Findings {
+		got = append(got, i.Kind)
+	}
+	if want := []overview.Kind{overview.Refuses, overview.Down, overview.DiskLow, overview.MemoryLow, overview.Late, overview.DeadLetters, overview.Older}; !slices.Equal(got, want) {
+		t.Errorf("%v, want %v", got, want)
+	}
+}
+
+func TestNamesSurviveJSON(t *testing.T) {
+	for _, name := range []overview.Text{"", "payments", "\xff\x00", `\xff`, "</script>", "zahlung-ü"} {
+		b, err := json.Marshal(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var back overview.Text
+		if err := json.Unmarshal(b, &back); err != nil || back != name {
+			t.Errorf("%q becomes %s, and that %q, %v", string(name), b, string(back), err)
+		}
+	}
+}
+
+func TestNamesAreShownAsText(t *testing.T) {
+	for name, want := range map[overview.Text]string{
+		"zahlung-ü": "zahlung-ü", "\xff": `\xff`, `\xff`: `\x5cxff`, "a\nb\x1b[31m": `a\x0ab\x1b[31m`, "\u202egnp": `\u202egnp`, `\u202e`: `\x5cu202e`, `C:\dir`: `C:\dir`,
+	} {
+		if got := name.String(); got != want {
+			t.Errorf("%q is shown as %s, want %s", string(name), got, want)
+		}
+	}
+}
+
+func TestWords(t *testing.T) {
+	for _, row := range [][2]string{
+		{overview.Number(1234567), "1,234,567"}, {overview.Number(-999), "-999"}, {overview.Number(-1000), "-1,000"},
+		{overview.Bytes(999), "999 bytes"}, {overview.Bytes(1500), "1.5 KB"}, {overview.Bytes(999_999), "1 MB"}, {overview.Bytes(412e9), "412 GB"},
+		{overview.Age(119 * time.Second), "119 seconds"}, {overview.Age(120 * time.Second), "2 minutes"}, {overview.Age(47 * time.Hour), "47 hours"},
+		{overview.Age(49 * time.Hour), "2 days"}, {overview.Age(time.Second), "1 second"},
+		{overview.Decimal(0), "0"}, {overview.Decimal(0.05), "< 0.1"}, {overview.Decimal(1.25), "1.2"}, {overview.Decimal(9.96), "10"}, {overview.Decimal(1499.6), "1,500"},
+		{overview.Short(0), "0"}, {overview.Short(0.0002), "< 1 ms"}, {overview.Short(0.00134), "1.3 ms"}, {overview.Short(119), "119 s"},
+		{overview.Short(1140), "19 min"}, {overview.Short(4 * 3600), "4 h"}, {overview.Short(49 * 3600), "2 days"},
+	} {
+		if row[0] != row[1] {
+			t.Errorf("%s, want %s", row[0], row[1])
+		}
+	}
+}

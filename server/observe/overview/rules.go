@@ -1,0 +1,74 @@
+package overview
+
+import (
+	"time"
+
+	"github.com/millrace-io/millrace/internal/stats"
+)
+
+// Rules is the state of a group's delivery rules; see stats.Rules.
+type Rules struct {
+	Skipped       uint64    `json:"skipped,omitempty"`
+	Expired       uint64    `json:"expired,omitempty"`
+	Paused        bool      `json:"paused,omitempty"`
+	PausedUntil   int64     `json:"paused_until,omitempty"`
+	BlockedBy     string    `json:"blocked_by,omitempty"`
+	Owner         Text      `json:"owner,omitempty"`
+	Epoch         uint64    `json:"epoch,omitempty"`
+	Backlogs      []Backlog `json:"backlogs,omitempty"`
+	MissingFields []Text    `json:"missing_fields,omitempty"`
+}
+
+// Backlog is the sub-queue of one value.
+type Backlog struct {
+	Value    Text `json:"value"`
+	Entries  int  `json:"entries"`
+	InFlight int  `json:"in_flight"`
+}
+
+func rulesOf(f *stats.Rules) Rules {
+	r := Rules{Skipped: f.Skipped, Expired: f.Expired, Paused: f.Paused, PausedUntil: f.PausedUntil, BlockedBy: f.BlockedBy, Owner: Text(f.Owner), Epoch: f.Epoch}
+	for _, b := range f.Backlogs {
+		r.Backlogs = append(r.Backlogs, Backlog{Text(b.Value), b.Entries, b.InFlight})
+	}
+	for _, name := range f.MissingFields {
+		r.MissingFields = append(r.MissingFields, Text(name))
+	}
+	return r
+}
+
+// Obstacle explains why the group delivers nothing now, or returns "".
+func (r *Rules) Obstacle(now time.Time) string {
+	switch r.BlockedBy {
+	case "paused":
+		if r.PausedUntil != 0 {
+			return "Delivery is paused for another " + Age(max(time.UnixMilli(r.PausedUntil).Sub(now), time.Second)) + "."
+		}
+		return "Delivery is paused until the group is resumed."
+	case "rate":
+		return "The group has reached its RATE limit."
+	case "maxinflight":
+		return "The group has reached MAXINFLIGHT, and delivers again when an entry is acknowledged."
+	case "keys":
+		return "Every value with a backlog is at its limit (ORDERBY, KEYLIMIT or KEYRATE)."
+	case "backoff":
+		return "The next entry awaits a retry, and EXCLUSIVE holds back all later entries."
+	}
+	return ""
+}
+
+// Options splits the settings of a stream or a group into options, each followed by its values.
+func Options[T ~string](settings []T) (all [][]T) {
+	for len(settings) > 0 {
+		words := 2
+		switch settings[0] {
+		case "ACKED", "EXCLUSIVE":
+			words = 1
+		case "BACKOFF", "DEADLETTER", "FILTER", "RATE", "KEYRATE":
+			words = 3
+		}
+		words = min(words, len(settings))
+		all, settings = append(all, settings[:words]), settings[words:]
+	}
+	return all
+}

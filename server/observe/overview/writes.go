@@ -1,0 +1,143 @@
+package overview
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/stats"
+)
+
+// Writes is a node's write status: whether clients can write and, if not, the reason and the remedy. Every page and command gets the
+// status from WritesOf. The texts contain no addresses or directories, because anyone may request them.
+type Writes struct {
+	State WriteState `json:"state"`
+	Why   string     `json:"why"` // such as "the disk is full"; empty if clients can write
+	Do    string     `json:"do"`  // such as "free space on it"
+}
+
+// WriteState indicates whether clients can write on a node.
+type WriteState string
+
+// The write states, worst first. A node is in the first state that applies.
+const (
+	WritesHang     WriteState = "hangs"     // the node does not answer its own PING
+	WritesStart    WriteState = "starting"  // the node is replaying its log, or waiting for other nodes
+	WritesStop     WriteState = "stopping"  // the node is stopping, or leaving the cluster
+	WritesReplaced WriteState = "replaced"  // a standby cluster was promoted in place of this one
+	WritesNoLeader WriteState = "no-leader" // a partition has no leader
+	WritesNoDisk   WriteState = "disk"      // the node's log is out of disk space
+	WritesStandby  WriteState = "standby"   // the cluster is a standby, or is becoming one
+	WritesArchive  WriteState = "archive"   // the archive lags by more than backup-log-within
+	WritesFewDisks WriteState = "disks"     // too few nodes can store writes
+	WritesWait     WriteState = "waiting"   // writes are not committed in time
+	WritesNoMemory WriteState = "memory"    // writes are rejected for lack of memory
+	WritesPaused   WriteState = "paused"    // by CLIENT PAUSE
+	WritesReady    WriteState = "ready"     // clients can write
+)
+
+// writesUnknown is the state of a node that is down, is starting, or runs an older version.
+const writesUnknown WriteState = ""
+
+const (
+	hangsAfter = 30 * time.Second // without an answer to PING
+	lateAfter  = 5 * time.Second  // for a disk access or a commit
+)
+
+// WriteStates lists all states in which clients cannot write.
+var WriteStates = []WriteState{WritesHang, WritesStart, WritesStop, WritesReplaced, WritesNoLeader, WritesNoDisk, WritesStandby, WritesArchive, WritesFewDisks, WritesWait, WritesNoMemory, WritesPaused}
+
+// Facts are the inputs from which a node's write status is derived.
+type Facts struct {
+	Silent       time.Duration // how long it has not responded to its own PING
+	Starts       bool          // it does not serve clients yet
+	Read         int           // during startup, the percentage of its data that it has loaded
+	Reached      int           // reachable nodes of its cluster, including itself
+	Members      int           // cluster size if Reached is not a quorum; otherwise 0
+	Stops        bool
+	Leaves       bool          // it is leaving the cluster
+	NoLeader     []int         // partitions without a leader
+	DiskFull     bool          // its log is out of disk space
+	DiskStill    time.Duration // how long the current log write or sync has been running
+	CatchesUp    bool          // its log was out of disk space, and still lags behind the other nodes
+	FewDisks     bool          // a majority of the nodes are out of disk space or unreachable
+	Oldest       time.Duration // age of the oldest uncommitted write
+	Standby      bool
+	ReplacedBy   string // ID of the standby cluster that was promoted in place of this one
+	ArchiveLate  bool
+	ArchiveCause stats.ArchiveCause
+	NoMemory     bool   // maxmemory is reached, or has just caused a command to be rejected
+	Paused       string // time of day at which CLIENT PAUSE ends; empty if clients are not paused
+}
+
+// WritesOf derives a node's write status from f.
+func WritesOf(f *Facts) Writes {
+	switch {
+	case f.Silent >= hangsAfter:
+		return Writes{WritesHang, "the node has not responded to its own PING for " + Age(f.Silent), "Restart it"}
+	case f.Stops && f.Leaves:
+		return Writes{WritesStop, "the node is leaving its cluster", "Use another node"}
+	case f.Stops:
+		return Writes{WritesStop, "the node is shutting down", "Use another node"}
+	case f.Starts && f.Members > 0:
+		return Writes{WritesStart, fmt.Sprintf("the node can reach only %d of the %d nodes in its cluster", f.Reached, f.Members), "Start the other nodes"}
+	case f.Starts:
+		return Writes{WritesStart, fmt.Sprintf("the node is starting and has loaded %d%% of its data", f.Read), "Wait for it to finish"}
+	case f.ReplacedBy != "":
+		return Writes{WritesReplaced, "cluster " + f.ReplacedBy + " was promoted to primary",
+			"Point clients to that cluster. Keep this cluster's data directories: they may hold acknowledged writes that the other cluster lacks. " +
+				"To make this cluster its standby, start these nodes with new data directories and --follow"}
+	case len(f.NoLeader) > 0:
+		return Writes{WritesNoLeader, plural(len(f.NoLeader), "partition ", "partitions ") + list(f.NoLeader) + plural(len(f.NoLeader), " has", " have") + " no leader", "Start the nodes that are down"}
+	case f.DiskFull:
+		return Writes{WritesNoDisk, "the disk is full", "Free up disk space; no restart is needed"}
+	case f.DiskStill >= lateAfter:
+		return Writes{WritesNoDisk, "the disk has not responded for " + Age(f.DiskStill), "Check the disk"}
+	case f.CatchesUp:
+		return Writes{WritesNoDisk, "the disk was full, and the node is catching up with the other nodes", "Wait for it to finish"}
+	case f.Standby:
+		return Writes{WritesStandby, "this is a standby", "Send writes to the primary, or promote this cluster"}
+	case f.ArchiveLate && f.ArchiveCause == stats.ChainMissing:
+		return Writes{WritesArchive, "this cluster's archive is missing from backup-to, so a standby may have been promoted",
+			"Restore access to the archive. If no standby was promoted, start a new archive with millrace cluster promote --new-archive"}
+	case f.ArchiveLate && f.ArchiveCause == stats.NoRecoveryPoint:
+		return Writes{WritesArchive, "the partitions did not reach a recovery point for the archive within backup-log-within",
+			"Stop the slow commands listed by SLOWLOG GET, and start any nodes that are down"}
+	case f.ArchiveLate:
+		return Writes{WritesArchive, "the archive lag exceeds backup-log-within", "Restore access to backup-to"}
+	case f.FewDisks:
+		return Writes{WritesFewDisks, "too few nodes can store writes for a quorum", "Free up space on full disks, and start any nodes that are down"}
+	case f.Oldest >= lateAfter:
+		return Writes{WritesWait, "writes have been waiting to commit for " + Age(f.Oldest), "Check the leader's disk and the network between the nodes"}
+	case f.NoMemory:
+		return Writes{WritesNoMemory, "maxmemory is reached", "Acknowledge and trim entries, or raise maxmemory"}
+	case f.Paused != "":
+		return Writes{WritesPaused, "CLIENT PAUSE is in effect until " + f.Paused, "CLIENT UNPAUSE ends a WRITE pause; an ALL pause must expire"}
+	}
+	return Writes{State: WritesReady}
+}
+
+// Refused reports whether the node has reported that clients cannot write.
+func (w *Writes) Refused() bool { return w.State != WritesReady && w.State != writesUnknown }
+
+// Serves reports whether a load balancer should send clients to the node, which is the case unless another node would serve them
+// better.
+func (w *Writes) Serves() bool {
+	switch w.State {
+	case WritesHang, WritesStart, WritesStop, WritesReplaced, WritesNoLeader, WritesNoDisk:
+		return false
+	}
+	return true
+}
+
+// Alarms reports whether the state should raise an alert if it persists. Starting, stopping, pauses and standby mode are intentional.
+func (w *Writes) Alarms() bool {
+	return w.Refused() && w.State != WritesStart && w.State != WritesStop && w.State != WritesPaused && w.State != WritesStandby
+}
+
+// String describes the status in one or two sentences.
+func (w Writes) String() string {
+	if !w.Refused() {
+		return "Clients can write."
+	}
+	return "Clients cannot write here: " + w.Why + ". " + w.Do + "."
+}

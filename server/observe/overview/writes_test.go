@@ -1,0 +1,57 @@
+package overview_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+// The rows are ordered worst first: a row's text is shown even if later rows apply too.
+func TestWritesOf(t *testing.T) {
+	rows := []struct {
+		holds func(*overview.Facts)
+		state overview.WriteState
+		says  string
+	}{
+		{func(f *overview.Facts) { f.Silent = 41 * time.Second }, "hangs", "the node has not responded to its own PING for 41 seconds. Restart it."},
+		{func(f *overview.Facts) { f.Stops, f.Leaves = true, true }, "stopping", "the node is leaving its cluster. Use another node."},
+		{func(f *overview.Facts) { f.Stops, f.Leaves = true, false }, "stopping", "the node is shutting down. Use another node."},
+		{func(f *overview.Facts) { f.Starts, f.Reached, f.Members = true, 1, 3 }, "starting", "the node can reach only 1 of the 3 nodes in its cluster. Start the other nodes."},
+		{func(f *overview.Facts) { f.Starts, f.Read, f.Members = true, 40, 0 }, "starting", "the node is starting and has loaded 40% of its data. Wait for it to finish."},
+		{func(f *overview.Facts) { f.ReplacedBy = "5e" }, "replaced", "cluster 5e was promoted to primary. Point clients to that cluster. Keep this cluster's data directories: " +
+			"they may hold acknowledged writes that the other cluster lacks. To make this cluster its standby, start these nodes with new data directories and --follow."},
+		{func(f *overview.Facts) { f.NoLeader = []int{0, 2} }, "no-leader", "partitions 0, 2 have no leader. Start the nodes that are down."},
+		{func(f *overview.Facts) { f.NoLeader = []int{2} }, "no-leader", "partition 2 has no leader. Start the nodes that are down."},
+		{func(f *overview.Facts) { f.DiskFull = true }, "disk", "the disk is full. Free up disk space; no restart is needed."},
+		{func(f *overview.Facts) { f.DiskStill = 7 * time.Second }, "disk", "the disk has not responded for 7 seconds. Check the disk."},
+		{func(f *overview.Facts) { f.CatchesUp = true }, "disk", "the disk was full, and the node is catching up with the other nodes. Wait for it to finish."},
+		{func(f *overview.Facts) { f.Standby = true }, "standby", "this is a standby. Send writes to the primary, or promote this cluster."},
+		{func(f *overview.Facts) { f.ArchiveLate = true }, "archive", "the archive lag exceeds backup-log-within. Restore access to backup-to."},
+		{func(f *overview.Facts) { f.FewDisks = true }, "disks", "too few nodes can store writes for a quorum. Free up space on full disks, and start any nodes that are down."},
+		{func(f *overview.Facts) { f.Oldest = 6 * time.Second }, "waiting", "writes have been waiting to commit for 6 seconds. Check the leader's disk and the network between the nodes."},
+		{func(f *overview.Facts) { f.NoMemory = true }, "memory", "maxmemory is reached. Acknowledge and trim entries, or raise maxmemory."},
+		{func(f *overview.Facts) { f.Paused = "12:04:10" }, "paused", "CLIENT PAUSE is in effect until 12:04:10. CLIENT UNPAUSE ends a WRITE pause; an ALL pause must expire."},
+	}
+	var f overview.Facts
+	if w := overview.WritesOf(&f); w.State != "ready" || w.Refused() || !w.Serves() || w.String() != "Clients can write." {
+		t.Errorf("without a fact: %+v", w)
+	}
+	for _, row := range slices.Backward(rows) {
+		row.holds(&f)
+		w := overview.WritesOf(&f)
+		if w.State != row.state || w.String() != "Clients cannot write here: "+row.says || !w.Refused() || !slices.Contains(overview.WriteStates, w.State) {
+			t.Errorf("%s: %v, want %s: %s", w.State, w, row.state, row.says)
+		}
+		if serves := slices.Index(overview.WriteStates, w.State) > slices.Index(overview.WriteStates, overview.WritesNoDisk); w.Serves() != serves {
+			t.Errorf("%s serves: %v", w.State, w.Serves())
+		}
+	}
+}
+
+func TestSlowDisksAreNotAnsweredAtOnce(t *testing.T) {
+	if w := overview.WritesOf(&overview.Facts{Silent: 29 * time.Second, DiskStill: 4 * time.Second, Oldest: 4 * time.Second}); w.Refused() {
+		t.Errorf("%+v", w)
+	}
+}

@@ -1,0 +1,160 @@
+package disk
+
+import (
+	"errors"
+	"fmt"
+	iofs "io/fs"
+	"log/slog"
+	"math"
+	"path/filepath"
+	"sync"
+
+	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/observe/diagnostics"
+	"github.com/millrace-io/millrace/server/partitions/tiered"
+	"github.com/millrace-io/millrace/storage"
+	"github.com/millrace-io/millrace/storage/log"
+	"github.com/millrace-io/millrace/storage/vfs"
+)
+
+// Options holds the dependencies of a Disk.
+type Options struct {
+	FS          vfs.FS
+	Identity    storage.Options       // for a new data directory
+	Diagnostics *diagnostics.Recorder // records write and sync latencies
+	Fatal       func(error)           // called when the log fails
+	Logger      *slog.Logger
+}
+
+// Disk is a node's on-disk state.
+type Disk struct {
+	DataDir *storage.DataDir
+	Log     *log.Log
+	Packs   *tiered.Store // the cold entries of streams
+	// Before030 is true if the data directory was upgraded from version 0.2.0 or older without passing through 0.3.0.
+	Before030 bool
+
+	fs       vfs.FS
+	replicas []Replica // the replicas found by Open; nil after Replicas has returned them
+
+	listMu      sync.Mutex // guards the fields below
+	list        storage.Replicas
+	listChanged bool // list contains dropped replicas that are not yet recorded in replicas.json
+}
+
+// Open opens the configured data directory, and creates it if necessary.
+func Open(c *config.Config, o Options) (*Disk, error) {
+	dataDir, err := storage.Open(o.FS, c.Dir, o.Identity)
+	if err != nil {
+		return nil, err
+	}
+	d := &Disk{DataDir: dataDir, fs: o.FS}
+	if err := d.open(c, o); err != nil {
+		return nil, errors.Join(err, dataDir.Close())
+	}
+	return d, nil
+}
+
+func (d *Disk) open(c *config.Config, o Options) (err error) {
+	if err := d.openReplicas(); err != nil {
+		return err
+	}
+	d.Before030, err = d.DataDir.RecordOrigin()
+	if err != nil {
+		return err
+	}
+	if d.Packs, err = tiered.Open(d.fs, c.Dir, o.Logger); err != nil {
+		return err
+	}
+	// Read the snapshots and the log concurrently, because both are slow.
+	var restored sync.WaitGroup
+	defer restored.Wait()
+	for i := range d.replicas {
+		r := &d.replicas[i]
+		restored.Go(func() {
+			r.Restored = restore(r.Snapshots)
+			r.Snapshots.Candidates() // verifies the previous snapshot if the newest is damaged
+		})
+	}
+	d.Log, err = log.Open(d.fs, filepath.Join(c.Dir, storage.LogDirName), log.Options{
+		SegmentBytes: c.LogSegmentBytes, Sync: syncMode(c.Fsync), Logger: o.Logger, Fatal: o.Fatal,
+		Wrote: o.Diagnostics.RecordWrite, Synced: o.Diagnostics.RecordSync,
+	})
+	if errors.Is(err, log.ErrNoSpace) {
+		return NoSpace(err, c)
+	}
+	if errors.Is(err, iofs.ErrPermission) {
+		return fmt.Errorf("%w: make all files in %s readable and writable for the user that runs Millrace", err, c.Dir)
+	}
+	return err
+}
+
+// Follow registers the callbacks that apply configuration changes.
+func (d *Disk) Follow(live *config.Live) {
+	d.Packs.LimitFetches(func() int64 {
+		free, err := d.Free()
+		if err != nil {
+			return math.MaxInt64
+		}
+		return free - d.LogReserve(live.Config())
+	})
+	live.OnChange("fsync", func(c *config.Config) error {
+		if err := c.CheckFsync(); err != nil {
+			return err
+		}
+		return d.Log.SetSync(syncMode(c.Fsync))
+	})
+}
+
+// Free returns the free bytes on the data directory's disk.
+func (d *Disk) Free() (int64, error) { return d.fs.FreeBytes(d.DataDir.Dir()) }
+
+// Size returns the total size of the data directory's disk, or 0 if it is unknown.
+func (d *Disk) Size() (int64, error) { return vfs.SizeBytes(d.fs, d.DataDir.Dir()) }
+
+// LogReserve returns the disk space that packs and new replicas must leave free for the log.
+func (d *Disk) LogReserve(c *config.Config) int64 {
+	const limit = 1 << 60 // so that the sum can't overflow
+	size, _ := d.Size()   // 0 if unknown
+	return 2*min(c.SnapshotLogBytes, limit) + size/20
+}
+
+// Refuse returns the error with which writes are rejected if the log has no space for that many bytes.
+func (d *Disk) Refuse(bytes int64) error {
+	if err := d.Log.CheckSpace(bytes); err != nil {
+		return fmt.Errorf("MISCONF Millrace cannot write to its log; data is safe but writes are rejected: %w", err)
+	}
+	return nil
+}
+
+// NoSpace adds advice to the error for a log that has no space for a segment.
+func NoSpace(err error, c *config.Config) error {
+	return fmt.Errorf("%w: free %d bytes on that disk and restart the node; no data is lost", err, c.LogSegmentBytes)
+}
+
+// Close closes the log and the packs, and then the data directory, which holds the lock. It does not return the error of a log that
+// has already failed, because the node has reported it.
+func (d *Disk) Close() error {
+	failed := d.Log.Err() != nil
+	err := d.Log.Close()
+	if failed {
+		err = nil
+	}
+	return errors.Join(err, d.Packs.Close(), d.DataDir.Close())
+}
+
+func syncMode(f config.Fsync) log.SyncMode {
+	switch f {
+	case config.FsyncEverySec:
+		return log.SyncEverySec
+	case config.FsyncNo:
+		return log.SyncNone
+	}
+	return log.SyncAlways
+}
+
+// Lacks reports whether a directory has no file of that name.
+func Lacks(fs vfs.FS, dir, name string) bool {
+	_, err := fs.Stat(filepath.Join(dir, name))
+	return errors.Is(err, iofs.ErrNotExist)
+}

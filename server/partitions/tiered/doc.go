@@ -1,0 +1,17 @@
+// Package tiered implements tiered storage: it moves cold stream entries from memory to disk, in immutable blocks called packs. The
+// Store writes new packs to files, loads them for readers, and caches recently used ones. The Packer decides which entries to pack,
+// and when a pack can be deleted. In a cluster, replicas have the same packs, and fetch missing or damaged ones from each other
+// (peers.go, repair.go). From feature level 4, packs are shared by streams, and are read and cached by the block. The space of deleted
+// blocks is reclaimed by moving the other blocks to new packs (rewrite.go). Writes wait while packing is behind (backpressure.go).
+//
+// Invariants:
+//
+//  1. A new pack releases its memory only after its file is durable and has been read back. No command can observe when that happens.
+//  2. When Flush returns nil, all packs that were added before the call are durable.
+//  3. Every read of a pack that is unreadable both locally and on other nodes returns an error with the file and offset. The node logs
+//     the error once.
+//  4. Bytes from another node are used only if they match the hash in the state.
+//
+// Imported by server/partitions/disk, server/partitions, server/backup/online and server/backup/offline. Its goroutines are started by Store.Run, Store.Repair
+// and Packer.Run, whose callers wait for them. Without them a Store reads and copies packs, but writes no new ones.
+package tiered

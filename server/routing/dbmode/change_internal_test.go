@@ -1,0 +1,12 @@
+package dbmode
+
+import (
+	"testing"
+
+	"github.com/millrace-io/millrace/server/cluster/rpc"
+	"github.com/millrace-io/millrace/server/cluster/rpc/rpctest"
+)
+
+func TestCallsKeepTheirWireFormat(t *testing.T) {
+	rpctest.Golden(t, awaitVersion, versionRequest{1, 2}, rpc.None{})
+}

@@ -1,0 +1,167 @@
+package forward_test
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/state/hashslot"
+	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/cluster/rpc/rpctest"
+	"github.com/millrace-io/millrace/server/routing/forward"
+)
+
+// partition stands for the replicated state of a partition. Its replicas run no command: they record it, and reply with its key.
+type partition struct {
+	mu       sync.Mutex
+	sessions map[uint64]uint64
+	ran      []string
+	kept     []replication.Kept
+	leader   atomic.Uint64
+	afterRun func() // is called between running a command and sending its reply
+}
+
+// replica implements forward.Replica.
+type replica struct {
+	forward.Replica
+	*partition
+	server *forward.Server
+}
+
+func (r *replica) Submit(requests []*replication.Request) {
+	for _, q := range requests {
+		r.mu.Lock()
+		r.ran = append(r.ran, string(q.Args[1]))
+		r.kept = append(r.kept, replication.Kept{Number: q.Forwarded.Number, Outcome: replication.Ran, Replies: q.Args[1:2]})
+		r.mu.Unlock()
+		r.afterRun()
+		q.To.Fill(replication.Ran, q.Args[1])
+	}
+	r.server.Flush()
+}
+
+func (r *replica) Begin(node, session uint64, to replication.Replier) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.sessions[node] = session
+	to.Fill(replication.Ran, nil)
+}
+
+func (r *replica) Current(node uint64) uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.sessions[node]
+}
+
+func (r *replica) MissedReplies(_, heard uint64) ([]replication.Kept, uint64, bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.kept[heard:], uint64(len(r.kept)), true
+}
+
+func (r *replica) Leader() (node, term uint64, known bool)     { return r.leader.Load(), 1, true }
+func (*replica) Answered() uint64                              { return 0 }
+func (*replica) Slots() hashslot.Assignment                    { return hashslot.Assignment{Range: hashslot.All} }
+func (*replica) Accepts() bool                                 { return true }
+func (*replica) Prepare(*replication.Request, time.Time) error { return nil }
+
+// world is node 1, which forwards, and nodes 2 and 3, which have the replicas. It is also each node's router, frontend and cluster.
+type world struct {
+	forward.Frontend
+	forward.Router
+	partition
+	down    [4]atomic.Bool // by node
+	client  *forward.Client
+	replies chan string
+}
+
+func (*world) Flush()                                 {}
+func (*world) Tracks() bool                           { return false }
+func (*world) Changed(*replication.Request, []string) {}
+
+func (w *world) ReplicaNodes(replication.PartitionID) []uint64 {
+	return slices.DeleteFunc([]uint64{2, 3}, func(node uint64) bool { return w.down[node].Load() })
+}
+
+func (w *world) Fill(_ replication.Outcome, reply []byte) { w.replies <- string(reply) }
+
+func (w *world) submit(keys ...string) {
+	for _, key := range keys {
+		args := [][]byte{[]byte("INCR"), []byte(key)}
+		command, _ := table.Resolve(args)
+		w.client.Submit([]*replication.Request{{Kind: replication.Change, Args: args, Op: command, Keys: new(commands.Keys), To: w}})
+	}
+}
+
+var table = control.NewTable()
+
+func inWorld(t *testing.T, test func(*testing.T, *world)) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &world{partition: partition{sessions: map[uint64]uint64{}, afterRun: func() {}}, replies: make(chan string, 10)}
+		w.leader.Store(2)
+		network := rpctest.Network{Drop: func(from, to uint64) bool { return w.down[from].Load() || w.down[to].Load() }}
+		node := func(id uint64) *forward.Forwarder {
+			return forward.New(forward.Options{RPC: network.Add(id), Boot: 1, Table: table, Front: w, Router: w, Cluster: w})
+		}
+		for _, id := range []uint64{2, 3} {
+			r := &replica{partition: &w.partition}
+			r.server = node(id).NewServer(0, r)
+			r.server.Open()
+			defer r.server.Close()
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		defer running.Wait()
+		defer cancel()
+		f := node(1)
+		f.Connect(ctx, &running, 0)
+		w.client = f.Clients()[0]
+		test(t, w)
+	})
+}
+
+func TestRequestsRunInTheirOrder(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		w.submit("a", "b", "c")
+		if got := <-w.replies + <-w.replies + <-w.replies; got != "abc" || !slices.Equal(w.ran, []string{"a", "b", "c"}) {
+			t.Errorf("replies %q, ran %q", got, w.ran)
+		}
+	})
+}
+
+func TestRequestWhoseReplyIsLostRunsOnce(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		w.afterRun = func() {
+			w.down[2].Store(true)
+			w.leader.Store(3)
+		}
+		w.submit("a")
+		first := <-w.replies
+		w.submit("b")
+		if got := first + <-w.replies; got != "ab" || !slices.Equal(w.ran, []string{"a", "b"}) {
+			t.Errorf("replies %q, ran %q", got, w.ran)
+		}
+	})
+}
+
+func TestErrorSaysWhetherARequestMayHaveRun(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		w.afterRun = func() {
+			w.down[2].Store(true)
+			w.down[3].Store(true)
+		}
+		for _, want := range []string{"-UNCERTAIN", "-CLUSTERDOWN"} { // only the first request is sent
+			w.submit("a")
+			if got := <-w.replies; !strings.HasPrefix(got, want) {
+				t.Errorf("reply %q, want %s", got, want)
+			}
+		}
+	})
+}

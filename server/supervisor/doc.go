@@ -1,5 +1,0 @@
-// Package supervisor notifies the service manager of the node's state: starting, ready, alive and stopping. It uses systemd's protocol
-// for services of Type=notify, and does nothing if there is no service manager.
-//
-// Imported by server and server/membership.
-package supervisor

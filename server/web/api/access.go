@@ -1,0 +1,118 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
+
+	"github.com/millrace-io/millrace/server/web/loopback"
+)
+
+// clientKey is the context key for the client of a call that has passed authentication and rate limiting.
+type clientKey struct{}
+
+func clientFromContext(ctx context.Context) (v loopback.Client, admitted bool) {
+	v, admitted = ctx.Value(clientKey{}).(loopback.Client)
+	return v, admitted
+}
+
+func clientOf(ctx context.Context) loopback.Client {
+	v, _ := clientFromContext(ctx)
+	return v
+}
+
+// grpcClient returns the client of a native gRPC call.
+func grpcClient(ctx context.Context) loopback.Client {
+	v := loopback.Client{From: &net.TCPAddr{}, To: &net.TCPAddr{}}
+	if p, ok := peer.FromContext(ctx); ok {
+		v.From, v.To = p.Addr, p.LocalAddr
+	}
+	if login := metadata.ValueFromIncomingContext(ctx, "authorization"); len(login) > 0 {
+		v.Login = loopback.BasicLogin(&http.Request{Header: http.Header{"Authorization": login}})
+	}
+	return v
+}
+
+// admitCall admits a call if its client may run commands and is within http-rate. It runs before the request is read, and returns the
+// call's context.
+func (a *API) admitCall(ctx context.Context, v loopback.Client) (context.Context, error) {
+	if _, err := a.pool.pipe(ctx, v, common); err != nil {
+		return nil, err
+	}
+	if err := a.admit(v.From); err != nil {
+		return nil, err
+	}
+	if err := a.rates.allow(v, a.node.CallRate(), time.Now()); err != nil {
+		return nil, err
+	}
+	return context.WithValue(ctx, clientKey{}, v), nil
+}
+
+// unary runs a unary call.
+func (a *API) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, run grpc.UnaryHandler) (any, error) {
+	if err := a.checkSize(request); err != nil {
+		return nil, statusOf(err)
+	}
+	response, err := run(ctx, request)
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	return response, nil
+}
+
+// stream runs a streaming call.
+func (a *API) stream(service any, s grpc.ServerStream, run grpc.StreamHandler) error {
+	if !a.streams.TryRLock() {
+		return statusOf(loopback.ErrUnavailable)
+	}
+	defer a.streams.RUnlock()
+	ctx, cancel := context.WithCancelCause(s.Context())
+	defer cancel(nil)
+	defer context.AfterFunc(a.serving, func() { cancel(loopback.ErrUnavailable) })()
+	err := run(service, &checkedStream{s, ctx, a})
+	if err != nil && errors.Is(context.Cause(ctx), loopback.ErrUnavailable) {
+		err = loopback.ErrUnavailable
+	}
+	if err != nil {
+		return statusOf(err)
+	}
+	return nil
+}
+
+// EndStreams ends the streaming calls, and blocks until they have released their entries or ctx is done. The node must still be
+// serving clients.
+func (a *API) EndStreams(ctx context.Context) {
+	a.stop()
+	ended := make(chan struct{})
+	go func() {
+		a.streams.Lock() // never unlocked, so no new stream can start
+		close(ended)
+	}()
+	select {
+	case <-ended:
+	case <-ctx.Done():
+	}
+}
+
+// checkedStream is a stream that has a cancelable context and checks the size of each request.
+type checkedStream struct {
+	grpc.ServerStream
+	ctx context.Context
+	api *API
+}
+
+func (s *checkedStream) Context() context.Context { return s.ctx }
+
+// RecvMsg implements grpc.ServerStream.
+func (s *checkedStream) RecvMsg(request any) error {
+	if err := s.ServerStream.RecvMsg(request); err != nil {
+		return err
+	}
+	return s.api.checkSize(request)
+}

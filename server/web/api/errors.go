@@ -1,0 +1,133 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/protoadapt"
+
+	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/web/loopback"
+)
+
+// codeOf maps the prefix of an error reply to a gRPC code. Any other error reply means that the request was invalid.
+var codeOf = map[string]codes.Code{
+	"NOGROUP":     codes.NotFound,
+	"BUSYGROUP":   codes.AlreadyExists,
+	"WRONGTYPE":   codes.FailedPrecondition,
+	"NOAUTH":      codes.Unauthenticated,
+	"DENIED":      codes.PermissionDenied,
+	"NOPERM":      codes.PermissionDenied,
+	"OOM":         codes.ResourceExhausted,
+	"FULL":        codes.ResourceExhausted,
+	"MISCONF":     codes.ResourceExhausted,
+	"RATE":        codes.ResourceExhausted,
+	"CLUSTERDOWN": codes.Unavailable,
+	"LOADING":     codes.Unavailable,
+	"UNCERTAIN":   codes.Unknown,
+}
+
+// codeOfStatus maps the HTTP status of a rejected client to a gRPC code.
+var codeOfStatus = map[int]codes.Code{
+	http.StatusUnauthorized:       codes.Unauthenticated,
+	http.StatusForbidden:          codes.PermissionDenied,
+	http.StatusServiceUnavailable: codes.Unavailable,
+}
+
+// invalid returns an InvalidArgument error.
+func invalid(text string) error { return status.Error(codes.InvalidArgument, text) }
+
+// tooLarge is the error for a request that exceeds the node's size limit.
+type tooLarge struct{ limit int }
+
+func (l *tooLarge) Error() string {
+	return fmt.Sprintf("request exceeds the limit of %d bytes: see proto-max-bulk-len and client-query-buffer-limit", l.limit)
+}
+
+// statusOf converts an error to a gRPC status with a Failure as its detail.
+func statusOf(err error) error {
+	if _, ok := status.FromError(err); ok {
+		return err
+	}
+	f := failureOf(err)
+	s, withDetail := status.New(code(err), f.Message).WithDetails(protoadapt.MessageV1Of(f))
+	if withDetail != nil {
+		return status.Error(code(err), f.Message)
+	}
+	return s.Err()
+}
+
+// code returns the gRPC code of an error.
+func code(err error) codes.Code {
+	var refused *loopback.Refused
+	var large *tooLarge
+	switch {
+	case errors.As(err, &large):
+		return codes.OutOfRange
+	case errors.Is(err, context.Canceled):
+		return codes.Canceled
+	case errors.Is(err, context.DeadlineExceeded):
+		return codes.DeadlineExceeded
+	case errors.As(err, &refused):
+		if c, ok := codeOfStatus[refused.Status]; ok {
+			return c
+		}
+		return codes.FailedPrecondition
+	case errors.Is(err, errUncertain):
+		return codes.Unknown
+	case errors.Is(err, errClosed), errors.Is(err, redisconn.ErrClosed):
+		return codes.Unavailable
+	case !redisconn.IsReply(err):
+		return status.Code(err)
+	}
+	word, text, _ := strings.Cut(redisconn.ReplyOf(err), " ")
+	if c, ok := codeOf[word]; ok {
+		return c
+	}
+	if text == "no such key" {
+		return codes.NotFound
+	}
+	return codes.InvalidArgument
+}
+
+// retryText is the advice appended to errors whose outcome is unknown.
+const retryText = ": the request is safe to retry if it has a producer and an idempotency key"
+
+// failureOf converts an error to the Failure message used in responses.
+func failureOf(err error) *millracev1.Failure {
+	f := &millracev1.Failure{Code: nameOf(code(err)), Message: err.Error()}
+	if s, ok := status.FromError(err); ok {
+		f.Message = s.Message()
+	}
+	reply := redisconn.ReplyOf(err)
+	if errors.Is(err, errUncertain) {
+		reply = errUncertain.Error()
+	}
+	if reply != "" {
+		var word string
+		word, f.Message, _ = strings.Cut(reply, " ")
+		f.Redis = &word
+		if word == "UNCERTAIN" {
+			f.Message += retryText
+		}
+	}
+	return f
+}
+
+// nameOf returns the canonical gRPC name of a code, such as NOT_FOUND.
+func nameOf(c codes.Code) string {
+	var b strings.Builder
+	for i, r := range c.String() {
+		if i > 0 && 'A' <= r && r <= 'Z' {
+			b.WriteByte('_')
+		}
+		b.WriteRune(r)
+	}
+	return strings.ToUpper(b.String())
+}

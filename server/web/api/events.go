@@ -1,0 +1,140 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/protobuf/proto"
+
+	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/jsonbytes"
+	"github.com/millrace-io/millrace/server/web/loopback"
+)
+
+const (
+	// keepaliveEvery is how often an idle event stream sends a comment.
+	keepaliveEvery = 20 * time.Second
+	// writeTimeout is how long a client may take to read an event or a response.
+	writeTimeout = 30 * time.Second
+)
+
+// events is a server stream whose responses are sent as server-sent events.
+type events struct {
+	w      http.ResponseWriter
+	ctx    context.Context
+	decode func(any) error
+	// reconnects is set if the client is a browser's EventSource, which reconnects when an event stream ends, but gives up permanently
+	// after any other response.
+	reconnects bool
+
+	mu    sync.Mutex // serializes events
+	begun bool
+	ended bool // the response is complete; no further writes are allowed
+	alive *time.Timer
+}
+
+func (e *events) Context() context.Context { return e.ctx }
+
+// RecvMsg returns the request.
+func (e *events) RecvMsg(into any) error { return e.decode(into) }
+
+// SendMsg sends a response.
+func (e *events) SendMsg(response any) error {
+	var b []byte
+	if f, ok := response.(*millracev1.FollowResponse); ok {
+		b = appendFollowed(nil, f)
+	} else {
+		b = appendEvent(nil, "", response.(proto.Message))
+	}
+	return e.write(b)
+}
+
+// appendFollowed appends an event for each entry. A reconnecting browser sends the id of the last event. If there are no entries, it
+// appends one event with only the id, which browsers store but do not pass to the page.
+func appendFollowed(b []byte, f *millracev1.FollowResponse) []byte {
+	if f.TrimmedAfter != "" {
+		b = append(jsonbytes.AppendText(append(b, "event: trimmed\ndata: {\"after\": "...), f.TrimmedAfter), "}\n\n"...)
+	}
+	if len(f.Entries) == 0 {
+		return append(append(append(b, "id: "...), f.Position...), "\n\n"...)
+	}
+	for _, entry := range f.Entries {
+		b = appendEvent(b, entry.Id, entry)
+	}
+	return b
+}
+
+func appendEvent(b []byte, id string, data proto.Message) []byte {
+	if id != "" {
+		b = append(append(append(b, "id: "...), id...), '\n')
+	}
+	b = appendMessage(append(b, "data: "...), data.ProtoReflect())
+	return append(b, "\n\n"...)
+}
+
+func (e *events) write(text []byte) error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.ended {
+		return context.Canceled
+	}
+	out := http.NewResponseController(e.w)
+	_ = out.SetWriteDeadline(time.Now().Add(writeTimeout)) // per event; the server's deadline covers the whole response
+	if !e.begun {
+		e.begin()
+		e.alive = time.AfterFunc(keepaliveEvery, e.keepAlive)
+	}
+	e.alive.Reset(keepaliveEvery)
+	if _, err := e.w.Write(text); err != nil {
+		return err
+	}
+	return out.Flush()
+}
+
+func (e *events) begin() {
+	e.begun = true
+	loopback.StreamHeader(e.w.Header(), "text/event-stream")
+}
+
+// keepAlive sends a comment, so that the client and proxies notice a broken connection.
+func (e *events) keepAlive() {
+	if e.ctx.Err() == nil {
+		_ = e.write([]byte(":\n\n")) // an error recurs with the next event, or ends the request
+	}
+}
+
+// end reports a call's error to the client. It sends an event if the stream has begun, or if an EventSource must be made to reconnect;
+// otherwise it sends an error response.
+func (e *events) end(err error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.ended = true
+	switch {
+	case e.begun:
+		e.alive.Stop()
+	case err != nil && e.reconnects && isTemporary(err):
+		e.begin()
+	case err != nil:
+		fail(e.w, err)
+		return
+	}
+	if err == nil || errors.Is(e.ctx.Err(), context.Canceled) {
+		return
+	}
+	_, _ = e.w.Write(append(appendMessage([]byte("event: failure\ndata: "), failureOf(err).ProtoReflect()), "\n\n"...))
+}
+
+// isTemporary reports whether a retry of the request may succeed.
+func isTemporary(err error) bool {
+	c := code(err)
+	return c == codes.Unavailable || c == codes.ResourceExhausted
+}
+
+func (e *events) SetHeader(metadata.MD) error  { return nil }
+func (e *events) SendHeader(metadata.MD) error { return nil }
+func (e *events) SetTrailer(metadata.MD)       {}

@@ -1,0 +1,106 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+	"unicode/utf8"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/health/grpc_health_v1"
+
+	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+type nodes struct {
+	millracev1.UnimplementedNodesServer
+	*API
+}
+
+func (n *nodes) List(ctx context.Context, _ *millracev1.ListNodesRequest) (*millracev1.ListNodesResponse, error) {
+	var report overview.Report
+	if err := n.query(ctx, &report, "OVERVIEW"); err != nil {
+		return nil, err
+	}
+	response := new(millracev1.ListNodesResponse)
+	for i := range report.Nodes {
+		one := &report.Nodes[i]
+		node := &millracev1.Node{Id: one.ID, Address: one.Addr, Http: one.HTTP, State: one.State, Version: one.Version}
+		for _, l := range report.Leaders {
+			if l.Node == one.ID {
+				node.Leads++
+			}
+		}
+		response.Nodes = append(response.Nodes, node)
+	}
+	return response, nil
+}
+
+func (n *nodes) Health(context.Context, *millracev1.HealthRequest) (*millracev1.HealthResponse, error) {
+	w := n.node.Writes()
+	response := &millracev1.HealthResponse{Ready: w.Serves()}
+	if w.Refused() {
+		response.Reasons = []string{w.String()}
+	}
+	return response, nil
+}
+
+// query runs a MILLRACE subcommand and decodes its JSON reply.
+func (a *API) query(ctx context.Context, into any, args ...any) error {
+	text, err := a.do(ctx, "MILLRACE", args...).Text()
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal([]byte(text), into); err != nil {
+		return fmt.Errorf("parse MILLRACE %s reply: %w", args[0], err)
+	}
+	return nil
+}
+
+// textOf returns name as valid UTF-8, with invalid bytes escaped as \xff.
+func textOf(name string) string {
+	if utf8.ValidString(name) {
+		return name
+	}
+	return overview.Text(name).String()
+}
+
+// health implements the standard gRPC health service, for load balancers and orchestrators.
+type health struct {
+	grpc_health_v1.UnimplementedHealthServer
+	node Node
+}
+
+// pollInterval is how often Watch checks the status.
+const pollInterval = time.Second
+
+func (h *health) status() grpc_health_v1.HealthCheckResponse_ServingStatus {
+	if w := h.node.Writes(); !w.Serves() {
+		return grpc_health_v1.HealthCheckResponse_NOT_SERVING
+	}
+	return grpc_health_v1.HealthCheckResponse_SERVING
+}
+
+func (h *health) Check(context.Context, *grpc_health_v1.HealthCheckRequest) (*grpc_health_v1.HealthCheckResponse, error) {
+	return &grpc_health_v1.HealthCheckResponse{Status: h.status()}, nil
+}
+
+func (h *health) Watch(_ *grpc_health_v1.HealthCheckRequest, stream grpc.ServerStreamingServer[grpc_health_v1.HealthCheckResponse]) error {
+	tick := time.NewTicker(pollInterval)
+	defer tick.Stop()
+	for last := grpc_health_v1.HealthCheckResponse_UNKNOWN; ; {
+		if now := h.status(); now != last {
+			last = now
+			if err := stream.Send(&grpc_health_v1.HealthCheckResponse{Status: now}); err != nil {
+				return err
+			}
+		}
+		select {
+		case <-tick.C:
+		case <-stream.Context().Done():
+			return stream.Context().Err()
+		}
+	}
+}

@@ -1,0 +1,231 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+
+	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/server/web/loopback"
+)
+
+// statusCodes maps gRPC codes to HTTP statuses. All other codes map to 500.
+var statusCodes = map[codes.Code]int{
+	codes.OK:                 http.StatusOK,
+	codes.Canceled:           499, // client closed request
+	codes.InvalidArgument:    http.StatusBadRequest,
+	codes.Unauthenticated:    http.StatusUnauthorized,
+	codes.PermissionDenied:   http.StatusForbidden,
+	codes.NotFound:           http.StatusNotFound,
+	codes.AlreadyExists:      http.StatusConflict,
+	codes.FailedPrecondition: http.StatusConflict,
+	codes.Unimplemented:      http.StatusMethodNotAllowed,
+	codes.ResourceExhausted:  http.StatusTooManyRequests,
+	codes.Unavailable:        http.StatusServiceUnavailable,
+	codes.OutOfRange:         http.StatusRequestEntityTooLarge,
+	codes.DeadlineExceeded:   http.StatusGatewayTimeout,
+}
+
+// plainCall is a route of the HTTP/JSON API, with the gRPC method that it calls.
+type plainCall struct {
+	Route
+	request protoreflect.MessageType
+	unary   func(ctx context.Context, decode func(any) error) (any, error) // nil for a streaming call
+	stream  func(grpc.ServerStream) error
+}
+
+// find returns the method that a route calls.
+func (a *API) find(r Route, services map[string]service) (*plainCall, error) {
+	s := services[r.Service]
+	c := &plainCall{Route: r}
+	for _, m := range s.Methods {
+		if m.MethodName == r.Call {
+			c.unary = func(ctx context.Context, decode func(any) error) (any, error) {
+				return m.Handler(s.methods, ctx, decode, a.unary)
+			}
+		}
+	}
+	for _, m := range s.Streams {
+		if m.StreamName == r.Call {
+			c.stream = func(stream grpc.ServerStream) error { return a.stream(s.methods, stream, m.Handler) }
+		}
+	}
+	if c.unary == nil && c.stream == nil {
+		return nil, fmt.Errorf("%s: no call %s.%s", r.Pattern, r.Service, r.Call)
+	}
+	name := protoreflect.FullName("millrace.v1." + r.Service + "." + r.Call)
+	method, err := protoregistry.GlobalFiles.FindDescriptorByName(name)
+	if err != nil {
+		return nil, err
+	}
+	c.request, err = protoregistry.GlobalTypes.FindMessageByName(method.(protoreflect.MethodDescriptor).Input().FullName())
+	return c, err
+}
+
+// serve returns the plain HTTP handler for a call.
+func (a *API) serve(c *plainCall, login func(*http.Request) *loopback.Login) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		request := c.request.New()
+		decode := func(into any) error {
+			proto.Merge(into.(proto.Message), request.Interface())
+			return nil
+		}
+		ctx, err := a.admitHTTP(r, login(r), c.Call)
+		if err == nil {
+			err = a.read(c, r, request)
+		}
+		if c.unary == nil {
+			events := &events{w: w, ctx: ctx, decode: decode, reconnects: r.Header.Get("Accept") == "text/event-stream"}
+			if err == nil {
+				err = c.stream(events)
+			}
+			events.end(err)
+			return
+		}
+		if err != nil {
+			fail(w, err)
+			return
+		}
+		out := http.NewResponseController(w)
+		_ = out.SetWriteDeadline(time.Time{}) // no deadline while the call runs, because it may block waiting for entries
+		response, err := c.unary(ctx, decode)
+		_ = out.SetWriteDeadline(time.Now().Add(writeTimeout))
+		if err != nil {
+			fail(w, err)
+			return
+		}
+		writeJSON(w, http.StatusOK, appendMessage(nil, response.(proto.Message).ProtoReflect()))
+	})
+}
+
+// admitHTTP authenticates and rate-limits an HTTP/1.1 call, and returns the call's context. On error, it returns the request's
+// context.
+func (a *API) admitHTTP(r *http.Request, login *loopback.Login, call string) (context.Context, error) {
+	if needsNoLogin(call) {
+		return r.Context(), nil
+	}
+	v, err := loopback.FromRequest(a.node, r, login)
+	if err != nil {
+		return r.Context(), err
+	}
+	ctx, err := a.admitCall(r.Context(), v)
+	if err != nil {
+		return r.Context(), err
+	}
+	return ctx, nil
+}
+
+// read fills in a call's request from the path, the query and the body.
+func (a *API) read(c *plainCall, r *http.Request, into protoreflect.Message) error {
+	fields := into.Descriptor().Fields()
+	if c.Body != "" {
+		body, err := a.readBody(r)
+		defer body.free()
+		if err == nil {
+			err = body.reserveForJSON()
+		}
+		if err != nil {
+			return err
+		}
+		text := json.RawMessage(bytes.TrimSpace(body.text))
+		switch {
+		case c.Body != "*":
+			err = readValue(text, fields.ByName(protoreflect.Name(c.Body)), into)
+		case len(text) > 0:
+			err = readMessage(text, into)
+		}
+		if err != nil {
+			return invalid("invalid request body: " + err.Error())
+		}
+	}
+	for name, values := range r.URL.Query() {
+		f := fields.ByName(protoreflect.Name(name))
+		if f == nil || f.Message() != nil {
+			return invalid(fmt.Sprintf("unknown query parameter %q: expected one of %s", name, strings.Join(namesOf(into.Descriptor()), ", ")))
+		}
+		for _, text := range values {
+			if err := set(into, f, text); err != nil {
+				return invalid("query parameter " + name + " " + err.Error())
+			}
+		}
+	}
+	for i := range fields.Len() {
+		f := fields.Get(i)
+		if text := r.PathValue(string(f.Name())); text != "" {
+			if err := set(into, f, text); err != nil {
+				return invalid(string(f.Name()) + " " + err.Error())
+			}
+		}
+	}
+	if last := r.Header.Get("Last-Event-ID"); last != "" && c.Call == "Follow" {
+		return set(into, fields.ByName("after"), last) // a reconnecting EventSource resumes after the last event that it received
+	}
+	return nil
+}
+
+// set sets a field from its value in a URL.
+func set(m protoreflect.Message, f protoreflect.FieldDescriptor, text string) error {
+	v, err := parseOne(text, f)
+	switch {
+	case err != nil:
+		return err
+	case f.IsList():
+		m.Mutable(f).List().Append(v)
+	default:
+		m.Set(f, v)
+	}
+	return nil
+}
+
+// fail writes an error response.
+func fail(w http.ResponseWriter, err error) {
+	f := failureOf(err)
+	code := statusCodes[code(err)]
+	if s, ok := status.FromError(err); ok {
+		for _, detail := range s.Details() {
+			if known, ok := detail.(*millracev1.Failure); ok {
+				f = known
+			}
+		}
+		code = statusCodes[s.Code()]
+	}
+	var refused *loopback.Refused
+	switch {
+	case errors.As(err, &refused):
+		code = refused.Status
+	case code == 0:
+		code = http.StatusInternalServerError
+	}
+	switch code {
+	case http.StatusUnauthorized:
+		w.Header().Set("WWW-Authenticate", `Basic realm="Millrace", charset="UTF-8"`)
+	case http.StatusTooManyRequests, http.StatusServiceUnavailable:
+		w.Header().Set("Retry-After", "1")
+	}
+	writeJSON(w, code, append(appendMessage([]byte(`{"error": `), f.ProtoReflect()), '}'))
+}
+
+// writeJSON writes a JSON response.
+func writeJSON(w http.ResponseWriter, code int, text []byte) {
+	h := w.Header()
+	h.Set("Content-Type", "application/json")
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("Cache-Control", "no-store")
+	h.Set("Content-Length", strconv.Itoa(len(text)+1))
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout)) // the call may have waited for an entry
+	w.WriteHeader(code)
+	_, _ = w.Write(append(text, '\n')) // fails if the client has disconnected
+}

@@ -1,0 +1,146 @@
+package console
+
+import (
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+// entry is an entry of a stream.
+type entry struct {
+	ID     string
+	Fields []field
+}
+
+type field struct {
+	Name, Value overview.Text
+	Found       bool // the field matches the search
+	// Indented and Compact are the value as formatted JSON, or "" if it is not JSON. Only Brief and Whole set them.
+	Indented, Compact string
+}
+
+// entriesOf parses an XRANGE reply.
+func entriesOf(reply *redis.Cmd) ([]entry, error) {
+	all, err := reply.Slice()
+	if err != nil {
+		return nil, err
+	}
+	entries := make([]entry, len(all))
+	for i := range all {
+		entries[i] = entryOf(all[i])
+	}
+	return entries, nil
+}
+
+// entryOf parses an entry in a reply.
+func entryOf(raw any) entry {
+	id, texts := redisconn.Entry(raw)
+	e := entry{ID: id, Fields: make([]field, len(texts)/2)}
+	for i := range e.Fields {
+		e.Fields[i] = field{Name: textOf(texts[2*i]), Value: textOf(texts[2*i+1])}
+	}
+	return e
+}
+
+func textOf(raw any) overview.Text {
+	text, _ := raw.(string)
+	return overview.Text(text)
+}
+
+// entry reads one entry. It returns nil if the stream does not have the entry.
+func (r *request) entry(p subject, id string) (*entry, error) {
+	all, err := entriesOf(r.do("XRANGE", p.Stream, id, id))
+	if err != nil || len(all) == 0 {
+		return nil, err
+	}
+	return &all[0], nil
+}
+
+// Time formats the time at which the entry was added, based on its ID. It returns "" if the ID is not a timestamp, since clients may
+// choose any ID.
+func (e entry) Time() string { return timeOf(e.ID) }
+
+func timeOf(id string) string {
+	ms, _, _ := strings.Cut(id, "-")
+	at, err := strconv.ParseInt(ms, 10, 64)
+	if err != nil || at < firstTime || at > lastTime {
+		return ""
+	}
+	switch t, now := time.UnixMilli(at), time.Now(); {
+	case t.Format(time.DateOnly) == now.Format(time.DateOnly):
+		return t.Format(time.TimeOnly)
+	case t.Year() == now.Year():
+		return t.Format("2 Jan 15:04:05")
+	default:
+		return t.Format("2 Jan 2006 15:04")
+	}
+}
+
+// IDs outside this range, the years 2001 to 2286, are not treated as timestamps.
+const firstTime, lastTime = 1_000_000_000_000, 9_999_999_999_999
+
+// Brief returns the fields, truncated for a row in a list.
+func (e entry) Brief() []field {
+	const fields, bytes, indented = 12, 160, 2000
+	brief := make([]field, 0, fields)
+	for _, f := range e.Fields {
+		if len(brief) == fields && !f.Found {
+			continue
+		}
+		if len(brief) < fields && isJSON(f.Value) {
+			f.Indented, f.Compact = formatJSON(f.Value, "  ", indented), formatJSON(f.Value, "", bytes)
+		}
+		f.Name, f.Value = clip(f.Name, bytes), clip(f.Value, bytes)
+		brief = append(brief, f)
+	}
+	return brief
+}
+
+// Whole returns all fields, truncating values that are too long for a page.
+func (e entry) Whole() []field {
+	const bytes = 20_000
+	budget := 10 * bytes // for all formatted values together, because indentation multiplies their size
+	whole := append([]field(nil), e.Fields...)
+	for i, f := range whole {
+		total := " (" + overview.Bytes(int64(len(f.Value))) + " total)"
+		if budget > 0 && isJSON(f.Value) {
+			text := formatJSON(f.Value, "  ", 2*bytes)
+			if strings.HasSuffix(text, "…") {
+				text += total
+			}
+			whole[i].Indented = text
+			budget -= len(text)
+		}
+		if len(f.Value) > bytes {
+			whole[i].Value = clip(f.Value, bytes) + overview.Text(total)
+		}
+	}
+	return whole
+}
+
+// clip truncates text to at most limit bytes plus an ellipsis, without splitting a character.
+func clip(text overview.Text, limit int) overview.Text {
+	if len(text) <= limit {
+		return text
+	}
+	end := limit
+	for end > max(limit-utf8.UTFMax, 0) && !utf8.RuneStart(text[end]) {
+		end--
+	}
+	return text[:end] + "…"
+}
+
+// Command returns an XADD command that adds the entry again.
+func (e entry) Command(stream overview.Text) string {
+	words := []string{"XADD", quoted(string(stream)), "*"}
+	for _, f := range e.Fields {
+		words = append(words, quoted(string(f.Name)), quoted(string(f.Value)))
+	}
+	return strings.Join(words, " ")
+}

@@ -1,0 +1,76 @@
+package console
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+// findPage holds the results of the global search field.
+type findPage struct {
+	overview.Streams
+	Text string
+	Keys []key // keys other than streams
+	More bool  // the key search timed out, so there may be more keys
+	// With lists the streams that have an entry with this ID, if the text is an ID.
+	With []subject
+}
+
+func loadFind(r *request) (string, any, error) {
+	page := &findPage{Text: strings.TrimSpace(r.URL.Query().Get("text"))}
+	if page.Text == "" {
+		return "Search", page, nil
+	}
+	if idPattern.MatchString(page.Text) {
+		with, err := r.streamsWith(page.Text)
+		if len(with) == 1 && r.Header.Get("Accept") != "text/event-stream" {
+			return "", nil, redirect(with[0].Entry(page.Text))
+		}
+		page.With = with
+		if err != nil {
+			return "", nil, err
+		}
+	}
+	found, err := r.streams(page.Text, "need", 0)
+	if err != nil {
+		return "", nil, err
+	}
+	keys := &keysPage{Text: page.Text, Next: "0"}
+	err = r.findKeysOf(keys)
+	page.Streams, page.Keys, page.More = *found, keys.Keys, keys.Next != "0"
+	return "Search: " + overview.Text(page.Text).String(), page, err
+}
+
+// streamsWith returns the streams that have an entry with the given ID, searching for at most searchTimeout. The first and last ID of
+// each stream are known, so few streams need to be queried.
+func (r *request) streamsWith(id string) (found []subject, err error) {
+	text, _, _ := strings.Cut(id, "-")
+	ms, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		return nil, nil // too large for an ID
+	}
+	until := time.Now().Add(searchTimeout)
+	for skip, more := 0, true; more && time.Now().Before(until); skip += maxStreams {
+		part, err := r.streams("", "need", skip)
+		if err != nil {
+			return nil, err
+		}
+		for _, s := range part.Streams {
+			if s.Length == 0 || ms < s.First || ms > s.Last {
+				continue
+			}
+			if err := r.do("SELECT", s.Database).Err(); err != nil {
+				return nil, err
+			}
+			p := subjectOf(s.Database, s.Name, "")
+			if e, err := r.entry(p, id); err == nil && e != nil { // the user may not have access to the stream
+				found = append(found, p)
+			}
+		}
+		more = skip+maxStreams < part.InAll
+	}
+	err = r.do("SELECT", 0).Err()
+	return found, err
+}

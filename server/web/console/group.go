@@ -1,0 +1,169 @@
+package console
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/web/console/plot"
+)
+
+// groupPage is the data of a consumer group's page.
+type groupPage struct {
+	pageURL
+	subject
+	*overview.Group
+	Warning string // why the group is lagging; "" if it is not
+	Status  groupStatus
+	Pace    string              // describes whether the group is catching up
+	Holds   int                 // entries pending for consumers that have stopped reading
+	Members []overview.Consumer // consumers that have stopped reading first, then by number of pending entries
+	Awake   []overview.Text     // consumers that entries can be assigned to, most recently seen first
+	Shown   []pending
+	After   string // ID after which the next page of pending entries starts; "" on the last page
+	Of      overview.Text
+	ByCount bool
+	Zone    string
+	Move    *move
+	Day     []trend // metrics of the last day; empty if unknown
+}
+
+// maxMembers is the maximum number of consumers on the page.
+const maxMembers = 100
+
+func loadGroup(r *request) (string, any, error) {
+	p, err := r.subject()
+	if err != nil {
+		return "", nil, err
+	}
+	g, err := r.group(p)
+	if err != nil {
+		return "", nil, err
+	}
+	q := r.URL.Query()
+	page := &groupPage{pageURL: pageURL{r.URL}, subject: p, Group: g, Of: overview.Text(q.Get("of")), ByCount: q.Get("by") == "count", Zone: time.Now().Format("MST")}
+	page.Status = statusOf(g)
+	if g.Late {
+		page.Warning = "This group " + g.Why() + ". " + g.Cause(time.Now())
+	}
+	_, _, page.Holds = g.Silence(time.Now())
+	page.Pace = r.lagTrend(g.Lag)
+	page.Day = r.groupDay(p, g)
+	page.list(g.Consumers)
+	if page.Shown, err = r.pendingShown(p, q.Get("after"), page.Of, page.ByCount); err != nil {
+		return "", nil, err
+	}
+	if len(page.Shown) == maxShownPending && !page.ByCount {
+		page.After = page.Shown[maxShownPending-1].ID
+	}
+	if at := q.Get("at"); at != "" {
+		page.Move, err = r.countMove(p, at)
+	}
+	return p.Stream.String() + " / " + g.Name.String(), page, err
+}
+
+// groupDay returns a group's metrics for the last day.
+func (r *request) groupDay(p subject, now *overview.Group) []trend {
+	past := r.lastDay(p.Stream)
+	if past == nil || len(past.Streams) != 1 {
+		return nil
+	}
+	for _, g := range past.Streams[0].Groups {
+		if g.Name == p.Group {
+			return slices.Concat(
+				newTrend("Lag", float64(now.Lag), lagsInDelivery(now), g.Lag.At(past), plot.Plot{Unit: plot.Count, Peaks: true}),
+				newTrend("Acknowledged", lastStep, false, g.Acknowledged.At(past), plot.Plot{}),
+				newTrend("Time lag", now.Behind, lagsInDelivery(now), g.Behind.At(past), plot.Plot{Unit: plot.Seconds, Peaks: true, Late: r.sharedLagLimit()}),
+			)
+		}
+	}
+	return nil
+}
+
+// lagsInDelivery reports whether a lagging group has a backlog of undelivered entries, rather than only old pending ones.
+func lagsInDelivery(g *overview.Group) bool { return g.Late && g.Behind >= 1 }
+
+// Policy returns the group's work queue settings and entry counts.
+func (page *groupPage) Policy() queue { return page.Queue(*page.Group) }
+
+// Obstacle explains why the group delivers nothing now, unless the warning already does.
+func (page *groupPage) Obstacle() string {
+	if text := page.Rules.Obstacle(time.Now()); !strings.Contains(page.Warning, text) {
+		return text
+	}
+	return ""
+}
+
+// Drop returns the URL of the action that removes a consumer.
+func (page *groupPage) Drop(consumer overview.Text) string {
+	return page.Link("/group/drop") + "&consumer=" + packed(consumer)
+}
+
+func (page *groupPage) list(consumers []overview.Consumer) {
+	awake := slices.Clone(consumers)
+	slices.SortStableFunc(awake, func(a, b overview.Consumer) int { return cmp.Compare(a.Idle, b.Idle) })
+	for _, c := range awake {
+		if !c.Silent && len(page.Awake) < maxMembers {
+			page.Awake = append(page.Awake, c.Name)
+		}
+	}
+	slices.SortStableFunc(consumers, func(a, b overview.Consumer) int {
+		if a.Silent != b.Silent {
+			return cmp.Compare(b.Idle, a.Idle)
+		}
+		return cmp.Compare(b.Pending, a.Pending)
+	})
+	page.Members = consumers[:min(len(consumers), maxMembers)]
+}
+
+// move previews the effect of setting a group's position.
+type move struct {
+	At    string // as typed by the user
+	Again int    // entries that would be redelivered
+	Skips int    // entries that would never be delivered
+	// Mixed means that Skips is an upper bound, and that entries may be redelivered too: each shard of a topic has its own position.
+	Mixed bool
+}
+
+// Skipped formats the number of entries that would be skipped.
+func (m *move) Skipped() string {
+	if m.Mixed {
+		return "up to " + overview.Count(m.Skips, "entry", "entries")
+	}
+	return overview.Count(m.Skips, "entry", "entries")
+}
+
+func (r *request) countMove(p subject, at string) (*move, error) {
+	to, err := parseTime(at)
+	if err != nil {
+		return nil, err
+	}
+	last, err := r.lastDelivered(p)
+	if err != nil {
+		return nil, err
+	}
+	m := &move{At: at}
+	if m.Again, err = r.do("MILLRACE", "COUNT", p.Stream, idAt(to), last).Int(); err != nil {
+		return nil, err
+	}
+	m.Skips, err = r.do("MILLRACE", "COUNT", p.Stream, "("+last, "("+idAt(to)).Int()
+	if err != nil {
+		return nil, err
+	}
+	g, err := r.group(p)
+	if err != nil || len(g.Shards) == 0 {
+		return m, err
+	}
+	// On a topic, last is the position of the slowest shard.
+	later, err := r.do("MILLRACE", "COUNT", p.Stream, idAt(to), "+").Int()
+	m.Skips = min(m.Skips, int(g.Lag))
+	m.Again = max(m.Again, later-int(g.Lag))
+	m.Mixed = m.Skips > 0 && later > 0
+	return m, err
+}
+
+// packed URL-encodes a consumer name, because a form can hold only text.
+func packed(name overview.Text) string { return url.QueryEscape(string(name)) }

@@ -1,0 +1,94 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/web/loopback"
+)
+
+// keyPage shows a non-stream key and its value.
+type keyPage struct {
+	key
+	pageURL
+	Indented string    // a string value as formatted JSON; "" if it is not JSON
+	Whole    bool      // a string value is shown in full
+	Columns  valueType // describes the rows, if the value is not a string
+	Rows     []row
+	Next     string // cursor for the next rows; "0" if there are no more
+}
+
+// maxOfValue is the maximum number of bytes of a string on its page.
+const maxOfValue = 64 << 10
+
+// FieldsGo reports whether any field in the rows has its own expiration time.
+func (p *keyPage) FieldsGo() bool {
+	return slices.ContainsFunc(p.Rows, func(one row) bool { return one.Deadline != "" })
+}
+
+func loadKey(r *request) (string, any, error) {
+	p, err := r.subject()
+	if err != nil {
+		return "", nil, err
+	}
+	kind, err := r.do("TYPE", p.Stream).Text()
+	if err != nil {
+		return "", nil, err
+	}
+	if valueTypes[kind].length == "" {
+		return "", nil, loopback.Refuse(http.StatusNotFound, "There is no key "+p.Stream.String()+" in database "+strconv.Itoa(p.Database)+".")
+	}
+	keys := []key{{subject: p, Type: kind}}
+	if err := r.describe(keys); err != nil {
+		return "", nil, err
+	}
+	page := &keyPage{key: keys[0], pageURL: pageURL{r.URL}, Columns: valueTypes[kind]}
+	if page.Columns.rows != nil {
+		page.Rows, page.Next, err = page.Columns.rows(r, p, cmp.Or(r.URL.Query().Get("after"), "0"))
+		return p.Stream.String(), page, err
+	}
+	value, err := r.do("GETRANGE", p.Stream, 0, maxOfValue).Text()
+	page.Whole = len(value) <= maxOfValue
+	if isJSON(overview.Text(value)) {
+		page.Indented = formatJSON(overview.Text(value), "  ", 4*maxOfValue)
+	}
+	page.Value = overview.Text(value[:min(len(value), maxOfValue)]).String()
+	return p.Stream.String(), page, err
+}
+
+// changeDeadline sets or removes the expiration time of a key.
+func changeDeadline(r *request, p subject) (string, error) {
+	in := r.PostFormValue("in")
+	if in == "" {
+		had, err := r.do("PERSIST", p.Stream).Bool()
+		if err == nil && !had {
+			return "The key had no TTL.", nil
+		}
+		return "Removed the TTL of " + p.Stream.String() + ".", err
+	}
+	after, err := time.ParseDuration(in + r.PostFormValue("unit"))
+	if err != nil || after <= 0 {
+		return "", errors.New("the TTL must be a number greater than 0")
+	}
+	set, err := r.do("PEXPIRE", p.Stream, after.Milliseconds()).Bool()
+	if err == nil && !set {
+		err = errors.New("the key no longer exists")
+	}
+	return "Set the TTL of " + p.Stream.String() + " to " + overview.Short(after.Seconds()) + ".", err
+}
+
+func deleteKey(r *request, p subject) (string, error) {
+	if err := r.confirm("Delete key "+p.Stream.String()+"?", "Delete key"); err != nil {
+		return "", err
+	}
+	n, err := r.do("DEL", p.Stream).Int()
+	if n == 0 && err == nil {
+		return "The key " + p.Stream.String() + " no longer exists.", nil
+	}
+	return "Deleted key " + p.Stream.String() + ".", err
+}

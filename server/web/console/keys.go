@@ -1,0 +1,211 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+// keysPage lists the keys that are not streams.
+type keysPage struct {
+	pageURL
+	InAll     int           // non-stream keys in all databases; -1 if the user lacks permission
+	Prefix    overview.Text // the selected prefix of the tree; ignored if there is a Text
+	Tree      *keyTree      // nil during a search
+	Database  int
+	Databases []int
+	Text      string
+	Largest   bool // list the largest keys, instead of keys in SCAN order
+	Keys      []key
+	Next      string // SCAN cursor for the next page; "0" if there are no more keys
+	Scanned   int    // number of keys scanned in the search for the largest
+}
+
+// key is a key with a preview of its value.
+type key struct {
+	subject
+	Type          string
+	Value, Length string // Value is the start of a string value
+	Deadline      string
+	Memory        int64
+}
+
+const (
+	maxKeys = 100
+	// keyScanTimeout is how long a page may search for keys.
+	keyScanTimeout = time.Second
+	// maxScan is the maximum COUNT of one SCAN.
+	maxScan = 10_000
+)
+
+func loadKeys(r *request) (string, any, error) {
+	p, err := r.subject()
+	if err != nil {
+		return "", nil, err
+	}
+	q := r.URL.Query()
+	page := &keysPage{pageURL: pageURL{r.URL}, Database: p.Database, Text: q.Get("text"), Largest: q.Get("by") == "memory", Next: cmp.Or(q.Get("after"), "0")}
+	if page.Text == "" {
+		page.Prefix = overview.Text(q.Get("prefix"))
+		if page.Tree, err = loadKeyTree(r, page.Database, page.Prefix); err != nil {
+			return "", nil, err
+		}
+	}
+	if page.Largest {
+		err = r.findLargest(page)
+	} else {
+		err = r.findKeysOf(page)
+	}
+	if err == nil {
+		err = r.describe(page.Keys)
+	}
+	if err != nil {
+		return "", nil, err
+	}
+	page.InAll, err = r.countKeys(page)
+	if isNoPerm(err) {
+		err = nil
+	}
+	return "Keys", page, err
+}
+
+// pattern returns the SCAN pattern for the page's search text or prefix.
+func (p *keysPage) pattern() string {
+	if p.Text != "" {
+		return patternOf(p.Text)
+	}
+	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(string(p.Prefix)) + "*"
+}
+
+// scanKeys returns the next non-stream keys, and advances the page's cursor.
+func (r *request) scanKeys(page *keysPage, count int) (keys []key, err error) {
+	var names []string
+	reply := r.do("SCAN", page.Next, "MATCH", page.pattern(), "COUNT", count)
+	if err := redisconn.Scan(reply, &page.Next, &names); err != nil {
+		return nil, err
+	}
+	types, err := r.pipeline(len(names), func(i int) []any { return []any{"TYPE", names[i]} })
+	if err != nil {
+		return nil, err
+	}
+	for i, name := range names {
+		if kind, _ := types[i].Text(); valueTypes[kind].length != "" {
+			keys = append(keys, key{subject: subject{Database: page.Database, Stream: overview.Text(name)}, Type: kind})
+		}
+	}
+	return keys, nil
+}
+
+// findKeysOf fills the page with the next keys. There may be few keys among many streams, so it increases COUNT while it finds few. If
+// it finds too many, it retries from the previous cursor, since cursors never expire.
+func (r *request) findKeysOf(page *keysPage) error {
+	until := time.Now().Add(keyScanTimeout)
+	for count := maxKeys; len(page.Keys) < maxKeys && time.Now().Before(until); {
+		before := page.Next
+		found, err := r.scanKeys(page, count)
+		if err != nil {
+			return err
+		}
+		if len(found) > maxKeys {
+			page.Next, count = before, max(count/8, maxKeys)
+			continue
+		}
+		page.Keys = append(page.Keys, found...)
+		if page.Next == "0" {
+			break
+		}
+		if len(found) < maxKeys/8 {
+			count = min(2*count, maxScan)
+		}
+	}
+	return nil
+}
+
+// findLargest fills the page with the keys that use the most memory, among those that it can scan in time.
+func (r *request) findLargest(page *keysPage) error {
+	until := time.Now().Add(keyScanTimeout)
+	for {
+		found, err := r.scanKeys(page, maxScan)
+		if err != nil {
+			return err
+		}
+		sizes, err := r.pipeline(len(found), func(i int) []any { return []any{"MEMORY", "USAGE", found[i].Stream} })
+		if err != nil {
+			return err
+		}
+		for i := range found {
+			found[i].Memory, _ = sizes[i].Int64() // nil if the key is gone
+		}
+		page.Keys = append(page.Keys, found...)
+		slices.SortStableFunc(page.Keys, func(a, b key) int { return cmp.Compare(b.Memory, a.Memory) })
+		page.Keys = page.Keys[:min(len(page.Keys), maxKeys)]
+		page.Scanned += len(found)
+		if page.Next == "0" || time.Now().After(until) || r.Context().Err() != nil {
+			return nil
+		}
+	}
+}
+
+// maxPreview is the maximum number of bytes of a value in the list.
+const maxPreview = 80
+
+// describe loads the value, length, TTL and memory usage of the keys.
+func (r *request) describe(keys []key) error {
+	const each = 4
+	facts, err := r.pipeline(each*len(keys), func(i int) []any {
+		k := &keys[i/each]
+		return [...][]any{
+			{"GETRANGE", k.Stream, 0, maxPreview - 1}, {valueTypes[k.Type].length, k.Stream}, {"PTTL", k.Stream}, {"MEMORY", "USAGE", k.Stream},
+		}[i%each]
+	})
+	if err != nil {
+		return err
+	}
+	for i := range keys {
+		k, of := &keys[i], facts[each*i:]
+		value, _ := of[0].Text() // the reply is an error for non-string keys
+		length, _ := of[1].Int64()
+		left, _ := of[2].Int64()
+		k.Memory, _ = of[3].Int64()
+		k.Value, k.Length, k.Deadline = overview.Text(value).String(), valueTypes[k.Type].formatLength(length), deadline(left)
+	}
+	return nil
+}
+
+// deadline formats a TTL in milliseconds. It returns "" for a key that does not expire.
+func deadline(left int64) string {
+	if left < 0 {
+		return ""
+	}
+	return overview.Short(float64(left) / 1000)
+}
+
+// countKeys returns the number of non-stream keys, and adds the non-empty databases to the page.
+func (r *request) countKeys(page *keysPage) (int, error) {
+	text, err := r.do("INFO", "keyspace").Text()
+	if err != nil {
+		return -1, err
+	}
+	all := 0
+	for line := range strings.Lines(text) {
+		name, facts, found := strings.Cut(line, ":keys=")
+		db, err := strconv.Atoi(strings.TrimPrefix(name, "db"))
+		if !found || err != nil {
+			continue
+		}
+		number, _, _ := strings.Cut(facts, ",")
+		n, _ := strconv.Atoi(number)
+		all += n
+		page.Databases = append(page.Databases, db)
+	}
+	report, err := r.report()
+	if err != nil {
+		return -1, err
+	}
+	return max(all-int(report.InAll), len(page.Keys)), nil // the two counts are not read atomically
+}

@@ -1,0 +1,110 @@
+package console
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+func settings(words string) (all []overview.Text) {
+	for _, w := range strings.Fields(words) {
+		all = append(all, overview.Text(w))
+	}
+	return all
+}
+
+func TestPolicyInWords(t *testing.T) {
+	for set, want := range map[string]string{
+		"":              "Redelivery off",
+		"ACKWAIT 30000": "Ack timeout 30 s",
+		"ACKWAIT 30000 DEADLETTER 5 payments.dead":    "Ack timeout 30 s, Max deliveries 5, payments.dead",
+		"ACKWAIT 500 DEADLETTER 1 d MAXINFLIGHT 10":   "Ack timeout 500 ms, Max deliveries 1, Max in flight 10, d",
+		"ACKWAIT 60000 BACKOFF 5000 120000":           "Ack timeout 60 s, Backoff 5 s to 2 min",
+		"ACKWAIT 60000 ORDERBY k GROUPIDLE 172800000": "Ack timeout 60 s, Ordered by k, Group idle timeout 2 days",
+	} {
+		p := policyOf(settings(set))
+		var all []string
+		for _, o := range p.describe("") {
+			all = append(all, o.Name+" "+o.Value)
+		}
+		if p.DeadLetters() != "" {
+			all = append(all, p.DeadLetters().String())
+		}
+		if got := strings.Join(all, ", "); got != want {
+			t.Errorf("%s: %s\nwant %s", set, got, want)
+		}
+	}
+}
+
+// The fields that a user fills in yield one command. The fields of the current policy round-trip to the same settings.
+func TestPolicyForm(t *testing.T) {
+	fields := func(pairs string) url.Values {
+		q, err := url.ParseQuery(pairs)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return q
+	}
+	for _, row := range []struct {
+		name, present string
+		typed         url.Values // nil for the form as first shown
+		want          string
+	}{
+		{"a plain group is offered a work queue", "", nil, "ACKWAIT 30000 DEADLETTER 5 {a b}.dead"},
+		{"all that is set", "ACKWAIT 1500 BACKOFF 0 500 DEADLETTER 5 {a}\xff ORDERBY k MAXINFLIGHT 7", nil, "ACKWAIT 1500 BACKOFF 0 500 DEADLETTER 5 {a}\xff ORDERBY k MAXINFLIGHT 7"},
+		{"consumers and groups that are idle", "ACKWAIT 1500 CONSUMERIDLE 60000 GROUPIDLE 90500", nil, "ACKWAIT 1500 CONSUMERIDLE 60000 GROUPIDLE 90500"},
+		{"a plain group that is removed when it is idle", "GROUPIDLE 90500", nil, "ACKWAIT 30000 DEADLETTER 5 {a b}.dead GROUPIDLE 90500"},
+		{"an end to the work queue", "ACKWAIT 1500 DEADLETTER 5 d", fields("wait=&times=5&dead=d"), ""},
+		{"half of a back-off", "", fields("wait=0.5&longest=9"), "ACKWAIT 500 BACKOFF 1000 9000"},
+		{"no number", "", fields("wait=soon"), "!enter durations"},
+		{"letters without a stream", "", fields("wait=1&times=3"), "!set both"},
+	} {
+		q := queue{subject{Stream: "a b"}, policyOf(settings(row.present)), nil}
+		f := &policyForm{Values: row.typed, queue: q}
+		if row.typed == nil {
+			f.Values = fieldsOf(q)
+		}
+		words, err := f.settings()
+		var got []string
+		for _, w := range words {
+			got = append(got, string(w))
+		}
+		text := strings.Join(got, " ")
+		if err != nil {
+			text = "!" + err.Error()
+		}
+		if text != row.want && (err == nil || !strings.HasPrefix(text, row.want)) {
+			t.Errorf("%s: %q, want %q", row.name, text, row.want)
+		}
+	}
+}
+
+func TestRetentionInWords(t *testing.T) {
+	for set, want := range map[string]string{
+		"":                        "unlimited",
+		"ACKED":                   "unlimited",
+		"MAXLEN 0 ACKED REFUSE 5": "unacknowledged entries only; rejects writes above 5 entries",
+		"MAXLEN 1000 MAXBYTES 2000000 MAXAGE 172800000": "max 1,000 entries, 2 MB, 2 days",
+		"MAXAGE 172800000 ACKED REFUSEBYTES 1000":       "max 2 days, plus unacknowledged entries; rejects writes above 1 KB",
+	} {
+		if got := describeRetention(policyOf(settings(set)), ""); got != want {
+			t.Errorf("%s: %q, want %q", set, got, want)
+		}
+	}
+}
+
+// The form shows a stream's retention as configured, and round-trips to the same settings.
+func TestRetentionForm(t *testing.T) {
+	for _, set := range []string{"", "MAXLEN 0 ACKED REFUSE 5", "MAXLEN 1000 MAXBYTES 2000001 MAXAGE 172800001 ACKED REFUSE 7 REFUSEBYTES 1", "MAXAGE 100000000000000"} {
+		words, err := (&retentionForm{Values: retentionFields(policyOf(settings(set)))}).settings()
+		if err != nil || !slices.Equal(words, settings(set)) {
+			t.Errorf("%s: %q, %v", set, words, err)
+		}
+	}
+	if words, err := (&retentionForm{Values: url.Values{"age": {"soon"}}}).settings(); err == nil {
+		t.Errorf("%q", words)
+	}
+}

@@ -1,0 +1,59 @@
+package console
+
+import (
+	"strings"
+
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+// role is a named set of permissions. Rules holds its ACL SETUSER command rules.
+type role struct{ ID, Says, Rules string }
+
+// roles lists the roles that the form offers. The page also uses them to describe users.
+var roles = []role{
+	{"write", "read and write streams", "-@all +@stream +@connection -@dangerous"},
+	{"work", "consume streams (read and acknowledge)", "-@all +xread +xreadgroup +xack +xclaim +xautoclaim +xpending +xrange +xrevrange +xlen +xinfo +@connection -@dangerous"},
+	{"look", "read-only", "-@all +@read +@connection -@dangerous +info +pubsub +millrace|history +millrace|overview +millrace|streams"},
+	{"all", "full access, including users and nodes", "+@all"},
+}
+
+// Label returns the role's description, capitalized for a list.
+func (r role) Label() string { return strings.ToUpper(r.Says[:1]) + r.Says[1:] }
+
+// May describes what the user may do. It returns "" if the user's rules match no role.
+func (u user) May() string {
+	if !u.On {
+		return "none (disabled)"
+	}
+	if u.Commands == "-@all" || u.Commands == "" {
+		return "none"
+	}
+	for _, r := range roles {
+		if string(u.Commands) == r.Rules {
+			return r.Says
+		}
+	}
+	return ""
+}
+
+// Rules returns the command rules without the leading -@all.
+func (u user) Rules() string { return strings.TrimPrefix(u.Commands.String(), "-@all ") }
+
+// AllKeys reports whether the user may use all keys.
+func (u user) AllKeys() bool {
+	for _, k := range u.Patterns() {
+		if k == "*" {
+			return true
+		}
+	}
+	return false
+}
+
+// Patterns returns the key patterns that the user may access. Read-only and write-only patterns keep their prefix.
+func (u user) Patterns() []overview.Text {
+	var all []overview.Text
+	for k := range strings.FieldsSeq(string(u.Keys)) {
+		all = append(all, overview.Text(strings.TrimPrefix(k, "~")))
+	}
+	return all
+}

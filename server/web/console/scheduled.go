@@ -1,0 +1,81 @@
+package console
+
+import (
+	"cmp"
+	"net/url"
+	"strconv"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+// scheduled is an entry that will be added, once or repeatedly.
+type scheduled struct {
+	entry
+	Name  overview.Text
+	Due   int64   // Unix ms
+	Every float64 // seconds; 0 for a one-time entry
+}
+
+// schedule is one page of scheduled entries.
+type schedule struct {
+	Shown     []scheduled
+	Last      *scheduled // where the next page starts; nil if there are no more entries
+	MayCancel bool
+}
+
+// maxScheduled is the maximum number of scheduled entries on the page.
+const maxScheduled = 10
+
+// schedule returns the scheduled entries of a stream, starting after the entry named in the URL. It returns nil if there are none or
+// the user lacks permission.
+func (r *request) schedule(p subject, s *overview.Stream) (*schedule, error) {
+	if s.Scheduled == 0 {
+		return nil, nil
+	}
+	q := r.URL.Query()
+	ask := []any{p.Stream, cmp.Or(q.Get("due"), "-"), "+", "AFTER", q.Get("behind"), "COUNT", maxScheduled}
+	all, err := r.do("XQ.SCHEDULED", ask...).Slice()
+	if isNoPerm(err) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	page := &schedule{MayCancel: r.may("XQ.CANCEL", p.Stream, "")}
+	for _, one := range all {
+		var e scheduled
+		var name string
+		var every int64
+		var texts []any
+		if err := redisconn.Scan(redisconn.Value(one), &name, &e.Due, &every, &texts); err != nil {
+			return nil, err
+		}
+		e.entry = entryOf([]any{strconv.FormatInt(e.Due, 10), texts})
+		e.Name, e.Every = overview.Text(name), float64(every)/1000
+		page.Shown = append(page.Shown, e)
+	}
+	if n := len(page.Shown); n == maxScheduled {
+		page.Last = &page.Shown[n-1]
+	}
+	return page, nil
+}
+
+// cancel removes a scheduled entry.
+func cancel(r *request, p subject) (string, error) {
+	name, err := url.QueryUnescape(r.PostFormValue("name"))
+	if err != nil {
+		return "", err
+	}
+	shown := overview.Text(name).String()
+	if err := r.confirm("Cancel scheduled entry "+shown+"? It will not be added to "+p.Stream.String()+".", "Cancel scheduled entry"); err != nil {
+		return "", err
+	}
+	switch n, err := r.do("XQ.CANCEL", p.Stream, name).Int(); {
+	case err != nil:
+		return "", err
+	case n == 0:
+		return "Nothing was canceled: " + shown + " is no longer scheduled.", nil
+	}
+	return "Canceled " + shown + ".", nil
+}

@@ -1,0 +1,137 @@
+package console
+
+import (
+	"errors"
+	"strconv"
+	"strings"
+
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+// makeStream creates an empty stream or topic, with a first group if the form names one.
+func makeStream(r *request) (string, error) {
+	name, group := r.PostFormValue("name"), r.PostFormValue("group")
+	if name == "" {
+		return "", errors.New("enter a name for the stream")
+	}
+	if n, err := r.do("EXISTS", name).Int(); err != nil || n > 0 {
+		return "", errors.Join(err, errors.New("key "+overview.Text(name).String()+" already exists"))
+	}
+	if r.PostForm.Has("shards") {
+		return makeTopic(r, name, group)
+	}
+	made := "Created stream " + overview.Text(name).String()
+	if group != "" {
+		err := r.do("XGROUP", "CREATE", name, group, "0", "MKSTREAM").Err()
+		return made + " with consumer group " + overview.Text(group).String() + ".", err
+	}
+	// No command creates just an empty stream, so a group is created with it and removed again.
+	for _, command := range [][]any{{"MULTI"}, {"XGROUP", "CREATE", name, "-", "0", "MKSTREAM"}, {"XGROUP", "DESTROY", name, "-"}, {"EXEC"}} {
+		if err := r.do(command[0].(string), command[1:]...).Err(); err != nil {
+			return "", err
+		}
+	}
+	return made + ".", nil
+}
+
+// addEntry adds an entry from a form with one name=value field per line.
+func addEntry(r *request, p subject) (string, error) {
+	args := []any{p.Stream, "*"}
+	for line := range strings.Lines(r.PostFormValue("fields")) {
+		line = strings.TrimRight(line, "\r\n")
+		if line == "" {
+			continue
+		}
+		name, value, ok := strings.Cut(line, "=")
+		if !ok {
+			return "", errors.New("invalid field " + overview.Text(line).String() + ": use the format name=value")
+		}
+		args = append(args, name, value)
+	}
+	if len(args) == 2 {
+		return "", errors.New("an entry needs at least one field")
+	}
+	id, err := r.do("XADD", args...).Text()
+	return "Added " + id + ".", err
+}
+
+func addAgain(r *request, p subject) (string, error) {
+	e, err := r.entry(p, r.PostFormValue("id"))
+	switch {
+	case err != nil:
+		return "", err
+	case e == nil:
+		return "", errors.New("the entry is no longer in the stream")
+	}
+	args := []any{p.Stream, "*"}
+	for _, f := range e.Fields {
+		args = append(args, f.Name, f.Value)
+	}
+	id, err := r.do("XADD", args...).Text()
+	return "Added a copy as " + id + ". Every consumer group will receive it.", err
+}
+
+func deleteEntry(r *request, p subject) (string, error) {
+	id := r.PostFormValue("id")
+	if err := r.confirm("Delete entry "+id+" from "+p.Stream.String()+"?", "Delete 1 entry"); err != nil {
+		return "", err
+	}
+	n, err := r.do("XDEL", p.Stream, id).Int()
+	return "Deleted " + overview.Count(n, "entry", "entries") + ".", err
+}
+
+// trimStream trims a stream to a number of entries, or to the entries since a given time.
+func trimStream(r *request, p subject) (string, error) {
+	inAll, err := r.do("XLEN", p.Stream).Int()
+	if err != nil {
+		return "", err
+	}
+	how, gone := []any{p.Stream}, 0
+	if since := r.PostFormValue("since"); since != "" {
+		at, err := parseTime(since)
+		if err != nil {
+			return "", err
+		}
+		how = append(how, "MINID", "=", idAt(at))
+		if gone, err = r.do("MILLRACE", "COUNT", p.Stream, "-", "("+idAt(at)).Int(); err != nil {
+			return "", err
+		}
+	} else {
+		keep, err := strconv.Atoi(strings.ReplaceAll(r.PostFormValue("keep"), ",", ""))
+		if err != nil || keep < 0 {
+			return "", errors.New("enter the number of entries to keep, or a time")
+		}
+		s, err := r.completeStream(p)
+		if err != nil {
+			return "", err
+		}
+		inAll = int(s.Length)
+		how, gone = append(how, "MAXLEN", "=", keep), beyondMaxLen(s, keep)
+	}
+	oldest := overview.Count(gone, "entry", "entries")
+	if gone == 0 {
+		return "Nothing to trim.", nil
+	}
+	if err := r.confirm("Trim the oldest "+oldest+" of "+p.Stream.String()+" and keep "+overview.Number(int64(inAll-gone))+"?", "Trim "+oldest); err != nil {
+		return "", err
+	}
+	n, err := r.do("XTRIM", how...).Int()
+	return "Trimmed " + overview.Count(n, "entry", "entries") + ".", err
+}
+
+func deleteStream(r *request, p subject) (string, error) {
+	s, err := r.completeStream(p)
+	if err != nil {
+		return "", err
+	}
+	kind := "stream"
+	if s.Topic != nil {
+		kind = "topic"
+	}
+	what := overview.Count(int(s.Length), "entry", "entries") + " and " + overview.Count(s.InAll, "consumer group", "consumer groups")
+	if err := r.confirm("Delete "+kind+" "+p.Stream.String()+" with "+what+"?", "Delete "+kind); err != nil {
+		return "", err
+	}
+	err = r.do("DEL", p.Stream).Err()
+	return "Deleted " + kind + " " + p.Stream.String() + " with " + what + ".", err
+}

@@ -1,0 +1,55 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+// maxOfMessage is the maximum number of bytes shown of a message.
+const maxOfMessage = 2000
+
+// tail streams the messages of all channels that match a pattern, one per line, until the client disconnects. It works without
+// JavaScript.
+func (c *Console) tail(w http.ResponseWriter, r *http.Request) {
+	req := c.form(w, r)
+	if req == nil {
+		return
+	}
+	defer req.conn.Close()
+	pattern := r.PostFormValue("pattern")
+	if pattern == "" {
+		pattern = "*"
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), runTimeout)
+	defer cancel()
+	req.conn.SetTimeout(0)
+	defer context.AfterFunc(ctx, func() { _ = req.conn.Close() })() // interrupts the wait for a message
+	subscription := req.conn.PSubscribe(ctx, pattern)
+	if _, err := subscription.Receive(ctx); err != nil {
+		c.fail(w, r, err)
+		return
+	}
+	out := streamText(w)
+	fmt.Fprintf(out, "Subscribed to %s at %s\n", overview.Text(pattern), time.Now().Format(time.TimeOnly))
+	for remaining := maxPrinted; remaining > 0; {
+		message, err := subscription.ReceiveMessage(ctx)
+		if err != nil {
+			fmt.Fprintln(out, "(stopped)") // the write fails if the client has disconnected
+			return
+		}
+		text, more := message.Payload, ""
+		if n := len(text); n > maxOfMessage {
+			text, more = text[:maxOfMessage], "... ("+overview.Bytes(int64(n))+" total)"
+		}
+		n, err := fmt.Fprintf(out, "%s  %s  %s%s\n", time.Now().Format(time.TimeOnly), overview.Text(message.Channel), overview.Text(text), more)
+		if err != nil {
+			return
+		}
+		remaining -= n
+	}
+	fmt.Fprintf(out, "(stopped: output limit of %s reached)\n", overview.Bytes(maxPrinted))
+}
