@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"sync/atomic"
-	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -114,23 +113,6 @@ func (g *group) others(servers []raft.Server) (nodes []uint64) {
 	return nodes
 }
 
-// hurryBy is the amount by which a replica's heartbeat timeout is lowered to trigger an immediate election. Raft requires the leader
-// lease to be no longer than the lowered timeout.
-const hurryBy = time.Millisecond
-
-// campaign makes this replica start an election immediately, unless it hears from a leader. Raft's heartbeat timer fires when its
-// timeout is lowered (measured: a leader is elected after 0.25 ms instead of 1-2 s).
-func (g *group) campaign(electionTimeout time.Duration) error {
-	conf := g.raft.ReloadableConfig()
-	for _, by := range []time.Duration{0, hurryBy} { // reset it first: the timeout may still be lowered by the previous call
-		conf.HeartbeatTimeout = electionTimeout - by
-		if err := g.raft.ReloadConfig(conf); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // isVoter reports whether a node has a vote in the newest configuration.
 func (g *group) isVoter(node uint64) bool {
 	members, err := g.members()
@@ -213,4 +195,10 @@ func (g *group) setPeers(servers []raft.Server) {
 	peers := g.others(servers)
 	g.peers.Store(&peers)
 	g.links.wake() // an append to a removed node need not wait for its link any more
+}
+
+// leads reports whether this replica is the leader of node in the given term.
+func (g *group) leads(node, term uint64) bool {
+	peers := g.peers.Load()
+	return peers != nil && slices.Contains(*peers, node) && g.opened.Load() && g.raft.State() == raft.Leader && g.raft.CurrentTerm() == term
 }

@@ -1,7 +1,6 @@
 package replication
 
 import (
-	"slices"
 	"sync"
 
 	"github.com/hashicorp/raft"
@@ -88,14 +87,8 @@ func (l *links) wait(node uint64, needed func() bool) {
 
 // awaitLink waits for the link to a follower before this leader appends to it. Heartbeats do not wait: their failure is how a leader
 // detects that it is isolated, and Raft's backoff between heartbeats is short.
-func (g *group) awaitLink(to raft.ServerID, term uint64) {
+func (sh *shim) awaitLink(to raft.ServerID, term uint64) {
 	if node, ok := nodeOf(to); ok {
-		g.links.wait(node, func() bool { return g.leads(node, term) })
+		sh.opts.Links.wait(node, func() bool { return sh.replica.Leads(node, term) })
 	}
-}
-
-// leads reports whether this replica is the leader of node in the given term.
-func (g *group) leads(node, term uint64) bool {
-	peers := g.peers.Load()
-	return peers != nil && slices.Contains(*peers, node) && g.opened.Load() && g.raft.State() == raft.Leader && g.raft.CurrentTerm() == term
 }

@@ -45,8 +45,7 @@ func (p *Partition) Receive(from Origin, body []byte) {
 		p.readIndexer.receiveRequest(readIndexRequest{from.Node, number})
 	case msgCommitted:
 		if index := r.Uvarint(); !r.Failed {
-			p.shim.known.record(number, index)
-			p.shim.put(commitNotification{from.Node, number, index})
+			p.shim.notifyCommit(from.Node, number, index)
 		}
 	case msgSpace:
 		p.space.receiveStatus(from.Node, number, time.Now())

@@ -1,6 +1,8 @@
 package replication
 
 import (
+	"fmt"
+
 	"github.com/hashicorp/raft"
 
 	"github.com/millrace-io/millrace/internal/syncx"
@@ -50,12 +52,23 @@ func (p *Partition) connect() {
 
 // newShim returns the shim between Raft and a transport. The partition's stores must be set.
 func (p *Partition) newShim(to Transport) *shim {
-	terms, _ := p.stores.Stable.(termStore)
-	g := &shim{
-		Transport: to, electionTimeout: p.ElectionTimeout, wall: p.Wall, fatal: p.Fatal, supply: p.Supply, logger: p.Logger,
-		group: &p.group, quorumCheck: &p.leaderCheck.quorumCheck, space: &p.space, comparison: &p.comparison, stores: p.stores, terms: terms,
-		applied: p.Applied, storedCommit: p.Follower.kept, rpcs: make(chan raft.RPC), commits: make(chan commitNotification, 1), ended: make(chan struct{}),
-	}
-	g.keepCommitted()
-	return g
+	return newShim(to, hostOfShim{p}, shimOptions{
+		Node: p.Origin.Node, Partition: uint32(p.ID), ElectionTimeout: p.ElectionTimeout,
+		Log: p.stores.Log, Stable: p.stores.Stable, Snapshots: p.stores.Snapshots,
+		Links: &p.group.links, QuorumCheck: &p.leaderCheck.quorumCheck,
+		Logger: p.Logger, Wall: p.Wall, StoredCommit: p.Follower.kept, Supply: p.Supply,
+		Fatal: func(err error) { p.Fatal(fmt.Errorf("partition %s: %w", p.ID, err)) },
+	})
 }
+
+// hostOfShim implements shimReplica.
+type hostOfShim struct{ p *Partition }
+
+func (h hostOfShim) Opened() bool                    { return h.p.group.opened.Load() }
+func (h hostOfShim) Servers() ([]raft.Server, error) { return h.p.group.servers() }
+func (h hostOfShim) Voters() []uint64                { return votersOf(h.p.group.committed()) }
+func (h hostOfShim) Leads(node, term uint64) bool    { return h.p.group.leads(node, term) }
+func (h hostOfShim) Admit(rpc raft.RPC) bool         { return h.p.space.admit(rpc) }
+func (h hostOfShim) Differs() bool                   { return h.p.comparison.differs() }
+func (h hostOfShim) AwaitsSnapshot() bool            { return h.p.comparison.quarantine.waits() }
+func (h hostOfShim) Healthy() bool                   { return h.p.comparison.health.Load() == healthGood }

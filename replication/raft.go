@@ -72,22 +72,23 @@ func (p *Partition) Open(ctx context.Context, s Stores, m Membership) error {
 	var err error
 	s.Snapshots, err = p.applier.replayCommitted(ctx)
 	if err == nil {
-		s.Log = watchedLog{s.Log, p.shim}
+		s.Log = p.shim.logStore()
 		p.group.raft, err = newRaft(conf, fsm{p}, s, p.shim)
 	}
 	if err != nil {
 		return errors.Join(fmt.Errorf("partition %s: %w", p.ID, err), p.shim.Close())
 	}
+	p.shim.attach(p.group.raft)
 	p.group.opened.Store(true)
-	p.shim.openedAt = time.Now()
+	openedAt := time.Now()
 	p.term.open(time.Now())
 	p.watched.Go(func() { p.leadership.watchTerms(leads, p.stop) })
-	p.watched.Go(p.shim.run)
+	p.watched.Go(func() { p.shim.run(openedAt) })
 	p.watched.Go(p.shim.runFailover)
 	if stable, ok := s.Stable.(interface{ Started() }); ok {
 		stable.Started()
 	}
-	if err := p.leadership.campaignIfSoleVoter(); err != nil {
+	if err := p.shim.campaignIfSoleVoter(); err != nil {
 		return errors.Join(err, p.Stop())
 	}
 	return nil
@@ -171,16 +172,6 @@ func (p *Partition) raftConfig(id raft.ServerID) *raft.Config {
 	return conf
 }
 
-// campaignIfSoleVoter starts an election immediately if this replica is the only voter.
-func (ld *leadership) campaignIfSoleVoter() error {
-	servers, err := ld.p.group.servers()
-	if err != nil || !onlyVoter(servers, ld.p.Origin.Node) {
-		return err
-	}
-	ld.p.shim.leaveOldTerms(0)
-	return ld.p.group.campaign(ld.p.ElectionTimeout)
-}
-
 // Fresh reports, after Start, whether the log was empty.
 func (p *Partition) Fresh() bool { return p.fresh }
 
@@ -237,10 +228,7 @@ func (p *Partition) Stop() error {
 		p.watched.Wait()
 		return nil
 	}
-	p.group.links.stop()
-	ending := p.group.raft.Shutdown()
-	close(p.shim.ended) // Raft waits for its own goroutines, which may be about to deliver a message to it
-	err := ending.Error()
+	err := p.shim.shutdown()
 	close(p.stop)
 	p.watched.Wait()
 	if err != nil {

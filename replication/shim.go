@@ -15,24 +15,57 @@ type Transport interface {
 	raft.WithPreVote
 }
 
+// shimReplica is what the shim needs to know about its replica. Its methods are called concurrently.
+type shimReplica interface {
+	// Opened reports whether Raft has read the stores. It must be false until attach has returned.
+	Opened() bool
+	// Servers returns the servers of the newest configuration.
+	Servers() ([]raft.Server, error)
+	// Voters returns the voters of the last committed configuration, in a new slice.
+	Voters() []uint64
+	// Leads reports whether this replica is the leader of node in the given term.
+	Leads(node, term uint64) bool
+	// Admit reports whether the log has space for a message. If not, it responds with an error.
+	Admit(raft.RPC) bool
+	// Differs reports whether the state has diverged, so that a snapshot must replace it.
+	Differs() bool
+	// AwaitsSnapshot reports whether the leader has yet to take that snapshot.
+	AwaitsSnapshot() bool
+	// Healthy reports whether the state has neither diverged nor is being repaired.
+	Healthy() bool
+}
+
+// shimOptions configures a shim. Only Supply is optional.
+type shimOptions struct {
+	Node            uint64 // this replica's node
+	Partition       uint32 // determines the order in which replicas campaign
+	ElectionTimeout time.Duration
+
+	Log       raft.LogStore
+	Stable    raft.StableStore
+	Snapshots raft.SnapshotStore
+
+	Links       *links
+	QuorumCheck *quorumCheck
+
+	Logger       *slog.Logger
+	Wall         func() time.Time // the wall clock
+	Fatal        func(error)      // stops the node
+	StoredCommit func() uint64    // the commit index to store with new log entries
+
+	// Supply sends a node the files that the newest snapshot refers to, and returns its index.
+	Supply func(ctx context.Context, node uint64) (uint64, error)
+}
+
 // shim is the transport that Raft uses to reach the other replicas. It answers, rewrites or delays messages in the cases where
 // hashicorp/raft alone would lose acknowledged writes or stop making progress. Each rule has its own file; admit defines their order.
 // The shim also delivers the leader's commit notifications to Raft.
 type shim struct {
 	Transport
-	electionTimeout time.Duration                                 // Options.ElectionTimeout
-	wall            func() time.Time                              // Options.Wall
-	fatal           func(error)                                   // Options.Fatal
-	supply          func(context.Context, uint64) (uint64, error) // Options.Supply
-	logger          *slog.Logger
-	group           *group
-	quorumCheck     *quorumCheck
-	space           *logSpace
-	comparison      *comparison
-	stores          Stores
-	terms           termStore // nil if the store does not implement it
-	applied         func() uint64
-	storedCommit    func() uint64 // Follower.kept: the commit index to store with new log entries
+	opts    shimOptions
+	replica shimReplica
+	raft    *raft.Raft // set by attach, so Raft's own goroutines must check replica.Opened first
+	terms   termStore  // nil if the store does not implement it
 
 	rpcs    chan raft.RPC           // messages for Raft
 	commits chan commitNotification // holds the newest commit notification that run has not received
@@ -49,6 +82,28 @@ type shim struct {
 	idle       idleAppends
 }
 
+// newShim returns the shim between Raft and a transport, and makes the log persist its commit index.
+func newShim(to Transport, replica shimReplica, o shimOptions) *shim {
+	terms, _ := o.Stable.(termStore)
+	sh := &shim{
+		Transport: to, opts: o, replica: replica, terms: terms,
+		rpcs: make(chan raft.RPC), commits: make(chan commitNotification, 1), ended: make(chan struct{}),
+	}
+	sh.keepCommitted()
+	return sh
+}
+
+// attach gives the shim the Raft that uses it.
+func (sh *shim) attach(r *raft.Raft) { sh.raft = r }
+
+// shutdown stops Raft and waits for it. It also ends the shim's loops, but does not wait for them.
+func (sh *shim) shutdown() error {
+	sh.opts.Links.stop()
+	ending := sh.raft.Shutdown()
+	close(sh.ended) // Raft waits for its own goroutines, which may be about to deliver a message to it
+	return ending.Error()
+}
+
 // Consumer implements raft.Transport.
 func (sh *shim) Consumer() <-chan raft.RPC { return sh.rpcs }
 
@@ -62,8 +117,10 @@ func (sh *shim) deliver(rpc raft.RPC) bool {
 	}
 }
 
-// run delivers the messages that admit accepts to Raft, until the partition stops.
-func (sh *shim) run() {
+// run delivers the messages that admit accepts to Raft, until the partition stops. openedAt is when
+// Raft was opened.
+func (sh *shim) run(openedAt time.Time) {
+	sh.openedAt = openedAt
 	var due commitNotification // withheld until the committed entry itself has been passed to Raft
 	handed := uint64(0)
 	for {
@@ -84,7 +141,7 @@ func (sh *shim) run() {
 			}
 		case due = <-sh.commits:
 		}
-		if due.index == 0 || max(sh.group.raft.LastIndex(), handed) < due.index {
+		if due.index == 0 || max(sh.raft.LastIndex(), handed) < due.index {
 			continue
 		}
 		if !sh.deliver(due.rpc()) {
@@ -96,7 +153,7 @@ func (sh *shim) run() {
 
 // admit returns the message as Raft should receive it. It returns false if the shim has handled the message itself.
 func (sh *shim) admit(rpc raft.RPC) (raft.RPC, bool) {
-	if sh.refusesAfterStart(rpc) || sh.otherHistory(rpc) || sh.wantsSnapshot(rpc) || sh.refusesOlderLog(rpc) || sh.refusesLacking(rpc) || !sh.complete(rpc) || !sh.space.admit(rpc) {
+	if sh.refusesAfterStart(rpc) || sh.otherHistory(rpc) || sh.wantsSnapshot(rpc) || sh.refusesOlderLog(rpc) || sh.refusesLacking(rpc) || !sh.complete(rpc) || !sh.replica.Admit(rpc) {
 		return rpc, false
 	}
 	sh.observe(rpc)

@@ -28,7 +28,7 @@ func (sh *shim) ballot(rpc raft.RPC) raft.RPC {
 
 // anyVoter returns the id of a voter that this replica knows, or else the given id.
 func (sh *shim) anyVoter(id []byte) []byte {
-	servers, err := sh.group.servers()
+	servers, err := sh.replica.Servers()
 	if err != nil {
 		return id
 	}
@@ -51,12 +51,12 @@ func (sh *shim) refuseVote(rpc raft.RPC, shouldRefuse func(candidate) bool) bool
 	switch r := rpc.Command.(type) {
 	case *raft.RequestVoteRequest:
 		if shouldRefuse(candidate{r.LastLogIndex, r.LastLogTerm, r.LeadershipTransfer}) {
-			rpc.Respond(&raft.RequestVoteResponse{RPCHeader: head, Term: sh.group.raft.CurrentTerm()}, nil)
+			rpc.Respond(&raft.RequestVoteResponse{RPCHeader: head, Term: sh.raft.CurrentTerm()}, nil)
 			return true
 		}
 	case *raft.RequestPreVoteRequest:
 		if shouldRefuse(candidate{lastIndex: r.LastLogIndex, lastTerm: r.LastLogTerm}) {
-			rpc.Respond(&raft.RequestPreVoteResponse{RPCHeader: head, Term: sh.group.raft.CurrentTerm()}, nil)
+			rpc.Respond(&raft.RequestPreVoteResponse{RPCHeader: head, Term: sh.raft.CurrentTerm()}, nil)
 			return true
 		}
 	}
@@ -66,7 +66,7 @@ func (sh *shim) refuseVote(rpc raft.RPC, shouldRefuse func(candidate) bool) bool
 // refusesAfterStart rejects vote requests for one election timeout after startup. This replica does not know which leader it followed
 // before the restart, and that leader may hold a lease that relies on its followers not voting.
 func (sh *shim) refusesAfterStart(rpc raft.RPC) bool {
-	return time.Since(sh.openedAt) < sh.electionTimeout && sh.refuseVote(rpc, func(c candidate) bool { return !c.isTransfer })
+	return time.Since(sh.openedAt) < sh.opts.ElectionTimeout && sh.refuseVote(rpc, func(c candidate) bool { return !c.isTransfer })
 }
 
 // errBehind prevents this replica from being elected. Either its log lacks entries that the others have, or Raft is mistaken about the
@@ -76,11 +76,11 @@ var errBehind = errors.New("this replica is waiting for log entries from a leade
 // mayNotCampaign reports whether this replica must not be elected at present. If the process stalls during Open, Raft may request
 // votes before Open has returned, when the shim has no reference to Raft yet.
 func (sh *shim) mayNotCampaign() bool {
-	if !sh.group.opened.Load() {
+	if !sh.replica.Opened() {
 		return true
 	}
 	_, _, hides := sh.hides()
-	return hides || sh.comparison.health.Load() != healthGood || sh.lacks()
+	return hides || !sh.replica.Healthy() || sh.lacks()
 }
 
 // RequestVote implements raft.Transport.
@@ -112,6 +112,6 @@ func (sh *shim) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args
 	if resp.Term > upto {
 		sh.advanceTerm(resp.Term) // the other replica has advanced to this term
 	}
-	_ = sh.group.campaign(sh.electionTimeout) // it fails only for invalid timeouts, and this one is valid
+	_ = sh.campaign() // it fails only for invalid timeouts, and this one is valid
 	return errOldTerm
 }

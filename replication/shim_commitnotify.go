@@ -31,8 +31,11 @@ func (n commitNotification) rpc() raft.RPC {
 	}
 }
 
-// put queues a commit notification, replacing any older one.
-func (sh *shim) put(n commitNotification) {
+// notifyCommit records that a leader has committed an entry of its term, and queues the notification
+// for Raft, replacing any older one.
+func (sh *shim) notifyCommit(leader, term, index uint64) {
+	sh.known.record(term, index)
+	n := commitNotification{leader, term, index}
 	for {
 		select {
 		case sh.commits <- n:

@@ -21,19 +21,22 @@ type commitTrackingLog interface {
 
 // keepCommitted makes the log persist its commit index.
 func (sh *shim) keepCommitted() {
-	if l, ok := sh.stores.Log.(commitTrackingLog); ok {
+	if l, ok := sh.opts.Log.(commitTrackingLog); ok {
 		sh.committed = l.Committed()
-		l.MarkCommitted(sh.storedCommit)
+		l.MarkCommitted(sh.opts.StoredCommit)
 	}
 }
 
+// committedAtStart returns the commit index that the log recorded before startup.
+func (sh *shim) committedAtStart() uint64 { return sh.committed }
+
 // otherHistory stops the node if a leader's message conflicts with a committed entry. It reports whether it stopped the node.
 func (sh *shim) otherHistory(rpc raft.RPC) bool {
-	l, ok := sh.stores.Log.(commitTrackingLog)
+	l, ok := sh.opts.Log.(commitTrackingLog)
 	if !ok {
 		return false
 	}
-	committed := max(sh.committed, sh.storedCommit())
+	committed := max(sh.committed, sh.opts.StoredCommit())
 	differs := func(index, term uint64) bool { return index <= committed && l.Differs(index, term) }
 	var term uint64
 	is := false
@@ -44,10 +47,10 @@ func (sh *shim) otherHistory(rpc raft.RPC) bool {
 	case *raft.InstallSnapshotRequest:
 		term, is = r.Term, differs(r.LastLogIndex, r.LastLogTerm)
 	}
-	if !is || term < sh.group.raft.CurrentTerm() {
+	if !is || term < sh.raft.CurrentTerm() {
 		return false // the entries agree, or the message is from an old leader
 	}
-	sh.fatal(fmt.Errorf("partition %s: the leader's log conflicts with entries that this node has acknowledged, up to index %d: %w",
-		sh.group.id, committed, ErrOtherHistory))
+	sh.opts.Fatal(fmt.Errorf("the leader's log conflicts with entries that this node has acknowledged, up to index %d: %w",
+		committed, ErrOtherHistory))
 	return true // the node is stopping, so the message gets no response
 }

@@ -28,6 +28,9 @@ type watchedLog struct {
 	shim *shim
 }
 
+// logStore returns the log store that Raft must use.
+func (sh *shim) logStore() raft.LogStore { return watchedLog{sh.opts.Log, sh} }
+
 // StoreLog implements raft.LogStore.
 func (l watchedLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
 
@@ -35,7 +38,7 @@ func (l watchedLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft
 func (l watchedLog) StoreLogs(entries []*raft.Log) error {
 	l.shim.idle.stored.Store(entries[len(entries)-1].Index)
 	if l.shim.idle.blocked.Load() > 0 {
-		l.shim.group.links.wake()
+		l.shim.opts.Links.wake()
 	}
 	return l.LogStore.StoreLogs(entries)
 }
@@ -82,12 +85,12 @@ func (p *idlePipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft
 func (sh *shim) awaitLogGrowth(last uint64) bool {
 	sh.idle.blocked.Add(1)
 	defer sh.idle.blocked.Add(-1)
-	changed := sh.group.links.nextChange()
+	changed := sh.opts.Links.nextChange()
 	if sh.idle.stored.Load() == last {
 		select {
 		case <-changed:
 		case <-sh.ended:
-		case <-syncx.NextTick(idleTimeouts * sh.electionTimeout):
+		case <-syncx.NextTick(idleTimeouts * sh.opts.ElectionTimeout):
 		}
 	}
 	return sh.idle.stored.Load() != last

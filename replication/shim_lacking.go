@@ -46,9 +46,9 @@ func (sh *shim) refusesLacking(rpc raft.RPC) bool {
 // lacks reports whether this replica's own log lacks a committed entry.
 func (sh *shim) lacks() bool {
 	term, index := sh.known.newest()
-	if sh.group.raft.LastIndex() < index {
+	if sh.raft.LastIndex() < index {
 		return true
 	}
-	l, ok := sh.stores.Log.(commitTrackingLog)
+	l, ok := sh.opts.Log.(commitTrackingLog)
 	return ok && l.Differs(index, term)
 }

@@ -18,7 +18,7 @@ func (sh *shim) observeTerm(term, sent uint64) {
 	}
 	sh.laterTerm.Store(term)
 	// A sole voter sends no pre-vote, which is when the term would be adopted. No other replica can lead, so adopt the term at once.
-	if servers, err := sh.group.servers(); err == nil && onlyVoter(servers, sh.group.self) {
+	if servers, err := sh.replica.Servers(); err == nil && onlyVoter(servers, sh.opts.Node) {
 		sh.deliver(raft.RPC{
 			Command:  &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: term, LeadershipTransfer: true},
 			RespChan: make(chan raft.RPCResponse, 1), // nobody reads the answer

@@ -12,16 +12,16 @@ type replaceableTail interface {
 // cutOldTail prepares Raft for a leader's snapshot that conflicts with the log. It first delivers an append that makes Raft truncate
 // the stale tail of its log.
 func (sh *shim) cutOldTail(rpc raft.RPC) {
-	l, ok := sh.stores.Log.(replaceableTail)
+	l, ok := sh.opts.Log.(replaceableTail)
 	r, isSnapshot := rpc.Command.(*raft.InstallSnapshotRequest)
-	if !ok || !isSnapshot || r.Term < sh.group.raft.CurrentTerm() {
+	if !ok || !isSnapshot || r.Term < sh.raft.CurrentTerm() {
 		return
 	}
 	cut := l.TruncationEntry(r.LastLogIndex, r.LastLogTerm)
 	if cut == nil {
 		return
 	}
-	sh.logger.Info("replacing uncommitted log entries with the leader's snapshot", "snapshot", r.LastLogIndex, "last", sh.group.raft.LastIndex())
+	sh.opts.Logger.Info("replacing uncommitted log entries with the leader's snapshot", "snapshot", r.LastLogIndex, "last", sh.raft.LastIndex())
 	answer := make(chan raft.RPCResponse, 1)
 	if !sh.deliver(raft.RPC{
 		Command: &raft.AppendEntriesRequest{RPCHeader: r.RPCHeader, Term: r.Term, Entries: []*raft.Log{cut}}, RespChan: answer,
@@ -39,7 +39,7 @@ func (sh *shim) cutOldTail(rpc raft.RPC) {
 
 // hides returns the actual last entry of the log if Raft considers a different entry to be the last.
 func (sh *shim) hides() (lastIndex, lastTerm uint64, is bool) {
-	if l, ok := sh.stores.Log.(replaceableTail); ok {
+	if l, ok := sh.opts.Log.(replaceableTail); ok {
 		return l.Hides()
 	}
 	return 0, 0, false

@@ -47,7 +47,7 @@ func (sh *shim) metLeader() {
 // of another replica. It returns the term that it advanced to, or 0 if the replica has seen a leader.
 func (sh *shim) leaveOldTerms(other uint64) uint64 {
 	sh.old.left.Do(func() {
-		upto := newerTerm(max(sh.group.raft.CurrentTerm(), other), sh.wall())
+		upto := newerTerm(max(sh.raft.CurrentTerm(), other), sh.opts.Wall())
 		sh.old.upto.Store(upto)
 		sh.advanceTerm(upto)
 	})
@@ -68,11 +68,11 @@ func (sh *shim) advanceTerm(term uint64) {
 func (sh *shim) observe(rpc raft.RPC) {
 	switch r := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
-		if r.Term >= sh.group.raft.CurrentTerm() {
+		if r.Term >= sh.raft.CurrentTerm() {
 			sh.metLeader()
 		}
 	case *raft.InstallSnapshotRequest:
-		if r.Term >= sh.group.raft.CurrentTerm() {
+		if r.Term >= sh.raft.CurrentTerm() {
 			sh.metLeader()
 		}
 	case *raft.RequestVoteRequest:

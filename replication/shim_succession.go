@@ -23,34 +23,34 @@ func (sh *shim) runFailover() {
 		select {
 		case <-sh.ended:
 			return
-		case <-sh.group.links.broken:
+		case <-sh.opts.Links.broken:
 		case <-due:
 		}
 		due = nil
-		_, id := sh.group.raft.LeaderWithID()
+		_, id := sh.raft.LeaderWithID()
 		leader, known := nodeOf(id)
-		if !known || leader == sh.group.self || sh.group.links.reaches(leader) {
+		if !known || leader == sh.opts.Node || sh.opts.Links.reaches(leader) {
 			continue
 		}
-		at := sh.group.raft.LastContact().Add(sh.electionTimeout)
-		sh.inTurns.Store(new(at.Add(sh.electionTimeout)))
+		at := sh.raft.LastContact().Add(sh.opts.ElectionTimeout)
+		sh.inTurns.Store(new(at.Add(sh.opts.ElectionTimeout)))
 		if wait := time.Until(at) + sh.turnAfter(leader); wait > 0 {
 			due = time.After(wait)
 			continue
 		}
-		_ = sh.group.campaign(sh.electionTimeout) // it fails only for invalid timeouts, and this one is valid
+		_ = sh.campaign() // it fails only for invalid timeouts, and this one is valid
 	}
 }
 
 // turnAfter returns how long this replica waits for others to campaign first. The order differs between partitions, so that no node
 // wins all of them.
 func (sh *shim) turnAfter(leader uint64) time.Duration {
-	left := slices.DeleteFunc(votersOf(sh.group.committed()), func(node uint64) bool { return node == leader })
-	i := slices.Index(left, sh.group.self)
+	left := slices.DeleteFunc(sh.replica.Voters(), func(node uint64) bool { return node == leader })
+	i := slices.Index(left, sh.opts.Node)
 	if i < 0 {
 		return 0
 	}
-	return time.Duration((uint64(i)+uint64(sh.group.id))%uint64(len(left))) * sh.electionTimeout / turnsInTimeout
+	return time.Duration((uint64(i)+uint64(sh.opts.Partition))%uint64(len(left))) * sh.opts.ElectionTimeout / turnsInTimeout
 }
 
 // asksAgain waits until all other replicas have had time to campaign, and reports whether a rejected pre-vote should be retried. The
@@ -60,11 +60,38 @@ func (sh *shim) asksAgain(r *raft.RequestPreVoteRequest) bool {
 	if until := sh.inTurns.Load(); until == nil || time.Now().After(*until) {
 		return false
 	}
-	others := max(len(votersOf(sh.group.committed()))-1, 1)
+	others := max(len(sh.replica.Voters())-1, 1)
 	select {
 	case <-sh.ended:
 		return false
-	case <-time.After(time.Duration(others) * sh.electionTimeout / turnsInTimeout):
+	case <-time.After(time.Duration(others) * sh.opts.ElectionTimeout / turnsInTimeout):
 	}
-	return sh.group.raft.State() == raft.Candidate && sh.group.raft.CurrentTerm() < r.Term
+	return sh.raft.State() == raft.Candidate && sh.raft.CurrentTerm() < r.Term
+}
+
+// hurryBy is the amount by which a replica's heartbeat timeout is lowered to trigger an immediate election. Raft requires the leader
+// lease to be no longer than the lowered timeout.
+const hurryBy = time.Millisecond
+
+// campaign makes this replica start an election immediately, unless it hears from a leader. Raft's heartbeat timer fires when its
+// timeout is lowered (measured: a leader is elected after 0.25 ms instead of 1-2 s).
+func (sh *shim) campaign() error {
+	conf := sh.raft.ReloadableConfig()
+	for _, by := range []time.Duration{0, hurryBy} { // reset it first: the timeout may still be lowered by the previous call
+		conf.HeartbeatTimeout = sh.opts.ElectionTimeout - by
+		if err := sh.raft.ReloadConfig(conf); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// campaignIfSoleVoter starts an election immediately if this replica is the only voter.
+func (sh *shim) campaignIfSoleVoter() error {
+	servers, err := sh.replica.Servers()
+	if err != nil || !onlyVoter(servers, sh.opts.Node) {
+		return err
+	}
+	sh.leaveOldTerms(0)
+	return sh.campaign()
 }

@@ -21,7 +21,7 @@ var errNewerSnapshot = errors.New("a newer snapshot exists and will be sent inst
 
 // InstallSnapshot implements raft.Transport.
 func (sh *shim) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	if node, ok := nodeOf(id); ok && sh.supply != nil {
+	if node, ok := nodeOf(id); ok && sh.opts.Supply != nil {
 		switch index, err := sh.supplyInTerm(node, args.Term); {
 		case err != nil:
 			return fmt.Errorf("send cold entries: %w", err)
@@ -39,7 +39,7 @@ func (sh *shim) supplyInTerm(node, term uint64) (index uint64, err error) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		index, err = sh.supply(ctx, node)
+		index, err = sh.opts.Supply(ctx, node)
 	}()
 	for running := true; running; {
 		select {
@@ -48,7 +48,7 @@ func (sh *shim) supplyInTerm(node, term uint64) (index uint64, err error) {
 		case <-sh.ended:
 			running = false
 		case <-time.After(supplyPoll):
-			running = sh.group.leads(node, term)
+			running = sh.replica.Leads(node, term)
 		}
 	}
 	cancel()

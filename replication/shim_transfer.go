@@ -14,7 +14,7 @@ var errNoAnswer = errors.New("no response within the election timeout")
 func (sh *shim) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, _ *raft.TimeoutNowResponse) error {
 	done := make(chan error, 1)
 	go func() { done <- sh.Transport.TimeoutNow(id, target, args, new(raft.TimeoutNowResponse)) }()
-	timer := time.NewTimer(sh.electionTimeout)
+	timer := time.NewTimer(sh.opts.ElectionTimeout)
 	defer timer.Stop()
 	select {
 	case err := <-done:
