@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/raftshim"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -38,7 +39,7 @@ func TestCopiesFromDifferentTimesNeverDiverge(t *testing.T) {
 		late := copies.startCopy(l)
 		select {
 		case err := <-late.fatal:
-			if !errors.Is(err, replication.ErrOtherHistory) {
+			if !errors.Is(err, raftshim.ErrOtherHistory) {
 				t.Errorf("the node with the last copy ended with: %v", err)
 			}
 		case <-time.After(time.Minute):

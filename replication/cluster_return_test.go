@@ -14,6 +14,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/raftshim"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -39,7 +40,7 @@ func leadersDie(t *testing.T, seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	g := &group{t: t, cut: make(map[[2]uint64]bool)}
 	slow := new(slowNode)
-	g.transport = func(to *raft.InmemTransport) replication.Transport { return &busyTransport{to, g, slow} }
+	g.transport = func(to *raft.InmemTransport) raftshim.Transport { return &busyTransport{to, g, slow} }
 	g.joinOnDisks(3)
 	for range 5 {
 		l := g.leader()

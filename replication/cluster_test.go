@@ -17,6 +17,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
 // group is a partition with a replica on each of several nodes. Their messages go through links that the test can cut.
@@ -35,7 +36,7 @@ type group struct {
 	// compareEvery is how often replicas compare their states.
 	compareEvery time.Duration
 	// transport, if not nil, wraps each node's Raft transport.
-	transport func(*raft.InmemTransport) replication.Transport
+	transport func(*raft.InmemTransport) raftshim.Transport
 }
 
 type member struct {
@@ -131,7 +132,7 @@ func (g *group) startNode(node, boot uint64, stores replication.Stores) *member 
 	}
 	g.mu.Unlock()
 	g.connect()
-	var to replication.Transport = transport
+	var to raftshim.Transport = transport
 	if g.transport != nil {
 		to = g.transport(transport)
 	}

@@ -45,7 +45,7 @@
 //	term         the known leader, and a leader's bookkeeping
 //	transfer     suspends proposals during a leadership transfer
 //	leaderCheck  the quorum check or lease that allows a leader to serve reads
-//	shim         sits between Raft and the other replicas; each of its rules has a file
+//	shim         sits between Raft and the other replicas (package raftshim)
 //	logSpace     tracks whether the replicas' logs have free space
 //	comparison   compares the replicas, and repairs one that has diverged
 //	maintenance  time-driven work, such as key expiry
@@ -78,14 +78,14 @@
 //     an error, and a leader rejects the command (space.go).
 //  9. A node never skips what its version does not support: at an entry with a higher level or
 //     an unknown command, the node exits and leaves the state unchanged (state_level.go).
-//  10. No term is used twice, whichever data directory a node starts on (shim_oldterms.go), and no leader overwrites entries that this
-//     replica knows to be committed (shim_committed.go). An entry counts as committed only if the leader has the same entry
-//     (shim_commit.go). A replica whose state has diverged is detected and
+//  10. No term is used twice, whichever data directory a node starts on (raftshim/oldterms.go), and no leader overwrites entries that this
+//     replica knows to be committed (raftshim/committed.go). An entry counts as committed only if the leader has the same entry
+//     (raftshim/commit.go). A replica whose state has diverged is detected and
 //     restored from a snapshot (compare.go), as is a replica that cannot read a file that its log needs (partition_unreadable.go).
 //
 // # Startup
 //
-// Each log entry records the commit index that was known when the entry was stored (shim_committed.go). At startup, a
+// Each log entry records the commit index that was known when the entry was stored (raftshim/committed.go). At startup, a
 // replica restores its newest snapshot and applies the log up to that index. Only then does Raft open the stores and
 // continue from there (replay.go). Later entries are applied once a leader reports them as committed.
 //
@@ -195,6 +195,6 @@
 // A new kind of message needs a kind in commands/call_effects.go, which commands collect if its bit is set in
 // commands.Interest, and a case in server/partitions/emit.go. This package needs no change.
 //
-// The package depends on the StateMachine interface, not on the commands. Apart from this package, only mesh, raftstore and tests
+// The package depends on the StateMachine interface, not on the commands. Apart from this package, only mesh, raftshim, raftstore and tests
 // use hashicorp/raft. Imported by resp (requests) and server.
 package replication

@@ -4,10 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
 // Member is a node with a replica of the partition.
@@ -33,7 +34,7 @@ type group struct {
 	fromLog          atomic.Pointer[[]raft.Server]
 	peers            atomic.Pointer[[]uint64] // the nodes of the other replicas
 	committedMembers atomic.Pointer[[]Member] // the members of the last committed configuration
-	links            links
+	links            raftshim.Links
 	opened           atomic.Bool // Raft has read the stores
 }
 
@@ -86,7 +87,7 @@ func (g *group) setCommittedFromSnapshot(snapshots raft.SnapshotStore) {
 func membersOf(servers []raft.Server) []Member {
 	members := make([]Member, 0, len(servers))
 	for _, s := range servers {
-		if node, ok := nodeOf(s.ID); ok {
+		if node, ok := raftshim.NodeOf(s.ID); ok {
 			members = append(members, Member{node, s.Suffrage == raft.Voter})
 		}
 	}
@@ -106,7 +107,7 @@ func votersOf(members []Member) (nodes []uint64) {
 // others returns the nodes of these servers, without this one.
 func (g *group) others(servers []raft.Server) (nodes []uint64) {
 	for _, s := range servers {
-		if node, ok := nodeOf(s.ID); ok && node != g.self {
+		if node, ok := raftshim.NodeOf(s.ID); ok && node != g.self {
 			nodes = append(nodes, node)
 		}
 	}
@@ -166,35 +167,18 @@ func (g *group) countVoters() error {
 	if err != nil {
 		return err
 	}
-	g.term.countVoters(onlyVoter(servers, g.self))
+	g.term.countVoters(raftshim.OnlyVoter(servers, g.self))
 	return nil
 }
 
-func onlyVoter(servers []raft.Server, node uint64) bool {
-	others := slices.ContainsFunc(servers, func(s raft.Server) bool {
-		return s.Suffrage == raft.Voter && s.ID != ServerID(node)
-	})
-	return !others && slices.ContainsFunc(servers, func(s raft.Server) bool {
-		return s.Suffrage == raft.Voter
-	})
-}
-
 // ServerID returns a node's name in Raft's configuration.
-func ServerID(node uint64) raft.ServerID {
-	return raft.ServerID(strconv.FormatUint(node, 16))
-}
-
-// nodeOf is the inverse of ServerID.
-func nodeOf(id raft.ServerID) (uint64, bool) {
-	node, err := strconv.ParseUint(string(id), 16, 64)
-	return node, err == nil
-}
+func ServerID(node uint64) raft.ServerID { return raftshim.ServerID(node) }
 
 // setPeers records the nodes of the other replicas.
 func (g *group) setPeers(servers []raft.Server) {
 	peers := g.others(servers)
 	g.peers.Store(&peers)
-	g.links.wake() // an append to a removed node need not wait for its link any more
+	g.links.Wake() // an append to a removed node need not wait for its link any more
 }
 
 // leads reports whether this replica is the leader of node in the given term.

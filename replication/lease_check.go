@@ -1,13 +1,17 @@
 package replication
 
-import "time"
+import (
+	"time"
+
+	"github.com/millrace-io/millrace/replication/raftshim"
+)
 
 // leaderCheck confirms that this replica is still the leader, by a lease or a quorum check, before its commit index is used as a read
 // index.
 type leaderCheck struct {
 	*group
 	lease       lease
-	quorumCheck quorumCheck
+	quorumCheck raftshim.QuorumCheck
 
 	solo            bool
 	applied         func() uint64
@@ -46,7 +50,7 @@ func (c *leaderCheck) leased() bool {
 // confirm blocks until a quorum has confirmed this replica's leadership. It returns false if the replica is not the leader, or if
 // confirmation takes longer than an election timeout.
 func (c *leaderCheck) confirm() bool {
-	check, term := c.quorumCheck.begin(), c.raft.CurrentTerm()
+	check, term := c.quorumCheck.Begin(), c.raft.CurrentTerm()
 	c.raft.VerifyLeader() // makes Raft send heartbeats at once; its answer is not used
 	late := time.NewTimer(c.electionTimeout)
 	defer late.Stop()
@@ -55,7 +59,7 @@ func (c *leaderCheck) confirm() bool {
 		if err != nil || !c.term.leads.Load() {
 			return false
 		}
-		is, changed := c.quorumCheck.holds(votersOf(members), c.self, term, check)
+		is, changed := c.quorumCheck.Holds(votersOf(members), c.self, term, check)
 		if is {
 			return true
 		}

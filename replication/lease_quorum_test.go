@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
 // lateAnswers is a transport that delays the responses to appends after they were produced.
@@ -43,7 +44,7 @@ func unanswered(t *testing.T, s slot, why string) {
 func TestOldAnswersProveNothing(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		late := lateAnswers{holds: new(atomic.Bool), held: new(atomic.Int64), let: make(chan struct{})}
-		g := &group{t: t, cut: make(map[[2]uint64]bool), transport: func(i *raft.InmemTransport) replication.Transport {
+		g := &group{t: t, cut: make(map[[2]uint64]bool), transport: func(i *raft.InmemTransport) raftshim.Transport {
 			late := late
 			late.InmemTransport = i
 			return late

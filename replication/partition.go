@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/millrace-io/millrace/internal/broken"
+	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
 // Partition is one Raft group with its state machine, on this node.
@@ -38,7 +39,7 @@ type Partition struct {
 	term        term
 	leaderCheck leaderCheck
 	transfer    transfer
-	shim        *shim
+	shim        *raftshim.Shim
 	space       logSpace
 
 	maintenance maintenance

@@ -10,7 +10,7 @@ import (
 
 // Linked is called when the link to a node comes up (messages get through) or goes down.
 func (p *Partition) Linked(node uint64, up bool) {
-	p.group.links.set(node, up)
+	p.group.links.Set(node, up)
 	if !up {
 		return
 	}
@@ -45,7 +45,7 @@ func (p *Partition) Receive(from Origin, body []byte) {
 		p.readIndexer.receiveRequest(readIndexRequest{from.Node, number})
 	case msgCommitted:
 		if index := r.Uvarint(); !r.Failed {
-			p.shim.notifyCommit(from.Node, number, index)
+			p.shim.NotifyCommit(from.Node, number, index)
 		}
 	case msgSpace:
 		p.space.receiveStatus(from.Node, number, time.Now())
@@ -54,7 +54,7 @@ func (p *Partition) Receive(from Origin, body []byte) {
 		p.comparison.receiveDigest(from.Node, number, r.Rest)
 	case msgNeed:
 		p.comparison.receiveSnapshotRequest(number)
-		p.group.links.wake() // the replica gets its snapshot by rejecting an append (shim_idle.go)
+		p.group.links.Wake() // the replica gets its snapshot by rejecting an append (raftshim/idle.go)
 	case msgTaken:
 		p.comparison.quarantine.taken.Store(number)
 	case msgAnswer:

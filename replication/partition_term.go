@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
 // leadership starts and ends terms, accepts the batches that followers forward, and transfers leadership.
@@ -48,7 +50,7 @@ func (ld *leadership) lead(number uint64, servers []raft.Server) {
 	ld.p.state.clock.Restart(last)
 	ld.p.group.setPeers(servers)
 
-	if !ld.p.term.lead(number, onlyVoter(servers, ld.p.Origin.Node), taken, ld.p.leaderCheck.lease.begin) {
+	if !ld.p.term.lead(number, raftshim.OnlyVoter(servers, ld.p.Origin.Node), taken, ld.p.leaderCheck.lease.begin) {
 		return
 	}
 	ld.p.term.begun.Notify()
@@ -63,8 +65,8 @@ func (ld *leadership) lead(number uint64, servers []raft.Server) {
 // in the log are resent.
 func (ld *leadership) endTerm() {
 	ld.p.term.end(time.Now())
-	ld.p.leaderCheck.quorumCheck.wake() // unblocks the callers that wait for a quorum check
-	ld.p.group.links.wake()             // ends the appends of this term that wait for a link
+	ld.p.leaderCheck.quorumCheck.Wake() // unblocks the callers that wait for a quorum check
+	ld.p.group.links.Wake()             // ends the appends of this term that wait for a link
 	ld.sendAgain()                      // the new leader may have been announced already
 	ld.p.Flush()                        // client sessions for which Busy returned true wait for this call
 }

@@ -46,7 +46,7 @@ func (p *Partition) TransferTo(node uint64) error {
 		return fmt.Errorf("partition %s: transfer leadership: %w", p.ID, ErrTransferFailed)
 	}
 	p.leaderCheck.lease.bar()
-	p.group.links.wake() // Raft may need the replication goroutines for the transfer (shim_idle.go)
+	p.group.links.Wake() // Raft may need the replication goroutines for the transfer (raftshim/idle.go)
 	p.leadership.hold(true)
 	defer p.leadership.hold(false)
 	err := p.leadership.transferTo(node)

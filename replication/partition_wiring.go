@@ -6,6 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/millrace-io/millrace/internal/syncx"
+	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
 // connect injects into each component the other components and the options that it uses.
@@ -13,14 +14,14 @@ func (p *Partition) connect() {
 	p.Sessions, p.Follower = &Sessions{p: p}, &Follower{p}
 	p.applier.p, p.timeouts.p, p.leadership.p, p.standalone.p = p, p, p, p
 	p.group = group{id: p.ID, self: p.Origin.Node, term: &p.term, send: p.Send, stopped: p.stop}
-	p.group.links.init()
+	p.group.links.Init()
 	p.term.self, p.term.begun = p.Origin.Node, syncx.NewSignal()
 	p.transfer.attempt = make(chan struct{}, 1)
 	p.leaderCheck = leaderCheck{
 		group: &p.group, solo: p.Solo != nil, applied: p.Applied, readsFrom: p.ReadsFrom,
 		elapsed: p.Elapsed, electionTimeout: p.ElectionTimeout, stop: p.stop,
 	}
-	p.leaderCheck.quorumCheck.init()
+	p.leaderCheck.quorumCheck.Init()
 	p.space = logSpace{refuse: p.Refuse, logger: p.Logger, group: &p.group, transfer: p.TransferTo, wake: p.proposer.wake}
 
 	p.outbox.origin, p.outbox.last, p.outbox.batches = p.Origin, p.Before.last, p.Before.batches
@@ -51,8 +52,8 @@ func (p *Partition) connect() {
 }
 
 // newShim returns the shim between Raft and a transport. The partition's stores must be set.
-func (p *Partition) newShim(to Transport) *shim {
-	return newShim(to, hostOfShim{p}, shimOptions{
+func (p *Partition) newShim(to raftshim.Transport) *raftshim.Shim {
+	return raftshim.New(to, hostOfShim{p}, raftshim.Options{
 		Node: p.Origin.Node, Partition: uint32(p.ID), ElectionTimeout: p.ElectionTimeout,
 		Log: p.stores.Log, Stable: p.stores.Stable, Snapshots: p.stores.Snapshots,
 		Links: &p.group.links, QuorumCheck: &p.leaderCheck.quorumCheck,
@@ -61,7 +62,7 @@ func (p *Partition) newShim(to Transport) *shim {
 	})
 }
 
-// hostOfShim implements shimReplica.
+// hostOfShim implements raftshim.Replica.
 type hostOfShim struct{ p *Partition }
 
 func (h hostOfShim) Opened() bool                    { return h.p.group.opened.Load() }

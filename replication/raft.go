@@ -10,18 +10,20 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
 // defaultElectionTimeout is Raft's timeout for heartbeats, elections and the leader lease. A leader gains nothing by stepping down
 // before the other replicas would campaign: with a lease of half this time, 250 ms, leaders on a busy machine stepped down needlessly.
 // A sole voter uses the same timeouts, so that nothing changes when nodes join, but it does not wait for its election (see
-// campaignIfSoleVoter).
+// Shim.CampaignIfSoleVoter).
 const defaultElectionTimeout = 500 * time.Millisecond
 
 // Membership configures how a replica joins its group and reaches the other members.
 type Membership struct {
 	// Transport is the group's transport; nil for a node without a cluster address.
-	Transport Transport
+	Transport raftshim.Transport
 	// Joins prevents empty stores from bootstrapping a single-voter group, because another node will add this replica to its group.
 	Joins bool
 	// Founders are the initial voters of a new group, and must be the same on each of them. Unused stores bootstrap that group
@@ -66,29 +68,29 @@ func (p *Partition) Open(ctx context.Context, s Stores, m Membership) error {
 			return fmt.Errorf("partition %s: %w", p.ID, err)
 		}
 		if begun {
-			p.shim.metLeader() // a new group has no earlier terms that this replica could have forgotten
+			p.shim.MetLeader() // a new group has no earlier terms that this replica could have forgotten
 		}
 	}
 	var err error
 	s.Snapshots, err = p.applier.replayCommitted(ctx)
 	if err == nil {
-		s.Log = p.shim.logStore()
+		s.Log = p.shim.LogStore()
 		p.group.raft, err = newRaft(conf, fsm{p}, s, p.shim)
 	}
 	if err != nil {
 		return errors.Join(fmt.Errorf("partition %s: %w", p.ID, err), p.shim.Close())
 	}
-	p.shim.attach(p.group.raft)
+	p.shim.Attach(p.group.raft)
 	p.group.opened.Store(true)
 	openedAt := time.Now()
 	p.term.open(time.Now())
 	p.watched.Go(func() { p.leadership.watchTerms(leads, p.stop) })
-	p.watched.Go(func() { p.shim.run(openedAt) })
-	p.watched.Go(p.shim.runFailover)
+	p.watched.Go(func() { p.shim.Run(openedAt) })
+	p.watched.Go(p.shim.RunFailover)
 	if stable, ok := s.Stable.(interface{ Started() }); ok {
 		stable.Started()
 	}
-	if err := p.shim.campaignIfSoleVoter(); err != nil {
+	if err := p.shim.CampaignIfSoleVoter(); err != nil {
 		return errors.Join(err, p.Stop())
 	}
 	return nil
@@ -158,7 +160,7 @@ func (p *Partition) raftConfig(id raft.ServerID) *raft.Config {
 	conf.LocalID = id
 	conf.HeartbeatTimeout = p.ElectionTimeout
 	conf.ElectionTimeout = p.ElectionTimeout
-	conf.LeaderLeaseTimeout = p.ElectionTimeout - hurryBy
+	conf.LeaderLeaseTimeout = p.ElectionTimeout - raftshim.HurryBy
 	conf.MaxAppendEntries = maxAppendEntries
 	// The server triggers snapshots by log size, so Raft must not trigger them by entry count.
 	conf.SnapshotThreshold = math.MaxUint64
@@ -228,7 +230,7 @@ func (p *Partition) Stop() error {
 		p.watched.Wait()
 		return nil
 	}
-	err := p.shim.shutdown()
+	err := p.shim.Shutdown()
 	close(p.stop)
 	p.watched.Wait()
 	if err != nil {

@@ -87,7 +87,7 @@ func (ap *applier) wouldWait(l *raft.Log) bool {
 func (ap *applier) replayCommitted(ctx context.Context) (raft.SnapshotStore, error) {
 	last, err := ap.p.Applied(), error(nil)
 	if last == 0 { // otherwise it has inherited another replica's state; see Succeed
-		last, err = ap.replay(ctx, ap.p.shim.committedAtStart())
+		last, err = ap.replay(ctx, ap.p.shim.CommittedAtStart())
 	}
 	if ap.quarantined() {
 		return ap.p.stores.Snapshots, nil

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/raftshim"
 	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -51,13 +52,13 @@ func header(from string) raft.RPCHeader {
 }
 
 // openByHand opens one replica of a group of three. The test plays the other two.
-func openByHand(t *testing.T, stores replication.Stores, transport replication.Transport, electionTimeout time.Duration) *replication.Partition {
+func openByHand(t *testing.T, stores replication.Stores, transport raftshim.Transport, electionTimeout time.Duration) *replication.Partition {
 	t.Helper()
 	return openAmong(t, []raft.Server{{ID: "1", Address: "1"}, {ID: "2", Address: "2"}, {ID: "3", Address: "3"}}, stores, transport, electionTimeout)
 }
 
 // openAmong is openByHand in a group with these servers.
-func openAmong(t *testing.T, servers []raft.Server, stores replication.Stores, transport replication.Transport, electionTimeout time.Duration) *replication.Partition {
+func openAmong(t *testing.T, servers []raft.Server, stores replication.Stores, transport raftshim.Transport, electionTimeout time.Duration) *replication.Partition {
 	t.Helper()
 	first := raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(raft.Configuration{Servers: servers})}
 	if err := stores.Log.StoreLog(&first); err != nil {

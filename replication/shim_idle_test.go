@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
 // traffic records the heartbeats and appends of a group, and can make one node's heartbeats block.
@@ -61,7 +62,7 @@ func (p recordingPipeline) AppendEntries(a *raft.AppendEntriesRequest, resp *raf
 // idleGroup returns a group of three that has been idle for a second.
 func idleGroup(t *testing.T) (*group, *traffic) {
 	seen := &traffic{released: make(chan struct{})}
-	g := &group{t: t, cut: make(map[[2]uint64]bool), transport: func(i *raft.InmemTransport) replication.Transport {
+	g := &group{t: t, cut: make(map[[2]uint64]bool), transport: func(i *raft.InmemTransport) raftshim.Transport {
 		return recordingTransport{i, seen}
 	}}
 	for node := range uint64(3) {

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/millrace-io/millrace/replication/entry"
+	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
 // errOtherVoters is returned when a standalone node opens a group that has other voters.
@@ -57,7 +58,7 @@ func (sa *standalone) open(ctx context.Context) error {
 
 // beginTerm begins a term with an entry after index last. begun is true if this startup bootstrapped the log.
 func (sa *standalone) beginTerm(last uint64, begun bool) error {
-	if !onlyVoter(sa.p.group.logged(), sa.p.Origin.Node) {
+	if !raftshim.OnlyVoter(sa.p.group.logged(), sa.p.Origin.Node) {
 		return errOtherVoters
 	}
 	if err := sa.vote(ServerID(sa.p.Origin.Node), begun); err != nil {
@@ -86,7 +87,7 @@ func (sa *standalone) vote(id raft.ServerID, begun bool) error {
 	if begun {
 		term++
 	} else {
-		term = newerTerm(term, sa.p.Wall())
+		term = raftshim.NewerTerm(term, sa.p.Wall())
 	}
 	sa.solo.term = term
 	return errors.Join(

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
 // Raft must never hit a full disk, because it keeps running even if it cannot write its log. A replica whose log is out of space
@@ -220,12 +222,12 @@ func (l *logSpace) evaluate(servers []raft.Server, now time.Time) (status, to ui
 	voters := 0
 	var fit []uint64 // the other voters with free space
 	for _, s := range servers {
-		node, ok := nodeOf(s.ID)
+		node, ok := raftshim.NodeOf(s.ID)
 		if !ok || s.Suffrage != raft.Voter {
 			continue
 		}
 		voters++
-		if node != l.group.self && l.group.links.reaches(node) && l.statusLocked(node, now) == spaceAvailable {
+		if node != l.group.self && l.group.links.Reaches(node) && l.statusLocked(node, now) == spaceAvailable {
 			fit = append(fit, node)
 		}
 	}

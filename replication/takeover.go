@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/millrace-io/millrace/replication/entry"
+	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
 // A standby partition is promoted through entries that all its replicas append identically: a configuration with their nodes as the
@@ -18,7 +19,7 @@ import (
 // Partition, which inherits the old one's state. A standalone node keeps its Partitions.
 
 // NewTerm returns a term after the given one that no replica has ever used.
-func NewTerm(after uint64, now time.Time) uint64 { return newerTerm(after, now) }
+func NewTerm(after uint64, now time.Time) uint64 { return raftshim.NewerTerm(after, now) }
 
 // Takeover returns the log entries that promote a standby partition, with the given voters and term. They directly follow the current
 // state. also lists internal commands to run in them. Replicas with the same state return the same entries.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/syncx"
+	"github.com/millrace-io/millrace/replication/raftshim"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -78,7 +79,7 @@ func (tm *timeouts) checkLeader(now time.Time) {
 	if number != tm.p.group.raft.CurrentTerm() {
 		return // the term has changed meanwhile, so this may be the leader of the old one
 	}
-	node, known := nodeOf(id)
+	node, known := raftshim.NodeOf(id)
 	if tm.p.term.compare(node, known, number, now) {
 		tm.p.leadership.announced(node, number)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
 // The target of a leadership transfer does not take over. Writes that arrived meanwhile are logged once the transfer has failed, and
@@ -118,7 +119,7 @@ func (s slowTransfer) TimeoutNow(id raft.ServerID, target raft.ServerAddress, ar
 func TestSnapshotWaitsForATransfer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		g := &group{t: t, cut: make(map[[2]uint64]bool)}
-		g.transport = func(to *raft.InmemTransport) replication.Transport { return slowTransfer{to, 100 * time.Millisecond} }
+		g.transport = func(to *raft.InmemTransport) raftshim.Transport { return slowTransfer{to, 100 * time.Millisecond} }
 		g.joinOnDisks(3)
 		l := g.leader()
 		l.submit(replication.Change, "PUSH", "l", "v").want(t, ":1\r\n")
@@ -141,7 +142,7 @@ func TestTransferToAFrozenNodeFailsSoon(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const frozenFor = time.Minute
 		g := &group{t: t, cut: make(map[[2]uint64]bool)}
-		g.transport = func(to *raft.InmemTransport) replication.Transport { return slowTransfer{to, frozenFor} }
+		g.transport = func(to *raft.InmemTransport) raftshim.Transport { return slowTransfer{to, frozenFor} }
 		g.joinOnDisks(3)
 		l := g.leader()
 		start := time.Now()

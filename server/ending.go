@@ -4,8 +4,8 @@ import (
 	"errors"
 	"syscall"
 
-	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh"
+	"github.com/millrace-io/millrace/replication/raftshim"
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/backup/standby"
 	"github.com/millrace-io/millrace/server/cluster"
@@ -35,7 +35,7 @@ func EndingOf(err error) Ending {
 	case errors.Is(err, cluster.ErrRemoved):
 		return Removed
 	case errors.As(err, &refused), errors.As(err, &remote), errors.Is(err, cluster.ErrCopied), errors.Is(err, storage.ErrRejected),
-		errors.Is(err, replication.ErrOtherHistory):
+		errors.Is(err, raftshim.ErrOtherHistory):
 		return Refused
 	case errors.Is(err, syscall.EADDRINUSE):
 		return AddressTaken

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/syncx"
-	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
 // lifecycle tracks whether the node serves clients, is stopping, or has failed. It is safe for concurrent use.
@@ -48,7 +48,7 @@ func (l *lifecycle) stops() bool {
 
 // fail stops the node with an error. Only the first failure is reported.
 func (l *lifecycle) fail(err error) {
-	if errors.Is(err, replication.ErrOtherHistory) {
+	if errors.Is(err, raftshim.ErrOtherHistory) {
 		err = fmt.Errorf("%w. Keep the data directory %s: it has writes that the cluster does not have. "+
 			"To recover them, stop all nodes, then run: millrace recover --dir %[2]s --to NEW. "+
 			"To discard them, start this node with an empty data directory and --join", err, l.dir)

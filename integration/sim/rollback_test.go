@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/raftshim"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -69,7 +69,7 @@ func TestDiskStatesFromDifferentTimes(t *testing.T) {
 			if _, err := s.ask(0, "XADD", "s", "*", "set", "back"); err != nil {
 				return err
 			}
-			return s.refused(2, s.members[2].disk, replication.ErrOtherHistory)
+			return s.refused(2, s.members[2].disk, raftshim.ErrOtherHistory)
 		},
 		"one after the other is stopped, copied and started": func(s *states) error {
 			copies := make([]*vfs.Mem, nodes)

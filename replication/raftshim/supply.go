@@ -1,4 +1,4 @@
-package replication
+package raftshim
 
 import (
 	"context"
@@ -20,8 +20,8 @@ const supplyPoll = 100 * time.Millisecond
 var errNewerSnapshot = errors.New("a newer snapshot exists and will be sent instead")
 
 // InstallSnapshot implements raft.Transport.
-func (sh *shim) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	if node, ok := nodeOf(id); ok && sh.opts.Supply != nil {
+func (sh *Shim) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	if node, ok := NodeOf(id); ok && sh.opts.Supply != nil {
 		switch index, err := sh.supplyInTerm(node, args.Term); {
 		case err != nil:
 			return fmt.Errorf("send cold entries: %w", err)
@@ -34,7 +34,7 @@ func (sh *shim) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, arg
 
 // supplyInTerm sends a node the files that the newest snapshot refers to. It cancels the transfer when this replica is no longer the
 // node's leader in that term.
-func (sh *shim) supplyInTerm(node, term uint64) (index uint64, err error) {
+func (sh *Shim) supplyInTerm(node, term uint64) (index uint64, err error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {

@@ -1,4 +1,4 @@
-package replication
+package raftshim
 
 import (
 	"context"
@@ -15,9 +15,9 @@ type Transport interface {
 	raft.WithPreVote
 }
 
-// shimReplica is what the shim needs to know about its replica. Its methods are called concurrently.
-type shimReplica interface {
-	// Opened reports whether Raft has read the stores. It must be false until attach has returned.
+// Replica is what the shim needs to know about its replica. Its methods are called concurrently.
+type Replica interface {
+	// Opened reports whether Raft has read the stores. It must be false until Attach has returned.
 	Opened() bool
 	// Servers returns the servers of the newest configuration.
 	Servers() ([]raft.Server, error)
@@ -35,8 +35,8 @@ type shimReplica interface {
 	Healthy() bool
 }
 
-// shimOptions configures a shim. Only Supply is optional.
-type shimOptions struct {
+// Options configures a shim. Only Supply is optional.
+type Options struct {
 	Node            uint64 // this replica's node
 	Partition       uint32 // determines the order in which replicas campaign
 	ElectionTimeout time.Duration
@@ -45,8 +45,8 @@ type shimOptions struct {
 	Stable    raft.StableStore
 	Snapshots raft.SnapshotStore
 
-	Links       *links
-	QuorumCheck *quorumCheck
+	Links       *Links
+	QuorumCheck *QuorumCheck
 
 	Logger       *slog.Logger
 	Wall         func() time.Time // the wall clock
@@ -57,18 +57,18 @@ type shimOptions struct {
 	Supply func(ctx context.Context, node uint64) (uint64, error)
 }
 
-// shim is the transport that Raft uses to reach the other replicas. It answers, rewrites or delays messages in the cases where
+// Shim is the transport that Raft uses to reach the other replicas. It answers, rewrites or delays messages in the cases where
 // hashicorp/raft alone would lose acknowledged writes or stop making progress. Each rule has its own file; admit defines their order.
 // The shim also delivers the leader's commit notifications to Raft.
-type shim struct {
+type Shim struct {
 	Transport
-	opts    shimOptions
-	replica shimReplica
-	raft    *raft.Raft // set by attach, so Raft's own goroutines must check replica.Opened first
+	opts    Options
+	replica Replica
+	raft    *raft.Raft // set by Attach, so Raft's own goroutines must check replica.Opened first
 	terms   termStore  // nil if the store does not implement it
 
 	rpcs    chan raft.RPC           // messages for Raft
-	commits chan commitNotification // holds the newest commit notification that run has not received
+	commits chan commitNotification // holds the newest commit notification that Run has not received
 	ended   chan struct{}           // closed when Raft accepts no more messages
 
 	committed uint64    // the commit index that the log recorded before startup
@@ -82,10 +82,10 @@ type shim struct {
 	idle       idleAppends
 }
 
-// newShim returns the shim between Raft and a transport, and makes the log persist its commit index.
-func newShim(to Transport, replica shimReplica, o shimOptions) *shim {
+// New returns the shim between Raft and a transport, and makes the log persist its commit index.
+func New(to Transport, replica Replica, o Options) *Shim {
 	terms, _ := o.Stable.(termStore)
-	sh := &shim{
+	sh := &Shim{
 		Transport: to, opts: o, replica: replica, terms: terms,
 		rpcs: make(chan raft.RPC), commits: make(chan commitNotification, 1), ended: make(chan struct{}),
 	}
@@ -93,11 +93,11 @@ func newShim(to Transport, replica shimReplica, o shimOptions) *shim {
 	return sh
 }
 
-// attach gives the shim the Raft that uses it.
-func (sh *shim) attach(r *raft.Raft) { sh.raft = r }
+// Attach gives the shim the Raft that uses it.
+func (sh *Shim) Attach(r *raft.Raft) { sh.raft = r }
 
-// shutdown stops Raft and waits for it. It also ends the shim's loops, but does not wait for them.
-func (sh *shim) shutdown() error {
+// Shutdown stops Raft and waits for it. It also ends the shim's loops, but does not wait for them.
+func (sh *Shim) Shutdown() error {
 	sh.opts.Links.stop()
 	ending := sh.raft.Shutdown()
 	close(sh.ended) // Raft waits for its own goroutines, which may be about to deliver a message to it
@@ -105,10 +105,10 @@ func (sh *shim) shutdown() error {
 }
 
 // Consumer implements raft.Transport.
-func (sh *shim) Consumer() <-chan raft.RPC { return sh.rpcs }
+func (sh *Shim) Consumer() <-chan raft.RPC { return sh.rpcs }
 
 // deliver passes a message to Raft. It returns false if Raft has shut down.
-func (sh *shim) deliver(rpc raft.RPC) bool {
+func (sh *Shim) deliver(rpc raft.RPC) bool {
 	select {
 	case <-sh.ended:
 		return false
@@ -117,9 +117,9 @@ func (sh *shim) deliver(rpc raft.RPC) bool {
 	}
 }
 
-// run delivers the messages that admit accepts to Raft, until the partition stops. openedAt is when
+// Run delivers the messages that admit accepts to Raft, until the partition stops. openedAt is when
 // Raft was opened.
-func (sh *shim) run(openedAt time.Time) {
+func (sh *Shim) Run(openedAt time.Time) {
 	sh.openedAt = openedAt
 	var due commitNotification // withheld until the committed entry itself has been passed to Raft
 	handed := uint64(0)
@@ -152,7 +152,7 @@ func (sh *shim) run(openedAt time.Time) {
 }
 
 // admit returns the message as Raft should receive it. It returns false if the shim has handled the message itself.
-func (sh *shim) admit(rpc raft.RPC) (raft.RPC, bool) {
+func (sh *Shim) admit(rpc raft.RPC) (raft.RPC, bool) {
 	if sh.refusesAfterStart(rpc) || sh.otherHistory(rpc) || sh.wantsSnapshot(rpc) || sh.refusesOlderLog(rpc) || sh.refusesLacking(rpc) || !sh.complete(rpc) || !sh.replica.Admit(rpc) {
 		return rpc, false
 	}
@@ -163,7 +163,7 @@ func (sh *shim) admit(rpc raft.RPC) (raft.RPC, bool) {
 
 // complete reassembles a large message that the leader has sent in parts, and reports whether the message is complete. If parts are
 // missing, it responds to the leader with an error.
-func (sh *shim) complete(rpc raft.RPC) bool {
+func (sh *Shim) complete(rpc raft.RPC) bool {
 	parts, inParts := sh.Transport.(interface {
 		Complete(*raft.AppendEntriesRequest) error
 	})
@@ -179,7 +179,7 @@ func (sh *shim) complete(rpc raft.RPC) bool {
 }
 
 // Close implements raft.WithClose.
-func (sh *shim) Close() error {
+func (sh *Shim) Close() error {
 	if c, ok := sh.Transport.(raft.WithClose); ok {
 		return c.Close()
 	}

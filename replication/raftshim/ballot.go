@@ -1,4 +1,4 @@
-package replication
+package raftshim
 
 import (
 	"errors"
@@ -12,7 +12,7 @@ import (
 // server votes without consulting its configuration, which may be stale. hashicorp/raft instead rejects a candidate that is not a
 // voter in its configuration. Two surviving voters of three could then never elect a leader if one was just promoted and has all
 // entries, while the other has not seen the promotion. Raft uses the candidate's ID only for this check, so ballot hides the ID.
-func (sh *shim) ballot(rpc raft.RPC) raft.RPC {
+func (sh *Shim) ballot(rpc raft.RPC) raft.RPC {
 	switch r := rpc.Command.(type) {
 	case *raft.RequestVoteRequest:
 		vote := *r // copied, because in tests another replica may hold the same message
@@ -27,7 +27,7 @@ func (sh *shim) ballot(rpc raft.RPC) raft.RPC {
 }
 
 // anyVoter returns the id of a voter that this replica knows, or else the given id.
-func (sh *shim) anyVoter(id []byte) []byte {
+func (sh *Shim) anyVoter(id []byte) []byte {
 	servers, err := sh.replica.Servers()
 	if err != nil {
 		return id
@@ -46,7 +46,7 @@ type candidate struct {
 
 // refuseVote rejects a vote or pre-vote request if shouldRefuse returns true for the candidate. It reports whether it has responded;
 // if not, the message continues to Raft.
-func (sh *shim) refuseVote(rpc raft.RPC, shouldRefuse func(candidate) bool) bool {
+func (sh *Shim) refuseVote(rpc raft.RPC, shouldRefuse func(candidate) bool) bool {
 	head := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}
 	switch r := rpc.Command.(type) {
 	case *raft.RequestVoteRequest:
@@ -65,7 +65,7 @@ func (sh *shim) refuseVote(rpc raft.RPC, shouldRefuse func(candidate) bool) bool
 
 // refusesAfterStart rejects vote requests for one election timeout after startup. This replica does not know which leader it followed
 // before the restart, and that leader may hold a lease that relies on its followers not voting.
-func (sh *shim) refusesAfterStart(rpc raft.RPC) bool {
+func (sh *Shim) refusesAfterStart(rpc raft.RPC) bool {
 	return time.Since(sh.openedAt) < sh.opts.ElectionTimeout && sh.refuseVote(rpc, func(c candidate) bool { return !c.isTransfer })
 }
 
@@ -73,9 +73,9 @@ func (sh *shim) refusesAfterStart(rpc raft.RPC) bool {
 // last log entry, and the other replicas would compare their logs with the wrong one.
 var errBehind = errors.New("this replica is waiting for log entries from a leader")
 
-// mayNotCampaign reports whether this replica must not be elected at present. If the process stalls during Open, Raft may request
-// votes before Open has returned, when the shim has no reference to Raft yet.
-func (sh *shim) mayNotCampaign() bool {
+// mayNotCampaign reports whether this replica must not be elected at present. If the process stalls during startup, Raft may request
+// votes before Attach, when the shim has no reference to Raft yet.
+func (sh *Shim) mayNotCampaign() bool {
 	if !sh.replica.Opened() {
 		return true
 	}
@@ -84,7 +84,7 @@ func (sh *shim) mayNotCampaign() bool {
 }
 
 // RequestVote implements raft.Transport.
-func (sh *shim) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+func (sh *Shim) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	if sh.mayNotCampaign() {
 		return errBehind
 	}
@@ -92,7 +92,7 @@ func (sh *shim) RequestVote(id raft.ServerID, target raft.ServerAddress, args *r
 }
 
 // RequestPreVote implements raft.WithPreVote.
-func (sh *shim) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+func (sh *Shim) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	if sh.mayNotCampaign() {
 		return errBehind
 	}

@@ -1,4 +1,4 @@
-package replication
+package raftshim
 
 import "github.com/hashicorp/raft"
 

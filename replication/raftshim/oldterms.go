@@ -1,4 +1,4 @@
-package replication
+package raftshim
 
 import (
 	"errors"
@@ -26,17 +26,17 @@ const (
 	latestTime = 1<<(63-randomBits) - 1 // caps the time, so that a clock that is centuries ahead cannot overflow the term
 )
 
-// newerTerm returns a term after the given one that no replica has ever used. If the clock is behind, only the random bits distinguish
+// NewerTerm returns a term after the given one that no replica has ever used. If the clock is behind, only the random bits distinguish
 // two startups.
-func newerTerm(term uint64, now time.Time) uint64 {
+func NewerTerm(term uint64, now time.Time) uint64 {
 	begun := uint64(min(max(now.UnixMilli(), 0), latestTime)) << randomBits
 	return max(term+1, begun) + rand.Uint64N(1<<randomBits)
 }
 
-// metLeader records that a leader of the current or a later term has sent a message, so this replica need not advance to an unused
+// MetLeader records that a leader of the current or a later term has sent a message, so this replica need not advance to an unused
 // term. A concurrent leaveOldTerms has no effect on Raft, which knows a leader. The replica must then be able to campaign from the
 // leader's term.
-func (sh *shim) metLeader() {
+func (sh *Shim) MetLeader() {
 	sh.old.left.Do(func() {})
 	if sh.old.upto.Load() != 0 {
 		sh.old.upto.Store(0)
@@ -45,9 +45,9 @@ func (sh *shim) metLeader() {
 
 // leaveOldTerms advances this replica, once, past all terms in which it may have voted before startup, and also past other, the term
 // of another replica. It returns the term that it advanced to, or 0 if the replica has seen a leader.
-func (sh *shim) leaveOldTerms(other uint64) uint64 {
+func (sh *Shim) leaveOldTerms(other uint64) uint64 {
 	sh.old.left.Do(func() {
-		upto := newerTerm(max(sh.raft.CurrentTerm(), other), sh.opts.Wall())
+		upto := NewerTerm(max(sh.raft.CurrentTerm(), other), sh.opts.Wall())
 		sh.old.upto.Store(upto)
 		sh.advanceTerm(upto)
 	})
@@ -56,7 +56,7 @@ func (sh *shim) leaveOldTerms(other uint64) uint64 {
 
 // advanceTerm makes Raft adopt a term, unless Raft knows a leader. It delivers a synthetic vote request whose candidate has an empty
 // log, so no vote is granted.
-func (sh *shim) advanceTerm(term uint64) {
+func (sh *Shim) advanceTerm(term uint64) {
 	sh.deliver(raft.RPC{
 		Command:  &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: term},
 		RespChan: make(chan raft.RPCResponse, 1), // nobody reads the answer
@@ -65,15 +65,15 @@ func (sh *shim) advanceTerm(term uint64) {
 
 // observe inspects a message before it reaches Raft. A message from a leader shows that the current term is safe to use. Before a
 // candidate's message, this replica advances to an unused term, so that it cannot vote twice in a term from before its startup.
-func (sh *shim) observe(rpc raft.RPC) {
+func (sh *Shim) observe(rpc raft.RPC) {
 	switch r := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
 		if r.Term >= sh.raft.CurrentTerm() {
-			sh.metLeader()
+			sh.MetLeader()
 		}
 	case *raft.InstallSnapshotRequest:
 		if r.Term >= sh.raft.CurrentTerm() {
-			sh.metLeader()
+			sh.MetLeader()
 		}
 	case *raft.RequestVoteRequest:
 		if !r.LeadershipTransfer {

@@ -1,4 +1,4 @@
-package replication
+package raftshim
 
 import (
 	"sync/atomic"
@@ -25,11 +25,11 @@ type idleAppends struct {
 // watchedLog is the log store that Raft uses. It unblocks the replication goroutines when the log grows.
 type watchedLog struct {
 	raft.LogStore
-	shim *shim
+	shim *Shim
 }
 
-// logStore returns the log store that Raft must use.
-func (sh *shim) logStore() raft.LogStore { return watchedLog{sh.opts.Log, sh} }
+// LogStore returns the log store that Raft must use.
+func (sh *Shim) LogStore() raft.LogStore { return watchedLog{sh.opts.Log, sh} }
 
 // StoreLog implements raft.LogStore.
 func (l watchedLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
@@ -38,7 +38,7 @@ func (l watchedLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft
 func (l watchedLog) StoreLogs(entries []*raft.Log) error {
 	l.shim.idle.stored.Store(entries[len(entries)-1].Index)
 	if l.shim.idle.blocked.Load() > 0 {
-		l.shim.opts.Links.wake()
+		l.shim.opts.Links.Wake()
 	}
 	return l.LogStore.StoreLogs(entries)
 }
@@ -50,7 +50,7 @@ func (l watchedLog) IsMonotonic() bool {
 }
 
 // AppendEntriesPipeline implements raft.Transport.
-func (sh *shim) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
+func (sh *Shim) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
 	pipeline, err := sh.Transport.AppendEntriesPipeline(id, target)
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func (sh *shim) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddres
 // idlePipeline is the pipeline to one follower, without the redundant empty appends.
 type idlePipeline struct {
 	raft.AppendPipeline
-	shim     *shim
+	shim     *Shim
 	follower *heartbeatState
 	notified uint64 // the last entry, if the previous append was empty and reported that entry as committed; otherwise 0
 }
@@ -80,9 +80,9 @@ func (p *idlePipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft
 	return p.AppendPipeline.AppendEntries(args, resp)
 }
 
-// awaitLogGrowth blocks while the log ends at last, and reports whether it has grown. It returns early when links.wake is called, which
+// awaitLogGrowth blocks while the log ends at last, and reports whether it has grown. It returns early when Links.Wake is called, which
 // happens when a link, the members or the leader change, or when a follower needs attention.
-func (sh *shim) awaitLogGrowth(last uint64) bool {
+func (sh *Shim) awaitLogGrowth(last uint64) bool {
 	sh.idle.blocked.Add(1)
 	defer sh.idle.blocked.Add(-1)
 	changed := sh.opts.Links.nextChange()

@@ -1,4 +1,4 @@
-package replication
+package raftshim
 
 import (
 	"sync"
@@ -12,8 +12,8 @@ import (
 // node that returns after a long absence would get no entries for another ten seconds, and a quorum that needs it could not commit. An
 // append to a disconnected node therefore blocks until the link is up, instead of failing.
 
-// links tracks which of the other replicas' nodes are reachable.
-type links struct {
+// Links tracks which of the other replicas' nodes are reachable.
+type Links struct {
 	broken syncx.Signal // the link to some node has gone down
 
 	mu      sync.Mutex // guards the fields below
@@ -22,14 +22,15 @@ type links struct {
 	stopped bool
 }
 
-func (l *links) init() {
+// Init must be called before any other method.
+func (l *Links) Init() {
 	l.broken = syncx.NewSignal()
 	l.up = make(map[uint64]bool)
 	l.changed = make(chan struct{})
 }
 
-// set records whether a node is reachable.
-func (l *links) set(node uint64, up bool) {
+// Set records whether a node is reachable.
+func (l *Links) Set(node uint64, up bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.up[node] = up
@@ -39,41 +40,42 @@ func (l *links) set(node uint64, up bool) {
 	l.wakeLocked()
 }
 
-// wake makes the callers of wait recheck whether they still need a link.
-func (l *links) wake() {
+// Wake makes the callers of wait recheck whether they still need a link.
+func (l *Links) Wake() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.wakeLocked()
 }
 
-// nextChange returns a channel that is closed by the next call of set, wake or stop.
-func (l *links) nextChange() <-chan struct{} {
+// nextChange returns a channel that is closed by the next call of Set, Wake or stop.
+func (l *Links) nextChange() <-chan struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.changed
 }
 
-func (l *links) wakeLocked() {
+func (l *Links) wakeLocked() {
 	close(l.changed)
 	l.changed = make(chan struct{})
 }
 
 // stop unblocks all current and future calls of wait.
-func (l *links) stop() {
+func (l *Links) stop() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.stopped = true
 	l.wakeLocked()
 }
 
-func (l *links) reaches(node uint64) bool {
+// Reaches reports whether the link to a node is up.
+func (l *Links) Reaches(node uint64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.up[node]
 }
 
 // wait blocks until there is a link to the node or needed returns false.
-func (l *links) wait(node uint64, needed func() bool) {
+func (l *Links) wait(node uint64, needed func() bool) {
 	for {
 		l.mu.Lock()
 		over, changed := l.stopped || l.up[node], l.changed
@@ -87,8 +89,8 @@ func (l *links) wait(node uint64, needed func() bool) {
 
 // awaitLink waits for the link to a follower before this leader appends to it. Heartbeats do not wait: their failure is how a leader
 // detects that it is isolated, and Raft's backoff between heartbeats is short.
-func (sh *shim) awaitLink(to raft.ServerID, term uint64) {
-	if node, ok := nodeOf(to); ok {
+func (sh *Shim) awaitLink(to raft.ServerID, term uint64) {
+	if node, ok := NodeOf(to); ok {
 		sh.opts.Links.wait(node, func() bool { return sh.replica.Leads(node, term) })
 	}
 }

@@ -1,4 +1,4 @@
-package replication
+package raftshim
 
 import (
 	"sync"
@@ -38,13 +38,13 @@ func behind(term, index, otherTerm, otherIndex uint64) bool {
 }
 
 // refusesLacking refuses a candidate whose log lacks a committed entry.
-func (sh *shim) refusesLacking(rpc raft.RPC) bool {
+func (sh *Shim) refusesLacking(rpc raft.RPC) bool {
 	term, index := sh.known.newest()
 	return sh.refuseVote(rpc, func(c candidate) bool { return behind(c.lastTerm, c.lastIndex, term, index) })
 }
 
 // lacks reports whether this replica's own log lacks a committed entry.
-func (sh *shim) lacks() bool {
+func (sh *Shim) lacks() bool {
 	term, index := sh.known.newest()
 	if sh.raft.LastIndex() < index {
 		return true

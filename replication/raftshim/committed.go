@@ -1,4 +1,4 @@
-package replication
+package raftshim
 
 import (
 	"errors"
@@ -20,18 +20,18 @@ type commitTrackingLog interface {
 }
 
 // keepCommitted makes the log persist its commit index.
-func (sh *shim) keepCommitted() {
+func (sh *Shim) keepCommitted() {
 	if l, ok := sh.opts.Log.(commitTrackingLog); ok {
 		sh.committed = l.Committed()
 		l.MarkCommitted(sh.opts.StoredCommit)
 	}
 }
 
-// committedAtStart returns the commit index that the log recorded before startup.
-func (sh *shim) committedAtStart() uint64 { return sh.committed }
+// CommittedAtStart returns the commit index that the log recorded before startup.
+func (sh *Shim) CommittedAtStart() uint64 { return sh.committed }
 
 // otherHistory stops the node if a leader's message conflicts with a committed entry. It reports whether it stopped the node.
-func (sh *shim) otherHistory(rpc raft.RPC) bool {
+func (sh *Shim) otherHistory(rpc raft.RPC) bool {
 	l, ok := sh.opts.Log.(commitTrackingLog)
 	if !ok {
 		return false

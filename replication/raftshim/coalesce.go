@@ -1,4 +1,4 @@
-package replication
+package raftshim
 
 import (
 	"sync"
@@ -41,9 +41,9 @@ func (h *heartbeats) to(id raft.ServerID) *heartbeatState {
 }
 
 // heartbeat sends a heartbeat at the next tick. It sends at once if the current tick had none, or if a quorum check needs the response.
-func (sh *shim) heartbeat(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+func (sh *Shim) heartbeat(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	follower, interval := sh.heartbeats.to(id), sh.opts.ElectionTimeout/heartbeatsPerTimeout
-	node, _ := nodeOf(id)
+	node, _ := NodeOf(id)
 	needed, checkBegins := sh.opts.QuorumCheck.needs(node)
 	if !needed && follower.tick.Load() == syncx.Ticks(time.Now(), interval) {
 		select {
@@ -59,7 +59,7 @@ func (sh *shim) heartbeat(id raft.ServerID, target raft.ServerAddress, args *raf
 		lastLog = 0
 	}
 	if follower.lastLog.Swap(lastLog) > lastLog {
-		sh.opts.Links.wake() // the follower may have restarted or lost entries, which only an append finds out (shim_idle.go)
+		sh.opts.Links.Wake() // the follower may have restarted or lost entries, which only an append finds out (idle.go)
 	}
 	return err
 }

@@ -1,4 +1,4 @@
-package replication
+package raftshim
 
 import (
 	"io"
@@ -8,7 +8,7 @@ import (
 
 // wantsSnapshot makes the leader send a snapshot if this replica's state has diverged. It responds to the leader's entries as if the
 // log were empty. It rejects a snapshot that is not newer than this replica's own snapshots, which may contain the diverged state.
-func (sh *shim) wantsSnapshot(rpc raft.RPC) bool {
+func (sh *Shim) wantsSnapshot(rpc raft.RPC) bool {
 	if !sh.replica.Differs() {
 		return false
 	}

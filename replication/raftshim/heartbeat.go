@@ -1,4 +1,4 @@
-package replication
+package raftshim
 
 import "github.com/hashicorp/raft"
 
@@ -12,7 +12,7 @@ type termStore interface {
 // not depose a leader. However, Raft also adopts new terms on that goroutine, racing with its main loop. The stored term could then
 // revert to the earlier of two terms, and the replica would follow an old leader again. Only heartbeats of the stored term therefore
 // use this fast path. All others are delivered like any other message.
-func (sh *shim) SetHeartbeatHandler(beat func(raft.RPC)) {
+func (sh *Shim) SetHeartbeatHandler(beat func(raft.RPC)) {
 	if beat == nil {
 		sh.Transport.SetHeartbeatHandler(nil)
 		return
@@ -20,7 +20,7 @@ func (sh *shim) SetHeartbeatHandler(beat func(raft.RPC)) {
 	sh.Transport.SetHeartbeatHandler(func(rpc raft.RPC) {
 		a, ok := rpc.Command.(*raft.AppendEntriesRequest)
 		if ok && sh.terms != nil && sh.terms.DuringTerm(a.Term, func() { beat(rpc) }) {
-			sh.metLeader()
+			sh.MetLeader()
 			return
 		}
 		sh.deliver(rpc)

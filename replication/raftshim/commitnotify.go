@@ -1,4 +1,4 @@
-package replication
+package raftshim
 
 import "github.com/hashicorp/raft"
 
@@ -31,9 +31,9 @@ func (n commitNotification) rpc() raft.RPC {
 	}
 }
 
-// notifyCommit records that a leader has committed an entry of its term, and queues the notification
+// NotifyCommit records that a leader has committed an entry of its term, and queues the notification
 // for Raft, replacing any older one.
-func (sh *shim) notifyCommit(leader, term, index uint64) {
+func (sh *Shim) NotifyCommit(leader, term, index uint64) {
 	sh.known.record(term, index)
 	n := commitNotification{leader, term, index}
 	for {

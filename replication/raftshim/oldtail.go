@@ -1,4 +1,4 @@
-package replication
+package raftshim
 
 import "github.com/hashicorp/raft"
 
@@ -11,7 +11,7 @@ type replaceableTail interface {
 
 // cutOldTail prepares Raft for a leader's snapshot that conflicts with the log. It first delivers an append that makes Raft truncate
 // the stale tail of its log.
-func (sh *shim) cutOldTail(rpc raft.RPC) {
+func (sh *Shim) cutOldTail(rpc raft.RPC) {
 	l, ok := sh.opts.Log.(replaceableTail)
 	r, isSnapshot := rpc.Command.(*raft.InstallSnapshotRequest)
 	if !ok || !isSnapshot || r.Term < sh.raft.CurrentTerm() {
@@ -38,7 +38,7 @@ func (sh *shim) cutOldTail(rpc raft.RPC) {
 }
 
 // hides returns the actual last entry of the log if Raft considers a different entry to be the last.
-func (sh *shim) hides() (lastIndex, lastTerm uint64, is bool) {
+func (sh *Shim) hides() (lastIndex, lastTerm uint64, is bool) {
 	if l, ok := sh.opts.Log.(replaceableTail); ok {
 		return l.Hides()
 	}
@@ -47,7 +47,7 @@ func (sh *shim) hides() (lastIndex, lastTerm uint64, is bool) {
 
 // refusesOlderLog rejects a candidate whose log is less up to date than this replica's. Raft cannot check this while it is mistaken
 // about the last entry.
-func (sh *shim) refusesOlderLog(rpc raft.RPC) bool {
+func (sh *Shim) refusesOlderLog(rpc raft.RPC) bool {
 	index, term, is := sh.hides()
 	return is && sh.refuseVote(rpc, func(c candidate) bool {
 		return behind(c.lastTerm, c.lastIndex, term, index)

@@ -1,4 +1,4 @@
-package replication
+package raftshim
 
 import (
 	"errors"
@@ -11,7 +11,7 @@ var errNoAnswer = errors.New("no response within the election timeout")
 
 // TimeoutNow implements raft.Transport. It asks a node to start an election. The leader proposes nothing meanwhile, so TimeoutNow uses
 // a shorter timeout than the transport.
-func (sh *shim) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, _ *raft.TimeoutNowResponse) error {
+func (sh *Shim) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, _ *raft.TimeoutNowResponse) error {
 	done := make(chan error, 1)
 	go func() { done <- sh.Transport.TimeoutNow(id, target, args, new(raft.TimeoutNowResponse)) }()
 	timer := time.NewTimer(sh.opts.ElectionTimeout)

@@ -1,4 +1,4 @@
-package replication
+package raftshim
 
 import (
 	"slices"
@@ -15,9 +15,9 @@ import (
 // turnsInTimeout staggers elections: the replicas campaign one after another, 1/turnsInTimeout of an election timeout apart.
 const turnsInTimeout = 12
 
-// runFailover starts an election whenever the leader is unreachable, after a delay that differs between replicas. It runs until the
+// RunFailover starts an election whenever the leader is unreachable, after a delay that differs between replicas. It runs until the
 // partition stops.
-func (sh *shim) runFailover() {
+func (sh *Shim) RunFailover() {
 	var due <-chan time.Time
 	for {
 		select {
@@ -28,8 +28,8 @@ func (sh *shim) runFailover() {
 		}
 		due = nil
 		_, id := sh.raft.LeaderWithID()
-		leader, known := nodeOf(id)
-		if !known || leader == sh.opts.Node || sh.opts.Links.reaches(leader) {
+		leader, known := NodeOf(id)
+		if !known || leader == sh.opts.Node || sh.opts.Links.Reaches(leader) {
 			continue
 		}
 		at := sh.raft.LastContact().Add(sh.opts.ElectionTimeout)
@@ -44,7 +44,7 @@ func (sh *shim) runFailover() {
 
 // turnAfter returns how long this replica waits for others to campaign first. The order differs between partitions, so that no node
 // wins all of them.
-func (sh *shim) turnAfter(leader uint64) time.Duration {
+func (sh *Shim) turnAfter(leader uint64) time.Duration {
 	left := slices.DeleteFunc(sh.replica.Voters(), func(node uint64) bool { return node == leader })
 	i := slices.Index(left, sh.opts.Node)
 	if i < 0 {
@@ -56,7 +56,7 @@ func (sh *shim) turnAfter(leader uint64) time.Duration {
 // asksAgain waits until all other replicas have had time to campaign, and reports whether a rejected pre-vote should be retried. The
 // other replica may have rejected it because its own failover delay had not elapsed, and then lost its election because it lacks
 // entries.
-func (sh *shim) asksAgain(r *raft.RequestPreVoteRequest) bool {
+func (sh *Shim) asksAgain(r *raft.RequestPreVoteRequest) bool {
 	if until := sh.inTurns.Load(); until == nil || time.Now().After(*until) {
 		return false
 	}
@@ -69,15 +69,15 @@ func (sh *shim) asksAgain(r *raft.RequestPreVoteRequest) bool {
 	return sh.raft.State() == raft.Candidate && sh.raft.CurrentTerm() < r.Term
 }
 
-// hurryBy is the amount by which a replica's heartbeat timeout is lowered to trigger an immediate election. Raft requires the leader
+// HurryBy is the amount by which a replica's heartbeat timeout is lowered to trigger an immediate election. Raft requires the leader
 // lease to be no longer than the lowered timeout.
-const hurryBy = time.Millisecond
+const HurryBy = time.Millisecond
 
 // campaign makes this replica start an election immediately, unless it hears from a leader. Raft's heartbeat timer fires when its
 // timeout is lowered (measured: a leader is elected after 0.25 ms instead of 1-2 s).
-func (sh *shim) campaign() error {
+func (sh *Shim) campaign() error {
 	conf := sh.raft.ReloadableConfig()
-	for _, by := range []time.Duration{0, hurryBy} { // reset it first: the timeout may still be lowered by the previous call
+	for _, by := range []time.Duration{0, HurryBy} { // reset it first: the timeout may still be lowered by the previous call
 		conf.HeartbeatTimeout = sh.opts.ElectionTimeout - by
 		if err := sh.raft.ReloadConfig(conf); err != nil {
 			return err
@@ -86,10 +86,10 @@ func (sh *shim) campaign() error {
 	return nil
 }
 
-// campaignIfSoleVoter starts an election immediately if this replica is the only voter.
-func (sh *shim) campaignIfSoleVoter() error {
+// CampaignIfSoleVoter starts an election immediately if this replica is the only voter.
+func (sh *Shim) CampaignIfSoleVoter() error {
 	servers, err := sh.replica.Servers()
-	if err != nil || !onlyVoter(servers, sh.opts.Node) {
+	if err != nil || !OnlyVoter(servers, sh.opts.Node) {
 		return err
 	}
 	sh.leaveOldTerms(0)
