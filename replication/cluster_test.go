@@ -136,6 +136,13 @@ func (g *group) startNode(node, boot uint64, stores replication.Stores) *member 
 	if g.transport != nil {
 		to = g.transport(transport)
 	}
+	var status sync.WaitGroup // a node reports its status while its partitions open, which the race detector checks here
+	defer status.Wait()
+	status.Go(func() {
+		if _, err := m.Members(); err != nil {
+			g.t.Error(err)
+		}
+	})
 	if err := m.Open(g.t.Context(), stores, replication.Membership{Transport: to, Joins: len(g.nodes) > 1}); err != nil {
 		g.t.Fatal(err)
 	}

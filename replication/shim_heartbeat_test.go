@@ -1,6 +1,8 @@
 package replication_test
 
 import (
+	"io"
+	"log/slog"
 	"reflect"
 	"sync"
 	"sync/atomic"
@@ -10,10 +12,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/raftshim"
 	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/storage/log"
+	"github.com/millrace-io/millrace/storage/snapshot"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -52,44 +54,85 @@ func header(from string) raft.RPCHeader {
 }
 
 // openByHand opens one replica of a group of three. The test plays the other two.
-func openByHand(t *testing.T, stores replication.Stores, transport raftshim.Transport, electionTimeout time.Duration) *replication.Partition {
+func openByHand(t *testing.T, disk vfs.FS, transport raftshim.Transport, electionTimeout time.Duration) *bareReplica {
 	t.Helper()
-	return openAmong(t, []raft.Server{{ID: "1", Address: "1"}, {ID: "2", Address: "2"}, {ID: "3", Address: "3"}}, stores, transport, electionTimeout)
+	return openAmong(t, []raft.Server{{ID: "1", Address: "1"}, {ID: "2", Address: "2"}, {ID: "3", Address: "3"}}, disk, transport, electionTimeout)
 }
 
 // openAmong is openByHand in a group with these servers.
-func openAmong(t *testing.T, servers []raft.Server, stores replication.Stores, transport raftshim.Transport, electionTimeout time.Duration) *replication.Partition {
+func openAmong(t *testing.T, servers []raft.Server, disk vfs.FS, transport raftshim.Transport, electionTimeout time.Duration) *bareReplica {
 	t.Helper()
-	first := raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(raft.Configuration{Servers: servers})}
-	if err := stores.Log.StoreLog(&first); err != nil {
-		t.Fatal(err)
-	}
-	p := replication.New(&lists{}, replication.Options{
-		Origin: replication.Origin{Node: 1, Boot: 1}, Flush: func() {}, Refuse: func(int64) error { return nil },
-		Fatal: func(err error) { t.Error(err) }, Logger: new(logged).logger(), ElectionTimeout: electionTimeout,
-	})
-	var status sync.WaitGroup // a node reports its status while its partitions open, which the race detector checks here
-	defer status.Wait()
-	status.Go(func() {
-		if _, err := p.Members(); err != nil {
-			t.Error(err)
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
 		}
-	})
-	if err := p.Open(t.Context(), stores, replication.Membership{Transport: transport, Joins: true}); err != nil {
-		t.Fatal(err)
 	}
+	l, err := log.Open(disk, "/log", log.Options{SegmentBytes: log.MinSegmentBytes})
+	must(err)
+	t.Cleanup(func() { must(l.Close()) })
+	store, err := snapshot.Open(disk, "/", 1)
+	must(err)
+	p := &bareReplica{servers: servers, log: l.Group(1)}
+	snapshots, stable := raftstore.NewSnapshots(store, p.log), raftstore.NewStable(p.log)
+	o := raftshim.Options{
+		Node: 1, ElectionTimeout: electionTimeout, Links: new(raftshim.Links), QuorumCheck: new(raftshim.QuorumCheck),
+		Log: raftstore.NewLog(snapshots), Stable: stable, Snapshots: snapshots, StoredCommit: func() uint64 { return 0 },
+		Logger: slog.New(slog.DiscardHandler), Wall: time.Now, Fatal: func(err error) { t.Error(err) },
+	}
+	o.Links.Init()
+	o.QuorumCheck.Init()
+	members := raft.EncodeConfiguration(raft.Configuration{Servers: servers})
+	must(o.Log.StoreLog(&raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: members}))
+
+	conf := raft.DefaultConfig()
+	conf.LocalID, conf.LogOutput = "1", io.Discard
+	conf.HeartbeatTimeout, conf.ElectionTimeout = electionTimeout, electionTimeout
+	conf.LeaderLeaseTimeout = electionTimeout - raftshim.HurryBy
+	p.shim = raftshim.New(transport, p, o)
+	p.raft, err = raft.NewRaft(conf, new(raft.MockFSM), p.shim.LogStore(), stable, snapshots, p.shim)
+	must(err)
+	p.shim.Attach(p.raft)
+	p.opened.Store(true)
+	p.loops.Go(func() { p.shim.Run(time.Now()) })
+	p.loops.Go(p.shim.RunFailover)
+	stable.Started()
+	must(p.shim.CampaignIfSoleVoter())
 	return p
+}
+
+// bareReplica is Raft behind a shim, without a partition. It is healthy and never waits for a link.
+type bareReplica struct {
+	raft    *raft.Raft
+	shim    *raftshim.Shim
+	log     *log.Group
+	servers []raft.Server
+	opened  atomic.Bool
+	loops   sync.WaitGroup
+}
+
+func (p *bareReplica) Opened() bool                    { return p.opened.Load() }
+func (p *bareReplica) Servers() ([]raft.Server, error) { return p.servers, nil }
+func (*bareReplica) Voters() []uint64                  { return nil }
+func (*bareReplica) Leads(_, _ uint64) bool            { return false }
+func (*bareReplica) Admit(raft.RPC) bool               { return true }
+func (*bareReplica) Differs() bool                     { return false }
+func (*bareReplica) AwaitsSnapshot() bool              { return false }
+func (*bareReplica) Healthy() bool                     { return true }
+
+func (p *bareReplica) stop() error {
+	defer p.loops.Wait()
+	return p.shim.Shutdown()
 }
 
 // A freshly started node does not know which leader it followed, and that leader may still serve reads under its lease. The node
 // therefore grants no vote for the duration of a lease, except in a leadership transfer. Even then it does not vote in a term in which
 // it may have voted before.
 func TestNoVoteRightAfterAStart(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		_, stores := newDiskStores(t)
+	synctest.Test(t, func(t *testing.T) {
 		transport := newByHand()
 		const timeout = 10 * time.Second
-		p := openByHand(t, stores, transport, timeout)
+		p := openByHand(t, vfs.NewMem(), transport, timeout)
 		ask := func(term uint64, notes bool) bool {
 			r := transport.message(&raft.RequestVoteRequest{RPCHeader: header("2"), Term: term, LastLogIndex: 1, LastLogTerm: 1, LeadershipTransfer: notes})
 			return r.Response.(*raft.RequestVoteResponse).Granted
@@ -113,7 +156,7 @@ func TestNoVoteRightAfterAStart(t *testing.T) {
 		if is, _ := may(newest + 1); !is || !ask(newest+1, false) {
 			t.Error("no vote once the lease is over")
 		}
-		if err := p.Stop(); err != nil {
+		if err := p.stop(); err != nil {
 			t.Error(err)
 		}
 	})
@@ -122,7 +165,7 @@ func TestNoVoteRightAfterAStart(t *testing.T) {
 // A node receives a vote request for one term concurrently with a heartbeat of a later term. It must not revert to the earlier term,
 // in which it would accept entries from an old leader.
 func TestTermNeverFalls(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		var slow atomic.Bool
 		sync := make(chan struct{})
 		disk := vfs.WithFaults(vfs.NewMem(), func(op vfs.Op) error {
@@ -131,9 +174,8 @@ func TestTermNeverFalls(t *testing.T) {
 			}
 			return nil
 		})
-		d, stores := openDiskStores(t, disk)
 		transport := newByHand()
-		p := openByHand(t, stores, transport, time.Hour)
+		p := openByHand(t, disk, transport, time.Hour)
 		slow.Store(true)
 		voted, heard := make(chan raft.RPCResponse, 1), make(chan raft.RPCResponse, 1)
 		go func() {
@@ -151,10 +193,10 @@ func TestTermNeverFalls(t *testing.T) {
 		if a := late.Response.(*raft.AppendEntriesResponse); a.Success || a.Term != 7 {
 			t.Errorf("an append of term 6 behind a heartbeat of term 7: %+v", a)
 		}
-		if err := p.Stop(); err != nil {
+		if err := p.stop(); err != nil {
 			t.Error(err)
 		}
-		if got := d.group.State().Term; got != 7 {
+		if got := p.log.State().Term; got != 7 {
 			t.Errorf("term %d on disk", got)
 		}
 	})
@@ -163,8 +205,12 @@ func TestTermNeverFalls(t *testing.T) {
 // A crash between the two writes of a vote must not turn it into a vote for another candidate, whose log was
 // never checked.
 func TestVoteIsOneWrite(t *testing.T) {
-	d, _ := newDiskStores(t)
-	g := d.group
+	l, err := log.Open(vfs.NewMem(), "log", log.Options{SegmentBytes: log.MinSegmentBytes})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	g := l.Group(1)
 	before := log.State{Term: 2, VoteTerm: 1, VoteFor: []byte("2")}
 	if err := g.SetState(before); err != nil {
 		t.Fatal(err)

@@ -5,9 +5,12 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // asked is a transport whose replica asks for votes. The test answers.
@@ -31,8 +34,7 @@ func (a *asked) RequestVote(_ raft.ServerID, _ raft.ServerAddress, r *raft.Reque
 // A starting replica hears from its leader while it is already requesting votes, as can happen on a busy machine. When that leader
 // dies, the replica must be electable, because it may be the only survivor with all entries.
 func TestReplicaThatMetItsLeaderLateStands(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		_, stores := newDiskStores(t)
+	synctest.Test(t, func(t *testing.T) {
 		transport := &asked{byHand: newByHand()}
 		const term = 7
 		met := make(chan struct{})
@@ -47,7 +49,7 @@ func TestReplicaThatMetItsLeaderLateStands(t *testing.T) {
 			})
 			return raft.RequestPreVoteResponse{Term: term}
 		}
-		p := openByHand(t, stores, transport, 500*time.Millisecond)
+		p := openByHand(t, vfs.NewMem(), transport, 500*time.Millisecond)
 		<-met
 		for range 20 {
 			time.Sleep(100 * time.Millisecond)
@@ -60,7 +62,7 @@ func TestReplicaThatMetItsLeaderLateStands(t *testing.T) {
 		if transport.votes.Load() == 0 {
 			t.Error("it does not stand though its leader is gone")
 		}
-		if err := p.Stop(); err != nil {
+		if err := p.stop(); err != nil {
 			t.Error(err)
 		}
 	})
@@ -68,8 +70,7 @@ func TestReplicaThatMetItsLeaderLateStands(t *testing.T) {
 
 // A node stops while it is requesting votes. The responses arrive after its Raft has stopped accepting messages.
 func TestStopWhileAskingForVotes(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		_, stores := newDiskStores(t)
+	synctest.Test(t, func(t *testing.T) {
 		transport := &asked{byHand: newByHand()}
 		asks := make(chan struct{}, 1<<10)
 		transport.before = func(r *raft.RequestPreVoteRequest) raft.RequestPreVoteResponse {
@@ -77,9 +78,9 @@ func TestStopWhileAskingForVotes(t *testing.T) {
 			time.Sleep(time.Second)
 			return raft.RequestPreVoteResponse{Term: r.Term + 5}
 		}
-		p := openByHand(t, stores, transport, 500*time.Millisecond)
+		p := openByHand(t, vfs.NewMem(), transport, 500*time.Millisecond)
 		<-asks
-		if err := p.Stop(); err != nil {
+		if err := p.stop(); err != nil {
 			t.Error(err)
 		}
 	})
@@ -115,15 +116,14 @@ func (a *ahead) AppendEntries(id raft.ServerID, _ raft.ServerAddress, r *raft.Ap
 }
 
 func TestLeaderGoesOnToTheTermOfALearner(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		_, stores := newDiskStores(t)
+	synctest.Test(t, func(t *testing.T) {
 		transport := &ahead{byHand: newByHand(), term: 1 << 62}
-		p := openByHand(t, stores, transport, 500*time.Millisecond)
+		p := openByHand(t, vfs.NewMem(), transport, 500*time.Millisecond)
 		time.Sleep(10 * time.Second)
 		if !transport.followed.Load() {
 			t.Error("each leader has to step down")
 		}
-		if err := p.Stop(); err != nil {
+		if err := p.stop(); err != nil {
 			t.Error(err)
 		}
 	})
@@ -131,15 +131,14 @@ func TestLeaderGoesOnToTheTermOfALearner(t *testing.T) {
 
 // Raft sends no pre-vote where it is the only voter.
 func TestSoleVoterAdoptsTheTermOfALearner(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		_, stores := newDiskStores(t)
+	synctest.Test(t, func(t *testing.T) {
 		transport := &ahead{byHand: newByHand(), term: 1 << 62}
-		p := openAmong(t, []raft.Server{{ID: "1", Address: "1"}, {ID: "3", Address: "3", Suffrage: raft.Nonvoter}}, stores, transport, 500*time.Millisecond)
+		p := openAmong(t, []raft.Server{{ID: "1", Address: "1"}, {ID: "3", Address: "3", Suffrage: raft.Nonvoter}}, vfs.NewMem(), transport, 500*time.Millisecond)
 		time.Sleep(10 * time.Second)
 		if !transport.followed.Load() {
 			t.Error("the leader steps down again and again")
 		}
-		if err := p.Stop(); err != nil {
+		if err := p.stop(); err != nil {
 			t.Error(err)
 		}
 	})
@@ -170,18 +169,17 @@ func (d *deposing) AppendEntries(id raft.ServerID, to raft.ServerAddress, r *raf
 }
 
 func TestRejectedHeartbeatsKeepNoLeader(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		_, stores := newDiskStores(t)
+	synctest.Test(t, func(t *testing.T) {
 		transport := &deposing{ahead: ahead{byHand: newByHand()}}
-		p := openByHand(t, stores, transport, 500*time.Millisecond)
-		for _, want := range []uint64{1, 0} {
+		p := openByHand(t, vfs.NewMem(), transport, 500*time.Millisecond)
+		for _, want := range []raft.ServerID{"1", ""} {
 			time.Sleep(5 * time.Second)
-			if leader, _, _ := p.Leader(); leader != want {
-				t.Errorf("the leader is %d, want %d", leader, want)
+			if _, leader := p.raft.LeaderWithID(); leader != want {
+				t.Errorf("the leader is %q, want %q", leader, want)
 			}
 			transport.moved.Store(true)
 		}
-		if err := p.Stop(); err != nil {
+		if err := p.stop(); err != nil {
 			t.Error(err)
 		}
 	})
