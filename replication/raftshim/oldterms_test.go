@@ -1,4 +1,4 @@
-package replication_test
+package raftshim_test
 
 import (
 	"errors"
@@ -178,6 +178,43 @@ func TestRejectedHeartbeatsKeepNoLeader(t *testing.T) {
 				t.Errorf("the leader is %q, want %q", leader, want)
 			}
 			transport.moved.Store(true)
+		}
+		if err := p.stop(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// A freshly started node does not know which leader it followed, and that leader may still serve reads under its lease. The node
+// therefore grants no vote for the duration of a lease, except in a leadership transfer. Even then it does not vote in a term in which
+// it may have voted before.
+func TestNoVoteRightAfterAStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		transport := newByHand()
+		const timeout = 10 * time.Second
+		p := openByHand(t, vfs.NewMem(), transport, timeout)
+		ask := func(term uint64, notes bool) bool {
+			r := transport.message(&raft.RequestVoteRequest{RPCHeader: header("2"), Term: term, LastLogIndex: 1, LastLogTerm: 1, LeadershipTransfer: notes})
+			return r.Response.(*raft.RequestVoteResponse).Granted
+		}
+		may := func(term uint64) (is bool, newest uint64) {
+			r := transport.message(&raft.RequestPreVoteRequest{RPCHeader: header("2"), Term: term, LastLogIndex: 1, LastLogTerm: 1})
+			answer := r.Response.(*raft.RequestPreVoteResponse)
+			return answer.Granted, answer.Term
+		}
+		if is, _ := may(5); is || ask(5, false) {
+			t.Error("a vote right after the start")
+		}
+		if !ask(6, true) {
+			t.Error("no vote for whom the leader hands over to")
+		}
+		time.Sleep(timeout)
+		is, newest := may(7)
+		if is || newest <= 7 || ask(7, false) {
+			t.Errorf("a vote in an old term; the newest is %d", newest)
+		}
+		if is, _ := may(newest + 1); !is || !ask(newest+1, false) {
+			t.Error("no vote once the lease is over")
 		}
 		if err := p.stop(); err != nil {
 			t.Error(err)

@@ -1,4 +1,4 @@
-package replication_test
+package raftshim_test
 
 import (
 	"testing"

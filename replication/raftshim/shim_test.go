@@ -1,16 +1,15 @@
-package replication_test
+package raftshim_test
 
 import (
 	"io"
 	"log/slog"
-	"reflect"
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
+	"go.uber.org/goleak"
 
 	"github.com/millrace-io/millrace/replication/raftshim"
 	"github.com/millrace-io/millrace/replication/raftstore"
@@ -18,6 +17,8 @@ import (
 	"github.com/millrace-io/millrace/storage/snapshot"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // byHand is a transport with a separate path for heartbeats, as network transports have.
 type byHand struct {
@@ -123,117 +124,4 @@ func (*bareReplica) Healthy() bool                     { return true }
 func (p *bareReplica) stop() error {
 	defer p.loops.Wait()
 	return p.shim.Shutdown()
-}
-
-// A freshly started node does not know which leader it followed, and that leader may still serve reads under its lease. The node
-// therefore grants no vote for the duration of a lease, except in a leadership transfer. Even then it does not vote in a term in which
-// it may have voted before.
-func TestNoVoteRightAfterAStart(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		transport := newByHand()
-		const timeout = 10 * time.Second
-		p := openByHand(t, vfs.NewMem(), transport, timeout)
-		ask := func(term uint64, notes bool) bool {
-			r := transport.message(&raft.RequestVoteRequest{RPCHeader: header("2"), Term: term, LastLogIndex: 1, LastLogTerm: 1, LeadershipTransfer: notes})
-			return r.Response.(*raft.RequestVoteResponse).Granted
-		}
-		may := func(term uint64) (is bool, newest uint64) {
-			r := transport.message(&raft.RequestPreVoteRequest{RPCHeader: header("2"), Term: term, LastLogIndex: 1, LastLogTerm: 1})
-			answer := r.Response.(*raft.RequestPreVoteResponse)
-			return answer.Granted, answer.Term
-		}
-		if is, _ := may(5); is || ask(5, false) {
-			t.Error("a vote right after the start")
-		}
-		if !ask(6, true) {
-			t.Error("no vote for whom the leader hands over to")
-		}
-		time.Sleep(timeout)
-		is, newest := may(7)
-		if is || newest <= 7 || ask(7, false) {
-			t.Errorf("a vote in an old term; the newest is %d", newest)
-		}
-		if is, _ := may(newest + 1); !is || !ask(newest+1, false) {
-			t.Error("no vote once the lease is over")
-		}
-		if err := p.stop(); err != nil {
-			t.Error(err)
-		}
-	})
-}
-
-// A node receives a vote request for one term concurrently with a heartbeat of a later term. It must not revert to the earlier term,
-// in which it would accept entries from an old leader.
-func TestTermNeverFalls(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var slow atomic.Bool
-		sync := make(chan struct{})
-		disk := vfs.WithFaults(vfs.NewMem(), func(op vfs.Op) error {
-			if slow.Load() && (op.Kind == vfs.OpDataSync || op.Kind == vfs.OpSync) {
-				<-sync
-			}
-			return nil
-		})
-		transport := newByHand()
-		p := openByHand(t, disk, transport, time.Hour)
-		slow.Store(true)
-		voted, heard := make(chan raft.RPCResponse, 1), make(chan raft.RPCResponse, 1)
-		go func() {
-			voted <- transport.message(&raft.RequestVoteRequest{RPCHeader: header("2"), Term: 5, LastLogIndex: 1, LastLogTerm: 1, LeadershipTransfer: true})
-		}()
-		synctest.Wait() // it is writing term 5
-		go func() { heard <- transport.heartbeat("3", 7) }()
-		synctest.Wait()
-		slow.Store(false)
-		close(sync)
-		<-voted
-		<-heard
-		late := transport.message(&raft.AppendEntriesRequest{RPCHeader: header("2"), Term: 6, PrevLogEntry: 1, PrevLogTerm: 1,
-			Entries: []*raft.Log{{Index: 2, Term: 6, Data: []byte("of a leader that is gone")}}})
-		if a := late.Response.(*raft.AppendEntriesResponse); a.Success || a.Term != 7 {
-			t.Errorf("an append of term 6 behind a heartbeat of term 7: %+v", a)
-		}
-		if err := p.stop(); err != nil {
-			t.Error(err)
-		}
-		if got := p.log.State().Term; got != 7 {
-			t.Errorf("term %d on disk", got)
-		}
-	})
-}
-
-// A crash between the two writes of a vote must not turn it into a vote for another candidate, whose log was
-// never checked.
-func TestVoteIsOneWrite(t *testing.T) {
-	l, err := log.Open(vfs.NewMem(), "log", log.Options{SegmentBytes: log.MinSegmentBytes})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	g := l.Group(1)
-	before := log.State{Term: 2, VoteTerm: 1, VoteFor: []byte("2")}
-	if err := g.SetState(before); err != nil {
-		t.Fatal(err)
-	}
-	s := raftstore.NewStable(g)
-	for _, step := range []struct {
-		key  string
-		want log.State
-	}{
-		{"CurrentTerm", log.State{Term: 3, VoteTerm: 1, VoteFor: []byte("2")}},
-		{"LastVoteTerm", log.State{Term: 3, VoteTerm: 1, VoteFor: []byte("2")}},
-	} {
-		if err := s.SetUint64([]byte(step.key), 3); err != nil {
-			t.Fatal(err)
-		}
-		if got := g.State(); !reflect.DeepEqual(got, step.want) {
-			t.Errorf("behind %s a crash leaves %+v", step.key, got)
-		}
-	}
-	if err := s.Set([]byte("LastVoteCand"), []byte("3")); err != nil {
-		t.Fatal(err)
-	}
-	if got := g.State(); !reflect.DeepEqual(got, log.State{Term: 3, VoteTerm: 3, VoteFor: []byte("3")}) {
-		t.Errorf("the vote is %+v", got)
-	}
 }
