@@ -77,7 +77,7 @@
 //  8. Raft never receives an entry for which the log has no space: a follower responds with
 //     an error, and a leader rejects the command (space.go).
 //  9. A node never skips what its version does not support: at an entry with a higher level or
-//     an unknown command, the node exits and leaves the state unchanged (state_level.go).
+//     an unknown command, the node exits and leaves the state unchanged (state.go).
 //  10. No term is used twice, whichever data directory a node starts on (raftshim/oldterms.go), and no leader overwrites entries that this
 //     replica knows to be committed (raftshim/committed.go). An entry counts as committed only if the leader has the same entry
 //     (raftshim/commit.go). A replica whose state has diverged is detected and
@@ -127,7 +127,7 @@
 // an election timeout. The lease uses a clock that keeps running while the machine is suspended. A leader
 // that has attempted a leadership transfer has no lease for the rest of its term.
 //
-// A read with a long reply runs on a view, in its own goroutine, concurrently with writes (reader_long.go). It streams the reply in
+// A read with a long reply runs on a view, in its own goroutine, concurrently with writes (reader.go). It streams the reply in
 // parts, each after the client has consumed most of the previous part. An XRANGE over a whole stream therefore uses little memory, blocks
 // no other client, and returns the state as of the time of the request.
 //
@@ -163,7 +163,7 @@
 // When a single sync is slow, another goroutine takes over the event loop (internal/handoff).
 //
 // A slow partition, such as one that runs a long script, does not delay the others. Its goroutine keeps working for it, but hands the
-// commit lock to Run, which skips this partition until the work is done (solo_turn.go).
+// commit lock to Run, which skips this partition until the work is done (solo.go).
 //
 // # Slot migration and forwarding
 //

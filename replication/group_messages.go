@@ -15,7 +15,7 @@ import (
 //	commit  term, index (uvarint)             to all: this entry of my term is committed
 //	space   status (uvarint)                  to all: whether my log has space for entries (space.go)
 //	digest  index (uvarint) digest program    to all: my state at that cut (compare.go)
-//	need    index (uvarint)                   to all: I need a snapshot that includes this entry (compare_quarantine.go)
+//	need    index (uvarint)                   to all: I need a snapshot that includes this entry (compare.go)
 //	taken   index (uvarint)                   to all: I lead, and have a snapshot up to this entry
 //
 // A message may be lost or duplicated when a link breaks. The sender retries.

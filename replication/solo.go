@@ -11,6 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/handoff"
 	"github.com/millrace-io/millrace/internal/syncx"
+	"github.com/millrace-io/millrace/replication/entry"
 )
 
 // Journal appends to the logs of several partitions at once. One goroutine at a time may use it.
@@ -29,7 +30,7 @@ type Journal interface {
 //
 // With Raft, an entry passes through five goroutines, each of which must be woken on an idle machine. With Solo, the submitting
 // goroutine does all the work itself, if it can afford to wait and no other goroutine is already committing. Entries of several
-// partitions share one write and one sync. A slow partition, such as one that runs a script, does not delay the others (solo_turn.go).
+// partitions share one write and one sync. A slow partition, such as one that runs a script, does not delay the others.
 type Solo struct {
 	journal Journal
 	bell    *bell       // wakes Run to commit requests that their submitter does not commit itself
@@ -222,4 +223,123 @@ func (s *Solo) applyLogged() {
 func (s *Solo) observeAppend(took time.Duration) {
 	s.took += (took - s.took) / 8
 	s.slow.Store(s.took > s.patience)
+}
+
+// nextEntry builds an entry from the queued requests, if there is anything to log.
+func (sa *standalone) nextEntry() {
+	q, l := &sa.p.proposer, &sa.solo
+	q.prepare()
+	if !q.hasWork() || sa.p.Follows() {
+		return
+	}
+	var b []byte
+	if now, stalled := q.time(); stalled {
+		b = entry.AppendHeader(l.buf[:0], sa.p.state.level.next(), 0)
+	} else {
+		b = q.makeEntry(l.buf[:0], sa.p.outbox.currentPass(), now)
+		if b == nil {
+			return
+		}
+	}
+	l.buf = b
+	l.entry.Index++
+	l.entry.Data, l.entry.AppendedAt = b, time.Now()
+}
+
+// stored reports whether the partition's current entry was written to the log.
+func (sa *standalone) stored() bool {
+	last, err := sa.p.stores.Log.LastIndex()
+	return err == nil && last == sa.solo.entry.Index
+}
+
+// handleNoSpace handles an entry for which the log ran out of space after the entry was built. Its requests are rejected, like all
+// writes while there is no space. If space is available again, the entry is retried shortly.
+func (sa *standalone) handleNoSpace() {
+	l := &sa.solo
+	err := sa.p.space.refusal(int64(len(l.entry.Data)))
+	if err == nil {
+		time.AfterFunc(appendAgain, sa.p.queue.poke)
+		return
+	}
+	l.entry.Index--
+	l.entry.Data = nil
+	sa.p.proposer.takeBack()
+	sa.p.proposer.refuse(err)
+}
+
+func (sa *standalone) applyEntry() {
+	l := &sa.solo
+	sa.p.applier.apply(&l.entry)
+	l.entry.Data = nil
+	if cap(l.buf) > 4*maxEntryBytes {
+		l.buf = nil
+	}
+}
+
+func (s *Solo) takeTurn() {
+	s.turn.Lock()
+	s.busy.Store(true)
+}
+
+// giveTurn releases the commit lock, and wakes Run if requests have arrived since the last check.
+func (s *Solo) giveTurn() {
+	s.release()
+	if s.bell.due.Load() {
+		s.bell.ring()
+	}
+}
+
+// release releases the commit lock, and flushes if a caller of Busy is waiting for that.
+func (s *Solo) release() {
+	s.busy.Store(false)
+	s.turn.Unlock()
+	if s.asked.Swap(false) {
+		s.flush()
+	}
+}
+
+// work runs f, which works only on p. The caller holds the commit lock before and after the call. If f is slow, other goroutines get
+// the lock meanwhile and skip p, so a long script delays only its own partition.
+func (s *Solo) work(p *Partition, f func()) {
+	p.standalone.solo.working = true
+	if !s.duty.Step(f) {
+		s.takeTurn()
+		s.bell.due.Store(true) // requests for p may have arrived meanwhile
+	}
+	p.standalone.solo.working = false
+	for _, next := range p.standalone.solo.then {
+		next()
+	}
+	p.standalone.solo.then = nil
+}
+
+// HandOff immediately lets another goroutine take over committing for the other partitions. It is called when the goroutine that works
+// for a partition is about to block on disk I/O.
+func (s *Solo) HandOff() { s.duty.HandOff() }
+
+// passTurn releases the commit lock on behalf of a slow goroutine, and wakes Run to continue with the other partitions.
+func (s *Solo) passTurn() {
+	s.bell.due.Store(true)
+	s.giveTurn()
+}
+
+// whenIdle calls f with the index of each given partition, at a time when no goroutine is working for that partition. f runs with the
+// commit lock held.
+//
+// Most partitions are idle immediately. For a busy one, f runs directly after the entry that is being applied. To clients this is
+// still a consistent cut: the entry was already in the log, and no later entry is in the state.
+func (s *Solo) whenIdle(of []*Partition, f func(int)) {
+	var open sync.WaitGroup
+	s.takeTurn()
+	s.applyLogged()
+	for i, p := range of {
+		if !p.standalone.solo.working {
+			f(i)
+			continue
+		}
+		open.Add(1)
+		p.standalone.solo.then = append(p.standalone.solo.then, func() { f(i); open.Done() })
+	}
+	s.giveTurn()
+	open.Wait()
 }

@@ -1,6 +1,11 @@
 package replication
 
-import "github.com/millrace-io/millrace/resp/wire"
+import (
+	"maps"
+	"slices"
+
+	"github.com/millrace-io/millrace/resp/wire"
+)
 
 // ending is the reason why a wait ended without its request being served.
 type ending uint8
@@ -96,4 +101,78 @@ func (w *waits) refuseChanges(text []byte) {
 		r.To.Fill(NotRun, text)
 	}
 	w.host.flush()
+}
+
+// returnAll implements Partition.ReturnWaiters.
+func (w *waits) returnAll() {
+	if w.none() {
+		return
+	}
+	w.mu.Lock()
+	all := slices.SortedFunc(maps.Keys(w.all), func(a, b *waiter) int {
+		if a.Before(&b.Waiter) {
+			return -1
+		}
+		return 1
+	})
+	var back []*Request
+	for _, wt := range all {
+		if !wt.Reserved() || wt.parked {
+			back = append(back, wt.forReroute(w.remove(wt)))
+		}
+	}
+	w.mu.Unlock()
+	for _, r := range back {
+		w.host.returned(r)
+	}
+}
+
+// returnWoken passes a blocked request back to the router, because its retry was misrouted and has not run.
+func (w *waits) returnWoken(woken *Request) {
+	wt := woken.waiter
+	defer wt.again.Turn.release(wt)
+	w.mu.Lock()
+	r, ended := w.remove(wt), wt.ended != notEnded
+	w.schedulePoll(wt.Keys) // the data that it would have received goes to later waiters
+	w.mu.Unlock()
+	if ended {
+		wt.finish(r)
+	} else {
+		w.host.returned(wt.forReroute(r))
+	}
+}
+
+// forReroute updates a waiter's request so that it waits for the same entries in another partition, with the same deadline.
+func (wt *waiter) forReroute(r *Request) *Request {
+	r.Args = wt.again.Args
+	if wt.timer != nil {
+		r.Until = &wt.until
+	}
+	return r
+}
+
+// refused returns the error reply for a waiter whose client has lost permission for its command while blocked. The caller must not
+// hold waits.mu, because the client's session calls waits to check whether it is blocked.
+func (wt *waiter) refused() []byte {
+	if to, ok := wt.again.To.(Guarded); ok {
+		return to.Refused()
+	}
+	return nil
+}
+
+// allowed filters the retries of blocked requests, and returns those whose clients still have permission. It ends the other waits, and
+// the data that they would have received goes to later waiters.
+func (w *waits) allowed(reserved []*Request) []*Request {
+	n := len(reserved)
+	reserved = slices.DeleteFunc(reserved, func(r *Request) bool {
+		no := r.waiter.refused()
+		if no != nil {
+			w.refuse(r, Ran, no)
+		}
+		return no != nil
+	})
+	if len(reserved) < n {
+		w.host.flush()
+	}
+	return reserved
 }
