@@ -2,6 +2,7 @@ package commands
 
 import (
 	"encoding/binary"
+	"slices"
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -10,7 +11,7 @@ import (
 
 // GETBIT key offset: one bit of a string; 0 past its end.
 // https://redis.io/docs/latest/commands/getbit/
-var getBit = parsed(Command{
+var getBit = Parsed(Command{
 	Name: "getbit", Syntax: "GETBIT key offset",
 	Summary: "Returns a bit value by offset.",
 	Since:   "2.2.0", Group: "bitmap", Complexity: "O(1)",
@@ -23,7 +24,7 @@ var getBit = parsed(Command{
 func parseGetBit(args [][]byte) (at int64, err error) { return parseBitOffset(args[2], 0) }
 
 func runGetBit(c *Call, at int64) error {
-	text, err := c.text(c.Args[1])
+	text, err := readText(c, c.Args[1])
 	if err != nil {
 		return err
 	}
@@ -33,7 +34,7 @@ func runGetBit(c *Call, at int64) error {
 
 // SETBIT key offset value: sets one bit of a string, growing the string as needed, and returns the previous bit.
 // https://redis.io/docs/latest/commands/setbit/
-var setBit = parsed(Command{
+var setBit = Parsed(Command{
 	Name: "setbit", Syntax: "SETBIT key offset value",
 	Summary: "Sets or clears the bit at offset of the string value. Creates the key if it doesn't exist.",
 	Since:   "2.2.0", Group: "bitmap", Complexity: "O(1)",
@@ -62,7 +63,7 @@ func parseSetBit(args [][]byte) (b bitToSet, err error) {
 }
 
 func quietSetBit(c *Call, b bitToSet) bool {
-	k, known := c.quietKey(c.DB, c.Args[1])
+	k, known := c.QuietKey(c.DB, c.Args[1])
 	if !known || k == nil || k.Kind() != keyspace.StringKind {
 		return false
 	}
@@ -72,13 +73,13 @@ func quietSetBit(c *Call, b bitToSet) bool {
 
 func runSetBit(c *Call, b bitToSet) error {
 	name := c.Args[1]
-	k, text, err := c.textToChange(name)
+	k, text, err := textToChange(c, name)
 	if err != nil {
 		return err
 	}
 	before := bitAt(text, b.at)
 	if b.at/8 >= int64(len(text)) || before != b.bit {
-		text = c.editText(k, name, int(b.at/8)+1)
+		text = editText(c, k, name, int(b.at/8)+1)
 		putBit(text, b.at, b.bit)
 		c.Notify(EventString, "setbit", name)
 	}
@@ -89,7 +90,7 @@ func runSetBit(c *Call, b bitToSet) error {
 // BITOP operation destkey key [key ...] combines strings bitwise and stores the result, which is as long as the longest source.
 // Shorter sources are zero-padded.
 // https://redis.io/docs/latest/commands/bitop/
-var bitOp = parsed(Command{
+var bitOp = Parsed(Command{
 	Name: "bitop", Syntax: "BITOP <AND | OR | XOR | NOT | DIFF | DIFF1 | ANDOR | ONE> destkey key [key ...]",
 	Summary: "Performs bitwise operations on multiple strings, and stores the result.",
 	Since:   "2.6.0", Group: "bitmap", Complexity: "O(N)",
@@ -110,7 +111,7 @@ var bitOp = parsed(Command{
 	History: [][2]string{{"8.2.0", "Added the `DIFF`, `DIFF1`, `ANDOR`, and `ONE` operations."}},
 	Forms:   []Form{{Name: "BITOP with DIFF, DIFF1, ANDOR or ONE", Level: 3, Is: isNewerBitOperation}},
 	FormerCheck: func(c *Call, args [][]byte) error {
-		if c.emulates020() && isNewerBitOperation(args) {
+		if c.Emulates020() && isNewerBitOperation(args) {
 			return ErrSyntax
 		}
 		return nil
@@ -119,7 +120,7 @@ var bitOp = parsed(Command{
 }, bitOperation, runBitOp, nil)
 
 func isNewerBitOperation(args [][]byte) bool {
-	return isAmong(strings.ToLower(string(args[1])), "diff diff1 andor one")
+	return slices.Contains([]string{"diff", "diff1", "andor", "one"}, strings.ToLower(string(args[1])))
 }
 
 // wordOperation combines the 64-bit words at byte offset at of all source strings.
@@ -130,7 +131,7 @@ func bitOperation(args [][]byte) (wordOperation, error) {
 	switch {
 	case word == "NOT" && sources != 1:
 		return nil, errBitOpNot
-	case sources < 2 && isAmong(word, "DIFF DIFF1 ANDOR"):
+	case sources < 2 && slices.Contains([]string{"DIFF", "DIFF1", "ANDOR"}, word):
 		return nil, tooFewSources(word)
 	}
 	switch word {
@@ -182,17 +183,17 @@ func runBitOp(c *Call, combine wordOperation) error {
 	texts, longest := make([][]byte, len(c.Args)-3), 0
 	for i, name := range c.Args[3:] {
 		var err error
-		if texts[i], err = c.text(name); err != nil {
+		if texts[i], err = readText(c, name); err != nil {
 			return err
 		}
 		longest = max(longest, len(texts[i]))
 	}
-	c.cost += longest / 16 * len(texts)
+	c.Cost += longest / 16 * len(texts)
 	if len(texts) == 1 && c.Level < 3 {
 		texts = append(texts, texts[0]) // below feature level 3, XOR of a single string yields zeros
 	}
 	name := c.Args[2]
-	c.prepareStore(name, min(longest, 1))
+	c.PrepareStore(name, min(longest, 1))
 	if longest > 0 {
 		c.DB.SetOwnedString(c.DB.PutString(name, nil), combineBits(texts, longest, combine), keyspace.Edited)
 		c.Notify(EventString, "set", name)

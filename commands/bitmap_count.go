@@ -9,7 +9,7 @@ import (
 
 // BITCOUNT key [start end [BYTE | BIT]]: how many bits of a string are 1.
 // https://redis.io/docs/latest/commands/bitcount/
-var bitCount = parsed(Command{
+var bitCount = Parsed(Command{
 	Name: "bitcount", Syntax: "BITCOUNT key [start end [BYTE | BIT]]",
 	Summary: "Counts the number of set bits (population counting) in a string.",
 	Since:   "2.6.0", Group: "bitmap", Complexity: "O(N)",
@@ -62,7 +62,7 @@ func countBits(text []byte, from, to int64) (n int) {
 // BITPOS key bit [start [end [BYTE | BIT]]]: the offset of the first 0 or 1 in a string, or -1 if there is none. Without an end, the
 // string is treated as zero-padded on the right.
 // https://redis.io/docs/latest/commands/bitpos/
-var bitPos = parsed(Command{
+var bitPos = Parsed(Command{
 	Name: "bitpos", Syntax: "BITPOS key bit [start [end [BYTE | BIT]]]",
 	Summary: "Finds the first set (1) or clear (0) bit in a string.",
 	Since:   "2.8.7", Group: "bitmap", Complexity: "O(N)",
@@ -208,14 +208,14 @@ func (r bitRange) of(text []byte) (from, to int64) {
 // scanBits returns the string of BITCOUNT or BITPOS (nil if the key is missing) and the bit range to scan. It returns ErrLong if the
 // range is too long to scan while holding the partition lock.
 func scanBits(c *Call, r bitRange) (text []byte, from, to int64, err error) {
-	if text, err = c.text(c.Args[1]); err != nil {
+	if text, err = readText(c, c.Args[1]); err != nil {
 		return nil, 0, 0, err
 	}
 	from, to = r.of(text)
-	if c.holdsPartition() && to-from > maxScanBytes*8 {
+	if c.HoldsPartition() && to-from > maxScanBytes*8 {
 		return nil, 0, 0, ErrLong
 	}
-	c.cost += int(to-from) / 128
+	c.Cost += int(to-from) / 128
 	return text, from, to, nil
 }
 

@@ -10,7 +10,7 @@ import (
 // BITFIELD key [GET | SET | INCRBY ...] reads and changes integers of any width, anywhere in a string. BITFIELD_RO only reads.
 // https://redis.io/docs/latest/commands/bitfield/
 var (
-	bitField = parsed(Command{
+	bitField = Parsed(Command{
 		Name: "bitfield",
 		Syntax: "BITFIELD key [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value | INCRBY encoding offset increment>" +
 			" [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value | INCRBY encoding offset increment> ...]]",
@@ -41,10 +41,10 @@ var (
 		}},
 		Level: 2, Class: Log,
 	}, parseFieldOperations, runBitField, func(c *Call, ops []fieldOperation) bool {
-		_, known := c.quietKey(c.DB, c.Args[1])
+		_, known := c.QuietKey(c.DB, c.Args[1])
 		return known && !slices.ContainsFunc(ops, fieldOperation.writes)
 	})
-	bitFieldRO = parsed(Command{
+	bitFieldRO = Parsed(Command{
 		Name: "bitfield_ro", Syntax: "BITFIELD_RO key [GET encoding offset [GET encoding offset ...]]",
 		Summary: "Performs arbitrary read-only bitfield integer operations on strings.",
 		Since:   "6.0.0", Group: "bitmap", Complexity: "O(1) for each subcommand specified",
@@ -88,16 +88,16 @@ func runBitField(c *Call, ops []fieldOperation) error {
 	var text []byte
 	var err error
 	if length > 0 {
-		k, text, err = c.textToChange(name)
+		k, text, err = textToChange(c, name)
 	} else {
-		text, err = c.text(name)
+		text, err = readText(c, name)
 	}
 	if err != nil {
 		return err
 	}
 	edited := length > len(text) // the string grows even if every write fails on overflow
 	if edited {
-		text = c.editText(k, name, length)
+		text = editText(c, k, name, length)
 	}
 	changed := false
 	c.Out = wire.AppendArray(c.Out, len(ops))
@@ -111,7 +111,7 @@ func runBitField(c *Call, ops []fieldOperation) error {
 		c.Out = wire.AppendInt(c.Out, reply)
 		if value != old {
 			if !edited {
-				text, edited = c.editText(k, name, length), true
+				text, edited = editText(c, k, name, length), true
 			}
 			o.write(text, value)
 		}

@@ -9,7 +9,7 @@ import (
 
 // BITRANGEINTARRAY key start end [BYTE | BIT] [LIMIT count] [ZEROS]: the offsets of the bits in a range that are 1, or 0 with ZEROS.
 // https://redis.io/docs/latest/commands/bitrangeintarray/
-var bitRangeIntArray = parsed(Command{
+var bitRangeIntArray = Parsed(Command{
 	Name: "bitrangeintarray", Syntax: "BITRANGEINTARRAY key start end [BYTE | BIT] [LIMIT count] [ZEROS]",
 	Summary: "Returns the offsets of the set or clear bits in a range of a string.",
 	Since:   "8.12.0", Group: "bitmap", Complexity: "O(N+M) for N bytes in the range and M offsets in the reply.",
@@ -75,10 +75,10 @@ func listBits(c *Call, l bitListing) error {
 		return err
 	}
 	c.Out = wire.AppendArray(c.Out, int(n))
-	if c.parts.send != nil {
-		c.releaseDB()
+	if c.SendsParts() {
+		c.ReleaseDB()
 	}
-	for ; n > 0 && c.sendPart(); n-- {
+	for ; n > 0 && c.SendPart(); n-- {
 		at := findBit(text, from, to, l.bit)
 		c.Out, from = wire.AppendInt(c.Out, at), at+1
 	}
@@ -94,11 +94,11 @@ func (l *bitListing) count(c *Call, text []byte, from, to int64) (n int64, err e
 			break
 		}
 		n, from = n+1, at+1
-		c.cost += stepsPerRow
+		c.Cost += StepsPerRow
 		switch {
 		case n > maxOffsets:
 			return 0, errManyOffsets
-		case n > maxWalk && c.holdsPartition():
+		case n > MaxWalk && c.HoldsPartition():
 			return 0, ErrLong
 		case n == l.limit && l.inBits:
 			return n, nil

@@ -83,10 +83,10 @@ type Call struct {
 	scripts *scripts
 	scratch [][]byte   // buffer for the fields of an entry
 	script  *scriptRun // reused between scripts; nil until the first script runs
-	// cost is what the command counts against a script's step limit for the data that it scans, on top of its arguments and its reply.
+	// Cost is what the command counts against a script's step limit for the data that it scans, on top of its arguments and its reply.
 	// Without this charge a short script could run for weeks, and again on every replay. The cost must depend only on the arguments
 	// and the data, because all replicas must abort the script at the same step.
-	cost  int
+	Cost  int
 	packs packUse
 
 	standalone   bool           // see Machine.SetStandalone
@@ -103,13 +103,13 @@ type Call struct {
 	parts        parts
 }
 
-// belowLevel reports whether the command is applied from a log whose feature level is below level, and so must keep its old behavior.
+// BelowLevel reports whether the command is applied from a log whose feature level is below level, and so must keep its old behavior.
 // It is false for reads.
-func (c *Call) belowLevel(level uint32) bool { return c.Applying && c.Level < level }
+func (c *Call) BelowLevel(level uint32) bool { return c.Applying && c.Level < level }
 
-// emulates020 reports whether the command must behave as in Millrace 0.2.0. It can be true only for a command that is applied from a
+// Emulates020 reports whether the command must behave as in Millrace 0.2.0. It can be true only for a command that is applied from a
 // log below feature level 3.
-func (c *Call) emulates020() bool { return c.rules020 && c.belowLevel(3) }
+func (c *Call) Emulates020() bool { return c.rules020 && c.BelowLevel(3) }
 
 // Signal wakes the commands that are blocked on the key, so that they check it again.
 func (c *Call) Signal(key []byte) {
@@ -132,22 +132,24 @@ func (c *Call) SignalAll() {
 
 // TooLong reports whether a read's reply is too large to build while holding the partition lock. The read must then return ErrLong,
 // and is retried without the lock, on a snapshot view.
-func (c *Call) TooLong() bool { return c.tooLong(len(c.Out) - c.replyStart) }
+func (c *Call) TooLong() bool { return c.TooLongFor(len(c.Out) - c.replyStart) }
 
-// tooLongWith is like TooLong, but assumes that text is appended to the reply.
-func (c *Call) tooLongWith(text []byte) bool { return c.tooLong(len(c.Out) - c.replyStart + len(text)) }
+// TooLongWith is like TooLong, but assumes that text is appended to the reply.
+func (c *Call) TooLongWith(text []byte) bool {
+	return c.TooLongFor(len(c.Out) - c.replyStart + len(text))
+}
 
-// tooLong is like TooLong for a reply of n bytes that is not yet in Out.
-func (c *Call) tooLong(n int) bool { return c.holdsPartition() && n > maxReply }
+// TooLongFor is like TooLong for a reply of n bytes that is not yet in Out.
+func (c *Call) TooLongFor(n int) bool { return c.HoldsPartition() && n > maxReply }
 
-// holdsPartition reports whether the command is a read that holds the partition lock, and that could be retried on a snapshot view if
+// HoldsPartition reports whether the command is a read that holds the partition lock, and that could be retried on a snapshot view if
 // it is too slow.
-func (c *Call) holdsPartition() bool { return !c.Applying && !c.unbounded }
+func (c *Call) HoldsPartition() bool { return !c.Applying && !c.unbounded }
 
 // Reader looks up a key for a Read command, without modifying the state. It returns ErrExpired for an expired key. For a missing key
 // it returns nil and emits the keymiss event.
 func (c *Call) Reader(name []byte) (*keyspace.Key, error) {
-	k, err := c.keyToChange(c.DB, name)
+	k, err := c.KeyToChange(c.DB, name)
 	if err != nil {
 		return nil, err
 	}

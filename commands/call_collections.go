@@ -7,18 +7,18 @@ import (
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-// maxWalk limits how many elements of a collection a read scans while it holds the partition lock. A read that needs more is retried
+// MaxWalk limits how many elements of a collection a read scans while it holds the partition lock. A read that needs more is retried
 // without the lock, on a snapshot view.
-const maxWalk = 100_000
+const MaxWalk = 100_000
 
-// stepsPerRow is how much each key or element that a command looks up or stores counts against a script's step limit.
-const stepsPerRow = 16
+// StepsPerRow is how much each key or element that a command looks up or stores counts against a script's step limit.
+const StepsPerRow = 16
 
-// chargeRows counts a scan of n elements against a script's step limit, since the reply may be short. It returns ErrLong if the scan
+// ChargeRows counts a scan of n elements against a script's step limit, since the reply may be short. It returns ErrLong if the scan
 // is too long for a read that holds the partition lock.
-func (c *Call) chargeRows(n int) error {
-	c.cost += stepsPerRow * n
-	if c.holdsPartition() && n > maxWalk {
+func (c *Call) ChargeRows(n int) error {
+	c.Cost += StepsPerRow * n
+	if c.HoldsPartition() && n > MaxWalk {
 		return ErrLong
 	}
 	return nil
@@ -37,7 +37,7 @@ func readAs[T any](c *Call, name []byte, as func(*keyspace.Key) (*T, error)) (*T
 // quietAs looks up a collection for a no-op check (Command.Quiet). It returns false if the key or any of its fields has expired,
 // because the deletion must be logged first. A key of another type reads as an empty collection.
 func quietAs[T any](c *Call, name []byte, as func(*keyspace.Key) (*T, error)) (*T, bool) {
-	k, known := c.quietKey(c.DB, name)
+	k, known := c.QuietKey(c.DB, name)
 	if k == nil || !known {
 		return new(T), known
 	}
@@ -51,7 +51,7 @@ func quietAs[T any](c *Call, name []byte, as func(*keyspace.Key) (*T, error)) (*
 // toChange looks up a collection for a write command. The command may modify the collection only if c.Applying is set, and must call
 // DB.Edit first. If the key is missing, k is nil and the collection is empty.
 func toChange[T any](c *Call, name []byte, as func(*keyspace.Key) (*T, error)) (k *keyspace.Key, value *T, err error) {
-	k, err = c.keyToChange(c.DB, name)
+	k, err = c.KeyToChange(c.DB, name)
 	if err != nil || k == nil {
 		return nil, new(T), err
 	}
@@ -59,8 +59,8 @@ func toChange[T any](c *Call, name []byte, as func(*keyspace.Key) (*T, error)) (
 	return k, value, err
 }
 
-// edit returns the collection at k for modification. If k is nil, it creates an empty collection under name.
-func edit[T any](c *Call, k *keyspace.Key, name []byte, kind keyspace.Kind, as func(*keyspace.Key) (*T, error)) *T {
+// EditAs returns the collection at k for modification. If k is nil, it creates an empty collection under name.
+func EditAs[T any](c *Call, k *keyspace.Key, name []byte, kind keyspace.Kind, as func(*keyspace.Key) (*T, error)) *T {
 	if k == nil {
 		k = c.DB.PutCollection(name, kind)
 	} else {
@@ -70,41 +70,41 @@ func edit[T any](c *Call, k *keyspace.Key, name []byte, kind keyspace.Kind, as f
 	return value
 }
 
-// prepareStore prepares a key of any type to be overwritten with a collection of n elements. If n is 0, it deletes the key.
-func (c *Call) prepareStore(name []byte, n int) {
-	c.cost += stepsPerRow * n
-	k, _ := c.keyToChange(c.DB, name)
+// PrepareStore prepares a key of any type to be overwritten with a collection of n elements. If n is 0, it deletes the key.
+func (c *Call) PrepareStore(name []byte, n int) {
+	c.Cost += StepsPerRow * n
+	k, _ := c.KeyToChange(c.DB, name)
 	switch {
 	case n > 0:
 		c.Signal(name)
 	case k != nil:
-		c.remove(name)
+		c.Remove(name)
 	}
 }
 
 // appendValues appends an array of the first n values. It returns ErrLong if the array is too long to build while holding the
 // partition lock. The retry then streams the array in parts.
-func (c *Call) appendValues(n int, values iter.Seq[[]byte]) error {
-	if c.holdsPartition() && n > maxWalk {
+func appendValues(c *Call, n int, values iter.Seq[[]byte]) error {
+	if c.HoldsPartition() && n > MaxWalk {
 		return ErrLong
 	}
 	c.Out = wire.AppendArray(c.Out, n)
-	return c.appendBulks(n, values)
+	return appendBulks(c, n, values)
 }
 
 // appendBulks appends the first n values of a reply. The caller has appended the header.
-func (c *Call) appendBulks(n int, values iter.Seq[[]byte]) error {
+func appendBulks(c *Call, n int, values iter.Seq[[]byte]) error {
 	if n == 0 {
 		return nil
 	}
-	if c.parts.send != nil {
-		c.releaseDB()
+	if c.SendsParts() {
+		c.ReleaseDB()
 	}
 	for v := range values {
-		if c.tooLongWith(v) {
+		if c.TooLongWith(v) {
 			return ErrLong
 		}
-		if !c.sendPart() {
+		if !c.SendPart() {
 			return nil
 		}
 		c.Out = wire.AppendBulk(c.Out, v)
@@ -117,9 +117,9 @@ func (c *Call) appendBulks(n int, values iter.Seq[[]byte]) error {
 }
 
 // dropIfEmpty deletes a key whose collection has no elements left.
-func (c *Call) dropIfEmpty(name []byte, left int) {
+func dropIfEmpty(c *Call, name []byte, left int) {
 	if left == 0 {
-		c.remove(name)
+		c.Remove(name)
 	}
 }
 

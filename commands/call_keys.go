@@ -5,9 +5,9 @@ import (
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
-// keyToChange looks up a key for a write command. A write that is known to be a no-op runs as a read (see Command.Quiet), so the key
+// KeyToChange looks up a key for a write command. A write that is known to be a no-op runs as a read (see Command.Quiet), so the key
 // may be modified only if c.Applying is set.
-func (c *Call) keyToChange(db *keyspace.DB, name []byte) (*keyspace.Key, error) {
+func (c *Call) KeyToChange(db *keyspace.DB, name []byte) (*keyspace.Key, error) {
 	if c.Applying {
 		return db.GetForWrite(name, c.Now), nil
 	}
@@ -18,9 +18,9 @@ func (c *Call) keyToChange(db *keyspace.DB, name []byte) (*keyspace.Key, error) 
 	return k, nil
 }
 
-// prefetch speeds up a multi-key command by looking up keys in batches. It must be called for each key: i is the key's index in args,
+// PrefetchKeys speeds up a multi-key command by looking up keys in batches. It must be called for each key: i is the key's index in args,
 // and step is the distance between keys.
-func (c *Call) prefetch(args [][]byte, i, step int) {
+func (c *Call) PrefetchKeys(args [][]byte, i, step int) {
 	if i%(keyspace.MaxPrefetch*step) != 0 || len(args)-i <= step || !c.DB.Large() {
 		return
 	}
@@ -31,10 +31,10 @@ func (c *Call) prefetch(args [][]byte, i, step int) {
 	c.DB.Prefetch(names)
 }
 
-// textToChange is like keyToChange for a string. It returns ErrWrongType if the key holds another type. text is nil if the key is
+// textToChange is like KeyToChange for a string. It returns ErrWrongType if the key holds another type. text is nil if the key is
 // missing.
-func (c *Call) textToChange(name []byte) (k *keyspace.Key, text []byte, err error) {
-	k, err = c.keyToChange(c.DB, name)
+func textToChange(c *Call, name []byte) (k *keyspace.Key, text []byte, err error) {
+	k, err = c.KeyToChange(c.DB, name)
 	if err != nil || k == nil {
 		return nil, nil, err
 	}
@@ -44,27 +44,27 @@ func (c *Call) textToChange(name []byte) (k *keyspace.Key, text []byte, err erro
 
 // editText returns the key's string for in-place modification, grown to at least length bytes. It creates the key if it is missing. k
 // must not be used afterwards.
-func (c *Call) editText(k *keyspace.Key, name []byte, length int) []byte {
+func editText(c *Call, k *keyspace.Key, name []byte, length int) []byte {
 	if k == nil {
 		k = c.DB.PutString(name, nil)
 	}
 	text, _ := k.String()
-	c.cost += max(length-len(text), 0) / 16 // a copy-on-write of the string is not charged, because it may not happen on other replicas
+	c.Cost += max(length-len(text), 0) / 16 // a copy-on-write of the string is not charged, because it may not happen on other replicas
 	return c.DB.EditString(k, length)
 }
 
 // textOrMiss is like textToChange for a command that also returns the string. The lookup counts as a hit or a miss.
-func (c *Call) textOrMiss(name []byte) (k *keyspace.Key, text []byte, err error) {
-	if k, err = c.keyToChange(c.DB, name); err != nil {
+func textOrMiss(c *Call, name []byte) (k *keyspace.Key, text []byte, err error) {
+	if k, err = c.KeyToChange(c.DB, name); err != nil {
 		return nil, nil, err
 	}
-	text, err = c.read(k, name)
+	text, err = c.ReadString(k, name)
 	return k, text, err
 }
 
-// read returns the string of a key that the command is about to modify, and counts a hit. For a missing key it returns nil and counts
+// ReadString returns the string of a key that the command is about to modify, and counts a hit. For a missing key it returns nil and counts
 // a miss.
-func (c *Call) read(k *keyspace.Key, name []byte) ([]byte, error) {
+func (c *Call) ReadString(k *keyspace.Key, name []byte) ([]byte, error) {
 	c.count(k)
 	if k == nil {
 		c.miss(name)
@@ -73,8 +73,8 @@ func (c *Call) read(k *keyspace.Key, name []byte) ([]byte, error) {
 	return k.String()
 }
 
-// text looks up a string for reading. It returns nil if the key is missing, and ErrWrongType if the key holds another type.
-func (c *Call) text(name []byte) ([]byte, error) {
+// readText looks up a string for reading. It returns nil if the key is missing, and ErrWrongType if the key holds another type.
+func readText(c *Call, name []byte) ([]byte, error) {
 	k, err := c.Reader(name)
 	if err != nil || k == nil {
 		return nil, err
@@ -82,22 +82,22 @@ func (c *Call) text(name []byte) ([]byte, error) {
 	return k.String()
 }
 
-// quietKey looks up a key for a no-op check (Command.Quiet). known is false if the key has expired, because the deletion must be
+// QuietKey looks up a key for a no-op check (Command.Quiet). known is false if the key has expired, because the deletion must be
 // logged first.
-func (c *Call) quietKey(db *keyspace.DB, name []byte) (k *keyspace.Key, known bool) {
+func (c *Call) QuietKey(db *keyspace.DB, name []byte) (k *keyspace.Key, known bool) {
 	k, expired := db.Get(name, c.Now)
 	return k, !expired
 }
 
 // isMissing implements Command.Quiet for commands that are no-ops if the key is missing.
 func isMissing(c *Call) bool {
-	k, known := c.quietKey(c.DB, c.Args[1])
+	k, known := c.QuietKey(c.DB, c.Args[1])
 	return k == nil && known
 }
 
 // setString sets a key to a copy of value, and clears its TTL unless keepDeadline is set. If the key held a stream, it signals the
 // commands that are blocked on the key.
-func (c *Call) setString(name, value []byte, keepDeadline bool) *keyspace.Key {
+func setString(c *Call, name, value []byte, keepDeadline bool) *keyspace.Key {
 	k := c.DB.GetForWrite(name, c.Now)
 	if k != nil && k.Kind() == keyspace.StringKind {
 		k = c.DB.SetString(k, value, keyspace.Plain)
@@ -118,8 +118,8 @@ func (c *Call) setString(name, value []byte, keepDeadline bool) *keyspace.Key {
 	return put
 }
 
-// remove deletes a key and signals the commands that are blocked on it.
-func (c *Call) remove(name []byte) {
+// Remove deletes a key and signals the commands that are blocked on it.
+func (c *Call) Remove(name []byte) {
 	if c.DB.Delete(name) {
 		c.Signal(name)
 		c.Notify(EventGeneric, "del", name)

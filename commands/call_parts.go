@@ -15,9 +15,12 @@ type parts struct {
 	sent bool                   // a part was sent
 }
 
-// sendPart flushes the buffered reply if it is large enough, and reports whether to continue. All headers in the buffer must be
-// complete. The caller must append more data afterwards, because sendPart never sends the final part.
-func (c *Call) sendPart() (more bool) {
+// SendsParts reports whether the reply can be streamed.
+func (c *Call) SendsParts() bool { return c.parts.send != nil }
+
+// SendPart flushes the buffered reply if it is large enough, and reports whether to continue. All headers in the buffer must be
+// complete. The caller must append more data afterwards, because SendPart never sends the final part.
+func (c *Call) SendPart() (more bool) {
 	if c.parts.send == nil || len(c.Out) < minPartBytes {
 		return true
 	}
@@ -29,18 +32,18 @@ func (c *Call) sendPart() (more bool) {
 	return true
 }
 
-// releaseDB drops the call's reference to the database, so that data that the command does not need can be garbage collected.
+// ReleaseDB drops the call's reference to the database, so that data that the command does not need can be garbage collected.
 // Otherwise a client that reads its reply slowly would pin data that is changed or deleted in the meantime.
-func (c *Call) releaseDB() { c.DB = nil }
+func (c *Call) ReleaseDB() { c.DB = nil }
 
 // sendEntries is like appendEntries, but ignores MAXCOUNT and MAXSIZE, and may stream the reply in parts. It counts the entries first,
 // to write the header. It returns false if sending failed.
 func (c *Call) sendEntries(cur *streams.Cursor, limit int64) (more bool) {
-	c.releaseDB()
+	c.ReleaseDB()
 	n := cur.Count(limit)
 	c.Out = wire.AppendArray(c.Out, int(n))
 	for ; n > 0 && cur.Next(); n-- {
-		if !c.sendPart() {
+		if !c.SendPart() {
 			return false
 		}
 		c.appendEntry(cur)
@@ -48,28 +51,28 @@ func (c *Call) sendEntries(cur *streams.Cursor, limit int64) (more bool) {
 	return true
 }
 
-// sendText replies with a string, or with null if there is none. It returns ErrLong if the string is too long to copy while holding
+// SendText replies with a string, or with null if there is none. It returns ErrLong if the string is too long to copy while holding
 // the partition lock.
-func (c *Call) sendText(found bool, text []byte) error {
+func (c *Call) SendText(found bool, text []byte) error {
 	switch {
-	case c.tooLong(len(text)):
+	case c.TooLongFor(len(text)):
 		return ErrLong
 	case found:
-		c.sendBulk(text)
+		c.SendBulk(text)
 	default:
 		c.Out = wire.AppendNull(c.Out, c.Proto)
 	}
 	return nil
 }
 
-// sendBulk appends a bulk string and may send it in parts.
-func (c *Call) sendBulk(text []byte) {
+// SendBulk appends a bulk string and may send it in parts.
+func (c *Call) SendBulk(text []byte) {
 	if c.parts.send != nil {
-		c.releaseDB()
+		c.ReleaseDB()
 	}
 	c.Out = wire.AppendBulkHeader(c.Out, len(text))
 	for c.parts.send != nil && len(text) > minPartBytes {
-		if !c.sendPart() {
+		if !c.SendPart() {
 			return
 		}
 		c.Out = append(c.Out, text[:minPartBytes]...)

@@ -14,12 +14,12 @@ import (
 
 // firstWith returns the first existing key and its name, or nil if all keys are missing. It returns ErrWrongType if that key holds
 // another type. The key may be modified only after DB.Edit and only if c.Applying is set.
-func (c *Call) firstWith(kind keyspace.Kind, names [][]byte) (name []byte, k *keyspace.Key, err error) {
-	if c.Woken && !slices.ContainsFunc(names, func(name []byte) bool { return c.isOf(kind, name) }) {
+func firstWith(c *Call, kind keyspace.Kind, names [][]byte) (name []byte, k *keyspace.Key, err error) {
+	if c.Woken && !slices.ContainsFunc(names, func(name []byte) bool { return isOf(c, kind, name) }) {
 		return nil, nil, nil // a value of another type does not unblock the command
 	}
 	for _, name := range names {
-		k, err := c.keyToChange(c.DB, name)
+		k, err := c.KeyToChange(c.DB, name)
 		switch {
 		case err != nil:
 			return nil, nil, err
@@ -32,29 +32,29 @@ func (c *Call) firstWith(kind keyspace.Kind, names [][]byte) (name []byte, k *ke
 	return nil, nil, nil
 }
 
-func (c *Call) isOf(kind keyspace.Kind, name []byte) bool {
+func isOf(c *Call, kind keyspace.Kind, name []byte) bool {
 	k, _ := c.DB.Get(name, c.Now)
 	return k != nil && k.Kind() == kind
 }
 
 // popFirst calls pop with the first existing key, and pop appends the reply. If all keys are missing, the command blocks, or replies
 // with null if the timeout is negative.
-func (c *Call) popFirst(kind keyspace.Kind, names [][]byte, timeout time.Duration, limit int, pop func(name []byte, k *keyspace.Key)) error {
-	name, k, err := c.firstWith(kind, names)
+func popFirst(c *Call, kind keyspace.Kind, names [][]byte, timeout time.Duration, limit int, pop func(name []byte, k *keyspace.Key)) error {
+	name, k, err := firstWith(c, kind, names)
 	switch {
 	case err != nil:
 		return err
 	case k != nil:
 		pop(name, k)
-	case timeout < 0 || !c.waitToPop(kind, names, timeout, limit):
+	case timeout < 0 || !c.WaitToPop(kind, names, timeout, limit):
 		c.Out = wire.AppendNullArray(c.Out, c.Proto)
 	}
 	return nil
 }
 
-// waitToPop blocks the command until one of the keys has an element. The command is then retried, and may pop up to limit elements.
-// waitToPop returns false in a transaction or a script, where commands never block.
-func (c *Call) waitToPop(kind keyspace.Kind, names [][]byte, timeout time.Duration, limit int) bool {
+// WaitToPop blocks the command until one of the keys has an element. The command is then retried, and may pop up to limit elements.
+// WaitToPop returns false in a transaction or a script, where commands never block.
+func (c *Call) WaitToPop(kind keyspace.Kind, names [][]byte, timeout time.Duration, limit int) bool {
 	if c.InExec {
 		return false
 	}
@@ -72,14 +72,14 @@ func mayWait([][]byte) bool { return true }
 func areMissing(c *Call) bool {
 	var keys Keys
 	return !slices.ContainsFunc(keys.Of(c.Command, c.Args), func(key Key) bool {
-		k, known := c.quietKey(c.DB, c.Args[key.Index])
+		k, known := c.QuietKey(c.DB, c.Args[key.Index])
 		return k != nil || !known
 	})
 }
 
-// parseSeconds parses a timeout in seconds, which may be fractional. 0 means no timeout.
-func parseSeconds(b []byte) (time.Duration, error) {
-	seconds, err := parseLongDouble(b)
+// ParseSeconds parses a timeout in seconds, which may be fractional. 0 means no timeout.
+func ParseSeconds(b []byte) (time.Duration, error) {
+	seconds, err := ParseLongDouble(b)
 	if err != nil {
 		return 0, errTimeoutNotFloat
 	}
@@ -91,7 +91,7 @@ func parseSeconds(b []byte) (time.Duration, error) {
 }
 
 // parseLastSeconds parses the timeout in the last argument, which follows any number of keys.
-func parseLastSeconds(args [][]byte) (time.Duration, error) { return parseSeconds(args[len(args)-1]) }
+func parseLastSeconds(args [][]byte) (time.Duration, error) { return ParseSeconds(args[len(args)-1]) }
 
 // timeoutIsDouble is a History entry shared by the blocking commands that predate Redis 6.
 var timeoutIsDouble = [2]string{"6.0.0", "`timeout` is interpreted as a double instead of an integer."}
@@ -99,7 +99,7 @@ var timeoutIsDouble = [2]string{"6.0.0", "`timeout` is interpreted as a double i
 // manyPopArguments describes the arguments of LMPOP and ZMPOP for COMMAND DOCS. first and last are the keywords for the two ends.
 func manyPopArguments(first, last string) []Argument {
 	return []Argument{
-		{Name: "numkeys", Type: "integer"}, manyKeysArgument,
+		{Name: "numkeys", Type: "integer"}, ManyKeysArgument,
 		{Name: "where", Type: "oneof", Args: []Argument{
 			{Name: strings.ToLower(first), Type: "pure-token", Token: first},
 			{Name: strings.ToLower(last), Type: "pure-token", Token: last},
@@ -122,7 +122,7 @@ type manyPop struct {
 func parseManyPop(args [][]byte, from int, first, last string) (p manyPop, err error) {
 	p.timeout = -1
 	if from > 1 {
-		p.timeout, err = parseSeconds(args[1]) // a timeout error is reported only if there is no other error
+		p.timeout, err = ParseSeconds(args[1]) // a timeout error is reported only if there is no other error
 	}
 	n, ok := ParseInt(args[from])
 	if !ok || n <= 0 {

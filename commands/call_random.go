@@ -18,7 +18,7 @@ const maxRandom = 1 << 20
 
 var errOutOfRange = errors.New("ERR value is out of range")
 
-// randomChoice specifies how many random elements to return; see Call.ranks.
+// randomChoice specifies how many random elements to return; see randomRanks.
 type randomChoice struct {
 	count      int
 	withValues bool // also return values or scores
@@ -43,9 +43,9 @@ func parseRandom(args [][]byte, with string) (randomChoice, error) {
 	return randomChoice{int(n), more}, nil
 }
 
-// ranks picks random indexes into a collection of size elements, and returns their number and the indexes. A positive count picks
+// randomRanks picks random indexes into a collection of size elements, and returns their number and the indexes. A positive count picks
 // distinct indexes in ascending order. A negative count picks -count indexes, which may repeat.
-func (c *Call) ranks(count, size int) (n int, ranks iter.Seq[int], err error) {
+func randomRanks(c *Call, count, size int) (n int, ranks iter.Seq[int], err error) {
 	switch {
 	case size == 0:
 		count = 0
@@ -54,26 +54,26 @@ func (c *Call) ranks(count, size int) (n int, ranks iter.Seq[int], err error) {
 	}
 	n = max(count, -count)
 	switch {
-	case c.holdsPartition() && n > maxWalk:
+	case c.HoldsPartition() && n > MaxWalk:
 		return 0, nil, ErrLong
 	case count > 1:
-		return n, c.choose(n, size), nil
-	case c.parts.send == nil && n > maxRandom:
+		return n, choose(c, n, size), nil
+	case !c.SendsParts() && n > maxRandom:
 		return 0, nil, errOutOfRange
 	}
 	return n, func(yield func(int) bool) {
-		for left := n; left > 0 && yield(int(c.draw()%uint64(size))); {
+		for left := n; left > 0 && yield(int(c.Draw()%uint64(size))); {
 			left--
 		}
 	}, nil
 }
 
 // choose returns n distinct, uniformly distributed random numbers below size, in ascending order.
-func (c *Call) choose(n, size int) iter.Seq[int] {
+func choose(c *Call, n, size int) iter.Seq[int] {
 	chosen := make([]uint64, (size+63)/64)
 	for last := size - n; last < size; last++ {
 		// If i is already chosen, use last, which cannot have been chosen yet (Floyd's algorithm).
-		i := int(c.draw() % uint64(last+1))
+		i := int(c.Draw() % uint64(last+1))
 		if chosen[i/64]>>(i%64)&1 != 0 {
 			i = last
 		}
@@ -90,9 +90,9 @@ func (c *Call) choose(n, size int) iter.Seq[int] {
 	}
 }
 
-// draw returns a random number. For a command that is applied from the log, the number is derived from the log position, so it is the
+// Draw returns a random number. For a command that is applied from the log, the number is derived from the log position, so it is the
 // same on every replica. Reads use a node-local sequence.
-func (c *Call) draw() uint64 {
+func (c *Call) Draw() uint64 {
 	var seed [32]byte
 	binary.LittleEndian.PutUint64(seed[:], uint64(c.Now))
 	if c.Applying {

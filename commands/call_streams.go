@@ -12,7 +12,7 @@ func (c *Call) streamToChange(name []byte) (*keyspace.Key, *keyspace.StreamValue
 	if c.Applying {
 		return c.StreamForWrite(name)
 	}
-	k, err := c.keyToChange(c.DB, name)
+	k, err := c.KeyToChange(c.DB, name)
 	if err != nil || k == nil {
 		return nil, nil, err
 	}
@@ -71,8 +71,8 @@ func (c *Call) quietGroup(key, group []byte) (s *keyspace.StreamValue, g *groups
 	return s, s.Group(group), known
 }
 
-// signalKey is like Signal for a key that was already looked up. It reuses the name stored in the key, which saves a copy.
-func (c *Call) signalKey(k *keyspace.Key, name []byte) {
+// SignalKey is like Signal for a key that was already looked up. It reuses the name stored in the key, which saves a copy.
+func (c *Call) SignalKey(k *keyspace.Key, name []byte) {
 	switch {
 	case c.effects == nil:
 	case k == nil: // the command has just created the key

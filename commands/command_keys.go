@@ -86,7 +86,7 @@ func (k *KeySpec) appendCounted(to []Key, args [][]byte) []Key {
 func (k *KeySpec) appendRange(to []Key, args [][]byte) []Key {
 	first := k.Begin
 	if k.Keyword != "" {
-		first = findWord(args, k.Begin, k.Keyword) + 1
+		first = FindWord(args, k.Begin, k.Keyword) + 1
 		if first == 0 {
 			return to
 		}
@@ -126,8 +126,8 @@ func (c *Command) keyRange() (first, last, step int) {
 // Arguments shared by several key commands.
 var (
 	timeoutArgument         = Argument{Name: "timeout", Type: "double"}
-	manyKeysArgument        = Argument{Name: "key", Type: "key", KeySpec: 1, Multiple: true}
-	expireConditionArgument = Argument{Name: "condition", Type: "oneof", Optional: true, Since: "7.0.0", Args: []Argument{
+	ManyKeysArgument        = Argument{Name: "key", Type: "key", KeySpec: 1, Multiple: true}
+	ExpireConditionArgument = Argument{Name: "condition", Type: "oneof", Optional: true, Since: "7.0.0", Args: []Argument{
 		{Name: "nx", Type: "pure-token", Token: "NX"},
 		{Name: "xx", Type: "pure-token", Token: "XX"},
 		{Name: "gt", Type: "pure-token", Token: "GT"},

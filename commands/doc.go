@@ -17,8 +17,8 @@
 //
 // # Blocking commands
 //
-// BLPOP is the model for a blocking command. Call.firstWith finds the key to pop from, and if there is none, Call.waitToPop blocks
-// the command. Its table entry sets Quiet: areMissing, MayBlock: mayWait and, because it has several keys, Spread: spreadPop. The
+// BLPOP is the model for a blocking command. firstWith finds the key to pop from, and if there is none, Call.WaitToPop blocks
+// the command. Its table entry sets Quiet: areMissing, MayBlock: mayWait and, because it has several keys, Spread: SpreadPop. The
 // partition retries the command when an element arrives.
 //
 // A command that adds elements passes the key to Call.Signal, and declares in Command.Wakes how many elements it will add, so that

@@ -34,7 +34,7 @@ var (
 	ErrNotInteger      = errors.New("ERR value is not an integer or out of range")
 	errNoNegative      = errors.New("ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807")
 	errInvalidID       = errors.New("ERR Invalid stream ID specified as stream command argument")
-	errTooManyKeys     = errors.New("ERR Number of keys can't be greater than number of args")
+	ErrTooManyKeys     = errors.New("ERR Number of keys can't be greater than number of args")
 	errNegativeKeys    = errors.New("ERR Number of keys can't be negative")
 	errReplyDepth      = errors.New("ERR reached lua stack limit")
 	ErrDBIndex         = errors.New("ERR DB index is out of range")
@@ -114,7 +114,7 @@ var (
 	errClaimTime        = errors.New("ERR Invalid TIME option argument for XCLAIM")
 	errClaimRetryCount  = errors.New("ERR Invalid RETRYCOUNT option argument for XCLAIM")
 	errAutoClaimMinIdle = errors.New("ERR Invalid min-idle-time argument for XAUTOCLAIM")
-	errPositiveCount    = errors.New("ERR COUNT must be > 0")
+	ErrPositiveCount    = errors.New("ERR COUNT must be > 0")
 
 	errClaimInRead     = errors.New("ERR The CLAIM option is only supported by XREADGROUP. You called XREAD instead.")
 	errReadMinIdle     = errors.New("ERR min-idle-time is not an integer or out of range")

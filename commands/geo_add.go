@@ -23,7 +23,7 @@ var (
 
 // GEOADD key [NX | XX] [CH] longitude latitude member [...] is ZADD with scores that encode coordinates.
 // https://redis.io/docs/latest/commands/geoadd/
-var geoAdd = parsed(Command{
+var geoAdd = Parsed(Command{
 	Name: "geoadd", Syntax: "GEOADD key [NX | XX] [CH] longitude latitude member [longitude latitude member ...]",
 	Summary: "Adds one or more members to a geospatial index. The key is created if it doesn't exist.",
 	Since:   "3.2.0", Group: "geo",

@@ -12,7 +12,7 @@ import (
 
 // GEODIST key member1 member2 [M | KM | FT | MI]: the distance between two members.
 // https://redis.io/docs/latest/commands/geodist/
-var geoDist = parsed(Command{
+var geoDist = Parsed(Command{
 	Name: "geodist", Syntax: "GEODIST key member1 member2 [M | KM | FT | MI]",
 	Summary: "Returns the distance between two members of a geospatial index.",
 	Since:   "3.2.0", Group: "geo", Complexity: "O(1)",

@@ -35,7 +35,7 @@ var (
 			{Flags: []string{"RO", "access"}, Begin: 2, Step: 1},
 		},
 		Forms: []Form{{Name: "GEOSEARCHSTORE with a repeated FROM or BY option", Level: 4, Is: repeatsOption}},
-		Level: 3, Class: Log, Quiet: noneExists, Run: searchRun(searchForm{from: 3, stores: true}),
+		Level: 3, Class: Log, Quiet: NoneExists, Run: searchRun(searchForm{from: 3, stores: true}),
 	}
 )
 
@@ -65,7 +65,7 @@ func searchRun(form searchForm) func(c *Call) error {
 			}
 		}
 		form := form
-		form.once = c.belowLevel(4)
+		form.once = c.BelowLevel(4)
 		s, err := form.parse(c.Args, z)
 		if err != nil {
 			return err
@@ -106,7 +106,7 @@ func (q *geoQuery) find(c *Call, z *collections.SortedSet) (found []foundMember,
 	for _, r := range ranges {
 		lookups += z.CountBelow(r.End, false) - z.CountBelow(r.First, false)
 	}
-	if err := c.chargeRows(lookups); err != nil {
+	if err := c.ChargeRows(lookups); err != nil {
 		return nil, err
 	}
 	for _, r := range ranges {
@@ -188,7 +188,7 @@ var (
 )
 
 func radiusCommand(name, since, summary string, from []Argument) Command {
-	syntax := titleOf(name) + " key"
+	syntax := strings.ToUpper(name) + " key"
 	for _, a := range from {
 		syntax += " " + a.Name
 	}
@@ -219,7 +219,7 @@ func storingRadius(c Command, from int) Command {
 	}
 	c.Level, c.Class = 3, Log
 	c.Quiet = func(c *Call) bool {
-		return findWord(c.Args, from, "store") < 0 && findWord(c.Args, from, "storedist") < 0
+		return FindWord(c.Args, from, "store") < 0 && FindWord(c.Args, from, "storedist") < 0
 	}
 	c.Run = searchRun(searchForm{from: from, radius: true})
 	return c

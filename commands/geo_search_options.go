@@ -207,7 +207,7 @@ func repeatsOption(args [][]byte) bool {
 func (q *geoQuery) parseCount(text []byte) error {
 	n, err := ParseInteger(text)
 	if err == nil && n <= 0 {
-		err = errPositiveCount
+		err = ErrPositiveCount
 	}
 	q.count = int(n)
 	return err

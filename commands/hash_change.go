@@ -57,7 +57,7 @@ func (f *fieldChanges) notify(event string) {
 	switch name := f.c.Args[1]; {
 	case f.deleted > 0:
 		f.c.Notify(EventHash, "hdel", name)
-		f.c.dropIfEmpty(name, f.hash.Len(0))
+		dropIfEmpty(f.c, name, f.hash.Len(0))
 	case f.changed > 0:
 		f.c.Notify(EventHash, event, name)
 	}

@@ -26,18 +26,18 @@ func hexpireCommand(name, unit string, ms int64, fromNow bool, summary string) C
 	if !fromNow {
 		kind = "unix-time"
 	}
-	condition := expireConditionArgument
+	condition := ExpireConditionArgument
 	condition.Since = ""
-	parse := func(c *Call) (o expireOptions, fields [][]byte, err error) {
+	parse := func(c *Call) (o ExpireOptions, fields [][]byte, err error) {
 		since := int64(0)
 		if fromNow {
 			since = c.Now
 		}
-		if o.deadline, err = fieldDeadline(c.Args[2], ms, since, name); err != nil {
+		if o.Deadline, err = fieldDeadline(c.Args[2], ms, since, name); err != nil {
 			return o, nil, err
 		}
 		rest := c.Args[3:]
-		if o.setCondition(rest[0]) {
+		if o.SetCondition(rest[0]) {
 			rest = rest[1:]
 		}
 		fields, err = parseFields(rest, errExpireCount)
@@ -73,15 +73,15 @@ func hexpireCommand(name, unit string, ms int64, fromNow bool, summary string) C
 var errExpireCount = errors.New("ERR Parameter `numFields` should be greater than 0")
 
 // expireFields sets the expiration time of each field that meets the condition in o, and appends a reply code per field.
-func expireFields(c *Call, k *keyspace.Key, h *collections.Hash, o *expireOptions, fields [][]byte) {
+func expireFields(c *Call, k *keyspace.Key, h *collections.Hash, o *ExpireOptions, fields [][]byte) {
 	changes := fieldChanges{c: c, key: k, hash: h}
 	c.Out = wire.AppendArray(c.Out, len(fields))
 	for _, name := range fields {
 		answer := int64(fieldKept)
 		if old, found := h.Deadline(name, c.Now); !found {
 			answer = fieldMissing
-		} else if o.allowed(old) {
-			answer = changes.expire(name, o.deadline)
+		} else if o.Allowed(old) {
+			answer = changes.expire(name, o.Deadline)
 		}
 		c.Out = wire.AppendInt(c.Out, answer)
 	}

@@ -37,7 +37,7 @@ var hgetEx = Command{
 		c.Out = wire.AppendArray(c.Out, len(o.fields))
 		for _, name := range o.fields {
 			value, found := h.Get(name, c.Now)
-			appendText(c, found, value)
+			AppendText(c, found, value)
 			if deadline, _ := h.Deadline(name, c.Now); found && (o.expires || o.persist && deadline != 0) {
 				changes.expire(name, o.deadline)
 			}
@@ -55,7 +55,7 @@ var hgetEx = Command{
 // HSETEX key [FNX|FXX] [EX|PX|EXAT|PXAT n|KEEPTTL] FIELDS numfields field value ...: sets fields with a TTL. FNX requires that none of
 // the fields exist, and FXX that all of them exist.
 // https://redis.io/docs/latest/commands/hsetex/
-var hsetEx = parsedAt(Command{
+var hsetEx = ParsedAt(Command{
 	Name: "hsetex", Syntax: "HSETEX key [FNX | FXX] [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL] " +
 		"FIELDS numfields field value [field value ...]",
 	Summary: "Sets the values of fields of a hash, and optionally their expiration time.",
@@ -89,7 +89,7 @@ func runHSetEx(c *Call, o fieldOptions) error {
 		c.Out = wire.AppendInt(c.Out, 0)
 		return nil
 	}
-	o.set(c, edit(c, k, c.Args[1], keyspace.HashKind, (*keyspace.Key).Hash))
+	o.set(c, EditAs(c, k, c.Args[1], keyspace.HashKind, (*keyspace.Key).Hash))
 	c.Out = wire.AppendInt(c.Out, 1)
 	return nil
 }
@@ -122,7 +122,7 @@ func (o *fieldOptions) set(c *Call, h *collections.Hash) {
 	switch {
 	case passed:
 		c.Notify(EventHash, "hdel", c.Args[1])
-		c.dropIfEmpty(c.Args[1], h.Len(0))
+		dropIfEmpty(c, c.Args[1], h.Len(0))
 	case o.expires:
 		c.Notify(EventHash, "hexpire", c.Args[1])
 	}
@@ -151,7 +151,7 @@ var hgetDel = Command{
 		c.Out = wire.AppendArray(c.Out, len(fields))
 		for _, name := range fields {
 			value, found := h.Get(name, c.Now)
-			appendText(c, found, value)
+			AppendText(c, found, value)
 			changes.delete(name)
 		}
 		changes.notify("hdel")

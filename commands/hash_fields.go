@@ -46,7 +46,7 @@ func fieldDeadline(number []byte, unit, since int64, command string) (int64, err
 	case n < 0:
 		return 0, errNegativeExpiry
 	case n > maxFieldDeadline/unit || n*unit > maxFieldDeadline-since:
-		return 0, invalidExpire(command)
+		return 0, InvalidExpire(command)
 	}
 	return max(n*unit+since, 1), nil // 0 would mean no expiration
 }

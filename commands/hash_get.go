@@ -13,7 +13,7 @@ import (
 // https://redis.io/docs/latest/commands/hget/
 var (
 	hget = hgetCommand("hget", "2.0.0", "Returns the value of a field in a hash.", []string{"RO", "access"},
-		func(c *Call, value []byte, found bool) error { return c.sendText(found, value) })
+		func(c *Call, value []byte, found bool) error { return c.SendText(found, value) })
 	hexists = hgetCommand("hexists", "2.0.0", "Determines whether a field exists in a hash.", []string{"RO"},
 		func(c *Call, _ []byte, found bool) error {
 			n := int64(0)
@@ -67,13 +67,13 @@ var hmget = Command{
 		c.Out = wire.AppendArray(c.Out, len(c.Args)-2)
 		for _, name := range c.Args[2:] {
 			value, found := h.Get(name, c.Now)
-			if c.tooLongWith(value) {
+			if c.TooLongWith(value) {
 				return ErrLong
 			}
-			if !c.sendPart() {
+			if !c.SendPart() {
 				return nil
 			}
-			appendText(c, found, value)
+			AppendText(c, found, value)
 		}
 		return nil
 	},
@@ -83,19 +83,19 @@ var hmget = Command{
 // https://redis.io/docs/latest/commands/hgetall/
 var (
 	hgetAll = hgetAllCommand("hgetall", "Returns all fields and values in a hash.", func(c *Call, h *collections.Hash) error {
-		if c.holdsPartition() && h.Len(c.Now) > maxWalk {
+		if c.HoldsPartition() && h.Len(c.Now) > MaxWalk {
 			return ErrLong
 		}
 		c.Out = wire.AppendMap(c.Out, c.Proto, h.Len(c.Now))
-		return c.appendBulks(2*h.Len(c.Now), flat(h.All(c.Now)))
+		return appendBulks(c, 2*h.Len(c.Now), flat(h.All(c.Now)))
 	})
 	hkeys = hgetAllCommand("hkeys", "Returns all fields in a hash.", func(c *Call, h *collections.Hash) error {
-		return c.appendValues(h.Len(c.Now), func(yield func([]byte) bool) {
+		return appendValues(c, h.Len(c.Now), func(yield func([]byte) bool) {
 			h.All(c.Now)(func(name, _ []byte) bool { return yield(name) })
 		})
 	})
 	hvals = hgetAllCommand("hvals", "Returns all values in a hash.", func(c *Call, h *collections.Hash) error {
-		return c.appendValues(h.Len(c.Now), func(yield func([]byte) bool) {
+		return appendValues(c, h.Len(c.Now), func(yield func([]byte) bool) {
 			h.All(c.Now)(func(_, value []byte) bool { return yield(value) })
 		})
 	})
@@ -149,7 +149,7 @@ var hlen = Command{
 
 // HRANDFIELD key [count [WITHVALUES]]: random fields. With a negative count, fields may repeat.
 // https://redis.io/docs/latest/commands/hrandfield/
-var hrandField = parsed(Command{
+var hrandField = Parsed(Command{
 	Name: "hrandfield", Syntax: "HRANDFIELD key [count [WITHVALUES]]",
 	Summary: "Returns one or more random fields from a hash.",
 	Since:   "6.2.0", Group: "hash", Complexity: "O(N) where N is the number of fields returned",
@@ -170,7 +170,7 @@ func runHRandField(c *Call, r randomChoice) error {
 		return err
 	}
 	h = h.Without(c.Now)
-	n, ranks, err := c.ranks(r.count, h.Len(c.Now))
+	n, ranks, err := randomRanks(c, r.count, h.Len(c.Now))
 	switch {
 	case err != nil:
 		return err
@@ -184,10 +184,10 @@ func runHRandField(c *Call, r randomChoice) error {
 	}
 	for i := range ranks {
 		name, value := h.At(i)
-		if c.tooLongWith(value) {
+		if c.TooLongWith(value) {
 			return ErrLong
 		}
-		if !c.sendPart() {
+		if !c.SendPart() {
 			return nil
 		}
 		if r.withValues && c.Proto == wire.RESP3 {
@@ -203,7 +203,7 @@ func runHRandField(c *Call, r randomChoice) error {
 
 // HSCAN key cursor [MATCH pattern] [COUNT n] [NOVALUES]: some fields of a hash, and the cursor of the next call.
 // https://redis.io/docs/latest/commands/hscan/
-var hscan = scanCommand(Command{
+var hscan = ScanCommand(Command{
 	Name: "hscan", Syntax: " [NOVALUES]",
 	Summary: "Iterates over fields and values of a hash.", Group: "hash",
 	Complexity: "O(log N + COUNT) for every call, with N being the number of fields.",

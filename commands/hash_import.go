@@ -50,7 +50,7 @@ func fieldsetCommand(f Command) Command {
 	f.Flags, f.Categories = f.Flags|NoScript, CatHash|CatSlow
 	f.Level, f.Class, f.Traits = 3, Own, UsesFieldsets
 	f.Serve = func(c *ServeCall) error {
-		dropped, err := c.Session.Fieldsets().change(c.Command, c.Args)
+		dropped, err := c.Session.Fieldsets().Change(c.Command, c.Args)
 		switch {
 		case err != nil:
 			return err
@@ -75,7 +75,7 @@ var himportSet = Command{
 	Keys:  OneKey(2, "OW", "update"),
 	Level: 3, Class: Log, Traits: UsesFieldsets,
 	Run: func(c *Call) error {
-		name, fields, values := c.Args[2], fieldsOfNote(c.Note), c.Args[4:]
+		name, fields, values := c.Args[2], FieldsOfNote(c.Note), c.Args[4:]
 		_, _, err := toChange(c, name, (*keyspace.Key).Hash)
 		switch {
 		case err != nil:
@@ -85,7 +85,7 @@ var himportSet = Command{
 		case len(fields) != len(values):
 			return errValueCount
 		}
-		h := edit(c, nil, name, keyspace.HashKind, (*keyspace.Key).Hash)
+		h := EditAs(c, nil, name, keyspace.HashKind, (*keyspace.Key).Hash)
 		for i, field := range fields {
 			h.Set(field, values[i], c.Now)
 		}

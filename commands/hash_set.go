@@ -64,7 +64,7 @@ func setFields(c *Call) (added int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	h := edit(c, k, name, keyspace.HashKind, (*keyspace.Key).Hash)
+	h := EditAs(c, k, name, keyspace.HashKind, (*keyspace.Key).Hash)
 	for pair := c.Args[2:]; len(pair) > 0; pair = pair[2:] {
 		if h.Set(pair[0], pair[1], c.Now) {
 			added++
@@ -136,7 +136,7 @@ var hdel = Command{
 // HINCRBY and HINCRBYFLOAT increment a numeric field. A missing field counts as 0. The field keeps its TTL.
 // https://redis.io/docs/latest/commands/hincrby/
 var (
-	hincrBy = parsed(Command{
+	hincrBy = Parsed(Command{
 		Name: "hincrby", Syntax: "HINCRBY key field increment",
 		Summary: "Increments the integer value of a field in a hash by a number. Uses 0 as initial value if the field doesn't exist.",
 		Since:   "2.0.0", Group: "hash", Complexity: "O(1)",
@@ -145,7 +145,7 @@ var (
 		Keys:  OneKey(1, "RW", "access", "update"),
 		Level: 2, Class: Log,
 	}, parseIncrement, runHIncrBy, nil)
-	hincrByFloat = parsed(Command{
+	hincrByFloat = Parsed(Command{
 		Name: "hincrbyfloat", Syntax: "HINCRBYFLOAT key field increment",
 		Summary: "Increments the floating point value of a field by a number. Uses 0 as initial value if the field doesn't exist.",
 		Since:   "2.6.0", Group: "hash", Complexity: "O(1)",
@@ -179,7 +179,7 @@ func runHIncrBy(c *Call, by int64) error {
 }
 
 func parseFloatIncrement(args [][]byte) (*big.Float, error) {
-	by, err := parseLongDouble(args[3])
+	by, err := ParseLongDouble(args[3])
 	if err == nil && by.IsInf() {
 		err = errInfiniteNumber
 	}
@@ -188,7 +188,7 @@ func parseFloatIncrement(args [][]byte) (*big.Float, error) {
 
 func runHIncrByFloat(c *Call, by *big.Float) error {
 	return changeField(c, "hincrbyfloat", func(old []byte) ([]byte, error) {
-		n, err := parseLongDouble(old)
+		n, err := ParseLongDouble(old)
 		if err != nil {
 			return nil, errHashFloat
 		}
@@ -216,7 +216,7 @@ func changeField(c *Call, event string, change func(old []byte) ([]byte, error))
 	if value, err = change(value); err != nil {
 		return err
 	}
-	edit(c, k, c.Args[1], keyspace.HashKind, (*keyspace.Key).Hash).SetUntil(c.Args[2], value, deadline)
+	EditAs(c, k, c.Args[1], keyspace.HashKind, (*keyspace.Key).Hash).SetUntil(c.Args[2], value, deadline)
 	c.Notify(EventHash, event, c.Args[1])
 	return nil
 }

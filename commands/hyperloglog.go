@@ -27,7 +27,7 @@ var pfAdd = Command{
 	Keys:  OneKey(1, "RW", "insert"),
 	Level: 3, Class: Log,
 	Quiet: func(c *Call) bool {
-		k, known := c.quietKey(c.DB, c.Args[1])
+		k, known := c.QuietKey(c.DB, c.Args[1])
 		if !known || k == nil || k.Kind() != keyspace.StringKind {
 			return false
 		}
@@ -36,7 +36,7 @@ var pfAdd = Command{
 	},
 	Run: func(c *Call) error {
 		name, elements := c.Args[1], c.Args[2:]
-		k, sketch, err := c.sketchToChange(name)
+		k, sketch, err := sketchToChange(c, name)
 		if err != nil {
 			return err
 		}
@@ -50,7 +50,7 @@ var pfAdd = Command{
 			}
 		}
 		hyperloglog.Expire(sketch)
-		c.putSketch(k, name, sketch)
+		putSketch(c, k, name, sketch)
 		c.Out = wire.AppendInt(c.Out, 1)
 		return nil
 	},
@@ -71,18 +71,18 @@ var pfMerge = Command{
 	Level: 3, Class: Log,
 	Run: func(c *Call) error {
 		name := c.Args[1]
-		union, err := c.unionOf(c.Args[1:])
+		union, err := unionOf(c, c.Args[1:])
 		if err != nil {
 			return err
 		}
-		k, sketch, err := c.sketchToChange(name)
+		k, sketch, err := sketchToChange(c, name)
 		if err != nil {
 			return err
 		}
 		if sketch, err = union.Into(sketch); err != nil {
 			return errCorruptSketch
 		}
-		c.putSketch(k, name, sketch)
+		putSketch(c, k, name, sketch)
 		c.Out = wire.AppendSimple(c.Out, "OK")
 		return nil
 	},
@@ -96,19 +96,19 @@ var pfCount = Command{
 	Since:   "2.8.9", Group: "hyperloglog",
 	Complexity:  "O(N) where N is the number of HyperLogLogs.",
 	Differences: "Never modifies the key. Redis caches a single key's estimate in its value, so DUMP and GET may differ afterwards.",
-	Arguments:   []Argument{manyKeysArgument},
+	Arguments:   []Argument{ManyKeysArgument},
 	Arity:       -2, Flags: ReadOnly, Categories: CatRead | CatHyperLogLog | CatSlow,
 	Keys:  []KeySpec{{Flags: []string{"RO", "access"}, Begin: 1, Last: -1, Step: 1}},
 	Class: Read,
 	Run: func(c *Call) error {
 		var n uint64
 		if keys := c.Args[1:]; len(keys) > 1 {
-			union, err := c.unionOf(keys)
+			union, err := unionOf(c, keys)
 			if err != nil {
 				return err
 			}
 			n = union.Count()
-		} else if text, err := c.sketch(keys[0]); err != nil {
+		} else if text, err := readSketch(c, keys[0]); err != nil {
 			return err
 		} else if text != nil {
 			if n, err = hyperloglog.Count(text); err != nil {
@@ -123,20 +123,20 @@ var pfCount = Command{
 // stepsPerSketch is how much one pass over the registers of a HyperLogLog counts against a script's step limit.
 const stepsPerSketch = 1000
 
-// sketch looks up a HyperLogLog for reading. It returns nil for a missing key.
-func (c *Call) sketch(name []byte) ([]byte, error) {
-	text, err := c.text(name)
+// readSketch looks up a HyperLogLog for reading. It returns nil for a missing key.
+func readSketch(c *Call, name []byte) ([]byte, error) {
+	text, err := readText(c, name)
 	if err == nil && text != nil && !hyperloglog.Is(text) {
 		err = errNoSketch
 	}
-	c.cost += stepsPerSketch
+	c.Cost += stepsPerSketch
 	return text, err
 }
 
-func (c *Call) unionOf(keys [][]byte) (*hyperloglog.Union, error) {
+func unionOf(c *Call, keys [][]byte) (*hyperloglog.Union, error) {
 	union := new(hyperloglog.Union)
 	for _, name := range keys {
-		text, err := c.sketch(name)
+		text, err := readSketch(c, name)
 		if err != nil {
 			return nil, err
 		}
@@ -148,8 +148,8 @@ func (c *Call) unionOf(keys [][]byte) (*hyperloglog.Union, error) {
 }
 
 // sketchToChange returns a copy of a HyperLogLog. If the key is missing, it returns a nil key and an empty HyperLogLog.
-func (c *Call) sketchToChange(name []byte) (k *keyspace.Key, sketch []byte, err error) {
-	k, text, err := c.textToChange(name)
+func sketchToChange(c *Call, name []byte) (k *keyspace.Key, sketch []byte, err error) {
+	k, text, err := textToChange(c, name)
 	switch {
 	case err != nil:
 		return nil, nil, err
@@ -161,7 +161,7 @@ func (c *Call) sketchToChange(name []byte) (k *keyspace.Key, sketch []byte, err 
 	return k, slices.Clone(text), nil
 }
 
-func (c *Call) putSketch(k *keyspace.Key, name, sketch []byte) {
+func putSketch(c *Call, k *keyspace.Key, name, sketch []byte) {
 	if k == nil {
 		k = c.DB.PutString(name, nil)
 	}

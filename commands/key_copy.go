@@ -31,8 +31,8 @@ var copyKey = Command{
 		if err != nil {
 			return true
 		}
-		k, known := c.quietKey(c.DB, c.Args[1])
-		old, alsoKnown := c.quietKey(c.State.DB(o.db), c.Args[2])
+		k, known := c.QuietKey(c.DB, c.Args[1])
+		old, alsoKnown := c.QuietKey(c.State.DB(o.db), c.Args[2])
 		return known && alsoKnown && (k == nil || old != nil && !o.replace)
 	},
 }
@@ -88,7 +88,7 @@ func runCopy(c *Call) error {
 		return err
 	}
 	to := c.State.DB(o.db)
-	k, err := c.keyToChange(c.DB, c.Args[1])
+	k, err := c.KeyToChange(c.DB, c.Args[1])
 	if err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func runCopy(c *Call) error {
 	if k == nil {
 		c.miss(c.Args[1])
 	}
-	old, err := c.keyToChange(to, c.Args[2])
+	old, err := c.KeyToChange(to, c.Args[2])
 	switch {
 	case err != nil:
 		return err
@@ -110,7 +110,7 @@ func runCopy(c *Call) error {
 		return err
 	}
 	text, _ := k.String()
-	c.cost += len(text) / 16 // charge for the copy-on-write that the next write to either string causes
+	c.Cost += len(text) / 16 // charge for the copy-on-write that the next write to either string causes
 	c.DB.Copy(k, to, c.Args[2])
 	c.signalIn(o.db, c.Args[2])
 	c.notifyIn(EventGeneric, "copy_to", o.db, c.Args[2])
@@ -120,7 +120,7 @@ func runCopy(c *Call) error {
 
 // MOVE key db: moves a key to another database, unless the key already exists there.
 // https://redis.io/docs/latest/commands/move/
-var move = parsed(Command{
+var move = Parsed(Command{
 	Name: "move", Syntax: "MOVE key db",
 	Summary: "Moves a key to another database.",
 	Since:   "1.0.0", Group: "generic", Complexity: "O(1)",
@@ -147,8 +147,8 @@ func quietMove(c *Call, db int) bool {
 	if checkMove(c, db) != nil {
 		return true
 	}
-	k, known := c.quietKey(c.DB, c.Args[1])
-	old, alsoKnown := c.quietKey(c.State.DB(db), c.Args[1])
+	k, known := c.QuietKey(c.DB, c.Args[1])
+	old, alsoKnown := c.QuietKey(c.State.DB(db), c.Args[1])
 	return known && alsoKnown && (k == nil || old != nil)
 }
 
@@ -157,11 +157,11 @@ func runMove(c *Call, db int) error {
 		return err
 	}
 	name, to := c.Args[1], c.State.DB(db)
-	k, err := c.keyToChange(c.DB, name)
+	k, err := c.KeyToChange(c.DB, name)
 	if err != nil {
 		return err
 	}
-	old, err := c.keyToChange(to, name)
+	old, err := c.KeyToChange(to, name)
 	switch {
 	case err != nil:
 		return err

@@ -13,11 +13,11 @@ var del = Command{
 	Summary: "Deletes one or more keys.",
 	Since:   "1.0.0", Group: "generic",
 	Complexity: "O(N) where N is the number of keys. Their memory is freed in the background.",
-	Arguments:  []Argument{manyKeysArgument},
+	Arguments:  []Argument{ManyKeysArgument},
 	Arity:      -2, Flags: Write, Categories: CatKeyspace | CatWrite | CatSlow,
 	Tips:  []string{"request_policy:multi_shard", "response_policy:agg_sum"},
 	Keys:  []KeySpec{{Flags: []string{"RM", "delete"}, Begin: 1, Last: -1, Step: 1}},
-	Class: Log, Run: runDel, Quiet: noneExists, Spread: spreadDelete,
+	Class: Log, Run: runDel, Quiet: NoneExists, Spread: spreadDelete,
 }
 
 // UNLINK key [key ...]: the same as DEL, since both free memory in the background.
@@ -30,18 +30,18 @@ var unlink = Command{
 	Arguments:  del.Arguments,
 	Arity:      -2, Flags: Write | Fast, Categories: CatKeyspace | CatWrite | CatFast,
 	Tips: del.Tips, Keys: del.Keys,
-	Class: Log, Run: runDel, Quiet: noneExists, Spread: spreadDelete,
+	Class: Log, Run: runDel, Quiet: NoneExists, Spread: spreadDelete,
 }
 
 func runDel(c *Call) error {
 	n, topics := int64(0), false
 	for i, name := range c.Args[1:] {
-		c.prefetch(c.Args[1:], i, 1)
+		c.PrefetchKeys(c.Args[1:], i, 1)
 		if c.DB.TopicKey(name) != nil {
 			topics = true
 		} else if c.DB.GetForWrite(name, c.Now) != nil {
 			n++
-			c.remove(name)
+			c.Remove(name)
 		}
 	}
 	if topics {
@@ -52,8 +52,8 @@ func runDel(c *Call) error {
 	return nil
 }
 
-// noneExists reports whether no argument names an existing key, even an expired one.
-func noneExists(c *Call) bool {
+// NoneExists reports whether no argument names an existing key, even an expired one.
+func NoneExists(c *Call) bool {
 	for _, name := range c.Args[1:] {
 		if k, expired := c.DB.Get(name, c.Now); k != nil || expired {
 			return false
@@ -115,7 +115,7 @@ var exists = Command{
 	Summary: "Determines whether one or more keys exist.",
 	Since:   "1.0.0", Group: "generic", Complexity: "O(N) where N is the number of keys to check.",
 	History:   [][2]string{{"3.0.3", "Accepts multiple `key` arguments."}},
-	Arguments: []Argument{manyKeysArgument},
+	Arguments: []Argument{ManyKeysArgument},
 	Arity:     -2, Flags: ReadOnly | Fast, Categories: CatKeyspace | CatRead | CatFast,
 	Tips:  []string{"request_policy:multi_shard", "response_policy:agg_sum"},
 	Keys:  []KeySpec{{Flags: []string{"RO"}, Begin: 1, Last: -1, Step: 1}},

@@ -29,7 +29,7 @@ var dump = Command{
 			return nil
 		case TooLargeToDump(k):
 			return errPackedDump
-		case c.tooLong(int(k.Memory())), streamOf(k) != nil && c.tooLong(int(streamOf(k).Packed().Bytes)):
+		case c.TooLongFor(int(k.Memory())), streamOf(k) != nil && c.TooLongFor(int(streamOf(k).Packed().Bytes)):
 			return ErrLong
 		}
 		c.Out = wire.AppendBulk(c.Out, dumpOf(c.watched(k)))

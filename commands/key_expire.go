@@ -19,18 +19,18 @@ var (
 )
 
 func expireCommand(name, unit, since string, ms int64, fromNow bool, summary string) Command {
-	parse := func(args [][]byte, now int64) (expireOptions, error) {
+	parse := func(args [][]byte, now int64) (ExpireOptions, error) {
 		return parseExpire(args, name, ms, fromNow, now)
 	}
 	kind := "integer"
 	if !fromNow {
 		kind = "unix-time"
 	}
-	return parsedAt(Command{
+	return ParsedAt(Command{
 		Name: name, Syntax: strings.ToUpper(name) + " key " + unit + " [NX | XX | GT | LT]",
 		Summary: summary, Since: since, Group: "generic", Complexity: "O(1)",
 		History:   [][2]string{{"7.0.0", "Added options: `NX`, `XX`, `GT` and `LT`."}},
-		Arguments: []Argument{KeyArgument, {Name: unit, Type: kind}, expireConditionArgument},
+		Arguments: []Argument{KeyArgument, {Name: unit, Type: kind}, ExpireConditionArgument},
 		Arity:     -3, Flags: Write | Fast, Categories: CatKeyspace | CatWrite | CatFast,
 		Keys:  OneKey(1, "RW", "update"),
 		Class: Log,
@@ -41,9 +41,9 @@ func expireCommand(name, unit, since string, ms int64, fromNow bool, summary str
 	}, parse, runExpire, nil)
 }
 
-// expireOptions are the arguments of an EXPIRE.
-type expireOptions struct {
-	deadline       int64 // Unix ms
+// ExpireOptions are the arguments of an EXPIRE.
+type ExpireOptions struct {
+	Deadline       int64 // Unix ms
 	nx, xx, gt, lt bool
 }
 
@@ -52,9 +52,9 @@ var (
 	errExpireGTLT = errors.New("ERR GT and LT options at the same time are not compatible")
 )
 
-func parseExpire(args [][]byte, name string, ms int64, fromNow bool, now int64) (o expireOptions, err error) {
+func parseExpire(args [][]byte, name string, ms int64, fromNow bool, now int64) (o ExpireOptions, err error) {
 	for _, option := range args[3:] {
-		if !o.setCondition(option) {
+		if !o.SetCondition(option) {
 			return o, errors.New("ERR Unsupported option " + Quoted(option))
 		}
 	}
@@ -69,28 +69,28 @@ func parseExpire(args [][]byte, name string, ms int64, fromNow bool, now int64) 
 		return o, err
 	}
 	if n > math.MaxInt64/ms || n < math.MinInt64/ms {
-		return o, invalidExpire(name)
+		return o, InvalidExpire(name)
 	}
-	o.deadline = n * ms
+	o.Deadline = n * ms
 	if fromNow {
-		if o.deadline > math.MaxInt64-now {
-			return o, invalidExpire(name)
+		if o.Deadline > math.MaxInt64-now {
+			return o, InvalidExpire(name)
 		}
-		o.deadline += now
+		o.Deadline += now
 	}
 	return o, nil
 }
 
-func runExpire(c *Call, o expireOptions) error {
+func runExpire(c *Call, o ExpireOptions) error {
 	k := c.DB.GetForWrite(c.Args[1], c.Now)
-	if k == nil || !o.allowed(k.Deadline()) {
+	if k == nil || !o.Allowed(k.Deadline()) {
 		c.Out = wire.AppendInt(c.Out, 0)
 		return nil
 	}
-	if o.deadline <= c.Now {
-		c.remove(c.Args[1])
+	if o.Deadline <= c.Now {
+		c.Remove(c.Args[1])
 	} else {
-		c.DB.SetDeadline(k, o.deadline)
+		c.DB.SetDeadline(k, o.Deadline)
 		c.DB.Touch(k)
 		c.Notify(EventGeneric, "expire", c.Args[1])
 	}
@@ -98,8 +98,8 @@ func runExpire(c *Call, o expireOptions) error {
 	return nil
 }
 
-// setCondition parses NX, XX, GT or LT. It returns false for any other word.
-func (o *expireOptions) setCondition(word []byte) bool {
+// SetCondition parses NX, XX, GT or LT. It returns false for any other word.
+func (o *ExpireOptions) SetCondition(word []byte) bool {
 	switch {
 	case EqualFold(word, "nx"):
 		o.nx = true
@@ -115,17 +115,17 @@ func (o *expireOptions) setCondition(word []byte) bool {
 	return true
 }
 
-// allowed reports whether NX, XX, GT or LT allow changing the expiration time old of a key or a field. 0 means no expiration, and
+// Allowed reports whether NX, XX, GT or LT allow changing the expiration time old of a key or a field. 0 means no expiration, and
 // compares as infinite.
-func (o *expireOptions) allowed(old int64) bool {
+func (o *ExpireOptions) Allowed(old int64) bool {
 	has := old != 0
 	switch {
 	case o.nx && has, o.xx && !has:
 		return false
 	case o.gt:
-		return has && o.deadline > old
+		return has && o.Deadline > old
 	case o.lt:
-		return !has || o.deadline < old
+		return !has || o.Deadline < old
 	}
 	return true
 }
@@ -141,7 +141,7 @@ var persist = Command{
 	Keys:  OneKey(1, "RW", "update"),
 	Class: Log,
 	Run: func(c *Call) error {
-		k, err := c.keyToChange(c.DB, c.Args[1])
+		k, err := c.KeyToChange(c.DB, c.Args[1])
 		if err != nil {
 			return err
 		}

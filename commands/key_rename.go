@@ -64,7 +64,7 @@ func renameKeys(does string) []KeySpec {
 // renameKey renames the key. It returns false if the names are equal, or if onlyNew is set and the new name exists.
 func renameKey(c *Call, onlyNew bool) (bool, error) {
 	from, to := c.Args[1], c.Args[2]
-	k, err := c.keyToChange(c.DB, from)
+	k, err := c.KeyToChange(c.DB, from)
 	switch {
 	case err != nil:
 		return false, err
@@ -73,7 +73,7 @@ func renameKey(c *Call, onlyNew bool) (bool, error) {
 	case bytes.Equal(from, to):
 		return false, nil
 	}
-	old, err := c.keyToChange(c.DB, to)
+	old, err := c.KeyToChange(c.DB, to)
 	if err != nil || old != nil && onlyNew {
 		return false, err
 	}
@@ -89,15 +89,15 @@ func renameKey(c *Call, onlyNew bool) (bool, error) {
 }
 
 func quietRename(c *Call, onlyNew bool) bool {
-	k, known := c.quietKey(c.DB, c.Args[1])
-	old, alsoKnown := c.quietKey(c.DB, c.Args[2])
+	k, known := c.QuietKey(c.DB, c.Args[1])
+	old, alsoKnown := c.QuietKey(c.DB, c.Args[2])
 	return known && alsoKnown && (k == nil || bytes.Equal(c.Args[1], c.Args[2]) || onlyNew && old != nil)
 }
 
 // SWAPDB index1 index2 exchanges two databases. A client that has selected one of them then
 // sees the keys of the other.
 // https://redis.io/docs/latest/commands/swapdb/
-var swapDB = parsed(Command{
+var swapDB = Parsed(Command{
 	Name: "swapdb", Syntax: "SWAPDB index1 index2",
 	Summary: "Swaps two Redis databases.",
 	Since:   "4.0.0", Group: "server", Complexity: "O(W) where W is the number of blocked clients.",

@@ -15,7 +15,7 @@ import (
 
 // RESTORE key ttl value [REPLACE] [ABSTTL] [IDLETIME s] [FREQ f]: creates a key from a DUMP payload, which may also come from Redis.
 // https://redis.io/docs/latest/commands/restore/
-var restore = parsed(Command{
+var restore = Parsed(Command{
 	Name: "restore", Syntax: "RESTORE key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]", Frequent: true,
 	Summary: "Creates a key from the serialized representation of a value.",
 	Since:   "2.6.0", Group: "generic", Complexity: "O(N) with N the size of the value.",
@@ -49,7 +49,7 @@ var restore = parsed(Command{
 		return len(args) > 3 && keyspace.DumpNeedsLevel4(args[3])
 	}}},
 }, parseRestore, runRestore, func(c *Call, o restoreOptions) bool {
-	k, _ := c.quietKey(c.DB, c.Args[1])
+	k, _ := c.QuietKey(c.DB, c.Args[1])
 	return k != nil && !o.replace
 })
 
@@ -115,7 +115,7 @@ func checkWithin(arg []byte, limit int64, otherwise error) error {
 
 func runRestore(c *Call, o restoreOptions) error {
 	name := c.Args[1]
-	k, err := c.keyToChange(c.DB, name)
+	k, err := c.KeyToChange(c.DB, name)
 	if err != nil {
 		return err
 	}
@@ -130,7 +130,7 @@ func runRestore(c *Call, o restoreOptions) error {
 		return errRestoreTTL
 	}
 	value, err := parseRestored(c, c.Args[3])
-	if c.emulates020() && value.dumped == nil {
+	if c.Emulates020() && value.dumped == nil {
 		err = restoreErrorIn020(c, c.Args[3], err)
 	}
 	if err == nil && value.dumped != nil {
@@ -144,7 +144,7 @@ func runRestore(c *Call, o restoreOptions) error {
 		return err
 	}
 	if deadline != 0 && deadline <= c.Now {
-		c.remove(name)
+		c.Remove(name)
 	} else {
 		value.put(c, name, deadline)
 		c.Signal(name)
@@ -156,7 +156,7 @@ func runRestore(c *Call, o restoreOptions) error {
 
 // parseDump is keyspace.ParseDump as in the version of the log's feature level.
 func parseDump(c *Call, payload []byte) (*keyspace.Dumped, error) {
-	if c.belowLevel(levelRules) && keyspace.DumpNeedsLevel4(payload) {
+	if c.BelowLevel(levelRules) && keyspace.DumpNeedsLevel4(payload) {
 		return nil, keyspace.ErrNotADump
 	}
 	return keyspace.ParseDump(payload)
@@ -199,7 +199,7 @@ type restored struct {
 // parseRestored parses a DUMP payload in Millrace or Redis format. Its errors are sent to the client.
 func parseRestored(c *Call, payload []byte) (v restored, err error) {
 	parse := rdb.ParseVersion15
-	if c.belowLevel(4) {
+	if c.BelowLevel(4) {
 		parse = rdb.Parse
 	}
 	v.dumped, err = parseDump(c, payload)

@@ -32,7 +32,7 @@ func runKeys(c *Call) error {
 	if !c.Applying && !c.unbounded && c.DB.Len() > maxKeysAtOnce {
 		return ErrLong
 	}
-	c.cost = stepsPerRow * c.DB.Len()
+	c.Cost = StepsPerRow * c.DB.Len()
 	n := 0
 	var names []byte
 	var before [][]byte // filled buffers; growing a single buffer would copy it repeatedly
@@ -46,15 +46,15 @@ func runKeys(c *Call) error {
 			n++
 			names = wire.AppendBulkString(names, k.Name())
 		}
-		return !c.tooLong(len(names))
+		return !c.TooLongFor(len(names))
 	})
-	if c.tooLong(len(names)) {
+	if c.TooLongFor(len(names)) {
 		return ErrLong
 	}
 	c.Out = wire.AppendArray(c.Out, n)
 	for _, b := range before {
 		c.Out = append(c.Out, b...)
-		if !c.sendPart() {
+		if !c.SendPart() {
 			return nil
 		}
 	}
@@ -65,7 +65,7 @@ func runKeys(c *Call) error {
 // SCAN cursor [MATCH pattern] [COUNT n] [TYPE kind]: a page of keys and the next cursor. A cursor is a position in the key order, so
 // the node keeps no state between calls, and a cursor never becomes invalid.
 // https://redis.io/docs/latest/commands/scan/
-var scan = parsed(Command{
+var scan = Parsed(Command{
 	Name: "scan", Syntax: "SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]", CoversDatabase: true,
 	Summary: "Iterates over the key names in the database.",
 	Since:   "2.8.0", Group: "generic",
@@ -82,7 +82,7 @@ var scan = parsed(Command{
 	Tips:  []string{"nondeterministic_output", "request_policy:special", "response_policy:special"},
 	Class: Read,
 	FormerCheck: func(c *Call, args [][]byte) (err error) {
-		if c.belowLevel(4) {
+		if c.BelowLevel(4) {
 			_, err = parseScanWith(args, knownKind)
 		}
 		return err
@@ -186,7 +186,7 @@ func knownKind(name []byte) (string, error) {
 }
 
 func runScan(c *Call, o scanOptions) error {
-	c.cost = stepsPerRow * o.count
+	c.Cost = StepsPerRow * o.count
 	n := 0
 	var names []byte
 	next := c.DB.Scan(o.cursor, o.count, CursorsAt(c.Level, c.standalone && !c.Applying), func(k *keyspace.Key) bool {
@@ -195,9 +195,9 @@ func runScan(c *Call, o scanOptions) error {
 			n++
 			names = wire.AppendBulkString(names, k.Name())
 		}
-		return !c.tooLong(len(names))
+		return !c.TooLongFor(len(names))
 	})
-	if c.tooLong(len(names)) {
+	if c.TooLongFor(len(names)) {
 		return ErrLong
 	}
 	c.Out = appendScanPage(c.Out, next, n, names)
@@ -258,7 +258,7 @@ func runRandomKey(c *Call) error {
 		}
 		return found == nil && tries < maxRandomKeyTries
 	}
-	c.DB.Scan(c.draw()>>1, math.MaxInt, keyspace.LongCursors, visit)
+	c.DB.Scan(c.Draw()>>1, math.MaxInt, keyspace.LongCursors, visit)
 	if found == nil && tries < maxRandomKeyTries {
 		c.DB.Scan(0, math.MaxInt, keyspace.LongCursors, visit)
 	}

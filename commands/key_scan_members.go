@@ -7,9 +7,9 @@ import (
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-// scanCommand completes s as HSCAN, SSCAN or ZSCAN. The parameter of is the collection type. s needs only the syntax and the arguments
+// ScanCommand completes s as HSCAN, SSCAN or ZSCAN. The parameter of is the collection type. s needs only the syntax and the arguments
 // that are specific to the command.
-func scanCommand(s Command, of keyspace.Kind) Command {
+func ScanCommand(s Command, of keyspace.Kind) Command {
 	s.Syntax = strings.ToUpper(s.Name) + " key cursor [MATCH pattern] [COUNT count]" + s.Syntax
 	s.Since = "2.8.0"
 	// The cursor is a position in a stable order, so an element that exists throughout a scan is returned exactly once.
@@ -23,7 +23,7 @@ func scanCommand(s Command, of keyspace.Kind) Command {
 	s.Keys, s.Class = OneKey(1, "RO", "access"), Read
 	parse := func(args [][]byte) (uint64, error) { return parseCursor(args[2]) }
 	run := func(c *Call, cursor uint64) error { return scanCollection(c, of, cursor) }
-	return parsed(s, parse, run, nil)
+	return Parsed(s, parse, run, nil)
 }
 
 func scanCollection(c *Call, of keyspace.Kind, cursor uint64) error {
@@ -42,7 +42,7 @@ func scanCollection(c *Call, of keyspace.Kind, cursor uint64) error {
 		return err
 	}
 	o.cursor = cursor
-	c.cost += stepsPerRow * o.count
+	c.Cost += StepsPerRow * o.count
 	n := 0
 	var page []byte
 	next := scanRows(c, k, o, func(name, value []byte) {
@@ -56,7 +56,7 @@ func scanCollection(c *Call, of keyspace.Kind, cursor uint64) error {
 			page = wire.AppendBulk(page, value)
 		}
 	})
-	if c.tooLong(len(page)) {
+	if c.TooLongFor(len(page)) {
 		return ErrLong
 	}
 	c.Out = appendScanPage(c.Out, next, n, page)
@@ -100,7 +100,7 @@ func scanRows(c *Call, k *keyspace.Key, o scanOptions, add func(name, value []by
 // encodings, and some programs rely on it. Below feature level 3, the rule instead applies if small is set, meaning that Millrace
 // stores the collection in its own compact form.
 func scansInOneCall(c *Call, k *keyspace.Key, cursor uint64, small bool) bool {
-	if c.belowLevel(3) {
+	if c.BelowLevel(3) {
 		return small
 	}
 	return cursor == 0 && isCompact(k)

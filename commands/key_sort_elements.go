@@ -52,7 +52,7 @@ func sortElements(c *Call, o sortOptions) ([]sorted, error) {
 	}
 	n, elements, err := elementsOf(k)
 	if err == nil {
-		err = c.chargeRows(n)
+		err = c.ChargeRows(n)
 	}
 	if err != nil {
 		return nil, err
@@ -142,7 +142,7 @@ func parseSortNumber(text []byte) (float64, bool) {
 	if s == "" {
 		return 0, true
 	}
-	f, exact, ok := parseDouble(strings.TrimLeft(s, " \t\n\v\f\r"))
+	f, exact, ok := ParseDouble(strings.TrimLeft(s, " \t\n\v\f\r"))
 	return f, ok && exact
 }
 
@@ -197,12 +197,12 @@ func appendSorted(c *Call, o sortOptions, elements []sorted) error {
 		switch {
 		case err != nil:
 			return err
-		case c.tooLongWith(text):
+		case c.TooLongWith(text):
 			return ErrLong
-		case !c.sendPart():
+		case !c.SendPart():
 			return nil
 		}
-		appendText(c, text != nil, text)
+		AppendText(c, text != nil, text)
 	}
 	return nil
 }
@@ -219,9 +219,9 @@ func storeSorted(c *Call, o sortOptions, elements []sorted) error {
 		n++
 	}
 	name := c.Args[o.destination]
-	c.prepareStore(name, n)
+	c.PrepareStore(name, n)
 	if n > 0 {
-		*edit(c, nil, name, keyspace.ListKind, (*keyspace.Key).List) = l
+		*EditAs(c, nil, name, keyspace.ListKind, (*keyspace.Key).List) = l
 		c.Notify(EventList, "sortstore", name)
 	}
 	c.Out = wire.AppendInt(c.Out, int64(n))

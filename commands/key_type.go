@@ -80,7 +80,7 @@ func objectCommand(name, since, summary, differences string, show func(c *Call, 
 		Keys:  OneKey(2, "RO"),
 		Class: Read,
 		Run: func(c *Call) error {
-			k, err := c.keyToChange(c.DB, c.Args[2])
+			k, err := c.KeyToChange(c.DB, c.Args[2])
 			if err != nil {
 				return err
 			}

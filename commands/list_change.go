@@ -77,7 +77,7 @@ var ltrim = Command{
 		l.Cut(to, l.Len())
 		l.Cut(0, from)
 		c.Notify(EventList, "ltrim", c.Args[1])
-		c.dropIfEmpty(c.Args[1], l.Len())
+		dropIfEmpty(c, c.Args[1], l.Len())
 		return nil
 	},
 	Quiet: isMissing,
@@ -86,7 +86,7 @@ var ltrim = Command{
 // LREM key count element: removes elements that are equal to the given one: the first count of them, the last -count for a negative
 // count, or all for 0.
 // https://redis.io/docs/latest/commands/lrem/
-var lrem = parsed(Command{
+var lrem = Parsed(Command{
 	Name: "lrem", Syntax: "LREM key count element",
 	Summary: "Removes elements from a list. Deletes the list if the last element was removed.",
 	Since:   "1.0.0", Group: "list",
@@ -119,7 +119,7 @@ func runLRem(c *Call, count int64) error {
 		c.DB.Edit(k)
 		cutEach(l, found)
 		c.Notify(EventList, "lrem", c.Args[1])
-		c.dropIfEmpty(c.Args[1], l.Len())
+		dropIfEmpty(c, c.Args[1], l.Len())
 	}
 	return nil
 }
@@ -132,7 +132,7 @@ func elementsFrom(c *Call, l *collections.List, last bool) iter.Seq2[int, []byte
 	}
 	return func(yield func(int, []byte) bool) {
 		for element := range elements {
-			c.cost++ // cheaper than stepsPerRow, because iterating needs no lookup
+			c.Cost++ // cheaper than StepsPerRow, because iterating needs no lookup
 			if !yield(i, element) {
 				return
 			}
@@ -158,7 +158,7 @@ func cutEach(l *collections.List, found []int) {
 
 // lacksElement reports whether the list is missing, or is short and does not contain element.
 func lacksElement(c *Call, element []byte) bool {
-	k, known := c.quietKey(c.DB, c.Args[1])
+	k, known := c.QuietKey(c.DB, c.Args[1])
 	if k == nil {
 		return known
 	}

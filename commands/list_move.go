@@ -97,7 +97,7 @@ func moveCommand(m Command) Command {
 	}
 	parse := func(args [][]byte) (listMove, error) { return parseListMove(args, blocks) }
 	run := func(c *Call, m listMove) error { return moveOrWait(c, m, blocks, many) }
-	return parsed(m, parse, run, func(c *Call, m listMove) bool {
+	return Parsed(m, parse, run, func(c *Call, m listMove) bool {
 		l, known := quietAs(c, c.Args[1], (*keyspace.Key).List)
 		return known && l.Len() < m.minCount
 	})
@@ -123,7 +123,7 @@ func parseListMove(args [][]byte, blocks bool) (m listMove, err error) {
 		rest = rest[2:]
 	}
 	if blocks {
-		if m.timeout, err = parseSeconds(rest[0]); err != nil {
+		if m.timeout, err = ParseSeconds(rest[0]); err != nil {
 			return m, err
 		}
 		rest = rest[1:]
@@ -146,7 +146,7 @@ func parseEnd(word []byte) (string, error) {
 
 // moveOrWait runs the commands of the LMOVE family. If many is set, the reply is an array.
 func moveOrWait(c *Call, m listMove, blocks, many bool) error {
-	_, from, err := c.firstWith(keyspace.ListKind, c.Args[1:2])
+	_, from, err := firstWith(c, keyspace.ListKind, c.Args[1:2])
 	if err != nil {
 		return err
 	}
@@ -156,7 +156,7 @@ func moveOrWait(c *Call, m listMove, blocks, many bool) error {
 		}
 	}
 	switch {
-	case blocks && c.waitToPop(keyspace.ListKind, c.Args[1:2], m.timeout, m.maxCount):
+	case blocks && c.WaitToPop(keyspace.ListKind, c.Args[1:2], m.timeout, m.maxCount):
 		c.Wait.MinElements = m.minCount
 	case many:
 		c.Out = wire.AppendNullArray(c.Out, c.Proto)
@@ -192,7 +192,7 @@ func moveElements(c *Call, from *keyspace.Key, m listMove, many bool) error {
 	l.Cut(start, start+n)
 	pushTo(c, to, destination, m.to+"push", moved...)
 	c.Notify(EventList, m.from+"pop", source)
-	c.dropIfEmpty(source, l.Len())
+	dropIfEmpty(c, source, l.Len())
 	if many {
 		c.Out = wire.AppendArray(c.Out, n)
 	}

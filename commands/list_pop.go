@@ -18,7 +18,7 @@ var (
 func popCommand(name, summary string) Command {
 	parse := func(args [][]byte) (int, error) { return popCount(name, args) }
 	run := func(c *Call, count int) error { return popElements(c, name, count) }
-	return parsed(Command{
+	return Parsed(Command{
 		Name: name, Syntax: strings.ToUpper(name) + " key [count]",
 		Summary: summary, Since: "1.0.0", Group: "list",
 		Complexity: "O(N) where N is the number of elements returned",
@@ -82,10 +82,10 @@ func popFrom(c *Call, k *keyspace.Key, name []byte, event string, count int) {
 	if event == "rpop" {
 		from, elements = n-count, l.Back(n-1)
 	}
-	_ = c.appendBulks(count, elements) // cannot fail: its only error is ErrLong, which applies to reads
+	_ = appendBulks(c, count, elements) // cannot fail: its only error is ErrLong, which applies to reads
 	l.Cut(from, from+count)
 	c.Notify(EventList, event, name)
-	c.dropIfEmpty(name, n-count)
+	dropIfEmpty(c, name, n-count)
 }
 
 // BLPOP and BRPOP pop an element from the first non-empty list, or block until there is one.
@@ -99,22 +99,22 @@ func blockingPopCommand(name, which string) Command {
 	run := func(c *Call, timeout time.Duration) error {
 		return popOrWait(c, strings.TrimPrefix(name, "b"), timeout)
 	}
-	return parsed(Command{
+	return Parsed(Command{
 		Name: name, Syntax: strings.ToUpper(name) + " key [key ...] timeout",
 		Summary: "Removes and returns the " + which + " element in a list. Blocks until an element is available otherwise. Deletes the list if the last element was popped.",
 		Since:   "2.0.0", Group: "list",
 		Complexity: "O(N) where N is the number of provided keys.",
 		History:    [][2]string{timeoutIsDouble},
-		Arguments:  []Argument{manyKeysArgument, timeoutArgument},
+		Arguments:  []Argument{ManyKeysArgument, timeoutArgument},
 		Arity:      -3, Flags: Write | Blocking, Categories: CatWrite | CatList | CatSlow | CatBlocking,
 		Keys:  []KeySpec{{Flags: []string{"RW", "access", "delete"}, Begin: 1, Last: -2, Step: 1}},
-		Level: 2, Class: Log, MayBlock: mayWait, Spread: spreadPop,
+		Level: 2, Class: Log, MayBlock: mayWait, Spread: SpreadPop,
 		Quiet: areMissing,
 	}, parseLastSeconds, run, nil)
 }
 
 func popOrWait(c *Call, event string, timeout time.Duration) error {
-	return c.popFirst(keyspace.ListKind, c.Args[1:len(c.Args)-1], timeout, 1, func(name []byte, k *keyspace.Key) {
+	return popFirst(c, keyspace.ListKind, c.Args[1:len(c.Args)-1], timeout, 1, func(name []byte, k *keyspace.Key) {
 		c.Out = wire.AppendBulk(wire.AppendArray(c.Out, 2), name)
 		popFrom(c, k, name, event, 1)
 	})
@@ -122,7 +122,7 @@ func popOrWait(c *Call, event string, timeout time.Duration) error {
 
 // LMPOP numkeys key [key ...] <LEFT|RIGHT> [COUNT count]: pops elements from the first non-empty list.
 // https://redis.io/docs/latest/commands/lmpop/
-var lmpop = parsed(Command{
+var lmpop = Parsed(Command{
 	Name: "lmpop", Syntax: "LMPOP numkeys key [key ...] <LEFT | RIGHT> [COUNT count]",
 	Summary: "Returns multiple elements from a list after removing them. Deletes the list if the last element was popped.",
 	Since:   "7.0.0", Group: "list",
@@ -136,7 +136,7 @@ var lmpop = parsed(Command{
 
 // BLMPOP timeout numkeys key [key ...] <LEFT|RIGHT> [COUNT count]: the blocking variant of LMPOP.
 // https://redis.io/docs/latest/commands/blmpop/
-var blmpop = parsed(Command{
+var blmpop = Parsed(Command{
 	Name: "blmpop", Syntax: "BLMPOP timeout numkeys key [key ...] <LEFT | RIGHT> [COUNT count]",
 	Summary: "Pops the first element from one of multiple lists. Blocks until an element is available otherwise. Deletes the list if the last element was popped.",
 	Since:   "7.0.0", Group: "list",
@@ -144,7 +144,7 @@ var blmpop = parsed(Command{
 	Arguments:  append([]Argument{timeoutArgument}, manyPopArguments("LEFT", "RIGHT")...),
 	Arity:      -5, Flags: Write | Blocking | MovableKeys, Categories: CatWrite | CatList | CatSlow | CatBlocking,
 	Keys:  []KeySpec{{Flags: []string{"RW", "access", "delete"}, Begin: 2, Counted: true, Step: 1}},
-	Level: 2, Class: Log, MayBlock: mayWait, Spread: spreadPop,
+	Level: 2, Class: Log, MayBlock: mayWait, Spread: SpreadPop,
 	Quiet: areMissing,
 }, parseBLMPop, popMany, nil)
 
@@ -154,7 +154,7 @@ func parseBLMPop(args [][]byte) (manyPop, error) { return parseManyPop(args, 2, 
 
 // popMany runs LMPOP and BLMPOP.
 func popMany(c *Call, p manyPop) error {
-	return c.popFirst(keyspace.ListKind, p.names, p.timeout, p.count, func(name []byte, k *keyspace.Key) {
+	return popFirst(c, keyspace.ListKind, p.names, p.timeout, p.count, func(name []byte, k *keyspace.Key) {
 		l, _ := k.List()
 		count := min(p.count, l.Len())
 		c.Out = wire.AppendBulk(wire.AppendArray(c.Out, 2), name)

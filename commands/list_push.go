@@ -56,7 +56,7 @@ func pushElements(c *Call, event string, creates bool) error {
 // pushTo adds elements to the list k, or to a new list if k is nil, and returns the new length. event is lpush or rpush, and selects
 // the end.
 func pushTo(c *Call, k *keyspace.Key, name []byte, event string, elements ...[]byte) (n int) {
-	l := edit(c, k, name, keyspace.ListKind, (*keyspace.Key).List)
+	l := EditAs(c, k, name, keyspace.ListKind, (*keyspace.Key).List)
 	n = l.Len()
 	for _, element := range elements {
 		if event == "lpush" {
@@ -66,14 +66,14 @@ func pushTo(c *Call, k *keyspace.Key, name []byte, event string, elements ...[]b
 		}
 		n++
 	}
-	c.signalKey(k, name)
+	c.SignalKey(k, name)
 	c.Notify(EventList, event, name)
 	return n
 }
 
 // LINSERT key <BEFORE|AFTER> pivot element: inserts an element next to the first occurrence of pivot.
 // https://redis.io/docs/latest/commands/linsert/
-var linsert = parsed(Command{
+var linsert = Parsed(Command{
 	Name: "linsert", Syntax: "LINSERT key <BEFORE | AFTER> pivot element",
 	Summary: "Inserts an element before or after another element in a list.",
 	Since:   "2.2.0", Group: "list",
@@ -103,7 +103,7 @@ func runLInsert(c *Call, beside int) error {
 		if bytes.Equal(element, c.Args[3]) {
 			c.DB.Edit(k)
 			l.Insert(i+beside, c.Args[4])
-			c.signalKey(k, c.Args[1])
+			c.SignalKey(k, c.Args[1])
 			c.Notify(EventList, "linsert", c.Args[1])
 			c.Out = wire.AppendInt(c.Out, int64(l.Len()))
 			return nil

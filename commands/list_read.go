@@ -58,7 +58,7 @@ var lindex = Command{
 		if found {
 			element = l.At(i)
 		}
-		return c.sendText(found, element)
+		return c.SendText(found, element)
 	},
 }
 
@@ -92,7 +92,7 @@ var lrange = Command{
 			return err
 		}
 		from, to, _ := indexRange(c.Args[2], c.Args[3], l.Len())
-		return c.appendValues(to-from, l.From(from))
+		return appendValues(c, to-from, l.From(from))
 	},
 }
 
@@ -110,7 +110,7 @@ var (
 // LPOS key element [RANK rank] [COUNT num-matches] [MAXLEN len]: the index of the first match for an element. With COUNT it returns
 // an array of indexes.
 // https://redis.io/docs/latest/commands/lpos/
-var lpos = parsed(Command{
+var lpos = Parsed(Command{
 	Name: "lpos", Syntax: "LPOS key element [RANK rank] [COUNT num-matches] [MAXLEN len]",
 	Summary: "Returns the index of matching elements in a list.",
 	Since:   "6.0.6", Group: "list",
@@ -135,7 +135,7 @@ func runLPos(c *Call, o positionOptions) error {
 	case o.many:
 		c.Out = wire.AppendArray(c.Out, len(found))
 		for _, i := range found {
-			if !c.sendPart() {
+			if !c.SendPart() {
 				break
 			}
 			c.Out = wire.AppendInt(c.Out, i)
@@ -197,7 +197,7 @@ func positions(c *Call, o positionOptions) (found []int64, err error) {
 	skip, scanned := max(o.rank, -o.rank)-1, int64(0)
 	for i, element := range elementsFrom(c, l, o.rank < 0) {
 		scanned++
-		if c.holdsPartition() && scanned > maxWalk {
+		if c.HoldsPartition() && scanned > MaxWalk {
 			return nil, ErrLong
 		}
 		switch {

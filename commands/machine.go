@@ -342,7 +342,7 @@ func (v *View) Read(r Request, now int64, send func(part []byte) bool) []byte {
 	if r.Command.Scripts {
 		c.view = v.state
 	}
-	v.state = nil // lets the state be garbage collected while the reply is streamed; see Call.releaseDB
+	v.state = nil // lets the state be garbage collected while the reply is streamed; see Call.ReleaseDB
 	c.parts.send = send
 	reply, _, _ := v.m.runRead(c)
 	v.m.counts.add(c)

@@ -93,9 +93,9 @@ var redisCommandsOf030 = []string{
 // predates reports whether the call must emulate a version that lacked cmd. This matters even for reads, because a script can store
 // the "unknown command" error.
 func (c *Call) predates(cmd *Command) bool {
-	if c.emulates020() && (cmd.Since == versions[3] || slices.Contains(redisCommandsOf030, cmd.FullName())) {
+	if c.Emulates020() && (cmd.Since == versions[3] || slices.Contains(redisCommandsOf030, cmd.FullName())) {
 		return true
 	}
 	level := slices.Index(versions, cmd.Since)
-	return level > 3 && c.belowLevel(uint32(level))
+	return level > 3 && c.BelowLevel(uint32(level))
 }

@@ -19,7 +19,7 @@ var MemoryUsage = Command{
 		if err := checkMemoryUsage(c.Args); err != nil {
 			return err
 		}
-		k, err := c.keyToChange(c.DB, c.Args[2])
+		k, err := c.KeyToChange(c.DB, c.Args[2])
 		switch {
 		case err != nil:
 			return err

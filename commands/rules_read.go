@@ -75,11 +75,11 @@ func deliverByRules(c *Call, r *readReply, o *readOptions, p *groupPosition, con
 	}
 	// The host gets copies, so that the originals stay on the stack when no group has rules.
 	host := &stepHost{c, newQueueGroup(p.s, p.g, p.key, p.name), new(*r), new(*o)}
-	step := host.step(groups.StepBudget - c.cost)
+	step := host.step(groups.StepBudget - c.Cost)
 	budget, owned := step.Budget, p.g.PendingOf(consumer)-int(n)
 	n += step.Read(rules, groups.Reader{Consumer: consumer, Limit: o.limit - n, NoAck: o.noAck})
 	*r = *host.reply
-	c.cost += budget - step.Budget
+	c.Cost += budget - step.Budget
 	p.unfinished = step.Exhausted()
 	if p.g.Tally().Epoch != before.Epoch {
 		c.Signal(p.key)

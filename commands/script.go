@@ -80,7 +80,7 @@ func checkScript(args [][]byte) error {
 	case !ok:
 		return ErrNotInteger
 	case n > int64(len(args)-3):
-		return errTooManyKeys
+		return ErrTooManyKeys
 	case n < 0:
 		return errNegativeKeys
 	}

@@ -100,7 +100,7 @@ func (r *scriptRun) find(args [][]byte) (*Command, error) {
 	if r.isUnknownForm(cmd, args) {
 		return nil, errScriptUnknown
 	}
-	keys := Keys{byKeyword: r.call.belowLevel(4)}
+	keys := Keys{byKeyword: r.call.BelowLevel(4)}
 	if d := r.denied(cmd, args, &keys); d != nil {
 		r.logDenial(d)
 		return nil, errors.New("ERR ACL failure in script: " + strings.TrimPrefix(d.Error(), "NOPERM "))
@@ -120,7 +120,7 @@ func (r *scriptRun) find(args [][]byte) (*Command, error) {
 // version 0.3.0 with a level 2 log. In all other cases the command itself rejects an option that is too new, with the older version's
 // error.
 func (r *scriptRun) isUnknownForm(cmd *Command, args [][]byte) bool {
-	if !r.call.belowLevel(3) || r.call.emulates020() {
+	if !r.call.BelowLevel(3) || r.call.Emulates020() {
 		return false
 	}
 	return slices.ContainsFunc(cmd.Forms, func(f Form) bool { return f.Level == 3 && f.Is(args) })
@@ -129,7 +129,7 @@ func (r *scriptRun) isUnknownForm(cmd *Command, args [][]byte) bool {
 // mayCall reports whether the command is allowed in scripts at all, regardless of the user's permissions.
 func (r *scriptRun) mayCall(cmd *Command) bool {
 	if a := cmd.toScripts; a != nil {
-		return !r.call.belowLevel(a.level)
+		return !r.call.BelowLevel(a.level)
 	}
 	return cmd.Flags&NoScript == 0 && (cmd.Class == Log || cmd.Class == Read)
 }
@@ -212,21 +212,21 @@ func (r *scriptRun) apply(cmd *Command, args [][]byte) (reply []byte, fatal erro
 	case err != nil:
 		return r.errorReply(err), nil
 	}
-	return n.Out, r.run.Spend(n.cost + n.packs.steps)
+	return n.Out, r.run.Spend(n.Cost + n.packs.steps)
 }
 
 // errorReply returns the reply for an error. A replicated script may store the message, so at an older feature level it gets the
 // shorter message of that level. Below level 3, messages name neither limits nor values.
 func (r *scriptRun) errorReply(err error) []byte {
 	for _, short := range []error{ErrNotInteger, errNackNumIDs, errNackMode} {
-		if errors.Is(err, short) && r.call.belowLevel(3) {
+		if errors.Is(err, short) && r.call.BelowLevel(3) {
 			err = short
 		}
 	}
-	if errors.Is(err, ErrCrossSlot) && r.call.belowLevel(4) {
+	if errors.Is(err, ErrCrossSlot) && r.call.BelowLevel(4) {
 		err = ErrCrossSlot
 	}
-	if e, ok := errors.AsType[*rewordedError](err); ok && r.call.belowLevel(4) {
+	if e, ok := errors.AsType[*rewordedError](err); ok && r.call.BelowLevel(4) {
 		err = errors.New(e.before)
 	}
 	return AppendError(nil, err)

@@ -86,7 +86,7 @@ func (r *scriptRun) commandKeys(args [][]byte, out []byte) ([]byte, error) {
 	if c := r.call.scripts.table.Named(called); c == nil || !r.lists(c) {
 		return out, errGetKeysCommand
 	}
-	keys, err := r.call.scripts.table.getKeys(called, &Keys{byKeyword: r.call.belowLevel(4)})
+	keys, err := r.call.scripts.table.getKeys(called, &Keys{byKeyword: r.call.BelowLevel(4)})
 	if err != nil {
 		return out, err
 	}

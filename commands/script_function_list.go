@@ -12,7 +12,7 @@ import (
 
 // FUNCTION LIST [LIBRARYNAME pattern] [WITHCODE]: the libraries and their functions.
 // https://redis.io/docs/latest/commands/function-list/
-var functionList = parsed(Command{
+var functionList = Parsed(Command{
 	Name: "list", Syntax: "FUNCTION LIST [LIBRARYNAME library-name-pattern] [WITHCODE]",
 	Summary: "Returns information about all libraries.",
 	Since:   "7.0.0", Group: "scripting", Complexity: "O(N) where N is the number of functions",

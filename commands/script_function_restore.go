@@ -78,7 +78,7 @@ func restoredLibraries(c *Call) (*keyspace.Libraries, error) {
 // dumpedLibraries returns the libraries of a FUNCTION DUMP.
 func dumpedLibraries(c *Call, payload []byte) (all []*library, err error) {
 	parse := rdb.ParseLibrariesVersion15
-	if c.belowLevel(4) {
+	if c.BelowLevel(4) {
 		parse = rdb.ParseLibraries
 	}
 	sources, err := parse(payload)

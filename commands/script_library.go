@@ -52,7 +52,7 @@ func newScriptLibrary() *lua.Library {
 // time. It advances at roughly real time, so that a script that busy-waits terminates.
 func scriptClock(c *lua.Call) error {
 	stepsOfSecond := 1e8
-	if c.Host.(*scriptRun).call.belowLevel(3) {
+	if c.Host.(*scriptRun).call.BelowLevel(3) {
 		stepsOfSecond = 1e9
 	}
 	return c.Return(lua.Num(float64(c.Steps()) / stepsOfSecond))

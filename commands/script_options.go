@@ -89,7 +89,7 @@ var errQuotedFirstLine = errors.New("ERR Quotes in the first line of a script ne
 // checkShebangQuotes rejects quotes in the shebang line of a replicated script below feature level 3, because older versions reject
 // them.
 func checkShebangQuotes(c *Call, text string) error {
-	if !c.belowLevel(3) || !strings.HasPrefix(text, "#!") {
+	if !c.BelowLevel(3) || !strings.HasPrefix(text, "#!") {
 		return nil
 	}
 	if line, _, _ := strings.Cut(text, "\n"); strings.ContainsAny(line, `"'`) {

@@ -134,8 +134,8 @@ func runCompiled(c *Call, s *compiled) error {
 // runLua runs the script and appends what it returns.
 func (r *scriptRun) runLua() error {
 	c := r.call
-	limits := lua.Limits{Steps: maxSteps, Memory: maxMemory, Legacy: c.belowLevel(3)}
-	if c.holdsPartition() {
+	limits := lua.Limits{Steps: maxSteps, Memory: maxMemory, Legacy: c.BelowLevel(3)}
+	if c.HoldsPartition() {
 		limits.Steps = maxReadSteps
 	}
 	if c.Applying {
@@ -173,7 +173,7 @@ func (r *scriptRun) failed(err error) error {
 	var raised *lua.Error
 	switch {
 	case errors.As(err, &limit):
-		if r.call.holdsPartition() && limit.Steps {
+		if r.call.HoldsPartition() && limit.Steps {
 			return ErrLong // retry on a snapshot view, with the full step limit
 		}
 		return errors.New("ERR " + limit.Message + " script: " + r.script.hash)

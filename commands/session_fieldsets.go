@@ -43,12 +43,12 @@ func (f *Fieldsets) Predict(c *Command, args [][]byte) (note []byte) {
 	if c.Class == Log {
 		return f.Note(args)
 	}
-	_, _ = f.change(c, args) // the client gets the error when the command runs
+	_, _ = f.Change(c, args) // the client gets the error when the command runs
 	return nil
 }
 
-// change runs HIMPORT PREPARE, DISCARD or DISCARDALL, and returns how many fieldsets it has dropped.
-func (f *Fieldsets) change(c *Command, args [][]byte) (dropped int, err error) {
+// Change runs HIMPORT PREPARE, DISCARD or DISCARDALL, and returns how many fieldsets it has dropped.
+func (f *Fieldsets) Change(c *Command, args [][]byte) (dropped int, err error) {
 	switch c.Name {
 	case "prepare":
 		return 0, f.prepare(string(args[2]), args[3:])
@@ -89,8 +89,8 @@ func (f *Fieldsets) discard(name string) (dropped int) {
 	return 1
 }
 
-// fieldsOfNote decodes the field names in the Request.Note of a HIMPORT SET. It returns nil if the note is empty or malformed.
-func fieldsOfNote(note []byte) (fields [][]byte) {
+// FieldsOfNote decodes the field names in the Request.Note of a HIMPORT SET. It returns nil if the note is empty or malformed.
+func FieldsOfNote(note []byte) (fields [][]byte) {
 	for len(note) > 0 {
 		length, n := binary.Uvarint(note)
 		if n <= 0 || length > uint64(len(note)-n) {

@@ -32,9 +32,9 @@ type setOperation func(sets []*collections.Set) (lookups int, members iter.Seq[[
 
 func combineCommand(name, summary, complexity string, combine setOperation) Command {
 	return Command{
-		Name: name, Syntax: titleOf(name) + " key [key ...]",
+		Name: name, Syntax: strings.ToUpper(name) + " key [key ...]",
 		Summary: summary, Since: "1.0.0", Group: "set", Complexity: complexity,
-		Arguments: []Argument{manyKeysArgument},
+		Arguments: []Argument{ManyKeysArgument},
 		Arity:     -2, Flags: ReadOnly, Categories: CatRead | CatSet | CatSlow,
 		Tips:  []string{"nondeterministic_output_order"},
 		Keys:  []KeySpec{{Flags: []string{"RO", "access"}, Begin: 1, Last: -1, Step: 1}},
@@ -45,7 +45,7 @@ func combineCommand(name, summary, complexity string, combine setOperation) Comm
 				return err
 			}
 			c.Out = wire.AppendSet(c.Out, c.Proto, result.Len())
-			return c.appendBulks(result.Len(), result.All())
+			return appendBulks(c, result.Len(), result.All())
 		},
 	}
 }
@@ -53,7 +53,7 @@ func combineCommand(name, summary, complexity string, combine setOperation) Comm
 func combineStoreCommand(of Command, summary string, combine setOperation) Command {
 	name := of.Name + "store"
 	return Command{
-		Name: name, Syntax: titleOf(name) + " destination key [key ...]",
+		Name: name, Syntax: strings.ToUpper(name) + " destination key [key ...]",
 		Summary: summary, Since: "1.0.0", Group: "set", Complexity: of.Complexity,
 		Arguments: []Argument{{Name: "destination", Type: "key", KeySpec: 1}, {Name: "key", Type: "key", KeySpec: 2, Multiple: true}},
 		Arity:     -3, Flags: Write | DenyOOM, Categories: CatWrite | CatSet | CatSlow,
@@ -61,16 +61,16 @@ func combineStoreCommand(of Command, summary string, combine setOperation) Comma
 			{Flags: []string{"OW", "update"}, Begin: 1, Step: 1},
 			{Flags: []string{"RO", "access"}, Begin: 2, Last: -1, Step: 1},
 		},
-		Level: 2, Class: Log, Quiet: noneExists,
+		Level: 2, Class: Log, Quiet: NoneExists,
 		Run: func(c *Call) error {
 			result, err := combineSets(c, c.Args[2:], combine)
 			if err != nil {
 				return err
 			}
 			n := result.Len()
-			c.prepareStore(c.Args[1], n)
+			c.PrepareStore(c.Args[1], n)
 			if n > 0 {
-				*edit(c, nil, c.Args[1], keyspace.SetKind, (*keyspace.Key).Set) = *result
+				*EditAs(c, nil, c.Args[1], keyspace.SetKind, (*keyspace.Key).Set) = *result
 				c.Notify(EventSet, name, c.Args[1])
 			}
 			c.Out = wire.AppendInt(c.Out, int64(n))
@@ -93,10 +93,10 @@ var (
 // setCountCommand returns a command that counts members. members must yield each member only once.
 func setCountCommand(name, since, summary, complexity string, members setOperation) Command {
 	run := func(c *Call, o setCount) error { return countMembers(c, o, members) }
-	command := parsed(Command{
+	command := Parsed(Command{
 		Name: name, Syntax: strings.ToUpper(name) + " numkeys key [key ...] [LIMIT limit]",
 		Summary: summary, Since: since, Group: "set", Complexity: complexity,
-		Arguments: []Argument{numKeysArgument, manyKeysArgument, {Name: "limit", Type: "integer", Token: "LIMIT", Optional: true}},
+		Arguments: []Argument{numKeysArgument, ManyKeysArgument, {Name: "limit", Type: "integer", Token: "LIMIT", Optional: true}},
 		Arity:     -3, Flags: ReadOnly | MovableKeys, Categories: CatRead | CatSet | CatSlow,
 		Keys:  []KeySpec{{Flags: []string{"RO", "access"}, Begin: 1, Counted: true, Step: 1}},
 		Class: Read,
@@ -115,7 +115,7 @@ func combineSets(c *Call, names [][]byte, combine setOperation) (*collections.Se
 		return nil, err
 	}
 	lookups, members := combine(sets)
-	if err := c.chargeRows(lookups); err != nil {
+	if err := c.ChargeRows(lookups); err != nil {
 		return nil, err
 	}
 	result := new(collections.Set)
@@ -177,7 +177,7 @@ func countMembers(c *Call, o setCount, combine setOperation) error {
 		return err
 	}
 	lookups, members := combine(sets)
-	if err := c.chargeRows(lookups); err != nil {
+	if err := c.ChargeRows(lookups); err != nil {
 		return err
 	}
 	n := int64(0)
@@ -219,7 +219,7 @@ func parseSetCount(args [][]byte) (s setCount, err error) {
 	case !ok || n < 1:
 		return s, errNoKeys
 	case n > int64(len(args)-2):
-		return s, errTooManyKeys
+		return s, ErrTooManyKeys
 	}
 	for o := args[2+n:]; len(o) > 0; o = o[1:] {
 		switch {

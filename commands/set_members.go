@@ -40,7 +40,7 @@ func runSAdd(c *Call) error {
 	}
 	added := 0
 	if c.Applying && !hasAll(s, members) { // if the command runs as a read, it is a no-op: the set has all of the members
-		s = edit(c, k, name, keyspace.SetKind, (*keyspace.Key).Set)
+		s = EditAs(c, k, name, keyspace.SetKind, (*keyspace.Key).Set)
 		for _, m := range members {
 			if s.Add(m) {
 				added++
@@ -88,7 +88,7 @@ func runSRem(c *Call) error {
 			}
 		}
 		c.Notify(EventSet, "srem", name)
-		c.dropIfEmpty(name, s.Len())
+		dropIfEmpty(c, name, s.Len())
 	}
 	c.Out = wire.AppendInt(c.Out, int64(removed))
 	return nil
@@ -174,7 +174,7 @@ var smembers = Command{
 			return err
 		}
 		c.Out = wire.AppendSet(c.Out, c.Proto, s.Len())
-		return c.appendBulks(s.Len(), s.All())
+		return appendBulks(c, s.Len(), s.All())
 	},
 }
 
@@ -195,7 +195,7 @@ var smove = Command{
 	Level: 2, Class: Log, Run: runSMove,
 	Quiet: func(c *Call) bool {
 		from, known := quietAs(c, c.Args[1], (*keyspace.Key).Set)
-		_, alsoKnown := c.quietKey(c.DB, c.Args[2])
+		_, alsoKnown := c.QuietKey(c.DB, c.Args[2])
 		return known && alsoKnown && (!from.Has(c.Args[3]) || bytes.Equal(c.Args[1], c.Args[2]))
 	},
 }
@@ -222,9 +222,9 @@ func runSMove(c *Call) error {
 	c.DB.Edit(fromKey)
 	from.Delete(member)
 	c.Notify(EventSet, "srem", source)
-	c.dropIfEmpty(source, from.Len())
+	dropIfEmpty(c, source, from.Len())
 	if !to.Has(member) {
-		edit(c, toKey, destination, keyspace.SetKind, (*keyspace.Key).Set).Add(member)
+		EditAs(c, toKey, destination, keyspace.SetKind, (*keyspace.Key).Set).Add(member)
 		c.Notify(EventSet, "sadd", destination)
 	}
 	return nil
@@ -232,7 +232,7 @@ func runSMove(c *Call) error {
 
 // SSCAN key cursor [MATCH pattern] [COUNT n]: some members of a set, and the cursor of the next call.
 // https://redis.io/docs/latest/commands/sscan/
-var sscan = scanCommand(Command{
+var sscan = ScanCommand(Command{
 	Name: "sscan", Summary: "Iterates over members of a set.", Group: "set",
 	Complexity: "O(log N + COUNT) for every call, with N being the number of members.",
 	Categories: CatSet,

@@ -9,7 +9,7 @@ import (
 
 // SPOP key [count]: removes random members from a set and returns them.
 // https://redis.io/docs/latest/commands/spop/
-var spop = parsed(Command{
+var spop = Parsed(Command{
 	Name: "spop", Syntax: "SPOP key [count]",
 	Summary: "Returns one or more random members from a set after removing them. Deletes the set if the last member was popped.",
 	Since:   "1.0.0", Group: "set",
@@ -52,7 +52,7 @@ func runSPop(c *Call, count int) error {
 	if count == 0 {
 		return nil
 	}
-	_, ranks, err := c.ranks(count, s.Len())
+	_, ranks, err := randomRanks(c, count, s.Len())
 	if err != nil {
 		return err
 	}
@@ -65,13 +65,13 @@ func runSPop(c *Call, count int) error {
 		s.Cut(i)
 	}
 	c.Notify(EventSet, "spop", name)
-	c.dropIfEmpty(name, s.Len())
+	dropIfEmpty(c, name, s.Len())
 	return nil
 }
 
 // SRANDMEMBER key [count]: random members of a set. With a negative count, members may repeat.
 // https://redis.io/docs/latest/commands/srandmember/
-var srandmember = parsed(Command{
+var srandmember = Parsed(Command{
 	Name: "srandmember", Syntax: "SRANDMEMBER key [count]",
 	Summary: "Gets one or more random members from a set.",
 	Since:   "1.0.0", Group: "set",
@@ -89,7 +89,7 @@ func runSRandMember(c *Call, count int) error {
 	if err != nil {
 		return err
 	}
-	n, ranks, err := c.ranks(count, s.Len())
+	n, ranks, err := randomRanks(c, count, s.Len())
 	switch {
 	case err != nil:
 		return err
@@ -99,7 +99,7 @@ func runSRandMember(c *Call, count int) error {
 	case len(c.Args) > 2:
 		c.Out = wire.AppendArray(c.Out, n)
 	}
-	return c.appendBulks(n, func(yield func([]byte) bool) {
+	return appendBulks(c, n, func(yield func([]byte) bool) {
 		for i := range ranks {
 			if !yield(s.At(i)) {
 				return

@@ -70,7 +70,7 @@ func (s *Spread) Merge(args [][]byte, proto wire.Proto, parts []SpreadPart) []by
 }
 
 // The merge strategies. spreadSum and spreadCount add up numbers, spreadOK returns a single OK, spreadNames concatenates arrays, and
-// spreadAny picks one reply. spreadList, spreadRead and spreadGroup put the reply for each key or stream in argument order.
+// spreadAny picks one reply. SpreadList, spreadRead and spreadGroup put the reply for each key or stream in argument order.
 var (
 	spreadSum    = &Spread{split: splitKeys, merge: mergeSum}
 	spreadDelete = &Spread{split: splitKeys, merge: mergeDeleted, mergesUnresolved: true}
@@ -78,12 +78,12 @@ var (
 	spreadOK     = &Spread{merge: func(m *merging, out []byte) []byte { return append(out, m.parts[0].Reply...) }}
 	spreadNames  = &Spread{merge: mergeLists}
 	spreadAny    = &Spread{merge: mergeAny}
-	spreadList   = &Spread{split: splitKeys, merge: mergeByKey}
+	SpreadList   = &Spread{split: splitKeys, merge: mergeByKey}
 	spreadRead   = &Spread{split: splitStreams, merge: mergeReads}
 	spreadAll    = &Spread{merge: mergeAll}
 	spreadSame   = &Spread{merge: mergeSame}
 	spreadGroup  = &Spread{merge: mergeStreams, rounds: newGroupRead}
-	spreadPop    = &Spread{merge: mergeAny, rounds: newPopRounds}
+	SpreadPop    = &Spread{merge: mergeAny, rounds: newPopRounds}
 )
 
 // splitKeys implements Spread.split for commands whose last arguments are the keys.

@@ -47,7 +47,7 @@ func newPopRounds(cmd *Command, args [][]byte, _ wire.Proto) (Rounds, error) {
 		p.at, p.count = 1, cmd.Keys[0].Begin
 	}
 	var err error
-	p.wait, err = parseSeconds(args[p.at])
+	p.wait, err = ParseSeconds(args[p.at])
 	return p, err
 }
 

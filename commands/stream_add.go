@@ -25,7 +25,7 @@ func addEntry(c *Call, name []byte, k *keyspace.Key, s *keyspace.StreamValue, id
 		keepUp(c, s)
 		signalEntry(c, k, s, fields)
 	} else {
-		c.signalKey(k, name)
+		c.SignalKey(k, name)
 	}
 	return s
 }

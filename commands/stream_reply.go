@@ -61,7 +61,7 @@ func digits(n int64) int {
 // appendEntries appends an array of up to limit entries from the cursor, further limited by budget if it is non-nil. Without a budget,
 // it fails if more than maxFromPacks bytes of the reply come from disk.
 func appendEntries(c *Call, cur *streams.Cursor, limit int64, budget *readBudget) error {
-	if c.holdsPartition() && budget.none() && cur.Exceeds(maxReply, limit) {
+	if c.HoldsPartition() && budget.none() && cur.Exceeds(maxReply, limit) {
 		return ErrLong // fail early, because allocating a reply only to discard it costs up to 15 ms
 	}
 	h := openHeader(&c.Out, limit)

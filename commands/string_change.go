@@ -21,7 +21,7 @@ var appendTo = Command{
 	Keys:  OneKey(1, "RW", "insert"),
 	Class: Log,
 	Run: func(c *Call) error {
-		k, text, err := c.textToChange(c.Args[1])
+		k, text, err := textToChange(c, c.Args[1])
 		if err != nil {
 			return err
 		}
@@ -43,7 +43,7 @@ var appendTo = Command{
 
 // SETRANGE key offset value: overwrites a part of a string, which grows as needed.
 // https://redis.io/docs/latest/commands/setrange/
-var setRange = parsed(Command{
+var setRange = Parsed(Command{
 	Name: "setrange", Syntax: "SETRANGE key offset value",
 	Summary: "Overwrites a part of a string value with another by an offset. Creates the key if it doesn't exist.",
 	Since:   "2.2.0", Group: "string", Complexity: "O(N) with N the length of the value.",
@@ -52,7 +52,7 @@ var setRange = parsed(Command{
 	Keys:  OneKey(1, "RW", "update"),
 	Class: Log,
 	Quiet: func(c *Call) bool {
-		k, known := c.quietKey(c.DB, c.Args[1])
+		k, known := c.QuietKey(c.DB, c.Args[1])
 		return known && len(c.Args[3]) == 0 && (k == nil || k.Kind() == keyspace.StringKind)
 	},
 }, rangeOffset, runSetRange, nil)
@@ -67,7 +67,7 @@ func rangeOffset(args [][]byte) (int64, error) {
 
 func runSetRange(c *Call, offset int64) error {
 	name, value := c.Args[1], c.Args[3]
-	k, text, err := c.textToChange(name)
+	k, text, err := textToChange(c, name)
 	switch {
 	case err != nil:
 		return err
@@ -77,7 +77,7 @@ func runSetRange(c *Call, offset int64) error {
 	case offset > maxString-int64(len(value)):
 		return errStringTooLong
 	}
-	changed := c.editText(k, name, int(offset)+len(value))
+	changed := editText(c, k, name, int(offset)+len(value))
 	copy(changed[offset:], value)
 	c.Notify(EventString, "setrange", name)
 	c.Out = wire.AppendInt(c.Out, int64(len(changed)))
@@ -97,7 +97,7 @@ var delEx = Command{
 	Keys:  OneKey(1, "RW", "delete"),
 	Class: Log, Run: runDelEx,
 	Quiet: func(c *Call) bool {
-		k, known := c.quietKey(c.DB, c.Args[1])
+		k, known := c.QuietKey(c.DB, c.Args[1])
 		if !known {
 			return false
 		}
@@ -107,7 +107,7 @@ var delEx = Command{
 }
 
 func runDelEx(c *Call) error {
-	k, err := c.keyToChange(c.DB, c.Args[1])
+	k, err := c.KeyToChange(c.DB, c.Args[1])
 	if err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func runDelEx(c *Call) error {
 	n := int64(0)
 	if removes {
 		n = 1
-		c.remove(c.Args[1])
+		c.Remove(c.Args[1])
 	}
 	c.Out = wire.AppendInt(c.Out, n)
 	return nil

@@ -28,7 +28,7 @@ var (
 	errLCSMemory     = errors.New("ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len")
 	errOverflow      = errors.New("ERR increment or decrement would overflow")
 	errDecrOverflow  = errors.New("ERR decrement would overflow")
-	errNotFloat      = errors.New("ERR value is not a valid float")
+	ErrNotFloat      = errors.New("ERR value is not a valid float")
 	errInfinite      = errors.New("ERR increment would produce NaN or Infinity")
 
 	errSameObject    = errors.New("ERR source and destination objects are the same")

@@ -17,11 +17,11 @@ var get = Command{
 	Keys:  OneKey(1, "RO", "access"),
 	Class: Read,
 	Run: func(c *Call) error {
-		text, err := c.text(c.Args[1])
+		text, err := readText(c, c.Args[1])
 		if err != nil {
 			return err
 		}
-		return c.sendText(text != nil, text)
+		return c.SendText(text != nil, text)
 	},
 }
 
@@ -31,15 +31,15 @@ var mget = Command{
 	Name: "mget", Syntax: "MGET key [key ...]",
 	Summary: "Atomically returns the string values of one or more keys.",
 	Since:   "1.0.0", Group: "string", Complexity: "O(N) where N is the number of keys to retrieve.",
-	Arguments: []Argument{manyKeysArgument},
+	Arguments: []Argument{ManyKeysArgument},
 	Arity:     -2, Flags: ReadOnly | Fast, Categories: CatRead | CatString | CatFast,
 	Tips:  []string{"request_policy:multi_shard"},
 	Keys:  []KeySpec{{Flags: []string{"RO", "access"}, Begin: 1, Last: -1, Step: 1}},
-	Class: Read, Spread: spreadList,
+	Class: Read, Spread: SpreadList,
 	Run: func(c *Call) error {
 		c.Out = wire.AppendArray(c.Out, len(c.Args)-1)
 		for i, name := range c.Args[1:] {
-			c.prefetch(c.Args[1:], i, 1)
+			c.PrefetchKeys(c.Args[1:], i, 1)
 			k, err := c.Reader(name)
 			if err != nil {
 				return err
@@ -48,10 +48,10 @@ var mget = Command{
 			if k != nil {
 				text, _ = k.String() // nil for other types
 			}
-			if c.tooLongWith(text) {
+			if c.TooLongWith(text) {
 				return ErrLong
 			}
-			appendText(c, text != nil, text)
+			AppendText(c, text != nil, text)
 		}
 		return nil
 	},
@@ -68,13 +68,13 @@ var getDel = Command{
 	Keys:  OneKey(1, "RW", "access", "delete"),
 	Class: Log,
 	Run: func(c *Call) error {
-		k, text, err := c.textOrMiss(c.Args[1])
+		k, text, err := textOrMiss(c, c.Args[1])
 		if err != nil {
 			return err
 		}
-		appendText(c, k != nil, text)
+		AppendText(c, k != nil, text)
 		if k != nil {
-			c.remove(c.Args[1])
+			c.Remove(c.Args[1])
 		}
 		return nil
 	},
@@ -83,7 +83,7 @@ var getDel = Command{
 
 // GETEX key [EX|PX|EXAT|PXAT n|PERSIST]: returns a string and optionally changes its TTL.
 // https://redis.io/docs/latest/commands/getex/
-var getEx = parsed(Command{
+var getEx = Parsed(Command{
 	Name:    "getex",
 	Syntax:  "GETEX key [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT unix-time-milliseconds | PERSIST]",
 	Summary: "Returns the string value of a key after setting its expiration time.",
@@ -96,7 +96,7 @@ var getEx = parsed(Command{
 	}},
 	Class: Log,
 }, parseGetEx, runGetEx, func(c *Call, o stringOptions) bool {
-	k, known := c.quietKey(c.DB, c.Args[1])
+	k, known := c.QuietKey(c.DB, c.Args[1])
 	return known && (k == nil || o.expiry.number == nil && (!o.persist || k.Deadline() == 0))
 })
 
@@ -106,12 +106,12 @@ func parseGetEx(args [][]byte) (o stringOptions, err error) {
 }
 
 func runGetEx(c *Call, o stringOptions) error {
-	k, text, err := c.textOrMiss(c.Args[1])
+	k, text, err := textOrMiss(c, c.Args[1])
 	if err != nil {
 		return err
 	}
 	if k == nil {
-		appendText(c, false, nil)
+		AppendText(c, false, nil)
 		return nil
 	}
 	// As in Redis the number is checked only if the key exists.
@@ -119,10 +119,10 @@ func runGetEx(c *Call, o stringOptions) error {
 	if err != nil {
 		return err
 	}
-	appendText(c, true, text)
+	AppendText(c, true, text)
 	switch {
 	case deadline != 0 && deadline <= c.Now:
-		c.remove(c.Args[1])
+		c.Remove(c.Args[1])
 	case deadline != 0 || o.persist && k.Deadline() != 0:
 		c.DB.SetDeadline(k, deadline)
 		c.DB.Touch(k)
@@ -147,12 +147,12 @@ var getSet = Command{
 	Keys:  OneKey(1, "RW", "access", "update"),
 	Class: Log,
 	Run: func(c *Call) error {
-		k, text, err := c.textOrMiss(c.Args[1])
+		k, text, err := textOrMiss(c, c.Args[1])
 		if err != nil {
 			return err
 		}
-		appendText(c, k != nil, text)
-		c.setString(c.Args[1], c.Args[2], false)
+		AppendText(c, k != nil, text)
+		setString(c, c.Args[1], c.Args[2], false)
 		c.Notify(EventString, "set", c.Args[1])
 		return nil
 	},
@@ -167,7 +167,7 @@ var (
 )
 
 func getRangeCommand(name, since, summary string) Command {
-	return parsed(Command{
+	return Parsed(Command{
 		Name: name, Syntax: strings.ToUpper(name) + " key start end",
 		Summary: summary, Since: since, Group: "string", Complexity: "O(N) where N is the length of the returned string.",
 		Arguments: []Argument{KeyArgument, {Name: "start", Type: "integer"}, {Name: "end", Type: "integer"}},
@@ -194,15 +194,15 @@ func parseTextRange(args [][]byte) (r textRange, err error) {
 }
 
 func runGetRange(c *Call, r textRange) error {
-	text, err := c.text(c.Args[1])
+	text, err := readText(c, c.Args[1])
 	if err != nil {
 		return err
 	}
 	part := rangeOf(text, r.start, r.end)
-	if c.tooLong(len(part)) {
+	if c.TooLongFor(len(part)) {
 		return ErrLong
 	}
-	c.sendBulk(part)
+	c.SendBulk(part)
 	return nil
 }
 
@@ -245,7 +245,7 @@ var strLen = Command{
 	Keys:  OneKey(1, "RO"),
 	Class: Read,
 	Run: func(c *Call) error {
-		text, err := c.text(c.Args[1])
+		text, err := readText(c, c.Args[1])
 		if err != nil {
 			return err
 		}
@@ -265,7 +265,7 @@ var digest = Command{
 	Keys:  OneKey(1, "RO", "access"),
 	Class: Read,
 	Run: func(c *Call) error {
-		text, err := c.text(c.Args[1])
+		text, err := readText(c, c.Args[1])
 		if err != nil {
 			return err
 		}

@@ -17,7 +17,7 @@ var errNoExpiry = errors.New("ERR ENX flag requires an expiration")
 // within bounds and sets its TTL, so a rate limiter needs no script. The reply holds the new value and the applied increment, which is
 // 0 if the sum is out of bounds.
 // https://redis.io/docs/latest/commands/increx/
-var incrEx = parsedAt(Command{
+var incrEx = ParsedAt(Command{
 	Name: "increx",
 	Syntax: "INCREX key [BYFLOAT increment | BYINT increment] [LBOUND lowerbound] [UBOUND upperbound] [SATURATE] " +
 		"[EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT unix-time-milliseconds | PERSIST] [ENX]",
@@ -38,7 +38,7 @@ var incrEx = parsedAt(Command{
 	Keys:  OneKey(1, "RW", "access", "update"),
 	Level: 3, Class: Log,
 }, parseIncrEx, runIncrEx, func(c *Call, o increxOptions) bool {
-	k, known := c.quietKey(c.DB, c.Args[1])
+	k, known := c.QuietKey(c.DB, c.Args[1])
 	if !known || k != nil && k.Kind() != keyspace.StringKind {
 		return false
 	}
@@ -149,7 +149,7 @@ func (o *increxOptions) option(word, next []byte) int {
 
 func runIncrEx(c *Call, o increxOptions) error {
 	name := c.Args[1]
-	k, text, err := c.textToChange(name)
+	k, text, err := textToChange(c, name)
 	if err != nil {
 		return err
 	}
@@ -164,7 +164,7 @@ func runIncrEx(c *Call, o increxOptions) error {
 	}
 	if o.deadline != 0 && o.deadline <= c.Now {
 		if k != nil {
-			c.remove(name)
+			c.Remove(name)
 		}
 		return nil
 	}

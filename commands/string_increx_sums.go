@@ -71,11 +71,11 @@ func (o *incrementOptions) integers() (func(text []byte) (sum, error), error) {
 }
 
 // greatestLongDouble is the largest finite long double.
-var greatestLongDouble = new(big.Float).SetMantExp(new(big.Float).SetPrec(longDoubleBits).SetInt(
-	new(big.Int).Sub(new(big.Int).Lsh(big.NewInt(1), longDoubleBits), big.NewInt(1))), longDoubleTop-longDoubleBits)
+var greatestLongDouble = new(big.Float).SetMantExp(new(big.Float).SetPrec(LongDoubleBits).SetInt(
+	new(big.Int).Sub(new(big.Int).Lsh(big.NewInt(1), LongDoubleBits), big.NewInt(1))), LongDoubleTop-LongDoubleBits)
 
 func floatIncrement(text []byte) (*big.Float, error) {
-	by, err := parseLongDouble(text)
+	by, err := ParseLongDouble(text)
 	switch {
 	case err != nil:
 		return nil, errFloatIncrement
@@ -90,12 +90,12 @@ func (o *incrementOptions) floats() (func(text []byte) (sum, error), error) {
 	lower, upper := new(big.Float).Neg(greatestLongDouble), greatestLongDouble
 	var err error
 	if o.lower != nil {
-		if lower, err = parseLongDouble(o.lower); err != nil {
+		if lower, err = ParseLongDouble(o.lower); err != nil {
 			return nil, errFloatLowerBound
 		}
 	}
 	if o.upper != nil {
-		if upper, err = parseLongDouble(o.upper); err != nil {
+		if upper, err = ParseLongDouble(o.upper); err != nil {
 			return nil, errFloatUpperBound
 		}
 	}
@@ -106,17 +106,17 @@ func (o *incrementOptions) floats() (func(text []byte) (sum, error), error) {
 		upper = greatestLongDouble
 	}
 	return func(text []byte) (sum, error) {
-		before := new(big.Float).SetPrec(longDoubleBits)
+		before := new(big.Float).SetPrec(LongDoubleBits)
 		if text != nil {
 			var err error
-			if before, err = parseLongDouble(text); err != nil {
+			if before, err = ParseLongDouble(text); err != nil {
 				return sum{}, err
 			}
 			if before.IsInf() {
 				return sum{}, errInfiniteValue
 			}
 		}
-		after := new(big.Float).SetPrec(longDoubleBits).Add(before, o.float)
+		after := new(big.Float).SetPrec(LongDoubleBits).Add(before, o.float)
 		if low := after.Cmp(lower) < 0; low || after.Cmp(upper) > 0 {
 			if !o.saturates {
 				return sum{value: appendLongDouble(nil, before), added: integerText(0), float: true, refused: true}, nil
@@ -126,7 +126,7 @@ func (o *incrementOptions) floats() (func(text []byte) (sum, error), error) {
 				after = lower
 			}
 		}
-		added := new(big.Float).SetPrec(longDoubleBits).Sub(after, before)
+		added := new(big.Float).SetPrec(LongDoubleBits).Sub(after, before)
 		return sum{value: appendLongDouble(nil, after), added: appendLongDouble(nil, added), float: true}, nil
 	}, nil
 }

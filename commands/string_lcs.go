@@ -60,8 +60,8 @@ func parseLCS(args [][]byte) (o lcsOptions, err error) {
 }
 
 func runLCS(c *Call) error {
-	a, errA := c.text(c.Args[1])
-	b, errB := c.text(c.Args[2])
+	a, errA := readText(c, c.Args[1])
+	b, errB := readText(c, c.Args[2])
 	for _, err := range []error{errA, errB} {
 		if errors.Is(err, keyspace.ErrWrongType) {
 			return errLCSKind
@@ -78,10 +78,10 @@ func runLCS(c *Call) error {
 	switch {
 	case pairs > maxString/4: // Redis allocates a table with 4 bytes per pair
 		return errLCSMemory
-	case c.holdsPartition() && pairs > maxComparison:
+	case c.HoldsPartition() && pairs > maxComparison:
 		return ErrLong
 	}
-	c.cost += pairs
+	c.Cost += pairs
 	length, matches := longestCommon(a, b)
 	switch {
 	case o.length:

@@ -8,19 +8,19 @@ import (
 // INCRBYFLOAT uses C's long double on x86, with a 64-bit mantissa and a 15-bit exponent. The arithmetic is done in software, so that
 // every replica gets the same result.
 const (
-	longDoubleBits   = 64
-	longDoubleTop    = 16384  // the highest exponent of 2, for a mantissa in [0.5, 1)
+	LongDoubleBits   = 64
+	LongDoubleTop    = 16384  // the highest exponent of 2, for a mantissa in [0.5, 1)
 	longDoubleBottom = -16445 // smaller numbers round to 0
 	longDoubleText   = 5 << 10
 	longDoubleDigits = 17 // maximum number of decimal places in a result
 	decimalExponent  = 16 << 10
 )
 
-// parseLongDouble parses a number like strtold: decimal, or hexadecimal after 0x, with an exponent, or "inf". It rejects "nan" and
+// ParseLongDouble parses a number like strtold: decimal, or hexadecimal after 0x, with an exponent, or "inf". It rejects "nan" and
 // numbers that strtold would round to infinity or to 0.
-func parseLongDouble(text []byte) (*big.Float, error) {
+func ParseLongDouble(text []byte) (*big.Float, error) {
 	if len(text) == 0 || len(text) >= longDoubleText {
-		return nil, errNotFloat
+		return nil, ErrNotFloat
 	}
 	s := strings.ToLower(string(text))
 	negative := s[0] == '-'
@@ -32,11 +32,11 @@ func parseLongDouble(text []byte) (*big.Float, error) {
 	}
 	f, ok := parseMagnitude(s)
 	if !ok {
-		return nil, errNotFloat
+		return nil, ErrNotFloat
 	}
 	if f.Sign() != 0 {
-		if exponent := f.MantExp(nil); exponent > longDoubleTop || exponent < longDoubleBottom {
-			return nil, errNotFloat
+		if exponent := f.MantExp(nil); exponent > LongDoubleTop || exponent < longDoubleBottom {
+			return nil, ErrNotFloat
 		}
 	}
 	if negative {
@@ -62,7 +62,7 @@ func parseMagnitude(s string) (*big.Float, bool) {
 		return nil, false
 	}
 	exponent -= step * len(fraction)
-	f := new(big.Float).SetPrec(longDoubleBits)
+	f := new(big.Float).SetPrec(LongDoubleBits)
 	switch {
 	case mantissa.Sign() == 0:
 		return f, true
@@ -118,8 +118,8 @@ func addLongDoubles(a, b *big.Float) (*big.Float, error) {
 	if a.IsInf() || b.IsInf() {
 		return nil, errInfinite
 	}
-	sum := new(big.Float).SetPrec(longDoubleBits).Add(a, b)
-	if sum.MantExp(nil) > longDoubleTop {
+	sum := new(big.Float).SetPrec(LongDoubleBits).Add(a, b)
+	if sum.MantExp(nil) > LongDoubleTop {
 		return nil, errInfinite
 	}
 	return sum, nil

@@ -38,8 +38,8 @@ func checkMSet(args [][]byte) error {
 
 func setPairs(c *Call, pairs [][]byte) {
 	for i := 0; i+1 < len(pairs); i += 2 {
-		c.prefetch(pairs, i, 2)
-		c.setString(pairs[i], pairs[i+1], false)
+		c.PrefetchKeys(pairs, i, 2)
+		setString(c, pairs[i], pairs[i+1], false)
 		c.Notify(EventString, "set", pairs[i])
 	}
 }
@@ -50,7 +50,7 @@ var keyValueArgument = Argument{Name: "data", Type: "block", Multiple: true, Arg
 
 // MSETEX numkeys key value [key value ...] [NX|XX] [EX|PX|EXAT|PXAT|KEEPTTL]: atomically sets strings with a shared TTL.
 // https://redis.io/docs/latest/commands/msetex/
-var msetEx = parsedAt(Command{
+var msetEx = ParsedAt(Command{
 	Name: "msetex",
 	Syntax: "MSETEX numkeys key value [key value ...] [NX | XX]" +
 		" [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL]",
@@ -166,7 +166,7 @@ func checkMSetNX(args [][]byte) error {
 func arePresent(c *Call, pairs [][]byte) (some, all bool, err error) {
 	all = true
 	for ; len(pairs) > 1; pairs = pairs[2:] {
-		k, err := c.keyToChange(c.DB, pairs[0])
+		k, err := c.KeyToChange(c.DB, pairs[0])
 		if err != nil {
 			return false, false, err
 		}
@@ -180,7 +180,7 @@ func arePresent(c *Call, pairs [][]byte) (some, all bool, err error) {
 func quietlyPresent(c *Call, pairs [][]byte) (some, all, known bool) {
 	all = true
 	for ; len(pairs) > 1; pairs = pairs[2:] {
-		k, known := c.quietKey(c.DB, pairs[0])
+		k, known := c.QuietKey(c.DB, pairs[0])
 		if !known {
 			return false, false, false
 		}

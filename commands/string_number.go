@@ -41,7 +41,7 @@ func incrCommand(name, since, summary string, by int64) Command {
 }
 
 func incrByCommand(name, argument, summary string, parse func(args [][]byte) (int64, error)) Command {
-	return parsed(Command{
+	return Parsed(Command{
 		Name: name, Syntax: strings.ToUpper(name) + " key " + argument,
 		Summary: summary, Since: "1.0.0", Group: "string", Complexity: "O(1)",
 		Arguments: []Argument{KeyArgument, {Name: argument, Type: "integer"}},
@@ -53,7 +53,7 @@ func incrByCommand(name, argument, summary string, parse func(args [][]byte) (in
 
 // addToNumber adds by to the integer in the key Args[1].
 func addToNumber(c *Call, by int64) error {
-	k, text, err := c.textToChange(c.Args[1])
+	k, text, err := textToChange(c, c.Args[1])
 	if err != nil {
 		return err
 	}
@@ -98,17 +98,17 @@ var incrByFloat = Command{
 	Keys:  OneKey(1, "RW", "access", "update"),
 	Class: Log,
 	Run: func(c *Call) error {
-		k, text, err := c.textToChange(c.Args[1])
+		k, text, err := textToChange(c, c.Args[1])
 		if err != nil {
 			return err
 		}
 		n := new(big.Float)
 		if k != nil {
-			if n, err = parseLongDouble(text); err != nil {
+			if n, err = ParseLongDouble(text); err != nil {
 				return err
 			}
 		}
-		by, err := parseLongDouble(c.Args[2])
+		by, err := ParseLongDouble(c.Args[2])
 		if err != nil {
 			return err
 		}

@@ -108,19 +108,20 @@ func (e expiry) deadline(now int64, command string) (int64, error) {
 		return 0, err
 	}
 	if n <= 0 || n > math.MaxInt64/e.unit {
-		return 0, invalidExpire(command)
+		return 0, InvalidExpire(command)
 	}
 	n *= e.unit
 	if e.at {
 		return n, nil
 	}
 	if n > math.MaxInt64-now {
-		return 0, invalidExpire(command)
+		return 0, InvalidExpire(command)
 	}
 	return n + now, nil
 }
 
-func invalidExpire(command string) error {
+// InvalidExpire returns the error for an expiration time that is out of range.
+func InvalidExpire(command string) error {
 	return errors.New("ERR invalid expire time in '" + command + "' command")
 }
 

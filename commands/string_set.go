@@ -11,7 +11,7 @@ import (
 // SET key value [NX|XX|IFEQ|IFNE|IFDEQ|IFDNE] [GET] [EX|PX|EXAT|PXAT|KEEPTTL]: sets a
 // string, and replaces a value of any kind.
 // https://redis.io/docs/latest/commands/set/
-var set = parsedAt(Command{
+var set = ParsedAt(Command{
 	Name: "set",
 	Syntax: "SET key value [NX | XX | IFEQ ifeq-value | IFNE ifne-value | IFDEQ ifdeq-digest | IFDNE ifdne-digest] [GET]" +
 		" [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL]",
@@ -72,13 +72,13 @@ func (o *stringOptions) allowed(exists bool, compared func() (bool, error)) (boo
 
 func runSet(c *Call, o setOptions) error {
 	name := c.Args[1]
-	k, err := c.keyToChange(c.DB, name)
+	k, err := c.KeyToChange(c.DB, name)
 	if err != nil {
 		return err
 	}
 	var old []byte
 	if o.get {
-		if old, err = c.read(k, name); err != nil {
+		if old, err = c.ReadString(k, name); err != nil {
 			return err
 		}
 	}
@@ -88,7 +88,7 @@ func runSet(c *Call, o setOptions) error {
 	}
 	switch {
 	case o.get:
-		appendText(c, k != nil, old)
+		AppendText(c, k != nil, old)
 	case sets:
 		c.Out = wire.AppendSimple(c.Out, "OK")
 	default:
@@ -101,7 +101,7 @@ func runSet(c *Call, o setOptions) error {
 }
 
 func quietSet(c *Call, o setOptions) bool {
-	k, known := c.quietKey(c.DB, c.Args[1])
+	k, known := c.QuietKey(c.DB, c.Args[1])
 	if !known {
 		return false
 	}
@@ -122,7 +122,7 @@ func setExCommand(name, unit, since string, ms int64, summary string) Command {
 	parse := func(args [][]byte, now int64) (int64, error) {
 		return expiry{number: args[2], unit: ms}.deadline(now, name)
 	}
-	return parsedAt(Command{
+	return ParsedAt(Command{
 		Name: name, Syntax: strings.ToUpper(name) + " key " + unit + " value",
 		Summary: summary, Since: since, Group: "string", Complexity: "O(1)",
 		Arguments: []Argument{KeyArgument, {Name: unit, Type: "integer"}, {Name: "value", Type: "string"}},
@@ -149,7 +149,7 @@ var setNX = Command{
 	Keys:  OneKey(1, "OW", "insert"),
 	Class: Log,
 	Run: func(c *Call) error {
-		k, err := c.keyToChange(c.DB, c.Args[1])
+		k, err := c.KeyToChange(c.DB, c.Args[1])
 		if err != nil {
 			return err
 		}
@@ -162,7 +162,7 @@ var setNX = Command{
 		c.Out = wire.AppendInt(c.Out, 1)
 		return nil
 	},
-	Quiet: func(c *Call) bool { k, _ := c.quietKey(c.DB, c.Args[1]); return k != nil },
+	Quiet: func(c *Call) bool { k, _ := c.QuietKey(c.DB, c.Args[1]); return k != nil },
 }
 
 // setUntil sets a key to a string that expires at deadline, or never if deadline is 0. If the deadline has passed, it deletes the key
@@ -172,7 +172,7 @@ func setUntil(c *Call, name, value []byte, deadline int64, keepDeadline bool) {
 	var k *keyspace.Key
 	switch {
 	case !passed:
-		k = c.setString(name, value, keepDeadline)
+		k = setString(c, name, value, keepDeadline)
 	case c.DB.Delete(name):
 		c.Signal(name)
 	default:
@@ -191,8 +191,8 @@ func setUntil(c *Call, name, value []byte, deadline int64, keepDeadline bool) {
 	}
 }
 
-// appendText appends a string, or null when the key was not found.
-func appendText(c *Call, found bool, text []byte) {
+// AppendText appends a string, or null when the key was not found.
+func AppendText(c *Call, found bool, text []byte) {
 	if found {
 		c.Out = wire.AppendBulk(c.Out, text)
 	} else {

@@ -26,7 +26,7 @@ func ShardOfEntry(spec *topic.Spec, cmd *Command, args [][]byte) int {
 	var o addOptions
 	var err error
 	if cmd.Name == xqSchedule.Name {
-		o.fields, o.idmp.iid = findWord(args, 3, "*")+1, args[2]
+		o.fields, o.idmp.iid = FindWord(args, 3, "*")+1, args[2]
 	} else {
 		o, err = parseAdd(args)
 	}

@@ -136,7 +136,7 @@ func runTopicSettle(c *Call) error {
 	switch s, d := definitionForWrite(c); {
 	case d == nil:
 	case d.Deleting && d.Version == uint64(version):
-		c.remove(c.Args[1])
+		c.Remove(c.Args[1])
 	default:
 		d.Settled = max(d.Settled, uint64(version))
 		s.SetDefinition(d)

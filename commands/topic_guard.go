@@ -66,7 +66,7 @@ func checkTopicKeys(c *Call) error {
 	keys := c.Command.appendKeys(few[:0], c.Args, false)
 	for _, k := range keys {
 		if note.ID != 0 {
-			key, _ := c.keyToChange(c.DB, c.Args[k.Index]) // the database caches a lookup for writing
+			key, _ := c.KeyToChange(c.DB, c.Args[k.Index]) // the database caches a lookup for writing
 			if !streamOf(key).Shard().Serves(note.ID) {
 				return ErrShardMissing
 			}

@@ -28,12 +28,12 @@ const (
 func shardCommands() []*Command {
 	keysFrom := func(first int) []KeySpec { return []KeySpec{{Flags: []string{"RW"}, Begin: first, Last: -1, Step: 1}} }
 	return []*Command{
-		{Name: ShardStatus, Class: Read, Keys: keysFrom(1), Spread: spreadList, Run: appendStatuses},
-		{Name: ShardSync, Keys: keysFrom(2), Spread: spreadList, unguarded: true, Run: runShardSync},
-		{Name: ShardActivate, Keys: keysFrom(3), Spread: spreadList, unguarded: true, Run: runShardActivate},
-		{Name: ShardDrop, Keys: keysFrom(1), Spread: spreadList, unguarded: true, Run: runShardDrop},
-		{Name: ShardFloor, Keys: keysFrom(2), Spread: spreadList, Run: runShardFloor, Quiet: quietShardFloor},
-		{Name: ShardAnnounce, Keys: keysFrom(3), Spread: spreadList, Run: runShardAnnounce, Quiet: quietShardAnnounce},
+		{Name: ShardStatus, Class: Read, Keys: keysFrom(1), Spread: SpreadList, Run: appendStatuses},
+		{Name: ShardSync, Keys: keysFrom(2), Spread: SpreadList, unguarded: true, Run: runShardSync},
+		{Name: ShardActivate, Keys: keysFrom(3), Spread: SpreadList, unguarded: true, Run: runShardActivate},
+		{Name: ShardDrop, Keys: keysFrom(1), Spread: SpreadList, unguarded: true, Run: runShardDrop},
+		{Name: ShardFloor, Keys: keysFrom(2), Spread: SpreadList, Run: runShardFloor, Quiet: quietShardFloor},
+		{Name: ShardAnnounce, Keys: keysFrom(3), Spread: SpreadList, Run: runShardAnnounce, Quiet: quietShardAnnounce},
 		{Name: ShardPeek, Class: Read, Keys: OneKey(1, "RO"), Run: runShardPeek},
 	}
 }
@@ -91,7 +91,7 @@ func runShardSync(c *Call) error {
 			return fmt.Errorf("ERR key %q is reserved for a shard of the topic: rename that key", key)
 		}
 	}
-	token := c.draw() | 1
+	token := c.Draw() | 1
 	for _, key := range shardKeys(c) {
 		if c.DB.GetForWrite(key, c.Now) == nil {
 			number := int(keyspace.Slot(key)) * config.Shards / keyspace.Slots

@@ -78,14 +78,14 @@ var watch = Command{
 	Since:   "2.2.0", Group: "transactions", Complexity: "O(1) for every key.",
 	// EXEC also runs if one SWAPDB swaps a watched key out and another swaps it back in.
 	Differences: "If a missing watched key is created and deleted again, EXEC succeeds. Redis aborts the transaction.",
-	Arguments:   []Argument{manyKeysArgument},
+	Arguments:   []Argument{ManyKeysArgument},
 	Arity:       -2, Flags: transactionFlags, Categories: CatFast | CatTransaction,
 	Keys:  []KeySpec{{Flags: []string{"RO"}, Begin: 1, Last: -1, Step: 1}},
 	Class: Read, Traits: NotQueued | Watches,
 	Run: func(c *Call) error {
 		c.Out = append(c.Out, 0)
 		for _, name := range c.Args[1:] {
-			k, err := c.keyToChange(c.DB, name)
+			k, err := c.KeyToChange(c.DB, name)
 			if err != nil {
 				return err
 			}

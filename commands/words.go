@@ -19,9 +19,9 @@ func EqualFold(word []byte, lower string) bool {
 	return true
 }
 
-// findWord returns the index of the first argument from start on that equals the word, in
+// FindWord returns the index of the first argument from start on that equals the word, in
 // any case of letters, or -1.
-func findWord(args [][]byte, start int, word string) int {
+func FindWord(args [][]byte, start int, word string) int {
 	word = strings.ToLower(word)
 	for i := start; i < len(args); i++ {
 		if EqualFold(args[i], word) {

@@ -74,7 +74,7 @@ func noteAcked(c *Call, k *keyspace.Key, s *keyspace.StreamValue, g *groups.Grou
 	case g.Rules() != nil && g.Policy().Queue():
 		signalGroup(c, k.Name(), string(c.Args[2]), g)
 	case g.Room() <= n || g.Policy().Ordered && g.Released() > 0:
-		c.signalKey(k, c.Args[1])
+		c.SignalKey(k, c.Args[1])
 	}
 }
 

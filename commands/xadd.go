@@ -12,7 +12,7 @@ import (
 // trims the stream. The new entry counts for the trim and may itself be removed. With IDMP
 // or IDMPAUTO it does not add an entry that the producer has already added.
 // https://redis.io/docs/latest/commands/xadd/
-var xadd = parsed(Command{
+var xadd = Parsed(Command{
 	Name:    "xadd",
 	Syntax:  "XADD key [NOMKSTREAM] [KEEPREF | DELREF | ACKED] [IDMPAUTO pid | IDMP pid iid] [<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] <* | id> field value [field value ...]",
 	Summary: "Appends an entry to a stream. Creates the key if it doesn't exist.",

@@ -13,7 +13,7 @@ import (
 // XAUTOCLAIM key group consumer min-idle-time start [COUNT n] [JUSTID]: scans the group's pending entries list (PEL) and claims the
 // entries that have been idle for long enough.
 // https://redis.io/docs/latest/commands/xautoclaim/
-var xautoclaim = parsed(Command{
+var xautoclaim = Parsed(Command{
 	Name:    "xautoclaim",
 	Syntax:  "XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID]",
 	Summary: "Finds pending entries that have been idle for at least min-idle-time, and transfers them to a consumer.",
@@ -70,7 +70,7 @@ func parseAutoClaim(args [][]byte) (o autoClaimOptions, err error) {
 			i++
 			o.limit, ok = ParseInt(args[i])
 			if !ok || o.limit < 1 || o.limit > math.MaxInt64/16 {
-				return o, errPositiveCount
+				return o, ErrPositiveCount
 			}
 		default:
 			return o, ErrSyntax
@@ -206,7 +206,7 @@ func runXAutoClaim(c *Call, o autoClaimOptions) error {
 		c.Out = wire.AppendArray(c.Out, 0)
 		return nil
 	}
-	c.cost = int(min(o.scanLimit(), int64(g.Len())))
+	c.Cost = int(min(o.scanLimit(), int64(g.Len())))
 	w := o.walk(c, s, g, consumer, o.limit)
 	c.Out = appendID(c.Out, w.cursor)
 	gone := claimFound(c, s, g, &o, &w, consumer)

@@ -149,7 +149,7 @@ func runXClaim(c *Call) error {
 		n = claimEntries(c, s, g, &o, consumer)
 	}
 	if n > 0 && o.time < c.Now {
-		c.signalKey(k, c.Args[1]) // the backdated entry may become claimable sooner for a blocked command with CLAIM
+		c.SignalKey(k, c.Args[1]) // the backdated entry may become claimable sooner for a blocked command with CLAIM
 	}
 	h.close(&c.Out, '*', n)
 	return nil

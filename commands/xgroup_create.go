@@ -9,7 +9,7 @@ import (
 // XGROUP CREATE key group id|$ [MKSTREAM] [ENTRIESREAD n]: creates a group. The ID need not exist, and may be greater than the
 // stream's last ID. Blocked commands stay blocked.
 // https://redis.io/docs/latest/commands/xgroup-create/
-var xgroupCreate = parsed(Command{
+var xgroupCreate = Parsed(Command{
 	Name: "create", Syntax: "XGROUP CREATE key group <id | $> [MKSTREAM] [ENTRIESREAD entries-read]",
 	Summary: "Creates a consumer group.",
 	Since:   "5.0.0", Group: "stream", Complexity: "O(1)",

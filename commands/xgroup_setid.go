@@ -9,7 +9,7 @@ import (
 // XGROUP SETID key group id|$ [ENTRIESREAD n]: moves the last-delivered ID forward or backward. The PEL is unchanged, and blocked
 // commands stay blocked.
 // https://redis.io/docs/latest/commands/xgroup-setid/
-var xgroupSetID = parsed(Command{
+var xgroupSetID = Parsed(Command{
 	Name: "setid", Syntax: "XGROUP SETID key group <id | $> [ENTRIESREAD entries-read]",
 	Summary: "Sets the last-delivered ID of a consumer group.",
 	Since:   "5.0.0", Group: "stream", Complexity: "O(1)",

@@ -9,7 +9,7 @@ import (
 // XIDMPRECORD key pid iid stream-id: records the idempotent ID of an entry, as if XADD IDMP
 // had added the entry.
 // https://redis.io/docs/latest/commands/xidmprecord/
-var xidmprecord = parsed(Command{
+var xidmprecord = Parsed(Command{
 	Name:    "xidmprecord",
 	Syntax:  "XIDMPRECORD key pid iid stream-id",
 	Summary: "Records the idempotent ID of an existing stream entry.",

@@ -50,7 +50,7 @@ const maxChunks = 50_000
 
 // lagNeedsView reports whether computing the lag of all groups is too slow to do while holding the partition lock.
 func lagNeedsView(c *Call, s *keyspace.StreamValue) bool {
-	return c.holdsPartition() && s.NumGroups()*s.Chunks() > maxChunks
+	return c.HoldsPartition() && s.NumGroups()*s.Chunks() > maxChunks
 }
 
 // appendGroupCounters appends the fields entries-read and lag. An unknown value is null.

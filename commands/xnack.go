@@ -162,7 +162,7 @@ func runXNack(c *Call) error {
 		}
 	}
 	if released > 0 {
-		c.signalKey(k, c.Args[1])
+		c.SignalKey(k, c.Args[1])
 	}
 	c.Out = wire.AppendInt(c.Out, released)
 	return nil

@@ -10,7 +10,7 @@ import (
 // XPENDING key group [[IDLE min-idle] start end count [consumer]]: the pending entries of a
 // group, as a summary or one by one.
 // https://redis.io/docs/latest/commands/xpending/
-var xpending = parsed(Command{
+var xpending = Parsed(Command{
 	Name:    "xpending",
 	Syntax:  "XPENDING key group [[IDLE min-idle-time] start end count [consumer]]",
 	Summary: "Returns the pending entries of a consumer group, as a summary or in detail.",
@@ -128,7 +128,7 @@ func appendPendingSummary(c *Call, g *groups.Group) {
 // appendPending appends the entries one by one. Its only error is ErrLong.
 func appendPending(c *Call, g *groups.Group, o *pendingOptions) error {
 	if o.minIdle > 0 || o.byConsumer {
-		c.cost = g.Len() // the filters may scan the whole PEL without a match
+		c.Cost = g.Len() // the filters may scan the whole PEL without a match
 	}
 	wanted, limit := pending.Filter{Start: o.start, End: o.end, MinIdle: o.minIdle}, o.limit
 	if o.byConsumer {

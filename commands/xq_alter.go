@@ -9,7 +9,7 @@ import (
 )
 
 // XQ.ALTER key [GROUP group] [setting ...] [UNSET name ...]: like XQ.SET, but keeps the settings that are not named.
-var xqAlter = parsed(Command{
+var xqAlter = Parsed(Command{
 	Name: "xq.alter", Syntax: "XQ.ALTER key [GROUP group] [setting ...] [UNSET name [name ...]]",
 	Summary: "Changes the named settings of a stream or a consumer group, and keeps the others.",
 	Differences: "It accepts the settings of XQ.SET. `UNSET` comes last, and turns settings off. The given FILTER options replace all " +

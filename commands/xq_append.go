@@ -55,7 +55,7 @@ func runXQAppend(c *Call) error {
 	if from.Length > 0 {
 		c.Notify(EventStream, "xadd", name)
 		c.DB.Touch(k)
-		c.signalKey(k, name)
+		c.SignalKey(k, name)
 	}
 	c.Out = wire.AppendInt(c.Out, int64(from.Length))
 	return nil

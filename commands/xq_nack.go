@@ -8,7 +8,7 @@ import (
 
 // XQ.NACK key group consumer <SILENT | FAIL | FATAL> IDS numids id [id ...] [DELAY ms] [ERROR text]: releases entries that this
 // consumer has in flight.
-var xqNack = parsed(Command{
+var xqNack = Parsed(Command{
 	Name:    "xq.nack",
 	Syntax:  "XQ.NACK key group consumer <SILENT | FAIL | FATAL> IDS numids id [id ...] [DELAY milliseconds] [ERROR text]",
 	Summary: "Releases entries that a consumer could not process, for immediate or delayed redelivery.",
@@ -86,7 +86,7 @@ func runXQNack(c *Call, o xqNackOptions) error {
 		return releaseEntry(c, q, p, release{mode: o.mode, count: o.count(p.Count), delay: o.delay, text: o.text})
 	})
 	if q.isReleased || q.Room() > 0 && q.Policy().MaxInFlight > 0 {
-		c.signalKey(k, c.Args[1])
+		c.SignalKey(k, c.Args[1])
 	}
 	return nil
 }

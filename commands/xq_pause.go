@@ -7,7 +7,7 @@ import (
 )
 
 // XQ.PAUSE key group [milliseconds]: stops the deliveries of a consumer group.
-var xqPause = parsed(Command{
+var xqPause = Parsed(Command{
 	Name: "xq.pause", Syntax: "XQ.PAUSE key group [milliseconds]",
 	Summary:     "Stops the deliveries of a consumer group, for the given time or until XQ.RESUME.",
 	Differences: "It replaces an earlier pause. XQ.SET does not end a pause. The time is at most 2592000000 (30 days).",

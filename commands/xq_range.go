@@ -10,7 +10,7 @@ import (
 )
 
 // XQ.RANGE key start end [REV] [COUNT n] [FILTER field pattern [FILTER ...]]: the entries of an interval that pass a filter.
-var xqRange = parsed(Command{
+var xqRange = Parsed(Command{
 	Name: "xq.range", Syntax: "XQ.RANGE key start end [REV] [COUNT count] [FILTER field pattern [FILTER ...]]",
 	Summary: "Searches a range of a stream. Returns the ID to resume from (`0-0` at the end) and the matching entries.",
 	Differences: "[Patterns](../build/routing.md#patterns) are those of XQ.SET. One call examines at most 65,536 entries, so it can return " +
@@ -101,7 +101,7 @@ func (o *search) appendMatches(c *Call, cur *streams.Cursor) (next streams.ID) {
 			found++
 		}
 	}
-	c.cost = examined + bytes>>8
+	c.Cost = examined + bytes>>8
 	h.close(&c.Out, '*', found)
 	return next
 }

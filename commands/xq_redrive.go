@@ -12,7 +12,7 @@ import (
 )
 
 // XQ.REDRIVE dead-key key group start end [COUNT n]: moves entries from a dead-letter stream back to the group where they failed.
-var xqRedrive = parsed(Command{
+var xqRedrive = Parsed(Command{
 	Name: "xq.redrive", Syntax: "XQ.REDRIVE dead-key key group start end [COUNT count]",
 	Summary: "Moves dead letters back to their consumer group. Returns the ID to resume from (`0-0` at the end) and the number moved.",
 	Differences: "`COUNT` defaults to 100; the maximum is 1000. A job that was deleted from the stream regains its original ID if the stream has " +
@@ -102,7 +102,7 @@ func runXQRedrive(c *Call, o redrive) error {
 	}
 	if moved > 0 {
 		c.DB.Touch(dead)
-		c.signalKey(k, c.Args[2])
+		c.SignalKey(k, c.Args[2])
 	}
 	c.Out = wire.AppendArray(c.Out, 2)
 	c.Out = appendID(c.Out, next)

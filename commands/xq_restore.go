@@ -11,7 +11,7 @@ import (
 var errRestoreMisfit = errors.New("ERR the value must be a stream without entries that has the last ID and the counters of the source")
 
 // XQ.RESTORE key source serialized-value [REPLACE]: the last step of restoring a stream that is too large for RESTORE.
-var xqRestore = parsed(Command{
+var xqRestore = Parsed(Command{
 	Name: "xq.restore", Syntax: "XQ.RESTORE key source serialized-value [REPLACE]", Frequent: true,
 	Summary: "Creates a stream from another stream's entries, plus serialized consumer groups and settings.",
 	Differences: "`millrace import` uses it for large streams. The value must be the DUMP of an empty stream with the last ID and counters of " +
@@ -40,11 +40,11 @@ func parseXQRestore(args [][]byte) (replace bool, err error) {
 
 func runXQRestore(c *Call, replace bool) error {
 	name, sourceName := c.Args[1], c.Args[2]
-	old, err := c.keyToChange(c.DB, name)
+	old, err := c.KeyToChange(c.DB, name)
 	if err != nil {
 		return err
 	}
-	source, err := c.keyToChange(c.DB, sourceName)
+	source, err := c.KeyToChange(c.DB, sourceName)
 	switch {
 	case err != nil:
 		return err

@@ -8,7 +8,7 @@ import (
 )
 
 // XQ.SCHEDULE key name [NX] <IN ms | AT unix-ms> [EVERY ms] * field value [field value ...]: schedules an entry to be added later.
-var xqSchedule = parsedAt(Command{
+var xqSchedule = ParsedAt(Command{
 	Name:    "xq.schedule",
 	Syntax:  "XQ.SCHEDULE key name [NX] <IN milliseconds | AT unix-time-milliseconds> [EVERY milliseconds] * field value [field value ...]",
 	Summary: "Schedules an entry to be added to a stream, once or repeatedly. Creates the key if it doesn't exist.",
@@ -44,7 +44,7 @@ type scheduleOptions struct {
 
 // parseSchedule parses the arguments, and copies them into the entry.
 func parseSchedule(args [][]byte, now int64) (o scheduleOptions, err error) {
-	end := findWord(args, 3, "*")
+	end := FindWord(args, 3, "*")
 	if n := len(args) - end - 1; end < 0 || n < 2 || n%2 != 0 {
 		return o, ErrSyntax
 	}

@@ -11,7 +11,7 @@ import (
 // XQ.SCHEDULED key start end [AFTER name] [COUNT n]: the entries that are scheduled within a time range. Without AFTER, a page
 // includes all entries of its last millisecond, so the next page can start at the following millisecond. With AFTER, a page ends at
 // COUNT.
-var xqScheduled = parsed(Command{
+var xqScheduled = Parsed(Command{
 	Name: "xq.scheduled", Syntax: "XQ.SCHEDULED key start end [AFTER name] [COUNT count]",
 	Summary: "Returns the entries of a stream that are scheduled within a time range.",
 	Differences: "`COUNT` defaults to 100. Each entry has its name, its due time in Unix ms, its EVERY interval in ms (or 0), and its fields. For " +
@@ -24,7 +24,7 @@ var xqScheduled = parsed(Command{
 		return err == nil && o.name != ""
 	}}},
 	FormerCheck: func(c *Call, args [][]byte) (err error) {
-		if c.emulates020() {
+		if c.Emulates020() {
 			_, err = parseScheduledOptions(args, false)
 		}
 		return err

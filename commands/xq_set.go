@@ -26,7 +26,7 @@ var xqSet = Command{
 	Level: 2,
 	Forms: []Form{{Name: "XQ.SET with delivery rules or PERSHARD", Level: levelRules, Is: setsRules}},
 	FormerCheck: func(c *Call, args [][]byte) error {
-		if c.belowLevel(levelRules) && setsRules(args) {
+		if c.BelowLevel(levelRules) && setsRules(args) {
 			return ErrSyntax
 		}
 		return nil
@@ -132,7 +132,7 @@ func setPolicy(c *Call, args [][]byte) error {
 	}
 	if c.Applying && *g.Policy() != p.Policy {
 		applyPolicy(c, c.Args[1], s, g, p.Policy)
-		c.signalKey(k, c.Args[1]) // the new policy may change which entries blocked readers wait for
+		c.SignalKey(k, c.Args[1]) // the new policy may change which entries blocked readers wait for
 	}
 	c.Out = wire.AppendSimple(c.Out, "OK")
 	return nil

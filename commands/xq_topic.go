@@ -10,7 +10,7 @@ import (
 )
 
 // XQ.TOPIC key [SHARDS n] [KEY field]: creates a topic. Run stores only the definition; the router then creates the shards.
-var xqTopic = parsed(Command{
+var xqTopic = Parsed(Command{
 	Name: "xq.topic", Syntax: "XQ.TOPIC key [SHARDS count] [KEY field]",
 	Summary: "Creates a topic: a stream whose entries are spread over shards, and so over partitions.",
 	Differences: "SHARDS is a power of two from 1 to 256, by default 16, and cannot be changed later. Entries with the same value of the field KEY " +
@@ -28,7 +28,7 @@ var xqTopic = parsed(Command{
 	NeedsTopics: func([][]byte) bool { return true },
 	unguarded:   true,
 }, ParseTopic, runXQTopic, func(c *Call, _ topic.Spec) bool {
-	k, known := c.quietKey(c.DB, c.Args[1])
+	k, known := c.QuietKey(c.DB, c.Args[1])
 	return known && k != nil
 })
 
@@ -66,12 +66,12 @@ func runXQTopic(c *Call, spec topic.Spec) error {
 		return err
 	}
 	name := c.Args[1]
-	k, err := c.keyToChange(c.DB, name)
+	k, err := c.KeyToChange(c.DB, name)
 	switch d := streamOf(k).Definition(); {
 	case err != nil:
 		return err
 	case k == nil:
-		spec.ID = topic.ID(c.draw() | 1)
+		spec.ID = topic.ID(c.Draw() | 1)
 		c.DB.PutStream(name).SetDefinition(&topic.Definition{Spec: spec, Version: 1})
 		c.Signal(name)
 	case d == nil:

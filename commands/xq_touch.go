@@ -6,7 +6,7 @@ import (
 )
 
 // XQ.TOUCH key group consumer IDS numids id [id ...]: extends the acknowledgment deadline of a consumer's entries.
-var xqTouch = parsed(Command{
+var xqTouch = Parsed(Command{
 	Name: "xq.touch", Syntax: "XQ.TOUCH key group consumer IDS numids id [id ...]",
 	Summary:     "Resets the acknowledgment timeout of entries that a consumer is still processing, to prevent their redelivery.",
 	Differences: "Returns a number per ID: 1 on success, or -1 if this consumer does not own the entry (the entry is unchanged).",

@@ -7,7 +7,7 @@ import (
 
 // XRANGE key start end [COUNT n]: the entries of an interval, oldest first.
 // https://redis.io/docs/latest/commands/xrange/
-var xrange = parsed(Command{
+var xrange = Parsed(Command{
 	Name: "xrange", Syntax: "XRANGE key start end [COUNT count]",
 	Summary: "Returns the entries of a stream within a range of IDs.",
 	Since:   "5.0.0", Group: "stream",

@@ -12,7 +12,7 @@ import (
 // XREAD [COUNT n] [MAXCOUNT n] [MAXSIZE bytes] [BLOCK ms] STREAMS key [key ...] id [id
 // ...]: the entries above an ID, from several streams at once.
 // https://redis.io/docs/latest/commands/xread/
-var xread = parsed(Command{
+var xread = Parsed(Command{
 	Name:    "xread",
 	Syntax:  "XREAD [COUNT count] [MAXCOUNT count] [MAXSIZE bytes] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]",
 	Summary: "Returns entries from one or more streams with IDs greater than those given. Can block until an entry is available.",

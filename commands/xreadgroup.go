@@ -14,7 +14,7 @@ import (
 // min-idle-time] [NOACK] STREAMS key [key ...] id [id ...]: delivers new entries to a
 // consumer, or returns those that it has not acknowledged.
 // https://redis.io/docs/latest/commands/xreadgroup/
-var xreadgroup = parsed(Command{
+var xreadgroup = Parsed(Command{
 	Name:    "xreadgroup",
 	Syntax:  "XREADGROUP GROUP group consumer [COUNT count] [MAXCOUNT count] [MAXSIZE bytes] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] STREAMS key [key ...] id [id ...]",
 	Summary: "Delivers new entries to a consumer in a group, or returns its pending entries. Can block until an entry is available.",

@@ -2,7 +2,7 @@ package commands
 
 // XREVRANGE key end start [COUNT n]: the entries of an interval, newest first.
 // https://redis.io/docs/latest/commands/xrevrange/
-var xrevrange = parsed(Command{
+var xrevrange = Parsed(Command{
 	Name: "xrevrange", Syntax: "XREVRANGE key end start [COUNT count]",
 	Summary: "Returns the entries of a stream within a range of IDs in reverse order.",
 	Since:   "5.0.0", Group: "stream",

@@ -10,7 +10,7 @@ import (
 // XSETID key last-id [ENTRIESADDED n] [MAXDELETEDID id]: sets the counters of a stream, for tools that copy streams. Blocked commands
 // stay blocked.
 // https://redis.io/docs/latest/commands/xsetid/
-var xsetid = parsed(Command{
+var xsetid = Parsed(Command{
 	Name:    "xsetid",
 	Syntax:  "XSETID key last-id [ENTRIESADDED entries-added] [MAXDELETEDID max-deleted-id]",
 	Summary: "Sets the last ID of a stream, and its other counters.",

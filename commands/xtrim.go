@@ -8,7 +8,7 @@ import (
 // XTRIM key MAXLEN|MINID [=|~] threshold [LIMIT n] [KEEPREF|DELREF|ACKED]: removes the
 // oldest entries. The key stays even if the stream becomes empty.
 // https://redis.io/docs/latest/commands/xtrim/
-var xtrim = parsed(Command{
+var xtrim = Parsed(Command{
 	Name:    "xtrim",
 	Syntax:  "XTRIM key <MAXLEN | MINID> [= | ~] threshold [LIMIT count] [KEEPREF | DELREF | ACKED]",
 	Summary: "Removes the oldest entries of a stream, by length or by ID.",

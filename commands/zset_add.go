@@ -9,7 +9,7 @@ import (
 // ZADD adds members or updates their scores. ZINCRBY is ZADD with INCR, which increments the score of a member.
 // https://redis.io/docs/latest/commands/zadd/
 var (
-	zadd = parsed(Command{
+	zadd = Parsed(Command{
 		Name: "zadd", Syntax: "ZADD key [NX | XX] [GT | LT] [CH] [INCR] score member [score member ...]",
 		Summary: "Adds one or more members to a sorted set, or updates their scores. Creates the key if it doesn't exist.",
 		Since:   "1.2.0", Group: "sorted-set",
@@ -44,7 +44,7 @@ var (
 		Level: 2, Class: Log,
 		Wakes: func(args [][]byte) Wake { return wakesForScores(args, false) },
 	}, parseZAdd, addScores, keepsScores)
-	zincrBy = parsed(Command{
+	zincrBy = Parsed(Command{
 		Name: "zincrby", Syntax: "ZINCRBY key increment member",
 		Summary: "Increments the score of a member in a sorted set.",
 		Since:   "1.2.0", Group: "sorted-set", Complexity: "O(log(N)) where N is the number of elements in the sorted set.",
@@ -192,12 +192,12 @@ func addScores(c *Call, o zaddOptions) error {
 			return errScoreNaN // nothing has changed yet, because INCR applies to a single member
 		}
 		if counts[scoreChanged]+counts[scoreAdded] == 1 {
-			z = edit(c, k, name, keyspace.SortedSetKind, (*keyspace.Key).SortedSet)
+			z = EditAs(c, k, name, keyspace.SortedSetKind, (*keyspace.Key).SortedSet)
 		}
 		z.Set(o.pairs[2*i+1], score)
 	}
 	if counts[scoreAdded] > 0 {
-		c.signalKey(k, name)
+		c.SignalKey(k, name)
 	}
 	changed := counts[scoreChanged] + counts[scoreAdded]
 	switch {

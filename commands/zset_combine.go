@@ -6,6 +6,7 @@ import (
 	"iter"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/millrace-io/millrace/internal/state/collections"
 )
@@ -18,28 +19,28 @@ var (
 		Name: "zunion", Syntax: "ZUNION numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] [WITHSCORES]",
 		Summary: "Returns the union of multiple sorted sets.", Since: "6.2.0",
 		Complexity: "O(N)+O(M*log(M)) with N being the sum of the sizes of the input sorted sets, and M being the number of elements in the resulting sorted set.",
-		Arguments:  []Argument{numKeysArgument, manyKeysArgument, weightsArgument, aggregateArgument, withScoresArgument},
+		Arguments:  []Argument{numKeysArgument, ManyKeysArgument, weightsArgument, aggregateArgument, withScoresArgument},
 	}, combination{combine: (*combineOptions).union, lookups: unionLookups, weighs: true})
 
 	zinter = readingCombination(Command{
 		Name: "zinter", Syntax: "ZINTER numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] [WITHSCORES]",
 		Summary: "Returns the intersect of multiple sorted sets.", Since: "6.2.0",
 		Complexity: complexityOfZInter,
-		Arguments:  []Argument{numKeysArgument, manyKeysArgument, weightsArgument, aggregateArgument, withScoresArgument},
+		Arguments:  []Argument{numKeysArgument, ManyKeysArgument, weightsArgument, aggregateArgument, withScoresArgument},
 	}, combination{combine: (*combineOptions).intersection, lookups: intersectionLookups, weighs: true})
 
 	zdiff = readingCombination(Command{
 		Name: "zdiff", Syntax: "ZDIFF numkeys key [key ...] [WITHSCORES]",
 		Summary: "Returns the difference between multiple sorted sets.", Since: "6.2.0",
 		Complexity: complexityOfZDiff,
-		Arguments:  []Argument{numKeysArgument, manyKeysArgument, withScoresArgument},
+		Arguments:  []Argument{numKeysArgument, ManyKeysArgument, withScoresArgument},
 	}, combination{combine: (*combineOptions).difference, lookups: differenceLookups})
 
 	zinterCard = readingCombination(Command{
 		Name: "zintercard", Syntax: "ZINTERCARD numkeys key [key ...] [LIMIT limit]",
 		Summary: "Returns the number of members of the intersect of multiple sorted sets.", Since: "7.0.0",
 		Complexity: "O(N*K) worst case with N being the smallest input sorted set, K being the number of input sorted sets.",
-		Arguments:  []Argument{numKeysArgument, manyKeysArgument, {Name: "limit", Type: "integer", Token: "LIMIT", Optional: true}},
+		Arguments:  []Argument{numKeysArgument, ManyKeysArgument, {Name: "limit", Type: "integer", Token: "LIMIT", Optional: true}},
 	}, combination{combine: (*combineOptions).intersection, lookups: intersectionLookups, counts: true})
 )
 
@@ -109,12 +110,12 @@ func storingCombination(command Command, f combination) Command {
 		{Flags: []string{"OW", "update"}, Begin: 1, Step: 1},
 		{Flags: []string{"RO", "access"}, Begin: 2, Counted: true, Step: 1},
 	}
-	command.Level, command.Class, command.Quiet, command.Run = 2, Log, noneExists, f.run
+	command.Level, command.Class, command.Quiet, command.Run = 2, Log, NoneExists, f.run
 	command.Check = func(args [][]byte) error { _, _, err := f.sourcesOf(command.Name, args); return err }
 	if f.weighs {
-		command.Forms = []Form{{Name: titleOf(command.Name) + " with AGGREGATE COUNT", Level: 3, Is: func(args [][]byte) bool {
+		command.Forms = []Form{{Name: strings.ToUpper(command.Name) + " with AGGREGATE COUNT", Level: 3, Is: func(args [][]byte) bool {
 			_, options, err := f.sourcesOf(command.Name, args)
-			return err == nil && findWord(options, 0, "count") >= 0
+			return err == nil && FindWord(options, 0, "count") >= 0
 		}}}
 	}
 	return command

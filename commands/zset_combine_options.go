@@ -46,14 +46,14 @@ func (co *combination) run(c *Call) error {
 	if err != nil {
 		return err
 	}
-	o := combineOptions{aggregate: sumScores, lacksCount: c.emulates020()}
+	o := combineOptions{aggregate: sumScores, lacksCount: c.Emulates020()}
 	if o.sources, err = sortedSources(c, names); err != nil {
 		return err
 	}
 	if err := o.parse(co, options); err != nil {
 		return err
 	}
-	if err := c.chargeRows(co.lookups(o.sources)); err != nil {
+	if err := c.ChargeRows(co.lookups(o.sources)); err != nil {
 		return err
 	}
 	result := co.combine(&o)

@@ -67,7 +67,7 @@ func zmoveCommand(m Command, parse func(args [][]byte) (memberMove, error)) Comm
 	}
 	m.Level, m.Class = 3, Log
 	m.Wakes = func(args [][]byte) Wake { return Wake{Keys: args[2:3], Kind: keyspace.SortedSetKind, Elements: 1} }
-	return parsed(m, parse, moveMembers, movesNoMember)
+	return Parsed(m, parse, moveMembers, movesNoMember)
 }
 
 // memberMove holds the arguments after the keys.
@@ -104,7 +104,7 @@ func parseBZMove(args [][]byte) (m memberMove, err error) {
 		return m, err
 	}
 	m.blocks = true
-	if m.timeout, err = parseSeconds(args[4]); err != nil {
+	if m.timeout, err = ParseSeconds(args[4]); err != nil {
 		return m, err
 	}
 	return m.withCount(args[5:])
@@ -205,12 +205,12 @@ func movesNoMember(c *Call, m memberMove) bool {
 }
 
 func moveMembers(c *Call, m memberMove) error {
-	_, from, err := c.firstWith(keyspace.SortedSetKind, c.Args[1:2])
+	_, from, err := firstWith(c, keyspace.SortedSetKind, c.Args[1:2])
 	if err != nil {
 		return err
 	}
 	if from == nil {
-		if !m.blocks || bytes.Equal(c.Args[1], c.Args[2]) || !c.waitToPop(keyspace.SortedSetKind, c.Args[1:2], m.timeout, m.maxCount) {
+		if !m.blocks || bytes.Equal(c.Args[1], c.Args[2]) || !c.WaitToPop(keyspace.SortedSetKind, c.Args[1:2], m.timeout, m.maxCount) {
 			c.Out = wire.AppendNullArray(c.Out, c.Proto)
 		}
 		return nil
@@ -226,9 +226,9 @@ func moveMembers(c *Call, m memberMove) error {
 	}
 	c.DB.Edit(from)
 	moved := m.remove(c, source, destination)
-	c.cost += stepsPerRow * len(moved)
+	c.Cost += StepsPerRow * len(moved)
 	c.Notify(EventZset, m.event, c.Args[1])
-	c.dropIfEmpty(c.Args[1], source.Len())
+	dropIfEmpty(c, c.Args[1], source.Len())
 	putMoved(c, to, destination, moved)
 	c.Out = wire.AppendArray(c.Out, len(moved))
 	for _, member := range moved {
@@ -276,7 +276,7 @@ func putMoved(c *Call, k *keyspace.Key, z *collections.SortedSet, moved []movedM
 		return
 	}
 	name := c.Args[2]
-	z = edit(c, k, name, keyspace.SortedSetKind, (*keyspace.Key).SortedSet)
+	z = EditAs(c, k, name, keyspace.SortedSetKind, (*keyspace.Key).SortedSet)
 	for _, m := range moved {
 		z.Set(m.name, m.score)
 	}

@@ -25,9 +25,9 @@ func isNameBound(b []byte) bool {
 
 // find implements findRange. Below feature level 3, it assumes that all scores are equal.
 func (r nameRange) find(c *Call, z *collections.SortedSet) (from, to int) {
-	if !c.belowLevel(3) && hasMixedScores(z) {
+	if !c.BelowLevel(3) && hasMixedScores(z) {
 		from, to = r.findMixed(z)
-		c.cost += stepsPerRow * (to - from)
+		c.Cost += StepsPerRow * (to - from)
 		return from, to
 	}
 	from = countBefore(z, r.first, '(')

@@ -18,7 +18,7 @@ var (
 
 func zpopCommand(event, summary string) Command {
 	run := func(c *Call, count int) error { return zpop(c, event, count) }
-	return parsed(Command{
+	return Parsed(Command{
 		Name: event, Syntax: strings.ToUpper(event) + " key [count]",
 		Summary: summary, Since: "5.0.0", Group: "sorted-set",
 		Complexity: "O(log(N)*M) with N being the number of elements in the sorted set, and M being the number of elements popped.",
@@ -73,7 +73,7 @@ func popMembers(c *Call, k *keyspace.Key, name []byte, event string, count int, 
 	_ = appendScored(c, count, members, pairs) // cannot fail: its only error is ErrLong, which applies to reads
 	z.Cut(from, from+count)
 	c.Notify(EventZset, event, name)
-	c.dropIfEmpty(name, n-count)
+	dropIfEmpty(c, name, n-count)
 }
 
 // BZPOPMIN and BZPOPMAX pop a member from the first non-empty sorted set, or block until there is one.
@@ -84,23 +84,23 @@ var (
 )
 
 func blockingZPopCommand(name, which string) Command {
-	return parsed(Command{
+	return Parsed(Command{
 		Name: name, Syntax: strings.ToUpper(name) + " key [key ...] timeout",
 		Summary: "Removes and returns the member with the " + which + " score from one or more sorted sets. Blocks until a member is available otherwise. " +
 			"Deletes the sorted set if the last element was popped.",
 		Since: "5.0.0", Group: "sorted-set",
 		Complexity: "O(log(N)) with N being the number of elements in the sorted set.",
 		History:    [][2]string{timeoutIsDouble},
-		Arguments:  []Argument{manyKeysArgument, timeoutArgument},
+		Arguments:  []Argument{ManyKeysArgument, timeoutArgument},
 		Arity:      -3, Flags: Write | Blocking | Fast, Categories: CatWrite | CatSortedSet | CatFast | CatBlocking,
 		Keys:  []KeySpec{{Flags: []string{"RW", "access", "delete"}, Begin: 1, Last: -2, Step: 1}},
-		Level: 2, Class: Log, MayBlock: mayWait, Spread: spreadPop,
+		Level: 2, Class: Log, MayBlock: mayWait, Spread: SpreadPop,
 		Quiet: areMissing,
 	}, parseLastSeconds, runBZPop, nil)
 }
 
 func runBZPop(c *Call, timeout time.Duration) error {
-	return c.popFirst(keyspace.SortedSetKind, c.Args[1:len(c.Args)-1], timeout, 1, func(name []byte, k *keyspace.Key) {
+	return popFirst(c, keyspace.SortedSetKind, c.Args[1:len(c.Args)-1], timeout, 1, func(name []byte, k *keyspace.Key) {
 		c.Out = wire.AppendBulk(wire.AppendArray(c.Out, 3), name)
 		popMembers(c, k, name, strings.TrimPrefix(c.Command.Name, "b"), 1, false)
 	})
@@ -108,7 +108,7 @@ func runBZPop(c *Call, timeout time.Duration) error {
 
 // ZMPOP numkeys key [key ...] <MIN|MAX> [COUNT count]: pops members from the first non-empty sorted set.
 // https://redis.io/docs/latest/commands/zmpop/
-var zmpop = parsed(Command{
+var zmpop = Parsed(Command{
 	Name: "zmpop", Syntax: "ZMPOP numkeys key [key ...] <MIN | MAX> [COUNT count]",
 	Summary: "Returns the highest- or lowest-scoring members from one or more sorted sets after removing them. Deletes the sorted set if the last member was popped.",
 	Since:   "7.0.0", Group: "sorted-set",
@@ -122,14 +122,14 @@ var zmpop = parsed(Command{
 
 // BZMPOP timeout numkeys key [key ...] <MIN|MAX> [COUNT count]: the blocking variant of ZMPOP.
 // https://redis.io/docs/latest/commands/bzmpop/
-var bzmpop = parsed(Command{
+var bzmpop = Parsed(Command{
 	Name: "bzmpop", Syntax: "BZMPOP timeout numkeys key [key ...] <MIN | MAX> [COUNT count]",
 	Summary: "Removes and returns a member by score from one or more sorted sets. Blocks until a member is available otherwise. Deletes the sorted set if the last element was popped.",
 	Since:   "7.0.0", Group: "sorted-set", Complexity: zmpop.Complexity,
 	Arguments: append([]Argument{timeoutArgument}, zmpop.Arguments...),
 	Arity:     -5, Flags: Write | Blocking, Categories: CatWrite | CatSortedSet | CatSlow | CatBlocking,
 	Keys:  []KeySpec{{Flags: []string{"RW", "access", "delete"}, Begin: 2, Counted: true, Step: 1}},
-	Level: 2, Class: Log, MayBlock: mayWait, Spread: spreadPop,
+	Level: 2, Class: Log, MayBlock: mayWait, Spread: SpreadPop,
 	Quiet: areMissing,
 }, parseBZMPop, popManyMembers, nil)
 
@@ -139,7 +139,7 @@ func parseBZMPop(args [][]byte) (manyPop, error) { return parseManyPop(args, 2, 
 
 // popManyMembers runs ZMPOP and BZMPOP.
 func popManyMembers(c *Call, p manyPop) error {
-	return c.popFirst(keyspace.SortedSetKind, p.names, p.timeout, p.count, func(name []byte, k *keyspace.Key) {
+	return popFirst(c, keyspace.SortedSetKind, p.names, p.timeout, p.count, func(name []byte, k *keyspace.Key) {
 		z, _ := k.SortedSet()
 		count := min(p.count, z.Len())
 		c.Out = wire.AppendBulk(wire.AppendArray(c.Out, 2), name)

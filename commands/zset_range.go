@@ -115,7 +115,7 @@ func olderRange(command Command, o sortedRange) Command {
 
 // ZRANGESTORE dst src min max [BYSCORE | BYLEX] [REV] [LIMIT offset count]: stores what ZRANGE returns.
 // https://redis.io/docs/latest/commands/zrangestore/
-var zrangeStore = parsed(Command{
+var zrangeStore = Parsed(Command{
 	Name: "zrangestore", Syntax: "ZRANGESTORE dst src min max [BYSCORE | BYLEX] [REV] [LIMIT offset count]",
 	Summary: "Stores a range of members from sorted set in a key.",
 	Since:   "6.2.0", Group: "sorted-set",
@@ -132,7 +132,7 @@ var zrangeStore = parsed(Command{
 		{Flags: []string{"OW", "update"}, Begin: 1, Step: 1},
 		{Flags: []string{"RO", "access"}, Begin: 2, Step: 1},
 	},
-	Level: 2, Class: Log, Quiet: noneExists,
+	Level: 2, Class: Log, Quiet: NoneExists,
 }, parseZRangeStore, runZRangeStore, nil)
 
 func parseZRangeStore(args [][]byte) (sortedRange, error) {
@@ -178,7 +178,7 @@ func rangeByScore(lowest, highest []byte) (findRange, error) {
 // RESP3.
 func appendMembers(c *Call, n int, members iter.Seq2[[]byte, float64], withScores bool) error {
 	if !withScores {
-		return c.appendValues(n, func(yield func([]byte) bool) {
+		return appendValues(c, n, func(yield func([]byte) bool) {
 			for member := range members {
 				if !yield(member) {
 					return
@@ -186,7 +186,7 @@ func appendMembers(c *Call, n int, members iter.Seq2[[]byte, float64], withScore
 			}
 		})
 	}
-	if c.holdsPartition() && n > maxWalk {
+	if c.HoldsPartition() && n > MaxWalk {
 		return ErrLong
 	}
 	pairs := c.Proto == wire.RESP3
@@ -208,10 +208,10 @@ func appendScored(c *Call, n int, members iter.Seq2[[]byte, float64], pairs bool
 		return nil
 	}
 	for member, score := range members {
-		if c.tooLongWith(member) {
+		if c.TooLongWith(member) {
 			return ErrLong
 		}
-		if !c.sendPart() {
+		if !c.SendPart() {
 			return nil
 		}
 		if pairs {

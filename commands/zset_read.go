@@ -194,7 +194,7 @@ var zrandMember = Command{
 		if err != nil {
 			return err
 		}
-		n, ranks, err := c.ranks(r.count, z.Len())
+		n, ranks, err := randomRanks(c, r.count, z.Len())
 		if err != nil {
 			return err
 		}
@@ -219,7 +219,7 @@ var zrandMember = Command{
 
 // ZSCAN key cursor [MATCH pattern] [COUNT n]: some members of a sorted set with their scores, and the cursor of the next call.
 // https://redis.io/docs/latest/commands/zscan/
-var zscan = scanCommand(Command{
+var zscan = ScanCommand(Command{
 	Name: "zscan", Summary: "Iterates over members and scores of a sorted set.", Group: "sorted-set",
 	Complexity: "O(log N + COUNT) for every call, with N being the number of members.",
 	Categories: CatSortedSet,

@@ -39,7 +39,7 @@ var zrem = Command{
 				}
 			}
 			c.Notify(EventZset, "zrem", name)
-			c.dropIfEmpty(name, z.Len())
+			dropIfEmpty(c, name, z.Len())
 		}
 		c.Out = wire.AppendInt(c.Out, int64(removed))
 		return nil
@@ -60,7 +60,7 @@ var (
 func zremRangeCommand(name, since, which string, arguments []Argument, find func(first, last []byte) (findRange, error)) Command {
 	parse := func(args [][]byte) (findRange, error) { return find(args[2], args[3]) }
 	run := func(c *Call, in findRange) error { return removeRange(c, name, in) }
-	return parsed(Command{
+	return Parsed(Command{
 		Name: name, Syntax: strings.ToUpper(name) + " key " + arguments[1].Name + " " + arguments[2].Name,
 		Summary: "Removes members in a sorted set " + which + ". Deletes the sorted set if all members were removed.",
 		Since:   since, Group: "sorted-set",
@@ -89,7 +89,7 @@ func removeRange(c *Call, event string, in findRange) error {
 		c.DB.Edit(k)
 		z.Cut(from, to)
 		c.Notify(EventZset, event, c.Args[1])
-		c.dropIfEmpty(c.Args[1], z.Len())
+		dropIfEmpty(c, c.Args[1], z.Len())
 	}
 	c.Out = wire.AppendInt(c.Out, int64(to-from))
 	return nil

@@ -32,9 +32,9 @@ var (
 
 // parseScore parses a score or an increment.
 func parseScore(text []byte) (float64, error) {
-	f, exact, ok := parseDouble(string(text))
+	f, exact, ok := ParseDouble(string(text))
 	if !ok || !exact {
-		return 0, errNotFloat
+		return 0, ErrNotFloat
 	}
 	return f, nil
 }
@@ -46,16 +46,16 @@ func parseScoreBound(text []byte) (score float64, without bool, err error) {
 	if s == "" {
 		return 0, without, nil
 	}
-	score, _, ok := parseDouble(strings.TrimLeft(s, " \t\n\v\f\r"))
+	score, _, ok := ParseDouble(strings.TrimLeft(s, " \t\n\v\f\r"))
 	if !ok {
 		return 0, false, errScoreBound
 	}
 	return score, without, nil
 }
 
-// parseDouble parses a number like C's strtod: decimal, or hexadecimal after 0x, with an exponent, or "inf". It rejects "nan". exact
+// ParseDouble parses a number like C's strtod: decimal, or hexadecimal after 0x, with an exponent, or "inf". It rejects "nan". exact
 // is false if the number overflows to infinity or underflows to 0.
-func parseDouble(text string) (f float64, exact, ok bool) {
+func ParseDouble(text string) (f float64, exact, ok bool) {
 	s := strings.ToLower(text)
 	exponent := "e"
 	if strings.Contains(s, "x") {
@@ -87,9 +87,9 @@ func storeMembers(c *Call, event string, name []byte, n int, members iter.Seq2[[
 			}
 		}
 	}
-	c.prepareStore(name, n)
+	c.PrepareStore(name, n)
 	if n > 0 {
-		*edit(c, nil, name, keyspace.SortedSetKind, (*keyspace.Key).SortedSet) = result
+		*EditAs(c, nil, name, keyspace.SortedSetKind, (*keyspace.Key).SortedSet) = result
 		c.Signal(name)
 		c.Notify(EventZset, event, name)
 	}
