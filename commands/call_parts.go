@@ -81,3 +81,12 @@ func (c *Call) SendBulk(text []byte) {
 	c.Out = append(c.Out, text...)
 	c.Out = append(c.Out, "\r\n"...)
 }
+
+// AppendText appends a string, or null when the key was not found.
+func AppendText(c *Call, found bool, text []byte) {
+	if found {
+		c.Out = wire.AppendBulk(c.Out, text)
+	} else {
+		c.Out = wire.AppendNull(c.Out, c.Proto)
+	}
+}

@@ -3,54 +3,11 @@ package commands
 import (
 	"math"
 	"math/big"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
-	"github.com/millrace-io/millrace/resp/wire"
 )
-
-// firstWith returns the first existing key and its name, or nil if all keys are missing. It returns ErrWrongType if that key holds
-// another type. The key may be modified only after DB.Edit and only if c.Applying is set.
-func firstWith(c *Call, kind keyspace.Kind, names [][]byte) (name []byte, k *keyspace.Key, err error) {
-	if c.Woken && !slices.ContainsFunc(names, func(name []byte) bool { return isOf(c, kind, name) }) {
-		return nil, nil, nil // a value of another type does not unblock the command
-	}
-	for _, name := range names {
-		k, err := c.KeyToChange(c.DB, name)
-		switch {
-		case err != nil:
-			return nil, nil, err
-		case k != nil && k.Kind() != kind:
-			return nil, nil, keyspace.ErrWrongType
-		case k != nil:
-			return name, k, nil
-		}
-	}
-	return nil, nil, nil
-}
-
-func isOf(c *Call, kind keyspace.Kind, name []byte) bool {
-	k, _ := c.DB.Get(name, c.Now)
-	return k != nil && k.Kind() == kind
-}
-
-// popFirst calls pop with the first existing key, and pop appends the reply. If all keys are missing, the command blocks, or replies
-// with null if the timeout is negative.
-func popFirst(c *Call, kind keyspace.Kind, names [][]byte, timeout time.Duration, limit int, pop func(name []byte, k *keyspace.Key)) error {
-	name, k, err := firstWith(c, kind, names)
-	switch {
-	case err != nil:
-		return err
-	case k != nil:
-		pop(name, k)
-	case timeout < 0 || !c.WaitToPop(kind, names, timeout, limit):
-		c.Out = wire.AppendNullArray(c.Out, c.Proto)
-	}
-	return nil
-}
 
 // WaitToPop blocks the command until one of the keys has an element. The command is then retried, and may pop up to limit elements.
 // WaitToPop returns false in a transaction or a script, where commands never block.
@@ -65,18 +22,6 @@ func (c *Call) WaitToPop(kind keyspace.Kind, names [][]byte, timeout time.Durati
 	return true
 }
 
-// mayWait implements Command.MayBlock for commands that always block if there is nothing to pop.
-func mayWait([][]byte) bool { return true }
-
-// areMissing implements Command.Quiet for commands that are no-ops if all of their keys are missing.
-func areMissing(c *Call) bool {
-	var keys Keys
-	return !slices.ContainsFunc(keys.Of(c.Command, c.Args), func(key Key) bool {
-		k, known := c.QuietKey(c.DB, c.Args[key.Index])
-		return k != nil || !known
-	})
-}
-
 // ParseSeconds parses a timeout in seconds, which may be fractional. 0 means no timeout.
 func ParseSeconds(b []byte) (time.Duration, error) {
 	seconds, err := ParseLongDouble(b)
@@ -88,68 +33,4 @@ func ParseSeconds(b []byte) (time.Duration, error) {
 		ms++
 	}
 	return checkTimeout(ms, maxTimeout)
-}
-
-// parseLastSeconds parses the timeout in the last argument, which follows any number of keys.
-func parseLastSeconds(args [][]byte) (time.Duration, error) { return ParseSeconds(args[len(args)-1]) }
-
-// timeoutIsDouble is a History entry shared by the blocking commands that predate Redis 6.
-var timeoutIsDouble = [2]string{"6.0.0", "`timeout` is interpreted as a double instead of an integer."}
-
-// manyPopArguments describes the arguments of LMPOP and ZMPOP for COMMAND DOCS. first and last are the keywords for the two ends.
-func manyPopArguments(first, last string) []Argument {
-	return []Argument{
-		{Name: "numkeys", Type: "integer"}, ManyKeysArgument,
-		{Name: "where", Type: "oneof", Args: []Argument{
-			{Name: strings.ToLower(first), Type: "pure-token", Token: first},
-			{Name: strings.ToLower(last), Type: "pure-token", Token: last},
-		}},
-		{Name: "count", Type: "integer", Token: "COUNT", Optional: true},
-	}
-}
-
-// manyPop holds the arguments of LMPOP, ZMPOP and their blocking variants: [timeout] numkeys key [key ...] end [COUNT count].
-type manyPop struct {
-	names [][]byte
-	first bool // pop from LEFT or MIN, not from RIGHT or MAX
-	count int
-	// timeout is how long to block for an element. It is negative for the non-blocking commands.
-	timeout time.Duration
-}
-
-// parseManyPop parses a manyPop whose numkeys argument is at index from. If from is greater than 1, a timeout precedes numkeys. first
-// and last are the keywords for the two ends.
-func parseManyPop(args [][]byte, from int, first, last string) (p manyPop, err error) {
-	p.timeout = -1
-	if from > 1 {
-		p.timeout, err = ParseSeconds(args[1]) // a timeout error is reported only if there is no other error
-	}
-	n, ok := ParseInt(args[from])
-	if !ok || n <= 0 {
-		return p, errNoKeys
-	}
-	rest := args[from+1:]
-	if n >= int64(len(rest)) {
-		return p, ErrSyntax
-	}
-	p.names, rest, p.count = rest[:n], rest[n:], 1
-	p.first = EqualFold(rest[0], first)
-	if !p.first && !EqualFold(rest[0], last) {
-		return p, ErrSyntax
-	}
-	switch {
-	case len(rest) == 1:
-		return p, err
-	case len(rest) == 2 || !EqualFold(rest[1], "count"):
-		return p, ErrSyntax
-	}
-	count, ok := ParseInt(rest[2])
-	switch {
-	case !ok || count <= 0:
-		return p, errPopCount
-	case len(rest) > 3:
-		return p, ErrSyntax
-	}
-	p.count = int(count)
-	return p, err
 }

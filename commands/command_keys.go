@@ -125,7 +125,6 @@ func (c *Command) keyRange() (first, last, step int) {
 
 // Arguments shared by several key commands.
 var (
-	timeoutArgument         = Argument{Name: "timeout", Type: "double"}
 	ManyKeysArgument        = Argument{Name: "key", Type: "key", KeySpec: 1, Multiple: true}
 	ExpireConditionArgument = Argument{Name: "condition", Type: "oneof", Optional: true, Since: "7.0.0", Args: []Argument{
 		{Name: "nx", Type: "pure-token", Token: "NX"},

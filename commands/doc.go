@@ -13,23 +13,14 @@
 //  5. The effects of a command (call_effects.go), which are published to subscribers, are collected only while there are
 //     subscribers. They never change the state.
 //  6. Table is the only list of commands. Dispatch, arity checks, key routing, ACL categories, COMMAND INFO and the documentation
-//     are derived from it. Package control adds the connection, node and cluster commands.
-//
-// # Blocking commands
-//
-// BLPOP is the model for a blocking command. firstWith finds the key to pop from, and if there is none, Call.WaitToPop blocks
-// the command. Its table entry sets Quiet: areMissing, MayBlock: mayWait and, because it has several keys, Spread: SpreadPop. The
-// partition retries the command when an element arrives.
-//
-// A command that adds elements passes the key to Call.Signal, and declares in Command.Wakes how many elements it will add, so that
-// the clients that it wakes are served in the same log entry. Machine.Has counts the elements of each type.
+//     are derived from it. Package datatypes adds the Redis data types other than streams, and package control the connection,
+//     node and cluster commands. control.NewTable returns the whole table.
 //
 // # Files
 //
 // Each stream or queue command is in a file named after it: xadd.go, xgroup_create.go, xq_set.go. The other commands are grouped
-// into files that are prefixed with the data type:
+// into files that are prefixed with their family:
 //
-//	bitmap_, string_, hash_, list_, set_, zset_, geo_, hyperloglog   LPOS is in list_read.go, ZINCRBY in zset_add.go
 //	key_          commands for keys of any type: TTLs, COPY, DUMP, SCAN, SORT
 //	script_       EVAL, FCALL and FUNCTION, and the script runtime: cache, API and return values
 //	transaction   MULTI, EXEC, WATCH
@@ -50,7 +41,7 @@
 //	parsed    wires a command's option parser to its functions
 //	errors, words, integers, help, flags_text  messages and number parsing
 //
-// The commands and the machine share a package because the commands use most of Call. A separate package would have to export all
+// The stream commands and the machine share a package because they use most of Call. A separate package would have to export all
 // of it for this one importer.
 //
 // The package imports keyspace, groups, streams, rdb, blocking and wire. It accesses connections and nodes only through the Session

@@ -32,7 +32,6 @@ var (
 	errWrongType       = errors.New("WRONGTYPE Operation against a key holding the wrong kind of value")
 	ErrSyntax          = errors.New("ERR syntax error")
 	ErrNotInteger      = errors.New("ERR value is not an integer or out of range")
-	errNoNegative      = errors.New("ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807")
 	errInvalidID       = errors.New("ERR Invalid stream ID specified as stream command argument")
 	ErrTooManyKeys     = errors.New("ERR Number of keys can't be greater than number of args")
 	errNegativeKeys    = errors.New("ERR Number of keys can't be negative")
@@ -52,10 +51,19 @@ func ErrInSubscribed(c *Command) error {
 	return errors.New("ERR Can't execute '" + c.FullName() + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context")
 }
 
-// Errors of the commands that pop elements.
+// Errors of the commands for keys of any type.
 var (
-	errNoKeys   = errors.New("ERR numkeys should be greater than 0")
-	errPopCount = errors.New("ERR count should be greater than 0")
+	errSameObject    = errors.New("ERR source and destination objects are the same")
+	errFirstDB       = errors.New("ERR invalid first DB index")
+	errSecondDB      = errors.New("ERR invalid second DB index")
+	errNoFrequencies = errors.New("ERR An LFU maxmemory policy is not selected, access frequency not tracked." +
+		" Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.")
+	errBusyKey      = errors.New("BUSYKEY Target key name already exists.")
+	errRestoreTTL   = errors.New("ERR Invalid TTL value, must be >= 0")
+	errRestoreIdle  = errors.New("ERR Invalid IDLETIME value, must be >= 0")
+	errRestoreFreq  = errors.New("ERR Invalid FREQ value, must be >= 0 and <= 255")
+	errDumpChecksum = errors.New("ERR DUMP payload version or checksum are wrong")
+	errDumpFormat   = errors.New("ERR Bad data format")
 )
 
 // Errors of the stream commands.

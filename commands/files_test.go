@@ -1,6 +1,7 @@
 package commands_test
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -8,19 +9,26 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/commands/datatypes"
 )
 
 // A command is in the file named after it, or in a file with its group's prefix, so that it is easy to find.
 func TestFileOfACommandCanBeGuessed(t *testing.T) {
 	families := map[string]string{
-		"bitmap": "bitmap_", "hyperloglog": "hyperloglog", "geo": "geo_", "string": "string_", "hash": "hash_", "list": "list_", "set": "set_", "sorted-set": "zset_",
+		"bitmap": "datatypes/bitmap_", "hyperloglog": "datatypes/hyperloglog", "geo": "datatypes/geo_", "string": "datatypes/string_",
+		"hash": "datatypes/hash_", "list": "datatypes/list_", "set": "datatypes/set_", "sorted-set": "datatypes/zset_",
 		"generic": "key_", "scripting": "script", "transactions": "transaction", "server": "key_", // FLUSHALL and SWAPDB
 	}
 	sources, err := filepath.Glob("*.go")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range commands.List() {
+	dataTypes, err := fs.Glob(os.DirFS("."), "datatypes/*.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	sources = append(sources, dataTypes...)
+	for _, c := range commands.List(datatypes.List()) {
 		own := strings.ReplaceAll(c.Name, ".", "_") + ".go"
 		family := families[c.Group]
 		if c.Name == "command" {

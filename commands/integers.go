@@ -46,15 +46,6 @@ func ParseInteger(b []byte) (int64, error) {
 	return n, nil
 }
 
-// parseNegatable is like ParseInteger, but rejects math.MinInt64, which cannot be negated.
-func parseNegatable(b []byte) (int64, error) {
-	n, err := ParseInteger(b)
-	if n == math.MinInt64 {
-		return 0, errNoNegative
-	}
-	return n, err
-}
-
 // ParseIntOr is like ParseInt, but returns the given error on failure.
 func ParseIntOr(b []byte, otherwise error) (int64, error) {
 	n, ok := ParseInt(b)

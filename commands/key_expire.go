@@ -202,3 +202,8 @@ func ttlCommand(name, since, summary string, tips []string, show func(deadline, 
 
 // nearestSecond rounds milliseconds to seconds without an overflow.
 func nearestSecond(ms int64) int64 { return ms/1000 + (ms%1000+500)/1000 }
+
+// InvalidExpire returns the error for an expiration time that is out of range.
+func InvalidExpire(command string) error {
+	return errors.New("ERR invalid expire time in '" + command + "' command")
+}

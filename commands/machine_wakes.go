@@ -20,13 +20,6 @@ type Wake struct {
 	Certain bool
 }
 
-// wakesForElements returns the Command.Wakes of commands that add all arguments after the key to a collection.
-func wakesForElements(kind keyspace.Kind) func(args [][]byte) Wake {
-	return func(args [][]byte) Wake {
-		return Wake{Keys: args[1:2], Kind: kind, Elements: len(args) - 2, Certain: true}
-	}
-}
-
 // Wakes appends the elements that a command may add to keys once it is applied.
 func (m *Machine) Wakes(r Request, to []blocking.Wake) []blocking.Wake {
 	if r.Command == nil || r.Command.Wakes == nil {

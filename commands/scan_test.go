@@ -9,9 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/resp/wire"
-	"pgregory.net/rapid"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )

@@ -2,9 +2,12 @@ package commands
 
 import (
 	"encoding/binary"
+	"errors"
 	"maps"
 	"sync/atomic"
 )
+
+var errFieldTwice = errors.New("ERR duplicate field name in fieldset")
 
 // Fieldsets holds the field lists that a connection has prepared for HIMPORT SET. The zero value is empty. Only the connection's
 // goroutine may call its methods, except for Bytes.

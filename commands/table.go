@@ -16,7 +16,8 @@ type Table struct {
 	numbers   int    // number of commands and subcommands registered so far
 }
 
-// NewTableOf returns a table that takes ownership of the given commands.
+// NewTableOf returns a table that takes ownership of the given commands. It is for tests and for
+// control.NewTable, which returns the table of all commands.
 func NewTableOf(list []*Command) *Table {
 	t := &Table{list: list, internals: internals(), level: NewestLevel()}
 	t.raiseLevelFor(list)

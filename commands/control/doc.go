@@ -12,6 +12,6 @@
 // A command is in the file named after it, and a subcommand is in CONTAINER_SUB.go. Short subcommands are in their container's
 // file.
 //
-// NewTable returns the table that a node uses: the commands of this package and of package commands. The server and tests import
-// this package.
+// NewTable returns the table that a node uses: the commands of this package and of packages commands and datatypes. The server and
+// tests import this package.
 package control

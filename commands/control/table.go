@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/commands/datatypes"
 )
 
 // list returns the commands of this package, in the order of the documentation.
@@ -67,10 +68,10 @@ func list() []*Command {
 	}
 }
 
-// NewTable returns the table of all commands, including those in package commands. The table is immutable, so all nodes in a process
-// share it.
+// NewTable returns the table of all commands, including those in packages commands and datatypes. The table is immutable, so all
+// nodes in a process share it.
 func NewTable() *commands.Table { return sharedTable() }
 
 var sharedTable = sync.OnceValue(func() *commands.Table {
-	return commands.NewTableOf(slices.Concat(list(), commands.List()))
+	return commands.NewTableOf(slices.Concat(list(), commands.List(datatypes.List())))
 })
