@@ -1,8 +1,11 @@
 package commands
 
 import (
+	"encoding/binary"
 	"sync/atomic"
 	"time"
+
+	"github.com/zeebo/xxh3"
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
@@ -185,4 +188,173 @@ func (c *Call) StreamForWrite(name []byte) (*keyspace.Key, *keyspace.StreamValue
 		s.RequestMaintenance(nextRulesTick(c.Now))
 	}
 	return k, s, nil
+}
+
+// Counts are the machine's statistics for INFO. They are not part of the replicated state, and reset on restart.
+type Counts struct {
+	Hits, Misses  uint64 // successful and failed key lookups by reads
+	Expired       uint64 // keys deleted because they expired
+	ExpiredFields uint64 // hash fields deleted because they expired
+	Redelivered   uint64 // entries delivered more than once
+	Added         uint64 // entries added to streams
+	Acknowledged  uint64 // entries acknowledged in any group
+}
+
+// counters backs the machine's Counts. Reads may update it concurrently.
+type counters struct {
+	hits, misses, expired, expiredFields, redelivered, added, acknowledged atomic.Uint64
+}
+
+// Counts returns the statistics since startup or the last reset.
+func (m *Machine) Counts() Counts {
+	n := &m.counts
+	return Counts{
+		Hits: n.hits.Load(), Misses: n.misses.Load(), Expired: n.expired.Load(), ExpiredFields: n.expiredFields.Load(), Redelivered: n.redelivered.Load(),
+		Added: n.added.Load(), Acknowledged: n.acknowledged.Load(),
+	}
+}
+
+// ResetCounts sets all Counts to 0, for CONFIG RESETSTAT.
+func (m *Machine) ResetCounts() {
+	m.counts.hits.Store(0)
+	m.counts.misses.Store(0)
+	m.counts.expired.Store(0)
+	m.counts.expiredFields.Store(0)
+	m.counts.redelivered.Store(0)
+	m.counts.added.Store(0)
+	m.counts.acknowledged.Store(0)
+}
+
+// count records a key lookup as a hit or a miss. Retries of a blocked command are not counted.
+func (c *Call) count(k *keyspace.Key) {
+	switch {
+	case c.Woken:
+	case k != nil:
+		c.hits++
+	default:
+		c.misses++
+	}
+}
+
+// add adds the counts of one call. The caller must skip a call that ended with ErrLong or ErrExpired, because the retry looks up the
+// same keys.
+func (co *counters) add(c *Call) {
+	if c.hits > 0 {
+		co.hits.Add(c.hits)
+	}
+	if c.misses > 0 {
+		co.misses.Add(c.misses)
+	}
+	if c.redelivered > 0 {
+		co.redelivered.Add(c.redelivered)
+	}
+	if c.added > 0 {
+		co.added.Add(c.added)
+	}
+	if c.acknowledged > 0 {
+		co.acknowledged.Add(c.acknowledged)
+	}
+}
+
+// minPartBytes is the size at which a part of a long reply is sent.
+const minPartBytes = 64 << 10
+
+// parts lets a read on a snapshot view stream its reply as it builds it, so a reply of any size needs little memory. Streaming also
+// avoids one large copy, which would stall the garbage collector and all other goroutines.
+type parts struct {
+	send func(part []byte) bool // nil if the reply cannot be streamed
+	sent bool                   // a part was sent
+}
+
+// SendsParts reports whether the reply can be streamed.
+func (c *Call) SendsParts() bool { return c.parts.send != nil }
+
+// SendPart flushes the buffered reply if it is large enough, and reports whether to continue. All headers in the buffer must be
+// complete. The caller must append more data afterwards, because SendPart never sends the final part.
+func (c *Call) SendPart() (more bool) {
+	if c.parts.send == nil || len(c.Out) < minPartBytes {
+		return true
+	}
+	if !c.parts.send(c.Out) {
+		return false
+	}
+	c.parts.sent = true
+	c.Out = c.Out[:0]
+	return true
+}
+
+// ReleaseDB drops the call's reference to the database, so that data that the command does not need can be garbage collected.
+// Otherwise a client that reads its reply slowly would pin data that is changed or deleted in the meantime.
+func (c *Call) ReleaseDB() { c.DB = nil }
+
+// sendEntries is like appendEntries, but ignores MAXCOUNT and MAXSIZE, and may stream the reply in parts. It counts the entries first,
+// to write the header. It returns false if sending failed.
+func (c *Call) sendEntries(cur *streams.Cursor, limit int64) (more bool) {
+	c.ReleaseDB()
+	n := cur.Count(limit)
+	c.Out = wire.AppendArray(c.Out, int(n))
+	for ; n > 0 && cur.Next(); n-- {
+		if !c.SendPart() {
+			return false
+		}
+		c.appendEntry(cur)
+	}
+	return true
+}
+
+// SendText replies with a string, or with null if there is none. It returns ErrLong if the string is too long to copy while holding
+// the partition lock.
+func (c *Call) SendText(found bool, text []byte) error {
+	switch {
+	case c.TooLongFor(len(text)):
+		return ErrLong
+	case found:
+		c.SendBulk(text)
+	default:
+		c.Out = wire.AppendNull(c.Out, c.Proto)
+	}
+	return nil
+}
+
+// SendBulk appends a bulk string and may send it in parts.
+func (c *Call) SendBulk(text []byte) {
+	if c.parts.send != nil {
+		c.ReleaseDB()
+	}
+	c.Out = wire.AppendBulkHeader(c.Out, len(text))
+	for c.parts.send != nil && len(text) > minPartBytes {
+		if !c.SendPart() {
+			return
+		}
+		c.Out = append(c.Out, text[:minPartBytes]...)
+		text = text[minPartBytes:]
+	}
+	c.Out = append(c.Out, text...)
+	c.Out = append(c.Out, "\r\n"...)
+}
+
+// AppendText appends a string, or null when the key was not found.
+func AppendText(c *Call, found bool, text []byte) {
+	if found {
+		c.Out = wire.AppendBulk(c.Out, text)
+	} else {
+		c.Out = wire.AppendNull(c.Out, c.Proto)
+	}
+}
+
+// Draw returns a random number. For a command that is applied from the log, the number is derived from the log position, so it is the
+// same on every replica. Reads use a node-local sequence.
+func (c *Call) Draw() uint64 {
+	var seed [32]byte
+	binary.LittleEndian.PutUint64(seed[:], uint64(c.Now))
+	if c.Applying {
+		v := c.State.Version()
+		binary.LittleEndian.PutUint64(seed[8:], v.Index)
+		binary.LittleEndian.PutUint64(seed[16:], uint64(v.Ordinal)+1+c.drawn<<32)
+		binary.LittleEndian.PutUint64(seed[24:], c.rolls)
+		c.rolls++
+	} else {
+		binary.LittleEndian.PutUint64(seed[8:], c.draws.Add(1))
+	}
+	return xxh3.Hash(seed[:])
 }

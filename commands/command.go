@@ -294,3 +294,149 @@ type Argument struct {
 
 // wait is what a command returns to its partition when it blocks.
 type wait = blocking.Wait
+
+// Parsed sets a command's Check, Run and Quiet functions to wrappers that get the command's options from parse. Check parses the
+// options before the command is appended to the log. Run and Quiet parse them again, because the log holds only the raw arguments.
+// Quiet reports a command with invalid arguments as a no-op, since it only returns an error. If quiet is nil, c keeps its own Quiet.
+//
+// The options are passed by value, because a pointer would cause a heap allocation for every command.
+func Parsed[O any](c Command, parse func(args [][]byte) (O, error), run func(c *Call, o O) error, quiet func(c *Call, o O) bool) Command {
+	c.Check = func(args [][]byte) error { _, err := parse(args); return err }
+	c.Run = func(c *Call) error {
+		o, err := parse(c.Args)
+		if err != nil {
+			return err
+		}
+		return run(c, o)
+	}
+	if quiet != nil {
+		c.Quiet = func(c *Call) bool {
+			o, err := parse(c.Args)
+			return err != nil || quiet(c, o)
+		}
+	}
+	return c
+}
+
+// ParsedAt is like Parsed for options that depend on the current time in Unix ms, such as a TTL. Check passes 0 as the time. Parsed is
+// not built on ParsedAt, because the extra wrapper would copy the options again, which adds 80 instructions to the 2,500 of an XADD.
+func ParsedAt[O any](c Command, parse func(args [][]byte, now int64) (O, error), run func(c *Call, o O) error, quiet func(c *Call, o O) bool) Command {
+	c.Check = func(args [][]byte) error { _, err := parse(args, 0); return err }
+	c.Run = func(c *Call) error {
+		o, err := parse(c.Args, c.Now)
+		if err != nil {
+			return err
+		}
+		return run(c, o)
+	}
+	if quiet != nil {
+		c.Quiet = func(c *Call) bool {
+			o, err := parse(c.Args, c.Now)
+			return err != nil || quiet(c, o)
+		}
+	}
+	return c
+}
+
+// bitName is Redis' name of a flag or a category.
+type bitName[T ~uint32] struct {
+	bit  T
+	text string
+}
+
+// flagNames has the flags in the order of COMMAND INFO.
+var flagNames = []bitName[Flags]{
+	{Write, "write"}, {ReadOnly, "readonly"}, {DenyOOM, "denyoom"}, {Admin, "admin"},
+	{PubSub, "pubsub"}, {NoScript, "noscript"}, {Blocking, "blocking"}, {Loading, "loading"},
+	{Stale, "stale"}, {SkipMonitor, "skip_monitor"}, {SkipSlowlog, "skip_slowlog"}, {Fast, "fast"}, {NoAuth, "no_auth"},
+	{NoAsyncLoading, "no_async_loading"}, {NoMulti, "no_multi"}, {AllowBusy, "allow_busy"}, {NoMandatoryKeys, "no_mandatory_keys"}, {MovableKeys, "movablekeys"},
+}
+
+// categoryNames has the ACL categories without their '@', in Redis' order.
+var categoryNames = []bitName[Categories]{
+	{CatKeyspace, "keyspace"}, {CatRead, "read"}, {CatWrite, "write"}, {CatSet, "set"},
+	{CatSortedSet, "sortedset"}, {CatList, "list"}, {CatHash, "hash"}, {CatString, "string"},
+	{CatBitmap, "bitmap"}, {CatHyperLogLog, "hyperloglog"}, {CatGeo, "geo"}, {CatStream, "stream"},
+	{CatPubSub, "pubsub"}, {CatAdmin, "admin"}, {CatFast, "fast"}, {CatSlow, "slow"},
+	{CatBlocking, "blocking"}, {CatDangerous, "dangerous"}, {CatConnection, "connection"},
+	{CatTransaction, "transaction"}, {CatScripting, "scripting"},
+}
+
+// namesOf returns the names of the bits that are set.
+func namesOf[T ~uint32](set T, all []bitName[T]) (texts []string) {
+	for _, n := range all {
+		if set&n.bit != 0 {
+			texts = append(texts, n.text)
+		}
+	}
+	return texts
+}
+
+// Names returns the names of the categories, in Redis' order.
+func (c Categories) Names() []string { return namesOf(c, categoryNames) }
+
+// CategoryNamed returns the category with the given case-insensitive name, or 0 if there is none.
+func CategoryNamed(text []byte) Categories {
+	for _, n := range categoryNames {
+		if EqualFold(text, n.text) {
+			return n.bit
+		}
+	}
+	return 0
+}
+
+// shownFlags returns the flags that COMMAND INFO shows. A command has movablekeys if its key positions depend on the arguments.
+func (c *Command) shownFlags() Flags {
+	flags := c.Flags &^ MovableKeys
+	if c.FindKeys != nil {
+		return flags | MovableKeys
+	}
+	for _, spec := range c.Keys {
+		if spec.Keyword != "" || spec.Counted || spec.Find != nil {
+			return flags | MovableKeys
+		}
+	}
+	return flags
+}
+
+// InCategory returns the full names of the commands in a category.
+func (t *Table) InCategory(category Categories) (names []string) {
+	for _, c := range t.list {
+		if c.Categories&category != 0 {
+			names = append(names, c.FullName())
+		}
+		for _, sub := range c.Sub {
+			if sub.Categories&category != 0 {
+				names = append(names, sub.FullName())
+			}
+		}
+	}
+	return names
+}
+
+// HelpCommand returns the HELP subcommand of the command container. lines lists the other subcommands, each followed by its
+// description indented by four spaces.
+func HelpCommand(container, group, since string, categories Categories, lines ...string) *Command {
+	return &Command{
+		Name: "help", Syntax: strings.ToUpper(container) + " HELP",
+		Summary: "Returns helpful text about the different subcommands.",
+		Since:   since, Group: group, Complexity: "O(1)",
+		Arity: 2, Flags: Loading | Stale, Categories: categories | CatSlow,
+		Class: Own,
+		Serve: func(c *ServeCall) error {
+			c.Out = AppendHelp(c.Out, strings.ToUpper(container), lines)
+			return nil
+		},
+	}
+}
+
+// AppendHelp appends the HELP reply of the command container: lines as simple strings, between the header and footer that Redis uses.
+func AppendHelp(b []byte, container string, lines []string) []byte {
+	b = wire.AppendArray(b, len(lines)+3)
+	b = wire.AppendSimple(b, container+" <subcommand> [<arg> [value] [opt] ...]. Subcommands are:")
+	for _, line := range lines {
+		b = wire.AppendSimple(b, line)
+	}
+	b = wire.AppendSimple(b, "HELP")
+	return wire.AppendSimple(b, "    Print this help.")
+}

@@ -35,11 +35,11 @@
 //	          and per-stream statistics for monitoring
 //	queue_    the life cycle of an entry in a work queue
 //	topic_    definitions and shards of topics, and what their router needs (server/routing/topics)
-//	spread_   commands that span partitions, and the merging of their replies
-//	serve, session_, node_  the interfaces for commands without partition state: the client's session and the node
-//	user_     ACL users and their permissions
-//	parsed    wires a command's option parser to its functions
-//	errors, words, integers, help, flags_text  messages and number parsing
+//	spread    commands that span partitions, and the merging of their replies
+//	session, node  the interfaces for commands without partition state: the client's session and the node
+//	user      ACL users and their permissions
+//	command, registry, table  the definition of a command, the list of commands, and lookup by name
+//	errors, arguments, floats  messages and number parsing
 //
 // The stream commands and the machine share a package because they use most of Call. A separate package would have to export all
 // of it for this one importer.

@@ -1,8 +1,12 @@
+//lint:file-ignore ST1005 These error strings are sent to clients, and start with an error code.
+
 package commands
 
 import (
+	"errors"
 	"strconv"
 
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -97,4 +101,113 @@ func numericCommand(name string, numbers ...uint64) [][]byte {
 		args = append(args, strconv.AppendUint(nil, n, 10))
 	}
 	return args
+}
+
+// PartitionSetting is a new value for one of the replicated settings:
+// stream-node-max-bytes, stream-node-max-entries, stream-idmp-duration (in seconds) or
+// stream-idmp-maxsize.
+type PartitionSetting struct {
+	Name  string
+	Value int64
+}
+
+// ChangeSettings returns the internal command that changes these settings together.
+func ChangeSettings(settings ...PartitionSetting) [][]byte {
+	args := [][]byte{[]byte("setting")}
+	for _, s := range settings {
+		args = append(args, []byte(s.Name), strconv.AppendInt(nil, s.Value, 10))
+	}
+	return args
+}
+
+// applySettings applies the internal command from ChangeSettings.
+func applySettings(state *keyspace.State, args [][]byte) {
+	s := state.Settings()
+	for ; len(args) >= 2; args = args[2:] {
+		v, err := strconv.Atoi(string(args[1]))
+		if field := settingNamed(&s, args[0]); err == nil && field != nil {
+			*field = v
+		}
+	}
+	state.SetSettings(s)
+}
+
+// unknownSetting returns the first setting name in args that this binary does not support, or "".
+func unknownSetting(args [][]byte) string {
+	for ; len(args) >= 2; args = args[2:] {
+		if settingNamed(new(Settings), args[0]) == nil {
+			return Quoted(args[0])
+		}
+	}
+	return ""
+}
+
+// settingNamed returns the field of the setting with that name, or nil.
+func settingNamed(s *Settings, name []byte) *int {
+	switch string(name) {
+	case "stream-node-max-bytes":
+		return &s.StreamNodeMaxBytes
+	case "stream-node-max-entries":
+		return &s.StreamNodeMaxEntries
+	case "stream-idmp-duration":
+		return &s.IDMP.Duration
+	case "stream-idmp-maxsize":
+		return &s.IDMP.MaxSize
+	}
+	return nil
+}
+
+// UserChange is a compare-and-swap of a user's rules: it replaces Was with Rules. An empty Was or Rules means that the user does not
+// exist before or after the change.
+type UserChange struct{ Name, Was, Rules string }
+
+// Errors of the ChangeUsers command, which leave all users unchanged.
+var (
+	// ErrUserChanged is returned if the user's current rules differ from Was. Nodes recognize it by its text, which must not change.
+	ErrUserChanged  = errors.New("ERR another client has changed the same user at this moment")
+	errTooManyUsers = errors.New("ERR user limit reached (100000)")
+	errUserTooLong  = errors.New("ERR user definition is too large: rules are limited to 64 KB, and the name to 4 KB")
+)
+
+// ChangeUsers returns the internal command that applies the changes atomically.
+func ChangeUsers(changes ...UserChange) [][]byte {
+	args := [][]byte{[]byte("user")}
+	for _, c := range changes {
+		args = append(args, []byte(c.Name), []byte(c.Was), []byte(c.Rules))
+	}
+	return args
+}
+
+// ChangedUsers calls fn for each user that a ChangeUsers command names. It ignores other commands.
+func ChangedUsers(args [][]byte, fn func(name string)) {
+	if string(args[0]) != "user" {
+		return
+	}
+	for args = args[1:]; len(args) >= 3; args = args[3:] {
+		fn(string(args[0]))
+	}
+}
+
+func applyUsers(state *keyspace.State, args [][]byte) error {
+	more := 0
+	for rest := args; len(rest) >= 3; rest = rest[3:] {
+		was := state.User(string(rest[0]))
+		switch {
+		case was != string(rest[1]):
+			return ErrUserChanged
+		case len(rest[0]) > keyspace.MaxUserName || len(rest[2]) > keyspace.MaxUserRules:
+			return errUserTooLong
+		case was == "" && len(rest[2]) > 0:
+			more++
+		case was != "" && len(rest[2]) == 0:
+			more--
+		}
+	}
+	if more > 0 && state.Users()+more > keyspace.MaxUsers {
+		return errTooManyUsers
+	}
+	for ; len(args) >= 3; args = args[3:] {
+		state.SetUser(string(args[0]), string(args[2]))
+	}
+	return nil
 }

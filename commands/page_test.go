@@ -92,3 +92,253 @@ func ofGroup(t *commands.Table, group string) (list []*commands.Command) {
 	slices.SortFunc(list, func(a, b *commands.Command) int { return strings.Compare(a.Title(), b.Title()) })
 	return list
 }
+
+const pageMark = "<!-- Written by \"go generate ./commands\" from the command table. Do not edit. -->\n\n"
+
+const pageIntroduction = `# Commands
+
+Millrace supports the Redis commands below. They behave as in Redis 7.4, including their error messages. For details, see the
+[Redis documentation](https://redis.io/docs/latest/commands/), or ask a node: ` + "`COMMAND DOCS XADD`" + `.
+
+Commands in *italics* [differ from Redis](../moving/differences.md#command-by-command). A number gives the Redis version that introduced a newer command.
+See also [Millrace-specific commands](own-commands.md) and [unsupported commands](../moving/differences.md#missing-commands).
+`
+
+const pageMissing = `# Differences from Redis
+
+Applications written for Redis 7.4 run unchanged on Millrace, unless they depend on something on this page.
+[Job queue](job-queues.md) and [lock](locks.md) libraries have been tested.
+
+## Missing commands
+
+`
+
+const pageGeneral = `
+The Redis 8 data types are not supported: arrays, JSON, search, time series, vector sets and probabilistic types. ` + "`notify-keyspace-events`" + `
+lacks the flags added in Redis 8, such as those for hash fields. ACL rules may name missing commands, but grant nothing for them.
+
+## Replacing redis-server
+
+    millrace redis-server /etc/redis/redis.conf --port 7000 --appendonly yes
+
+This accepts [Redis and Valkey configuration files and flags](../reference/settings.md#redis-server-arguments), so a Compose file can keep
+its ` + "`command`" + `. Startup warnings list the differences; ` + "`millrace config from redis.conf`" + ` previews them. Most importantly, Millrace:
+
+- listens only on 127.0.0.1 unless ` + "`bind`" + ` is set, except in the container image;
+- runs in the foreground and logs to standard error;
+- persists all data, regardless of ` + "`save` and `appendonly`" + `. It does not load dump.rdb: [import](data.md) the file;
+- does not evict keys or load modules, and cannot run as a Redis replica or Redis Cluster node. SENTINEL is served on [its own port](../run/sentinel.md).
+
+## Durability
+
+An acknowledged write is [fsynced to disk](../reference/guarantees.md) by default. ` + "`CONFIG SET appendonly no`" + ` has no effect.
+
+## Memory
+
+Keys are never evicted. Above ` + "`maxmemory`" + `, commands that may use more memory fail with OOM, so a cache must set TTLs. DEL, FLUSHALL and XTRIM
+always free memory in the background.
+
+## How scripts run
+
+- Clients wait while a script runs, and never receive BUSY. A script fails after 1,000,000,000 interpreter steps.
+- TIME, RANDOMKEY and math.random return the same values on every replica, and os.clock is derived from the step count.
+- Server commands return only what is identical on all nodes: INFO and COMMAND are abridged, MEMORY USAGE is estimated from the value alone,
+  and PUBSUB NUMSUB always returns 1, because a script cannot see whether a channel has subscribers.
+- redis.log writes at most 100 lines, after the script finishes, to the server log of the client's node.
+- With multiple partitions, a script can access only keys in the partition of its first key, and its KEYS, SCAN and DBSIZE cover only
+  that partition. Other partitions are not blocked.
+
+## Users
+
+ACL rules work as in Redis. [Users](../run/security.md#users) are replicated to all nodes and persist without ACL SAVE. Valkey's
+per-database ACL rules are rejected.
+
+## Cursors
+
+SCAN, HSCAN, SSCAN and ZSCAN cursors never expire. An element that exists throughout the iteration is returned exactly once. One call examines at most
+10,000 keys or elements, regardless of COUNT.
+
+## Clocks and expiry
+
+Each partition has a monotonic clock, which determines expiration, idle times and ` + "`XADD *`" + ` IDs. Clients never see an expired key. If the system clock
+is adjusted, the partition's clock runs 10% faster or slower until the two agree. A restart adopts the system clock immediately.
+
+When XREADGROUP finds no new entries, the consumer's seen time is logged within ten seconds. After a crash, and on other nodes, that time can be
+up to ten seconds stale.
+
+## Command ordering
+
+Replies arrive in command order. PUBLISH and SPUBLISH run after all earlier commands on their connection have completed. So do commands
+that concern subscriptions, users, other clients or the node; these also block later commands.
+
+## Multiple partitions
+
+This section applies only with more than one [partition](../run/partitions.md). A key's hash slot determines its partition
+(CRC16 and hash tags, as in Redis Cluster). Commands are atomic within each partition.
+
+| commands | behavior across partitions |
+|---|---|
+| DEL, UNLINK, EXISTS, TOUCH, MGET | Supported. Each partition handles its own keys |
+| DBSIZE, KEYS, SCAN, RANDOMKEY, FLUSHALL, FLUSHDB, SWAPDB | Cover all partitions, but not atomically |
+| XREAD, XREADGROUP | Supported, with the exceptions below |
+| BLPOP, BRPOP, BLMPOP, BZPOPMIN, BZPOPMAX, BZMPOP | Supported. The elements come from one partition |
+| WATCH, transactions, all other multi-key commands | Fail with ` + "`-CROSSSLOT`" + `, as do transactions with a command that covers all partitions |
+
+Give related keys the same hash tag, or use an [unsharded database](../run/unsharded.md). Otherwise they share a partition only by chance.
+
+XREAD and XREADGROUP behave as if all streams were in one partition, except that:
+
+- partitions are not read at the same instant, and XREAD with BLOCK may return entries that arrived at two partitions simultaneously;
+- if a group is deleted or a disk fills during XREADGROUP, the command fails only if nothing was delivered. Delivered entries are always
+  in the reply;
+- if another consumer takes the entries first, a blocked XREADGROUP loses its place among the waiting clients;
+- later commands on the connection wait for XREADGROUP.
+
+## Command by command
+
+Minor differences that no application should depend on are omitted.
+`
+
+const pageOwnIntroduction = `# Millrace-specific commands
+
+Millrace adds commands for work queues and administration. Send them with your Redis client's method for raw commands. The examples show replies
+as JSON, with ` + "`...`" + ` for omitted parts. ` + "`COMMAND DOCS XQ.SET`" + ` also shows a command's time complexity.
+
+## Work queues
+
+[Work queues](../build/queues.md) shows how to use these commands. In the examples, consumer ` + "`w1`" + ` owns job ` + "`1-0`" + `.
+`
+
+const pageOwnQueues = `
+### Queue statistics
+
+XQ.INFO returns the stream's ` + "`length`, `bytes`, `scheduled`, `next-scheduled`" + ` (Unix ms) and ` + "`settings`, and `groups`" + ` with these fields:
+
+| field | meaning |
+|---|---|
+| ` + "`lag`, `lag-bytes`, `lag-ms`" + ` | jobs not yet delivered, their size, and the age of the oldest |
+| ` + "`pending`" + ` | jobs delivered or redriven, and not yet acknowledged |
+| ` + "`in-flight`" + ` | pending jobs that a consumer owns |
+| ` + "`held`, `waiting`" + ` | pending jobs waiting for a retry, and those blocked by ORDERBY. The rest are ready for redelivery |
+| ` + "`oldest-ms`" + ` | the age of the oldest pending job |
+| ` + "`deliveries`, `redeliveries`, `acked`, `dead`" + ` | totals since the group was created |
+| ` + "`consumers`, `settings`" + ` | the number of consumers, and the XQ.SET options |
+| ` + "`skipped`, `expired`" + ` | the entries that FILTER has rejected, and the dead letters that EXPIRE has caused |
+| ` + "`paused`, `paused-until`" + ` | 1 during a pause, and its end (Unix ms, or 0 for none) |
+| ` + "`blocked-by` | why nothing is deliverable: `paused`, `rate`, `maxinflight`, `keys` (every value is at its limit), `backoff`" + ` (with EXCLUSIVE), or empty |
+| ` + "`owner`, `epoch`" + ` | with EXCLUSIVE, the latest owner, and the number of owners so far |
+
+### Other commands on a queue
+
+All stream commands work on a queue. These behave differently in a group with ACKWAIT:
+
+| command | difference |
+|---|---|
+| ` + "`XREADGROUP ... CLAIM`" + ` | Uses ACKWAIT instead of the CLAIM idle time |
+| ` + "`XREADGROUP`" + ` with an ID | Also dead-letters jobs that have reached the delivery limit |
+| ` + "`XAUTOCLAIM`" + ` | Claims only jobs that XREADGROUP would deliver now |
+| ` + "`XCLAIM`" + ` | Also claims held jobs and jobs at the delivery limit, but not jobs blocked by ORDERBY |
+| ` + "`XNACK`" + ` | Works like XQ.NACK, regardless of which consumer owns the job |
+| ` + "`XGROUP DELCONSUMER`" + ` | Redelivers the consumer's jobs instead of dropping them |
+| ` + "`RENAME`, `COPY`, `RESTORE`" + ` | Preserve settings and scheduled jobs. With DEADLETTER, the new key must share the dead-letter stream's hash slot, and cannot be that stream |
+
+If a queue has DEADLETTER, COPY and RESTORE require write permission on the dead-letter stream, as XQ.SET does. They also require read
+permission on the new key, as does RENAME.
+`
+
+const pageOwnCluster = `
+## Nodes and clusters
+
+` + "`millrace cluster`, `millrace top`, `millrace backup`" + ` and the [console](../run/console.md) use these commands. "This node" is the node that receives the command.
+`
+
+// pageOwn returns the page with the commands that Redis lacks.
+func pageOwn(t *testing.T, table *commands.Table) string {
+	examples := map[string]string{}
+	for _, dir := range []string{"", "cluster_redirect", "node"} {
+		transcript, err := commandstest.Read(filepath.Join("testdata", dir, "own_commands.txt"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, s := range transcript.Sections {
+			examples[s.Name] = s.Example()
+		}
+	}
+	var b strings.Builder
+	b.WriteString(pageMark + pageOwnIntroduction)
+	for _, c := range ofGroup(table, "queue") {
+		pageCommand(&b, c, examples)
+	}
+	b.WriteString(pageOwnQueues + pageOwnCluster)
+	for _, c := range table.Lookup([]byte("millrace")).Sub {
+		if c.Name != "help" {
+			pageCommand(&b, c, examples)
+		}
+	}
+	for name := range examples {
+		if name != "" && !strings.Contains(b.String(), "\n### "+name+"\n") {
+			t.Errorf("own_commands.txt has a section %s, which is no command of the page", name)
+		}
+	}
+	return b.String()
+}
+
+func pageCommand(b *strings.Builder, c *commands.Command, examples map[string]string) {
+	fmt.Fprintf(b, "\n### %s\n\n", c.Title())
+	fmt.Fprintf(b, "    %s\n", strings.ReplaceAll(c.Syntax, " | "+c.Title(), "\n    "+c.Title()))
+	text, since := strings.TrimSpace(c.Summary+" "+c.Differences), " Since "
+	if strings.HasSuffix(text, "|") { // the end of a table
+		since = "\n\nSince "
+	}
+	fmt.Fprintf(b, "\n%s.\n", text+since+strings.TrimSuffix(c.Since, ".0"))
+	if example := examples[c.Title()]; example != "" {
+		b.WriteString("\n" + example)
+	}
+}
+
+// pageDifferences returns the page on the differences that a program written for Redis may notice.
+func pageDifferences(t *commands.Table) string {
+	var b strings.Builder
+	b.WriteString(pageMark + pageMissing)
+	for _, r := range commands.Absent() {
+		var absent []string
+		for _, n := range strings.Fields(r.Names) {
+			title := strings.ReplaceAll(n, "|", " ")
+			if t.Named(words(title)) == nil {
+				absent = append(absent, strings.ToUpper(title))
+			}
+		}
+		if len(absent) > 0 {
+			fmt.Fprintf(&b, "- %s: %s\n", r.Of, strings.Join(absent, ", "))
+		}
+	}
+	b.WriteString(pageGeneral)
+	for _, g := range pageGroups {
+		pageGroupDifferences(&b, ofGroup(t, g.group), g.title)
+	}
+	return b.String()
+}
+
+// pageGroupDifferences writes one paragraph for all commands of a group with the same difference.
+func pageGroupDifferences(b *strings.Builder, list []*commands.Command, title string) {
+	heading := "\n### " + title + "\n"
+	for i, c := range list {
+		same := func(other *commands.Command) bool { return other.Differences == c.Differences }
+		if c.Differences == "" || c.Group == "queue" || slices.ContainsFunc(list[:i], same) {
+			continue
+		}
+		var names []string
+		for _, other := range list[i:] {
+			if !same(other) {
+				continue
+			}
+			name := other.Title()
+			if container, _, is := strings.Cut(c.Title(), " "); is && len(names) > 0 {
+				name = strings.TrimPrefix(name, container+" ")
+			}
+			names = append(names, name)
+		}
+		fmt.Fprintf(b, "%s\n**%s**: %s\n", heading, strings.Join(names, ", "), c.Differences)
+		heading = ""
+	}
+}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -121,4 +123,143 @@ func hole(r *rand.Rand, kind byte) string {
 		}
 	}
 	return fmt.Sprintf("%d-%d", r.IntN(30), r.IntN(3))
+}
+
+// ownShapes are the commands on keys and strings that Redis 7.0 lacks, or whose replies
+// depend on the clock.
+var ownShapes = []string{
+	"SET %k %v PX 3", "PEXPIRE %k 2", "SET %k %v IFEQ %v", "SET %k %v IFNE %v GET PX 2", "SET %k %v IFDEQ %v", "SET %k %v IFDNE 0123456789abcdef",
+	"DELEX %k", "DELEX %k IFEQ %v", "DELEX %k IFNE %v", "DELEX %k %v %v", "DIGEST %k", "MSETEX 2 %k %v %k %v NX", "MSETEX 2 %k %v %k %v XX PX 2",
+	"MSETEX %n %k %v PX %n", "RANDOMKEY", "DUMP %k", "MEMORY USAGE %k", "OBJECT REFCOUNT %k", "GETEX %k PX 2", "DBSIZE", "PTTL %k", "TTL %k",
+}
+
+// TestRandomKeys is like TestRandomCommands for keys and strings, which expire during the test.
+func TestRandomKeys(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
+	s := newSeed(t)
+	r := rand.New(rand.NewPCG(s, 4))
+	grammar := keyGrammar
+	grammar.Shapes = slices.Concat(grammar.Shapes, ownShapes, ownShapes)
+	core := commandstest.NewCore()
+	var conn commandstest.Conn
+	for i := range *randomCommands {
+		if i%500 == 0 {
+			conn, _ = core.Reset([]wire.Proto{wire.RESP2, wire.RESP3}[r.IntN(2)])
+		}
+		args := grammar.Draw(r)
+		reply, err := conn.Do(args)
+		if err != nil {
+			t.Fatalf("%d: %q: %v", i, args, err)
+		}
+		if _, rest, err := commandstest.Render(reply); err != nil || len(rest) > 0 {
+			t.Fatalf("%d: %q: reply %q, %v", i, args, reply, err)
+		}
+		core.Advance(int64(r.IntN(2)))
+	}
+}
+
+// Sums of random numbers have the same digits as in Redis.
+func TestRandomFloatsAgainstRedis(t *testing.T) {
+	redis, a := startRedis(t), newApplier()
+	s := newSeed(t)
+	r := rand.New(rand.NewPCG(s, 5))
+	for range 3000 {
+		x, y := randomNumber(r), randomNumber(r)
+		a.do("SET", "f", x)
+		redis.do("SET", "f", x)
+		want := fmt.Sprint(redis.do("INCRBYFLOAT", "f", y))
+		if got := a.do("INCRBYFLOAT", "f", y); got != bulk(want) && got != want+"\r\n" {
+			t.Errorf("%s + %s:\n got %.90q\nwant %.90q", x, y, got, want)
+		}
+	}
+}
+
+func randomNumber(r *rand.Rand) string {
+	digits := func(n int) (s string) {
+		for range n {
+			s += string(rune('0' + r.IntN(10)))
+		}
+		return s
+	}
+	s := []string{"", "-", ""}[r.IntN(3)] + digits(r.IntN(22))
+	if r.IntN(2) == 0 {
+		s += "." + digits(r.IntN(22))
+	}
+	switch r.IntN(20) {
+	case 0, 1, 2, 3:
+		s += fmt.Sprintf("e%d", r.IntN(80)-40)
+	case 4:
+		s += fmt.Sprintf("E%+d", r.IntN(10_200)-5100) // some out of range
+	}
+	return s
+}
+
+// drawShapes are commands that pick random elements of a collection.
+var drawShapes = []string{
+	"SPOP %k", "SPOP %k 1", "SPOP %k 3", "SPOP %k 300", "SRANDMEMBER %k", "SRANDMEMBER %k 3", "SRANDMEMBER %k 300", "SRANDMEMBER %k -7",
+	"HRANDFIELD %k", "HRANDFIELD %k 3", "HRANDFIELD %k -7", "ZRANDMEMBER %k", "ZRANDMEMBER %k 3", "ZRANDMEMBER %k -7",
+}
+
+// draws maps each of these commands to a command that counts the elements and one that looks them up.
+var draws = map[string][2]string{
+	"SPOP": {"SCARD", "SMISMEMBER"}, "SRANDMEMBER": {"SCARD", "SMISMEMBER"}, "HRANDFIELD": {"HLEN", "HMGET"}, "ZRANDMEMBER": {"ZCARD", "ZMSCORE"},
+}
+
+// doNow is like do for a blocking command. It uses a transaction, so that the command does not block.
+func (r *realRedis) doNow(words ...string) any {
+	r.t.Helper()
+	if words[0][0] != 'B' {
+		return r.do(words...)
+	}
+	r.do("MULTI")
+	if queued := r.do(words...); queued != "QUEUED" {
+		r.do("DISCARD")
+		return queued
+	}
+	return r.do("EXEC").([]any)[0]
+}
+
+// doOrFollow returns the reply of Redis to a command. If the reply is random, it returns got if got is valid, and a description of the
+// problem otherwise. It also removes from Redis the members that SPOP removed in Millrace.
+func (r *realRedis) doOrFollow(words []string, got any) any {
+	r.t.Helper()
+	elements, many := got.([]any)
+	text, one := got.(string)
+	if one {
+		elements = []any{text}
+	}
+	how, drawn := draws[words[0]]
+	if !drawn || len(words) > 3 || !many && !one || strings.HasPrefix(text, "-ERR ") || strings.HasPrefix(text, "-WRONGTYPE ") {
+		return r.doNow(words...)
+	}
+	key, count := words[1], 1
+	if len(words) > 2 {
+		count, _ = strconv.Atoi(words[2])
+	}
+	size := int(r.do(how[0], key).(int64))
+	count = min(count, size)
+	if size == 0 {
+		count = 0
+	}
+	if n := max(count, -count); len(elements) != n {
+		return fmt.Sprintf("%d elements", n)
+	}
+	if count == 0 {
+		return got
+	}
+	names := []string{key}
+	for _, e := range elements {
+		names = append(names, e.(string))
+	}
+	found := r.do(slices.Concat(how[1:], names)...).([]any)
+	if slices.Contains(found, nil) || slices.Contains(found, any(int64(0))) {
+		return "elements that are there"
+	}
+	if sorted := slices.Sorted(slices.Values(names[1:])); count > 0 && len(slices.Compact(sorted)) < count {
+		return "different elements"
+	}
+	if words[0] == "SPOP" {
+		r.do(slices.Concat([]string{"SREM"}, names)...)
+	}
+	return got
 }

@@ -1,9 +1,13 @@
 package commands
 
 import (
+	"cmp"
+	"maps"
 	"math"
+	"slices"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -128,3 +132,98 @@ func nextByRules(c *Call, o *readOptions, p *groupPosition) int64 {
 
 // atOnce is a poll time that has passed.
 const atOnce = 1
+
+// skipTogether lets the filtered groups that have the same position share one scan, so that its cost does not grow with their number.
+// budget is that of one group. It returns the groups whose budget it has used up. Sets of groups are independent of each other, so the
+// order of the maps does not matter.
+func skipTogether(s *keyspace.StreamValue, now int64, budget int) (exhausted map[string]*groups.Rules) {
+	if len(s.RuleIndex().All) < 2 {
+		return nil
+	}
+	sets := map[streams.ID]map[string]*groups.Rules{}
+	for _, name := range s.RuleIndex().All {
+		g := s.GroupForWrite([]byte(name))
+		if !g.Rules().MaySkip(now) || g.LastID().Less(s.LastPacked()) {
+			continue
+		}
+		if sets[g.LastID()] == nil {
+			sets[g.LastID()] = map[string]*groups.Rules{}
+		}
+		sets[g.LastID()][name] = g.Rules()
+	}
+	exhausted = map[string]*groups.Rules{}
+	for position, set := range sets {
+		if from, more := position.Next(); more && len(set) > 1 && !skipSet(s, from, set, budget*len(set)) {
+			maps.Copy(exhausted, set)
+		}
+	}
+	return exhausted
+}
+
+// skipSet advances each group to its next match, and removes it from the set. It returns false if the budget ends before the stream.
+func skipSet(s *keyspace.StreamValue, from streams.ID, set map[string]*groups.Rules, budget int) (finished bool) {
+	const costPerEntry, bytesPerCost = 4, 32
+	var fields [][]byte
+	var first, last streams.ID
+	n := 0
+	for cur := s.Range(from, streams.MaxID); budget > 0 && len(set) > 0 && cur.Next(); n++ {
+		fields = cur.AppendFields(fields[:0])
+		compared := s.RuleIndex().Filters.EachMatch(fields, func(name string) {
+			if rules := set[name]; rules != nil {
+				rules.Skip(s.Stream, first, last, n)
+				delete(set, name)
+			}
+		})
+		budget -= costPerEntry + compared/bytesPerCost
+		first, last = cmp.Or(first, cur.ID()), cur.ID()
+	}
+	for _, rules := range set {
+		rules.Skip(s.Stream, first, last, n)
+	}
+	return budget > 0
+}
+
+// A new entry does not wake the blocked readers of all groups. Those of a group with delivery rules are addressed separately, and only if
+// the entry passes the group's filter.
+
+// readersOf selects the blocked readers that a group with delivery rules can serve.
+func readersOf(name string, g *groups.Group) blocking.Scope {
+	return blocking.AddressedTo(blocking.Address{Group: name, Exclusive: g.Policy().Exclusive, Consumer: g.Name(g.Rules().Owner())})
+}
+
+// signalScope is like Call.Signal for some of the waiters.
+func signalScope(c *Call, key string, scope blocking.Scope) {
+	if c.effects == nil {
+		return
+	}
+	const recent = 2 // a pipeline repeats the same few signals
+	signal, ready := blocking.Signal{Key: blocking.Key{DB: c.DBIndex, Name: key}, Scope: scope}, c.effects.Ready
+	if !slices.Contains(ready[max(len(ready)-recent, 0):], signal) {
+		c.effects.Ready = append(ready, signal)
+	}
+}
+
+// signalGroup wakes the blocked readers of one group with delivery rules.
+func signalGroup(c *Call, key, name string, g *groups.Group) {
+	signalScope(c, key, blocking.Unaddressed()) // readers of several streams may have no address
+	signalScope(c, key, readersOf(name, g))
+}
+
+// signalEntry wakes the blocked readers for a new entry of a stream that has delivery rules.
+func signalEntry(c *Call, k *keyspace.Key, s *keyspace.StreamValue, fields [][]byte) {
+	signalScope(c, k.Name(), blocking.Unaddressed())
+	s.RuleIndex().Filters.EachMatch(fields, func(name string) {
+		signalScope(c, k.Name(), readersOf(name, s.Group([]byte(name))))
+	})
+}
+
+// appendRuleWakes appends a copy of wake for each group with delivery rules that can probably deliver a new entry at once.
+func appendRuleWakes(to []blocking.Wake, wake blocking.Wake, s *keyspace.StreamValue, fields [][]byte, now int64) []blocking.Wake {
+	s.RuleIndex().Filters.EachMatch(fields, func(name string) {
+		if g := s.Group([]byte(name)); g.Rules().Allowance(now) > 0 {
+			wake.Scope = readersOf(name, g)
+			to = append(to, wake)
+		}
+	})
+	return to
+}

@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/clients/acl"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/lua"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -232,4 +234,141 @@ func (s *scripts) rightsOf(rules string) (*acl.User, error) {
 		s.rules, s.rights = rules, rights
 	}
 	return s.rights, nil
+}
+
+// The overhead that MEMORY USAGE assumes in scripts, in bytes per key, per element and per pending entry.
+const (
+	scriptKeyBytes     = 192
+	scriptElementBytes = 8
+	scriptPendingBytes = 64
+	// maxSamples is how many elements of a collection are sampled. The rest are assumed to have the average size.
+	maxSamples = 100
+)
+
+// memoryUsage implements MEMORY USAGE for scripts. Actual memory usage may differ between replicas, so scripts get an estimate based
+// on the key's name and elements.
+func (r *scriptRun) memoryUsage(args [][]byte, out []byte) ([]byte, error) {
+	if err := checkMemoryUsage(args); err != nil {
+		return out, err
+	}
+	k, _ := r.database(r.db).Get(args[2], r.call.Now)
+	if k == nil {
+		return wire.AppendNull(out, r.proto), nil
+	}
+	return wire.AppendInt(out, scriptKeyBytes+int64(len(k.Name()))+r.valueBytes(k)), nil
+}
+
+func (r *scriptRun) valueBytes(k *keyspace.Key) int64 {
+	var s samples
+	switch k.Kind() {
+	case keyspace.StringKind:
+		text, _ := k.String()
+		return int64(len(text))
+	case keyspace.StreamKind:
+		return streamBytes(streamOf(k))
+	case keyspace.ListKind:
+		l, _ := k.List()
+		s.of = l.Len()
+		for element := range l.From(0) {
+			if !s.add(len(element)) {
+				break
+			}
+		}
+	case keyspace.HashKind:
+		h, _ := k.Hash()
+		s.of = h.Len(r.call.Now)
+		for field, value := range h.All(r.call.Now) {
+			if !s.add(len(field) + len(value)) {
+				break
+			}
+		}
+	case keyspace.SetKind:
+		set, _ := k.Set()
+		s.of = set.Len()
+		for member := range set.All() {
+			if !s.add(len(member)) {
+				break
+			}
+		}
+	case keyspace.SortedSetKind:
+		z, _ := k.SortedSet()
+		s.of = z.Len()
+		for member := range z.From(0) {
+			if !s.add(len(member) + 8) {
+				break
+			}
+		}
+	}
+	return s.all()
+}
+
+func streamBytes(s *keyspace.StreamValue) int64 {
+	n := s.Stream.EntryBytes()
+	s.EachGroup(func(name string, g *groups.Group) bool {
+		n += int64(len(name)) + scriptPendingBytes*int64(g.Len())
+		return true
+	})
+	return n
+}
+
+// samples estimates the bytes of a collection from its first elements.
+type samples struct{ of, seen, bytes int }
+
+func (s *samples) add(bytes int) (more bool) {
+	s.seen, s.bytes = s.seen+1, s.bytes+bytes+scriptElementBytes
+	return s.seen < maxSamples
+}
+
+func (s *samples) all() int64 { return int64(s.bytes) * int64(s.of) / int64(max(s.seen, 1)) }
+
+// ScriptSlots is notified of the hash slots that a script accesses if they go beyond those of its declared keys. It must be safe for
+// concurrent use.
+type ScriptSlots interface {
+	CountsScripts() bool
+	// NoteScript receives the lowest and the highest slot that one run of a script used. name is its SHA-1, or the function.
+	NoteScript(name string, db int, low, high uint16)
+}
+
+// ReportScriptSlots sets the receiver of slot reports. It must be called before anything is applied.
+func (m *Machine) ReportScriptSlots(to ScriptSlots) { m.scripts.slots = to }
+
+// slotRange is the smallest range that covers a set of slots. The zero value is empty.
+type slotRange struct{ first, end uint16 }
+
+func (s *slotRange) add(slot uint16) {
+	if s.end == 0 {
+		s.first = slot
+	}
+	s.first, s.end = min(s.first, slot), max(s.end, slot+1)
+}
+
+func (s *slotRange) addKeys(mode keyspace.Mode, keys []Key, args [][]byte) {
+	for _, k := range keys {
+		if !k.spec.routedOnly {
+			s.add(mode.Slot(args[k.Index]))
+		}
+	}
+}
+
+func (r *scriptRun) countsSlots() bool {
+	to := r.call.scripts.slots
+	return to != nil && to.CountsScripts()
+}
+
+// reportSlots reports the slots of a script that has used a key outside the range of its declared keys.
+func (r *scriptRun) reportSlots() {
+	if r.used.end == 0 {
+		return
+	}
+	var declared slotRange
+	declared.addKeys(modeOf(r.call), new(Keys).Of(r.call.Command, r.call.Args), r.call.Args)
+	if declared.end == 0 {
+		declared.add(0) // a script without keys runs in the partition of slot 0
+	}
+	all := declared
+	all.add(r.used.first)
+	all.add(r.used.end - 1)
+	if all != declared {
+		r.call.scripts.slots.NoteScript(r.script.hash, r.db, all.first, all.end-1)
+	}
 }

@@ -1,6 +1,13 @@
+//lint:file-ignore ST1005 These error strings must match Redis, because clients compare them.
+
 package commands
 
 import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
 	"github.com/millrace-io/millrace/internal/clients/pubsub"
 	"github.com/millrace-io/millrace/internal/clients/tracking"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -113,4 +120,122 @@ type ClientInfo struct {
 	ReplySlots        int // number of replies that are still being computed
 	NetIn, NetOut     uint64
 	Commands          uint64
+}
+
+// ServeCall is one run of a command that concerns the connection or the node, not the state of a partition: one of class Own, Deferred
+// or Barrier.
+type ServeCall struct {
+	Command *Command
+	Args    [][]byte
+	Session Session
+	Node    Node
+	Table   *Table
+	// Out is the buffer to which the command appends its reply. A command that appends
+	// nothing has no reply, like CLIENT REPLY OFF.
+	Out []byte
+	// Later defers the reply to another goroutine. Serve calls it instead of appending a reply, and the returned function must then be
+	// called exactly once with the reply, from any goroutine. After a Barrier command, the session runs no other command until then.
+	// The ServeCall is valid only until Serve returns, so the goroutine must not use it.
+	Later func() func(reply []byte)
+	// Parts streams a reply that is too large for memory. The goroutine may retain Parts, and use it until it passes the last part to
+	// the function returned by Later. An empty last part closes the connection.
+	Parts interface {
+		// FillPart blocks until the previous part has been sent. It returns false if the client has disconnected.
+		FillPart(part []byte) bool
+	}
+	// InExec is set if the command runs in a transaction.
+	InExec bool
+	// Asleep is how long the command will sleep in another goroutine. It counts as execution time.
+	Asleep time.Duration
+}
+
+// Background calls run, which may block, in a new goroutine, and sends its reply or error to the client. An error without a code gets
+// the code ERR.
+func (c *ServeCall) Background(run func() ([]byte, error)) {
+	fill := c.Later()
+	go func() {
+		reply, err := run()
+		if err != nil {
+			reply = AppendError(nil, WithCode(err))
+		}
+		fill(reply)
+	}()
+}
+
+var (
+	errCachingOff = errors.New("ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled")
+	errCachingYes = errors.New("ERR CLIENT CACHING YES is only valid when tracking is enabled in OPTIN mode.")
+	errCachingNo  = errors.New("ERR CLIENT CACHING NO is only valid when tracking is enabled in OPTOUT mode.")
+)
+
+// CheckCaching validates a CLIENT CACHING command for a client with the tracking status s.
+func CheckCaching(args [][]byte, s tracking.Status) error {
+	yes := EqualFold(args[2], "yes")
+	switch {
+	case !s.On:
+		return errCachingOff
+	case !yes && !EqualFold(args[2], "no"):
+		return ErrSyntax
+	case yes && !s.OptIn:
+		return errCachingYes
+	case !yes && !s.OptOut:
+		return errCachingNo
+	}
+	return nil
+}
+
+// Kind returns the client type, as used by the TYPE filter.
+func (i *ClientInfo) Kind() string {
+	if i.Subscriptions.Any() {
+		return "pubsub"
+	}
+	return "normal"
+}
+
+// flags returns the flags field of CLIENT LIST, in the same order as Redis.
+func (i *ClientInfo) flags() string {
+	flags := ""
+	for _, f := range []struct {
+		on     bool
+		letter string
+	}{
+		{i.Monitor, "O"}, {i.Subscriptions.Any(), "P"}, {i.Queued >= 0, "x"}, {i.Blocked, "b"},
+		{i.Tracking.On, "t"}, {i.Tracking.Broken, "R"}, {i.Tracking.BCast, "B"}, {i.Closing, "c"}, {i.Unix, "U"}, {i.ReadOnly, "r"}, {i.NoEvict, "e"}, {i.NoTouch, "T"},
+	} {
+		if f.on {
+			flags += f.letter
+		}
+	}
+	if flags == "" {
+		return "N"
+	}
+	return flags
+}
+
+// AppendLine appends the client's line of CLIENT LIST: the fields of Redis 7.4, then those
+// that Redis 8 has added.
+func (i *ClientInfo) AppendLine(b *strings.Builder, now int64) {
+	command := i.Command
+	if command == "" {
+		command = "NULL"
+	}
+	events := "r"
+	if i.ReplyBytes > 0 {
+		events = "rw"
+	}
+	fmt.Fprintf(b, "id=%d addr=%s laddr=%s fd=%d name=%s age=%d idle=%d flags=%s db=%d sub=%d psub=%d ssub=%d multi=%d watch=%d "+
+		"qbuf=%d qbuf-free=%d argv-mem=0 multi-mem=%d rbs=0 rbp=0 obl=%d oll=%d omem=%d tot-mem=%d events=%s cmd=%s user=%s redir=%d resp=%d "+
+		"lib-name=%s lib-ver=%s io-thread=0 tot-net-in=%d tot-net-out=%d tot-cmds=%d\n",
+		i.ID, i.Addr, i.LocalAddr, i.FD, i.Name, (now-i.Created)/1000, (now-i.LastUsed)/1000, i.flags(), i.DB,
+		i.Subscriptions[pubsub.Channel], i.Subscriptions[pubsub.Pattern], i.Subscriptions[pubsub.Shard], i.Queued, i.Watched,
+		i.QueryBytes, i.QueryFree, i.QueuedBytes, i.ReplyBytes, i.ReplySlots, i.ReplyBytes, i.Bytes+i.QueryFree, events, command, i.User, Redirection(i.Tracking), i.Proto,
+		i.LibName, i.LibVer, i.NetIn, i.NetOut, i.Commands)
+}
+
+// Redirection returns the redirect ID that Redis shows: -1 if tracking is off, or 0 if the client receives its own invalidations.
+func Redirection(s tracking.Status) int64 {
+	if !s.On {
+		return -1
+	}
+	return int64(s.Redirect)
 }

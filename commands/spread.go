@@ -3,9 +3,12 @@ package commands
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
+	"time"
 
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -199,4 +202,272 @@ func IsError(reply []byte) bool { return len(reply) > 0 && reply[0] == '-' }
 // IsNull reports whether a reply is null, in either protocol.
 func IsNull(reply []byte) bool {
 	return len(reply) == 0 || reply[0] == '_' || len(reply) > 1 && reply[1] == '-' && (reply[0] == '*' || reply[0] == '$')
+}
+
+// Rounds builds the requests of a command that consumes from keys in several partitions, such as XREADGROUP or BLPOP. The first round
+// (Probe) only checks what is available, so that an error in one partition is detected before another partition delivers anything. In
+// the second round (Consume), the partitions with data deliver it, concurrently, or sequentially if order matters. Rounds is not safe
+// for concurrent use.
+type Rounds interface {
+	// Blocks reports whether the command blocks if no data is available, and for how long. 0 means no timeout.
+	Blocks() (time.Duration, bool)
+	// InTurn reports whether the keys must be consumed sequentially, in argument order.
+	InTurn() bool
+	// OneByOne reports whether sequential consumption needs a separate request for each key.
+	OneByOne() bool
+	// Probe returns the request that checks the keys at the given indexes for data. If there is none, the request blocks for the
+	// remaining time.
+	Probe(keys []int, left time.Duration) [][]byte
+	// Consume returns the request that consumes from the given keys, or nil if the command needs nothing more. The request runs as if in
+	// a transaction, so it never blocks.
+	Consume(keys []int) [][]byte
+	// Consumed must be called with the reply to each Consume request.
+	Consumed(reply []byte)
+}
+
+// popRounds is a blocking pop whose keys span partitions. The first non-empty key wins, so the keys are tried in order until one
+// yields an element.
+type popRounds struct {
+	args        [][]byte
+	first, last int // argument indexes of the first and the last key
+	at          int // the index of the timeout
+	count       int // the index of the number of keys, 0 if there is none
+	wait        time.Duration
+	popped      bool
+}
+
+func newPopRounds(cmd *Command, args [][]byte, _ wire.Proto) (Rounds, error) {
+	var keys Keys
+	all := keys.Of(cmd, args)
+	p := &popRounds{args: args, first: all[0].Index, last: all[len(all)-1].Index, at: len(args) - 1}
+	if cmd.Keys[0].Counted {
+		p.at, p.count = 1, cmd.Keys[0].Begin
+	}
+	var err error
+	p.wait, err = ParseSeconds(args[p.at])
+	return p, err
+}
+
+// Blocks implements Rounds.
+func (p *popRounds) Blocks() (time.Duration, bool) { return p.wait, true }
+
+// InTurn implements Rounds.
+func (p *popRounds) InTurn() bool { return true }
+
+// OneByOne implements Rounds.
+func (p *popRounds) OneByOne() bool { return false }
+
+// Probe implements Rounds.
+func (p *popRounds) Probe(keys []int, left time.Duration) [][]byte {
+	return p.part(keys, strconv.AppendFloat(nil, left.Seconds(), 'f', -1, 64))
+}
+
+// Consume implements Rounds.
+func (p *popRounds) Consume(keys []int) [][]byte {
+	if p.popped {
+		return nil
+	}
+	return p.part(keys, p.args[p.at])
+}
+
+// Consumed implements Rounds.
+func (p *popRounds) Consumed(reply []byte) { p.popped = p.popped || !IsNull(reply) }
+
+// part returns the command's arguments for a subset of its keys.
+func (p *popRounds) part(some []int, timeout []byte) [][]byte {
+	part := append(make([][]byte, 0, len(p.args)), p.args[:p.first]...)
+	for _, i := range some {
+		part = append(part, p.args[i])
+	}
+	part = append(part, p.args[p.last+1:]...)
+	if p.count > 0 {
+		part[p.count] = strconv.AppendInt(nil, int64(len(some)), 10)
+		part[p.at] = timeout
+	} else {
+		part[len(part)-1] = timeout
+	}
+	return part
+}
+
+// ScansSlots reports whether the command iterates over keys in slot order, with a cursor.
+func (c *Command) ScansSlots() bool { return c.Name == scan.Name && c.container == nil }
+
+// ScanPage accumulates the reply of a SCAN that may span partitions.
+type ScanPage struct {
+	Cursors keyspace.Cursors
+	Cursor  uint64 // 0 when the scan is complete
+	Count   int
+	names   []byte
+}
+
+// From returns the slot at which a SCAN resumes, and its COUNT. The caller has validated the arguments.
+func (p *ScanPage) From(args [][]byte) (slot uint16, count int) {
+	o, _ := parseScan(args)
+	return p.Cursors.Slot(o.cursor), o.count
+}
+
+// ArgsAt returns the arguments of a SCAN that resumes at the start of a slot.
+func (p *ScanPage) ArgsAt(args [][]byte, slot uint16) [][]byte {
+	on := append([][]byte(nil), args...)
+	on[1] = strconv.AppendUint(nil, p.Cursors.At(slot), 10)
+	return on
+}
+
+// Add adds the content of a reply. It returns false when the reply is an error.
+func (p *ScanPage) Add(reply []byte) bool {
+	rest, ok := bytes.CutPrefix(reply, []byte("*2\r\n"))
+	if !ok {
+		return false
+	}
+	n, rest := wire.Head(rest)
+	p.Cursor, _ = strconv.ParseUint(string(rest[:n]), 10, 64) // the server generated the reply, so it is a number
+	n, names := wire.Head(rest[n+2:])
+	p.Count += n
+	p.names = append(p.names, names...)
+	return true
+}
+
+// ResumeAt sets the cursor so that the next call resumes at the start of a slot.
+func (p *ScanPage) ResumeAt(slot uint16) { p.Cursor = p.Cursors.At(slot) }
+
+// Reply encodes the page for the client.
+func (p *ScanPage) Reply() []byte { return appendScanPage(nil, p.Cursor, p.Count, p.names) }
+
+func appendScanPage(out []byte, cursor uint64, n int, names []byte) []byte {
+	out = wire.AppendArray(out, 2)
+	out = wire.AppendBulkString(out, strconv.FormatUint(cursor, 10))
+	out = wire.AppendArray(out, n)
+	return append(out, names...)
+}
+
+// splitStreams implements Spread.split for XREAD, where each key has an ID.
+func splitStreams(args [][]byte, all []Key, some []int) [][]byte {
+	options := all[0].Index
+	part := append(make([][]byte, 0, options+2*len(some)), args[:options]...)
+	if o, err := parseXRead(args); err == nil && o.maxSize != unlimited {
+		o.widen(part)
+	}
+	return appendStreamArgs(part, args, some, len(all))
+}
+
+// widen raises the MAXSIZE of a partition's request by the size of the longest stream header, so that the merged reply reaches its
+// limit before any partition does. Otherwise a partition could omit a stream whose header does not fit, and the merge could not detect
+// this.
+func (o *readOptions) widen(options [][]byte) {
+	longest := 0
+	for _, key := range o.keys {
+		longest = max(longest, streamHeader(key, o.limit, wire.RESP2))
+	}
+	size := min(o.maxSize, math.MaxInt64-int64(longest)) + int64(longest)
+	for i := range options[:len(options)-1] {
+		if EqualFold(options[i], "maxsize") {
+			options[i+1] = strconv.AppendInt(nil, size, 10)
+		}
+	}
+}
+
+// appendStreamArgs appends some of the n keys of an XREAD, and then their IDs.
+func appendStreamArgs(part, args [][]byte, keys []int, n int) [][]byte {
+	for _, i := range keys {
+		part = append(part, args[i])
+	}
+	for _, i := range keys {
+		part = append(part, args[i+n])
+	}
+	return part
+}
+
+// streamReply is the part of an XREAD's reply for one stream.
+type streamReply struct {
+	key     int    // index among the arguments
+	name    []byte // as a bulk string, with its header
+	entries []byte // as an array, with its header
+}
+
+// mergeStreams puts the streams in the order of the arguments. A reply leaves out streams
+// without entries.
+func mergeStreams(m *merging, out []byte) []byte {
+	return m.appendStreams(out, &readOptions{limit: unlimited, maxCount: unlimited, maxSize: unlimited})
+}
+
+// mergeReads is like mergeStreams, but enforces MAXCOUNT and MAXSIZE. Each partition has read up to these limits independently, and
+// mergeReads drops the excess. Over-reading is safe for XREAD, which changes nothing, but not for XREADGROUP, which delivers what it
+// reads.
+func mergeReads(m *merging, out []byte) []byte {
+	o, err := parseXRead(m.args)
+	if err != nil { // the caller has checked the arguments
+		return AppendError(out, err)
+	}
+	return m.appendStreams(out, &o)
+}
+
+// appendStreams appends the streams, as far as their common limits allow.
+func (m *merging) appendStreams(out []byte, o *readOptions) []byte {
+	c := &Call{Out: out, Request: Request{Proto: m.proto}}
+	r := openReadReply(c, o)
+	for _, s := range m.streams() {
+		_, name := wire.Head(s.name)
+		name = name[:len(name)-len("\r\n")]
+		if !r.budget.stream(c, name, o.limit) {
+			break
+		}
+		r.stream(c, name)
+		if o.bounded() {
+			r.entries(c, o, s.entries)
+		} else {
+			c.Out = append(c.Out, s.entries...)
+		}
+	}
+	if !r.close(c) {
+		return wire.AppendNullArray(c.Out, c.Proto)
+	}
+	return c.Out
+}
+
+// entries appends as many entries of a stream as fit in the reply.
+func (r *readReply) entries(c *Call, o *readOptions, all []byte) {
+	left, rest := wire.Head(all)
+	h := openHeader(&c.Out, o.limit)
+	n := 0
+	for ; n < left && r.budget.entry(c); n++ {
+		size := wire.Len(rest)
+		c.Out = append(c.Out, rest[:size]...)
+		rest = rest[size:]
+	}
+	h.close(&c.Out, '*', int64(n))
+}
+
+// streams returns the streams of all parts, in the order of the arguments.
+func (m *merging) streams() (all []streamReply) {
+	for _, p := range m.parts {
+		if IsNull(p.Reply) {
+			continue
+		}
+		next := 0 // index in the part's keys
+		eachStream(p.Reply, m.proto, func(name, entries []byte) {
+			length, text := wire.Head(name)
+			for next < len(p.Keys)-1 && !bytes.Equal(m.args[p.Keys[next]], text[:length]) {
+				next++
+			}
+			all = append(all, streamReply{p.Keys[min(next, len(p.Keys)-1)], name, entries})
+			next++
+		})
+	}
+	slices.SortStableFunc(all, func(a, b streamReply) int { return a.key - b.key })
+	return all
+}
+
+// eachStream calls fn with the parts of an XREAD's reply: an array of [name, entries], or
+// in RESP3 a map.
+func eachStream(reply []byte, proto wire.Proto, fn func(name, entries []byte)) {
+	n, rest := wire.Head(reply)
+	for range n {
+		if proto == wire.RESP2 {
+			_, rest = wire.Head(rest)
+		}
+		at := wire.Len(rest)
+		end := at + wire.Len(rest[at:])
+		fn(rest[:at], rest[at:end])
+		rest = rest[end:]
+	}
 }

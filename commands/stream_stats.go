@@ -1,8 +1,11 @@
 package commands
 
 import (
+	"cmp"
 	"math"
+	"math/bits"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/groups"
@@ -235,4 +238,134 @@ func stuck(g *groups.Group, now int64) time.Duration {
 func age(ms, now int64) time.Duration {
 	const maxAge = 100 * 365 * 24 * time.Hour
 	return time.Duration(min(max(now-max(ms, 0), 0), maxAge.Milliseconds())) * time.Millisecond
+}
+
+// maxDeadLetterStreams limits how many dead-letter streams are shown.
+const maxDeadLetterStreams = 100
+
+// DeadLetters returns the non-empty dead-letter streams, most recently written first.
+func (vs Views) DeadLetters() []stats.DeadLetterStream {
+	type dbKey struct {
+		db   int
+		name string
+	}
+	deadKeys := make(map[dbKey]bool)
+	walkStreams(vs, 0, skipIdle, func(_ *View, db int, _ *keyspace.Key, s *keyspace.StreamValue) {
+		s.EachGroup(func(_ string, g *groups.Group) bool {
+			if to := g.Policy().DeadLetters; to != "" && !inTopic(s) {
+				deadKeys[dbKey{db, to}] = true
+			}
+			return true
+		})
+	})
+	var all []stats.DeadLetterStream
+	for at := range deadKeys {
+		k := vs.key(at.db, []byte(at.name))
+		if k == nil {
+			continue
+		}
+		if s, err := k.Stream(); err == nil && !inTopic(s) && s.Len() > 0 {
+			last, _ := s.LastEntryID()
+			all = append(all, stats.DeadLetterStream{Database: at.db, Stream: at.name, Length: s.Len(), Last: last.Ms})
+		}
+	}
+	return newestDeadLetters(all)
+}
+
+// DeadLetterTopics is like Views.DeadLetters for the result of WholeTopics.
+func DeadLetterTopics(topics []stats.Stream) []stats.DeadLetterStream {
+	targets := map[stats.StreamName]bool{}
+	for i := range topics {
+		for _, name := range topics[i].Topic.DeadLetters {
+			targets[stats.StreamName{Database: topics[i].Database, Name: name}] = true
+		}
+	}
+	var all []stats.DeadLetterStream
+	for i := range topics {
+		if f := &topics[i]; f.Length > 0 && targets[f.FullName()] {
+			all = append(all, stats.DeadLetterStream{Database: f.Database, Stream: f.Name, Length: f.Length, Last: f.Last, Partial: f.Topic.Missing() > 0})
+		}
+	}
+	return newestDeadLetters(all)
+}
+
+func newestDeadLetters(all []stats.DeadLetterStream) []stats.DeadLetterStream {
+	slices.SortFunc(all, func(a, b stats.DeadLetterStream) int {
+		return cmp.Or(cmp.Compare(b.Last, a.Last), cmp.Compare(a.Database, b.Database), cmp.Compare(a.Stream, b.Stream))
+	})
+	return all[:min(len(all), maxDeadLetterStreams)]
+}
+
+// maxTrackedStreams and maxTrackedGroups limit how many streams and groups have their statistics recorded over time. TrackedPerStream
+// limits the groups of one stream.
+const (
+	maxTrackedStreams = 500
+	maxTrackedGroups  = 1000
+	TrackedPerStream  = 200
+)
+
+// TrackedStats returns the statistics of the streams and groups that are recorded over time. The selection is mostly stable between
+// calls. maxLag is the largest time lag of any group in any stream of the views. topics is the result of WholeTopics.
+func TrackedStats(views []*View, topics []stats.Stream, now int64) (kept []stats.Stream, maxLag time.Duration) {
+	o := StreamOptions{Now: now, MayLag: func(string) time.Duration { return 0 }, By: ByName}
+	kept, topicGroups := trackedTopics(topics)
+	c := topStreams{StreamOptions: o, limit: maxTrackedStreams - len(kept)}
+	mayRank := func(k *keyspace.Key, s *streams.Idle) bool {
+		return !c.outranks(chosenStream{key: k, value: trackingRank(s.EntriesAdded(), s.LastID(), now)})
+	}
+	walkStreams(views, now, mayRank, func(v *View, db int, k *keyspace.Key, s *keyspace.StreamValue) {
+		if !inTopic(s) {
+			c.add(chosenStream{view: v, db: db, key: k, value: trackingRank(s.EntriesAdded(), s.LastID(), now)}, s)
+		}
+		maxLag = maxLagOf(s, now, maxLag)
+	})
+	capacity := maxTrackedGroups - topicGroups
+	for _, stream := range c.best() {
+		r := streamReporter{StreamOptions: o, groups: min(capacity, TrackedPerStream)}
+		f := r.stream(stream)
+		capacity -= len(f.Shown)
+		kept = append(kept, f)
+		runtime.Gosched()
+	}
+	return kept, maxLag
+}
+
+// trackedTopics selects the first topics, up to half of the limits. It omits a topic that lacks a shard, which leaves a gap in its history
+// instead of wrong values.
+func trackedTopics(topics []stats.Stream) (kept []stats.Stream, groupCount int) {
+	for _, f := range topics[:min(len(topics), maxTrackedStreams/2)] {
+		if f.Topic.Missing() == 0 {
+			f.Shown = f.Shown[:min(len(f.Shown), TrackedPerStream, maxTrackedGroups/2-groupCount)]
+			groupCount += len(f.Shown)
+			kept = append(kept, f)
+		}
+	}
+	return kept, groupCount
+}
+
+// trackingRank ranks a stream by the magnitude of its total number of added entries, which rarely changes. Streams that have been
+// inactive for a day rank last.
+func trackingRank(added uint64, last streams.ID, now int64) uint64 {
+	size := uint64(bits.Len64(added))
+	if size > 0 && entryAge(last, now) < 24*time.Hour {
+		size += 64
+	}
+	return size
+}
+
+// maxLagOf returns the largest time lag among the stream's groups, or longest if that is larger. For unread entries, it checks only the
+// group with the lowest last-delivered ID.
+func maxLagOf(s *keyspace.StreamValue, now int64, longest time.Duration) time.Duration {
+	var slowest *groups.Group
+	s.EachGroup(func(_ string, g *groups.Group) bool {
+		longest = max(longest, unserved(g, now))
+		if slowest == nil || g.LastID().Less(slowest.LastID()) {
+			slowest = g
+		}
+		return true
+	})
+	if slowest == nil {
+		return longest
+	}
+	return max(longest, unreadBetween(s.Stream, slowest, now, longest, math.MaxInt64))
 }

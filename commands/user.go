@@ -1,9 +1,13 @@
+//lint:file-ignore ST1005 These error strings must match Redis, because clients compare them.
+
 package commands
 
 import (
+	"errors"
 	"math"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/millrace-io/millrace/internal/clients/acl"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -158,4 +162,103 @@ func accessOf(flags []string) (a acl.Access) {
 		}
 	}
 	return a
+}
+
+// Denial is the error for a command that the user has no permission to run.
+type Denial struct {
+	User, Command string
+	Reason        acl.Reason
+	argument      string // the key or channel
+	option        []byte // the option that precedes a key pattern; nil if argument is not a pattern
+}
+
+// Error returns the reply. It does not reveal which keys exist.
+func (d *Denial) Error() string {
+	switch {
+	case d.option != nil:
+		return deniedOption(d.option, "due to insufficient ACL permissions.").Error()
+	case d.Reason == acl.NoKey:
+		return "NOPERM No permissions to access a key"
+	case d.Reason == acl.NoChannel:
+		return "NOPERM No permissions to access a channel"
+	}
+	return "NOPERM " + d.Explain()
+}
+
+// Explain returns the text of ACL DRYRUN.
+func (d *Denial) Explain() string {
+	switch d.Reason {
+	case acl.NoKey:
+		return "User " + d.User + " has no permissions to access the '" + d.argument + "' key"
+	case acl.NoChannel:
+		return "User " + d.User + " has no permissions to access the '" + d.argument + "' channel"
+	}
+	return "User " + d.User + " has no permissions to run the '" + d.Command + "' command"
+}
+
+// InExec returns the error for a queued command whose permission was revoked before EXEC.
+func (d *Denial) InExec() error {
+	reason := "no permission to execute the command or subcommand"
+	switch d.Reason {
+	case acl.NoKey:
+		reason = "no permission to touch the specified keys"
+	case acl.NoChannel:
+		reason = "no permission to access one of the channels used as arguments"
+	}
+	return errors.New("NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. " +
+		"This command is no longer allowed for the following reason: " + reason)
+}
+
+// logged returns the reason and the object for ACL LOG.
+func (d *Denial) logged() (reason, object string) {
+	switch d.Reason {
+	case acl.NoKey:
+		return "key", d.argument
+	case acl.NoChannel:
+		return "channel", d.argument
+	}
+	return "command", d.Command
+}
+
+// RecordLastSeen records the client's last activity for its user. Sessions call it when they end or switch users, not for every command. A client
+// that sent no command is ignored, because it may just be a port check.
+func (i *ClientInfo) RecordLastSeen() {
+	if i.User != nil && i.Commands > 0 {
+		i.User.saw(stats.Sighting{User: i.User.name, At: time.UnixMilli(i.LastUsed), Addr: i.Addr, Name: i.Name})
+	}
+}
+
+func (u *User) saw(s stats.Sighting) {
+	for {
+		last := u.seen.Load()
+		if last != nil && !s.At.After(last.At) || u.seen.CompareAndSwap(last, &s) {
+			return
+		}
+	}
+}
+
+// Seen returns the last activity of each user. Clients that are still connected are included only if ClientInfo.RecordLastSeen was
+// called first.
+func (u *Users) Seen() stats.Seen {
+	u.mu.RLock()
+	seen := stats.Seen{Since: u.seenSince}
+	u.mu.RUnlock()
+	for _, user := range u.All() {
+		if last := user.seen.Load(); last != nil {
+			seen.Users = append(seen.Users, *last)
+		}
+	}
+	return seen
+}
+
+// RestoreSeen restores the last-activity records of an earlier process.
+func (u *Users) RestoreSeen(seen stats.Seen) {
+	u.mu.Lock()
+	u.seenSince = seen.Since
+	u.mu.Unlock()
+	for _, s := range seen.Users {
+		if user := u.Named(s.User); user != nil {
+			user.saw(s)
+		}
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/commands/commandstest"
 )
 
 // blind lists the commands that need write permission for a key, but not read permission. Their replies reveal nothing about the key's
@@ -54,5 +55,44 @@ func compareNames(t *testing.T, found []string, known string) {
 	slices.Sort(found)
 	if want := strings.Fields(known); !slices.Equal(found, want) {
 		t.Errorf("the commands are\n%s\nand should be\n%s", strings.Join(found, " "), strings.Join(want, " "))
+	}
+}
+
+// Redis 8 allows comments, and Valkey writes alldbs.
+func TestACLFileOfNewerServers(t *testing.T) {
+	const text = "# the shop\n  #user bob on\nuser ann on nopass sanitize-payload ~* &* alldbs +@all -@array\n"
+	var got []commands.UserChange
+	err := commands.NewUsers(commandstest.Table()).Load("users.acl", text, func(changes ...commands.UserChange) error {
+		got = changes
+		return nil
+	})
+	if err != nil || len(got) != 1 || got[0].Name != "ann" || got[0].Rules != "on nopass sanitize-payload ~* &* +@all -@array" {
+		t.Errorf("%+v, %v", got, err)
+	}
+}
+
+// Measures the cost that the ACL check adds to an XADD.
+func BenchmarkRights(b *testing.B) {
+	table := commandstest.Table()
+	args := [][]byte{[]byte("XADD"), []byte("orders:1"), []byte("*"), []byte("f"), []byte("v")}
+	cmd, err := table.Find(args)
+	if err != nil {
+		b.Fatal(err)
+	}
+	for name, rules := range map[string]string{
+		"user=unlimited": "on nopass ~* &* +@all", "user=limited": "on nopass ~carts:* ~orders:* +@stream -@dangerous",
+	} {
+		b.Run(name, func(b *testing.B) {
+			users := commands.NewUsers(table)
+			users.Put("u", rules)
+			user, keys := users.Named("u"), commands.Keys{}
+			b.ReportAllocs()
+			for b.Loop() {
+				keys = keys.Emptied()
+				if user.Refuses(cmd, args, &keys, nil, 0) != nil {
+					b.Fatal("refused")
+				}
+			}
+		})
 	}
 }
