@@ -4,14 +4,11 @@ import (
 	"bufio"
 	"fmt"
 	"net"
-	"os"
-	"os/exec"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -27,38 +24,12 @@ type realRedis struct {
 // startRedis runs a real Redis for the test, which is skipped when there is none.
 func startRedis(t *testing.T) *realRedis {
 	t.Helper()
-	path, err := exec.LookPath("redis-server")
-	if err != nil {
-		t.Skip("redis-server is not installed: nothing to compare with")
+	conn := redistest.Dial(t)
+	r := &realRedis{t: t, conn: conn, r: bufio.NewReader(conn)}
+	if info := fmt.Sprint(r.do("INFO", "server")); !strings.Contains(info, "redis_version:7.0.") {
+		t.Skip("redis-server is not 7.0, which the differences noted here are of")
 	}
-	addr, err := ports.Addr()
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, port, _ := net.SplitHostPort(addr)
-	cmd := exec.Command(path, "--port", port, "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--dir", t.TempDir())
-	cmd.Env = append(os.Environ(), "LC_ALL=C") // makes SORT with ALPHA compare bytes, as Millrace does
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-	})
-	for deadline := time.Now().Add(patience); ; {
-		conn, err := net.Dial("tcp", addr)
-		if err == nil {
-			t.Cleanup(func() { conn.Close() })
-			r := &realRedis{t: t, conn: conn, r: bufio.NewReader(conn)}
-			if info := fmt.Sprint(r.do("INFO", "server")); !strings.Contains(info, "redis_version:7.0.") {
-				t.Skip("redis-server is not 7.0, which the differences noted here are of")
-			}
-			return r
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("redis-server does not answer: %v", err)
-		}
-	}
+	return r
 }
 
 // another opens another connection to the same Redis.

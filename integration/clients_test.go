@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/testing/ports"
 )
 
 // This file is the server side of the scenario in clients/README.md, which every client library must pass. It runs the server, kills
@@ -150,7 +152,7 @@ type clientRun struct {
 // open starts the server on a port that it keeps across restarts.
 func (r *clientRun) open() {
 	r.t.Helper()
-	r.args = append([]string{"--addr", reservedAddr(r.t)}, r.args...)
+	r.args = append([]string{"--addr", ports.Reserve(r.t)}, r.args...)
 	r.p = serve(r.t, r.dir, r.args...)
 	r.c = r.p.client()
 }

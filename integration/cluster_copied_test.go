@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
@@ -23,7 +24,7 @@ func TestClusterRejectsACopiedDataDir(t *testing.T) {
 	}
 	c.start(down)
 	c.awaitStable()
-	clusterAddr := reservedAddr(t)
+	clusterAddr := ports.Reserve(t)
 	refuses(t, refusal{
 		args:     []string{"--dir", copied, "--addr", "127.0.0.1:0", "--cluster-addr", clusterAddr, "--cluster-secret", "s", "--log-level", "error"},
 		wantText: []string{clusterAddr, m.args[3], "is a copy", "never start a node from this data directory again"}, code: 77,

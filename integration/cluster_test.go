@@ -52,8 +52,8 @@ func newTrio(t *testing.T, first string, args ...string) *trio {
 	c := &trio{t: t}
 	dir, join := t.TempDir(), ""
 	for i := range c.nodes {
-		clusterAddr := reservedAddr(t)
-		m := &member{addr: reservedAddr(t), dir: first}
+		clusterAddr := ports.Reserve(t)
+		m := &member{addr: ports.Reserve(t), dir: first}
 		if i > 0 {
 			m.dir = filepath.Join(dir, strconv.Itoa(i))
 		}
@@ -86,16 +86,6 @@ func (tr *trio) form() {
 			tr.t.Errorf("nothing has failed, and node %d logs errors:\n%s", i, log)
 		}
 	}
-}
-
-// reservedAddr returns an address that stays free while its node is down.
-func reservedAddr(t *testing.T) string {
-	t.Helper()
-	addr, err := ports.Addr()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return addr
 }
 
 // start starts a node and waits until it is ready. It may be called from any goroutine.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -14,10 +15,10 @@ import (
 // serveWithRemotePartition starts five nodes with two partitions. Only the last three nodes have partition 1.
 func serveWithRemotePartition(t *testing.T) (nodes []*process) {
 	t.Helper()
-	first := reservedAddr(t)
+	first := ports.Reserve(t)
 	nodes = append(nodes, serve(t, t.TempDir(), "--http-addr", "127.0.0.1:0", "--cluster-secret", "s", "--cluster-addr", first, "--partitions", "2", "--replicas", "5")) // prevents rebalancing
 	for range 4 {
-		nodes = append(nodes, serve(t, t.TempDir(), "--http-addr", "127.0.0.1:0", "--cluster-secret", "s", "--cluster-addr", reservedAddr(t), "--join", first))
+		nodes = append(nodes, serve(t, t.TempDir(), "--http-addr", "127.0.0.1:0", "--cluster-secret", "s", "--cluster-addr", ports.Reserve(t), "--join", first))
 	}
 	report := func(p *process) (r overview.Report) {
 		c := p.client()

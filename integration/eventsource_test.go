@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/testing/ports"
 )
 
 // apiPage is the manual's API page, and apiNode is the node address used in its examples.
@@ -69,7 +71,7 @@ func (p *process) addOrders() (ended chan struct{}) {
 // while entries are being added.
 func TestWebPageFollowsAStreamThroughAKill(t *testing.T) {
 	t.Parallel()
-	addr := reservedAddr(t)
+	addr := ports.Reserve(t)
 	var p *process
 	pages := site(t, func() string { return codeOn(t, apiPage, "html", apiNode, p.console()) })
 	dir := t.TempDir()
@@ -105,7 +107,7 @@ func TestWebPageFollowsAStreamThroughAKill(t *testing.T) {
 func TestWebPageFollowsWithALogin(t *testing.T) {
 	trial(t)
 	t.Parallel()
-	addr := reservedAddr(t)
+	addr := ports.Reserve(t)
 	var p *process
 	pages := site(t, func() string {
 		page := codeOn(t, apiPage, "html", apiNode, p.console())

@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/testing/ports"
 )
 
 // redis_exporter, in Debian's version and a recent one, logs the same messages and exports the same series for Millrace as for Redis.
@@ -72,7 +74,7 @@ func compareExporter(t *testing.T, program string) (p *process, has []string) {
 // export runs the exporter against a server. It returns the exported series and the exporter's log lines.
 func export(t *testing.T, program, addr string) (shown, logged []string) {
 	t.Helper()
-	listen := reservedAddr(t)
+	listen := ports.Reserve(t)
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,10 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/testing/redistest"
+
+	"github.com/millrace-io/millrace/internal/testing/ports"
 )
 
 // The programs in the clients directory have the same two values.
@@ -73,7 +77,7 @@ func startMillraceHosts(t *testing.T) *failoverSetup {
 	c := newTrio(t, t.TempDir(), "--partitions", "4", "--sentinel-password", failoverPassword)
 	s := &failoverSetup{failoverHosts: millraceHosts{c}, t: t, durable: true}
 	for _, m := range c.nodes {
-		addr := reservedAddr(t)
+		addr := ports.Reserve(t)
 		m.args = append(m.args, "--sentinel-addr", addr)
 		s.servers = append(s.servers, m.addr)
 		s.sentinels = append(s.sentinels, addr)
@@ -157,12 +161,12 @@ func comparedRedis(t *testing.T) string {
 func (h *redisHosts) add(host int, config string, args ...string) string {
 	dir := h.t.TempDir()
 	file := filepath.Join(dir, "redis.conf")
-	d := &redisDaemon{addr: reservedAddr(h.t), args: append([]string{file}, args...)}
+	d := &redisDaemon{addr: ports.Reserve(h.t), args: append([]string{file}, args...)}
 	config = fmt.Sprintf("bind 127.0.0.1\nport %s\ndir %q\n%s\n", portOf(d.addr), dir, config)
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		h.t.Fatal(err)
 	}
-	d.process, d.exited = startRedisProgram(h.t, d.addr, h.program, d.args...)
+	d.process, d.exited = redistest.Run(h.t, d.addr, h.program, d.args...)
 	h.daemons[host] = append(h.daemons[host], d)
 	return d.addr
 }
@@ -188,7 +192,7 @@ func (h *redisHosts) shutDown(host int) {
 func (h *redisHosts) restart(host int) {
 	for _, d := range h.daemons[host] {
 		<-d.exited
-		d.process, d.exited = startRedisProgram(h.t, d.addr, h.program, d.args...)
+		d.process, d.exited = redistest.Run(h.t, d.addr, h.program, d.args...)
 	}
 }
 

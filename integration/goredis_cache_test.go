@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/testing/ports"
 )
 
 // go-redis serves reads from its cache until the server invalidates a key that another client changed. After a kill the cache starts
@@ -15,7 +17,7 @@ func TestGoRedisClientSideCache(t *testing.T) {
 		t.Run(listener, func(t *testing.T) {
 			markListener(t, listener)
 			dir := t.TempDir()
-			p := serve(t, dir, "--listener", listener, "--addr", reservedAddr(t))
+			p := serve(t, dir, "--listener", listener, "--addr", ports.Reserve(t))
 			c := redis.NewClient(&redis.Options{Addr: p.Addr, ClientSideCacheConfig: &redis.ClientSideCacheConfig{}})
 			defer c.Close()
 			cached(t, p, c, "before the kill")

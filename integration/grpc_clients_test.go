@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/ports"
 )
 
 // The programs in clients/api call the API with JavaScript libraries, and check the responses.
@@ -49,7 +51,7 @@ func TestClientGRPCJSFollowsThroughAKill(t *testing.T) {
 	trial(t)
 	t.Parallel()
 	programs := installNode(t, apiPrograms)
-	addr := reservedAddr(t)
+	addr := ports.Reserve(t)
 	dir := t.TempDir()
 	p := serve(t, dir, "--addr", addr)
 	d := startProgram(t.Context(), t, programs, strings.TrimPrefix(p.console(), "http://"), "node", "grpc-js-follow.mjs", protos(t))

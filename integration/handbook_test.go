@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
@@ -83,7 +84,7 @@ func (h *handbook) port(of string) string {
 		return strconv.Itoa(n + 2000)
 	}
 	if h.ports[of] == "" {
-		addr := reservedAddr(h.t)
+		addr := ports.Reserve(h.t)
 		h.ports[of] = addr[strings.LastIndex(addr, ":")+1:]
 	}
 	return h.ports[of]

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
@@ -30,7 +31,7 @@ func TestDryRunAndImportRejectTheSame(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
-			args := strings.Fields(strings.ReplaceAll(row.redis, "%", portOf(reservedAddr(t))))
+			args := strings.Fields(strings.ReplaceAll(row.redis, "%", portOf(ports.Reserve(t))))
 			if strings.Contains(row.ways, "a") {
 				args = append(args, "--appendonly", "yes", "--appendfsync", "always")
 			}

@@ -17,6 +17,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
@@ -112,7 +113,7 @@ func importFiles(t *testing.T, program string, source *redis.Client, partitions 
 	if err := os.CopyFS(copied, os.DirFS(dir)); err != nil {
 		t.Fatal(err)
 	}
-	reloaded := startRedisOf(t, program, "--appendonly", "yes", "--dir", copied)
+	reloaded := redistest.Serve(t, program, "--appendonly", "yes", "--dir", copied)
 	for _, way := range []struct{ name, from, equals string }{{"rdb", filepath.Join(dir, "dump.rdb"), source.Options().Addr}, {"aof", dir, reloaded}} {
 		for _, n := range partitions {
 			t.Run(way.name+"/partitions="+n, func(t *testing.T) {

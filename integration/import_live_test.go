@@ -20,6 +20,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/testing/certtest"
+	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
@@ -191,7 +192,7 @@ func TestMoveARunningRedis(t *testing.T) {
 // its memory is full.
 func TestImportASecuredFullRedis(t *testing.T) {
 	t.Parallel()
-	ca, secure := certtest.New(t), reservedAddr(t)
+	ca, secure := certtest.New(t), ports.Reserve(t)
 	ca.Sign("old", nil)
 	_, port, _ := net.SplitHostPort(secure)
 	addr := startRedis(t, "--repl-diskless-sync-delay", "0", "--tls-port", port, "--tls-cert-file", ca.Path("old.pem"), "--tls-key-file", ca.Path("old.key"),

@@ -12,6 +12,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
@@ -26,8 +28,8 @@ func portOf(addr string) string {
 // startReplicated starts a master, and a replica that is in sync with it.
 func startReplicated(t *testing.T, program string, args ...string) (master, replica string) {
 	args = append(args, quickSync...)
-	master = startRedisOf(t, program, args...)
-	replica = startRedisOf(t, program, append(args, "--replicaof", "127.0.0.1", portOf(master))...)
+	master = redistest.Serve(t, program, args...)
+	replica = redistest.Serve(t, program, append(args, "--replicaof", "127.0.0.1", portOf(master))...)
 	waitForInfo(t, replica, "master_link_status:up")
 	return master, replica
 }
@@ -53,12 +55,12 @@ func startSentinel(t *testing.T, program string, args ...string) *sentinelSetup 
 
 // monitor starts a Sentinel for a master, and returns its address.
 func monitor(t *testing.T, program, master string) string {
-	addr, file := reservedAddr(t), filepath.Join(t.TempDir(), "sentinel.conf")
+	addr, file := ports.Reserve(t), filepath.Join(t.TempDir(), "sentinel.conf")
 	config := fmt.Sprintf("port %s\nbind 127.0.0.1\ndir %q\nsentinel monitor mymaster 127.0.0.1 %s 1\n", portOf(addr), filepath.Dir(file), portOf(master))
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	startRedisProgram(t, addr, program, file, "--sentinel")
+	redistest.Run(t, addr, program, file, "--sentinel")
 	return addr
 }
 
@@ -89,8 +91,8 @@ func startRedisCluster(t *testing.T, program string) *clusterSetup {
 	s := new(clusterSetup)
 	var nodes []*redis.Client
 	for i := range 4 {
-		bus := portOf(reservedAddr(t))
-		addr := startRedisOf(t, program, append([]string{"--cluster-enabled", "yes", "--cluster-port", bus}, quickSync...)...)
+		bus := portOf(ports.Reserve(t))
+		addr := redistest.Serve(t, program, append([]string{"--cluster-enabled", "yes", "--cluster-port", bus}, quickSync...)...)
 		c := plainClient(t, addr)
 		for _, other := range nodes {
 			mustDo(t, other, "CLUSTER", "MEET", "127.0.0.1", portOf(addr), bus)
@@ -240,7 +242,7 @@ func TestImportExplainsHowToReplaceSentinels(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further case with Sentinel; see TestSentinelMigrationSessionRuns")
 	t.Parallel()
 	program := tool(t, "redis-server")
-	master, p := startRedisOf(t, program, quickSync...), serve(t, t.TempDir())
+	master, p := redistest.Serve(t, program, quickSync...), serve(t, t.TempDir())
 	sentinel, c := monitor(t, program, master), plainClient(t, master)
 	eventually(t, "the Sentinel has subscribed", func() bool { return len(c.PubSubChannels(t.Context(), "__sentinel__:*").Val()) > 0 })
 	prints(t, `sentinel-name to "mymaster"`, "import", "--addr", p.Addr, "--from", sentinel, "--dry-run")
@@ -251,12 +253,12 @@ func TestImportExplainsHowToReplaceSentinels(t *testing.T) {
 func TestUndoFenceRewritesTheFileOfAMonitoredServer(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further case with Sentinel; see TestSentinelMigrationSessionRuns")
 	t.Parallel()
-	program, addr, file := tool(t, "redis-server"), reservedAddr(t), filepath.Join(t.TempDir(), "redis.conf")
+	program, addr, file := tool(t, "redis-server"), ports.Reserve(t), filepath.Join(t.TempDir(), "redis.conf")
 	config := fmt.Sprintf("port %s\nbind 127.0.0.1\ndir %q\nmin-replicas-to-write 1000000\n", portOf(addr), filepath.Dir(file))
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	startRedisProgram(t, addr, program, file)
+	redistest.Run(t, addr, program, file)
 	prints(t, "accepts writes.", "import", "--from", monitor(t, program, addr), "--undo-fence")
 	if saved, err := os.ReadFile(file); err != nil || strings.Contains(string(saved), "min-replicas-to-write 1000000") {
 		t.Errorf("%v: %s", err, saved)

@@ -22,6 +22,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/redistest"
 )
 
 var moveDuration = flag.Duration("move-duration", time.Minute, "how long the programs of TestImportUnderLoad work, half of it on each side")
@@ -77,7 +78,7 @@ func TestMigrateToEachRedisAndBack(t *testing.T) {
 		if version == "valkey" { // Valkey supports field TTLs, but not in Redis' format
 			changed = append(changed, "{m}hash:")
 		}
-		old := plainClient(t, startRedisOf(t, program, "--dir", dir))
+		old := plainClient(t, redistest.Serve(t, program, "--dir", dir))
 		sameData(t, old, c, changed...)
 
 		if old.Do(t.Context(), "ARSET", "array", 7, "text", 1, 0.5, strings.Repeat("long", 9)).Err() == nil {
@@ -101,7 +102,7 @@ func TestMigrateToEachRedisAndBack(t *testing.T) {
 func TestImportUnderLoad(t *testing.T) {
 	eachRedis(t, func(t *testing.T, program, _ string) {
 		programs := installNode(t, otherPrograms)
-		addr := startRedisOf(t, program, "--repl-diskless-sync-delay", "0", "--repl-backlog-size", "256mb")
+		addr := redistest.Serve(t, program, "--repl-diskless-sync-delay", "0", "--repl-backlog-size", "256mb")
 		old, load, p := plainClient(t, addr), plainClient(t, addr), serve(t, t.TempDir(), "--partitions", "3")
 		r := rand.New(rand.NewPCG(startSeed(t), 0))
 		mustDo(t, old, "XGROUP", "CREATE", "{o}orders", "crew", "0", "MKSTREAM")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
@@ -145,8 +146,8 @@ func TestImportKeepsItsCopyOfARedisThatRestartsEmpty(t *testing.T) {
 	i := startImport(t, serve(t, t.TempDir()), "--from", addr)
 	i.said.waitFor("has caught up")
 	old.ShutdownNoSave(t.Context())
-	eventually(t, "the Redis has ended", func() bool { return !answersPing(addr) })
-	startRedisProgram(t, addr, tool(t, "redis-server"), "--port", portOf(addr), "--bind", "127.0.0.1", "--save", "", "--dir", t.TempDir())
+	eventually(t, "the Redis has ended", func() bool { return !redistest.Answers(addr) })
+	redistest.Run(t, addr, tool(t, "redis-server"), "--port", portOf(addr), "--bind", "127.0.0.1", "--save", "", "--dir", t.TempDir())
 	i.fails("the only copy", "keeps what was copied")
 	if got := i.node.client().Get(t.Context(), "string").Val(); got != "text" {
 		t.Errorf("the node has %q", got)
@@ -257,7 +258,7 @@ func TestImportNeedsOnlyTheDocumentedRights(t *testing.T) {
 // In Redis 6.2 a failed HINCRBYFLOAT can leave a hash without fields, which no node can hold.
 func TestImportIgnoresAnEmptyHash(t *testing.T) {
 	eachRedis(t, func(t *testing.T, program, _ string) {
-		addr := startRedisOf(t, program, quickSync...)
+		addr := redistest.Serve(t, program, quickSync...)
 		old := plainClient(t, addr)
 		mustDo(t, old, "SET", "k", "v")
 		old.Do(t.Context(), "HINCRBYFLOAT", "empty", "f", "inf")
@@ -273,7 +274,7 @@ func TestImportOfATypeThatAppearsLater(t *testing.T) {
 		if !strings.HasPrefix(version, "8.8") {
 			t.Skip("it has no such type")
 		}
-		addr := startRedisOf(t, program, quickSync...)
+		addr := redistest.Serve(t, program, quickSync...)
 		old := plainClient(t, addr)
 		fillRedis(t, old)
 		strict, lenient := startImport(t, serve(t, t.TempDir()), "--from", addr), startImport(t, serve(t, t.TempDir()), "--from", addr, "--leave-out")

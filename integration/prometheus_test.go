@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/ports"
 )
 
 // A real Prometheus scrapes a node's metrics, and accepts the bundled alerts and dashboard.
@@ -37,7 +39,7 @@ func TestPrometheus(t *testing.T) {
 	if err := os.WriteFile(conf, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	addr := reservedAddr(t)
+	addr := ports.Reserve(t)
 	cmd := exec.Command("prometheus", "--config.file", conf, "--storage.tsdb.path", filepath.Join(dir, "data"), "--web.listen-address", addr)
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
+
+	"github.com/millrace-io/millrace/internal/testing/ports"
 )
 
 // proxyPage is the manual's page on proxies, whose configuration the test uses.
@@ -45,7 +47,7 @@ func TestBehindNginx(t *testing.T) {
 	path := tool(t, "nginx")
 	p := serve(t, t.TempDir())
 	node := strings.TrimPrefix(p.console(), "http://")
-	plain, paged, grpc := reservedAddr(t), reservedAddr(t), reservedAddr(t)
+	plain, paged, grpc := ports.Reserve(t), ports.Reserve(t), ports.Reserve(t)
 	dir := t.TempDir()
 	conf := fmt.Sprintf("daemon off; master_process off; pid %[1]s/pid; error_log %[1]s/log;\nevents {}\nhttp {\naccess_log off;\n", dir)
 	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/ports"
 )
 
 const queuesPage = "../docs/build/queues.md"
@@ -67,11 +69,11 @@ func TestWorkerOfThePageRuns(t *testing.T) {
 func onStreamAndTopic(t *testing.T, test func(t *testing.T, p *process, data string)) {
 	t.Run("stream", func(t *testing.T) {
 		data := t.TempDir()
-		test(t, serve(t, data, "--addr", reservedAddr(t)), data)
+		test(t, serve(t, data, "--addr", ports.Reserve(t)), data)
 	})
 	t.Run("topic", func(t *testing.T) {
 		data := t.TempDir()
-		p := serve(t, data, "--addr", reservedAddr(t), "--partitions", "4")
+		p := serve(t, data, "--addr", ports.Reserve(t), "--partitions", "4")
 		mustDo(t, p.client(), "XQ.TOPIC", "jobs", "KEY", "to")
 		test(t, p, data)
 	})

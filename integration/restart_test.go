@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
@@ -35,7 +36,7 @@ func TestRestartTakesWhatIsOnDisk(t *testing.T) {
 		}
 	}
 	install("slowlog-max-len: 7\n")
-	started, err := node.Serve(program, filepath.Join(dir, "data"), "--config", file, "--addr", reservedAddr(t))
+	started, err := node.Serve(program, filepath.Join(dir, "data"), "--config", file, "--addr", ports.Reserve(t))
 	p := owned(t, started, err)
 	c := p.client()
 	mustDo(t, c, "SET", "k", "v")
@@ -61,7 +62,7 @@ func TestRestartFollowsAChangedSymlink(t *testing.T) {
 	if err := os.Symlink(node.Program(t), link); err != nil {
 		t.Fatal(err)
 	}
-	started, err := node.Serve(link, t.TempDir(), "--addr", reservedAddr(t))
+	started, err := node.Serve(link, t.TempDir(), "--addr", ports.Reserve(t))
 	c := owned(t, started, err).client()
 	newer := fmt.Appendf(nil, "#!/bin/sh\nexec '%s' \"$@\" --slowlog-max-len 8\n", node.Program(t))
 	if err := errors.Join(os.WriteFile(link+"-newer", newer, 0o755), os.Remove(link), os.Symlink(link+"-newer", link)); err != nil {

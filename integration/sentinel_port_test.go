@@ -9,13 +9,14 @@ import (
 	"github.com/redis/rueidis"
 
 	"github.com/millrace-io/millrace/internal/testing/certtest"
+	"github.com/millrace-io/millrace/internal/testing/ports"
 )
 
 func TestSentinelPortWithTLSAndItsOwnPassword(t *testing.T) {
 	ca := certtest.New(t)
 	ca.Sign("node", nil)
 	ca.Sign("client", nil)
-	addr, secure := reservedAddr(t), ca.Config("client")
+	addr, secure := ports.Reserve(t), ca.Config("client")
 	serve(t, t.TempDir(), "--sentinel-addr", addr, "--sentinel-name", "jobs", "--sentinel-password", "first", "--requirepass", "second",
 		"--tls-addr", "127.0.0.1:0", "--tls-cert-file", ca.Path("node.pem"), "--tls-key-file", ca.Path("node.key"), "--tls-ca-cert-file", ca.Path("ca.pem"))
 

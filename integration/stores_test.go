@@ -10,12 +10,13 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 func TestArchiveInMinIO(t *testing.T) {
 	suite.Heavy(t, suite.Trials, "needs a real store")
-	addr := reservedAddr(t)
+	addr := ports.Reserve(t)
 	startStore(t, []string{"MINIO_ROOT_USER=" + os.Getenv("AWS_ACCESS_KEY_ID"), "MINIO_ROOT_PASSWORD=" + os.Getenv("AWS_SECRET_ACCESS_KEY"), "MINIO_UPDATE=off", "MINIO_BROWSER=off"},
 		"minio", "server", "--address", addr, t.TempDir())
 	playStore(t, addr, false)
@@ -23,7 +24,7 @@ func TestArchiveInMinIO(t *testing.T) {
 
 func TestArchiveInSeaweedFS(t *testing.T) {
 	suite.Heavy(t, suite.Trials, "needs a real store")
-	addr := reservedAddr(t)
+	addr := ports.Reserve(t)
 	port := func(addr string) string {
 		_, port, _ := net.SplitHostPort(addr)
 		return port
@@ -31,7 +32,7 @@ func TestArchiveInSeaweedFS(t *testing.T) {
 	args := []string{"server", "-dir", t.TempDir(), "-ip", "127.0.0.1", "-ip.bind", "127.0.0.1", "-master.volumeSizeLimitMB", "64", "-volume.max", "100",
 		"-master.telemetry=false", "-s3", "-s3.port", port(addr), "-s3.port.iceberg", "0"}
 	for _, name := range []string{"master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc", "s3.port.grpc"} {
-		args = append(args, "-"+name, port(reservedAddr(t)))
+		args = append(args, "-"+name, port(ports.Reserve(t)))
 	}
 	startStore(t, nil, "weed", args...)
 	playStore(t, addr, true)

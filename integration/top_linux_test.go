@@ -9,13 +9,14 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 func TestTopInATerminal(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	p := serve(t, dir, "--addr", reservedAddr(t))
+	p := serve(t, dir, "--addr", ports.Reserve(t))
 	mustDo(t, p.client(), "XADD", "\x1b[2Jjobs", "*", "do", "mail")
 
 	cmd := exec.CommandContext(t.Context(), node.Program(t), "top", "--addr", p.Addr)

@@ -1,17 +1,11 @@
 package integration
 
 import (
-	"bufio"
-	"bytes"
-	"fmt"
-	"net"
-	"os"
 	"os/exec"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
@@ -75,65 +69,5 @@ func tool(t *testing.T, name string) string {
 // startRedis runs a real Redis without persistence, and returns its address.
 func startRedis(t *testing.T, args ...string) string {
 	t.Helper()
-	return startRedisOf(t, tool(t, "redis-server"), append([]string{"--enable-debug-command", "yes"}, args...)...)
-}
-
-// startRedisOf is like startRedis with another binary: any version of Redis or Valkey.
-func startRedisOf(t *testing.T, path string, args ...string) string {
-	t.Helper()
-	addr := reservedAddr(t)
-	_, port, err := net.SplitHostPort(addr)
-	if err != nil {
-		t.Fatal(err)
-	}
-	common := []string{"--port", port, "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--slowlog-log-slower-than", "60000000", "--dir", t.TempDir()}
-	startRedisProgram(t, addr, path, append(common, args...)...)
-	return addr
-}
-
-// startRedisProgram runs a Redis or a Sentinel until the test ends, and waits until it responds at addr. The returned channel is
-// closed when the process has exited.
-func startRedisProgram(t *testing.T, addr, path string, args ...string) (*os.Process, <-chan struct{}) {
-	t.Helper()
-	cmd := exec.Command(path, args...)
-	cmd.Env = append(os.Environ(), "LC_ALL=C") // makes SORT ALPHA compare bytes, as Millrace does
-	var log bytes.Buffer
-	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &log, &log, time.Second // a forked save process may outlive the server
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		err := cmd.Wait()
-		if err != nil && t.Context().Err() == nil {
-			_, report, _ := strings.Cut(log.String(), "BUG REPORT START")
-			t.Logf("%s on %s has ended (%v): %.3000s", path, addr, err, report)
-		}
-	}()
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		<-ended
-	})
-	eventually(t, fmt.Sprint("redis-server has read its data and answers on ", addr), func() bool {
-		select {
-		case <-ended:
-			t.Fatalf("redis-server has ended:\n%s", &log)
-		default:
-		}
-		return answersPing(addr)
-	})
-	return cmd.Process, ended
-}
-
-// answersPing reports whether a Redis responds and has finished loading.
-func answersPing(addr string) bool {
-	c, err := net.Dial("tcp", addr)
-	if err != nil {
-		return false
-	}
-	defer c.Close()
-	fmt.Fprint(c, "PING\r\n")
-	reply, err := bufio.NewReader(c).ReadString('\n')
-	return err == nil && !strings.HasPrefix(reply, "-LOADING")
+	return redistest.Serve(t, tool(t, "redis-server"), append([]string{"--enable-debug-command", "yes"}, args...)...)
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -13,7 +14,7 @@ import (
 func founding(t *testing.T, nodes int) (settings []func(*config.Config)) {
 	addrs := make([]string, nodes)
 	for i := range addrs {
-		addrs[i] = freeAddr(t)
+		addrs[i] = ports.Reserve(t)
 	}
 	for _, addr := range addrs {
 		settings = append(settings, func(c *config.Config) {

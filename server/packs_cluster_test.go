@@ -15,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
@@ -38,7 +39,7 @@ type trio struct {
 func newTrio(t *testing.T, size string) *trio {
 	c := &trio{t: t, mem: newDisk(), size: size}
 	for i := range c.nodes {
-		c.addrs[i] = freeAddr(t)
+		c.addrs[i] = ports.Reserve(t)
 		c.start(i)
 	}
 	for _, p := range c.nodes {

@@ -19,21 +19,12 @@ func waiting(addr string) func(*config.Config) {
 	return func(c *config.Config) { c.ClusterAddr, c.Join = addr, "wait" }
 }
 
-func freeAddr(t *testing.T) string {
-	t.Helper()
-	addr, err := ports.Addr()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return addr
-}
-
 func TestNodeThatWaitsIsAdded(t *testing.T) {
 	t.Parallel()
 	first := start(t, newDisk(), clustered(nil))
 	c := dial(t, first)
 	c.must(t, "XADD k * f v")
-	addr, disk := freeAddr(t), newDisk()
+	addr, disk := ports.Reserve(t), newDisk()
 	launched := launch(t, disk, testConfig(clustered(nil), waiting(addr)))
 	var reply any
 	waittest.Until(t, "it waits and is added", func() bool { // the node may not listen yet
@@ -58,7 +49,7 @@ func TestNodeWithAClusterIsNotAdded(t *testing.T) {
 	for addr, says := range map[string]string{
 		other.bootstrap.Listener.Addr().String(): "only a node that was started with an empty data directory and --join wait can be added",
 		first.bootstrap.Listener.Addr().String(): "dialled itself",
-		freeAddr(t):                              "connection refused",
+		ports.Reserve(t):                         "connection refused",
 	} {
 		reply := fmt.Sprint(dial(t, first).do(t, "MILLRACE ADD "+addr))
 		if !strings.HasPrefix(reply, "ERR node at "+addr) || !strings.Contains(reply, says) {
@@ -79,7 +70,7 @@ func TestNodeWithAClusterIsNotAdded(t *testing.T) {
 // does not wait.
 func TestWaitingNodeIsCareful(t *testing.T) {
 	stranger := start(t, newDisk(), clustered(nil), func(c *config.Config) { c.ClusterSecret = "guessed" })
-	addr := freeAddr(t)
+	addr := ports.Reserve(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() {
@@ -97,7 +88,7 @@ func TestWaitingNodeIsCareful(t *testing.T) {
 	alone := start(t, disk)
 	dial(t, alone).must(t, "XADD k * f v")
 	alone.stop(t)
-	p := launch(t, disk, testConfig(clustered(nil), func(c *config.Config) { c.Partitions = 1 }, waiting(freeAddr(t))))
+	p := launch(t, disk, testConfig(clustered(nil), func(c *config.Config) { c.Partitions = 1 }, waiting(ports.Reserve(t))))
 	if err := p.wait(t); err == nil || !strings.Contains(err.Error(), "the data directory belongs to a standalone node") {
 		t.Errorf("ended with %v", err)
 	}
@@ -105,7 +96,7 @@ func TestWaitingNodeIsCareful(t *testing.T) {
 
 // A node that is told to stop while it waits for a cluster to join ends well.
 func TestStopWhileItWaitsToJoin(t *testing.T) {
-	for name, join := range map[string]string{"to be told": "wait", "for an answer": freeAddr(t)} {
+	for name, join := range map[string]string{"to be told": "wait", "for an answer": ports.Reserve(t)} {
 		t.Run(name, func(t *testing.T) {
 			said := make(chan struct{}, 1)
 			logger := slog.New(slog.NewTextHandler(writerFunc(func(line []byte) (int, error) {

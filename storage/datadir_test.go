@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -38,32 +39,25 @@ func noNewNode(t *testing.T) storage.Options {
 	}, Now: born}
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func put(t testing.TB, fsys vfs.FS, path, content string) {
 	t.Helper()
 	f, err := fsys.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
-	must(t, err)
+	must.OK(t, err)
 	_, err = f.WriteAt([]byte(content), 0)
-	must(t, err)
-	must(t, f.Close())
+	must.OK(t, err)
+	must.OK(t, f.Close())
 }
 
 func get(t testing.TB, fsys vfs.FS, path string) string {
 	t.Helper()
 	f, err := fsys.OpenFile(path, os.O_RDONLY, 0)
-	must(t, err)
+	must.OK(t, err)
 	defer f.Close()
 	size, err := f.Size()
-	must(t, err)
+	must.OK(t, err)
 	b := make([]byte, size)
 	_, err = f.ReadAt(b, 0)
-	must(t, err)
+	must.OK(t, err)
 	return string(b)
 }
 
@@ -72,30 +66,30 @@ func made(t testing.TB) *vfs.Mem {
 	t.Helper()
 	m := vfs.NewMem()
 	f, err := storage.Open(m, dir, options("n1"))
-	must(t, err)
-	must(t, f.Close())
+	must.OK(t, err)
+	must.OK(t, f.Close())
 	return m
 }
 
 func TestIdentityIsDrawnOnce(t *testing.T) {
 	m := vfs.NewMem()
 	f, err := storage.Open(m, dir, options("n1"))
-	must(t, err)
+	must.OK(t, err)
 	want := storage.Node{ID: "n1", ClusterID: "cluster-of-n1", Created: time.Date(2026, 1, 2, 14, 4, 5, 0, time.UTC), Partitions: 1}
 	if f.Node() != want || !f.Created() || f.Dir() != dir || f.LogDir() != dir+"/log" || f.FS() != vfs.FS(m) {
 		t.Errorf("new directory: %+v, created %v", f.Node(), f.Created())
 	}
-	must(t, f.Close())
+	must.OK(t, f.Close())
 	if err := f.Close(); !errors.Is(err, storage.ErrClosed) {
 		t.Errorf("second Close: %v", err)
 	}
 	f, err = storage.Open(m, dir, noNewNode(t))
-	must(t, err)
+	must.OK(t, err)
 	if f.Node() != want || f.Created() {
 		t.Errorf("old directory: %+v, created %v", f.Node(), f.Created())
 	}
 	names, err := m.ReadDir(dir)
-	must(t, err)
+	must.OK(t, err)
 	if got := strings.Join(names, " "); got != "LOCK node.json" {
 		t.Errorf("files: %s", got)
 	}
@@ -111,8 +105,8 @@ func TestGoldenNodeOfSeveralPartitions(t *testing.T) {
 	o := options("n1")
 	o.Partitions = 4
 	f, err := storage.Open(m, dir, o)
-	must(t, err)
-	must(t, f.Close())
+	must.OK(t, err)
+	must.OK(t, f.Close())
 	compareGolden(t, "testdata/node2.golden", m)
 	f, err = storage.Open(m, dir, noNewNode(t))
 	if err != nil || f.Node().Partitions != 4 {
@@ -124,10 +118,10 @@ func compareGolden(t *testing.T, golden string, m *vfs.Mem) {
 	t.Helper()
 	got := get(t, m, dir+"/node.json")
 	if *update {
-		must(t, os.WriteFile(golden, []byte(got), 0o644))
+		must.OK(t, os.WriteFile(golden, []byte(got), 0o644))
 	}
 	want, err := os.ReadFile(golden)
-	must(t, err)
+	must.OK(t, err)
 	if !bytes.Equal(want, []byte(got)) {
 		t.Fatalf("node.json is\n%s\nthe golden file says\n%s", got, want)
 	}
@@ -136,10 +130,10 @@ func compareGolden(t *testing.T, golden string, m *vfs.Mem) {
 func TestRealDirectoryIsPrivate(t *testing.T) {
 	at := filepath.Join(t.TempDir(), "a", "b")
 	f, err := storage.Open(vfs.OS(), at, options("n1"))
-	must(t, err)
+	must.OK(t, err)
 	defer f.Close()
 	st, err := os.Stat(at)
-	must(t, err)
+	must.OK(t, err)
 	if st.Mode().Perm() != 0o700 {
 		t.Errorf("mode %v, want 0700", st.Mode().Perm())
 	}
@@ -187,7 +181,7 @@ func TestOpenRefusesWithOneClearLine(t *testing.T) {
 	}{
 		{"in use", func(t *testing.T, m *vfs.Mem) vfs.FS {
 			_, err := storage.Open(m, dir, noNewNode(t))
-			must(t, err)
+			must.OK(t, err)
 			return m
 		}, storage.ErrInUse, "another process; stop that process"},
 		{"newer format", content(`{"format": 3, "node_id": ["anything"]}`), storage.ErrNewerFormat, "format 3, but this version supports only up to 2; start the Millrace version"},
@@ -206,17 +200,17 @@ func TestOpenRefusesWithOneClearLine(t *testing.T) {
 		{"no checksum", edit(`"checksum"`, `"check"`), storage.ErrDamaged, "checksum mismatch"},
 		{"huge", content(`{"format": 1` + strings.Repeat(" ", 1<<17) + "}"), storage.ErrDamaged, "larger than"},
 		{"node.json gone from a used directory", func(t *testing.T, m *vfs.Mem) vfs.FS {
-			must(t, m.MkdirAll(dir+"/log", 0o700))
-			must(t, m.Remove(dir+"/node.json"))
+			must.OK(t, m.MkdirAll(dir+"/log", 0o700))
+			must.OK(t, m.Remove(dir+"/node.json"))
 			return m
 		}, storage.ErrDamaged, "log exists but node.json is missing; restore node.json from a backup"},
 		{"a file of the same name", func(t *testing.T, m *vfs.Mem) vfs.FS {
-			must(t, m.Rename(dir, dir+".old"))
+			must.OK(t, m.Rename(dir, dir+".old"))
 			put(t, m, dir, "")
 			return m
 		}, storage.ErrNotDir, "choose another directory with --dir"},
 		{"a file above it", func(t *testing.T, m *vfs.Mem) vfs.FS {
-			must(t, m.Rename("/srv/millrace", "/srv/old"))
+			must.OK(t, m.Rename("/srv/millrace", "/srv/old"))
 			put(t, m, "/srv/millrace", "")
 			return m
 		}, storage.ErrNotDir, "choose another directory with --dir"},
@@ -272,7 +266,7 @@ func TestFailedIdentityMakesNoNode(t *testing.T) {
 				t.Fatal("opened")
 			}
 			f, err := storage.Open(m, dir, options("n2"))
-			must(t, err)
+			must.OK(t, err)
 			if f.Node().ID != "n2" || !f.Created() {
 				t.Errorf("node %+v", f.Node())
 			}
@@ -291,7 +285,7 @@ func TestSecondProcessIsRefused(t *testing.T) {
 	}
 	at := t.TempDir()
 	f, err := storage.Open(vfs.OS(), at, options("n1"))
-	must(t, err)
+	must.OK(t, err)
 	second := func() int {
 		cmd := exec.Command(os.Args[0], "-test.run=^TestSecondProcessIsRefused$")
 		cmd.Env = append(os.Environ(), "MILLRACE_TEST_DIR="+at)
@@ -301,7 +295,7 @@ func TestSecondProcessIsRefused(t *testing.T) {
 	if code := second(); code != 42 {
 		t.Errorf("exit code %d of the second process, want 42", code)
 	}
-	must(t, f.Close())
+	must.OK(t, f.Close())
 	if code := second(); code == 42 {
 		t.Error("refused though the directory is free")
 	}
@@ -312,7 +306,7 @@ func TestRealUnwritableDirectory(t *testing.T) {
 		t.Skip("root may write everywhere")
 	}
 	at := t.TempDir()
-	must(t, os.Chmod(at, 0o500))
+	must.OK(t, os.Chmod(at, 0o500))
 	_, err := storage.Open(vfs.OS(), filepath.Join(at, "data"), options("n1"))
 	if !errors.Is(err, storage.ErrNotWritable) {
 		t.Errorf("error = %v", err)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -21,41 +22,41 @@ func TestReadOnlyChangesNothing(t *testing.T) {
 		return nil
 	})
 	f, err := openRead(fsys)
-	must(t, err)
+	must.OK(t, err)
 	if f.Node().ID != "n1" || f.NodeErr() != nil || f.Running() {
 		t.Errorf("node %+v, %v, running %v", f.Node(), f.NodeErr(), f.Running())
 	}
-	must(t, f.Close())
+	must.OK(t, f.Close())
 }
 
 func TestReadersShareAndKeepAServerOut(t *testing.T) {
 	m := made(t)
 	a, err := openRead(m)
-	must(t, err)
+	must.OK(t, err)
 	b, err := openRead(m)
-	must(t, err)
+	must.OK(t, err)
 	_, err = storage.Open(m, dir, noNewNode(t))
 	wantLine(t, err, storage.ErrInUse, "a command that reads the directory")
-	must(t, a.Close())
-	must(t, b.Close())
+	must.OK(t, a.Close())
+	must.OK(t, b.Close())
 	f, err := storage.Open(m, dir, noNewNode(t))
-	must(t, err)
-	must(t, f.Close())
+	must.OK(t, err)
+	must.OK(t, f.Close())
 }
 
 func TestReadingWhileAServerRuns(t *testing.T) {
 	m := made(t)
 	server, err := storage.Open(m, dir, noNewNode(t))
-	must(t, err)
+	must.OK(t, err)
 	_, err = openRead(m)
 	wantLine(t, err, storage.ErrInUse, "stop that node first: a data directory cannot be read while a node is writing to it")
 	f, err := storage.OpenReadOnly(m, dir, storage.ReadOptions{WhileRunning: true})
-	must(t, err)
+	must.OK(t, err)
 	if !f.Running() || f.Node().ID != "n1" {
 		t.Errorf("running %v, node %+v", f.Running(), f.Node())
 	}
-	must(t, f.Close())
-	must(t, server.Close())
+	must.OK(t, f.Close())
+	must.OK(t, server.Close())
 }
 
 func TestReadOnlyOfDamagedDirectory(t *testing.T) {
@@ -65,13 +66,13 @@ func TestReadOnlyOfDamagedDirectory(t *testing.T) {
 	})
 	t.Run("another directory", func(t *testing.T) {
 		m := vfs.NewMem()
-		must(t, m.MkdirAll(dir+"/photos", 0o700))
+		must.OK(t, m.MkdirAll(dir+"/photos", 0o700))
 		_, err := openRead(m)
 		wantLine(t, err, storage.ErrNoData, "check --dir")
 	})
 	t.Run("a file", func(t *testing.T) {
 		m := vfs.NewMem()
-		must(t, m.MkdirAll("/srv/millrace", 0o700))
+		must.OK(t, m.MkdirAll("/srv/millrace", 0o700))
 		put(t, m, dir, "")
 		_, err := openRead(m)
 		wantLine(t, err, storage.ErrNotDir, "check --dir")
@@ -82,33 +83,33 @@ func TestReadOnlyOfDamagedDirectory(t *testing.T) {
 		_, err := openRead(m)
 		wantLine(t, err, storage.ErrNewerFormat, "format 9")
 		f, err := storage.Open(m, dir+"/other", options("n2")) // no lock is left behind
-		must(t, err)
-		must(t, f.Close())
+		must.OK(t, err)
+		must.OK(t, f.Close())
 	})
 	for name, hurt := range map[string]func(*testing.T, *vfs.Mem){
 		"damaged node.json": func(t *testing.T, m *vfs.Mem) { content("{")(t, m) },
 		"no node.json": func(t *testing.T, m *vfs.Mem) {
-			must(t, m.MkdirAll(dir+"/log", 0o700))
-			must(t, m.Remove(dir+"/node.json"))
+			must.OK(t, m.MkdirAll(dir+"/log", 0o700))
+			must.OK(t, m.Remove(dir+"/node.json"))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := made(t)
 			hurt(t, m)
 			f, err := openRead(m)
-			must(t, err)
+			must.OK(t, err)
 			if !errors.Is(f.NodeErr(), storage.ErrDamaged) {
 				t.Errorf("NodeErr = %v", f.NodeErr())
 			}
-			must(t, f.Close())
+			must.OK(t, f.Close())
 		})
 	}
 	t.Run("a copy without LOCK", func(t *testing.T) {
 		m := made(t)
-		must(t, m.Remove(dir+"/LOCK"))
+		must.OK(t, m.Remove(dir+"/LOCK"))
 		f, err := openRead(m)
-		must(t, err)
-		must(t, f.Close())
+		must.OK(t, err)
+		must.OK(t, f.Close())
 		if _, err := m.Stat(dir + "/LOCK"); err == nil {
 			t.Error("reading made a LOCK")
 		}

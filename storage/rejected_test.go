@@ -3,6 +3,7 @@ package storage_test
 import (
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage"
 )
 
@@ -10,9 +11,9 @@ func TestRejectedDirectoryIsNotStartedAgain(t *testing.T) {
 	for reason, wantText := range map[string]string{"node 1 runs elsewhere": "node 1 runs elsewhere;", "two\nlines": "two lines;", "": "as outdated;"} {
 		m := made(t)
 		f, err := storage.Open(m, dir, noNewNode(t))
-		must(t, err)
-		must(t, f.MarkRejected(reason))
-		must(t, f.Close())
+		must.OK(t, err)
+		must.OK(t, f.MarkRejected(reason))
+		must.OK(t, f.Close())
 		m = m.CrashKeepNothing()
 		for range 2 { // the first Open must release the lock
 			_, err = storage.Open(m, dir, noNewNode(t))
@@ -20,7 +21,7 @@ func TestRejectedDirectoryIsNotStartedAgain(t *testing.T) {
 			wantLine(t, err, storage.ErrRejected, "never start a node from this data directory again")
 		}
 		f, err = openRead(m)
-		must(t, err)
-		must(t, f.Close())
+		must.OK(t, err)
+		must.OK(t, f.Close())
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -15,15 +16,15 @@ func TestReplicasAreKeptInTheirFormat(t *testing.T) {
 	const golden, path = "testdata/replicas-1.json", dir + "/replicas.json"
 	m := vfs.NewMem()
 	f, err := storage.Open(m, dir, options("n1"))
-	must(t, err)
+	must.OK(t, err)
 	defer f.Close()
 	kept := storage.Replicas{Has: []uint32{0, 4, 9}, Drops: []uint32{2}, Arranged: true}
-	must(t, f.SaveReplicas(kept))
+	must.OK(t, f.SaveReplicas(kept))
 	if *update {
-		must(t, os.WriteFile(golden, []byte(get(t, m, path)), 0o644))
+		must.OK(t, os.WriteFile(golden, []byte(get(t, m, path)), 0o644))
 	}
 	want, err := os.ReadFile(golden)
-	must(t, err)
+	must.OK(t, err)
 	if got, err := f.Replicas(); err != nil || !reflect.DeepEqual(got, kept) || get(t, m, path) != string(want) {
 		t.Errorf("%+v, %v, from %s", got, err, get(t, m, path))
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -190,7 +191,7 @@ func narrow(table string) string {
 }
 
 func TestClusterCommandOnAnotherServer(t *testing.T) {
-	addr := reservedAddr(t)
+	addr := ports.Reserve(t)
 	listener, err := net.Listen("tcp", addr)
 	if err != nil {
 		t.Fatal(err)

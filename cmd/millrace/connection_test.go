@@ -15,6 +15,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/testing/certtest"
+	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/messaging/millracetest"
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/config"
@@ -98,9 +99,9 @@ func TestUserWithEmptyPasswordLogsIn(t *testing.T) {
 func startTLSNode(t *testing.T, ca *certtest.Authority) (addr, tlsAddr string) {
 	t.Helper()
 	ca.Sign("node", nil)
-	addr, tlsAddr = reservedAddr(t), reservedAddr(t)
+	addr, tlsAddr = ports.Reserve(t), ports.Reserve(t)
 	args := []string{
-		"serve", "--dir", t.TempDir(), "--addr", addr, "--http-addr", reservedAddr(t), "--tls-addr", tlsAddr,
+		"serve", "--dir", t.TempDir(), "--addr", addr, "--http-addr", ports.Reserve(t), "--tls-addr", tlsAddr,
 		"--tls-cert-file", ca.Path("node.pem"), "--tls-key-file", ca.Path("node.key"),
 		"--tls-ca-cert-file", ca.Path("ca.pem"), "--tls-auth-clients-user", "CN",
 	}

@@ -16,22 +16,12 @@ import (
 	"github.com/millrace-io/millrace/server/config"
 )
 
-// reservedAddr returns an address that no other test uses, even while nothing listens on it.
-func reservedAddr(t *testing.T) string {
-	t.Helper()
-	addr, err := ports.Addr()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return addr
-}
-
 // health checks a running node, with and without HTTP, and detects when no node is running.
 func TestHealth(t *testing.T) {
-	for name, row := range map[string]struct{ http, want string }{"with HTTP": {reservedAddr(t), "ready\n"}, "without": {"", "the node is responding\n"}} {
+	for name, row := range map[string]struct{ http, want string }{"with HTTP": {ports.Reserve(t), "ready\n"}, "without": {"", "the node is responding\n"}} {
 		t.Run(name, func(t *testing.T) {
 			c := config.Default()
-			c.Dir, c.Addr, c.HTTPAddr = t.TempDir(), reservedAddr(t), row.http
+			c.Dir, c.Addr, c.HTTPAddr = t.TempDir(), ports.Reserve(t), row.http
 			ctx, stop := context.WithCancel(t.Context())
 			ready, ended := make(chan string, 1), make(chan error, 1)
 			go func() {
@@ -80,7 +70,7 @@ func TestHealthWithoutHTTP(t *testing.T) {
 		{name: "a missing password", ping: "NOAUTH no", want: "NOAUTH no\n", code: 1},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			addr := reservedAddr(t)
+			addr := ports.Reserve(t)
 			listener, err := net.Listen("tcp", addr)
 			if err != nil {
 				t.Fatal(err)

@@ -91,14 +91,14 @@ func (c *cluster) begin(dir string, n int, args []string) {
 
 func (c *cluster) newMember(i int, dir string, clustered bool, args []string) *member {
 	c.t.Helper()
-	m := &member{number: i, dir: dir, addr: reservedAddr(c.t), httpAddr: reservedAddr(c.t), faulty: c.faulty, program: c.program}
+	m := &member{number: i, dir: dir, addr: ports.Reserve(c.t), httpAddr: ports.Reserve(c.t), faulty: c.faulty, program: c.program}
 	m.args = []string{"--addr", m.addr, "--http-addr", m.httpAddr, "--enable-debug-command", "local", "--log-segment-bytes", "4mb", "--snapshot-log-bytes", "8mb",
 		"--partitions", strconv.Itoa(*parts)}
 	m.args = append(m.args, args...)
 	if !clustered {
 		return m
 	}
-	m.clusterAddr = reservedAddr(c.t)
+	m.clusterAddr = ports.Reserve(c.t)
 	var err error
 	if m.proxy, err = c.net.Listen(m.clusterAddr); err != nil {
 		c.t.Fatal(err)
@@ -123,16 +123,6 @@ func (c *cluster) others(but *member) (addrs []string) {
 		}
 	}
 	return addrs
-}
-
-// reservedAddr returns an address that stays free while its node is down.
-func reservedAddr(t *testing.T) string {
-	t.Helper()
-	addr, err := ports.Addr()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return addr
 }
 
 // heal removes all faults: afterwards the network is fully connected and all nodes are up. Nodes that were down start concurrently,

@@ -12,7 +12,7 @@ func TestOnlyPackagePortsProbesForFreePorts(t *testing.T) {
 	t.Chdir(root)
 	eachNode(t, func(s source, at token.Position, n ast.Node) {
 		if f, ok := n.(*ast.FuncDecl); ok && s.test && probesPort(f) {
-			t.Errorf("%s: %s uses the address of a listener that it closes: call ports.Addr instead", at, f.Name)
+			t.Errorf("%s: %s uses the address of a listener that it closes: call ports.Reserve instead", at, f.Name)
 		}
 	})
 }

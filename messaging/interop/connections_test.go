@@ -13,6 +13,7 @@ import (
 	client "github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/bridge/systems"
 	"github.com/millrace-io/millrace/messaging/millrace"
@@ -23,9 +24,9 @@ import (
 func openConnection(t *testing.T, url string) *systems.Connection {
 	t.Helper()
 	address, err := systems.Parse(url)
-	must(t, err)
+	must.OK(t, err)
 	c, err := address.Open(systems.Options{})
-	must(t, err)
+	must.OK(t, err)
 	t.Cleanup(func() { _ = c.Close() })
 	return c
 }
@@ -35,14 +36,14 @@ func TestBlockingReadsDoNotExhaustThePool(t *testing.T) {
 	t.Parallel()
 	url := millracetest.Run(t).URL()
 	observer, err := millrace.Open(url)
-	must(t, err)
+	must.OK(t, err)
 	defer observer.Close()
 	readers := 10*runtime.GOMAXPROCS(0) + 5
 	c := openConnection(t, url)
 	sources := make([]messaging.Source, readers)
 	for i := range sources {
 		sources[i], err = c.Subscribe(t.Context(), messaging.Subscription{Topics: []string{"orders"}})
-		must(t, err)
+		must.OK(t, err)
 	}
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -95,17 +96,17 @@ func TestJetStreamSourceMustMatchItsStream(t *testing.T) {
 	nc := natsServer(t)(t)
 	defer nc.Close()
 	js, err := jetstream.New(nc)
-	must(t, err)
+	must.OK(t, err)
 	config := jetstream.StreamConfig{Name: "all", Subjects: []string{"old"}, Storage: jetstream.MemoryStorage}
 	_, err = js.CreateStream(t.Context(), config)
-	must(t, err)
+	must.OK(t, err)
 	_, err = js.Publish(t.Context(), "old", nil)
-	must(t, err)
+	must.OK(t, err)
 	config.Subjects = []string{"orders.*.paid", "bills.>"}
 	_, err = js.UpdateStream(t.Context(), config)
-	must(t, err)
+	must.OK(t, err)
 	_, err = js.CreateStream(t.Context(), jetstream.StreamConfig{Name: "copy", Mirror: &jetstream.StreamSource{Name: "all"}, Storage: jetstream.MemoryStorage})
-	must(t, err)
+	must.OK(t, err)
 	at := strings.Replace(nc.ConnectedUrl(), "nats", "jetstream", 1)
 	streams := map[string]*systems.Connection{"all": openConnection(t, at+"/all"), "copy": openConnection(t, at+"/copy")}
 	for _, row := range []struct {
@@ -123,7 +124,7 @@ func TestJetStreamSourceMustMatchItsStream(t *testing.T) {
 	} {
 		source, err := streams[row.stream].Subscribe(t.Context(), messaging.Subscription{Topics: strings.Fields(row.topics), Group: "g", Lease: time.Minute})
 		if err == nil {
-			must(t, source.Close())
+			must.OK(t, source.Close())
 		}
 		if (err == nil) != row.matches || err != nil && !strings.Contains(err.Error(), "no subject of stream all") {
 			t.Errorf("%s in %s: %v", row.topics, row.stream, err)
@@ -137,10 +138,10 @@ func TestJetStreamReportsDeniedSubjects(t *testing.T) {
 	o := natsOptions(t)
 	o.Users = []*server.User{{Username: "clerk", Password: "secret", Permissions: &server.Permissions{Publish: &server.SubjectPermission{Deny: []string{"orders.secret"}}}}}
 	nc, err := client.Connect(runNATS(t, o).ClientURL(), client.UserInfo("clerk", "secret"), client.ErrorHandler(func(*client.Conn, *client.Subscription, error) {}))
-	must(t, err)
+	must.OK(t, err)
 	b := openStream(t, nc, jetstream.StreamConfig{Name: "all", Subjects: []string{"orders.>"}, Storage: jetstream.MemoryStorage})
 	defer b.Close()
-	must(t, b.Publish(t.Context(), messaging.Message{ID: "1", Topic: "orders.eu"}))
+	must.OK(t, b.Publish(t.Context(), messaging.Message{ID: "1", Topic: "orders.eu"}))
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	nc.SetErrorHandler(func(*client.Conn, *client.Subscription, error) { cancel() })

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/bridge"
 	"github.com/millrace-io/millrace/messaging/bridge/systems"
@@ -132,7 +133,7 @@ func conserve(t *testing.T, sources []*system, target *system, r refusal) {
 			want[sample.content()]++
 			msgs = append(msgs, sample.message(in))
 		}
-		must(t, (&messaging.Producer{Broker: s.broker}).Publish(t.Context(), msgs...))
+		must.OK(t, (&messaging.Producer{Broker: s.broker}).Publish(t.Context(), msgs...))
 	}
 	if r.victim == nil && r.impose != nil {
 		awaitRetries(t, b)
@@ -194,7 +195,7 @@ func awaitContents(t *testing.T, source messaging.Source, want map[content]int, 
 	seen := map[[2]string]content{}
 	for deadline := time.Now().Add(patience); len(missing) > 0 && !t.Failed() && time.Now().Before(deadline); {
 		ds, err := source.Receive(t.Context(), 100)
-		must(t, err)
+		must.OK(t, err)
 		for _, d := range ds {
 			got, identity := contentOf(&d.Message), [2]string{d.ID, d.Origin}
 			before, again := seen[identity]
@@ -213,7 +214,7 @@ func awaitContents(t *testing.T, source messaging.Source, want map[content]int, 
 				delete(missing, got)
 			}
 		}
-		must(t, source.Ack(t.Context(), ds...))
+		must.OK(t, source.Ack(t.Context(), ds...))
 	}
 	if t.Failed() {
 		return

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	amqp "github.com/rabbitmq/amqp091-go"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 // Whatever a target rejects, every message eventually reaches it, or becomes a dead letter because of its own content.
@@ -44,7 +46,7 @@ func startRabbitMQ(t *testing.T, r role) *system {
 			}
 			want = want.withHeader(name, text)
 		}
-		must(t, channel.Publish(topic, "eu", true, false, p))
+		must.OK(t, channel.Publish(topic, "eu", true, false, p))
 		return want
 	}
 	return &system{

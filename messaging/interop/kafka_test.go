@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/brokertest"
 	"github.com/millrace-io/millrace/messaging/kafka"
@@ -108,15 +109,15 @@ func TestKafkaSkipsAbortedTransactions(t *testing.T) {
 	b := openKafka(t, opts)
 	defer b.Close()
 	producer, err := kgo.NewClient(append(opts, kgo.TransactionalID("shop"))...)
-	must(t, err)
+	must.OK(t, err)
 	defer producer.Close()
 	for _, end := range []kgo.TransactionEndTry{kgo.TryAbort, kgo.TryCommit} {
-		must(t, producer.BeginTransaction())
-		must(t, producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: fmt.Append(nil, "committed: ", end)}).FirstErr())
-		must(t, producer.EndTransaction(t.Context(), end))
+		must.OK(t, producer.BeginTransaction())
+		must.OK(t, producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: fmt.Append(nil, "committed: ", end)}).FirstErr())
+		must.OK(t, producer.EndTransaction(t.Context(), end))
 	}
 	source, err := b.Subscribe(t.Context(), messaging.Subscription{Topics: []string{"orders"}, Group: "g"})
-	must(t, err)
+	must.OK(t, err)
 	defer source.Close()
 	if got := string(receive(t, source, 1)[0].Value); got != "committed: true" {
 		t.Errorf("received %q", got)
@@ -145,7 +146,7 @@ func TestKafkaBuriesALargeRecord(t *testing.T) {
 	s := startKafka(t, asSource)
 	s.foreign(t, "orders", 0, sample{value: randomBytes(2 << 20)})
 	source, err := s.broker.Subscribe(t.Context(), messaging.Subscription{Topics: []string{"orders"}, Group: "g"})
-	must(t, err)
+	must.OK(t, err)
 	defer source.Close()
-	must(t, source.Bury(t.Context(), receive(t, source, 1)[0], errors.New("too large for the target")))
+	must.OK(t, source.Bury(t.Context(), receive(t, source, 1)[0], errors.New("too large for the target")))
 }

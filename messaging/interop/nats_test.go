@@ -12,6 +12,7 @@ import (
 	client "github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/brokertest"
 	"github.com/millrace-io/millrace/messaging/nats"
@@ -144,7 +145,7 @@ func TestNATSReportsDeniedSubjects(t *testing.T) {
 	denied := &server.SubjectPermission{Deny: []string{"secret.>"}}
 	o.Users = []*server.User{{Username: "clerk", Password: "secret", Permissions: &server.Permissions{Publish: denied, Subscribe: denied}}}
 	nc, err := client.Connect(runNATS(t, o).ClientURL(), client.UserInfo("clerk", "secret"), client.ErrorHandler(func(*client.Conn, *client.Subscription, error) {}))
-	must(t, err)
+	must.OK(t, err)
 	b := nats.Core(nc)
 	defer b.Close()
 	var wg sync.WaitGroup

@@ -23,6 +23,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
@@ -147,10 +148,10 @@ func openRabbit(t testing.TB, url string, c amqp.Config) messaging.Broker {
 func rabbitChannel(t *testing.T, url string) *amqp.Channel {
 	t.Helper()
 	nc, err := amqp.Dial(url)
-	must(t, err)
+	must.OK(t, err)
 	t.Cleanup(func() { _ = nc.Close() })
 	channel, err := nc.Channel()
-	must(t, err)
+	must.OK(t, err)
 	return channel
 }
 
@@ -180,15 +181,15 @@ func TestRabbitMQ(t *testing.T) {
 // The server cancels the consumers of a deleted queue. The member reports that, and creates the queue again.
 func cancelledJoins(t *testing.T, b messaging.Broker, admin *amqp.Channel) {
 	member, err := b.Subscribe(t.Context(), messaging.Subscription{Topics: []string{"deleted"}, Group: "g", Lease: time.Hour})
-	must(t, err)
+	must.OK(t, err)
 	defer member.Close()
 	_, err = admin.QueueDelete("deleted/g", false, false, false)
-	must(t, err)
+	must.OK(t, err)
 	waittest.Until(t, "Receive reports the cancellation", func() bool {
 		_, err := member.Receive(t.Context(), 1)
 		return err != nil
 	})
-	must(t, b.Publish(t.Context(), messaging.Message{ID: "1", Topic: "deleted"}))
+	must.OK(t, b.Publish(t.Context(), messaging.Message{ID: "1", Topic: "deleted"}))
 	receive(t, member, 1)
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/bridge/systems"
 	"github.com/millrace-io/millrace/messaging/millrace"
@@ -57,9 +58,9 @@ func TestRefusalsAreClassified(t *testing.T) {
 
 func classify(t *testing.T, target *system, r refusal) {
 	address, err := systems.Parse(target.url)
-	must(t, err)
+	must.OK(t, err)
 	c, err := address.Open(systems.Options{Kafka: kafkaOptions})
-	must(t, err)
+	must.OK(t, err)
 	defer c.Close()
 	publish := func(s sample, within time.Duration) error {
 		ctx, cancel := context.WithTimeout(t.Context(), within)
@@ -70,13 +71,13 @@ func classify(t *testing.T, target *system, r refusal) {
 	accepted := func() error { // with retries, because a rejection may close the connection
 		return (&messaging.Producer{Broker: c}).Publish(t.Context(), messaging.Message{Topic: "out.classified"})
 	}
-	must(t, accepted())
+	must.OK(t, accepted())
 	r.begin(t, "out.classified")
 	if r.victim == nil {
 		err = publish(sample{}, 200*time.Millisecond) // some rejections have no reply
 	} else {
 		err = publish(*r.victim, patience)
-		must(t, accepted())
+		must.OK(t, accepted())
 	}
 	if err == nil || systems.RefusesMessage(err) != (r.victim != nil) {
 		t.Errorf("error %v, and a dead letter: %t", err, systems.RefusesMessage(err))
@@ -92,7 +93,7 @@ func commands(s *system, impose, lift string) imposer {
 				for word := range strings.FieldsSeq(command) {
 					args = append(args, word)
 				}
-				must(t, s.broker.(*millrace.Broker).Client().Do(context.Background(), args...).Err())
+				must.OK(t, s.broker.(*millrace.Broker).Client().Do(context.Background(), args...).Err())
 			}
 		}
 		send(impose)
@@ -162,8 +163,8 @@ func (n *natsNode) changeUser(change func(*server.User)) imposer {
 	return func(t *testing.T, _ string) func() {
 		changed := n.options.Clone()
 		change(changed.Users[1])
-		must(t, n.ReloadOptions(changed))
-		return func() { must(t, n.ReloadOptions(n.options.Clone())) }
+		must.OK(t, n.ReloadOptions(changed))
+		return func() { must.OK(t, n.ReloadOptions(n.options.Clone())) }
 	}
 }
 
@@ -181,7 +182,7 @@ func (n *natsNode) streamRefusals(js jetstream.JetStream, usual jetstream.Stream
 		return func(t *testing.T, _ string) func() {
 			update := func(c jetstream.StreamConfig) {
 				_, err := js.UpdateStream(context.Background(), c)
-				must(t, err)
+				must.OK(t, err)
 			}
 			changed := usual
 			change(&changed)
@@ -192,7 +193,7 @@ func (n *natsNode) streamRefusals(js jetstream.JetStream, usual jetstream.Stream
 	fillAccount := func(t *testing.T, _ string) func() {
 		limit := func(bytes int64) {
 			limits := server.JetStreamAccountLimits{MaxMemory: bytes, MaxStore: -1, MaxStreams: -1, MaxConsumers: -1, MaxAckPending: -1}
-			must(t, n.GlobalAccount().UpdateJetStreamLimits(map[string]server.JetStreamAccountLimits{"": limits}))
+			must.OK(t, n.GlobalAccount().UpdateJetStreamLimits(map[string]server.JetStreamAccountLimits{"": limits}))
 		}
 		limit(1)
 		return func() { limit(-1) }

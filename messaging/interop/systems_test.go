@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millrace"
@@ -56,13 +57,6 @@ func startSystems(t *testing.T, r role) []*system {
 	return all
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func (s *system) letters(topic string) string {
 	if s.hashTags {
 		topic = millrace.Tagged(topic)
@@ -74,7 +68,7 @@ func (s *system) letters(topic string) string {
 func (s *system) watch(t *testing.T, topic string) (join func() messaging.Source) {
 	join = func() messaging.Source {
 		source, err := s.broker.Subscribe(t.Context(), messaging.Subscription{Topics: []string{topic}, Group: "watch-" + topic, Lease: time.Hour})
-		must(t, err)
+		must.OK(t, err)
 		t.Cleanup(func() { _ = source.Close() })
 		return source
 	}
@@ -82,7 +76,7 @@ func (s *system) watch(t *testing.T, topic string) (join func() messaging.Source
 	if s.volatile {
 		return func() messaging.Source { return first }
 	}
-	must(t, first.Close())
+	must.OK(t, first.Close())
 	return join
 }
 
@@ -104,9 +98,9 @@ func startMillrace(t *testing.T) *system {
 // streamSystem is Millrace or Redis.
 func streamSystem(t *testing.T, name, url string) *system {
 	b, err := millrace.Open(url)
-	must(t, err)
+	must.OK(t, err)
 	t.Cleanup(func() { _ = b.Close() })
-	must(t, b.Client().Do(t.Context(), "ACL", "SETUSER", "bridge", "on", ">secret", "~*", "+@all").Err())
+	must.OK(t, b.Client().Do(t.Context(), "ACL", "SETUSER", "bridge", "on", ">secret", "~*", "+@all").Err())
 	s := &system{name: name, url: strings.Replace(url, "//", "//bridge:secret@", 1), broker: b, hashTags: true}
 	s.foreign = func(t *testing.T, topic string, position int, m sample) sample {
 		args := []any{"XADD", topic, fmt.Sprintf("1797812327984-%d", position)}
@@ -123,7 +117,7 @@ func streamSystem(t *testing.T, name, url string) *system {
 				args = append(args, name, value)
 			}
 		}
-		must(t, b.Client().Do(t.Context(), args...).Err())
+		must.OK(t, b.Client().Do(t.Context(), args...).Err())
 		return m
 	}
 	s.refusals = streamRefusals(s)
@@ -138,7 +132,7 @@ func startKafka(t *testing.T, r role) *system {
 	b := openKafka(t, opts)
 	t.Cleanup(func() { _ = b.Close() })
 	producer, err := kgo.NewClient(append(opts, kgo.ProducerBatchMaxBytes(int32(asSource.maxSize)))...)
-	must(t, err)
+	must.OK(t, err)
 	t.Cleanup(producer.Close)
 	foreign := func(t *testing.T, topic string, _ int, m sample) sample {
 		r := &kgo.Record{Topic: topic, Value: []byte(m.value)}
@@ -151,7 +145,7 @@ func startKafka(t *testing.T, r role) *system {
 				r.Headers = append(r.Headers, kgo.RecordHeader{Key: name, Value: []byte(value)})
 			}
 		}
-		must(t, producer.ProduceSync(t.Context(), r).FirstErr())
+		must.OK(t, producer.ProduceSync(t.Context(), r).FirstErr())
 		if messaging.IsGeneratedID(m.id) { // it becomes the ID, as in the messages of version 0.2.0
 			return m
 		}
@@ -174,7 +168,7 @@ func startNATS(t *testing.T, r role) *natsNode {
 	n.Server = runNATS(t, n.options.Clone())
 	var err error
 	n.admin, err = client.Connect(n.ClientURL(), client.UserInfo("admin", "secret"))
-	must(t, err)
+	must.OK(t, err)
 	t.Cleanup(n.admin.Close)
 	return n
 }
@@ -186,7 +180,7 @@ func startCoreNATS(t *testing.T, r role) *system {
 		if m.id != "" {
 			sent = m.withHeader(client.MsgIdHdr, m.id)
 		}
-		must(t, n.admin.PublishMsg(&client.Msg{Subject: topic, Data: []byte(m.value), Header: sent.headers}))
+		must.OK(t, n.admin.PublishMsg(&client.Msg{Subject: topic, Data: []byte(m.value), Header: sent.headers}))
 		return m
 	}
 	url := "nats://bridge:secret@" + n.Addr().String()
@@ -196,13 +190,13 @@ func startCoreNATS(t *testing.T, r role) *system {
 func startJetStream(t *testing.T, r role) *system {
 	n := startNATS(t, r)
 	js, err := jetstream.New(n.admin)
-	must(t, err)
+	must.OK(t, err)
 	config := jetstream.StreamConfig{Name: "all", Subjects: []string{"in.>", "out.>"}, Storage: jetstream.MemoryStorage}
 	_, err = js.CreateStream(t.Context(), config)
-	must(t, err)
+	must.OK(t, err)
 	foreign := func(t *testing.T, topic string, _ int, m sample) sample { // without its ID, by which the stream would deduplicate
 		_, err := js.PublishMsg(t.Context(), &client.Msg{Subject: topic, Data: []byte(m.value), Header: m.headers})
-		must(t, err)
+		must.OK(t, err)
 		return m
 	}
 	return &system{

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 )
 
@@ -131,21 +132,21 @@ func wantRemoved(t *testing.T, err error, node uint64) {
 func (w *world) remove(by, node uint64) {
 	w.t.Helper()
 	ctx := w.t.Context()
-	must(w.t, w.nodes[by].Meta.Remove(ctx, node))
+	must.OK(w.t, w.nodes[by].Meta.Remove(ctx, node))
 }
 
 func TestOneGrowsToThreeAndFiveWhileItIsWrittenTo(t *testing.T) {
 	t.Parallel()
 	bubble(t, func(w *world) {
-		must(t, w.node(1).begin())
+		must.OK(t, w.node(1).begin())
 		ws := w.write(1)
 		for id := uint64(2); id <= 3; id++ {
-			must(t, w.node(id).join(w.nodes[1]))
+			must.OK(t, w.node(id).join(w.nodes[1]))
 		}
 		w.settled(3)
 		more := w.write(2, 3)
-		must(t, w.node(4).join(w.nodes[2]))
-		must(t, w.node(5).join(w.nodes[3]))
+		must.OK(t, w.node(4).join(w.nodes[2]))
+		must.OK(t, w.node(5).join(w.nodes[3]))
 		w.settled(5)
 		more.end(1, 2, 3, 4, 5)
 		ws.end(1, 2, 3, 4, 5)
@@ -164,7 +165,7 @@ func TestFiveShrinkToOneWhileTheyAreWrittenTo(t *testing.T) {
 		}
 		ws.end(1)
 		w.nodes[1].kill()
-		must(t, w.nodes[1].start())
+		must.OK(t, w.nodes[1].start())
 		if _, err := w.nodes[1].write(2, "alone"); err != nil {
 			t.Error(err)
 		}
@@ -191,7 +192,7 @@ func TestDeadNodeIsReplaced(t *testing.T) {
 		ws := w.write(2)
 		w.nodes[3].kill()
 		w.remove(2, 3)
-		must(t, w.node(4).join(w.nodes[1]))
+		must.OK(t, w.node(4).join(w.nodes[1]))
 		w.settled(3)
 		ws.end(1, 2, 4)
 	})
@@ -209,7 +210,7 @@ func TestStaleDirectoryIsRefused(t *testing.T) {
 		wantRemoved(t, w.nodes[3].start(w.nodes[1].addr), 3)
 		w.nodes[3].kill()
 		// The same for a removed node that was up all the time, but cut off.
-		must(t, w.node(4).join(w.nodes[1]))
+		must.OK(t, w.node(4).join(w.nodes[1]))
 		w.settled(3)
 		for _, id := range []uint64{1, 2} {
 			w.network.Cut(w.nodes[4].addr, w.nodes[id].addr)
@@ -224,9 +225,9 @@ func TestStaleDirectoryIsRefused(t *testing.T) {
 
 func TestDirectoryOfAnotherClusterIsRefused(t *testing.T) {
 	bubble(t, func(w *world) {
-		must(t, w.node(1).begin())
-		must(t, w.node(2).begin())
-		must(t, w.node(3).join(w.nodes[1]))
+		must.OK(t, w.node(1).begin())
+		must.OK(t, w.node(2).begin())
+		must.OK(t, w.node(3).join(w.nodes[1]))
 		w.settledBut(2, 2)
 		w.nodes[3].kill()
 		w.nodes[1].kill() // so that only the node of the other cluster answers
@@ -241,8 +242,8 @@ func TestDirectoryOfAnotherClusterIsRefused(t *testing.T) {
 // is still no member of the other cluster, and must not serve as if it were one.
 func TestForgottenJoinIsRefused(t *testing.T) {
 	bubble(t, func(w *world) {
-		must(t, w.node(1).begin())
-		must(t, w.node(2).begin())
+		must.OK(t, w.node(1).begin())
+		must.OK(t, w.node(2).begin())
 		w.nodes[2].kill()
 		err := w.nodes[2].start(w.nodes[1].addr)
 		if err == nil || !strings.Contains(err.Error(), "cluster-1") || !strings.Contains(err.Error(), "cluster-2") ||
@@ -251,7 +252,7 @@ func TestForgottenJoinIsRefused(t *testing.T) {
 		}
 		w.nodes[2].kill()
 		w.nodes[1].kill() // no other node answers: this one goes on with its own cluster
-		must(t, w.nodes[2].start(w.nodes[1].addr))
+		must.OK(t, w.nodes[2].start(w.nodes[1].addr))
 	})
 }
 
@@ -285,7 +286,7 @@ func TestNodesMove(t *testing.T) {
 		w.grow(3)
 		w.nodes[3].kill()
 		w.nodes[3].addr = "elsewhere:7003"
-		must(t, w.nodes[3].start())
+		must.OK(t, w.nodes[3].start())
 		w.until("all know", func() bool {
 			n, _ := w.nodes[1].Meta.State().Node(3)
 			return n.Addr == "elsewhere:7003"

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster"
@@ -22,13 +23,13 @@ func (w *world) growLatest() {
 		n := w.node(id)
 		n.program = latest
 		if id == 1 {
-			must(w.t, n.begin())
+			must.OK(w.t, n.begin())
 		} else {
-			must(w.t, n.join(w.nodes[1]))
+			must.OK(w.t, n.join(w.nodes[1]))
 		}
 	}
 	w.settled(3)
-	must(w.t, w.nodes[1].upgrade())
+	must.OK(w.t, w.nodes[1].upgrade())
 }
 
 // groupsOf counts the partitions of which another node is a member, as this node sees it.
@@ -59,11 +60,11 @@ func TestLeavingNodeVotesWhileItIsNeeded(t *testing.T) {
 				t.Errorf("partition %d: %v", partition, err)
 			}
 		}
-		must(w.t, w.nodes[1].Meta.CancelRemoval(w.t.Context(), 2))
+		must.OK(w.t, w.nodes[1].Meta.CancelRemoval(w.t.Context(), 2))
 		<-w.nodes[2].Kept()
 		w.nodes[2].kill()
-		must(w.t, w.nodes[2].start())
-		must(w.t, w.nodes[3].start())
+		must.OK(w.t, w.nodes[2].start())
+		must.OK(w.t, w.nodes[3].start())
 		w.settled(3)
 	})
 }
@@ -85,11 +86,11 @@ func TestRemovalIsTakenBackAtEachStep(t *testing.T) {
 			if errors.As(err, &refused) && strings.Contains(err.Error(), "was removed") {
 				return
 			}
-			must(w.t, err)
+			must.OK(w.t, err)
 			seen[w.nodes[1].groupsOf(3)] = true
 			<-w.nodes[3].Kept()
 			w.nodes[3].kill()
-			must(w.t, w.nodes[3].start())
+			must.OK(w.t, w.nodes[3].start())
 			w.settled(3)
 		})
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/cluster"
 )
@@ -42,7 +43,7 @@ func (w *world) replace(id uint64, p cluster.Program) {
 	n := w.nodes[id]
 	n.kill()
 	n.program = p
-	must(w.t, n.start())
+	must.OK(w.t, n.start())
 	w.settled(len(w.nodes))
 }
 
@@ -104,13 +105,13 @@ func TestNodeThatIsDownHoldsTheLevelBack(t *testing.T) {
 		time.Sleep(2 * raiseAfter)
 		wantError(w.t, w.nodes[1].upgrade(), "0000000000000003", "n3:7001", "upgrade it to 0.2.0 first")
 		w.nodes[3].program = newer
-		must(w.t, w.nodes[3].start())
+		must.OK(w.t, w.nodes[3].start())
 		w.until("it is noted what node 3 runs", func() bool {
 			programs, _ := w.nodes[1].Meta.State().Setting("programs")
 			return strings.Count(programs, `"knows":2`) == 3
 		})
 		w.nodes[3].kill() // it was up briefly, and is down when the hour is over
-		must(w.t, w.nodes[1].upgrade())
+		must.OK(w.t, w.nodes[1].upgrade())
 		if _, highest := w.levels(); highest != 2 {
 			w.t.Errorf("level %d", highest)
 		}
@@ -123,10 +124,10 @@ func TestOldProgramInANewCluster(t *testing.T) {
 		for id := range uint64(3) {
 			w.node(id + 1).program = newer
 		}
-		must(w.t, w.nodes[1].begin())
+		must.OK(w.t, w.nodes[1].begin())
 		w.wantLevel(2) // a new cluster has no older version to go back to
-		must(w.t, w.nodes[2].join(w.nodes[1]))
-		must(w.t, w.nodes[3].join(w.nodes[1]))
+		must.OK(w.t, w.nodes[2].join(w.nodes[1]))
+		must.OK(w.t, w.nodes[3].join(w.nodes[1]))
 		w.settled(3)
 		w.wantLevel(2)
 
@@ -142,7 +143,7 @@ func TestOldProgramInANewCluster(t *testing.T) {
 		wantError(w.t, back.start(), "level 2 is required, but this version supports only up to 1", "start a newer version")
 		back.kill()
 		back.program = newer
-		must(w.t, back.start())
+		must.OK(w.t, back.start())
 		w.settled(3)
 	})
 }

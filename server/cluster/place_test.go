@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/cluster/meta"
@@ -71,12 +72,12 @@ func TestTransferHoldsAgainstSpreading(t *testing.T) {
 	t.Parallel()
 	bubble(t, func(w *world) {
 		w.grow(3)
-		must(t, w.nodes[3].Transfer(w.t.Context(), 0, 2))
+		must.OK(t, w.nodes[3].Transfer(w.t.Context(), 0, 2))
 		time.Sleep(time.Minute)
 		if leader, _, _ := w.nodes[1].partitions[0].Leader(); leader != 2 {
 			t.Errorf("node %d leads, 2 was to", leader)
 		}
-		must(t, w.nodes[1].Transfer(w.t.Context(), 0, 0))
+		must.OK(t, w.nodes[1].Transfer(w.t.Context(), 0, 0))
 		w.settled(3)
 		if err := w.nodes[1].Transfer(w.t.Context(), 0, 9); err == nil {
 			t.Error("transfer to a node that is not there")
@@ -84,7 +85,7 @@ func TestTransferHoldsAgainstSpreading(t *testing.T) {
 		if err := w.nodes[1].Transfer(w.t.Context(), 3, 1); err == nil {
 			t.Error("transfer of a partition that is not there")
 		}
-		must(t, w.nodes[1].Transfer(w.t.Context(), 2, 1)) // an operator's choice, which the next call takes back
+		must.OK(t, w.nodes[1].Transfer(w.t.Context(), 2, 1)) // an operator's choice, which the next call takes back
 		w.nodes[3].kill()
 		w.until("it is seen to be down", func() bool { up, _ := w.nodes[1].Links.Linked(3); return !up })
 		began := time.Now()
@@ -94,7 +95,7 @@ func TestTransferHoldsAgainstSpreading(t *testing.T) {
 		if d := time.Since(began); d > time.Second {
 			t.Errorf("it took %v", d)
 		}
-		must(t, w.nodes[3].start())
+		must.OK(t, w.nodes[3].start())
 		w.settled(3)
 	})
 }
@@ -122,7 +123,7 @@ func TestHandOver(t *testing.T) {
 			if _, err := w.nodes[id%3+1].write(int(id-1), "at once"); err != nil || time.Since(began) > 200*time.Millisecond {
 				t.Errorf("the write after it took %v, %v", time.Since(began), err)
 			}
-			must(t, n.start())
+			must.OK(t, n.start())
 			w.settled(3)
 		}
 	})
@@ -145,7 +146,7 @@ func TestLastNodeStopsAtOnce(t *testing.T) {
 
 func TestLoneNodeHasNobodyToHandOverTo(t *testing.T) {
 	bubble(t, func(w *world) {
-		must(t, w.node(1).begin())
+		must.OK(t, w.node(1).begin())
 		began := time.Now()
 		w.nodes[1].HandOver(w.t.Context())
 		if took := time.Since(began); took > 0 {
@@ -189,11 +190,11 @@ func TestJoinerMayDieAnywhere(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	for step := 0; step < 12; step++ {
 		bubble(t, func(w *world) {
-			must(t, w.node(1).begin())
+			must.OK(t, w.node(1).begin())
 			n := w.node(2)
 			n.cluster = "cluster-1"
 			found := &cluster.Peers{Cluster: "cluster-1", Partitions: partitions, Nodes: slices.Clone(w.nodes[1].Meta.State().Nodes())}
-			must(t, cluster.SavePeers(n.disk, dir, found))
+			must.OK(t, cluster.SavePeers(n.disk, dir, found))
 			started := make(chan error, 1)
 			go func() { started <- n.start(w.nodes[1].addr) }()
 			time.Sleep(time.Duration(step*step*3+1) * time.Millisecond)
@@ -201,7 +202,7 @@ func TestJoinerMayDieAnywhere(t *testing.T) {
 			n.kill()
 			<-started
 			n.disk = n.disk.Crash(rng)
-			must(t, n.start(w.nodes[1].addr))
+			must.OK(t, n.start(w.nodes[1].addr))
 			w.settled(2)
 			if s := w.nodes[2].Meta.State(); s.Cluster() != "cluster-1" {
 				t.Errorf("it is in cluster %s", s.Cluster())
@@ -212,7 +213,7 @@ func TestJoinerMayDieAnywhere(t *testing.T) {
 
 func TestDirectoryPutTogetherIsRefused(t *testing.T) {
 	m := newDataDir(t)
-	must(t, cluster.SavePeers(m, dir, peers("another", "h:1")))
+	must.OK(t, cluster.SavePeers(m, dir, peers("another", "h:1")))
 	_, err := cluster.New(cluster.Options{Node: 1, Cluster: "c1", FS: vfs.FS(m), Dir: dir})
 	if err == nil || !strings.Contains(err.Error(), "another") || !strings.Contains(err.Error(), "c1") {
 		t.Errorf("%v", err)

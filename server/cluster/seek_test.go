@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/server/cluster/meta"
@@ -21,7 +22,7 @@ func TestStrangersAtJoinDoNotEndAServingNode(t *testing.T) {
 	rows := map[string]func(w *world, addr string){
 		"another cluster": func(w *world, addr string) {
 			w.node(9).addr = addr
-			must(w.t, w.nodes[9].begin())
+			must.OK(w.t, w.nodes[9].begin())
 		},
 		"another secret": func(w *world, addr string) {
 			w.listens(addr, func(l net.Listener) {
@@ -47,7 +48,7 @@ func TestStrangersAtJoinDoNotEndAServingNode(t *testing.T) {
 				w.grow(3)
 				n := w.nodes[3]
 				n.kill()
-				must(t, n.start(addr))
+				must.OK(t, n.start(addr))
 				w.settled(3)
 				stranger(w, addr)
 				w.nodes[2].kill()
@@ -73,7 +74,7 @@ func TestRemovedNodeLearnsItAfterAStrangerRefuses(t *testing.T) {
 		w.grow(3)
 		n := w.nodes[3]
 		n.kill()
-		must(t, n.start("stranger:7001", w.nodes[1].addr))
+		must.OK(t, n.start("stranger:7001", w.nodes[1].addr))
 		w.settled(3)
 		w.says("stranger:7001", greeting(77), "")
 		for _, id := range []uint64{1, 2} {
@@ -124,7 +125,7 @@ func (w *world) says(addr, first, second string) {
 // listens runs a function on a listener until the world ends.
 func (w *world) listens(addr string, run func(net.Listener)) {
 	l, err := w.network.Listen(addr)
-	must(w.t, err)
+	must.OK(w.t, err)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

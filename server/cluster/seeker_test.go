@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/server/cluster"
 )
@@ -20,7 +21,7 @@ func TestOnlyTheFirstNodeOfTheListBeginsACluster(t *testing.T) {
 			ctx, cancel := context.WithCancel(w.t.Context())
 			addr := addrs[id-1]
 			l, err := w.network.Listen(addr)
-			must(t, err)
+			must.OK(t, err)
 			self := mesh.Identity{Node: id, Addr: addr}
 			s := cluster.Seeker{Addrs: addrs, Mesh: mesh.Options{
 				Self: func() mesh.Identity { return self }, Secret: "s", Listener: l, Dial: w.network.Dial(addr), Logger: slog.New(slog.DiscardHandler),

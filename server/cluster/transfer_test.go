@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/state/hashslot"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 )
@@ -27,12 +28,12 @@ func TestTransferFollowsLayoutChanges(t *testing.T) {
 				ctx, cancel := context.WithTimeout(w.t.Context(), time.Minute)
 				defer cancel()
 				n := w.nodes[1]
-				must(w.t, n.Transfer(ctx, 2, 1))
+				must.OK(w.t, n.Transfer(ctx, 2, 1))
 				done := make(chan error, 1)
 				go func() { done <- n.Transfer(ctx, 2, 0) }() // waits for node 3, as balancing leaves a new leader in place for a while
 				time.Sleep(100 * time.Millisecond)
 				for _, words := range row.changes {
-					must(w.t, n.Meta.Operate(ctx, words...))
+					must.OK(w.t, n.Meta.Operate(ctx, words...))
 				}
 				if err := <-done; !errors.Is(err, row.want) {
 					w.t.Errorf("got %v, want %v", err, row.want)

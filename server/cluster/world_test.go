@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
@@ -258,19 +259,12 @@ func (n *node) stores(group uint32) replication.Stores {
 // kill ends the process at once, without a message to the others.
 func (n *node) kill() { n.stop() }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // grow starts a cluster with that many nodes, ids from 1 on.
 func (w *world) grow(count int) {
 	w.t.Helper()
-	must(w.t, w.node(1).begin())
+	must.OK(w.t, w.node(1).begin())
 	for id := 2; id <= count; id++ {
-		must(w.t, w.node(uint64(id)).join(w.nodes[1]))
+		must.OK(w.t, w.node(uint64(id)).join(w.nodes[1]))
 	}
 	w.settled(count)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/tidwall/wal"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -20,14 +21,14 @@ func BenchmarkAppend(b *testing.B) {
 	for _, size := range []int{100, 6 << 10, 1 << 20} {
 		b.Run("log=tidwall/bytes="+byteCount(size), func(b *testing.B) {
 			w, err := wal.Open(b.TempDir(), &wal.Options{SegmentSize: 8 << 20})
-			must(b, err)
+			must.OK(b, err)
 			data := payload(1, 1, size)
 			b.SetBytes(int64(size))
 			b.ReportAllocs()
 			for next := uint64(1); b.Loop(); next++ {
-				must(b, w.Write(next, data))
+				must.OK(b, w.Write(next, data))
 			}
-			must(b, w.Close())
+			must.OK(b, w.Close())
 		})
 		b.Run("log=millrace/bytes="+byteCount(size), func(b *testing.B) {
 			l := mustOpen(b, vfs.OS(), b.TempDir(), log.Options{SegmentBytes: 8 << 20})
@@ -35,14 +36,14 @@ func BenchmarkAppend(b *testing.B) {
 			data := payload(1, 1, size)
 			next := uint64(1)
 			step := func() {
-				must(b, g.Append([]log.Entry{{Index: next, Term: 1, Data: data}}))
+				must.OK(b, g.Append([]log.Entry{{Index: next, Term: 1, Data: data}}))
 				next++
 				if s := l.Stats(); s.Segments > 2 {
-					must(b, g.TruncateFront(next-1))
-					must(b, l.Collect(func(log.GroupID) uint64 { return next }))
+					must.OK(b, g.TruncateFront(next-1))
+					must.OK(b, l.Collect(func(log.GroupID) uint64 { return next }))
 				}
 			}
-			must(b, l.MakeSpare())
+			must.OK(b, l.MakeSpare())
 			for range 20 << 20 / (size + 4096) { // one lap
 				step()
 			}
@@ -52,7 +53,7 @@ func BenchmarkAppend(b *testing.B) {
 				step()
 			}
 			b.StopTimer()
-			must(b, l.Close())
+			must.OK(b, l.Close())
 		})
 	}
 }
@@ -60,23 +61,23 @@ func BenchmarkAppend(b *testing.B) {
 // BenchmarkBareSync is the lower bound for BenchmarkAppend: it only overwrites the same pages and calls fdatasync.
 func BenchmarkBareSync(b *testing.B) {
 	f, err := vfs.OS().OpenFile(filepath.Join(b.TempDir(), "f"), createFlags, 0o600)
-	must(b, err)
+	must.OK(b, err)
 	page := make([]byte, 8<<10)
 	const size = 8 << 20
 	for off := int64(0); off < size; off += int64(len(page)) {
 		_, err := f.WriteAt(page, off)
-		must(b, err)
+		must.OK(b, err)
 	}
-	must(b, f.Sync())
+	must.OK(b, f.Sync())
 	off := int64(0)
 	for b.Loop() {
 		_, err := f.WriteAt(page, off)
-		must(b, err)
-		must(b, f.DataSync())
+		must.OK(b, err)
+		must.OK(b, f.DataSync())
 		off = (off + int64(len(page))) % size
 	}
 	b.StopTimer()
-	must(b, f.Close())
+	must.OK(b, f.Close())
 }
 
 // BenchmarkAppendGroups appends from many goroutines, each with its own group, and reports the syncs per append.
@@ -103,8 +104,8 @@ func BenchmarkAppendGroups(b *testing.B) {
 			})
 			b.ReportMetric(float64(l.Stats().Syncs-before)/float64(b.N), "syncs/op")
 			cancel()
-			must(b, <-done)
-			must(b, l.Close())
+			must.OK(b, <-done)
+			must.OK(b, l.Close())
 		})
 	}
 }
@@ -116,17 +117,17 @@ func BenchmarkOpen(b *testing.B) {
 	es := []log.Entry{{Term: 1, Data: payload(1, 1, 6<<10)}}
 	for next := uint64(1); next <= 256<<20/(6<<10); next++ {
 		es[0].Index = next
-		must(b, l.Group(1).Append(es))
+		must.OK(b, l.Group(1).Append(es))
 	}
 	b.SetBytes(256 << 20)
 	for b.Loop() {
 		again := mustOpen(b, vfs.OS(), dir, log.Options{})
 		b.StopTimer()
-		must(b, again.Close())
+		must.OK(b, again.Close())
 		b.StartTimer()
 	}
 	b.StopTimer()
-	must(b, l.Close())
+	must.OK(b, l.Close())
 }
 
 func byteCount(n int) string {

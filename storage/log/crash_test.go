@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -30,8 +31,8 @@ func smallLog() log.Options { return log.Options{SegmentBytes: 64 << 10, CacheBy
 
 func newMem(t testing.TB) *vfs.Mem {
 	m := vfs.NewMem()
-	must(t, m.MkdirAll("/node", 0o700))
-	must(t, m.SyncDir("/"))
+	must.OK(t, m.MkdirAll("/node", 0o700))
+	must.OK(t, m.SyncDir("/"))
 	return m
 }
 
@@ -132,7 +133,7 @@ func checkUsable(t *testing.T, m *vfs.Mem, l *log.Log, have *model, rng *rand.Ra
 	for id := range log.GroupID(3) {
 		next := have.group(id).last() + 1
 		c := appendTo(id, entries(next, 2, 20, 9000))
-		must(t, c.do(l))
+		must.OK(t, c.do(l))
 		c.apply(have)
 	}
 	// No Close: the machine dies again.
@@ -142,7 +143,7 @@ func checkUsable(t *testing.T, m *vfs.Mem, l *log.Log, have *model, rng *rand.Ra
 		t.Fatalf("%s, second crash: %v", when, err)
 	}
 	mustHold(t, l, have, nil, when+", second crash")
-	must(t, l.Close())
+	must.OK(t, l.Close())
 }
 
 // crashAt runs the script on a machine that dies at step n, and checks the outcome of several power losses. It reports whether the

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -19,7 +20,7 @@ func framesOf(t testing.TB, fs vfs.FS) []log.Frame {
 		all = append(all, f)
 		return nil
 	})
-	must(t, err)
+	must.OK(t, err)
 	return all
 }
 
@@ -29,9 +30,9 @@ func killedLog(t testing.TB) (*vfs.Mem, []log.Frame) {
 	mem := newMem(t)
 	l := mustOpen(t, mem, dir, smallLog())
 	for i := range uint64(3) {
-		must(t, l.Group(1).Append(entries(i*2+1, 2, 1, 12000)))
+		must.OK(t, l.Group(1).Append(entries(i*2+1, 2, 1, 12000)))
 	}
-	must(t, l.Group(1).Append(entries(7, 1, 1, 6000)))
+	must.OK(t, l.Group(1).Append(entries(7, 1, 1, 6000)))
 	mem = mem.KillProcess()
 	return mem, framesOf(t, mem)
 }
@@ -56,7 +57,7 @@ func write(t testing.TB, fs vfs.FS, path string, off int64, b []byte) {
 	if _, err := f.WriteAt(b, off); err != nil {
 		t.Fatal(err)
 	}
-	must(t, f.Sync())
+	must.OK(t, f.Sync())
 }
 
 func TestDamageTable(t *testing.T) {
@@ -101,10 +102,10 @@ func TestDamageTable(t *testing.T) {
 		{name: "older segment: data", do: flipIn(1, 2, 9000), path: seg1, offset: frame(1, 2), reason: "checksum"},
 		{name: "older segment: cut", do: func(t *testing.T, m *vfs.Mem, fr []log.Frame) {
 			f := openFile(t, m, seg1)
-			must(t, f.Truncate(at(fr, 1, 2).Offset+100))
-			must(t, f.Close())
+			must.OK(t, f.Truncate(at(fr, 1, 2).Offset+100))
+			must.OK(t, f.Close())
 		}, path: seg1, offset: frame(1, 2), reason: "end of the file"},
-		{name: "older segment: missing", do: func(t *testing.T, m *vfs.Mem, fr []log.Frame) { must(t, m.Remove(seg1)) },
+		{name: "older segment: missing", do: func(t *testing.T, m *vfs.Mem, fr []log.Frame) { must.OK(t, m.Remove(seg1)) },
 			path: seg2, offset: start, reason: "missing"},
 		{name: "older segment: zeroed page", do: func(t *testing.T, m *vfs.Mem, fr []log.Frame) {
 			write(t, m, seg1, 8192, make([]byte, 4096))
@@ -124,8 +125,8 @@ func TestDamageTable(t *testing.T) {
 		}, last: 6, torn: true},
 		{name: "newest segment: cut in the last batch", do: func(t *testing.T, m *vfs.Mem, fr []log.Frame) {
 			f := openFile(t, m, seg2)
-			must(t, f.Truncate(at(fr, 2, 2).Offset+1000))
-			must(t, f.Close())
+			must.OK(t, f.Truncate(at(fr, 2, 2).Offset+1000))
+			must.OK(t, f.Close())
 		}, last: 6, torn: true},
 		{name: "newest segment: garbage after the end", do: func(t *testing.T, m *vfs.Mem, fr []log.Frame) {
 			f := at(fr, 2, 2)
@@ -133,9 +134,9 @@ func TestDamageTable(t *testing.T) {
 		}, last: 7, torn: true},
 		{name: "a segment that was never begun", do: func(t *testing.T, m *vfs.Mem, fr []log.Frame) {
 			f, err := m.OpenFile(dir+"/000003.seg", createFlags, 0o600)
-			must(t, err)
-			must(t, f.Allocate(0, 64<<10))
-			must(t, f.Close())
+			must.OK(t, err)
+			must.OK(t, f.Allocate(0, 64<<10))
+			must.OK(t, f.Close())
 		}, last: 7},
 	}
 	for _, r := range rows {
@@ -153,7 +154,7 @@ func TestDamageTable(t *testing.T) {
 			}
 			l, err := log.Open(m, dir, smallLog())
 			if r.path == "" {
-				must(t, err)
+				must.OK(t, err)
 				want := newModel()
 				want.group(1).entries = entries(1, int(r.last), 1, 12000)
 				if r.last == 7 {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/log"
 )
 
@@ -13,7 +14,7 @@ func TestEachAheadVisitsAllEntriesBeforeAnError(t *testing.T) {
 	want := entries(1, 60, 1, 100<<10)               // more than all batches hold
 	want = append(want, entries(61, 1, 1, 5<<20)...) // too large to be copied
 	want = append(want, entries(62, 9, 2, 100<<10)...)
-	must(t, g.Append(want))
+	must.OK(t, g.Append(want))
 
 	errVisit := errors.New("visit failed")
 	visit := func(to, failAt uint64) (visited uint64, err error) {

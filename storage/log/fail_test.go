@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -41,7 +42,7 @@ func TestFailureIsFinal(t *testing.T) {
 				told.Add(1)
 			}
 			l := mustOpen(t, fs, dir, o)
-			must(t, l.Group(1).Append(entries(1, 1, 1, 10)))
+			must.OK(t, l.Group(1).Append(entries(1, 1, 1, 10)))
 			armed.Store(true)
 			var wg sync.WaitGroup
 			for id := range log.GroupID(10) {
@@ -100,7 +101,7 @@ func TestFullDisk(t *testing.T) {
 		}
 		for term := range uint64(40) {
 			c := setState(1, log.State{Term: term, VoteTerm: term, VoteFor: []byte("me")})
-			must(t, c.do(l))
+			must.OK(t, c.do(l))
 			c.apply(want)
 		}
 		mustHold(t, l, want, nil, "full")
@@ -109,14 +110,14 @@ func TestFullDisk(t *testing.T) {
 		mem.SetLimit(0)
 		time.Sleep(1100 * time.Millisecond) // fake time in the synctest bubble
 		synctest.Wait()
-		must(t, l.SpaceErr())
+		must.OK(t, l.SpaceErr())
 		c := appendTo(1, entries(next, 3, 1, 5000))
-		must(t, c.do(l))
+		must.OK(t, c.do(l))
 		c.apply(want)
 		mustHold(t, l, want, nil, "with space again")
 		cancel()
-		must(t, <-done)
-		must(t, l.Close())
+		must.OK(t, <-done)
+		must.OK(t, l.Close())
 	})
 }
 
@@ -128,7 +129,7 @@ func TestOpenOnAFullDisk(t *testing.T) {
 	want := newModel()
 	do := func(l *log.Log, c change) {
 		t.Helper()
-		must(t, c.do(l))
+		must.OK(t, c.do(l))
 		c.apply(want)
 	}
 	for next := uint64(1); next <= 30; next++ {
@@ -138,12 +139,12 @@ func TestOpenOnAFullDisk(t *testing.T) {
 	full.SetLimit(full.Used() + 30<<10)
 	before := want.clone()
 	refused := mustOpen(t, full, dir, smallLog())
-	must(t, refused.Group(1).SetState(log.State{Term: 9}))
+	must.OK(t, refused.Group(1).SetState(log.State{Term: 9}))
 	if !refused.Short() {
 		t.Fatal("there is room for a segment")
 	}
 	refused.RollBackOnClose()
-	must(t, refused.Close())
+	must.OK(t, refused.Close())
 	for _, image := range []*vfs.Mem{full.KillProcess(), full.CrashKeepNothing()} {
 		mustHold(t, mustOpen(t, unlimited(image), dir, smallLog()), before, nil, "taken back")
 	}
@@ -153,9 +154,9 @@ func TestOpenOnAFullDisk(t *testing.T) {
 	do(l, appendTo(1, entries(31, 1, 2, 100)))
 	mustHold(t, l, want, nil, "short")
 	mustHold(t, mustOpen(t, unlimited(full.CrashKeepNothing()), dir, smallLog()), want, nil, "short, after a crash")
-	must(t, l.Collect(func(log.GroupID) uint64 { return 31 }))
+	must.OK(t, l.Collect(func(log.GroupID) uint64 { return 31 }))
 	do(l, truncateFront(1, 30))
-	must(t, l.Collect(func(log.GroupID) uint64 { return 31 }))
+	must.OK(t, l.Collect(func(log.GroupID) uint64 { return 31 }))
 	if l.Short() {
 		t.Errorf("no room once the log is collected: %v", l.SpaceErr())
 	}
@@ -169,7 +170,7 @@ func TestPartialAppendIsTakenBack(t *testing.T) {
 	l := mustOpen(t, mem, dir, smallLog())
 	want := newModel()
 	c := appendTo(1, entries(1, 2, 1, 1000))
-	must(t, c.do(l))
+	must.OK(t, c.do(l))
 	c.apply(want)
 	mem.SetLimit(150 << 10)
 	if err := l.Group(1).Append(entries(3, 30, 1, 9000)); !errors.Is(err, log.ErrNoSpace) {
@@ -179,7 +180,7 @@ func TestPartialAppendIsTakenBack(t *testing.T) {
 	mem.SetLimit(0)
 	for i := range 2 {
 		c = appendTo(1, entries(3+uint64(i)*5, 5, 2, 9000))
-		must(t, c.do(l))
+		must.OK(t, c.do(l))
 		c.apply(want)
 	}
 	mustHold(t, l, want, nil, "after it")
@@ -203,7 +204,7 @@ func TestMarkAfterIdle(t *testing.T) {
 		}
 		next := uint64(1)
 		for range 5 { // never idle for 100 ms
-			must(t, l.Group(1).Append(entries(next, 1, 1, 100)))
+			must.OK(t, l.Group(1).Append(entries(next, 1, 1, 100)))
 			next++
 			time.Sleep(60 * time.Millisecond)
 		}
@@ -221,8 +222,8 @@ func TestMarkAfterIdle(t *testing.T) {
 			t.Errorf("%d marks of an idle log", n)
 		}
 		cancel()
-		must(t, <-done)
-		must(t, l.Close())
+		must.OK(t, <-done)
+		must.OK(t, l.Close())
 	})
 }
 
@@ -239,7 +240,7 @@ func TestEverySecSyncsWithinASecond(t *testing.T) {
 			return mustOpen(t, mem.CrashKeepNothing(), dir, smallLog()).Group(1).LastIndex()
 		}
 		for i := range uint64(3) {
-			must(t, l.Group(1).Append(entries(i+1, 1, 1, 100)))
+			must.OK(t, l.Group(1).Append(entries(i+1, 1, 1, 100)))
 			time.Sleep(600 * time.Millisecond) // appends at 0, 0.6, 1.2 s
 		}
 		synctest.Wait()
@@ -252,8 +253,8 @@ func TestEverySecSyncsWithinASecond(t *testing.T) {
 			t.Errorf("index %d is durable a second after the last append", n)
 		}
 		cancel()
-		must(t, <-done)
-		must(t, l.Close())
+		must.OK(t, <-done)
+		must.OK(t, l.Close())
 	})
 }
 
@@ -275,11 +276,11 @@ func TestSpareIsFilledInSyncedSteps(t *testing.T) {
 		return nil
 	})
 	l := mustOpen(t, fs, dir, log.Options{SegmentBytes: 2 << 20})
-	must(t, l.MakeSpare())
+	must.OK(t, l.MakeSpare())
 	if writes != 8 || syncs != 8 {
 		t.Errorf("%d writes, %d syncs", writes, syncs)
 	}
-	must(t, l.Close())
+	must.OK(t, l.Close())
 }
 
 // With large writes, zero-filling costs more than it saves, because it uses disk bandwidth too.
@@ -294,17 +295,17 @@ func TestSpareIsNotFilledForLargeWrites(t *testing.T) {
 			steps++
 			if steps == 1 {
 				for i := range row.appends {
-					must(t, l.Group(1).Append(entries(uint64(i+1), 1, 1, row.size)))
+					must.OK(t, l.Group(1).Append(entries(uint64(i+1), 1, 1, row.size)))
 				}
 			}
 			return nil
 		})
 		l = mustOpen(t, fs, dir, log.Options{SegmentBytes: 2 << 20})
-		must(t, l.MakeSpare())
+		must.OK(t, l.MakeSpare())
 		if steps != row.steps {
 			t.Errorf("%d steps beside writes of %d bytes, want %d", steps, row.size, row.steps)
 		}
-		must(t, l.Close())
+		must.OK(t, l.Close())
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -60,8 +61,8 @@ func TestGroupOperations(t *testing.T) {
 			mem := newMem(t)
 			l := mustOpen(t, mem, dir, smallLog())
 			gr := l.Group(1)
-			must(t, gr.Append(entries(1, 12, 1, 10)))
-			must(t, gr.TruncateFront(7)) // holds 8 to 12; 1 to 7 can still be read
+			must.OK(t, gr.Append(entries(1, 12, 1, 10)))
+			must.OK(t, gr.TruncateFront(7)) // holds 8 to 12; 1 to 7 can still be read
 			if err := r.do(gr); !errors.Is(err, r.err) {
 				t.Fatalf("%v, want %v", err, r.err)
 			}
@@ -76,7 +77,7 @@ func TestGroupOperations(t *testing.T) {
 				}
 			}
 			check(gr, "at once")
-			must(t, l.Close())
+			must.OK(t, l.Close())
 			check(mustOpen(t, mem, dir, smallLog()).Group(1), "reopened")
 		})
 	}
@@ -85,14 +86,14 @@ func TestGroupOperations(t *testing.T) {
 func TestEntriesBelowTheMarkAreReadable(t *testing.T) {
 	mem := newMem(t)
 	l := mustOpen(t, mem, dir, smallLog())
-	must(t, l.Group(1).Append(entries(1, 12, 1, 1000)))
-	must(t, l.Group(1).TruncateFront(12))
+	must.OK(t, l.Group(1).Append(entries(1, 12, 1, 1000)))
+	must.OK(t, l.Group(1).TruncateFront(12))
 	mustEntries(t, l.Group(1), entries(1, 12, 1, 1000))
-	must(t, l.Group(1).Append(entries(13, 1, 1, 10)))
-	must(t, l.Close())
+	must.OK(t, l.Group(1).Append(entries(13, 1, 1, 10)))
+	must.OK(t, l.Close())
 	l = mustOpen(t, mem, dir, smallLog())
 	mustEntries(t, l.Group(1), entries(1, 12, 1, 1000))
-	must(t, l.Group(1).Reset(20, 1))
+	must.OK(t, l.Group(1).Reset(20, 1))
 	var e log.Entry
 	if err := l.Group(1).Entry(5, &e); !errors.Is(err, log.ErrNotFound) {
 		t.Errorf("entry from before the reset: %v", err)
@@ -103,10 +104,10 @@ func TestEntriesBelowTheMarkAreReadable(t *testing.T) {
 func TestReadAfterTruncateSeesTheNewEntry(t *testing.T) {
 	l := mustOpen(t, newMem(t), dir, smallLog())
 	g := l.Group(1)
-	must(t, g.Append(entries(1, 10, 1, 100)))
+	must.OK(t, g.Append(entries(1, 10, 1, 100)))
 	mustEntries(t, g, entries(1, 10, 1, 100))
-	must(t, g.TruncateBack(5))
-	must(t, g.Append(entries(5, 10, 2, 100)))
+	must.OK(t, g.TruncateBack(5))
+	must.OK(t, g.Append(entries(5, 10, 2, 100)))
 	mustEntries(t, g, entries(1, 4, 1, 100))
 	mustEntries(t, g, entries(5, 10, 2, 100))
 }
@@ -117,7 +118,7 @@ func TestLogBytesCountsEntriesAboveAnIndex(t *testing.T) {
 	if g.LogBytes(0) != 0 {
 		t.Error("an empty group has bytes")
 	}
-	must(t, g.Append([]log.Entry{{Index: 5, Data: make([]byte, 100)}, {Index: 6, Data: make([]byte, 200)}, {Index: 7, Data: make([]byte, 400)}}))
+	must.OK(t, g.Append([]log.Entry{{Index: 5, Data: make([]byte, 100)}, {Index: 6, Data: make([]byte, 200)}, {Index: 7, Data: make([]byte, 400)}}))
 	for since, want := range map[uint64]int64{0: 700 + 3*24, 5: 600 + 2*24, 6: 400 + 24, 7: 0, 100: 0} {
 		if n := g.LogBytes(since); n != want {
 			t.Errorf("%d bytes above %d, want %d", n, since, want)
@@ -130,7 +131,7 @@ func TestOneWriteAndOneSyncPerBatch(t *testing.T) {
 	l := mustOpen(t, newMem(t), dir, log.Options{SegmentBytes: 8 << 20})
 	for i, n := range []int{1, 100, 1000} {
 		before := l.Stats()
-		must(t, l.Group(log.GroupID(i)).Append(entries(1, n, 1, 3000)))
+		must.OK(t, l.Group(log.GroupID(i)).Append(entries(1, n, 1, 3000)))
 		after := l.Stats()
 		if w, s := after.Writes-before.Writes, after.Syncs-before.Syncs; w != 1 || s != 1 {
 			t.Errorf("%d entries: %d writes, %d syncs", n, w, s)
@@ -145,7 +146,7 @@ func TestLargeDataIsNotCopied(t *testing.T) {
 	es := []log.Entry{{Index: 1, Term: 1, Data: make([]byte, 16<<20)}}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	must(t, l.Group(1).Append(es))
+	must.OK(t, l.Group(1).Append(es))
 	runtime.ReadMemStats(&after)
 	if n := after.TotalAlloc - before.TotalAlloc; n > 1<<20 {
 		t.Errorf("%d bytes allocated for an append of %d", n, len(es[0].Data))
@@ -204,5 +205,5 @@ func TestConcurrentUse(t *testing.T) {
 	}
 	mustHold(t, l, want, nil, "running")
 	mustHold(t, mustOpen(t, mem.CrashKeepNothing(), dir, smallLog()), want, nil, "after a crash")
-	must(t, l.Close())
+	must.OK(t, l.Close())
 }

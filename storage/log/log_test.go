@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -61,13 +62,6 @@ func mustOpen(t testing.TB, fs vfs.FS, dir string, o log.Options) *log.Log {
 	return l
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func TestEntriesSurviveReopen(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "log")
 	o := log.Options{SegmentBytes: 64 << 10, CacheBytes: -1}
@@ -76,13 +70,13 @@ func TestEntriesSurviveReopen(t *testing.T) {
 	g := l.Group(7)
 	for i, size := range []int{0, 1, 100, 3000, 5000, 20000, 70000, 300000, 8} {
 		es := entries(uint64(len(want)+1), i+1, uint64(i+1), size)
-		must(t, g.Append(es))
+		must.OK(t, g.Append(es))
 		want = append(want, es...)
 		mustEntries(t, g, want)
 	}
-	must(t, g.SetState(log.State{Term: 9, VoteTerm: 8, VoteFor: []byte("n1")}))
+	must.OK(t, g.SetState(log.State{Term: 9, VoteTerm: 8, VoteFor: []byte("n1")}))
 	for range 3 {
-		must(t, l.Close())
+		must.OK(t, l.Close())
 		l = mustOpen(t, vfs.OS(), dir, o)
 		g = l.Group(7)
 		if g.FirstIndex() != 1 || g.LastIndex() != uint64(len(want)) {
@@ -93,7 +87,7 @@ func TestEntriesSurviveReopen(t *testing.T) {
 			t.Fatalf("state %+v", s)
 		}
 	}
-	must(t, l.Close())
+	must.OK(t, l.Close())
 }
 
 func TestConcurrentGroupsShareSyncs(t *testing.T) {
@@ -130,8 +124,8 @@ func TestConcurrentGroupsShareSyncs(t *testing.T) {
 func TestClosedLogAnswersErrClosed(t *testing.T) {
 	l := mustOpen(t, vfs.OS(), t.TempDir(), log.Options{SegmentBytes: 64 << 10})
 	g := l.Group(1)
-	must(t, g.Append(entries(1, 1, 1, 10)))
-	must(t, l.Close())
+	must.OK(t, g.Append(entries(1, 1, 1, 10)))
+	must.OK(t, l.Close())
 	var e log.Entry
 	for name, err := range map[string]error{
 		"Append":        g.Append(entries(2, 1, 1, 10)),

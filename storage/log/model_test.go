@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -169,7 +170,7 @@ func itoa(n int) string { return fmt.Sprint(n) }
 func openFile(t testing.TB, fs vfs.FS, path string) vfs.File {
 	t.Helper()
 	f, err := fs.OpenFile(path, os.O_RDWR, 0)
-	must(t, err)
+	must.OK(t, err)
 	return f
 }
 

@@ -3,6 +3,7 @@ package log_test
 import (
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/storage/log"
 )
@@ -32,7 +33,7 @@ func TestPowerLossWithFsyncOff(t *testing.T) {
 				}
 				mustBeWhole(t, back.Group(id))
 			}
-			must(t, back.Close())
+			must.OK(t, back.Close())
 			again := mustOpen(t, lost.CrashKeepNothing(), dir, o)
 			for id := range want.groups {
 				if a, b := again.Group(id).LastIndex(), back.Group(id).LastIndex(); a != b {
@@ -54,14 +55,14 @@ func TestVoteIsSyncedWhateverTheMode(t *testing.T) {
 		o.Sync = mode
 		l := mustOpen(t, mem, dir, o)
 		for term := uint64(1); term <= 3; term++ {
-			must(t, l.Group(1).SetState(log.State{Term: term, VoteTerm: term, VoteFor: []byte("node-b")}))
+			must.OK(t, l.Group(1).SetState(log.State{Term: term, VoteTerm: term, VoteFor: []byte("node-b")}))
 			back := mustOpen(t, mem.CrashKeepNothing(), dir, o)
 			if s := back.Group(1).State(); s.Term != term || s.VoteTerm != term || string(s.VoteFor) != "node-b" {
 				t.Errorf("mode %v: term %d is %+v after a power loss", mode, term, s)
 			}
-			must(t, back.Close())
+			must.OK(t, back.Close())
 		}
-		must(t, l.Close())
+		must.OK(t, l.Close())
 	}
 }
 

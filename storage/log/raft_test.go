@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 	"pgregory.net/rapid"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/storagetest"
@@ -67,7 +68,7 @@ func TestConformsToLogStore(t *testing.T) {
 			return open(t)
 		},
 		Reopen: func(t testing.TB, s raft.LogStore) raft.LogStore {
-			must(t, s.(*raftStore).l.Close())
+			must.OK(t, s.(*raftStore).l.Close())
 			return open(t)
 		},
 	}
@@ -84,7 +85,7 @@ func TestSameAsTwin(t *testing.T) {
 		mem := newMem(t)
 		ours := newRaftStore(mustOpen(t, mem, dir, smallLog()))
 		twin, err := storagetest.OpenTwin(t.TempDir())
-		must(t, err)
+		must.OK(t, err)
 		defer twin.Close()
 		next := uint64(1)
 		term := uint64(1)
@@ -99,29 +100,29 @@ func TestSameAsTwin(t *testing.T) {
 					next = last + 1
 				}
 				logs := storagetest.Logs(next, rapid.IntRange(1, 20).Draw(r, "n"), term, rapid.SampledFrom([]int{0, 30, 3000, 9000}).Draw(r, "size"))
-				must(t, ours.StoreLogs(logs))
-				must(t, twin.StoreLogs(logs))
+				must.OK(t, ours.StoreLogs(logs))
+				must.OK(t, twin.StoreLogs(logs))
 				next = logs[len(logs)-1].Index + 1
 			case "front":
 				if last > 0 {
 					to := uint64(rapid.IntRange(int(first), int(last)).Draw(r, "to"))
-					must(t, ours.DeleteRange(first, to))
-					must(t, twin.DeleteRange(first, to))
+					must.OK(t, ours.DeleteRange(first, to))
+					must.OK(t, twin.DeleteRange(first, to))
 				}
 			case "back":
 				if last > first {
 					from := uint64(rapid.IntRange(int(first)+1, int(last)).Draw(r, "from"))
-					must(t, ours.DeleteRange(from, last))
-					must(t, twin.DeleteRange(from, last))
+					must.OK(t, ours.DeleteRange(from, last))
+					must.OK(t, twin.DeleteRange(from, last))
 					term++
 				}
 			case "collect":
 				keep := uint64(rapid.IntRange(0, 500).Draw(r, "keep"))
-				must(t, ours.l.Collect(func(log.GroupID) uint64 { return keep }))
+				must.OK(t, ours.l.Collect(func(log.GroupID) uint64 { return keep }))
 			case "mark":
-				must(t, ours.l.Mark())
+				must.OK(t, ours.l.Mark())
 			case "reopen":
-				must(t, ours.l.Close())
+				must.OK(t, ours.l.Close())
 				ours = newRaftStore(mustOpen(t, mem, dir, smallLog()))
 			case "kill":
 				mem = mem.KillProcess()

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -17,12 +18,12 @@ func TestReadOnlyLogChangesNothing(t *testing.T) {
 		}
 		return nil
 	}), dir)
-	must(t, err)
+	must.OK(t, err)
 	g := l.Group(1)
 	want := append(entries(1, 2, 1, 12000), entries(7, 1, 1, 6000)...)
 	mustEntries(t, g, want)
 	seen := 0
-	must(t, g.Each(1, 7, func(*log.Entry) error { seen++; return nil }))
+	must.OK(t, g.Each(1, 7, func(*log.Entry) error { seen++; return nil }))
 	if seen != 7 || g.LastIndex() != 7 {
 		t.Errorf("%d entries up to %d, want 7", seen, g.LastIndex())
 	}
@@ -38,11 +39,11 @@ func TestReadOnlyLogChangesNothing(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	must(t, g.Reset(20, 3))
+	must.OK(t, g.Reset(20, 3))
 	if g.LastIndex() != 0 || g.End() != 20 {
 		t.Errorf("after a reset to 20 the log ends at %d", g.End())
 	}
-	must(t, l.Close())
+	must.OK(t, l.Close())
 	if err := g.Append(entries(8, 1, 1, 10)); !errors.Is(err, log.ErrClosed) {
 		t.Errorf("closed: %v", err)
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -26,7 +27,7 @@ func TestRecycledSegmentWithAlignedFrames(t *testing.T) {
 	want := newModel()
 	play := func(cs ...change) {
 		for _, c := range cs {
-			must(t, c.do(l))
+			must.OK(t, c.do(l))
 			c.apply(want)
 		}
 	}
@@ -49,7 +50,7 @@ func TestRecycledSegmentWithAlignedFrames(t *testing.T) {
 			}
 			back := mustOpen(t, lost, dir, smallLog())
 			mustHold(t, back, want, nil, "in the recycled segment")
-			must(t, back.Close())
+			must.OK(t, back.Close())
 		}
 	}
 }
@@ -62,10 +63,10 @@ func TestTornWriteIntoRecycledSegment(t *testing.T) {
 		l := mustOpen(t, mem, dir, smallLog())
 		want := newModel()
 		for _, c := range append(append(lap(1), lap(6)...), truncateFront(1, 9), collect()) {
-			must(t, c.do(l))
+			must.OK(t, c.do(l))
 			c.apply(want)
 		}
-		must(t, l.Close())
+		must.OK(t, l.Close())
 		torn := vfs.WithFaults(unharmed{mem}, func(op vfs.Op) error {
 			if op.Kind == vfs.OpWrite && op.N > 15000 {
 				return &vfs.ShortWrite{N: cut, Err: vfs.ErrStopped}
@@ -86,14 +87,14 @@ func TestTornWriteIntoRecycledSegment(t *testing.T) {
 func TestFrameImageInsideValueIsNotAFrame(t *testing.T) {
 	mem := newMem(t)
 	l := mustOpen(t, mem, dir, smallLog())
-	must(t, l.Group(1).Append(entries(1, 1, 1, 100)))
+	must.OK(t, l.Group(1).Append(entries(1, 1, 1, 100)))
 	f := openFile(t, mem, dir+"/000001.seg")
 	image := make([]byte, 4096)
 	if _, err := f.ReadAt(image, 0); err != nil {
 		t.Fatal(err)
 	}
 	last := log.Entry{Index: 2, Term: 1, Data: bytes.Repeat(image, 3)}
-	must(t, l.Group(1).Append([]log.Entry{last}))
+	must.OK(t, l.Group(1).Append([]log.Entry{last}))
 
 	killed := mem.KillProcess()
 	frames := framesOf(t, killed)
@@ -112,13 +113,13 @@ func TestVoteSurvivesCollect(t *testing.T) {
 	mem := newMem(t)
 	l := mustOpen(t, mem, dir, smallLog())
 	vote := log.State{Term: 7, VoteTerm: 7, VoteFor: []byte("node-b")}
-	must(t, l.Group(1).SetState(vote))
+	must.OK(t, l.Group(1).SetState(vote))
 	g := l.Group(2)
 	for i := uint64(1); l.Stats().Segments < 4; i++ {
-		must(t, g.Append(entries(i, 1, 1, 12000)))
+		must.OK(t, g.Append(entries(i, 1, 1, 12000)))
 	}
-	must(t, g.TruncateFront(g.LastIndex()))
-	must(t, l.Collect(func(log.GroupID) uint64 { return 1 << 60 }))
+	must.OK(t, g.TruncateFront(g.LastIndex()))
+	must.OK(t, l.Collect(func(log.GroupID) uint64 { return 1 << 60 }))
 	if n := l.Stats().Segments; n != 1 {
 		t.Fatalf("%d segments left", n)
 	}
@@ -127,7 +128,7 @@ func TestVoteSurvivesCollect(t *testing.T) {
 		if s := l.Group(1).State(); s.Term != 7 || s.VoteTerm != 7 || string(s.VoteFor) != "node-b" {
 			t.Fatalf("state %+v", s)
 		}
-		must(t, l.Close())
+		must.OK(t, l.Close())
 	}
 }
 
@@ -135,12 +136,12 @@ func TestOversizedSegmentIsNotRecycled(t *testing.T) {
 	mem := newMem(t)
 	l := mustOpen(t, mem, dir, smallLog())
 	g := l.Group(1)
-	collectAll := func() { must(t, l.Collect(func(log.GroupID) uint64 { return 1 << 60 })) }
-	must(t, g.Append(entries(1, 1, 1, 200000)))
+	collectAll := func() { must.OK(t, l.Collect(func(log.GroupID) uint64 { return 1 << 60 })) }
+	must.OK(t, g.Append(entries(1, 1, 1, 200000)))
 	mustEntries(t, g, entries(1, 1, 1, 200000))
 	collectAll() // the first segment becomes the spare
-	must(t, g.Append(entries(2, 1, 1, 50000)))
-	must(t, g.TruncateFront(2))
+	must.OK(t, g.Append(entries(2, 1, 1, 50000)))
+	must.OK(t, g.TruncateFront(2))
 	if l.Stats().Spare {
 		t.Fatal("the spare was not taken")
 	}
@@ -163,15 +164,15 @@ func TestDroppedEntriesHoldNoSegment(t *testing.T) {
 			t.Run(name+" restart="+fmt.Sprint(restart), func(t *testing.T) {
 				mem := newMem(t)
 				l := mustOpen(t, mem, dir, smallLog())
-				must(t, l.Group(1).Append(entries(1, 12, 1, 20000)))
-				must(t, drop(l.Group(1)))
-				must(t, l.Group(1).TruncateFront(1))
+				must.OK(t, l.Group(1).Append(entries(1, 12, 1, 20000)))
+				must.OK(t, drop(l.Group(1)))
+				must.OK(t, l.Group(1).TruncateFront(1))
 				if restart {
-					must(t, l.Close())
+					must.OK(t, l.Close())
 					l = mustOpen(t, mem, dir, smallLog())
 				}
-				must(t, l.Group(1).Append(entries(2, 1, 2, 10)))
-				must(t, l.Collect(func(log.GroupID) uint64 { return 1 << 60 }))
+				must.OK(t, l.Group(1).Append(entries(2, 1, 2, 10)))
+				must.OK(t, l.Collect(func(log.GroupID) uint64 { return 1 << 60 }))
 				if n := l.Stats().Segments; n != 1 {
 					t.Errorf("%d segments left", n)
 				}
@@ -184,11 +185,11 @@ func TestDroppedEntriesHoldNoSegment(t *testing.T) {
 func TestDroppedGroupHoldsNoSegmentAfterARestart(t *testing.T) {
 	mem := newMem(t)
 	l := mustOpen(t, mem, dir, smallLog())
-	must(t, l.Group(2).Append(entries(1, 12, 1, 20000)))
-	must(t, l.Group(2).Reset(0, 0))
-	must(t, l.Close())
+	must.OK(t, l.Group(2).Append(entries(1, 12, 1, 20000)))
+	must.OK(t, l.Group(2).Reset(0, 0))
+	must.OK(t, l.Close())
 	l = mustOpen(t, mem, dir, smallLog())
-	must(t, l.Collect(func(log.GroupID) uint64 { return 0 }))
+	must.OK(t, l.Collect(func(log.GroupID) uint64 { return 0 }))
 	if n := l.Stats().Segments; n != 1 {
 		t.Errorf("%d segments left", n)
 	}
@@ -197,31 +198,31 @@ func TestDroppedGroupHoldsNoSegmentAfterARestart(t *testing.T) {
 func TestCollectKeepsWhatAnyGroupNeeds(t *testing.T) {
 	mem := newMem(t)
 	l := mustOpen(t, mem, dir, smallLog())
-	must(t, l.Group(2).Append(entries(1, 1, 1, 100)))
-	must(t, l.Group(1).Append(entries(1, 12, 1, 20000)))
+	must.OK(t, l.Group(2).Append(entries(1, 1, 1, 100)))
+	must.OK(t, l.Group(1).Append(entries(1, 12, 1, 20000)))
 	before := l.Stats().Segments
 	keepAll := func(log.GroupID) uint64 { return 1 << 60 }
-	must(t, l.Group(1).TruncateFront(12))
-	must(t, l.Collect(keepAll))
+	must.OK(t, l.Group(1).TruncateFront(12))
+	must.OK(t, l.Collect(keepAll))
 	if n := l.Stats().Segments; n != before {
 		t.Errorf("%d of %d segments left, though group 2 needs the first", n, before)
 	}
-	must(t, l.Group(2).TruncateFront(1))
-	must(t, l.Collect(func(id log.GroupID) uint64 {
+	must.OK(t, l.Group(2).TruncateFront(1))
+	must.OK(t, l.Collect(func(id log.GroupID) uint64 {
 		if id == 1 {
 			return 6 // the snapshot before the newest
 		}
 		return 1 << 60
 	}))
 	var e log.Entry
-	must(t, l.Group(1).Entry(6, &e)) // below FirstIndex, and kept
+	must.OK(t, l.Group(1).Entry(6, &e)) // below FirstIndex, and kept
 	if l.Group(1).FirstIndex() != 0 {
 		t.Errorf("first index %d", l.Group(1).FirstIndex())
 	}
 	if err := l.Group(1).Entry(1, &e); err == nil {
 		t.Error("entry 1 outlived its segment")
 	}
-	must(t, l.Collect(keepAll))
+	must.OK(t, l.Collect(keepAll))
 	if n := l.Stats().Segments; n != 1 {
 		t.Errorf("%d segments left", n)
 	}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -152,7 +153,7 @@ var syncCases = []struct {
 	{"first frame at Open, before the old segment is shortened", dataSync, func(b *harness) string {
 		l, want := b.open(log.SyncAlways), newModel()
 		b.play(l, want, appendTo(1, entries(1, 2, 1, 5000)))
-		must(b.t, l.Close())
+		must.OK(b.t, l.Close())
 		why := "never shortened"
 		b.watch = func(op vfs.Op) {
 			if op.Kind == vfs.OpTruncate {
@@ -185,7 +186,7 @@ var syncCases = []struct {
 		l, want := b.open(log.SyncAlways), newModel()
 		b.play(l, want, appendTo(1, entries(1, 1, 1, 100)))
 		b.arm()
-		must(b.t, l.Mark())
+		must.OK(b.t, l.Mark())
 		corrupt := b.mem.CrashKeepNothing()
 		flip(b.t, corrupt, dir+"/000001.seg", 200)
 		if _, err := log.Open(corrupt, dir, smallLog()); !isDamage(err) {
@@ -210,7 +211,7 @@ var syncCases = []struct {
 		l, want := b.open(log.SyncNone), newModel()
 		b.play(l, want, appendTo(1, entries(1, 3, 1, 100)))
 		b.arm()
-		must(b.t, l.SetSync(log.SyncAlways))
+		must.OK(b.t, l.SetSync(log.SyncAlways))
 		return b.lost(want)
 	}},
 }
@@ -233,7 +234,7 @@ func flip(t testing.TB, fs vfs.FS, path string, off int64) {
 	if _, err := f.WriteAt(b[:], off); err != nil {
 		t.Fatal(err)
 	}
-	must(t, f.Sync())
+	must.OK(t, f.Sync())
 }
 
 // Each case passes with all syncs, and fails if its own sync is skipped. This proves that the sync exists, and that the case would

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/log"
 )
 
@@ -58,7 +59,7 @@ func TestGroupsAppendTogether(t *testing.T) {
 		}
 	}
 	check(l)
-	must(t, l.Close())
+	must.OK(t, l.Close())
 	l.AppendTogether(appends)
 	if !errors.Is(appends[0].Err, log.ErrClosed) {
 		t.Errorf("after Close: %v", appends[0].Err)
@@ -72,11 +73,11 @@ func TestEachAgreesWithSingleReads(t *testing.T) {
 	mem := newMem(t)
 	l := mustOpen(t, mem, dir, smallLog())
 	g := l.Group(1)
-	must(t, g.Append(entries(1, 300, 1, 700)))
-	must(t, l.Group(2).Append(entries(1, 5, 1, 10)))
-	must(t, g.TruncateBack(290))
-	must(t, g.Append(entries(290, 1, 2, 50<<10)))
-	must(t, g.Append(entries(291, 20, 3, 10)))
+	must.OK(t, g.Append(entries(1, 300, 1, 700)))
+	must.OK(t, l.Group(2).Append(entries(1, 5, 1, 10)))
+	must.OK(t, g.TruncateBack(290))
+	must.OK(t, g.Append(entries(290, 1, 2, 50<<10)))
+	must.OK(t, g.Append(entries(291, 20, 3, 10)))
 	for _, from := range []uint64{1, 17, 289, 290, 310} {
 		next := from
 		err := g.Each(from, 310, func(e *log.Entry) error {

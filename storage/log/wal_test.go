@@ -9,6 +9,7 @@ import (
 
 	"github.com/tidwall/wal"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -20,28 +21,28 @@ import (
 // directories as a crash leaves them.
 func writeBothLogs(t *testing.T, texts ...string) (ours, theirs string) {
 	live, crashed := t.TempDir(), t.TempDir()
-	must(t, os.Mkdir(filepath.Join(live, "ours"), 0o700))
+	must.OK(t, os.Mkdir(filepath.Join(live, "ours"), 0o700))
 	l := mustOpen(t, vfs.OS(), filepath.Join(live, "ours"), smallLog())
 	w, err := wal.Open(filepath.Join(live, "theirs"), nil)
-	must(t, err)
+	must.OK(t, err)
 	for i, text := range texts {
-		must(t, l.Group(1).Append([]log.Entry{{Index: uint64(i + 1), Term: 1, Data: []byte(text)}}))
-		must(t, w.Write(uint64(i+1), []byte(text)))
+		must.OK(t, l.Group(1).Append([]log.Entry{{Index: uint64(i + 1), Term: 1, Data: []byte(text)}}))
+		must.OK(t, w.Write(uint64(i+1), []byte(text)))
 	}
-	must(t, os.CopyFS(crashed, os.DirFS(live)))
-	must(t, errors.Join(l.Close(), w.Close()))
+	must.OK(t, os.CopyFS(crashed, os.DirFS(live)))
+	must.OK(t, errors.Join(l.Close(), w.Close()))
 	return filepath.Join(crashed, "ours"), filepath.Join(crashed, "theirs")
 }
 
 // damageText rewrites the file in dir that contains text. damage gets the text's offset.
 func damageText(t *testing.T, dir, text string, damage func(file []byte, offset int) []byte) {
 	paths, err := filepath.Glob(filepath.Join(dir, "*"))
-	must(t, err)
+	must.OK(t, err)
 	for _, path := range paths {
 		file, err := os.ReadFile(path)
-		must(t, err)
+		must.OK(t, err)
 		if offset := bytes.Index(file, []byte(text)); offset >= 0 {
-			must(t, os.WriteFile(path, damage(file, offset), 0o600))
+			must.OK(t, os.WriteFile(path, damage(file, offset), 0o600))
 			return
 		}
 	}
@@ -60,7 +61,7 @@ func TestFlippedBitIsDetectedButNotByTidwallWAL(t *testing.T) {
 		t.Errorf("our log: got %v, want a DamageError", err)
 	}
 	w, err := wal.Open(theirs, nil)
-	must(t, err)
+	must.OK(t, err)
 	defer w.Close()
 	if data, err := w.Read(1); err != nil || string(data) != "900 euros" {
 		t.Errorf("tidwall/wal: got %q, %v, want the damaged entry and no error", data, err)
@@ -74,7 +75,7 @@ func TestTornWriteIsRepairedButNotByTidwallWAL(t *testing.T) {
 	}
 	l := mustOpen(t, vfs.OS(), ours, smallLog())
 	mustEntries(t, l.Group(1), []log.Entry{{Index: 1, Term: 1, Data: []byte("acknowledged")}})
-	must(t, l.Close())
+	must.OK(t, l.Close())
 	if _, err := wal.Open(theirs, nil); !errors.Is(err, wal.ErrCorrupt) {
 		t.Errorf("tidwall/wal: got %v, want ErrCorrupt", err)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/packs"
 )
 
@@ -25,26 +26,26 @@ func framed() packs.Pack {
 func framedFile(t *testing.T) []byte {
 	m := newMem(t)
 	w, err := open(t, m).Create(packs.Pace{Alone: true})
-	must(t, err)
-	must(t, w.Add(framed()))
+	must.OK(t, err)
+	must.OK(t, w.Add(framed()))
 	_, err = w.Commit()
-	must(t, err)
+	must.OK(t, err)
 	return content(t, m, first)
 }
 
 func TestRangesOfFrames(t *testing.T) {
 	const path = "testdata/frames.golden"
 	if *update {
-		must(t, os.WriteFile(path, framedFile(t), 0o644))
+		must.OK(t, os.WriteFile(path, framedFile(t), 0o644))
 	}
 	released, err := os.ReadFile(path)
-	must(t, err)
+	must.OK(t, err)
 	p := framed()
 	bounds := []int64{0, 1, frameBytes - 1, frameBytes, frameBytes + 1, 2 * frameBytes, p.Size - 1, p.Size}
 	for _, file := range [][]byte{released, framedFile(t)} {
 		s := open(t, withFile(t, file))
 		s.KeepOpen(1)
-		must(t, errors.Join(corruptions(s)...))
+		must.OK(t, errors.Join(corruptions(s)...))
 		for i, from := range bounds {
 			for _, to := range bounds[i+1:] {
 				if got, err := s.Find(p.Key).Range(from, to-from); err != nil || !bytes.Equal(got, p.Entries[from:to]) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/storage/packs"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -25,23 +26,16 @@ const (
 	first = dir + "/packs/000001.packs"
 )
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func newMem(t testing.TB) *vfs.Mem {
 	m := vfs.NewMem()
-	must(t, vfs.MakeFolder(m, dir))
+	must.OK(t, vfs.MakeFolder(m, dir))
 	return m
 }
 
 func open(t testing.TB, fs vfs.FS) *packs.Store {
 	t.Helper()
 	s, err := packs.Open(fs, dir)
-	must(t, err)
+	must.OK(t, err)
 	t.Cleanup(func() { _ = s.Close() })
 	return s
 }
@@ -102,7 +96,7 @@ func corruptions(s *packs.Store) (all []error) {
 
 func content(t testing.TB, fs vfs.FS, path string) []byte {
 	f, err := fs.OpenFile(path, os.O_RDONLY, 0)
-	must(t, err)
+	must.OK(t, err)
 	defer f.Close()
 	size, _ := f.Size()
 	b := make([]byte, size)
@@ -112,17 +106,17 @@ func content(t testing.TB, fs vfs.FS, path string) []byte {
 
 func withFile(t testing.TB, b []byte) *vfs.Mem {
 	m := newMem(t)
-	must(t, m.MkdirAll(dir+"/packs", 0o700))
+	must.OK(t, m.MkdirAll(dir+"/packs", 0o700))
 	f, err := m.OpenFile(first, os.O_RDWR|os.O_CREATE, 0o600)
-	must(t, err)
+	must.OK(t, err)
 	_, err = f.WriteAt(b, 0)
-	must(t, errors.Join(err, f.Close()))
+	must.OK(t, errors.Join(err, f.Close()))
 	return m
 }
 
 func golden(t testing.TB) []byte {
 	b, err := os.ReadFile("testdata/format1.golden")
-	must(t, err)
+	must.OK(t, err)
 	return b
 }
 
@@ -132,10 +126,10 @@ func TestGoldenFileOpens(t *testing.T) {
 	if *update {
 		m := newMem(t)
 		_, err := write(open(t, m), 100, 1, 2, 3)
-		must(t, errors.Join(err, os.WriteFile("testdata/format1.golden", content(t, m, first), 0o644)))
+		must.OK(t, errors.Join(err, os.WriteFile("testdata/format1.golden", content(t, m, first), 0o644)))
 	}
 	s := open(t, withFile(t, golden(t)))
-	must(t, errors.Join(append(corruptions(s), has(s, 100, 1, 2, 3))...))
+	must.OK(t, errors.Join(append(corruptions(s), has(s, 100, 1, 2, 3))...))
 }
 
 // One flipped bit loses the entries of at most one pack, and never any IDs.
@@ -167,7 +161,7 @@ func TestEachFlippedBitIsFound(t *testing.T) {
 
 func TestFileUnderAnotherNameIsNotTaken(t *testing.T) {
 	m := withFile(t, golden(t))
-	must(t, m.Rename(first, dir+"/packs/000002.packs"))
+	must.OK(t, m.Rename(first, dir+"/packs/000002.packs"))
 	s := open(t, m)
 	if removed, err := s.Sweep(nil, old); s.Stats().Packs != 0 || s.Files()[0].TableErr == nil || removed != 0 || err != nil {
 		t.Errorf("%+v, %+v; the sweep removes %d files: %v", s.Stats(), s.Files(), removed, err)
@@ -215,7 +209,7 @@ func TestCrashLosesNoPack(t *testing.T) {
 		}()
 		finished = passed() <= step
 		if finished {
-			must(t, err)
+			must.OK(t, err)
 		}
 		for _, after := range []*vfs.Mem{m.CrashKeepNothing(), m.Crash(rng), m.Crash(rng), m.Crash(rng)} {
 			s := open(t, after)
@@ -241,14 +235,14 @@ func TestFailedWriteCostsOnlyItsFile(t *testing.T) {
 			return nil
 		}))
 		_, err := write(s, 1000, 1)
-		must(t, err)
+		must.OK(t, err)
 		failing = true
 		if _, err := write(s, 1000, 2); err == nil || has(s, 1000, 2) == nil {
 			t.Errorf("%s: no error", name)
 		}
 		failing = false
 		_, err = write(s, 1000, 2)
-		must(t, errors.Join(err, has(s, 1000, 1, 2)))
+		must.OK(t, errors.Join(err, has(s, 1000, 1, 2)))
 		if names, _ := m.ReadDir(dir + "/packs"); !slices.Equal(names, []string{"000001.packs", "000003.packs"}) {
 			t.Errorf("%s: %v", name, names)
 		}
@@ -268,9 +262,9 @@ func TestSweptPackCanBeReadByThoseThatHaveIt(t *testing.T) {
 	m := newMem(t)
 	s := open(t, m)
 	swept, err := write(s, 1000, 1, 2)
-	must(t, err)
+	must.OK(t, err)
 	_, err = write(s, 1000, 3)
-	must(t, err)
+	must.OK(t, err)
 	if removed, err := s.Sweep(nil, func(k packs.Key) bool { return k.Index > 2 }); removed != 1 || err != nil {
 		t.Fatalf("%d files removed: %v", removed, err)
 	}
@@ -300,14 +294,14 @@ func TestCopyHasItsGoldenBytesAndEachFlippedBitIsFound(t *testing.T) {
 	k, ids, entries := pack(2, 100)
 	if *update {
 		records, err := write(open(t, newMem(t)), 100, 2)
-		must(t, err)
+		must.OK(t, err)
 		c, err := records[0].Copy()
-		must(t, errors.Join(err, os.WriteFile(path, c.Bytes(), 0o644)))
+		must.OK(t, errors.Join(err, os.WriteFile(path, c.Bytes(), 0o644)))
 	}
 	b, err := os.ReadFile(path)
-	must(t, err)
+	must.OK(t, err)
 	c, err := packs.ParseCopy(k, b)
-	must(t, err)
+	must.OK(t, err)
 	gotIDs, _ := c.IDs()
 	if got, _ := c.Entries(); !bytes.Equal(got, entries) || !bytes.Equal(gotIDs, ids) || !bytes.Equal(c.Bytes(), b) {
 		t.Errorf("%q, %q", gotIDs, got)

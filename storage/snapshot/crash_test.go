@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/snapshot"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -27,8 +28,8 @@ func newRand(t *testing.T) *rand.Rand {
 func twoSaved(t *testing.T) *vfs.Mem {
 	m := newMem(t)
 	s := open(t, m)
-	must(t, save(s, 1))
-	must(t, save(s, 2))
+	must.OK(t, save(s, 1))
+	must.OK(t, save(s, 2))
 	return m
 }
 
@@ -113,7 +114,7 @@ func TestCrashAtEveryStep(t *testing.T) {
 
 func rawAt(t *testing.T, index uint64) []byte {
 	s := open(t, newMem(t))
-	must(t, save(s, index))
+	must.OK(t, save(s, index))
 	return raw(t, s, s.List()[0].ID)
 }
 
@@ -157,7 +158,7 @@ func TestEveryFailureLeavesTheOldSnapshots(t *testing.T) {
 				t.Fatalf("%v failed (%v), %s: listed %q, %v", failed, err, how, got, cerr)
 			}
 		})
-		must(t, save(s, 4))
+		must.OK(t, save(s, 4))
 		if got := indexes(s); !strings.HasPrefix(got, "4 ") {
 			t.Fatalf("after %v failed the store lists %q", failed, got)
 		}
@@ -169,10 +170,10 @@ func TestRemovedSnapshotComesBackWhole(t *testing.T) {
 	m, rng := newMem(t), newRand(t)
 	s := open(t, m)
 	w, err := s.Create(metaAt(1))
-	must(t, err)
-	must(t, w.Section(1, make([]byte, 20<<20)))
-	must(t, w.Commit())
-	must(t, save(s, 2))
+	must.OK(t, err)
+	must.OK(t, w.Section(1, make([]byte, 20<<20)))
+	must.OK(t, w.Commit())
+	must.OK(t, save(s, 2))
 	fsys := vfs.WithFaults(m, func(op vfs.Op) error {
 		if op.Kind != vfs.OpTruncate {
 			return nil
@@ -184,7 +185,7 @@ func TestRemovedSnapshotComesBackWhole(t *testing.T) {
 		}
 		return nil
 	})
-	must(t, save(open(t, fsys), 3))
+	must.OK(t, save(open(t, fsys), 3))
 	if names, err := m.ReadDir(where); err != nil || len(names) != 2 {
 		t.Errorf("kept %v, %v", names, err)
 	}

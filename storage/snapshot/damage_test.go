@@ -10,6 +10,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/snapshot"
 )
 
@@ -27,11 +28,11 @@ func newerHeader() []byte {
 func image(t testing.TB) (b []byte, at map[string]int) {
 	s := open(t, newMem(t))
 	w, err := s.Create(metaAt(42))
-	must(t, err)
-	must(t, w.Section(1, []byte("section one")))
-	must(t, w.Section(1, []byte("section two")))
-	must(t, w.Section(9, bytes.Repeat([]byte("long "), 2000)))
-	must(t, w.Commit())
+	must.OK(t, err)
+	must.OK(t, w.Section(1, []byte("section one")))
+	must.OK(t, w.Section(1, []byte("section two")))
+	must.OK(t, w.Section(9, bytes.Repeat([]byte("long "), 2000)))
+	must.OK(t, w.Commit())
 	b = raw(t, s, s.List()[0].ID)
 	conf := len(metaAt(0).Configuration)
 	at = map[string]int{"header": 0, "configuration": 60, "A": 60 + conf + 4}
@@ -59,14 +60,14 @@ func TestGoldenFile(t *testing.T) {
 	const golden = "testdata/format1.golden"
 	b, _ := image(t)
 	if *update {
-		must(t, os.WriteFile(golden, b, 0o644))
+		must.OK(t, os.WriteFile(golden, b, 0o644))
 	}
 	want, err := os.ReadFile(golden)
-	must(t, err)
+	must.OK(t, err)
 	if !bytes.Equal(b, want) {
 		t.Fatal("format 1 differs from the golden file: old files could not be read")
 	}
-	must(t, readAll(want))
+	must.OK(t, readAll(want))
 }
 
 func TestDamage(t *testing.T) {
@@ -83,17 +84,17 @@ func TestDamage(t *testing.T) {
 		s := open(t, newMem(t))
 		m := metaAt(43)
 		w, err := s.Create(m)
-		must(t, err)
-		must(t, w.Section(1, []byte("section one")))
-		must(t, w.Commit())
+		must.OK(t, err)
+		must.OK(t, w.Section(1, []byte("section one")))
+		must.OK(t, w.Commit())
 		return raw(t, s, s.List()[0].ID)
 	}()
 	twin := func() []byte { // a different first section in a snapshot with the same header
 		s := open(t, newMem(t))
 		w, err := s.Create(metaAt(42))
-		must(t, err)
-		must(t, w.Section(1, []byte("section ONE")))
-		must(t, w.Commit())
+		must.OK(t, err)
+		must.OK(t, w.Section(1, []byte("section ONE")))
+		must.OK(t, w.Commit())
 		return raw(t, s, s.List()[0].ID)
 	}()
 
@@ -147,7 +148,7 @@ func TestDamage(t *testing.T) {
 		{"bytes after it", join(b, []byte("x")), "trailer"},
 		{"a second snapshot after it", join(b, b), "trailer"},
 	}
-	must(t, readAll(b))
+	must.OK(t, readAll(b))
 	for _, r := range rows {
 		t.Run(r.name, func(t *testing.T) {
 			var damage *snapshot.CorruptionError
@@ -167,15 +168,15 @@ func wantRefused(t *testing.T, b []byte) {
 	t.Helper()
 	m := newMem(t)
 	s := open(t, m)
-	must(t, save(s, 1))
-	must(t, save(s, 42))
+	must.OK(t, save(s, 1))
+	must.OK(t, save(s, 42))
 	writeFile(t, m, newestPath(t, s), b)
 	wantIndexes(t, open(t, m), "1")
 
 	w, err := s.CreateRaw(metaAt(42))
-	must(t, err)
+	must.OK(t, err)
 	_, err = w.Write(b)
-	must(t, err)
+	must.OK(t, err)
 	if err := w.Commit(); err == nil {
 		t.Error("accepted from a leader")
 	}

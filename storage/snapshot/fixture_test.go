@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/snapshot"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -18,13 +19,6 @@ const (
 	group = 7
 	where = dir + "/snapshots/7"
 )
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func wantIs(t testing.TB, err, target error) {
 	t.Helper()
@@ -36,15 +30,15 @@ func wantIs(t testing.TB, err, target error) {
 func newMem(t testing.TB) *vfs.Mem {
 	t.Helper()
 	m := vfs.NewMem()
-	must(t, m.MkdirAll(dir, 0o700))
-	must(t, m.SyncDir("/"))
+	must.OK(t, m.MkdirAll(dir, 0o700))
+	must.OK(t, m.SyncDir("/"))
 	return m
 }
 
 func open(t testing.TB, fsys vfs.FS) *snapshot.Store {
 	t.Helper()
 	s, err := snapshot.Open(fsys, dir, group)
-	must(t, err)
+	must.OK(t, err)
 	return s
 }
 
@@ -105,42 +99,42 @@ func checkContent(r *snapshot.Reader, index uint64) error {
 func wantContent(t testing.TB, s *snapshot.Store, info snapshot.Info) {
 	t.Helper()
 	r, err := s.Open(info.ID)
-	must(t, err)
-	must(t, checkContent(r, info.Index))
-	must(t, r.Close())
+	must.OK(t, err)
+	must.OK(t, checkContent(r, info.Index))
+	must.OK(t, r.Close())
 }
 
 func raw(t testing.TB, s *snapshot.Store, id string) []byte {
 	t.Helper()
 	r, err := s.Open(id)
-	must(t, err)
+	must.OK(t, err)
 	rc := r.Raw()
 	b, err := io.ReadAll(rc)
-	must(t, err)
-	must(t, rc.Close())
+	must.OK(t, err)
+	must.OK(t, rc.Close())
 	return b
 }
 
 func readFile(t testing.TB, fsys vfs.FS, path string) []byte {
 	t.Helper()
 	f, err := fsys.OpenFile(path, os.O_RDONLY, 0)
-	must(t, err)
+	must.OK(t, err)
 	defer f.Close()
 	size, err := f.Size()
-	must(t, err)
+	must.OK(t, err)
 	b := make([]byte, size)
 	_, err = f.ReadAt(b, 0)
-	must(t, err)
+	must.OK(t, err)
 	return b
 }
 
 func writeFile(t testing.TB, fsys vfs.FS, path string, b []byte) {
 	t.Helper()
 	f, err := fsys.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
-	must(t, err)
+	must.OK(t, err)
 	_, err = f.WriteAt(b, 0)
-	must(t, err)
-	must(t, f.Close())
+	must.OK(t, err)
+	must.OK(t, f.Close())
 }
 
 func newestPath(t testing.TB, s *snapshot.Store) string {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/storage/snapshot"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -174,12 +175,12 @@ func TestSyncsDuringWriteBoundUnsyncedBytes(t *testing.T) {
 	})
 	s := open(t, fsys)
 	w, err := s.Create(metaAt(1))
-	must(t, err)
-	must(t, w.Section(1, make([]byte, 30<<20)))
+	must.OK(t, err)
+	must.OK(t, w.Section(1, make([]byte, 30<<20)))
 	for range 3000 {
-		must(t, w.Section(2, make([]byte, 10_000)))
+		must.OK(t, w.Section(2, make([]byte, 10_000)))
 	}
-	must(t, w.Commit())
+	must.OK(t, w.Commit())
 	if worst > limit || worst < limit/2 {
 		t.Errorf("up to %d bytes were unsynced, want at most %d and not far less", worst, limit)
 	}
@@ -197,14 +198,14 @@ func TestStepsAreLongOnlyWhileTheLogIsAhead(t *testing.T) {
 	logged := uint64(1 << 30)
 	s.KeepUpWith(func() uint64 { return logged })
 	w, err := s.Create(metaAt(1))
-	must(t, err)
-	must(t, w.Section(1, make([]byte, 128<<10)))
+	must.OK(t, err)
+	must.OK(t, w.Section(1, make([]byte, 128<<10)))
 	logged += 2 << 20
-	must(t, w.Section(1, make([]byte, 8<<20+256<<10)))
+	must.OK(t, w.Section(1, make([]byte, 8<<20+256<<10)))
 	if want := []int{128, 128, 4096, 4096, 128}; !slices.Equal(steps, want) {
 		t.Errorf("steps of %v KiB, want %v", steps, want)
 	}
-	must(t, w.Commit())
+	must.OK(t, w.Commit())
 	if after := open(t, m.CrashKeepNothing()); indexes(after) != "1" {
 		t.Errorf("after a crash %q is listed, want 1; damaged: %v", indexes(after), after.Damaged())
 	}
@@ -219,11 +220,11 @@ func TestStoreAloneSyncsOnce(t *testing.T) {
 		}
 		return nil
 	}), dir, group)
-	must(t, err)
+	must.OK(t, err)
 	w, err := s.Create(metaAt(1))
-	must(t, err)
-	must(t, w.Section(1, make([]byte, 1<<20)))
-	must(t, w.Commit())
+	must.OK(t, err)
+	must.OK(t, w.Section(1, make([]byte, 1<<20)))
+	must.OK(t, w.Commit())
 	if syncs != 1 {
 		t.Errorf("%d syncs, want 1", syncs)
 	}

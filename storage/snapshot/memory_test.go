@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/storage/snapshot"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -31,7 +32,7 @@ func wantAllocated(t *testing.T, what string, limit int64, f func()) {
 func openReal(t testing.TB) *snapshot.Store {
 	t.Helper()
 	s, err := snapshot.Open(vfs.OS(), t.TempDir(), group)
-	must(t, err)
+	must.OK(t, err)
 	return s
 }
 
@@ -44,31 +45,31 @@ func TestHugeBodyTakesOneCopyAtMost(t *testing.T) {
 	body := make([]byte, huge)
 	wantAllocated(t, "writing", slack, func() {
 		w, err := s.Create(metaAt(1))
-		must(t, err)
-		must(t, w.Section(1, body))
-		must(t, w.Commit())
+		must.OK(t, err)
+		must.OK(t, w.Section(1, body))
+		must.OK(t, w.Commit())
 	})
 	id := s.List()[0].ID
 	wantAllocated(t, "reading", huge+slack, func() {
 		r, err := s.Open(id)
-		must(t, err)
+		must.OK(t, err)
 		defer r.Close()
 		_, got, err := r.Next()
-		must(t, err)
+		must.OK(t, err)
 		if len(got) != huge {
 			t.Fatalf("read %d bytes", len(got))
 		}
 	})
 	wantAllocated(t, "arriving", slack, func() { // raw: written, then verified
 		r, err := s.Open(id)
-		must(t, err)
+		must.OK(t, err)
 		rc := r.Raw()
 		defer rc.Close()
 		w, err := s.CreateRaw(metaAt(1))
-		must(t, err)
+		must.OK(t, err)
 		_, err = io.Copy(w, rc)
-		must(t, err)
-		must(t, w.Commit())
+		must.OK(t, err)
+		must.OK(t, w.Commit())
 	})
 }
 
@@ -105,11 +106,11 @@ func BenchmarkWrite(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		w, err := s.Create(metaAt(1))
-		must(b, err)
+		must.OK(b, err)
 		for range 64 << 20 / len(body) {
-			must(b, w.Section(1, body))
+			must.OK(b, w.Section(1, body))
 		}
-		must(b, w.Commit())
+		must.OK(b, w.Commit())
 	}
 }
 
@@ -117,23 +118,23 @@ func BenchmarkWrite(b *testing.B) {
 func BenchmarkRead(b *testing.B) {
 	s := openReal(b)
 	w, err := s.Create(metaAt(1))
-	must(b, err)
+	must.OK(b, err)
 	for range 64 << 20 / (16 << 10) {
-		must(b, w.Section(1, make([]byte, 16<<10)))
+		must.OK(b, w.Section(1, make([]byte, 16<<10)))
 	}
-	must(b, w.Commit())
+	must.OK(b, w.Commit())
 	id := s.List()[0].ID
 	b.SetBytes(64 << 20)
 	b.ReportAllocs()
 	for b.Loop() {
 		r, err := s.Open(id)
-		must(b, err)
+		must.OK(b, err)
 		for err == nil {
 			_, _, err = r.Next()
 		}
 		if err != io.EOF {
 			b.Fatal(err)
 		}
-		must(b, r.Close())
+		must.OK(b, r.Close())
 	}
 }

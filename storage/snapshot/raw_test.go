@@ -7,24 +7,25 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/snapshot"
 )
 
 func TestRawFormArrivesByteForByte(t *testing.T) {
 	leader, follower := open(t, newMem(t)), open(t, newMem(t))
-	must(t, save(leader, 10))
+	must.OK(t, save(leader, 10))
 	r, err := leader.Open(leader.List()[0].ID)
-	must(t, err)
+	must.OK(t, err)
 	if _, _, err := r.Next(); err != nil { // a raw copy still starts at the first byte
 		t.Fatal(err)
 	}
 	rc := r.Raw()
 	w, err := follower.CreateRaw(r.Meta())
-	must(t, err)
+	must.OK(t, err)
 	n, err := io.Copy(w, iotest.OneByteReader(rc))
-	must(t, err)
-	must(t, rc.Close())
-	must(t, w.Commit())
+	must.OK(t, err)
+	must.OK(t, rc.Close())
+	must.OK(t, w.Commit())
 	if n != r.Size() || n != follower.List()[0].Bytes {
 		t.Errorf("copied %d bytes, size %d, listed %d", n, r.Size(), follower.List()[0].Bytes)
 	}
@@ -36,31 +37,31 @@ func TestRawFormArrivesByteForByte(t *testing.T) {
 
 func TestCreateTakesRawBytesToo(t *testing.T) {
 	s := open(t, newMem(t))
-	must(t, save(s, 10))
+	must.OK(t, save(s, 10))
 	b := raw(t, s, s.List()[0].ID)
 	w, err := s.Create(metaAt(10))
-	must(t, err)
+	must.OK(t, err)
 	_, err = w.Write(b)
-	must(t, err)
-	must(t, w.Commit())
+	must.OK(t, err)
+	must.OK(t, w.Commit())
 	wantIndexes(t, s, "10 10")
 }
 
 func TestRawAndSectionsDoNotMix(t *testing.T) {
 	s := open(t, newMem(t))
 	w, err := s.Create(metaAt(1))
-	must(t, err)
-	must(t, w.Section(1, nil))
+	must.OK(t, err)
+	must.OK(t, w.Section(1, nil))
 	_, err = w.Write([]byte("x"))
 	wantIs(t, err, snapshot.ErrMixed)
 	w, err = s.CreateRaw(metaAt(1))
-	must(t, err)
+	must.OK(t, err)
 	wantIs(t, w.Section(1, nil), snapshot.ErrMixed)
 }
 
 func TestRawMustBeWhatWasAnnounced(t *testing.T) {
 	leader := open(t, newMem(t))
-	must(t, save(leader, 10))
+	must.OK(t, save(leader, 10))
 	b := raw(t, leader, leader.List()[0].ID)
 	rows := map[string]func(*snapshot.Meta){
 		"index":               func(m *snapshot.Meta) { m.Index++ },
@@ -73,9 +74,9 @@ func TestRawMustBeWhatWasAnnounced(t *testing.T) {
 			m := metaAt(10)
 			change(&m)
 			w, err := s.CreateRaw(m)
-			must(t, err)
+			must.OK(t, err)
 			_, err = w.Write(b)
-			must(t, err)
+			must.OK(t, err)
 			var damage *snapshot.CorruptionError
 			if err := w.Commit(); !errors.As(err, &damage) {
 				t.Errorf("Commit = %v, want a CorruptionError", err)
@@ -85,11 +86,11 @@ func TestRawMustBeWhatWasAnnounced(t *testing.T) {
 	}
 	t.Run("group", func(t *testing.T) {
 		s, err := snapshot.Open(newMem(t), dir, group+1)
-		must(t, err)
+		must.OK(t, err)
 		w, err := s.CreateRaw(metaAt(10))
-		must(t, err)
+		must.OK(t, err)
 		_, err = w.Write(b)
-		must(t, err)
+		must.OK(t, err)
 		if w.Commit() == nil {
 			t.Error("took a snapshot of another group")
 		}
@@ -98,24 +99,24 @@ func TestRawMustBeWhatWasAnnounced(t *testing.T) {
 
 func TestReaderOfAStream(t *testing.T) {
 	s := open(t, newMem(t))
-	must(t, save(s, 10))
+	must.OK(t, save(s, 10))
 	b := raw(t, s, s.List()[0].ID)
 	src := bytes.NewReader(append(bytes.Clone(b), "what comes after it on the connection"...))
 	r, err := snapshot.NewReader(iotest.HalfReader(src), int64(len(b)))
-	must(t, err)
-	must(t, checkContent(r, 10))
+	must.OK(t, err)
+	must.OK(t, checkContent(r, 10))
 	if src.Len() != len("what comes after it on the connection") {
 		t.Errorf("%d bytes left of the connection", src.Len())
 	}
 	if _, err := r.Raw().Read(make([]byte, 1)); err == nil {
 		t.Error("a Reader of a stream must not have a raw form")
 	}
-	must(t, r.Close())
+	must.OK(t, r.Close())
 }
 
 func TestReadErrorIsNotDamage(t *testing.T) {
 	s := open(t, newMem(t))
-	must(t, save(s, 10))
+	must.OK(t, save(s, 10))
 	b := raw(t, s, s.List()[0].ID)
 	r, err := snapshot.NewReader(io.MultiReader(bytes.NewReader(b[:200]), iotest.ErrReader(io.ErrClosedPipe)), int64(len(b)))
 	for err == nil {

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/snapshot"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -16,7 +17,7 @@ func TestRoundTrip(t *testing.T) {
 	m := newMem(t)
 	s := open(t, m)
 	wantIndexes(t, s, "")
-	must(t, save(s, 10))
+	must.OK(t, save(s, 10))
 	for name, s := range map[string]*snapshot.Store{"writer": s, "next process": open(t, m)} {
 		t.Run(name, func(t *testing.T) {
 			infos := s.List()
@@ -32,10 +33,10 @@ func TestRoundTrip(t *testing.T) {
 func TestEmptySnapshot(t *testing.T) {
 	s := open(t, newMem(t))
 	w, err := s.Create(snapshot.Meta{Index: 1})
-	must(t, err)
-	must(t, w.Commit())
+	must.OK(t, err)
+	must.OK(t, w.Commit())
 	r, err := s.Open(s.List()[0].ID)
-	must(t, err)
+	must.OK(t, err)
 	if _, _, err := r.Next(); err != io.EOF {
 		t.Errorf("Next = %v, want EOF", err)
 	}
@@ -44,7 +45,7 @@ func TestEmptySnapshot(t *testing.T) {
 // List does not read a snapshot again after a Reader has read it to its end.
 func TestReadToTheEndIsVerified(t *testing.T) {
 	m := newMem(t)
-	must(t, save(open(t, m), 1))
+	must.OK(t, save(open(t, m), 1))
 	reads := 0
 	s := open(t, vfs.WithFaults(m, func(op vfs.Op) error {
 		if op.Kind == vfs.OpRead {
@@ -53,7 +54,7 @@ func TestReadToTheEndIsVerified(t *testing.T) {
 		return nil
 	}))
 	r, err := s.Open(s.Newest())
-	must(t, err)
+	must.OK(t, err)
 	defer r.Close()
 	for err == nil {
 		_, _, err = r.Next()
@@ -72,13 +73,13 @@ func TestNewestTwoAreKept(t *testing.T) {
 	m := newMem(t)
 	s := open(t, m)
 	for i := uint64(8); i < 13; i++ { // the indexes go from one digit to two: names must still sort
-		must(t, save(s, i))
+		must.OK(t, save(s, i))
 	}
-	must(t, save(s, 12)) // the same index again makes another snapshot
+	must.OK(t, save(s, 12)) // the same index again makes another snapshot
 	wantIndexes(t, s, "12 12")
 	wantIndexes(t, open(t, m), "12 12")
 	names, err := m.ReadDir(where)
-	must(t, err)
+	must.OK(t, err)
 	if len(names) != 2 {
 		t.Errorf("files: %q", names)
 	}
@@ -87,8 +88,8 @@ func TestNewestTwoAreKept(t *testing.T) {
 func TestDamagedNewestFallsBackToTheOneBefore(t *testing.T) {
 	m := newMem(t)
 	s := open(t, m)
-	must(t, save(s, 1))
-	must(t, save(s, 2))
+	must.OK(t, save(s, 1))
+	must.OK(t, save(s, 2))
 	path := newestPath(t, s)
 	b := readFile(t, m, path)
 	b[len(b)/2] ^= 1
@@ -102,9 +103,9 @@ func TestDamagedNewestFallsBackToTheOneBefore(t *testing.T) {
 		t.Errorf("Damaged = %v, want one about %s", errs, path)
 	}
 	// A corrupt file does not count as one of the two, and is removed once it is older than both.
-	must(t, save(s, 3))
+	must.OK(t, save(s, 3))
 	wantIndexes(t, s, "3 1")
-	must(t, save(s, 4))
+	must.OK(t, save(s, 4))
 	wantIndexes(t, s, "4 3")
 	if len(s.Damaged()) != 0 {
 		t.Errorf("still there: %v", s.Damaged())
@@ -115,7 +116,7 @@ func TestDamagedNewestFallsBackToTheOneBefore(t *testing.T) {
 func TestNewerFormatIsNeitherUsedNorRemoved(t *testing.T) {
 	m := newMem(t)
 	s := open(t, m)
-	must(t, save(s, 1))
+	must.OK(t, save(s, 1))
 	path := newestPath(t, s)
 	writeFile(t, m, path, newerHeader())
 
@@ -125,13 +126,13 @@ func TestNewerFormatIsNeitherUsedNorRemoved(t *testing.T) {
 		t.Fatalf("Damaged = %v, want ErrNewerFormat", errs)
 	}
 	for i := uint64(2); i < 6; i++ {
-		must(t, save(s, i))
+		must.OK(t, save(s, i))
 	}
 	if _, err := m.Stat(path); err != nil {
 		t.Errorf("the newer format was removed: %v", err)
 	}
 	s = open(t, m) // its files are not read yet when the next Commit removes old snapshots
-	must(t, save(s, 6))
+	must.OK(t, save(s, 6))
 	if _, err := m.Stat(path); err != nil {
 		t.Errorf("the newer format was removed unread: %v", err)
 	}
@@ -141,8 +142,8 @@ func TestOpenRemovesUnfinishedFiles(t *testing.T) {
 	m := newMem(t)
 	s := open(t, m)
 	w, err := s.Create(metaAt(1))
-	must(t, err)
-	must(t, w.Section(1, make([]byte, 1<<20)))
+	must.OK(t, err)
+	must.OK(t, w.Section(1, make([]byte, 1<<20)))
 	next := m.KillProcess()
 	if names, _ := next.ReadDir(where); len(names) != 1 {
 		t.Fatalf("nothing to clean: %q", names)
@@ -163,28 +164,28 @@ func TestAbortLeavesNothing(t *testing.T) {
 	m := newMem(t)
 	s := open(t, m)
 	w, err := s.Create(metaAt(1))
-	must(t, err)
-	must(t, w.Section(1, []byte("x")))
-	must(t, w.Abort())
+	must.OK(t, err)
+	must.OK(t, w.Section(1, []byte("x")))
+	must.OK(t, w.Abort())
 	if names, _ := m.ReadDir(where); len(names) != 0 {
 		t.Errorf("left: %q", names)
 	}
-	must(t, save(s, 1))
+	must.OK(t, save(s, 1))
 }
 
 func TestTwoWritersOfOneIndex(t *testing.T) {
 	s := open(t, newMem(t))
 	a, err := s.Create(metaAt(1))
-	must(t, err)
+	must.OK(t, err)
 	b, err := s.Create(metaAt(1))
-	must(t, err)
-	must(t, a.Section(1, []byte("a")))
-	must(t, b.Section(1, []byte("b")))
-	must(t, a.Commit())
-	must(t, b.Commit())
+	must.OK(t, err)
+	must.OK(t, a.Section(1, []byte("a")))
+	must.OK(t, b.Section(1, []byte("b")))
+	must.OK(t, a.Commit())
+	must.OK(t, b.Commit())
 	for i, want := range []string{"b", "a"} {
 		r, err := s.Open(s.List()[i].ID)
-		must(t, err)
+		must.OK(t, err)
 		if _, body, err := r.Next(); string(body) != want || err != nil {
 			t.Errorf("snapshot %d: %q, %v; want %q", i, body, err, want)
 		}
@@ -197,7 +198,7 @@ func TestLaterSnapshotOfOneIndexIsTheNewer(t *testing.T) {
 	s := open(t, newMem(t))
 	last := ""
 	for range 6 {
-		must(t, save(s, 7))
+		must.OK(t, save(s, 7))
 		newest := s.List()[0].ID
 		if newest <= last {
 			t.Fatalf("the newest is %s, before it was %s", newest, last)
@@ -210,22 +211,22 @@ func TestReaderSurvivesRemovalOfItsSnapshot(t *testing.T) {
 	m := newMem(t)
 	s := open(t, m)
 	w, err := s.Create(metaAt(1))
-	must(t, err)
+	must.OK(t, err)
 	body := bytes.Repeat([]byte("x"), 20<<20) // large enough for its blocks to be freed in steps
-	must(t, w.Section(1, body))
-	must(t, w.Commit())
+	must.OK(t, w.Section(1, body))
+	must.OK(t, w.Commit())
 	r, err := s.Open(s.List()[0].ID)
-	must(t, err)
+	must.OK(t, err)
 	for index := uint64(2); index < 5; index++ {
-		must(t, save(s, index))
+		must.OK(t, save(s, index))
 	}
 	_, got, err := r.Next()
-	must(t, err)
+	must.OK(t, err)
 	if !bytes.Equal(got, body) {
 		t.Error("a snapshot has changed while it was read")
 	}
-	must(t, r.Close())
-	must(t, save(s, 5))
+	must.OK(t, r.Close())
+	must.OK(t, save(s, 5))
 	if names, err := m.ReadDir(where); err != nil || len(names) != 2 {
 		t.Errorf("kept %v, %v: the old ones are no longer read", names, err)
 	}
@@ -234,9 +235,9 @@ func TestReaderSurvivesRemovalOfItsSnapshot(t *testing.T) {
 func TestDeleteAndUnknownIDs(t *testing.T) {
 	m := newMem(t)
 	s := open(t, m)
-	must(t, save(s, 1))
-	must(t, save(s, 2))
-	must(t, s.Delete(s.List()[0].ID))
+	must.OK(t, save(s, 1))
+	must.OK(t, save(s, 2))
+	must.OK(t, s.Delete(s.List()[0].ID))
 	wantIndexes(t, s, "1")
 	wantIndexes(t, open(t, m), "1")
 	for _, id := range []string{"", "x", "../../node", "1-2-3", "+1-2-3", "00000000000000000009-00000000000000000003-0000"} {
@@ -248,15 +249,15 @@ func TestDeleteAndUnknownIDs(t *testing.T) {
 
 func TestReadOnlyStore(t *testing.T) {
 	m := newMem(t)
-	must(t, save(open(t, m), 1))
+	must.OK(t, save(open(t, m), 1))
 	s, err := snapshot.OpenReadOnly(m, dir, group)
-	must(t, err)
+	must.OK(t, err)
 	wantIndexes(t, s, "1")
 	_, err = s.Create(metaAt(2))
 	wantIs(t, err, snapshot.ErrReadOnly)
 	wantIs(t, s.Delete(s.List()[0].ID), snapshot.ErrReadOnly)
 	s, err = snapshot.OpenReadOnly(m, dir, 99)
-	must(t, err)
+	must.OK(t, err)
 	wantIndexes(t, s, "")
 	if _, err := m.Stat(dir + "/snapshots/99"); !errors.Is(err, fs.ErrNotExist) {
 		t.Error("reading only has made a directory")
@@ -271,10 +272,10 @@ func TestGroups(t *testing.T) {
 	}
 	for _, g := range []uint32{12, 0, 3} {
 		_, err := snapshot.Open(m, dir, g)
-		must(t, err)
+		must.OK(t, err)
 	}
-	must(t, m.MkdirAll(dir+"/snapshots/lost+found", 0o700))
-	must(t, m.MkdirAll(dir+"/snapshots/007", 0o700))
+	must.OK(t, m.MkdirAll(dir+"/snapshots/lost+found", 0o700))
+	must.OK(t, m.MkdirAll(dir+"/snapshots/007", 0o700))
 	groups, err = snapshot.Groups(m, dir)
 	if fmt.Sprint(groups) != "[0 3 12]" || err != nil {
 		t.Errorf("Groups = %v, %v", groups, err)
@@ -285,11 +286,11 @@ func TestClosedWriterAndReaderRefuse(t *testing.T) {
 	s := open(t, newMem(t))
 	for _, end := range []string{"commit", "abort"} {
 		w, err := s.Create(metaAt(1))
-		must(t, err)
+		must.OK(t, err)
 		if end == "commit" {
-			must(t, w.Commit())
+			must.OK(t, w.Commit())
 		} else {
-			must(t, w.Abort())
+			must.OK(t, w.Abort())
 		}
 		_, werr := w.Write(nil)
 		for op, err := range map[string]error{"Section": w.Section(1, nil), "Write": werr, "Commit": w.Commit(), "Abort": w.Abort()} {
@@ -299,8 +300,8 @@ func TestClosedWriterAndReaderRefuse(t *testing.T) {
 		}
 	}
 	r, err := s.Open(s.List()[0].ID)
-	must(t, err)
-	must(t, r.Close())
+	must.OK(t, err)
+	must.OK(t, r.Close())
 	_, _, err = r.Next()
 	wantIs(t, err, snapshot.ErrClosed)
 	wantIs(t, r.Close(), snapshot.ErrClosed)
@@ -317,15 +318,15 @@ func TestMetaTooLargeForTheHeaderIsRefused(t *testing.T) {
 func TestLargeSectionsComeBack(t *testing.T) {
 	s := open(t, newMem(t))
 	w, err := s.Create(metaAt(1))
-	must(t, err)
+	must.OK(t, err)
 	var want [][]byte
 	for i, n := range []int{0, 1, 64<<10 - 1, 64 << 10, 300 << 10, 9 << 20, 10, 512 << 10, 20 << 20, 5} {
 		want = append(want, bytes.Repeat([]byte{byte(i + 1)}, n))
-		must(t, w.Section(uint8(i), want[i]))
+		must.OK(t, w.Section(uint8(i), want[i]))
 	}
-	must(t, w.Commit())
+	must.OK(t, w.Commit())
 	r, err := s.Open(s.List()[0].ID)
-	must(t, err)
+	must.OK(t, err)
 	for i := range want {
 		kind, body, err := r.Next()
 		if kind != uint8(i) || !bytes.Equal(body, want[i]) || err != nil {
@@ -337,7 +338,7 @@ func TestLargeSectionsComeBack(t *testing.T) {
 // One goroutine writes snapshots while others list, verify and read them, for the race detector.
 func TestWritingListingAndReadingSideBySide(t *testing.T) {
 	m := newMem(t)
-	must(t, save(open(t, m), 1))
+	must.OK(t, save(open(t, m), 1))
 	s := open(t, m)
 	done := make(chan error, 3)
 	for range 2 {
@@ -370,6 +371,6 @@ func TestWritingListingAndReadingSideBySide(t *testing.T) {
 		done <- err
 	}()
 	for range 3 {
-		must(t, <-done)
+		must.OK(t, <-done)
 	}
 }

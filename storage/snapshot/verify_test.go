@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/snapshot"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -15,8 +16,8 @@ import (
 func twoSnapshots(t *testing.T) (m *vfs.Mem, paths []string) {
 	m = newMem(t)
 	s := open(t, m)
-	must(t, save(s, 10))
-	must(t, save(s, 20))
+	must.OK(t, save(s, 10))
+	must.OK(t, save(s, 20))
 	for _, info := range s.List() {
 		paths = append(paths, filepath.Join(where, info.ID+".snap"))
 	}
@@ -85,7 +86,7 @@ func TestVerificationDoesNotBlockTheStore(t *testing.T) {
 	go func() { listed <- indexes(s) }()
 	<-reading
 	wantContent(t, s, s.Candidates()[0])
-	must(t, save(s, 30))
+	must.OK(t, save(s, 30))
 	close(resume)
 	if got := <-listed; got != "30 20 10" {
 		t.Errorf("listed %q: a snapshot must not be removed while it is verified", got)

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 // Harness opens the stores that TestLogStore tests.
@@ -66,13 +68,6 @@ func SameLog(a, b *raft.Log) bool {
 		bytes.Equal(a.Extensions, b.Extensions) && a.AppendedAt.Equal(b.AppendedAt)
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // holds checks that s contains exactly these log entries. Earlier entries may still be readable.
 func holds(t testing.TB, s raft.LogStore, logs ...*raft.Log) {
 	t.Helper()
@@ -81,9 +76,9 @@ func holds(t testing.TB, s raft.LogStore, logs ...*raft.Log) {
 		first, last = logs[0].Index, logs[len(logs)-1].Index
 	}
 	f, err := s.FirstIndex()
-	must(t, err)
+	must.OK(t, err)
 	l, err := s.LastIndex()
-	must(t, err)
+	must.OK(t, err)
 	if f != first || l != last {
 		t.Fatalf("holds %d to %d, want %d to %d", f, l, first, last)
 	}
@@ -114,7 +109,7 @@ func testEmpty(t *testing.T, h Harness) {
 	s := h.Open(t)
 	holds(t, s)
 	if isMonotonic(s) { // the last index of InmemStore would wrap around
-		must(t, s.DeleteRange(0, 10)) // Raft compacts an empty log like this
+		must.OK(t, s.DeleteRange(0, 10)) // Raft compacts an empty log like this
 		holds(t, s)
 	}
 }
@@ -124,53 +119,53 @@ func testWhole(t *testing.T, h Harness) {
 	var all []*raft.Log
 	for i, size := range []int{0, 1, 7, 8, 100, 2047, 2048, 4095, 4096, 4097, 70000, 300000} {
 		l := Log(uint64(i+1), uint64(i/3+1), size)
-		must(t, s.StoreLog(l))
+		must.OK(t, s.StoreLog(l))
 		all = append(all, l)
 		holds(t, s, all...)
 	}
 	more := Logs(uint64(len(all)+1), 200, 9, 700)
-	must(t, s.StoreLogs(more))
+	must.OK(t, s.StoreLogs(more))
 	holds(t, s, append(all, more...)...)
 }
 
 func testAnyIndex(t *testing.T, h Harness) {
 	s := h.Open(t)
 	logs := Logs(4711, 5, 3, 100)
-	must(t, s.StoreLogs(logs))
+	must.OK(t, s.StoreLogs(logs))
 	holds(t, s, logs...)
 }
 
 func testDeleteFront(t *testing.T, h Harness) {
 	s := h.Open(t)
 	logs := Logs(1, 10, 1, 5000)
-	must(t, s.StoreLogs(logs))
-	must(t, s.DeleteRange(1, 4))
+	must.OK(t, s.StoreLogs(logs))
+	must.OK(t, s.DeleteRange(1, 4))
 	holds(t, s, logs[4:]...)
-	must(t, s.DeleteRange(5, 5))
+	must.OK(t, s.DeleteRange(5, 5))
 	holds(t, s, logs[5:]...)
 	next := Logs(11, 2, 1, 10)
-	must(t, s.StoreLogs(next))
+	must.OK(t, s.StoreLogs(next))
 	holds(t, s, append(logs[5:], next...)...)
 }
 
 func testDeleteBack(t *testing.T, h Harness) {
 	s := h.Open(t)
 	logs := Logs(1, 10, 1, 100)
-	must(t, s.StoreLogs(logs))
-	must(t, s.DeleteRange(8, 10))
+	must.OK(t, s.StoreLogs(logs))
+	must.OK(t, s.DeleteRange(8, 10))
 	holds(t, s, logs[:7]...)
 	other := Logs(8, 5, 2, 60)
-	must(t, s.StoreLogs(other))
+	must.OK(t, s.StoreLogs(other))
 	holds(t, s, append(logs[:7:7], other...)...)
 }
 
 func testDeleteAll(t *testing.T, h Harness) {
 	s := h.Open(t)
-	must(t, s.StoreLogs(Logs(1, 10, 1, 100)))
-	must(t, s.DeleteRange(1, 10))
+	must.OK(t, s.StoreLogs(Logs(1, 10, 1, 100)))
+	must.OK(t, s.DeleteRange(1, 10))
 	holds(t, s)
 	logs := Logs(500, 3, 4, 100)
-	must(t, s.StoreLogs(logs))
+	must.OK(t, s.StoreLogs(logs))
 	holds(t, s, logs...)
 }
 
@@ -180,7 +175,7 @@ func testGap(t *testing.T, h Harness) {
 		t.Skip("this store accepts gaps")
 	}
 	logs := Logs(1, 3, 1, 100)
-	must(t, s.StoreLogs(logs))
+	must.OK(t, s.StoreLogs(logs))
 	if err := s.StoreLogs(Logs(5, 1, 1, 10)); err == nil {
 		t.Error("a gap after the last log was accepted")
 	}
@@ -196,27 +191,27 @@ func testReopen(t *testing.T, h Harness) {
 	}
 	s := h.Open(t)
 	logs := Logs(100, 20, 3, 6000)
-	must(t, s.StoreLogs(logs))
-	must(t, s.DeleteRange(100, 104))
-	must(t, s.DeleteRange(118, 119))
+	must.OK(t, s.StoreLogs(logs))
+	must.OK(t, s.DeleteRange(100, 104))
+	must.OK(t, s.DeleteRange(118, 119))
 	s = h.Reopen(t, s)
 	holds(t, s, logs[5:18]...)
 	next := Logs(118, 4, 4, 10)
-	must(t, s.StoreLogs(next))
+	must.OK(t, s.StoreLogs(next))
 	s = h.Reopen(t, s)
 	holds(t, s, append(logs[5:18:18], next...)...)
-	must(t, s.DeleteRange(105, 121))
+	must.OK(t, s.DeleteRange(105, 121))
 	s = h.Reopen(t, s)
 	holds(t, s)
 	logs = Logs(1000, 2, 9, 50)
-	must(t, s.StoreLogs(logs))
+	must.OK(t, s.StoreLogs(logs))
 	holds(t, h.Reopen(t, s), logs...)
 }
 
 func testConcurrentReads(t *testing.T, h Harness) {
 	s := h.Open(t)
 	logs := Logs(1, 100, 1, 500)
-	must(t, s.StoreLogs(logs[:50]))
+	must.OK(t, s.StoreLogs(logs[:50]))
 	var wg sync.WaitGroup
 	for r := range 4 {
 		wg.Go(func() {
@@ -230,7 +225,7 @@ func testConcurrentReads(t *testing.T, h Harness) {
 		})
 	}
 	for _, l := range logs[50:] {
-		must(t, s.StoreLog(l))
+		must.OK(t, s.StoreLog(l))
 	}
 	wg.Wait()
 	holds(t, s, logs...)

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -93,7 +94,7 @@ var conformance = []struct {
 	{"synced writes among others", func(t *testing.T, fsys vfs.FS, dir string) {
 		f := create(t, fsys, filepath.Join(dir, "a"))
 		want := bytes.Repeat([]byte{1}, 5*vfs.DirectAlign)
-		must(t, second(f.WriteAt(want, 0)))
+		must.OK(t, second(f.WriteAt(want, 0)))
 		page := make([]byte, 1<<16)[:2*vfs.DirectAlign] // page-aligned
 		for i := range page {
 			page[i] = 2
@@ -116,16 +117,16 @@ var conformance = []struct {
 			copy(want[w.off:], w.b)
 			wantContent(t, fsys, filepath.Join(dir, "a"), string(want))
 		}
-		must(t, second(f.WriteAt([]byte("x"), vfs.DirectAlign)))
+		must.OK(t, second(f.WriteAt([]byte("x"), vfs.DirectAlign)))
 		want[vfs.DirectAlign] = 'x'
 		wantContent(t, fsys, filepath.Join(dir, "a"), string(want))
-		must(t, f.Close())
+		must.OK(t, f.Close())
 		_, err := f.WriteSync(page, 0)
 		wantIs(t, err, fs.ErrClosed)
 	}},
 	{"read past the end", func(t *testing.T, fsys vfs.FS, dir string) {
 		f := create(t, fsys, filepath.Join(dir, "a"))
-		must(t, second(f.WriteAt([]byte("abc"), 0)))
+		must.OK(t, second(f.WriteAt([]byte("abc"), 0)))
 		for _, r := range []io.ReaderAt{f, vfs.Once(f)} {
 			b := make([]byte, 5)
 			n, err := r.ReadAt(b, 1)
@@ -144,68 +145,68 @@ var conformance = []struct {
 		for i := range want {
 			want[i] = byte(i >> 9)
 		}
-		must(t, second(f.WriteSync(want[:4<<20], 0)))
-		must(t, second(f.WriteAt(want[4<<20:], 4<<20))) // not on disk yet
+		must.OK(t, second(f.WriteSync(want[:4<<20], 0)))
+		must.OK(t, second(f.WriteAt(want[4<<20:], 4<<20))) // not on disk yet
 		for range 2 {
 			got, err := io.ReadAll(io.NewSectionReader(vfs.Once(f), 0, 1<<40))
 			if err != nil || !bytes.Equal(got, want) {
 				t.Errorf("%d bytes, %v; want the %d that were written", len(got), err, len(want))
 			}
 		}
-		must(t, f.Close())
+		must.OK(t, f.Close())
 		_, err := vfs.Once(f).ReadAt(want, 0)
 		wantIs(t, err, fs.ErrClosed)
 	}},
 	{"truncate up and down leaves zeros", func(t *testing.T, fsys vfs.FS, dir string) {
 		f := create(t, fsys, filepath.Join(dir, "a"))
-		must(t, second(f.WriteAt([]byte("abcdef"), 0)))
-		must(t, f.Truncate(2))
-		must(t, f.Truncate(5))
+		must.OK(t, second(f.WriteAt([]byte("abcdef"), 0)))
+		must.OK(t, f.Truncate(2))
+		must.OK(t, f.Truncate(5))
 		wantContent(t, fsys, filepath.Join(dir, "a"), "ab\x00\x00\x00")
 	}},
 	{"allocate grows and keeps old bytes", func(t *testing.T, fsys vfs.FS, dir string) {
 		f := create(t, fsys, filepath.Join(dir, "a"))
-		must(t, second(f.WriteAt([]byte("abcdef"), 0)))
-		must(t, f.Allocate(0, 8))
-		must(t, f.Allocate(0, 3))
+		must.OK(t, second(f.WriteAt([]byte("abcdef"), 0)))
+		must.OK(t, f.Allocate(0, 8))
+		must.OK(t, f.Allocate(0, 3))
 		wantContent(t, fsys, filepath.Join(dir, "a"), "abcdef\x00\x00")
 		if size, err := f.Size(); size != 8 || err != nil {
 			t.Errorf("Size = %d, %v; want 8", size, err)
 		}
-		must(t, f.DataSync())
-		must(t, f.Sync())
+		must.OK(t, f.DataSync())
+		must.OK(t, f.Sync())
 	}},
 	{"rename replaces", func(t *testing.T, fsys vfs.FS, dir string) {
 		a, b := filepath.Join(dir, "a"), filepath.Join(dir, "b")
 		write(t, fsys, a, "new")
 		write(t, fsys, b, "old")
-		must(t, fsys.Rename(a, b))
+		must.OK(t, fsys.Rename(a, b))
 		wantContent(t, fsys, b, "new")
 		wantNames(t, fsys, dir, "b")
 		wantIs(t, fsys.Rename(a, b), fs.ErrNotExist)
 	}},
 	{"rename replaces no directory", func(t *testing.T, fsys vfs.FS, dir string) {
 		a, b := filepath.Join(dir, "a"), filepath.Join(dir, "b")
-		must(t, fsys.MkdirAll(a, 0o700))
-		must(t, fsys.MkdirAll(b, 0o700))
+		must.OK(t, fsys.MkdirAll(a, 0o700))
+		must.OK(t, fsys.MkdirAll(b, 0o700))
 		wantIs(t, fsys.Rename(a, b), fs.ErrExist)
 	}},
 	{"an open file outlives its name", func(t *testing.T, fsys vfs.FS, dir string) {
 		f := create(t, fsys, filepath.Join(dir, "a"))
-		must(t, second(f.WriteAt([]byte("abc"), 0)))
-		must(t, fsys.Remove(filepath.Join(dir, "a")))
+		must.OK(t, second(f.WriteAt([]byte("abc"), 0)))
+		must.OK(t, fsys.Remove(filepath.Join(dir, "a")))
 		b := make([]byte, 3)
-		must(t, second(f.ReadAt(b, 0)))
+		must.OK(t, second(f.ReadAt(b, 0)))
 		wantNames(t, fsys, dir)
 	}},
 	{"directories", func(t *testing.T, fsys vfs.FS, dir string) {
 		sub := filepath.Join(dir, "x", "y")
-		must(t, fsys.MkdirAll(sub, 0o700))
-		must(t, fsys.MkdirAll(sub, 0o700))
+		must.OK(t, fsys.MkdirAll(sub, 0o700))
+		must.OK(t, fsys.MkdirAll(sub, 0o700))
 		write(t, fsys, filepath.Join(sub, "b"), "")
 		write(t, fsys, filepath.Join(sub, "a"), "")
 		wantNames(t, fsys, sub, "a", "b")
-		must(t, fsys.SyncDir(sub))
+		must.OK(t, fsys.SyncDir(sub))
 		if err := fsys.Remove(sub); err == nil {
 			t.Error("removed a directory with files in it")
 		}
@@ -224,7 +225,7 @@ var conformance = []struct {
 	}},
 	{"a closed file refuses", func(t *testing.T, fsys vfs.FS, dir string) {
 		f := create(t, fsys, filepath.Join(dir, "a"))
-		must(t, f.Close())
+		must.OK(t, f.Close())
 		for op, err := range map[string]error{
 			"ReadAt": second(f.ReadAt(make([]byte, 1), 0)), "WriteAt": second(f.WriteAt([]byte("x"), 0)),
 			"WriteVAt": second(f.WriteVAt([][]byte{[]byte("x")}, 0)), "Sync": f.Sync(), "DataSync": f.DataSync(),
@@ -238,7 +239,7 @@ var conformance = []struct {
 	{"a file opened for reading is not written", func(t *testing.T, fsys vfs.FS, dir string) {
 		write(t, fsys, filepath.Join(dir, "a"), "abc")
 		f, err := fsys.OpenFile(filepath.Join(dir, "a"), os.O_RDONLY, 0)
-		must(t, err)
+		must.OK(t, err)
 		defer f.Close()
 		if _, err := f.WriteAt([]byte("x"), 0); err == nil {
 			t.Error("wrote to a file opened for reading")
@@ -247,20 +248,20 @@ var conformance = []struct {
 	{"a second exclusive lock is refused", func(t *testing.T, fsys vfs.FS, dir string) {
 		path := filepath.Join(dir, "LOCK")
 		l, err := fsys.Lock(path)
-		must(t, err)
+		must.OK(t, err)
 		wantIs(t, second(fsys.Lock(path)), vfs.ErrLocked)
 		wantIs(t, second(fsys.LockShared(path)), vfs.ErrLocked)
-		must(t, l.Close())
+		must.OK(t, l.Close())
 		l, err = fsys.LockShared(path)
-		must(t, err)
+		must.OK(t, err)
 		l2, err := fsys.LockShared(path)
-		must(t, err)
+		must.OK(t, err)
 		wantIs(t, second(fsys.Lock(path)), vfs.ErrLocked)
-		must(t, l.Close())
-		must(t, l2.Close())
+		must.OK(t, l.Close())
+		must.OK(t, l2.Close())
 		l, err = fsys.Lock(path)
-		must(t, err)
-		must(t, l.Close())
+		must.OK(t, err)
+		must.OK(t, l.Close())
 	}},
 	{"a shared lock creates nothing", func(t *testing.T, fsys vfs.FS, dir string) {
 		wantIs(t, second(fsys.LockShared(filepath.Join(dir, "LOCK"))), fs.ErrNotExist)
@@ -272,7 +273,7 @@ var conformance = []struct {
 		}
 		wantIs(t, second(fsys.FreeBytes(filepath.Join(dir, "none"))), fs.ErrNotExist)
 		free, err := fsys.FreeBytes(dir)
-		must(t, err)
+		must.OK(t, err)
 		if size, err := vfs.SizeBytes(fsys, dir); err != nil || free != vfs.UnknownFree && size < free {
 			t.Errorf("SizeBytes = %d, %v, of which %d are free", size, err, free)
 		}
@@ -280,13 +281,6 @@ var conformance = []struct {
 }
 
 func second[T any](_ T, err error) error { return err }
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func wantIs(t *testing.T, err, target error) {
 	t.Helper()
@@ -298,7 +292,7 @@ func wantIs(t *testing.T, err, target error) {
 func create(t *testing.T, fsys vfs.FS, name string) vfs.File {
 	t.Helper()
 	f, err := fsys.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
-	must(t, err)
+	must.OK(t, err)
 	t.Cleanup(func() { f.Close() })
 	return f
 }
@@ -307,9 +301,9 @@ func write(t *testing.T, fsys vfs.FS, name, content string) {
 	t.Helper()
 	f := create(t, fsys, name)
 	if content != "" {
-		must(t, second(f.WriteAt([]byte(content), 0)))
+		must.OK(t, second(f.WriteAt([]byte(content), 0)))
 	}
-	must(t, f.Close())
+	must.OK(t, f.Close())
 }
 
 // content returns the content of a file. ok is false if the file does not exist.
@@ -319,13 +313,13 @@ func content(t *testing.T, fsys vfs.FS, name string) (s string, ok bool) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", false
 	}
-	must(t, err)
+	must.OK(t, err)
 	defer f.Close()
 	size, err := f.Size()
-	must(t, err)
+	must.OK(t, err)
 	b := make([]byte, size)
 	if size > 0 {
-		must(t, second(f.ReadAt(b, 0)))
+		must.OK(t, second(f.ReadAt(b, 0)))
 	}
 	return string(b), true
 }
@@ -340,7 +334,7 @@ func wantContent(t *testing.T, fsys vfs.FS, name, want string) {
 func wantNames(t *testing.T, fsys vfs.FS, dir string, want ...string) {
 	t.Helper()
 	got, err := fsys.ReadDir(dir)
-	must(t, err)
+	must.OK(t, err)
 	if !slices.Equal(got, want) {
 		t.Fatalf("names in %s: %q, want %q", dir, got, want)
 	}

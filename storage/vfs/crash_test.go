@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -57,9 +58,9 @@ func TestCrashKeepsWhatWasSynced(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m, dir := newMemDir("/data")
 			f := create(t, m, file)
-			must(t, second(f.WriteAt([]byte("abc"), 0)))
-			must(t, sync(f))
-			must(t, m.SyncDir(dir))
+			must.OK(t, second(f.WriteAt([]byte("abc"), 0)))
+			must.OK(t, sync(f))
+			must.OK(t, m.SyncDir(dir))
 			wantSeen(t, crashes(t, m, func(a *vfs.Mem) string { return contentOutcome(t, a) }), "abc")
 			wantContent(t, m.CrashKeepNothing(), file, "abc")
 		})
@@ -69,8 +70,8 @@ func TestCrashKeepsWhatWasSynced(t *testing.T) {
 func TestCrashMayDropAFileWhoseNameWasNotSynced(t *testing.T) {
 	m, _ := newMemDir("/data")
 	f := create(t, m, file)
-	must(t, second(f.WriteAt([]byte("abc"), 0)))
-	must(t, f.Sync())
+	must.OK(t, second(f.WriteAt([]byte("abc"), 0)))
+	must.OK(t, f.Sync())
 	wantSeen(t, crashes(t, m, func(a *vfs.Mem) string { return contentOutcome(t, a) }), "abc", "gone")
 	if _, ok := content(t, m.CrashKeepNothing(), file); ok {
 		t.Error("CrashKeepNothing kept a name that was not synced")
@@ -79,10 +80,10 @@ func TestCrashMayDropAFileWhoseNameWasNotSynced(t *testing.T) {
 
 func TestCrashMayDropADirectoryWhoseNameWasNotSynced(t *testing.T) {
 	m := vfs.NewMem()
-	must(t, m.MkdirAll("/data", 0o700))
+	must.OK(t, m.MkdirAll("/data", 0o700))
 	f := create(t, m, file)
-	must(t, f.Sync())
-	must(t, m.SyncDir("/data"))
+	must.OK(t, f.Sync())
+	must.OK(t, m.SyncDir("/data"))
 	wantSeen(t, crashes(t, m, func(a *vfs.Mem) string { return contentOutcome(t, a) }), "", "gone")
 }
 
@@ -90,29 +91,29 @@ func TestCrashRenameIsWholeOrNothing(t *testing.T) {
 	m, dir := newMemDir("/data")
 	for name, text := range map[string]string{"/data/a": "old", "/data/b": "new"} {
 		f := create(t, m, name)
-		must(t, second(f.WriteAt([]byte(text), 0)))
-		must(t, f.Sync())
+		must.OK(t, second(f.WriteAt([]byte(text), 0)))
+		must.OK(t, f.Sync())
 	}
-	must(t, m.SyncDir(dir))
-	must(t, m.Rename("/data/b", "/data/a"))
+	must.OK(t, m.SyncDir(dir))
+	must.OK(t, m.Rename("/data/b", "/data/a"))
 	state := func(a *vfs.Mem) string {
 		names, err := a.ReadDir(dir)
-		must(t, err)
+		must.OK(t, err)
 		return contentOutcome(t, a) + " " + strings.Join(names, ",")
 	}
 	wantSeen(t, crashes(t, m, state), "old a,b", "new a")
-	must(t, m.SyncDir(dir))
+	must.OK(t, m.SyncDir(dir))
 	wantSeen(t, crashes(t, m, state), "new a")
 }
 
 func TestCrashMayUndoARemove(t *testing.T) {
 	m, dir := newMemDir("/data")
 	f := create(t, m, file)
-	must(t, f.Sync())
-	must(t, m.SyncDir(dir))
-	must(t, m.Remove(file))
+	must.OK(t, f.Sync())
+	must.OK(t, m.SyncDir(dir))
+	must.OK(t, m.Remove(file))
 	wantSeen(t, crashes(t, m, func(a *vfs.Mem) string { return contentOutcome(t, a) }), "", "gone")
-	must(t, m.SyncDir(dir))
+	must.OK(t, m.SyncDir(dir))
 	wantSeen(t, crashes(t, m, func(a *vfs.Mem) string { return contentOutcome(t, a) }), "gone")
 }
 
@@ -120,17 +121,17 @@ func syncedFile(t *testing.T, content []byte) (*vfs.Mem, vfs.File) {
 	t.Helper()
 	m, dir := newMemDir("/data")
 	f := create(t, m, file)
-	must(t, second(f.WriteAt(content, 0)))
-	must(t, f.Sync())
-	must(t, m.SyncDir(dir))
+	must.OK(t, second(f.WriteAt(content, 0)))
+	must.OK(t, f.Sync())
+	must.OK(t, m.SyncDir(dir))
 	return m, f
 }
 
 // Of two unsynced writes to different sectors, either may survive without the other.
 func TestCrashReordersWrites(t *testing.T) {
 	m, f := syncedFile(t, bytes.Repeat([]byte("."), 1024))
-	must(t, second(f.WriteAt([]byte("1"), 0)))
-	must(t, second(f.WriteAt([]byte("2"), 512)))
+	must.OK(t, second(f.WriteAt([]byte("1"), 0)))
+	must.OK(t, second(f.WriteAt([]byte("2"), 512)))
 	seen := crashes(t, m, func(a *vfs.Mem) string {
 		s := contentOutcome(t, a)
 		return s[:1] + s[512:513]
@@ -143,7 +144,7 @@ func TestCrashReordersWrites(t *testing.T) {
 func TestCrashTearsAnOverwrite(t *testing.T) {
 	const n = 2048
 	m, f := syncedFile(t, bytes.Repeat([]byte("o"), n))
-	must(t, second(f.WriteAt(bytes.Repeat([]byte("n"), n), 0)))
+	must.OK(t, second(f.WriteAt(bytes.Repeat([]byte("n"), n), 0)))
 	seen := crashes(t, m, func(a *vfs.Mem) string {
 		s := contentOutcome(t, a)
 		if len(s) != n || strings.Trim(s, "on") != "" {
@@ -168,7 +169,7 @@ func TestCrashTearsAnOverwrite(t *testing.T) {
 
 func TestCrashOfAGrowingFileMixesSizeAndData(t *testing.T) {
 	m, f := syncedFile(t, []byte("abc"))
-	must(t, second(f.WriteAt(bytes.Repeat([]byte("x"), 1024), 3)))
+	must.OK(t, second(f.WriteAt(bytes.Repeat([]byte("x"), 1024), 3)))
 	seen := crashes(t, m, func(a *vfs.Mem) string {
 		s := contentOutcome(t, a)
 		if !strings.HasPrefix(s, "abc") {
@@ -192,7 +193,7 @@ func TestCrashOfAGrowingFileMixesSizeAndData(t *testing.T) {
 
 func TestCrashMayUndoATruncate(t *testing.T) {
 	m, f := syncedFile(t, []byte("abcdef"))
-	must(t, f.Truncate(2))
+	must.OK(t, f.Truncate(2))
 	wantSeen(t, crashes(t, m, func(a *vfs.Mem) string { return contentOutcome(t, a) }), "ab", "abcdef")
 	wantContent(t, m.CrashKeepNothing(), file, "abcdef")
 }
@@ -200,13 +201,13 @@ func TestCrashMayUndoATruncate(t *testing.T) {
 func TestCrashIsDecidedByItsSeed(t *testing.T) {
 	m, f := syncedFile(t, bytes.Repeat([]byte("o"), 4096))
 	for i := range 8 {
-		must(t, second(f.WriteAt(bytes.Repeat([]byte{byte('a' + i)}, 3000), int64(i*100))))
+		must.OK(t, second(f.WriteAt(bytes.Repeat([]byte{byte('a' + i)}, 3000), int64(i*100))))
 		create(t, m, "/data/x"+string(byte('0'+i)))
 	}
 	state := func(seed uint64) string {
 		a := m.Crash(rand.New(rand.NewPCG(seed, 0)))
 		names, err := a.ReadDir("/data")
-		must(t, err)
+		must.OK(t, err)
 		return contentOutcome(t, a) + strings.Join(names, ",")
 	}
 	for seed := range uint64(100) {
@@ -219,7 +220,7 @@ func TestCrashIsDecidedByItsSeed(t *testing.T) {
 // After a power loss, everything visible is durable, so a second power loss loses nothing.
 func TestCrashAfterCrashLosesNothingMore(t *testing.T) {
 	m, f := syncedFile(t, []byte("abc"))
-	must(t, second(f.WriteAt([]byte("XYZ"), 0)))
+	must.OK(t, second(f.WriteAt([]byte("XYZ"), 0)))
 	rng := rand.New(rand.NewPCG(1, 0))
 	for range 200 {
 		first := m.Crash(rng)
@@ -232,19 +233,19 @@ func TestCrashAfterCrashLosesNothingMore(t *testing.T) {
 
 func TestKillProcessKeepsAllButSyncsNothing(t *testing.T) {
 	m, f := syncedFile(t, []byte("abc"))
-	must(t, second(f.WriteAt([]byte("XYZ"), 0)))
+	must.OK(t, second(f.WriteAt([]byte("XYZ"), 0)))
 	write(t, m, "/data/b", "b")
 	lock, err := m.Lock("/data/LOCK")
-	must(t, err)
+	must.OK(t, err)
 	defer lock.Close()
 
 	next := m.KillProcess()
 	wantContent(t, next, file, "XYZ")
 	wantContent(t, next, "/data/b", "b")
 	l, err := next.Lock("/data/LOCK") // the lock died with its process
-	must(t, err)
-	must(t, l.Close())
-	must(t, second(f.WriteAt([]byte("---"), 0))) // a goroutine of the dead process still writes
+	must.OK(t, err)
+	must.OK(t, l.Close())
+	must.OK(t, second(f.WriteAt([]byte("---"), 0))) // a goroutine of the dead process still writes
 	wantContent(t, next, file, "XYZ")
 
 	least := next.CrashKeepNothing()
@@ -262,12 +263,12 @@ func TestFailedSyncLosesThePagesForGood(t *testing.T) {
 		return nil
 	})
 	f, err := fsys.OpenFile(file, rdwr, 0)
-	must(t, err)
-	must(t, second(f.WriteAt([]byte("XXX"), 0)))
+	must.OK(t, err)
+	must.OK(t, second(f.WriteAt([]byte("XXX"), 0)))
 	wantIs(t, f.Sync(), errDisk)
 	failing = false
-	must(t, second(f.WriteAt([]byte("Y"), 5)))
-	must(t, f.Sync()) // succeeds, but syncs nothing
+	must.OK(t, second(f.WriteAt([]byte("Y"), 5)))
+	must.OK(t, f.Sync()) // succeeds, but syncs nothing
 	wantContent(t, m, file, "XXXdeY")
 	wantSeen(t, crashes(t, m, func(a *vfs.Mem) string { return contentOutcome(t, a) }), "abcdeY")
 	wantSeen(t, crashes(t, m.KillProcess(), func(a *vfs.Mem) string { return contentOutcome(t, a) }), "abcdeY")
@@ -285,6 +286,6 @@ func TestFailedSyncDirLosesTheNamesForGood(t *testing.T) {
 	write(t, fsys, file, "")
 	wantIs(t, fsys.SyncDir(dir), errDisk)
 	failing = false
-	must(t, fsys.SyncDir(dir))
+	must.OK(t, fsys.SyncDir(dir))
 	wantSeen(t, crashes(t, m, func(a *vfs.Mem) string { return contentOutcome(t, a) }), "gone")
 }

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -105,10 +106,10 @@ func TestHookGetsTheNameAfterARename(t *testing.T) {
 	m, _ := newMemDir("/data")
 	fsys := vfs.WithFaults(m, func(op vfs.Op) error { ops = append(ops, op.String()); return nil })
 	f := create(t, fsys, "/data/new")
-	must(t, fsys.Rename("/data/new", "/data/a"))
+	must.OK(t, fsys.Rename("/data/new", "/data/a"))
 	g := create(t, fsys, "/data/new")
 	ops = nil
-	must(t, errors.Join(f.DataSync(), g.DataSync(), f.Close(), g.Close()))
+	must.OK(t, errors.Join(f.DataSync(), g.DataSync(), f.Close(), g.Close()))
 	want := []string{"datasync /data/a 0+0", "datasync /data/new 0+0", "close /data/a 0+0", "close /data/new 0+0"}
 	if !slices.Equal(ops, want) {
 		t.Errorf("told %q", ops)
@@ -125,23 +126,23 @@ func TestSkippedSyncSyncsNothing(t *testing.T) {
 		return nil
 	})
 	f := create(t, fsys, file)
-	must(t, second(f.WriteAt([]byte("abc"), 0)))
-	must(t, f.Sync())
-	must(t, fsys.SyncDir(dir))
+	must.OK(t, second(f.WriteAt([]byte("abc"), 0)))
+	must.OK(t, f.Sync())
+	must.OK(t, fsys.SyncDir(dir))
 	wantContent(t, m.CrashKeepNothing(), file, "")
-	must(t, f.DataSync())
+	must.OK(t, f.DataSync())
 	wantContent(t, m.CrashKeepNothing(), file, "abc")
 }
 
 func TestStopAfterStopsForGood(t *testing.T) {
 	hook, passed := vfs.StopAfter(2)
 	fsys, dir := wrapped(hook)
-	f := create(t, fsys, file)                    // 1
-	must(t, second(f.WriteAt([]byte("a"), 0)))    // 2
-	must(t, second(f.ReadAt(make([]byte, 1), 0))) // reading is not a step
-	wantIs(t, f.Sync(), vfs.ErrStopped)           // 3: the crash
-	wantIs(t, fsys.SyncDir(dir), vfs.ErrStopped)  // every later step fails
-	wantIs(t, second(f.Size()), vfs.ErrStopped)   // and every read
+	f := create(t, fsys, file)                       // 1
+	must.OK(t, second(f.WriteAt([]byte("a"), 0)))    // 2
+	must.OK(t, second(f.ReadAt(make([]byte, 1), 0))) // reading is not a step
+	wantIs(t, f.Sync(), vfs.ErrStopped)              // 3: the crash
+	wantIs(t, fsys.SyncDir(dir), vfs.ErrStopped)     // every later step fails
+	wantIs(t, second(f.Size()), vfs.ErrStopped)      // and every read
 	wantIs(t, second(fsys.Stat(dir)), vfs.ErrStopped)
 	if passed() != 3 {
 		t.Errorf("passed = %d, want 3", passed())
@@ -154,14 +155,14 @@ func TestStopBeforeASyncDoesNoHarm(t *testing.T) {
 	hook, _ := vfs.StopAfter(2)
 	fsys := vfs.WithFaults(m, hook)
 	f := create(t, fsys, file)
-	must(t, second(f.WriteAt([]byte("abc"), 0)))
+	must.OK(t, second(f.WriteAt([]byte("abc"), 0)))
 	wantIs(t, f.Sync(), vfs.ErrStopped)
 	wantIs(t, fsys.SyncDir(dir), vfs.ErrStopped)
 	next := m.KillProcess()
 	f, err := next.OpenFile(file, rdwr, 0)
-	must(t, err)
-	must(t, f.Sync())
-	must(t, next.SyncDir(dir))
+	must.OK(t, err)
+	must.OK(t, f.Sync())
+	must.OK(t, next.SyncDir(dir))
 	wantContent(t, next.CrashKeepNothing(), file, "abc")
 }
 
@@ -169,14 +170,14 @@ func TestMemLimitCutsAWriteAndRefusesAllocate(t *testing.T) {
 	m, dir := newMemDir("/data")
 	m.SetLimit(10)
 	f := create(t, m, file)
-	must(t, second(f.WriteAt([]byte("123456"), 0)))
+	must.OK(t, second(f.WriteAt([]byte("123456"), 0)))
 	n, err := f.WriteAt([]byte("abcdef"), 6)
 	if n != 4 {
 		t.Errorf("wrote %d, want the 4 that fit", n)
 	}
 	wantIs(t, err, syscall.ENOSPC)
 	wantIs(t, f.Allocate(0, 11), syscall.ENOSPC)
-	must(t, second(f.WriteAt([]byte("over"), 0))) // overwriting needs no space
+	must.OK(t, second(f.WriteAt([]byte("over"), 0))) // overwriting needs no space
 	wantContent(t, m, file, "over56abcd")
 	if free, err := m.FreeBytes(dir); free != 0 || err != nil {
 		t.Errorf("FreeBytes = %d, %v; want 0", free, err)
@@ -184,8 +185,8 @@ func TestMemLimitCutsAWriteAndRefusesAllocate(t *testing.T) {
 	if size, err := vfs.SizeBytes(vfs.Slow(vfs.WithFaults(m, nil), 1), dir); size != 10 || err != nil {
 		t.Errorf("SizeBytes = %d, %v; want 10, also through other file systems", size, err)
 	}
-	must(t, f.Truncate(3))
-	must(t, f.Allocate(0, 10))
+	must.OK(t, f.Truncate(3))
+	must.OK(t, f.Allocate(0, 10))
 }
 
 func TestSlowHoldsTheRateOverAllFiles(t *testing.T) {
@@ -197,14 +198,14 @@ func TestSlowHoldsTheRateOverAllFiles(t *testing.T) {
 		done := make(chan error, 2)
 		go func() { done <- second(a.WriteAt(make([]byte, 2000), 0)) }()
 		go func() { done <- second(b.WriteVAt([][]byte{make([]byte, 500), make([]byte, 500)}, 0)) }()
-		must(t, <-done)
-		must(t, <-done)
+		must.OK(t, <-done)
+		must.OK(t, <-done)
 		if took := time.Since(start); took != 3*time.Second {
 			t.Errorf("3000 bytes at 1000/s took %v", took)
 		}
 		time.Sleep(time.Minute) // idle time does not allow a later burst
 		start = time.Now()
-		must(t, second(a.WriteAt(make([]byte, 1000), 0)))
+		must.OK(t, second(a.WriteAt(make([]byte, 1000), 0)))
 		if took := time.Since(start); took != time.Second {
 			t.Errorf("1000 bytes at 1000/s after a pause took %v", took)
 		}
@@ -225,8 +226,8 @@ func TestOpNames(t *testing.T) {
 func TestOSErrorsNameTheFile(t *testing.T) {
 	dir := t.TempDir()
 	f, err := vfs.OS().OpenFile(filepath.Join(dir, "a"), os.O_RDWR|os.O_CREATE, 0o600)
-	must(t, err)
-	must(t, f.Close())
+	must.OK(t, err)
+	must.OK(t, f.Close())
 	if err := f.DataSync(); err == nil || !strings.Contains(err.Error(), filepath.Join(dir, "a")) {
 		t.Errorf("DataSync on a closed file: %v", err)
 	}

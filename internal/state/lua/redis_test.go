@@ -6,15 +6,12 @@ import (
 	"io"
 	"net"
 	"os"
-	"os/exec"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/millrace-io/millrace/internal/state/lua"
-	"github.com/millrace-io/millrace/internal/testing/ports"
-	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/internal/testing/redistest"
 )
 
 // helpers are what the lines of testdata/libraries.txt use: S joins values, P calls a function and joins what it returns or its
@@ -94,35 +91,10 @@ func (c *client) do(t *testing.T, args ...string) string {
 // startRedis runs a real Redis for the test.
 func startRedis(t *testing.T) *client {
 	t.Helper()
-	path, err := exec.LookPath("redis-server")
-	if err != nil {
-		t.Skip("redis-server is not installed: nothing to compare with")
+	conn := redistest.Dial(t)
+	redis := &client{conn, bufio.NewReader(conn)}
+	if !strings.Contains(redis.do(t, "INFO", "server"), "redis_version:7.0.") {
+		t.Skip("redis-server is not 7.0, for which the differences are noted")
 	}
-	addr, err := ports.Addr()
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, port, _ := net.SplitHostPort(addr)
-	cmd := exec.Command(path, "--port", port, "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--dir", t.TempDir())
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-	})
-	for deadline := time.Now().Add(waittest.Patience); ; {
-		conn, err := net.Dial("tcp", addr)
-		if err == nil {
-			t.Cleanup(func() { conn.Close() })
-			redis := &client{conn, bufio.NewReader(conn)}
-			if !strings.Contains(redis.do(t, "INFO", "server"), "redis_version:7.0.") {
-				t.Skip("redis-server is not 7.0, for which the differences are noted")
-			}
-			return redis
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("redis-server does not answer: %v", err)
-		}
-	}
+	return redis
 }

@@ -7,6 +7,9 @@ import (
 	"strconv"
 	"sync"
 	"syscall"
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 // The ports are below the ephemeral range, which the system uses for outgoing connections and for listeners on port 0. They are
@@ -45,6 +48,14 @@ func Addr() (string, error) {
 		}
 	}
 	return "", errors.New("no free port")
+}
+
+// Reserve is like Addr, but fails the test if there is no free port.
+func Reserve(t testing.TB) string {
+	t.Helper()
+	addr, err := Addr()
+	must.OK(t, err)
+	return addr
 }
 
 // isFree reports whether a server can listen on port. It binds without listening: a copy of the socket can outlive Close, as in a

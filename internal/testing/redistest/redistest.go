@@ -1,39 +1,100 @@
 package redistest
 
 import (
+	"bufio"
+	"bytes"
+	"fmt"
 	"net"
+	"os"
 	"os/exec"
+	"strings"
 	"testing"
+	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
-// Start starts a Redis server, and stops it when the test ends. It skips the test if redis-server is not installed.
+// Program returns the path of redis-server. It skips the test if that is not installed.
+func Program(t testing.TB) string {
+	t.Helper()
+	path, err := exec.LookPath("redis-server")
+	if err != nil {
+		t.Skip("redis-server is not installed")
+	}
+	return path
+}
+
+// Start starts redis-server as Serve does, and returns its URL.
 func Start(t testing.TB) (url string) {
 	t.Helper()
-	program, err := exec.LookPath("redis-server")
-	if err != nil {
-		t.Skip(err)
-	}
-	addr, err := ports.Addr()
-	if err != nil {
+	return "redis://" + Serve(t, Program(t))
+}
+
+// Dial starts redis-server as Serve does, and returns a connection to it.
+func Dial(t testing.TB) net.Conn {
+	t.Helper()
+	conn, err := net.Dial("tcp", Serve(t, Program(t)))
+	must.OK(t, err)
+	t.Cleanup(func() { conn.Close() })
+	return conn
+}
+
+// Serve runs the Redis or Valkey at path on a free port, without persistence, and returns its address.
+func Serve(t testing.TB, path string, args ...string) string {
+	t.Helper()
+	addr := ports.Reserve(t)
+	_, port, err := net.SplitHostPort(addr)
+	must.OK(t, err)
+	common := []string{"--port", port, "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--slowlog-log-slower-than", "60000000", "--dir", t.TempDir()}
+	Run(t, addr, path, append(common, args...)...)
+	return addr
+}
+
+// Run runs a server with exactly these arguments until the test ends, and waits until it answers on
+// addr. The channel is closed when the process has exited.
+func Run(t testing.TB, addr, path string, args ...string) (*os.Process, <-chan struct{}) {
+	t.Helper()
+	cmd := exec.Command(path, args...)
+	cmd.Env = append(os.Environ(), "LC_ALL=C") // makes SORT ALPHA compare bytes, as Millrace does
+	var log bytes.Buffer
+	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &log, &log, time.Second // a forked save process may outlive the server
+	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	c := exec.Command(program, "--port", addr[len("127.0.0.1:"):], "--bind", "127.0.0.1", "--save", "", "--dir", t.TempDir())
-	if err := c.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = c.Process.Kill()
-		_ = c.Wait()
-	})
-	waittest.Until(t, "redis-server answers", func() bool {
-		nc, err := net.Dial("tcp", addr)
-		if err == nil {
-			_ = nc.Close()
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		err := cmd.Wait()
+		if err != nil && t.Context().Err() == nil {
+			_, report, _ := strings.Cut(log.String(), "BUG REPORT START")
+			t.Logf("%s on %s has ended (%v): %.3000s", path, addr, err, report)
 		}
-		return err == nil
+	}()
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		<-ended
 	})
-	return "redis://" + addr
+	waittest.Until(t, fmt.Sprint("redis-server has read its data and answers on ", addr), func() bool {
+		select {
+		case <-ended:
+			t.Fatalf("redis-server has ended:\n%s", &log)
+		default:
+		}
+		return Answers(addr)
+	})
+	return cmd.Process, ended
+}
+
+// Answers reports whether a Redis responds and has finished loading.
+func Answers(addr string) bool {
+	c, err := net.Dial("tcp", addr)
+	if err != nil {
+		return false
+	}
+	defer c.Close()
+	fmt.Fprint(c, "PING\r\n")
+	reply, err := bufio.NewReader(c).ReadString('\n')
+	return err == nil && !strings.HasPrefix(reply, "-LOADING")
 }

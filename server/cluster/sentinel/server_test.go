@@ -16,6 +16,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/millrace-io/millrace/internal/testing/certtest"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
 	"github.com/millrace-io/millrace/server/cluster/sentinel"
 )
@@ -44,7 +45,7 @@ func serve(t *testing.T, access sentinel.Access) port {
 	access.MaxClients = 2
 	p := port{sentinel.NewServer(sentinel.Options{Name: "mymaster", Self: nodeA, RedisVersion: "8.0.0"}, access), t, meshtest.New()}
 	ln, err := p.network.Listen("a:3")
-	must(t, err)
+	must.OK(t, err)
 	p.Announce(viewOf(nodeA, nodeB))
 	var running sync.WaitGroup
 	running.Go(func() { p.Run(t.Context(), ln) })
@@ -52,16 +53,9 @@ func serve(t *testing.T, access sentinel.Access) port {
 	return p
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func (p port) dial() client {
 	nc, err := p.network.Dial("client:1")(p.t.Context(), "a:3")
-	must(p.t, err)
+	must.OK(p.t, err)
 	return newClient(p.t, nc)
 }
 
@@ -90,7 +84,7 @@ func (c client) read() string {
 	case strings.Contains("$=", kind):
 		b := make([]byte, n+2)
 		_, err := io.ReadFull(c.r, b)
-		must(c.t, err)
+		must.OK(c.t, err)
 		return kind + strings.Join(strings.Fields(string(b)), " ")
 	case strings.Contains("*%>", kind):
 		if kind == "%" {

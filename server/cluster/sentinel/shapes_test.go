@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/cluster/sentinel"
@@ -38,7 +39,7 @@ func shapeOf(reply string) string {
 // replay sends the requests of shapesFile. It returns the lines that the replies yield, and the differences from the file.
 func replay(c client) (lines, differences string) {
 	file, err := os.ReadFile(shapesFile)
-	must(c.t, err)
+	must.OK(c.t, err)
 	for want := range strings.Lines(string(file)) {
 		request, _, _ := strings.Cut(strings.TrimSpace(want), " => ")
 		got := request + " => " + shapeOf(c.do(request)) + "\n"
@@ -73,7 +74,7 @@ func TestRedisSentinelHasTheRecordedShapes(t *testing.T) {
 
 	lines, differences := replay(c)
 	if *update {
-		must(t, os.WriteFile(shapesFile, []byte(lines), 0o600))
+		must.OK(t, os.WriteFile(shapesFile, []byte(lines), 0o600))
 	} else if differences != "" {
 		t.Error(differences)
 	}
@@ -81,22 +82,12 @@ func TestRedisSentinelHasTheRecordedShapes(t *testing.T) {
 
 // startRedis runs redis-server with a directive until the test ends.
 func startRedis(t *testing.T, directive string, args ...string) (port string, _ client) {
-	program, err := exec.LookPath("redis-server")
-	if err != nil {
-		t.Skip(err)
-	}
-	addr, err := ports.Addr()
-	must(t, err)
+	addr := ports.Reserve(t)
 	_, port, _ = net.SplitHostPort(addr)
 	file := filepath.Join(t.TempDir(), "redis.conf")
-	must(t, os.WriteFile(file, fmt.Appendf(nil, "port %s\nbind 127.0.0.1\ndir %q\n%s\n", port, filepath.Dir(file), directive), 0o600))
-	cmd := exec.CommandContext(t.Context(), program, append([]string{file}, args...)...)
-	must(t, cmd.Start())
-	t.Cleanup(func() { _ = cmd.Wait() })
-	var nc net.Conn
-	waittest.Until(t, "redis-server listens", func() bool {
-		nc, err = net.Dial("tcp", addr)
-		return err == nil
-	})
+	must.OK(t, os.WriteFile(file, fmt.Appendf(nil, "port %s\nbind 127.0.0.1\ndir %q\n%s\n", port, filepath.Dir(file), directive), 0o600))
+	redistest.Run(t, addr, redistest.Program(t), append([]string{file}, args...)...)
+	nc, err := net.Dial("tcp", addr)
+	must.OK(t, err)
 	return port, newClient(t, nc)
 }

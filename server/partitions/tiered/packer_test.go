@@ -15,6 +15,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/rpc"
 	"github.com/millrace-io/millrace/server/cluster/rpc/rpctest"
@@ -111,14 +112,7 @@ func (n *node) Applied() (index uint64) {
 // snapshot makes the current state the only snapshot.
 func (n *node) snapshot(t *testing.T) {
 	n.snapshots = []snapshot.Info{{Meta: snapshot.Meta{Index: n.index}}}
-	must(t, n.replica.Pin(n.index, n.Commands().State()))
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, n.replica.Pin(n.index, n.Commands().State()))
 }
 
 const budget = 1 << 20
@@ -126,9 +120,9 @@ const budget = 1 << 20
 func newNode(t *testing.T, peers *rpc.Peers) *node {
 	logger, disk, settings := slog.New(slog.DiscardHandler), vfs.NewMem(), config.Default()
 	settings.MaxMemory = 2 * budget
-	must(t, vfs.MakeFolder(disk, "data"))
+	must.OK(t, vfs.MakeFolder(disk, "data"))
 	store, err := tiered.Open(disk, "data", logger)
-	must(t, err)
+	must.OK(t, err)
 	n := &node{machine: commands.NewMachine(table, 1, logger), disk: disk, store: store, live: config.NewLive(settings)}
 	n.machine.AtLevel(table.Level())
 	n.machine.SetGroup(1)
@@ -168,12 +162,12 @@ func TestSweepKeepsPacksWhileASnapshotListsThem(t *testing.T) {
 		stored := n.store.Stored()
 		n.snapshot(t)
 		n.do("DEL s")
-		must(t, n.packer.Sweep())
+		must.OK(t, n.packer.Sweep())
 		if n.store.Stored() != stored || !n.packer.SnapshotDue() {
 			t.Errorf("%d of %d bytes are left, or no snapshot is due to free them", n.store.Stored(), stored)
 		}
 		n.snapshot(t)
-		must(t, n.packer.Sweep())
+		must.OK(t, n.packer.Sweep())
 		if n.store.Stored() != 0 {
 			t.Errorf("%d bytes are left after the next snapshot", n.store.Stored())
 		}

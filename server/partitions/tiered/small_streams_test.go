@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/rpc/rpctest"
 )
@@ -20,7 +21,7 @@ func (n *node) run(t *testing.T, d time.Duration) {
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	defer cancel()
 	n.packer.Run(ctx)
-	must(t, n.store.Flush())
+	must.OK(t, n.store.Flush())
 }
 
 func smallValue(stream, entry int) string { return fmt.Sprintf("%0500d%0500d", stream, entry) }
@@ -64,7 +65,7 @@ func TestIdleStreamIsSmallAndTakesOneRead(t *testing.T) {
 		for entry := range 20 {
 			n.addRound(50, entry)
 		}
-		must(t, n.packer.PackAll(t.Context(), true))
+		must.OK(t, n.packer.PackAll(t.Context(), true))
 		state := n.machine.State()
 		if each, reads := state.Memory()/50, n.read(t, 7, 20); each > 400 || reads != 1 {
 			t.Errorf("%d bytes for each stream, %d reads", each, reads)
@@ -75,14 +76,14 @@ func TestIdleStreamIsSmallAndTakesOneRead(t *testing.T) {
 			t.Error("XADD has read from disk")
 		}
 		n.read(t, 8, 21)
-		must(t, state.Check())
+		must.OK(t, state.Check())
 	})
 }
 
 func TestSpaceOfDeletedStreamsIsReclaimed(t *testing.T) {
 	withNode(t, func(t *testing.T, n *node) {
 		n.addRound(800, 0)
-		must(t, n.packer.PackAll(t.Context(), true))
+		must.OK(t, n.packer.PackAll(t.Context(), true))
 		stored := n.store.Stored()
 		for i := 100; i < 800; i++ {
 			n.do(fmt.Sprint("DEL s", i))
@@ -92,7 +93,7 @@ func TestSpaceOfDeletedStreamsIsReclaimed(t *testing.T) {
 			t.Errorf("%d bytes were rewritten of %d, or no snapshot is due", written, stored)
 		}
 		n.snapshot(t)
-		must(t, n.packer.Sweep())
+		must.OK(t, n.packer.Sweep())
 		if left := n.store.Stored(); left > stored/4 {
 			t.Errorf("%d of %d bytes are left", left, stored)
 		}
@@ -106,7 +107,7 @@ func TestSmallBlocksAreMerged(t *testing.T) {
 	withNode(t, func(t *testing.T, n *node) {
 		for entry := range 70 {
 			n.addRound(3, entry)
-			must(t, n.packer.PackAll(t.Context(), true))
+			must.OK(t, n.packer.PackAll(t.Context(), true))
 		}
 		n.run(t, time.Minute)
 		if blocks, reads := n.replica.Sums().Blocks, n.read(t, 1, 70); blocks > 3*5 || reads > 5 {
@@ -138,11 +139,11 @@ func TestScatteredEntriesAreLoadedBeforeTheirCommand(t *testing.T) {
 				n.do(fmt.Sprintf("XADD s %d-1 f %s", id, value))
 			}
 			n.do("XGROUP CREATE s g $")
-			must(t, n.packer.PackAll(t.Context(), true))
+			must.OK(t, n.packer.PackAll(t.Context(), true))
 			n.machine.OnWait(func(func()) { t.Fatalf("node %d waits for the disk", i) })
 		}
 		for _, line := range []string{"XCLAIM s g a 0" + ids + " FORCE", "XAUTOCLAIM s g b 0 0 COUNT 350", "XDEL s" + ids} {
-			must(t, nodes[0].prefetched(line).Load())
+			must.OK(t, nodes[0].prefetched(line).Load())
 			for _, n := range nodes {
 				if reply := n.do(line); !strings.Contains(reply[:min(len(reply), 30)], "350\r\n") {
 					t.Errorf("%.20s: %.30q", line, reply)
@@ -209,7 +210,7 @@ func TestDumpWithoutEntriesOfAnIdleStream(t *testing.T) {
 			return k.AppendDumpWithoutEntries(nil)
 		}
 		want := dump()
-		must(t, n.packer.PackAll(t.Context(), true))
+		must.OK(t, n.packer.PackAll(t.Context(), true))
 		if got := dump(); !bytes.Equal(got, want) {
 			t.Errorf("%d bytes, want %d", len(got), len(want))
 		}
@@ -220,12 +221,12 @@ func TestXSetIDLoadsTheBlockThatItReopens(t *testing.T) {
 	withNode(t, func(t *testing.T, n *node) {
 		n.addRound(1, 1)
 		n.addRound(1, 2)
-		must(t, n.packer.PackAll(t.Context(), true))
+		must.OK(t, n.packer.PackAll(t.Context(), true))
 		n.do("XDEL s0 2-1")
 		n.do("XSETID s0 2-1 MAXDELETEDID 0-1")
 		n.machine.OnWait(func(func()) { t.Fatal("the partition waits for the disk") })
 		if load := n.prefetched("XSETID s0 1-1").Load; load != nil {
-			must(t, load())
+			must.OK(t, load())
 		}
 		if got := n.do("XSETID s0 1-1"); got != "+OK\r\n" {
 			t.Error(got)
@@ -238,7 +239,7 @@ func TestLagOfColdStreamsIsKnownWithoutReadingThem(t *testing.T) {
 		const first, count = 1_700_000_000_000, 3000
 		for entry := range 2 {
 			n.addRound(count, first+entry*1000)
-			must(t, n.packer.PackAll(t.Context(), true))
+			must.OK(t, n.packer.PackAll(t.Context(), true))
 		}
 		for i := range count {
 			n.do(fmt.Sprintf("XGROUP CREATE s%d g %d-1", i, first))
@@ -256,7 +257,7 @@ func TestRankingExpandsFewIdleStreams(t *testing.T) {
 		const first, count = 1_700_000_000_000, 3000
 		n.addRound(count, first)
 		n.do(fmt.Sprintf("XADD s777 %d-1 f v", first+1000))
-		must(t, n.packer.PackAll(t.Context(), true))
+		must.OK(t, n.packer.PackAll(t.Context(), true))
 		views := commands.Views{n.machine.View()}
 		for by, want := range map[commands.StreamOrder]string{commands.ByNeed: "s777", commands.ByEntries: "s777", commands.ByLag: "s0"} {
 			allocations := testing.AllocsPerRun(1, func() {
@@ -275,7 +276,7 @@ func TestRankingExpandsFewIdleStreams(t *testing.T) {
 
 func TestEntriesMakeRoomForLargeRequests(t *testing.T) {
 	withNode(t, func(t *testing.T, n *node) {
-		must(t, n.live.Set([][2]string{{"maxmemory", "48mb"}}))
+		must.OK(t, n.live.Set([][2]string{{"maxmemory", "48mb"}}))
 		n.addRound(2000, 0)
 		n.run(t, time.Second)
 		if n.replica.Sums().Packs > 0 {
@@ -293,7 +294,7 @@ func TestIdleNodeClosesItsPackFiles(t *testing.T) {
 	withNode(t, func(t *testing.T, n *node) {
 		n.store.KeepOpen(10)
 		n.addRound(1, 0)
-		must(t, n.packer.PackAll(t.Context(), true))
+		must.OK(t, n.packer.PackAll(t.Context(), true))
 		synctest.Wait()
 		before := n.disk.OpenFiles()
 		n.read(t, 0, 1)
