@@ -235,6 +235,10 @@ func TestAPIMessages(t *testing.T) {
 	if m := got(stream.Recv())(t); m.Channel != "news" || m.Pattern != "n*" || string(m.Data) != "\xff" {
 		t.Errorf("message %v", m)
 	}
+	mustDo(t, p.client(), "CLIENT", "KILL", "TYPE", "pubsub")
+	if _, err := stream.Recv(); status.Code(err) != grpccodes.Unknown || !strings.HasSuffix(err.Error(), "subscribe again") {
+		t.Errorf("after CLIENT KILL: %v", err)
+	}
 }
 
 func TestAPINodes(t *testing.T) {

@@ -220,6 +220,7 @@ func TestHTTPSAsksForCertificates(t *testing.T) {
 		{"a command", "/run", "", 403, "tls-auth-clients"},
 		{"a command with a certificate", "/run", "ann", 200, `"ann"`},
 		{"the API with a certificate", "/v1/streams", "ann", 200, "streams"},
+		{"the address of a node with only a TLS port", "/v1/nodes", "ann", 200, p.addrs.tls},
 		{"a stream of another user", "/v1/streams/bob:s", "ann", 403, "NOPERM"},
 		{"entries of another user", "/v1/streams/bob:s/entries", "ann", 403, "NOPERM"},
 	} {

@@ -100,7 +100,7 @@ func (n *Node) ownOverview() overview.Node {
 	if o.Writes.Refused() {
 		o.RefusedSince = n.health.log.since()
 	}
-	o.ID, o.Addr, o.Self, o.Events = commands.NodeID(n.start.origin.Node).String(), n.addrs.plain, true, n.diagnostics.Lines()
+	o.ID, o.Addr, o.Self, o.Events = commands.NodeID(n.start.origin.Node).String(), n.addrs.first(), true, n.diagnostics.Lines()
 	o.Overruled, o.HTTP, o.DiskFull = n.overruled(), n.http.addr(), n.recorder.DiskFull()
 	o.CrossSlot = n.diagnostics.CrossSlot.Recent()
 	if m := n.ownImport(); m != nil {

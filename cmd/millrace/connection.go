@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -123,12 +124,17 @@ func (co *connection) loginWithoutPassword(ctx context.Context, conn *redisconn.
 // plain is a socket without TLS. If the port expects TLS, the node closes the connection before the first reply.
 type plain struct {
 	net.Conn
-	explain bool // the next read is the first after the login
+	explain  bool // the next read is the first after the login
+	answered bool // the node has sent something
 }
 
 // Read implements io.Reader.
 func (p *plain) Read(b []byte) (int, error) {
 	n, err := p.Conn.Read(b)
+	if !p.answered && bytes.HasPrefix(b[:n], []byte("HTTP/")) {
+		return 0, errors.New("this is an HTTP port: set --addr to the port for Redis clients")
+	}
+	p.answered = true
 	if p.explain {
 		err = explainEOF(err)
 	}

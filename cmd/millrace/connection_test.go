@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"log/slog"
+	"net/http/httptest"
 	"os"
 	"strings"
 	"testing"
@@ -159,5 +160,15 @@ func TestTopKeepsItsUserAfterAReconnect(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestHTTPPortIsNamedAsSuch(t *testing.T) {
+	web := httptest.NewServer(nil)
+	defer web.Close()
+	var stdout, stderr bytes.Buffer
+	code := run([]string{"cluster", "status", "--addr", web.Listener.Addr().String()}, commandSet{}, &stdout, &stderr)
+	if code == 0 || !strings.Contains(stderr.String(), "this is an HTTP port") {
+		t.Errorf("exit code %d: %s", code, &stderr)
 	}
 }

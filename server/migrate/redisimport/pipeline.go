@@ -263,8 +263,11 @@ func (p *pipeline) use(database int) error {
 		p.database = database
 		return p.send(call{"SELECT", database}, nil)
 	}
-	if err := p.do("SELECT", database).Err(); err != nil {
+	switch err := p.do("SELECT", database).Err(); {
+	case hasCode(err, "ERR"):
 		return fmt.Errorf("select database %d on the node (its databases setting must be greater than that number): %w", database, err)
+	case err != nil:
+		return fmt.Errorf("select database %d on the node: %w", database, err)
 	}
 	p.database = database
 	p.databases[database] = true

@@ -113,7 +113,7 @@ func failureOf(err error) *millracev1.Failure {
 		var word string
 		word, f.Message, _ = strings.Cut(reply, " ")
 		f.Redis = &word
-		if word == "UNCERTAIN" {
+		if word == "UNCERTAIN" && !errors.Is(err, errSubscriptionClosed) {
 			f.Message += retryText
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
+const errSubscriptionClosed = redisconn.Error("UNCERTAIN the node closed the subscription, so messages may have been missed: subscribe again")
+
 type messages struct {
 	millracev1.UnimplementedMessagesServer
 	*API
@@ -45,7 +47,7 @@ func (m *messages) Subscribe(r *millracev1.SubscribeRequest, stream grpc.ServerS
 			return ctx.Err()
 		}
 		if err != nil {
-			return errUncertain
+			return errSubscriptionClosed
 		}
 		message := &millracev1.Message{Pattern: textOf(received.Pattern), Channel: textOf(received.Channel), Data: bytesOf(received.Payload)}
 		if err := stream.Send(message); err != nil {
