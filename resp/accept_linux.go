@@ -68,7 +68,7 @@ func (f *epollFrontend) register(nc net.Conn, fd int) {
 			return
 		}
 		c.refused = true
-		s.out.add([]byte(refusal))
+		s.replies.refuse(refusal)
 		s.end = closing
 	}
 	f.server.open.Add(1)

@@ -17,12 +17,8 @@ const (
 // memoryLocked returns the client's memory usage: its unfinished commands, its unread replies, and its per-client state.
 func (s *Session) memoryLocked() int {
 	i := &s.info
-	n := i.buffered + s.unfilledBytes + s.unsentLocked() + i.queuedBytes + i.watchedBytes + s.pubsub.bytes + len(i.name) + len(i.libName) + len(i.libVer)
-	n += s.fieldsets.Bytes()
-	for _, prefix := range i.tracking.Prefixes {
-		n += len(prefix) + perPrefix
-	}
-	return n
+	n := i.buffered + s.replies.unfilledBytes + s.replies.unsent() + i.queuedBytes + s.watches.bytes + s.pubsub.bytes + len(i.name) + len(i.libName) + len(i.libVer)
+	return n + s.fieldsets.Bytes() + s.track.bytesLocked()
 }
 
 // evictEvery is how often the total memory of clients is checked against Limits.Memory.
@@ -48,7 +44,7 @@ func (srv *Server) evict(limit int64) {
 	total := int64(0)
 	for _, s := range srv.clients.all() {
 		s.mu.Lock()
-		if !s.closed && !s.aborted && !s.info.noEvict && !s.inProcess {
+		if !s.replies.discards() && !s.info.noEvict && !s.inProcess {
 			clients = append(clients, client{s, int64(s.memoryLocked())})
 			total += clients[len(clients)-1].bytes
 		}

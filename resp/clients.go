@@ -107,12 +107,7 @@ func (s *Session) blockedNow() bool {
 func (s *Session) blockedSlot() *slot {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for sl := s.queue.head; sl != nil; sl = sl.next {
-		if sl.blocking && sl.state == slotWaiting {
-			return sl
-		}
-	}
-	return nil
+	return s.replies.blocked()
 }
 
 // Kill closes a connection immediately and reports whether it existed.
@@ -140,7 +135,7 @@ func (srv *Server) KillTCP(match func(*commands.ClientInfo) bool) (killed int) {
 // abort closes the connection immediately. Any goroutine may call it.
 func (s *Session) abort() {
 	s.mu.Lock()
-	s.aborted = true
+	s.replies.abort()
 	s.unlockAndNotify()
 	s.server.Flush()
 }
@@ -155,11 +150,11 @@ func (s *Session) Info() commands.ClientInfo {
 		ID: s.id, Addr: s.remote, LocalAddr: s.local, FD: s.fd,
 		Name: i.name, Created: s.created.UnixMilli(), LastUsed: i.lastUsed.UnixMilli(),
 		DB: i.db, User: i.user, Proto: i.proto, LibName: i.libName, LibVer: i.libVer,
-		Blocked: blocked || i.postponed, Closing: i.closing, Unix: s.unix != "", Monitor: i.monitor, NoEvict: i.noEvict, NoTouch: i.noTouch, ReadOnly: i.readOnly,
-		QueryBytes: i.buffered, ReplyBytes: s.unsentLocked(), ReplySlots: s.unfilled,
+		Blocked: blocked || i.postponed, Closing: i.closing, Unix: s.unix != "", Monitor: s.pubsub.monitor, NoEvict: i.noEvict, NoTouch: i.noTouch, ReadOnly: i.readOnly,
+		QueryBytes: i.buffered, ReplyBytes: s.replies.unsent(), ReplySlots: s.replies.unfilled,
 		Bytes: s.memoryLocked(), QueuedBytes: i.queuedBytes,
-		Queued: -1, Watched: len(i.watches),
-		Subscriptions: s.pubsub.counts, Tracking: i.tracking,
+		Queued: -1, Watched: len(s.watches.keys),
+		Subscriptions: s.pubsub.counts, Tracking: s.track.status,
 		NetIn: i.netIn, NetOut: i.netOut, Commands: i.commands,
 	}
 	if i.inMulti {

@@ -74,7 +74,7 @@ func (c *redconConn) awaitFills() {
 		s.advanceQueue()
 		s.flushPublished()
 		s.mu.Lock()
-		none := s.queue.head == nil
+		none := s.replies.empty()
 		s.mu.Unlock()
 		if none {
 			break

@@ -150,7 +150,7 @@ func (c *conn) write(limit int) {
 			return
 		}
 		rest := c.buf[c.sent:]
-		n, err := c.socket.write(rest[:s.writeSize(len(rest))])
+		n, err := c.socket.write(rest[:s.replies.writeSize(len(rest))])
 		switch {
 		case err == unix.EINTR:
 			continue
@@ -187,15 +187,10 @@ func (c *conn) flush() {
 // takeOutput moves the ready replies to c.buf by swapping buffers with the session. It reports whether there are any.
 func (c *conn) takeOutput() bool {
 	s := c.session
-	spare := c.buf
-	if cap(spare) > maxKeptOutput {
-		spare = nil
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	c.buf, c.sent = s.out.next(spare), 0
-	s.writing = len(c.buf)
-	return s.writing > 0
+	c.buf, c.sent = s.replies.next(c.buf), 0
+	return len(c.buf) > 0
 }
 
 func (c *conn) setMask(mask uint32) {
@@ -220,20 +215,15 @@ func (c *conn) sweep() {
 			c.close()
 		}
 		return
-	case limits.Timeout > 0 && !s.inProcess && s.wait == nil && s.postponed == nil && !s.listens() && c.loop.now.Sub(s.now) > limits.Timeout && s.finished():
+	case limits.Timeout > 0 && !s.inProcess && s.wait == nil && s.postponed == nil && !s.pubsub.listens() && c.loop.now.Sub(s.now) > limits.Timeout && s.finished():
 		c.close()
 		return
 	}
 	s.mu.Lock()
-	unsent, output := int64(s.unsentLocked()), s.outputLimitLocked()
-	if unsent == 0 && cap(s.out.last) > 0 && c.loop.now.Sub(s.now) > idleAfter {
-		s.out.drop()
+	if c.loop.now.Sub(s.now) > idleAfter && s.replies.freeBuffer() {
 		c.buf, c.sent = nil, 0
 	}
-	overdue := s.soft.expired(unsent, output, c.loop.now)
-	if overdue {
-		s.overflowLocked()
-	}
+	overdue := s.replies.enforceSoftLimit(c.loop.now)
 	s.mu.Unlock()
 	if overdue {
 		s.abort()

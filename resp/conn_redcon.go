@@ -223,7 +223,7 @@ func (c *redconConn) feed() {
 	s := c.session
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.failed && !s.closed {
+	if c.failed && !s.replies.closed {
 		c.markLost()
 	}
 	if c.ended && !s.hungUp {
@@ -263,12 +263,12 @@ func (c *redconConn) checkNotReading() {
 func (c *redconConn) sweep() {
 	s, limits, now := c.session, c.session.server.limits.Load(), time.Now()
 	s.mu.Lock()
-	if s.soft.expired(int64(s.unsentLocked()), s.outputLimitLocked(), now) {
-		s.overflowLocked()
+	s.replies.enforceSoftLimit(now)
+	idle := limits.Timeout > 0 && !s.inProcess && !s.info.blocked && !s.pubsub.listens() && now.Sub(s.info.lastUsed) > limits.Timeout &&
+		s.replies.drained()
+	if idle {
+		s.replies.abort()
 	}
-	idle := limits.Timeout > 0 && !s.inProcess && !s.info.blocked && !s.listens() && now.Sub(s.info.lastUsed) > limits.Timeout &&
-		s.queue.head == nil && s.unsentLocked() == 0
-	s.aborted = s.aborted || idle
 	s.mu.Unlock()
 	c.signal()
 }

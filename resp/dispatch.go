@@ -18,9 +18,9 @@ func (s *Session) dispatch(sl *slot) {
 		s.postpone(sl, cmd)
 		return
 	}
-	s.freshBytes += sl.size
+	s.fresh.bytes += sl.size
 	if s.track.caching {
-		defer s.endCaching(cmd)
+		defer func() { s.track.endCaching(cmd, s.tx != nil) }()
 	}
 	if cmd == nil && isCrossProtocol(sl.args[0]) {
 		s.crossProtocol(sl)
@@ -51,12 +51,12 @@ func (s *Session) dispatch(sl *slot) {
 	case cmd.Class == commands.Transact:
 		s.exec(sl)
 	case cmd.Has(commands.Watches) && s.tx != nil:
-		s.answer(sl, s.errorReply(s.pool.scratch[:0], commands.ErrWatchInMulti))
+		s.fresh.answer(sl, s.errorReply(s.pool.scratch[:0], commands.ErrWatchInMulti))
 	case cmd.Class == commands.Log || cmd.Class == commands.Read:
 		s.feedMonitors(sl)
 		if err := s.checkArguments(cmd, sl.args); err != nil {
 			sl.stats.Failed.Add(1)
-			s.answer(sl, s.errorReply(s.pool.scratch[:0], err))
+			s.fresh.answer(sl, s.errorReply(s.pool.scratch[:0], err))
 			return
 		}
 		s.route(sl)
@@ -101,16 +101,10 @@ func (s *Session) check(cmd *commands.Command, sl *slot) error {
 	if err := s.redirected(cmd, sl); err != nil {
 		return err
 	}
-	if s.needsMemory(cmd) && s.server.node.OutOfMemory(int64(sl.size)) {
+	if s.tx.needsMemory(cmd) && s.server.node.OutOfMemory(int64(sl.size)) {
 		return s.server.node.MemoryError()
 	}
-	if s.refusedInSubscribed(cmd) {
-		return commands.ErrInSubscribed(cmd)
-	}
-	if s.refusedAsMonitor(cmd) {
-		return commands.ErrMonitorReads
-	}
-	return nil
+	return s.pubsub.check(cmd, s.info.proto)
 }
 
 // checkLevel returns an error if the command, or this form of it, needs a higher feature level than the log allows. Reads are exempt
@@ -133,7 +127,7 @@ func (s *Session) reject(sl *slot, err error) {
 	if sl.stats != nil {
 		sl.stats.Rejected.Add(1)
 	}
-	s.answer(sl, s.errorReply(s.pool.scratch[:0], err))
+	s.fresh.answer(sl, s.errorReply(s.pool.scratch[:0], err))
 }
 
 // isCrossProtocol reports whether name starts an HTTP request, as from a browser that was tricked into connecting to this port.

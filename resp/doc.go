@@ -6,6 +6,10 @@
 // goroutine per connection. Both use the same Session. Server.Dial opens in-process
 // connections.
 //
+// A Session coordinates parts that own their state: replyQueue, freshSlots, transaction,
+// watchSet, subscriptions and clientTracking. A part never calls the session and has no
+// lock of its own. A slot does know its session, because the router replies through it.
+//
 // A pass (Session.run) parses and dispatches a session's buffered requests. A turn
 // (Session.turn) recycles the session's completed requests and runs any passes that
 // have become possible.

@@ -1,8 +1,6 @@
 package resp
 
 import (
-	"slices"
-
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -22,15 +20,15 @@ func (s *Session) exec(sl *slot) {
 	tx := s.tx
 	if tx == nil {
 		sl.stats.Failed.Add(1)
-		s.answer(sl, s.errorReply(s.pool.scratch[:0], commands.ErrExecWithoutMulti))
+		s.fresh.answer(sl, s.errorReply(s.pool.scratch[:0], commands.ErrExecWithoutMulti))
 		s.feedMonitors(sl)
 		return
 	}
-	watches := s.info.watches
+	watches := s.watches.keys
 	s.endTransaction()
 	if tx.bad {
 		sl.stats.Failed.Add(1)
-		s.answer(sl, s.errorReply(s.pool.scratch[:0], commands.ErrExecAbort))
+		s.fresh.answer(sl, s.errorReply(s.pool.scratch[:0], commands.ErrExecAbort))
 		s.feedMonitors(sl)
 		return
 	}
@@ -50,12 +48,12 @@ func (s *Session) exec(sl *slot) {
 		}
 		return
 	}
-	s.submit(sl, slices.ContainsFunc(tx.queue, func(q *queued) bool { return q.command.Scripts }))
+	s.submit(sl, tx.contains(func(c *commands.Command) bool { return c.Scripts }))
 }
 
 // execRequest collects the commands for the partition. SELECT and HELLO in the transaction apply to the commands after them.
 func (s *Session) execRequest(x *execution, watches []replication.Watched) replication.Request {
-	x.tracker = s.track.tracker
+	x.tracker = s.tracker
 	r := replication.Request{Exec: []*replication.Request{}, Watch: watches, Kind: replication.Read, Proto: s.info.proto, To: x}
 	db, proto, caching := s.info.db, s.info.proto, s.track.caching
 	for _, q := range x.queue {
@@ -66,7 +64,9 @@ func (s *Session) execRequest(x *execution, watches []replication.Watched) repli
 		}
 		s.logOperator(q.command, q.args)
 		if q.own {
-			db, proto = s.predict(q, db, proto)
+			if predict := q.command.Predict; predict != nil {
+				db, proto = predict(q.args, db, proto, s.server.node)
+			}
 			caching = caching || s.predictCaching(q)
 			q.db = db
 			continue
@@ -79,8 +79,8 @@ func (s *Session) execRequest(x *execution, watches []replication.Watched) repli
 		if q.command.Scripts {
 			q.req.Note = s.scriptNote()
 		}
-		if s.track.tracker != nil {
-			q.req.Client, q.req.Tracks = x.slot, s.tracks(q.command, caching)
+		if s.tracker != nil {
+			q.req.Client, q.req.Tracks = x.slot, s.track.tracks(q.command, caching)
 		}
 		if q.command.Class == commands.Read {
 			q.req.Kind = replication.Read
@@ -93,14 +93,6 @@ func (s *Session) execRequest(x *execution, watches []replication.Watched) repli
 		r.Kind = replication.ReadHere
 	}
 	return r
-}
-
-// predict returns the database and protocol that will be selected after q has run.
-func (s *Session) predict(q *queued, db int, proto wire.Proto) (int, wire.Proto) {
-	if q.command.Predict == nil {
-		return db, proto
-	}
-	return q.command.Predict(q.args, db, proto, s.server.node)
 }
 
 // Fill implements replication.Replier for the whole transaction. If the transaction did not run, reply gives the reason: a watched key
@@ -151,7 +143,7 @@ func (e *execution) park() {
 // assemble returns the reply of EXEC. The caller must fill EXEC's slot immediately afterwards.
 func (e *execution) assemble() []byte {
 	e.session.mu.Lock()
-	e.session.gathered = 0
+	e.session.replies.endGather()
 	e.session.mu.Unlock()
 	n := 0
 	for _, q := range e.queue {
@@ -167,8 +159,8 @@ func (e *execution) assemble() []byte {
 // serveExec runs the connection and node commands of a transaction. It stops at a command that replies asynchronously, and is called
 // again when that reply is ready.
 func (s *Session) serveExec(x *execution) {
-	s.pubsub.inExec = true
-	defer func() { s.pubsub.inExec = false }()
+	s.inExec = true
+	defer func() { s.inExec = false }()
 	for x.next < len(x.queue) {
 		q := x.queue[x.next]
 		x.next++
@@ -189,11 +181,11 @@ func (s *Session) serveExec(x *execution) {
 		}
 		q.reply = append(q.reply[:0], reply...)
 	}
-	s.track.caching = false
+	s.track.setCaching(false)
 	x.feedMonitors(x.queue)
-	s.pubsub.published = true
+	s.published = true
 	reply := x.assemble()
 	s.mu.Lock()
-	s.fillLocked(x.slot, reply)
+	s.replies.fill(x.slot, reply)
 	s.mu.Unlock()
 }

@@ -153,7 +153,7 @@ func (f *redconFrontend) register(nc net.Conn) *redconConn {
 	c := newRedconConn(f, nc)
 	if refusal := f.server.admit(c.session, nc.RemoteAddr()); refusal != "" {
 		c.refused = true
-		c.session.out.add([]byte(refusal))
+		c.session.replies.refuse(refusal)
 		c.session.end = closing
 	}
 	if c.refused && f.server.crowded() {

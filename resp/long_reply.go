@@ -1,10 +1,6 @@
 package resp
 
-import (
-	"sync"
-
-	"github.com/millrace-io/millrace/replication"
-)
+import "github.com/millrace-io/millrace/replication"
 
 var _ replication.PartReplier = (*slot)(nil)
 
@@ -14,41 +10,22 @@ var _ replication.PartReplier = (*slot)(nil)
 func (sl *slot) FillPart(part []byte) bool {
 	s := sl.session
 	s.mu.Lock()
-	for !s.closed && !s.aborted && !sl.silent && (sl != s.queue.head || s.out.size+s.writing > 0 && !s.mayBufferLocked()) {
-		if s.partSent == nil {
-			s.partSent = sync.NewCond(&s.mu)
-		}
-		s.partSent.Wait()
+	for !s.replies.discards() && !sl.silent && (sl != s.replies.slots.head || s.replies.sending() && !s.mayBufferLocked()) {
+		s.replies.awaitProgress(&s.mu)
 	}
-	if s.closed || s.aborted || sl.silent {
+	if s.replies.discards() || sl.silent {
 		s.mu.Unlock()
 		return false
 	}
-	if s.out.size+s.writing > 0 && !s.withinLimitLocked(len(part)) {
-		s.overflowLocked()
-		s.unlockAndNotify()
-		s.server.Flush()
-		return false
-	}
-	if !sl.begun {
-		sl.begun = true
-		// Push messages must not be interleaved with the parts.
-		if s.pubsub.last == nil {
-			s.pubsub.last = sl
-		}
-		if s.track.last == nil {
-			s.track.last = sl
-		}
-	}
-	s.out.add(part)
+	added := s.replies.addPart(sl, part)
 	s.unlockAndNotify()
 	s.server.Flush()
-	return true
+	return added
 }
 
-// wakePartsLocked wakes the goroutines blocked in FillPart.
-func (s *Session) wakePartsLocked() {
-	if s.partSent != nil {
-		s.partSent.Broadcast()
+// wakeParts wakes the goroutines blocked in FillPart.
+func (q *replyQueue) wakeParts() {
+	if q.partSent != nil {
+		q.partSent.Broadcast()
 	}
 }

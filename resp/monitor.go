@@ -24,14 +24,16 @@ type monitors struct {
 // Monitor implements commands.Session. Monitor output is held back until the reply to MONITOR itself, which is the next reply, has
 // been sent.
 func (s *Session) Monitor() bool {
-	if s.pubsub.inExec {
+	if s.inExec {
 		return false
 	}
-	if s.closed || s.info.monitor {
+	if s.replies.closed || s.pubsub.monitor {
 		return true
 	}
 	s.mu.Lock()
-	s.info.monitor, s.pubsub.hold = true, true
+	s.pubsub.setMonitor(true)
+	s.replies.setListening(s.pubsub.listens())
+	s.replies.holdMessages()
 	s.mu.Unlock()
 	m := &s.server.monitors
 	m.mu.Lock()
@@ -44,7 +46,7 @@ func (s *Session) Monitor() bool {
 
 // unmonitor leaves MONITOR mode. It must be called on the session's goroutine, without holding s.mu.
 func (s *Session) unmonitor() {
-	if !s.info.monitor {
+	if !s.pubsub.monitor {
 		return
 	}
 	m := &s.server.monitors
@@ -54,14 +56,17 @@ func (s *Session) unmonitor() {
 	}
 	m.any.Store(len(m.list) > 0)
 	m.mu.Unlock()
-	s.updateInfo(func(i *sessionInfo) { i.monitor = false })
+	s.mu.Lock()
+	s.pubsub.setMonitor(false)
+	s.replies.setListening(s.pubsub.listens())
+	s.mu.Unlock()
 }
 
 // feedMonitors sends the command in sl to the clients in MONITOR mode. It runs on the session's goroutine.
 func (s *Session) feedMonitors(sl *slot) {
 	if s.server.monitors.any.Load() {
 		s.sendToMonitors(sl, sl.command, sl.args, s.info.db)
-		s.pubsub.published = true
+		s.published = true
 	}
 }
 
@@ -108,17 +113,11 @@ func (srv *Server) FeedMonitors(line []byte) {
 // sendMonitorLine sends a line to a monitor. Any goroutine may call it.
 func (s *Session) sendMonitorLine(line []byte) {
 	s.mu.Lock()
-	switch {
-	case s.closed || s.aborted:
+	if s.replies.discards() {
 		s.mu.Unlock()
 		return
-	case !s.withinLimitLocked(len(line)):
-		s.overflowLocked()
-	case s.pubsub.hold:
-		s.pubsub.held = append(s.pubsub.held, line...)
-	default:
-		s.out.add(line)
 	}
+	s.replies.push(line, nil)
 	s.unlockAndNotify()
 }
 
@@ -126,17 +125,7 @@ func (s *Session) sendMonitorLine(line []byte) {
 func (s *Session) sendOwnMonitorLine(sl *slot, line []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch {
-	case s.info.closing: // the client gets nothing after the reply
-	case sl == s.queue.head && sl.state != slotFilled:
-		s.pubsub.held = append(s.pubsub.held, line...)
-	case !sl.silent:
-		sl.reply = append(sl.reply, line...)
+	if !s.info.closing { // otherwise the client gets nothing after the reply
+		s.replies.pushOwnLine(sl, line)
 	}
-}
-
-// refusedAsMonitor reports whether a command is rejected because monitors may not access keys. Redis treats monitors as a kind of
-// replica.
-func (s *Session) refusedAsMonitor(c *commands.Command) bool {
-	return s.info.monitor && (c.Class == commands.Log || c.Class == commands.Read || c.Class == commands.Deferred)
 }

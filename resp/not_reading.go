@@ -23,11 +23,11 @@ type notReading struct {
 
 // throttleAtLocked returns the number of unsent bytes at which the session is throttled.
 func (s *Session) throttleAtLocked() int {
-	limit, hard := s.server.options.MaxUnsent, int(s.outputLimitLocked().Hard)
+	limit, hard := s.server.options.MaxUnsent, int(s.replies.limit().Hard)
 	switch {
 	case s.info.user == nil:
 		return min(limit, maxUnauthenticatedUnsent)
-	case !s.notReading.ahead || s.server.node.OutOfMemory(int64(s.unsentLocked())): // other clients need the memory
+	case !s.replies.notReading.ahead || s.server.node.OutOfMemory(int64(s.replies.unsent())): // other clients need the memory
 		return limit
 	case hard > 0:
 		return max(limit, hard+1) // exceeding the hard limit closes the connection
@@ -37,7 +37,7 @@ func (s *Session) throttleAtLocked() int {
 
 // mayBufferLocked reports whether parts of a long reply may be buffered in memory.
 func (s *Session) mayBufferLocked() bool {
-	return s.notReading.ahead && s.unsentLocked() < s.throttleAtLocked()
+	return s.replies.notReading.ahead && s.replies.unsent() < s.throttleAtLocked()
 }
 
 // checkNotReading raises the throttling threshold of a client that keeps sending without reading, and eventually disconnects it. It is
@@ -45,18 +45,7 @@ func (s *Session) mayBufferLocked() bool {
 func (s *Session) checkNotReading(now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	unsent := s.unsentLocked()
-	switch {
-	case unsent == 0 || s.aborted: // throttled for another reason
-		return
-	case s.notReading.since.IsZero():
-		s.notReading.since = now
-		return
-	}
-	s.notReading.ahead = true
-	s.wakePartsLocked()
-	if unsent >= s.throttleAtLocked() && now.Sub(s.notReading.since) >= maxNotReading {
-		s.notReading.timedOut = true
-		s.overflowLocked()
+	if s.replies.runAhead(now) {
+		s.replies.enforceReading(now, s.throttleAtLocked())
 	}
 }

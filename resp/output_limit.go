@@ -47,21 +47,17 @@ const minWriteSize = 4 << 10
 
 // writeSize returns how many of the bytes may be sent in one write. The session's goroutine may call it without the lock, because no
 // other goroutine writes the fields that it reads.
-func (s *Session) writeSize(bytes int) int {
-	l := s.outputLimitLocked()
+func (q *replyQueue) writeSize(bytes int) int {
+	l := q.limit()
 	return l.writeSize(bytes)
 }
 
 // sentLocked records that n bytes were written to the connection.
 func (s *Session) sentLocked(n int) {
-	if s.closed {
-		return
+	if !s.replies.closed {
+		s.info.netOut += uint64(n)
+		s.replies.sent(n)
 	}
-	s.writing -= n
-	s.notReading.since, s.notReading.ahead = time.Time{}, false
-	s.info.netOut += uint64(n)
-	s.soft.sent(int64(s.unsentLocked()), s.outputLimitLocked())
-	s.wakePartsLocked()
 }
 
 // maxOutput is the hard output limit for clients that have none configured. Throttling alone is not enough, because it cannot stop a

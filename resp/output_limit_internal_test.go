@@ -45,13 +45,13 @@ func pipeOf(srv *Server) (*redconConn, net.Conn) {
 func (s *Session) append(b []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.out.add(b)
+	s.replies.out.add(b)
 }
 
 func (s *Session) cutOff() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.aborted
+	return s.replies.aborted
 }
 
 // A client that catches up between sweeps is never disconnected, even if every sweep finds it above the limit.

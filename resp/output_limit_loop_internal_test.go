@@ -39,13 +39,13 @@ func TestLoopReportsSentBytesToTheSoftLimit(t *testing.T) {
 	s.append(bytes.Repeat([]byte{'x'}, bytesOut))
 	c.loop.now = c.loop.now.Add(time.Minute)
 	c.sweep()
-	if s.soft.since.IsZero() {
+	if s.replies.soft.since.IsZero() {
 		t.Fatal("the sweep does not see that the client is past its limit")
 	}
 	for read, b := 0, make([]byte, 32<<10); read < bytesOut; {
 		c.write(maxWritten)
-		if above := s.unsentLocked() > soft; above == s.soft.since.IsZero() {
-			t.Fatalf("%d bytes unsent, past the limit since %v", s.unsentLocked(), s.soft.since)
+		if above := s.replies.unsent() > soft; above == s.replies.soft.since.IsZero() {
+			t.Fatalf("%d bytes unsent, past the limit since %v", s.replies.unsent(), s.replies.soft.since)
 		}
 		if sent, writes := c.loop.stats.NetOut.Load(), c.loop.stats.Writes.Load(); sent > soft*writes {
 			t.Fatalf("%d bytes in %d writes: the last one alone may have been past the limit", sent, writes)

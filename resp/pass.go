@@ -69,9 +69,9 @@ func (s *Session) begin() {
 func (s *Session) mayRun() bool {
 	o := &s.server.options
 	return s.end == open && s.wait == nil && !s.full && !s.paused() && !s.server.stopping.Load() &&
-		s.base.commands+s.freshCount < o.MaxUnfinished &&
-		s.base.bytes+s.freshBytes < o.MaxUnfinishedBytes &&
-		s.base.unsent+s.freshReply < s.base.throttleAt
+		s.base.commands+s.fresh.count < o.MaxUnfinished &&
+		s.base.bytes+s.fresh.bytes < o.MaxUnfinishedBytes &&
+		s.base.unsent+s.fresh.replyBytes < s.base.throttleAt
 }
 
 // rejectInput closes a connection whose input cannot be parsed.
@@ -84,7 +84,7 @@ func (s *Session) rejectInput(err error) {
 	}
 	sl := s.pool.slot()
 	s.reserve(sl)
-	s.answer(sl, s.errorReply(s.pool.scratch[:0], err))
+	s.fresh.answer(sl, s.errorReply(s.pool.scratch[:0], err))
 	s.CloseAfterReply()
 }
 
@@ -93,49 +93,48 @@ func (s *Session) reserve(sl *slot) {
 	sl.session = s
 	sl.silent = s.skip || s.mode == commands.ReplyOff
 	s.skip = false
-	s.fresh.push(sl)
-	s.freshCount++
-	s.freshWaiting++
+	s.fresh.add(sl)
+}
+
+// freshSlots holds slots until they enter the reply queue together, so that a pipeline acquires the
+// session's lock once. Only the owner uses it.
+type freshSlots struct {
+	slots      slotList
+	count      int
+	waiting    int // slots without a reply
+	bytes      int // size of the requests
+	replyBytes int
+}
+
+func (f *freshSlots) add(sl *slot) {
+	f.slots.push(sl)
+	f.count++
+	f.waiting++
 }
 
 // answer sets the reply of a request that has just been parsed, and whose slot is not in the reply queue yet.
-func (s *Session) answer(sl *slot, reply []byte) {
+func (f *freshSlots) answer(sl *slot, reply []byte) {
 	sl.state = slotFilled
-	s.freshWaiting--
+	f.waiting--
 	if !sl.silent {
 		sl.reply = append(sl.reply[:0], reply...)
-		s.freshReply += len(reply)
+		f.replyBytes += len(reply)
 	}
 }
 
 // enqueue moves the slots of the newly parsed requests into the reply queue.
 func (s *Session) enqueue() {
-	if s.fresh.head == nil {
+	if s.fresh.count == 0 {
 		return
 	}
 	s.mu.Lock()
-	for sl := s.fresh.head; sl != nil; {
-		next := sl.next
-		s.queue.push(sl)
-		if sl.state == slotFilled {
-			s.kept += len(sl.reply)
-		} else {
-			s.unfilled++
-			s.unfilledBytes += sl.size
-		}
-		sl = next
-	}
+	s.replies.enqueue(s.fresh.slots)
 	s.info.command = s.lastCmd
-	s.info.commands += uint64(s.freshCount)
-	if !s.withinLimitLocked(0) {
-		s.overflowLocked()
-	}
-	s.popLocked()
+	s.info.commands += uint64(s.fresh.count)
 	s.base = s.loadLocked()
 	s.mu.Unlock()
-	s.stats.Commands.Add(uint64(s.freshCount))
-	s.fresh = slotList{}
-	s.freshCount, s.freshWaiting, s.freshBytes, s.freshReply = 0, 0, 0, 0
+	s.stats.Commands.Add(uint64(s.fresh.count))
+	s.fresh = freshSlots{}
 }
 
 // commit adds the newly parsed requests to the reply queue, and submits those that need a partition.
@@ -165,5 +164,5 @@ func (s *Session) cancelWait() {
 }
 
 func (s *Session) loadLocked() load {
-	return load{s.unfilled, s.unfilledBytes, s.unsentLocked(), s.throttleAtLocked()}
+	return load{s.replies.unfilled, s.replies.unfilledBytes, s.replies.unsent(), s.throttleAtLocked()}
 }

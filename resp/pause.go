@@ -36,15 +36,8 @@ func (p *pause) holds(cmd *commands.Command, tx *transaction) bool {
 		return false
 	case !p.writesOnly, changes(cmd):
 		return true
-	case cmd.Class != commands.Transact || tx == nil:
-		return false
 	}
-	for _, q := range tx.queue {
-		if changes(q.command) {
-			return true
-		}
-	}
-	return false
+	return cmd.Class == commands.Transact && tx.contains(changes)
 }
 
 // changes reports whether CLIENT PAUSE WRITE applies to a command: it may modify keys or, like PUBLISH, send messages to subscribers.

@@ -7,27 +7,38 @@ import (
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-// subscriptions is the state of a session's subscriptions.
+// subscriptions is what a client listens to: channels, patterns and MONITOR output. Only the owner
+// changes it, under the session's lock, and then passes listens to replyQueue.setListening.
 type subscriptions struct {
-	// subscriber is nil until the first subscription. Only the goroutine that owns the session writes it.
-	subscriber *pubsub.Subscriber
-	// inExec is set while a transaction runs. Messages that it causes follow its reply, and a subscription confirmation is part of
-	// that reply. Only the session's goroutine writes inExec.
-	inExec bool
-	// published is set if this session has sent messages to other sessions, and must still call Server.Flush. Only the session's
-	// goroutine writes it.
-	published bool
-	// The fields below are protected by the session's lock.
-	counts pubsub.Counts // written only by the session's goroutine
-	bytes  int           // approximate memory of the subscriptions
-	// held contains messages to send after the reply of the running command.
-	held []byte
-	// hold is set if all messages must be added to held, because the running command's reply confirms their subscription and must be
-	// sent first.
-	hold bool
-	// last is the last queued slot with messages to send after its reply. While it is queued, messages from other sessions are
-	// appended to it too, so that the client receives all messages in publication order.
-	last *slot
+	counts  pubsub.Counts
+	bytes   int // approximate memory of the subscriptions
+	monitor bool
+}
+
+// record stores the counts after a change to one subscription, whose name has the given length.
+func (p *subscriptions) record(n pubsub.Counts, length int) {
+	p.bytes += (n.Total() - p.counts.Total()) * (length + perSubscription)
+	p.counts = n
+}
+
+// clear forgets all channels and patterns.
+func (p *subscriptions) clear() { p.counts, p.bytes = pubsub.Counts{}, 0 }
+
+func (p *subscriptions) setMonitor(on bool) { p.monitor = on }
+
+// listens reports whether the client receives pub/sub messages or MONITOR output.
+func (p *subscriptions) listens() bool { return p.counts.Any() || p.monitor }
+
+// check rejects a command if the client could not distinguish its reply from a message, or if a
+// monitor accesses keys. Redis treats monitors as a kind of replica.
+func (p *subscriptions) check(c *commands.Command, proto wire.Proto) error {
+	switch {
+	case proto == wire.RESP2 && !c.Has(commands.InSubscribed) && p.counts.Any():
+		return commands.ErrInSubscribed(c)
+	case p.monitor && (c.Class == commands.Log || c.Class == commands.Read || c.Class == commands.Deferred):
+		return commands.ErrMonitorReads
+	}
+	return nil
 }
 
 var _ pubsub.Receiver = (*Session)(nil)
@@ -40,25 +51,18 @@ func (s *Session) Receive(m *pubsub.Message) bool {
 	sl, _ := m.Cause.(*slot)
 	own := runner == s
 	s.mu.Lock()
-	if s.closed || s.aborted {
+	if s.replies.discards() {
 		s.mu.Unlock()
 		return false
 	}
 	frame := encoded(m, s.info.proto)
 	trailing := sl != nil && sl.session == s && sl.state != slotFilled
-	switch {
-	case !s.withinLimitLocked(len(frame)):
-		s.overflowLocked()
-	case trailing:
-		s.pushTrailingLocked(sl, frame)
-	case own || s.pubsub.hold:
-		s.pubsub.held = append(s.pubsub.held, frame...)
-	case s.pubsub.last != nil:
-		s.pushTrailingLocked(s.pubsub.last, frame)
-	default:
-		s.out.add(frame)
+	if trailing {
+		s.replies.pushMessageAfter(sl, frame)
+	} else {
+		s.replies.pushMessage(frame, own)
 	}
-	taken := !s.aborted
+	taken := !s.replies.aborted
 	notify := !own && !trailing && !s.notified
 	s.notified = s.notified || notify
 	s.mu.Unlock()
@@ -68,28 +72,21 @@ func (s *Session) Receive(m *pubsub.Message) bool {
 	return taken
 }
 
-// pushTrailingLocked queues a message to be sent after the reply of a queued slot.
-func (s *Session) pushTrailingLocked(sl *slot, frame []byte) {
-	sl.trailing = append(sl.trailing, frame...)
-	s.kept += len(frame)
-	s.pubsub.last = sl
-}
-
-// releaseTrailingLocked sends the push messages that were waiting for the reply of sl. That reply must already be in the output
+// releaseTrailing sends the push messages that were waiting for the reply of sl. That reply must already be in the output
 // buffer.
-func (s *Session) releaseTrailingLocked(sl *slot) {
-	if s.track.last == sl {
-		s.track.last = nil
+func (q *replyQueue) releaseTrailing(sl *slot) {
+	if q.lastRead == sl {
+		q.lastRead = nil
 	}
-	if s.pubsub.last == sl {
-		s.pubsub.last = nil
+	if q.lastMessage == sl {
+		q.lastMessage = nil
 	}
 	if sl.trailing == nil {
 		return
 	}
-	s.kept -= len(sl.trailing)
-	if !s.closed && !s.aborted {
-		s.out.add(sl.trailing)
+	q.kept -= len(sl.trailing)
+	if !q.discards() {
+		q.out.add(sl.trailing)
 	}
 	sl.trailing = nil
 }
@@ -104,18 +101,17 @@ func encoded(m *pubsub.Message, p wire.Proto) []byte {
 	return *b
 }
 
-// releaseLocked sends the messages that were held for a command's reply, which is in the output by now.
-func (s *Session) releaseLocked() {
-	p := &s.pubsub
-	if len(p.held) > 0 && !s.closed && !s.aborted {
-		s.out.add(p.held)
+// releaseHeld sends the messages that were held for a command's reply, which is in the output by now.
+func (q *replyQueue) releaseHeld() {
+	if len(q.held) > 0 && !q.discards() {
+		q.out.add(q.held)
 	}
-	p.held, p.hold = nil, false
+	q.held, q.hold = nil, false
 }
 
 // Subscribe implements commands.Session.
 func (s *Session) Subscribe(out []byte, k pubsub.Kind, names [][]byte) []byte {
-	if s.closed {
+	if s.replies.closed {
 		return out // the connection is closed, and its subscriptions have ended
 	}
 	r := s.server.pubsub
@@ -152,10 +148,10 @@ func (s *Session) Unsubscribe(out []byte, k pubsub.Kind, names [][]byte) []byte 
 }
 
 func (s *Session) subscriber() *pubsub.Subscriber {
-	if s.pubsub.subscriber == nil {
-		s.pubsub.subscriber = pubsub.NewSubscriber(s)
+	if s.registered == nil {
+		s.registered = pubsub.NewSubscriber(s)
 	}
-	return s.pubsub.subscriber
+	return s.registered
 }
 
 // confirm sends a subscription confirmation. It runs under the registry's lock, so the confirmation is correctly ordered among the
@@ -165,26 +161,9 @@ func (s *Session) subscriber() *pubsub.Subscriber {
 func (s *Session) confirm(out []byte, n pubsub.Counts, length int, frame func([]byte) []byte) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.pubsub.bytes += (n.Total() - s.pubsub.counts.Total()) * (length + perSubscription)
-	s.pubsub.counts = n
-	switch {
-	case s.pubsub.inExec:
-		s.pubsub.hold = true
-		if len(out) == 0 {
-			return frame(out)
-		}
-		s.pubsub.held = frame(s.pubsub.held)
-		if !s.withinLimitLocked(0) {
-			s.overflowLocked()
-		}
-	case s.closed || s.aborted:
-	default:
-		s.out.add(frame(nil))
-		if !s.withinLimitLocked(0) {
-			s.overflowLocked()
-		}
-	}
-	return out
+	s.pubsub.record(n, length)
+	s.replies.setListening(s.pubsub.listens())
+	return s.replies.confirm(out, s.inExec, frame)
 }
 
 // Subscribed implements commands.Session.
@@ -196,33 +175,29 @@ func (s *Session) Publish(k pubsub.Kind, channel, payload []byte) int {
 	if published := s.server.options.Published; published != nil {
 		published(k, channel, payload)
 	}
-	s.pubsub.published = s.pubsub.published || n > 0
+	s.published = s.published || n > 0
 	return n + s.server.pubsub.Remote().Receivers(k, channel)
 }
 
 // flushPublished wakes the sessions to which this session has sent messages. It does so once per pipeline rather than once per
 // message.
 func (s *Session) flushPublished() {
-	if s.pubsub.published {
-		s.pubsub.published = false
+	if s.published {
+		s.published = false
 		s.server.Flush()
 	}
 }
 
 // unsubscribeAll ends all subscriptions without confirmations. It must be called on the session's goroutine, without holding s.mu.
 func (s *Session) unsubscribeAll() {
-	if s.pubsub.subscriber == nil {
+	if s.registered == nil {
 		return
 	}
-	s.server.pubsub.Drop(s.pubsub.subscriber)
+	s.server.pubsub.Drop(s.registered)
 	s.mu.Lock()
-	s.pubsub.counts, s.pubsub.bytes = pubsub.Counts{}, 0
+	s.pubsub.clear()
+	s.replies.setListening(s.pubsub.listens())
 	s.mu.Unlock()
-}
-
-// refusedInSubscribed reports whether a command is rejected because the client could not distinguish its reply from a message.
-func (s *Session) refusedInSubscribed(c *commands.Command) bool {
-	return s.info.proto == wire.RESP2 && !c.Has(commands.InSubscribed) && s.Subscribed()
 }
 
 // PublishAfterReply publishes a message caused by a request at a partition. to is the request's replier, which must be filled immediately

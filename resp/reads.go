@@ -14,7 +14,7 @@ const (
 
 // nothingBefore reports whether every request before the newest one is answered, or is a read in the current batch.
 func (s *Session) nothingBefore() bool {
-	return s.base.commands == 0 && s.freshWaiting == len(s.reads)+1
+	return s.base.commands == 0 && s.fresh.waiting == len(s.reads)+1
 }
 
 // addRead adds a read to the current batch of reads, and runs the batch if it is full.
@@ -40,7 +40,7 @@ func (s *Session) runReads() {
 	before := s.base.unsent
 	s.mu.Lock()
 	s.base = s.loadLocked()
-	hard := s.outputLimitLocked().Hard
+	hard := s.replies.limit().Hard
 	s.mu.Unlock()
 	s.groupSize = min(2*s.groupSize+1, maxReads)
 	if s.base.unsent-before > maxReadsReply || hard > 0 && hard < minHardLimit {

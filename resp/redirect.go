@@ -23,7 +23,11 @@ func (s *Session) redirected(cmd *commands.Command, sl *slot) error {
 		return nil
 	}
 	if cmd.Class == commands.Transact {
-		return s.redirectedExec()
+		slot, keyed, replica, err := s.tx.hashSlot(s.info.readOnly)
+		if err != nil || !keyed {
+			return err
+		}
+		return s.redirectToLeader(slot, replica)
 	}
 	slot, keyed, err := commands.SlotOf(sl.args, sl.keys.Of(cmd, sl.args))
 	switch {
@@ -34,35 +38,13 @@ func (s *Session) redirected(cmd *commands.Command, sl *slot) error {
 	case !keyed:
 		return nil
 	}
-	return s.redirectToLeader(slot, s.replicaServes(cmd))
-}
-
-// redirectedExec is the equivalent of redirected for a whole transaction.
-func (s *Session) redirectedExec() error {
-	if s.tx == nil {
-		return nil
-	}
-	slot, keyed, replica := uint16(0), false, true
-	for _, q := range s.tx.queue {
-		at, found, err := commands.SlotOf(q.args, q.keys.Of(q.command, q.args))
-		switch {
-		case err != nil || found && keyed && at != slot:
-			return redirection{commands.ErrCrossSlot}
-		case found:
-			slot, keyed = at, true
-			replica = replica && s.replicaServes(q.command)
-		}
-	}
-	if !keyed {
-		return nil
-	}
-	return s.redirectToLeader(slot, replica)
+	return s.redirectToLeader(slot, replicaServes(cmd, s.info.readOnly))
 }
 
 // replicaServes reports whether any replica of the hash slot may serve a command. This is true for commands on shard channels, whose
 // messages reach all nodes, and for reads after READONLY.
-func (s *Session) replicaServes(cmd *commands.Command) bool {
-	return cmd.Flags&commands.PubSub != 0 || cmd.Class == commands.Read && s.info.readOnly
+func replicaServes(cmd *commands.Command, readOnly bool) bool {
+	return cmd.Flags&commands.PubSub != 0 || cmd.Class == commands.Read && readOnly
 }
 
 // redirectToLeader returns the redirection to the leader of a hash slot. It returns nil if this node is the leader, or if replica is

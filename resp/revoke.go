@@ -43,7 +43,7 @@ func (s *Session) lacksPermission(l lasting) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	i := &s.info
-	return i.user != nil && (i.user.Deleted() || i.monitor && !i.user.MayCall(l.monitor) || i.tracking.On && !i.user.MayCall(l.tracking))
+	return i.user != nil && (i.user.Deleted() || s.pubsub.monitor && !i.user.MayCall(l.monitor) || s.track.status.On && !i.user.MayCall(l.tracking))
 }
 
 // recheckPermission disconnects a client that has lost a permission since its command was checked. It is called after the command's
@@ -58,8 +58,8 @@ func (s *Session) recheckPermission(may func(*commands.User) bool) {
 // command. Any goroutine may call it.
 func (s *Session) revoke() {
 	s.mu.Lock()
-	if s.queue.head == nil && !s.info.closing {
-		s.aborted = true
+	if s.replies.empty() && !s.info.closing {
+		s.replies.abort()
 	}
 	s.revoked = true
 	s.unlockAndNotify()

@@ -13,7 +13,7 @@ func (s *Session) route(sl *slot) {
 	cmd := sl.command
 	if cmd.MayBlock != nil && cmd.MayBlock(sl.args) {
 		if sl.mustDismiss() {
-			s.answer(sl, nil)
+			s.fresh.answer(sl, nil)
 			s.CloseAfterReply()
 			return
 		}
@@ -35,9 +35,9 @@ func (s *Session) route(sl *slot) {
 			r.Kind = replication.ReadHere
 		}
 	}
-	if s.track.tracker != nil {
-		sl.tracker = s.track.tracker
-		r.Client, r.Tracks = sl, s.tracks(cmd, s.track.caching)
+	if s.tracker != nil {
+		sl.tracker = s.tracker
+		r.Client, r.Tracks = sl, s.track.tracks(cmd, s.track.caching)
 	}
 	if err := s.server.router.Route(r); err != nil {
 		s.refuseRoute(sl, err)
@@ -87,7 +87,7 @@ func (s *Session) refuseRoute(sl *slot, err error) {
 		sl.reportCrossSlot()
 	}
 	sl.stats.Failed.Add(1)
-	s.answer(sl, s.errorReply(s.pool.scratch[:0], err))
+	s.fresh.answer(sl, s.errorReply(s.pool.scratch[:0], err))
 }
 
 // isCrossSlot reports whether a reply is commands.ErrCrossSlot, without further advice.

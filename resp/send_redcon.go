@@ -5,7 +5,7 @@ package resp
 func (c *redconConn) write() {
 	c.session.mu.Lock()
 	defer c.session.mu.Unlock()
-	if !c.sending && c.session.out.size > 0 {
+	if !c.sending && c.session.replies.out.size > 0 {
 		c.sending = true
 		c.frontend.wg.Go(c.send)
 	}
@@ -17,11 +17,7 @@ func (c *redconConn) send() {
 	var buf []byte
 	for {
 		s.mu.Lock()
-		if cap(buf) > maxKeptOutput {
-			buf = nil
-		}
-		buf = s.out.next(buf)
-		s.writing = len(buf)
+		buf = s.replies.next(buf)
 		if len(buf) == 0 {
 			c.sending = false
 			c.sent.Broadcast()
@@ -46,7 +42,7 @@ func (c *redconConn) writePieces(b []byte) error {
 	s := c.session
 	for len(b) > 0 {
 		s.mu.Lock()
-		piece := b[:s.writeSize(len(b))]
+		piece := b[:s.replies.writeSize(len(b))]
 		s.mu.Unlock()
 		n, err := c.Conn.Write(piece)
 		s.stats.NetOut.Add(uint64(n))

@@ -9,9 +9,9 @@ import (
 // serveInOrder runs a command that needs no partition. It runs the command immediately if it need not wait for earlier commands;
 // otherwise the command runs once they are all answered.
 func (s *Session) serveInOrder(sl *slot) {
-	mustWait := sl.command.Has(commands.ChangesDelivery) && (s.Subscribed() || s.track.tracker != nil)
+	mustWait := sl.command.Has(commands.ChangesDelivery) && (s.Subscribed() || s.tracker != nil)
 	if sl.command.Class == commands.Own && !mustWait {
-		s.answer(sl, s.serve(sl, nil))
+		s.fresh.answer(sl, s.serve(sl, nil))
 		s.feedMonitors(sl)
 		return
 	}
@@ -30,7 +30,7 @@ func (s *Session) serve(sl *slot, later func() func([]byte)) []byte {
 	c := &s.pool.call
 	*c = commands.ServeCall{
 		Command: sl.command, Args: sl.args, Session: s, Node: s.server.node, Table: s.server.table,
-		Later: later, Parts: sl, Out: s.pool.scratch[:0], InExec: s.pubsub.inExec,
+		Later: later, Parts: sl, Out: s.pool.scratch[:0], InExec: s.inExec,
 	}
 	s.forceReply = false
 	s.pool.laps.Resume()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/clients/pubsub"
 	"github.com/millrace-io/millrace/internal/clients/tracking"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -44,14 +45,9 @@ type Session struct {
 	now      time.Time
 	// catalogVersion is Request.CatalogVersion of the latest request; see unresolved.go.
 	catalogVersion uint64
-	// fresh holds the reply slots of newly parsed requests that are not in queue yet. reqs holds their requests for the router.
-	fresh      slotList
-	freshCount int
-	// freshWaiting is the number of slots in fresh that have no reply yet.
-	freshWaiting int
-	freshBytes   int
-	freshReply   int
-	reqs         []*replication.Request
+	// fresh holds the reply slots of newly parsed requests that are not in replies yet. reqs holds their requests for the router.
+	fresh freshSlots
+	reqs  []*replication.Request
 	// reads is the current batch of reads. It runs when it has groupSize requests or no more reads follow.
 	reads     []*replication.Request
 	groupSize int
@@ -75,8 +71,16 @@ type Session struct {
 	mode       commands.ReplyMode
 	tx         *transaction // nil outside MULTI
 	lastCmd    *commands.Command
-	pubsub     subscriptions
-	track      trackedSession
+	// inExec is set while a transaction runs. Messages that it causes follow its reply, and a
+	// subscription confirmation is part of that reply.
+	inExec bool
+	// published is set if this session has sent messages to others, and must still call Server.Flush.
+	published bool
+	// registered and tracker are the handles through which the pub/sub registry and the tracking table
+	// reach the session. registered is nil until the first subscription, tracker while tracking is off.
+	registered *pubsub.Subscriber
+	tracker    *tracking.Tracker
+	track      clientTracking // partly protected by mu
 	// fieldsets holds the HIMPORT fieldsets. Other goroutines read their size.
 	fieldsets commands.Fieldsets
 	// postponed is a request delayed by CLIENT PAUSE. It has no position in the queue yet, and no later request runs.
@@ -85,25 +89,14 @@ type Session struct {
 	cachedCommand *commands.Command
 	cachedStats   *CommandStats
 
-	// mu protects all fields below. Only the session's goroutine writes closed and info, so it may read them without the lock.
-	mu            sync.Mutex
-	queue         slotList // the reply queue: the first unanswered request and all requests after it
-	done          slotList // answered and dequeued slots, waiting to be recycled
-	unfilled      int
-	unfilledBytes int
-	kept          int    // bytes of replies that wait in queue for earlier replies
-	gathered      int    // reply bytes of the running transaction
-	out           output // replies to be sent
-	writing       int    // bytes removed from out but not yet sent
-	soft          softClock
-	notReading    notReading
-	partSent      *sync.Cond // wakes goroutines blocked in slot.FillPart; created on first use
-	notified      bool       // the session's goroutine has already been notified that there is work
-	aborted       bool       // must be closed immediately
-	revoked       bool       // must be closed because its user lost a permission
-	overflow      bool       // aborted for exceeding its output limit
-	closed        bool       // the connection is closed, but requests in flight may still complete
-	info          sessionInfo
+	// mu protects all fields below. Only the session's goroutine writes pubsub and info, so it may read them without the lock.
+	mu       sync.Mutex
+	replies  replyQueue
+	watches  watchSet
+	pubsub   subscriptions
+	notified bool // the session's goroutine has already been notified that there is work
+	revoked  bool // must be closed because its user lost a permission
+	info     sessionInfo
 }
 
 // sessionInfo is the part of a session that other goroutines may read. Only the session's goroutine writes it.
@@ -119,18 +112,13 @@ type sessionInfo struct {
 	buffered              int
 	blocked               bool
 	postponed             bool // blocked by a pause
-	monitor               bool
 	noEvict, noTouch      bool
 	syncWish              commands.SyncOptions
 	readOnly              bool
 	proxy                 bool // the client's commands are forwarded instead of redirected; see SetProxy
 	closing               bool
 	inMulti               bool
-	queued, queuedBytes   int                   // commands queued in the transaction
-	watches               []replication.Watched // set from the result of WATCH
-	watchedBytes          int
-	watching              map[watchedAt]bool // the watched keys
-	tracking              tracking.Status
+	queued, queuedBytes   int // commands queued in the transaction
 }
 
 var _ commands.Session = (*Session)(nil)
@@ -141,7 +129,7 @@ func (srv *Server) newSession(h owner, p *pool, stats *ownerStats, nc net.Conn) 
 	s := &Session{
 		id: srv.lastID.Add(1), server: srv, owner: h, pool: p, stats: stats,
 		created: now, remote: from.String(), local: to.String(), unix: unixPath(to), inProcess: isInProcess(from),
-		now: now, out: output{unread: srv.options.Unread},
+		now: now, replies: replyQueue{limits: &srv.limits, out: output{unread: srv.options.Unread}},
 	}
 	s.parser.pool = p
 	if s.unix != "" {

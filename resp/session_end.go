@@ -22,7 +22,7 @@ func (s *Session) markLost() {
 	s.hungUp = true
 	s.cancelWait()
 	s.mu.Lock()
-	s.closeLocked()
+	s.replies.close()
 	s.mu.Unlock()
 }
 
@@ -31,17 +31,17 @@ func (s *Session) disconnected() {
 	s.cancelWait()
 	s.end = aborting
 	s.mu.Lock()
-	s.closeLocked()
+	s.replies.close()
 	s.mu.Unlock()
 	s.noteOverflow()
 }
 
-// closeLocked discards the output and prevents any more from being sent.
-func (s *Session) closeLocked() {
-	s.closed = true
-	s.out.drop()
-	s.writing = 0
-	s.wakePartsLocked()
+// close discards the output and prevents any more from being sent.
+func (q *replyQueue) close() {
+	q.closed = true
+	q.out.drop()
+	q.writing = 0
+	q.wakeParts()
 }
 
 // unregister removes the session from the tables through which other sessions find it (subscriptions, monitors and tracked keys), and

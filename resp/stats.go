@@ -94,11 +94,11 @@ func (srv *Server) ClientStats() stats.Clients {
 	c := stats.Clients{Connected: srv.Clients(), Blocked: srv.Postponed()}
 	for _, s := range srv.clients.all() {
 		s.mu.Lock()
-		if n := len(s.info.watches); n > 0 {
+		if n := len(s.watches.keys); n > 0 {
 			c.Watching++
 			c.WatchedKeys += n
 		}
-		unsent := s.unsentLocked()
+		unsent := s.replies.unsent()
 		c.QueryBytesMax = max(c.QueryBytesMax, s.info.buffered)
 		c.ReplyBytesMax = max(c.ReplyBytesMax, unsent)
 		c.Bytes += s.memoryLocked()

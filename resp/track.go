@@ -10,15 +10,48 @@ import (
 // REDIRECT).
 const invalidateChannel = "__redis__:invalidate"
 
-// trackedSession is a session's CLIENT TRACKING state.
-type trackedSession struct {
-	// tracker is nil while tracking is off. caching is set if CLIENT CACHING was the last command, or immediately preceded the
-	// transaction. Only the session's goroutine writes them.
-	tracker *tracking.Tracker
+// clientTracking is a client's CLIENT TRACKING state. It decides which reads are tracked.
+type clientTracking struct {
+	// status is protected by the session's lock. Other goroutines write only Broken, so the owner may
+	// read the options without the lock.
+	status tracking.Status
+	// caching is set if CLIENT CACHING was the last command, or immediately preceded the transaction.
+	// Only the owner uses it.
 	caching bool
-	// last is the last queued slot whose command has read tracked keys. Its reply may be unsent and contain old values, so
-	// invalidations must follow it. The session's lock protects last.
-	last *slot
+}
+
+func (t *clientTracking) startLocked(o tracking.Options) { t.status.Start(o) }
+func (t *clientTracking) stopLocked()                    { *t = clientTracking{} }
+func (t *clientTracking) breakRedirectLocked()           { t.status.Broken = true }
+func (t *clientTracking) setCaching(on bool)             { t.caching = on }
+
+// statusLocked returns the status, including Caching.
+func (t *clientTracking) statusLocked() tracking.Status {
+	status := t.status
+	status.Caching = t.caching
+	return status
+}
+
+// endCaching ends the effect of CLIENT CACHING, which applies to the next command, or to the transaction that the next command begins.
+// CLIENT subcommands do not count.
+func (t *clientTracking) endCaching(cmd *commands.Command, inMulti bool) {
+	if t.caching && !inMulti && !cmd.In("client") {
+		t.caching = false
+	}
+}
+
+// tracks reports whether the client may cache what a command reads. In broadcasting mode the table does not record the keys, but
+// invalidations still must not overtake the reply.
+func (t *clientTracking) tracks(cmd *commands.Command, caching bool) bool {
+	return (cmd.Flags&commands.ReadOnly != 0 || cmd.Scripts) && (!t.status.OptIn || caching) && (!t.status.OptOut || !caching)
+}
+
+// bytesLocked returns the approximate memory of the prefixes.
+func (t *clientTracking) bytesLocked() (n int) {
+	for _, prefix := range t.status.Prefixes {
+		n += len(prefix) + perPrefix
+	}
+	return n
 }
 
 var (
@@ -30,55 +63,42 @@ var (
 func (s *Session) Tracking() tracking.Status {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	status := s.info.tracking
-	status.Caching = s.track.caching
-	return status
+	return s.track.statusLocked()
 }
 
 // Track implements commands.Session.
 func (s *Session) Track(o tracking.Options) {
-	if s.closed {
+	if s.replies.closed {
 		return // the connection is closed, and its tracking has ended
 	}
-	if s.track.tracker == nil {
-		s.track.tracker = tracking.NewTracker(s)
+	if s.tracker == nil {
+		s.tracker = tracking.NewTracker(s)
 	}
-	s.updateInfo(func(i *sessionInfo) { i.tracking.Start(o) })
-	s.server.tracked.Start(s.track.tracker, o)
+	s.mu.Lock()
+	s.track.startLocked(o)
+	s.mu.Unlock()
+	s.server.tracked.Start(s.tracker, o)
 	s.recheckPermission(func(u *commands.User) bool { return u.MayCall(s.server.lasting.tracking) })
 }
 
 // StopTracking implements commands.Session.
 func (s *Session) StopTracking() {
-	if s.track.tracker == nil {
+	if s.tracker == nil {
 		return
 	}
-	s.server.tracked.Stop(s.track.tracker)
-	s.track.tracker, s.track.caching = nil, false
-	s.updateInfo(func(i *sessionInfo) { i.tracking = tracking.Status{} })
+	s.server.tracked.Stop(s.tracker)
+	s.tracker = nil
+	s.mu.Lock()
+	s.track.stopLocked()
+	s.mu.Unlock()
 }
 
 // SetCaching implements commands.Session.
-func (s *Session) SetCaching() { s.track.caching = true }
-
-// endCaching ends the effect of CLIENT CACHING, which applies to the next command, or to the transaction that the next command begins.
-// CLIENT subcommands do not count.
-func (s *Session) endCaching(cmd *commands.Command) {
-	if s.track.caching && s.tx == nil && !cmd.In("client") {
-		s.track.caching = false
-	}
-}
+func (s *Session) SetCaching() { s.track.setCaching(true) }
 
 // predictCaching reports whether a queued command is a CLIENT CACHING that will succeed.
 func (s *Session) predictCaching(q *queued) bool {
 	return q.command.Has(commands.SetsCaching) && commands.CheckCaching(q.args, s.Tracking()) == nil
-}
-
-// tracks reports whether the client may cache what a command reads. In broadcasting mode the table does not record the keys, but
-// invalidations still must not overtake the reply.
-func (s *Session) tracks(cmd *commands.Command, caching bool) bool {
-	t := &s.info.tracking
-	return (cmd.Flags&commands.ReadOnly != 0 || cmd.Scripts) && (!t.OptIn || caching) && (!t.OptOut || !caching)
 }
 
 // Tracker implements tracking.Reader. The session runs no command that changes the tracker while a request is unfinished.
@@ -88,16 +108,14 @@ func (sl *slot) Tracker() *tracking.Tracker { return sl.tracker }
 func (sl *slot) DidRead() {
 	s := sl.session
 	s.mu.Lock()
-	if sl.state != slotFilled {
-		s.track.last = sl
-	}
+	s.replies.didRead(sl)
 	s.mu.Unlock()
 }
 
 // Invalidate implements tracking.Receiver. It notifies the client, or the client named by REDIRECT.
 func (s *Session) Invalidate(i *tracking.Invalidation) {
 	s.mu.Lock()
-	redirect := s.info.tracking.Redirect
+	redirect := s.track.status.Redirect
 	s.mu.Unlock()
 	if redirect == 0 {
 		s.push(func(p wire.Proto, _ bool) []byte {
@@ -123,7 +141,9 @@ func (s *Session) Invalidate(i *tracking.Invalidation) {
 
 // redirectBroken notifies the client that its REDIRECT target no longer exists.
 func (s *Session) redirectBroken(id uint64) {
-	s.updateInfo(func(i *sessionInfo) { i.tracking.Broken = true })
+	s.mu.Lock()
+	s.track.breakRedirectLocked()
+	s.mu.Unlock()
 	s.push(func(p wire.Proto, _ bool) []byte {
 		if p == wire.RESP2 {
 			return nil
@@ -137,25 +157,16 @@ func (s *Session) redirectBroken(id uint64) {
 // commands. A caller on another goroutine than the session's must call Flush afterwards.
 func (s *Session) push(frame func(p wire.Proto, subscribed bool) []byte) {
 	s.mu.Lock()
-	if s.closed || s.aborted {
+	if s.replies.discards() {
 		s.mu.Unlock()
 		return
 	}
 	b := frame(s.info.proto, s.pubsub.counts.Any())
-	switch last := s.track.last; {
-	case len(b) == 0:
+	if len(b) == 0 {
 		s.mu.Unlock()
 		return
-	case !s.withinLimitLocked(len(b)):
-		s.overflowLocked()
-	case last != nil:
-		last.trailing = append(last.trailing, b...)
-		s.kept += len(b)
-	case s.pubsub.hold:
-		s.pubsub.held = append(s.pubsub.held, b...)
-	default:
-		s.out.add(b)
 	}
+	s.replies.pushInvalidation(b)
 	s.unlockAndNotify()
 }
 

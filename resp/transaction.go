@@ -2,6 +2,7 @@ package resp
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"unsafe"
 
@@ -10,7 +11,8 @@ import (
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-// transaction holds the commands queued since MULTI.
+// transaction holds the commands queued since MULTI. Only the session's owner uses it. It is nil
+// outside MULTI, which all methods except add accept.
 type transaction struct {
 	queue []*queued
 	size  int  // total size of their arguments, in bytes
@@ -39,12 +41,7 @@ func (q *queued) Fill(_ replication.Outcome, reply []byte) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch {
-	case s.closed || s.aborted:
-	case !s.withinLimitLocked(len(reply)):
-		s.overflowLocked()
-	default:
-		s.gathered += len(reply)
+	if s.replies.gather(len(reply)) {
 		q.reply = append(q.reply[:0], reply...)
 	}
 }
@@ -72,16 +69,14 @@ func (s *Session) endTransaction() {
 	s.tx = nil
 	s.updateInfo(func(i *sessionInfo) {
 		i.inMulti, i.queued, i.queuedBytes = false, 0, 0
-		i.unwatch()
+		s.watches.clear()
 	})
 }
 
 // refusedInMulti marks the transaction as failed after a command was rejected, and returns the error to send. As in Redis, a rejected
 // EXEC discards the transaction with its own error, and drops the watches even outside a transaction.
 func (s *Session) refusedInMulti(args [][]byte, err error) error {
-	if s.tx != nil {
-		s.tx.bad = true
-	}
+	s.tx.fail()
 	if c := s.server.table.Lookup(args[0]); c == nil || c.Class != commands.Transact {
 		return err
 	}
@@ -94,18 +89,8 @@ func (s *Session) refusedInMulti(args [][]byte, err error) error {
 
 // needsMemory reports whether a command is rejected when maxmemory is reached. This applies to commands that may need more memory, and
 // to EXEC if a queued command may. The queue itself is limited by client-query-buffer-limit.
-func (s *Session) needsMemory(cmd *commands.Command) bool {
-	return cmd.Flags&commands.DenyOOM != 0 || s.tx != nil && s.tx.grows && cmd.Class == commands.Transact
-}
-
-// predictFieldsets looks up the field names that a queued HIMPORT SET will use. They count toward the transaction's size, because its
-// log entry contains them once per such command.
-func (s *Session) predictFieldsets(q *queued) {
-	if s.tx.fieldsets == nil {
-		s.tx.fieldsets = s.fieldsets.Clone()
-	}
-	q.note = s.tx.fieldsets.Predict(q.command, q.args)
-	s.tx.size += len(q.note)
+func (tx *transaction) needsMemory(cmd *commands.Command) bool {
+	return cmd.Flags&commands.DenyOOM != 0 || tx != nil && tx.grows && cmd.Class == commands.Transact
 }
 
 // enqueueInMulti queues a command of a transaction.
@@ -119,13 +104,7 @@ func (s *Session) enqueueInMulti(sl *slot) {
 	sl.detach(s.pool)
 	q.args, q.keys = sl.args, sl.keys
 	sl.args, sl.keys = nil, commands.Keys{} // the slot is reused before EXEC
-	q.own = sl.command.Class != commands.Log && sl.command.Class != commands.Read
-	if sl.command.Has(commands.UsesFieldsets) {
-		s.predictFieldsets(q)
-	}
-	s.tx.queue = append(s.tx.queue, q)
-	s.tx.grows = s.tx.grows || sl.command.Flags&commands.DenyOOM != 0
-	s.tx.size += sl.size + int(unsafe.Sizeof(queued{})) + len(q.args)*int(unsafe.Sizeof([]byte{}))
+	s.tx.add(q, &s.fieldsets)
 	s.updateInfo(func(i *sessionInfo) { i.queued, i.queuedBytes = len(s.tx.queue), s.tx.size })
 	if int64(s.tx.size) > s.server.limits.Load().ClientQueryBuffer {
 		s.server.log.Warn("closed client that exceeded client-query-buffer-limit", "code", "client-query-buffer-limit", "client", s.remote)
@@ -134,5 +113,52 @@ func (s *Session) enqueueInMulti(sl *slot) {
 		s.end = aborting
 		sl.silent = true // the slot is already in the queue, and must not block it
 	}
-	s.answer(sl, wire.AppendSimple(s.pool.scratch[:0], "QUEUED"))
+	s.fresh.answer(sl, wire.AppendSimple(s.pool.scratch[:0], "QUEUED"))
+}
+
+// add queues a command. fieldsets are the connection's, which add does not change.
+func (tx *transaction) add(q *queued, fieldsets *commands.Fieldsets) {
+	q.own = q.command.Class != commands.Log && q.command.Class != commands.Read
+	if q.command.Has(commands.UsesFieldsets) {
+		if tx.fieldsets == nil {
+			tx.fieldsets = fieldsets.Clone()
+		}
+		q.note = tx.fieldsets.Predict(q.command, q.args)
+		tx.size += len(q.note) // the log entry contains the field names once per HIMPORT SET
+	}
+	tx.queue = append(tx.queue, q)
+	tx.grows = tx.grows || q.command.Flags&commands.DenyOOM != 0
+	tx.size += q.size + int(unsafe.Sizeof(queued{})) + len(q.args)*int(unsafe.Sizeof([]byte{}))
+}
+
+// fail records that a command was rejected.
+func (tx *transaction) fail() {
+	if tx != nil {
+		tx.bad = true
+	}
+}
+
+// contains reports whether a queued command matches.
+func (tx *transaction) contains(match func(*commands.Command) bool) bool {
+	return tx != nil && slices.ContainsFunc(tx.queue, func(q *queued) bool { return match(q.command) })
+}
+
+// hashSlot returns the hash slot of the queued commands, if any has keys, and whether a replica may
+// serve them all. readOnly is set after READONLY.
+func (tx *transaction) hashSlot(readOnly bool) (slot uint16, keyed, replica bool, err error) {
+	if tx == nil {
+		return 0, false, false, nil
+	}
+	replica = true
+	for _, q := range tx.queue {
+		at, found, err := commands.SlotOf(q.args, q.keys.Of(q.command, q.args))
+		switch {
+		case err != nil || found && keyed && at != slot:
+			return 0, false, false, redirection{commands.ErrCrossSlot}
+		case found:
+			slot, keyed = at, true
+			replica = replica && replicaServes(q.command, readOnly)
+		}
+	}
+	return slot, keyed, replica, nil
 }

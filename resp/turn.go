@@ -44,11 +44,7 @@ func (s *Session) advanceQueue() (served int) {
 func (s *Session) collect() (parked *slot) {
 	s.mu.Lock()
 	s.notified = false
-	done := s.done
-	s.done = slotList{}
-	if head := s.queue.head; head != nil && head.state != slotWaiting && head.state != slotFilled {
-		parked = head
-	}
+	done, parked := s.replies.collect()
 	if s.wait != nil && s.wait.state == slotFilled {
 		s.wait = nil
 	}
@@ -58,7 +54,7 @@ func (s *Session) collect() (parked *slot) {
 	s.info.buffered = s.parser.buffered()
 	s.info.postponed = s.postponed != nil
 	s.info.blocked = s.wait != nil && s.wait.blocking || s.info.postponed
-	if s.aborted {
+	if s.replies.aborted {
 		s.end = aborting
 	}
 	revoked := s.revoked && s.end == open
@@ -112,7 +108,7 @@ func (s *Session) serveParked(sl *slot) {
 	}
 	s.mu.Lock()
 	if sl.state != slotFilled {
-		s.fillLocked(sl, reply)
+		s.replies.fill(sl, reply)
 	}
 	s.mu.Unlock()
 }
@@ -144,5 +140,5 @@ func (s *Session) mayResume() bool {
 func (s *Session) finished() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.queue.head == nil && s.unsentLocked() == 0
+	return s.replies.drained()
 }

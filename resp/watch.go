@@ -8,9 +8,21 @@ import (
 )
 
 // Unwatch implements commands.Session.
-func (s *Session) Unwatch() { s.updateInfo((*sessionInfo).unwatch) }
+func (s *Session) Unwatch() {
+	s.mu.Lock()
+	s.watches.clear()
+	s.mu.Unlock()
+}
 
-func (i *sessionInfo) unwatch() { i.watches, i.watching, i.watchedBytes = nil, nil, 0 }
+// watchSet holds the versions of the watched keys. It changes under the session's lock. No command
+// runs while a WATCH is unanswered, so EXEC may read it without the lock.
+type watchSet struct {
+	keys  []replication.Watched
+	has   map[watchedAt]bool // one entry for each of keys
+	bytes int                // approximate memory
+}
+
+func (ws *watchSet) clear() { *ws = watchSet{} }
 
 // watchReply records the versions of the keys that WATCH has read.
 type watchReply struct{ *slot }
@@ -21,32 +33,32 @@ func (w watchReply) Fill(o replication.Outcome, reply []byte) {
 	if len(reply) > 0 && reply[0] == 0 {
 		names := w.args[1:]
 		reply = reply[1:]
-		w.session.updateInfo(func(i *sessionInfo) {
-			for k, name := range names {
-				v := reply[k*size:]
-				i.watch(replication.Watched{
-					DB: w.req.DB, Key: append([]byte(nil), name...),
-					Index: binary.LittleEndian.Uint64(v), Ordinal: binary.LittleEndian.Uint32(v[8:]),
-				})
-			}
-		})
+		w.session.mu.Lock()
+		for k, name := range names {
+			v := reply[k*size:]
+			w.session.watches.add(replication.Watched{
+				DB: w.req.DB, Key: append([]byte(nil), name...),
+				Index: binary.LittleEndian.Uint64(v), Ordinal: binary.LittleEndian.Uint32(v[8:]),
+			})
+		}
+		w.session.mu.Unlock()
 		reply = wire.AppendSimple(nil, "OK")
 	}
 	w.slot.Fill(o, reply)
 }
 
-// watch adds a watched key. If a key is watched twice, the first version is kept.
-func (i *sessionInfo) watch(w replication.Watched) {
+// add adds a watched key. If a key is watched twice, the first version is kept.
+func (ws *watchSet) add(w replication.Watched) {
 	at := watchedAt{w.DB, string(w.Key)}
-	if i.watching[at] {
+	if ws.has[at] {
 		return
 	}
-	if i.watching == nil {
-		i.watching = make(map[watchedAt]bool)
+	if ws.has == nil {
+		ws.has = make(map[watchedAt]bool)
 	}
-	i.watching[at] = true
-	i.watches = append(i.watches, w)
-	i.watchedBytes += 2*len(w.Key) + perWatchedKey
+	ws.has[at] = true
+	ws.keys = append(ws.keys, w)
+	ws.bytes += 2*len(w.Key) + perWatchedKey
 }
 
 // watchedAt identifies a watched key by database and name.
