@@ -6,6 +6,7 @@ import (
 	"net/netip"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/resp/wire"
 )
 
 // dispatch runs a parsed request. It performs the checks in the same order as Redis, then executes the command according to its class.
@@ -140,4 +141,11 @@ func (s *Session) crossProtocol(sl *slot) {
 	s.server.log.Warn("closed client that sent an HTTP request: possible cross-protocol attack", "code", "client-sent-http", "client", s.remote)
 	s.pool.recycle(sl)
 	s.CloseAfterReply()
+}
+
+// errorReply appends the error reply for err to b, and counts it.
+func (s *Session) errorReply(b []byte, err error) []byte {
+	b = wire.AppendError(b, err.Error())
+	s.server.errors.count(b)
+	return b
 }

@@ -1,6 +1,10 @@
 package resp
 
 import (
+	"encoding/binary"
+	"errors"
+	"strings"
+
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -188,4 +192,122 @@ func (s *Session) serveExec(x *execution) {
 	s.mu.Lock()
 	s.replies.fill(x.slot, reply)
 	s.mu.Unlock()
+}
+
+// Multi implements commands.Session.
+func (s *Session) Multi() bool {
+	if s.tx != nil {
+		return false
+	}
+	s.tx = &transaction{}
+	s.updateInfo(func(i *sessionInfo) { i.inMulti = true })
+	return true
+}
+
+// Discard implements commands.Session.
+func (s *Session) Discard() bool {
+	if s.tx == nil {
+		return false
+	}
+	s.endTransaction()
+	return true
+}
+
+// Unwatch implements commands.Session.
+func (s *Session) Unwatch() {
+	s.mu.Lock()
+	s.watches.clear()
+	s.mu.Unlock()
+}
+
+func (s *Session) endTransaction() {
+	s.tx = nil
+	s.updateInfo(func(i *sessionInfo) {
+		i.inMulti, i.queued, i.queuedBytes = false, 0, 0
+		s.watches.clear()
+	})
+}
+
+// refusedInMulti marks the transaction as failed after a command was rejected, and returns the error to send. As in Redis, a rejected
+// EXEC discards the transaction with its own error, and drops the watches even outside a transaction.
+func (s *Session) refusedInMulti(args [][]byte, err error) error {
+	s.tx.fail()
+	if c := s.server.table.Lookup(args[0]); c == nil || c.Class != commands.Transact {
+		return err
+	}
+	s.endTransaction()
+	if _, elsewhere := err.(redirection); elsewhere {
+		return err
+	}
+	return errors.New("EXECABORT Transaction discarded because of: " + strings.TrimPrefix(err.Error(), "ERR "))
+}
+
+// enqueueInMulti queues a command of a transaction.
+func (s *Session) enqueueInMulti(sl *slot) {
+	if sl.command.Flags&commands.NoMulti != 0 {
+		s.reject(sl, s.refusedInMulti(sl.args, commands.ErrNotInMulti))
+		return
+	}
+	q := &queued{}
+	q.command, q.stats, q.session, q.size = sl.command, sl.stats, s, sl.size
+	sl.detach(s.pool)
+	q.args, q.keys = sl.args, sl.keys
+	sl.args, sl.keys = nil, commands.Keys{} // the slot is reused before EXEC
+	s.tx.add(q, &s.fieldsets)
+	s.updateInfo(func(i *sessionInfo) { i.queued, i.queuedBytes = len(s.tx.queue), s.tx.size })
+	if int64(s.tx.size) > s.server.limits.Load().ClientQueryBuffer {
+		s.server.log.Warn("closed client that exceeded client-query-buffer-limit", "code", "client-query-buffer-limit", "client", s.remote)
+		s.stats.QueryLimit.Add(1)
+		s.endTransaction()
+		s.end = aborting
+		sl.silent = true // the slot is already in the queue, and must not block it
+	}
+	s.fresh.answer(sl, wire.AppendSimple(s.pool.scratch[:0], "QUEUED"))
+}
+
+// queued is one command of a transaction. It later holds the command's reply.
+type queued struct {
+	slot  // not in the session's queue; Fill is overridden
+	reply []byte
+	note  []byte // the fields of a HIMPORT SET
+	own   bool   // a connection or node command, which runs in the session instead of a partition
+	db    int    // the database that is selected after the command
+}
+
+// Fill implements replication.Replier. A transaction's replies are buffered until EXEC replies, so the output limit applies to their
+// total: a short transaction can request the same large value a thousand times.
+func (q *queued) Fill(_ replication.Outcome, reply []byte) {
+	s := q.session
+	if len(reply) > 0 && reply[0] == '-' {
+		q.stats.Failed.Add(1)
+		s.server.errors.count(reply)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.replies.gather(len(reply)) {
+		q.reply = append(q.reply[:0], reply...)
+	}
+}
+
+// watchReply records the versions of the keys that WATCH has read.
+type watchReply struct{ *slot }
+
+// Fill implements replication.Replier.
+func (w watchReply) Fill(o replication.Outcome, reply []byte) {
+	const size = 12
+	if len(reply) > 0 && reply[0] == 0 {
+		names := w.args[1:]
+		reply = reply[1:]
+		w.session.mu.Lock()
+		for k, name := range names {
+			v := reply[k*size:]
+			w.session.watches.add(replication.Watched{
+				DB: w.req.DB, Key: append([]byte(nil), name...),
+				Index: binary.LittleEndian.Uint64(v), Ordinal: binary.LittleEndian.Uint32(v[8:]),
+			})
+		}
+		w.session.mu.Unlock()
+		reply = wire.AppendSimple(nil, "OK")
+	}
+	w.slot.Fill(o, reply)
 }

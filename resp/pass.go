@@ -96,32 +96,6 @@ func (s *Session) reserve(sl *slot) {
 	s.fresh.add(sl)
 }
 
-// freshSlots holds slots until they enter the reply queue together, so that a pipeline acquires the
-// session's lock once. Only the owner uses it.
-type freshSlots struct {
-	slots      slotList
-	count      int
-	waiting    int // slots without a reply
-	bytes      int // size of the requests
-	replyBytes int
-}
-
-func (f *freshSlots) add(sl *slot) {
-	f.slots.push(sl)
-	f.count++
-	f.waiting++
-}
-
-// answer sets the reply of a request that has just been parsed, and whose slot is not in the reply queue yet.
-func (f *freshSlots) answer(sl *slot, reply []byte) {
-	sl.state = slotFilled
-	f.waiting--
-	if !sl.silent {
-		sl.reply = append(sl.reply[:0], reply...)
-		f.replyBytes += len(reply)
-	}
-}
-
 // enqueue moves the slots of the newly parsed requests into the reply queue.
 func (s *Session) enqueue() {
 	if s.fresh.count == 0 {

@@ -7,40 +7,6 @@ import (
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-// subscriptions is what a client listens to: channels, patterns and MONITOR output. Only the owner
-// changes it, under the session's lock, and then passes listens to replyQueue.setListening.
-type subscriptions struct {
-	counts  pubsub.Counts
-	bytes   int // approximate memory of the subscriptions
-	monitor bool
-}
-
-// record stores the counts after a change to one subscription, whose name has the given length.
-func (p *subscriptions) record(n pubsub.Counts, length int) {
-	p.bytes += (n.Total() - p.counts.Total()) * (length + perSubscription)
-	p.counts = n
-}
-
-// clear forgets all channels and patterns.
-func (p *subscriptions) clear() { p.counts, p.bytes = pubsub.Counts{}, 0 }
-
-func (p *subscriptions) setMonitor(on bool) { p.monitor = on }
-
-// listens reports whether the client receives pub/sub messages or MONITOR output.
-func (p *subscriptions) listens() bool { return p.counts.Any() || p.monitor }
-
-// check rejects a command if the client could not distinguish its reply from a message, or if a
-// monitor accesses keys. Redis treats monitors as a kind of replica.
-func (p *subscriptions) check(c *commands.Command, proto wire.Proto) error {
-	switch {
-	case proto == wire.RESP2 && !c.Has(commands.InSubscribed) && p.counts.Any():
-		return commands.ErrInSubscribed(c)
-	case p.monitor && (c.Class == commands.Log || c.Class == commands.Read || c.Class == commands.Deferred):
-		return commands.ErrMonitorReads
-	}
-	return nil
-}
-
 var _ pubsub.Receiver = (*Session)(nil)
 
 // Receive implements pubsub.Receiver. It sends the message after the replies that are ready, and before those of unfinished commands.
@@ -72,25 +38,6 @@ func (s *Session) Receive(m *pubsub.Message) bool {
 	return taken
 }
 
-// releaseTrailing sends the push messages that were waiting for the reply of sl. That reply must already be in the output
-// buffer.
-func (q *replyQueue) releaseTrailing(sl *slot) {
-	if q.lastRead == sl {
-		q.lastRead = nil
-	}
-	if q.lastMessage == sl {
-		q.lastMessage = nil
-	}
-	if sl.trailing == nil {
-		return
-	}
-	q.kept -= len(sl.trailing)
-	if !q.discards() {
-		q.out.add(sl.trailing)
-	}
-	sl.trailing = nil
-}
-
 // encoded returns the wire encoding of the message for a protocol.
 func encoded(m *pubsub.Message, p wire.Proto) []byte {
 	b := &m.Encoded[p-wire.RESP2]
@@ -99,14 +46,6 @@ func encoded(m *pubsub.Message, p wire.Proto) []byte {
 		*b = commands.AppendMessage(make([]byte, 0, frame+len(m.Pattern)+len(m.Channel)+len(m.Payload)), p, m)
 	}
 	return *b
-}
-
-// releaseHeld sends the messages that were held for a command's reply, which is in the output by now.
-func (q *replyQueue) releaseHeld() {
-	if len(q.held) > 0 && !q.discards() {
-		q.out.add(q.held)
-	}
-	q.held, q.hold = nil, false
 }
 
 // Subscribe implements commands.Session.

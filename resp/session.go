@@ -263,3 +263,67 @@ func (s *Session) updateInfo(fn func(*sessionInfo)) {
 	fn(&s.info)
 	s.mu.Unlock()
 }
+
+// closeState is a session's progress toward closing.
+type closeState uint8
+
+const (
+	open     closeState = iota
+	closing             // runs nothing more; closes when all replies are sent
+	aborting            // closes immediately
+)
+
+// CloseAfterReply closes the connection once all replies are sent. Commands pipelined after the current one are not run.
+func (s *Session) CloseAfterReply() {
+	if s.end == open {
+		s.end = closing
+		s.updateInfo(func(i *sessionInfo) { i.closing = true })
+	}
+}
+
+// markLost records that replies can no longer reach the client. The commands that it already sent still run.
+func (s *Session) markLost() {
+	s.hungUp = true
+	s.cancelWait()
+	s.mu.Lock()
+	s.replies.close()
+	s.mu.Unlock()
+}
+
+// disconnected records that the connection is closed. No further commands run.
+func (s *Session) disconnected() {
+	s.cancelWait()
+	s.end = aborting
+	s.mu.Lock()
+	s.replies.close()
+	s.mu.Unlock()
+	s.noteOverflow()
+}
+
+// unregister removes the session from the tables through which other sessions find it (subscriptions, monitors and tracked keys), and
+// updates its user's last-seen time. It must be called on the session's goroutine, without holding s.mu.
+func (s *Session) unregister() {
+	s.recordLastSeen(s.info.commands)
+	s.unsubscribeAll()
+	s.unmonitor()
+	s.StopTracking()
+	if sl := s.takePostponed(); sl != nil {
+		s.pool.recycle(sl)
+	}
+}
+
+// noteOverflow counts and logs a connection that was closed for exceeding its output limit.
+func (s *Session) noteOverflow() {
+	s.mu.Lock()
+	overflow, notReading := s.replies.takeOverflow()
+	s.mu.Unlock()
+	if !overflow {
+		return
+	}
+	s.stats.OutputLimit.Add(1)
+	if notReading {
+		s.server.log.Warn("closed client that sends commands without reading the replies", "code", "client-not-reading", "client", s.remote)
+		return
+	}
+	s.server.log.Warn("closed client that exceeded client-output-buffer-limit", "code", "client-output-buffer-limit", "client", s.remote)
+}

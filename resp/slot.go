@@ -2,14 +2,11 @@ package resp
 
 import (
 	"bytes"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/clients/tracking"
 	"github.com/millrace-io/millrace/replication"
-	"github.com/millrace-io/millrace/resp/wire"
 )
 
 type slotState uint8
@@ -80,6 +77,27 @@ func (sl *slot) Fill(o replication.Outcome, reply []byte) {
 	s.unlockAndNotify()
 }
 
+var _ replication.PartReplier = (*slot)(nil)
+
+// FillPart implements replication.PartReplier: it sends one part of a long reply. It blocks until all earlier replies and the previous
+// part have been sent; the caller builds the next part while this one is sent. Sending several parts at once would speed up a long
+// reply at the expense of all other clients. For a client that keeps sending without reading, parts are buffered in memory.
+func (sl *slot) FillPart(part []byte) bool {
+	s := sl.session
+	s.mu.Lock()
+	for !s.replies.discards() && !sl.silent && (sl != s.replies.slots.head || s.replies.sending() && !s.mayBufferLocked()) {
+		s.replies.awaitProgress(&s.mu)
+	}
+	if s.replies.discards() || sl.silent {
+		s.mu.Unlock()
+		return false
+	}
+	added := s.replies.addPart(sl, part)
+	s.unlockAndNotify()
+	s.server.Flush()
+	return added
+}
+
 // Took adds d to the command's execution time. again is true if the command was rerun after blocking, which does not count as another
 // call.
 func (sl *slot) Took(d time.Duration, again bool) { sl.stats.ran(d, again) }
@@ -109,94 +127,6 @@ func (sl *slot) Client() (addr, name string) {
 	return s.remote, s.info.name
 }
 
-// fill sets the reply of a queued request, and moves the replies that are ready to the output buffer.
-func (q *replyQueue) fill(sl *slot, reply []byte) {
-	sl.state = slotFilled
-	q.unfilled--
-	q.unfilledBytes -= sl.size
-	switch {
-	case sl.silent || q.discards():
-	case !q.fits(len(reply)):
-		q.overflow()
-	case sl == q.slots.head:
-		q.out.add(reply)
-	default:
-		sl.reply = append(sl.reply[:0], reply...)
-		q.kept += len(reply)
-	}
-	if sl == q.slots.head {
-		q.releaseTrailing(sl)
-		q.releaseHeld()
-	}
-	q.popAnswered()
-}
-
-// popAnswered dequeues the answered requests at the head of the reply queue, and moves their replies to the output buffer.
-func (q *replyQueue) popAnswered() {
-	for sl := q.slots.head; sl != nil && sl.state == slotFilled; sl = q.slots.head {
-		q.slots.pop()
-		if len(sl.reply) > 0 {
-			q.kept -= len(sl.reply)
-			if !q.discards() {
-				q.out.add(sl.reply)
-			}
-		}
-		q.releaseTrailing(sl)
-		q.done.push(sl)
-	}
-	q.wakeParts()
-}
-
-// fits reports whether n more bytes of output fit within the hard limit.
-func (q *replyQueue) fits(n int) bool {
-	hard := q.limit().Hard
-	if hard == 0 {
-		hard = maxOutput
-	}
-	return int64(q.unsent()+n) <= hard
-}
-
-// limit returns the output limit for the session's client class.
-func (q *replyQueue) limit() OutputLimit {
-	l := q.limits.Load()
-	if q.listening {
-		return l.PubSubOutput
-	}
-	return l.Output
-}
-
-// unsent returns the size of the replies that are complete but not yet sent.
-func (q *replyQueue) unsent() int {
-	return q.out.size + q.kept + q.gathered + q.writing + len(q.held)
-}
-
-// overflow drops all replies to a client that has exceeded its output limit, to free their memory. The session's goroutine then
-// closes the connection.
-func (q *replyQueue) overflow() {
-	q.aborted, q.overflowed = true, true
-	q.out.drop()
-	q.kept, q.gathered, q.held, q.lastMessage = 0, 0, nil, nil
-	for sl := q.slots.head; sl != nil; sl = sl.next {
-		sl.reply, sl.trailing = nil, nil
-	}
-}
-
-// noteOverflow counts and logs a connection that was closed for exceeding its output limit.
-func (s *Session) noteOverflow() {
-	s.mu.Lock()
-	overflow, notReading := s.replies.takeOverflow()
-	s.mu.Unlock()
-	if !overflow {
-		return
-	}
-	s.stats.OutputLimit.Add(1)
-	if notReading {
-		s.server.log.Warn("closed client that sends commands without reading the replies", "code", "client-not-reading", "client", s.remote)
-		return
-	}
-	s.server.log.Warn("closed client that exceeded client-output-buffer-limit", "code", "client-output-buffer-limit", "client", s.remote)
-}
-
 // slotList is a queue of slots.
 type slotList struct{ head, tail *slot }
 
@@ -217,306 +147,28 @@ func (l *slotList) pop() {
 	}
 }
 
-// errorReply appends the error reply for err to b, and counts it.
-func (s *Session) errorReply(b []byte, err error) []byte {
-	b = wire.AppendError(b, err.Error())
-	s.server.errors.count(b)
-	return b
+// freshSlots holds slots until they enter the reply queue together, so that a pipeline acquires the
+// session's lock once. Only the owner uses it.
+type freshSlots struct {
+	slots      slotList
+	count      int
+	waiting    int // slots without a reply
+	bytes      int // size of the requests
+	replyBytes int
 }
 
-// replyQueue orders a client's replies and push messages (invariants 1, 8 and 10), buffers them
-// until they are sent, and enforces the output limit. The caller holds the session's lock, and
-// notifies the owner. Only the owner writes closed and listening, so it may read them without the lock.
-type replyQueue struct {
-	slots         slotList // the first unanswered request and all requests after it
-	done          slotList // answered and dequeued slots, waiting to be recycled
-	unfilled      int      // slots without a reply
-	unfilledBytes int      // size of their requests
-
-	// Every unsent byte is in exactly one of these five.
-	gathered int    // reply bytes of the running transaction
-	kept     int    // bytes that wait in slots for earlier replies
-	held     []byte // messages to send after the reply of the running command
-	out      output // bytes that are ready to be sent
-	writing  int    // bytes removed from out but not yet sent
-
-	// hold is set if all messages must be added to held, because the running command's reply confirms
-	// their subscription and must be sent first.
-	hold bool
-	// lastMessage is the last queued slot with messages to send after its reply. Messages from other
-	// sessions are appended to it too, so that the client receives all of them in publication order.
-	lastMessage *slot
-	// lastRead is the last queued slot whose command has read tracked keys. Its reply may contain old
-	// values, so invalidations must follow it.
-	lastRead *slot
-
-	limits     *atomic.Pointer[Limits]
-	listening  bool // Limits.PubSubOutput applies
-	soft       softClock
-	notReading notReading
-	partSent   *sync.Cond // wakes goroutines in awaitProgress; created on first use
-
-	aborted    bool // the connection must be closed immediately
-	overflowed bool // aborted for exceeding the output limit
-	closed     bool // the connection is closed, but requests in flight may still complete
+func (f *freshSlots) add(sl *slot) {
+	f.slots.push(sl)
+	f.count++
+	f.waiting++
 }
 
-// discards reports whether further output is discarded.
-func (q *replyQueue) discards() bool { return q.closed || q.aborted }
-
-// abort discards further output. The owner then closes the connection.
-func (q *replyQueue) abort() { q.aborted = true }
-
-// empty reports whether all requests are answered.
-func (q *replyQueue) empty() bool { return q.slots.head == nil }
-
-// drained reports whether all requests are answered, and all output is sent.
-func (q *replyQueue) drained() bool { return q.empty() && q.unsent() == 0 }
-
-// refuse sends the only reply of a rejected connection.
-func (q *replyQueue) refuse(reply string) { q.out.add([]byte(reply)) }
-
-// setListening selects the output limit (invariant 9).
-func (q *replyQueue) setListening(on bool) { q.listening = on }
-
-// admit reports whether n more bytes may be added. If they exceed the limit, the queue overflows.
-func (q *replyQueue) admit(n int) bool {
-	if !q.discards() && !q.fits(n) {
-		q.overflow()
-	}
-	return !q.discards()
-}
-
-// enqueue appends slots, some of which may be filled already.
-func (q *replyQueue) enqueue(fresh slotList) {
-	for sl := fresh.head; sl != nil; {
-		next := sl.next
-		q.slots.push(sl)
-		if sl.state == slotFilled {
-			q.kept += len(sl.reply)
-		} else {
-			q.unfilled++
-			q.unfilledBytes += sl.size
-		}
-		sl = next
-	}
-	if !q.fits(0) {
-		q.overflow()
-	}
-	q.popAnswered()
-}
-
-// collect removes the slots that can be recycled. It also returns the first queued slot, if that
-// was only waiting for earlier ones.
-func (q *replyQueue) collect() (done slotList, parked *slot) {
-	done = q.done
-	q.done = slotList{}
-	if head := q.slots.head; head != nil && head.state != slotWaiting && head.state != slotFilled {
-		parked = head
-	}
-	return done, parked
-}
-
-// blocked returns the unanswered slot of a blocking command, or nil.
-func (q *replyQueue) blocked() *slot {
-	for sl := q.slots.head; sl != nil; sl = sl.next {
-		if sl.blocking && sl.state == slotWaiting {
-			return sl
-		}
-	}
-	return nil
-}
-
-// takeOverflow reports an overflow once, and whether its cause was a client that does not read.
-func (q *replyQueue) takeOverflow() (overflowed, notReading bool) {
-	overflowed, q.overflowed = q.overflowed, false
-	return overflowed, q.notReading.timedOut
-}
-
-// sent records that n bytes of the block from next were written. The queue must not be closed.
-func (q *replyQueue) sent(n int) {
-	q.writing -= n
-	q.notReading.since, q.notReading.ahead = time.Time{}, false
-	q.soft.sent(int64(q.unsent()), q.limit())
-	q.wakeParts()
-}
-
-// next removes the next block to send, which is empty if there is none. It may reuse spare.
-func (q *replyQueue) next(spare []byte) []byte {
-	if cap(spare) > maxKeptOutput {
-		spare = nil
-	}
-	b := q.out.next(spare)
-	q.writing = len(b)
-	return b
-}
-
-// freeBuffer frees the output buffer if it is unused, and reports whether it did.
-func (q *replyQueue) freeBuffer() bool {
-	unused := q.unsent() == 0 && cap(q.out.last) > 0
-	if unused {
-		q.out.drop()
-	}
-	return unused
-}
-
-// enforceSoftLimit overflows the queue if it has been above the soft limit for too long.
-func (q *replyQueue) enforceSoftLimit(now time.Time) (overdue bool) {
-	overdue = q.soft.expired(int64(q.unsent()), q.limit(), now)
-	if overdue {
-		q.overflow()
-	}
-	return overdue
-}
-
-// runAhead lets a client run ahead if it has read nothing since the last call, and reports that.
-func (q *replyQueue) runAhead(now time.Time) bool {
-	switch {
-	case q.unsent() == 0 || q.aborted: // throttled for another reason
-		return false
-	case q.notReading.since.IsZero():
-		q.notReading.since = now
-		return false
-	}
-	q.notReading.ahead = true
-	q.wakeParts()
-	return true
-}
-
-// enforceReading overflows the queue if a throttled client has read nothing for maxNotReading.
-func (q *replyQueue) enforceReading(now time.Time, throttleAt int) {
-	if q.unsent() >= throttleAt && now.Sub(q.notReading.since) >= maxNotReading {
-		q.notReading.timedOut = true
-		q.overflow()
+// answer sets the reply of a request that has just been parsed, and whose slot is not in the reply queue yet.
+func (f *freshSlots) answer(sl *slot, reply []byte) {
+	sl.state = slotFilled
+	f.waiting--
+	if !sl.silent {
+		sl.reply = append(sl.reply[:0], reply...)
+		f.replyBytes += len(reply)
 	}
 }
-
-// sending reports whether output is waiting for the client to read it.
-func (q *replyQueue) sending() bool { return q.out.size+q.writing > 0 }
-
-// awaitProgress releases mu, the lock of the queue, until a slot is dequeued or output is sent. It
-// may return earlier.
-func (q *replyQueue) awaitProgress(mu *sync.Mutex) {
-	if q.partSent == nil {
-		q.partSent = sync.NewCond(mu)
-	}
-	q.partSent.Wait()
-}
-
-// addPart sends a part of the reply of the first slot. It returns false if the queue overflows.
-func (q *replyQueue) addPart(sl *slot, part []byte) bool {
-	if q.sending() && !q.fits(len(part)) {
-		q.overflow()
-		return false
-	}
-	if !sl.begun {
-		sl.begun = true
-		// Push messages must not be interleaved with the parts.
-		if q.lastMessage == nil {
-			q.lastMessage = sl
-		}
-		if q.lastRead == nil {
-			q.lastRead = sl
-		}
-	}
-	q.out.add(part)
-	return true
-}
-
-// addTrailing queues a frame to be sent after the reply of a queued slot.
-func (q *replyQueue) addTrailing(sl *slot, frame []byte) {
-	sl.trailing = append(sl.trailing, frame...)
-	q.kept += len(frame)
-}
-
-// pushMessage sends a pub/sub message. own is set if the session's running command has caused it.
-func (q *replyQueue) pushMessage(frame []byte, own bool) {
-	switch {
-	case !q.admit(len(frame)):
-	case own || q.hold:
-		q.held = append(q.held, frame...)
-	case q.lastMessage != nil:
-		q.addTrailing(q.lastMessage, frame)
-	default:
-		q.out.add(frame)
-	}
-}
-
-// pushMessageAfter sends a pub/sub message after the reply of the unfilled slot that caused it.
-func (q *replyQueue) pushMessageAfter(sl *slot, frame []byte) {
-	if q.admit(len(frame)) {
-		q.addTrailing(sl, frame)
-		q.lastMessage = sl
-	}
-}
-
-// push sends a frame after the reply of a queued slot, or as early as possible if after is nil.
-func (q *replyQueue) push(frame []byte, after *slot) {
-	switch {
-	case !q.admit(len(frame)):
-	case after != nil:
-		q.addTrailing(after, frame)
-	case q.hold:
-		q.held = append(q.held, frame...)
-	default:
-		q.out.add(frame)
-	}
-}
-
-// pushInvalidation sends a frame after the replies of all commands that have read tracked keys.
-func (q *replyQueue) pushInvalidation(frame []byte) { q.push(frame, q.lastRead) }
-
-// didRead records that the command of sl has read tracked keys.
-func (q *replyQueue) didRead(sl *slot) {
-	if sl.state != slotFilled {
-		q.lastRead = sl
-	}
-}
-
-// pushOwnLine sends a MONITOR line after the reply of sl, which is the first slot or not yet queued.
-func (q *replyQueue) pushOwnLine(sl *slot, line []byte) {
-	switch {
-	case sl == q.slots.head && sl.state != slotFilled:
-		q.held = append(q.held, line...)
-	case !sl.silent:
-		sl.reply = append(sl.reply, line...)
-	}
-}
-
-// holdMessages delays all messages until the reply of the running command.
-func (q *replyQueue) holdMessages() { q.hold = true }
-
-// confirm sends a subscription confirmation. In a transaction, a command's first confirmation is
-// appended to its reply, out, instead.
-func (q *replyQueue) confirm(out []byte, inExec bool, frame func([]byte) []byte) []byte {
-	switch {
-	case inExec:
-		q.hold = true
-		if len(out) == 0 {
-			return frame(out)
-		}
-		q.held = frame(q.held)
-		if !q.fits(0) {
-			q.overflow()
-		}
-	case q.discards():
-	default:
-		q.out.add(frame(nil))
-		if !q.fits(0) {
-			q.overflow()
-		}
-	}
-	return out
-}
-
-// gather counts n bytes of a transaction's replies, and reports whether they may be buffered.
-func (q *replyQueue) gather(n int) bool {
-	if !q.admit(n) {
-		return false
-	}
-	q.gathered += n
-	return true
-}
-
-// endGather stops counting a transaction's replies, because EXEC's slot is about to be filled.
-func (q *replyQueue) endGather() { q.gathered = 0 }

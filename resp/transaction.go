@@ -1,14 +1,11 @@
 package resp
 
 import (
-	"errors"
 	"slices"
-	"strings"
 	"unsafe"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/replication"
-	"github.com/millrace-io/millrace/resp/wire"
 )
 
 // transaction holds the commands queued since MULTI. Only the session's owner uses it. It is nil
@@ -22,98 +19,10 @@ type transaction struct {
 	fieldsets *commands.Fieldsets
 }
 
-// queued is one command of a transaction. It later holds the command's reply.
-type queued struct {
-	slot  // not in the session's queue; Fill is overridden
-	reply []byte
-	note  []byte // the fields of a HIMPORT SET
-	own   bool   // a connection or node command, which runs in the session instead of a partition
-	db    int    // the database that is selected after the command
-}
-
-// Fill implements replication.Replier. A transaction's replies are buffered until EXEC replies, so the output limit applies to their
-// total: a short transaction can request the same large value a thousand times.
-func (q *queued) Fill(_ replication.Outcome, reply []byte) {
-	s := q.session
-	if len(reply) > 0 && reply[0] == '-' {
-		q.stats.Failed.Add(1)
-		s.server.errors.count(reply)
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.replies.gather(len(reply)) {
-		q.reply = append(q.reply[:0], reply...)
-	}
-}
-
-// Multi implements commands.Session.
-func (s *Session) Multi() bool {
-	if s.tx != nil {
-		return false
-	}
-	s.tx = &transaction{}
-	s.updateInfo(func(i *sessionInfo) { i.inMulti = true })
-	return true
-}
-
-// Discard implements commands.Session.
-func (s *Session) Discard() bool {
-	if s.tx == nil {
-		return false
-	}
-	s.endTransaction()
-	return true
-}
-
-func (s *Session) endTransaction() {
-	s.tx = nil
-	s.updateInfo(func(i *sessionInfo) {
-		i.inMulti, i.queued, i.queuedBytes = false, 0, 0
-		s.watches.clear()
-	})
-}
-
-// refusedInMulti marks the transaction as failed after a command was rejected, and returns the error to send. As in Redis, a rejected
-// EXEC discards the transaction with its own error, and drops the watches even outside a transaction.
-func (s *Session) refusedInMulti(args [][]byte, err error) error {
-	s.tx.fail()
-	if c := s.server.table.Lookup(args[0]); c == nil || c.Class != commands.Transact {
-		return err
-	}
-	s.endTransaction()
-	if _, elsewhere := err.(redirection); elsewhere {
-		return err
-	}
-	return errors.New("EXECABORT Transaction discarded because of: " + strings.TrimPrefix(err.Error(), "ERR "))
-}
-
 // needsMemory reports whether a command is rejected when maxmemory is reached. This applies to commands that may need more memory, and
 // to EXEC if a queued command may. The queue itself is limited by client-query-buffer-limit.
 func (tx *transaction) needsMemory(cmd *commands.Command) bool {
 	return cmd.Flags&commands.DenyOOM != 0 || tx != nil && tx.grows && cmd.Class == commands.Transact
-}
-
-// enqueueInMulti queues a command of a transaction.
-func (s *Session) enqueueInMulti(sl *slot) {
-	if sl.command.Flags&commands.NoMulti != 0 {
-		s.reject(sl, s.refusedInMulti(sl.args, commands.ErrNotInMulti))
-		return
-	}
-	q := &queued{}
-	q.command, q.stats, q.session, q.size = sl.command, sl.stats, s, sl.size
-	sl.detach(s.pool)
-	q.args, q.keys = sl.args, sl.keys
-	sl.args, sl.keys = nil, commands.Keys{} // the slot is reused before EXEC
-	s.tx.add(q, &s.fieldsets)
-	s.updateInfo(func(i *sessionInfo) { i.queued, i.queuedBytes = len(s.tx.queue), s.tx.size })
-	if int64(s.tx.size) > s.server.limits.Load().ClientQueryBuffer {
-		s.server.log.Warn("closed client that exceeded client-query-buffer-limit", "code", "client-query-buffer-limit", "client", s.remote)
-		s.stats.QueryLimit.Add(1)
-		s.endTransaction()
-		s.end = aborting
-		sl.silent = true // the slot is already in the queue, and must not block it
-	}
-	s.fresh.answer(sl, wire.AppendSimple(s.pool.scratch[:0], "QUEUED"))
 }
 
 // add queues a command. fieldsets are the connection's, which add does not change.
@@ -161,4 +70,34 @@ func (tx *transaction) hashSlot(readOnly bool) (slot uint16, keyed, replica bool
 		}
 	}
 	return slot, keyed, replica, nil
+}
+
+// watchSet holds the versions of the watched keys. It changes under the session's lock. No command
+// runs while a WATCH is unanswered, so EXEC may read it without the lock.
+type watchSet struct {
+	keys  []replication.Watched
+	has   map[watchedAt]bool // one entry for each of keys
+	bytes int                // approximate memory
+}
+
+func (ws *watchSet) clear() { *ws = watchSet{} }
+
+// add adds a watched key. If a key is watched twice, the first version is kept.
+func (ws *watchSet) add(w replication.Watched) {
+	at := watchedAt{w.DB, string(w.Key)}
+	if ws.has[at] {
+		return
+	}
+	if ws.has == nil {
+		ws.has = make(map[watchedAt]bool)
+	}
+	ws.has[at] = true
+	ws.keys = append(ws.keys, w)
+	ws.bytes += 2*len(w.Key) + perWatchedKey
+}
+
+// watchedAt identifies a watched key by database and name.
+type watchedAt struct {
+	db  int
+	key string
 }

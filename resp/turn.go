@@ -142,3 +142,11 @@ func (s *Session) finished() bool {
 	defer s.mu.Unlock()
 	return s.replies.drained()
 }
+
+// sentLocked records that n bytes were written to the connection.
+func (s *Session) sentLocked(n int) {
+	if !s.replies.closed {
+		s.info.netOut += uint64(n)
+		s.replies.sent(n)
+	}
+}
