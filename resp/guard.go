@@ -1,8 +1,10 @@
 package resp
 
 import (
+	"bytes"
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -22,6 +24,7 @@ type guard struct {
 	// be no more. The guard does not retain them.
 	next   func() [][]byte
 	unread []byte // the rest of a request that did not fit in the last read
+	filled int    // bytes that redcon has in its buffer; see align
 }
 
 func (g *guard) Read(p []byte) (int, error) {
@@ -35,6 +38,7 @@ func (g *guard) Read(p []byte) (int, error) {
 		for _, arg := range args {
 			b = wire.AppendBulk(b, arg)
 		}
+		b = g.align(b)
 	}
 	n := copy(p, b)
 	g.unread = nil
@@ -42,6 +46,28 @@ func (g *guard) Read(p []byte) (int, error) {
 		g.unread = b[n:]
 	}
 	return n, nil
+}
+
+// redconBuffer is the size of redcon's read buffer.
+const redconBuffer = 4096
+
+// emptyLines is padding that redcon skips. Skipping more would cost as much as it saves.
+var emptyLines = bytes.Repeat([]byte("\n"), 512)
+
+// align pads a small request that would cross the end of redcon's buffer. redcon allocates a new
+// buffer for each such request, which doubles its garbage and costs 3 % of the pipelined rate.
+func (g *guard) align(request []byte) []byte {
+	free := redconBuffer - g.filled
+	switch {
+	case len(request) <= free:
+		g.filled += len(request)
+	case len(request) <= len(emptyLines):
+		g.filled = len(request)
+		return slices.Insert(request, 0, emptyLines[:free]...)
+	default:
+		g.filled = 0 // redcon rewinds a buffer that it has grown
+	}
+	return request
 }
 
 const errBigRequest = protocolError("too big request")

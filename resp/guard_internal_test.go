@@ -164,3 +164,24 @@ func FuzzGuard(f *testing.F) {
 		})
 	})
 }
+
+// A run of requests that fills redcon's buffer twice allocates no more per request than one alone.
+func TestSmallRequestsDoNotGrowRedconsBuffer(t *testing.T) {
+	const requests = 64
+	args := [][]byte{make([]byte, 130)}
+	reader := redcon.NewReader(&guard{next: func() [][]byte { return args }})
+	read := func() {
+		if _, err := reader.ReadCommand(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	one := testing.AllocsPerRun(1000, read) // rounded down
+	many := testing.AllocsPerRun(100, func() {
+		for range requests {
+			read()
+		}
+	})
+	if many > requests*one {
+		t.Errorf("%v allocations for %d requests, and %v for one", many, requests, one)
+	}
+}
