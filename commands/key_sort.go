@@ -186,7 +186,11 @@ func sortElements(c *Call, o sortOptions) ([]sorted, error) {
 		return nil, err
 	}
 	all := make([]sorted, 0, n)
+	keepsNil := c.inScript && c.BelowLevel(5) // an older script may have stored the null
 	for e := range elements {
+		if e == nil && !keepsNil { // an empty element can be nil, which would mean a missing value
+			e = []byte{}
+		}
 		all = append(all, sorted{element: e, text: e})
 	}
 	switch {

@@ -24,3 +24,20 @@ func TestSortReadsNoKeysOfOtherPartitions(t *testing.T) {
 		}
 	}
 }
+
+// A long list can have a node of only empty elements. Below level 5, scripts got null for those.
+func TestSortReturnsEmptyElementsOfALongList(t *testing.T) {
+	for level, scriptGetsNull := range map[uint32]bool{4: true, 5: false} {
+		a := applierAt(level)
+		a.do(append([]string{"RPUSH", "l"}, make([]string, 300)...)...)
+		want := "*300\r\n" + strings.Repeat("$0\r\n\r\n", 300)
+		for _, command := range []string{"SORT l ALPHA", "SORT_RO l GET #", "SORT l BY nosort", "LRANGE l 0 -1"} {
+			if got := a.do(strings.Fields(command)...); got != want {
+				t.Errorf("%s at level %d: %d nulls", command, level, strings.Count(got, "$-1"))
+			}
+		}
+		if got := a.do("EVAL", "return redis.call('sort', 'l')", "0"); strings.Contains(got, "$-1") != scriptGetsNull {
+			t.Errorf("a script at level %d: %d nulls", level, strings.Count(got, "$-1"))
+		}
+	}
+}
