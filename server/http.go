@@ -25,9 +25,16 @@ import (
 
 // httpServer is the node's HTTP server. It is nil if the node does not listen for HTTP.
 type httpServer struct {
-	*web.Server
+	webServer
 	listener net.Listener
 	logger   *slog.Logger
+}
+
+// webServer is a *web.Server. As a field of Node, that type would make each package that uses a
+// Node compile go-redis' generic types again, which takes 2 s.
+type webServer interface {
+	Run(ctx context.Context, ln net.Listener, secure func() *tls.Config) error
+	EndStreams(ctx context.Context)
 }
 
 // listenForHTTP binds the address for the console, metrics and health checks. first is the main client address.
