@@ -160,7 +160,7 @@ func (w *world) awaitMessage(words string) error {
 
 // When a message recommends an action, taking that action makes the cluster accept writes again, with its data intact.
 func TestAdviceWorks(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and the shorter archive tests run the same goroutines")
+	suite.Heavy(t, suite.Gate, "a further simulation; see TestSim and the shorter archive tests")
 	for _, a := range advices {
 		t.Run(a.name, func(t *testing.T) {
 			t.Parallel()

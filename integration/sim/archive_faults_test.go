@@ -330,7 +330,7 @@ func (w *world) hasColdEntries() error {
 }
 
 func TestLostPacksAreRepairedFromTheArchive(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and the shorter archive tests run the same goroutines")
+	suite.Heavy(t, suite.Gate, "a further simulation; see TestSim and the shorter archive tests")
 	restarted := func(w *world) func() error {
 		return func() error {
 			_, err := w.ask(0, "SAVE")
@@ -400,7 +400,7 @@ func TestEncryptedChainStaysEncrypted(t *testing.T) {
 
 // Over slow links, no consistent cut completes within the usual timeout, as with a busy partition.
 func TestSlowPartitionsReachARecoveryPoint(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and the shorter archive tests run the same goroutines")
+	suite.Heavy(t, suite.Gate, "a further simulation; see TestSim and the shorter archive tests")
 	simulateWith(t, 1, func(w *world) []string {
 		w.parts, w.compareEvery = 3, time.Hour
 		w.archives(func(c *config.Config) { c.BackupLogWithin = 30 * time.Second })

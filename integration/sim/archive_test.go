@@ -29,7 +29,7 @@ const clockSlack = 600 * time.Millisecond
 // Under faults of the nodes and the bucket, and under partition changes, the archive contains each entry exactly once. A restore to
 // any point in time contains all earlier writes and is causally consistent, and a standby converges to the same keys.
 func TestArchiveUnderFaults(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and the shorter archive tests run the same goroutines")
+	suite.Heavy(t, suite.Gate, "a further simulation; see TestSim and the shorter archive tests")
 	eachSize(t, func(w *world) []string {
 		w.parts = 3
 		w.archives(nil)

@@ -313,7 +313,11 @@ func same(within time.Duration, all ...*world) error {
 				digests[fmt.Sprint("node ", w.name, i)] = fmt.Sprint(reply)
 			}
 		}
-		return problems(history.Equal(digests))
+		err := problems(history.Equal(digests))
+		if err != nil {
+			time.Sleep(time.Second) // a digest reads all keys
+		}
+		return err
 	})
 }
 

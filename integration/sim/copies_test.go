@@ -16,7 +16,7 @@ import (
 // third may have entries that the first two lack, or the reverse. Either it joins them and all replicas are equal, or it exits and its
 // directory keeps its data.
 func TestCopiedDataDirsNeverDiffer(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and the shorter archive tests run the same goroutines")
+	suite.Heavy(t, suite.Gate, "a further simulation; see TestSim and the shorter archive tests")
 	eachSeed(t, bothShapes, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
 			defer w.end()

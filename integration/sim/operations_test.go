@@ -18,7 +18,7 @@ import (
 
 // inCluster runs steps in a cluster with one partition. prepare may be nil.
 func inCluster(t *testing.T, prepare func(w *world), live func(w *world) []func() error) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and TestPartitionsChangeUnderFaults run the same goroutines")
+	suite.Heavy(t, suite.Gate, "a further simulation; see TestSim and TestPartitionsChangeUnderFaults")
 	t.Parallel()
 	simulateWith(t, 1, func(w *world) []string {
 		w.compareEvery = time.Hour

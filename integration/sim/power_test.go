@@ -26,7 +26,7 @@ func TestPowerLossLosesNothing(t *testing.T) {
 // A node must sync its term and vote before it sends them, because other nodes rely on them. The test repeatedly kills the leader.
 // During the election it checks the other nodes' disks after each write: a power loss must never undo a term or a vote.
 func TestVotesSurvivePowerLoss(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and the shorter archive tests run the same goroutines")
+	suite.Heavy(t, suite.Gate, "a further simulation; see TestSim and the shorter archive tests")
 	simulateWith(t, 1, func(w *world) []string {
 		defer w.end()
 		if err := w.form(); err != nil {

@@ -198,7 +198,7 @@ func simulateSentinels(t *testing.T, tune func(*config.Config), test func(sentin
 }
 
 func TestSentinelsKeepTheMasterAcrossElectionsAndRestarts(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSentinelsWorkBesideANodeWithout runs the same goroutines")
+	suite.Heavy(t, suite.Gate, "a further simulation; see TestSentinelsWorkBesideANodeWithout")
 	simulateSentinels(t, withSentinel, func(s sentinels) {
 		events := s.subscribe(s.agree(0, 1, 2))
 		s.must(s.transfer())
@@ -214,7 +214,7 @@ func TestSentinelsKeepTheMasterAcrossElectionsAndRestarts(t *testing.T) {
 }
 
 func TestOneBrokenLinkCausesNoEndlessSwitching(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSentinelsWorkBesideANodeWithout runs the same goroutines")
+	suite.Heavy(t, suite.Gate, "a further simulation; see TestSentinelsWorkBesideANodeWithout")
 	simulateSentinels(t, withSentinel, func(s sentinels) {
 		s.agree(0, 1, 2)
 		events := s.subscribe(2)
@@ -250,7 +250,7 @@ func TestSentinelsWorkBesideANodeWithout(t *testing.T) {
 }
 
 func TestOnlyThePrimaryNamesAMaster(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSentinelsWorkBesideANodeWithout runs the same goroutines")
+	suite.Heavy(t, suite.Gate, "a further simulation; see TestSentinelsWorkBesideANodeWithout")
 	simulateWith(t, 1, func(w *world) []string {
 		w.compareEvery = time.Minute
 		w.makeStandalone()

@@ -141,7 +141,7 @@ func (w *witness) stop() {
 // primary has everything that the last archive file covers and is causally consistent, and the old primary accepts no write once the
 // new one does.
 func TestNoSplitBrain(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and the shorter archive tests run the same goroutines")
+	suite.Heavy(t, suite.Gate, "a further simulation; see TestSim and the shorter archive tests")
 	const within = 6 * time.Second
 	eachSeed(t, 2, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {

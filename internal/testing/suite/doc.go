@@ -3,7 +3,7 @@
 //
 // The variable TEST_SUITE selects the suite:
 //
-//	quick   the default: every unit test, and one run of each kind of whole-system test
+//	quick   the default: every unit test, and one run of each kind of whole-system test; see also Tune
 //	gate    also the tests marked Gate; .ci/run uses it
 //	all     also the tests marked Trials, and with -race those marked NoRace; make trials and make soak use it
 //

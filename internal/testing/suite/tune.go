@@ -1,0 +1,20 @@
+package suite
+
+import (
+	"flag"
+	"os"
+	"runtime/debug"
+)
+
+// Tune prepares a package of CPU-bound tests. Call it from TestMain.
+//
+// The garbage collector runs less often: with the small heaps of tests it would take a third of
+// the time. In the suite quick, property tests run a quarter of their cases.
+func Tune() {
+	debug.SetGCPercent(400)
+	flag.Parse()
+	checks := flag.Lookup("rapid.checks")
+	if checks != nil && checks.Value.String() == checks.DefValue && os.Getenv("RAPID_CHECKS") == "" && selected() == "quick" {
+		_ = checks.Value.Set("25") // a number is always valid
+	}
+}
