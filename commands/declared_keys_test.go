@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // keysOfEachType has the commands that create a key of each type. m is a member, a field, a group or a consumer in it.
@@ -104,6 +105,7 @@ func createKeys(a *applier, keys []string, want func(key string) bool) {
 
 // Access control and routing see only the declared keys. So a command must neither change another key nor depend on one.
 func TestCommandsTouchOnlyDeclaredKeys(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	t.Parallel()
 	a, checked := newApplier(), 0
 	eachCommand(func(c *commands.Command) {

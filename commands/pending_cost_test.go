@@ -34,7 +34,7 @@ func pendingGroups(n int) *applier {
 // hundred times as many pending entries it is the same, except for the depth of trees and
 // for caches. A scan would take two hundred times as long.
 func TestCostDoesNotGrowWithThePEL(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
+	suite.Heavy(t, suite.Gate, "measures costs on large data")
 	const few, many, maxRatio = 1000, 200_000, 25
 	small, large := pendingGroups(few), pendingGroups(many)
 	for _, row := range []struct{ name, before, command string }{

@@ -9,6 +9,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/blocking"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // Readers are woken when an entry that blocked others leaves the PEL, whichever command removed it. A client that watches or caches
@@ -77,6 +78,7 @@ func TestQueueStaysInTheSlotOfItsDeadLetters(t *testing.T) {
 
 // One command creates a limited number of dead letters, of limited total size. The remaining entries are left for the next command.
 func TestDeadLettersOfOneCommandAreLimited(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	for _, row := range []struct {
 		id             string
 		entries, bytes int

@@ -4,11 +4,14 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // A reader gets the next deliverable entry, however many undeliverable entries precede it. Below level 3, it gets an empty reply and
 // has to retry.
 func TestReaderFindsEntryAfterManyOthers(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	for name, lines := range map[string]string{
 		"the others wait for one customer": `
 			XQ.SET s GROUP g ACKWAIT 1000 ORDERBY k

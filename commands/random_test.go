@@ -160,6 +160,7 @@ func TestRandomKeys(t *testing.T) {
 
 // Sums of random numbers have the same digits as in Redis.
 func TestRandomFloatsAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	redis, a := startRedis(t), newApplier()
 	s := newSeed(t)
 	r := rand.New(rand.NewPCG(s, 5))

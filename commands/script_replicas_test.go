@@ -15,6 +15,7 @@ import (
 // A script can store what it reads, so it must read the same values on a replica that started from a snapshot and on one that has
 // served reads.
 func TestScriptsReadTheSameOnAllReplicas(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	a := newApplier()
 	for i := range 30 {
 		a.do("APPEND", "text", strings.Repeat("x", 10+i))

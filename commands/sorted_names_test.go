@@ -5,11 +5,14 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // Members with different scores are not sorted by name. No command selects a member outside the range, and if the names ascend with
 // the scores, all members in the range are found.
 func TestNameRangesOfDifferentScores(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		n, ascending := []int{20, 700}[seed%2], seed%4 < 2

@@ -40,7 +40,7 @@ func (a *applier) flow(n int, trim ...string) (peak int) {
 
 // A trim must skip all pending entries. XADD with ~ trims only occasionally, so its amortized cost does not grow with their number.
 func TestApproximateTrimOfAckedIsAmortized(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
+	suite.Heavy(t, suite.Gate, "measures costs on large data")
 	const few, many, maxRatio = 500, 100_000, 10
 	mean := func(n int) time.Duration {
 		a := backlog(n)
@@ -96,6 +96,7 @@ func TestTrimOfAckedAfterABacklog(t *testing.T) {
 
 // A producer that requests a trim on every other XADD still trims, because the XADDs that attempt a trim are chosen pseudo-randomly.
 func TestTrimOfAckedByEveryOtherXAdd(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	const pending = 20 * 256 // one XADD in 20 trims, and only the odd ones request it
 	a := backlog(pending)
 	peak := 0

@@ -4,11 +4,14 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // In a large PEL, one XAUTOCLAIM finds the few idle entries, in ID order. If entries may have been deleted from the stream, only the
 // incremental scan finds them.
 func TestAutoClaimPassesOverWhatIsNotIdle(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	const n = 5000
 	for _, row := range []struct {
 		name, before string

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -61,6 +62,7 @@ func readAll(t *testing.T, g *groups.Group, want int) {
 
 // TestCloneCostsTheSameForAnySize counts the allocations of a clone and of the first modification after it.
 func TestCloneCostsTheSameForAnySize(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	cost := func(n int) float64 {
 		g := eachConsumer(n)
 		return testing.AllocsPerRun(100, func() {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/filter"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -78,6 +79,7 @@ func typeFilter(pattern string) string {
 
 // Settings change while earlier changes are half rebuilt, and the group is restored between any two steps.
 func TestChangesOfSettingsLoseAndRepeatNothing(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	policies := rapid.SampledFrom([]groups.Policy{
 		{AckWait: 100, Fair: true, FairBy: "k", KeyLimit: 1}, {AckWait: 100, Prioritized: true, PriorityBy: "k"}, {AckWait: 100},
 		{AckWait: 100, Ordered: true, OrderBy: "k", Batch: 3}, {AckWait: 100, Ordered: true, OrderBy: "type", Exclusive: true},
@@ -177,6 +179,7 @@ func TestRateHoldsInEveryWindow(t *testing.T) {
 }
 
 func TestQuietValueIsServedBeforeALongBacklog(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	const backlog = groups.MaxWaiting + 5000
 	for _, p := range []groups.Policy{{AckWait: 100, Ordered: true, OrderBy: "k"}, {AckWait: 100, Fair: true, FairBy: "k"}} {
 		st := newStepper(p)

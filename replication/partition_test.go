@@ -19,12 +19,17 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	suite.Tune()
+	waittest.RaiseParallelism()
+	goleak.VerifyTestMain(m)
+}
 
 const patience = waittest.Patience
 

@@ -292,9 +292,11 @@ func TestLastReplySurvivesUnreadBytes(t *testing.T) {
 }
 
 func TestSoftOutputLimit(t *testing.T) {
+	t.Parallel()
 	l := resp.DefaultLimits()
 	l.Output = resp.OutputLimit{Soft: 1 << 20, SoftFor: time.Millisecond}
 	onBoth(t, resp.Options{Limits: l}, "", func(t *testing.T, f *fixture) {
+		t.Parallel()
 		c := f.dial()
 		c.send("big 20000000\r\n")
 		f.await(func() bool { return f.server.Traffic().OutputLimitDisconnections == 1 })
@@ -324,9 +326,11 @@ func TestMaxClients(t *testing.T) {
 }
 
 func TestIdleTimeout(t *testing.T) {
+	t.Parallel()
 	l := resp.DefaultLimits()
 	l.Timeout = time.Millisecond
 	onBoth(t, resp.Options{Limits: l}, "", func(t *testing.T, f *fixture) {
+		t.Parallel()
 		blocked := f.dial()
 		blocked.send("block\r\n")
 		f.router.await(func() bool { return len(f.router.waiting) == 1 })

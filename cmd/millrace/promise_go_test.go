@@ -11,6 +11,11 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	// go test builds these large packages first. Otherwise go list would compile them a second time.
+	_ "github.com/millrace-io/millrace/messaging/kafka"
+	_ "github.com/millrace-io/millrace/messaging/millrace"
+	_ "github.com/millrace-io/millrace/messaging/nats"
 )
 
 const module = "github.com/millrace-io/millrace/"

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// logCodeNames lists the codes of log warnings. A test in the root package checks that the page has exactly those in the code.
+// logCodeNames lists the codes of log warnings. A test in integration/repo checks that the page has exactly those in the code.
 func logCodeNames(t *testing.T) (lines []string) {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/run/trouble.md")

@@ -13,7 +13,7 @@ import (
 // legacyWire is the only file that may use gob, or recognize another node's error by its text.
 const legacyWire = "server/cluster/rpc/legacy.go"
 
-// eachNode calls f for each syntax node of each Go file that is not generated.
+// eachNode calls f for each declaration, statement and call of each Go file that is not generated.
 func eachNode(t *testing.T, f func(s source, at token.Position, n ast.Node)) {
 	t.Helper()
 	for _, s := range sources(t) {
@@ -26,7 +26,10 @@ func eachNode(t *testing.T, f func(s source, at token.Position, n ast.Node)) {
 			continue
 		}
 		for n := range ast.Preorder(file) {
-			f(s, files.Position(n.Pos()), n)
+			switch n.(type) {
+			case ast.Decl, ast.Stmt, *ast.CallExpr:
+				f(s, files.Position(n.Pos()), n)
+			}
 		}
 	}
 }
@@ -63,7 +66,6 @@ func TestLegacyWireFormsStayInOneFile(t *testing.T) {
 	t.Chdir(root)
 	callers := map[string]bool{}
 	for _, s := range sources(t) {
-
 		callers[s.dir] = callers[s.dir] || !s.test && slices.Contains(s.imports, module+"server/cluster/rpc")
 		if !s.test && s.file != legacyWire && slices.Contains(s.imports, "encoding/gob") && s.dir != "server/migrate/redisimport" { // for a temporary file
 			t.Errorf("%s imports encoding/gob: declare an rpc.Method instead", s.file)

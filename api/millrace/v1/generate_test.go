@@ -20,7 +20,7 @@ import (
 const root = "../../.."
 
 func TestGeneratedCodeIsNotStale(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "builds and runs the code generators, and starts no goroutine")
+	suite.Heavy(t, suite.Gate, "builds and runs the code generators")
 	files, err := generate()
 	if err != nil {
 		t.Fatal(err)
