@@ -153,7 +153,7 @@ func (e eventRedis) run(t *testing.T, args ...string) (names []string) {
 	e.commands.doNow(args...)
 	e.commands.do("PUBLISH", eventMark, "")
 	for {
-		m := parseReply(t, e.listener.r).([]any)
+		m := parseReply(t, e.listener.conn.R).([]any)
 		channel := m[2].(string)
 		if channel == eventMark {
 			return names

@@ -5,10 +5,8 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"io"
 	"net"
 	"os"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -136,9 +135,13 @@ func serveCore(server net.Conn, conn commandstest.Conn) {
 		}
 	}()
 	for {
-		args, err := readRequest(r)
+		request, err := resptest.Read(r)
 		if err != nil {
 			return
+		}
+		var args [][]byte
+		for _, arg := range request.List {
+			args = append(args, []byte(arg.Text))
 		}
 		reply, err := conn.Do(args)
 		if err != nil {
@@ -146,29 +149,4 @@ func serveCore(server net.Conn, conn commandstest.Conn) {
 		}
 		replies <- append([]byte(nil), reply...)
 	}
-}
-
-// readRequest reads an array of bulk strings.
-func readRequest(r *bufio.Reader) (args [][]byte, err error) {
-	n, err := readLength(r)
-	for range n {
-		size, err := readLength(r)
-		if err != nil {
-			return nil, err
-		}
-		arg := make([]byte, size+2)
-		if _, err := io.ReadFull(r, arg); err != nil {
-			return nil, err
-		}
-		args = append(args, arg[:size])
-	}
-	return args, err
-}
-
-func readLength(r *bufio.Reader) (int, error) {
-	line, err := r.ReadString('\n')
-	if err != nil {
-		return 0, err
-	}
-	return strconv.Atoi(strings.TrimSpace(line)[1:])
 }

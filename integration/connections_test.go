@@ -14,8 +14,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
-	"github.com/millrace-io/millrace/resp/wire"
 )
 
 // onBoth runs a test once with each listener implementation.
@@ -293,12 +293,12 @@ func TestLongReplyIsBuiltAsItIsRead(t *testing.T) {
 		}
 		mustDo(t, c, "XTRIM", "k", "MAXLEN", 0) // the replies show the state before the trim
 		for i, raw := range list {
-			f, err := readFrame(bufio.NewReader(raw))
+			f, err := resptest.Read(bufio.NewReader(raw))
 			if err != nil {
 				t.Fatalf("reader %d: %v", i, err)
 			}
-			if len(f.list) != entries || len(f.list[entries-1].list[1].word(1)) != size {
-				t.Errorf("reader %d: %d entries", i, len(f.list))
+			if len(f.List) != entries || len(f.List[entries-1].List[1].Word(1)) != size {
+				t.Errorf("reader %d: %d entries", i, len(f.List))
 			}
 			raw.Close()
 		}
@@ -394,10 +394,4 @@ func awaitUnread(t *testing.T, c *redis.Client, name string) {
 }
 
 // command encodes words as a RESP array.
-func command(words ...string) string {
-	b := wire.AppendArray(nil, len(words))
-	for _, w := range words {
-		b = wire.AppendBulkString(b, w)
-	}
-	return string(b)
-}
+func command(words ...string) string { return string(resptest.Encode(words)) }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 )
 
 // These rules list all permitted differences between the replies of Millrace and Redis: values that depend on time or randomness, and
@@ -23,7 +25,7 @@ const (
 type rule struct {
 	why   string
 	names string // command names, or "" for all commands
-	apply func(args [][]byte, f *frame)
+	apply func(args [][]byte, f *resptest.Frame)
 }
 
 var rules = []rule{
@@ -97,7 +99,7 @@ func servedMore(ours, theirs string) bool {
 }
 
 // normalised returns a reply without the parts that may differ.
-func normalised(args [][]byte, f *frame) *frame {
+func normalised(args [][]byte, f *resptest.Frame) *resptest.Frame {
 	name := strings.ToLower(string(args[0]))
 	for _, r := range rules {
 		if r.names == "" || slices.Contains(strings.Fields(r.names), name) {
@@ -107,9 +109,9 @@ func normalised(args [][]byte, f *frame) *frame {
 	return f
 }
 
-func blankTTL(_ [][]byte, f *frame) {
-	n, err := strconv.ParseInt(f.text, 10, 64)
-	if f.kind != ':' || err != nil {
+func blankTTL(_ [][]byte, f *resptest.Frame) {
+	n, err := strconv.ParseInt(f.Text, 10, 64)
+	if f.Kind != ':' || err != nil {
 		return
 	}
 	now := time.Now().Unix()
@@ -117,7 +119,7 @@ func blankTTL(_ [][]byte, f *frame) {
 		for _, want := range []int64{farTTL, now + farTTL, farDeadline - now, lastDeadline - now} {
 			// An expiry time may be a few seconds after farDeadline, and the command may have run some time ago.
 			if d := n - want*unit; max(d, -d) < 120*unit {
-				f.kind, f.text = '+', mark
+				f.Kind, f.Text = '+', mark
 			}
 		}
 	}
@@ -125,34 +127,34 @@ func blankTTL(_ [][]byte, f *frame) {
 
 var clockID = regexp.MustCompile(`^1[6-9]\d{11}-\d+$`)
 
-func blankClockIDs(_ [][]byte, f *frame) {
-	f.each(func(e *frame) {
-		if e.kind == '$' && clockID.MatchString(e.text) {
-			e.text = "<id>"
+func blankClockIDs(_ [][]byte, f *resptest.Frame) {
+	f.Each(func(e *resptest.Frame) {
+		if e.Kind == '$' && clockID.MatchString(e.Text) {
+			e.Text = "<id>"
 		}
 	})
 }
 
-func blankIdle(_ [][]byte, f *frame) {
-	for _, row := range f.list {
-		if len(row.list) == 4 && row.list[2].kind == ':' {
-			row.list[2].text = "<idle>"
+func blankIdle(_ [][]byte, f *resptest.Frame) {
+	for _, row := range f.List {
+		if len(row.List) == 4 && row.List[2].Kind == ':' {
+			row.List[2].Text = "<idle>"
 		}
 	}
 }
 
 // blankXinfoTimes blanks time fields by name, and in the rows of pending entries.
-func blankXinfoTimes(_ [][]byte, f *frame) {
-	f.each(func(m *frame) {
-		for i := 0; i+1 < len(m.list); i++ {
-			v := m.list[i+1]
-			switch m.list[i].text {
+func blankXinfoTimes(_ [][]byte, f *resptest.Frame) {
+	f.Each(func(m *resptest.Frame) {
+		for i := 0; i+1 < len(m.List); i++ {
+			v := m.List[i+1]
+			switch m.List[i].Text {
 			case "idle", "seen-time":
-				v.text = "<time>"
+				v.Text = "<time>"
 			case "pel", "pending":
-				for _, row := range v.list {
-					if n := len(row.list); n >= 3 {
-						row.list[n-2].text = "<time>"
+				for _, row := range v.List {
+					if n := len(row.List); n >= 3 {
+						row.List[n-2].Text = "<time>"
 					}
 				}
 			}
@@ -160,57 +162,57 @@ func blankXinfoTimes(_ [][]byte, f *frame) {
 	})
 }
 
-func blankNewerXinfo(_ [][]byte, f *frame) {
-	f.each(func(m *frame) {
-		for i := 0; i+1 < len(m.list); i++ {
-			switch m.list[i].text {
+func blankNewerXinfo(_ [][]byte, f *resptest.Frame) {
+	f.Each(func(m *resptest.Frame) {
+		for i := 0; i+1 < len(m.List); i++ {
+			switch m.List[i].Text {
 			case "lag", "entries-read":
-				m.list[i+1] = &frame{kind: '+', text: "<n>"}
+				m.List[i+1] = &resptest.Frame{Kind: '+', Text: "<n>"}
 			case "inactive", "active-time", "nacked-count",
 				"idmp-duration", "idmp-maxsize", "pids-tracked", "iids-tracked", "iids-added", "iids-duplicates":
-				m.list = slices.Delete(m.list, i, i+2)
+				m.List = slices.Delete(m.List, i, i+2)
 				i--
 			}
 		}
 	})
 }
 
-func blankEmptyNode(_ [][]byte, f *frame) {
-	if f.word(0) != "length" || f.word(1) != "0" {
+func blankEmptyNode(_ [][]byte, f *resptest.Frame) {
+	if f.Word(0) != "length" || f.Word(1) != "0" {
 		return
 	}
-	for i := 2; i+1 < len(f.list); i++ {
-		if f.list[i].text == "radix-tree-keys" || f.list[i].text == "radix-tree-nodes" {
-			f.list[i+1].text = "<n>"
+	for i := 2; i+1 < len(f.List); i++ {
+		if f.List[i].Text == "radix-tree-keys" || f.List[i].Text == "radix-tree-nodes" {
+			f.List[i+1].Text = "<n>"
 		}
 	}
 }
 
 // blankInnerNodes blanks the node count of Redis' radix tree, which depends on the key bytes once there are several keys.
-func blankInnerNodes(_ [][]byte, f *frame) {
-	if f.word(2) == "radix-tree-keys" && f.word(3) != "1" && f.word(4) == "radix-tree-nodes" {
-		f.list[5].text = "<n>"
+func blankInnerNodes(_ [][]byte, f *resptest.Frame) {
+	if f.Word(2) == "radix-tree-keys" && f.Word(3) != "1" && f.Word(4) == "radix-tree-nodes" {
+		f.List[5].Text = "<n>"
 	}
 }
 
-func blankIdleConsumers(args [][]byte, f *frame) {
-	if len(args) > 1 && strings.EqualFold(string(args[1]), "createconsumer") && f.kind == ':' {
-		f.text = "<n>"
+func blankIdleConsumers(args [][]byte, f *resptest.Frame) {
+	if len(args) > 1 && strings.EqualFold(string(args[1]), "createconsumer") && f.Kind == ':' {
+		f.Text = "<n>"
 		return
 	}
-	f.each(func(l *frame) {
-		l.list = slices.DeleteFunc(l.list, func(consumer *frame) bool {
-			first, n := consumer.word(0), len(consumer.list)
+	f.Each(func(l *resptest.Frame) {
+		l.List = slices.DeleteFunc(l.List, func(consumer *resptest.Frame) bool {
+			first, n := consumer.Word(0), len(consumer.List)
 			for i := 0; i+1 < n && first == "name"; i++ {
-				if w := consumer.list[i].text; (w == "pending" || w == "pel-count") && consumer.list[i+1].text == "0" {
-					return !slices.ContainsFunc(consumer.list, func(e *frame) bool { return e.text == "last-delivered-id" })
+				if w := consumer.List[i].Text; (w == "pending" || w == "pel-count") && consumer.List[i+1].Text == "0" {
+					return !slices.ContainsFunc(consumer.List, func(e *resptest.Frame) bool { return e.Text == "last-delivered-id" })
 				}
 			}
 			return false
 		})
-		for i := 0; i+1 < len(l.list); i++ {
-			if l.list[i].text == "consumers" && l.list[i+1].kind == ':' {
-				l.list[i+1].text = "<n>"
+		for i := 0; i+1 < len(l.List); i++ {
+			if l.List[i].Text == "consumers" && l.List[i+1].Kind == ':' {
+				l.List[i+1].Text = "<n>"
 			}
 		}
 	})
@@ -249,67 +251,67 @@ func (t turn) stores() bool {
 // storing matches COPY, the commands that end in STORE, and the option of SORT.
 var storing = regexp.MustCompile(`(?i)^(copy|[a-z]*store)$`)
 
-func blankObject(args [][]byte, f *frame) {
-	if len(args) > 1 && f.kind == ':' {
-		f.text = "<n>"
+func blankObject(args [][]byte, f *resptest.Frame) {
+	if len(args) > 1 && f.Kind == ':' {
+		f.Text = "<n>"
 	}
 }
 
-func blankString(_ [][]byte, f *frame) {
-	if f.kind == '$' && !f.null {
-		f.text = "<any>"
+func blankString(_ [][]byte, f *resptest.Frame) {
+	if f.Kind == '$' && !f.Null {
+		f.Text = "<any>"
 	}
 }
 
-func sortStrings(args [][]byte, f *frame) {
+func sortStrings(args [][]byte, f *resptest.Frame) {
 	if len(args) > 1 && strings.EqualFold(string(args[1]), "numsub") {
 		return
 	}
-	f.each(func(l *frame) {
-		if !slices.ContainsFunc(l.list, func(e *frame) bool { return e.kind != '$' }) {
-			slices.SortFunc(l.list, func(a, b *frame) int { return strings.Compare(a.text, b.text) })
+	f.Each(func(l *resptest.Frame) {
+		if !slices.ContainsFunc(l.List, func(e *resptest.Frame) bool { return e.Kind != '$' }) {
+			slices.SortFunc(l.List, func(a, b *resptest.Frame) int { return strings.Compare(a.Text, b.Text) })
 		}
 	})
 }
 
-func sortEquals(args [][]byte, f *frame) {
+func sortEquals(args [][]byte, f *resptest.Frame) {
 	if slices.ContainsFunc(args, func(a []byte) bool { return string(a) == "BY" }) && slices.ContainsFunc(args, func(a []byte) bool { return string(a) == "ALPHA" }) {
 		sortStrings(args, f)
 	}
 }
 
-func blankHello(_ [][]byte, f *frame) {
-	for i, e := range f.list {
-		if e.text == "version" || e.text == "id" {
-			f.list[i+1].text = "<" + e.text + ">"
+func blankHello(_ [][]byte, f *resptest.Frame) {
+	for i, e := range f.List {
+		if e.Text == "version" || e.Text == "id" {
+			f.List[i+1].Text = "<" + e.Text + ">"
 		}
 	}
 }
 
-func blankClientID(args [][]byte, f *frame) {
-	if len(args) == 2 && strings.EqualFold(string(args[1]), "id") && f.kind == ':' {
-		f.text = "<id>"
+func blankClientID(args [][]byte, f *resptest.Frame) {
+	if len(args) == 2 && strings.EqualFold(string(args[1]), "id") && f.Kind == ':' {
+		f.Text = "<id>"
 	}
 }
 
-func blankNames(args [][]byte, f *frame) {
-	if len(args) == 1 && len(f.list) == 3 && f.list[1].kind == '$' && !f.list[1].null {
-		f.list[1].text = "<name>"
+func blankNames(args [][]byte, f *resptest.Frame) {
+	if len(args) == 1 && len(f.List) == 3 && f.List[1].Kind == '$' && !f.List[1].Null {
+		f.List[1].Text = "<name>"
 	}
 }
 
 // sortMatches sorts the messages that one PUBLISH delivers to a client for several patterns, because Redis sends them in hash table
 // order.
-func sortMatches(messages []*frame) {
-	same := func(a, b *frame) bool {
-		return len(a.list) == 4 && len(b.list) == 4 && a.word(2) == b.word(2) && a.word(3) == b.word(3)
+func sortMatches(messages []*resptest.Frame) {
+	same := func(a, b *resptest.Frame) bool {
+		return len(a.List) == 4 && len(b.List) == 4 && a.Word(2) == b.Word(2) && a.Word(3) == b.Word(3)
 	}
 	for i := 0; i < len(messages); {
 		j := i + 1
 		for j < len(messages) && same(messages[i], messages[j]) {
 			j++
 		}
-		slices.SortFunc(messages[i:j], func(a, b *frame) int { return strings.Compare(a.word(1), b.word(1)) })
+		slices.SortFunc(messages[i:j], func(a, b *resptest.Frame) int { return strings.Compare(a.Word(1), b.Word(1)) })
 		i = j
 	}
 }
@@ -320,10 +322,10 @@ func TestTimesToLiveAreBlanked(t *testing.T) {
 	for _, behind := range []time.Duration{0, time.Millisecond, 2 * time.Second} {
 		for _, late := range []time.Duration{0, 30 * time.Second} {
 			left := time.UnixMilli(farDeadline*1000).Add(behind).UnixMilli() - time.Now().Add(-late).UnixMilli()
-			f := &frame{kind: ':', text: strconv.FormatInt(left, 10)}
+			f := &resptest.Frame{Kind: ':', Text: strconv.FormatInt(left, 10)}
 			blankTTL(nil, f)
-			if f.text != "<milliseconds>" {
-				t.Errorf("deadline %v after farDeadline, read %v later: %s is compared", behind, late, f.text)
+			if f.Text != "<milliseconds>" {
+				t.Errorf("deadline %v after farDeadline, read %v later: %s is compared", behind, late, f.Text)
 			}
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -32,7 +33,7 @@ type diffConn struct {
 	listened  bool     // had a subscription since the messages were last collected
 	waits     [][]byte // the blocked command that has no reply yet
 	ended     bool
-	messages  []*frame // messages received since they were last collected
+	messages  []*resptest.Frame // messages received since they were last collected
 }
 
 const patience = waittest.Patience
@@ -47,7 +48,7 @@ func newDiffConn(addr string, proto wire.Proto) (*diffConn, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.id = id.text
+	s.id = id.Text
 	if proto == wire.RESP3 {
 		_, err = s.ask("HELLO", "3")
 	}
@@ -55,7 +56,7 @@ func newDiffConn(addr string, proto wire.Proto) (*diffConn, error) {
 }
 
 // ask sends a command and returns its single reply.
-func (d *diffConn) ask(words ...string) (*frame, error) {
+func (d *diffConn) ask(words ...string) (*resptest.Frame, error) {
 	if _, err := io.WriteString(d, command(words...)); err != nil {
 		return nil, err
 	}
@@ -63,13 +64,13 @@ func (d *diffConn) ask(words ...string) (*frame, error) {
 }
 
 // next returns the next frame that is not a message, and buffers any messages before it.
-func (d *diffConn) next() (*frame, error) {
+func (d *diffConn) next() (*resptest.Frame, error) {
 	for {
 		if err := d.SetReadDeadline(time.Now().Add(patience)); err != nil {
 			return nil, err
 		}
-		f, err := readFrame(d.r)
-		if err != nil || !f.message() {
+		f, err := resptest.Read(d.r)
+		if err != nil || !isMessage(f) {
 			return f, err
 		}
 		d.messages = append(d.messages, f)
@@ -77,7 +78,7 @@ func (d *diffConn) next() (*frame, error) {
 }
 
 // receive returns the frames that answer a command, or none while the command is blocked.
-func (d *diffConn) receive(args [][]byte, blocked func() (bool, error)) ([]*frame, error) {
+func (d *diffConn) receive(args [][]byte, blocked func() (bool, error)) ([]*resptest.Frame, error) {
 	if d.silenced(args) {
 		return nil, nil
 	}
@@ -97,12 +98,12 @@ func (d *diffConn) receive(args [][]byte, blocked func() (bool, error)) ([]*fram
 }
 
 // answer reads the frames that answer a command.
-func (d *diffConn) answer(args [][]byte) ([]*frame, error) {
+func (d *diffConn) answer(args [][]byte) ([]*resptest.Frame, error) {
 	f, err := d.next()
 	if err != nil {
 		return nil, err
 	}
-	frames := []*frame{f}
+	frames := []*resptest.Frame{f}
 	for n := d.track(args, f); n > 1; n-- {
 		if f, err = d.next(); err != nil {
 			return frames, err
@@ -121,7 +122,7 @@ func (d *diffConn) pending(blocked func() (bool, error)) (bool, error) {
 			if err != nil || b[0] != '>' {
 				return false, err
 			}
-			f, err := readFrame(d.r) // a message that was sent while the command was blocked
+			f, err := resptest.Read(d.r) // a message that was sent while the command was blocked
 			if err != nil {
 				return false, err
 			}
@@ -146,13 +147,13 @@ func (d *diffConn) readable() bool {
 }
 
 // arrived returns an already received frame that is not a message, or nil if there is none.
-func (d *diffConn) arrived() (*frame, error) {
+func (d *diffConn) arrived() (*resptest.Frame, error) {
 	for d.readable() {
 		if err := d.SetReadDeadline(time.Now().Add(patience)); err != nil {
 			return nil, err
 		}
-		f, err := readFrame(d.r)
-		if err != nil || !f.message() {
+		f, err := resptest.Read(d.r)
+		if err != nil || !isMessage(f) {
 			return f, err
 		}
 		d.messages = append(d.messages, f)
@@ -163,23 +164,23 @@ func (d *diffConn) arrived() (*frame, error) {
 // receiveExec reads the reply to EXEC: a null, an error, or the replies of its commands. One command may confirm several
 // subscriptions. Redis 7.0 sends the extra confirmations right after the first one, and Millrace after all replies, so confirmations
 // are compared separately.
-func (d *diffConn) receiveExec() ([]*frame, error) {
+func (d *diffConn) receiveExec() ([]*resptest.Frame, error) {
 	queue := d.queue
 	d.multi, d.queue = false, nil
 	head, n, err := d.nextHead()
 	if err != nil || n == 0 {
-		return []*frame{head}, err
+		return []*resptest.Frame{head}, err
 	}
-	all := []*frame{{kind: ':', text: strconv.Itoa(n)}}
-	var confirmed []*frame
+	all := []*resptest.Frame{{Kind: ':', Text: strconv.Itoa(n)}}
+	var confirmed []*resptest.Frame
 	confirmations, others := d.subscribe(queue)
 	for confirmations > 0 || len(others) > 0 {
 		f, err := d.next()
 		if err != nil {
 			return all, fmt.Errorf("in EXEC, %d confirmations and %d other replies from the end: %w", confirmations, len(others), err)
 		}
-		if f.confirmation() {
-			confirmed = append(confirmed, normalised([][]byte{[]byte(f.word(0))}, f))
+		if isConfirmation(f) {
+			confirmed = append(confirmed, normalised([][]byte{[]byte(f.Word(0))}, f))
 			confirmations--
 			continue
 		}
@@ -190,12 +191,12 @@ func (d *diffConn) receiveExec() ([]*frame, error) {
 		others = others[1:]
 		d.track(args, f)
 		f = normalised(args, f)
-		if len(args) > 1 && strings.EqualFold(string(args[1]), "unblock") && f.text == "1" {
-			f.text = unblockedInExec
+		if len(args) > 1 && strings.EqualFold(string(args[1]), "unblock") && f.Text == "1" {
+			f.Text = unblockedInExec
 		}
 		all = append(all, f)
 	}
-	slices.SortFunc(confirmed, func(a, b *frame) int { return strings.Compare(a.String(), b.String()) })
+	slices.SortFunc(confirmed, func(a, b *resptest.Frame) int { return strings.Compare(a.String(), b.String()) })
 	return append(all, confirmed...), nil
 }
 
@@ -219,14 +220,14 @@ func (d *diffConn) subscribe(queue [][][]byte) (confirmations int, others [][][]
 		}
 		for _, channel := range args[1:] {
 			confirmations++
-			d.trackSubscription(&frame{list: []*frame{{text: name}, {text: string(channel)}}})
+			d.trackSubscription(&resptest.Frame{List: []*resptest.Frame{{Text: name}, {Text: string(channel)}}})
 		}
 	}
 	return confirmations, others
 }
 
 // nextHead returns the next frame that is not a message, without its elements.
-func (d *diffConn) nextHead() (*frame, int, error) {
+func (d *diffConn) nextHead() (*resptest.Frame, int, error) {
 	for {
 		if err := d.SetReadDeadline(time.Now().Add(patience)); err != nil {
 			return nil, 0, err
@@ -236,9 +237,9 @@ func (d *diffConn) nextHead() (*frame, int, error) {
 			return nil, 0, err
 		}
 		if b[0] != '>' { // in RESP2 no message can arrive here
-			return readHead(d.r)
+			return resptest.ReadHead(d.r)
 		}
-		f, err := readFrame(d.r)
+		f, err := resptest.Read(d.r)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -247,15 +248,15 @@ func (d *diffConn) nextHead() (*frame, int, error) {
 }
 
 // track records a command's effect on the connection state, and returns the number of frames that answer it.
-func (d *diffConn) track(args [][]byte, f *frame) int {
+func (d *diffConn) track(args [][]byte, f *resptest.Frame) int {
 	name := strings.ToLower(string(args[0]))
 	switch {
-	case f.kind == '-':
+	case f.Kind == '-':
 		if name == "exec" {
 			d.multi, d.queue = false, nil
 		}
 		return 1
-	case d.multi && f.kind == '+' && f.text == "QUEUED":
+	case d.multi && f.Kind == '+' && f.Text == "QUEUED":
 		d.queue = append(d.queue, args)
 		return 1
 	}
@@ -282,17 +283,17 @@ func (d *diffConn) track(args [][]byte, f *frame) int {
 	return 1
 }
 
-func (d *diffConn) trackSubscription(f *frame) {
-	kind, found := strings.CutSuffix(f.word(0), "unsubscribe")
+func (d *diffConn) trackSubscription(f *resptest.Frame) {
+	kind, found := strings.CutSuffix(f.Word(0), "unsubscribe")
 	if found {
-		delete(d.subs[kind], f.word(1))
+		delete(d.subs[kind], f.Word(1))
 		return
 	}
 	kind = strings.TrimSuffix(kind, "subscribe")
 	if d.subs[kind] == nil {
 		d.subs[kind] = map[string]bool{}
 	}
-	d.subs[kind][f.word(1)] = true
+	d.subs[kind][f.Word(1)] = true
 	d.listened = true
 }
 
@@ -344,7 +345,7 @@ func mayBlock(args [][]byte) bool {
 }
 
 // receiveAll reads all frames until the connection is closed.
-func (d *diffConn) receiveAll() (frames []*frame, err error) {
+func (d *diffConn) receiveAll() (frames []*resptest.Frame, err error) {
 	for {
 		f, err := d.next()
 		switch {
@@ -356,4 +357,23 @@ func (d *diffConn) receiveAll() (frames []*frame, err error) {
 		}
 		frames = append(frames, f)
 	}
+}
+
+// isConfirmation reports whether the frame confirms a subscribe or unsubscribe.
+func isConfirmation(f *resptest.Frame) bool {
+	return (f.Kind == '>' || f.Kind == '*') && len(f.List) == 3 && strings.HasSuffix(f.Word(0), "subscribe")
+}
+
+// isMessage reports whether the frame is a pub/sub message.
+func isMessage(f *resptest.Frame) bool {
+	if f.Kind != '>' && f.Kind != '*' {
+		return false
+	}
+	switch f.Word(0) {
+	case "message", "smessage":
+		return len(f.List) == 3
+	case "pmessage":
+		return len(f.List) == 4
+	}
+	return false
 }

@@ -36,13 +36,13 @@ func TestCollectionsAfterRestart(t *testing.T) {
 func (p *serverPair) compareKeys() {
 	p.t.Helper()
 	names, err := p.theirs.control.ask("KEYS", "*")
-	if err != nil || len(names.list) < 5 {
+	if err != nil || len(names.List) < 5 {
 		p.t.Fatalf("Redis has the keys %v, %v", names, err)
 	}
 	reads := [][]string{{"DBSIZE"}}
-	for _, name := range names.list {
+	for _, name := range names.List {
 		for _, read := range []string{"TYPE %", "EXPIRETIME %", "GET %", "LRANGE % 0 -1", "HGETALL %", "SMEMBERS %", "ZRANGE % 0 -1 WITHSCORES"} {
-			reads = append(reads, strings.Fields(strings.ReplaceAll(read, "%", name.text)))
+			reads = append(reads, strings.Fields(strings.ReplaceAll(read, "%", name.Text)))
 		}
 	}
 	for _, read := range reads {

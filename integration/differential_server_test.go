@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -135,7 +136,7 @@ func (s *diffServer) write(sp *diffConn, t turn) error {
 	return nil
 }
 
-func (s *diffServer) receive(sp *diffConn, u clientInput) ([]*frame, error) {
+func (s *diffServer) receive(sp *diffConn, u clientInput) ([]*resptest.Frame, error) {
 	switch {
 	case u.ends:
 		return sp.receiveAll()
@@ -159,7 +160,7 @@ func (s *diffServer) blockedClients() (n int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	_, rest, _ := strings.Cut(f.text, "\nblocked_clients:")
+	_, rest, _ := strings.Cut(f.Text, "\nblocked_clients:")
 	_, err = fmt.Sscan(rest, &n)
 	return n, err
 }

@@ -223,7 +223,7 @@ func (p *serverPair) missingAgain(sp *diffConn, got, want []string) bool {
 			if _, err := p.theirs.control.ask("SELECT", fmt.Sprint(db)); err != nil {
 				return false
 			}
-			if f, err := p.theirs.control.ask("EXISTS", string(name)); err != nil || f.text == "0" {
+			if f, err := p.theirs.control.ask("EXISTS", string(name)); err != nil || f.Text == "0" {
 				return err == nil
 			}
 		}

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 )
 
 // keyWriter sends pipelines on its own keys, and records which steps were acknowledged. The commands of a connection run in order, so
@@ -78,10 +80,10 @@ func (w *keyWriter) write(addr string, rng *rand.Rand) {
 		}
 		for i, n := range replies {
 			for range n {
-				if f, err := readFrame(r); err != nil {
+				if f, err := resptest.Read(r); err != nil {
 					return
-				} else if f.kind == '-' {
-					panic(fmt.Sprintf("%v: %s", w.steps[first+i].commands, f.text))
+				} else if f.Kind == '-' {
+					panic(fmt.Sprintf("%v: %s", w.steps[first+i].commands, f.Text))
 				}
 			}
 			w.acknowledge()
@@ -221,11 +223,11 @@ func readKey(t *testing.T, s *diffConn, key string) found {
 	if err != nil {
 		t.Fatal(err)
 	}
-	at, err := strconv.ParseInt(ends.text, 10, 64)
+	at, err := strconv.ParseInt(ends.Text, 10, 64)
 	if err != nil {
 		t.Fatalf("PEXPIRETIME %s: %v", key, ends)
 	}
-	return found{!text.null && at != -2, text.text, at}
+	return found{!text.Null && at != -2, text.Text, at}
 }
 
 // differs describes how the server's state, read between from and to, differs from k. It returns "" if they match.

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -107,7 +108,7 @@ func (a *accounts) open(t *testing.T, addr string) {
 	}
 	defer s.Close()
 	for n := range killAccounts {
-		if f, err := s.ask("SET", account(n), strconv.Itoa(killBalance)); err != nil || f.text != "OK" {
+		if f, err := s.ask("SET", account(n), strconv.Itoa(killBalance)); err != nil || f.Text != "OK" {
 			t.Fatal(f, err)
 		}
 	}
@@ -148,7 +149,7 @@ func (a *accounts) watch(t *testing.T, addr string) {
 		if _, err := io.WriteString(conn, command(words...)); err != nil {
 			return
 		}
-		f, err := readFrame(r)
+		f, err := resptest.Read(r)
 		if err != nil {
 			return
 		}
@@ -159,9 +160,9 @@ func (a *accounts) watch(t *testing.T, addr string) {
 	}
 }
 
-func sumOf(f *frame) (sum int) {
-	for _, e := range f.list {
-		n, _ := strconv.Atoi(e.text)
+func sumOf(f *resptest.Frame) (sum int) {
+	for _, e := range f.List {
+		n, _ := strconv.Atoi(e.Text)
 		sum += n
 	}
 	return sum
@@ -178,8 +179,8 @@ func (a *accounts) verify(t *testing.T, s *diffConn) {
 	}
 	want := slices.Repeat([]int{killBalance}, killAccounts)
 	there := map[string]bool{}
-	for _, e := range all.list {
-		id := e.list[1].word(1)
+	for _, e := range all.List {
+		id := e.List[1].Word(1)
 		m := a.sent[id]
 		if m == nil || there[id] {
 			t.Errorf("move %s: twice: %v, known: %v", id, there[id], m != nil)
@@ -196,7 +197,7 @@ func (a *accounts) verify(t *testing.T, s *diffConn) {
 	}
 	a.acked = there
 	for n, balance := range want {
-		if f, err := s.ask("GET", account(n)); err != nil || f.text != strconv.Itoa(balance) {
+		if f, err := s.ask("GET", account(n)); err != nil || f.Text != strconv.Itoa(balance) {
 			t.Errorf("%s is %v, want %d by the moves (%v)", account(n), f, balance, err)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -83,13 +84,13 @@ func scanAll(t *testing.T, s *diffConn, rng *rand.Rand, stable int, changes chan
 			changes <- struct{}{}
 		}
 		f := mustAsk(t, s, "SCAN", cursor, "COUNT", fmt.Sprint(1+rng.IntN(200)))
-		n, err := strconv.ParseFloat(f.word(0), 64) // many clients store a cursor as a float64
+		n, err := strconv.ParseFloat(f.Word(0), 64) // many clients store a cursor as a float64
 		if err != nil {
 			t.Fatal(err)
 		}
 		cursor = strconv.FormatFloat(n, 'f', -1, 64)
-		for _, k := range f.list[1].list {
-			found[k.text] = true
+		for _, k := range f.List[1].List {
+			found[k.Text] = true
 		}
 		if calls > 20_000 {
 			t.Fatal("SCAN has no end")
@@ -120,10 +121,10 @@ func mustDial(t *testing.T, p *process) *diffConn {
 	return s
 }
 
-func mustAsk(t *testing.T, s *diffConn, words ...string) *frame {
+func mustAsk(t *testing.T, s *diffConn, words ...string) *resptest.Frame {
 	t.Helper()
 	f, err := s.ask(words...)
-	if err != nil || f.kind == '-' {
+	if err != nil || f.Kind == '-' {
 		t.Fatalf("%.100q: %v, %v", words, f, err)
 	}
 	return f

@@ -285,8 +285,8 @@ func (d *diffConn) commandInfo(words []string) (string, error) {
 		return "", err
 	}
 	known := ""
-	for _, c := range f.list {
-		known += fmt.Sprint(!c.null)
+	for _, c := range f.List {
+		known += fmt.Sprint(!c.Null)
 	}
 	return known, nil
 }

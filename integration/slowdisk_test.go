@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/config"
@@ -155,16 +156,15 @@ func pipeByHand(t *testing.T, addr string, n int) (errs, replies int) {
 	raw := dialRaw(t, addr)
 	raw.SetDeadline(time.Now().Add(15 * time.Minute))
 	go writeEntries(halfCloser{raw}, n)
-	for lines := bufio.NewScanner(raw); lines.Scan(); {
-		switch lines.Text()[0] {
-		case '-':
+	for r := bufio.NewReader(raw); ; replies++ {
+		f, err := resptest.Read(r)
+		if err != nil {
+			return errs, replies
+		}
+		if f.Kind == '-' {
 			errs++
-			replies++
-		case '$':
-			replies++
 		}
 	}
-	return errs, replies
 }
 
 // halfCloser closes only the sending side of a connection.

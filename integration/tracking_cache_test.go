@@ -3,7 +3,6 @@ package integration
 import (
 	"bufio"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -11,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 )
 
 // history holds the changes made to a key by its only writer. The n-th change sets the key to n, or deletes it.
@@ -79,11 +80,14 @@ func newCache(t *testing.T, addr, mode string) *cache {
 // next reads a reply, and applies any invalidations that precede it.
 func (c *cache) next() (any, error) {
 	for {
-		v, push, err := readValue(c.r)
-		if err != nil || !push {
-			return v, err
+		f, err := resptest.Read(c.r)
+		if err != nil {
+			return nil, err
 		}
-		list := v.([]any)
+		if f.Kind != '>' {
+			return f.Value(), nil
+		}
+		list := f.Value().([]any)
 		if list[0] != "invalidate" {
 			return nil, fmt.Errorf("message %v", list)
 		}
@@ -95,44 +99,6 @@ func (c *cache) next() (any, error) {
 			delete(c.values, key.(string))
 		}
 	}
-}
-
-// readValue reads the types that the tests need: simple strings, integers, bulk strings, nulls, arrays, maps and pushes.
-func readValue(r *bufio.Reader) (v any, push bool, err error) {
-	line, err := r.ReadString('\n')
-	if err != nil {
-		return nil, false, err
-	}
-	text := strings.TrimSpace(line[1:])
-	switch line[0] {
-	case '+', '-', ':':
-		return text, false, nil
-	case '_':
-		return nil, false, nil
-	case '$':
-		n, _ := strconv.Atoi(text)
-		if n < 0 {
-			return nil, false, nil
-		}
-		b := make([]byte, n+2)
-		_, err = io.ReadFull(r, b)
-		return string(b[:n]), false, err
-	case '*', '>', '%':
-		n, _ := strconv.Atoi(text)
-		if line[0] == '%' {
-			n *= 2
-		}
-		list := []any{}
-		for range n {
-			e, _, err := readValue(r)
-			if err != nil {
-				return nil, false, err
-			}
-			list = append(list, e)
-		}
-		return list, line[0] == '>', nil
-	}
-	return nil, false, fmt.Errorf("reply %q", line)
 }
 
 // barrier blocks until the cache has applied all invalidations that the server sent before the call.
@@ -203,8 +169,10 @@ func (c *cache) keep(keys, replies []string) error {
 }
 
 func (c *cache) store(key string, v any) {
-	s, _ := v.(string)
-	c.values[key] = s
+	if v == nil {
+		v = ""
+	}
+	c.values[key] = fmt.Sprint(v)
 }
 
 // use repeatedly reads keys through the cache. A cached value must have been current at some time after the last barrier started.

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
@@ -61,11 +62,11 @@ func newTrackingWorld(t *testing.T, addr string) *trackingWorld {
 
 func (w *trackingWorld) next(c *trackingConn) any {
 	w.t.Helper()
-	v, _, err := readValue(c.r)
+	f, err := resptest.Read(c.r)
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	return v
+	return f.Value()
 }
 
 // step sends commands on one connection, and returns what all connections received: the replies in order and, separately, the
@@ -81,16 +82,17 @@ func (w *trackingWorld) step(from int, commands []string) (got []string) {
 	invalidated := make([][]string, len(w.conns))
 	until := func(i int, end func(v any) bool) {
 		for {
-			v, push, err := readValue(w.conns[i].r)
+			f, err := resptest.Read(w.conns[i].r)
 			if errors.Is(err, os.ErrDeadlineExceeded) {
 				w.t.Fatalf("%q: connection %d: %v, replies so far %q", commands, i, err, replies)
 			}
 			if err != nil {
 				w.t.Fatal(err)
 			}
+			v := f.Value()
 			list, _ := v.([]any)
 			switch {
-			case push, len(list) == 3 && list[0] == "message":
+			case f.Kind == '>', len(list) == 3 && list[0] == "message":
 				invalidated[i] = append(invalidated[i], fmt.Sprint(v))
 			case end(v):
 				return

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -135,7 +136,7 @@ func (k *watchedKey) set(kind string) {
 }
 
 // do sends a command and returns its reply.
-func (m *watchModel) do(c *watcher, text string) *frame {
+func (m *watchModel) do(c *watcher, text string) *resptest.Frame {
 	m.t.Helper()
 	for i := range m.conns {
 		if m.conns[i] == c {
@@ -176,12 +177,12 @@ func (m *watchModel) step() {
 	switch n := m.rng.IntN(100); {
 	case n < 15 && !c.multi:
 		name := m.name()
-		m.want(m.do(c, "WATCH "+name).text == "OK", "WATCH")
+		m.want(m.do(c, "WATCH "+name).Text == "OK", "WATCH")
 		if at := (watchKey{c.db, name}); !c.watching(at) {
 			c.watches[at] = *m.key(c.db, name)
 		}
 	case n < 25 && !c.multi:
-		m.want(m.do(c, "MULTI").text == "OK", "MULTI")
+		m.want(m.do(c, "MULTI").Text == "OK", "MULTI")
 		c.multi = true
 	case n < 40 && c.multi:
 		m.exec(c)
@@ -200,7 +201,7 @@ func (m *watchModel) step() {
 		text := m.draw()
 		f := m.do(c, text)
 		if c.multi {
-			m.want(f.text == "QUEUED", "%s: %v", text, f)
+			m.want(f.Text == "QUEUED", "%s: %v", text, f)
 			c.queue = append(c.queue, text)
 			return
 		}
@@ -225,7 +226,7 @@ func (m *watchModel) exec(c *watcher) {
 		}
 	}
 	f := m.do(c, "EXEC")
-	null := f.null || f.kind == '_'
+	null := f.Null || f.Kind == '_'
 	m.want(null == (changed != nil), "EXEC: %v, changed: %v, watched: %v", f, changed, c.watches)
 	if null {
 		m.aborted++
@@ -244,7 +245,7 @@ func (m *watchModel) expire(c *watcher) {
 	name := m.name()
 	f := m.do(c, "PEXPIRE "+name+" 2")
 	k := m.key(c.db, name)
-	m.want((f.text == "1") == (k.kind != ""), "PEXPIRE %s: %v", name, f)
+	m.want((f.Text == "1") == (k.kind != ""), "PEXPIRE %s: %v", name, f)
 	if k.kind != "" {
 		k.touch()
 		for end := time.Now().Add(5 * time.Millisecond); time.Now().Before(end); {

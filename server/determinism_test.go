@@ -11,7 +11,6 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
-	"github.com/millrace-io/millrace/resp/wire"
 )
 
 // replayed are commands with holes for a key, a consumer and a small number. Together they make
@@ -52,14 +51,7 @@ var lasting = []string{
 }
 
 // sendWords sends one command whose words may hold anything.
-func (cl *client) sendWords(words ...string) error {
-	b := wire.AppendArray(nil, len(words))
-	for _, w := range words {
-		b = wire.AppendBulkString(b, w)
-	}
-	_, err := cl.Write(b)
-	return err
-}
+func (cl *client) sendWords(words ...string) error { return cl.Send(words) }
 
 // changeAtRandom sends n random commands. Some of them restore a key from its DUMP. It leaves no
 // transaction open.

@@ -1,27 +1,24 @@
 package server
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"log/slog"
 	"math/rand/v2"
 	"net"
 	"os"
 	"runtime/debug"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
-	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -184,10 +181,7 @@ func (p *process) hash() (hash, index uint64) {
 func (p *process) applied() uint64 { return p.collectStats(stats.OfPartitions).Total().Applied }
 
 // client is a plain connection, without pool or retries.
-type client struct {
-	net.Conn
-	r *bufio.Reader
-}
+type client struct{ *resptest.Conn }
 
 func dial(t testing.TB, p *process) *client {
 	t.Helper()
@@ -199,69 +193,26 @@ func dial(t testing.TB, p *process) *client {
 	return newClient(conn)
 }
 
-func newClient(conn net.Conn) *client { return &client{conn, bufio.NewReader(conn)} }
+func newClient(conn net.Conn) *client { return &client{resptest.NewConn(conn)} }
 
 // send writes commands in one piece; words are separated by blanks.
 func (cl *client) send(commands ...string) error {
-	var b []byte
-	for _, cmd := range commands {
-		words := strings.Fields(cmd)
-		b = wire.AppendArray(b, len(words))
-		for _, w := range words {
-			b = wire.AppendBulkString(b, w)
-		}
+	var all [][]string
+	for _, command := range commands {
+		all = append(all, strings.Fields(command))
 	}
-	_, err := cl.Write(b)
-	return err
+	return cl.Send(all...)
 }
 
 // errReply is an error reply.
-type errReply string
-
-func (e errReply) Error() string { return string(e) }
+type errReply = resptest.Error
 
 // receive reads a reply of RESP2: string, int64, []any, nil or errReply.
 func (cl *client) receive() (any, error) {
 	if err := cl.SetReadDeadline(time.Now().Add(patience)); err != nil {
 		return nil, err
 	}
-	return cl.read()
-}
-
-func (cl *client) read() (any, error) {
-	line, err := cl.r.ReadString('\n')
-	if err != nil {
-		return nil, err
-	}
-	kind, text := line[0], strings.TrimSuffix(line[1:], "\r\n")
-	switch kind {
-	case '+':
-		return text, nil
-	case '-':
-		return errReply(text), nil
-	}
-	n, err := strconv.ParseInt(text, 10, 64)
-	switch {
-	case err != nil:
-		return nil, fmt.Errorf("reply %q", line)
-	case kind == ':':
-		return n, nil
-	case n < 0:
-		return nil, nil
-	case kind == '$':
-		b := make([]byte, n+2)
-		_, err := io.ReadFull(cl.r, b)
-		return string(b[:n]), err
-	case kind != '*':
-		return nil, fmt.Errorf("reply %q", line)
-	}
-	list := make([]any, n)
-	for i := range list {
-		if list[i], err = cl.read(); err != nil {
-			return nil, err
-		}
-	}
-	return list, nil
+	return cl.Receive()
 }
 
 // do runs one command. It returns an error reply as a value.

@@ -2,118 +2,20 @@ package commandstest
 
 import (
 	"bytes"
-	"errors"
-	"fmt"
 	"regexp"
-	"strconv"
 	"strings"
-)
 
-// errShort is returned if the input ends within a reply.
-var errShort = errors.New("reply ends early")
+	"github.com/millrace-io/millrace/internal/testing/resptest"
+)
 
 // Render returns the first reply in b in the form of a transcript, and the bytes after it.
 func Render(b []byte) (text string, rest []byte, err error) {
-	var out strings.Builder
-	rest, err = render(&out, b)
-	return out.String(), rest, err
-}
-
-func render(out *strings.Builder, b []byte) ([]byte, error) {
-	head, rest, ok := bytes.Cut(b, []byte("\r\n"))
-	if !ok {
-		return nil, errShort
-	}
-	if len(head) == 0 {
-		return nil, errors.New("a reply without a type")
-	}
-	kind, value := head[0], string(head[1:])
-	switch kind {
-	case '+':
-		out.WriteString(simple(value))
-		return rest, nil
-	case '-':
-		out.WriteString("-" + value)
-		return rest, nil
-	case ':':
-		out.WriteString(value)
-		return rest, nil
-	case '_':
-		out.WriteString("_")
-		return rest, nil
-	case ',', '#', '(':
-		out.WriteString(string(head))
-		return rest, nil
-	}
-	n, err := strconv.Atoi(value)
+	r := bytes.NewBuffer(b)
+	f, err := resptest.Read(r)
 	if err != nil {
-		return nil, fmt.Errorf("reply header %q: %w", head, err)
+		return "", nil, err
 	}
-	switch kind {
-	case '$', '=':
-		return renderBulk(out, n, rest)
-	case '*', '~', '>', '%':
-		return renderElements(out, kind, n, rest)
-	}
-	return nil, fmt.Errorf("reply of unknown type %q", head)
-}
-
-var letters = regexp.MustCompile(`^[A-Za-z]+$`)
-
-func simple(s string) string {
-	if letters.MatchString(s) && s != "nil" {
-		return s
-	}
-	return "+" + strconv.Quote(s)
-}
-
-func renderBulk(out *strings.Builder, n int, b []byte) ([]byte, error) {
-	if n < 0 {
-		out.WriteString("nil")
-		return b, nil
-	}
-	if len(b) < n+2 {
-		return nil, errShort
-	}
-	if string(b[n:n+2]) != "\r\n" {
-		return nil, errors.New("a bulk string longer than announced")
-	}
-	out.WriteString(quote(b[:n]))
-	return b[n+2:], nil
-}
-
-// quote keeps UTF-8 and escapes all other bytes.
-func quote(b []byte) string { return strconv.Quote(string(b)) }
-
-func renderElements(out *strings.Builder, kind byte, n int, b []byte) (_ []byte, err error) {
-	if n < 0 {
-		out.WriteString("nil[]")
-		return b, nil
-	}
-	opening, closing := "[", "]"
-	switch kind {
-	case '%':
-		opening, closing = "{", "}"
-	case '~', '>':
-		opening = string(kind) + "["
-	}
-	out.WriteString(opening)
-	for i := range n {
-		if i > 0 {
-			out.WriteString(", ")
-		}
-		if b, err = render(out, b); err != nil {
-			return nil, err
-		}
-		if kind == '%' {
-			out.WriteString(": ")
-			if b, err = render(out, b); err != nil {
-				return nil, err
-			}
-		}
-	}
-	out.WriteString(closing)
-	return b, nil
+	return f.String(), r.Bytes(), nil
 }
 
 // quotedOrNull matches nulls. It also matches quoted strings, so that "nil" within a string is not taken for a null.

@@ -5,14 +5,13 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 )
 
 // tcpConn is a Conn to a server. It tracks the replies that CLIENT REPLY suppresses, and blocked commands.
@@ -64,14 +63,7 @@ func (c *tcpConn) await() ([]byte, error) {
 
 // Send implements Pipeliner.
 func (c *tcpConn) Send(commands [][][]byte) error {
-	var request []byte
-	for _, args := range commands {
-		request = wire.AppendArray(request, len(args))
-		for _, a := range args {
-			request = wire.AppendBulk(request, a)
-		}
-	}
-	_, err := c.conn.Write(request)
+	_, err := c.conn.Write(resptest.Encode(commands...))
 	return err
 }
 
@@ -203,41 +195,9 @@ func (c *tcpConn) read(timeout time.Duration) ([]byte, error) {
 	if err := c.conn.SetReadDeadline(time.Now().Add(replyTimeout)); err != nil {
 		return nil, err
 	}
-	return readReply(c.r, nil)
-}
-
-// readReply appends one whole reply to b.
-func readReply(r *bufio.Reader, b []byte) ([]byte, error) {
-	head, err := r.ReadBytes('\n')
+	f, err := resptest.Read(c.r)
 	if err != nil {
 		return nil, err
 	}
-	b = append(b, head...)
-	n, numeric := 0, false
-	if len(head) > 3 {
-		n, err = strconv.Atoi(string(head[1 : len(head)-2]))
-		numeric = err == nil && n >= 0
-	}
-	if !numeric {
-		return b, nil
-	}
-	switch head[0] {
-	case '$', '=':
-		value := make([]byte, n+2)
-		if _, err := io.ReadFull(r, value); err != nil {
-			return nil, err
-		}
-		return append(b, value...), nil
-	case '%':
-		n *= 2
-	case '*', '~', '>':
-	default:
-		return b, nil
-	}
-	for range n {
-		if b, err = readReply(r, b); err != nil {
-			return nil, err
-		}
-	}
-	return b, nil
+	return f.Append(nil), nil
 }

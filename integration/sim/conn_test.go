@@ -1,18 +1,12 @@
 package sim
 
 import (
-	"bufio"
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
-	"io"
-	"net"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 )
 
 // opTimeout is how long a client waits for a reply.
@@ -20,8 +14,7 @@ const opTimeout = 10 * time.Second
 
 // conn is a RESP2 client connection.
 type conn struct {
-	net.Conn
-	r        *bufio.Reader
+	*resptest.Conn
 	patience time.Duration // 0 means opTimeout
 }
 
@@ -33,7 +26,7 @@ func (w *world) connect(i int) (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &conn{Conn: c, r: bufio.NewReader(c)}, nil
+	return &conn{Conn: resptest.NewConn(c)}, nil
 }
 
 // Do implements workload.Conn.
@@ -46,10 +39,7 @@ func (c *conn) Stream(every time.Duration, commands ...[]string) (replies []any,
 	}
 	var b []byte
 	for i, args := range commands {
-		b = fmt.Appendf(b, "*%d\r\n", len(args))
-		for _, a := range args {
-			b = fmt.Appendf(b, "$%d\r\n%s\r\n", len(a), a)
-		}
+		b = append(b, resptest.Encode(args)...)
 		if every > 0 || i == len(commands)-1 {
 			if _, err := c.Write(b); err != nil {
 				return nil, err
@@ -59,7 +49,7 @@ func (c *conn) Stream(every time.Duration, commands ...[]string) (replies []any,
 		}
 	}
 	for range commands {
-		r, err := c.read()
+		r, err := c.Receive()
 		if err != nil {
 			return replies, err
 		}
@@ -76,48 +66,4 @@ func (w *world) ask(i int, args ...string) (any, error) {
 	}
 	defer c.Close()
 	return workload.One(c, args...)
-}
-
-func (c *conn) read() (any, error) {
-	line, err := c.r.ReadString('\n')
-	if err != nil {
-		return nil, err
-	}
-	line = strings.TrimSuffix(line, "\r\n")
-	if line == "" {
-		return nil, errors.New("the reply is an empty line")
-	}
-	switch kind, rest := line[0], line[1:]; kind {
-	case '+':
-		return rest, nil
-	case '-':
-		return workload.Error(rest), nil
-	case ':':
-		return strconv.ParseInt(rest, 10, 64)
-	case '$':
-		n, err := strconv.Atoi(rest)
-		if err != nil || n < 0 {
-			return nil, err
-		}
-		b := make([]byte, n+2)
-		_, err = io.ReadFull(c.r, b)
-		return string(b[:n]), err
-	case '*':
-		return c.readArray(rest)
-	}
-	return nil, fmt.Errorf("reply %q", line)
-}
-
-func (c *conn) readArray(length string) (any, error) {
-	n, err := strconv.Atoi(length)
-	if err != nil || n < 0 {
-		return nil, err
-	}
-	list := make([]any, n)
-	for i := range list {
-		if list[i], err = c.read(); err != nil {
-			return nil, err
-		}
-	}
-	return list, nil
 }

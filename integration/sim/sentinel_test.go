@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"os"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -37,7 +37,7 @@ func (s sentinels) dial(addr string) *conn {
 	c, err := s.network.Dial(clientAddr)(s.t.Context(), addr)
 	s.must(err)
 	s.t.Cleanup(func() { _ = c.Close() })
-	return &conn{Conn: c, r: bufio.NewReader(c)}
+	return &conn{Conn: resptest.NewConn(c)}
 }
 
 // named returns the index of the node that a Sentinel names.
@@ -89,7 +89,7 @@ func (s sentinels) subscribe(i int) *conn {
 
 func (s sentinels) receive(c *conn) (any, error) {
 	s.must(c.SetDeadline(time.Now().Add(2 * failoverWithin)))
-	return c.read()
+	return c.Receive()
 }
 
 func (s sentinels) expectSwitch(c *conn, from, to int) {
@@ -221,7 +221,7 @@ func TestOneBrokenLinkCausesNoEndlessSwitching(t *testing.T) {
 		s.cut(0, 1)
 		s.must(events.SetDeadline(time.Now().Add(15 * time.Second)))
 		for range nodes {
-			if _, err := events.read(); errors.Is(err, os.ErrDeadlineExceeded) {
+			if _, err := events.Receive(); errors.Is(err, os.ErrDeadlineExceeded) {
 				return
 			}
 		}

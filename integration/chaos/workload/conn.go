@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/integration/chaos/history"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 )
 
 // Conn is a connection to a node. It never retries a command.
@@ -17,9 +18,7 @@ type Conn interface {
 }
 
 // Error is an error reply.
-type Error string
-
-func (e Error) Error() string { return string(e) }
+type Error = resptest.Error
 
 // ErrNotSent is returned by Do when it is certain that no byte of the commands was sent.
 var ErrNotSent = errors.New("not sent")

@@ -1,17 +1,14 @@
 package lua_test
 
 import (
-	"bufio"
-	"fmt"
-	"io"
-	"net"
 	"os"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/state/lua"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 )
 
 // helpers are what the lines of testdata/libraries.txt use: S joins values, P calls a function and joins what it returns or its
@@ -24,7 +21,7 @@ return `
 
 // The libraries return the same results as in Redis. A line that starts with # explains why the next line differs.
 func TestLibrariesAreThoseOfRedis(t *testing.T) {
-	redis := startRedis(t)
+	redis := redistest.Dial(t)
 	text, err := os.ReadFile("testdata/libraries.txt")
 	if err != nil {
 		t.Fatal(err)
@@ -35,7 +32,7 @@ func TestLibrariesAreThoseOfRedis(t *testing.T) {
 			reason = line
 			continue
 		}
-		theirs, ours := comparable(redis.do(t, "EVAL", helpers+line, "0")), comparable(value(helpers+line))
+		theirs, ours := comparable(evalInRedis(t, redis, helpers+line)), comparable(value(helpers+line))
 		if same := ours == theirs; same != (reason == "") {
 			t.Errorf("%s\n  %s\n   here %q\n  redis %q", reason, line, ours, theirs)
 		}
@@ -56,45 +53,14 @@ func value(source string) string {
 	return values[0].String()
 }
 
-// client is a connection to a real Redis.
-type client struct {
-	net.Conn
-	replies *bufio.Reader
-}
-
-// do sends a command whose reply is a string or an error.
-func (c *client) do(t *testing.T, args ...string) string {
+// evalInRedis returns the string that a script returns, or any other reply with its type byte.
+func evalInRedis(t *testing.T, c *resptest.Conn, script string) string {
 	t.Helper()
-	request := fmt.Appendf(nil, "*%d\r\n", len(args))
-	for _, arg := range args {
-		request = fmt.Appendf(request, "$%d\r\n%s\r\n", len(arg), arg)
+	must.OK(t, c.Send([]string{"EVAL", script, "0"}))
+	f, err := resptest.Read(c.R)
+	must.OK(t, err)
+	if f.Kind != '$' || f.Null {
+		return string(f.Kind) + f.Text
 	}
-	if _, err := c.Write(request); err != nil {
-		t.Fatal(err)
-	}
-	head, err := c.replies.ReadString('\n')
-	if err != nil {
-		t.Fatal(err)
-	}
-	head = strings.TrimSuffix(head, "\r\n")
-	length, err := strconv.Atoi(head[1:])
-	if head[0] != '$' || err != nil {
-		return head
-	}
-	text := make([]byte, length+2)
-	if _, err := io.ReadFull(c.replies, text); err != nil {
-		t.Fatal(err)
-	}
-	return string(text[:length])
-}
-
-// startRedis runs a real Redis for the test.
-func startRedis(t *testing.T) *client {
-	t.Helper()
-	conn := redistest.Dial(t)
-	redis := &client{conn, bufio.NewReader(conn)}
-	if !strings.Contains(redis.do(t, "INFO", "server"), "redis_version:7.0.") {
-		t.Skip("redis-server is not 7.0, for which the differences are noted")
-	}
-	return redis
+	return f.Text
 }

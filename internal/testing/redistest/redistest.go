@@ -13,6 +13,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -32,13 +33,21 @@ func Start(t testing.TB) (url string) {
 	return "redis://" + Serve(t, Program(t))
 }
 
-// Dial starts redis-server as Serve does, and returns a connection to it.
-func Dial(t testing.TB) net.Conn {
+// Dial starts redis-server as Serve does, and returns a connection to it. It skips the test unless
+// that is Redis 7.0, whose differences from Millrace the tests know.
+func Dial(t testing.TB) *resptest.Conn {
 	t.Helper()
 	conn, err := net.Dial("tcp", Serve(t, Program(t)))
 	must.OK(t, err)
 	t.Cleanup(func() { conn.Close() })
-	return conn
+	c := resptest.NewConn(conn)
+	must.OK(t, c.Send([]string{"INFO", "server"}))
+	info, err := c.Receive()
+	must.OK(t, err)
+	if !strings.Contains(fmt.Sprint(info), "redis_version:7.0.") {
+		t.Skip("redis-server is not version 7.0")
+	}
+	return c
 }
 
 // Serve runs the Redis or Valkey at path on a free port, without persistence, and returns its address.
