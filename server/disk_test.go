@@ -82,13 +82,13 @@ func TestFullDisk(t *testing.T) {
 		image.SetLimit(used + free)
 		p := launch(t, image, testConfig(segments(2<<20)))
 		select {
-		case <-p.ready:
+		case <-p.Ready:
 			t.Fatalf("start %d: it works on a full disk", i)
-		case <-p.done:
+		case <-p.Done:
 		}
-		wantMentions(t, "start on a full disk", p.err, filepath.Join(dataDir, "log"), "no space", "free 2097152 bytes")
-		if strings.Contains(p.err.Error(), "\n") {
-			t.Errorf("more than one line: %v", p.err)
+		wantMentions(t, "start on a full disk", p.Err, filepath.Join(dataDir, "log"), "no space", "free 2097152 bytes")
+		if strings.Contains(p.Err.Error(), "\n") {
+			t.Errorf("more than one line: %v", p.Err)
 		}
 		if files, err := image.ReadDir(filepath.Join(dataDir, "log")); len(files) > 3 { // one more if the first snapshot had room
 			t.Errorf("start %d leaves %v, %v: want the two segments that were there", i, files, err)
@@ -125,17 +125,17 @@ func TestStartOnAFullDiskMakesRoom(t *testing.T) {
 				alive := false
 				select {
 				case <-fz.reached:
-				case <-p.ready:
+				case <-p.Ready:
 					alive = true
-				case <-p.done:
-					t.Fatalf("the start after %d steps: %v", steps, p.err)
+				case <-p.Done:
+					t.Fatalf("the start after %d steps: %v", steps, p.Err)
 				}
 				next := image.KillProcess()
 				fz.release()
 				if alive {
 					p.stop(t)
 				} else {
-					p.cancel()
+					p.Cancel()
 				}
 				q := start(t, next, settings...)
 				c := dial(t, q)

@@ -31,7 +31,7 @@ func TestFailedStartIsAnError(t *testing.T) {
 			return nil
 		}), testConfig())
 		select {
-		case <-q.ready:
+		case <-q.Ready:
 			if !failed.Load() {
 				q.stop(t)
 				sameAfterReplay(t, disk, hash)
@@ -39,8 +39,8 @@ func TestFailedStartIsAnError(t *testing.T) {
 				return
 			}
 			q.stop(t)
-		case <-q.done:
-			if q.err == nil {
+		case <-q.Done:
+			if q.Err == nil {
 				t.Errorf("step %d failed and the start did not", step)
 			}
 		}

@@ -23,7 +23,7 @@ func TestFirstStartMayDieAnywhere(t *testing.T) {
 		p := launch(t, vfs.WithFaults(disk, fz.hook), testConfig(settings))
 		select {
 		case <-fz.reached:
-		case <-p.ready:
+		case <-p.Ready:
 			fz.release()
 			t.Logf("%d steps", step)
 			return

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"slices"
 	"sync"
 	"testing"
@@ -58,20 +57,13 @@ func TestReplayPublishesNothing(t *testing.T) {
 	}
 	l := &listener{}
 	n.front.PubSub().Subscribe(pubsub.NewSubscriber(l), pubsub.Pattern, []byte("*"), func(pubsub.Counts) {})
-	ctx, cancel := context.WithCancel(t.Context())
-	ready, done := make(chan string, 1), make(chan error, 1)
-	go func() { done <- n.Run(ctx, func(addr string) { ready <- addr }) }()
-	<-ready
+	restarted := run(t, func() (*Node, error) { return n, nil }).awaitReady(t)
 	want := []string{"__keyspace@0__:late expired", "__keyevent@0__:expired late"}
 	waittest.Until(t, "late expires", func() bool { return len(l.messages()) >= len(want) })
 	if got := l.messages(); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	cancel()
-	if err := <-done; err != nil {
-		t.Error(err)
-	}
-	if err := n.Close(); err != nil {
+	if err := restarted.stop(t); err != nil {
 		t.Error(err)
 	}
 }

@@ -294,7 +294,7 @@ func TestPartitionThatHasLostAPackGoesOnWhenOneNodeHasItAgain(t *testing.T) {
 	})
 	for _, p := range c.nodes[1:] {
 		select {
-		case <-p.ready:
+		case <-p.Ready:
 			t.Fatal("a node serves clients though its replica has halted")
 		default:
 		}
@@ -305,12 +305,12 @@ func TestPartitionThatHasLostAPackGoesOnWhenOneNodeHasItAgain(t *testing.T) {
 		serving := 0
 		for i, p := range c.nodes {
 			select {
-			case <-p.done:
-				if !errors.Is(p.err, replication.ErrStartAgain) {
-					t.Fatal(p.err)
+			case <-p.Done:
+				if !errors.Is(p.Err, replication.ErrStartAgain) {
+					t.Fatal(p.Err)
 				}
 				c.launch(i) // as Run does
-			case <-p.ready:
+			case <-p.Ready:
 				serving++
 			default:
 			}

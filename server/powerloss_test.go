@@ -52,7 +52,7 @@ func (o *ordeal) live(disk *vfs.Mem, steps int, picture func(*vfs.Mem) *vfs.Mem)
 	var wg sync.WaitGroup
 	var clients []*client
 	select {
-	case <-p.ready:
+	case <-p.Ready:
 		for _, w := range o.workers {
 			c := dial(o.t, p)
 			clients = append(clients, c)
@@ -61,8 +61,8 @@ func (o *ordeal) live(disk *vfs.Mem, steps int, picture func(*vfs.Mem) *vfs.Mem)
 			wg.Go(func() { w.work(c, rng, 30, o.between(p, w)) })
 		}
 	case <-fz.reached:
-	case <-p.done:
-		o.t.Fatalf("the node ended: %v", p.err)
+	case <-p.Done:
+		o.t.Fatalf("the node ended: %v", p.Err)
 	}
 	idle := make(chan struct{})
 	go func() { wg.Wait(); close(idle) }()
@@ -163,9 +163,9 @@ func (o *ordeal) dieStarting(disk *vfs.Mem) *vfs.Mem {
 	p := launch(o.t, vfs.WithFaults(disk, fz.hook), testConfig(o.settings))
 	select {
 	case <-fz.reached:
-	case <-p.done:
-		o.t.Fatalf("the node ended: %v", p.err)
-	case <-p.ready: // the start took fewer steps
+	case <-p.Done:
+		o.t.Fatalf("the node ended: %v", p.Err)
+	case <-p.Ready: // the start took fewer steps
 	}
 	next := o.powerLoss(disk)
 	fz.release()

@@ -3,7 +3,6 @@ package server
 import (
 	"cmp"
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"log/slog"
@@ -16,6 +15,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/internal/testing/inprocess"
 	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
@@ -88,15 +88,11 @@ func fsync(mode config.Fsync) func(*config.Config) {
 // process is one life of a node: from OpenFS to Close.
 type process struct {
 	*Node
-	addr   string
-	ready  chan struct{} // closed when it serves: Node and addr may be used
-	done   chan struct{} // closed when it has ended, with err
-	err    error
-	cancel context.CancelFunc
+	*inprocess.Process
+	addr string // set, like Node, before Ready is closed
 }
 
-// launch opens a node and runs it, both on another goroutine: with a frozen disk
-// not even opening ends.
+// launch opens a node and runs it, without waiting.
 func launch(t testing.TB, fs vfs.FS, c *config.Config) *process {
 	return launchHeard(t, fs, c, new(heard))
 }
@@ -113,25 +109,18 @@ func launchHeard(t testing.TB, fs vfs.FS, c *config.Config, log *heard) *process
 
 // run is launch with another function to open the node.
 func run(t testing.TB, open func() (*Node, error)) *process {
-	ctx, cancel := context.WithCancel(context.Background())
-	p := &process{ready: make(chan struct{}), done: make(chan struct{}), cancel: cancel}
-	go func() {
-		defer close(p.done)
-		p.err = p.run(ctx, open)
-	}()
-	t.Cleanup(func() { p.stop(t) })
-	return p
-}
-
-func (p *process) run(ctx context.Context, open func() (*Node, error)) (err error) {
-	if p.Node, err = open(); err != nil {
-		return err
-	}
-	err = p.Run(ctx, func(addr string) {
-		p.addr = addr
-		close(p.ready)
+	p := new(process)
+	main := inprocess.Open(func(context.Context) (_ inprocess.Node, err error) {
+		p.Node, err = open()
+		return p.Node, err
 	})
-	return errors.Join(err, p.Close())
+	p.Process = inprocess.Start(t, func(ctx context.Context, ready func(string)) error {
+		return main(ctx, func(addr string) {
+			p.addr = addr
+			ready(addr)
+		})
+	})
+	return p
 }
 
 // start is launch, and waits until the node is ready.
@@ -142,34 +131,12 @@ func start(t testing.TB, fs vfs.FS, change ...func(*config.Config)) *process {
 
 func (p *process) awaitReady(t testing.TB) *process {
 	t.Helper()
-	select {
-	case <-p.ready:
-	case <-p.done:
-		t.Fatalf("the node ended before it was ready: %v", p.err)
-	case <-time.After(patience):
-		t.Fatal("the node is not ready")
-	}
+	p.AwaitReady(t)
 	return p
 }
 
-// stop ends the node as SIGTERM does and returns its error.
-func (p *process) stop(t testing.TB) error {
-	t.Helper()
-	p.cancel()
-	return p.wait(t)
-}
-
-// wait waits until the node has ended, for whatever cause.
-func (p *process) wait(t testing.TB) error {
-	t.Helper()
-	select {
-	case <-p.done:
-		return p.err
-	case <-time.After(patience):
-		t.Error("the node does not end")
-		return nil
-	}
-}
+func (p *process) stop(t testing.TB) error { return p.Stop(t) }
+func (p *process) wait(t testing.TB) error { return p.Wait(t) }
 
 // hash returns the hash of the replicated state, and the index of the last log entry in it.
 func (p *process) hash() (hash, index uint64) {

@@ -31,7 +31,7 @@ func TestNodeThatWaitsIsAdded(t *testing.T) {
 		reply = c.do(t, "MILLRACE ADD "+addr)
 		return reply == "OK"
 	})
-	<-launched.ready
+	<-launched.Ready
 	waittest.Until(t, "both are voters", func() bool { return first.votersEverywhere(2) })
 	if n := dial(t, launched).must(t, "XLEN k"); n != int64(1) {
 		t.Errorf("%v entries", n)

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -29,22 +28,7 @@ func startMember(t testing.TB, cluster *commandstest.Cluster, change ...func(*co
 		t.Fatal(err)
 	}
 	n.cluster, cluster.Machine = cluster, n.partitions.All()[0].Machine
-	ctx, cancel := context.WithCancel(context.Background())
-	p := &process{Node: n, ready: make(chan struct{}), done: make(chan struct{}), cancel: cancel}
-	go func() {
-		defer close(p.done)
-		p.err = errors.Join(p.Run(ctx, func(addr string) {
-			p.addr = addr
-			close(p.ready)
-		}), p.Close())
-	}()
-	t.Cleanup(func() { p.stop(t) })
-	select {
-	case <-p.ready:
-	case <-p.done:
-		t.Fatalf("the node ended before it was ready: %v", p.err)
-	}
-	return p
+	return run(t, func() (*Node, error) { return n, nil }).awaitReady(t)
 }
 
 // redirecting returns a fake cluster that redirects clients to the leaders.

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"net"
 	"strings"
 	"sync/atomic"
@@ -39,23 +38,12 @@ func serveStrangers(t *testing.T, far *atomic.Bool, change func(*config.Config),
 		l, err := net.Listen("tcp", addr)
 		return strangers{l, far}, err
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
 	c := testConfig(func(c *config.Config) { c.Listener = config.ListenerRedcon }, change)
-	n, err := OpenOn(ctx, Outside{FS: newDisk(), Listen: listen}, c, discard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	err = n.Run(ctx, func(addr string) {
-		go func() {
-			defer cancel()
-			use(func() *client { return dial(t, &process{addr: addr}) })
-		}()
-	})
-	if err != nil {
-		t.Error(err)
-	}
-	if err := n.Close(); err != nil {
+	p := run(t, func() (*Node, error) {
+		return OpenOn(t.Context(), Outside{FS: newDisk(), Listen: listen}, c, discard)
+	}).awaitReady(t)
+	use(func() *client { return dial(t, p) })
+	if err := p.stop(t); err != nil {
 		t.Error(err)
 	}
 }

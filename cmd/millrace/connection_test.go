@@ -16,6 +16,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/testing/certtest"
+	"github.com/millrace-io/millrace/internal/testing/inprocess"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/messaging/millracetest"
 	"github.com/millrace-io/millrace/server"
@@ -106,21 +107,23 @@ func startTLSNode(t *testing.T, ca *certtest.Authority) (addr, tlsAddr string) {
 		"--tls-cert-file", ca.Path("node.pem"), "--tls-key-file", ca.Path("node.key"),
 		"--tls-ca-cert-file", ca.Path("ca.pem"), "--tls-auth-clients-user", "CN",
 	}
-	ready, exited := make(chan struct{}), make(chan struct{})
-	serve := func(_ context.Context, c *config.Config, logger *slog.Logger, _ func(string)) error {
-		return server.Run(t.Context(), c, logger, func(string) { close(ready) })
+	serve := func(_ context.Context, c *config.Config, _ *slog.Logger, _ func(string)) error {
+		startInProcess(t, c)
+		return nil
 	}
-	go func() {
-		defer close(exited)
-		run(args, commandSet{Serve: serve}, t.Output(), t.Output())
-	}()
-	t.Cleanup(func() { <-exited })
-	select {
-	case <-ready:
-	case <-exited:
-		t.Fatal("the node did not start")
+	if code := run(args, commandSet{Serve: serve}, t.Output(), t.Output()); code != 0 {
+		t.Fatalf("exit code %d", code)
 	}
 	return addr, tlsAddr
+}
+
+// startInProcess starts a node with small log segments, and waits until it is ready.
+func startInProcess(t *testing.T, c *config.Config) *inprocess.Process {
+	t.Helper()
+	c.LogSegmentBytes = 1 << 20
+	return inprocess.Start(t, func(ctx context.Context, ready func(string)) error {
+		return server.Run(ctx, c, slog.New(slog.NewTextHandler(t.Output(), nil)), ready)
+	}).AwaitReady(t)
 }
 
 func TestTopKeepsItsUserAfterAReconnect(t *testing.T) {

@@ -2,9 +2,7 @@ package main
 
 import (
 	"bytes"
-	"context"
 	"io"
-	"log/slog"
 	"net"
 	"strings"
 	"testing"
@@ -12,7 +10,6 @@ import (
 	"github.com/tidwall/redcon"
 
 	"github.com/millrace-io/millrace/internal/testing/ports"
-	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -22,24 +19,13 @@ func TestHealth(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := config.Default()
 			c.Dir, c.Addr, c.HTTPAddr = t.TempDir(), ports.Reserve(t), row.http
-			ctx, stop := context.WithCancel(t.Context())
-			ready, ended := make(chan string, 1), make(chan error, 1)
-			go func() {
-				ended <- server.Run(ctx, c, slog.New(slog.DiscardHandler), func(addr string) { ready <- addr })
-			}()
-			var addr string
-			select {
-			case addr = <-ready:
-			case err := <-ended:
-				t.Fatal(err)
-			}
-			args := []string{"health", "--addr", addr, "--http-addr", c.HTTPAddr}
+			node := startInProcess(t, c)
+			args := []string{"health", "--addr", node.Addr, "--http-addr", c.HTTPAddr}
 			var stdout, stderr bytes.Buffer
 			if code := run(args, commandSet{}, &stdout, &stderr); code != 0 || stdout.String() != row.want {
 				t.Errorf("exit code %d: %s%s", code, &stdout, &stderr)
 			}
-			stop()
-			if err := <-ended; err != nil {
+			if err := node.Stop(t); err != nil {
 				t.Fatal(err)
 			}
 			if code := run(args, commandSet{}, io.Discard, &stderr); code != 1 || !strings.Contains(stderr.String(), "connection refused") {

@@ -24,8 +24,8 @@ func TestReleaseReopensItsDataDirs(t *testing.T) {
 			m := newMachine(k, dir, time.Now().Add(-time.Hour)) // use the same time as the release's binary
 			present := m.start(t)
 			snapshots(t, present)
-			resume(t, release, present[0].addr)
-			before := digest(t, present[0].addr)
+			resume(t, release, present[0].Addr)
+			before := digest(t, present[0].Addr)
 			m.stop(t, present)
 			for i, p := range serve(t, dir, k) {
 				if digest(t, p.Addr) != before {

@@ -74,20 +74,20 @@ func TestDataDirsOfReleasesOpen(t *testing.T) {
 		m := newMachine(k, dir, unpack(t, filepath.Join(release, k.name+".tar.zst"), dir))
 		nodes := m.start(t)
 		for _, n := range nodes {
-			ask(t, filepath.Join(release, k.name+".txt"), n.addr)
+			ask(t, filepath.Join(release, k.name+".txt"), n.Addr)
 		}
 		if t.Failed() {
 			return
 		}
 		snapshots(t, nodes)
-		resume(t, release, nodes[0].addr)
-		level := levelOf(t, nodes[0].addr)
+		resume(t, release, nodes[0].Addr)
+		level := levelOf(t, nodes[0].Addr)
 		if since := commands.VersionOf(level); since != filepath.Base(release) {
 			t.Errorf("the directory needs version %s", since)
 		}
 		nodes = m.reopen(t, nodes, control.NewTable().WithLevel(level)) // simulates the release
 		nodes = m.reopen(t, nodes, control.NewTable())
-		upgrade(t, nodes[0].addr)
+		upgrade(t, nodes[0].Addr)
 		snapshots(t, nodes)
 		m.stop(t, m.reopen(t, nodes, control.NewTable()))
 	})

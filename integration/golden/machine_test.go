@@ -2,7 +2,6 @@ package golden
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/testing/inprocess"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/config"
@@ -39,10 +39,7 @@ func newMachine(k kind, dir string, written time.Time) *machine {
 // running is a node that runs the current code.
 type running struct {
 	*server.Node
-	addr   string
-	cancel context.CancelFunc
-	ready  chan struct{} // closed when the node is ready
-	done   chan error    // receives the result of Run
+	*inprocess.Process
 }
 
 // start starts a node on each data directory, and returns once all of them serve clients.
@@ -51,14 +48,8 @@ func (m *machine) start(t *testing.T) (nodes []*running) {
 	for i := range m.kind.nodes() {
 		nodes = append(nodes, m.launch(t, i))
 	}
-	for i, n := range nodes {
-		select {
-		case <-n.ready:
-		case err := <-n.done:
-			t.Fatalf("node %d ended: %v", i, err)
-		case <-time.After(patience):
-			t.Fatalf("node %d is not ready", i)
-		}
+	for _, n := range nodes {
+		n.AwaitReady(t)
 	}
 	return nodes
 }
@@ -71,39 +62,21 @@ func (m *machine) launch(t *testing.T, i int) *running {
 		c.ClusterAddr, c.ClusterSecret = m.kind.members[i], secret
 		c.ElectionTimeout = 3 * time.Second // parallel tests replay logs in this process, and delay heartbeats beyond the default
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	n := &running{cancel: cancel, ready: make(chan struct{}), done: make(chan error, 1)}
+	n, outside := new(running), m.outside()
 	logger := slog.New(slog.NewTextHandler(t.Output(), nil)).With("on", i)
-	var process sync.WaitGroup
-	process.Go(func() { n.done <- n.run(ctx, m.outside(), c, logger) })
-	t.Cleanup(process.Wait) // the node must not log after the test
-	t.Cleanup(cancel)
+	n.Process = inprocess.Start(t, inprocess.Open(func(ctx context.Context) (_ inprocess.Node, err error) {
+		n.Node, err = server.OpenOn(ctx, outside, c, logger)
+		return n.Node, err
+	}))
 	return n
-}
-
-func (r *running) run(ctx context.Context, o server.Outside, c *config.Config, logger *slog.Logger) (err error) {
-	if r.Node, err = server.OpenOn(ctx, o, c, logger); err != nil {
-		return err
-	}
-	err = r.Run(ctx, func(addr string) {
-		r.addr = addr
-		close(r.ready)
-	})
-	return errors.Join(err, r.Close())
 }
 
 // stop stops the nodes one at a time, because each hands off its leadership. They must stop cleanly.
 func (m *machine) stop(t *testing.T, nodes []*running) {
 	t.Helper()
 	for i, n := range nodes {
-		n.cancel()
-		select {
-		case err := <-n.done:
-			if err != nil {
-				t.Fatalf("node %d: %v", i, err)
-			}
-		case <-time.After(patience):
-			t.Fatalf("node %d does not end", i)
+		if err := n.Stop(t); err != nil {
+			t.Fatalf("node %d: %v", i, err)
 		}
 	}
 }
@@ -111,12 +84,12 @@ func (m *machine) stop(t *testing.T, nodes []*running) {
 // reopen restarts the nodes with the given command table, and checks that their state is unchanged.
 func (m *machine) reopen(t *testing.T, nodes []*running, table *commands.Table) []*running {
 	t.Helper()
-	before := digest(t, nodes[0].addr)
+	before := digest(t, nodes[0].Addr)
 	m.stop(t, nodes)
 	m.table = table
 	nodes = m.start(t)
 	for i, n := range nodes {
-		if after := digest(t, n.addr); after != before {
+		if after := digest(t, n.Addr); after != before {
 			t.Errorf("node %d, opened at level %d: the state differs", i, table.Level())
 		}
 	}

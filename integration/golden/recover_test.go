@@ -58,7 +58,7 @@ func answersAsBefore(t *testing.T, dir string, written time.Time, transcript str
 	t.Helper()
 	m := newMachine(kinds[0], dir, written)
 	nodes := m.start(t)
-	ask(t, transcript, nodes[0].addr)
+	ask(t, transcript, nodes[0].Addr)
 	m.stop(t, nodes)
 }
 

@@ -166,7 +166,7 @@ func (l scriptLog) replay(t *testing.T, dir string, written time.Time) {
 	m := newMachine(kinds[0], dir, written)
 	for range 2 {
 		nodes := m.start(t)
-		got := storedReplies(t, nodes[0].addr)
+		got := storedReplies(t, nodes[0].Addr)
 		m.stop(t, nodes)
 		if len(got) != len(want) || len(want) < 1000 {
 			t.Fatalf("%d replies, want %d", len(got), len(want))

@@ -86,9 +86,9 @@ func (w *world) startCopies() (found []string, err error) {
 	}
 	time.Sleep(10 * time.Second)
 	select {
-	case <-p.done:
-		if server.EndingOf(p.err) != server.Refused {
-			return nil, fmt.Errorf("the node with the last copy ended with %w", p.err)
+	case <-p.Done:
+		if server.EndingOf(p.Err) != server.Refused {
+			return nil, fmt.Errorf("the node with the last copy ended with %w", p.Err)
 		}
 		return nil, nil
 	default:

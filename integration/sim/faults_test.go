@@ -273,11 +273,11 @@ func (w *world) failSync(i int) error {
 		_, _ = w.ask((i+1)%w.nodes, "ACL", "SETUSER", fmt.Sprint("rot", w.rng.Uint64()))
 	}
 	select {
-	case <-p.done:
+	case <-p.Done:
 	case <-time.After(time.Minute):
 		return fmt.Errorf("node %d still runs a minute after a sync failed", i)
 	}
-	if p.err == nil {
+	if p.Err == nil {
 		return fmt.Errorf("node %d ended without an error after a sync failed", i)
 	}
 	w.members[i].kill(w.crash)
@@ -361,7 +361,7 @@ func (w *world) rejoin(i, by int, id string) error {
 		_, err := w.ask(by, "MILLRACE", "REMOVE", id)
 		if err != nil && by == i && m.process != nil {
 			select {
-			case <-m.process.done: // the node exited before it could reply
+			case <-m.process.Done: // the node exited before it could reply
 				return nil
 			default:
 			}

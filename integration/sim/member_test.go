@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/testing/inprocess"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/cluster"
@@ -34,12 +35,9 @@ type member struct {
 
 // process is one run of a node.
 type process struct {
+	*inprocess.Process
 	m            *member
 	disk         *vfs.Mem
-	cancel       context.CancelFunc
-	ready        chan struct{} // closed when the node is ready
-	done         chan struct{} // closed when the process has exited; err is then set
-	err          error
 	disconnected atomic.Bool // killed, and disconnected from all nodes and clients
 	dead         atomic.Bool // its disk also rejects all writes
 	failNextSync atomic.Bool // the next sync fails
@@ -60,39 +58,35 @@ func newMember(w *world, i int) *member {
 func (m *member) start() {
 	if p := m.process; p != nil {
 		select {
-		case <-p.done:
+		case <-p.Done:
 			m.dead, m.process = append(m.dead, p), nil
 			m.disk = m.disk.KillProcess()
 		default:
 			return
 		}
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	p := &process{m: m, disk: m.disk, cancel: cancel, ready: make(chan struct{}), done: make(chan struct{})}
+	p := &process{m: m, disk: m.disk}
 	m.process = p
 	m.clock.Store(int64(m.skew)) // a machine sets its clock when it boots
 	m.w.trace.note("node %s%d starts", m.w.name, m.i)
 	c := m.config()
-	go func() {
-		defer close(p.done)
+	main := inprocess.Open(func(ctx context.Context) (inprocess.Node, error) { return p.open(ctx, c) })
+	p.Process = inprocess.Launch(func(ctx context.Context, ready func(string)) error {
 		pprof.SetGoroutineLabels(pprof.WithLabels(ctx, pprof.Labels("process", p.label())))
 		var later *replication.LaterStartError
-		for p.err = p.run(ctx, c); errors.As(p.err, &later); { // retry, as server.Run does
-			p.err = p.run(ctx, c)
+		err := main(ctx, ready)
+		for errors.As(err, &later) { // retry, as server.Run does
+			err = main(ctx, ready)
 		}
-		m.w.trace.note("node %s%d has ended: %v", m.w.name, m.i, p.err)
-	}()
+		m.w.trace.note("node %s%d has ended: %v", m.w.name, m.i, err)
+		return err
+	})
 }
 
-func (p *process) run(ctx context.Context, c *config.Config) error {
-	n, err := server.OpenOn(ctx, server.Outside{
+func (p *process) open(ctx context.Context, c *config.Config) (*server.Node, error) {
+	return server.OpenOn(ctx, server.Outside{
 		FS: vfs.WithFaults(p.disk, p.disturb), Backups: p.backups(), Listen: p.listen, Dial: p.dial, Wall: p.m.wall, Table: p.m.table, CompareEvery: p.m.w.compareEvery,
 	}, c, p.m.w.trace.logger(fmt.Sprint(p.m.w.name, p.m.i)))
-	if err != nil {
-		return err
-	}
-	err = n.Run(ctx, func(string) { close(p.ready) })
-	return errors.Join(err, n.Close())
 }
 
 // config returns the node's configuration. The first node bootstraps the cluster, only once.
@@ -173,23 +167,23 @@ func (m *member) kill(copyDisk func(*vfs.Mem) *vfs.Mem) {
 	m.w.network.Crash(m.addr)
 	p.dead.Store(true)
 	m.disk = copyDisk(m.disk)
-	p.cancel()
+	p.Cancel()
 	m.dead, m.process = append(m.dead, p), nil
 }
 
 // stop stops the process gracefully, and waits for all processes that ever ran on this machine.
 func (m *member) stop() {
 	if p := m.process; p != nil {
-		p.cancel()
-		<-p.done
-		if p.err != nil && !p.doomed.Load() {
-			m.w.t.Errorf("-seed %d: node %d ended with %v", m.w.seed, m.i, p.err)
+		p.Cancel()
+		<-p.Done
+		if p.Err != nil && !p.doomed.Load() {
+			m.w.t.Errorf("-seed %d: node %d ended with %v", m.w.seed, m.i, p.Err)
 		}
 		m.dead, m.process = append(m.dead, p), nil
 		m.disk = m.disk.KillProcess()
 	}
 	for _, p := range m.dead {
-		<-p.done
+		<-p.Done
 	}
 }
 
@@ -197,14 +191,14 @@ func (m *member) stop() {
 func (m *member) ready() error {
 	p := m.process
 	select {
-	case <-p.ready:
+	case <-p.Ready:
 		select {
-		case <-p.done:
+		case <-p.Done:
 			return m.ended(p)
 		default:
 			return nil
 		}
-	case <-p.done:
+	case <-p.Done:
 		return m.ended(p)
 	case <-time.After(startTimeout):
 		return fmt.Errorf("node %d is not ready after %v", m.i, startTimeout)
@@ -216,19 +210,19 @@ func (m *member) ended(p *process) error {
 	if p.doomed.Load() {
 		return nil
 	}
-	return fmt.Errorf("node %d has ended: %v", m.i, p.err)
+	return fmt.Errorf("node %d has ended: %v", m.i, p.Err)
 }
 
 // wipe gives the machine an empty disk, which makes it a new node. The old process must be dead or leaving the cluster.
 func (m *member) wipe() error {
 	if p := m.process; p != nil {
 		select {
-		case <-p.done:
+		case <-p.Done:
 		case <-time.After(startTimeout):
 			return fmt.Errorf("node %d was removed and still runs after %v", m.i, startTimeout)
 		}
-		if !errors.Is(p.err, cluster.ErrRemoved) {
-			return fmt.Errorf("node %d was removed and ended with %v", m.i, p.err)
+		if !errors.Is(p.Err, cluster.ErrRemoved) {
+			return fmt.Errorf("node %d was removed and ended with %v", m.i, p.Err)
 		}
 		m.dead, m.process = append(m.dead, p), nil
 	}

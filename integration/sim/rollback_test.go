@@ -167,12 +167,12 @@ func (s *states) ends(node int, reason error) error {
 	p := s.members[node].process
 	p.doomed.Store(true)
 	select {
-	case <-p.done:
+	case <-p.Done:
 	case <-time.After(startTimeout):
 		return fmt.Errorf("node %d still runs", node)
 	}
-	if !errors.Is(p.err, reason) || !strings.Contains(p.err.Error(), "millrace recover ") {
-		return fmt.Errorf("node %d ended with %w", node, p.err)
+	if !errors.Is(p.Err, reason) || !strings.Contains(p.Err.Error(), "millrace recover ") {
+		return fmt.Errorf("node %d ended with %w", node, p.Err)
 	}
 	return nil
 }

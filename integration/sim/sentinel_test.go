@@ -151,7 +151,7 @@ func TestSentinelsSwitchOnce(t *testing.T) {
 			s.expectClosed(data)
 		},
 		"stopped": func(s sentinels) {
-			s.expectHandOver(s.members[0].process.cancel)
+			s.expectHandOver(s.members[0].process.Cancel)
 			s.members[0].stop()
 		},
 		"restarted": func(s sentinels) {

@@ -17,7 +17,7 @@ func TestGracefulStopDeliversEveryPoppedElement(t *testing.T) {
 			if _, err := w.ask(0, append([]string{"RPUSH", "jobs"}, make([]string, jobs)...)...); err != nil {
 				return err
 			}
-			time.AfterFunc(103*time.Millisecond, w.members[1].process.cancel)
+			time.AfterFunc(103*time.Millisecond, w.members[1].process.Cancel)
 			received := -1
 			_ = w.with(1, func(c workload.Conn) (err error) { // ends with the connection
 				for ; err == nil; received++ {

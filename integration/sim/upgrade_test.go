@@ -98,9 +98,9 @@ func (w *world) tooLate(older, newer *commands.Table) error {
 	m.start()
 	p := m.process
 	p.doomed.Store(true)
-	<-p.done
-	if !errors.Is(p.err, replication.ErrNewer) || !strings.Contains(p.err.Error(), fmt.Sprintf("this version supports only up to %d", older.Level())) {
-		return fmt.Errorf("the older version ended with %w", p.err)
+	<-p.Done
+	if !errors.Is(p.Err, replication.ErrNewer) || !strings.Contains(p.Err.Error(), fmt.Sprintf("this version supports only up to %d", older.Level())) {
+		return fmt.Errorf("the older version ended with %w", p.Err)
 	}
 	return w.run(1, newer)
 }

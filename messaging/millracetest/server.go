@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/inprocess"
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -22,7 +23,7 @@ type Server struct {
 	disk       *vfs.Mem
 	power      *atomic.Bool // whether the disk has power
 	slept      atomic.Int64 // total simulated suspend time, in ns
-	stop       func() error // stops the node
+	process    *inprocess.Process
 }
 
 // Run starts a server, and stops it when the test ends.
@@ -38,7 +39,7 @@ func RunPartitioned(t testing.TB, partitions int) *Server {
 	s := &Server{Addr: "127.0.0.1:0", t: t, partitions: partitions, disk: vfs.NewMem()}
 	s.start()
 	t.Cleanup(func() {
-		if err := s.stop(); err != nil {
+		if err := s.process.Stop(s.t); err != nil {
 			t.Errorf("the server exited with an error: %v", err)
 		}
 	})
@@ -56,7 +57,7 @@ func (s *Server) Advance(d time.Duration) { s.slept.Add(int64(d)) }
 // Restart stops the server gracefully, as SIGTERM does, and starts it again.
 func (s *Server) Restart() {
 	s.t.Helper()
-	if err := s.stop(); err != nil {
+	if err := s.process.Stop(s.t); err != nil {
 		s.t.Fatalf("the server exited with an error: %v", err)
 	}
 	s.start()
@@ -66,8 +67,8 @@ func (s *Server) Restart() {
 // acknowledged.
 func (s *Server) Crash() {
 	s.t.Helper()
-	s.power.Store(false) // before the node stops: otherwise it could acknowledge changes that the crashed disk lacks
-	_ = s.stop()         // returns an error, because the disk has no power
+	s.power.Store(false)    // before the node stops: otherwise it could acknowledge changes that the crashed disk lacks
+	_ = s.process.Stop(s.t) // returns an error, because the disk has no power
 	s.disk = s.disk.CrashKeepNothing()
 	s.start()
 }
@@ -93,27 +94,8 @@ func (s *Server) start() {
 	sleeping := func() time.Duration { return time.Duration(s.slept.Load()) }
 	outside := server.Outside{FS: fs, Wall: func() time.Time { return time.Now().Add(sleeping()) }, Suspended: sleeping}
 
-	ctx, cancel := context.WithCancel(context.Background())
-	ready, ended := make(chan string, 1), make(chan error, 1)
-	go func() { ended <- run(ctx, outside, c, func(addr string) { ready <- addr }) }()
-	s.stop = func() error {
-		cancel()
-		err := <-ended
-		ended <- err
-		return err
-	}
-	select {
-	case s.Addr = <-ready:
-	case err := <-ended:
-		ended <- err
-		s.t.Fatalf("the server failed to start: %v", err)
-	}
-}
-
-func run(ctx context.Context, o server.Outside, c *config.Config, ready func(addr string)) error {
-	n, err := server.OpenOn(ctx, o, c, slog.New(slog.DiscardHandler))
-	if err != nil {
-		return err
-	}
-	return errors.Join(n.Run(ctx, ready), n.Close())
+	s.process = inprocess.Launch(inprocess.Open(func(ctx context.Context) (inprocess.Node, error) {
+		return server.OpenOn(ctx, outside, c, slog.New(slog.DiscardHandler))
+	}))
+	s.Addr = s.process.AwaitReady(s.t).Addr
 }
