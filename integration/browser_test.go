@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -36,17 +35,6 @@ type tab struct {
 	context.Context
 	t    *testing.T
 	base string // address of the console
-}
-
-var httpAddr = regexp.MustCompile(`over HTTP","addr":"([^"]+)"`)
-
-// console returns the address of a node's console.
-func (p *process) console() string {
-	found := httpAddr.FindStringSubmatch(p.log())
-	if found == nil {
-		p.t.Fatalf("no address for HTTP in the log:\n%s", p.log())
-	}
-	return "http://" + found[1]
 }
 
 // browse opens a tab on the console at base. It skips the test if Chromium is not installed.

@@ -169,3 +169,18 @@ func toolsAcross(t *testing.T, c *trio, clients [3]*redis.Client) {
 		}
 	}
 }
+
+// entriesOf returns the IDs and values in a single-stream XREADGROUP reply.
+func entriesOf(reply any) map[string]string {
+	entries := map[string]string{}
+	streams, _ := reply.(map[any]any)
+	for _, list := range streams {
+		for _, e := range list.([]any) {
+			pair := e.([]any)
+			if fields, ok := pair[1].([]any); ok {
+				entries[pair[0].(string)] = fields[1].(string)
+			}
+		}
+	}
+	return entries
+}

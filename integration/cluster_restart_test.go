@@ -183,21 +183,6 @@ func (w *clusterWork) work(l *link, stream, id, value string) {
 	w.mu.Unlock()
 }
 
-// entriesOf returns the IDs and values in a single-stream XREADGROUP reply.
-func entriesOf(reply any) map[string]string {
-	entries := map[string]string{}
-	streams, _ := reply.(map[any]any)
-	for _, list := range streams {
-		for _, e := range list.([]any) {
-			pair := e.([]any)
-			if fields, ok := pair[1].([]any); ok {
-				entries[pair[0].(string)] = fields[1].(string)
-			}
-		}
-	}
-	return entries
-}
-
 // more waits until n more entries are acknowledged.
 func (w *clusterWork) more(n int64) {
 	w.c.t.Helper()

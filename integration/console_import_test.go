@@ -2,33 +2,9 @@ package integration
 
 import (
 	"fmt"
-	"os/exec"
 	"strings"
 	"testing"
-
-	"github.com/redis/go-redis/v9"
-
-	"github.com/millrace-io/millrace/integration/node"
 )
-
-// consoleImport is a password-protected Redis and a running import of it into a node.
-type consoleImport struct {
-	addr string // address of the Redis
-	old  *redis.Client
-	cmd  *exec.Cmd
-	said *talk
-}
-
-func beginConsoleImport(t *testing.T, p *process, flags ...string) *consoleImport {
-	t.Helper()
-	m := &consoleImport{addr: startRedis(t, "--repl-diskless-sync-delay", "0", "--requirepass", "sesame")}
-	m.old = redis.NewClient(&redis.Options{Addr: m.addr, Password: "sesame", ClientName: "checkout", MaxRetries: -1})
-	t.Cleanup(func() { _ = m.old.Close() })
-	fillRedis(t, m.old)
-	m.cmd = exec.CommandContext(t.Context(), node.Program(t), append([]string{"import", "--from", "redis://:sesame@" + m.addr, "--addr", p.Addr}, flags...)...)
-	_, m.said = startTalking(t, m.cmd)
-	return m
-}
 
 func TestSwitchIsPressedInTheConsole(t *testing.T) {
 	trial(t)
@@ -89,15 +65,4 @@ func TestConsoleSaysThatAnImportIsGone(t *testing.T) {
 	_ = m.said.end() // it was killed
 	b.waitForText("stopped reporting")
 	b.checkLayout("moving-silent")
-}
-
-func TestImportNeedsNoRightToReport(t *testing.T) {
-	t.Parallel()
-	p := serve(t, t.TempDir())
-	mustDo(t, p.client(), "ACL", "SETUSER", "mover", "on", ">x", "~*", "&*", "+@all", "-millrace")
-	m := beginConsoleImport(t, p, "--switch", "--user", "mover", "--password", "x")
-	if err := m.said.end(); err != nil || strings.Contains(m.said.String(), "NOPERM") {
-		t.Fatalf("%v: %s", err, m.said)
-	}
-	sameAnswers(t, m.old, p.client())
 }

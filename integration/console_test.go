@@ -87,3 +87,34 @@ func TestConsoleSaysWhetherANodeCanBeRestarted(t *testing.T) {
 	b.press("Nodes")
 	b.waitForText(": no partition has a leader. Do not restart any running node: ")
 }
+
+// The start page of a new server offers first steps to try. Each step shows its reply next to it, and the replies stay visible.
+func TestConsoleRunsTheFirstSteps(t *testing.T) {
+	trial(t)
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	b := browse(t, p.console())
+	b.open("/")
+	for i, reply := range []string{`-0"`, "OK", `"ann"`, `"w1"`} {
+		step := `document.querySelectorAll(".steps li")[` + string(rune('0'+i)) + `]`
+		ask[bool](b, step+`.querySelector("button").click() === undefined`)
+		eventually(t, "the reply "+reply, func() bool {
+			return strings.Contains(ask[string](b, step+`.querySelector("output").textContent`), reply)
+		})
+	}
+	b.waitForText("Healthy") // the page now shows a server in use
+	if text := b.text(); !strings.Contains(text, `"w1"`) {
+		t.Errorf("the replies have disappeared:\n%s", text)
+	}
+
+	b.open("/terminal")
+	b.fill("#command", "XLEN jobs\r")
+	b.waitForText("(integer) 1")
+	b.fill("#command", "MONITOR\r")
+	b.waitForText("Stop")
+	b.press("Stop")
+	b.waitForText("(stopped)")
+	b.fill("#command", "xgroup createc")
+	b.waitForText("Creates a consumer in a consumer group.")
+	b.checkLayout("terminal")
+}

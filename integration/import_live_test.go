@@ -344,3 +344,33 @@ func TestImportAnAOF(t *testing.T) {
 		t.Errorf("into a node with keys: %v: %s", err, out)
 	}
 }
+
+// consoleImport is a password-protected Redis and a running import of it into a node.
+type consoleImport struct {
+	addr string // address of the Redis
+	old  *redis.Client
+	cmd  *exec.Cmd
+	said *talk
+}
+
+func beginConsoleImport(t *testing.T, p *process, flags ...string) *consoleImport {
+	t.Helper()
+	m := &consoleImport{addr: startRedis(t, "--repl-diskless-sync-delay", "0", "--requirepass", "sesame")}
+	m.old = redis.NewClient(&redis.Options{Addr: m.addr, Password: "sesame", ClientName: "checkout", MaxRetries: -1})
+	t.Cleanup(func() { _ = m.old.Close() })
+	fillRedis(t, m.old)
+	m.cmd = exec.CommandContext(t.Context(), node.Program(t), append([]string{"import", "--from", "redis://:sesame@" + m.addr, "--addr", p.Addr}, flags...)...)
+	_, m.said = startTalking(t, m.cmd)
+	return m
+}
+
+func TestImportNeedsNoRightToReport(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	mustDo(t, p.client(), "ACL", "SETUSER", "mover", "on", ">x", "~*", "&*", "+@all", "-millrace")
+	m := beginConsoleImport(t, p, "--switch", "--user", "mover", "--password", "x")
+	if err := m.said.end(); err != nil || strings.Contains(m.said.String(), "NOPERM") {
+		t.Fatalf("%v: %s", err, m.said)
+	}
+	sameAnswers(t, m.old, p.client())
+}

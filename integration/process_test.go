@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"regexp"
 	"testing"
 	"time"
 
@@ -122,4 +123,15 @@ func (p *process) blocked(c *redis.Client, n int) {
 		info, err := c.InfoMap(context.Background(), "clients").Result()
 		return err == nil && info["Clients"]["blocked_clients"] == fmt.Sprint(n)
 	})
+}
+
+var httpAddr = regexp.MustCompile(`over HTTP","addr":"([^"]+)"`)
+
+// console returns the address of a node's console.
+func (p *process) console() string {
+	found := httpAddr.FindStringSubmatch(p.log())
+	if found == nil {
+		p.t.Fatalf("no address for HTTP in the log:\n%s", p.log())
+	}
+	return "http://" + found[1]
 }
