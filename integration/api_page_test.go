@@ -11,6 +11,12 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
+// apiPage is the manual's API page, and apiNode is the node address used in its examples.
+const (
+	apiPage = "../docs/build/api.md"
+	apiNode = "http://127.0.0.1:8379"
+)
+
 var entryID = regexp.MustCompile(`\b\d{13}-\d+\b`)
 
 // The curl examples in the manual produce the documented output, except for the IDs.

@@ -1,6 +1,9 @@
+//go:build gate
+
 package integration
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -13,12 +16,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/ports"
-)
-
-// apiPage is the manual's API page, and apiNode is the node address used in its examples.
-const (
-	apiPage = "../docs/build/api.md"
-	apiNode = "http://127.0.0.1:8379"
 )
 
 // site serves a web page from a separate origin. The page is generated on each request.

@@ -30,9 +30,11 @@ func startSeed(t *testing.T) uint64 {
 	return *seed
 }
 
+// helperEnv is set when a test runs this binary as a node or as clients. It holds their arguments.
+const helperEnv = "INTEGRATION_HELPER"
+
 func TestMain(m *testing.M) {
-	flag.Parse()
-	if isHelper() {
+	if os.Getenv(helperEnv) != "" {
 		os.Exit(m.Run())
 	}
 	logging.Disable() // go-redis logs every dial that fails while a server is down
@@ -43,9 +45,6 @@ func TestMain(m *testing.M) {
 	waittest.RaiseParallelism()
 	os.Exit(node.Tests{M: m}.Run())
 }
-
-// isHelper reports whether a test started this process to act as a node or as clients. Such a process does not start millrace.
-func isHelper() bool { return os.Getenv(slowEnv)+os.Getenv(crowdEnv) != "" }
 
 // process is a millrace process started by a test.
 type process struct {

@@ -1,3 +1,5 @@
+//go:build gate
+
 package integration
 
 import (
@@ -25,8 +27,7 @@ import (
 )
 
 const (
-	slowEnv   = "INTEGRATION_SLOW_NODE" // if set, the test binary runs as the slow-disk node; holds its data directory
-	slowBytes = 50 << 20                // disk throughput in bytes per second
+	slowBytes = 50 << 20 // disk throughput in bytes per second
 	slowValue = 1000
 )
 
@@ -188,14 +189,14 @@ func writeEntries(to io.WriteCloser, n int) {
 func serveSlow(t *testing.T, dir, listener string) *process {
 	t.Helper()
 	cmd := exec.Command(os.Args[0], "-test.run=^TestSlowNodeProcess$")
-	cmd.Env = append(os.Environ(), fmt.Sprint(slowEnv, "=", listener, " ", dir))
+	cmd.Env = append(os.Environ(), fmt.Sprint(helperEnv, "=", listener, " ", dir))
 	p, err := node.Start(cmd, 3*time.Minute)
 	return owned(t, p, err)
 }
 
 // TestSlowNodeProcess is the helper process that runs the node for TestPipeThroughASlowDisk.
 func TestSlowNodeProcess(t *testing.T) {
-	order, ok := os.LookupEnv(slowEnv)
+	order, ok := os.LookupEnv(helperEnv)
 	if !ok {
 		t.Skip("the other process of TestPipeThroughASlowDisk")
 	}

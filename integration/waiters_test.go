@@ -1,3 +1,5 @@
+//go:build gate
+
 package integration
 
 import (
@@ -87,13 +89,10 @@ type crowd struct {
 	lines *bufio.Scanner
 }
 
-// crowdEnv is the environment variable that makes the test binary run as a crowd. Its value is "address count".
-const crowdEnv = "INTEGRATION_CROWD"
-
 func startCrowd(t *testing.T, addr string, n int) *crowd {
 	t.Helper()
 	c := &crowd{t: t, cmd: exec.Command(os.Args[0], "-test.run=^TestCrowdProcess$", "-test.v")}
-	c.cmd.Env = append(os.Environ(), fmt.Sprint(crowdEnv, "=", addr, " ", n))
+	c.cmd.Env = append(os.Environ(), fmt.Sprint(helperEnv, "=", addr, " ", n))
 	c.cmd.Stderr = os.Stderr
 	var err error
 	if c.in, err = c.cmd.StdinPipe(); err != nil {
@@ -146,7 +145,7 @@ func (c *crowd) end() {
 
 // TestCrowdProcess is the helper process of TestManyConnections.
 func TestCrowdProcess(t *testing.T) {
-	order, ok := os.LookupEnv(crowdEnv)
+	order, ok := os.LookupEnv(helperEnv)
 	if !ok {
 		t.Skip("the other process of TestManyConnections")
 	}

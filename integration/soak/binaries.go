@@ -39,7 +39,7 @@ func (b *binaries) corpus(pkgDir string) string {
 // build builds a test's binary and returns its path. Binaries for fuzzing have coverage instrumentation.
 func (b *binaries) build(ctx context.Context, t test) (path string, err error) {
 	path = filepath.Join(b.dir, strings.ReplaceAll(t.pkgDir, "/", "-")+".test")
-	args := []string{"test", "-c", fmt.Sprint("-race=", b.race)}
+	args := []string{"test", "-c", "-tags=gate", fmt.Sprint("-race=", b.race)}
 	if t.fuzz {
 		path += "-fuzz"
 		args = append(args, "-fuzz=.")

@@ -29,7 +29,7 @@ func (t test) arguments(seed string) []string {
 // repeat returns the command that reproduces the test from the module root. For a fuzz target, the command first copies the failing
 // input from dir to the target's testdata.
 func (t test) repeat(dir, seed string, race bool) string {
-	command := "go test -count 1"
+	command := "go test -tags gate -count 1"
 	if race {
 		command += " -race"
 	}
