@@ -57,7 +57,7 @@ func newTrio(t *testing.T, first string, args ...string) *trio {
 		if i > 0 {
 			m.dir = filepath.Join(dir, strconv.Itoa(i))
 		}
-		m.args = append([]string{"--addr", m.addr, "--cluster-addr", clusterAddr, "--cluster-secret", "s", "--log-segment-bytes", "4mb"}, args...)
+		m.args = append([]string{"--addr", m.addr, "--cluster-addr", clusterAddr, "--cluster-secret", "s"}, args...)
 		if i == 0 {
 			join = clusterAddr
 		} else {

@@ -110,7 +110,7 @@ func (h *handbook) serve(args []string) {
 	h.t.Helper()
 	c := exec.Command(node.Program(h.t), args...)
 	c.Dir = h.dir
-	c.Env = append(h.env, "MILLRACE_LOG_FORMAT=json")
+	c.Env = append(h.env, "MILLRACE_LOG_FORMAT=json", "MILLRACE_LOG_SEGMENT_BYTES=1mb")
 	p, err := node.Start(c, patience)
 	h.nodes = append(h.nodes, owned(h.t, p, err))
 	if len(h.nodes) > 4 { // further nodes may remain learners

@@ -55,8 +55,7 @@ type process struct {
 // serve starts a millrace on dir and waits until it is ready.
 func serve(t *testing.T, dir string, args ...string) *process {
 	t.Helper()
-	small := []string{"--log-segment-bytes", "4mb"} // with the default, each start writes 128 MB
-	p, err := node.Serve(node.Program(t), dir, append(small, args...)...)
+	p, err := node.Serve(node.Program(t), dir, args...)
 	return owned(t, p, err)
 }
 

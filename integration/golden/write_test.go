@@ -68,7 +68,7 @@ func serve(t *testing.T, dir string, k kind, more ...string) []*node.Process {
 func serveProgram(t *testing.T, binary, dir string, k kind, more ...string) (nodes []*node.Process) {
 	t.Helper()
 	for i, name := range k.nodes() {
-		args := []string{"--partitions", "3", "--log-segment-bytes", "1mb", "--enable-debug-command", "yes"}
+		args := []string{"--partitions", "3", "--enable-debug-command", "yes"}
 		if k.clustered() {
 			args = append(args, "--cluster-addr", k.members[i], "--cluster-secret", secret)
 		}

@@ -27,10 +27,10 @@ type Process struct {
 	logs []string   // the most recent log lines
 }
 
-// Command returns the command "millrace serve" for a data directory. It logs JSON and listens on a free port, unless args override
-// that.
+// Command returns the command "millrace serve" for a data directory. It logs JSON, listens on a free
+// port and has small log segments, unless args override that. By default, each start writes 128 MB.
 func Command(program, dir string, args ...string) *exec.Cmd {
-	args = append([]string{"serve", "--dir", dir, "--addr", "127.0.0.1:0", "--log-format", "json"}, args...)
+	args = append([]string{"serve", "--dir", dir, "--addr", "127.0.0.1:0", "--log-format", "json", "--log-segment-bytes", "1mb"}, args...)
 	return exec.Command(program, args...)
 }
 

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
@@ -71,8 +72,26 @@ var program = sync.OnceValues(func() (string, error) {
 	if scratch == "" {
 		return "", errors.New("TestMain must run the tests by node.Tests")
 	}
-	if err := statSources(); err != nil {
+	paths, err := sources()
+	if err != nil {
 		return "", err
+	}
+	// go test records the module files that a test accesses, and reruns the test when one changes.
+	// Directories are included to detect new files.
+	for _, path := range paths {
+		if _, err := os.Stat(path); err != nil {
+			return "", err
+		}
+	}
+	// Packages that start together take turns, so that the second finds the executable in the cache.
+	// The builds with and without -race lock different files.
+	lock := paths[len(paths)-1]
+	if suite.Race {
+		lock = filepath.Dir(lock)
+	}
+	if f, err := os.Open(lock); err == nil {
+		defer f.Close()
+		_ = syscall.Flock(int(f.Fd()), syscall.LOCK_EX) // without the lock, the build is only repeated
 	}
 	path := filepath.Join(scratch, "millrace")
 	out, err := exec.Command("go", "run", fmt.Sprint("-race=", suite.Race), "-exec", "cp", command, path).CombinedOutput()
@@ -81,21 +100,6 @@ var program = sync.OnceValues(func() (string, error) {
 	}
 	return path, nil
 })
-
-// statSources makes go test's cached result depend on the sources of the binary. go test records the module files that a test
-// accesses, and reruns the test when one changes. Directories are included to detect new files.
-func statSources() error {
-	paths, err := sources()
-	if err != nil {
-		return err
-	}
-	for _, path := range paths {
-		if _, err := os.Stat(path); err != nil {
-			return err
-		}
-	}
-	return nil
-}
 
 // sources returns go.mod, and the directories and files of this module that the program is built from.
 func sources() ([]string, error) {
@@ -113,7 +117,7 @@ func sources() ([]string, error) {
 // Standalone starts a standalone node for a client test, and returns its address. The node is killed when the test ends.
 func Standalone(t testing.TB, args ...string) (addr string) {
 	t.Helper()
-	p, err := Serve(Program(t), t.TempDir(), append([]string{"--http-addr", "", "--log-segment-bytes", "1mb"}, args...)...)
+	p, err := Serve(Program(t), t.TempDir(), append([]string{"--http-addr", ""}, args...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
