@@ -70,6 +70,9 @@ func (k kind) nodes() []string {
 // Until the directory is upgraded, the release can still open it. After the upgrade, the directory also opens from new snapshots.
 func TestDataDirsOfReleasesOpen(t *testing.T) {
 	each(t, func(t *testing.T, release string, k kind) {
+		if k.clustered() {
+			suite.Heavy(t, suite.Gate, "waits for four elections; the standalone node has the same commands")
+		}
 		dir := t.TempDir()
 		m := newMachine(k, dir, unpack(t, filepath.Join(release, k.name+".tar.zst"), dir))
 		nodes := m.start(t)

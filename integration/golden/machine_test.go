@@ -61,6 +61,9 @@ func (m *machine) launch(t *testing.T, i int) *running {
 	if m.kind.clustered() {
 		c.ClusterAddr, c.ClusterSecret = m.kind.members[i], secret
 		c.ElectionTimeout = 3 * time.Second // parallel tests replay logs in this process, and delay heartbeats beyond the default
+		if m.table != nil {                 // a restart, from snapshots
+			c.ElectionTimeout = time.Second
+		}
 	}
 	n, outside := new(running), m.outside()
 	logger := slog.New(slog.NewTextHandler(t.Output(), nil)).With("on", i)
