@@ -39,6 +39,7 @@ func TestFollowerCatchesUp(t *testing.T) {
 	if *nodes < 3 {
 		t.Skip("needs three nodes: run with -args -nodes 3")
 	}
+	parallelUnlessStrict(t)
 	const never = 64 << 30
 	for _, row := range []struct {
 		name      string

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
@@ -37,9 +38,13 @@ func chaos(t *testing.T, c *cluster) {
 			t.Fatal(err)
 		}
 	}
-	if err := errors.Join(c.healed(), c.stopAll()); err != nil {
-		t.Error(err)
-	}
+	truth := c.truth()
+	must.OK(t, truth.Healed())
+	t.Run("log is bounded", func(t *testing.T) {
+		suite.Heavy(t, suite.Gate, "waits for five snapshots; package sim has the same check")
+		must.OK(t, truth.LogIsBounded())
+	})
+	must.OK(t, errors.Join(truth.WithinBounds(), c.stopAll()))
 }
 
 // failed reports a round's violations, and saves the data needed to debug them.
