@@ -16,7 +16,7 @@ func TestAPIConsumersBreak(t *testing.T) {
 	t.Parallel()
 	p := serve(t, t.TempDir())
 	conn, ctx := grpcTo(t, p.console()), t.Context()
-	const entries, workers = 500, 8
+	entries, workers := 100**cycles, 8
 	streams, groups := api.NewStreamsClient(conn), api.NewGroupsClient(conn)
 	got(groups.Create(ctx, &api.CreateGroupRequest{Stream: "s", Group: "g"}))(t)
 

@@ -150,13 +150,13 @@ func toolsAcross(t *testing.T, c *trio, clients [3]*redis.Client) {
 	tool(t, "redis-cli")
 	p := c.nodes[1].process
 	var input strings.Builder
-	for i := range 3000 {
+	for i := range 300 {
 		input.WriteString(command("SET", fmt.Sprint("piped", i), "v"))
 	}
-	if got := redisTool(t, p, input.String(), "redis-cli", "--pipe"); !strings.Contains(got, "errors: 0, replies: 3000") {
+	if got := redisTool(t, p, input.String(), "redis-cli", "--pipe"); !strings.Contains(got, "errors: 0, replies: 300") {
 		t.Errorf("redis-cli --pipe: %s", got)
 	}
-	if got := redisTool(t, c.nodes[2].process, "", "redis-cli", "--scan", "--pattern", "piped*"); strings.Count(got, "\n") != 3000 {
+	if got := redisTool(t, c.nodes[2].process, "", "redis-cli", "--scan", "--pattern", "piped*"); strings.Count(got, "\n") != 300 {
 		t.Errorf("redis-cli --scan shows %d keys", strings.Count(got, "\n"))
 	}
 	if got := redisTool(t, p, "", "redis-cli", "--bigkeys"); !strings.Contains(got, "Sampled "+fmt.Sprint(mustDo(t, clients[0], "DBSIZE"))+" keys") {

@@ -17,7 +17,7 @@ import (
 
 // Every command of the handbook runs, in order, each in its own shell. Nodes keep running until the end.
 func TestHandbookRuns(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestChaos kills nodes under the detector")
+	suite.Heavy(t, suite.Gate, "a further page, with six nodes; see TestSessionsOnPagesRun")
 	t.Parallel()
 	for _, program := range []string{"bash", "redis-cli", "curl"} {
 		if _, err := exec.LookPath(program); err != nil {

@@ -46,7 +46,7 @@ func importDifferential(t *testing.T, program string) {
 	partitions := []string{"1", "3"}
 	var imports []*liveImport
 	for _, n := range partitions {
-		imports = append(imports, startImport(t, serve(t, t.TempDir(), "--partitions", n), "--from", "redis://"+setup.sentinel, "--leave-out"))
+		imports = append(imports, startImport(t, serve(t, t.TempDir(), "--partitions", n, "--fsync", "no"), "--from", "redis://"+setup.sentinel, "--leave-out"))
 	}
 	waitForAll := func(text string) {
 		for _, i := range imports {
@@ -117,7 +117,7 @@ func importFiles(t *testing.T, program string, source *redis.Client, partitions 
 	for _, way := range []struct{ name, from, equals string }{{"rdb", filepath.Join(dir, "dump.rdb"), source.Options().Addr}, {"aof", dir, reloaded}} {
 		for _, n := range partitions {
 			t.Run(way.name+"/partitions="+n, func(t *testing.T) {
-				p := serve(t, t.TempDir(), "--partitions", n)
+				p := serve(t, t.TempDir(), "--partitions", n, "--fsync", "no")
 				out, err := run(t, "import", "--from", way.from, "--addr", p.Addr, "--leave-out")
 				_, left, _ := strings.Cut(out, "Not imported:")
 				// Redis 7.0 can create a key without logging it. A RENAME of that key then also fails when Redis loads the AOF.

@@ -133,7 +133,6 @@ func TestMoveARunningRedis(t *testing.T) {
 			if diskless == "no" {
 				suite.Heavy(t, suite.Gate, "a further way for Redis to send its data")
 			}
-			t.Parallel()
 			addr := startRedis(t, "--repl-diskless-sync", diskless, "--repl-diskless-sync-delay", "0", "--repl-backlog-size", "64mb")
 			old, p := redis.NewClient(&redis.Options{Addr: addr, MaxRetries: -1, ReadTimeout: patience}), serve(t, t.TempDir())
 			t.Cleanup(func() { _ = old.Close() })

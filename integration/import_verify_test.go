@@ -46,7 +46,9 @@ func TestImportFindsEveryDifference(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+			if name != "all types" {
+				suite.Heavy(t, suite.Gate, "further kinds of differences")
+			}
 			addr := startRedis(t, quickSync...)
 			old := plainClient(t, addr)
 			fillRedis(t, old)

@@ -26,7 +26,7 @@ const (
 // Strings, expiry and transactions survive kill -9. Every acknowledged write is present. An unacknowledged command may or may not have
 // run, and an EXEC is atomic. An expired key does not reappear, even if it expired while the server was down, and no TTL grows.
 func TestKillKeepsKeysAndTransactions(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestChaos kills nodes under the detector")
+	suite.Heavy(t, suite.Gate, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
 	t.Parallel()
 	seed := startSeed(t)
 	rng := rand.New(rand.NewPCG(seed, 7))

@@ -3,6 +3,7 @@
 package integration
 
 import (
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -19,18 +20,19 @@ func TestMessagingWhileLeadersDie(t *testing.T) {
 	t.Parallel()
 	c := serveCluster(t, "--partitions", "3")
 	var done atomic.Bool
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
+	var killing sync.WaitGroup
+	kill := func() {
 		for i := 1; !done.Load(); i = 3 - i {
 			c.nodes[i].kill()
 			c.start(i)
 			c.awaitStable()
 			time.Sleep(500 * time.Millisecond)
 		}
-	}()
+	}
+	begin := sync.OnceFunc(func() { killing.Go(kill) }) // the subtests may wait long for their turn
 	t.Run("suite", func(t *testing.T) {
 		brokertest.Run(t, func(t testing.TB) messaging.Broker {
+			begin()
 			b, err := millrace.Open("redis://" + c.nodes[0].Addr)
 			if err != nil {
 				t.Fatal(err)
@@ -39,6 +41,6 @@ func TestMessagingWhileLeadersDie(t *testing.T) {
 		}, brokertest.Lacks{})
 	})
 	done.Store(true)
-	<-ended
+	killing.Wait()
 	c.stop()
 }

@@ -63,8 +63,7 @@ func TestTranscriptsOverPartitions(t *testing.T) {
 	for _, listener := range listeners {
 		t.Run(listener, func(t *testing.T) {
 			markListener(t, listener)
-			t.Parallel()
-			p := serve(t, t.TempDir(), asRedis("--listener", listener, "--partitions", "4")...)
+			p := serve(t, t.TempDir(), asRedis("--listener", listener, "--partitions", "4", "--fsync", "no")...)
 			tcp, err := commandstest.DialTarget(p.Addr)
 			if err != nil {
 				t.Fatal(err)

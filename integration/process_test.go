@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"runtime/debug"
 	"testing"
 	"time"
 
@@ -43,6 +44,7 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 	waittest.RaiseParallelism()
+	debug.SetGCPercent(400) // the heap is small, and CPU time is scarce
 	os.Exit(node.Tests{M: m}.Run())
 }
 

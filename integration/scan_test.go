@@ -24,7 +24,7 @@ func TestScanWhileKeysComeAndGo(t *testing.T) {
 }
 
 func scanWhileKeysComeAndGo(t *testing.T, partitions string, seed uint64) {
-	onBoth(t, []string{"--partitions", partitions}, func(t *testing.T, p *process) {
+	onBoth(t, []string{"--partitions", partitions, "--fsync", "no"}, func(t *testing.T, p *process) {
 		const stable = 1500
 		s := mustDial(t, p)
 		pipe := p.client().Pipeline()

@@ -174,7 +174,7 @@ func TestTrackingAgainstRedis(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further comparison with Redis; see TestDifferential")
 	t.Parallel()
 	redisAddr := startRedis(t)
-	p := serve(t, t.TempDir())
+	p := serve(t, t.TempDir(), "--fsync", "no")
 	rng := rand.New(rand.NewPCG(startSeed(t), 0))
 	ours, theirs := newTrackingWorld(t, p.Addr), newTrackingWorld(t, redisAddr)
 	invalidated := 0

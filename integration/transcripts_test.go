@@ -2,9 +2,12 @@ package integration
 
 import (
 	"os/exec"
+	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
@@ -25,17 +28,20 @@ func asRedis(args ...string) []string {
 func TestTranscriptsOverTCP(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
-	for _, listener := range listeners {
-		t.Run(listener, func(t *testing.T) {
-			if listener != "epoll" {
-				suite.Heavy(t, suite.Gate, "a further listener")
-			}
-			t.Parallel()
-			p := serve(t, t.TempDir(), asRedis("--listener", listener)...)
-			playAgainst(t, p.Addr, transcripts, transcripts+"/node")
-			p.stop()
-		})
-	}
+	playOverTCP(t, "--listener", "epoll")
+}
+
+// This is not a subtest of TestTranscriptsOverTCP, because parallel subtests start after all other tests.
+func TestTranscriptsOverRedcon(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further listener")
+	t.Parallel()
+	playOverTCP(t, "--listener", "redcon", "--fsync", "no")
+}
+
+func playOverTCP(t *testing.T, args ...string) {
+	p := serve(t, t.TempDir(), asRedis(args...)...)
+	playAgainst(t, p.Addr, transcripts, transcripts+"/node")
+	p.stop()
 }
 
 // The transcripts contain Redis' replies, so a real Redis must pass them.
@@ -51,9 +57,28 @@ func playAgainst(t *testing.T, addr string, dirs ...string) {
 		t.Fatal(err)
 	}
 	defer target.Close()
-	for _, baseDir := range dirs {
-		commandstest.PlayAll(t, baseDir, target)
+	for _, dir := range dirs {
+		paths, _ := filepath.Glob(dir + "/*.txt")
+		if len(paths) == 0 {
+			t.Fatalf("no transcripts in %s", dir)
+		}
+		for _, path := range paths {
+			t.Run(filepath.Base(path), func(t *testing.T) {
+				if dir == transcripts && !hasSeveralConnections(t, path) {
+					suite.Heavy(t, suite.Gate, "package commands runs this transcript in process")
+				}
+				commandstest.Play(t, path, target)
+			})
+		}
 	}
+}
+
+func hasSeveralConnections(t *testing.T, path string) bool {
+	transcript, err := commandstest.Read(path)
+	must.OK(t, err)
+	return slices.ContainsFunc(transcript.Sections, func(s *commandstest.Section) bool {
+		return slices.ContainsFunc(s.Steps, func(step *commandstest.Step) bool { return step.Conn != "" })
+	})
 }
 
 // tool returns the path of a program, or skips the test.

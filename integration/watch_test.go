@@ -18,7 +18,7 @@ import (
 func TestWatch(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
-	onBoth(t, nil, func(t *testing.T, p *process) {
+	onBoth(t, []string{"--fsync", "no"}, func(t *testing.T, p *process) {
 		playWatch(t, p.Addr, 4000, false)
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"runtime/debug"
 	"testing"
 	"time"
 
@@ -45,6 +46,7 @@ func TestMain(m *testing.M) {
 		os.Exit(faultyNode())
 	}
 	waittest.RaiseParallelism()
+	debug.SetGCPercent(400) // the heap is small, and CPU time is scarce
 	setDefaults()
 	redis.SetLogger(quiet{})
 	code := node.Tests{M: m}.Run()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,6 +37,7 @@ const secret = "open sesame"
 
 func TestMain(m *testing.M) {
 	waittest.RaiseParallelism()
+	debug.SetGCPercent(400) // the heap is small, and CPU time is scarce
 	rewrite(false)
 	os.Exit(m.Run())
 }
