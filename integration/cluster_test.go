@@ -8,13 +8,13 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // trio is a cluster of three nodes. Their data directories and addresses persist across process restarts.
@@ -170,17 +170,14 @@ func (tr *trio) follower() int {
 // leadership does not move on its own.
 func (tr *trio) awaitStable() {
 	tr.t.Helper()
-	end := time.Now().Add(patience)
-	check := time.NewTicker(20 * time.Millisecond)
-	defer check.Stop()
 	for i, m := range tr.nodes {
 		client := m.client()
-		for state := whyUnstable(tr.t, client); state != ""; state = whyUnstable(tr.t, client) {
-			if time.Now().After(end) {
-				tr.t.Fatalf("node %d sees no settled cluster: %s", i, state)
+		waittest.NoError(tr.t, func() error {
+			if state := whyUnstable(tr.t, client); state != "" {
+				return fmt.Errorf("node %d sees no settled cluster: %s", i, state)
 			}
-			<-check.C
-		}
+			return nil
+		})
 		client.Close()
 	}
 }

@@ -66,15 +66,7 @@ func (r *round) connect(rng *rand.Rand) (workload.Conn, error) {
 func (r *round) drain(drained func(workload.Conn) error) error {
 	c := r.cluster.connect(0)
 	defer c.Close()
-	for began := time.Now(); ; {
-		err := drained(c)
-		if err == nil || time.Since(began) > resumeIn {
-			return err
-		}
-		if err := r.cluster.tick(); err != nil {
-			return err
-		}
-	}
+	return r.cluster.until(func() error { return drained(c) })
 }
 
 // run runs the round and returns the violations.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/backup/archive"
 	"github.com/millrace-io/millrace/server/backup/offline"
@@ -63,7 +64,7 @@ func TestWriteArchive(t *testing.T) {
 	addr := serve(t, t.TempDir(), cluster, "--backup-to", location, "--backup-log", "yes")[0].Addr
 	c := redis.NewClient(&redis.Options{Addr: addr, MaxRetries: -1, ReadTimeout: patience})
 	defer c.Close()
-	eventually(t, func() error {
+	waittest.NoError(t, func() error {
 		_, err := (archive.Location{Address: location, Options: store.Options{FS: vfs.OS()}}).Find(t.Context(), "")
 		return err
 	})

@@ -13,6 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // sent holds the three sections of commands.txt: the commands sent first, those sent to both databases, and those sent last.
@@ -64,7 +65,7 @@ func wait(t *testing.T, c *redis.Client, db int, line string) <-chan error {
 		defer conn.Close()
 		served <- conn.Do(t.Context(), args...).Err()
 	}()
-	eventually(t, func() error {
+	waittest.NoError(t, func() error {
 		info, err := c.Info(t.Context(), "clients").Result()
 		if err == nil && !strings.Contains(info, "blocked_clients:1\r\n") {
 			err = fmt.Errorf("%s does not wait: %s", line, info)

@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 var (
@@ -103,7 +104,7 @@ func kill(nodes []*node.Process) {
 func awaitVoters(t *testing.T, addr string, nodes int) {
 	c := redis.NewClient(&redis.Options{Addr: addr})
 	defer c.Close()
-	eventually(t, func() error {
+	waittest.NoError(t, func() error {
 		rows, err := c.Do(t.Context(), "MILLRACE", "NODES").Slice()
 		if nodes == 1 {
 			return nil // standalone node
@@ -158,7 +159,7 @@ func reshard(t *testing.T, c *redis.Client, operations ...string) {
 	for _, operation := range operations {
 		send(t, c, 0, []string{"MILLRACE " + operation})
 		<-time.After(2 * time.Second) // the overview can be up to a second stale
-		eventually(t, func() error {
+		waittest.NoError(t, func() error {
 			overview, err := c.Do(t.Context(), "MILLRACE", "OVERVIEW").Text()
 			if err == nil && strings.Contains(strings.ToLower(overview), `"gives":{`) {
 				err = fmt.Errorf("%s has not ended", operation)
@@ -178,25 +179,11 @@ func awaitMaintenance(t *testing.T, c *redis.Client) {
 	conn := c.Conn()
 	defer conn.Close()
 	run(t, conn, "SELECT 2")
-	eventually(t, func() error {
+	waittest.NoError(t, func() error {
 		info, err := conn.XInfoStream(t.Context(), "forgets").Result()
 		if err == nil && info.IIDsTracked != 0 {
 			err = errors.New("an expired idempotent ID is not forgotten")
 		}
 		return err
 	})
-}
-
-// eventually waits until check returns no error.
-func eventually(t *testing.T, check func() error) {
-	t.Helper()
-	end := time.Now().Add(patience)
-	poll := time.NewTicker(20 * time.Millisecond)
-	defer poll.Stop()
-	for err := check(); err != nil; err = check() {
-		if time.Now().After(end) {
-			t.Fatal(err)
-		}
-		<-poll.C
-	}
 }

@@ -1,6 +1,7 @@
 package waittest
 
 import (
+	"errors"
 	"flag"
 	"runtime"
 	"strconv"
@@ -17,13 +18,25 @@ const Patience = 5 * time.Minute
 // Until polls until ok returns true. It sleeps between polls, to leave the CPU to the program under test.
 func Until(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	deadline := time.After(Patience)
-	for pause := time.Millisecond; !ok(); pause = min(2*pause, 20*time.Millisecond) {
-		select {
-		case <-deadline:
-			t.Fatalf("waited in vain until %s", what)
-		case <-time.After(pause):
+	unmet := errors.New("waited in vain until " + what)
+	NoError(t, func() error {
+		if ok() {
+			return nil
 		}
+		return unmet
+	})
+}
+
+// NoError polls until check succeeds. After Patience it fails the test with the last error.
+func NoError(t testing.TB, check func() error) {
+	t.Helper()
+	deadline, pause := time.Now().Add(Patience), time.Millisecond
+	for err := check(); err != nil; err = check() {
+		if time.Now().After(deadline) {
+			t.Fatal(err)
+		}
+		time.Sleep(pause)
+		pause = min(2*pause, 20*time.Millisecond)
 	}
 }
 
