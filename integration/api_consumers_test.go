@@ -8,6 +8,7 @@ import (
 	"time"
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // Consumers cancel their calls at random times, and new consumers start. Every entry is acknowledged, and no consumer has to wait for
@@ -44,7 +45,7 @@ func TestAPIConsumersBreak(t *testing.T) {
 		ids = append(ids, got(streams.Append(ctx, &api.AppendRequest{Stream: "s", Fields: fields("f", "v")}))(t).Id)
 	}
 	left := func() *api.GroupInfo { return got(groups.Info(ctx, &api.GroupInfoRequest{Stream: "s", Group: "g"}))(t) }
-	eventually(t, "all entries are done", func() bool { info := left(); return info.GetLag() == 0 && info.Pending == 0 })
+	waittest.Until(t, "all entries are done", func() bool { info := left(); return info.GetLag() == 0 && info.Pending == 0 })
 	stop()
 	workersEnd.Wait()
 	for _, id := range ids {
@@ -52,7 +53,7 @@ func TestAPIConsumersBreak(t *testing.T) {
 			t.Errorf("%s is no longer pending, but was never acknowledged", id)
 		}
 	}
-	eventually(t, "the consumers of ended calls are gone", func() bool { return left().Consumers == 0 })
+	waittest.Until(t, "the consumers of ended calls are gone", func() bool { return left().Consumers == 0 })
 }
 
 // work consumes for a while and then cancels its call. It acknowledges half of the entries that it receives, and first passes their

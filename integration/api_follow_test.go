@@ -14,6 +14,7 @@ import (
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // While leaders are killed in turn, a producer with idempotency keys and a Follow client neither lose nor duplicate an entry. Each
@@ -51,7 +52,7 @@ func TestAPIFollowsThroughKills(t *testing.T) {
 	more := func() {
 		t.Helper()
 		from := seen.Load()
-		eventually(t, "more entries are followed", func() bool { return seen.Load() > from+50 })
+		waittest.Until(t, "more entries are followed", func() bool { return seen.Load() > from+50 })
 	}
 	for range max(1, *cycles-2) { // each cycle takes as long as several kills of a standalone node
 		more()

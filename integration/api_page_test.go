@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // apiPage is the manual's API page, and apiNode is the node address used in its examples.
@@ -96,7 +97,7 @@ func TestAPIWorkerOfThePage(t *testing.T) {
 	if line, err := worker.ReadString('\n'); line != "mail ann\n" {
 		t.Errorf("the worker says %q, %v", line, err)
 	}
-	eventually(t, "the job is acknowledged", func() bool {
+	waittest.Until(t, "the job is acknowledged", func() bool {
 		pending, err := c.XPending(t.Context(), "jobs", "crew").Result()
 		return err == nil && pending.Count == 0
 	})

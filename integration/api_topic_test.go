@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // apiTopic is a test with a topic. The values 3, 2, 1 and 0 of its KEY k are in the shards 0 to 3, each in its own partition.
@@ -182,7 +183,7 @@ func (a apiTopic) consumes(ctx context.Context, t *testing.T) {
 	if err := consume.CloseSend(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the temporary consumer is deleted", func() bool { return info().Consumers == 0 })
+	waittest.Until(t, "the temporary consumer is deleted", func() bool { return info().Consumers == 0 })
 	wantSameIDs(t, read(), ids)
 	wantSameIDs(t, got(a.groups.Pending(ctx, &api.PendingRequest{Stream: a.name, Group: "g", Consumer: "ann"}))(t).Entries, ids)
 	got(a.groups.Release(ctx, &api.ReleaseRequest{Stream: a.name, Group: "g", Consumer: "ann", Ids: ids[:2]}))(t)

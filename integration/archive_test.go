@@ -18,6 +18,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/backup/backuptest"
 	"github.com/millrace-io/millrace/server/backup/standby"
 )
@@ -84,13 +85,13 @@ func playArchiveSessions(t *testing.T, location string) {
 	p := serve(t, home, settings...)
 	c := p.client()
 	archived := func(key string) (out string) {
-		eventually(t, key+" in the archive", func() bool {
+		waittest.Until(t, key+" in the archive", func() bool {
 			out, _ = run(t, "log", "dump", location, "--at", "5m", "--match", key, "--backup-key-file", privateKey)
 			return strings.Contains(out, " "+key)
 		})
 		return out
 	}
-	eventually(t, "a backup", func() bool { return infoField(t, c, "persistence", "backup_last_file") != "" })
+	waittest.Until(t, "a backup", func() bool { return infoField(t, c, "persistence", "backup_last_file") != "" })
 	mustDo(t, c, "XGROUP", "CREATE", "orders", "billing", "0", "MKSTREAM")
 	mustDo(t, c, "XADD", "orders", "1-1", "item", strings.Repeat("x", 5000))
 	mustDo(t, c, "XREADGROUP", "GROUP", "billing", "ann", "STREAMS", "orders", ">")
@@ -121,7 +122,7 @@ func playArchiveSessions(t *testing.T, location string) {
 	p.stop()
 	p = serve(t, home, leased...)
 	c = p.client()
-	eventually(t, "the primary has the lease", func() bool {
+	waittest.Until(t, "the primary has the lease", func() bool {
 		err := c.Set(t.Context(), "leased", 1, 0).Err()
 		if err != nil && err.Error() != standby.ErrBehind.Error() {
 			t.Fatal(err)
@@ -155,7 +156,7 @@ func TestFirstBackupHasItsKeyAndItsLog(t *testing.T) {
 	location, c := t.TempDir(), serve(t, t.TempDir()).client()
 	mustDo(t, c, "CONFIG", "SET", "backup-to", location, "backup-log", "yes", "backup-key", backuptest.PublicKey)
 	name := ""
-	eventually(t, "a backup", func() bool {
+	waittest.Until(t, "a backup", func() bool {
 		made, _ := filepath.Glob(filepath.Join(location, "*Z.backup"))
 		name = strings.Join(made, "")
 		return name != ""
@@ -169,7 +170,7 @@ func TestStoreThatOverwritesGetsNoChain(t *testing.T) {
 	b := newBucket(t)
 	b.careless.Store(true)
 	p := serve(t, t.TempDir(), "--backup-to", b.at("millrace"), "--backup-log", "yes")
-	eventually(t, "a warning", func() bool { return strings.Contains(p.log(), "does not support atomic create-if-absent") })
+	waittest.Until(t, "a warning", func() bool { return strings.Contains(p.log(), "does not support atomic create-if-absent") })
 	prints(t, "The archive cannot start", "top", "--once", "--addr", p.Addr)
 	if file := infoField(t, p.client(), "persistence", "archive_file"); file != "0" {
 		t.Errorf("it has written file %s", file)
@@ -180,7 +181,7 @@ func TestPrefixThatOpensAsAnEmptyFileIsAValidLocation(t *testing.T) {
 	t.Parallel()
 	b := newBucket(t)
 	c := serve(t, t.TempDir(), "--backup-to", b.at("millrace"), "--backup-log", "yes").client()
-	eventually(t, "a backup", func() bool { return infoField(t, c, "persistence", "backup_last_file") != "" })
+	waittest.Until(t, "a backup", func() bool { return infoField(t, c, "persistence", "backup_last_file") != "" })
 	b.opensPrefix.Store(true)
 	prints(t, "The archive is intact.", "check", b.at("millrace"))
 }
@@ -190,7 +191,7 @@ func TestStandbyOffersNoButtonsThatWrite(t *testing.T) {
 	settings := []string{"--backup-to", t.TempDir(), "--backup-log", "yes"}
 	primary := serve(t, t.TempDir(), settings...)
 	c := primary.client()
-	eventually(t, "a backup", func() bool { return infoField(t, c, "persistence", "backup_last_file") != "" })
+	waittest.Until(t, "a backup", func() bool { return infoField(t, c, "persistence", "backup_last_file") != "" })
 	standby := serve(t, t.TempDir(), append(settings, "--follow")...)
 	for p, want := range map[*process]bool{primary: true, standby: false} {
 		if page := get(t, p.console()+"/users?user=carol"); strings.Contains(page, "Preview command") != want {
@@ -219,7 +220,7 @@ func TestBusyPartitionReachesARecoveryPoint(t *testing.T) {
 	suite.Heavy(t, suite.Trials, "keeps the CPUs busy for a minute; see TestSlowPartitionsReachARecoveryPoint of package sim")
 	cluster := serveCluster(t, "--partitions", "2", "--backup-to", t.TempDir(), "--backup-log", "yes", "--backup-log-within", "30s")
 	c := cluster.nodes[0].client()
-	eventually(t, "the lease", func() bool { return codeOf(c, "SET", "probe", "1") == "" })
+	waittest.Until(t, "the lease", func() bool { return codeOf(c, "SET", "probe", "1") == "" })
 	var busy sync.WaitGroup
 	defer busy.Wait()
 	end := time.Now().Add(50 * time.Second)

@@ -4,6 +4,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // The server and the CLI accept bucket URLs wherever they accept file paths.
@@ -18,7 +20,7 @@ func TestBackupsInABucket(t *testing.T) {
 	}
 	mustDo(t, c, "CONFIG", "SET", "backup-to", at("node"))
 	name := ""
-	eventually(t, "a backup of the node's own", func() bool {
+	waittest.Until(t, "a backup of the node's own", func() bool {
 		info, err := c.InfoMap(t.Context(), "persistence").Result()
 		name = info["Persistence"]["backup_last_file"]
 		return err == nil && name != ""

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // A cluster takes a single backup for all of its nodes, even when the leader is down.
@@ -30,11 +31,11 @@ func TestClusterBacksItselfUp(t *testing.T) {
 			return len(all) == n && filepath.Ext(all[0]) == ".backup" && filepath.Ext(all[n-1]) == ".backup"
 		}
 	}
-	eventually(t, "a backup", whole(1))
+	waittest.Until(t, "a backup", whole(1))
 	c.nodes[0].kill()
 	mustDo(t, c.nodes[1].client(), "SET", "k", "w")
 	mustDo(t, c.nodes[1].client(), "MILLRACE", "BACKUP", "NOW")
-	eventually(t, "a second backup", whole(2))
+	waittest.Until(t, "a second backup", whole(2))
 	dir := filepath.Join(t.TempDir(), "new")
 	if out, err := run(t, "restore", backups()[1], "--dir", dir); err != nil {
 		t.Fatal(err, out)
@@ -58,13 +59,13 @@ func TestConsoleTakesABackup(t *testing.T) {
 	b.waitForText("Last backup")
 	b.press("Back up now")
 	b.waitForText("Started backup millrace-")
-	eventually(t, "two backups", func() bool {
+	waittest.Until(t, "two backups", func() bool {
 		all, _ := os.ReadDir(baseDir)
 		return len(all) == 2
 	})
 	b.checkLayout("nodes")
 	mustDo(t, c, "ACL", "SETUSER", "default", "-millrace|backup")
-	eventually(t, "no button for a user who may not", func() bool {
+	waittest.Until(t, "no button for a user who may not", func() bool {
 		return !ask[bool](b, `document.body.innerText.includes("Back up now")`)
 	})
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // chromium is the browser shared by all console tests. It exits with the test process.
@@ -136,7 +137,7 @@ func (ta *tab) text() string {
 // waitForText waits until the page shows a text.
 func (ta *tab) waitForText(what string) {
 	ta.t.Helper()
-	eventually(ta.t, "the page says "+what, func() bool { return strings.Contains(ta.text(), what) })
+	waittest.Until(ta.t, "the page says "+what, func() bool { return strings.Contains(ta.text(), what) })
 }
 
 // press clicks the button or link, or opens the section, with the given text as soon as it exists.
@@ -157,7 +158,7 @@ func (ta *tab) pressFor(text, name string) {
 // page may replace the element between lookup and use. The page's scripts have run once it is complete.
 func (ta *tab) find(name, element, do string) {
 	ta.t.Helper()
-	eventually(ta.t, "the page has "+name, func() bool {
+	waittest.Until(ta.t, "the page has "+name, func() bool {
 		return try[bool](ta, `((e) => { if (e) { `+do+` } return Boolean(e); })(document.readyState === "complete" && `+element+`)`)
 	})
 }
@@ -193,7 +194,7 @@ func (ta *tab) checkLayout(name string) {
 	for _, scheme := range []string{"dark", "light"} {
 		for _, width := range []int64{320, 390, 1280} {
 			ta.emulate(width, scheme)
-			eventually(ta.t, fmt.Sprintf("%s fits into %d pixels", name, width), func() bool { // the page reflows some time after the window is resized
+			waittest.Until(ta.t, fmt.Sprintf("%s fits into %d pixels", name, width), func() bool { // the page reflows some time after the window is resized
 				return ask[bool](ta, `document.documentElement.scrollWidth <= innerWidth`)
 			})
 			ta.shoot(fmt.Sprintf("%s-%s-%d", name, scheme, width))

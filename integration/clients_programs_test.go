@@ -16,6 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // These tests run the programs in the clients directory, each written in the language of its library.
@@ -64,7 +65,7 @@ func TestClientNodeCache(t *testing.T) {
 		for n := range 20 {
 			want := fmt.Sprint("value", n)
 			mustDo(t, c, "SET", "k", want)
-			eventually(t, want+" arrives", func() bool { return get() == want })
+			waittest.Until(t, want+" arrives", func() bool { return get() == want })
 			before := hits
 			if got := get(); got != want || hits != before+1 {
 				t.Fatalf("the next GET: %q, %d hits behind %d", got, hits, before)

@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // This file is the server side of the scenario in clients/README.md, which every client library must pass. It runs the server, kills
@@ -100,7 +101,7 @@ func (start program) runOverCluster(t *testing.T) {
 // seed address and discovers the leaders.
 func (start program) runOverRedirect(t *testing.T) {
 	c := serveCluster(t, "--partitions", "3", "--routing", "redirect")
-	eventually(t, "each node leads a partition", func() bool {
+	waittest.Until(t, "each node leads a partition", func() bool {
 		for asked := range c.nodes {
 			leaders, err := c.leaders(asked)
 			slices.Sort(leaders)
@@ -195,7 +196,7 @@ func (r *clientRun) blocked() {
 			}
 		}
 	}()
-	eventually(r.t, "one client blocked", func() bool {
+	waittest.Until(r.t, "one client blocked", func() bool {
 		if why := r.d.trouble(); why != "" {
 			r.t.Fatalf("the client ended instead of waiting for entries: %s", why)
 		}
@@ -337,7 +338,7 @@ func (r *clientRun) publish(text string) {
 		clients = append(clients, p.client())
 	}
 	at := -1
-	eventually(r.t, "one client has subscribed", func() bool {
+	waittest.Until(r.t, "one client has subscribed", func() bool {
 		at = slices.IndexFunc(clients, func(c *redis.Client) bool { return c.PubSubNumSub(r.t.Context(), "news").Val()["news"] == 1 })
 		return at >= 0
 	})

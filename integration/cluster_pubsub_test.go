@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // With proxy routing, PUBLISH and PUBSUB on any node count the subscribers of all nodes. With redirect routing they count only local
@@ -43,7 +44,7 @@ func TestSubscribersOfAllNodesAreCounted(t *testing.T) {
 					{"SPUBLISH", "shard", "m"}, {"PUBSUB", "SHARDNUMSUB", "shard"}, {"PUBSUB", "SHARDCHANNELS"},
 				}[:len(want)] {
 					var got string
-					eventually(t, fmt.Sprintf("%s: %v gives %v", when, args, want[i]), func() bool {
+					waittest.Until(t, fmt.Sprintf("%s: %v gives %v", when, args, want[i]), func() bool {
 						got = fmt.Sprint(clients[0].Do(t.Context(), args...).Val())
 						return got == fmt.Sprint(want[i])
 					})

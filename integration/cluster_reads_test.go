@@ -8,6 +8,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // A local read returns the state of the node's own replica. It needs no leader, and works when the other two nodes are dead. With
@@ -30,13 +31,13 @@ func TestClusterLocalReads(t *testing.T) {
 			mustDo(t, c.nodes[leader].client(), "XADD", "s", "1-1", "f", "v")
 			reader := c.nodes[last].client()
 			mustDo(t, reader, r.say)
-			eventually(t, "the replica has the change", func() bool { return reader.XLen(t.Context(), "s").Val() == 1 })
+			waittest.Until(t, "the replica has the change", func() bool { return reader.XLen(t.Context(), "s").Val() == 1 })
 			for i := range c.nodes {
 				if i != last {
 					c.nodes[i].kill()
 				}
 			}
-			eventually(t, "the node knows that nobody leads", func() bool {
+			waittest.Until(t, "the node knows that nobody leads", func() bool {
 				err := c.nodes[last].client().Set(t.Context(), "k", "new", 0).Err()
 				return redis.HasErrorPrefix(err, "CLUSTERDOWN") || redis.HasErrorPrefix(err, "TRYAGAIN") || redis.HasErrorPrefix(err, "UNCERTAIN")
 			})

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // Redis Cluster clients keep using all their features while a leader is killed and restarted. No acknowledged write is lost, and all
@@ -84,7 +85,7 @@ func TestClusterRedirectShowsNodesThatAreDown(t *testing.T) {
 		t.Error("a replica that is up is not in CLUSTER SLOTS")
 	}
 	c.nodes[lost].kill()
-	eventually(t, "a dead replica leaves CLUSTER SLOTS", func() bool { return !inSlots() })
+	waittest.Until(t, "a dead replica leaves CLUSTER SLOTS", func() bool { return !inSlots() })
 	if nodes := mustDo(t, client, "CLUSTER", "NODES").(string); !strings.Contains(nodes, "slave,fail ") {
 		t.Errorf("CLUSTER NODES: %s", nodes)
 	}
@@ -92,7 +93,7 @@ func TestClusterRedirectShowsNodesThatAreDown(t *testing.T) {
 		t.Errorf("CLUSTER SHARDS: %s", shards)
 	}
 	c.start(lost)
-	eventually(t, "it is back in CLUSTER SLOTS", inSlots)
+	waittest.Until(t, "it is back in CLUSTER SLOTS", inSlots)
 	c.stop()
 }
 
@@ -140,7 +141,7 @@ func TestClusterRedirectTools(t *testing.T) {
 	lost := c.leader()
 	c.nodes[lost].kill()
 	for _, asked := range []int{(lost + 1) % 3, (lost + 2) % 3} { // a redirected client contacts both nodes
-		eventually(t, "all slots have a leader that is up", func() bool {
+		waittest.Until(t, "all slots have a leader that is up", func() bool {
 			leaders, err := c.leaders(asked)
 			return err == nil && len(leaders) == 6 && !slices.Contains(leaders, lost) && !slices.Contains(leaders, -1)
 		})
@@ -161,14 +162,14 @@ func redisToolsCluster(t *testing.T, addr string) {
 	}
 	p := &process{Process: &node.Process{Addr: addr}, t: t}
 	var got string
-	eventually(t, "redis-cli -c gets through", func() bool { // redis-cli does not wait for an election, which a busy machine may cause at any time
+	waittest.Until(t, "redis-cli -c gets through", func() bool { // redis-cli does not wait for an election, which a busy machine may cause at any time
 		got = redisTool(t, p, input.String(), "redis-cli", "-c")
 		return !strings.Contains(got, "CLUSTERDOWN")
 	})
 	if n := strings.Count(got, "before"); n != 20 {
 		t.Errorf("redis-cli -c at %s finds %d of 20 keys: %s", addr, n, got)
 	}
-	eventually(t, "redis-benchmark gets through", func() bool { // redis-benchmark exits with an error at the first election
+	waittest.Until(t, "redis-benchmark gets through", func() bool { // redis-benchmark exits with an error at the first election
 		var err error
 		got, err = tryRedisTool(t, p, "", "redis-benchmark", "--cluster", "-n", "300", "-t", "set,get", "-q")
 		if err != nil && !strings.Contains(got, "CLUSTERDOWN") {

@@ -17,6 +17,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // Producers and consumer group workers, each connected to one node, keep running during a rolling restart of all three nodes. No entry
@@ -189,7 +190,7 @@ func (w *clusterWork) work(l *link, stream, id, value string) {
 func (w *clusterWork) more(n int64) {
 	w.c.t.Helper()
 	want := w.acked.Load() + n
-	eventually(w.c.t, fmt.Sprint(n, " more entries are done"), func() bool { return w.acked.Load() >= want || w.c.t.Failed() })
+	waittest.Until(w.c.t, fmt.Sprint(n, " more entries are done"), func() bool { return w.acked.Load() >= want || w.c.t.Failed() })
 	if w.c.t.Failed() {
 		w.c.t.FailNow()
 	}

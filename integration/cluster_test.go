@@ -141,7 +141,7 @@ func (tr *trio) leader() int {
 // leaderOf returns the node that leads the partition of a key.
 func (tr *trio) leaderOf(key string) (i int) {
 	tr.t.Helper()
-	eventually(tr.t, "somebody leads", func() bool {
+	waittest.Until(tr.t, "somebody leads", func() bool {
 		for asked, m := range tr.nodes {
 			if m.process == nil {
 				continue

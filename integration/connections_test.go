@@ -16,6 +16,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // onBoth runs a test once with each listener implementation.
@@ -343,7 +344,7 @@ func TestSmallRepliesBeyondTheLimit(t *testing.T) {
 // cutOff waits until the server has closed the connection of a client that does not read.
 func (p *process) cutOff(c *redis.Client, raw rawConn) {
 	p.t.Helper()
-	eventually(p.t, "the client is cut off", func() bool {
+	waittest.Until(p.t, "the client is cut off", func() bool {
 		info, err := c.InfoMap(context.Background(), "stats", "clients").Result()
 		return err == nil && info["Stats"]["client_output_buffer_limit_disconnections"] == "1" && info["Clients"]["connected_clients"] == "1"
 	})
@@ -384,7 +385,7 @@ func clientField(t *testing.T, c *redis.Client, name, field string) string {
 // which the client has read but which may still be counted.
 func awaitUnread(t *testing.T, c *redis.Client, name string) {
 	t.Helper()
-	eventually(t, "replies wait for "+name+" to read", func() bool {
+	waittest.Until(t, "replies wait for "+name+" to read", func() bool {
 		n, err := strconv.Atoi(clientField(t, c, name, "omem"))
 		if err != nil {
 			t.Fatal(err)

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // hostile is a name that would inject markup into a page that does not escape it.
@@ -100,7 +102,7 @@ func TestConsoleRunsTheFirstSteps(t *testing.T) {
 	for i, reply := range []string{`-0"`, "OK", `"ann"`, `"w1"`} {
 		step := `document.querySelectorAll(".steps li")[` + string(rune('0'+i)) + `]`
 		ask[bool](b, step+`.querySelector("button").click() === undefined`)
-		eventually(t, "the reply "+reply, func() bool {
+		waittest.Until(t, "the reply "+reply, func() bool {
 			return strings.Contains(ask[string](b, step+`.querySelector("output").textContent`), reply)
 		})
 	}

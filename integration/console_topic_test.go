@@ -11,6 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -31,7 +32,7 @@ func serveWithRemotePartition(t *testing.T) (nodes []*process) {
 		}
 		return r
 	}
-	eventually(t, "all nodes have joined", func() bool {
+	waittest.Until(t, "all nodes have joined", func() bool {
 		r := report(nodes[0])
 		return len(r.Meta.Voters) == 5 && len(r.Leaders[0].Voters) == 5
 	})
@@ -42,7 +43,7 @@ func serveWithRemotePartition(t *testing.T) (nodes []*process) {
 	if err := nodes[0].client().Do(t.Context(), place...).Err(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "partition 1 has moved", func() bool {
+	waittest.Until(t, "partition 1 has moved", func() bool {
 		l := report(nodes[0]).Leaders[1]
 		return l.Moves == nil && len(l.Voters) == 3 && !slices.ContainsFunc(l.Voters, func(id string) bool { return !slices.Contains(place, any(id)) })
 	})
@@ -60,7 +61,7 @@ func TestConsoleAddsUpShardsOfOtherNodes(t *testing.T) {
 		}
 	}
 	showsOnce := func(on []*process, path, text string) {
-		eventually(t, path+" shows "+text, func() bool {
+		waittest.Until(t, path+" shows "+text, func() bool {
 			pages := ""
 			for _, p := range on {
 				pages += get(t, p.console()+path)

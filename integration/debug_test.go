@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // DEBUG is disabled by default. That error takes precedence over the authentication error, but not over arity errors.
@@ -103,7 +105,7 @@ func TestDebugSleep(t *testing.T) {
 			t.Errorf("took %v", took)
 		}
 		sleeper.write("DEBUG SLEEP 3600\r\n")
-		eventually(t, "it sleeps", func() bool {
+		waittest.Until(t, "it sleeps", func() bool {
 			c := redis.NewClient(&redis.Options{Addr: p.Addr, MaxRetries: -1, ReadTimeout: 100 * time.Millisecond})
 			defer c.Close()
 			return c.Get(context.Background(), "k").Err() != redis.Nil

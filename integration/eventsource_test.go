@@ -3,7 +3,6 @@
 package integration
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -16,6 +15,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // site serves a web page from a separate origin. The page is generated on each request.
@@ -77,7 +77,7 @@ func TestWebPageFollowsAStreamThroughAKill(t *testing.T) {
 	b := browse(t, pages.URL)
 	b.open("/")
 	ended := p.addOrders()
-	eventually(t, "entries appear", func() bool { return len(entriesOn(b)) > 10 })
+	waittest.Until(t, "entries appear", func() bool { return len(entriesOn(b)) > 10 })
 	p.kill()
 	<-ended
 	start()
@@ -91,7 +91,7 @@ func TestWebPageFollowsAStreamThroughAKill(t *testing.T) {
 		want = append(want, shownEntry{entry.ID, entry.Values["item"].(string)})
 	}
 	var got []shownEntry
-	eventually(t, "the last entry appears", func() bool {
+	waittest.Until(t, "the last entry appears", func() bool {
 		got = entriesOn(b)
 		return slices.Contains(got, want[len(want)-1])
 	})

@@ -16,6 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // A Redis that loads an exported file gives the same replies as the node.
@@ -113,7 +114,7 @@ func TestRedisCLIGetsAFile(t *testing.T) {
 	}
 
 	replica := plainClient(t, startRedis(t, "--replicaof", host, port))
-	eventually(t, "SYNC is refused", func() bool {
+	waittest.Until(t, "SYNC is refused", func() bool {
 		return regexp.MustCompile(`cmdstat_sync:.*failed_calls=1`).MatchString(c.Info(t.Context(), "commandstats").Val())
 	})
 	if n := replica.DBSize(t.Context()).Val(); n != 0 {
@@ -127,7 +128,7 @@ func TestFileForARedisEndsWithItsClient(t *testing.T) {
 	t.Parallel()
 	p, _ := mixedNode(t)
 	for range 4 { // more than the limit on concurrent transfers
-		eventually(t, "a file begins", func() bool {
+		waittest.Until(t, "a file begins", func() bool {
 			conn, err := net.Dial("tcp", p.Addr)
 			if err != nil {
 				t.Fatal(err)
@@ -184,7 +185,7 @@ func TestExportLeavesOutFieldsThatAreOver(t *testing.T) {
 	if out, err := run(t, "backup", "--addr", p.Addr, "--to", saved); err != nil {
 		t.Fatal(err, out)
 	}
-	eventually(t, "the fields are over", func() bool { return c.Exists(t.Context(), "all").Val() == 0 })
+	waittest.Until(t, "the fields are over", func() bool { return c.Exists(t.Context(), "all").Val() == 0 })
 	if out, err := run(t, "export", "--from", saved, "--to", filepath.Join(dir, "dump.rdb")); err != nil || !strings.Contains(out, ": 1 keys") {
 		t.Fatalf("%v: %s", err, out)
 	}

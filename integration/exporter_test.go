@@ -16,6 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // redis_exporter, in Debian's version and a recent one, logs the same messages and exports the same series for Millrace as for Redis.
@@ -89,7 +90,7 @@ func export(t *testing.T, program, addr string) (shown, logged []string) {
 		cmd.Process.Kill()
 		cmd.Wait()
 	}()
-	eventually(t, "the exporter answers", func() bool {
+	waittest.Until(t, "the exporter answers", func() bool {
 		resp, err := http.Get("http://" + listen + "/health")
 		return err == nil && resp.Body.Close() == nil
 	})

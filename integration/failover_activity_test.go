@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // activity records the acknowledged writes of a client, or the finished jobs of a worker.
@@ -94,7 +96,7 @@ func awaitActivity(t *testing.T, when string, all []*activity) {
 	t.Helper()
 	start := time.Now()
 	for _, a := range all {
-		eventually(t, a.name+" is active "+when, func() bool { return a.activeSince(start) })
+		waittest.Until(t, a.name+" is active "+when, func() bool { return a.activeSince(start) })
 	}
 }
 
@@ -103,7 +105,7 @@ func (a *activity) awaitJobs(t *testing.T, jobs []string) (lost []string) {
 	t.Helper()
 	began := time.Now()
 	backlog := len(jobs) - len(a.completed())
-	eventually(t, a.name+" has run the last job", func() bool { return slices.Contains(a.completed(), jobs[len(jobs)-1]) })
+	waittest.Until(t, a.name+" has run the last job", func() bool { return slices.Contains(a.completed(), jobs[len(jobs)-1]) })
 	if backlog > 1 {
 		t.Logf("%s ran its backlog of %d jobs in %.1fs", a.name, backlog, time.Since(began).Seconds())
 	}

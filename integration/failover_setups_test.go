@@ -14,9 +14,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/millrace-io/millrace/internal/testing/redistest"
-
 	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/redistest"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // The programs in the clients directory have the same two values.
@@ -51,7 +51,7 @@ func failoverSentinel(addr string) *redis.SentinelClient {
 // master waits until all Sentinels name the same server, and returns its host.
 func (s *failoverSetup) master() int {
 	var named []int
-	eventually(s.t, "the Sentinels name the same master", func() bool {
+	waittest.Until(s.t, "the Sentinels name the same master", func() bool {
 		named = nil
 		for _, addr := range s.sentinels {
 			c := failoverSentinel(addr)
@@ -136,7 +136,7 @@ sentinel failover-timeout %[2]s 5000`, failoverPassword, failoverMaster, portOf(
 	}
 	for _, addr := range s.sentinels {
 		c := failoverSentinel(addr)
-		eventually(t, "the Sentinel has discovered the other hosts", func() bool {
+		waittest.Until(t, "the Sentinel has discovered the other hosts", func() bool {
 			master := c.Master(t.Context(), failoverMaster).Val()
 			return master["num-slaves"] == "2" && master["num-other-sentinels"] == "2"
 		})
@@ -185,7 +185,7 @@ func (h *redisHosts) shutDown(host int) {
 	if err := c.Failover(h.t.Context(), failoverMaster).Err(); err != nil {
 		h.t.Fatal(err)
 	}
-	eventually(h.t, "the Sentinels name another master", func() bool { return h.setup.master() != host })
+	waittest.Until(h.t, "the Sentinels name another master", func() bool { return h.setup.master() != host })
 	h.signal(host, syscall.SIGTERM)
 }
 

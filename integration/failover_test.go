@@ -11,6 +11,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/rueidis"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // These trials test the failover of Sentinel clients, with Millrace and with Redis. They log the results for docs/benchmarks.md.
@@ -53,7 +55,7 @@ func (f hostFault) play(s *failoverSetup, writers, workers []*activity) time.Tim
 	down := time.Now()
 	awaitActivity(s.t, "while the host is out of service", writers)
 	for _, w := range workers {
-		eventually(s.t, "the outage ends", func() bool { return w.activeSince(down) || time.Since(down) > workerOutage })
+		waittest.Until(s.t, "the outage ends", func() bool { return w.activeSince(down) || time.Since(down) > workerOutage })
 	}
 	f.repair(s, host)
 	s.awaitStable()

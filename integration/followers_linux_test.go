@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // sockets returns the number of sockets that a node has open.
@@ -46,16 +48,16 @@ func TestFollowersThatGoLeaveNothing(t *testing.T) {
 	if err := chromedp.Cancel(b); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the closed tab has no connection", func() bool { return p.sockets() <= before })
+	waittest.Until(t, "the closed tab has no connection", func() bool { return p.sockets() <= before })
 
 	const silent = 50
 	for range silent {
 		dialRaw(t, strings.TrimPrefix(p.console(), "http://")).write("GET /v1/streams/orders/follow HTTP/1.1\r\nHost: localhost\r\n\r\n")
 	}
-	eventually(t, "all are connected", func() bool { return p.sockets() >= before+silent })
+	waittest.Until(t, "all are connected", func() bool { return p.sockets() >= before+silent })
 	large := strings.Repeat("x", 1<<20)
 	for range 20 { // more than the kernel buffers for a client
 		mustDo(t, c, "XADD", "orders", "MAXLEN", 20, "*", "item", large)
 	}
-	eventually(t, "clients that do not read are left", func() bool { return p.sockets() <= before })
+	waittest.Until(t, "clients that do not read are left", func() bool { return p.sockets() <= before })
 }

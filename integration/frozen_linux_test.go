@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // After a long freeze, a server drops the commands of clients that disconnected in the meantime, because those clients may have resent
@@ -21,7 +23,7 @@ func TestFrozenServerDropsCommandsOfClientsThatGaveUp(t *testing.T) {
 	if err := p.Freeze(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the process stands still", func() bool {
+	waittest.Until(t, "the process stands still", func() bool {
 		state, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.Pid()))
 		return err == nil && strings.Contains(string(state), ") T ")
 	})

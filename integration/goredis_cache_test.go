@@ -7,6 +7,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // go-redis serves reads from its cache until the server invalidates a key that another client changed. After a kill the cache starts
@@ -36,7 +37,7 @@ func cached(t *testing.T, p *process, c *redis.Client, value string) {
 	other := p.client()
 	mustDo(t, other, "SET", "k", value)
 	hits := c.CSCStats().Hits
-	eventually(t, fmt.Sprintf("%q comes from the cache", value), func() bool {
+	waittest.Until(t, fmt.Sprintf("%q comes from the cache", value), func() bool {
 		got, err := c.Get(t.Context(), "k").Result()
 		return err == nil && got == value && c.CSCStats().Hits > hits
 	})
@@ -47,7 +48,7 @@ func cached(t *testing.T, p *process, c *redis.Client, value string) {
 
 func sees(t *testing.T, c *redis.Client, value string) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("the caching client sees %q", value), func() bool {
+	waittest.Until(t, fmt.Sprintf("the caching client sees %q", value), func() bool {
 		got, err := c.Get(t.Context(), "k").Result()
 		return err == nil && got == value
 	})

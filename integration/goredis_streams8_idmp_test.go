@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // Tests the typed go-redis calls for idempotent producers: XADD with IDMP and IDMPAUTO, XCFGSET, and the related fields of XINFO
@@ -126,7 +128,7 @@ func (w worker) recordIDs() {
 func (w worker) expire() {
 	mustDo(w.t, w.c, "XCFGSET", "s", "IDMP-DURATION", "1")
 	first := w.xadd(&redis.XAddArgs{Stream: "s", ProducerID: "p", IdempotentID: "i", Values: []string{"f", "v"}})
-	eventually(w.t, "the producer is forgotten", func() bool {
+	waittest.Until(w.t, "the producer is forgotten", func() bool {
 		info, err := w.c.XInfoStream(w.t.Context(), "s").Result()
 		return err == nil && info.PIDsTracked == 0 && info.IIDsTracked == 0
 	})

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // go-redis has typed calls for the stream commands of Redis 8.2 to 8.10. Each must return the right
@@ -201,7 +203,7 @@ func (w worker) claimRead() {
 	w.deliver("ann", 2)
 	const idle = 20 * time.Millisecond
 	args := &redis.XReadGroupArgs{Group: "crew", Consumer: "bob", Streams: []string{"jobs", ">"}, Count: 3, Block: -1, Claim: idle}
-	eventually(t, "the entries are idle", func() bool {
+	waittest.Until(t, "the entries are idle", func() bool {
 		rows, err := c.XPendingExt(ctx, &redis.XPendingExtArgs{Stream: "jobs", Group: "crew", Idle: idle, Start: "-", End: "+", Count: 10}).Result()
 		return err == nil && len(rows) == 2
 	})
@@ -232,7 +234,7 @@ func (w worker) claimWait() {
 		got, _ := c.XReadGroup(ctx, args).Result()
 		done <- got
 	}()
-	eventually(t, "the reader waits", func() bool { return c.InfoMap(ctx, "clients").Val()["Clients"]["blocked_clients"] == "1" })
+	waittest.Until(t, "the reader waits", func() bool { return c.InfoMap(ctx, "clients").Val()["Clients"]["blocked_clients"] == "1" })
 	n, err := c.XNack(ctx, &redis.XNackArgs{Stream: "jobs", Group: "crew", Mode: "FAIL", IDs: []string{"1-4"}}).Result()
 	is(t, "XNACK", n, err, 1)
 	is(t, "XREADGROUP CLAIM that XNACK woke", w.delivered(<-done, nil, time.Hour), nil, []redis.XStream{{Stream: "jobs", Messages: []redis.XMessage{again(4, time.Hour, 1)}}})

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // A consumer group worker uses go-redis, first with its defaults (RESP3 and its handshake) and then with RESP2. Every typed call must
@@ -219,7 +221,7 @@ func (w worker) block() {
 		}
 		done <- err
 	}()
-	eventually(t, "the reader waits", func() bool { return c.InfoMap(ctx, "clients").Val()["Clients"]["blocked_clients"] == "1" })
+	waittest.Until(t, "the reader waits", func() bool { return c.InfoMap(ctx, "clients").Val()["Clients"]["blocked_clients"] == "1" })
 	id, err := c.XAdd(ctx, &redis.XAddArgs{Stream: "jobs", ID: "1-6", Values: map[string]any{"task": "6"}}).Result()
 	is(t, "XADD", id, err, "1-6")
 	if err := <-done; err != nil {

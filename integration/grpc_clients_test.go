@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // The programs in clients/api call the API with JavaScript libraries, and check the responses.
@@ -111,7 +112,7 @@ func callFromPage(t *testing.T, client string, queries ...url.Values) {
 		query.Set("node", p.console())
 		b := browse(t, pages.URL)
 		b.open("/?" + query.Encode())
-		eventually(t, "all checks have ended", func() bool { return try[bool](b, `Boolean(window.report)`) })
+		waittest.Until(t, "all checks have ended", func() bool { return try[bool](b, `Boolean(window.report)`) })
 		for _, line := range ask[[]string](b, `window.report`) {
 			if !strings.HasSuffix(line, ": passed") {
 				t.Errorf("%s %s: %s", client, query.Get("format"), line)

@@ -13,6 +13,7 @@ import (
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // Every command of the handbook runs, in order, each in its own shell. Nodes keep running until the end.
@@ -116,7 +117,7 @@ func (h *handbook) serve(args []string) {
 	if len(h.nodes) > 4 { // further nodes may remain learners
 		return
 	}
-	eventually(h.t, "all nodes vote", func() bool {
+	waittest.Until(h.t, "all nodes vote", func() bool {
 		status := exec.Command(node.Program(h.t), "cluster", "status", "--addr", p.Addr, "--output", "json")
 		status.Env = h.env
 		out, _ := status.Output()

@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // The timeout setting closes only idle clients, not those that are blocked on a key, subscribed, or running MONITOR.
@@ -42,7 +44,7 @@ func TestTCPKeepalive(t *testing.T) {
 		without := dialRaw(t, p.Addr)
 		without.write("PING\r\n")
 		without.expect("+PONG\r\n", false, false)
-		eventually(t, "a keep-alive timer, and none", func() bool {
+		waittest.Until(t, "a keep-alive timer, and none", func() bool {
 			return timerOf(t, with) == "02" && timerOf(t, without) == "00"
 		})
 	})

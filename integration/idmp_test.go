@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // Producers resend all unacknowledged (producer ID, idempotency ID) pairs, and many acknowledged ones, in pipelines and after kill -9.
@@ -88,10 +89,10 @@ func runIDMP(t *testing.T, p *process, producers []*idmpProducer, seed uint64, p
 			}
 		})
 	}
-	eventually(t, fmt.Sprint(pairs, " pairs acknowledged"), func() bool { return sum() >= before+pairs })
+	waittest.Until(t, fmt.Sprint(pairs, " pairs acknowledged"), func() bool { return sum() >= before+pairs })
 	mustDo(t, p.client(), "SAVE")
 	saved := sum()
-	eventually(t, "pairs acknowledged after the snapshot", func() bool { return sum() >= saved+idmpRepeated })
+	waittest.Until(t, "pairs acknowledged after the snapshot", func() bool { return sum() >= saved+idmpRepeated })
 	p.kill()
 	wg.Wait()
 }

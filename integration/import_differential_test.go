@@ -19,6 +19,7 @@ import (
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 var importCommands = flag.Int("import-commands", 3000, "how many random commands TestImportDifferential sends")
@@ -58,7 +59,7 @@ func importDifferential(t *testing.T, program string) {
 	source = plainClient(t, setup.failOver())
 	g.sendRandom(source, *importCommands/4)
 	waitForAll("Restarting")
-	eventually(t, "both imports follow the new master", func() bool {
+	waittest.Until(t, "both imports follow the new master", func() bool {
 		return strings.Count(source.Info(t.Context(), "replication").Val(), "port=0,state=online") == len(imports)
 	})
 	g.sendEach(source)
@@ -84,7 +85,7 @@ func importDifferential(t *testing.T, program string) {
 
 	mustDo(t, source, "CLIENT", "UNPAUSE") // Redis 6.2 expires nothing during the pause
 	lastWrite := time.Now()
-	eventually(t, "brief deadlines have passed", func() bool { return time.Since(lastWrite) > 2*briefly })
+	waittest.Until(t, "brief deadlines have passed", func() bool { return time.Since(lastWrite) > 2*briefly })
 	for n, i := range imports {
 		t.Run("live/partitions="+partitions[n], func(t *testing.T) {
 			t.Log(regexp.MustCompile(`.*copied again.*`).FindString(results[n]))
@@ -99,7 +100,7 @@ func importDifferential(t *testing.T, program string) {
 
 // importFiles imports the dump.rdb and the AOF of a Redis. An AOF must give what that Redis loads from it.
 func importFiles(t *testing.T, program string, source *redis.Client, partitions []string) {
-	eventually(t, "the Redis saves", func() bool {
+	waittest.Until(t, "the Redis saves", func() bool {
 		err := source.Save(t.Context()).Err()
 		if err != nil && err.Error() != "ERR Background save already in progress" { // for a replica that has reconnected
 			t.Fatal(err)
@@ -107,7 +108,7 @@ func importFiles(t *testing.T, program string, source *redis.Client, partitions 
 		return err == nil
 	})
 	dir, copied := source.ConfigGet(t.Context(), "dir").Val()["dir"], t.TempDir()
-	eventually(t, "the AOF is complete", func() bool {
+	waittest.Until(t, "the AOF is complete", func() bool {
 		return len(regexp.MustCompile(`aof_(rewrite_in_progress|rewrite_scheduled|buffer_length):0`).FindAllString(source.Info(t.Context(), "persistence").Val(), -1)) == 3
 	})
 	if err := os.CopyFS(copied, os.DirFS(dir)); err != nil {

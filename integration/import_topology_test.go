@@ -15,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // quickSync holds the flags that make a Redis serve a new replica immediately, and allow partial resynchronization.
@@ -37,7 +38,7 @@ func startReplicated(t *testing.T, program string, args ...string) (master, repl
 func waitForInfo(t *testing.T, addr, text string) {
 	t.Helper()
 	c := plainClient(t, addr)
-	eventually(t, addr+" reports "+text, func() bool { return strings.Contains(c.Info(t.Context(), "replication").Val(), text) })
+	waittest.Until(t, addr+" reports "+text, func() bool { return strings.Contains(c.Info(t.Context(), "replication").Val(), text) })
 }
 
 // sentinelSetup is a master with a replica and one Sentinel.
@@ -68,7 +69,7 @@ func monitor(t *testing.T, program, master string) string {
 func (s *sentinelSetup) failOver() string {
 	mustDo(s.t, plainClient(s.t, s.master), "PING")
 	c := plainClient(s.t, s.sentinel)
-	eventually(s.t, "the Sentinel can promote the replica", func() bool {
+	waittest.Until(s.t, "the Sentinel can promote the replica", func() bool {
 		err := c.Do(s.t.Context(), "SENTINEL", "FAILOVER", "mymaster").Err()
 		if err != nil && !strings.HasPrefix(err.Error(), "NOGOODSLAVE") {
 			s.t.Fatal(err)
@@ -104,14 +105,14 @@ func startRedisCluster(t *testing.T, program string) *clusterSetup {
 		}
 	}
 	for _, c := range nodes {
-		eventually(t, "the cluster is formed", func() bool {
+		waittest.Until(t, "the cluster is formed", func() bool {
 			return strings.Contains(c.ClusterInfo(t.Context()).Val(), "cluster_state:ok") && strings.Count(c.ClusterNodes(t.Context()).Val(), "master") == len(nodes)
 		})
 	}
 	mustDo(t, nodes[3], "CLUSTER", "REPLICATE", mustDo(t, nodes[0], "CLUSTER", "MYID"))
 	waitForInfo(t, s.replica, "master_link_status:up")
 	for _, c := range nodes {
-		eventually(t, "each node knows the replica", func() bool { return strings.Contains(c.ClusterNodes(t.Context()).Val(), "slave") })
+		waittest.Until(t, "each node knows the replica", func() bool { return strings.Contains(c.ClusterNodes(t.Context()).Val(), "slave") })
 	}
 	s.client = redis.NewClusterClient(&redis.ClusterOptions{Addrs: slices.Clone(s.masters), Protocol: 2, ReadTimeout: patience})
 	t.Cleanup(func() { _ = s.client.Close() })
@@ -244,7 +245,7 @@ func TestImportExplainsHowToReplaceSentinels(t *testing.T) {
 	program := tool(t, "redis-server")
 	master, p := redistest.Serve(t, program, quickSync...), serve(t, t.TempDir())
 	sentinel, c := monitor(t, program, master), plainClient(t, master)
-	eventually(t, "the Sentinel has subscribed", func() bool { return len(c.PubSubChannels(t.Context(), "__sentinel__:*").Val()) > 0 })
+	waittest.Until(t, "the Sentinel has subscribed", func() bool { return len(c.PubSubChannels(t.Context(), "__sentinel__:*").Val()) > 0 })
 	prints(t, `sentinel-name to "mymaster"`, "import", "--addr", p.Addr, "--from", sentinel, "--dry-run")
 	prints(t, "sentinel-name to the name of your master", "import", "--addr", p.Addr, "--from", master, "--switch")
 }

@@ -23,6 +23,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 var moveDuration = flag.Duration("move-duration", time.Minute, "how long the programs of TestImportUnderLoad work, half of it on each side")
@@ -126,7 +127,7 @@ func TestImportUnderLoad(t *testing.T) {
 		t.Log(regexp.MustCompile(`Migration complete.*`).FindString(said.String()))
 		ordered.Wait()
 		jobs.kill()
-		eventually(t, "no script waits any more, as they do in Redis 6", func() bool {
+		waittest.Until(t, "no script waits any more, as they do in Redis 6", func() bool {
 			mustDo(t, old, "CLIENT", "KILL", "TYPE", "normal")
 			select {
 			case <-mixed:
@@ -245,7 +246,7 @@ func (b *bullRun) start(addr string) {
 	if err := b.cmd.Start(); err != nil {
 		b.t.Fatal(err)
 	}
-	eventually(b.t, "BullMQ adds jobs", func() bool { return count() != before })
+	waittest.Until(b.t, "BullMQ adds jobs", func() bool { return count() != before })
 }
 
 func (b *bullRun) kill() {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // diverge runs a command that Redis replicates, and then one that it does not. This simulates the node executing the first command
@@ -148,7 +149,7 @@ func TestImportKeepsItsCopyOfARedisThatRestartsEmpty(t *testing.T) {
 	i := startImport(t, serve(t, t.TempDir()), "--from", addr)
 	i.said.waitFor("has caught up")
 	old.ShutdownNoSave(t.Context())
-	eventually(t, "the Redis has ended", func() bool { return !redistest.Answers(addr) })
+	waittest.Until(t, "the Redis has ended", func() bool { return !redistest.Answers(addr) })
 	redistest.Run(t, addr, tool(t, "redis-server"), "--port", portOf(addr), "--bind", "127.0.0.1", "--save", "", "--dir", t.TempDir())
 	i.fails("the only copy", "keeps what was copied")
 	if got := i.node.client().Get(t.Context(), "string").Val(); got != "text" {

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // infoFields are the fields that redis-cli --stat, redis_exporter, ioredis, RedisInsight and the
@@ -104,7 +106,7 @@ func playCounts(t *testing.T, addr string) {
 		"SET gone v PX 1\r\nMULTI\r\nGET k\r\nINCR k\r\nEXEC\r\nMULTI\r\nFOO\r\nEXEC\r\nCLIENT FOO\r\n" +
 		"SET h 1\r\nGETDEL h\r\nGETEX no\r\nSET h 1 GET\r\nGETSET h 2\r\nCOPY h i\r\nOBJECT ENCODING h\r\nOBJECT ENCODING no\r\nCLIENT SETNAME\r\nECHO the-end\r\n")
 	raw.readUntil("the-end\r\n")
-	eventually(t, "the key expires", func() bool { return allInfo(t, c)["expired_keys"] == "1" })
+	waittest.Until(t, "the key expires", func() bool { return allInfo(t, c)["expired_keys"] == "1" })
 	info := allInfo(t, c)
 	for field, want := range map[string]string{
 		"keyspace_hits": "14", "keyspace_misses": "9", "expired_keys": "1",
@@ -187,7 +189,7 @@ func TestInfoOfThePresentState(t *testing.T) {
 			"maxclients": "10000", "process_id": strconv.Itoa(p.pid()), "role": "master", "loading": "0", "aof_enabled": "1",
 			"db0": "keys=1,expires=0,avg_ttl=0,subexpiry=0",
 		}
-		eventually(t, fmt.Sprint("all of ", want), func() bool {
+		waittest.Until(t, fmt.Sprint("all of ", want), func() bool {
 			info := allInfo(t, c)
 			return !slices.ContainsFunc(slices.Collect(maps.Keys(want)), func(field string) bool { return info[field] != want[field] })
 		})

@@ -14,6 +14,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/resptest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -55,7 +56,7 @@ func TestKillKeepsKeysAndTransactions(t *testing.T) {
 			return sent, acked
 		}
 		enough := 500 + rng.IntN(8000)
-		eventually(t, fmt.Sprint(enough, " steps acknowledged"), func() bool { _, acked := progress(); return acked >= enough })
+		waittest.Until(t, fmt.Sprint(enough, " steps acknowledged"), func() bool { _, acked := progress(); return acked >= enough })
 		p.kill()
 		down := time.Now() // unacknowledged commands have run by now, or never will
 		wg.Wait()

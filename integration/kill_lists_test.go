@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // jobList is a list-based queue, with LPUSH producers and BRPOP workers. It records what they observe.
@@ -81,7 +82,7 @@ func (l *jobList) until(t *testing.T, more int) {
 		return len(l.popped)
 	}
 	enough := done() + more
-	eventually(t, fmt.Sprint(enough, " jobs done"), func() bool { return done() >= enough })
+	waittest.Until(t, fmt.Sprint(enough, " jobs done"), func() bool { return done() >= enough })
 }
 
 // during runs fn while producers and workers are running.

@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // This test runs producers and consumer group workers against a process, kills the process with kill -9 under load, and restarts it.
@@ -118,7 +119,7 @@ func startLoad(t *testing.T, p *process, models []*model, seed uint64) *load {
 // until waits until n writes were acknowledged.
 func (l *load) until(t *testing.T, n int) {
 	t.Helper()
-	eventually(t, fmt.Sprint(n, " writes acknowledged"), func() bool {
+	waittest.Until(t, fmt.Sprint(n, " writes acknowledged"), func() bool {
 		sum := 0
 		for _, m := range l.models {
 			sum += m.acknowledged()

@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // LATENCY records slow events: a command, the expiry of many keys, and a log sync. The lowest threshold is one millisecond, so the
@@ -26,11 +27,11 @@ func TestLatencyEvents(t *testing.T) {
 		if _, err := pipe.Exec(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "KEYS took a millisecond", func() bool {
+		waittest.Until(t, "KEYS took a millisecond", func() bool {
 			mustDo(t, c, "KEYS", "*z*z*z*z*")
 			return latencyMax(t, c, "command") > 0
 		})
-		eventually(t, "a sync took a millisecond", func() bool {
+		waittest.Until(t, "a sync took a millisecond", func() bool {
 			mustDo(t, c, "SET", "large", strings.Repeat("x", 4*mib))
 			return latencyMax(t, c, "aof-fsync-always") > 0 || latencyMax(t, c, "aof-write") > 0
 		})

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 func TestMaxClients(t *testing.T) {
@@ -20,7 +21,7 @@ func TestMaxClients(t *testing.T) {
 		first.write("QUIT\r\n")
 		first.expect("+OK\r\n", true, false)
 		first.Close()
-		eventually(t, "a place is free", func() bool {
+		waittest.Until(t, "a place is free", func() bool {
 			c := dialRaw(t, p.Addr)
 			defer c.Close()
 			c.write("PING\r\n")

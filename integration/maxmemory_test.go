@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 const oom = "OOM command not allowed when used memory > 'maxmemory'."
@@ -91,7 +92,7 @@ func fillUpTo(t *testing.T, l filling, limit int64) {
 	p.stop()
 	p = serve(t, dir, args...)
 	defer p.stop()
-	eventually(t, "no larger after a start", func() bool {
+	waittest.Until(t, "no larger after a start", func() bool {
 		size = memory(t, p.pid(), "VmRSS")
 		return size <= limit+limit/10
 	})
@@ -191,7 +192,7 @@ func TestMaxMemoryAndALargeArgument(t *testing.T) {
 			t.Fatalf("XADD of %d bytes: %v", size, err)
 		}
 		mustDo(t, c, "XADD", "s", "*", "f", "v")
-		eventually(t, "its memory is given back", func() bool { return memory(t, p.pid(), "VmRSS") < 100*mib })
+		waittest.Until(t, "its memory is given back", func() bool { return memory(t, p.pid(), "VmRSS") < 100*mib })
 	})
 }
 

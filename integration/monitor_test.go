@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // monitorRows lists commands and the lines that a monitor receives for them, without the timestamp, and with <addr> for the caller's
@@ -237,7 +238,7 @@ func TestSlowMonitorIsCutOff(t *testing.T) {
 		echo := command("ECHO", strings.Repeat("x", 100<<10))
 		reply := "$102400\r\n" + strings.Repeat("x", 100<<10) + "\r\n"
 		busy := dialRaw(t, p.Addr)
-		eventually(t, "the monitor is cut off", func() bool {
+		waittest.Until(t, "the monitor is cut off", func() bool {
 			busy.write(echo)
 			busy.expect(reply, false, false)
 			return infoField(t, c, "stats", "client_output_buffer_limit_disconnections") == "1"

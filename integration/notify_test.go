@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // event returns the message that a subscriber to all keyevent channels of database 0 gets.
@@ -125,7 +126,7 @@ func TestSlowListenerIsCutOff(t *testing.T) {
 		slow.write(listen)
 		slow.expect(reply("psubscribe", "__keyevent@0__:*", ":1"), false, false)
 		long := strings.Repeat("k", 64<<10)
-		eventually(t, "it is cut off", func() bool {
+		waittest.Until(t, "it is cut off", func() bool {
 			mustDo(t, c, "SET", long, "v")
 			return c.InfoMap(t.Context(), "stats").Val()["Stats"]["client_output_buffer_limit_disconnections"] == "1"
 		})

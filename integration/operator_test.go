@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // Tests the commands that operators and tools use, with go-redis.
@@ -30,10 +32,10 @@ func TestGoRedisOperator(t *testing.T) {
 		// The first snapshot may still be running when the second command arrives.
 		text, err := c.BgSave(ctx).Result()
 		is(t, "BGSAVE", text, err, "Background saving started")
-		eventually(t, "the second snapshot", func() bool { return infoField(t, c, "persistence", "rdb_saves") == "2" })
+		waittest.Until(t, "the second snapshot", func() bool { return infoField(t, c, "persistence", "rdb_saves") == "2" })
 		text, err = c.BgRewriteAOF(ctx).Result()
 		is(t, "BGREWRITEAOF", text, err, "Background append only file rewriting started")
-		eventually(t, "the third snapshot", func() bool { return infoField(t, c, "persistence", "rdb_saves") == "3" })
+		waittest.Until(t, "the third snapshot", func() bool { return infoField(t, c, "persistence", "rdb_saves") == "3" })
 
 		n, err := c.Wait(ctx, 0, time.Second).Result()
 		is(t, "WAIT", n, err, 0)

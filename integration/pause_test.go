@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // CLIENT PAUSE WRITE delays commands that modify keys or publish messages, anywhere in a pipeline. When the pause ends they all run,
@@ -100,13 +102,13 @@ func TestPauseStopsExpiry(t *testing.T) {
 			mustDo(t, c, "SET", "k", "1", "PX", fmt.Sprint(lives))
 			mustDo(t, c, "CLIENT", "PAUSE", "600000", "WRITE")
 		}
-		eventually(t, "the key does not show", func() bool { return c.Exists(t.Context(), "k").Val() == 0 })
+		waittest.Until(t, "the key does not show", func() bool { return c.Exists(t.Context(), "k").Val() == 0 })
 		for range 10 {
 			is(t, "GET", c.Get(t.Context(), "k").Err(), nil, error(redis.Nil))
 			is(t, "DBSIZE", c.DBSize(t.Context()).Val(), nil, int64(1))
 		}
 		mustDo(t, c, "CLIENT", "UNPAUSE")
-		eventually(t, "the key is gone", func() bool { return c.DBSize(t.Context()).Val() == 0 })
+		waittest.Until(t, "the key is gone", func() bool { return c.DBSize(t.Context()).Val() == 0 })
 	})
 }
 
@@ -161,7 +163,7 @@ func TestPausedClientHangsUp(t *testing.T) {
 		if err := both.Close(); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "both are gone", func() bool {
+		waittest.Until(t, "both are gone", func() bool {
 			info := allInfo(t, c)
 			return info["blocked_clients"] == "0" && info["connected_clients"] == "1"
 		})

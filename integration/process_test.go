@@ -9,7 +9,6 @@ import (
 	"regexp"
 	"runtime/debug"
 	"testing"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
@@ -100,26 +99,10 @@ func (p *process) client() *redis.Client {
 	return c
 }
 
-// eventually waits for a condition. On timeout it fails the test with a message that includes what.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	pause := time.Millisecond
-	for end := time.Now().Add(patience); !ok(); pause = min(2*pause, 20*time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("still not: %s", what)
-		}
-		select {
-		case <-t.Context().Done():
-			return
-		case <-time.After(pause):
-		}
-	}
-}
-
 // blocked waits until n clients are blocked.
 func (p *process) blocked(c *redis.Client, n int) {
 	p.t.Helper()
-	eventually(p.t, fmt.Sprint(n, " clients blocked"), func() bool {
+	waittest.Until(p.t, fmt.Sprint(n, " clients blocked"), func() bool {
 		info, err := c.InfoMap(context.Background(), "clients").Result()
 		return err == nil && info["Clients"]["blocked_clients"] == fmt.Sprint(n)
 	})

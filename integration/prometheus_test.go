@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // A real Prometheus scrapes a node's metrics, and accepts the bundled alerts and dashboard.
@@ -48,7 +49,7 @@ func TestPrometheus(t *testing.T) {
 	}
 	t.Cleanup(func() { cmd.Process.Kill(); cmd.Wait() })
 	for query, label := range map[string]string{`redis_commands_total{cmd="xadd"}`: "cmd", "millrace:node": "cluster_id"} {
-		eventually(t, "Prometheus has a value for "+query, func() bool { return evaluated(addr, query, label) })
+		waittest.Until(t, "Prometheus has a value for "+query, func() bool { return evaluated(addr, query, label) })
 	}
 }
 

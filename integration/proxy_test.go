@@ -15,8 +15,8 @@ import (
 	"testing"
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
-
 	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // proxyPage is the manual's page on proxies, whose configuration the test uses.
@@ -76,7 +76,7 @@ func TestBehindNginx(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	for i, address := range []string{plain, paged} {
-		eventually(t, "nginx is there", func() bool {
+		waittest.Until(t, "nginx is there", func() bool {
 			conn, err := net.Dial("tcp", address)
 			if err == nil {
 				conn.Close()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // Checks the memory used by 100,000 subscriptions, and that they are removed when their connections close.
@@ -61,7 +62,7 @@ func TestManySubscriptions(t *testing.T) {
 		for _, conn := range conns {
 			conn.Close()
 		}
-		eventually(t, "all subscriptions are gone", func() bool {
+		waittest.Until(t, "all subscriptions are gone", func() bool {
 			return c.InfoMap(t.Context(), "stats").Val()["Stats"]["pubsub_channels"] == "0"
 		})
 		t.Logf("gone after %v", time.Since(began))

@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // Pub/sub with go-redis, with its defaults and with RESP2.
@@ -85,7 +86,7 @@ func goRedisRound(t *testing.T, c *redis.Client) {
 	is(t, "PUBLISH to nobody", n, err, 0)
 	sub.Close()
 	shard.Close()
-	eventually(t, "subscriptions go with their connections", func() bool {
+	waittest.Until(t, "subscriptions go with their connections", func() bool {
 		info, err := c.InfoMap(ctx, "clients", "stats").Result()
 		return err == nil && info["Clients"]["pubsub_clients"] == "0" && info["Stats"]["pubsub_patterns"] == "0" &&
 			info["Stats"]["pubsubshard_channels"] == "0" && info["Stats"]["pubsub_channels"] == "0"
@@ -170,7 +171,7 @@ func TestSlowSubscriberIsCutOff(t *testing.T) {
 				}
 				payload := strings.Repeat("x", mib)
 				message := reply("message", "c", payload)
-				eventually(t, "the slow one is cut off", func() bool {
+				waittest.Until(t, "the slow one is cut off", func() bool {
 					n, err := c.Publish(t.Context(), "c", payload).Result()
 					if err != nil {
 						t.Fatal(err)
@@ -178,7 +179,7 @@ func TestSlowSubscriberIsCutOff(t *testing.T) {
 					quick.expectOne(message)
 					return n == 1
 				})
-				eventually(t, "its connection is closed", func() bool {
+				waittest.Until(t, "its connection is closed", func() bool {
 					info := c.InfoMap(t.Context(), "stats", "clients").Val()
 					return info["Stats"]["client_output_buffer_limit_disconnections"] == "1" && info["Clients"]["pubsub_clients"] == "1"
 				})
@@ -226,7 +227,7 @@ func TestClientListOfSubscribers(t *testing.T) {
 		sub, c := dialRaw(t, p.Addr), p.client()
 		sub.write("CLIENT SETNAME sub\r\nSUBSCRIBE a b\r\nPSUBSCRIBE a* b* c*\r\nSSUBSCRIBE s\r\n")
 		sub.expectOne("+OK\r\n") // the test finds it in CLIENT LIST by its name
-		eventually(t, "all subscriptions are there", func() bool { return clientField(t, c, "sub", "ssub") == "1" })
+		waittest.Until(t, "all subscriptions are there", func() bool { return clientField(t, c, "sub", "ssub") == "1" })
 		for field, want := range map[string]string{"sub": "2", "psub": "3", "flags": "P", "cmd": "ssubscribe"} {
 			if got := clientField(t, c, "sub", field); got != want {
 				t.Errorf("%s=%s, want %s", field, got, want)

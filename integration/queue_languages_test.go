@@ -7,6 +7,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // The manual's Python and Node.js workers complete all jobs, including those held by a dead worker and those added after a server
@@ -59,7 +61,7 @@ func workerRecovers(t *testing.T, p *process, data, baseDir, language, file, int
 	does("bob")
 	mustDo(t, c, "XQ.SET", "jobs", "GROUP", "crew", "ACKWAIT", 100)
 	does("ann")
-	eventually(t, "all is acknowledged", func() bool { return c.XPending(t.Context(), "jobs", "crew").Val().Count == 0 })
+	waittest.Until(t, "all is acknowledged", func() bool { return c.XPending(t.Context(), "jobs", "crew").Val().Count == 0 })
 	p.kill()
 	p = serve(t, data, "--addr", p.Addr)
 	add("cid")

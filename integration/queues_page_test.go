@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 const queuesPage = "../docs/build/queues.md"
@@ -59,7 +60,7 @@ func TestWorkerOfThePageRuns(t *testing.T) {
 				if line, err := worker.ReadString('\n'); line != "mail ann\n" {
 					t.Errorf("the worker says %q, %v", line, err)
 				}
-				eventually(t, "the job is acknowledged", func() bool { return got(c.XPending(t.Context(), "jobs", "crew").Result())(t).Count == 0 })
+				waittest.Until(t, "the job is acknowledged", func() bool { return got(c.XPending(t.Context(), "jobs", "crew").Result())(t).Count == 0 })
 			})
 		})
 	}

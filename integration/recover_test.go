@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // Two of three nodes are lost permanently. The data of the third becomes a new cluster, which two empty nodes join. A returning node
@@ -107,7 +108,7 @@ func TestRecoverFromTwoNodesHasEverything(t *testing.T) {
 		if node > 0 { // once node 1 is down, no more writes are acknowledged
 			for i := range counts {
 				before := counts[i].Load()
-				eventually(t, "a client writes", func() bool { return counts[i].Load() >= before+atATime })
+				waittest.Until(t, "a client writes", func() bool { return counts[i].Load() >= before+atATime })
 			}
 		}
 		old.nodes[node].kill()

@@ -13,6 +13,7 @@ import (
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // A restart keeps the node's process and data, and picks up the binary and the settings that are then on disk.
@@ -79,7 +80,7 @@ func TestRestartFollowsAChangedSymlink(t *testing.T) {
 // awaitRestart waits until the node's run_id changes.
 func awaitRestart(t *testing.T, c *redis.Client, id string) {
 	t.Helper()
-	eventually(t, "the node has started again", func() bool {
+	waittest.Until(t, "the node has started again", func() bool {
 		info, err := c.Info(t.Context(), "server").Result()
 		return err == nil && strings.Contains(info, "run_id:") && !strings.Contains(info, id)
 	})
@@ -101,7 +102,7 @@ func TestClusterRestartsNodes(t *testing.T) {
 	c.awaitStable()
 	needed := idOf(t, ask, c.nodes[1].addr)
 	c.nodes[2].stop()
-	eventually(t, "the restart of a node that is needed is refused", func() bool {
+	waittest.Until(t, "the restart of a node that is needed is refused", func() bool {
 		err := ask.Do(t.Context(), "MILLRACE", "RESTART", needed).Err()
 		return err != nil && strings.HasPrefix(err.Error(), "ERR restart rejected because writes would be unavailable: ")
 	})

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/redis/rueidis"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // Tests client-side caching with rueidis and its defaults. rueidis sends CLIENT TRACKING ON OPTIN when it connects, and reads in a
@@ -44,7 +46,7 @@ func TestRueidisCaches(t *testing.T) {
 			want := fmt.Sprint(round)
 			set("k", want)
 			// The invalidation may not have reached the client's other goroutine yet.
-			eventually(t, "the new value shows", func() bool { s, _ := cached("k"); return s == want })
+			waittest.Until(t, "the new value shows", func() bool { s, _ := cached("k"); return s == want })
 			if s, hit := cached("k"); s != want || !hit {
 				t.Fatalf("round %d: %q, from the cache: %v", round, s, hit)
 			}
@@ -56,7 +58,7 @@ func TestRueidisCaches(t *testing.T) {
 		if err := writer.Do(ctx, writer.B().Flushall().Build()).Error(); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "nothing is there", func() bool {
+		waittest.Until(t, "nothing is there", func() bool {
 			all, err := rueidis.MGetCache(reader, ctx, time.Minute, keys)
 			none := err == nil
 			for _, m := range all {
@@ -95,7 +97,7 @@ func TestRueidisCachesOnAnyNode(t *testing.T) {
 		for n := range 21 {
 			key, want := fmt.Sprint("cached", n%7), strconv.Itoa(n)
 			mustDo(t, writer, "SET", key, want)
-			eventually(t, fmt.Sprintf("node %d hears that %s has changed", i, key), func() bool {
+			waittest.Until(t, fmt.Sprintf("node %d hears that %s has changed", i, key), func() bool {
 				reply := cache.DoCache(t.Context(), cache.B().Get().Key(key).Cache(), time.Hour)
 				got, err := reply.ToString()
 				return err == nil && got == want

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // A long-running read-only script does not block the partition, and still sees the state as of its start. It can also be called by its
@@ -44,7 +45,7 @@ func TestScriptKill(t *testing.T) {
 			ended <- fmt.Sprint(v)
 		}()
 		var said string
-		eventually(t, "a script runs", func() bool {
+		waittest.Until(t, "a script runs", func() bool {
 			v, err := c.Do(t.Context(), "SCRIPT", "KILL").Result()
 			if err != nil {
 				v = err

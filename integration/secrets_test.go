@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 func TestRejectedSecretsAreRedacted(t *testing.T) {
@@ -21,7 +23,7 @@ func TestRejectedSecretsAreRedacted(t *testing.T) {
 	mustDo(t, c, "CONFIG", "SET", "tls-key-file", "-----BEGIN PRIVATE KEY-----SESAME") // accepted, as TLS is off
 	mustDo(t, c, "MILLRACE", "MARK", "rotated to AGE-SECRET-KEY-1SESAME12")
 	mustDo(t, c, "CONFIG", "SET", "timeout", "9")
-	eventually(t, "the last command in the log", func() bool { return strings.Contains(p.log(), "CONFIG SET timeout 9") })
+	waittest.Until(t, "the last command in the log", func() bool { return strings.Contains(p.log(), "CONFIG SET timeout 9") })
 	for where, text := range map[string]any{
 		"log":      p.log(),
 		"SLOWLOG":  mustDo(t, c, "SLOWLOG", "GET", -1),
@@ -40,7 +42,7 @@ func TestOverviewShowsRulesOnlyToThoseWhoMayListUsers(t *testing.T) {
 	c := p.client()
 	mustDo(t, c, "ACL", "SETUSER", "look", "on", ">sesame", "+millrace|overview", "+@connection")
 	mustDo(t, c, "ACL", "SETUSER", "ann", "on", "~payroll:*")
-	eventually(t, "the rule in the overview", func() bool { return strings.Contains(fmt.Sprint(mustDo(t, c, "MILLRACE", "OVERVIEW")), "payroll") })
+	waittest.Until(t, "the rule in the overview", func() bool { return strings.Contains(fmt.Sprint(mustDo(t, c, "MILLRACE", "OVERVIEW")), "payroll") })
 	if text := fmt.Sprint(mustDo(t, p.as("look", "sesame"), "MILLRACE", "OVERVIEW")); strings.Contains(text, "payroll") {
 		t.Errorf("a user who may not list users reads their rules: %s", text)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // refusal describes a startup that must fail.
@@ -240,7 +241,7 @@ func TestStopUnderLoad(t *testing.T) {
 					}
 				}()
 			}
-			eventually(t, "load", func() bool { return total.Load() > 5000 })
+			waittest.Until(t, "load", func() bool { return total.Load() > 5000 })
 			p.stop()
 			for range writers {
 				<-done

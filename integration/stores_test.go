@@ -14,6 +14,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 func TestArchiveInMinIO(t *testing.T) {
@@ -68,7 +69,7 @@ func playStore(t *testing.T, addr string, checksEarly bool) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the store takes a file", func() bool {
+	waittest.Until(t, "the store takes a file", func() bool {
 		_ = client.MakeBucket(t.Context(), "bucket", minio.MakeBucketOptions{}) // it may exist
 		_, err := client.PutObject(t.Context(), "bucket", "ready", strings.NewReader("x"), 1, minio.PutObjectOptions{})
 		return err == nil

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // fillOrders creates the topic orders, with 60 entries in three of its four shards, most of them cold. The group billing has read 40,
@@ -241,13 +242,13 @@ func TestDeletedTopicIsRestoredFromTheArchive(t *testing.T) {
 	location, dir := t.TempDir(), filepath.Join(t.TempDir(), "restored")
 	c := serve(t, t.TempDir(), "--backup-to", location, "--backup-log", "yes", "--partitions", "3", "--enable-debug-command", "local").client()
 	archived := func(key, command string) (out string) {
-		eventually(t, command+" in the archive", func() bool {
+		waittest.Until(t, command+" in the archive", func() bool {
 			out, _ = run(t, "log", "dump", location, "--at", "5m", "--match", key)
 			return strings.Contains(out, command+" "+key)
 		})
 		return out
 	}
-	eventually(t, "a backup", func() bool { return infoField(t, c, "persistence", "backup_last_file") != "" })
+	waittest.Until(t, "a backup", func() bool { return infoField(t, c, "persistence", "backup_last_file") != "" })
 	orders := fillOrders(t, c)
 	mustDo(t, c, "SET", "before", "1")
 	archived("before", "SET") // ensures a recovery point before the deletion

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // speakRESP3 sends HELLO 3 and reads its reply.
@@ -99,7 +101,7 @@ func TestTrackingRedirect(t *testing.T) {
 		target.expectOne("*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n$-1\r\n")
 
 		target.Close()
-		eventually(t, "the target is disconnected", func() bool { return !strings.Contains(c.ClientList(t.Context()).Val(), " name=target ") })
+		waittest.Until(t, "the target is disconnected", func() bool { return !strings.Contains(c.ClientList(t.Context()).Val(), " name=target ") })
 		speakRESP3(reader)
 		reader.write(command("GET", "k"))
 		reader.expectOne("_\r\n")
@@ -118,7 +120,7 @@ func TestExpiryInvalidates(t *testing.T) {
 		reader, c := speakRESP3(dialRaw(t, p.Addr)), p.client()
 		reader.write(command("CLIENT", "TRACKING", "ON") + command("SET", "k", "1", "PX", "500") + command("GET", "k"))
 		reader.expectOne("+OK\r\n+OK\r\n$1\r\n1\r\n" + invalidation("k"))
-		eventually(t, "nothing is remembered", func() bool { return infoField(t, c, "stats", "tracking_total_keys") == "0" })
+		waittest.Until(t, "nothing is remembered", func() bool { return infoField(t, c, "stats", "tracking_total_keys") == "0" })
 	})
 }
 
@@ -155,7 +157,7 @@ func TestTrackingTableIsBounded(t *testing.T) {
 		is(t, "census", census(), nil, "210 10 2")
 		reader.Close()
 		other.Close()
-		eventually(t, "all is forgotten", func() bool { return census() == "00 0 0" })
+		waittest.Until(t, "all is forgotten", func() bool { return census() == "00 0 0" })
 	})
 }
 
@@ -172,6 +174,6 @@ func TestSlowTrackerIsCutOff(t *testing.T) {
 				mustDo(t, c, "SET", key, "v")
 			}
 		}
-		eventually(t, "it is forgotten", func() bool { return infoField(t, c, "clients", "tracking_clients") == "0" })
+		waittest.Until(t, "it is forgotten", func() bool { return infoField(t, c, "clients", "tracking_clients") == "0" })
 	})
 }

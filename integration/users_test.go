@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // as returns a client that authenticates as the given user.
@@ -63,12 +65,12 @@ func TestUsersApplyToTheWholeCluster(t *testing.T) {
 	c := serveCluster(t)
 	first, second := c.nodes[0], c.nodes[1]
 	mustDo(t, first.client(), "ACL", "SETUSER", "shop", "on", ">sesame", "~*", "&*", "+@all")
-	eventually(t, "the user is on the second node", func() bool { return codeOf(second.as("shop", "sesame"), "PING") == "" })
+	waittest.Until(t, "the user is on the second node", func() bool { return codeOf(second.as("shop", "sesame"), "PING") == "" })
 
 	shop := second.as("shop", "sesame")
 	mustDo(t, shop, "STRLEN", "k")
 	mustDo(t, first.client(), "ACL", "SETUSER", "shop", "-strlen")
-	eventually(t, "STRLEN is refused on the second node", func() bool { return codeOf(shop, "STRLEN", "k") == "NOPERM" })
+	waittest.Until(t, "STRLEN is refused on the second node", func() bool { return codeOf(shop, "STRLEN", "k") == "NOPERM" })
 
 	listener := second.as("shop", "sesame").Subscribe(t.Context(), "news")
 	defer listener.Close()
@@ -76,16 +78,16 @@ func TestUsersApplyToTheWholeCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustDo(t, first.client(), "ACL", "SETUSER", "shop", "resetchannels")
-	eventually(t, "the subscriber is gone", func() bool {
+	waittest.Until(t, "the subscriber is gone", func() bool {
 		return len(mustDo(t, second.client(), "PUBSUB", "CHANNELS").([]any)) == 0
 	})
 	mustDo(t, first.client(), "ACL", "DELUSER", "shop")
-	eventually(t, "the user's connections are closed", func() bool {
+	waittest.Until(t, "the user's connections are closed", func() bool {
 		return !strings.Contains(mustDo(t, second.client(), "CLIENT", "LIST").(string), "user=shop")
 	})
 
 	mustDo(t, second.client(), "CONFIG", "SET", "requirepass", "pw")
-	eventually(t, "the password is asked for on the first node", func() bool { return codeOf(first.client(), "PING") == "NOAUTH" })
+	waittest.Until(t, "the password is asked for on the first node", func() bool { return codeOf(first.client(), "PING") == "NOAUTH" })
 	mustDo(t, first.as("", "pw"), "PING")
 }
 
@@ -126,7 +128,7 @@ func TestOperatorsAreLogged(t *testing.T) {
 		`"command":"ACL SETUSER ops on (redacted) +@all","user":"default"`, `"command":"CONFIG SET timeout 7","user":"ops","client":"127.0.0.1:`,
 		`"command":"flushall"`, `CLIENT KILL ID \"7\\nERROR forged\"`,
 	} {
-		eventually(t, "in the log: "+want, func() bool { return strings.Contains(p.log(), want) })
+		waittest.Until(t, "in the log: "+want, func() bool { return strings.Contains(p.log(), want) })
 	}
 	if strings.Contains(p.log(), "sesame") || strings.Contains(p.log(), "maxmemory") {
 		t.Errorf("the log has a password, or commands that programs send all the time:\n%s", p.log())
