@@ -4,6 +4,7 @@ package server
 
 import (
 	"fmt"
+	"net/url"
 	"testing"
 )
 
@@ -37,4 +38,13 @@ func TestConsoleShowsEveryType(t *testing.T) {
 	c.do(t, "HEXPIRE hash 3600 FIELDS 1 field")
 	r.says(r.open("/key?key=hash", nil), "<td>60 min</td>", true)
 	r.says(r.open("/key?key=none", nil), "There is no key none", true)
+}
+
+func TestConsoleShowsWhatIsOnDisk(t *testing.T) {
+	t.Parallel()
+	mem := packed(t)
+	mem.SetLimit(10 << 30)
+	r := start(t, mem, byHand, onHTTP("127.0.0.1:0")).reader(t, "")
+	r.says(r.open("/", nil), "of cold entries", true)
+	r.says(r.open("/stream?in="+url.QueryEscape("key=s"), nil), "until ID 1996", true)
 }

@@ -5,7 +5,12 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/server/routing"
 )
 
@@ -259,4 +264,155 @@ func idsOf(v any) (ids []string) {
 		}
 	}
 	return ids
+}
+
+// BLPOP with keys in several partitions pops from the first key that has an element. If none has, it waits for all, once.
+func TestPopFromSeveralPartitions(t *testing.T) {
+	p := start(t, newDisk(), inPartitions(4))
+	names := spreadNames(t)
+	c, w := dial(t, p), dial(t, p)
+	all := strings.Join(names, " ")
+	c.must(t, "SET "+names[3]+" x")
+	for i := 2; i >= 0; i-- {
+		c.must(t, fmt.Sprint("RPUSH ", names[i], " ", i))
+	}
+	for i, name := range names[:3] {
+		sendAll(t, c, "BLPOP "+all+" 0")
+		wants(t, c, []any{name, fmt.Sprint(i)})
+	}
+	sendAll(t, c, "BLPOP "+all+" 0")
+	wants(t, c, errReply("WRONGTYPE Operation against a key holding the wrong kind of value"))
+	c.must(t, "DEL "+names[3])
+	for i, name := range names {
+		for command, want := range map[string]any{
+			"BRPOP " + all + " 0":                               []any{name, "v"},
+			fmt.Sprint("BLMPOP 0 4 ", all, " LEFT COUNT ", i+1): []any{name, []any{"v"}},
+		} {
+			sendAll(t, w, command, "ECHO next")
+			p.blocked(t, 1)
+			c.must(t, "RPUSH "+name+" v")
+			wants(t, w, want)
+			wants(t, w, "next")
+			p.blocked(t, 0)
+		}
+	}
+	for _, name := range names {
+		sendAll(t, w, "BZPOPMIN "+all+" 0")
+		p.blocked(t, 1)
+		c.must(t, "ZADD "+name+" 1 m")
+		wants(t, w, []any{name, "m", "1"})
+	}
+	if v := w.must(t, "BLPOP "+all+" 0.02"); v != nil {
+		t.Errorf("timeout: %v", v)
+	}
+}
+
+// Many workers wait for the same lists, and each element goes to one of them.
+func TestElementsOfSeveralPartitionsArePoppedOnce(t *testing.T) {
+	t.Parallel()
+	p := start(t, newDisk(), inPartitions(4))
+	names := spreadNames(t)
+	const workers, rounds = 8, 40
+	got := make(chan string, workers*rounds*len(names))
+	for range workers {
+		w := dial(t, p)
+		go func() {
+			for w.send("BLPOP "+strings.Join(names, " ")+" 0") == nil {
+				v, err := w.receive()
+				if err != nil {
+					return
+				}
+				got <- fmt.Sprint(v)
+			}
+		}()
+	}
+	c, want := dial(t, p), map[string]bool{}
+	for i := range rounds {
+		for _, name := range names {
+			c.must(t, fmt.Sprint("LPUSH ", name, " ", i))
+			want[fmt.Sprintf("[%s %d]", name, i)] = true
+		}
+	}
+	for len(want) > 0 {
+		e := <-got // if an element is lost, the test runs into its deadline
+		if !want[e] {
+			t.Fatalf("%s came twice", e)
+		}
+		delete(want, e)
+	}
+	p.blocked(t, workers)
+}
+
+// mailbox takes one reply.
+type mailbox chan string
+
+func (m mailbox) Fill(_ replication.Outcome, reply []byte) { m <- string(reply) }
+
+// slow is a partition that requests reach late.
+type slow struct {
+	routing.Partition
+	late [][]*replication.Request
+}
+
+func (s *slow) Submit(q []*replication.Request) {
+	s.late = append(s.late, append([]*replication.Request(nil), q...))
+}
+
+func (s *slow) arrive() {
+	for _, q := range s.late {
+		s.Partition.Submit(q)
+	}
+}
+
+// CLIENT UNBLOCK may come when the request waits in one partition and has not reached the others
+// yet. The client gets a null reply, and stays connected.
+func TestUnblockWhileOnlyOnePartitionWaits(t *testing.T) {
+	p := start(t, newDisk(), inPartitions(4))
+	for _, row := range []struct {
+		withError bool
+		want      string
+	}{{false, "*-1\r\n"}, {true, "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n"}} {
+		var all []routing.Partition
+		var others []*slow
+		for i, pt := range p.partitions.All() {
+			if i == 1 {
+				all = append(all, pt)
+				continue
+			}
+			others = append(others, &slow{Partition: pt})
+			all = append(all, others[len(others)-1])
+		}
+		r := routing.New(routing.Options{Partitions: all})
+		var args [][]byte
+		for _, a := range strings.Fields("XREAD BLOCK 0 STREAMS " + strings.Join(spreadNames(t), " ") + " $ $ $ $") {
+			args = append(args, []byte(a))
+		}
+		cmd, err := p.outside.Table.Find(args)
+		if err != nil {
+			t.Fatal(err)
+		}
+		to := make(mailbox, 1)
+		q := &replication.Request{Op: cmd, Kind: replication.Read, Args: args, Keys: new(commands.Keys), Proto: wire.RESP2, To: to}
+		if err := r.Route(q); err != nil {
+			t.Fatal(err)
+		}
+		r.Submit([]*replication.Request{q})
+		waittest.Until(t, "one part waits", func() bool { return r.Waits(q) })
+		done := make(chan bool, 1)
+		r.Unblock(q, row.withError, func(ended bool) { done <- ended })
+		if !<-done {
+			t.Error("nothing waited")
+		}
+		for _, s := range others {
+			s.arrive()
+		}
+		select {
+		case got := <-to:
+			if got != row.want {
+				t.Errorf("with error %v: the reply is %q", row.withError, got)
+			}
+		case <-time.After(patience):
+			t.Fatal("no reply")
+		}
+	}
 }

@@ -1,0 +1,226 @@
+package server
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+// A client that waits has no right to what comes after its rights were taken away. The next one gets it.
+func TestBlockedCommandNeedsItsRight(t *testing.T) {
+	t.Parallel()
+	p := start(t, newDisk(), inPartitions(3))
+	c := dial(t, p)
+	c.must(t, "XGROUP CREATE jobs crew 0 MKSTREAM")
+	for _, row := range []struct{ waits, loses, brings, next string }{
+		{"BLPOP list 0", "resetkeys", "RPUSH list x", "LPOP list"},
+		{"BLPOP list 0", "-blpop", "RPUSH list x", "LPOP list"},
+		{"BLPOP a b c list d e 0", "resetkeys ~list", "RPUSH list x", "LPOP list"},
+		{"BLMOVE list {list}2 LEFT LEFT 0", "resetkeys %R~list", "RPUSH list x", "LPOP list"},
+		{"BZPOPMIN zset 0", "-@sortedset", "ZADD zset 1 x", "ZPOPMIN zset"},
+		{"XREAD BLOCK 0 STREAMS news $", "resetkeys", "XADD news * f v", "XRANGE news - + COUNT 1"},
+		{"XREAD BLOCK 0 STREAMS a b c news $ $ $ $", "-@read", "XADD news * f v", "XRANGE news - + COUNT 1"},
+		{"XREADGROUP GROUP crew ann BLOCK 0 STREAMS jobs >", "resetkeys %W~jobs", "XADD jobs * f v", "XREADGROUP GROUP crew bob COUNT 1 STREAMS jobs >"},
+	} {
+		c.must(t, "ACL SETUSER u reset on nopass ~* +@all")
+		waiter := dial(t, p)
+		waiter.must(t, "AUTH u x")
+		if err := waiter.send(row.waits); err != nil {
+			t.Fatal(err)
+		}
+		p.blocked(t, 1)
+		c.must(t, "ACL SETUSER u "+row.loses)
+		c.must(t, row.brings)
+		if got, err := waiter.receive(); err != nil || !strings.HasPrefix(fmt.Sprint(got), "NOPERM ") {
+			t.Errorf("%s, then %s: %v, %v", row.waits, row.loses, got, err)
+		}
+		if got := c.must(t, row.next); got == nil || fmt.Sprint(got) == "[]" {
+			t.Errorf("%s, then %s: nothing is left", row.waits, row.loses)
+		}
+	}
+	if denied := fmt.Sprint(c.must(t, "ACL LOG")); !strings.Contains(denied, "blpop") {
+		t.Errorf("ACL LOG has %s", denied)
+	}
+}
+
+// What goes on after a command's reply ends with the right to it.
+func TestConnectionEndsWithWhatItHears(t *testing.T) {
+	t.Parallel()
+	p := start(t, newDisk())
+	c := dial(t, p)
+	c.must(t, "RPUSH other x")
+	for _, row := range []struct{ hears, loses string }{
+		{"MONITOR", "SETUSER u -monitor"},
+		{"SUBSCRIBE news", "SETUSER u resetchannels"},
+		{"BLPOP list 0", "DELUSER u"},
+		{"PING", "DELUSER u"},
+	} {
+		c.must(t, "ACL SETUSER u reset on nopass ~* &* +@all")
+		hears := dial(t, p)
+		hears.must(t, "AUTH u x")
+		if err := hears.send(row.hears); err != nil {
+			t.Fatal(err)
+		}
+		if strings.HasPrefix(row.hears, "BLPOP") {
+			p.blocked(t, 1)
+		} else if _, err := hears.receive(); err != nil {
+			t.Fatal(err)
+		}
+		c.must(t, "ACL "+row.loses)
+		c.must(t, "RPUSH list x")
+		if got, err := hears.receive(); err != io.EOF {
+			t.Errorf("%s, then %s: %v, %v", row.hears, row.loses, got, err)
+		}
+		if got := c.must(t, "LPOP list"); got != "x" {
+			t.Errorf("%s, then %s: the element is gone", row.hears, row.loses)
+		}
+	}
+}
+
+// seenBy returns when users were there last, by the addresses and names of their clients.
+func seenBy(t *testing.T, c *client) (own overview.Clients, addrs map[string]string) {
+	t.Helper()
+	var nodes []overview.Clients
+	text, _ := c.must(t, "MILLRACE CLIENTS").(string)
+	if err := json.Unmarshal([]byte(text), &nodes); err != nil {
+		t.Fatal(err)
+	}
+	addrs = map[string]string{}
+	for _, s := range nodes[0].Seen {
+		addrs[string(s.User)] = string(s.Addr + " " + s.Name)
+	}
+	return nodes[0], addrs
+}
+
+// A node knows when its users were there last, also after a restart, and whether their clients are still connected.
+func TestNodeKnowsWhenUsersWereThere(t *testing.T) {
+	disk := newDisk()
+	p := start(t, disk)
+	first := dial(t, p)
+	for _, user := range []string{"ops", "gone", "other", "never", "deleted"} {
+		first.must(t, "ACL SETUSER "+user+" on >x ~* &* +@all")
+	}
+	want := map[string]string{"default": first.Conn.LocalAddr().String() + " "}
+	ops := dial(t, p)
+	ops.must(t, "AUTH ops x") // not a command of default
+	want["ops"] = ops.Conn.LocalAddr().String() + " "
+	for _, user := range []string{"gone", "deleted"} {
+		c := dial(t, p)
+		c.must(t, "AUTH "+user+" x")
+		c.must(t, "CLIENT SETNAME worker")
+		if user == "gone" {
+			want["gone"] = c.Conn.LocalAddr().String() + " worker"
+			c.must(t, "AUTH other x")
+			want["other"] = c.Conn.LocalAddr().String() + " worker"
+		}
+		c.Conn.Close()
+	}
+	looks := dial(t, p) // for an open port
+	looks.Conn.Close()
+	ops.must(t, "ACL DELUSER deleted")
+	waittest.Until(t, "clients are gone", func() bool { return p.front.Clients() == 2 })
+	before, got := seenBy(t, ops)
+	if !maps.Equal(got, want) {
+		t.Errorf("%v, want %v", got, want)
+	}
+	if err := p.stop(t); err != nil {
+		t.Fatal(err)
+	}
+	p = start(t, disk)
+	ops = dial(t, p)
+	ops.must(t, "AUTH ops x")
+	want["ops"] = ops.Conn.LocalAddr().String() + " "
+	after, got := seenBy(t, ops)
+	if !maps.Equal(got, want) || !after.Since.Equal(before.Since) || after.Since.IsZero() {
+		t.Errorf("after a restart: %v, want %v, since %v and %v", got, want, before.Since, after.Since)
+	}
+	at := func(user overview.Text) time.Time {
+		return after.Seen[slices.IndexFunc(after.Seen, func(s overview.Sighting) bool { return s.User == user })].At
+	}
+	if !at("gone").Before(at("ops")) {
+		t.Errorf("a user that is gone was there last: %+v", after.Seen)
+	}
+}
+
+// CONFIG SET requirepass holds on all nodes, also on those whose settings have another password.
+func TestPasswordIsChangedOnAllNodes(t *testing.T) {
+	t.Parallel()
+	own := func(c *config.Config) { c.RequirePass = "old" }
+	first := start(t, newDisk(), clustered(nil), own)
+	second := start(t, newDisk(), clustered(first), own)
+	ping := func(p *process, password string) any {
+		c := dial(t, p)
+		if password != "" {
+			c.do(t, "AUTH "+password)
+		}
+		return c.do(t, "PING")
+	}
+	before := "old"
+	for i, password := range []string{"new", "old", ""} {
+		at, other := first, second
+		if i == 1 {
+			at, other = second, first
+		}
+		c := dial(t, at)
+		c.must(t, "AUTH "+before)
+		if err := c.sendWords("CONFIG", "SET", "requirepass", password); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := c.receive(); got != "OK" {
+			t.Fatal(got, err)
+		}
+		for _, p := range []*process{at, other} {
+			waittest.Until(t, fmt.Sprintf("%q is the password", password), func() bool { return ping(p, password) == "PONG" })
+			if got := fmt.Sprint(ping(p, before)); password != "" && !strings.HasPrefix(got, "NOAUTH ") {
+				t.Errorf("with the password %q, after it was changed to %q: %s", before, password, got)
+			}
+		}
+		before = password
+	}
+}
+
+// What may be a secret is never repeated, wherever it was typed.
+func TestMistypedSecretsAreNotRepeated(t *testing.T) {
+	t.Parallel()
+	p := start(t, newDisk(), func(c *config.Config) { c.SlowlogLogSlowerThan = 0 })
+	monitor, c := dial(t, p), dial(t, p)
+	monitor.must(t, "MONITOR")
+	for _, command := range []string{
+		"CONFIG SET cluster-secret hush", "CONFIG SET requirepas hush", "CONFIG SET hush requirepass", "CONFIG SET masterauth hush", "CONFIG SET timeout 7 timeout",
+		"ACL SETUSER u (>hush +get)", "ACL SETUSER u (+get >hush )", "ACL SETUSER u (+get ~a >hush", "ACL SETUSER >hush u", "ACL SETUSER u +hush", "ACL SETUSER u hush",
+		"ACL DRYRUN default AUTH hush", "ACL DRYRUN default CONFIG SET requirepass hush",
+		"HELLO AUTH u hush", "HELLO 3 AUTH hush", "HELLO hush", "HELLO 3 AUTH setname hush", "AUTH hush hush", "AUTH u hush",
+	} {
+		c.do(t, command)
+	}
+	c.must(t, "CONFIG SET timeout 7")
+	c.must(t, "ACL SETUSER u on +get (+set ~a*)")
+	c.must(t, "ECHO end")
+	var seen strings.Builder
+	for !strings.Contains(seen.String(), `"end"`) {
+		line, err := monitor.receive()
+		if err != nil {
+			t.Fatal(err)
+		}
+		fmt.Fprintln(&seen, line)
+	}
+	for name, text := range map[string]string{
+		"MONITOR": seen.String(), "SLOWLOG": fmt.Sprint(c.must(t, "SLOWLOG GET -1")), "the overview": fmt.Sprint(c.must(t, "MILLRACE OVERVIEW")),
+	} {
+		if strings.Contains(text, "hush") {
+			t.Errorf("%s repeats a secret: %s", name, text)
+		}
+		if name != "MONITOR" && (!strings.Contains(text, "timeout 7") || !strings.Contains(text, "u on +get (+set ~a*)")) {
+			t.Errorf("%s hides what is no secret: %s", name, text)
+		}
+	}
+}
