@@ -10,5 +10,5 @@
 //     if its kind was requested.
 //  3. Collected metrics belong to the caller. Later changes to the node do not affect them.
 //
-// Imported by commands, resp and server. Imports no other Millrace package.
+// Imported by commands, resp, server and the bridge. Imports no other Millrace package.
 package stats

@@ -6,14 +6,16 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // Handler serves /metrics for Prometheus, and /readyz and /healthz for supervisors.
 func (b *Bridge) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
-		_, _ = w.Write([]byte(b.metrics())) // an error means that the client has disconnected
+		w.Header().Set("Content-Type", stats.ExpositionType)
+		_, _ = w.Write(b.metrics()) // an error means that the client has disconnected
 	})
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
 		problems := b.problems()
@@ -80,17 +82,16 @@ var routeMetrics = []struct {
 }
 
 // metrics returns the Prometheus text format. Route names need no escaping.
-func (b *Bridge) metrics() string {
+func (b *Bridge) metrics() (out stats.Exposition) {
 	b.mu.Lock()
 	running := slices.Clone(b.routes)
 	b.mu.Unlock()
-	var out strings.Builder
 	for _, f := range routeMetrics {
 		name := "millrace_bridge_" + f.name
-		fmt.Fprintf(&out, "# HELP %s %s\n# TYPE %s %s\n", name, f.help, name, f.kind)
+		out.Begin(name, f.help, f.kind)
 		for _, r := range running {
-			fmt.Fprintf(&out, "%s{route=%q} %g\n", name, r.Name, f.value(&r.state))
+			out.Sample(name, fmt.Sprintf("route=%q", r.Name), f.value(&r.state))
 		}
 	}
-	return out.String()
+	return out
 }

@@ -37,7 +37,7 @@ func metrics(node Node, logger *slog.Logger) http.Handler {
 		}
 		p := Metrics(&f)
 		mu.Unlock()
-		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
+		w.Header().Set("Content-Type", stats.ExpositionType)
 		_, _ = w.Write(p) // fails if the client has disconnected
 	})
 }
@@ -56,14 +56,14 @@ func readable(s stats.Streams, mayRead func(key string) bool) stats.Streams {
 }
 
 // page accumulates the text of /metrics.
-type page []byte
+type page struct{ stats.Exposition }
 
 // Metrics renders the /metrics page from a node's statistics.
 func Metrics(f *stats.Node) []byte {
 	var p page
 	p.node(f)
 	p.streams(&f.Streams)
-	return p
+	return p.Exposition
 }
 
 // Metric types.
@@ -99,10 +99,10 @@ func writeMetrics[T any](p *page, metrics []metric[T], values []labeled[T]) {
 	}
 	for i := range metrics {
 		m := &metrics[i]
-		p.begin(m.name, m.help, m.kind)
+		p.Begin(m.name, m.help, m.kind)
 		for _, t := range values {
 			if value := m.value(t.stats); !math.IsNaN(value) {
-				p.sample(m.name, t.labels, value)
+				p.Sample(m.name, t.labels, value)
 			}
 		}
 		runtime.Gosched() // rendering a long page must not delay clients
@@ -111,23 +111,11 @@ func writeMetrics[T any](p *page, metrics []metric[T], values []labeled[T]) {
 
 // histogram writes a histogram of durations.
 func (p *page) histogram(name, help string, h *stats.Histogram) {
-	p.begin(name, help, "histogram")
+	p.Begin(name, help, "histogram")
 	for i, bound := range stats.Bounds {
-		p.sample(name+"_bucket", labels("le", strconv.FormatFloat(bound.Seconds(), 'g', -1, 64)), float64(h.UpTo[i]))
+		p.Sample(name+"_bucket", labels("le", strconv.FormatFloat(bound.Seconds(), 'g', -1, 64)), float64(h.UpTo[i]))
 	}
-	p.sample(name+"_bucket", labels("le", "+Inf"), float64(h.Calls))
-	p.sample(name+"_sum", "", h.Total.Seconds())
-	p.sample(name+"_count", "", float64(h.Calls))
-}
-
-func (p *page) begin(name, help, kind string) {
-	*p = append(*p, "# HELP "+name+" "+help+"\n# TYPE "+name+" "+kind+"\n"...)
-}
-
-func (p *page) sample(name, labels string, value float64) {
-	b := append(*p, name...)
-	if labels != "" {
-		b = append(append(append(b, '{'), labels...), '}')
-	}
-	*p = append(strconv.AppendFloat(append(b, ' '), value, 'g', -1, 64), '\n')
+	p.Sample(name+"_bucket", labels("le", "+Inf"), float64(h.Calls))
+	p.Sample(name+"_sum", "", h.Total.Seconds())
+	p.Sample(name+"_count", "", float64(h.Calls))
 }
