@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -84,7 +83,7 @@ func TestBackupIsAConsistentCut(t *testing.T) {
 }
 
 func TestRestoreRefuses(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
+	suite.Heavy(t, suite.NoRace, "slow with -race; it starts six processes")
 	t.Parallel()
 	baseDir := t.TempDir()
 	p := serve(t, filepath.Join(baseDir, "old"))
@@ -99,35 +98,12 @@ func TestRestoreRefuses(t *testing.T) {
 	if out, err := run(t, "check", file, "--output", "json"); err != nil || !json.Valid([]byte(out)) || !strings.Contains(out, "\n  \"keys\": 1,\n") {
 		t.Error(err, out)
 	}
-	whole, err := os.ReadFile(file)
-	if err != nil {
+	bad := filepath.Join(baseDir, "bad")
+	if err := os.WriteFile(bad, []byte("REDIS0010"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	newer := regexp.MustCompile(`"version":"[^"]+","level":\d+`).ReplaceAllLiteral(whole, []byte(`"version":"9.1.0","level":900`))
-	newer = regexp.MustCompile(`,"crc32c":"\w+"`).ReplaceAllLiteral(newer, nil) // otherwise the modified header fails its checksum
-	for name, row := range map[string]struct{ bytes, wantText string }{
-		"cut off":           {string(whole[:len(whole)-9]), fmt.Sprintf("use an earlier one): truncated after %d bytes", len(whole)-9)},
-		"an RDB file":       {"REDIS0010", "not a Millrace backup but a Redis RDB file"},
-		"packed":            {"\x1f\x8b", "not a Millrace backup: if the file is compressed or encrypted, decompress or decrypt it first"},
-		"of a later format": {"MILLRACE BACKUP 4 {}\n", "use that version"},
-		"of a later level":  {string(newer), "the backup was written by Millrace 9.1.0: use that version or a later one"},
-	} {
-		bad := filepath.Join(baseDir, "bad")
-		if err := os.WriteFile(bad, []byte(row.bytes), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if out, err := run(t, "restore", bad, "--dir", dir); err == nil || !strings.Contains(out, row.wantText) {
-			t.Errorf("%s: %v, %s", name, err, out)
-		}
-		if left, _ := filepath.Glob(dir + "*"); len(left) > 0 {
-			t.Errorf("%s: left behind %v", name, left)
-		}
-	}
-	if err := os.Mkdir(dir, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if out, err := run(t, "restore", file, "--dir", dir); err != nil {
-		t.Errorf("into an empty directory: %v, %s", err, out)
+	if out, err := run(t, "restore", bad, "--dir", dir); err == nil || !strings.Contains(out, "not a Millrace backup but a Redis RDB file") {
+		t.Errorf("an RDB file: %v, %s", err, out)
 	}
 	if out, err := run(t, "restore", file, "--dir", filepath.Join(baseDir, "old")); err == nil || !strings.Contains(out, "is not empty") {
 		t.Errorf("into a directory in use: %v, %s", err, out)

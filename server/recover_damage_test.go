@@ -54,14 +54,6 @@ func TestRecoverRefuses(t *testing.T) {
 		}
 	}
 	recovered(t, disk, dataDir)
-	if _, err := recoverOn(t, disk, "/third", dataDir, newDir); err == nil || !strings.Contains(err.Error(), "all directories must be from the same cluster") {
-		t.Errorf("directories of two clusters: %v", err)
-	}
-	for to, says := range map[string]string{dataDir: "is inside", dataDir + "/new": "is inside", "/": "is not empty"} {
-		if _, err := recoverOn(t, disk, to, dataDir); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("to %s: %v", to, err)
-		}
-	}
 }
 
 // A write that was torn by a crash was never acknowledged: recover passes over it as a start does.

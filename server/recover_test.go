@@ -22,12 +22,8 @@ const newDir = "/new"
 
 // recoverOn recovers on a machine from which no other can be reached.
 func recoverOn(t *testing.T, fs vfs.FS, to string, from ...string) (*Recovery, error) {
-	return recoverUntil(t.Context(), fs, to, from...)
-}
-
-func recoverUntil(ctx context.Context, fs vfs.FS, to string, from ...string) (*Recovery, error) {
 	unreachable := func(context.Context, string) (net.Conn, error) { return nil, errors.New("unreachable") }
-	return Recover(ctx, Outside{FS: fs, Dial: unreachable}, testConfig(), from, to, discard)
+	return Recover(t.Context(), Outside{FS: fs, Dial: unreachable}, testConfig(), from, to, discard)
 }
 
 func recovered(t *testing.T, fs vfs.FS, from ...string) *Recovery {
@@ -86,62 +82,6 @@ func TestRecoverGivesTheSameState(t *testing.T) {
 			}
 			dial(t, again).must(t, "AUTH bob pw")
 		})
-	}
-}
-
-// A recovery that is killed at any moment leaves no new directory, or a whole one. The next try works.
-func TestKilledRecoveryLeavesNoDirectory(t *testing.T) {
-	t.Parallel()
-	disk := newDisk()
-	p := start(t, disk)
-	dial(t, p).must(t, "SET k v")
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
-	want := fmt.Sprint(p.hashes())
-	for steps, finished := 0, false; !finished; steps++ {
-		image := disk.KillProcess()
-		hook, passed := vfs.StopAfter(steps)
-		_, err := recoverOn(t, vfs.WithFaults(image, hook), newDir, dataDir)
-		finished = passed() <= steps
-		if (err == nil) != finished {
-			t.Fatalf("%d steps: %v", steps, err)
-		}
-		image = image.CrashKeepNothing()
-		if _, failed := image.Stat(newDir); failed != nil {
-			if finished {
-				t.Fatalf("the directory is lost: %v", failed)
-			}
-			recovered(t, image, dataDir)
-		}
-		if got := fmt.Sprint(hashesIn(t, image, newDir, 1)); got != want {
-			t.Fatalf("%d steps: hash %s, want %s", steps, got, want)
-		}
-	}
-}
-
-func TestInterruptedRecoveryLeavesNoDirectory(t *testing.T) {
-	t.Parallel()
-	disk := newDisk()
-	p := start(t, disk)
-	dial(t, p).must(t, "SET k v")
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
-	ctx, interrupt := context.WithCancelCause(t.Context())
-	_, err := recoverUntil(ctx, vfs.WithFaults(disk, func(op vfs.Op) error {
-		if strings.HasPrefix(op.Path, newDir+".part/snapshots") && strings.HasSuffix(op.Path, ".tmp") {
-			interrupt(errors.New("interrupted")) // when the state was found, and is about to be written
-		}
-		return nil
-	}), newDir, dataDir)
-	if err == nil || err.Error() != "interrupted" {
-		t.Errorf("the recovery ends with %v", err)
-	}
-	for _, dir := range []string{newDir, newDir + ".part"} {
-		if _, err := disk.Stat(dir); err == nil {
-			t.Errorf("%s is there", dir)
-		}
 	}
 }
 

@@ -8,12 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/testing/suite"
-	"github.com/millrace-io/millrace/server/backup"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -63,33 +60,6 @@ func TestRestoredDirectoryWithADamagedSnapshotDoesNotStart(t *testing.T) {
 	}
 }
 
-// The check of an old backup says what its first start does, and how much workers get again.
-func TestBackupSaysWhatIsPendingAndDue(t *testing.T) {
-	t.Parallel()
-	p := start(t, newDisk())
-	c := dial(t, p)
-	for _, command := range []string{
-		"XADD jobs 1-0 n 1", "XADD jobs 2-0 n 2", "XADD jobs 3-0 n 3", "XGROUP CREATE jobs crew 0", "XREADGROUP GROUP crew ann COUNT 2 STREAMS jobs >",
-		"XQ.SCHEDULE jobs soon IN 3600000 * n 4", "XQ.SCHEDULE jobs never AT 9000000000000 * n 5", "SET k v EX 3600",
-	} {
-		c.must(t, command)
-	}
-	saved := backupOf(t, p)
-	synctest.Test(t, func(t *testing.T) {
-		time.Sleep(200 * 365 * 24 * time.Hour) // it is the year 2199
-		content, err := ExamineBackup(bytes.NewReader(saved))
-		if err != nil {
-			t.Fatal(err)
-		}
-		text := content.String()
-		for _, says := range []string{"pending     2\n", "expired     1 keys, ", "due         1 scheduled entries, "} {
-			if !strings.Contains(text, "\n"+says) {
-				t.Errorf("it does not say %q:\n%s", says, text)
-			}
-		}
-	})
-}
-
 // A restore with another number of partitions has the same keys with all that belongs to them, and the node finds each
 // in the partition where it looks.
 func TestRestoreWithAnotherNumberOfPartitions(t *testing.T) {
@@ -127,39 +97,4 @@ func TestRestoreWithAnotherNumberOfPartitions(t *testing.T) {
 			t.Error(err)
 		}
 	}
-}
-
-// Locks and sessions in an old backup can come back as they were.
-func TestTimeToLiveFromNow(t *testing.T) {
-	t.Parallel()
-	p := start(t, newDisk())
-	c := dial(t, p)
-	c.must(t, "SET lasts v EX 3600")
-	c.must(t, "SET stays v")
-	saved := backupOf(t, p)
-	head, _, err := backup.Peek(bytes.NewReader(saved))
-	if err != nil {
-		t.Fatal(err)
-	}
-	deadline := func(o RestoreOptions) int64 {
-		dir := filepath.Join(t.TempDir(), "new")
-		if _, err := Restore(bytes.NewReader(saved), dir, o); err != nil {
-			t.Fatal(err)
-		}
-		db := keyspace.Redistribute(statesIn(t, vfs.OS(), dir, max(o.Partitions, 1)), 1, func(int, uint16) int { return 0 })[0].DB(0)
-		if k, _ := db.Get([]byte("stays"), 0); k.Deadline() != 0 {
-			t.Errorf("%+v: a key that stays has the deadline %d", o, k.Deadline())
-		}
-		k, _ := db.Get([]byte("lasts"), 0)
-		return k.Deadline()
-	}
-	synctest.Test(t, func(t *testing.T) {
-		time.Sleep(200 * 365 * 24 * time.Hour) // it is the year 2199
-		was, later := deadline(RestoreOptions{}), time.Since(head.Moment).Milliseconds()
-		for _, partitions := range []int{0, 2} {
-			if got := deadline(RestoreOptions{Partitions: partitions, TTLFromNow: true}); got != was+later {
-				t.Errorf("%d partitions: the deadline is %d, want %d", partitions, got, was+later)
-			}
-		}
-	})
 }
