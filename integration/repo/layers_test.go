@@ -81,7 +81,7 @@ var (
 // once are the large packages that Go compiles once, as all their tests are in package ..._test. One in the package itself
 // would have it compiled a second time for the tests, and each package between it and the others, and again for the race
 // detector and the linters.
-var once = []string{"commands", "groups", "internal/state/keyspace"}
+var once = []string{"commands", "groups", "internal/state/keyspace", "server/backup/offline", "server/web"}
 
 // source is a Go file of the module and what it imports.
 type source struct {
