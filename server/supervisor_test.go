@@ -6,10 +6,17 @@ import (
 	"net"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/replication/mesh/meshtest"
+	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // listening takes the place of a supervisor: it hears what the node tells it, as systemd does.
@@ -23,61 +30,87 @@ func listening(t *testing.T) (heard func(state string)) {
 	t.Cleanup(func() { _ = l.Close() })
 	t.Setenv("NOTIFY_SOCKET", path)
 	t.Setenv("WATCHDOG_USEC", "300000")
-	all := ""
-	return func(state string) {
-		t.Helper()
-		b := make([]byte, 4096)
-		for deadline := time.Now().Add(patience); ; {
-			if _, rest, found := strings.Cut(all, state); found {
-				all = rest
-				return
-			}
-			_ = l.SetReadDeadline(deadline)
-			n, err := l.Read(b)
+	socket, err := l.SyscallConn()
+	must.OK(t, err)
+	all, b := "", make([]byte, 4096)
+	receive := func(fd uintptr) bool { // never blocks, which would stop the clock of a bubble
+		for {
+			n, err := syscall.Read(int(fd), b)
 			if err != nil {
-				t.Fatalf("waited in vain for %q: %v; heard %q", state, err, all)
+				return true
 			}
 			all += string(b[:n]) + "\n"
 		}
 	}
+	return func(state string) {
+		t.Helper()
+		waittest.Until(t, "the supervisor receives "+state, func() bool {
+			must.OK(t, socket.Read(receive))
+			return strings.Contains(all, state)
+		})
+		_, all, _ = strings.Cut(all, state)
+	}
+}
+
+// launchOn is launch for a bubble, in which a node needs a network in memory.
+func launchOn(ctx context.Context, t *testing.T, network *meshtest.Network, fs vfs.FS, change ...func(*config.Config)) *process {
+	c := testConfig(change...)
+	c.Addr, c.Listener = ports.Reserve(t), config.ListenerRedcon
+	c.ProtectedMode = false // an address in memory is not a loopback address
+	return run(t, func() (*Node, error) {
+		return OpenOn(ctx, Outside{FS: fs, Listen: network.Listen, Dial: network.Dial(c.ClusterAddr)}, c, discard)
+	})
 }
 
 func TestSupervisorHearsOfTheNode(t *testing.T) {
-	heard := listening(t)
-	p := start(t, newDisk())
-	heard("READY=1\nSTATUS=accepting commands on " + p.addr)
-	heard("WATCHDOG=1")
-	c := dial(t, p)
-	c.must(t, "CLIENT PAUSE 2000 ALL")
-	heard("STATUS=Clients cannot write here: CLIENT PAUSE is in effect")
-	heard("WATCHDOG=1")
-	heard("STATUS=accepting commands on " + p.addr)
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
-	heard("STOPPING=1")
+	synctest.Test(t, func(t *testing.T) {
+		heard, network := listening(t), meshtest.New()
+		p := launchOn(t.Context(), t, network, newDisk()).awaitReady(t)
+		heard("READY=1\nSTATUS=accepting commands on " + p.addr)
+		heard("WATCHDOG=1")
+		conn, err := network.Dial("client:1")(t.Context(), p.addr)
+		must.OK(t, err)
+		defer conn.Close()
+		newClient(conn).must(t, "CLIENT PAUSE 2000 ALL")
+		heard("STATUS=Clients cannot write here: CLIENT PAUSE is in effect")
+		heard("WATCHDOG=1")
+		heard("STATUS=accepting commands on " + p.addr)
+		if err := p.stop(t); err != nil {
+			t.Fatal(err)
+		}
+		heard("STOPPING=1")
+	})
 }
 
 // A supervisor that starts one node after the other must come to the next one, though a node alone can't do anything.
 func TestSupervisorIsNotHeldUpByMissingNodes(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "waits for 20 s, and sets variables, so it cannot run in parallel")
-	heard := listening(t)
-	ctx, cancel := context.WithCancel(t.Context())
-	p := run(t, func() (*Node, error) {
-		return open(ctx, Outside{FS: newDisk()}, testConfig(founding(t, 2)[0]), discard)
-	})
-	heard("READY=1\nSTATUS=waiting for another node of the cluster")
-	cancel()
-	if err := p.wait(t); !errors.Is(err, context.Canceled) {
-		t.Errorf("ended with %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		network, settings := meshtest.New(), founding(t, 3)
+		disks := []*vfs.Mem{newDisk(), newDisk(), newDisk()}
+		var nodes []*process
+		for i, disk := range disks {
+			nodes = append(nodes, launchOn(t.Context(), t, network, disk, settings[i]))
+		}
+		for _, p := range nodes {
+			p.awaitReady(t)
+			waittest.Until(t, "all are voters", func() bool { return p.votersEverywhere(3) })
+		}
+		for _, p := range nodes {
+			p.stop(t)
+		}
 
-	nodes, disks := threeNodes(t)
-	for _, n := range nodes {
-		n.stop(t)
-	}
-	launch(t, disks[1], testConfig(clustered(nil)))
-	heard("READY=1\nSTATUS=this node is waiting for a quorum: 1 of 3 nodes are reachable")
+		heard := listening(t)
+		ctx, cancel := context.WithCancel(t.Context())
+		p := launchOn(ctx, t, network, newDisk(), founding(t, 2)[0])
+		heard("READY=1\nSTATUS=waiting for another node of the cluster")
+		cancel()
+		if err := p.wait(t); !errors.Is(err, context.Canceled) {
+			t.Errorf("ended with %v", err)
+		}
+
+		launchOn(t.Context(), t, network, disks[1], settings[1])
+		heard("READY=1\nSTATUS=this node is waiting for a quorum: 1 of 3 nodes are reachable")
+	})
 }
 
 func TestWatchdogIsNotFedByANodeThatHangs(t *testing.T) {
