@@ -103,6 +103,7 @@ func seenBy(t *testing.T, c *client) (own overview.Clients, addrs map[string]str
 
 // A node knows when its users were there last, also after a restart, and whether their clients are still connected.
 func TestNodeKnowsWhenUsersWereThere(t *testing.T) {
+	t.Parallel()
 	disk := newDisk()
 	p := start(t, disk)
 	first := dial(t, p)

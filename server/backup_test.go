@@ -26,6 +26,7 @@ import (
 )
 
 func TestBackupByHandPausesUnlessFast(t *testing.T) {
+	t.Parallel()
 	var lines bytes.Buffer
 	p := run(t, func() (*Node, error) {
 		return OpenFS(newDisk(), testConfig(), slog.New(slog.NewTextHandler(&lines, nil)))

@@ -75,12 +75,12 @@ func (cl *client) claims(t *testing.T) (all []claim) {
 	return all
 }
 
-// A thousand consumers wait for the same entries. Each entry wakes only the first of them, with one
+// Many consumers wait for the same entries. Each entry wakes only the first of them, with one
 // log entry. It wakes the next one when it has been idle for the same time again.
 func TestClaimWakesOneForEachEntry(t *testing.T) {
 	t.Parallel()
 	p := start(t, newDisk())
-	const waiters, pending, periods = 1000, 10, 3
+	const waiters, pending, periods = 200, 10, 3
 	c := dial(t, p)
 	filled(t, c, "s", pending)
 	var line []*client

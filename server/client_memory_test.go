@@ -16,6 +16,7 @@ import (
 // Whatever a client has the node hold for it counts for maxmemory-clients. The client that takes most is closed, no other.
 func TestClientThatTakesMostMemoryIsClosed(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
+	t.Parallel()
 	large := strings.Repeat("x", 4<<20)
 	var names strings.Builder
 	for i := range 20_000 {

@@ -195,6 +195,7 @@ func TestRedirectionsKeepToTLS(t *testing.T) {
 
 // HTTPS asks for a certificate as the TLS port does, and knows the user by it. Health checks have none.
 func TestHTTPSAsksForCertificates(t *testing.T) {
+	t.Parallel()
 	ca := certtest.New(t)
 	ca.Sign("node", nil)
 	ca.Sign("ann", nil)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -38,6 +39,7 @@ func (c *client) run(t *testing.T, words ...string) any {
 }
 
 func TestConsoleSortsAllGroups(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; other tests of the console run the same goroutines")
 	t.Parallel()
 	p := start(t, newDisk(), onHTTP("auto"))
 	c := dial(t, p)
@@ -92,6 +94,7 @@ func TestConsoleFormatsJSON(t *testing.T) {
 }
 
 func TestConsoleShowsAKeyTree(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; other tests of the console run the same goroutines")
 	t.Parallel()
 	p := start(t, newDisk(), onHTTP("auto"))
 	c := dial(t, p)
@@ -175,6 +178,7 @@ func TestConsolePutsActionsAboveEntries(t *testing.T) {
 }
 
 func TestConsoleSplitsAndMergesPartitions(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further cluster whose partitions move; see TestNodeServesPartitionsThatItDoesNotHave")
 	t.Parallel()
 	nodes, _ := threeNodes(t, onHTTP("auto"))
 	c := dial(t, nodes[0])

@@ -156,6 +156,7 @@ func TestStartOnAFullDiskMakesRoom(t *testing.T) {
 // A snapshot of the meta group lets go of the log that the one before needs. It must be taken on a full disk also
 // when entries have come since the newest, as they do at each start: nothing else would ever free the log.
 func TestStartOnAFullDiskWithAnOldMetaSnapshot(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further case of TestFullDisk")
 	t.Parallel()
 	settings := []func(*config.Config){segments(2 << 20), func(c *config.Config) { c.ClusterAddr = "127.0.0.1:0" }}
 	disk, written := fillDisk(t, settings...)
@@ -256,6 +257,7 @@ func failLog(t *testing.T, rng *rand.Rand, kind vfs.OpKind) {
 // A changed byte in synced data stops the start, with an error that names file and offset. Check
 // reports it, too, and the log before it can still be read.
 func TestDamageStopsTheStart(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	onDisk := func(c *config.Config) { c.Dir, c.LogSegmentBytes = filepath.Join(dir, "node"), 64<<10 }
 	p := start(t, vfs.OS(), onDisk)

@@ -137,6 +137,7 @@ func TestNodesTellOfEachOtherInMetrics(t *testing.T) {
 
 // Workers with an old password must not lock out those beside them that have the right one.
 func TestRightLoginsPassWhileWrongOnesWait(t *testing.T) {
+	t.Parallel()
 	p := start(t, newDisk(), onHTTP("auto"))
 	dial(t, p).must(t, "CONFIG SET requirepass sesame")
 	for range 200 { // the first ten are answered at once, all others late
@@ -152,6 +153,7 @@ func TestRightLoginsPassWhileWrongOnesWait(t *testing.T) {
 
 // A login that was taken back ends at once, also for calls that share connections.
 func TestChangeOfUsersHoldsAtOnceForTheAPI(t *testing.T) {
+	t.Parallel()
 	p := start(t, newDisk(), onHTTP("auto"))
 	operator := dial(t, p)
 	operator.must(t, "XADD s * f v")

@@ -150,6 +150,7 @@ func TestUpgradeOfANodeOnItsOwn(t *testing.T) {
 
 // Within a transaction a new command raises the level too.
 func TestNewCommandInATransaction(t *testing.T) {
+	t.Parallel()
 	disk := newDisk()
 	if err := live(t, disk, commandstest.OlderTable("append"), func(*client) {}); err != nil {
 		t.Fatal(err)
@@ -168,6 +169,7 @@ func TestNewCommandInATransaction(t *testing.T) {
 }
 
 func TestStandaloneNodeWarnsUntilItsLevelIsRaised(t *testing.T) {
+	t.Parallel()
 	disk := newDisk()
 	if err := live(t, disk, commandstest.TableAt(3), func(*client) {}); err != nil {
 		t.Fatal(err)

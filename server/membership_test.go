@@ -193,6 +193,7 @@ func TestRemovedNodeEndsAndIsReplaced(t *testing.T) {
 // A node on its own that gets a cluster-addr begins a cluster with its data. It does not start
 // without cluster-addr after that.
 func TestNodeOnItsOwnBeginsACluster(t *testing.T) {
+	t.Parallel()
 	disk := newDisk()
 	p := start(t, disk)
 	dial(t, p).must(t, "XADD s 1-0 f v")
@@ -262,6 +263,7 @@ func TestNodesAgreeOnWhatTheStateDependsOn(t *testing.T) {
 // A node with data does not join another cluster, and its directory stays unchanged. Otherwise an
 // operator who wanted one cluster could end up with two.
 func TestNodeWithDataDoesNotJoin(t *testing.T) {
+	t.Parallel()
 	first := start(t, newDisk(), clustered(nil))
 	disk := newDisk()
 	p := start(t, disk, func(c *config.Config) { c.Partitions = 2 })

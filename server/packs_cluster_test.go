@@ -137,7 +137,7 @@ func (tr *trio) wantAlone(i, from, to int) {
 }
 
 func TestFollowerFetchesOnlyThePacksThatItLacks(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
+	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
 	t.Parallel()
 	c := packedTrio(t)
 	had := c.nodes[2].packs().Files
@@ -326,7 +326,7 @@ func TestPartitionThatHasLostAPackGoesOnWhenOneNodeHasItAgain(t *testing.T) {
 }
 
 func TestRecoveryTakesEachPackFromADirectoryThatHasIt(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it repeats a start or compares states, and other tests run the same goroutines")
+	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
 	t.Parallel()
 	c := packedTrio(t)
 	for i := range c.nodes {
@@ -362,6 +362,7 @@ func TestNodeThatCannotWritePacksTakesNoMoreEntries(t *testing.T) {
 
 // The default must not close the way back to the version that has made a directory, or that another node runs.
 func TestNoPacksBeforeTheLevelAllowsThem(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
 	t.Parallel()
 	older := commandstest.TableAt(commands.LevelPacks - 1)
 	for name, change := range map[string]func(*config.Config){"alone": func(*config.Config) {}, "in a cluster": clustered(nil)} {

@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"encoding/hex"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -54,7 +55,7 @@ func addEntries(t *testing.T, c *client, key string, from, to int) {
 func valueOf(i int) string {
 	b := make([]byte, 500)
 	_, _ = rand.NewChaCha8([32]byte{byte(i), byte(i >> 8)}).Read(b)
-	return fmt.Sprintf("%x", b)
+	return hex.EncodeToString(b)
 }
 
 // wantEntries checks that a reply has the entries from-1 to to-1.
@@ -207,6 +208,7 @@ func TestDamagedPackIsAnErrorWithItsPlace(t *testing.T) {
 }
 
 func TestDamagedPackOfAFilteredGroupDoesNotStopTheNode(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestDamagedPackIsAnErrorWithItsPlace also reads a damaged pack")
 	t.Parallel()
 	for name, offset := range map[string]int64{"first pack": inFirstBlock, "later pack": 700_000} {
 		t.Run(name, func(t *testing.T) {

@@ -65,6 +65,7 @@ func debugAllowed(c *config.Config) { c.EnableDebugCommand = config.DebugYes }
 
 // Check and DumpLog show which group each part of the log belongs to.
 func TestToolsKnowAllGroups(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	p := start(t, vfs.OS(), inPartitions(3), func(c *config.Config) { c.Dir, c.LogSegmentBytes = dir, 1<<20 })
 	c := dial(t, p)

@@ -226,6 +226,7 @@ func TestBackupAndRecoveryOfPartitionsOnSeveralNodes(t *testing.T) {
 // A replica that has moved to another node must become garbage, or its memory and the disk blocks of its pack files are never freed.
 // Connections that have used it may stay open.
 func TestDroppedReplicaIsFreed(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further cluster whose partitions move; see TestNodeServesPartitionsThatItDoesNotHave")
 	t.Parallel()
 	c := packedTrio(t).split()
 	replica := weak.Make(c.nodes[0].partitions.Get(2).Machine)

@@ -84,7 +84,7 @@ func TestRecoverPassesOverATornEnd(t *testing.T) {
 
 // Whichever byte of a log or a snapshot has changed, recover finds it, or does not need it: the state is never another.
 func TestRecoverFindsEveryFlippedByte(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it repeats a start or compares states, and other tests run the same goroutines")
+	suite.Heavy(t, suite.Gate, "further damage; see TestRecoverRefuses")
 	t.Parallel()
 	disk := newDisk()
 	rng := rand.New(rand.NewPCG(firstSeed(t), 0))

@@ -63,7 +63,7 @@ func TestRestoredDirectoryWithADamagedSnapshotDoesNotStart(t *testing.T) {
 // A restore with another number of partitions has the same keys with all that belongs to them, and the node finds each
 // in the partition where it looks.
 func TestRestoreWithAnotherNumberOfPartitions(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it repeats a start or compares states, and other tests run the same goroutines")
+	suite.Heavy(t, suite.Gate, "further data and partition counts; see TestBackupHasTheOldEntries")
 	t.Parallel()
 	p := start(t, newDisk(), func(c *config.Config) { c.Partitions = 3 })
 	c := dial(t, p)

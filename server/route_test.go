@@ -48,6 +48,7 @@ func TestRepliesOfSeveralPartitions(t *testing.T) {
 }
 
 func TestScanGoesOverAllPartitions(t *testing.T) {
+	t.Parallel()
 	c := dial(t, start(t, newDisk(), inPartitions(128)))
 	var sets []string
 	for i := range 2000 {

@@ -178,6 +178,7 @@ func TestWarnsOfAddressesWithoutCertificates(t *testing.T) {
 
 // A node that others can reach, and that would turn them all away, says so before anything else, at each start.
 func TestFirstLineSaysWhatToSet(t *testing.T) {
+	t.Parallel()
 	const line = "level=WARN msg=\"no password is set, so only local clients are accepted: set MILLRACE_REQUIREPASS, or MILLRACE_PROTECTED_MODE=no"
 	everywhere := func(c *config.Config) { c.Addr, c.HTTPAddr, c.ProtectedMode = ":0", "", true }
 	for name, row := range map[string]struct {

@@ -171,6 +171,7 @@ func TestOlderSnapshotIsVerifiedAfterStart(t *testing.T) {
 // The state that was restored from the newest snapshot while the log was read is the one that the
 // node uses.
 func TestSnapshotIsRestoredAhead(t *testing.T) {
+	t.Parallel()
 	disk, hash := withSnapshots(t, rand.New(rand.NewPCG(firstSeed(t), 0)))
 	n, err := OpenFS(disk, testConfig(smallSnapshots), discard)
 	if err != nil {
@@ -199,6 +200,7 @@ func TestSnapshotIsRestoredAhead(t *testing.T) {
 // The damaged snapshot may hold all of the log. The snapshot before it and the log still give the
 // state.
 func TestDamagedSnapshotOfTheWholeLog(t *testing.T) {
+	t.Parallel()
 	disk := newDisk()
 	p := start(t, disk)
 	c := dial(t, p)
@@ -225,7 +227,7 @@ func TestDamagedSnapshotOfTheWholeLog(t *testing.T) {
 // A crash at any step of a snapshot, or while the log behind it is deleted, does not change the
 // state.
 func TestCrashWithinSnapshot(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it repeats a start or compares states, and other tests run the same goroutines")
+	suite.Heavy(t, suite.Gate, "two starts for each disk operation; see TestStartFromSnapshots")
 	t.Parallel()
 	first := firstSeed(t)
 	base, _ := withSnapshots(t, rand.New(rand.NewPCG(first, 0)))

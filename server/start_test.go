@@ -49,7 +49,7 @@ func TestSegmentWithoutPermissionComesWithAdvice(t *testing.T) {
 // A first start may die at any step, by kill -9 or power loss. The next start works, with the
 // settings of its configuration.
 func TestFirstStartMayDieAnywhere(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it repeats a start or compares states, and other tests run the same goroutines")
+	suite.Heavy(t, suite.Gate, "two starts for each disk operation; see TestPowerLossLosesNothingAcknowledged")
 	t.Parallel()
 	first := firstSeed(t)
 	settings := func(c *config.Config) { c.StreamNodeMaxBytes, c.StreamNodeMaxEntries = 777, 7 }
@@ -89,6 +89,7 @@ func TestFirstStartMayDieAnywhere(t *testing.T) {
 // A disk that fails while the node starts ends the start with an error, never
 // with a panic of a library.
 func TestFailedStartIsAnError(t *testing.T) {
+	t.Parallel()
 	disk := newDisk()
 	p := start(t, disk)
 	dial(t, p).must(t, "XADD s * f v")

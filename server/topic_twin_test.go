@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -20,6 +21,7 @@ type topicTwin struct {
 }
 
 func TestTopicBehavesLikeItsPlainTwin(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "thousands of round trips; topic_test.go has fixed cases")
 	t.Parallel()
 	var twins []*topicTwin
 	for _, partitions := range []int{1, 3} {

@@ -71,7 +71,7 @@ func TestLeavingNodeVotesWhileItIsNeeded(t *testing.T) {
 
 // A removal can be taken back at each of its steps, until the node has left.
 func TestRemovalIsTakenBackAtEachStep(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; shorter tests run the same goroutines")
+	suite.Heavy(t, suite.Gate, "20 clusters; TestLeavingNodeVotesWhileItIsNeeded cancels one removal")
 	t.Parallel()
 	seen := make(map[int]bool) // the numbers of partitions that the node was still in
 	for wait := time.Duration(0); wait < 400*time.Millisecond; wait += 20 * time.Millisecond {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 )
 
@@ -186,6 +187,7 @@ func TestLeaderIsRemovedWhileOthersWrite(t *testing.T) {
 }
 
 func TestDeadNodeIsReplaced(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestLeaderIsRemovedWhileOthersWrite runs the same goroutines")
 	t.Parallel()
 	bubble(t, func(w *world) {
 		w.grow(3)

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/backup/schedule"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -215,6 +216,7 @@ func TestFirstNodeWithoutALocationLogsIt(t *testing.T) {
 // As long as one node can make backups, there is one in each interval. No node makes an unneeded backup, unless two
 // nodes were late together.
 func TestOneBackupAsLongAsOneNodeCan(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "320 random intervals; the other tests in this file have fixed ones")
 	first, last := uint64(1), uint64(8)
 	if *seedFlag != 0 {
 		first, last = *seedFlag, *seedFlag

@@ -181,7 +181,7 @@ func TestBucketWithFaults(t *testing.T) {
 
 // Some stores support less than AWS, and some require more.
 func TestBucketsDiffer(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestBucketWithFaults runs the same goroutines")
+	suite.Heavy(t, suite.Gate, "uploads 100 MB; see TestStores and TestBucketWithFaults")
 	refuse := func(w http.ResponseWriter, status int, code string) bool {
 		w.WriteHeader(status)
 		fmt.Fprintf(w, "<Error><Code>%s</Code></Error>", code)

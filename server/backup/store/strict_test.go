@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/backup/store"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -120,6 +121,7 @@ func TestOverlappingWritesShowAnEarlyCheck(t *testing.T) {
 }
 
 func TestLargeStrictFileIsNoMultipartUpload(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	fake, location := newS3(t)
 	fake.fails(func(_ http.ResponseWriter, r *http.Request) bool {
 		if r.URL.Query().Has("uploads") {

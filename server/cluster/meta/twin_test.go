@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 )
 
@@ -118,6 +119,7 @@ func (tw *twin) compare(t *testing.T, s *meta.State) {
 // Random commands give the same result as on the naive twin. A rejected command changes nothing, every change increments the version,
 // and a snapshot restores the same state.
 func TestAgainstTwin(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	rng := newRand(t)
 	for range 200 {
 		s := begun(t)

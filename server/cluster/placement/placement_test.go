@@ -120,7 +120,7 @@ func (w *world) faults() (found []string) {
 }
 
 func TestOrdersEndWithEachPartitionInAsManyZonesAsCanBe(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
+	suite.Heavy(t, suite.Gate, "10,000 random clusters; TestRules has fixed ones")
 	for seed := range uint64(10_000) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		nodes, roomy := 1+rng.IntN(9), seed%2 == 0

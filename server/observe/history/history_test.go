@@ -11,10 +11,11 @@ import (
 	"testing"
 	"time"
 
+	"pgregory.net/rapid"
+
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/history"
 	"github.com/millrace-io/millrace/storage/vfs"
-	"pgregory.net/rapid"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
@@ -111,6 +112,7 @@ func clients(h *history.History, from, every, steps int) []stats.Step {
 }
 
 func TestDamageCostsOnlyWhatIsDamaged(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	for seed := range uint64(200) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		disk := vfs.NewMem()
@@ -170,7 +172,7 @@ func TestAYearIsKeptAndNoMore(t *testing.T) {
 
 // The size is bounded however many streams are created and deleted, and whatever their values.
 func TestDirectoryIsBounded(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
+	suite.Heavy(t, suite.Gate, "writes 900,000 samples; TestAYearIsKeptAndNoMore also removes old files")
 	disk := vfs.NewMem()
 	h := history.Open(disk, "d")
 	rng := rand.New(rand.NewPCG(1, 1))
@@ -209,6 +211,7 @@ func TestClockThatJumpsMakesNoNonsense(t *testing.T) {
 }
 
 func TestFullDiskCostsNothingThatWasThere(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	disk := vfs.NewMem()
 	full := false
 	h := history.Open(vfs.WithFaults(disk, func(op vfs.Op) error {
@@ -269,6 +272,7 @@ func TestMarksSurviveARestart(t *testing.T) {
 
 // With very many users, only the most recently seen are stored. Since is then the time of the first user dropped.
 func TestUsersAreBounded(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	disk := vfs.NewMem()
 	all := stats.Seen{Since: at(0)}
 	for i := range 20_000 {

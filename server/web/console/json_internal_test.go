@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -43,6 +44,7 @@ func TestOtherValuesAreNotFormatted(t *testing.T) {
 }
 
 func TestFormattedJSONIsBounded(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	for name, value := range map[string]string{
 		"deep": strings.Repeat("[", 9000) + strings.Repeat("]", 9000),
 		"long": `["` + strings.Repeat("ü", 400_000) + `"]`,
