@@ -72,6 +72,21 @@ func readOnly(t *testing.T, c *redis.Client, words string) {
 	}
 }
 
+// awaitArchived returns the output of log dump as soon as it contains words. Starting the binary is
+// expensive, so it runs only once for each file that the node has archived.
+func awaitArchived(t *testing.T, c *redis.Client, words string, args ...string) (out string) {
+	t.Helper()
+	dumped := ""
+	waittest.Until(t, words+" in the archive", func() bool {
+		if file := infoField(t, c, "persistence", "archive_file"); file != dumped {
+			dumped = file
+			out, _ = run(t, append([]string{"log", "dump", "--at", "5m"}, args...)...)
+		}
+		return strings.Contains(out, words)
+	})
+	return out
+}
+
 // Replays the two example sessions of the manual's archive page, with an encrypted bucket.
 func TestArchiveSessions(t *testing.T) {
 	t.Parallel()
@@ -84,13 +99,7 @@ func playArchiveSessions(t *testing.T, location string) {
 	follow, key := append(slices.Clone(settings), "--follow", "--backup-key-file", privateKey), "--backup-key-file="+privateKey
 	p := serve(t, home, settings...)
 	c := p.client()
-	archived := func(key string) (out string) {
-		waittest.Until(t, key+" in the archive", func() bool {
-			out, _ = run(t, "log", "dump", location, "--at", "5m", "--match", key, "--backup-key-file", privateKey)
-			return strings.Contains(out, " "+key)
-		})
-		return out
-	}
+	archived := func(name string) string { return awaitArchived(t, c, " "+name, location, "--match", name, key) }
 	waittest.Until(t, "a backup", func() bool { return infoField(t, c, "persistence", "backup_last_file") != "" })
 	mustDo(t, c, "XGROUP", "CREATE", "orders", "billing", "0", "MKSTREAM")
 	mustDo(t, c, "XADD", "orders", "1-1", "item", strings.Repeat("x", 5000))

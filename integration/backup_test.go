@@ -83,7 +83,7 @@ func TestBackupIsAConsistentCut(t *testing.T) {
 }
 
 func TestRestoreRefuses(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it starts six processes")
+	suite.Heavy(t, suite.NoRace, "slow with -race; it starts several processes")
 	t.Parallel()
 	baseDir := t.TempDir()
 	p := serve(t, filepath.Join(baseDir, "old"))

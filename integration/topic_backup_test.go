@@ -241,19 +241,12 @@ func TestDeletedTopicIsRestoredFromTheArchive(t *testing.T) {
 	t.Parallel()
 	location, dir := t.TempDir(), filepath.Join(t.TempDir(), "restored")
 	c := serve(t, t.TempDir(), "--backup-to", location, "--backup-log", "yes", "--partitions", "3", "--enable-debug-command", "local").client()
-	archived := func(key, command string) (out string) {
-		waittest.Until(t, command+" in the archive", func() bool {
-			out, _ = run(t, "log", "dump", location, "--at", "5m", "--match", key)
-			return strings.Contains(out, command+" "+key)
-		})
-		return out
-	}
 	waittest.Until(t, "a backup", func() bool { return infoField(t, c, "persistence", "backup_last_file") != "" })
 	orders := fillOrders(t, c)
 	mustDo(t, c, "SET", "before", "1")
-	archived("before", "SET") // ensures a recovery point before the deletion
+	awaitArchived(t, c, "SET before", location, "--match", "before") // ensures a recovery point before the deletion
 	mustDo(t, c, "DEL", "orders")
-	out := strings.TrimSpace(archived("orders", "topic.delete"))
+	out := strings.TrimSpace(awaitArchived(t, c, "topic.delete orders", location, "--match", "orders"))
 	mentions(t, out, "XADD orders")
 	position := strings.Fields(out[strings.LastIndex(out, "\n"):])[0]
 	prints(t, "2, with 61 entries", "restore", location, "--before", position, "--dir", dir)
