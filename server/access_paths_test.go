@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 // guests are users with rights of one kind each. A cell of rooms is for one of them, in this order.
@@ -110,9 +111,7 @@ func TestOneDoorAfterAnother(t *testing.T) {
 		c.must(t, "XGROUP CREATE "+key+":jobs crew 0")
 	}
 	calls, err := grpc.NewClient(p.http.addr(), grpc.WithTransportCredentials(insecure.NewCredentials()))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer calls.Close()
 	for i, guest := range guests {
 		c.must(t, "ACL SETUSER "+guest.name+" on >x "+guest.rules)
@@ -143,9 +142,7 @@ func (v *visitor) enter(door, does string) string {
 		v.do(v.t, "MULTI")
 		return fmt.Sprint(v.do(v.t, does), " ", v.do(v.t, "EXEC"))
 	case "script":
-		if err := v.sendWords(append([]string{"EVAL", "return redis.call(unpack(ARGV))", "0"}, strings.Fields(does)...)...); err != nil {
-			v.t.Fatal(err)
-		}
+		must.OK(v.t, v.sendWords(append([]string{"EVAL", "return redis.call(unpack(ARGV))", "0"}, strings.Fields(does)...)...))
 		got, err := v.receive()
 		return fmt.Sprint(got, err)
 	case "HTTP", "console":
@@ -172,23 +169,17 @@ func (v *visitor) ask(method, path string) string {
 		body = `{"data": "hush"}`
 	}
 	r, err := http.NewRequest(method, "http://"+v.p.http.addr()+path, strings.NewReader(body))
-	if err != nil {
-		v.t.Fatal(err)
-	}
+	must.OK(v.t, err)
 	r.SetBasicAuth(v.name, "x")
 	r.Header.Set("Content-Type", kind)
 	if path == "/run" {
 		r.Header.Set("Accept", "text/plain")
 	}
 	answer, err := http.DefaultClient.Do(r)
-	if err != nil {
-		v.t.Fatal(err)
-	}
+	must.OK(v.t, err)
 	defer answer.Body.Close()
 	page, err := io.ReadAll(answer.Body)
-	if err != nil {
-		v.t.Fatal(err)
-	}
+	must.OK(v.t, err)
 	return answer.Status + " " + string(page)
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/observe/overview"
@@ -34,9 +35,7 @@ func TestBlockedCommandNeedsItsRight(t *testing.T) {
 		c.must(t, "ACL SETUSER u reset on nopass ~* +@all")
 		waiter := dial(t, p)
 		waiter.must(t, "AUTH u x")
-		if err := waiter.send(row.waits); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, waiter.send(row.waits))
 		p.blocked(t, 1)
 		c.must(t, "ACL SETUSER u "+row.loses)
 		c.must(t, row.brings)
@@ -67,9 +66,7 @@ func TestConnectionEndsWithWhatItHears(t *testing.T) {
 		c.must(t, "ACL SETUSER u reset on nopass ~* &* +@all")
 		hears := dial(t, p)
 		hears.must(t, "AUTH u x")
-		if err := hears.send(row.hears); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, hears.send(row.hears))
 		if strings.HasPrefix(row.hears, "BLPOP") {
 			p.blocked(t, 1)
 		} else if _, err := hears.receive(); err != nil {
@@ -91,9 +88,7 @@ func seenBy(t *testing.T, c *client) (own overview.Clients, addrs map[string]str
 	t.Helper()
 	var nodes []overview.Clients
 	text, _ := c.must(t, "MILLRACE CLIENTS").(string)
-	if err := json.Unmarshal([]byte(text), &nodes); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, json.Unmarshal([]byte(text), &nodes))
 	addrs = map[string]string{}
 	for _, s := range nodes[0].Seen {
 		addrs[string(s.User)] = string(s.Addr + " " + s.Name)
@@ -133,9 +128,7 @@ func TestNodeKnowsWhenUsersWereThere(t *testing.T) {
 	if !maps.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.stop(t))
 	p = start(t, disk)
 	ops = dial(t, p)
 	ops.must(t, "AUTH ops x")
@@ -173,9 +166,7 @@ func TestPasswordIsChangedOnAllNodes(t *testing.T) {
 		}
 		c := dial(t, at)
 		c.must(t, "AUTH "+before)
-		if err := c.sendWords("CONFIG", "SET", "requirepass", password); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, c.sendWords("CONFIG", "SET", "requirepass", password))
 		if got, err := c.receive(); got != "OK" {
 			t.Fatal(got, err)
 		}
@@ -209,9 +200,7 @@ func TestMistypedSecretsAreNotRepeated(t *testing.T) {
 	var seen strings.Builder
 	for !strings.Contains(seen.String(), `"end"`) {
 		line, err := monitor.receive()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		fmt.Fprintln(&seen, line)
 	}
 	for name, text := range map[string]string{

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
@@ -40,9 +41,7 @@ func TestBackupByHandPausesUnlessFast(t *testing.T) {
 			t.Errorf("%s: %+v, %v", ask, content, err)
 		}
 	}
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.stop(t))
 	if text := lines.String(); strings.Count(text, "pauses=true") != 1 || strings.Count(text, "pauses=false") != 1 {
 		t.Errorf("one backup should pause and one not: %s", text)
 	}
@@ -61,23 +60,17 @@ func backedUp(t *testing.T, disk vfs.FS) *BackupContent {
 		return nil
 	}
 	file, err := disk.OpenFile(backupDir+"/"+names[0], os.O_RDONLY, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer file.Close()
 	size, _ := file.Size()
 	content, err := ExamineBackup(io.NewSectionReader(file, 0, size))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return content
 }
 
 func TestNodeBacksItselfUp(t *testing.T) {
 	disk := newDisk()
-	if err := disk.MkdirAll(backupDir, 0o700); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, disk.MkdirAll(backupDir, 0o700))
 	p := start(t, disk)
 	c := dial(t, p)
 	if reply := fmt.Sprint(c.do(t, "MILLRACE BACKUP NOW")); !strings.Contains(reply, "ERR backup-to is not set") {
@@ -101,13 +94,9 @@ func TestNodeBacksItselfUp(t *testing.T) {
 	holds := func() bool {
 		names, _ := disk.ReadDir(backupDir)
 		file, err := store.Open(backupDir, store.Options{FS: disk})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		r, err := file.Open(t.Context(), names[0])
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		defer r.Close()
 		return p.backups.Holds(r)
 	}
@@ -187,9 +176,7 @@ func TestNextNodeBacksUp(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		disk := newDisk()
-		if err := disk.MkdirAll(backupDir, 0o700); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, disk.MkdirAll(backupDir, 0o700))
 		nodes := threeBackUp(t, disk)
 		defer func() {
 			for _, b := range nodes {

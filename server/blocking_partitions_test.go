@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -38,9 +39,7 @@ func groupsOn(t *testing.T, c *client, names []string) {
 
 func sendAll(t *testing.T, c *client, commands ...string) {
 	t.Helper()
-	if err := c.send(commands...); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, c.send(commands...))
 }
 
 func wants(t *testing.T, c *client, want any) {
@@ -388,14 +387,10 @@ func TestUnblockWhileOnlyOnePartitionWaits(t *testing.T) {
 			args = append(args, []byte(a))
 		}
 		cmd, err := p.outside.Table.Find(args)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		to := make(mailbox, 1)
 		q := &replication.Request{Op: cmd, Kind: replication.Read, Args: args, Keys: new(commands.Keys), Proto: wire.RESP2, To: to}
-		if err := r.Route(q); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, r.Route(q))
 		r.Submit([]*replication.Request{q})
 		waittest.Until(t, "one part waits", func() bool { return r.Waits(q) })
 		done := make(chan bool, 1)

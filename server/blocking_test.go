@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -18,26 +19,20 @@ func TestReplayIsSilent(t *testing.T) {
 	reader, writer := dial(t, p), dial(t, p)
 	writer.must(t, "XGROUP CREATE s g 0 MKSTREAM")
 	for range 20 {
-		if err := reader.send("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, reader.send("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"))
 		p.blocked(t, 1)
 		writer.must(t, "XADD s * f v")
 		if v, err := reader.receive(); err != nil || v == nil {
 			t.Fatalf("delivery %v, %v", v, err)
 		}
 	}
-	if err := reader.send("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, reader.send("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"))
 	p.blocked(t, 1)
 	image := disk.KillProcess()
 
 	early := make(chan *client, 1)
 	n, err := OpenFS(image, testConfig(), discard)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() {
@@ -76,9 +71,7 @@ func TestExpiryEndsTheWait(t *testing.T) {
 	p := start(t, disk)
 	reader, c := dial(t, p), dial(t, p)
 	c.must(t, "XGROUP CREATE s g 0 MKSTREAM")
-	if err := reader.send("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, reader.send("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"))
 	p.blocked(t, 1)
 	c.must(t, "EXPIRE s 1")
 	before := p.applied()
@@ -110,14 +103,10 @@ func TestXaddOfAClosedConnectionWakesTheReader(t *testing.T) {
 	reader, c := dial(t, p), dial(t, p)
 	c.must(t, "XGROUP CREATE s g 0 MKSTREAM")
 	for range 10 {
-		if err := reader.send("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, reader.send("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"))
 		p.blocked(t, 1)
 		w := dial(t, p)
-		if err := w.send("XADD s * f v"); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, w.send("XADD s * f v"))
 		w.Close()
 		if v, err := reader.receive(); err != nil || v == nil {
 			t.Fatalf("the reader got %v, %v", v, err)
@@ -156,9 +145,7 @@ func TestClaimedReaderGoesBack(t *testing.T) {
 	reader, c := dial(t, p), dial(t, p)
 	c.must(t, "XGROUP CREATE s g 0 MKSTREAM")
 	c.must(t, "XSETID s 5-0")
-	if err := reader.send("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, reader.send("XREADGROUP GROUP g c BLOCK 0 STREAMS s >"))
 	p.blocked(t, 1)
 	if _, refused := c.do(t, "XADD s 1-1 f v").(errReply); !refused {
 		t.Fatal("XADD of an ID below the last was taken")

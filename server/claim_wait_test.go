@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -24,9 +25,7 @@ func waitToClaim(t *testing.T, p *process, name, options string, streams ...stri
 func waitAgain(t *testing.T, w *client, name, options string, streams ...string) {
 	t.Helper()
 	news := strings.Repeat(" >", len(streams))
-	if err := w.send(fmt.Sprintf("XREADGROUP GROUP g %s CLAIM %d %s STREAMS %s%s", name, claimIdle, options, strings.Join(streams, " "), news)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, w.send(fmt.Sprintf("XREADGROUP GROUP g %s CLAIM %d %s STREAMS %s%s", name, claimIdle, options, strings.Join(streams, " "), news)))
 }
 
 // abandon makes entries 1-0 to n-0 pending, as if a consumer had read them and died, without waking
@@ -58,9 +57,7 @@ type claim struct {
 func (cl *client) claims(t *testing.T) (all []claim) {
 	t.Helper()
 	v, err := cl.receive()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	list, _ := v.([]any)
 	for _, s := range list {
 		s := s.([]any)
@@ -225,9 +222,7 @@ func TestClaimBesideNewEntries(t *testing.T) {
 	filled(t, c, "s", 1)
 	for round := range 6 {
 		news := dial(t, p)
-		if err := news.send("XREADGROUP GROUP g news BLOCK 0 STREAMS s >"); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, news.send("XREADGROUP GROUP g news BLOCK 0 STREAMS s >"))
 		p.blocked(t, 1)
 		w := waitToClaim(t, p, "w", "BLOCK 0", "s")
 		p.blocked(t, 2)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/certtest"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
 )
@@ -44,9 +45,7 @@ func TestClientsOverTLS(t *testing.T) {
 	ca := certtest.New(t)
 	ca.Sign("node", nil)
 	p := start(t, newDisk(), secured(ca))
-	if err := ping(p, ca.Config("")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, ping(p, ca.Config("")))
 	if err := ping(p, certtest.New(t).Config("")); err == nil {
 		t.Error("a client trusts the certificate without its authority")
 	}
@@ -69,17 +68,13 @@ func TestNewAuthorityEndsSessions(t *testing.T) {
 	client := old.Config("client")
 	client.ClientSessionCache = tls.NewLRUClientSessionCache(1)
 	for range 2 {
-		if err := ping(p, client); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, ping(p, client))
 	}
 	if err := ping(p, old.Config("")); err == nil {
 		t.Error("a client without a certificate got a reply")
 	}
 	nc, err := tls.Dial("tcp", p.addrs.tls, client)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer nc.Close()
 	connected := newClient(nc)
 	connected.must(t, "PING")
@@ -96,9 +91,7 @@ func TestBadCertificatesEndTheStart(t *testing.T) {
 	ca.Sign("other", nil)
 	ca.Sign("old", func(c *x509.Certificate) { c.NotAfter = time.Now().Add(-time.Minute) })
 	for name, text := range map[string]string{"locked.key": "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n", "none.pem": "x"} {
-		if err := os.WriteFile(ca.Path(name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.WriteFile(ca.Path(name), []byte(text), 0o600))
 	}
 	for _, row := range []struct {
 		name string
@@ -132,9 +125,7 @@ func TestCertificateNamesTheUser(t *testing.T) {
 	whoami := func(name string) *client {
 		t.Helper()
 		nc, err := tls.Dial("tcp", p.addrs.tls, ca.Config(name))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		t.Cleanup(func() { nc.Close() })
 		return newClient(nc)
 	}
@@ -170,9 +161,7 @@ func TestRedirectionsKeepToTLS(t *testing.T) {
 	second := start(t, newDisk(), clustered(first), secured(ca), redirect)
 	waittest.Until(t, "both are voters", func() bool { return first.votersEverywhere(2) })
 	nc, err := tls.Dial("tcp", second.addrs.tls, ca.Config(""))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer nc.Close()
 	secure, plain := newClient(nc), dial(t, second)
 	dial(t, first).must(t, "MILLRACE TRANSFER 0 "+first.disk.DataDir.Node().ID)
@@ -204,9 +193,7 @@ func TestHTTPSAsksForCertificates(t *testing.T) {
 	})
 	addr := p.http.addr()
 	nc, err := tls.Dial("tcp", p.addrs.tls, ca.Config("ann"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer nc.Close()
 	newClient(nc).must(t, "ACL SETUSER ann on +@all ~ann:*")
 	for _, row := range []struct {
@@ -233,13 +220,9 @@ func TestHTTPSAsksForCertificates(t *testing.T) {
 				r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 				r.Header.Set("Accept", "text/plain")
 			}
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			resp, err := browser.Do(r)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			defer resp.Body.Close()
 			text, err := io.ReadAll(resp.Body)
 			if resp.StatusCode != row.status || !strings.Contains(string(text), row.says) {
@@ -251,9 +234,7 @@ func TestHTTPSAsksForCertificates(t *testing.T) {
 		c := ca.Config(name)
 		c.NextProtos = []string{"h2"}
 		nc, err := tls.Dial("tcp", addr, c)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		defer nc.Close()
 		_, err = nc.Read(make([]byte, 1)) // the server begins with its settings
 		if is := err == nil; is != wants {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/config"
 )
@@ -31,14 +32,10 @@ func TestCommandBeyondClusterMaxEntry(t *testing.T) {
 	const refused = "ERR command of 2097"
 	for i, p := range nodes {
 		c := dial(t, p)
-		if err := c.send("SET {k}a 1", "SET {k}b "+large, "SET {k}b "+fits, "SET {k}a "+large, "GET {k}a"); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, c.send("SET {k}a 1", "SET {k}b "+large, "SET {k}b "+fits, "SET {k}a "+large, "GET {k}a"))
 		want(t, c, "OK", refused, "OK", refused, "1")
 		half := large[:len(large)/2]
-		if err := c.send("MULTI", "SET {k}c "+half, "SET {k}c "+half, "EXEC", "SET {k}a 2"); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, c.send("MULTI", "SET {k}c "+half, "SET {k}c "+half, "EXEC", "SET {k}a 2"))
 		want(t, c, "OK", "QUEUED", "QUEUED", refused, "OK")
 		if n := c.must(t, "EXISTS {k}c"); n != int64(0) {
 			t.Errorf("node %d: a refused transaction was run", i)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -20,13 +21,9 @@ func TestConsoleOfAnyNodeHasTheMove(t *testing.T) {
 		t.Helper()
 		text := `{"id":"a","name":"old","stage":"` + stage + `","in_step":true,"clients":1,"programs":[{"name":"checkout","clients":1}],` +
 			`"error":"a value","left_behind":[{"kind":"values of a module","count":1,"examples":["cfg:ui"]}]}`
-		if err := importer.sendWords("MILLRACE", "MOVEREPORT", text); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, importer.sendWords("MILLRACE", "MOVEREPORT", text))
 		order, err := importer.receive()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		return fmt.Sprint(order)
 	}
 	importer.must(t, "ACL SETUSER guest on >x ~* +@read +@connection +millrace|overview")
@@ -63,9 +60,7 @@ func TestConsoleOfAnyNodeHasTheMove(t *testing.T) {
 	report("moved")
 	admin.says(admin.open("/moving/forget", form), "No import from Redis is running", true)
 
-	if err := importer.sendWords("MILLRACE", "MOVEREPORT", strings.Repeat(" ", 64<<10+1)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, importer.sendWords("MILLRACE", "MOVEREPORT", strings.Repeat(" ", 64<<10+1)))
 	if reply, err := importer.receive(); !strings.Contains(fmt.Sprint(reply), "the limit is 65536 bytes") {
 		t.Errorf("%v, %v", reply, err)
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -58,9 +59,7 @@ func TestLoginsOfAllConsoles(t *testing.T) {
 	c.must(t, "ACL SETUSER new on >x")
 	admin.says(users(admin), "not since ", true)
 	gone := nodes[2].addr
-	if err := nodes[2].stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, nodes[2].stop(t))
 	page = admin.open("/users", nil)
 	admin.says(page, "not counting "+gone, true)
 	admin.says(page, "not since ", false) // it may have seen them
@@ -79,14 +78,10 @@ func TestOpenPageEndsWithItsLogin(t *testing.T) {
 		r := p.reader(t, "")
 		r.open("/login", url.Values{"user": {"ops"}, "password": {"x"}})
 		request, err := http.NewRequest(http.MethodGet, r.base+"/clients", nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		request.Header.Set("Accept", "text/event-stream")
 		page, err := r.http.Do(request)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		defer page.Body.Close()
 		lines := bufio.NewReader(page.Body)
 		if event, err := lines.ReadString('\n'); event != "event: main\n" {

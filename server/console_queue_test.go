@@ -12,6 +12,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 // reader is a user of the console without a browser.
@@ -25,9 +27,7 @@ type reader struct {
 func (p *process) reader(t *testing.T, login string) *reader {
 	t.Helper()
 	jar, err := cookiejar.New(nil) // has what was said after an action
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return &reader{t, http.Client{Timeout: patience, Jar: jar, Transport: &http.Transport{DisableKeepAlives: true}}, "http://" + p.http.addr(), login}
 }
 
@@ -45,22 +45,16 @@ func (r *reader) source(path string, form url.Values) string {
 		method, body = http.MethodPost, strings.NewReader(form.Encode())
 	}
 	req, err := http.NewRequest(method, r.base+path, body)
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	must.OK(r.t, err)
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	if user, password, ok := strings.Cut(r.login, ":"); ok {
 		req.SetBasicAuth(user, password)
 	}
 	resp, err := r.http.Do(req)
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	must.OK(r.t, err)
 	defer resp.Body.Close()
 	page, err := io.ReadAll(resp.Body)
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	must.OK(r.t, err)
 	return string(page)
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
@@ -28,13 +29,9 @@ func submatches(source, pattern string) (all []string) {
 // run sends a command whose arguments may contain spaces, and returns its reply.
 func (c *client) run(t *testing.T, words ...string) any {
 	t.Helper()
-	if err := c.sendWords(words...); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, c.sendWords(words...))
 	reply, err := c.receive()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return reply
 }
 

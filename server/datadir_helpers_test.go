@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/partitions/fsm"
 	"github.com/millrace-io/millrace/storage/snapshot"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -18,17 +19,11 @@ func statesIn(t *testing.T, fs vfs.FS, dir string, partitions int) (all []*keysp
 	t.Helper()
 	for i := range partitions {
 		store, err := snapshot.OpenReadOnly(fs, dir, uint32(i+1))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		r, err := store.Open(store.Newest())
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		state, err := fsm.StateIn(r)
-		if err := errors.Join(err, r.Close()); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, errors.Join(err, r.Close()))
 		all = append(all, state)
 	}
 	return all
@@ -47,9 +42,7 @@ func contentsOf(t *testing.T, fs vfs.FS, dir string) map[string]string {
 	t.Helper()
 	files := map[string]string{}
 	names, err := fs.ReadDir(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, name := range names {
 		path := filepath.Join(dir, name)
 		if st, err := fs.Stat(path); err != nil {
@@ -68,24 +61,18 @@ func contentsOf(t *testing.T, fs vfs.FS, dir string) map[string]string {
 func readFile(t *testing.T, fs vfs.FS, path string) []byte {
 	t.Helper()
 	f, err := fs.OpenFile(path, os.O_RDONLY, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer f.Close()
 	size, _ := f.Size()
 	b, err := io.ReadAll(io.NewSectionReader(f, 0, size))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return b
 }
 
 func writeFile(t *testing.T, fs vfs.FS, path string, b []byte) {
 	t.Helper()
 	f, err := fs.OpenFile(path, os.O_RDWR|os.O_TRUNC, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer f.Close()
 	if _, err := f.WriteAt(b, 0); err != nil {
 		t.Fatal(err)

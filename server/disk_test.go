@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
@@ -64,9 +65,7 @@ func TestFullDisk(t *testing.T) {
 	unfinished := []string{filepath.Join(dataDir, "log", "spare.seg")}
 	snapshots := filepath.Join(dataDir, "snapshots", "1")
 	names, err := image.ReadDir(snapshots)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, name := range names {
 		if strings.HasSuffix(name, ".tmp") {
 			unfinished = append(unfinished, filepath.Join(snapshots, name))
@@ -265,9 +264,7 @@ func TestDamageStopsTheStart(t *testing.T) {
 	for i := range 40 {
 		c.must(t, fmt.Sprintf("XADD s * number %d f %s", i, strings.Repeat("x", 5000)))
 	}
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.stop(t))
 	dataDir := filepath.Join(dir, "node")
 	names, err := filepath.Glob(filepath.Join(dataDir, "log", "0*.seg"))
 	if err != nil || len(names) < 3 {
@@ -275,13 +272,9 @@ func TestDamageStopsTheStart(t *testing.T) {
 	}
 	path := names[0]
 	b, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	b[40<<10] ^= 1
-	if err := os.WriteFile(path, b, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.WriteFile(path, b, 0o600))
 
 	place := []string{path, "offset"}
 	advice := []string{"millrace restore", "with an empty data directory and --join"}

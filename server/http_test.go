@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
 )
@@ -24,22 +25,16 @@ func onHTTP(addr string) func(*config.Config) {
 func (p *process) scrape(t *testing.T, login string) (status int, body string) {
 	t.Helper()
 	r, err := http.NewRequest("GET", "http://"+p.http.addr()+"/metrics", nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if login != "" {
 		r.SetBasicAuth("default", login)
 	}
 	client := http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}
 	resp, err := client.Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer resp.Body.Close()
 	b, err := io.ReadAll(resp.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return resp.StatusCode, string(b)
 }
 
@@ -141,9 +136,7 @@ func TestRightLoginsPassWhileWrongOnesWait(t *testing.T) {
 	p := start(t, newDisk(), onHTTP("auto"))
 	dial(t, p).must(t, "CONFIG SET requirepass sesame")
 	for range 200 { // the first ten are answered at once, all others late
-		if err := dial(t, p).send("AUTH thyme"); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, dial(t, p).send("AUTH thyme"))
 	}
 	dial(t, p).must(t, "AUTH sesame")
 	if status, body := p.scrape(t, "sesame"); status != http.StatusOK {
@@ -160,15 +153,11 @@ func TestChangeOfUsersHoldsAtOnceForTheAPI(t *testing.T) {
 	call := func(login string) int {
 		t.Helper()
 		r, err := http.NewRequest("GET", "http://"+p.http.addr()+"/v1/streams/s/entries", nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		name, password, _ := strings.Cut(login, ":")
 		r.SetBasicAuth(name, password)
 		resp, err := http.DefaultClient.Do(r)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		defer resp.Body.Close()
 		return resp.StatusCode
 	}
@@ -202,14 +191,10 @@ func TestLiveAnswersPassProxies(t *testing.T) {
 			method = "POST"
 		}
 		r, err := http.NewRequestWithContext(t.Context(), method, "http://"+p.http.addr()+path, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		r.Header.Set("Accept", accept)
 		resp, err := http.DefaultClient.Do(r)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		defer resp.Body.Close()
 		if got := resp.Header.Get("X-Accel-Buffering"); resp.StatusCode != http.StatusOK || got != "no" {
 			t.Errorf("%s: %s, X-Accel-Buffering is %q", path, resp.Status, got)
@@ -237,9 +222,7 @@ func TestDashboardAndAlertsAskForWhatIsExported(t *testing.T) {
 	exported["millrace_standby_behind_seconds"] = true                                           // on a standby only
 	for _, path := range []string{"../deploy/prometheus/alerts.yml", "../deploy/grafana/millrace.json"} {
 		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		asked := name.FindAllString(string(text), -1)
 		if len(asked) < 10 {
 			t.Errorf("%s asks for %d metrics", path, len(asked))
@@ -255,9 +238,7 @@ func TestDashboardAndAlertsAskForWhatIsExported(t *testing.T) {
 // An address that the settings name must be free; the one that follows from addr need not be.
 func TestHTTPAddressThatIsTaken(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer ln.Close()
 	p := launch(t, newDisk(), testConfig(onHTTP(ln.Addr().String())))
 	if err := p.wait(t); err == nil || !strings.Contains(err.Error(), "--http-addr") {

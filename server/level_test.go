@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -137,9 +138,7 @@ func TestUpgradeOfANodeOnItsOwn(t *testing.T) {
 				table *commands.Table
 				use   func(*client)
 			}{{row.first, func(*client) {}}, {newer, row.next}, {newer, level(knows)}} {
-				if err := live(t, disk, life.table, life.use); err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, live(t, disk, life.table, life.use))
 			}
 			if err := live(t, disk, older, nil); !errors.Is(err, replication.ErrNewer) {
 				t.Errorf("the older version: %v", err)
@@ -152,17 +151,13 @@ func TestUpgradeOfANodeOnItsOwn(t *testing.T) {
 func TestNewCommandInATransaction(t *testing.T) {
 	t.Parallel()
 	disk := newDisk()
-	if err := live(t, disk, commandstest.OlderTable("append"), func(*client) {}); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, live(t, disk, commandstest.OlderTable("append"), func(*client) {}))
 	err := live(t, disk, commandstest.NewerTable("append"), func(c *client) {
 		for _, command := range []string{"MULTI", "SET k a", "APPEND k b", "EXEC"} {
 			c.must(t, command)
 		}
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if err := live(t, disk, commandstest.OlderTable("append"), nil); !errors.Is(err, replication.ErrNewer) {
 		t.Errorf("the older version: %v", err)
 	}
@@ -171,16 +166,12 @@ func TestNewCommandInATransaction(t *testing.T) {
 func TestStandaloneNodeWarnsUntilItsLevelIsRaised(t *testing.T) {
 	t.Parallel()
 	disk := newDisk()
-	if err := live(t, disk, commandstest.TableAt(3), func(*client) {}); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, live(t, disk, commandstest.TableAt(3), func(*client) {}))
 	for _, want := range []bool{true, false} {
 		var log strings.Builder
 		p := run(t, func() (*Node, error) { return OpenFS(disk, testConfig(), slog.New(slog.NewTextHandler(&log, nil))) }).awaitReady(t)
 		dial(t, p).must(t, "MILLRACE UPGRADE")
-		if err := p.stop(t); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, p.stop(t))
 		if strings.Contains(log.String(), "node-level-too-low") != want {
 			t.Errorf("want a warning: %t; log: %s", want, &log)
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/certtest"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
 )
@@ -22,9 +23,7 @@ func TestClientsOfAllKindsMeet(t *testing.T) {
 	browser := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 7), Port: 50123}
 	clients := map[string]*client{"plain": dial(t, p)}
 	connect := func(name string, nc net.Conn, err error) {
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		t.Cleanup(func() { nc.Close() })
 		clients[name] = newClient(nc)
 	}
@@ -36,9 +35,7 @@ func TestClientsOfAllKindsMeet(t *testing.T) {
 	for name, writer := range clients {
 		for other, c := range clients {
 			if other != name {
-				if err := c.send("XREAD BLOCK 0 STREAMS s $"); err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, c.send("XREAD BLOCK 0 STREAMS s $"))
 			}
 		}
 		p.blocked(t, len(clients)-1)
@@ -68,15 +65,11 @@ func TestClientsOfAllKindsMeet(t *testing.T) {
 // would stay behind as a dead member.
 func TestNodeWhoseAddressIsTakenJoinsNothing(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer taken.Close()
 	socket := filepath.Join(t.TempDir(), "socket")
 	unix, err := net.Listen("unix", socket)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer unix.Close()
 	first := start(t, newDisk(), clustered(nil))
 	for name, row := range map[string]struct {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/cluster/meta"
@@ -116,9 +117,7 @@ func TestThreeNodesAreOneServer(t *testing.T) {
 		if id>>38 != 1 {
 			t.Errorf("client %d is not of the second node", id)
 		}
-		if err := waits.send("XREAD BLOCK 0 STREAMS nothing $"); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, waits.send("XREAD BLOCK 0 STREAMS nothing $"))
 		waittest.Until(t, "it waits", func() bool { return nodes[1].partitions.Stats.Blocked().Requests == 1 })
 		if n := clients[2].must(t, fmt.Sprintf("CLIENT UNBLOCK %d ERROR", id)); n != int64(1) {
 			t.Errorf("unblocked %v", n)
@@ -197,9 +196,7 @@ func TestNodeOnItsOwnBeginsACluster(t *testing.T) {
 	disk := newDisk()
 	p := start(t, disk)
 	dial(t, p).must(t, "XADD s 1-0 f v")
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.stop(t))
 	p = start(t, disk, clustered(nil), func(c *config.Config) { c.Partitions = 1 })
 	second := start(t, newDisk(), clustered(p))
 	if n := dial(t, second).must(t, "XLEN s"); n != int64(1) {
@@ -211,9 +208,7 @@ func TestNodeOnItsOwnBeginsACluster(t *testing.T) {
 		t.Errorf("the cluster's level: %s, want %s", got, want)
 	}
 	waittest.Until(t, "both are voters", func() bool { return p.votersEverywhere(2) && second.votersEverywhere(2) })
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.stop(t))
 	alone := launch(t, disk, testConfig())
 	if err := alone.wait(t); err == nil || !strings.Contains(err.Error(), "cluster-addr must be set") {
 		t.Errorf("a member started without cluster-addr: %v", err)
@@ -249,9 +244,7 @@ func TestNodesAgreeOnWhatTheStateDependsOn(t *testing.T) {
 	c.must(t, "CONFIG SET stream-node-max-entries 70")
 	waittest.Until(t, "the first node shows what was set on the second", shows(dial(t, first), "70"))
 	waittest.Until(t, "both are voters", func() bool { return first.votersEverywhere(2) && second.votersEverywhere(2) })
-	if err := second.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, second.stop(t))
 	// The other node must be up, as one of two nodes is no majority.
 	again := start(t, disk, clustered(nil), with(32, 60))
 	c = dial(t, again)
@@ -268,9 +261,7 @@ func TestNodeWithDataDoesNotJoin(t *testing.T) {
 	disk := newDisk()
 	p := start(t, disk, func(c *config.Config) { c.Partitions = 2 })
 	dial(t, p).must(t, "XADD s 1-0 f v")
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.stop(t))
 	joins := launch(t, disk, testConfig(clustered(first)))
 	if err := joins.wait(t); !errors.Is(err, cluster.ErrHasData) {
 		t.Errorf("it ended with %v", err)

@@ -15,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
@@ -85,9 +86,7 @@ func (tr *trio) launch(i int) {
 
 func (tr *trio) stop(i int) {
 	tr.t.Helper()
-	if err := tr.nodes[i].stop(tr.t); err != nil {
-		tr.t.Fatal(err)
-	}
+	must.OK(tr.t, tr.nodes[i].stop(tr.t))
 }
 
 func (tr *trio) dial(i int) *client { return dial(tr.t, tr.nodes[i]) }
@@ -118,9 +117,7 @@ func (tr *trio) files(i int) (paths []string) {
 
 func (tr *trio) removeFiles(i int) {
 	for _, path := range tr.files(i) {
-		if err := tr.mem.Remove(path); err != nil {
-			tr.t.Fatal(err)
-		}
+		must.OK(tr.t, tr.mem.Remove(path))
 	}
 }
 
@@ -183,9 +180,7 @@ func TestNodeWithPacksFoundsACluster(t *testing.T) {
 	c.must(t, "XADD big 1-1 f "+huge.String())
 	c.must(t, "XADD big 2-1 f v")
 	c.must(t, "DEBUG PACK")
-	if err := first.Snapshot(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, first.Snapshot())
 	digest := c.must(t, "DEBUG DIGEST")
 	second := start(t, newDisk(), byHand, clustered(first))
 	fetched := second.packs().Fetched
@@ -353,9 +348,7 @@ func TestNodeThatCannotWritePacksTakesNoMoreEntries(t *testing.T) {
 	err, _ := c.dial(2).do(t, "XADD s * f v").(errReply)
 	wantMentions(t, "a change", err, "MISCONF", "cold entries", "no space")
 	c.failing.Store(nil)
-	if err := packs.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, packs.Flush())
 	waittest.Until(t, "it has caught up", func() bool { return c.dial(2).do(t, "XLEN s") == int64(entries) })
 	c.wantAlone(2, 1, entries)
 }
@@ -377,9 +370,7 @@ func TestNoPacksBeforeTheLevelAllowsThem(t *testing.T) {
 			}
 			p := life(older, "all")
 			addEntries(t, dial(t, p), "s", 1, 3000)
-			if err := p.stop(t); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, p.stop(t))
 			p = life(control.NewTable(), "auto")
 			dial(t, p).must(t, "CONFIG SET maxmemory 16mb") // auto comes to 1 MiB
 			waittest.Until(t, "the log says why", func() bool {

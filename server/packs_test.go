@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/backup/offline"
@@ -41,9 +42,7 @@ func addEntries(t *testing.T, c *client, key string, from, to int) {
 		for i := from; i <= min(from+199, to); i++ {
 			batch = append(batch, fmt.Sprintf("XADD %s %d-1 f %s", key, i, valueOf(i)))
 		}
-		if err := c.send(batch...); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, c.send(batch...))
 		for range batch {
 			if v, err := c.receive(); err != nil || !strings.HasSuffix(fmt.Sprint(v), "-1") {
 				t.Fatal(v, err)
@@ -81,9 +80,7 @@ func packed(t *testing.T) *vfs.Mem {
 	for _, line := range []string{"XGROUP CREATE s g 0", "DEBUG PACK", "DEBUG RELOAD", "SET k v", "DEBUG RELOAD"} {
 		c.must(t, line)
 	}
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.stop(t))
 	return mem
 }
 
@@ -98,9 +95,7 @@ func TestOldEntriesGoToDiskAndComeBack(t *testing.T) {
 	wantEntries(t, c.must(t, "XRANGE s - +"), 1, 4000)
 	digest := c.must(t, "DEBUG DIGEST")
 	c.must(t, "DEBUG RELOAD")
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.stop(t))
 
 	p = start(t, mem, streamMemory("all"))
 	waittest.Until(t, "the packs are gone", func() bool { return p.packs().Files == 0 })
@@ -145,9 +140,7 @@ func TestConsumersFromTheBeginningHoldNobodyUp(t *testing.T) {
 	release()
 	answer := func(c *client) any {
 		v, err := c.receive()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		return v
 	}
 	wantEntries(t, answer(reader), 1900, 1900)
@@ -233,9 +226,7 @@ func TestDamagedPackOfAFilteredGroupDoesNotStopTheNode(t *testing.T) {
 				wantMentions(t, line, err, "ERR", firstPacks, "offset")
 			}
 			c.must(t, "SET k after")
-			if err := p.stop(t); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, p.stop(t))
 			if got := dial(t, start(t, mem, byHand)).must(t, "GET k"); got != "after" {
 				t.Errorf("k is %v after a restart", got)
 			}
@@ -255,9 +246,7 @@ func TestRecoveryWritesThePacksThatTheLogMakes(t *testing.T) {
 	}
 	c.must(t, "XTRIM s MINID 7")
 	digest := c.must(t, "DEBUG DIGEST")
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.stop(t))
 	recovered(t, mem, dataDir)
 	if got := dial(t, start(t, mem, byHand, func(c *config.Config) { c.Dir = newDir })).must(t, "DEBUG DIGEST"); got != digest {
 		t.Errorf("digest %v, want %v", got, digest)
@@ -267,9 +256,7 @@ func TestRecoveryWritesThePacksThatTheLogMakes(t *testing.T) {
 func TestMissingPackEndsTheStart(t *testing.T) {
 	t.Parallel()
 	mem := packed(t)
-	if err := mem.Remove(firstPacks); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, mem.Remove(firstPacks))
 	wantMentions(t, "the start", launch(t, mem, testConfig(byHand)).wait(t), `of stream "s"`, "is not in any file", "millrace recover")
 }
 
@@ -349,9 +336,7 @@ func TestBackupHasTheOldEntries(t *testing.T) {
 			t.Errorf("%+v, %v", found.Packs, err)
 		}
 		path := filepath.Join(dir, "packs", "000001.packs")
-		if err := os.Truncate(path, 300_000); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.Truncate(path, 300_000))
 		_, err := offline.Examine(dir)
 		wantMentions(t, "check", err, path, "is not in any file")
 	}
@@ -371,9 +356,7 @@ func TestGoldenBackupWithPacksOpens(t *testing.T) {
 		addEntries(t, c, "other", 1, 1)
 		c.must(t, "DEBUG PACK ALL")
 		c.must(t, "XDEL s 2-1")
-		if err := os.WriteFile(path, backupOf(t, p), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.WriteFile(path, backupOf(t, p), 0o644))
 	}
 	restoreGolden(t, "testdata/backup-2.golden")
 	wantEntries(t, restoreGolden(t, path).must(t, "XRANGE other - +"), 1, 1)
@@ -385,9 +368,7 @@ func restoreGolden(t *testing.T, path string) *client {
 	if err == nil {
 		_, err = offline.Restore(bytes.NewReader(file), dir, offline.RestoreOptions{})
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	c := dial(t, start(t, vfs.OS(), byHand, func(c *config.Config) { c.Dir = dir }))
 	if deleted := c.must(t, "XDEL s 1-1 2-1 3-1"); deleted != int64(1) {
 		t.Errorf("%v deleted", deleted)

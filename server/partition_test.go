@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -24,9 +25,7 @@ func TestIdlePartitionDoesNotPinTheLog(t *testing.T) {
 	limit := 0
 	for range 200 {
 		c.must(t, "XADD big MAXLEN 5 * f "+strings.Repeat("y", 9<<10))
-		if err := p.partitions.Snapshotter.TakeDue(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, p.partitions.Snapshotter.TakeDue())
 		limit = max(limit, p.disk.Log.Stats().Segments)
 	}
 	const enough = 8 // the log has filled 30 of 64 KiB
@@ -34,9 +33,7 @@ func TestIdlePartitionDoesNotPinTheLog(t *testing.T) {
 		t.Errorf("up to %d segments, want %d at most", limit, enough)
 	}
 	before := c.must(t, "DEBUG DIGEST")
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.stop(t))
 	p = start(t, disk, smallSnapshots, debugAllowed)
 	if after := dial(t, p).must(t, "DEBUG DIGEST"); after != before {
 		t.Errorf("digest %v after the restart, was %v", after, before)
@@ -55,9 +52,7 @@ func TestDirectoryKeepsItsPartitions(t *testing.T) {
 		if n := p.live.Config().Partitions; n != 4 {
 			t.Errorf("the setting says %d with --partitions %d, want 4", n, asked)
 		}
-		if err := p.stop(t); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, p.stop(t))
 	}
 }
 
@@ -73,20 +68,12 @@ func TestToolsKnowAllGroups(t *testing.T) {
 		c.must(t, fmt.Sprint("XADD stream", i, " 1-1 f v"))
 	}
 	c.must(t, "SAVE")
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.stop(t))
 	var check, dump, one strings.Builder
-	if err := Check(dir, &check); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, Check(dir, &check))
 	all := DumpOptions{Group: -1, To: math.MaxUint64}
-	if err := DumpLog(dir, all, &dump); err != nil {
-		t.Fatal(err)
-	}
-	if err := DumpLog(dir, DumpOptions{Group: 2, To: all.To}, &one); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, DumpLog(dir, all, &dump))
+	must.OK(t, DumpLog(dir, DumpOptions{Group: 2, To: all.To}, &one))
 	for _, want := range []string{"3 partitions, in Raft groups 1 to 3", "group 1: ", "group 3: ", "of group 2: index"} {
 		if !strings.Contains(check.String(), want) {
 			t.Errorf("check says nothing of %q:\n%s", want, &check)

@@ -11,6 +11,7 @@ import (
 	"weak"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
@@ -76,9 +77,7 @@ func wantReply(t *testing.T, got any, want string) {
 func next(t *testing.T, c *client) any {
 	t.Helper()
 	v, err := c.receive()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return v
 }
 
@@ -237,9 +236,7 @@ func TestDroppedReplicaIsFreed(t *testing.T) {
 		slices.Repeat([]string{"BLPOP {b}list 0.001"}, 50),
 		{"WATCH b", "MULTI", "XRANGE s - + COUNT 1", "EXEC", "EVAL return(1) 1 b", "MGET a b", "DBSIZE", "WATCH b"},
 	} {
-		if err := idle.send(pipeline...); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, idle.send(pipeline...))
 		for range pipeline {
 			next(t, idle)
 		}

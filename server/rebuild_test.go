@@ -3,6 +3,8 @@ package server
 import (
 	"fmt"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 // The state is rebuilt while clients change it, wait for keys and read it. What was acknowledged
@@ -11,9 +13,7 @@ import (
 func TestRebuildBesideChanges(t *testing.T) {
 	p := start(t, newDisk())
 	writer, reader, other := dial(t, p), dial(t, p), dial(t, p)
-	if err := reader.send("XREAD BLOCK 0 STREAMS s $"); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, reader.send("XREAD BLOCK 0 STREAMS s $"))
 	p.blocked(t, 1)
 	const rebuilds = 20
 	done := make(chan error, 1)
@@ -32,9 +32,7 @@ func TestRebuildBesideChanges(t *testing.T) {
 		other.must(t, fmt.Sprintf("GET k:%d", written))
 		select {
 		case err := <-done:
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			rebuilding = false
 		default:
 		}

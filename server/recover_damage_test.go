@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/storage"
 	"github.com/millrace-io/millrace/storage/log"
@@ -24,16 +25,12 @@ func TestRecoverRefuses(t *testing.T) {
 	for range 20 {
 		c.must(t, "XADD s * f "+strings.Repeat("x", 1000))
 	}
-	if err := first.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, first.stop(t))
 	p := start(t, disk) // begins another segment, which says where the first one ends
 	if _, err := recoverOn(t, disk, newDir, dataDir); !errors.Is(err, storage.ErrInUse) {
 		t.Errorf("a directory in use: %v", err)
 	}
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.stop(t))
 	segment := filepath.Join(dataDir, "log", "000001.seg")
 	for name, hurt := range map[string]func(b []byte) []byte{
 		"one flipped byte": func(b []byte) []byte {
@@ -65,9 +62,7 @@ func TestRecoverPassesOverATornEnd(t *testing.T) {
 	want := fmt.Sprint(p.hashes())
 	image := disk.KillProcess()
 	report, err := log.Inspect(image, filepath.Join(dataDir, "log"), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	last := report.Segments[len(report.Segments)-1]
 	b := readFile(t, image, last.Path)
 	copy(b[last.End:], "half a write")
@@ -92,13 +87,9 @@ func TestRecoverFindsEveryFlippedByte(t *testing.T) {
 	for range 3 { // a segment and a snapshot each
 		p := start(t, disk)
 		changeAtRandom(t, dial(t, p), rng, 100)
-		if err := p.Snapshot(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, p.Snapshot())
 		changeAtRandom(t, dial(t, p), rng, 20)
-		if err := p.stop(t); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, p.stop(t))
 		want = fmt.Sprint(p.hashes())
 	}
 	files := contentsOf(t, disk, dataDir)

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/certtest"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
@@ -29,9 +30,7 @@ func recoverOn(t *testing.T, fs vfs.FS, to string, from ...string) (*Recovery, e
 func recovered(t *testing.T, fs vfs.FS, from ...string) *Recovery {
 	t.Helper()
 	r, err := recoverOn(t, fs, newDir, from...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return r
 }
 
@@ -56,13 +55,9 @@ func TestRecoverGivesTheSameState(t *testing.T) {
 			c := dial(t, p)
 			c.must(t, "ACL SETUSER bob on >pw ~* +@all")
 			changeAtRandom(t, c, rand.New(rand.NewPCG(first, 1)), 800)
-			if err := p.Snapshot(); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, p.Snapshot())
 			changeAtRandom(t, c, rand.New(rand.NewPCG(first, 2)), 800)
-			if err := p.stop(t); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, p.stop(t))
 			want, before := p.hashes(), contentsOf(t, disk, dataDir)
 			r := recovered(t, vfs.WithFaults(disk, func(op vfs.Op) error {
 				if op.Kind.Changes() && (strings.HasPrefix(op.Path, dataDir) || strings.HasPrefix(op.To, dataDir)) {
@@ -93,28 +88,20 @@ func TestRecoverTakesTheNewestLog(t *testing.T) {
 	for _, key := range "abcd" {
 		c.must(t, fmt.Sprintf("SET %c first", key))
 	}
-	if err := nodes[2].stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, nodes[2].stop(t))
 	for _, key := range "abcd" {
 		c.must(t, fmt.Sprintf("SET %c second", key))
 	}
 	for _, p := range []*process{nodes[1], nodes[0]} {
-		if err := p.stop(t); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, p.stop(t))
 	}
 	disk := newDisk()
 	for i, from := range disks {
 		for path, text := range contentsOf(t, from, dataDir) {
 			path = fmt.Sprint("/old", i, strings.TrimPrefix(path, dataDir))
-			if err := disk.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, disk.MkdirAll(filepath.Dir(path), 0o700))
 			f, err := disk.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			writeFile(t, disk, path, []byte(text))
 			f.Close()
 		}
@@ -142,9 +129,7 @@ func TestRecoverRefusesWhileNothingIsLost(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			nodes, disks := threeNodes(t, secure)
 			for _, p := range nodes[1:] {
-				if err := p.stop(t); err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, p.stop(t))
 			}
 			last := nodes[0].bootstrap.Listener.Addr().String()
 			reachesLast := func(ctx context.Context, addr string) (net.Conn, error) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 // pair is two nodes, each with its own data. Each leads half of the slots.
@@ -57,17 +58,13 @@ func clientFollowsLeaders(t *testing.T, p *pair, w work) {
 	for i := range 200 {
 		keys = append(keys, fmt.Sprint("k", i))
 	}
-	if err := errors.Join(w.set(ctx, keys...), w.stream(ctx, "mystream"), w.stream(ctx, "orders")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(w.set(ctx, keys...), w.stream(ctx, "mystream"), w.stream(ctx, "orders")))
 	a, b := p.a.keys(t), p.b.keys(t)
 	if a+b != 202 || a < 50 || b < 50 {
 		t.Fatalf("%d and %d keys, want 202 on both together", a, b)
 	}
 	p.lead(2, commandstest.NodeB, commandstest.NodeB)
-	if err := w.set(ctx, keys...); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, w.set(ctx, keys...))
 	if now := p.b.keys(t); now != b+a-1 { // all except the stream in that half
 		t.Errorf("%d keys on the only leader, want %d", now, b+a-1)
 	}

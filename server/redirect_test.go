@@ -11,6 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -24,9 +25,7 @@ func startMember(t testing.TB, cluster *commandstest.Cluster, change ...func(*co
 		}
 	})
 	n, err := OpenFS(newDisk(), testConfig(change...), discard)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	n.cluster, cluster.Machine = cluster, n.partitions.All()[0].Machine
 	return run(t, func() (*Node, error) { return n, nil }).awaitReady(t)
 }
@@ -54,9 +53,7 @@ func (d dialogue) play(t *testing.T, p *process) {
 	for i := 0; i < len(d); i += 2 {
 		lines = append(lines, d[i].(string))
 	}
-	if err := c.send(lines...); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, c.send(lines...))
 	for i, line := range lines {
 		got, err := c.receive()
 		if err != nil {
@@ -140,9 +137,7 @@ func TestBrowserIsNotRedirected(t *testing.T) {
 	p := startMember(t, redirecting(commandstest.ThreeNodes()))
 	browser := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 7), Port: 50123}
 	inside, err := p.front.Dial(t.Context(), browser, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 8379})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { inside.Close() })
 	c := newClient(inside)
 	c.must(t, "SET foo 1")
@@ -226,8 +221,6 @@ func wantMode(t *testing.T, p *process, mode string, enabled int, databases, clu
 func (p *process) endpoint(t testing.TB) commands.Endpoint {
 	host, port, err := net.SplitHostPort(p.addr)
 	n, bad := strconv.Atoi(port)
-	if err := errors.Join(err, bad); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(err, bad))
 	return commands.Endpoint{Host: host, Port: n}
 }

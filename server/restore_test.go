@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -19,15 +20,11 @@ import (
 func backupOf(t *testing.T, p *process) []byte {
 	t.Helper()
 	id, err := node{p.Node}.BeginBackup(true)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var all []byte
 	for {
 		part, err := node{p.Node}.BackupPart(id)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if len(part) == 0 {
 			return all
 		}

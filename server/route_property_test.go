@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
@@ -48,9 +49,7 @@ func TestPartitionsAnswerAsOneDoes(t *testing.T) {
 		if want, got := scanned(t, a), scanned(t, b); !slices.Equal(want, got) {
 			t.Errorf("seed %d: SCAN gave %v, one partition %v", first+i, got, want)
 		}
-		if err := many.stop(t); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, many.stop(t))
 		many = start(t, disk, debugAllowed)
 		if got := dial(t, many).must(t, "DEBUG DIGEST"); got != digest {
 			t.Errorf("seed %d: digest %v after a restart, was %v", first+i, got, digest)
@@ -64,9 +63,7 @@ func TestPartitionsAnswerAsOneDoes(t *testing.T) {
 // order.
 func (cl *client) pipe(t testing.TB, pipe []string) (replies []any) {
 	t.Helper()
-	if err := cl.send(pipe...); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, cl.send(pipe...))
 	for _, cmd := range pipe {
 		v, err := cl.receive()
 		if err != nil {

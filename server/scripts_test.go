@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 // A script reaches the keys of one partition. The cache of scripts is in all of them.
@@ -56,9 +58,7 @@ func TestLongScriptsMakeASnapshotDue(t *testing.T) {
 	if pt.Scripted() == 0 || p.partitions.Snapshotter.Due(pt) {
 		t.Fatalf("after %d ns of scripts a snapshot is due: %v", pt.Scripted(), p.partitions.Snapshotter.Due(pt))
 	}
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.stop(t))
 	p = start(t, disk)
 	pt = p.partitions.All()[0]
 	if pt.Scripted() == 0 {
@@ -68,9 +68,7 @@ func TestLongScriptsMakeASnapshotDue(t *testing.T) {
 	if !p.partitions.Snapshotter.Due(pt) {
 		t.Error("no snapshot is due")
 	}
-	if err := p.Snapshot(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.Snapshot())
 	if p.partitions.Snapshotter.Due(pt) {
 		t.Error("a snapshot is due right after one")
 	}

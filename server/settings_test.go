@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/certtest"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/config"
@@ -54,9 +55,7 @@ func TestSettingOfTheClusterHoldsOnAllNodesAndStays(t *testing.T) {
 		t.Error("a node that joins does not follow")
 	}
 	waittest.Until(t, "all are voters", func() bool { return first.votersEverywhere(3) && third.votersEverywhere(3) })
-	if err := second.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, second.stop(t))
 	second = start(t, disk, clustered(nil), lags("2s"))
 	if !goesBy(t, second, "3s")() {
 		t.Error("a node that starts again does not follow")
@@ -83,9 +82,7 @@ func TestSettingsOfANodeOnItsOwnStay(t *testing.T) {
 	dial(t, p).must(t, "CONFIG SET group-may-lag 3s")
 	stop := func() {
 		t.Helper()
-		if err := p.stop(t); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, p.stop(t))
 	}
 	recovers := func(to string) {
 		t.Helper()
@@ -117,9 +114,7 @@ func TestSettingsOfANodeOnItsOwnStay(t *testing.T) {
 	}
 	waittest.Until(t, "both are voters", func() bool { return p.votersEverywhere(2) && second.votersEverywhere(2) })
 	stop()
-	if err := second.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, second.stop(t))
 	recovers("/recovered-member")
 }
 
@@ -127,13 +122,9 @@ func TestDamagedSettingsEndTheStart(t *testing.T) {
 	disk := newDisk()
 	p := start(t, disk)
 	dial(t, p).must(t, "CONFIG SET group-may-lag 3s")
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.stop(t))
 	f, err := disk.OpenFile(filepath.Join(dataDir, cluster.SettingsFile), os.O_RDWR, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if _, err := f.WriteAt([]byte("x"), 5); err != nil {
 		t.Fatal(err)
 	}
@@ -166,9 +157,7 @@ func TestWarnsOfAddressesWithoutCertificates(t *testing.T) {
 					c.Addr, c.HTTPAddr, c.ProtectedMode, c.TLSAuthClients = ":0", ":0", false, config.TLSAuthYes
 				}, row.change), slog.New(slog.NewTextHandler(&log, nil)))
 			}).awaitReady(t)
-			if err := p.stop(t); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, p.stop(t))
 			if n := strings.Count(log.String(), line); n != row.warns {
 				t.Errorf("%d warnings, want %d:\n%s", n, row.warns, log.String())
 			}
@@ -200,9 +189,7 @@ func TestFirstLineSaysWhatToSet(t *testing.T) {
 				if start == 1 {
 					dial(t, p).do(t, "ACL SETUSER default >secret")
 				}
-				if err := p.stop(t); err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, p.stop(t))
 				first, _, _ := strings.Cut(log.String(), "\n")
 				warned := strings.Count(log.String(), line)
 				if start == 0 && row.warns != strings.Contains(first, line) {

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
@@ -46,9 +47,7 @@ func withSnapshots(t *testing.T, rng *rand.Rand) (*vfs.Mem, uint64) {
 	}
 	c.must(t, "XADD s0 * f last")
 	hash, _ := p.hash()
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.stop(t))
 	return disk, hash
 }
 
@@ -57,9 +56,7 @@ func snapshotFiles(t *testing.T, disk *vfs.Mem) []string {
 	t.Helper()
 	dir := filepath.Join(dataDir, "snapshots", fmt.Sprint(raftstore.GroupOf(replication.PartitionID(0))))
 	names, err := disk.ReadDir(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var paths []string
 	for _, n := range names {
 		paths = append([]string{filepath.Join(dir, n)}, paths...)
@@ -71,9 +68,7 @@ func snapshotFiles(t *testing.T, disk *vfs.Mem) []string {
 func damage(t *testing.T, disk *vfs.Mem, path string, off int64) {
 	t.Helper()
 	f, err := disk.OpenFile(path, os.O_RDWR, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer f.Close()
 	b := make([]byte, 1)
 	if _, err := f.ReadAt(b, off); err != nil {
@@ -87,9 +82,7 @@ func damage(t *testing.T, disk *vfs.Mem, path string, off int64) {
 
 func middle(t *testing.T, disk *vfs.Mem, path string) int64 {
 	info, err := disk.Stat(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return info.Size() / 2
 }
 
@@ -139,13 +132,9 @@ func TestOlderSnapshotIsVerifiedAfterStart(t *testing.T) {
 	c.must(t, "SETRANGE big 1500000 x") // longer than the read that gets the header
 	for range 2 {
 		c.must(t, "XADD s * f v")
-		if err := p.Snapshot(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, p.Snapshot())
 	}
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.stop(t))
 	older := snapshotFiles(t, disk)[1]
 	damage(t, disk, older, middle(t, disk, older))
 
@@ -174,9 +163,7 @@ func TestSnapshotIsRestoredAhead(t *testing.T) {
 	t.Parallel()
 	disk, hash := withSnapshots(t, rand.New(rand.NewPCG(firstSeed(t), 0)))
 	n, err := OpenFS(disk, testConfig(smallSnapshots), discard)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	pt := n.partitions.All()[0]
 	made := pt.Ahead.State
 	if made == nil {
@@ -206,14 +193,10 @@ func TestDamagedSnapshotOfTheWholeLog(t *testing.T) {
 	c := dial(t, p)
 	for range 2 {
 		c.must(t, "XADD s * f v")
-		if err := p.Snapshot(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, p.Snapshot())
 	}
 	hash, _ := p.hash()
-	if err := p.stop(t); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.stop(t))
 	files := snapshotFiles(t, disk)
 	if len(files) != 2 {
 		t.Fatalf("snapshots %v, want two", files)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -26,9 +27,7 @@ func TestNodeWithoutMajorityAnswersWhatItCan(t *testing.T) {
 	// A node that starts alone applies what it knows to be committed. That the last entry is, only the next one says on its disk.
 	dial(t, nodes[0]).must(t, "ACL SETUSER ann on")
 	for _, p := range nodes {
-		if err := p.stop(t); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, p.stop(t))
 	}
 	opened := make(chan *Node, 1)
 	left := run(t, func() (*Node, error) {
@@ -40,9 +39,7 @@ func TestNodeWithoutMajorityAnswersWhatItCan(t *testing.T) {
 	var c *client
 	waittest.Until(t, "it answers", func() bool {
 		conn, err := net.Dial("tcp", addr)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		t.Cleanup(func() { conn.Close() })
 		c = newClient(conn)
 		if err := c.send("AUTH ann pw"); err != nil {
@@ -65,9 +62,7 @@ func TestNodeWithoutMajorityAnswersWhatItCan(t *testing.T) {
 	if got := c.do(t, "CONFIG GET databases"); fmt.Sprint(got) != "[databases 16]" {
 		t.Errorf("CONFIG GET: %v", got)
 	}
-	if err := c.send("SHUTDOWN"); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, c.send("SHUTDOWN"))
 	if got, err := c.receive(); !errors.Is(err, io.EOF) {
 		t.Errorf("SHUTDOWN: %v, %v", got, err)
 	}
@@ -88,9 +83,7 @@ func TestStartTellsHowMuchItHasRead(t *testing.T) {
 	}
 	p.stop(t)
 	n, err := OpenFS(disk, testConfig(two), discard)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer n.Close()
 	says := func(least, limit int) {
 		t.Helper()
@@ -101,9 +94,7 @@ func TestStartTellsHowMuchItHasRead(t *testing.T) {
 	}
 	says(0, 0)
 	for i, pt := range n.partitions.All() {
-		if err := pt.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, pt.Start(t.Context()))
 		says(40+i*60, 60+i*40)
 	}
 }

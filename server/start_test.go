@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage"
@@ -21,9 +22,7 @@ func TestStartSaysWhatItFound(t *testing.T) {
 	dial(t, p).must(t, "XADD s * f v")
 	log := &heard{}
 	n, err := open(t.Context(), Outside{FS: disk.KillProcess()}, testConfig(), slog.New(slog.NewTextHandler(log, nil)))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if err := n.Close(); err != nil {
 		t.Error(err)
 	}
@@ -127,9 +126,7 @@ func TestFailedStartIsAnError(t *testing.T) {
 // not grow by that.
 func TestFailedStartsLeaveNothingBehind(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer taken.Close()
 	disk := newDisk()
 	for _, takes := range []func(*config.Config){
@@ -153,9 +150,7 @@ func TestFailedStartsLeaveNothingBehind(t *testing.T) {
 			t.Fatalf("ended with %v", err)
 		}
 		files, err := disk.ReadDir(dataDir + "/" + storage.LogDirName)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if i > 0 && len(files) > len(before) {
 			t.Errorf("start %d has left a file: %q, before %q", i, files, before)
 		}
@@ -167,9 +162,7 @@ func TestFailedStartsLeaveNothingBehind(t *testing.T) {
 // A supervisor must know when it makes no sense to start a node again.
 func TestEndingTellsWhatTheNextStartWillMeet(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer taken.Close()
 	first := start(t, newDisk(), clustered(nil))
 	for name, row := range map[string]struct {

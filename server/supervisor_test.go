@@ -24,9 +24,7 @@ func listening(t *testing.T) (heard func(state string)) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "notify")
 	l, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { _ = l.Close() })
 	t.Setenv("NOTIFY_SOCKET", path)
 	t.Setenv("WATCHDOG_USEC", "300000")
@@ -75,9 +73,7 @@ func TestSupervisorHearsOfTheNode(t *testing.T) {
 		heard("STATUS=Clients cannot write here: CLIENT PAUSE is in effect")
 		heard("WATCHDOG=1")
 		heard("STATUS=accepting commands on " + p.addr)
-		if err := p.stop(t); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, p.stop(t))
 		heard("STOPPING=1")
 	})
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/syncx"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -182,9 +183,7 @@ func TestTopicWakesAndUnblocksReaders(t *testing.T) {
 			{mixed, "XADD t * k 3", `^..t .*k 3`}, {mixed, "XADD plain * k 4", `^..plain .*k 4`}, {group, "XGROUP DESTROY t g", "NOGROUP No such key 't'"},
 			{read, "XADD t * k 1", `^..t \S* .k 1]*$`}, {read, "XADD plain * k 5", `^..plain \S* .k 5]*$`}, {read, unblock + " ERROR => 1", "UNBLOCKED"},
 		} {
-			if err := reader.send(row[0]); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, reader.send(row[0]))
 			p.blocked(t, 1)
 			c.expect(t, row[1])
 			reader.expectNext(t, row[2])
@@ -192,9 +191,7 @@ func TestTopicWakesAndUnblocksReaders(t *testing.T) {
 		}
 		c.must(t, "XGROUP CREATE t g $")
 		c.expect(t, "XREADGROUP GROUP g c BLOCK 1 STREAMS t > => nil\nXREAD BLOCK 1 STREAMS t $ => nil")
-		if err := reader.send(group); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, reader.send(group))
 		p.blocked(t, 1)
 		reader.Close()
 		p.blocked(t, 0)
@@ -250,9 +247,7 @@ func TestTopicThatIsGoneKeepsTheOrderOfCommands(t *testing.T) {
 func TestTopicIsCreatedUnderABlockedReader(t *testing.T) {
 	onTopic(t, func(t *testing.T, p *process, c *client) {
 		reader := dial(t, p)
-		if err := reader.send("XREAD BLOCK 0 STREAMS new $"); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, reader.send("XREAD BLOCK 0 STREAMS new $"))
 		p.blocked(t, 1)
 		c.expect(t, "XQ.TOPIC new\nXADD new * f first")
 		reader.expectNext(t, "first")

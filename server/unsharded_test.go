@@ -10,6 +10,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -60,9 +61,7 @@ func TestUnshardedDatabaseIsLikeOnePartition(t *testing.T) {
 		SET a 1; XQ.TOPIC t => OK`)
 	for _, before := range []string{"PING", "SAVE"} { // from the log, and from snapshots
 		dial(t, p).must(t, before)
-		if err := p.stop(t); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, p.stop(t))
 		p = start(t, disk, inPartitions(3))
 		dial(t, p).expectLines(t, "SELECT 1; MULTI; MGET a b c; EXEC => [[1 <nil> 2]]")
 	}
@@ -90,9 +89,7 @@ func TestPartitionsRejectWhatAnOutdatedModeHasRouted(t *testing.T) {
 	t.Parallel()
 	p := start(t, newDisk(), inPartitions(3))
 	c, blocked, routed := dial(t, p), dial(t, p), p.partitions.CrossSlotUse.Current
-	if err := blocked.send("BLPOP a c 0"); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, blocked.send("BLPOP a c 0"))
 	p.blocked(t, 1)
 	watcher := dial(t, p)
 	watcher.must(t, "WATCH a")

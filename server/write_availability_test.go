@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
@@ -52,9 +53,7 @@ func TestNodeSaysWhetherClientsCanWrite(t *testing.T) {
 		p := start(t, vfs.WithFaults(newDisk(), fz.hook))
 		c := dial(t, p)
 		fz.in(0)
-		if err := c.send("SET k v"); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, c.send("SET k v"))
 		p.comesTo(t, overview.WritesNoDisk)
 		if why := p.health.writes().Why; !strings.Contains(why, "has not responded") {
 			t.Error(why)
@@ -123,9 +122,7 @@ func TestClusterSaysWhetherClientsCanWrite(t *testing.T) {
 	nodes[0].comesTo(t, overview.WritesNoLeader)
 	nodes[0].stop(t)
 	alone, err := OpenFS(disks[0], testConfig(segments(1<<20), clustered(nil), func(c *config.Config) { c.Partitions = 1 }), discard)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	run(t, func() (*Node, error) { return alone, nil })
 	waittest.Until(t, "it waits for the others", func() bool { return strings.Contains(alone.health.writes().Why, "reach only 1 of the 3 nodes") })
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/bridge"
 	"github.com/millrace-io/millrace/messaging/bridge/routes"
@@ -24,18 +25,14 @@ func BenchmarkBridge(b *testing.B) {
 	}
 	url := "redis://" + node.Standalone(b, "--fsync", "no")
 	broker, err := millrace.Open(url)
-	if err != nil {
-		b.Fatal(err)
-	}
+	must.OK(b, err)
 	defer broker.Close()
 	for left := n; left > 0; left -= 1000 {
 		msgs := make([]messaging.Message, min(left, 1000))
 		for i := range msgs {
 			msgs[i] = messaging.Message{Topic: "orders", Value: []byte(`{"id": 9007199254740993, "total": 19.99, "customer": "ann", "items": [{"price": 5}]}`)}
 		}
-		if err := (&messaging.Producer{Broker: broker}).Publish(b.Context(), msgs...); err != nil {
-			b.Fatal(err)
-		}
+		must.OK(b, (&messaging.Producer{Broker: broker}).Publish(b.Context(), msgs...))
 	}
 
 	began := time.Now()
@@ -46,9 +43,7 @@ func BenchmarkBridge(b *testing.B) {
 connections: {shop: "`+url+`"}
 routes: [{name: r, from: {connection: shop, topics: [orders]}, if: json.total > 10, to: {connection: shop, topic: '"large"', value: '{"id": json.id, "cents": json.total * 100}'}}]
 `), nil)
-	if err != nil {
-		b.Fatal(err)
-	}
+	must.OK(b, err)
 	ctx, stop := context.WithCancel(b.Context())
 	ended := make(chan error, 1)
 	began = time.Now()
@@ -58,23 +53,17 @@ routes: [{name: r, from: {connection: shop, topics: [orders]}, if: json.total > 
 	}
 	through := float64(n) / time.Since(began).Seconds()
 	stop()
-	if err := <-ended; err != nil {
-		b.Fatal(err)
-	}
+	must.OK(b, <-ended)
 	b.ReportMetric(through, "messages/s")
 	b.ReportMetric(loop, "loop/s")
 	b.ReportMetric(through/loop, "ratio")
 }
 
 func copyAll(b *testing.B, c redis.UniversalClient, n int) {
-	if err := c.XGroupCreate(b.Context(), "orders", "loop", "0").Err(); err != nil {
-		b.Fatal(err)
-	}
+	must.OK(b, c.XGroupCreate(b.Context(), "orders", "loop", "0").Err())
 	for left := n; left > 0; {
 		read, err := c.XReadGroup(b.Context(), &redis.XReadGroupArgs{Group: "loop", Consumer: "c", Streams: []string{"orders", ">"}, Count: 500}).Result()
-		if err != nil {
-			b.Fatal(err)
-		}
+		must.OK(b, err)
 		var ids []string
 		if _, err := c.Pipelined(b.Context(), func(p redis.Pipeliner) error {
 			for _, e := range read[0].Messages {
@@ -85,9 +74,7 @@ func copyAll(b *testing.B, c redis.UniversalClient, n int) {
 		}); err != nil {
 			b.Fatal(err)
 		}
-		if err := c.XAck(b.Context(), "orders", "loop", ids...).Err(); err != nil {
-			b.Fatal(err)
-		}
+		must.OK(b, c.XAck(b.Context(), "orders", "loop", ids...).Err())
 		left -= len(ids)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/bridge"
@@ -58,9 +59,7 @@ func (b *bench) failure(system int64) func(string, messaging.Message) error {
 func (b *bench) publish(topic string, values ...string) {
 	b.Helper()
 	for _, v := range values {
-		if err := (&messaging.Producer{Broker: &b.source}).Publish(b.Context(), messaging.Message{ID: v, Topic: topic, Key: "k", Value: []byte(v)}); err != nil {
-			b.Fatal(err)
-		}
+		must.OK(b, (&messaging.Producer{Broker: &b.source}).Publish(b.Context(), messaging.Message{ID: v, Topic: topic, Key: "k", Value: []byte(v)}))
 	}
 }
 
@@ -73,9 +72,7 @@ func (b *bench) routes(lines ...string) []*routes.Route {
 		text += fmt.Sprintf("- {name: %s, from: {connection: source, topics: [%s]}, if: '%s', to: {connection: target, topic: '%s'}}\n", f[0], f[1], f[2], f[3])
 	}
 	all, err := routes.Read("routes.yaml", []byte(text), nil)
-	if err != nil {
-		b.Fatal(err)
-	}
+	must.OK(b, err)
 	return all
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/bridge/routes"
 	"github.com/millrace-io/millrace/messaging/memory"
@@ -41,9 +42,7 @@ func TestIdentityAtTheTarget(t *testing.T) {
 			file := fmt.Sprintf(`{connections: {source: 'redis://%s:1', target: 'redis://target:1'},
   routes: [{name: r, from: {connection: source, topics: [%s]}, to: {connection: target, topic: '"orders"'%s}}]}`, m.source, m.topic, value)
 			all, err := routes.Read("routes.yaml", []byte(file), nil)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			out, err := all[0].Send(&messaging.Message{ID: m.id, Topic: m.topic, Origin: m.origin, Value: []byte(m.value)})
 			if err != nil || out[0].ID != m.id {
 				t.Fatalf("%s: sent %+v, %v", row.name, out, err)
@@ -66,9 +65,7 @@ routes:
   - {name: there, from: {connection: source, topics: [orders]}, to: {connection: target, topic: topic}}
   - {name: back, from: {connection: target, topics: [orders]}, to: {connection: source, topic: topic}}
 `), nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		b.publish("orders", "7", generatedID)
 		r := b.start(asItIs, all)
 		time.Sleep(time.Minute)
@@ -92,9 +89,7 @@ routes:
   - {name: same, from: {connection: target, topics: [a, b]}, to: {connection: target, topic: '"same"'}}
   - {name: changed, from: {connection: target, topics: [a, b]}, to: {connection: target, topic: '"changed"', key: topic}}
 `), nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		b.publish("orders", "7")
 		r := b.start(asItIs, all)
 		time.Sleep(time.Minute)

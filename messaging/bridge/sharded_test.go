@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/messaging/bridge"
 	"github.com/millrace-io/millrace/messaging/bridge/routes"
@@ -18,9 +19,7 @@ func TestRouteBetweenShardedTopics(t *testing.T) {
 	const keys, each = 8, 5
 	url := millracetest.RunPartitioned(t, 4).URL()
 	broker, err := millrace.Open(url)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer broker.Close()
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
@@ -39,9 +38,7 @@ func TestRouteBetweenShardedTopics(t *testing.T) {
 connections: {shop: "`+url+`?remember=1h"}
 routes: [{name: r, from: {connection: shop, topics: ["orders.*"]}, if: json >= 0, to: {connection: shop, topic: '"copy"'}}]
 `), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	ended := make(chan error, 1)
 	go func() { ended <- (&bridge.Bridge{Logger: slog.New(slog.DiscardHandler)}).Run(ctx, all, nil) }()
 	waittest.Until(t, "each entry is copied or a dead letter", func() bool {

@@ -12,6 +12,7 @@ import (
 	"testing/iotest"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/backup"
 )
 
@@ -22,9 +23,7 @@ func sample(t testing.TB) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	w, err := backup.NewWriter(&b, backup.Head{Version: "0.2.0", Level: 2, Node: "00000000000000aa", Partitions: 2, Databases: 16, Moment: time.Unix(1797800000, 0).UTC()})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, step := range []func() error{
 		func() error { return w.Partition(0, 7) },
 		func() error { return w.Section(1, []byte("head")) },
@@ -33,9 +32,7 @@ func sample(t testing.TB) []byte {
 		func() error { return w.Partition(1, 0) },
 		w.Close,
 	} {
-		if err := step(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, step())
 	}
 	return b.Bytes()
 }
@@ -73,18 +70,12 @@ func contents(file []byte) (string, error) {
 func TestGoldenBackup(t *testing.T) {
 	const path, want = "testdata/backup-1-checksum.golden", "[0 at 7 1:4 2:0 3:3000][1 at 0]"
 	if *update {
-		if err := os.WriteFile(path, sample(t), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.WriteFile(path, sample(t), 0o644))
 	}
 	golden, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	old, err := os.ReadFile("testdata/backup-1.golden")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for name, file := range map[string][]byte{"without a checksum": old, "golden": golden, "new": sample(t)} {
 		if got, err := contents(file); err != nil || got != want {
 			t.Errorf("%s: %s, %v, want %s", name, got, err, want)
@@ -117,9 +108,7 @@ func TestDamageIsFound(t *testing.T) {
 func TestFlippedBitInTheHeadIsFound(t *testing.T) {
 	good := sample(t)
 	want, _, err := backup.Peek(bytes.NewReader(good))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for bit := range 8 * (bytes.IndexByte(good, '\n') + 1) {
 		bad := bytes.Clone(good)
 		bad[bit/8] ^= 1 << (bit % 8)

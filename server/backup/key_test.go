@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/backup"
 )
 
@@ -27,17 +28,13 @@ func TestGoldenEncryptedBackup(t *testing.T) {
 	}
 	golden, unread := os.ReadFile(path)
 	keys, keyless := backup.ReadKeys("testdata/key.txt")
-	if err := errors.Join(err, unread, keyless); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(err, unread, keyless))
 	for _, file := range [][]byte{golden, made.Bytes()} {
 		if _, err := backup.NewReader(bytes.NewReader(file)); !errors.Is(err, backup.ErrKey) || bytes.Contains(file, []byte(secret)) {
 			t.Errorf("it can be read without the key: %v", err)
 		}
 		r, err := keys.NewReader(bytes.NewReader(file))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		_, _, err = r.Partition()
 		_, body, failed := r.Next()
 		if l := r.Head().Log; err != nil || failed != nil || string(body) != secret || l.File != 7 || l.Partitions[0] != link.Partitions[0] {
@@ -48,17 +45,13 @@ func TestGoldenEncryptedBackup(t *testing.T) {
 
 func TestWrongKeysAreNotRepeated(t *testing.T) {
 	text, err := os.ReadFile("testdata/key.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	private := string(text[bytes.Index(text, []byte("AGE-SECRET")):])
 	if err := backup.CheckKey(private); err == nil || !strings.Contains(err.Error(), "not the private key") || strings.Contains(err.Error(), private[16:30]) {
 		t.Errorf("a private key as backup-key: %v", err)
 	}
 	cut := filepath.Join(t.TempDir(), "cut")
-	if err := os.WriteFile(cut, []byte(private[:50]), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.WriteFile(cut, []byte(private[:50]), 0o600))
 	if _, err := backup.ReadKeys(cut); err == nil || strings.Contains(err.Error(), private[16:30]) {
 		t.Errorf("a key that is cut off: %v", err)
 	}
@@ -66,16 +59,12 @@ func TestWrongKeysAreNotRepeated(t *testing.T) {
 
 func TestKeyFilesAsPeopleSaveThem(t *testing.T) {
 	text, err := os.ReadFile("testdata/key.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for name, end := range map[string]string{
 		"trailing spaces": " \t\n", "indented": "\n  ", "Windows": " \r\n", "blank lines": "\n \n", "pasted from a page": "\u00a0\u200b\n", "concatenated": "\n\ufeff",
 	} {
 		file := filepath.Join(t.TempDir(), "key.txt")
-		if err := os.WriteFile(file, []byte("\ufeff"+strings.ReplaceAll("\n"+string(text), "\n", end)), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.WriteFile(file, []byte("\ufeff"+strings.ReplaceAll("\n"+string(text), "\n", end)), 0o600))
 		if keys, err := backup.ReadKeys(file); err != nil || strings.Join(keys.Public(), " ") != public {
 			t.Errorf("%s: %v, %v", name, keys.Public(), err)
 		}

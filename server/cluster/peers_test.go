@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -29,12 +30,8 @@ func peers(cluster_ string, addrs ...string) *cluster.Peers {
 
 func newDataDir(t *testing.T) *vfs.Mem {
 	m := vfs.NewMem()
-	if err := m.MkdirAll(dir, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := m.SyncDir("/"); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, m.MkdirAll(dir, 0o755))
+	must.OK(t, m.SyncDir("/"))
 	return m
 }
 
@@ -44,9 +41,7 @@ func TestPeersComeBack(t *testing.T) {
 		t.Fatalf("of an empty directory: %v, %v", p, err)
 	}
 	want := peers("c1", "h1:7001", "h2:7001")
-	if err := cluster.SavePeers(m, dir, want); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, cluster.SavePeers(m, dir, want))
 	got, err := cluster.LoadPeers(m, dir)
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, %v, want %+v", got, err, want)
@@ -54,9 +49,7 @@ func TestPeersComeBack(t *testing.T) {
 	if a, ok := got.Addr(2); a != "h2:7001" || !ok {
 		t.Errorf("address %s, %v", a, ok)
 	}
-	if err := cluster.RemovePeers(m, dir); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, cluster.RemovePeers(m, dir))
 	if p, err := cluster.LoadPeers(m.CrashKeepNothing(), dir); p != nil || err != nil {
 		t.Fatalf("still there after the removal: %v, %v", p, err)
 	}
@@ -85,9 +78,7 @@ func lostPeers(t *testing.T, skip func(vfs.Op) bool) error {
 	before, after := peers("c1", "h1:7001"), peers("c1", "h1:7001", strings.Repeat("h2", 3000))
 	for step, finished := 0, false; !finished; step++ {
 		m := newDataDir(t)
-		if err := cluster.SavePeers(m, dir, before); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, cluster.SavePeers(m, dir, before))
 		hook, passed := vfs.StopAfter(step)
 		err := cluster.SavePeers(vfs.WithFaults(m, func(op vfs.Op) error {
 			if err := hook(op); err != nil {
@@ -115,14 +106,10 @@ func lostPeers(t *testing.T, skip func(vfs.Op) bool) error {
 func TestPeersOfVersion1(t *testing.T) {
 	const file = "testdata/peers-v1.golden"
 	m := newDataDir(t)
-	if err := cluster.SavePeers(m, dir, peers("c1", "h1:7001", "h2:7001")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, cluster.SavePeers(m, dir, peers("c1", "h1:7001", "h2:7001")))
 	got := read(t, m)
 	if *update {
-		if err := os.WriteFile(file, got, 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.WriteFile(file, got, 0o644))
 	}
 	if want, err := os.ReadFile(file); err != nil || string(want) != string(got) {
 		t.Errorf("%v: %s, want %s", err, got, want)
@@ -131,9 +118,7 @@ func TestPeersOfVersion1(t *testing.T) {
 
 func TestPeersDamaged(t *testing.T) {
 	m := newDataDir(t)
-	if err := cluster.SavePeers(m, dir, peers("c1", "h1:7001")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, cluster.SavePeers(m, dir, peers("c1", "h1:7001")))
 	whole := string(read(t, m))
 	for name, text := range map[string]string{
 		"empty": "", "cut": whole[:len(whole)/2], "changed": strings.Replace(whole, "h1", "h2", 1),
@@ -141,9 +126,7 @@ func TestPeersDamaged(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f, err := m.OpenFile(filepath.Join(dir, "peers.json"), os.O_RDWR|os.O_TRUNC, 0)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			defer f.Close()
 			if _, err := f.WriteAt([]byte(text), 0); err != nil {
 				t.Fatal(err)
@@ -159,9 +142,7 @@ func read(t *testing.T, m *vfs.Mem) []byte { return readFile(t, m, cluster.Peers
 
 func readFile(t *testing.T, m *vfs.Mem, name string) []byte {
 	f, err := m.OpenFile(filepath.Join(dir, name), os.O_RDONLY, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer f.Close()
 	size, _ := f.Size()
 	b := make([]byte, size)

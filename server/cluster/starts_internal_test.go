@@ -6,19 +6,16 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 func remembering(t *testing.T, file []byte) (*starts, *vfs.Mem, error) {
 	t.Helper()
 	m := vfs.NewMem()
-	if err := errors.Join(m.MkdirAll("/d", 0o700), m.SyncDir("/")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(m.MkdirAll("/d", 0o700), m.SyncDir("/")))
 	if file != nil {
-		if err := writeSynced(m, filepath.Join("/d", startsFile), file); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, writeSynced(m, filepath.Join("/d", startsFile), file))
 	}
 	s, err := openStarts(m, "/d", start{8, 80})
 	return s, m, err
@@ -26,13 +23,9 @@ func remembering(t *testing.T, file []byte) (*starts, *vfs.Mem, error) {
 
 func TestWhichStartsADirectoryLacks(t *testing.T) {
 	golden, err := os.ReadFile("testdata/starts-v1.golden")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	s, m, err := remembering(t, golden) // the directory has the starts 6 and 7
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for met, lacks := range map[start]bool{
 		{0, 0}:  false, // the other node has met no start
 		{5, 99}: false, // too long ago to know
@@ -54,9 +47,7 @@ func TestWhichStartsADirectoryLacks(t *testing.T) {
 			t.Error(err)
 		}
 		again, err := openStarts(m.CrashKeepNothing(), "/d", start{9, 90})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if got := again.last[at]; got != (start{4, 40}) {
 			t.Errorf("after a restart node %d was met as %v", at, got)
 		}
@@ -65,9 +56,7 @@ func TestWhichStartsADirectoryLacks(t *testing.T) {
 
 func TestDamagedStartsProveNothing(t *testing.T) {
 	golden, err := os.ReadFile("testdata/starts-v1.golden")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for i := range golden {
 		file := append([]byte{}, golden...)
 		file[i] ^= 1

@@ -245,14 +245,10 @@ func (n *node) ready(ctx context.Context) error {
 
 func (n *node) stores(group uint32) replication.Stores {
 	store, err := snapshot.Open(n.disk, dir, group)
-	if err != nil {
-		n.w.t.Fatal(err)
-	}
+	must.OK(n.w.t, err)
 	g := n.log.Group(log.GroupID(group))
 	snapshots := raftstore.NewSnapshots(store, g)
-	if err := raftstore.Reconcile(g, snapshots, n.logger()); err != nil {
-		n.w.t.Fatal(err)
-	}
+	must.OK(n.w.t, raftstore.Reconcile(g, snapshots, n.logger()))
 	return replication.Stores{Log: raftstore.NewLog(snapshots), Stable: raftstore.NewStable(g), Snapshots: snapshots}
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -14,12 +15,8 @@ func writeFiles(t *testing.T, dir string, files ...string) {
 	t.Helper()
 	for i := 0; i < len(files); i += 2 {
 		path := filepath.Join(dir, files[i])
-		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(files[i+1]), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.MkdirAll(filepath.Dir(path), 0o700))
+		must.OK(t, os.WriteFile(path, []byte(files[i+1]), 0o600))
 	}
 }
 
@@ -79,9 +76,7 @@ func TestRewriteWithIncludedFiles(t *testing.T) {
 	for _, body := range []string{"timeout 5\ninclude " + dir + "/local.conf\n", "include " + dir + "/local.conf\ntimeout 5\n", "timeout 5\ntimeout 6\n"} {
 		path := writeFile(t, body)
 		l := live(t, path)
-		if err := l.Set([][2]string{{"timeout", "7"}}); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, l.Set([][2]string{{"timeout", "7"}}))
 		if err := l.Rewrite(); err != nil {
 			t.Errorf("%q: %v", body, err)
 		} else if got := get(t, live(t, path), "timeout"); got != "7" {

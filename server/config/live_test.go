@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -248,9 +249,7 @@ func TestHookSeesTheNewValueBeforeReadersDo(t *testing.T) {
 	})
 	old := l.Config()
 	for range 2 { // the second time no value changes, so no hook is called
-		if err := l.Set([][2]string{{"maxclients", "5"}, {"timeout", "7"}}); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, l.Set([][2]string{{"maxclients", "5"}, {"timeout", "7"}}))
 	}
 	if calls != 1 || l.Config().MaxClients != 5 || old.MaxClients != 10000 {
 		t.Errorf("calls %d, new %d, old %d", calls, l.Config().MaxClients, old.MaxClients)
@@ -279,9 +278,7 @@ func TestAdoptWhileAHookRuns(t *testing.T) {
 		l.Adopt(func(c *config.Config) { c.StreamNodeMaxEntries = next.StreamNodeMaxEntries; c.StreamNodeMaxBytes = 77 })
 		return nil
 	})
-	if err := l.Set([][2]string{{"stream-node-max-entries", "2"}}); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, l.Set([][2]string{{"stream-node-max-entries", "2"}}))
 	if c := l.Config(); c.StreamNodeMaxEntries != 2 || c.StreamNodeMaxBytes != 77 {
 		t.Errorf("entries %d, bytes %d, want 2, 77", c.StreamNodeMaxEntries, c.StreamNodeMaxBytes)
 	}
@@ -293,9 +290,7 @@ func TestLogLevelChangesTheRunningLogger(t *testing.T) {
 	logger := c.NewLogger(&out, false)
 	l := config.NewLive(c)
 	logger.Debug("before")
-	if err := l.Set([][2]string{{"loglevel", "debug"}}); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, l.Set([][2]string{{"loglevel", "debug"}}))
 	logger.Debug("after")
 	if strings.Contains(out.String(), "before") || !strings.Contains(out.String(), `"msg":"after"`) {
 		t.Errorf("log: %s", out.String())

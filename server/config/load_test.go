@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -19,27 +20,21 @@ func flagSet(t *testing.T, args ...string) *pflag.FlagSet {
 	for _, group := range config.Flags() {
 		set.AddFlagSet(group.Flags)
 	}
-	if err := set.Parse(args); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, set.Parse(args))
 	return set
 }
 
 func writeFile(t *testing.T, body string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "millrace.yaml")
-	if err := os.WriteFile(path, []byte(body), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.WriteFile(path, []byte(body), 0o644))
 	return path
 }
 
 func load(t *testing.T, args ...string) *config.Config {
 	t.Helper()
 	c, err := config.Load(flagSet(t, args...))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return c
 }
 
@@ -91,9 +86,7 @@ func TestTypedFlagsSetSettings(t *testing.T) {
 	set.Int("maxclients", 1, "")
 	set.Int("databases", 1, "")
 	set.Bool("protected-mode", true, "")
-	if err := set.Parse([]string{"--maxclients=7", "--protected-mode=false"}); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, set.Parse([]string{"--maxclients=7", "--protected-mode=false"}))
 	if c, err := config.Load(set); err != nil || c.MaxClients != 7 || c.ProtectedMode || c.Databases != 16 {
 		t.Errorf("%+v, %v", c, err)
 	}

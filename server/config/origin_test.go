@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -28,9 +29,7 @@ func TestShowSaysWhereAValueComesFrom(t *testing.T) {
 	t.Setenv("MILLRACE_TIMEOUT", "2m")
 	t.Setenv("MILLRACE_DATABASES", "7")
 	l := live(t, writeFile(t, "maxclients: 3\ntimeout: 120s\ndatabases: 3\nmaxmemory: 2g\nslowlog-max-len: 128\nrequirepass: \"geheim\"\n"))
-	if err := l.Set(pairs("maxmemory=4gb slowlog-max-len=128")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, l.Set(pairs("maxmemory=4gb slowlog-max-len=128")))
 	l.Adopt(func(c *config.Config) { c.MaxClients = 2; c.Partitions = 5; c.StreamNodeMaxEntries = 50 })
 	for name, want := range map[string]string{
 		"fsync":                   "always (default)",
@@ -54,9 +53,7 @@ func TestShowSaysWhereAValueComesFrom(t *testing.T) {
 
 func TestShowHasNoSecrets(t *testing.T) {
 	l := live(t, writeFile(t, "requirepass: \"geheim\"\ncluster-secret: \"geheim\"\n"))
-	if err := l.Set(pairs("requirepass=geheim2")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, l.Set(pairs("requirepass=geheim2")))
 	for _, s := range l.Show() {
 		if strings.Contains(s.Value, "geheim") || s.InsteadOf != nil && strings.Contains(s.InsteadOf.Value, "geheim") {
 			t.Errorf("%+v %+v", s, s.InsteadOf)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -16,14 +17,10 @@ var update = flag.Bool("update", false, "rewrite docs/reference/settings.md")
 func TestPageIsNotStale(t *testing.T) {
 	path := filepath.Join("..", "..", "docs", "reference", "settings.md")
 	if *update {
-		if err := os.WriteFile(path, []byte(config.Page()), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.WriteFile(path, []byte(config.Page()), 0o644))
 	}
 	got, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if string(got) != config.Page() {
 		t.Errorf("%s is stale; write it again: go generate ./server/config", path)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -66,9 +67,7 @@ func TestArgumentsOfRedisServer(t *testing.T) {
 	} {
 		t.Run(row.args, func(t *testing.T) {
 			c, err := asRedis(strings.ReplaceAll(row.args, "D/", dir+"/"))
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			checkShown(t, c, row.want)
 			if c.Missing() != row.missing {
 				t.Errorf("without effect: %q, want %q", c.Missing(), row.missing)
@@ -106,9 +105,7 @@ func TestRedisServerBeatsVariables(t *testing.T) {
 	t.Setenv("MILLRACE_DIR", "/data")
 	t.Setenv("MILLRACE_MAXMEMORY", "1gb")
 	c, err := asRedis(writeFile(t, "maxmemory 5mb\n") + " --port 7000")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	checkShown(t, c, "addr=:7000, maxmemory=5mb, dir=/data, dir from=MILLRACE_DIR")
 	if list := c.Differences(); len(list) != 0 {
 		t.Errorf("differences: %q", list)
@@ -126,9 +123,7 @@ func TestDifferencesFromRedisAreTold(t *testing.T) {
 		"--bind * --sentinel":                       "sentinel: ",
 	} {
 		c, err := asRedis(args)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if got := strings.Join(c.Differences(), "\n"); !strings.HasPrefix(got, want) || want == "" && got != "" {
 			t.Errorf("%s: %q, want %q", args, got, want)
 		}
@@ -139,13 +134,9 @@ func TestDifferencesFromRedisAreTold(t *testing.T) {
 func TestRewriteOfAnEmptyRedisConf(t *testing.T) {
 	path := writeFile(t, "# mine\n")
 	c, err := asRedis(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	l := config.NewLive(c)
-	if err := errors.Join(l.Set([][2]string{{"requirepass", "a\"b\u00a0\xff"}}), l.Rewrite()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(l.Set([][2]string{{"requirepass", "a\"b\u00a0\xff"}}), l.Rewrite()))
 	c, err = asRedis(path)
 	if err != nil || c.RequirePass != "a\"b\u00a0\xff" {
 		t.Errorf("%v, from\n%s", err, read(t, path))

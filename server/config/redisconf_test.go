@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -55,9 +56,7 @@ func TestRedisConfTakesEffect(t *testing.T) {
 func TestRedisConfAsYAML(t *testing.T) {
 	path := writeFile(t, redisConf+"maxclients 500\nproc-title-template \"{title}: x\"\n")
 	text, err := config.FromRedisConf(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, want := range []string{"\n#   save\n", "\n#   flushall\n#   config\n", "\n#   user default off\n#   user ann on\n"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in\n%s", want, text)
@@ -144,12 +143,8 @@ func TestRedisConfBinds(t *testing.T) {
 func TestRewriteOfARedisConf(t *testing.T) {
 	path := writeFile(t, "port 6380\nappendfsync always\ntimeout 90\n")
 	l := live(t, path)
-	if err := l.Set([][2]string{{"timeout", "7"}, {"appendfsync", "no"}, {"requirepass", "a b"}}); err != nil {
-		t.Fatal(err)
-	}
-	if err := l.Rewrite(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, l.Set([][2]string{{"timeout", "7"}, {"appendfsync", "no"}, {"requirepass", "a b"}}))
+	must.OK(t, l.Rewrite())
 	if got, want := read(t, path), "port 6380\nfsync \"no\"\ntimeout \"7\"\nrequirepass \"a b\"\n"; got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}

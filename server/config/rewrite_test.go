@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -20,12 +21,8 @@ func TestRewriteKeepsOtherLines(t *testing.T) {
 	l := live(t, path)
 	change := func(pairs ...[2]string) {
 		t.Helper()
-		if err := l.Set(pairs); err != nil {
-			t.Fatal(err)
-		}
-		if err := l.Rewrite(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, l.Set(pairs))
+		must.OK(t, l.Rewrite())
 	}
 	change([2]string{"maxclients", "7"}, [2]string{"requirepass", "a \"b\" # c"}, [2]string{"maxmemory", "1gb"}, [2]string{"notify-keyspace-events", "Kn"})
 	want := "# mine\nmaxclients: \"7\"\nredis-version: \"7.4.0\"\ntimeout: 10s\n"
@@ -46,9 +43,7 @@ func TestRewriteRefusesWhatItCannotKeep(t *testing.T) {
 	const body = "{maxclients: 5}\n"
 	path := writeFile(t, body)
 	l := live(t, path)
-	if err := l.Set([][2]string{{"maxclients", "7"}}); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, l.Set([][2]string{{"maxclients", "7"}}))
 	if err := l.Rewrite(); err == nil || !strings.HasPrefix(err.Error(), "ERR Rewriting config file: ") {
 		t.Errorf("got %v", err)
 	}
@@ -65,8 +60,6 @@ func live(t *testing.T, path string) *config.Live {
 func read(t *testing.T, path string) string {
 	t.Helper()
 	body, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return string(body)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -60,14 +61,10 @@ func forgets(t *testing.T, command string, end func(Router, *replication.Request
 	r := newSlotRouter(o)
 	args := bytes.Fields([]byte(command))
 	cmd, err := control.NewTable().Find(args)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var replies counted
 	q := &replication.Request{Op: cmd, Kind: replication.Read, Args: args, Keys: new(commands.Keys), To: &replies}
-	if err := r.Route(q); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, r.Route(q))
 	r.Submit([]*replication.Request{q})
 	if n := r.Surplus(); n == 0 {
 		t.Error("it does not wait in several partitions")

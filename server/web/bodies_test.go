@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -52,9 +53,7 @@ func TestBodiesOfRefusedRequestsAreNotRead(t *testing.T) {
 				go io.WriteString(conn, head(row.path, row.kind, 1000)+"x") // the server may not read all of it
 				in := bufio.NewReader(conn)
 				resp, err := http.ReadResponse(in, nil)
-				if err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, err)
 				io.Copy(io.Discard, resp.Body)
 				_, err = in.ReadByte()
 				if took := time.Since(began).Truncate(time.Second); resp.StatusCode != row.status || err != io.EOF || took > row.within+time.Second {
@@ -68,9 +67,7 @@ func TestBodiesOfRefusedRequestsAreNotRead(t *testing.T) {
 // A client that sends a large request before reading still receives the reason for the rejection.
 func TestRefusalReachesAClientThatSendsALargeBody(t *testing.T) {
 	conn, err := net.Dial("tcp", serve(t, &fake{serves: true, replies: "-NOAUTH no\r\n"}))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer conn.Close()
 	const size = 20 << 20 // larger than the socket buffers
 	if _, err := io.WriteString(conn, head("/v1/streams/s/entries", "application/json", size)+strings.Repeat("x", size)); err != nil {
@@ -86,9 +83,7 @@ func TestBodiesCountForMemory(t *testing.T) {
 	node := &fake{serves: true, replies: pingReply + "+1-0\r\n+1-0\r\n"}
 	addr := serve(t, node)
 	conn, err := grpc.NewClient(addr, grpc.WithTransportCredentials(insecure.NewCredentials()))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer conn.Close()
 	value := strings.Repeat("x", 300_000)
 	for _, row := range []struct {
@@ -98,9 +93,7 @@ func TestBodiesCountForMemory(t *testing.T) {
 	}{{100_000, 429, codes.ResourceExhausted}, {800_000, 429, codes.ResourceExhausted}, {2 << 20, 200, codes.OK}} {
 		node.memory, node.maxRequest = row.memory, 1<<20
 		resp, err := http.Post("http://"+addr+"/v1/streams/s/entries", "application/json", strings.NewReader(`{"f": "`+value+`"}`))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		resp.Body.Close()
 		_, err = api.NewStreamsClient(conn).Append(t.Context(), &api.AppendRequest{Stream: "s", Fields: []*api.Field{{Name: "f", Value: []byte(value)}}})
 		if resp.StatusCode != row.status || status.Code(err) != row.code {
@@ -115,9 +108,7 @@ func TestBodiesCountForMemory(t *testing.T) {
 // An unauthorized gRPC call is answered before its request has arrived.
 func TestGRPCRefusesCallsBeforeItReadsThem(t *testing.T) {
 	conn, err := grpc.NewClient(serve(t, &fake{serves: true, replies: "-NOAUTH no\r\n"}), grpc.WithTransportCredentials(insecure.NewCredentials()))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer conn.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), waittest.Patience)
 	defer cancel()
@@ -127,9 +118,7 @@ func TestGRPCRefusesCallsBeforeItReadsThem(t *testing.T) {
 		"/grpc.reflection.v1.ServerReflection/ServerReflectionInfo": codes.Unauthenticated,
 	} {
 		s, err := conn.NewStream(ctx, &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}, call)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if err := s.RecvMsg(new(api.HealthResponse)); status.Code(err) != want {
 			t.Errorf("%s: %v, want %s", call, err, want)
 		}

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -33,9 +34,7 @@ func TestUnauthenticatedConnectionsAreEvicted(t *testing.T) {
 			conns := make([]net.Conn, 100) // more than http-maxclients plus spareConns
 			for i := range conns {
 				c, err := net.Dial("tcp", addr)
-				if err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, err)
 				t.Cleanup(func() { c.Close() })
 				conns[i] = c
 				io.WriteString(c, begin) // fails if the node has already closed the connection
@@ -60,9 +59,7 @@ func TestManyConnectionsCloseNoneOfAnotherAddress(t *testing.T) {
 			dial("10.0.0.2")
 		}
 		r, err := http.NewRequest("GET", "http://127.0.0.1/healthz", nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		go r.Write(first)
 		if resp, err := http.ReadResponse(bufio.NewReader(first), r); err != nil || resp.StatusCode != http.StatusOK {
 			t.Errorf("the connection of another address: %v", err)
@@ -78,13 +75,9 @@ func TestClientsKeepTheirConnections(t *testing.T) {
 		t.Helper()
 		trace := &httptrace.ClientTrace{GotConn: func(i httptrace.GotConnInfo) { again = i.Reused }}
 		r, err := http.NewRequestWithContext(httptrace.WithClientTrace(t.Context(), trace), "GET", "http://"+addr+path, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		resp, err := c.Do(r)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		defer resp.Body.Close()
 		io.Copy(io.Discard, resp.Body)
 		return resp.StatusCode, again

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 // Browser libraries expect errors in the gRPC trailers, even for a call that was rejected before it started.
@@ -13,15 +15,11 @@ func TestRefusedGRPCWebCallsHaveAGRPCStatus(t *testing.T) {
 	addr := serve(t, &fake{serves: true, replies: "-WRONGPASS no\r\n"})
 	for _, kind := range []string{"application/grpc-web+proto", "application/grpc-web-text"} {
 		r, err := http.NewRequest("POST", "http://"+addr+"/millrace.v1.Streams/Append", strings.NewReader("\x00\x00\x00\x00\x00"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		r.Header.Set("Content-Type", kind)
 		r.SetBasicAuth("ann", "wrong")
 		resp, err := http.DefaultClient.Do(r)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		body, err := io.ReadAll(resp.Body)
 		resp.Body.Close()
 		if text, isText := base64.StdEncoding.DecodeString(string(body)); isText == nil {

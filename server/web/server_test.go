@@ -16,6 +16,7 @@ import (
 	"github.com/tidwall/redcon"
 
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web"
@@ -88,9 +89,7 @@ func (f *fake) Dial(context.Context, net.Addr, net.Addr) (net.Conn, error) {
 func serve(t *testing.T, node web.Node) string {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- web.New(node, slog.New(slog.DiscardHandler)).Run(ctx, ln, nil) }()
@@ -107,23 +106,17 @@ func serve(t *testing.T, node web.Node) string {
 func get(t *testing.T, addr, path, host, login string) (status int, body string) {
 	t.Helper()
 	r, err := http.NewRequest("GET", "http://"+addr+path, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	r.Host = host
 	if user, password, ok := strings.Cut(login, ":"); ok {
 		r.SetBasicAuth(user, password)
 	}
 	client := http.Client{Timeout: waittest.Patience, Transport: &http.Transport{DisableKeepAlives: true}}
 	resp, err := client.Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer resp.Body.Close()
 	b, err := io.ReadAll(resp.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return resp.StatusCode, string(b)
 }
 
@@ -231,9 +224,7 @@ func TestHostileNamesAreText(t *testing.T) {
 func TestStopsDuringAHalfSentRequest(t *testing.T) {
 	addr := serve(t, &fake{})
 	c, err := net.Dial("tcp", addr)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { c.Close() })
 	if _, err := io.WriteString(c, "GET /healthz HTTP/1.1\r\n"); err != nil {
 		t.Fatal(err)

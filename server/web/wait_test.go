@@ -11,6 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 // late is a node whose consumer group delivers an entry only after a delay.
@@ -44,14 +46,10 @@ func TestAnEntryComesAfterALongWait(t *testing.T) {
 		here := serveInProcess(t, &late{fake: fake{serves: true}, after: time.Minute})("127.0.0.1")
 		body := `{"consumer": "ann", "wait_ms": 120000}`
 		r, err := http.NewRequest("POST", "http://127.0.0.1/v1/streams/s/groups/g/read", strings.NewReader(body))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		go r.Write(here)
 		resp, err := http.ReadResponse(bufio.NewReader(here), r)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if text, err := io.ReadAll(resp.Body); err != nil || !strings.Contains(string(text), `"1-0"`) {
 			t.Errorf("%s: %s, %v", resp.Status, text, err)
 		}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/backup"
 	"github.com/millrace-io/millrace/server/backup/backuptest"
 	"github.com/millrace-io/millrace/server/backup/chain"
@@ -33,18 +34,14 @@ func sample(t testing.TB, h chain.Head) []byte {
 	file, err := chain.Encode(&h, map[uint32][]byte{
 		0: (&chain.Entry{Term: 1<<62 + 1}).Append(first), 3: (&chain.Entry{Term: 2, Type: 2, Data: []byte("abc")}).Append(nil),
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return file
 }
 
 func contents(t testing.TB, file []byte) (string, error) {
 	t.Helper()
 	keys, err := backup.ReadKeys(backuptest.KeyFile(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	f, err := chain.Decode(file, keys)
 	if err != nil {
 		return "", err
@@ -63,14 +60,10 @@ func TestGoldenFiles(t *testing.T) {
 	for name, h := range kinds {
 		path := "testdata/chain-1-" + name + ".golden"
 		if *update {
-			if err := os.WriteFile(path, sample(t, h), 0o644); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, os.WriteFile(path, sample(t, h), 0o644))
 		}
 		golden, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		for _, file := range [][]byte{golden, sample(t, h)} {
 			if got, err := contents(t, file); err != nil || got != sampleText {
 				t.Errorf("%s: %s, %v", name, got, err)

@@ -17,6 +17,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/backup"
 	"github.com/millrace-io/millrace/server/backup/schedule"
 	"github.com/millrace-io/millrace/server/backup/store"
@@ -116,9 +117,7 @@ type backupDir struct{ vfs.FS }
 
 func newBackupDir(t *testing.T, mem vfs.FS) backupDir {
 	t.Helper()
-	if err := mem.MkdirAll("backups", 0o700); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, mem.MkdirAll("backups", 0o700))
 	return backupDir{mem}
 }
 
@@ -159,9 +158,7 @@ var tag = regexp.MustCompile(`\.[a-z0-9]{8}(\.\w+\.part)`)
 func (d backupDir) has(t *testing.T, want ...string) {
 	t.Helper()
 	names, err := d.ReadDir("backups")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for i, name := range names {
 		names[i] = tag.ReplaceAllString(name, "$1")
 	}
@@ -174,9 +171,7 @@ func (d backupDir) has(t *testing.T, want ...string) {
 func (d backupDir) put(t *testing.T, name string) {
 	t.Helper()
 	file, err := d.OpenFile("backups/"+name, os.O_CREATE|os.O_WRONLY, 0o600)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	_ = file.Close()
 }
 
@@ -213,9 +208,7 @@ func TestNothingChanged(t *testing.T) {
 		if age := time.Since(s.Stats().Last); age != 0 {
 			t.Errorf("the last backup is %v old, and nothing has changed since", age)
 		}
-		if err := f.Remove("backups/" + first); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, f.Remove("backups/"+first))
 		pass(time.Hour)
 		f.has(t, second) // because the last backup is gone
 	})
@@ -320,9 +313,7 @@ func TestLocationChangesWhileABackupIsWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, n := newBackupDir(t, vfs.NewMem()), &node{took: time.Minute}
 		s, _ := f.start(t, "a", n, 9)
-		if err := f.MkdirAll("new", 0o700); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, f.MkdirAll("new", 0o700))
 		s.SetPlan(schedule.Plan{To: "new", Every: every, Keep: 9})
 		synctest.Wait()
 		f.has(t)

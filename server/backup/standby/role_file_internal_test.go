@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/backup/chain"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -25,9 +26,7 @@ func TestGoldenFile(t *testing.T) {
 		Position: &Position{Chain: "c1", File: 4820, Takeovers: 2, Moment: chain.Moment{Time: time.Unix(1797800000, 0).UTC(), At: chain.Positions{0: 48213, 4: 7}}},
 	}
 	if *update {
-		if err := want.save(vfs.OS(), golden); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, want.save(vfs.OS(), golden))
 	}
 	got, err := load(vfs.OS(), golden)
 	got.Format, got.Checksum = 0, ""
@@ -39,9 +38,7 @@ func TestGoldenFile(t *testing.T) {
 // A node that took a damaged file for none would take changes.
 func TestOtherFilesAreRefused(t *testing.T) {
 	good, err := os.ReadFile(filepath.Join(golden, fileName))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for text, says := range map[string]string{
 		"": "damaged", string(good[:len(good)/2]): "damaged", strings.Replace(string(good), "follows", "leads", 1): "damaged", `{"format":2}`: "newer version",
 	} {

@@ -20,6 +20,7 @@ import (
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/backup/store"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -36,9 +37,7 @@ func newS3(t *testing.T) (fake *s3, location string) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "key") // these take precedence, so no other provider is tried
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
 	backend := s3mem.New()
-	if err := backend.CreateBucket("bucket"); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, backend.CreateBucket("bucket"))
 	fake = &s3{Handler: gofakes3.New(backend).Server()}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if fault := fake.fault.Load(); fault == nil || !(*fault)(w, r) {
@@ -54,18 +53,14 @@ func (s *s3) fails(fault func(http.ResponseWriter, *http.Request) bool) { s.faul
 func open(t *testing.T, location string, on vfs.FS) store.Store {
 	t.Helper()
 	s, err := store.Open(location, store.Options{FS: on, Writer: "a"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return s
 }
 
 func list(t *testing.T, s store.Store) string {
 	t.Helper()
 	files, err := s.List(t.Context(), "")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var all []string
 	for _, f := range files {
 		all = append(all, fmt.Sprint(f.Name, ":", f.Bytes))
@@ -75,9 +70,7 @@ func list(t *testing.T, s store.Store) string {
 
 func TestStores(t *testing.T) {
 	mem := vfs.NewMem()
-	if err := mem.MkdirAll("backups/directory", 0o700); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, mem.MkdirAll("backups/directory", 0o700))
 	_, bucket := newS3(t)
 	for name, location := range map[string]string{"directory": "backups", "bucket": bucket} {
 		t.Run(name, func(t *testing.T) {
@@ -105,9 +98,7 @@ func TestStores(t *testing.T) {
 			}
 			for file, want := range map[string][]byte{"b": large, "a": []byte("first")} {
 				r, err := s.Open(t.Context(), file)
-				if err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, err)
 				if got, err := io.ReadAll(r); err != nil || !bytes.Equal(got, want) || r.Size() != int64(len(want)) || r.Close() != nil {
 					t.Errorf("%s: %d bytes, %v", file, len(got), err)
 				}
@@ -126,9 +117,7 @@ func TestStores(t *testing.T) {
 func TestPowerLossWhileAFileIsWritten(t *testing.T) {
 	for steps := 0; ; steps++ {
 		mem := vfs.NewMem()
-		if err := errors.Join(mem.MkdirAll("backups", 0o700), mem.SyncDir(".")); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, errors.Join(mem.MkdirAll("backups", 0o700), mem.SyncDir(".")))
 		hook, _ := vfs.StopAfter(steps)
 		_, err := open(t, "backups", vfs.WithFaults(mem, hook)).Write(t.Context(), "a", bytes.NewReader(make([]byte, 300<<10)))
 		got := list(t, open(t, "backups", mem.CrashKeepNothing()))
@@ -240,9 +229,7 @@ func TestDownloadThatIsCutOff(t *testing.T) {
 		return true // closes the connection, because the body is shorter than its declared length
 	})
 	r, err := open(t, location, nil).Open(t.Context(), "a")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if n, err := io.Copy(io.Discard, r); err == nil || r.Close() != nil {
 		t.Errorf("a download that is cut off ends after %d bytes without an error", n)
 	}
@@ -262,9 +249,7 @@ func TestNothingBeginsForAStoreThatRefuses(t *testing.T) {
 func TestInterruptLeavesNoFile(t *testing.T) {
 	dir, why := t.TempDir(), errors.New("interrupted")
 	in, name, err := store.At(filepath.Join(dir, "a"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	ctx, cancel := context.WithCancelCause(t.Context())
 	_, err = store.Save(ctx, in, name, func(w io.Writer) error {
 		for {
@@ -281,9 +266,7 @@ func TestInterruptLeavesNoFile(t *testing.T) {
 
 func TestAddresses(t *testing.T) {
 	t.Chdir(t.TempDir())
-	if err := os.Mkdir("directory", 0o700); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Mkdir("directory", 0o700))
 	for address, want := range map[string]string{
 		"directory": "", "directory/": "", "none/": "", ".": "", "a": "a", "directory/a": "a", "./a": "a",
 		"s3://b": "", "s3://b/": "", "s3://b/a": "a", "s3://b/directory/": "", "s3://b/directory/a?region=x": "a",

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/backup/store"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -21,9 +22,7 @@ import (
 func strict(t *testing.T, location, writer string) store.Store {
 	t.Helper()
 	s, err := store.Open(location, store.Options{FS: vfs.OS(), Writer: writer, Below: "log", Strict: true})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return s
 }
 
@@ -63,9 +62,7 @@ func TestSmallFileTakesOneRequest(t *testing.T) {
 		t.Errorf("a write takes several requests, or fails: %v", err)
 	}
 	r, err := s.Open(t.Context(), "1")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer r.Close()
 	if got, err := io.ReadAll(r); err != nil || string(got) != "content" || requests.Load() != 1 {
 		t.Errorf("%q with %d requests, %v", got, requests.Load(), err)

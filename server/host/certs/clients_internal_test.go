@@ -11,6 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/certtest"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -27,9 +28,7 @@ func TestCertificateIsReadAgain(t *testing.T) {
 		c.TLSAddr, c.TLSCert, c.TLSKey, c.TLSCA = "127.0.0.1:0", ca.Path("node.pem"), ca.Path("node.key"), ca.Path("ca.pem")
 		c.TLSAuthClients = config.TLSAuthNo
 		served := New(slog.New(slog.DiscardHandler))
-		if err := served.Load(c); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, served.Load(c))
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
 		go served.Run(ctx, config.NewLive(c), func() (none stats.Traffic) { return none })
@@ -43,9 +42,7 @@ func TestCertificateIsReadAgain(t *testing.T) {
 		renew()
 		time.Sleep(pollInterval)
 		expect("a minute after it was written")
-		if err := os.WriteFile(ca.Path("node.key"), []byte("broken"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.WriteFile(ca.Path("node.key"), []byte("broken"), 0o600))
 		time.Sleep(pollInterval)
 		expect("with a broken key")
 		renew()

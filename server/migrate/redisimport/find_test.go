@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/migrate/redisimport"
 )
 
@@ -29,12 +30,8 @@ func TestFindsTheFilesOfARedis(t *testing.T) {
 		dir := t.TempDir()
 		for name, text := range row.files {
 			path := filepath.Join(dir, name)
-			if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, os.MkdirAll(filepath.Dir(path), 0o700))
+			must.OK(t, os.WriteFile(path, []byte(text), 0o600))
 		}
 		files, err := redisimport.Find(dir)
 		got := strings.ReplaceAll(strings.Join(files, " "), dir+"/", "")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/migrate/redisimport"
 )
 
@@ -22,18 +23,12 @@ func TestRollbackKeepsWhatOthersHaveWritten(t *testing.T) {
 	addr := node.Standalone(t)
 	dial := func() (*redisconn.Conn, error) { return redisimport.Dial(addr) }
 	other, err := dial()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer other.Close()
 	for _, write := range [][]any{{"FUNCTION", "LOAD", library}, {"SET", "order", 1}} {
 		n, err := redisimport.Connect(t.Context(), dial)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := other.Do(t.Context(), write...).Err(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
+		must.OK(t, other.Do(t.Context(), write...).Err())
 		if _, err := n.Replay(t.Context(), aof, false); err == nil {
 			t.Error("the import has succeeded")
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 func TestMain(m *testing.M) { os.Exit(node.Tests{M: m}.Run()) }
@@ -18,9 +19,7 @@ func TestMain(m *testing.M) { os.Exit(node.Tests{M: m}.Run()) }
 // with an integer reply.
 func newDeadlineFixture(t *testing.T) (l *Loader, play func(...string), ask func(string) int64) {
 	conn, err := Dial(node.Standalone(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	l = NewLoader(conn, true)
 	l.postponed = &postponed{owns: ownsAll}
 	t.Cleanup(func() {
@@ -31,9 +30,7 @@ func newDeadlineFixture(t *testing.T) (l *Loader, play func(...string), ask func
 	var commands sequencer
 	play = func(lines ...string) {
 		for _, line := range lines {
-			if err := commands.next(bytes.Fields([]byte(line)), func(c command) error { return p.play(c, c.keys()) }); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, commands.next(bytes.Fields([]byte(line)), func(c command) error { return p.play(c, c.keys()) }))
 		}
 	}
 	return l, play, func(line string) int64 {
@@ -42,9 +39,7 @@ func newDeadlineFixture(t *testing.T) (l *Loader, play func(...string), ask func
 			reply = redisconn.Value(fields[0])
 		}
 		n, err := reply.Int64()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		return n
 	}
 }
@@ -65,9 +60,7 @@ func TestEachDeadlineIsRestoredInTheEnd(t *testing.T) {
 			if name == "queued" {
 				play("MULTI", "SET other v EX 7200")
 			}
-			if err := l.restoreLateDeadlines(); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, l.restoreLateDeadlines())
 			for _, read := range []string{"TTL %", "HTTL hash FIELDS 1 %"} {
 				long, short := ask(strings.Replace(read, "%", "long", 1)), ask(strings.Replace(read, "%", "short", 1))
 				if long > 7200 || short <= 7200 {
@@ -75,9 +68,7 @@ func TestEachDeadlineIsRestoredInTheEnd(t *testing.T) {
 				}
 			}
 			play(between...)
-			if err := errors.Join(l.restoreAllDeadlines(), l.use(0)); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, errors.Join(l.restoreAllDeadlines(), l.use(0)))
 			other, short, field := ask("TTL other"), ask("TTL short"), ask("HTTL hash FIELDS 1 short")
 			if other <= 0 || other > 7200 || short > 119 || field <= 0 || field > 119 {
 				t.Errorf("after the switch they live for %d, %d and %d s", other, short, field)
@@ -90,9 +81,7 @@ func TestEachDeadlineIsRestoredInTheEnd(t *testing.T) {
 func TestSwitchThatComesTooLateFails(t *testing.T) {
 	l, play, _ := newDeadlineFixture(t)
 	play("SET long v EX 600")
-	if err := l.restoreLateDeadlines(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, l.restoreLateDeadlines())
 	l.postponed.until -= time.Hour.Milliseconds() // as if that time had passed
 	if err := l.restoreAllDeadlines(); !errors.Is(err, errTooSlow) {
 		t.Errorf("got %v", err)

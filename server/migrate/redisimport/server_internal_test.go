@@ -6,19 +6,16 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 func TestSourceKeepsItsUserAndDatabaseAfterAReconnect(t *testing.T) {
 	ctx, addr := t.Context(), node.Standalone(t)
 	admin, err := Dial(addr)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer admin.Close()
 	for _, row := range []struct{ user, rule, password string }{{"ann", ">pw", "pw"}, {"open", "nopass", ""}} {
-		if err := admin.ACLSetUser(ctx, row.user, "on", row.rule, "~*", "+@all").Err(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, admin.ACLSetUser(ctx, row.user, "on", row.rule, "~*", "+@all").Err())
 		source := &Source{Network: "tcp", Addr: addr, User: row.user, Password: row.password}
 		c := &client{server: source.seed()}
 		defer c.close()

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/rdb"
 )
 
@@ -37,13 +38,9 @@ func answeringConn(t *testing.T, answer func(name string) string) *redisconn.Con
 
 func TestPutStreamAdaptsToTheNode(t *testing.T) {
 	payload, err := os.ReadFile("../../../rdb/testdata/stream_small.dump")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	value, err := rdb.Parse(payload)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, row := range []struct {
 		name, level string
 		limit       int64

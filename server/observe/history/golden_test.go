@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/observe/history"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -30,17 +31,13 @@ func written(t *testing.T) *vfs.Mem {
 	_ = h.Add(at(30), nil)
 	h.Note(stats.Annotation{At: at(30), Text: "started"})
 	h.Note(stats.Annotation{At: at(35), Text: "no majority", Bad: true})
-	if err := h.SaveUsers(seen); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, h.SaveUsers(seen))
 	for m := 30; m < 70; m++ {
 		readings := []history.Sample{
 			{Series: history.OfNode(history.Clients), Value: float64(m + 1)}, {Series: history.OfNode(history.Disk), Value: 5e11},
 			{Series: history.OfStream(history.Bytes, 0, "orders"), Value: float64(1000 * m)}, {Series: history.OfGroup(history.Behind, 3, "orders", "billing"), Value: float64(m % 2)},
 		}
-		if err := h.Add(at(m+1), readings); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, h.Add(at(m+1), readings))
 	}
 	return disk
 }
@@ -53,9 +50,7 @@ func TestFormat1(t *testing.T) {
 	for _, name := range names {
 		file, got := filepath.Join(dir, name), contentOf(t, disk, "d/"+name)
 		if *update {
-			if err := os.WriteFile(file, got, 0o644); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, os.WriteFile(file, got, 0o644))
 		}
 		// The compressed bytes may differ between Go versions.
 		if want, err := os.ReadFile(file); err != nil || !bytes.Equal(got, want) && !strings.HasPrefix(name, "streams-hours") {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/cluster/rpc/rpctest"
 	"github.com/millrace-io/millrace/server/observe/history"
 	"github.com/millrace-io/millrace/server/observe/overview"
@@ -74,12 +75,8 @@ func (f *fake) runFor(minutes int) {
 
 func read(t *testing.T, b []byte, err error) (p overview.Past) {
 	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := json.Unmarshal(b, &p); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
+	must.OK(t, json.Unmarshal(b, &p))
 	return p
 }
 

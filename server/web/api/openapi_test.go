@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/web/api"
 )
 
@@ -64,13 +65,9 @@ func openAPI(t *testing.T, services []service, failure protoreflect.MessageDescr
 			{"schemas", answers.all()}, // last, when all referenced schemas are known
 		}},
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var out bytes.Buffer
-	if err := json.Indent(&out, text, "", " "); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, json.Indent(&out, text, "", " "))
 	return append(out.Bytes(), '\n')
 }
 

@@ -8,19 +8,16 @@ import (
 
 	"github.com/getkin/kin-openapi/openapi3"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/web/api"
 )
 
 // Tools consume the description, so it must be valid and contain every route.
 func TestOpenAPIIsValid(t *testing.T) {
 	text, err := os.ReadFile("openapi.json")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	doc, err := openapi3.NewLoader().LoadFromData(text)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if err := doc.Validate(t.Context()); err != nil {
 		t.Error(err)
 	}

@@ -4,6 +4,8 @@ import (
 	"net/url"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 func TestAddressesNamePeriods(t *testing.T) {
@@ -32,9 +34,7 @@ func TestAddressesNamePeriods(t *testing.T) {
 		{"day=", "", 0},
 	} {
 		q, err := url.ParseQuery(row.address)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		p, err := periodOf(q, now)
 		got := ""
 		if err == nil {
@@ -50,15 +50,11 @@ func TestThePeriodAfterTheOneBeforeIsTheSame(t *testing.T) {
 	now := time.Date(2026, time.December, 22, 10, 43, 20, 0, time.UTC)
 	for _, s := range spans {
 		first, err := periodOf(url.Values{"span": {s.Name}, "to": {"2026-12-01T10:00Z"}}, now)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		p := first
 		for _, address := range []func(*period) string{(*period).Before, (*period).After} {
 			u, err := url.Parse(address(&p))
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			if p, err = periodOf(u.Query(), now); err != nil {
 				t.Fatal(err)
 			}

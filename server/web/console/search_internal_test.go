@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 // rawEntry returns an entry as it appears in a reply.
@@ -30,9 +32,7 @@ func TestSearchFindsFieldsAndTexts(t *testing.T) {
 		"none":           "[]",
 	} {
 		s, err := newSearch("", text, "")
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		s.collect(page, len(page))
 		found := []string{}
 		for _, e := range s.Entries {
@@ -47,9 +47,7 @@ func TestSearchFindsFieldsAndTexts(t *testing.T) {
 // A search whose page is full continues right after the last entry shown.
 func TestSearchEndsWhenThePageIsFull(t *testing.T) {
 	s, err := newSearch("2026-12-20T09:20", "", "")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	page := make([]any, maxShownEntries+10)
 	for i := range page {
 		page[i] = rawEntry(fmt.Sprint(i, "-0"), "f", "v")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/web/console/plot"
 )
 
@@ -60,14 +61,10 @@ func TestDrawingsStay(t *testing.T) {
 	page.WriteString("</main>\n")
 	const file = "testdata/plots.html"
 	if *update {
-		if err := os.WriteFile(file, []byte(page.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.WriteFile(file, []byte(page.String()), 0o644))
 	}
 	want, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if !bytes.Equal(want, []byte(page.String())) {
 		t.Errorf("the drawings are not those of %s: look at them after -update", file)
 	}
