@@ -61,7 +61,7 @@ func (a *Admission) admitValue(p Pending) bool {
 	} else if p.Due != 0 {
 		q.delayed--
 	}
-	first, waits, ok := s.firstParked(&q)
+	first, waits, ok := s.firstUnowned(&q)
 	if s.full(&q) || s.overRate(&q) || s.ordered(value) && ok && !waits && first.Less(p.ID) {
 		return false
 	}

@@ -59,7 +59,7 @@ func ObstacleOf(g *Group, s *streams.Stream, now int64) Obstacle {
 		return ByMaxInFlight
 	case r == nil || r.rebuilding():
 	case subs != nil:
-		if subs.turns.rows == 0 && r.ahead.queued.rows+subs.parked.rows > 0 && !g.last.Less(s.LastPacked()) { // else it is still sorting
+		if subs.turns.rows == 0 && r.ahead.queued.rows+subs.unowned.rows > 0 && !g.last.Less(s.LastPacked()) { // else it is still sorting
 			return ByKeyLimits
 		}
 	case g.Policy().Exclusive:
@@ -85,7 +85,7 @@ func (r *Rules) LongestBacklogs(n int) (top []Backlog) {
 	}
 	s := r.g.subs
 	s.ascend(0, func(q *subqueue) bool {
-		entries := int(q.parked+q.delayed) + s.queued(q)
+		entries := int(q.unowned+q.delayed) + s.queued(q)
 		if len(top) == n && entries <= top[n-1].Entries {
 			return true
 		}

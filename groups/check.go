@@ -47,7 +47,7 @@ func (r *Rules) check() (err error) {
 		} else if s.overRate(q) {
 			want = throttledTurn
 		}
-		if _, waits, _ := s.firstParked(q); waits && !s.taken(q) || q.value < s.recheckFrom && min(q.turn, firstTurn) != want {
+		if _, waits, _ := s.firstUnowned(q); waits && !s.taken(q) || q.value < s.recheckFrom && min(q.turn, firstTurn) != want {
 			err = fmt.Errorf("invariant 12: sub-queue %+v", q)
 		}
 		return err == nil

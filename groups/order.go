@@ -58,7 +58,7 @@ func (s *subqueues) taken(q *subqueue) bool {
 	if q.inFlight+q.delayed > 0 {
 		return true
 	}
-	_, waits, ok := s.firstParked(q)
+	_, waits, ok := s.firstUnowned(q)
 	return ok && !waits
 }
 
@@ -67,7 +67,7 @@ func (s *subqueues) releaseNext(q *subqueue) {
 	if q.inFlight+q.delayed > 0 {
 		return
 	}
-	if id, waits, ok := s.firstParked(q); ok && waits {
+	if id, waits, ok := s.firstUnowned(q); ok && waits {
 		s.g.Put(Pending{ID: id})
 	}
 }

@@ -116,7 +116,7 @@ func (st *Step) prefetchExamined(limit int64) {
 	}
 	st.prefetchOne(c.ID)
 	s := st.g.subs
-	if oldest, ok := st.r.ahead.oldest(); s == nil || s.parked.rows == 0 && (!ok || st.Stream.LastPacked().Less(oldest.ID)) {
+	if oldest, ok := st.r.ahead.oldest(); s == nil || s.unowned.rows == 0 && (!ok || st.Stream.LastPacked().Less(oldest.ID)) {
 		return
 	}
 	s.turns.ascend(key{}, func(r *row) bool {

@@ -19,7 +19,7 @@ type subqueues struct {
 	queuedBytes int64
 
 	values    table  // ID -> value, flags: the pending entries
-	parked    table  // parkedColumn, ID: the pending entries that are released or waiting
+	unowned   table  // unownedColumn, ID: the pending entries that are released or waiting
 	followers table  // value, ID: the pending entries with the flag follower
 	turns     table  // turn -> value: the sub-queues that can deliver
 	window    window // deliveries that count against KEYRATE
@@ -37,10 +37,10 @@ type subqueue struct {
 	queued     idQueue // its entries in the lookahead, which are not pending
 	generation uint64  // queued counts as empty unless this is the current generation
 
-	value                     uint64
-	turn                      uint64
-	inFlight, delayed, parked uint64 // its pending entries
-	recent                    uint64 // its deliveries in the window
+	value                      uint64
+	turn                       uint64
+	inFlight, delayed, unowned uint64 // its pending entries
+	recent                     uint64 // its deliveries in the window
 }
 
 // subqueueOverhead is the memory used by a sub-queue and its item in the tree.
@@ -52,7 +52,7 @@ const (
 	returned             // it was in flight before, so it is delivered alone
 )
 
-// maxValue is the highest value. Values have 63 bits, because parkedColumn adds one.
+// maxValue is the highest value. Values have 63 bits, because unownedColumn adds one.
 const maxValue = 1<<63 - 1
 
 // A turn is a rank followed by a sequence number, and the lowest turn is served first. Sequence numbers start at firstTurn.
@@ -67,14 +67,14 @@ const (
 func newSubqueues(g *Group) *subqueues {
 	byValue := schema{cols: 3, keys: 3}
 	return &subqueues{
-		g: g, values: newTable(schema{cols: 4, keys: 2}), parked: newTable(byValue), followers: newTable(byValue),
+		g: g, values: newTable(schema{cols: 4, keys: 2}), unowned: newTable(byValue), followers: newTable(byValue),
 		byValue: new(trees.IntMap[*subqueue]), token: new(token),
 		turns: newTable(schema{cols: 2, keys: 1}), window: newWindow(), nextTurn: firstTurn,
 	}
 }
 
 func (s *subqueues) tables() [5]*table {
-	return [...]*table{&s.values, &s.parked, &s.followers, &s.turns, &s.window.table}
+	return [...]*table{&s.values, &s.unowned, &s.followers, &s.turns, &s.window.table}
 }
 
 func (s *subqueues) clone(g *Group) *subqueues {
@@ -102,8 +102,8 @@ func (s *subqueues) bytes() (n int64) {
 
 func valueKey(value uint64, id streams.ID) key { return key{value, id.Ms, id.Seq} }
 
-// parkedColumn sorts the released entries of a value before its waiting entries.
-func parkedColumn(value uint64, waits bool) uint64 {
+// unownedColumn sorts the released entries of a value before its waiting entries.
+func unownedColumn(value uint64, waits bool) uint64 {
 	if waits {
 		return value<<1 | 1
 	}
@@ -213,13 +213,13 @@ func (s *subqueues) overRate(q *subqueue) bool {
 	return limit > 0 && q.recent >= uint64(limit)
 }
 
-func (s *subqueues) empty(q *subqueue) bool { return q.parked == 0 && s.queued(q) == 0 }
+func (s *subqueues) empty(q *subqueue) bool { return q.unowned == 0 && s.queued(q) == 0 }
 
-func (s *subqueues) firstParked(q *subqueue) (id streams.ID, waits, ok bool) {
-	if q.parked == 0 {
+func (s *subqueues) firstUnowned(q *subqueue) (id streams.ID, waits, ok bool) {
+	if q.unowned == 0 {
 		return id, false, false
 	}
-	r, ok := s.parked.seek(&key{parkedColumn(q.value, false)})
+	r, ok := s.unowned.seek(&key{unownedColumn(q.value, false)})
 	return r.id(1), r[0]&1 == 1, ok
 }
 
@@ -229,7 +229,7 @@ func (s *subqueues) head(q *subqueue) (c candidate, ok bool) {
 		return c, false
 	}
 	c.value = q.value
-	id, _, ok := s.firstParked(q)
+	id, _, ok := s.firstUnowned(q)
 	if !ok {
 		c.ID, c.source = firstID(q.queued.blocks[0]), inLookahead
 		return c, true
@@ -269,8 +269,8 @@ func (s *subqueues) add(q *subqueue, p Pending, flags uint64) {
 	case p.Due != 0 && !p.Waits():
 		q.delayed++
 	default:
-		q.parked++
-		s.parked.insert(&row{parkedColumn(q.value, p.Waits()), p.ID.Ms, p.ID.Seq})
+		q.unowned++
+		s.unowned.insert(&row{unownedColumn(q.value, p.Waits()), p.ID.Ms, p.ID.Seq})
 	}
 	if p.Waits() {
 		s.waiting++
@@ -288,8 +288,8 @@ func (s *subqueues) subtract(q *subqueue, p Pending, flags uint64) {
 	case p.Due != 0 && !p.Waits():
 		q.delayed--
 	default:
-		q.parked--
-		s.parked.delete(new(valueKey(parkedColumn(q.value, p.Waits()), p.ID)))
+		q.unowned--
+		s.unowned.delete(new(valueKey(unownedColumn(q.value, p.Waits()), p.ID)))
 	}
 	if p.Waits() {
 		s.waiting--
