@@ -47,6 +47,8 @@ var restore = Parsed(Command{
 		return len(args) > 3 && rdb.NeedsVersion15(args[3])
 	}}, {Name: "RESTORE of a stream with delivery rules", Level: levelRules, Is: func(args [][]byte) bool {
 		return len(args) > 3 && keyspace.DumpNeedsLevel4(args[3])
+	}}, {Name: "RESTORE of a work queue of version 0.5.0", Level: levelQueues, Is: func(args [][]byte) bool {
+		return len(args) > 3 && keyspace.DumpNeedsLevel5(args[3])
 	}}},
 }, parseRestore, runRestore, func(c *Call, o restoreOptions) bool {
 	k, _ := c.QuietKey(c.DB, c.Args[1])
@@ -156,7 +158,7 @@ func runRestore(c *Call, o restoreOptions) error {
 
 // parseDump is keyspace.ParseDump as in the version of the log's feature level.
 func parseDump(c *Call, payload []byte) (*keyspace.Dumped, error) {
-	if c.BelowLevel(levelRules) && keyspace.DumpNeedsLevel4(payload) {
+	if c.BelowLevel(levelRules) && keyspace.DumpNeedsLevel4(payload) || c.BelowLevel(levelQueues) && keyspace.DumpNeedsLevel5(payload) {
 		return nil, keyspace.ErrNotADump
 	}
 	return keyspace.ParseDump(payload)

@@ -25,14 +25,24 @@ func (m *Machine) due(now int64) [][]byte {
 	if deadline, ok := m.nextDeadline(); ok && deadline <= now {
 		return [][]byte{[]byte(InternalExpire)}
 	}
-	if at, ok := m.state.NextMaintenance(); ok && at <= now {
+	at, ok := m.state.NextMaintenance()
+	if ok && at <= now || m.upgradesGroups() {
 		args := [][]byte{[]byte("tend")}
 		if m.level < 2 {
 			args[0] = []byte("forget")
 		}
-		m.state.Overdue(now, maxMaintained, func(db int, name string) {
+		add := func(db int, name string) {
 			args = append(args, strconv.AppendInt(nil, int64(db), 10), []byte(name))
-		})
+		}
+		m.state.Overdue(now, maxMaintained, add)
+		if m.upgradesGroups() {
+			m.state.Outdated(maxMaintained, func(db int, name string) {
+				// A second step in one log entry would read cold entries that the leader has not loaded.
+				if !slices.ContainsFunc(args[1:], func(arg []byte) bool { return string(arg) == name }) {
+					add(db, name)
+				}
+			})
+		}
 		return args
 	}
 	return m.FlushSeen(now)
@@ -52,6 +62,9 @@ func (m *Machine) NextFlushSeen() int64 { return m.seen.due() }
 
 // NextMaintenance returns when the next maintenance command is due, in Unix ms, or 0 for never.
 func (m *Machine) NextMaintenance() int64 {
+	if m.upgradesGroups() {
+		return atOnce
+	}
 	next := m.seen.due()
 	if deadline, ok := m.nextDeadline(); ok && (next == 0 || deadline < next) {
 		next = deadline

@@ -219,13 +219,16 @@ XQ.INFO returns the stream's ` + "`length`, `bytes`, `scheduled`, `next-schedule
 | ` + "`lag`, `lag-bytes`, `lag-ms`" + ` | jobs not yet delivered, their size, and the age of the oldest |
 | ` + "`pending`" + ` | jobs delivered or redriven, and not yet acknowledged |
 | ` + "`in-flight`" + ` | pending jobs that a consumer owns |
-| ` + "`held`, `waiting`" + ` | pending jobs waiting for a retry, and those blocked by ORDERBY. The rest are ready for redelivery |
+| ` + "`held`, `waiting`" + ` | pending jobs waiting for a retry, and redriven ones that ORDERBY blocks |
+| ` + "`parked`" + ` | pending jobs that have [failed permanently](../build/queues.md#parked-jobs). The other pending jobs are ready for redelivery |
+| ` + "`backlog` | the work to scale on: `lag` + `pending` - `held` - `parked`; during a pause, `in-flight`" + ` |
+| ` + "`lag-blocked` | the part of `lag`" + ` whose values are held back by ORDERBY, KEYLIMIT or KEYRATE |
 | ` + "`oldest-ms`" + ` | the age of the oldest pending job |
 | ` + "`deliveries`, `redeliveries`, `acked`, `dead`" + ` | totals since the group was created |
 | ` + "`consumers`, `settings`" + ` | the number of consumers, and the XQ.SET options |
 | ` + "`skipped`, `expired`" + ` | the entries that FILTER has rejected, and the dead letters that EXPIRE has caused |
 | ` + "`paused`, `paused-until`" + ` | 1 during a pause, and its end (Unix ms, or 0 for none) |
-| ` + "`blocked-by` | why nothing is deliverable: `paused`, `rate`, `maxinflight`, `keys` (every value is at its limit), `backoff`" + ` (with EXCLUSIVE), or empty |
+| ` + "`blocked-by` | why nothing is deliverable: `paused`, `rate`, `maxinflight`, `keys` (every value is at its limit), `backoff` or `inflight`" + ` (with EXCLUSIVE), or empty |
 | ` + "`owner`, `epoch`" + ` | with EXCLUSIVE, the latest owner, and the number of owners so far |
 
 ### Other commands on a queue
@@ -237,7 +240,7 @@ All stream commands work on a queue. These behave differently in a group with AC
 | ` + "`XREADGROUP ... CLAIM`" + ` | Uses ACKWAIT instead of the CLAIM idle time |
 | ` + "`XREADGROUP`" + ` with an ID | Also dead-letters jobs that have reached the delivery limit |
 | ` + "`XAUTOCLAIM`" + ` | Claims only jobs that XREADGROUP would deliver now |
-| ` + "`XCLAIM`" + ` | Also claims held jobs and jobs at the delivery limit, but not jobs blocked by ORDERBY |
+| ` + "`XCLAIM`" + ` | Also claims held and parked jobs, but not waiting ones. It keeps the order of ORDERBY and EXCLUSIVE, and dead-letters a job at the delivery limit, unless it has the idle time 0, FORCE or JUSTID |
 | ` + "`XNACK`" + ` | Works like XQ.NACK, regardless of which consumer owns the job |
 | ` + "`XGROUP DELCONSUMER`" + ` | Redelivers the consumer's jobs instead of dropping them |
 | ` + "`RENAME`, `COPY`, `RESTORE`" + ` | Preserve settings and scheduled jobs. With DEADLETTER, the new key must share the dead-letter stream's hash slot, and cannot be that stream |

@@ -32,7 +32,7 @@ func (q *queueGroup) owns(consumer groups.ConsumerID, id streams.ID) bool {
 
 // Reply codes of XQ.NACK for each entry.
 const (
-	entryWaits = 1 // the entry awaits redelivery
+	entryWaits = 1 // the entry awaits redelivery, or is parked
 	entryDead  = 2
 	notOwned   = -1
 )
@@ -46,10 +46,17 @@ type release struct {
 	expired bool // the entry is older than EXPIRE
 }
 
-// releaseEntry returns a pending entry to its group, or dead-letters it if it has reached the delivery limit.
+// releaseEntry returns a pending entry to its group, or dead-letters it if it has reached the delivery limit. Without a
+// dead-letter stream, a permanent failure parks it.
 func releaseEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 {
 	policy := q.Policy()
 	switch {
+	case p.Parked():
+		return entryWaits
+	case r.count == math.MaxInt64 && c.Level >= levelQueues && policy.Queue() && policy.Deliveries == 0:
+		q.Put(p.Park())
+		q.isReleased = true // the entry may have held back others
+		return entryWaits
 	case p.Waits() && r.mode != nackFatal:
 		return entryWaits
 	case policy.UsedUp(r.count):

@@ -27,7 +27,7 @@ type queueMachine struct {
 }
 
 // restore replaces the machine's state by one that is restored from its snapshot.
-func (m *queueMachine) restore(t *rapid.T) {
+func (m *queueMachine) restore(t rapid.TB) {
 	var s sectionList
 	if err := m.machine.View().Snapshot(&s); err != nil {
 		t.Fatal(err)
@@ -46,7 +46,11 @@ func (m *queueMachine) restore(t *rapid.T) {
 }
 
 func (m *queueMachine) do(args ...string) string {
-	text, _, err := commandstest.Render([]byte(m.applier.do(args...)))
+	reply := m.applier.do(args...)
+	for reply == "" { // a read whose step was exhausted is repeated
+		reply = m.applier.do(args...)
+	}
+	text, _, err := commandstest.Render([]byte(reply))
 	if err != nil {
 		panic(err)
 	}
@@ -69,8 +73,8 @@ func (m *queueMachine) outage(ms int64) {
 // steadyJitter replaces the jitter hash with a constant.
 func steadyJitter(streams.ID, int64) int64 { return 0 }
 
-// runLine runs a command, or one of the shorthands in the rows. "R c" reads one entry for the consumer c and returns its ID, "~"
-// advances the clock by 1.1 s, and OUTAGE advances it without a leader.
+// runLine runs a command, or one of the shorthands in the rows. "R c" reads one entry for the consumer c and returns its ID,
+// "ALL c" does so without COUNT, "~" advances the clock by 1.1 s, and OUTAGE advances it without a leader.
 func runLine(t *testing.T, target queueTarget, line string) string {
 	args := strings.Fields(line)
 	switch args[0] {
@@ -80,6 +84,8 @@ func runLine(t *testing.T, target queueTarget, line string) string {
 			return id[1]
 		}
 		return reply
+	case "ALL":
+		return "(" + strings.Join(readAll(target, args[1], ">"), " ") + ")"
 	case "~":
 		target.pass(1100)
 	case "PASS":

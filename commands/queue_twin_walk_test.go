@@ -133,13 +133,13 @@ func TestQueueTwinKeepsPromises(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) { (&queueWalk{orders: true}).run(t) })
 }
 
-// The machine returns the same replies as the twin for any sequence of commands.
+// The machine returns the same replies as the twin for any sequence of commands, at the levels that
+// older logs replay.
 func TestQueuesAgreeWithTwin(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	rapid.Check(t, func(t *rapid.T) {
 		m := &queueMachine{applier: maybePacking(t)}
-		m.level = rapid.SampledFrom([]uint32{3, m.level}).Draw(t, "level")
-		m.machine.AtLevel(m.level)
+		m.setLevel(rapid.SampledFrom([]uint32{3, 4}).Draw(t, "level"))
 		(&queueWalk{machine: m, orders: m.level == 3}).run(t)
 	})
 }

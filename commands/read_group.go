@@ -133,6 +133,7 @@ func readHistory(c *Call, r *readReply, p *groupPosition, consumer groups.Consum
 	n := int64(0)
 	from, more := p.after.Next()
 	q := newQueueGroup(p.s, p.g, p.key, p.name)
+	follows := p.g.Rules().Followers(consumer)
 	batch := make([]groups.Pending, 0, historyBatch)
 	full, last := false, cmp.Or(topic.ParseNote(c.Note).Last, streams.MaxID)
 	for more && !full && n != limit {
@@ -151,11 +152,15 @@ func readHistory(c *Call, r *readReply, p *groupPosition, consumer groups.Consum
 			if q.skipped > 0 && !q.owns(consumer, e.ID) {
 				continue // it was released with the BATCH of a dead letter
 			}
-			if p.g.Policy().UsedUp(e.Count) && q.find.find(e.ID) != nil {
+			count := int64(incrementCount)
+			if follows(e.ID) {
+				count = e.Count // the consumer has not started it
+			} else if p.g.Policy().UsedUp(e.Count) && q.find.find(e.ID) != nil {
 				full = q.skipped >= maxSkipped
 				if full {
 					break // the remaining entries are dead-lettered when they are due
 				}
+				p.g.Rules().AbandonRead(e)
 				deadLetterEntry(c, q, e, release{count: e.Count}) // otherwise a worker that rereads its pending entries at startup would fail on this entry forever
 				continue
 			}
@@ -163,7 +168,7 @@ func readHistory(c *Call, r *readReply, p *groupPosition, consumer groups.Consum
 			if full {
 				break
 			}
-			redeliver(c, p.g, &q.find, e)
+			redeliver(c, p.g, &q.find, e, count)
 			n++
 		}
 		from, more = batch[len(batch)-1].ID.Next()
@@ -174,7 +179,7 @@ func readHistory(c *Call, r *readReply, p *groupPosition, consumer groups.Consum
 	h.close(&c.Out, '*', n)
 }
 
-func redeliver(c *Call, g *groups.Group, find *entryFinder, e groups.Pending) {
+func redeliver(c *Call, g *groups.Group, find *entryFinder, e groups.Pending, count int64) {
 	cur := find.find(e.ID)
 	if cur == nil {
 		c.Out = wire.AppendArray(c.Out, 2)
@@ -183,7 +188,7 @@ func redeliver(c *Call, g *groups.Group, find *entryFinder, e groups.Pending) {
 		return
 	}
 	c.appendEntry(cur)
-	deliverEntry(c, g, e, e.Owner, c.Now, incrementCount)
+	deliverEntry(c, g, e, e.Owner, c.Now, count)
 }
 
 // minEntryBytes is a lower bound on the size of an entry in a reply. With MAXSIZE, it bounds the number of claims to search for.

@@ -39,6 +39,8 @@ func maintenanceBudget(s *keyspace.StreamValue, streams int) int {
 // maintainRules runs a step for each group that has delivery rules. It returns when to run again, or 0 for never.
 func maintainRules(c *Call, key []byte, s *keyspace.StreamValue, t *streamMaintenance) (next int64) {
 	switch {
+	case upgradeGroups(c, key, s):
+		return c.Now // the leader loads cold entries for the next step
 	case !s.HasRules():
 		return 0
 	case t.unreadable:

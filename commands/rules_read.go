@@ -15,6 +15,8 @@ import (
 const (
 	// levelRules is the feature level of delivery rules.
 	levelRules = 4
+	// levelQueues is the feature level of upgraded rules, parked jobs, and limits on XCLAIM and XQ.REDRIVE.
+	levelQueues = 5
 	// peekBudget limits the entries that an unlogged read examines. If there are more, the read is logged and skips them for good.
 	peekBudget = 1024
 	// minStepBudget lets every group make progress when many share one budget.
@@ -61,11 +63,6 @@ func (h *stepHost) DeadLetter(p groups.Pending, expired bool) (kib int) {
 	before := h.q.skipped
 	deadLetterEntry(h.c, h.q, p, release{count: p.Count, expired: expired})
 	return h.q.skipped - before - 1
-}
-
-// awaitsRules reports whether a group still delivers as below levelRules. Its next logged read enables its rules.
-func awaitsRules(c *Call, g *groups.Group) bool {
-	return g.Policy().Ordered && g.Rules() == nil && c.Level >= levelRules
 }
 
 // deliverByRules delivers entries to a consumer of a group that has delivery rules.

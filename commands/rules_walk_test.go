@@ -26,6 +26,10 @@ func TestDeliveryRulesAgreeWithModel(t *testing.T) {
 			w.replica.packing(seed, 2).packer.Shared = true
 		}
 		w.ruleModel = ruleModel{ruleSettings: drawRules(t), now: commandstest.CoreTime, passed: map[string][]string{}}
+		if w.exclusive || rapid.Bool().Draw(t, "level 4") { // the model has the EXCLUSIVE of that level
+			w.leader.setLevel(4)
+			w.replica.setLevel(4)
+		}
 		w.do(t, "XGROUP CREATE s g 0 MKSTREAM")
 		w.do(t, "XQ.SET s %s", maybe(t, "", "MAXLEN 0 ACKED"))
 		w.do(t, "XQ.SET s GROUP g %s", &w.ruleSettings)
@@ -239,6 +243,9 @@ func (w *ruleWalk) checkDeadLetters(t *rapid.T) {
 		if !j.done && (!w.dead(j) || j.owner != "" && !w.timedOut(j) || (match[2] == "expired") != (j.count < modelAttempts)) {
 			t.Fatalf("%+v is a dead letter for the reason %s", j, match[2])
 		}
+		if !j.done {
+			delete(w.passed, j.value) // its sub-queue may have been empty in between
+		}
 		j.done = true
 	}
 }
@@ -246,14 +253,14 @@ func (w *ruleWalk) checkDeadLetters(t *rapid.T) {
 func (w *ruleWalk) compare(t *rapid.T) {
 	w.checkDeadLetters(t)
 	w.forgetIdleValues()
-	info, pending := w.peek("XQ.INFO s g"), w.peek("XPENDING s g - + 1000")
+	info, pending := strings.ReplaceAll(w.peek("XQ.INFO s g"), "]", ",]"), w.peek("XPENDING s g - + 1000")
 	inFlight := w.open(func(j *modelJob) bool { return j.owner != "" })
 	for _, j := range inFlight {
 		if !strings.Contains(pending, fmt.Sprintf("[%q, %q, %d, %d]", j.id, j.owner, w.now-j.since, j.count)) {
 			t.Fatalf("%+v is not in %s", j, pending)
 		}
 	}
-	wants := []string{fmt.Sprintf(`"in-flight", %d,`, len(inFlight)), fmt.Sprintf(`"owner", %q, "epoch", %d]`, w.owner, w.epoch)}
+	wants := []string{fmt.Sprintf(`"in-flight", %d,`, len(inFlight)), fmt.Sprintf(`"owner", %q, "epoch", %d,`, w.owner, w.epoch)}
 	if !w.filtered {
 		open := w.open(func(j *modelJob) bool { return !strings.Contains(pending, `"`+j.id+`"`) })
 		wants = append(wants, fmt.Sprintf(`"lag", %d,`, len(open)))

@@ -158,10 +158,10 @@ func runXClaim(c *Call) error {
 // claimEntries claims the entries in o one at a time, because an ID may be repeated. It returns the number of entries claimed and
 // appended to the reply.
 func claimEntries(c *Call, s *keyspace.StreamValue, g *groups.Group, o *claimOptions, consumer groups.ConsumerID) (n int64) {
-	find := entryFinder{s: s.Stream}
+	q := newQueueGroup(s, g, c.Args[1], c.Args[2])
 	for _, b := range o.ids {
 		id, _ := streams.ParseID(b, 0)
-		cur := find.find(id)
+		cur := q.find.find(id)
 		if cur == nil {
 			// The entry is no longer in the stream, so no consumer can process it.
 			if g.Ack(id) {
@@ -170,8 +170,11 @@ func claimEntries(c *Call, s *keyspace.StreamValue, g *groups.Group, o *claimOpt
 			continue
 		}
 		p, ok := claimable(c, s, g, id, o)
-		if !ok {
+		if !ok || o.retries(c, g) && !admitRetry(c, q, p, consumer) {
 			continue
+		}
+		if p.Parked() {
+			p.Count = 0 // as after a redrive
 		}
 		count := int64(incrementCount)
 		switch {
@@ -191,7 +194,32 @@ func claimEntries(c *Call, s *keyspace.StreamValue, g *groups.Group, o *claimOpt
 	if n > 0 {
 		g.SetActive(consumer, c.Now)
 	}
+	if q.isReleased {
+		c.Signal(c.Args[1])
+	}
 	return n
+}
+
+// retries reports whether the command is a worker's retry in a queue, and not a heartbeat or an
+// operator's override.
+func (o *claimOptions) retries(c *Call, g *groups.Group) bool {
+	return c.Level >= levelQueues && g.Policy().Queue() && o.minIdle > 0 && !o.force && !o.justID
+}
+
+// admitRetry treats a pending entry as if ACKWAIT had passed. It returns false if the entry must wait
+// for an earlier one, or has reached the delivery limit.
+func admitRetry(c *Call, q *queueGroup, p groups.Pending, consumer groups.ConsumerID) bool {
+	if !q.Rules().InOrder(p, consumer) {
+		return false
+	}
+	q.Rules().AbandonRead(p)
+	q.isReleased = true
+	if q.Policy().UsedUp(p.Count) {
+		deadLetterEntry(c, q, p, release{count: p.Count})
+		return false
+	}
+	q.Rules().Reclaimed(p.ID)
+	return true
 }
 
 // claimable returns the pending entry and whether XCLAIM may claim it. With FORCE, an entry that is not pending becomes pending with a

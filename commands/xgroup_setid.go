@@ -6,8 +6,8 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
-// XGROUP SETID key group id|$ [ENTRIESREAD n]: moves the last-delivered ID forward or backward. The PEL is unchanged, and blocked
-// commands stay blocked.
+// XGROUP SETID key group id|$ [ENTRIESREAD n]: moves the last-delivered ID forward or backward. The PEL is unchanged. As in Redis,
+// the blocked readers of a plain group stay blocked.
 // https://redis.io/docs/latest/commands/xgroup-setid/
 var xgroupSetID = Parsed(Command{
 	Name: "setid", Syntax: "XGROUP SETID key group <id | $> [ENTRIESREAD entries-read]",
@@ -38,8 +38,8 @@ func runXGroupSetID(c *Call, o groupOptions) error {
 	}
 	g.SetLastID(last)
 	g.SetEntriesRead(clampEntriesRead(c, s, o.entriesRead))
-	if g.Rules() != nil {
-		c.Signal(c.Args[2]) // no later XADD may pass the filter
+	if g.Rules() != nil || g.Policy().Queue() {
+		c.Signal(c.Args[2])
 	}
 	retainLater(c, s)
 	c.Notify(EventStream, "xgroup-setid", c.Args[2])

@@ -14,7 +14,7 @@ var xinfoGroups = Command{
 	Summary: "Returns a list of the consumer groups of a stream.",
 	Since:   "5.0.0", Group: "stream", Complexity: "O(1)",
 	History:     [][2]string{{"7.0.0", "Added the `entries-read` and `lag` fields"}},
-	Differences: "`lag` is correct even where Redis miscalculates it, such as after an incorrect `ENTRIESREAD`.",
+	Differences: "`lag` is correct even where Redis miscalculates it, such as after an incorrect `ENTRIESREAD`. For a work queue it is never null.",
 	Arguments:   []Argument{KeyArgument},
 	Arity:       3, Flags: ReadOnly, Categories: CatRead | CatStream | CatSlow,
 	Keys:  OneKey(2, "RO", "access"),
@@ -60,6 +60,9 @@ func appendGroupCounters(c *Call, s *keyspace.StreamValue, g *groups.Group) {
 	if s.Shard() != nil && (read < 0 || !known) { // one unknown shard would hide the topic's total
 		lag, known = int64(groups.Undelivered(g, s.Stream).Entries), true
 		read = int64(s.EntriesAdded()) - lag
+	}
+	if !known && g.Policy().Queue() && !c.BelowLevel(levelQueues) { // an autoscaler would take null for 0
+		lag, known = int64(groups.Undelivered(g, s.Stream).Entries), true
 	}
 	appendField(c, "entries-read")
 	appendKnown(c, read, read >= 0)

@@ -99,6 +99,9 @@ func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.G
 	if c.Level >= levelRules {
 		fields += ruleFields
 	}
+	if c.Level >= levelQueues {
+		fields += 3
+	}
 	c.Out = wire.AppendMap(c.Out, c.Proto, fields)
 	appendField(c, "name")
 	c.Out = wire.AppendBulkString(c.Out, name)
@@ -118,6 +121,11 @@ func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.G
 	appendIntField(c, "dead", int64(t.Dead))
 	if c.Level >= levelRules {
 		appendRuleFields(c, s, g)
+	}
+	if c.Level >= levelQueues {
+		appendIntField(c, "backlog", g.BacklogAt(c.Now, int64(lag.Entries)))
+		appendIntField(c, "lag-blocked", min(int64(g.Blocked()), int64(lag.Entries)))
+		appendIntField(c, "parked", int64(g.Parked()))
 	}
 }
 

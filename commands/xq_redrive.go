@@ -1,7 +1,9 @@
 package commands
 
 import (
+	"bytes"
 	"errors"
+	"slices"
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/filter"
@@ -16,7 +18,8 @@ var xqRedrive = Parsed(Command{
 	Name: "xq.redrive", Syntax: "XQ.REDRIVE dead-key key group start end [COUNT count]",
 	Summary: "Moves dead letters back to their consumer group. Returns the ID to resume from (`0-0` at the end) and the number moved.",
 	Differences: "`COUNT` defaults to 100; the maximum is 1000. A job that was deleted from the stream regains its original ID if the stream has " +
-		"`ACKED`; otherwise it is appended as a new job.",
+		"`ACKED`; otherwise it is appended as a new job. The call stops before retention would delete an unfinished job, and fails with " +
+		"`FULL` if it can move none.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(N) with N the number of dead letters scanned, at most ten times COUNT.",
 	Level: 2,
 	Arguments: []Argument{
@@ -94,8 +97,17 @@ func runXQRedrive(c *Call, o redrive) error {
 		found, next = o.find(deadStream, topic.NameOf(c.Args[2]), c.Args[3])
 	}
 	moved := int64(0)
+	space := redriveSpace{s: s}
 	for _, l := range found {
-		if redriveEntry(c, k, s, g, l) {
+		ok, err := redriveEntry(c, k, g, l, &space)
+		if err != nil && moved == 0 {
+			return err
+		}
+		if err != nil {
+			next = l.at
+			break
+		}
+		if ok {
 			deleteFromStream(deadStream, l.at)
 			moved++
 		}
@@ -129,26 +141,54 @@ func (r *redrive) find(deadStream *keyspace.StreamValue, key, group []byte) (fou
 // redriveEntry makes a dead-lettered entry deliverable in its group again, as if it had never been delivered. An entry that is no
 // longer in the stream is added again: under its old ID if retention will keep it until the group acknowledges it, and otherwise as a
 // new entry. redriveEntry returns false if the stream has exhausted its IDs, or the group would skip the new entry.
-func redriveEntry(c *Call, k *keyspace.Key, s *keyspace.StreamValue, g *groups.Group, l deadLetter) bool {
+func redriveEntry(c *Call, k *keyspace.Key, g *groups.Group, l deadLetter, space *redriveSpace) (bool, error) {
+	s, checks := space.s, c.Level >= levelQueues
 	if c.Level >= 3 && !s.Has(l.id) && canReinsert(s, l.id) {
 		reinsert(c, k, s, l)
 	}
-	if s.Has(l.id) {
+	if s.Has(l.id) && (!checks || isOriginal(s, l) && space.keep(l.id, c.Now)) {
 		g.Rules().Exempt(l.id)
-		if _, pending := g.Get(l.id); !pending {
-			enterEntry(c, s, g, l.id)
-		}
-		return true
+		offerAgain(c, s, g, l.id)
+		return true, nil
 	}
-	if f, _ := filter.Decode(g.Policy().Filter); !f.Matches(l.fields) {
-		return false
-	}
+	f, _ := filter.Decode(g.Policy().Filter)
 	id, err := addID{}.next(s, c.Now)
-	if err == nil {
-		g.Rules().Exempt(id)
-		addEntry(c, c.Args[2], k, s, id, l.fields, &trimOptions{})
+	if err != nil || !f.Matches(l.fields) {
+		return false, nil
 	}
-	return err == nil
+	if checks && !space.reserve(l.fields) {
+		return false, errRedriveFull
+	}
+	g.Rules().Exempt(id)
+	addEntry(c, c.Args[2], k, s, id, l.fields, &trimOptions{})
+	if checks && (!g.LastID().Less(id) || g.Rules().Done(id)) { // the group was moved beyond the end of the stream
+		offerAgain(c, s, g, id)
+	}
+	return true, nil
+}
+
+// isOriginal reports whether the entry with a dead letter's ID is the one that failed. The stream
+// may have been created again. A dead letter may lack earlier failure reports of its entry.
+func isOriginal(s *keyspace.StreamValue, l deadLetter) bool {
+	cur := s.Range(l.id, l.id)
+	cur.Next()
+	fields := cur.AppendFields(nil)
+	extra := len(fields) - len(l.fields)
+	return extra >= 0 && extra%reportLen == 0 && slices.EqualFunc(fields[:len(l.fields)], l.fields, bytes.Equal)
+}
+
+// offerAgain makes an entry of the stream deliverable, unless it is in flight or awaits a retry.
+func offerAgain(c *Call, s *keyspace.StreamValue, g *groups.Group, id streams.ID) {
+	if p, pending := g.Get(id); pending && !p.Parked() {
+		return
+	}
+	g.Ack(id)
+	g.Rules().Exempt(id)
+	enterEntry(c, s, g, id)
+	if c.Level >= levelQueues && !g.Policy().Queue() { // a plain group delivers only new entries
+		enableRules(c, g).Requeue(id)
+		rulesChanged(c, c.Args[2], s)
+	}
 }
 
 // canReinsert reports whether the stream would retain an entry that is reinserted under its old ID. Without ACKED, the next trim would

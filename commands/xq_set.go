@@ -139,10 +139,18 @@ func setPolicy(c *Call, args [][]byte) error {
 }
 
 func applyPolicy(c *Call, key []byte, s *keyspace.StreamValue, g *groups.Group, p groups.Policy) {
+	if c.Level >= levelQueues && (p.Ordered || awaitsUpgrade(c, g)) {
+		enableRules(c, g) // the old policy decides whether pending entries are converted
+	}
+	if c.Level >= levelQueues && g.Policy().Queue() && !p.Queue() && g.Nacked() > g.Parked() {
+		enableRules(c, g).RequeueUndelivered() // a plain group would never deliver them
+	}
 	g.SetPolicy(p)
-	if awaitsRules(c, g) || g.Rules() != nil {
-		g.EnableRules().DropIfUnused(c.Now)
+	if awaitsUpgrade(c, g) || g.Rules() != nil || g.AwaitsDeadLetters() {
+		enableRules(c, g).DropIfUnused(c.Now)
 		rulesChanged(c, key, s)
+	} else {
+		s.RulesChanged()
 	}
 	if p.LongestAway() > 0 {
 		g.See(c.Now) // start the idle timer

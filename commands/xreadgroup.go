@@ -134,6 +134,11 @@ func readGroups(c *Call, o *readOptions, list []groupPosition) bool {
 		if c.Applying && !p.history && isAssigned(p.s, p.g) && !assignmentOf(c, p.s, p.g, o.group, o.consumer).admit(p.key) {
 			continue
 		}
+		if p.history && c.Applying && p.g.Policy().Exclusive {
+			if _, known := p.g.Consumer(o.consumer); known {
+				p.g.Rules().Reconnected(c.Now)
+			}
+		}
 		consumer := seeConsumer(c, p.g, o.keys[i], o.group, o.consumer)
 		if p.history {
 			r.stream(c, o.keys[i])
@@ -151,8 +156,8 @@ func deliverEntries(c *Call, r *readReply, o *readOptions, p *groupPosition, key
 	if !c.Applying {
 		return
 	}
-	if awaitsRules(c, p.g) {
-		p.g.EnableRules()
+	if awaitsUpgrade(c, p.g) {
+		enableRules(c, p.g)
 		rulesChanged(c, key, p.s)
 	}
 	if p.g.Rules() != nil {
@@ -241,7 +246,7 @@ func anyToRead(c *Call, s *keyspace.StreamValue, g *groups.Group, o *readOptions
 	case g.Rules() != nil:
 		return anyByRules(c, s, g, o)
 	case g.Policy().Queue():
-		return awaitsRules(c, g) || anyDue(c, s, g, o)
+		return awaitsUpgrade(c, g) || anyDue(c, s, g, o)
 	}
 	last, any := s.LastEntryID()
 	return any && g.LastID().Less(last) || o.claim && anyClaim(s, g, o.minIdle, c.Now)

@@ -7,16 +7,17 @@ type Admission struct {
 	r        *Rules
 	now      int64
 	left     int64
+	consumer ConsumerID
 	before   streams.ID          // with EXCLUSIVE, entries from this ID on must wait
 	selected map[uint64]subqueue // the sub-queues as they would be after the deliveries so far
 }
 
 // Admission returns an Admission for a consumer. It modifies nothing.
 func (r *Rules) Admission(consumer ConsumerID, now int64) Admission {
-	a := Admission{r: r, now: now, left: r.Allowance(now), before: streams.MaxID}
+	a := Admission{r: r, now: now, consumer: consumer, left: r.Allowance(now), before: streams.MaxID}
 	switch {
 	case r == nil:
-	case r.standsBy(consumer) || r.reindex.running:
+	case r.standsBy(consumer) || r.reindex.running || r.requeue.running:
 		a.left = 0
 	case r.g.subs != nil:
 		a.selected = map[uint64]subqueue{}
@@ -33,6 +34,9 @@ func (a *Admission) Admit(p Pending) bool {
 	if a.r == nil {
 		return true
 	}
+	if a.r.exclusive() && (p.Owner != NoOwner && a.r.g.owned() > 1 || !a.r.InOrder(p, a.consumer)) {
+		return false // a read must release the others first
+	}
 	if a.left == 0 || a.before.Less(p.ID) || a.r.expired(p.ID, a.now) || a.selected != nil && !a.admitValue(p) {
 		return false
 	}
@@ -46,6 +50,9 @@ func (a *Admission) Admit(p Pending) bool {
 		})
 	}
 	a.left--
+	if a.r.exclusive() {
+		a.left = 0
+	}
 	return true
 }
 
@@ -77,6 +84,7 @@ func (r *Rules) Claimed(id streams.ID, now int64) {
 		return
 	}
 	r.countDeliveries(now, 1)
+	r.Reclaimed(id)
 	if s := r.g.subs; s != nil {
 		value, _, _ := s.valueOf(id)
 		s.served(value, now)

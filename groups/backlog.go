@@ -14,12 +14,33 @@ func Undelivered(g *Group, s *streams.Stream) streams.Part {
 	if g.LastID() == g.last || all.Entries == 0 {
 		return all
 	}
+	if a := &g.rules.ahead; g.rules.upgraded && a.resort.running && a.skipped.rows > 0 {
+		return all // skipped entries may match the new filter
+	}
 	queued := &g.rules.ahead.queued
 	n := s.CountAfter(g.last) + uint64(queued.rows-queued.countBelow(idKey(s.FirstID())))
 	if n >= all.Entries {
 		return all
 	}
 	return streams.Part{Entries: n, Bytes: all.Bytes / int64(all.Entries) * int64(n)}
+}
+
+// Blocked returns how many undelivered entries are in sub-queues that cannot deliver, because of
+// ORDERBY, KEYLIMIT or KEYRATE. After a trim it may exceed the lag until the next step.
+func (g *Group) Blocked() int {
+	if g.subs == nil {
+		return 0
+	}
+	return g.subs.blocked
+}
+
+// BacklogAt returns how many entries need a consumer at now, or have one. lag is the number of
+// Undelivered entries.
+func (g *Group) BacklogAt(now, lag int64) int64 {
+	if g.rules.Paused(now) {
+		return int64(g.InFlight())
+	}
+	return lag + int64(g.Len()-g.HeldAt(now)-g.Parked())
 }
 
 // OldestQueued returns the oldest entry of the sub-queues that is not pending.
@@ -40,8 +61,9 @@ const (
 	ByPause       Obstacle = "paused"
 	ByRate        Obstacle = "rate"
 	ByMaxInFlight Obstacle = "maxinflight"
-	ByKeyLimits   Obstacle = "keys"    // each sub-queue with a backlog is held back by ORDERBY, KEYLIMIT or KEYRATE
-	ByBackoff     Obstacle = "backoff" // with EXCLUSIVE, the next entry is delayed
+	ByKeyLimits   Obstacle = "keys"     // each sub-queue with a backlog is held back by ORDERBY, KEYLIMIT or KEYRATE
+	ByBackoff     Obstacle = "backoff"  // with EXCLUSIVE, the next entry is delayed
+	ByInFlight    Obstacle = "inflight" // with EXCLUSIVE, the entries in flight must be finished first
 )
 
 // ObstacleOf returns why a group cannot deliver at now. A pause is also reported without a backlog.
@@ -51,13 +73,15 @@ func ObstacleOf(g *Group, s *streams.Stream, now int64) Obstacle {
 	switch {
 	case r.Paused(now):
 		return ByPause
-	case g.nacked == 0 && (!any || !g.LastID().Less(last)):
+	case g.nacked == g.Parked() && (!any || !g.LastID().Less(last)):
 		return NoObstacle
 	case r.Allowance(now) == 0:
 		return ByRate
 	case g.Room() == 0:
 		return ByMaxInFlight
 	case r == nil || r.rebuilding():
+	case r.exclusive() && r.awaitsFlight(r.peek()):
+		return ByInFlight
 	case subs != nil:
 		if subs.turns.rows == 0 && r.ahead.queued.rows+subs.unowned.rows > 0 && !g.last.Less(s.LastPacked()) { // else it is still sorting
 			return ByKeyLimits
@@ -68,6 +92,14 @@ func ObstacleOf(g *Group, s *streams.Stream, now int64) Obstacle {
 		}
 	}
 	return NoObstacle
+}
+
+// peek returns the next entry of an EXCLUSIVE group.
+func (r *Rules) peek() candidate {
+	if c, ok := (&Step{r: r, g: r.g}).nextExamined(); ok {
+		return c
+	}
+	return candidate{source: inStream}
 }
 
 // Backlog describes one sub-queue.

@@ -38,10 +38,11 @@ func (r *Rules) check() (err error) {
 	case !r.reindex.running && s.values.rows != g.Len() || s.nextTurn < firstTurn || s.nextTurn >= 1<<rankShift:
 		return fmt.Errorf("invariant 12: %d of %d pending entries are in sub-queues, and the next turn is %d", s.values.rows, g.Len(), s.nextTurn)
 	}
-	queued := 0
+	queued, blocked := 0, 0
 	s.ascend(0, func(q *subqueue) bool {
 		want := uint64(firstTurn)
 		queued += s.queued(q)
+		blocked += s.blockedIn(q)
 		if s.full(q) || s.empty(q) {
 			want = noTurn
 		} else if s.overRate(q) {
@@ -52,6 +53,9 @@ func (r *Rules) check() (err error) {
 		}
 		return err == nil
 	})
+	if err == nil && blocked != s.blocked {
+		err = fmt.Errorf("invariant 8: %d blocked entries, counted %d", blocked, s.blocked)
+	}
 	if err == nil && !r.ahead.resort.running && queued != r.ahead.queued.rows {
 		err = fmt.Errorf("invariant 12: %d of %d queued entries are in sub-queues", queued, r.ahead.queued.rows)
 	}

@@ -9,9 +9,10 @@ import (
 // The first byte of a header is the format version. A group is written in the lowest version that can represent it, so that older
 // releases can read it.
 const (
-	formatPlain = 1
-	formatQueue = 2
-	formatRules = 3
+	formatPlain    = 1
+	formatQueue    = 2
+	formatRules    = 3
+	formatUpgraded = 4
 )
 
 // Kinds of blocks.
@@ -42,6 +43,9 @@ func (g *Group) AppendHeader(b []byte) []byte {
 	if NeedsLevel4(g) {
 		version = formatRules
 	}
+	if NeedsLevel5(g) {
+		version = formatUpgraded
+	}
 	b = append(b, version)
 	b = binary.AppendUvarint(b, g.last.Ms)
 	b = binary.AppendUvarint(b, g.last.Seq)
@@ -56,10 +60,10 @@ func (g *Group) AppendHeader(b []byte) []byte {
 			b = binary.AppendVarint(b, g.seen)
 		}
 	}
-	if version == formatRules {
+	if version >= formatRules {
 		b = appendFields(b, ruleFields(&g.tally, g.Policy(), new(g.rules != nil)))
 	}
-	return g.rules.appendHeader(b)
+	return g.rules.appendHeader(b, version)
 }
 
 // ForEachBlock calls fn with each block of the snapshot, in the order that AddBlock expects. fn must not retain the block.

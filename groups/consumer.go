@@ -159,6 +159,9 @@ func (g *Group) DeleteConsumer(id ConsumerID) (dropped int) {
 // counts are unchanged, except that only the first entry of a batch counts as an attempt.
 func (g *Group) ReleaseConsumer(id ConsumerID) (released int) {
 	released = g.PendingOf(id)
+	if first, ok := g.rules.firstInFlight(id); ok {
+		g.rules.AbandonRead(first)
+	}
 	for g.PendingOf(id) > 0 {
 		first, _ := g.pel.byOwner.seek(&key{uint64(id)})
 		p, _ := g.Get(first.id(ownerMs))

@@ -26,6 +26,8 @@
 // them, and its pending entries, into one sub-queue per value (subqueues.go). A sub-queue that can deliver has a turn. The lowest turn
 // is served, and its sub-queue gets a new turn after all others of its rank. Only priorities differ in rank.
 //
+// New code calls Rules.Upgrade after it has set a policy. Without that call, a group keeps the behavior of release 0.4.0 (legacy.go).
+//
 // # Invariants
 //
 //  1. The three tables have the same entries: each entry has one row in each table, and the columns agree.
@@ -52,7 +54,7 @@
 //  10. No owned pending entry was delivered before Group.since (oldest.go).
 //
 //  11. With ORDERBY, at most one pending entry of a value, or one batch, is not waiting. Entries that were pending before the option
-//     was set have no value.
+//     was set are an exception; their value delivers nothing while one of them is in flight or delayed.
 //
 //  12. With Rules and sub-queues, each entry of the PEL and of the lookahead is in one sub-queue, and exactly the sub-queues that can
 //     deliver have a turn. After a change of the settings this holds only when the rebuild has finished; until then nothing is delivered.
@@ -62,14 +64,15 @@
 // Check verifies all invariants except 9, which would require the stream, and 11.
 //
 // An unowned entry can be held (delayed) until it is due. Its time row is then in a separate table, held, instead of byTime. An entry
-// that waits for another entry with the same ORDERBY value is never due.
+// that waits for another entry with the same ORDERBY value is never due, and neither is a parked one (parked.go).
 //
 // # Snapshot format
 //
 // A snapshot is a header followed by blocks: first the consumers in byte order of their names, then the pending entries by ID. Numbers
 // are varints; s marks signed (zigzag) ones. Equal states produce equal blocks.
 //
-//	header:    version (byte, 1; 2 for work queues; 3 for delivery rules), last-delivered ms, seq, entries-read s, next order,
+//	header:    version (byte, 1; 2 for work queues; 3 for delivery rules; 4 for upgraded rules or parked
+//	           entries), last-delivered ms, seq, entries-read s, next order,
 //	           next consumer, number of consumers, number of pending entries
 //	           version 2 continues: deliveries, redeliveries, acked, dead; ackwait, first and
 //	           longest backoff, max deliveries, max in flight, consumeridle, groupidle;
@@ -78,11 +81,12 @@
 //	           version 3 continues with the fields that ruleFields and Rules.fields list: numbers,
 //	           0 or 1 for a flag, and length-prefixed texts. The ID at the start is that of the
 //	           last entry examined
+//	           version 4 has further fields in Rules.fields
 //	consumers: kind (byte, 1), then each: length of the name, name, ID, seen time s, active time s
 //	pending:   kind (byte, 2), then each: ms delta, seq (a delta if the ms is unchanged), owner,
 //	           time delta s, count s, order delta s; deltas are relative to the previous entry,
 //	           or to 0 at the start of a block; the time of an unowned entry is its due time
-//	           (version 2 only)
+//	           (from version 2), which is 2^63-2 if it is parked (version 4)
 //	values:    kind (byte, 3), then for each entry with an ORDERBY value: ms delta, seq,
 //	           hash of the value (8 bytes); not with Rules
 //	rules:     kind (byte, 4 to 11, see Rules.stored), then for each row of that table, each

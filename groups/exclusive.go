@@ -43,6 +43,10 @@ func (r *Rules) leaseDue(consumer ConsumerID, began int64) int64 {
 // acquire renews the consumer's lease, or makes it the owner if the lease of another one has lapsed.
 func (r *Rules) acquire(consumer ConsumerID, now, began int64) {
 	if r.g.Policy().Exclusive && consumer != r.owner && r.leaseDue(consumer, began) <= now {
+		if first, ok := r.firstInFlight(r.owner); ok {
+			r.AbandonRead(first)
+			r.g.Put(r.timedOut(first, now))
+		}
 		if r.owner != NoOwner {
 			r.g.ReleaseConsumer(r.owner)
 		}
@@ -52,9 +56,9 @@ func (r *Rules) acquire(consumer ConsumerID, now, began int64) {
 	r.Renew(consumer, now)
 }
 
-// firstUnowned returns the lowest pending entry that is not in flight.
+// firstUnowned returns the lowest pending entry that is neither in flight nor parked.
 func (r *Rules) firstUnowned() (Pending, bool) {
-	if r.g.nacked == 0 {
+	if r.g.nacked == r.g.Parked() {
 		return Pending{}, false
 	}
 	first, _ := r.g.pel.byOwner.min()

@@ -146,6 +146,9 @@ func (g *Group) put(p Pending, value uint64, how delivery) {
 	default:
 		g.subs.inserted(p, value, how)
 	}
+	if replaced && p.Owner == NoOwner && ConsumerID(old[idOwner]) != NoOwner {
+		g.rules.releaseLater(old.pending())
+	}
 }
 
 // Ack removes the pending entry with this ID, whichever consumer owns it. It returns false if there is no such entry.
@@ -195,11 +198,11 @@ func (g *Group) Ascend(from streams.ID, fn func(Pending) bool) {
 }
 
 // AscendOwner calls fn for each of a consumer's pending entries at or above from, in ID order, until fn returns false. For NoOwner it
-// visits the entries that are assigned to no consumer.
+// visits the entries that are assigned to no consumer, and not parked.
 func (g *Group) AscendOwner(owner ConsumerID, from streams.ID, fn func(Pending) bool) {
 	next := g.pel.resolver(fn)
 	g.pel.byOwner.ascend(key{uint64(owner), from.Ms, from.Seq}, func(r *row) bool {
-		return ConsumerID(r[ownerID]) == owner && next(r[ownerMs], r[ownerSeq])
+		return r[ownerID] == uint64(owner) && next(r[ownerMs], r[ownerSeq])
 	})
 }
 

@@ -22,6 +22,10 @@ func queuedSize(b *block) int64 {
 
 func firstID(b *block) streams.ID { return streams.ID{Ms: b.at(0, 0), Seq: b.at(0, 1)} }
 
+func lastID(b *block) streams.ID {
+	return streams.ID{Ms: b.at(int(b.n)-1, 0), Seq: b.at(int(b.n)-1, 1)}
+}
+
 // edit calls change with a block that belongs to the owner.
 func (q *idQueue) edit(i int, owner *token, change func(*block)) {
 	q.bytes -= queuedSize(q.blocks[i])
@@ -30,6 +34,29 @@ func (q *idQueue) edit(i int, owner *token, change func(*block)) {
 	}
 	change(q.blocks[i])
 	q.bytes += queuedSize(q.blocks[i])
+}
+
+// blockOf returns the index of the block that has or would receive an ID.
+func (q *idQueue) blockOf(id streams.ID) int {
+	return sort.Search(len(q.blocks)-1, func(i int) bool { return id.Less(firstID(q.blocks[i+1])) })
+}
+
+// insert adds an ID that the queue lacks.
+func (q *idQueue) insert(id streams.ID, owner *token) {
+	if q.length == 0 || lastID(q.blocks[len(q.blocks)-1]).Less(id) {
+		q.push(id, owner)
+		return
+	}
+	i := q.blockOf(id)
+	if full := q.blocks[i]; full.n == maxRows {
+		left, right := full.slice(0, maxRows/2), full.slice(maxRows/2, maxRows)
+		q.bytes += queuedSize(left) + queuedSize(right) - queuedSize(full)
+		q.blocks = slices.Replace(q.blocks, i, i+1, left, right)
+		i = q.blockOf(id)
+	}
+	at, _ := q.blocks[i].search(new(idKey(id)), 2)
+	q.edit(i, owner, func(b *block) { b.insert(at, &row{id.Ms, id.Seq}) })
+	q.length++
 }
 
 // push appends an ID that is above all others.
@@ -46,7 +73,7 @@ func (q *idQueue) push(id streams.ID, owner *token) {
 func (q *idQueue) remove(id streams.ID, owner *token) {
 	i, at, found := 0, 0, q.length > 0
 	if found && firstID(q.blocks[0]) != id {
-		i = sort.Search(len(q.blocks)-1, func(i int) bool { return id.Less(firstID(q.blocks[i+1])) })
+		i = q.blockOf(id)
 		at, found = q.blocks[i].search(new(idKey(id)), 2)
 	}
 	if !found {

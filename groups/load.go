@@ -24,7 +24,7 @@ type loader struct {
 	lastName  string
 	lastRow   row
 	anyRow    bool
-	holds     bool   // the format version supports delayed (held) entries
+	version   byte
 	ruleRows  uint64 // number of rows still to be added to the Rules
 	lastKind  byte   // the kind of block and the key of the last such row
 	lastKey   key
@@ -34,13 +34,13 @@ type loader struct {
 func NewFromHeader(b []byte) (*Group, error) {
 	d := decode.Reader{Rest: b}
 	version := d.Byte()
-	if !d.Failed && (version < formatPlain || version > formatRules) {
-		return nil, corrupt("format version %d, known is %d", version, formatRules)
+	if !d.Failed && (version < formatPlain || version > formatUpgraded) {
+		return nil, corrupt("format version %d, known is %d", version, formatUpgraded)
 	}
 	last := streams.ID{Ms: d.Uvarint(), Seq: d.Uvarint()}
 	entriesRead := d.Varint()
 	nextOrder, nextConsumer := d.Uvarint(), d.Uvarint()
-	load := loader{consumers: d.Uvarint(), pending: d.Uvarint(), holds: version >= formatQueue}
+	load := loader{consumers: d.Uvarint(), pending: d.Uvarint(), version: version}
 	var policy Policy
 	var tally Tally
 	var seen int64
@@ -52,17 +52,17 @@ func NewFromHeader(b []byte) (*Group, error) {
 		}
 	}
 	hasRules := false
-	if version == formatRules {
+	if version >= formatRules {
 		readFields(&d, ruleFields(&tally, &policy, &hasRules))
 	}
 	g := New(last, entriesRead)
 	g.tally, g.seen = tally, seen
 	g.SetPolicy(policy)
 	if hasRules {
-		readFields(&d, g.EnableRules().fields(&load.ruleRows))
+		readFields(&d, g.EnableRules().fields(&load.ruleRows, version))
 	}
 	switch {
-	case !d.Done() || hasRules != (g.rules != nil) || NeedsLevel4(g) != (version == formatRules):
+	case !d.Done() || hasRules != (g.rules != nil) || version == formatRules && !NeedsLevel4(g):
 		return nil, corrupt("header of %d bytes cannot be read", len(b))
 	case entriesRead < unknown:
 		return nil, corrupt("entries-read %d", entriesRead)
@@ -106,6 +106,9 @@ func (g *Group) Complete() error {
 	}
 	if l := g.load; l != nil && l.ruleRows > 0 {
 		return corrupt("%d rows of the delivery rules are missing", l.ruleRows)
+	}
+	if l := g.load; l != nil && NeedsLevel5(g) != (l.version == formatUpgraded) {
+		return corrupt("format version %d does not fit the contents", l.version)
 	}
 	g.load = nil
 	return nil
@@ -161,7 +164,7 @@ func (g *Group) addRow(r *row) error {
 		return corrupt("pending entry %s behind %s", p.ID, last)
 	case r[idOwner] > math.MaxUint32 || p.Owner != NoOwner && g.consumers.get(p.Owner) == nil:
 		return corrupt("pending entry %s of consumer %d, which does not exist", p.ID, r[idOwner])
-	case p.Due != 0 && !g.load.holds:
+	case p.Due != 0 && g.load.version < formatQueue:
 		return corrupt("pending entry %s without owner, but with delivery time %d", p.ID, p.Due)
 	case r[idOrder] >= g.nextOrder:
 		return corrupt("pending entry %s with order number %d, the next is %d", p.ID, r[idOrder], g.nextOrder)

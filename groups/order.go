@@ -2,7 +2,6 @@ package groups
 
 import (
 	"math"
-	"slices"
 
 	"github.com/millrace-io/millrace/internal/broken"
 	"github.com/millrace-io/millrace/streams"
@@ -14,10 +13,6 @@ import (
 // neverDue is the due time of an entry that waits for another with the same ORDERBY value. It becomes deliverable when that entry
 // leaves the PEL, and never by time.
 const neverDue = math.MaxInt64
-
-// MaxWaiting limits the pending entries that wait for another entry with the same ORDERBY value. With Rules, further entries wait in
-// their sub-queues without being pending.
-const MaxWaiting = 100_000
 
 // Waits reports whether the entry waits for another entry with the same ORDERBY value.
 func (p Pending) Waits() bool { return p.Owner == NoOwner && p.Due == neverDue }
@@ -85,10 +80,7 @@ func (s *subqueues) releaseBatch(id streams.ID) {
 		}
 		return r[0] == value
 	})
-	for _, id := range slices.Backward(later) { // last first, because releasing an entry releases its followers
-		p, _ := s.g.Get(id)
-		s.g.Put(p.Released(max(p.Count-1, 0)))
-	}
+	s.g.releaseUntried(later)
 }
 
 // discard removes the sub-queues from their group, and releases all waiting entries in ID order.

@@ -8,6 +8,7 @@ type pel struct {
 	byOwner table
 	byTime  table // by delivery time; excludes the entries in held
 	held    table // entries whose redelivery is delayed, by due time
+	parked  int   // the parked entries, which are in held
 }
 
 // Column indexes of the tables byID, byOwner and byTime. The table held has the same columns as byTime.
@@ -28,7 +29,7 @@ func newPEL() pel {
 
 // clone returns a PEL that shares all blocks with p. It also writes to p.
 func (p *pel) clone() pel {
-	return pel{p.byID.clone(), p.byOwner.clone(), p.byTime.clone(), p.held.clone()}
+	return pel{p.byID.clone(), p.byOwner.clone(), p.byTime.clone(), p.held.clone(), p.parked}
 }
 
 // ordered maps a signed number to an unsigned number, preserving the order.
@@ -60,13 +61,20 @@ func (r *row) pending() Pending {
 }
 
 // ownerRow and timeRow derive an entry's rows in the two other tables from its row in byID.
-func (r *row) ownerRow() row { return row{r[idOwner], r[idMs], r[idSeq]} }
+func (r *row) ownerRow() row { return row{r.ownerColumn(), r[idMs], r[idSeq]} }
 
 func (r *row) timeRow() row { return row{r.zoneOrTime(), r[idOrder], r[idMs], r[idSeq]} }
 
-func (r *row) ownerKey() key { return key{r[idOwner], r[idMs], r[idSeq]} }
+func (r *row) ownerKey() key { return key{r.ownerColumn(), r[idMs], r[idSeq]} }
 
 func (r *row) timeKey() key { return key{r.zoneOrTime(), r[idOrder]} }
+
+func (r *row) ownerColumn() uint64 {
+	if r[idTime] == ordered(parkedDue) && ConsumerID(r[idOwner]) == NoOwner {
+		return parkedOwner
+	}
+	return r[idOwner]
+}
 
 // zoneOrTime returns the first sort column of the entry in the time index: its time, or 0 if it is in the NACK zone (released for
 // immediate redelivery). Released entries therefore sort before all entries that are assigned to a consumer.
@@ -96,16 +104,26 @@ func (p *pel) put(r *row) (old row, replaced bool) {
 	}
 	timeRow := r.timeRow()
 	p.timeTable(r).insert(&timeRow)
-	if replaced && old[idOwner] == r[idOwner] {
+	if replaced && old.ownerColumn() == r.ownerColumn() {
 		return old, true
 	}
 	if replaced {
-		k := old.ownerKey()
-		p.byOwner.delete(&k)
+		p.removeOwnerRow(&old)
 	}
 	ownerRow := r.ownerRow()
 	p.byOwner.insert(&ownerRow)
+	if ownerRow[ownerID] == parkedOwner {
+		p.parked++
+	}
 	return old, replaced
+}
+
+func (p *pel) removeOwnerRow(of *row) {
+	k := of.ownerKey()
+	p.byOwner.delete(&k)
+	if k[ownerID] == parkedOwner {
+		p.parked--
+	}
 }
 
 // remove deletes the entry from all tables.
@@ -117,8 +135,7 @@ func (p *pel) remove(id streams.ID) (old row, ok bool) {
 	}
 	k = old.timeKey()
 	p.timeTable(&old).delete(&k)
-	k = old.ownerKey()
-	p.byOwner.delete(&k)
+	p.removeOwnerRow(&old)
 	return old, true
 }
 

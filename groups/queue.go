@@ -88,8 +88,8 @@ func (g *Group) Policy() *Policy {
 	return g.policy
 }
 
-// SetPolicy sets the group's policy. If ORDERBY changes, all entries that wait for another entry become deliverable, and the new order
-// applies to entries that become pending afterwards.
+// SetPolicy sets the group's policy. If ORDERBY changes, all entries that wait for another entry become deliverable. Upgraded Rules
+// then apply the new order to the pending entries too.
 func (g *Group) SetPolicy(p Policy) {
 	was := g.Policy()
 	if !p.sortsLike(was) {
@@ -124,10 +124,10 @@ func (g *Group) InFlight() int { return g.owned() }
 // Released returns the number of pending entries that were released for redelivery and are available to the next reader.
 func (g *Group) Released() int { return g.nacked - g.pel.held.rows }
 
-// HeldAt returns the number of delayed entries that are not yet due at now, excluding those that wait for another entry with the same
-// ORDERBY value.
+// HeldAt returns the number of delayed entries that are not yet due at now, excluding parked ones and those that wait for another
+// entry with the same ORDERBY value.
 func (g *Group) HeldAt(now int64) int {
-	n := g.pel.held.rows - g.Waiting()
+	n := g.pel.held.rows - g.Waiting() - g.Parked()
 	if n == 0 {
 		return 0
 	}
@@ -156,7 +156,7 @@ func (g *Group) NextDue(now, began int64) (p Pending, ok bool) {
 	if g.nacked > 0 && g.Room() > 0 {
 		first(&g.pel.byTime, key{}, 0)
 		if !found && g.pel.held.rows > 0 {
-			first(&g.pel.held, key{}, ordered(min(now, neverDue-1)))
+			first(&g.pel.held, key{}, ordered(min(now, parkedDue-1)))
 		}
 	}
 	if cutoff := now - g.Policy().AckWait; !found && began <= cutoff && g.owned() > 0 && g.since <= cutoff {
@@ -193,7 +193,7 @@ func (g *Group) Holds() bool { return g.pel.held.rows > 0 }
 // NextHeld returns the earliest time at which a delayed entry becomes due, in Unix ms.
 func (g *Group) NextHeld() (due int64, ok bool) {
 	r, ok := g.pel.held.min()
-	return unordered(r[0]), ok && unordered(r[0]) != neverDue
+	return unordered(r[0]), ok && unordered(r[0]) < parkedDue
 }
 
 // Backoff returns the redelivery delay after an entry's count-th delivery has failed, in ms. The delay doubles with each failure, plus

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 
 	"github.com/millrace-io/millrace/internal/state/decode"
-	"github.com/millrace-io/millrace/streams"
 )
 
 func (t *Tally) appendTo(b []byte) []byte {
@@ -48,34 +47,6 @@ func (p *Policy) readFrom(d *decode.Reader) {
 	default:
 		d.Fail()
 	}
-}
-
-// appendValue appends the ID of an entry and the hash of its ORDERBY value.
-func appendValue(b []byte, r, before *row) []byte {
-	b = binary.AppendUvarint(b, r[0]-before[0])
-	b = binary.AppendUvarint(b, r[1])
-	return binary.LittleEndian.AppendUint64(b, r[2])
-}
-
-// addValues restores a block of ORDERBY values. The pending entries must already be restored.
-func (s *subqueues) addValues(d *decode.Reader) error {
-	ms := uint64(0)
-	for len(d.Rest) > 0 {
-		ms += d.Uvarint()
-		id := streams.ID{Ms: ms, Seq: d.Uvarint()}
-		b := d.Take(8)
-		if d.Failed {
-			return corrupt("values block ends within a value")
-		}
-		value := binary.LittleEndian.Uint64(b)
-		p, pending := s.g.Get(id)
-		last, any := s.values.max()
-		if !pending || value == 0 || value > maxValue || any && !last.id(0).Less(id) {
-			return corrupt("value %d of entry %s", value, id)
-		}
-		s.inserted(p, value, noDelivery)
-	}
-	return nil
 }
 
 func (p *Policy) valid() bool {

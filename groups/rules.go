@@ -18,11 +18,15 @@ type Rules struct {
 	expirable table // the IDs of the unowned pending entries to which EXPIRE applies
 	redriven  table // the IDs that are exempt from EXPIRE
 	// After a change of the settings, reindex adds the pending entries to their sub-queues and to expirable.
-	reindex rebuild
+	reindex  rebuild
+	requeue  rebuild // see RequeueUndelivered
+	upgraded bool    // see Upgrade
 
-	pausedUntil int64
-	owner       ConsumerID // with EXCLUSIVE
-	renewed     int64      // when the owner last renewed its ownership
+	pausedUntil     int64
+	owner           ConsumerID // with EXCLUSIVE
+	renewed         int64      // when the owner last renewed its ownership
+	barrier         streams.ID // with EXCLUSIVE, nothing is delivered while this entry is in flight
+	staleReadsUntil int64      // see Reconnected
 }
 
 // Rules returns the state of the group's delivery rules, or nil if it has none.
@@ -39,9 +43,9 @@ func (g *Group) EnableRules() *Rules {
 	return g.rules
 }
 
-// DropIfUnused removes the Rules from their group if it has no rule, is not paused, and has delivered its lookahead.
+// DropIfUnused removes the Rules from their group if it has no rule, is not paused, and has no work left for steps.
 func (r *Rules) DropIfUnused(now int64) (dropped bool) {
-	if r == nil || r.g.subs != nil || r.g.Policy().NeedsRules() || r.Paused(now) || !r.ahead.empty() {
+	if r == nil || r.g.subs != nil || r.g.Policy().NeedsRules() || r.Paused(now) || !r.ahead.empty() || r.requeue.running || r.g.AwaitsDeadLetters() {
 		return false
 	}
 	r.g.rules = nil
@@ -105,13 +109,13 @@ func (r *Rules) reconfigure(was *Policy) {
 func (r *Rules) clearQueued() {
 	if s := r.g.subs; s != nil {
 		s.generation++
-		s.queuedBytes, s.recheckFrom = 0, 0
+		s.queuedBytes, s.blocked, s.recheckFrom = 0, 0, 0
 	}
 }
 
 // rebuilding reports whether steps must finish a change of the settings before the group delivers again.
 func (r *Rules) rebuilding() bool {
-	return r.reindex.running || r.ahead.resort.running || r.g.subs.rechecks()
+	return r.reindex.running || r.requeue.running || r.ahead.resort.running || r.g.subs.rechecks()
 }
 
 // dequeue removes an entry from the lookahead. The caller must schedule its sub-queue.
@@ -193,5 +197,6 @@ func (r *Rules) countDeliveries(now, n int64) {
 func (r *Rules) AbandonBatch(failed Pending) {
 	if r != nil && failed.Owner != NoOwner {
 		r.g.subs.releaseBatch(failed.ID)
+		r.releaseLater(failed)
 	}
 }

@@ -9,8 +9,11 @@ import (
 
 // NeedsLevel4 reports whether a group has state that release 0.3.0 cannot read.
 func NeedsLevel4(g *Group) bool {
-	return g.rules != nil || g.tally.Skipped|g.tally.Expired|g.tally.Epoch != 0
+	return g.rules != nil || g.tally.Skipped|g.tally.Expired|g.tally.Epoch != 0 || NeedsLevel5(g)
 }
+
+// NeedsLevel5 reports whether a group has state that release 0.4.0 cannot read.
+func NeedsLevel5(g *Group) bool { return g.rules.isUpgraded() || g.Parked() > 0 }
 
 // Kinds of blocks in formatRules, in the order in which they are written. The other tables are derived from them.
 const (
@@ -33,7 +36,7 @@ func ruleFields(t *Tally, p *Policy, hasRules *bool) []any {
 }
 
 // fields returns the fields of the header that follow if the group has Rules. rows is the number of rows in their blocks.
-func (r *Rules) fields(rows *uint64) []any {
+func (r *Rules) fields(rows *uint64, version byte) []any {
 	a := &r.ahead
 	all := []any{
 		rows, &r.pausedUntil, &r.owner, &r.renewed, &a.floor.Ms, &a.floor.Seq,
@@ -41,6 +44,9 @@ func (r *Rules) fields(rows *uint64) []any {
 	}
 	if s := r.g.subs; s != nil {
 		all = append(all, &s.nextTurn, &s.recheckFrom)
+	}
+	if version >= formatUpgraded {
+		all = append(all, &r.upgraded, &r.requeue.running, &r.requeue.from.Ms, &r.requeue.from.Seq, &r.barrier.Ms, &r.barrier.Seq, &r.staleReadsUntil)
 	}
 	return all
 }
@@ -109,7 +115,7 @@ func (s *subqueues) turnsByValue() *table {
 	return &t
 }
 
-func (r *Rules) appendHeader(b []byte) []byte {
+func (r *Rules) appendHeader(b []byte, version byte) []byte {
 	if r == nil {
 		return b
 	}
@@ -117,7 +123,7 @@ func (r *Rules) appendHeader(b []byte) []byte {
 	for _, t := range r.stored() {
 		rows += uint64(t.rows)
 	}
-	return appendFields(b, r.fields(&rows))
+	return appendFields(b, r.fields(&rows, version))
 }
 
 func (r *Rules) eachBlock(fn func(block []byte) error) error {
@@ -176,7 +182,7 @@ func (r *Rules) validRow(kind byte, next *row) bool {
 		_, expires := r.expirable.get(new(idKey(id)))
 		return !expires
 	case flagsBlock:
-		return pending && next[2] <= maxValue && next[3] <= follower|returned && (next[3]&follower == 0 || p.Owner != NoOwner)
+		return pending && next[2] <= maxValue && next[3] <= follower|returned|suspect && (next[3] < suspect || r.upgraded) && (next[3]&follower == 0 || p.Owner != NoOwner)
 	}
 	_, taken := r.g.subs.turns.get(&key{next[1]})
 	return next[0] <= maxValue && !taken && next[1]&(1<<rankShift-1) < r.g.subs.nextTurn
@@ -187,6 +193,9 @@ func (r *Rules) addRow(kind byte, t *table, next *row) {
 	switch kind {
 	case flagsBlock:
 		p, _ := r.g.Get(next.id(0))
+		if p.Parked() {
+			break // it needs no sub-queue
+		}
 		q := s.edit(next[2])
 		s.add(q, p, next[3])
 		return

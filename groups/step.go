@@ -2,7 +2,6 @@ package groups
 
 import (
 	"math"
-	"slices"
 
 	"github.com/millrace-io/millrace/streams"
 )
@@ -45,6 +44,7 @@ type Step struct {
 	removed []streams.ID // the entries that have left the lookahead
 	drained bool         // only entries after the group's position are left
 	batch   batch
+	sent    candidate // the last entry that this step has delivered
 }
 
 // batch is the batch that a read is filling.
@@ -67,6 +67,7 @@ type candidate struct {
 	source  source
 	value   uint64
 	retry   bool // it must be delivered alone
+	suspect bool // it has the flag suspect
 }
 
 type source uint8
@@ -108,6 +109,9 @@ func (st *Step) Read(r *Rules, to Reader) (n int64) {
 		n++
 	}
 	r.countDeliveries(st.Now, n)
+	if n > 0 && r.serial() && st.Now < r.staleReadsUntil {
+		r.barrier = st.sent.ID
+	}
 	st.reportWaiting()
 	return n
 }
@@ -117,10 +121,11 @@ func (st *Step) Read(r *Rules, to Reader) (n int64) {
 func (st *Step) Maintain(r *Rules) (next int64) {
 	st.begin(r)
 	if r.Paused(st.Now) {
-		return r.pausedUntil
+		return st.maintainPaused()
 	}
 	next = math.MaxInt64
 	st.rebuild()
+	st.deadLetterParked()
 	switch s := st.g.subs; {
 	case s != nil:
 		st.lookAhead(maxLookahead)
@@ -139,6 +144,21 @@ func (st *Step) Maintain(r *Rules) (next int64) {
 	return next
 }
 
+// maintainPaused only requeues entries, because a paused group neither skips nor expires any.
+func (st *Step) maintainPaused() (next int64) {
+	for ; st.r.requeue.running; st.Budget -= costRow {
+		switch {
+		case st.Exhausted():
+			return st.Now
+		case st.r.reindex.running:
+			st.reindex()
+		default:
+			st.requeueNext()
+		}
+	}
+	return st.r.pausedUntil
+}
+
 // KeepUp sorts new entries into their sub-queues while they are still in memory. It needs no Host.
 func (st *Step) KeepUp(r *Rules) {
 	st.begin(r)
@@ -154,7 +174,7 @@ func (st *Step) sortsRetries() bool { return st.g.subs != nil || st.g.Policy().E
 // nextTimer returns the pending entry whose delay or AckWait ends first, and that time.
 func (st *Step) nextTimer() (id streams.ID, at int64) {
 	at = math.MaxInt64
-	if r, ok := st.g.pel.held.min(); ok {
+	if r, ok := st.g.pel.held.min(); ok && unordered(r[0]) < parkedDue {
 		id, at = r.id(timeMs), unordered(r[0])
 	}
 	if r, ok := st.g.pel.byTime.seek(&key{1}); ok {
@@ -173,11 +193,16 @@ func (st *Step) releaseDue() {
 			return
 		}
 		p, _ := st.g.Get(id)
+		released := p.Released(p.Count)
+		if p.Owner != NoOwner {
+			st.r.releaseSuspects(p, st.Now-st.g.policy.AckWait)
+			released = st.r.timedOut(p, st.Now)
+		}
 		if st.isDead(p) {
 			st.deadLetter(candidate{Pending: p})
 			continue
 		}
-		st.g.Put(p.Released(p.Count))
+		st.g.Put(released)
 		st.Budget -= costPending
 	}
 }
@@ -269,8 +294,11 @@ func (st *Step) nextExamined() (c candidate, ok bool) {
 
 // admits reports whether the selected entry can be delivered now. If not, no other entry can.
 func (st *Step) admits(c candidate, to Reader) bool {
-	if c.Due > st.Now && !c.Waits() {
+	if c.Due > st.Now && !c.Waits() || st.r.awaitsFlight(c) {
 		return false
+	}
+	if st.r.exclusive() && !st.sent.ID.IsZero() && (c.retry || st.sent.retry) {
+		return false // a retry has a read of its own
 	}
 	return c.Owner != NoOwner || c.source != inPEL && to.NoAck || st.g.Room() > 0
 }
@@ -284,6 +312,10 @@ func (st *Step) deliver(c candidate, to Reader) {
 	}
 	st.batch.last = c.ID
 	st.batch.left--
+	st.sent = c
+	if st.r.isolates(c) {
+		st.r.barrier = c.ID
+	}
 	st.consume(c)
 	if c.source == inPEL || !to.NoAck {
 		st.g.put(c.Redelivered(to.Consumer, st.Now), c.value, how)
@@ -331,27 +363,4 @@ func (st *Step) deadLetter(c candidate) {
 	st.Budget -= costDeadLetter * (1 + st.Host.DeadLetter(p, !st.g.policy.UsedUp(p.Count)))
 	st.r.expirable.delete(new(idKey(p.ID))) // if it is still pending, its next delivery tries again
 	st.batch.left, st.drained = 0, false
-}
-
-// reportWaiting makes the entries pending that an ORDERBY read has passed over, as in a group without Rules.
-func (st *Step) reportWaiting() {
-	if !st.g.Policy().Ordered || !st.drained && len(st.removed) == 0 {
-		return
-	}
-	passed := streams.MaxID
-	if !st.drained {
-		passed = slices.MaxFunc(st.removed, streams.ID.Compare)
-	}
-	for !st.Exhausted() {
-		c, ok := st.nextWaiting()
-		if !ok || passed.Less(c.ID) {
-			return
-		}
-		st.enter(c)
-	}
-}
-
-func (st *Step) nextWaiting() (candidate, bool) {
-	c, ok := st.r.ahead.oldest()
-	return c, ok && st.g.Waiting() < MaxWaiting && st.g.Taken(c.value)
 }

@@ -75,7 +75,7 @@ func (st *Step) nextEvent() int64 {
 // Prefetch reads the cold entries that a Read of limit entries would probably need, or Maintain if limit is 0. It needs no Host.
 func (st *Step) Prefetch(r *Rules, limit int64) {
 	st.begin(r)
-	if r.Paused(st.Now) {
+	if r.Paused(st.Now) && !r.requeue.running {
 		return
 	}
 	if r.reindex.running {
@@ -83,6 +83,9 @@ func (st *Step) Prefetch(r *Rules, limit int64) {
 	}
 	if resort := r.ahead.resort; resort.running {
 		st.prefetchRows(&r.ahead.queued, resort.from, math.MaxInt64)
+	}
+	if st.g.AwaitsDeadLetters() {
+		st.g.ascendParked(func(id streams.ID) bool { return !st.Exhausted() && st.prefetchOne(id) })
 	}
 	st.prefetchRows(&r.expirable, streams.MinID, st.Now)
 	st.prefetchRows(&r.ahead.queued, streams.MinID, st.Now)

@@ -172,6 +172,8 @@ func (st *Step) rebuild() {
 			st.reindex()
 		case st.r.ahead.resort.running:
 			st.resort()
+		case st.r.requeue.running:
+			st.requeueNext()
 		case st.hasTrimmed():
 			c, _ := st.r.ahead.oldest()
 			st.drop(c)
@@ -186,7 +188,7 @@ func (st *Step) hasTrimmed() bool {
 	return ok && (st.Stream.Len() == 0 || c.ID.Less(st.Stream.FirstID()))
 }
 
-// reindex indexes the next pending entry. With ORDERBY, an entry that was pending before the setting stays unordered.
+// reindex indexes the next pending entry.
 func (st *Step) reindex() {
 	next, ok := st.g.pel.byID.seek(new(idKey(st.r.reindex.from)))
 	if !ok {
@@ -199,11 +201,12 @@ func (st *Step) reindex() {
 	if s == nil {
 		return
 	}
-	if _, _, known := s.valueOf(p.ID); known {
+	value, _, known := s.valueOf(p.ID)
+	if known && (value != 0 || !st.r.requeue.running) {
 		return
 	}
-	value := uint64(0)
-	if at := st.Host.Find(p.ID); at != nil && !st.g.policy.Ordered {
+	s.removed(p) // before Upgrade, it may have been indexed without its value
+	if at := st.Host.Find(p.ID); at != nil && (st.r.upgraded || !st.g.policy.Ordered) {
 		_, cost := st.examine(at)
 		st.Budget -= cost
 		value = st.g.policy.ValueOf(st.fields)

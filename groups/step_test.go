@@ -116,6 +116,13 @@ func TestChangesOfSettingsLoseAndRepeatNothing(t *testing.T) {
 			},
 			"read":     func(t *rapid.T) { read(t, 2) },
 			"maintain": func(t *rapid.T) { st.step(budget.Draw(t, "budget")).Maintain(st.g.Rules()) },
+			"upgrade":  func(*rapid.T) { st.g.Rules().Upgrade() },
+			"park": func(*rapid.T) {
+				if first, ok := st.g.MinPending(); ok {
+					st.g.Put(groups.Pending{ID: first}.Park())
+					delete(open, first)
+				}
+			},
 			"delete": func(*rapid.T) {
 				delete(open, st.s.FirstID())
 				st.s.Delete(st.s.FirstID())
@@ -211,10 +218,23 @@ func sampleStepper() *stepper {
 	return st
 }
 
+// upgradedStepper returns a group with the state that format 4 adds, during its conversion.
+func upgradedStepper() *stepper {
+	st := sampleStepper()
+	st.g.Rules().Upgrade()
+	first, _ := st.g.Get(st.sent[0].ID)
+	st.g.Rules().AbandonRead(first)
+	st.g.Put(first.Park())
+	return st
+}
+
 // A client can RESTORE any bytes. A group that passes Check must be safe to use, and to save again.
 func TestAlteredSnapshotIsRejectedOrUsable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		st := sampleStepper()
+		if rapid.Bool().Draw(t, "upgraded") {
+			st = upgradedStepper()
+		}
 		parts := save(st.g)
 		part := parts[rapid.IntRange(0, len(parts)-1).Draw(t, "part")]
 		part[rapid.IntRange(0, len(part)-1).Draw(t, "at")] = rapid.Byte().Draw(t, "byte")

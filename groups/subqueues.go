@@ -26,6 +26,7 @@ type subqueues struct {
 
 	nextTurn  uint64
 	waiting   int // entries that wait for another one
+	blocked   int // entries of the lookahead whose sub-queues cannot deliver
 	throttled int // sub-queues with throttledTurn
 	// After a change of the limits, the turns of the values from recheckFrom on may be outdated. It is above maxValue otherwise.
 	recheckFrom uint64
@@ -50,6 +51,7 @@ const subqueueOverhead = int64(unsafe.Sizeof(subqueue{})) + 24
 const (
 	follower = 1 << iota // it is in flight, and not the first of its batch
 	returned             // it was in flight before, so it is delivered alone
+	suspect              // with EXCLUSIVE, it was in flight when its consumer failed
 )
 
 // maxValue is the highest value. Values have 63 bits, because unownedColumn adds one.
@@ -151,6 +153,14 @@ func (s *subqueues) queued(q *subqueue) int {
 	return q.queued.length
 }
 
+// blockedIn returns what a sub-queue contributes to blocked.
+func (s *subqueues) blockedIn(q *subqueue) int {
+	if q.turn >= firstTurn {
+		return 0
+	}
+	return s.queued(q)
+}
+
 // schedule gives a sub-queue a turn if it can deliver, and otherwise withdraws its turn. It drops a sub-queue that has no state left.
 func (s *subqueues) schedule(q *subqueue) {
 	switch {
@@ -189,7 +199,9 @@ func (s *subqueues) setTurn(q *subqueue, turn uint64) {
 	default:
 		s.turns.delete(&key{q.turn})
 	}
+	s.blocked -= s.blockedIn(q)
 	q.turn = turn
+	s.blocked += s.blockedIn(q)
 	switch turn {
 	case noTurn:
 	case throttledTurn:
@@ -237,6 +249,7 @@ func (s *subqueues) head(q *subqueue) (c candidate, ok bool) {
 	c.Pending, _ = s.g.Get(id)
 	_, flags, _ := s.valueOf(id)
 	c.retry = c.Count > 0 || flags&returned != 0
+	c.suspect = flags&suspect != 0
 	return c, true
 }
 
@@ -244,7 +257,9 @@ func (s *subqueues) head(q *subqueue) (c candidate, ok bool) {
 func (s *subqueues) enqueue(id streams.ID, value uint64) *subqueue {
 	q := s.edit(value)
 	s.queuedBytes -= q.queued.bytes
-	q.queued.push(id, s.token)
+	s.blocked -= s.blockedIn(q)
+	q.queued.insert(id, s.token)
+	s.blocked += s.blockedIn(q)
 	s.queuedBytes += q.queued.bytes
 	return q
 }
@@ -253,7 +268,9 @@ func (s *subqueues) enqueue(id streams.ID, value uint64) *subqueue {
 func (s *subqueues) dequeue(id streams.ID, value uint64) {
 	q := s.edit(value)
 	s.queuedBytes -= q.queued.bytes
+	s.blocked -= s.blockedIn(q)
 	q.queued.remove(id, s.token)
+	s.blocked += s.blockedIn(q)
 	s.queuedBytes += q.queued.bytes
 }
 
@@ -266,6 +283,7 @@ func (s *subqueues) add(q *subqueue, p Pending, flags uint64) {
 	switch {
 	case p.Owner != NoOwner:
 		q.inFlight++
+	case p.Parked():
 	case p.Due != 0 && !p.Waits():
 		q.delayed++
 	default:
@@ -285,6 +303,7 @@ func (s *subqueues) subtract(q *subqueue, p Pending, flags uint64) {
 	switch {
 	case p.Owner != NoOwner:
 		q.inFlight--
+	case p.Parked():
 	case p.Due != 0 && !p.Waits():
 		q.delayed--
 	default:
@@ -322,6 +341,9 @@ func (s *subqueues) replaced(old, p Pending, how delivery) {
 	s.schedule(q)
 	if givenBack {
 		s.releaseBatch(p.ID)
+	}
+	if p.Parked() {
+		s.releaseNext(s.get(value))
 	}
 }
 

@@ -1,6 +1,8 @@
 package streams
 
 import (
+	"encoding/binary"
+	"math/bits"
 	"sort"
 
 	"github.com/millrace-io/millrace/internal/state/trees"
@@ -119,4 +121,14 @@ func (c *chunk) after(id ID) (p Part) {
 		}
 	}
 	return p
+}
+
+// MaxEntrySize returns an upper bound on what an entry with these names and values adds to EntryBytes.
+func MaxEntrySize(fields [][]byte) int64 {
+	const frame = 1 + 2*binary.MaxVarintLen64 + 3*binary.MaxVarintLen32 // flags, ID, and three lengths
+	size := int64(frame)
+	for _, f := range fields {
+		size += int64(len(f) + 1 + bits.Len(uint(len(f)))/7)
+	}
+	return size
 }

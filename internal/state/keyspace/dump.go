@@ -26,6 +26,7 @@ const (
 	dumpWithIDMP = 2 // a stream with sections that version 1 does not have
 	dumpLevel2   = 3 // a value that requires feature level 2
 	dumpLevel4   = 4 // a value that requires feature level 4
+	dumpLevel5   = 5 // a value that requires feature level 5
 	dumpHead     = len(dumpMagic) + 1
 	dumpTail     = 8
 )
@@ -59,8 +60,11 @@ func (k *Key) writeDump(w io.Writer, form chunkForm) {
 	if k.needsLevel2() {
 		version = dumpLevel2
 	}
-	if k.needsLevel4() {
+	if k.anyGroup(groups.NeedsLevel4) {
 		version = dumpLevel4
+	}
+	if k.anyGroup(groups.NeedsLevel5) {
+		version = dumpLevel5
 	}
 	p := dumpPacker{to: w}
 	p.write(append([]byte(dumpMagic), version))
@@ -77,14 +81,17 @@ func (k *Key) writeDump(w io.Writer, form chunkForm) {
 func DumpNeedsLevel2(b []byte) bool { return hasDumpVersion(b, dumpLevel2) || DumpNeedsLevel4(b) }
 
 // DumpNeedsLevel4 is like DumpNeedsLevel2.
-func DumpNeedsLevel4(b []byte) bool { return hasDumpVersion(b, dumpLevel4) }
+func DumpNeedsLevel4(b []byte) bool { return hasDumpVersion(b, dumpLevel4) || DumpNeedsLevel5(b) }
+
+// DumpNeedsLevel5 is like DumpNeedsLevel2.
+func DumpNeedsLevel5(b []byte) bool { return hasDumpVersion(b, dumpLevel5) }
 
 func hasDumpVersion(b []byte, version byte) bool {
 	return len(b) >= dumpHead && string(b[:len(dumpMagic)]) == dumpMagic && b[len(dumpMagic)] == version
 }
 
-func (k *Key) needsLevel4() bool {
-	return k.stream() != nil && slices.ContainsFunc(k.stream().groups, func(g *heldGroup) bool { return groups.NeedsLevel4(g.group) })
+func (k *Key) anyGroup(is func(*groups.Group) bool) bool {
+	return k.stream() != nil && slices.ContainsFunc(k.stream().groups, func(g *heldGroup) bool { return is(g.group) })
 }
 
 func (k *Key) needsLevel2() bool {
@@ -126,7 +133,7 @@ func (d *Dumped) Stream() *StreamValue { return d.key.stream() }
 // valid value. It never panics.
 func ParseDump(b []byte) (*Dumped, error) {
 	end := len(b) - dumpTail
-	if end < dumpHead || string(b[:len(dumpMagic)]) != dumpMagic || b[len(dumpMagic)] > dumpLevel4 || b[len(dumpMagic)] < dumpVersion ||
+	if end < dumpHead || string(b[:len(dumpMagic)]) != dumpMagic || b[len(dumpMagic)] > dumpLevel5 || b[len(dumpMagic)] < dumpVersion ||
 		crc64.Checksum(b[:end], dumpTable) != binary.LittleEndian.Uint64(b[end:]) {
 		return nil, ErrNotADump
 	}
@@ -144,7 +151,8 @@ func ParseDump(b []byte) (*Dumped, error) {
 	if err := rs.endKey(); err != nil || rs.key == nil {
 		return nil, rs.corrupt(sectionKey, errors.Join(errOrder, err))
 	}
-	if rs.key.needsLevel2() != DumpNeedsLevel2(b) || rs.key.needsLevel4() != DumpNeedsLevel4(b) {
+	if rs.key.needsLevel2() != DumpNeedsLevel2(b) || rs.key.anyGroup(groups.NeedsLevel4) != DumpNeedsLevel4(b) ||
+		rs.key.anyGroup(groups.NeedsLevel5) != DumpNeedsLevel5(b) {
 		return nil, rs.corrupt(sectionKey, errMalformed) // older releases also reject it
 	}
 	if DumpNeedsLevel4(b) { // a client may have altered the sub-queues

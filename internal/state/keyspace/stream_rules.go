@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/filter"
 )
 
@@ -38,10 +39,27 @@ func (s *StreamValue) RuleIndex() *RuleIndex {
 	return x
 }
 
-// RulesChanged must be called after a group has gained, changed or lost delivery rules.
+// RulesChanged must be called after a group has gained, changed or lost delivery rules or ORDERBY.
 func (s *StreamValue) RulesChanged() {
+	s.outdated = slices.ContainsFunc(s.groups, func(g *heldGroup) bool { return groups.NeedsUpgrade(g.group) })
 	s.rules = nil
 	if slices.ContainsFunc(s.groups, func(g *heldGroup) bool { return g.group.Rules() != nil }) {
 		s.rules = new(RuleIndex)
+	}
+}
+
+// HasOutdated reports whether a stream has a group that needs an upgrade; see groups.NeedsUpgrade.
+func (st *State) HasOutdated() bool { return st.sums.outdated > 0 }
+
+// Outdated calls fn for at most limit such streams, in unspecified order.
+func (st *State) Outdated(limit int, fn func(db int, name string)) {
+	for _, d := range st.dbs {
+		for name := range d.outdated {
+			if limit == 0 {
+				return
+			}
+			limit--
+			fn(d.index, name)
+		}
 	}
 }

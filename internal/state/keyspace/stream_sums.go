@@ -23,6 +23,8 @@ type StreamSums struct {
 	Packs    int64 // packs and blocks
 	Blocks   int64 // blocks of shared packs
 	PackSize int64 // size of the packed entries, including those deleted after packing
+
+	outdated int64 // see State.HasOutdated
 }
 
 // Add adds o to s, or subtracts it if sign is -1.
@@ -35,6 +37,7 @@ func (s *StreamSums) Add(o StreamSums, sign int64) {
 	s.Packs += sign * o.Packs
 	s.Blocks += sign * o.Blocks
 	s.PackSize += sign * o.PackSize
+	s.outdated += sign * o.outdated
 }
 
 // StreamSums returns the tiered storage totals of all streams, as of the end of the last command.
@@ -44,6 +47,7 @@ func (st *State) StreamSums() StreamSums { return st.sums }
 type streamSize struct {
 	sealed, recent, packSize int64
 	packs, blocks            int32
+	outdated                 bool
 }
 
 func packedSize(p streams.Packed) streamSize {
@@ -53,6 +57,7 @@ func packedSize(p streams.Packed) streamSize {
 func (s *StreamValue) measure() streamSize {
 	size := packedSize(s.Packed())
 	size.sealed, size.recent = s.SealedBytes(), s.RecentBytes()
+	size.outdated = s.outdated
 	return size
 }
 
@@ -74,6 +79,9 @@ func (s streamSize) sums() StreamSums {
 	}
 	if s.large() {
 		sums.Large = s.sealed
+	}
+	if s.outdated {
+		sums.outdated = 1
 	}
 	return sums
 }
@@ -97,6 +105,9 @@ func (d *DB) countStream(name string, was, is streamSize) {
 	}
 	if (is.recent > 0) != (was.recent > 0) {
 		d.recent.set(name, is.recent > 0)
+	}
+	if is.outdated != was.outdated {
+		d.outdated.set(name, is.outdated)
 	}
 	if change.Cold > 0 {
 		d.state.coldSlots.add(asBytes(name))

@@ -27,6 +27,7 @@ type StreamValue struct {
 	scheduled     scheduled.Entries
 	requestedAt   int64 // see RequestMaintenance; may differ between replicas
 	maintenanceAt int64 // its time in the database's maintenance queue; 0 if it is not queued
+	outdated      bool  // a group needs an upgrade
 	noted         bool  // the stream is in State.changes
 	removed       bool  // no longer part of the state
 }
@@ -59,7 +60,7 @@ func (s *StreamValue) withEntries(entries *streams.Stream, epoch uint64) *Stream
 	return &StreamValue{
 		Stream: entries, db: s.db, name: s.name, producers: s.producers.Clone(), groups: slices.Clone(s.groups),
 		epoch: epoch, bytes: s.bytes, groupBytes: s.groupBytes, size: s.size, maintenanceAt: s.maintenanceAt,
-		retention: s.retention, rules: s.rules, role: s.role, scheduled: s.scheduled.Clone(), requestedAt: s.requestedAt,
+		retention: s.retention, rules: s.rules, outdated: s.outdated, role: s.role, scheduled: s.scheduled.Clone(), requestedAt: s.requestedAt,
 	}
 }
 
@@ -172,7 +173,7 @@ func (s *StreamValue) DropGroup(name []byte) bool {
 		g.removed = true
 	}
 	s.groups = slices.Delete(s.groups, i, i+1)
-	if g.group.Rules() != nil {
+	if g.group.Rules() != nil || s.outdated {
 		s.RulesChanged()
 	}
 	s.db.state.changed = true

@@ -1,0 +1,79 @@
+package commands
+
+import (
+	"errors"
+
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/streams"
+)
+
+var errRedriveFull = errors.New("FULL The stream's retention would delete unfinished jobs: " +
+	"retry when workers have finished some, raise the limit, or add ACKED")
+
+// redriveSpace keeps a redrive within the limits of a retention policy without ACKED, which deletes
+// the oldest entries whether they are finished or not.
+type redriveSpace struct {
+	s        *keyspace.StreamValue
+	measured bool
+	after    streams.ID   // all groups have finished the entries up to this ID
+	needed   streams.Part // the later entries; an upper bound
+}
+
+// limits returns the retention policy, or nil if it deletes no unfinished entry.
+func (r *redriveSpace) limits() *keyspace.Retention {
+	if limits := r.s.Retention(); limits != nil && !limits.Acked {
+		return limits
+	}
+	return nil
+}
+
+func (r *redriveSpace) fits(p streams.Part) bool {
+	limits := r.limits()
+	return (limits.MaxLen < 0 || p.Entries <= uint64(limits.MaxLen)) && (limits.MaxBytes < 0 || p.Bytes <= limits.MaxBytes)
+}
+
+// keep reports whether an entry of the stream will stay long enough to be delivered again. With
+// MAXAGE it needs half of its lifetime.
+func (r *redriveSpace) keep(id streams.ID, now int64) bool {
+	limits := r.limits()
+	if limits == nil {
+		return true
+	}
+	if limits.MaxAge >= 0 && id.Ms <= uint64(max(0, now-limits.MaxAge/2)) {
+		return false
+	}
+	r.measured = r.measured && r.after.Less(id)
+	return r.fits(streams.Part{Entries: r.s.Len(), Bytes: r.s.EntryBytes()}) // otherwise a trim is due
+}
+
+// reserve reports whether a new entry fits beside the unfinished ones, and then counts it.
+func (r *redriveSpace) reserve(fields [][]byte) bool {
+	if r.limits() == nil {
+		return true
+	}
+	if !r.measured {
+		r.measure()
+	}
+	r.needed.Entries++
+	r.needed.Bytes += streams.MaxEntrySize(fields)
+	return r.fits(r.needed) && r.limits().MaxAge != 0
+}
+
+func (r *redriveSpace) measure() {
+	r.after = r.s.LastID()
+	r.s.EachGroup(func(_ string, g *groups.Group) bool {
+		first := nextUndelivered(g)
+		g.Ascend(r.s.FirstID(), func(p groups.Pending) bool {
+			if g.LastID() == streams.MaxID || p.ID.Less(first) {
+				first = p.ID
+			}
+			return false
+		})
+		if before, ok := first.Prev(); ok && before.Less(r.after) {
+			r.after = before
+		}
+		return true
+	})
+	r.needed, r.measured = r.s.PartAfter(r.after), true
+}

@@ -1,0 +1,43 @@
+package groups
+
+import (
+	"math"
+
+	"github.com/millrace-io/millrace/streams"
+)
+
+// A parked entry has failed permanently in a queue without a dead-letter stream. It stays pending,
+// but is not delivered, holds back no other entry, and counts toward no limit.
+
+const (
+	// parkedDue is the due time of a parked entry.
+	parkedDue = neverDue - 1
+	// parkedOwner replaces NoOwner for parked entries in the table byOwner.
+	parkedOwner = math.MaxUint32 + 1
+)
+
+// Park returns a copy of the entry that is parked.
+func (p Pending) Park() Pending { return p.Held(math.MaxInt64, parkedDue) }
+
+// Parked reports whether the entry is parked.
+func (p Pending) Parked() bool { return p.Due == parkedDue }
+
+// Parked returns the number of parked entries.
+func (g *Group) Parked() int { return g.pel.parked }
+
+// AwaitsDeadLetters reports whether the group has parked entries and a dead-letter stream for them.
+// Step.Maintain moves them there.
+func (g *Group) AwaitsDeadLetters() bool { return g.pel.parked > 0 && g.Policy().Deliveries > 0 }
+
+// ascendParked calls fn for the parked entries in ID order, until it returns false.
+func (g *Group) ascendParked(fn func(streams.ID) bool) {
+	g.pel.byOwner.ascend(key{parkedOwner}, func(r *row) bool { return fn(r.id(ownerMs)) })
+}
+
+func (st *Step) deadLetterParked() {
+	for st.g.AwaitsDeadLetters() && !st.Exhausted() {
+		first, _ := st.g.pel.byOwner.seek(&key{parkedOwner})
+		p, _ := st.g.Get(first.id(ownerMs))
+		st.deadLetter(candidate{Pending: p})
+	}
+}

@@ -1,0 +1,87 @@
+package groups
+
+import (
+	"math"
+
+	"github.com/millrace-io/millrace/streams"
+)
+
+// Clients also retry entries themselves, by rereading or claiming them. The methods in this file let
+// such commands keep the order and count attempts as a Step does. They accept a nil receiver.
+
+// Followers returns a test for whether one of a consumer's entries follows another in flight, so
+// that the consumer has presumably not started it.
+func (r *Rules) Followers(consumer ConsumerID) func(streams.ID) bool {
+	first, exclusive := r.firstInFlight(consumer)
+	return func(id streams.ID) bool {
+		if exclusive {
+			return id != first.ID
+		}
+		return r.isUpgraded() && r.g.subs.follows(id)
+	}
+}
+
+// follows reports whether an earlier entry of the same batch is in flight.
+func (s *subqueues) follows(id streams.ID) bool {
+	if s == nil {
+		return false
+	}
+	value, flags, _ := s.valueOf(id)
+	if flags&follower == 0 {
+		return false
+	}
+	rest := uint64(0) // this entry and the later ones; 0 after an earlier follower
+	s.followers.ascend(key{value}, func(r *row) bool {
+		if r[0] != value || r.id(1).Less(id) {
+			return false
+		}
+		rest++
+		return true
+	})
+	return s.get(value).inFlight > rest
+}
+
+// AbandonRead releases the followers of an entry that its consumer has left unanswered.
+func (r *Rules) AbandonRead(failed Pending) {
+	if r.isUpgraded() && failed.Owner != NoOwner {
+		r.releaseSuspects(failed, math.MaxInt64)
+		r.AbandonBatch(failed)
+	}
+}
+
+// InOrder reports whether a consumer can take over a pending entry without overtaking another.
+func (r *Rules) InOrder(p Pending, consumer ConsumerID) bool {
+	switch {
+	case !r.isUpgraded() || p.Parked():
+		return true
+	case r.standsBy(consumer), r.reindex.running && r.g.Policy().Ordered:
+		return false
+	case p.Owner != NoOwner:
+		return !r.Followers(p.Owner)(p.ID)
+	case r.exclusive() && r.g.owned() > 0:
+		return false
+	case r.serial():
+		first, _ := r.firstUnowned()
+		return first.ID == p.ID
+	}
+	return !r.g.Policy().Ordered || r.g.subs.isNext(p)
+}
+
+// isNext reports whether no other entry of its ORDERBY value precedes an unowned entry.
+func (s *subqueues) isNext(p Pending) bool {
+	value, _, _ := s.valueOf(p.ID)
+	q := s.get(value)
+	others := q.inFlight + q.delayed
+	if p.Due != 0 {
+		others--
+	}
+	first, waits, ok := s.firstUnowned(q)
+	return value == 0 || others == 0 && (!ok || waits || !first.Less(p.ID))
+}
+
+// Reclaimed is called after a consumer has taken over an entry that was InOrder.
+func (r *Rules) Reclaimed(id streams.ID) {
+	if r.serial() {
+		r.barrier = id
+	}
+}
