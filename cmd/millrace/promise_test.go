@@ -62,9 +62,10 @@ func TestPromisedNamesStay(t *testing.T) {
 	}
 }
 
-// satisfies reports whether line satisfies a promised line. A subcommand may gain optional arguments.
+// satisfies reports whether line satisfies a promised line. A subcommand may gain optional arguments, and a struct may become
+// comparable.
 func satisfies(promised, line string) bool {
-	return line == promised || strings.HasPrefix(promised, "program ") && strings.HasPrefix(line, promised+" [")
+	return line == promised || line == promised+", comparable" || strings.HasPrefix(promised, "program ") && strings.HasPrefix(line, promised+" [")
 }
 
 // replacementOf returns the line that replaces a promised line.
