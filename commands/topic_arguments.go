@@ -166,6 +166,12 @@ func SelectionOf(cmd *Command, args [][]byte) Selection {
 	return Selection{Start: s.start, End: s.end, Count: s.limit, Reverse: s.reverse, Filter: s.filter}
 }
 
+// IsDeadLetterOf reports whether an entry is a dead letter of the given stream and group.
+func IsDeadLetterOf(fields [][]byte, stream, group []byte) bool {
+	l, ok := parseDeadLetter(fields)
+	return ok && string(l.stream) == string(stream) && string(l.group) == string(group)
+}
+
 // CheckOnTopic validates the arguments of a command that changes a whole topic.
 func CheckOnTopic(spec topic.Spec, cmd *Command, args [][]byte) error {
 	switch cmd.Name {

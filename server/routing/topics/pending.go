@@ -122,8 +122,11 @@ func readHistory(r *reading, src *source) error {
 	if r.MaxSize != commands.Unlimited {
 		limit = 1 // the sizes are unknown before the delivery
 	}
+	if _, err := c.one(emptyReread(r, t)); err != nil {
+		return err
+	}
 	for after := parseID(src.id); len(src.entries) == 0; {
-		parts := []*part{createConsumer(c, t, r.Group, r.Consumer)}
+		var parts []*part
 		for _, key := range t.keys {
 			parts = append(parts, c.command(t, "xpending", key, r.Group, "("+after.String(), "+", limit, r.Consumer))
 		}
@@ -131,7 +134,7 @@ func readHistory(r *reading, src *source) error {
 		if err != nil {
 			return asGroupRead(err)
 		}
-		selected := mergeByID(replies[1:], limit)
+		selected := mergeByID(replies, limit)
 		if len(selected) == 0 {
 			break
 		}
@@ -141,6 +144,15 @@ func readHistory(r *reading, src *source) error {
 		after = selected[len(selected)-1].id // if all became dead letters, an empty reply would mean that nothing is pending
 	}
 	return nil
+}
+
+// emptyReread returns a read of pending entries that reaches all shards and delivers nothing. With
+// EXCLUSIVE, even a shard without pending entries must learn that the consumer has reconnected, and
+// before those entries are selected: see groups.Rules.Reconnected.
+func emptyReread(r *reading, t *resolved) *part {
+	after, _ := streams.MaxID.Prev() // the highest ID would mean >
+	ids := slices.Repeat(words(after), t.Shards)
+	return r.call.command(t, "xreadgroup", "GROUP", r.Group, r.Consumer, "STREAMS", t.keys, ids)
 }
 
 func redeliver(r *reading, src *source, after streams.ID, selected entries) error {
@@ -167,39 +179,4 @@ func asGroupRead(err error) error {
 		return fmt.Errorf("%w in XREADGROUP with GROUP option", err)
 	}
 	return err
-}
-
-// redrive moves those of the next COUNT dead letters that belong to the group.
-func redrive(c *call) ([]byte, error) {
-	dead, t := c.topics[0], c.topics[1]
-	if t == nil || dead != nil && !dead.SameLayout(t.Spec) {
-		return nil, commands.ErrDeadLettersToTopic
-	}
-	if err := commands.CheckOnTopic(t.Spec, c.cmd, c.args); err != nil {
-		return nil, err
-	}
-	if dead == nil {
-		return nil, fmt.Errorf("ERR '%s' is not a topic, so it has no dead letters of this topic", commands.Quoted(c.args[1]))
-	}
-	wanted := commands.SelectionOf(c.cmd, c.args)
-	found, err := readByID(c, dead, wanted, untilFull)
-	if err != nil {
-		return nil, err
-	}
-	last := streams.MinID
-	if n := len(found.entries); n > 0 {
-		last = found.entries[n-1].id
-	}
-	s := &scatter{merge: func(replies [][]byte) []byte {
-		for _, reply := range replies {
-			found.next = earlierCursor(found.next, idOf(reply))
-		}
-		return array(bulk(found.next.String()), sum(columns(replies)[1]))
-	}}
-	for shard := range t.Shards {
-		p := c.command(t, "xq.redrive", dead.keys[shard], t.keys[shard], c.args[3], wanted.Start, last, c.args[6:])
-		p.req.Note = topic.Note{ID: dead.ID, Second: t.ID}.Encode()
-		s.parts = append(s.parts, p)
-	}
-	return c.gather(s)
 }

@@ -112,14 +112,35 @@ func (r report) merger(name string, value []byte) merger {
 	return sum
 }
 
-// record merges maps with the same fields, and appends more names and values.
-func (r report) record(values [][]byte, more ...[]byte) []byte {
+// record merges maps, and appends more names and values. A partition at a lower feature level lacks
+// the last fields.
+func (r report) record(records [][]byte, more ...[]byte) []byte {
 	var elements [][]byte
-	for pair := range slices.Chunk(columns(values), 2) {
-		name, values := pair[0][0], pair[1]
-		elements = append(elements, name, r.merger(string(wire.Text(name)), values[0])(values))
+	for pair := range slices.Chunk(columns(records), 2) {
+		name, values := string(wire.Text(pair[0][0])), pair[1]
+		if name == "backlog" && len(values) < len(records) {
+			values = backlogsOf(records)
+		}
+		elements = append(elements, pair[0][0], r.merger(name, values[0])(values))
 	}
-	return record(protoOf(values[0]), append(elements, more...)...)
+	return record(protoOf(records[0]), append(elements, more...)...)
+}
+
+// backlogsOf returns the backlog of a group in each shard. Below feature level 5, it follows from
+// other fields.
+func backlogsOf(records [][]byte) (all [][]byte) {
+	for _, g := range records {
+		number := func(name string) int { return numberOf(field(g, name)) }
+		switch backlog := field(g, "backlog"); {
+		case backlog != nil:
+			all = append(all, backlog)
+		case number("paused") == 1:
+			all = append(all, field(g, "in-flight"))
+		default:
+			all = append(all, integer(number("lag")+number("pending")-number("held")))
+		}
+	}
+	return all
 }
 
 func protoOf(record []byte) wire.Proto {

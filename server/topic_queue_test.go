@@ -1,0 +1,56 @@
+package server
+
+import (
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
+)
+
+func TestTopicRedrivesBesideAFullShard(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		ids := c.must(t, "XADD t * k 3").(string) + " " + c.must(t, "XADD t * k 0").(string)
+		c.expect(t, `
+			XQ.SET t GROUP g ACKWAIT 9000000 DEADLETTER 1 dead
+			XADD dead * k 3 of another-group
+			XREADGROUP GROUP g c STREAMS t >
+			XQ.NACK t g c FAIL IDS 2 `+ids+` => 2 2
+			XDEL t `+ids+`
+			XQ.SET t MAXLEN 1 PERSHARD
+			XADD t * k 3 is live`)
+		reply := c.must(t, "XQ.REDRIVE dead t g - +").([]any)
+		if reply[1] != int64(1) {
+			t.Fatalf("got %v, want one moved", reply)
+		}
+		next := reply[0].(string)
+		c.expect(t, `
+			XRANGE dead `+next+` `+next+` => k 3 dead-stream
+			XQ.REDRIVE dead t g `+next+` + => ^FULL
+			XREADGROUP GROUP g c NOACK STREAMS t > => is live
+			XQ.REDRIVE dead t g `+next+` + => 0-0 1`)
+	})
+}
+
+func TestTopicKeepsTheOrderAfterAReconnect(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		c.expect(t, `
+			XQ.SET t GROUP g ACKWAIT 9000000 EXCLUSIVE
+			XREADGROUP GROUP g c STREAMS t > => nil
+			XREADGROUP GROUP g c STREAMS t 0
+			XADD t * k 1 n first
+			XADD t * k 1 n second
+			XREADGROUP GROUP g c COUNT 1 STREAMS t > => first
+			XREADGROUP GROUP g c COUNT 1 STREAMS t > => nil
+			XQ.INFO t => blocked-by inflight .* backlog 2 `)
+	})
+}
+
+func TestTopicWakesWorkersAfterASeek(t *testing.T) {
+	onTopic(t, func(t *testing.T, p *process, c *client) {
+		c.expect(t, "XADD t * k 1\nXGROUP SETID t g $\nXQ.SET t GROUP g ACKWAIT 9000000")
+		worker := dial(t, p)
+		must.OK(t, worker.send("XREADGROUP GROUP g c BLOCK 0 STREAMS t >"))
+		p.blocked(t, 1)
+		c.must(t, "XGROUP SETID t g 0")
+		worker.expectNext(t, "k 1")
+	})
+}
