@@ -24,7 +24,8 @@ func Redrive(ctx context.Context, b Broker, topic, group string) (moved int, err
 	return RedriveFrom(ctx, b, topic+deadSuffix, topic, group)
 }
 
-// RedriveFrom is like Redrive, for a custom dead-letter topic.
+// RedriveFrom is like Redrive, for a custom dead-letter topic. It publishes copies, to which the
+// retention of the topic applies as to any new message.
 func RedriveFrom(ctx context.Context, b Broker, dead, topic, group string) (moved int, err error) {
 	source, err := b.Subscribe(ctx, Subscription{Topics: []string{dead}, Group: group, DeadLetter: dead, Lease: defaultLease, Attempts: -1})
 	if err != nil {

@@ -157,6 +157,9 @@ func TestConsoleSendsDeadLettersBack(t *testing.T) {
 	r.says(r.open(back, url.Values{"all": {"all"}, "to": {path}}), "Of these, 2 entries were no longer in the stream", true)
 	has("0", "4")
 	addLetters(t, c, "again")
+	addLetters(t, c, "again")
+	c.expect(t, "XTRIM payments MAXLEN 0\nXQ.SET payments MAXLEN 1")
+	r.says(r.open(back, url.Values{"all": {"all"}, "to": {path}}), "1 dead letter could not be redriven: FULL", true)
 	c.do(t, "XGROUP DESTROY payments ledger")
 	r.says(r.open(back, url.Values{"all": {"all"}, "to": {path}}), "1 dead letter could not be redriven: NOGROUP", true)
 }

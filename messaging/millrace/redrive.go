@@ -8,6 +8,7 @@ import (
 )
 
 // Redrive implements messaging.Redriver. The server itself returns the messages to the group.
+// If the topic's retention has no space for all, the rest remain dead letters, and the error is FULL.
 func (b *Broker) Redrive(ctx context.Context, topic, group string) (moved int, err error) {
 	has, err := b.capabilities(ctx)
 	if err != nil {
@@ -24,7 +25,7 @@ func (b *Broker) Redrive(ctx context.Context, topic, group string) (moved int, e
 	for start := "-"; start != "0-0"; { // stop at the current newest ID: "+" would include messages that fail again meanwhile
 		reply, err := b.client.Do(ctx, "XQ.REDRIVE", dead, topic, group, start, newest[0].ID).Slice()
 		if err != nil {
-			return moved, b.Failure(err)
+			return moved, b.Failure(fmt.Errorf("redrive from %s stopped after %d messages: %w", dead, moved, err))
 		}
 		n, is := int64(0), len(reply) == 2
 		if is {

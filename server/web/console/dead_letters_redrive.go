@@ -1,8 +1,13 @@
 package console
 
 import (
+	"cmp"
 	"errors"
+	"slices"
+	"strings"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
@@ -60,7 +65,8 @@ type redriver struct {
 	redriven int
 	readded  int // redriven entries that were gone from their stream, and so were added again
 	failed   int
-	cause    error // why some dead letters were not sent
+	cause    error     // why some dead letters were not sent
+	full     []subject // groups whose streams had no space, so that later dead letters must wait too
 }
 
 func (r *redriver) all(from, to string, wants func(deadLetter) bool) error {
@@ -112,6 +118,13 @@ func redriveRanges(database int, page []any, wants func(deadLetter) bool) (parts
 
 // send redrives the ranges in one pipeline. Before each range, it checks which of the original entries still exist.
 func (r *redriver) send(parts []*redriveRange) error {
+	parts = slices.DeleteFunc(parts, func(part *redriveRange) bool {
+		full := slices.Contains(r.full, part.subject)
+		if full {
+			r.failed += len(part.entries)
+		}
+		return full
+	})
 	var commands [][]any
 	for _, part := range parts {
 		for _, id := range part.entries {
@@ -126,20 +139,46 @@ func (r *redriver) send(parts []*redriveRange) error {
 	for _, part := range parts {
 		counts, redrive := replies[:len(part.entries)], replies[len(part.entries)]
 		replies = replies[len(counts)+1:]
-		var next string
-		var moved int64
-		if err := redisconn.Scan(redrive, &next, &moved); err != nil {
-			r.failed, r.cause = r.failed+len(part.entries), err
-			continue
+		moved, err := r.complete(part, redrive)
+		left := max(len(part.entries)-moved, 0)
+		r.redriven += moved
+		r.readded += max(countZeros(counts)-left, 0)
+		if left > 0 {
+			r.failed += left
+			r.cause = cmp.Or(err, r.cause, errNotRedriven)
 		}
-		r.redriven += int(moved)
-		for _, count := range counts {
-			if n, err := count.Int(); err == nil && n == 0 {
-				r.readded++
-			}
+		if strings.HasPrefix(redisconn.ReplyOf(err), "FULL ") {
+			r.full = append(r.full, part.subject)
 		}
 	}
 	return nil
+}
+
+var errNotRedriven = errors.New("the group's FILTER would skip them, or another client has removed them")
+
+// complete repeats XQ.REDRIVE, given its first reply, until the range ends or a call fails.
+func (r *redriver) complete(part *redriveRange, reply *redis.Cmd) (moved int, err error) {
+	for {
+		var next string
+		var n int64
+		if err := redisconn.Scan(reply, &next, &n); err != nil {
+			return moved, err
+		}
+		moved += int(n)
+		if next == "0-0" {
+			return moved, nil
+		}
+		reply = r.do("XQ.REDRIVE", r.Stream, part.Stream, part.Group, next, part.last, "COUNT", deadLetterPage)
+	}
+}
+
+func countZeros(replies []*redis.Cmd) (zeros int) {
+	for _, reply := range replies {
+		if n, err := reply.Int(); err == nil && n == 0 {
+			zeros++
+		}
+	}
+	return zeros
 }
 
 // summary describes the outcome.

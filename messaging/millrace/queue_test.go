@@ -1,0 +1,47 @@
+package millrace_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/messaging"
+	"github.com/millrace-io/millrace/messaging/millracetest"
+)
+
+// Without a key there is no ORDERBY, so each dead letter releases the later messages.
+func TestExclusiveDeadLettersAndPartialRedrive(t *testing.T) {
+	t.Parallel()
+	b := mustOpen(t, millracetest.Run(t).URL())
+	do := func(args ...any) { must.OK(t, b.Client().Do(t.Context(), args...).Err()) }
+	do("XQ.TOPIC", "jobs", "SHARDS", 1)
+	for _, fails := range []string{"no", "yes", "no", "yes", "no"} {
+		m := messaging.Message{Topic: "jobs", Headers: map[string]string{"fails": fails}}
+		must.OK(t, (&messaging.Producer{Broker: b}).Publish(t.Context(), m))
+	}
+	worker := messaging.Managed{Run: (&messaging.Consumer{
+		Broker: b, Topics: []string{"jobs"}, Group: "g", Concurrency: 1, Lease: time.Second, Rules: messaging.Rules{Exclusive: true},
+		Handler: func(_ context.Context, m messaging.Message) error {
+			if m.Headers["fails"] == "yes" {
+				return messaging.Permanent(errors.New("poison"))
+			}
+			return nil
+		},
+	}).Run}
+	must.OK(t, worker.Start(t.Context()))
+	waittest.Until(t, "all messages are finished", func() bool {
+		groups := b.Client().XInfoGroups(t.Context(), "jobs").Val()
+		return len(groups) == 1 && groups[0].Lag+groups[0].Pending == 0
+	})
+	must.OK(t, worker.Stop(t.Context()))
+	do("XTRIM", "jobs", "MAXLEN", 0)
+	do("XQ.SET", "jobs", "MAXLEN", 1, "PERSHARD")
+	moved, err := messaging.Redrive(t.Context(), b, "jobs", "g")
+	if moved != 1 || err == nil || !strings.Contains(err.Error(), "FULL") || messaging.Classify(err) == messaging.Hopeless {
+		t.Errorf("moved %d of 2 dead letters: %v", moved, err)
+	}
+}
