@@ -90,7 +90,10 @@ func (r *streamReporter) group(c chosenStream, s *keyspace.StreamValue, name str
 	f := stats.Group{
 		Name: name, Pending: g.Len(), LastDelivered: g.LastID().Ms, EntriesRead: g.EntriesRead(), Lag: int64(lagOf(s, g)), Consumers: g.Consumers(),
 		Behind: behind(s.Stream, g, r.Now), Stuck: stuck(g, r.Now), Repeated: repeated(g), Unfinished: unfinished(g, r.Now), Done: done(g),
-		Queue: stats.Queue{Settings: policyArgs(g.Policy()), InFlight: g.InFlight(), Held: g.HeldAt(r.Now), Waiting: g.Waiting(), Blocked: isBlocked(s.Stream, g, r.Now)},
+	}
+	f.Queue = stats.Queue{
+		Settings: policyArgs(g.Policy()), InFlight: g.InFlight(), Held: g.HeldAt(r.Now), Waiting: g.Waiting(), Parked: g.Parked(),
+		LagBlocked: min(int64(g.Blocked()), f.Lag), Blocked: isBlocked(s.Stream, g, f.Lag, r.Now),
 	}
 	f.Late, f.Rules = r.isLate(s, name, g), ruleStats(s, g, r.Now)
 	g.EachConsumer(func(id groups.ConsumerID) bool {
@@ -121,7 +124,7 @@ const (
 // repeated returns the pending entry with the highest delivery count.
 func repeated(g *groups.Group) (worst stats.Repeated) {
 	scanned := 0
-	g.Ascend(streams.MinID, func(p groups.Pending) bool {
+	ascendUnparked(g, func(p groups.Pending) bool {
 		if times := int(p.Count); times >= minRepeated && times > worst.Times {
 			worst = stats.Repeated{ID: p.ID.String(), Times: times}
 		}
@@ -152,7 +155,10 @@ func unserved(g *groups.Group, now int64) time.Duration {
 }
 
 // isBlocked reports whether the group lags because of ORDERBY rather than a lack of consumers.
-func isBlocked(s *streams.Stream, g *groups.Group, now int64) bool {
+func isBlocked(s *streams.Stream, g *groups.Group, lag, now int64) bool {
+	if p := g.Policy(); p.Ordered && p.KeyRate.Count == 0 && lag > 0 && int64(g.Blocked()) > lag/2 {
+		return true
+	}
 	return g.Rules() == nil && g.Waiting() >= groups.MaxWaiting || g.Waiting() > 0 && entryAge(g.Unserved(now).Waiting, now) >= behind(s, g, now)
 }
 
@@ -207,10 +213,20 @@ func lagOf(s *keyspace.StreamValue, g *groups.Group) (n uint64) {
 	return groups.Undelivered(g, s.Stream).Entries
 }
 
-// unfinished returns the age of the oldest pending entry, 0 if there is none.
-func unfinished(g *groups.Group, now int64) time.Duration {
-	oldest, _ := g.MinPending()
-	return entryAge(oldest, now)
+// unfinished returns the age of the oldest pending entry that is not parked, 0 if there is none.
+func unfinished(g *groups.Group, now int64) (oldest time.Duration) {
+	ascendUnparked(g, func(p groups.Pending) bool {
+		oldest = entryAge(p.ID, now)
+		return false
+	})
+	return oldest
+}
+
+// ascendUnparked calls fn for the pending entries that are not parked, until it returns false.
+func ascendUnparked(g *groups.Group, fn func(groups.Pending) bool) {
+	if g.Len() > g.Parked() {
+		g.Ascend(streams.MinID, func(p groups.Pending) bool { return p.Parked() || fn(p) })
+	}
 }
 
 func done(g *groups.Group) stats.Done {

@@ -283,3 +283,27 @@ func TestDeadLettersAreFound(t *testing.T) {
 		t.Errorf("after an entry was given up: %+v", got)
 	}
 }
+
+func TestQueueStatistics(t *testing.T) {
+	for _, level := range []uint32{4, 5} {
+		m := queueWith(t, level, "ORDERBY k", "aaab")
+		m.expect(t, "ALL c => (1-0 4-0)\nXQ.NACK jobs g c FAIL IDS 1 4 DELAY 5000")
+		if g := m.streams(1).Shown[0].Shown[0]; g.Backlog() != 3 || !g.Queue.Blocked || int(g.Queue.LagBlocked)+g.Queue.Waiting != 2 {
+			t.Errorf("level %d: backlog %d in %+v", level, g.Backlog(), g)
+		}
+		m.expect(t, "XQ.PAUSE jobs g")
+		if g := m.streams(1).Shown[0].Shown[0]; g.Backlog() != 1 {
+			t.Errorf("level %d: backlog %d during a pause", level, g.Backlog())
+		}
+	}
+}
+
+func TestParkedJobIsNeitherLateNorRepeated(t *testing.T) {
+	m := queueWith(t, 5, "", "")
+	m.expect(t, fmt.Sprintf("XADD jobs %d k a\nALL c\nXQ.NACK jobs g c FATAL IDS 1 %[1]d", m.now))
+	m.now += time.Hour.Milliseconds()
+	g := m.streams(1).Shown[0].Shown[0]
+	if g.Queue.Parked != 1 || g.Backlog() != 0 || g.Late || g.Repeated.Times != 0 || g.Behind+g.Stuck+g.Unfinished != 0 {
+		t.Errorf("got %+v", g)
+	}
+}

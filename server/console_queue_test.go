@@ -214,7 +214,7 @@ func TestConsoleShowsDeliveryRules(t *testing.T) {
 	}
 	page := r.source("/group"+group, nil)
 	r.says(page, "Every value with a backlog is at its limit", true)
-	r.says(page, `<bdi>&lt;b&gt;.eu</bdi></th><td class="n" data-is="Backlog">1<`, true)
+	r.says(page, `<bdi>&lt;b&gt;.eu</bdi></th><td class="n" data-is="Queued">1<`, true)
 	r.says(page, "Check its spelling", false)
 	r.says(r.open("/stream"+group, nil), `These are the current settings.</p></td>`, true)
 	r.says(r.open("/stream?key=mails&text=tenant=*.eu", nil), "Matches: 2 · Scanned: 2", true)
@@ -226,4 +226,34 @@ func TestConsoleShowsDeliveryRules(t *testing.T) {
 	r.says(r.open("/group/resume"+group, back), "Delivery is paused", false)
 	c.do(t, "XQ.ALTER mails GROUP g FAIRBY tennant")
 	r.says(r.open("/group"+group, nil), "No recent entry has the field <bdi>tennant", true)
+}
+
+func TestBacklogAndParkedJobsAreReported(t *testing.T) {
+	p := start(t, newDisk(), onHTTP("auto"))
+	c, r, scaler := dial(t, p), p.reader(t, ""), p.reader(t, "keda:x")
+	c.expect(t, `
+		ACL SETUSER keda on >x %R~jobs +xinfo|groups +xq.info
+		XGROUP CREATE jobs g 0 MKSTREAM
+		XQ.SET jobs GROUP g ACKWAIT 600000 ORDERBY k`)
+	scaler.says(scaler.open("/v1/streams/jobs/groups/g", nil), `"backlog": 0`, true)
+	c.expect(t, `
+		XADD jobs 1 k a
+		XADD jobs 2 k a
+		XADD jobs 3 k a
+		XREADGROUP GROUP g w STREAMS jobs >
+		XQ.NACK jobs g w FATAL IDS 1 1
+		XREADGROUP GROUP g w STREAMS jobs >`)
+	const labels = `{db="db0",stream="jobs",group="g"} `
+	for path, texts := range map[string][]string{
+		"/v1/streams/jobs/groups/g": {`"backlog": 2`, `"lag_blocked": 1`, `"parked": 1`},
+		"/metrics":                  {"backlog" + labels + "2", "lag_blocked" + labels + "1", "parked" + labels + "1"},
+		"/group?key=jobs&group=g":   {"<dt>Backlog", "Blocked by key", ">parked<"},
+		"/stream?key=jobs&id=1-0":   {"failed permanently"},
+		"/stream?key=jobs&id=3-0":   {"same ORDERBY value"},
+	} {
+		page := r.open(path, nil)
+		for _, text := range texts {
+			r.says(page, text, true)
+		}
+	}
 }

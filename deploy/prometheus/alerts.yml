@@ -25,6 +25,8 @@ groups:
       # scrape. Until then, alerts use the last value, so that "for" does not restart.
       - record: millrace:group_paused
         expr: max by (job, cluster_id, db, stream, group) (millrace_group_paused * on (job, instance) group_left (cluster_id) millrace:node)
+      - record: millrace:group_parked
+        expr: max by (job, cluster_id, db, stream, group) (millrace_group_parked * on (job, instance) group_left (cluster_id) millrace:node)
       - record: millrace:group_late
         expr: max by (job, cluster_id, db, stream, group) (millrace_group_late * on (job, instance) group_left (cluster_id) millrace:node)
       - record: millrace:group_repeated_deliveries
@@ -192,6 +194,13 @@ groups:
         annotations:
           summary: "group {{ $labels.group }} of stream {{ $labels.stream }} has an entry that was delivered {{ $value }} times"
           action: Consumers may be failing on this entry. The console lists it under "Warnings", and XPENDING shows its delivery count. Once you know the cause, XACK it.
+      - alert: MillraceJobsParked
+        expr: last_over_time(millrace:group_parked[3m]) > 0 unless last_over_time(millrace:group_paused[3m]) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "group {{ $labels.group }} of stream {{ $labels.stream }} has {{ $value }} parked jobs"
+          action: A worker rejected them with FATAL. Set DEADLETTER to move them to a dead-letter queue, retry them with XCLAIM, or discard them with XACK.
       - alert: MillraceDeadLetters
         expr: increase(millrace:group_dead_letters[10m]) > 0 unless last_over_time(millrace:group_paused[3m]) == 1
         labels: {severity: warning}

@@ -159,7 +159,9 @@ tests:
       - {series: 'millrace_group_late{job="millrace",instance="a1",db="db0",stream="jobs",group="crew"}', values: 1x11 stale _x38 1x8 0x30}
       - {series: 'millrace_group_late{job="millrace",instance="a2",db="db0",stream="jobs",group="crew"}', values: _x15 1x31 stale}
       - {series: 'millrace_group_repeated_deliveries{job="millrace",instance="a1",db="db0",stream="jobs",group="crew"}', values: 7x11 stale}
+      - {series: 'millrace_group_parked{job="millrace",instance="a1",db="db0",stream="jobs",group="crew"}', values: 7x11 stale}
       - {series: 'millrace_group_repeated_deliveries{job="millrace",instance="a2",db="db0",stream="jobs",group="crew"}', values: _x15 7x80}
+      - {series: 'millrace_group_parked{job="millrace",instance="a2",db="db0",stream="jobs",group="crew"}', values: _x15 7x80}
       - {series: 'millrace_group_unfinished_seconds{job="millrace",instance="a1",db="db0",stream="jobs",group="crew"}', values: 4000x11 stale}
       - {series: 'millrace_group_unfinished_seconds{job="millrace",instance="a2",db="db0",stream="jobs",group="crew"}', values: _x15 4000x80}
       - {series: 'millrace_group_lag_seconds{job="millrace",instance="a1",db="db0",stream="jobs",group="crew"}', values: 0x11 stale}
@@ -183,8 +185,9 @@ tests:
         exp_samples:
           - {labels: '{alertname="MillraceGroupLate",alertstate="firing",severity="warning",job="millrace",cluster_id="a",db="db0",stream="jobs",group="crew"}', value: 37}
       - eval_time: 5m
-        expr: count by (alertname, cluster_id) (ALERTS{alertname=~"Millrace(EntryFails|EntryUnfinished|DeadLetters)",alertstate="firing"})
+        expr: count by (alertname, cluster_id) (ALERTS{alertname=~"Millrace(EntryFails|EntryUnfinished|DeadLetters|JobsParked)",alertstate="firing"})
         exp_samples:
+          - {labels: '{alertname="MillraceJobsParked",cluster_id="a"}', value: 1}
           - {labels: '{alertname="MillraceEntryFails",cluster_id="a"}', value: 1}
           - {labels: '{alertname="MillraceEntryUnfinished",cluster_id="a"}', value: 1}
           - {labels: '{alertname="MillraceDeadLetters",cluster_id="a"}', value: 1}
@@ -276,6 +279,7 @@ tests:
     input_series:
       - {series: 'millrace_node_info{job="millrace",instance="a1",cluster_id="a",node_id="1"}', values: 1x80}
       - {series: 'millrace_group_repeated_deliveries{job="millrace",instance="a1",db="db0",stream="jobs",group="crew"}', values: 7x80}
+      - {series: 'millrace_group_parked{job="millrace",instance="a1",db="db0",stream="jobs",group="crew"}', values: 7x80}
       - {series: 'millrace_group_paused{job="millrace",instance="a1",db="db0",stream="jobs",group="crew"}', values: 1x40 0x40}
     promql_expr_test:
       - {eval_time: 9m, expr: ALERTS, exp_samples: []}

@@ -66,7 +66,7 @@ type Group struct {
 	Behind, Stuck time.Duration
 	Late          bool // Behind or Stuck exceeds group-may-lag; a work queue allows Stuck to reach ACKWAIT
 	Repeated      Repeated
-	// Unfinished is the age of the oldest pending entry, regardless of redeliveries, or 0 if there is none.
+	// Unfinished is the age of the oldest pending entry that is not parked, regardless of redeliveries, or 0 if there is none.
 	Unfinished time.Duration
 	Done       Done
 	Queue      Queue
@@ -75,6 +75,15 @@ type Group struct {
 
 	Consumers int
 	Shown     []Consumer // the first consumers by name
+}
+
+// Backlog returns how many entries need a consumer now, or have one. It is derived from the other
+// fields, because nodes of older versions report only those.
+func (g *Group) Backlog() int64 {
+	if g.Rules.Paused {
+		return int64(g.Queue.InFlight)
+	}
+	return g.Lag + int64(g.Pending-g.Queue.Held-g.Queue.Parked)
 }
 
 // Repeated is a pending entry that was redelivered repeatedly, which suggests that consumers fail on it. The zero value means that
@@ -99,6 +108,9 @@ type Queue struct {
 	Held     int      // pending entries whose redelivery is delayed until a due time
 	Waiting  int      // pending entries that wait for another entry with the same value of ORDERBY
 	Blocked  bool     // the group lags because entries wait for their ORDERBY predecessor
+
+	LagBlocked int64 // the part of the lag that ORDERBY, KEYLIMIT or KEYRATE holds back
+	Parked     int   // pending entries that have failed permanently without a dead-letter stream
 }
 
 // Rules describes the state of a group's delivery rules.

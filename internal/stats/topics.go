@@ -116,6 +116,8 @@ func (g *Group) add(o *Group) {
 	g.Queue.InFlight += o.Queue.InFlight
 	g.Queue.Held += o.Queue.Held
 	g.Queue.Waiting += o.Queue.Waiting
+	g.Queue.LagBlocked += o.Queue.LagBlocked
+	g.Queue.Parked += o.Queue.Parked
 	g.Queue.Blocked = g.Queue.Blocked || o.Queue.Blocked
 	g.Rules.add(&o.Rules)
 	g.Shards = append(g.Shards, o.Shards...)

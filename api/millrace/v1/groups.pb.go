@@ -1215,7 +1215,10 @@ type GroupInfo struct {
 	// The number of entries not yet delivered. Absent if unknown.
 	Lag *int64 `protobuf:"varint,5,opt,name=lag,proto3,oneof" json:"lag,omitempty"`
 	// Absent if the user may not run XQ.INFO.
-	Rules         *DeliveryRules `protobuf:"bytes,6,opt,name=rules,proto3" json:"rules,omitempty"`
+	Rules *DeliveryRules `protobuf:"bytes,6,opt,name=rules,proto3" json:"rules,omitempty"`
+	// The number of entries that need a consumer now or have one; during a pause, only those in flight. Use it for autoscaling.
+	// Absent if the user may not run XQ.INFO.
+	Backlog       *int64 `protobuf:"varint,7,opt,name=backlog,proto3,oneof" json:"backlog,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1292,6 +1295,13 @@ func (x *GroupInfo) GetRules() *DeliveryRules {
 	return nil
 }
 
+func (x *GroupInfo) GetBacklog() int64 {
+	if x != nil && x.Backlog != nil {
+		return *x.Backlog
+	}
+	return 0
+}
+
 // The settings of a group, and their effects.
 type DeliveryRules struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1302,11 +1312,15 @@ type DeliveryRules struct {
 	// The number of dead letters that EXPIRE has caused.
 	Expired int64 `protobuf:"varint,3,opt,name=expired,proto3" json:"expired,omitempty"`
 	Paused  bool  `protobuf:"varint,4,opt,name=paused,proto3" json:"paused,omitempty"`
-	// Why the group delivers nothing now: paused, rate, maxinflight, keys or backoff. Empty otherwise.
+	// Why the group delivers nothing now: paused, rate, maxinflight, keys, backoff or inflight. Empty otherwise.
 	BlockedBy string `protobuf:"bytes,5,opt,name=blocked_by,json=blockedBy,proto3" json:"blocked_by,omitempty"`
 	// With EXCLUSIVE, the active consumer, and a number that increases with each new one.
-	Owner         string `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
-	Epoch         int64  `protobuf:"varint,7,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Owner string `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
+	Epoch int64  `protobuf:"varint,7,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	// The part of the lag that ORDERBY, KEYLIMIT or KEYRATE holds back. Always 0 below feature level 5.
+	LagBlocked int64 `protobuf:"varint,8,opt,name=lag_blocked,json=lagBlocked,proto3" json:"lag_blocked,omitempty"`
+	// The number of pending entries that have failed permanently in a queue without DEADLETTER.
+	Parked        int64 `protobuf:"varint,9,opt,name=parked,proto3" json:"parked,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1386,6 +1400,20 @@ func (x *DeliveryRules) GetOwner() string {
 func (x *DeliveryRules) GetEpoch() int64 {
 	if x != nil {
 		return x.Epoch
+	}
+	return 0
+}
+
+func (x *DeliveryRules) GetLagBlocked() int64 {
+	if x != nil {
+		return x.LagBlocked
+	}
+	return 0
+}
+
+func (x *DeliveryRules) GetParked() int64 {
+	if x != nil {
+		return x.Parked
 	}
 	return 0
 }
@@ -1850,15 +1878,18 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x13SetPositionResponse\"@\n" +
 	"\x10GroupInfoRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
-	"\x05group\x18\x02 \x01(\tR\x05group\"\xd6\x01\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\"\x81\x02\n" +
 	"\tGroupInfo\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1c\n" +
 	"\tconsumers\x18\x02 \x01(\x03R\tconsumers\x12\x18\n" +
 	"\apending\x18\x03 \x01(\x03R\apending\x12*\n" +
 	"\x11last_delivered_id\x18\x04 \x01(\tR\x0flastDeliveredId\x12\x15\n" +
 	"\x03lag\x18\x05 \x01(\x03H\x00R\x03lag\x88\x01\x01\x120\n" +
-	"\x05rules\x18\x06 \x01(\v2\x1a.millrace.v1.DeliveryRulesR\x05rulesB\x06\n" +
-	"\x04_lag\"\xc2\x01\n" +
+	"\x05rules\x18\x06 \x01(\v2\x1a.millrace.v1.DeliveryRulesR\x05rules\x12\x1d\n" +
+	"\abacklog\x18\a \x01(\x03H\x01R\abacklog\x88\x01\x01B\x06\n" +
+	"\x04_lagB\n" +
+	"\n" +
+	"\b_backlog\"\xfb\x01\n" +
 	"\rDeliveryRules\x12\x1a\n" +
 	"\bsettings\x18\x01 \x03(\tR\bsettings\x12\x18\n" +
 	"\askipped\x18\x02 \x01(\x03R\askipped\x12\x18\n" +
@@ -1867,7 +1898,10 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\n" +
 	"blocked_by\x18\x05 \x01(\tR\tblockedBy\x12\x14\n" +
 	"\x05owner\x18\x06 \x01(\tR\x05owner\x12\x14\n" +
-	"\x05epoch\x18\a \x01(\x03R\x05epoch\"]\n" +
+	"\x05epoch\x18\a \x01(\x03R\x05epoch\x12\x1f\n" +
+	"\vlag_blocked\x18\b \x01(\x03R\n" +
+	"lagBlocked\x12\x16\n" +
+	"\x06parked\x18\t \x01(\x03R\x06parked\"]\n" +
 	"\fPauseRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x1f\n" +

@@ -102,7 +102,7 @@ func (g *Group) Cause(now time.Time) string {
 	case inactive == g.InAll:
 		return "No consumer has read since " + Clock(now.Add(-seconds(latest)), now) + "."
 	case g.Blocked:
-		return Count(g.Waiting, "entry is waiting", "entries are waiting") + " for an earlier entry with the same ORDERBY value. More consumers will not help: " +
+		return Count(g.Waiting+int(g.LagBlocked), "entry is waiting", "entries are waiting") + " for an earlier entry with the same ORDERBY value. More consumers will not help: " +
 			"acknowledge that entry, or fix what makes it fail."
 	case g.Rules.BlockedBy != "":
 		return g.Rules.Obstacle(now)

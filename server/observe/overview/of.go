@@ -34,7 +34,7 @@ func StreamOf(f *stats.Stream, mayLag func(group string) time.Duration) Stream {
 		g := &f.Shown[i]
 		s.Groups[i] = Group{
 			Name: Text(g.Name), Lag: g.Lag, Pending: g.Pending, Behind: g.Behind.Seconds(), Stuck: g.Stuck.Seconds(), Late: g.Late,
-			Repeated: g.Repeated.ID, Times: g.Repeated.Times,
+			Repeated: g.Repeated.ID, Times: g.Repeated.Times, Backlog: g.Backlog(), LagBlocked: g.Queue.LagBlocked, Parked: g.Queue.Parked,
 			Settings: texts(g.Queue.Settings), InFlight: g.Queue.InFlight, Held: g.Queue.Held, Waiting: g.Queue.Waiting, Blocked: g.Queue.Blocked, Dead: g.Done.Dead,
 			Rules: rulesOf(&g.Rules), InAll: g.Consumers, Consumers: make([]Consumer, len(g.Shown)), Shards: groupShardsOf(g.Shards),
 		}

@@ -198,6 +198,10 @@ type Group struct {
 	Dead     uint64 `json:"dead_letters"`               // entries dead-lettered since the group was created
 	Rules    Rules  `json:"rules,omitzero"`
 
+	Backlog    int64 `json:"backlog"`     // entries that need a consumer now, or have one
+	LagBlocked int64 `json:"lag_blocked"` // the part of Lag that ORDERBY, KEYLIMIT or KEYRATE holds back
+	Parked     int   `json:"parked"`      // pending entries that have failed permanently
+
 	Shards []GroupShard `json:"shards,omitempty"` // only if a single topic was requested
 }
 

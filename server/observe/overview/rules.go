@@ -51,6 +51,8 @@ func (r *Rules) Obstacle(now time.Time) string {
 		return "The group has reached MAXINFLIGHT, and delivers again when an entry is acknowledged."
 	case "keys":
 		return "Every value with a backlog is at its limit (ORDERBY, KEYLIMIT or KEYRATE)."
+	case "inflight":
+		return "EXCLUSIVE holds back the next entry until those in flight are finished."
 	case "backoff":
 		return "The next entry awaits a retry, and EXCLUSIVE holds back all later entries."
 	}

@@ -117,11 +117,14 @@ func (g *groups) List(ctx context.Context, r *millracev1.ListGroupsRequest) (*mi
 	if err := g.process(ctx, list); err != nil {
 		return nil, err
 	}
-	response, rules := new(millracev1.ListGroupsResponse), g.rulesOf(ctx, r.Stream)
+	response, queues := new(millracev1.ListGroupsResponse), g.queuesOf(ctx, r.Stream)
 	for _, one := range list.Val() {
 		info := &millracev1.GroupInfo{
 			Group: textOf(one.Name), Consumers: one.Consumers, Pending: one.Pending, LastDeliveredId: one.LastDeliveredID,
-			Rules: rules[one.Name],
+		}
+		if f, ok := queues[one.Name]; ok {
+			info.Rules = rulesOf(f)
+			info.Backlog = new(backlogOf(f))
 		}
 		if one.Lag != -1 { // go-redis' value for an unknown lag
 			info.Lag = &one.Lag

@@ -21,21 +21,34 @@ func (g *groups) Resume(ctx context.Context, r *millracev1.ResumeRequest) (*mill
 	return &millracev1.ResumeResponse{}, err
 }
 
-// rulesOf returns the delivery rules of a stream's groups by name. It returns none if XQ.INFO fails, because listing groups must not
-// need the permission for it.
-func (g *groups) rulesOf(ctx context.Context, stream string) map[string]*millracev1.DeliveryRules {
+// queuesOf returns the XQ.INFO fields of a stream's groups by name. It returns none if XQ.INFO
+// fails, because listing groups must not need the permission for it.
+func (g *groups) queuesOf(ctx context.Context, stream string) map[string]redisconn.Fields {
 	list := redisconn.FieldsOf(g.do(ctx, "XQ.INFO", stream).Val()).Slice("groups")
-	all := make(map[string]*millracev1.DeliveryRules, len(list))
+	all := make(map[string]redisconn.Fields, len(list))
 	for _, one := range list {
 		f := redisconn.FieldsOf(one)
-		settings := f.Strings("settings")
-		for i, word := range settings {
-			settings[i] = textOf(word)
-		}
-		all[f.Text("name")] = &millracev1.DeliveryRules{
-			Settings: settings, Skipped: f.Int("skipped"), Expired: f.Int("expired"), Paused: f.Int("paused") == 1,
-			BlockedBy: f.Text("blocked-by"), Owner: textOf(f.Text("owner")), Epoch: f.Int("epoch"),
-		}
+		all[f.Text("name")] = f
 	}
 	return all
+}
+
+func rulesOf(f redisconn.Fields) *millracev1.DeliveryRules {
+	settings := f.Strings("settings")
+	for i, word := range settings {
+		settings[i] = textOf(word)
+	}
+	return &millracev1.DeliveryRules{
+		Settings: settings, Skipped: f.Int("skipped"), Expired: f.Int("expired"), Paused: f.Int("paused") == 1,
+		BlockedBy: f.Text("blocked-by"), Owner: textOf(f.Text("owner")), Epoch: f.Int("epoch"),
+		LagBlocked: f.Int("lag-blocked"), Parked: f.Int("parked"),
+	}
+}
+
+// backlogOf derives the backlog from other fields, because XQ.INFO lacks it below feature level 5.
+func backlogOf(f redisconn.Fields) int64 {
+	if f.Int("paused") == 1 {
+		return f.Int("in-flight")
+	}
+	return f.Int("lag") + f.Int("pending") - f.Int("held") - f.Int("parked")
 }

@@ -76,6 +76,8 @@ func (r *request) entryStatus(p subject, g *overview.Group, id, last string) (en
 		return is(pendingStatus(found[0], g))
 	case undelivered == 0:
 		return is("Done", "acknowledged or skipped")
+	case g.Blocked && g.LagBlocked == g.Lag && g.Lag > 0:
+		return is("Not pending", "waiting for earlier entries with the same ORDERBY value, or finished ahead of older entries")
 	case len(g.Rules.Backlogs) > 0:
 		return is("Not pending", "queued by its value, or finished ahead of older entries")
 	case len(g.Shards) > 0: // the count includes entries of other shards
@@ -88,6 +90,8 @@ func (r *request) entryStatus(p subject, g *overview.Group, id, last string) (en
 
 func pendingStatus(e pending, g *overview.Group) (status, details string) {
 	switch {
+	case e.Fatal() && g.Parked > 0:
+		return "Parked", "failed permanently, and the group has no dead-letter stream"
 	case e.Released() && e.Count == 0 && g.Waiting > 0:
 		return "Undelivered", "waiting for earlier entries with the same ORDERBY value"
 	case e.Released():

@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -20,6 +21,9 @@ type pending struct {
 
 // Released reports whether no consumer owns the entry.
 func (p pending) Released() bool { return p.Idle < 0 }
+
+// Fatal reports whether the entry was released as a permanent failure.
+func (p pending) Fatal() bool { return p.Released() && p.Count == math.MaxInt64 }
 
 // Waits formats the time since the entry was delivered.
 func (p pending) Waits() string { return overview.Short(p.Idle.Seconds()) }

@@ -124,7 +124,8 @@ func (q queue) Work() (all []stat) {
 		what string
 	}{
 		{q.group.InFlight, "In flight"}, {q.group.Held, "Delayed"}, {q.group.Waiting, "Waiting (ORDERBY)"},
-		{q.group.Pending - q.group.InFlight - q.group.Held - q.group.Waiting, "Released"}, {int(q.group.Dead), "Dead-lettered"},
+		{int(q.group.LagBlocked), "Blocked by key"}, {q.group.Parked, "Parked"},
+		{q.group.Pending - q.group.InFlight - q.group.Held - q.group.Waiting - q.group.Parked, "Released"}, {int(q.group.Dead), "Dead-lettered"},
 		{int(q.group.Rules.Expired), "Expired"}, {int(q.group.Rules.Skipped), "Skipped"},
 	} {
 		if part.n > 0 {
