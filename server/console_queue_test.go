@@ -246,6 +246,7 @@ func TestBacklogAndParkedJobsAreReported(t *testing.T) {
 	const labels = `{db="db0",stream="jobs",group="g"} `
 	for path, texts := range map[string][]string{
 		"/v1/streams/jobs/groups/g": {`"backlog": 2`, `"lag_blocked": 1`, `"parked": 1`},
+		"/readyz?writes":            {"jobs / g has 1 parked job."},
 		"/metrics":                  {"backlog" + labels + "2", "lag_blocked" + labels + "1", "parked" + labels + "1"},
 		"/group?key=jobs&group=g":   {"<dt>Backlog", "Blocked by key", ">parked<"},
 		"/stream?key=jobs&id=1-0":   {"failed permanently"},

@@ -13,6 +13,7 @@ import (
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -176,4 +177,37 @@ func TestStandaloneNodeWarnsUntilItsLevelIsRaised(t *testing.T) {
 			t.Errorf("want a warning: %t; log: %s", want, &log)
 		}
 	}
+}
+
+func TestUpgradeConvertsOrderedGroupsAndEndsTheirWarning(t *testing.T) {
+	t.Parallel()
+	disk, log := newDisk(), new(heard)
+	open := func(table *commands.Table) *process {
+		return run(t, func() (*Node, error) {
+			return OpenOn(t.Context(), Outside{FS: disk, Table: table}, testConfig(inPartitions(2)), slog.New(slog.NewTextHandler(log, nil)))
+		}).awaitReady(t)
+	}
+	p := open(commandstest.TableAt(4))
+	c := dial(t, p)
+	c.must(t, "XQ.TOPIC topic SHARDS 2 KEY k")
+	for _, key := range []string{"jobs", "topic"} {
+		c.expect(t, strings.ReplaceAll(`
+			XADD @ * k a
+			XADD @ * k a
+			XGROUP CREATE @ g 0
+			XQ.SET @ GROUP g ACKWAIT 9000000 ORDERBY k
+			XREADGROUP GROUP g c STREAMS @ >
+			XPENDING @ g => ^.2`, "@", key))
+	}
+	must.OK(t, p.stop(t))
+	c = dial(t, open(control.NewTable()))
+	const names = "jobs / g and topic / g"
+	waittest.Until(t, "the log names the groups", func() bool { return strings.Contains(log.end(), names) })
+	c.expect(t, `MILLRACE OVERVIEW => "queue-level-too-low","bad":false.*`+names)
+	c.must(t, "MILLRACE UPGRADE")
+	has := func(command, text string) bool { return strings.Contains(fmt.Sprint(c.must(t, command)), text) }
+	waittest.Until(t, "the groups are converted", func() bool {
+		return has("XQ.INFO jobs", "lag-blocked 1") && has("XQ.INFO topic", "lag-blocked 1")
+	})
+	waittest.Until(t, "the warning ends", func() bool { return !has("MILLRACE OVERVIEW", `"kind":"queue-level-too-low"`) })
 }

@@ -87,6 +87,7 @@ func (n *Node) makeOverview() *overview.Report {
 	w := &n.overviews.walk
 	w.renew(node{n}, r.At)
 	r.Streams, r.InAll, r.DeadLetters = w.streams.Streams, w.streams.InAll, w.deadLetters
+	r.GroupWarnings = w.groups
 	r.Unsharded = n.partitions.Modes.Sharding().Unsharded()
 	r.Evaluate()
 	return r

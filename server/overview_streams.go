@@ -19,9 +19,15 @@ func (no node) Streams(o commands.StreamOptions) ([]byte, error) {
 	return json.Marshal(all)
 }
 
-// streams returns streams from all partitions and, if requested, the streams with dead letters. After an error the result is partial.
-func (no node) streams(o commands.StreamOptions, withDeadLetters bool) (r overview.Streams, deadLetters []stats.DeadLetterStream, err error) {
-	q := viewQuestion{Options: o, Letters: withDeadLetters}
+// streamWarnings lists what needs an operator in any stream, including those that are not shown.
+type streamWarnings struct {
+	deadLetters []stats.DeadLetterStream
+	groups      []stats.GroupWarning
+}
+
+// streams returns streams from all partitions and, if requested, the warnings. After an error the result is partial.
+func (no node) streams(o commands.StreamOptions, withWarnings bool) (r overview.Streams, w streamWarnings, err error) {
+	q := viewQuestion{Options: o, Letters: withWarnings}
 	others := no.n.remotePartitions(&q)
 	merges := len(others) > 0 || o.Skip == 0 || no.View().HasTopics() // otherwise the skipped streams need no statistics
 	if merges {
@@ -30,22 +36,25 @@ func (no node) streams(o commands.StreamOptions, withDeadLetters bool) (r overvi
 	answers, err := no.n.askViews(q, others)
 	var parts []stats.Streams
 	for _, a := range answers {
-		parts, deadLetters = append(parts, a.Streams), append(deadLetters, a.Letters...)
+		parts = append(parts, a.Streams)
+		w.deadLetters = append(w.deadLetters, a.Letters...)
+		w.groups = append(w.groups, a.Warnings...)
 	}
+	w.groups = stats.MergeGroupWarnings(w.groups)
 	f, mayLag := parts[0], no.n.live.Config().GroupMayLag.Of()
 	if merges {
 		topics := commands.WholeTopics(topicReporter(no).topicParts(answers), o.By, err == nil)
-		if withDeadLetters {
-			deadLetters = append(deadLetters, commands.DeadLetterTopics(topics)...)
+		if withWarnings {
+			w.deadLetters = append(w.deadLetters, commands.DeadLetterTopics(topics)...)
 		}
 		f = commands.MergeStreams(append(parts, stats.Streams{Shown: topics}), o)
-		slices.SortStableFunc(deadLetters, func(a, b stats.DeadLetterStream) int { return cmp.Compare(b.Last, a.Last) })
+		slices.SortStableFunc(w.deadLetters, func(a, b stats.DeadLetterStream) int { return cmp.Compare(b.Last, a.Last) })
 	}
 	r = overview.Streams{Streams: make([]overview.Stream, len(f.Shown)), InAll: len(f.Shown) + f.NotShown}
 	for i := range f.Shown {
 		r.Streams[i] = overview.StreamOf(&f.Shown[i], mayLag)
 	}
-	return r, deadLetters, err
+	return r, w, err
 }
 
 // Stream implements commands.Operator.

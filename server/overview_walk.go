@@ -15,6 +15,7 @@ const walkRest = 10
 type walk struct {
 	streams     overview.Streams
 	deadLetters []overview.DeadLetterStream
+	groups      []overview.GroupWarning
 
 	made time.Time
 	took time.Duration
@@ -26,8 +27,9 @@ func (w *walk) renew(v node, now time.Time) {
 		return
 	}
 	began := time.Now()
-	streams, deadLetters, err := v.streams(commands.StreamOptions{Most: overviewStreams}, true) // err is not shown, because the report already lists partitions without a leader
-	w.streams, w.deadLetters = streams, overview.DeadLetterStreamsOf(deadLetters)
+	streams, warnings, err := v.streams(commands.StreamOptions{Most: overviewStreams}, true) // err is not shown, because the report already lists partitions without a leader
+	w.streams, w.deadLetters = streams, overview.DeadLetterStreamsOf(warnings.deadLetters)
+	w.groups = overview.GroupWarningsOf(warnings.groups)
 	if err != nil {
 		began = time.Now() // do not count the wait for an unresponsive node, which would prolong the caching
 	}

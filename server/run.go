@@ -139,6 +139,7 @@ func (n *Node) runConfigured(runCtx context.Context, wg *sync.WaitGroup) {
 	if n.membership != nil {
 		wg.Go(func() { n.membership.FollowSettings(runCtx, n.followSettings) })
 	}
+	wg.Go(func() { warnOutdatedGroups(runCtx, n) })
 	wg.Go(func() { n.backups.Run(runCtx) })
 	wg.Go(func() { n.partitions.Packer.Run(runCtx) })
 }

@@ -2,8 +2,12 @@ package server
 
 import (
 	"cmp"
+	"context"
+	"time"
 
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // sourceOf returns the origin of the redis.conf directives: a file, or redis-server flags on the command line.
@@ -64,4 +68,34 @@ func warnLevel(n *Node) {
 		n.logger.Warn("scripts can bypass some ACL checks below feature level 4: run millrace cluster upgrade, which prevents a rollback",
 			"code", "node-level-too-low", "feature-level", level)
 	}
+}
+
+// warnOutdatedGroups warns once if a group needs a higher feature level. Such a group may be created
+// at any time, so it checks until ctx ends.
+func warnOutdatedGroups(ctx context.Context, n *Node) {
+	tick := time.NewTicker(5 * time.Second)
+	defer tick.Stop()
+	for {
+		if groups := outdatedGroups(n); groups != "" {
+			n.logger.Warn("groups with ORDERBY or EXCLUSIVE can lose or reorder jobs below feature level 5: "+
+				"run millrace cluster upgrade, which prevents a rollback", "code", "queue-level-too-low", "groups", groups)
+			return
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+	}
+}
+
+func outdatedGroups(n *Node) string {
+	found := false
+	if level, _ := n.partitions.Levels(); level < n.outside.Table.Level() {
+		n.partitions.Inspect(func(m *commands.Machine) { found = found || m.HasOutdatedGroups() })
+	}
+	if !found {
+		return ""
+	}
+	return overview.OutdatedGroups(overview.GroupWarningsOf(n.partitions.Stats.Views().GroupWarnings()))
 }

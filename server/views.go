@@ -26,7 +26,7 @@ var queryStreams = rpc.Method[viewQuestion, viewAnswer]{Name: "server.Streams", 
 type viewQuestion struct {
 	Partitions []replication.PartitionID
 	Options    commands.StreamOptions
-	Letters    bool // also return the streams with dead letters
+	Letters    bool // also return the streams with dead letters, and the warnings about groups
 	// If One is set, the query covers only the stream at Key. It returns the stream's statistics or, if Counts is set too, the number
 	// of entries from Start to End.
 	One, Counts bool
@@ -46,6 +46,8 @@ type viewAnswer struct {
 
 	Topic       *topic.Spec    // set if Key names a topic; the caller then repeats the query for its shards
 	ShardCounts map[int]uint64 // Count, by shard
+
+	Warnings []stats.GroupWarning
 }
 
 func (n *Node) runQuery(views commands.Views, q *viewQuestion) (a viewAnswer) {
@@ -72,6 +74,7 @@ func (n *Node) runQuery(views commands.Views, q *viewQuestion) (a viewAnswer) {
 		a.Streams = commands.StreamStats(views, o)
 		if q.Letters {
 			a.Letters = views.DeadLetters()
+			a.Warnings = views.GroupWarnings()
 		}
 	}
 	if err != nil {

@@ -5,7 +5,7 @@ import "slices"
 // Evaluate derives the summary sentence and the findings from the report's metrics.
 func (r *Report) Evaluate() {
 	r.Findings = []Finding{}
-	for _, check := range []func(){r.checkLeaders, r.checkWrites, r.checkNodes, r.checkPartitions, r.checkSettings, r.checkBackups, r.checkArchive, r.checkTopics, r.checkGroups, r.checkCrossSlot, r.checkImport, r.checkDeadLetters} {
+	for _, check := range []func(){r.checkLeaders, r.checkWrites, r.checkNodes, r.checkPartitions, r.checkSettings, r.checkBackups, r.checkArchive, r.checkTopics, r.checkGroups, r.checkGroupWarnings, r.checkCrossSlot, r.checkImport, r.checkDeadLetters} {
 		check()
 	}
 	sortFindings(r.Findings)

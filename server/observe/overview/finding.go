@@ -44,6 +44,8 @@ const (
 	BackupsLost Kind = "backups-lost"
 	Late        Kind = "group-late"
 	Fails       Kind = "entry-fails"
+	Parked      Kind = "jobs-parked"
+	LevelLow    Kind = "queue-level-too-low"
 	CrossSlot   Kind = "cross-slot"
 	Importing   Kind = "moving"
 	DeadLetters Kind = "dead-letters"
@@ -62,7 +64,8 @@ const (
 // Kinds lists all kinds in display order.
 var Kinds = []Kind{
 	Leaderless, Refuses, CertEnded, Down, ShardsDown, Differs, ColdDamaged, DiskLow, DiskFills, Unsaved, MemoryLow, ColdBehind,
-	NoPrimary, BackupsLost, ArchiveLate, StandbyLate, Stalled, Late, Fails, CrossSlot, Importing, DeadLetters, ArchiveGap, BackupLate, BackupLeft, CertEnds, OtherValue, Older, NoStats,
+	NoPrimary, BackupsLost, ArchiveLate, StandbyLate, Stalled, Late, Fails, LevelLow, CrossSlot, Importing, DeadLetters, Parked,
+	ArchiveGap, BackupLate, BackupLeft, CertEnds, OtherValue, Older, NoStats,
 }
 
 // sortFindings sorts findings by kind. The sort is stable.

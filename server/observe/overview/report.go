@@ -24,6 +24,8 @@ type Report struct {
 	// DeadLetters lists the streams with dead letters, most recent first.
 	DeadLetters []DeadLetterStream `json:"dead_letters"`
 	History     History            `json:"history"`
+	// GroupWarnings lists the first groups that have parked entries or need a higher feature level.
+	GroupWarnings []GroupWarning `json:"group_warnings,omitempty"`
 }
 
 // Node is a cluster member or a standalone node.

@@ -1,0 +1,21 @@
+package stats
+
+import "cmp"
+
+// GroupWarning describes a consumer group that needs an operator, however little traffic it has.
+type GroupWarning struct {
+	Database      int
+	Stream, Group string
+	Parked        int  // its parked entries
+	Outdated      bool // it can lose or reorder entries until the feature level is raised
+}
+
+// MergeGroupWarnings sorts the warnings in place, and adds up those of a topic's shards.
+func MergeGroupWarnings(all []GroupWarning) []GroupWarning {
+	return mergeEqual(all, func(a, b GroupWarning) int {
+		return cmp.Or(cmp.Compare(a.Database, b.Database), cmp.Compare(a.Stream, b.Stream), cmp.Compare(a.Group, b.Group))
+	}, func(to, from *GroupWarning) {
+		to.Parked += from.Parked
+		to.Outdated = to.Outdated || from.Outdated
+	})
+}

@@ -1,0 +1,67 @@
+package overview
+
+import (
+	"fmt"
+
+	"github.com/millrace-io/millrace/internal/stats"
+)
+
+// GroupWarning describes a consumer group that needs an operator; see stats.GroupWarning.
+type GroupWarning struct {
+	Database int  `json:"database"`
+	Stream   Text `json:"stream"`
+	Group    Text `json:"group"`
+	Parked   int  `json:"parked,omitempty"`
+	Outdated bool `json:"needs_upgrade,omitempty"`
+}
+
+// GroupWarningsOf builds the warnings from their metrics.
+func GroupWarningsOf(all []stats.GroupWarning) (list []GroupWarning) {
+	for _, w := range all {
+		list = append(list, GroupWarning{w.Database, Text(w.Stream), Text(w.Group), w.Parked, w.Outdated})
+	}
+	return list
+}
+
+func (w *GroupWarning) name() string { return w.Stream.Short() + " / " + w.Group.Short() }
+
+// maxOutdatedNames is how many groups OutdatedGroups names.
+const maxOutdatedNames = 10
+
+// OutdatedGroups names the groups that need a higher feature level, or returns "" if there are none.
+func OutdatedGroups(all []GroupWarning) string {
+	var list []string
+	for _, w := range all {
+		switch {
+		case !w.Outdated:
+		case len(list) == maxOutdatedNames:
+			return and(append(list, "others"))
+		case w.Database != 0:
+			list = append(list, fmt.Sprintf("%s (db%d)", w.name(), w.Database))
+		default:
+			list = append(list, w.name())
+		}
+	}
+	if len(list) == 0 {
+		return ""
+	}
+	return and(list)
+}
+
+func (r *Report) checkGroupWarnings() {
+	if groups := OutdatedGroups(r.GroupWarnings); groups != "" {
+		r.add(Finding{
+			Kind: LevelLow, About: "Groups with ORDERBY or EXCLUSIVE", Says: "can lose or reorder jobs below feature level 5",
+			More: "This affects " + groups + ". Run millrace cluster upgrade, also on a standalone node. It prevents a rollback.",
+		})
+	}
+	for _, w := range r.GroupWarnings {
+		if w.Parked > 0 {
+			r.add(Finding{
+				Kind: Parked, About: w.name(), Database: w.Database, Stream: w.Stream, Group: w.Group,
+				Says: "has " + Count(w.Parked, "parked job", "parked jobs"),
+				More: "Set DEADLETTER to move jobs that failed with FATAL to a dead-letter queue, retry them with XCLAIM, or discard them with XACK.",
+			})
+		}
+	}
+}
