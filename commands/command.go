@@ -231,6 +231,9 @@ type Command struct {
 	// ErrCrossSlot, the router decides, because topics need not share a slot.
 	NeedsTopics func(args [][]byte) bool
 	unguarded   bool // the command itself checks for definitions and shards; see checkTopicKeys
+	// stores, if non-nil, returns the arguments that a command without DenyOOM may keep in memory.
+	stores     func(args [][]byte) [][]byte
+	configures bool // the command is XQ.SET or XQ.ALTER; see SettingsExceedMemory
 	// CoversDatabase is set if the command has no keys, and works on all keys of the selected database.
 	CoversDatabase bool
 	// Scripts is set if the command runs a script. The request must then carry the restrictions that the node and the user place on

@@ -94,7 +94,7 @@ func (r *scriptRun) find(args [][]byte) (*Command, error) {
 		return nil, errScriptForbidden
 	case r.readOnly && (cmd.Class == Log || cmd.Class == Deferred): // class Deferred covers PUBLISH
 		return nil, errScriptReadOnly
-	case r.outOfMemory && !r.changes && !r.script.allowOOM && cmd.Flags&DenyOOM != 0:
+	case r.outOfMemory && !r.changes && !r.script.allowOOM && r.needsMemory(cmd, args):
 		return nil, ErrOOM
 	}
 	if r.isUnknownForm(cmd, args) {

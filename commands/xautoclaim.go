@@ -31,6 +31,7 @@ var xautoclaim = Parsed(Command{
 	Tips:     []string{"nondeterministic_output"},
 	Keys:     []KeySpec{{Flags: []string{"RW", "delete"}, Begin: 1, Step: 1, Returns: claimsContents}},
 	Class:    Log,
+	stores:   consumerOfClaim,
 	Prefetch: prefetchXAutoClaim,
 	// With more than 1024 pending entries, the call skips any number of entries that are not idle enough. In Redis, the cursor is the
 	// first entry that the call has not scanned.

@@ -34,6 +34,7 @@ var xclaim = Command{
 	Tips:     []string{"nondeterministic_output"},
 	Keys:     []KeySpec{{Flags: []string{"RW", "update"}, Begin: 1, Step: 1, Returns: claimsContents}},
 	Class:    Log,
+	stores:   consumerOfClaim,
 	Prefetch: prefetchNamed(streams.PackEntries),
 	Run:      runXClaim,
 	Quiet:    quietXClaim,

@@ -24,7 +24,8 @@ var xqAlter = Parsed(Command{
 	DeadLetterSource: func(args [][]byte, _ func([]byte) *keyspace.Key) int {
 		return int(Yes(setsGroup(args))) // the group may have a dead-letter stream already
 	},
-	Class: Log,
+	Class:  Log,
+	stores: textsOfSettings, configures: true,
 }, parseAlter, runXQAlter, nil)
 
 // alteration holds the arguments of XQ.ALTER.

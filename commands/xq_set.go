@@ -42,7 +42,8 @@ var xqSet = Command{
 		}
 		return 0
 	},
-	Class: Log,
+	Class:  Log,
+	stores: textsOfSettings, configures: true,
 	Check: func(args [][]byte) error {
 		if !setsGroup(args) {
 			_, err := parseRetention(args[2:])

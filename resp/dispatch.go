@@ -102,7 +102,8 @@ func (s *Session) check(cmd *commands.Command, sl *slot) error {
 	if err := s.redirected(cmd, sl); err != nil {
 		return err
 	}
-	if s.tx.needsMemory(cmd) && s.server.node.OutOfMemory(int64(sl.size)) {
+	if s.tx.needsMemory(cmd, sl.args) && s.server.node.OutOfMemory(int64(sl.size)) ||
+		cmd.SettingsExceedMemory(s.server.node, s.info.db, sl.args) {
 		return s.server.node.MemoryError()
 	}
 	return s.pubsub.check(cmd, s.info.proto)

@@ -21,8 +21,8 @@ type transaction struct {
 
 // needsMemory reports whether a command is rejected when maxmemory is reached. This applies to commands that may need more memory, and
 // to EXEC if a queued command may. The queue itself is limited by client-query-buffer-limit.
-func (tx *transaction) needsMemory(cmd *commands.Command) bool {
-	return cmd.Flags&commands.DenyOOM != 0 || tx != nil && tx.grows && cmd.Class == commands.Transact
+func (tx *transaction) needsMemory(cmd *commands.Command, args [][]byte) bool {
+	return cmd.NeedsMemory(args) || tx != nil && tx.grows && cmd.Class == commands.Transact
 }
 
 // add queues a command. fieldsets are the connection's, which add does not change.
@@ -36,7 +36,7 @@ func (tx *transaction) add(q *queued, fieldsets *commands.Fieldsets) {
 		tx.size += len(q.note) // the log entry contains the field names once per HIMPORT SET
 	}
 	tx.queue = append(tx.queue, q)
-	tx.grows = tx.grows || q.command.Flags&commands.DenyOOM != 0
+	tx.grows = tx.grows || q.command.NeedsMemory(q.args)
 	tx.size += q.size + int(unsafe.Sizeof(queued{})) + len(q.args)*int(unsafe.Sizeof([]byte{}))
 }
 

@@ -1,9 +1,11 @@
 package server
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 func TestTopicRedrivesBesideAFullShard(t *testing.T) {
@@ -52,5 +54,39 @@ func TestTopicWakesWorkersAfterASeek(t *testing.T) {
 		p.blocked(t, 1)
 		c.must(t, "XGROUP SETID t g 0")
 		worker.expectNext(t, "k 1")
+	})
+}
+
+func TestQueueSettingsRespectMaxMemory(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		name := strings.Repeat("x", 1000)
+		c.expect(t, "XGROUP CREATE s g 0 MKSTREAM\nXQ.TOPIC dead SHARDS 4 KEY k")
+		for _, key := range []string{"s", "t"} {
+			c.must(t, "XQ.SET "+key+" GROUP g FILTER "+name+" "+name)
+		}
+		c.must(t, "CONFIG SET maxmemory 1mb")
+		waittest.Until(t, "memory is full", func() bool { return c.do(t, "SET k v") != "OK" })
+		for _, key := range []string{"s", "t"} {
+			c.expect(t, strings.NewReplacer("@", name, "KEY", key).Replace(`
+				XQ.SET KEY GROUP g FILTER @ @
+				XQ.ALTER KEY GROUP g FILTER @ @ FILTER k @ => ^OOM
+				XQ.SET KEY GROUP g ACKWAIT 1000 ORDERBY k
+				XQ.SET KEY MAXAGE 1000
+				XREADGROUP GROUP g new STREAMS KEY >`))
+		}
+		c.expect(t, strings.ReplaceAll(`
+			XQ.SET t GROUP g ACKWAIT 1000 DEADLETTER 1 dead
+			XQ.SET s GROUP g ACKWAIT 1000 ORDERBY @@ => ^OOM
+			XQ.ALTER s GROUP g DEADLETTER 1 {s}@@ => ^OOM
+			XQ.SET missing MAXLEN 1 => ^OOM
+			XREADGROUP GROUP g @@ STREAMS s > => ^OOM
+			XCLAIM s g @@ 0 1 => ^OOM
+			XAUTOCLAIM s g @@ 0 0 => ^OOM
+			EVAL return(redis.call(unpack(ARGV))) 1 s XQ.ALTER s GROUP g ORDERBY @@ => OOM
+			EVAL return(redis.call(unpack(ARGV))) 1 s XQ.ALTER s GROUP g FILTER @ @ => OOM
+			EVAL return(redis.call(unpack(ARGV))) 1 s XQ.ALTER s GROUP g ORDERBY other
+			MULTI
+			XQ.ALTER s GROUP g ORDERBY @@ => ^OOM
+			EXEC => EXECABORT`, "@", name))
 	})
 }

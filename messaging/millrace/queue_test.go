@@ -45,3 +45,14 @@ func TestExclusiveDeadLettersAndPartialRedrive(t *testing.T) {
 		t.Errorf("moved %d of 2 dead letters: %v", moved, err)
 	}
 }
+
+func TestWorkerJoinsWhileMemoryIsFull(t *testing.T) {
+	t.Parallel()
+	b, ctx := mustOpen(t, millracetest.Run(t).URL()), t.Context()
+	must.OK(t, b.Client().XGroupCreateMkStream(ctx, "jobs", "g", "0").Err())
+	must.OK(t, b.Client().ConfigSet(ctx, "maxmemory", "1mb").Err())
+	waittest.Until(t, "memory is full", func() bool { return b.Client().Set(ctx, "k", "v", 0).Err() != nil })
+	source, err := b.Subscribe(ctx, messaging.Subscription{Topics: []string{"jobs"}, Group: "g"})
+	must.OK(t, err)
+	must.OK(t, source.Close())
+}

@@ -72,6 +72,9 @@ func (m *member) join(ctx context.Context, topic string) error {
 		from = "$"
 	}
 	err = m.client.XGroupCreateMkStream(ctx, topic, m.s.Group, from).Err()
+	if redis.HasErrorPrefix(err, "OOM") && m.client.XPending(ctx, topic, m.s.Group).Err() == nil {
+		err = nil // the group exists, and its workers free memory
+	}
 	if err != nil && !strings.HasPrefix(err.Error(), "BUSYGROUP") {
 		return m.Failure(err)
 	}

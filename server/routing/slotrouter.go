@@ -70,7 +70,7 @@ func (r *slotRouter) Route(q *replication.Request) error {
 // NeedsMemory reports whether a request is rejected above maxmemory.
 func NeedsMemory(q *replication.Request) bool {
 	cmd, _ := q.Op.(*commands.Command)
-	return cmd != nil && cmd.Flags&commands.DenyOOM != 0 || slices.ContainsFunc(q.Exec, NeedsMemory)
+	return cmd != nil && cmd.NeedsMemory(q.Args) || slices.ContainsFunc(q.Exec, NeedsMemory)
 }
 
 // needsTime reports whether the router may delay submitting a command to its partitions.

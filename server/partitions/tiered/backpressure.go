@@ -25,13 +25,13 @@ const (
 // needsMemory reports whether a request is rejected above maxmemory.
 func needsMemory(q *replication.Request) bool {
 	cmd, _ := q.Op.(*commands.Command)
-	return cmd != nil && cmd.Flags&commands.DenyOOM != 0 || slices.ContainsFunc(q.Exec, needsMemory)
+	return cmd != nil && cmd.NeedsMemory(q.Args) || slices.ContainsFunc(q.Exec, needsMemory)
 }
 
 // mayGrow is like needsMemory, but includes scripts.
 func mayGrow(q *replication.Request) bool {
 	cmd, _ := q.Op.(*commands.Command)
-	return cmd != nil && (cmd.Scripts || cmd.Flags&commands.DenyOOM != 0) || slices.ContainsFunc(q.Exec, mayGrow)
+	return cmd != nil && (cmd.Scripts || cmd.NeedsMemory(q.Args)) || slices.ContainsFunc(q.Exec, mayGrow)
 }
 
 // Throttle is called when the node is above maxmemory. It reports whether tiered storage is about to free memory. If so, Prefetch delays

@@ -1,0 +1,101 @@
+package commands
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+)
+
+// Workers and operators free memory, so their commands lack DenyOOM. Above maxmemory, those commands
+// are rejected only if they would store long names or filters, or create a stream.
+
+// maxFreeText is how many bytes of names such a command may store above maxmemory.
+const maxFreeText = 1024
+
+// NeedsMemory reports whether a call is rejected above maxmemory, whatever the state.
+func (c *Command) NeedsMemory(args [][]byte) bool {
+	if c.Flags&DenyOOM != 0 {
+		return true
+	}
+	return c.stores != nil && hasLongText(args) && hasLongText(c.stores(args))
+}
+
+func hasLongText(args [][]byte) bool {
+	return slices.ContainsFunc(args, func(arg []byte) bool { return len(arg) > maxFreeText })
+}
+
+// consumerOfClaim is Command.stores for XCLAIM and XAUTOCLAIM.
+func consumerOfClaim(args [][]byte) [][]byte { return args[3:4] }
+
+// consumerOfRead is Command.stores for XREADGROUP.
+func consumerOfRead(args [][]byte) [][]byte {
+	o, _ := parseXReadGroup(args)
+	return [][]byte{o.consumer}
+}
+
+// textsOfSettings is Command.stores for XQ.SET and XQ.ALTER.
+func textsOfSettings(args [][]byte) [][]byte { return textsOfOptions(args[2:]) }
+
+func textsOfOptions(args [][]byte) (texts [][]byte) {
+	options, _ := splitOptions(args, settingsArguments[1:])
+	for _, option := range options {
+		switch strings.ToUpper(string(option[0])) {
+		case "ORDERBY", "FAIRBY", "PRIORITYBY", "FILTER":
+			texts = append(texts, option[1:]...)
+		case "DEADLETTER":
+			texts = append(texts, option[2])
+		}
+	}
+	return texts
+}
+
+// SettingsExceedMemory reports whether the command is an XQ.SET or XQ.ALTER for which a node lacks
+// the memory. Without a replica of the key, the node assumes a stream that has no settings.
+func (c *Command) SettingsExceedMemory(node Node, db int, args [][]byte) bool {
+	if !c.configures || bytesOf(textsOfSettings(args)) <= maxFreeText && (setsGroup(args) || !node.OutOfMemory(0)) {
+		return false // a view is too expensive for the usual call
+	}
+	views := node.View()
+	local := slices.ContainsFunc(views, func(v *View) bool {
+		return v.Assignment().Range.Has(v.state.Sharding().Of(db).Slot(args[1]))
+	})
+	if !local && !setsGroup(args) {
+		return false
+	}
+	growth := settingsGrowth(args, views.key(db, args[1]))
+	return growth > 0 && node.OutOfMemory(growth)
+}
+
+// settingsGrowth estimates the memory that XQ.SET or XQ.ALTER adds to a key, which may be nil. It
+// ignores short settings, of which each group has only one set.
+func settingsGrowth(args [][]byte, k *keyspace.Key) int64 {
+	const copies = 8 // a filter is also compiled and indexed
+	if !setsGroup(args) && k == nil {
+		return bytesOf(args)
+	}
+	size := bytesOf(textsOfSettings(args))
+	if size <= maxFreeText {
+		return 0
+	}
+	s := streamOf(k)
+	if s != nil && s.Group(args[3]) != nil {
+		size -= bytesOf(textsOfOptions(argsOf(policyArgs(s.Group(args[3]).Policy()))))
+	}
+	if d := s.Definition(); d != nil {
+		size *= int64(1 + d.Shards)
+	}
+	return copies * size
+}
+
+// needsMemory reports whether a script's call is rejected above maxmemory.
+func (r *scriptRun) needsMemory(cmd *Command, args [][]byte) bool {
+	if r.call.BelowLevel(levelQueues) {
+		return cmd.Flags&DenyOOM != 0
+	}
+	if cmd.configures && !cmd.NeedsMemory(args) {
+		k, _ := r.database(r.db).Get(args[1], r.call.Now)
+		return settingsGrowth(args, k) > 0
+	}
+	return cmd.NeedsMemory(args)
+}
