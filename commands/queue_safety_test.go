@@ -9,6 +9,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 func (m *queueMachine) setLevel(level uint32) {
@@ -232,6 +233,7 @@ func TestRedrivePushesOutNoJob(t *testing.T) {
 
 // The group has no reader when the level rises.
 func TestLevel5ConvertsOrderedGroups(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	const jobs = 9000
 	for _, row := range []struct {
 		level  uint32

@@ -179,6 +179,7 @@ func TestImportOfCompressedValues(t *testing.T) {
 }
 
 func TestImportOfExportedLines(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestImportFromARedis runs the same goroutines")
 	t.Parallel()
 	source, target := serve(t, t.TempDir()), serve(t, t.TempDir())
 	for _, line := range []string{"SET text v EX 7200", "RPUSH list a b", "XADD jobs 1-1 f v", "XQ.SCHEDULE jobs later IN 3600000 * task bill"} {

@@ -206,6 +206,7 @@ func TestImportKeepsPendingEntriesAfterTheGroupsPosition(t *testing.T) {
 }
 
 func TestImportContinuesIfADeadLetterNameIsTaken(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestMoveARunningRedis runs the same goroutines")
 	t.Parallel()
 	p := serve(t, t.TempDir())
 	c := plainClient(t, p.Addr)

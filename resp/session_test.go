@@ -15,6 +15,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp"
 )
@@ -243,6 +244,7 @@ func TestUnfinishedCommandsAreBounded(t *testing.T) {
 }
 
 func TestClientThatNeverReads(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestSoftOutputLimit runs the same goroutines")
 	l := resp.DefaultLimits()
 	l.Output.Hard = 8 << 20
 	onBoth(t, resp.Options{Limits: l}, "", func(t *testing.T, f *fixture) {

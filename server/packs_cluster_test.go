@@ -170,6 +170,7 @@ func TestLeadersPackAndAllNodesStayWithinTheirMemory(t *testing.T) {
 }
 
 func TestNodeWithPacksFoundsACluster(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestLeadersPackAndAllNodesStayWithinTheirMemory runs the same goroutines")
 	t.Parallel()
 	first := start(t, packed(t), byHand, clustered(nil), func(c *config.Config) { c.Partitions = 1 })
 	var huge strings.Builder // its pack travels in several pieces

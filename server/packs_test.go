@@ -85,6 +85,7 @@ func packed(t *testing.T) *vfs.Mem {
 }
 
 func TestOldEntriesGoToDiskAndComeBack(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestLeadersPackAndAllNodesStayWithinTheirMemory runs the same goroutines")
 	t.Parallel()
 	mem := newDisk()
 	p := start(t, mem, streamMemory("1mb"), func(c *config.Config) { c.Partitions = 2 })

@@ -7,12 +7,15 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // markdown matches Markdown syntax, and references to files that are not installed with the program.
 var markdown = regexp.MustCompile("`|\\]\\(|\\*\\*|#### |\\.md\\b|docs/")
 
 func TestHelpAndSampleArePlainText(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	root := newRoot(commandSet{})
 	addBuiltins(root)
 	texts := 0

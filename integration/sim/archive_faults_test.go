@@ -166,6 +166,7 @@ func (w *world) coldEntries() error {
 }
 
 func TestVanishedFilesAreNoticed(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestCheckPassesOnceABackupCoversLostFiles runs the same goroutines")
 	for _, pattern := range []string{"*.backup", "packs-*/[0-9a-f]*", "packs-*/*", "log-*/*[0-9]"} {
 		t.Run(strings.ReplaceAll(pattern, "/", " "), func(t *testing.T) {
 			withStandby(t, nil, func(w, _ *world) []func() error {
@@ -292,6 +293,7 @@ func TestNothingFollowsTheLastFile(t *testing.T) {
 }
 
 func TestDamagedBackupIsSkipped(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestCheckPassesOnceABackupCoversLostFiles runs the same goroutines")
 	for _, offset := range []int64{3, 30, -100, -3} {
 		withStandby(t, nil, func(w, s *world) []func() error {
 			return []func() error{w.coldEntries, w.adminStep("BACKUP", "NOW"), sleep(10 * time.Second), w.setting("after"), sleep(10 * time.Second), func() error {
@@ -359,6 +361,7 @@ func TestLostPacksAreRepairedFromTheArchive(t *testing.T) {
 }
 
 func TestEncryptedChainStaysEncrypted(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestCheckPassesOnceABackupCoversLostFiles runs the same goroutines")
 	simulateWith(t, 1, func(w *world) []string {
 		w.compareEvery = time.Hour
 		keyless := ""

@@ -170,6 +170,7 @@ func TestFullDiskMakesANamedGap(t *testing.T) {
 
 // If a copy of the data directories runs alongside the original, the faster of the two keeps the chain, and both report the conflict.
 func TestCopyBeginsAChainOfItsOwn(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestCheckPassesOnceABackupCoversLostFiles runs the same goroutines")
 	simulateWith(t, 1, func(w *world) []string {
 		w.makeStandalone()
 		w.archives(nil)

@@ -62,10 +62,13 @@ func TestEachBugIsFound(t *testing.T) {
 				t.Fatalf("%s of %s does not find the bug: %v\n%s", bug.test, bug.dir, err, out)
 			}
 			failed := failures[len(failures)-1][1]
-			out, err = run(built[bug.dir], "", bug.dir, failed)
-			if err != nil || !strings.Contains(out, "--- PASS: "+failed+" ") {
-				t.Fatalf("without the bug: %v\n%s", err, out)
-			}
+			t.Run("without the bug", func(t *testing.T) {
+				suite.Heavy(t, suite.Trials, "the gate's test step runs the same test")
+				out, err := run(built[bug.dir], "", bug.dir, failed)
+				if err != nil || !strings.Contains(out, "--- PASS: "+failed+" ") {
+					t.Fatalf("%v\n%s", err, out)
+				}
+			})
 		})
 	}
 }

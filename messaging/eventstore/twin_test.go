@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/redistest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/eventstore"
 	"github.com/millrace-io/millrace/messaging/millrace"
@@ -53,6 +54,7 @@ func open(t testing.TB, url string) *millrace.Broker {
 
 // For any sequence of appends and reads, and any snapshot corruption, a store returns the same as its twin.
 func TestStoreIsAsItsTwin(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestWritersKeepTheirEvents runs the same goroutines")
 	t.Parallel()
 	t.Run("Millrace", func(t *testing.T) { play(t, open(t, millracetest.Run(t).URL())) })
 	t.Run("broken connections", func(t *testing.T) { play(t, breaking(t, millracetest.Run(t).URL(), *seedFlag)) })

@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/clients/pubsub"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // A hundred thousand subscriptions use little memory, however they are spread over clients and channels.
 func TestMemoryPerSubscription(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	const subscriptions = 100_000
 	for _, row := range []struct {
 		name              string

@@ -59,6 +59,7 @@ func TestViewsKeepTheirKeysWhileLeavesSplitAndJoin(t *testing.T) {
 }
 
 func TestDeletedKeysGiveTheirMemoryBack(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	all := keyNames(100_000)
 	before := heap()
 	st := filled(all)
