@@ -51,8 +51,6 @@ type release struct {
 func releaseEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 {
 	policy := q.Policy()
 	switch {
-	case p.Parked():
-		return entryWaits
 	case r.count == math.MaxInt64 && c.Level >= levelQueues && policy.Queue() && policy.Deliveries == 0:
 		q.Put(p.Park())
 		q.isReleased = true // the entry may have held back others

@@ -84,7 +84,7 @@ func TestNoJobIsLostStrandedOrReordered(t *testing.T) {
 		{"a parked job waits for XCLAIM", "ORDERBY k MAXINFLIGHT 1", "aa", `
 			R c => 1-0
 			XQ.NACK jobs g c FATAL IDS 1 1 => [1]
-			XNACK jobs g SILENT IDS 1 1
+			XNACK jobs g SILENT IDS 1 1 => 0
 			ALL c => (2-0)
 			XACK jobs g 2
 			PASS 9999999

@@ -126,12 +126,13 @@ func (o *nackOptions) count(count int64) int64 {
 }
 
 // pending returns the pending entry with that ID. With FORCE an entry of the stream that is not pending becomes pending.
+// A parked entry cannot be released.
 func (o *nackOptions) pending(s *keyspace.StreamValue, g *groups.Group, id streams.ID) (p groups.Pending, ok bool) {
 	p, ok = g.Get(id)
 	if !ok {
 		p.ID, ok = id, o.force && s.Has(id)
 	}
-	return p, ok
+	return p, ok && !p.Parked()
 }
 
 func runXNack(c *Call) error {
