@@ -19,7 +19,7 @@ import (
 )
 
 // testTable has a command of every class.
-func testTable() *commands.Table {
+var testTable = sync.OnceValue(func() *commands.Table {
 	ok := func(c *commands.ServeCall) error {
 		c.Out = wire.AppendSimple(c.Out, "OK")
 		return nil
@@ -133,7 +133,7 @@ func testTable() *commands.Table {
 		{Name: "block", Arity: -1, Class: commands.Log, MayBlock: func([][]byte) bool { return true }},
 		{Name: "refuse", Arity: 1, Class: commands.Log},
 	}...))
-}
+})
 
 type errSyntax struct{}
 
