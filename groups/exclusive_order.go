@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/millrace-io/millrace/internal/broken"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -31,7 +32,7 @@ func (r *Rules) Reconnected(now int64) {
 
 // awaitsFlight reports whether entries in flight prevent the owner's next delivery.
 func (r *Rules) awaitsFlight(next candidate) bool {
-	if !r.exclusive() || r.g.owned() == 0 {
+	if !r.exclusive() || r.g.owned() == 0 || broken.Is(broken.ShardMovesEarly) {
 		return false
 	}
 	barrier, _ := r.g.Get(r.barrier)
