@@ -189,11 +189,16 @@ func TestImportKeepsPendingEntriesAfterTheGroupsPosition(t *testing.T) {
 	orders := ordersOf(t, c) // FORCE gives that state whichever shard XREADGROUP would choose
 	mustDo(t, c, "XCLAIM", "orders", "billing", "ann", 0, orders[1].ID, "RETRYCOUNT", 3, "FORCE", "JUSTID")
 	mustDo(t, c, "XNACK", "orders", "billing", "FAIL", "IDS", 1, orders[2].ID, "RETRYCOUNT", 4, "FORCE")
+	mustDo(t, c, "XGROUP", "CREATE", "orders", "queue", 0)
+	mustDo(t, c, "XQ.SET", "orders", "GROUP", "queue", "ACKWAIT", 60000)
+	mustDo(t, c, "XREADGROUP", "GROUP", "queue", "ann", "STREAMS", "orders", ">")
+	mustDo(t, c, "XNACK", "orders", "queue", "FATAL", "IDS", 1, orders[0].ID)
 	file := filepath.Join(t.TempDir(), "backup")
 	prints(t, file, "backup", "--addr", p.Addr, "--to", file)
 	mustDo(t, c, "DEL", "orders")
 	prints(t, "Imported 1 of 1", "import", "--from", file, "--addr", p.Addr)
 
+	mentions(t, mustDo(t, c, "XQ.INFO", "orders", "queue"), "parked 1")
 	pending := got(c.XPendingExt(t.Context(), &redis.XPendingExtArgs{Stream: "orders", Group: "billing", Start: "-", End: "+", Count: 10}).Result())(t)
 	for i := range pending {
 		pending[i].Idle = 0

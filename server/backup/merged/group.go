@@ -29,9 +29,13 @@ func (t *Topic) group(versions topic.GroupVersions, settings topic.GroupSettings
 		}
 		return s.groups[versions.Name]
 	}
-	last := t.deliveredUpTo(func(s shard) streams.ID { return placed(s).LastID() })
+	positions := map[int]position{}
+	for _, s := range t.shards {
+		positions[s.Number] = positionOf(placed(s), s.Stream)
+	}
+	last := t.deliveredUpTo(func(s shard) streams.ID { return positions[s.Number].last })
 	lag := t.sum(func(s shard) uint64 { return s.CountAfter(last) })
-	undelivered := t.sum(func(s shard) uint64 { return groups.Undelivered(placed(s), s.Stream).Entries })
+	undelivered := t.sum(func(s shard) uint64 { return positions[s.Number].undelivered })
 	state := groups.New(last, int64(t.EntriesAdded()-lag))
 	for _, s := range t.shards {
 		if versions.Created <= s.Version {
@@ -64,7 +68,8 @@ func (t *Topic) deliveredUpTo(position func(shard) streams.ID) streams.ID {
 	})
 }
 
-// addConsumers copies the consumers and the pending entries of a shard's group.
+// addConsumers copies the consumers and the pending entries of a group, except the undelivered
+// entries that the copy will deliver.
 func addConsumers(to, from *groups.Group) {
 	owners := map[groups.ConsumerID]groups.ConsumerID{groups.NoOwner: groups.NoOwner}
 	from.EachConsumer(func(id groups.ConsumerID) bool {
@@ -75,7 +80,12 @@ func addConsumers(to, from *groups.Group) {
 		return true
 	})
 	from.Ascend(streams.ID{}, func(p groups.Pending) bool {
-		to.Put(groups.Pending{ID: p.ID, Owner: owners[p.Owner], Time: p.Time, Count: p.Count})
+		switch {
+		case p.Parked():
+			to.Put(p)
+		case !groups.PassedOver(from, p) || !to.LastID().Less(p.ID):
+			to.Put(groups.Pending{ID: p.ID, Owner: owners[p.Owner], Time: p.Time, Count: p.Count})
+		}
 		return true
 	})
 }

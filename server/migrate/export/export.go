@@ -45,6 +45,7 @@ const (
 	lostUsers
 	lostPauses
 	lostLookahead
+	lostParked
 	lostSharding
 	lostDeliveries
 	lostShardProducers
@@ -64,6 +65,7 @@ func (l Loss) String() string {
 		lostQueueSettings:  "streams that lose their XQ.SET settings",
 		lostPauses:         "paused consumer groups, which resume",
 		lostLookahead:      "consumer groups that have delivered out of order, and may deliver those entries again",
+		lostParked:         "parked jobs, which become ordinary pending entries",
 		lostScheduled:      "scheduled entries",
 		lostProducers:      "streams that lose idempotent producer IDs",
 		lostRelease:        fmt.Sprintf("pending entries without a consumer, assigned to consumer %q", releasedTo),
@@ -95,7 +97,7 @@ type format interface {
 	close() error
 }
 
-// stream is a plain stream or a flatTopic, without its entries.
+// stream is a plainStream or a flatTopic, without its entries.
 type stream interface {
 	Len() uint64
 	EntriesAdded() uint64

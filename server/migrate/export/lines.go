@@ -69,8 +69,7 @@ func (l *lines) key(database int, k *keyspace.Key) error {
 		}
 	case keyspace.StreamKind:
 		s, _ := k.Stream()
-		l.stream(s, entriesOf(s))
-		l.loseQueueSettings(s, l.now)
+		l.stream(l.withoutQueues(s, l.now), entriesOf(s))
 	}
 	_, err := l.to.Write(nil)
 	return err

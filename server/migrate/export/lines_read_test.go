@@ -27,10 +27,12 @@ type node struct {
 	index   uint64
 }
 
-func newNode(t testing.TB) *node {
+func newNode(t testing.TB) *node { return newNodeAt(t, commands.NewestLevel()) }
+
+func newNodeAt(t testing.TB, level uint32) *node {
 	table := commandstest.Table()
 	machine := commands.NewMachine(table, 16, slog.New(slog.DiscardHandler))
-	machine.AtLevel(commands.NewestLevel())
+	machine.AtLevel(level)
 	return &node{TB: t, table: table, machine: machine}
 }
 

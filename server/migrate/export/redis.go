@@ -25,8 +25,7 @@ func (f *redisFile) library(_, source string) {
 
 func (f *redisFile) key(database int, k *keyspace.Key) error {
 	if s, err := k.Stream(); err == nil {
-		f.loseQueueSettings(s, f.now)
-		return f.file.Stream(database, []byte(k.Name()), k.Deadline(), f.stream(s), entriesOf(s))
+		return f.file.Stream(database, []byte(k.Name()), k.Deadline(), f.stream(f.withoutQueues(s, f.now)), entriesOf(s))
 	}
 	if h, err := k.Hash(); err == nil && h.FirstDeadline() != 0 && f.version < rdb.For74 {
 		f.Losses[lostFieldDeadlines]++

@@ -1,17 +1,21 @@
 package export
 
 import (
+	"math"
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/idmp"
-	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/streams"
 )
 
 // releasedTo is the consumer to which unowned pending entries are assigned: before Redis 8.8 every pending entry has a consumer.
 const releasedTo = "released"
+
+// fatalCount replaces the delivery count of a permanent failure, which the next claim would
+// overflow before Redis 8.8.
+const fatalCount = 1_000_000_000
 
 // stream returns the metadata of a stream, and counts what the RDB version can't represent.
 func (f *redisFile) stream(s stream) *rdb.Stream {
@@ -67,23 +71,6 @@ func (r *Report) loseProducers(s stream) {
 	}
 }
 
-func (r *Report) loseQueueSettings(s *keyspace.StreamValue, now int64) {
-	has := s.Retention() != nil
-	s.EachGroup(func(_ string, g *groups.Group) bool {
-		has = has || *g.Policy() != groups.Policy{}
-		if g.Rules().Paused(now) {
-			r.Losses[lostPauses]++
-		}
-		if _, any := g.Rules().OldestQueued(); any && groups.Undelivered(g, s.Stream).Entries < s.CountAfter(g.LastID()) {
-			r.Losses[lostLookahead]++
-		}
-		return true
-	})
-	if has {
-		r.Losses[lostQueueSettings]++
-	}
-}
-
 func (f *redisFile) group(name string, g *groups.Group) rdb.Group {
 	out := rdb.Group{Name: []byte(name), LastID: g.LastID(), Read: g.EntriesRead()}
 	index := map[groups.ConsumerID]int{}
@@ -99,6 +86,9 @@ func (f *redisFile) group(name string, g *groups.Group) rdb.Group {
 		if p.Owner == groups.NoOwner && f.version >= rdb.For88 {
 			out.Released = append(out.Released, rdb.Pending{ID: p.ID, Count: p.Count})
 			return true
+		}
+		if p.Count == math.MaxInt64 && f.version < rdb.For88 {
+			p.Count = fatalCount
 		}
 		if p.Owner == groups.NoOwner {
 			f.Losses[lostRelease]++

@@ -36,6 +36,7 @@ func (w *Writer) flatten(t *merged.Topic) *flatTopic {
 	for _, g := range flat.groups {
 		hasSettings = hasSettings || len(g.Settings.Policy) > 0
 		w.Losses[lostDeliveries] += int(g.Repeated)
+		w.Losses[lostParked] += g.State.Parked()
 		if g.Settings.PausedUntil != 0 {
 			w.Losses[lostPauses]++
 		}

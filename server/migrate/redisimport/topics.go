@@ -173,6 +173,9 @@ func (c *topicCopy) configure() error {
 		if err := c.setPolicy(g); err != nil {
 			return err
 		}
+		if err := c.do(c.parkedOf(g)...); err != nil {
+			return err
+		}
 	}
 	var calls []call
 	for _, e := range c.Scheduled() {
@@ -201,6 +204,17 @@ func (c *topicCopy) consumersOf(g merged.Group) (calls []call) {
 			calls = append(calls, call{"XNACK", c.Name, g.Name, "FAIL", "IDS", 1, id, "RETRYCOUNT", p.Count, "FORCE"})
 		default:
 			calls = append(calls, call{"XCLAIM", c.Name, g.Name, g.State.Name(p.Owner), 0, id, "TIME", p.Time, "RETRYCOUNT", p.Count, "FORCE", "JUSTID"})
+		}
+		return true
+	})
+	return calls
+}
+
+// parkedOf returns the commands that park a group's jobs again. They need the group's settings.
+func (c *topicCopy) parkedOf(g merged.Group) (calls []call) {
+	g.State.Ascend(streams.ID{}, func(p groups.Pending) bool {
+		if id, exists := c.newIDs[p.ID]; exists && p.Parked() {
+			calls = append(calls, call{"XNACK", c.Name, g.Name, "FATAL", "IDS", 1, id})
 		}
 		return true
 	})

@@ -1,0 +1,53 @@
+package export_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/server/migrate/export"
+)
+
+// run runs commands that are separated by semicolons, and returns the last reply on one line.
+func (n *node) run(lines string) (reply string) {
+	for line := range strings.SplitSeq(lines, ";") {
+		var args []any
+		for _, arg := range strings.Fields(line) {
+			args = append(args, arg)
+		}
+		reply = n.do(0, args...)
+	}
+	return strings.ReplaceAll(reply, "\r\n", " ")
+}
+
+func TestExportedQueueResumesAtItsOldestUndeliveredJob(t *testing.T) {
+	const read = "XREADGROUP GROUP g c STREAMS jobs >"
+	for _, row := range []struct {
+		name        string
+		level       uint32
+		then        string
+		lost, group string
+	}{
+		{"level 3", 3, "XACK jobs g 1 3", "entries again: 1", ":0 $17 last-delivered-id $3 1-0 $12 entries-read :1 $3 lag :3"},
+		{"level 4", 4, "XACK jobs g 1 3", "entries again: 1", ":0 $17 last-delivered-id $3 1-0 $12 entries-read :1 $3 lag :3"},
+		{"level 5", 5, "XACK jobs g 1 3", "entries again: 1", ":0 $17 last-delivered-id $3 1-0 $12 entries-read :1 $3 lag :3"},
+		{"parked", 5, "XNACK jobs g FATAL IDS 1 1", "ordinary pending entries: 1", ":2 $17 last-delivered-id $3 1-0"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			from, to := newNodeAt(t, row.level), newNode(t)
+			from.run(`XADD jobs 1 k a; XADD jobs 2 k a; XADD jobs 3 k b; XADD jobs 4 k b; XGROUP CREATE jobs g 0;
+				XQ.SET jobs GROUP g ACKWAIT 1000 ORDERBY k;` + read + ";" + row.then)
+			var file strings.Builder
+			w := export.NewWriter(&file, export.Options{Match: "*"}, now)
+			must.OK(t, w.Partition(from.machine.State().View()))
+			must.OK(t, w.Close())
+			must.OK(t, to.load(file.String()))
+			if lost := strings.Join(w.Lost(), "; "); !strings.Contains(lost, row.lost) {
+				t.Errorf("the losses are %q, want %q", lost, row.lost)
+			}
+			if group := to.run("XINFO GROUPS jobs"); !strings.Contains(group, "pending "+row.group) {
+				t.Errorf("the group is %q, want %q", group, row.group)
+			}
+		})
+	}
+}
