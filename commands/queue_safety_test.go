@@ -145,6 +145,30 @@ func TestNoJobIsLostStrandedOrReordered(t *testing.T) {
 			PASS 900000
 			R c => 3-0
 			R c => 4-0`},
+		{"a retry from other settings keeps the order of ORDERBY", "PRIORITYBY k", "", `
+			XADD jobs 1 k 0 t a
+			XADD jobs 2 k 9 t a
+			R c => 2-0
+			XQ.NACK jobs g c FAIL IDS 1 2 DELAY 0
+			XQ.SET jobs GROUP g ACKWAIT 1000 ORDERBY t
+			PASS 600
+			XCLAIM jobs g c 10 2 => []
+			XAUTOCLAIM jobs g c 0 0 => ["0-0", [], []]
+			ALL c => (1-0)
+			XACK jobs g 1
+			ALL c => (2-0)`},
+		{"a retry from other settings keeps the order of EXCLUSIVE", "PRIORITYBY k", "", `
+			XADD jobs 1 k 0 t a
+			XADD jobs 2 k 9 t a
+			R c => 2-0
+			XQ.NACK jobs g c FAIL IDS 1 2 DELAY 0
+			XQ.SET jobs GROUP g ACKWAIT 1000 EXCLUSIVE
+			PASS 600
+			XCLAIM jobs g c 10 2 => []
+			XAUTOCLAIM jobs g c 0 0 => ["0-0", [], []]
+			ALL c => (1-0)
+			XACK jobs g 1
+			ALL c => (2-0)`},
 		{"the backlog has the jobs that need a worker", "", "aaaaa", `
 			XREADGROUP GROUP g c COUNT 2 STREAMS jobs >
 			XDEL jobs 4

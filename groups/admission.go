@@ -17,7 +17,7 @@ func (r *Rules) Admission(consumer ConsumerID, now int64) Admission {
 	a := Admission{r: r, now: now, consumer: consumer, left: r.Allowance(now), before: streams.MaxID}
 	switch {
 	case r == nil:
-	case r.standsBy(consumer) || r.reindex.running || r.requeue.running:
+	case r.standsBy(consumer) || r.reindex.running || r.requeue.running || r.upgraded && r.ahead.resort.running && r.g.Policy().Ordered:
 		a.left = 0
 	case r.g.subs != nil:
 		a.selected = map[uint64]subqueue{}
@@ -69,7 +69,7 @@ func (a *Admission) admitValue(p Pending) bool {
 		q.delayed--
 	}
 	first, waits, ok := s.firstUnowned(&q)
-	if s.full(&q) || s.overRate(&q) || s.ordered(value) && ok && !waits && first.Less(p.ID) {
+	if s.full(&q) || s.overRate(&q) || s.overtakes(&q, p.ID) || s.ordered(value) && ok && !waits && first.Less(p.ID) {
 		return false
 	}
 	q.inFlight++

@@ -21,6 +21,13 @@ func (r *Rules) exclusive() bool { return r.isUpgraded() && r.g.Policy().Exclusi
 // serial reports whether all entries of the group have one order.
 func (r *Rules) serial() bool { return r.exclusive() && !r.g.policy.Ordered }
 
+// overtakes reports whether an undelivered entry of a serial group precedes a pending entry, which
+// was then delivered under other settings.
+func (r *Rules) overtakes(id streams.ID) bool {
+	oldest, ok := r.OldestQueued()
+	return ok && r.serial() && oldest.Less(id)
+}
+
 // Reconnected is called when a consumer rereads its pending entries. A read on its old connection
 // may still receive entries, which its next read must not overtake. So for a while, each read waits
 // until the entries of the previous one are finished.

@@ -54,7 +54,7 @@ func (r *Rules) InOrder(p Pending, consumer ConsumerID) bool {
 	switch {
 	case !r.isUpgraded() || p.Parked():
 		return true
-	case r.standsBy(consumer), r.reindex.running && r.g.Policy().Ordered:
+	case r.standsBy(consumer), (r.reindex.running || r.ahead.resort.running) && r.g.Policy().Ordered:
 		return false
 	case p.Owner != NoOwner:
 		return !r.Followers(p.Owner)(p.ID)
@@ -62,7 +62,7 @@ func (r *Rules) InOrder(p Pending, consumer ConsumerID) bool {
 		return false
 	case r.serial():
 		first, _ := r.firstUnowned()
-		return first.ID == p.ID
+		return first.ID == p.ID && !r.overtakes(p.ID)
 	}
 	return !r.g.Policy().Ordered || r.g.subs.isNext(p)
 }
@@ -76,7 +76,7 @@ func (s *subqueues) isNext(p Pending) bool {
 		others--
 	}
 	first, waits, ok := s.firstUnowned(q)
-	return value == 0 || others == 0 && (!ok || waits || !first.Less(p.ID))
+	return value == 0 || others == 0 && !s.overtakes(q, p.ID) && (!ok || waits || !first.Less(p.ID))
 }
 
 // Reclaimed is called after a consumer has taken over an entry that was InOrder.

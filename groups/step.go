@@ -283,6 +283,7 @@ func (st *Step) nextExamined() (c candidate, ok bool) {
 		return s.head(s.get(first[1]))
 	case policy.Exclusive:
 		c.Pending, ok = st.r.firstUnowned()
+		ok = ok && !st.r.overtakes(c.ID)
 	case policy.Queue():
 		c.Pending, ok = st.g.NextDue(st.Now, st.Began)
 	}

@@ -242,6 +242,12 @@ func (s *subqueues) head(q *subqueue) (c candidate, ok bool) {
 	}
 	c.value = q.value
 	id, _, ok := s.firstUnowned(q)
+	if ok && s.overtakes(q, id) {
+		column := unownedColumn(q.value, true)
+		waiting, _ := s.unowned.seek(&key{column})
+		id = waiting.id(1)
+		ok = waiting[0] == column && !s.overtakes(q, id)
+	}
 	if !ok {
 		c.ID, c.source = firstID(q.queued.blocks[0]), inLookahead
 		return c, true
@@ -251,6 +257,12 @@ func (s *subqueues) head(q *subqueue) (c candidate, ok bool) {
 	c.retry = c.Count > 0 || flags&returned != 0
 	c.suspect = flags&suspect != 0
 	return c, true
+}
+
+// overtakes reports whether an undelivered entry with the same ORDERBY value precedes a pending
+// entry, which was then delivered under other settings.
+func (s *subqueues) overtakes(q *subqueue, id streams.ID) bool {
+	return s.g.rules.isUpgraded() && s.ordered(q.value) && s.queued(q) > 0 && firstID(q.queued.blocks[0]).Less(id)
 }
 
 // enqueue adds an entry of the lookahead to its sub-queue, which the caller must schedule.
