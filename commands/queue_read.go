@@ -77,6 +77,10 @@ func deliverDue(c *Call, r *readReply, o *readOptions, q *queueGroup, consumer g
 		case q.Policy().UsedUp(e.Count):
 			deadLetterEntry(c, q, e, release{count: e.Count})
 			continue
+		case c.Level >= levelQueues && q.ShouldPark(e):
+			q.Put(e.Park())
+			q.skipped++
+			continue
 		case !r.budget.entry(c):
 			return n
 		}

@@ -51,7 +51,7 @@ type release struct {
 func releaseEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 {
 	policy := q.Policy()
 	switch {
-	case r.count == math.MaxInt64 && c.Level >= levelQueues && policy.Queue() && policy.Deliveries == 0:
+	case c.Level >= levelQueues && q.ShouldPark(p.Released(r.count)):
 		q.Put(p.Park())
 		q.isReleased = true // the entry may have held back others
 		return entryWaits

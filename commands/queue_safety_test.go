@@ -169,6 +169,22 @@ func TestNoJobIsLostStrandedOrReordered(t *testing.T) {
 			ALL c => (1-0)
 			XACK jobs g 1
 			ALL c => (2-0)`},
+		{"FATAL in a plain group holds for a queue", "", "aa", `
+			R c => 1-0
+			XQ.SET jobs GROUP g
+			XNACK jobs g FATAL IDS 1 1
+			XQ.SET jobs GROUP g ACKWAIT 1000
+			XAUTOCLAIM jobs g c 0 0 => ["0-0", [], []]
+			ALL c => (2-0)
+			XQ.INFO jobs => "parked", 1`},
+		{"FATAL in a plain group holds for sub-queues", "", "aa", `
+			R c => 1-0
+			XQ.SET jobs GROUP g
+			XNACK jobs g FATAL IDS 1 1
+			XQ.SET jobs GROUP g ACKWAIT 1000 FAIRBY k
+			XAUTOCLAIM jobs g c 0 0 => ["0-0", [], []]
+			ALL c => (2-0)
+			XQ.INFO jobs => "parked", 1`},
 		{"the backlog has the jobs that need a worker", "", "aaaaa", `
 			XREADGROUP GROUP g c COUNT 2 STREAMS jobs >
 			XDEL jobs 4

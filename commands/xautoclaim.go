@@ -108,7 +108,8 @@ func (o *autoClaimOptions) walk(c *Call, s *keyspace.StreamValue, g *groups.Grou
 		}
 		budget--
 		gone := find.find(p.ID) == nil
-		if gone || may.claim(p) && rules.Admit(p) {
+		fatal := g.ShouldPark(p) && c.Level >= levelQueues // the next read parks it
+		if gone || !fatal && may.claim(p) && rules.Admit(p) {
 			w.found, w.gone = append(w.found, p), append(w.gone, gone)
 		}
 		return true

@@ -25,6 +25,12 @@ func (p Pending) Parked() bool { return p.Due == parkedDue }
 // Parked returns the number of parked entries.
 func (g *Group) Parked() int { return g.pel.parked }
 
+// ShouldPark reports whether an entry has failed permanently, and the group has no dead-letter
+// stream for it. The failure may predate the group's settings.
+func (g *Group) ShouldPark(p Pending) bool {
+	return p.Count == math.MaxInt64 && g.Policy().Queue() && g.Policy().Deliveries == 0
+}
+
 // AwaitsDeadLetters reports whether the group has parked entries and a dead-letter stream for them.
 // Step.Maintain moves them there.
 func (g *Group) AwaitsDeadLetters() bool { return g.pel.parked > 0 && g.Policy().Deliveries > 0 }

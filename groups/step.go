@@ -37,6 +37,7 @@ type Step struct {
 	Now, Began  int64 // as in Group.NextDue
 	Budget      int   // decreases with the work done
 	KeepExpired bool  // Maintain leaves expired entries alone
+	Parks       bool  // a read parks the entries that ShouldPark reports
 
 	r *Rules
 	g *Group
@@ -227,6 +228,9 @@ func (st *Step) deliverNext(to Reader) bool {
 			st.drop(c)
 		case st.isDead(c.Pending):
 			st.deadLetter(c)
+		case st.Parks && st.g.ShouldPark(c.Pending):
+			st.g.Put(c.Park())
+			st.Budget -= costPending
 		case st.Host.Send(c.Pending, at):
 			st.deliver(c, to)
 			return true
