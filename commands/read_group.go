@@ -135,7 +135,8 @@ func readHistory(c *Call, r *readReply, p *groupPosition, consumer groups.Consum
 	q := newQueueGroup(p.s, p.g, p.key, p.name)
 	follows := p.g.Rules().Followers(consumer)
 	batch := make([]groups.Pending, 0, historyBatch)
-	full, last := false, cmp.Or(topic.ParseNote(c.Note).Last, streams.MaxID)
+	note := topic.ParseNote(c.Note)
+	full, last := false, cmp.Or(note.Last, streams.MaxID)
 	for more && !full && n != limit {
 		batch = batch[:0]
 		p.g.AscendOwner(consumer, from, func(e groups.Pending) bool {
@@ -153,7 +154,7 @@ func readHistory(c *Call, r *readReply, p *groupPosition, consumer groups.Consum
 				continue // it was released with the BATCH of a dead letter
 			}
 			count := int64(incrementCount)
-			if follows(e.ID) {
+			if follows(e.ID) || note.Follows && sharesFailures(c, p) {
 				count = e.Count // the consumer has not started it
 			} else if p.g.Policy().UsedUp(e.Count) && q.find.find(e.ID) != nil {
 				full = q.skipped >= maxSkipped

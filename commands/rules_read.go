@@ -9,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -57,6 +58,7 @@ func (h *stepHost) Send(p groups.Pending, at *streams.Cursor) bool {
 	countDeliveries(c, h.q.Group, p.Count, 1)
 	if p.Count > 0 {
 		c.redelivered++
+		h.reply.retried = true
 	}
 	return true
 }
@@ -81,7 +83,8 @@ func deliverByRules(c *Call, r *readReply, o *readOptions, p *groupPosition, con
 	host := &stepHost{c, newQueueGroup(p.s, p.g, p.key, p.name), new(*r), new(*o)}
 	step := host.step(groups.StepBudget - c.Cost)
 	budget, owned := step.Budget, p.g.PendingOf(consumer)-int(n)
-	n += step.Read(rules, groups.Reader{Consumer: consumer, Limit: o.limit - n, NoAck: o.noAck})
+	noRetry := sharesFailures(c, p) && (r.retried || topic.ParseNote(c.Note).Follows)
+	n += step.Read(rules, groups.Reader{Consumer: consumer, Limit: o.limit - n, NoAck: o.noAck, NoRetry: noRetry})
 	*r = *host.reply
 	c.Cost += budget - step.Budget
 	p.unfinished = step.Exhausted()
@@ -102,6 +105,12 @@ func deliverByRules(c *Call, r *readReply, o *readOptions, p *groupPosition, con
 	if !o.noAck || p.g.PendingOf(consumer) > owned {
 		p.g.SetActive(consumer, c.Now)
 	}
+}
+
+// sharesFailures reports whether a job of another shard can crash the owner of this one. Only one
+// job of a reply may then be a retry, or the first jobs of all shards would fail together each time.
+func sharesFailures(c *Call, p *groupPosition) bool {
+	return c.Level >= levelQueues && isAssigned(p.s, p.g)
 }
 
 // anyByRules is anyToRead for a group that has delivery rules.

@@ -212,6 +212,7 @@ type readReply struct {
 	header
 	streams int64
 	budget  readBudget
+	retried bool // it has a retry from a group with delivery rules
 }
 
 func openReadReply(c *Call, o *readOptions) readReply {

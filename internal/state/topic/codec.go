@@ -133,16 +133,21 @@ func readRoster(r *decode.Reader) Roster {
 	return Roster{readString(r), readString(r), readList(r, func(r *decode.Reader) Member { return Member{readString(r), r.Varint()} })}
 }
 
-// Note accompanies a request that a router has resolved. It is logged as four numbers, without trailing zeros.
+// Note accompanies a request that a router has resolved. It is logged as five numbers, without trailing zeros.
 type Note struct {
 	ID     ID         // the topic of the request's keys; 0 for a command that is not for shards
 	Second ID         // if not 0, the topic of the second key
 	Last   streams.ID // if not 0-0, the last pending entry that XREADGROUP may return
+	// Follows means that the client's reply to XREADGROUP may have entries of an earlier request.
+	Follows bool
 }
 
 // Encode returns the logged form of the note, which is not empty.
 func (n Note) Encode() []byte {
 	b := appendNumbers(nil, uint64(n.ID), uint64(n.Second), n.Last.Ms, n.Last.Seq)
+	if n.Follows {
+		b = appendNumbers(b, 1)
+	}
 	for len(b) > 1 && b[len(b)-1] == 0 {
 		b = b[:len(b)-1]
 	}
@@ -152,7 +157,7 @@ func (n Note) Encode() []byte {
 // ParseNote is the inverse of Note.Encode.
 func ParseNote(b []byte) Note {
 	r := decode.Reader{Rest: b}
-	return Note{ID(r.Uvarint()), ID(r.Uvarint()), readID(&r)}
+	return Note{ID(r.Uvarint()), ID(r.Uvarint()), readID(&r), r.Uvarint() != 0}
 }
 
 // Status is what a router learns about a shard. It is sent between nodes as seven numbers.

@@ -157,7 +157,7 @@ func emptyReread(r *reading, t *resolved) *part {
 
 func redeliver(r *reading, src *source, after streams.ID, selected entries) error {
 	c, t := r.call, src.topic
-	note := topic.Note{ID: t.ID, Last: selected[len(selected)-1].id}.Encode()
+	note := topic.Note{ID: t.ID, Last: selected[len(selected)-1].id}
 	s := &scatter{merge: func(replies [][]byte) []byte {
 		for _, reply := range replies {
 			src.entries.addStreams(reply)
@@ -166,7 +166,8 @@ func redeliver(r *reading, src *source, after streams.ID, selected entries) erro
 	}}
 	for shard, list := range perShard(t, selected) {
 		p := c.command(t, "xreadgroup", "GROUP", r.Group, r.Consumer, "COUNT", int64(len(list)), "STREAMS", t.keys[shard], after)
-		p.req.Note = note
+		note.Follows = list[0].id != selected[0].id
+		p.req.Note = note.Encode()
 		s.parts = append(s.parts, p)
 	}
 	_, err := c.gather(s)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -250,6 +251,9 @@ func (g *groupRead) divide(shares []share, limit int64) (more []share, err error
 			limit -= limits[i]
 		}
 		parts[i] = g.requestFor(s, limits[i], false)
+		if s.topic != nil && (i > 0 || len(s.entries) > 0) {
+			parts[i].req.Note = topic.Note{ID: s.topic.ID, Follows: true}.Encode()
+		}
 	}
 	if err := g.call.await(parts...); err != nil {
 		return nil, err
@@ -264,7 +268,8 @@ func (g *groupRead) divide(shares []share, limit int64) (more []share, err error
 		}
 		had := len(s.entries)
 		s.entries.addStreams(parts[i].reply)
-		if int64(len(s.entries)-had) == limits[i] {
+		mayHaveRetry := i > 0 && len(s.entries) == 0 // a request that follows another gets none with EXCLUSIVE
+		if mayHaveRetry || int64(len(s.entries)-had) == limits[i] {
 			more = append(more, s)
 		}
 	}
