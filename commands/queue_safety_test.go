@@ -185,6 +185,16 @@ func TestNoJobIsLostStrandedOrReordered(t *testing.T) {
 			XAUTOCLAIM jobs g c 0 0 => ["0-0", [], []]
 			ALL c => (2-0)
 			XQ.INFO jobs => "parked", 1`},
+		{"a job stays parked until its dead-letter key is usable", "ORDERBY k", "aa", `
+			R c => 1-0
+			XNACK jobs g FATAL IDS 1 1
+			XQ.ALTER jobs GROUP g DEADLETTER 5 {jobs}.dead
+			SET {jobs}.dead taken
+			PASS 600
+			ALL c => (2-0)
+			DEL {jobs}.dead
+			PASS 11000
+			XLEN {jobs}.dead => 1`},
 		{"the backlog has the jobs that need a worker", "", "aaaaa", `
 			XREADGROUP GROUP g c COUNT 2 STREAMS jobs >
 			XDEL jobs 4

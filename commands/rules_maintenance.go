@@ -57,9 +57,12 @@ func maintainRules(c *Call, key []byte, s *keyspace.StreamValue, t *streamMainte
 		g := s.GroupForWrite([]byte(name))
 		host := stepHost{c: c, q: newQueueGroup(s, g, key, []byte(name))}
 		step := host.step(budget)
-		step.KeepExpired = cannotExpire(c, key, s, g.Policy())
+		step.KeepExpired = cannotDeadLetter(c, key, s, g)
 		if step.KeepExpired {
 			next = min(next, c.Now+rulesAfterError)
+		}
+		if step.KeepExpired && g.AwaitsDeadLetters() && s.Shard() != nil {
+			next = min(next, c.Now+deadLetterTopicLater) // XQ.SET creates the dead-letter topic last
 		}
 		next = min(next, step.Maintain(g.Rules()))
 		if step.Budget < budget && g.Policy().Queue() {
@@ -80,9 +83,11 @@ func maintainRules(c *Call, key []byte, s *keyspace.StreamValue, t *streamMainte
 	return nextRulesTick(next - 1)
 }
 
-// cannotExpire reports whether the dead-letter key for EXPIRE is unusable. Each attempt would then leave a pending entry.
-func cannotExpire(c *Call, key []byte, s *keyspace.StreamValue, p *groups.Policy) bool {
-	if p.Expire == 0 || s.Len() == 0 {
+// cannotDeadLetter reports whether the dead-letter key for expired or parked entries is unusable. Each
+// attempt would then leave a delayed entry, which only a read moves.
+func cannotDeadLetter(c *Call, key []byte, s *keyspace.StreamValue, g *groups.Group) bool {
+	p := g.Policy()
+	if p.Expire == 0 && !g.AwaitsDeadLetters() || s.Len() == 0 {
 		return false
 	}
 	err := keyspace.ErrWrongType

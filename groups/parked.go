@@ -41,7 +41,7 @@ func (g *Group) ascendParked(fn func(streams.ID) bool) {
 }
 
 func (st *Step) deadLetterParked() {
-	for st.g.AwaitsDeadLetters() && !st.Exhausted() {
+	for st.g.AwaitsDeadLetters() && !st.KeepExpired && !st.Exhausted() {
 		first, _ := st.g.pel.byOwner.seek(&key{parkedOwner})
 		p, _ := st.g.Get(first.id(ownerMs))
 		st.deadLetter(candidate{Pending: p})

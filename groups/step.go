@@ -36,7 +36,7 @@ type Step struct {
 	Host        Host
 	Now, Began  int64 // as in Group.NextDue
 	Budget      int   // decreases with the work done
-	KeepExpired bool  // Maintain leaves expired entries alone
+	KeepExpired bool  // Maintain leaves expired and parked entries alone
 	Parks       bool  // a read parks the entries that ShouldPark reports
 
 	r *Rules
