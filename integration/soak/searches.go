@@ -65,6 +65,7 @@ func searches() ([]search, error) {
 			{pkgDir: "integration/chaos", run: "^TestChaosWhilePartitionsChange$", args: "-seed=% -nodes=5 -topics"},
 			{pkgDir: "integration/chaos", run: "^TestChaosOnBadDisks$", args: "-seed=% -partitions=3 -topics"},
 		}},
+		{"conservation of jobs", []test{{pkgDir: "integration/sim", run: "^TestJobsAreConserved$", args: "-seed=% -job-steps=3000"}}},
 		{"chaos across takeovers", []test{{pkgDir: "integration/chaos", run: "^TestChaosAcrossTakeovers$", args: "-seed=% -partitions=3 -takeovers=3 -topics"}}},
 		{"archive and standby", []test{{pkgDir: "integration/sim", run: "^Test(ArchiveUnderFaults|SwitchesLoseNothing|NoSplitBrain|PromoteWaitsForSilence|DemotionWithoutABucket|FullDiskMakesANamedGap)$", args: "-seed=%"}}},
 		{"everything on", []test{

@@ -1,0 +1,244 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing/synctest"
+)
+
+// jobWorker follows the manual: it processes a read in order, abandons the rest after a failure, and
+// rereads its pending jobs after it reconnects.
+type jobWorker struct {
+	name        string
+	jobs        []*job // received, and not yet processed
+	reconnected bool
+	lostReply   bool // it may own jobs that it has not received
+}
+
+func (q *jobQueue) newName() string {
+	q.names++
+	return fmt.Sprint("w", q.names)
+}
+
+func (q *jobQueue) produce() {
+	for range oneOf(q, 1, 1, 2, 6) {
+		fields := []any{
+			"n", fmt.Sprint(len(q.jobs)), "k", oneOf(q, "a", "a", "b", "c", "d"), "p", oneOf(q, "0", "1", "2"),
+			"is", oneOf(q, "good", "good", "good", "good", "good", "good", "other", "poison"),
+		}
+		q.addJob(q.do("XADD jobs * %s", strings.TrimSpace(fmt.Sprintln(fields...))), fields)
+	}
+}
+
+func (q *jobQueue) addJob(id, fields any) *job {
+	j := &job{id: jobID(id), fields: fieldsOf(fields)}
+	j.filtered = q.rules.skips(j)
+	q.jobs = append(q.jobs, j)
+	return j
+}
+
+// work reads jobs, or processes one.
+func (q *jobQueue) work(worker *jobWorker) {
+	if len(worker.jobs) == 0 {
+		q.read(worker)
+		return
+	}
+	switch j, n := worker.jobs[0], q.w.rng.IntN(10); {
+	case j.fields["is"] == "poison" && j.attempts < 5:
+		q.crash(worker)
+	case n < 2:
+		q.reject(worker, oneOf(q, "FAIL", "FAIL", "SILENT", "FATAL"))
+	default:
+		if j.worker != worker {
+			q.forgetExcuses()
+		}
+		q.acknowledge(j)
+		worker.jobs = worker.jobs[1:]
+	}
+}
+
+func (q *jobQueue) acknowledge(j *job) {
+	if q.do("XACK jobs g %v", j.id) == int64(1) {
+		j.finished, j.parked = true, false
+	}
+}
+
+func (q *jobQueue) read(worker *jobWorker) {
+	if worker.reconnected {
+		worker.reconnected, worker.lostReply = false, false
+		q.receive(worker, entriesOfRead(q.do("XREADGROUP GROUP g %s STREAMS jobs 0", worker.name)))
+		return
+	}
+	q.receiveNew(worker, q.do("XREADGROUP GROUP g %s COUNT %d STREAMS jobs >", worker.name, oneOf(q, 1, 3, 8)))
+}
+
+func (q *jobQueue) receiveNew(worker *jobWorker, reply any) {
+	for _, entry := range entriesOfRead(reply) {
+		q.find(idOf(entry)).epoch = q.epoch
+	}
+	q.receive(worker, entriesOfRead(reply))
+}
+
+func (q *jobQueue) receive(worker *jobWorker, entries []any) {
+	q.checkDeadLetters()
+	for _, entry := range entries {
+		j := q.find(idOf(entry))
+		if listOf(entry)[1] == nil {
+			q.require(!j.owed(), "%v was deleted", j)
+			q.acknowledge(j)
+			continue
+		}
+		q.checkOrder(worker, j)
+		q.countDelivery(j)
+		j.worker = worker
+		worker.jobs = append(worker.jobs, j)
+	}
+}
+
+func (q *jobQueue) countDelivery(j *job) {
+	q.require(!j.finished || j.replayed, "%v is delivered after it was finished", j)
+	q.require(!j.parked || !q.rules.queue || !q.strict, "%v is delivered after FATAL", j)
+	j.finished, j.parked, j.delivered = false, false, true
+	j.worker = nil
+	j.attempts++
+}
+
+// reject reports the failure of a worker's first job.
+func (q *jobQueue) reject(worker *jobWorker, mode string) {
+	failed, rest := worker.jobs[0], worker.jobs[1:]
+	code := listOf(q.do("XQ.NACK jobs g %s %s IDS 1 %v", worker.name, mode, failed.id))[0]
+	owned := code != int64(-1)
+	if owned && mode == "FATAL" {
+		failed.fatal = true
+		failed.parked = code == int64(1) && !failed.finished
+	}
+	worker.jobs = nil
+	if !q.strict || !owned || failed.epoch != q.epoch || worker.lostReply {
+		worker.reconnected = true // to learn which jobs it still owns
+		return
+	}
+	for _, j := range rest {
+		if q.ordered(failed, j) {
+			q.excuse(worker, failed, j)
+		} else {
+			worker.jobs = append(worker.jobs, j)
+		}
+	}
+}
+
+// excuse records that a worker has not started j, because an earlier job of the read has failed.
+func (q *jobQueue) excuse(worker *jobWorker, failed, j *job) {
+	current := func(j *job) bool { return j.owed() && j.worker == worker && j.epoch == q.epoch }
+	if q.strict && current(failed) && current(j) {
+		j.excused++
+	}
+}
+
+// crash restarts a worker, with the same name or a new one.
+func (q *jobQueue) crash(worker *jobWorker) {
+	q.log = append(q.log, worker.name+" crashes")
+	for i, j := range worker.jobs {
+		if first := worker.jobs[0]; i > 0 && (q.ordered(first, j) || q.sameOwner(first, j)) {
+			q.excuse(worker, first, j)
+		}
+	}
+	*worker = jobWorker{name: oneOf(q, worker.name, worker.name, q.newName()), reconnected: true}
+}
+
+func (q *jobQueue) heartbeat(worker *jobWorker) {
+	ids := ""
+	for _, j := range worker.jobs {
+		ids += " " + j.id.String()
+	}
+	if ids != "" {
+		q.do("XQ.TOUCH jobs g %s IDS %d%s", worker.name, len(worker.jobs), ids)
+	}
+}
+
+func (w *jobWorker) idle() bool { return len(w.jobs) == 0 && !w.reconnected }
+
+// claim reclaims jobs before ACKWAIT has passed, as some client libraries do.
+func (q *jobQueue) claim(worker *jobWorker) {
+	ids := ""
+	for _, j := range q.pending() {
+		if !j.fatal && oneOf(q, true, true, false) {
+			ids += " " + j.id.String()
+		}
+	}
+	if ids == "" || !worker.idle() {
+		return
+	}
+	q.receive(worker, listOf(q.do("XCLAIM jobs g %s 20%s", worker.name, ids)))
+	for _, row := range listOf(q.query("XPENDING jobs g - + 100000")) {
+		if j := q.find(idOf(row)); q.strict && q.rules.deliveries > 0 && slices.Contains(worker.jobs, j) {
+			q.require(listOf(row)[3].(int64) <= int64(q.rules.deliveries), "%v exceeds the delivery limit", j)
+		}
+	}
+}
+
+func (q *jobQueue) autoClaim(worker *jobWorker) {
+	if worker.idle() {
+		q.receive(worker, listOf(listOf(q.do("XAUTOCLAIM jobs g %s 20 0 COUNT 10", worker.name))[1]))
+	}
+}
+
+// startRead sends a blocking read on a new connection. The returned function waits for the reply.
+func (q *jobQueue) startRead(worker *jobWorker, ms int64) (await func() any) {
+	c := q.connect()
+	line := fmt.Sprintf("XREADGROUP GROUP g %s COUNT 2 BLOCK %d STREAMS jobs >", worker.name, ms)
+	q.log = append(q.log, line)
+	q.require(c.Send(strings.Fields(line)) == nil, "the read was not sent")
+	synctest.Wait()
+	return func() any {
+		defer c.Close()
+		reply, err := c.Receive()
+		q.log = append(q.log, fmt.Sprint("the blocking read => ", reply))
+		q.require(err == nil && (reply == nil || listOf(reply) != nil), "the blocking read failed: %v", err)
+		return reply
+	}
+}
+
+// abandonRead reconnects a worker. A read on its old connection runs afterwards, and the reply is lost.
+func (q *jobQueue) abandonRead(worker *jobWorker) {
+	if !worker.idle() {
+		return
+	}
+	q.read(worker)
+	name := worker.name
+	q.crash(worker)
+	worker.name = name
+	q.read(worker)
+	await := q.startRead(worker, 10)
+	q.produce()
+	lost := entriesOfRead(await())
+	q.log = append(q.log, "that reply is lost")
+	q.checkDeadLetters()
+	for _, entry := range lost {
+		q.countDelivery(q.find(idOf(entry)))
+		worker.lostReply = true
+	}
+}
+
+// block checks that a blocked worker wakes when a job becomes deliverable. The read outlasts every
+// timer, so no job becomes due just as it ends.
+func (q *jobQueue) block(worker *jobWorker) {
+	if !worker.idle() {
+		return
+	}
+	q.read(worker)
+	if !worker.idle() || worker.lostReply || !q.rules.queue {
+		return
+	}
+	await := q.startRead(worker, 2*jobLifetime.Milliseconds()+7)
+	if other := oneOf(q, q.workers...); len(other.jobs) > 0 {
+		q.work(other)
+	} else {
+		oneOf(q, q.produce, q.seek, q.redrive, q.configure, q.pause)()
+	}
+	q.receiveNew(worker, await())
+	if worker.idle() && q.strict {
+		q.read(worker)
+		q.require(worker.idle(), "a blocked worker slept on %v", worker.jobs)
+	}
+}
