@@ -30,6 +30,8 @@ type stepHost struct {
 	q       *queueGroup
 	reply   *readReply
 	options *readOptions
+	sorted  bool         // the client receives the entries by ID, and their order decides which one has failed
+	sent    []streams.ID // only if sorted
 }
 
 func (h *stepHost) step(budget int) *groups.Step {
@@ -55,12 +57,28 @@ func (h *stepHost) Send(p groups.Pending, at *streams.Cursor) bool {
 	default:
 		appendDelivered(c, at, p.Idle(c.Now), p.Count)
 	}
+	if h.sorted {
+		h.sent = append(h.sent, p.ID)
+	}
 	countDeliveries(c, h.q.Group, p.Count, 1)
 	if p.Count > 0 {
 		c.redelivered++
 		h.reply.retried = true
 	}
 	return true
+}
+
+// sortFlight records the deliveries in the order of a topic's reply.
+func (h *stepHost) sortFlight() {
+	if slices.IsSortedFunc(h.sent, streams.ID.Compare) {
+		return
+	}
+	slices.SortFunc(h.sent, streams.ID.Compare)
+	for _, id := range h.sent {
+		if p, _ := h.q.Get(id); p.Owner != groups.NoOwner {
+			h.q.Put(p)
+		}
+	}
 }
 
 // DeadLetter implements groups.Host.
@@ -80,11 +98,13 @@ func deliverByRules(c *Call, r *readReply, o *readOptions, p *groupPosition, con
 		n = claimIdle(c, r, p, findClaims(c, o, p, &r.budget), consumer)
 	}
 	// The host gets copies, so that the originals stay on the stack when no group has rules.
-	host := &stepHost{c, newQueueGroup(p.s, p.g, p.key, p.name), new(*r), new(*o)}
+	host := &stepHost{c: c, q: newQueueGroup(p.s, p.g, p.key, p.name), reply: new(*r), options: new(*o)}
+	host.sorted = sharesFailures(c, p) && p.g.Policy().Ordered
 	step := host.step(groups.StepBudget - c.Cost)
 	budget, owned := step.Budget, p.g.PendingOf(consumer)-int(n)
 	noRetry := sharesFailures(c, p) && (r.retried || topic.ParseNote(c.Note).Follows)
 	n += step.Read(rules, groups.Reader{Consumer: consumer, Limit: o.limit - n, NoAck: o.noAck, NoRetry: noRetry})
+	host.sortFlight()
 	*r = *host.reply
 	c.Cost += budget - step.Budget
 	p.unfinished = step.Exhausted()

@@ -78,6 +78,28 @@ func (q *jobQueue) crashLoop(rules string, rereads bool) {
 	q.require(strings.Contains(info, "acked 20 dead 1 "), "want one dead letter: %s", info)
 }
 
+// Key b has the next turn, but the reply of a topic begins with the older job of key a.
+func TestJobsOfATopicFailInTheOrderOfTheReply(t *testing.T) {
+	simulateWith(t, 1, func(w *world) []string {
+		defer w.end()
+		q := &jobQueue{w: w, topic: true}
+		return q.catch(func() {
+			const read = "XREADGROUP GROUP g w STREAMS jobs >"
+			q.create(1)
+			q.do("XQ.SET jobs GROUP g ACKWAIT 500 EXCLUSIVE ORDERBY k DEADLETTER 1 {jobs}.dead")
+			a, b := q.do("XADD jobs * k a"), q.do("XADD jobs * k b")
+			q.do("XADD jobs * k a")
+			q.do("XADD jobs * k b")
+			q.do(read)
+			q.do("XACK jobs g %s", b)
+			q.do("XACK jobs g %s", a)
+			q.do(read)
+			q.sleep(2 * ackWait)
+			q.require(strings.Contains(fmt.Sprint(q.do(read)), "[k b]"), "want the job that had not started")
+		})
+	})
+}
+
 // jobQueue drives the group g of the key jobs on a standalone node, from one goroutine.
 type jobQueue struct {
 	jobClient

@@ -139,7 +139,8 @@ func (q *jobQueue) excuse(worker *jobWorker, failed, j *job) {
 func (q *jobQueue) crash(worker *jobWorker) {
 	q.log = append(q.log, worker.name+" crashes")
 	for i, j := range worker.jobs {
-		if first := worker.jobs[0]; i > 0 && (q.ordered(first, j) || q.sameOwner(first, j)) {
+		// The reply of a topic can merge two reads of a shard, so a job of any key may be charged.
+		if first := worker.jobs[0]; i > 0 && (q.ordered(first, j) || q.sameOwner(first, j) && !q.topic) {
 			q.excuse(worker, first, j)
 		}
 	}
