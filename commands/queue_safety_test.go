@@ -281,6 +281,23 @@ func TestRedrivePushesOutNoJob(t *testing.T) {
 	}
 }
 
+// The live job shares a long field name with a finished one, and grows when that is deleted.
+func TestRedriveAllowsForSharedFieldNames(t *testing.T) {
+	name := strings.Repeat("n", 500)
+	m := queueWith(t, commands.NewestLevel(), "DEADLETTER 1 {jobs}.dead", "")
+	m.expect(t, `XADD jobs 1 k `+strings.Repeat("v", 200)+`
+		R c
+		XQ.NACK jobs g c FATAL IDS 1 1
+		XDEL jobs 1
+		XADD jobs 2 `+name+` done
+		XREADGROUP GROUP g c NOACK STREAMS jobs >
+		XADD jobs 3 `+name+` live
+		XQ.SET jobs MAXBYTES 600
+		XQ.REDRIVE {jobs}.dead jobs g - + => -FULL
+		~
+		ALL c => (3-0)`)
+}
+
 // The group has no reader when the level rises.
 func TestLevel5ConvertsOrderedGroups(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"encoding/binary"
 	"errors"
 
 	"github.com/millrace-io/millrace/groups"
@@ -76,4 +77,23 @@ func (r *redriveSpace) measure() {
 		return true
 	})
 	r.needed, r.measured = r.s.PartAfter(r.after), true
+	if r.limits().MaxBytes >= 0 {
+		r.needed.Bytes += r.sharedNames()
+	}
+}
+
+// sharedNames returns by how much a trim can enlarge the first unfinished entries. They share their
+// field names with the first entry of their chunk, and may have to store them once it is gone.
+func (r *redriveSpace) sharedNames() (size int64) {
+	from, _ := r.after.Next()
+	var fields [][]byte
+	cur := r.s.Range(from, streams.MaxID)
+	more := cur.Next()
+	for end := cur.ChunkEnd(); more && !end.Less(cur.ID()); more = cur.Next() {
+		fields = cur.AppendFields(fields[:0])
+		for i := 0; i < len(fields); i += 2 {
+			size += int64(len(fields[i])) + binary.MaxVarintLen32
+		}
+	}
+	return size
 }

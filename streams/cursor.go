@@ -181,6 +181,14 @@ func (c *Cursor) PackedSize() int {
 	return c.chunk.sizeOf(c.entry)
 }
 
+// ChunkEnd returns the highest ID that the current entry's chunk has held, or 0-0 without an entry.
+func (c *Cursor) ChunkEnd() ID {
+	if !c.atEntry() {
+		return ID{}
+	}
+	return c.chunk.last
+}
+
 // InBlockBefore reports whether the current entry is in a block of a shared pack that ends below id. Advancing to id may then load more
 // blocks than a new cursor would.
 func (c *Cursor) InBlockBefore(id ID) bool {
