@@ -1,6 +1,8 @@
 package commands_test
 
 import (
+	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -165,5 +167,33 @@ func TestMaintenanceLoadsColdEntriesBeforeItIsLogged(t *testing.T) {
 	loads := a.packer.Loads
 	if err := a.machine.ApplyInternal(r, 0); err != nil || a.packer.Loads != loads || a.machine.NextMaintenance() <= a.now {
 		t.Errorf("%d loads, the next maintenance at %d: %v", a.packer.Loads-loads, a.machine.NextMaintenance(), err)
+	}
+}
+
+// Measures sorting, delivering and acknowledging one job of a backlog with 1,000 values, as bench's
+// cases rules/fairby and rules/orderby do, but without the network and the log.
+func BenchmarkRules(b *testing.B) {
+	for _, rule := range []string{"", "FAIRBY k", "ORDERBY k"} {
+		b.Run("rule="+rule, func(b *testing.B) {
+			a := newApplier()
+			for range b.N {
+				a.do("XADD", "s", "*", "k", fmt.Sprint("order.", rand.IntN(1000), ".paid"), "f", strings.Repeat("x", 100))
+				a.now += int64(rand.IntN(300) / 299)
+			}
+			a.do("XGROUP", "CREATE", "s", "g", "0")
+			a.do(strings.Fields("XQ.SET s GROUP g ACKWAIT 600000 " + rule)...)
+			var acks [8][]string
+			b.ResetTimer()
+			for i, left := 0, b.N; left > 0; i = (i + 1) % len(acks) {
+				a.do(append([]string{"XACK", "s", "g", "0"}, acks[i]...)...)
+				left -= len(acks[i])
+				acks[i] = acks[i][:0]
+				for entry := range strings.SplitSeq(a.do("XREADGROUP", "GROUP", "g", fmt.Sprint(i), "COUNT", "100", "STREAMS", "s", ">"), "\r\n*4\r\n") {
+					if id := entry[strings.LastIndexByte(entry, '\n')+1:]; strings.Contains(id, "-") {
+						acks[i] = append(acks[i], id)
+					}
+				}
+			}
+		})
 	}
 }

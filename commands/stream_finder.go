@@ -18,7 +18,7 @@ const maxFinderSteps = 8
 // find returns a cursor at the entry with that ID, or nil. The cursor is valid until the
 // next call.
 func (f *entryFinder) find(id streams.ID) *streams.Cursor {
-	if !f.started || id.Less(f.low) {
+	if !f.started || id.Less(f.low) || f.isFarBefore(id) {
 		f.seek(id)
 	}
 	for steps := 0; !f.ended && f.cur.ID().Less(id); steps++ {
@@ -33,6 +33,11 @@ func (f *entryFinder) find(id streams.ID) *streams.Cursor {
 		return nil
 	}
 	return &f.cur
+}
+
+// isFarBefore reports whether steps are unlikely to reach id.
+func (f *entryFinder) isFarBefore(id streams.ID) bool {
+	return !f.ended && id.Seq > maxFinderSteps && (id.Ms > f.low.Ms || id.Seq-f.low.Seq > maxFinderSteps) && f.cur.PackedSize() == 0
 }
 
 func (f *entryFinder) seek(id streams.ID) {

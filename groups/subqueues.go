@@ -14,6 +14,7 @@ type subqueues struct {
 	g       *Group
 	byValue *trees.IntMap[*subqueue] // omits the sub-queues that have no state
 	token   *token
+	edited  *subqueue // the latest result of edit, while it is in byValue
 	// generation is increased to empty all queues of IDs at once. queuedBytes is their memory.
 	generation  uint64
 	queuedBytes int64
@@ -120,6 +121,9 @@ func (s *subqueues) valueOf(id streams.ID) (value, flags uint64, ok bool) {
 
 // get returns a sub-queue for reading.
 func (s *subqueues) get(value uint64) *subqueue {
+	if s.edited != nil && s.edited.value == value {
+		return s.edited
+	}
 	if q, ok := trees.OfIntMap(s.byValue).Get(value); ok {
 		return q
 	}
@@ -137,6 +141,7 @@ func (s *subqueues) edit(value uint64) *subqueue {
 	if q.generation != s.generation {
 		q.queued, q.generation = idQueue{}, s.generation
 	}
+	s.edited = q
 	return q
 }
 
@@ -174,6 +179,7 @@ func (s *subqueues) schedule(q *subqueue) {
 	}
 	if s.empty(q) && q.inFlight+q.delayed+q.recent == 0 {
 		trees.OfIntMap(s.byValue).Delete(q.value)
+		s.edited = nil
 	}
 }
 

@@ -33,7 +33,12 @@ const tableOverhead = int64(unsafe.Sizeof(table{})) + 128
 func (b *block) size() int64 { return blockOverhead + int64(cap(b.data)) }
 
 func newTable(s schema) table {
-	less := func(a, b span) bool { return a.low.compare(&b.low) < 0 }
+	less := func(a, b span) bool {
+		if a.low[0] != b.low[0] {
+			return a.low[0] < b.low[0]
+		}
+		return a.low[1] < b.low[1] || a.low[1] == b.low[1] && a.low[2] < b.low[2]
+	}
 	return table{schema: s, token: new(token), tree: trees.New(less)}
 }
 

@@ -31,8 +31,32 @@ func (s *Stream) cursor(w walk) Cursor {
 	}
 	if s.length > 0 && !c.to.Less(c.from) {
 		c.enter(c.first())
+		c.approach()
 	}
 	return c
+}
+
+// approach moves a new ascending cursor close to its first entry, from the nearer end of the chunk.
+// Each entry on the way costs a cache miss, which dominates a lookup.
+func (c *Cursor) approach() {
+	in := c.chunk
+	if c.reverse || in == nil || in.opened != nil || !in.first.Less(c.from) || in.last.Less(c.from) {
+		return
+	}
+	before, after := c.from.Ms-in.first.Ms, in.last.Ms-c.from.Ms
+	if before+after == 0 {
+		before, after = c.from.Seq-in.first.Seq, in.last.Seq-c.from.Seq
+	}
+	if before <= after {
+		return
+	}
+	for c.off, c.index = len(in.buf), int(in.count); c.off > 0; c.index-- {
+		e := in.entryBefore(c.off)
+		if e.id.Less(c.from) {
+			return
+		}
+		c.off = e.start
+	}
 }
 
 // enter positions the cursor before the first entry of a chunk. A nil chunk ends the iteration.
