@@ -283,7 +283,7 @@ tests:
       - {series: 'millrace_group_paused{job="millrace",instance="a1",db="db0",stream="jobs",group="crew"}', values: 1x40 0x40}
     promql_expr_test:
       - {eval_time: 9m, expr: ALERTS, exp_samples: []}
-      - {eval_time: 19m, expr: count(ALERTS), exp_samples: [{labels: '{}', value: 1}]}
+      - {eval_time: 19m, expr: count(ALERTS), exp_samples: [{labels: '{}', value: 2}]}
 
   - name: a topic raises one alert if its shards stay unavailable
     interval: 15s
