@@ -42,7 +42,9 @@ func TestTopicKeepsTheOrderAfterAReconnect(t *testing.T) {
 			XADD t * k 1 n second
 			XREADGROUP GROUP g c COUNT 1 STREAMS t > => first
 			XREADGROUP GROUP g c COUNT 1 STREAMS t > => nil
-			XQ.INFO t => blocked-by inflight .* backlog 2 `)
+			XQ.INFO t => blocked-by inflight .* backlog 2
+			XADD t * k 0
+			XQ.INFO t => blocked-by +owner`)
 	})
 }
 

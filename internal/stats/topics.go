@@ -100,6 +100,7 @@ func (s *Stream) addShards(o *Stream) {
 }
 
 func (g *Group) add(o *Group) {
+	delivers := g.Lag > 0 && g.Rules.BlockedBy == "" || o.Lag > 0 && o.Rules.BlockedBy == ""
 	g.addPosition(o)
 	g.Pending += o.Pending
 	g.Behind = max(g.Behind, o.Behind)
@@ -120,6 +121,9 @@ func (g *Group) add(o *Group) {
 	g.Queue.Parked += o.Queue.Parked
 	g.Queue.Blocked = g.Queue.Blocked || o.Queue.Blocked
 	g.Rules.add(&o.Rules)
+	if delivers {
+		g.Rules.BlockedBy = ""
+	}
 	g.Shards = append(g.Shards, o.Shards...)
 	g.Shown = mergeEqual(append(g.Shown, o.Shown...), func(a, b Consumer) int { return cmp.Compare(a.Name, b.Name) }, (*Consumer).add)
 	g.Consumers = max(g.Consumers, o.Consumers, len(g.Shown))

@@ -121,9 +121,17 @@ func (r report) record(records [][]byte, more ...[]byte) []byte {
 		if name == "backlog" && len(values) < len(records) {
 			values = backlogsOf(records)
 		}
+		if name == "blocked-by" && slices.ContainsFunc(records, canDeliver) {
+			values = [][]byte{bulk("")}
+		}
 		elements = append(elements, pair[0][0], r.merger(name, values[0])(values))
 	}
 	return record(protoOf(records[0]), append(elements, more...)...)
+}
+
+// canDeliver reports whether a group has new entries in a shard, and no obstacle.
+func canDeliver(group []byte) bool {
+	return len(wire.Text(field(group, "blocked-by"))) == 0 && numberOf(field(group, "lag")) > 0
 }
 
 // backlogsOf returns the backlog of a group in each shard. Below feature level 5, it follows from
