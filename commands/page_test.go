@@ -240,7 +240,7 @@ All stream commands work on a queue. These behave differently in a group with AC
 | ` + "`XREADGROUP ... CLAIM`" + ` | Uses ACKWAIT instead of the CLAIM idle time |
 | ` + "`XREADGROUP`" + ` with an ID | Also dead-letters jobs that have reached the delivery limit |
 | ` + "`XAUTOCLAIM`" + ` | Claims only jobs that XREADGROUP would deliver now |
-| ` + "`XCLAIM`" + ` | Also claims held and parked jobs, but not waiting ones. It keeps the order of ORDERBY and EXCLUSIVE, and dead-letters a job at the delivery limit, unless it has the idle time 0, FORCE or JUSTID |
+| ` + "`XCLAIM`" + ` | Also claims held jobs, but not waiting ones. It keeps the order of ORDERBY and EXCLUSIVE, skips parked jobs, and dead-letters a job at the delivery limit, unless it has the idle time 0, FORCE or JUSTID |
 | ` + "`XNACK`" + ` | Works like XQ.NACK, regardless of which consumer owns the job |
 | ` + "`XGROUP DELCONSUMER`" + ` | Redelivers the consumer's jobs instead of dropping them |
 | ` + "`RENAME`, `COPY`, `RESTORE`" + ` | Preserve settings and scheduled jobs. With DEADLETTER, the new key must share the dead-letter stream's hash slot, and cannot be that stream |

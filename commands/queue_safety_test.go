@@ -66,6 +66,24 @@ func TestNoJobIsLostStrandedOrReordered(t *testing.T) {
 			XQ.REDRIVE {jobs}.dead jobs g - + => ["0-0", 1]
 			~
 			XREADGROUP GROUP g c STREAMS jobs > => ["k", "a"]`},
+		{"redriven jobs outlive the next XADD, in order", "DEADLETTER 1 {jobs}.dead EXCLUSIVE", "abcd", `
+			XQ.SET jobs MAXLEN 4
+			R c
+			XQ.NACK jobs g c FAIL IDS 1 1
+			ALL c => (2-0 3-0 4-0)
+			XACK jobs g 2 3
+			XQ.NACK jobs g c FAIL IDS 1 4
+			XQ.REDRIVE {jobs}.dead jobs g - + => ["0-0", 2]
+			XADD jobs * k e
+			XREADGROUP GROUP g c COUNT 1 STREAMS jobs > => ["k", "a"]
+			XREADGROUP GROUP g c COUNT 1 STREAMS jobs > => ["k", "d"]`},
+		{"the read of a deleted owner is not overtaken", "EXCLUSIVE", "aaa", `
+			R c => 1-0
+			XACK jobs g 1
+			XGROUP DELCONSUMER jobs g c
+			XREADGROUP GROUP g c STREAMS jobs 0
+			R c => 2-0
+			ALL c => ()`},
 		{"pending jobs count for a new ORDERBY", "", "aaba", `
 			R c => 1-0
 			R d => 2-0
@@ -92,6 +110,7 @@ func TestNoJobIsLostStrandedOrReordered(t *testing.T) {
 			XAUTOCLAIM jobs g c 0 0 => ["0-0", [], []]
 			XQ.INFO jobs => "pending", 1, "in-flight", 0, "held", 0,
 			XQ.INFO jobs => "backlog", 0, "lag-blocked", 0, "parked", 1
+			XCLAIM jobs g c 10 1 => []
 			XCLAIM jobs g c 0 1 => "1-0"
 			XQ.NACK jobs g c FAIL IDS 1 1 DELAY 0
 			ALL c => (1-0)`},
@@ -312,6 +331,7 @@ func TestLevel5ConvertsOrderedGroups(t *testing.T) {
 		}
 		m.expect(t, "XACK jobs g 1 3\n"+row.before+"\nPASS 600\nXINFO GROUPS jobs => \"pending\", 8998,")
 		m.setLevel(5)
+		m.expect(t, `XINFO GROUPS jobs => "last-delivered-id", "3-0"`)
 		if steps := runMaintenance(m.applier); steps < 3 {
 			t.Errorf("%+v: the conversion took only %d log entries", row, steps)
 		}

@@ -208,9 +208,9 @@ func (o *claimOptions) retries(c *Call, g *groups.Group) bool {
 }
 
 // admitRetry treats a pending entry as if ACKWAIT had passed. It returns false if the entry must wait
-// for an earlier one, or has reached the delivery limit.
+// for an earlier one, is parked, or has reached the delivery limit.
 func admitRetry(c *Call, q *queueGroup, p groups.Pending, consumer groups.ConsumerID) bool {
-	if !q.Rules().InOrder(p, consumer) {
+	if p.Parked() || !q.Rules().InOrder(p, consumer) {
 		return false
 	}
 	q.Rules().AbandonRead(p)

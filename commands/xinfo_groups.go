@@ -38,7 +38,7 @@ func runXInfoGroups(c *Call) error {
 		appendIntField(c, "consumers", int64(g.Consumers()))
 		appendIntField(c, "pending", int64(g.Len()))
 		appendField(c, "last-delivered-id")
-		c.Out = appendID(c.Out, LastDelivered(s, g))
+		c.Out = appendID(c.Out, lastDelivered(c, s, g))
 		appendGroupCounters(c, s, g)
 		return true
 	})
@@ -78,9 +78,14 @@ func appendKnown(c *Call, n int64, known bool) {
 	c.Out = wire.AppendInt(c.Out, n)
 }
 
-// LastDelivered returns the last-delivered ID that clients see. A topic reports the lowest of its shards, so a shard without lag counts
+// lastDelivered returns the last-delivered ID that clients see. A topic reports the lowest of its shards, so a shard without lag counts
 // with its watermark.
-func LastDelivered(s *keyspace.StreamValue, g *groups.Group) streams.ID {
+func lastDelivered(c *Call, s *keyspace.StreamValue, g *groups.Group) streams.ID {
+	if c.Level >= levelQueues {
+		if id := groups.ConvertedLastID(g); id != g.LastID() {
+			return id // a trim must be safe before the conversion has finished
+		}
+	}
 	if s.Shard() == nil || watermarkOf(s).Less(g.LastID()) {
 		return g.LastID()
 	}

@@ -141,7 +141,7 @@ func appendGroupFull(c *Call, s *keyspace.StreamValue, name string, g *groups.Gr
 	appendField(c, "name")
 	c.Out = wire.AppendBulkString(c.Out, name)
 	appendField(c, "last-delivered-id")
-	c.Out = appendID(c.Out, LastDelivered(s, g))
+	c.Out = appendID(c.Out, lastDelivered(c, s, g))
 	appendGroupCounters(c, s, g)
 	appendIntField(c, "pel-count", int64(g.Len()))
 	appendIntField(c, "nacked-count", int64(g.Nacked()))

@@ -159,6 +159,9 @@ func redriveEntry(c *Call, k *keyspace.Key, g *groups.Group, l deadLetter, space
 	if checks && !space.reserve(l.fields) {
 		return false, errRedriveFull
 	}
+	if g.Policy().Ordered || g.Policy().Exclusive {
+		space.appendsRest = true // at their old positions, later dead letters would overtake this one
+	}
 	g.Rules().Exempt(id)
 	addEntry(c, c.Args[2], k, s, id, l.fields, &trimOptions{})
 	if checks && (!g.LastID().Less(id) || g.Rules().Done(id)) { // the group was moved beyond the end of the stream

@@ -15,7 +15,10 @@ var errRedriveFull = errors.New("FULL The stream's retention would delete unfini
 // redriveSpace keeps a redrive within the limits of a retention policy without ACKED, which deletes
 // the oldest entries whether they are finished or not.
 type redriveSpace struct {
-	s        *keyspace.StreamValue
+	s           *keyspace.StreamValue
+	kept        streams.ID // the lowest entry that keep has counted for and accepted
+	appendsRest bool       // the remaining dead letters become new entries
+
 	measured bool
 	after    streams.ID   // all groups have finished the entries up to this ID
 	needed   streams.Part // the later entries; an upper bound
@@ -34,18 +37,30 @@ func (r *redriveSpace) fits(p streams.Part) bool {
 	return (limits.MaxLen < 0 || p.Entries <= uint64(limits.MaxLen)) && (limits.MaxBytes < 0 || p.Bytes <= limits.MaxBytes)
 }
 
-// keep reports whether an entry of the stream will stay long enough to be delivered again. With
-// MAXAGE it needs half of its lifetime.
+// keep reports whether an entry of the stream will stay long enough to be delivered again: it must
+// be within the newer half of each limit.
 func (r *redriveSpace) keep(id streams.ID, now int64) bool {
 	limits := r.limits()
-	if limits == nil {
+	switch {
+	case limits == nil:
 		return true
-	}
-	if limits.MaxAge >= 0 && id.Ms <= uint64(max(0, now-limits.MaxAge/2)) {
+	case r.appendsRest, limits.MaxAge >= 0 && id.Ms <= uint64(max(0, now-limits.MaxAge/2)):
 		return false
+	case r.fitsTwice(streams.Part{Entries: r.s.Len(), Bytes: r.s.EntryBytes()}):
+	case r.kept.IsZero() || id.Less(r.kept):
+		before, _ := id.Prev()
+		if !r.fitsTwice(r.s.PartAfter(before)) {
+			r.appendsRest = true // counting again for each dead letter would take too long
+			return false
+		}
+		r.kept = id
 	}
 	r.measured = r.measured && r.after.Less(id)
-	return r.fits(streams.Part{Entries: r.s.Len(), Bytes: r.s.EntryBytes()}) // otherwise a trim is due
+	return true
+}
+
+func (r *redriveSpace) fitsTwice(p streams.Part) bool {
+	return r.fits(streams.Part{Entries: 2 * p.Entries, Bytes: 2 * p.Bytes})
 }
 
 // reserve reports whether a new entry fits beside the unfinished ones, and then counts it.

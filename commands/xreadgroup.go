@@ -135,10 +135,8 @@ func readGroups(c *Call, o *readOptions, list []groupPosition) bool {
 		if c.Applying && !p.history && isAssigned(p.s, p.g) && !assignmentOf(c, p.s, p.g, o.group, o.consumer).admit(p.key) {
 			continue
 		}
-		if p.history && c.Applying && p.g.Policy().Exclusive {
-			if _, known := p.g.Consumer(o.consumer); known {
-				p.g.Rules().Reconnected(c.Now)
-			}
+		if p.history && c.Applying && mayHaveStaleRead(p.g, o.consumer) {
+			p.g.Rules().Reconnected(c.Now)
 		}
 		consumer := seeConsumer(c, p.g, o.keys[i], o.group, o.consumer)
 		if p.history {
@@ -149,6 +147,13 @@ func readGroups(c *Call, o *readOptions, list []groupPosition) bool {
 		}
 	}
 	return r.close(c)
+}
+
+// mayHaveStaleRead reports whether a consumer may have read on an earlier connection: it exists, or
+// it may be an owner that was deleted.
+func mayHaveStaleRead(g *groups.Group, consumer []byte) bool {
+	_, known := g.Consumer(consumer)
+	return known || g.Tally().Epoch > 0 && g.Rules().Owner() == groups.NoOwner
 }
 
 // deliverEntries delivers new entries to the consumer. With CLAIM, it first delivers the pending entries that have been idle for long

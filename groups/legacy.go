@@ -39,6 +39,21 @@ func PassedOver(g *Group, p Pending) bool {
 	return (converts || g.Policy().Ordered && NeedsUpgrade(g)) && g.undelivered(p)
 }
 
+// ConvertedLastID returns the last-delivered ID that a group has once it is upgraded and converted.
+func ConvertedLastID(g *Group) streams.ID {
+	last := g.LastID()
+	if !NeedsUpgrade(g) && (g.rules == nil || !g.rules.requeue.running) {
+		return last
+	}
+	g.AscendOwner(NoOwner, streams.ID{Seq: 1}, func(p Pending) bool {
+		if !last.Less(p.ID) && PassedOver(g, p) {
+			last = below(p.ID)
+		}
+		return p.ID.Less(last)
+	})
+	return last
+}
+
 // reportWaiting makes the entries pending that an ORDERBY read has passed over, as in a group without Rules.
 func (st *Step) reportWaiting() {
 	if st.r.upgraded || !st.g.Policy().Ordered || !st.drained && len(st.removed) == 0 {

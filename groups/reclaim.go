@@ -52,7 +52,7 @@ func (r *Rules) AbandonRead(failed Pending) {
 // InOrder reports whether a consumer can take over a pending entry without overtaking another.
 func (r *Rules) InOrder(p Pending, consumer ConsumerID) bool {
 	switch {
-	case !r.isUpgraded() || p.Parked():
+	case !r.isUpgraded():
 		return true
 	case r.standsBy(consumer), (r.reindex.running || r.ahead.resort.running) && r.g.Policy().Ordered:
 		return false

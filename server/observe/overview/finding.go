@@ -64,7 +64,7 @@ const (
 // Kinds lists all kinds in display order.
 var Kinds = []Kind{
 	Leaderless, Refuses, CertEnded, Down, ShardsDown, Differs, ColdDamaged, DiskLow, DiskFills, Unsaved, MemoryLow, ColdBehind,
-	NoPrimary, BackupsLost, ArchiveLate, StandbyLate, Stalled, Late, Fails, LevelLow, CrossSlot, Importing, DeadLetters, Parked,
+	NoPrimary, BackupsLost, ArchiveLate, StandbyLate, LevelLow, Stalled, Late, Fails, CrossSlot, Importing, DeadLetters, Parked,
 	ArchiveGap, BackupLate, BackupLeft, CertEnds, OtherValue, Older, NoStats,
 }
 
