@@ -31,7 +31,6 @@ var bugs = []struct{ name, dir, test string }{
 	{broken.WindowEndsEarly, "commands", "TestTranscripts/xq_rules.txt"},
 	{broken.HeldRequestsOvertake, "server/routing", "TestRequestsKeepTheirOrderWhenSlotsMove"},
 	{broken.SkipLogSync, "integration/sim", "TestPowerLossLosesNothing"},
-	{broken.SkipDirSync, "integration/sim", "TestPowerLossLosesNothing"},
 	{broken.ForwardedRunsTwice, "integration/sim", "TestForwardedWritesRunOnce"},
 	{broken.EmptyPlaceGivesLease, "integration/sim", "TestEmptyArchiveLocationGivesNoLease"},
 	{broken.TakeoverDoesNotWait, "integration/sim", "TestTakeoverWaitsForTheLease"},
@@ -39,6 +38,7 @@ var bugs = []struct{ name, dir, test string }{
 	{broken.StaleDefinition, "integration/sim", "TestTopicIsRecreatedBehindACache"},
 	{broken.ShardMovesEarly, "integration/sim", "TestTopicShardWaitsForItsOwner"},
 	{broken.SkipPackDirectorySync, "storage/packs", "TestCrashLosesNoPack"},
+	{broken.SkipDirSync, "storage/log", "TestCrashWhileOpening"},
 	{broken.SkipVoteSync, "storage/log", "TestVoteIsSyncedWhateverTheMode"},
 }
 
