@@ -107,8 +107,9 @@ func (q *jobQueue) seek() {
 	q.do("XGROUP SETID jobs g %v", to)
 	stored := q.stored()
 	for _, j := range q.jobs {
+		j.replayed = j.replayed || to.Less(j.id) // also a deleted job, which a redrive may reinsert
 		if to.Less(j.id) && slices.Contains(stored, j) {
-			j.finished, j.replayed, j.revived = false, true, true
+			j.finished, j.revived = false, true
 		} else if !to.Less(j.id) && !slices.Contains(pending, j) {
 			j.finished = true
 		}
