@@ -41,7 +41,7 @@ func (s *session) master(v *View) error {
 	if v.Down {
 		flags = "s_down,master"
 	}
-	s.appendInstance(v.Master, asMaster, flags,
+	s.appendInstance(v.Master, asMaster, []string{"flags", flags},
 		"info-refresh", "0",
 		"role-reported", "master",
 		"role-reported-time", "0",
@@ -54,14 +54,16 @@ func (s *session) master(v *View) error {
 	return nil
 }
 
-func (s *session) replicas(v *View) error { return s.listReplicas(v, "slave") }
+func (s *session) replicas(v *View) error { return s.listReplicas(v, "flags", "slave") }
 
 // slaves answers the older name of the subcommand, which Predis uses. By default Predis reads from a
-// replica, and fails because every node replies "master" to ROLE. The flag makes it read from the
-// master. redis-py, which does not check the role, ignores the flag.
-func (s *session) slaves(v *View) error { return s.listReplicas(v, "slave,disconnected") }
+// replica, and fails because every node replies "master" to ROLE. It takes the fifth field for the
+// flags, so an extra field there makes it read from the master. Other clients find them by name.
+func (s *session) slaves(v *View) error {
+	return s.listReplicas(v, "positional-flags", "slave,disconnected", "flags", "slave")
+}
 
-func (s *session) listReplicas(v *View, flags string) error {
+func (s *session) listReplicas(v *View, flags ...string) error {
 	host, port := s.address(v.Master, asMaster)
 	s.out = wire.AppendArray(s.out, len(v.Replicas))
 	for _, node := range v.Replicas {
@@ -87,7 +89,7 @@ func (s *session) sentinels(v *View) error {
 		if !v.usable(node) {
 			flags = "s_down,sentinel"
 		}
-		s.appendInstance(node, asSentinel, flags, "last-hello-message", "0", "voted-leader", "?", "voted-leader-epoch", "0")
+		s.appendInstance(node, asSentinel, []string{"flags", flags}, "last-hello-message", "0", "voted-leader", "?", "voted-leader-epoch", "0")
 	}
 	return nil
 }
@@ -99,21 +101,21 @@ func (v *View) usable(node Instance) bool {
 
 // appendInstance appends a map with the fields of all roles, followed by the given names and values. Fields that describe the
 // internals of Redis are constant.
-func (s *session) appendInstance(node Instance, as role, flags string, more ...string) {
+func (s *session) appendInstance(node Instance, as role, flags []string, more ...string) {
 	host, port := s.address(node, as)
-	fields := append([]string{
+	fields := slices.Concat([]string{
 		"name", s.instanceName(node, as),
 		"ip", host,
 		"port", port,
 		"runid", runID(node),
-		"flags", flags,
+	}, flags, []string{
 		"link-pending-commands", "0",
 		"link-refcount", "1",
 		"last-ping-sent", "0",
 		"last-ok-ping-reply", "0",
 		"last-ping-reply", "0",
 		"down-after-milliseconds", strconv.FormatInt(s.srv.o.DownAfter.Milliseconds(), 10),
-	}, more...)
+	}, more)
 	s.out = wire.AppendMap(s.out, s.proto, len(fields)/2)
 	s.appendStrings(fields...)
 }

@@ -224,9 +224,9 @@ func TestSentinelWithoutMasterClosesConnections(t *testing.T) {
 	}
 }
 
-func TestOnlySlavesAreFlaggedAsDisconnected(t *testing.T) {
+func TestReplicasAreDisconnectedOnlyForPredis(t *testing.T) {
 	c := serve(t, sentinel.Access{}).dial()
-	for subcommand, want := range map[string]string{"slaves": "$flags $slave,disconnected ", "replicas": "$flags $slave "} {
+	for subcommand, want := range map[string]string{"slaves": "$positional-flags $slave,disconnected $flags $slave ", "replicas": "$flags $slave "} {
 		if got := c.do("SENTINEL " + subcommand + " mymaster"); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", subcommand, got, want)
 		}

@@ -27,7 +27,7 @@ func shapeOf(reply string) string {
 		{`([$=])(127\.0\.0\.1|a|b)\b`, "${1}HOST"},
 		{`(\$|HOST:|\$id :)[0-9.]+`, "${1}N"},
 		{` sentinel_total_tilt:\d+`, ""}, // not in Redis 7
-		{`slave,disconnected`, "slave"},  // see TestOnlySlavesAreFlaggedAsDisconnected
+		{`\$positional-flags \S+ `, ""},  // see TestReplicasAreDisconnectedOnlyForPredis
 	} {
 		reply = regexp.MustCompile(r[0]).ReplaceAllString(reply, r[1])
 	}
