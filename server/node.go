@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/spool"
@@ -37,6 +38,7 @@ type Node struct {
 	running  sync.WaitGroup // the work of Run, which outlasts Run if a disk is stalled
 
 	disk       *disk.Disk
+	fileStall  func() time.Duration // of the data directory; see vfs.Watch
 	partitions *partitions.Set
 	users      *commands.Users
 	memory     *memoryUse

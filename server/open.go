@@ -28,8 +28,8 @@ import (
 func open(ctx context.Context, outside Outside, c *config.Config, logger *slog.Logger) (*Node, error) {
 	n := &Node{outside: outside.withDefaults(), live: config.NewLive(c), start: startIdentity{at: time.Now()}, life: newLifecycle(c.Dir)}
 	n.watchdog = &watchdog{life: n.life, prepares: syncx.NewSignal()}
-	n.fs = n.watchdog.watch(n.outside.FS, "the data directory "+c.Dir)
-	n.outside.Backups = n.watchdog.watch(n.outside.Backups, "the directory in backup-to")
+	n.fs, n.fileStall = n.watchdog.watch(n.outside.FS, "the data directory "+c.Dir)
+	n.outside.Backups, _ = n.watchdog.watch(n.outside.Backups, "the directory in backup-to")
 	opened := make(chan error, 1)
 	err := n.watchdog.run(ctx, func() error {
 		err := n.openComponents(ctx, c, n.logQueue.Logger(logger))
@@ -134,7 +134,7 @@ func (n *Node) openMembership() (err error) {
 	}
 	n.membership, err = membership.Open(membership.Options{
 		Live: n.live, Disk: n.disk, Bootstrap: n.bootstrap, Origin: n.start.origin, Program: cluster.Program{Version: Version, MaxLevel: n.outside.Table.Level()},
-		Node: clusterNode{n}, Fail: n.life.fail, Wall: n.outside.Wall, Logger: n.logger,
+		Node: clusterNode{n}, Fail: n.life.fail, Wall: n.outside.Wall, FileStall: n.fileStall, Logger: n.logger,
 	})
 	if err == nil {
 		n.cluster, n.observer, n.rpc = n.membership.Admin, n.membership.Observer, n.membership.Cluster.RPC

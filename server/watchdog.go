@@ -38,11 +38,11 @@ type watchedDisk struct {
 	stalled func() time.Duration
 }
 
-// watch adds a disk, and returns the file system through which the node must use it.
-func (w *watchdog) watch(fs vfs.FS, holds string) vfs.FS {
+// watch adds a disk, and returns the results of vfs.Watch. The node must use that file system.
+func (w *watchdog) watch(fs vfs.FS, holds string) (vfs.FS, func() time.Duration) {
 	fs, stalled := vfs.Watch(fs)
 	w.disks = append(w.disks, watchedDisk{holds, stalled})
-	return fs
+	return fs, stalled
 }
 
 // check returns an error if a disk is stalled.

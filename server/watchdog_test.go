@@ -130,7 +130,7 @@ func TestWatchdogWaitsOnlyForADiskThatMakesProgress(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w := watchdog{life: newLifecycle(dataDir)}
-			fs := w.watch(vfs.WithFaults(newDisk(), func(vfs.Op) error {
+			fs, _ := w.watch(vfs.WithFaults(newDisk(), func(vfs.Op) error {
 				time.Sleep(row.sync)
 				return vfs.ErrSkip
 			}), "the disk")

@@ -131,6 +131,23 @@ func TestRestartIsRejectedBesideAnIdleStalledDisk(t *testing.T) {
 	})
 }
 
+func TestStallOutsideTheLogIsDetected(t *testing.T) {
+	simulateWith(t, 1, func(w *world) []string {
+		defer w.end()
+		w.compareEvery = time.Hour
+		return steps(w.form, w.expect(0, "SET k v", "OK"), sleep(5*time.Second), func() error {
+			w.members[1].diskDelay.Store(int64(hang))
+			defer w.members[1].diskDelay.Store(0)
+			_, err := w.ask(1, "BGSAVE")
+			time.Sleep(5 * time.Second)
+			if !w.trace.contains("cluster-disk-fault") {
+				return fmt.Errorf("no node has reported the stalled snapshot (%v)", err)
+			}
+			return nil
+		})
+	})
+}
+
 // Heartbeats pass, but the node could not replicate a large write.
 func TestRestartIsRejectedBesideANodeThatLosesLargePackets(t *testing.T) {
 	simulateWith(t, 1, func(w *world) []string {

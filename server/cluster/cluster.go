@@ -66,6 +66,9 @@ type Options struct {
 	Stores     replication.Stores
 	CheckSpace func(bytes int64) error
 	Disk       Disk
+	// FileStall returns how long an operation on any file has been waiting, such as a read of cold
+	// entries. It can block a partition so that nothing writes to the log. It may be nil.
+	FileStall func() time.Duration
 
 	Host Host
 

@@ -47,7 +47,7 @@ type Client struct {
 
 // Conn is a connection to the node. Callers may also bypass the Redis client library and use Wire directly.
 type Conn struct {
-	Redis *redisconn.Conn // not embedded: the wrappers of its methods would add 1 MB to the binary
+	Redis *redisconn.Conn // not embedded: the wrappers of its methods would add 0.8 MB to the binary
 	Wire  net.Conn
 
 	node    Node
