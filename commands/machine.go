@@ -210,6 +210,9 @@ func (m *Machine) Changed() bool { return m.state.Changed() }
 // blocked command should check its keys again. The slice is valid until the next Begin.
 func (m *Machine) Ready() (keys []blocking.Signal, all bool) {
 	keys, all = m.effects.Ready, m.effects.All
+	if m.state.TopicClock() > 0 {
+		keys = appendTopicSignals(keys)
+	}
 	m.effects.Ready, m.effects.All = keys[:0], false
 	return keys, all
 }

@@ -35,11 +35,15 @@ func (m *Machine) Wakes(r Request, to []blocking.Wake) []blocking.Wake {
 			Key:  blocking.Key{DB: r.DBIndex, Name: string(name)},
 			Kind: kindToWait(w.Kind), Elements: w.Elements, Certain: w.Certain && keepsElements(k, w.Kind),
 		}
-		if s := streamOf(k); s != nil && s.HasRules() && w.Fields != nil {
+		s, from := streamOf(k), len(to)
+		if s != nil && s.HasRules() && w.Fields != nil {
 			to = appendRuleWakes(to, wake, s, w.Fields, m.time)
 			wake.Scope = blocking.Unaddressed()
 		}
 		to = append(to, wake)
+		if s.Shard() != nil {
+			to = appendTopicWakes(to, from)
+		}
 	}
 	return to
 }

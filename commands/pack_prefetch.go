@@ -166,28 +166,31 @@ func prefetchAcked(t *Prefetcher, args [][]byte) {
 func prefetchXReadGroup(t *Prefetcher, args [][]byte) {
 	o, _ := parseXReadGroup(args)
 	for i, key := range o.keys {
-		s := t.stream(key)
-		if s == nil || s.Group(o.group) == nil {
-			continue
-		}
-		g := s.Group(o.group)
-		after, history, err := parseGroupID(o.ids[i])
-		consumer, known := g.Consumer(o.consumer)
-		if !history {
-			after = g.LastID()
-		}
-		switch from, more := after.Next(); {
-		case err != nil || !more:
-		case history && known:
-			g.AscendOwner(consumer, from, t.pending(s, o.limit))
-		case !history && g.Rules() != nil:
-			s.Expect(from, streams.PackEntries, readaheadPacks)
-			step := groups.Step{Stream: t.watched(s), Now: t.now, Budget: groups.StepBudget}
-			step.Prefetch(g.Rules(), o.limit)
-		case !history:
-			prefetchDue(t, s, g)
-			t.from(s, from, o.limit)
-		}
+		prefetchForGroup(t, t.stream(key), &o, o.ids[i])
+	}
+}
+
+func prefetchForGroup(t *Prefetcher, s *keyspace.StreamValue, o *readOptions, id []byte) {
+	if s == nil || s.Group(o.group) == nil {
+		return
+	}
+	g := s.Group(o.group)
+	after, history, err := parseGroupID(id)
+	consumer, known := g.Consumer(o.consumer)
+	if !history {
+		after = g.LastID()
+	}
+	switch from, more := after.Next(); {
+	case err != nil || !more:
+	case history && known:
+		g.AscendOwner(consumer, from, t.pending(s, o.limit))
+	case !history && g.Rules() != nil:
+		s.Expect(from, streams.PackEntries, readaheadPacks)
+		step := groups.Step{Stream: t.watched(s), Now: t.now, Budget: groups.StepBudget}
+		step.Prefetch(g.Rules(), o.limit)
+	case !history:
+		prefetchDue(t, s, g)
+		t.from(s, from, o.limit)
 	}
 }
 

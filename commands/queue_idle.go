@@ -47,9 +47,10 @@ func dropIdleOf(c *Call, name []byte, s *keyspace.StreamValue, group []byte) (ne
 		return next
 	}
 	soonest := policy.ConsumerGoes(c.Now)
+	seen := seenInSpan(c, s, group)
 	var idle []groups.ConsumerID
 	g.EachConsumer(func(id groups.ConsumerID) bool {
-		switch at := policy.ConsumerGoes(max(g.SeenTime(id), c.LeaderSince)); {
+		switch at := policy.ConsumerGoes(max(g.SeenTime(id), seen(g.Name(id)), c.LeaderSince)); {
 		case at > c.Now:
 			soonest = min(soonest, at)
 		case g.PendingOf(id) == 0:

@@ -122,7 +122,7 @@ func retainEntries(c *Call, name []byte, s *keyspace.StreamValue) {
 	removed := uint64(0)
 	for _, t := range retentionTrims(r, c.Now) {
 		if !r.Acked {
-			n := s.Trim(t, c.Limits)
+			n := trimHead(c, s, t)
 			if n > 0 {
 				refs := newStreamRefs(s)
 				refs.dropBelow((&trimOptions{}).trimmedBelow(s))
@@ -180,6 +180,7 @@ func dropAcked(c *Call, name []byte, s *keyspace.StreamValue, ids []streams.ID) 
 			r.MaxAge >= 0 && id.Ms < uint64(max(0, c.Now-r.MaxAge))
 		if over && !refs.referenced(id) {
 			s.Drop(id)
+			recordTrimmed(c, s, id)
 		}
 	}
 	if s.Len() < before {

@@ -245,6 +245,8 @@ func waitForPending(c *Call, o *readOptions, list []groupPosition) {
 			w.Exclusive, w.Member = true, string(o.consumer)
 		}
 		switch {
+		case isAssigned(p.s, p.g) && c.Command.Name == SpanRead:
+			at = nextForAssignee(c, o, p)
 		case isAssigned(p.s, p.g):
 			at, w.AcceptsReleased = assignmentOf(c, p.s, p.g, o.group, o.consumer).nextPoll(o, p), true
 		case p.g.Rules() != nil:

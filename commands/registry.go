@@ -108,5 +108,6 @@ func streamCommands() []*Command {
 		&xqShards,
 		&xqTopic,
 		&xqTouch,
+		&xqTrimmed,
 	}
 }

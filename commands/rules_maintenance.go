@@ -31,6 +31,19 @@ func rulesChanged(c *Call, key []byte, s *keyspace.StreamValue) {
 	c.Signal(key)
 }
 
+// groupRulesChanged is like rulesChanged for one group. Maintenance visits all groups, so the many
+// shards of a topic defer it unless jobs depend on it.
+func groupRulesChanged(c *Call, key []byte, s *keyspace.StreamValue, g *groups.Group) {
+	s.RulesChangedIn(g)
+	switch {
+	case !inTopic(s) || g.Len() > 0:
+		s.RequestMaintenance(c.Now)
+	case s.Len() > 0:
+		s.RequestMaintenance(nextRulesTick(c.Now))
+	}
+	c.Signal(key)
+}
+
 // maintenanceBudget returns the budget for each group of one among several streams.
 func maintenanceBudget(s *keyspace.StreamValue, streams int) int {
 	return max(2*groups.StepBudget/streams/len(s.RuleIndex().All), minStepBudget)

@@ -89,7 +89,7 @@ func deliverByRules(c *Call, r *readReply, o *readOptions, p *groupPosition, con
 	defer host.shard.finish(c, r)
 	c.Cost += budget - step.Budget
 	p.unfinished = step.Exhausted()
-	if p.g.Tally().Epoch != before.Epoch {
+	if p.g.Tally().Epoch != before.Epoch && p.s.Shard() == nil { // no other reader waits for an assigned shard
 		c.Signal(p.key)
 	} else if step.Budget < budget {
 		signalGroup(c, string(p.key), string(p.name), p.g) // the step may have released entries for other readers

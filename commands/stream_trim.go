@@ -1,30 +1,33 @@
 package commands
 
 import (
+	"cmp"
+
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/streams"
 )
 
 // trimStream trims a stream by the options, and returns the number of removed entries.
 func trimStream(c *Call, s *keyspace.StreamValue, o *trimOptions) uint64 {
 	if o.refs == keepRefs {
-		return s.Trim(o.trim(), c.Limits)
+		return trimHead(c, s, o.trim())
 	}
 	refs := newStreamRefs(s)
 	if o.refs == dropRefs && c.Level >= 2 {
-		removed := s.TrimEntries(o.trim(), c.Limits, streams.MaxID, func(streams.ID) bool { return true })
+		removed := trimEntries(c, s, o.trim(), streams.MaxID, func(streams.ID) bool { return true })
 		refs.dropBelow(o.trimmedBelow(s))
 		return removed
 	}
 	if o.refs == dropRefs {
-		return s.TrimEntries(o.trim(), c.Limits, streams.MaxID, func(id streams.ID) bool {
+		return trimEntries(c, s, o.trim(), streams.MaxID, func(id streams.ID) bool {
 			refs.drop(id)
 			return true
 		})
 	}
 	walk := newPendingWalk(s)
-	return s.TrimEntries(o.trim(), c.Limits, refs.delivered, func(id streams.ID) bool { return !walk.has(id) })
+	return trimEntries(c, s, o.trim(), refs.delivered, func(id streams.ID) bool { return !walk.has(id) })
 }
 
 // trimmedBelow returns the ID below which a trim may drop all pending entries from the groups. The IDs below it are within the trim's
@@ -220,4 +223,59 @@ func (o *trimOptions) trim() streams.Trim {
 		t.Limit = -1
 	}
 	return t
+}
+
+// trimHead is like Stream.Trim, and calls recordTrimmed with an upper bound of the removed IDs.
+func trimHead(c *Call, s *keyspace.StreamValue, t streams.Trim) (removed uint64) {
+	if s.Shard() == nil {
+		return s.Trim(t, c.Limits)
+	}
+	first, last := s.FirstID(), topic.Lower(s.LastID(), lastToTrim(s, t))
+	removed = s.Trim(t, c.Limits)
+	if removed == 1 {
+		recordTrimmed(c, s, first)
+	} else if removed > 1 {
+		beforeKept, _ := cmp.Or(s.FirstID(), streams.MaxID).Prev()
+		recordTrimmed(c, s, topic.Lower(last, beforeKept))
+	}
+	return removed
+}
+
+// lastToTrim returns an upper bound of the IDs that a trim may remove. It is exact if that is cheap.
+func lastToTrim(s *keyspace.StreamValue, t streams.Trim) streams.ID {
+	const maxSkipped = 1024
+	bound, kept := streams.MaxID, uint64(0)
+	switch {
+	case t.Kind == streams.TrimMinID && s.FirstID().Less(t.MinID):
+		bound, _ = t.MinID.Prev()
+	case t.Kind == streams.TrimMaxLen && !t.Approx && t.MaxLen <= maxSkipped && s.Len() > t.MaxLen+1:
+		kept = t.MaxLen
+	default:
+		return bound
+	}
+	if s.Packed().Packs > 0 {
+		return bound
+	}
+	for cur := s.RevRange(streams.ID{}, bound); cur.Next(); kept-- {
+		if kept == 0 {
+			return cur.ID()
+		}
+	}
+	return bound
+}
+
+// trimEntries is like Stream.TrimEntries, and calls recordTrimmed.
+func trimEntries(c *Call, s *keyspace.StreamValue, t streams.Trim, upTo streams.ID, removes func(streams.ID) bool) uint64 {
+	var last streams.ID
+	removed := s.TrimEntries(t, c.Limits, upTo, func(id streams.ID) bool {
+		if !removes(id) {
+			return false
+		}
+		last = id
+		return true
+	})
+	if removed > 0 {
+		recordTrimmed(c, s, last)
+	}
+	return removed
 }

@@ -29,7 +29,7 @@ func NewTableOf(list []*Command) *Table {
 			t.register(sub, c)
 		}
 	}
-	t.routed = slices.Concat(definitionCommands(t), shardCommands(), modeCommands())
+	t.routed = slices.Concat(definitionCommands(t), shardCommands(), spanCommands(), modeCommands())
 	return t
 }
 

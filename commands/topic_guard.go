@@ -24,6 +24,9 @@ var (
 	ErrTopicCreated = errors.New(unresolved + "it was just created")
 	// ErrShardMissing means that the command was routed to a shard that does not exist, and has changed nothing.
 	ErrShardMissing = errors.New(unresolved + "a shard was deleted")
+	// ErrNeedsSpans means that the command was routed as below LevelSpans, and has changed nothing.
+	ErrNeedsSpans = errors.New(unresolved + "the feature level has risen")
+
 	// ErrSwapWithTopic is the error of SWAPDB.
 	ErrSwapWithTopic = errors.New("ERR SWAPDB is not supported for a database with a topic: delete the topic first")
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
@@ -25,6 +26,14 @@ const (
 	ShardPeek     = "shard.peek"     // the arguments of XAUTOCLAIM: replies with its cursor, and the IDs that it would claim or drop
 )
 
+// The commands for shards from LevelSpans on.
+const (
+	ShardUpdate  = "shard.update"  // config group key...: applies the result of TopicEdit; replies how many shards lack an earlier change
+	ShardSources = "shard.sources" // key: the names of the topics that send their dead letters to this one
+	ShardClear   = "shard.clear"   // key...: removes all entries, also scheduled ones
+	ShardRestore = "shard.restore" // the arguments of XQ.RESTORE
+)
+
 func shardCommands() []*Command {
 	keysFrom := func(first int) []KeySpec { return []KeySpec{{Flags: []string{"RW"}, Begin: first, Last: -1, Step: 1}} }
 	return []*Command{
@@ -34,6 +43,10 @@ func shardCommands() []*Command {
 		{Name: ShardDrop, Keys: keysFrom(1), Spread: SpreadList, unguarded: true, Run: runShardDrop},
 		{Name: ShardFloor, Keys: keysFrom(2), Spread: SpreadList, Run: runShardFloor, Quiet: quietShardFloor},
 		{Name: ShardAnnounce, Keys: keysFrom(3), Spread: SpreadList, Run: runShardAnnounce, Quiet: quietShardAnnounce},
+		{Name: ShardUpdate, Keys: keysFrom(3), Spread: spreadSum, Run: runShardUpdate},
+		{Name: ShardSources, Class: Read, Keys: OneKey(1, "RO"), Run: runShardSources},
+		{Name: ShardClear, Keys: keysFrom(1), Spread: SpreadList, Run: runShardClear},
+		{Name: ShardRestore, Flags: DenyOOM, Keys: OneKey(1, "RW"), Run: runShardRestore},
 		{Name: ShardPeek, Class: Read, Keys: OneKey(1, "RO"), Run: runShardPeek},
 	}
 }
@@ -94,46 +107,74 @@ func runShardSync(c *Call) error {
 	token := c.Draw() | 1
 	for _, key := range shardKeys(c) {
 		if c.DB.GetForWrite(key, c.Now) == nil {
-			number := int(keyspace.Slot(key)) * config.Shards / keyspace.Slots
+			number := config.ShardOfSlot(keyspace.Slot(key))
 			c.DB.PutStream(key).SetShard(&topic.Shard{Spec: config.Spec, Number: number, Token: token})
 		}
 		if shard := c.DB.TopicKey(key).Shard(); shard.ID == config.ID && shard.Version < config.Version {
-			config.applyTo(c, key, topicKeyForWrite(c, key))
+			s := topicKeyForWrite(c, key)
+			config.applyTo(c, key, s, groupNames(s))
 		}
 	}
 	return appendStatuses(c)
 }
 
-// applyTo updates a shard from any earlier version.
-func (config *shardConfig) applyTo(c *Call, key []byte, s *keyspace.StreamValue) {
-	shard := new(*s.Shard())
-	var gone []string
+func runShardUpdate(c *Call) error {
+	config, err := parseShardConfig(c.Args[1])
+	if err != nil {
+		return err
+	}
+	behind, group := int64(0), []string{string(c.Args[2])}
+	for _, key := range shardKeys(c) {
+		switch s := topicKeyForWrite(c, key); {
+		case s.Shard().Version+1 == config.Version:
+			config.applyTo(c, key, s, group)
+		case s.Shard().Version < config.Version:
+			behind++
+		}
+	}
+	c.Out = wire.AppendInt(c.Out, behind)
+	return nil
+}
+
+func groupNames(s *keyspace.StreamValue) (names []string) {
 	s.EachGroup(func(name string, _ *groups.Group) bool {
-		i, found := findGroupVersions(config.Groups, name)
-		kept := found && config.Groups[i].Created <= shard.Version
-		if !kept {
-			gone = append(gone, name)
-		}
-		if !kept || !config.policies[i].Exclusive {
-			shard = shard.WithRoster(topic.Roster{Group: name})
-		}
+		names = append(names, name)
 		return true
 	})
-	for _, name := range gone {
-		s.DropGroup([]byte(name))
+	return names
+}
+
+// applyTo updates a shard from an earlier version, since which only the named groups can have been destroyed.
+func (config *shardConfig) applyTo(c *Call, key []byte, s *keyspace.StreamValue, names []string) {
+	shard := new(*s.Shard())
+	for _, name := range names {
+		i, found := findGroupVersions(config.Groups, name)
+		kept := found && config.Groups[i].Created <= shard.Version
+		if !kept && s.DropGroup([]byte(name)) {
+			shard = shard.WithTurn(topic.Turn{Group: name})
+		}
+		if len(shard.Rosters) > 0 && (!kept || !config.policies[i].Exclusive) {
+			shard = shard.WithRoster(topic.Roster{Group: name})
+		}
 	}
 	for i := range config.Groups {
 		config.applyGroup(c, key, s, i)
+	}
+	if !sameRetention(s.Retention(), config.retention) {
+		s.RequestMaintenance(c.Now)
+	} else if s.Len() > 0 {
+		s.RequestMaintenance(nextRulesTick(c.Now))
 	}
 	s.SetRetention(config.retention)
 	s.SetIDMP(config.IDMP)
 	shard.Version, shard.MissingDeadLetters = config.Version, ""
 	s.SetShard(shard)
-	rulesChanged(c, key, s)
+	c.Signal(key)
 }
 
+const unknownEntriesRead = -1
+
 func (config *shardConfig) applyGroup(c *Call, key []byte, s *keyspace.StreamValue, i int) {
-	const unknownEntriesRead = -1
 	name, settings := []byte(config.Groups[i].Name), config.Settings[i]
 	if s.Group(name) == nil {
 		s.CreateGroup(name, groups.New(settings.Start, unknownEntriesRead))
@@ -142,12 +183,18 @@ func (config *shardConfig) applyGroup(c *Call, key []byte, s *keyspace.StreamVal
 	if config.Groups[i].Moved > s.Shard().Version {
 		g.SetLastID(settings.Start)
 		g.SetEntriesRead(unknownEntriesRead)
+		groupRulesChanged(c, key, s, g)
 	}
-	if *g.Policy() != config.policies[i] {
-		applyPolicy(c, key, s, g, config.policies[i])
+	configureGroup(c, key, s, g, &config.policies[i], settings.PausedUntil)
+}
+
+func configureGroup(c *Call, key []byte, s *keyspace.StreamValue, g *groups.Group, policy *groups.Policy, pausedUntil int64) {
+	if *g.Policy() != *policy {
+		applyPolicy(c, key, s, g, *policy)
 	}
-	if g.Rules().PausedUntil() != settings.PausedUntil {
-		g.EnableRules().Pause(settings.PausedUntil)
+	if g.Rules().PausedUntil() != pausedUntil {
+		g.EnableRules().Pause(pausedUntil)
+		rulesChanged(c, key, s)
 	}
 }
 
@@ -177,25 +224,20 @@ func runShardDrop(c *Call) error {
 	return appendStatuses(c)
 }
 
-func runShardFloor(c *Call) error {
-	floor, err := parseID(c.Args[1])
-	if err != nil {
-		return err
-	}
+func runShardClear(c *Call) error {
 	for _, key := range shardKeys(c) {
-		if s := c.DB.TopicKey(key); watermarkOf(s).Less(floor) {
-			shard := *s.Shard()
-			shard.Floor = floor
-			topicKeyForWrite(c, key).SetShard(&shard)
-			c.DB.Touch(c.DB.GetForWrite(key, c.Now)) // on a standby, more entries become readable
+		k, s, _ := c.StreamForWrite(key)
+		trimHead(c, s, streams.Trim{Kind: streams.TrimMaxLen})
+		for s.Scheduled().Len() > 0 {
+			s.Cancel(s.Scheduled().First().Name)
+		}
+		s.ProducersForWrite().Forget(math.MaxInt64, math.MaxInt)
+		c.DB.Touch(k)
+		if s.Shard().Number == 0 {
+			c.Notify(EventGeneric, "del", key)
 		}
 	}
 	return appendStatuses(c)
-}
-
-func quietShardFloor(c *Call) bool {
-	floor, _ := parseID(c.Args[1])
-	return !slices.ContainsFunc(shardKeys(c), func(key []byte) bool { return watermarkOf(c.DB.TopicKey(key)).Less(floor) })
 }
 
 func runShardPeek(c *Call) error {
@@ -213,6 +255,23 @@ func runShardPeek(c *Call) error {
 	c.Out = wire.AppendArray(c.Out, len(w.found))
 	for _, p := range w.found {
 		c.Out = appendID(c.Out, p.ID)
+	}
+	return nil
+}
+
+// runShardSources relies on a queue and its dead letters being in shards with the same number and slot.
+func runShardSources(c *Call) error {
+	own, name := c.DB.TopicKey(c.Args[1]).Shard(), topic.NameOf(c.Args[1])
+	var sources []string
+	c.DB.EachTopic(0, func(x *keyspace.TopicIndex) {
+		isOwn := func(to []byte) bool { return bytes.Equal(to, name) }
+		if x.SameLayout(own.Spec) && slices.ContainsFunc(deadLetterStreams(x.Shard(own.Number)), isOwn) {
+			sources = append(sources, x.Name)
+		}
+	})
+	c.Out = wire.AppendArray(c.Out, len(sources))
+	for _, source := range sources {
+		c.Out = wire.AppendBulkString(c.Out, source)
 	}
 	return nil
 }

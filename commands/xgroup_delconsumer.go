@@ -30,7 +30,7 @@ func runXGroupDelConsumer(c *Call) error {
 		}
 		dropped = released + g.DeleteConsumer(id)
 		if isAssigned(s, g) {
-			assignmentOf(c, s, g, c.Args[3], c.Args[4]).leave(c.Args[2])
+			leaveRoster(c, c.Args[2], s, c.Args[3], c.Args[4])
 		}
 		retainLater(c, s)
 		if released > 0 || g.Policy().Exclusive {

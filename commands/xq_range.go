@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/internal/state/filter"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -69,30 +70,45 @@ func runXQRange(c *Call, o search) error {
 	if err != nil {
 		return err
 	}
-	var cur streams.Cursor
-	switch {
-	case s == nil:
-	case o.reverse:
-		cur = s.RevRange(o.start, o.end)
-	default:
-		cur = s.Range(o.start, o.end)
-	}
-	c.Out = wire.AppendArray(c.Out, 2)
-	at := len(c.Out)
-	next := o.appendMatches(c, &cur)
-	c.Out = slices.Insert(c.Out, at, appendID(nil, next)...)
+	cur := o.open(s)
+	o.appendPage(c, func() *streams.Cursor {
+		if cur.Next() {
+			return cur
+		}
+		return nil
+	})
 	return nil
 }
 
+// open returns a cursor over the range. s may be nil.
+func (o *search) open(s *keyspace.StreamValue) *streams.Cursor {
+	switch {
+	case s == nil:
+		return new(streams.Cursor)
+	case o.reverse:
+		return new(s.RevRange(o.start, o.end))
+	}
+	return new(s.Range(o.start, o.end))
+}
+
+// appendPage appends the reply. advance returns the next entry, or nil.
+func (o *search) appendPage(c *Call, advance func() *streams.Cursor) {
+	c.Out = wire.AppendArray(c.Out, 2)
+	at := len(c.Out)
+	next := o.appendMatches(c, advance)
+	c.Out = slices.Insert(c.Out, at, appendID(nil, next)...)
+}
+
 // appendMatches appends an array of matching entries, and returns the first entry that it has not examined.
-func (o *search) appendMatches(c *Call, cur *streams.Cursor) (next streams.ID) {
+func (o *search) appendMatches(c *Call, advance func() *streams.Cursor) (next streams.ID) {
 	h := openHeader(&c.Out, o.limit)
 	found, examined, bytes := int64(0), 0, 0
-	for ; cur.Next(); examined++ {
+	for cur := advance(); cur != nil; cur = advance() {
 		if found == o.limit || examined == maxSearched || bytes >= maxSearchedBytes || len(c.Out)-h.at >= maxFoundBytes {
 			next = cur.ID()
 			break
 		}
+		examined++
 		c.scratch = cur.AppendFields(c.scratch[:0])
 		matches, compared := o.filter.Examine(c.scratch)
 		bytes += compared + cur.PackedSize()

@@ -15,7 +15,7 @@ var xqRestore = Parsed(Command{
 	Name: "xq.restore", Syntax: "XQ.RESTORE key source serialized-value [REPLACE]", Frequent: true,
 	Summary: "Creates a stream from another stream's entries, plus serialized consumer groups and settings.",
 	Differences: "`millrace import` uses it for large streams. The value must be the DUMP of an empty stream with the last ID and counters of " +
-		"`source`. `source` is deleted.",
+		"`source`. `source` is deleted. On a topic, it fills the empty shard whose hash tag `source` has, which needs feature level 5.",
 	Since: "0.4.0", Group: "queue", Complexity: "O(N) with N the size of the value.",
 	Level: 4,
 	Arguments: []Argument{
@@ -28,7 +28,8 @@ var xqRestore = Parsed(Command{
 		{Flags: []string{"RW", "access", "delete"}, Begin: 2, Step: 1},
 	},
 	Names: deadLetterStreamsOfDump, DeadLetterSource: restoredKeyIfDeadLetters,
-	Class: Log,
+	NeedsTopics: inTwoSlots(func([][]byte) []int { return []int{1, 2} }),
+	Class:       Log,
 }, parseXQRestore, runXQRestore, nil)
 
 func parseXQRestore(args [][]byte) (replace bool, err error) {
@@ -53,16 +54,9 @@ func runXQRestore(c *Call, replace bool) error {
 	case old != nil && !replace:
 		return errBusyKey
 	}
-	entries, err := source.Stream()
+	value, err := parseDumpFor(source, c.Args[3])
 	if err != nil {
 		return err
-	}
-	value, err := keyspace.ParseDump(c.Args[3])
-	if err != nil {
-		return errDumpFormat
-	}
-	if !value.Fits(entries) {
-		return errRestoreMisfit
 	}
 	if err := checkNewName(value.Stream(), name); err != nil {
 		return err
@@ -83,4 +77,20 @@ func resetGroupIdle(s *keyspace.StreamValue, now int64) {
 		g.See(now)
 		return true
 	})
+}
+
+// parseDumpFor parses a value that is to get the entries of source.
+func parseDumpFor(source *keyspace.Key, dump []byte) (*keyspace.Dumped, error) {
+	entries, err := source.Stream()
+	if err != nil {
+		return nil, err
+	}
+	value, err := keyspace.ParseDump(dump)
+	if err != nil {
+		return nil, errDumpFormat
+	}
+	if !value.Fits(entries) {
+		return nil, errRestoreMisfit
+	}
+	return value, nil
 }

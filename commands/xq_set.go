@@ -149,9 +149,9 @@ func applyPolicy(c *Call, key []byte, s *keyspace.StreamValue, g *groups.Group, 
 	g.SetPolicy(p)
 	if awaitsUpgrade(c, g) || g.Rules() != nil || g.AwaitsDeadLetters() {
 		enableRules(c, g).DropIfUnused(c.Now)
-		rulesChanged(c, key, s)
+		groupRulesChanged(c, key, s, g)
 	} else {
-		s.RulesChanged()
+		s.RulesChangedIn(g)
 	}
 	if p.LongestAway() > 0 {
 		g.See(c.Now) // start the idle timer
@@ -185,9 +185,10 @@ func quietRetention(c *Call) bool {
 	if err != nil || !known || s == nil {
 		return err != nil
 	}
-	has := s.Retention()
-	return has == r || has != nil && r != nil && *has == *r
+	return sameRetention(s.Retention(), r)
 }
+
+func sameRetention(a, b *keyspace.Retention) bool { return a == b || a != nil && b != nil && *a == *b }
 
 // quietXQSet reports whether the policy is unchanged. That is common, because every worker sends XQ.SET at startup.
 func quietXQSet(c *Call) bool {

@@ -72,15 +72,26 @@ func runXReadGroup(c *Call, o readOptions) error {
 		if err != nil {
 			return err
 		}
+		if c.Level >= LevelSpans && !p.history && isAssigned(p.s, p.g) {
+			return ErrNeedsSpans
+		}
 		list = append(list, p)
 	}
 	if readGroups(c, &o, list) {
 		return nil
 	}
 	unfinished := slices.ContainsFunc(list, func(p groupPosition) bool { return p.unfinished })
+	if blockOrReplyNull(c, &o, unfinished) {
+		waitForPending(c, &o, list)
+	}
+	return nil
+}
+
+// blockOrReplyNull ends a read that has found nothing, and reports whether it blocks.
+func blockOrReplyNull(c *Call, o *readOptions, unfinished bool) bool {
 	if !o.block && !unfinished || c.InExec {
 		c.Out = wire.AppendNullArray(c.Out, c.Proto)
-		return nil
+		return false
 	}
 	c.Wait = o.wait(c.DBIndex)
 	c.Wait.Group, c.Wait.Unfinished = string(o.group), !o.block
@@ -89,8 +100,7 @@ func runXReadGroup(c *Call, o readOptions) error {
 			c.Wait.Args = append(c.Wait.Args, bytes.Clone(arg))
 		}
 	}
-	waitForPending(c, &o, list)
-	return nil
+	return true
 }
 
 func positionOf(c *Call, o *readOptions, key, id []byte) (p groupPosition, err error) {
@@ -247,7 +257,7 @@ func seeConsumer(c *Call, g *groups.Group, key, group, name []byte) groups.Consu
 // anyToRead reports whether a read for new entries would return any, including pending entries with CLAIM.
 func anyToRead(c *Call, s *keyspace.StreamValue, g *groups.Group, o *readOptions) bool {
 	switch {
-	case isAssigned(s, g):
+	case isAssigned(s, g) && c.Command.Name != SpanRead:
 		return assignmentOf(c, s, g, o.group, o.consumer).hasWork(o)
 	case g.Rules() != nil:
 		return anyByRules(c, s, g, o)

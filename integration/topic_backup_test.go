@@ -89,7 +89,7 @@ func TestToolsTreatATopicAsOneKey(t *testing.T) {
 	in := func(name string) string { return filepath.Join(dir, name) }
 	p := serve(t, in("data"), "--partitions", "3", "--enable-debug-command", "local")
 	source := plainClient(t, p.Addr)
-	orders := fillOrders(t, source)
+	fillOrders(t, source)
 	prints(t, in("backup"), "backup", "--addr", p.Addr, "--to", in("backup"))
 	owed := unaudited(t, source)
 
@@ -164,10 +164,13 @@ func TestToolsTreatATopicAsOneKey(t *testing.T) {
 		imports("already exist", "all.jsonl")
 		imports(`"orders" is a topic on the node`, "all.jsonl", "--replace", "--match", "orders")
 		mustDo(t, c, "XADD", "orders", "IDMP", "shop", 7, "*", "k", 1, "n", "duplicate")
-		if have, want := numbersByKey(ordersOf(t, c)), numbersByKey(orders); have != want {
-			t.Errorf("the topic has %s, want %s", have, want)
+		if n := isCopy(t, target.Addr); n != 0 {
+			t.Errorf("%d entries were delivered again", n)
 		}
-		losesNothing(t, c)
+		imports("Imported 2 of 2", "backup", "--replace")
+		mustDo(t, c, "DEL", "dead")
+		imports("Imported 1 of 1", "backup", "--match", "dead")
+		sameReplies(t, c, source, "XPENDING orders billing", "XRANGE dead - +")
 		sameReplies(t, c, source, "XQ.SCHEDULED orders - +", "XLEN dead")
 		mentions(t, mustDo(t, c, "XQ.INFO", "orders"), "shards 4", "MAXLEN 1000")
 		mentions(t, mustDo(t, c, "XQ.INFO", "orders", "billing"), "DEADLETTER 5 dead", "MAXINFLIGHT 100")
@@ -221,26 +224,17 @@ func TestImportContinuesIfADeadLetterNameIsTaken(t *testing.T) {
 		mustDo(t, c, "XGROUP", "CREATE", name, "g", 0)
 		mustDo(t, c, "XQ.SET", name, "GROUP", "g", "ACKWAIT", 1000, "DEADLETTER", 1, name+".dead")
 	}
-	mustDo(t, c, "DEL", "b.dead")
-	mustDo(t, c, "SET", "b.dead", "taken")
 	file := filepath.Join(t.TempDir(), "backup")
 	prints(t, file, "backup", "--addr", p.Addr, "--to", file)
 	target := serve(t, t.TempDir())
-	out, err := run(t, "import", "--from", file, "--addr", target.Addr)
+	mustDo(t, plainClient(t, target.Addr), "SET", "b.dead", "taken")
+	out, err := run(t, "import", "--from", file, "--addr", target.Addr, "--match", "?")
 	if err == nil || !strings.Contains(out, `of topic "b" was imported paused`) {
 		t.Errorf("%v: %s", err, out)
 	}
 	for name, want := range map[string]string{"a": "a.dead", "b": "blocked-by pause", "c": "c.dead"} {
 		mentions(t, mustDo(t, plainClient(t, target.Addr), "XQ.INFO", name, "g"), want)
 	}
-}
-
-func numbersByKey(entries []redis.XMessage) string {
-	numbers := map[any][]any{}
-	for _, e := range entries {
-		numbers[e.Values["k"]] = append(numbers[e.Values["k"]], e.Values["n"])
-	}
-	return fmt.Sprint(numbers)
 }
 
 func TestDeletedTopicIsRestoredFromTheArchive(t *testing.T) {

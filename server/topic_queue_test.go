@@ -92,3 +92,26 @@ func TestQueueSettingsRespectMaxMemory(t *testing.T) {
 			EXEC => EXECABORT`, "@", name))
 	})
 }
+
+func TestDeadLettersKeepFlowingAfterTheirTopicIsDeleted(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		id := c.must(t, "XADD t * k 2").(string)
+		c.expect(t, `
+			XQ.SET t GROUP g ACKWAIT 9000000 DEADLETTER 5 dead
+			XGROUP CREATE dead alerts 0
+			XADD dead IDMP p 1 * k old
+			XQ.SCHEDULE dead later AT 9999999999999 * k old
+			DEL dead => ^1$
+			XLEN dead => ^0$
+			XQ.SCHEDULED dead - + => ^..$
+			XGROUP CREATE dead alerts 0 MKSTREAM
+			XREADGROUP GROUP g c STREAMS t > => k 2
+			XQ.NACK t g c FATAL ERROR declined IDS 1 `+id+` => 2
+			XREADGROUP GROUP alerts c STREAMS dead > => dead-error declined
+			XADD dead IDMP p 1 * k old
+			XLEN dead => ^2$
+			XQ.SET t GROUP g ACKWAIT 8000000 DEADLETTER 5 dead
+			DEL dead t => ^2$
+			DBSIZE => ^0$`)
+	})
+}

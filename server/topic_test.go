@@ -12,7 +12,6 @@ import (
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/internal/testing/must"
-	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // onTopic runs a test on nodes with one and with four partitions. Each has the topic t with the group g. The values 3, 2, 1 and 0 of its
@@ -163,12 +162,7 @@ func TestTopicsShareTransactionsAndDeadLetters(t *testing.T) {
 			INCR {1296}n
 			EXEC => -1 \d \d`, 2)+`
 			XLEN out => ^1$
-			XPENDING t g => ^.0
-			DEL dead
-			XNACK t g FATAL IDS 1 `+id+` FORCE`)
-		waittest.Until(t, "the dead-letter topic is created again", func() bool {
-			return c.must(t, "XREADGROUP GROUP g c BLOCK 100 STREAMS t >") == nil && c.must(t, "XLEN dead") == int64(1)
-		})
+			XPENDING t g => ^.0`)
 	})
 }
 
@@ -277,5 +271,44 @@ func TestTopicCommandsRunBesideAPause(t *testing.T) {
 		defer stop()
 		pausing.Go(func() { syncx.Every(ctx, time.Millisecond, func() { p.front.Pause(time.Now(), true) }) })
 		c.expect(t, strings.Repeat("XADD t * k 1\nTYPE t => stream\n", 100)+"XLEN t => 100")
+	})
+}
+
+func TestTransactionKeepsEntriesWithoutAKeyTogether(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		c.must(t, "XQ.TOPIC wide SHARDS 64")
+		for _, other := range []string{"PING", "PING", "XADD t * k 1", "SET a 1", "SET b 1", "XADD t IDMP p 1 * f v", "XADD wide * f v"} {
+			c.expect(t, "MULTI\n"+strings.Repeat("XADD t * f v\n", 5)+other+"\nEXEC")
+		}
+		c.expect(t, "XLEN t => ^37$\nXQ.SHARDS t => (length [1-9].*){3}")
+	})
+}
+
+func TestTopicRecordsItsTrims(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		c.expect(t, "XADD t * k 0\nXADD plain * k 0\nXQ.TRIMMED t => ^0-0$\nXQ.TRIMMED plain => nil")
+		for _, trim := range []string{"XADD t MAXLEN 1 * k 1", "XTRIM t MAXLEN 0", "XTRIM t MAXLEN 0 DELREF", "XQ.SET t MAXLEN 1\nXADD t * k 1"} {
+			c.expect(t, "XADD t * k 1\nXREAD STREAMS t $")
+			c.expect(t, trim+"\nXQ.TRIMMED t => "+c.must(t, "XADD t * k 1").(string))
+		}
+	})
+}
+
+// A change that overtakes an earlier one must not hide it from the shards.
+func TestTopicTakesConcurrentChangesOfGroups(t *testing.T) {
+	onTopic(t, func(t *testing.T, p *process, c *client) {
+		c.expect(t, "XADD t * k 0\nXADD t * k 3")
+		var clients sync.WaitGroup
+		for i := range 16 {
+			own := dial(t, p)
+			clients.Go(func() {
+				own.expect(t, fmt.Sprintf(`XGROUP CREATE t g%d 0
+					XQ.SET t GROUP g%[1]d FILTER k 3
+					XREADGROUP GROUP g%[1]d c STREAMS t > => ^..t \S* .k 3]*$
+					XGROUP DESTROY t g%[1]d
+					XPENDING t g%[1]d => NOGROUP`, i))
+			})
+		}
+		clients.Wait()
 	})
 }

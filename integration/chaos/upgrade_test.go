@@ -35,7 +35,8 @@ func TestUpgradeFromARelease(t *testing.T) {
 				}
 			}
 		}
-		return nil
+		defer time.Sleep(2 * time.Second) // the clients work at the new level
+		return c.until(func() error { return c.ask(0, joinTimeout, "MILLRACE", "UPGRADE") })
 	}))
 }
 

@@ -148,11 +148,11 @@ func TestPromotedStandbyFinishesATopicChange(t *testing.T) {
 	var shards stall
 	inCluster(t, func(w *world) {
 		archivingNode(w)
-		shards.install(w.members[0], commands.ShardSync)
+		shards.install(w.members[0], commands.ShardSync, commands.ShardUpdate)
 	}, func(w *world) []func() error {
 		s := w.standby("s", 0)
 		observer := observeTopicSteps(s.members[0])
-		shards.install(s.members[0], commands.ShardSync)
+		shards.install(s.members[0], commands.ShardSync, commands.ShardUpdate)
 		caughtUp := func() error {
 			defer observer.settled.Store(false)
 			return same(time.Minute, w, s)
@@ -181,7 +181,7 @@ func TestRestoredNodeFinishesATopicChange(t *testing.T) {
 			var shards stall
 			inCluster(t, func(w *world) {
 				partitionedNode(w)
-				shards.install(w.members[0], commands.ShardSync, commands.ShardDrop)
+				shards.install(w.members[0], commands.ShardSync, commands.ShardUpdate, commands.ShardDrop)
 			}, func(w *world) []func() error {
 				restore := func() error {
 					file, err := w.backupFile(0)

@@ -62,6 +62,15 @@ func (w *world) addsTo(node int, shards ...int) func() error {
 	}
 }
 
+func (w *world) addsWithoutKey(node int) func() error {
+	return func() (err error) {
+		for i := 0; err == nil && i < topicShards; i++ {
+			_, err = w.ask(node, "XADD", "c", "*", "f", "v")
+		}
+		return err
+	}
+}
+
 // readIDs returns the IDs in the reply to an XREAD or XREADGROUP.
 func (w *world) readIDs(node int, line string) (ids []string, err error) {
 	reply, err := w.ask(node, strings.Fields(line)...)
@@ -169,6 +178,45 @@ func TestTopicShardWaitsForItsOwner(t *testing.T) {
 	})
 }
 
+// The consumer that reads first after a split does not get the shards of the other.
+func TestSplitKeepsTheAssignmentOfShards(t *testing.T) {
+	inCluster(t, nil, func(w *world) []func() error {
+		return []func() error{
+			w.expect(0, createTopic, "OK"), w.expect(0, "XGROUP CREATE c g 0", "OK"), w.expect(0, "XQ.SET c GROUP g ACKWAIT 60000 EXCLUSIVE", "OK"),
+			w.delivers(0, "ann", 0), w.delivers(1, "bob", 0), sleep(15 * time.Second), w.delivers(0, "ann", 0),
+			w.expect(0, "MILLRACE CHECKSPLIT 0", "[]"), w.finishes(time.Minute, "SPLIT", "0"), w.finishes(time.Minute, "SPLIT", "1"),
+			w.addsTo(0, 0, 1, 2, 3), w.delivers(0, "ann", 2), w.delivers(1, "bob", 2),
+		}
+	})
+}
+
+// A worker that has waited for long is woken by an entry in any shard.
+func TestTopicWakesAnIdleWorkerAtOnce(t *testing.T) {
+	for name, settings := range map[string]string{"after a pause": "", "past CONSUMERIDLE": "ACKWAIT 6000000 EXCLUSIVE CONSUMERIDLE 60000"} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, nil, func(w *world) []func() error {
+				wakes := func() error {
+					c, err := w.connect(0)
+					if err != nil {
+						return err
+					}
+					defer c.Close()
+					c.patience = 81 * time.Second
+					added := make(chan error)
+					go func() { added <- workload.InOrder(sleep(80*time.Second), w.addsTo(0, 3)) }()
+					_, err = workload.One(c, strings.Fields("XREADGROUP GROUP g ann BLOCK 0 STREAMS c >")...)
+					return errors.Join(err, <-added)
+				}
+				return []func() error{
+					w.expect(0, createTopic, "OK"), w.addsTo(0, 3), w.expect(0, "XGROUP CREATE c g $", "OK"), w.expect(0, "XQ.SET c GROUP g "+settings, "OK"),
+					w.expect(0, "XGROUP CREATE c other 0", "OK"), w.expect(0, "XQ.SET c GROUP other FILTER f v", "OK"),
+					w.expect(0, "XQ.PAUSE c g", "OK"), w.expect(0, "XQ.RESUME c g", "OK"), sleep(time.Second), wakes,
+				}
+			})
+		})
+	}
+}
+
 // pipelineKeepsOrder sends a pipeline that begins before the node has resolved the topic, and ends afterward.
 func (w *world) pipelineKeepsOrder(node int) error {
 	c, err := w.connect(node)
@@ -211,10 +259,12 @@ func TestTopicWithoutAReplicaOrAQuorum(t *testing.T) {
 			w.expect(0, "XGROUP CREATE c g $", "OK"), w.addsTo(0, 3),
 			func() error { return w.kill(3, 4) }, sleep(5 * time.Second),
 			w.addsTo(0, 0, 1, 2), w.delivers(0, "ann", 3), w.addsTo(2, 0, 1, 2), w.delivers(2, "bob", 3),
+			w.addsWithoutKey(0), w.addsWithoutKey(2), w.delivers(0, "ann", 2*topicShards),
+			w.expect(0, "XREAD BLOCK 100 STREAMS c 9999999999999", "CLUSTERDOWN"),
 			w.expect(0, "XADD c * k "+valueIn(3), "CLUSTERDOWN"), w.expect(0, "XLEN c", "CLUSTERDOWN"), w.expect(2, "XRANGE c - +", "CLUSTERDOWN"),
 			w.expect(1, "XGROUP CREATE c late 0", "UNCERTAIN"),
 			w.heal, func() error { return w.until(resumeIn, w.expect(0, "XPENDING c late - + 1", "[]")) },
-			w.expect(3, "XLEN c", "207"), w.delivers(0, "ann", 1),
+			w.expect(3, "XLEN c", "215"), w.delivers(0, "ann", 1),
 		}
 	})
 }

@@ -25,7 +25,7 @@ func observeTopicSteps(m *member) *topicSteps {
 	s := &topicSteps{reached: make(chan string, 1)}
 	m.table = commandstest.TableAt(commands.NewestLevel())
 	s.observe(m.table.Lookup([]byte("xq.topic")))
-	for _, name := range []string{commands.TopicChange, commands.TopicDelete, commands.ShardSync, commands.ShardActivate, commands.ShardDrop, commands.TopicSettle} {
+	for _, name := range []string{commands.TopicEdit, commands.ShardUpdate, commands.TopicDelete, commands.ShardSync, commands.ShardActivate, commands.ShardDrop, commands.TopicSettle} {
 		s.observe(m.table.Routed(name))
 	}
 	return s

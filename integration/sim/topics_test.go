@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/integration/chaos/history"
 	"github.com/millrace-io/millrace/integration/chaos/workload"
 	"github.com/millrace-io/millrace/internal/testing/suite"
@@ -64,4 +66,20 @@ func TestTopicUnderFaults(t *testing.T) {
 func TestTopicWhileShardsMove(t *testing.T) {
 	suite.Heavy(t, suite.Trials, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
 	eachSize(t, func(w *world) []string { return w.playTopic(w.injectDuringMoves) })
+}
+
+// Workers and followers continue while the requests change from lists of shards to spans.
+func TestTopicThroughAnUpgrade(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further simulation; see TestTopicUnderFaults")
+	t.Parallel()
+	eachSeed(t, 1, func(t *testing.T, seed uint64) {
+		simulateWith(t, seed, func(w *world) []string {
+			w.members[0].table = commandstest.TableAt(commands.LevelTopics)
+			return w.playTopic(func() error {
+				upgrade := func() error { return w.until(resumeIn, w.expect(1, "MILLRACE UPGRADE", "OK")) }
+				return workload.InOrder(sleep(2*time.Second), w.expect(1, "XQ.TRIMMED topic", "ERR"),
+					func() error { return w.run(0, commandstest.Table()) }, upgrade, sleep(2*time.Second))
+			})
+		})
+	})
 }

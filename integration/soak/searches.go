@@ -61,7 +61,7 @@ func searches() ([]search, error) {
 		{"chaos while partitions change", []test{{pkgDir: "integration/chaos", run: "^TestChaosWhilePartitionsChange$", args: "-seed=% -nodes=5"}}},
 		{"partitions split, merge and move", []test{{pkgDir: "integration/sim", run: "^Test.*PartitionsChange", args: "-seed=% -faults=8"}}},
 		{"topics", []test{
-			{pkgDir: "integration/sim", run: "^TestTopic(UnderFaults|WhileShardsMove)$", args: "-seed=% -faults=8"},
+			{pkgDir: "integration/sim", run: "^TestTopic(UnderFaults|WhileShardsMove|ThroughAnUpgrade)$", args: "-seed=% -faults=8"},
 			{pkgDir: "integration/chaos", run: "^TestChaosWhilePartitionsChange$", args: "-seed=% -nodes=5 -topics"},
 			{pkgDir: "integration/chaos", run: "^TestChaosOnBadDisks$", args: "-seed=% -partitions=3 -topics"},
 		}},
@@ -86,7 +86,7 @@ func searches() ([]search, error) {
 		{"chaos with partial faults", []test{{pkgDir: "integration/chaos", run: "^TestChaosOnBadDisks$", args: "-seed=% -partitions=3 -partial -longest=8s"}}},
 		{"upgrade from 0.2.0", []test{{pkgDir: "integration/chaos", run: "^TestUpgradeFromARelease$", args: "-seed=% -partitions=3 -older=6354bcd"}}},
 		{"upgrade from 0.3.0", []test{{pkgDir: "integration/chaos", run: "^TestUpgradeFromARelease$", args: "-seed=% -partitions=3 -older=18bb523c"}}},
-		{"upgrade from 0.4.0", []test{{pkgDir: "integration/chaos", run: "^TestUpgradeFromARelease$", args: "-seed=% -partitions=3 -older=4319a454"}}},
+		{"upgrade from 0.4.0", []test{{pkgDir: "integration/chaos", run: "^TestUpgradeFromARelease$", args: "-seed=% -partitions=3 -older=4319a454 -topics"}}},
 		{"simulation", []test{{pkgDir: "integration/sim", run: "^Test(Sim|FetchingGoesOnAfterABreak|WorkQueuesUnderFaults|DiskStatesFromDifferentTimes|SnapshotFreesSpaceOnAFullDisk|PowerLossLosesNothing|CopiedDataDirsNeverDiffer|BackupUnderFaults|BackupIsAConsistentCut)$", args: "-seed=% -faults=8"}}},
 		{"stalls and broken links", []test{{pkgDir: "replication", run: "^TestDisksStallAndLinksBreak$", args: "-stall-seed=% -stall-seeds=300"}}},
 		{"leaders die when nodes are back", []test{{pkgDir: "replication", run: "^TestLeaderDiesWhenANodeIsJustBack$", args: "-return-seed=% -return-seeds=1000"}}},

@@ -1,7 +1,6 @@
 package partitions
 
 import (
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
 )
@@ -9,9 +8,20 @@ import (
 // topicsNode implements topics.Node.
 type topicsNode struct{ *Set }
 
-func (n topicsNode) AllowsTopics() bool {
+func (n topicsNode) Allows(level uint32) bool {
 	lowest, _ := n.Levels()
-	return max(lowest, n.allowed.Load()) >= commands.LevelTopics
+	return max(lowest, n.allowed.Load()) >= level
+}
+
+func (n topicsNode) HasLeader(id replication.PartitionID) bool {
+	if n.Solo != nil {
+		return true
+	}
+	leader, forwarded := n.Forwarder.Leader(id)
+	if pt := n.Get(id); pt != nil && !forwarded {
+		leader, _, _ = pt.Leader()
+	}
+	return leader != 0
 }
 
 func (n topicsNode) EachState(fn func(state *keyspace.State, maintains bool)) {

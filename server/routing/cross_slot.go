@@ -48,7 +48,7 @@ func (c *CrossSlotUse) note(q *replication.Request) {
 	if c == nil || !c.CountsScripts() {
 		return
 	}
-	if db, low, high := slotSpan(c.sharding(), q); low < high {
+	if db, low, high := slotSpan(c.sharding(), q); low < high && !isPinned(q) { // its sender divides a pinned request again
 		c.widen(&c.now.Load().declared[low], db, high, func() Span { return SpanOf(c.sharding(), q) })
 	}
 }

@@ -155,6 +155,7 @@ func (d *DB) Flush() {
 	d.keys, d.last, d.memory, d.sums = keyTree{}, nil, 0, StreamSums{}
 	d.large, d.recent, d.outdated = nil, nil, nil
 	st.topicKeys -= d.topics.all
+	st.topicRemovals += uint64(len(d.topics.indexes))
 	d.topics = topicKeys{}
 	d.clearMaintenance()
 	if d.deadlines != nil {

@@ -5,14 +5,16 @@ import "github.com/millrace-io/millrace/streams"
 // A stream that is too large for one dump is restored in two steps. Its entries are added to another key, and then PutDumpedOver
 // combines them with a dump of everything else.
 
-// AppendDumpWithoutEntries is like AppendDump, for a stream, as if all its entries had been trimmed.
-func (k *Key) AppendDumpWithoutEntries(b []byte) []byte {
-	s, none := k.stream(), streams.New()
+// AppendDumpWithoutEntries is like Key.AppendDump, as if all entries had been trimmed. It writes a
+// shard as a plain stream.
+func (s *StreamValue) AppendDumpWithoutEntries(b []byte) []byte {
+	none := streams.New()
 	none.SetID(s.LastID())
 	none.SetEntriesAdded(s.EntriesAdded())
 	none.SetMaxDeletedID(s.MaxDeletedID())
-	bare := k.detached(nil)
-	bare.wide().stream, bare.wide().idle = s.withEntries(none, s.epoch), nil
+	bare := newWide(Key{kind: StreamKind}, "")
+	bare.stream = s.withEntries(none, s.epoch)
+	bare.stream.role = nil
 	return bare.AppendDump(b)
 }
 

@@ -75,6 +75,7 @@ type change struct {
 func (st *State) noteStream(s *StreamValue) {
 	if !s.noted {
 		s.noted = true
+		s.invalidateIndex()
 		st.changes = append(st.changes, change{stream: s})
 	}
 }
@@ -115,6 +116,7 @@ func (st *State) flushChanges() {
 		if c.group == nil {
 			c.stream.bytes += delta
 			c.stream.noted = false
+			c.stream.invalidateIndex()
 			c.stream.Watch(nil, streams.PackEntries)
 			if !c.stream.removed {
 				c.stream.recount(c.stream.size)

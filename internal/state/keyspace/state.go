@@ -17,29 +17,30 @@ type Settings struct {
 // the owner is not modifying it.
 type State struct {
 	databaseModes
-	dbs         []*DB
-	settings    Settings
-	ownership   Ownership
-	users       userTree
-	scripts     scriptTree
-	libraries   *Libraries
-	evalScripts int     // number of scripts cached by EVAL rather than by SCRIPT LOAD
-	version     Version // version of the command being applied
-	epoch       uint64  // copy-on-write generation; each view increments it
-	changed     bool    // modified since Begin
-	memory      int64   // memory used by all databases, excluding pending changes
-	changes     []change
-	sums        StreamSums     // tiered storage totals of all databases
-	cold        []*StreamValue // changed streams that may become idle at End
-	coldSlots   *ColdSlots
-	topicKeys   int       // definitions and shards in all databases
-	newPacks    []NewPack // packs added since the last TakePacks
-	expiring    []*DB     // databases that have keys with a deadline, unordered
-	maintained  []*DB     // databases with a non-empty maintenance queue, unordered
-	next        int64     // earliest deadline of all; 0 if none
-	onExpired   func(db int, name string, what Expiry, fields int)
-	onCreated   func(db int, name string)
-	observer    Observer // may be nil
+	dbs                       []*DB
+	settings                  Settings
+	ownership                 Ownership
+	users                     userTree
+	scripts                   scriptTree
+	libraries                 *Libraries
+	evalScripts               int     // number of scripts cached by EVAL rather than by SCRIPT LOAD
+	version                   Version // version of the command being applied
+	epoch                     uint64  // copy-on-write generation; each view increments it
+	changed                   bool    // modified since Begin
+	memory                    int64   // memory used by all databases, excluding pending changes
+	changes                   []change
+	sums                      StreamSums     // tiered storage totals of all databases
+	cold                      []*StreamValue // changed streams that may become idle at End
+	coldSlots                 *ColdSlots
+	topicKeys                 int // definitions and shards in all databases
+	topicClock, topicRemovals uint64
+	newPacks                  []NewPack // packs added since the last TakePacks
+	expiring                  []*DB     // databases that have keys with a deadline, unordered
+	maintained                []*DB     // databases with a non-empty maintenance queue, unordered
+	next                      int64     // earliest deadline of all; 0 if none
+	onExpired                 func(db int, name string, what Expiry, fields int)
+	onCreated                 func(db int, name string)
+	observer                  Observer // may be nil
 }
 
 // MaxDatabases bounds the number of databases.

@@ -48,6 +48,16 @@ func (s *StreamValue) RulesChanged() {
 	}
 }
 
+// RulesChangedIn is like RulesChanged if only one group has changed. It usually visits no other.
+func (s *StreamValue) RulesChangedIn(g *groups.Group) {
+	switch {
+	case s.outdated || groups.NeedsUpgrade(g) || g.Rules() == nil && s.rules != nil:
+		s.RulesChanged()
+	case g.Rules() != nil:
+		s.rules = new(RuleIndex)
+	}
+}
+
 // HasOutdated reports whether a stream has a group that needs an upgrade; see groups.NeedsUpgrade.
 func (st *State) HasOutdated() bool { return st.sums.outdated > 0 }
 

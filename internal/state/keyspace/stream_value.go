@@ -173,6 +173,9 @@ func (s *StreamValue) DropGroup(name []byte) bool {
 		g.removed = true
 	}
 	s.groups = slices.Delete(s.groups, i, i+1)
+	if s.role != nil {
+		s.role.index.forgetGroup(g.name)
+	}
 	if g.group.Rules() != nil || s.outdated {
 		s.RulesChanged()
 	}

@@ -11,12 +11,21 @@ import (
 type topicKeys struct {
 	all, shards int
 	names       map[string]struct{} // nil in a view
+	indexes     map[topicIdentity]*TopicIndex
 }
 
-// topicRole is the part that a stream has in a topic. Exactly one field is set. It is immutable.
+// topicRole is the part that a stream has in a topic. It has a definition or a shard, and is immutable.
 type topicRole struct {
 	definition *topic.Definition
 	shard      *topic.Shard
+	index      *TopicIndex
+}
+
+func (r *topicRole) spec() topic.Spec {
+	if r.shard != nil {
+		return r.shard.Spec
+	}
+	return r.definition.Spec
 }
 
 // Definition returns the definition if the stream has the name of a topic, and otherwise nil. s may be nil.
@@ -46,10 +55,12 @@ func (s *StreamValue) SetShard(shard *topic.Shard) { s.setRole(&topicRole{shard:
 
 func (s *StreamValue) setRole(role *topicRole) {
 	s.assertWritable()
-	first := s.role == nil
+	old := s.role
 	s.role = role
-	if first {
+	if old == nil {
 		s.indexRole(s.db, 1)
+	} else {
+		role.index = old.index
 	}
 }
 
@@ -66,14 +77,16 @@ func (s *StreamValue) indexRole(d *DB, delta int) {
 		return
 	}
 	d.state.topicKeys += delta
-	switch {
-	case delta < 0:
+	if delta < 0 {
 		delete(d.topics.names, s.name)
-	case d.topics.names == nil:
-		d.topics.names = map[string]struct{}{s.name: {}}
-	default:
-		d.topics.names[s.name] = struct{}{}
+		d.removeFromIndex(s)
+		return
 	}
+	if d.topics.names == nil {
+		d.topics.names, d.topics.indexes = map[string]struct{}{}, map[topicIdentity]*TopicIndex{}
+	}
+	d.topics.names[s.name] = struct{}{}
+	d.addToIndex(s)
 }
 
 // HasTopics reports whether the state has a definition or a shard.
@@ -104,16 +117,6 @@ func (d *DB) TopicKey(name []byte) *StreamValue {
 	return nil
 }
 
-// EachTopicKey calls fn for each definition and shard, in unspecified order.
-func (st *State) EachTopicKey(fn func(d *DB, key string, s *StreamValue)) {
-	for i := 0; st.HasTopics() && i < len(st.dbs); i++ {
-		d := st.dbs[i]
-		for name := range d.topics.names {
-			fn(d, name, d.find(asBytes(name)).active())
-		}
-	}
-}
-
 // memory estimates the size of the role, including its item in the index.
 func (r *topicRole) memory() int64 {
 	const overhead, perItem = 192, 48
@@ -123,7 +126,7 @@ func (r *topicRole) memory() int64 {
 	if r.definition != nil {
 		return overhead + perItem*int64(len(r.definition.Groups))
 	}
-	n := int64(overhead)
+	n := overhead + perItem*int64(len(r.shard.Turns))
 	for _, roster := range r.shard.Rosters {
 		n += perItem * int64(1+len(roster.Members))
 	}

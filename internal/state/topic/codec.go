@@ -18,6 +18,20 @@ func appendNumbers(b []byte, numbers ...uint64) []byte {
 	return b
 }
 
+func appendIDs(b []byte, ids ...streams.ID) []byte {
+	for _, id := range ids {
+		b = appendNumbers(b, id.Ms, id.Seq)
+	}
+	return b
+}
+
+func bit(set bool) uint64 {
+	if set {
+		return 1
+	}
+	return 0
+}
+
 func appendString(b []byte, s string) []byte { return append(appendNumbers(b, uint64(len(s))), s...) }
 
 func readString(r *decode.Reader) string { return string(r.Bytes()) }
@@ -64,11 +78,7 @@ func readSpec(r *decode.Reader) Spec {
 
 // AppendTo appends the encoded definition.
 func (d *Definition) AppendTo(b []byte) []byte {
-	deleting := uint64(0)
-	if d.Deleting {
-		deleting = 1
-	}
-	b = appendNumbers(appendSpec(b, d.Spec), d.Version, d.Settled, deleting)
+	b = appendNumbers(appendSpec(b, d.Spec), d.Version, d.Settled, bit(d.Deleting))
 	return appendList(b, d.Groups, func(b []byte, g GroupVersions) []byte {
 		return appendNumbers(appendString(b, g.Name), g.Created, g.Moved)
 	})
@@ -109,7 +119,13 @@ func readConfig(r *decode.Reader) Config {
 // AppendTo appends the encoded shard.
 func (s *Shard) AppendTo(b []byte) []byte {
 	b = appendNumbers(appendSpec(b, s.Spec), uint64(s.Number), s.Version, s.Token, s.Floor.Ms, s.Floor.Seq)
-	return appendList(appendString(b, s.MissingDeadLetters), s.Rosters, appendRoster)
+	b = appendList(appendString(b, s.MissingDeadLetters), s.Rosters, appendRoster)
+	if s.Trimmed.IsZero() && len(s.Turns) == 0 {
+		return b
+	}
+	return appendList(appendIDs(b, s.Trimmed), s.Turns, func(b []byte, t Turn) []byte {
+		return appendNumbers(appendString(b, t.Group), uint64(t.Shard), uint64(t.Left))
+	})
 }
 
 func appendRoster(b []byte, r Roster) []byte {
@@ -122,7 +138,14 @@ func appendRoster(b []byte, r Roster) []byte {
 func ParseShard(b []byte) (*Shard, error) { return parse(b, readShard) }
 
 func readShard(r *decode.Reader) Shard {
-	s := Shard{readSpec(r), readInt(r), r.Uvarint(), r.Uvarint(), readID(r), readString(r), readList(r, readRoster)}
+	s := Shard{
+		Spec: readSpec(r), Number: readInt(r), Version: r.Uvarint(), Token: r.Uvarint(), Floor: readID(r),
+		MissingDeadLetters: readString(r), Rosters: readList(r, readRoster),
+	}
+	if len(r.Rest) > 0 {
+		s.Trimmed = readID(r)
+		s.Turns = readList(r, func(r *decode.Reader) Turn { return Turn{readString(r), readInt(r), readInt(r)} })
+	}
 	if s.Number >= s.Shards {
 		r.Fail()
 	}
@@ -176,4 +199,24 @@ func (s Status) AppendTo(b []byte) []byte {
 func ParseStatus(b []byte) Status {
 	r := &decode.Reader{Rest: b}
 	return Status{ID(r.Uvarint()), r.Uvarint(), r.Uvarint(), readID(r), readID(r)}
+}
+
+// AppendTo appends the encoded bounds.
+func (b Bounds) AppendTo(to []byte) []byte { return appendIDs(to, b.Low, b.High, b.Newest, b.Trimmed) }
+
+// ParseBounds is the inverse of Bounds.AppendTo. It ignores what a later version may append.
+func ParseBounds(b []byte) Bounds {
+	r := &decode.Reader{Rest: b}
+	return Bounds{readID(r), readID(r), readID(r), readID(r)}
+}
+
+// AppendTo appends the encoded backlog.
+func (b Backlog) AppendTo(to []byte) []byte {
+	return appendNumbers(to, uint64(b.Flows), bit(b.Fair), bit(b.Exclusive))
+}
+
+// ParseBacklog is the inverse of Backlog.AppendTo. It ignores what a later version may append.
+func ParseBacklog(b []byte) Backlog {
+	r := &decode.Reader{Rest: b}
+	return Backlog{readInt(r), r.Uvarint() != 0, r.Uvarint() != 0}
 }

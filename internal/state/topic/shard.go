@@ -18,6 +18,35 @@ type Shard struct {
 	// MissingDeadLetters names a dead-letter topic that did not exist when an entry had to move there.
 	MissingDeadLetters string
 	Rosters            []Roster // of the groups with EXCLUSIVE
+	// Trimmed is at or above the ID of each entry that was trimmed at feature level 5.
+	Trimmed streams.ID
+	Turns   []Turn
+}
+
+// Turn is where a group's next read of a span begins.
+type Turn struct {
+	Group string
+	Shard int
+	Left  int // with FAIRBY, the entries that remain of a turn that has begun
+}
+
+// Turn returns the turn of a group.
+func (s *Shard) Turn(group []byte) Turn {
+	for _, t := range s.Turns {
+		if t.Group == string(group) {
+			return t
+		}
+	}
+	return Turn{Group: string(group)}
+}
+
+// WithTurn returns a copy of the shard in which t replaces the turn of its group.
+func (s Shard) WithTurn(t Turn) *Shard {
+	s.Turns = slices.DeleteFunc(slices.Clone(s.Turns), func(old Turn) bool { return old.Group == t.Group })
+	if t != (Turn{Group: t.Group}) {
+		s.Turns = append(s.Turns, t)
+	}
+	return &s
 }
 
 // Serves reports whether s is an active shard of the topic. s may be nil.
@@ -26,12 +55,7 @@ func (s *Shard) Serves(id ID) bool {
 }
 
 // Watermark returns the ID up to which the shard is complete, given the last ID of its stream.
-func (s *Shard) Watermark(last streams.ID) streams.ID {
-	if last.Less(s.Floor) {
-		return s.Floor
-	}
-	return last
-}
+func (s *Shard) Watermark(last streams.ID) streams.ID { return Higher(last, s.Floor) }
 
 // NextID returns the ID of the next entry, given the last ID of the stream.
 func (s *Shard) NextID(last streams.ID, nowMs int64) streams.ID {

@@ -1,6 +1,7 @@
 package topic
 
 import (
+	"bytes"
 	"strconv"
 	"strings"
 
@@ -39,10 +40,11 @@ func (s Spec) SameLayout(other Spec) bool { return s.Shards == other.Shards && s
 // Slot returns the hash slot of a shard.
 func (s Spec) Slot(shard int) uint16 { return uint16((2*shard + 1) * hashslot.Slots / 2 / s.Shards) }
 
+// ShardOfSlot is the inverse of Slot. For another slot, it returns the nearest shard.
+func (s Spec) ShardOfSlot(slot uint16) int { return int(slot) * s.Shards / hashslot.Slots }
+
 // ShardOfValue returns the shard for a value of the key field.
-func (s Spec) ShardOfValue(value []byte) int {
-	return int(hashslot.OfTag(value)) * s.Shards / hashslot.Slots
-}
+func (s Spec) ShardOfValue(value []byte) int { return s.ShardOfSlot(hashslot.OfTag(value)) }
 
 // ShardOfID returns the only shard that can have an entry.
 func (s Spec) ShardOfID(id streams.ID) int { return int(id.Seq%seqStride) % s.Shards }
@@ -52,7 +54,23 @@ const shardPrefix = "\xffshard{"
 
 // ShardKey returns the key under which a shard of the named topic is stored. Clients can neither see nor use it.
 func (s Spec) ShardKey(name string, shard int) []byte {
-	return []byte(shardPrefix + hashslot.TagOf(s.Slot(shard)) + "}" + strconv.Itoa(shard) + ":" + name)
+	const tagAndNumber = 12
+	return s.AppendShardKey(make([]byte, 0, len(shardPrefix)+tagAndNumber+len(name)), name, shard)
+}
+
+// AppendShardKey appends the result of ShardKey.
+func (s Spec) AppendShardKey(b []byte, name string, shard int) []byte {
+	b = append(append(b, shardPrefix...), hashslot.TagOf(s.Slot(shard))...)
+	b = strconv.AppendInt(append(b, '}'), int64(shard), 10)
+	return append(append(b, ':'), name...)
+}
+
+// ParseShardKey returns the number of a shard, and the number of shards of its topic.
+func ParseShardKey(key []byte) (shard, shards int) {
+	tag, rest, _ := bytes.Cut(key[len(shardPrefix):], []byte("}"))
+	number, _, _ := bytes.Cut(rest, []byte(":"))
+	shard, _ = strconv.Atoi(string(number))
+	return shard, (2*shard + 1) * hashslot.Slots / 2 / int(hashslot.OfTag(tag))
 }
 
 // NameOf returns the name under which clients know a key: the topic's name for a shard, and otherwise the key itself.

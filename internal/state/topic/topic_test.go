@@ -1,9 +1,11 @@
 package topic_test
 
 import (
+	"bytes"
 	"encoding/hex"
 	"fmt"
 	"maps"
+	"os"
 	"reflect"
 	"slices"
 	"testing"
@@ -39,8 +41,7 @@ func TestAssignmentIsEvenAndStable(t *testing.T) {
 	for n := 1; n <= 70; n++ {
 		members = append(members, topic.Member{Name: fmt.Sprint("worker", n)})
 		loads, moved := map[string]int{}, 0
-		for shard := range shards {
-			owner := topic.Assign(members, shards, shard)
+		for shard, owner := range topic.Assign(members, shards, shards-1) {
 			loads[owner]++
 			if owner != before[shard] {
 				moved++
@@ -65,9 +66,11 @@ func TestGoldenEncodings(t *testing.T) {
 	status := topic.Status{ID: 1, Token: 2, Length: 3, Last: streams.ID{Ms: 4, Seq: 5}, Watermark: streams.ID{Ms: 6, Seq: 7}}
 	for want, got := range map[string][]byte{
 		"0704016b0302000101670203010541434b454405060809020141014214": config.AppendTo(nil),
-		"070008":         note.Encode(),
-		"00":             topic.Note{}.Encode(),
-		"01020304050607": status.AppendTo(nil),
+		"0102030405060708": topic.Bounds{Low: streams.ID{Ms: 1, Seq: 2}, High: streams.ID{Ms: 3, Seq: 4}, Newest: streams.ID{Ms: 5, Seq: 6}, Trimmed: streams.ID{Ms: 7, Seq: 8}}.AppendTo(nil),
+		"030100":           topic.Backlog{Flows: 3, Fair: true}.AppendTo(nil),
+		"070008":           note.Encode(),
+		"00":               topic.Note{}.Encode(),
+		"01020304050607":   status.AppendTo(nil),
 	} {
 		if hex.EncodeToString(got) != want {
 			t.Errorf("encoded %x, want %s", got, want)
@@ -81,6 +84,47 @@ func TestGoldenEncodings(t *testing.T) {
 	for n := range encoded {
 		if _, err := topic.ParseConfig(encoded[:n]); err == nil {
 			t.Errorf("the first %d bytes are accepted", n)
+		}
+	}
+}
+
+func TestShardOfLevel5MatchesItsGoldenFile(t *testing.T) {
+	want := &topic.Shard{
+		Spec: topic.Spec{ID: 7, Shards: 4, Key: "k"}, Number: 1, Version: 2,
+		Trimmed: streams.ID{Ms: 8, Seq: 9}, Turns: []topic.Turn{{Group: "g", Shard: 3, Left: 5}},
+	}
+	golden, _ := os.ReadFile("testdata/shard-level5.golden")
+	got, err := topic.ParseShard(golden)
+	if !reflect.DeepEqual(got, want) || !bytes.Equal(want.AppendTo(nil), golden) {
+		t.Errorf("read %+v (%v), and wrote %x", got, err, want.AppendTo(nil))
+	}
+}
+
+func TestCachedAssignmentEqualsAFreshOne(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var cache topic.Assignment
+		var roster topic.Roster
+		last := rapid.IntRange(0, 3).Draw(t, "last")
+		for _, n := range rapid.SliceOfN(rapid.IntRange(0, 30), 40, 40).Draw(t, "members") {
+			i, listed := roster.Find(fmt.Sprint(n))
+			if listed {
+				roster.Members = slices.Concat(roster.Members[:i], roster.Members[i+1:])
+			} else {
+				roster.Members = slices.Concat(roster.Members[:i], []topic.Member{{Name: fmt.Sprint(n)}}, roster.Members[i:])
+			}
+			if n%5 > 0 && !slices.Equal(cache.Of(roster.Members, 4, last), topic.Assign(roster.Members, 4, last)) {
+				t.Fatalf("the cache is wrong for %v", roster.Members)
+			}
+		}
+	})
+}
+
+func TestShardKeyNamesItsLayout(t *testing.T) {
+	for shards := 1; shards <= topic.MaxShards; shards *= 2 {
+		for shard := range shards {
+			if n, of := topic.ParseShardKey(topic.Spec{Shards: shards}.ShardKey("a}1:b", shard)); n != shard || of != shards {
+				t.Fatalf("shard %d of %d is parsed as %d of %d", shard, shards, n, of)
+			}
 		}
 	}
 }

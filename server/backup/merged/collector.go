@@ -50,7 +50,7 @@ func (c *Collector) Add(db *keyspace.DB, k *keyspace.Key, now int64) bool {
 }
 
 func (c *Collector) addShard(of Identity, s *keyspace.StreamValue) {
-	kept := shard{s.Stream, s.Shard(), map[string]*groups.Group{}, *s.Producers(), *s.Scheduled()}
+	kept := shard{s.Stream, s.Shard(), map[string]*groups.Group{}, *s.Producers(), *s.Scheduled(), s}
 	s.EachGroup(func(name string, g *groups.Group) bool {
 		kept.groups[name] = g
 		return true

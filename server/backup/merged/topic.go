@@ -6,6 +6,7 @@ import (
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/idmp"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/streams"
@@ -24,6 +25,7 @@ type shard struct {
 	groups    map[string]*groups.Group
 	producers idmp.Producers
 	scheduled scheduled.Entries
+	value     *keyspace.StreamValue
 }
 
 // Len returns the number of entries.
@@ -56,27 +58,24 @@ func (t *Topic) highest(of func(shard) streams.ID) (highest streams.ID) {
 	return highest
 }
 
+// Shards yields each shard's stream.
+func (t *Topic) Shards(yield func(*keyspace.StreamValue) bool) {
+	for i := 0; i < len(t.shards) && yield(t.shards[i].value); i++ {
+	}
+}
+
 // Entries yields the entries in order of ID. The yielded slice is reused.
 func (t *Topic) Entries(yield func(streams.ID, [][]byte) bool) {
-	var heads []*streams.Cursor // in descending order of ID
-	advance := func(c *streams.Cursor) {
-		if c.Next() {
-			i, _ := slices.BinarySearchFunc(heads, c, func(a, b *streams.Cursor) int { return b.ID().Compare(a.ID()) })
-			heads = slices.Insert(heads, i, c)
-		}
-	}
+	var all topic.Merger
 	for _, s := range t.shards {
-		advance(new(s.Range(streams.ID{}, streams.MaxID)))
+		all.Add(new(s.Range(streams.ID{}, streams.MaxID)))
 	}
 	var fields [][]byte
-	for len(heads) > 0 {
-		lowest := heads[len(heads)-1]
-		heads = heads[:len(heads)-1]
-		fields = lowest.AppendFields(fields[:0])
-		if !yield(lowest.ID(), fields) {
+	for cursor := all.Next(); cursor != nil; cursor = all.Next() {
+		fields = cursor.AppendFields(fields[:0])
+		if !yield(cursor.ID(), fields) {
 			return
 		}
-		advance(lowest)
 	}
 }
 

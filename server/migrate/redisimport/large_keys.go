@@ -94,13 +94,24 @@ func (l *LargeKeys) write(database int, k *keyspace.Key, s *keyspace.StreamValue
 		head.Value = commands.PayloadForRedis(k, 0, true)
 		return l.encoder.Encode(head)
 	}
-	head.IsStream, head.Entries, head.Value = true, s.Len(), k.AppendDumpWithoutEntries(nil)
-	head.SetID = []string{s.LastID().String(), "ENTRIESADDED", strconv.FormatUint(s.EntriesAdded(), 10), "MAXDELETEDID", s.MaxDeletedID().String()}
-	err = l.encoder.Encode(head)
+	head.describeStream(s)
+	if err := l.encoder.Encode(head); err != nil {
+		return err
+	}
+	return eachEntryOf(s, func(args [][]byte) error { return l.encoder.Encode(args) })
+}
+
+func (k *largeKey) describeStream(s *keyspace.StreamValue) {
+	k.IsStream, k.Entries, k.Value = true, s.Len(), s.AppendDumpWithoutEntries(nil)
+	k.SetID = []string{s.LastID().String(), "ENTRIESADDED", strconv.FormatUint(s.EntriesAdded(), 10), "MAXDELETEDID", s.MaxDeletedID().String()}
+}
+
+// eachEntryOf calls f with the ID and the fields of each entry.
+func eachEntryOf(s *keyspace.StreamValue, f func(args [][]byte) error) (err error) {
 	var args [][]byte
 	for cursor := s.Range(streams.ID{}, streams.MaxID); err == nil && cursor.Next(); {
 		args = cursor.AppendFields(append(args[:0], []byte(cursor.ID().String())))
-		err = l.encoder.Encode(args)
+		err = f(args)
 	}
 	return err
 }
@@ -160,11 +171,19 @@ func (l *Loader) putLargeStream(k *largeKey, entries *gob.Decoder) error {
 	if err != nil {
 		return err
 	}
+	if err := s.fillStream(k, func(add func([][]byte) error) error { return eachEntry(k, entries, add) }); err != nil {
+		return err
+	}
+	return s.commitStream(k)
+}
+
+// fillStream makes the temporary key the source for XQ.RESTORE.
+func (s *stagedKey) fillStream(k *largeKey, entries func(add func(args [][]byte) error) error) error {
 	if err := s.add(call{"XGROUP", "CREATE", s.staging, "import", "0", "MKSTREAM"}); err != nil {
 		return err
 	}
 	w := newEntryWriter(s, "NOMKSTREAM")
-	err = eachEntry(k, entries, func(args [][]byte) error { return w.add(args[0], args[1:]) })
+	err := entries(func(args [][]byte) error { return w.add(args[0], args[1:]) })
 	if err == nil {
 		err = w.flush()
 	}
@@ -174,7 +193,14 @@ func (l *Loader) putLargeStream(k *largeKey, entries *gob.Decoder) error {
 	if err := s.send(append(call{"XSETID", s.staging}, toAny(k.SetID)...)); err != nil {
 		return err
 	}
-	return s.commitStream(k)
+	length, err := s.node.do("XLEN", s.staging).Uint64() // also waits for the XADDs: XQ.RESTORE must not run if one was rejected
+	if err != nil {
+		return err
+	}
+	if length != k.Entries {
+		return fmt.Errorf("key %q: another client has changed %q during the import", k.Name, s.staging)
+	}
+	return nil
 }
 
 func eachEntry(k *largeKey, entries *gob.Decoder, f func(args [][]byte) error) error {
@@ -191,13 +217,6 @@ func eachEntry(k *largeKey, entries *gob.Decoder, f func(args [][]byte) error) e
 }
 
 func (s *stagedKey) commitStream(k *largeKey) error {
-	length, err := s.node.do("XLEN", s.staging).Uint64() // also waits for the XADDs: XQ.RESTORE must not run if one was rejected
-	if err != nil {
-		return err
-	}
-	if length != k.Entries {
-		return fmt.Errorf("key %q: another client has changed %q during the import", k.Name, s.staging)
-	}
 	restore := call{"XQ.RESTORE", k.Name, s.staging, k.Value}
 	if s.node.replace {
 		restore = append(restore, "REPLACE")

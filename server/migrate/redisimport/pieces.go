@@ -71,7 +71,11 @@ type stagedKey struct {
 }
 
 func (l *Loader) stage(database int, name string) (*stagedKey, error) {
-	s := &stagedKey{node: l, name: name, staging: nameInSlot(name+".importing-", keyspace.Slot([]byte(name)))}
+	return l.stageInSlot(database, name, keyspace.Slot([]byte(name)))
+}
+
+func (l *Loader) stageInSlot(database int, name string, slot uint16) (*stagedKey, error) {
+	s := &stagedKey{node: l, name: name, staging: nameInSlot(name+".importing-", slot)}
 	l.staging = &dbKey{database, s.staging}
 	return s, s.send(call{"DEL", s.staging})
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/state/hashslot"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/server/backup/merged"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -28,15 +30,15 @@ func keyError(name string, err error) error {
 	return fmt.Errorf("key %.200q: %w", name, err)
 }
 
-// PutTopics recreates the topics of a backup, and describes each to report. The entries get new IDs, because a topic accepts no others.
+// PutTopics recreates the topics of a backup, and describes each to report.
 func (l *Loader) PutTopics(topics []*merged.Topic, report io.Writer) (err error) {
 	defer streams.Catch(&err)
 	if err := l.wait(); err != nil {
 		return err
 	}
 	var copies []*topicCopy
-	for _, t := range topics {
-		skip, err := l.keepsExisting(t.Database, t.Name)
+	for _, t := range queuesFirst(topics) {
+		skip, err := l.keepsTopic(t)
 		if err != nil {
 			return err
 		}
@@ -44,8 +46,11 @@ func (l *Loader) PutTopics(topics []*merged.Topic, report io.Writer) (err error)
 			copies = append(copies, newTopicCopy(l, t))
 		}
 	}
-	// All entries precede all settings, because DEADLETTER creates and fills another topic.
-	for _, step := range []func(*topicCopy) error{(*topicCopy).create, (*topicCopy).putEntries, (*topicCopy).configure} {
+	for i, step := range []func(*topicCopy) error{(*topicCopy).create, (*topicCopy).fill} {
+		// A dead-letter topic can be replaced only after its queue, and must be filled before it.
+		if i > 0 {
+			slices.Reverse(copies)
+		}
 		for _, c := range copies {
 			if err := c.run(step); err != nil {
 				return fmt.Errorf("topic %.200q: %w; the imported topics may lack entries and settings: fix the cause, "+
@@ -60,6 +65,48 @@ func (l *Loader) PutTopics(topics []*merged.Topic, report io.Writer) (err error)
 	return err
 }
 
+// keepsTopic is like keepsExisting, but ignores the empty topic that DEL leaves for dead letters.
+func (l *Loader) keepsTopic(t *merged.Topic) (bool, error) {
+	if err := l.use(t.Database); err != nil {
+		return false, err
+	}
+	reply, err := l.do("XQ.INFO", t.Name).Result()
+	if f := redisconn.FieldsOf(reply); err == nil && f.Int("shards") == int64(t.Config.Shards) && f.Text("key") == t.Config.Key {
+		if groups, _ := f["groups"].([]any); len(groups) == 0 && f.Int("length")+f.Int("scheduled") == 0 {
+			return false, nil
+		}
+	}
+	return l.keepsExisting(t.Database, t.Name)
+}
+
+// queuesFirst returns the topics so that each precedes its dead-letter topics.
+func queuesFirst(topics []*merged.Topic) (sorted []*merged.Topic) {
+	unsorted := map[dbKey]*merged.Topic{}
+	for _, t := range topics {
+		unsorted[dbKey{t.Database, t.Name}] = t
+	}
+	var visit func(dbKey)
+	visit = func(key dbKey) {
+		t := unsorted[key]
+		if t == nil {
+			return
+		}
+		delete(unsorted, key)
+		for shard := range t.Shards {
+			shard.EachGroup(func(_ string, g *groups.Group) bool {
+				visit(dbKey{t.Database, g.Policy().DeadLetters})
+				return true
+			})
+		}
+		sorted = append(sorted, t)
+	}
+	for _, t := range topics {
+		visit(dbKey{t.Database, t.Name})
+	}
+	slices.Reverse(sorted)
+	return sorted
+}
+
 // topicCopy is a topic that is being recreated on the node.
 type topicCopy struct {
 	*merged.Topic
@@ -68,7 +115,8 @@ type topicCopy struct {
 	starts []any                 // the new last-delivered IDs of the groups that the copy has passed
 	newIDs map[streams.ID]string // of the pending entries; the reply handlers own it while entries are in flight
 
-	rejected error // group settings that the node has rejected
+	renumbered bool  // the entries have got new IDs
+	rejected   error // group settings that the node has rejected
 }
 
 func newTopicCopy(l *Loader, t *merged.Topic) *topicCopy {
@@ -106,119 +154,71 @@ func (c *topicCopy) create() error {
 	return c.do(call{"XCFGSET", c.Name, "IDMP-DURATION", c.Config.IDMP.Duration, "IDMP-MAXSIZE", c.Config.IDMP.MaxSize})
 }
 
-func (c *topicCopy) putEntries() error {
-	idempotent := map[streams.ID]call{}
-	for _, r := range c.IdempotentIDs(time.Now().UnixMilli()) {
-		idempotent[r.Entry] = call{"IDMP", r.Producer, r.ID}
+func (c *topicCopy) fill() error {
+	// The command has the same feature level as the restore of shards.
+	c.renumbered = hasCode(c.node.do("XQ.TRIMMED", c.Name).Err(), "ERR")
+	if !c.renumbered {
+		return c.restore()
 	}
-	for id, fields := range c.Entries {
-		if err := c.placeGroups(func(last streams.ID) bool { return last.Less(id) }); err != nil {
-			return err
-		}
-		add := slices.Concat(call{"XADD", c.Name, "NOMKSTREAM"}, idempotent[id], call{"*"}, toAny(fields))
-		if err := c.node.send(add, c.recordIfPending(id)); err != nil {
-			return err
-		}
-	}
-	if err := c.placeGroups(func(streams.ID) bool { return true }); err != nil {
+	if err := c.putEntries(); err != nil {
 		return err
 	}
-	length, err := c.node.do("XLEN", c.Name).Uint64()
-	if err == nil && length != c.Len() { // the groups might skip that client's entries
-		return errors.New("another client has changed it during the import")
-	}
-	return err
+	return c.configure()
 }
 
-// placeGroups gives the topic's current end to each group whose position has been passed. It uses a read by ID, after which all shards
-// assign higher IDs.
-func (c *topicCopy) placeGroups(passed func(last streams.ID) bool) error {
-	for len(c.starts) < len(c.groups) && passed(c.groups[len(c.starts)].State.LastID()) {
-		newest, err := c.node.do("XREVRANGE", c.Name, "+", "-", "COUNT", 1).Slice()
-		entry := []any{"0"}
-		if len(newest) > 0 {
-			entry, err = redisconn.Value(newest[0]).Slice()
-		}
-		if err != nil {
-			return err
-		}
-		c.starts = append(c.starts, entry[0])
-	}
-	return nil
-}
-
-// recordIfPending returns the reply handler for the XADD of an entry.
-func (c *topicCopy) recordIfPending(id streams.ID) handler {
+// restore configures the empty topic, and then replaces each shard at once.
+func (c *topicCopy) restore() error {
 	for _, g := range c.groups {
-		if _, pending := g.State.Get(id); pending {
-			return func(reply any, err error) error {
-				if err != nil {
-					return err
-				}
-				c.newIDs[id], err = redisconn.Value(reply).Text()
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// configure creates the groups, the scheduled entries, and last the retention, which depends on the groups.
-func (c *topicCopy) configure() error {
-	for i, g := range c.groups {
-		create := []call{{"XGROUP", "CREATE", c.Name, g.Name, c.starts[i]}}
-		if err := c.do(slices.Concat(create, c.consumersOf(g), c.pauseOf(g))...); err != nil {
+		create := []call{{"XGROUP", "CREATE", c.Name, g.Name, g.Settings.Start.String()}}
+		if err := c.do(append(create, c.pauseOf(g)...)...); err != nil {
 			return err
 		}
 		if err := c.setPolicy(g); err != nil {
 			return err
 		}
-		if err := c.do(c.parkedOf(g)...); err != nil {
+	}
+	if err := c.do(c.retention()); err != nil {
+		return err
+	}
+	version := c.Config.Version
+	for s := range c.Shards {
+		if err := c.restoreShard(s); err != nil {
 			return err
 		}
+		version = min(version, s.Shard().Version)
 	}
-	var calls []call
-	for _, e := range c.Scheduled() {
-		schedule := call{"XQ.SCHEDULE", c.Name, e.Name, "AT", e.At}
-		if e.Every != 0 {
-			schedule = append(schedule, "EVERY", e.Every)
+	calls := []call{{"XREVRANGE", c.Name, "+", "-", "COUNT", 1}} // raises the floors
+	for i, g := range c.Config.Groups {
+		if g.Moved > version { // the backup was taken during that change
+			calls = append(calls, call{"XGROUP", "SETID", c.Name, g.Name, c.Config.Settings[i].Start.String()})
 		}
-		calls = append(calls, slices.Concat(schedule, call{"*"}, toAny(e.Fields)))
-	}
-	if len(c.Config.Retention) > 0 {
-		calls = append(calls, slices.Concat(call{"XQ.SET", c.Name}, toAny(c.Config.Retention), call{"PERSHARD"}))
 	}
 	return c.do(calls...)
 }
 
-// consumersOf returns the commands that create the consumers of a group and its pending entries.
-func (c *topicCopy) consumersOf(g merged.Group) (calls []call) {
-	g.State.EachConsumer(func(id groups.ConsumerID) bool {
-		calls = append(calls, call{"XGROUP", "CREATECONSUMER", c.Name, g.Name, g.State.Name(id)})
-		return true
-	})
-	g.State.Ascend(streams.ID{}, func(p groups.Pending) bool {
-		switch id, exists := c.newIDs[p.ID]; {
-		case !exists: // the entry was deleted
-		case p.Owner == groups.NoOwner:
-			calls = append(calls, call{"XNACK", c.Name, g.Name, "FAIL", "IDS", 1, id, "RETRYCOUNT", p.Count, "FORCE"})
-		default:
-			calls = append(calls, call{"XCLAIM", c.Name, g.Name, g.State.Name(p.Owner), 0, id, "TIME", p.Time, "RETRYCOUNT", p.Count, "FORCE", "JUSTID"})
-		}
-		return true
-	})
-	return calls
+func (c *topicCopy) restoreShard(s *keyspace.StreamValue) error {
+	prefix, slot := c.Name, c.Config.Slot(s.Shard().Number)
+	if strings.Contains(prefix, "{") {
+		prefix = "{" + hashslot.TagOf(slot) + "}" + prefix
+	}
+	staged, err := c.node.stageInSlot(c.Database, prefix, slot)
+	if err != nil {
+		return err
+	}
+	k := &largeKey{Name: c.Name}
+	k.describeStream(s)
+	if err := staged.fillStream(k, func(add func([][]byte) error) error { return eachEntryOf(s, add) }); err != nil {
+		return err
+	}
+	if err := c.do(call{"XQ.RESTORE", c.Name, staged.staging, k.Value}); err != nil {
+		return err
+	}
+	c.node.staging = nil
+	return nil
 }
 
-// parkedOf returns the commands that park a group's jobs again. They need the group's settings.
-func (c *topicCopy) parkedOf(g merged.Group) (calls []call) {
-	g.State.Ascend(streams.ID{}, func(p groups.Pending) bool {
-		if id, exists := c.newIDs[p.ID]; exists && p.Parked() {
-			calls = append(calls, call{"XNACK", c.Name, g.Name, "FATAL", "IDS", 1, id})
-		}
-		return true
-	})
-	return calls
+func (c *topicCopy) retention() call {
+	return slices.Concat(call{"XQ.SET", c.Name}, toAny(c.Config.Retention), call{"PERSHARD"})
 }
 
 func (c *topicCopy) pauseOf(g merged.Group) (calls []call) {
@@ -247,7 +247,11 @@ func (c *topicCopy) setPolicy(g merged.Group) error {
 }
 
 func (c *topicCopy) describe(to io.Writer) {
-	fmt.Fprintf(to, "Topic %.200q: %d entries, with new IDs.\n", c.Name, c.Len())
+	if !c.renumbered {
+		fmt.Fprintf(to, "Topic %.200q: %d entries.\n", c.Name, c.Len())
+		return
+	}
+	fmt.Fprintf(to, "Topic %.200q: %d entries, with new IDs. To keep the IDs, first run millrace cluster upgrade.\n", c.Name, c.Len())
 	for _, g := range c.groups {
 		if g.Repeated > 0 {
 			fmt.Fprintf(to, "  Group %.200q may deliver up to %d entries again.\n", g.Name, g.Repeated)

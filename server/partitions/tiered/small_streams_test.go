@@ -207,7 +207,8 @@ func TestDumpWithoutEntriesOfAnIdleStream(t *testing.T) {
 		n.addRound(1, 0)
 		dump := func() []byte {
 			k, _ := n.machine.State().DB(0).Get([]byte("s0"), 0)
-			return k.AppendDumpWithoutEntries(nil)
+			s, _ := k.Stream()
+			return s.AppendDumpWithoutEntries(nil)
 		}
 		want := dump()
 		must.OK(t, n.packer.PackAll(t.Context(), true))

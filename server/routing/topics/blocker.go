@@ -9,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/server/routing"
+	"github.com/millrace-io/millrace/server/routing/topics/merge"
 )
 
 // blocker ends the wait of a call when its client disconnects or is unblocked, by canceling its current parts.
@@ -31,6 +32,14 @@ func (b *blocker) limitWait(timeout time.Duration) {
 	if timeout > 0 && b.deadline.IsZero() {
 		b.deadline = time.Now().Add(timeout)
 	}
+}
+
+// until returns Request.Until for a part that blocks.
+func (b *blocker) until() *time.Time {
+	if b.deadline.IsZero() {
+		return nil
+	}
+	return &b.deadline
 }
 
 // watch is called with routed parts before they are submitted.
@@ -79,7 +88,7 @@ func (b *blocker) mayWait() bool {
 }
 
 // conclude answers a CLIENT UNBLOCK, given the result of the call. It returns the result for the client.
-func (b *blocker) conclude(reply []byte, err error, proto wire.Proto) ([]byte, error) {
+func (b *blocker) conclude(reply merge.Value, err error, proto wire.Proto) (merge.Value, error) {
 	b.mu.Lock()
 	b.finished = true
 	done, withError := b.unblocked, b.withError

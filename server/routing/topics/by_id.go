@@ -1,20 +1,20 @@
 package topics
 
 import (
-	"slices"
 	"strconv"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/server/routing/topics/merge"
+	"github.com/millrace-io/millrace/server/routing/topics/plan"
 	"github.com/millrace-io/millrace/streams"
 )
 
-// idMerger merges the replies to a command that names entries. ids[i] went to the part owners[i].
-type idMerger func(replies [][]byte, ids []streams.ID, owners []int) []byte
-
 // byID returns the handler of a command that goes to the shards of its IDs.
-func byID(merge idMerger) *handler {
-	return &handler{single: shardOfIDs, round: func(c *call) (*scatter, error) { return splitByID(c, merge), nil }}
+func byID(how func(merge.Named, []merge.Value) merge.Value) *handler {
+	return &handler{single: shardOfIDs, round: func(c *call) (*scatter, error) {
+		parts, named := splitByID(c)
+		return &scatter{parts: parts, merge: func(replies []merge.Value) merge.Value { return how(named, replies) }}, nil
+	}}
 }
 
 // shardOfIDs returns the shard that has all IDs of a command. If they are invalid, shard 0 returns the error.
@@ -30,21 +30,19 @@ func shardOfIDs(t *resolved, cmd *commands.Command, args [][]byte) (shard int, o
 	return shard, true
 }
 
-func splitByID(c *call, merge idMerger) *scatter {
+func splitByID(c *call) (parts []*part, named merge.Named) {
 	t, list := c.topics[0], commands.FindIDs(c.cmd, c.args)
-	ids, owners := make([]streams.ID, list.End-list.First), make([]int, list.End-list.First)
-	partOf := slices.Repeat([]int{-1}, t.Shards)
-	var parts []*part
-	for i, text := range c.args[list.First:list.End] {
-		ids[i] = parseID(text)
-		shard := t.ShardOfID(ids[i])
-		if partOf[shard] < 0 {
-			partOf[shard] = len(parts)
-			parts = append(parts, c.part(c.cmd, t, words(c.args[0], t.keys[shard], c.args[2:list.First])))
-		}
-		owners[i] = partOf[shard]
-		q := &parts[owners[i]].req
-		q.Args = append(q.Args, text)
+	ids := make([]streams.ID, list.End-list.First)
+	for i := range ids {
+		ids[i] = parseID(c.args[list.First+i])
+	}
+	shards, owners := plan.ByShard(t.Spec, ids)
+	for _, shard := range shards {
+		parts = append(parts, c.part(c.cmd, t, words(c.args[0], t.keys[shard], c.args[2:list.First])))
+	}
+	for i, owner := range owners {
+		q := &parts[owner].req
+		q.Args = append(q.Args, c.args[list.First+i])
 	}
 	for i, p := range parts {
 		if i > 0 && c.cmd.Name == "xclaim" {
@@ -55,31 +53,5 @@ func splitByID(c *call, merge idMerger) *scatter {
 		}
 		p.req.Args = append(p.req.Args, c.args[list.End:]...)
 	}
-	return &scatter{parts: parts, merge: func(replies [][]byte) []byte { return merge(replies, ids, owners) }}
-}
-
-func sumOfParts(replies [][]byte, _ []streams.ID, _ []int) []byte { return sum(replies) }
-
-func resultPerID(replies [][]byte, _ []streams.ID, owners []int) []byte {
-	return interleave(replies, owners, func(int, []byte) bool { return true })
-}
-
-// claimedInOrder merges the replies of XCLAIM, which omit the entries that were not claimed.
-func claimedInOrder(replies [][]byte, ids []streams.ID, owners []int) []byte {
-	return interleave(replies, owners, func(i int, next []byte) bool { return idOf(next) == ids[i] })
-}
-
-// interleave takes, for each ID, the next element of its part's reply if that element belongs to it.
-func interleave(replies [][]byte, owners []int, belongs func(i int, next []byte) bool) []byte {
-	left := make([][][]byte, len(replies))
-	for i, reply := range replies {
-		left[i] = wire.Elements(reply)
-	}
-	var all [][]byte
-	for i, owner := range owners {
-		if list := left[owner]; len(list) > 0 && belongs(i, list[0]) {
-			all, left[owner] = append(all, list[0]), list[1:]
-		}
-	}
-	return array(all...)
+	return parts, merge.Named{IDs: ids, Owners: owners}
 }

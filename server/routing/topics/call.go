@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/server/routing"
+	"github.com/millrace-io/millrace/server/routing/topics/merge"
 )
 
 // call is one command of a client on topics, or one task of the maintenance.
@@ -23,6 +24,8 @@ type call struct {
 	topics   []*resolved // for each key; nil for a key that is no topic
 	predates bool        // the client was blocked before its topics existed
 
+	anyShard bool         // the command adds an entry that may go to any shard
+	began    uint64       // Router.clock when an XREAD began; 0 if the call shares no scans
 	received atomic.Int64 // bytes that the reads of the current round have returned
 	scatter  *scatter     // set by route
 	timed    atomic.Bool  // the command was counted in the statistics
@@ -48,7 +51,7 @@ func (c *call) original() *replication.Request {
 }
 
 // finish fills the client's reply.
-func (c *call) finish(reply []byte, err error) {
+func (c *call) finish(reply merge.Value, err error) {
 	reply, err = c.conclude(reply, err, c.proto)
 	if err != nil {
 		f := failureOf(err)
@@ -65,9 +68,11 @@ type part struct {
 	routing.Relay
 	call   *call
 	pinned bool
+	span   topic.Span  // set by onSpan
+	valid  func() bool // if not nil, checks the request after it is routed
 	done   func(*part) // called with the result below, from any goroutine; must not block
 
-	reply []byte
+	reply merge.Value
 	err   *failure // replaces reply if it is an error
 }
 
@@ -125,7 +130,7 @@ func (p *part) Fill(o replication.Outcome, reply []byte) {
 	case o == replication.Elsewhere:
 		p.err = errMoved
 	case o != replication.Ran || commands.IsError(reply):
-		p.err = &failure{o, bytes.Clone(reply)}
+		p.err = newFailure(o, reply)
 	case p.req.Kind == replication.Read && p.call.received.Add(int64(len(reply))) > maxRound:
 		p.err = failureOf(errLargeReply)
 	default:
@@ -133,6 +138,8 @@ func (p *part) Fill(o replication.Outcome, reply []byte) {
 	}
 	p.done(p)
 }
+
+func (p *part) is(name string) bool { return string(p.req.Args[0]) == name }
 
 // IsPinned implements routing.Pinned.
 func (p *part) IsPinned() bool { return p.pinned }
@@ -146,7 +153,7 @@ func (p *part) Took(d time.Duration, again bool) {
 
 func (p *part) route() error {
 	err := p.call.router.Router.Route(&p.req)
-	if err == commands.ErrCrossSlot && p.pinned {
+	if err == commands.ErrCrossSlot && p.pinned || p.valid != nil && !p.valid() {
 		return errMoved
 	}
 	return err
@@ -200,7 +207,7 @@ func afterAll(parts []*part, done func()) {
 }
 
 // all is like await, but returns the replies, or the first error.
-func (c *call) all(parts ...*part) ([][]byte, error) {
+func (c *call) all(parts ...*part) ([]merge.Value, error) {
 	if err := c.await(parts...); err != nil {
 		return nil, err
 	}
@@ -208,7 +215,7 @@ func (c *call) all(parts ...*part) ([][]byte, error) {
 }
 
 // one is like all for one part.
-func (c *call) one(p *part) ([]byte, error) {
+func (c *call) one(p *part) (merge.Value, error) {
 	replies, err := c.all(p)
 	if err != nil {
 		return nil, err
@@ -216,8 +223,8 @@ func (c *call) one(p *part) ([]byte, error) {
 	return replies[0], nil
 }
 
-func repliesOf(parts []*part) ([][]byte, error) {
-	replies := make([][]byte, len(parts))
+func repliesOf(parts []*part) ([]merge.Value, error) {
+	replies := make([]merge.Value, len(parts))
 	for i, p := range parts {
 		if p.err != nil {
 			return nil, p.err

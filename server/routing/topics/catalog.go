@@ -23,8 +23,10 @@ type resolved struct {
 	keys [][]byte // of the shards
 	note []byte
 
-	added   atomic.Uint32 // counts the entries that may go to any shard
-	readers readers
+	added    atomic.Uint32 // counts the entries that may go to any shard
+	shuffles atomic.Uint64
+	readers  readers
+	scans    sharedScans
 }
 
 func newResolved(n name, spec topic.Spec) *resolved {

@@ -3,29 +3,69 @@ package topics
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"slices"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
-	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/server/routing/topics/merge"
 )
 
 // change runs a command on the definition of the call's first topic, and answers once all shards have the result.
-func change(c *call, args [][]byte) ([]byte, error) {
-	t := c.topics[0]
-	reply, err := c.one(c.command(t, commands.TopicChange, t.key, args))
-	if err != nil && !failureOf(err).hasCode("BUSYGROUP") { // after BUSYGROUP, too, a client expects the group to exist
-		return nil, err
+func change(c *call, args [][]byte) (merge.Value, error) { return changeTopic(c, c.topics[0], args) }
+
+func changeTopic(c *call, t *resolved, args [][]byte) (merge.Value, error) {
+	if !c.router.usesSpans() {
+		return legacyChange(c, t, args)
 	}
-	return reply, cmp.Or(settle(c, t.name), err)
+	reply, err := c.one(c.command(t, commands.TopicEdit, t.key, args))
+	if err != nil {
+		return nil, rejectedChange(c, t, err)
+	}
+	edit := reply.Edit()
+	done, err := updateShards(c, t, edit, commands.GroupOfChange(args))
+	switch {
+	case err != nil && causeOf(err) != shardMissing:
+		return nil, uncertain(changeUnfinished, err)
+	case !done:
+		return edit.Reply, settle(c, t.name)
+	}
+	return edit.Reply, nil
 }
+
+// rejectedChange returns the error of a change. After BUSYGROUP, a client expects the group to exist.
+func rejectedChange(c *call, t *resolved, err error) error {
+	if causeOf(err) != busyGroup {
+		return err
+	}
+	if configs, failed := lookUp(c, t.name); failed == nil && configs[0] != nil && !configs[0].Unfinished() {
+		return err
+	}
+	return cmp.Or(settle(c, t.name), err)
+}
+
+// updateShards sends only the group that has changed. It reports whether that was enough.
+func updateShards(c *call, t *resolved, edit merge.Edit, group []byte) (done bool, err error) {
+	config, err := topic.ParseConfig(edit.Config)
+	if err != nil || !edit.Changed {
+		return err == nil && !config.Unfinished(), err
+	}
+	behind, err := c.one(c.command(t, commands.ShardUpdate, edit.Config, group, t.keys))
+	if err != nil || behind.Int() > 0 {
+		return false, err
+	}
+	_, err = c.one(c.command(t, commands.TopicSettle, t.key, int64(config.Version)))
+	return err == nil, err
+}
+
+const changeUnfinished = "the change is stored, but has not reached all shards yet: the cluster will finish it"
 
 // settle brings a change that is in the definition to the shards.
 func settle(c *call, n name) error {
 	config, err := reconcile(c, n, false)
 	if err != nil {
-		return uncertain("the change is stored, but has not reached all shards yet: the cluster will finish it", err)
+		return uncertain(changeUnfinished, err)
 	}
 	c.router.remember(n, config)
 	return nil
@@ -42,7 +82,7 @@ func (r *Router) remember(n name, config *topic.Config) {
 }
 
 // create runs XQ.TOPIC.
-func create(c *call) ([]byte, error) {
+func create(c *call) (merge.Value, error) {
 	reply, err := c.one(unchanged(c))
 	if err != nil || c.topics != nil && c.topics[0] != nil {
 		return reply, err
@@ -56,12 +96,15 @@ func createLike(c *call, t *resolved, key string) error {
 	if _, err := c.one(p); err != nil {
 		return err
 	}
-	_, err := reconcile(c, name{t.db, key}, false)
+	config, err := reconcile(c, name{t.db, key}, false)
+	if err == nil {
+		c.router.remember(name{t.db, key}, config)
+	}
 	return err
 }
 
 // placeGroup runs XGROUP CREATE and XGROUP SETID. All shards start at the same ID.
-func placeGroup(c *call) ([]byte, error) {
+func placeGroup(c *call) (merge.Value, error) {
 	const idAt = 4
 	t, args := c.topics[0], slices.Clone(c.args)
 	if err := commands.CheckOnTopic(t.Spec, c.cmd, args); err != nil {
@@ -69,7 +112,7 @@ func placeGroup(c *call) ([]byte, error) {
 	}
 	if string(args[idAt]) == "$" {
 		if c.cmd.Name == "create" && hasGroup(c, t, args[3]) {
-			return nil, cmp.Or(settle(c, t.name), commands.ErrBusyGroup)
+			return nil, rejectedChange(c, t, failureOf(commands.ErrBusyGroup))
 		}
 		end, err := endOf(c, t)
 		if err != nil {
@@ -82,12 +125,12 @@ func placeGroup(c *call) ([]byte, error) {
 
 // hasGroup reports whether a topic is known to have a group. It needs only the partition of the name.
 func hasGroup(c *call, t *resolved, group []byte) bool {
-	configs, err := lookUp(c, t.name)
+	configs, err := configsOf(c.all(lookupRequest(c, t.name, string(group))))
 	return err == nil && configs[0] != nil && slices.ContainsFunc(configs[0].Groups, func(g topic.GroupVersions) bool { return g.Name == string(group) })
 }
 
 // configure runs XQ.SET and XQ.ALTER.
-func configure(c *call) ([]byte, error) {
+func configure(c *call) (merge.Value, error) {
 	t := c.topics[0]
 	if t == nil {
 		return nil, commands.ErrDeadLettersToTopic
@@ -104,7 +147,7 @@ func configure(c *call) ([]byte, error) {
 	switch exists, err := c.one(p); {
 	case err != nil:
 		return nil, err
-	case numberOf(exists) > 0:
+	case exists.Int() > 0:
 		if err := createLike(c, t, deadLetters); err != nil {
 			return nil, err
 		}
@@ -119,29 +162,8 @@ func configure(c *call) ([]byte, error) {
 	return reply, nil
 }
 
-// deleteTopics deletes those keys of the call that are topics, and adds their number to deleted.
-func deleteTopics(c *call, deleted int64) ([]byte, error) {
-	names := namesOf(c)
-	configs, err := lookUp(c, names...)
-	for i := 0; err == nil && i < len(names); i++ {
-		if configs[i] == nil {
-			continue
-		}
-		var reply []byte
-		reply, err = c.one(c.command(newResolved(names[i], configs[i].Spec), commands.TopicDelete, names[i].key))
-		if err == nil {
-			deleted += int64(numberOf(reply))
-			err = settle(c, names[i])
-		}
-	}
-	if err != nil && deleted > 0 && len(names) > 1 {
-		err = uncertain("only some of the keys may have been deleted", err)
-	}
-	return wire.AppendInt(nil, deleted), err
-}
-
 // swapDatabases asks all partitions first, because those without a part of the topic would swap.
-func swapDatabases(c *call) ([]byte, error) {
+func swapDatabases(c *call) (merge.Value, error) {
 	var parts []*part
 	for _, arg := range c.args[1:] {
 		if db, _ := commands.ParseInt(arg); db >= 0 && db < keyspace.MaxDatabases && !bytes.Equal(c.args[1], c.args[2]) {
@@ -154,8 +176,20 @@ func swapDatabases(c *call) ([]byte, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case numberOf(sum(replies)) > 0:
+	case merge.Sum(replies).Int() > 0:
 		return nil, commands.ErrSwapWithTopic
 	}
 	return runUnchanged(c)
 }
+
+// restoreShard runs XQ.RESTORE on the shard that has the slot of the source.
+func restoreShard(c *call) (merge.Value, error) {
+	t, slot := c.topics[0], keyspace.Slot(c.args[2])
+	if t == nil || !c.router.usesSpans() || t.Slot(t.ShardOfSlot(slot)) != slot || len(c.args) > 4 {
+		return nil, errRestoreOnTopic
+	}
+	return c.one(c.command(t, commands.ShardRestore, t.keys[t.ShardOfSlot(slot)], c.args[2:]))
+}
+
+var errRestoreOnTopic = errors.New("WRONGTYPE XQ.RESTORE is not supported on a topic, except at feature level 5, " +
+	"without REPLACE, and from a source with the hash tag of a shard")

@@ -15,10 +15,14 @@
 //   - In one round, such as XLEN: a scatter holds the requests, and the last reply triggers the merge.
 //   - In several rounds, such as XRANGE: a goroutine runs them, while later commands of the connection wait. Transactions cannot do this.
 //
+// Reads, waits and floors address spans: all shards of one partition, in one request (spans.go).
+// Package plan chooses the partitions, and package merge combines their replies.
+//
 // # Changes to a whole topic
 //
-// XGROUP CREATE, XQ.SET, DEL and the like first change the definition, which is their commit point. Then the shards are reconciled with it
-// (reconcile.go). Any node may do that at any time, and the leader of the name's partition does if nobody else has (maintenance.go).
+// XGROUP CREATE, XQ.SET, DEL and the like first change the definition, which is their commit point. Then the shards receive the changed
+// group (change.go). If they lack an earlier change, they are reconciled with the whole definition (reconcile.go).
+// Any node may do that at any time, and the leader of the name's partition does if nobody else has (maintenance.go).
 //
 // # One cursor for all shards
 //
@@ -28,8 +32,8 @@
 // Invariants:
 //
 //  1. Entries with the same value of KEY are in one shard, in the order in which their connection sent them.
-//  2. No entry is added with an ID at or below one that a read by ID has returned or passed, except by XQ.REDRIVE. Floors rise only to
-//     IDs that were assigned.
+//  2. No entry is added with an ID at or below one that a read by ID has returned or passed, except by XQ.REDRIVE and
+//     XQ.RESTORE. Floors rise only to IDs that were assigned.
 //  3. A change to a whole topic succeeds only once all shards have it.
 //  4. A request names the ID of its topic, and runs on no shard of another one. The cache alone never causes an error.
 //  5. A shard is activated only if its definition was read after the shard was created, and is dropped only after a read has shown

@@ -6,6 +6,9 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/routing"
+	"github.com/millrace-io/millrace/server/routing/topics/merge"
+	"github.com/millrace-io/millrace/server/routing/topics/plan"
 )
 
 // routeExec routes a transaction.
@@ -20,7 +23,7 @@ func (r *Router) routeExec(q *replication.Request, known *catalogVersion) error 
 	forStreams := func(one *replication.Request) bool {
 		return one.Op.(*commands.Command).Categories&commands.CatStream != 0
 	}
-	if err == commands.ErrCrossSlot && r.node.AllowsTopics() && slices.ContainsFunc(q.Exec, forStreams) {
+	if err == commands.ErrCrossSlot && r.node.Allows(commands.LevelTopics) && slices.ContainsFunc(q.Exec, forStreams) {
 		return commands.ErrTopicUnknown // the shards may be in one partition although the names are not
 	}
 	return err
@@ -31,7 +34,7 @@ func usesTopics(q *replication.Request, known *catalogVersion) bool {
 }
 
 // runExec runs a transaction whose keys are resolved.
-func runExec(c *call, known *catalogVersion) ([]byte, error) {
+func runExec(c *call, known *catalogVersion) (merge.Value, error) {
 	s, err := planExec(c, known)
 	if err != nil {
 		return nil, err
@@ -47,6 +50,7 @@ func runExec(c *call, known *catalogVersion) ([]byte, error) {
 func planExec(c *call, known *catalogVersion) (*scatter, error) {
 	whole := c.part(nil, nil, nil)
 	whole.req.Op, whole.req.Kind, whole.req.Watch = nil, c.q.Kind, c.q.Watch
+	keyless := map[*replication.Request]*resolved{}
 	for _, q := range c.q.Exec {
 		one := c.router.newCall(q)
 		one.topics = known.topicsOf(q, nil)
@@ -63,10 +67,46 @@ func planExec(c *call, known *catalogVersion) (*scatter, error) {
 				p.req.Kind = replication.Change
 			}
 		}
+		if one.anyShard {
+			keyless[&s.parts[0].req] = one.topics[0]
+		}
 		one.finishWith(s)
 		whole.req.Exec = s.appendRequests(whole.req.Exec)
 	}
+	if len(keyless) > 0 {
+		c.router.placeKeyless(&whole.req, keyless)
+	}
 	return only(whole), nil
+}
+
+// placeKeyless sends a transaction's entries without a key to the partition of its other keys, and to
+// one shard of each topic.
+func (r *Router) placeKeyless(exec *replication.Request, keyless map[*replication.Request]*resolved) {
+	var home []byte // a key in the transaction's partition
+	var smallest *resolved
+	for _, w := range exec.Watch {
+		home = w.Key
+	}
+	for _, q := range exec.Exec {
+		switch t, keys := keyless[q], routing.KeysOf(q); {
+		case t == nil && len(keys) > 0:
+			home = q.Args[keys[0].Index]
+		case t != nil && (smallest == nil || t.Shards < smallest.Shards):
+			smallest = t
+		}
+	}
+	chosen := map[*resolved][]byte{}
+	if home == nil {
+		home = smallest.keys[r.anyShard(smallest, r.hasLeader)]
+		chosen[smallest] = home
+	}
+	partition := r.partitionOfKey(home)
+	for q, t := range keyless {
+		if chosen[t] == nil {
+			chosen[t] = t.keys[r.anyShard(t, func(p plan.Partition) bool { return p == partition })]
+		}
+		q.Args[1] = chosen[t]
+	}
 }
 
 func planInExec(c *call) (*scatter, error) {

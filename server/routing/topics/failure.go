@@ -3,7 +3,6 @@ package topics
 import (
 	"bytes"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/millrace-io/millrace/commands"
@@ -15,35 +14,79 @@ import (
 type failure struct {
 	outcome replication.Outcome
 	reply   []byte
+	cause   cause
+}
+
+// cause classifies the failures on which the router acts.
+type cause uint8
+
+const (
+	other       cause = iota
+	unavailable       // the partition has no quorum
+	readOnly          // the node is a standby, or has a full disk
+	noGroup
+	busyGroup
+	shardFull
+	shardMissing
+	topicCreated
+	needsSpans
+)
+
+// causes has the beginning of the replies of each cause. Partitions answer in RESP, also across nodes,
+// so newFailure is the one place that reads the text of an error.
+var causes = []struct {
+	prefix string
+	cause  cause
+}{
+	{"-CLUSTERDOWN ", unavailable},
+	{"-READONLY ", readOnly},
+	{"-MISCONF ", readOnly},
+	{"-NOGROUP ", noGroup},
+	{"-BUSYGROUP ", busyGroup},
+	{"-FULL ", shardFull},
+	{"-" + commands.ErrShardMissing.Error(), shardMissing},
+	{"-" + commands.ErrTopicCreated.Error(), topicCreated},
+	{"-" + commands.ErrNeedsSpans.Error(), needsSpans},
 }
 
 var (
-	// errMoved means that the shards of a pinned part are no longer in one partition.
+	// errMoved means that the shards of a pinned part are no longer those of one partition.
 	errMoved = failureOf(commands.ErrTopicUnknown)
-	errDown  = &failure{replication.NotRun, replication.ReplyDown()}
+	errDown  = newFailure(replication.NotRun, replication.ReplyDown())
 	// errGone closes the connection, because the client has left or the node stops.
 	errGone = &failure{outcome: replication.Dropped}
 )
+
+func newFailure(o replication.Outcome, reply []byte) *failure {
+	f := &failure{outcome: o, reply: bytes.Clone(reply)}
+	for _, c := range causes {
+		if bytes.HasPrefix(reply, []byte(c.prefix)) {
+			f.cause = c.cause
+		}
+	}
+	return f
+}
 
 func failureOf(err error) *failure {
 	if f, ok := err.(*failure); ok {
 		return f
 	}
-	return &failure{replication.NotRun, commands.AppendError(nil, err)}
+	return newFailure(replication.NotRun, commands.AppendError(nil, err))
 }
 
 func (f *failure) Error() string { return strings.TrimSpace(strings.TrimPrefix(string(f.reply), "-")) }
 
-func (f *failure) is(err error) bool { return f.Error() == err.Error() }
-
-// hasCode reports whether f is an error with one of the codes. f may be nil.
-func (f *failure) hasCode(codes ...string) bool {
-	return f != nil && slices.ContainsFunc(codes, func(code string) bool { return bytes.HasPrefix(f.reply, []byte("-"+code+" ")) })
+// causeOf accepts nil, and a nil *failure.
+func causeOf(err error) cause {
+	if f, _ := err.(*failure); f != nil {
+		return f.cause
+	}
+	return other
 }
 
-func uncertain(what string, cause error) error {
-	if cause == errGone {
-		return cause
+func uncertain(what string, why error) error {
+	if why == errGone {
+		return why
 	}
-	return &failure{replication.Uncertain, wire.AppendError(nil, fmt.Sprintf("UNCERTAIN %s (%v)", what, cause))}
+	return newFailure(replication.Uncertain, wire.AppendError(nil, fmt.Sprintf("UNCERTAIN %s (%v)", what, why)))
 }

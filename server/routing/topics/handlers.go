@@ -4,16 +4,17 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/server/routing/topics/merge"
 )
 
 // handler runs one command on topics. The first of its functions that applies is used.
 type handler struct {
-	// single returns the shard to which the whole command goes, if there is one.
+	// single returns the shard to which the whole command goes, if there is one. It may be commands.AnyShard.
 	single func(t *resolved, cmd *commands.Command, args [][]byte) (shard int, ok bool)
 	// round returns the requests of a command that takes one round, and otherwise nil.
 	round func(c *call) (*scatter, error)
 	// run may block.
-	run func(c *call) ([]byte, error)
+	run func(c *call) (merge.Value, error)
 
 	dataFrom int // the index from which arguments may exceed topic.MaxName; 0 if none may
 
@@ -27,21 +28,23 @@ func handlersOf(table *commands.Table) map[*commands.Command]*handler {
 	for names, h := range map[string]*handler{
 		"xadd":                              {single: shardOfEntry, dataFrom: 2},
 		"xq.schedule":                       {single: shardOfEntry, dataFrom: 3},
-		"xidmprecord":                       byID(sumOfParts).withDataFrom(2),
-		"xq.nack":                           byID(resultPerID).withDataFrom(4),
-		"xack xdel xnack":                   byID(sumOfParts),
-		"xackdel xdelex xq.touch":           byID(resultPerID),
-		"xclaim":                            byID(claimedInOrder),
-		"xlen xtrim xq.cancel memory|usage": {round: onAllShards(sum)},
-		"xgroup|delconsumer":                {round: onAllShards(sum)},
-		"xgroup|createconsumer":             {round: onAllShards(lowest)},
+		"xidmprecord":                       byID(merge.Named.Sum).withDataFrom(2),
+		"xq.nack":                           byID(merge.Named.Results).withDataFrom(4),
+		"xack xdel xnack":                   byID(merge.Named.Sum),
+		"xackdel xdelex xq.touch":           byID(merge.Named.Results),
+		"xclaim":                            byID(merge.Named.Claimed),
+		"xlen xtrim xq.cancel memory|usage": {round: onAllShards(merge.Sum)},
+		"xgroup|delconsumer":                {round: onAllShards(merge.Sum)},
+		"xgroup|createconsumer":             {round: onAllShards(merge.Lowest)},
 		"xpending":                          {round: planPending},
 		"xq.scheduled":                      {round: planScheduled},
-		"xinfo|groups":                      {round: onAllShards(report{}.groups)},
-		"xinfo|consumers":                   {round: onAllShards(report{}.consumers)},
+		"xinfo|groups":                      {round: planReport(merge.Report.Groups)},
+		"xinfo|consumers":                   {round: planReport(merge.Report.Consumers)},
 		"xinfo|stream":                      {run: streamInfo},
 		"xq.info":                           {round: planQueueInfo},
 		"xq.shards":                         {run: listShards, dataFrom: 2},
+		"xq.trimmed":                        {run: trimmed},
+		"xq.restore":                        {run: restoreShard, fresh: true, dataFrom: 2},
 		"xreadgroup":                        {round: planGroupRead, run: readGroup},
 		"xautoclaim":                        {run: autoClaim},
 		"xread":                             {run: read, dataFrom: 1},
@@ -50,7 +53,7 @@ func handlersOf(table *commands.Table) map[*commands.Command]*handler {
 		"xq.redrive":                        {run: redrive, fresh: true},
 		"xgroup|create xgroup|setid":        {run: placeGroup, fresh: true},
 		"xq.set xq.alter":                   {run: configure, fresh: true},
-		"xgroup|destroy xq.pause xq.resume xcfgset": {run: func(c *call) ([]byte, error) { return change(c, c.args) }},
+		"xgroup|destroy xq.pause xq.resume xcfgset": {run: func(c *call) (merge.Value, error) { return change(c, c.args) }},
 		"del unlink": {run: runUnchanged, fresh: true, deletes: true, dataFrom: 1},
 		"xq.topic":   {run: create, fresh: true, always: true, dataFrom: 1},
 		"swapdb":     {run: swapDatabases, always: true},
@@ -69,7 +72,11 @@ func (h *handler) plan(c *call) (*scatter, error) {
 	}
 	if h.single != nil {
 		if shard, ok := h.single(c.topics[0], c.cmd, c.args); ok {
-			return only(c.onShard(shard)), nil
+			c.anyShard = shard == commands.AnyShard
+			if c.anyShard && !c.q.InExec {
+				shard = c.router.anyShard(c.topics[0], c.router.hasLeader)
+			}
+			return only(c.onShard(max(shard, 0))), nil // planExec chooses for a transaction
 		}
 	}
 	if h.round == nil {
@@ -83,14 +90,10 @@ func (h *handler) plan(c *call) (*scatter, error) {
 }
 
 func shardOfEntry(t *resolved, cmd *commands.Command, args [][]byte) (int, bool) {
-	shard := commands.ShardOfEntry(&t.Spec, cmd, args)
-	if shard == commands.AnyShard {
-		shard = int((t.added.Add(1) - 1) % uint32(t.Shards))
-	}
-	return shard, true
+	return commands.ShardOfEntry(&t.Spec, cmd, args), true
 }
 
 // onAllShards returns a handler.round that sends the command to each shard.
-func onAllShards(merge func([][]byte) []byte) func(*call) (*scatter, error) {
-	return func(c *call) (*scatter, error) { return &scatter{parts: c.onEachShard(), merge: merge}, nil }
+func onAllShards(how merge.Func) func(*call) (*scatter, error) {
+	return func(c *call) (*scatter, error) { return &scatter{parts: c.onEachShard(), merge: how}, nil }
 }

@@ -1,12 +1,11 @@
 package topics
 
 import (
+	"cmp"
 	"context"
-	"maps"
-	"sync/atomic"
+	"slices"
 	"time"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/syncx"
@@ -16,16 +15,27 @@ import (
 )
 
 const (
-	// surveyEvery is how often the local topics are examined. It bounds how long floors stay below a new entry.
+	// surveyEvery is how often the topics that have changed are examined. It bounds how long floors stay below a new entry.
 	surveyEvery = 500 * time.Millisecond
-	// verifyEvery is how often each topic is compared with its definition.
+	// Each survey also compares one topic with its definition, but each at most once in verifyEvery.
 	verifyEvery = 10 * time.Second
 )
 
 // maintenance does the work that no client asks for. A task that fails is repeated after a later survey.
+// Its cost does not depend on the number of idle topics.
 type maintenance struct {
 	router  *Router
-	tracked map[incarnation]*tracked
+	tracked map[incarnation]*tracked // the topics that are cached or have a part on this node
+	due     map[*tracked]bool        // those that the next survey examines
+	queue   []*tracked               // all, in the order in which they are verified
+
+	catalog  uint64 // the version of the last survey
+	replicas map[*keyspace.State]surveyed
+}
+
+type surveyed struct {
+	clock, removals uint64
+	maintains       bool
 }
 
 type incarnation struct {
@@ -33,23 +43,21 @@ type incarnation struct {
 	topic.Spec
 }
 
-// findings is what a survey has seen of a topic in the partitions that the node leads.
+// findings is what a survey has seen of a topic.
 type findings struct {
+	replicas int // the local replicas that have a part of it
+	usable   bool
+
+	// The rest is from the replicas that the node leads.
 	definition  *topic.Definition
 	shards      bool
 	last        streams.ID
 	deadLetters string // a dead-letter topic that is missing
 }
 
-// tracked is the progress of a topic's maintenance. While busy is set, its other fields belong to the task.
-type tracked struct {
-	busy     atomic.Bool
-	topic    *resolved
-	floor    streams.ID
-	verified time.Time
+func newMaintenance(r *Router) *maintenance {
+	return &maintenance{router: r, tracked: map[incarnation]*tracked{}, due: map[*tracked]bool{}}
 }
-
-func newMaintenance(r *Router) *maintenance { return &maintenance{r, map[incarnation]*tracked{}} }
 
 func (m *maintenance) run(ctx context.Context) {
 	for {
@@ -57,6 +65,8 @@ func (m *maintenance) run(ctx context.Context) {
 		wake := m.router.wake
 		if len(m.tracked) > 0 {
 			tick, wake = syncx.NextTick(surveyEvery), nil
+		} else {
+			m.replicas, m.queue = nil, nil
 		}
 		select {
 		case <-ctx.Done():
@@ -64,130 +74,152 @@ func (m *maintenance) run(ctx context.Context) {
 		case <-tick:
 		case <-wake:
 		}
-		m.schedule(m.survey())
+		m.markChanged()
+		m.markUnverified()
+		if len(m.due) > 0 {
+			m.schedule(m.survey())
+		}
 	}
 }
 
-// survey returns the topics that are cached or have a part on this node. It caches the local definitions, because a read in a
-// transaction cannot return to the router.
-func (m *maintenance) survey() map[incarnation]findings {
-	all, uncached := map[incarnation]findings{}, map[name]*topic.Spec{}
-	cached := m.router.catalog.current.Load().topics
-	for n, t := range cached {
-		all[incarnation{n, t.Spec}] = findings{}
+func (m *maintenance) mark(of incarnation) {
+	if m.tracked[of] == nil {
+		m.tracked[of] = &tracked{incarnation: of, unverified: true}
+		m.queue = append(m.queue, m.tracked[of])
 	}
+	m.due[m.tracked[of]] = true
+}
+
+func (m *maintenance) markChanged() {
+	if known := m.router.catalog.current.Load(); known.number != m.catalog {
+		m.catalog = known.number
+		for n, t := range known.topics {
+			if of := (incarnation{n, t.Spec}); m.tracked[of] == nil {
+				m.mark(of)
+			}
+		}
+	}
+	before, removed := m.replicas, false
+	m.replicas = map[*keyspace.State]surveyed{}
 	m.router.node.EachState(func(state *keyspace.State, maintains bool) {
-		state.EachTopicKey(func(db *keyspace.DB, key string, s *keyspace.StreamValue) {
-			of := incarnation{name: name{db.Index(), topic.NameOf(key)}}
-			if d := s.Definition(); d == nil {
-				of.Spec = s.Shard().Spec
-			} else {
-				of.Spec = d.Spec
-				if d.Usable() && cached[of.name] == nil {
-					uncached[of.name] = &d.Spec
-				}
-			}
-			f := all[of]
-			if maintains {
-				f.add(db, s)
-			}
-			all[of] = f
-		})
+		last := before[state]
+		m.replicas[state] = surveyed{state.TopicClock(), state.TopicRemovals(), maintains}
+		removed = removed || state.TopicRemovals() != last.removals
+		if maintains && !last.maintains {
+			last.clock = 0
+		}
+		for db := 0; last.clock < state.TopicClock() && db < state.Databases(); db++ {
+			state.DB(db).EachTopic(last.clock, func(x *keyspace.TopicIndex) { m.mark(incarnation{name{db, x.Name}, x.Spec}) })
+		}
 	})
+	if removed {
+		m.markRemoved()
+	}
+}
+
+// markRemoved marks the topics that a local replica has lost, as by DEL or by a FLUSHALL that may not
+// have reached all partitions.
+func (m *maintenance) markRemoved() {
+	replicas := map[*tracked]int{}
+	m.router.node.EachState(func(state *keyspace.State, _ bool) {
+		for _, t := range m.tracked {
+			if state.DB(t.db).TopicIndex(t.key, t.ID) != nil {
+				replicas[t]++
+			}
+		}
+	})
+	for _, t := range m.tracked {
+		if replicas[t] < t.replicas {
+			m.due[t] = true
+		}
+	}
+}
+
+// markUnverified takes the next topic from the queue.
+func (m *maintenance) markUnverified() {
+	if len(m.queue) > len(m.tracked) {
+		m.queue = slices.DeleteFunc(m.queue, func(t *tracked) bool { return m.tracked[t.incarnation] != t })
+	}
+	if len(m.queue) == 0 {
+		return
+	}
+	t := m.queue[0]
+	m.queue = append(m.queue[1:], t)
+	if !t.busy.Load() && time.Since(t.verified) >= verifyEvery {
+		t.unverified, m.due[t] = true, true
+	}
+}
+
+// survey examines the topics that are due. It caches the local definitions, because a read in a
+// transaction cannot return to the router.
+func (m *maintenance) survey() map[*tracked]findings {
+	all := map[*tracked]findings{}
+	m.router.node.EachState(func(state *keyspace.State, maintains bool) {
+		for t := range m.due {
+			if x := state.DB(t.db).TopicIndex(t.key, t.ID); x != nil {
+				all[t] = all[t].with(state.DB(t.db), x, maintains)
+			}
+		}
+	})
+	cached, uncached := m.router.catalog.current.Load().topics, map[name]*topic.Spec{}
+	for t, f := range all {
+		if f.usable && cached[t.name] == nil {
+			uncached[t.name] = &t.Spec
+		}
+	}
 	m.router.catalog.update(uncached)
 	return all
 }
 
-func (f *findings) add(db *keyspace.DB, s *keyspace.StreamValue) {
-	shard := s.Shard()
-	if shard == nil {
-		f.definition = s.Definition()
+func (f findings) with(db *keyspace.DB, x *keyspace.TopicIndex, maintains bool) findings {
+	d := x.Definition()
+	f.replicas++
+	f.usable = f.usable || d != nil && d.Usable()
+	if !maintains {
+		return f
+	}
+	f.definition = cmp.Or(d, f.definition)
+	for shard := range x.Shards {
+		s := x.Shard(shard)
+		if s == nil {
+			continue
+		}
+		f.shards, f.last = true, topic.Higher(f.last, s.LastID())
+		if dead := s.Shard().MissingDeadLetters; dead != "" && db.TopicKey(x.Spec.ShardKey(dead, shard)) == nil {
+			f.deadLetters = dead
+		}
+	}
+	return f
+}
+
+func (m *maintenance) schedule(all map[*tracked]findings) {
+	due := m.due
+	m.due = map[*tracked]bool{}
+	for t := range due {
+		t.surveys++
+		switch {
+		case all[t].replicas == 0 && t.cached(m.router) == nil:
+			delete(m.tracked, t.incarnation)
+		case t.surveys == 1, t.busy.Load(): // at first, the command that creates the topic may still be running
+			m.due[t] = true
+		default:
+			t.unverified = t.unverified || all[t].replicas < t.replicas
+			t.replicas = all[t].replicas
+			m.start(t, t.tasks(all[t]))
+		}
+	}
+}
+
+func (m *maintenance) start(t *tracked, tasks []func(*call) error) {
+	if len(tasks) == 0 {
 		return
 	}
-	f.shards, f.last = true, higherID(f.last, s.LastID())
-	if dead := shard.MissingDeadLetters; dead != "" && db.TopicKey(shard.ShardKey(dead, shard.Number)) == nil {
-		f.deadLetters = dead
-	}
-}
-
-func (m *maintenance) schedule(all map[incarnation]findings) {
-	maps.DeleteFunc(m.tracked, func(of incarnation, _ *tracked) bool {
-		_, exists := all[of]
-		return !exists
+	m.due[t] = true
+	t.busy.Store(true)
+	m.router.spawn(func() {
+		defer t.busy.Store(false)
+		for _, task := range tasks {
+			_ = task(m.router.newCall(&replication.Request{Proto: wire.RESP2})) // clients and the partitions report the cause
+		}
 	})
-	for of, f := range all {
-		t := m.tracked[of]
-		if t == nil { // skip one round, as the command that creates the topic may still be running
-			m.tracked[of] = &tracked{topic: newResolved(of.name, of.Spec)}
-			continue
-		}
-		if t.busy.Load() {
-			continue
-		}
-		if tasks := t.tasks(f); len(tasks) > 0 {
-			t.busy.Store(true)
-			m.router.spawn(func() {
-				defer t.busy.Store(false)
-				for _, task := range tasks {
-					_ = task(m.router.newCall(&replication.Request{Proto: wire.RESP2})) // clients and the partitions report the cause
-				}
-			})
-		}
-	}
-}
-
-func (t *tracked) tasks(f findings) (tasks []func(*call) error) {
-	if t.floor.Less(f.last) {
-		tasks = append(tasks, func(c *call) error { return t.raiseFloors(c, f.last) })
-	}
-	if f.definition != nil && f.definition.Unfinished() {
-		tasks = append(tasks, func(c *call) error { return settle(c, t.topic.name) })
-	}
-	if f.deadLetters != "" {
-		tasks = append(tasks, func(c *call) error { return createLike(c, t.topic, f.deadLetters) })
-	}
-	if time.Since(t.verified) >= verifyEvery {
-		tasks = append(tasks, func(c *call) error { return t.verify(c, f) })
-	}
-	return tasks
-}
-
-func (t *tracked) raiseFloors(c *call, to streams.ID) error {
-	_, err := c.one(raiseFloors(c, t.topic, to))
-	switch {
-	case err == nil:
-		t.floor = to
-	case failureOf(err).is(commands.ErrShardMissing):
-		t.verified = time.Time{}
-	}
-	return err
-}
-
-// verify drops what is left of a deleted topic, and recreates the shards that a topic has lost.
-func (t *tracked) verify(c *call, f findings) error {
-	t.verified = time.Now()
-	n := t.topic.name
-	exists := func(config *topic.Config) bool { return config != nil && config.ID == t.topic.ID }
-	configs, err := lookUp(c, n)
-	switch {
-	case err != nil:
-		return err
-	case exists(configs[0]) && f.definition == nil:
-		return nil
-	case exists(configs[0]):
-		_, err = c.one(c.command(t.topic, commands.ShardStatus, t.topic.keys))
-		if err != nil && failureOf(err).is(commands.ErrShardMissing) {
-			_, err = reconcile(c, n, true)
-		}
-		return err
-	}
-	c.router.remember(n, nil)
-	if !f.shards {
-		return nil
-	}
-	current, err := confirm(c, n)
-	if err != nil || exists(current) {
-		return err
-	}
-	return dropShards(c, t.topic)
 }

@@ -70,14 +70,14 @@ func (p *probe) prepare(block bool, turn *replication.Turn) (sent []*part) {
 	n := len(p.shares)
 	p.parts, p.answered, p.heard, p.slow = make([]*part, n), make(chan int, n), make([]bool, n), make([]bool, n)
 	for i, s := range p.shares {
-		p.slow[i] = health.isSlow(s.partition)
-		if !health.mayProbe(s.partition) {
+		p.slow[i] = health.isSlow(s.Partition)
+		if !health.mayProbe(s.Partition) {
 			continue
 		}
 		one := p.requestFor(s, p.room(s.source), block && !p.slow[i])
 		one.req.Kind, one.req.Turn = replication.Ask, turn
 		one.done = func(one *part) {
-			health.set(s.partition, one.err.hasCode("CLUSTERDOWN"))
+			health.set(s.Partition, causeOf(one.err) == unavailable)
 			p.answered <- i
 		}
 		p.parts[i], sent = one, append(sent, one)
@@ -105,10 +105,10 @@ func (p *probe) receive(stop <-chan time.Time) bool {
 		p.awaited--
 	}
 	one := p.parts[i]
-	p.heard[i] = !one.err.hasCode("CLUSTERDOWN")
+	p.heard[i] = causeOf(one.err) != unavailable
 	switch {
-	case one.err == nil && !commands.IsNull(one.reply):
-		p.shares[i].entries.addStreams(one.reply)
+	case one.err == nil && !one.reply.IsNull():
+		p.shares[i].entries = append(p.shares[i].entries, deliveryOf(one).Entries...)
 		p.delivered = true
 	case one.err != nil && commands.IsError(one.err.reply) && (!isFatal(p.err) || one.err.outcome == replication.Uncertain):
 		p.err = one.err
@@ -122,7 +122,7 @@ func (p *probe) conclude() {
 		case !p.heard[i]:
 			p.silent++
 			if !p.slow[i] {
-				p.call.router.health.set(s.partition, true)
+				p.call.router.health.set(s.Partition, true)
 			}
 		case p.parts[i].err != nil && p.parts[i].err.outcome == replication.WouldChange:
 			p.ready = append(p.ready, s)

@@ -1,11 +1,11 @@
 package topics
 
 import (
-	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/server/routing/topics/merge"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -13,7 +13,7 @@ import (
 const floorPoll = 50 * time.Millisecond
 
 // read runs XREAD.
-func read(c *call) ([]byte, error) {
+func read(c *call) (merge.Value, error) {
 	r, err := newReading(c)
 	if err != nil {
 		return nil, err
@@ -24,7 +24,17 @@ func read(c *call) ([]byte, error) {
 		}
 		r.IDs[i] = src.id // a retry of the call continues from there
 	}
-	for woken := false; ; woken = true {
+	if !c.q.Tracks { // otherwise the partitions must see the client's own reads
+		c.began = c.router.clock.Add(1)
+	}
+	// A follower is usually up to date, and the wait ends at once if it is not.
+	woken := r.Block && !c.q.Tracks && len(r.sources) == 1 && c.router.usesSpans()
+	if woken {
+		if found, err := awaitEntry(r); !found {
+			return r.reply(), err
+		}
+	}
+	for ; ; woken = true {
 		for _, src := range r.sources {
 			if err := readSource(r, src); err != nil {
 				return nil, err
@@ -63,18 +73,15 @@ func pin(c *call, src *source) (err error) {
 
 // lastEntry returns the ID of the last entry, or 0-0.
 func lastEntry(c *call, src *source) (id streams.ID, err error) {
-	var found page
+	var found merge.Page
 	if src.topic != nil {
 		found, err = readByID(c, src.topic, commands.Selection{End: streams.MaxID, Count: 1, Reverse: true}, untilFull)
 	} else {
-		var replies [][]byte
+		var replies []merge.Value
 		replies, err = c.all(c.command(nil, "xrevrange", src.key, "+", "-", "COUNT", "1"))
-		found.entries = mergeByID(replies, 1)
+		found.Entries = merge.ByID(replies, 1)
 	}
-	if len(found.entries) > 0 {
-		id = found.entries[0].id
-	}
-	return id, err
+	return found.Entries.LastID(), err
 }
 
 func readSource(r *reading, src *source) error {
@@ -87,7 +94,7 @@ func readSource(r *reading, src *source) error {
 	case src.topic == nil:
 		return r.readPlain(src)
 	case bytesLeft > 0:
-		limit = lowerLimit(limit, 1+bytesLeft/minEntryBytes)
+		limit = merge.LowerLimit(limit, 1+bytesLeft/minEntryBytes)
 	}
 	e := untilFull
 	if r.Block {
@@ -95,41 +102,55 @@ func readSource(r *reading, src *source) error {
 	}
 	found, err := readUpTo(r.call, src, commands.Selection{Start: start, End: streams.MaxID, Count: limit}, e)
 	n := 0
-	for ; n < len(found.entries) && bytesLeft != 0; n++ {
-		bytesLeft = remaining(bytesLeft, int64(len(found.entries[n].value)))
+	for ; n < len(found.Entries) && bytesLeft != 0; n++ {
+		bytesLeft = merge.Remaining(bytesLeft, int64(len(found.Entries[n].Value)))
 	}
-	src.entries = found.entries[:n]
+	src.entries = found.Entries[:n]
 	return err
 }
 
 // readUpTo is like readByID. A reader that an entry has woken knows an assigned ID, and saves the round that asks for the watermarks.
-func readUpTo(c *call, src *source, wanted commands.Selection, e effort) (page, error) {
+func readUpTo(c *call, src *source, wanted commands.Selection, e effort) (merge.Page, error) {
 	t := src.topic
 	if !src.woken.IsZero() {
-		s := scan{call: c, topic: t, statuses: make([]topic.Status, t.Shards), Selection: wanted, effort: e}
+		s := scan{Selection: wanted, effort: e, floor: src.woken}
 		s.End, src.woken = src.woken, streams.ID{}
-		found, err := s.run(raiseFloors(c, t, s.End))
-		if err == nil || !isReadOnly(err) {
+		var unknown extent
+		unknown.add(t.All(), topic.Bounds{})
+		if found, err := s.share(c, t, unknown); causeOf(err) != readOnly {
 			return found, err
 		}
 	}
 	return readByID(c, t, wanted, e)
 }
 
+// waitRequests returns the requests that block until a source has an entry after its ID.
+func waitRequests(r *reading, src *source) []*part {
+	switch {
+	case src.topic == nil:
+		return []*part{r.request(src, [][]byte{src.key}, 1, true)}
+	case !r.call.router.usesSpans():
+		return []*part{r.request(src, src.topic.keys, 1, true)}
+	}
+	return r.call.onEachSpan(src.topic, commands.SpanWait, src.id, r.Timeout.Milliseconds())
+}
+
 // awaitEntry blocks until any shard or stream has an entry after its ID, and reports whether one has.
+// It reports that none has only after all partitions have answered.
 func awaitEntry(r *reading) (bool, error) {
 	c := r.call
-	answered := make(chan *part, len(r.sources))
 	var parts []*part
+	var sources []*source
 	for _, src := range r.sources {
-		keys := [][]byte{src.key}
-		if src.topic != nil {
-			keys = src.topic.keys
+		for _, p := range waitRequests(r, src) {
+			parts, sources = append(parts, p), append(sources, src)
 		}
-		p := r.request(src, keys, 1, true)
+	}
+	answered := make(chan int, len(parts))
+	for i, p := range parts {
 		p.req.Client, p.req.Tracks = nil, false // it may outlast the reply
-		p.done = func(p *part) { answered <- p }
-		parts = append(parts, p)
+		p.req.Until = c.until()
+		p.done = func(*part) { answered <- i }
 	}
 	c.router.blocked.Store(c, nil)
 	defer c.router.blocked.Delete(c)
@@ -137,18 +158,28 @@ func awaitEntry(r *reading) (bool, error) {
 		return false, err
 	}
 	defer c.cancelAll(parts)
-	select {
-	case <-c.router.stopped:
-		return false, errGone
-	case p := <-answered:
-		if p.err != nil {
-			return false, p.err
+	for range parts {
+		select {
+		case <-c.router.stopped:
+			return false, errGone
+		case i := <-answered:
+			if p := parts[i]; p.err != nil {
+				return false, p.err
+			} else if !p.reply.IsNull() {
+				sources[i].woken = wokenBy(p)
+				return true, nil
+			}
 		}
-		var found entries
-		found.addStreams(p.reply)
-		for _, e := range found {
-			r.sources[slices.Index(parts, p)].woken = e.id
-		}
-		return len(found) > 0, nil
 	}
+	return false, nil
+}
+
+// wokenBy returns the new entry that has ended the wait for a span, or 0-0.
+func wokenBy(p *part) streams.ID {
+	if p.is(commands.SpanWait) {
+		if newest, blocked := p.reply.SpanWait(); blocked {
+			return newest
+		}
+	}
+	return streams.ID{}
 }

@@ -6,8 +6,9 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/routing/topics/merge"
+	"github.com/millrace-io/millrace/server/routing/topics/plan"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -15,12 +16,14 @@ import (
 // for a leader.
 const downAfter = 10 * time.Second
 
+// minFullReads is after how many full reads a consumer expects a backlog in every partition, and reads
+// without a goroutine.
+const minFullReads = 32
+
 // groupRead is an XREADGROUP. If its shards are in several partitions, it first probes them without changing anything (probe.go), and
 // then divides COUNT among those that have entries.
 type groupRead struct {
 	*reading
-	reader *reader // of the first topic
-	turn   int
 	// With EXCLUSIVE, a shard delivers a decisive attempt only if no other request can add entries:
 	// see commands/topic_isolation.go. If isolates is set, the first request runs alone.
 	isolates bool
@@ -29,104 +32,114 @@ type groupRead struct {
 // share is the part of a source that is in one partition.
 type share struct {
 	*source
-	partition replication.PartitionID
-	keys      [][]byte
+	plan.Piece
 }
 
 func (src *source) readsHistory() bool {
 	return string(src.id) != ">" && parseID(src.id) != streams.MaxID
 }
 
-// newGroupRead also returns the announcements that must be sent first.
-func newGroupRead(r *reading) (g *groupRead, announcements []*part) {
-	g = &groupRead{reading: r}
+func newGroupRead(r *reading) *groupRead {
 	for _, src := range r.sources {
-		if src.topic == nil || src.readsHistory() {
-			continue
-		}
-		rd := src.topic.readers.of(r.Group, r.Consumer)
-		if p := rd.announcement(r, src.topic); p != nil {
-			announcements = append(announcements, p)
-		}
-		if g.reader == nil {
-			g.reader, g.turn = rd, src.topic.readers.turnOf(rd)
-			g.isolates = rd.isolates.Swap(false)
+		if src.topic != nil && !src.readsHistory() {
+			src.reader = src.topic.readers.of(r.Group, r.Consumer)
 		}
 	}
-	return g, announcements
+	return &groupRead{reading: r}
 }
 
 // planGroupRead handles a read of new entries from one topic, if one request is likely to be enough.
 func planGroupRead(c *call) (*scatter, error) {
-	t := c.topics[0]
 	r, err := newReading(c)
 	if err != nil || len(r.sources) > 1 || r.sources[0].readsHistory() {
 		return nil, err
 	}
-	src := r.sources[0]
-	// A second round is possible only with BLOCK, which makes later commands of the connection wait.
-	oneShard := r.Block && !c.q.InExec && t.readers.of(r.Group, r.Consumer).fullReads.Load() >= minFullReads &&
-		!c.router.health.recentlySlow()
-	if !oneShard && c.router.PartitionOf(t.Slot(0)) != c.router.PartitionOf(t.Slot(t.Shards-1)) {
-		return nil, nil
-	}
-	g, announcements := newGroupRead(r)
-	from := g.turn % t.Shards
-	keys := t.keys[from : from+1]
-	if !oneShard {
-		keys = slices.Concat(t.keys[from:], t.keys[:from])
-	}
-	s := only(g.requestFor(share{source: src, keys: keys}, r.room(src), r.Block && !oneShard))
-	rest := func(*call) ([]byte, error) { return r.result(g.readNew()) }
-	s.merge = func(replies [][]byte) []byte {
-		g.collect(src, replies[0], true)
-		g.reader.record(r.room(src) == 0)
-		if oneShard && r.room(src) != 0 {
-			s.rest = rest
+	g, src := newGroupRead(r), r.sources[0]
+	pieces, limit := g.piecesOf(src), r.room(src)
+	at, whole := share{src, pieces[0]}, len(pieces) == 1
+	if !whole {
+		// A second round is possible only with BLOCK, which makes later commands of the connection wait.
+		if !r.Block || c.q.InExec || src.reader.fullReads.Load() < minFullReads || c.router.health.recentlySlow() {
+			return nil, nil
 		}
-		return r.reply()
+		at.Piece = pieces[src.reader.pick(pieces, limit)]
+		if !c.router.hasLeader(at.Partition) {
+			return nil, nil
+		}
+	}
+	s := only(g.requestFor(at, limit, r.Block && whole))
+	if !whole || !c.router.usesSpans() {
+		s.before = src.reader.announcements(r, src.topic)
 	}
 	s.failed = func(err error) {
-		g.reader.record(false)
-		if oneShard && !isFatal(err) {
-			s.rest = rest
+		src.reader.countRead(false)
+		if !whole && !isFatal(err) {
+			s.rest = func(*call) (merge.Value, error) { return r.result(g.readNew()) }
 		}
 	}
-	if len(announcements) > 0 {
-		s.before = announcements[0]
+	s.merge = func([]merge.Value) merge.Value {
+		g.collect(at, s.parts[0], limit, true)
+		if r.room(src) != 0 {
+			s.failed(nil)
+		}
+		return r.reply()
 	}
 	return s, nil
 }
 
 func (g *groupRead) requestFor(s share, limit int64, block bool) *part {
-	p := g.request(s.source, s.keys, limit, block)
+	router, t, keys := g.call.router, s.topic, [][]byte{s.key}
+	spans := t != nil && router.usesSpans()
+	if t != nil && !spans {
+		keys = shuffledKeys(t, s.Span)
+	}
+	p := g.request(s.source, keys, limit, block)
 	p.pinned = true
+	if spans {
+		p.req.Op = router.table.Routed(commands.SpanRead)
+		p.req.Args = slices.Replace(p.req.Args, 0, 1, []byte(commands.SpanRead), t.keys[s.First], t.keys[s.Last])
+		p.valid = func() bool { return router.layout(t).IsWhole(s.Span, t.Shards) } // the first shard and the waiters stand for the partition
+	}
 	return p
 }
 
-// collect adds the entries in the reply to a request. It reports whether a shard has delivered or
-// withheld a decisive attempt.
-func (g *groupRead) collect(src *source, reply []byte, alone bool) (decisive bool) {
-	if !src.entries.addStreams(reply) {
-		return false
+// deliveryOf parses the reply to a request of requestFor.
+func deliveryOf(p *part) merge.Delivery {
+	if p.is(commands.SpanRead) {
+		return p.reply.SpanRead()
 	}
-	src.closed = alone && len(src.entries) > 0
-	g.isolates = true
-	g.reader.isolates.Store(true)
-	return true
+	d := p.reply.Streams()
+	d.Exclusive = true // it may be
+	return d
 }
 
-func readGroup(c *call) ([]byte, error) {
+// collect adds the entries in the reply to a request. It reports whether the share may have more.
+func (g *groupRead) collect(s share, p *part, limit int64, alone bool) (more bool) {
+	d := deliveryOf(p)
+	if s.entries == nil {
+		s.entries = d.Entries
+	} else {
+		s.entries = append(s.entries, d.Entries...)
+	}
+	if s.reader == nil {
+		return false
+	}
+	s.reader.record(s.Partition, &d, limit, alone)
+	if d.Decisive {
+		s.closed = alone && len(s.entries) > 0
+		g.isolates = true
+		s.reader.isolates.Store(true)
+	}
+	return d.Entries.Len() == limit || d.Decisive && !alone && len(s.entries) == 0
+}
+
+func readGroup(c *call) (merge.Value, error) {
 	r, err := newReading(c)
 	if err != nil {
 		return nil, err
 	}
-	g, announcements := newGroupRead(r)
-	if err := c.submit(announcements...); err != nil {
-		return nil, err
-	}
 	r.Block = r.Block && !slices.ContainsFunc(r.sources, (*source).readsHistory)
-	err = g.readNew()
+	err = newGroupRead(r).readNew()
 	for _, src := range r.sources {
 		switch {
 		case err != nil || !src.readsHistory() || r.room(src) == 0:
@@ -142,62 +155,80 @@ func readGroup(c *call) ([]byte, error) {
 }
 
 // result prefers entries that were delivered to an error.
-func (r *reading) result(err error) ([]byte, error) {
+func (r *reading) result(err error) (merge.Value, error) {
 	if err != nil && r.count() == 0 {
 		return nil, err
 	}
 	return r.reply(), nil
 }
 
-// shares returns what is read with >. Each topic begins at the shard whose turn it is.
+// piecesOf returns where a source is read with >.
+func (g *groupRead) piecesOf(src *source) []plan.Piece {
+	switch router := g.call.router; {
+	case src.readsHistory():
+		return nil
+	case src.topic == nil:
+		return []plan.Piece{{Partition: router.partitionOfKey(src.key)}}
+	default:
+		return router.layout(src.topic).Split(src.topic.All())
+	}
+}
+
 func (g *groupRead) shares() (all []share) {
-	router := g.call.router
 	for _, src := range g.sources {
-		t, from := src.topic, len(all)
-		if src.readsHistory() {
-			continue
-		}
-		if t == nil {
-			all = append(all, share{src, router.PartitionOf(keyspace.Slot(src.key)), [][]byte{src.key}})
-			continue
-		}
-		for i := range t.Shards {
-			shard := (g.turn + i) % t.Shards
-			id := router.PartitionOf(t.Slot(shard))
-			at := from + slices.IndexFunc(all[from:], func(s share) bool { return s.partition == id })
-			if at < from {
-				at, all = len(all), append(all, share{source: src, partition: id})
-			}
-			all[at].keys = append(all[at].keys, t.keys[shard])
+		for _, piece := range g.piecesOf(src) {
+			all = append(all, share{src, piece})
 		}
 	}
 	return all
 }
 
 func (g *groupRead) readNew() error {
-	shares := g.shares()
-	if len(shares) == 0 {
+	if !slices.ContainsFunc(g.sources, func(src *source) bool { return !src.readsHistory() }) {
 		return nil
 	}
 	if len(g.sources) > 1 {
 		_, err := g.probeAndConsume()
 		return err
 	}
-	if g.reader.fullReads.Load() > 0 && !g.call.router.health.isSlow(shares[0].partition) { // it probably has entries, so save the probes
-		if err := g.consume(shares[:1]); isFatal(err) || g.room(g.sources[0]) == 0 {
-			g.reader.record(err == nil)
+	src := g.sources[0]
+	if src.reader.fullReads.Load() > 0 {
+		if err := g.consumeUnprobed(src); isFatal(err) || g.room(src) == 0 {
+			src.reader.countRead(err == nil)
 			return err
 		}
 	}
-	g.reader.record(false)
+	src.reader.countRead(false)
 	waited, err := g.probeAndConsume()
-	g.reader.record(!waited && g.room(g.sources[0]) == 0)
+	src.reader.countRead(!waited && g.room(src) == 0)
 	return err
+}
+
+// consumeUnprobed reads the partition whose turn it is, which probably has entries.
+func (g *groupRead) consumeUnprobed(src *source) error {
+	router := g.call.router
+	pieces := slices.DeleteFunc(g.piecesOf(src), func(p plan.Piece) bool {
+		return router.health.isSlow(p.Partition) || !router.hasLeader(p.Partition)
+	})
+	if len(pieces) == 0 {
+		return nil
+	}
+	g.announce()
+	_, err := g.deliver(src, pieces, g.pickOne(src, pieces))
+	return err
+}
+
+func (g *groupRead) announce() {
+	for _, src := range g.sources {
+		if src.reader != nil {
+			_ = g.call.submit(src.reader.announcements(g.reading, src.topic)...) // they are repeated
+		}
+	}
 }
 
 // isFatal reports whether an error of one partition ends the read.
 func isFatal(err error) bool {
-	return err != nil && err != errMoved && !failureOf(err).hasCode("CLUSTERDOWN")
+	return err != nil && err != errMoved && causeOf(err) != unavailable
 }
 
 // probeAndConsume returns once it has entries, or the read must end without. Workers take a null reply without BLOCK for an empty
@@ -234,58 +265,78 @@ func (g *groupRead) probeAndConsume() (waited bool, err error) {
 	}
 }
 
-// consume makes shares deliver entries. They are in the order of their sources.
+// consume makes shares deliver entries.
 func (g *groupRead) consume(shares []share) (err error) {
-	for len(shares) > 0 && !isFatal(err) {
-		src, n := shares[0].source, 1
-		for n < len(shares) && shares[n].source == src {
-			n++
+	if len(shares) > 0 {
+		g.announce()
+	}
+	for _, src := range g.sources {
+		var pieces []plan.Piece
+		for _, s := range shares {
+			if s.source == src {
+				pieces = append(pieces, s.Piece)
+			}
 		}
-		room := g.room(src)
-		if room == 0 {
-			shares = shares[n:]
-			continue
+		for len(pieces) > 0 && g.room(src) != 0 && !isFatal(err) {
+			var failed error
+			pieces, failed = g.deliver(src, pieces, g.divide(src, pieces))
+			err = cmp.Or(failed, err)
 		}
-		asked := int(lowerLimit(room, int64(n)))
-		if g.MaxSize != commands.Unlimited || g.isolates && len(src.entries) == 0 {
-			asked = 1
-		}
-		more, failed := g.divide(shares[:asked], room)
-		shares, err = slices.Concat(shares[asked:n], more, shares[n:]), cmp.Or(failed, err)
 	}
 	return err
 }
 
-// divide makes shares of one source deliver equal parts of a limit, concurrently. It returns those that may have more.
-func (g *groupRead) divide(shares []share, limit int64) (more []share, err error) {
-	parts, limits := make([]*part, len(shares)), make([]int64, len(shares))
-	alone := len(shares) == 1 && len(shares[0].entries) == 0
-	for i, s := range shares {
-		limits[i] = limit
-		if limit != commands.Unlimited {
-			limits[i] = limit / int64(len(shares)-i)
-			limit -= limits[i]
+// divide returns how many entries each piece may deliver in the next round.
+func (g *groupRead) divide(src *source, pieces []plan.Piece) []int64 {
+	if src.reader == nil {
+		return []int64{g.room(src)}
+	}
+	g.isolates = g.isolates || src.reader.isolates.Swap(false)
+	if g.MaxSize != commands.Unlimited || g.isolates && len(src.entries) == 0 {
+		return g.pickOne(src, pieces)
+	}
+	return src.reader.divide(pieces, g.room(src))
+}
+
+// pickOne is like divide, but chooses one piece.
+func (g *groupRead) pickOne(src *source, pieces []plan.Piece) []int64 {
+	limits, room := make([]int64, len(pieces)), g.room(src)
+	if len(src.entries) > 0 { // only the first request of a read takes a turn
+		limits[0] = room
+	} else {
+		limits[src.reader.pick(pieces, room)] = room
+	}
+	return limits
+}
+
+// deliver reads the pieces of a source concurrently, up to their limits. It returns those that may have more.
+func (g *groupRead) deliver(src *source, pieces []plan.Piece, limits []int64) (more []plan.Piece, err error) {
+	var parts []*part
+	var asked []int
+	for i, piece := range pieces {
+		if limits[i] == 0 {
+			more = append(more, piece)
+		} else {
+			parts, asked = append(parts, g.requestFor(share{src, piece}, limits[i], false)), append(asked, i)
 		}
-		parts[i] = g.requestFor(s, limits[i], false)
-		if s.topic != nil && !alone {
-			parts[i].follow(s.topic)
+	}
+	alone := len(parts) == 1 && len(src.entries) == 0
+	for _, p := range parts {
+		if src.topic != nil && !alone {
+			p.follow(src.topic)
 		}
 	}
 	if err := g.call.await(parts...); err != nil {
 		return nil, err
 	}
-	for i, s := range shares {
-		if f := parts[i].err; f != nil {
-			g.call.router.health.set(s.partition, f.hasCode("CLUSTERDOWN", "UNCERTAIN"))
+	for n, i := range asked {
+		if f := parts[n].err; f != nil {
+			g.call.router.health.set(pieces[i].Partition, f.cause == unavailable || f.outcome == replication.Uncertain)
 			if !isFatal(err) {
 				err = f
 			}
-			continue
-		}
-		had := len(s.entries)
-		withheld := g.collect(s.source, parts[i].reply, alone) && !alone
-		if withheld && len(s.entries) == 0 || int64(len(s.entries)-had) == limits[i] {
-			more = append(more, s)
+		} else if g.collect(share{src, pieces[i]}, parts[n], limits[i], alone) {
+			more = append(more, pieces[i])
 		}
 	}
 	return more, err

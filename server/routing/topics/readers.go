@@ -1,25 +1,22 @@
 package topics
 
 import (
+	"cmp"
 	"hash/maphash"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/replication"
-	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/server/routing/topics/merge"
+	"github.com/millrace-io/millrace/server/routing/topics/plan"
 )
 
 // readers holds what a node remembers about the consumers of one topic. Losing it costs only time.
 type readers struct {
-	mu    sync.Mutex
-	known map[readerName]*reader
-
-	// The reader that has chosen the current turn, when it did so, and whether others have joined it.
-	leader *reader
-	since  time.Time
-	joined bool
+	mu     sync.Mutex // also guards the schedulers
+	known  map[readerName]*reader
+	groups map[uint64]*plan.Scheduler
 }
 
 // readerName holds hashes, because names can be long.
@@ -31,23 +28,16 @@ var nameSeed = maphash.MakeSeed()
 const maxReaders = 1 << 14
 
 type reader struct {
-	turn      uint8        // selects the shard at which a read starts; guarded by readers.mu
+	mu *sync.Mutex // of its readers
+	// scheduler is group or own. A consumer that may have shards to itself needs its own, or the
+	// reads of others would use up its turns.
+	scheduler, group *plan.Scheduler
+	own              plan.Scheduler
+
 	fullReads atomic.Int64 // how many reads in a row have reached COUNT
 	isolates  atomic.Bool  // the last read has met a decisive attempt
-
 	// Times are in Unix ms.
 	announced, announceEvery atomic.Int64
-}
-
-// minFullReads is after how many full reads a consumer expects a backlog in every shard, and first asks only one.
-const minFullReads = 32
-
-func (rd *reader) record(full bool) {
-	if full {
-		rd.fullReads.Add(1)
-	} else {
-		rd.fullReads.Store(0)
-	}
 }
 
 func (rs *readers) of(group, consumer []byte) *reader {
@@ -58,98 +48,77 @@ func (rs *readers) of(group, consumer []byte) *reader {
 		return r
 	}
 	if rs.known == nil || len(rs.known) >= maxReaders {
-		rs.known = map[readerName]*reader{}
+		rs.known, rs.groups = map[readerName]*reader{}, map[uint64]*plan.Scheduler{}
 	}
-	r := &reader{turn: uint8(len(rs.known) - 1)}
+	shared := cmp.Or(rs.groups[name.group], new(plan.Scheduler))
+	r := &reader{mu: &rs.mu, scheduler: shared, group: shared, own: plan.Scheduler{Offset: len(rs.known)}}
 	r.announceEvery.Store(slowAfter.Milliseconds())
-	rs.known[name] = r
+	rs.known[name], rs.groups[name.group] = r, shared
 	return r
 }
 
-// sharedTurn is for how long concurrent readers start at the same shard. Their reads and acknowledgments then share log entries, instead of
-// costing each partition an entry of its own.
-const sharedTurn = 20 * time.Millisecond
-
-// turnOf returns the shard at which a read starts, modulo the number of shards.
-func (rs *readers) turnOf(rd *reader) int {
-	rs.mu.Lock()
-	defer rs.mu.Unlock()
-	rs.joined = rs.joined || rd != rs.leader
-	if !rs.joined || time.Since(rs.since) > sharedTurn {
-		rd.turn++
-		rs.leader, rs.since, rs.joined = rd, time.Now(), false
+func (rd *reader) countRead(full bool) {
+	if full {
+		rd.fullReads.Add(1)
+	} else {
+		rd.fullReads.Store(0)
 	}
-	return int(rs.leader.turn)
 }
 
-// announcement returns a request that makes a consumer known to all shards, or nil if none is due. A read itself stops at COUNT, and so
-// may visit only one shard.
-func (rd *reader) announcement(r *reading, t *resolved) *part {
-	now := time.Now().UnixMilli()
-	if since := now - rd.announced.Load(); r.call.q.InExec || since >= 0 && since < rd.announceEvery.Load() {
+func (rd *reader) pick(among []plan.Piece, limit int64) int {
+	rd.mu.Lock()
+	defer rd.mu.Unlock()
+	return rd.scheduler.Pick(among, limit, time.Now().UnixMilli())
+}
+
+func (rd *reader) divide(among []plan.Piece, limit int64) []int64 {
+	rd.mu.Lock()
+	defer rd.mu.Unlock()
+	return rd.scheduler.Divide(among, limit)
+}
+
+func (rd *reader) record(p plan.Partition, d *merge.Delivery, limit int64, alone bool) {
+	rd.mu.Lock()
+	defer rd.mu.Unlock()
+	rd.scheduler.Record(p, d.Backlog, d.Entries.Len() == limit)
+	if d.Exclusive {
+		rd.scheduler = &rd.own
+	} else if len(d.Entries) > 0 {
+		rd.scheduler = rd.group
+	}
+	if d.Decisive && !alone {
+		rd.scheduler.Urge(p)
+	}
+}
+
+// announcements returns the requests that make a consumer known to all partitions, if they are due. A
+// read itself stops at COUNT, and so may reach only one.
+func (rd *reader) announcements(r *reading, t *resolved) (parts []*part) {
+	c, now := r.call, time.Now().UnixMilli()
+	if since := now - rd.announced.Load(); c.q.InExec || since >= 0 && since < rd.announceEvery.Load() {
 		return nil
 	}
 	rd.announced.Store(now)
-	p := r.call.command(t, commands.ShardAnnounce, string(r.Group), string(r.Consumer), t.keys).detach()
-	p.done = func(p *part) {
-		every := slowAfter.Milliseconds()
-		if p.err == nil {
-			every = int64(numberOf(lowest(wire.Elements(p.reply))))
-		}
-		rd.announceEvery.Store(every)
+	if c.router.usesSpans() {
+		parts = c.onEachSpan(t, commands.SpanJoin, string(r.Group), string(r.Consumer))
+	} else {
+		parts = []*part{c.command(t, commands.ShardAnnounce, string(r.Group), string(r.Consumer), t.keys)}
 	}
-	return p
+	for _, p := range parts {
+		p.detach().done = func(p *part) { rd.announceEvery.Store(nextAnnouncement(p)) }
+	}
+	return parts
 }
 
-// slowAfter is how long XREADGROUP waits for the reply of a partition before it reads the other partitions.
-const slowAfter = 250 * time.Millisecond
-
-// health tracks the partitions that do not answer, so that reads neither wait for them nor flood them.
-type health struct {
-	mu   sync.Mutex
-	slow map[replication.PartitionID]time.Time // when each was last probed
-}
-
-// recentlySlow reports whether any partition is slow. It ignores those that are no longer probed, which may have been merged away.
-func (h *health) recentlySlow() bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for _, probed := range h.slow {
-		if time.Since(probed) < 2*downAfter {
-			return true
-		}
+// nextAnnouncement returns after how many ms to repeat an announcement.
+func nextAnnouncement(p *part) int64 {
+	switch {
+	case causeOf(p.err) == noGroup:
+		return 0
+	case p.err != nil:
+		return slowAfter.Milliseconds()
+	case p.is(commands.SpanJoin):
+		return p.reply.Int()
 	}
-	return false
-}
-
-func (h *health) isSlow(id replication.PartitionID) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	_, slow := h.slow[id]
-	return slow
-}
-
-func (h *health) set(id replication.PartitionID, slow bool) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.slow == nil {
-		h.slow = map[replication.PartitionID]time.Time{}
-	}
-	if _, was := h.slow[id]; slow && !was {
-		h.slow[id] = time.Now().Add(-slowAfter)
-	} else if !slow {
-		delete(h.slow, id)
-	}
-}
-
-// mayProbe reports whether a partition may get another probe.
-func (h *health) mayProbe(id replication.PartitionID) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	last, slow := h.slow[id]
-	if slow && time.Since(last) >= slowAfter {
-		h.slow[id] = time.Now()
-		return true
-	}
-	return !slow
+	return merge.Lowest(p.reply.List()).Int()
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/server/routing/topics/merge"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -20,7 +21,8 @@ type reading struct {
 type source struct {
 	key, id []byte
 	topic   *resolved // nil for a plain stream
-	entries entries
+	entries merge.Entries
+	reader  *reader    // of a topic that XREADGROUP reads with >
 	woken   streams.ID // the entry that has ended the wait of an XREAD
 	closed  bool       // its entries must not share the reply with those of other shards
 	listed  bool       // it is in the reply even without entries
@@ -51,7 +53,7 @@ func (r *reading) count() (n int64) {
 func (r *reading) bytesLeft() int64 {
 	left := r.MaxSize
 	for i := 0; left > 0 && i < len(r.sources); i++ {
-		left = remaining(left, r.sources[i].entries.size())
+		left = merge.Remaining(left, r.sources[i].entries.Size())
 	}
 	return left
 }
@@ -61,7 +63,7 @@ func (r *reading) room(src *source) int64 {
 	if src.closed || r.bytesLeft() == 0 {
 		return 0
 	}
-	return lowerLimit(remaining(r.Count, int64(len(src.entries))), remaining(r.MaxCount, r.count()))
+	return merge.LowerLimit(merge.Remaining(r.Count, int64(len(src.entries))), merge.Remaining(r.MaxCount, r.count()))
 }
 
 // request returns the command for some keys of a source. limit is for all of them together. With block, it waits until the deadline.
@@ -88,8 +90,8 @@ func (r *reading) request(src *source, keys [][]byte, limit int64, block bool) *
 		args = append(args, src.id)
 	}
 	p := c.part(c.cmd, src.topic, args)
-	if block && !c.deadline.IsZero() {
-		p.req.Until = &c.deadline
+	if block {
+		p.req.Until = c.until()
 	}
 	return p
 }
@@ -98,12 +100,12 @@ func (r *reading) request(src *source, keys [][]byte, limit int64, block bool) *
 func (r *reading) readPlain(src *source) error {
 	reply, err := r.call.one(r.request(src, [][]byte{src.key}, r.room(src), false))
 	if err == nil {
-		src.entries.addStreams(reply)
+		src.entries = append(src.entries, reply.Streams().Entries...)
 	}
 	return err
 }
 
-func (r *reading) reply() []byte {
+func (r *reading) reply() merge.Value {
 	proto := r.call.proto
 	listed := slices.DeleteFunc(slices.Clone(r.sources), func(src *source) bool { return len(src.entries) == 0 && !src.listed })
 	if len(listed) == 0 {
@@ -118,9 +120,9 @@ func (r *reading) reply() []byte {
 			b = wire.AppendArray(b, 2)
 		}
 		if src.topic != nil {
-			src.entries.sorted()
+			src.entries.Sorted()
 		}
-		b = src.entries.appendTo(wire.AppendBulk(b, src.key))
+		b = src.entries.AppendTo(wire.AppendBulk(b, src.key))
 	}
 	return b
 }

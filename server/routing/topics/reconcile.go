@@ -9,26 +9,42 @@ import (
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/server/routing/topics/merge"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // flushDelay is how long a shard that was deleted under a topic stays inactive after it is recreated. The usual cause is a FLUSHALL,
 // which is about to delete the definition too.
 const flushDelay = 250 * time.Millisecond
 
-// lookUp reads the configuration of each key, which is nil if the key is no topic.
+// lookUp reads the configuration of each key, which is nil if the key is no topic. It may lack the groups.
 func lookUp(c *call, names ...name) ([]*topic.Config, error) {
 	parts := make([]*part, len(names))
 	for i, n := range names {
-		parts[i] = c.command(nil, commands.TopicLookup, n.key).detach()
-		parts[i].req.DB = n.db
+		parts[i] = lookupRequest(c, n, "")
 	}
 	return configsOf(c.all(parts...))
 }
 
+// lookupRequest asks for one group, or for all if none is given.
+func lookupRequest(c *call, n name, group ...string) *part {
+	p := c.command(nil, commands.TopicLookup, n.key, group).detach()
+	p.req.DB = n.db
+	return p
+}
+
+func statusesOf(c *call, p *part) ([]topic.Status, error) {
+	reply, err := c.one(p)
+	if err != nil {
+		return nil, err
+	}
+	return reply.Statuses(), nil
+}
+
 // confirm is like lookUp, but goes through the log. So it is linearizable even on a node whose reads are not.
 func confirm(c *call, n name) (*topic.Config, error) {
-	p := c.command(nil, commands.TopicLookup, n.key).detach()
-	p.req.DB, p.req.Kind = n.db, replication.Change
+	p := lookupRequest(c, n)
+	p.req.Kind = replication.Change
 	configs, err := configsOf(c.all(p))
 	if err != nil {
 		return nil, err
@@ -36,7 +52,7 @@ func confirm(c *call, n name) (*topic.Config, error) {
 	return configs[0], nil
 }
 
-func configsOf(replies [][]byte, err error) ([]*topic.Config, error) {
+func configsOf(replies []merge.Value, err error) ([]*topic.Config, error) {
 	configs := make([]*topic.Config, len(replies))
 	for i := 0; err == nil && i < len(replies); i++ {
 		if !commands.IsNull(replies[i]) {
@@ -50,7 +66,7 @@ func configsOf(replies [][]byte, err error) ([]*topic.Config, error) {
 // definition that is settled.
 func reconcile(c *call, n name, repair bool) (*topic.Config, error) {
 	for range maxAttempts {
-		configs, err := lookUp(c, n)
+		configs, err := configsOf(c.all(lookupRequest(c, n)))
 		if err != nil {
 			return nil, err
 		}
@@ -100,13 +116,14 @@ func syncShards(c *call, t *resolved, config *topic.Config) (done bool, err erro
 		return false, nil
 	}
 	var tokens []byte
+	var floor streams.ID
 	for _, s := range statuses {
 		if s.ID != t.ID { // it belongs to an earlier topic of this name
 			return false, dropShards(c, newResolved(t.name, topic.Spec{ID: s.ID, Shards: t.Shards}))
 		}
 		tokens = binary.BigEndian.AppendUint64(tokens, s.Token)
+		floor = topic.Higher(floor, s.Watermark)
 	}
-	_, floor := bounds(statuses)
 	statuses, err = statusesOf(c, c.command(t, commands.ShardActivate, tokens, floor, t.keys))
 	return !slices.ContainsFunc(statuses, unusable), err
 }

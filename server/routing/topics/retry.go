@@ -1,7 +1,6 @@
 package topics
 
 import (
-	"bytes"
 	"errors"
 	"slices"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/routing"
+	"github.com/millrace-io/millrace/server/routing/topics/merge"
 )
 
 // maxAttempts limits how often a command starts over because its topics are created, deleted or moved meanwhile.
@@ -29,28 +29,31 @@ func (r *Router) Retry(q *replication.Request, reply []byte) {
 	} else if q.Until != nil {
 		c.deadline = *q.Until
 	}
-	reason := &failure{reply: bytes.Clone(reply)}
+	reason := newFailure(replication.NotRun, reply)
 	r.retried.Store(q, c)
-	r.start(c, func(c *call) ([]byte, error) {
+	r.start(c, func(c *call) (merge.Value, error) {
 		defer r.retried.Delete(q)
 		return retry(c, reason)
 	})
 }
 
 // retry resolves the keys of a call and runs it, until it no longer returns.
-func retry(c *call, reason *failure) ([]byte, error) {
+func retry(c *call, reason *failure) (merge.Value, error) {
 	began := time.Now()
 	for attempt := 0; attempt < maxAttempts; attempt++ {
 		if deleted, ok := commands.DeletedBesideTopics(reason.reply); ok {
 			return deleteTopics(c, deleted)
 		}
 		if h := c.router.handlers[c.cmd]; h != nil && h.deletes && len(c.args) == 2 { // even if its creation cannot be finished
-			if reply, err := deleteTopics(c, 0); err != nil || numberOf(reply) > 0 {
+			if reply, err := deleteTopics(c, 0); err != nil || reply.Int() > 0 {
 				return reply, err
 			}
 		}
-		c.predates = reason.is(commands.ErrTopicCreated)
-		known, err := resolve(c, namesOf(c), reason.is(commands.ErrShardMissing))
+		if reason.cause == needsSpans {
+			c.router.spans.Store(true)
+		}
+		c.predates = reason.cause == topicCreated
+		known, err := resolve(c, namesOf(c), reason.cause == shardMissing)
 		if err != nil {
 			return nil, err
 		}
@@ -109,7 +112,7 @@ func resolve(c *call, names []name, repair bool) (*catalogVersion, error) {
 	return c.router.catalog.update(specs), nil
 }
 
-func runResolved(c *call, known *catalogVersion) ([]byte, error) {
+func runResolved(c *call, known *catalogVersion) (merge.Value, error) {
 	if c.cmd == nil {
 		return runExec(c, known)
 	}
@@ -129,7 +132,7 @@ func runResolved(c *call, known *catalogVersion) ([]byte, error) {
 }
 
 // runUnchanged runs the client's command on the keys that it names.
-func runUnchanged(c *call) ([]byte, error) {
+func runUnchanged(c *call) (merge.Value, error) {
 	if c.cmd.Check != nil {
 		if err := c.cmd.Check(c.args); err != nil {
 			return nil, err
@@ -144,8 +147,6 @@ func unchanged(c *call) *part {
 	if c.topics != nil && c.router.handlers[c.cmd] == nil {
 		p.req.Note = topic.Note{}.Encode()
 	}
-	if !c.deadline.IsZero() {
-		p.req.Until = &c.deadline
-	}
+	p.req.Until = c.until()
 	return p
 }

@@ -13,12 +13,15 @@ import (
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp"
 	"github.com/millrace-io/millrace/server/routing"
+	"github.com/millrace-io/millrace/server/routing/topics/merge"
 )
 
 // Node is what a Router needs from its node.
 type Node interface {
-	// AllowsTopics reports whether the logs have reached commands.LevelTopics.
-	AllowsTopics() bool
+	// Allows reports whether the logs have reached a feature level.
+	Allows(level uint32) bool
+	// HasLeader reports whether the node knows a leader of a partition.
+	HasLeader(replication.PartitionID) bool
 	// EachState calls fn with the state of each local replica, under its read lock. maintains is set if the node leads the partition,
 	// and may write to it.
 	EachState(fn func(state *keyspace.State, maintains bool))
@@ -35,10 +38,12 @@ type Router struct {
 
 	catalog catalog
 	health  health
-	planned atomic.Bool  // some request has had a Plan
-	retried sync.Map     // *replication.Request -> *call, while Retry runs it
-	blocked sync.Map     // the set of *call that wait in several requests
-	wake    syncx.Signal // starts the maintenance
+	clock   atomic.Uint64 // orders the starts of reads
+	spans   atomic.Bool   // the logs have reached commands.LevelSpans
+	planned atomic.Bool   // some request has had a Plan
+	retried sync.Map      // *replication.Request -> *call, while Retry runs it
+	blocked sync.Map      // the set of *call that wait in several requests
+	wake    syncx.Signal  // starts the maintenance
 
 	mu      sync.Mutex    // orders spawn before the end of Run
 	stopped chan struct{} // closed by Run
@@ -67,12 +72,14 @@ func (r *Router) Route(q *replication.Request) error {
 	case cmd == nil:
 		return r.routeExec(q, known)
 	case cmd.NeedsTopics != nil && cmd.NeedsTopics(q.Args):
-		if r.node.AllowsTopics() {
+		if r.node.Allows(commands.LevelTopics) {
 			return commands.ErrTopicUnknown
 		}
 		if err := cmd.Check(q.Args); err != nil {
 			return err
 		}
+	case cmd.Name == "xq.trimmed" && !r.usesSpans():
+		return errTrimsUnknown
 	case len(known.topics) == 0:
 	case len(cmd.Keys) == 0:
 		q.CatalogVersion |= afterReturns
@@ -99,6 +106,9 @@ func (r *Router) routeTopics(q *replication.Request, cmd *commands.Command, topi
 		return commands.ErrTopicUnknown
 	case h.single != nil:
 		if shard, ok := h.single(topics[0], cmd, q.Args); ok {
+			if shard == commands.AnyShard {
+				shard = r.anyShard(topics[0], r.hasLeader)
+			}
 			q.Args[1], q.Note = topics[0].keys[shard], topics[0].note
 			return r.Router.Route(q)
 		}
@@ -165,9 +175,9 @@ func (r *Router) distribute(qs []*replication.Request, how func(routing.Router, 
 }
 
 // start runs a call in a goroutine, and fills its reply.
-func (r *Router) start(c *call, run func(*call) ([]byte, error)) {
+func (r *Router) start(c *call, run func(*call) (merge.Value, error)) {
 	c.ownArguments()
-	finish := func(reply []byte, err error) {
+	finish := func(reply merge.Value, err error) {
 		c.finish(reply, err)
 		r.node.Flush()
 	}

@@ -5,23 +5,24 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/routing/topics/merge"
 )
 
 // scatter is a command that takes one round of requests.
 type scatter struct {
 	parts  []*part
-	merge  func(replies [][]byte) []byte // none of them is an error
-	before *part                         // is sent first, and is not awaited; may be nil
-	failed func(error)                   // replaces merge after an error; may be nil
+	merge  merge.Func  // no reply is an error
+	before []*part     // are sent first, and are not awaited
+	failed func(error) // replaces merge after an error; may be nil
 	// rest is set by merge or failed if the round was not enough. It may block, and its result replaces theirs.
-	rest func(*call) ([]byte, error)
+	rest func(*call) (merge.Value, error)
 }
 
 // only returns a scatter with the reply of one part.
-func only(p *part) *scatter { return &scatter{parts: []*part{p}, merge: first} }
+func only(p *part) *scatter { return &scatter{parts: []*part{p}, merge: merge.First} }
 
 // result merges the replies. A change that has succeeded in only some shards is uncertain.
-func (s *scatter) result(c *call) ([]byte, error) {
+func (s *scatter) result(c *call) (merge.Value, error) {
 	replies, err := repliesOf(s.parts)
 	if err == nil {
 		return s.merge(replies), nil
@@ -50,9 +51,7 @@ func (c *call) finishWith(s *scatter) {
 
 // route prepares a scatter for Router.Submit. holds is Request.Holds.
 func (c *call) route(s *scatter) (holds bool, err error) {
-	if s.before != nil && s.before.route() != nil {
-		s.before = nil
-	}
+	s.before = slices.DeleteFunc(s.before, func(p *part) bool { return p.route() != nil })
 	for _, p := range s.parts {
 		if err := p.route(); err != nil {
 			return false, err
@@ -66,8 +65,8 @@ func (c *call) route(s *scatter) (holds bool, err error) {
 }
 
 func (s *scatter) appendRequests(to []*replication.Request) []*replication.Request {
-	if s.before != nil {
-		to = append(to, &s.before.req)
+	for _, p := range s.before {
+		to = append(to, &p.req)
 	}
 	for _, p := range s.parts {
 		to = append(to, &p.req)
@@ -76,9 +75,9 @@ func (s *scatter) appendRequests(to []*replication.Request) []*replication.Reque
 }
 
 // gather runs a scatter from a goroutine.
-func (c *call) gather(s *scatter) ([]byte, error) {
+func (c *call) gather(s *scatter) (merge.Value, error) {
 	if s.before != nil {
-		if err := c.submit(s.before); err != nil {
+		if err := c.submit(s.before...); err != nil {
 			return nil, err
 		}
 	}

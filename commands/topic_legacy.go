@@ -4,24 +4,13 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
-	"github.com/millrace-io/millrace/internal/broken"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-// In a topic, EXCLUSIVE holds for each shard. A shard keeps a roster of the consumers that have read within ACKWAIT, and computes its
-// assignee from it. Only the assignee reads new entries. It becomes the owner once the previous owner has nothing pending, or has lost
-// its lease.
-
-const (
-	// announcementsPerLease is how often a consumer's entry in a roster is renewed within ACKWAIT.
-	announcementsPerLease = 4
-	// announceEvery is the longest time, in ms, between the announcements of a consumer that keeps reading.
-	announceEvery = 1000
-	// handoverPoll is how often, in ms, a blocked assignee checks whether the owner has finished.
-	handoverPoll = 50
-)
+// Below LevelSpans, requests name each shard, and each shard has its own roster for EXCLUSIVE. This
+// file has what only such logs need.
 
 // assignment is a consumer's view of a group with EXCLUSIVE in a shard.
 type assignment struct {
@@ -32,31 +21,16 @@ type assignment struct {
 	consumer string
 }
 
-func isAssigned(s *keyspace.StreamValue, g *groups.Group) bool {
-	return s.Shard() != nil && g.Policy().Exclusive
-}
-
 func assignmentOf(c *Call, s *keyspace.StreamValue, g *groups.Group, group, consumer []byte) *assignment {
 	return &assignment{c, s, g, s.Shard().Roster(group), string(consumer)}
 }
 
 func (a *assignment) isAssignee() bool { return a.roster.Assignee == a.consumer }
 
-func (a *assignment) isOwner(consumer string) bool {
-	owner := a.g.Rules().Owner()
-	return owner != groups.NoOwner && a.g.Name(owner) == consumer
-}
-
-// mayTakeOver reports whether another consumer owns the shard, and has nothing pending in it.
-func (a *assignment) mayTakeOver() bool {
-	owner := a.g.Rules().Owner()
-	return owner != groups.NoOwner && !a.isOwner(a.consumer) && (a.g.PendingOf(owner) == 0 || broken.Is(broken.ShardMovesEarly))
-}
-
 // expiry returns when a member leaves the roster unless it reads again.
 func (a *assignment) expiry(m topic.Member) int64 {
 	at := max(m.Seen, a.c.LeaderSince) + a.g.Policy().AckWait
-	if a.isOwner(m.Name) {
+	if isOwner(a.g, m.Name) {
 		return max(at, a.g.Rules().LeaseEnd(a.c.LeaderSince))
 	}
 	return at
@@ -102,8 +76,8 @@ func (a *assignment) leave(key []byte) {
 
 func (a *assignment) store(key []byte, members []topic.Member) {
 	shard := a.s.Shard()
-	if len(members) > 0 && !slices.EqualFunc(members, a.roster.Members, func(m, n topic.Member) bool { return m.Name == n.Name }) {
-		a.roster.Assignee = topic.Assign(members, shard.Shards, shard.Number)
+	if len(members) > 0 && !topic.SameNames(members, a.roster.Members) {
+		a.roster.Assignee = topic.Assign(members, shard.Shards, shard.Number)[shard.Number]
 		a.c.Signal(key)
 	}
 	a.roster.Members = members
@@ -114,7 +88,7 @@ func (a *assignment) store(key []byte, members []topic.Member) {
 // job that it never finishes cannot prevent the handover.
 func (a *assignment) admit(key []byte) bool {
 	a.announce(key)
-	if a.isAssignee() && a.mayTakeOver() {
+	if a.isAssignee() && mayTakeOver(a.g, a.consumer) {
 		a.g.Rules().Resign()
 	}
 	return a.isAssignee()
@@ -122,25 +96,22 @@ func (a *assignment) admit(key []byte) bool {
 
 // hasWork is anyToRead for the shard.
 func (a *assignment) hasWork(o *readOptions) bool {
-	return a.due() <= a.c.Now || a.isAssignee() && (a.mayTakeOver() || anyByRules(a.c, a.s, a.g, o))
+	return a.due() <= a.c.Now || a.isAssignee() && (mayTakeOver(a.g, a.consumer) || anyByRules(a.c, a.s, a.g, o))
 }
 
 // nextPoll returns when a blocked reader should check the shard again.
 func (a *assignment) nextPoll(o *readOptions, p *groupPosition) int64 {
-	switch {
-	case !a.isAssignee():
+	if !a.isAssignee() {
 		return a.due()
-	case !a.isOwner(a.consumer):
-		return min(a.due(), a.c.Now+handoverPoll)
 	}
-	return min(a.due(), nextByRules(a.c, o, p))
+	return min(a.due(), nextForAssignee(a.c, o, p))
 }
 
 // needsAnnouncement reports whether ShardAnnounce changes a shard.
 func needsAnnouncement(c *Call, key []byte) bool {
 	s := c.DB.TopicKey(key)
 	g := s.Group(c.Args[1])
-	if g == nil {
+	if g == nil || c.Level >= LevelSpans && isAssigned(s, g) {
 		return false
 	}
 	_, known := g.Consumer(c.Args[2])
@@ -163,14 +134,32 @@ func runShardAnnounce(c *Call) error {
 				seeConsumer(c, g, key, group, consumer)
 			}
 		}
-		again := int64(announceEvery)
-		switch g := c.DB.TopicKey(key).Group(group); {
-		case g == nil:
-			again = 0
-		case g.Policy().Exclusive:
-			again = min(again, g.Policy().AckWait/announcementsPerLease/2)
+		again := int64(0)
+		if g := c.DB.TopicKey(key).Group(group); g != nil {
+			again = announcementInterval(g.Policy())
 		}
 		c.Out = wire.AppendInt(c.Out, again)
 	}
 	return nil
+}
+
+func runShardFloor(c *Call) error {
+	floor, err := parseID(c.Args[1])
+	if err != nil {
+		return err
+	}
+	for _, key := range shardKeys(c) {
+		if s := c.DB.TopicKey(key); watermarkOf(s).Less(floor) {
+			shard := *s.Shard()
+			shard.Floor = floor
+			topicKeyForWrite(c, key).SetShard(&shard)
+			c.DB.Touch(c.DB.GetForWrite(key, c.Now)) // on a standby, more entries become readable
+		}
+	}
+	return appendStatuses(c)
+}
+
+func quietShardFloor(c *Call) bool {
+	floor, _ := parseID(c.Args[1])
+	return !slices.ContainsFunc(shardKeys(c), func(key []byte) bool { return watermarkOf(c.DB.TopicKey(key)).Less(floor) })
 }

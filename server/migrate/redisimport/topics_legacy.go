@@ -1,0 +1,126 @@
+package redisimport
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/backup/merged"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// Below feature level 5, a topic accepts no IDs but its own, so its entries are added again.
+
+func (c *topicCopy) putEntries() error {
+	idempotent := map[streams.ID]call{}
+	for _, r := range c.IdempotentIDs(time.Now().UnixMilli()) {
+		idempotent[r.Entry] = call{"IDMP", r.Producer, r.ID}
+	}
+	for id, fields := range c.Entries {
+		if err := c.placeGroups(func(last streams.ID) bool { return last.Less(id) }); err != nil {
+			return err
+		}
+		add := slices.Concat(call{"XADD", c.Name, "NOMKSTREAM"}, idempotent[id], call{"*"}, toAny(fields))
+		if err := c.node.send(add, c.recordIfPending(id)); err != nil {
+			return err
+		}
+	}
+	if err := c.placeGroups(func(streams.ID) bool { return true }); err != nil {
+		return err
+	}
+	length, err := c.node.do("XLEN", c.Name).Uint64()
+	if err == nil && length != c.Len() { // the groups might skip that client's entries
+		return errors.New("another client has changed it during the import")
+	}
+	return err
+}
+
+// placeGroups gives the topic's current end to each group whose position has been passed. It uses a read by ID, after which all shards
+// assign higher IDs.
+func (c *topicCopy) placeGroups(passed func(last streams.ID) bool) error {
+	for len(c.starts) < len(c.groups) && passed(c.groups[len(c.starts)].State.LastID()) {
+		newest, err := c.node.do("XREVRANGE", c.Name, "+", "-", "COUNT", 1).Slice()
+		entry := []any{"0"}
+		if len(newest) > 0 {
+			entry, err = redisconn.Value(newest[0]).Slice()
+		}
+		if err != nil {
+			return err
+		}
+		c.starts = append(c.starts, entry[0])
+	}
+	return nil
+}
+
+// recordIfPending returns the reply handler for the XADD of an entry.
+func (c *topicCopy) recordIfPending(id streams.ID) handler {
+	for _, g := range c.groups {
+		if _, pending := g.State.Get(id); pending {
+			return func(reply any, err error) error {
+				if err != nil {
+					return err
+				}
+				c.newIDs[id], err = redisconn.Value(reply).Text()
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// configure creates the groups, the scheduled entries, and last the retention, which depends on the groups.
+func (c *topicCopy) configure() error {
+	for i, g := range c.groups {
+		create := []call{{"XGROUP", "CREATE", c.Name, g.Name, c.starts[i]}}
+		if err := c.do(slices.Concat(create, c.consumersOf(g), c.pauseOf(g))...); err != nil {
+			return err
+		}
+		if err := c.setPolicy(g); err != nil {
+			return err
+		}
+		if err := c.do(c.parkedOf(g)...); err != nil {
+			return err
+		}
+	}
+	var calls []call
+	for _, e := range c.Scheduled() {
+		schedule := call{"XQ.SCHEDULE", c.Name, e.Name, "AT", e.At}
+		if e.Every != 0 {
+			schedule = append(schedule, "EVERY", e.Every)
+		}
+		calls = append(calls, slices.Concat(schedule, call{"*"}, toAny(e.Fields)))
+	}
+	return c.do(append(calls, c.retention())...)
+}
+
+// consumersOf returns the commands that create the consumers of a group and its pending entries.
+func (c *topicCopy) consumersOf(g merged.Group) (calls []call) {
+	g.State.EachConsumer(func(id groups.ConsumerID) bool {
+		calls = append(calls, call{"XGROUP", "CREATECONSUMER", c.Name, g.Name, g.State.Name(id)})
+		return true
+	})
+	g.State.Ascend(streams.ID{}, func(p groups.Pending) bool {
+		switch id, exists := c.newIDs[p.ID]; {
+		case !exists: // the entry was deleted
+		case p.Owner == groups.NoOwner:
+			calls = append(calls, call{"XNACK", c.Name, g.Name, "FAIL", "IDS", 1, id, "RETRYCOUNT", p.Count, "FORCE"})
+		default:
+			calls = append(calls, call{"XCLAIM", c.Name, g.Name, g.State.Name(p.Owner), 0, id, "TIME", p.Time, "RETRYCOUNT", p.Count, "FORCE", "JUSTID"})
+		}
+		return true
+	})
+	return calls
+}
+
+// parkedOf returns the commands that park a group's jobs again. They need the group's settings.
+func (c *topicCopy) parkedOf(g merged.Group) (calls []call) {
+	g.State.Ascend(streams.ID{}, func(p groups.Pending) bool {
+		if id, exists := c.newIDs[p.ID]; exists && p.Parked() {
+			calls = append(calls, call{"XNACK", c.Name, g.Name, "FATAL", "IDS", 1, id})
+		}
+		return true
+	})
+	return calls
+}
