@@ -31,6 +31,7 @@ func TestAPIOnTopics(t *testing.T) {
 	conn := grpcTo(t, p.console())
 	for name, test := range map[string]func(apiTopic, context.Context, *testing.T){
 		"batches": apiTopic.batches, "reads": apiTopic.reads, "follows": apiTopic.follows, "consumes": apiTopic.consumes, "lists": apiTopic.lists,
+		"trims": apiTopic.followsTrims,
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -162,6 +163,22 @@ func (a apiTopic) follows(ctx context.Context, t *testing.T) {
 		}
 	}
 	wantSameIDs(t, events, ids)
+}
+
+// Another shard still has an entry before the follower's position.
+func (a apiTopic) followsTrims(ctx context.Context, t *testing.T) {
+	a.add(t, "0")
+	position := got(got(a.streams.Follow(ctx, &api.FollowRequest{Stream: a.name, After: "$"}))(t).Recv())(t).Position
+	a.add(t, "11")
+	got(a.streams.Trim(ctx, &api.TrimRequest{Stream: a.name, MaxLength: new(int64(1))}))(t)
+	follow := got(a.streams.Follow(ctx, &api.FollowRequest{Stream: a.name, After: position}))(t)
+	if r := got(follow.Recv())(t); r.TrimmedAfter != position || len(r.Entries) != 1 {
+		t.Errorf("after a gap: %v", r)
+	}
+	mustDo(t, plainClient(t, a.p.Addr), "XADD", a.name, "MAXLEN", 1, "*", "k", 1)
+	if r := got(follow.Recv())(t); r.TrimmedAfter != "" {
+		t.Errorf("without a gap: %v", r)
+	}
 }
 
 func (a apiTopic) consumes(ctx context.Context, t *testing.T) {

@@ -33,6 +33,7 @@ func (s *streams) Follow(r *millracev1.FollowRequest, stream grpc.ServerStreamin
 	w := s.changes.add(r.Stream)
 	defer s.changes.drop(w)
 	lags := r.After != "$" && position != beginning // the reader is catching up, so entries after its position may have been trimmed
+	trims := topicTrims{}
 	for first := true; ; first = false {
 		w.remember(r.Stream)
 		page, err := s.readNext(ctx, r, position)
@@ -40,7 +41,8 @@ func (s *streams) Follow(r *millracev1.FollowRequest, stream grpc.ServerStreamin
 			return err
 		}
 		response := &millracev1.FollowResponse{Entries: page.entries, Position: page.position}
-		if lags && s.trimmedPast(ctx, r.Stream, position) {
+		missed := trims.passed(ctx, s, r.Stream, position) && (lags || !first)
+		if missed || lags && s.trimmedPast(ctx, r.Stream, position) {
 			response.TrimmedAfter = position
 		}
 		if len(page.entries) > 0 || first || response.TrimmedAfter != "" {
@@ -78,6 +80,29 @@ func (s *streams) trimmedPast(ctx context.Context, stream, position string) bool
 		return false // the stream is gone, or the user may not run XINFO
 	}
 	return isHigher(info.LastGeneratedId, position) && (info.FirstId == "" || isHigher(info.FirstId, position))
+}
+
+// topicTrims detects trims of single shards, which the first entry of a topic does not show.
+type topicTrims struct {
+	reported    string
+	unsupported bool // the stream is no topic, or the user may not ask
+}
+
+// passed reports whether entries after position may have been trimmed since it last returned true.
+func (t *topicTrims) passed(ctx context.Context, s *streams, stream, position string) bool {
+	if t.unsupported {
+		return false
+	}
+	trimmed, err := s.do(ctx, "XQ.TRIMMED", stream).Text()
+	for err != nil && err != redis.Nil && s.awaitRetry(ctx, err) == nil {
+		trimmed, err = s.do(ctx, "XQ.TRIMMED", stream).Text()
+	}
+	t.unsupported = err != nil
+	if !isHigher(trimmed, position) || trimmed == t.reported {
+		return false
+	}
+	t.reported = trimmed
+	return true
 }
 
 // isHigher reports whether id is greater than other.
@@ -129,14 +154,22 @@ func (s *streams) readNext(ctx context.Context, r *millracev1.FollowRequest, pos
 		if err == nil {
 			return page, nil
 		}
-		if c := code(err); c != codes.Unavailable && c != codes.Unknown || !s.node.Serves() {
+		if err := s.awaitRetry(ctx, err); err != nil {
 			return page, err
 		}
-		select {
-		case <-time.After(retryAfter):
-		case <-ctx.Done():
-			return page, ctx.Err()
-		}
+	}
+}
+
+// awaitRetry waits if err is temporary, and otherwise returns it.
+func (s *streams) awaitRetry(ctx context.Context, err error) error {
+	if c := code(err); c != codes.Unavailable && c != codes.Unknown || !s.node.Serves() {
+		return err
+	}
+	select {
+	case <-time.After(retryAfter):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
 	}
 }
 
