@@ -37,7 +37,7 @@ const (
 // StreamStats returns the statistics of the streams in the views, which must be of distinct partitions.
 func StreamStats(views []*View, o StreamOptions) (f stats.Streams) {
 	chosen, all := chooseStreams(views, o)
-	f.TopicParts = Views(views).TopicParts(o)
+	f.TopicParts = Views(views).TopicParts(o, 0)
 	f.NotShown = all - len(chosen)
 	f.Shown = make([]stats.Stream, len(chosen))
 	capacity := maxShownPerStream * len(chosen)
@@ -125,7 +125,7 @@ const (
 func repeated(g *groups.Group) (worst stats.Repeated) {
 	scanned := 0
 	ascendUnparked(g, func(p groups.Pending) bool {
-		if times := int(p.Count); times >= minRepeated && times > worst.Times {
+		if times := int(p.Count); times >= minRepeated && times > worst.Times && p.Count != math.MaxInt64 { // that count marks a permanent failure
 			worst = stats.Repeated{ID: p.ID.String(), Times: times}
 		}
 		scanned++
@@ -318,6 +318,7 @@ const (
 	maxTrackedStreams = 500
 	maxTrackedGroups  = 1000
 	TrackedPerStream  = 200
+	TrackedTopics     = maxTrackedStreams / 2
 )
 
 // TrackedStats returns the statistics of the streams and groups that are recorded over time. The selection is mostly stable between
@@ -349,7 +350,7 @@ func TrackedStats(views []*View, topics []stats.Stream, now int64) (kept []stats
 // trackedTopics selects the first topics, up to half of the limits. It omits a topic that lacks a shard, which leaves a gap in its history
 // instead of wrong values.
 func trackedTopics(topics []stats.Stream) (kept []stats.Stream, groupCount int) {
-	for _, f := range topics[:min(len(topics), maxTrackedStreams/2)] {
+	for _, f := range topics[:min(len(topics), TrackedTopics)] {
 		if f.Topic.Missing() == 0 {
 			f.Shown = f.Shown[:min(len(f.Shown), TrackedPerStream, maxTrackedGroups/2-groupCount)]
 			groupCount += len(f.Shown)

@@ -2,6 +2,7 @@ package commands
 
 import (
 	"cmp"
+	"maps"
 	"runtime"
 	"slices"
 
@@ -27,28 +28,39 @@ func (vs Views) HasTopics() bool {
 	return false
 }
 
-// TopicParts returns the parts of all topics that match o.Match.
-func (vs Views) TopicParts(o StreamOptions) (all []stats.Stream) {
+// TopicParts returns the parts of the topics that match o.Match. If limit is not 0, each view reports
+// only so many, the first by name.
+func (vs Views) TopicParts(o StreamOptions, limit int) (all []stats.Stream) {
 	for one := range slices.Chunk(vs, 1) {
 		if !one.HasTopics() {
 			continue
 		}
-		var parts []stats.Stream
+		byName := map[string][]chosenStream{}
 		walkStreams(one, o.Now, skipIdle, func(v *View, db int, k *keyspace.Key, s *keyspace.StreamValue) {
 			active := s.Definition() != nil || s.Shard() != nil && s.Shard().Token == 0
-			if active && o.matches(topic.NameOf(k.Name()), s) {
-				parts = append(parts, topicPart(chosenStream{view: v, db: db, key: k}, o, maxShownConsumers))
+			if name := topic.NameOf(k.Name()); active && o.matches(name, s) {
+				byName[name] = append(byName[name], chosenStream{view: v, db: db, key: k})
 			}
 		})
-		all = append(all, stats.MergeTopics(parts)...)
+		names := slices.Sorted(maps.Keys(byName))
+		var parts []stats.Stream
+		for _, name := range names[:min(len(names), cmp.Or(limit, len(names)))] {
+			parts = parts[:0]
+			for _, c := range byName[name] {
+				parts = append(parts, topicPart(c, o, maxShownConsumers))
+			}
+			all = append(all, stats.MergeTopics(parts)...)
+		}
 	}
 	return all
 }
 
 // topicPart returns the statistics of a definition or a shard. All shards select their groups and consumers alike, by name.
 func topicPart(c chosenStream, o StreamOptions, consumers int) stats.Stream {
-	defer runtime.Gosched() // do not delay clients
 	s := streamOf(c.key)
+	if s.Len() > 0 {
+		defer runtime.Gosched() // do not delay clients
+	}
 	c.added = addedRecently(s, o.Now)
 	r := streamReporter{o, s.NumGroups(), consumers * s.NumGroups(), consumers}
 	f := r.stream(c)

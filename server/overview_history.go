@@ -31,7 +31,7 @@ func (n *Node) trackedStreams() (kept []stats.Stream, behind time.Duration) {
 	views := node{n}.View()
 	var topics []stats.Stream
 	if views.HasTopics() {
-		topics = topicReporter{n}.allTopics()
+		topics = topicReporter{n}.allTopics(commands.TrackedTopics)
 	}
 	kept, behind = commands.TrackedStats(views, topics, time.Now().UnixMilli())
 	if n.membership == nil || n.partitions.Follows() || len(n.membership.Observer.RemotePartitions()) == 0 {

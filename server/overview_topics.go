@@ -50,9 +50,10 @@ func topicSpecOf(answers []viewAnswer) (spec *topic.Spec) {
 	return spec
 }
 
-// allTopics returns the statistics of the cluster's topics. Some may lack shards.
-func (r topicReporter) allTopics() []stats.Stream {
-	q := viewQuestion{OnlyTopics: true}
+// allTopics returns the statistics of the cluster's topics, or at least of the first ones if limit is
+// not 0. Some may lack shards.
+func (r topicReporter) allTopics(limit int) []stats.Stream {
+	q := viewQuestion{OnlyTopics: true, Options: commands.StreamOptions{Most: limit}}
 	answers, err := r.n.askViews(q, r.n.remotePartitions(&q))
 	return commands.WholeTopics(r.topicParts(answers), commands.ByNeed, err == nil)
 }
@@ -69,7 +70,7 @@ func (r topicReporter) streamMetrics() stats.Streams {
 	if len(led) == 0 {
 		return own
 	}
-	topics := slices.DeleteFunc(r.allTopics(), func(f stats.Stream) bool { return !f.Topic.Defined || !led[f.FullName()] })
+	topics := slices.DeleteFunc(r.allTopics(0), func(f stats.Stream) bool { return !f.Topic.Defined || !led[f.FullName()] })
 	return commands.MergeStreams([]stats.Streams{own, {Shown: topics}}, commands.StreamOptions{Most: r.n.live.Config().MetricsStreams})
 }
 

@@ -59,7 +59,7 @@ func (n *Node) runQuery(views commands.Views, q *viewQuestion) (a viewAnswer) {
 	var err error
 	switch {
 	case q.OnlyTopics:
-		a.Streams.TopicParts = views.TopicParts(o)
+		a.Streams.TopicParts = views.TopicParts(o, o.Most)
 	case q.Topic != nil && q.Counts:
 		a.ShardCounts, err = views.CountInShards(q.DB, q.Key, q.Topic, q.Start, q.End)
 	case q.Topic != nil:
