@@ -2,8 +2,10 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
@@ -97,8 +99,10 @@ func drainGroup(j *job, n, count int) (float64, error) {
 	}
 	defer load.CloseAll(conns)
 	last := make([]time.Time, consumers)
+	var left atomic.Int64
+	left.Store(int64(n))
 	started := time.Now()
-	_, err = load.Each(conns, func(i int, c *load.Conn) error { return j.consume(c, i, count, &last[i]) })
+	_, err = load.Each(conns, func(i int, c *load.Conn) error { return j.consume(c, i, count, &left, &last[i]) })
 	if err != nil {
 		return 0, err
 	}
@@ -112,23 +116,28 @@ func drainGroup(j *job, n, count int) (float64, error) {
 		j.onEach(func(at *job) error { return at.expectPending(0, j.key, group) }), j.expectOnEach(n, "XLEN", j.key))
 }
 
-// consume reads and acknowledges entries until a read times out. It stores the time of the latest XACK reply in last.
-func (j *job) consume(c *load.Conn, i, count int, last *time.Time) error {
+// consume reads and acknowledges entries until none is left. It stores the time of the latest XACK reply in last.
+func (j *job) consume(c *load.Conn, i, count int, left *atomic.Int64, last *time.Time) error {
 	read := load.Command("XREADGROUP", "GROUP", group, "c"+strconv.Itoa(i), "COUNT", strconv.Itoa(count), "BLOCK", "200", "STREAMS", j.key, ">")
-	for {
+	for *last = time.Now(); left.Load() > 0; {
 		r, err := c.Call(read)
 		if err != nil {
 			return err
 		}
 		ids := entryIDs(r)
-		if len(ids) == 0 {
-			return nil
+		if time.Since(*last) > time.Minute {
+			return fmt.Errorf("%d entries were not delivered", left.Load())
 		}
+		if len(ids) == 0 {
+			continue // the group may still be sorting its backlog
+		}
+		left.Add(-int64(len(ids)))
 		if _, err := c.Do(append([]string{"XACK", j.key, group}, ids...)...); err != nil {
 			return err
 		}
 		*last = time.Now()
 	}
+	return nil
 }
 
 // roundTrips appends an entry, waits until a blocked consumer has received and acknowledged it, and

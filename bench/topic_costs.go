@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -40,7 +41,12 @@ func topicCostCases() (all []*testCase) {
 		all = append(all, &testCase{
 			name: "shards/node/" + c.name, title: c.title, mode: always, rounds: 3, fresh: true,
 			metrics: []metric{{unit: "x", lower: true, limit: c.goal}, {name: "baseline", unit: c.unit}},
-			measure: againstBaseline(func(j *job, baseline bool) (float64, error) { return c.measure(topicCost{j, baseline}) }),
+			measure: func(j *job) ([]float64, error) {
+				if strings.HasPrefix(c.name, "topics/") {
+					j.round = 1 // the baseline runs first, or it would pay for deleting the many topics
+				}
+				return againstBaseline(func(j *job, baseline bool) (float64, error) { return c.measure(topicCost{j, baseline}) })(j)
+			},
 		}, &testCase{
 			name: "shards/cluster/" + c.name, title: c.title + "; 3 nodes with 8 partitions", mode: always, rounds: 3,
 			metrics: []metric{{unit: "x", lower: true}, {name: "baseline", unit: c.unit}},
