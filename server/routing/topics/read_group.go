@@ -71,16 +71,17 @@ func planGroupRead(c *call) (*scatter, error) {
 	if !whole || !c.router.usesSpans() {
 		s.before = src.reader.announcements(r, src.topic)
 	}
-	s.failed = func(err error) {
+	fallShort := func(err error) {
 		src.reader.countRead(false)
 		if !whole && !isFatal(err) {
 			s.rest = func(*call) (merge.Value, error) { return r.result(g.readNew()) }
 		}
 	}
+	s.failed = fallShort
 	s.merge = func([]merge.Value) merge.Value {
 		g.collect(at, s.parts[0], limit, true)
 		if r.room(src) != 0 {
-			s.failed(nil)
+			fallShort(nil)
 		}
 		return r.reply()
 	}
