@@ -8,5 +8,6 @@ import (
 
 func TestMain(m *testing.M) {
 	suite.Tune()
+	suite.SerializeUnderRace()
 	m.Run()
 }

@@ -3,6 +3,7 @@ package suite
 import (
 	"flag"
 	"os"
+	"runtime"
 	"runtime/debug"
 )
 
@@ -16,5 +17,14 @@ func Tune() {
 	checks := flag.Lookup("rapid.checks")
 	if checks != nil && checks.Value.String() == checks.DefValue && os.Getenv("RAPID_CHECKS") == "" && selected() == "quick" {
 		_ = checks.Value.Set("25") // a number is always valid
+	}
+}
+
+// SerializeUnderRace makes a package run on one thread with -race. Call it from the TestMain of a
+// package that runs clusters in testing/synctest. Go 1.26 has one race context for all timers of a
+// bubble, and crashes if two threads fire timers at once. The detector needs no parallelism.
+func SerializeUnderRace() {
+	if Race {
+		runtime.GOMAXPROCS(1)
 	}
 }
