@@ -79,7 +79,7 @@ func TestEachBugIsFound(t *testing.T) {
 // build compiles the tests of a package once for all its bugs. With -race it reuses the packages that this test was built with.
 func build(t *testing.T, to, dir string) string {
 	file := filepath.Join(to, strings.ReplaceAll(dir, "/", "-")+".test")
-	out, err := exec.Command("go", "test", fmt.Sprint("-race=", suite.Race), "-vet", "off", "-tags", "millrace_broken", "-c", "-o", file, module+dir).CombinedOutput()
+	out, err := exec.Command("go", "test", fmt.Sprint("-race=", suite.Race), "-vet", "off", "-tags", "millrace_broken", "-ldflags", "-s -w", "-c", "-o", file, module+dir).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
