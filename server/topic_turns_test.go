@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // fillWide creates the topic w of 16 shards with the groups g and h. For each of the given shards, it
@@ -71,6 +72,7 @@ func TestTopicKeepsTurnsForEachExclusiveConsumer(t *testing.T) {
 }
 
 func TestTopicServesTenantsEqually(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestTopicKeepsTurnsForEachGroup runs the same goroutines")
 	onTopic(t, func(t *testing.T, _ *process, c *client) {
 		for _, shards := range [][]int{{4, 5}, {3, 4}, {0, 0, 0, 0, 1, 9}} {
 			for _, count := range []int{1, 4} {

@@ -200,7 +200,7 @@ func TestCopyBeginsAChainOfItsOwn(t *testing.T) {
 // Before each deletion from the archive, a restore works from the oldest backup that existed when the newest one started. The bucket
 // does not grow, and each pack is uploaded once.
 func TestRestoreDuringEachRemoval(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "simulates hours; see TestArchiveUnderFaults")
+	suite.Heavy(t, suite.Trials, "simulates hours; see TestArchiveUnderFaults")
 	simulateWith(t, 1, func(w *world) []string {
 		w.makeStandalone()
 		w.compareEvery, w.parts = time.Hour, 1

@@ -9,6 +9,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 var jobSteps = flag.Int("job-steps", 300, "how many steps the workers and operators of a queue take")
@@ -16,6 +17,7 @@ var jobSteps = flag.Int("job-steps", 300, "how many steps the workers and operat
 // Random workers and operators use a queue through the protocol. The checks state what the manual
 // promises, and never predict which job a read returns.
 func TestJobsAreConserved(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	eachSeed(t, 2, func(t *testing.T, seed uint64) {
 		for _, kind := range []string{"stream", "topic"} {
 			t.Run(kind, func(t *testing.T) {
@@ -43,6 +45,7 @@ func TestJobsAreNotConservedAtLevel4(t *testing.T) {
 
 // A reply has jobs of all shards, and two of them crash the worker each time.
 func TestJobsOfOtherShardsSurviveACrashLoop(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	for _, rules := range []string{"EXCLUSIVE", "EXCLUSIVE ORDERBY k"} {
 		for _, recovery := range []string{"read", "reread", "claim", "autoclaim"} {
 			t.Run(rules+"/"+recovery, func(t *testing.T) {

@@ -106,7 +106,7 @@ func TestWorkQueuesWhilePartitionsChange(t *testing.T) {
 }
 
 func TestBackupWhilePartitionsChange(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
+	suite.Heavy(t, suite.Trials, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
 	withChains(t, 3, 20*time.Millisecond, func(w *world, c *chains) error {
 		w.grow(5)
 		if err := w.form(); err != nil {

@@ -207,7 +207,7 @@ func (w *world) hasAllOfTheLastFile(c *chains, last, first time.Time, within tim
 
 // A region is lost while its partitions split and merge. The standby takes over, and its partitions then change again.
 func TestTakeoverWhilePartitionsChange(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
+	suite.Heavy(t, suite.Trials, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
 	eachSize(t, func(w *world) []string {
 		w.parts = 3
 		w.archives(nil)

@@ -194,7 +194,7 @@ func TestSplitKeepsTheAssignmentOfShards(t *testing.T) {
 func TestTopicWakesAnIdleWorkerAtOnce(t *testing.T) {
 	for name, settings := range map[string]string{"after a pause": "", "past CONSUMERIDLE": "ACKWAIT 6000000 EXCLUSIVE CONSUMERIDLE 60000"} {
 		t.Run(name, func(t *testing.T) {
-			inCluster(t, nil, func(w *world) []func() error {
+			inCluster(t, func(w *world) { w.makeStandalone() }, func(w *world) []func() error {
 				wakes := func() error {
 					c, err := w.connect(0)
 					if err != nil {
