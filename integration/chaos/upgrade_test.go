@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -26,7 +27,14 @@ func TestUpgradeFromARelease(t *testing.T) {
 	}
 	c := newClusterOf(t, *older, keptOnFailure(t), *nodes)
 	r := newRound(t, c, *seed)
-	r.failed(r.during("upgrade, back, and upgrade again", func() error {
+	r.failed(r.during("upgrade, back, and upgrade again", func() (err error) {
+		conn := c.connect(0)
+		defer conn.Close()
+		stopTopic, err := r.startTopic(conn)
+		if err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, stopTopic()) }()
 		for turn, next := range []string{node.Program(t), *older, node.Program(t)} {
 			rng := rand.New(rand.NewPCG(*seed, uint64(turn)))
 			for _, i := range rng.Perm(len(c.members)) {
