@@ -1,7 +1,9 @@
 package api
 
 import (
+	"cmp"
 	"errors"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -72,29 +74,49 @@ func sizeOf(fields []*millracev1.Field) (n int) {
 	return n
 }
 
-// timeOf parses a position as a time and returns it in Unix milliseconds.
-func timeOf(position string) (ms uint64, ok bool) {
-	if t, err := time.Parse(time.RFC3339, position); err == nil && t.UnixMilli() >= 0 {
-		return uint64(t.UnixMilli()), true
+// timestamp matches RFC 3339 and the variants that databases and programming languages print. It captures the date,
+// the hour and minute, the seconds, and the offset's sign, hours and minutes. A + in a URL arrives as a space.
+var timestamp = regexp.MustCompile(`(?i)^(\d{4}-\d\d-\d\d)[T ](\d?\d:\d\d)(:\d\d(?:[.,]\d+)?)? ?` +
+	`(?:Z|UTC|GMT|(?:(-)|[+ ])(\d\d):?(\d\d)?(?: [A-Z]{3,5})?)$`)
+
+// timeOf parses a position as a time and returns it in Unix milliseconds. It returns an error for a text that
+// resembles a date but does not denote one instant.
+func timeOf(position string) (ms uint64, ok bool, err error) {
+	if !strings.ContainsAny(position, ":/.") && strings.Count(position, "-") < 2 {
+		ms, err := strconv.ParseUint(position, 10, 64)
+		return ms, err == nil, nil
 	}
-	ms, err := strconv.ParseUint(position, 10, 64)
-	return ms, err == nil
+	if m := timestamp.FindStringSubmatch(position); m != nil {
+		offset := cmp.Or(m[4], "+") + cmp.Or(m[5], "00") + ":" + cmp.Or(m[6], "00")
+		t, err := time.Parse(time.RFC3339, m[1]+"T"+m[2]+cmp.Or(m[3], ":00")+offset)
+		if err == nil && t.UnixMilli() >= 0 {
+			return uint64(t.UnixMilli()), true, nil
+		}
+	}
+	return 0, false, invalid(strconv.Quote(position) + " is not a valid time: specify a date, a time and a time zone, such as 2026-12-24 18:00:00Z")
 }
 
-// rangeEnd converts a position to an XRANGE bound. It returns fallback if text is empty.
-func rangeEnd(text, fallback string) string {
-	if text == "" {
-		return fallback
+// rangeEnd converts a position to an XRANGE bound.
+func rangeEnd(text string) (string, error) {
+	ms, isTime, err := timeOf(text)
+	if isTime {
+		return strconv.FormatUint(ms, 10), nil // without a sequence number, XRANGE uses the first or last ID of that millisecond
 	}
-	if ms, ok := timeOf(text); ok {
-		return strconv.FormatUint(ms, 10) // without a sequence number, XRANGE uses the first or last ID of that millisecond
-	}
-	return text
+	return text, err
+}
+
+// rangeOf returns the XRANGE bounds of a request.
+func rangeOf(r *millracev1.ReadRequest) (from, to string, err error) {
+	from, badFrom := rangeEnd(cmp.Or(r.From, "-"))
+	to, badTo := rangeEnd(cmp.Or(r.To, "+"))
+	return from, to, cmp.Or(badFrom, badTo)
 }
 
 // readAfter converts a position to the ID after which reading starts. A time denotes the position just before its millisecond.
 func readAfter(text string) (string, error) {
-	switch ms, isTime := timeOf(text); {
+	switch ms, isTime, err := timeOf(text); {
+	case err != nil:
+		return "", err
 	case text == "" || isTime && ms == 0:
 		return beginning, nil
 	case isTime:

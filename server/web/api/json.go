@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/jsonbytes"
+	"github.com/millrace-io/millrace/internal/textfile"
 )
 
 // The JSON encoding differs from protobuf's canonical one, to be easier to read and write by hand: names are as in the .proto files,
@@ -87,22 +87,71 @@ func appendFieldsOf(b []byte, list protoreflect.List) []byte {
 	return jsonbytes.AppendFields(b, fields)
 }
 
-// readMessage decodes a JSON object into m.
-func readMessage(text json.RawMessage, m protoreflect.Message) error {
-	var values map[string]json.RawMessage
-	if err := json.Unmarshal(text, &values); err != nil || values == nil {
-		return errors.New("must be an object")
+// onlyValue returns the single JSON value of a request body in UTF-8, or nil if the body is blank.
+func onlyValue(body []byte) (json.RawMessage, error) {
+	if json.Valid(body) && utf8.Valid(body) { // the usual case needs no copy
+		return bytes.TrimSpace(body), nil
 	}
-	for name, value := range values {
-		f := m.Descriptor().Fields().ByName(protoreflect.Name(name))
-		if f == nil {
-			return fmt.Errorf("unknown field %q: expected one of %s", name, strings.Join(namesOf(m.Descriptor()), ", "))
+	body = bytes.TrimSpace(textfile.Plain(body))
+	if len(body) == 0 {
+		return nil, nil
+	}
+	if !utf8.Valid(body) {
+		return nil, errors.New(`is not valid UTF-8: convert text to UTF-8, and send binary values as {"base64": "..."}`)
+	}
+	var value json.RawMessage
+	if err := json.NewDecoder(bytes.NewReader(body)).Decode(&value); err != nil {
+		return nil, fmt.Errorf("must be an object in valid JSON: %w", err)
+	}
+	if len(value) < len(body) {
+		return nil, fmt.Errorf("has more data after the first JSON value, which ends at byte %d: send one value per request; "+
+			"to append several entries, use POST /v1/streams/{stream}/batches", len(value))
+	}
+	return value, nil
+}
+
+var errNoObject = errors.New("must be an object")
+
+// eachMember calls do for each member of a JSON object, in order, including repeated names.
+func eachMember(text json.RawMessage, do func(name string, value json.RawMessage) error) error {
+	dec := json.NewDecoder(bytes.NewReader(text))
+	if begin, err := dec.Token(); err != nil || begin != json.Delim('{') {
+		return errNoObject
+	}
+	for dec.More() {
+		var value json.RawMessage
+		name, err := dec.Token()
+		if err != nil || dec.Decode(&value) != nil {
+			return errNoObject
 		}
-		if err := readValue(value, f, m); err != nil {
-			return fmt.Errorf("%s: %w", name, err)
+		if err := do(name.(string), value); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+var errRepeated = errors.New("is given more than once, with different values")
+
+// readMessage decodes a JSON object into m.
+func readMessage(text json.RawMessage, m protoreflect.Message) error {
+	seen := map[string]json.RawMessage{}
+	return eachMember(text, func(name string, value json.RawMessage) error {
+		f := m.Descriptor().Fields().ByName(protoreflect.Name(name))
+		switch {
+		case f == nil:
+			return fmt.Errorf("unknown field %q: expected one of %s", name, strings.Join(namesOf(m.Descriptor()), ", "))
+		case bytes.Equal(seen[name], value):
+			return nil
+		case seen[name] != nil:
+			return fmt.Errorf("%s %w", name, errRepeated)
+		}
+		seen[name] = value
+		if err := readValue(value, f, m); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		return nil
+	})
 }
 
 func namesOf(d protoreflect.MessageDescriptor) (names []string) {
@@ -151,7 +200,7 @@ func readOne(text json.RawMessage, f protoreflect.FieldDescriptor, empty protore
 		s, err := readText(text)
 		return protoreflect.ValueOfString(string(s)), err
 	case protoreflect.BytesKind:
-		s, err := readText(text)
+		s, err := readPayload(text)
 		return protoreflect.ValueOfBytes(s), err
 	}
 	return parseOne(string(text), f)
@@ -194,19 +243,42 @@ func readText(text json.RawMessage) ([]byte, error) {
 		err := json.Unmarshal(text, &s)
 		return []byte(s), err
 	case len(text) > 0 && text[0] == '{':
-		var in struct {
-			Base64 *[]byte `json:"base64"`
+		encoded := base64Of(text)
+		var decoded []byte
+		if json.Unmarshal(encoded, &decoded) != nil || decoded == nil {
+			return nil, errors.New(`must be a string, or {"base64": "..."} with valid base64`)
 		}
-		dec := json.NewDecoder(bytes.NewReader(text))
-		dec.DisallowUnknownFields()
-		if err := dec.Decode(&in); err != nil || in.Base64 == nil {
-			return nil, errors.New(`must be a string or {"base64": "..."}; encode nested JSON as a string`)
-		}
-		return *in.Base64, nil
+		return decoded, nil
 	case len(text) > 0 && text[0] != '[' && string(text) != "null":
 		return text, nil
 	}
 	return nil, errors.New("must be a string")
+}
+
+// base64Of returns the value of an object whose only member is "base64", and nil for any other JSON.
+func base64Of(text json.RawMessage) (encoded json.RawMessage) {
+	err := eachMember(text, func(name string, value json.RawMessage) error {
+		if encoded != nil || !strings.EqualFold(name, "base64") {
+			return errNoObject
+		}
+		encoded = value
+		return nil
+	})
+	if err != nil {
+		return nil
+	}
+	return encoded
+}
+
+// readPayload is like readText, but also accepts nested objects and arrays, which become JSON text.
+func readPayload(text json.RawMessage) ([]byte, error) {
+	nested := len(text) > 0 && (text[0] == '[' || text[0] == '{' && base64Of(text) == nil)
+	if !nested {
+		return readText(text)
+	}
+	var compact bytes.Buffer
+	err := json.Compact(&compact, text)
+	return compact.Bytes(), err
 }
 
 // readFields decodes the fields of an entry from an object, preserving its order, or from an array of pairs.
@@ -217,7 +289,7 @@ func readFields(text json.RawMessage) (fields []*millracev1.Field, err error) {
 		if err != nil {
 			return err
 		}
-		if f.Value, err = readText(value); err != nil {
+		if f.Value, err = readPayload(value); err != nil {
 			return fmt.Errorf("%s %w", name, err)
 		}
 		f.Name = string(n)
@@ -227,8 +299,8 @@ func readFields(text json.RawMessage) (fields []*millracev1.Field, err error) {
 		fields = append(fields, f)
 		return nil
 	}
-	var pairs [][2]json.RawMessage
-	if json.Unmarshal(text, &pairs) == nil && !slices.ContainsFunc(pairs, func(p [2]json.RawMessage) bool { return p[1] == nil }) {
+	var pairs [][]json.RawMessage
+	if json.Unmarshal(text, &pairs) == nil && !slices.ContainsFunc(pairs, func(p []json.RawMessage) bool { return len(p) != 2 }) {
 		for _, p := range pairs {
 			if err := add(p[0], p[1]); err != nil {
 				return nil, err
@@ -236,25 +308,9 @@ func readFields(text json.RawMessage) (fields []*millracev1.Field, err error) {
 		}
 		return fields, nil
 	}
-	dec := json.NewDecoder(bytes.NewReader(text))
-	if begin, err := dec.Token(); err != nil || begin != json.Delim('{') {
+	err = eachMember(text, func(name string, value json.RawMessage) error { return add(jsonbytes.AppendText(nil, name), value) })
+	if errors.Is(err, errNoObject) {
 		return nil, errors.New(`must be an object of names and values, or an array of pairs [["name", "value"]]`)
 	}
-	for dec.More() {
-		name, err := dec.Token()
-		if err != nil {
-			return nil, err
-		}
-		var value json.RawMessage
-		if err := dec.Decode(&value); err != nil {
-			return nil, err
-		}
-		if err := add(jsonbytes.AppendText(nil, name.(string)), value); err != nil {
-			return nil, err
-		}
-	}
-	if _, err := dec.Token(); err != nil && !errors.Is(err, io.EOF) {
-		return nil, err
-	}
-	return fields, nil
+	return fields, err
 }

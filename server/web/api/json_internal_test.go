@@ -45,7 +45,12 @@ func TestRequestsInJSON(t *testing.T) {
 		{"pairs", `{"fields": [["a", "1"], ["a", "2"]]}`, `{"fields": [["a", "1"], ["a", "2"]], "idempotency_key": ""}`},
 		{"a name that comes twice in an object", `{"fields": {"a": "1", "a": "2"}}`, `{"fields": [["a", "1"], ["a", "2"]], "idempotency_key": ""}`},
 		{"bytes that are a text", `{"fields": {"a": {"base64": "YQ=="}}}`, `{"fields": {"a": "a"}, "idempotency_key": ""}`},
-		{"JSON as a value", `{"fields": {"a": {"b": 1}}}`, `fields: "a" must be a string or {"base64": "..."}; encode nested JSON as a string`},
+		{"JSON as a value", `{"fields": {"a": {"b": 1}}}`, `{"fields": {"a": "{\"b\":1}"}, "idempotency_key": ""}`},
+		{"an array as a value", `{"fields": {"a": [1.50, null]}}`, `{"fields": {"a": "[1.50,null]"}, "idempotency_key": ""}`},
+		{"base64 among other members", `{"fields": {"a": {"base64": 1, "b": 2}}}`, `{"fields": {"a": "{\"base64\":1,\"b\":2}"}, "idempotency_key": ""}`},
+		{"invalid base64", `{"fields": {"a": {"base64": "?"}}}`, `fields: "a" must be a string, or {"base64": "..."} with valid base64`},
+		{"three in a pair", `{"fields": [["a", "1", "2"]]}`, `fields: must be an object of names and values, or an array of pairs [["name", "value"]]`},
+		{"a repeated member", `{"fields": {"a": 1}, "fields": {"b": 2}}`, `fields is given more than once, with different values`},
 		{"nothing as a value", `{"fields": {"a": null}}`, `fields: "a" must be a string`},
 		{"one half of a pair", `{"fields": [["a"]]}`, `fields: must be an object of names and values, or an array of pairs [["name", "value"]]`},
 		{"an unknown name", `{"field": {}}`, `unknown field "field": expected one of fields, idempotency_key`},
@@ -93,4 +98,20 @@ func requestTypes() (kinds []protoreflect.MessageType) {
 		return true
 	})
 	return kinds
+}
+
+func TestSpellingsOfATime(t *testing.T) {
+	for _, text := range []string{
+		"1798135200000", "2026-12-24T18:00:00Z", "2026-12-24 18:00:00Z", "2026-12-24t18:00z", "2026-12-24 18:00:00.000 UTC",
+		"2026-12-24 19:00:00+01", "2026-12-24T19:00:00 01:00", "2026-12-24 19:00:00 +0100 CET", "2026-12-24 12:30:00-05:30",
+	} {
+		if got, err := readAfter(text); got != "1798135199999-18446744073709551615" {
+			t.Errorf("%s: %s, %v", text, got, err)
+		}
+	}
+	for _, text := range []string{"2026-12-24 18:00:00", "2026-12-24", "12/11/2026", "2026-12-24 18:00 EST", "2026-02-30 18:00Z"} {
+		if got, err := readAfter(text); err == nil || !strings.Contains(err.Error(), "time zone") {
+			t.Errorf("%s: %s, %v", text, got, err)
+		}
+	}
 }

@@ -22,7 +22,10 @@ func (s *streams) Read(ctx context.Context, r *millracev1.ReadRequest) (*millrac
 	if len(r.Filter) > 0 {
 		return s.readFiltered(ctx, r, count)
 	}
-	from, to := rangeEnd(r.From, "-"), rangeEnd(r.To, "+")
+	from, to, err := rangeOf(r)
+	if err != nil {
+		return nil, err
+	}
 	response := new(millracev1.ReadResponse)
 	for page, size := firstPage, 0; ; {
 		page = min(page, count-len(response.Entries)+1) // one extra entry reveals whether there are more

@@ -1,12 +1,12 @@
 package api
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -131,7 +131,7 @@ func (a *API) admitHTTP(r *http.Request, login *loopback.Login, call string) (co
 // read fills in a call's request from the path, the query and the body.
 func (a *API) read(c *plainCall, r *http.Request, into protoreflect.Message) error {
 	fields := into.Descriptor().Fields()
-	if c.Body != "" {
+	if c.Body != "" || r.ContentLength != 0 && !needsNoLogin(c.Call) {
 		body, err := a.readBody(r)
 		defer body.free()
 		if err == nil {
@@ -140,26 +140,21 @@ func (a *API) read(c *plainCall, r *http.Request, into protoreflect.Message) err
 		if err != nil {
 			return err
 		}
-		text := json.RawMessage(bytes.TrimSpace(body.text))
-		switch {
-		case c.Body != "*":
-			err = readValue(text, fields.ByName(protoreflect.Name(c.Body)), into)
-		case len(text) > 0:
-			err = readMessage(text, into)
-		}
-		if err != nil {
+		if err := c.decodeBody(body.text, into); err != nil {
 			return invalid("invalid request body: " + err.Error())
 		}
 	}
-	for name, values := range r.URL.Query() {
+	query, err := url.ParseQuery(r.URL.RawQuery) // URL.Query would drop malformed parameters
+	if err != nil {
+		return invalid("invalid query: " + err.Error())
+	}
+	for name, values := range query {
 		f := fields.ByName(protoreflect.Name(name))
 		if f == nil || f.Message() != nil {
 			return invalid(fmt.Sprintf("unknown query parameter %q: expected one of %s", name, strings.Join(namesOf(into.Descriptor()), ", ")))
 		}
-		for _, text := range values {
-			if err := set(into, f, text); err != nil {
-				return invalid("query parameter " + name + " " + err.Error())
-			}
+		if err := set(into, f, values...); err != nil {
+			return invalid("query parameter " + name + " " + err.Error())
 		}
 	}
 	for i := range fields.Len() {
@@ -171,21 +166,42 @@ func (a *API) read(c *plainCall, r *http.Request, into protoreflect.Message) err
 		}
 	}
 	if last := r.Header.Get("Last-Event-ID"); last != "" && c.Call == "Follow" {
-		return set(into, fields.ByName("after"), last) // a reconnecting EventSource resumes after the last event that it received
+		// A reconnecting EventSource resumes after the last event that it received.
+		into.Set(fields.ByName("after"), protoreflect.ValueOfString(last))
 	}
 	return nil
 }
 
-// set sets a field from its value in a URL.
-func set(m protoreflect.Message, f protoreflect.FieldDescriptor, text string) error {
-	v, err := parseOne(text, f)
+// decodeBody sets the fields of a request that the route takes from the body.
+func (c *plainCall) decodeBody(body []byte, into protoreflect.Message) error {
+	text, err := onlyValue(body)
 	switch {
 	case err != nil:
 		return err
-	case f.IsList():
-		m.Mutable(f).List().Append(v)
-	default:
-		m.Set(f, v)
+	case c.Body == "" && !slices.Contains([]string{"", "{}", "null", `""`}, string(text)): // some clients always send a body
+		return errors.New(c.Pattern + " takes no body: pass its parameters in the URL")
+	case c.Body == "", c.Body == "*" && text == nil:
+		return nil
+	case c.Body == "*":
+		return readMessage(text, into)
+	}
+	return readValue(text, into.Descriptor().Fields().ByName(protoreflect.Name(c.Body)), into)
+}
+
+// set sets a field from its values in a URL. It never replaces a different value.
+func set(m protoreflect.Message, f protoreflect.FieldDescriptor, texts ...string) error {
+	for i, text := range texts {
+		v, err := parseOne(text, f)
+		switch {
+		case err != nil:
+			return err
+		case f.IsList():
+			m.Mutable(f).List().Append(v)
+		case (i > 0 || m.Has(f)) && !m.Get(f).Equal(v):
+			return errRepeated
+		default:
+			m.Set(f, v)
+		}
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ func ref(name string) object { return object{{"$ref", "#/components/schemas/" + 
 // all returns the schemas of all messages, and those of fields and their values.
 func (s schemas) all() (all object) {
 	s.named["Value"] = object{
-		{"description", "A string, or base64 for bytes that are not valid UTF-8. In requests, numbers and booleans are treated as strings."},
+		{"description", "A string, or base64 for bytes that are not valid UTF-8. In requests, numbers, booleans, arrays and other objects are stored as JSON text."},
 		{"anyOf", []object{{{"type", "string"}}, {
 			{"type", "object"}, {"properties", object{{"base64", object{{"type", "string"}, {"contentEncoding", "base64"}}}}},
 			{"required", []string{"base64"}}, {"additionalProperties", false},

@@ -83,7 +83,11 @@ func (s *streams) Trim(ctx context.Context, r *millracev1.TrimRequest) (*millrac
 	case r.MaxLength != nil && r.Before == "":
 		args = append(args, "MAXLEN", "=", *r.MaxLength)
 	case r.MaxLength == nil && r.Before != "":
-		args = append(args, "MINID", "=", rangeEnd(r.Before, ""))
+		before, err := rangeEnd(r.Before)
+		if err != nil {
+			return nil, err
+		}
+		args = append(args, "MINID", "=", before)
 	default:
 		return nil, invalid("specify exactly one of max_length and before")
 	}
