@@ -6,6 +6,7 @@ import (
 	"net"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 func notEmpty(value string) error {
@@ -60,9 +61,9 @@ func isAddrList(value string) error {
 	return nil
 }
 
-// splitList splits a list at commas and spaces.
+// splitList splits a list at commas and white space.
 func splitList(value string) []string {
-	return strings.FieldsFunc(value, func(r rune) bool { return r == ',' || r == ' ' })
+	return strings.FieldsFunc(value, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 }
 
 // isPermission accepts octal file permissions.

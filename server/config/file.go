@@ -2,12 +2,16 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/millrace-io/millrace/internal/numeral"
 )
 
 // readYAML returns the values in a YAML file, keyed by setting name. It does not validate them, since a flag or a variable may
@@ -65,6 +69,7 @@ func readDocument(body []byte) ([]*yaml.Node, error) {
 // textOf returns the text of a YAML value. The value of a Text setting must be a YAML string, because YAML reads 0123 and 7.40 as the
 // numbers 83 and 7.4.
 func (s *Setting) textOf(node *yaml.Node) (string, error) {
+	node = cmp.Or(node.Alias, node)
 	var value any
 	if err := node.Decode(&value); err != nil {
 		return "", errors.New(oneLine(err))
@@ -82,13 +87,29 @@ func (s *Setting) textOf(node *yaml.Node) (string, error) {
 		if isOctal(node.Value) {
 			return "", fmt.Errorf("YAML parses %s as %v: remove the leading zero", node.Value, value)
 		}
+		if err := numeral.Check(node.Value); err != nil && s.Type != Numbers { // 99.999 is a usual percentile
+			return "", fmt.Errorf("%s %w", node.Value, err)
+		}
+		if f, ok := value.(float64); ok {
+			return strconv.FormatFloat(f, 'f', -1, 64), nil
+		}
 		return fmt.Sprint(value), nil
 	case []any:
-		if s.Type == Limits {
-			return strings.Trim(fmt.Sprint(value), "[]"), nil
+		if s.separator != "" {
+			return s.textOfList(node.Content)
 		}
 	}
 	return "", errors.New("must be a single value")
+}
+
+func (s *Setting) textOfList(elements []*yaml.Node) (_ string, err error) {
+	texts := make([]string, len(elements))
+	for i, element := range elements {
+		if texts[i], err = s.textOf(element); err != nil {
+			return "", fmt.Errorf("element %d: %w", i+1, err)
+		}
+	}
+	return strings.Join(texts, s.separator), nil
 }
 
 // isOctal reports whether YAML reads a number as octal, which users do not expect.

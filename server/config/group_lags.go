@@ -28,6 +28,19 @@ func isGroupLags(text string) error {
 	return err
 }
 
+func portableGroupLags(text string) string {
+	words := strings.Fields(text)
+	for i, word := range words {
+		start := strings.LastIndexByte(word, '=') + 1
+		if !portableQuantity.MatchString(word[start:]) {
+			lag, _ := parseMillis(word[start:]) // validated by isGroupLags
+			words[i] = word[:start] + formatMillis(lag.Milliseconds())
+			text = strings.Join(words, " ")
+		}
+	}
+	return text
+}
+
 func (l GroupLags) read() (all time.Duration, named map[string]time.Duration, err error) {
 	words := strings.Fields(string(l))
 	if len(words) == 0 {

@@ -183,8 +183,15 @@ func TestLoadRefuses(t *testing.T) {
 		{name: "size", args: []string{"--proto-max-bulk-len", "1xb"}, want: `--proto-max-bulk-len: "1xb" must be a size`},
 		{name: "size too small", args: []string{"--proto-max-bulk-len", "1kb"}, want: `--proto-max-bulk-len: "1kb" must be at least 1mb`},
 		{name: "size beyond 64 bits", args: []string{"--proto-max-bulk-len", "9999999tb"}, want: `is too large`},
+		{name: "ambiguous number", file: "maxclients: 10.000", want: "10.000 is ambiguous: write the number as 10000 or as 10"},
+		{name: "ambiguous size", file: "maxmemory: 1.024mb", want: "is ambiguous: write the number as 1024 or as 1.0240"},
+		{name: "fraction of a byte", file: "maxmemory: 1.5", want: "must be a size"},
+		{name: "size that rounds to no limit", file: "maxmemory: 0.0001k", want: "must be a size"},
+		{name: "part of a time without a unit", file: "timeout: 1h30", want: "must be a duration"},
+		{name: "mapping in a list", file: "http-hosts: [a, b: c]", want: "element 2: must be a single value"},
+		{name: "comment after a password", file: "requirepass x # old", want: "a comment must be on its own line"},
 		{name: "negative size", args: []string{"--stream-node-max-bytes", "-1"}, want: `must be a size`},
-		{name: "time", args: []string{"--timeout", "5d"}, want: `--timeout: "5d" must be a duration`},
+		{name: "time", args: []string{"--timeout", "5y"}, want: `--timeout: "5y" must be a duration`},
 		{name: "time with a fraction", args: []string{"--timeout", "1500ms"}, want: `--timeout: "1500ms" must be a whole number of seconds`},
 		{name: "time too long", args: []string{"--timeout", "600000h"}, want: `--timeout: "600000h" must be at most 2147483647s`},
 		{name: "address without a port", args: []string{"--addr", "localhost"}, want: `--addr: "localhost" must be host:port`},
@@ -218,6 +225,7 @@ func TestUnits(t *testing.T) {
 	}{
 		{"1048576", 1 << 20}, {"1048576b", 1 << 20}, {"2000k", 2000e3}, {"2048kb", 2 << 20}, {"2m", 2e6}, {"2MB", 2 << 20},
 		{"2g", 2e9}, {"2Gb", 2 << 30}, {"2t", 2e12}, {"2tb", 2 << 40},
+		{"1.5gb", 3 << 29}, {"512Mi", 512 << 20}, {"2 GiB", 2 << 30}, {"1.1mb", 1153433}, {"010mb", 10 << 20},
 	}
 	for _, tt := range tests {
 		if c := load(t, "--proto-max-bulk-len", tt.text); c.ProtoMaxBulkLen != tt.want {
@@ -226,6 +234,7 @@ func TestUnits(t *testing.T) {
 	}
 	for text, want := range map[string]time.Duration{
 		"5": 5 * time.Second, "5s": 5 * time.Second, "5000ms": 5 * time.Second, "5m": 5 * time.Minute, "5h": 5 * time.Hour, "0": 0,
+		"1d": 24 * time.Hour, "1w": 168 * time.Hour, "1.5h": 90 * time.Minute, "1h30m": 90 * time.Minute, "5 min": 5 * time.Minute,
 	} {
 		if c := load(t, "--timeout", text); c.Timeout != want {
 			t.Errorf("%s = %s, want %s", text, c.Timeout, want)
@@ -262,5 +271,29 @@ func TestSampleIsTheDefaults(t *testing.T) {
 		if !strings.Contains(active.String(), "\n"+s.Name+": ") {
 			t.Errorf("sample does not hold %s", s.Name)
 		}
+	}
+}
+
+func TestYAMLListsAreReadAndRewritten(t *testing.T) {
+	for _, list := range []string{"[a, b]", "\n  - a\n  # comment\n  - b", "\n- a\n- b", "[\n  a,\n  b\n]"} {
+		file := writeFile(t, "http-hosts: "+list+"\nlatency-tracking-info-percentiles:\n- 50\n- 99.999\n")
+		c := load(t, "--config", file)
+		if c.HTTPHosts != "a,b" {
+			t.Errorf("%q is read as %q", list, c.HTTPHosts)
+		}
+		live := config.NewLive(c)
+		must.OK(t, live.Set([][2]string{{"http-hosts", "c"}}))
+		must.OK(t, live.Rewrite())
+		c = load(t, "--config", file)
+		if other := config.NewLive(c).Match("*-percentiles"); c.HTTPHosts != "c" || other[0][1] != "50 99.999" {
+			t.Errorf("%q is rewritten as %q, with %q", list, c.HTTPHosts, other)
+		}
+	}
+}
+
+func TestClusterWideValuesKeepTheUnitsOfOlderReleases(t *testing.T) {
+	c := load(t, "--stream-memory", "1.5Gi", "--group-may-lag", "60s 1d=1d b=1.5h")
+	if c.StreamMemory != "1536mb" || c.GroupMayLag != "60s 1d=24h b=90m" {
+		t.Errorf("%q, %q", c.StreamMemory, c.GroupMayLag)
 	}
 }

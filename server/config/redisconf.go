@@ -107,6 +107,8 @@ func (r *redisConf) applyLine(name string, words []string) error {
 		r.markMissing(name)
 	case p.setting == nil: // a later line overrides an earlier one
 		r.missing = slices.DeleteFunc(r.missing, func(missed string) bool { return missed == name })
+	case slices.Index(words, "#") > 0: // it would become part of a password or a path
+		return errors.New(name + ": a comment must be on its own line; quote a value that contains #")
 	default:
 		if err := p.set(r.c, value); err != nil {
 			return fmt.Errorf("%s: %w", name, err)

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"go.yaml.in/yaml/v3"
 )
 
 var errNoFile = errors.New("ERR The server is running without a config file")
@@ -62,6 +64,7 @@ func (l *Live) rewritten(body []byte, c *Config) ([]byte, error) {
 		if redis {
 			lines = replaceLine(lines, " ", s.names(), fmt.Sprintf("%s %q", s.Name, findParameter(s.Name).get(c)))
 		} else {
+			lines = dropListElements(lines, s.Name)
 			lines = replaceLine(lines, ":", []string{s.Name}, fmt.Sprintf("%s: %q", s.Name, s.format(c)))
 		}
 	}
@@ -97,6 +100,28 @@ func (l *Live) changed(c *Config) (list []*Setting) {
 		}
 	}
 	return list
+}
+
+// dropListElements removes the further lines of a setting whose value is a YAML list. It keeps comment lines.
+func dropListElements(lines []string, name string) []string {
+	values, _ := readYAML("", []byte(strings.Join(lines, "\n"))) // the caller validates the result
+	if values[name] == nil || values[name].Kind != yaml.SequenceNode {
+		return lines
+	}
+	var kept []string
+	inList := false
+	for _, line := range lines {
+		switch text := strings.TrimSpace(line); {
+		case text == "" || text[0] == '#':
+		case !strings.ContainsAny(line[:1], " -]"):
+			key, _, _ := strings.Cut(line, ":")
+			inList = lower(strings.TrimSpace(key)) == name
+		case inList:
+			continue
+		}
+		kept = append(kept, line)
+	}
+	return kept
 }
 
 // replaceLine replaces the last line that sets a setting. It appends line instead if there is no such line, or if a later include

@@ -36,6 +36,13 @@ type Setting struct {
 	// Redis lists the setting's aliases in CONFIG.
 	Redis []RedisName
 
+	// separator joins the elements of a YAML list. It is empty if the value is not a list.
+	separator string
+
+	// portable respells a valid Text value so that older releases can parse it, because cluster-wide
+	// values reach their nodes, and outlast a downgrade. It may be nil.
+	portable func(value string) string
+
 	check func(value string) error // validates a Text value; nil accepts any
 	field func(c *Config) any      // returns a pointer to the setting's field of c
 }
@@ -56,8 +63,8 @@ const (
 	Enum         // one of Setting.Values
 	Bool         // yes or no
 	Int          // a whole number
-	Size         // bytes: a number with b, k, kb, m, mb, g, gb, t or tb
-	Seconds      // time in whole seconds: a number with ms, s, m or h
+	Size         // bytes: a number with a unit, such as 1.5gb or 512Mi
+	Seconds      // time in whole seconds: a number with ms, s, m, h, d or w
 	Millis       // time in whole milliseconds, written likewise
 	Events       // the letters of notify-keyspace-events
 	Limits       // the four words of each class of client-output-buffer-limit

@@ -233,9 +233,10 @@ var settings = []Setting{
 	},
 	{
 		Name: "tls-protocols", Type: Text, Default: "", Group: GroupTLS, Scope: Node, Change: Runtime,
-		Effect: "TLS versions that clients can use: `TLSv1.2`, `TLSv1.3`, or both separated by a space. Empty: both.",
-		check:  isTLSProtocols,
-		field:  func(c *Config) any { return &c.TLSProtocols },
+		separator: " ",
+		Effect:    "TLS versions that clients can use: `TLSv1.2`, `TLSv1.3`, or both separated by a space. Empty: both.",
+		check:     isTLSProtocols,
+		field:     func(c *Config) any { return &c.TLSProtocols },
 	},
 	{
 		Name: "tls-session-caching", Type: Bool, Default: "yes", Group: GroupTLS, Scope: Node, Change: Runtime,
@@ -256,9 +257,10 @@ var settings = []Setting{
 	},
 	{
 		Name: "client-output-buffer-limit", Type: Limits, Group: GroupLimits, Scope: Node, Change: Runtime,
-		Default: "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60",
-		Effect:  "Maximum size of a client's unsent replies. A client that exceeds it is disconnected. For each client class: hard limit, soft limit, seconds.",
-		field:   func(c *Config) any { return &c.ClientOutputBufferLimit },
+		separator: " ",
+		Default:   "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60",
+		Effect:    "Maximum size of a client's unsent replies. A client that exceeds it is disconnected. For each client class: hard limit, soft limit, seconds.",
+		field:     func(c *Config) any { return &c.ClientOutputBufferLimit },
 	},
 	{
 		Name: "maxmemory", Type: Size, Default: "0", Group: GroupLimits, Scope: Node, Change: Runtime,
@@ -311,8 +313,9 @@ var settings = []Setting{
 	},
 	{
 		Name: "latency-tracking-info-percentiles", Type: Numbers, Default: "50 99 99.9", Group: GroupLogging, Scope: Node, Change: Runtime,
-		Effect: "Percentiles that INFO latencystats shows: up to 64 numbers from 0 to 100.",
-		field:  func(c *Config) any { return &c.LatencyPercentiles },
+		separator: " ",
+		Effect:    "Percentiles that INFO latencystats shows: up to 64 numbers from 0 to 100.",
+		field:     func(c *Config) any { return &c.LatencyPercentiles },
 	},
 	{
 		Name: "enable-debug-command", Type: Enum, Default: "no", Group: GroupLogging, Scope: Node, Change: Restart,
@@ -329,14 +332,16 @@ var settings = []Setting{
 	},
 	{
 		Name: "http-hosts", Type: Text, Default: "", Group: GroupHTTP, Scope: Node, Change: Runtime,
+		separator: ",",
 		Effect: "Comma-separated host names that browsers and scrapers can use for this node while no password is set. IP addresses and localhost " +
 			"are always allowed.",
 		field: func(c *Config) any { return &c.HTTPHosts },
 	},
 	{
 		Name: "http-allow-origins", Type: Text, Default: "", Group: GroupHTTP, Scope: Node, Change: Runtime,
-		Effect: "Comma-separated origins that can call the [API](../build/api.md) from a browser (CORS), such as `https://shop.example,http://localhost:3000`.",
-		field:  func(c *Config) any { return &c.HTTPAllowOrigins },
+		separator: ",",
+		Effect:    "Comma-separated origins that can call the [API](../build/api.md) from a browser (CORS), such as `https://shop.example,http://localhost:3000`.",
+		field:     func(c *Config) any { return &c.HTTPAllowOrigins },
 	},
 	{
 		Name: "http-maxclients", Type: Int, Default: "1000", Group: GroupHTTP, Scope: Node, Change: Runtime,
@@ -359,6 +364,7 @@ var settings = []Setting{
 	},
 	{
 		Name: "group-may-lag", Type: Text, Default: "60s", Group: GroupHTTP, Scope: Cluster, Change: Runtime,
+		separator: " ", portable: portableGroupLags,
 		Effect: "How long an entry can wait for delivery or acknowledgment before its consumer group is reported as lagging. `60s analytics=24h` " +
 			"sets a different limit for one group.",
 		check: isGroupLags,
@@ -386,6 +392,7 @@ var settings = []Setting{
 	},
 	{
 		Name: "join", Type: Text, Default: "", Group: GroupCluster, Scope: Node, Change: Restart,
+		separator: ",",
 		Effect: "Comma-separated `cluster-addr` addresses of members. A node uses them to join with an empty data " +
 			"directory, and later to find unreachable members. `wait`: wait for `millrace cluster add`.",
 		check: isJoin,
@@ -458,6 +465,7 @@ var settings = []Setting{
 	},
 	{
 		Name: "stream-memory", Type: Text, Default: StreamMemoryAuto, Group: GroupStreams, Scope: Cluster, Change: Runtime,
+		portable: portableStreamMemory,
 		Effect: "Memory budget for stream entries: `auto`, a size, or `all` for no limit. Beyond it, the oldest entries move to disk. See [tiered " +
 			"storage](../run/disk-streams.md).",
 		check: isStreamMemory,

@@ -20,6 +20,14 @@ func isStreamMemory(value string) error {
 	return nil
 }
 
+func portableStreamMemory(value string) string {
+	n, err := parseSize(value)
+	if err != nil || portableQuantity.MatchString(value) {
+		return value
+	}
+	return formatSize(n)
+}
+
 // StreamMemoryBytes returns stream-memory if it is a size, and 0 otherwise.
 func (c *Config) StreamMemoryBytes() int64 {
 	n, err := parseSize(c.StreamMemory)

@@ -3,15 +3,20 @@ package config
 import (
 	"errors"
 	"math"
+	"math/big"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/numeral"
 )
 
 var (
-	errSize     = errors.New("must be a size: a number with b, k, kb, m, mb, g, gb, t or tb")
+	errSize     = errors.New("must be a size: a number with b, k, kb, m, mb, g, gb, t, tb, Ki, Mi, Gi or Ti, such as 1.5gb")
 	errSizeFit  = errors.New("is too large")
-	errSeconds  = errors.New("must be a duration: a number with ms, s, m or h")
+	errSeconds  = errors.New("must be a duration: a number with ms, s, m, h, d or w, such as 1.5h")
 	errFraction = errors.New("must be a whole number of seconds")
 )
 
@@ -21,22 +26,28 @@ type unit struct {
 	factor int64
 }
 
-// sizeUnits are as in Redis: k is 1000, kb is 1024. Longer suffixes come first.
+// sizeUnits are as in Redis, where k is 1000 and kb is 1024, and as in Kubernetes.
 var sizeUnits = []unit{
 	{"kb", 1 << 10}, {"mb", 1 << 20}, {"gb", 1 << 30}, {"tb", 1 << 40},
+	{"ki", 1 << 10}, {"mi", 1 << 20}, {"gi", 1 << 30}, {"ti", 1 << 40},
+	{"kib", 1 << 10}, {"mib", 1 << 20}, {"gib", 1 << 30}, {"tib", 1 << 40},
 	{"k", 1e3}, {"m", 1e6}, {"g", 1e9}, {"t", 1e12}, {"b", 1}, {"", 1},
 }
 
-// parseSize parses a number of bytes.
+// parseSize parses a number of bytes. It rounds a size such as 1.1gb down to whole bytes.
 func parseSize(text string) (int64, error) {
-	n, factor, ok := splitUnit(text, sizeUnits)
-	if !ok {
-		return 0, errSize
+	q, rest, err := cutQuantity(text, sizeUnits, errSize)
+	if err != nil {
+		return 0, err
 	}
-	if n > math.MaxInt64/uint64(factor) {
+	n := new(big.Int).Quo(q.value.Num(), q.value.Denom())
+	switch {
+	case rest != "", q.factor == 1 && strings.Contains(text, "."), n.Sign() != q.value.Sign():
+		return 0, errSize
+	case !n.IsInt64():
 		return 0, errSizeFit
 	}
-	return int64(n) * factor, nil
+	return n.Int64(), nil
 }
 
 // formatSize formats n in the largest binary unit that divides it evenly.
@@ -50,7 +61,7 @@ func formatSize(n int64) string {
 }
 
 // timeUnits has factors in milliseconds. A number without a unit is in seconds.
-var timeUnits = []unit{{"ms", 1}, {"s", 1e3}, {"m", 60e3}, {"h", 3600e3}, {"", 1e3}}
+var timeUnits = []unit{{"ms", 1}, {"s", 1e3}, {"m", 60e3}, {"min", 60e3}, {"h", 3600e3}, {"d", 24 * 3600e3}, {"w", 7 * 24 * 3600e3}, {"", 1e3}}
 
 // parseSeconds parses a duration that is a whole number of seconds.
 func parseSeconds(text string) (time.Duration, error) {
@@ -61,31 +72,50 @@ func parseSeconds(text string) (time.Duration, error) {
 	return d, err
 }
 
-// parseMillis parses a duration.
+// parseMillis parses a duration. It may have several parts with descending units, as in 1h30m.
 func parseMillis(text string) (time.Duration, error) {
-	n, factor, ok := splitUnit(text, timeUnits)
-	if !ok || n > math.MaxInt64/uint64(factor)/uint64(time.Millisecond) {
+	q, rest, err := cutQuantity(text, timeUnits, errSeconds)
+	if err != nil {
+		return 0, err
+	}
+	total := q.value
+	for rest != "" {
+		previous := q.unit
+		q, rest, err = cutQuantity(rest, timeUnits, errSeconds)
+		if err != nil || previous.suffix == "" || q.suffix == "" || q.factor >= previous.factor {
+			return 0, errSeconds
+		}
+		total.Add(total, q.value)
+	}
+	ms := total.Num()
+	if !total.IsInt() || !ms.IsInt64() || ms.Int64() > math.MaxInt64/int64(time.Millisecond) {
 		return 0, errSeconds
 	}
-	return time.Duration(int64(n)*factor) * time.Millisecond, nil
+	return time.Duration(ms.Int64()) * time.Millisecond, nil
 }
 
-// splitUnit splits text into a number and a unit. A number that overflows saturates at math.MaxUint64.
-func splitUnit(text string, units []unit) (n uint64, factor int64, ok bool) {
-	text = strings.ToLower(text)
-	suffix := strings.TrimLeft(text, "0123456789")
-	number := text[:len(text)-len(suffix)]
-	if number == "" {
-		return 0, 0, false
-	}
-	n, err := strconv.ParseUint(number, 10, 64)
-	if err != nil {
-		n = math.MaxUint64
-	}
-	for _, u := range units {
-		if suffix == u.suffix {
-			return n, u.factor, true
-		}
-	}
-	return 0, 0, false
+// quantity is a number with a unit.
+type quantity struct {
+	unit
+	value *big.Rat // the number times the unit's factor
 }
+
+var quantityPattern = regexp.MustCompile(`^(\d{1,40}(?:\.\d{1,20})?)(?: ?([a-zA-Z]+) ?)?`)
+
+// cutQuantity parses the quantity at the start of text. It returns malformed if there is none.
+func cutQuantity(text string, units []unit, malformed error) (q quantity, rest string, err error) {
+	m := quantityPattern.FindStringSubmatch(text)
+	if m == nil {
+		return q, "", malformed
+	}
+	i := slices.IndexFunc(units, func(u unit) bool { return u.suffix == lower(m[2]) })
+	value, ok := new(big.Rat).SetString(m[1])
+	if i < 0 || !ok {
+		return q, "", malformed
+	}
+	value.Mul(value, big.NewRat(units[i].factor, 1))
+	return quantity{units[i], value}, text[len(m[0]):], numeral.Check(m[1])
+}
+
+// portableQuantity matches the sizes and durations that every release can parse.
+var portableQuantity = regexp.MustCompile(`(?i)^\d+([kmgt]?b?|ms|s|h)$`)

@@ -101,6 +101,9 @@ func (s *Setting) parseText(to *string, text string) error {
 			return err
 		}
 	}
+	if s.portable != nil {
+		text = s.portable(text)
+	}
 	*to = text
 	return nil
 }
