@@ -1,7 +1,10 @@
 package console
 
 import (
+	"net/http"
 	"regexp"
+	"strconv"
+	"strings"
 
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -24,9 +27,53 @@ const (
 // 10.0.0.7:5432, 1797935215140-0 or 1,024.5, are one match.
 var variable = regexp.MustCompile(`(?i)` + variablePattern + `(?:[-.,:]+` + variablePattern + `)*`)
 
-// mask replaces the numbers, IDs and addresses in an error with one placeholder. Separate placeholders would split a cause whenever
-// a hexadecimal ID happens to be all digits.
+var (
+	// statusLabel and codeLabel match the text before a three-digit status, and before any other error code.
+	statusLabel = regexp.MustCompile(`(?i)(?:^|http(?:/[\d.]+)?|smtp|status|code|error|exception|response|(?:responded|failed) with|returned|got)[\W_]{0,4}$`)
+	codeLabel   = regexp.MustCompile(`(?i)(?:errno|sqlstate|(?:error|exit|status)[ _]?(?:code|status))[\W_]{0,4}$`)
+	// statusPattern matches an HTTP or SMTP status.
+	statusPattern = regexp.MustCompile(`(?i)^(http)?([1-5]\d\d)$`)
+)
+
+// isErrorCode reports whether a match of variable identifies the kind of an error, judging by the text around it.
+func isErrorCode(before, word, after string) bool {
+	const maxCode, maxLabel = 7, 24
+	if len(word) > maxCode {
+		return false
+	}
+	label := before[max(len(before)-maxLabel, 0):]
+	if codeLabel.MatchString(label) {
+		return true
+	}
+	m := statusPattern.FindStringSubmatch(word)
+	if m == nil {
+		return false
+	}
+	status, _ := strconv.Atoi(m[2])
+	phrase := http.StatusText(status)
+	switch {
+	case m[1] != "" || statusLabel.MatchString(label):
+		return true
+	case phrase == "":
+		return false
+	}
+	afterURL := strings.Contains(before, "://") && strings.HasSuffix(before, ": ")
+	return afterURL || strings.HasPrefix(strings.TrimLeft(after, " :-()"), phrase)
+}
+
+// mask replaces the numbers, IDs and addresses in an error with one placeholder, but keeps status and error codes. Separate
+// placeholders would split a cause whenever a hexadecimal ID happens to be all digits.
 func mask(reported overview.Text) overview.Text {
-	masked := variable.ReplaceAllLiteralString(string(clip(reported, maxMasked)), "<*>")
-	return clip(overview.Text(masked), maxCause)
+	text := string(clip(reported, maxMasked))
+	var masked strings.Builder
+	copied := 0
+	for _, match := range variable.FindAllStringIndex(text, -1) {
+		start, end := match[0], match[1]
+		if !isErrorCode(text[:start], text[start:end], text[end:]) {
+			masked.WriteString(text[copied:start] + "<*>")
+			copied = end
+		}
+	}
+	masked.WriteString(text[copied:])
+	return clip(overview.Text(masked.String()), maxCause)
 }
