@@ -69,7 +69,7 @@ func TestConsoleShowsATopicAsOneStream(t *testing.T) {
 func TestConsoleExplainsRejectedRequests(t *testing.T) {
 	_, c, r := topicConsole(t)
 	for _, number := range []string{"nan", "inf", "-1", "1e30"} {
-		r.shows("/stream?key=t&entries="+number, "enter numbers")
+		r.shows("/stream?key=t&entries="+number, "Invalid settings: \"")
 	}
 	c.must(t, "ACL SETUSER default -xrange")
 	r.shows("/stream/export?key=t", "xrange")

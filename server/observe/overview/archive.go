@@ -61,7 +61,9 @@ func (a Archive) Follows() bool { return a.Role == "follows" }
 
 // Brief returns a short summary such as "archive lag 3 seconds, earliest recovery point 15 December 06:00", or "" if there is no
 // archive.
-func (a Archive) Brief() string {
+func (a Archive) Brief() string { return a.briefIn(time.Local) }
+
+func (a Archive) briefIn(zone *time.Location) string {
 	lag := "lag " + Age(seconds(a.Behind))
 	switch {
 	case a.Role == "":
@@ -75,7 +77,7 @@ func (a Archive) Brief() string {
 	case a.BackTo.IsZero() || a.Lacks && !a.Loss.IsZero():
 		return "archive " + lag + ", no usable base backup"
 	}
-	return "archive " + lag + ", earliest recovery point " + a.BackTo.Local().Format("2 January 15:04")
+	return "archive " + lag + ", earliest recovery point " + a.BackTo.In(zone).Format("2 January 15:04")
 }
 
 func (r *Report) checkArchive() {

@@ -23,7 +23,7 @@ func (r *Report) sentence() string {
 	late := r.findingsOf(Late)
 	switch {
 	case r.healthy() && r.Archive().Follows():
-		return "Healthy: " + r.Archive().Brief() + "."
+		return "Healthy: " + r.ArchiveBrief() + "."
 	case r.healthy() && r.InAll == 0:
 		return "Ready: no streams yet."
 	case r.healthy():

@@ -111,10 +111,10 @@ func Short(seconds float64) string {
 	return Decimal(seconds/(24*3600)) + " days"
 }
 
-// Clock formats a time of day. It includes the date if that differs from now's date.
+// Clock formats a time of day in now's time zone. It includes the date if that differs from now's date.
 func Clock(at, now time.Time) string {
-	at = at.Local()
-	if at.Format(time.DateOnly) == now.Local().Format(time.DateOnly) {
+	at = at.In(now.Location())
+	if at.Format(time.DateOnly) == now.Format(time.DateOnly) {
 		return at.Format("15:04")
 	}
 	return fmt.Sprintf("%d %s", at.Day(), at.Format("Jan 15:04"))

@@ -11,6 +11,8 @@ type Report struct {
 	Sentence string    `json:"sentence"`
 	Findings []Finding `json:"look"`
 
+	zone *time.Location // see SetZone; nil means local time
+
 	At         time.Time `json:"at"`
 	Standalone bool      `json:"alone"` // the node is not in a cluster
 	Open       bool      `json:"open"`  // clients need no password

@@ -40,7 +40,7 @@ func (r *Report) writes() Vital {
 		}
 		return Vital{Name: "Writes", Is: is, Harm: i.Bad, More: i.About + " " + i.Says}
 	case r.Archive().Follows() || r.Archive().Role == "demotes":
-		return Vital{Name: "Writes", Is: "read-only", More: r.Archive().Brief(), Nodes: true}
+		return Vital{Name: "Writes", Is: "read-only", More: r.ArchiveBrief(), Nodes: true}
 	case !r.Standalone && r.quorumLoss() != "":
 		return Vital{Name: "Writes", Is: "no quorum", Harm: true, More: r.quorumLoss()}
 	case reported == 0:
@@ -48,9 +48,9 @@ func (r *Report) writes() Vital {
 	case r.MayLose() != "":
 		return Vital{Name: "Writes", Is: "available", More: r.MayLose()}
 	case slowest > 0:
-		return Vital{Name: "Writes", Is: "available", More: both("p99 write latency "+Short(slowest), r.Archive().Brief())}
+		return Vital{Name: "Writes", Is: "available", More: both("p99 write latency "+Short(slowest), r.ArchiveBrief())}
 	}
-	return Vital{Name: "Writes", Is: "available", More: r.Archive().Brief()}
+	return Vital{Name: "Writes", Is: "available", More: r.ArchiveBrief()}
 }
 
 func (r *Report) up() Vital {

@@ -46,7 +46,7 @@ const maxClients = 500
 
 func loadClients(r *request) (string, any, error) {
 	q := r.URL.Query()
-	page := &clientsPage{pageURL: pageURL{r.URL}, Now: time.Now(), Text: q.Get("text"), By: q.Get("by")}
+	page := &clientsPage{pageURL: pageURL{r.URL}, Now: r.now(), Text: q.Get("text"), By: q.Get("by")}
 	if err := r.read(&page.Nodes, "CLIENTS"); err != nil {
 		return "", nil, err
 	}

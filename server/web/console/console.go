@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -84,6 +85,7 @@ type request struct {
 	*http.Request
 	conn     *loopback.Conn
 	logins   *logins
+	zone     *time.Location   // the viewer's
 	search   *search          // the search in a stream's entries, which continues across live updates
 	lags     []lag            // a group's lag at each live update, newest last
 	opened   *opened          // the displayed entry, kept across live updates; nil if the stream did not have it
@@ -161,7 +163,7 @@ const ClientName = "console"
 func (c *Console) connect(w http.ResponseWriter, r *http.Request) *request {
 	conn, err := c.open(r, c.logins.of(r), ClientName)
 	if err == nil {
-		return &request{Request: r, conn: conn, logins: &c.logins}
+		return &request{Request: r, conn: conn, logins: &c.logins, zone: zoneOf(r)}
 	}
 	c.fail(w, r, err)
 	return nil

@@ -112,6 +112,7 @@ func (c causeCount) Says() string {
 type deadLetterSummary struct {
 	Causes  []causeCount // most frequent first
 	Others  int          // number of causes omitted from the page
+	Now     time.Time    // in the viewer's time zone
 	Counted int
 	Partly  bool // older dead letters were not counted
 	MaySend bool // the user may redrive dead letters (XQ.REDRIVE)
@@ -128,7 +129,7 @@ const (
 // summarizeDeadLetters counts the dead letters of a stream by cause. It returns nil if the newest entry is not a dead letter.
 func (r *request) summarizeDeadLetters(p subject) (*deadLetterSummary, error) {
 	count, counts, from := 1, map[cause]causeCount{}, "+"
-	found := &deadLetterSummary{Partly: true}
+	found := &deadLetterSummary{Partly: true, Now: r.now()}
 	for until := time.Now().Add(searchTimeout); found.Counted < maxDeadLetters && time.Now().Before(until); count = deadLetterPage {
 		page, err := r.do("XREVRANGE", p.Stream, from, "-", "COUNT", count).Slice()
 		if err != nil {

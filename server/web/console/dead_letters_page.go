@@ -43,6 +43,7 @@ type deadLetterRow struct {
 	Consumer  overview.Text
 	Times     overview.Text // delivery count
 	Delivered string        // time of the last delivery
+	At        string        // time at which the entry was dead-lettered
 }
 
 // openDeadLetter is the dead letter that is shown in full.
@@ -137,7 +138,7 @@ func (page *deadLettersPage) add(r *request, in subject, before string) error {
 
 // list adds the newest dead letters of a stream that match the page's filters.
 func (page *deadLettersPage) list(r *request, in subject, before string) error {
-	s, err := newSearch("", page.Text, "")
+	s, err := newSearch("", page.Text, "", r.zone)
 	if err != nil {
 		return err
 	}
@@ -145,7 +146,7 @@ func (page *deadLettersPage) list(r *request, in subject, before string) error {
 		s.Next = "(" + before
 	}
 	err = s.each(r, in, func(raw any) bool {
-		l, ok := deadLetterRowOf(in, raw)
+		l, ok := deadLetterRowOf(in, raw, r.now())
 		if !ok || page.Only != nil && l.cause != page.Only.cause {
 			return false
 		}
@@ -172,14 +173,14 @@ func (page *deadLettersPage) open(r *request, key string) error {
 	if err != nil || len(found) == 0 {
 		return err // already redriven or deleted
 	}
-	if l, ok := deadLetterRowOf(in, found[0]); ok {
+	if l, ok := deadLetterRowOf(in, found[0], r.now()); ok {
 		page.Opened = &openDeadLetter{l, r.may("XQ.REDRIVE", in.Stream, l.Stream, l.Group, "-", "+"), r.may("XDEL", in.Stream, id), page.With("open", "")}
 	}
 	return nil
 }
 
 // deadLetterRowOf parses an entry of a dead-letter stream.
-func deadLetterRowOf(in subject, raw any) (s deadLetterRow, ok bool) {
+func deadLetterRowOf(in subject, raw any, now time.Time) (s deadLetterRow, ok bool) {
 	l, ok := parseDeadLetter(in.Database, raw)
 	if !ok {
 		return s, false
@@ -188,7 +189,7 @@ func deadLetterRowOf(in subject, raw any) (s deadLetterRow, ok bool) {
 	own := len(e.Fields) - len(deadLetterFields)
 	end := e.Fields[own:]
 	e.Fields = e.Fields[:own]
-	return deadLetterRow{l, in, e, end[3].Value, end[4].Value, timeOf(string(end[5].Value))}, true
+	return deadLetterRow{l, in, e, end[3].Value, end[4].Value, timeOf(string(end[5].Value), now), cmp.Or(timeOf(l.ID, now), l.ID)}, true
 }
 
 // Key identifies the dead letter in a URL or a form.
@@ -210,9 +211,6 @@ func parseDeadLetterKey(key string) (in subject, id string, ok bool) {
 
 // Was returns the URL of the original entry.
 func (r deadLetterRow) Was() string { return r.subject.Entry(r.Entry) }
-
-// At formats the time at which the entry was dead-lettered.
-func (r deadLetterRow) At() string { return cmp.Or(timeOf(r.ID), r.ID) }
 
 // IsOpen reports whether s is the dead letter that is shown in full.
 func (page *deadLettersPage) IsOpen(s deadLetterRow) bool {

@@ -62,17 +62,14 @@ func (r *request) entry(p subject, id string) (*entry, error) {
 	return &all[0], nil
 }
 
-// Time formats the time at which the entry was added, based on its ID. It returns "" if the ID is not a timestamp, since clients may
-// choose any ID.
-func (e entry) Time() string { return timeOf(e.ID) }
-
-func timeOf(id string) string {
+// timeOf formats the time in an ID, in the time zone of now. It returns "" if the ID is not a timestamp, since clients may choose any ID.
+func timeOf(id string, now time.Time) string {
 	ms, _, _ := strings.Cut(id, "-")
 	at, err := strconv.ParseInt(ms, 10, 64)
 	if err != nil || at < firstTime || at > lastTime {
 		return ""
 	}
-	switch t, now := time.UnixMilli(at), time.Now(); {
+	switch t := time.UnixMilli(at).In(now.Location()); {
 	case t.Format(time.DateOnly) == now.Format(time.DateOnly):
 		return t.Format(time.TimeOnly)
 	case t.Year() == now.Year():

@@ -29,7 +29,7 @@ func (c *Console) export(w http.ResponseWriter, hr *http.Request) {
 		_, err = r.stream(p)
 	}
 	q := r.URL.Query()
-	s, badTime := newSearch(q.Get("from"), strings.TrimSpace(q.Get("text")), "")
+	s, badTime := newSearch(q.Get("from"), strings.TrimSpace(q.Get("text")), "", r.zone)
 	if err == nil {
 		err = badTime
 	}

@@ -44,10 +44,10 @@ func loadGroup(r *request) (string, any, error) {
 		return "", nil, err
 	}
 	q := r.URL.Query()
-	page := &groupPage{pageURL: pageURL{r.URL}, subject: p, Group: g, Of: overview.Text(q.Get("of")), ByCount: q.Get("by") == "count", Zone: time.Now().Format("MST")}
+	page := &groupPage{pageURL: pageURL{r.URL}, subject: p, Group: g, Of: overview.Text(q.Get("of")), ByCount: q.Get("by") == "count", Zone: zoneName(r.now())}
 	page.Status = statusOf(g)
 	if g.Late {
-		page.Warning = "This group " + g.Why() + ". " + g.Cause(time.Now())
+		page.Warning = "This group " + g.Why() + ". " + g.Cause(r.now())
 	}
 	_, _, page.Holds = g.Silence(time.Now())
 	page.Pace = r.lagTrend(g.Lag)
@@ -74,9 +74,9 @@ func (r *request) groupDay(p subject, now *overview.Group) []trend {
 	for _, g := range past.Streams[0].Groups {
 		if g.Name == p.Group {
 			return slices.Concat(
-				newTrend("Lag", float64(now.Lag), lagsInDelivery(now), g.Lag.At(past), plot.Plot{Unit: plot.Count, Peaks: true}),
-				newTrend("Acknowledged", lastStep, false, g.Acknowledged.At(past), plot.Plot{}),
-				newTrend("Time lag", now.Behind, lagsInDelivery(now), g.Behind.At(past), plot.Plot{Unit: plot.Seconds, Peaks: true, Late: r.sharedLagLimit()}),
+				r.newTrend("Lag", float64(now.Lag), lagsInDelivery(now), g.Lag.At(past), plot.Plot{Unit: plot.Count, Peaks: true}),
+				r.newTrend("Acknowledged", lastStep, false, g.Acknowledged.At(past), plot.Plot{}),
+				r.newTrend("Time lag", now.Behind, lagsInDelivery(now), g.Behind.At(past), plot.Plot{Unit: plot.Seconds, Peaks: true, Late: r.sharedLagLimit()}),
 			)
 		}
 	}
@@ -137,7 +137,7 @@ func (m *move) Skipped() string {
 }
 
 func (r *request) countMove(p subject, at string) (*move, error) {
-	to, err := parseTime(at)
+	to, err := parseTime(at, r.zone)
 	if err != nil {
 		return nil, err
 	}

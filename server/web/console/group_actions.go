@@ -21,7 +21,7 @@ func makeGroup(r *request, p subject) (string, error) {
 		from = "$"
 	case "time":
 		var err error
-		if from, err = idBefore(r.PostFormValue("at")); err != nil {
+		if from, err = r.idBefore(r.PostFormValue("at")); err != nil {
 			return "", err
 		}
 	}
@@ -30,8 +30,8 @@ func makeGroup(r *request, p subject) (string, error) {
 }
 
 // idBefore returns the last ID before a time. A group with this last-delivered ID resumes at that time.
-func idBefore(text string) (string, error) {
-	at, err := parseTime(text)
+func (r *request) idBefore(text string) (string, error) {
+	at, err := parseTime(text, r.zone)
 	if err != nil || at.UnixMilli() < 1 {
 		return "0-0", err
 	}
@@ -51,7 +51,7 @@ func moveGroup(r *request, p subject) (string, error) {
 			return "", err
 		}
 	}
-	to, err := idBefore(at)
+	to, err := r.idBefore(at)
 	if err != nil {
 		return "", err
 	}

@@ -29,7 +29,7 @@ type event struct {
 func (e event) ID() string { return plot.AnnotationID(e.Number) }
 
 func loadHistory(r *request) (string, any, error) {
-	now := time.Now()
+	now := r.now()
 	q := r.URL.Query()
 	if len(q) == 0 {
 		if past := r.lastDay(); past != nil && past.Cluster != nil && spanOf(past.Cluster.Added.At(past)) == lastHour {

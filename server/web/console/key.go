@@ -3,11 +3,13 @@ package console
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/numeral"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
@@ -71,8 +73,11 @@ func changeDeadline(r *request, p subject) (string, error) {
 		}
 		return "Removed the TTL of " + p.Stream.String() + ".", err
 	}
+	if err := numeral.Check(in); err != nil {
+		return "", fmt.Errorf("the TTL %q %w", in, err)
+	}
 	after, err := time.ParseDuration(in + r.PostFormValue("unit"))
-	if err != nil || after <= 0 {
+	if err != nil || after < time.Millisecond {
 		return "", errors.New("the TTL must be a number greater than 0")
 	}
 	set, err := r.do("PEXPIRE", p.Stream, after.Milliseconds()).Bool()
@@ -82,8 +87,22 @@ func changeDeadline(r *request, p subject) (string, error) {
 	return "Set the TTL of " + p.Stream.String() + " to " + overview.Short(after.Seconds()) + ".", err
 }
 
+// contents returns a sentence about the size of a key, with a leading space, or "" if the size is unknown.
+func (r *request) contents(p subject) string {
+	kind, _ := r.do("TYPE", p.Stream).Text()
+	length := valueTypes[kind].length
+	if length == "" {
+		return ""
+	}
+	n, err := r.do(length, p.Stream).Int64()
+	if err != nil {
+		return ""
+	}
+	return " Its size is " + valueTypes[kind].formatLength(n) + "."
+}
+
 func deleteKey(r *request, p subject) (string, error) {
-	if err := r.confirm("Delete key "+p.Stream.String()+"?", "Delete key"); err != nil {
+	if err := r.confirm("Delete key "+p.Stream.String()+"?"+r.contents(p), "Delete key"); err != nil {
 		return "", err
 	}
 	n, err := r.do("DEL", p.Stream).Int()

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -125,7 +124,7 @@ func loadNodes(r *request) (string, any, error) {
 			n.LogLines = append(n.LogLines, logLine{e, report.Nodes[i].Addr})
 		}
 	}
-	n.Happened = r.recentEvents(time.Now())
+	n.Happened = r.recentEvents(r.now())
 	slices.SortStableFunc(n.LogLines, func(a, b logLine) int { return b.At.Compare(a.At) })
 	n.LogLines = n.LogLines[:min(len(n.LogLines), maxLogLines)]
 	return "Nodes", n, nil

@@ -38,9 +38,9 @@ func (r *request) trends(report *overview.Report) []trend {
 	}
 	begun := r.days.begun
 	return slices.Concat(
-		newTrend("Added", lastStep, false, past.Cluster.Added.At(past), plot.Plot{Begun: begun}),
-		newTrend("Acknowledged", lastStep, false, past.Cluster.Acknowledged.At(past), plot.Plot{Begun: begun}),
-		newTrend("Max time lag", behind, late, past.Cluster.Behind.At(past), plot.Plot{Unit: plot.Seconds, Peaks: true, Begun: begun, Late: r.sharedLagLimit()}),
+		r.newTrend("Added", lastStep, false, past.Cluster.Added.At(past), plot.Plot{Begun: begun}),
+		r.newTrend("Acknowledged", lastStep, false, past.Cluster.Acknowledged.At(past), plot.Plot{Begun: begun}),
+		r.newTrend("Max time lag", behind, late, past.Cluster.Behind.At(past), plot.Plot{Unit: plot.Seconds, Peaks: true, Begun: begun, Late: r.sharedLagLimit()}),
 	)
 }
 
@@ -50,6 +50,7 @@ func (r *request) report() (*overview.Report, error) {
 	if err := r.read(report, "OVERVIEW"); err != nil {
 		return nil, err
 	}
+	report.SetZone(r.zone)
 	r.newest = report
 	return report, nil
 }

@@ -63,6 +63,7 @@ type view struct {
 	Visitor *currentUser
 	Said    string // the outcome of the user's last action
 	Live    bool
+	Now     time.Time // in the viewer's time zone; set for pages that have a loader
 	Data    any
 
 	may  func(command ...any) bool
@@ -169,7 +170,7 @@ func (c *Console) show(p *page) http.Handler {
 			c.fail(w, r, err)
 			return
 		}
-		c.render(w, r, http.StatusOK, p, &view{Title: title, Said: popNotice(w, r), Live: !p.static, Data: data, may: req.may, menu: req.menu()})
+		c.render(w, r, http.StatusOK, p, &view{Title: title, Said: popNotice(w, r), Live: !p.static, Now: req.now(), Data: data, may: req.may, menu: req.menu()})
 	})
 }
 
@@ -220,7 +221,7 @@ func (c *Console) follow(w http.ResponseWriter, r *request, p *page) {
 		event, body := "main", new(bytes.Buffer)
 		title, data, err := p.load(r)
 		if err == nil {
-			err = templates()[p.name].ExecuteTemplate(body, "main", &view{Title: title, Live: true, Data: data, may: r.may})
+			err = templates()[p.name].ExecuteTemplate(body, "content", &view{Title: title, Live: true, Now: r.now(), Data: data, may: r.may})
 		}
 		if err != nil {
 			event, body = "trouble", bytes.NewBufferString(withoutCode(err))

@@ -1,10 +1,10 @@
 package console
 
 import (
-	"math"
 	"slices"
 	"strconv"
 
+	"github.com/millrace-io/millrace/internal/numeral"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -30,13 +30,13 @@ func (p policy) in(unit float64, option overview.Text, i int) string {
 	if err != nil {
 		return ""
 	}
-	return strconv.FormatFloat(n/unit, 'f', -1, 64)
+	return numeral.Decimal(strconv.FormatFloat(n/unit, 'f', -1, 64))
 }
 
-// units converts a number that a user typed in a larger unit to the option's unit.
-func units(text string, unit float64) (n overview.Text, ok bool) {
-	number, err := strconv.ParseFloat(text, 64)
-	return overview.Text(strconv.FormatFloat(math.Round(number*unit), 'f', 0, 64)), err == nil && number >= 0 && number*unit < math.MaxInt64
+// number returns the value of a numeric option, or 0 if the option is not set.
+func (p policy) number(option overview.Text) int64 {
+	n, _ := strconv.ParseInt(string(p.value(option, 0)), 10, 64) // the node rejects invalid values
+	return n
 }
 
 // has reports whether an option is set.

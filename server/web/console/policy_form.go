@@ -101,19 +101,11 @@ func deadLetterName(stream overview.Text) string {
 	return "{" + string(stream) + "}.dead"
 }
 
-var errSeconds = errors.New("enter durations in seconds, such as 30 or 0.5")
-
 // settings converts the form's fields to XQ.SET options.
 func (f *policyForm) settings() (all []overview.Text, err error) {
 	ms := func(field, usual string) overview.Text {
-		text := f.Get(field)
-		if text == "" {
-			text = usual
-		}
-		n, ok := units(text, 1000)
-		if !ok {
-			err = errSeconds
-		}
+		n, invalid := milliseconds(cmp.Or(f.Get(field), usual))
+		err = cmp.Or(err, invalid)
 		return n
 	}
 	if f.Get("wait") != "" {
@@ -155,10 +147,13 @@ func parseName(text string) overview.Text {
 }
 
 // setPolicy sends the command that the form previewed.
-func setPolicy(r *request, _ subject) (string, error) {
+func setPolicy(r *request, p subject) (string, error) {
 	words, err := split(r.PostFormValue("command"))
-	if err != nil || len(words) == 0 || words[0] != "XQ.SET" {
+	if err != nil || len(words) < 2 || words[0] != "XQ.SET" {
 		return "", errors.New("the form does not contain an XQ.SET command")
+	}
+	if err := r.confirmDeletions(p.Database, words); err != nil {
+		return "", err
 	}
 	err = r.do(words[0], arguments(words[1:])...).Err()
 	if redis.HasErrorPrefix(err, "CROSSSLOT") {

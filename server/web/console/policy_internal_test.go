@@ -98,13 +98,17 @@ func TestRetentionInWords(t *testing.T) {
 
 // The form shows a stream's retention as configured, and round-trips to the same settings.
 func TestRetentionForm(t *testing.T) {
-	for _, set := range []string{"", "MAXLEN 0 ACKED REFUSE 5", "MAXLEN 1000 MAXBYTES 2000001 MAXAGE 172800001 ACKED REFUSE 7 REFUSEBYTES 1", "MAXAGE 100000000000000"} {
+	for _, set := range []string{"", "MAXLEN 0 ACKED REFUSE 5", "MAXLEN 1000 MAXBYTES 2000001 MAXAGE 172800001 ACKED REFUSE 7 REFUSEBYTES 1", "MAXAGE 100000000000000", "MAXBYTES 1234000"} {
 		words, err := (&retentionForm{Values: retentionFields(policyOf(settings(set)))}).settings()
 		if err != nil || !slices.Equal(words, settings(set)) {
 			t.Errorf("%s: %q, %v", set, words, err)
 		}
 	}
-	if words, err := (&retentionForm{Values: url.Values{"age": {"soon"}}}).settings(); err == nil {
-		t.Errorf("%q", words)
+	for field, texts := range map[string][]string{"age": {"soon", "NaN", "1.000"}, "entries": {"10.000", "0.4", "1,5"}, "size": {"1,000", "1e-9"}} {
+		for _, text := range texts {
+			if words, err := (&retentionForm{Values: url.Values{field: {text}}}).settings(); err == nil {
+				t.Errorf("%s %s is read as %q", field, text, words)
+			}
+		}
 	}
 }

@@ -1,7 +1,7 @@
 package console
 
 import (
-	"errors"
+	"cmp"
 	"net/url"
 	"slices"
 
@@ -21,6 +21,7 @@ type retentionForm struct {
 	OnTopic bool
 	Asked   bool   // the user has submitted the form
 	Will    string // describes the retention after the change
+	Deletes string // the entries that the change deletes; "" if there are none
 	Command string // the XQ.SET command; "" if nothing would change
 	Wrong   string // why the command cannot be sent
 }
@@ -37,6 +38,7 @@ func (r *request) retentionForm(p subject, s *overview.Stream) *retentionForm {
 	}
 	f.Will = describeRetention(policyOf(words), perShard(f.OnTopic))
 	if !slices.Equal(words, s.Settings) {
+		f.Deletes = r.excess(s, policyOf(words))
 		if f.OnTopic {
 			words = withPerShard(words)
 		}
@@ -64,10 +66,8 @@ func (f *retentionForm) settings() (all []overview.Text, err error) {
 		if text == "" {
 			return
 		}
-		n, ok := units(text, unit)
-		if !ok {
-			err = errors.New("enter numbers, such as 30 or 0.5")
-		}
+		n, invalid := units(text, unit)
+		err = cmp.Or(err, invalid)
 		all = append(all, name, n)
 	}
 	option("MAXLEN", "entries", 1)

@@ -68,12 +68,12 @@ func ruleSettings(form url.Values) (all []overview.Text, err error) {
 		if form.Get(ruleFields[i-f.index].Name) == "" {
 			continue
 		}
-		value, ok := parseName(form.Get(f.Name)), true
+		value := parseName(form.Get(f.Name))
 		if f.seconds {
-			value, ok = units(cmp.Or(form.Get(f.Name), f.Placeholder), 1000)
+			value, err = milliseconds(cmp.Or(form.Get(f.Name), f.Placeholder))
 		}
-		if !ok {
-			return nil, errSeconds
+		if err != nil {
+			return nil, err
 		}
 		if f.index == 0 {
 			all = append(all, f.option)

@@ -105,6 +105,9 @@ func (c *Console) runLine(ctx context.Context, r *request, w io.Writer) prompt {
 		out.printLine("(error) " + err.Error())
 		return prompt{db: before.db}
 	}
+	if warning := secondsWarning(args); warning != "" {
+		out.printLine(warning)
+	}
 	if err = s.run(ctx, args, out); err != nil {
 		out.printLine(whyEnded(err, out))
 		return prompt{db: s.db}

@@ -43,14 +43,14 @@ type search struct {
 var idPattern = regexp.MustCompile(`^[0-9]+-[0-9]+$`)
 
 // newSearch returns a search for the page's fields: a start time, a text, and the ID at which to continue.
-func newSearch(from, text, next string) (*search, error) {
+func newSearch(from, text, next string, zone *time.Location) (*search, error) {
 	s := &search{From: from, Text: text, Next: "+", Forward: from != "", text: text, pageSize: firstPage}
 	s.name, s.value, s.pair = strings.Cut(text, "=")
 	if plain := string(parseName(text)); plain != text && s.pair { // quotes select a text that contains =
 		s.text, s.pair = plain, false
 	}
 	if from != "" {
-		at, err := parseTime(from)
+		at, err := parseTime(from, zone)
 		if err != nil {
 			return nil, err
 		}
@@ -198,10 +198,10 @@ func (s *search) Says() string {
 	}
 }
 
-// parseTime parses the value of a browser's date-time input, in the node's time zone.
-func parseTime(text string) (time.Time, error) {
+// parseTime parses the value of a browser's date-time input, in the viewer's time zone.
+func parseTime(text string, zone *time.Location) (time.Time, error) {
 	for _, layout := range []string{"2006-01-02T15:04", "2006-01-02T15:04:05", "2006-01-02T15:04:05.000"} {
-		if at, err := time.ParseInLocation(layout, text, time.Local); err == nil {
+		if at, err := time.ParseInLocation(layout, strings.Replace(text, " ", "T", 1), zone); err == nil {
 			return at, nil
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
 )
@@ -31,7 +32,7 @@ func TestSearchFindsFieldsAndTexts(t *testing.T) {
 		"order":          "[1-0 4-0]",
 		"none":           "[]",
 	} {
-		s, err := newSearch("", text, "")
+		s, err := newSearch("", text, "", time.Local)
 		must.OK(t, err)
 		s.collect(page, len(page))
 		found := []string{}
@@ -46,7 +47,7 @@ func TestSearchFindsFieldsAndTexts(t *testing.T) {
 
 // A search whose page is full continues right after the last entry shown.
 func TestSearchEndsWhenThePageIsFull(t *testing.T) {
-	s, err := newSearch("2026-12-20T09:20", "", "")
+	s, err := newSearch("2026-12-20T09:20", "", "", time.Local)
 	must.OK(t, err)
 	page := make([]any, maxShownEntries+10)
 	for i := range page {
@@ -68,7 +69,7 @@ func TestCommandIsWhatARedisClientReads(t *testing.T) {
 
 func TestSearchReadsAboutAMegabyteAtOnce(t *testing.T) {
 	for size, want := range map[int]int{127: 4096, 100_000: 10, 5 << 20: 1} {
-		s, _ := newSearch("", "none", "")
+		s, _ := newSearch("", "none", "", time.Local)
 		s.collect([]any{rawEntry("1-0", "f", strings.Repeat("v", size))}, 1)
 		if s.count(0) != want {
 			t.Errorf("after a value of %d bytes it reads %d entries, want %d", size, s.count(0), want)

@@ -25,6 +25,8 @@ type streamPage struct {
 	Letters  *deadLetterSummary // nil unless this is a dead-letter stream
 	Schedule *schedule          // nil if no entry is scheduled
 	Day      []trend            // metrics of the last day; empty if unknown
+
+	now time.Time
 }
 
 func loadStream(r *request) (string, any, error) {
@@ -41,7 +43,7 @@ func loadStream(r *request) (string, any, error) {
 	if err != nil {
 		return "", nil, err
 	}
-	page := &streamPage{pageURL: pageURL{r.URL}, subject: p, Stream: s, Zone: time.Now().Format("MST")}
+	page := &streamPage{pageURL: pageURL{r.URL}, subject: p, Stream: s, Zone: zoneName(r.now()), now: r.now()}
 	if s.Incomplete() != "" { // reading entries would fail
 		return s.Name.Short(), page, nil
 	}
@@ -49,8 +51,8 @@ func loadStream(r *request) (string, any, error) {
 		return "", nil, err
 	}
 	if past := r.lastDay(p.Stream); past != nil && len(past.Streams) == 1 {
-		page.Day = append(newTrend("Added", lastStep, false, past.Streams[0].Added.At(past), plot.Plot{}),
-			newTrend("Size", lastStep, false, past.Streams[0].Bytes.At(past), plot.Plot{Unit: plot.Bytes})...)
+		page.Day = append(r.newTrend("Added", lastStep, false, past.Streams[0].Added.At(past), plot.Plot{}),
+			r.newTrend("Size", lastStep, false, past.Streams[0].Bytes.At(past), plot.Plot{Unit: plot.Bytes})...)
 	}
 	page.Memory, _ = r.do("MEMORY", "USAGE", p.Stream).Int64() // the user may lack permission
 	if page.Search, err = r.runSearch(p); err != nil {
@@ -81,7 +83,7 @@ func (s *streamPage) Keeps() string {
 }
 
 // Since formats the time at which the first entry was added.
-func (s *streamPage) Since() string { return timeOf(strconv.FormatInt(s.First, 10)) }
+func (s *streamPage) Since() string { return timeOf(strconv.FormatInt(s.First, 10), s.now) }
 
 // Hot returns the number of entries in memory.
 func (s *streamPage) Hot() uint64 { return s.Length - s.OnDisk.Entries }
@@ -89,7 +91,7 @@ func (s *streamPage) Hot() uint64 { return s.Length - s.OnDisk.Entries }
 // ColdUntil formats the time of the newest cold entry, or its ID if the ID is not a timestamp.
 func (s *streamPage) ColdUntil() string {
 	last := strconv.FormatInt(s.OnDisk.Last, 10)
-	return cmp.Or(timeOf(last), "ID "+last)
+	return cmp.Or(timeOf(last, s.now), "ID "+last)
 }
 
 // Export returns the URL for downloading all entries that match the page's search.
@@ -101,7 +103,7 @@ func (s *streamPage) Export() string {
 func (r *request) runSearch(p subject) (*search, error) {
 	if r.search == nil || !r.search.filters() {
 		q := r.URL.Query()
-		s, err := newSearch(q.Get("from"), strings.TrimSpace(q.Get("text")), q.Get("next"))
+		s, err := newSearch(q.Get("from"), strings.TrimSpace(q.Get("text")), q.Get("next"), r.zone)
 		if err != nil {
 			return nil, err
 		}

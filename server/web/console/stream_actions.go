@@ -2,7 +2,7 @@ package console
 
 import (
 	"errors"
-	"strconv"
+	"fmt"
 	"strings"
 
 	"github.com/millrace-io/millrace/server/observe/overview"
@@ -88,7 +88,7 @@ func trimStream(r *request, p subject) (string, error) {
 	}
 	how, gone := []any{p.Stream}, 0
 	if since := r.PostFormValue("since"); since != "" {
-		at, err := parseTime(since)
+		at, err := parseTime(since, r.zone)
 		if err != nil {
 			return "", err
 		}
@@ -97,16 +97,16 @@ func trimStream(r *request, p subject) (string, error) {
 			return "", err
 		}
 	} else {
-		keep, err := strconv.Atoi(strings.ReplaceAll(r.PostFormValue("keep"), ",", ""))
-		if err != nil || keep < 0 {
-			return "", errors.New("enter the number of entries to keep, or a time")
+		keep, err := parseNumber(r.PostFormValue("keep"), 1)
+		if err != nil {
+			return "", fmt.Errorf("enter the number of entries to keep, or a time: %w", err)
 		}
 		s, err := r.completeStream(p)
 		if err != nil {
 			return "", err
 		}
 		inAll = int(s.Length)
-		how, gone = append(how, "MAXLEN", "=", keep), beyondMaxLen(s, keep)
+		how, gone = append(how, "MAXLEN", "=", keep), beyondMaxLen(s, int(keep))
 	}
 	oldest := overview.Count(gone, "entry", "entries")
 	if gone == 0 {

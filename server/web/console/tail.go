@@ -34,7 +34,7 @@ func (c *Console) tail(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	out := streamText(w)
-	fmt.Fprintf(out, "Subscribed to %s at %s\n", overview.Text(pattern), time.Now().Format(time.TimeOnly))
+	fmt.Fprintf(out, "Subscribed to %s at %s\n", overview.Text(pattern), req.now().Format(time.TimeOnly+" MST"))
 	for remaining := maxPrinted; remaining > 0; {
 		message, err := subscription.ReceiveMessage(ctx)
 		if err != nil {
@@ -45,7 +45,7 @@ func (c *Console) tail(w http.ResponseWriter, r *http.Request) {
 		if n := len(text); n > maxOfMessage {
 			text, more = text[:maxOfMessage], "... ("+overview.Bytes(int64(n))+" total)"
 		}
-		n, err := fmt.Fprintf(out, "%s  %s  %s%s\n", time.Now().Format(time.TimeOnly), overview.Text(message.Channel), overview.Text(text), more)
+		n, err := fmt.Fprintf(out, "%s  %s  %s%s\n", req.now().Format(time.TimeOnly), overview.Text(message.Channel), overview.Text(text), more)
 		if err != nil {
 			return
 		}

@@ -27,6 +27,7 @@ var templateFuncs = template.FuncMap{
 	"short":     overview.Short,
 	"took":      took,
 	"moment":    overview.Clock,
+	"zoneName":  zoneName,
 	"timeOf":    timeOf,
 	"share":     overview.Percent,
 	"since":     func(then, now time.Time) float64 { return max(now.Sub(then), 0).Seconds() },

@@ -29,7 +29,7 @@ func (t trend) Span() string { return spanOf(t.Series) }
 const lastStep = -1
 
 // newTrend returns a slice with one trend, or nil if the metric has no samples. now is its current value, or lastStep.
-func newTrend(name string, now float64, harm bool, c stats.TimeSeries, drawn plot.Plot) []trend {
+func (r *request) newTrend(name string, now float64, harm bool, c stats.TimeSeries, drawn plot.Plot) []trend {
 	sum := summary(c)
 	if sum.known == 0 {
 		return nil
@@ -38,7 +38,7 @@ func newTrend(name string, now float64, harm bool, c stats.TimeSeries, drawn plo
 		now = sum.last.Mean
 	}
 	drawn.What, drawn.Series, drawn.Width, drawn.Height = name+" in the "+spanOf(c), c, trendWidth, trendHeight
-	return []trend{{Name: name, Now: drawn.Unit.Brief(now), Harm: harm, Plot: drawn, at: time.Now()}}
+	return []trend{{Name: name, Now: drawn.Unit.Brief(now), Harm: harm, Plot: drawn, at: r.now()}}
 }
 
 // Drawing returns the plot.

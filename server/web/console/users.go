@@ -37,7 +37,7 @@ type user struct {
 }
 
 func loadUsers(r *request) (string, any, error) {
-	page := &usersPage{Now: time.Now(), MayChange: r.mayChangeUsers(), MayDelete: r.may("ACL", "DELUSER", "name"), MayEnd: r.may("CLIENT", "KILL", "ID", 1)}
+	page := &usersPage{Now: r.now(), MayChange: r.mayChangeUsers(), MayDelete: r.may("ACL", "DELUSER", "name"), MayEnd: r.may("CLIENT", "KILL", "ID", 1)}
 	names, err := r.do("ACL", "USERS").StringSlice()
 	if err != nil {
 		return "", nil, err

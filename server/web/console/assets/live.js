@@ -5,6 +5,12 @@ import { run, stop } from "./run.js";
 const main = document.querySelector("main[data-live]");
 let source;
 
+// The server formats and parses times in the zone that this cookie names. On a first visit, the first live update
+// converts the page, including the log, which updates otherwise skip.
+const zone = `millrace-zone=${-new Date().getTimezoneOffset()}:${Intl.DateTimeFormat().resolvedOptions().timeZone}`;
+if (!document.cookie.includes(zone)) document.getElementById("log")?.removeAttribute("data-keep");
+document.cookie = zone + "; path=/; max-age=31536000; samesite=lax";
+
 // follow opens the page's event stream. A browser has six connections for each server, so a hidden page gives its own
 // back.
 function follow() {

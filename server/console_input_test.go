@@ -1,0 +1,52 @@
+//go:build !nohttp
+
+package server
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
+)
+
+func TestConsoleCountsWhatASettingDeletes(t *testing.T) {
+	_, c, r := topicConsole(t)
+	for i := range 10 {
+		c.must(t, fmt.Sprintf("XADD s %d f v", i+1))
+		c.must(t, "XADD t * k 1")
+	}
+	c.must(t, "XADD s * f v")
+	c.must(t, "XGROUP CREATE s g 0")
+	c.must(t, "XREADGROUP GROUP g ann COUNT 3 STREAMS s >")
+	r.shows("/stream?key=s&entries=4", "This deletes 7 of 11 entries.")
+	for settings, want := range map[string]string{
+		"s MAXLEN 4": "deletes 7 of 11", "s MAXLEN 4 MAXAGE 3600000": "deletes 10 of 11", "s MAXBYTES 1": "deletes about 11 of 11",
+		"s MAXLEN 0 ACKED": "deletes up to 3 of 11", "s MAXLEN 11 MAXBYTES 9999": "Applied", "s GROUP g GROUPIDLE 1": "has 3 pending entries",
+		"t MAXLEN 4": "deletes 6 of 10", "t MAXBYTES 1": "deletes about 10 of 10",
+	} {
+		r.submits("/stream/keep?key="+settings[:1], "command=XQ.SET "+settings, want)
+	}
+	r.submits("/stream/remove?key=s", "", "with 11 entries")
+	r.submits("/stream/keep?key=s", "yes=yes&command=XQ.SET s MAXLEN 4", "Applied")
+	r.submits("/stream/remove?key=s", "", "with 4 entries")
+	c.must(t, "SADD set a b")
+	r.submits("/key/delete?key=set", "", "2 members")
+	for _, command := range []string{"XADD s * minid 1797777130", "XRANGE s 1797777130000 +", "SET k 1797777130 EXAT 1797777130"} {
+		r.says(r.open("/run", url.Values{"command": {command}}), "(warning)", false)
+	}
+}
+
+func TestConsoleUsesTheTimeZoneOfTheViewer(t *testing.T) {
+	_, c, r := topicConsole(t)
+	c.must(t, "XADD s 1577880000000 f v") // 2020-01-01 12:00 UTC
+	base, err := url.Parse(r.base)
+	must.OK(t, err)
+	r.http.Jar.SetCookies(base, []*http.Cookie{{Name: "millrace-zone", Value: "330:Not/Installed"}})
+	r.shows("/stream?key=s", "1 Jan 2020 17:30", "Time zone: UTC+05:30")
+	r.shows("/entry?key=s&id=1577880000000-0", "1 Jan 2020 17:30")
+	r.shows("/history?day=2020-01-01", "00:00 UTC+05:30")
+	r.submits("/stream/trim?key=s", "since=2020-01-01T17:30", "Nothing to trim")
+	r.submits("/stream/trim?key=s", "since=2020-01-01T17:31", "Trim 1 entry")
+}
