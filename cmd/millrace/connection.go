@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/textfile"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -161,7 +162,7 @@ func (co *connection) addr(cmd *cobra.Command, c *config.Config) string {
 }
 
 func readKeyPair(certFile, keyFile string) (tls.Certificate, error) {
-	cert, err := readPlainText(certFile)
+	cert, err := readCertificates(certFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
@@ -172,10 +173,18 @@ func readKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	return tls.X509KeyPair(cert, key)
 }
 
+func readCertificates(file string) ([]byte, error) {
+	text, err := readPlainText(file)
+	if err != nil {
+		return nil, err
+	}
+	return text, textfile.CheckCertificates(file, text)
+}
+
 func (co *connection) tlsConfig() (*tls.Config, error) {
 	t := new(tls.Config)
 	if co.authority != "" {
-		text, err := readPlainText(co.authority)
+		text, err := readCertificates(co.authority)
 		if err != nil {
 			return nil, usageError{fmt.Errorf("--ca-cert: %w", err)}
 		}

@@ -13,7 +13,8 @@ func Plain(text []byte) []byte {
 		text = fromUTF16(text, order)
 	}
 	text = bytes.TrimPrefix(text, []byte("\ufeff"))
-	return bytes.ReplaceAll(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), []byte("\r"), []byte("\n"))
+	text = bytes.ReplaceAll(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), []byte("\r"), []byte("\n"))
+	return bytes.ReplaceAll(text, []byte("\n\ufeff"), []byte("\n")) // concatenated files have one mark each
 }
 
 // utf16Order returns the byte order of UTF-16 text, or nil for other text. Without a byte-order mark the text must begin with an ASCII

@@ -20,8 +20,12 @@ func readAuthorities(group, path string) (*x509.CertPool, error) {
 	if err != nil {
 		return nil, &config.Error{Origin: group + "-ca-cert-file", Reason: err.Error()}
 	}
+	text = textfile.Plain(text)
+	if err := textfile.CheckCertificates(path, text); err != nil {
+		return nil, &config.Error{Origin: group + "-ca-cert-file", Reason: err.Error()}
+	}
 	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(textfile.Plain(text)) {
+	if !pool.AppendCertsFromPEM(text) {
 		return nil, &config.Error{Origin: group + "-ca-cert-file", Reason: path + " contains no PEM certificate"}
 	}
 	return pool, nil
@@ -38,6 +42,9 @@ func readCertificate(group, certPath, keyPath string) (tls.Certificate, error) {
 		return tls.Certificate{}, &config.Error{Origin: group + "-key-file", Reason: err.Error()}
 	}
 	cert, key = textfile.Plain(cert), textfile.Plain(key)
+	if err := textfile.CheckCertificates(certPath, cert); err != nil {
+		return tls.Certificate{}, &config.Error{Origin: group + "-cert-file", Reason: err.Error()}
+	}
 	if isEncrypted(key) {
 		return tls.Certificate{}, &config.Error{Origin: group + "-key-file",
 			Reason: fmt.Sprintf("%s is encrypted: remove the passphrase with openssl pkey -in %s -out NEW", keyPath, keyPath)}
