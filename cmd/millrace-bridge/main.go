@@ -54,7 +54,12 @@ func run(args []string, stdout, stderr io.Writer) int {
 	flags.BoolVar(&o.check, "check", false, "Validate the configuration file, print its routes and exit, without connecting to anything")
 	flags.StringVar(&o.httpAddr, "http-addr", "", "Listen `address` for /metrics, /readyz and /healthz, such as 127.0.0.1:8380 (default: disabled)")
 	version := flags.Bool("version", false, "Print the version")
-	err := flags.Parse(args)
+	err := flags.ParseAll(args, func(f *pflag.Flag, value string) error {
+		if f.Changed && f.Value.String() != value {
+			fmt.Fprintf(stderr, "warning: --%s is given more than once: only its last value applies\n", f.Name)
+		}
+		return flags.Set(f.Name, value)
+	})
 	switch {
 	case errors.Is(err, pflag.ErrHelp):
 		fmt.Fprint(stdout, about, "Flags:\n", flags.FlagUsagesWrapped(110))

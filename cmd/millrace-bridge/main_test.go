@@ -87,3 +87,11 @@ func TestCommandLine(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatedFlagIsReported(t *testing.T) {
+	var out strings.Builder
+	run([]string{"--config", "a.yaml", "--config", "b.yaml", "--check"}, &out, &out)
+	if !strings.Contains(out.String(), "--config is given more than once") {
+		t.Error(out.String())
+	}
+}

@@ -26,14 +26,14 @@ type reader struct {
 // Read parses the text of a file. variable looks up an environment variable. The returned error joins all errors in the file.
 func Read(path string, text []byte, variable func(name string) (string, bool)) ([]*Route, error) {
 	r := &reader{path: path, variable: variable, connections: map[string]*Connection{}}
-	var document yaml.Node
-	if err := yaml.Unmarshal(textfile.Plain(text), &document); err != nil {
+	document, err := onlyDocument(textfile.Plain(text))
+	if err != nil {
 		return nil, fmt.Errorf("%s: %s", path, strings.TrimPrefix(strings.Join(strings.Fields(err.Error()), " "), "yaml: "))
 	}
-	if len(document.Content) == 0 {
+	if document == nil {
 		return nil, fmt.Errorf("%s is empty: it must define connections and routes", path)
 	}
-	top := r.fields(document.Content[0], "the file", "connections", "routes")
+	top := r.fields(document, "the file", "connections", "routes")
 	r.readConnections(top["connections"])
 	var all []*Route
 	for _, n := range r.list(top["routes"], "routes") {

@@ -39,6 +39,8 @@ func TestMistakesInFiles(t *testing.T) {
 		{`events, topic: '"orders." + headers["region"]'`, `shop, topic: '"orders"'`, "x:3: route large-orders: routing loop: the route would read its own output from orders"},
 		{"routes:", "rutes:", "x:2: the file: unknown key rutes: did you mean routes?\nx:1: the file: routes is missing"},
 		{"routes:", "routes: [", "x: line 2: did not find expected node content"},
+		{file, file + "---\n" + file, "x: line 7: a second YAML document begins: put all routes in one document"},
+		{file, "\ufeff---\r\n" + file + "---\r\n", ""},
 		{file, "# nothing\n", "x is empty: it must define connections and routes"},
 	} {
 		_, err := routes.Read("x", []byte(strings.Replace(file, row.old, row.with, 1)), func(name string) (string, bool) { return "pw/d@x", name == "SECRET" })

@@ -1,6 +1,10 @@
 package routes
 
 import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -70,4 +74,23 @@ func value(n *yaml.Node) string {
 		return ""
 	}
 	return n.Value
+}
+
+// onlyDocument returns the content of the only YAML document in text that is not empty, or nil if there is none.
+func onlyDocument(text []byte) (content *yaml.Node, _ error) {
+	in := yaml.NewDecoder(bytes.NewReader(text))
+	for {
+		var document yaml.Node
+		switch err := in.Decode(&document); {
+		case errors.Is(err, io.EOF):
+			return content, nil
+		case err != nil:
+			return nil, err
+		case document.Content[0].Tag == "!!null":
+			continue
+		case content != nil:
+			return nil, fmt.Errorf("line %d: a second YAML document begins: put all routes in one document", document.Line)
+		}
+		content = document.Content[0]
+	}
 }
