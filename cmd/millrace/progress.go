@@ -47,7 +47,7 @@ func (p *progress) end() {
 }
 
 func (p *progress) text() string {
-	if p.of == 0 {
+	if p.of <= 0 || p.bytes > p.of { // a file can grow while it is read
 		return p.total()
 	}
 	share := float64(max(p.bytes, 1)) / float64(p.of)
