@@ -23,6 +23,9 @@ func parseTime(text string, now time.Time) (at time.Time, span time.Duration, er
 		at, span = parseClockTime(plain, now)
 	}
 	switch {
+	case idInSeconds.MatchString(plain):
+		return at, 0, usageError{fmt.Errorf("--at %s looks like Unix seconds, but an entry ID has milliseconds: did you mean %s?",
+			plain, strings.Replace(plain, "-", "000-", 1))}
 	case span == 0:
 		return at, 0, usageError{fmt.Errorf("--at must be a time like 14:32, \"14:32:10 UTC\", \"2026-12-22 14:32:10+01:00\" or \"22 December 14:32\", "+
 			"a Unix time, an entry ID, or a duration before now like 5m or 1d, not %q", text)}
@@ -79,6 +82,8 @@ func durationUnit(name string) time.Duration {
 // unixTime matches ten digits of seconds, optionally followed by a fraction, by the extra digits of ms, µs or ns, or by the rest of an
 // entry ID.
 var unixTime = regexp.MustCompile(`^@?(\d{10})(?:\.(\d{1,9})|((?:\d{3}){1,3})|(\d{3})-\d+)?$`)
+
+var idInSeconds = regexp.MustCompile(`^\d{10}-\d+$`)
 
 // parseUnixTime parses a Unix time or an entry ID. span is 0 for any other text.
 func parseUnixTime(text string) (at time.Time, span time.Duration) {

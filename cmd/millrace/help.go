@@ -15,7 +15,7 @@ import (
 
 const flagsNote = `Each node setting can be given as a flag, as an environment variable MILLRACE_NAME or as a key in the YAML
 file, in that order of precedence. Size units: b, k, kb, m, mb, g, gb (k is 1000, kb is 1024). Time units:
-ms, s, m, h. "millrace config sample" prints a file that describes all settings.
+ms, s, m, h, d, w. "millrace config sample" prints a file that describes all settings.
 `
 
 // addBuiltins adds cobra's built-in commands, help and completion. It makes them reject unknown subcommands like the other commands,
@@ -50,6 +50,7 @@ const groupOfFlag = "millrace_group"
 func addFlags(cmd *cobra.Command, groups []config.FlagGroup) {
 	for _, group := range groups {
 		group.Flags.VisitAll(func(f *pflag.Flag) { f.Annotations = map[string][]string{groupOfFlag: {group.Title}} })
+		group.Flags.VisitAll(useCommonSpellings)
 		cmd.Flags().AddFlagSet(group.Flags)
 	}
 	cmd.Flags().SortFlags = false

@@ -27,6 +27,7 @@ func run(args []string, set commandSet, stdout, stderr io.Writer) int {
 	root := newRoot(set)
 	addBuiltins(root)
 	root.SetArgs(withRedisServer(root, args))
+	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) { warnOfRepeats(cmd, args) }
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	cmd, err := root.ExecuteC()

@@ -47,6 +47,9 @@ func serveLogged(cmd *cobra.Command, load func() (*config.Config, error), profil
 	c, err := load()
 	if err == nil {
 		logger = c.NewLogger(queue.Writer(stderr), isTerminal(stderr))
+		if names := cmd.Annotations[repeatedFlags]; names != "" {
+			logger.Warn("a flag is given more than once: only its last value applies", "code", "config-flag-repeated", "flags", names)
+		}
 		err = runNode(cmd.Context(), c, logger, profiles, serve)
 	}
 	if server.EndingOf(err) == server.Restarts {
