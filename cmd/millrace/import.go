@@ -134,28 +134,15 @@ func (i *importCommand) putKeys(saved offline.Saved, large *redisimport.LargeKey
 		return 0, err
 	}
 	defer conn.Close()
+	l := redisimport.NewLoader(conn, i.replace)
+	defer l.Close()
+	if err := l.CheckBackup(saved, large); err != nil {
+		return 0, err
+	}
 	if i.match == "*" {
 		i.unshard(conn, saved.Unsharded)
 	}
-	l := redisimport.NewLoader(conn, i.replace)
-	defer l.Close()
-	keys, highest := saved.Keys, large.HighestDatabase()
-	for _, t := range saved.Topics {
-		highest = max(highest, t.Database)
-	}
-	for _, k := range keys {
-		highest = max(highest, k.Database)
-	}
-	err = l.CheckDatabase(highest)
-	for n := 0; n < len(keys) && err == nil; n++ {
-		err = l.Put(keys[n].Database, keys[n].Name, keys[n].Deadline, keys[n].Value)
-	}
-	if err == nil {
-		err = l.PutLarge(large)
-	}
-	if err == nil {
-		err = l.PutTopics(saved.Topics, i.cmd.OutOrStdout())
-	}
+	err = l.PutBackup(saved, large, i.cmd.OutOrStdout())
 	written, failed := l.Finish()
 	return written, cmp.Or(err, failed)
 }

@@ -73,7 +73,7 @@ func (i *importCommand) withLimits(do func(context.Context, redisimport.Limits, 
 
 // redis imports the files of a Redis. It reads them twice, so that all checks complete before the first key is written.
 func (i *importCommand) redis(files []string, parts []redisimport.Part) error {
-	options := redisimport.FileOptions{Pattern: i.match, Replace: i.replace, Scheduled: i.scheduled}
+	options := redisimport.FileOptions{Pattern: i.match, Replace: i.replace, DryRun: i.dryRun, Scheduled: i.scheduled}
 	return i.withLimits(func(ctx context.Context, limits redisimport.Limits, node *redisimport.Node) error {
 		content, err := redisimport.Examine(ctx, parts, i.match, limits)
 		switch {
@@ -85,6 +85,9 @@ func (i *importCommand) redis(files []string, parts []redisimport.Part) error {
 			return fmt.Errorf("%s: %w", i.from, i.noMatch())
 		case node != nil:
 			err = node.Check(content, options)
+		}
+		if err == nil && node != nil && content.Commands == 0 {
+			err = node.CheckTarget(ctx, parts, options)
 		}
 		if err == nil && node != nil && i.dryRun && content.Commands == 0 {
 			err = node.CheckKeys(ctx, parts, options)

@@ -18,6 +18,7 @@ type SavedKey struct {
 	Name     string
 	Deadline int64  // expiry time in Unix ms, or 0 for none
 	Value    []byte // in DUMP format
+	IsStream bool
 }
 
 // SavedKeys returns the unexpired keys of a backup that match the pattern, and the time of the backup. It reads the whole backup
@@ -58,7 +59,7 @@ func ReadSaved(from io.Reader, pattern string, intercept func(database int, k *k
 		case commands.TooLargeToDump(k):
 			return fmt.Errorf("stream %.200q is too large to import into a running node: exclude it with --match, or use millrace restore", k.Name())
 		}
-		keys = append(keys, SavedKey{db.Index(), string(k.Name()), k.Deadline(), k.AppendDump(nil)})
+		keys = append(keys, SavedKey{db.Index(), string(k.Name()), k.Deadline(), k.AppendDump(nil), k.Kind() == keyspace.StreamKind})
 		return nil
 	}
 	content, err := readStates(from, func(state *keyspace.State) (err error) {

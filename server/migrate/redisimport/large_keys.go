@@ -27,25 +27,22 @@ type LargeKeys struct {
 	buffer  *bufio.Writer
 	encoder *gob.Encoder
 	count   int
-	highest int // highest database number
 }
 
 // largeKey is the header of a key in the file. A stream's header is followed by its entries, each as the XADD arguments after the key.
 type largeKey struct {
-	Database int
-	Name     string
-	Deadline int64
-	Value    []byte // in XQ.RESTORE format for a stream, otherwise in Redis' format
-	IsStream bool
-	Entries  uint64
-	SetID    []string // the arguments of XSETID after the key
+	Database   int
+	Name       string
+	Deadline   int64
+	Value      []byte // in XQ.RESTORE format for a stream, otherwise in Redis' format
+	IsStream   bool
+	Entries    uint64
+	EntryBytes int64
+	SetID      []string // the arguments of XSETID after the key
 }
 
 // Len returns the number of keys.
 func (l *LargeKeys) Len() int { return l.count }
-
-// HighestDatabase returns the highest database that has one of the keys.
-func (l *LargeKeys) HighestDatabase() int { return l.highest }
 
 // AddIfLarge buffers a key if it is too large for one command, and reports whether it did.
 func (l *LargeKeys) AddIfLarge(database int, k *keyspace.Key) (taken bool, err error) {
@@ -68,7 +65,6 @@ func (l *LargeKeys) AddIfLarge(database int, k *keyspace.Key) (taken bool, err e
 		return false, fmt.Errorf("write key %.200q to a temporary file (set TMPDIR to use another directory): %w", k.Name(), err)
 	}
 	l.count++
-	l.highest = max(l.highest, database)
 	return true, nil
 }
 
@@ -103,6 +99,7 @@ func (l *LargeKeys) write(database int, k *keyspace.Key, s *keyspace.StreamValue
 
 func (k *largeKey) describeStream(s *keyspace.StreamValue) {
 	k.IsStream, k.Entries, k.Value = true, s.Len(), s.AppendDumpWithoutEntries(nil)
+	k.EntryBytes = s.EntryBytes()
 	k.SetID = []string{s.LastID().String(), "ENTRIESADDED", strconv.FormatUint(s.EntriesAdded(), 10), "MAXDELETEDID", s.MaxDeletedID().String()}
 }
 
@@ -124,21 +121,21 @@ func (l *LargeKeys) Close() {
 	}
 }
 
-// PutLarge writes the buffered keys to the node in pieces.
-func (l *Loader) PutLarge(keys *LargeKeys) error {
-	if keys.count == 0 {
+// each calls f for each buffered key. f must read the entries of a stream.
+func (l *LargeKeys) each(f func(k *largeKey, entries *gob.Decoder) error) error {
+	if l.count == 0 {
 		return nil
 	}
-	if err := keys.buffer.Flush(); err != nil {
+	if err := l.buffer.Flush(); err != nil {
 		return err
 	}
-	decoder := gob.NewDecoder(bufio.NewReader(io.NewSectionReader(keys.file, 0, 1<<62)))
-	for range keys.count {
+	decoder := gob.NewDecoder(bufio.NewReader(io.NewSectionReader(l.file, 0, 1<<62)))
+	for range l.count {
 		var k largeKey
 		if err := decoder.Decode(&k); err != nil {
 			return err
 		}
-		if err := l.putLarge(&k, decoder); err != nil {
+		if err := f(&k, decoder); err != nil {
 			return err
 		}
 	}
@@ -149,12 +146,21 @@ func (l *Loader) putLarge(k *largeKey, entries *gob.Decoder) error {
 	if k.IsStream {
 		return l.putLargeStream(k, entries)
 	}
+	value, err := k.fileKey()
+	if err != nil {
+		return err
+	}
+	return l.putPieces(value, measured{}, k.Deadline)
+}
+
+// fileKey parses a key that is not a stream.
+func (k *largeKey) fileKey() (*rdb.FileKey, error) {
 	value, err := rdb.KeyOfPayload(k.Value)
 	if err != nil {
-		return fmt.Errorf("key %q: %w", k.Name, err)
+		return nil, fmt.Errorf("key %q: %w", k.Name, err)
 	}
-	value.Database, value.Name = k.Database, []byte(k.Name)
-	return l.putPieces(&value, measured{}, k.Deadline)
+	value.Database, value.Name, value.Deadline = k.Database, []byte(k.Name), k.Deadline
+	return &value, nil
 }
 
 // putLargeStream writes a stream that is too large for one command. It adds the entries to a temporary key first, so that consumers,
@@ -165,7 +171,7 @@ func (l *Loader) putLargeStream(k *largeKey, entries *gob.Decoder) error {
 		return err
 	}
 	if skip {
-		return eachEntry(k, entries, func([][]byte) error { return nil })
+		return skipEntries(k, entries)
 	}
 	s, err := l.stage(k.Database, k.Name)
 	if err != nil {
@@ -203,6 +209,10 @@ func (s *stagedKey) fillStream(k *largeKey, entries func(add func(args [][]byte)
 	return nil
 }
 
+func skipEntries(k *largeKey, entries *gob.Decoder) error {
+	return eachEntry(k, entries, func([][]byte) error { return nil })
+}
+
 func eachEntry(k *largeKey, entries *gob.Decoder, f func(args [][]byte) error) error {
 	for range k.Entries {
 		var args [][]byte
@@ -224,6 +234,6 @@ func (s *stagedKey) commitStream(k *largeKey) error {
 	if err := s.node.do(restore...).Err(); err != nil {
 		return keyError(k.Name, fmt.Errorf("XQ.RESTORE: %w", err))
 	}
-	s.node.staging = nil
+	s.release()
 	return s.node.send(expiry(k.Name, k.Deadline), s.node.counting(k.Name))
 }

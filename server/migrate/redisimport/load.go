@@ -12,8 +12,9 @@ import (
 
 // FileOptions select what to import from the files of a Redis.
 type FileOptions struct {
-	Pattern   string     // key pattern; * also imports functions and scripts
-	Replace   bool       // overwrite existing keys and libraries
+	Pattern   string // key pattern; * also imports functions and scripts
+	Replace   bool   // overwrite existing keys and libraries
+	DryRun    bool
 	Scheduled *Scheduled // may be nil
 }
 
@@ -46,6 +47,40 @@ func (n *Node) eachWanted(ctx context.Context, o FileOptions, f func(*rdb.FileKe
 		}
 		return f(k, a.measured)
 	}
+}
+
+// CheckTarget returns an error if the node lacks a permission, the feature level or the space that
+// LoadKeys needs. It changes no key. An empty node is not checked, because a rollback restores it.
+func (n *Node) CheckTarget(ctx context.Context, parts []Part, o FileOptions) error {
+	if n.keys == 0 && !o.DryRun {
+		return nil
+	}
+	return n.withLoader(func(l *Loader) error {
+		l.replace, l.limits = o.Replace, n.Limits
+		c := newTargetCheck(l)
+		c.dryRun = o.DryRun
+		v := visitor{key: n.eachWanted(ctx, o, func(k *rdb.FileKey, m measured) error {
+			name := string(k.Name)
+			c.plainKey(k.Database, name, sizeOf(int64(len(name))+m.Bytes, m.stream != nil))
+			if l.needsPieces(k, m) {
+				c.pieces(k)
+			} else {
+				l.payload = k.AppendPayload(l.payload[:0])
+				c.restore(name, l.payload)
+			}
+			if o.Scheduled.has(k) {
+				c.scheduled(name)
+			}
+			return c.err
+		})}
+		if o.Pattern == all {
+			v.afterKeys = c.code
+		}
+		if _, err := each(parts, v); err != nil {
+			return nothingImported(err)
+		}
+		return c.finish()
+	})
 }
 
 // CheckKeys returns the error that LoadKeys would return because of keys that the node already has.

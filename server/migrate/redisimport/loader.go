@@ -14,10 +14,10 @@ type Loader struct {
 	*pipeline
 	limits    Limits
 	replace   bool
-	payload   []byte     // buffer for the last key's payload
-	postponed *postponed // nil if deadlines are written unchanged
-	staging   *dbKey     // temporary key of a partly written large value, or nil
-	loaded    []string   // names of the loaded libraries
+	payload   []byte         // buffer for the last key's payload
+	postponed *postponed     // nil if deadlines are written unchanged
+	staging   map[dbKey]bool // temporary keys that Close must delete
+	loaded    []string       // names of the loaded libraries
 
 	counts   sync.Mutex // guards the fields below
 	written  int
@@ -28,11 +28,8 @@ type Loader struct {
 // NewLoader returns a loader for the node that conn is connected to. Unless replace is set, existing keys are left unchanged. The
 // caller must call Close.
 func NewLoader(conn *redisconn.Conn, replace bool) *Loader {
-	return &Loader{pipeline: newPipeline(conn), replace: replace}
+	return &Loader{pipeline: newPipeline(conn), replace: replace, staging: map[dbKey]bool{}}
 }
-
-// CheckDatabase returns an error if the node lacks the database.
-func (l *Loader) CheckDatabase(database int) error { return l.use(database) }
 
 // Put writes a key whose value is in DUMP format. The write is asynchronous: its error may be returned by a later call or by Finish.
 func (l *Loader) Put(database int, name string, deadline int64, value []byte) error {
@@ -107,14 +104,13 @@ func (l *Loader) Finish() (written int, err error) {
 	return l.written, err
 }
 
-// Close waits for the commands in flight, and deletes a partly written value. The connection stays open.
+// Close waits for the commands in flight, and deletes partly written values. The connection stays open.
 func (l *Loader) Close() {
 	l.close()
-	if l.staging == nil {
-		return
-	}
 	ctx := context.Background() // the cleanup must also run after an interrupt
-	if l.conn.Do(ctx, "SELECT", l.staging.database).Err() == nil {
-		l.conn.Del(ctx, l.staging.name) // if this fails, the key's TTL removes it later
+	for k := range l.staging {
+		if l.conn.Do(ctx, "SELECT", k.database).Err() == nil {
+			l.conn.Del(ctx, k.name) // if this fails, the key's TTL removes it later
+		}
 	}
 }

@@ -18,7 +18,11 @@ const (
 	// abandonedAfter is the TTL of the temporary key in which a large value is built, so that the node cleans up after a killed
 	// import.
 	abandonedAfter = 24 * time.Hour
+	stagingSuffix  = ".importing-"
 )
+
+// addCommands holds the command that adds a piece to each type of value.
+var addCommands = map[rdb.Type]string{rdb.String: "APPEND", rdb.List: "RPUSH", rdb.Set: "SADD", rdb.Hash: "HSET", rdb.SortedSet: "ZADD"}
 
 // needsPieces reports whether a value is too large for one RESTORE. A stream without entries can't be split.
 func (l *Loader) needsPieces(k *rdb.FileKey, m measured) bool {
@@ -75,10 +79,13 @@ func (l *Loader) stage(database int, name string) (*stagedKey, error) {
 }
 
 func (l *Loader) stageInSlot(database int, name string, slot uint16) (*stagedKey, error) {
-	s := &stagedKey{node: l, name: name, staging: nameInSlot(name+".importing-", slot)}
-	l.staging = &dbKey{database, s.staging}
+	s := &stagedKey{node: l, name: name, staging: nameInSlot(name+stagingSuffix, slot)}
+	l.staging[dbKey{database, s.staging}] = true
 	return s, s.send(call{"DEL", s.staging})
 }
+
+// release records that the staging key, which is in the selected database, no longer exists.
+func (s *stagedKey) release() { delete(s.node.staging, dbKey{s.node.database, s.staging}) }
 
 // nameInSlot appends the lowest number to prefix that makes the name hash to slot. A hash tag in the prefix must hash to that slot.
 func nameInSlot(prefix string, slot uint16) string {
@@ -119,11 +126,7 @@ func (s *stagedKey) commit(deadline int64) error {
 	if err := s.node.wait(); err != nil { // the rename must not run after a rejected piece
 		return err
 	}
-	rename := "RENAMENX"
-	if s.node.replace {
-		rename = "RENAME"
-	}
-	reply, err := s.node.do(rename, s.staging, s.name).Result()
+	reply, err := s.node.do(s.node.renameCommand(), s.staging, s.name).Result()
 	switch {
 	case hasCode(err, "ERR no such key"): // it has expired meanwhile
 	case err != nil:
@@ -132,8 +135,15 @@ func (s *stagedKey) commit(deadline int64) error {
 		s.node.countExisting(s.name)
 		return s.send(call{"DEL", s.staging})
 	}
-	s.node.staging = nil
+	s.release()
 	return s.node.counting(s.name)(nil, nil)
+}
+
+func (l *Loader) renameCommand() string {
+	if l.replace {
+		return "RENAME"
+	}
+	return "RENAMENX"
 }
 
 // expiry returns the call that sets the deadline of a key. A deadline of 0 makes the key persistent.
@@ -155,8 +165,7 @@ func (s *stagedKey) appendText(e rdb.Element) error {
 
 // putElements writes the elements of a list, a set, a hash or a sorted set.
 func (s *stagedKey) putElements(k *rdb.FileKey) error {
-	name := map[rdb.Type]string{rdb.List: "RPUSH", rdb.Set: "SADD", rdb.Hash: "HSET", rdb.SortedSet: "ZADD"}[k.Type()]
-	piece, size := call{name, s.staging}, 0
+	piece, size := call{addCommands[k.Type()], s.staging}, 0
 	var expiries []call
 	flush := func() error {
 		err := s.add(piece)

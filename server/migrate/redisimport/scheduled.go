@@ -15,9 +15,14 @@ func (s *Scheduled) Add(database int, args [][]byte) error {
 	return nil
 }
 
+// has reports whether a key has scheduled entries. s may be nil.
+func (s *Scheduled) has(k *rdb.FileKey) bool {
+	return s != nil && s.byStream[dbKey{k.Database, string(k.Name)}] != nil
+}
+
 // putWith writes a key and then its scheduled entries, unless the node keeps an existing key of that name. s may be nil.
 func (s *Scheduled) putWith(l *Loader, k *rdb.FileKey, m measured) error {
-	if s == nil || s.byStream[dbKey{k.Database, string(k.Name)}] == nil {
+	if !s.has(k) {
 		return l.putKey(k, m)
 	}
 	if skip, err := l.keepsExisting(k.Database, string(k.Name)); skip || err != nil {

@@ -25,26 +25,40 @@ func isTopicError(err error) bool {
 // keyError describes why the node has rejected a plain key.
 func keyError(name string, err error) error {
 	if isTopicError(err) {
-		return fmt.Errorf("key %.200q is a topic on the node, and cannot be replaced by a plain key: exclude it with --match, or first DEL the topic with all its entries", name)
+		return replacesTopicError(name)
 	}
 	return fmt.Errorf("key %.200q: %w", name, err)
 }
 
-// PutTopics recreates the topics of a backup, and describes each to report.
-func (l *Loader) PutTopics(topics []*merged.Topic, report io.Writer) (err error) {
-	defer streams.Catch(&err)
-	if err := l.wait(); err != nil {
-		return err
-	}
-	var copies []*topicCopy
+func replacesTopicError(name string) error {
+	return fmt.Errorf("key %.200q is a topic on the node, and cannot be replaced by a plain key: exclude it with --match, or first DEL the topic with all its entries", name)
+}
+
+// stageTopics writes the entries of the topics to staging keys.
+func (l *Loader) stageTopics(topics []*merged.Topic) (copies []*topicCopy, err error) {
 	for _, t := range queuesFirst(topics) {
 		skip, err := l.keepsTopic(t)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if !skip {
-			copies = append(copies, newTopicCopy(l, t))
+		if skip {
+			continue
 		}
+		c := newTopicCopy(l, t)
+		for s := range t.Shards {
+			if err := c.stageShard(s); err != nil {
+				return nil, err
+			}
+		}
+		copies = append(copies, c)
+	}
+	return copies, nil
+}
+
+// commitTopics recreates staged topics, and describes each to report.
+func (l *Loader) commitTopics(copies []*topicCopy, report io.Writer) (err error) {
+	if err := l.wait(); err != nil {
+		return err
 	}
 	for i, step := range []func(*topicCopy) error{(*topicCopy).create, (*topicCopy).fill} {
 		// A dead-letter topic can be replaced only after its queue, and must be filled before it.
@@ -71,12 +85,17 @@ func (l *Loader) keepsTopic(t *merged.Topic) (bool, error) {
 		return false, err
 	}
 	reply, err := l.do("XQ.INFO", t.Name).Result()
-	if f := redisconn.FieldsOf(reply); err == nil && f.Int("shards") == int64(t.Config.Shards) && f.Text("key") == t.Config.Key {
+	if f := redisconn.FieldsOf(reply); err == nil && hasLayoutOf(f, t) {
 		if groups, _ := f["groups"].([]any); len(groups) == 0 && f.Int("length")+f.Int("scheduled") == 0 {
 			return false, nil
 		}
 	}
 	return l.keepsExisting(t.Database, t.Name)
+}
+
+// hasLayoutOf reports whether a reply of XQ.INFO or XQ.LAYOUT has the SHARDS and KEY of t.
+func hasLayoutOf(f redisconn.Fields, t *merged.Topic) bool {
+	return f.Int("shards") == int64(t.Config.Shards) && f.Text("key") == t.Config.Key
 }
 
 // queuesFirst returns the topics so that each precedes its dead-letter topics.
@@ -111,12 +130,19 @@ func queuesFirst(topics []*merged.Topic) (sorted []*merged.Topic) {
 type topicCopy struct {
 	*merged.Topic
 	node   *Loader
+	staged []stagedShard
 	groups []merged.Group        // in order of last-delivered ID
 	starts []any                 // the new last-delivered IDs of the groups that the copy has passed
 	newIDs map[streams.ID]string // of the pending entries; the reply handlers own it while entries are in flight
 
 	renumbered bool  // the entries have got new IDs
 	rejected   error // group settings that the node has rejected
+}
+
+// stagedShard holds the arguments of a shard's XQ.RESTORE.
+type stagedShard struct {
+	*stagedKey
+	dump []byte
 }
 
 func newTopicCopy(l *Loader, t *merged.Topic) *topicCopy {
@@ -160,6 +186,12 @@ func (c *topicCopy) fill() error {
 	if !c.renumbered {
 		return c.restore()
 	}
+	for _, s := range c.staged { // they have only shown that the entries fit
+		if err := c.do(call{"DEL", s.staging}); err != nil {
+			return err
+		}
+		s.release()
+	}
 	if err := c.putEntries(); err != nil {
 		return err
 	}
@@ -180,11 +212,14 @@ func (c *topicCopy) restore() error {
 	if err := c.do(c.retention()); err != nil {
 		return err
 	}
-	version := c.Config.Version
-	for s := range c.Shards {
-		if err := c.restoreShard(s); err != nil {
+	for _, s := range c.staged {
+		if err := c.do(call{"XQ.RESTORE", c.Name, s.staging, s.dump}); err != nil {
 			return err
 		}
+		s.release()
+	}
+	version := c.Config.Version
+	for s := range c.Shards {
 		version = min(version, s.Shard().Version)
 	}
 	calls := []call{{"XREVRANGE", c.Name, "+", "-", "COUNT", 1}} // raises the floors
@@ -196,7 +231,7 @@ func (c *topicCopy) restore() error {
 	return c.do(calls...)
 }
 
-func (c *topicCopy) restoreShard(s *keyspace.StreamValue) error {
+func (c *topicCopy) stageShard(s *keyspace.StreamValue) error {
 	prefix, slot := c.Name, c.Config.Slot(s.Shard().Number)
 	if strings.Contains(prefix, "{") {
 		prefix = "{" + hashslot.TagOf(slot) + "}" + prefix
@@ -207,14 +242,8 @@ func (c *topicCopy) restoreShard(s *keyspace.StreamValue) error {
 	}
 	k := &largeKey{Name: c.Name}
 	k.describeStream(s)
-	if err := staged.fillStream(k, func(add func([][]byte) error) error { return eachEntryOf(s, add) }); err != nil {
-		return err
-	}
-	if err := c.do(call{"XQ.RESTORE", c.Name, staged.staging, k.Value}); err != nil {
-		return err
-	}
-	c.node.staging = nil
-	return nil
+	c.staged = append(c.staged, stagedShard{staged, k.Value})
+	return staged.fillStream(k, func(add func([][]byte) error) error { return eachEntryOf(s, add) })
 }
 
 func (c *topicCopy) retention() call {

@@ -1,0 +1,107 @@
+package redisimport
+
+import (
+	"encoding/gob"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/backup/merged"
+	"github.com/millrace-io/millrace/server/backup/offline"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// CheckBackup returns an error if the node lacks a database, a permission, the feature level or the
+// space that PutBackup needs. It changes no key.
+func (l *Loader) CheckBackup(saved offline.Saved, large *LargeKeys) error {
+	c := newTargetCheck(l)
+	for _, t := range saved.Topics {
+		c.topic(t)
+	}
+	for _, k := range saved.Keys {
+		c.plainKey(k.Database, k.Name, sizeOf(int64(len(k.Name)+len(k.Value)), k.IsStream))
+		c.restore(k.Name, k.Value)
+	}
+	if err := large.each(c.largeKey); err != nil {
+		return err
+	}
+	if err := c.finish(); err != nil || !l.replace {
+		return err
+	}
+	for _, t := range saved.Topics {
+		if err := l.checkLayout(t, saved.Topics); err != nil {
+			return nothingImported(err)
+		}
+	}
+	return nil
+}
+
+// checkLayout returns an error if t cannot replace a dead-letter topic with other SHARDS or KEY. While a
+// queue that is not imported uses that topic, DEL empties it but keeps its layout.
+func (l *Loader) checkLayout(t *merged.Topic, imported []*merged.Topic) error {
+	if err := l.use(t.Database); err != nil {
+		return err
+	}
+	live := redisconn.FieldsOf(l.do("XQ.LAYOUT", t.Name).Val())
+	if live.Int("shards") == 0 || hasLayoutOf(live, t) {
+		return nil
+	}
+	return scanKeys(l.batch, []int{t.Database}, keysPerBatch, func(database int, names []string) error {
+		var calls []call
+		for _, name := range names {
+			if !slices.ContainsFunc(imported, func(other *merged.Topic) bool { return other.Database == database && other.Name == name }) {
+				calls = append(calls, call{"XQ.INFO", name})
+			}
+		}
+		infos, err := l.batch(database, calls)
+		if i := slices.IndexFunc(infos, func(info any) bool { return sendsDeadLetters(info, t.Name) }); i >= 0 {
+			return fmt.Errorf("topic %.200q has other SHARDS or KEY than in the backup, and receives the dead letters of %.200q: "+
+				"import both, or change that DEADLETTER setting", t.Name, calls[i][1])
+		}
+		return err
+	})
+}
+
+// sendsDeadLetters reports whether a group in a reply of XQ.INFO has this dead-letter topic.
+func sendsDeadLetters(info any, to string) bool {
+	return slices.ContainsFunc(redisconn.FieldsOf(info).Slice("groups"), func(group any) bool {
+		settings := redisconn.FieldsOf(group).Strings("settings")
+		i := slices.Index(settings, "DEADLETTER")
+		return i >= 0 && i+2 < len(settings) && settings[i+2] == to
+	})
+}
+
+// largeKey checks the commands of putLarge.
+func (c *targetCheck) largeKey(k *largeKey, entries *gob.Decoder) error {
+	c.plainKey(k.Database, k.Name, sizeOf(int64(len(k.Value))+k.EntryBytes, k.IsStream))
+	if k.IsStream {
+		c.stagedStream(k.Name, k.Value)
+		c.probe(k.Name, expiry(missingKey(k.Name), k.Deadline))
+		return skipEntries(k, entries)
+	}
+	value, err := k.fileKey()
+	if err == nil {
+		c.pieces(value)
+	}
+	return err
+}
+
+// PutBackup writes the keys and topics of a backup, and describes each topic to report. A topic
+// cannot be replaced atomically, so its entries are stored on the node before anything is deleted.
+func (l *Loader) PutBackup(saved offline.Saved, large *LargeKeys, report io.Writer) (err error) {
+	defer streams.Catch(&err)
+	topics, err := l.stageTopics(saved.Topics)
+	if err != nil {
+		return nothingImported(err)
+	}
+	if err := large.each(l.putLarge); err != nil {
+		return err
+	}
+	for _, k := range saved.Keys {
+		if err := l.Put(k.Database, k.Name, k.Deadline, k.Value); err != nil {
+			return err
+		}
+	}
+	return l.commitTopics(topics, report)
+}

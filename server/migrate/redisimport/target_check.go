@@ -1,0 +1,243 @@
+package redisimport
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/rdb"
+	"github.com/millrace-io/millrace/server/backup/merged"
+)
+
+// targetCheck finds the reasons for which a node would reject a part of an import, before the first
+// key is written. Its methods pipeline their commands, and finish returns the first error.
+//
+// A node checks permissions and the feature level before it parses arguments. So a probe is the real
+// command with an invalid argument, or on a missing key. ACL DRYRUN and MULTI are not used, because
+// they need permissions that the import does not.
+type targetCheck struct {
+	node         *Loader
+	table        *commands.Table
+	dryRun       bool
+	unrestricted bool   // the user has all permissions, so only levels are probed
+	level        uint32 // the highest feature level that was probed
+	space        *space // nil unless keys are replaced
+	err          error
+
+	streams []dbKey // streams and topics that plain keys would replace; owned by the reply handlers
+}
+
+// invalid is neither an option, a number, an ID nor a script.
+const invalid = "?"
+
+// levelError matches the errors of a cluster whose feature level is too low.
+var levelError = regexp.MustCompile(`^ERR .* (requires Millrace|is not available yet|becomes available)`)
+
+// missingKey returns an unused name that the same ACL patterns match as a key's staging key.
+func missingKey(name string) string { return name + stagingSuffix + "check" }
+
+func newTargetCheck(l *Loader) *targetCheck {
+	c := &targetCheck{node: l, table: control.NewTable()}
+	if name, err := l.do("ACL", "WHOAMI").Text(); err == nil {
+		user := redisconn.FieldsOf(l.do("ACL", "GETUSER", name).Val())
+		c.unrestricted = user.Text("commands") == "+@all" && user.Text("keys") == "~*"
+	}
+	if l.replace {
+		c.space = spaceOf(l)
+	}
+	return c
+}
+
+func (c *targetCheck) use(database int) {
+	if c.err == nil {
+		c.err = c.node.use(database)
+	}
+}
+
+func (c *targetCheck) send(command call, h handler) {
+	if c.err == nil {
+		c.err = c.node.send(command, h)
+	}
+}
+
+func (c *targetCheck) wait() {
+	if c.err == nil {
+		c.err = c.node.wait()
+	}
+}
+
+// probe sends commands that have no effect. name is the key or library that needs them.
+func (c *targetCheck) probe(name string, probes ...call) {
+	for _, p := range probes {
+		level := c.levelOf(p)
+		if c.unrestricted && level <= c.level {
+			continue
+		}
+		c.level = max(c.level, level)
+		c.send(p, func(_ any, err error) error {
+			if err != nil && (isFatal(err) || levelError.MatchString(err.Error()) || level > 0 && isUnavailable(err)) {
+				return fmt.Errorf("%.200q needs %s %.200q: %w", name, p[0], p[1], err)
+			}
+			return nil
+		})
+	}
+}
+
+// levelOf returns the feature level that a command needs. Reads need none.
+func (c *targetCheck) levelOf(command call) uint32 {
+	args := make([][]byte, len(command))
+	for i, arg := range command {
+		value, isBytes := arg.([]byte)
+		if !isBytes {
+			value = fmt.Append(nil, arg)
+		}
+		args[i] = value
+	}
+	known := c.table.Named(args)
+	if known.Class == commands.Read {
+		return 0
+	}
+	level, _ := known.Needs(args)
+	return level
+}
+
+// plainKey begins the check of a key that is not a topic.
+func (c *targetCheck) plainKey(database int, name string, size keySize) {
+	c.use(database)
+	if !c.node.replace {
+		return
+	}
+	c.space.needed.add(size)
+	c.send(call{"TYPE", name}, func(kind any, err error) error {
+		if kind == "stream" || err != nil {
+			c.streams = append(c.streams, dbKey{database, name})
+		}
+		return nil
+	})
+	if c.space.limitsMemory() {
+		c.send(call{"MEMORY", "USAGE", name}, c.space.countFreed)
+	}
+}
+
+func (c *targetCheck) restore(name string, payload []byte) {
+	if c.dryRun { // a standalone node would raise its feature level for the payload
+		payload = []byte{}
+	}
+	c.probe(name, call{"RESTORE", name, 0, payload, invalid})
+}
+
+// staged checks the commands that every staging key needs.
+func (c *targetCheck) staged(name string) {
+	key := missingKey(name)
+	c.probe(name, call{"DEL", key}, call{"PEXPIRE", key, invalid})
+	if !c.node.replace {
+		c.probe(name, call{"EXISTS", name})
+	}
+}
+
+// pieces checks the commands of putPieces.
+func (c *targetCheck) pieces(k *rdb.FileKey) {
+	name := string(k.Name)
+	key := missingKey(name)
+	c.staged(name)
+	c.probe(name, expiry(key, k.Deadline), call{c.node.renameCommand(), key, key}, call{"PEXPIRE", name, invalid})
+	if k.FieldsExpire() {
+		c.probe(name, call{"HPEXPIREAT", key, invalid, "FIELDS", 1, ""})
+	}
+	switch k.Type() {
+	case rdb.StreamType:
+		c.restore(key, []byte{})
+		c.probe(name, call{"XADD", key, invalid, "", ""}, call{"XSETID", key, invalid})
+	case rdb.Hash, rdb.SortedSet:
+		c.probe(name, call{addCommands[k.Type()], key, invalid, invalid, invalid})
+	default: // these commands have no invalid form, so the key is created and deleted
+		if !c.dryRun && !c.unrestricted {
+			c.wait()
+			c.probe(name, call{addCommands[k.Type()], key, ""}, call{"DEL", key})
+		}
+	}
+}
+
+// stagedStream checks the commands of fillStream, and XQ.RESTORE.
+func (c *targetCheck) stagedStream(name string, dump []byte) {
+	key := missingKey(name)
+	c.staged(name)
+	c.probe(name, call{"XADD", key, invalid, "", ""}, call{"XGROUP", "CREATE", key, "", invalid},
+		call{"XSETID", key, invalid}, call{"XLEN", key}, call{"XQ.RESTORE", name, key, dump, invalid})
+}
+
+// topic checks the commands of topicCopy at any feature level.
+func (c *targetCheck) topic(t *merged.Topic) {
+	name, key := t.Name, missingKey(t.Name)
+	c.use(t.Database)
+	c.send(call{"MILLRACE", "DATABASE", t.Database}, func(mode any, _ error) error {
+		if strings.EqualFold(fmt.Sprint(mode), "unsharded") {
+			return fmt.Errorf("database %d is unsharded, so it cannot have the topic %.200q: exclude it with --match", t.Database, name)
+		}
+		return nil
+	})
+	c.probe(name, call{"XQ.TOPIC", name, invalid}, call{"XCFGSET", name, invalid}, call{"XQ.SET", name, invalid},
+		call{"XREVRANGE", name, invalid, invalid}, call{"XQ.TRIMMED", name})
+	c.stagedStream(name, []byte{})
+	if len(t.Config.Groups) > 0 {
+		c.probe(name, call{"XGROUP", "SETID", key, "", invalid}, call{"XGROUP", "CREATECONSUMER", key, "", ""},
+			call{"XQ.PAUSE", key, ""}, call{"XCLAIM", key, "", "", invalid, invalid}, call{"XNACK", key, "", invalid, "IDS", 1, invalid})
+	}
+	for _, settings := range t.Config.Settings { // they name the dead-letter topics
+		c.probe(name, slices.Concat(call{"XQ.SET", key, "GROUP", ""}, toAny(settings.Policy)))
+	}
+	if len(t.Scheduled()) > 0 {
+		c.scheduled(name)
+	}
+	if c.space != nil {
+		for s := range t.Shards {
+			c.space.needed.add(keySize{entries: s.EntryBytes()})
+		}
+	}
+}
+
+func (c *targetCheck) scheduled(name string) {
+	c.probe(name, call{"XQ.SCHEDULE", name, "", "AT", invalid, "*", "", ""})
+}
+
+// code checks the commands of loadCode.
+func (c *targetCheck) code(file *rdb.FileReader) error {
+	for _, source := range file.Libraries() {
+		c.probe(libraryName(source), call{"FUNCTION", "LOAD", invalid})
+	}
+	if len(file.Scripts()) > 0 {
+		c.probe("scripts", call{"SCRIPT", "LOAD", invalid})
+	}
+	return c.err
+}
+
+// finish completes the check, and returns its first error.
+func (c *targetCheck) finish() error {
+	c.wait()
+	for i := 0; c.err == nil && i < len(c.streams); i++ {
+		k := c.streams[i]
+		c.use(k.database)
+		c.send(call{"XQ.LAYOUT", k.name}, func(layout any, _ error) error {
+			if redisconn.FieldsOf(layout).Int("shards") > 0 {
+				return replacesTopicError(k.name)
+			}
+			return nil
+		})
+	}
+	c.wait()
+	if c.err == nil && c.space != nil {
+		c.err = c.space.check()
+	}
+	return nothingImported(c.err)
+}
+
+func nothingImported(cause error) error {
+	if cause == nil {
+		return nil
+	}
+	return fmt.Errorf("%w; nothing was imported", cause)
+}

@@ -1,0 +1,130 @@
+package redisimport_test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/server/migrate/redisimport"
+)
+
+// target is a node whose keys are saved, changed, and then imported again.
+type target struct {
+	*testing.T
+	addr, dir string
+	conn      *redisconn.Conn
+}
+
+func newTarget(t *testing.T, args ...string) *target {
+	addr := node.Standalone(t, args...)
+	conn, err := redisimport.Dial(addr)
+	must.OK(t, err)
+	t.Cleanup(func() { conn.Close() })
+	n := &target{t, addr, t.TempDir(), conn}
+	must.OK(t, os.WriteFile(filepath.Join(n.dir, "password"), []byte("x"), 0o600))
+	n.do("SET plain saved; XQ.TOPIC jobs SHARDS 2; XADD jobs * f saved; XGROUP CREATE jobs g 0; XQ.SET jobs GROUP g ACKWAIT 1000 DEADLETTER 3 dead")
+	return n
+}
+
+// do runs commands that are separated by semicolons, and returns their replies.
+func (n *target) do(lines string) (replies string) {
+	n.Helper()
+	for line := range strings.SplitSeq(lines, ";") {
+		var args []any
+		for _, word := range strings.Fields(line) {
+			args = append(args, word)
+		}
+		reply, err := n.conn.Do(n.Context(), args...).Result()
+		must.OK(n, err)
+		replies += fmt.Sprintln(reply)
+	}
+	return replies
+}
+
+func (n *target) run(line string) error {
+	cmd := exec.CommandContext(n.Context(), node.Program(n), append(strings.Fields(line), "--addr", n.addr)...)
+	cmd.Dir = n.dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("%w: %s", err, out)
+	}
+	return nil
+}
+
+// replace imports as a user who has all permissions except as the rules state.
+func (n *target) replace(from, rules string) error {
+	n.do("ACL SETUSER ann reset on >x ~* +@all " + rules)
+	return n.run("import --replace --user ann --password-file password --from " + from)
+}
+
+func (n *target) state() string {
+	keys := n.conn.Keys(n.Context(), "*").Val()
+	slices.Sort(keys)
+	return fmt.Sprint(keys, n.do("GET plain; XLEN dead; XRANGE jobs - +"))
+}
+
+// rejects checks that an import fails for a reason, and changes nothing.
+func (n *target) rejects(from, rules, reason string) {
+	n.Helper()
+	n.do("SET plain live; XADD jobs * f live")
+	before := n.state()
+	if err := n.replace(from, rules); err == nil || !strings.Contains(err.Error(), reason) {
+		n.Errorf("%s with %q: %v, want %s", from, rules, err, reason)
+	}
+	if after := n.state(); after != before {
+		n.Errorf("%s with %q has changed\n%.300s\nto\n%.300s", from, rules, before, after)
+	}
+}
+
+func TestRejectedReplaceChangesNothing(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "starts the program for each case")
+	n := newTarget(t)
+	saved := n.state()
+	must.OK(t, n.run("backup --fast --to backup"))
+	must.OK(t, n.run("export --from backup --to dump.rdb"))
+	for _, rules := range []string{"-xadd", "-del", "-restore", "-xq.topic", "-xq.restore", "-xq.set", "-xcfgset", "-xrevrange"} {
+		n.rejects("backup", rules, "NOPERM")
+	}
+	n.rejects("backup --match jobs", "resetkeys ~jobs*", "NOPERM") // for the dead-letter topic
+	n.rejects("dump.rdb", "resetkeys ~plain", "NOPERM")
+	n.rejects("dump.rdb", "", "is a topic on the node")
+	n.do("DEL jobs dead; XQ.TOPIC jobs SHARDS 4; XGROUP CREATE jobs g 0; XQ.SET jobs GROUP g ACKWAIT 1000 DEADLETTER 3 dead; XADD dead * f live")
+	n.rejects("backup --match dead", "", "receives the dead letters")
+	must.OK(t, n.replace("backup", "-@all +@stream +@keyspace"))
+	if got := n.state(); got != saved {
+		t.Errorf("imported %s, want %s", got, saved)
+	}
+}
+
+func TestRejectedReplaceOfLargeKeysChangesNothing(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "imports 50 MB several times")
+	n := newTarget(t, "--proto-max-bulk-len", "1mb", "--stream-memory", "all")
+	n.do("XQ.TOPIC large SHARDS 2")
+	value := strings.Repeat("x", 500_000)
+	for i := range 3 {
+		n.do(fmt.Sprintf("RPUSH list %s; HSET hash %d %[1]s; ZADD zset 1 %[2]d%[1]s; XADD stream * f %[1]s", value, i))
+	}
+	for range 100 {
+		n.do("XADD large * f " + value)
+	}
+	must.OK(t, n.run("backup --fast --to backup"))
+	for _, rules := range []string{"-rpush", "-hset", "-zadd", "-rename", "-persist", "-pexpire", "-xsetid"} {
+		n.rejects("backup", rules, "NOPERM")
+	}
+	for rules, reason := range map[string]string{"": "raise maxmemory", "-info -millrace": "OOM"} {
+		small := newTarget(t, "--maxmemory", "45mb", "--stream-memory", "all")
+		small.dir = n.dir
+		small.rejects("backup", rules, reason)
+	}
+	must.OK(t, n.replace("backup", "-acl"))
+	if got := n.state(); strings.Contains(got, "importing") {
+		t.Errorf("temporary keys remain: %s", got)
+	}
+}
