@@ -15,7 +15,8 @@ type FileWriter struct {
 	database int
 	err      error // the first error
 
-	unreadableIn88 int
+	shortBackLengths bool // see shortenBackLength
+	unreadableIn88   int
 }
 
 // Version is an RDB version. Redis loads files of its own version and of older ones.
@@ -34,7 +35,7 @@ const (
 
 // NewFileWriter starts a file of the given version.
 func NewFileWriter(to io.Writer, version Version) *FileWriter {
-	f := &FileWriter{to: bufio.NewWriterSize(to, 1<<20), version: version, database: -1}
+	f := &FileWriter{to: bufio.NewWriterSize(to, 1<<20), version: version, database: -1, shortBackLengths: version >= For88}
 	f.write(fmt.Appendf(nil, "REDIS%04d", version))
 	return f
 }
@@ -72,6 +73,9 @@ func (f *FileWriter) beginKey(database int, name []byte, deadline int64, kind by
 // UnreadableIn88 returns how many of the stream fields written so far crash Redis 8.8 and Valkey 9.1 when they are read. These
 // versions changed the encoding of a few sizes, such as 16,378 bytes. A file for For88 has no such fields.
 func (f *FileWriter) UnreadableIn88() int { return f.unreadableIn88 }
+
+// ForValkey91 selects the encoding of Valkey 9.1 for the fields that UnreadableIn88 would count. Older servers cannot read them.
+func (f *FileWriter) ForValkey91() { f.shortBackLengths = true }
 
 // Close finishes the file. It does not close the underlying writer.
 func (f *FileWriter) Close() error {

@@ -20,9 +20,9 @@ func appendPackedNumber(b []byte, n int64) []byte {
 	return appendBackLength(b, len(b)-start)
 }
 
-// appendPackedText appends a string as an element of a listpack, for a file of the given version. padded reports whether its back
+// appendPackedText appends a string as an element of a listpack. short selects shortenBackLength. padded reports whether its back
 // length has a leading zero.
-func appendPackedText(b, text []byte, v Version) (_ []byte, padded bool) {
+func appendPackedText(b, text []byte, short bool) (_ []byte, padded bool) {
 	start, n := len(b), len(text)
 	switch {
 	case n < 1<<6:
@@ -35,7 +35,7 @@ func appendPackedText(b, text []byte, v Version) (_ []byte, padded bool) {
 	b = append(b, text...)
 	var scratch [5]byte
 	back := appendBackLength(scratch[:0], len(b)-start)
-	if back[0] == 0 && v >= For88 {
+	if back[0] == 0 && short {
 		back = shortenBackLength(back)
 	}
 	return append(b, back...), back[0] == 0

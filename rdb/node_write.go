@@ -83,7 +83,7 @@ func (w *nodeWriter) numbers(list ...int64) {
 
 func (w *nodeWriter) text(b []byte) {
 	var padded bool
-	w.pack, padded = appendPackedText(w.pack, b, w.file.version)
+	w.pack, padded = appendPackedText(w.pack, b, w.file.shortBackLengths)
 	if padded {
 		w.file.unreadableIn88++
 	}

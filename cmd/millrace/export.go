@@ -42,7 +42,7 @@ func newExport() *cobra.Command {
 	what.Flags.StringVar(&e.to, "to", "", "output `file`: a local path, s3://bucket/prefix/file, or - for standard output")
 	what.Flags.StringVar(&e.from, "from", "", "backup `file` to read the keys from: a local path, s3://bucket/prefix/file, or - for standard input")
 	what.Flags.StringVar(&e.match, "match", "*", "export only keys that match this glob `pattern`, as in KEYS; if repeated, the last one applies")
-	what.Flags.StringVar(&e.reader, "for", "7.0", "oldest Redis `version` that must be able to load the file (5 or later), or valkey, or jsonl")
+	what.Flags.StringVar(&e.reader, "for", "7.0", "oldest Redis `version` that must be able to load the file (5 or later), or valkey, valkey-9.1 and so on, or jsonl")
 	addFlags(e.cmd, append([]config.FlagGroup{what, e.point.flags(), e.node.flags()}, archiveFlags("addr")...))
 	e.cmd.RunE = func(*cobra.Command, []string) error { return e.run() }
 	return e.cmd
@@ -56,10 +56,11 @@ func (e *exportCommand) run() error {
 	if strings.HasSuffix(e.to, ".jsonl") && !e.cmd.Flags().Changed("for") {
 		e.reader = "jsonl"
 	}
-	o := export.Options{Match: e.match}
-	if o.For, err = export.For(e.reader); err != nil {
+	o, err := export.For(e.reader)
+	if err != nil {
 		return usageError{fmt.Errorf("--for %w", err)}
 	}
+	o.Match = e.match
 	place, err := destinationAt(e.cmd.Context(), e.to)
 	if err != nil {
 		return err

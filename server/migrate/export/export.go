@@ -22,6 +22,10 @@ type Options struct {
 	NoKeys bool   // export only the function libraries
 	// For is the RDB version to write. 0 selects JSON lines instead.
 	For rdb.Version
+
+	// Valkey 9.1 changed the encoding of a few field sizes, but not the RDB version.
+	anyValkey     bool // such fields are an error
+	sinceValkey91 bool // they get the new encoding
 }
 
 // Report counts what was exported, and what the format could not represent.
@@ -70,7 +74,7 @@ func (l Loss) String() string {
 		lostProducers:      "streams that lose idempotent producer IDs",
 		lostRelease:        fmt.Sprintf("pending entries without a consumer, assigned to consumer %q", releasedTo),
 		lostModes:          "unsharded databases, whose mode must be set again before an import",
-		lostIn88:           "stream fields that are intact for older servers, but crash Redis 8.8 (export with --for 8.8) and Valkey 9.1",
+		lostIn88:           "stream fields that are intact for older servers, but crash Redis 8.8 (export with --for 8.8) and Valkey 9.1 (--for valkey-9.1)",
 		lostUsers:          "users",
 		lostSharding:       "topics, which become plain streams",
 		lostDeliveries:     "entries of topics that a consumer group will deliver again",
@@ -124,7 +128,7 @@ func NewWriter(to io.Writer, o Options, now int64) *Writer {
 	if o.For == 0 {
 		w.format = newLines(to, now, &w.Report)
 	} else {
-		w.format = &redisFile{rdb.NewFileWriter(to, o.For), o.For, now, &w.Report}
+		w.format = newRedisFile(to, o, now, &w.Report)
 	}
 	return w
 }

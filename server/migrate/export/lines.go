@@ -23,7 +23,16 @@ type lines struct {
 	*Report
 	ofKey []byte // encoded members that every line of the current key repeats
 	line  []byte
+	count int // lines begun; the last one lacks its closing brace
 }
+
+// The first and the last line of a file with several lines have these endings, so that a truncated file
+// can be detected. They differ only in JSON whitespace, because version 0.4.0 and other programs
+// reject unknown lines and members. They are inside the object, where editors do not trim them.
+const (
+	firstLineEnd = " \t}"
+	lastLineEnd  = "\t }"
+)
 
 // member is a name-value pair of a JSON object.
 type member struct {
@@ -106,7 +115,20 @@ func (l *lines) stream(s stream, entries iter.Seq2[streams.ID, [][]byte]) {
 	l.loseProducers(s)
 }
 
-func (l *lines) close() error { return l.to.Flush() }
+func (l *lines) close() error {
+	switch {
+	case l.count == 1:
+		l.endLine("}")
+	case l.count > 1:
+		l.endLine(lastLineEnd)
+	}
+	return l.to.Flush()
+}
+
+func (l *lines) endLine(end string) {
+	_, _ = l.to.WriteString(end) // a write error is reported later, by key or close
+	_ = l.to.WriteByte('\n')
+}
 
 // deadline returns a member with an expiry time, or an empty member if ms is 0.
 func deadline(name string, ms int64) member {
@@ -117,8 +139,15 @@ func deadline(name string, ms int64) member {
 }
 
 func (l *lines) write(kind string, members ...member) {
+	switch {
+	case l.count == 1:
+		l.endLine(firstLineEnd)
+	case l.count > 1:
+		l.endLine("}")
+	}
+	l.count++
 	l.line = append(fmt.Appendf(l.line[:0], `{"type": %q`, kind), l.ofKey...)
-	l.line = append(appendMembers(l.line, members...), "}\n"...)
+	l.line = appendMembers(l.line, members...)
 	_, _ = l.to.Write(l.line) // a write error is reported later, by key or close
 }
 

@@ -21,6 +21,9 @@ import (
 
 const byteOrderMark = "\ufeff"
 
+var errTruncated = errors.New("the export is truncated: its last line is missing. Copy or export the file again. " +
+	"If you removed lines on purpose, delete the tab near the end of the first line")
+
 // IsLines reports whether a file that starts with head contains JSON lines. The export of an empty node is empty, and is not
 // recognized.
 func IsLines(head []byte) bool {
@@ -41,6 +44,7 @@ func ConvertLines(w io.Writer, r io.Reader, schedule func(database int, command 
 	c := converter{file: rdb.NewFileWriter(w, rdb.For88), schedule: schedule, done: newNameSet()}
 	in := bufio.NewScanner(r)
 	in.Buffer(nil, math.MaxInt)
+	unfinished := 0 // a file may be a concatenation of exports
 	for number := 1; in.Scan() && in.Err() == nil; number++ {
 		text := trimLine(in.Bytes())
 		if len(text) == 0 {
@@ -51,12 +55,21 @@ func ConvertLines(w io.Writer, r io.Reader, schedule func(database int, command 
 			return atLine(number, err)
 		}
 		l.number = number
+		switch {
+		case bytes.HasSuffix(text, []byte(firstLineEnd)):
+			unfinished++
+		case bytes.HasSuffix(text, []byte(lastLineEnd)):
+			unfinished--
+		}
 		if err := c.convert(l); err != nil {
 			return err
 		}
 	}
 	if err := in.Err(); err != nil {
 		return fmt.Errorf("read JSON lines: %w", err)
+	}
+	if unfinished > 0 {
+		return errTruncated
 	}
 	if err := c.flush(); err != nil {
 		return err

@@ -133,10 +133,11 @@ func filledNode(t testing.TB) *node {
 func TestLinesSurviveARoundTrip(t *testing.T) {
 	file, want := filledNode(t).lines()
 	for name, variant := range map[string]string{
-		"as written":       file,
-		"saved on Windows": "\ufeff" + strings.ReplaceAll(file, "\n", "\r\n"),
-		"with blank lines": "\n" + strings.TrimSpace(strings.ReplaceAll(file, "\n", " \n\n")),
-		"rewritten":        strings.ReplaceAll(file, `"db": 3`, `"db": 3.0, "consumer": null`),
+		"as written":        file,
+		"saved on Windows":  "\ufeff" + strings.ReplaceAll(file, "\n", "\r\n"),
+		"with blank lines":  "\n" + strings.TrimSpace(strings.ReplaceAll(file, "\n", " \n\n")),
+		"without the marks": strings.ReplaceAll(file, "\t", ""),
+		"rewritten":         strings.ReplaceAll(file, `"db": 3`, `"db": 3.0, "consumer": null`),
 	} {
 		n := newNode(t)
 		if err := n.load(variant); err != nil || !export.IsLines([]byte(variant[:6])) {
@@ -148,6 +149,20 @@ func TestLinesSurviveARoundTrip(t *testing.T) {
 		groups := strings.ReplaceAll(n.do(0, "XINFO", "GROUPS", "jobs"), "\r\n", " ")
 		if !strings.Contains(groups, "lag :1 ") || !strings.Contains(groups, "lag :3 ") {
 			t.Errorf("%s: %s", name, groups)
+		}
+	}
+}
+
+func TestTruncatedLinesAreRejected(t *testing.T) {
+	n := newNode(t)
+	n.run("SET a 1; RPUSH list a b; XADD s 1 f v; XGROUP CREATE s g 0")
+	file, _ := n.lines()
+	for _, whole := range []string{file, strings.ReplaceAll(file, "\n", "\r\n")} {
+		for size := 1; size <= len(whole); size++ {
+			err := export.ConvertLines(io.Discard, strings.NewReader(whole[:size]), dropScheduled)
+			if complete := strings.TrimSpace(whole[size:]) == ""; complete != (err == nil) {
+				t.Errorf("%d of %d bytes: %v", size, len(whole), err)
+			}
 		}
 	}
 }

@@ -1,6 +1,9 @@
 package export
 
 import (
+	"fmt"
+	"io"
+
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/rdb"
@@ -8,10 +11,19 @@ import (
 
 // redisFile is the RDB format, which Redis loads at startup.
 type redisFile struct {
-	file    *rdb.FileWriter
-	version rdb.Version
-	now     int64
+	file      *rdb.FileWriter
+	version   rdb.Version
+	now       int64
+	anyValkey bool
 	*Report
+}
+
+func newRedisFile(to io.Writer, o Options, now int64, r *Report) *redisFile {
+	file := rdb.NewFileWriter(to, o.For)
+	if o.sinceValkey91 {
+		file.ForValkey91()
+	}
+	return &redisFile{file: file, version: o.For, now: now, anyValkey: o.anyValkey, Report: r}
 }
 
 func (f *redisFile) library(_, source string) {
@@ -39,5 +51,9 @@ func (f *redisFile) topic(t *flatTopic) error {
 
 func (f *redisFile) close() error {
 	f.Losses[lostIn88] = f.file.UnreadableIn88()
+	if n := f.Losses[lostIn88]; n > 0 && f.anyValkey {
+		return fmt.Errorf("%d stream fields have a size whose encoding changed in Valkey 9.1, and the wrong one crashes the server: "+
+			"specify its version, such as --for valkey-9.0 or --for valkey-9.1", n)
+	}
 	return f.file.Close()
 }
