@@ -71,10 +71,9 @@ func (s *Store) Events(ctx context.Context, id string, after int64) iter.Seq2[me
 // version 0 again.
 func (s *Store) Expire(ctx context.Context, id string, after time.Duration) error {
 	return messaging.Try(ctx, 0, func(ctx context.Context) error {
-		_, err := s.Broker.Client().TxPipelined(ctx, func(p redis.Pipeliner) error {
+		err := s.Broker.Transaction(ctx, s.stream(id), func(p redis.Pipeliner) {
 			p.PExpire(ctx, s.stream(id), after)
 			p.PExpire(ctx, s.snapshots(id), after)
-			return nil
 		})
 		return s.Broker.Failure(err)
 	})

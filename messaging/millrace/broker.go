@@ -33,6 +33,8 @@ type Broker struct {
 	mu         sync.Mutex
 	server     *capabilities     // nil if not known yet
 	configured map[string]layout // topics whose settings were sent to the server
+
+	transactionsChecked time.Time // when the user was last found to be allowed MULTI and EXEC
 }
 
 // Open returns a Broker for the server at url, such as "redis://127.0.0.1:6379". It connects lazily.
@@ -114,26 +116,11 @@ func (b *Broker) add(ctx context.Context, has *capabilities, msgs []messaging.Me
 	if len(adds) == 1 {
 		return b.Failure(b.client.XAdd(ctx, adds[0]).Err())
 	}
-	return b.Failure(b.transaction(ctx, func(p redis.Pipeliner) {
+	return b.Failure(b.Transaction(ctx, msgs[0].Topic, func(p redis.Pipeliner) {
 		for _, a := range adds {
 			p.XAdd(ctx, a)
 		}
 	}))
-}
-
-// transaction runs commands in MULTI/EXEC. If the server rejects a command, it returns that command's error, because the reply of EXEC
-// does not give the reason.
-func (b *Broker) transaction(ctx context.Context, commands func(p redis.Pipeliner)) error {
-	sent, err := b.client.TxPipelined(ctx, func(p redis.Pipeliner) error {
-		commands(p)
-		return nil
-	})
-	for _, c := range sent {
-		if why := c.Err(); why != nil && !redis.HasErrorPrefix(why, "EXECABORT") {
-			return why
-		}
-	}
-	return err
 }
 
 // configureTopic sends the settings of a topic to the server, once, and returns the topic's layout.
@@ -185,7 +172,7 @@ func (b *Broker) setDeduplication(ctx context.Context, has *capabilities, topic 
 	// XCFGSET needs an existing stream, so a temporary group is created with MKSTREAM. The group is destroyed again, because an unused
 	// group would keep entries from being deleted.
 	const maker = "messaging.maker"
-	err := b.transaction(ctx, func(p redis.Pipeliner) {
+	err := b.Transaction(ctx, topic, func(p redis.Pipeliner) {
 		p.XGroupCreateMkStream(ctx, topic, maker, "0")
 		p.XGroupDestroy(ctx, topic, maker)
 		p.Do(ctx, set...)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"strings"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -34,6 +35,9 @@ func (b *Broker) capabilities(ctx context.Context) (*capabilities, error) {
 		return known, nil
 	}
 	info, err := b.client.Info(ctx, "server").Result()
+	if redis.HasErrorPrefix(err, "NOPERM") {
+		info, err = b.inferInfo(ctx)
+	}
 	if err != nil {
 		return nil, b.Failure(err)
 	}
@@ -42,6 +46,26 @@ func (b *Broker) capabilities(ctx context.Context) (*capabilities, error) {
 	b.server = a
 	b.mu.Unlock()
 	return a, nil
+}
+
+// inferInfo returns the fields of INFO for a user who may not run it: INFO is in @dangerous. HELLO needs
+// no permission, and neither does the error for a known command without its arguments.
+func (b *Broker) inferInfo(ctx context.Context) (string, error) {
+	for _, newest := range []struct {
+		command string
+		level   int
+	}{{"XQ.TOPIC", 4}, {"XQ.SET", 2}} {
+		err := b.client.Do(ctx, newest.command).Err()
+		if redis.HasErrorPrefix(err, "wrong number of arguments") {
+			return fmt.Sprintf("millrace_version:\nmillrace_level:%d", newest.level), nil
+		}
+		if !redis.HasErrorPrefix(err, "unknown command") {
+			return "", err
+		}
+	}
+	hello := redis.NewMapStringInterfaceCmd(ctx, "HELLO")
+	err := b.client.Process(ctx, hello)
+	return fmt.Sprintf("redis_version:%v", hello.Val()["version"]), err
 }
 
 func capabilitiesOf(info string) *capabilities {
@@ -84,6 +108,7 @@ func (b *Broker) Failure(err error) error {
 	}
 	b.mu.Lock()
 	b.server = nil
+	b.transactionsChecked = time.Time{}
 	// Configuring a sharded topic again would need all its partitions, so one that is down would stop the messages for the others.
 	maps.DeleteFunc(b.configured, func(_ string, l layout) bool { return !l.sharded() })
 	b.mu.Unlock()

@@ -195,10 +195,9 @@ func (m *member) Bury(ctx context.Context, d *messaging.Delivery, cause error) e
 	if m.s.Rules.Batch <= 1 {
 		return m.Ack(ctx, d)
 	}
-	_, err := m.client.TxPipelined(ctx, func(p redis.Pipeliner) error {
+	err := m.Transaction(ctx, r.topic, func(p redis.Pipeliner) {
 		p.Do(ctx, "XQ.NACK", r.topic, m.s.Group, m.name, "SILENT", "IDS", 1, r.id) // releases the rest of the batch
 		p.XAck(ctx, r.topic, m.s.Group, r.id)
-		return nil
 	})
 	return m.Failure(err)
 }
@@ -213,10 +212,9 @@ func (m *member) nack(ctx context.Context, d *messaging.Delivery, cause error) e
 	if messaging.Classify(cause) == messaging.Hopeless {
 		mode = "FATAL"
 	}
-	_, err := m.client.TxPipelined(ctx, func(p redis.Pipeliner) error {
+	err := m.Transaction(ctx, r.topic, func(p redis.Pipeliner) {
 		p.Do(ctx, "XCLAIM", r.topic, m.s.Group, m.name, 0, r.id, "RETRYCOUNT", d.Attempt, "JUSTID")
 		p.Do(ctx, "XQ.NACK", r.topic, m.s.Group, m.name, mode, "IDS", 1, r.id, "ERROR", cause.Error())
-		return nil
 	})
 	return m.Failure(err)
 }

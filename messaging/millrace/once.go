@@ -21,6 +21,9 @@ func (b *Broker) Once(ctx context.Context, key string, m messaging.Message, keep
 	if m.ID == "" {
 		return messaging.Permanent(errors.New("cannot deduplicate a message without an ID"))
 	}
+	if err := b.checkTransactions(ctx, key); err != nil {
+		return err
+	}
 	marker := "{" + tag(key) + "}.done." + m.Topic + "." + m.ID
 	for {
 		err := b.client.Watch(ctx, func(tx *redis.Tx) error {

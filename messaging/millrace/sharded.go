@@ -25,6 +25,9 @@ func (b *Broker) addSharded(ctx context.Context, l layout, msgs []messaging.Mess
 			p.Do(ctx, adds[0]...)
 			continue
 		}
+		if err := b.checkTransactions(ctx, topic); err != nil {
+			return b.Failure(err)
+		}
 		p.Do(ctx, "MULTI")
 		for _, add := range adds {
 			p.Do(ctx, add...)
@@ -32,8 +35,8 @@ func (b *Broker) addSharded(ctx context.Context, l layout, msgs []messaging.Mess
 		p.Do(ctx, "EXEC")
 	}
 	err = pipelineError(p.Exec(ctx))
-	if cluster, is := b.client.(*redis.ClusterClient); is && err != nil {
-		cluster.ReloadState(ctx) // the client of one node follows no redirection
+	if err != nil {
+		b.reloadSlots(ctx)
 	}
 	if errors.Is(err, redis.Nil) {
 		err = errTopicDeleted
@@ -56,6 +59,13 @@ func (b *Broker) serverOf(ctx context.Context, topic string) (redis.Cmdable, err
 		return c.GetShardClientForKey(topic)
 	}
 	return b.client, nil
+}
+
+// reloadSlots must follow a failure of a client from serverOf, which follows no redirection.
+func (b *Broker) reloadSlots(ctx context.Context) {
+	if cluster, is := b.client.(*redis.ClusterClient); is {
+		cluster.ReloadState(ctx)
+	}
 }
 
 // addsByKey returns the XADD commands for each key. A message without a key is a group of its own. NOMKSTREAM keeps a deleted topic from
