@@ -103,7 +103,32 @@ func (f *userForm) keys() string {
 			keys[i] = "~" + k
 		}
 	}
+	if f.Get("may") == "write" {
+		keys = withDeadLetters(keys)
+	}
 	return strings.Join(keys, " ")
+}
+
+// withDeadLetters adds the rules for the usual names of dead-letter streams. Such a name begins with a
+// hash tag, so ~orders:* does not match {orders:new}.dead.
+func withDeadLetters(rules []string) []string {
+	if slices.Contains(rules, "~*") {
+		return rules
+	}
+	for _, rule := range rules {
+		pattern, readsAndWrites := strings.CutPrefix(rule, "~")
+		dead := "~{" + pattern + "}.dead"
+		if strings.Contains(pattern, "{") {
+			if strings.HasSuffix(pattern, "*") || strings.HasSuffix(pattern, ".dead") {
+				continue
+			}
+			dead = rule + ".dead"
+		}
+		if readsAndWrites && !slices.Contains(rules, dead) {
+			rules = append(rules, dead)
+		}
+	}
+	return rules
 }
 
 // Switch returns the command that disables or enables the user.
