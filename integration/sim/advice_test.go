@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -47,6 +48,48 @@ func losingTheBucket(w, _ *world) error {
 func losingTheChain(w, _ *world) error {
 	w.end()
 	return errors.Join(w.bucket.Rename(bucketPath, "real"), w.bucket.MkdirAll(bucketPath, 0o700), w.heal())
+}
+
+func TestPromoteNamesALostFileAndItsRemedies(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further simulation of a takeover; see TestStandbyBeginsAgain")
+	for _, name := range []string{"put it back", "new archive", "later backup", "damaged backup"} {
+		t.Run(name, func(t *testing.T) {
+			withStandby(t, nil, func(w, s *world) []func() error {
+				var lost string
+				archived := sleep(10 * time.Second)
+				all := []func() error{s.form, w.setting("before"), archived, func() error {
+					s.bucketDown.Store(true)
+					return nil
+				}, w.setting("missed"), archived, func() error {
+					lost = slices.Max(w.bucket.files("log-*/0*"))
+					return nil
+				}, w.setting("last"), archived}
+				if strings.HasSuffix(name, "backup") {
+					all = append(all, w.adminStep("BACKUP", "NOW"), archived)
+				}
+				all = append(all, func() (err error) {
+					w.end()
+					defer s.bucketDown.Store(false)
+					if name == "damaged backup" {
+						err = flipBit(w.bucket, slices.Max(w.bucket.files("*.backup")), -3)
+					}
+					return errors.Join(err, w.bucket.Rename(lost, "lost"))
+				})
+				kept := "last"
+				switch name {
+				case "put it back":
+					all = append(all, s.adminFails("put it back", "PROMOTE"), func() error { return w.bucket.Rename("lost", lost) }, s.adminStep("PROMOTE"))
+				case "later backup":
+					all = append(all, s.adminFails("from a later backup", "PROMOTE"), archived, s.adminStep("PROMOTE"))
+				default:
+					all = append(all, s.adminFails("lacks the writes after", "PROMOTE"), sleep(3*time.Minute),
+						s.adminFails("--new-archive, which loses", "PROMOTE", "FORCE"), s.adminStep("PROMOTE", "NEWARCHIVE"))
+					kept = "before"
+				}
+				return append(all, s.setting("new"), func() error { return s.has(kept, "1") })
+			})
+		})
+	}
 }
 
 func stallingASplit(w, _ *world) error {

@@ -49,6 +49,8 @@ type follower struct {
 // halted wraps an error that needs an operator's attention.
 type halted struct{ error }
 
+func (h halted) Unwrap() error { return h.error }
+
 // follow performs the next step of following the archive, and returns the delay before the following one.
 func (s *Standby) follow(ctx context.Context, r Record) (time.Duration, error) {
 	at := s.o.Role.Position()
@@ -67,6 +69,7 @@ func (s *Standby) follow(ctx context.Context, r Record) (time.Duration, error) {
 		return s.announce(ctx, r, h)
 	}
 	if r.Role == meta.Follows {
+		s.resumeIfRepaired(ctx)
 		s.rebuildLostPacks()
 	}
 	var err error
@@ -116,6 +119,21 @@ func (s *Standby) scheduleReseed(err error, needs uint64) error {
 	s.diverged, s.needs = err, needs
 	s.o.Logger.Warn("standby cannot continue from its current state; reseeding from a backup", "code", "standby-reseeding", "why", err)
 	return nil
+}
+
+// lacksFile reports whether the node has intact data, but the next archive file is missing or damaged.
+func (s *Standby) lacksFile() bool {
+	return s.applied && (errors.Is(s.diverged, archive.ErrMissing) || errors.Is(s.diverged, chain.ErrDamaged))
+}
+
+// resumeIfRepaired cancels the restore of a backup if an operator has put the lost file back.
+func (s *Standby) resumeIfRepaired(ctx context.Context) {
+	if !s.lacksFile() || s.needs != s.next+1 || s.open(s.o.Role.Position().Chain) != nil {
+		return
+	}
+	if _, err := s.from.Read(ctx, s.next, s.last); err == nil {
+		s.diverged, s.needs = nil, 0
+	}
 }
 
 // open opens the archive at the configured location. It reopens the archive after an error, which a different key may fix.

@@ -12,6 +12,8 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/backup"
+	"github.com/millrace-io/millrace/server/backup/archive"
 	"github.com/millrace-io/millrace/server/backup/chain"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/server/observe/overview"
@@ -131,9 +133,10 @@ func (s *Standby) promote(ctx context.Context, how commands.Promotion) (text str
 	case !s.o.Live.Config().BackupLog:
 		return "", 0, errors.New("backup-log is not enabled, but a promoted cluster must continue the archive: run CONFIG SET backup-log yes")
 	}
+	s.resumeIfRepaired(ctx)
 	for ended := uint64(0); ctx.Err() == nil; {
 		if err := s.readToEnd(ctx); err != nil {
-			return "", 0, fmt.Errorf("cannot read the archive to its end: %w. %s", err, withoutArchive)
+			return "", 0, s.explainUnreadable(ctx, err)
 		}
 		h := s.last
 		if s.isOurs(h) && h.Takeover.Count > s.o.Role.Get().Takeovers {
@@ -150,11 +153,35 @@ func (s *Standby) promote(ctx context.Context, how commands.Promotion) (text str
 				continue
 			}
 		}
-		if err := s.writeTakeover(ctx, h); err != nil && !errors.Is(err, fs.ErrExist) { // the next iteration reads the new file, whether this node or a faster one wrote it
+		switch err := s.writeTakeover(ctx, h); {
+		case errors.Is(err, archive.ErrMissing): // the next iteration reports it
+			s.publish(ctx, s.scheduleReseed(err, s.next+1))
+		case err != nil && !errors.Is(err, fs.ErrExist): // the next iteration reads the new file, whether this node or a faster one wrote it
 			return "", 0, fmt.Errorf("the promotion may not have been recorded in the archive: %w. Try again", err)
 		}
 	}
 	return "", 0, errors.New("timed out reading to the end of the archive: try again")
+}
+
+// explainUnreadable adds the consequences and the remedies to an error of readToEnd. It first tries
+// to skip a lost file by restoring a backup, so that it never advises an avoidable loss.
+func (s *Standby) explainUnreadable(ctx context.Context, cause error) error {
+	if !s.lacksFile() {
+		return fmt.Errorf("cannot read the archive to its end: %w. %s", cause, withoutArchive)
+	}
+	var err error
+	for err == nil && s.diverged != nil { // each call tries one backup
+		err = s.reseed(ctx, s.o.Role.Get().Chain)
+	}
+	switch {
+	case err == nil:
+		return fmt.Errorf("not promoted yet: %w. The node continues from a later backup: promote it when it has caught up", cause)
+	case !s.applied, !errors.Is(err, s.diverged) && !errors.Is(err, backup.ErrDamaged):
+		return fmt.Errorf("not promoted: %w, and no later backup could be restored: %w. %s", s.diverged, err, withoutArchive)
+	}
+	return fmt.Errorf("not promoted: %w. This cluster lacks the writes after %s. If you have a copy of the file, put it back and promote again. "+
+		"Otherwise stop the old primary and run promote --new-archive, which loses those writes",
+		s.diverged, overview.Timestamp(s.o.Role.Position().Moment.Time))
 }
 
 // age returns the age of the last archive file read. If the node saw the file appear, only the local clock is used; otherwise the

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"time"
 
 	"github.com/millrace-io/millrace/server/backup"
@@ -70,7 +71,22 @@ func (s *Standby) rebuildLostPacks() {
 	_ = s.scheduleReseed(errLostPacks, 0) // returns nil for this error
 }
 
-func (s *Standby) seed(ctx context.Context, b *archive.Backup) error {
+// verify reads a whole backup, including the packs that the node lacks.
+func (s *Standby) verify(ctx context.Context, b *archive.Backup) error {
+	return s.readBackup(ctx, b, func(from *archive.Reader) error {
+		return from.EachPartition(b.Log.Partitions, func(backup.Linked) (err error) {
+			for err == nil {
+				_, _, err = from.Next()
+			}
+			if err == io.EOF {
+				return nil
+			}
+			return err
+		})
+	})
+}
+
+func (s *Standby) readBackup(ctx context.Context, b *archive.Backup, read func(*archive.Reader) error) error {
 	file, err := s.from.OpenBackup(ctx, b.Name)
 	if err != nil {
 		return err
@@ -80,6 +96,19 @@ func (s *Standby) seed(ctx context.Context, b *archive.Backup) error {
 	if err != nil {
 		return err
 	}
+	return read(from)
+}
+
+func (s *Standby) seed(ctx context.Context, b *archive.Backup) error {
+	if s.applied { // the node's data may be the last intact copy
+		if err := s.verify(ctx, b); err != nil {
+			return err
+		}
+	}
+	return s.readBackup(ctx, b, func(from *archive.Reader) error { return s.replaceData(ctx, b, from) })
+}
+
+func (s *Standby) replaceData(ctx context.Context, b *archive.Backup, from *archive.Reader) error {
 	s.applied = false
 	s.beginLoading(s.published.Load().Moment)
 	s.published.Store(&progress{Moment: s.published.Load().Moment, Seeds: true})
