@@ -46,7 +46,7 @@ func newLogDump(dump func(string, server.DumpOptions, io.Writer) error) *cobra.C
 				return err
 			}
 			out := bufio.NewWriter(cmd.OutOrStdout())
-			if len(args) == 0 && s == (logFilter{}) {
+			if len(args) == 0 && s == (logFilter{full: s.full}) {
 				err = dump(c.Dir, o, out)
 			} else {
 				err = s.dump(cmd, args, c, out)
@@ -63,6 +63,7 @@ func newLogDump(dump func(string, server.DumpOptions, io.Writer) error) *cobra.C
 		"the last five minutes")
 	flags.Flags.DurationVar(&s.span, "for", 0, "length of the time range that starts at --at")
 	flags.Flags.StringVar(&s.match, "match", "", "show only commands on keys that match this glob `pattern`, as in KEYS, and commands that delete all keys")
+	flags.Flags.BoolVar(&s.full, "full", false, "with an archive, --at or --match, do not truncate arguments to 1,000 bytes")
 	addFlags(cmd, append([]config.FlagGroup{flags}, archiveFlags("dir")...))
 	return cmd
 }
@@ -71,11 +72,12 @@ func newLogDump(dump func(string, server.DumpOptions, io.Writer) error) *cobra.C
 type logFilter struct {
 	at, match string
 	span      time.Duration
+	full      bool
 }
 
 // dump writes the matching commands from the archive named in args, or else from the data directory.
 func (f logFilter) dump(cmd *cobra.Command, args []string, c *config.Config, out io.Writer) (err error) {
-	sought := offline.DumpFilter{Match: f.match, Table: control.NewTable()}
+	sought := offline.DumpFilter{Match: f.match, Full: f.full, Table: control.NewTable()}
 	switch flags := cmd.Flags(); {
 	case flags.Changed("from") || flags.Changed("to") || flags.Changed("group"):
 		return usageError{errors.New("--from, --to and --group cannot be combined with an archive, --at, --for or --match")}

@@ -28,6 +28,7 @@ const maxArgBytes = 1000
 type DumpFilter struct {
 	Since, Until time.Time // Until is exclusive; a zero time means unbounded
 	Match        string    // key pattern; if empty, all commands match, including internal ones
+	Full         bool      // do not truncate arguments
 	Table        *commands.Table
 }
 
@@ -70,8 +71,12 @@ func (d *DumpFilter) lines(to []line, partition uint32, e replication.LogEntry) 
 			text = fmt.Appendf(text, "db %d", r.DB)
 		}
 		for _, word := range shownArgs(r) {
-			text = replication.AppendWords(text, [][]byte{word[:min(len(word), maxArgBytes)]})
-			if len(word) > maxArgBytes {
+			shown := word
+			if !d.Full {
+				shown = word[:min(len(word), maxArgBytes)]
+			}
+			text = replication.AppendWords(text, [][]byte{shown})
+			if len(shown) < len(word) {
 				text = fmt.Appendf(text, "...(%d bytes)", len(word))
 			}
 		}

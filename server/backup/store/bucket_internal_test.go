@@ -96,3 +96,18 @@ func TestStalledUploadIsGivenUp(t *testing.T) {
 		})
 	}
 }
+
+// S3 accepts 10,000 parts of up to 5 GiB, and objects of up to 5 TiB.
+func TestPartsHoldTheLargestObject(t *testing.T) {
+	var total int64
+	for uploaded := range 10_000 {
+		size := partSize(uploaded)
+		if size > min(maxSingleUpload, max(partBytes, total/400)) {
+			t.Fatalf("a part of %d bytes follows %d bytes", size, total)
+		}
+		total += size
+	}
+	if total < 5<<40 {
+		t.Errorf("the parts hold %d GiB", total>>30)
+	}
+}

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// partBytes is the size of a multipart upload's part, which stays in memory until it is uploaded. A file has at most 10,000 parts.
+	// partBytes is the size of the first parts of a multipart upload. A part stays in memory until it is uploaded.
 	partBytes = 16 << 20
 	// maxSingleUpload is the largest file that one request can upload.
 	maxSingleUpload = 5 << 30
@@ -102,12 +102,23 @@ func checksumOf(b []byte) string {
 	return base64.StdEncoding.EncodeToString(sum[:])
 }
 
+// partSize returns the size of the part that follows the given number of parts. A file has at most
+// 10,000 parts and its size is not known in advance, so later parts grow until 5 TiB fit.
+func partSize(uploaded int) int64 {
+	const constantParts, doubleEvery, maxDoublings = 5000, 400, 7
+	if uploaded < constantParts {
+		return partBytes
+	}
+	return partBytes << min(1+(uploaded-constantParts)/doubleEvery, maxDoublings)
+}
+
 func (b *bucket) upload(ctx context.Context, key, id string, from io.Reader) (parts []minio.CompletePart, size int64, err error) {
 	var part bytes.Buffer
-	part.Grow(partBytes + bytes.MinRead) // Buffer needs this much spare capacity to detect EOF
 	for {
 		part.Reset()
-		n, ended := io.CopyN(&part, from, partBytes)
+		limit := partSize(len(parts))
+		part.Grow(int(limit) + bytes.MinRead) // Buffer needs this much spare capacity to detect EOF
+		n, ended := io.CopyN(&part, from, limit)
 		if ended != nil && ended != io.EOF { // a wrapped io.EOF is a read error, not the end of the data
 			return nil, 0, ended
 		}
