@@ -3,14 +3,17 @@ package integration
 import (
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
@@ -75,6 +78,44 @@ func TestRestartFollowsAChangedSymlink(t *testing.T) {
 	if got, err := c.ConfigGet(t.Context(), "slowlog-max-len").Result(); got["slowlog-max-len"] != "8" {
 		t.Errorf("the old binary runs: %v, %v", got, err)
 	}
+}
+
+func TestRestartIsRejectedIfTheNodeWouldNotStart(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "starts the program for each case")
+	t.Parallel()
+	dir := t.TempDir()
+	link, file, users := filepath.Join(dir, "millrace"), filepath.Join(dir, "millrace.yaml"), filepath.Join(dir, "users")
+	must.OK(t, errors.Join(os.Symlink(node.Program(t), link), os.WriteFile(file, nil, 0o600), os.WriteFile(users, []byte("user a +nonsense"), 0o600)))
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	must.OK(t, err)
+	defer taken.Close()
+	started, err := node.Serve(link, t.TempDir(), "--config", file, "--addr", ports.Reserve(t))
+	c := owned(t, started, err).client()
+	const older = "#!/bin/sh\n[ $1 = version ] || exit 64\necho millrace 0.4.0"
+	for _, row := range []struct{ settings, binary, want string }{
+		{"fsync: sometimes", "", "fsync"},
+		{"aclfile: " + users, "", "nonsense"},
+		{"backup-key-file: " + dir + "/missing", "", "missing"},
+		{"tls-addr: 127.0.0.1:0\ntls-auth-clients: no\ntls-cert-file: " + users + "\ntls-key-file: " + users, "", "tls-"},
+		{"cluster-addr: " + taken.Addr().String(), "", "in use"},
+		{"", "half a binary", "exec format error"},
+		{"", older, "version 0.4.0, but feature level"},
+		{"fsync: sometimes", older, "fsync"},
+	} {
+		must.OK(t, os.WriteFile(file, []byte(row.settings), 0o600))
+		if row.binary != "" {
+			must.OK(t, os.Remove(link))
+			syscall.ForkLock.RLock() // a process that another test forks would keep the file open for writing
+			err := os.WriteFile(link, []byte(row.binary), 0o700)
+			syscall.ForkLock.RUnlock()
+			must.OK(t, err)
+		}
+		got := fmt.Sprint(c.Do(t.Context(), "MILLRACE", "RESTART").Err())
+		if !strings.Contains(got, "would not start again") || !strings.Contains(got, row.want) {
+			t.Fatalf("%q: %s", row, got)
+		}
+	}
+	mustDo(t, c, "SET", "still", "running")
 }
 
 // awaitRestart waits until the node's run_id changes.

@@ -17,6 +17,7 @@ import (
 	"github.com/millrace-io/millrace/server/cluster/rpc"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/host/certs"
+	"github.com/millrace-io/millrace/server/host/supervisor"
 	"github.com/millrace-io/millrace/server/observe/diagnostics"
 	"github.com/millrace-io/millrace/server/observe/recorder"
 	"github.com/millrace-io/millrace/server/partitions"
@@ -31,6 +32,7 @@ type Node struct {
 	logger  *slog.Logger
 	start   startIdentity
 	life    *lifecycle
+	preview supervisor.Preview // nil if the process does not restart itself
 
 	watchdog *watchdog
 	fs       vfs.FS // outside.FS, observed by the watchdog

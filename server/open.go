@@ -17,6 +17,7 @@ import (
 	"github.com/millrace-io/millrace/server/cluster/membership"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/host/certs"
+	"github.com/millrace-io/millrace/server/host/supervisor"
 	"github.com/millrace-io/millrace/server/observe/diagnostics"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/partitions"
@@ -27,6 +28,7 @@ import (
 // or ctx ends.
 func open(ctx context.Context, outside Outside, c *config.Config, logger *slog.Logger) (*Node, error) {
 	n := &Node{outside: outside.withDefaults(), live: config.NewLive(c), start: startIdentity{at: time.Now()}, life: newLifecycle(c.Dir)}
+	n.preview = supervisor.PreviewOf(ctx)
 	n.watchdog = &watchdog{life: n.life, prepares: syncx.NewSignal()}
 	n.fs, n.fileStall = n.watchdog.watch(n.outside.FS, "the data directory "+c.Dir)
 	n.outside.Backups, _ = n.watchdog.watch(n.outside.Backups, "the directory in backup-to")

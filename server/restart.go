@@ -13,7 +13,7 @@ var errRestart = errors.New("the node is restarting")
 // Restart implements commands.Operator.
 func (no node) Restart(of commands.NodeID, done func(error)) {
 	if no.n.membership == nil {
-		done(no.n.restart())
+		go func() { done(no.n.restart()) }() // it waits for another process
 		return
 	}
 	no.n.membership.Admin.Restart(of, done)
@@ -25,11 +25,19 @@ func (n *Node) restart() error {
 		n.life.restart()
 		return nil
 	}
+	if why := n.startObstacle(); why != "" {
+		return errors.New("ERR restart rejected because the node would not start again: " + why)
+	}
 	asked := node{n}.StartFinalSnapshot(func(err error) {
 		if err != nil {
 			n.logger.Warn("snapshot before restart failed; startup will take longer", "code", "snapshot-before-restart-failed", "err", err)
 		}
-		if n.membership != nil { // check again that a restart is safe: a large snapshot takes minutes
+		// Check again that a restart is safe: a large snapshot takes minutes.
+		if why := n.startObstacle(); why != "" {
+			n.logger.Warn("restart canceled because the node would not start again", "code", "node-restart-canceled", "why", why)
+			return
+		}
+		if n.membership != nil {
 			if why := n.membership.Admin.RestartObstacle(); why != "" {
 				n.logger.Warn("restart canceled because writes would be unavailable", "code", "node-restart-canceled", "why", why)
 				return

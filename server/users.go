@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	iofs "io/fs"
+	"log/slog"
 	"os"
 
 	"github.com/millrace-io/millrace/commands"
@@ -34,7 +35,11 @@ func (n *Node) changeOwnPassword(c *config.Config) error {
 // loadUsers loads the users from the ACL file or a redis.conf, if the node or cluster has none yet, or if the settings request that at
 // every start.
 func (n *Node) loadUsers() error {
-	v, c := node{n}, n.live.Config()
+	return n.loadUsersOf(n.live.Config(), n.partitions.LogUsers, n.logger)
+}
+
+// loadUsersOf is loadUsers for any settings. It passes the changes to log.
+func (n *Node) loadUsersOf(c *config.Config, log commands.LogUsers, logger *slog.Logger) error {
 	name, text := sourceOf(c), c.FirstUsers()
 	switch {
 	case c.ACLFile != "" && text != "":
@@ -42,7 +47,7 @@ func (n *Node) loadUsers() error {
 	case c.ACLFile != "":
 		var err error
 		name = c.ACLFile
-		text, err = v.ReadACLFile()
+		text, err = readACLFile(name)
 		if errors.Is(err, iofs.ErrNotExist) {
 			return fmt.Errorf("%w: create an empty file, or unset aclfile", err)
 		} else if err != nil {
@@ -52,8 +57,8 @@ func (n *Node) loadUsers() error {
 	if text == "" || c.ACLFileLoad == config.ACLFileFirst && !n.users.Untouched() {
 		return nil
 	}
-	n.logger.Info("loading users from file", "path", name)
-	return n.users.Load(name, text, n.partitions.LogUsers)
+	logger.Info("loading users from file", "path", name)
+	return n.users.Load(name, text, log)
 }
 
 func (no node) ACLFile() string { return no.n.live.Config().ACLFile }
@@ -61,15 +66,17 @@ func (no node) ACLFile() string { return no.n.live.Config().ACLFile }
 // maxACLFile bounds how much of an ACL file is read.
 const maxACLFile = 64 << 20
 
-func (no node) ReadACLFile() (string, error) {
-	f, err := os.Open(no.ACLFile())
+func (no node) ReadACLFile() (string, error) { return readACLFile(no.ACLFile()) }
+
+func readACLFile(path string) (string, error) {
+	f, err := os.Open(path)
 	if err != nil {
 		return "", fmt.Errorf("read ACL file: %w", err)
 	}
 	defer f.Close()
 	text, err := io.ReadAll(io.LimitReader(f, maxACLFile+1))
 	if err == nil && len(text) > maxACLFile {
-		err = fmt.Errorf("%s is larger than 64 MB", no.ACLFile())
+		err = fmt.Errorf("%s is larger than 64 MB", path)
 	}
 	return string(textfile.Plain(text)), err
 }

@@ -87,9 +87,9 @@ func newClusterRestart() *cobra.Command {
 		Use:   "restart [node-id]",
 		Short: "Restart a node",
 		Long: "Restart the node at --addr, or another node of its cluster. The node restarts with the binary and the\n" +
-			"configuration file that are currently on disk. The restart is rejected if clients could not write while the\n" +
-			"node is down. For a rolling restart, wait until millrace cluster status shows the node as up before you\n" +
-			"restart the next one.",
+			"configuration file that are currently on disk. The restart is rejected if they are invalid, or if clients\n" +
+			"could not write while the node is down. For a rolling restart, wait until millrace cluster status shows the\n" +
+			"node as up before you restart the next one.",
 		Example: "  millrace cluster restart --addr 10.0.0.2:6379",
 		Args:    wantArgs(0, 1),
 	}, forwardTo("restart", "restart requested: the node takes a snapshot, then restarts"))

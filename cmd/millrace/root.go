@@ -75,6 +75,7 @@ func newRoot(set commandSet) *cobra.Command {
 		newConfig(),
 		newVersion(),
 		newMan(),
+		newCheckStart(),
 	)
 	return root
 }

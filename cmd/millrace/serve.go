@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/internal/spool"
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/host/supervisor"
 )
 
 // serveFunc runs a node until ctx is done or the node fails. It calls ready once, with the client address.
@@ -50,7 +51,8 @@ func serveLogged(cmd *cobra.Command, load func() (*config.Config, error), profil
 		if names := cmd.Annotations[repeatedFlags]; names != "" {
 			logger.Warn("a flag is given more than once: only its last value applies", "code", "config-flag-repeated", "flags", names)
 		}
-		err = runNode(cmd.Context(), c, logger, profiles, serve)
+		ctx := supervisor.WithPreview(cmd.Context(), previewRestart(path, load))
+		err = runNode(ctx, c, logger, profiles, serve)
 	}
 	if server.EndingOf(err) == server.Restarts {
 		logger.Info("restarting")
