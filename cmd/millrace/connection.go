@@ -108,7 +108,7 @@ func (co *connection) loginWithoutPassword(ctx context.Context, conn *redisconn.
 		return nil
 	}
 	if co.cert != "" { // with tls-auth-clients-user, the certificate may already have authenticated the user
-		current, err := conn.ACLWhoAmI(ctx).Result()
+		current, err := conn.Client.ACLWhoAmI(ctx).Result()
 		if redisconn.IsReply(err) || current == co.user { // that user may lack permission for ACL WHOAMI
 			return nil
 		}

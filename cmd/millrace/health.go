@@ -123,7 +123,7 @@ func checkRESP(cmd *cobra.Command, to *connection, c *config.Config, alive bool)
 	conn, err := to.dial(cmd, c)
 	if err == nil {
 		defer conn.Close()
-		err = conn.Ping(cmd.Context()).Err()
+		err = conn.Client.Ping(cmd.Context()).Err()
 	}
 	if alive && redis.IsLoadingError(err) {
 		return answers, nil // the node is replaying its log or waiting for peers, so a restart would not help

@@ -20,9 +20,19 @@ const bufferSize = 4 << 10
 // any may call Close and Err. A context does not interrupt a command that was sent, but Close does.
 // After Subscribe or PSubscribe, only the returned PubSub may be used.
 type Conn struct {
-	*redis.Client
+	// Client has the typed commands. Embedding it would add 0.8 MB of wrappers to the binary.
+	Client *redis.Client
 	socket *socket
 }
+
+// Do runs a command.
+func (c *Conn) Do(ctx context.Context, args ...any) *redis.Cmd { return c.Client.Do(ctx, args...) }
+
+// Process runs a typed command.
+func (c *Conn) Process(ctx context.Context, cmd redis.Cmder) error { return c.Client.Process(ctx, cmd) }
+
+// Pipeline begins a pipeline.
+func (c *Conn) Pipeline() redis.Pipeliner { return c.Client.Pipeline() }
 
 // New returns a client that owns nc. It sends nothing. timeout is as in SetTimeout.
 func New(nc net.Conn, timeout time.Duration) *Conn {

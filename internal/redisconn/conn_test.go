@@ -56,7 +56,7 @@ func TestErrorReplyIsNotRetriedAndKeepsTheConnection(t *testing.T) {
 		"UNCERTAIN timeout", "DENIED protected mode", "ERR max number of clients reached",
 	} {
 		c, received := scripted("-"+text+"\r\n", "-"+text+"\r\n", ":1\r\n", ":2\r\n")
-		if err := c.Incr(t.Context(), "a").Err(); redisconn.ReplyOf(err) != text {
+		if err := c.Client.Incr(t.Context(), "a").Err(); redisconn.ReplyOf(err) != text {
 			t.Errorf("%s: got %v", text, err)
 		}
 		pipeline := c.Pipeline()
@@ -65,7 +65,7 @@ func TestErrorReplyIsNotRetriedAndKeepsTheConnection(t *testing.T) {
 		if redisconn.ReplyOf(failed.Err()) != text || next.Val() != 1 || next.Err() != nil {
 			t.Errorf("%s: in a pipeline: %v, %v", text, failed, next)
 		}
-		if last := c.Incr(t.Context(), "d"); last.Val() != 2 || c.Err() != nil {
+		if last := c.Client.Incr(t.Context(), "d"); last.Val() != 2 || c.Err() != nil {
 			t.Errorf("%s: afterwards: %v, %v", text, last, c.Err())
 		}
 		if got := received(); !slices.Equal(got, []string{"incr a", "incr b", "incr c", "incr d"}) {
@@ -101,7 +101,7 @@ func TestNothingIsSentAfterAFailure(t *testing.T) {
 func TestSubscriptionUsesTheAuthenticatedConnection(t *testing.T) {
 	c, received := scripted("+OK\r\n", "*3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:1\r\n*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$2\r\nhi\r\n")
 	c.Do(t.Context(), "AUTH", "ann", "")
-	if m, err := c.Subscribe(t.Context(), "c").ReceiveMessage(t.Context()); err != nil || m.Payload != "hi" {
+	if m, err := c.Client.Subscribe(t.Context(), "c").ReceiveMessage(t.Context()); err != nil || m.Payload != "hi" {
 		t.Errorf("got %v, %v", m, err)
 	}
 	if got := received(); !slices.Equal(got, []string{"AUTH ann ", "subscribe c"}) {
@@ -142,10 +142,10 @@ func TestCommandIsNotSentIfTheServerHasClosedAnIdleConnection(t *testing.T) {
 	c := redisconn.New(client, time.Minute)
 	defer c.Close()
 	_, _ = served.WriteString("+PONG\r\n")
-	if err := errors.Join(c.Ping(t.Context()).Err(), served.Close()); err != nil {
+	if err := errors.Join(c.Client.Ping(t.Context()).Err(), served.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.Incr(t.Context(), "a").Err(); !errors.Is(err, redisconn.ErrClosed) {
+	if err := c.Client.Incr(t.Context(), "a").Err(); !errors.Is(err, redisconn.ErrClosed) {
 		t.Errorf("got %v", err)
 	}
 }

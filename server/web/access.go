@@ -40,7 +40,7 @@ func authorize(node host, r *http.Request) error {
 		return err
 	}
 	defer c.Close()
-	err = c.Redis.Info(r.Context(), "cluster").Err() // the shortest section
+	err = c.Redis.Client.Info(r.Context(), "cluster").Err() // the shortest section
 	if redis.IsPermissionError(err) {
 		return loopback.Refuse(http.StatusForbidden, "the user has no permission to run INFO")
 	}

@@ -71,7 +71,7 @@ func (l *Loader) setLibraries(want libraries, unwanted []string) error {
 		return err
 	}
 	ctx := context.Background() // a rollback must also run after an interrupt
-	has, err := librariesOf(l.conn.FunctionList(ctx, redis.FunctionListQuery{WithCode: true}))
+	has, err := librariesOf(l.conn.Client.FunctionList(ctx, redis.FunctionListQuery{WithCode: true}))
 	if l.conn.Err() != nil {
 		return connectionLost(l.conn.Err())
 	}

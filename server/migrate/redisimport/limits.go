@@ -59,7 +59,7 @@ func isPartitioned(ctx context.Context, conn *redisconn.Conn) bool {
 	for i := range keys {
 		keys[i] = "millrace-import-probe:" + strconv.Itoa(i)
 	}
-	return hasCode(conn.SInterCard(ctx, 0, keys...).Err(), "CROSSSLOT")
+	return hasCode(conn.Client.SInterCard(ctx, 0, keys...).Err(), "CROSSSLOT")
 }
 
 // hasCode reports whether a reply is an error that begins with one of the prefixes.

@@ -110,7 +110,7 @@ func (l *Loader) Close() {
 	ctx := context.Background() // the cleanup must also run after an interrupt
 	for k := range l.staging {
 		if l.conn.Do(ctx, "SELECT", k.database).Err() == nil {
-			l.conn.Del(ctx, k.name) // if this fails, the key's TTL removes it later
+			l.conn.Client.Del(ctx, k.name) // if this fails, the key's TTL removes it later
 		}
 	}
 }

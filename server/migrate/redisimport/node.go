@@ -41,7 +41,7 @@ func Connect(ctx context.Context, dial func() (*redisconn.Conn, error)) (*Node, 
 	defer conn.Close()
 	n := &Node{Limits: LimitsOf(ctx, conn), dial: dial, databases: map[int]bool{}}
 	n.Partitioned = isPartitioned(ctx, conn)
-	n.libraries, _ = librariesOf(conn.FunctionList(ctx, redis.FunctionListQuery{WithCode: true})) // the user may lack permission
+	n.libraries, _ = librariesOf(conn.Client.FunctionList(ctx, redis.FunctionListQuery{WithCode: true})) // the user may lack permission
 	l := NewLoader(conn, false)
 	defer l.Close()
 	n.keys, err = l.keyCount()

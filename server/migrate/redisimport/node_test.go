@@ -34,8 +34,8 @@ func TestRollbackKeepsWhatOthersHaveWritten(t *testing.T) {
 		}
 		n.Close()
 	}
-	keys := other.Keys(t.Context(), "*").Val()
-	if err := other.FCall(t.Context(), "f", nil).Err(); err != redis.Nil || len(keys) != 1 || keys[0] != "order" {
+	keys := other.Client.Keys(t.Context(), "*").Val()
+	if err := other.Client.FCall(t.Context(), "f", nil).Err(); err != redis.Nil || len(keys) != 1 || keys[0] != "order" {
 		t.Errorf("the node has the keys %q, and the function returns %v", keys, err)
 	}
 }

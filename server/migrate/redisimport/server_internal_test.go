@@ -15,7 +15,7 @@ func TestSourceKeepsItsUserAndDatabaseAfterAReconnect(t *testing.T) {
 	must.OK(t, err)
 	defer admin.Close()
 	for _, row := range []struct{ user, rule, password string }{{"ann", ">pw", "pw"}, {"open", "nopass", ""}} {
-		must.OK(t, admin.ACLSetUser(ctx, row.user, "on", row.rule, "~*", "+@all").Err())
+		must.OK(t, admin.Client.ACLSetUser(ctx, row.user, "on", row.rule, "~*", "+@all").Err())
 		source := &Source{Network: "tcp", Addr: addr, User: row.user, Password: row.password}
 		c := &client{server: source.seed()}
 		defer c.close()
@@ -25,7 +25,7 @@ func TestSourceKeepsItsUserAndDatabaseAfterAReconnect(t *testing.T) {
 			if got := clientInfo(); !strings.Contains(got, " user="+row.user+" ") || !strings.Contains(got, " db=3 ") {
 				t.Errorf("connection %d of %s: %s", i, row.user, got)
 			}
-			if killed := admin.ClientKillByFilter(ctx, "USER", row.user); killed.Val() == 0 {
+			if killed := admin.Client.ClientKillByFilter(ctx, "USER", row.user); killed.Val() == 0 {
 				t.Fatal(killed)
 			}
 		}

@@ -65,7 +65,7 @@ func (n *target) replace(from, rules string) error {
 }
 
 func (n *target) state() string {
-	keys := n.conn.Keys(n.Context(), "*").Val()
+	keys := n.conn.Client.Keys(n.Context(), "*").Val()
 	slices.Sort(keys)
 	return fmt.Sprint(keys, n.do("GET plain; XLEN dead; XRANGE jobs - +"))
 }

@@ -35,7 +35,7 @@ func (w *writeWatch) start(dial func() (*redisconn.Conn, error), own *pipeline, 
 		return
 	}
 	ctx := context.Background() // a rollback depends on the watch, also after an interrupt
-	id, err := conn.ClientID(ctx).Result()
+	id, err := conn.Client.ClientID(ctx).Result()
 	if err == nil {
 		err = conn.Do(ctx, "SUBSCRIBE", "__redis__:invalidate").Err()
 	}

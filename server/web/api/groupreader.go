@@ -41,7 +41,7 @@ func (a *API) newGroupReader(ctx context.Context, stream, group, consumer string
 	if after == 0 {
 		r.claimAfter = claimAfter
 	}
-	r.id = conn.ClientID(ctx).Val() // 0 if the user may not run CLIENT ID; a blocked read then cannot be interrupted
+	r.id = conn.Client.ClientID(ctx).Val() // 0 if the user may not run CLIENT ID; a blocked read then cannot be interrupted
 	return r, nil
 }
 

@@ -72,7 +72,7 @@ type slow struct {
 
 // slowest returns the latest slow log entries, excluding the console's own commands.
 func (r *request) slowest() ([]slow, error) {
-	log, err := r.conn.Redis.SlowLogGet(r.Context(), 10*maxSlow).Result()
+	log, err := r.conn.Redis.Client.SlowLogGet(r.Context(), 10*maxSlow).Result()
 	var all []slow
 	for _, s := range log {
 		if s.ClientName == ClientName || len(all) == maxSlow {

@@ -49,7 +49,7 @@ type groupPosition struct {
 }
 
 func (r *request) lastIDs(p subject) ([]groupPosition, error) {
-	groups, err := r.conn.Redis.XInfoGroups(r.Context(), string(p.Stream)).Result()
+	groups, err := r.conn.Redis.Client.XInfoGroups(r.Context(), string(p.Stream)).Result()
 	if err != nil {
 		return nil, err
 	}

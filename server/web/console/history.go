@@ -138,7 +138,7 @@ func (r *request) lagLimits() (seconds []float64) {
 	if !r.may("CONFIG", "GET", "group-may-lag") {
 		return nil // trying would fill the ACL log
 	}
-	setting, err := r.conn.Redis.ConfigGet(r.Context(), "group-may-lag").Result()
+	setting, err := r.conn.Redis.Client.ConfigGet(r.Context(), "group-may-lag").Result()
 	if err != nil {
 		return nil
 	}

@@ -39,7 +39,7 @@ func (p pending) Given() string {
 // pending runs XPENDING for a group.
 func (r *request) pending(p subject, args redis.XPendingExtArgs) ([]pending, error) {
 	args.Stream, args.Group = string(p.Stream), string(p.Group)
-	all, err := r.conn.Redis.XPendingExt(r.Context(), &args).Result()
+	all, err := r.conn.Redis.Client.XPendingExt(r.Context(), &args).Result()
 	if err != nil {
 		return nil, err
 	}

@@ -28,7 +28,7 @@ func (c *Console) tail(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	req.conn.Redis.SetTimeout(0)
 	defer context.AfterFunc(ctx, func() { _ = req.conn.Close() })() // interrupts the wait for a message
-	subscription := req.conn.Redis.PSubscribe(ctx, pattern)
+	subscription := req.conn.Redis.Client.PSubscribe(ctx, pattern)
 	if _, err := subscription.Receive(ctx); err != nil {
 		c.fail(w, r, err)
 		return

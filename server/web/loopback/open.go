@@ -47,7 +47,7 @@ type Client struct {
 
 // Conn is a connection to the node. Callers may also bypass the Redis client library and use Wire directly.
 type Conn struct {
-	Redis *redisconn.Conn // not embedded: the wrappers of its methods would add 0.8 MB to the binary
+	Redis *redisconn.Conn
 	Wire  net.Conn
 
 	node    Node
@@ -135,7 +135,7 @@ func (c *Conn) authenticate(ctx context.Context, login *Login, probe bool) error
 	if !probe {
 		return nil
 	}
-	err := c.Redis.Ping(ctx).Err()
+	err := c.Redis.Client.Ping(ctx).Err()
 	var refused *Refused
 	err = AsRefused(err)
 	if errors.As(err, &refused) || c.Redis.Err() != nil {
