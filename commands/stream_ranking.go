@@ -252,7 +252,7 @@ func MergeStreams(parts []stats.Streams, o StreamOptions) (f stats.Streams) {
 	all := len(f.Shown)
 	f.Shown = f.Shown[min(o.Skip, all):min(o.Skip+o.Most, all)]
 	f.NotShown += all - len(f.Shown)
-	capacity := maxShownPerStream * len(f.Shown)
+	capacity := o.capacity(len(f.Shown))
 	limits := streamReporter{o, capacity, capacity, maxShownConsumers}
 	for i := range f.Shown {
 		if f.Shown[i].Topic != nil {

@@ -22,6 +22,16 @@ type StreamOptions struct {
 	By     StreamOrder
 	Skip   int // number of streams to skip
 	Most   int // maximum number of streams to return
+	// FixedLimits allows as many groups and consumers as for Most streams, even if there are fewer.
+	FixedLimits bool `json:"-"`
+}
+
+// capacity returns the limit on all groups, and on all consumers, of that many streams.
+func (o *StreamOptions) capacity(shown int) int {
+	if o.FixedLimits {
+		shown = o.Most
+	}
+	return maxShownPerStream * shown
 }
 
 const (
@@ -40,7 +50,7 @@ func StreamStats(views []*View, o StreamOptions) (f stats.Streams) {
 	f.TopicParts = Views(views).TopicParts(o, 0)
 	f.NotShown = all - len(chosen)
 	f.Shown = make([]stats.Stream, len(chosen))
-	capacity := maxShownPerStream * len(chosen)
+	capacity := o.capacity(len(chosen))
 	r := streamReporter{o, capacity, capacity, maxShownConsumers}
 	for i, c := range chosen {
 		f.Shown[i] = r.stream(c)

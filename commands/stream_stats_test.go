@@ -12,7 +12,7 @@ import (
 
 func (a *applier) streams(limit int) stats.Streams {
 	return commands.StreamStats([]*commands.View{a.machine.View()}, commands.StreamOptions{
-		Now: a.now, Most: limit, MayLag: func(string) time.Duration { return time.Minute },
+		Now: a.now, Most: limit, FixedLimits: true, MayLag: func(string) time.Duration { return time.Minute },
 	})
 }
 
@@ -41,6 +41,24 @@ func TestLateStreamsAreShownFirst(t *testing.T) {
 		want := all[:min(limit, len(all))]
 		if got := names(f); len(got) != len(want) || len(want) > 0 && !reflect.DeepEqual(got, want) || f.NotShown != len(all)-len(want) {
 			t.Errorf("%d streams: %v and %d more, want %v", limit, got, f.NotShown, want)
+		}
+	}
+}
+
+func TestGroupLimitDoesNotDependOnTheNumberOfStreams(t *testing.T) {
+	a := newApplier()
+	for i := range 30 {
+		a.do("XGROUP", "CREATE", "jobs", fmt.Sprint("g", i), "0", "MKSTREAM")
+	}
+	for limit, want := range map[int]int{2: 20, 1000: 30} {
+		if got := len(a.streams(limit).Shown[0].Shown); got != want {
+			t.Errorf("limit %d: %d groups of a stream, want %d", limit, got, want)
+		}
+		topics := a.streams(1000)
+		topics.Shown[0].Topic = new(stats.Topic)
+		merged := commands.MergeStreams([]stats.Streams{topics}, commands.StreamOptions{Most: limit, FixedLimits: true})
+		if got := len(merged.Shown[0].Shown); got != want {
+			t.Errorf("limit %d: %d groups of a topic, want %d", limit, got, want)
 		}
 	}
 }

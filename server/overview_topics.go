@@ -71,7 +71,7 @@ func (r topicReporter) streamMetrics() stats.Streams {
 		return own
 	}
 	topics := slices.DeleteFunc(r.allTopics(0), func(f stats.Stream) bool { return !f.Topic.Defined || !led[f.FullName()] })
-	return commands.MergeStreams([]stats.Streams{own, {Shown: topics}}, commands.StreamOptions{Most: r.n.live.Config().MetricsStreams})
+	return commands.MergeStreams([]stats.Streams{own, {Shown: topics}}, commands.StreamOptions{Most: r.n.live.Config().MetricsStreams, FixedLimits: true})
 }
 
 // topicStats returns the statistics of q.Topic.

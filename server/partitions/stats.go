@@ -104,7 +104,7 @@ func (st *Stats) Streams() stats.Streams {
 			views = append(views, pt.Commands())
 		}
 	}
-	return commands.StreamStats(views, commands.StreamOptions{Now: time.Now().UnixMilli(), Most: c.MetricsStreams, MayLag: c.GroupMayLag.Of()})
+	return commands.StreamStats(views, commands.StreamOptions{Now: time.Now().UnixMilli(), Most: c.MetricsStreams, FixedLimits: true, MayLag: c.GroupMayLag.Of()})
 }
 
 // Views returns a read-only view of the state of each replica that serves this node's clients.
