@@ -94,8 +94,8 @@ func (r *scriptRun) find(args [][]byte) (*Command, error) {
 		return nil, errScriptForbidden
 	case r.readOnly && (cmd.Class == Log || cmd.Class == Deferred): // class Deferred covers PUBLISH
 		return nil, errScriptReadOnly
-	case r.outOfMemory && !r.changes && !r.script.allowOOM && r.needsMemory(cmd, args):
-		return nil, ErrOOM
+	case r.full != nil && !r.changes && !r.script.allowOOM && r.needsMemory(cmd, args):
+		return nil, r.full
 	}
 	if r.isUnknownForm(cmd, args) {
 		return nil, errScriptUnknown

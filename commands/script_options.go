@@ -114,8 +114,8 @@ func (r *scriptRun) checkFlags() error {
 	switch {
 	case !o.given:
 		return nil
-	case r.outOfMemory && !o.allowOOM && !o.noWrites:
-		return ErrOOM
+	case r.full != nil && !o.allowOOM && !o.noWrites:
+		return r.full
 	case o.noCluster && !hasWholeDatabase(r.call):
 		return errors.New("ERR Can not run script on cluster, 'no-cluster' flag is set.")
 	case !o.noWrites && r.call.Command.Flags&ReadOnly != 0:

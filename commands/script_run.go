@@ -29,22 +29,22 @@ var errNoScript = errors.New("NOSCRIPT No matching script. Please use EVAL.")
 type scriptRun struct {
 	used slotRange // slots of the keys that the script has used, if slot reporting is enabled
 
-	call        *Call // the EVAL or FCALL call
-	script      *compiled
-	readOnly    bool
-	outOfMemory bool      // maxmemory was exceeded when the client sent the script
-	changes     bool      // the script has called a write command, so OOM no longer aborts it halfway
-	user        *acl.User // nil if the script is unrestricted
-	name        string    // the user's name
-	db          int
-	proto       wire.Proto // protocol of replies within the script
-	drawn       uint64
-	denials     int           // number of ACL denials
-	monitored   int           // number of commands sent to MONITOR clients
-	loading     *registration // nil once the library is loaded, and for a script
-	run         *lua.Run
-	replyErr    error // set if building the reply exceeded the script's limits
-	lines       []scriptLine
+	call      *Call // the EVAL or FCALL call
+	script    *compiled
+	readOnly  bool
+	full      error     // rejects growth, if memory or the disk was full when the client sent the script
+	changes   bool      // the script has called a write command, so OOM no longer aborts it halfway
+	user      *acl.User // nil if the script is unrestricted
+	name      string    // the user's name
+	db        int
+	proto     wire.Proto // protocol of replies within the script
+	drawn     uint64
+	denials   int           // number of ACL denials
+	monitored int           // number of commands sent to MONITOR clients
+	loading   *registration // nil once the library is loaded, and for a script
+	run       *lua.Run
+	replyErr  error // set if building the reply exceeded the script's limits
+	lines     []scriptLine
 	scriptBuffers
 }
 
@@ -204,12 +204,36 @@ func ScriptNote(u *User, full bool) []byte {
 	return append(note, rights.Rights()...)
 }
 
+// The first byte of a ScriptNote, if the script must not add data.
+const (
+	noteNoMemory = 1
+	noteNoDisk   = 2 // from levelNoDisk on
+)
+
+const levelNoDisk = 5
+
+var errScriptDiskFull = errors.New("MISCONF Millrace rejects writes that add data because a disk is full: trim streams, delete keys, or free disk space")
+
+// NoteFullDisk returns a copy of a ScriptNote that forbids adding data, for a log at the given level.
+func NoteFullDisk(note []byte, level uint32) []byte {
+	reason := byte(noteNoDisk)
+	if level < levelNoDisk {
+		reason = noteNoMemory
+	}
+	return append([]byte{reason}, note[min(len(note), 1):]...)
+}
+
 // parseNote applies the restrictions in a ScriptNote.
 func (r *scriptRun) parseNote(note []byte) error {
 	if len(note) == 0 {
 		return nil
 	}
-	r.outOfMemory = note[0] == 1
+	switch note[0] {
+	case noteNoMemory:
+		r.full = ErrOOM
+	case noteNoDisk:
+		r.full = errScriptDiskFull
+	}
 	name, rules, limited := strings.Cut(string(note[1:]), "\x00")
 	if !limited {
 		return nil

@@ -29,6 +29,10 @@ type Options struct {
 	Committed func(took time.Duration)
 	// Refuse returns an error if the log currently has no space for an entry of the given size.
 	Refuse func(bytes int64) error
+	// MaxGrowth, if not nil, returns the size of the largest write that may add data now. Restrict is called for each larger write of
+	// a client before it is logged, possibly more than once. It returns the error that rejects the write, or may change its Note.
+	MaxGrowth func() int64
+	Restrict  func(r *Request, bytes int64) error
 	// ReadOnly, if not nil, returns an error while clients must not write. The node's internal commands still run, unless the
 	// partition is a standby.
 	ReadOnly func() error

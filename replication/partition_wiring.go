@@ -34,6 +34,7 @@ func (p *Partition) connect() {
 	p.round = &roundMember{rounds: p.Rounds, bell: p.queue.bell}
 	p.proposer = proposer{
 		giveUp: p.GiveUp, readOnly: p.readOnly, loads: p.Loads, follows: &p.follows, tooLarge: p.TooLarge, send: p.Send, flush: p.Flush,
+		maxGrowth: p.MaxGrowth, restrict: p.Restrict,
 		queue: &p.queue, outbox: &p.outbox, readIndexer: &p.readIndexer, reader: &p.reader, maintenance: &p.maintenance, waits: &p.waits, state: &p.state,
 		group: &p.group, term: &p.term, space: &p.space, transfer: &p.transfer, round: p.round, early: p.applier.applyEarly, freed: syncx.NewSignal(),
 	}

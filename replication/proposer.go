@@ -34,6 +34,8 @@ type proposer struct {
 	loads       func() bool                          // Options.Loads
 	follows     *atomic.Bool                         // Partition.follows
 	tooLarge    func(bytes int64) error              // Options.TooLarge
+	maxGrowth   func() int64                         // Options.MaxGrowth
+	restrict    func(*Request, int64) error          // Options.Restrict
 	send        func(to uint64, body ...[]byte) bool // Options.Send
 	flush       func()
 	queue       *queue
@@ -144,6 +146,7 @@ func (p *proposer) prepare() {
 		p.answerRest()
 		return
 	}
+	p.refuseGrowth()
 	if p.term.alone.Load() && p.readIndexer.empty() {
 		p.answerHead()
 	} else {

@@ -97,6 +97,36 @@ func (p *proposer) refuseTooLarge() {
 	}
 }
 
+// refuseGrowth rejects the queued writes for whose data there is no space (Options.MaxGrowth).
+func (p *proposer) refuseGrowth() {
+	if p.maxGrowth == nil || p.first == len(p.reqs) {
+		return
+	}
+	limit := p.maxGrowth()
+	if p.queue.size() <= limit {
+		return
+	}
+	bytes := int64(0)
+	left := slices.DeleteFunc(p.reqs[p.first:], func(r *Request) bool {
+		size := r.size()
+		if !r.changes() || size <= limit {
+			return false
+		}
+		err := p.restrict(r, size)
+		if err == nil {
+			return false
+		}
+		bytes += size
+		r.To.Fill(NotRun, wire.AppendError(nil, err.Error()))
+		return true
+	})
+	p.reqs = p.reqs[:p.first+len(left)]
+	if bytes > 0 {
+		p.consumed(bytes)
+		p.flush()
+	}
+}
+
 // refuseStuck rejects the queued requests, none of which was sent, for one of three reasons: there has been no leader for too long,
 // most logs are out of space, or the leader has not accepted earlier batches in time. Reads are rejected only when there is no leader.
 func (p *proposer) refuseStuck() {

@@ -126,8 +126,9 @@ func (a archivedPacks) Pack(ctx context.Context, name []byte) ([]byte, error) {
 func (n *Node) openArchive() error {
 	n.archiver = archiver.New(archiver.Options{
 		Live: n.live, Disk: n.disk, Partitions: n.partitions, Cluster: n.observer, RPC: n.rpc, Role: n.role, Node: n.start.origin.Node, Program: Version,
-		Open:   func(c *config.Config, id string) (*archive.Archive, error) { return n.backupLocation(c).Open(id) },
-		BackUp: func() { n.backups.Schedule.Extra() }, Note: n.recorder.Note, CompareEvery: n.outside.CompareEvery, Logger: n.logger,
+		Configured: n.mayArchive,
+		Open:       func(c *config.Config, id string) (*archive.Archive, error) { return n.backupLocation(c).Open(id) },
+		BackUp:     func() { n.backups.Schedule.Extra() }, Note: n.recorder.Note, CompareEvery: n.outside.CompareEvery, Logger: n.logger,
 	})
 	n.standby = standby.New(standby.Options{
 		Live: n.live, Log: n.disk.Log, Packs: n.disk.Packs, Partitions: standbyReplicas{n.partitions.Follower, n.partitions, n.membership}, RPC: n.rpc,

@@ -15,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -180,6 +181,19 @@ func TestStartOnAFullDiskWithAnOldMetaSnapshot(t *testing.T) {
 	waittest.Until(t, "writes go on", func() bool { return c.do(t, "SET again 1") == "OK" })
 }
 
+func TestStartOnAFullDiskKeepsUnarchivedLog(t *testing.T) {
+	t.Parallel()
+	disk, _ := fillDisk(t, segments(2<<20))
+	must.OK(t, cluster.SaveSettings(disk, dataDir, map[string]string{"backup-to": "/backups", "backup-log": "yes"}))
+	p := launch(t, disk, testConfig(segments(2<<20)))
+	select {
+	case <-p.Ready:
+		t.Fatal("the node has deleted its log")
+	case <-p.Done:
+	}
+	wantMentions(t, "start", p.Err, "free 2097152 bytes")
+}
+
 // fillDisk returns the disk of a node that was killed as soon as there was no room for a spare
 // segment. Its log is large and its state small. written is the last acknowledged value of the key.
 func fillDisk(t *testing.T, settings ...func(*config.Config)) (disk *vfs.Mem, written string) {
@@ -299,4 +313,24 @@ func wantMentions(t *testing.T, what string, err error, words ...string) {
 			t.Errorf("%s: %v; want it to mention %q", what, err, w)
 		}
 	}
+}
+
+// Deletions continue in the active segment after another program has taken all free space.
+func TestDeletionsNeedNoSpareSegment(t *testing.T) {
+	t.Parallel()
+	disk := newDisk()
+	p := start(t, vfs.WithFaults(disk, func(o vfs.Op) error {
+		if o.Kind == vfs.OpAllocate && strings.HasSuffix(o.Path, "spare.seg") {
+			return syscall.ENOSPC
+		}
+		return nil
+	}), segments(16<<20))
+	waittest.Until(t, "there is no spare segment", func() bool { return p.disk.Log.SpaceErr() != nil })
+	c := dial(t, p)
+	c.must(t, "XADD s * f v")
+	disk.SetLimit(disk.Used())
+	waittest.Until(t, "growth is rejected", func() bool {
+		return strings.HasSuffix(fmt.Sprint(c.do(t, "XADD s * f v")), "B on that disk")
+	})
+	c.must(t, "XTRIM s MAXLEN 0")
 }

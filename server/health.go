@@ -60,6 +60,7 @@ func (h *health) writesAfter(silent time.Duration) overview.Writes {
 	}
 	f.Silent = silent
 	f.DiskFull, f.DiskStill = h.disk.Space().Full, h.disk.StalledFor()
+	f.DiskLow = h.disk.Low()
 	f.Running = h.partitions.Stats.Running()
 	r := h.role.Get()
 	f.Standby, f.ReplacedBy = r.Role == meta.Follows || r.Role == meta.Demotes || h.partitions.Follows(), r.By
@@ -77,7 +78,7 @@ func (h *health) writesAfter(silent time.Duration) overview.Writes {
 	for _, pt := range h.partitions.Serving() {
 		o := pt.Obstacles()
 		f.CatchesUp = f.CatchesUp || o.CatchesUp
-		f.FewDisks = f.FewDisks || o.NoSpace
+		f.FewDisks = f.FewDisks || o.NoSpace || pt.QuorumLowOnDisk()
 		f.Oldest = max(f.Oldest, o.Oldest)
 	}
 	return overview.WritesOf(&f)

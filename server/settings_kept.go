@@ -49,6 +49,16 @@ func (n *Node) openSettings() error {
 	return nil
 }
 
+// mayArchive implements archiver.Options.Configured.
+func (n *Node) mayArchive() bool {
+	const name, on = "backup-log", "yes"
+	if n.membership != nil && cluster.Settings(n.membership.Cluster.Meta.State())[name] == on {
+		return true
+	}
+	own, err := cluster.LoadSettings(n.fs, n.disk.DataDir.Dir())
+	return err != nil || own[name] == on || n.live.Config().BackupLog
+}
+
 // followSettings applies the cluster-wide settings to this node.
 func (n *Node) followSettings() {
 	if err := n.live.Follow(); err != nil {

@@ -16,7 +16,7 @@ func (n *Node) logStats() stats.Log {
 	s, space := n.disk.Log.Stats(), n.disk.Space()
 	return stats.Log{
 		Syncs: s.Syncs, Writes: s.Writes, Written: s.Bytes, Segments: s.Segments, Bytes: s.LogBytes, Fsync: string(n.live.Config().Fsync),
-		Refuses: space.Full, Loading: !n.life.serves(), DiskFree: space.Free, DiskSize: space.Size, DiskScarce: n.health.space.is(),
+		Refuses: space.Full || n.disk.Low(), Loading: !n.life.serves(), DiskFree: space.Free, DiskSize: space.Size, DiskScarce: n.health.space.is(),
 		SyncTook: n.diagnostics.Syncs.Stats(), CommitTook: n.diagnostics.Commits.Stats(),
 	}
 }

@@ -155,7 +155,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the archive of cluster {{ $labels.cluster_id }} has a gap"
-          action: Point-in-time recovery to a time within the gap is not possible. Check that the backup after the gap completes, and allow more disk space for the unarchived log.
+          action: Point-in-time recovery to a time within the gap is not possible. Check that the backup after the gap completes.
       - alert: MillraceArchiveLostFiles
         expr: time() - max by (job, cluster_id) ((millrace_archive_last_loss_seconds > 0) * on (job, instance) group_left (cluster_id) millrace:node) < 3600
         labels: {severity: critical}

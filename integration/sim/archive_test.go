@@ -130,9 +130,9 @@ func TestLogWaitsForTheBucket(t *testing.T) {
 	})
 }
 
-// Unarchived log is dropped when clients need the disk space. The gap is reported, a new backup follows, and a standby resumes from
+// Unarchived log is dropped when it exceeds its limit. The gap is reported, a new backup follows, and a standby resumes from
 // that backup.
-func TestFullDiskMakesANamedGap(t *testing.T) {
+func TestLongOutageMakesANamedGap(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further simulation of the archive; see TestArchiveUnderFaults")
 	eachKind(t, func(w *world) []string {
 		w.archives(nil)
@@ -140,15 +140,13 @@ func TestFullDiskMakesANamedGap(t *testing.T) {
 		defer w.end()
 		defer s.end()
 		var before, between time.Time
+		w.maxUnarchived = 12 << 20
 		return steps(w.form, w.backedUp, s.form,
 			func() error {
 				err := w.set("before", "1")
 				time.Sleep(10 * time.Second)
 				before = time.Now()
 				w.bucketDown.Store(true)
-				for _, m := range w.members {
-					m.disk.SetLimit(16 << 20)
-				}
 				for round := 0; err == nil && round < 12; round++ {
 					between, err = time.Now(), w.fillLog(fmt.Sprint("round", round))
 				}

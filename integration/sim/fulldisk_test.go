@@ -2,11 +2,14 @@ package sim
 
 import (
 	"errors"
+	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/server/config"
 )
 
 // A follower with a full disk lags so far that the leader has truncated the log that it needs, so it receives a snapshot. The snapshot
@@ -72,4 +75,169 @@ func (w *world) write(bytes int) error {
 		}
 	}
 	return nil
+}
+
+// fillsDisk returns a step that adds at least that many bytes to c, until MISCONF persists.
+func (w *world) fillsDisk(least int) func() error {
+	return func() error {
+		const repeat = 4
+		added := 0
+		for n, rejected := 0, 0; rejected < 8; n++ {
+			args := []string{"XADD", "c", "*", "k", strconv.Itoa(n)}
+			for i := range repeat {
+				args = append(args, "v", bulkValue(repeat*n+i))
+			}
+			switch _, err := w.ask(0, args...); {
+			case err == nil:
+				added += repeat * bulkEntryBytes
+				rejected = 0
+				time.Sleep(10 * time.Millisecond)
+			case strings.HasPrefix(err.Error(), "MISCONF"):
+				rejected++
+				time.Sleep(time.Second)
+			default:
+				return err
+			}
+		}
+		w.t.Logf("added %d KiB; the disk holds %d KiB", added>>10, w.members[0].disk.Used()>>10)
+		if added < least {
+			return fmt.Errorf("the disk is full after %d bytes, want at least %d", added, least)
+		}
+		return nil
+	}
+}
+
+// trimsHalf returns a step that removes half of the entries of c. MAXLEN applies to each shard.
+func (w *world) trimsHalf(shards int64) func() error {
+	return func() error {
+		n, err := w.ask(0, "XLEN", "c")
+		if err == nil {
+			_, err = w.ask(0, "XTRIM", "c", "MAXLEN", fmt.Sprint(n.(int64)/2/shards))
+		}
+		return err
+	}
+}
+
+// acceptsGrowth waits until every node accepts XADD.
+func (w *world) acceptsGrowth() error {
+	return w.until(time.Minute, func() error {
+		for i := range w.nodes {
+			if _, err := w.ask(i, "XADD", "c", "*", "k", "again"); err != nil {
+				return fmt.Errorf("node %d: %w", i, err)
+			}
+		}
+		return nil
+	})
+}
+
+func (w *world) rejectsGrowth(advice string) func() error {
+	return func() error {
+		if _, err := w.ask(0, "XADD", "c", "*", "k", "v"); err == nil || !strings.Contains(err.Error(), advice) {
+			return fmt.Errorf("XADD: %v, want an error with %q", err, advice)
+		}
+		return nil
+	}
+}
+
+func TestFullDiskRejectsOnlyGrowth(t *testing.T) {
+	inCluster(t, func(w *world) {
+		w.makeStandalone()
+		w.parts, w.snapshotBytes = 1, 256<<20
+		w.limitDisks(24 << 20)
+	}, func(w *world) []func() error {
+		return []func() error{
+			w.expect(0, "MSET a 1 b 2", "OK"), w.expect(0, "XADD jobs 1-0 f v", "1-0"), w.expect(0, "XGROUP CREATE jobs g 0", "OK"),
+			w.fillsDisk(4 << 20), w.rejectsGrowth("trim streams"), w.said("rejecting writes that add data"),
+			w.expect(0, "XREADGROUP GROUP g ann STREAMS jobs >", "[[jobs [[1-0 [f v]]]]]"), w.expect(0, "XACK jobs g 1-0", "1"),
+			w.expect(0, "EVAL return(redis.call('SET','a',2)) 1 a", "MISCONF"),
+			w.expect(0, "EVAL return(redis.call('DEL','a')) 1 a", "1"), w.expect(0, "DEL b", "1"),
+			w.trimsHalf(1), w.acceptsGrowth,
+		}
+	})
+}
+
+func TestTrimFreesAFullDisk(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "further cases of TestFullDiskRejectsOnlyGrowth, with more data")
+	const disk = 64 << 20
+	for _, name := range []string{
+		"standalone stream", "standalone topic", "standalone cold stream", "standalone cold topic",
+		"cluster stream", "cluster topic", "cluster cold stream", "cluster cold topic", "cluster stream through a large disk",
+	} {
+		has := func(word string) bool { return strings.Contains(name, word) }
+		t.Run(name, func(t *testing.T) {
+			limit := func(w *world) {
+				w.limitDisks(disk)
+				if has("large") {
+					w.members[0].disk.SetLimit(0)
+				}
+			}
+			inCluster(t, func(w *world) {
+				w.parts, w.snapshotBytes = 3, 256<<20
+				if has("standalone") {
+					w.makeStandalone()
+				}
+				if has("cold") {
+					w.snapshotBytes = 2 << 20
+					w.tune = func(c *config.Config) { c.StreamMemory = "2mb" }
+				}
+				limit(w)
+			}, func(w *world) (all []func() error) {
+				shards := int64(1)
+				if has("topic") {
+					shards = topicShards
+					all = append(all, w.expect(0, createTopic, "OK"))
+				}
+				restart := func() error {
+					w.end()
+					limit(w)
+					for _, m := range w.members {
+						m.start()
+					}
+					return w.members[0].ready()
+				}
+				return append(all, w.fillsDisk(disk/5), w.trimsHalf(shards), w.acceptsGrowth,
+					w.fillsDisk(disk/12), restart, sleep(10*time.Second), w.expect(0, "DEL c", "1"), w.acceptsGrowth)
+			})
+		})
+	}
+}
+
+// The other nodes continue without a node whose disk is full, and a trim lets it return.
+func TestTrimFreesTheSmallestDisk(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "a further case of TestFullDiskRejectsOnlyGrowth")
+	inCluster(t, func(w *world) {
+		w.parts, w.snapshotBytes = 3, 256<<20
+		w.members[1].disk.SetLimit(24 << 20)
+	}, func(w *world) []func() error {
+		add := func() (err error) {
+			for n := 0; n < 40<<20/len(filler) && err == nil; n++ {
+				_, err = w.ask(0, "XADD", "c", "*", "v", filler)
+				time.Sleep(50 * time.Millisecond)
+			}
+			return err
+		}
+		return []func() error{add, w.expect(1, "SET k v", "MISCONF"), w.expect(0, "DEL c", "1"), w.acceptsGrowth}
+	})
+}
+
+func TestFullDiskKeepsUnarchivedLog(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "a further case of TestFullDiskRejectsOnlyGrowth")
+	eachKind(t, func(w *world) []string {
+		w.archives(nil)
+		w.limitDisks(32 << 20)
+		defer w.end()
+		outage := func(down bool) func() error {
+			return func() error {
+				w.bucketDown.Store(down)
+				return nil
+			}
+		}
+		return steps(w.form, w.backedUp, sleep(10*time.Second), outage(true), w.fillsDisk(4<<20), w.rejectsGrowth("backup-to"),
+			outage(false), w.acceptsGrowth, sleep(20*time.Second), func() error {
+				if w.trace.contains("archive has a gap") {
+					return errors.New("the archive has a gap")
+				}
+				return nil
+			})
+	})
 }

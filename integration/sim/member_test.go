@@ -88,6 +88,7 @@ func (m *member) start() {
 func (p *process) open(ctx context.Context, c *config.Config) (*server.Node, error) {
 	return server.OpenOn(ctx, server.Outside{
 		FS: vfs.WithFaults(p.disk, p.disturb), Backups: p.backups(), Listen: p.listen, Dial: p.dial, Wall: p.m.wall, Table: p.m.table, CompareEvery: p.m.w.compareEvery,
+		MaxUnarchived: p.m.w.maxUnarchived,
 	}, c, p.m.w.trace.logger(fmt.Sprint(p.m.w.name, p.m.i)))
 }
 

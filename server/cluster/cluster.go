@@ -65,7 +65,9 @@ type Options struct {
 	// Stores is the meta group's storage. CheckSpace returns an error if the log has no free space for that many bytes.
 	Stores     replication.Stores
 	CheckSpace func(bytes int64) error
-	Disk       Disk
+	// LowOnDisk, if not nil, reports whether the node rejects writes that add data.
+	LowOnDisk func() bool
+	Disk      Disk
 	// FileStall returns how long an operation on any file has been waiting, such as a read of cold
 	// entries. It can block a partition so that nothing writes to the log. It may be nil.
 	FileStall func() time.Duration

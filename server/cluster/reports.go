@@ -112,7 +112,7 @@ func (r *reports) tick(ctx context.Context) {
 		r.seen, r.wrote = writes, now
 	}
 	own := r.ownLocked(now)
-	urgent := hasNews(own) || hasNews(r.sent) || !sameLinks(own, r.sent)
+	urgent := hasNews(own) || hasNews(r.sent) || !sameLinks(own, r.sent) || own.Disk.Low != r.sent.Disk.Low
 	r.sent = own
 	for node, link := range own.Links {
 		turn := tick
@@ -167,6 +167,7 @@ func (r *reports) ownLocked(now time.Time) fitness.Report {
 		Boot: r.c.o.Boot, UsualDelay: delays[reportTicks/2], Delay: max(delays[reportTicks-1], now.Sub(cmp.Or(r.due, now))),
 		Disk: fitness.DiskReport{Timing: r.disk.Timing(pending), Full: r.full}, Links: map[uint64]fitness.LinkReport{},
 	}
+	own.Disk.Low = r.c.o.LowOnDisk != nil && r.c.o.LowOnDisk()
 	if writes > r.writes { // a long write must not vanish from the report until the next sample
 		own.Disk.Latest = max(own.Disk.Latest, (total-r.total)/time.Duration(writes-r.writes))
 	}

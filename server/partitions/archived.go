@@ -1,6 +1,7 @@
 package partitions
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/millrace-io/millrace/replication"
@@ -12,22 +13,21 @@ import (
 const MaxUnarchived = 4 << 30
 
 // archived returns the last archived index of each partition's log. waits reports whether later entries must be retained until they
-// are archived. It is false if there is no archive, or if retaining them needs too much disk space.
+// are archived. It is false if there is no archive, or if they exceed MaxUnarchived.
 func (s *Set) archived() (ends chain.Positions, waits bool) {
 	last, waits := s.o.Archived()
-	if !waits || s.o.Disk.Log.SpaceErr() != nil {
+	if !waits {
 		return nil, false
 	}
 	if last != nil {
 		ends = last.Ends()
 	}
 	for _, pt := range s.All() {
-		if s.o.Disk.Log.BytesPinned(pt.group.ID(), ends[uint32(pt.ID)]) > MaxUnarchived {
+		if s.o.Disk.Log.BytesPinned(pt.group.ID(), ends[uint32(pt.ID)]) > cmp.Or(s.o.MaxUnarchived, MaxUnarchived) {
 			return nil, false
 		}
 	}
-	free, err := s.o.Disk.Free()
-	return ends, err != nil || free > s.Dataset()+2*s.o.Live.Config().LogSegmentBytes // leave space for snapshots and new log entries
+	return ends, true
 }
 
 // Unarchived reports whether a replica must be kept because no archived recovery point covers its log up to index yet.

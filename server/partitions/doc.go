@@ -29,6 +29,11 @@
 // batch, because only the source's log can recreate the batch after a crash. A target replica whose node will never export the batch
 // gets a snapshot from its leader.
 //
+// # Full disks
+//
+// Deleting data needs disk space first: for its log entry, and for two snapshots. So writes that add data are rejected while that space
+// is still free (space.go), and snapshots are taken early if they free enough (due.go).
+//
 // # The archive
 //
 // Log entries that are not archived yet are retained, within limits, and so are departing replicas that hold such entries

@@ -46,6 +46,9 @@ func (s *Snapshotter) Due(pt *Partition) bool {
 	if pt.replaced.Load() { // the snapshot before the leader's may be the only one that references the damaged packs, and a new snapshot displaces it
 		return true
 	}
+	if s.freesSpace(pt) {
+		return true
+	}
 	if pt.unsaved.Load() {
 		free, err := s.disk.Free()
 		return err != nil || free > pt.dataset.Load()
@@ -53,6 +56,35 @@ func (s *Snapshotter) Due(pt *Partition) bool {
 	// If the log is out of space, compare a snapshot's size with what it helps to free: two more snapshots release all log segments
 	// that are retained for the current second newest snapshot.
 	return s.disk.Log.SpaceErr() != nil && s.disk.Log.BytesPinned(pt.group.ID(), pt.snapshots.SecondNewest()) > max(size, pt.dataset.Load())
+}
+
+// freesSpace reports whether a snapshot is due because a disk is nearly full.
+func (s *Snapshotter) freesSpace(pt *Partition) bool {
+	b := s.set.space.budget.Load()
+	if !b.tight() && !b.peersLow {
+		return false
+	}
+	next, kept := pt.snapshotSizes()
+	pinned := s.disk.Log.BytesPinned(pt.group.ID(), pt.snapshots.SecondNewest())
+	switch {
+	case b.free <= next:
+		return false
+	case b.free < b.snapshots && pinned+kept[0]+kept[1] <= 2*next:
+		return false // it would use up the space that is needed after a trim
+	case max(kept[0], kept[1])-next > b.worthFreeing()/int64(len(s.set.All())):
+		return true
+	case !b.tight(): // after a trim, a replica on a full disk needs the small snapshot instead of the log
+		return b.dataset < pinned/diskCopies
+	}
+	return pinned > b.worthFreeing()
+}
+
+// dueForPacks reports whether snapshots of all partitions are due in order to delete unused packs.
+func (s *Snapshotter) dueForPacks() bool {
+	if b := s.set.space.budget.Load(); b.tight() && b.free > b.snapshots {
+		return s.set.Packer.SnapshotFrees(b.worthFreeing())
+	}
+	return s.set.Packer.SnapshotDue()
 }
 
 // pinned returns the size of the log segments that are retained because of the Raft group's newest snapshot. A new snapshot releases
@@ -67,14 +99,14 @@ func (s *Snapshotter) pinned(g *log.Group, taken *raftstore.Snapshots) int64 {
 	return s.disk.Log.BytesPinned(g.ID(), index)
 }
 
-// takeMeta takes a snapshot of the meta group if that would free more than snapshot-log-bytes of the log. While the log is out of
-// space, it takes one if that frees anything at all.
+// takeMeta takes a snapshot of the meta group if that would free more than snapshot-log-bytes of the log. While a disk is nearly
+// full, it takes one if that frees anything at all.
 func (s *Snapshotter) takeMeta() error {
 	if s.meta == nil {
 		return nil
 	}
 	due := s.pinned(s.meta.Log, s.meta.Snapshots) > s.live.Config().SnapshotLogBytes
-	if s.disk.Log.SpaceErr() != nil {
+	if b := s.set.space.budget.Load(); s.disk.Log.SpaceErr() != nil || b.tight() || b.peersLow {
 		// Measure from the second newest snapshot, because the log is retained from there. The newest snapshot is not a useful
 		// reference, because every restart appends entries after it.
 		due = s.disk.Log.BytesPinned(s.meta.Log.ID(), s.meta.Snapshots.SecondNewest()) > 0
@@ -93,12 +125,16 @@ func (s *Snapshotter) takeMeta() error {
 func (s *Snapshotter) collect() error {
 	keep := map[log.GroupID]uint64{}
 	archived, waits := s.set.archived()
+	var forSnapshots, forArchive int64
 	for _, pt := range s.set.All() {
 		keep[pt.group.ID()] = pt.snapshots.SecondNewest() + 1
 		if waits {
 			keep[pt.group.ID()] = min(keep[pt.group.ID()], archived[uint32(pt.ID)]+1)
+			forSnapshots = max(forSnapshots, s.disk.Log.BytesPinned(pt.group.ID(), pt.snapshots.SecondNewest()))
+			forArchive = max(forArchive, s.disk.Log.BytesPinned(pt.group.ID(), archived[uint32(pt.ID)]))
 		}
 	}
+	s.set.archiveLags.Store(forArchive > forSnapshots)
 	if s.meta != nil {
 		keep[s.meta.Log.ID()] = s.meta.Snapshots.SecondNewest() + 1
 	}

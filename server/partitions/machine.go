@@ -137,6 +137,7 @@ func (s *stateMachine) Ready() ([]blocking.Signal, bool) {
 	s.pt.applying.Store(0)
 	s.pt.worked.Add(int64(s.entry.Lap()))
 	s.recordSize(s.Commands.State().Memory())
+	s.set.space.applied()
 	return s.Commands.Ready()
 }
 
@@ -207,6 +208,7 @@ func (s *stateMachine) Restore(r replication.SectionReader) error {
 		s.usersReplaced()
 	}
 	s.recordSize(s.Commands.State().Memory())
+	s.pt.savedDataset.Store(s.pt.dataset.Load())
 	s.pt.scripted.Store(0)
 	s.set.ownershipChanged(s.pt)
 	return err

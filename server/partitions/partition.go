@@ -39,6 +39,8 @@ type Partition struct {
 	snapshots     *raftstore.Snapshots
 	watcher       watcher
 	dataset       atomic.Int64 // size of the state, as of the last entry
+	savedDataset  atomic.Int64 // size of the state in the newest snapshot
+	quorumLow     atomic.Bool  // see QuorumLowOnDisk
 	scripted      atomic.Int64 // how long scripts have run since the newest snapshot, in ns
 	worked        atomic.Int64 // time spent applying log entries, in ns
 	applying      atomic.Int64 // when it began to apply the current entry, in ns since Options.Started; 0 if idle
@@ -96,6 +98,8 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 		Emit:      s.emit,
 		Committed: s.o.Diagnostics.Commits.Add,
 		Refuse:    s.o.Disk.Refuse,
+		MaxGrowth: pt.maxGrowth,
+		Restrict:  pt.restrict,
 		ReadOnly:  s.o.ReadOnly,
 		Loads:     s.Follower.loading.Load,
 		Share:     func() hashslot.Assignment { return pt.Ownership().Assignment },

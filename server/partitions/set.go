@@ -53,6 +53,8 @@ type Options struct {
 	// Archived returns the header of the last file of the archived log, or nil if it is not known yet. waits reports whether later log
 	// entries must be retained; it is false if there is no archive.
 	Archived func() (last *chain.Head, waits bool)
+	// MaxUnarchived replaces the constant of that name, unless it is 0.
+	MaxUnarchived int64
 
 	Wall         func() time.Time
 	Suspended    func() time.Duration
@@ -64,6 +66,8 @@ type Cluster interface {
 	forward.Cluster
 	// UpNodes returns this node, and the nodes to which it has a link.
 	UpNodes() []uint64
+	// LowOnDisk returns the nodes that reject growth for lack of disk space.
+	LowOnDisk() []uint64
 	// LevelError returns the error for a command whose feature level the cluster has not reached yet.
 	LevelError(level uint32, what string) error
 }
@@ -88,10 +92,12 @@ type Set struct {
 	all       atomic.Pointer[[]*Partition] // see All
 	cuts      *replication.Cuts            // brings the partitions of a cluster node to a consistent cut
 	rounds    *replication.Rounds          // nil on a standalone node
+	space     *spaceGuard
 	batches   fsm.BatchStore
 	resharded atomic.Bool // the node's partitions have changed since its data directory was created
 
-	resting atomic.Bool // a replica is stopped but will be reopened, so its log and packs must be kept
+	archiveLags atomic.Bool // log segments are retained only because they are not archived
+	resting     atomic.Bool // a replica is stopped but will be reopened, so its log and packs must be kept
 
 	follows   atomic.Bool      // see Follows
 	switching atomic.Bool      // the replicas are being replaced, and requests wait for the new ones
@@ -114,6 +120,7 @@ func Open(o Options) (*Set, error) {
 	s.Follower = &Follower{set: s, applying: syncx.NewMutex()}
 	s.Stats, s.Settings, s.Layout = &Stats{s}, &Settings{set: s}, &Layout{set: s}
 	s.Modes = newModes(s)
+	s.space = newSpaceGuard(s)
 	s.resharded.Store(o.Disk.Resharded())
 	s.follows.Store(o.Follows != nil)
 	s.Packer = o.Disk.Packs.NewPacker(tiered.PackerOptions{
@@ -214,6 +221,7 @@ func (s *Set) Run(ctx context.Context, wg *sync.WaitGroup) {
 		s.runs(pt)
 	}
 	wg.Go(func() { s.Router.Run(ctx) })
+	wg.Go(func() { s.space.run(ctx) })
 	wg.Go(func() { s.Modes.coordinator.Run(ctx) })
 	if s.Solo != nil {
 		wg.Go(func() { s.Solo.Run(ctx) })

@@ -108,7 +108,7 @@ func (s *Snapshotter) verifyOlder(ctx context.Context) {
 func (s *Snapshotter) TakeDue() error {
 	err := s.takeMeta()
 	due := s.allDue()
-	if s.set.Packer.SnapshotDue() {
+	if s.dueForPacks() {
 		due = s.set.All()
 	}
 	if len(due) > 0 && s.begin() {
@@ -200,13 +200,16 @@ func (s *Snapshotter) take(of []*Partition) error {
 
 // snapshotOf takes a snapshot of one partition. taken is false if the partition has no log entries yet.
 func (s *Snapshotter) snapshotOf(pt *Partition) (taken bool, err error) {
-	started, scripted := time.Now(), pt.scripted.Load()
+	s.set.space.beginSnapshot()
+	defer s.set.space.endSnapshot()
+	started, scripted, dataset := time.Now(), pt.scripted.Load(), pt.dataset.Load()
 	pt.replaced.Store(false)
 	taken, err = pt.Partition.Snapshot()
 	if err != nil || !taken {
 		return false, err
 	}
 	pt.scripted.Add(-scripted)
+	pt.savedDataset.Store(dataset)
 	if err := s.collect(); err != nil {
 		return false, err
 	}

@@ -90,6 +90,14 @@ func (l *Log) CheckSpace(n int64) error {
 	return nil
 }
 
+// FitsWithoutSpare reports whether n more bytes fit in the first quarter of the active segment. The
+// rest is left for concurrent appends, which must not run out of space.
+func (l *Log) FitsWithoutSpare(n int64) bool {
+	l.segMu.RLock()
+	defer l.segMu.RUnlock()
+	return len(l.segs) > 0 && l.stats.end.Load()+n <= l.segs[len(l.segs)-1].size/4
+}
+
 func sparePath(dir string) string { return filepath.Join(dir, spareName) }
 
 // runSpares preallocates a spare segment whenever there is none.

@@ -25,6 +25,9 @@ func (c *counters) wrote(n int64) {
 	}
 }
 
+// Written returns Stats.Bytes without taking a lock.
+func (l *Log) Written() uint64 { return l.stats.bytes.Load() }
+
 // Stats returns the current statistics.
 func (l *Log) Stats() Stats {
 	s := Stats{Syncs: l.stats.syncs.Load(), Writes: l.stats.writes.Load(), Bytes: l.stats.bytes.Load()}

@@ -46,6 +46,8 @@ type Options struct {
 	Role       *standby.Role
 	Node       uint64
 	Program    string // the version of this binary
+	// Configured reports whether backup-log may be on, even before Live has the saved settings.
+	Configured func() bool
 	// Open opens the archive with an ID at the configured location.
 	Open func(c *config.Config, id string) (*archive.Archive, error)
 	// BackUp requests a base backup for the archive. Note adds an event to the node's event history.
@@ -212,7 +214,10 @@ func (a *Archiver) Archived() (last *chain.Head, waits bool) {
 	if j := a.job.Load(); j != nil {
 		return j.head(), true
 	}
-	return nil, !a.began.Load() || a.wanted() && a.idle.Load() == nil
+	if !a.began.Load() { // a start on a full disk cannot wait for Run
+		return nil, a.o.Disk.Log.SpaceErr() == nil || a.o.Configured()
+	}
+	return nil, a.wanted() && a.idle.Load() == nil
 }
 
 func (j *job) head() *chain.Head {

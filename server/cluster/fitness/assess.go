@@ -63,6 +63,7 @@ type Assessment struct {
 type Node struct {
 	Disk    Condition
 	Full    bool
+	Low     bool          // see DiskReport
 	Latency time.Duration // of its latest log writes; 0 if unknown
 	Pending time.Duration // the age of its unfinished log write
 
@@ -133,6 +134,7 @@ func (in *Input) assessDisk(id uint64, n Node) Node {
 		n = Node{boot: r.Boot}
 	}
 	n.Full, n.Latency, n.Pending = r.Disk.Full, r.Disk.Latest, r.Disk.Pending
+	n.Low = r.Disk.Low
 	n.delay, n.usualDelay = r.Delay, r.UsualDelay
 	n.servable, n.unjudged, n.faultyLinks, n.cost = false, false, 0, cost{}
 	reference := in.diskOfPeers(id)

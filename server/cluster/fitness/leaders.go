@@ -9,12 +9,13 @@ import (
 )
 
 // cost counts the reasons against a node as a leader, the most serious first.
-type cost [6]uint64
+type cost [7]uint64
 
 const (
 	brokenLinks = iota
 	slowDisk
 	tieBreak // if no node reaches all others, the leaders must agree on whom they serve
+	lowDisk
 	flappingLinks
 	slowLinks
 	probations
@@ -55,6 +56,9 @@ func (a *Assessment) addCosts(now time.Time) {
 			n.cost[slowDisk]++
 		case Recovering:
 			n.cost[probations]++
+		}
+		if n.Low {
+			n.cost[lowDisk]++
 		}
 		if n.cost[brokenLinks] > 0 {
 			n.cost[tieBreak] = id
@@ -177,7 +181,7 @@ func (a Assessment) Obstacle(id uint64) string {
 	switch {
 	case n.Disk == Stalled:
 		return "has a stalled disk"
-	case n.Full:
+	case n.Full || n.Low:
 		return "has a full disk"
 	}
 	texts := [...]string{

@@ -21,6 +21,7 @@ type Report struct {
 type DiskReport struct {
 	Timing
 	Full bool `json:"full,omitempty"`
+	Low  bool `json:"low,omitempty"` // the node rejects writes that add data
 }
 
 // LinkReport describes the round trips to another node, and the connection in each direction.

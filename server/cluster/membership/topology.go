@@ -63,6 +63,16 @@ func (ob *Observer) Current(ctx context.Context) (*meta.State, error) {
 // UpNodes returns this node, and the nodes to which it has a link.
 func (ob *Observer) UpNodes() []uint64 { return ob.m.Cluster.Links.UpNodes() }
 
+// LowOnDisk implements partitions.Cluster.
+func (ob *Observer) LowOnDisk() (nodes []uint64) {
+	for id, n := range ob.m.Cluster.Monitor.Assessment().Nodes {
+		if n.Low {
+			nodes = append(nodes, id)
+		}
+	}
+	return nodes
+}
+
 // Polled returns the result of the last poll, or nil before the first one.
 func (ob *Observer) Polled() *cluster.Status { return ob.polled.Load() }
 

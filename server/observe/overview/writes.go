@@ -60,6 +60,7 @@ type Facts struct {
 	BrokenIn     int           // running nodes that cannot connect to it
 	Sidelined    bool          // its disk is stalled, and the other nodes continue without it
 	DiskFull     bool          // its log is out of disk space
+	DiskLow      bool          // it rejects only writes that add data
 	DiskStill    time.Duration // age of the oldest unfinished disk operation
 	CatchesUp    bool          // its log was out of disk space, and still lags behind the other nodes
 	FewDisks     bool          // a majority of the nodes are out of disk space or unreachable
@@ -102,6 +103,8 @@ func WritesOf(f *Facts) Writes {
 		return f.stalled()
 	case f.CatchesUp:
 		return Writes{WritesNoDisk, "the disk was full, and the node is catching up with the other nodes", "Wait for it to finish"}
+	case f.DiskLow:
+		return Writes{WritesNoDisk, "the disk is full", "Free up disk space, or trim streams; no restart is needed"}
 	case f.Standby:
 		return Writes{WritesStandby, "this is a standby", "Send writes to the primary, or promote this cluster"}
 	case f.ArchiveLate && f.ArchiveCause == stats.ChainMissing:

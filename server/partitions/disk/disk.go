@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/millrace-io/millrace/internal/syncx"
+	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/observe/diagnostics"
 	"github.com/millrace-io/millrace/server/partitions/tiered"
@@ -35,9 +36,10 @@ type Disk struct {
 	// Before030 is true if the data directory was upgraded from version 0.2.0 or older without passing through 0.3.0.
 	Before030 bool
 
-	fs       vfs.FS
-	status   status
-	replicas []Replica // the replicas found by Open; nil after Replicas has returned them
+	fs           vfs.FS
+	segmentBytes int64
+	status       status
+	replicas     []Replica // the replicas found by Open; nil after Replicas has returned them
 
 	listMu      syncx.Mutex // guards the fields below
 	list        storage.Replicas
@@ -50,7 +52,7 @@ func Open(c *config.Config, o Options) (*Disk, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Disk{DataDir: dataDir, fs: o.FS, listMu: syncx.NewMutex()}
+	d := &Disk{DataDir: dataDir, fs: o.FS, segmentBytes: c.LogSegmentBytes, listMu: syncx.NewMutex()}
 	if err := d.open(c, o); err != nil {
 		return nil, errors.Join(err, dataDir.Close())
 	}
@@ -126,12 +128,25 @@ func (s Space) LogReserve(c *config.Config) int64 {
 	return 2*min(c.SnapshotLogBytes, limit) + s.Size/20
 }
 
-// Refuse returns the error with which writes are rejected if the log has no space for that many bytes.
-func (d *Disk) Refuse(bytes int64) error {
-	if err := d.Log.CheckSpace(bytes); err != nil {
-		return fmt.Errorf("MISCONF Millrace cannot write to its log; data is safe but writes are rejected: %w", err)
+// LogMargin returns the free space that new data must leave for the log: for its next segments, and
+// for writes in flight. On a tiny disk it is half of what the active and the spare segment leave.
+func (s Space) LogMargin(c *config.Config) int64 {
+	margin := 2*c.LogSegmentBytes + 4*replication.MaxEntryBytes
+	if s.Size == 0 {
+		return margin
 	}
-	return nil
+	return min(margin, max(s.Size/2-c.LogSegmentBytes, 0))
+}
+
+// Refuse returns the error with which all writes are rejected if the log has no space for that many bytes.
+func (d *Disk) Refuse(bytes int64) error {
+	err := d.Log.CheckSpace(bytes)
+	// All usual sizes get the same result, so a replica that reports free space accepts them.
+	if err == nil || d.Log.FitsWithoutSpare(max(bytes, 2*replication.MaxEntryBytes)) {
+		return nil
+	}
+	return fmt.Errorf("MISCONF Millrace cannot write to its log; data is safe but writes are rejected: %w; free at least %d bytes on that disk",
+		err, d.segmentBytes+bytes)
 }
 
 // NoSpace adds advice to the error for a log that has no space for a segment.

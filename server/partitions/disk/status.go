@@ -17,6 +17,7 @@ func isOverdue(age time.Duration) bool { return age >= StatusWithin }
 // status holds what monitoring last read from the disk, and the operations that it waits for.
 type status struct {
 	space    syncx.Latest[*Space]
+	low      atomic.Bool
 	blocking atomic.Pointer[time.Time] // when the call of Await in progress began
 }
 
@@ -43,6 +44,12 @@ func (d *Disk) readSpace() *Space {
 	size, _ := d.Size() // 0 if unknown
 	return &Space{Free: free, Size: size, Full: d.Refuse(replication.MaxEntryBytes) != nil}
 }
+
+// SetLow sets the result of Low.
+func (d *Disk) SetLow(low bool) { d.status.low.Store(low) }
+
+// Low reports whether writes that add data are rejected for lack of space.
+func (d *Disk) Low() bool { return d.status.low.Load() }
 
 // Await runs a disk operation that blocks a partition, so that StalledFor covers it.
 func (d *Disk) Await(operation func()) {

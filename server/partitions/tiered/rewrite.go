@@ -107,10 +107,11 @@ func (w *rewriter) pass(ctx context.Context, now conditions) passResult {
 	return result
 }
 
-// mayRewrite allows rewriting to use half of the log's reserve, because a full disk could not be freed otherwise.
+// mayRewrite allows rewriting to use half of the log's reserve, or all but the space for a snapshot and a segment,
+// because a full disk could not be freed otherwise.
 func (w *rewriter) mayRewrite() bool {
 	free, err := w.o.Disk.Free()
-	return err != nil || free >= w.reserve()/2
+	return err != nil || free >= min(w.reserve()/2, w.o.Node.Dataset()+w.o.Live.Config().LogSegmentBytes+rewrittenAtOnce)
 }
 
 // plan returns the ranges to rewrite in each partition that this node leads.

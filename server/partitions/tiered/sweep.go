@@ -87,12 +87,17 @@ type unusedPacks struct {
 // SnapshotDue reports whether a snapshot of all partitions is due in order to delete unused packs, and counts that snapshot. The
 // snapshot must free more space than it uses, unless no pack is in use at all.
 func (p *Packer) SnapshotDue() bool {
+	return p.SnapshotFrees(max(min(maxUnusedPacks, p.store.Stored()/unusedPart), p.o.Node.Dataset()))
+}
+
+// SnapshotFrees is like SnapshotDue, but the snapshot must free only that many bytes.
+func (p *Packer) SnapshotFrees(bytes int64) bool {
 	stored, used := p.store.Stored(), p.sums().PackSize
 	unused := stored - used
 	if used > 0 {
 		unused -= p.unused.slack.Load()
 	}
-	if unused <= 0 || used > 0 && unused < max(min(maxUnusedPacks, stored/unusedPart), p.o.Node.Dataset()) {
+	if unused <= 0 || used > 0 && unused < bytes {
 		return false
 	}
 	p.unused.mu.Lock()

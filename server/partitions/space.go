@@ -1,0 +1,231 @@
+package partitions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/syncx"
+	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/routing"
+)
+
+const (
+	// diskCopies is how often new data may be stored: in the log, and in three snapshots.
+	diskCopies = 4
+	// The disk is measured every second, and whenever the log has grown by a step.
+	minSpaceStep = 64 << 10
+	maxSpaceStep = 4 << 20
+)
+
+//lint:file-ignore ST1005 Clients read these texts.
+
+var errQuorumLowOnDisk = errors.New("MISCONF Millrace rejects writes that add data because too few nodes have disk space: " +
+	"trim streams, delete keys, or free space on the full disks")
+
+// spaceGuard rejects writes that add data while the disk still has space for the commands that
+// delete data, and for the two snapshots after which their space is free.
+type spaceGuard struct {
+	set       *Set
+	wake      syncx.Signal
+	measureAt atomic.Uint64 // the value of Log.Written at which the next measurement is due
+	budget    atomic.Pointer[spaceBudget]
+
+	mu syncx.Mutex // serializes measurements, and guards before
+	// before is the budget when the running snapshot began, or nil. That snapshot uses the space
+	// reserved for it, so the free space is estimated until it ends.
+	before *spaceBudget
+}
+
+// spaceBudget is one measurement of the disk, in bytes. It is immutable.
+type spaceBudget struct {
+	free      int64
+	snapshots int64 // by how much snapshots and unwritten packs can grow without new data
+	margin    int64 // for the log
+	dataset   int64
+	logged    uint64
+	peersLow  bool // some node of the cluster rejects growth
+}
+
+func (b *spaceBudget) headroom() int64 { return b.free - b.snapshots - b.margin }
+
+// low reports whether growth is rejected.
+func (b *spaceBudget) low() bool { return b.headroom() < 0 }
+
+// tight reports whether snapshots should free what they can, before growth is rejected.
+func (b *spaceBudget) tight() bool { return b.headroom() < b.margin }
+
+// worthFreeing returns the least space for which snapshots are taken ahead of their schedule. It
+// bounds the write amplification, and is covered by the margin.
+func (b *spaceBudget) worthFreeing() int64 {
+	if b.low() {
+		return max(b.dataset/32, minSpaceStep)
+	}
+	return max(b.dataset/4, minSpaceStep)
+}
+
+func newSpaceGuard(s *Set) *spaceGuard {
+	g := &spaceGuard{set: s, wake: syncx.NewSignal(), mu: syncx.NewMutex()}
+	g.budget.Store(&spaceBudget{free: math.MaxInt64})
+	return g
+}
+
+func (g *spaceGuard) run(ctx context.Context) {
+	tick := time.NewTicker(snapshotCheck)
+	defer tick.Stop()
+	for g.mu.LockContext(ctx) == nil {
+		g.measureLocked()
+		g.mu.Unlock()
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		case <-g.wake:
+		}
+	}
+}
+
+// applied is called after each log entry.
+func (g *spaceGuard) applied() {
+	if g.set.o.Disk.Log.Written() >= g.measureAt.Load() {
+		g.wake.Notify()
+	}
+}
+
+func (g *spaceGuard) beginSnapshot() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.before = g.budget.Load()
+}
+
+func (g *spaceGuard) endSnapshot() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.before = nil
+	g.measureLocked()
+}
+
+func (g *spaceGuard) measureLocked() {
+	s, was := g.set, g.budget.Load()
+	b := &spaceBudget{free: math.MaxInt64, dataset: s.Dataset(), logged: s.o.Disk.Log.Written()}
+	if g.before != nil {
+		b.free = max(g.before.free-int64(b.logged-g.before.logged), 0)
+		b.snapshots = g.before.snapshots + (diskCopies-1)*max(b.dataset-g.before.dataset, 0)
+		b.margin = g.before.margin
+	} else if space := s.o.Disk.Space(); space.Free >= 0 {
+		b.free = space.Free
+		b.snapshots = s.snapshotGrowth() + s.o.Disk.Packs.Unwritten()
+		b.margin = space.LogMargin(s.o.Live.Config()) + b.dataset/16
+		if was.low() {
+			b.margin += b.margin / 8 // hysteresis
+		}
+	}
+	if s.o.Cluster != nil {
+		b.peersLow = g.checkQuorums()
+	}
+	g.budget.Store(b)
+	g.measureAt.Store(b.logged + uint64(min(max(b.headroom()/(2*diskCopies), minSpaceStep), maxSpaceStep)))
+	s.o.Disk.SetLow(b.low() && !s.Follows())
+	if b.low() && !was.low() {
+		s.o.Logger.Warn("disk is full; rejecting writes that add data", "code", "disk-full",
+			"path", s.o.Disk.DataDir.Dir(), "free", b.free, "needed", b.snapshots+b.margin)
+	}
+}
+
+// checkQuorums marks the partitions that can commit only with a node that is low on disk space. It
+// reports whether there is any such node.
+func (g *spaceGuard) checkQuorums() bool {
+	low := g.set.o.Cluster.LowOnDisk()
+	for _, pt := range g.set.All() {
+		pt.quorumLow.Store(len(low) > 0 && needsAnyOf(low, pt.Voters(), g.set.o.Cluster.UpNodes()))
+	}
+	return len(low) > 0
+}
+
+// needsAnyOf reports whether the voters that are up have a quorum only with some of the nodes.
+func needsAnyOf(nodes, voters, up []uint64) bool {
+	with, without := 0, 0
+	for _, v := range voters {
+		if !slices.Contains(up, v) {
+			continue
+		}
+		with++
+		if !slices.Contains(nodes, v) {
+			without++
+		}
+	}
+	return 2*with > len(voters) && 2*without <= len(voters)
+}
+
+// snapshotGrowth returns the free space with which the partitions can keep taking snapshots, one at
+// a time. Each retains two.
+func (s *Set) snapshotGrowth() int64 {
+	var retained, largest int64
+	for _, pt := range s.All() {
+		next, kept := pt.snapshotSizes()
+		retained += max(next-kept[0], 0) + max(next-kept[1], 0)
+		largest = max(largest, next)
+	}
+	return retained + largest
+}
+
+// snapshotSizes returns the estimated size of the next snapshot, and the sizes of the two newest.
+func (pt *Partition) snapshotSizes() (next int64, kept [2]int64) {
+	list := pt.store.Candidates()
+	for i := range min(len(list), len(kept)) {
+		kept[i] = list[i].Bytes
+	}
+	now, saved := pt.dataset.Load(), pt.savedDataset.Load()
+	if now >= saved {
+		return kept[0] + now - saved, kept
+	}
+	return int64(float64(kept[0]) * float64(now) / float64(saved)), kept
+}
+
+// QuorumLowOnDisk reports whether growth is rejected because too few voters have disk space.
+func (pt *Partition) QuorumLowOnDisk() bool { return pt.quorumLow.Load() }
+
+// maxGrowth implements replication.Options.MaxGrowth.
+func (pt *Partition) maxGrowth() int64 {
+	b := pt.set.space.budget.Load()
+	if b.low() || pt.quorumLow.Load() {
+		return 0
+	}
+	return (b.headroom() + b.margin/2) / diskCopies
+}
+
+// restrict implements replication.Options.Restrict, with the rules of maxmemory.
+func (pt *Partition) restrict(q *replication.Request, bytes int64) error {
+	if !routing.NeedsMemory(q) {
+		pt.restrictScripts(q)
+		return nil
+	}
+	b := pt.set.space.budget.Load()
+	if !b.low() && pt.quorumLow.Load() {
+		return errQuorumLowOnDisk
+	}
+	advice := "trim streams, delete keys, or free"
+	if pt.set.archiveLags.Load() {
+		advice = "restore access to backup-to so that the log can be archived, or free"
+	} else if b.free < minSpaceStep { // no snapshot fits
+		advice = "free"
+	}
+	return fmt.Errorf("MISCONF Millrace rejects writes that add data because the disk of %s is full (%s free, %s reserved for snapshots and the log): %s %s on that disk",
+		pt.set.o.Disk.DataDir.Dir(), overview.Bytes(b.free), overview.Bytes(b.snapshots+b.margin),
+		advice, overview.Bytes(max(diskCopies*bytes-b.headroom(), 0)+b.margin/4))
+}
+
+func (pt *Partition) restrictScripts(q *replication.Request) {
+	if cmd, _ := q.Op.(*commands.Command); cmd != nil && cmd.Scripts {
+		q.Note = commands.NoteFullDisk(q.Note, pt.Level())
+	}
+	for _, queued := range q.Exec {
+		pt.restrictScripts(queued)
+	}
+}
