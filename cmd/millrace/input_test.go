@@ -55,6 +55,7 @@ func TestReadersOfTypedAndSavedInput(t *testing.T) {
 			`{"max_length":9,"stream":"t"}`: twice, `{"max_length":9,"stream":"s"}`: same, `{"before":"2020-01-01 10:00Z"}`: same,
 			`{"before":"2020-01-01 10:00"}`: "time zone",
 		}},
+		{"body of a read", in.body("GET", "/v1/streams/none/entries"), false, "", `"entries"`, variants{`{"f":"v"}`: same, `{"count":1}`: "takes no body"}},
 		{"unexpected body", in.body("DELETE", "/v1/streams/none"), false, "", `"deleted"`, variants{"{}": same, `{"ids":["1-0"]}`: "takes no body"}},
 		{"query", in.query("/v1/streams/s/entries?"), false, "count=1", `"entries"`, variants{
 			"count=1&count=1": same, "count=0&count=2": twice, "count=1;to=2": "semicolon", "to=%zz": "escape", "count=1,000": "integer",

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -174,6 +175,10 @@ func (a *API) read(c *plainCall, r *http.Request, into protoreflect.Message) err
 
 // decodeBody sets the fields of a request that the route takes from the body.
 func (c *plainCall) decodeBody(body []byte, into protoreflect.Message) error {
+	isNamed := func(parameter string) bool { return bytes.Contains(body, []byte(parameter)) }
+	if strings.HasPrefix(c.Pattern, "GET ") && !slices.ContainsFunc(namesOf(into.Descriptor()), isNamed) {
+		return nil // the body cannot be meant for this read
+	}
 	text, err := onlyValue(body)
 	switch {
 	case err != nil:
