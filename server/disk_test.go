@@ -24,12 +24,18 @@ func segments(size int64) func(*config.Config) {
 	return func(c *config.Config) { c.LogSegmentBytes = size }
 }
 
+// unmeasuredDisk does not report its free space.
+type unmeasuredDisk struct{ vfs.FS }
+
+func (unmeasuredDisk) FreeBytes(string) (int64, error) { return vfs.UnknownFree, nil }
+
 // On a full disk writes are refused with an error that names the directory, and reads go on. Nothing
-// is damaged, and writes work again when there is space.
+// is damaged, and writes work again when there is space. The disk fills without notice, as under a
+// quota, so the node cannot reject growth early.
 func TestFullDisk(t *testing.T) {
 	t.Parallel()
 	disk := newDisk()
-	p := start(t, disk, segments(2<<20))
+	p := start(t, unmeasuredDisk{disk}, segments(2<<20))
 	c := dial(t, p)
 	c.must(t, "XADD s * f first")
 	waittest.Until(t, "a spare segment", func() bool { return p.disk.Log.Stats().Spare })
