@@ -50,3 +50,42 @@ func TestConsoleUsesTheTimeZoneOfTheViewer(t *testing.T) {
 	r.submits("/stream/trim?key=s", "since=2020-01-01T17:30", "Nothing to trim")
 	r.submits("/stream/trim?key=s", "since=2020-01-01T17:31", "Trim 1 entry")
 }
+
+// An action that deletes has no effect, and claims none, if the user lacks a permission for any part.
+func TestDeniedDeletionChangesNothing(t *testing.T) {
+	_, c, r := topicConsole(t)
+	for _, command := range []string{
+		"XADD open 1 f v", "XADD s 1 f v", "XADD s 2 f v", "XGROUP CREATE s g 0", "XREADGROUP GROUP g ann COUNT 1 STREAMS s >",
+		"XQ.SCHEDULE s later IN 3600000 * f v", "XADD t * k 1", "ACL SETUSER default resetkeys %R~* ~open",
+	} {
+		c.must(t, command)
+	}
+	state := func() string {
+		return fmt.Sprint(c.must(t, "DUMP open"), c.must(t, "DUMP s"), c.must(t, "TTL s"), c.must(t, "XLEN t"))
+	}
+	before := state()
+	for path, form := range map[string]string{
+		"/letters/chosen":                        "do=delete&letter=db%3D0%26key%3Dopen%26id%3D1-0&letter=db%3D0%26key%3Ds%26id%3D1-0",
+		"/stream/delete?key=s&id=1-0":            "id=1-0",
+		"/stream/trim?key=s":                     "keep=0",
+		"/stream/trim?key=t":                     "keep=0",
+		"/stream/remove?key=s":                   "",
+		"/stream/remove?key=t":                   "",
+		"/stream/cancel?key=s":                   "name=later",
+		"/stream/keep?key=s":                     "command=XQ.SET s MAXLEN 0",
+		"/group/skip?key=s&group=g":              "",
+		"/group/remove?key=s&group=g":            "",
+		"/group/drop?key=s&group=g&consumer=ann": "",
+		"/group/pending?key=s&group=g":           "do=acknowledge&all=yes",
+		"/key/delete?key=s":                      "",
+	} {
+		r.submits(path, "yes=yes&"+form, "permission")
+		if state() != before {
+			t.Fatalf("%s has changed data", path)
+		}
+	}
+	c.must(t, "ACL SETUSER default ~*")
+	c.must(t, "SET text v")
+	r.submits("/letters/chosen", "yes=yes&do=delete&letter=db%3D0%26key%3Dopen%26id%3D1-0&letter=db%3D0%26key%3Dtext%26id%3D1-0",
+		"Before that: Deleted 1 dead letter.")
+}

@@ -3,6 +3,7 @@ package console
 import (
 	"encoding/base64"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"net/url"
@@ -241,4 +242,13 @@ func withoutCode(err error) string {
 		return leaderless
 	}
 	return strings.TrimPrefix(strings.TrimPrefix(reply, "ERR "), "NOPERM ")
+}
+
+// partly returns the result of an action that has several steps. If it failed after affecting
+// some entries, the error includes what was done.
+func partly(affected int, done string, err error) (string, error) {
+	if err != nil && affected > 0 {
+		return "", fmt.Errorf("%s. Before that: %s", strings.TrimSuffix(withoutCode(err), "."), done)
+	}
+	return done, err
 }

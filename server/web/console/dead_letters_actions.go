@@ -10,42 +10,63 @@ import (
 
 // handleDeadLetters redrives or deletes the selected dead letters, which may be in several streams.
 func handleDeadLetters(r *request) (string, error) {
-	keys := r.PostForm["letter"]
-	if len(keys) == 0 {
-		return "", errors.New("select at least one dead letter")
-	}
-	clears := r.PostFormValue("do") == "delete"
-	if chosen := overview.Count(len(keys), "dead letter", "dead letters"); clears {
-		if err := r.confirm("Delete "+chosen+"? Deleted dead letters cannot be redriven.", "Delete "+chosen); err != nil {
-			return "", err
-		}
-	}
-	s, deleted := redriver{request: r}, 0
-	for _, key := range keys {
+	var selected []deadLetterRef
+	for _, key := range r.PostForm["letter"] {
 		in, id, ok := parseDeadLetterKey(key)
 		if !ok {
 			return "", errors.New("invalid dead letter reference: " + key)
 		}
-		if err := r.do("SELECT", in.Database).Err(); err != nil {
-			return "", err
+		selected = append(selected, deadLetterRef{in, id})
+	}
+	if len(selected) == 0 {
+		return "", errors.New("select at least one dead letter")
+	}
+	if r.PostFormValue("do") == "delete" {
+		return r.deleteSelected(selected)
+	}
+	s := redriver{request: r}
+	for _, l := range selected {
+		s.subject = l.in
+		err := r.do("SELECT", l.in.Database).Err()
+		if err == nil {
+			err = s.all(l.id, l.id, func(deadLetter) bool { return true })
 		}
-		if !clears {
-			s.subject = in
-			if err := s.all(id, id, func(deadLetter) bool { return true }); err != nil {
-				return s.summary(), err
-			}
-			continue
-		}
-		n, err := r.do("XDEL", in.Stream, id).Int()
 		if err != nil {
-			return "", err
+			return partly(s.redriven, s.summary(), err)
+		}
+	}
+	return s.summary(), nil
+}
+
+// deadLetterRef is an entry of a dead-letter stream.
+type deadLetterRef struct {
+	in subject
+	id string
+}
+
+func (r *request) deleteSelected(selected []deadLetterRef) (_ string, err error) {
+	for _, l := range selected {
+		if !r.may("XDEL", l.in.Stream, l.id) {
+			return "", errors.New("nothing was deleted: you have no permission to delete entries of " + l.in.Stream.Short())
+		}
+	}
+	count := overview.Count(len(selected), "dead letter", "dead letters")
+	if err := r.confirm("Delete "+count+"? Deleted dead letters cannot be redriven.", "Delete "+count); err != nil {
+		return "", err
+	}
+	deleted := 0
+	for _, l := range selected {
+		var n int
+		err = r.do("SELECT", l.in.Database).Err()
+		if err == nil {
+			n, err = r.do("XDEL", l.in.Stream, l.id).Int()
+		}
+		if err != nil {
+			break
 		}
 		deleted += n
 	}
-	if clears {
-		return "Deleted " + overview.Count(deleted, "dead letter", "dead letters") + ".", nil
-	}
-	return s.summary(), nil
+	return partly(deleted, "Deleted "+overview.Count(deleted, "dead letter", "dead letters")+".", err)
 }
 
 // deleteDeadLetters deletes the entries of a dead-letter stream that have the selected causes, or all of them.
@@ -83,7 +104,7 @@ func deleteDeadLetters(r *request, p subject) (string, error) {
 		n, err := r.do("XDEL", append([]any{p.Stream}, part...)...).Int()
 		deleted += n
 		if err != nil {
-			return "Deleted " + overview.Count(deleted, "dead letter", "dead letters") + ".", err
+			return partly(deleted, "Deleted "+overview.Count(deleted, "dead letter", "dead letters")+".", err)
 		}
 	}
 	return "Deleted " + overview.Count(deleted, "dead letter", "dead letters") + ".", nil

@@ -18,14 +18,14 @@ func redrive(r *request, p subject) (string, error) {
 	s := redriver{request: r, subject: p}
 	if id := r.PostFormValue("id"); id != "" {
 		err := s.all(id, id, func(deadLetter) bool { return true })
-		return s.summary(), err
+		return partly(s.redriven, s.summary(), err)
 	}
 	to, wants, err := r.selectedDeadLetters(p)
 	if err != nil {
 		return "", err
 	}
 	err = s.all("-", to, wants)
-	return s.summary(), err
+	return partly(s.redriven, s.summary(), err)
 }
 
 // selectedDeadLetters returns a filter for the dead letters that the form selects, by cause or all. It also returns the ID of the

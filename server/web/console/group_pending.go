@@ -41,12 +41,12 @@ func reassignSilent(r *request, p subject) (string, error) {
 		return "", err
 	}
 	n, err := r.eachSilent(p, r.claim(to))
-	return "Reassigned " + overview.Count(n, "entry", "entries") + " to " + to.String() + "." + whenGiven, err
+	return partly(n, "Reassigned "+overview.Count(n, "entry", "entries")+" to "+to.String()+"."+whenGiven, err)
 }
 
 func releaseSilent(r *request, p subject) (string, error) {
 	n, err := r.eachSilent(p, r.release)
-	return "Released " + overview.Count(n, "entry", "entries") + "." + whenReleased, err
+	return partly(n, "Released "+overview.Count(n, "entry", "entries")+"."+whenReleased, err)
 }
 
 // eachSilent applies do to the pending entries of consumers that have stopped reading. Only entries that have been idle for as long as
@@ -120,5 +120,5 @@ func handleChosen(r *request, p subject) (string, error) {
 		}
 		n, err = do(p, chosen)
 	}
-	return did + overview.Count(n, "entry", "entries") + to + "." + when, err
+	return partly(n, did+overview.Count(n, "entry", "entries")+to+"."+when, err)
 }
