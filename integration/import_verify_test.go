@@ -144,17 +144,26 @@ func TestImportOverwritesGroupsThatAWorkerHasChanged(t *testing.T) {
 func TestImportKeepsItsCopyOfARedisThatRestartsEmpty(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "it waits for a broken link")
 	t.Parallel()
-	addr := redistest.Start(t, quickSync...)
-	old := plainClient(t, addr)
-	fillRedis(t, old)
-	i := startImport(t, serve(t, t.TempDir()), "--from", addr)
-	i.said.waitFor("has caught up")
-	old.ShutdownNoSave(t.Context())
-	waittest.Until(t, "the Redis has ended", func() bool { return !redistest.Answers(addr) })
-	redistest.Run(t, addr, redistest.Program(t), "--port", portOf(addr), "--bind", "127.0.0.1", "--save", "", "--dir", t.TempDir())
-	i.fails("the only copy", "keeps what was copied")
-	if got := i.node.client().Get(t.Context(), "string").Val(); got != "text" {
-		t.Errorf("the node has %q", got)
+	for _, sentinel := range []bool{false, true} {
+		t.Run(fmt.Sprint("sentinel=", sentinel), func(t *testing.T) {
+			t.Parallel()
+			addr := redistest.Start(t, quickSync...)
+			old := plainClient(t, addr)
+			fillRedis(t, old)
+			from := addr
+			if sentinel {
+				from = monitor(t, redistest.Program(t), addr)
+			}
+			i := startImport(t, serve(t, t.TempDir()), "--from", from)
+			i.said.waitFor("has caught up")
+			old.ShutdownNoSave(t.Context())
+			waittest.Until(t, "the Redis has ended", func() bool { return !redistest.Answers(addr) })
+			redistest.Run(t, addr, redistest.Program(t), "--port", portOf(addr), "--bind", "127.0.0.1", "--save", "", "--dir", t.TempDir())
+			i.fails("the only copy", "keeps what was copied")
+			if got := i.node.client().Get(t.Context(), "string").Val(); got != "text" {
+				t.Errorf("the node has %q", got)
+			}
+		})
 	}
 }
 

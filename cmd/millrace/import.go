@@ -99,7 +99,10 @@ func (i *importCommand) run() (err error) {
 	switch {
 	case redisimport.IsRedisFile(begin):
 		return i.file(buffered)
-	case export.IsLines(begin), len(begin) == 0 && strings.HasSuffix(i.from, ".jsonl"):
+	case len(begin) == 0 && strings.HasSuffix(i.from, ".jsonl"):
+		i.notify("Warning: the file is empty. Unless the exported node had no keys, the file is truncated.")
+		return i.lines(buffered)
+	case export.IsLines(begin):
 		return i.lines(buffered)
 	}
 	return i.backup(buffered)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -157,6 +158,10 @@ func TestTruncatedLinesAreRejected(t *testing.T) {
 	n := newNode(t)
 	n.run("SET a 1; RPUSH list a b; XADD s 1 f v; XGROUP CREATE s g 0")
 	file, _ := n.lines()
+	golden, err := os.ReadFile("testdata/end_markers.jsonl")
+	if err != nil || file != string(golden) {
+		t.Errorf("the export differs from the golden file (%v):\n%s", err, file)
+	}
 	for _, whole := range []string{file, strings.ReplaceAll(file, "\n", "\r\n")} {
 		for size := 1; size <= len(whole); size++ {
 			if !strings.ContainsAny(whole[size-1:size], "{}\t\r\n") {

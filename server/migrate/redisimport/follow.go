@@ -117,37 +117,6 @@ func (f *Follower) restart(ctx context.Context) error {
 	}
 }
 
-// errLost is returned when a Redis has restarted without its data. The node may then have the only copy.
-var errLost = errors.New("the source has lost most of its keys")
-
-func (f *Follower) resetNode(ctx context.Context) error {
-	if f.topology.deployment != standalone {
-		return f.node.reset()
-	}
-	var remaining, copied int
-	err := f.topology.masters[0].with(func(c *client) error {
-		keyspace, err := infoOf(c.do(ctx, "INFO", "keyspace"))
-		for _, counts := range keyspace.databases() {
-			remaining += counts.keys
-		}
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	err = f.node.withLoader(func(l *Loader) (err error) {
-		copied, err = l.keyCount()
-		return err
-	})
-	switch {
-	case err != nil:
-		return err
-	case 2*remaining < copied:
-		return fmt.Errorf("%w: %d remain, and the node may hold the only copy of the original %d", errLost, remaining, copied)
-	}
-	return f.node.reset()
-}
-
 // abort makes the Redis accept writes again, and cleans up the node. It returns cause, annotated with the resulting state of both
 // servers.
 func (f *Follower) abort(ctx context.Context, cause error) error {

@@ -3,7 +3,6 @@ package redisimport
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/millrace-io/millrace/commands"
@@ -162,12 +161,30 @@ func (c *targetCheck) pieces(k *rdb.FileKey) {
 	}
 }
 
-// stagedStream checks the commands of fillStream, and XQ.RESTORE.
+// stagedStream checks the commands of putLargeStream.
 func (c *targetCheck) stagedStream(name string, dump []byte) {
-	key := missingKey(name)
 	c.staged(name)
-	c.probe(name, call{"XADD", key, invalid, "", ""}, call{"XGROUP", "CREATE", key, "", invalid},
-		call{"XSETID", key, invalid}, call{"XLEN", key}, call{"XQ.RESTORE", name, key, dump, invalid})
+	c.probe(name, streamProbes(name, missingKey(name), dump)...)
+}
+
+// streamProbes returns probes for the commands of fillStream, and XQ.RESTORE.
+func streamProbes(name, key string, dump []byte) []call {
+	return []call{
+		{"XADD", key, invalid, "", ""}, {"XGROUP", "CREATE", key, "", invalid}, {"XSETID", key, invalid}, {"XLEN", key},
+		{"XQ.RESTORE", name, key, dump, invalid},
+	}
+}
+
+// probeCommands is like probe, but ignores the permissions for keys.
+func (c *targetCheck) probeCommands(name string, probes ...call) {
+	for _, p := range probes {
+		c.send(p, func(_ any, err error) error {
+			if isUnavailable(err) {
+				return fmt.Errorf("%.200q needs %s: %w", name, p[0], err)
+			}
+			return nil
+		})
+	}
 }
 
 // topic checks the commands of topicCopy at any feature level.
@@ -181,14 +198,17 @@ func (c *targetCheck) topic(t *merged.Topic) {
 		return nil
 	})
 	c.probe(name, call{"XQ.TOPIC", name, invalid}, call{"XCFGSET", name, invalid}, call{"XQ.SET", name, invalid},
-		call{"XREVRANGE", name, invalid, invalid}, call{"XQ.TRIMMED", name})
-	c.stagedStream(name, []byte{})
-	if len(t.Config.Groups) > 0 {
-		c.probe(name, call{"XGROUP", "SETID", key, "", invalid}, call{"XGROUP", "CREATECONSUMER", key, "", ""},
-			call{"XQ.PAUSE", key, ""}, call{"XCLAIM", key, "", "", invalid, invalid}, call{"XNACK", key, "", invalid, "IDS", 1, invalid})
+		call{"XREVRANGE", name, invalid, invalid}, call{"XADD", name, invalid, "", ""}, call{"XLEN", name})
+	if c.node.replace {
+		c.probeCommands(name, call{"DEL", key})
 	}
-	for _, settings := range t.Config.Settings { // they name the dead-letter topics
-		c.probe(name, slices.Concat(call{"XQ.SET", key, "GROUP", ""}, toAny(settings.Policy)))
+	if len(t.Config.Groups) > 0 {
+		c.probeCommands(name, call{"XGROUP", "CREATE", key, "", invalid}, call{"XGROUP", "SETID", key, "", invalid},
+			call{"XGROUP", "CREATECONSUMER", key, "", ""}, call{"XQ.PAUSE", key, ""},
+			call{"XCLAIM", key, "", "", invalid, invalid}, call{"XNACK", key, "", invalid, "IDS", 1, invalid})
+	}
+	for _, dead := range deadLetterTopics(t) {
+		c.probe(name, call{"XADD", dead, invalid, "", ""})
 	}
 	if len(t.Scheduled()) > 0 {
 		c.scheduled(name)

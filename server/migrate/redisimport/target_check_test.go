@@ -89,7 +89,7 @@ func TestRejectedReplaceChangesNothing(t *testing.T) {
 	saved := n.state()
 	must.OK(t, n.run("backup --fast --to backup"))
 	must.OK(t, n.run("export --from backup --to dump.rdb"))
-	for _, rules := range []string{"-xadd", "-del", "-restore", "-xq.topic", "-xq.restore", "-xq.set", "-xcfgset", "-xrevrange"} {
+	for _, rules := range []string{"-xadd", "-del", "-restore", "-xq.topic", "-xq.set", "-xcfgset", "-xrevrange"} {
 		n.rejects("backup", rules, "NOPERM")
 	}
 	n.rejects("backup --match jobs", "resetkeys ~jobs*", "NOPERM") // for the dead-letter topic
@@ -100,6 +100,13 @@ func TestRejectedReplaceChangesNothing(t *testing.T) {
 	must.OK(t, n.replace("backup", "-@all +@stream +@keyspace"))
 	if got := n.state(); got != saved {
 		t.Errorf("imported %s, want %s", got, saved)
+	}
+	for _, rules := range []string{"resetkeys ~plain ~jobs ~dead", "-xq.restore"} { // these suffice for 0.4.0
+		n.do("XADD jobs * f live")
+		must.OK(t, n.replace("backup", rules))
+		if got := n.do("XRANGE jobs - +"); !strings.HasSuffix(got, "[f saved]]]\n") {
+			t.Errorf("with %s: imported %s", rules, got)
+		}
 	}
 }
 

@@ -45,14 +45,45 @@ func (l *Loader) stageTopics(topics []*merged.Topic) (copies []*topicCopy, err e
 			continue
 		}
 		c := newTopicCopy(l, t)
+		copies = append(copies, c)
+		if !l.mayStage(t) {
+			continue
+		}
 		for s := range t.Shards {
 			if err := c.stageShard(s); err != nil {
 				return nil, err
 			}
 		}
-		copies = append(copies, c)
 	}
 	return copies, nil
+}
+
+// mayStage reports whether the user has the permissions to import a topic with its IDs.
+func (l *Loader) mayStage(t *merged.Topic) bool {
+	key := missingKey(stagingPrefix(t, 0))
+	probes := append(streamProbes(t.Name, key, []byte{}), call{"DEL", key}, call{"PEXPIRE", key, invalid}, call{"XQ.TRIMMED", t.Name})
+	return !slices.ContainsFunc(probes, func(p call) bool { return hasCode(l.do(p...).Err(), "NOPERM") })
+}
+
+// stagingPrefix returns the start of the name of a shard's staging key.
+func stagingPrefix(t *merged.Topic, shard int) string {
+	if strings.Contains(t.Name, "{") {
+		return "{" + hashslot.TagOf(t.Config.Slot(shard)) + "}" + t.Name
+	}
+	return t.Name
+}
+
+// deadLetterTopics returns the names of a topic's dead-letter topics.
+func deadLetterTopics(t *merged.Topic) (names []string) {
+	for shard := range t.Shards {
+		shard.EachGroup(func(_ string, g *groups.Group) bool {
+			if name := g.Policy().DeadLetters; name != "" && !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+			return true
+		})
+	}
+	return names
 }
 
 // commitTopics recreates staged topics, and describes each to report.
@@ -111,11 +142,8 @@ func queuesFirst(topics []*merged.Topic) (sorted []*merged.Topic) {
 			return
 		}
 		delete(unsorted, key)
-		for shard := range t.Shards {
-			shard.EachGroup(func(_ string, g *groups.Group) bool {
-				visit(dbKey{t.Database, g.Policy().DeadLetters})
-				return true
-			})
+		for _, name := range deadLetterTopics(t) {
+			visit(dbKey{t.Database, name})
 		}
 		sorted = append(sorted, t)
 	}
@@ -182,7 +210,7 @@ func (c *topicCopy) create() error {
 
 func (c *topicCopy) fill() error {
 	// The command has the same feature level as the restore of shards.
-	c.renumbered = hasCode(c.node.do("XQ.TRIMMED", c.Name).Err(), "ERR")
+	c.renumbered = c.staged == nil || hasCode(c.node.do("XQ.TRIMMED", c.Name).Err(), "ERR")
 	if !c.renumbered {
 		return c.restore()
 	}
@@ -232,11 +260,8 @@ func (c *topicCopy) restore() error {
 }
 
 func (c *topicCopy) stageShard(s *keyspace.StreamValue) error {
-	prefix, slot := c.Name, c.Config.Slot(s.Shard().Number)
-	if strings.Contains(prefix, "{") {
-		prefix = "{" + hashslot.TagOf(slot) + "}" + prefix
-	}
-	staged, err := c.node.stageInSlot(c.Database, prefix, slot)
+	number := s.Shard().Number
+	staged, err := c.node.stageInSlot(c.Database, stagingPrefix(c.Topic, number), c.Config.Slot(number))
 	if err != nil {
 		return err
 	}
@@ -280,7 +305,11 @@ func (c *topicCopy) describe(to io.Writer) {
 		fmt.Fprintf(to, "Topic %.200q: %d entries.\n", c.Name, c.Len())
 		return
 	}
-	fmt.Fprintf(to, "Topic %.200q: %d entries, with new IDs. To keep the IDs, first run millrace cluster upgrade.\n", c.Name, c.Len())
+	advice := "run millrace cluster upgrade"
+	if c.staged == nil {
+		advice = "grant the user +@stream +@keyspace ~*" + stagingSuffix + "*"
+	}
+	fmt.Fprintf(to, "Topic %.200q: %d entries, with new IDs. To keep the IDs, first %s.\n", c.Name, c.Len(), advice)
 	for _, g := range c.groups {
 		if g.Repeated > 0 {
 			fmt.Fprintf(to, "  Group %.200q may deliver up to %d entries again.\n", g.Name, g.Repeated)
