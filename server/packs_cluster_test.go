@@ -153,6 +153,7 @@ func TestFollowerFetchesOnlyThePacksThatItLacks(t *testing.T) {
 }
 
 func TestLeadersPackAndAllNodesStayWithinTheirMemory(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "TestPartitionsChangeUnderFaults of package sim packs in a cluster")
 	t.Parallel()
 	c := newTrio(t, "1mb")
 	addEntries(t, c.dial(1), "s", 1, 3000)

@@ -120,7 +120,7 @@ func (r *round) during(what string, happens func() error) []string {
 // A node transfers leadership of its partitions before a graceful stop. A rolling restart therefore loses nothing, and delays no
 // command for long.
 func TestRollingRestartIsSmooth(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further kind of chaos; see TestChaos")
+	suite.Heavy(t, suite.Trials, "its bounds need -strict; see TestFailoverIsLatency")
 	if *nodes < 3 {
 		t.Skip("needs three nodes: run with -args -nodes 3")
 	}

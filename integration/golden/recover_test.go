@@ -62,11 +62,11 @@ func answersAsBefore(t *testing.T, dir string, written time.Time, transcript str
 	m.stop(t, nodes)
 }
 
-// markOlder restricts the subtests of all but the newest release to the merge gate.
+// markOlder restricts the subtests of all but the newest release to the trials.
 func markOlder(t *testing.T, release string) {
 	t.Helper()
 	all := releases(t)
 	if filepath.Base(release) != filepath.Base(all[len(all)-1]) {
-		suite.Heavy(t, suite.Gate, "a further release; TestDataDirsOfReleasesOpen opens each")
+		suite.Heavy(t, suite.Trials, "a further release; TestDataDirsOfReleasesOpen opens each")
 	}
 }

@@ -8,6 +8,6 @@ import (
 
 func TestMain(m *testing.M) {
 	suite.Tune()
-	suite.SerializeUnderRace()
+	suite.Serialize()
 	m.Run()
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/history"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 var (
@@ -39,7 +40,11 @@ const stuckAfter = 5 * time.Minute
 
 // Three-node clusters keep their guarantees under load and faults.
 func TestSim(t *testing.T) {
-	eachSeed(t, bothShapes, func(t *testing.T, seed uint64) { simulate(t, seed, faults) })
+	shapes := bothShapes
+	if suite.Race {
+		shapes = 1 // TestPartitionsChangeUnderFaults has several partitions
+	}
+	eachSeed(t, shapes, func(t *testing.T, seed uint64) { simulate(t, seed, faults) })
 }
 
 // eachSeed runs a test in parallel with the seeds selected by the flags, or by default with the first few fixed seeds.

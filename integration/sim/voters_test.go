@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // haveVotes returns a step that waits until exactly these nodes vote in the meta group and in partition 0.
@@ -33,6 +35,7 @@ func (w *world) haveVotes(ids *[]string, nodes ...int) func() error {
 }
 
 func TestLargeClusterHasFiveVoters(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "seven nodes; TestMergeIntoPartitionZeroWaitsForItsLearners also has learners")
 	inCluster(t, func(w *world) { w.grow(7) }, func(w *world) []func() error {
 		var ids []string
 		configure := func(name, value string) func() error {

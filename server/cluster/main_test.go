@@ -9,6 +9,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	suite.SerializeUnderRace()
+	suite.Tune()
+	suite.Serialize()
 	goleak.VerifyTestMain(m)
 }
