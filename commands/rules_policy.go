@@ -191,7 +191,18 @@ func longestBacklogs(s *keyspace.StreamValue, g *groups.Group) (all []stats.Back
 		if cur := s.Range(b.Next, b.Next); !b.Shared && cur.Next() {
 			value, _ = filter.Value(cur.AppendFields(nil), field)
 		}
-		all = append(all, stats.Backlog{Value: string(value[:min(len(value), maxShownValue)]), Entries: b.Entries, InFlight: b.InFlight})
+		all = append(all, stats.Backlog{
+			Value: string(value[:min(len(value), maxShownValue)]), Entries: b.Entries, InFlight: b.InFlight,
+			Blocker: blockerStats(g, b.Blocker),
+		})
 	}
 	return all
+}
+
+func blockerStats(g *groups.Group, id streams.ID) stats.Blocker {
+	if id.IsZero() {
+		return stats.Blocker{}
+	}
+	p, _ := g.Get(id)
+	return stats.Blocker{ID: id.String(), Consumer: g.Name(p.Owner), Delayed: p.Owner == groups.NoOwner}
 }

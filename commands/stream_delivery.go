@@ -10,6 +10,7 @@ const incrementCount = -1
 // (stepHost.Send).
 func deliverEntry(c *Call, g *groups.Group, p groups.Pending, to groups.ConsumerID, at, count int64) {
 	countDeliveries(c, g, p.Count, 1)
+	g.NoteTimeout(p, c.Now)
 	assignEntry(c, g, p, to, at, count)
 }
 

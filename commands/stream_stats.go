@@ -104,6 +104,7 @@ func (r *streamReporter) group(c chosenStream, s *keyspace.StreamValue, name str
 	f.Queue = stats.Queue{
 		Settings: policyArgs(g.Policy()), InFlight: g.InFlight(), Held: g.HeldAt(r.Now), Waiting: g.Waiting(), Parked: g.Parked(),
 		LagBlocked: min(int64(g.Blocked()), f.Lag), Blocked: isBlocked(s.Stream, g, f.Lag, r.Now),
+		TimesOut: r.Now < g.TimesOutUntil(), Blocker: blockerStats(g, g.OldestBlocker()),
 	}
 	f.Late, f.Rules = r.isLate(s, name, g), ruleStats(s, g, r.Now)
 	g.EachConsumer(func(id groups.ConsumerID) bool {

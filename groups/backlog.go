@@ -108,6 +108,9 @@ type Backlog struct {
 	Shared   bool       // it holds the entries without a value
 	Entries  int        // entries that await delivery, including retries
 	InFlight int
+	Blocker  streams.ID // with ORDERBY, the entry in flight or delayed that the others wait for; zero if none
+
+	value uint64
 }
 
 // LongestBacklogs returns the n longest sub-queues, longest first. It visits every sub-queue.
@@ -122,11 +125,43 @@ func (r *Rules) LongestBacklogs(n int) (top []Backlog) {
 			return true
 		}
 		if next, ok := s.head(q); ok {
-			top = append(top, Backlog{next.ID, q.value == 0, entries, int(q.inFlight)})
+			top = append(top, Backlog{Next: next.ID, Shared: q.value == 0, Entries: entries, InFlight: int(q.inFlight), value: q.value})
 			slices.SortStableFunc(top, func(a, b Backlog) int { return cmp.Compare(b.Entries, a.Entries) })
 			top = top[:min(len(top), n)]
 		}
 		return true
 	})
+	s.ascendBlockers(func(id streams.ID, value uint64) bool {
+		if i := slices.IndexFunc(top, func(b Backlog) bool { return b.value == value }); i >= 0 {
+			top[i].Blocker = cmp.Or(top[i].Blocker, id)
+		}
+		return true
+	})
 	return top
+}
+
+// OldestBlocker returns the oldest entry for which others with the same ORDERBY value wait, or the
+// zero ID.
+func (g *Group) OldestBlocker() (oldest streams.ID) {
+	g.subs.ascendBlockers(func(id streams.ID, _ uint64) bool {
+		oldest = id
+		return false
+	})
+	return oldest
+}
+
+// ascendBlockers calls fn for the entries that hold back their ORDERBY value, until it returns false.
+func (s *subqueues) ascendBlockers(fn func(id streams.ID, value uint64) bool) {
+	if s == nil || !s.g.Policy().Ordered || s.blocked+s.waiting == 0 {
+		return
+	}
+	s.values.ascend(key{}, func(r *row) bool {
+		id, value := r.id(0), r[2]
+		if !s.ordered(value) || s.empty(s.get(value)) {
+			return true
+		}
+		p, _ := s.g.Get(id)
+		blocks := p.Owner != NoOwner || p.Due != 0 && p.Due < parkedDue
+		return !blocks || fn(id, value)
+	})
 }

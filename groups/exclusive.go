@@ -44,6 +44,7 @@ func (r *Rules) leaseDue(consumer ConsumerID, began int64) int64 {
 func (r *Rules) acquire(consumer ConsumerID, now, began int64) {
 	if r.g.Policy().Exclusive && consumer != r.owner && r.leaseDue(consumer, began) <= now {
 		if first, ok := r.firstInFlight(r.owner); ok {
+			r.g.NoteTimeout(first, now)
 			r.AbandonRead(first)
 			r.g.Put(r.timedOut(first, now))
 		}

@@ -26,7 +26,8 @@ type Group struct {
 	subs        *subqueues // nil without ORDERBY, FAIRBY and PRIORITYBY
 	rules       *Rules
 	skip        *skipMarks
-	load        *loader // nil once a restored group is complete
+	timeouts    *timeouts // nil before the first one
+	load        *loader   // nil once a restored group is complete
 }
 
 // groupOverhead is the memory used by an empty group: the struct and six trees.

@@ -196,6 +196,7 @@ func (st *Step) releaseDue() {
 		p, _ := st.g.Get(id)
 		released := p.Released(p.Count)
 		if p.Owner != NoOwner {
+			st.g.NoteTimeout(p, st.Now)
 			st.r.releaseSuspects(p, st.Now-st.g.policy.AckWait)
 			released = st.r.timedOut(p, st.Now)
 		}
@@ -323,6 +324,7 @@ func (st *Step) deliver(c candidate, to Reader) {
 	}
 	st.consume(c)
 	if c.source == inPEL || !to.NoAck {
+		st.g.NoteTimeout(c.Pending, st.Now)
 		st.g.put(c.Redelivered(to.Consumer, st.Now), c.value, how)
 		return
 	}

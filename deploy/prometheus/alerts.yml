@@ -27,6 +27,10 @@ groups:
         expr: max by (job, cluster_id, db, stream, group) (millrace_group_paused * on (job, instance) group_left (cluster_id) millrace:node)
       - record: millrace:group_parked
         expr: max by (job, cluster_id, db, stream, group) (millrace_group_parked * on (job, instance) group_left (cluster_id) millrace:node)
+      - record: millrace:group_ack_wait_seconds
+        expr: max by (job, cluster_id, db, stream, group) (millrace_group_ack_wait_seconds * on (job, instance) group_left (cluster_id) millrace:node)
+      - record: millrace:group_timing_out
+        expr: max by (job, cluster_id, db, stream, group) (millrace_group_timing_out * on (job, instance) group_left (cluster_id) millrace:node)
       - record: millrace:group_late
         expr: max by (job, cluster_id, db, stream, group) (millrace_group_late * on (job, instance) group_left (cluster_id) millrace:node)
       - record: millrace:group_repeated_deliveries
@@ -210,6 +214,13 @@ groups:
         annotations:
           summary: "group {{ $labels.group }} of stream {{ $labels.stream }} has an entry that was delivered {{ $value }} times"
           action: Consumers may be failing on this entry. The console lists it under "Warnings", and XPENDING shows its delivery count. Once you know the cause, XACK it.
+      - alert: MillraceJobsTimeOut
+        expr: last_over_time(millrace:group_timing_out[3m]) == 1 unless last_over_time(millrace:group_paused[3m]) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "group {{ $labels.group }} of stream {{ $labels.stream }} has jobs that keep outlasting ACKWAIT"
+          action: A job can run on several workers at once. Raise ACKWAIT or extend long jobs with XQ.TOUCH, and check whether workers crash.
       - alert: MillraceJobsParked
         expr: last_over_time(millrace:group_parked[3m]) > 0 unless last_over_time(millrace:group_paused[3m]) == 1
         for: 5m
@@ -231,7 +242,7 @@ groups:
           summary: "group {{ $labels.group }} of stream {{ $labels.stream }} had {{ $value | printf \"%.0f\" }} redeliveries in 10 minutes"
           action: Its consumers are failing, exiting, or taking longer than the ACKWAIT of XQ.SET. Check their logs. A consumer can extend the deadline of a long job with XQ.TOUCH.
       - alert: MillraceEntryUnfinished
-        expr: last_over_time(millrace:group_unfinished_seconds[3m]) > 3600 unless last_over_time(millrace:group_paused[3m]) == 1
+        expr: last_over_time(millrace:group_unfinished_seconds[3m]) > 3600 unless last_over_time(millrace:group_paused[3m]) == 1 unless last_over_time(millrace:group_unfinished_seconds[3m]) <= last_over_time(millrace:group_ack_wait_seconds[3m])
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -192,6 +192,25 @@ tests:
           - {labels: '{alertname="MillraceEntryUnfinished",cluster_id="a"}', value: 1}
           - {labels: '{alertname="MillraceDeadLetters",cluster_id="a"}', value: 1}
 
+  - name: a long job raises alerts only beyond ACKWAIT
+    interval: 15s
+    input_series:
+      - {series: 'millrace_log_bytes{job="millrace",instance="a1"}', values: 1x60}
+      - {series: 'millrace_group_unfinished_seconds{job="millrace",instance="a1",db="db0",stream="jobs",group="within"}', values: 4000x60}
+      - {series: 'millrace_group_lag_seconds{job="millrace",instance="a1",db="db0",stream="jobs",group="within"}', values: 0x60}
+      - {series: 'millrace_group_ack_wait_seconds{job="millrace",instance="a1",db="db0",stream="jobs",group="within"}', values: 7200x60}
+      - {series: 'millrace_group_timing_out{job="millrace",instance="a1",db="db0",stream="jobs",group="within"}', values: 0x60}
+      - {series: 'millrace_group_unfinished_seconds{job="millrace",instance="a1",db="db0",stream="jobs",group="beyond"}', values: 4000x60}
+      - {series: 'millrace_group_lag_seconds{job="millrace",instance="a1",db="db0",stream="jobs",group="beyond"}', values: 0x60}
+      - {series: 'millrace_group_ack_wait_seconds{job="millrace",instance="a1",db="db0",stream="jobs",group="beyond"}', values: 30x60}
+      - {series: 'millrace_group_timing_out{job="millrace",instance="a1",db="db0",stream="jobs",group="beyond"}', values: 1x60}
+    promql_expr_test:
+      - eval_time: 10m
+        expr: count by (alertname, group) (ALERTS{stream="jobs",alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="MillraceJobsTimeOut",group="beyond"}', value: 1}
+          - {labels: '{alertname="MillraceEntryUnfinished",group="beyond"}', value: 1}
+
   - name: nodes of version 0.2 do not report their cluster
     interval: 15s
     input_series:

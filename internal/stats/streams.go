@@ -1,6 +1,10 @@
 package stats
 
-import "time"
+import (
+	"math"
+	"strconv"
+	"time"
+)
 
 // Streams lists the streams that the node reports individually, from the partitions that it leads.
 type Streams struct {
@@ -119,6 +123,26 @@ type Queue struct {
 
 	LagBlocked int64 // the part of the lag that ORDERBY, KEYLIMIT or KEYRATE holds back
 	Parked     int   // pending entries that have failed permanently without a dead-letter stream
+
+	TimesOut bool    `json:",omitzero"` // entries keep outlasting ACKWAIT
+	Blocker  Blocker `json:",omitzero"` // the oldest one
+}
+
+// AckWait returns the ACKWAIT setting, or 0 for a plain group.
+func (q *Queue) AckWait() time.Duration {
+	if len(q.Settings) < 2 || q.Settings[0] != "ACKWAIT" {
+		return 0
+	}
+	ms, _ := strconv.ParseInt(q.Settings[1], 10, 64) // the node has formatted it
+	return time.Duration(min(ms, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
+}
+
+// Blocker is a pending entry for which others with the same ORDERBY value wait. The zero value means
+// that there is none.
+type Blocker struct {
+	ID       string
+	Consumer string
+	Delayed  bool // it awaits a retry, and has no consumer
 }
 
 // Rules describes the state of a group's delivery rules.
@@ -139,6 +163,7 @@ type Rules struct {
 type Backlog struct {
 	Value             string // empty for the entries that have none
 	Entries, InFlight int
+	Blocker           Blocker `json:",omitzero"`
 }
 
 // Consumer is a member of a group.

@@ -103,6 +103,11 @@ func (g *Group) add(o *Group) {
 	delivers := g.Lag > 0 && g.Rules.BlockedBy == "" || o.Lag > 0 && o.Rules.BlockedBy == ""
 	g.addPosition(o)
 	g.Pending += o.Pending
+	if o.Behind > g.Behind {
+		g.Queue.Blocker = cmp.Or(o.Queue.Blocker, g.Queue.Blocker)
+	} else {
+		g.Queue.Blocker = cmp.Or(g.Queue.Blocker, o.Queue.Blocker)
+	}
 	g.Behind = max(g.Behind, o.Behind)
 	g.Stuck = max(g.Stuck, o.Stuck)
 	g.Unfinished = max(g.Unfinished, o.Unfinished)
@@ -120,6 +125,7 @@ func (g *Group) add(o *Group) {
 	g.Queue.LagBlocked += o.Queue.LagBlocked
 	g.Queue.Parked += o.Queue.Parked
 	g.Queue.Blocked = g.Queue.Blocked || o.Queue.Blocked
+	g.Queue.TimesOut = g.Queue.TimesOut || o.Queue.TimesOut
 	g.Rules.add(&o.Rules)
 	if delivers {
 		g.Rules.BlockedBy = ""
@@ -160,6 +166,7 @@ func (r *Rules) add(o *Rules) {
 func (b *Backlog) add(o *Backlog) {
 	b.Entries += o.Entries
 	b.InFlight += o.InFlight
+	b.Blocker = cmp.Or(b.Blocker, o.Blocker)
 }
 
 func (c *Consumer) add(o *Consumer) {

@@ -50,6 +50,7 @@ const (
 	BackupsLost Kind = "backups-lost"
 	Late        Kind = "group-late"
 	Fails       Kind = "entry-fails"
+	TimesOut    Kind = "jobs-time-out"
 	Parked      Kind = "jobs-parked"
 	LevelLow    Kind = "queue-level-too-low"
 	CrossSlot   Kind = "cross-slot"
@@ -71,7 +72,7 @@ const (
 var Kinds = []Kind{
 	Leaderless, Refuses, CertEnded, Down, DiskStalled, LinkBroken, Busy,
 	ShardsDown, Differs, ColdDamaged, DiskSlow, LinkFlaps, DiskLow, DiskFills, Unsaved, MemoryLow, ColdBehind,
-	NoPrimary, BackupsLost, ArchiveLate, StandbyLate, LevelLow, Stalled, Late, Fails, CrossSlot, Importing, DeadLetters, Parked,
+	NoPrimary, BackupsLost, ArchiveLate, StandbyLate, LevelLow, Stalled, Late, TimesOut, Fails, CrossSlot, Importing, DeadLetters, Parked,
 	ArchiveGap, BackupLate, BackupLeft, CertEnds, OtherValue, Older, NoStats, LinkSlow,
 }
 

@@ -22,6 +22,12 @@ func (r *Report) checkGroups() {
 			if g.Late {
 				late = append(late, member{s, g})
 			}
+			if g.TimesOut && !g.Rules.Paused {
+				r.add(Finding{
+					Kind: TimesOut, About: s.Name.Short() + " / " + g.Name.Short(), Database: s.Database, Stream: s.Name, Group: g.Name,
+					Says: g.Timeouts(), More: TimeoutAdvice,
+				})
+			}
 			if g.Repeated != "" && !g.Rules.Paused {
 				fail = append(fail, member{s, g})
 			}
@@ -39,6 +45,15 @@ func (r *Report) checkGroups() {
 			More: "Consumers may be failing on this entry. Inspect it, then acknowledge it to stop its redelivery.",
 		})
 	}
+}
+
+// TimeoutAdvice follows Group.Timeouts.
+const TimeoutAdvice = "They are redelivered, so a job can run on several workers at once. " +
+	"Raise ACKWAIT or extend long jobs with XQ.TOUCH, and check whether workers crash."
+
+// Timeouts describes a group for which TimesOut is set.
+func (g *Group) Timeouts() string {
+	return "has jobs that keep outlasting its ACKWAIT of " + seconds(g.AckWait).Round(time.Millisecond).String()
 }
 
 // Group returns a group of the report, or nil.
@@ -80,7 +95,9 @@ func (g *Group) Why() string {
 }
 
 // Cause explains why a group is late, as far as the state of its consumers shows.
-func (g *Group) Cause(now time.Time) string {
+func (g *Group) Cause(now time.Time) string { return g.cause(now) + g.Blocker.sentence() }
+
+func (g *Group) cause(now time.Time) string {
 	inactive, latest := 0, 0.0
 	for _, c := range g.Consumers {
 		if !c.Away {
@@ -110,6 +127,8 @@ func (g *Group) Cause(now time.Time) string {
 		return "Its consumers are still reading, but process entries slowly or do not acknowledge them."
 	case inactive > 0 && len(g.Consumers) == g.InAll: // otherwise the number of inactive consumers is unknown
 		return "Only " + Number(int64(g.InAll-inactive)) + " of its " + Number(int64(g.InAll)) + " consumers " + plural(g.InAll-inactive, "is", "are") + " still reading."
+	case g.IsQueue() && len(g.Consumers) == g.InAll && !slices.ContainsFunc(g.Consumers, func(c Consumer) bool { return c.Pending == 0 }):
+		return "Every consumer is busy with a job. Start more consumers."
 	case g.InAll == 1:
 		return "Its only consumer is reading, but too slowly."
 	}

@@ -43,9 +43,11 @@ func StreamOf(f *stats.Stream, mayLag func(group string) time.Duration) Stream {
 			Repeated: g.Repeated.ID, Times: g.Repeated.Times, Backlog: g.Backlog(), LagBlocked: g.Queue.LagBlocked, Parked: g.Queue.Parked,
 			Settings: texts(g.Queue.Settings), InFlight: g.Queue.InFlight, Held: g.Queue.Held, Waiting: g.Queue.Waiting, Blocked: g.Queue.Blocked, Dead: g.Done.Dead,
 			Rules: rulesOf(&g.Rules), InAll: g.Consumers, Consumers: make([]Consumer, len(g.Shown)), Shards: groupShardsOf(g.Shards),
+			AckWait: g.Queue.AckWait().Seconds(), TimesOut: g.Queue.TimesOut, Blocker: blockerOf(g.Queue.Blocker),
 		}
 		for j, c := range g.Shown {
-			inactive := c.Idle > mayLag(g.Name)
+			working := c.Pending > 0 && c.Idle <= g.Queue.AckWait()
+			inactive := c.Idle > mayLag(g.Name) && !working
 			s.Groups[i].Consumers[j] = Consumer{
 				Name: Text(c.Name), Pending: c.Pending, Idle: c.Idle.Seconds(), Got: max(c.Inactive.Seconds(), -1), Away: inactive, Silent: inactive && c.Pending > 0,
 			}

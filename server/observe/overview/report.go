@@ -213,6 +213,10 @@ type Group struct {
 	LagBlocked int64 `json:"lag_blocked"` // the part of Lag that ORDERBY, KEYLIMIT or KEYRATE holds back
 	Parked     int   `json:"parked"`      // pending entries that have failed permanently
 
+	AckWait  float64 `json:"ack_wait_seconds,omitempty"`
+	TimesOut bool    `json:"times_out,omitempty"` // jobs keep outlasting ACKWAIT
+	Blocker  Blocker `json:"blocker,omitzero"`    // the oldest one
+
 	Shards []GroupShard `json:"shards,omitempty"` // only if a single topic was requested
 }
 
@@ -224,7 +228,7 @@ type Consumer struct {
 	Name    Text    `json:"name"`
 	Pending int     `json:"pending"`
 	Idle    float64 `json:"idle_seconds"`     // time since its last read attempt
-	Away    bool    `json:"away"`             // it has not tried to read for longer than its group's allowed lag
+	Away    bool    `json:"away"`             // it has not tried to read for longer than its group's allowed lag, and has no job within ACKWAIT
 	Got     float64 `json:"inactive_seconds"` // time since it last received an entry; -1 if it never did
 	Silent  bool    `json:"silent"`           // it holds pending entries but has stopped reading (Away)
 }

@@ -21,15 +21,41 @@ type Rules struct {
 
 // Backlog is the sub-queue of one value.
 type Backlog struct {
-	Value    Text `json:"value"`
-	Entries  int  `json:"entries"`
-	InFlight int  `json:"in_flight"`
+	Value    Text    `json:"value"`
+	Entries  int     `json:"entries"`
+	InFlight int     `json:"in_flight"`
+	Blocker  Blocker `json:"blocker,omitzero"`
+}
+
+// Blocker is a job for which others with the same ORDERBY value wait; see stats.Blocker.
+type Blocker struct {
+	ID       string `json:"id"`
+	Consumer Text   `json:"consumer"`
+	Delayed  bool   `json:"delayed"`
+}
+
+func blockerOf(b stats.Blocker) Blocker { return Blocker{b.ID, Text(b.Consumer), b.Delayed} }
+
+// State describes where the job is.
+func (b Blocker) State() string {
+	if b.Delayed {
+		return "awaiting a retry"
+	}
+	return "in flight at " + b.Consumer.Short()
+}
+
+// sentence names the job in a sentence with a leading space, or returns "".
+func (b Blocker) sentence() string {
+	if b.ID == "" {
+		return ""
+	}
+	return " The oldest job that blocks an ORDERBY value is " + b.ID + ", " + b.State() + "."
 }
 
 func rulesOf(f *stats.Rules) Rules {
 	r := Rules{Skipped: f.Skipped, Expired: f.Expired, Paused: f.Paused, PausedUntil: f.PausedUntil, BlockedBy: f.BlockedBy, Owner: Text(f.Owner), Epoch: f.Epoch}
 	for _, b := range f.Backlogs {
-		r.Backlogs = append(r.Backlogs, Backlog{Text(b.Value), b.Entries, b.InFlight})
+		r.Backlogs = append(r.Backlogs, Backlog{Text(b.Value), b.Entries, b.InFlight, blockerOf(b.Blocker)})
 	}
 	for _, name := range f.MissingFields {
 		r.MissingFields = append(r.MissingFields, Text(name))

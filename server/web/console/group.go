@@ -16,7 +16,7 @@ type groupPage struct {
 	pageURL
 	subject
 	*overview.Group
-	Warning string // why the group is lagging; "" if it is not
+	Warning string // why the group is lagging or timing out; "" if it is not
 	Status  groupStatus
 	Pace    string              // describes whether the group is catching up
 	Holds   int                 // entries pending for consumers that have stopped reading
@@ -48,6 +48,9 @@ func loadGroup(r *request) (string, any, error) {
 	page.Status = statusOf(g)
 	if g.Late {
 		page.Warning = "This group " + g.Why() + ". " + g.Cause(r.now())
+	}
+	if g.TimesOut && !g.Rules.Paused {
+		page.Warning = strings.TrimSpace(page.Warning + " This group " + g.Timeouts() + ". " + overview.TimeoutAdvice)
 	}
 	_, _, page.Holds = g.Silence(time.Now())
 	page.Pace = r.lagTrend(g.Lag)

@@ -48,7 +48,7 @@ func statusOf(g *overview.Group) groupStatus {
 		return groupPaused
 	case g.Late:
 		return groupLags
-	case g.Repeated != "":
+	case g.Repeated != "" || g.TimesOut:
 		return groupRedelivers
 	case g.InAll == 0:
 		return groupUnread

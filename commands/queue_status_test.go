@@ -1,0 +1,66 @@
+package commands_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/stats"
+)
+
+func aMinute(string) time.Duration { return time.Minute }
+
+func (a *applier) firstQueue() stats.Queue { return a.streams(1).Shown[0].Shown[0].Queue }
+
+func TestRecurringTimeoutsAreReported(t *testing.T) {
+	for _, settings := range []string{"", "ORDERBY k", "FAIRBY k", "RATE 100 1", "EXCLUSIVE"} {
+		m := queueWith(t, 5, settings, "abcde")
+		check := func(when string, want bool) {
+			if got := m.firstQueue().TimesOut; got != want {
+				t.Errorf("%q, %s: times out: %t", settings, when, got)
+			}
+		}
+		for worker := range 4 {
+			m.expect(t, fmt.Sprint("ALL w", worker))
+			check(fmt.Sprint("worker ", worker), worker >= 2)
+			m.now += 1500
+		}
+		m.expect(t, "XACK jobs g 1 2 3 4 5")
+		m.now += 62_000
+		check("a minute later", false)
+	}
+}
+
+func TestRetriesAreNoTimeouts(t *testing.T) {
+	m := queueWith(t, 5, "", "a")
+	for range 4 {
+		m.expect(t, "ALL c => (1-0)\nXQ.NACK jobs g c FAIL IDS 1 1 DELAY 1")
+		m.now += 1500
+	}
+	if m.firstQueue().TimesOut {
+		t.Error("the queue times out")
+	}
+}
+
+func TestBlockingJobIsNamed(t *testing.T) {
+	for _, level := range []uint32{4, 5} {
+		m := queueWith(t, level, "ORDERBY k", "abb")
+		for _, step := range []struct {
+			line string
+			want stats.Blocker
+		}{
+			{"ALL c", stats.Blocker{ID: "2-0", Consumer: "c"}},
+			{"XQ.NACK jobs g c FAIL IDS 1 2 DELAY 5000", stats.Blocker{ID: "2-0", Delayed: true}},
+		} {
+			m.expect(t, step.line)
+			if got := m.firstQueue().Blocker; got != step.want {
+				t.Errorf("level %d: %+v, want %+v", level, got, step.want)
+			}
+			f, _ := commands.Views{m.machine.View()}.StreamStats(0, []byte("jobs"), commands.StreamOptions{Now: m.now, MayLag: aMinute})
+			if got := f.Shown[0].Rules.Backlogs; len(got) != 1 || got[0].Value != "b" || got[0].Blocker.ID != "2-0" {
+				t.Errorf("level %d: the backlogs are %+v", level, got)
+			}
+		}
+	}
+}

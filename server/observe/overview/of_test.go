@@ -1,0 +1,27 @@
+package overview_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+func TestWorkerIsActiveWithinAckWait(t *testing.T) {
+	for idle, inactive := range map[time.Duration]bool{70 * time.Second: false, 61 * time.Minute: true} {
+		f := stats.Stream{Shown: []stats.Group{{
+			Queue:     stats.Queue{Settings: []string{"ACKWAIT", "3600000"}, Blocker: stats.Blocker{ID: "2-0", Consumer: "ann"}},
+			Consumers: 1, Shown: []stats.Consumer{{Name: "ann", Pending: 1, Idle: idle}},
+		}}}
+		g := overview.StreamOf(&f, func(string) time.Duration { return time.Minute }).Groups[0]
+		cause := g.Cause(noon)
+		if g.Consumers[0].Silent != inactive || strings.Contains(cause, "redelivered") != inactive {
+			t.Errorf("after %s: %+v: %s", idle, g.Consumers[0], cause)
+		}
+		if !strings.Contains(cause, "2-0, in flight at ann") {
+			t.Errorf("the blocking job is not named: %s", cause)
+		}
+	}
+}
