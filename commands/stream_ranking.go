@@ -2,8 +2,8 @@ package commands
 
 import (
 	"cmp"
+	"container/heap"
 	"errors"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -27,8 +27,8 @@ type chosenStream struct {
 // StreamOrder is the sort order of streams. Names sort in ascending order, and everything else in descending order.
 type StreamOrder string
 
-// The sort orders. ByNeed lists the streams with lagging groups before the others, and sorts each part by the number of recently added
-// entries.
+// The sort orders. ByNeed lists the streams with lagging groups first, then those with other warnings, and sorts each part by
+// the number of recently added entries.
 const (
 	ByNeed    StreamOrder = ""
 	ByName    StreamOrder = "name"
@@ -37,7 +37,12 @@ const (
 	ByLag     StreamOrder = "lag"
 	ByPending StreamOrder = "pending"
 	ByBehind  StreamOrder = "behind"
+
+	byTracking StreamOrder = "tracking" // see trackingRank
 )
+
+// streamOrders lists the orders of a summary.
+var streamOrders = [...]StreamOrder{ByName, ByNeed, ByEntries, ByAdded, ByLag, ByPending, ByBehind, byTracking}
 
 var errStreamOrder = errors.New("ERR syntax error: BY must be need, name, entries, added, lag, pending or behind")
 
@@ -56,8 +61,12 @@ func ParseStreamOrder(b []byte) (StreamOrder, error) {
 // valueOf returns a stream's sort key. For per-group values, it uses the maximum over all groups.
 func (o *StreamOptions) valueOf(s *keyspace.StreamValue, added uint64) (value uint64) {
 	switch o.By {
-	case ByNeed, ByAdded:
+	case ByNeed:
+		value = added
+	case ByAdded:
 		return added
+	case byTracking:
+		return trackingRank(s.EntriesAdded(), s.LastID(), o.Now)
 	case ByName:
 		return 0
 	case ByEntries:
@@ -65,6 +74,10 @@ func (o *StreamOptions) valueOf(s *keyspace.StreamValue, added uint64) (value ui
 	}
 	s.EachGroup(func(_ string, g *groups.Group) bool {
 		switch o.By {
+		case ByNeed:
+			if isWarned(g, o.Now) {
+				value |= rankWarned
+			}
 		case ByLag:
 			value = max(value, lagOf(s, g))
 		case ByPending:
@@ -79,6 +92,9 @@ func (o *StreamOptions) valueOf(s *keyspace.StreamValue, added uint64) (value ui
 
 // maxValueOf returns an upper bound of valueOf for an idle stream.
 func (o *StreamOptions) maxValueOf(s *streams.Idle) uint64 {
+	if o.By == byTracking {
+		return trackingRank(s.EntriesAdded(), s.LastID(), o.Now)
+	}
 	recent := s.LastID().Ms >= uint64(max(o.Now-recentWindow, 0))
 	if o.By == ByEntries || recent && (o.By == ByNeed || o.By == ByAdded) {
 		return s.Len()
@@ -86,81 +102,120 @@ func (o *StreamOptions) maxValueOf(s *streams.Idle) uint64 {
 	return 0
 }
 
-// yieldEvery is the number of keys after which a scan yields the CPU, so that it does not delay clients.
-const yieldEvery = 1000
+// isWarned reports whether a group has jobs that time out, keep failing or are parked.
+func isWarned(g *groups.Group, now int64) bool {
+	return now < g.TimesOutUntil() || g.Parked() > 0 || g.Tally().Redeliveries > 0 && repeated(g).Times > 0
+}
 
 // recentWindow is how long an entry counts as recently added, in ms.
 const recentWindow = 60_000
 
-// compare orders streams as they are shown.
-func (s chosenStream) compare(o chosenStream) int {
-	if s.late != o.late {
-		if s.late {
-			return -1
-		}
-		return 1
+func (s chosenStream) rank() rank {
+	if s.late {
+		return rank{s.value | rankLate, s.key.Name()}
 	}
-	if s.value != o.value {
-		return cmp.Compare(o.value, s.value)
-	}
-	return strings.Compare(s.key.Name(), o.key.Name())
+	return rank{s.value, s.key.Name()}
 }
 
-// idleFilter reports whether a scan must expand an idle stream. Expanding allocates, and a node can have millions.
-type idleFilter func(*keyspace.Key, *streams.Idle) bool
+// compare orders streams as they are shown.
+func (s chosenStream) compare(o chosenStream) int {
+	return cmp.Or(s.rank().compare(o.rank()), cmp.Compare(s.db, o.db))
+}
 
-func skipIdle(*keyspace.Key, *streams.Idle) bool { return false }
-
-// walkStreams calls fn for each stream of all databases, except the idle ones that wants rejects.
-func walkStreams(views []*View, now int64, wants idleFilter, fn func(v *View, db int, k *keyspace.Key, s *keyspace.StreamValue)) {
-	seen := 0
-	for _, v := range views {
-		for i := range v.state.Databases() {
-			v.state.DB(i).Each(func(k *keyspace.Key) bool {
-				seen++
-				if seen%yieldEvery == 0 {
-					runtime.Gosched()
-				}
-				if idle := k.IdleStream(); k.Expired(now) || idle != nil && !wants(k, idle) {
-					return true
-				}
-				if s, err := k.Stream(); err == nil {
-					fn(v, i, k, s)
-				}
-				return true
-			})
-		}
+// bound returns a rank that no stream of the subtree precedes.
+func (t subtree) bound() rank {
+	best := t.best[max(slices.Index(streamOrders[:], t.in.By), 0)]
+	if t.in.By != ByBehind {
+		return best
 	}
+	best.value = uint64(age(neverMs-int64(best.value), t.in.Now))
+	if best.value == 0 {
+		return t.best[0] // all streams are tied, so their names decide
+	}
+	return best
+}
+
+// boundedSubtree is a subtree with its bound.
+type boundedSubtree struct {
+	subtree
+	first rank
+}
+
+// subtreeHeap implements heap.Interface. It yields the subtree with the best bound first.
+type subtreeHeap []*boundedSubtree
+
+func (h subtreeHeap) Len() int           { return len(h) }
+func (h subtreeHeap) Less(i, j int) bool { return h[i].first.compare(h[j].first) < 0 }
+func (h subtreeHeap) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
+func (h *subtreeHeap) Push(t any)        { *h = append(*h, t.(*boundedSubtree)) }
+
+func (h *subtreeHeap) Pop() any {
+	last := (*h)[len(*h)-1]
+	*h = (*h)[:len(*h)-1]
+	return last
 }
 
 // chooseStreams returns the streams to show, in order, and the total number of matching streams.
-func chooseStreams(views []*View, o StreamOptions) (chosen []chosenStream, all int) {
-	c := topStreams{StreamOptions: o, limit: o.Skip + o.Most}
-	mayRank := func(k *keyspace.Key, s *streams.Idle) bool {
-		if o.Match != "" && !glob.Match(o.Match, k.Name()) {
-			return false
-		}
-		if c.outranks(chosenStream{key: k, value: o.maxValueOf(s)}) {
-			all++
-			return false
-		}
-		return true
+func chooseStreams(views Views, o StreamOptions) (chosen []chosenStream, all int) {
+	top := topStreams{StreamOptions: o, limit: o.Skip + o.Most}
+	if strings.Trim(o.Match, "*") == "" {
+		all = top.addBest(views.subtrees(&o))
+	} else {
+		all = top.addMatching(views.subtrees(&o))
 	}
-	walkStreams(views, o.Now, mayRank, func(v *View, db int, k *keyspace.Key, s *keyspace.StreamValue) {
-		if inTopic(s) || !o.matches(k.Name(), s) {
-			return
-		}
-		all++
-		added := addedRecently(s, o.Now)
-		c.add(chosenStream{v, db, k, false, added, o.valueOf(s, added)}, s)
-	})
-	best := c.best()
+	best := top.best()
 	return best[min(o.Skip, len(best)):], all
 }
 
-// matches reports whether the name of the stream or of one of its groups matches o.Match.
-func (o *StreamOptions) matches(name string, s *keyspace.StreamValue) bool {
-	if o.Match == "" || glob.Match(o.Match, name) {
+// addBest opens the subtrees that can have top streams. It returns the number of all streams.
+func (ts *topStreams) addBest(roots []subtree) (all int) {
+	var unopened subtreeHeap
+	push := func(t subtree) {
+		if first := t.bound(); t.streams > 0 && !ts.outranks(first) {
+			heap.Push(&unopened, &boundedSubtree{t, first})
+		}
+	}
+	for _, t := range roots {
+		all += t.streams
+		push(t)
+	}
+	for len(unopened) > 0 && !ts.outranks(unopened[0].first) {
+		t := heap.Pop(&unopened).(*boundedSubtree)
+		for child := range t.children {
+			push(child)
+		}
+		t.in.eachStream(t.Subtree, func(k *keyspace.Key) {
+			if !ts.outranks(rank{t.first.value, k.Name()}) {
+				ts.add(t.in, k)
+			}
+		})
+	}
+	return all
+}
+
+// addMatching adds the streams that match the pattern, and returns their number.
+func (ts *topStreams) addMatching(roots []subtree) (all int) {
+	for _, t := range roots {
+		t.walk(func(s *summary) bool { return s.streams > 0 }, func(k *keyspace.Key) {
+			if ts.matches(k) {
+				all++
+				ts.add(t.in, k)
+			}
+		})
+	}
+	return all
+}
+
+// matches reports whether a stream is not part of a topic, and its name or that of one of its groups matches o.Match.
+func (o *StreamOptions) matches(k *keyspace.Key) bool {
+	if k.IdleStream() != nil {
+		return glob.Match(o.Match, k.Name())
+	}
+	s := streamOf(k)
+	if inTopic(s) {
+		return false
+	}
+	if glob.Match(o.Match, k.Name()) {
 		return true
 	}
 	found := false
@@ -180,26 +235,38 @@ type topStreams struct {
 }
 
 // add adds a candidate. It checks whether the stream's groups lag only if that can affect the result, because the check is expensive.
-func (ts *topStreams) add(s chosenStream, value *keyspace.StreamValue) {
+func (ts *topStreams) add(in *summarizer, k *keyspace.Key) {
+	if idle := k.IdleStream(); idle != nil && ts.outranks(rank{ts.maxValueOf(idle), k.Name()}) {
+		return // expanding an idle stream allocates
+	}
+	value := streamOf(k)
+	if inTopic(value) {
+		return
+	}
+	s := chosenStream{view: in.view, db: in.db, key: k}
+	if ts.By != byTracking {
+		s.added = addedRecently(value, ts.Now)
+	}
+	s.value = ts.valueOf(value, s.added)
 	if ts.By == ByNeed {
 		s.late = true
-		if ts.outranks(s) {
+		if ts.outranks(s.rank()) {
 			return
 		}
 		s.late = hasLate(value, ts.StreamOptions)
 	}
-	if ts.outranks(s) {
+	if ts.outranks(s.rank()) {
 		return
 	}
 	ts.candidates = append(ts.candidates, s)
 	if len(ts.candidates) >= 2*ts.limit {
-		ts.candidates, ts.full = ts.best(), ts.limit > 0
+		ts.candidates, ts.full = ts.best(), true
 	}
 }
 
-// outranks reports whether s ranks too low to be among the top streams.
-func (ts *topStreams) outranks(s chosenStream) bool {
-	return ts.full && s.compare(ts.candidates[ts.limit-1]) >= 0
+// outranks reports whether r is too low to be among the top streams.
+func (ts *topStreams) outranks(r rank) bool {
+	return ts.limit == 0 || ts.full && r.compare(ts.candidates[ts.limit-1].rank()) > 0
 }
 
 func (ts *topStreams) best() []chosenStream {

@@ -24,6 +24,8 @@ type StreamOptions struct {
 	Most   int // maximum number of streams to return
 	// FixedLimits allows as many groups and consumers as for Most streams, even if there are fewer.
 	FixedLimits bool `json:"-"`
+	// LagSetting must differ if MayLag does, because results are cached.
+	LagSetting string `json:"-"`
 }
 
 // capacity returns the limit on all groups, and on all consumers, of that many streams.
@@ -179,24 +181,33 @@ func unread(s *streams.Stream, g *groups.Group, now int64) time.Duration {
 }
 
 // unreadBetween is like unread, but the result is exact only if it is between least and most. Otherwise it is on the same side of
-// them as the exact value. That saves most disk reads in a scan of all streams.
+// them as the exact value. That saves most disk reads.
 func unreadBetween(s *streams.Stream, g *groups.Group, now int64, least, most time.Duration) time.Duration {
-	next := s.FirstID()
-	if last, ok := s.LastEntryID(); !ok || !g.LastID().Less(last) {
-		return 0
+	low, high := nextUnread(s, g)
+	sameAge := low.Ms == high.Ms || high.Ms < minTimeID
+	outside := low.Ms >= minTimeID && (entryAge(low, now) <= least || entryAge(high, now) > most)
+	if sameAge || outside {
+		return entryAge(high, now)
 	}
+	return entryAge(idAfter(s, g.LastID()), now)
+}
+
+// nextUnread returns bounds of the oldest undelivered ID, which differ only if the entry is cold.
+// They are zero if there is no such entry.
+func nextUnread(s *streams.Stream, g *groups.Group) (low, high streams.ID) {
+	if last, ok := s.LastEntryID(); !ok || !g.LastID().Less(last) {
+		return low, high
+	}
+	next := s.FirstID()
 	if queued, ok := g.Rules().OldestQueued(); ok && !queued.Less(next) {
 		next = queued
 	} else if !g.LastID().Less(next) {
-		low, high, packed := streams.PackedAfter(s, g.LastID())
-		sameAge := low.Ms == high.Ms || high.Ms < minTimeID
-		outside := low.Ms >= minTimeID && (entryAge(low, now) <= least || entryAge(high, now) > most)
-		if packed && (sameAge || outside) {
-			return entryAge(high, now)
+		if low, high, packed := streams.PackedAfter(s, g.LastID()); packed {
+			return low, high
 		}
 		next = idAfter(s, g.LastID())
 	}
-	return entryAge(next, now)
+	return next, next
 }
 
 // idAfter returns the ID of the entry after id, or id itself if the entries cannot be read from disk. Corruption in one stream must
@@ -250,7 +261,7 @@ func entryAge(id streams.ID, now int64) time.Duration {
 	if id.Ms < minTimeID {
 		return 0
 	}
-	return age(int64(id.Ms), now)
+	return age(timeOfID(id), now)
 }
 
 // stuck returns the time since the oldest delivery among the pending entries, or 0 if there is none.
@@ -271,29 +282,12 @@ func age(ms, now int64) time.Duration {
 const maxDeadLetterStreams = 100
 
 // DeadLetters returns the non-empty dead-letter streams, most recently written first.
-func (vs Views) DeadLetters() []stats.DeadLetterStream {
-	type dbKey struct {
-		db   int
-		name string
-	}
-	deadKeys := make(map[dbKey]bool)
-	walkStreams(vs, 0, skipIdle, func(_ *View, db int, _ *keyspace.Key, s *keyspace.StreamValue) {
-		s.EachGroup(func(_ string, g *groups.Group) bool {
-			if to := g.Policy().DeadLetters; to != "" && !inTopic(s) {
-				deadKeys[dbKey{db, to}] = true
+func (vs Views) DeadLetters(o StreamOptions) (all []stats.DeadLetterStream) {
+	for _, t := range vs.subtrees(&o) {
+		for _, dead := range t.deadLetters {
+			if s := t.in.find(dead.name); s != nil {
+				all = append(all, stats.DeadLetterStream{Database: t.in.db, Stream: dead.name, Length: s.Len(), Last: dead.value})
 			}
-			return true
-		})
-	})
-	var all []stats.DeadLetterStream
-	for at := range deadKeys {
-		k := vs.key(at.db, []byte(at.name))
-		if k == nil {
-			continue
-		}
-		if s, err := k.Stream(); err == nil && !inTopic(s) && s.Len() > 0 {
-			last, _ := s.LastEntryID()
-			all = append(all, stats.DeadLetterStream{Database: at.db, Stream: at.name, Length: s.Len(), Last: last.Ms})
 		}
 	}
 	return newestDeadLetters(all)
@@ -334,21 +328,20 @@ const (
 
 // TrackedStats returns the statistics of the streams and groups that are recorded over time. The selection is mostly stable between
 // calls. maxLag is the largest time lag of any group in any stream of the views. topics is the result of WholeTopics.
-func TrackedStats(views []*View, topics []stats.Stream, now int64) (kept []stats.Stream, maxLag time.Duration) {
-	o := StreamOptions{Now: now, MayLag: func(string) time.Duration { return 0 }, By: ByName}
-	kept, topicGroups := trackedTopics(topics)
-	c := topStreams{StreamOptions: o, limit: maxTrackedStreams - len(kept)}
-	mayRank := func(k *keyspace.Key, s *streams.Idle) bool {
-		return !c.outranks(chosenStream{key: k, value: trackingRank(s.EntriesAdded(), s.LastID(), now)})
+func TrackedStats(views Views, topics []stats.Stream, o StreamOptions) (kept []stats.Stream, maxLag time.Duration) {
+	for _, t := range views.subtrees(&o) {
+		t.walk(func(s *summary) bool { return age(s.waiting, o.Now) > maxLag }, func(k *keyspace.Key) {
+			if k.IdleStream() == nil {
+				maxLag = maxLagOf(streamOf(k), o.Now, maxLag)
+			}
+		})
 	}
-	walkStreams(views, now, mayRank, func(v *View, db int, k *keyspace.Key, s *keyspace.StreamValue) {
-		if !inTopic(s) {
-			c.add(chosenStream{view: v, db: db, key: k, value: trackingRank(s.EntriesAdded(), s.LastID(), now)}, s)
-		}
-		maxLag = maxLagOf(s, now, maxLag)
-	})
+	kept, topicGroups := trackedTopics(topics)
+	o.By, o.Most = byTracking, maxTrackedStreams-len(kept)
+	chosen, _ := chooseStreams(views, o)
+	o.MayLag = func(string) time.Duration { return 0 } // if groups are omitted, prefer those with any lag
 	capacity := maxTrackedGroups - topicGroups
-	for _, stream := range c.best() {
+	for _, stream := range chosen {
 		r := streamReporter{StreamOptions: o, groups: min(capacity, TrackedPerStream)}
 		f := r.stream(stream)
 		capacity -= len(f.Shown)
@@ -371,11 +364,13 @@ func trackedTopics(topics []stats.Stream) (kept []stats.Stream, groupCount int) 
 	return kept, groupCount
 }
 
+const trackedFor = 24 * time.Hour
+
 // trackingRank ranks a stream by the magnitude of its total number of added entries, which rarely changes. Streams that have been
-// inactive for a day rank last.
+// inactive for trackedFor rank last.
 func trackingRank(added uint64, last streams.ID, now int64) uint64 {
 	size := uint64(bits.Len64(added))
-	if size > 0 && entryAge(last, now) < 24*time.Hour {
+	if size > 0 && entryAge(last, now) < trackedFor {
 		size += 64
 	}
 	return size

@@ -138,7 +138,7 @@ func TestTrackedStatsAreOfLargeStreams(t *testing.T) {
 	a := newApplier()
 	begin := a.now
 	kept := func() []stats.Stream {
-		kept, latest := commands.TrackedStats([]*commands.View{a.machine.View()}, nil, a.now)
+		kept, latest := commands.TrackedStats([]*commands.View{a.machine.View()}, nil, a.statsOptions())
 		if want := time.Duration(a.now-begin) * time.Millisecond; latest != want {
 			t.Errorf("the latest group is %s behind, want %s", latest, want)
 		}
@@ -286,7 +286,9 @@ func BenchmarkStreamStats(b *testing.B) {
 // Dead letters are found no matter how many other streams are busier.
 func TestDeadLettersAreFound(t *testing.T) {
 	a := newApplier()
-	deadLetters := func() []stats.DeadLetterStream { return commands.Views{a.machine.View().At(a.now)}.DeadLetters() }
+	deadLetters := func() []stats.DeadLetterStream {
+		return commands.Views{a.machine.View().At(a.now)}.DeadLetters(a.statsOptions())
+	}
 	a.do("XADD", "jobs", "*", "f", "1")
 	a.do("XGROUP", "CREATE", "jobs", "crew", "0")
 	a.do("XQ.SET", "jobs", "GROUP", "crew", "ACKWAIT", "1000", "DEADLETTER", "1", "{jobs}.dead")

@@ -2,10 +2,12 @@ package commands
 
 import (
 	"cmp"
-	"maps"
 	"runtime"
 	"slices"
+	"time"
 
+	"github.com/millrace-io/millrace/glob"
+	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/stats"
@@ -28,31 +30,112 @@ func (vs Views) HasTopics() bool {
 	return false
 }
 
-// TopicParts returns the parts of the topics that match o.Match. If limit is not 0, each view reports
-// only so many, the first by name.
+// TopicParts returns the parts of the topics that match o.Match. If limit is not 0, each database of a
+// view reports only so many, the first by name.
 func (vs Views) TopicParts(o StreamOptions, limit int) (all []stats.Stream) {
-	for one := range slices.Chunk(vs, 1) {
-		if !one.HasTopics() {
+	matches := func(g stats.Group) bool { return glob.Match(o.Match, g.Name) }
+	for _, v := range vs {
+		if !(Views{v}).HasTopics() {
 			continue
 		}
-		byName := map[string][]chosenStream{}
-		walkStreams(one, o.Now, skipIdle, func(v *View, db int, k *keyspace.Key, s *keyspace.StreamValue) {
-			active := s.Definition() != nil || s.Shard() != nil && s.Shard().Token == 0
-			if name := topic.NameOf(k.Name()); active && o.matches(name, s) {
-				byName[name] = append(byName[name], chosenStream{view: v, db: db, key: k})
-			}
-		})
-		names := slices.Sorted(maps.Keys(byName))
-		var parts []stats.Stream
-		for _, name := range names[:min(len(names), cmp.Or(limit, len(names)))] {
-			parts = parts[:0]
-			for _, c := range byName[name] {
-				parts = append(parts, topicPart(c, o, maxShownConsumers))
-			}
-			all = append(all, stats.MergeTopics(parts)...)
+		polled := v.m.seen.polled()
+		for db := range v.state.Databases() {
+			before := len(all)
+			v.state.EachTopic(db, func(t keyspace.ViewedTopic) bool {
+				c, _ := t.Cached().(*cachedPart)
+				if c == nil || !c.valid.contains(o.Now) || c.lagSetting != o.LagSetting || polled[stats.StreamName{Database: db, Name: t.Name()}] {
+					c = v.mergeShards(db, t, o)
+					t.Cache(c)
+				}
+				if f := c.part; f != nil && (o.Match == "" || glob.Match(o.Match, f.Name) || slices.ContainsFunc(f.Shown, matches)) {
+					all = append(all, c.at(db, o.Now))
+				}
+				return limit == 0 || len(all)-before < limit
+			})
 		}
 	}
 	return all
+}
+
+// polled returns the streams and topics whose consumers were seen later than the state shows.
+func (s *seenTimes) polled() map[stats.StreamName]bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all := map[stats.StreamName]bool{}
+	for of := range s.buffered {
+		all[stats.StreamName{Database: of.db, Name: topic.NameOf(of.key)}] = true
+	}
+	return all
+}
+
+// cachedPart is one partition's part of a topic. While it is valid, only its ages change, so an idle
+// topic costs the same with any number of shards. It is immutable.
+type cachedPart struct {
+	valid      period
+	lagSetting string
+	part       *stats.Stream // nil if no shard is active
+}
+
+func (v *View) mergeShards(db int, t keyspace.ViewedTopic, o StreamOptions) *cachedPart {
+	c := &cachedPart{valid: period{o.Now, neverMs}, lagSetting: o.LagSetting}
+	add := func(k *keyspace.Key, s *keyspace.StreamValue) {
+		f := topicPart(chosenStream{view: v, db: db, key: k}, o, maxShownConsumers)
+		c.limitValidity(&f, s, &o)
+		if c.part == nil {
+			c.part = new(f)
+		} else {
+			c.part.AddPart(&f)
+		}
+	}
+	name := []byte(t.Name())
+	k := Views{v}.key(db, name)
+	if d := streamOf(k).Definition(); d != nil && d.ID == t.Spec().ID {
+		add(k, streamOf(k))
+	}
+	v.eachShard(db, name, t.Spec(), add)
+	return c
+}
+
+// limitValidity ends the validity when time alone can change more than the ages of a shard.
+func (c *cachedPart) limitValidity(f *stats.Stream, s *keyspace.StreamValue, o *StreamOptions) {
+	if f.Added > 0 {
+		c.valid.until = o.Now
+	}
+	for i := range f.Shown {
+		shown := &f.Shown[i]
+		g := s.Group([]byte(shown.Name))
+		c.valid.before(g.TimesOutUntil())
+		c.valid.before(g.Rules().PausedUntil())
+		c.valid.before(deliveredSince(g) + 1)
+		mayBeLate := !c.valid.before(o.lateFrom(shown.Name, g, waitingSince(s.Stream, g)))
+		_, delays := g.NextHeld()
+		if mayBeLate && !shown.Late || delays || shown.Rules.BlockedBy == string(groups.ByRate) {
+			c.valid.until = o.Now
+		}
+	}
+}
+
+// at returns a copy of the part, with its ages at now.
+func (c *cachedPart) at(db int, now int64) stats.Stream {
+	f, elapsed := *c.part, age(c.valid.from, now)
+	f.Database, f.Topic, f.Shown = db, new(*f.Topic), slices.Clone(f.Shown)
+	f.Topic.Found = slices.Clip(f.Topic.Found) // AddPart appends to it
+	for i := range f.Shown {
+		g := &f.Shown[i]
+		for _, age := range [...]*time.Duration{&g.Behind, &g.Stuck, &g.Unfinished} {
+			if *age > 0 {
+				*age += elapsed
+			}
+		}
+		g.Shown = slices.Clone(g.Shown)
+		for j := range g.Shown {
+			g.Shown[j].Idle += elapsed
+			if g.Shown[j].Inactive >= 0 {
+				g.Shown[j].Inactive += elapsed
+			}
+		}
+	}
+	return f
 }
 
 // topicPart returns the statistics of a definition or a shard. All shards select their groups and consumers alike, by name.
@@ -174,6 +257,9 @@ func rankTopic(f *stats.Stream, by StreamOrder) {
 		switch by {
 		case ByNeed:
 			f.Late = f.Late || g.Late
+			if g.Queue.TimesOut || g.Queue.Parked > 0 || g.Repeated.Times > 0 {
+				f.Rank |= rankWarned
+			}
 		case ByLag:
 			f.Rank = max(f.Rank, uint64(g.Lag))
 		case ByPending:

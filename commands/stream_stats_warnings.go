@@ -13,26 +13,39 @@ const maxGroupWarnings = 100
 // HasOutdatedGroups reports whether a group needs a higher feature level to be safe.
 func (m *Machine) HasOutdatedGroups() bool { return m.level < levelQueues && m.state.HasOutdated() }
 
+func (v *View) isOutdated(s *keyspace.StreamValue, g *groups.Group) bool {
+	return v.level < levelQueues && (groups.NeedsUpgrade(g) || redriveDeletesJobs(s, g))
+}
+
 // GroupWarnings returns the first groups that have parked entries, or need a higher feature level.
-func (vs Views) GroupWarnings() (all []stats.GroupWarning) {
+func (vs Views) GroupWarnings(o StreamOptions) (all []stats.GroupWarning) {
+	last := stats.GroupWarning{Database: keyspace.MaxDatabases} // later streams are not needed
 	compact := func() {
 		all = stats.MergeGroupWarnings(all)
-		all = all[:min(len(all), maxGroupWarnings)]
+		if len(all) >= maxGroupWarnings {
+			all, last = all[:maxGroupWarnings], all[maxGroupWarnings-1]
+		}
 	}
-	walkStreams(vs, 0, skipIdle, func(v *View, db int, k *keyspace.Key, s *keyspace.StreamValue) {
-		s.EachGroup(func(name string, g *groups.Group) bool {
-			outdated := v.level < levelQueues && (groups.NeedsUpgrade(g) || redriveDeletesJobs(s, g))
-			if outdated || g.Parked() > 0 {
-				all = append(all, stats.GroupWarning{
-					Database: db, Stream: topic.NameOf(k.Name()), Group: name, Parked: g.Parked(), Outdated: outdated,
-				})
-			}
-			if len(all) > 2*maxGroupWarnings {
-				compact()
-			}
-			return true
+	for _, t := range vs.subtrees(&o) {
+		db := t.in.db
+		opens := func(s *summary) bool {
+			return s.warned.value > 0 && (db < last.Database || db == last.Database && s.warned.name <= last.Stream)
+		}
+		t.walk(opens, func(k *keyspace.Key) {
+			s := streamOf(k)
+			s.EachGroup(func(name string, g *groups.Group) bool {
+				if outdated := t.in.view.isOutdated(s, g); outdated || g.Parked() > 0 {
+					all = append(all, stats.GroupWarning{
+						Database: db, Stream: topic.NameOf(k.Name()), Group: name, Parked: g.Parked(), Outdated: outdated,
+					})
+				}
+				if len(all) > 2*maxGroupWarnings {
+					compact()
+				}
+				return true
+			})
 		})
-	})
+	}
 	compact()
 	return all
 }

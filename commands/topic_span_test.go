@@ -7,8 +7,10 @@ import (
 	"io"
 	"log/slog"
 	"math/rand/v2"
+	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -107,6 +109,22 @@ func (r *spanReplicas) read(consumer string, count int, exclusive bool) {
 	}
 }
 
+// checkCachedStats compares the topic's cached statistics with new ones, some time after the last command.
+func (r *spanReplicas) checkCachedStats(later int64) {
+	views := commands.Views{r.machines[0].View()}
+	o := commands.StreamOptions{Now: r.now, MayLag: func(string) time.Duration { return 90 * time.Second }}
+	for _, wait := range []int64{later, later} {
+		o.Now += wait
+		got := views.TopicParts(o, 0)
+		uncached := o
+		uncached.LagSetting = "other"
+		if want := views.TopicParts(uncached, 0); len(got) != 1 || !reflect.DeepEqual(got, want) {
+			r.t.Fatalf("after %d ms:\n got %+v\nwant %+v", o.Now-r.now, got, want)
+		}
+		views.TopicParts(o, 0) // fills the cache
+	}
+}
+
 func TestSpanReadFindsAllWorkWithAnyIndex(t *testing.T) {
 	table := commandstest.Table()
 	policies := []string{
@@ -114,7 +132,7 @@ func TestSpanReadFindsAllWorkWithAnyIndex(t *testing.T) {
 		"ACKWAIT 900 FAIRBY k KEYLIMIT 1", "ACKWAIT 900 FAIRBY k KEYRATE 1 500", "ACKWAIT 900 PRIORITYBY k", "ACKWAIT 900 EXCLUSIVE",
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		r := &spanReplicas{t: t, table: table, spec: topic.Spec{ID: 1, Shards: 4, Key: "k"}, now: 1e6, ids: []string{"1-0"}}
+		r := &spanReplicas{t: t, table: table, spec: topic.Spec{ID: 1, Shards: 4, Key: "k"}, now: 2e12, ids: []string{"1-0"}}
 		for i := range r.machines {
 			r.machines[i] = commands.NewMachine(table, 1, slog.New(slog.DiscardHandler))
 			r.machines[i].AtLevel(commands.LevelSpans)
@@ -140,7 +158,7 @@ func TestSpanReadFindsAllWorkWithAnyIndex(t *testing.T) {
 					"XNACK " + key + " g FAIL IDS 1 " + id, "XNACK " + key + " g FATAL IDS 1 " + id, "XTRIM " + key + " MAXLEN 1",
 					"XGROUP SETID " + key + " g 0", "span.floor #0 #3 " + id, "span.bounds #0 #3", "span.range #0 #3 " + id + " +",
 				}[rng.IntN(7)])
-				r.machines[0].View()
+				r.checkCachedStats(rng.Int64N(100_000))
 			default:
 				r.now += rng.Int64N(3) * rng.Int64N(100)
 				r.read(consumer, 1+rng.IntN(4), strings.Contains(policy, "EXCLUSIVE"))

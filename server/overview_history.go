@@ -33,7 +33,7 @@ func (n *Node) trackedStreams() (kept []stats.Stream, behind time.Duration) {
 	if views.HasTopics() {
 		topics = topicReporter{n}.allTopics(commands.TrackedTopics)
 	}
-	kept, behind = commands.TrackedStats(views, topics, time.Now().UnixMilli())
+	kept, behind = commands.TrackedStats(views, topics, n.partitions.Stats.Options(commands.StreamOptions{}))
 	if n.membership == nil || n.partitions.Follows() || len(n.membership.Observer.RemotePartitions()) == 0 {
 		return kept, behind
 	}

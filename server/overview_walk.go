@@ -7,11 +7,11 @@ import (
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
-// walkRest is how long the result of a scan of all streams is cached, as a multiple of the scan's duration. A scan of 100,000 streams
-// takes half a second, and open console pages poll every two seconds.
+// walkRest is how long the result of a query of the streams is cached, as a multiple of its duration. It takes
+// half a second if 100,000 streams have changed, and open console pages poll every two seconds.
 const walkRest = 10
 
-// walk caches the part of the overview report that requires scanning all streams.
+// walk caches the part of the overview report that describes the streams.
 type walk struct {
 	streams     overview.Streams
 	deadLetters []overview.DeadLetterStream
@@ -21,7 +21,7 @@ type walk struct {
 	took time.Duration
 }
 
-// renew scans all streams, unless the cached result is still fresh.
+// renew queries the streams, unless the cached result is still fresh.
 func (w *walk) renew(v node, now time.Time) {
 	if now.Sub(w.made) < walkRest*w.took {
 		return

@@ -97,5 +97,6 @@ func outdatedGroups(n *Node) string {
 	if !found {
 		return ""
 	}
-	return overview.OutdatedGroups(overview.GroupWarningsOf(n.partitions.Stats.Views().GroupWarnings()))
+	o := n.partitions.Stats.Options(commands.StreamOptions{})
+	return overview.OutdatedGroups(overview.GroupWarningsOf(n.partitions.Stats.Views().GroupWarnings(o)))
 }

@@ -51,8 +51,7 @@ type viewAnswer struct {
 }
 
 func (n *Node) runQuery(views commands.Views, q *viewQuestion) (a viewAnswer) {
-	o := q.Options
-	o.Now, o.MayLag = time.Now().UnixMilli(), n.live.Config().GroupMayLag.Of()
+	o := n.partitions.Stats.Options(q.Options)
 	if q.One {
 		a.Topic = views.TopicSpec(q.DB, q.Key)
 	}
@@ -73,8 +72,8 @@ func (n *Node) runQuery(views commands.Views, q *viewQuestion) (a viewAnswer) {
 	default:
 		a.Streams = commands.StreamStats(views, o)
 		if q.Letters {
-			a.Letters = views.DeadLetters()
-			a.Warnings = views.GroupWarnings()
+			a.Letters = views.DeadLetters(o)
+			a.Warnings = views.GroupWarnings(o)
 		}
 	}
 	if err != nil {

@@ -97,14 +97,20 @@ func (st *Stats) Scripts() (highest stats.Scripts) {
 
 // Streams returns the stream statistics of the partitions that this node leads. Other leaders report their own streams.
 func (st *Stats) Streams() stats.Streams {
-	c := st.set.o.Live.Config()
 	var views []*commands.View
 	for _, pt := range st.set.All() {
 		if pt.Leads() {
 			views = append(views, pt.Commands())
 		}
 	}
-	return commands.StreamStats(views, commands.StreamOptions{Now: time.Now().UnixMilli(), Most: c.MetricsStreams, FixedLimits: true, MayLag: c.GroupMayLag.Of()})
+	return commands.StreamStats(views, st.Options(commands.StreamOptions{Most: st.set.o.Live.Config().MetricsStreams, FixedLimits: true}))
+}
+
+// Options completes the options of a query with the time and the allowed lag.
+func (st *Stats) Options(o commands.StreamOptions) commands.StreamOptions {
+	lags := st.set.o.Live.Config().GroupMayLag
+	o.Now, o.MayLag, o.LagSetting = time.Now().UnixMilli(), lags.Of(), string(lags)
+	return o
 }
 
 // Views returns a read-only view of the state of each replica that serves this node's clients.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync/atomic"
 )
 
 // keyTree is a radix tree that holds the keys of a database in order of position (hash slot, then hash) and name. Each level consumes
@@ -27,8 +28,14 @@ const (
 // branch is a tree node: either a leaf with keys, or an inner node with children.
 type branch struct {
 	keys     []treeItem
-	children *[1 << digitBits]branch
+	children *children
 	epoch    uint64 // the tree's epoch when keys or children was allocated; if older, a copy of the tree may share them
+}
+
+// children holds the branches of an inner node.
+type children struct {
+	at    [Fanout]branch
+	cache atomic.Value // see Subtree.Cache
 }
 
 // treeItem is a key in a keyTree. It stores the position next to the pointer, so that a search rarely dereferences the pointer.
@@ -57,7 +64,7 @@ func (t *keyTree) leaf(pos position) (b *branch, left int) {
 	b, left = &t.root, positionBits
 	for b.children != nil {
 		left -= digitBits
-		b = &b.children[digit(pos, left)]
+		b = &b.children.at[digit(pos, left)]
 	}
 	return b, left
 }
@@ -118,7 +125,7 @@ func (b *branch) ascend(from position, left int, fn func(treeItem) bool) (more b
 	}
 	left -= digitBits
 	for i := digit(from, left); i < 1<<digitBits; i++ {
-		if !b.children[i].ascend(from, left, fn) {
+		if !b.children.at[i].ascend(from, left, fn) {
 			return false
 		}
 		from = 0

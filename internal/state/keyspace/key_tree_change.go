@@ -7,7 +7,7 @@ func (t *keyTree) set(p treeItem) {
 	b, left := &t.root, positionBits
 	for t.own(b); b.children != nil; t.own(b) {
 		left -= digitBits
-		b = &b.children[digit(p.pos, left)]
+		b = &b.children.at[digit(p.pos, left)]
 	}
 	i, found := b.search(p.pos, left, p.key.Name())
 	if found {
@@ -28,15 +28,15 @@ func (t *keyTree) split(b *branch, left int) {
 		return
 	}
 	rest := b.keys
-	b.keys, b.children = nil, new([1 << digitBits]branch)
+	b.keys, b.children = nil, new(children)
 	left -= digitBits
 	for len(rest) > 0 {
 		d, n := digit(rest[0].pos, left), 1
 		for n < len(rest) && digit(rest[n].pos, left) == d {
 			n++
 		}
-		b.children[d] = branch{keys: slices.Clone(rest[:n]), epoch: t.epoch}
-		t.split(&b.children[d], left)
+		b.children.at[d] = branch{keys: slices.Clone(rest[:n]), epoch: t.epoch}
+		t.split(&b.children.at[d], left)
 		rest = rest[n:]
 	}
 }
@@ -51,7 +51,7 @@ func (t *keyTree) deleteBelow(b *branch, left int, p treeItem) {
 	t.own(b)
 	if b.children != nil {
 		left -= digitBits
-		child := &b.children[digit(p.pos, left)]
+		child := &b.children.at[digit(p.pos, left)]
 		t.deleteBelow(child, left, p)
 		if child.children == nil {
 			b.join()
@@ -68,15 +68,15 @@ func (t *keyTree) deleteBelow(b *branch, left int, p treeItem) {
 // join merges the child leaves of b into one leaf, if the result is at most half full.
 func (b *branch) join() {
 	n := 0
-	for i := range b.children {
-		n += len(b.children[i].keys)
-		if n > maxLeaf/2 || b.children[i].children != nil {
+	for i := range b.children.at {
+		n += len(b.children.at[i].keys)
+		if n > maxLeaf/2 || b.children.at[i].children != nil {
 			return
 		}
 	}
 	keys := make([]treeItem, 0, n)
-	for i := range b.children {
-		keys = append(keys, b.children[i].keys...)
+	for i := range b.children.at {
+		keys = append(keys, b.children.at[i].keys...)
 	}
 	b.keys, b.children = keys, nil
 }
@@ -87,7 +87,10 @@ func (t *keyTree) own(b *branch) {
 		return
 	}
 	b.keys, b.epoch = slices.Clone(b.keys), t.epoch
-	if b.children != nil {
-		b.children = new(*b.children)
+	if old := b.children; old != nil {
+		b.children = &children{at: old.at}
+		if cached := old.cache.Load(); cached != nil {
+			b.children.cache.Store(cached)
+		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 // TopicIndex lists what a state has of one topic, so that a command need not visit all shards to find
 // those with work. All that it returns is a function of the replicated state, which it computes again
 // only for the shards that have changed. Returned slices are indexed by shard, and are valid until
-// the next call after a change. Views have no index.
+// the next call after a change. Views have only a ViewedTopic.
 type TopicIndex struct {
 	topic.Spec
 	Name string
@@ -30,6 +30,7 @@ type TopicIndex struct {
 	boundsAt  uint64 // the value of changed for which bounds is valid
 	active    []bool // is valid with bounds
 	groups    map[string]*GroupIndex
+	derived   any // see ViewedTopic.Cached
 }
 
 // GroupIndex is the part of a TopicIndex for one consumer group.
@@ -80,6 +81,7 @@ func (d *DB) addToIndex(s *StreamValue) {
 		role.index = &TopicIndex{Spec: spec, Name: of.name, db: d}
 		role.index.shards, role.index.changedAt = make([]*StreamValue, spec.Shards), make([]uint64, spec.Shards)
 		d.topics.indexes[of] = role.index
+		d.topics.sorted = nil
 	}
 	s.role = &role
 	role.index.keys++
@@ -92,6 +94,7 @@ func (d *DB) removeFromIndex(s *StreamValue) {
 	x.keys--
 	if x.keys == 0 {
 		d.state.topicRemovals++
+		d.topics.sorted = nil
 		delete(d.topics.indexes, topicIdentity{x.Name, x.ID})
 	}
 }
@@ -109,7 +112,7 @@ func (r *topicRole) store(s *StreamValue) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.db.state.topicClock++
-	x.changed = x.db.state.topicClock
+	x.changed, x.derived = x.db.state.topicClock, nil
 	if r.shard == nil {
 		x.definition = s
 	} else {

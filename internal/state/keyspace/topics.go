@@ -12,6 +12,7 @@ type topicKeys struct {
 	all, shards int
 	names       map[string]struct{} // nil in a view
 	indexes     map[topicIdentity]*TopicIndex
+	sorted      []*TopicIndex // indexes by name, shared with views; nil after a change
 }
 
 // topicRole is the part that a stream has in a topic. It has a definition or a shard, and is immutable.

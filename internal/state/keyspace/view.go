@@ -13,20 +13,24 @@ type View struct {
 	libraries *Libraries
 	packs     bool // at least one stream has a pack
 	blocks    bool // at least one pack is shared
+
+	topicClock uint64
 }
 
-// View returns a point-in-time view of the state. Its cost depends only on the number of databases. Only the goroutine that modifies
-// the state may call it, and no other goroutine may read the state during the call.
+// View returns a point-in-time view of the state. Its cost depends only on the number of databases, and of topics after
+// one was added or removed. Only the goroutine that modifies the state may call it,
+// and no other goroutine may read the state during the call.
 func (st *State) View() *View {
 	st.flushChanges()
 	st.epoch++
 	v := &View{dbs: make([]*DB, len(st.dbs)), settings: st.settings, ownership: st.ownership, users: trees.CopyMap(&st.users), scripts: trees.CopyMap(&st.scripts), libraries: st.libraries, packs: st.sums.Packs > 0}
 	v.blocks, v.sharding = st.sums.Blocks > 0, st.sharding
+	v.topicClock = st.topicClock
 	empty := &DB{}
 	for i, d := range st.dbs {
 		v.dbs[i] = empty
 		if d.Len() > 0 {
-			v.dbs[i] = &DB{index: i, keys: d.keys.copy(), expires: d.expires, topics: topicKeys{all: d.topics.all, shards: d.topics.shards}}
+			v.dbs[i] = &DB{index: i, keys: d.keys.copy(), expires: d.expires, topics: d.topics.forView()}
 		}
 	}
 	return v

@@ -246,7 +246,8 @@ func TestLagOfColdStreamsIsKnownWithoutReadingThem(t *testing.T) {
 			n.do(fmt.Sprintf("XGROUP CREATE s%d g %d-1", i, first))
 		}
 		before := n.store.Stats().Reads
-		_, lag := commands.TrackedStats([]*commands.View{n.machine.View()}, nil, first+5000)
+		o := commands.StreamOptions{Now: first + 5000, MayLag: func(string) time.Duration { return time.Minute }}
+		_, lag := commands.TrackedStats([]*commands.View{n.machine.View()}, nil, o)
 		if reads := n.store.Stats().Reads - before; lag != 4*time.Second || reads > 0 {
 			t.Errorf("lag %s, %d reads", lag, reads)
 		}
@@ -262,7 +263,7 @@ func TestRankingExpandsFewIdleStreams(t *testing.T) {
 		views := commands.Views{n.machine.View()}
 		for by, want := range map[commands.StreamOrder]string{commands.ByNeed: "s777", commands.ByEntries: "s777", commands.ByLag: "s0"} {
 			allocations := testing.AllocsPerRun(1, func() {
-				views.DeadLetters()
+				views.DeadLetters(commands.StreamOptions{Now: first + 5000})
 				got := commands.StreamStats(views, commands.StreamOptions{Now: first + 5000, By: by, Most: 1})
 				if got.Shown[0].Name != want || got.NotShown != count-1 {
 					t.Errorf("by %q: %s and %d others, want %s", by, got.Shown[0].Name, got.NotShown, want)

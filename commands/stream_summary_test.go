@@ -1,0 +1,103 @@
+package commands_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
+)
+
+func (a *applier) statsOptions() commands.StreamOptions {
+	return commands.StreamOptions{Now: a.now, Most: 5, MayLag: func(string) time.Duration { return time.Minute }}
+}
+
+// onQueue runs commands, separated by semicolons, in which Q stands for the i-th queue.
+func (a *applier) onQueue(i int, lines string) {
+	for line := range strings.SplitSeq(strings.ReplaceAll(lines, " Q", fmt.Sprintf(" {q%d}", i)), ";") {
+		a.do(strings.Fields(line)...)
+	}
+}
+
+const (
+	createQueue = "XGROUP CREATE Q g 0 MKSTREAM; XQ.SET Q GROUP g ACKWAIT 90000 DEADLETTER 1 Q.dead"
+	readQueue   = "XREADGROUP GROUP g c COUNT 1 STREAMS Q >"
+)
+
+func TestMonitoringVisitsOnlyChangedAndShownQueues(t *testing.T) {
+	const queues = 5000
+	a := newApplier()
+	for i := range queues {
+		a.onQueue(i, createQueue)
+	}
+	a.streams(1)
+	a.onQueue(4321, "XADD Q * f v")
+	a.streams(1)
+	a.now += 61_000
+	o, visited := a.statsOptions(), 0
+	o.MayLag = func(string) time.Duration {
+		visited++
+		return time.Minute
+	}
+	views := commands.Views{a.machine.View()}
+	f := commands.StreamStats(views, o)
+	_, lag := commands.TrackedStats(views, nil, o)
+	if s := f.Shown[0]; s.Name != "{q4321}" || !s.Late || lag != 61*time.Second || f.NotShown != queues-5 || visited > queues/10 {
+		t.Errorf("%v and %d more, with a lag of %s, after visiting %d queues", names(f), f.NotShown, lag, visited)
+	}
+}
+
+// A query with a pattern checks every stream.
+func TestSummariesAgreeWithAScan(t *testing.T) {
+	const queues = 200
+	changes := []string{
+		createQueue, "XADD Q * f v", "XADD Q * f v; XADD Q * f v;" + readQueue, readQueue, "XGROUP SETID Q g $", "DEL Q",
+		"XGROUP DELCONSUMER Q g c", "XQ.PAUSE Q g 100000", "PEXPIRE Q 50000", "XTRIM Q MAXLEN 0", "MOVE Q 1",
+		"XADD Q 1 f v;" + readQueue + "; XQ.NACK Q g c SILENT IDS 1 1 DELAY 30000", "XADD Q 18446744073709551615 f v",
+	}
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 2 {
+		a, mayLag := newApplier(), time.Minute
+		for i := range queues {
+			a.onQueue(i, createQueue)
+		}
+		for step := range 60 {
+			a.onQueue(random.IntN(queues/5), changes[random.IntN(len(changes))])
+			a.now += random.Int64N(20_000)
+			if step%20 == 19 {
+				mayLag = time.Duration(random.IntN(300)) * time.Second
+			}
+			views, o := commands.Views{a.machine.View()}, a.statsOptions()
+			o.MayLag, o.LagSetting = func(string) time.Duration { return mayLag }, mayLag.String()
+			for _, by := range []commands.StreamOrder{"", "name", "entries", "added", "lag", "pending", "behind"} {
+				o.By, o.Match, o.Skip = by, "", step%3
+				got := commands.StreamStats(views, o)
+				o.Match = "?*"
+				if want := commands.StreamStats(views, o); !reflect.DeepEqual(got, want) {
+					t.Fatalf("step %d, by %q: %v and %d more, want %v and %d", step, by, names(got), got.NotShown, names(want), want.NotShown)
+				}
+			}
+		}
+	}
+}
+
+// A dead-letter stream can change without its queue.
+func TestDeadLettersOfManyQueuesStayCurrent(t *testing.T) {
+	for _, name := range []string{" {q%d}", " {shared}%d"} {
+		a := newApplier()
+		for _, step := range []struct {
+			lines        string
+			queues, want int
+		}{{createQueue, 500, 0}, {"XADD Q.dead * f v", 150, 100}, {"DEL Q.dead", 140, 10}, {"DEL Q", 145, 5}} {
+			for i := range step.queues {
+				a.onQueue(i, strings.ReplaceAll(step.lines, " Q", fmt.Sprintf(name, i)))
+			}
+			if got := (commands.Views{a.machine.View()}).DeadLetters(a.statsOptions()); len(got) != step.want {
+				t.Errorf("%s, after %s: %d streams, want %d", name, step.lines, len(got), step.want)
+			}
+		}
+	}
+}
