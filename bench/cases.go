@@ -18,6 +18,7 @@ func cases() []*testCase {
 	all = append(all, ruleCases()...)
 	all = append(all, topicCases()...)
 	all = append(all, topicCostCases()...)
+	all = append(all, monitoringCases()...)
 	all = append(all, waiterCases()...)
 	all = append(all, deliveryCases()...)
 	all = append(all, rangeCases()...)

@@ -15,11 +15,15 @@ const (
 // maybeForceGC runs the garbage collector if writes are being rejected and the last GC cycle is old. The collector normally runs only
 // after enough allocation, and rejected writes allocate nothing. The node would thus reject writes for minutes because of untracked
 // memory that has since been freed, such as values that were deleted while a snapshot referenced them.
+//
+// It also frees deleted data on an idle node, where Pace postpones the periodic cycle.
 func (f *Footprint) maybeForceGC() {
 	f.mu.Lock()
 	age := time.Since(f.seen)
+	peak := f.maxCounted
 	f.mu.Unlock()
-	if !f.refused.Load() || age < max(forceGCAfter, forceGCRatio*f.lastForcedGC) {
+	shrunk := age > periodicCycle && peak-f.Counted() > max(minGarbage, peak/16)
+	if !f.refused.Load() && !shrunk || age < max(forceGCAfter, forceGCRatio*f.lastForcedGC) {
 		return
 	}
 	began := time.Now()

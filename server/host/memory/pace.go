@@ -25,6 +25,11 @@ const (
 	maxSmallGarbage = 32 << 20
 	// quietRate is the allocation rate, in bytes per second, below which the process counts as idle.
 	quietRate = 1 << 20
+	// Go runs a cycle every periodicCycle, even in an idle process. Those cycles may use 1/idleShare of
+	// one CPU, so that the idle cost does not grow with the number of keys.
+	periodicCycle = 2 * time.Minute
+	idleShare     = 2000
+	collectorOff  = -1
 )
 
 // Pace adjusts the GC frequency of the process and releases memory to the OS after a burst, until ctx is done. It is meant for
@@ -59,24 +64,39 @@ func Pace(ctx context.Context) {
 
 // pace estimates the collector's workload from the samples so far.
 type pace struct {
-	rate  float64 // bytes allocated per second; rises immediately, decays within seconds
-	cycle float64 // CPU seconds of the last cycle
+	rate  float64   // bytes allocated per second; rises immediately, decays within seconds
+	cycle float64   // CPU seconds of the last cycle
+	ended time.Time // when the last cycle was observed
 }
 
 func (p *pace) update(last, s heapSample) {
 	p.rate = max(float64(s.allocated-last.allocated)/s.at.Sub(last.at).Seconds(), p.rate*3/4)
 	if s.cycles > last.cycles {
 		p.cycle = (s.collecting - last.collecting) / float64(s.cycles-last.cycles)
+		p.ended = s.at
 	}
 }
 
 // percent returns the allowed amount of garbage as a GOGC value. It never lowers the value to less than twice the garbage that exists: a
 // cycle that starts at or near its heap goal blocks every goroutine that allocates until the whole heap is marked.
 func (p *pace) percent(s heapSample) int {
+	if p.postpones(s) {
+		return collectorOff
+	}
+	if s.percent == collectorOff {
+		s.percent = defaultPercent
+	}
 	live := float64(max(s.live, minGarbage))
 	garbage := min(max(p.rate*p.cycle*collectorShare, minGarbage), max(live, maxSmallGarbage))
 	runway := min(int(200*float64(s.garbage)/live), s.percent)
 	return max(int(100*garbage/live), minPercent, runway)
+}
+
+// postpones reports whether to prevent Go's periodic cycle, which needs the collector to be off.
+// Garbage turns it on again, long before the heap would reach its goal.
+func (p *pace) postpones(s heapSample) bool {
+	age := s.at.Sub(p.ended)
+	return age > periodicCycle/2 && age.Seconds() < p.cycle*idleShare && s.garbage < s.live/16
 }
 
 // shouldRelease reports whether an idle process retains enough unused memory to justify a GC cycle. Without one, the garbage would

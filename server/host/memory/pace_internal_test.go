@@ -42,3 +42,24 @@ func TestLowerPaceLeavesTheCollectorARunway(t *testing.T) {
 		}
 	}
 }
+
+func TestIdleProcessPostponesExpensiveCycles(t *testing.T) {
+	const mb = 1 << 20
+	for _, c := range []struct {
+		name    string
+		cycle   float64
+		age     time.Duration
+		garbage uint64
+		want    int
+	}{
+		{"an expensive cycle", 1, 2 * time.Minute, mb, collectorOff},
+		{"a cheap cycle", 0.01, 2 * time.Minute, mb, 10},
+		{"an overdue cycle", 1, time.Hour, mb, 10},
+		{"a burst", 1, 2 * time.Minute, 150 * mb, 30},
+	} {
+		p := pace{cycle: c.cycle, ended: time.Unix(0, 0)}
+		if got := p.percent(heapSample{at: p.ended.Add(c.age), percent: collectorOff, live: 1000 * mb, garbage: c.garbage}); got != c.want {
+			t.Errorf("%s: GOGC %d, want %d", c.name, got, c.want)
+		}
+	}
+}
