@@ -101,6 +101,8 @@ type ClusterNode struct {
 	Heard  time.Time // when the local node last heard from this one; zero if never, or for the local node itself
 	// Stalled is set if the node responds, but its disk does not. Clients are shown a failed node.
 	Stalled bool
+	Leaves  bool   // its removal has begun, whether it is up or down
+	Zone    string // as last reported
 
 	Version string // Millrace version when the node was last up
 	Knows   uint32 // highest feature level that this version supports

@@ -79,7 +79,7 @@ func TestMessagesDoNotGetThrough(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		for _, s := range slots {
-			if reply := <-s.reply; !strings.HasPrefix(reply, "-UNCERTAIN") && reply != clusterDown {
+			if reply := <-s.reply; !strings.HasPrefix(reply, "-UNCERTAIN") && !strings.HasPrefix(reply, "-CLUSTERDOWN overloaded: the partition has a leader") {
 				t.Errorf("answered %q", reply)
 			}
 		}

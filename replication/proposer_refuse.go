@@ -12,6 +12,17 @@ import (
 // errDown is the reply to a request that was never sent to a leader, or that is read-only. Such a request cannot take effect later.
 var errDown = errors.New("CLUSTERDOWN The cluster is down")
 
+// errOverloaded replaces errDown while the partition has a leader. It has the same code, on which clients retry.
+var errOverloaded = errors.New("CLUSTERDOWN overloaded: the partition has a leader, but commands time out; check CPU, memory, disks and network, and retry")
+
+// timeoutError returns the reply to a request that has not run because it, or an earlier one, has timed out.
+func (t *term) timeoutError() error {
+	if t.down(time.Now(), -1) {
+		return errDown
+	}
+	return errOverloaded
+}
+
 // refuse rejects all queued requests that must be logged. Reads among them are answered as usual.
 func (p *proposer) refuse(err error) {
 	text := wire.AppendError(nil, err.Error())
@@ -140,7 +151,7 @@ func (p *proposer) refuseStuck() {
 	default:
 		// The stuck flag is refreshed only every readEvery, so check that a batch is still overdue.
 		if oldest, waits := p.outbox.oldest(); waits && time.Since(oldest) > p.giveUp {
-			p.refuse(errDown)
+			p.refuse(p.term.timeoutError())
 		} else {
 			p.stuck.Store(false)
 		}

@@ -56,7 +56,7 @@ func (tm *timeouts) check(now time.Time) {
 		tm.p.waits.refuseChanges(ReplyDown()) // blocked workers must move to another node
 	}
 	if reqs := tm.p.readIndexer.overdue(now.Add(-patience)); len(reqs) > 0 {
-		tm.p.readIndexer.refuseReads(reqs, wire.AppendError(nil, errDown.Error()))
+		tm.p.readIndexer.refuseReads(reqs, wire.AppendError(nil, tm.p.term.timeoutError().Error()))
 		tm.p.Flush()
 	}
 	oldest, waits := tm.p.outbox.oldest()
@@ -68,7 +68,7 @@ func (tm *timeouts) check(now time.Time) {
 		return
 	}
 	if now.Sub(oldest) > patience {
-		tm.giveUp(tm.p.outbox.abandon(now.Add(-patience)))
+		tm.giveUp(tm.p.outbox.abandon(now.Add(-patience)), tm.p.term.timeoutError())
 	}
 	if !tm.p.term.leads.Load() && now.Sub(oldest) > sendAgainAfter {
 		tm.p.outbox.resend()
@@ -90,13 +90,13 @@ func (tm *timeouts) checkLeader(now time.Time) {
 	}
 }
 
-// giveUp answers requests whose outcome is unknown to this node. Writes get errUncertain. Reads have not run, so they get errDown or
+// giveUp answers requests whose outcome is unknown to this node. Writes get errUncertain. Reads have not run, so they get readErr or
 // run on this replica's local state.
-func (tm *timeouts) giveUp(reqs []*Request) {
+func (tm *timeouts) giveUp(reqs []*Request, readErr error) {
 	if len(reqs) == 0 {
 		return
 	}
-	unknown, down := wire.AppendError(nil, errUncertain.Error()), wire.AppendError(nil, errDown.Error())
+	unknown, down := wire.AppendError(nil, errUncertain.Error()), wire.AppendError(nil, readErr.Error())
 	changes := 0
 	for _, r := range reqs {
 		switch {
@@ -137,7 +137,7 @@ func (tm *timeouts) restored(seen originState) {
 		for _, b := range tm.p.outbox.upTo(seen.number) {
 			reqs = append(reqs, b.reqs...)
 		}
-		tm.giveUp(reqs)
+		tm.giveUp(reqs, errDown)
 	}
 	tm.p.proposer.free()
 	tm.p.readIndexer.wake()

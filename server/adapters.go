@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/backup/online"
 	"github.com/millrace-io/millrace/server/backup/standby"
@@ -20,6 +21,7 @@ type clusterNode struct{ n *Node }
 func (c clusterNode) Overview() overview.Node   { return c.n.ownOverview() }
 func (c clusterNode) Clients() overview.Clients { return c.n.ownClients() }
 func (c clusterNode) Import() *overview.Import  { return c.n.ownImport() }
+func (c clusterNode) Backups() stats.Backups    { return c.n.backups.Schedule.Stats() }
 func (c clusterNode) Restart() error            { return c.n.restart() }
 func (c clusterNode) Memory() (int64, bool)     { return c.n.memory.Used(), c.n.memory.Refuses() }
 func (c clusterNode) MetaChanged(s *meta.State) { c.n.role.Observe(s) }

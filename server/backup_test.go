@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
@@ -211,6 +212,26 @@ func TestNextNodeBacksUp(t *testing.T) {
 			return i.Kind == overview.BackupLeft && i.About == "Node "+nodes[0].addr
 		}) {
 			t.Errorf("no BackupLeft warning for the first node: %+v", r.Findings)
+		}
+	})
+}
+
+func TestEveryNodeShowsTheNewestBackup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := newDisk()
+		must.OK(t, disk.MkdirAll(backupDir, 0o700))
+		nodes := startBackupCluster(t, disk)
+		for _, b := range nodes {
+			b.backups.Schedule.SetPlan(schedule.Plan{To: backupDir, Every: 6 * time.Hour, Keep: 9})
+		}
+		time.Sleep(5 * time.Second)
+		name, err := nodes[1].backups.Schedule.Now()
+		must.OK(t, err)
+		time.Sleep(5 * time.Second)
+		for i, b := range nodes {
+			if got := b.collectStats(stats.OfBackups).Backups.File; got != name {
+				t.Errorf("node %d shows %q, want %q", i, got, name)
+			}
 		}
 	})
 }

@@ -64,6 +64,7 @@ func (h *health) writesAfter(silent time.Duration) overview.Writes {
 	f.Running = h.partitions.Stats.Running()
 	r := h.role.Get()
 	f.Standby, f.ReplacedBy = r.Role == meta.Follows || r.Role == meta.Demotes || h.partitions.Follows(), r.By
+	f.StandbyLag, f.StandbyCatchesUp = h.standby.Lag()
 	f.ArchiveLate = errors.Is(h.role.Refusal(), standby.ErrBehind)
 	if f.ArchiveLate {
 		f.ArchiveCause = h.archiver.Stats().Cause
@@ -74,6 +75,7 @@ func (h *health) writesAfter(silent time.Duration) overview.Writes {
 	}
 	if h.membership != nil {
 		h.membership.Observer.AddFacts(&f)
+		f.InTransit = h.partitions.ClusterRouter.InTransit()
 	}
 	for _, pt := range h.partitions.Serving() {
 		o := pt.Obstacles()

@@ -38,7 +38,7 @@ func (n *Node) collectStats(of stats.Kinds) *stats.Node {
 	gather(stats.OfLog, func() { f.Log = n.logStats() })
 	gather(stats.OfSnapshots, func() { f.Snapshots = n.partitions.Snapshotter.Stats() })
 	gather(stats.OfPacks, func() { f.Packs = l.readPacks() })
-	gather(stats.OfBackups, func() { f.Backups = l.backups.Get(n.backups.Schedule.Stats, l.overdue) })
+	gather(stats.OfBackups, func() { f.Backups = l.backups.Get(n.backupStats, l.overdue) })
 	gather(stats.OfArchive, func() { f.Archive = l.archive.Get(n.archiveStats, l.overdue) })
 	gather(stats.OfPartitions, func() { f.Partitions = l.partitions.Get(ofPartitions, l.overdue) })
 	gather(stats.OfDatabases, func() { f.Databases = n.databaseStats(of) })
@@ -48,6 +48,14 @@ func (n *Node) collectStats(of stats.Kinds) *stats.Node {
 	gather(stats.OfCluster, func() { f.Cluster = n.clusterStats() })
 	gather(stats.OfWrites, func() { f.Writes = string(n.health.writes().State) })
 	f.DiskStall, f.Running = n.disk.StalledFor(), n.partitions.Stats.Running()
+	return f
+}
+
+func (n *Node) backupStats() stats.Backups {
+	f := n.backups.Schedule.Stats()
+	if n.membership != nil {
+		n.membership.Observer.AddNewestBackup(&f)
+	}
 	return f
 }
 

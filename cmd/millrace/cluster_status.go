@@ -23,7 +23,8 @@ func newClusterStatus() *cobra.Command {
 			"  LAG         for each partition, how many log entries the node is behind the leader; ? if unknown\n" +
 			"  LEVEL       the feature level of the node's logs, which versions with a lower maximum level cannot read;\n" +
 			"              3 of 4 means that the node is at level 3 and its version supports level 4\n" +
-			"  IF DOWN     whether writes continue while the node is down\n\n" +
+			"  IF DOWN     whether writes continue while the node is down\n" +
+			"  ZONE        the zone setting, if any node has one\n\n" +
 			"Lines below the table name slow or stalled disks, and broken, flapping or slow links between nodes.\n" +
 			"With several partitions, a second table shows the replicas of each partition and any migration in progress.",
 		Example: "  millrace cluster status --addr 10.0.0.1:6379",
@@ -74,7 +75,9 @@ type nodeStatus struct {
 	Knows       int     `json:"knows"`
 	// Without describes the impact of this node being down. It is nil if the queried node does not report it.
 	Without *overview.Without `json:"without"`
-	// DiskFault and Obstacle are as in overview.Node.
+	// These fields are as in overview.Node.
+	Zone      string             `json:"zone,omitempty"`
+	Leaving   bool               `json:"leaving,omitempty"`
 	DiskFault overview.DiskFault `json:"disk_fault,omitzero"`
 	Obstacle  string             `json:"leader_obstacle,omitempty"`
 }
@@ -168,13 +171,14 @@ func (s *clusterStatus) loadOverview(c *redisconn.Conn) {
 	s.addFaults(r)
 }
 
-// addFaults copies what blocks or slows running nodes from the report.
+// addFaults copies the zones, and what blocks or slows nodes, from the report.
 func (s *clusterStatus) addFaults(r *overview.Report) {
 	s.LinkFaults = r.LinkFaults
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
 		if at := slices.IndexFunc(r.Nodes, func(o overview.Node) bool { return o.ID == n.ID }); at >= 0 {
 			n.DiskFault, n.Obstacle = r.Nodes[at].DiskFault, r.Nodes[at].Obstacle
+			n.Zone, n.Leaving = r.Nodes[at].Zone, r.Nodes[at].Leaving
 		}
 	}
 	if refusal := r.Refusal(); refusal != "" {
@@ -205,7 +209,7 @@ func (s *clusterStatus) writesWithout(n *nodeStatus) string {
 func (s *clusterStatus) String() string {
 	var b strings.Builder // writing to it never fails
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "NODE\tSTATE\tCLUSTER ADDRESS\tCLIENT ADDRESS\tVOTER\tLEADER OF\tLAG\tVERSION\tLEVEL\tIF DOWN")
+	fmt.Fprintln(t, "NODE\tSTATE\tCLUSTER ADDRESS\tCLIENT ADDRESS\tVOTER\tLEADER OF\tLAG\tVERSION\tLEVEL\tIF DOWN"+s.zoneCell("ZONE"))
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
 		self, votes := "", "no"
@@ -218,8 +222,8 @@ func (s *clusterStatus) String() string {
 		if n.Voter && len(s.Partitions) > 0 && slices.Contains(s.Partitions[0].Learners, n.ID) {
 			votes = "learner"
 		}
-		fmt.Fprintf(t, "%s%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n",
-			n.ID, self, n.State, orDash(n.ClusterAddr), orDash(n.ClientAddr), votes, orDash(n.Leads.String()), orDash(n.Lag.String()), orDash(n.Version), n.levels(), s.writesWithout(n))
+		fmt.Fprintf(t, "%s%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s%s\n",
+			n.ID, self, n.state(), orDash(n.ClusterAddr), orDash(n.ClientAddr), votes, orDash(n.Leads.String()), orDash(n.Lag.String()), orDash(n.Version), n.levels(), s.writesWithout(n), s.zoneCell(n.Zone))
 	}
 	t.Flush()
 	if s.showPartitions {
@@ -247,6 +251,21 @@ func (s *clusterStatus) String() string {
 	}
 	fmt.Fprintf(&b, "\nAll nodes support feature level %d. The cluster upgrades to it %s; to upgrade now, run: millrace cluster upgrade\n", s.Known, when)
 	return b.String()
+}
+
+// zoneCell returns a cell of the last column, which is omitted if no node has a zone.
+func (s *clusterStatus) zoneCell(text string) string {
+	if !slices.ContainsFunc(s.Nodes, func(n nodeStatus) bool { return n.Zone != "" }) {
+		return ""
+	}
+	return "\t" + orDash(cell(text))
+}
+
+func (n *nodeStatus) state() string {
+	if n.Leaving && n.State == "down" {
+		return "down,leaving"
+	}
+	return n.State
 }
 
 // orDash returns a dash for an empty string, which means none or unknown.

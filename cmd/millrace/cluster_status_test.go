@@ -45,3 +45,13 @@ func TestStatusNamesFaults(t *testing.T) {
 		t.Errorf("the JSON fields: %+v", s)
 	}
 }
+
+func TestStatusShowsZonesAndUnfinishedRemovals(t *testing.T) {
+	s := clusterStatus{Nodes: []nodeStatus{{ID: "a", State: "down"}}}
+	s.addFaults(&overview.Report{Nodes: []overview.Node{{ID: "a", Zone: "eu-1", Leaving: true}}})
+	for _, want := range []string{"ZONE\n", "eu-1\n", "down,leaving"} {
+		if !strings.Contains(s.String(), want) {
+			t.Errorf("no %q in\n%s", want, &s)
+		}
+	}
+}

@@ -60,6 +60,14 @@ type Load struct {
 	Missing   int64  `json:"missing,omitempty"` // cold entries that the node has yet to fetch
 	// Unsplit holds the reasons why automatic splits have failed, by partition. The leader of the meta group sends it.
 	Unsplit map[uint32]string `json:"unsplit,omitempty"`
+	Backup  Backup            `json:"backup,omitzero"`
+}
+
+// Backup is the newest backup that a node has made or found.
+type Backup struct {
+	At    time.Time `json:"at"`
+	File  string    `json:"file"`
+	Bytes int64     `json:"bytes"`
 }
 
 func (c *Cluster) ownProgress() []Progress {

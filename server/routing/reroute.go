@@ -48,6 +48,24 @@ func (r *slotRouter) Uses(to Partition) bool {
 	return slices.ContainsFunc(r.table.Load().routes, func(p *route) bool { return p.to() == to })
 }
 
+// InTransit implements ClusterRouter.
+func (r *slotRouter) InTransit() (longest time.Duration) {
+	for _, p := range r.table.Load().routes {
+		if r.inTransit(p) {
+			p.mu.Lock()
+			longest = max(longest, time.Since(p.since))
+			p.mu.Unlock()
+		}
+	}
+	return longest
+}
+
+// inTransit reports whether a route holds back requests for slots that are being migrated.
+func (r *slotRouter) inTransit(p *route) bool {
+	overlaps := func(slots hashslot.Range) bool { return slots.Intersect(p.Range).Len() > 0 }
+	return p.paused.Load() && r.Moving != nil && slices.ContainsFunc(r.Moving(), overlaps)
+}
+
 // Run implements ClusterRouter.
 func (r *slotRouter) Run(ctx context.Context) {
 	for {
@@ -193,8 +211,12 @@ func (r *slotRouter) replace(old []*route, with []Route) {
 func (r *slotRouter) giveUp(before time.Time) {
 	for _, p := range r.table.Load().routes {
 		if reqs := p.overdue(before); len(reqs) > 0 {
+			reply := replication.ReplyDown()
+			if r.inTransit(p) {
+				reply = wire.AppendError(nil, "CLUSTERDOWN slot migration stalled: millrace cluster status shows the cause")
+			}
 			for _, q := range reqs {
-				q.To.Fill(replication.NotRun, replication.ReplyDown())
+				q.To.Fill(replication.NotRun, reply)
 			}
 			r.Flush()
 		}

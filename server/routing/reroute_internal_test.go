@@ -67,8 +67,12 @@ func TestOnlySlotsInTransitWaitForTheTarget(t *testing.T) {
 	if got := source.values(); !slices.Equal(got, []string{"held", "later"}) || r.table.Load().stable() {
 		t.Errorf("before the import, the source received %q, and the table is stable: %t", got, r.table.Load().stable())
 	}
+	waited := r.InTransit()
 	routes = append(routes, Route{ID: 1, Assignment: hashslot.Assignment{Range: high, Version: 1}, To: target})
 	r.reroute()
+	if waited == 0 || r.InTransit() != 0 {
+		t.Errorf("in transit for %s before the import, and %s after it", waited, r.InTransit())
+	}
 	if got := target.values(); !slices.Equal(got, []string{"returned", "held", "later"}) || !r.table.Load().stable() {
 		t.Errorf("after the import, the target received %q, and the table is stable: %t", got, r.table.Load().stable())
 	}

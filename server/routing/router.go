@@ -3,6 +3,7 @@ package routing
 import (
 	"context"
 	"sync/atomic"
+	"time"
 
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -83,6 +84,8 @@ type ClusterRouter interface {
 	Returned(*replication.Request)
 	// Uses reports whether requests may still be submitted to a partition.
 	Uses(Partition) bool
+	// InTransit returns how long migrating slots have been waiting for their target, or 0.
+	InTransit() time.Duration
 	// AwaitVersion blocks until the router uses the given version of a partition's slots, or a later one.
 	AwaitVersion(ctx context.Context, id replication.PartitionID, version uint64) error
 	// PauseBroadcasts is like AwaitVersion, but also waits until no write to all partitions is running. It then holds back such writes until

@@ -205,6 +205,7 @@ func (s *Standby) atEnd(ctx context.Context, at time.Time) error {
 		s.listed = time.Now()
 	}
 	s.asked = at
+	s.caughtUp.Store(true)
 	if err := s.compare(s.last); err != nil || s.diverged != nil {
 		return err
 	}

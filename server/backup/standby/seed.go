@@ -111,6 +111,7 @@ func (s *Standby) seed(ctx context.Context, b *archive.Backup) error {
 func (s *Standby) replaceData(ctx context.Context, b *archive.Backup, from *archive.Reader) error {
 	s.applied = false
 	s.beginLoading(s.published.Load().Moment)
+	s.caughtUp.Store(false)
 	s.published.Store(&progress{Moment: s.published.Load().Moment, Seeds: true})
 	at := Position{Chain: b.Log.Chain, File: b.Log.File}
 	if err := s.o.Role.SavePosition(new(at)); err != nil {

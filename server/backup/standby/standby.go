@@ -49,6 +49,7 @@ type Standby struct {
 	tasks       chan func(context.Context) // functions to run on Run's goroutine
 	ready       atomic.Bool                // the partitions have their data, and run in the mode that the cluster role requires
 	published   atomic.Pointer[progress]
+	caughtUp    atomic.Bool // the node has reached the end of the archive since it started, or restored a backup
 	seeds       atomic.Uint64
 	overwritten atomic.Pointer[error] // why the last promotion was undone, or nil
 
@@ -181,6 +182,14 @@ func (s *Standby) Describe(f *stats.Archive) {
 	if !since.IsZero() {
 		f.Behind = max(now.Sub(since), 0)
 	}
+}
+
+// Lag returns how far a standby is behind, and whether it is still replaying the backlog that it
+// began with. A standby that cannot read the archive is not catching up.
+func (s *Standby) Lag() (behind time.Duration, catchesUp bool) {
+	var f stats.Archive
+	s.Describe(&f)
+	return f.Behind, f.On && !s.caughtUp.Load() && s.published.Load().Trouble == ""
 }
 
 // quietAfter returns the longest time between the archive file h and the next one, as long as any node of the writing cluster can

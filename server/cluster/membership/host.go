@@ -40,6 +40,9 @@ func (h clusterHost) Load() cluster.Load {
 		h.lastBelowLimit.Store(new(time.Now()))
 	}
 	l.Full = l.Full && time.Since(*h.lastBelowLimit.Load()) > fullFor
+	if b := h.o.Node.Backups(); b.File != "" {
+		l.Backup = cluster.Backup{At: b.Last, File: b.File, Bytes: b.Bytes}
+	}
 	l.Unsplit = h.resharder.Unsplit()
 	if s := h.o.Disk.Space(); s.Free >= 0 && s.Size > 0 {
 		l.Disk, l.DiskSize, l.Reserve = s.Size-s.Free, s.Size, s.LogReserve(c)

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/raftstore"
@@ -43,6 +44,8 @@ type Node interface {
 	Restart() error
 	// Memory returns the memory in use as maxmemory counts it, and whether writes are rejected.
 	Memory() (used int64, full bool)
+	// Backups returns the node's own backup statistics. It must not block.
+	Backups() stats.Backups
 	// MetaChanged receives each state of the meta group. It must not block.
 	MetaChanged(*meta.State)
 	// AwaitRole blocks until the partitions match the cluster's role, primary or standby. It is called during startup.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/server/cluster/rpc"
 	"github.com/millrace-io/millrace/server/observe/overview"
@@ -89,10 +90,30 @@ func (ob *Observer) overviewOf(ctx context.Context, t *commands.Topology, n *com
 		o, _ = getOverview.Call(ctx, ob.m.Cluster.RPC, uint64(n.ID), rpc.None{}) // on error, report only what the topology shows
 	}
 	o.ID, o.Addr, o.Self, o.State, o.Version = n.ID.String(), n.Client.String(), n.ID == t.Self, n.State.String(), n.Version
+	o.Zone, o.Leaving = n.Zone, n.Leaves
 	if n.State == commands.NodeDown {
 		o.Since = n.Heard
 	}
 	return o
+}
+
+// AddNewestBackup updates this node's backup statistics if another node has reported a newer backup.
+// It leaves a failure of this node as it is.
+func (ob *Observer) AddNewestBackup(f *stats.Backups) {
+	polled := ob.polled.Load()
+	if polled == nil || f.Every == 0 || f.Failed {
+		return
+	}
+	for i := range polled.Nodes {
+		b := polled.Nodes[i].Load.Backup
+		if b.File == "" || !b.At.After(f.Last) {
+			continue
+		}
+		if b.File != f.File {
+			f.Took = 0
+		}
+		f.Last, f.File, f.Bytes = b.At, b.File, b.Bytes
+	}
 }
 
 // mayAnswer reports whether a node may respond to an RPC: it is neither down nor removed.

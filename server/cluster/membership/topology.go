@@ -238,12 +238,18 @@ func moveWaits(polled *cluster.Status, at int, nodes []uint64) string {
 func (ob *Observer) topologyNode(n meta.Node, polled *cluster.Status) commands.ClusterNode {
 	up, since := ob.m.Cluster.Links.Linked(n.ID)
 	out := commands.ClusterNode{ID: commands.NodeID(n.ID), Client: endpoint(n.Client), Bus: endpoint(n.Addr), Joins: n.Phase == meta.Joining}
-	out.Stalled = ob.stalled(n.ID)
+	out.Stalled, out.Leaves = ob.stalled(n.ID), n.Phase == meta.Leaving
+	if known := ob.Topology(); known != nil && known.Node(out.ID) != nil {
+		out.Zone = known.Node(out.ID).Zone
+	}
 	if polled != nil {
 		if at := slices.IndexFunc(polled.Nodes, func(s cluster.NodeStatus) bool { return s.ID == n.ID }); at >= 0 {
 			s := &polled.Nodes[at]
 			out.Version, out.Knows, out.Level = s.Program.Version, s.Program.MaxLevel, s.Level
 			out.TLS = endpoint(s.Program.TLSAddr)
+			if s.Answered {
+				out.Zone = s.Load.Zone
+			}
 		}
 	}
 	switch {

@@ -12,6 +12,9 @@ const (
 // if writes are refused, the findings that repeat the reason are omitted.
 func (r *Report) Lines() (lines []string) {
 	refuses := len(r.Nodes) > 0 && r.Nodes[0].Writes.Refused()
+	if voters := r.lostVoters(); refuses && voters != "" {
+		lines = append(lines, voters)
+	}
 	for _, i := range r.Findings[:min(len(r.Findings), BriefFindings)] {
 		if !refuses || i.Kind != Refuses && i.Kind != Leaderless {
 			lines = append(lines, i.About+" "+i.Text)

@@ -331,3 +331,44 @@ func TestWords(t *testing.T) {
 		}
 	}
 }
+
+func TestEveryPartitionOfAStalledSplitIsBlocked(t *testing.T) {
+	r := shop()
+	r.Leaders = append(r.Leaders, overview.Leader{Partition: 2, Node: "a"})
+	r.Leaders[0].Slots = "0-16383"
+	r.Leaders[0].Gives = &overview.SlotMigration{To: 1, Waits: "node c is down", Stalled: true}
+	r.Evaluate()
+	for _, l := range r.Leaders {
+		if got := l.State(r.Addr); !strings.Contains(got, "blocked: node c:1 is down") {
+			t.Errorf("partition %d: %s", l.Partition, got)
+		}
+	}
+}
+
+func TestHealthNamesLostVoters(t *testing.T) {
+	r := shop()
+	r.Nodes = append(r.Nodes, overview.Node{ID: "d", State: "up"}, overview.Node{ID: "e", State: "up"})
+	r.Nodes[0].Writes = overview.WritesOf(&overview.Facts{NoLeader: []int{0}})
+	r.Nodes[1].State, r.Nodes[2].State, r.Leaders[0].Node = "down", "down", ""
+	r.Evaluate()
+	if got := r.Lines(); got[0] != "A quorum needs 2 of the 3 voters, but b:1 and c:1 are down." {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestHealthReportsMigrationsAndStandbyLag(t *testing.T) {
+	for _, c := range []struct {
+		facts  overview.Facts
+		want   string
+		serves bool
+	}{
+		{overview.Facts{InTransit: time.Second}, "Clients can write", true},
+		{overview.Facts{InTransit: time.Minute}, "stalled slot migration", true},
+		{overview.Facts{Standby: true, StandbyCatchesUp: true, StandbyLag: 5 * time.Minute}, "catching up, and is 5 minutes behind", false},
+		{overview.Facts{Standby: true, StandbyLag: 5 * time.Minute}, "5 minutes behind", true},
+	} {
+		if w := overview.WritesOf(&c.facts); !strings.Contains(w.String(), c.want) || w.Serves() != c.serves {
+			t.Errorf("%s (serves: %t), want %q", w, w.Serves(), c.want)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"fmt"
 	"slices"
 	"time"
 )
@@ -27,6 +28,9 @@ func (r *Report) checkLeaders() {
 		}
 	}
 	i := Finding{Kind: Leaderless, Bad: true, More: "A quorum (a majority of the nodes) must be up."}
+	if voters := r.lostVoters(); voters != "" {
+		i.More = voters
+	}
 	switch {
 	case len(without) == 0:
 		return
@@ -40,6 +44,16 @@ func (r *Report) checkLeaders() {
 		i.Says = plural(len(without), "has", "have") + " no leader: commands on " + plural(len(without), "its", "their") + " keys are blocked" + r.since(wait)
 	}
 	r.add(i)
+}
+
+// lostVoters names the voters that a quorum lacks, unless all nodes are voters. Otherwise it returns "".
+func (r *Report) lostVoters() string {
+	for _, g := range r.quorums() {
+		if usable, gone := r.available(g.Voters); len(gone) > 0 && len(gone) >= len(usable) && len(g.Voters) < len(r.Nodes) {
+			return fmt.Sprintf("A quorum needs %d of the %d voters, but %s.", len(g.Voters)/2+1, len(g.Voters), describeProblems(gone))
+		}
+	}
+	return ""
 }
 
 // checkWrites reports why clients cannot write, and on which nodes. A leaderless partition is reported once, not per node.
@@ -128,6 +142,9 @@ func (r *Report) checkNodes() {
 		down := "is down"
 		if !n.Since.IsZero() {
 			down = "has been down since " + Clock(n.Since, r.At)
+		}
+		if n.Leaving {
+			down += ", and its removal is not finished"
 		}
 		for _, check := range []struct {
 			is   bool

@@ -26,9 +26,7 @@ func (r *Report) checkPartitions() {
 			g := *l.Gives // copied, because the node's topology shares the original
 			g.Waits = r.withAddresses(g.Waits)
 			l.Gives = &g
-			if at := slices.IndexFunc(r.Leaders, func(to Leader) bool { return to.Partition == g.To }); at >= 0 {
-				r.Leaders[at].Takes = new(l.Partition)
-			}
+			r.markTargets(l)
 			if g.Stalled {
 				r.add(Finding{Kind: Stalled, About: about, Says: "cannot finish its split or merge: " + g.Waits,
 					More: "The operation resumes automatically once this is fixed. To cancel it, run millrace cluster cancel."})
@@ -43,6 +41,25 @@ func (r *Report) checkPartitions() {
 		}
 	}
 }
+
+// markTargets describes a migration at its target, and at the new partitions whose migrations follow it.
+func (r *Report) markTargets(source *Leader) {
+	waits := source.Gives.Waits
+	if source.Node == "" {
+		waits = fmt.Sprintf("partition %d has no leader", source.Partition)
+	}
+	for i := range r.Leaders {
+		switch l := &r.Leaders[i]; {
+		case l.Partition == source.Gives.To:
+			l.Takes, l.TakesWaits = new(source.Partition), waits
+		case l.awaitsSlots():
+			l.TakesWaits = waits
+		}
+	}
+}
+
+// awaitsSlots reports whether a split has created the partition, but has not given it slots yet.
+func (l *Leader) awaitsSlots() bool { return l.Partition != 0 && l.Slots == "" && l.Gives == nil }
 
 // degraded describes the replicas of a partition that are missing or cannot currently store writes. It returns "" if there are none.
 func (r *Report) degraded(l *Leader) string {
@@ -96,7 +113,7 @@ func (l *Leader) State(name func(id string) string) string {
 	var all []string
 	switch {
 	case l.Node != "":
-	case l.Partition != 0 && l.Slots == "" && l.Gives == nil: // a split has just created it
+	case l.awaitsSlots():
 		all = append(all, "starting")
 	default:
 		all = append(all, "no leader")
@@ -106,6 +123,11 @@ func (l *Leader) State(name func(id string) string) string {
 	}
 	if l.Takes != nil {
 		all = append(all, fmt.Sprintf("receiving slots from partition %d", *l.Takes))
+	} else if l.Node != "" && l.awaitsSlots() {
+		all = append(all, "waiting for slots")
+	}
+	if l.TakesWaits != "" {
+		all = append(all, "blocked: "+l.TakesWaits)
 	}
 	if g := l.Gives; g != nil {
 		text := fmt.Sprintf("migrating slots %s to partition %d: %d%% (%s)", g.Slots, g.To, g.Percent, causeText(g.Why))

@@ -39,6 +39,8 @@ type Node struct {
 	State   string    `json:"state"` // up, down, joining, leaving or removed
 	Since   time.Time `json:"since"` // when the node was started, or when it was last seen
 	Version string    `json:"version"`
+	Zone    string    `json:"zone,omitempty"`
+	Leaving bool      `json:"leaving,omitempty"` // its removal has begun, whether it is up or down
 	// DiskFault and Obstacle are the queried node's assessment. Obstacle is why the node leads no
 	// partition, such as "has a slow disk". It is not a warning: it outlasts the fault.
 	DiskFault DiskFault `json:"disk_fault,omitzero"`
@@ -131,6 +133,8 @@ type Leader struct {
 	Degraded string `json:"degraded,omitempty"`
 	Takes    *int   `json:"takes_from,omitempty"`
 	Wanted   int    `json:"replicas_wanted,omitempty"` // from the replicas setting; 0 if it does not apply
+	// TakesWaits is what blocks the incoming slot migration, or an earlier one that it waits for.
+	TakesWaits string `json:"takes_waits,omitempty"`
 }
 
 // ReplicaMove describes replicas that are being rebalanced to other nodes.

@@ -72,6 +72,10 @@ type Facts struct {
 	ArchiveCause stats.ArchiveCause
 	NoMemory     bool   // maxmemory is reached, or has just caused a command to be rejected
 	Paused       string // time of day at which CLIENT PAUSE ends; empty if clients are not paused
+
+	InTransit        time.Duration // how long migrating slots have been waiting for their target
+	StandbyLag       time.Duration
+	StandbyCatchesUp bool // it is replaying the archive, and has not reached its end yet
 }
 
 // WritesOf derives a node's write status from f.
@@ -105,6 +109,10 @@ func WritesOf(f *Facts) Writes {
 		return Writes{WritesNoDisk, "the disk was full, and the node is catching up with the other nodes", "Wait for it to finish"}
 	case f.DiskLow:
 		return Writes{WritesNoDisk, "the disk is full", "Free up disk space, or trim streams; no restart is needed"}
+	case f.StandbyCatchesUp && f.StandbyLag >= lateAfter:
+		return Writes{WritesStart, "this standby is catching up, and is " + Age(f.StandbyLag) + " behind", "Wait for it to finish before you read from it"}
+	case f.Standby && f.StandbyLag >= standbyLate:
+		return Writes{WritesStandby, "this is a standby, and it is " + Age(f.StandbyLag) + " behind", "Send writes to the primary, and check its archive"}
 	case f.Standby:
 		return Writes{WritesStandby, "this is a standby", "Send writes to the primary, or promote this cluster"}
 	case f.ArchiveLate && f.ArchiveCause == stats.ChainMissing:
@@ -120,7 +128,9 @@ func WritesOf(f *Facts) Writes {
 	case f.Running >= lateAfter:
 		return Writes{WritesWait, "a command or script has been running for " + Age(f.Running), "Wait for it to finish; SLOWLOG GET then lists it"}
 	case f.Oldest >= lateAfter:
-		return Writes{WritesWait, "writes have been waiting to commit for " + Age(f.Oldest), "Check the leader's disk and the network between the nodes"}
+		return Writes{WritesWait, "writes have been waiting to commit for " + Age(f.Oldest), "Check the nodes for overload, the leader's disk, and the network between the nodes"}
+	case f.InTransit >= lateAfter:
+		return Writes{WritesWait, "a stalled slot migration has blocked some keys for " + Age(f.InTransit), "Run millrace cluster status for the cause"}
 	case f.NoMemory:
 		return Writes{WritesNoMemory, "maxmemory is reached", "Acknowledge and trim entries, or raise maxmemory"}
 	case f.Paused != "":

@@ -35,7 +35,7 @@ func TestWritesOf(t *testing.T) {
 		{func(f *overview.Facts) { f.ArchiveLate = true }, "archive", "the archive lag exceeds backup-log-within. Restore access to backup-to."},
 		{func(f *overview.Facts) { f.FewDisks = true }, "disks", "too few nodes can store writes for a quorum. Free up space on full disks, and start any nodes that are down."},
 		{func(f *overview.Facts) { f.Running = 6 * time.Second }, "waiting", "a command or script has been running for 6 seconds. Wait for it to finish; SLOWLOG GET then lists it."},
-		{func(f *overview.Facts) { f.Oldest = 6 * time.Second }, "waiting", "writes have been waiting to commit for 6 seconds. Check the leader's disk and the network between the nodes."},
+		{func(f *overview.Facts) { f.Oldest = 6 * time.Second }, "waiting", "writes have been waiting to commit for 6 seconds. Check the nodes for overload, the leader's disk, and the network between the nodes."},
 		{func(f *overview.Facts) { f.NoMemory = true }, "memory", "maxmemory is reached. Acknowledge and trim entries, or raise maxmemory."},
 		{func(f *overview.Facts) { f.Paused = "12:04:10" }, "paused", "CLIENT PAUSE is in effect until 12:04:10. CLIENT UNPAUSE ends a WRITE pause; an ALL pause must expire."},
 	}

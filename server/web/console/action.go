@@ -238,6 +238,8 @@ func withoutCode(err error) string {
 	switch {
 	case reply == "":
 		return err.Error()
+	case strings.HasPrefix(reply, "CLUSTERDOWN overloaded"), strings.HasPrefix(reply, "CLUSTERDOWN slot migration"):
+		return strings.TrimPrefix(reply, "CLUSTERDOWN ")
 	case strings.HasPrefix(reply, "CLUSTERDOWN"):
 		return leaderless
 	}
