@@ -1,14 +1,17 @@
 package server
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
@@ -369,4 +372,50 @@ func TestCopiedDirectoryStaysRejected(t *testing.T) {
 	}
 	p := start(t, disks[2], again) // the original
 	waittest.Until(t, "it is a voter again", func() bool { return p.votersEverywhere(3) })
+}
+
+// upgradedFrom starts a cluster of one node on the directory of a version with an older feature level.
+func upgradedFrom(t *testing.T, level uint32, settings ...func(*config.Config)) *process {
+	disk := newDisk()
+	must.OK(t, live(t, disk, commandstest.TableAt(level), func(c *client) { c.must(t, "XADD a * f v") }))
+	marker, err := disk.OpenFile(filepath.Join(testConfig().Dir, "rules-0.2.0"), os.O_RDWR|os.O_CREATE, 0o600)
+	must.OK(t, err)
+	must.OK(t, marker.Close())
+	return start(t, disk, append(settings, clustered(nil), inPartitions(3))...)
+}
+
+func TestJoiningNodeAdoptsTheScriptRulesOfTheCluster(t *testing.T) {
+	t.Parallel()
+	first := upgradedFrom(t, 2)
+	for _, p := range []*process{first, start(t, newDisk(), clustered(first))} {
+		dial(t, p).expectLines(t, "EVAL redis.call('set','z',redis.pcall('zunion',1,'{z}1','aggregate','count').err) 1 z; GET z => ERR syntax")
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	older, err := OpenOn(ctx, Outside{FS: newDisk(), Table: commandstest.TableAt(4)}, testConfig(clustered(first)), discard)
+	must.OK(t, err)
+	err = errors.Join(older.Run(ctx, func(string) { cancel() }), older.Close())
+	wantMentions(t, "the join of version 0.4.0", err, "could diverge", "start a newer version")
+}
+
+func TestDestructiveCommandsCheckLevelAndRightsFirst(t *testing.T) {
+	t.Parallel()
+	users := filepath.Join(t.TempDir(), "users.acl")
+	must.OK(t, os.WriteFile(users, nil, 0o600))
+	p := upgradedFrom(t, 1, func(c *config.Config) { c.ACLFile = users })
+	must.OK(t, os.WriteFile(users, []byte("user bob on"), 0o600))
+	c, id := dial(t, p), p.disk.DataDir.Node().ID
+	lines := []string{"MILLRACE MERGE 1", "MILLRACE PLACE 1 " + id, "FUNCTION LOAD x", "FUNCTION RESTORE x", "FUNCTION DELETE x", "ACL LOAD"}
+	for _, line := range lines {
+		err, _ := c.do(t, line).(errReply)
+		wantMentions(t, line, err, "millrace cluster upgrade")
+	}
+	c.expectLines(t, "MILLRACE UPGRADE; ACL SETUSER ann on nopass ~a +@read +del; AUTH ann x => OK")
+	for _, line := range append(lines, "MILLRACE REMOVE "+id, "CONFIG SET replicas 1", "FLUSHALL", "FLUSHDB", "SWAPDB 0 1", "DEL a b") {
+		c.expectLines(t, line+" => NOPERM")
+	}
+	dial(t, p).expectLines(t, "XLEN a => 1\nACL USERS => [ann default]")
+	if p.membership.Cluster.Meta.State().Arranged() {
+		t.Error("the partitions have changed")
+	}
 }

@@ -27,6 +27,8 @@ type Options struct {
 	Now time.Time
 	// Partitions is the number of partitions in a new directory. 0 means one.
 	Partitions int
+	// Rules020 makes FromBefore030 true for a new directory, whose node joins nodes with such directories.
+	Rules020 bool
 }
 
 // DataDir is an open data directory. It stays locked until Close is called or the process exits.
@@ -103,6 +105,11 @@ func (d *DataDir) create(o Options) error {
 	id, cluster, err := o.Identity()
 	if err != nil {
 		return &DirError{Dir: d.dir, Cause: fmt.Errorf("generate IDs: %w", err)}
+	}
+	if o.Rules020 { // before node.json, so that no crash leaves a node without the file
+		if err := d.WriteAtomic(rules020File, nil); err != nil {
+			return err
+		}
 	}
 	d.node = Node{ID: id, ClusterID: cluster, Created: o.Now.UTC().Truncate(time.Second), Partitions: max(o.Partitions, 1)}
 	d.created = true

@@ -8,7 +8,7 @@ import (
 
 const (
 	// rules020File is an empty file that marks a data directory upgraded from version 0.2.0 or older, in which version 0.3.0 never
-	// ran.
+	// ran. A joining node inherits it.
 	rules020File = "rules-0.2.0"
 	// historyDirectory is created at startup by version 0.3.0 and later.
 	historyDirectory = "history"

@@ -69,9 +69,10 @@ func refuse(format string, args ...any) error {
 
 // party is one side of a handshake.
 type party struct {
-	self    Identity
-	secret  []byte
-	version uint16 // the newest supported protocol version
+	self      Identity
+	secret    []byte
+	alternate []byte // see Options.AlternateSecret
+	version   uint16 // the newest supported protocol version
 }
 
 func (p party) hello(version uint16, for_ purpose, group uint32) (hello, error) {
@@ -134,6 +135,9 @@ func (p party) accept(rw io.ReadWriter, admit func(hello) error) (hello, error) 
 	proof, err := readVerdict(rw)
 	if err != nil {
 		return theirs, err
+	}
+	if len(p.alternate) > 0 && !hmac.Equal(proof, p.proof(dialsLabel, theirs, mine)) {
+		p.secret = p.alternate // also for the verdict, because the peer may know no other secret
 	}
 	if !hmac.Equal(proof, p.proof(dialsLabel, theirs, mine)) {
 		err := p.otherSecret(theirs)

@@ -42,6 +42,8 @@ type Options struct {
 	Self func() Identity
 	// Secret is shared by all nodes of the cluster and never crosses the wire.
 	Secret string
+	// AlternateSecret, unless empty, is also accepted from nodes that dial this one. It allows a rolling change of Secret.
+	AlternateSecret string
 	// TLS enables mutual TLS on all connections. If only one of ClientCAs and RootCAs is set, it is used for both. TLS can be used
 	// with or without Secret.
 	TLS *tls.Config
@@ -232,7 +234,7 @@ func (m *Mesh) background() context.Context {
 }
 
 func (m *Mesh) party() party {
-	return party{self: m.self(), secret: []byte(m.options.Secret), version: m.options.version}
+	return party{self: m.self(), secret: []byte(m.options.Secret), alternate: []byte(m.options.AlternateSecret), version: m.options.version}
 }
 
 // logRefusal logs a rejected handshake or a version mismatch. Repeats within a minute are logged only at debug level.

@@ -29,6 +29,10 @@ func TestRefused(t *testing.T) {
 			func(_, two *mesh.Options) { two.Secret = "open, barley" },
 			[]string{"node 0000000000000001", "node 0000000000000002", "different cluster secrets"},
 		},
+		"neither of two secrets": {
+			func(one, two *mesh.Options) { one.AlternateSecret, two.Secret = "open, wheat", "open, barley" },
+			[]string{"different cluster secrets"},
+		},
 		"no secret": {
 			func(_, two *mesh.Options) { two.Secret, two.NoAuthentication = "", true },
 			[]string{"node 0000000000000001", "node 0000000000000002", "different cluster secrets"},
@@ -79,6 +83,26 @@ func TestRefused(t *testing.T) {
 					}
 				}
 			})
+		})
+	}
+}
+
+func TestNodesConnectAtEachStepOfASecretRotation(t *testing.T) {
+	steps := [][2]string{{"old", ""}, {"old", "new"}, {"new", "old"}, {"new", ""}}
+	for i := range steps[1:] {
+		both(t, func(t *testing.T, c *cluster) {
+			for n, secrets := range steps[i : i+2] {
+				o := c.options(uint64(n + 1))
+				o.Secret, o.AlternateSecret = secrets[0], secrets[1]
+				c.start(o, func(m *mesh.Mesh) {
+					m.HandleCall(kindEcho, func(context.Context, mesh.Identity, []byte) ([]byte, error) { return nil, nil })
+				})
+			}
+			for from, to := range map[uint64]uint64{1: 2, 2: 1} {
+				if _, err := c.nodes[from].Call(t.Context(), to, kindEcho, nil); err != nil {
+					t.Errorf("with the secrets %q, node %d: %v", steps[i:i+2], from, err)
+				}
+			}
 		})
 	}
 }

@@ -51,7 +51,11 @@ type Options struct {
 	FS  vfs.FS
 	Dir string // where peers.json is
 
+	// Rules020 is set if this node applies log entries below feature level 3 as version 0.2.0 did.
+	Rules020 bool
+
 	Secret           string
+	AlternateSecret  string
 	TLS              *tls.Config
 	NoAuthentication bool // allows a cluster without Secret and without TLS
 	// ElectionTimeout applies to the meta group. Zero means the default.
@@ -166,7 +170,8 @@ func New(o Options) (*Cluster, error) {
 		Self: func() mesh.Identity {
 			return mesh.Identity{Node: o.Node, Boot: o.Boot, Cluster: o.Cluster, Addr: o.Addr}
 		},
-		Secret: o.Secret, TLS: o.TLS, NoAuthentication: o.NoAuthentication, Listener: o.Listener, Dial: o.Dial,
+		Secret: o.Secret, AlternateSecret: o.AlternateSecret, TLS: o.TLS, NoAuthentication: o.NoAuthentication,
+		Listener: o.Listener, Dial: o.Dial,
 		Resolve: c.Links.resolve, Admit: c.Links.admit, Copied: c.copied, Logger: o.Logger,
 	})
 	c.RPC = rpc.New(mesh.Identity{Node: o.Node, Boot: o.Boot, Cluster: o.Cluster}, c.mesh)

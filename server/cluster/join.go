@@ -50,7 +50,7 @@ func (jn *joiner) answerHello(context.Context, mesh.Identity, rpc.None) (peersJS
 	if !joinable(s) {
 		return peersJSON{}, errNotYet
 	}
-	return peersOf(s).encode(), nil
+	return jn.describe(s), nil
 }
 
 // joinable reports whether the meta state has everything that a joining node needs: the cluster is bootstrapped, and its number of
@@ -71,6 +71,9 @@ func (jn *joiner) answerJoin(ctx context.Context, from mesh.Identity, n nodeJSON
 		return peersJSON{}, errNotYet
 	}
 	if err := checkLevel(jn.c.Meta.State(), n.Knows); err != nil {
+		return peersJSON{}, err
+	}
+	if err := jn.checkRules(n.Knows); err != nil {
 		return peersJSON{}, err
 	}
 	if _, err := jn.c.Meta.propose(ctx, meta.CmdJoin, n.ID, n.Addr, n.Client, n.Name); err != nil {

@@ -17,9 +17,6 @@ import (
 // group raises the level once all members, including those that are down, have supported a higher one for an hour. Until then each
 // member can be rolled back to its previous release.
 
-// levelSetting is the cluster setting that holds the log feature level.
-const levelSetting = "level"
-
 const defaultRaiseAfter = time.Hour
 
 // errTooOld is returned for a binary that does not support the cluster's log feature level.
@@ -35,7 +32,7 @@ type Versions struct {
 
 // LevelOf returns the cluster's log feature level.
 func LevelOf(s *meta.State) uint32 {
-	text, _ := s.Setting(levelSetting)
+	text, _ := s.Setting(meta.LevelSetting)
 	n, err := strconv.ParseUint(text, 10, 32)
 	if err != nil {
 		return replication.FirstLevel
@@ -117,7 +114,7 @@ func (r *rise) advance(ctx context.Context, c *Cluster, ledSince time.Time) time
 }
 
 func (m *Meta) raise(ctx context.Context, to uint32) error {
-	err := m.Set(ctx, levelSetting, strconv.FormatUint(uint64(to), 10))
+	err := m.Set(ctx, meta.LevelSetting, strconv.FormatUint(uint64(to), 10))
 	if err == nil {
 		m.c.o.Logger.Info("cluster feature level raised; older versions can no longer run in this cluster", "level", to)
 	}

@@ -24,6 +24,8 @@ type Peers struct {
 	Partitions uint32
 	Databases  int // 0 if unknown
 	Nodes      []meta.Node
+
+	rules020 *bool // see peersJSON
 }
 
 // Addr returns the last known address of a node.
@@ -47,6 +49,8 @@ type peersJSON struct {
 	Databases  int        `json:"databases,omitempty"`
 	Nodes      []nodeJSON `json:"nodes"`
 	Checksum   string     `json:"checksum,omitempty"`
+	// Rules020 is the sender's Options.Rules020. It is nil in the file, and from versions before 0.5.0.
+	Rules020 *bool `json:"rules_020,omitempty"`
 }
 
 type nodeJSON struct {
@@ -69,9 +73,9 @@ func (p *Peers) encode() peersJSON {
 	return j
 }
 
-// sum returns the checksum of all other fields.
+// sum returns the checksum of the other fields that every version knows.
 func (j peersJSON) sum() string {
-	j.Checksum = ""
+	j.Checksum, j.Rules020 = "", nil
 	return checksum(j)
 }
 
@@ -87,7 +91,7 @@ func (j peersJSON) decode() (*Peers, error) {
 	if j.Databases < 0 || j.Databases > maxDatabases {
 		return nil, fmt.Errorf("%d databases", j.Databases)
 	}
-	p := &Peers{Cluster: j.Cluster, Partitions: j.Partitions, Databases: j.Databases}
+	p := &Peers{Cluster: j.Cluster, Partitions: j.Partitions, Databases: j.Databases, rules020: j.Rules020}
 	for _, n := range j.Nodes {
 		id, err := meta.ParseID(n.ID)
 		if err != nil {

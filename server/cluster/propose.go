@@ -87,7 +87,8 @@ func (m *Meta) CancelRemoval(ctx context.Context, node uint64) error {
 // WaitGone waits until a node is no longer a member of any group.
 func (m *Meta) WaitGone(ctx context.Context, node uint64) error {
 	if err := syncx.Until(ctx, busyPace, func() bool { return !m.hasNode(node) }); err != nil {
-		return fmt.Errorf("node %s is leaving, but is still a member of a Raft group: %w", meta.FormatID(node), err)
+		return fmt.Errorf("UNCERTAIN node %s is leaving, but is still a member of a Raft group; the removal continues, "+
+			"see millrace cluster status: %w", meta.FormatID(node), err)
 	}
 	return nil
 }

@@ -62,7 +62,7 @@ func (c *Cluster) Recruit(ctx context.Context, addr string) error {
 	if !joinable(s) {
 		return errNotYet
 	}
-	peer, _, err := recruit.CallAddr(ctx, c.RPC, addr, peersOf(s).encode())
+	peer, _, err := recruit.CallAddr(ctx, c.RPC, addr, c.joiner.describe(s))
 	var remote *mesh.RemoteError
 	var refused *mesh.RefusedError
 	switch {

@@ -77,19 +77,20 @@ type Config struct {
 	SentinelName     string
 	SentinelPassword string
 
-	ClusterAddr      string
-	ClusterAdvertise string
-	ClientAdvertise  string
-	Join             string
-	ClusterSecret    string
-	ClusterTLSCert   string
-	ClusterTLSKey    string
-	ClusterTLSCA     string
-	Routing          Routing
-	RedirectScan     ScanScope
-	Reads            Reads
-	ElectionTimeout  time.Duration
-	ClusterMaxEntry  int64
+	ClusterAddr            string
+	ClusterAdvertise       string
+	ClientAdvertise        string
+	Join                   string
+	ClusterSecret          string
+	ClusterSecretAlternate string
+	ClusterTLSCert         string
+	ClusterTLSKey          string
+	ClusterTLSCA           string
+	Routing                Routing
+	RedirectScan           ScanScope
+	Reads                  Reads
+	ElectionTimeout        time.Duration
+	ClusterMaxEntry        int64
 
 	Databases            int
 	NotifyKeyspaceEvents KeyspaceEvents

@@ -405,6 +405,11 @@ var settings = []Setting{
 		field: func(c *Config) any { return &c.ClusterSecret },
 	},
 	{
+		Name: "cluster-secret-alternate", Type: Text, Default: "", Group: GroupCluster, Scope: Node, Change: Restart, Secret: true,
+		Effect: "A second secret that this node accepts from other nodes, so that `cluster-secret` can be rotated one node at a time.",
+		field:  func(c *Config) any { return &c.ClusterSecretAlternate },
+	},
+	{
 		Name: "cluster-tls-cert-file", Type: Text, Default: "", Group: GroupCluster, Scope: Node, Change: Restart,
 		Effect: "Certificate for connections between nodes (PEM, including intermediate certificates). Set it on all nodes of a cluster or on none.",
 		field:  func(c *Config) any { return &c.ClusterTLSCert },

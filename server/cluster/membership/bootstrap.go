@@ -102,10 +102,11 @@ func (b *Bootstrap) Identity(ctx context.Context, now time.Time) (storage.Option
 		return o, nil
 	}
 	self := mesh.Identity{Node: rand.Uint64(), Addr: c.ClusterAddress(b.Listener.Addr().String())}
-	found, err := b.find(ctx, mesh.Options{
-		Self: func() mesh.Identity { return self }, Secret: c.ClusterSecret, TLS: b.TLS, NoAuthentication: c.ClusterSecret == "" && b.TLS == nil,
-		Dial: b.o.Dial, Logger: b.o.Logger,
-	})
+	link := mesh.Options{
+		Self: func() mesh.Identity { return self }, Secret: c.ClusterSecret, AlternateSecret: c.ClusterSecretAlternate,
+		TLS: b.TLS, NoAuthentication: c.ClusterSecret == "" && b.TLS == nil, Dial: b.o.Dial, Logger: b.o.Logger,
+	}
+	found, err := b.find(ctx, link)
 	if err != nil {
 		return o, fmt.Errorf("join a cluster: %w", err)
 	}
@@ -115,6 +116,10 @@ func (b *Bootstrap) Identity(ctx context.Context, now time.Time) (storage.Option
 	}
 	if b.Founds || !fresh {
 		return o, nil
+	}
+	o.Rules020, err = found.UsesRules020(ctx, link)
+	if err != nil {
+		return o, fmt.Errorf("join a cluster: %w", err)
 	}
 	o.Partitions = int(found.Partitions)
 	o.Identity = func() (string, string, error) {

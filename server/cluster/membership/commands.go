@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
@@ -83,6 +84,9 @@ func (ad *Admin) Remove(node commands.NodeID, done func(error)) {
 		ad.m.Observer.awaitLinks(ctx)
 		if why := ad.freshReport(ctx).Without(node.String()).Remove; why != "" {
 			return errors.New("ERR node not removed: " + why)
+		}
+		if err := ad.m.resharder.CheckRemoval(ctx, uint64(node)); err != nil {
+			return fmt.Errorf("ERR node not removed: %w", err)
 		}
 		if err := ad.m.Cluster.Meta.Remove(ctx, uint64(node)); err != nil || uint64(node) == ad.m.o.Origin.Node {
 			return err
@@ -167,10 +171,11 @@ func (ad *Admin) Snapshot(number int, done func(error)) {
 func (ad *Admin) reshard(operation func(context.Context) error, done func(error)) {
 	ad.runAsync(removeWithin, func(ctx context.Context) error {
 		defer ad.m.Observer.refresh()
-		if err := operation(ctx); err != nil {
-			return fmt.Errorf("ERR %w", err)
+		err := operation(ctx)
+		if err == nil || strings.HasPrefix(err.Error(), "UNCERTAIN") {
+			return err
 		}
-		return nil
+		return fmt.Errorf("ERR %w", err)
 	}, done)
 }
 

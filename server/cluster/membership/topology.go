@@ -166,7 +166,7 @@ func (ob *Observer) topologyPartition(state *meta.State, p *meta.Partition, poll
 	for _, node := range cluster.LearnersOf(state, p.Number) {
 		part.Learners = append(part.Learners, commands.NodeID(node))
 	}
-	part.Pinned = p.Why == reshard.ByOperator
+	part.Pinned = p.Why == meta.ByOperator
 	if coming, going := reshard.PendingMoves(state, p, members); len(coming)+len(going) > 0 && members != nil {
 		part.Moves = &commands.ClusterMove{From: names(going), To: names(coming), Why: p.Why, Percent: copiedPercent(polled, at, coming),
 			Waits: moveWaits(polled, at, coming)}

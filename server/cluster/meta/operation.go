@@ -13,6 +13,12 @@ import (
 // maxNumber is the highest partition number. Numbers are never reused.
 const maxNumber = 1<<20 - 2
 
+// ByOperator is the reason recorded for an operation that an operator has requested. A partition placed with this reason is pinned.
+const ByOperator = "ordered"
+
+// LevelSetting is the setting that holds the cluster's feature level.
+const LevelSetting = "level"
+
 // ErrBusy rejects an operation while a slot migration is in progress.
 var ErrBusy = errors.New("a slot migration is in progress: wait for it to finish, or cancel it")
 
@@ -78,10 +84,21 @@ func (s *State) split(args []string) (uint64, error) {
 		for _, slots := range parts {
 			l.lastPartition++
 			l.addMigration(p.Number, l.lastPartition, slots, args[2])
-			l.partitions = append(l.partitions, Partition{Number: l.lastPartition, Nodes: p.Nodes, Placed: l.lastOperation, Founders: founders})
+			l.partitions = append(l.partitions, Partition{
+				Number: l.lastPartition, Nodes: p.Nodes, Placed: l.lastOperation, Why: s.inheritedPin(&p), Founders: founders,
+			})
 		}
 		return nil
 	})
+}
+
+// inheritedPin returns Partition.Why for a partition that is split from source. Pins are inherited from feature level 5.
+func (s *State) inheritedPin(source *Partition) string {
+	text, _ := s.Setting(LevelSetting)
+	if level, _ := strconv.Atoi(text); level >= 5 && source.Why == ByOperator {
+		return ByOperator
+	}
+	return ""
 }
 
 // SplitSlot parses the slot at which to split the partition, and checks that it is possible.

@@ -67,3 +67,15 @@ func TestRejectedOperationsChangeNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestSplitInheritsThePinFromLevel5(t *testing.T) {
+	for _, row := range []struct{ level, why, want string }{{"4", "ordered", ""}, {"5", "ordered", "ordered"}, {"5", "a node is full", ""}} {
+		s := full(t)
+		must(t, s, meta.CmdSet, "level", row.level)
+		must(t, s, meta.PlaceArgs(1, []uint64{3}, row.why)...)
+		must(t, s, meta.CmdSplit, "1", "8000", "ordered")
+		if p, _ := s.Partition(3); p.Why != row.want {
+			t.Errorf("%+v: got %q", row, p.Why)
+		}
+	}
+}

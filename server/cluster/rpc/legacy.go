@@ -284,6 +284,8 @@ var (
 	ErrRemoved = errors.New("was removed from the cluster")
 	// ErrJoinRejected means that the caller can't join, and that a retry would not help.
 	ErrJoinRejected = errors.New("the cluster has rejected the node")
+	// ErrConflict means that the called node is running a command that must end first.
+	ErrConflict = errors.New("a conflicting command is in progress")
 	// ErrDialedSelf means that the address is the caller's own.
 	ErrDialedSelf = errors.New("dialled itself")
 )
@@ -301,6 +303,7 @@ var phrases = []struct {
 	{ErrJoinRejected, "the node is leaving the cluster", true},
 	{ErrJoinRejected, "the cluster has as many as it can have", true},
 	{ErrJoinRejected, "start a newer version of millrace on the node", true},
+	{ErrConflict, ErrConflict.Error(), true},
 	{ErrDialedSelf, ErrDialedSelf.Error(), false},
 }
 

@@ -140,7 +140,7 @@ func (mi *migration) exportBatch(ctx context.Context, left hashslot.Range) error
 	var args [][]byte
 	low := mi.exportsLowFirst()
 	// If the operator's split divides a range, its scripts fail anyway, and one large batch would only add a pause.
-	mi.together = slices.DeleteFunc(mi.together, func(r hashslot.Range) bool { return mi.Why == ByOperator && mi.Slots.Intersect(r) != r })
+	mi.together = slices.DeleteFunc(mi.together, func(r hashslot.Range) bool { return mi.Why == meta.ByOperator && mi.Slots.Intersect(r) != r })
 	mi.from.WithMachine(func(m *commands.Machine) {
 		id := keyspace.BatchID{Operation: mi.Operation, Version: m.Ownership().Version + 1}
 		args = commands.ExportBatch(id, mi.To, m.State().NextBatchSlots(left, low, batchKeys).Including(mi.together, left))

@@ -13,9 +13,6 @@ import (
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
-// ByOperator is the reason recorded for an operation that an operator has requested. A partition placed with this reason is pinned.
-const ByOperator = "ordered"
-
 // Split starts to split a partition at a slot. With commands.Halves it chooses the slot that halves the partition's bytes.
 func (r *Resharder) Split(ctx context.Context, partition, slot int) (err error) {
 	if slot == commands.Halves {
@@ -23,7 +20,7 @@ func (r *Resharder) Split(ctx context.Context, partition, slot int) (err error) 
 			return err
 		}
 	}
-	return r.Meta.Operate(ctx, meta.CmdSplit, strconv.Itoa(partition), strconv.Itoa(slot), ByOperator)
+	return r.Meta.Operate(ctx, meta.CmdSplit, strconv.Itoa(partition), strconv.Itoa(slot), meta.ByOperator)
 }
 
 // middle asks a partition's leader for the slot that halves the partition without dividing any of the given ranges.
@@ -47,7 +44,7 @@ func (r *Resharder) Merge(ctx context.Context, partition int) (err error) {
 	if err != nil {
 		return err
 	}
-	return r.Meta.Operate(ctx, meta.CmdMerge, strconv.Itoa(partition), ByOperator)
+	return r.Meta.Operate(ctx, meta.CmdMerge, strconv.Itoa(partition), meta.ByOperator)
 }
 
 // Cancel stops the running split or merge. Slots that have moved stay where they are.
@@ -55,7 +52,7 @@ func (r *Resharder) Cancel(ctx context.Context) error { return r.Meta.Operate(ct
 
 // Place pins the replicas of a partition to some nodes. Without nodes it unpins them.
 func (r *Resharder) Place(ctx context.Context, partition int, nodes []commands.NodeID) error {
-	ids, why := make([]uint64, len(nodes)), ByOperator
+	ids, why := make([]uint64, len(nodes)), meta.ByOperator
 	for i, n := range nodes {
 		ids[i] = uint64(n)
 	}
@@ -83,6 +80,44 @@ func (r *Resharder) checkSpace(ctx context.Context, partition uint32, nodes []ui
 		}
 	}
 	return nil
+}
+
+// CheckRemoval returns an error if the replicas of a running node do not fit on the nodes that could
+// receive them. A node that is down can always be removed, because its replacement may be added afterwards.
+func (r *Resharder) CheckRemoval(ctx context.Context, node uint64) error {
+	status := r.Observer.Poll(ctx)
+	if !slices.Contains(r.Links.UpNodes(), node) {
+		return nil
+	}
+	nodes := slices.Clone(status.Nodes)
+	for _, p := range r.Meta.State().Layout() {
+		at := status.Group(p.Number + 1)
+		if at < 0 || !slices.Contains(p.Nodes, node) {
+			continue
+		}
+		to := mostFree(nodes, &p)
+		if to == nil {
+			continue
+		}
+		size := sizeOf(&status.Groups[at].Stats).Disk
+		if lack := LacksSpace(to, size); lack != "" {
+			return fmt.Errorf("not enough space for partition %d: %s. Free disk space or add a node first", p.Number, lack)
+		}
+		to.Load.Disk += size
+	}
+	return nil
+}
+
+// mostFree returns the node with the most free disk space that could receive a replica of p, or nil.
+func mostFree(nodes []cluster.NodeStatus, p *meta.Partition) (best *cluster.NodeStatus) {
+	free := func(n *cluster.NodeStatus) int64 { return n.Load.DiskSize - n.Load.Disk - n.Load.Reserve }
+	for i := range nodes {
+		n := &nodes[i]
+		if n.Answered && n.Phase != meta.Leaving && !p.On(n.ID) && (best == nil || free(n) > free(best)) {
+			best = n
+		}
+	}
+	return best
 }
 
 // LacksSpace describes why a node cannot store that many more bytes. It returns "" if the node can, or if its disk size is unknown.

@@ -156,7 +156,7 @@ func (re *rebalancer) cluster(state *meta.State, polled *cluster.Status) *placem
 		known[part.Number] = w.sample(g.Stats.Worked)
 		coming, going := PendingMoves(state, &part, g.Members)
 		c.Partitions = append(c.Partitions, placement.Partition{
-			Number: part.Number, Slots: part.Len(), Nodes: part.Nodes, Coming: coming, Going: len(going) > 0, Pinned: part.Why == ByOperator,
+			Number: part.Number, Slots: part.Len(), Nodes: part.Nodes, Coming: coming, Going: len(going) > 0, Pinned: part.Why == meta.ByOperator,
 			Size: sizeOf(&g.Stats), Busy: !w.busy.IsZero() && time.Since(w.busy) >= busyFor, Whole: time.Since(w.refused) < splitAgain,
 		})
 	}
