@@ -21,7 +21,8 @@ const (
 )
 
 var (
-	errModeChanging = errors.New("TRYAGAIN the database is changing between sharded and unsharded: retry the command")
+	// ErrModeChanging rejects a command until a change of its database's mode has ended.
+	ErrModeChanging = errors.New("TRYAGAIN the database is changing between sharded and unsharded: retry the command")
 	errModesDiffer  = errors.New("ERR a sharded and an unsharded database cannot exchange keys while there are several partitions: use DUMP and RESTORE")
 )
 
@@ -94,6 +95,16 @@ func hasWholeDatabase(c *Call) bool {
 	return c.slots == hashslot.All || modeOf(c).Unsharded && c.slots.Has(keyspace.UnshardedSlot)
 }
 
+// AllDatabases replaces a database number for commands such as FLUSHALL.
+const AllDatabases = -1
+
+// noteAllSlots records, for the check before a split, that a command needs all keys of a database in its partition.
+func noteAllSlots(c *Call, what string, db int) {
+	if to := c.scripts.slots; to != nil && to.CountsScripts() && c.slots == hashslot.All {
+		to.NoteAllSlots(what, db)
+	}
+}
+
 // isFenced reports whether the keys of a database are unavailable until a change of its mode ends. With a single partition, the change
 // does not affect where they are.
 func isFenced(c *Call, db int) bool { return c.sharding.Of(db).Changing() && c.slots != hashslot.All }
@@ -105,12 +116,12 @@ func checkMode(c *Call) error {
 		return nil
 	}
 	if c.Command.CoversDatabase && c.InExec && !c.inScript || c.Command.ScansSlots() && (m.Unsharded || c.Note != nil) {
-		return errModeChanging // the router has asked no other partition
+		return ErrModeChanging // the router has asked no other partition
 	}
 	var few [4]Key
 	for _, k := range c.Command.appendKeys(few[:0], c.Args, false) {
 		if !k.spec.routedOnly && (fenced || !c.slots.Has(m.Slot(c.Args[k.Index]))) {
-			return errModeChanging
+			return ErrModeChanging
 		}
 	}
 	return nil
@@ -120,10 +131,17 @@ func checkMode(c *Call) error {
 func checkExchange(c *Call, a, b int) error {
 	switch {
 	case isFenced(c, a) || isFenced(c, b):
-		return errModeChanging
-	case c.sharding.Of(a).Unsharded != c.sharding.Of(b).Unsharded && c.slots != hashslot.All:
+		return ErrModeChanging
+	case c.sharding.Of(a).Unsharded == c.sharding.Of(b).Unsharded:
+		return nil
+	case c.slots != hashslot.All:
 		return errModesDiffer
 	}
+	sharded := a
+	if c.sharding.Of(a).Unsharded {
+		sharded = b
+	}
+	noteAllSlots(c, c.Command.Title()+" with an unsharded database", sharded)
 	return nil
 }
 
@@ -131,7 +149,7 @@ func checkExchange(c *Call, a, b int) error {
 func checkTopicsAllowed(c *Call) error {
 	switch m := modeOf(c); {
 	case m.Changing():
-		return errModeChanging
+		return ErrModeChanging
 	case m.Unsharded:
 		return fmt.Errorf("ERR database %d is unsharded, so it cannot have topics: use a plain stream, or a sharded database", c.DBIndex)
 	}

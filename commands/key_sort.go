@@ -128,12 +128,9 @@ func sortDestination(args [][]byte) []int {
 	return nil
 }
 
-// staysInSlot reports whether all keys of a pattern are in the slot of the sorted key. It is always true if one partition has all keys.
+// staysInSlot reports whether all keys of a pattern are in the slot of the sorted key.
 // The hash tag must precede the "*", because the substituted element may itself contain braces.
 func staysInSlot(c *Call, pattern []byte) bool {
-	if hasWholeDatabase(c) {
-		return true
-	}
 	start, _, _ := bytes.Cut(pattern, []byte("*"))
 	_, tag, _ := bytes.Cut(start, []byte("{"))
 	return bytes.IndexByte(tag, '}') > 0 && keyspace.Slot(start) == keyspace.Slot(c.Args[1])
@@ -158,7 +155,11 @@ func runSort(c *Call) error {
 		return err
 	}
 	for _, i := range sortPatterns(c.Args) {
-		if !staysInSlot(c, c.Args[i]) {
+		if staysInSlot(c, c.Args[i]) {
+			continue
+		}
+		noteAllSlots(c, "SORT with a pattern", c.DBIndex)
+		if !hasWholeDatabase(c) {
 			return deniedOption(c.Args[i-1], "in Cluster mode when keys formed by the pattern may be in different slots.")
 		}
 	}

@@ -184,6 +184,9 @@ This section applies only with more than one [partition](../run/partitions.md). 
 | BLPOP, BRPOP, BLMPOP, BZPOPMIN, BZPOPMAX, BZMPOP | Supported. The elements come from one partition |
 | WATCH, transactions, all other multi-key commands | Fail with ` + "`-CROSSSLOT`" + `, as do transactions with a command that covers all partitions |
 
+Commands that flush, swap or change functions first check that every partition accepts writes. If a partition fails during such a command,
+or during DEL or UNLINK, and others may have changed, the reply is UNCERTAIN.
+
 Give related keys the same hash tag, or use an [unsharded database](../run/unsharded.md). Otherwise they share a partition only by chance.
 
 XREAD and XREADGROUP behave as if all streams were in one partition, except that:

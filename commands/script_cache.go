@@ -83,7 +83,7 @@ var scriptFlush = Command{
 	History:   [][2]string{{"6.2.0", "Added the `ASYNC` and `SYNC` flushing mode modifiers."}},
 	Arity:     -2, Flags: NoScript, Categories: scriptCategories,
 	Tips:  []string{"request_policy:all_nodes", "response_policy:all_succeeded"},
-	Class: Log, Spread: spreadOK, Level: 2,
+	Class: Log, Spread: spreadFlush, Level: 2,
 	Check: checkScriptFlush,
 	Run: func(c *Call) error {
 		if err := checkScriptFlush(c.Args); err != nil {

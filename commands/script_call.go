@@ -111,6 +111,12 @@ func (r *scriptRun) find(args [][]byte) (*Command, error) {
 	}
 	if r.countsSlots() {
 		r.used.addKeys(mode, keys.Of(cmd, args), args)
+		switch {
+		case cmd.CoversDatabase:
+			noteAllSlots(r.call, "a script that needs all keys for "+cmd.Title(), r.db)
+		case len(cmd.Keys) == 0 && cmd.Class == Log && cmd.Spread != nil:
+			noteAllSlots(r.call, "a script with "+cmd.Title(), AllDatabases)
+		}
 	}
 	r.changes = r.changes || cmd.Flags&Write != 0
 	return cmd, nil

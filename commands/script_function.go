@@ -34,6 +34,8 @@ var function = Command{
 			"RESTORE <PAYLOAD> [FLUSH|APPEND|REPLACE]", "    Restore the libraries represented by the given payload.")},
 }
 
+var errNoLibrary = errors.New("ERR Library not found")
+
 var functionDelete = Command{
 	Name: "delete", Syntax: "FUNCTION DELETE library-name",
 	Summary: "Deletes a library and its functions.",
@@ -41,12 +43,12 @@ var functionDelete = Command{
 	Arguments: []Argument{{Name: "library-name", Type: "string"}},
 	Arity:     3, Flags: Write | NoScript, Categories: CatWrite | scriptCategories,
 	Tips:  []string{"request_policy:all_shards", "response_policy:all_succeeded"},
-	Level: 2, Class: Log, Spread: spreadOK,
+	Level: 2, Class: Log, Spread: &Spread{merge: spreadOK.merge, partly: errDeletedPartly, alreadyDone: errNoLibrary},
 	Quiet: func(c *Call) bool { return !librarySources(c).Has(string(c.Args[2])) },
 	Run: func(c *Call) error {
 		name := string(c.Args[2])
 		if !librarySources(c).Has(name) {
-			return errors.New("ERR Library not found")
+			return errNoLibrary
 		}
 		c.State.SetLibraries(librarySources(c).With(map[string]string{name: ""}))
 		c.Out = wire.AppendSimple(c.Out, "OK")
@@ -63,7 +65,7 @@ var functionFlush = Command{
 	}}},
 	Arity: -2, Flags: Write | NoScript, Categories: CatWrite | scriptCategories,
 	Tips:  []string{"request_policy:all_shards", "response_policy:all_succeeded"},
-	Level: 2, Class: Log, Spread: spreadOK,
+	Level: 2, Class: Log, Spread: spreadFlush,
 	Check: checkFunctionFlush,
 	Run: func(c *Call) error {
 		if err := checkFunctionFlush(c.Args); err != nil {
@@ -216,13 +218,12 @@ var functionLoad = Command{
 	Name: "load", Syntax: "FUNCTION LOAD [REPLACE] function-code",
 	Summary: "Creates a library.",
 	Since:   "7.0.0", Group: "scripting", Complexity: "O(1) (considering compilation time is redundant)",
-	Differences: "Each partition loads the library independently. After an error, retry with REPLACE.",
 	Arguments: []Argument{
 		{Name: "replace", Type: "pure-token", Token: "REPLACE", Optional: true}, {Name: "function-code", Type: "string"},
 	},
 	Arity: -3, Flags: Write | DenyOOM | NoScript, Categories: CatWrite | scriptCategories,
 	Tips:  []string{"request_policy:all_shards", "response_policy:all_succeeded"},
-	Level: 2, Class: Log, Spread: spreadOK,
+	Level: 2, Class: Log, Spread: spreadLoad,
 	Quiet: func(c *Call) bool {
 		_, err := newLibrary(c)
 		return err != nil
@@ -292,7 +293,7 @@ var functionRestore = Command{
 	}}},
 	Arity: -3, Flags: Write | DenyOOM | NoScript, Categories: CatWrite | scriptCategories,
 	Tips:  []string{"request_policy:all_shards", "response_policy:all_succeeded"},
-	Level: 2, Class: Log, Spread: spreadOK,
+	Level: 2, Class: Log, Spread: spreadLoad,
 	Forms: []Form{{Name: "FUNCTION RESTORE of a Redis 8.10 payload", Level: 4, Is: func(args [][]byte) bool {
 		return len(args) > 2 && rdb.NeedsVersion15(args[2])
 	}}},

@@ -351,6 +351,9 @@ type ScriptSlots interface {
 	CountsScripts() bool
 	// NoteScript receives the lowest and the highest slot that one run of a script used. name is its SHA-1, or the function.
 	NoteScript(name string, db int, low, high uint16)
+	// NoteAllSlots receives a command, in a script or not, that works only while one partition has all keys
+	// of a database. db may be AllDatabases.
+	NoteAllSlots(what string, db int)
 }
 
 // ReportScriptSlots sets the receiver of slot reports. It must be called before anything is applied.

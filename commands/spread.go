@@ -2,6 +2,7 @@ package commands
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -22,8 +23,10 @@ type Spread struct {
 	merge func(m *merging, out []byte) []byte
 	// mergesUnresolved makes an exception for the replies that IsUnresolved recognizes.
 	mergesUnresolved bool
-	// partly, if non-nil, replaces the error if other partitions have succeeded.
+	// partly, if non-nil, replaces the error if other partitions may have changed.
 	partly error
+	// alreadyDone, if non-nil, is the error of a partition that an earlier attempt has changed. It is the reply only if all return it.
+	alreadyDone error
 	// rounds, if non-nil, makes the command run in two phases (see Rounds): all partitions are probed before any of them is modified.
 	// Otherwise all partitions run the command concurrently.
 	rounds func(cmd *Command, args [][]byte, proto wire.Proto) (Rounds, error)
@@ -58,27 +61,62 @@ func (s *Spread) Split(args [][]byte, all []Key, some []int) [][]byte {
 	return s.split(args, all, some)
 }
 
-// Merge merges the replies of the partitions into one. If any of them is an error, the
-// first error is the reply.
+// Destructive reports whether the command deletes or replaces data, so that it should run in all of its partitions or in none.
+func (s *Spread) Destructive() bool { return s.partly != nil }
+
+// Merge merges the replies of the partitions into one. If any of them is an error, the first error is
+// the reply, or UNCERTAIN if a destructive command may have had an effect.
 func (s *Spread) Merge(args [][]byte, proto wire.Proto, parts []SpreadPart) []byte {
+	parts = s.withoutAlreadyDone(parts)
 	for _, p := range parts {
-		if IsError(p.Reply) && !(s.mergesUnresolved && IsUnresolved(p.Reply)) {
-			if s.partly != nil && slices.ContainsFunc(parts, func(p SpreadPart) bool { return !IsError(p.Reply) }) {
-				return AppendError(nil, fmt.Errorf("%w (%s)", s.partly, bytes.TrimSpace(p.Reply[1:])))
-			}
+		switch {
+		case len(p.Reply) == 0 && s.Destructive(): // the partition has stopped
+			return AppendError(nil, s.partly)
+		case !IsError(p.Reply), s.mergesUnresolved && IsUnresolved(p.Reply):
+		case s.Destructive() && slices.ContainsFunc(parts, mayHaveChanged):
+			return AppendError(nil, fmt.Errorf("%w (%s)", s.partly, bytes.TrimSpace(p.Reply[1:])))
+		default:
 			return p.Reply
 		}
 	}
 	return s.merge(&merging{args: args, proto: proto, parts: parts}, nil)
 }
 
+func (s *Spread) withoutAlreadyDone(parts []SpreadPart) []SpreadPart {
+	if s.alreadyDone == nil {
+		return parts
+	}
+	done := AppendError(nil, s.alreadyDone)
+	others := slices.DeleteFunc(slices.Clone(parts), func(p SpreadPart) bool { return bytes.Equal(p.Reply, done) })
+	if len(others) == 0 {
+		return parts
+	}
+	return others
+}
+
+// mayHaveChanged reports whether a destructive command may have had an effect in a partition.
+func mayHaveChanged(p SpreadPart) bool {
+	if !IsError(p.Reply) {
+		return string(p.Reply) != ":0\r\n"
+	}
+	deleted, _ := DeletedBesideTopics(p.Reply)
+	return deleted > 0 || bytes.HasPrefix(p.Reply, []byte("-UNCERTAIN"))
+}
+
+var (
+	errDeletedPartly = errors.New("UNCERTAIN not all partitions have confirmed the deletion: repeat the command")
+	errLoadedPartly  = errors.New("UNCERTAIN not all partitions have confirmed the change: repeat the command, with REPLACE if the library exists")
+)
+
 // The merge strategies. spreadSum and spreadCount add up numbers, spreadOK returns a single OK, spreadNames concatenates arrays, and
 // spreadAny picks one reply. SpreadList, spreadRead and spreadGroup put the reply for each key or stream in argument order.
 var (
 	spreadSum    = &Spread{split: splitKeys, merge: mergeSum}
-	spreadDelete = &Spread{split: splitKeys, merge: mergeDeleted, mergesUnresolved: true}
+	spreadDelete = &Spread{split: splitKeys, merge: mergeDeleted, mergesUnresolved: true, partly: errDeletedPartly}
 	spreadCount  = &Spread{merge: mergeSum}
 	spreadOK     = &Spread{merge: func(m *merging, out []byte) []byte { return append(out, m.parts[0].Reply...) }}
+	spreadFlush  = &Spread{merge: spreadOK.merge, partly: errDeletedPartly}
+	spreadLoad   = &Spread{merge: spreadOK.merge, partly: errLoadedPartly}
 	spreadNames  = &Spread{merge: mergeLists}
 	spreadAny    = &Spread{merge: mergeAny}
 	SpreadList   = &Spread{split: splitKeys, merge: mergeByKey}

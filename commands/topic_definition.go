@@ -30,7 +30,7 @@ func definitionCommands(t *Table) []*Command {
 		{Name: TopicSettle, Keys: name, unguarded: true, Run: runTopicSettle},
 		{Name: TopicCount, Class: Read, Spread: spreadCount, Run: func(c *Call) error {
 			if isFenced(c, c.DBIndex) { // SWAPDB asks before it runs, and must not run in only some partitions
-				return errModeChanging
+				return ErrModeChanging
 			}
 			c.Out = wire.AppendInt(c.Out, int64(Yes(c.DB.HasTopics())))
 			return nil

@@ -5,13 +5,15 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/testing/must"
-	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -114,12 +116,52 @@ func TestPartitionsRejectWhatAnOutdatedModeHasRouted(t *testing.T) {
 	c.expectLines(t, "DBSIZE => 0")
 }
 
-func TestPartialSwapIsUncertain(t *testing.T) {
-	ok, refused := commands.SpreadPart{Reply: []byte("+OK\r\n")}, commands.SpreadPart{Reply: []byte("-TRYAGAIN later\r\n")}
-	swap := control.NewTable().Lookup([]byte("swapdb")).Spread
-	for want, parts := range map[string][]commands.SpreadPart{"+OK": {ok, ok}, "-UNCERTAIN": {refused, ok}, "-TRYAGAIN": {refused, refused}} {
-		if got := swap.Merge(nil, wire.RESP2, parts); !bytes.HasPrefix(got, []byte(want)) {
-			t.Errorf("got %q, want %s", got, want)
+func TestSwapDuringModeChangesIsCompleteOrRejected(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "repeats a race; package dbmode tests the exclusion")
+	t.Parallel()
+	standalone := start(t, newDisk(), inPartitions(3))
+	swapDuringModeChanges(t, standalone, dial(t, standalone))
+	first := start(t, newDisk(), clustered(nil), inPartitions(3))
+	swapDuringModeChanges(t, first, dial(t, start(t, newDisk(), clustered(first))))
+}
+
+func swapDuringModeChanges(t *testing.T, p *process, c *client) {
+	c.expectLines(t, "MILLRACE UPGRADE; SET a 1; SET b 1; SET c 1 => OK")
+	for range 50 {
+		var change sync.WaitGroup
+		change.Go(func() { _ = p.partitions.Modes.Change(1, true) }) // fails if the swap comes first
+		reply := c.do(t, "SWAPDB 0 1")
+		change.Wait()
+		if reply == "OK" {
+			c.must(t, "SWAPDB 0 1")
+		}
+		if keys := fmt.Sprint(c.must(t, "DBSIZE")); keys != "3" {
+			t.Fatalf("%s of 3 keys are left after %v", keys, reply)
+		}
+		c.must(t, "MILLRACE DATABASE 1 SHARDED")
+	}
+}
+
+func TestSplitCheckFindsCommandsThatNameNoSecondKey(t *testing.T) {
+	t.Parallel()
+	p := start(t, newDisk(), clustered(nil), inPartitions(1))
+	waittest.Until(t, "cross-slot use is recorded", p.partitions.CrossSlotUse.CountsScripts)
+	c := dial(t, p)
+	c.expectLines(t, `
+		MILLRACE DATABASE 1 UNSHARDED; SET a 1; COPY a a DB 2; SORT {l} GET {l}*; KEYS *; MILLRACE CHECKSPLIT 0 8000 => []
+		SELECT 1; SORT l GET *; MULTI; KEYS *; EXEC; EVAL redis.call('dbsize') 0; SELECT 0; MILLRACE CHECKSPLIT 0 8000 => []`)
+	for _, row := range [][2]string{
+		{"SORT l GET *", "SORT with a pattern in database 0"},
+		{"COPY a b{a} DB 1", "COPY with an unsharded database in database 0"},
+		{"MOVE a 1", "MOVE with an unsharded database in database 0"},
+		{"SWAPDB 1 2", "SWAPDB with an unsharded database in database 2"},
+		{"MULTI; KEYS *; EXEC", "a transaction with KEYS in database 0"},
+		{"EVAL redis.call('dbsize') 0", "a script that needs all keys for DBSIZE in database 0"},
+		{"SELECT 1; MULTI; FLUSHALL; EXEC", "a transaction with FLUSHALL"},
+	} {
+		c.pipe(t, strings.Split(row[0], "; "))
+		if got := fmt.Sprint(p.partitions.CrossSlotUse.BrokenBy(hashslot.All, 8000)); !strings.Contains(got, row[1]) {
+			t.Errorf("after %s: %s", row[0], got)
 		}
 	}
 }

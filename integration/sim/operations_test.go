@@ -347,7 +347,7 @@ func TestPlaceDuringASplitIsUnnoticed(t *testing.T) {
 	})
 }
 
-func TestPlaceOntoASmallDiskIsRefused(t *testing.T) {
+func TestMovesOntoASmallDiskAreRefused(t *testing.T) {
 	inCluster(t, func(w *world) { w.grow(4) }, func(w *world) []func() error {
 		return []func() error{w.placing, func() (err error) {
 			for i := range 32 {
@@ -357,7 +357,24 @@ func TestPlaceOntoASmallDiskIsRefused(t *testing.T) {
 			return err
 		}, func() error {
 			return w.adminFails("not enough space for partition", append([]string{"PLACE", "1"}, w.ids(0, 1, 3)...)...)()
-		}}
+		}, func() error {
+			return w.adminFails("not enough space for partition", "REMOVE", w.ids(2)[0])()
+		}, w.adminFails("not enough space for partition", "MERGE", "1")}
+	})
+}
+
+func TestFlushChangesNothingWhileAPartitionIsDown(t *testing.T) {
+	inCluster(t, func(w *world) { w.parts = 3 }, func(w *world) []func() error {
+		return []func() error{
+			func() error { return w.finishes(time.Minute, "PLACE", "2", w.ids(2)[0])() }, // it has the key a
+			w.expect(0, "FLUSHALL", "OK"),
+			w.expect(0, "SET b 1", "OK"),
+			func() error { return w.kill(2) },
+			w.expect(0, "FLUSHALL", "CLUSTERDOWN"),
+			w.expect(0, "GET b", "1"),
+			w.expect(0, "DEL a b", "UNCERTAIN"),
+			w.heal,
+		}
 	})
 }
 

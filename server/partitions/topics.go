@@ -33,3 +33,10 @@ func (n topicsNode) EachState(fn func(state *keyspace.State, maintains bool)) {
 }
 
 func (n topicsNode) Flush() { n.flush() }
+
+func (n topicsNode) BeginSwap(db int) (end func(), err error) {
+	if r := n.Router; r.PartitionOf(0) == r.PartitionOf(keyspace.Slots-1) {
+		return func() {}, nil // a single partition swaps in any mode
+	}
+	return n.Modes.coordinator.BeginSwap(db)
+}

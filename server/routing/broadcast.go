@@ -71,7 +71,7 @@ func (b *broadcasts) release() {
 	b.mu.Unlock()
 	for _, e := range due {
 		if runs {
-			e.roundIn(e.all()).submit()
+			e.firstRound().submit()
 		} else {
 			e.r.To.Fill(replication.NotRun, replication.ReplyDown())
 			b.router.Flush()

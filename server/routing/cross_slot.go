@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
@@ -26,8 +28,9 @@ type CrossSlotUse struct {
 // window holds the cross-slot use recorded in one period.
 type window struct {
 	began      time.Time
-	declared   spans // from the declared keys of commands
-	undeclared spans // from scripts that use undeclared keys
+	declared   spans    // from the declared keys of commands
+	undeclared spans    // from scripts that use undeclared keys
+	whole      sync.Map // its keys are the Spans of commands that need all slots
 }
 
 // spans[low] holds, for each database, the widest span whose lowest slot is low. The lists are immutable, and begin with the widest.
@@ -50,6 +53,21 @@ func (c *CrossSlotUse) note(q *replication.Request) {
 	}
 	if db, low, high := slotSpan(c.sharding(), q); low < high && !isPinned(q) { // its sender divides a pinned request again
 		c.widen(&c.now.Load().declared[low], db, high, func() Span { return SpanOf(c.sharding(), q) })
+	}
+	for _, one := range q.Exec {
+		switch cmd, _ := one.Op.(*commands.Command); {
+		case cmd.CoversDatabase:
+			c.NoteAllSlots("a transaction with "+cmd.Title(), one.DB)
+		case len(cmd.Keys) == 0 && cmd.Spread != nil:
+			c.NoteAllSlots("a transaction with "+cmd.Title(), commands.AllDatabases)
+		}
+	}
+}
+
+// NoteAllSlots implements commands.ScriptSlots.
+func (c *CrossSlotUse) NoteAllSlots(what string, db int) {
+	if s := (Span{Command: what, DB: db, High: keyspace.Slots - 1}); c.applies(&s) {
+		c.now.Load().whole.LoadOrStore(s, nil)
 	}
 }
 
@@ -95,20 +113,31 @@ func listAt(p *[]Span) []Span {
 }
 
 // applies returns false for a span whose database has become unsharded.
-func (c *CrossSlotUse) applies(s *Span) bool { return !c.sharding().Of(s.DB).Unsharded }
+func (c *CrossSlotUse) applies(s *Span) bool {
+	return s.DB == commands.AllDatabases || !c.sharding().Of(s.DB).Unsharded
+}
 
 // recorded iterates over the spans of both windows, by their lowest slot.
 func (c *CrossSlotUse) recorded(withDeclared bool) iter.Seq[*Span] {
 	var all []*spans
+	var whole []Span
 	for _, period := range []*window{c.now.Load(), c.before.Load()} {
 		if period != nil {
 			all = append(all, &period.undeclared)
 		}
 		if period != nil && withDeclared {
 			all = append(all, &period.declared)
+			for s := range period.whole.Range {
+				whole = append(whole, s.(Span))
+			}
 		}
 	}
 	return func(yield func(*Span) bool) {
+		for _, s := range whole {
+			if c.applies(&s) && !yield(&s) {
+				return
+			}
+		}
 		for slot := range keyspace.Slots {
 			for _, some := range all {
 				for _, s := range listAt(some[slot].Load()) {

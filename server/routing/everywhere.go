@@ -34,8 +34,37 @@ func (e *everywhere) changes() bool { return e.r.Kind == replication.Change }
 // addTo implements way.
 func (e *everywhere) addTo(b *bins) {
 	if !e.changes() || e.router.broadcasts.begin(e) {
-		e.roundIn(e.all()).addTo(b)
+		e.firstRound().addTo(b)
 	}
+}
+
+// firstRound returns the round that begins the request. In a cluster, partitions fail independently, so
+// each must commit an empty transaction before any runs a destructive command.
+func (e *everywhere) firstRound() *round {
+	if e.router.Routes == nil || !e.of.Destructive() {
+		return e.roundIn(e.all())
+	}
+	e.now = newRound(e.router, nil, e.probed)
+	e.now.whole = true
+	for _, p := range e.all() {
+		e.now.add(replication.Request{Exec: []*replication.Request{}, Proto: e.r.Proto}, p, nil)
+	}
+	return e.now
+}
+
+// probed is called when every partition has replied to the empty transaction.
+func (e *everywhere) probed() {
+	for _, a := range e.now.answers() {
+		switch a.outcome {
+		case replication.NotRun:
+			e.fill(replication.NotRun, a.Reply)
+			return
+		case replication.Uncertain, replication.Dropped:
+			e.fill(replication.NotRun, replication.ReplyDown())
+			return
+		}
+	}
+	e.roundIn(e.all()).submit()
 }
 
 // all returns all routes, starting with that of a random slot. Some commands use only the first partition's reply.

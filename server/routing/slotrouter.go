@@ -63,6 +63,9 @@ func (r *slotRouter) Route(q *replication.Request) error {
 		if p, one := q.RouteState.(*route); one && slices.Contains(*full, p.ID) {
 			return commands.ErrOOM
 		}
+		if _, all := q.RouteState.(*everywhere); all && len(*full) > 0 {
+			return commands.ErrOOM
+		}
 	}
 	return nil
 }

@@ -27,6 +27,9 @@ type Span struct {
 
 // String returns a text such as `MSET on "a" and "b" in database 0`.
 func (s *Span) String() string {
+	if s.DB == commands.AllDatabases {
+		return s.Command
+	}
 	if s.Keys == "" {
 		return fmt.Sprintf("%s in database %d", s.Command, s.DB)
 	}

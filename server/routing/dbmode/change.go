@@ -42,6 +42,7 @@ type Coordinator struct {
 	peers  *rpc.Peers // nil on a standalone node
 	logger *slog.Logger
 	wake   syncx.Signal
+	swaps  swaps
 }
 
 // awaitVersion blocks until a node routes by a version of a database's mode, or by a later one.
@@ -50,6 +51,8 @@ var awaitVersion = rpc.Method[versionRequest, rpc.None]{Name: "dbmode.AwaitVersi
 type versionRequest struct {
 	DB      uint16 `json:"db"`
 	Version uint64 `json:"version"`
+	// DrainSwaps makes the node run swaps.drain instead. Version 0.4.0 ignores it.
+	DrainSwaps bool `json:"drain_swaps,omitempty"`
 }
 
 var errAborted = errors.New("TRYAGAIN the change was aborted because it took too long or overlapped with another one: repeat the command")
@@ -57,6 +60,7 @@ var errAborted = errors.New("TRYAGAIN the change was aborted because it took too
 // New returns a Coordinator. peers is nil on a standalone node.
 func New(node Node, peers *rpc.Peers, logger *slog.Logger) *Coordinator {
 	c := &Coordinator{node: node, peers: peers, logger: logger, wake: syncx.NewSignal()}
+	c.swaps.running, c.swaps.held = map[int]int{}, map[int]hold{}
 	if peers != nil {
 		awaitVersion.Handle(peers, c.handleAwaitVersion)
 	}
@@ -92,11 +96,14 @@ func (c *Coordinator) Change(ctx context.Context, db int, unsharded bool) error 
 	case decided.Unsharded != unsharded:
 		return errAborted
 	}
-	return c.awaitRouters(ctx, versionRequest{uint16(db), decided.Version})
+	return c.awaitRouters(ctx, versionRequest{DB: uint16(db), Version: decided.Version})
 }
 
 // prepare runs the first phase, and returns the decision to propose. For an abort it also returns the reason.
 func (c *Coordinator) prepare(ctx context.Context, db int, prepared keyspace.Mode) (keyspace.Mode, error) {
+	if err := c.drainSwaps(ctx, db, prepared.Version-1); err != nil {
+		return prepared.Aborted(), err
+	}
 	_, err := c.propose(ctx, db, prepared)
 	if err == nil {
 		err = c.node.RunInAll(ctx, db, commands.ModeSetArgs(prepared))
@@ -136,5 +143,8 @@ func (c *Coordinator) awaitRouters(ctx context.Context, q versionRequest) error 
 }
 
 func (c *Coordinator) handleAwaitVersion(ctx context.Context, _ mesh.Identity, q versionRequest) (rpc.None, error) {
+	if q.DrainSwaps {
+		return rpc.None{}, c.swaps.drain(ctx, int(q.DB), q.Version)
+	}
 	return rpc.None{}, syncx.Until(ctx, time.Millisecond, func() bool { return c.node.Sharding().Of(int(q.DB)).Version >= q.Version })
 }

@@ -8,5 +8,5 @@ import (
 )
 
 func TestCallsKeepTheirWireFormat(t *testing.T) {
-	rpctest.Golden(t, awaitVersion, versionRequest{1, 2}, rpc.None{})
+	rpctest.Golden(t, awaitVersion, versionRequest{DB: 1, Version: 2}, rpc.None{})
 }

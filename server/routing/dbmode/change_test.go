@@ -12,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/server/routing/dbmode"
 )
 
@@ -94,4 +95,25 @@ func TestPartitionsAgreeAfterAFailureAtAnyStep(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestSwapAndChangeExcludeEachOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, c := newNode(func(int) bool { return false })
+		end, err := c.BeginSwap(0)
+		must.OK(t, err)
+		if err := c.Change(t.Context(), 0, true); !strings.Contains(fmt.Sprint(err), "SWAPDB") {
+			t.Errorf("a change during a stalled swap: %v", err)
+		}
+		changed := make(chan error)
+		go func() { changed <- c.Change(t.Context(), 0, true) }()
+		synctest.Wait()
+		if _, err := c.BeginSwap(0); !errors.Is(err, commands.ErrModeChanging) || n.Sharding().Of(0).Changing() {
+			t.Errorf("a swap while a change waits: %v, in mode %#v", err, n.Sharding().Of(0))
+		}
+		end()
+		must.OK(t, <-changed)
+		_, err = c.BeginSwap(0)
+		must.OK(t, err)
+	})
 }

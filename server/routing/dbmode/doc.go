@@ -19,6 +19,7 @@
 //  2. A prepared partition exports no slots, and accepts no topic. Unless it has all slots, it accepts no key of the database.
 //  3. A change commits only if every slot is in a prepared partition. So no change leaves a key in the wrong partition.
 //  4. Migration batches carry the modes, so a new partition has them before it has a key.
+//  5. No reachable node runs SWAPDB on a database during its change, because only the unprepared partitions would swap (swap.go).
 //
 // Imported by server/partitions, which calls Coordinator.Run. The package starts no goroutine.
 package dbmode

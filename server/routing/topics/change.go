@@ -167,6 +167,11 @@ func swapDatabases(c *call) (merge.Value, error) {
 	var parts []*part
 	for _, arg := range c.args[1:] {
 		if db, _ := commands.ParseInt(arg); db >= 0 && db < keyspace.MaxDatabases && !bytes.Equal(c.args[1], c.args[2]) {
+			end, err := c.router.node.BeginSwap(int(db))
+			if err != nil {
+				return nil, err
+			}
+			defer end()
 			p := c.command(nil, commands.TopicCount)
 			p.req.DB = int(db)
 			parts = append(parts, p)

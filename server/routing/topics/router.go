@@ -22,6 +22,8 @@ type Node interface {
 	Allows(level uint32) bool
 	// HasLeader reports whether the node knows a leader of a partition.
 	HasLeader(replication.PartitionID) bool
+	// BeginSwap keeps the mode of a database from changing until end is called. It fails during a change.
+	BeginSwap(db int) (end func(), err error)
 	// EachState calls fn with the state of each local replica, under its read lock. maintains is set if the node leads the partition,
 	// and may write to it.
 	EachState(fn func(state *keyspace.State, maintains bool))
