@@ -65,6 +65,7 @@ func (r rendered) add(t *testing.T, file, doc string) {
 	}
 	kinds := map[string]runtime.Object{
 		"StatefulSet": &apps.StatefulSet{}, "Service": &core.Service{}, "Secret": &core.Secret{}, "PodDisruptionBudget": &policy.PodDisruptionBudget{},
+		"Pod": &core.Pod{}, "PersistentVolumeClaim": &core.PersistentVolumeClaim{},
 	}
 	object := kinds[head.Kind]
 	if object == nil {
@@ -148,7 +149,7 @@ func TestChart(t *testing.T) {
 	}
 	secret := get[*core.Secret](t, all, "Secret orders-millrace")
 	for _, v := range vars {
-		if v.ValueFrom == nil || v.ValueFrom.SecretKeyRef == nil {
+		if v.ValueFrom == nil || v.ValueFrom.SecretKeyRef == nil || v.ValueFrom.SecretKeyRef.Optional != nil {
 			continue
 		}
 		if ref := v.ValueFrom.SecretKeyRef; ref.Name != secret.Name || len(secret.Data[ref.Key]) != 32 {
@@ -157,26 +158,19 @@ func TestChart(t *testing.T) {
 	}
 }
 
-// The pod manifest in the manual, which reads the last volume of a lost cluster, matches the objects that the chart creates.
-func TestPodOfThePageFitsTheChart(t *testing.T) {
-	_, text, _ := strings.Cut(read(t, "../docs/run/kubernetes.md"), "```yaml\n")
-	text, _, _ = strings.Cut(text, "```")
-	var pod core.Pod
-	if err := yaml.UnmarshalStrict([]byte(text), &pod); err != nil {
-		t.Fatal(err)
-	}
-	all := render(t, "")
-	set := get[*apps.StatefulSet](t, all, "StatefulSet orders-millrace")
-	if claim := pod.Spec.Volumes[0].PersistentVolumeClaim.ClaimName; claim != set.Spec.VolumeClaimTemplates[0].Name+"-"+set.Name+"-2" {
-		t.Errorf("there is no claim %s", claim)
-	}
-	if is, want := pod.Spec.SecurityContext, set.Spec.Template.Spec.SecurityContext; *is.RunAsUser != *want.RunAsUser || *is.FSGroup != *want.FSGroup {
-		t.Errorf("it runs as %+v, the nodes as %+v", is, want)
-	}
-	const password = "MILLRACE_REQUIREPASS"
-	is, want := variables(pod.Spec.Containers[0])[password].ValueFrom, variables(set.Spec.Template.Spec.Containers[0])[password].ValueFrom
-	if is.SecretKeyRef.String() != want.SecretKeyRef.String() {
-		t.Errorf("its password is that of %s, not of %s", is.SecretKeyRef, want.SecretKeyRef)
+func TestChartRestoresIntoTheVolumeOfTheFirstNode(t *testing.T) {
+	set := get[*apps.StatefulSet](t, render(t, "storage: {generation: 3}"), "StatefulSet orders-millrace")
+	dir := variables(set.Spec.Template.Spec.Containers[0])["MILLRACE_DIR"].Value
+	for source, want := range map[string]string{
+		"claims: [data-a-1, data2-a-2]":                   "recover --dir=/old/data-a-1 --dir=/old/data2-a-2/node --to=" + dir,
+		"from: 's3://b/p', args: [--at=5m], secret: keys": "restore s3://b/p --dir=" + dir + " --at=5m",
+	} {
+		all := render(t, "{storage: {generation: 3}, restore: {enabled: true, "+source+"}}")
+		claim := get[*core.PersistentVolumeClaim](t, all, "PersistentVolumeClaim "+set.Spec.VolumeClaimTemplates[0].Name+"-orders-millrace-0")
+		pod := get[*core.Pod](t, all, "Pod orders-millrace-restore").Spec
+		if got := strings.Join(pod.Containers[0].Args, " "); got != want || pod.Volumes[0].PersistentVolumeClaim.ClaimName != claim.Name {
+			t.Errorf("%s: runs %q on %v", source, got, pod.Volumes[0])
+		}
 	}
 }
 

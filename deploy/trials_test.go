@@ -70,29 +70,68 @@ func TestImage(t *testing.T) {
 	isolated(t, "image.sh", root, "image/Dockerfile")
 }
 
-// The nodes run with the environment variables that the chart sets.
+// The pods run with the user, volumes, variables and arguments that the chart sets.
 func TestPods(t *testing.T) {
 	needs(t, "unshare", "ip", "redis-cli", "dnsmasq")
-	folder := t.TempDir()
-	do(t, "", "image/root", folder+"/image")
-	image := regexp.MustCompile(`(?m)^ENV (.*)$`).FindAllStringSubmatch(read(t, "image/Dockerfile"), -1)
-	for _, replicas := range []int{3, 5} {
-		all := render(t, fmt.Sprintf("{replicas: %d, password: secret, clusterSecret: more}", replicas))
-		secret := get[*core.Secret](t, all, "Secret orders-millrace")
-		var lines strings.Builder
-		for _, line := range image {
-			fmt.Fprintln(&lines, line[1])
-		}
-		for _, v := range get[*apps.StatefulSet](t, all, "StatefulSet orders-millrace").Spec.Template.Spec.Containers[0].Env {
-			value := v.Value
-			if v.ValueFrom != nil && v.ValueFrom.SecretKeyRef != nil {
-				value = string(secret.Data[v.ValueFrom.SecretKeyRef.Key])
-			}
-			fmt.Fprintf(&lines, "%s=%s\n", v.Name, value)
-		}
-		if err := os.WriteFile(fmt.Sprintf("%s/env.%d", folder, replicas), []byte(lines.String()), 0o600); err != nil {
+	dir := t.TempDir()
+	do(t, "", "image/root", dir+"/image")
+	for name, values := range map[string]string{
+		"three":     "clusterSecret: old",
+		"rotate1":   "clusterSecret: old, clusterSecretAlternate: new",
+		"rotate2":   "clusterSecret: new, clusterSecretAlternate: old",
+		"five":      "clusterSecret: new, replicas: 5",
+		"recover":   "storage: {generation: 2}, restore: {enabled: true, claims: [data-orders-millrace-2]}",
+		"recovered": "storage: {generation: 2}",
+		"restore":   "storage: {generation: 3}, restore: {enabled: true, from: '-'}",
+		"restored":  "storage: {generation: 3}",
+	} {
+		all := render(t, "{password: secret, settings: {addr: ':6400', replicas: 5, enable-debug-command: 'yes'}, "+values+"}")
+		if err := os.WriteFile(filepath.Join(dir, name+".spec"), []byte(describePod(t, all)), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	isolated(t, "pods.sh", folder+"/image/millrace", folder)
+	isolated(t, "pods.sh", dir)
+}
+
+// describePod returns the chart's pod in the format of trials/container.sh.
+func describePod(t *testing.T, all rendered) string {
+	var pod core.PodSpec
+	if restore, ok := all["Pod orders-millrace-restore"].(*core.Pod); ok {
+		pod = restore.Spec
+	} else {
+		pod = get[*apps.StatefulSet](t, all, "StatefulSet orders-millrace").Spec.Template.Spec
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "user %d:%d\n", *pod.SecurityContext.RunAsUser, *pod.SecurityContext.RunAsGroup)
+	for _, line := range regexp.MustCompile(`(?m)^ENV (.*)$`).FindAllStringSubmatch(read(t, "image/Dockerfile"), -1) {
+		fmt.Fprintln(&b, "env", line[1])
+	}
+	c, secret := pod.Containers[0], get[*core.Secret](t, all, "Secret orders-millrace")
+	for _, v := range c.Env {
+		if v.ValueFrom != nil && v.ValueFrom.SecretKeyRef != nil {
+			v.Value = string(secret.Data[v.ValueFrom.SecretKeyRef.Key])
+		}
+		fmt.Fprintf(&b, "env %s=%s\n", v.Name, v.Value)
+	}
+	for _, arg := range c.Args {
+		fmt.Fprintln(&b, "arg", arg)
+	}
+	for _, m := range c.VolumeMounts {
+		volume, mode := m.Name+"-$(POD_NAME)", "rw"
+		for _, v := range pod.Volumes {
+			if v.Name == m.Name && v.PersistentVolumeClaim != nil {
+				volume = v.PersistentVolumeClaim.ClaimName
+			}
+		}
+		if m.ReadOnly {
+			mode = "ro"
+		}
+		fmt.Fprintln(&b, "mount", volume, m.MountPath, mode)
+	}
+	return b.String()
+}
+
+func TestChartOnAnAPIServer(t *testing.T) {
+	needs(t, "unshare", "ip", "openssl", "etcd", "kube-apiserver", "kube-controller-manager", "kubectl", "helm")
+	isolated(t, "apiserver.sh", t.TempDir())
 }

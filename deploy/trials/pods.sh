@@ -2,26 +2,28 @@
 # Runs the nodes of the chart as Kubernetes does: each in a network of its own, with an address that changes at every start
 # and a name that stays. Run it in a new network and mount namespace.
 #
-#   pods.sh MILLRACE FOLDER     FOLDER/env.N has the variables of a chart with N replicas
+#   pods.sh DIR     DIR has the image and the pod specifications; see container.sh
 set -eEuo pipefail
-millrace=$1 folder=$2
+folder=$1 container=$(dirname "$0")/container.sh
 trap 'echo "FAILED in line $LINENO: $BASH_COMMAND"; tail -n 5 "$folder"/*.log' ERR
 step() { printf '== %s\n' "$*"; }
 
 # The network: a switch, and a name server that knows the running pods.
 mount -t tmpfs none /run
-mount -t tmpfs none /etc/netns 2>/dev/null || { mkdir -p /etc/netns && mount -t tmpfs none /etc/netns; }
+printf 'nameserver 10.99.0.1\nsearch shop.svc\n' >"$folder/image/etc/resolv.conf"
 ip link set lo up
 ip link add switch type bridge
 ip addr add 10.99.0.1/16 dev switch
 ip link set switch up
 mkdir "$folder/names"
 dnsmasq --no-daemon --no-resolv --no-hosts --hostsdir="$folder/names" --local-ttl=0 --listen-address=10.99.0.1 --bind-interfaces --user=root >"$folder/dns" 2>&1 &
+dns=$!
 
-declare -A node addr
+declare -A node addr spec
 last=1
-start() { # start POD REPLICAS
-  local pod=$1 name env
+start() { # start POD SPEC
+  local pod=$1 name
+  spec[$pod]=$2
   name=orders-millrace-$pod
   last=$((last + 1))
   addr[$pod]=10.99.0.$last
@@ -31,11 +33,8 @@ start() { # start POD REPLICAS
   ip -n "$name" link set lo up
   ip -n "$name" link set eth0 up
   ip -n "$name" addr add "${addr[$pod]}/16" dev eth0
-  mkdir -p "/etc/netns/$name" "$folder/$pod"
-  printf 'nameserver 10.99.0.1\nsearch shop.svc\n' >"/etc/netns/$name/resolv.conf"
   echo "${addr[$pod]} $name.orders-millrace-nodes.shop.svc" >"$folder/names/$name.$last"
-  mapfile -t env < <(sed "s/\$(POD_NAME)/$name/" "$folder/env.$2")
-  ip netns exec "$name" env -i "${env[@]}" MILLRACE_DIR="$folder/$pod" "$millrace" serve 2>>"$folder/$pod.log" &
+  ip netns exec "$name" "$container" "$folder" "$2" "$name" serve 2>>"$folder/$pod.log" &
   node[$pod]=$!
 }
 stop() { # stop POD SIGNAL
@@ -43,11 +42,13 @@ stop() { # stop POD SIGNAL
   wait "${node[$1]}" 2>/dev/null || [ "$2" = KILL ]
   ip netns del "orders-millrace-$1"
   rm "$folder/names/orders-millrace-$1".*
-  pkill -HUP dnsmasq
+  kill -HUP $dns
 }
-at() { # at POD COMMAND: the command of a pod's own program
-  ip netns exec "orders-millrace-$1" env -i MILLRACE_ADDR=:6379 MILLRACE_REQUIREPASS="$password" "$millrace" "${@:2}"
+at() { # at POD COMMAND: kubectl exec
+  ip netns exec "orders-millrace-$1" "$container" "$folder" "${spec[$1]}" "orders-millrace-$1" "${@:2}"
 }
+restore() { unshare --mount "$container" "$folder" "$1" orders-millrace-restore; }
+cli() { redis-cli -e -h "${addr[1]}" -p 6400 "$@"; }
 ready() {
   local pod
   for pod in "$@"; do
@@ -67,11 +68,18 @@ nodes() { # nodes COUNT: waits until that many vote, and prints their ids
   at 0 cluster status >&2
   return 1
 }
-password=$(sed -n 's/^MILLRACE_REQUIREPASS=//p' "$folder/env.3")
-export REDISCLI_AUTH=$password
+roll() { # roll SPEC: a rolling update of the first three pods
+  for pod in 2 1 0; do
+    stop $pod TERM
+    start $pod "$1"
+    ready $pod
+    sleep 2
+  done
+}
+export REDISCLI_AUTH=secret
 
 step 'three pods become one cluster'
-for pod in 0 1 2; do start $pod 3; done
+for pod in 0 1 2; do start $pod three; done
 ready 0 1 2
 first=$(nodes 3)
 
@@ -79,69 +87,79 @@ first=$(nodes 3)
 (
   while [ ! -e "$folder/enough" ]; do
     while read -r ip _; do
-      if timeout 2 redis-cli -h "$ip" XADD jobs '*' n 1 </dev/null 2>/dev/null | grep -q '^[0-9]*-[0-9]*$'; then echo; fi
+      if timeout 2 redis-cli -h "$ip" -p 6400 XADD jobs '*' n 1 </dev/null 2>/dev/null | grep -q '^[0-9]*-[0-9]*$'; then echo; fi
     done < <(cat "$folder"/names/* 2>/dev/null)
   done >"$folder/added"
 ) &
 producer=$!
 
-step 'a rolling update: each pod gets a new address, and is still the same node'
-for pod in 2 1 0; do
-  stop $pod TERM
-  start $pod 3
-  ready $pod
-  sleep 2
-done
+step 'rolling updates rotate the secret: each pod gets a new address, and is still the same node'
+roll rotate1
+roll rotate2
 [ "$(nodes 3)" = "$first" ]
 
 step 'all pods are killed, and start with new addresses'
 for pod in 0 1 2; do stop $pod KILL; done
-for pod in 0 1 2; do start $pod 3; done
+for pod in 0 1 2; do start $pod rotate2; done
 ready 0 1 2
 [ "$(nodes 3)" = "$first" ]
 
 step 'growth to five'
-for pod in 4 3; do start $pod 5; done
-for pod in 2 1 0; do
-  stop $pod TERM
-  start $pod 5
-  ready $pod
-  sleep 2
-done
+for pod in 4 3; do start $pod five; done
+roll five
 five=$(nodes 5)
 for id in $first; do grep -q "$id" <<<"$five"; done
 
 step 'the first pod loses its volume, and joins as a new node'
 lost=$(at 0 cluster status --output json | awk -F'"' '$2 == "id" { id = $4 } $2 == "cluster_addr" && $4 ~ /-0\./ { print id }' | head -n 1)
 stop 0 KILL
-rm -r "${folder:?}/0"
-start 0 5
+rm -r "${folder:?}/volumes/data-orders-millrace-0"
+start 0 five
 ready 0
 at 0 cluster remove "$lost"
 nodes 5 >/dev/null
 
 touch "$folder/enough"
 wait $producer
-added=$(wc -l <"$folder/added") there=$(redis-cli -h "${addr[0]}" XLEN jobs)
+added=$(wc -l <"$folder/added") there=$(cli XLEN jobs)
 echo "$added entries were acknowledged, $there are there"
-[ "$added" -gt 100 ] && [ "$there" -ge "$added" ]
+[ "$added" -gt 100 ]
+[ "$there" -ge "$added" ]
 
-step 'most pods lose their volumes: what is left goes to a new cluster, as docs/run/kubernetes.md says'
-for pod in 4 3 1 0 2; do stop $pod TERM; done
-"$millrace" recover --dir "$folder/2" --to "$folder/recovered"
-export MILLRACE_ADDR=127.0.0.1:6379 MILLRACE_REQUIREPASS=$password
-"$millrace" serve --dir "$folder/recovered" 2>>"$folder/recovered.log" &
-recovered=$!
-for _ in $(seq 100); do if "$millrace" health >/dev/null 2>&1; then break; fi; sleep 0.2; done
-"$millrace" backup --to - >"$folder/last.backup"
-"$millrace" check "$folder/last.backup"
-kill $recovered
-wait $recovered
-rm -r "${folder:?}"/[0-4]
-for pod in 0 1 2; do start $pod 3; done
-ready 0 1 2
-at 0 import --from - <"$folder/last.backup"
-[ "$(redis-cli -h "${addr[1]}" XLEN jobs)" = "$there" ]
-nodes 3 >/dev/null
+step 'a pod imports a backup with cold entries, which needs temporary files'
+cli ACL SETUSER ann on '>hers' '~*' +@read
+cli XQ.TOPIC events
+cli XADD events '*' n 1
+cli XGROUP CREATE jobs crew 0
+cli XREADGROUP GROUP crew ann COUNT 1 STREAMS jobs '>'
+cli CONFIG SET backup-keep 17
+cli DEBUG PACK
+contents() { printf '%s\n' 'ACL GETUSER ann' 'XRANGE events - +' 'XRANGE jobs - +' 'XPENDING jobs crew' | cli; }
+before=$(contents)
+at 0 backup --to - >"$folder/last.backup"
+cli DEL jobs
+at 0 import --from - --match jobs <"$folder/last.backup"
+[ "$(contents)" = "$before" ]
+
+verify() { # verify SPEC: starts the restored cluster
+  for pod in 0 1 2; do start $pod "$1"; done
+  ready 0 1 2
+  nodes 3
+  [ "$(contents)" = "$before" ]
+}
+
+step 'most volumes are lost'
+for pod in 4 3 1 0 2; do stop $pod KILL; done
+rm -r "${folder:?}"/volumes/data-orders-millrace-[0134]
+restore recover
+verify recovered
+cli CONFIG GET backup-keep | grep -x 17
+
+step 'all volumes are lost, and the first upload of the backup is interrupted'
+for pod in 2 1 0; do stop $pod KILL; done
+rm -r "${folder:?}"/volumes/*
+if head -c -20 "$folder/last.backup" | restore restore; then false; fi
+restore restore <"$folder/last.backup"
+verify restored
 for pod in 2 1 0; do stop $pod TERM; done
 echo ALL PASSED

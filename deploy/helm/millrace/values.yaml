@@ -12,7 +12,8 @@ imagePullSecrets: []
 # The client password and the nodes' shared secret. If empty, they are generated on install and preserved across upgrades.
 password: ""
 clusterSecret: ""
-# Name of an existing Secret with the keys password and cluster-secret, to use instead of the two values above.
+clusterSecretAlternate: "" # only while you rotate clusterSecret; the key cluster-secret-alternate of an existingSecret
+# Name of an existing Secret with the keys password and cluster-secret, to use instead of the values above.
 existingSecret: ""
 
 # The Redis Sentinel protocol on port 26379; see docs/run/kubernetes.md.
@@ -36,6 +37,15 @@ resources:
 storage:
   size: 20Gi
   className: "" # empty: the default class
+  generation: 1 # each restore needs a higher number, which selects a new set of volumes
+
+# Disaster recovery; see docs/run/kubernetes.md. While it is enabled, a pod that fills the first new volume replaces the nodes.
+restore:
+  enabled: false
+  claims: [] # PVCs to mount read-only at /old/NAME. Without from, these are the surviving volumes to recover
+  from: "" # a backup or an archive: an s3:// address, a path below /old, or - for standard input
+  args: [] # further flags, such as --at=14:32:10 or --backup-key-file=/secret/key
+  secret: "" # a Secret whose keys become environment variables, such as AWS_ACCESS_KEY_ID, and files in /secret
 
 service:
   type: ClusterIP

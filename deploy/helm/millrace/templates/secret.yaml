@@ -1,6 +1,9 @@
 {{- if not .Values.existingSecret }}
 {{- $old := (lookup "v1" "Secret" .Release.Namespace (include "millrace.name" .)).data | default dict }}
 {{- $secrets := dict "password" .Values.password "cluster-secret" .Values.clusterSecret }}
+{{- with .Values.clusterSecretAlternate }}
+{{- $_ := set $secrets "cluster-secret-alternate" . }}
+{{- end }}
 {{- if (.Values.sentinel).enabled }}
 {{- $_ := set $secrets "sentinel-password" .Values.sentinel.password }}
 {{- end }}

@@ -1,4 +1,11 @@
 {{- $name := include "millrace.name" . }}
+{{- $volume := include "millrace.volume" . }}
+{{- if not (.Values.restore).enabled }}
+{{- with lookup "v1" "Pod" .Release.Namespace (printf "%s-restore" $name) }}
+{{- if and (ne .status.phase "Succeeded") (eq (index .spec.volumes 0).name $volume) }}
+{{- fail (printf "the restore has not succeeded, so the nodes would start empty: see kubectl logs %s-restore" $name) }}
+{{- end }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -17,25 +24,7 @@ spec:
       labels: {{- include "millrace.labels" . | nindent 8 }}
       annotations: {{- toYaml .Values.podAnnotations | nindent 8 }}
     spec:
-      # The environment variables that Kubernetes sets for each Service in the namespace could be mistaken for Millrace settings.
-      enableServiceLinks: false
-      terminationGracePeriodSeconds: 60
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "millrace.pod" . | nindent 6 }}
       affinity:
         {{- if .Values.affinity }}
         {{- toYaml .Values.affinity | nindent 8 }}
@@ -50,12 +39,7 @@ spec:
         {{- end }}
       containers:
         - name: millrace
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+          {{- include "millrace.container" . | nindent 10 }}
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
@@ -66,6 +50,12 @@ spec:
               valueFrom: {secretKeyRef: {name: {{ include "millrace.secret" . }}, key: password}}
             - name: MILLRACE_CLUSTER_SECRET
               valueFrom: {secretKeyRef: {name: {{ include "millrace.secret" . }}, key: cluster-secret}}
+            - name: MILLRACE_CLUSTER_SECRET_ALTERNATE
+              valueFrom: {secretKeyRef: {name: {{ include "millrace.secret" . }}, key: cluster-secret-alternate, optional: true}}
+            {{- if ne $volume "data" }}
+            # A restore renames the finished directory into place, which is impossible for a mount point.
+            - {name: MILLRACE_DIR, value: /data/node}
+            {{- end }}
             {{- if (.Values.sentinel).enabled }}
             - {name: MILLRACE_SENTINEL_ADDR, value: ":26379"}
             - {name: MILLRACE_SENTINEL_NAME, value: {{ .Values.sentinel.name | default "mymaster" | quote }}}
@@ -105,15 +95,13 @@ spec:
             preStop: {sleep: {seconds: 5}}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:
-            - {name: data, mountPath: /data}
+            - {name: {{ $volume }}, mountPath: /data}
+            - {name: tmp, mountPath: /tmp} # for millrace import and export
+      volumes:
+        - {name: tmp, emptyDir: {}}
   volumeClaimTemplates:
     - metadata:
-        name: data
+        name: {{ $volume }}
       spec:
-        accessModes: [ReadWriteOnce]
-        {{- with .Values.storage.className }}
-        storageClassName: {{ . }}
-        {{- end }}
-        resources:
-          requests:
-            storage: {{ .Values.storage.size }}
+        {{- include "millrace.claim" . | nindent 8 }}
+{{- end }}
