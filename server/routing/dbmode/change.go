@@ -88,6 +88,9 @@ func (c *Coordinator) Change(ctx context.Context, db int, unsharded bool) error 
 		decision, refusal = c.prepare(ctx, db, current.Prepared())
 	}
 	decided, err := c.decide(ctx, db, decision)
+	if err == nil { // also after an abort, because a node rejects SWAPDB until it has the decision
+		err = c.awaitRouters(ctx, versionRequest{DB: uint16(db), Version: decided.Version})
+	}
 	switch {
 	case err != nil:
 		return fmt.Errorf("UNCERTAIN the mode of database %d may have changed: repeat the command (%w)", db, err)
@@ -96,7 +99,7 @@ func (c *Coordinator) Change(ctx context.Context, db int, unsharded bool) error 
 	case decided.Unsharded != unsharded:
 		return errAborted
 	}
-	return c.awaitRouters(ctx, versionRequest{DB: uint16(db), Version: decided.Version})
+	return nil
 }
 
 // prepare runs the first phase, and returns the decision to propose. For an abort it also returns the reason.
