@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/clients/inline"
 )
 
 // ErrMonitorReads is the session's reply when a connection in MONITOR mode sends a command
@@ -34,36 +36,7 @@ func AppendMonitorLine(out []byte, now time.Time, db int, client string, c *Comm
 		if slices.Contains(secrets, i) {
 			a = redacted
 		}
-		out = appendQuoted(out, a)
+		out = inline.AppendQuoted(out, a)
 	}
 	return append(out, '\r', '\n')
-}
-
-// appendQuoted appends b as a quoted, escaped string, as Redis displays it.
-func appendQuoted(out, b []byte) []byte {
-	const hex = "0123456789abcdef"
-	out = append(out, '"')
-	for _, ch := range b {
-		switch ch {
-		case '\\', '"':
-			out = append(out, '\\', ch)
-		case '\n':
-			out = append(out, '\\', 'n')
-		case '\r':
-			out = append(out, '\\', 'r')
-		case '\t':
-			out = append(out, '\\', 't')
-		case '\a':
-			out = append(out, '\\', 'a')
-		case '\b':
-			out = append(out, '\\', 'b')
-		default:
-			if ch < ' ' || ch > '~' {
-				out = append(out, '\\', 'x', hex[ch>>4], hex[ch&15])
-			} else {
-				out = append(out, ch)
-			}
-		}
-	}
-	return append(out, '"')
 }

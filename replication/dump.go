@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/millrace-io/millrace/internal/clients/inline"
 	"github.com/millrace-io/millrace/replication/entry"
 )
 
@@ -126,7 +127,7 @@ func appendDump(b []byte, r *entry.Request) []byte {
 func appendWord(b, word []byte) []byte {
 	for _, ch := range word {
 		if ch <= ' ' || ch > '~' || ch == '"' || ch == '\'' || ch == '\\' {
-			return strconv.AppendQuoteToASCII(b, string(word))
+			return inline.AppendQuoted(b, word)
 		}
 	}
 	if len(word) == 0 {
