@@ -47,14 +47,16 @@ func recoverWouldBlock(would *bool) {
 
 // packUse controls how a command may read packs (blocks of stream entries on disk), and tracks what it has read so far.
 type packUse struct {
-	mayWait    bool              // the command may wait for disk I/O although it holds the partition lock
-	waits      func(load func()) // see Machine.OnWait; may be nil
-	tolerant   bool              // a read error fails only the reply, not the command; see packWatcher.Tolerates
-	last       *streams.Pack     // the pack read most recently
-	steps      int               // script steps charged for the packs read so far
-	tried      int64             // bytes counted by loadOrAbort
-	replyBytes int               // bytes of the reply that came from packs
-	readErr    error             // set if entries of the reply could not be read
+	mayWait      bool              // the command may wait for disk I/O although it holds the partition lock
+	waits        func(load func()) // see Machine.OnWait; may be nil
+	tolerant     bool              // a read error fails only the reply, not the command; see packWatcher.Tolerates
+	abortsAtLoss bool              // see untilLoss
+	lost         *losses           // nil unless the log entry has declared any
+	last         *streams.Pack     // the pack read most recently
+	steps        int               // script steps charged for the packs read so far
+	tried        int64             // bytes counted by loadOrAbort
+	replyBytes   int               // bytes of the reply that came from packs
+	readErr      error             // set if entries of the reply could not be read
 }
 
 // packWatcher adapts a Call to streams.Watcher.
@@ -62,6 +64,9 @@ type packWatcher Call
 
 // EntersPack implements streams.Watcher.
 func (w *packWatcher) EntersPack(p *streams.Pack, half streams.Half, waits bool) {
+	if w.packs.abortsAtLoss {
+		w.packs.lost.abortAt(p, half)
+	}
 	if last := w.packs.last; last == nil || !last.Is(p) {
 		w.packs.last = p
 		if _, isBlock := p.Offset(); isBlock {

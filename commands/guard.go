@@ -5,6 +5,9 @@ func runGuarded(c *Call) error {
 	if err := guard(c); err != nil {
 		return err
 	}
+	if c.packs.lost != nil {
+		return runUnlessLost(c)
+	}
 	return c.Command.Run(c)
 }
 

@@ -39,6 +39,7 @@ type Machine struct {
 	level        uint32            // feature level of the log entries
 	group        uint32            // see SetGroup
 	waits        func(load func()) // see OnWait
+	lost         *losses           // declared by the current log entry; usually nil
 	initialSlots hashslot.Range    // see SetInitialSlots
 	slots        hashslot.Range    // the slots that the state currently owns
 	batches      BatchStore
@@ -111,7 +112,10 @@ func (m *Machine) Observe(o keyspace.Observer) {
 func (m *Machine) State() *keyspace.State { return m.state }
 
 // Begin starts applying the log entry with the given index and timestamp in Unix milliseconds.
-func (m *Machine) Begin(index uint64, timeMs int64) { m.index, m.time = index, timeMs }
+func (m *Machine) Begin(index uint64, timeMs int64) {
+	m.index, m.time = index, timeMs
+	m.lost = nil
+}
 
 // SetLeaderSince sets when the partition's current leader was elected, in Unix ms. The timeouts of work queues start no earlier than
 // that, because consumers could not acknowledge entries during a preceding outage.
@@ -144,6 +148,7 @@ func (m *Machine) applying(r Request, out []byte) *Call {
 	c.rules020 = m.rules020
 	c.Applying, c.effects = true, &m.effects
 	c.packs.mayWait, c.packs.tolerant = true, true
+	c.packs.lost = m.lost
 	return c
 }
 

@@ -32,6 +32,7 @@ func internals() []internal {
 		{name: internalUnpack, run: applyUnpack, level: LevelPacks},
 		{name: internalOffload, run: applyRanges((*streams.PackBuilder).Add), level: LevelSharedPacks},
 		{name: internalRepack, run: applyRanges((*streams.PackBuilder).Rewrite), level: LevelSharedPacks},
+		{name: internalLost, run: applyLosses, level: LevelLosses},
 		{name: "seen", run: infallible(func(m *Machine, args [][]byte) { applySeen(m.state, args, m.time) })},
 		{name: "setting", run: infallible(func(m *Machine, args [][]byte) { applySettings(m.state, args) }), unknown: unknownSetting},
 		{name: "tend", run: infallible(applyStreamMaintenance), level: 2},

@@ -3,7 +3,7 @@ package commands
 import (
 	"strconv"
 
-	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -53,15 +53,20 @@ func (m *Machine) missingForMaintenance(args [][]byte, now int64) func() error {
 // prefetchMaintenance prefetches what "tend" reads of one of so many streams.
 func prefetchMaintenance(pr *Prefetcher, name []byte, streams int) {
 	s := pr.stream(name)
-	if s != nil && s.HasRules() {
-		for _, group := range s.RuleIndex().All {
-			step := groups.Step{Stream: pr.watched(s), Now: pr.now, Budget: maintenanceBudget(s, streams)}
-			step.Prefetch(s.Group([]byte(group)).Rules(), 0)
-		}
-	}
+	prefetchRules(pr, s, streams)
 	if s != nil && s.Retention() != nil && !s.Retention().Acked && s.Packed().Blocks > 0 {
 		for _, t := range retentionTrims(s.Retention(), pr.now) {
 			pr.watched(s).LoadForTrim(t)
 		}
+	}
+}
+
+// prefetchRules prefetches what maintainRules reads. s may be nil.
+func prefetchRules(pr *Prefetcher, s *keyspace.StreamValue, streams int) {
+	if s == nil || !s.HasRules() {
+		return
+	}
+	for _, group := range s.RuleIndex().All {
+		prefetchStep(pr, s, s.Group([]byte(group)), maintenanceBudget(s, streams), 0)
 	}
 }

@@ -35,6 +35,7 @@ type Prefetcher struct {
 	streams PackedStreams
 	pin     func(*streams.Pack, streams.Half) bool // nil in a pass without waits
 	missing func() error                           // loads the pack at which a pass without waits has stopped
+	checks  *Call                                  // the call that is being applied, in a pass for checkLosses
 	db      int
 	now     int64
 	entries int   // entries read so far
@@ -67,6 +68,10 @@ func (pr *Prefetcher) run(r Request) (err error) {
 
 // EntersPack implements streams.Watcher.
 func (pr *Prefetcher) EntersPack(p *streams.Pack, half streams.Half, waits bool) {
+	if pr.checks != nil {
+		(*packWatcher)(pr.checks).EntersPack(p, half, waits)
+		return
+	}
 	if waits && pr.pin == nil {
 		pr.missing = func() error {
 			if _, err := p.Load(half); err != nil {
@@ -92,6 +97,9 @@ func (pr *Prefetcher) Tolerates(*streams.PackError) bool { return false }
 
 // more counts an entry, and reports whether the prefetch is still within its limits.
 func (pr *Prefetcher) more() bool {
+	if pr.checks != nil {
+		return pr.checks.packs.steps < maxCheckedSteps
+	}
 	pr.entries++
 	return pr.entries <= maxPrefetchEntries && pr.bytes < maxPrefetchBytes
 }
@@ -111,6 +119,8 @@ func (pr *Prefetcher) one(s *keyspace.StreamValue, id streams.ID, half streams.H
 	case s.LastPacked().Less(id) || !pr.more():
 	case half == streams.PackIDs:
 		pr.watched(s).Has(id)
+	case pr.checks != nil: // for a deleted entry, commands read the next one
+		(&entryFinder{s: pr.watched(s)}).find(id)
 	default:
 		pr.watched(s).Range(id, id)
 	}
@@ -180,28 +190,59 @@ func prefetchForGroup(t *Prefetcher, s *keyspace.StreamValue, o *readOptions, id
 	if !history {
 		after = g.LastID()
 	}
+	if !history && o.claim && t.checks != nil {
+		prefetch := t.pending(s, -1)
+		g.Ascend(streams.MinID, func(p groups.Pending) bool { return !p.Claimable(t.now, o.minIdle) || prefetch(p) })
+	}
 	switch from, more := after.Next(); {
 	case err != nil || !more:
 	case history && known:
 		g.AscendOwner(consumer, from, t.pending(s, o.limit))
 	case !history && g.Rules() != nil:
 		s.Expect(from, streams.PackEntries, readaheadPacks)
-		step := groups.Step{Stream: t.watched(s), Now: t.now, Budget: groups.StepBudget}
-		step.Prefetch(g.Rules(), o.limit)
+		prefetchStep(t, s, g, groups.StepBudget, o.limit)
 	case !history:
-		prefetchDue(t, s, g)
+		prefetchDue(t, s, g, o.limit)
 		t.from(s, from, o.limit)
 	}
 }
 
-// prefetchDue prefetches the entry that a queue group will redeliver next.
-func prefetchDue(t *Prefetcher, s *keyspace.StreamValue, g *groups.Group) {
-	if !g.Policy().Queue() {
+// prefetchStep prefetches for a group with delivery rules. limit is 0 for maintenance.
+func prefetchStep(t *Prefetcher, s *keyspace.StreamValue, g *groups.Group, budget int, limit int64) {
+	if t.checks != nil {
+		budget *= 2 // the prediction is approximate, and must not end before the step does
+	}
+	if !g.Rules().Paused(t.now) {
+		prefetchDue(t, s, g, limit)
+	}
+	step := groups.Step{Stream: t.watched(s), Now: t.now, Budget: budget}
+	step.Prefetch(g.Rules(), limit)
+}
+
+// prefetchDue prefetches the entries that a queue group will dead-letter next, and up to limit that
+// it will redeliver. A negative limit means no limit.
+func prefetchDue(t *Prefetcher, s *keyspace.StreamValue, g *groups.Group, limit int64) {
+	cold := false
+	g.Ascend(streams.MinID, func(oldest groups.Pending) bool {
+		cold = !s.LastPacked().Less(oldest.ID)
+		return false
+	})
+	if !cold || !g.Policy().Queue() {
 		return
 	}
-	if e, due := g.NextDue(t.now, 0); due {
-		t.one(s, e.ID, streams.PackEntries)
-	}
+	beyondLimit := t.checks != nil && g.Rules() != nil // a step may release all entries that are due
+	g.AscendDue(t.now, func(p groups.Pending) bool {
+		switch {
+		case limit == 0 && !beyondLimit:
+			return false
+		case g.Policy().UsedUp(p.Count):
+			t.one(s, p.ID, streams.PackEntries)
+		case limit != 0:
+			t.one(s, p.ID, streams.PackEntries)
+			limit--
+		}
+		return t.more()
+	})
 }
 
 func prefetchXAutoClaim(t *Prefetcher, args [][]byte) {
@@ -213,16 +254,29 @@ func prefetchXAutoClaim(t *Prefetcher, args [][]byte) {
 
 func prefetchRedrive(t *Prefetcher, args [][]byte) {
 	o, _ := parseRedrive(args)
+	if t.checks != nil {
+		tryRedrive(t, &o, args)
+		return
+	}
 	if deadStream := t.stream(args[1]); deadStream != nil {
 		t.from(deadStream, o.start, o.count)
 	}
+}
+
+// trim prefetches the IDs that a trim reads.
+func (pr *Prefetcher) trim(s *keyspace.StreamValue, o *trimOptions) {
+	if pr.checks != nil {
+		tryTrim(pr.checks, s, o)
+		return
+	}
+	pr.watched(s).LoadForTrim(o.Trim)
 }
 
 // prefetchXTrim prefetches the pack (block of entries on disk) in which the trim ends.
 func prefetchXTrim(t *Prefetcher, args [][]byte) {
 	how, _ := parseTrim(args)
 	if s := t.stream(args[1]); s != nil {
-		t.watched(s).LoadForTrim(how.Trim)
+		t.trim(s, &how)
 	}
 }
 
@@ -234,7 +288,7 @@ func prefetchXAdd(t *Prefetcher, args [][]byte) {
 	}
 	if s := t.stream(args[1]); s != nil {
 		o.MaxLen -= min(o.MaxLen, 1) // the trim follows the new entry
-		t.watched(s).LoadForTrim(o.Trim)
+		t.trim(s, &o.trimOptions)
 	}
 }
 

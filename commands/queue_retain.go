@@ -121,6 +121,12 @@ func retainEntries(c *Call, name []byte, s *keyspace.StreamValue) {
 	}
 	removed := uint64(0)
 	for _, t := range retentionTrims(r, c.Now) {
+		if r.Acked {
+			t.Approx, t.Limit = true, maxRetainTrim
+		}
+		if retentionMeetsLoss(c, s, t) {
+			continue // a later trim that ends beyond the loss drops it without reading it
+		}
 		if !r.Acked {
 			n := trimHead(c, s, t)
 			if n > 0 {
@@ -133,7 +139,6 @@ func retainEntries(c *Call, name []byte, s *keyspace.StreamValue) {
 		if s.NumGroups() == 0 {
 			break // without groups, no entry has been acknowledged
 		}
-		t.Approx, t.Limit = true, maxRetainTrim
 		removed += trimStream(c, s, &trimOptions{Trim: t, refs: onlyAcked})
 	}
 	if removed > 0 {

@@ -56,7 +56,7 @@ func maintainRules(c *Call, key []byte, s *keyspace.StreamValue, t *streamMainte
 		return c.Now // the leader loads cold entries for the next step
 	case !s.HasRules():
 		return 0
-	case t.unreadable:
+	case t.unreadable, rulesMeetLoss(c, s, t.streams):
 		return c.Now + rulesAfterError
 	}
 	next = math.MaxInt64

@@ -235,7 +235,7 @@ func prefetchSpanRead(t *Prefetcher, args [][]byte) {
 		}
 		key = topic.Spec{Shards: shards}.AppendShardKey(key[:0], name, shard)
 		s := t.stream(key)
-		if s.Shard() != nil && idle == nil {
+		if s.Shard() != nil && idle == nil && t.checks == nil { // replicas may know of different idle shards
 			idle = new(s.TopicIndex().KnownIdle(o.group, t.now))
 		}
 		prefetchForGroup(t, s, &o, o.ids[0])

@@ -170,6 +170,25 @@ func (g *Group) NextDue(now, began int64) (p Pending, ok bool) {
 	return r.pending(), ok
 }
 
+// AscendDue calls fn for the entries whose delay or AckWait has ended, in the order of NextDue,
+// until fn returns false. It ignores the group's capacity and leader changes.
+func (g *Group) AscendDue(now int64, fn func(Pending) bool) {
+	more := true
+	visit := func(t *table, from key, limit uint64) {
+		t.ascend(from, func(r *row) bool {
+			if !more || r[0] > limit {
+				return false
+			}
+			p, _ := g.Get(r.id(timeMs))
+			more = fn(p)
+			return more
+		})
+	}
+	visit(&g.pel.byTime, key{}, 0)
+	visit(&g.pel.held, key{}, ordered(min(now, parkedDue-1)))
+	visit(&g.pel.byTime, key{1}, ordered(now-g.Policy().AckWait))
+}
+
 // NextDueAt returns when NextDue will return an entry if the group is not modified, in Unix ms; 0 means immediately. It returns false
 // if no entry will become due by time alone.
 func (g *Group) NextDueAt(began int64) (at int64, ok bool) {

@@ -140,6 +140,7 @@ func (st *Step) prefetchNew(limit int64) {
 	for !st.Exhausted() && st.advance() && st.cursor.ID().Less(cold) {
 		matches, cost := st.examine(&st.cursor)
 		st.Budget -= max(cost, st.cursor.PackedSize()/bytesFromDisk)
+		matches = matches && (!st.g.policy.Queue() || !st.isPending(st.cursor.ID()))
 		if sorts || !matches || st.r.expiry(st.cursor.ID()) <= st.Now {
 			continue
 		}

@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"errors"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -45,15 +46,19 @@ func (ap *applier) apply(l *raft.Log) {
 		err = ap.p.state.checkLevel(e.Level)
 	}
 	ap.p.group.notifyCommit(l)
-	shifted := false
+	shifted, skipFrom := false, uint64(0)
+	if err == nil {
+		skipFrom, err = ap.p.skipper.filter(l, &e)
+	}
 	if err == nil {
 		shifted, err = ap.await(&e)
 	}
 	ap.p.state.mu.Lock()
-	if err != nil && ap.p.state.halted == nil {
+	if err != nil && (ap.p.state.halted == nil || errors.Is(err, ErrStartAgain)) {
 		ap.haltLocked(l, err)
 	}
 	if ap.p.state.halted != nil {
+		ap.p.skipper.received(l.Index)
 		ap.p.state.mu.Unlock()
 		return
 	}
@@ -65,8 +70,15 @@ func (ap *applier) apply(l *raft.Log) {
 	if e.Time > 0 && ap.p.ready.Load() && ap.isOfAnotherLeader(l) {
 		ap.p.state.clock.Follow(ap.p.state.time)
 	}
-	a := &application{p: ap.p, notes: &ap.scratch.notes, began: started, time: ap.p.state.time, index: l.Index}
-	if err := a.run(&e); err != nil {
+	a := &application{p: ap.p, notes: &ap.scratch.notes, began: started, time: ap.p.state.time, index: l.Index, skipFrom: skipFrom}
+	err = a.run(&e)
+	if err == nil {
+		err = ap.p.skipper.passed(l.Index)
+	} else if errors.As(err, new(unreadable)) {
+		err = errors.Join(err, ap.p.skipper.halted(l.Index, a.requests))
+		ap.p.state.torn = ap.p.skipper.voting()
+	}
+	if err != nil {
 		ap.haltLocked(l, err)
 		ap.p.state.mu.Unlock()
 		return
@@ -121,6 +133,18 @@ type application struct {
 	ordinal uint32
 	cuts    []string          // the names of the consistent-cut markers in the entry (cut.go)
 	again   []blocking.Signal // keys whose blocked requests must be polled again after the woken requests in this entry have run
+
+	requests uint64 // the logged requests so far; a transaction counts as one
+	skipFrom uint64 // the first of them that is skipped (skip.go), or 0
+}
+
+// skips counts a request, and reports whether it must not run.
+func (a *application) skips(r *Request) bool {
+	if a.exec != nil || !r.logged() {
+		return false
+	}
+	a.requests++
+	return a.skipFrom != 0 && a.requests >= a.skipFrom
 }
 
 // run runs the entry's batches. If this node proposed a batch and still has it in its outbox, run uses those requests, because they

@@ -33,6 +33,7 @@ func (a *application) runFrom(reqs []*Request, i int) (next int) {
 			a.p.state.prefetch(reqs[i:])
 		}
 		switch r := reqs[i]; {
+		case a.skips(r):
 		case a.p.state.misrouted(r) && a.exec == nil:
 			a.returnMisrouted(r)
 		case a.runSeal(r):

@@ -47,6 +47,7 @@ type comparison struct {
 	group    *group
 	queue    *queue
 	state    *state
+	skipper  *skipper
 	ready    *atomic.Bool         // Partition.ready
 	snapshot func() (bool, error) // Partition.Snapshot
 	stores   *Stores
@@ -113,7 +114,8 @@ func (c *comparison) run(ctx context.Context) {
 		}
 		switch c.health.Load() {
 		case healthDiffers:
-			if c.group.term.leads.Load() {
+			allHalted := c.skipper.poll()
+			if c.group.term.leads.Load() && !allHalted {
 				_ = c.transfer(0) // retried every healAgain until another replica leads, because a leader cannot receive a snapshot
 			}
 			c.askForSnapshot()

@@ -82,6 +82,7 @@
 //     replica knows to be committed (raftshim/committed.go). An entry counts as committed only if the leader has the same entry
 //     (raftshim/commit.go). A replica whose state has diverged is detected and
 //     restored from a snapshot (compare.go), as is a replica that cannot read a file that its log needs (partition_unreadable.go).
+//     If no replica can, they skip the unacknowledged requests together (skip.go).
 //
 // # Startup
 //

@@ -33,6 +33,9 @@ func (p *Partition) Follows() bool { return p.follows.Load() }
 func (fw *Follower) OpenFollowing(ctx context.Context, s Stores, upto uint64) error {
 	fw.p.stores = s
 	fw.p.follows.Store(true)
+	if err := fw.p.skipper.load(); err != nil {
+		return fmt.Errorf("partition %s: %w", fw.p.ID, err)
+	}
 	if fw.p.Applied() == 0 { // otherwise it has inherited another replica's state; see Succeed
 		if _, err := fw.p.applier.replay(ctx, upto); err != nil && !errors.As(err, new(unreadable)) { // Follow returns that error again
 			return fmt.Errorf("partition %s: %w", fw.p.ID, err)
@@ -76,6 +79,11 @@ func (fw *Follower) Store(entries []LogEntry) error {
 	if err := fw.p.stores.Stable.SetUint64([]byte(keyTerm), entries[len(entries)-1].Term); err != nil { // the stored term never decreases
 		return err
 	}
+	if fw.p.skipper.expect(entries) {
+		if err := fw.p.skipper.save(firstHalt{}); err != nil {
+			return err
+		}
+	}
 	return fw.append(entries)
 }
 
@@ -84,6 +92,7 @@ func (fw *Follower) dropFrom(index uint64) error {
 	if err != nil {
 		return err
 	}
+	fw.p.skipper.forgetFrom(index)
 	return fw.p.stores.Log.DeleteRange(index, last)
 }
 
@@ -123,6 +132,7 @@ func (fw *Follower) Reseed(index, term uint64, write func(SectionWriter) error) 
 	if err := seed(fw.p.stores.Snapshots, index, term, raft.Configuration{}, write); err != nil {
 		return err
 	}
+	fw.p.skipper.forgetFrom(0)
 	fw.p.group.fromLog.Store(nil)
 	fw.p.comparison.own.Store(nil)
 	err := fw.p.state.reseed(fw.p.stores.Snapshots)
@@ -157,6 +167,10 @@ func NewReplay(ctx context.Context, sm StateMachine, o Options, from SectionRead
 	p.state.published.Store(p.state.index)
 	return &Replay{p}, err
 }
+
+// Expect must receive all entries up to the next recovery point before Apply receives the first,
+// because an entry can discard earlier ones.
+func (r *Replay) Expect(e LogEntry) { r.p.skipper.expect([]LogEntry{e}) }
 
 // Apply applies the next entry.
 func (r *Replay) Apply(e LogEntry) error { return r.p.applier.applyOwn(e.raft()) }

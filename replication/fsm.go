@@ -21,6 +21,9 @@ func (f fsm) Apply(l *raft.Log) any {
 // a configuration entry.
 func (f fsm) StoreConfiguration(index uint64, c raft.Configuration) {
 	p := f.p
+	if err := p.skipper.passed(index); err != nil {
+		p.Fatal(fmt.Errorf("partition %s: %w", p.ID, err))
+	}
 	p.group.setPeers(c.Servers)
 	p.group.setCommitted(c)
 	p.state.configure(index)
@@ -72,6 +75,9 @@ func (f fsm) Restore(source io.ReadCloser) error {
 	p := f.p
 	slots := p.state.slots // only this goroutine changes it
 	seen, err := p.state.restore(source, p.Origin.Node)
+	if err == nil {
+		err = p.skipper.passed(p.Applied())
+	}
 	if err != nil { // Raft would continue with a partially restored state
 		p.Fatal(fmt.Errorf("partition %s: restore the leader's snapshot: %w", p.ID, err))
 		return err

@@ -17,6 +17,7 @@ import (
 //	digest  index (uvarint) digest program    to all: my state at that cut (compare.go)
 //	need    index (uvarint)                   to all: I need a snapshot that includes this entry (compare.go)
 //	taken   index (uvarint)                   to all: I lead, and have a snapshot up to this entry
+//	skip    index, request, record (uvarint)  to all: I have halted, and agree to skip this range (skip.go)
 //
 // A message may be lost or duplicated when a link breaks. The sender retries.
 const (
@@ -29,6 +30,7 @@ const (
 	msgDigest    = 'D'
 	msgNeed      = 'N'
 	msgTaken     = 'T'
+	msgSkip      = 'S'
 )
 
 // announce notifies the other replicas that this replica is the leader. A node that is added later is notified by announceTo.

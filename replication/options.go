@@ -69,6 +69,10 @@ type Options struct {
 	Supply func(ctx context.Context, node uint64) (index uint64, err error)
 	// Whole reports whether all files that snapshots refer to are readable, as far as is known. It is nil if this is unknown.
 	Whole func() bool
+	// Preamble returns the arguments of an internal request with which the next batch begins, or nil. It may be nil.
+	Preamble func() [][]byte
+	// Skips persists which requests the replica skips because their data is unreadable. If it is nil, none are skipped.
+	Skips StateFile
 	// ReadsFrom returns the consistency level of reads. The default is ReadsLinearizable.
 	ReadsFrom func() Reads
 	// Elapsed is the clock that measures leases. It must be monotonic and keep running while the machine is suspended. It defaults to
@@ -100,6 +104,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.Committed == nil {
 		o.Committed = func(time.Duration) {}
+	}
+	if o.Preamble == nil {
+		o.Preamble = func() [][]byte { return nil }
 	}
 	if o.Loads == nil {
 		o.Loads = func() bool { return false }

@@ -44,6 +44,7 @@ type Partition struct {
 
 	maintenance maintenance
 	comparison  comparison
+	skipper     skipper
 
 	follows atomic.Bool   // the partition is a standby that applies another cluster's log
 	fresh   bool          // the log was empty when Start returned

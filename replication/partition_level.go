@@ -30,6 +30,8 @@ func (ap *applier) haltLocked(l *raft.Log, err error) {
 	case ap.p.Follows() && errors.As(err, new(unreadable)): // Follower.Follow returns the error to its caller
 	case ap.quarantined():
 		ap.awaitSnapshotLocked(l.Index)
+	case ap.p.Solo != nil && ap.p.skipper.voting():
+		ap.p.Fatal(fmt.Errorf("%w: %w", ErrStartAgain, ap.p.state.halted))
 	default:
 		ap.p.Fatal(ap.p.state.halted)
 	}

@@ -55,6 +55,10 @@ func (p *Partition) Receive(from Origin, body []byte) {
 	case msgNeed:
 		p.comparison.receiveSnapshotRequest(number)
 		p.group.links.Wake() // the replica gets its snapshot by rejecting an append (raftshim/idle.go)
+	case msgSkip:
+		if s := (skip{number, r.Uvarint(), r.Uvarint()}); !r.Failed {
+			p.skipper.setVote(from.Node, s)
+		}
 	case msgTaken:
 		p.comparison.quarantine.taken.Store(number)
 	case msgAnswer:

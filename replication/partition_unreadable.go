@@ -12,7 +12,7 @@ import (
 
 // ErrStartAgain is wrapped by the error that stops a node at an entry whose on-disk data is unreadable, if the node's clients may have
 // had requests in that entry or the replica is already being repaired. After the restart, the node waits for a snapshot from the
-// leader.
+// leader, or skips the request (skip.go).
 var ErrStartAgain = errors.New("the node must restart")
 
 // unreadable wraps the error that halts a replica because an entry needs data that cannot be read on this node.
@@ -20,9 +20,13 @@ type unreadable struct{ error }
 
 func (u unreadable) Unwrap() error { return u.error }
 
-// quarantined reports whether the state has halted on unreadable data and other replicas exist.
+// quarantined reports whether the state has halted on unreadable data, and can wait for another
+// replica's snapshot or for a skip record.
 func (ap *applier) quarantined() bool {
-	return errors.As(ap.p.state.halted, new(unreadable)) && ap.p.Send != nil && slices.ContainsFunc(ap.p.group.committed(), func(m Member) bool { return m.Node != ap.p.Origin.Node })
+	if !errors.As(ap.p.state.halted, new(unreadable)) || ap.p.Send == nil {
+		return false
+	}
+	return ap.p.skipper.voting() || slices.ContainsFunc(ap.p.group.committed(), func(m Member) bool { return m.Node != ap.p.Origin.Node })
 }
 
 // awaitSnapshotLocked arranges for a halted replica's state to be replaced by a snapshot from the leader that includes the entry at

@@ -14,6 +14,7 @@ import (
 func (p *Partition) connect() {
 	p.Sessions, p.Follower = &Sessions{p: p}, &Follower{p}
 	p.applier.p, p.timeouts.p, p.leadership.p, p.standalone.p = p, p, p, p
+	p.skipper = skipper{p: p, votes: map[uint64]skipVote{}}
 	p.group = group{id: p.ID, self: p.Origin.Node, term: &p.term, send: p.Send, stopped: p.stop}
 	p.group.links.Init()
 	p.term.self, p.term.begun = p.Origin.Node, syncx.NewSignal()
@@ -34,7 +35,7 @@ func (p *Partition) connect() {
 	p.round = &roundMember{rounds: p.Rounds, bell: p.queue.bell}
 	p.proposer = proposer{
 		giveUp: p.GiveUp, readOnly: p.readOnly, loads: p.Loads, follows: &p.follows, tooLarge: p.TooLarge, send: p.Send, flush: p.Flush,
-		maxGrowth: p.MaxGrowth, restrict: p.Restrict,
+		maxGrowth: p.MaxGrowth, restrict: p.Restrict, preamble: p.Preamble,
 		queue: &p.queue, outbox: &p.outbox, readIndexer: &p.readIndexer, reader: &p.reader, maintenance: &p.maintenance, waits: &p.waits, state: &p.state,
 		group: &p.group, term: &p.term, space: &p.space, transfer: &p.transfer, round: p.round, early: p.applier.applyEarly, freed: syncx.NewSignal(),
 	}
@@ -48,7 +49,7 @@ func (p *Partition) connect() {
 
 	p.maintenance = maintenance{state: &p.state, term: &p.term, queue: &p.queue, poke: syncx.NewSignal()}
 	p.comparison = comparison{
-		every: p.CompareEvery, program: p.Program, send: p.Send, logger: p.Logger,
+		every: p.CompareEvery, program: p.Program, send: p.Send, logger: p.Logger, skipper: &p.skipper,
 		group: &p.group, queue: &p.queue, state: &p.state, ready: &p.ready, snapshot: p.Snapshot, stores: &p.stores, transfer: p.TransferTo,
 		quarantine: quarantine{whole: p.Whole, fatal: p.Fatal}, barrier: p.readIndexer.barrier, work: &p.watched, stop: p.stop, ending: p.ending, poke: syncx.NewSignal(),
 	}

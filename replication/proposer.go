@@ -37,6 +37,7 @@ type proposer struct {
 	maxGrowth   func() int64                         // Options.MaxGrowth
 	restrict    func(*Request, int64) error          // Options.Restrict
 	send        func(to uint64, body ...[]byte) bool // Options.Send
+	preamble    func() [][]byte                      // Options.Preamble
 	flush       func()
 	queue       *queue
 	outbox      *outbox
@@ -342,6 +343,9 @@ func (p *proposer) consumed(bytes int64) {
 // for ReadIndex, and newly submitted requests.
 func (p *proposer) nextBatch() *batch {
 	b := p.outbox.newBatch()
+	if args := p.preamble(); args != nil {
+		b.reqs = append(b.reqs, &Request{Args: args, Kind: Internal, To: discarded{}})
+	}
 	b.reqs = append(b.reqs, p.internal...)
 	clear(p.internal)
 	p.internal = p.internal[:0]

@@ -21,6 +21,10 @@ type reader struct {
 // read runs r as a read. piggybacked is true if r runs between the writes of a log entry; a key past its deadline then counts as
 // missing.
 func (re *reader) read(r *Request, now int64, piggybacked bool, notes *notifier) ReadOutcome {
+	if re.state.torn {
+		r.To.Fill(NotRun, wire.AppendError(nil, "LOADING Millrace is reloading its data because cold entries are unreadable"))
+		return ReadDone
+	}
 	if re.state.misrouted(r) {
 		re.returned(r)
 		return ReadDone
@@ -91,7 +95,7 @@ func (re *reader) readNow(reqs []*Request, piggybacked bool) (n int, outcome Rea
 	now, buf := re.state.now(), buffers.get()
 	reply := *buf
 	re.state.prefetch(reqs)
-	for ; n < len(reqs) && !re.state.misrouted(reqs[n]); n++ {
+	for ; n < len(reqs) && !re.state.torn && !re.state.misrouted(reqs[n]); n++ {
 		reply, outcome = re.readInto(reply[:0], reqs[n], now, piggybacked, &notes)
 		if outcome != ReadDone {
 			break

@@ -42,12 +42,16 @@ func (ap *applier) rebuildLocked() error {
 			return nil
 		}
 		e, err := entry.Read(l.Data)
+		var skipFrom uint64
+		if err == nil {
+			skipFrom, err = ap.p.skipper.filter(l, &e)
+		}
 		if err != nil {
 			return fmt.Errorf("log entry %d: %w", l.Index, err)
 		}
 		ap.p.state.enterLocked(l, &e, false)
 		defer ap.p.state.closeLocked()
-		a := &application{p: ap.p, notes: new(notifier), time: ap.p.state.time, index: l.Index} // the entry's notifications are discarded
+		a := &application{p: ap.p, notes: new(notifier), time: ap.p.state.time, index: l.Index, skipFrom: skipFrom} // the entry's notifications are discarded
 		return a.run(&e)
 	})
 	ap.scratch.reqs = nil    // the decoded requests would keep the log's buffers in memory

@@ -22,6 +22,11 @@ func Recover(ctx context.Context, sm StateMachine, o Options, from Stores) (*Rec
 	p := New(sm, o)
 	p.stores = from
 	defer context.AfterFunc(ctx, p.End)()
+	last, err := from.Log.LastIndex()
+	if err != nil {
+		return nil, fmt.Errorf("partition %s: %w", p.ID, err)
+	}
+	p.skipper.scan(p.comparison.newestSnapshot()+1, last)
 	if _, err := p.applier.replay(ctx, math.MaxUint64); err != nil {
 		return nil, fmt.Errorf("partition %s: %w", p.ID, err)
 	}

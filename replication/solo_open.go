@@ -49,6 +49,12 @@ func (sa *standalone) open(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := sa.p.skipper.load(); err != nil {
+		return err
+	}
+	if err := sa.p.skipper.skipAlone(); err != nil {
+		return err
+	}
 	last, err := sa.p.applier.replay(ctx, math.MaxUint64)
 	if err != nil {
 		return err

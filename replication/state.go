@@ -40,6 +40,8 @@ type state struct {
 	configured uint64
 	// halted is the reason why no more entries are applied, or nil.
 	halted error
+	// torn is set while the state includes a part of a request that may be skipped (skip.go). No client may read it.
+	torn bool
 
 	// published equals index, but is set only once the entry is fully applied. It can be read without the lock.
 	published         atomic.Uint64

@@ -124,7 +124,7 @@ func (s *state) restore(source io.ReadCloser, node uint64) (seen originState, er
 	defer s.mu.Unlock()
 	err = s.restoreLocked(source)
 	if err == nil && errors.As(s.halted, new(unreadable)) {
-		s.halted = nil
+		s.halted, s.torn = nil, false
 	}
 	s.published.Store(s.index)
 	return s.origins.of(node), err

@@ -3,6 +3,7 @@ package server
 import (
 	"bytes"
 	"encoding/hex"
+	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -18,6 +19,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -190,15 +192,50 @@ func TestDamagedPackIsAnErrorWithItsPlace(t *testing.T) {
 	if c.must(t, "XDEL s 2-1") != int64(1) || c.must(t, "XPENDING s g").([]any)[0] != int64(0) || p.packs().Damaged != 1 {
 		t.Errorf("%+v", p.packs())
 	}
-	_ = c.sendWords("EVAL", "redis.call('set', 'k', 1) return redis.call('xrange', 's', '1', '1')", "0")
-	wantMentions(t, "a script", p.wait(t), firstPacks, "offset", "millrace recover")
+	wantLost(t, c, readsFirstEntry)
+	must.OK(t, p.stop(t))
 
 	made, err := recoverOn(t, mem, "/new", dataDir)
-	if err != nil || len(made.Lost) != 1 || !strings.Contains(made.String(), `entries from 1-1 to`) {
+	if err != nil || len(made.Lost) != 1 || made.Lost[0].Entries > 20 || !strings.Contains(made.String(), `entries from 1-1 to`) {
 		t.Fatal(made, err)
 	}
 	c = dial(t, start(t, mem, byHand, func(c *config.Config) { c.Dir = "/new" }))
 	wantEntries(t, c.must(t, "XRANGE s - +"), int(made.Lost[0].Entries)+1, 2000)
+}
+
+const readsFirstEntry = "EVAL redis.call('set','k','partial');return(redis.call('xrange','s','1','1')) 0"
+
+func wantLost(t *testing.T, c *client, line string) {
+	t.Helper()
+	if reply := fmt.Sprint(c.do(t, line)); !strings.Contains(reply, "ERR cannot read cold entries") {
+		t.Errorf("%s: %.100s", line, reply)
+	}
+}
+
+func TestScriptThatFindsDamageCostsOneRestart(t *testing.T) {
+	t.Parallel()
+	mem := packed(t)
+	damage(t, mem, firstPacks, inFirstBlock)
+	p := start(t, mem, byHand)
+	must.OK(t, dial(t, p).send("SET before 1", "MULTI", "SET inside 1", readsFirstEntry, "EXEC", readsFirstEntry))
+	if err := p.wait(t); !errors.Is(err, replication.ErrStartAgain) {
+		t.Fatal(err)
+	}
+	for _, dir := range []string{dataDir, dataDir, newDir} {
+		if dir == newDir {
+			recovered(t, mem, dataDir)
+		}
+		p = start(t, mem, byHand, func(c *config.Config) { c.Dir = dir })
+		c := dial(t, p)
+		if got := fmt.Sprint(c.must(t, "MGET before inside k")); got != "[1 <nil> v]" {
+			t.Errorf("%s has %s", dir, got)
+		}
+		if dir == dataDir {
+			wantLost(t, c, "EVAL return(redis.call('xrange','s','1','1')) 0")
+		}
+		wantEntries(t, c.must(t, "EVAL return(redis.call('xrange','s','50','60')) 0"), 50, 60)
+		must.OK(t, p.stop(t))
+	}
 }
 
 func TestDamagedPackOfAFilteredGroupDoesNotStopTheNode(t *testing.T) {
@@ -254,11 +291,24 @@ func TestRecoveryWritesThePacksThatTheLogMakes(t *testing.T) {
 	}
 }
 
-func TestMissingPackEndsTheStart(t *testing.T) {
+func TestNodeStartsWithoutAPackFile(t *testing.T) {
 	t.Parallel()
 	mem := packed(t)
-	must.OK(t, mem.Remove(firstPacks))
-	wantMentions(t, "the start", launch(t, mem, testConfig(byHand)).wait(t), `of stream "s"`, "is not in any file", "millrace recover")
+	must.OK(t, mem.Rename(firstPacks, "/away"))
+	p := start(t, mem, byHand)
+	c := dial(t, p)
+	wantLost(t, c, "XRANGE s - + COUNT 1")
+	wantLost(t, c, readsFirstEntry)
+	c.must(t, "XQ.SET s MAXLEN 1998")
+	addEntries(t, c, "s", 2001, 2001)
+	c.must(t, "XQ.SET s")
+	addEntries(t, c, "s", 2002, 2100)
+	c.must(t, "DEBUG PACK")
+	c.must(t, "DEBUG RELOAD")
+	must.OK(t, p.stop(t))
+
+	must.OK(t, mem.Rename("/away", firstPacks))
+	wantEntries(t, dial(t, start(t, mem, byHand)).must(t, "XRANGE s - +"), 1, 2100)
 }
 
 func TestFullDiskKeepsOldEntriesInMemory(t *testing.T) {

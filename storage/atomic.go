@@ -2,7 +2,9 @@ package storage
 
 import (
 	"errors"
+	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 
@@ -25,6 +27,28 @@ func WriteAtomic(fsys vfs.FS, dir, name string, b []byte) error {
 	}
 	return nil
 }
+
+// File is a small, optional file in a data directory.
+type File struct {
+	dir  *DataDir
+	name string
+}
+
+// File returns the file with that name, which need not exist.
+func (d *DataDir) File(name string) File { return File{d, name} }
+
+// Read returns the content, or nil if the file does not exist.
+func (f File) Read() ([]byte, error) {
+	file, err := f.dir.fs.OpenFile(filepath.Join(f.dir.dir, f.name), os.O_RDONLY, 0)
+	if err != nil {
+		return nil, ignoreMissing(err)
+	}
+	defer file.Close()
+	return io.ReadAll(io.NewSectionReader(file, 0, math.MaxInt64))
+}
+
+// Write replaces the content, like DataDir.WriteAtomic.
+func (f File) Write(b []byte) error { return f.dir.WriteAtomic(f.name, b) }
 
 // replaceFile writes a temporary file and renames it to name. The caller must sync the directory.
 func replaceFile(fsys vfs.FS, dir, name string, b []byte) error {

@@ -13,7 +13,9 @@ import (
 type Packer struct {
 	// Unreadable, if non-nil, is returned by every load of entries.
 	Unreadable error
-	Loads      int // number of loads so far
+	// Lost, if non-nil, selects further loads that fail.
+	Lost  func(*streams.Pack, streams.Half) bool
+	Loads int // number of loads so far
 	// Shared adds shared packs. They close chunks early, which changes approximate trims and sizes.
 	Shared bool
 
@@ -57,6 +59,9 @@ func (f *packFile) Load(p *streams.Pack, half streams.Half) (o *streams.Opened, 
 	f.of.Loads++
 	if f.of.Unreadable != nil && half == streams.PackEntries {
 		return nil, f.of.Unreadable
+	}
+	if f.of.Lost != nil && f.of.Lost(p, half) {
+		return nil, streams.ErrCorrupt
 	}
 	b, err := p.Cut(half, f.halves[half])
 	if err == nil {

@@ -100,6 +100,8 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 		Refuse:    s.o.Disk.Refuse,
 		MaxGrowth: pt.maxGrowth,
 		Restrict:  pt.restrict,
+		Preamble:  pt.losses,
+		Skips:     s.o.Disk.Skips(id),
 		ReadOnly:  s.o.ReadOnly,
 		Loads:     s.Follower.loading.Load,
 		Share:     func() hashslot.Assignment { return pt.Ownership().Assignment },
@@ -124,6 +126,14 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 	}
 	s.ownershipChanged(pt)
 	return pt, nil
+}
+
+// losses implements replication.Options.Preamble.
+func (pt *Partition) losses() [][]byte {
+	if pt.Level() < commands.LevelLosses {
+		return nil
+	}
+	return pt.set.o.Disk.Packs.Losses()
 }
 
 // inCluster adds the options that a partition needs in a cluster.

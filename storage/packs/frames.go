@@ -126,6 +126,22 @@ func (r *Record) Range(offset, n int64) (b []byte, err error) {
 	return b, err
 }
 
+// UnreadableRange returns the smallest range of the entries outside of which Range succeeds.
+func (r *Record) UnreadableRange() (from, to int64) {
+	readable := func(offset int64) bool {
+		_, err := r.Range(offset, 1)
+		return err == nil
+	}
+	for from < r.size && readable(from) {
+		from += frameBytes
+	}
+	to = r.size
+	for to > from && readable(to-1) {
+		to = (to - 1) / frameBytes * frameBytes
+	}
+	return from, to
+}
+
 // CachedRange is like Range, but fails rather than wait for the disk.
 func (r *Record) CachedRange(offset, n int64) ([]byte, error) {
 	if b, ok := r.keptRange(vfs.Cached, offset, n); ok {

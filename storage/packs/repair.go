@@ -16,6 +16,13 @@ func (s *Store) RecordFor(k Key, size int64) *Record {
 	return s.recordLocked(k, size)
 }
 
+// NumberAbove makes the numbers of new files exceed n.
+func (s *Store) NumberAbove(n uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.last = max(s.last, n)
+}
+
 // Unreadable reads the packs of a file, and returns those that must be rewritten.
 func (s *Store) Unreadable(number uint64) []*Record {
 	var records []*Record

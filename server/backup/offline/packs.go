@@ -65,7 +65,7 @@ type LostEntries struct {
 	Why         string
 }
 
-// salvageMachine is a state machine that copies the packs of its snapshot to a new directory. It drops unreadable packs before the log
+// salvageMachine is a state machine that copies the packs of its snapshot to a new directory. It drops unreadable blocks before the log
 // is replayed, because the replay may access them.
 type salvageMachine struct {
 	fsm.Machine
@@ -91,8 +91,12 @@ func (m *salvageMachine) Restore(r replication.SectionReader) error {
 	var previous keyspace.NewPack
 	return copyPacks(state.View(), m.to, func(of keyspace.StreamName, h streams.Held, why error) error {
 		s, _ := state.DB(of.DB).GetForWrite([]byte(of.Name), 0).StreamForWrite()
+		defer state.End(0)
+		if unpack(s.Stream, h.First) == nil { // the damage is in another block
+			previous = keyspace.NewPack{}
+			return nil
+		}
 		s.DropPack(h.First)
-		state.End(0)
 		if n := len(m.lost); n > 0 && previous == (keyspace.NewPack{Pack: h.Pack, Of: of}) { // another block of the same pack
 			m.lost[n-1].Last = h.Last
 			m.lost[n-1].Entries += h.Entries
@@ -102,6 +106,13 @@ func (m *salvageMachine) Restore(r replication.SectionReader) error {
 		m.lost = append(m.lost, LostEntries{of.DB, topic.NameOf(of.Name), h.First, h.Last, h.Entries, errors.Unwrap(why).Error()})
 		return nil
 	})
+}
+
+// unpack moves the block that begins at first into memory. After an error, the stream is unchanged.
+func unpack(s *streams.Stream, first streams.ID) (err error) {
+	defer streams.Catch(&err)
+	s.Unpack(first)
+	return nil
 }
 
 // Apply implements replication.StateMachine. It writes new packs to the new directory at once, because the log may be long.

@@ -262,6 +262,7 @@ func (w *walk) advanceTo(m chain.Moment, byEntry bool) error {
 	due := map[uint32][]chain.Entry{}
 	for number, index := range m.At {
 		list, n := w.pending[number], 0
+		w.expect(number, list, index)
 		for n < len(list) && list[n].Index <= index && !w.arrived {
 			w.arrived = byEntry && !w.to.includesEntry(&list[n])
 			if !w.arrived {

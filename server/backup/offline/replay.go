@@ -117,6 +117,14 @@ func (s *replayState) Apply(r *replication.Request, ordinal uint32, out []byte) 
 	return out, wait
 }
 
+// expect announces a partition's entries up to the index of a recovery point.
+func (r *replay) expect(number uint32, list []chain.Entry, index uint64) {
+	s := r.states[number]
+	for i := 0; s != nil && i < len(list) && list[i].Index <= index; i++ {
+		s.log.Expect(replication.LogEntry(list[i]))
+	}
+}
+
 // apply applies the entries of one recovery point. Partitions run concurrently, because one may wait for another's migration batch.
 func (r *replay) apply(due map[uint32][]chain.Entry) error {
 	for number, list := range due {

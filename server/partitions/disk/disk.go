@@ -39,6 +39,7 @@ type Disk struct {
 	fs           vfs.FS
 	segmentBytes int64
 	status       status
+	lostPacks    []byte    // the content of lostPacksFile
 	replicas     []Replica // the replicas found by Open; nil after Replicas has returned them
 
 	listMu      syncx.Mutex // guards the fields below
@@ -70,6 +71,7 @@ func (d *Disk) open(c *config.Config, o Options) (err error) {
 	if d.Packs, err = tiered.Open(d.fs, c.Dir, o.Logger); err != nil {
 		return err
 	}
+	d.recallLostPacks()
 	// Read the snapshots and the log concurrently, because both are slow.
 	var restored sync.WaitGroup
 	defer restored.Wait()
@@ -157,6 +159,7 @@ func NoSpace(err error, c *config.Config) error {
 // Close closes the log and the packs, and then the data directory, which holds the lock. It does not return the error of a log that
 // has already failed, because the node has reported it.
 func (d *Disk) Close() error {
+	d.saveLostPacks()
 	failed := d.Log.Err() != nil
 	err := d.Log.Close()
 	if failed {

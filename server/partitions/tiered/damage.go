@@ -4,7 +4,9 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/storage/packs"
 )
@@ -19,11 +21,18 @@ type damage struct {
 type damageSet struct {
 	found syncx.Signal // notified when there is new damage
 
-	mu  sync.Mutex // guards all
-	all map[damage]struct{}
+	mu   sync.Mutex // guards all and lost
+	all  map[damage]struct{}
+	lost map[*packs.Record]commands.Loss // the packs in all that have no copy
+
+	declaration atomic.Pointer[[][]byte] // caches Store.Losses; nil after lost has changed
 }
 
-func (s *damageSet) init() { s.found, s.all = syncx.NewSignal(), map[damage]struct{}{} }
+func (s *damageSet) init() {
+	s.found = syncx.NewSignal()
+	s.all = map[damage]struct{}{}
+	s.lost = map[*packs.Record]commands.Loss{}
+}
 
 // add records a damaged pack or file, and reports whether it was not yet known.
 func (s *damageSet) add(d damage) bool {
@@ -43,6 +52,10 @@ func (s *damageSet) remove(d damage) bool {
 	defer s.mu.Unlock()
 	_, known := s.all[d]
 	delete(s.all, d)
+	if known {
+		delete(s.lost, d.pack)
+		s.declaration.Store(nil)
+	}
 	return known
 }
 
@@ -79,6 +92,9 @@ func (s *Store) noteDamage(d damage, err error) {
 	case !s.damaged.add(d):
 	case d.pack != nil:
 		s.logger.Error("cannot read cold entries of a stream", "code", "pack-damaged", "err", err)
+		if !s.hasCopies() {
+			s.noteLost(d.pack)
+		}
 	default:
 		s.logger.Error("pack file is damaged", "code", "pack-damaged", "err", err)
 	}

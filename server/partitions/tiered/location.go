@@ -64,7 +64,7 @@ func (l location) readItems(items []*item) {
 	}
 	whole, err := l.read(items[0].is)
 	for i, it := range items {
-		if err != nil && byRange && readRange(items[i:i+1], l.record.Range) {
+		if err != nil && byRange && readRange(items[i:i+1], l.rangeOfAnyCopy) {
 			continue // the damage is elsewhere in the pack
 		}
 		b, cutErr := it.pack.Cut(it.is, whole)
@@ -73,6 +73,17 @@ func (l location) readItems(items []*item) {
 			it.opened, it.err = it.pack.Open(it.is, b)
 		}
 	}
+}
+
+// rangeOfAnyCopy reads a range of the entries from the first data directory in which it is intact.
+func (l location) rangeOfAnyCopy(offset, n int64) ([]byte, error) {
+	b, err := l.record.Range(offset, n)
+	for _, other := range l.store.fallbacks {
+		if r := other.files.Find(l.record.Key()); err != nil && r != nil {
+			b, err = r.Range(offset, n)
+		}
+	}
+	return b, err
 }
 
 // readRange reads the entries of blocks from the local file, and reports whether it could.
@@ -106,12 +117,14 @@ func (l location) read(half streams.Half) ([]byte, error) {
 		return b, nil
 	}
 	l.store.noteFailed(l.record, err)
-	if !l.store.hasReplicas() && !l.store.hasArchive() {
+	if !l.store.hasCopies() {
+		l.store.noteLost(l.record) // the damage may have grown
 		return nil, err
 	}
 	c, failed := l.store.fetch(context.Background(), l.record.Key(), 0)
 	switch {
 	case failed != nil:
+		l.store.noteLost(l.record)
 		return nil, fmt.Errorf("%w, and %w", err, failed)
 	case half == streams.PackIDs:
 		return c.IDs()

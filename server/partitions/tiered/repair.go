@@ -34,6 +34,7 @@ func (s *Store) Repair(ctx context.Context) {
 		case now := <-tick.C:
 			s.CheckFiles()
 			if now.After(m.again) {
+				s.recheckLost()
 				m.try(ctx)
 			}
 		}
@@ -56,6 +57,14 @@ func (s *Store) CheckFiles() {
 	gone, _ := s.files.RemovedExternally() // after an error the next check may succeed
 	for _, f := range gone {
 		s.noteDamage(damage{file: f.Number}, fmt.Errorf("%s is missing", f.Path))
+		if s.hasCopies() {
+			continue
+		}
+		for _, r := range s.files.Unreadable(f.Number) {
+			if s.damaged.add(damage{pack: r}) {
+				s.noteLost(r)
+			}
+		}
 	}
 }
 
@@ -92,6 +101,7 @@ func (re *repairer) repair(ctx context.Context) error {
 	for _, d := range re.damaged.list() {
 		if d.pack != nil {
 			delete(files, d.pack.FileOf()) // do not replace this file yet: it still has an unreadable pack
+			re.noteLost(d.pack)
 		}
 	}
 	for number := range files {

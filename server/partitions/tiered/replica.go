@@ -2,6 +2,7 @@ package tiered
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -95,10 +96,15 @@ func (r *Replica) Reset() { r.copies.inUse(time.Now()) }
 // Adopt links the packs of a state that was restored from a snapshot to their files.
 func (r *Replica) Adopt(from replication.SectionReader) error {
 	restored := r.machine.State().TakePacks()
+	source, isSnapshot := from.(interface{ Meta() snapshot.Meta })
 	if err := r.store.Adopt(restored); err != nil {
-		return err
+		missing := slices.DeleteFunc(slices.Clone(restored), func(p keyspace.NewPack) bool { return r.store.files.Find(keyOf(p.Pack)) != nil })
+		if !isSnapshot || r.logRecreates(missing, source.Meta().Index) {
+			return err
+		}
+		r.store.adoptLost(missing)
 	}
-	if source, ok := from.(interface{ Meta() snapshot.Meta }); ok {
+	if isSnapshot {
 		var names Names
 		for _, p := range restored {
 			names = names.With(p.Pack)
@@ -106,6 +112,15 @@ func (r *Replica) Adopt(from replication.SectionReader) error {
 		r.named.note(source.Meta().Index, names)
 	}
 	return nil
+}
+
+// logRecreates reports whether a start from a snapshot before index would recreate some of the packs.
+func (r *Replica) logRecreates(missing []keyspace.NewPack, index uint64) bool {
+	list, _ := r.partition.Snapshots()
+	older := slices.IndexFunc(list, func(s snapshot.Info) bool { return s.Index < index })
+	return older >= 0 && slices.ContainsFunc(missing, func(p keyspace.NewPack) bool {
+		return p.Number().Group == r.group && p.Number().Index > list[older].Index
+	})
 }
 
 // Pin blocks until the packs of a view are durable. They are then kept for as long as the snapshot with the given index exists.

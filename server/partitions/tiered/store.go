@@ -46,7 +46,8 @@ type Store struct {
 	longestWait                           atomic.Int64
 
 	damaged      damageSet
-	unrepairable atomic.Bool // the last repair found no copy of some pack
+	wasLost      map[packs.Key]bool // missing packs of which the previous process found no copy
+	unrepairable atomic.Bool        // the last repair found no copy of some pack
 }
 
 // Open opens the packs in a data directory.
@@ -60,7 +61,7 @@ func OpenReadOnly(fs vfs.FS, dir string, logger *slog.Logger) (*Store, error) {
 }
 
 func open(store func(vfs.FS, string) (*packs.Store, error), fs vfs.FS, dir string, logger *slog.Logger) (s *Store, err error) {
-	s = &Store{logger: logger, expected: make(chan func(), maxExpected), swept: syncx.NewSignal()}
+	s = &Store{logger: logger, expected: make(chan func(), maxExpected), swept: syncx.NewSignal(), wasLost: map[packs.Key]bool{}}
 	if s.files, err = store(fs, dir); err != nil {
 		return nil, err
 	}
@@ -127,18 +128,21 @@ func (s *Store) Adopt(restored []keyspace.NewPack) error {
 		r := s.files.Find(keyOf(p.Pack))
 		if r == nil {
 			missing = append(missing, p)
-			if !s.hasReplicas() && !s.hasArchive() {
+			if !s.hasCopies() {
 				continue
 			}
 			r = s.files.RecordFor(keyOf(p.Pack), p.Size())
 			s.damaged.add(damage{pack: r})
+			if s.wasLost[r.Key()] {
+				s.noteLost(r)
+			}
 		}
 		p.Shelve(location{store: s, record: r})
 	}
-	if !s.hasReplicas() && !s.hasArchive() || len(missing) == 0 {
+	if !s.hasCopies() || len(missing) == 0 {
 		return Missing(missing)
 	}
-	if !s.hasReplicas() && !s.archive.Follows() { // a standalone primary cannot start without the packs, so fetch them from the archive now
+	if !s.hasReplicas() && !s.archive.Follows() { // the log replay of a standalone primary may need the packs, so fetch them from the archive now
 		m := repairer{Store: s}
 		_ = m.repair(context.Background()) // ignore the error; Missing reports any remaining packs more precisely
 		return Missing(slices.DeleteFunc(missing, func(p keyspace.NewPack) bool { return s.files.Find(keyOf(p.Pack)) != nil }))
@@ -147,6 +151,18 @@ func (s *Store) Adopt(restored []keyspace.NewPack) error {
 	s.logger.Error("cold entries are missing from the pack files; requesting them from other nodes",
 		"code", "pack-damaged", "packs", len(missing), "first", first.Number(), "database", first.Of.DB, "stream", topic.NameOf(first.Of.Name))
 	return nil
+}
+
+// adoptLost lets a standalone node start without packs that are in no file.
+func (s *Store) adoptLost(missing []keyspace.NewPack) {
+	s.logger.Error("starting without some cold entries; commands that need them fail", "code", "pack-damaged", "err", Missing(missing))
+	s.files.NumberAbove(uint64(time.Now().Unix())) // the missing files may be put back, so their names must stay free
+	for _, p := range missing {
+		r := s.files.RecordFor(keyOf(p.Pack), p.Size())
+		s.damaged.add(damage{pack: r})
+		s.noteLost(r)
+		p.Shelve(location{store: s, record: r})
+	}
 }
 
 // Missing returns the error for packs that are in no file, or nil if all is empty.

@@ -1,0 +1,214 @@
+package commands
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// A command that meets unreadable cold entries halfway halts its replica. So a node that knows of
+// such entries declares them at the start of each batch:
+//
+//	lost [first-group first-index first-count last-group last-index last-count from to ids ...]
+//
+// In the rest of that log entry, a command that would read them fails before it changes anything,
+// on every replica, whatever its own files hold. Command.Prefetch predicts what a write reads, so
+// a change to that prediction needs a feature level.
+const (
+	internalLost = "lost"
+	// LevelLosses is the feature level of that command.
+	LevelLosses = 5
+
+	numbersPerLoss = 9
+	// maxLosses limits the size of the command. More losses are merged, with the packs between them.
+	maxLosses = 32
+	// maxCheckedSteps ends the check of a write after more blocks than a reply can hold.
+	maxCheckedSteps = 2 * maxFromPacks / BlockBytes * stepsPerBlock
+)
+
+var errLost = errors.New("it is damaged or missing, and no copy is available: the server log names the file (code pack-damaged)")
+
+// Loss describes unreadable cold entries.
+type Loss struct {
+	First, Last streams.PackNumber
+	From, To    int64 // the unreadable bytes of each pack's entries, excluding To
+	IDs         bool  // the IDs are unreadable too
+}
+
+func comparePacks(a, b streams.PackNumber) int {
+	return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Index, b.Index), cmp.Compare(a.Count, b.Count))
+}
+
+// Covers reports whether a half of a pack or block is unreadable.
+func (l Loss) Covers(p *streams.Pack, half streams.Half) bool {
+	if comparePacks(p.Number(), l.First) < 0 || comparePacks(p.Number(), l.Last) > 0 {
+		return false
+	}
+	if half == streams.PackIDs {
+		return l.IDs
+	}
+	offset, isBlock := p.Offset()
+	return !isBlock || offset < l.To && l.From < offset+p.Size()
+}
+
+// DeclareLosses returns the internal command that declares losses, or nil for none. It sorts all.
+func DeclareLosses(all []Loss) [][]byte {
+	if len(all) == 0 {
+		return nil
+	}
+	slices.SortFunc(all, func(a, b Loss) int { return comparePacks(a.First, b.First) })
+	var numbers []uint64
+	for run := range slices.Chunk(all, (len(all)+maxLosses-1)/maxLosses) {
+		l := run[0]
+		for _, next := range run[1:] {
+			l = Loss{First: l.First, Last: next.Last, To: math.MaxInt64, IDs: l.IDs || next.IDs}
+		}
+		for _, n := range []streams.PackNumber{l.First, l.Last} {
+			numbers = append(numbers, uint64(n.Group), n.Index, uint64(n.Count))
+		}
+		numbers = append(numbers, uint64(l.From), uint64(l.To), uint64(Yes(l.IDs)))
+	}
+	return numericCommand(internalLost, numbers...)
+}
+
+// losses is what the current log entry has declared.
+type losses struct {
+	all []Loss
+	ids bool // some IDs are unreadable
+}
+
+func applyLosses(m *Machine, args [][]byte) (err error) {
+	lost := new(losses)
+	for one := range slices.Chunk(args, numbersPerLoss) {
+		var n [numbersPerLoss]uint64
+		for i, arg := range one {
+			if n[i], err = strconv.ParseUint(string(arg), 10, 64); err != nil {
+				return ErrSyntax
+			}
+		}
+		l := Loss{
+			First: streams.PackNumber{Group: uint32(n[0]), Index: n[1], Count: uint32(n[2])},
+			Last:  streams.PackNumber{Group: uint32(n[3]), Index: n[4], Count: uint32(n[5])},
+			From:  int64(n[6]), To: int64(n[7]), IDs: n[8] != 0,
+		}
+		lost.all = append(lost.all, l)
+		lost.ids = lost.ids || l.IDs
+	}
+	m.lost = lost
+	return nil
+}
+
+// lostPack is the panic value that aborts a read of a declared loss. Unlike a *streams.PackError,
+// it occurs on all replicas alike.
+type lostPack streams.PackNumber
+
+func (ls *losses) abortAt(p *streams.Pack, half streams.Half) {
+	if slices.ContainsFunc(ls.all, func(l Loss) bool { return l.Covers(p, half) }) {
+		panic(lostPack(p.Number()))
+	}
+}
+
+// untilLoss calls read, which must change no stream, and aborts it with an error at a declared loss.
+func untilLoss(c *Call, read func() error) (err error) {
+	tolerant := c.packs.tolerant
+	c.packs.abortsAtLoss, c.packs.tolerant = true, false
+	defer func() {
+		c.packs.abortsAtLoss, c.packs.tolerant = false, tolerant
+		switch v := recover().(type) {
+		case nil:
+		case lostPack:
+			err = WithCode(&streams.PackError{Number: streams.PackNumber(v), Err: errLost})
+		default:
+			panic(v)
+		}
+	}()
+	return read()
+}
+
+// checkLosses returns an error if a prefetch meets a declared loss.
+func checkLosses(c *Call, prefetch func(*Prefetcher)) error {
+	c.packs.steps, c.packs.last = 0, nil // earlier reads depend on whether this replica builds a reply
+	return untilLoss(c, func() error {
+		prefetch(&Prefetcher{streams: c.State.PackedStream, db: c.DBIndex, now: c.Now, checks: c})
+		return nil
+	})
+}
+
+// runUnlessLost runs a command of a log entry that has declared losses.
+func runUnlessLost(c *Call) error {
+	cmd := c.Command
+	if cmd.Class == Read && !cmd.Scripts {
+		c.DiscardReply = false // all replicas must stop at the same pack
+		return untilLoss(c, func() error { return cmd.Run(c) })
+	}
+	if cmd.Prefetch != nil && (cmd.Check == nil || cmd.Check(c.Args) == nil) {
+		if err := checkLosses(c, func(pr *Prefetcher) { cmd.Prefetch(pr, c.Args) }); err != nil {
+			return err
+		}
+	}
+	return cmd.Run(c)
+}
+
+// rulesMeetLoss reports whether the maintenance of one of so many streams needs lost entries.
+func rulesMeetLoss(c *Call, s *keyspace.StreamValue, streams int) bool {
+	return c.packs.lost != nil && s.HasPacks() && checkLosses(c, func(pr *Prefetcher) { prefetchRules(pr, s, streams) }) != nil
+}
+
+// retentionMeetsLoss reports whether a trim of the stream's retention policy needs lost IDs.
+func retentionMeetsLoss(c *Call, s *keyspace.StreamValue, t streams.Trim) bool {
+	if c.packs.lost == nil || !s.HasPacks() {
+		return false
+	}
+	o := trimOptions{Trim: t, refs: keepRefs}
+	if s.Retention().Acked {
+		o.refs = onlyAcked
+	}
+	return checkLosses(c, func(*Prefetcher) { tryTrim(c, s, &o) }) != nil
+}
+
+// tryTrim runs a trim on a copy of the stream, if it could meet a loss.
+func tryTrim(c *Call, s *keyspace.StreamValue, o *trimOptions) {
+	if !c.packs.lost.ids {
+		return
+	}
+	trial := s.Stream.Clone()
+	trial.Watch((*packWatcher)(c), streams.PackIDs)
+	switch o.refs {
+	case keepRefs:
+		trial.Trim(o.trim(), c.Limits)
+	case dropRefs:
+		trial.TrimEntries(o.trim(), c.Limits, streams.MaxID, func(streams.ID) bool { return true })
+	default:
+		walk := newPendingWalk(s)
+		trial.TrimEntries(o.trim(), c.Limits, newStreamRefs(s).delivered, func(id streams.ID) bool { return !walk.has(id) })
+	}
+}
+
+// tryRedrive reads the dead letters of an XQ.REDRIVE, and what it reads of their stream.
+func tryRedrive(pr *Prefetcher, o *redrive, args [][]byte) {
+	watched := func(name []byte) *keyspace.StreamValue {
+		k, _ := pr.checks.DB.Get(name, pr.now)
+		if k == nil || k.Kind() != keyspace.StreamKind {
+			return nil
+		}
+		return streamOf(k.Watched(pr, streams.PackEntries))
+	}
+	dead, s := watched(args[1]), watched(args[2])
+	if dead == nil || s == nil {
+		return
+	}
+	letters, _ := o.find(dead, topic.NameOf(args[2]), args[3])
+	for _, l := range letters {
+		pr.one(s, l.id, streams.PackEntries)
+		s.RevRange(streams.MinID, l.id) // a reinserted entry joins the block before it
+	}
+	if space := (redriveSpace{s: s}); len(letters) > 0 && space.limits() != nil {
+		space.measure()
+	}
+}

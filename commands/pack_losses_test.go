@@ -1,0 +1,97 @@
+package commands_test
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/streams"
+)
+
+var lossShapes = []string{
+	"XQ.SET a GROUP %g FILTER k x", "XQ.SET a GROUP %g ACKWAIT 100 DEADLETTER 1 {a}dead FILTER k y", "XQ.SET a MAXLEN 30", "XQ.SET a MAXAGE 900",
+	"XRANGE a %i + COUNT 3", "XREVRANGE a %i - COUNT 3", "XINFO STREAM a FULL", "XINFO GROUPS a", "XPENDING a %g - + 5", "DUMP a",
+	"XTRIM a ACKED MINID %i", "XGROUP DESTROY a %g", "COPY a b REPLACE",
+}
+
+// Of two replicas, one lacks the declared packs, and the other builds no replies. Neither may halt.
+func TestDeclaredLossesFailCommandsOnAllReplicas(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
+	seed := newSeed(t)
+	for round := range uint64(*randomCommands / 200) {
+		if err := runWithLoss(seed<<16+round, round%2 == 1); err != nil {
+			t.Errorf("round %d: %v", round, err)
+		}
+	}
+}
+
+func runWithLoss(seed uint64, ids bool) error {
+	rng := rand.New(rand.NewPCG(seed, 13))
+	damaged, intact := newApplier().packing(seed, 2), newApplier().packing(seed, 2)
+	intact.discardReplies = true
+	both := []*applier{damaged, intact}
+	for _, a := range both {
+		a.packer.Shared = true
+		for i := range 40 {
+			a.do("XADD", "a", fmt.Sprint(i+1, "-1"), "k", "xyz"[i%3:][:1])
+		}
+		a.do("XGROUP", "CREATE", "a", "g", "0")
+		a.do("XREADGROUP", "GROUP", "g", "c", "COUNT", fmt.Sprint(1+seed%30), "STREAMS", "a", ">")
+		a.internal("repack 20 0 a 0-0 40-1")
+		a.attachPacks()
+	}
+	from := rng.Int64N(400)
+	loss := commands.Loss{Last: streams.PackNumber{Index: math.MaxUint64}, From: from, To: from + 1}
+	if ids {
+		number := streams.PackNumber{Index: damaged.index, Count: rng.Uint32N(2)}
+		loss = commands.Loss{First: number, Last: number, To: math.MaxInt64, IDs: true}
+	}
+	damaged.packer.Lost = loss.Covers
+	grammar := &commandstest.Grammar{
+		Shapes: slices.Concat(queueShapes, queueShapes[7:12], lossShapes),
+		Holes:  map[byte][]string{'k': {"a"}, 'g': {"g", "g", "h"}, 'c': {"c", "d"}, 'v': {"x", "y"}, 'n': {"0", "1", "5"}},
+		Made:   map[byte]func(*rand.Rand) string{'i': func(r *rand.Rand) string { return fmt.Sprint(1+r.IntN(40), "-1") }},
+	}
+	for range 60 {
+		damaged.now += rng.Int64N(100)
+		intact.now = damaged.now
+		r := commands.Request{Args: damaged.machine.Maintenance(damaged.now)}
+		if r.Args == nil {
+			words := strings.Fields([]string{"", "EVAL return(redis.call(unpack(ARGV))) 0"}[rng.IntN(2)])
+			for _, arg := range grammar.Draw(rng) {
+				words = append(words, string(arg))
+			}
+			r = damaged.request(words...)
+		}
+		for _, a := range both {
+			if err := a.applyWithLoss(r, loss); err != nil {
+				return fmt.Errorf("%s halts (IDs lost: %t): %w", r.Args, ids, err)
+			}
+		}
+		if damaged.machine.State().Hash() != intact.machine.State().Hash() {
+			return fmt.Errorf("the replicas differ after %s", r.Args)
+		}
+	}
+	return intact.machine.State().Check()
+}
+
+func (a *applier) applyWithLoss(r commands.Request, loss commands.Loss) (err error) {
+	defer streams.Catch(&err)
+	a.index++
+	a.machine.Begin(a.index, a.now)
+	if err := a.machine.ApplyInternal(commands.Request{Args: commands.DeclareLosses([]commands.Loss{loss})}, 0); err != nil {
+		return err
+	}
+	if r.Command == nil {
+		return a.machine.ApplyInternal(r, 1)
+	}
+	r.DiscardReply = a.discardReplies
+	a.machine.Apply(r, 1, nil)
+	return nil
+}
