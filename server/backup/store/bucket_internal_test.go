@@ -105,6 +105,9 @@ func TestPartsHoldTheLargestObject(t *testing.T) {
 		if size > min(maxSingleUpload, max(partBytes, total/400)) {
 			t.Fatalf("a part of %d bytes follows %d bytes", size, total)
 		}
+		if total < 10_000*16<<20 && size != partSize(0) { // 0.4.0 could upload this much to Cloudflare R2
+			t.Fatalf("the part size changes after %d GiB", total>>30)
+		}
 		total += size
 	}
 	if total < 5<<40 {

@@ -20,7 +20,9 @@ import (
 
 const (
 	// partBytes is the size of the first parts of a multipart upload. A part stays in memory until it is uploaded.
-	partBytes = 16 << 20
+	partBytes = 32 << 20
+	// multipartFrom is the size from which a file is uploaded in parts.
+	multipartFrom = 16 << 20
 	// maxSingleUpload is the largest file that one request can upload.
 	maxSingleUpload = 5 << 30
 	// abortWithin bounds the time to delete the parts of a failed upload, because node shutdown waits for that.
@@ -34,7 +36,7 @@ func (b *bucket) Write(ctx context.Context, name string, from io.Reader) (size i
 	key, tag := b.prefix+name, rand.Text()
 	options := minio.PutObjectOptions{ContentType: "application/octet-stream", UserMetadata: map[string]string{uploadTagKey: tag}}
 	var first bytes.Buffer
-	whole := int64(partBytes)
+	whole := int64(multipartFrom)
 	if b.strict { // some stores check the condition of a multipart upload too early, or not at all
 		whole = maxSingleUpload
 	}
@@ -103,9 +105,10 @@ func checksumOf(b []byte) string {
 }
 
 // partSize returns the size of the part that follows the given number of parts. A file has at most
-// 10,000 parts and its size is not known in advance, so later parts grow until 5 TiB fit.
+// 10,000 parts and its size is not known in advance, so later parts grow until 5 TiB fit. Cloudflare
+// R2 requires equal parts, which the first 156 GiB have.
 func partSize(uploaded int) int64 {
-	const constantParts, doubleEvery, maxDoublings = 5000, 400, 7
+	const constantParts, doubleEvery, maxDoublings = 5000, 400, 6
 	if uploaded < constantParts {
 		return partBytes
 	}
