@@ -5,6 +5,7 @@ import (
 	"fmt"
 	iofs "io/fs"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -32,7 +33,7 @@ func createDir(fs vfs.FS, dir string, partitions int, fill func(*newDir) error) 
 		return fmt.Errorf("%w: specify a new directory", err)
 	}
 	part := dir + ".part"
-	if err := removeAll(fs, part); err != nil { // left over from a killed attempt
+	if err := removeUnfinished(fs, part); err != nil {
 		return err
 	}
 	err := fillDir(fs, part, partitions, fill)
@@ -107,6 +108,19 @@ func (d *newDir) seed(partition int, index uint64, write func(replication.Sectio
 	return fsm.StateIn(written)
 }
 
+// removeUnfinished removes what a killed attempt has left at a path, but nothing else of that name.
+func removeUnfinished(fs vfs.FS, path string) error {
+	names, err := fs.ReadDir(path)
+	if errors.Is(err, iofs.ErrNotExist) {
+		return nil
+	}
+	segments, _ := fs.ReadDir(filepath.Join(path, storage.LogDirName)) // there are none until the first start
+	if err != nil || len(segments) > 0 || len(names) > 0 && !slices.Contains(names, "LOCK") {
+		return fmt.Errorf("%s is needed as a temporary directory, but already exists: rename it, or specify another directory", path)
+	}
+	return removeAll(fs, path)
+}
+
 // removeAll removes a file or a directory tree, if it exists.
 func removeAll(fs vfs.FS, path string) error {
 	st, err := fs.Stat(path)
@@ -121,7 +135,7 @@ func removeAll(fs vfs.FS, path string) error {
 		if err != nil {
 			return err
 		}
-		for _, name := range names {
+		for _, name := range slices.Backward(names) { // LOCK is last, so that removeUnfinished recognizes a remainder
 			if err := removeAll(fs, filepath.Join(path, name)); err != nil {
 				return err
 			}

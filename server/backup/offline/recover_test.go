@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -54,6 +55,27 @@ func TestRecoverRejectsDirectories(t *testing.T) {
 		if err := recoverTo(t.Context(), disk, row.to, strings.Fields(row.from)...); !strings.Contains(fmt.Sprint(err), row.want) {
 			t.Errorf("from %s to %s: %v", row.from, row.to, err)
 		}
+	}
+}
+
+func TestRecoverDeletesNothingOfTheUser(t *testing.T) {
+	for _, theirs := range []string{"/new.part/photos", "/used.part/log/segment"} {
+		disk := diskWith(t, "/old", "/used.part")
+		must.OK(t, disk.MkdirAll(theirs, 0o700))
+		to, _, _ := strings.Cut(theirs, ".part")
+		err := recoverTo(t.Context(), disk, to, "/old")
+		if _, gone := disk.Stat(theirs); err == nil || gone != nil {
+			t.Errorf("%s: %v, %v", theirs, err, gone)
+		}
+	}
+}
+
+func TestRecoverOnAFullDiskChangesNothing(t *testing.T) {
+	disk := diskWith(t, "/old")
+	used := disk.Used()
+	disk.SetLimit(used + used/2)
+	if err := recoverTo(t.Context(), disk, "/new", "/old"); !errors.Is(err, syscall.ENOSPC) || disk.Used() != used {
+		t.Errorf("%v; the disk holds %d bytes, want %d", err, disk.Used(), used)
 	}
 }
 
