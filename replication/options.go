@@ -67,6 +67,8 @@ type Options struct {
 	// Supply blocks until a node has the files that this replica's newest snapshot refers to, and returns that snapshot's index. It is
 	// nil if snapshots refer to no files.
 	Supply func(ctx context.Context, node uint64) (index uint64, err error)
+	// RefuseSnapshot returns an error if a leader's snapshot of that size does not fit on the disk. It may be nil.
+	RefuseSnapshot func(bytes int64) error
 	// Whole reports whether all files that snapshots refer to are readable, as far as is known. It is nil if this is unknown.
 	Whole func() bool
 	// Preamble returns the arguments of an internal request with which the next batch begins, or nil. It may be nil.

@@ -25,7 +25,7 @@ func (p *Partition) connect() {
 		elapsed: p.Elapsed, electionTimeout: p.ElectionTimeout, stop: p.stop,
 	}
 	p.leaderCheck.quorumCheck.Init()
-	p.space = logSpace{refuse: p.Refuse, logger: p.Logger, group: &p.group, transfer: p.TransferTo, wake: p.proposer.wake}
+	p.space = logSpace{refuse: p.Refuse, refuseSnapshot: p.RefuseSnapshot, logger: p.Logger, group: &p.group, transfer: p.TransferTo, wake: p.proposer.wake}
 
 	p.outbox.origin, p.outbox.last, p.outbox.batches = p.Origin, p.Before.last, p.Before.batches
 	p.queue.bell, p.queue.flush = newBell(), p.Flush
@@ -93,7 +93,7 @@ func (w hostOfWaits) RUnlock() { w.state.mu.RUnlock() }
 
 func (w hostOfWaits) pollLocked(r *Request, out []byte) ([]byte, *blocking.Wait, ReadOutcome) {
 	now := w.state.now()
-	if w.state.misrouted(r) || r.logged() && !w.state.quiet(r, now) {
+	if w.state.torn || w.state.misrouted(r) || r.logged() && !w.state.quiet(r, now) {
 		return out, nil, ReadExpired
 	}
 	// The read may record data that maintenance must log, such as a consumer's last-seen time, and nothing else may schedule

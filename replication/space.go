@@ -3,6 +3,7 @@ package replication
 
 import (
 	"errors"
+	"io"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -50,13 +51,15 @@ const entryOverhead = 64
 
 // logSpace tracks whether this replica's log and the other replicas' logs have free space.
 type logSpace struct {
-	refuse   func(bytes int64) error // Options.Refuse
-	logger   *slog.Logger
-	group    *group
-	transfer func(to uint64) error // Partition.TransferTo
-	wake     func()                // wakes the proposer
+	refuse         func(bytes int64) error // Options.Refuse
+	refuseSnapshot func(bytes int64) error // Options.RefuseSnapshot
+	logger         *slog.Logger
+	group          *group
+	transfer       func(to uint64) error // Partition.TransferTo
+	wake           func()                // wakes the proposer
 
-	refused atomic.Uint64 // appends withheld from Raft since the log ran out of space
+	refused         atomic.Uint64 // appends withheld from Raft since the log ran out of space
+	refusedSnapshot atomic.Int64  // the size of the last rejected snapshot, so that each is logged once
 
 	mu       sync.Mutex // guards the fields below
 	full     bool       // this replica's log is out of space
@@ -98,6 +101,9 @@ func (l *logSpace) statusLocked(node uint64, now time.Time) uint64 {
 // admit reports whether a message may be delivered to Raft. If the log has no space for its entries, admit responds to the leader with
 // the error, and the leader retries.
 func (l *logSpace) admit(rpc raft.RPC) bool {
+	if s, ok := rpc.Command.(*raft.InstallSnapshotRequest); ok && l.refuseSnapshot != nil {
+		return l.admitSnapshot(rpc, s.Size)
+	}
 	a, ok := rpc.Command.(*raft.AppendEntriesRequest)
 	if !ok || len(a.Entries) == 0 {
 		return true
@@ -115,6 +121,20 @@ func (l *logSpace) admit(rpc raft.RPC) bool {
 		l.logger.Warn("rejecting log entries from the leader", "code", "disk-full-replica", "err", err)
 	}
 	rpc.Respond(&raft.AppendEntriesResponse{}, err)
+	return false
+}
+
+// admitSnapshot rejects a snapshot that would fill the disk before it is complete.
+func (l *logSpace) admitSnapshot(rpc raft.RPC, bytes int64) bool {
+	err := l.refuseSnapshot(bytes)
+	if err == nil {
+		return true
+	}
+	if l.refusedSnapshot.Swap(bytes) != bytes {
+		l.logger.Warn("rejecting a snapshot from the leader", "code", "disk-full-replica", "err", err)
+	}
+	_, _ = io.Copy(io.Discard, rpc.Reader) // the leader reads the response only after it has sent everything
+	rpc.Respond(&raft.InstallSnapshotResponse{}, err)
 	return false
 }
 

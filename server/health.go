@@ -61,6 +61,7 @@ func (h *health) writesAfter(silent time.Duration) overview.Writes {
 	f.Silent = silent
 	f.DiskFull, f.DiskStill = h.disk.Space().Full, h.disk.StalledFor()
 	f.DiskLow = h.disk.Low()
+	f.Standalone = h.membership == nil
 	f.Running = h.partitions.Stats.Running()
 	r := h.role.Get()
 	f.Standby, f.ReplacedBy = r.Role == meta.Follows || r.Role == meta.Demotes || h.partitions.Follows(), r.By

@@ -154,7 +154,7 @@ func (n *Node) openPartitions() (err error) {
 		Live: n.live, Disk: n.disk, Table: n.outside.Table, Users: n.users, Diagnostics: n.diagnostics, Memory: n.memory.Footprint,
 		Origin: n.start.origin, Started: n.start.at, Program: Version, Fail: n.life.fail, Broken: n.life.broken, Logger: n.logger,
 		Wall: n.outside.Wall, Suspended: n.outside.Suspended, CompareEvery: n.outside.CompareEvery,
-		ReadOnly: n.readOnly, Archived: func() (*chain.Head, bool) { return n.archiver.Archived() }, MaxUnarchived: n.outside.MaxUnarchived,
+		ReadOnly: n.readOnly, Archived: func() (*chain.Head, bool) { return n.archiver.Archived() },
 	}
 	if at := n.role.Position(); at != nil {
 		o.Follows = chain.Positions{}

@@ -31,8 +31,6 @@ type Outside struct {
 	Table *commands.Table
 	// CompareEvery is how often replicas compare their states. Zero means once a day.
 	CompareEvery time.Duration
-	// MaxUnarchived is how many bytes of log are retained until they are archived. Zero means 4 GiB.
-	MaxUnarchived int64
 }
 
 func (o Outside) withDefaults() Outside {

@@ -130,9 +130,9 @@ func TestLogWaitsForTheBucket(t *testing.T) {
 	})
 }
 
-// Unarchived log is dropped when it exceeds its limit. The gap is reported, a new backup follows, and a standby resumes from
+// Unarchived log is dropped only while backup-log is off. The gap is reported, a new backup follows, and a standby resumes from
 // that backup.
-func TestLongOutageMakesANamedGap(t *testing.T) {
+func TestPausedArchiveHasANamedGap(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further simulation of the archive; see TestArchiveUnderFaults")
 	eachKind(t, func(w *world) []string {
 		w.archives(nil)
@@ -140,18 +140,16 @@ func TestLongOutageMakesANamedGap(t *testing.T) {
 		defer w.end()
 		defer s.end()
 		var before, between time.Time
-		w.maxUnarchived = 12 << 20
 		return steps(w.form, w.backedUp, s.form,
 			func() error {
 				err := w.set("before", "1")
 				time.Sleep(10 * time.Second)
 				before = time.Now()
-				w.bucketDown.Store(true)
-				for round := 0; err == nil && round < 12; round++ {
+				err = errors.Join(err, w.expect(0, "CONFIG SET backup-log no", "OK")())
+				for round := 0; err == nil && round < 6; round++ {
 					between, err = time.Now(), w.fillLog(fmt.Sprint("round", round))
 				}
-				w.bucketDown.Store(false)
-				return err
+				return errors.Join(err, w.expect(0, "CONFIG SET backup-log yes", "OK")())
 			},
 			w.said("archive has a gap"),
 			func() error { return errors.Join(same(2*time.Minute, w, s), w.shows(time.Minute, "archive-gap")) },

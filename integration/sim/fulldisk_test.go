@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -205,18 +206,106 @@ func TestTrimFreesAFullDisk(t *testing.T) {
 // The other nodes continue without a node whose disk is full, and a trim lets it return.
 func TestTrimFreesTheSmallestDisk(t *testing.T) {
 	suite.Heavy(t, suite.Trials, "a further case of TestFullDiskRejectsOnlyGrowth")
-	inCluster(t, func(w *world) {
-		w.parts, w.snapshotBytes = 3, 256<<20
-		w.members[1].disk.SetLimit(24 << 20)
-	}, func(w *world) []func() error {
-		add := func() (err error) {
-			for n := 0; n < 40<<20/len(filler) && err == nil; n++ {
-				_, err = w.ask(0, "XADD", "c", "*", "v", filler)
-				time.Sleep(50 * time.Millisecond)
+	for name, kept := range map[string]int{"nothing": 0, "entries in memory": 6 << 20, "cold entries": 10 << 20} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(w *world) {
+				w.parts, w.snapshotBytes = 3, 256<<20
+				w.members[1].disk.SetLimit(32 << 20)
+				if name == "cold entries" {
+					w.snapshotBytes = 2 << 20
+					w.tune = func(c *config.Config) { c.StreamMemory = "2mb" }
+				}
+			}, func(w *world) []func() error {
+				trimTo := func(bytes int) func() error {
+					return func() error {
+						_, err := w.ask(0, "XTRIM", "c", "MAXLEN", fmt.Sprint(bytes/slowEntryBytes))
+						return err
+					}
+				}
+				all := []func() error{w.addsSlowly(56 << 20), w.expect(1, "SET k v", "MISCONF")}
+				if name == "entries in memory" {
+					all = append(all, trimTo(24<<20), w.said("rejecting a snapshot from the leader"))
+				}
+				return append(all, trimTo(kept), w.acceptsGrowth)
+			})
+		})
+	}
+}
+
+const slowEntryBytes = 8 * bulkEntryBytes
+
+// addsSlowly returns a step that adds that many incompressible bytes to c.
+func (w *world) addsSlowly(bytes int) func() error {
+	return func() (err error) {
+		for n := 0; n < bytes/bulkEntryBytes && err == nil; {
+			args := []string{"XADD", "c", "*"}
+			for range slowEntryBytes / bulkEntryBytes {
+				args = append(args, "v", bulkValue(n))
+				n++
 			}
-			return err
+			_, err = w.ask(0, args...)
+			time.Sleep(50 * time.Millisecond)
 		}
-		return []func() error{add, w.expect(1, "SET k v", "MISCONF"), w.expect(0, "DEL c", "1"), w.acceptsGrowth}
+		return err
+	}
+}
+
+func TestSmallDiskHoldsDataWithDefaultSettings(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "a further case of TestFullDiskRejectsOnlyGrowth")
+	inCluster(t, func(w *world) {
+		w.makeStandalone()
+		w.parts, w.snapshotBytes, w.segmentBytes = 1, config.Default().SnapshotLogBytes, config.Default().LogSegmentBytes
+		w.limitDisks(256 << 20)
+	}, func(w *world) []func() error {
+		return []func() error{w.fillsDisk(56 << 20), w.trimsHalf(1), w.acceptsGrowth}
+	})
+}
+
+func TestDisablingTheArchiveFreesAFullDisk(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "a further case of TestFullDiskKeepsUnarchivedLog")
+	eachKind(t, func(w *world) []string {
+		w.archives(nil)
+		w.limitDisks(32 << 20)
+		defer w.end()
+		return steps(w.form, w.backedUp, func() error { return losingTheBucket(w, nil) }, w.fillsDisk(4<<20),
+			w.rejectsGrowth("set backup-log to no"), w.expect(0, "CONFIG SET backup-log no", "OK"), w.acceptsGrowth)
+	})
+}
+
+func TestStandbyKeepsItsDataIfTheBackupDoesNotFit(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "a further case of TestStandbyBeginsAgain")
+	withStandby(t, nil, func(w, s *world) []func() error {
+		archived := sleep(10 * time.Second)
+		var lost string
+		return []func() error{s.form, w.setting("before"), archived, func() error { return losingTheBucket(s, nil) },
+			w.setting("missed"), archived, func() error {
+				lost = slices.Max(w.bucket.files("log-*/0*"))
+				return nil
+			}, w.addsSlowly(4 << 20), archived, w.adminStep("BACKUP", "NOW"), archived, func() error {
+				s.limitDisks(s.members[0].disk.Used() + 2<<20)
+				defer s.bucketDown.Store(false)
+				return w.bucket.Remove(lost)
+			}, w.said("the standby keeps its data"), s.expect(0, "GET before", "1"), func() error {
+				s.limitDisks(0)
+				return same(3*time.Minute, w, s)
+			}}
+	})
+}
+
+func TestDemotionNeedsDiskSpaceForAllPartitions(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "a further simulation of a demotion")
+	inCluster(t, func(w *world) {
+		w.grow(4)
+		w.parts = 2
+		w.archives(nil)
+	}, func(w *world) []func() error {
+		place := func() error { return w.finishes(time.Minute, append([]string{"PLACE", "1"}, w.ids(0, 1, 2)...)...)() }
+		return []func() error{w.backedUp, place, w.expect(0, createTopic, "OK"), w.addsBulk(64), func() error {
+			for _, m := range w.members {
+				m.disk.SetLimit(m.disk.Used() + 2*w.snapshotBytes)
+			}
+			return nil
+		}, sleep(5 * time.Second), w.adminFails("free disk space", "DEMOTE")}
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"net"
 	"runtime/pprof"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -76,9 +77,11 @@ func (m *member) start() {
 	p.Process = inprocess.Launch(func(ctx context.Context, ready func(string)) error {
 		pprof.SetGoroutineLabels(pprof.WithLabels(ctx, pprof.Labels("process", p.label())))
 		var later *replication.LaterStartError
-		err := main(ctx, ready)
-		for errors.As(err, &later) { // retry, as server.Run does
-			err = main(ctx, ready)
+		var once sync.Once
+		firstReady := func(addr string) { once.Do(func() { ready(addr) }) }
+		err := main(ctx, firstReady)
+		for errors.As(err, &later) || m.w.restartsOnHalt && errors.Is(err, replication.ErrStartAgain) && ctx.Err() == nil { // retry, as server.Run does
+			err = main(ctx, firstReady)
 		}
 		m.w.trace.note("node %s%d has ended: %v", m.w.name, m.i, err)
 		return err
@@ -88,7 +91,6 @@ func (m *member) start() {
 func (p *process) open(ctx context.Context, c *config.Config) (*server.Node, error) {
 	return server.OpenOn(ctx, server.Outside{
 		FS: vfs.WithFaults(p.disk, p.disturb), Backups: p.backups(), Listen: p.listen, Dial: p.dial, Wall: p.m.wall, Table: p.m.table, CompareEvery: p.m.w.compareEvery,
-		MaxUnarchived: p.m.w.maxUnarchived,
 	}, c, p.m.w.trace.logger(fmt.Sprint(p.m.w.name, p.m.i)))
 }
 

@@ -42,7 +42,7 @@ type world struct {
 	compareEvery time.Duration
 	// The nodes' snapshot-log-bytes and log-segment-bytes.
 	snapshotBytes, segmentBytes int64
-	maxUnarchived               int64 // 0 for the default
+	restartsOnHalt              bool // a node restarts itself if a replica halts; otherwise that fails the test
 
 	// name prefixes the addresses of a second cluster. A standalone node has no cluster-addr. tune, if not nil, adjusts each node's
 	// settings.

@@ -47,6 +47,9 @@ func (l *Log) GetLog(index uint64, to *raft.Log) error {
 	if index == 1 && l.group.FirstIndex() != 1 {
 		return raft.ErrLogNotFound // makes Raft send a snapshot to a follower that needs the whole log, even if the bytes still exist
 	}
+	if l.snapshots.supersedes(index) {
+		return raft.ErrLogNotFound
+	}
 	var e log.Entry
 	if err := l.group.Entry(index, &e); err != nil {
 		if errors.Is(err, log.ErrNotFound) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -18,14 +19,28 @@ const sectionFormat = 1
 
 // Snapshots is Raft's snapshot store for one group.
 type Snapshots struct {
-	store    *snapshot.Store
-	group    *log.Group
-	deferred bool // ReconcileNewest has left the older snapshots to VerifyOlder
+	store     *snapshot.Store
+	group     *log.Group
+	deferred  bool        // ReconcileNewest has left the older snapshots to VerifyOlder
+	preferred atomic.Bool // see Prefer
 }
 
 // NewSnapshots returns the snapshot store of a group.
 func NewSnapshots(store *snapshot.Store, group *log.Group) *Snapshots {
 	return &Snapshots{store: store, group: group}
+}
+
+// Prefer sets whether a follower that lags behind both snapshots gets a snapshot even if the log
+// still has its entries. A follower with a full disk may have space only for the snapshot.
+func (s *Snapshots) Prefer(on bool) { s.preferred.Store(on) }
+
+// supersedes reports whether Raft must send a snapshot instead of an entry.
+func (s *Snapshots) supersedes(index uint64) bool {
+	if !s.preferred.Load() {
+		return false
+	}
+	list := s.store.Candidates()
+	return len(list) > 1 && index < list[1].Index
 }
 
 // Create implements raft.SnapshotStore.

@@ -29,7 +29,7 @@ var settings = []Setting{
 	{
 		Name: "log-segment-bytes", Type: Size, Default: "64mb", Group: GroupData, Scope: Node, Change: Restart,
 		Min: 1 << 20, Max: 1 << 30,
-		Effect: "Size of a write-ahead log segment. One spare segment is preallocated.",
+		Effect: "Size of a write-ahead log segment. One spare segment is preallocated. On a disk under 4 GiB, the default shrinks to 1/64 of the disk, but at least 12 MiB.",
 		field:  func(c *Config) any { return &c.LogSegmentBytes },
 	},
 	{

@@ -1,7 +1,6 @@
 package partitions
 
 import (
-	"cmp"
 	"errors"
 
 	"github.com/millrace-io/millrace/replication"
@@ -9,11 +8,8 @@ import (
 	"github.com/millrace-io/millrace/storage/log"
 )
 
-// MaxUnarchived is the maximum number of log bytes that a node retains because they are not archived yet.
-const MaxUnarchived = 4 << 30
-
 // archived returns the last archived index of each partition's log. waits reports whether later entries must be retained until they
-// are archived. It is false if there is no archive, or if they exceed MaxUnarchived.
+// are archived. It is false if there is no archive.
 func (s *Set) archived() (ends chain.Positions, waits bool) {
 	last, waits := s.o.Archived()
 	if !waits {
@@ -21,11 +17,6 @@ func (s *Set) archived() (ends chain.Positions, waits bool) {
 	}
 	if last != nil {
 		ends = last.Ends()
-	}
-	for _, pt := range s.All() {
-		if s.o.Disk.Log.BytesPinned(pt.group.ID(), ends[uint32(pt.ID)]) > cmp.Or(s.o.MaxUnarchived, MaxUnarchived) {
-			return nil, false
-		}
 	}
 	return ends, true
 }

@@ -73,10 +73,19 @@ func (s *Snapshotter) freesSpace(pt *Partition) bool {
 		return false // it would use up the space that is needed after a trim
 	case max(kept[0], kept[1])-next > b.worthFreeing()/int64(len(s.set.All())):
 		return true
-	case !b.tight(): // after a trim, a replica on a full disk needs the small snapshot instead of the log
+	case b.peersLow && pt.hasShrunk(): // a replica on a full disk needs the small snapshot instead of the log
+		return true
+	case !b.tight():
 		return b.dataset < pinned/diskCopies
 	}
 	return pinned > b.worthFreeing()
+}
+
+// hasShrunk reports whether the log since the second newest snapshot has deleted enough data to be
+// worth a snapshot.
+func (pt *Partition) hasShrunk() bool {
+	memory, cold := pt.Sizes()
+	return max(pt.peakSize.Load(), pt.olderPeakSize.Load())-memory-cold > max(memory/8, minSpaceStep)
 }
 
 // dueForPacks reports whether snapshots of all partitions are due in order to delete unused packs.

@@ -150,6 +150,20 @@ func (f *Follower) SaveBatches(ctx context.Context) error {
 	return f.set.Snapshotter.take(targets)
 }
 
+// CheckReseed returns an error unless the disk has space for a backup's states, in place of the
+// snapshots, and for its new packs. Both sizes are uncompressed.
+func (f *Follower) CheckReseed(stateBytes, packBytes int64) error {
+	d := f.set.o.Disk
+	if stored, files := d.Packs.Stored(), d.Packs.Stats().Files; files > 0 && files < stored {
+		packBytes = int64(float64(packBytes) * float64(files) / float64(stored))
+	}
+	for _, pt := range f.set.All() {
+		_, kept := pt.snapshotSizes()
+		stateBytes -= kept[0] + kept[1]
+	}
+	return d.CheckFree(stateBytes + packBytes)
+}
+
 // Reseed replaces all states with those of a backup, one at a time. After an error, some may be from the backup and others older.
 func (f *Follower) Reseed(ctx context.Context, from *archive.Reader, of []backup.Linked) error {
 	f.applying.Lock()

@@ -1,10 +1,6 @@
 package partitions
 
-import (
-	"fmt"
-
-	"github.com/millrace-io/millrace/server/partitions/disk"
-)
+import "fmt"
 
 // FreeSpace frees space in a log that was opened on a full disk, by taking the snapshots that are due. If they do not free enough,
 // startup fails. (A cluster member starts anyway: it votes, and other nodes serve its clients.)
@@ -30,10 +26,10 @@ func (s *Snapshotter) FreeSpace() error {
 			s.disk.Log.RollBackOnClose()
 		}
 		if err != nil {
-			return disk.NoSpace(fmt.Errorf("%w; a snapshot would free some space, but there is not enough space to write one: %w",
-				s.disk.Log.SpaceErr(), err), s.live.Config())
+			return s.disk.NoSpace(fmt.Errorf("%w; a snapshot would free some space, but there is not enough space to write one: %w",
+				s.disk.Log.SpaceErr(), err))
 		}
-		return disk.NoSpace(s.disk.Log.SpaceErr(), s.live.Config())
+		return s.disk.NoSpace(s.disk.Log.SpaceErr())
 	}
 	return nil
 }

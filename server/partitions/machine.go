@@ -40,6 +40,9 @@ var _ interface {
 func (s *stateMachine) recordSize(bytes int64) {
 	s.pt.packs.Update()
 	s.pt.dataset.Store(bytes)
+	if size := bytes + s.Commands.State().StreamSums().PackSize; size > s.pt.peakSize.Load() {
+		s.pt.peakSize.Store(size)
+	}
 	s.memory.Counted()
 	s.set.Modes.update(s.pt)
 	if s.Commands.State().HasTopics() {

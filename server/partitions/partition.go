@@ -41,6 +41,9 @@ type Partition struct {
 	dataset       atomic.Int64 // size of the state, as of the last entry
 	savedDataset  atomic.Int64 // size of the state in the newest snapshot
 	quorumLow     atomic.Bool  // see QuorumLowOnDisk
+	dispensable   atomic.Bool  // this node is low on disk space, and the partition commits without it
+	peakSize      atomic.Int64 // the largest size of the state and its packs since the newest snapshot
+	olderPeakSize atomic.Int64 // the same between the two newest snapshots
 	scripted      atomic.Int64 // how long scripts have run since the newest snapshot, in ns
 	worked        atomic.Int64 // time spent applying log entries, in ns
 	applying      atomic.Int64 // when it began to apply the current entry, in ns since Options.Started; 0 if idle
@@ -139,7 +142,8 @@ func (pt *Partition) losses() [][]byte {
 // inCluster adds the options that a partition needs in a cluster.
 func (s *Set) inCluster(pt *Partition, o *replication.Options) {
 	o.Supply = pt.packs.Supply
-	o.Refuse, o.Whole = s.refuse, func() bool { return s.o.Disk.Packs.Stats().Damaged == 0 }
+	o.RefuseSnapshot = s.o.Disk.CheckFree
+	o.Refuse, o.Whole = pt.refuse, func() bool { return s.o.Disk.Packs.Stats().Damaged == 0 }
 	if !s.Follows() {
 		o.Send = rpc.GroupMessage.Numbered(s.o.RPC, uint32(raftstore.GroupOf(o.ID)))
 	}

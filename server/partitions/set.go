@@ -53,8 +53,6 @@ type Options struct {
 	// Archived returns the header of the last file of the archived log, or nil if it is not known yet. waits reports whether later log
 	// entries must be retained; it is false if there is no archive.
 	Archived func() (last *chain.Head, waits bool)
-	// MaxUnarchived replaces the constant of that name, unless it is 0.
-	MaxUnarchived int64
 
 	Wall         func() time.Time
 	Suspended    func() time.Duration

@@ -203,6 +203,7 @@ func (s *Snapshotter) snapshotOf(pt *Partition) (taken bool, err error) {
 	s.set.space.beginSnapshot()
 	defer s.set.space.endSnapshot()
 	started, scripted, dataset := time.Now(), pt.scripted.Load(), pt.dataset.Load()
+	_, cold := pt.Sizes()
 	pt.replaced.Store(false)
 	taken, err = pt.Partition.Snapshot()
 	if err != nil || !taken {
@@ -210,6 +211,7 @@ func (s *Snapshotter) snapshotOf(pt *Partition) (taken bool, err error) {
 	}
 	pt.scripted.Add(-scripted)
 	pt.savedDataset.Store(dataset)
+	pt.olderPeakSize.Store(pt.peakSize.Swap(dataset + cold))
 	if err := s.collect(); err != nil {
 		return false, err
 	}

@@ -47,6 +47,7 @@ type spaceGuard struct {
 type spaceBudget struct {
 	free      int64
 	snapshots int64 // by how much snapshots and unwritten packs can grow without new data
+	largest   int64 // the size of the largest partition's next snapshot
 	margin    int64 // for the log
 	dataset   int64
 	logged    uint64
@@ -117,11 +118,12 @@ func (g *spaceGuard) measureLocked() {
 	if g.before != nil {
 		b.free = max(g.before.free-int64(b.logged-g.before.logged), 0)
 		b.snapshots = g.before.snapshots + (diskCopies-1)*max(b.dataset-g.before.dataset, 0)
-		b.margin = g.before.margin
+		b.largest, b.margin = g.before.largest, g.before.margin
 	} else if space := s.o.Disk.Space(); space.Free >= 0 {
 		b.free = space.Free
-		b.snapshots = s.snapshotGrowth() + s.o.Disk.Packs.Unwritten()
-		b.margin = space.LogMargin(s.o.Live.Config()) + b.dataset/16
+		b.snapshots, b.largest = s.snapshotGrowth()
+		b.snapshots += s.o.Disk.Packs.Unwritten()
+		b.margin = s.o.Disk.LogMargin(space) + b.dataset/16
 		if was.low() {
 			b.margin += b.margin / 8 // hysteresis
 		}
@@ -144,6 +146,8 @@ func (g *spaceGuard) checkQuorums() bool {
 	low := g.set.o.Cluster.LowOnDisk()
 	for _, pt := range g.set.All() {
 		pt.quorumLow.Store(len(low) > 0 && needsAnyOf(low, pt.Voters(), g.set.o.Cluster.UpNodes()))
+		pt.snapshots.Prefer(len(low) > 0)
+		pt.dispensable.Store(slices.Contains(low, g.set.o.Origin.Node) && !pt.quorumLow.Load())
 	}
 	return len(low) > 0
 }
@@ -164,15 +168,15 @@ func needsAnyOf(nodes, voters, up []uint64) bool {
 }
 
 // snapshotGrowth returns the free space with which the partitions can keep taking snapshots, one at
-// a time. Each retains two.
-func (s *Set) snapshotGrowth() int64 {
-	var retained, largest int64
+// a time. Each retains two. It also returns the size of the largest.
+func (s *Set) snapshotGrowth() (growth, largest int64) {
+	var retained int64
 	for _, pt := range s.All() {
 		next, kept := pt.snapshotSizes()
 		retained += max(next-kept[0], 0) + max(next-kept[1], 0)
 		largest = max(largest, next)
 	}
-	return retained + largest
+	return retained + largest, largest
 }
 
 // snapshotSizes returns the estimated size of the next snapshot, and the sizes of the two newest.
@@ -190,6 +194,21 @@ func (pt *Partition) snapshotSizes() (next int64, kept [2]int64) {
 
 // QuorumLowOnDisk reports whether growth is rejected because too few voters have disk space.
 func (pt *Partition) QuorumLowOnDisk() bool { return pt.quorumLow.Load() }
+
+// refuse implements replication.Options.Refuse in a cluster. A replica that the quorum does not need
+// stops storing the log before its disk is completely full. After a trim, it thus has the space for
+// the leader's snapshot, which frees the rest.
+func (pt *Partition) refuse(bytes int64) error {
+	if err := pt.set.refuse(bytes); err != nil {
+		return err
+	}
+	b := pt.set.space.budget.Load()
+	if b.free >= b.largest+b.margin/4 || !pt.dispensable.Load() {
+		return nil
+	}
+	return fmt.Errorf("MISCONF Millrace rejects writes on this node because the disk of %s is full: trim streams or delete keys through another node, or free %s on that disk",
+		pt.set.o.Disk.DataDir.Dir(), overview.Bytes(b.margin/4-b.headroom()))
+}
 
 // maxGrowth implements replication.Options.MaxGrowth.
 func (pt *Partition) maxGrowth() int64 {
@@ -212,7 +231,7 @@ func (pt *Partition) restrict(q *replication.Request, bytes int64) error {
 	}
 	advice := "trim streams, delete keys, or free"
 	if pt.set.archiveLags.Load() {
-		advice = "restore access to backup-to so that the log can be archived, or free"
+		advice = "restore access to backup-to so that the log can be archived, set backup-log to no (which leaves a gap in the archive), or free"
 	} else if b.free < minSpaceStep { // no snapshot fits
 		advice = "free"
 	}

@@ -17,12 +17,7 @@ func (s *Store) Sweep(referenced [][]*Record, young func(Key) bool) (removed int
 		return 0, ErrReadOnly
 	}
 	s.mu.Lock()
-	s.sweeps++
-	for _, list := range referenced {
-		for _, r := range list {
-			r.lastReferenced = s.sweeps
-		}
-	}
+	s.markLocked(referenced)
 	for k, r := range s.records {
 		if r.lastReferenced != s.sweeps && !young(k) {
 			if at := r.at.Load(); at != nil {
@@ -36,6 +31,57 @@ func (s *Store) Sweep(referenced [][]*Record, young func(Key) bool) (removed int
 	}
 	s.mu.Unlock()
 	return s.removeEmpty()
+}
+
+// markLocked begins a sweep.
+func (s *Store) markLocked(referenced [][]*Record) {
+	s.sweeps++
+	for _, list := range referenced {
+		for _, r := range list {
+			r.lastReferenced = s.sweeps
+		}
+	}
+}
+
+// Evict removes the files that Sweep would, but only if they have at least that many bytes. It frees
+// their space at once, so their packs become missing for any state that still references them.
+func (s *Store) Evict(referenced [][]*Record, young func(Key) bool, bytes int64) error {
+	numbers := s.detach(referenced, young, bytes)
+	_, err := s.removeEmpty()
+	for _, number := range numbers {
+		s.free(number)
+	}
+	return err
+}
+
+// detach marks the packs of the files for Evict as missing, and returns the numbers of those files.
+func (s *Store) detach(referenced [][]*Record, young func(Key) bool, bytes int64) (numbers []uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.markLocked(referenced)
+	needed := map[uint64]bool{}
+	for k, r := range s.records {
+		if r.lastReferenced == s.sweeps || young(k) {
+			needed[r.FileOf()] = true
+		}
+	}
+	for number, f := range s.files {
+		if !needed[number] {
+			numbers = append(numbers, number)
+			bytes -= f.size
+		}
+	}
+	if bytes > 0 {
+		return nil
+	}
+	for _, r := range s.records {
+		if at := r.at.Load(); at != nil && !needed[at.file.number] {
+			at.file.live -= at.bytes()
+			r.at.Store(nil)
+			s.missing++
+		}
+	}
+	return numbers
 }
 
 // removeEmpty removes the files that have no live packs.

@@ -39,6 +39,7 @@ type follower struct {
 		name string
 		at   time.Time
 	}
+	verified backupSize       // of the last backup that was read completely
 	unusable archive.Unusable // the backups found to be damaged during the current attempt to restore one
 	rebuilt  time.Time        // when the node last restored a backup because it had lost cold entries
 	trouble  string

@@ -39,6 +39,7 @@ type Replicas interface {
 	// These methods feed replicas that follow the archive.
 	Store(ctx context.Context, partition uint32, entries []chain.Entry) error
 	Apply(ctx context.Context, upto chain.Positions) error
+	CheckReseed(stateBytes, packBytes int64) error
 	Reseed(ctx context.Context, from *archive.Reader, of []backup.Linked) error
 	DropUnless(ctx context.Context, wanted func(partition uint32) bool) error
 	SetLoading(bool) // while it is set, reads are rejected

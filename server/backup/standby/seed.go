@@ -71,19 +71,50 @@ func (s *Standby) rebuildLostPacks() {
 	_ = s.scheduleReseed(errLostPacks, 0) // returns nil for this error
 }
 
-// verify reads a whole backup, including the packs that the node lacks.
+// backupSize is the uncompressed size of a backup's states, and of the packs that the node lacks.
+type backupSize struct {
+	name          string
+	states, packs int64
+}
+
+// verify reads a whole backup, including the packs that the node lacks, and checks that it fits.
 func (s *Standby) verify(ctx context.Context, b *archive.Backup) error {
-	return s.readBackup(ctx, b, func(from *archive.Reader) error {
-		return from.EachPartition(b.Log.Partitions, func(backup.Linked) (err error) {
-			for err == nil {
-				_, _, err = from.Next()
-			}
-			if err == io.EOF {
-				return nil
-			}
+	if s.verified.name == b.Name { // do not download it again while space is lacking
+		if err := s.checkSpace(); err != nil {
 			return err
-		})
+		}
+	}
+	size := backupSize{name: b.Name}
+	err := s.readBackup(ctx, b, func(from *archive.Reader) error {
+		return from.EachPartition(b.Log.Partitions, func(backup.Linked) error { return size.addPartition(from) })
 	})
+	if err != nil {
+		return err
+	}
+	s.verified = size
+	return s.checkSpace()
+}
+
+func (size *backupSize) addPartition(from *archive.Reader) error {
+	for {
+		switch kind, body, err := from.Next(); {
+		case err == io.EOF:
+			return nil
+		case err != nil:
+			return err
+		case kind == backup.KindPack:
+			size.packs += int64(len(body))
+		default:
+			size.states += int64(len(body))
+		}
+	}
+}
+
+func (s *Standby) checkSpace() error {
+	if err := s.o.Partitions.CheckReseed(s.verified.states, s.verified.packs); err != nil {
+		return halted{fmt.Errorf("the standby keeps its data, because it cannot restore this backup: %w", err)}
+	}
+	return nil
 }
 
 func (s *Standby) readBackup(ctx context.Context, b *archive.Backup, read func(*archive.Reader) error) error {

@@ -6,9 +6,11 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/partitions"
+	"github.com/millrace-io/millrace/server/partitions/reshard"
 )
 
 // addPartitions registers the partitions' Raft groups with the cluster. The partitions of a standby have none.
@@ -65,7 +67,8 @@ func (rs *Replicas) serveLocally(state *meta.State) {
 	rs.m.partitions.Layout.Update(rs.m.runCtx, rs.m.running, layout)
 }
 
-// StandbyObstacle returns why the cluster cannot become a standby, or "" if it can. Each standby node needs memory for all partitions.
+// StandbyObstacle returns why the cluster cannot become a standby, or "" if it can. Each standby node needs memory and disk
+// space for all partitions.
 func (ob *Observer) StandbyObstacle() string {
 	polled := ob.polled.Load()
 	if !slices.ContainsFunc(ob.m.Cluster.Meta.State().Layout(), func(p meta.Partition) bool { return p.Nodes != nil }) {
@@ -80,6 +83,19 @@ func (ob *Observer) StandbyObstacle() string {
 			return fmt.Sprintf("each node of a standby holds all partitions (%s), but node %s has only %s of memory",
 				overview.Bytes(all), meta.FormatID(n.ID), overview.Bytes(n.Load.MaxMemory))
 		}
+		if lack := reshard.LacksSpace(&n, bytesElsewhere(polled, n.ID)); lack != "" {
+			return "each node of a standby holds all partitions, and " + lack
+		}
 	}
 	return ""
+}
+
+// bytesElsewhere returns the size of the partitions of which a node has no replica.
+func bytesElsewhere(polled *cluster.Status, node uint64) (bytes int64) {
+	for _, g := range polled.Groups {
+		if !slices.ContainsFunc(g.Members, func(m replication.Member) bool { return m.Node == node }) {
+			bytes += g.Stats.Memory + g.Stats.Packs
+		}
+	}
+	return bytes
 }

@@ -43,6 +43,10 @@ const (
 	lateAfter  = 5 * time.Second  // for a disk access or a commit
 )
 
+// adviceTrimHere is the remedy on a node that accepts deletions while no node accepts new data.
+// Clients must still reach such a node.
+const adviceTrimHere = "Free up disk space, or trim streams; no restart is needed"
+
 // WriteStates lists all states in which clients cannot write.
 var WriteStates = []WriteState{WritesHang, WritesStart, WritesStop, WritesReplaced, WritesNoLeader, WritesNoDisk, WritesStandby, WritesArchive, WritesFewDisks, WritesWait, WritesNoMemory, WritesPaused}
 
@@ -66,6 +70,7 @@ type Facts struct {
 	FewDisks     bool          // a majority of the nodes are out of disk space or unreachable
 	Oldest       time.Duration // age of the oldest uncommitted write
 	Running      time.Duration // how long a command or script has been blocking a partition
+	Standalone   bool
 	Standby      bool
 	ReplacedBy   string // ID of the standby cluster that was promoted in place of this one
 	ArchiveLate  bool
@@ -107,8 +112,10 @@ func WritesOf(f *Facts) Writes {
 		return f.stalled()
 	case f.CatchesUp:
 		return Writes{WritesNoDisk, "the disk was full, and the node is catching up with the other nodes", "Wait for it to finish"}
+	case f.DiskLow && (f.Standalone || f.FewDisks):
+		return Writes{WritesNoDisk, "the disk is full", adviceTrimHere}
 	case f.DiskLow:
-		return Writes{WritesNoDisk, "the disk is full", "Free up disk space, or trim streams; no restart is needed"}
+		return Writes{WritesNoDisk, "the disk is full", "Free up disk space, or trim streams through another node; no restart is needed"}
 	case f.StandbyCatchesUp && f.StandbyLag >= lateAfter:
 		return Writes{WritesStart, "this standby is catching up, and is " + Age(f.StandbyLag) + " behind", "Wait for it to finish before you read from it"}
 	case f.Standby && f.StandbyLag >= standbyLate:
@@ -162,8 +169,10 @@ func (w *Writes) Refused() bool { return w.State != WritesReady && w.State != wr
 // better.
 func (w *Writes) Serves() bool {
 	switch w.State {
-	case WritesHang, WritesStart, WritesStop, WritesReplaced, WritesNoLeader, WritesNoDisk:
+	case WritesHang, WritesStart, WritesStop, WritesReplaced, WritesNoLeader:
 		return false
+	case WritesNoDisk:
+		return w.Do == adviceTrimHere
 	}
 	return true
 }

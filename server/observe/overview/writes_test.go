@@ -60,3 +60,19 @@ func TestSlowDisksAreNotAnsweredAtOnce(t *testing.T) {
 		t.Errorf("%+v", w)
 	}
 }
+
+func TestLowDiskServesUnlessOtherNodesAcceptWrites(t *testing.T) {
+	for name, row := range map[string]struct {
+		facts  overview.Facts
+		serves bool
+	}{
+		"standalone": {overview.Facts{DiskLow: true, Standalone: true}, true},
+		"a quorum":   {overview.Facts{DiskLow: true, FewDisks: true}, true},
+		"a minority": {overview.Facts{DiskLow: true}, false},
+		"a full log": {overview.Facts{DiskLow: true, DiskFull: true, Standalone: true}, false},
+	} {
+		if w := overview.WritesOf(&row.facts); w.State != overview.WritesNoDisk || w.Serves() != row.serves {
+			t.Errorf("%s: %+v, serves: %t", name, w, w.Serves())
+		}
+	}
+}

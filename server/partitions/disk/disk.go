@@ -53,11 +53,23 @@ func Open(c *config.Config, o Options) (*Disk, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Disk{DataDir: dataDir, fs: o.FS, segmentBytes: c.LogSegmentBytes, listMu: syncx.NewMutex()}
+	d := &Disk{DataDir: dataDir, fs: o.FS, listMu: syncx.NewMutex()}
+	d.segmentBytes = d.segmentSize(c)
 	if err := d.open(c, o); err != nil {
 		return nil, errors.Join(err, dataDir.Close())
 	}
 	return d, nil
+}
+
+// segmentSize returns the size of new log segments. The log occupies or reserves four of them, so
+// the default is reduced on a small disk.
+func (d *Disk) segmentSize(c *config.Config) int64 {
+	const smallest = 12 * replication.MaxEntryBytes // Refuse needs two entries to fit in a quarter
+	size, _ := d.Size()
+	if size == 0 || c.LogSegmentBytes != config.Default().LogSegmentBytes {
+		return c.LogSegmentBytes
+	}
+	return min(c.LogSegmentBytes, max(size/64>>20<<20, smallest))
 }
 
 func (d *Disk) open(c *config.Config, o Options) (err error) {
@@ -83,11 +95,11 @@ func (d *Disk) open(c *config.Config, o Options) (err error) {
 		})
 	}
 	d.Log, err = log.Open(d.fs, filepath.Join(c.Dir, storage.LogDirName), log.Options{
-		SegmentBytes: c.LogSegmentBytes, Sync: syncMode(c.Fsync), Logger: o.Logger, Fatal: o.Fatal,
+		SegmentBytes: d.segmentBytes, Sync: syncMode(c.Fsync), Logger: o.Logger, Fatal: o.Fatal,
 		Wrote: o.Diagnostics.RecordWrite, Synced: o.Diagnostics.RecordSync,
 	})
 	if errors.Is(err, log.ErrNoSpace) {
-		return NoSpace(err, c)
+		return d.NoSpace(err)
 	}
 	if errors.Is(err, iofs.ErrPermission) {
 		return fmt.Errorf("%w: make all files in %s readable and writable for the user that runs Millrace", err, c.Dir)
@@ -102,7 +114,11 @@ func (d *Disk) Follow(live *config.Live) {
 		if err != nil {
 			return math.MaxInt64
 		}
-		return free - d.LogReserve(live.Config())
+		reserve := d.LogReserve(live.Config())
+		if size, _ := d.Size(); size > 0 {
+			reserve = min(reserve, size/4) // or a replica on a small disk could never catch up
+		}
+		return free - reserve
 	})
 	live.OnChange("fsync", func(c *config.Config) error {
 		if err := c.CheckFsync(); err != nil {
@@ -132,12 +148,12 @@ func (s Space) LogReserve(c *config.Config) int64 {
 
 // LogMargin returns the free space that new data must leave for the log: for its next segments, and
 // for writes in flight. On a tiny disk it is half of what the active and the spare segment leave.
-func (s Space) LogMargin(c *config.Config) int64 {
-	margin := 2*c.LogSegmentBytes + 4*replication.MaxEntryBytes
+func (d *Disk) LogMargin(s Space) int64 {
+	margin := 2*d.segmentBytes + 4*replication.MaxEntryBytes
 	if s.Size == 0 {
 		return margin
 	}
-	return min(margin, max(s.Size/2-c.LogSegmentBytes, 0))
+	return min(margin, max(s.Size/2-d.segmentBytes, 0))
 }
 
 // Refuse returns the error with which all writes are rejected if the log has no space for that many bytes.
@@ -151,9 +167,17 @@ func (d *Disk) Refuse(bytes int64) error {
 		err, d.segmentBytes+bytes)
 }
 
+// CheckFree returns an error if the disk is known to have less than that many free bytes.
+func (d *Disk) CheckFree(bytes int64) error {
+	if free := d.Space().Free; free >= 0 && free < bytes {
+		return fmt.Errorf("not enough disk space in %s: free at least %d bytes on that disk", d.DataDir.Dir(), bytes-free)
+	}
+	return nil
+}
+
 // NoSpace adds advice to the error for a log that has no space for a segment.
-func NoSpace(err error, c *config.Config) error {
-	return fmt.Errorf("%w: free %d bytes on that disk and restart the node; no data is lost", err, c.LogSegmentBytes)
+func (d *Disk) NoSpace(err error) error {
+	return fmt.Errorf("%w: free %d bytes on that disk and restart the node; no data is lost", err, d.segmentBytes)
 }
 
 // Close closes the log and the packs, and then the data directory, which holds the lock. It does not return the error of a log that

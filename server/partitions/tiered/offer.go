@@ -34,6 +34,7 @@ type offer struct {
 	sizes    map[packs.Key]int64
 	left     []packs.Key // the packs that remain to be fetched
 	missing  int64       // the total size of the packs in left
+	complete bool        // the leader has listed all packs
 	begun    bool        // fetching has started
 }
 
@@ -61,6 +62,16 @@ func (o *offers) missing() (bytes int64) {
 		bytes += one.missing
 	}
 	return bytes
+}
+
+// completeIndex returns the index of a group's offered snapshot if all its packs are listed, or 0.
+func (o *offers) completeIndex(group uint32) uint64 {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if one := o.by[group]; one != nil && one.complete {
+		return one.of.index
+	}
+	return 0
 }
 
 // change calls fn, under the lock, with the pack list of an announced snapshot. It returns errNoOffer if that snapshot is unknown.
@@ -147,20 +158,33 @@ func (s *Store) handleOffer(_ context.Context, from mesh.Identity, q offerReques
 // LimitFetches sets the function that returns the disk space available for fetched packs. It is safe for concurrent use.
 func (s *Store) LimitFetches(space func() int64) { s.space.Store(&space) }
 
-// checkSpace returns an error if the packs that remain to be fetched for a snapshot don't fit on the disk.
+// checkSpace returns an error if the packs that remain to be fetched for a snapshot don't fit on the disk, even after an
+// eviction.
 func (s *Store) checkSpace(of snapshotOf) error {
 	space := s.space.Load()
 	if space == nil {
 		return nil
 	}
-	available := (*space)()
-	return s.offers.change(of, func(o *offer) error {
-		if o.missing > 0 && o.missing > available {
-			return fmt.Errorf("the cold entries need %d bytes, but only %d are free beyond the space reserved for the log",
-				o.missing, max(available, 0))
-		}
+	var missing int64
+	err := s.offers.change(of, func(o *offer) error {
+		o.complete = true
+		missing = o.missing
 		return nil
 	})
+	available := (*space)()
+	if err != nil || missing == 0 || missing <= available {
+		return err
+	}
+	if p := s.packer.Load(); p != nil {
+		if err := p.evict(missing - available); err != nil {
+			return err
+		}
+	}
+	if available := (*space)(); missing > available {
+		return fmt.Errorf("the cold entries need %d bytes, but only %d are free beyond the space reserved for the log",
+			missing, max(available, 0))
+	}
+	return nil
 }
 
 // handleFetchFile fetches one file's worth of the packs that an announced snapshot needs, and returns how many remain. It skips packs

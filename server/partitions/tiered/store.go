@@ -199,14 +199,18 @@ func (s *Store) NamesOf(v *keyspace.View) (names Names, err error) {
 // With appends a pack, which must already have a file.
 func (n Names) With(p *streams.Pack) Names { return append(n, p.Place().(location).record) }
 
+func recordsOf(all []Names) [][]*packs.Record {
+	records := make([][]*packs.Record, len(all))
+	for i, names := range all {
+		records[i] = names
+	}
+	return records
+}
+
 // Sweep deletes the packs that no snapshot in kept references. It spares the packs for which young returns true (those created after
 // their group's newest snapshot), and those of a snapshot that a leader is about to send.
 func (s *Store) Sweep(kept []Names, young func(group uint32, index uint64) bool) error {
-	named := make([][]*packs.Record, len(kept))
-	for i, names := range kept {
-		named[i] = names
-	}
-	removed, err := s.files.Sweep(named, func(k packs.Key) bool { return young(k.Group, k.Index) || s.offers.name(k) })
+	removed, err := s.files.Sweep(recordsOf(kept), func(k packs.Key) bool { return young(k.Group, k.Index) || s.offers.name(k) })
 	s.forgetGone()
 	if removed > 0 {
 		runtime.GC() // frees the disk blocks of the deleted files, unless a view of the state still references them

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/millrace-io/millrace/storage/packs"
 	"github.com/millrace-io/millrace/storage/snapshot"
 )
 
@@ -44,7 +45,7 @@ func (r *snapshotRefs) kept(list []snapshot.Info) (all []Names, known bool) {
 	return all, known
 }
 
-// Sweep deletes the packs that no restart can need. It is the only way that packs are deleted. It deletes nothing while a snapshot is
+// Sweep deletes the packs that no restart can need. Apart from evict, nothing else deletes packs. It deletes nothing while a snapshot is
 // damaged or has not been read by this process, or while packs are migrating between partitions. A concurrent snapshot references only
 // packs that Sweep keeps: those of the previous snapshot, those created since, and those of a snapshot that a leader is about to send.
 func (p *Packer) Sweep() error {
@@ -64,6 +65,31 @@ func (p *Packer) Sweep() error {
 		upTo, exists := newest[group]
 		return exists && index > upTo
 	})
+}
+
+// evict frees that many bytes for the packs of the snapshots that leaders have offered, or deletes
+// nothing. It deletes the packs that only the states to be replaced reference: the cluster has
+// committed their deletion.
+func (p *Packer) evict(bytes int64) error {
+	var kept []Names
+	newest := map[uint32]uint64{}
+	for _, r := range p.all() {
+		if index := p.store.offers.completeIndex(r.group); index > r.partition.Applied() {
+			newest[r.group] = index
+			continue
+		}
+		list, intact := r.partition.Snapshots()
+		names, known := r.named.kept(list)
+		if !known || !intact {
+			return nil
+		}
+		kept = append(kept, names...)
+		newest[r.group] = newestIndex(list, intact)
+	}
+	if p.o.Node.PacksInTransit() {
+		return nil
+	}
+	return p.store.files.Evict(recordsOf(kept), func(k packs.Key) bool { return k.Index > newest[k.Group] || p.store.offers.name(k) }, bytes)
 }
 
 const (
