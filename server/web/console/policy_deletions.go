@@ -24,7 +24,7 @@ func (r *request) confirmDeletions(database int, command []string) error {
 	if err != nil {
 		return err
 	}
-	excess := r.excess(s, policyOf(words[2:]))
+	excess := r.excess(s, words[2:])
 	if excess == "" {
 		return nil
 	}
@@ -47,65 +47,13 @@ func (r *request) confirmGroupIdle(p subject, next policy) error {
 	return q.ask(r)
 }
 
-// excess describes the entries that a retention policy would delete now, such as "491 of 501 entries".
-// It returns "" only if there are certainly none.
-func (r *request) excess(s *overview.Stream, limits policy) string {
-	deletable := deletableEntries(s, limits)
-	if deletable <= 0 {
-		return ""
-	}
-	n, exact, err := r.countExcess(s, limits)
-	qualifier := ""
-	switch {
-	case err != nil: // the user may lack permission to count
-		qualifier, n = "up to ", deletable
-	case n == 0 && exact:
-		return ""
-	case !exact:
-		qualifier = "about "
-	case limits.has("ACKED"):
-		qualifier = "up to "
-	}
-	return qualifier + overview.Number(int64(min(n, deletable))) + " of " + overview.Count(int(s.Length), "entry", "entries")
-}
-
-// deletableEntries returns an upper bound on the number of entries that ACKED does not protect.
-func deletableEntries(s *overview.Stream, limits policy) int {
-	n := int(s.Length)
-	if !limits.has("ACKED") {
-		return n
-	}
-	if s.InAll == 0 {
-		return 0 // without groups, no entry is acknowledged
-	}
-	for i := range s.Groups {
-		n = min(n, int(s.Length)-int(s.Groups[i].Lag))
-	}
-	return n
-}
-
-// countExcess counts the entries beyond the limits. For MAXBYTES, it assumes entries of equal size.
-func (r *request) countExcess(s *overview.Stream, limits policy) (n int, exact bool, err error) {
-	exact = true
-	if limits.has("MAXLEN") {
-		n = beyondMaxLen(s, int(limits.number("MAXLEN")))
-	}
-	if oldest := time.Now().UnixMilli() - limits.number("MAXAGE"); limits.has("MAXAGE") && oldest > s.First {
-		expired, err := r.do("MILLRACE", "COUNT", s.Name, "-", "("+idAt(time.UnixMilli(oldest))).Int()
-		if err != nil {
-			return 0, false, err
-		}
-		exact = s.Topic == nil || n == 0 // the two limits may affect different shards
-		n = max(n, expired)
-	}
-	if !limits.has("MAXBYTES") {
-		return n, exact, nil
-	}
-	info, err := r.do("XQ.INFO", s.Name).Result()
-	size, limit := redisconn.FieldsOf(info).Int("bytes"), limits.number("MAXBYTES")
-	if err != nil || size <= limit {
-		return n, exact, err
-	}
-	fitting := float64(s.Length) * float64(limit) / float64(size)
-	return max(n, beyondMaxLen(s, int(fitting))), false, nil
+// excess describes the entries that retention settings would delete now; see overview.Stream.Excess.
+func (r *request) excess(s *overview.Stream, settings []overview.Text) string {
+	return s.Excess(settings, overview.Measure{
+		CountBefore: func(at time.Time) (int, error) { return r.do("MILLRACE", "COUNT", s.Name, "-", "("+idAt(at)).Int() },
+		Bytes: func() (int64, error) {
+			info, err := r.do("XQ.INFO", s.Name).Result()
+			return redisconn.FieldsOf(info).Int("bytes"), err
+		},
+	})
 }

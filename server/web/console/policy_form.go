@@ -77,7 +77,7 @@ func arguments(words []string) []any {
 func fieldsOf(q queue) url.Values {
 	seconds := func(option overview.Text, i int) []string { return []string{q.in(1000, option, i)} }
 	if !q.has("ACKWAIT") {
-		return url.Values{"wait": {"30"}, "times": {"5"}, "dead": {quoted(deadLetterName(q.Stream))}, "silent": seconds("CONSUMERIDLE", 0), "unread": seconds("GROUPIDLE", 0)}
+		return url.Values{"wait": {"30"}, "times": {"5"}, "dead": {quoted(overview.DeadLetterName(q.Stream))}, "silent": seconds("CONSUMERIDLE", 0), "unread": seconds("GROUPIDLE", 0)}
 	}
 	f := url.Values{
 		"wait": seconds("ACKWAIT", 0), "first": seconds("BACKOFF", 0), "longest": seconds("BACKOFF", 1),
@@ -91,14 +91,6 @@ func fieldsOf(q queue) url.Values {
 		f.Set("order", quoted(string(q.value("ORDERBY", 0))))
 	}
 	return f
-}
-
-// deadLetterName suggests a name for a stream's dead-letter stream. Both must be in the same hash slot.
-func deadLetterName(stream overview.Text) string {
-	if _, tag, ok := strings.Cut(string(stream), "{"); ok && strings.Index(tag, "}") > 0 {
-		return string(stream) + ".dead"
-	}
-	return "{" + string(stream) + "}.dead"
 }
 
 // settings converts the form's fields to XQ.SET options.
@@ -157,7 +149,7 @@ func setPolicy(r *request, p subject) (string, error) {
 	}
 	err = r.do(words[0], arguments(words[1:])...).Err()
 	if redis.HasErrorPrefix(err, "CROSSSLOT") {
-		return "", errors.New("the dead-letter queue must be in the same hash slot as its stream: use a name such as " + quoted(deadLetterName(overview.Text(words[1]))))
+		return "", errors.New("the dead-letter queue must be in the same hash slot as its stream: use a name such as " + quoted(overview.DeadLetterName(overview.Text(words[1]))))
 	}
 	return "Applied: " + r.PostFormValue("command"), err
 }

@@ -38,7 +38,7 @@ func (r *request) retentionForm(p subject, s *overview.Stream) *retentionForm {
 	}
 	f.Will = describeRetention(policyOf(words), perShard(f.OnTopic))
 	if !slices.Equal(words, s.Settings) {
-		f.Deletes = r.excess(s, policyOf(words))
+		f.Deletes = r.excess(s, words)
 		if f.OnTopic {
 			words = withPerShard(words)
 		}

@@ -106,7 +106,7 @@ func trimStream(r *request, p subject) (string, error) {
 			return "", err
 		}
 		inAll = int(s.Length)
-		how, gone = append(how, "MAXLEN", "=", keep), beyondMaxLen(s, int(keep))
+		how, gone = append(how, "MAXLEN", "=", keep), s.BeyondMaxLen(int(keep))
 	}
 	oldest := overview.Count(gone, "entry", "entries")
 	if gone == 0 {

@@ -102,17 +102,6 @@ func perShard(isTopic bool) string {
 	return ""
 }
 
-// beyondMaxLen returns the number of entries that XTRIM MAXLEN would delete.
-func beyondMaxLen(s *overview.Stream, keep int) (n int) {
-	if s.Topic == nil {
-		return max(int(s.Length)-keep, 0)
-	}
-	for _, shard := range s.Topic.Shards {
-		n += max(int(shard.Length)-keep, 0)
-	}
-	return n
-}
-
 // shardOfEntry returns the state of a topic's group in the shard that has an entry. g must cover all shards.
 func shardOfEntry(g *overview.Group, id string) overview.GroupShard {
 	var parsed streams.ID

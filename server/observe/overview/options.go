@@ -1,0 +1,32 @@
+package overview
+
+import (
+	"strconv"
+	"strings"
+)
+
+// Option returns the values of an option in the settings of a stream or a group, and whether it is set.
+func Option(settings []Text, name Text) (values []Text, ok bool) {
+	for _, option := range Options(settings) {
+		if option[0] == name {
+			values, ok = append(values, option[1:]...), true
+		}
+	}
+	return values, ok
+}
+
+func limitOf(settings []Text, name Text) (limit int64, ok bool) {
+	values, ok := Option(settings, name)
+	if len(values) > 0 {
+		limit, _ = strconv.ParseInt(string(values[0]), 10, 64) // the node rejects invalid values
+	}
+	return limit, ok
+}
+
+// DeadLetterName suggests a name for a stream's dead-letter stream. Both must be in the same hash slot.
+func DeadLetterName(stream Text) string {
+	if _, tag, ok := strings.Cut(string(stream), "{"); ok && strings.Index(tag, "}") > 0 {
+		return string(stream) + ".dead"
+	}
+	return "{" + string(stream) + "}.dead"
+}

@@ -1,0 +1,85 @@
+package overview
+
+import "time"
+
+// Measure queries what a Stream does not hold.
+type Measure struct {
+	CountBefore func(time.Time) (entries int, err error)
+	Bytes       func() (int64, error)
+}
+
+// Excess describes the entries that retention settings would delete now, such as "491 of 501 entries".
+// It returns "" only if there are certainly none.
+func (s *Stream) Excess(settings []Text, m Measure) string {
+	deletable := int(s.Length)
+	_, acked := Option(settings, "ACKED")
+	if acked {
+		deletable = s.maxAcknowledged()
+	}
+	if deletable <= 0 {
+		return ""
+	}
+	n, exact, err := s.countExcess(settings, m)
+	qualifier := ""
+	switch {
+	case err != nil: // the user may lack permission to count
+		qualifier, n = "up to ", deletable
+	case n == 0 && exact:
+		return ""
+	case !exact:
+		qualifier = "about "
+	case acked:
+		qualifier = "up to "
+	}
+	return qualifier + Number(int64(min(n, deletable))) + " of " + Count(int(s.Length), "entry", "entries")
+}
+
+// maxAcknowledged returns an upper bound on the number of entries that ACKED does not protect.
+func (s *Stream) maxAcknowledged() int {
+	if s.InAll == 0 {
+		return 0 // without groups, no entry is acknowledged
+	}
+	n := int(s.Length)
+	for i := range s.Groups {
+		n = min(n, int(s.Length)-int(s.Groups[i].Lag))
+	}
+	return n
+}
+
+// countExcess counts the entries beyond the limits. For MAXBYTES, it assumes entries of equal size.
+func (s *Stream) countExcess(settings []Text, m Measure) (n int, exact bool, err error) {
+	exact = true
+	if length, ok := limitOf(settings, "MAXLEN"); ok {
+		n = s.BeyondMaxLen(int(length))
+	}
+	age, ok := limitOf(settings, "MAXAGE")
+	if oldest := time.Now().UnixMilli() - age; ok && oldest > s.First {
+		expired, err := m.CountBefore(time.UnixMilli(oldest))
+		if err != nil {
+			return 0, false, err
+		}
+		exact = s.Topic == nil || n == 0 // the two limits may affect different shards
+		n = max(n, expired)
+	}
+	limit, ok := limitOf(settings, "MAXBYTES")
+	if !ok {
+		return n, exact, nil
+	}
+	size, err := m.Bytes()
+	if err != nil || size <= limit {
+		return n, exact, err
+	}
+	fitting := float64(s.Length) * float64(limit) / float64(size)
+	return max(n, s.BeyondMaxLen(int(fitting))), false, nil
+}
+
+// BeyondMaxLen returns the number of entries that XTRIM MAXLEN would delete.
+func (s *Stream) BeyondMaxLen(keep int) (n int) {
+	if s.Topic == nil {
+		return max(int(s.Length)-keep, 0)
+	}
+	for _, shard := range s.Topic.Shards {
+		n += max(int(shard.Length)-keep, 0)
+	}
+	return n
+}
