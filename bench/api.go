@@ -15,6 +15,7 @@ import (
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/internal/loadgen"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 )
 
@@ -108,7 +109,7 @@ func (j *job) publishCalls(each int) (time.Duration, error) {
 	}
 	defer nc.Close()
 	body := []byte(payload)
-	took, err := load.Concurrently(inFlight, func(int) error {
+	took, err := loadgen.Concurrently(inFlight, func(int) error {
 		for range each {
 			if _, err := js.Publish(j.subject(), body); err != nil {
 				return err
@@ -139,7 +140,7 @@ func (j *job) appendCalls(each int) (time.Duration, error) {
 	}
 	defer conn.Close()
 	streams, entry := millracev1.NewStreamsClient(conn), j.entry()
-	return load.Concurrently(inFlight, func(int) error {
+	return loadgen.Concurrently(inFlight, func(int) error {
 		for range each {
 			if _, err := streams.Append(context.Background(), entry); err != nil {
 				return err
@@ -161,7 +162,7 @@ func (j *job) appendStream(each int) (time.Duration, error) {
 		return 0, err
 	}
 	entry, window := j.entry(), make(chan struct{}, inFlight)
-	return load.Concurrently(2, func(i int) error {
+	return loadgen.Concurrently(2, func(i int) error {
 		if i == 0 {
 			for range each * inFlight {
 				window <- struct{}{}
@@ -190,7 +191,7 @@ func (j *job) post(each int) (time.Duration, error) {
 	client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: inFlight}}
 	defer client.CloseIdleConnections()
 	address := fmt.Sprintf("http://%s/v1/streams/%s/entries", j.api, j.key)
-	return load.Concurrently(inFlight, func(int) error {
+	return loadgen.Concurrently(inFlight, func(int) error {
 		for range each {
 			answer, err := client.Post(address, "application/json", strings.NewReader(`{"f": "`+payload+`"}`))
 			if err != nil {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/internal/loadgen"
 )
 
 const (
@@ -92,7 +93,7 @@ func (j *job) day() ([]float64, error) {
 func (d *day) runLoad() error {
 	total := int64(d.scaled(dayBaskets))
 	done := func() bool { return d.acked.Load() >= total }
-	_, err := load.Concurrently(dayWriters+probeConns+1, func(i int) error {
+	_, err := loadgen.Concurrently(dayWriters+probeConns+1, func(i int) error {
 		switch {
 		case i < dayWriters:
 			return d.send(i, dayRate/dayDepth/dayWriters, done, func(c *load.Conn, _ time.Time) error {
@@ -245,6 +246,6 @@ func (j *job) restartAll(meanwhile func() error) error {
 		s.shutDown()
 	}
 	err := meanwhile()
-	_, failed := load.Concurrently(len(j.members), func(i int) error { return j.members[i].run() }) // concurrently, because no node is ready without a quorum
+	_, failed := loadgen.Concurrently(len(j.members), func(i int) error { return j.members[i].run() }) // concurrently, because no node is ready without a quorum
 	return errors.Join(err, failed, j.awaitStable())
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/internal/loadgen"
 )
 
 // deliveryCases measure the latency from an entry's scheduled send time until a consumer receives it, and until XADD returns.
@@ -85,7 +86,7 @@ func (j *job) deliverAt(rate float64, n int) ([]float64, error) {
 	_, err = load.Each(conns, func(i int, c *load.Conn) error {
 		switch i {
 		case 0:
-			return load.OpenLoop(n, rate, func(_ int, due time.Time) error {
+			return loadgen.OpenLoop(n, rate, func(_ int, due time.Time) error {
 				sent <- due
 				return c.Send(load.Command("XADD", j.key, "*", "t", strconv.FormatInt(int64(due.Sub(base)), 10), "f", payload))
 			}, c.Flush)

@@ -16,6 +16,7 @@ import (
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/internal/loadgen"
 )
 
 // followCases measure many clients that follow streams through the API.
@@ -79,7 +80,7 @@ func (f *follows) measure() ([]float64, error) {
 	f.all = make(chan struct{})
 	var opened time.Duration
 	memory, err := f.memory(f.n, func() (err error) {
-		opened, err = load.Concurrently(openers, func(first int) error {
+		opened, err = loadgen.Concurrently(openers, func(first int) error {
 			for i := first; i < f.n; i += openers {
 				next, err := f.open(ctx, i, f.streamOf(i))
 				if err != nil {

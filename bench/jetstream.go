@@ -12,6 +12,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/internal/loadgen"
 )
 
 // jetstreamCases compare with NATS JetStream (file storage, one replica): once with
@@ -147,7 +148,7 @@ func (j *job) publishNATS(n, depth int) ([]float64, error) {
 			return nil, err
 		}
 	}
-	took, err := load.Concurrently(publishers, func(i int) error { return publishWindow(clients[i], j.subject(), n, depth) })
+	took, err := loadgen.Concurrently(publishers, func(i int) error { return publishWindow(clients[i], j.subject(), n, depth) })
 	if err != nil {
 		return nil, err
 	}
@@ -205,7 +206,7 @@ func (j *job) consumeNATS(n int) ([]float64, error) {
 	if err != nil {
 		return nil, err
 	}
-	took, err := load.Concurrently(consumers, func(i int) error { return j.pull(addrs[i%len(addrs)], n, &got) })
+	took, err := loadgen.Concurrently(consumers, func(i int) error { return j.pull(addrs[i%len(addrs)], n, &got) })
 	if err != nil {
 		return nil, err
 	}

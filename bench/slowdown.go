@@ -8,6 +8,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"github.com/millrace-io/millrace/bench/load"
+	"github.com/millrace-io/millrace/internal/loadgen"
 )
 
 // besideCases measure the XADD slowdown during a long-running operation. The result is the p99 latency of XADD during the operation,
@@ -118,7 +119,7 @@ func (j *job) latency(command []byte, rate float64, keepGoing func(*hdrhistogram
 	gap := time.Duration(float64(time.Second) / rate)
 	for keepGoing(h) {
 		// Call keepGoing every 100 ms.
-		err := load.OpenLoop(int(rate/10), rate, func(_ int, due time.Time) error {
+		err := loadgen.OpenLoop(int(rate/10), rate, func(_ int, due time.Time) error {
 			if _, err := c.Call(command); err != nil {
 				return err
 			}

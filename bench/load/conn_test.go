@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/loadgen"
 )
 
 func TestCommand(t *testing.T) {
@@ -109,7 +111,7 @@ func TestPipelineReadsEveryReply(t *testing.T) {
 func TestOpenLoopKeepsItsSchedule(t *testing.T) {
 	var dues []time.Time
 	flushed := 0
-	err := OpenLoop(20, 10_000, func(i int, due time.Time) error {
+	err := loadgen.OpenLoop(20, 10_000, func(i int, due time.Time) error {
 		if i == 3 {
 			for until := time.Now().Add(time.Millisecond); time.Now().Before(until); {
 			}

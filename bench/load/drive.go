@@ -1,36 +1,14 @@
 package load
 
 import (
-	"fmt"
-	"sync"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/loadgen"
 )
 
 // Each runs fn on all connections concurrently. It returns the elapsed time and the first error.
 func Each(conns []*Conn, fn func(i int, c *Conn) error) (time.Duration, error) {
-	return Concurrently(len(conns), func(i int) error { return fn(i, conns[i]) })
-}
-
-// Concurrently is like Each for n clients of any kind.
-func Concurrently(n int, fn func(i int) error) (time.Duration, error) {
-	var wg sync.WaitGroup
-	errs := make(chan error, n)
-	started := time.Now()
-	for i := range n {
-		wg.Go(func() {
-			if err := fn(i); err != nil {
-				errs <- fmt.Errorf("connection %d: %w", i, err)
-			}
-		})
-	}
-	wg.Wait()
-	took := time.Since(started)
-	select {
-	case err := <-errs:
-		return took, err
-	default:
-		return took, nil
-	}
+	return loadgen.Concurrently(len(conns), func(i int) error { return fn(i, conns[i]) })
 }
 
 // Pipeline sends n commands in pipelines of the given depth, and reads every reply. next returns the i-th command.

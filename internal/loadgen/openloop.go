@@ -1,10 +1,8 @@
-package load
+package loadgen
 
 import (
 	"runtime"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // OpenLoop calls send n times at a fixed rate, passing each call's scheduled time. A stalled server delays the following calls.
@@ -23,7 +21,7 @@ func OpenLoop(n int, rate float64, send func(i int, due time.Time) error, flush 
 			if err := flush(); err != nil {
 				return err
 			}
-			nap(wait)
+			nap(min(wait, 100*time.Millisecond)) // flush can end the loop
 			continue
 		}
 		if err := send(i, due); err != nil {
@@ -32,9 +30,4 @@ func OpenLoop(n int, rate float64, send func(i int, due time.Time) error, flush 
 		i++
 	}
 	return flush()
-}
-
-func nap(d time.Duration) {
-	t := unix.NsecToTimespec(int64(d))
-	_ = unix.Nanosleep(&t, nil) // the loop checks the time again if it wakes early
 }
