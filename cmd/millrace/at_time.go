@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
 	"regexp"
@@ -34,6 +35,30 @@ func parseTime(text string, now time.Time) (at time.Time, span time.Duration, er
 		return at, span, usageError{fmt.Errorf("--at %s is in the future: the local time is %s", at.Format(layout), now.Format(layout))}
 	}
 	return at, span, nil
+}
+
+var relativeDay = regexp.MustCompile(`(?i)yesterday|today|tomorrow`)
+
+// parseFutureTime is like parseTime, but a time without a date or year means its next occurrence.
+func parseFutureTime(text string, now time.Time) (time.Time, error) {
+	text = strings.Join(strings.Fields(text), " ")
+	// parseClockTime finds the last occurrence before the time that it is given.
+	for _, before := range []time.Time{now, now.AddDate(0, 0, 1).Add(-time.Minute), now.AddDate(1, 0, -3)} {
+		at, span := parseUnixTime(text)
+		if span == 0 {
+			at, span = parseClockTime(text, before)
+		}
+		if span == 0 {
+			return at, errors.New(`must be a time like 14:32, "tomorrow 9:00" or "2027-03-01 09:00+01:00"; for a duration, use --in`)
+		}
+		if at.After(now) {
+			return at, nil
+		}
+		if relativeDay.MatchString(text) {
+			break
+		}
+	}
+	return time.Time{}, errors.New("is in the past: the local time is " + now.Format(time.DateTime+" MST"))
 }
 
 // isFuture reports whether a time is in the future, which usually indicates a wrong time zone. It allows for clock skew between
@@ -155,6 +180,8 @@ func parseDate(text string, now time.Time) []time.Time {
 		return []time.Time{now, yesterday}
 	case "today":
 		return []time.Time{now}
+	case "tomorrow":
+		return []time.Time{now.AddDate(0, 0, 1)}
 	case "yesterday":
 		return []time.Time{yesterday}
 	}

@@ -1,10 +1,8 @@
 package main
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -47,16 +45,4 @@ func newClusterSplit() *cobra.Command {
 		}
 		return manage(c, cmd, "split started"+seeStatus, "split", args...)
 	}, own)
-}
-
-// declines asks a question, and reports whether the answer is anything but yes. Without a terminal it returns false, so that scripts continue.
-func declines(cmd *cobra.Command, question string) bool {
-	in, _ := cmd.InOrStdin().(*os.File)
-	if in == nil || !isTerminal(in) || !isTerminal(cmd.ErrOrStderr()) {
-		return false
-	}
-	fmt.Fprint(cmd.ErrOrStderr(), question+" [y/N] ")
-	answer, _ := bufio.NewReader(in).ReadString('\n') // the end of the input means no
-	answer = strings.ToLower(strings.TrimSpace(answer))
-	return answer != "y" && answer != "yes"
 }

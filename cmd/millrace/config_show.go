@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/millrace-io/millrace/internal/jsonbytes"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server"
 )
@@ -74,7 +75,7 @@ func cell(text string) string {
 	if text == "" {
 		return `""`
 	}
-	return strings.TrimSuffix(escaped(strings.ReplaceAll(text, "\n", " ")), "\n")
+	return strings.TrimSuffix(jsonbytes.Printable(strings.ReplaceAll(text, "\n", " ")), "\n")
 }
 
 // sourceCell formats the source of a setting. JSON output keeps the promised value "data folder".

@@ -52,31 +52,36 @@ func (co *connection) dial(cmd *cobra.Command, c *config.Config) (*redisconn.Con
 
 // connect is like dial, but assumes that the password is already known.
 func (co *connection) connect(cmd *cobra.Command, c *config.Config) (*redisconn.Conn, error) {
-	socket, err := co.openSocket(cmd, c)
+	return co.connectTo(cmd.Context(), co.addr(cmd, c), c)
+}
+
+// connectTo is like connect, for any node.
+func (co *connection) connectTo(ctx context.Context, addr string, c *config.Config) (*redisconn.Conn, error) {
+	socket, err := co.openSocket(ctx, addr, c)
 	if err != nil {
 		return nil, err
 	}
 	if co.secure(c) {
-		return co.login(cmd.Context(), socket)
+		return co.login(ctx, socket)
 	}
 	p := &plain{Conn: socket}
-	conn, err := co.login(cmd.Context(), p)
+	conn, err := co.login(ctx, p)
 	p.explain = true
 	return conn, explainEOF(err)
 }
 
 // openSocket connects to the node, with TLS if required.
-func (co *connection) openSocket(cmd *cobra.Command, c *config.Config) (net.Conn, error) {
+func (co *connection) openSocket(ctx context.Context, addr string, c *config.Config) (net.Conn, error) {
 	dialer := &net.Dialer{Timeout: min(co.wait, 5*time.Second)}
 	if !co.secure(c) {
-		return dialer.DialContext(cmd.Context(), "tcp", co.addr(cmd, c))
+		return dialer.DialContext(ctx, "tcp", addr)
 	}
 	t, err := co.tlsConfig()
 	if err != nil {
 		return nil, err
 	}
 	dialer.Timeout += 10 * time.Second // for the handshake
-	socket, err := (&tls.Dialer{NetDialer: dialer, Config: t}).DialContext(cmd.Context(), "tcp", co.addr(cmd, c))
+	socket, err := (&tls.Dialer{NetDialer: dialer, Config: t}).DialContext(ctx, "tcp", addr)
 	if unknown := (x509.UnknownAuthorityError{}); errors.As(err, &unknown) {
 		return nil, fmt.Errorf("%w: specify the CA certificate with --ca-cert", err)
 	}

@@ -10,6 +10,8 @@ import (
 	"github.com/spf13/pflag"
 	"golang.org/x/term"
 
+	"github.com/charmbracelet/x/ansi"
+
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -64,7 +66,10 @@ func addFlags(cmd *cobra.Command, groups []config.FlagGroup) {
 		for _, group := range groups {
 			fmt.Fprintf(w, "\n%s:\n%s", group.Title, group.Flags.FlagUsagesWrapped(width))
 		}
-		_, err := fmt.Fprintf(w, "\n%s", flagsNote)
+		if cmd.Flags().Lookup("config") == nil {
+			return nil
+		}
+		_, err := fmt.Fprintf(w, "\n%s\n", ansi.Wordwrap(strings.Join(strings.Fields(flagsNote), " "), width-1, ""))
 		return err
 	})
 }

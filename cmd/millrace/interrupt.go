@@ -27,6 +27,10 @@ func untilInterrupt(cmd *cobra.Command) (stop func()) {
 	}
 }
 
+// survivePipe makes a write to a closed pipe fail, instead of ending the process before it has cleaned up.
+// Unlike with signal.Ignore, child processes are not affected.
+func survivePipe() { signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) }
+
 // interruptible is a reader that returns an error once its context is done.
 type interruptible struct {
 	io.Reader

@@ -4,15 +4,13 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"reflect"
-	"strings"
-	"unicode"
-	"unicode/utf16"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/millrace-io/millrace/internal/jsonbytes"
 )
 
 // output is the --output flag of a reporting command, which selects text or JSON.
@@ -79,24 +77,6 @@ func (o *output) write(w io.Writer, result any, text string) error {
 	if err := encoder.Encode(result); err != nil {
 		return err
 	}
-	_, err := io.WriteString(w, escaped(b.String()))
+	_, err := io.WriteString(w, jsonbytes.Printable(b.String()))
 	return err
-}
-
-// escaped replaces control characters and other non-printable characters with JSON escapes, since clients may put them in names. In
-// JSON, only strings can contain such characters, except for newlines.
-func escaped(text string) string {
-	var b strings.Builder
-	for _, r := range text {
-		switch {
-		case r == '\n' || unicode.IsPrint(r):
-			b.WriteRune(r)
-		case r > 0xffff:
-			high, low := utf16.EncodeRune(r)
-			fmt.Fprintf(&b, `\u%04x\u%04x`, high, low)
-		default:
-			fmt.Fprintf(&b, `\u%04x`, r)
-		}
-	}
-	return b.String()
 }

@@ -71,7 +71,7 @@ func kindOf(t reflect.Type) string {
 
 // help lists the field names of each object in a result, for a help text.
 func help(result reflect.Type) string {
-	const width = 106
+	const width = 75
 	var b strings.Builder
 	for _, object := range objects("", result) {
 		line := strings.Join(object.names, ", ")

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -54,6 +55,18 @@ func TestEmptyRecoveryPointIsAUsageError(t *testing.T) {
 		code := run([]string{"restore", t.TempDir(), "--dir", t.TempDir(), flag + "="}, commandSet{}, &stdout, &stderr)
 		if code != 64 || !strings.Contains(stderr.String(), flag) || !strings.Contains(stderr.String(), "empty") {
 			t.Errorf("%s: exit code %d: %s", flag, code, &stderr)
+		}
+	}
+}
+
+func TestFutureTimeIsTheNextOccurrence(t *testing.T) {
+	now := time.Date(2026, 12, 30, 12, 0, 0, 0, time.UTC)
+	for text, want := range map[string]string{
+		"14:00": "2026-12-30 14:00", "9:00": "2026-12-31 09:00", "tomorrow 14:00": "2026-12-31 14:00", "5 March 9:00": "2027-03-05 09:00",
+		"today 9:00": "past", "2026-12-29 14:00": "past", "5m": "--in",
+	} {
+		if got := fmt.Sprint(parseFutureTime(text, now)); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", text, got, want)
 		}
 	}
 }

@@ -48,8 +48,8 @@ func newRoot(set commandSet) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "millrace",
 		Short: "A durable stream server that speaks the Redis protocol",
-		Long: "Millrace is a stream server that speaks the Redis protocol, so any Redis client works with it unchanged. By\n" +
-			"default, every write is synced to disk before it is acknowledged.",
+		Long: "Millrace is a stream server that speaks the Redis protocol, so any Redis client\n" +
+			"works with it unchanged. By default, every write is synced to disk before it is\nacknowledged.",
 		Example:       "  millrace serve\n  redis-cli XADD jobs '*' task mail",
 		SilenceErrors: true, // run prints them
 		SilenceUsage:  true,
@@ -59,24 +59,18 @@ func newRoot(set commandSet) *cobra.Command {
 	root.Version = server.Version
 	root.SetVersionTemplate(thisBuild().String())
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return usageError{flagError(cmd, err)} })
-	root.AddCommand(
-		newServe(set.Serve),
-		newRedisServer(set.Serve),
-		newTop(),
-		newCluster(),
-		newHealth(),
-		newLog(set.DumpLog),
-		newCheck(set.Check),
-		newBackup(),
-		newRestore(),
-		newImport(),
-		newExport(),
-		newRecover(),
-		newConfig(),
-		newVersion(),
-		newMan(),
-		newCheckStart(),
-	)
+	section := func(title string, commands ...*cobra.Command) {
+		root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+		for _, cmd := range commands {
+			cmd.GroupID = title
+		}
+		root.AddCommand(commands...)
+	}
+	section("Run", newServe(set.Serve), newRedisServer(set.Serve), newPlayground())
+	section("Work with streams", newProduce(), newTail(), newConsume(), newStream(), newGroup(), newDLQ(), newSchedule(), newBench())
+	section("Operate", newTop(), newCluster(), newHealth(), newConfig())
+	section("Back up, migrate and repair", newBackup(), newRestore(), newImport(), newExport(), newRecover(), newCheck(set.Check), newLog(set.DumpLog))
+	root.AddCommand(newVersion(), newMan(), newCheckStart())
 	return root
 }
 

@@ -9,6 +9,9 @@ import (
 
 // AppendText appends a string, or {"base64": "..."} for bytes that are not valid UTF-8.
 func AppendText[T string | []byte](b []byte, text T) []byte {
+	if needsNoEscape(text) {
+		return append(append(append(b, '"'), text...), '"')
+	}
 	if !utf8.ValidString(string(text)) {
 		return append(base64.StdEncoding.AppendEncode(append(b, `{"base64": "`...), []byte(text)), `"}`...)
 	}
@@ -41,4 +44,13 @@ func AppendFields(b []byte, fields [][]byte) []byte {
 		b = append(AppendText(append(b, between...), fields[i+1]), after...)
 	}
 	return append(b, end...)
+}
+
+func needsNoEscape[T string | []byte](text T) bool {
+	for i := range len(text) {
+		if c := text[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
+			return false
+		}
+	}
+	return true
 }

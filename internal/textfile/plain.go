@@ -9,7 +9,7 @@ import (
 
 // Plain converts text to UTF-8 with \n line endings and no byte-order mark. Invalid UTF-8 bytes are left unchanged.
 func Plain(text []byte) []byte {
-	if order := utf16Order(text); order != nil {
+	if order := UTF16Order(text); order != nil {
 		text = fromUTF16(text, order)
 	}
 	text = bytes.TrimPrefix(text, []byte("\ufeff"))
@@ -17,9 +17,9 @@ func Plain(text []byte) []byte {
 	return bytes.ReplaceAll(text, []byte("\n\ufeff"), []byte("\n")) // concatenated files have one mark each
 }
 
-// utf16Order returns the byte order of UTF-16 text, or nil for other text. Without a byte-order mark the text must begin with an ASCII
+// UTF16Order returns the byte order of UTF-16 text, or nil for other text. Without a byte-order mark the text must begin with an ASCII
 // character, one of whose two bytes is null.
-func utf16Order(text []byte) binary.ByteOrder {
+func UTF16Order(text []byte) binary.ByteOrder {
 	if len(text) < 2 {
 		return nil
 	}

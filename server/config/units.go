@@ -50,6 +50,9 @@ func parseSize(text string) (int64, error) {
 	return n.Int64(), nil
 }
 
+// ParseSize parses a number of bytes as in a setting, such as 1.5gb or 512Mi.
+func ParseSize(text string) (int64, error) { return parseSize(text) }
+
 // formatSize formats n in the largest binary unit that divides it evenly.
 func formatSize(n int64) string {
 	for _, u := range []unit{{"tb", 1 << 40}, {"gb", 1 << 30}, {"mb", 1 << 20}, {"kb", 1 << 10}} {

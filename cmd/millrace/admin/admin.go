@@ -1,0 +1,146 @@
+package admin
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// Admin runs operations on one server.
+type Admin struct {
+	*client.Session
+	// Confirm returns an error unless the user accepts an effect, such as "deletes 3 entries".
+	Confirm func(effect string) error
+}
+
+// Done is the result of a change.
+type Done struct {
+	Message string `json:"message"`
+	Entries int    `json:"entries"` // deleted, skipped, replayed, redriven or canceled
+}
+
+func (d Done) String() string { return d.Message + "\n" }
+
+func done(entries int, format string, args ...any) Done {
+	return Done{fmt.Sprintf(format, args...), entries}
+}
+
+func countEntries(n int) string { return overview.Count(n, "entry", "entries") }
+
+// describe returns a stream with all its groups.
+func (a *Admin) describe(ctx context.Context, name string) (*overview.Stream, error) {
+	text, err := a.Do(ctx, "MILLRACE", "STREAM", name).Text()
+	if redisconn.IsFailure(err) {
+		return nil, err
+	}
+	var s *overview.Stream
+	if json.Unmarshal([]byte(text), &s) == nil && s != nil && len(s.Groups) == s.InAll && s.Incomplete() == "" {
+		return s, nil
+	}
+	return a.describeWithXInfo(ctx, name)
+}
+
+// describeWithXInfo is for Redis, for users without MILLRACE STREAM, and for more groups than that lists.
+func (a *Admin) describeWithXInfo(ctx context.Context, name string) (*overview.Stream, error) {
+	groups, err := a.Do(ctx, "XINFO", "GROUPS", name).Slice()
+	if client.HasCode(err, "ERR no such key") {
+		return nil, client.NoStream(name)
+	}
+	if err != nil {
+		return nil, err
+	}
+	s := &overview.Stream{Name: overview.Text(name), InAll: len(groups)}
+	s.Length, err = a.Do(ctx, "XLEN", name).Uint64()
+	if err != nil {
+		return nil, err
+	}
+	for _, group := range groups {
+		f := redisconn.FieldsOf(group)
+		lag := int(f.Int("lag"))
+		if f["lag"] == nil { // Redis cannot always compute it
+			lag, err = a.Count(ctx, between(name, lastDelivered(f), streams.MaxID))
+		}
+		if err != nil {
+			return nil, err
+		}
+		s.Groups = append(s.Groups, overview.Group{
+			Name: overview.Text(f.Text("name")), Lag: int64(lag), Pending: int(f.Int("pending")), InAll: int(f.Int("consumers")),
+		})
+	}
+	return s, a.addSettings(ctx, s)
+}
+
+func (a *Admin) addSettings(ctx context.Context, s *overview.Stream) error {
+	reply, err := a.Do(ctx, "XQ.INFO", string(s.Name)).Result()
+	if client.IsUnknown(err) {
+		return nil
+	}
+	info := redisconn.FieldsOf(reply)
+	s.Settings, s.Scheduled = texts(info.Strings("settings")), int(info.Int("scheduled"))
+	for _, group := range info.Slice("groups") {
+		f := redisconn.FieldsOf(group)
+		if g := findGroup(s, f.Text("name")); g != nil {
+			g.Settings, g.Rules.Paused = texts(f.Strings("settings")), f.Int("paused") == 1
+		}
+	}
+	if info.Int("shards") == 0 {
+		return err
+	}
+	s.Topic = &overview.Topic{InAll: int(info.Int("shards")), Key: overview.Text(info.Text("key"))}
+	shards, err := a.Do(ctx, "XQ.SHARDS", string(s.Name)).Slice()
+	for _, shard := range shards {
+		s.Topic.Shards = append(s.Topic.Shards, overview.Shard{Length: uint64(redisconn.FieldsOf(shard).Int("length"))})
+	}
+	return err
+}
+
+func (a *Admin) describeGroup(ctx context.Context, stream, group string) (*overview.Group, error) {
+	s, err := a.describe(ctx, stream)
+	if err != nil {
+		return nil, err
+	}
+	if g := findGroup(s, group); g != nil {
+		return g, nil
+	}
+	return nil, noGroup(stream, group)
+}
+
+func noGroup(stream, group string) error {
+	return fmt.Errorf("stream %q has no group %q", stream, group)
+}
+
+func findGroup(s *overview.Stream, name string) *overview.Group {
+	for i := range s.Groups {
+		if string(s.Groups[i].Name) == name {
+			return &s.Groups[i]
+		}
+	}
+	return nil
+}
+
+func lastDelivered(group redisconn.Fields) streams.ID {
+	id, _ := streams.ParseID([]byte(group.Text("last-delivered-id")), 0)
+	return id
+}
+
+// between returns the range of the IDs above after, up to last.
+func between(stream string, after, last streams.ID) client.Range {
+	from, ok := after.Next()
+	if !ok {
+		return client.Range{Stream: stream}
+	}
+	return client.Range{Stream: stream, From: from, To: last}
+}
+
+func texts[T ~string](words []T) []overview.Text {
+	all := make([]overview.Text, len(words))
+	for i, word := range words {
+		all[i] = overview.Text(word)
+	}
+	return all
+}

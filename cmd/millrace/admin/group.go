@@ -1,0 +1,158 @@
+package admin
+
+import (
+	"context"
+	"time"
+
+	"github.com/charmbracelet/x/ansi"
+
+	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// Group describes a consumer group.
+type Group struct {
+	Name      overview.Text   `json:"name"`
+	Lag       int             `json:"lag"`
+	Pending   int             `json:"pending"`
+	Consumers int             `json:"consumers"`
+	Paused    bool            `json:"paused"`
+	Settings  []overview.Text `json:"settings"`
+	Warning   overview.Text   `json:"warning"` // why it lags, if the user may run MILLRACE STREAM
+}
+
+func groupOf(g *overview.Group) Group {
+	info := Group{Name: g.Name, Lag: int(g.Lag), Pending: g.Pending, Consumers: g.InAll, Paused: g.Rules.Paused, Settings: texts(g.Settings)}
+	if g.Late {
+		info.Warning = overview.Text("This group " + g.Why() + ". " + g.Cause(time.Now()))
+	}
+	return info
+}
+
+func (g Group) state() string {
+	state := "plain group"
+	if _, isQueue := overview.Option(g.Settings, "ACKWAIT"); isQueue {
+		state = "work queue"
+	}
+	switch {
+	case g.Paused:
+		return state + ", paused"
+	case g.Warning != "":
+		return state + ", lagging"
+	}
+	return state
+}
+
+// Groups is the groups of a stream.
+type Groups struct {
+	Groups []Group `json:"groups"`
+}
+
+func (l Groups) String() string {
+	if len(l.Groups) == 0 {
+		return "No consumer groups.\n"
+	}
+	t := newTable("GROUP", "LAG", "PENDING", "CONSUMERS", "STATE")
+	for _, g := range l.Groups {
+		t.add(g.Name, g.Lag, g.Pending, g.Consumers, g.state())
+	}
+	return t.String()
+}
+
+// GroupInfo is a group with its consumers.
+type GroupInfo struct {
+	Group         Group      `json:"group"`
+	LastDelivered string     `json:"last_delivered_id"`
+	Consumers     []Consumer `json:"consumers"`
+}
+
+// Consumer is a member of a group.
+type Consumer struct {
+	Name    overview.Text `json:"name"`
+	Pending int           `json:"pending"`
+	IdleMs  int64         `json:"idle_ms"`
+}
+
+func (i GroupInfo) String() string {
+	var t table
+	t.add("group", i.Group.Name)
+	t.add("state", i.Group.state())
+	t.add("lag", i.Group.Lag)
+	t.add("pending", i.Group.Pending)
+	t.add("last delivered", i.LastDelivered)
+	t.addSettings(i.Group.Settings)
+	text := t.String()
+	if i.Group.Warning != "" {
+		text += "\n" + ansi.Wordwrap(i.Group.Warning.String(), 79, "") + "\n"
+	}
+	if len(i.Consumers) == 0 {
+		return text
+	}
+	t = newTable("CONSUMER", "PENDING", "IDLE")
+	for _, c := range i.Consumers {
+		t.add(c.Name, c.Pending, formatMillis(c.IdleMs))
+	}
+	return text + "\n" + t.String()
+}
+
+// GroupInfo describes one group.
+func (a *Admin) GroupInfo(ctx context.Context, stream, group string) (GroupInfo, error) {
+	g, position, err := a.locate(ctx, stream, group)
+	if err != nil {
+		return GroupInfo{}, err
+	}
+	info := GroupInfo{groupOf(g), position.String(), []Consumer{}}
+	consumers, err := a.Do(ctx, "XINFO", "CONSUMERS", stream, group).Slice()
+	for _, consumer := range consumers {
+		f := redisconn.FieldsOf(consumer)
+		info.Consumers = append(info.Consumers, Consumer{overview.Text(f.Text("name")), int(f.Int("pending")), f.Int("idle")})
+	}
+	return info, err
+}
+
+// locate returns a group and its last-delivered ID.
+func (a *Admin) locate(ctx context.Context, stream, group string) (g *overview.Group, position streams.ID, err error) {
+	g, err = a.describeGroup(ctx, stream, group)
+	if err != nil {
+		return nil, position, err
+	}
+	all, err := a.Do(ctx, "XINFO", "GROUPS", stream).Slice()
+	for _, one := range all {
+		if f := redisconn.FieldsOf(one); f.Text("name") == group {
+			position = lastDelivered(f)
+		}
+	}
+	return g, position, err
+}
+
+// PendingList is the oldest pending entries of a group.
+type PendingList struct {
+	Pending   []client.Pending `json:"pending"`
+	Truncated bool             `json:"truncated"`
+}
+
+func (l PendingList) String() string {
+	if len(l.Pending) == 0 {
+		return "No pending entries.\n"
+	}
+	t := newTable("ID", "CONSUMER", "IDLE", "DELIVERIES")
+	for _, p := range l.Pending {
+		idle, deliveries := formatMillis(p.IdleMs), overview.Number(p.Deliveries)
+		if p.Consumer == "" {
+			idle = ""
+		}
+		if p.Deliveries >= client.ParkedDeliveries {
+			deliveries = "parked"
+		}
+		t.add(p.ID, p.Consumer, idle, deliveries)
+	}
+	return t.String() + more(l.Truncated)
+}
+
+// ListPending lists the oldest pending entries.
+func (a *Admin) ListPending(ctx context.Context, stream, group string, limit int) (PendingList, error) {
+	all, err := a.Pending(ctx, stream, group, "-", "+", limit+1)
+	return PendingList{all[:min(len(all), limit)], len(all) > limit}, err
+}

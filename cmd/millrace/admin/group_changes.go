@@ -1,0 +1,142 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// A position is the ID of the next entry to deliver. streams.MaxID stands for the end of the stream.
+
+// startAfter returns the last-delivered ID for a position. It is never beyond the last entry, because
+// the group would then skip future entries.
+func (a *Admin) startAfter(ctx context.Context, stream string, position streams.ID) (streams.ID, error) {
+	after, ok := position.Prev()
+	if !ok {
+		return streams.ID{}, nil
+	}
+	newest, err := a.Newest(ctx, stream)
+	if newest.Less(after) {
+		after = newest
+	}
+	return after, err
+}
+
+// CreateGroup creates a group, and its stream if necessary.
+func (a *Admin) CreateGroup(ctx context.Context, stream, group string, position streams.ID, settings Settings) (Done, error) {
+	_, invalid := settings.applyTo(stream, nil)
+	after, err := a.startAfter(ctx, stream, position)
+	if err := cmp.Or(invalid, err); err != nil {
+		return Done{}, err
+	}
+	if err := a.Change(ctx, "XGROUP", "CREATE", stream, group, after, "MKSTREAM").Err(); err != nil {
+		return Done{}, err
+	}
+	if err := a.alter(ctx, settings, stream, "GROUP", group); err != nil {
+		return Done{}, fmt.Errorf("group %q was created without its settings (use millrace group set): %w", group, err)
+	}
+	return done(0, "Created group %q.", group), nil
+}
+
+// Join prepares a group for a worker, who need not be allowed to create it.
+func (a *Admin) Join(ctx context.Context, stream, group string, settings Settings) error {
+	joining := *a
+	switch err := a.Do(ctx, "XGROUP", "CREATE", stream, group, 0, "MKSTREAM").Err(); {
+	case err == nil:
+		a.Server.Notify(fmt.Sprintf("Created group %q, which starts at the first entry.", group))
+		joining.Confirm = func(string) error { return nil }
+	case !client.HasCode(err, "BUSYGROUP", "NOPERM", "OOM", "MISCONF"):
+		return err
+	}
+	if settings.IsEmpty() {
+		return nil
+	}
+	_, err := joining.SetGroup(ctx, stream, group, settings)
+	return err
+}
+
+// SetGroup changes the settings of a group.
+func (a *Admin) SetGroup(ctx context.Context, stream, group string, settings Settings) (Done, error) {
+	g, err := a.describeGroup(ctx, stream, group)
+	if err != nil {
+		return Done{}, err
+	}
+	if _, err := settings.applyTo(stream, g.Settings); err != nil {
+		return Done{}, err
+	}
+	for _, name := range []overview.Text{"FILTER", "EXPIRE", "GROUPIDLE"} {
+		old, _ := overview.Option(g.Settings, name)
+		next, named := overview.Option(settings.Set, name)
+		if n := int(g.Lag) + g.Pending; named && n > 0 && !slices.Equal(old, next) {
+			if err := a.Confirm(fmt.Sprintf("%s can skip up to %s", flagOf(string(name)), countEntries(n))); err != nil {
+				return Done{}, err
+			}
+		}
+	}
+	return done(0, "Changed group %q.", group), a.alter(ctx, settings, stream, "GROUP", group)
+}
+
+// Seek moves a group to a position. Pending entries stay pending.
+func (a *Admin) Seek(ctx context.Context, stream, group string, position streams.ID) (Done, error) {
+	after, err := a.startAfter(ctx, stream, position)
+	if err != nil {
+		return Done{}, err
+	}
+	g, current, err := a.locate(ctx, stream, group)
+	if err != nil {
+		return Done{}, err
+	}
+	passed, passedErr := a.Count(ctx, between(stream, current, after))
+	ahead, aheadErr := a.Count(ctx, between(stream, after, streams.MaxID))
+	if err := cmp.Or(passedErr, aheadErr); err != nil {
+		return Done{}, err
+	}
+	// Shards and sub-queues deliver out of order, so one seek can both skip and replay.
+	skipped := min(passed, int(g.Lag))
+	replayed := max(ahead+skipped-int(g.Lag), 0)
+	effect := "delivers " + countEntries(replayed) + " again"
+	if skipped > 0 && replayed > 0 {
+		effect = fmt.Sprintf("skips up to %s, and delivers up to %d again", countEntries(skipped), replayed)
+	} else if skipped > 0 {
+		effect = "skips " + countEntries(skipped)
+	}
+	if skipped+replayed > 0 {
+		if err := a.Confirm(effect); err != nil {
+			return Done{}, err
+		}
+	}
+	return done(skipped+replayed, "Moved group %q, which %s.", group, effect), a.Change(ctx, "XGROUP", "SETID", stream, group, after).Err()
+}
+
+// Pause stops the deliveries of a group, for a time if it is not zero.
+func (a *Admin) Pause(ctx context.Context, stream, group string, length time.Duration) (Done, error) {
+	args, until := []any{"XQ.PAUSE", stream, group}, ""
+	if length != 0 {
+		args, until = append(args, length.Milliseconds()), " for "+formatMillis(length.Milliseconds())
+	}
+	return done(0, "Paused group %q%s.", group, until), a.Do(ctx, args...).Err()
+}
+
+// Resume ends a pause.
+func (a *Admin) Resume(ctx context.Context, stream, group string) (Done, error) {
+	return done(0, "Resumed group %q.", group), a.Do(ctx, "XQ.RESUME", stream, group).Err()
+}
+
+// DeleteGroup deletes a group.
+func (a *Admin) DeleteGroup(ctx context.Context, stream, group string) (Done, error) {
+	g, err := a.describeGroup(ctx, stream, group)
+	if err != nil {
+		return Done{}, err
+	}
+	contents := fmt.Sprintf("%s pending and %s undelivered entries", overview.Number(int64(g.Pending)), overview.Number(g.Lag))
+	if err := a.Confirm("deletes a group with " + contents); err != nil {
+		return Done{}, err
+	}
+	return done(g.Pending+int(g.Lag), "Deleted group %q with %s.", group, contents), a.Change(ctx, "XGROUP", "DESTROY", stream, group).Err()
+}

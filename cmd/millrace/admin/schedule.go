@@ -1,0 +1,107 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/charmbracelet/x/ansi"
+
+	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/jsonbytes"
+	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+// Scheduled is an entry that is added to its stream when it is due.
+type Scheduled struct {
+	Name    overview.Text   `json:"name"`
+	DueMs   int64           `json:"due_ms"`
+	EveryMs int64           `json:"every_ms"`
+	Fields  json.RawMessage `json:"fields"`
+}
+
+// Schedule is the next scheduled entries of a stream.
+type Schedule struct {
+	Scheduled []Scheduled `json:"scheduled"`
+	Truncated bool        `json:"truncated"`
+}
+
+const dueLayout = time.DateTime + " MST"
+
+func (l Schedule) String() string {
+	if len(l.Scheduled) == 0 {
+		return "No scheduled entries.\n"
+	}
+	t := newTable("NAME", "DUE", "EVERY", "FIELDS")
+	for _, s := range l.Scheduled {
+		every := ""
+		if s.EveryMs > 0 {
+			every = formatMillis(s.EveryMs)
+		}
+		var fields jsonbytes.Fields
+		_ = fields.UnmarshalJSON(s.Fields) // ListScheduled has encoded them
+		t.add(s.Name, time.UnixMilli(s.DueMs).Format(dueLayout), every, ansi.Truncate(client.FormatFields(fields), 28, "…"))
+	}
+	return t.String() + more(l.Truncated)
+}
+
+// ListScheduled lists the entries that are due first.
+func (a *Admin) ListScheduled(ctx context.Context, stream string, limit int) (Schedule, error) {
+	rows, err := a.Do(ctx, "XQ.SCHEDULED", stream, "-", "+", "AFTER", "", "COUNT", limit+1).Slice()
+	l := Schedule{make([]Scheduled, min(len(rows), limit)), len(rows) > limit}
+	for i := range l.Scheduled {
+		s := &l.Scheduled[i]
+		var words []string
+		err = cmp.Or(err, redisconn.Scan(redisconn.Value(rows[i]), (*string)(&s.Name), &s.DueMs, &s.EveryMs, &words))
+		var fields [][]byte
+		for _, word := range words {
+			fields = append(fields, []byte(word))
+		}
+		s.Fields = jsonbytes.AppendFields(nil, fields)
+	}
+	return l, err
+}
+
+// When is the timing of a scheduled entry.
+type When struct {
+	At        time.Time // if zero, In applies, by the server's clock
+	In, Every time.Duration
+	Replace   bool
+}
+
+// AddScheduled schedules an entry.
+func (a *Admin) AddScheduled(ctx context.Context, stream, name string, when When, fields []string) (Done, error) {
+	args := []any{"XQ.SCHEDULE", stream, name}
+	if !when.Replace {
+		args = append(args, "NX")
+	}
+	if when.At.IsZero() {
+		args, when.At = append(args, "IN", when.In.Milliseconds()), time.Now().Add(when.In)
+	} else {
+		args = append(args, "AT", when.At.UnixMilli())
+	}
+	if when.Every != 0 {
+		args = append(args, "EVERY", when.Every.Milliseconds())
+	}
+	args = append(args, "*")
+	for _, text := range fields {
+		args = append(args, text)
+	}
+	added, err := a.Change(ctx, args...).Int()
+	if err == nil && added == 0 && !when.Replace {
+		err = fmt.Errorf("%q is already scheduled: pass --replace to overwrite it", name)
+	}
+	return done(0, "Scheduled %q for %s.", name, when.At.Format(dueLayout)), err
+}
+
+// CancelScheduled cancels a scheduled entry.
+func (a *Admin) CancelScheduled(ctx context.Context, stream, name string) (Done, error) {
+	n, err := a.Change(ctx, "XQ.CANCEL", stream, name).Int()
+	if err == nil && n == 0 {
+		err = fmt.Errorf("%q is not scheduled in stream %q; it may have been added already", name, stream)
+	}
+	return done(n, "Canceled %q.", name), err
+}

@@ -1,0 +1,209 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// Stream describes a stream or a topic.
+type Stream struct {
+	Name      overview.Text   `json:"name"`
+	Length    int             `json:"length"`
+	Shards    int             `json:"shards"` // 0 for a plain stream
+	KeyField  overview.Text   `json:"key_field"`
+	Scheduled int             `json:"scheduled"`
+	Settings  []overview.Text `json:"settings"`
+	Groups    []Group         `json:"groups"`
+}
+
+func (s Stream) String() string {
+	var t table
+	t.add("stream", s.Name)
+	t.add("entries", s.Length)
+	t.add("scheduled", s.Scheduled)
+	if s.Shards > 0 {
+		t.add("shards", s.Shards)
+		t.add("key-field", s.KeyField)
+	}
+	t.addSettings(s.Settings)
+	return t.String() + "\n" + Groups{s.Groups}.String()
+}
+
+// StreamInfo describes one stream.
+func (a *Admin) StreamInfo(ctx context.Context, name string) (Stream, error) {
+	s, err := a.describe(ctx, name)
+	if err != nil {
+		return Stream{}, err
+	}
+	info := Stream{Name: s.Name, Length: int(s.Length), Scheduled: s.Scheduled, Settings: texts(s.Settings), Groups: []Group{}}
+	if s.Topic != nil {
+		info.Shards, info.KeyField = s.Topic.InAll, s.Topic.Key
+	}
+	for i := range s.Groups {
+		info.Groups = append(info.Groups, groupOf(&s.Groups[i]))
+	}
+	return info, nil
+}
+
+// Streams is a list of streams.
+type Streams struct {
+	Streams   []Stream `json:"streams"`
+	Truncated bool     `json:"truncated"`
+}
+
+func (l Streams) String() string {
+	if len(l.Streams) == 0 {
+		return "No streams.\n"
+	}
+	t := newTable("STREAM", "ENTRIES", "SHARDS", "GROUPS", "MAX LAG", "PENDING")
+	for _, s := range l.Streams {
+		lag, pending := 0, 0
+		for _, g := range s.Groups {
+			lag, pending = max(lag, g.Lag), pending+g.Pending
+		}
+		t.add(s.Name, s.Length, strings.TrimPrefix(strconv.Itoa(s.Shards), "0"), len(s.Groups), lag, pending)
+	}
+	return t.String() + more(l.Truncated)
+}
+
+// StreamNames returns the sorted names of the streams that match a glob pattern.
+func (a *Admin) StreamNames(ctx context.Context, pattern string) (names []string, _ error) {
+	for cursor := ""; cursor != "0"; {
+		var page []string
+		reply := a.Do(ctx, "SCAN", cmp.Or(cursor, "0"), "MATCH", pattern, "TYPE", "stream", "COUNT", 5000)
+		if err := cmp.Or(redisconn.Scan(reply, &cursor, &page), ctx.Err()); err != nil {
+			return nil, err
+		}
+		names = append(names, page...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names), nil
+}
+
+// ListStreams describes the first streams that match a pattern, and that the user may read.
+func (a *Admin) ListStreams(ctx context.Context, pattern string, limit int) (Streams, error) {
+	l := Streams{Streams: []Stream{}}
+	names, err := a.StreamNames(ctx, pattern)
+	for _, name := range names {
+		s, err := a.StreamInfo(ctx, name)
+		switch {
+		case errors.Is(err, client.ErrNoStream), client.HasCode(err, "NOPERM") && !strings.Contains(err.Error(), "to run"):
+		case err != nil:
+			return l, fmt.Errorf("stream %q: %w", name, err)
+		case len(l.Streams) == limit:
+			l.Truncated = true
+			return l, nil
+		default:
+			l.Streams = append(l.Streams, s)
+		}
+	}
+	return l, err
+}
+
+// CreateStream creates an empty stream, or a topic if it has shards or a key field.
+func (a *Admin) CreateStream(ctx context.Context, name string, shards int, keyField string, settings Settings) (Done, error) {
+	if _, err := a.describe(ctx, name); !errors.Is(err, client.ErrNoStream) {
+		return Done{}, cmp.Or(err, fmt.Errorf("stream %q already exists: change it with millrace stream set", name))
+	}
+	const temporary = "millrace-stream-create" // no command creates just an empty stream
+	kind, commands := "stream", [][]any{{"XGROUP", "CREATE", name, temporary, 0, "MKSTREAM"}, {"XGROUP", "DESTROY", name, temporary}}
+	if shards != 0 || keyField != "" {
+		kind, commands = "topic", [][]any{{"XQ.TOPIC", name, "SHARDS", cmp.Or(shards, 16)}}
+	} else if err := a.Do(ctx, commands[1]...).Err(); client.HasCode(err, "NOPERM") {
+		return Done{}, err
+	}
+	if keyField != "" {
+		commands[0] = append(commands[0], "KEY", keyField)
+	}
+	for _, command := range commands {
+		if err := a.Do(ctx, command...).Err(); err != nil && !client.HasCode(err, "BUSYGROUP") {
+			return Done{}, err
+		}
+	}
+	if err := a.alter(ctx, settings, name); err != nil {
+		return Done{}, fmt.Errorf("%s %q was created without its settings (use millrace stream set): %w", kind, name, err)
+	}
+	return done(0, "Created %s %q.", kind, name), nil
+}
+
+// SetStream changes the retention of a stream.
+func (a *Admin) SetStream(ctx context.Context, name string, settings Settings) (Done, error) {
+	s, err := a.describe(ctx, name)
+	if err != nil {
+		return Done{}, err
+	}
+	next, err := settings.applyTo(name, s.Settings)
+	excess := s.Excess(next, overview.Measure{
+		CountBefore: func(at time.Time) (int, error) {
+			return a.countBefore(ctx, name, streams.ID{Ms: uint64(at.UnixMilli())})
+		},
+		Bytes: func() (int64, error) {
+			info, err := a.Do(ctx, "XQ.INFO", name).Result()
+			return redisconn.FieldsOf(info).Int("bytes"), err
+		},
+	})
+	if excess != "" {
+		err = a.Confirm("deletes " + excess)
+	}
+	if err != nil {
+		return Done{}, err
+	}
+	return done(0, "Changed stream %q.", name), a.alter(ctx, settings, name)
+}
+
+func (a *Admin) countBefore(ctx context.Context, name string, id streams.ID) (int, error) {
+	last, ok := id.Prev()
+	if !ok {
+		return 0, nil
+	}
+	return a.Count(ctx, client.Range{Stream: name, To: last})
+}
+
+// Trim keeps the newest entries of each shard or, if keep is negative, deletes those before an ID.
+func (a *Admin) Trim(ctx context.Context, name string, keep int, before streams.ID) (Done, error) {
+	s, err := a.describe(ctx, name)
+	if err != nil {
+		return Done{}, err
+	}
+	n, command := s.BeyondMaxLen(keep), []any{"XTRIM", name, "MAXLEN", keep}
+	if keep < 0 {
+		command[2], command[3] = "MINID", before
+		n, err = a.countBefore(ctx, name, before)
+	}
+	if err != nil || n == 0 {
+		return done(0, "Nothing to trim."), err
+	}
+	if err := a.Confirm(fmt.Sprintf("deletes %s of %s", overview.Number(int64(n)), countEntries(int(s.Length)))); err != nil {
+		return Done{}, err
+	}
+	n, err = a.Change(ctx, command...).Int()
+	return done(n, "Deleted %s.", countEntries(n)), err
+}
+
+// DeleteStream deletes a stream with its groups and scheduled entries.
+func (a *Admin) DeleteStream(ctx context.Context, name string) (Done, error) {
+	s, err := a.describe(ctx, name)
+	if err != nil {
+		return Done{}, err
+	}
+	contents := countEntries(int(s.Length))
+	if s.Scheduled > 0 {
+		contents += ", " + overview.Count(s.Scheduled, "scheduled entry", "scheduled entries")
+	}
+	contents += " and " + overview.Count(s.InAll, "group", "groups")
+	if err := a.Confirm("deletes " + contents); err != nil {
+		return Done{}, err
+	}
+	return done(int(s.Length), "Deleted %q with %s.", name, contents), a.Change(ctx, "DEL", name).Err()
+}

@@ -1,0 +1,57 @@
+package admin
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/charmbracelet/x/ansi"
+
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+// table is rows of cells, which String aligns.
+type table [][]string
+
+func newTable(titles ...string) table { return table{titles} }
+
+// add appends a row. Text from users must have the type overview.Text, which escapes it.
+func (t *table) add(cells ...any) {
+	row := make([]string, len(cells))
+	for i, cell := range cells {
+		switch cell := cell.(type) {
+		case int:
+			row[i] = overview.Number(int64(cell))
+		default:
+			row[i] = cmp.Or(fmt.Sprint(cell), "-")
+		}
+	}
+	*t = append(*t, row)
+}
+
+func (t table) String() string {
+	widths := map[int]int{}
+	for _, row := range t {
+		for i, cell := range row {
+			widths[i] = max(widths[i], min(ansi.StringWidth(cell), 40))
+		}
+	}
+	var b strings.Builder
+	for _, row := range t {
+		for i, cell := range row[:len(row)-1] {
+			b.WriteString(cell + strings.Repeat(" ", max(widths[i]-ansi.StringWidth(cell), 0)+2))
+		}
+		b.WriteString(row[len(row)-1] + "\n")
+	}
+	return b.String()
+}
+
+// more returns the last line of a list that --limit has cut.
+func more(truncated bool) string {
+	if truncated {
+		return "There are more: raise --limit.\n"
+	}
+	return ""
+}
+
+func formatMillis(ms int64) string { return overview.Short(float64(ms) / 1000) }

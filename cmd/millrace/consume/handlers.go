@@ -1,0 +1,76 @@
+package consume
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/millrace-io/millrace/cmd/millrace/child"
+	"github.com/millrace-io/millrace/cmd/millrace/client"
+)
+
+// ExitFatal is the exit status for a job that must not be retried: EX_DATAERR of sysexits.h.
+const ExitFatal = 65
+
+// maxError is how much of the end of standard error is kept.
+const maxError = 2000
+
+// Print returns a handler that writes each job to out.
+func Print(out io.Writer, format client.Format) Handler {
+	return func(_ context.Context, e *client.Entry) error {
+		_, err := out.Write(format(e, nil))
+		return err
+	}
+}
+
+// Program is a program that processes one job per run.
+type Program struct {
+	Args           []string // the first is its path
+	Stream, Group  string
+	Timeout        time.Duration // 0 for no limit
+	Stdout, Stderr io.Writer
+}
+
+// Handle is a Handler.
+func (p *Program) Handle(ctx context.Context, e *client.Entry) error {
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(p.Timeout, math.MaxInt64))
+	defer cancel()
+	stderr := &errorTail{to: p.Stderr}
+	cmd := child.Command(ctx, p.Args[0], p.Args[1:]...)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(e.AppendJSON(nil)), p.Stdout, stderr
+	// Not MILLRACE_: the program may run millrace, which rejects unknown variables with that prefix.
+	cmd.Env = append(os.Environ(), "JOB_ID="+e.ID.String(), fmt.Sprint("JOB_ATTEMPT=", e.Attempt), "JOB_STREAM="+p.Stream, "JOB_GROUP="+p.Group)
+	err := cmd.Run()
+	text := strings.TrimSpace(strings.ToValidUTF8(string(stderr.end), ""))
+	switch state := cmd.ProcessState; {
+	case state == nil:
+		return fmt.Errorf("start the program of --exec: %w", err)
+	case state.Success():
+		return nil
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		return &Failure{Text: strings.TrimSpace(fmt.Sprintf("%s\ntimed out after %v", text, p.Timeout))}
+	default:
+		return &Failure{Text: cmp.Or(text, state.String()), Fatal: state.ExitCode() == ExitFatal}
+	}
+}
+
+// errorTail passes on standard error, and keeps its end.
+type errorTail struct {
+	to  io.Writer
+	end []byte
+}
+
+// Write implements io.Writer.
+func (t *errorTail) Write(b []byte) (int, error) {
+	_, _ = t.to.Write(b) // a closed log must not fail the job
+	t.end = append(t.end, b...)
+	t.end = t.end[max(len(t.end)-maxError, 0):]
+	return len(b), nil
+}

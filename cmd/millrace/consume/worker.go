@@ -1,0 +1,227 @@
+package consume
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
+
+	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// block is how long one read waits, and so how long a shutdown can take to begin.
+const block = 500 * time.Millisecond
+
+// Handler processes a job. A *Failure concerns the job; any other error stops the worker.
+type Handler func(context.Context, *client.Entry) error
+
+// Failure is a failed attempt.
+type Failure struct {
+	Text  string
+	Fatal bool // the job must not be retried
+}
+
+func (f *Failure) Error() string { return f.Text }
+
+// Options configure a worker.
+type Options struct {
+	Stream, Group string
+	Consumer      string // empty for a temporary one
+	Handle        Handler
+	Batch         int // jobs per read; above 1, Handle must return no Failure
+	Concurrency   int
+	Count         int           // stop after this many deliveries; 0 for no limit
+	Idle          time.Duration // stop after this long without a job; 0 for no limit
+	ClaimAfter    time.Duration // takes the place of ACKWAIT in a plain group
+	Drain         time.Duration // how long handlers may run after a shutdown has begun
+}
+
+// protocol is how a kind of group delivers and takes back jobs.
+type protocol interface {
+	// read returns up to n jobs. One goroutine calls it.
+	read(ctx context.Context, n int) ([]client.Entry, error)
+	// touch extends the leases of the jobs that the consumer still owns, and returns their IDs.
+	touch(ctx context.Context, ids []any) (owned []any, err error)
+	// giveBack returns a job to the group. Without a failure, the attempt does not count.
+	giveBack(ctx context.Context, e *client.Entry, f *Failure) error
+}
+
+type worker struct {
+	Options
+	reads, results, heartbeats *client.Session
+	rules                      atomic.Pointer[rules]
+	plain                      *plainGroup
+
+	mu       sync.Mutex // guards the fields below
+	held     map[streams.ID]*job
+	lastBusy time.Time
+}
+
+// job is an entry that this worker owns.
+type job struct {
+	client.Entry
+	cancel context.CancelCauseFunc // ends the handlers of its batch
+}
+
+// Run processes jobs until ctx is done or a limit is reached, and then waits for the handlers.
+func Run(ctx context.Context, s *client.Session, o Options) error {
+	w := &worker{Options: o, reads: s, results: s.Server.Session(), heartbeats: s.Server.Session()}
+	defer w.results.Close()
+	defer w.heartbeats.Close()
+	w.held, w.lastBusy, w.plain = map[streams.ID]*job{}, time.Now(), &plainGroup{worker: w}
+	if o.Consumer == "" {
+		host, _ := os.Hostname()
+		w.Consumer = fmt.Sprintf("%s-%d-%.4s", host, os.Getpid(), rand.Text())
+	}
+	if err := w.loadRules(ctx); err != nil {
+		return err
+	}
+	const reportWithin = 5 * time.Second
+	handling, stopHandling := outlive(ctx, o.Drain)
+	defer stopHandling()
+	reporting, stopReporting := outlive(handling, reportWithin)
+	defer stopReporting()
+
+	slots, fetching := errgroup.WithContext(ctx)
+	var beating sync.WaitGroup
+	beating.Go(func() { w.sendHeartbeats(handling) })
+	err := w.fetch(fetching, func(entries []client.Entry, done func()) {
+		batch, cancel := context.WithCancelCause(handling)
+		jobs := w.hold(entries, cancel)
+		if fetching.Err() != nil {
+			cancel(nil)
+		}
+		slots.Go(func() error {
+			defer cancel(nil)
+			err := w.process(batch, reporting, jobs)
+			if err == nil {
+				done()
+			}
+			return err
+		})
+	})
+	if fetching.Err() != nil {
+		err = nil
+	}
+	if n := len(w.heldJobs()); n > 0 && ctx.Err() != nil {
+		s.Server.Notify(fmt.Sprintf("Waiting up to %v for %s.", o.Drain, overview.Count(n, "job", "jobs")))
+	}
+	err = cmp.Or(slots.Wait(), err)
+	stopHandling()
+	beating.Wait()
+	if o.Consumer == "" {
+		w.leave(handling)
+	}
+	return err
+}
+
+// outlive returns a context that ends some time after its parent.
+func outlive(parent context.Context, by time.Duration) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(parent))
+	context.AfterFunc(parent, func() { time.AfterFunc(by, cancel) })
+	return ctx, cancel
+}
+
+// fetch reads jobs whenever a slot is idle. start occupies the slot until it calls done.
+func (w *worker) fetch(ctx context.Context, start func(entries []client.Entry, done func())) error {
+	slots := semaphore.NewWeighted(int64(w.Concurrency))
+	if err := w.giveBackUnheld(ctx, &Failure{Text: "the worker was restarted"}); err != nil && !client.HasCode(err, "NOPERM") {
+		return err
+	}
+	for left := cmp.Or(w.Count, math.MaxInt); left > 0; {
+		weight := int64(1)
+		if w.rules.Load().sequential {
+			weight = int64(w.Concurrency)
+		}
+		if err := slots.Acquire(ctx, weight); err != nil {
+			return err
+		}
+		reconnects := w.reads.Reconnects()
+		entries, err := w.protocol().read(ctx, min(w.Batch, left))
+		switch {
+		case err != nil:
+			return err
+		case reconnects != w.reads.Reconnects(): // jobs in a lost reply come before these
+			entries, err = w.recoverLostReply(ctx, entries)
+		case len(entries) == 0 && w.isIdle():
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		left -= len(entries)
+		start(entries, func() { slots.Release(weight) })
+	}
+	return nil
+}
+
+// process handles jobs in order while batch lasts, and reports their results while ctx lasts.
+func (w *worker) process(batch, ctx context.Context, jobs []*job) (err error) {
+	defer w.forget(jobs)
+	ack := []any{"XACK", w.Stream, w.Group}
+	rest := jobs
+	for len(rest) > 0 && batch.Err() == nil && err == nil {
+		err = w.Handle(batch, &rest[0].Entry)
+		if err == nil {
+			ack, rest = append(ack, rest[0].ID), rest[1:]
+		}
+	}
+	if len(rest) < len(jobs) {
+		if err := w.results.Do(ctx, ack...).Err(); err != nil {
+			return fmt.Errorf("job %s is done but not acknowledged, and will run again: %w", jobs[0].ID, err)
+		}
+	}
+	failure, _ := errors.AsType[*Failure](err)
+	switch {
+	case batch.Err() != nil && err != nil:
+		w.notify("Job %s was stopped: %v.", rest[0].ID, stopReason(batch))
+		failure, err = nil, nil
+	case failure != nil && failure.Fatal:
+		w.notify("Job %s failed permanently: %q", rest[0].ID, lastLine(failure.Text))
+		err = nil
+	case failure != nil:
+		w.notify("Job %s failed in attempt %d: %q", rest[0].ID, rest[0].Attempt, lastLine(failure.Text))
+		err = nil
+	}
+	for _, j := range rest {
+		if !w.holds(j) { // it was delivered to this worker again
+			continue
+		}
+		if failed := w.protocol().giveBack(ctx, &j.Entry, failure); failed != nil {
+			return cmp.Or(err, fmt.Errorf("release job %s: %w", j.ID, failed))
+		}
+	}
+	return err
+}
+
+func stopReason(batch context.Context) string {
+	if errors.Is(context.Cause(batch), errLost) {
+		return errLost.Error()
+	}
+	return "--drain has expired"
+}
+
+func lastLine(text string) string { return text[strings.LastIndexByte(text, '\n')+1:] }
+
+func (w *worker) notify(format string, args ...any) {
+	w.reads.Server.Notify(fmt.Sprintf(format, args...))
+}
+
+// leave deletes a temporary consumer, unless that would drop pending entries. It is best effort.
+func (w *worker) leave(ctx context.Context) {
+	if own, err := w.reads.Pending(ctx, w.Stream, w.Group, "-", "+", 1, w.Consumer); err == nil && len(own) == 0 {
+		w.reads.Do(ctx, "XGROUP", "DELCONSUMER", w.Stream, w.Group, w.Consumer)
+	}
+}

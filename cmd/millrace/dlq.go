@@ -1,0 +1,45 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/millrace-io/millrace/cmd/millrace/admin"
+	"github.com/millrace-io/millrace/streams"
+)
+
+func newDLQ() *cobra.Command {
+	return parentCommand("dlq", "List and redrive dead letters",
+		newDLQList(), newDLQRedrive())
+}
+
+func newDLQList() *cobra.Command {
+	c := newClientCommand("list stream", "List the dead letters of a work queue", "  millrace dlq list jobs")
+	group := c.own.Flags.StringP("group", "g", "", "`name` of the group (default: all)")
+	limit := c.addLimit()
+	return c.prints(admin.DeadLetters{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
+		return a.ListDeadLetters(ctx, args[0], *group, *limit)
+	})
+}
+
+func newDLQRedrive() *cobra.Command {
+	c := newClientCommand("redrive stream [id ...]", "Return all or some dead letters to their group",
+		"  millrace dlq redrive jobs --group crew")
+	group := c.own.Flags.StringP("group", "g", "", "`name` of the group")
+	return c.prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
+		if err := c.require("group"); err != nil {
+			return nil, err
+		}
+		var ids []streams.ID
+		for _, text := range args[1:] {
+			id, ok := streams.ParseID([]byte(text), 0)
+			if !ok {
+				return nil, usageError{fmt.Errorf("%q is not the ID of a dead letter", text)}
+			}
+			ids = append(ids, id)
+		}
+		return a.Redrive(ctx, args[0], *group, ids)
+	})
+}

@@ -1,0 +1,104 @@
+package main
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/cmd/millrace/produce"
+	"github.com/millrace-io/millrace/cmd/millrace/records"
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+func newProduce() *cobra.Command {
+	c := newClientCommand("produce stream [field=value ...]", "Add entries from a file, a pipe or the arguments",
+		"  millrace produce jobs task=mail to=ann\n  millrace produce orders < orders.jsonl")
+	c.Long = "Add one entry with the given fields, or one for each record of the input: JSON\n" +
+		"Lines, a JSON array, CSV or TSV with a header, plain lines, or the output of\n" +
+		"millrace tail. Records are stored in order, and a failover adds none twice."
+	var o produce.Options
+	flags := c.own.Flags
+	from := flags.String("from", "-", "input `file`, or - for standard input")
+	flags.Var(choiceFlag(&o.Input.Format, records.Formats), "format", strings.Join(records.Formats, ", ")+" (default: detected)")
+	flags.Var(choiceFlag(&o.Input.Encoding, records.Encodings), "encoding", strings.Join(records.Encodings, ", ")+" (default: UTF-8 or UTF-16)")
+	flags.StringVar(&o.Input.Field, "field", "", "store each line in the field with this `name`")
+	flags.Var(delimiterFlag(&o.Input.Delimiter), "delimiter", "delimiter of a table (default: detected)")
+	flags.Var(numberFlag(&o.Input.HeaderLine, 1, 1000), "header-line", "line of a table's header (default: detected)")
+	flags.Var(numberFlag(&o.Input.Skip, 0, math.MaxInt), "skip", "records to skip, to resume after an error")
+	flags.StringVar(&o.Producer, "producer", "", "producer `ID` of an interrupted run with the same input")
+	output := c.addJSON(produce.Result{})
+	return c.runs(func(args []string) error {
+		fields, err := splitPairs(args[1:])
+		switch {
+		case err != nil:
+			return fmt.Errorf("%w; to read a file, use --from", err)
+		case fields != nil && c.require("from", "format", "encoding", "field", "delimiter", "header-line", "skip") == nil:
+			return usageError{errors.New("fields in the arguments cannot be combined with the flags for input")}
+		case o.Input.Field != "" && cmp.Or(o.Input.Format, "lines") != "lines":
+			return c.exclude("field", "format")
+		}
+		if err := c.exclude("field", "delimiter", "header-line"); err != nil {
+			return err
+		}
+		o.Stream, o.Producer, o.Input.Notify = args[0], cmp.Or(o.Producer, rand.Text()[:12]), c.notify
+		return c.connected(func(s *client.Session) (err error) {
+			defer untilInterrupt(c.Command)()
+			var result produce.Result
+			var text string
+			if fields == nil {
+				result, err = c.produceFrom(*from, s, o)
+			} else {
+				result, err = produce.One(c.Context(), s, o, fields)
+				text = result.LastID + "\n"
+			}
+			if err != nil {
+				return err
+			}
+			return output.write(c.OutOrStdout(), result, text)
+		})
+	})
+}
+
+func (c *clientCommand) produceFrom(path string, s *client.Session, o produce.Options) (produce.Result, error) {
+	in := c.InOrStdin()
+	if path != "-" {
+		file, err := os.Open(path)
+		if err != nil {
+			return produce.Result{}, err
+		}
+		defer file.Close()
+		in = file
+	}
+	p := newProgress(c.ErrOrStderr(), sizeOf(in))
+	defer p.end()
+	o.Progress = p.add
+	if path == "-" && canAsk(c.Command) {
+		c.notify("Type one record per line, and Ctrl-D at the end.")
+		o.Progress = func(int) {}
+	}
+	result, err := produce.Run(c.Context(), s, o, in)
+	if err == nil {
+		c.notify(fmt.Sprintf("Stored %s in %s.", overview.Count(result.Stored, "record", "records"), overview.Short(time.Since(p.began).Seconds())))
+	}
+	return result, err
+}
+
+func delimiterFlag(to *rune) pflag.Value {
+	return parsedFlag{kind: "char", set: func(text string) error {
+		runes := []rune(strings.ReplaceAll(text, `\t`, "\t"))
+		if len(runes) != 1 {
+			return errors.New(`must be one character, or \t`)
+		}
+		*to = runes[0]
+		return nil
+	}}
+}

@@ -1,0 +1,10 @@
+// Package records reads the input of millrace produce: JSON, CSV, TSV or plain lines.
+//
+// Invariants:
+//
+//  1. Input is never dropped or altered silently. What is ambiguous is an error that names a flag.
+//  2. A record is passed on before any later input is awaited.
+//  3. Memory is bounded by the largest record.
+//
+// Imported by cmd/millrace and cmd/millrace/produce.
+package records

@@ -1,0 +1,149 @@
+package records
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/tidwall/gjson"
+
+	"github.com/millrace-io/millrace/internal/jsonbytes"
+	"github.com/millrace-io/millrace/streams"
+)
+
+// readJSON reads JSON Lines by line, so that a broken one cannot swallow the next.
+func (p *parser) readJSON() error {
+	trim := func(head string) string { return strings.TrimLeft(head, " \t\r\n") }
+	head := trim(peekUntil(p.in, func(head string) bool {
+		return strings.HasPrefix(trim(head), "[") || strings.Contains(trim(head), "\n")
+	}))
+	if first, _, _ := strings.Cut(head, "\n"); strings.HasPrefix(head, "[") || strings.TrimSpace(first) == "{" {
+		return p.readDocuments(head[0] == '[')
+	}
+	return p.eachLine(func(number int, line string) error {
+		fields, err := p.fieldsOf(strings.TrimPrefix(line, byteOrderMark)) // concatenated files have one each
+		return p.add(number, fields, err)
+	})
+}
+
+// readDocuments reads objects that may span lines, or the elements of arrays.
+func (p *parser) readDocuments(inArrays bool) error {
+	var read lineCounter
+	d := json.NewDecoder(io.TeeReader(p.in, &read))
+	line := func() int {
+		var ahead lineCounter
+		_, _ = io.Copy(&ahead, d.Buffered()) // neither fails
+		return int(read-ahead) + 1
+	}
+	invalid := func(err error) error {
+		return fmt.Errorf("line %d: invalid JSON (%w); for plain text, pass --format lines", line(), err)
+	}
+	for open := false; ; {
+		if d.More() && open == inArrays {
+			var value json.RawMessage
+			if err := d.Decode(&value); err != nil {
+				return invalid(err)
+			}
+			fields, err := p.fieldsOf(string(value))
+			if err := p.add(line()-bytes.Count(value, []byte("\n")), fields, err); err != nil {
+				return err
+			}
+			continue
+		}
+		switch token, err := d.Token(); {
+		case err == io.EOF && !open:
+			return nil
+		case err == io.EOF:
+			return invalid(errors.New("the array is truncated"))
+		case err != nil:
+			return invalid(err)
+		case !open && token != json.Delim('['):
+			return invalid(errors.New("more data follows the array"))
+		}
+		open = !open
+	}
+}
+
+type lineCounter int
+
+// Write implements io.Writer.
+func (c *lineCounter) Write(b []byte) (int, error) {
+	*c += lineCounter(bytes.Count(b, []byte("\n")))
+	return len(b), nil
+}
+
+// fieldsOf converts one JSON value. The first record decides whether all are entries with IDs.
+func (p *parser) fieldsOf(text string) (fields []string, err error) {
+	if !json.Valid([]byte(text)) {
+		return nil, fmt.Errorf("invalid JSON: %w", json.Unmarshal([]byte(text), new(json.RawMessage)))
+	}
+	object := gjson.Parse(text)
+	if !object.IsObject() {
+		return nil, errors.New("the value is not a JSON object: pass --format lines to store it as text")
+	}
+	if err := p.checkEncoding(text); err != nil {
+		return nil, err
+	}
+	if p.Format != "json" {
+		if isEntry(object) {
+			p.Format = "entries"
+			return fieldsOfEntry(object)
+		}
+		if p.Format == "entries" {
+			return nil, errors.New(`expected an entry with "id" and "fields": pass --format json for other objects`)
+		}
+		p.Format = "json"
+	}
+	fields = make([]string, 0, 12)
+	object.ForEach(func(name, value gjson.Result) bool {
+		if hasLoneSurrogate(name) || hasLoneSurrogate(value) {
+			err = errors.New(`a \u escape is half of a character: pass --format lines to store the JSON unchanged`)
+		}
+		fields = append(fields, name.Str, textOf(value))
+		return true
+	})
+	return fields, err
+}
+
+func textOf(value gjson.Result) string {
+	switch value.Type {
+	case gjson.String:
+		return value.Str
+	case gjson.JSON:
+		var compact bytes.Buffer
+		_ = json.Compact(&compact, []byte(value.Raw)) // it is valid
+		return compact.String()
+	}
+	return value.Raw
+}
+
+// hasLoneSurrogate reports whether decoding has replaced a part of a string.
+func hasLoneSurrogate(s gjson.Result) bool {
+	const replacement = "\ufffd"
+	n := strings.Count(s.Str, replacement)
+	return n > 0 && n > strings.Count(s.Raw, replacement)+strings.Count(strings.ToLower(s.Raw), `\ufffd`)
+}
+
+func isEntry(object gjson.Result) bool {
+	members := 0
+	object.ForEach(func(_, _ gjson.Result) bool {
+		members++
+		return true
+	})
+	id := object.Get("id").Str
+	_, valid := streams.ParseID([]byte(id), 0)
+	return members == 2 && valid && strings.Contains(id, "-") && object.Get("fields").Type == gjson.JSON
+}
+
+func fieldsOfEntry(entry gjson.Result) ([]string, error) {
+	var raw jsonbytes.Fields
+	err := raw.UnmarshalJSON([]byte(entry.Get("fields").Raw))
+	fields := make([]string, len(raw))
+	for i := range raw {
+		fields[i] = string(raw[i])
+	}
+	return fields, err
+}

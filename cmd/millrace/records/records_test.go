@@ -1,0 +1,94 @@
+package records_test
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"testing/iotest"
+
+	"github.com/millrace-io/millrace/cmd/millrace/records"
+	"github.com/millrace-io/millrace/glob"
+)
+
+// read returns the records as line:name|value, followed by the error.
+func read(in io.Reader, o records.Options) string {
+	var got []string
+	o.Notify = func(string) {}
+	err := records.Read(in, o, func(r records.Record) { got = append(got, fmt.Sprint(r.Line, ":", strings.Join(r.Fields, "|"))) })
+	if err != nil {
+		got = append(got, err.Error())
+	}
+	return strings.Join(got, " ")
+}
+
+func TestInputIsReadOrRejectedWithItsCause(t *testing.T) {
+	for _, row := range []struct {
+		o           records.Options
+		input, want string // * in want matches any text
+	}{
+		{input: "", want: ""},
+		{input: `{"a": 1.50, "b": {"c": [1, 2]}, "a": null, "s": "\u00e9\ud83d\ude00\ufffd"}`, want: "1:a|1.50|b|{\"c\":[1,2]}|a|null|s|é😀\ufffd"},
+		{input: "\ufeff{\"a\":1}\r\n\r\n\ufeff{\"a\":2}", want: "1:a|1 3:a|2"},
+		{input: "[\n{\"a\":\n1},\n{\"a\":2}]\n[]", want: "2:a|1 4:a|2"},
+		{input: "{\n \"a\": 1\n}\n{\n \"a\": 2\n}\n", want: "1:a|1 4:a|2"},
+		{input: `[{"a":1}`, want: "1:a|1 *truncated*"},
+		{input: `[{"a":1}] {"a":2}`, want: "1:a|1 *more data*"},
+		{input: `{"a":1} {"a":2}`, want: "line 1: invalid JSON*"},
+		{input: "{\"a\":1}\n{\"a\":\n{\"a\":3}", want: "1:a|1 line 2: invalid JSON*"},
+		{records.Options{Skip: 2}, "{\"a\":1}\n{\"a\":\n{\"a\":3}", "3:a|3"},
+		{input: "{}", want: "*at least one field"},
+		{input: `{"a":"\ud800"}`, want: "*half of a character*"},
+		{input: "[INFO] started", want: "*--format lines*"},
+		{input: `{"id":"1-0","fields":[["a",{"base64":"/w=="}],["a","2"]]}`, want: "1:a|\xff|a|2"},
+		{records.Options{Format: "json"}, `{"id":"1-0","fields":{"a":1}}`, `1:id|1-0|fields|{"a":1}`},
+		{input: `{"id":"7","fields":{"a":1}}`, want: `1:id|7|fields|{"a":1}`},
+
+		{input: "a,b\r\n1,\"x\r\ny\"\r\n,\r\n007,4", want: "2:a|1|b|x\ny 5:a|007|b|4"},
+		{input: "\ufeffOrders;;\n\na;b;\n1,5;2;\n", want: "4:a|1,5|b|2"},
+		{input: "sep=|\na|b\n1|2\n", want: "3:a|1|b|2"},
+		{input: "\xff\xfea\x00\t\x00b\x00\n\x001\x00\t\x00\xe9\x00", want: "2:a|1|b|é"},
+		{input: "a,b\r1,2\r", want: "2:a|1|b|2"},
+		{input: ",a,b\n0,1,2\n", want: "2:column1|0|a|1|b|2"},
+		{input: "a,b\n\xe9,2\n", want: "line 2: *--encoding*"},
+		{records.Options{Encoding: "windows-1252"}, "a,b\n\xe9,2\n", "2:a|é|b|2"},
+		{input: "a,b;c\n1,2;3\n", want: "*--delimiter"},
+		{input: "ann,1\nbob,2\n", want: "line 1 *--header-line*"},
+		{records.Options{HeaderLine: 2}, "Orders, March\nname,2026,2027\nann,1,2\n", "3:name|ann|2026|1|2027|2"},
+		{input: "a,b\n1,2\n3\n", want: "2:a|1|b|2 line 3: the header has 2 columns*"},
+		{input: "a,b\n1,2\na,b\n", want: "2:a|1|b|2 line 3: the row repeats the header"},
+		{input: "a,b\n1,2\n\"3,4\n5,6\n", want: "2:a|1|b|2 line 3: *quote*"},
+		{records.Options{Format: "csv"}, "a\n1\n", "2:a|1"},
+		{input: "PK\x03\x04", want: "*save it as CSV"},
+
+		{input: "one\r\n\n two", want: "1:data|one 3:data| two"},
+		{input: "hello, world\nbye, world\n", want: "*--format lines"},
+		{records.Options{Field: "line"}, "a,b\n{}", "1:line|a,b 2:line|{}"},
+	} {
+		if got := read(strings.NewReader(row.input), row.o); got != row.want && !glob.Match(row.want, []byte(got)) {
+			t.Errorf("%q: got %q, want %q", row.input, got, row.want)
+		}
+	}
+}
+
+// A reader that fails stands for a pipe that has nothing more yet.
+func TestRecordIsPassedOnBeforeMoreInputArrives(t *testing.T) {
+	for _, input := range []string{"x\n", "{\"a\":1}\n", "[{\"a\":1}", "a,b\n1,2\n"} {
+		emitted := false
+		blocked := readerFunc(func([]byte) (int, error) {
+			if !emitted {
+				t.Errorf("%q waits for more input", input)
+			}
+			return 0, io.ErrNoProgress
+		})
+		in := io.MultiReader(iotest.OneByteReader(strings.NewReader(input)), blocked)
+		if err := records.Read(in, records.Options{Notify: func(string) {}}, func(records.Record) { emitted = true }); !errors.Is(err, io.ErrNoProgress) {
+			t.Errorf("%q: %v", input, err)
+		}
+	}
+}
+
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(b []byte) (int, error) { return f(b) }

@@ -1,0 +1,53 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/millrace-io/millrace/cmd/millrace/admin"
+)
+
+func newSchedule() *cobra.Command {
+	return parentCommand("schedule", "List, add and cancel delayed and recurring entries",
+		newScheduleList(), newScheduleAdd(), newScheduleCancel())
+}
+
+func newScheduleList() *cobra.Command {
+	c := newClientCommand("list stream", "List the scheduled entries of a stream", "  millrace schedule list jobs")
+	limit := c.addLimit()
+	return c.prints(admin.Schedule{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
+		return a.ListScheduled(ctx, args[0], *limit)
+	})
+}
+
+func newScheduleAdd() *cobra.Command {
+	c := newClientCommand("add stream name field=value ...", "Schedule an entry",
+		"  millrace schedule add jobs report --at 'tomorrow 9:00' --every 1d task=report")
+	var when admin.When
+	c.own.Flags.Var(lengthFlag(&when.In), "in", "add the entry after this `duration`")
+	c.own.Flags.Var(parsedFlag{kind: "time", set: func(text string) (err error) {
+		when.At, err = parseFutureTime(text, time.Now())
+		return err
+	}}, "at", "add the entry at this time")
+	c.own.Flags.Var(lengthFlag(&when.Every), "every", "repeat it after each `duration`")
+	c.own.Flags.BoolVar(&when.Replace, "replace", false, "overwrite a scheduled entry with this name")
+	return c.prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
+		fields, err := splitPairs(args[2:])
+		if err := cmp.Or(err, c.require("in", "at", "every"), c.exclude("in", "at")); err != nil {
+			return nil, err
+		}
+		when.In = cmp.Or(when.In, when.Every)
+		return a.AddScheduled(ctx, args[0], args[1], when, fields)
+	})
+}
+
+func newScheduleCancel() *cobra.Command {
+	c := newClientCommand("cancel stream name", "Cancel a scheduled entry", "  millrace schedule cancel jobs report")
+	return c.prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
+		return a.CancelScheduled(ctx, args[0], args[1])
+	})
+}

@@ -1,0 +1,145 @@
+package integration
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
+)
+
+func TestCLICopiesBytesWithNarrowRights(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "starts the program for each step")
+	onEachKind(t, "stream topic redis", func(sh *shell) {
+		fields := []any{"a", "\xff\x00", "a", "\x1b[2J\u009b\u202e\x7f", "\xfe", "", "k", "$(id)"}
+		for range 12 {
+			mustDo(sh.T, sh.Client, append([]any{"XADD", "original", "*"}, fields...)...)
+		}
+		sh.do("XGROUP CREATE s g 0 MKSTREAM")
+		sh.do("ACL SETUSER reader on nopass ~original +xrange +xrevrange")
+		sh.do("ACL SETUSER writer on >pw ~s +xadd")
+		sh.do("ACL SETUSER worker on nopass ~s +xreadgroup +xack")
+		sh.succeeds("millrace tail original --all --user reader | millrace produce s -u redis://writer:pw@$MILLRACE_ADDR", "Stored 12 records")
+		if copied := sh.do("XRANGE s - +"); strings.Count(copied, fmt.Sprint(fields)) != 12 {
+			sh.Errorf("copied %q", copied)
+		}
+		last := sh.succeeds("millrace tail s", "only the last 10")
+		all := sh.succeeds("millrace consume s -g g -n 12 --user worker", last[:strings.Index(last, "Printed")])
+		if strings.ContainsAny(all, "\x1b\u009b\u202e\x7f") || !strings.HasPrefix(sh.do("XPENDING s g"), "[0 ") {
+			sh.Errorf("printed %q, pending %s", all, sh.do("XPENDING s g"))
+		}
+		sh.start("echo x | millrace produce s --user reader").exits(1, "NOPERM", "Nothing was stored")
+		sh.start(`printf '{"a":1}\n\n{\n{"a":3}' | millrace produce s`).exits(1, "line 3", "Stored 1 record", "--skip 1", "--skip 2")
+		sh.start("millrace consume s -g g > /dev/full").exits(1, "no space")
+		sh.succeeds("millrace consume s -g g -n 1", `"a": "1"`)
+	})
+}
+
+func TestProduceKeepsOrderWhileTheStreamIsFull(t *testing.T) {
+	onEachKind(t, "topic stream", func(sh *shell) {
+		sh.do("XGROUP CREATE s g 0 MKSTREAM")
+		sh.do("XQ.SET s MAXLEN 0 ACKED REFUSE 7 PERSHARD")
+		producer := sh.start("millrace produce s")
+		fmt.Fprint(producer.input, numbered(0, 200))
+		producer.input.Close()
+		producer.awaits("The stream is full")
+		wantNumbered(sh.T, sh.succeeds("millrace consume s -g g -n 200"), 200)
+		producer.exits(0, "Stored 200 records")
+	})
+}
+
+func TestProduceStopsIfItCannotDeduplicate(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "waits for a reply to time out")
+	t.Parallel()
+	p := serve(t, t.TempDir(), "--stream-idmp-duration", "1")
+	sh := newShell(t, p.Addr)
+	producer := sh.start("millrace produce s")
+	fmt.Fprint(producer.input, numbered(0, 3))
+	waittest.Until(t, "a slow pipe is flushed", func() bool { return sh.do("XLEN s") == "3" })
+	must.OK(t, p.Freeze())
+	fmt.Fprint(producer.input, numbered(3, 5))
+	producer.awaits("is unavailable")
+	must.OK(t, p.Thaw())
+	producer.exits(1, "deduplication window", "Stored 3 records", "Lines 4 to 5 may or may not be stored")
+}
+
+func TestTailWarnsOfATrimDuringAnOutage(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "one goroutine")
+	onEachKind(t, "stream topic redis", func(sh *shell) {
+		sh.do("XADD s * k 1 n first")
+		follower := sh.start("millrace tail s -f")
+		waittest.Until(sh, "it is blocked", func() bool { return strings.Contains(sh.do("INFO clients"), "blocked_clients:1") })
+		must.OK(sh, follower.Process.Signal(syscall.SIGSTOP))
+		for _, command := range []string{"CLIENT KILL TYPE normal", "XADD s * k 1 n missed", "XADD s MAXLEN 1 * k 1 n last"} {
+			sh.do(command)
+		}
+		must.OK(sh, follower.Process.Signal(syscall.SIGCONT))
+		follower.awaits("last")
+		if out := follower.output(); strings.Contains(out, "missed") == strings.Contains(out, "trimmed") || strings.Count(out, "first") != 1 {
+			sh.Error(out)
+		}
+		sh.succeeds("seq 5000 | millrace produce s && millrace tail s --all | head -n 1")
+	})
+}
+
+func TestConsumeRunsAProgramForEachJob(t *testing.T) {
+	const worker = `case "$(cat)$JOB_ATTEMPT" in
+		*flaky*1) echo busy >&2; exit 1 ;;
+		*poison*) echo invalid >&2; exit 65 ;;
+		*slow*) echo started; sleep 1000 ;;
+		*) echo "done $JOB_STREAM $JOB_GROUP $JOB_ATTEMPT" ;;
+		esac`
+	onEachKind(t, "topic stream redis", func(sh *shell) {
+		must.OK(sh, os.WriteFile(filepath.Join(sh.dir, "worker"), []byte(worker), 0o600))
+		sh.do("XGROUP CREATE s g 0 MKSTREAM")
+		queue, user := strings.HasSuffix(sh.Name(), "topic"), "default"
+		if queue {
+			user = "ann"
+			sh.do("ACL SETUSER ann on nopass ~s +xreadgroup +xack +xpending +xclaim +xq.info +xq.nack +xq.touch")
+			sh.do("XQ.SET s GROUP g ACKWAIT 600000 BACKOFF 1 1 DEADLETTER 5 dead")
+		}
+		consume := func(flags string) *background {
+			return sh.start("millrace consume s -g g --claim-after 10m --user " + user + " --exec sh " + flags + " -- worker")
+		}
+		sh.do("XADD s * k flaky")
+		sh.do("XADD s * k poison")
+		consume("--concurrency 2 -n 3").exits(0, `attempt 1: "busy"`, `permanently: "invalid"`, "done s g 2")
+		if queue {
+			sh.succeeds("millrace dlq list s --json", `"error": "invalid"`, `"k": "poison"`)
+		} else {
+			sh.succeeds("millrace group pending s g", "parked")
+		}
+		sh.do("XADD s * k slow")
+		stopped := consume("--drain 10ms")
+		stopped.awaits("started")
+		must.OK(sh, stopped.Process.Signal(syscall.SIGTERM))
+		stopped.exits(0, "--drain has expired")
+		consume("-n 1 --timeout 200ms").exits(0, "attempt 1", "timed out")
+	})
+}
+
+func TestConsumeKeepsALongJobUntilItIsLost(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "waits for heartbeats")
+	onEachKind(t, "topic redis", func(sh *shell) {
+		id, flags := sh.do("XADD s * k 1"), "--claim-after 10m"
+		sh.do("XGROUP CREATE s g 0")
+		if strings.HasSuffix(sh.Name(), "topic") {
+			sh.do("XQ.SET s GROUP g ACKWAIT 1000 BACKOFF 5 7")
+			flags = "--ack-wait 10m"
+		}
+		worker := sh.start("millrace consume s -g g -n 1 --consumer w " + flags + " --exec sh -- -c 'echo started; sleep 1000'")
+		worker.awaits("started")
+		sh.do("XCLAIM s g w 0 " + id + " IDLE 300000 JUSTID")
+		waittest.Until(sh, "a heartbeat", func() bool { return sh.do("XPENDING s g IDLE 300000 - + 1") == "[]" })
+		sh.do("XCLAIM s g other 0 " + id + " JUSTID")
+		worker.exits(0, "no longer owns it")
+		if flags == "--ack-wait 10m" && !strings.Contains(sh.do("XQ.INFO s g"), "[ACKWAIT 600000 BACKOFF 5 7]") {
+			sh.Error(sh.do("XQ.INFO s g"))
+		}
+	})
+}

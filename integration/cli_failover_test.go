@@ -1,0 +1,90 @@
+package integration
+
+import (
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/redistest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
+)
+
+// All commands are connected to the leader of a playground when it is killed.
+func TestCLIOutlastsTheLeader(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
+	t.Parallel()
+	host := newShell(t, ports.Reserve(t))
+	playground := host.start("MILLRACE_REQUIREPASS=ignored millrace playground --port 0")
+	playground.awaits("Ctrl-C")
+	leader := regexp.MustCompile(`(\S+) +(\d+) +leader`).FindStringSubmatch(playground.output())
+	sh := newShell(t, leader[1])
+	sh.do("XQ.TOPIC topic SHARDS 4 KEY k")
+	const count = 3000
+	var producers, readers, benches []*background
+	for name, flags := range map[string]string{"stream": "", "topic": " --shards 4"} {
+		producer := sh.start("millrace produce " + name)
+		fmt.Fprint(producer.input, numbered(0, 10))
+		producers, benches = append(producers, producer), append(benches, sh.start("millrace bench --rate 50 --duration 1h --consumers 1"+flags))
+		readers = append(readers, sh.start("millrace tail -f --all "+name), sh.start("millrace consume -g g --ack-wait 10m --exclusive "+name))
+	}
+	for i, reader := range readers {
+		reader.awaits(`"n": "9"`)
+		benches[i/2].awaits("Writing")
+	}
+	for _, producer := range producers {
+		fmt.Fprint(producer.input, numbered(10, count/2))
+	}
+	pid, _ := strconv.Atoi(leader[2])
+	must.OK(t, syscall.Kill(pid, syscall.SIGKILL))
+	follower := regexp.MustCompile(`(\S+) +\d+ +follower`).FindStringSubmatch(playground.output())
+	sh.succeeds(fmt.Sprintf("millrace group create topic other -u 'redis://%s?addr=%s'", leader[1], follower[1]))
+	for _, producer := range producers {
+		fmt.Fprint(producer.input, numbered(count/2, count))
+		producer.input.Close()
+		producer.exits(0, "is unavailable", "Stored 3,000 records")
+	}
+	for _, reader := range readers {
+		for n := count - 10; n < count; n++ {
+			reader.awaits(fmt.Sprintf(`"n": "%d"`, n))
+		}
+		wantNumbered(t, reader.output(), count)
+	}
+	for _, bench := range benches {
+		bench.awaits("Connected")
+		must.OK(t, bench.Process.Signal(syscall.SIGINT))
+		bench.exits(0, "fsync always", ": 0 lost, 0 duplicated, 0 reordered")
+	}
+	playground.awaits("runs again")
+	must.OK(t, playground.Process.Signal(syscall.SIGINT))
+	playground.exits(0)
+	if left, _ := filepath.Glob(filepath.Join(host.dir, "millrace-*")); len(left) > 0 || redistest.Answers(follower[1]) {
+		t.Errorf("the playground has left a node, or %v", left)
+	}
+}
+
+func TestBenchReportsWhatAKilledRedisLoses(t *testing.T) {
+	t.Parallel()
+	addr := ports.Reserve(t)
+	args := []string{"--port", portOf(addr), "--bind", "127.0.0.1", "--save", "", "--dir", t.TempDir()}
+	server, ended := redistest.Run(t, addr, redistest.Program(t), args...)
+	sh := newShell(t, addr)
+	bench := sh.start("millrace bench --rate 200 --duration 1h --producers 1 --pipeline 1")
+	waittest.Until(t, "acknowledged entries", func() bool {
+		return sh.XLen(t.Context(), sh.RandomKey(t.Context()).Val()).Val() > 1
+	})
+	must.OK(t, server.Kill())
+	<-ended
+	redistest.Run(t, addr, redistest.Program(t), args...)
+	bench.awaits("Connected")
+	must.OK(t, bench.Process.Signal(syscall.SIGINT))
+	if out := bench.exits(1, "fsync never", " lost,"); strings.Contains(out, ": 0 lost") {
+		t.Error(out)
+	}
+}
