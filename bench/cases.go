@@ -33,6 +33,7 @@ func cases() []*testCase {
 	all = append(all, backupCases()...)
 	all = append(all, archiveCases()...)
 	all = append(all, importCases()...)
+	all = append(all, cliCases()...)
 	all = append(all, jetstreamCases()...)
 	all = append(all, apiCases()...)
 	all = append(all, followCases()...)
