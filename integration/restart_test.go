@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -98,6 +99,7 @@ func TestRestartIsRejectedIfTheNodeWouldNotStart(t *testing.T) {
 		{"backup-key-file: " + dir + "/missing", "", "missing"},
 		{"tls-addr: 127.0.0.1:0\ntls-auth-clients: no\ntls-cert-file: " + users + "\ntls-key-file: " + users, "", "tls-"},
 		{"cluster-addr: " + taken.Addr().String(), "", "in use"},
+		{"unixsocket: " + dir + "/no/socket", "", "unixsocket"},
 		{"", "half a binary", "exec format error"},
 		{"", older, "version 0.4.0, but feature level"},
 		{"fsync: sometimes", older, "fsync"},
@@ -131,8 +133,23 @@ func awaitRestart(t *testing.T, c *redis.Client, id string) {
 func TestClusterRestartsNodes(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "restarts the nodes of a cluster for 10 s or more; see TestChaos")
 	t.Parallel()
-	c := serveCluster(t)
+	file := filepath.Join(t.TempDir(), "millrace.yaml")
+	configure := func(secret, alternate string) {
+		must.OK(t, os.WriteFile(file, fmt.Appendf(nil, "cluster-secret: %s\ncluster-secret-alternate: %s", secret, alternate), 0o600))
+	}
+	configure("old", "new")
+	c := newTrio(t, t.TempDir())
+	for _, m := range c.nodes {
+		copy(m.args[slices.Index(m.args, "--cluster-secret"):], []string{"--config", file})
+	}
+	c.form()
 	ask := c.nodes[0].client()
+	c.awaitStable()
+	configure("unknown", "old")
+	if got := fmt.Sprint(ask.Do(t.Context(), "MILLRACE", "RESTART").Err()); !strings.Contains(got, "rejects the new cluster-secret") {
+		t.Fatalf("with a secret that no other node has: %s", got)
+	}
+	configure("new", "old")
 	for _, m := range c.nodes[1:] {
 		other := m.client()
 		id := infoField(t, other, "server", "run_id")

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
@@ -36,7 +38,7 @@ func (n *Node) startObstacle() string {
 	if c := next.Config; err == nil && c != nil {
 		discard := func(...commands.UserChange) error { return nil }
 		silent := slog.New(slog.DiscardHandler)
-		err = cmp.Or(checkKeys(c), certs.New(silent).Load(c), n.checkMembership(c), n.loadUsersOf(c, discard, silent), n.tryNewAddrs(c))
+		err = cmp.Or(checkKeys(c), certs.New(silent).Load(c), n.checkMembership(ctx, c), n.loadUsersOf(c, discard, silent), n.tryNewAddrs(c), tryNewSocket(c))
 	}
 	if err == nil {
 		return ""
@@ -56,10 +58,13 @@ func (n *Node) checkDowngrade(version string) error {
 	return nil
 }
 
-func (n *Node) checkMembership(c *config.Config) error {
+func (n *Node) checkMembership(ctx context.Context, c *config.Config) error {
 	if c.Clustered() {
-		_, err := certs.ForNode(c, c.ClusterAddr)
-		return err
+		secure, err := certs.ForNode(c, c.ClusterAddr)
+		if err != nil || n.membership == nil || c.Dir != n.live.Config().Dir {
+			return err
+		}
+		return n.membership.Cluster.TryCredentials(ctx, c.ClusterSecret, secure)
 	}
 	if n.membership != nil && c.Dir == n.live.Config().Dir {
 		return errors.New("the node is a member of a cluster: cluster-addr must be set")
@@ -81,10 +86,25 @@ func (n *Node) tryNewAddrs(c *config.Config) error {
 			port = "0"
 		}
 		ln, err := resp.ListenTCP(n.outside.Listen, net.JoinHostPort(host, port))
+		if errors.Is(err, syscall.EADDRINUSE) {
+			err = syscall.EADDRINUSE // without the advice for addr
+		}
 		if err != nil {
 			return fmt.Errorf("listen on %s: %w", addr, err)
 		}
 		_ = ln.Close() // it has no connections
 	}
 	return nil
+}
+
+// tryNewSocket returns an error if the Unix socket cannot be created. Startup replaces an unused one.
+func tryNewSocket(c *config.Config) error {
+	if info, err := os.Lstat(c.UnixSocket); c.UnixSocket == "" || err == nil && info.Mode()&os.ModeSocket != 0 {
+		return nil
+	}
+	ln, err := net.Listen("unix", c.UnixSocket)
+	if err != nil {
+		return fmt.Errorf("unixsocket: %w", err)
+	}
+	return ln.Close()
 }
