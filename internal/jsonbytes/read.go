@@ -4,14 +4,17 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"strings"
 )
 
 // Text decodes the output of AppendText. It accepts a number or a boolean as its literal text. It is nil only for null.
 type Text []byte
 
 var (
-	errText   = errors.New(`expected a string or {"base64": "..."}`)
-	errFields = errors.New(`expected fields as an object or as pairs, [["name", "value"]]`)
+	errText      = errors.New(`expected a string or {"base64": "..."}`)
+	errSurrogate = fmt.Errorf(`%w: a \u escape is half of a character`, errText)
+	errFields    = errors.New(`expected fields as an object or as pairs, [["name", "value"]]`)
 )
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -31,6 +34,9 @@ func (t *Text) UnmarshalJSON(b []byte) error {
 	case '"':
 		var s string
 		err := json.Unmarshal(b, &s)
+		if HasLoneSurrogate(b, s) {
+			return errSurrogate
+		}
 		*t = append(Text{}, s...)
 		return err
 	default:
@@ -82,4 +88,11 @@ func pairsOfObject(b []byte) (pairs [][]Text, err error) {
 		pairs = append(pairs, pair)
 	}
 	return pairs, err
+}
+
+// HasLoneSurrogate reports whether decoding a JSON string has replaced a part of it.
+func HasLoneSurrogate[T string | []byte](encoded T, decoded string) bool {
+	const replacement = "\ufffd"
+	n := strings.Count(decoded, replacement)
+	return n > 0 && n > strings.Count(string(encoded), replacement)+strings.Count(strings.ToLower(string(encoded)), `\ufffd`)
 }

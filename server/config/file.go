@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -70,6 +71,9 @@ func readDocument(body []byte) ([]*yaml.Node, error) {
 // numbers 83 and 7.4.
 func (s *Setting) textOf(node *yaml.Node) (string, error) {
 	node = cmp.Or(node.Alias, node)
+	if node.Style&yaml.TaggedStyle != 0 && !slices.Contains([]string{"!!str", "!!int", "!!float", "!!bool", "!!binary", "!!seq"}, node.Tag) {
+		return "", errors.New("must be quoted, or YAML drops the word that begins with !")
+	}
 	var value any
 	if err := node.Decode(&value); err != nil {
 		return "", errors.New(oneLine(err))

@@ -297,3 +297,14 @@ func TestClusterWideValuesKeepTheUnitsOfOlderReleases(t *testing.T) {
 		t.Errorf("%q, %q", c.StreamMemory, c.GroupMayLag)
 	}
 }
+
+func TestPasswordIsNotTakenForAYAMLTag(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "millrace.yaml")
+	t.Setenv("MILLRACE_CONFIG", file)
+	for _, password := range []string{"!abc", "!abc def", "!!abc", "!"} {
+		must.OK(t, os.WriteFile(file, []byte("requirepass: "+password), 0o600))
+		if c, err := config.Load(pflag.NewFlagSet("", pflag.ContinueOnError)); err == nil {
+			t.Errorf("%s is read as %q", password, c.RequirePass)
+		}
+	}
+}

@@ -99,7 +99,7 @@ func (p *parser) fieldsOf(text string) (fields []string, err error) {
 	}
 	fields = make([]string, 0, 12)
 	object.ForEach(func(name, value gjson.Result) bool {
-		if hasLoneSurrogate(name) || hasLoneSurrogate(value) {
+		if jsonbytes.HasLoneSurrogate(name.Raw, name.Str) || jsonbytes.HasLoneSurrogate(value.Raw, value.Str) {
 			err = errors.New(`a \u escape is half of a character: pass --format lines to store the JSON unchanged`)
 		}
 		fields = append(fields, name.Str, textOf(value))
@@ -118,13 +118,6 @@ func textOf(value gjson.Result) string {
 		return compact.String()
 	}
 	return value.Raw
-}
-
-// hasLoneSurrogate reports whether decoding has replaced a part of a string.
-func hasLoneSurrogate(s gjson.Result) bool {
-	const replacement = "\ufffd"
-	n := strings.Count(s.Str, replacement)
-	return n > 0 && n > strings.Count(s.Raw, replacement)+strings.Count(strings.ToLower(s.Raw), `\ufffd`)
 }
 
 func isEntry(object gjson.Result) bool {

@@ -239,9 +239,9 @@ func parseOne(text string, f protoreflect.FieldDescriptor) (protoreflect.Value, 
 func readText(text json.RawMessage) ([]byte, error) {
 	switch {
 	case len(text) > 0 && text[0] == '"':
-		var s string
-		err := json.Unmarshal(text, &s)
-		return []byte(s), err
+		var s jsonbytes.Text
+		err := s.UnmarshalJSON(text)
+		return s, err
 	case len(text) > 0 && text[0] == '{':
 		encoded := base64Of(text)
 		var decoded []byte

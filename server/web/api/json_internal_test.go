@@ -115,3 +115,9 @@ func TestSpellingsOfATime(t *testing.T) {
 		}
 	}
 }
+
+func TestHalfOfACharacterIsRejected(t *testing.T) {
+	if fields, err := readFields([]byte(`{"a": "\ud800"}`)); err == nil {
+		t.Errorf("stored %v", fields)
+	}
+}
