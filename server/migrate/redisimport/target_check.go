@@ -217,6 +217,10 @@ func (c *targetCheck) topic(t *merged.Topic) {
 		for s := range t.Shards {
 			c.space.needed.add(keySize{entries: s.EntryBytes()})
 		}
+		c.wait()
+		if c.err == nil && c.node.do("XLEN", name).Val() != int64(0) && !c.node.mayStage(t) {
+			c.space.unstaged = name
+		}
 	}
 }
 

@@ -108,6 +108,9 @@ func TestRejectedReplaceChangesNothing(t *testing.T) {
 			t.Errorf("with %s: imported %s", rules, got)
 		}
 	}
+	n.do("XADD jobs * f " + strings.Repeat("x", 2<<20))
+	must.OK(t, n.run("backup --fast --to large"))
+	n.rejects("large", "-xq.restore -millrace", "may not fit")
 }
 
 func TestRejectedReplaceOfLargeKeysChangesNothing(t *testing.T) {
