@@ -84,6 +84,10 @@ func TestTailWarnsOfATrimDuringAnOutage(t *testing.T) {
 			sh.Error(out)
 		}
 		sh.succeeds("seq 5000 | millrace produce s && millrace tail s --all | head -n 1")
+		sh.do("XTRIM s MAXLEN 100")
+		if out := sh.succeeds("millrace tail s --all > /dev/null"); out != "" {
+			sh.Errorf("after an earlier trim: %s", out)
+		}
 	})
 }
 
@@ -141,5 +145,18 @@ func TestConsumeKeepsALongJobUntilItIsLost(t *testing.T) {
 		if flags == "--ack-wait 10m" && !strings.Contains(sh.do("XQ.INFO s g"), "[ACKWAIT 600000 BACKOFF 5 7]") {
 			sh.Error(sh.do("XQ.INFO s g"))
 		}
+	})
+}
+
+func TestConsumeEndsIfItsOutputIsClosedOrBlocked(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "starts the program for each step")
+	onEachKind(t, "stream", func(sh *shell) {
+		sh.do("XADD s * f " + strings.Repeat("x", 2<<20))
+		sh.succeeds("millrace consume s -g g --ack-wait 1h --max-attempts 1 --exec cat | head -c 1")
+		blocked := sh.start("mkfifo unread; exec millrace consume s -g g --drain 1ms 1<>unread")
+		waittest.Until(sh, "the job is delivered again", func() bool { return strings.Contains(sh.do("XQ.INFO s"), "in-flight 1") })
+		must.OK(sh, blocked.Process.Signal(syscall.SIGTERM))
+		blocked.exits(0)
+		sh.succeeds("millrace group pending s g --json", `"deliveries": 0`)
 	})
 }

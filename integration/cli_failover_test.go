@@ -88,3 +88,13 @@ func TestBenchReportsWhatAKilledRedisLoses(t *testing.T) {
 		t.Error(out)
 	}
 }
+
+func TestBenchCountsTheEntriesThatAStallDelays(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "waits for a pause")
+	onEachKind(t, "redis", func(sh *shell) {
+		bench := sh.start("millrace bench --rate 50 --duration 1s --producers 2 --pipeline 50")
+		bench.awaits("Writing")
+		sh.do("CLIENT PAUSE 2500 WRITE")
+		bench.exits(0, "50 acknowledged")
+	})
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"os/exec"
 	"regexp"
@@ -11,13 +12,19 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/cmd/millrace/admin"
+	cliclient "github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // shell runs command lines, in which millrace connects to one server.
@@ -193,5 +200,37 @@ func TestCLIAsksBeforeItDeletesOrSkips(t *testing.T) {
 		sh.succeeds("millrace group seek s g --to end -y --user ann && millrace group list s --json", `"lag": 0`)
 		sh.succeeds("millrace stream delete s -y --user ann")
 		sh.start("millrace tail s").exits(1, "no such stream")
+	})
+}
+
+func TestCLIChangesNoMoreThanItSays(t *testing.T) {
+	onEachKind(t, "topic", func(sh *shell) {
+		server := &cliclient.Server{Notify: func(string) {}, Dial: func(addr string) (*redisconn.Conn, error) {
+			socket, err := net.Dial("tcp", addr)
+			return redisconn.New(socket, patience), err
+		}}
+		ctx := sh.T.Context()
+		session, err := server.Connect(ctx, sh.Options().Addr)
+		must.OK(sh, err)
+		defer session.Close()
+		a := admin.Admin{Session: session, Confirm: func(string) error {
+			sh.do("XADD s * k 1") // while the user reads the question
+			return nil
+		}}
+		sh.do("XADD s * k 1")
+		first, firstErr := a.TrimTo(ctx, "s", 0)
+		second, err := a.TrimBefore(ctx, "s", streams.MaxID)
+		if first.Entries != 1 || second.Entries != 1 {
+			sh.Error(first, firstErr, second, err)
+		}
+		for k := range 8 {
+			_, err := a.AddScheduled(ctx, "s", "name", admin.When{In: time.Hour, Replace: k%2 == 0}, []string{"k", fmt.Sprint(k)})
+			if list, _ := a.ListScheduled(ctx, "s", 9); len(list.Scheduled) != 1 || (err == nil) != (k%2 == 0) {
+				sh.Error(list, err)
+			}
+		}
+		if err := a.Join(ctx, "s", "g", admin.Settings{Set: []overview.Text{"BATCH", "5"}}); err == nil || sh.do("XINFO GROUPS s") != "[]" {
+			sh.Error(err, sh.do("XINFO GROUPS s"))
+		}
 	})
 }

@@ -97,7 +97,7 @@ func (c *clientCommand) connected(f func(*client.Session) error) error {
 	}
 	to, ctx := c.to, context.WithoutCancel(c.Context())
 	to.wait = min(max(to.wait, 5*time.Second), replyWithin) // longer than any blocking read
-	server := &client.Server{Wait: c.to.wait, Database: database, Notify: c.notify}
+	server := &client.Server{Wait: c.to.wait, WaitsAtStart: c.Flags().Changed("wait"), Database: database, Notify: c.notify}
 	server.Dial = func(addr string) (*redisconn.Conn, error) { return to.connectTo(ctx, addr, node) }
 	s, err := server.Connect(ctx, addrs...)
 	if err != nil {

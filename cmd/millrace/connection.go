@@ -122,7 +122,7 @@ func (co *connection) loginWithoutPassword(ctx context.Context, conn *redisconn.
 		}
 	}
 	if err := conn.Do(ctx, "AUTH", co.user, "").Err(); err != nil {
-		return fmt.Errorf("authenticate as %s without a password: %w", co.user, err)
+		return fmt.Errorf("authenticate as %s without a password (see --password-file): %w", co.user, err)
 	}
 	return nil
 }

@@ -58,7 +58,7 @@ func parseLength(text string) (time.Duration, error) {
 	part := durationPart.FindStringSubmatch(text)
 	d, ok := parseAgo(text)
 	if !ok || part == nil || d < time.Millisecond || strings.HasSuffix(text, "ago") {
-		return 0, errors.New("must be a duration with a unit, such as 500ms, 30s, 1.5h or 7d")
+		return 0, errors.New("must be a duration of at least 1ms, with a unit, such as 30s, 1.5h or 7d")
 	}
 	return d, numeral.Check(part[1])
 }

@@ -62,7 +62,7 @@ func addFlags(cmd *cobra.Command, groups []config.FlagGroup) {
 		if cmd.HasExample() {
 			fmt.Fprintf(w, "\nExamples:\n%s\n", cmd.Example)
 		}
-		width := columns(w)
+		width := columns(os.Stdout) // w is a buffer of cobra
 		for _, group := range groups {
 			fmt.Fprintf(w, "\n%s:\n%s", group.Title, group.Flags.FlagUsagesWrapped(width))
 		}

@@ -43,6 +43,8 @@ func newProduce() *cobra.Command {
 			return fmt.Errorf("%w; to read a file, use --from", err)
 		case fields != nil && c.require("from", "format", "encoding", "field", "delimiter", "header-line", "skip") == nil:
 			return usageError{errors.New("fields in the arguments cannot be combined with the flags for input")}
+		case strings.Contains(args[0], "=") && (fields != nil || canAsk(c.Command) && *from == "-"):
+			return usageError{fmt.Errorf("%q looks like a field: name the stream first", args[0])}
 		case o.Input.Field != "" && cmp.Or(o.Input.Format, "lines") != "lines":
 			return c.exclude("field", "format")
 		}
@@ -84,6 +86,9 @@ func (c *clientCommand) produceFrom(path string, s *client.Session, o produce.Op
 	if path == "-" && canAsk(c.Command) {
 		c.notify("Type one record per line, and Ctrl-D at the end.")
 		o.Progress = func(int) {}
+	}
+	if c.Flags().Changed("producer") {
+		c.notify("Record numbers that this producer has already stored are counted, not added.")
 	}
 	result, err := produce.Run(c.Context(), s, o, in)
 	if err == nil {

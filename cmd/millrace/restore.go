@@ -16,7 +16,7 @@ func newRestore() *cobra.Command {
 	var point recoveryPoint
 	cmd := &cobra.Command{
 		Use:   "restore file",
-		Short: "Restore a backup, or any recovery point of an archive, to a new data directory",
+		Short: "Restore a backup or an archive to a new data directory",
 		Long: "Create a new data directory from a backup. The directory must not exist yet, and is not created if the backup\n" +
 			"is corrupt. Use - to read the backup from standard input. The restored directory bootstraps a new cluster:\n" +
 			"start a node on it, then join empty nodes to that node.\n\n" +

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -39,6 +40,9 @@ func newScheduleAdd() *cobra.Command {
 		fields, err := splitPairs(args[2:])
 		if err := cmp.Or(err, c.require("in", "at", "every"), c.exclude("in", "at")); err != nil {
 			return nil, err
+		}
+		if strings.Contains(args[1], "=") {
+			return nil, usageError{fmt.Errorf("%q looks like a field: a name for the entry comes first", args[1])}
 		}
 		when.In = cmp.Or(when.In, when.Every)
 		return a.AddScheduled(ctx, args[0], args[1], when, fields)

@@ -73,7 +73,10 @@ func newStreamTrim() *cobra.Command {
 		if err := cmp.Or(c.require("keep", "before"), c.exclude("keep", "before")); err != nil {
 			return nil, err
 		}
-		return a.Trim(ctx, args[0], keep, before)
+		if keep < 0 {
+			return a.TrimBefore(ctx, args[0], before)
+		}
+		return a.TrimTo(ctx, args[0], keep)
 	})
 }
 

@@ -39,30 +39,43 @@ func (a *Admin) CreateGroup(ctx context.Context, stream, group string, position 
 		return Done{}, err
 	}
 	if err := a.alter(ctx, settings, stream, "GROUP", group); err != nil {
-		return Done{}, fmt.Errorf("group %q was created without its settings (use millrace group set): %w", group, err)
+		return Done{}, a.undoCreate(ctx, stream, group, err)
 	}
 	return done(0, "Created group %q.", group), nil
 }
 
+// undoCreate deletes a new group whose settings were rejected. Unused, it would hold back ACKED retention.
+func (a *Admin) undoCreate(ctx context.Context, stream, group string, cause error) error {
+	consumers, err := a.Do(ctx, "XINFO", "CONSUMERS", stream, group).Slice()
+	if err != nil || len(consumers) > 0 || a.Do(ctx, "XGROUP", "DESTROY", stream, group).Err() != nil {
+		return fmt.Errorf("group %q was created without its settings (use millrace group set): %w", group, cause)
+	}
+	return cause
+}
+
 // Join prepares a group for a worker, who need not be allowed to create it.
 func (a *Admin) Join(ctx context.Context, stream, group string, settings Settings) error {
-	joining := *a
-	switch err := a.Do(ctx, "XGROUP", "CREATE", stream, group, 0, "MKSTREAM").Err(); {
-	case err == nil:
-		a.Server.Notify(fmt.Sprintf("Created group %q, which starts at the first entry.", group))
-		joining.Confirm = func(string) error { return nil }
-	case !client.HasCode(err, "BUSYGROUP", "NOPERM", "OOM", "MISCONF"):
+	err := a.Do(ctx, "XGROUP", "CREATE", stream, group, 0, "MKSTREAM").Err()
+	if client.HasCode(err, "BUSYGROUP", "NOPERM", "OOM", "MISCONF") {
+		_, err = a.SetGroup(ctx, stream, group, settings)
 		return err
 	}
-	if settings.IsEmpty() {
-		return nil
+	if err != nil {
+		return err
 	}
-	_, err := joining.SetGroup(ctx, stream, group, settings)
-	return err
+	unasked := Admin{a.Session, func(string) error { return nil }}
+	if _, err := unasked.SetGroup(ctx, stream, group, settings); err != nil {
+		return a.undoCreate(ctx, stream, group, err)
+	}
+	a.Server.Notify(fmt.Sprintf("Created group %q at the start of stream %q.", group, stream))
+	return nil
 }
 
 // SetGroup changes the settings of a group.
 func (a *Admin) SetGroup(ctx context.Context, stream, group string, settings Settings) (Done, error) {
+	if settings.IsEmpty() {
+		return Done{}, nil
+	}
 	g, err := a.describeGroup(ctx, stream, group)
 	if err != nil {
 		return Done{}, err
@@ -105,6 +118,9 @@ func (a *Admin) Seek(ctx context.Context, stream, group string, position streams
 		effect = fmt.Sprintf("skips up to %s, and delivers up to %d again", countEntries(skipped), replayed)
 	} else if skipped > 0 {
 		effect = "skips " + countEntries(skipped)
+	}
+	if g.Pending > 0 {
+		effect += ", and keeps " + overview.Number(int64(g.Pending)) + " pending"
 	}
 	if skipped+replayed > 0 {
 		if err := a.Confirm(effect); err != nil {

@@ -90,11 +90,40 @@ func (a *Admin) AddScheduled(ctx context.Context, stream, name string, when When
 	for _, text := range fields {
 		args = append(args, text)
 	}
-	added, err := a.Change(ctx, args...).Int()
-	if err == nil && added == 0 && !when.Replace {
+	exists, err := a.isScheduledInTopic(ctx, stream, name)
+	added := 0
+	if err == nil && (when.Replace || !exists) {
+		added, err = a.Change(ctx, args...).Int()
+	}
+	switch {
+	case err != nil:
+	case added == 1 && exists: // the old one is in another shard, and can only be canceled with the new one
+		err = a.Do(ctx, "XQ.CANCEL", stream, name).Err()
+		if err := cmp.Or(err, a.Do(ctx, args...).Err()); err != nil {
+			return Done{}, fmt.Errorf("%q may now be scheduled twice or not at all; check with millrace schedule list: %w", name, err)
+		}
+	case added == 0 && !when.Replace:
 		err = fmt.Errorf("%q is already scheduled: pass --replace to overwrite it", name)
 	}
 	return done(0, "Scheduled %q for %s.", name, when.At.Format(dueLayout)), err
+}
+
+// isScheduledInTopic searches all shards, because the server keeps a name unique only within one.
+func (a *Admin) isScheduledInTopic(ctx context.Context, stream, name string) (bool, error) {
+	if redisconn.FieldsOf(a.Do(ctx, "XQ.LAYOUT", stream).Val()).Text("key") == "" {
+		return false, nil
+	}
+	for after, due := "", int64(0); ; {
+		rows, err := a.Do(ctx, "XQ.SCHEDULED", stream, due, "+", "AFTER", after, "COUNT", 1000).Slice()
+		if len(rows) == 0 {
+			return false, err
+		}
+		for _, row := range rows {
+			if err := redisconn.Scan(redisconn.Value(row), &after, &due); err != nil || after == name {
+				return true, err
+			}
+		}
+	}
 }
 
 // CancelScheduled cancels a scheduled entry.

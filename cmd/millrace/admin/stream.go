@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"time"
@@ -170,24 +171,51 @@ func (a *Admin) countBefore(ctx context.Context, name string, id streams.ID) (in
 	return a.Count(ctx, client.Range{Stream: name, To: last})
 }
 
-// Trim keeps the newest entries of each shard or, if keep is negative, deletes those before an ID.
-func (a *Admin) Trim(ctx context.Context, name string, keep int, before streams.ID) (Done, error) {
+// TrimBefore deletes the entries before an ID that exist now.
+func (a *Admin) TrimBefore(ctx context.Context, name string, before streams.ID) (Done, error) {
+	last, lastErr := a.startAfter(ctx, name, before)
+	s, err := a.describe(ctx, name)
+	if err := cmp.Or(err, lastErr); err != nil {
+		return Done{}, err
+	}
+	before, _ = last.Next()
+	n, err := a.countBefore(ctx, name, before)
+	if err == nil {
+		err = a.confirmTrim(s, n)
+	}
+	if err != nil {
+		return Done{}, err
+	}
+	return a.trim(ctx, name, "MINID", before)
+}
+
+// TrimTo keeps the newest entries of each shard, and as many more as were added during the prompt.
+func (a *Admin) TrimTo(ctx context.Context, name string, keep int) (Done, error) {
 	s, err := a.describe(ctx, name)
 	if err != nil {
 		return Done{}, err
 	}
-	n, command := s.BeyondMaxLen(keep), []any{"XTRIM", name, "MAXLEN", keep}
-	if keep < 0 {
-		command[2], command[3] = "MINID", before
-		n, err = a.countBefore(ctx, name, before)
+	confirmed := s.BeyondMaxLen(keep)
+	if err := a.confirmTrim(s, confirmed); err != nil || confirmed == 0 {
+		return done(0, "Deleted 0 entries."), err
 	}
-	if err != nil || n == 0 {
-		return done(0, "Nothing to trim."), err
-	}
-	if err := a.Confirm(fmt.Sprintf("deletes %s of %s", overview.Number(int64(n)), countEntries(int(s.Length)))); err != nil {
+	s, err = a.describe(ctx, name)
+	if err != nil {
 		return Done{}, err
 	}
-	n, err = a.Change(ctx, command...).Int()
+	added := sort.Search(int(s.Length), func(n int) bool { return s.BeyondMaxLen(keep+n) <= confirmed })
+	return a.trim(ctx, name, "MAXLEN", keep+added)
+}
+
+func (a *Admin) confirmTrim(s *overview.Stream, n int) error {
+	if n == 0 {
+		return nil
+	}
+	return a.Confirm(fmt.Sprintf("deletes %s of %s", overview.Number(int64(n)), countEntries(int(s.Length))))
+}
+
+func (a *Admin) trim(ctx context.Context, name, by string, limit any) (Done, error) {
+	n, err := a.Change(ctx, "XTRIM", name, by, limit).Int()
 	return done(n, "Deleted %s.", countEntries(n)), err
 }
 

@@ -18,7 +18,8 @@ type Server struct {
 	// Dial connects to an address, and logs in.
 	Dial func(addr string) (*redisconn.Conn, error)
 	// Wait is how long a command is retried during an outage. Zero means indefinitely.
-	Wait time.Duration
+	Wait         time.Duration
+	WaitsAtStart bool
 	// Database is selected on each connection, unless it is empty.
 	Database string
 	// Notify receives messages for the user.
@@ -29,10 +30,13 @@ type Server struct {
 	down  bool       // the outage was reported
 }
 
-// Connect opens the first session, to any of addrs. It does not wait for a server that is down.
+// Connect opens the first session, to any of addrs. Unless WaitsAtStart is set, it tries each once.
 func (sv *Server) Connect(ctx context.Context, addrs ...string) (s *Session, err error) {
 	sv.addrs = slices.Clone(addrs)
 	s = sv.Session()
+	if sv.WaitsAtStart {
+		return s, s.Retry(ctx, func(*redisconn.Duplex) error { return nil })
+	}
 	for range addrs {
 		err = s.connect(ctx)
 		if err == nil {
@@ -105,6 +109,8 @@ func (sv *Server) report(addr string, err error) {
 	sv.mu.Lock()
 	defer sv.mu.Unlock()
 	switch {
+	case err != nil && addr != sv.addrs[0]: // another session has already left that node
+		return
 	case err != nil && !sv.down:
 		sv.Notify(fmt.Sprintf("%s is unavailable (%v); retrying.", addr, rootCause(err)))
 	case err == nil && sv.down:

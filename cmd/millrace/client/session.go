@@ -79,8 +79,8 @@ func (s *Session) Retry(ctx context.Context, attempt func(*redisconn.Duplex) err
 		if words := strings.Fields(redisconn.ReplyOf(err)); len(words) == 3 && words[0] == "MOVED" {
 			s.Server.prefer(words[2])
 		} else {
-			s.Server.avoid(s.addr)
 			s.Server.report(s.addr, err)
+			s.Server.avoid(s.addr)
 		}
 		if s.Server.Wait > 0 && time.Since(began) > s.Server.Wait {
 			return fmt.Errorf("%s is unavailable after %v (--wait): %w", s.addr, s.Server.Wait, err)

@@ -24,9 +24,21 @@ const maxError = 2000
 
 // Print returns a handler that writes each job to out.
 func Print(out io.Writer, format client.Format) Handler {
-	return func(_ context.Context, e *client.Entry) error {
-		_, err := out.Write(format(e, nil))
-		return err
+	return func(ctx context.Context, e *client.Entry) error {
+		written := make(chan error, 1)
+		go func() { // a blocked write cannot be interrupted, only abandoned
+			_, err := out.Write(format(e, nil))
+			written <- err
+		}()
+		select {
+		case err := <-written:
+			return err
+		case <-ctx.Done():
+		}
+		if errors.Is(context.Cause(ctx), errLost) { // the worker continues, so the line must be finished
+			return <-written
+		}
+		return ctx.Err()
 	}
 }
 
@@ -51,9 +63,11 @@ func (p *Program) Handle(ctx context.Context, e *client.Entry) error {
 	text := strings.TrimSpace(strings.ToValidUTF8(string(stderr.end), ""))
 	switch state := cmd.ProcessState; {
 	case state == nil:
-		return fmt.Errorf("start the program of --exec: %w", err)
+		return fmt.Errorf("start the program of --exec: %w; check its #! line, and that its lines do not end in CRLF", err)
 	case state.Success():
 		return nil
+	case client.CheckPipe(p.Stdout) != nil: // the job is not at fault
+		return client.CheckPipe(p.Stdout)
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return &Failure{Text: strings.TrimSpace(fmt.Sprintf("%s\ntimed out after %v", text, p.Timeout))}
 	default:

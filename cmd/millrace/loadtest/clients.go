@@ -26,7 +26,7 @@ func (r *run) produce(ctx context.Context, s *client.Session, producer int) (err
 			return err
 		}
 		batch = batch[:0]
-		if ctx.Err() != nil || time.Since(r.began) >= r.Duration {
+		if ctx.Err() != nil || time.Since(r.began) >= r.deadline() {
 			return errTimeUp
 		}
 		return nil
@@ -39,16 +39,27 @@ func (r *run) produce(ctx context.Context, s *client.Session, producer int) (err
 		return flush()
 	}
 	if r.Rate > 0 {
-		client.Sleep(ctx, time.Duration(producer)*time.Second/time.Duration(r.Rate)) // producers take turns
-		err = loadgen.OpenLoop(math.MaxInt, float64(r.Rate)/float64(r.Producers), add, flush)
+		// Producers take turns.
+		n := (int(math.Ceil(float64(r.Rate)*r.Duration.Seconds())) + r.Producers - 1 - producer) / r.Producers
+		client.Sleep(ctx, min(time.Duration(producer)*time.Second/time.Duration(r.Rate), r.Duration))
+		err = loadgen.OpenLoop(n, float64(r.Rate)/float64(r.Producers), add, flush)
 	}
-	for number := 0; err == nil; number++ {
+	for number := 0; r.Rate == 0 && err == nil; number++ {
 		err = add(number, time.Now())
 	}
 	if errors.Is(err, errTimeUp) {
 		return nil
 	}
 	return err
+}
+
+// deadline returns when producers stop. At a fixed rate they may catch up first, or the entries that
+// a stall has delayed most would be missing from the latencies.
+func (r *run) deadline() time.Duration {
+	if r.Rate == 0 {
+		return r.Duration
+	}
+	return 2*r.Duration + 2*r.produced.longestWait()
 }
 
 // encodeXAdd returns a command that ends with the value.

@@ -37,6 +37,12 @@ func (m *meter) waited(d time.Duration) {
 	m.longest = max(m.longest, d)
 }
 
+func (m *meter) longestWait() time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.longest
+}
+
 func (m *meter) total() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -62,14 +68,17 @@ type Bucket struct {
 }
 
 // result must be called after all clients have ended.
-func (m *meter) result(size int) Flow {
+func (m *meter) result(o *Options) Flow {
 	at := func(percent float64) float64 { return float64(m.micros.ValueAtPercentile(percent)) / 1000 }
 	f := Flow{Entries: m.micros.TotalCount(), P50: at(50), P99: at(99), P999: at(99.9), Max: at(100), Histogram: []Bucket{}}
 	if f.Entries == 0 {
 		return f
 	}
 	f.PerSecond = float64(f.Entries) / m.last.Seconds()
-	f.MBPerSec = f.PerSecond * float64(size) / 1e6
+	if o.Rate > 0 { // the first entry is due at once
+		f.PerSecond = min(f.PerSecond, float64(o.Rate))
+	}
+	f.MBPerSec = f.PerSecond * float64(o.Size) / 1e6
 	for _, bar := range m.micros.Distribution() {
 		for n := len(f.Histogram); n == 0 || f.Histogram[n-1].UpToMs*1000 < float64(bar.From); n++ {
 			f.Histogram = append(f.Histogram, Bucket{UpToMs: bucketBound(n)})

@@ -74,8 +74,8 @@ func Run(ctx context.Context, s *client.Session, o Options) (report *Report, err
 	if err := r.verify(lasting, s); err != nil {
 		return nil, fmt.Errorf("the entries could not be checked: %w", err)
 	}
-	report.Produce, report.Consume = r.produced.result(o.Size), r.consumed.result(o.Size)
-	report.TargetRate, report.LongestPause = o.Rate, r.produced.longest.Seconds()*1000
+	report.Produce, report.Consume = r.produced.result(&o), r.consumed.result(&o)
+	report.TargetRate, report.LongestPause = o.Rate, r.produced.longestWait().Seconds()*1000
 	report.Check = r.ledger.result(o.Consumers > 0 && failed == nil && ctx.Err() == nil)
 	if c := report.Check; c.Lost+c.Duplicated+c.Reordered+c.Undelivered > 0 {
 		return report, errors.New("the server has lost, duplicated, reordered or skipped entries")

@@ -75,6 +75,8 @@ func (n *node) checkReady(ctx context.Context) bool {
 	}
 	conn := redisconn.New(socket, time.Second)
 	defer conn.Close()
+	// Otherwise the leaders would move soon after they were printed.
+	balanced := conn.Do(ctx, "MILLRACE", "TRANSFER").Err() == nil
 	members, _ := conn.Do(ctx, "MILLRACE", "NODES").Slice()
 	voters := 0
 	for _, member := range members {
@@ -84,5 +86,5 @@ func (n *node) checkReady(ctx context.Context) bool {
 			n.leads = len(f.Slice("leads")) > 0
 		}
 	}
-	return voters == n.Nodes && conn.Do(ctx, "DBSIZE").Err() == nil
+	return balanced && voters == n.Nodes && conn.Do(ctx, "DBSIZE").Err() == nil
 }

@@ -57,8 +57,11 @@ func Run(ctx context.Context, o Options) (err error) {
 		})
 	}
 	fmt.Fprintf(o.Out, "Starting %s in %s.\n", overview.Count(o.Nodes, "node", "nodes"), dir)
-	for !formed.Load() && client.Sleep(cluster, 100*time.Millisecond) {
-		formed.Store(!slices.ContainsFunc(nodes, func(n *node) bool { return !n.checkReady(cluster) }))
+	for rounds := 0; !formed.Load() && client.Sleep(cluster, 100*time.Millisecond); {
+		if !slices.ContainsFunc(nodes, func(n *node) bool { return !n.checkReady(cluster) }) {
+			rounds++
+		}
+		formed.Store(rounds > 1 && slices.ContainsFunc(nodes, func(n *node) bool { return n.leads })) // the first round moves leaders
 	}
 	if formed.Load() {
 		describe(o.Out, nodes)

@@ -103,7 +103,7 @@ func readTransaction(d *redisconn.Duplex, n int) (replies []byte, rejected, err 
 	}
 	switch {
 	case ranAlone: // the permission for MULTI was revoked; this is no error reply, so the outcome counts as unknown
-		return nil, errors.New("MULTI was rejected: " + rejected.Error()), nil
+		return nil, errors.New("the transaction was rejected: " + rejected.Error()), nil
 	case rejected != nil:
 		return nil, rejected, nil
 	}

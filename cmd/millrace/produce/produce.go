@@ -137,7 +137,7 @@ func (s *sender) explain(cause error) error {
 		}
 		cause = fmt.Errorf("line %d: %w", first.Line, cause)
 	}
-	if skip == 0 {
+	if s.result.Stored == 0 {
 		return fmt.Errorf("%w. Nothing was stored", cause)
 	}
 	return fmt.Errorf("%w. %s. Resume with --skip %d", cause, stored, skip)

@@ -18,6 +18,7 @@ type layout struct {
 	delimiter     rune
 	line          int      // of the header
 	header, first []string // first is nil if no row follows
+	plainLines    int      // rows above the header that have no delimiter
 }
 
 // sepLine is Excel's declaration of the delimiter.
@@ -49,7 +50,7 @@ func (p *parser) detectLayout() (*layout, error) {
 	earliest := slices.MinFunc(found, func(a, b layout) int { return a.line - b.line })
 	found = slices.DeleteFunc(found, func(l layout) bool { return !l.plausible(declared) })
 	if len(found) == 0 {
-		return nil, fmt.Errorf("line %d does not look like the header of the rows after it: for a table, pass --header-line and --delimiter; "+
+		return nil, fmt.Errorf("line %d does not look like a header, or the next row does not fit it: for a table, pass --header-line and --delimiter; "+
 			"for plain text, pass --format lines", earliest.line)
 	}
 	slices.SortStableFunc(found, func(a, b layout) int { return a.line - b.line })
@@ -84,6 +85,9 @@ func (p *parser) layouts(head string) (found []layout) {
 				l.line, l.header = line, row
 			default:
 				titles++
+				if len(row) == 1 {
+					l.plainLines++
+				}
 			}
 		}
 		if l.header != nil && (p.HeaderLine == 0 || p.HeaderLine == l.line) {
@@ -102,6 +106,12 @@ func (l *layout) plausible(declared bool) bool {
 	if slices.ContainsFunc(l.header, dataLike.MatchString) || l.first != nil && !fits(l.header, l.first) {
 		return false
 	}
+	for i, value := range l.first[:min(len(l.first), len(l.header))] {
+		// A name is not repeated below itself, and only an index column has none.
+		if value != "" && (value == l.header[i] || i > 0 && l.header[i] == "") {
+			return false
+		}
+	}
 	prose := slices.ContainsFunc(l.header[1:], func(name string) bool { return strings.HasPrefix(name, " ") })
-	return declared || l.first != nil && !prose
+	return declared || l.first != nil && !prose && l.plainLines <= 1
 }

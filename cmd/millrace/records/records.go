@@ -56,6 +56,13 @@ func Read(from io.Reader, o Options, emit func(Record)) error {
 	}
 	p := &parser{Options: o, limit: &recordLimit{from: text}, emit: emit}
 	p.in = bufio.NewReaderSize(p.limit, bufferSize)
+	if err := p.read(); err != nil || p.number >= p.Skip {
+		return err
+	}
+	return fmt.Errorf("--skip %d exceeds the %d records of the input", p.Skip, p.number)
+}
+
+func (p *parser) read() error {
 	if p.Format == "lines" || p.Field != "" {
 		return p.readLines()
 	}

@@ -63,6 +63,10 @@ func TestInputIsReadOrRejectedWithItsCause(t *testing.T) {
 		{input: "PK\x03\x04", want: "*save it as CSV"},
 
 		{input: "one\r\n\n two", want: "1:data|one 3:data| two"},
+		{input: "alpha\nbeta\nx,ann\ny,bob\n", want: "*--format lines"},
+		{input: "user,ann\nuser,bob\n", want: "*--format lines"},
+		{input: "who,,what\nname,city,item\n", want: "*--header-line*"},
+		{records.Options{Skip: 2}, "one", "--skip 2 exceeds*"},
 		{input: "hello, world\nbye, world\n", want: "*--format lines"},
 		{records.Options{Field: "line"}, "a,b\n{}", "1:line|a,b 2:line|{}"},
 	} {

@@ -27,7 +27,7 @@ func (p *parser) readTable() error {
 			return fmt.Errorf("read the header in line %d: %w", l.line, err)
 		}
 		if title := strings.Trim(line, delimiters+" \r\n"); title != "" && p.HeaderLine == 0 && !strings.HasPrefix(title, "sep=") {
-			p.Notify(fmt.Sprintf("Skipping the title in line %d: %.40q", number, title))
+			p.Notify(fmt.Sprintf("Skipping the title in line %d (see --header-line): %.24q", number, title))
 		}
 	}
 	rows := newRowReader(p.in, l.delimiter)

@@ -30,11 +30,13 @@ type tail struct {
 	out     io.Writer
 	lines   []byte
 	cursor  streams.ID // the last entry that was read; zero before the first
+	trimmed string     // the last reply of XQ.TRIMMED
 }
 
 // Run writes the entries to out. It reports whether Last has excluded any.
 func Run(ctx context.Context, s *client.Session, o Options, out io.Writer) (limited bool, err error) {
 	t := &tail{Options: o, session: s, out: out}
+	t.trimmed, _ = s.Do(ctx, "XQ.TRIMMED", o.Stream).Text()
 	newest, err := s.Newest(ctx, o.Stream)
 	if err != nil {
 		return false, err
@@ -133,6 +135,9 @@ func (t *tail) print(page []client.Entry) error {
 			t.lines = t.Format(&page[i], t.lines)
 		}
 	}
+	if len(t.lines) == 0 {
+		return client.CheckPipe(t.out)
+	}
 	_, err := t.out.Write(t.lines)
 	return err
 }
@@ -150,7 +155,9 @@ func (t *tail) trimmedPast(ctx context.Context) bool {
 		return t.cursor.Less(id)
 	}
 	if trimmed, err := t.session.Do(ctx, "XQ.TRIMMED", t.Stream).Text(); err == nil {
-		return afterCursor(trimmed)
+		changed := trimmed != t.trimmed
+		t.trimmed = trimmed
+		return changed && afterCursor(trimmed)
 	}
 	if older, err := t.session.Do(ctx, "XREVRANGE", t.Stream, t.cursor, "-", "COUNT", 1).Slice(); err != nil || len(older) > 0 {
 		return false
