@@ -26,7 +26,7 @@ const (
 	LevelLosses = 5
 
 	numbersPerLoss = 9
-	// maxLosses limits the size of the command. More losses are merged, with the packs between them.
+	// maxLosses limits the size of the command. See mergeNearest.
 	maxLosses = 32
 	// maxCheckedSteps ends the check of a write after more blocks than a reply can hold.
 	maxCheckedSteps = 2 * maxFromPacks / BlockBytes * stepsPerBlock
@@ -64,17 +64,45 @@ func DeclareLosses(all []Loss) [][]byte {
 	}
 	slices.SortFunc(all, func(a, b Loss) int { return comparePacks(a.First, b.First) })
 	var numbers []uint64
-	for run := range slices.Chunk(all, (len(all)+maxLosses-1)/maxLosses) {
-		l := run[0]
-		for _, next := range run[1:] {
-			l = Loss{First: l.First, Last: next.Last, To: math.MaxInt64, IDs: l.IDs || next.IDs}
-		}
+	for _, l := range mergeNearest(all) {
 		for _, n := range []streams.PackNumber{l.First, l.Last} {
 			numbers = append(numbers, uint64(n.Group), n.Index, uint64(n.Count))
 		}
 		numbers = append(numbers, uint64(l.From), uint64(l.To), uint64(Yes(l.IDs)))
 	}
 	return numericCommand(internalLost, numbers...)
+}
+
+// mergeNearest reduces sorted losses to maxLosses by merging the nearest neighbors, with the packs
+// between them. It never merges across Raft groups: that range would include future packs.
+func mergeNearest(all []Loss) (merged []Loss) {
+	var gaps []int // gap i precedes all[i]
+	for i := 1; i < len(all); i++ {
+		if all[i-1].Last.Group == all[i].First.Group {
+			gaps = append(gaps, i)
+		}
+	}
+	width := func(gap int) streams.PackNumber {
+		from, to := all[gap-1].Last, all[gap].First
+		if from.Index == to.Index {
+			return streams.PackNumber{Count: to.Count - from.Count}
+		}
+		return streams.PackNumber{Index: to.Index - from.Index, Count: to.Count}
+	}
+	slices.SortFunc(gaps, func(a, b int) int { return comparePacks(width(a), width(b)) })
+	closed := make([]bool, len(all))
+	for i := range min(len(gaps), len(all)-maxLosses) {
+		closed[gaps[i]] = true
+	}
+	for i, l := range all {
+		if !closed[i] {
+			merged = append(merged, l)
+			continue
+		}
+		last := &merged[len(merged)-1]
+		*last = Loss{First: last.First, Last: l.Last, To: math.MaxInt64, IDs: last.IDs || l.IDs}
+	}
+	return merged
 }
 
 // losses is what the current log entry has declared.

@@ -1,15 +1,18 @@
 package commands_test
 
 import (
+	"bytes"
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -39,7 +42,7 @@ func runWithLoss(seed uint64, ids bool) error {
 	for _, a := range both {
 		a.packer.Shared = true
 		for i := range 40 {
-			a.do("XADD", "a", fmt.Sprint(i+1, "-1"), "k", "xyz"[i%3:][:1])
+			a.do("XADD", "a", fmt.Sprint(i+1), "k", "xyz"[i%3:][:1])
 		}
 		a.do("XGROUP", "CREATE", "a", "g", "0")
 		a.do("XREADGROUP", "GROUP", "g", "c", "COUNT", fmt.Sprint(1+seed%30), "STREAMS", "a", ">")
@@ -56,7 +59,7 @@ func runWithLoss(seed uint64, ids bool) error {
 	grammar := &commandstest.Grammar{
 		Shapes: slices.Concat(queueShapes, queueShapes[7:12], lossShapes),
 		Holes:  map[byte][]string{'k': {"a"}, 'g': {"g", "g", "h"}, 'c': {"c", "d"}, 'v': {"x", "y"}, 'n': {"0", "1", "5"}},
-		Made:   map[byte]func(*rand.Rand) string{'i': func(r *rand.Rand) string { return fmt.Sprint(1+r.IntN(40), "-1") }},
+		Made:   map[byte]func(*rand.Rand) string{'i': func(r *rand.Rand) string { return fmt.Sprint(1+r.IntN(40), []string{"", "-0"}[r.IntN(2)]) }},
 	}
 	for range 60 {
 		damaged.now += rng.Int64N(100)
@@ -94,4 +97,70 @@ func (a *applier) applyWithLoss(r commands.Request, loss commands.Loss) (err err
 	r.DiscardReply = a.discardReplies
 	a.machine.Apply(r, 1, nil)
 	return nil
+}
+
+func TestLossFailsShortIDsButNotCounts(t *testing.T) {
+	for _, shape := range []string{
+		"XDEL a %d", "XDELEX a IDS 1 %d", "XACKDEL a g IDS 1 %d", "XCLAIM a g d 1 %d RETRYCOUNT 2",
+		"XNACK a g FAIL IDS 1 %d RETRYCOUNT 2", "XQ.NACK a g c FAIL IDS 1 %d DELAY 2",
+	} {
+		a := newApplier().packing(1, 2)
+		a.packer.Shared = true
+		for i := range 40 {
+			a.do("XADD", "a", fmt.Sprint(i+1), "k", "v")
+		}
+		a.do("XGROUP", "CREATE", "a", "g", "0")
+		a.do("XREADGROUP", "GROUP", "g", "c", "STREAMS", "a", ">")
+		a.internal("repack 20 0 a 0-0 40-1")
+		a.attachPacks()
+		loss := commands.Loss{Last: streams.PackNumber{Index: math.MaxUint64}, To: math.MaxInt64, IDs: true}
+		a.machine.Begin(a.index+1, a.now)
+		must.OK(t, a.machine.ApplyInternal(commands.Request{Args: commands.DeclareLosses([]commands.Loss{loss})}, 0))
+		for id, lost := range map[int]bool{3: true, 99: false} {
+			line := fmt.Sprintf(shape, id)
+			reply, _ := a.machine.Apply(a.request(strings.Fields(line)...), 1, nil)
+			if bytes.Contains(reply, []byte("cannot read cold entries")) != lost {
+				t.Errorf("%s: %q", line, reply)
+			}
+		}
+	}
+}
+
+func TestLossesMergeOnlyNearestNeighborsOfAGroup(t *testing.T) {
+	for _, row := range []struct {
+		groups  uint32
+		indexes []uint64
+		want    string // the ranges of each group
+	}{
+		{40, []uint64{7}, "7-7 "},
+		{16, []uint64{1, 900, 901}, "1-1 900-901 "},
+	} {
+		var all []commands.Loss
+		for group := range row.groups {
+			for _, index := range row.indexes {
+				n := streams.PackNumber{Group: group, Index: index}
+				all = append(all, commands.Loss{First: n, Last: n})
+			}
+		}
+		got := ""
+		for l := range slices.Chunk(commands.DeclareLosses(all)[1:], 9) {
+			got += fmt.Sprintf("%s-%s ", l[1], l[4])
+		}
+		if got != strings.Repeat(row.want, int(row.groups)) {
+			t.Errorf("%d groups: %s", row.groups, got)
+		}
+	}
+}
+
+func TestGoldenLossDeclaration(t *testing.T) {
+	want, err := os.ReadFile("testdata/lost.golden")
+	must.OK(t, err)
+	got := commands.DeclareLosses([]commands.Loss{{
+		First: streams.PackNumber{Group: 2, Index: 300, Count: 3},
+		Last:  streams.PackNumber{Group: 2, Index: 400, Count: 4},
+		From:  50, To: 60, IDs: true,
+	}})
+	if !slices.EqualFunc(got, bytes.Fields(want), bytes.Equal) {
+		t.Errorf("got %s, want %s", got, want)
+	}
 }

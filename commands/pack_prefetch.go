@@ -1,8 +1,6 @@
 package commands
 
 import (
-	"bytes"
-
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
@@ -153,23 +151,56 @@ func (pr *Prefetcher) pending(s *keyspace.StreamValue, limit int64) func(groups.
 	}
 }
 
-// prefetchNamed returns the Command.Prefetch of a single-stream command that names entries by their full IDs.
-func prefetchNamed(half streams.Half) func(*Prefetcher, [][]byte) {
-	return func(t *Prefetcher, args [][]byte) {
-		s := t.stream(args[1])
-		for i := 2; s != nil && i < len(args); i++ {
-			if id, err := parseID(args[i]); err == nil && bytes.IndexByte(args[i], '-') > 0 {
-				t.one(s, id, half)
-			}
+// named prefetches the entries with the given IDs. s may be nil.
+func (pr *Prefetcher) named(s *keyspace.StreamValue, ids [][]byte, half streams.Half) {
+	if s == nil {
+		return
+	}
+	for _, arg := range ids {
+		if id, ok := streams.ParseID(arg, 0); ok {
+			pr.one(s, id, half)
 		}
 	}
+}
+
+func prefetchXDel(t *Prefetcher, args [][]byte) {
+	t.named(t.stream(args[1]), args[2:], streams.PackIDs)
+}
+
+func prefetchXIdmpRecord(t *Prefetcher, args [][]byte) {
+	t.named(t.stream(args[1]), args[4:], streams.PackIDs)
+}
+
+func prefetchXDelEx(t *Prefetcher, args [][]byte) {
+	o, _ := parseDelete(args[2:])
+	t.named(t.stream(args[1]), o.ids, streams.PackIDs)
+}
+
+func prefetchXAckDel(t *Prefetcher, args [][]byte) {
+	o, _ := parseDelete(args[3:])
+	t.named(t.stream(args[1]), o.ids, streams.PackIDs)
+}
+
+func prefetchXClaim(t *Prefetcher, args [][]byte) {
+	o, _ := parseClaim(args, t.now)
+	t.named(t.stream(args[1]), o.ids, streams.PackEntries)
+}
+
+func prefetchXNack(t *Prefetcher, args [][]byte) {
+	o, _ := parseNack(args)
+	t.named(t.stream(args[1]), o.ids, streams.PackEntries)
+}
+
+func prefetchXQNack(t *Prefetcher, args [][]byte) {
+	o, _ := parseXQNack(args)
+	t.named(t.stream(args[1]), o.ids, streams.PackEntries)
 }
 
 // prefetchAcked implements Command.Prefetch for XACK, which reads entries only if the stream's retention policy removes acknowledged
 // entries.
 func prefetchAcked(t *Prefetcher, args [][]byte) {
 	if s := t.stream(args[1]); s != nil && s.Retention() != nil && s.Retention().Acked {
-		prefetchNamed(streams.PackIDs)(t, args)
+		t.named(s, args[3:], streams.PackIDs)
 	}
 }
 

@@ -19,7 +19,7 @@ var xackdel = Command{
 	Arity:     -6, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
 	Keys:     OneKey(1, "RW", "update", "delete"),
 	Class:    Log,
-	Prefetch: prefetchNamed(streams.PackIDs),
+	Prefetch: prefetchXAckDel,
 	Run:      runXAckDel,
 	Quiet:    quietXAckDel,
 }

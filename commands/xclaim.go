@@ -35,7 +35,7 @@ var xclaim = Command{
 	Keys:     []KeySpec{{Flags: []string{"RW", "update"}, Begin: 1, Step: 1, Returns: claimsContents}},
 	Class:    Log,
 	stores:   consumerOfClaim,
-	Prefetch: prefetchNamed(streams.PackEntries),
+	Prefetch: prefetchXClaim,
 	Run:      runXClaim,
 	Quiet:    quietXClaim,
 }

@@ -17,7 +17,7 @@ var xdel = Command{
 	Arity:      -3, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
 	Keys:     OneKey(1, "RW", "delete"),
 	Class:    Log,
-	Prefetch: prefetchNamed(streams.PackIDs),
+	Prefetch: prefetchXDel,
 	Run:      runXDel,
 	Quiet:    quietXDel,
 }

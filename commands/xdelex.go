@@ -21,7 +21,7 @@ var xdelex = Command{
 	Arity:     -5, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
 	Keys:     OneKey(1, "RW", "delete"),
 	Class:    Log,
-	Prefetch: prefetchNamed(streams.PackIDs),
+	Prefetch: prefetchXDelEx,
 	Run:      runXDelEx,
 	Quiet:    quietXDelEx,
 }

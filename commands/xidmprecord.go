@@ -22,7 +22,7 @@ var xidmprecord = Parsed(Command{
 	Arity: 5, Flags: Write | DenyOOM | Fast, Categories: CatWrite | CatStream | CatFast,
 	Keys:     OneKey(1, "RW", "update"),
 	Class:    Log,
-	Prefetch: prefetchNamed(streams.PackIDs),
+	Prefetch: prefetchXIdmpRecord,
 }, parseRecord, runXIDMPRecord, quietXIDMPRecord)
 
 // idmpRecord are XIDMPRECORD's arguments.

@@ -28,7 +28,7 @@ var xnack = Command{
 	Arity: -7, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
 	Keys:     OneKey(1, "RW", "update"),
 	Class:    Log,
-	Prefetch: prefetchNamed(streams.PackEntries),
+	Prefetch: prefetchXNack,
 	Run:      runXNack,
 	Quiet:    quietXNack,
 }

@@ -24,7 +24,7 @@ var xqNack = Parsed(Command{
 	Arity: -8, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
 	Keys:     OneKey(1, "RW", "update"),
 	Class:    Log,
-	Prefetch: prefetchNamed(streams.PackEntries),
+	Prefetch: prefetchXQNack,
 }, parseXQNack, runXQNack, func(c *Call, o xqNackOptions) bool { return ownsNone(c, o.ids) })
 
 // xqNackOptions are XQ.NACK's arguments.
