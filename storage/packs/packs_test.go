@@ -320,3 +320,25 @@ func TestCopyHasItsGoldenBytesAndEachFlippedBitIsFound(t *testing.T) {
 		}
 	}
 }
+
+func TestEvictDuringCompaction(t *testing.T) {
+	var s *packs.Store
+	never := func(packs.Key) bool { return false }
+	compacting := false
+	s = open(t, vfs.WithFaults(newMem(t), func(op vfs.Op) error {
+		if !compacting || op.Kind != vfs.OpWrite {
+			return nil
+		}
+		compacting = false
+		return s.Evict(nil, never, 0)
+	}))
+	records, err := write(s, 100_000, 1, 3, 5, 7)
+	must.OK(t, err)
+	_, err = s.Sweep([][]*packs.Record{records[:1]}, never)
+	must.OK(t, err)
+	compacting = true
+	_, err = s.Compact(packs.Pace{Alone: true})
+	if err != nil || len(s.Files()) != 0 {
+		t.Errorf("%v, files %v", err, s.Files())
+	}
+}

@@ -235,7 +235,7 @@ func (s *Store) Verify(number uint64, found func(err error, lost *Record)) {
 			var lost *Record
 			if of != nil {
 				lost = s.Find(of.key)
-				if lost != nil && lost.at.Load().file != f {
+				if lost != nil && lost.FileOf() != f.number {
 					lost = nil
 				}
 			}

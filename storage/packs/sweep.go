@@ -238,13 +238,13 @@ func copiesOf(records []*Record) (copies []Copy, err error) {
 	return copies, err
 }
 
-// move points records at the file to which they were copied, unless a Sweep has dropped them in the meantime.
+// move points records at the file to which they were copied, unless Sweep or Evict has dropped them in the meantime.
 func (s *Store) move(records []*Record, to *file, rows []row) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.files[to.number] = to
 	for i, r := range records {
-		if s.records[r.key] == r {
+		if s.records[r.key] == r && r.at.Load() != nil {
 			old := r.at.Swap(&location{file: to, extent: rows[i].extent})
 			old.file.live -= old.bytes()
 			to.live += rows[i].bytes()
