@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/replication"
@@ -28,11 +29,17 @@ func TestCallsKeepTheirWireFormat(t *testing.T) {
 	rpctest.Golden(t, exchangeReports, report, report)
 	rpctest.Golden(t, checkDisk, rpc.None{}, rpc.None{})
 	rpctest.Golden(t, endProbation, 2, rpc.None{})
-	rpctest.Golden(t, getProgress, rpc.None{}, []Progress{{
+	progress := []Progress{{
 		Group: 1, Last: 9, Applied: 8, Leader: 2, Term: 3, Level: 3, Members: []replication.Member{{Node: 2, Voter: true}},
 		Stats: &ReplicaStats{Share: hashslot.Assignment{Range: hashslot.All, Version: 1}, Memory: 5, Packs: 6, Worked: 7, InUse: true},
 		Load:  &Load{Zone: "a", Memory: 1, MaxMemory: 2, Disk: 3, DiskSize: 4}, Program: &Program{Version: "0.3.0", MaxLevel: 3},
-	}})
+	}}
+	rpctest.Golden(t, getProgress, rpc.None{}, progress)
+
+	cluster.Rules020 = new(bool)
+	rpctest.GoldenFile(t, "cluster.Hello-rules", hello, rpc.None{}, cluster)
+	progress[0].Load.Backup = Backup{At: time.Unix(1, 0).UTC(), File: "f", Bytes: 5}
+	rpctest.GoldenFile(t, "cluster.Progress-backup", getProgress, rpc.None{}, progress)
 }
 
 // Package rpc recognizes these errors by their texts, so a text must not change.

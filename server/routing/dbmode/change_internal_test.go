@@ -9,4 +9,5 @@ import (
 
 func TestCallsKeepTheirWireFormat(t *testing.T) {
 	rpctest.Golden(t, awaitVersion, versionRequest{DB: 1, Version: 2}, rpc.None{})
+	rpctest.GoldenFile(t, "dbmode.AwaitVersion-drain", awaitVersion, versionRequest{DB: 1, Version: 2, DrainSwaps: true}, rpc.None{})
 }

@@ -22,10 +22,16 @@ import (
 // also encode to its bytes. Gob is not exact, as its type numbers depend on the process.
 func Golden[Request, Response any](t *testing.T, m rpc.Method[Request, Response], request Request, response Response) {
 	t.Helper()
+	GoldenFile(t, m.Name, m, request, response)
+}
+
+// GoldenFile is like Golden with another NAME, for fields that a later version has added.
+func GoldenFile[Request, Response any](t *testing.T, name string, m rpc.Method[Request, Response], request Request, response Response) {
+	t.Helper()
 	var kind mesh.Kind
 	var exact bool
 	var wantRequest, wantResponse string
-	file, err := os.ReadFile("testdata/rpc/" + m.Name + ".golden")
+	file, err := os.ReadFile("testdata/rpc/" + name + ".golden")
 	if err == nil {
 		_, err = fmt.Sscanf(string(file), "kind %d\nexact %t\nrequest %q\nresponse %q\n", &kind, &exact, &wantRequest, &wantResponse)
 	}
