@@ -66,6 +66,7 @@ func (ap *applier) apply(l *raft.Log) {
 		ap.p.proposer.free()
 	}
 	ap.p.state.index = l.Index
+	ap.p.skipper.reached = max(ap.p.skipper.reached, l.Index)
 	ap.p.state.enterLocked(l, &e, shifted)
 	if e.Time > 0 && ap.p.ready.Load() && ap.isOfAnotherLeader(l) {
 		ap.p.state.clock.Follow(ap.p.state.time)

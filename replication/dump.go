@@ -3,6 +3,7 @@ package replication
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"time"
 
@@ -12,9 +13,42 @@ import (
 	"github.com/millrace-io/millrace/replication/entry"
 )
 
+// Skipped lists the ranges of one log that its skip records discard.
+type Skipped []skip
+
+// With returns the list as it is after an entry was stored. Like append, it may modify s.
+func (s Skipped) With(l LogEntry) Skipped {
+	s = slices.DeleteFunc(s, func(k skip) bool { return k.record >= l.Index }) // overwritten
+	if k, ok := decodeSkip(l.raft()); ok && k.record == l.Index {
+		s = append(s, k)
+	}
+	return s
+}
+
+// Describe explains the skip record at an index. It returns "" for any other entry.
+func (s Skipped) Describe(index uint64) string {
+	for _, k := range s {
+		if k.record == index {
+			return fmt.Sprintf("discards the commands from request %d of entry %d up to here", k.request, k.index)
+		}
+	}
+	return ""
+}
+
+// cursor returns a function that reports whether the next request of an entry is discarded.
+func (s Skipped) cursor(index uint64) func() bool {
+	var request uint64
+	return func() bool {
+		request++
+		return slices.ContainsFunc(s, func(k skip) bool {
+			return k.index == index && k.request <= request || k.index < index && index < k.record
+		})
+	}
+}
+
 // DumpEntry writes an entry as text: a line for the entry, and one for each
 // command in it.
-func DumpEntry(w io.Writer, l LogEntry) error {
+func DumpEntry(w io.Writer, l LogEntry, skipped Skipped) error {
 	if kind := raft.LogType(l.Type); kind != raft.LogCommand {
 		_, err := fmt.Fprintf(w, "%d term %d %s\n", l.Index, l.Term, logType(kind))
 		return err
@@ -27,12 +61,13 @@ func DumpEntry(w io.Writer, l LogEntry) error {
 	if _, err := fmt.Fprintf(w, "%d term %d at %s, %d bytes\n", l.Index, l.Term, at, len(l.Data)); err != nil {
 		return err
 	}
+	nextSkipped := skipped.cursor(l.Index)
 	for {
 		var b entry.Batch
 		more, err := e.Next(&b)
 		var text []byte
 		if err == nil && more {
-			text, err = dumpBatch(&b)
+			text, err = dumpBatch(&b, nextSkipped)
 		}
 		if err != nil {
 			return fmt.Errorf("entry %d: %w", l.Index, err)
@@ -46,7 +81,7 @@ func DumpEntry(w io.Writer, l LogEntry) error {
 	}
 }
 
-func dumpBatch(b *entry.Batch) (text []byte, err error) {
+func dumpBatch(b *entry.Batch, nextSkipped func() bool) (text []byte, err error) {
 	label := fmt.Sprintf("from %x/%x part %d", b.Origin.Node, b.Origin.Boot, b.Number)
 	for b.Count > 0 {
 		var r entry.Request
@@ -54,6 +89,9 @@ func dumpBatch(b *entry.Batch) (text []byte, err error) {
 			return nil, err
 		}
 		text = append(append(text, "  "...), label...)
+		if nextSkipped() {
+			text = append(text, " skipped"...)
+		}
 		if r.Woken {
 			text = append(text, " woken"...)
 		}
@@ -76,15 +114,19 @@ func dumpBatch(b *entry.Batch) (text []byte, err error) {
 
 // EachLogged visits the commands of an entry, including those in transactions. It returns the entry's time in Unix ms, or 0 if it has
 // none.
-func EachLogged(l LogEntry, visit func(r *entry.Request)) (timeMs int64, err error) {
+func EachLogged(l LogEntry, s Skipped, visit func(r *entry.Request, skipped bool)) (timeMs int64, err error) {
 	if raft.LogType(l.Type) != raft.LogCommand {
 		return 0, nil
 	}
 	e, err := entry.Read(l.Data)
+	nextSkipped, skipped := s.cursor(l.Index), false
 	for err == nil && visit != nil && e.More() {
 		var b entry.Batch
 		_, err = e.Next(&b)
 		for inside := uint64(0); err == nil && b.Count+inside > 0; {
+			if inside == 0 {
+				skipped = nextSkipped()
+			}
 			var r entry.Request
 			inside, err = max(inside, 1)-1, b.Next(&r)
 			switch {
@@ -92,7 +134,7 @@ func EachLogged(l LogEntry, visit func(r *entry.Request)) (timeMs int64, err err
 			case r.Transaction != nil:
 				inside = r.Transaction.Commands
 			default:
-				visit(&r)
+				visit(&r, skipped)
 			}
 		}
 	}

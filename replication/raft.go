@@ -78,6 +78,7 @@ func (p *Partition) Open(ctx context.Context, s Stores, m Membership) error {
 		p.group.raft, err = newRaft(conf, fsm{p}, s, p.shim)
 	}
 	if err != nil {
+		p.skipper.close()
 		return errors.Join(fmt.Errorf("partition %s: %w", p.ID, err), p.shim.Close())
 	}
 	p.shim.Attach(p.group.raft)
@@ -233,6 +234,7 @@ func (p *Partition) Stop() error {
 	err := p.shim.Shutdown()
 	close(p.stop)
 	p.watched.Wait()
+	p.skipper.close()
 	if err != nil {
 		return fmt.Errorf("partition %s: %w", p.ID, err)
 	}

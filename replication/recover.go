@@ -15,6 +15,12 @@ type Recovered struct {
 	Voters []uint64  // the voters in the log's newest configuration
 }
 
+// Salvager is a StateMachine whose state may refer to unreadable data.
+type Salvager interface {
+	// Salvage removes those references. Recover calls it after the replay.
+	Salvage() error
+}
+
 // Recover rebuilds a partition's state from the stores of one replica: the newest snapshot and the entire log after it, including
 // entries that may be uncommitted. It does not modify the stores. The state can be written until ctx is canceled.
 func Recover(ctx context.Context, sm StateMachine, o Options, from Stores) (*Recovered, error) {
@@ -22,13 +28,16 @@ func Recover(ctx context.Context, sm StateMachine, o Options, from Stores) (*Rec
 	p := New(sm, o)
 	p.stores = from
 	defer context.AfterFunc(ctx, p.End)()
-	last, err := from.Log.LastIndex()
-	if err != nil {
+	if err := p.skipper.scanAll(); err != nil {
 		return nil, fmt.Errorf("partition %s: %w", p.ID, err)
 	}
-	p.skipper.scan(p.comparison.newestSnapshot()+1, last)
 	if _, err := p.applier.replay(ctx, math.MaxUint64); err != nil {
 		return nil, fmt.Errorf("partition %s: %w", p.ID, err)
+	}
+	if s, ok := sm.(Salvager); ok {
+		if err := s.Salvage(); err != nil {
+			return nil, fmt.Errorf("partition %s: %w", p.ID, err)
+		}
 	}
 	m, err := p.Checkpoint()
 	if err != nil {

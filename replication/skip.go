@@ -28,6 +28,8 @@ import (
 const (
 	requestSkip = "skip"
 	levelSkip   = 5
+
+	skipsFormat = 1 // of savedSkips
 )
 
 var errSkipped = errors.New("the partition has discarded unacknowledged commands that need unreadable data")
@@ -89,8 +91,11 @@ type firstHalt struct {
 
 // savedSkips is the content of Options.Skips.
 type savedSkips struct {
+	Format  int       `json:"format"`
 	Halt    firstHalt `json:"halt"`
 	Records []uint64  `json:"records"` // a replay must read these entries first
+	// Reached is skipper.reached after an orderly stop, and 0 while the replica runs.
+	Reached uint64 `json:"reached,omitempty"`
 }
 
 // skipper tracks the skipped ranges of a replica's log, and the votes for the next one.
@@ -98,9 +103,11 @@ type skipper struct {
 	p *Partition
 
 	// Only the apply goroutine uses these fields.
-	known       []skip
-	halt        firstHalt
-	lastAtStart uint64 // an earlier process may have applied the entries up to this index
+	known          []skip
+	halt           firstHalt
+	reachedAtStart uint64 // an earlier process may have applied the entries up to this index
+	reached        uint64 // likewise, including this process
+	loaded         bool   // true between load and close
 
 	mu    sync.Mutex          // guards votes
 	votes map[uint64]skipVote // by node
@@ -120,23 +127,71 @@ func (sk *skipper) load() error {
 	if sk.p.Skips == nil {
 		return nil
 	}
-	var err error
-	if sk.lastAtStart, err = sk.p.stores.Log.LastIndex(); err != nil {
-		return err
-	}
-	b, err := sk.p.Skips.Read()
-	if err != nil || b == nil {
-		return err
-	}
-	var saved savedSkips
-	if err := json.Unmarshal(b, &saved); err != nil {
+	saved, err := sk.read()
+	if err != nil {
 		return fmt.Errorf("read the list of skipped log entries: %w", err)
 	}
 	sk.halt = saved.Halt
 	for _, index := range saved.Records {
 		sk.scan(index, index)
 	}
+	if sk.reached, err = sk.p.stores.Log.LastIndex(); err != nil {
+		return err
+	}
+	if saved.Reached != 0 {
+		if err := sk.save(sk.halt); err != nil { // Reached would be wrong after a crash
+			return err
+		}
+		if sk.p.Solo == nil { // otherwise the replicas that may have applied more have no vote
+			sk.reached = saved.Reached
+		}
+	}
+	sk.reachedAtStart = sk.reached
+	sk.loaded = true
 	return nil
+}
+
+func (sk *skipper) read() (saved savedSkips, err error) {
+	b, err := sk.p.Skips.Read()
+	if err != nil || b == nil {
+		return saved, err
+	}
+	err = json.Unmarshal(b, &saved)
+	if saved.Format > skipsFormat {
+		err = fmt.Errorf("format %d: %w", saved.Format, ErrNewer)
+	}
+	return saved, err
+}
+
+// close records which stored entries were never applied, so that the next process can vote to skip
+// them. The replica must apply nothing afterwards.
+func (sk *skipper) close() {
+	if !sk.loaded || sk.p.Solo != nil || sk.p.Follows() || sk.p.Level() < levelSkip {
+		return
+	}
+	sk.loaded = false
+	reached := max(sk.reached, sk.p.Applied())
+	if last, err := sk.p.stores.Log.LastIndex(); err == nil && reached < last {
+		_ = sk.write(sk.halt, reached) // a failure is as safe as a crash
+	}
+}
+
+// scanAll learns the skip records that a replay from any snapshot can meet. It scans the log between
+// snapshots separately, because the older part may be unreadable.
+func (sk *skipper) scanAll() error {
+	last, err := sk.p.stores.Log.LastIndex()
+	if err != nil {
+		return err
+	}
+	list, err := sk.p.stores.Snapshots.List()
+	if len(list) == 0 {
+		sk.scan(1, last)
+	}
+	for _, meta := range list {
+		sk.scan(meta.Index+1, last)
+		last = min(last, meta.Index)
+	}
+	return err
 }
 
 // scan learns the skip records in a range of the log. It ignores errors: a compacted record is no
@@ -168,11 +223,13 @@ func (sk *skipper) forgetFrom(index uint64) {
 }
 
 // save persists the known skip records, and replaces the halt.
-func (sk *skipper) save(halt firstHalt) error {
+func (sk *skipper) save(halt firstHalt) error { return sk.write(halt, 0) }
+
+func (sk *skipper) write(halt firstHalt, reached uint64) error {
 	if sk.p.Skips == nil {
 		return nil
 	}
-	saved := savedSkips{Halt: halt}
+	saved := savedSkips{Format: skipsFormat, Halt: halt, Reached: reached}
 	for _, s := range sk.known {
 		saved.Records = append(saved.Records, s.record)
 	}
@@ -223,7 +280,7 @@ func (sk *skipper) halted(index, request uint64) error {
 		return nil
 	}
 	halt := firstHalt{index, request, sk.p.Solo != nil}
-	if index > sk.lastAtStart && sk.p.comparison.health.Load() == healthGood {
+	if index > sk.reachedAtStart && sk.p.comparison.health.Load() == healthGood {
 		if err := sk.save(halt); err != nil {
 			return err
 		}
@@ -305,14 +362,18 @@ func (sk *skipper) skipAlone() error {
 	if !sk.halt.Standalone {
 		return nil
 	}
-	if sk.halt.Index <= sk.lastAtStart { // without fsync, a power failure may have lost the entry
+	if sk.halt.Index <= sk.reachedAtStart { // without fsync, a power failure may have lost the entry
 		var last raft.Log
-		if err := sk.p.stores.Log.GetLog(sk.lastAtStart, &last); err != nil {
+		if err := sk.p.stores.Log.GetLog(sk.reachedAtStart, &last); err != nil {
 			return err
 		}
 		s := skip{sk.halt.Index, sk.halt.Request, last.Index + 1}
 		record := raft.Log{Index: s.record, Term: last.Term, Type: raft.LogCommand, Data: s.encode(levelSkip, sk.p.Wall().UnixMilli())}
 		if err := sk.p.stores.Log.StoreLog(&record); err != nil {
+			return err
+		}
+		// The record must be durable before the halt is cleared. A vote syncs the log in every fsync mode.
+		if err := sk.p.standalone.vote(ServerID(sk.p.Origin.Node), false); err != nil {
 			return err
 		}
 		sk.known = append(sk.known, s)

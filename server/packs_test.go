@@ -200,7 +200,7 @@ func TestDamagedPackIsAnErrorWithItsPlace(t *testing.T) {
 		t.Fatal(made, err)
 	}
 	c = dial(t, start(t, mem, byHand, func(c *config.Config) { c.Dir = "/new" }))
-	wantEntries(t, c.must(t, "XRANGE s - +"), int(made.Lost[0].Entries)+1, 2000)
+	wantEntries(t, c.must(t, "XRANGE s - +"), int(made.Lost[0].Last.Ms)+1, 2000)
 }
 
 const readsFirstEntry = "EVAL redis.call('set','k','partial');return(redis.call('xrange','s','1','1')) 0"
@@ -236,6 +236,83 @@ func TestScriptThatFindsDamageCostsOneRestart(t *testing.T) {
 		wantEntries(t, c.must(t, "EVAL return(redis.call('xrange','s','50','60')) 0"), 50, 60)
 		must.OK(t, p.stop(t))
 	}
+}
+
+// haltedOnDamage returns the disk of a node that a script has just halted.
+func haltedOnDamage(t *testing.T) *vfs.Mem {
+	mem := packed(t)
+	damage(t, mem, firstPacks, inFirstBlock)
+	p := start(t, mem, byHand)
+	must.OK(t, dial(t, p).send(readsFirstEntry))
+	if err := p.wait(t); !errors.Is(err, replication.ErrStartAgain) {
+		t.Fatal(err)
+	}
+	return mem
+}
+
+func TestSkipSurvivesPowerLossWithoutFsync(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; see TestScriptThatFindsDamageCostsOneRestart")
+	t.Parallel()
+	mem := haltedOnDamage(t)
+	var saving atomic.Bool
+	var image *vfs.Mem
+	start(t, vfs.WithFaults(mem, func(op vfs.Op) (err error) {
+		if op.Kind == vfs.OpRename && strings.Contains(op.Path, "skipped-") {
+			saving.Store(true)
+		}
+		if op.Kind == vfs.OpSyncDir && op.Path == dataDir && saving.Swap(false) {
+			err = mem.SyncDir(dataDir)
+			image = mem.CrashKeepNothing()
+		}
+		return err
+	}), byHand, func(c *config.Config) { c.Fsync = config.FsyncNo })
+	if got := dial(t, start(t, image, byHand)).must(t, "GET k"); got != "v" {
+		t.Errorf("k is %v", got)
+	}
+}
+
+func wantRecoveredKey(t *testing.T, mem vfs.FS, lostRanges int) {
+	t.Helper()
+	made := recovered(t, mem, dataDir)
+	c := dial(t, start(t, mem, byHand, func(c *config.Config) { c.Dir = newDir }))
+	if got := c.must(t, "GET k"); got != "v" || len(made.Lost) != lostRanges {
+		t.Errorf("k is %v after %v", got, made)
+	}
+	c.must(t, "DEBUG DIGEST") // reads all entries
+}
+
+func TestRecoveryFromTheOlderSnapshotSkips(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; see TestScriptThatFindsDamageCostsOneRestart")
+	t.Parallel()
+	mem := haltedOnDamage(t)
+	p := start(t, mem, byHand)
+	must.OK(t, p.Snapshot())
+	must.OK(t, p.stop(t))
+	newest := snapshotFiles(t, mem)[0]
+	var verified atomic.Bool
+	wantRecoveredKey(t, vfs.WithFaults(mem, func(op vfs.Op) error {
+		if op.Kind == vfs.OpOpen && op.Path == newest && verified.Swap(true) {
+			return syscall.EIO
+		}
+		return nil
+	}), 1)
+}
+
+func TestScriptThatFailedOnALossFailsInRecovery(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; see TestScriptThatFindsDamageCostsOneRestart")
+	t.Parallel()
+	mem := packed(t)
+	damage(t, mem, firstPacks, inFirstBlock)
+	p := start(t, mem, byHand)
+	c := dial(t, p)
+	c.must(t, "EVAL redis.call('set','n',#redis.call('xrange','s','300','1500')) 0")
+	wantLost(t, c, "XRANGE s 1 1")
+	wantLost(t, c, "EVAL redis.call('xrange','s','1','1');redis.call('del','k') 0")
+	must.OK(t, p.stop(t))
+	wantRecoveredKey(t, mem.KillProcess(), 1)
+
+	damage(t, mem, firstPacks, 700_000) // halts the replay of the first script
+	wantRecoveredKey(t, mem, 2)
 }
 
 func TestDamagedPackOfAFilteredGroupDoesNotStopTheNode(t *testing.T) {

@@ -19,6 +19,7 @@ type DumpOptions struct {
 
 // DumpLog writes the commands in the log of a data directory as text, in on-disk order. It does not modify the directory.
 func DumpLog(dir string, o DumpOptions, w io.Writer) error {
+	skipped := skippedIn(dir)
 	return eachInLog(dir, func(dataDir *storage.DataDir, group log.GroupID, e replication.LogEntry) error {
 		if o.Group >= 0 && int64(group) != o.Group || e.Index < o.From || e.Index > o.To {
 			return nil
@@ -26,8 +27,19 @@ func DumpLog(dir string, o DumpOptions, w io.Writer) error {
 		if o.Group < 0 && dataDir.Node().Partitions > 1 {
 			fmt.Fprintf(w, "group %s, ", group)
 		}
-		return replication.DumpEntry(w, e)
+		return replication.DumpEntry(w, e, skipped[group])
 	})
+}
+
+// skippedIn returns the discarded ranges of each group's log. It leaves errors to the dump, which
+// first prints what is readable.
+func skippedIn(dir string) map[log.GroupID]replication.Skipped {
+	skipped := map[log.GroupID]replication.Skipped{}
+	_ = eachInLog(dir, func(_ *storage.DataDir, group log.GroupID, e replication.LogEntry) error {
+		skipped[group] = skipped[group].With(e)
+		return nil
+	})
+	return skipped
 }
 
 // eachInLog visits the log entries of a data directory in on-disk order.

@@ -54,17 +54,21 @@ type line struct {
 	text []byte
 }
 
-// lines appends a line for each matching command of an entry.
-func (d *DumpFilter) lines(to []line, partition uint32, e replication.LogEntry) ([]line, error) {
+// lines appends a line for each matching command of an entry. A skip record matches every pattern.
+func (d *DumpFilter) lines(to []line, partition uint32, e replication.LogEntry, s replication.Skipped) ([]line, error) {
 	at := timeOf((*chain.Entry)(&e))
 	if at.Before(d.Since) || !d.Until.IsZero() && !at.Before(d.Until) {
 		return to, nil
 	}
-	_, err := replication.EachLogged(e, func(r *entry.Request) {
-		if !d.matches(r) {
+	discards := s.Describe(e.Index)
+	_, err := replication.EachLogged(e, s, func(r *entry.Request, skipped bool) {
+		if discards == "" && !d.matches(r) {
 			return
 		}
 		text := fmt.Appendf(nil, "%d/%d  %s  ", partition, e.Index, at.Local().Format("2006-01-02 15:04:05.000"))
+		if skipped {
+			text = append(text, "skipped "...)
+		}
 		if r.Internal {
 			text = append(text, "internal"...)
 		} else {
@@ -79,6 +83,9 @@ func (d *DumpFilter) lines(to []line, partition uint32, e replication.LogEntry) 
 			if len(shown) < len(word) {
 				text = fmt.Appendf(text, "...(%d bytes)", len(word))
 			}
+		}
+		if discards != "" {
+			text = fmt.Appendf(text, "  # %s", discards)
 		}
 		to = append(to, line{at, append(text, '\n')})
 	})
@@ -97,7 +104,7 @@ func shownArgs(r *entry.Request) [][]byte {
 // firstCommand returns the start of the first client command in an entry, or "" if there is none.
 func firstCommand(e *chain.Entry) (text string) {
 	const longest = 100
-	_, _ = replication.EachLogged(replication.LogEntry(*e), func(r *entry.Request) { // an undecodable entry has no commands
+	_, _ = replication.EachLogged(replication.LogEntry(*e), nil, func(r *entry.Request, _ bool) { // an undecodable entry has no commands
 		if text == "" && !r.Internal {
 			text = string(replication.AppendWords(nil, shownArgs(r))[1:])
 			if len(text) > longest {
@@ -143,8 +150,12 @@ func DumpArchive(ctx context.Context, from *archive.Archive, s DumpFilter, w io.
 
 func (d *DumpFilter) linesOf(f *chain.File) (lines []line, err error) {
 	for _, part := range f.Partitions {
+		var skipped replication.Skipped
 		for _, e := range f.Entries[part.Number] {
-			if lines, err = d.lines(lines, part.Number, replication.LogEntry(e)); err != nil {
+			skipped = skipped.With(replication.LogEntry(e))
+		}
+		for _, e := range f.Entries[part.Number] {
+			if lines, err = d.lines(lines, part.Number, replication.LogEntry(e), skipped); err != nil {
 				return nil, err
 			}
 		}
@@ -188,11 +199,12 @@ func filesSince(ctx context.Context, from *archive.Archive, since time.Time) (fi
 
 // DumpFiltered is like DumpLog, but prints only the matching commands, in the format of DumpArchive.
 func DumpFiltered(dir string, s DumpFilter, w io.Writer) (shown int, err error) {
+	skipped := skippedIn(dir)
 	err = eachInLog(dir, func(_ *storage.DataDir, group log.GroupID, e replication.LogEntry) error {
 		if group == 0 { // skip the Raft group of the cluster's metadata
 			return nil
 		}
-		lines, err := s.lines(nil, uint32(group)-1, e)
+		lines, err := s.lines(nil, uint32(group)-1, e, skipped[group])
 		for _, l := range lines {
 			if _, err := w.Write(l.text); err != nil {
 				return err

@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 
@@ -65,16 +66,30 @@ type LostEntries struct {
 	Why         string
 }
 
-// salvageMachine is a state machine that copies the packs of its snapshot to a new directory. It drops unreadable blocks before the log
-// is replayed, because the replay may access them.
+// maxBlockingPacks limits how often a recovery starts over for a single pack.
+const maxBlockingPacks = 8
+
+// blockingPacks lists the damaged packs on which a replay has halted. Once full, it stands for all packs.
+type blockingPacks []streams.PackNumber
+
+func (b blockingPacks) has(n streams.PackNumber) bool {
+	return len(b) >= maxBlockingPacks || slices.Contains(b, n)
+}
+
+func everyPack(streams.PackNumber) bool { return true }
+
+// salvageMachine is a state machine that copies its packs to a new directory. It drops unreadable blocks
+// only after the replay, so that commands that failed on a declared loss fail again. The exception is
+// blocking packs.
 type salvageMachine struct {
 	fsm.Machine
-	id      replication.PartitionID
-	from    *tiered.Store
-	to      *tiered.Import
-	packing sync.Locker // guards the field to, which all partitions share
-	lost    []LostEntries
-	err     error // first error from writing packs created during replay
+	id       replication.PartitionID
+	from     *tiered.Store
+	to       *tiered.Import
+	packing  sync.Locker // guards the field to, which all partitions share
+	blocking blockingPacks
+	lost     []LostEntries
+	err      error // first error from writing packs created during replay
 }
 
 // Restore implements replication.StateMachine.
@@ -86,10 +101,28 @@ func (m *salvageMachine) Restore(r replication.SectionReader) error {
 	m.packing.Lock()
 	defer m.packing.Unlock()
 	state := m.Commands.State()
-	_ = m.from.Adopt(state.TakePacks()) // packs without a file are detected below
-	m.lost = nil
+	_ = m.from.Adopt(state.TakePacks()) // packs without a file are detected by salvage
+	var err error
+	m.lost, err = salvage(state, m.to, m.blocking.has)
+	return err
+}
+
+// Salvage implements replication.Salvager.
+func (m *salvageMachine) Salvage() error {
+	if m.err != nil {
+		return m.err
+	}
+	m.packing.Lock()
+	defer m.packing.Unlock()
+	lost, err := salvage(m.Commands.State(), m.to, everyPack)
+	m.lost = append(m.lost, lost...)
+	return err
+}
+
+// salvage copies the selected packs of a state, and drops their unreadable blocks from it.
+func salvage(state *keyspace.State, to *tiered.Import, selected func(streams.PackNumber) bool) (lost []LostEntries, err error) {
 	var previous keyspace.NewPack
-	return copyPacks(state.View(), m.to, func(of keyspace.StreamName, h streams.Held, why error) error {
+	err = copyPacks(state.View(), to, selected, func(of keyspace.StreamName, h streams.Held, why error) error {
 		s, _ := state.DB(of.DB).GetForWrite([]byte(of.Name), 0).StreamForWrite()
 		defer state.End(0)
 		if unpack(s.Stream, h.First) == nil { // the damage is in another block
@@ -97,15 +130,16 @@ func (m *salvageMachine) Restore(r replication.SectionReader) error {
 			return nil
 		}
 		s.DropPack(h.First)
-		if n := len(m.lost); n > 0 && previous == (keyspace.NewPack{Pack: h.Pack, Of: of}) { // another block of the same pack
-			m.lost[n-1].Last = h.Last
-			m.lost[n-1].Entries += h.Entries
+		if n := len(lost); n > 0 && previous == (keyspace.NewPack{Pack: h.Pack, Of: of}) { // another block of the same pack
+			lost[n-1].Last = h.Last
+			lost[n-1].Entries += h.Entries
 			return nil
 		}
 		previous = keyspace.NewPack{Pack: h.Pack, Of: of}
-		m.lost = append(m.lost, LostEntries{of.DB, topic.NameOf(of.Name), h.First, h.Last, h.Entries, errors.Unwrap(why).Error()})
+		lost = append(lost, LostEntries{of.DB, topic.NameOf(of.Name), h.First, h.Last, h.Entries, errors.Unwrap(why).Error()})
 		return nil
 	})
+	return lost, err
 }
 
 // unpack moves the block that begins at first into memory. After an error, the stream is unchanged.
@@ -126,11 +160,16 @@ func (m *salvageMachine) Apply(r *replication.Request, ordinal uint32, out []byt
 	return out, wait
 }
 
-// copyPacks copies the packs of a view, and calls unreadable for each use of a pack that it can't read.
-func copyPacks(v *keyspace.View, to *tiered.Import, unreadable func(keyspace.StreamName, streams.Held, error) error) (err error) {
+// copyPacks copies the selected packs of a view, and calls unreadable for each use of a pack that it can't read.
+func copyPacks(v *keyspace.View, to *tiered.Import, selected func(streams.PackNumber) bool,
+	unreadable func(keyspace.StreamName, streams.Held, error) error,
+) (err error) {
 	var b []byte
 	results := map[*streams.Pack]error{}
 	v.EachPack(func(of keyspace.StreamName, h streams.Held) bool {
+		if !selected(h.Pack.Number()) {
+			return true
+		}
 		why, again := results[h.Pack]
 		if !again {
 			b, why = tiered.AppendPack(b[:0], h.Pack)

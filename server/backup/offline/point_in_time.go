@@ -44,7 +44,7 @@ func (t Target) includesEntry(e *chain.Entry) bool {
 
 // timeOf returns the time of an entry. An entry without commands has the earliest possible time.
 func timeOf(e *chain.Entry) time.Time {
-	ms, _ := replication.EachLogged(replication.LogEntry(*e), nil)
+	ms, _ := replication.EachLogged(replication.LogEntry(*e), nil, nil)
 	return time.UnixMilli(ms)
 }
 
@@ -262,7 +262,9 @@ func (w *walk) advanceTo(m chain.Moment, byEntry bool) error {
 	due := map[uint32][]chain.Entry{}
 	for number, index := range m.At {
 		list, n := w.pending[number], 0
-		w.expect(number, list, index)
+		if err := w.expect(number, list, index); err != nil {
+			return err
+		}
 		for n < len(list) && list[n].Index <= index && !w.arrived {
 			w.arrived = byEntry && !w.to.includesEntry(&list[n])
 			if !w.arrived {

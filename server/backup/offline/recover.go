@@ -20,6 +20,7 @@ import (
 	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/server/partitions/fsm"
 	"github.com/millrace-io/millrace/storage/vfs"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // Recover creates the data directory to, for the first node of a new cluster, from the surviving data directories of an old cluster.
@@ -36,12 +37,25 @@ func Recover(ctx context.Context, o RecoverOptions, from []string, to string) (_
 	if err := r.checkLost(ctx); err != nil {
 		return nil, err
 	}
+	for {
+		made, err := r.create(ctx, from, to)
+		var halt *streams.PackError
+		if !errors.As(err, &halt) || r.blocking.has(halt.Number) {
+			return made, err
+		}
+		r.blocking = append(r.blocking, halt.Number)
+		r.batches = fsm.BatchStore{}
+	}
+}
+
+// create makes one attempt to create the new directory.
+func (r *recoverer) create(ctx context.Context, from []string, to string) (*Recovery, error) {
 	made := &Recovery{Dir: to, From: from, Databases: r.databaseCount()}
 	partitions, fill := r.from[0].Node().Partitions, r.copyPartitions
 	if slices.ContainsFunc(r.from, func(f *oldDir) bool { return f.replicas.Arranged }) {
 		partitions, fill = r.countSlotOwners(ctx), r.redistribute
 	}
-	err = createDir(r.FS, to, partitions, func(f *newDir) error {
+	err := createDir(r.FS, to, partitions, func(f *newDir) error {
 		made.Cluster = f.Node().ClusterID
 		if err := fill(ctx, f, made); err != nil {
 			return err
@@ -71,10 +85,11 @@ type RecoverOptions struct {
 
 type recoverer struct {
 	RecoverOptions
-	from    []*oldDir
-	batches fsm.BatchStore
-	packing sync.Mutex  // held while a partition writes packs to the new directory
-	meta    *meta.State // the result of metaState, once it has succeeded
+	from     []*oldDir
+	batches  fsm.BatchStore
+	blocking blockingPacks
+	packing  sync.Mutex  // held while a partition writes packs to the new directory
+	meta     *meta.State // the result of metaState, once it has succeeded
 }
 
 // add opens an old directory. All directories must belong to the same cluster.
@@ -157,6 +172,7 @@ func (r *recoverer) newPartitionReplay(to *newDir, id replication.PartitionID) (
 	}
 	return &partitionReplay{r, salvageMachine{
 		Machine: fsm.Machine{Table: r.Table, Commands: machine, Batches: &r.batches}, id: id, from: from.of.cold, to: to.packs, packing: &r.packing,
+		blocking: r.blocking,
 	}, from}, nil
 }
 
@@ -166,7 +182,7 @@ func (p *partitionReplay) run(ctx context.Context) (*replication.Recovered, erro
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", p.best.of.Dir(), err)
 	}
-	return found, p.err
+	return found, nil
 }
 
 var errNotJoined = errors.New("the node had not joined yet")

@@ -117,22 +117,24 @@ func (s *replayState) Apply(r *replication.Request, ordinal uint32, out []byte) 
 	return out, wait
 }
 
-// expect announces a partition's entries up to the index of a recovery point.
-func (r *replay) expect(number uint32, list []chain.Entry, index uint64) {
+// expect announces a partition's entries up to the index of a recovery point. It adds the partition
+// if it is new; other unknown partitions were removed before the backup.
+func (r *replay) expect(number uint32, list []chain.Entry, index uint64) error {
+	if r.states[number] == nil && index > 0 && len(list) > 0 && list[0].Index == 1 {
+		if _, err := r.add(number, nil); err != nil {
+			return err
+		}
+	}
 	s := r.states[number]
 	for i := 0; s != nil && i < len(list) && list[i].Index <= index; i++ {
 		s.log.Expect(replication.LogEntry(list[i]))
 	}
+	return nil
 }
 
 // apply applies the entries of one recovery point. Partitions run concurrently, because one may wait for another's migration batch.
 func (r *replay) apply(due map[uint32][]chain.Entry) error {
 	for number, list := range due {
-		if r.states[number] == nil && len(list) > 0 && list[0].Index == 1 { // a new partition; other unknown ones were removed before the backup
-			if _, err := r.add(number, nil); err != nil {
-				return err
-			}
-		}
 		if s := r.states[number]; s != nil && len(list) > 0 {
 			r.batches.Reached(number, s.Commands.Ownership().Version)
 			if list[0].Index != r.at[number]+1 {

@@ -1,6 +1,7 @@
 package tiered
 
 import (
+	"bytes"
 	"maps"
 	"slices"
 
@@ -57,17 +58,27 @@ func (s *Store) recheckLost() {
 	}
 }
 
-// LostKeys returns the encoded keys of the lost packs, for RecallLost after a restart.
+// lostKeysHeader begins the result of LostKeys, and holds its format version.
+const lostKeysHeader = "MILLRACE LOST 1\n"
+
+// LostKeys returns the encoded keys of the lost packs, for RecallLost after a restart, or nil for none.
 func (s *Store) LostKeys() (keys []byte) {
 	for _, r := range s.lostRecords() {
 		keys = r.Key().Append(keys)
 	}
-	return keys
+	if keys == nil {
+		return nil
+	}
+	return append([]byte(lostKeysHeader), keys...)
 }
 
 // RecallLost marks the packs from LostKeys as lost if they are still unreadable, so that no command
-// halts on them again. It must be called before the first Adopt.
+// halts on them again. It must be called before the first Adopt. It ignores unknown formats.
 func (s *Store) RecallLost(keys []byte) {
+	keys, known := bytes.CutPrefix(keys, []byte(lostKeysHeader))
+	if !known {
+		return
+	}
 	for k, rest, ok := packs.CutKey(keys); ok; k, rest, ok = packs.CutKey(rest) {
 		r := s.files.Find(k)
 		if r == nil {
