@@ -349,7 +349,9 @@ func (c *comparison) askForSnapshot() {
 
 func (c *comparison) receiveSnapshotRequest(index uint64) {
 	c.quarantine.asked.Store(index)
-	c.wake()
+	if c.health.Load() != healthDiffers { // quarantined replicas would wake each other endlessly
+		c.wake()
+	}
 }
 
 // answerSnapshotRequest makes a leader take the snapshot that another replica has requested, if possible, and announce it.

@@ -351,7 +351,8 @@ func (sk *skipper) poll() (allHalted bool) {
 		allHalted = allHalted && s.index == own.index && s.request == own.request
 		unanimous = unanimous && s == own
 	}
-	if unanimous && p.Leads() && p.space.refusal(0) == nil {
+	// An entry in flight, such as an earlier attempt, would make the record invalid.
+	if unanimous && p.CommitIndex() == p.LastIndex() && p.Leads() && p.space.refusal(0) == nil {
 		p.group.raft.ApplyLog(raft.Log{Data: own.encode(p.Level(), p.state.clock.Now())}, enqueueWithin) // the next poll retries
 	}
 	return allHalted

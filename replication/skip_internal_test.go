@@ -95,3 +95,12 @@ func TestGoldenSkips(t *testing.T) {
 		t.Errorf("a newer format: %v", err)
 	}
 }
+
+func TestHaltedReplicasDoNotWakeEachOther(t *testing.T) {
+	p := New(nil, Options{})
+	p.comparison.health.Store(healthDiffers)
+	p.Receive(Origin{Node: 2}, []byte{msgNeed, 7})
+	if len(p.comparison.poke) > 0 {
+		t.Error("it answers a snapshot request with its own")
+	}
+}

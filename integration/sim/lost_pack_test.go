@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"sync"
 	"testing"
 	"time"
 
@@ -70,5 +71,39 @@ func TestAcknowledgedScriptIsNeverSkipped(t *testing.T) {
 		return []func() error{w.packsForGood, w.expect(0, "EVAL "+scriptOnColdEntries+" 1 c", "8"), sleep(time.Second),
 			restartWith("data/packs/000001.packs", "away"), w.said("cannot apply its log"),
 			restartWith("away", "data/packs/000001.packs"), func() error { return w.has("{c}partial", "1") }}
+	})
+}
+
+// The first halt restarts a node, possibly before its other replica has reached its own script.
+func TestTwoPartitionsSkipAtOnce(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "a further topology for TestScriptOnALostPackIsSkippedEverywhere")
+	inCluster(t, func(w *world) {
+		w.restartsOnHalt = true
+		w.tune = func(c *config.Config) { c.StreamMemory, c.Partitions = "1gb", 2 }
+	}, func(w *world) []func() error {
+		const read = "return(#redis.call('xrange',KEYS[1],'-','+'))"
+		fill := func() (err error) {
+			for i := 0; i < 8*slowEntryBytes/bulkEntryBytes && err == nil; i++ {
+				_, err = w.ask(0, "XADD", "a", "*", "v", bulkValue(i))
+			}
+			return err
+		}
+		halt := func() error {
+			for _, m := range w.members {
+				names, _ := m.disk.ReadDir("data/packs")
+				for _, name := range names {
+					if err := m.disk.Remove("data/packs/" + name); err != nil {
+						return err
+					}
+				}
+			}
+			var scripts sync.WaitGroup
+			for _, key := range []string{"a", "c"} {
+				scripts.Go(func() { _, _ = w.ask(0, "EVAL", "redis.call('set','{'..KEYS[1]..'}x',1);"+read, "1", key) })
+			}
+			scripts.Wait()
+			return nil
+		}
+		return []func() error{fill, w.packsForGood, halt, sleep(time.Minute), w.expect(0, "DEL a", "1"), w.expect(0, "DEL c", "1")}
 	})
 }
