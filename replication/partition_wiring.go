@@ -76,7 +76,11 @@ func (h hostOfShim) Leads(node, term uint64) bool    { return h.p.group.leads(no
 func (h hostOfShim) Admit(rpc raft.RPC) bool         { return h.p.space.admit(rpc) }
 func (h hostOfShim) Differs() bool                   { return h.p.comparison.differs() }
 func (h hostOfShim) AwaitsSnapshot() bool            { return h.p.comparison.quarantine.waits() }
-func (h hostOfShim) Healthy() bool                   { return h.p.comparison.health.Load() == healthGood }
+
+// Electable is also true for some halted replicas, because only a leader can log the skip record.
+func (h hostOfShim) Electable() bool {
+	return h.p.comparison.health.Load() == healthGood || h.p.skipper.voting() && h.p.skipper.campaigns.Load()
+}
 
 // hostOfWaits adapts a Partition to waitsHost.
 type hostOfWaits struct{ *Partition }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -109,6 +110,9 @@ type skipper struct {
 	reached        uint64 // likewise, including this process
 	loaded         bool   // true between load and close
 
+	campaigns  atomic.Bool // the replica may be elected although it has halted
+	leaderless int         // consecutive polls without a leader
+
 	mu    sync.Mutex          // guards votes
 	votes map[uint64]skipVote // by node
 }
@@ -121,6 +125,10 @@ type skipVote struct {
 
 // skipVoteTTL is how long another replica's vote counts. It stops repeating it if it is repaired.
 const skipVoteTTL = 2 * healAgain
+
+// maxLeaderlessPolls is how long a halted replica leaves the election to the others. They cannot win
+// it if their logs are shorter.
+const maxLeaderlessPolls = 3
 
 // load reads what earlier processes have saved.
 func (sk *skipper) load() error {
@@ -351,6 +359,11 @@ func (sk *skipper) poll() (allHalted bool) {
 		allHalted = allHalted && s.index == own.index && s.request == own.request
 		unanimous = unanimous && s == own
 	}
+	sk.leaderless++
+	if _, leader := p.group.raft.LeaderWithID(); leader != "" {
+		sk.leaderless = 0
+	}
+	sk.campaigns.Store(allHalted || sk.leaderless > maxLeaderlessPolls)
 	// An entry in flight, such as an earlier attempt, would make the record invalid.
 	if unanimous && p.CommitIndex() == p.LastIndex() && p.Leads() && p.space.refusal(0) == nil {
 		p.group.raft.ApplyLog(raft.Log{Data: own.encode(p.Level(), p.state.clock.Now())}, enqueueWithin) // the next poll retries

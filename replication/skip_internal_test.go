@@ -68,10 +68,13 @@ func TestReplicaVotesOnlyOnEntriesThatItNeverApplied(t *testing.T) {
 func TestGoldenSkips(t *testing.T) {
 	s, file := skip{300, 2, 305}, new(memoryFile)
 	var vote []byte
-	p := New(nil, Options{Origin: Origin{Node: 1}, Skips: file, Send: func(_ uint64, body ...[]byte) bool {
+	p := New(&busywork{}, Options{Origin: Origin{Node: 1}, Skips: file, Send: func(_ uint64, body ...[]byte) bool {
 		vote = body[0]
 		return true
 	}})
+	store := raft.NewInmemStore()
+	must.OK(t, p.Open(t.Context(), Stores{store, store, raft.NewInmemSnapshotStore()}, Membership{Joins: true}))
+	defer func() { must.OK(t, p.Stop()) }()
 	p.group.setCommitted(raft.Configuration{Servers: []raft.Server{{ID: ServerID(2)}}})
 	p.skipper.setVote(1, s)
 	p.skipper.poll()

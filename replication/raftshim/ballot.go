@@ -80,7 +80,7 @@ func (sh *Shim) mayNotCampaign() bool {
 		return true
 	}
 	_, _, hides := sh.hides()
-	return hides || !sh.replica.Healthy() || sh.lacks() || sh.sidelined()
+	return hides || !sh.replica.Electable() || sh.lacks() || sh.sidelined()
 }
 
 // RequestVote implements raft.Transport.

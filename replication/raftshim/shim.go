@@ -31,8 +31,8 @@ type Replica interface {
 	Differs() bool
 	// AwaitsSnapshot reports whether the leader has yet to take that snapshot.
 	AwaitsSnapshot() bool
-	// Healthy reports whether the state has neither diverged nor is being repaired.
-	Healthy() bool
+	// Electable reports whether the state allows this replica to campaign.
+	Electable() bool
 }
 
 // Options configures a shim. Only Supply is optional.

@@ -119,7 +119,7 @@ func (*bareReplica) Leads(_, _ uint64) bool            { return false }
 func (*bareReplica) Admit(raft.RPC) bool               { return true }
 func (*bareReplica) Differs() bool                     { return false }
 func (*bareReplica) AwaitsSnapshot() bool              { return false }
-func (*bareReplica) Healthy() bool                     { return true }
+func (*bareReplica) Electable() bool                   { return true }
 
 func (p *bareReplica) stop() error {
 	defer p.loops.Wait()
