@@ -212,7 +212,8 @@ const (
 
 const levelNoDisk = 5
 
-var errScriptDiskFull = errors.New("MISCONF Millrace rejects writes that add data because a disk is full: trim streams, delete keys, or free disk space")
+var errScriptDiskFull = errors.New("MISCONF Millrace rejects writes that add data because a disk is full: " +
+	"trim streams, acknowledge pending entries, delete keys, or free disk space")
 
 // NoteFullDisk returns a copy of a ScriptNote that forbids adding data, for a log at the given level.
 func NoteFullDisk(note []byte, level uint32) []byte {

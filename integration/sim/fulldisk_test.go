@@ -80,11 +80,15 @@ func (w *world) write(bytes int) error {
 
 // fillsDisk returns a step that adds at least that many bytes to c, until MISCONF persists.
 func (w *world) fillsDisk(least int) func() error {
+	return w.fillsDiskWith(least, 4, func(int) string { return "c" })
+}
+
+// fillsDiskWith is like fillsDisk, but entry n has repeat values and is added to key(n).
+func (w *world) fillsDiskWith(least, repeat int, key func(n int) string) func() error {
 	return func() error {
-		const repeat = 4
 		added := 0
 		for n, rejected := 0, 0; rejected < 8; n++ {
-			args := []string{"XADD", "c", "*", "k", strconv.Itoa(n)}
+			args := []string{"XADD", key(n), "*", "k", strconv.Itoa(n)}
 			for i := range repeat {
 				args = append(args, "v", bulkValue(repeat*n+i))
 			}
@@ -328,5 +332,82 @@ func TestFullDiskKeepsUnarchivedLog(t *testing.T) {
 				}
 				return nil
 			})
+	})
+}
+
+// The trimmed streams share all their packs with other streams, whose entries must be copied first.
+func TestTrimFreesSharedPacksOnAFullDisk(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "a further case of TestFullDiskRejectsOnlyGrowth")
+	const disk, streams = 64 << 20, 150
+	for name, every := range map[string]int{"standalone third": 3, "standalone fifth": 5, "cluster third": 3} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(w *world) {
+				w.parts, w.snapshotBytes = 3, 1<<20
+				if strings.HasPrefix(name, "standalone") {
+					w.makeStandalone()
+					w.parts = 1
+				}
+				w.tune = func(c *config.Config) { c.StreamMemory = "1mb" }
+				w.limitDisks(disk)
+			}, func(w *world) []func() error {
+				trim := func() (err error) {
+					for i := 0; i < streams && err == nil; i += every {
+						_, err = w.ask(0, "XTRIM", fmt.Sprint("s", i), "MAXLEN", "0")
+					}
+					return err
+				}
+				leavesSpace := func() error {
+					for range 600 {
+						time.Sleep(100 * time.Millisecond)
+						for i, m := range w.members {
+							if free := disk - m.disk.Used(); free < 1<<20 {
+								return fmt.Errorf("node %d has only %d bytes for its snapshots", i, free)
+							}
+						}
+					}
+					return nil
+				}
+				fill := w.fillsDiskWith(disk/2, 1, func(n int) string { return fmt.Sprint("s", n%streams) })
+				return []func() error{fill, trim, leavesSpace, w.acceptsGrowth, w.fillsDisk(disk / 2 / every)}
+			})
+		})
+	}
+}
+
+func TestFullDiskAdvisesAcknowledgingPendingEntries(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "a further case of TestFullDiskRejectsOnlyGrowth")
+	const entries, groups = 5000, 40
+	inCluster(t, func(w *world) {
+		w.makeStandalone()
+		w.parts = 1
+	}, func(w *world) []func() error {
+		eachGroup := func(format string) func() error {
+			return func() (err error) {
+				for g := 0; g < groups && err == nil; g++ {
+					_, err = w.ask(0, strings.Fields(fmt.Sprintf(format, g))...)
+				}
+				return err
+			}
+		}
+		add := func() error {
+			_, err := w.ask(0, "EVAL", "for i=1,ARGV[1] do redis.call('XADD','c',i,'k','v') end return 1", "1", "c", fmt.Sprint(entries))
+			return err
+		}
+		shrinkDisk := func() error {
+			for free := int64(16 << 20); free > 0 && w.rejectsGrowth("MISCONF")() != nil; free -= 128 << 10 {
+				w.limitDisks(w.members[0].disk.Used() + free)
+				time.Sleep(2 * time.Second)
+			}
+			return nil
+		}
+		var ids strings.Builder
+		for i := range entries {
+			fmt.Fprint(&ids, " ", i+1)
+		}
+		return []func() error{
+			add, eachGroup("XGROUP CREATE c g%d 0"), eachGroup("XREADGROUP GROUP g%d ann STREAMS c >"),
+			w.expect(0, "XTRIM c MAXLEN 0", fmt.Sprint(entries)), shrinkDisk, w.rejectsGrowth("): acknowledge pending entries"),
+			eachGroup("XACK c g%d" + ids.String()), w.acceptsGrowth,
+		}
 	})
 }

@@ -90,7 +90,11 @@ func (pt *Partition) hasShrunk() bool {
 
 // dueForPacks reports whether snapshots of all partitions are due in order to delete unused packs.
 func (s *Snapshotter) dueForPacks() bool {
-	if b := s.set.space.budget.Load(); b.tight() && b.free > b.snapshots {
+	switch b := s.set.space.budget.Load(); {
+	case b.free <= b.snapshots:
+	case b.low() || b.peersLow: // rewriting may be waiting for the space, however little it is
+		return s.set.Packer.SnapshotFrees(min(b.worthFreeing(), max(s.set.CopySpace().Rewrite, minSpaceStep)))
+	case b.tight():
 		return s.set.Packer.SnapshotFrees(b.worthFreeing())
 	}
 	return s.set.Packer.SnapshotDue()

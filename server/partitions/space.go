@@ -13,6 +13,7 @@ import (
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/partitions/tiered"
 	"github.com/millrace-io/millrace/server/routing"
 )
 
@@ -27,7 +28,7 @@ const (
 //lint:file-ignore ST1005 Clients read these texts.
 
 var errQuorumLowOnDisk = errors.New("MISCONF Millrace rejects writes that add data because too few nodes have disk space: " +
-	"trim streams, delete keys, or free space on the full disks")
+	"trim streams, acknowledge pending entries, delete keys, or free space on the full disks")
 
 // spaceGuard rejects writes that add data while the disk still has space for the commands that
 // delete data, and for the two snapshots after which their space is free.
@@ -49,12 +50,15 @@ type spaceBudget struct {
 	snapshots int64 // by how much snapshots and unwritten packs can grow without new data
 	largest   int64 // the size of the largest partition's next snapshot
 	margin    int64 // for the log
+	compact   int64 // for the copy of a pack file
 	dataset   int64
 	logged    uint64
 	peersLow  bool // some node of the cluster rejects growth
 }
 
-func (b *spaceBudget) headroom() int64 { return b.free - b.snapshots - b.margin }
+func (b *spaceBudget) reserved() int64 { return b.snapshots + b.margin + b.compact }
+
+func (b *spaceBudget) headroom() int64 { return b.free - b.reserved() }
 
 // low reports whether growth is rejected.
 func (b *spaceBudget) low() bool { return b.headroom() < 0 }
@@ -118,12 +122,13 @@ func (g *spaceGuard) measureLocked() {
 	if g.before != nil {
 		b.free = max(g.before.free-int64(b.logged-g.before.logged), 0)
 		b.snapshots = g.before.snapshots + (diskCopies-1)*max(b.dataset-g.before.dataset, 0)
-		b.largest, b.margin = g.before.largest, g.before.margin
+		b.largest, b.margin, b.compact = g.before.largest, g.before.margin, g.before.compact
 	} else if space := s.o.Disk.Space(); space.Free >= 0 {
 		b.free = space.Free
 		b.snapshots, b.largest = s.snapshotGrowth()
 		b.snapshots += s.o.Disk.Packs.Unwritten()
 		b.margin = s.o.Disk.LogMargin(space) + b.dataset/16
+		b.compact = min(s.o.Disk.Packs.LargestFile(), space.Size/16)
 		if was.low() {
 			b.margin += b.margin / 8 // hysteresis
 		}
@@ -136,8 +141,29 @@ func (g *spaceGuard) measureLocked() {
 	s.o.Disk.SetLow(b.low() && !s.Follows())
 	if b.low() && !was.low() {
 		s.o.Logger.Warn("disk is full; rejecting writes that add data", "code", "disk-full",
-			"path", s.o.Disk.DataDir.Dir(), "free", b.free, "needed", b.snapshots+b.margin)
+			"path", s.o.Disk.DataDir.Dir(), "free", b.free, "needed", b.reserved())
 	}
+}
+
+// CopySpace implements tiered.Node. It measures the disk again, because copies use space faster than
+// the log grows.
+func (s *Set) CopySpace() tiered.Space {
+	b := s.space.budget.Load()
+	unwritten := s.o.Disk.Packs.Unwritten()
+	free, err := s.o.Disk.Free()
+	if err != nil {
+		return tiered.UnlimitedSpace()
+	}
+	snapshots, _ := s.snapshotGrowth()
+	spare := free - unwritten - snapshots - b.margin/4
+	rewrite := spare - b.compact
+	if !b.low() { // rewriting must not cause writes to be rejected
+		rewrite = min(rewrite, b.headroom()/2)
+	}
+	if b.peersLow { // the full nodes store the new packs too, and have only their margin for them
+		rewrite = min(rewrite, b.margin/2-unwritten-s.Packer.Unused())
+	}
+	return tiered.Space{Compact: spare, Rewrite: rewrite, Scarce: b.tight() || b.peersLow}
 }
 
 // checkQuorums marks the partitions that can commit only with a node that is low on disk space. It
@@ -206,7 +232,7 @@ func (pt *Partition) refuse(bytes int64) error {
 	if b.free >= b.largest+b.margin/4 || !pt.dispensable.Load() {
 		return nil
 	}
-	return fmt.Errorf("MISCONF Millrace rejects writes on this node because the disk of %s is full: trim streams or delete keys through another node, or free %s on that disk",
+	return fmt.Errorf("MISCONF Millrace rejects writes on this node because the disk of %s is full: trim streams, acknowledge pending entries or delete keys through another node, or free %s on that disk",
 		pt.set.o.Disk.DataDir.Dir(), overview.Bytes(b.margin/4-b.headroom()))
 }
 
@@ -229,15 +255,26 @@ func (pt *Partition) restrict(q *replication.Request, bytes int64) error {
 	if !b.low() && pt.quorumLow.Load() {
 		return errQuorumLowOnDisk
 	}
-	advice := "trim streams, delete keys, or free"
+	advice := "trim streams, acknowledge pending entries, delete keys, or free"
 	if pt.set.archiveLags.Load() {
 		advice = "restore access to backup-to so that the log can be archived, set backup-log to no (which leaves a gap in the archive), or free"
 	} else if b.free < minSpaceStep { // no snapshot fits
 		advice = "free"
+	} else if pt.set.entryBytes() < b.dataset/16 { // trimming would free next to nothing
+		advice = "acknowledge pending entries with XACK (trimming does not remove them), delete consumer groups or keys, or free"
 	}
 	return fmt.Errorf("MISCONF Millrace rejects writes that add data because the disk of %s is full (%s free, %s reserved for snapshots and the log): %s %s on that disk",
-		pt.set.o.Disk.DataDir.Dir(), overview.Bytes(b.free), overview.Bytes(b.snapshots+b.margin),
+		pt.set.o.Disk.DataDir.Dir(), overview.Bytes(b.free), overview.Bytes(b.reserved()),
 		advice, overview.Bytes(max(diskCopies*bytes-b.headroom(), 0)+b.margin/4))
+}
+
+// entryBytes returns the size of all stream entries, in memory and in packs.
+func (s *Set) entryBytes() (bytes int64) {
+	for _, pt := range s.All() {
+		sums := pt.packs.Sums()
+		bytes += sums.Recent + sums.PackSize
+	}
+	return bytes
 }
 
 func (pt *Partition) restrictScripts(q *replication.Request) {

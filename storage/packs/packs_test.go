@@ -200,7 +200,7 @@ func TestCrashLosesNoPack(t *testing.T) {
 			durable = []int{3}
 			_, err = s.Sweep([][]*packs.Record{a[1:2]}, old)
 			if err == nil {
-				_, err = s.Compact(packs.Pace{})
+				_, err = s.Compact(packs.Pace{}, 0.5, 1<<30)
 			}
 			if err == nil && (s.Stats().Files != 1 || s.Stats().Bytes > 2*size) {
 				t.Fatalf("after the copy: %+v", s.Stats())

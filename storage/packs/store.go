@@ -183,6 +183,8 @@ type Stats struct {
 	Bytes        int64 // size of the files
 	DeadBytes    int64 // space in the files used by packs that Sweep has dropped
 	Size         int64 // sum of the packs' sizes, as passed to Add
+
+	LargestFile int64 // in bytes
 }
 
 // Stats returns the current totals.
@@ -192,6 +194,7 @@ func (s *Store) Stats() Stats {
 	sum := Stats{Files: len(s.files), Packs: len(s.records), Size: s.size}
 	for _, f := range s.files {
 		sum.Bytes += f.size
+		sum.LargestFile = max(sum.LargestFile, f.size)
 		if dead := f.size - f.live; dead > maxOverhead {
 			sum.DeadBytes += dead
 		}

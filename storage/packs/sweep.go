@@ -161,12 +161,16 @@ func (s *Store) Close() (err error) {
 	return err
 }
 
-// Compact copies the live packs of files that are corrupt (see Condemn) or more than half garbage into one new file, and removes the
-// old files. It skips files with unreadable packs. It returns the number of files removed; 0 means that there is nothing left to do.
-func (s *Store) Compact(pace Pace) (removed int, err error) {
+// Compact copies the live packs of files that are corrupt (see Condemn) or have more than the given share of garbage into one new
+// file of about maxBytes at most, and removes the old files. It skips files with unreadable packs. It returns the number of files
+// removed; 0 means that there is nothing left to do.
+func (s *Store) Compact(pace Pace, garbage float64, maxBytes int64) (removed int, err error) {
 	var w *Writer
 	var copied []*Record
-	for _, records := range s.recordsOf((*file).sparse) {
+	for _, records := range s.recordsOf(func(f *file) bool { return f.sparse(garbage) && f.live <= maxBytes }) {
+		if w != nil && w.out.Size()+bytesOf(records) > maxBytes {
+			break
+		}
 		copies, err := copiesOf(records)
 		if err != nil {
 			continue // the next read of these packs returns the error, and Verify finds it
@@ -198,8 +202,18 @@ func (s *Store) Compact(pace Pace) (removed int, err error) {
 }
 
 // sparse reports whether Compact should copy the file.
-func (f *file) sparse() bool {
-	return f.condemned || f.tableErr == nil && f.live < (f.size-maxOverhead)/2
+func (f *file) sparse(garbage float64) bool {
+	return f.condemned || f.tableErr == nil && float64(f.live) < (1-garbage)*float64(f.size-maxOverhead)
+}
+
+// bytesOf returns the space that records occupy in their files.
+func bytesOf(records []*Record) (bytes int64) {
+	for _, r := range records {
+		if at := r.at.Load(); at != nil {
+			bytes += at.bytes()
+		}
+	}
+	return bytes
 }
 
 // recordsOf returns the live records of each non-empty file for which wanted is true, in file order.

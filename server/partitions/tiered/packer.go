@@ -36,6 +36,8 @@ type Node interface {
 	PacksInTransit() bool
 	// Snapshotting reports whether a snapshot is being written.
 	Snapshotting() bool
+	// CopySpace returns the disk space that is now available for reclaiming garbage.
+	CopySpace() Space
 }
 
 // Memory reports the memory that the node uses, and maxmemory.

@@ -17,6 +17,8 @@ const (
 	// The share of the packs that may be garbage. Tolerating more while entries move to disk keeps the write amplification low.
 	busyGarbage  = 1.0 / 2
 	quietGarbage = 1.0 / 8
+	// On a nearly full disk, each pack or file with this share of garbage is copied.
+	scarceGarbage = 1.0 / 32
 	// A stream's consecutive small blocks are merged when there are manyBlocks. fewBlocks suffice when memory is short.
 	manyBlocks = 64
 	fewBlocks  = 4
@@ -29,6 +31,7 @@ type rewriter struct {
 	*Packer
 	packed   int64     // Packer.packed at the last poll
 	packedAt time.Time // when that last changed
+	space    Space     // at the last poll
 	last     passResult
 }
 
@@ -39,6 +42,7 @@ type conditions struct {
 	quiet      bool   // no entries have moved to disk lately
 	fragmented bool   // memory is short, and merging blocks may help
 	unpacks    bool
+	scarce     bool // Space.Scarce
 }
 
 type passResult struct {
@@ -50,6 +54,7 @@ type passResult struct {
 
 func (w *rewriter) run(ctx context.Context) {
 	for syncx.Sleep(ctx, pollSeldom) {
+		w.pollSpace()
 		now := w.conditions()
 		w.merging.Store(now.fragmented && (w.last.rewritten || !w.last.fragmented))
 		if now.bytes > 0 && w.due(now) {
@@ -58,12 +63,24 @@ func (w *rewriter) run(ctx context.Context) {
 	}
 }
 
+// pollSpace updates w.space. While space is scarce, any change may allow more files to be compacted.
+func (w *rewriter) pollSpace() {
+	if w.store.Stored() == 0 {
+		return
+	}
+	space := w.o.Node.CopySpace()
+	if space.Scarce && space != w.space {
+		w.store.swept.Notify()
+	}
+	w.space = space
+}
+
 func (w *rewriter) conditions() conditions {
 	if packed := w.Packer.packed(); packed != w.packed {
 		w.packed, w.packedAt = packed, time.Now()
 	}
 	sums := w.sums()
-	c := conditions{bytes: sums.PackSize, quiet: time.Since(w.packedAt) > passEvery, unpacks: w.unpacks.Load()}
+	c := conditions{bytes: sums.PackSize, quiet: time.Since(w.packedAt) > passEvery, unpacks: w.unpacks.Load(), scarce: w.space.Scarce}
 	c.fragmented = sums.Blocks >= fewBlocks*sums.Cold && sums.PackSize < sums.Blocks*smallBlock &&
 		w.o.Node.Dataset()-sums.Recent > memoryLimit(w.o.Live.Config())/2-processBytes/2
 	for _, r := range w.all() {
@@ -89,14 +106,21 @@ func (w *rewriter) pass(ctx context.Context, now conditions) passResult {
 	began := time.Now()
 	level, _ := w.o.Node.Levels()
 	toMemory := now.unpacks || level < commands.LevelSharedPacks
-	plans := w.plan(now, toMemory)
+	plans, sparse := w.plan(now, toMemory)
 	planning := time.Since(began)
-	result := passResult{conditions: now, pause: max(passEvery, passShare*planning)}
+	result := passResult{conditions: now, planned: sparse, pause: passShare * planning}
+	if !now.scarce {
+		result.pause = max(result.pause, passEvery)
+	}
 	for r, plan := range plans {
 		result.planned = result.planned || len(plan) > 0
-		for len(plan) > 0 && ctx.Err() == nil && (toMemory || w.mayRewrite()) {
+		for len(plan) > 0 && ctx.Err() == nil {
+			limit := w.batchBytes(now)
+			if limit < min(plan[0].bytes, rewrittenAtOnce) || limit == 0 {
+				break
+			}
 			var done bool
-			plan, done = w.rewrite(ctx, r, plan, toMemory)
+			plan, done = w.rewrite(ctx, r, plan, limit, toMemory)
 			result.rewritten = result.rewritten || done
 		}
 	}
@@ -107,15 +131,21 @@ func (w *rewriter) pass(ctx context.Context, now conditions) passResult {
 	return result
 }
 
-// mayRewrite allows rewriting to use half of the log's reserve, or all but the space for a snapshot and a segment,
-// because a full disk could not be freed otherwise.
-func (w *rewriter) mayRewrite() bool {
-	free, err := w.o.Disk.Free()
-	return err != nil || free >= min(w.reserve()/2, w.o.Node.Dataset()+w.o.Live.Config().LogSegmentBytes+rewrittenAtOnce)
+// batchBytes returns about how much the next log entry of a pass may rewrite. A plan is abandoned when disk space becomes scarce.
+func (w *rewriter) batchBytes(planned conditions) int64 {
+	if planned.unpacks {
+		return rewrittenAtOnce
+	}
+	space := w.o.Node.CopySpace()
+	if space.Scarce && !planned.scarce {
+		return 0
+	}
+	return min(space.Compact, rewrittenAtOnce)
 }
 
-// plan returns the ranges to rewrite in each partition that this node leads.
-func (w *rewriter) plan(now conditions, toMemory bool) map[*Replica][]plannedRange {
+// plan returns the ranges to rewrite in each partition that this node leads, and whether any packs are sparse, even if
+// there is no space to rewrite them yet.
+func (w *rewriter) plan(now conditions, toMemory bool) (map[*Replica][]plannedRange, bool) {
 	used, views := usage{}, map[*Replica]*keyspace.View{}
 	for _, r := range w.all() {
 		if r.Sums().Packs == 0 {
@@ -141,24 +171,30 @@ func (w *rewriter) plan(now conditions, toMemory bool) map[*Replica][]plannedRan
 	all := now.unpacks
 	wanted := func(h streams.Held) bool { return all || used[h.Number()].sparse }
 	small := func(h streams.Held) bool { return h.Occupied < smallBlock && !wanted(h) }
-	any, plans := all || used.markSparse(garbage), map[*Replica][]plannedRange{}
+	var sparse []*packUsage
+	if now.scarce {
+		sparse = used.sparseByFile(w.store)
+	} else {
+		sparse = used.sparsest(garbage)
+	}
+	any, plans := all || used.mark(sparse, w.space.Rewrite), map[*Replica][]plannedRange{}
 	for r, v := range views {
-		if !toMemory {
+		if !toMemory && !now.scarce { // merging creates garbage
 			plans[r] = planRuns(v, maxPlanned/len(views)/fewBlocks, minBlocks, maxBlocks, small)
 		}
 		if any {
 			plans[r] = append(plans[r], planRuns(v, 2*maxPlanned, 1, maxBlocks, wanted)...)
 		}
 	}
-	return plans
+	return plans, len(sparse) > 0
 }
 
 // rewrite proposes one log entry for the first ranges of a plan, and returns the others. After an error it returns none.
-func (w *rewriter) rewrite(ctx context.Context, r *Replica, plan []plannedRange, toMemory bool) (rest []plannedRange, done bool) {
+func (w *rewriter) rewrite(ctx context.Context, r *Replica, plan []plannedRange, limit int64, toMemory bool) (rest []plannedRange, done bool) {
 	pinned := &pins{cache: &w.store.cache}
 	defer pinned.release()
 	var ranges []commands.PackRange
-	for bytes, blocks := int64(0), 0; len(plan) > 0 && bytes < rewrittenAtOnce && blocks < commands.MaxPackRanges; plan = plan[1:] {
+	for bytes, blocks := int64(0), 0; len(plan) > 0 && bytes < limit && blocks < commands.MaxPackRanges; plan = plan[1:] {
 		bytes += plan[0].bytes + int64(len(plan[0].Name))
 		blocks += plan[0].blocks
 		if w.load(pinned, repackRequest(plan[0].PackRange)) == nil { // an unreadable pack stays, and the store reports the error

@@ -21,6 +21,7 @@ const (
 
 // packUsage is how much of a pack the streams of this node use.
 type packUsage struct {
+	pack                   *streams.Pack
 	size, occupied, needed int64
 	ranges                 int
 	led                    bool // a partition that this node leads uses it
@@ -33,7 +34,7 @@ func (u usage) count(v *keyspace.View, led bool) {
 	v.EachPack(func(_ keyspace.StreamName, h streams.Held) bool {
 		one := u[h.Number()]
 		if one == nil {
-			one = &packUsage{size: h.Size()}
+			one = &packUsage{pack: h.Pack, size: h.Size()}
 			u[h.Number()] = one
 		}
 		one.occupied += h.Occupied
@@ -52,25 +53,66 @@ func (u usage) slack() (bytes int64) {
 	return bytes
 }
 
-// markSparse selects the sparsest packs, until at most the given share of the rest is garbage. At least a third of each is.
-func (u usage) markSparse(garbageShare float64) (any bool) {
-	var total, garbage, planned int64
+// sparsest returns the sparsest packs, until at most the given share of the rest is garbage. At least a third of each is.
+func (u usage) sparsest(garbageShare float64) []*packUsage {
+	var total, garbage int64
 	for _, one := range u {
 		total += one.size
 		garbage += max(one.size-one.needed, 0)
 	}
 	all := slices.DeleteFunc(slices.Collect(maps.Values(u)), func(one *packUsage) bool { return !one.led || 3*one.needed > 2*one.size })
 	slices.SortFunc(all, func(a, b *packUsage) int { return cmp.Compare(a.needed*b.size, b.needed*a.size) })
-	ranges := 0
-	for _, one := range all {
-		if float64(garbage) <= garbageShare*float64(total) || ranges >= maxPlanned || planned >= maxPlannedBytes {
-			break
+	for i, one := range all {
+		if float64(garbage) <= garbageShare*float64(total) {
+			return all[:i]
 		}
-		one.sparse = true
-		ranges += one.ranges
-		planned += one.needed
 		total -= one.size - one.needed
 		garbage -= one.size - one.needed
+	}
+	return all
+}
+
+// sparseByFile returns the packs that are worth rewriting on a nearly full disk. Space is freed a file at a time, so they are
+// grouped by file, beginning with the file that has the most garbage.
+func (u usage) sparseByFile(s *Store) (all []*packUsage) {
+	inFile, garbage := map[uint64][]*packUsage{}, map[uint64]int64{}
+	for _, one := range u {
+		if !one.led || float64(one.size-one.needed) < scarceGarbage*float64(one.size) {
+			continue
+		}
+		if file, ok := s.FileOf(one.pack); ok {
+			inFile[file] = append(inFile[file], one)
+			garbage[file] += one.size - one.needed
+		}
+	}
+	files := slices.Collect(maps.Keys(inFile))
+	slices.SortFunc(files, func(a, b uint64) int { return cmp.Compare(garbage[b], garbage[a]) })
+	for _, file := range files {
+		all = append(all, inFile[file]...)
+	}
+	return all
+}
+
+// mark selects the first of the packs that can be rewritten completely within the given space: a pack that is rewritten in part
+// frees nothing. The leaders of the other partitions write to the same disks, so this node uses only its share.
+func (u usage) mark(sparse []*packUsage, space int64) (any bool) {
+	var led, planned int64
+	for _, one := range u {
+		if one.led {
+			led++
+		}
+	}
+	share := min(space/int64(max(len(u), 1))*led, maxPlannedBytes)
+	ranges := 0
+	for _, one := range sparse {
+		if ranges >= maxPlanned || planned > share {
+			break
+		}
+		if planned+one.needed <= space {
+			one.sparse = true
+			ranges += one.ranges
+			planned += one.needed
+		}
 	}
 	return ranges > 0
 }

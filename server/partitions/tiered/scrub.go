@@ -34,7 +34,12 @@ func (s *Store) scrub(ctx context.Context) {
 
 func (s *Store) compact(ctx context.Context) {
 	for ctx.Err() == nil {
-		removed, err := s.files.Compact(packs.Pace{Hurry: func() bool { return ctx.Err() != nil }})
+		space, garbage := s.copySpace(), busyGarbage
+		if space.Scarce {
+			garbage = scarceGarbage
+		}
+		pace := packs.Pace{Hurry: func() bool { return ctx.Err() != nil }}
+		removed, err := s.files.Compact(pace, garbage, min(space.Compact, s.LargestFile()))
 		if err != nil {
 			s.logger.Error("cannot reclaim the disk space of deleted cold entries", "code", "pack-write-failed", "err", err)
 		}

@@ -105,9 +105,10 @@ const (
 type unusedPacks struct {
 	slack atomic.Int64 // usage.slack, as of the last rewrite pass: what only rewriting can free
 
-	mu    sync.Mutex
-	bytes int64
-	tries int
+	mu     sync.Mutex
+	bytes  int64
+	stored int64 // Store.Stored, which distinguishes successive rewrites of equal size
+	tries  int
 }
 
 // SnapshotDue reports whether a snapshot of all partitions is due in order to delete unused packs, and counts that snapshot. The
@@ -116,20 +117,25 @@ func (p *Packer) SnapshotDue() bool {
 	return p.SnapshotFrees(max(min(maxUnusedPacks, p.store.Stored()/unusedPart), p.o.Node.Dataset()))
 }
 
+// Unused returns the size of the packs that only snapshots still reference.
+func (p *Packer) Unused() int64 {
+	used := p.sums().PackSize
+	if used > 0 {
+		used += p.unused.slack.Load()
+	}
+	return max(p.store.Stored()-used, 0)
+}
+
 // SnapshotFrees is like SnapshotDue, but the snapshot must free only that many bytes.
 func (p *Packer) SnapshotFrees(bytes int64) bool {
-	stored, used := p.store.Stored(), p.sums().PackSize
-	unused := stored - used
-	if used > 0 {
-		unused -= p.unused.slack.Load()
-	}
-	if unused <= 0 || used > 0 && unused < bytes {
+	stored, unused := p.store.Stored(), p.Unused()
+	if unused == 0 || unused < stored && unused < bytes {
 		return false
 	}
 	p.unused.mu.Lock()
 	defer p.unused.mu.Unlock()
-	if p.unused.bytes != unused {
-		p.unused.bytes, p.unused.tries = unused, 0
+	if p.unused.bytes != unused || p.unused.stored != stored {
+		p.unused.bytes, p.unused.stored, p.unused.tries = unused, stored, 0
 	}
 	p.unused.tries++
 	return p.unused.tries <= triesForSpace+1 // one extra, because an older snapshot's packs may be unknown
