@@ -71,6 +71,8 @@ type Options struct {
 	CheckSpace func(bytes int64) error
 	// LowOnDisk, if not nil, reports whether the node rejects writes that add data.
 	LowOnDisk func() bool
+	// CopySpace returns fitness.DiskReport.CopySpace. It is required with LowOnDisk.
+	CopySpace func() int64
 	Disk      Disk
 	// FileStall returns how long an operation on any file has been waiting, such as a read of cold
 	// entries. It can block a partition so that nothing writes to the log. It may be nil.

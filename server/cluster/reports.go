@@ -112,7 +112,8 @@ func (r *reports) tick(ctx context.Context) {
 		r.seen, r.wrote = writes, now
 	}
 	own := r.ownLocked(now)
-	urgent := hasNews(own) || hasNews(r.sent) || !sameLinks(own, r.sent) || own.Disk.Low != r.sent.Disk.Low
+	urgent := hasNews(own) || hasNews(r.sent) || !sameLinks(own, r.sent) || own.Disk.Low != r.sent.Disk.Low ||
+		own.Disk.CopySpace != r.sent.Disk.CopySpace
 	r.sent = own
 	for node, link := range own.Links {
 		turn := tick
@@ -168,6 +169,9 @@ func (r *reports) ownLocked(now time.Time) fitness.Report {
 		Disk: fitness.DiskReport{Timing: r.disk.Timing(pending), Full: r.full}, Links: map[uint64]fitness.LinkReport{},
 	}
 	own.Disk.Low = r.c.o.LowOnDisk != nil && r.c.o.LowOnDisk()
+	if own.Disk.Low {
+		own.Disk.CopySpace = r.c.o.CopySpace()
+	}
 	if writes > r.writes { // a long write must not vanish from the report until the next sample
 		own.Disk.Latest = max(own.Disk.Latest, (total-r.total)/time.Duration(writes-r.writes))
 	}

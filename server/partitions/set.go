@@ -66,6 +66,8 @@ type Cluster interface {
 	UpNodes() []uint64
 	// LowOnDisk returns the nodes that reject growth for lack of disk space.
 	LowOnDisk() []uint64
+	// CopySpaceOf returns how many bytes of rewritten packs one of those nodes can store.
+	CopySpaceOf(node uint64) int64
 	// LevelError returns the error for a command whose feature level the cluster has not reached yet.
 	LevelError(level uint32, what string) error
 }

@@ -1,6 +1,7 @@
 package partitions
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,10 +39,12 @@ type spaceGuard struct {
 	measureAt atomic.Uint64 // the value of Log.Written at which the next measurement is due
 	budget    atomic.Pointer[spaceBudget]
 
-	mu syncx.Mutex // serializes measurements, and guards before
+	mu syncx.Mutex // serializes measurements, and guards the fields below
 	// before is the budget when the running snapshot began, or nil. That snapshot uses the space
 	// reserved for it, so the free space is estimated until it ends.
 	before *spaceBudget
+	// loggedAt is Log.Written at the last two ticks, the older first.
+	loggedAt [2]uint64
 }
 
 // spaceBudget is one measurement of the disk, in bytes. It is immutable.
@@ -51,12 +54,13 @@ type spaceBudget struct {
 	largest   int64 // the size of the largest partition's next snapshot
 	margin    int64 // for the log
 	compact   int64 // for the copy of a pack file
+	burst     int64 // for the writes that other nodes accept until they learn that this disk is full
 	dataset   int64
 	logged    uint64
 	peersLow  bool // some node of the cluster rejects growth
 }
 
-func (b *spaceBudget) reserved() int64 { return b.snapshots + b.margin + b.compact }
+func (b *spaceBudget) reserved() int64 { return b.snapshots + b.margin + b.compact + b.burst }
 
 func (b *spaceBudget) headroom() int64 { return b.free - b.reserved() }
 
@@ -84,14 +88,19 @@ func newSpaceGuard(s *Set) *spaceGuard {
 func (g *spaceGuard) run(ctx context.Context) {
 	tick := time.NewTicker(snapshotCheck)
 	defer tick.Stop()
-	for g.mu.LockContext(ctx) == nil {
+	for ticked := false; g.mu.LockContext(ctx) == nil; {
+		if ticked {
+			g.loggedAt = [2]uint64{g.loggedAt[1], g.set.o.Disk.Log.Written()}
+		}
 		g.measureLocked()
 		g.mu.Unlock()
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
+			ticked = true
 		case <-g.wake:
+			ticked = false
 		}
 	}
 }
@@ -122,13 +131,16 @@ func (g *spaceGuard) measureLocked() {
 	if g.before != nil {
 		b.free = max(g.before.free-int64(b.logged-g.before.logged), 0)
 		b.snapshots = g.before.snapshots + (diskCopies-1)*max(b.dataset-g.before.dataset, 0)
-		b.largest, b.margin, b.compact = g.before.largest, g.before.margin, g.before.compact
+		b.largest, b.margin, b.compact, b.burst = g.before.largest, g.before.margin, g.before.compact, g.before.burst
 	} else if space := s.o.Disk.Space(); space.Free >= 0 {
 		b.free = space.Free
 		b.snapshots, b.largest = s.snapshotGrowth()
 		b.snapshots += s.o.Disk.Packs.Unwritten()
 		b.margin = s.o.Disk.LogMargin(space) + b.dataset/16
 		b.compact = min(s.o.Disk.Packs.LargestFile(), space.Size/16)
+		if s.o.Cluster != nil {
+			b.burst = min(int64(b.logged-g.loggedAt[0]), space.Size/8)
+		}
 		if was.low() {
 			b.margin += b.margin / 8 // hysteresis
 		}
@@ -138,6 +150,7 @@ func (g *spaceGuard) measureLocked() {
 	}
 	g.budget.Store(b)
 	g.measureAt.Store(b.logged + uint64(min(max(b.headroom()/(2*diskCopies), minSpaceStep), maxSpaceStep)))
+	s.o.Disk.SetCopySpace(max(b.free-b.snapshots-b.margin/4-b.compact, 0))
 	s.o.Disk.SetLow(b.low() && !s.Follows())
 	if b.low() && !was.low() {
 		s.o.Logger.Warn("disk is full; rejecting writes that add data", "code", "disk-full",
@@ -160,10 +173,24 @@ func (s *Set) CopySpace() tiered.Space {
 	if !b.low() { // rewriting must not cause writes to be rejected
 		rewrite = min(rewrite, b.headroom()/2)
 	}
-	if b.peersLow { // the full nodes store the new packs too, and have only their margin for them
-		rewrite = min(rewrite, b.margin/2-unwritten-s.Packer.Unused())
+	if b.peersLow { // the full nodes store the new packs too, and their reports lag
+		rewrite = min(rewrite, min(b.margin/2, s.quorumCopySpace())-unwritten-s.Packer.Unused())
 	}
 	return tiered.Space{Compact: spare, Rewrite: rewrite, Scarce: b.tight() || b.peersLow}
+}
+
+// quorumCopySpace returns how many bytes of rewritten packs a quorum of each partition can store. A
+// minority without space must not keep the others from freeing theirs.
+func (s *Set) quorumCopySpace() int64 {
+	c := s.o.Cluster
+	low, up := c.LowOnDisk(), c.UpNodes()
+	slices.SortFunc(low, func(a, b uint64) int { return cmp.Compare(c.CopySpaceOf(a), c.CopySpaceOf(b)) })
+	for i, node := range low {
+		if slices.ContainsFunc(s.All(), func(pt *Partition) bool { return needsAnyOf(low[:i+1], pt.Voters(), up) }) {
+			return c.CopySpaceOf(node)
+		}
+	}
+	return math.MaxInt64
 }
 
 // checkQuorums marks the partitions that can commit only with a node that is low on disk space. It

@@ -61,11 +61,12 @@ type Assessment struct {
 
 // Node is the state of a node and its disk.
 type Node struct {
-	Disk    Condition
-	Full    bool
-	Low     bool          // see DiskReport
-	Latency time.Duration // of its latest log writes; 0 if unknown
-	Pending time.Duration // the age of its unfinished log write
+	Disk      Condition
+	Full      bool
+	Low       bool          // see DiskReport
+	CopySpace int64         // see DiskReport
+	Latency   time.Duration // of its latest log writes; 0 if unknown
+	Pending   time.Duration // the age of its unfinished log write
 
 	boot              uint64
 	delay, usualDelay time.Duration
@@ -134,7 +135,7 @@ func (in *Input) assessDisk(id uint64, n Node) Node {
 		n = Node{boot: r.Boot}
 	}
 	n.Full, n.Latency, n.Pending = r.Disk.Full, r.Disk.Latest, r.Disk.Pending
-	n.Low = r.Disk.Low
+	n.Low, n.CopySpace = r.Disk.Low, r.Disk.CopySpace
 	n.delay, n.usualDelay = r.Delay, r.UsualDelay
 	n.servable, n.unjudged, n.faultyLinks, n.cost = false, false, 0, cost{}
 	reference := in.diskOfPeers(id)

@@ -22,6 +22,8 @@ type DiskReport struct {
 	Timing
 	Full bool `json:"full,omitempty"`
 	Low  bool `json:"low,omitempty"` // the node rejects writes that add data
+	// CopySpace is how many bytes of rewritten packs the node can store. It is set only with Low.
+	CopySpace int64 `json:"copy_space,omitempty"`
 }
 
 // LinkReport describes the round trips to another node, and the connection in each direction.

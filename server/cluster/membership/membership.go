@@ -125,7 +125,8 @@ func Open(o Options) (*Membership, error) {
 		Secret: c.ClusterSecret, AlternateSecret: c.ClusterSecretAlternate, TLS: e.TLS, NoAuthentication: c.ClusterSecret == "" && e.TLS == nil,
 		Listener: e.Listener, Dial: e.o.Dial, ElectionTimeout: c.ElectionTimeout, Wall: o.Wall,
 		Stores:     replication.Stores{Log: raftstore.NewLog(m.snapshots), Stable: raftstore.NewStable(m.group), Snapshots: m.snapshots},
-		CheckSpace: o.Disk.Refuse, LowOnDisk: o.Disk.Low, Disk: o.Disk.Log, FileStall: o.FileStall, Host: clusterHost{m}, Fatal: m.fatal, Logger: o.Logger,
+		CheckSpace: o.Disk.Refuse, LowOnDisk: o.Disk.Low, CopySpace: o.Disk.CopySpace,
+		Disk: o.Disk.Log, FileStall: o.FileStall, Host: clusterHost{m}, Fatal: m.fatal, Logger: o.Logger,
 	})
 	if err != nil {
 		return nil, err

@@ -73,6 +73,14 @@ func (ob *Observer) LowOnDisk() (nodes []uint64) {
 	return nodes
 }
 
+// CopySpaceOf returns how many bytes of rewritten packs a node that is low on disk space can store.
+func (ob *Observer) CopySpaceOf(node uint64) int64 {
+	if n, ok := ob.m.Cluster.Monitor.Assessment().Nodes[node]; ok {
+		return n.CopySpace
+	}
+	return 0
+}
+
 // Polled returns the result of the last poll, or nil before the first one.
 func (ob *Observer) Polled() *cluster.Status { return ob.polled.Load() }
 

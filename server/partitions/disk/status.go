@@ -16,9 +16,10 @@ func isOverdue(age time.Duration) bool { return age >= StatusWithin }
 
 // status holds what monitoring last read from the disk, and the operations that it waits for.
 type status struct {
-	space    syncx.Latest[*Space]
-	low      atomic.Bool
-	blocking atomic.Pointer[time.Time] // when the call of Await in progress began
+	space     syncx.Latest[*Space]
+	low       atomic.Bool
+	copySpace atomic.Int64
+	blocking  atomic.Pointer[time.Time] // when the call of Await in progress began
 }
 
 // Space describes the free space on the data directory's disk, in bytes.
@@ -50,6 +51,12 @@ func (d *Disk) SetLow(low bool) { d.status.low.Store(low) }
 
 // Low reports whether writes that add data are rejected for lack of space.
 func (d *Disk) Low() bool { return d.status.low.Load() }
+
+// SetCopySpace sets the result of CopySpace.
+func (d *Disk) SetCopySpace(bytes int64) { d.status.copySpace.Store(bytes) }
+
+// CopySpace returns how many bytes of rewritten packs the disk can store.
+func (d *Disk) CopySpace() int64 { return d.status.copySpace.Load() }
 
 // Await runs a disk operation that blocks a partition, so that StalledFor covers it.
 func (d *Disk) Await(operation func()) {
