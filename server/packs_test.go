@@ -271,7 +271,7 @@ func TestSkipSurvivesPowerLossWithoutFsync(t *testing.T) {
 	}
 }
 
-func wantRecoveredKey(t *testing.T, mem vfs.FS, lostRanges int) {
+func wantRecoveredKey(t *testing.T, mem vfs.FS, lostRanges int) (report string) {
 	t.Helper()
 	made := recovered(t, mem, dataDir)
 	c := dial(t, start(t, mem, byHand, func(c *config.Config) { c.Dir = newDir }))
@@ -279,6 +279,7 @@ func wantRecoveredKey(t *testing.T, mem vfs.FS, lostRanges int) {
 		t.Errorf("k is %v after %v", got, made)
 	}
 	c.must(t, "DEBUG DIGEST") // reads all entries
+	return made.String()
 }
 
 func TestRecoveryFromTheOlderSnapshotSkips(t *testing.T) {
@@ -309,10 +310,15 @@ func TestScriptThatFailedOnALossFailsInRecovery(t *testing.T) {
 	wantLost(t, c, "XRANGE s 1 1")
 	wantLost(t, c, "EVAL redis.call('xrange','s','1','1');redis.call('del','k') 0")
 	must.OK(t, p.stop(t))
-	wantRecoveredKey(t, mem.KillProcess(), 1)
+	const warning = "possibly different"
+	if report := wantRecoveredKey(t, mem.KillProcess(), 1); strings.Contains(report, warning) {
+		t.Errorf("an exact replay has a warning: %s", report)
+	}
 
 	damage(t, mem, firstPacks, 700_000) // halts the replay of the first script
-	wantRecoveredKey(t, mem, 2)
+	if report := wantRecoveredKey(t, mem, 2); !strings.Contains(report, warning) {
+		t.Errorf("no warning that the script was replayed without its input: %s", report)
+	}
 }
 
 func TestDamagedPackOfAFilteredGroupDoesNotStopTheNode(t *testing.T) {

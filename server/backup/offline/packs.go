@@ -64,6 +64,8 @@ type LostEntries struct {
 	First, Last streams.ID
 	Entries     uint64
 	Why         string
+	// BeforeReplay is true if the log had to be replayed without these entries.
+	BeforeReplay bool
 }
 
 // maxBlockingPacks limits how often a recovery starts over for a single pack.
@@ -104,6 +106,9 @@ func (m *salvageMachine) Restore(r replication.SectionReader) error {
 	_ = m.from.Adopt(state.TakePacks()) // packs without a file are detected by salvage
 	var err error
 	m.lost, err = salvage(state, m.to, m.blocking.has)
+	for i := range m.lost {
+		m.lost[i].BeforeReplay = true
+	}
 	return err
 }
 
@@ -136,7 +141,9 @@ func salvage(state *keyspace.State, to *tiered.Import, selected func(streams.Pac
 			return nil
 		}
 		previous = keyspace.NewPack{Pack: h.Pack, Of: of}
-		lost = append(lost, LostEntries{of.DB, topic.NameOf(of.Name), h.First, h.Last, h.Entries, errors.Unwrap(why).Error()})
+		lost = append(lost, LostEntries{
+			Database: of.DB, Stream: topic.NameOf(of.Name), First: h.First, Last: h.Last, Entries: h.Entries, Why: errors.Unwrap(why).Error(),
+		})
 		return nil
 	})
 	return lost, err

@@ -53,12 +53,17 @@ func (r *Recovery) String() string {
 	for _, l := range r.Lost {
 		fmt.Fprintf(&b, "lost: %d entries from %v to %v of stream %.200q in database %d: %s\n", l.Entries, l.First, l.Last, l.Stream, l.Database, l.Why)
 	}
+	diverged := slices.ContainsFunc(r.Lost, func(l LostEntries) bool { return l.BeforeReplay })
+	if diverged {
+		b.WriteString("possibly different: logged commands had read lost entries, and were replayed without them. Scripts and consumer groups may have " +
+			"acted on other entries instead; millrace log dump on the old directory lists the commands\n")
+	}
 	switch {
 	case len(lacks) > 0:
 		slices.Sort(lacks)
 		fmt.Fprintf(&b, "possibly lost: later writes that %s acknowledged without %s; these cannot be detected from the surviving data\n",
 			strings.Join(slices.Compact(lacks), " and "), plural(len(r.From), "this node", "these nodes"))
-	case clustered:
+	case clustered && len(r.Lost) == 0:
 		b.WriteString("no acknowledged writes are lost, unless one of the directories is an outdated copy\n")
 	}
 	fmt.Fprintf(&b, "new cluster %s in %s: %d keys. %s %s unchanged. Start a node on the new directory, then start empty nodes with --join\n",

@@ -100,7 +100,7 @@ func prefetchElements(db *keyspace.DB, reqs []*replication.Request) {
 
 func (m Machine) Unreadable(panicked any) error {
 	if err, ok := panicked.(*streams.PackError); ok {
-		return fmt.Errorf("%w; repair the file, or run millrace recover to create a new data directory without these entries", err)
+		return fmt.Errorf("%w; repair the file, restore a backup or the archive, or run millrace recover to create a new data directory without these entries", err)
 	}
 	return nil
 }

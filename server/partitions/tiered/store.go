@@ -174,7 +174,7 @@ func Missing(all []keyspace.NewPack) error {
 	if len(all) > 1 {
 		others = fmt.Sprintf(", nor are %d more", len(all)-1)
 	}
-	return fmt.Errorf("%w: pack %v of stream %.200q in database %d is not in any file in directory %s%s; restore the files, or run "+
+	return fmt.Errorf("%w: pack %v of stream %.200q in database %d is not in any file in directory %s%s; restore the files, a backup or the archive, or run "+
 		"millrace recover to create a new data directory without these entries",
 		ErrMissing, all[0].Number(), topic.NameOf(all[0].Of.Name), all[0].Of.DB, packs.DirName, others)
 }
