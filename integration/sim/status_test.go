@@ -52,7 +52,7 @@ func TestNodeThatFailsDuringItsRemovalIsReported(t *testing.T) {
 	}, func(w *world) []func() error {
 		return []func() error{w.placing, func() error {
 			id := w.ids(2)[0]
-			w.members[3].stop()                       // no node can take over the replica
+			w.members[3].stop() // no node can take over the replica
 			killed := make(chan error)
 			time.AfterFunc(500*time.Millisecond, func() { killed <- w.kill(1, 2) })
 			_, _ = w.ask(0, "MILLRACE", "REMOVE", id) // replies only when the node has left
