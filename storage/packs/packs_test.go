@@ -337,7 +337,7 @@ func TestEvictDuringCompaction(t *testing.T) {
 	_, err = s.Sweep([][]*packs.Record{records[:1]}, never)
 	must.OK(t, err)
 	compacting = true
-	_, err = s.Compact(packs.Pace{Alone: true})
+	_, err = s.Compact(packs.Pace{Alone: true}, 0.5, 1<<30)
 	if err != nil || len(s.Files()) != 0 {
 		t.Errorf("%v, files %v", err, s.Files())
 	}
