@@ -42,11 +42,11 @@ func cliCases() []*testCase {
 func (j *job) produceAndTail() ([]float64, error) {
 	n := j.scaled(1_000_000)
 	lines, commands, err := j.writeOrders(n)
-	defer lines.Close()
-	defer commands.Close()
 	if err != nil {
 		return nil, err
 	}
+	defer lines.Close()
+	defer commands.Close()
 	ctx, c := context.Background(), goredis.NewClient(&goredis.Options{Addr: j.addr})
 	defer c.Close()
 	pipe, produce := j.redisTool("redis-cli", "--pipe"), j.subcommand("produce", j.key)

@@ -67,7 +67,7 @@ func searches() ([]search, error) {
 		}},
 		{"conservation of jobs", []test{{pkgDir: "integration/sim", run: "^TestJobsAreConserved$", args: "-seed=% -job-steps=3000"}}},
 		{"chaos across takeovers", []test{{pkgDir: "integration/chaos", run: "^TestChaosAcrossTakeovers$", args: "-seed=% -partitions=3 -takeovers=3 -topics"}}},
-		{"archive and standby", []test{{pkgDir: "integration/sim", run: "^Test(ArchiveUnderFaults|SwitchesLoseNothing|NoSplitBrain|PromoteWaitsForSilence|DemotionWithoutABucket|LongOutageMakesANamedGap)$", args: "-seed=%"}}},
+		{"archive and standby", []test{{pkgDir: "integration/sim", run: "^Test(ArchiveUnderFaults|SwitchesLoseNothing|NoSplitBrain|PromoteWaitsForSilence|DemotionWithoutABucket|PausedArchiveHasANamedGap)$", args: "-seed=%"}}},
 		{"everything on", []test{
 			{pkgDir: "integration/sim", run: "^TestEverything$", args: "-seed=%"},
 			{pkgDir: "integration/chaos", run: "^TestChaosWithEverything$", args: "-seed=%"},

@@ -72,7 +72,7 @@ func readDocument(body []byte) ([]*yaml.Node, error) {
 func (s *Setting) textOf(node *yaml.Node) (string, error) {
 	node = cmp.Or(node.Alias, node)
 	if node.Style&yaml.TaggedStyle != 0 && !slices.Contains([]string{"!!str", "!!int", "!!float", "!!bool", "!!binary", "!!seq"}, node.Tag) {
-		return "", errors.New("must be quoted, or YAML drops the word that begins with !")
+		return "", errors.New("must be quoted, or YAML drops the word that begins with an exclamation mark")
 	}
 	var value any
 	if err := node.Decode(&value); err != nil {
