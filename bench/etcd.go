@@ -31,14 +31,16 @@ type etcdReply struct {
 	Leader string
 }
 
+// etcdClient keeps as many connections as a prober does.
+var etcdClient = http.Client{Timeout: probeTimeout, Transport: &http.Transport{MaxIdleConnsPerHost: 16}}
+
 // callEtcd calls a method through etcd's JSON gateway.
 func callEtcd(addr, method string, request map[string][]byte) (reply etcdReply, err error) {
 	body, err := json.Marshal(request)
 	if err != nil {
 		return reply, err
 	}
-	client := http.Client{Timeout: probeTimeout}
-	response, err := client.Post("http://"+addr+"/v3/"+method, "application/json", bytes.NewReader(body))
+	response, err := etcdClient.Post("http://"+addr+"/v3/"+method, "application/json", bytes.NewReader(body))
 	if err != nil {
 		return reply, err
 	}

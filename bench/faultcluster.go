@@ -108,8 +108,10 @@ func (c *faultCluster) checkStable() error {
 		return learnEtcdIDs(c.nodes)
 	}
 	leaders := c.leaders(c.nodes[0])
-	for i, leader := range leaders {
-		if leader == nil || slices.Contains(leaders[:i], leader) {
+	led := map[*faultNode]int{}
+	for _, leader := range leaders {
+		led[leader]++
+		if leader == nil || led[leader] > (c.partitions+faultNodes-1)/faultNodes {
 			return errors.New("leadership is not balanced")
 		}
 	}

@@ -29,7 +29,7 @@ const (
 type prober struct {
 	node *faultNode
 	key  string
-	idle chan *load.Conn // closed by run; a connection that does not fit is closed
+	idle chan *load.Conn // closed by the result of open; a connection that does not fit is closed
 
 	mu   sync.Mutex // guards acks while run is running
 	acks []ack      // in the order of their arrival
@@ -42,25 +42,45 @@ type ack struct {
 }
 
 func (p *prober) run(ctx context.Context, interval time.Duration) {
-	p.idle = make(chan *load.Conn, 16)
+	defer p.open()()
 	var writes sync.WaitGroup
 	for ctx.Err() == nil {
 		time.Sleep(interval/2 + rand.N(interval)) // probers in step would queue behind each other
-		writes.Go(func() {
-			sent := time.Now()
-			if p.write() != nil {
-				return
-			}
-			p.mu.Lock()
-			defer p.mu.Unlock()
-			p.acks = append(p.acks, ack{time.Now(), time.Since(sent)})
-		})
+		writes.Go(func() { _ = p.probe() })       // a failure shows as a gap
 	}
 	writes.Wait()
-	close(p.idle)
-	for c := range p.idle {
-		c.Close()
+}
+
+// runInTurn is like run, but sends each write as soon as the previous one is acknowledged.
+func (p *prober) runInTurn(length time.Duration) (err error) {
+	defer p.open()()
+	for began := time.Now(); err == nil && time.Since(began) < length; {
+		err = p.probe()
 	}
+	return err
+}
+
+// open must precede probe.
+func (p *prober) open() (closeAll func()) {
+	p.idle = make(chan *load.Conn, 16)
+	return func() {
+		close(p.idle)
+		for c := range p.idle {
+			c.Close()
+		}
+	}
+}
+
+// probe makes one write, and records its acknowledgement.
+func (p *prober) probe() error {
+	sent := time.Now()
+	if err := p.write(); err != nil {
+		return err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.acks = append(p.acks, ack{time.Now(), time.Since(sent)})
+	return nil
 }
 
 func (p *prober) write() (err error) {

@@ -43,6 +43,7 @@ func run() error {
 	var (
 		pattern = flag.String("case", "", "in place of the report for users, run the cases whose names match this regular expression, and show their goals")
 		faults  = flag.String("faults", "", "in place of the report for users, compare with etcd under the disk and network faults whose names match this regular expression")
+		delays  = flag.String("delays", "", "like -faults, for the latency with slow syncs and links")
 		list    = flag.Bool("list", false, "list the cases and their goals")
 		rounds  = flag.Int("rounds", 5, "rounds of each case; long cases have fewer")
 		scale   = flag.Float64("scale", 1, "size of the work: 0.01 shows in seconds that every case runs")
@@ -62,8 +63,8 @@ func run() error {
 	if *nothing != "" {
 		return serveBare(*nothing)
 	}
-	if *write != "" && (*pattern != "" || *faults != "") {
-		return errors.New("-write is for the whole report for users: leave out -case and -faults")
+	if *write != "" && *pattern+*faults+*delays != "" {
+		return errors.New("-write is for the whole report for users: leave out -case, -faults and -delays")
 	}
 	chosen, err := choose(*pattern)
 	if err != nil {
@@ -96,6 +97,9 @@ func run() error {
 	}
 	if *faults != "" {
 		return b.runFaults(*faults)
+	}
+	if *delays != "" {
+		return b.runDelays(*delays)
 	}
 	var results []*result
 	for _, c := range chosen {

@@ -1,0 +1,169 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/millrace-io/millrace/integration/chaos/faultnet"
+	"github.com/millrace-io/millrace/internal/state/hashslot"
+)
+
+// delayCase is a row of the table that -delays prints.
+type delayCase struct {
+	name, title     string
+	goal            string
+	sync, roundTrip time.Duration // added to each
+	partitions      int           // of Millrace
+	ownOnly         bool          // etcd has no equivalent
+	measure         func(*delayRound) (float64, error)
+}
+
+func delayCases() []*delayCase {
+	const ms = time.Millisecond
+	return []*delayCase{{
+		name: "one", title: "Sync 5 ms, round trip 4 ms: one client at the leader, ms", goal: "etcd's",
+		sync: 5 * ms, roundTrip: 4 * ms, partitions: 1, measure: (*delayRound).oneClient,
+	}, {
+		name: "load", title: "The same at 300 writes/s", goal: "0.9 of etcd's",
+		sync: 5 * ms, roundTrip: 4 * ms, partitions: 1, measure: (*delayRound).atLeader,
+	}, {
+		name: "any", title: "The same with 8 partitions through any node; etcd through a follower", goal: "0.8 of etcd's",
+		sync: 5 * ms, roundTrip: 4 * ms, partitions: 8, measure: (*delayRound).throughAnyNode,
+	}, {
+		name: "far", title: "Round trip 30 ms: 300 writes/s at the leader, ms", goal: "etcd's",
+		roundTrip: 30 * ms, partitions: 1, measure: (*delayRound).atLeader,
+	}, {
+		name: "neighbor", title: "Share of a client's rate while its neighbor writes to a leader 7 ms away", goal: "0.8",
+		partitions: faultNodes, ownOnly: true, measure: (*delayRound).besideNeighbor,
+	}}
+}
+
+// delayRound is a cluster with the delays of a case.
+type delayRound struct {
+	faultCluster
+	length time.Duration
+	led    []*faultNode // by partition
+}
+
+// runDelays runs the matching cases and prints their table.
+func (b *bench) runDelays(pattern string) error {
+	re, err := regexp.Compile(pattern)
+	if err != nil {
+		return err
+	}
+	chosen := slices.DeleteFunc(delayCases(), func(c *delayCase) bool { return !re.MatchString(c.name) })
+	if len(chosen) == 0 {
+		return fmt.Errorf("no delay matches %q", pattern)
+	}
+	kinds := b.installed([]kind{millrace, etcd})
+	fmt.Printf("| | goal | Millrace | etcd %s |\n|---|---|---|---|\n", version(b.etcd))
+	for _, c := range chosen {
+		var cells [2]string
+		for i, k := range kinds {
+			if k == etcd && c.ownOnly {
+				continue
+			}
+			values, err := b.measureDelay(c, k)
+			if err != nil {
+				return fmt.Errorf("%s on %s: %w", c.name, k, err)
+			}
+			cells[i] = fmt.Sprintf("%.3g (%.3g–%.3g)", median(values), slices.Min(values), slices.Max(values))
+		}
+		fmt.Printf("| %s | %s | %s | %s |\n", c.title, c.goal, cells[0], cells[1])
+	}
+	return nil
+}
+
+func (b *bench) measureDelay(c *delayCase, k kind) (values []float64, _ error) {
+	r := &delayRound{faultCluster: faultCluster{kind: k, partitions: c.partitions}}
+	r.length = max(time.Duration(b.scale*float64(2*time.Second)), 200*time.Millisecond)
+	defer r.stop()
+	if err := r.start(b); err != nil {
+		return nil, err
+	}
+	for _, n := range r.nodes {
+		n.disk.delay.Store(int64(c.sync))
+		r.distance(n, c.roundTrip)
+	}
+	for range 1 + b.rounds {
+		r.led = r.leaders(r.nodes[0])
+		if slices.Contains(r.led, nil) {
+			return nil, errors.New("a partition has no leader")
+		}
+		value, err := c.measure(r)
+		if err != nil {
+			return nil, err
+		}
+		values = append(values, value)
+	}
+	return values[1:], nil // the first round is a warm-up
+}
+
+// distance sets the round trip between a node and the others.
+func (r *delayRound) distance(n *faultNode, roundTrip time.Duration) {
+	for _, other := range r.nodes {
+		r.net.Set(n.id, other.id, faultnet.Faults{Delay: roundTrip / 2})
+		r.net.Set(other.id, n.id, faultnet.Faults{Delay: roundTrip / 2})
+	}
+}
+
+func (r *delayRound) client(n *faultNode, partition int) *prober {
+	return &prober{node: n, key: hashslot.TagOf(hashslot.InitialRange(partition, r.partitions).First)}
+}
+
+func (r *delayRound) oneClient() (float64, error) {
+	p := r.client(r.led[0], 0)
+	err := p.runInTurn(r.length)
+	return medianLatency(p.acks).Seconds() * 1000, err
+}
+
+func (r *delayRound) atLeader() (float64, error) { return r.underLoad(r.client(r.led[0], 0)) }
+
+func (r *delayRound) throughAnyNode() (float64, error) {
+	var clients []*prober
+	for _, n := range r.nodes {
+		for partition, leader := range r.led {
+			if r.kind != etcd || n != leader {
+				clients = append(clients, r.client(n, partition))
+			}
+		}
+	}
+	return r.underLoad(clients...)
+}
+
+// underLoad returns the median latency, in ms, of writes that arrive as a Poisson process.
+func (r *delayRound) underLoad(clients ...*prober) (float64, error) {
+	const meanGap = time.Second / 300
+	for _, p := range clients {
+		defer p.open()()
+	}
+	var writes errgroup.Group
+	began := time.Now()
+	for due := time.Duration(0); due < r.length; due += time.Duration(rand.ExpFloat64() * float64(meanGap)) {
+		time.Sleep(due - time.Since(began))
+		writes.Go(clients[rand.N(len(clients))].probe)
+	}
+	err := writes.Wait()
+	var acks []ack
+	for _, p := range clients {
+		acks = append(acks, p.acks...)
+	}
+	return medianLatency(acks).Seconds() * 1000, err
+}
+
+func (r *delayRound) besideNeighbor() (float64, error) {
+	near, far := r.led[0], r.led[1]
+	r.distance(far, 7*time.Millisecond)
+	alone, beside := r.client(near, 0), r.client(near, 0)
+	err := alone.runInTurn(r.length)
+	var neighbor errgroup.Group
+	neighbor.Go(func() error { return r.client(near, 1).runInTurn(r.length) })
+	err = errors.Join(err, beside.runInTurn(r.length), neighbor.Wait())
+	return float64(len(beside.acks)) / float64(len(alone.acks)), err
+}
