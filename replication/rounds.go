@@ -13,6 +13,11 @@ const (
 	// duration of the finished round.
 	returningPercent = 90
 	lingerPercent    = 50
+	// Rounds trade latency for CPU time, so they apply only while writes arrive faster than one per
+	// unbatchedGap, beyond a burst. They then apply for at most busyFor longer.
+	unbatchedGap   = 300 * time.Microsecond
+	unbatchedBurst = 10 * time.Millisecond
+	busyFor        = 100 * time.Millisecond
 )
 
 // Rounds makes the partitions of a cluster node propose together, so that their entries share network writes and syncs. Without it,
@@ -33,10 +38,11 @@ type Rounds struct {
 	queued   int // the number of requests in the next round
 	expected int // the number of requests in the current round, plus those that were queued before its first reply
 
-	began    time.Time // when the current round began
-	deadline time.Time // when the next round begins at the latest
-	timer    *time.Timer
-	timerAt  time.Time // when timer fires; zero if it is stopped
+	busyUntil time.Time // when the writes so far would end, at one per unbatchedGap
+	began     time.Time // when the current round began
+	deadline  time.Time // when the next round begins at the latest
+	timer     *time.Timer
+	timerAt   time.Time // when timer fires; zero if it is stopped
 }
 
 // roundMember is a partition's part in the rounds of its node. It must not refer to the partition, because Rounds may keep it after
@@ -95,7 +101,16 @@ func (r *Rounds) releaseLocked() {
 	}
 }
 
-// join adds the partition to the next round, with n more requests. An overdue partition is woken at once instead.
+// busyLocked counts n writes, and reports whether their rate is worth batching.
+func (r *Rounds) busyLocked(n int) bool {
+	now := time.Now()
+	backlog := min(max(r.busyUntil.Sub(now), 0)+time.Duration(n)*unbatchedGap, unbatchedBurst+busyFor)
+	r.busyUntil = now.Add(backlog)
+	return backlog > unbatchedBurst
+}
+
+// join adds the partition to the next round, with n more requests. It is woken at once instead if it is
+// overdue, or the node has few writes.
 func (m *roundMember) join(n int) {
 	if m.overdue.Load() {
 		m.bell.ring()
@@ -104,6 +119,10 @@ func (m *roundMember) join(n int) {
 	r := m.rounds
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if !r.busyLocked(n) && !m.waits {
+		m.bell.ring()
+		return
+	}
 	r.queued += n
 	if r.pending > 0 && r.pending == len(r.running) {
 		r.expected += n // no client of the current round has a reply yet, so these are other clients

@@ -6,8 +6,10 @@ import (
 	"time"
 )
 
+// roundMembers returns the rounds of a node that has just had many writes.
 func roundMembers(n int) (*Rounds, []*roundMember) {
 	r := NewRounds()
+	r.busyLocked(10_000)
 	members := make([]*roundMember, n)
 	for i := range members {
 		members[i] = &roundMember{rounds: r, bell: newBell()}
@@ -111,5 +113,18 @@ func TestStuckPartitionDelaysOneRound(t *testing.T) {
 		r.Start()
 		wantWoken(t, members, "..") // the partition has recovered, so rounds wait for it again
 		stuck.finish()
+	})
+}
+
+func TestFewWritesWaitForNoRound(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, members := roundMembers(2)
+		time.Sleep(2 * busyFor)
+		for i := range 100 {
+			members[i%2].join(1)
+			r.Start()
+			wantWoken(t, members, []string{"x.", ".x"}[i%2])
+			time.Sleep(time.Millisecond)
+		}
 	})
 }
