@@ -61,7 +61,7 @@ func (p *Partition) newShim(to raftshim.Transport) *raftshim.Shim {
 		Node: p.Origin.Node, Partition: uint32(p.ID), ElectionTimeout: p.ElectionTimeout,
 		Log: p.stores.Log, Stable: p.stores.Stable, Snapshots: p.stores.Snapshots,
 		Links: &p.group.links, QuorumCheck: &p.leaderCheck.quorumCheck,
-		Logger: p.Logger, Wall: p.Wall, StoredCommit: p.Follower.kept, Supply: p.Supply,
+		Logger: p.Logger, Wall: p.Wall, StoredCommit: p.Follower.kept, Stored: p.proposer.stored, Supply: p.Supply,
 		Fatal: func(err error) { p.Fatal(fmt.Errorf("partition %s: %w", p.ID, err)) },
 	})
 }

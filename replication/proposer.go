@@ -3,6 +3,7 @@ package replication
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -55,13 +56,15 @@ type proposer struct {
 
 	forwarded atomic.Uint64 // requests forwarded to the leader, excluding resends
 
-	stuck atomic.Bool  // requests currently cannot be sent to any leader
-	freed syncx.Signal // the in-flight window may have space again
+	stuck  atomic.Bool  // requests currently cannot be sent to any leader
+	freed  syncx.Signal // the in-flight window may have space again
+	window window       // safe for concurrent use
 
 	// reqs are the requests taken from the queue. Those from index first on are not in a batch yet.
 	reqs     []*Request
 	first    int
 	skipped  bool       // the last refill left the queue untouched, because reqs was not consumed yet
+	deferred bool       // reqs waits for the previous entry to be stored
 	woken    []*Request // retries of blocked requests
 	internal []*Request
 	wakes    []blocking.Wake
@@ -71,6 +74,13 @@ type proposer struct {
 }
 
 func (p *proposer) free() { p.freed.Notify() }
+
+// stored implements raftshim.Options.Stored.
+func (p *proposer) stored(took, roundTrip time.Duration) {
+	if p.window.stored(took, roundTrip) {
+		p.wake()
+	}
+}
 
 // wake makes the proposer recheck its requests, although none was submitted.
 func (p *proposer) wake() {
@@ -105,9 +115,10 @@ func (p *proposer) propose(ctx context.Context) error {
 	}
 }
 
-// finishRound ends this partition's part in the node's round if none of its batches is in flight.
+// finishRound ends this partition's part in the node's round if none of its batches is in flight or deferred.
+// The apply goroutine also calls it.
 func (p *proposer) finishRound() {
-	if n, _ := p.outbox.length(); n == 0 {
+	if n, _ := p.outbox.length(); n == 0 && !p.window.isAwaited() {
 		p.round.finish()
 	}
 }
@@ -115,7 +126,7 @@ func (p *proposer) finishRound() {
 // full reports whether the in-flight window is full.
 func (p *proposer) full() bool {
 	if p.term.leads.Load() {
-		return p.transfer.held.Load() || p.term.full()
+		return p.transfer.held.Load() || p.term.full(p.window.extra())
 	}
 	n, sent := p.outbox.length()
 	return sent && n >= windowForward
@@ -158,7 +169,8 @@ func (p *proposer) prepare() {
 
 // proposeEntry builds an entry and passes it to Raft. It builds none during a leadership transfer.
 func (p *proposer) proposeEntry(pass uint64) bool {
-	if !p.transfer.beginProposal() {
+	p.deferred = (p.hasWork() || p.term.waiting() > 0) && p.window.await()
+	if p.deferred || !p.transfer.beginProposal() {
 		return false
 	}
 	defer p.transfer.endProposal()
@@ -171,6 +183,7 @@ func (p *proposer) proposeEntry(pass uint64) bool {
 		return false
 	}
 	p.term.proposed()
+	p.window.proposed()
 	p.enqueue(b)
 	return true
 }
@@ -316,16 +329,21 @@ func (p *proposer) nextSize() int64 {
 	return n
 }
 
-// refill dequeues all submitted requests, once the previous ones are consumed.
+// refill dequeues all submitted requests, once the previous ones are consumed or their deferred entry is due.
 func (p *proposer) refill() {
-	p.skipped = p.first < len(p.reqs)
-	if p.skipped {
+	var more, woken, internal []*Request
+	switch left := len(p.reqs) - p.first; {
+	case left == 0:
+		clear(p.reqs)
+		p.reqs, woken, internal = p.queue.drain(p.reqs)
+	case p.deferred && left < maxEntryRequests && !p.window.isAwaited():
+		more, woken, internal = p.queue.drain(nil)
+		p.reqs = append(slices.Delete(p.reqs, 0, p.first), more...)
+	default:
+		p.skipped = true
 		return
 	}
-	clear(p.reqs)
-	var woken, internal []*Request
-	p.reqs, woken, internal = p.queue.drain(p.reqs)
-	p.first = 0
+	p.first, p.skipped, p.deferred = 0, false, false
 	p.woken = append(p.woken, p.waits.allowed(woken)...)
 	p.internal = append(p.internal, internal...)
 }

@@ -109,7 +109,7 @@ func (q *queue) poke() { q.bell.ring() }
 
 func (q *queue) size() int64 { return q.bytes.Load() }
 
-// drain returns all submitted requests to the proposer, whose own lists must be empty. reqs is the proposer's previous slice, which
+// drain returns all submitted requests to the proposer. reqs is the proposer's previous slice, which
 // the queue reuses.
 func (q *queue) drain(reqs []*Request) (taken, woken, internal []*Request) {
 	q.mu.Lock()

@@ -9,7 +9,8 @@ import (
 	"github.com/millrace-io/millrace/replication/entry"
 )
 
-// The maximum number of in-flight entries of a leader. A sole voter has one, and proposes the next when it starts to apply the
+// The number of in-flight entries of a leader whose followers are near (window.go).
+// A sole voter has one, and proposes the next when it starts to apply the
 // previous one. A second entry in flight doubles the latency and gains nothing (measured: Raft's loop chooses at random between
 // committing and the next append).
 const (
@@ -163,13 +164,13 @@ func (t *term) down(now time.Time, long time.Duration) bool {
 }
 
 // full reports whether this leader's window of in-flight entries is full.
-func (t *term) full() bool {
+func (t *term) full(extra int) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.alone.Load() {
 		return t.inFlight >= windowAlone
 	}
-	return t.inFlight >= windowLeading
+	return t.inFlight >= windowLeading+extra
 }
 
 // proposed records that this leader has passed an entry to Raft.

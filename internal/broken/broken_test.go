@@ -24,6 +24,8 @@ var bugs = []struct{ name, dir, test string }{
 	{broken.RetryOutOfOrder, "replication", "TestLostBatchesComeAgainInOrder"},
 	{broken.WaiterServedTwice, "replication", "TestWaiterIsServedOnceThoughWokenTwice"},
 	{broken.ReplayNotSilent, "replication", "TestReplayEmitsNothing"},
+	{broken.EarlyResponseCounts, "replication/mesh", "TestEarlyResponseWaitsForTheLeadersSync"},
+	{broken.EarlyInAnyTerm, "replication/raftshim", "TestEarlyAppends"},
 	{broken.BatchImportedTwice, "commands", "TestHalvesAgreeWithTheWhole"},
 	{broken.SkipsOneMore, "commands", "TestTranscripts/xq_rules.txt"},
 	{broken.TwoOwners, "commands", "TestTranscripts/xq_rules.txt"},

@@ -3,16 +3,18 @@ package broken
 // The bugs, by package.
 const (
 	// replication
-	ReplyBeforeCommit  = "reply-before-commit"
-	ReadWithoutBarrier = "read-without-barrier"
-	OldHeartbeatCounts = "old-heartbeat-counts"
-	StalledLeaderSends = "stalled-leader-sends"
-	UnfitLeaderStays   = "unfit-leader-stays"
-	NoProbation        = "no-probation"
-	RetryOutOfOrder    = "retry-out-of-order"
-	WaiterServedTwice  = "waiter-served-twice"
-	ReplayNotSilent    = "replay-not-silent"
-	ForwardedRunsTwice = "forwarded-runs-twice"
+	ReplyBeforeCommit   = "reply-before-commit"
+	ReadWithoutBarrier  = "read-without-barrier"
+	OldHeartbeatCounts  = "old-heartbeat-counts"
+	StalledLeaderSends  = "stalled-leader-sends"
+	UnfitLeaderStays    = "unfit-leader-stays"
+	NoProbation         = "no-probation"
+	RetryOutOfOrder     = "retry-out-of-order"
+	WaiterServedTwice   = "waiter-served-twice"
+	ReplayNotSilent     = "replay-not-silent"
+	EarlyResponseCounts = "early-response-counts"
+	EarlyInAnyTerm      = "early-in-any-term"
+	ForwardedRunsTwice  = "forwarded-runs-twice"
 
 	// groups
 	SkipsOneMore       = "skips-one-more"

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -27,7 +28,8 @@ var errNoLanes = errors.New("the peer does not support multiplexed Raft connecti
 // timeout: the peer responds to every request within raftTime, and a silent peer loses its connections.
 type lane struct {
 	*frames
-	budget *semaphore.Weighted
+	budget    *semaphore.Weighted
+	roundTrip atomic.Int64 // near the lowest of recent heartbeats, in ns; 0 on the bulk lane, which has none
 
 	mu      sync.Mutex // guards the fields below
 	last    uint64
@@ -132,9 +134,14 @@ func (m *Mesh) exchangeOnce(node uint64, group uint32, request, response any) er
 	if err != nil {
 		return err
 	}
-	result := make(chan error, 1)
+	began, result := time.Now(), make(chan error, 1)
 	l.start(group, request, exchange{response, reserved, func(err error) { result <- err }})
-	return <-result
+	err = <-result
+	if err == nil && isHeartbeat(request) {
+		old, took := l.roundTrip.Load(), int64(time.Since(began))
+		l.roundTrip.Store(min(took, old+(took-old)/8))
+	}
+	return err
 }
 
 // start sends a request without blocking. A failure is reported through x.done.

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// maxQueuedRequests bounds the requests of one group that wait for Raft on one lane. A leader sends only a few before it waits.
+// maxQueuedRequests bounds the requests of one group that wait for Raft on one lane.
 const maxQueuedRequests = 16
 
 var (

@@ -6,14 +6,17 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
+	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
 func succeed(rpc raft.RPC) { rpc.Respond(&raft.AppendEntriesResponse{Success: true}, nil) }
@@ -182,4 +185,65 @@ func TestRequestsFailWithTheirLane(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+func TestEarlyResponseWaitsForTheLeadersSync(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, meshtest.New())
+		c.linked(2, nil)
+		go answer(c.nodes[2].Transport(1), t.Context().Done(), succeed)
+		p, err := c.nodes[1].Transport(1).AppendEntriesPipeline("2", "2")
+		must.OK(t, err)
+		defer p.Close()
+		_, err = p.AppendEntries(appendOf(1, 10), new(raft.AppendEntriesResponse))
+		must.OK(t, err)
+		<-p.Consumer()
+		for i, result := range []error{nil, syscall.ENOSPC} {
+			stored := p.(raftshim.EarlyAppender).AppendEarly(appendOf(uint64(2+i), 10))
+			time.Sleep(time.Second)
+			if len(p.Consumer()) > 0 {
+				t.Fatal("Raft got the response to an entry that it has not stored")
+			}
+			stored(result)
+			if f := <-p.Consumer(); f.Response().Success != (result == nil) {
+				t.Errorf("after a store with the result %v: %+v", result, f.Response())
+			}
+		}
+	})
+}
+
+// With a full pipeline, the last append would time out in the queue of the slow peer.
+func TestPipelineIsDeepOnlyForADistantPeer(t *testing.T) {
+	for _, syncTime := range []time.Duration{0, 500 * time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			network := meshtest.New()
+			c := newCluster(t, network)
+			c.linked(2, nil)
+			network.Delay("node1", "node2", 15*time.Millisecond)
+			c.nodes[2].Transport(1).SetHeartbeatHandler(succeed)
+			go answer(c.nodes[2].Transport(1), t.Context().Done(), func(rpc raft.RPC) {
+				time.Sleep(syncTime)
+				succeed(rpc)
+			})
+			for range 20 {
+				must.OK(t, sendToNode2(c.nodes[1].Transport(1), &raft.AppendEntriesRequest{Term: 1}))
+			}
+			p, err := c.nodes[1].Transport(1).AppendEntriesPipeline("2", "2")
+			must.OK(t, err)
+			defer p.Close()
+			for _, appends := range []uint64{1, 14} {
+				began := time.Now()
+				for i := range appends {
+					_, err = p.AppendEntries(appendOf(2+i, 10), new(raft.AppendEntriesResponse))
+					must.OK(t, err)
+				}
+				if syncTime == 0 && time.Since(began) > 0 { // in virtual time
+					t.Errorf("%d appends waited for a response", appends)
+				}
+				for range appends {
+					must.OK(t, (<-p.Consumer()).Error())
+				}
+			}
+		})
+	}
 }

@@ -24,6 +24,7 @@
 //  5. For one election timeout after startup, a replica votes only in a leadership transfer, so that
 //     a leader's lease holds (ballot.go).
 //  6. A sidelined replica neither holds back an election nor wins one (sideline.go).
+//  7. Raft sees no response to an entry that it has not stored (early.go).
 //
 // The package never decodes a log entry. Imported by replication, and by server for ErrOtherHistory.
 package raftshim

@@ -2,6 +2,7 @@ package raftshim
 
 import (
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -22,7 +23,8 @@ type idleAppends struct {
 	blocked atomic.Int32
 }
 
-// watchedLog is the log store that Raft uses. It unblocks the replication goroutines when the log grows.
+// watchedLog is the log store that Raft uses. It unblocks the replication goroutines when the log grows,
+// and sends entries while they are stored (early.go).
 type watchedLog struct {
 	raft.LogStore
 	shim *Shim
@@ -40,7 +42,15 @@ func (l watchedLog) StoreLogs(entries []*raft.Log) error {
 	if l.shim.idle.blocked.Load() > 0 {
 		l.shim.opts.Links.Wake()
 	}
-	return l.LogStore.StoreLogs(entries)
+	began, early := time.Now(), l.shim.appendEarly(entries)
+	err := l.LogStore.StoreLogs(entries)
+	for _, stored := range early {
+		stored(err)
+	}
+	if l.shim.opts.Stored != nil {
+		l.shim.opts.Stored(time.Since(began), l.shim.quorumRoundTrip())
+	}
+	return err
 }
 
 // IsMonotonic implements raft.MonotonicLogStore.
@@ -55,7 +65,7 @@ func (sh *Shim) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddres
 	if err != nil {
 		return nil, err
 	}
-	return &idlePipeline{AppendPipeline: pipeline, shim: sh, follower: sh.heartbeats.to(id)}, nil
+	return &idlePipeline{AppendPipeline: sh.withEarlyAppends(pipeline), shim: sh, follower: sh.heartbeats.to(id)}, nil
 }
 
 // idlePipeline is the pipeline to one follower, without the redundant empty appends.

@@ -3,6 +3,7 @@ package raftshim
 import (
 	"context"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -35,7 +36,7 @@ type Replica interface {
 	Electable() bool
 }
 
-// Options configures a shim. Only Supply is optional.
+// Options configures a shim. Only Stored and Supply are optional.
 type Options struct {
 	Node            uint64 // this replica's node
 	Partition       uint32 // determines the order in which replicas campaign
@@ -53,6 +54,8 @@ type Options struct {
 	Fatal        func(error)      // stops the node
 	StoredCommit func() uint64    // the commit index to store with new log entries
 
+	// Stored is called after each write to the log, with its duration and a leader's round trip to a quorum.
+	Stored func(took, roundTrip time.Duration)
 	// Supply sends a node the files that the newest snapshot refers to, and returns its index.
 	Supply func(ctx context.Context, node uint64) (uint64, error)
 }
@@ -80,6 +83,7 @@ type Shim struct {
 
 	heartbeats heartbeats
 	idle       idleAppends
+	pipelines  sync.Map // EarlyAppender by *earlyPipeline
 }
 
 // New returns the shim between Raft and a transport, and makes the log persist its commit index.
