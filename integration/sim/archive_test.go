@@ -253,3 +253,22 @@ func (w *world) restoresOldest() error {
 	}
 	return err
 }
+
+func TestGapWaitsForAnUnreachableNode(t *testing.T) {
+	inCluster(t, func(w *world) {
+		w.parts = 1
+		w.archives(nil)
+	}, func(w *world) []func() error {
+		all := []func() error{w.backedUp, sleep(10 * time.Second), w.expect(0, "CONFIG SET backup-log no", "OK")}
+		for round := range 6 {
+			all = append(all, func() error { return w.fillLog(fmt.Sprint("round", round)) })
+		}
+		return append(all, func() error { return w.kill(2) }, sleep(5*time.Second), w.expect(0, "CONFIG SET backup-log yes", "OK"),
+			sleep(30*time.Second), func() error {
+				if w.trace.contains("archive has a gap") {
+					return errors.New("the gap was recorded although the third node may have the entries")
+				}
+				return nil
+			}, sleep(time.Minute), w.said("archive has a gap"))
+	})
+}

@@ -12,8 +12,8 @@
 //     the file exists, and continues after it.
 //  2. A node appends after a file only once it has verified that the file matches its own log (verify.go). If a standby was promoted,
 //     this cluster is marked as replaced. If a copy of this cluster wrote the file, this cluster begins a new chain.
-//  3. Entries that no node has any more leave a gap, which the file records. A backup follows, as it does when files go missing
-//     (audit.go).
+//  3. Entries that no node has any more leave a gap, which the file records. Unreachable nodes get a minute to return first.
+//     A backup follows, as it does when files go missing (audit.go).
 //  4. The lease to accept writes (backup-log-within) is granted only by a file that a node has written itself, and starts before the
 //     file's last sample was taken. A cluster that has had a lease begins no new chain, unless an operator requests that, or changes
 //     backup-to while the lease is valid.

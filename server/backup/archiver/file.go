@@ -51,6 +51,9 @@ func (j *job) compose(ctx context.Context) (*file, error) {
 		err = j.fill(ctx, f, samples)
 	}
 	if errors.Is(err, replication.ErrGone) && last != nil {
+		if j.awaitsAbsentNodes(f.Number) {
+			return nil, fmt.Errorf("%s; waiting for unreachable nodes, which may have the entries", plain(err))
+		}
 		f.Lost = j.o.Partitions.Now().UTC()
 		err = j.makeGap(ctx, f, samples, plain(err))
 	}
@@ -58,6 +61,22 @@ func (j *job) compose(ctx context.Context) (*file, error) {
 		return nil, err
 	}
 	return f, j.describe(ctx, f)
+}
+
+// absentNodeWait is how long a gap is postponed for a minority of unreachable nodes.
+const absentNodeWait = time.Minute
+
+// awaitsAbsentNodes reports whether it is too early to record a gap, which is final. A node that is cut
+// off from the majority never records one.
+func (j *job) awaitsAbsentNodes(file uint64) bool {
+	if j.o.Cluster == nil {
+		return false
+	}
+	up, all := len(j.o.Cluster.UpNodes()), len(j.o.Cluster.State().Nodes())
+	if j.gapFile != file || 2*up < all {
+		j.gapFile, j.gapSince = file, time.Now()
+	}
+	return up < all && time.Since(j.gapSince) < absentNodeWait
 }
 
 // fill adds samples to a file until it is full. It returns an error only if it could add nothing.

@@ -40,6 +40,9 @@ type writer struct {
 	lowered time.Time // since when backup-log-within has been lower than the value recorded in the last file
 	failed  outage    // failures to write a file
 	forks   []string  // the IDs of the forked archives that were already reported in the server log
+
+	gapFile  uint64    // the last file for which entries were missing
+	gapSince time.Time // when the wait for them began
 }
 
 // keepWriting writes the files that are due while this node is the writer, until ctx ends.
