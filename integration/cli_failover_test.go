@@ -26,6 +26,8 @@ func TestCLIOutlastsTheLeader(t *testing.T) {
 	leader := regexp.MustCompile(`(\S+) +(\d+) +leader`).FindStringSubmatch(playground.output())
 	sh := newShell(t, leader[1])
 	sh.do("XQ.TOPIC topic SHARDS 4 KEY k")
+	sh.do("XGROUP CREATE jobs g 0 MKSTREAM")
+	sh.do("XQ.SET jobs GROUP g ACKWAIT 1000 DEADLETTER 1 {jobs}.dead")
 	const count = 3000
 	var producers, readers, benches []*background
 	for name, flags := range map[string]string{"stream": "", "topic": " --shards 4"} {
@@ -44,7 +46,15 @@ func TestCLIOutlastsTheLeader(t *testing.T) {
 	pid, _ := strconv.Atoi(leader[2])
 	must.OK(t, syscall.Kill(pid, syscall.SIGKILL))
 	follower := regexp.MustCompile(`(\S+) +\d+ +follower`).FindStringSubmatch(playground.output())
-	sh.succeeds(fmt.Sprintf("millrace group create topic other -u 'redis://%s?addr=%s'", leader[1], follower[1]))
+	var admins []*background
+	for _, line := range []string{
+		"group create topic other", "stream create new --shards 2", "stream info topic", "schedule add timed once --at 'tomorrow 9:00' a=b", "dlq list jobs",
+	} {
+		admins = append(admins, sh.start(fmt.Sprintf("millrace %s -u 'redis://%s?addr=%s'", line, leader[1], follower[1])))
+	}
+	for _, admin := range admins {
+		admin.exits(0)
+	}
 	for _, producer := range producers {
 		fmt.Fprint(producer.input, numbered(count/2, count))
 		producer.input.Close()
