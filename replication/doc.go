@@ -79,7 +79,7 @@
 //  9. A node never skips what its version does not support: at an entry with a higher level or
 //     an unknown command, the node exits and leaves the state unchanged (state.go).
 //  10. No term is used twice, whichever data directory a node starts on (raftshim/oldterms.go), and no leader overwrites entries that this
-//     replica knows to be committed (raftshim/committed.go). An entry counts as committed only if the leader has the same entry
+//     replica knows to be committed (raftshim/committed.go, state_terms.go). An entry counts as committed only if the leader has the same entry
 //     (raftshim/commit.go). A replica whose state has diverged is detected and
 //     restored from a snapshot (compare.go), as is a replica that cannot read a file that its log needs (partition_unreadable.go).
 //     If no replica can, they skip the unacknowledged requests together (skip.go).

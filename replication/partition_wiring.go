@@ -2,6 +2,7 @@ package replication
 
 import (
 	"fmt"
+	"io"
 
 	"github.com/hashicorp/raft"
 
@@ -76,6 +77,10 @@ func (h hostOfShim) Leads(node, term uint64) bool    { return h.p.group.leads(no
 func (h hostOfShim) Admit(rpc raft.RPC) bool         { return h.p.space.admit(rpc) }
 func (h hostOfShim) Differs() bool                   { return h.p.comparison.differs() }
 func (h hostOfShim) AwaitsSnapshot() bool            { return h.p.comparison.quarantine.waits() }
+
+func (h hostOfShim) MissingFrom(snapshot io.Reader, size int64) bool {
+	return h.p.missingFrom(snapshot, size)
+}
 
 // Electable is also true for some halted replicas, because only a leader can log the skip record.
 func (h hostOfShim) Electable() bool {

@@ -30,6 +30,7 @@ type state struct {
 
 	origins  origins
 	sessions sessionTable
+	terms    termHistory
 	level    level
 	seal     seal
 	index    uint64 // the index of the last applied entry
@@ -144,6 +145,9 @@ func (s *state) enterLocked(l *raft.Log, e *entry.Reader, shifted bool) {
 	// An old leader may still propose after a new one was elected. Its clock may be behind the state's time.
 	s.time = max(e.Time, s.time)
 	s.atLevelLocked(uint32(e.Level))
+	if s.level.applied.Load() >= levelTerms {
+		s.terms.record(l.Term, l.Index)
+	}
 	switch level := s.level.applied.Load(); {
 	case e.Time == 0 && level >= levelStall:
 		s.tenure.term = 0

@@ -17,12 +17,14 @@ var ErrSnapshot = errors.New("cannot restore snapshot")
 // Kinds of a snapshot's first section, which holds the partition's own replicated metadata. The state machine's kinds have lower
 // numbers.
 //
+//	sectionTerms      the term history, then as sectionSessions; from level 5 on
 //	sectionSessions   the forwarding sessions, then as sectionLed; used once a session has begun
 //	sectionLed        term (uvarint), start of the tenure (8, Unix ms), then as sectionLeveled; from level 2 on
 //	sectionLeveled    level (uvarint), then as sectionPartition; no longer written
 //	sectionPartition  time (8, Unix ms) applied (8) origins
 //	sectionOld        time (8), then the origins in the old single-voter format
 const (
+	sectionTerms     = 0xF5
 	sectionSessions  = 0xF4
 	sectionLed       = 0xF3
 	sectionLeveled   = 0xF2
@@ -43,9 +45,13 @@ func (s *state) snapshotLocked() (*snapshot, error) {
 func (s *state) headLocked() (kind uint8, body []byte) {
 	kind = sectionPartition
 	if level := s.level.applied.Load(); level > FirstLevel { // at FirstLevel, keep the format that version 0.1.0 can read
-		kind = sectionLed
-		if len(s.sessions.current) > 0 {
+		switch {
+		case len(s.terms.spans) > 0:
+			kind, body = sectionTerms, s.sessions.appendTo(s.terms.appendTo(nil))
+		case len(s.sessions.current) > 0:
 			kind, body = sectionSessions, s.sessions.appendTo(nil)
+		default:
+			kind = sectionLed
 		}
 		body = binary.AppendUvarint(body, s.tenure.term)
 		body = binary.LittleEndian.AppendUint64(body, uint64(s.tenure.since))
@@ -159,7 +165,7 @@ func nextHead(r SectionReader) (kind uint8, body []byte, err error) {
 	if err != nil {
 		return 0, nil, fmt.Errorf("%w: %w", ErrSnapshot, err)
 	}
-	if kind < sectionOld || kind > sectionSessions {
+	if kind < sectionOld || kind > sectionTerms {
 		return 0, nil, fmt.Errorf("%w: the first section is not the partition section", ErrSnapshot)
 	}
 	return kind, body, nil
@@ -167,9 +173,12 @@ func nextHead(r SectionReader) (kind uint8, body []byte, err error) {
 
 func (s *state) restoreHead(kind uint8, body []byte) error {
 	r := &decode.Reader{Rest: body}
-	s.tenure, s.sessions = tenure{}, sessionTable{}
+	s.tenure, s.sessions, s.terms = tenure{}, sessionTable{}, termHistory{}
 	s.seal.index.Store(0)
-	if kind == sectionSessions {
+	if kind >= sectionTerms {
+		s.terms.readFrom(r)
+	}
+	if kind >= sectionSessions {
 		s.sessions.readFrom(r)
 	}
 	s.publishSessionsLocked()

@@ -1,8 +1,10 @@
 package raftshim
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 
 	"github.com/hashicorp/raft"
@@ -31,13 +33,13 @@ func (sh *Shim) keepCommitted() {
 func (sh *Shim) CommittedAtStart() uint64 { return sh.committed }
 
 // otherHistory stops the node if a leader's message conflicts with a committed entry. It reports whether it stopped the node.
-func (sh *Shim) otherHistory(rpc raft.RPC) bool {
+func (sh *Shim) otherHistory(rpc *raft.RPC) bool {
 	l, ok := sh.opts.Log.(commitTrackingLog)
 	if !ok {
 		return false
 	}
 	committed := max(sh.committed, sh.opts.StoredCommit())
-	differs := func(index, term uint64) bool { return index <= committed && l.Differs(index, term) }
+	differs := func(index, term uint64) bool { return index > 0 && index <= committed && l.Differs(index, term) }
 	var term uint64
 	is := false
 	switch r := rpc.Command.(type) {
@@ -45,7 +47,7 @@ func (sh *Shim) otherHistory(rpc raft.RPC) bool {
 		term = r.Term
 		is = differs(r.PrevLogEntry, r.PrevLogTerm) || slices.ContainsFunc(r.Entries, func(e *raft.Log) bool { return differs(e.Index, e.Term) })
 	case *raft.InstallSnapshotRequest:
-		term, is = r.Term, differs(r.LastLogIndex, r.LastLogTerm)
+		term, is = r.Term, differs(r.LastLogIndex, r.LastLogTerm) || sh.missingFrom(rpc, r.Size)
 	}
 	if !is || term < sh.raft.CurrentTerm() {
 		return false // the entries agree, or the message is from an old leader
@@ -53,4 +55,13 @@ func (sh *Shim) otherHistory(rpc raft.RPC) bool {
 	sh.opts.Fatal(fmt.Errorf("the leader's log conflicts with entries that this node has acknowledged, up to index %d: %w",
 		committed, ErrOtherHistory))
 	return true // the node is stopping, so the message gets no response
+}
+
+// missingFrom asks the replica whether the snapshot in a message lacks its state. Raft can still read
+// the whole snapshot afterwards.
+func (sh *Shim) missingFrom(rpc *raft.RPC, size int64) bool {
+	var start bytes.Buffer
+	missing := sh.replica.MissingFrom(io.TeeReader(rpc.Reader, &start), size)
+	rpc.Reader = io.MultiReader(&start, rpc.Reader)
+	return missing
 }

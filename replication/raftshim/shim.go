@@ -2,6 +2,7 @@ package raftshim
 
 import (
 	"context"
+	"io"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -32,6 +33,9 @@ type Replica interface {
 	Differs() bool
 	// AwaitsSnapshot reports whether the leader has yet to take that snapshot.
 	AwaitsSnapshot() bool
+	// MissingFrom reads the start of a leader's snapshot, and reports whether that snapshot has a
+	// different entry in place of one that this replica has applied.
+	MissingFrom(snapshot io.Reader, size int64) bool
 	// Electable reports whether the state allows this replica to campaign.
 	Electable() bool
 }
@@ -157,7 +161,7 @@ func (sh *Shim) Run(openedAt time.Time) {
 
 // admit returns the message as Raft should receive it. It returns false if the shim has handled the message itself.
 func (sh *Shim) admit(rpc raft.RPC) (raft.RPC, bool) {
-	if sh.refusesAfterStart(rpc) || sh.otherHistory(rpc) || sh.wantsSnapshot(rpc) || sh.refusesOlderLog(rpc) || sh.refusesLacking(rpc) || !sh.complete(rpc) || !sh.replica.Admit(rpc) {
+	if sh.refusesAfterStart(rpc) || sh.otherHistory(&rpc) || sh.wantsSnapshot(rpc) || sh.refusesOlderLog(rpc) || sh.refusesLacking(rpc) || !sh.complete(rpc) || !sh.replica.Admit(rpc) {
 		return rpc, false
 	}
 	sh.observe(rpc)

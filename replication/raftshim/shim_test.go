@@ -119,6 +119,7 @@ func (*bareReplica) Leads(_, _ uint64) bool            { return false }
 func (*bareReplica) Admit(raft.RPC) bool               { return true }
 func (*bareReplica) Differs() bool                     { return false }
 func (*bareReplica) AwaitsSnapshot() bool              { return false }
+func (*bareReplica) MissingFrom(io.Reader, int64) bool { return false }
 func (*bareReplica) Electable() bool                   { return true }
 
 func (p *bareReplica) stop() error {

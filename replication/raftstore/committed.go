@@ -2,8 +2,10 @@ package raftstore
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/millrace-io/millrace/storage/log"
+	"github.com/millrace-io/millrace/storage/snapshot"
 )
 
 // The Extensions of an entry hold the commit index that the replica knew when it stored the entry. After a restart this shows which
@@ -46,8 +48,11 @@ func (l *Log) Term(index uint64) (term uint64, known bool) {
 	return 0, false
 }
 
-// Differs reports whether the log has an entry at index with a different term.
+// Differs reports whether this replica is known to have an entry at index with a different term.
 func (l *Log) Differs(index, term uint64) bool {
-	has, err := l.group.Term(index)
-	return err == nil && has != term
+	if has, known := l.Term(index); known {
+		return has != term
+	}
+	// The entry may be compacted. Terms never decrease along a log.
+	return slices.ContainsFunc(l.snapshots.store.Candidates(), func(s snapshot.Info) bool { return index < s.Index && term > s.Term })
 }

@@ -106,6 +106,15 @@ func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	return meta(info), &source{Reader: r}, nil
 }
 
+// FirstSection decodes the first section of a snapshot that a leader is sending. It reads ahead.
+func (s *Snapshots) FirstSection(raw io.Reader, size int64) (kind uint8, body []byte, err error) {
+	r, err := snapshot.NewReader(raw, size)
+	if err != nil {
+		return 0, nil, err
+	}
+	return r.Next()
+}
+
 // Newest returns the last index and the size of the newest snapshot, or zeros if there is none.
 func (s *Snapshots) Newest() (index uint64, bytes int64) {
 	if list := s.store.Candidates(); len(list) > 0 {

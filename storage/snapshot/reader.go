@@ -27,6 +27,13 @@ type Reader struct {
 	state *fileState
 }
 
+// NewReader reads a snapshot of size bytes in raw form. It reads ahead, but consumes exactly size bytes from r if the snapshot is
+// valid.
+func NewReader(r io.Reader, size int64) (*Reader, error) {
+	rd, _, err := newReader(r, "(stream)", size)
+	return rd, err
+}
+
 func newReader(r io.Reader, path string, size int64) (*Reader, uint32, error) {
 	scan := newScanner(io.LimitReader(r, size), path, size)
 	meta, group, err := scan.header()
