@@ -120,7 +120,7 @@ func applyExport(m *Machine, args [][]byte) error {
 	if !ok {
 		return errBatchSlots
 	}
-	p := &keyspace.MigrationBatch{ID: id, Slots: slots, To: uint32(n[0])}
+	p := &keyspace.MigrationBatch{ID: id, Slots: slots, To: uint32(n[0]), LeaderSince: m.leaderSince}
 	m.state.ExportBatch(p, hashslot.Assignment{Range: left, Version: id.Version}, m.group, m.time)
 	m.slots = left
 	m.batches.Put(p)
@@ -128,7 +128,7 @@ func applyExport(m *Machine, args [][]byte) error {
 }
 
 func applyImport(m *Machine, args [][]byte) error {
-	id, _, ok := parseBatchArgs(args, 2)
+	id, n, ok := parseBatchArgs(args, 2)
 	if !ok {
 		return ErrSyntax
 	}
@@ -141,8 +141,10 @@ func applyImport(m *Machine, args [][]byte) error {
 	if !ok {
 		return errBatchSlots
 	}
+	grouped := p.StreamsWithGroups()
 	m.state.ImportBatch(p, hashslot.Assignment{Range: has, Version: h.Version + 1}, m.group)
 	m.slots = has
+	m.postponeImported(grouped, int64(n[1]), p.LeaderSince)
 	return nil
 }
 

@@ -46,12 +46,12 @@ func (ap *applier) apply(l *raft.Log) {
 		err = ap.p.state.checkLevel(e.Level)
 	}
 	ap.p.group.notifyCommit(l)
-	shifted, skipFrom := false, uint64(0)
+	exported, skipFrom := int64(0), uint64(0)
 	if err == nil {
 		skipFrom, err = ap.p.skipper.filter(l, &e)
 	}
 	if err == nil {
-		shifted, err = ap.await(&e)
+		exported, err = ap.await(e)
 	}
 	ap.p.state.mu.Lock()
 	if err != nil && (ap.p.state.halted == nil || errors.Is(err, ErrStartAgain)) {
@@ -67,7 +67,7 @@ func (ap *applier) apply(l *raft.Log) {
 	}
 	ap.p.state.index = l.Index
 	ap.p.skipper.reached = max(ap.p.skipper.reached, l.Index)
-	ap.p.state.enterLocked(l, &e, shifted)
+	ap.p.state.enterLocked(l, &e, exported)
 	if e.Time > 0 && ap.p.ready.Load() && ap.isOfAnotherLeader(l) {
 		ap.p.state.clock.Follow(ap.p.state.time)
 	}

@@ -12,10 +12,13 @@ import (
 // replica's state is intact.
 var errUnmet = errors.New("a log entry requires hash slots of another partition that are not on this node")
 
-// From levelImportGap on, an import of hash slots begins a new tenure if its time differs from that of the export by more than
-// maxImportGap ms. Both values determine the replicated state.
+// If the time of an import of hash slots differs from that of the export by more than maxImportGap ms, the difference does not count
+// toward the timeouts of work queues: the two partitions' clocks differ, or the keys were unavailable in transit. At levelImportGap
+// the import begins a new tenure. From levelPostpone on, the state machine postpones the timeouts instead. All three values determine
+// the replicated state.
 const (
 	levelImportGap = 4
+	levelPostpone  = 5
 	maxImportGap   = 200
 )
 
@@ -54,26 +57,42 @@ func (s *state) await(r *Request) (notBefore int64, wait <-chan struct{}, err er
 	return notBefore, wait, err
 }
 
-// await blocks until an entry can be applied, and advances the entry's time if necessary. shifted reports that the entry imports keys
-// across a gap in time, which must not count toward the timeouts of work queues: the two partitions' clocks differ, or the keys were
-// unavailable in transit.
-func (ap *applier) await(e *entry.Reader) (shifted bool, err error) {
+// await blocks until an entry can be applied. If the entry imports keys, await returns the time of their export, and advances the clock
+// to it. Otherwise it returns 0.
+func (ap *applier) await(e entry.Reader) (exported int64, err error) {
 	for {
-		notBefore, wait, err := ap.awaited(*e)
+		notBefore, wait, err := ap.awaited(e)
 		if wait == nil {
-			shifted = e.Level >= levelImportGap && notBefore > 0 && max(notBefore-e.Time, e.Time-notBefore) > maxImportGap
 			if notBefore > e.Time {
-				e.Time = notBefore
 				ap.p.state.clock.reach(notBefore)
 			}
-			return shifted, err
+			return notBefore, err
 		}
 		select {
 		case <-wait:
 		case <-ap.p.ending:
-			return false, ErrStopped
+			return 0, ErrStopped
 		}
 	}
+}
+
+// jumpLocked advances the state's time to that of an export. It returns by how many ms timeouts must be postponed.
+func (s *state) jumpLocked(exported int64) int64 {
+	jump := max(exported-s.time, 0)
+	s.time += jump
+	if jump <= maxImportGap || s.level.applied.Load() < levelPostpone {
+		return 0
+	}
+	s.tenure.since += jump
+	return jump
+}
+
+// importRestartsTenure reports whether an entry begins a new tenure by the rule of levelImportGap.
+func (s *state) importRestartsTenure(e *entry.Reader, exported int64) bool {
+	if exported == 0 || e.Level < levelImportGap || s.level.applied.Load() >= levelPostpone {
+		return false
+	}
+	return max(exported-e.Time, e.Time-exported) > maxImportGap
 }
 
 // reach advances the clock to a time in Unix ms, unless it is already past that time.

@@ -49,7 +49,7 @@ func (ap *applier) rebuildLocked() error {
 		if err != nil {
 			return fmt.Errorf("log entry %d: %w", l.Index, err)
 		}
-		ap.p.state.enterLocked(l, &e, false)
+		ap.p.state.enterLocked(l, &e, 0)
 		defer ap.p.state.closeLocked()
 		a := &application{p: ap.p, notes: new(notifier), time: ap.p.state.time, index: l.Index, skipFrom: skipFrom} // the entry's notifications are discarded
 		return a.run(&e)

@@ -136,8 +136,8 @@ type tenure struct {
 }
 
 // enterLocked updates the state's time, feature level and start of uninterrupted leadership from an entry that is about to be applied.
-// If shifted is set, the entry begins a new tenure; see applier.await.
-func (s *state) enterLocked(l *raft.Log, e *entry.Reader, shifted bool) {
+// exported is the result of applier.await.
+func (s *state) enterLocked(l *raft.Log, e *entry.Reader, exported int64) {
 	if s.seal.index.Load() != 0 {
 		s.enterSealedLocked(l.Index)
 		return
@@ -148,14 +148,18 @@ func (s *state) enterLocked(l *raft.Log, e *entry.Reader, shifted bool) {
 	if s.level.applied.Load() >= levelTerms {
 		s.terms.record(l.Term, l.Index)
 	}
+	jump := s.jumpLocked(exported)
 	switch level := s.level.applied.Load(); {
 	case e.Time == 0 && level >= levelStall:
 		s.tenure.term = 0
-	case shifted, e.Time > 0 && l.Term != s.tenure.term && level > FirstLevel:
+	case s.importRestartsTenure(e, exported), e.Time > 0 && l.Term != s.tenure.term && level > FirstLevel:
 		s.tenure = tenure{l.Term, s.time}
 	}
 	if s.keyed != nil {
 		s.keyed.Begin(l.Index, s.time, s.tenure.since)
+	}
+	if jump > 0 {
+		s.sharing.ClockJumped(jump)
 	}
 }
 

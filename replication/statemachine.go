@@ -92,7 +92,7 @@ type Referring interface {
 }
 
 // Sharing is a StateMachine that exports hash slots to other partitions and imports slots from them. Only internal requests and
-// Restore change its slots. Its methods are called like Read.
+// Restore change its slots. Slots and Await are called like Read.
 type Sharing interface {
 	// Slots returns the version of the slot assignment. If gives is true, another partition may still need this log to import exported
 	// slots, so no snapshot may replace the log.
@@ -101,6 +101,9 @@ type Sharing interface {
 	// returns a channel if the entry must wait until that channel is closed, or an error if it would wait forever. The partition's
 	// time is advanced to at least notBefore, in Unix ms.
 	Await(r *Request) (notBefore int64, wait <-chan struct{}, err error)
+	// ClockJumped is called like Apply, before the requests of an entry for which Await has advanced the partition's time by ms.
+	// That period has not elapsed, and must not count toward timeouts.
+	ClockJumped(ms int64)
 }
 
 // Prefetching is a StateMachine that runs requests faster if it can prefetch their data just before.

@@ -115,8 +115,8 @@ func TestMergeEndsBetweenMachinesWhoseClocksDiffer(t *testing.T) {
 }
 
 // The clocks differ by too little to delay the merge. Afterwards, the later clock applies to the jobs of both partitions.
-func TestMergeDoesNotShortenAckWait(t *testing.T) {
-	const ackWait = 3 * time.Second
+func TestMergeNeitherShortensNorRestartsAckWait(t *testing.T) {
+	const ackWait = 5 * time.Second
 	for name, skew := range map[string]time.Duration{"source ahead": 900 * time.Millisecond, "target ahead": -900 * time.Millisecond} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, threePartitions, func(w *world) []func() error {
@@ -139,12 +139,18 @@ func TestMergeDoesNotShortenAckWait(t *testing.T) {
 				}
 				return append(all, func() error {
 					delivered := time.Now()
+					time.Sleep(ackWait * 3 / 10)
 					if err := w.finishes(ackWait, "MERGE", "2")(); err != nil {
 						return err
 					}
-					ids, err := w.readIDs(0, "XREADGROUP GROUP g standby BLOCK 3000 STREAMS c a > >")
-					if after := time.Since(delivered); len(ids) == 0 || after < ackWait*85/100 { // a clock may run 10% fast
-						return fmt.Errorf("the standby received %v (%v) after %v", ids, err, after)
+					for jobs := 0; jobs < 2; {
+						reply, err := w.ask(0, "XREADGROUP", "GROUP", "g", "standby", "BLOCK", "3000", "STREAMS", "c", "a", ">", ">")
+						queues, _ := reply.([]any)
+						after := time.Since(delivered)
+						if len(queues) == 0 || after < ackWait*88/100 || after > ackWait*115/100 { // a clock may run 10% fast or slow
+							return fmt.Errorf("the standby received %v (%v) after %v", reply, err, after)
+						}
+						jobs += len(queues)
 					}
 					return nil
 				})

@@ -40,7 +40,7 @@ func checkSums(st *State) error {
 	var all StreamSums
 	for i, d := range st.dbs {
 		var sums StreamSums
-		large, recent := nameSet{}, nameSet{}
+		large, recent, grouped := nameSet{}, nameSet{}, nameSet{}
 		d.Each(func(k *Key) bool {
 			var size streamSize
 			if s := k.stream(); s != nil {
@@ -53,12 +53,18 @@ func checkSums(st *State) error {
 			if size.recent > 0 {
 				recent.set(k.Name(), true)
 			}
+			if size.grouped {
+				grouped.set(k.Name(), true)
+			}
 			return true
 		})
 		all.Add(sums, 1)
 		if sums != d.sums || !maps.Equal(large, d.large) || !maps.Equal(recent, d.recent) {
 			return fmt.Errorf("invariant 10: database %d: %+v of %+v, %d large and %d recent streams of %d and %d",
 				i, d.sums, sums, len(d.large), len(d.recent), len(large), len(recent))
+		}
+		if !maps.Equal(grouped, d.grouped) {
+			return fmt.Errorf("invariant 10: database %d: %d streams with groups of %d", i, len(d.grouped), len(grouped))
 		}
 	}
 	if all != st.sums {

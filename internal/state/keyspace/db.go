@@ -18,6 +18,7 @@ type DB struct {
 	topics      topicKeys
 	large       nameSet // the large streams (see MinPackable); nil in a view
 	recent      nameSet // the streams that have entries in memory; nil in a view
+	grouped     nameSet // the streams that have consumer groups; nil in a view
 	outdated    nameSet // see State.HasOutdated; nil in a view
 }
 

@@ -25,7 +25,7 @@
 //  9. A stream that remembers idempotent IDs is in its database's maintenance queue, under the time maintenanceAt. Replicas may
 //     schedule maintenance at different times: only the effect of Forget is replicated, and the log names the streams to maintain.
 //  10. The StreamSums of a database are the totals of its streams as of the last Begin, and the database lists the streams that have
-//     entries in memory. Whether a stream is idle (idle.go) is not part of the replicated state.
+//     entries in memory, and those that have groups. Whether a stream is idle (idle.go) is not part of the replicated state.
 //  11. A key that migrates to another state in a MigrationBatch is unchanged, including its version. No two modifications of a key
 //     give it the same version, even if different states apply them.
 //

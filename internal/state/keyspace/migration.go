@@ -11,6 +11,8 @@ type MigrationBatch struct {
 	ID    BatchID
 	Slots hashslot.Range
 	To    uint32 // the target partition
+	// LeaderSince is when the source's leader took over, in Unix ms by the source's clock.
+	LeaderSince int64
 
 	keys      [][]*Key // by database
 	whole     []DB     // the keys of unsharded databases, except for streams

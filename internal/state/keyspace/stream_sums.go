@@ -47,7 +47,7 @@ func (st *State) StreamSums() StreamSums { return st.sums }
 type streamSize struct {
 	sealed, recent, packSize int64
 	packs, blocks            int32
-	outdated                 bool
+	grouped, outdated        bool
 }
 
 func packedSize(p streams.Packed) streamSize {
@@ -57,7 +57,7 @@ func packedSize(p streams.Packed) streamSize {
 func (s *StreamValue) measure() streamSize {
 	size := packedSize(s.Packed())
 	size.sealed, size.recent = s.SealedBytes(), s.RecentBytes()
-	size.outdated = s.outdated
+	size.grouped, size.outdated = len(s.groups) > 0, s.outdated
 	return size
 }
 
@@ -105,6 +105,9 @@ func (d *DB) countStream(name string, was, is streamSize) {
 	}
 	if (is.recent > 0) != (was.recent > 0) {
 		d.recent.set(name, is.recent > 0)
+	}
+	if is.grouped != was.grouped {
+		d.grouped.set(name, is.grouped)
 	}
 	if is.outdated != was.outdated {
 		d.outdated.set(name, is.outdated)

@@ -110,3 +110,6 @@ func (m Machine) Await(r *replication.Request) (notBefore int64, wait <-chan str
 	wait, err = m.Batches.await(a)
 	return a.Time, wait, err
 }
+
+// ClockJumped implements replication.Sharing.
+func (m Machine) ClockJumped(ms int64) { m.Commands.ClockJumped(ms) }
