@@ -15,6 +15,8 @@ var (
 	// known leader. In both cases the command was not run.
 	ErrSlotNotServed = errors.New("CLUSTERDOWN Hash slot not served")
 	ErrClusterDown   = errors.New("CLUSTERDOWN The cluster is down")
+	// ErrLeaderAddress rejects a command whose partition has a leader to which the client cannot be redirected.
+	ErrLeaderAddress = errors.New("CLUSTERDOWN leader address unknown: the partition's leader has just started, or lacks addr or tls-addr")
 
 	ErrSelectInCluster = errors.New("ERR SELECT is not allowed in cluster mode")
 	errSwapInCluster   = errors.New("ERR SWAPDB is not allowed in cluster mode")

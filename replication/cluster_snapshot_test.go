@@ -119,7 +119,7 @@ func TestSnapshotHoldsBatchesOnTheirWay(t *testing.T) {
 		if reply := <-inside.reply; !strings.HasPrefix(reply, "-UNCERTAIN") {
 			t.Errorf("a push that the snapshot holds: %q", reply)
 		}
-		readReply.want(t, clusterDown)
+		readReply.want(t, string(replication.ReplyInterrupted()))
 		behind.want(t, ":4\r\n")
 		if reply := <-waits.reply; !strings.HasPrefix(reply, "-UNCERTAIN") {
 			t.Errorf("a request that may wait and that the snapshot holds: %q", reply)

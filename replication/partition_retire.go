@@ -17,14 +17,14 @@ func (p *Partition) Idle() bool {
 // Retire answers all outstanding and future requests of a partition that has stopped while its node keeps running.
 func (p *Partition) Retire() Remains {
 	p.queue.close()
-	p.timeouts.giveUp(p.outbox.abandon(time.Now().Add(time.Hour)), errDown)
+	p.timeouts.giveUp(p.outbox.abandon(time.Now().Add(time.Hour)), errInterrupted)
 	for range 2 { // first the requests that the proposer has dequeued, then those still in the queue
 		p.proposer.refill()
 		for _, r := range p.proposer.internal {
 			r.To.Fill(Elsewhere, nil)
 		}
 		p.proposer.internal = nil
-		p.proposer.refuseAll(errDown)
+		p.proposer.refuseAll(errInterrupted)
 	}
 	p.readIndexer.answerLocal()
 	p.waits.returnAll()

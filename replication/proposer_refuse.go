@@ -15,9 +15,16 @@ var errDown = errors.New("CLUSTERDOWN The cluster is down")
 // errOverloaded replaces errDown while the partition has a leader. It has the same code, on which clients retry.
 var errOverloaded = errors.New("CLUSTERDOWN overloaded: the partition has a leader, but commands time out; check CPU, memory, disks and network, and retry")
 
+// errInterrupted replaces errDown if the cause is on this node: it stops, its replica is faulty, stopped or replaced, or its forwarding
+// session has ended.
+var errInterrupted = errors.New("CLUSTERDOWN interrupted: this node lost access to the partition, and the command did not run; retry, or use another node")
+
 // timeoutError returns the reply to a request that has not run because it, or an earlier one, has timed out.
 func (t *term) timeoutError() error {
-	if t.down(time.Now(), -1) {
+	switch now := time.Now(); {
+	case t.failing(now):
+		return errInterrupted
+	case t.down(now, -1):
 		return errDown
 	}
 	return errOverloaded
@@ -144,7 +151,7 @@ func (p *proposer) refuseStuck() {
 	switch full := p.space.refusalOfGroup(); {
 	case !p.hasWork() && p.readIndexer.empty():
 	case p.term.down(time.Now(), p.giveUp):
-		p.refuseAll(errDown)
+		p.refuseAll(p.term.timeoutError())
 	case !p.hasWork():
 	case full != nil:
 		p.refuse(full)

@@ -60,7 +60,7 @@ func (q *queue) put(reqs []*Request) {
 	q.mu.Lock()
 	if q.closed {
 		q.mu.Unlock()
-		q.reject(NotRun, wire.AppendError(nil, errDown.Error()), reqs...)
+		q.reject(NotRun, ReplyInterrupted(), reqs...)
 		return
 	}
 	q.waiting = append(q.waiting, reqs...)

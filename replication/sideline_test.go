@@ -20,7 +20,7 @@ func TestSidelinedLeaderIsReplaced(t *testing.T) {
 		if g.leader() == old {
 			t.Fatal("the sidelined replica still leads")
 		}
-		old.submit(replication.Change, "PUSH", "l", "v").want(t, string(replication.ReplyDown()))
+		old.submit(replication.Change, "PUSH", "l", "v").want(t, string(replication.ReplyInterrupted()))
 		g.leader().submit(replication.Change, "PUSH", "l", "v").want(t, ":2\r\n")
 		old.Sideline(nil, replication.NoFault)
 		old.submit(replication.Read, "LEN", "l").want(t, ":2\r\n")

@@ -53,7 +53,7 @@ func (tm *timeouts) check(now time.Time) {
 	patience := tm.p.GiveUp
 	if tm.p.term.failing(now) {
 		patience = 0
-		tm.p.waits.refuseChanges(ReplyDown()) // blocked workers must move to another node
+		tm.p.waits.refuseChanges(ReplyInterrupted()) // blocked workers must move to another node
 	}
 	if reqs := tm.p.readIndexer.overdue(now.Add(-patience)); len(reqs) > 0 {
 		tm.p.readIndexer.refuseReads(reqs, wire.AppendError(nil, tm.p.term.timeoutError().Error()))
@@ -137,7 +137,7 @@ func (tm *timeouts) restored(seen originState) {
 		for _, b := range tm.p.outbox.upTo(seen.number) {
 			reqs = append(reqs, b.reqs...)
 		}
-		tm.giveUp(reqs, errDown)
+		tm.giveUp(reqs, errInterrupted)
 	}
 	tm.p.proposer.free()
 	tm.p.readIndexer.wake()
@@ -145,8 +145,17 @@ func (tm *timeouts) restored(seen originState) {
 	tm.p.Flush()
 }
 
-// ReplyDown returns the reply to a request that has not run, and never will, as no leader was reached in time.
-func ReplyDown() []byte { return wire.AppendError(nil, errDown.Error()) }
+// ReplyTimedOut returns the reply to a request that has timed out, has not run, and never will. hasLeader tells overload from a lost
+// quorum.
+func ReplyTimedOut(hasLeader bool) []byte {
+	if hasLeader {
+		return wire.AppendError(nil, errOverloaded.Error())
+	}
+	return wire.AppendError(nil, errDown.Error())
+}
+
+// ReplyInterrupted returns the reply to a request that has not run, and never will, because this node lost access to its partition.
+func ReplyInterrupted() []byte { return wire.AppendError(nil, errInterrupted.Error()) }
 
 // ReplyUncertain returns the reply to a request that may have run, or may yet run.
 func ReplyUncertain() []byte { return wire.AppendError(nil, errUncertain.Error()) }

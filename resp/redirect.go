@@ -61,11 +61,13 @@ func (s *Session) redirectToLeader(slot uint16, replica bool) error {
 	if p.Leader == t.Self || replica && p.Replica(t.Self) != nil {
 		return nil
 	}
-	leader := t.LeaderOf(p)
-	if leader == nil {
-		return redirection{commands.ErrClusterDown}
+	if leader := t.LeaderOf(p); leader != nil {
+		return redirection{commands.ErrMoved(slot, leader)}
 	}
-	return redirection{commands.ErrMoved(slot, leader)}
+	if n := t.Node(p.Leader); n != nil && n.State != commands.NodeRemoved {
+		return redirection{commands.ErrLeaderAddress}
+	}
+	return redirection{commands.ErrClusterDown}
 }
 
 // refusedInCluster returns an error if the command is unsupported when clients are redirected to leaders.

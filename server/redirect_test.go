@@ -164,6 +164,12 @@ func TestRedirectWithoutALeader(t *testing.T) {
 	dialogue{"GET bar", "1", "GET foo", unserved, "READONLY", "OK", "GET foo", unserved}.play(t, p)
 }
 
+func TestRedirectToALeaderWithoutAnAddress(t *testing.T) {
+	topology := commandstest.ThreeNodes()
+	topology.Node(topology.Partitions[1].Leader).Client.Port = 0
+	dialogue{"GET foo", errReply(commands.ErrLeaderAddress.Error())}.play(t, startMember(t, redirecting(topology)))
+}
+
 // When the leader changes between MULTI and EXEC, nothing is run, on no replica either.
 func TestLeaderChangesInATransaction(t *testing.T) {
 	cluster := redirecting(commandstest.ThreeNodes())

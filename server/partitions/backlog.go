@@ -23,6 +23,7 @@ func (s *Set) openRouter() {
 	if s.o.Cluster != nil {
 		o.Routes, o.Full, o.Rounds = s.Layout.routes, &s.Layout.refusing, s.rounds
 		o.CrossSlotUse, o.Moving, o.Leads = &s.CrossSlotUse, s.Layout.movingSlots, s.leads
+		o.HasLeader = topicsNode{s}.HasLeader
 		s.ClusterRouter = routing.NewClusterRouter(o)
 		s.Router = topics.NewRouter(s.ClusterRouter, s.o.Table, topicsNode{s})
 		return

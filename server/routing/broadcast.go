@@ -73,10 +73,19 @@ func (b *broadcasts) release() {
 		if runs {
 			e.firstRound().submit()
 		} else {
-			e.r.To.Fill(replication.NotRun, replication.ReplyDown())
+			e.r.To.Fill(replication.NotRun, b.replyTimedOut())
 			b.router.Flush()
 		}
 	}
+}
+
+// replyTimedOut returns the reply to a write that was queued for too long.
+func (b *broadcasts) replyTimedOut() []byte {
+	t := b.router.table.Load()
+	if t.stable() { // it has waited for a migration batch
+		return replyStalled()
+	}
+	return b.router.replyTimedOut(t.routes...)
 }
 
 // hasVersion reports whether the routing table has at least the given version of a partition's slot assignment, or no slots for that

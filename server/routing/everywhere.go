@@ -60,7 +60,7 @@ func (e *everywhere) probed() {
 			e.fill(replication.NotRun, a.Reply)
 			return
 		case replication.Uncertain, replication.Dropped:
-			e.fill(replication.NotRun, replication.ReplyDown())
+			e.fill(replication.NotRun, e.router.replyTimedOut(e.all()...))
 			return
 		}
 	}

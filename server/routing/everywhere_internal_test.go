@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
@@ -80,6 +81,38 @@ func TestPartialEffectIsUncertain(t *testing.T) {
 		parts := []commands.SpreadPart{{Reply: []byte(row.first)}, {Reply: []byte(row.second)}}
 		if got := q.Op.(*commands.Command).Spread.Merge(q.Args, q.Proto, parts); !bytes.HasPrefix(got, []byte(row.want)) {
 			t.Errorf("%q: got %q", row, got)
+		}
+	}
+}
+
+func TestTimeoutTellsOverloadFromALostQuorum(t *testing.T) {
+	for name, timeOut := range map[string]func(*slotRouter, *[2]noting, *replication.Request){
+		"the probe of FLUSHALL": func(r *slotRouter, parts *[2]noting, q *replication.Request) {
+			r.Submit([]*replication.Request{q})
+			parts[0].got[0].To.Fill(replication.Ran, []byte("+OK\r\n"))
+			parts[1].got[0].To.Fill(replication.Uncertain, replication.ReplyUncertain())
+		},
+		"a queued FLUSHALL": func(r *slotRouter, _ *[2]noting, q *replication.Request) {
+			r.table.Load().find(1).pause()
+			r.Submit([]*replication.Request{q})
+			r.broadcasts.parked[0].parked = time.Time{}
+			r.broadcasts.release()
+		},
+		"a held request": func(r *slotRouter, _ *[2]noting, q *replication.Request) {
+			p := r.table.Load().find(1)
+			p.pause()
+			p.held = append(p.held, q)
+			r.giveUp(time.Now().Add(time.Hour))
+		},
+	} {
+		for hasLeader, want := range map[bool]string{true: "-CLUSTERDOWN overloaded", false: "-CLUSTERDOWN The cluster is down"} {
+			r, parts, q := twoPartitions("FLUSHALL")
+			r.HasLeader = func(id replication.PartitionID) bool { return id == 0 || hasLeader }
+			must.OK(t, r.Route(q))
+			timeOut(r, parts, q)
+			if got := q.To.(*lastReply).text; !strings.HasPrefix(got, want) {
+				t.Errorf("%s: %q, want %s", name, got, want)
+			}
 		}
 	}
 }

@@ -29,7 +29,7 @@ func refuse(q *replication.Request, err error) {
 func (r *slotRouter) Returned(q *replication.Request) {
 	p, routed := q.RouteState.(*route)
 	if !routed { // the request bypassed routing, as drain's does, and cannot be rerouted; a forwarding server returns it when its session ends
-		q.To.Fill(replication.NotRun, replication.ReplyDown())
+		q.To.Fill(replication.NotRun, replication.ReplyInterrupted())
 		return
 	}
 	if !p.holdReturned(q) {
@@ -211,16 +211,26 @@ func (r *slotRouter) replace(old []*route, with []Route) {
 func (r *slotRouter) giveUp(before time.Time) {
 	for _, p := range r.table.Load().routes {
 		if reqs := p.overdue(before); len(reqs) > 0 {
-			reply := replication.ReplyDown()
-			if r.inTransit(p) {
-				reply = wire.AppendError(nil, "CLUSTERDOWN slot migration stalled: millrace cluster status shows the cause")
-			}
+			reply := r.replyTimedOut(p)
 			for _, q := range reqs {
 				q.To.Fill(replication.NotRun, reply)
 			}
 			r.Flush()
 		}
 	}
+}
+
+// replyTimedOut returns the reply to a request that has waited too long for the given routes.
+func (r *slotRouter) replyTimedOut(routes ...*route) []byte {
+	if slices.ContainsFunc(routes, r.inTransit) {
+		return replyStalled()
+	}
+	leaderless := func(p *route) bool { return p.unowned() || r.HasLeader == nil || !r.HasLeader(p.ID) }
+	return replication.ReplyTimedOut(!slices.ContainsFunc(routes, leaderless))
+}
+
+func replyStalled() []byte {
+	return wire.AppendError(nil, "CLUSTERDOWN slot migration stalled: millrace cluster status shows the cause")
 }
 
 // nowhere is the placeholder partition of unowned slots, and of a replaced route. Such routes are paused, so it receives no requests.

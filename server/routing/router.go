@@ -30,10 +30,12 @@ type Options struct {
 	// Leads reports whether this node leads a partition, and Moving returns the slots of each migration. Both are nil on a standalone node.
 	Leads  func(replication.PartitionID) bool
 	Moving func() []hashslot.Range
-	Flush  func()              // called after the router has filled replies
-	Solo   *replication.Solo   // runs all partitions of a standalone node; nil in a cluster
-	Rounds *replication.Rounds // makes the partitions of a cluster node propose together; nil on a standalone node
-	IsFull func() bool         // reports whether client connections must be paused for backpressure
+	// HasLeader reports whether this node knows a leader of a partition. It is nil on a standalone node.
+	HasLeader func(replication.PartitionID) bool
+	Flush     func()              // called after the router has filled replies
+	Solo      *replication.Solo   // runs all partitions of a standalone node; nil in a cluster
+	Rounds    *replication.Rounds // makes the partitions of a cluster node propose together; nil on a standalone node
+	IsFull    func() bool         // reports whether client connections must be paused for backpressure
 	// Prefetch makes a request wait for the cold entries that it needs, by setting its Load and Holds. It is called before each
 	// request is routed, while HasPacks is true. Both fields may be nil.
 	HasPacks *atomic.Bool

@@ -54,6 +54,7 @@ type Client struct {
 	busy     int                            // the number of sent calls that are not blocked on a key
 	ran      []ranCall                      // calls that a new server reports as already executed; cleared when its session is established
 	heard    uint64                         // the log index up to which all replies have arrived; see replication.Forwarded
+	led      time.Time                      // when any server last reported a leader
 	current  clientSession
 	previous clientSession // the previous session, which still delivers notifications from before the current one began
 }
@@ -128,7 +129,7 @@ func (cl *Client) Submit(reqs []*replication.Request) {
 		reqs := slices.Clone(reqs)
 		go func() {
 			for _, r := range reqs {
-				r.To.Fill(replication.NotRun, replication.ReplyDown())
+				r.To.Fill(replication.NotRun, replication.ReplyInterrupted())
 			}
 			cl.Front.Flush()
 		}()

@@ -31,6 +31,7 @@ func (cl *Client) Receive(node uint64, message []byte) {
 		}
 		if leader != 0 {
 			s.led = time.Now()
+			cl.led = s.led
 		}
 	}
 	cl.mu.Unlock()
@@ -272,7 +273,7 @@ func (cl *Client) welcome(session, upto uint64, all bool) {
 	cl.current.welcomed, cl.unsent, cl.busy, cl.ran, cl.heard = true, again, 0, nil, max(cl.heard, upto)
 	cl.mu.Unlock()
 	for _, c := range lost {
-		cl.lose(c, !all && changes(c.r))
+		cl.lose(c, !all && changes(c.r), replication.ReplyInterrupted())
 	}
 	cl.Front.Changed(nil, nil)
 	cl.wake.Notify()

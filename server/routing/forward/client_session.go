@@ -15,6 +15,9 @@ const (
 	// leaderWithin.
 	welcomeWithin = 2 * time.Second
 	leaderWithin  = 1500 * time.Millisecond
+	// leaderKnownFor is how long a server's report of a leader counts when a request times out. It outlasts a session with a silent
+	// server, but not the requests that were waiting when the quorum was lost.
+	leaderKnownFor = giveUpAfter / 2
 	// sessionRetry is the minimum time between the starts of two sessions. followAfter is the minimum age of a session before the
 	// client switches to a new leader.
 	sessionRetry = 20 * time.Millisecond
@@ -239,26 +242,32 @@ func (cl *Client) giveUp(before time.Time) {
 	if len(cl.calls) == 0 {
 		cl.unsent = nil
 	}
+	closed, hasLeader := cl.closed, time.Since(cl.led) < leaderKnownFor
 	cl.mu.Unlock()
+	if len(late) == 0 {
+		return
+	}
+	notRun := replication.ReplyTimedOut(hasLeader)
+	if closed {
+		notRun = replication.ReplyInterrupted()
+	}
 	for _, c := range late {
-		cl.lose(c, c.sent && changes(c.r))
+		cl.lose(c, c.sent && changes(c.r), notRun)
 	}
-	if len(late) > 0 {
-		cl.Front.Flush()
-	}
+	cl.Front.Flush()
 }
 
 // changes reports whether a request may change the state.
 func changes(r *replication.Request) bool { return r.Kind == replication.Change }
 
-// lose fails a call whose outcome will never arrive.
-func (cl *Client) lose(c *call, mayHaveRun bool) {
+// lose fails a call whose outcome will never arrive. notRun is the reply if the call cannot have run.
+func (cl *Client) lose(c *call, mayHaveRun bool, notRun []byte) {
 	switch {
 	case c.parted:
 		cl.fill(c, replication.Dropped, nil, nil)
 	case mayHaveRun:
 		cl.fill(c, replication.Uncertain, nil, replication.ReplyUncertain())
 	default:
-		cl.fill(c, replication.NotRun, nil, replication.ReplyDown())
+		cl.fill(c, replication.NotRun, nil, notRun)
 	}
 }

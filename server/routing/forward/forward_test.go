@@ -25,7 +25,8 @@ type partition struct {
 	ran      []string
 	kept     []replication.Kept
 	leader   atomic.Uint64
-	afterRun func() // is called between running a command and sending its reply
+	stuck    atomic.Bool // nothing commits, so no session begins
+	afterRun func()      // is called between running a command and sending its reply
 }
 
 // replica implements forward.Replica.
@@ -48,6 +49,9 @@ func (r *replica) Submit(requests []*replication.Request) {
 }
 
 func (r *replica) Begin(node, session uint64, to replication.Replier) {
+	if r.stuck.Load() {
+		return
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.sessions[node] = session
@@ -164,4 +168,33 @@ func TestErrorSaysWhetherARequestMayHaveRun(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestTimeoutTellsOverloadFromALostQuorum(t *testing.T) {
+	const down, overloaded = "-CLUSTERDOWN The cluster is down", "-CLUSTERDOWN overloaded"
+	for name, c := range map[string]struct {
+		leader uint64
+		down   []int
+		want   string
+	}{
+		"a leader":             {2, nil, overloaded},
+		"a follower is down":   {2, []int{3}, overloaded},
+		"no leader":            {0, nil, down},
+		"no replica reachable": {2, []int{2, 3}, down},
+	} {
+		inWorld(t, func(t *testing.T, w *world) {
+			synctest.Wait()
+			w.stuck.Store(true)
+			w.leader.Store(c.leader)
+			for _, node := range c.down {
+				w.down[node].Store(true)
+			}
+			w.client.Unlinked(2)
+			synctest.Wait()
+			w.submit("a")
+			if got := <-w.replies; !strings.HasPrefix(got, c.want) {
+				t.Errorf("%s: reply %q, want %s", name, got, c.want)
+			}
+		})
+	}
 }

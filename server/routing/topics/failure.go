@@ -22,7 +22,7 @@ type cause uint8
 
 const (
 	other       cause = iota
-	unavailable       // the partition has no quorum
+	unavailable       // the partition has no quorum, is overloaded, or is out of this node's reach
 	readOnly          // the node is a standby, or has a full disk
 	noGroup
 	busyGroup
@@ -52,7 +52,8 @@ var causes = []struct {
 var (
 	// errMoved means that the shards of a pinned part are no longer those of one partition.
 	errMoved = failureOf(commands.ErrTopicUnknown)
-	errDown  = newFailure(replication.NotRun, replication.ReplyDown())
+	// errStopped rejects a call after the router has stopped.
+	errStopped = newFailure(replication.NotRun, replication.ReplyInterrupted())
 	// errGone closes the connection, because the client has left or the node stops.
 	errGone = &failure{outcome: replication.Dropped}
 )

@@ -1,6 +1,7 @@
 package topics
 
 import (
+	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
@@ -128,4 +129,13 @@ func (p *probe) conclude() {
 			p.ready = append(p.ready, s)
 		}
 	}
+}
+
+// timedOut returns the error of a read that has waited too long for its partitions. err is the latest error of a partition, or nil.
+func (p *probe) timedOut(err error) error {
+	leaderless := slices.ContainsFunc(p.shares, func(s share) bool { return !p.call.router.hasLeader(s.Partition) })
+	if !leaderless && causeOf(err) == unavailable {
+		return err
+	}
+	return newFailure(replication.NotRun, replication.ReplyTimedOut(!leaderless))
 }

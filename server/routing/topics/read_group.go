@@ -257,7 +257,7 @@ func (g *groupRead) probeAndConsume() (waited bool, err error) {
 			heard = time.Now()
 		}
 		if time.Since(heard) > downAfter {
-			return false, errDown
+			return false, p.timedOut(err)
 		}
 		if p.silent > 0 {
 			patience = min(2*patience, downAfter/4)

@@ -184,7 +184,7 @@ func (r *Router) start(c *call, run func(*call) (merge.Value, error)) {
 		r.node.Flush()
 	}
 	if !r.spawn(func() { finish(run(c)) }) {
-		finish(nil, errDown)
+		finish(nil, errStopped)
 	}
 }
 

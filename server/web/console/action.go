@@ -229,7 +229,7 @@ func popNotice(w http.ResponseWriter, r *http.Request) string {
 	return string(text)
 }
 
-// leaderless is shown to users instead of CLUSTERDOWN.
+// leaderless is shown to users instead of the reply that reports a lost quorum.
 const leaderless = "The partition that holds these keys has no leader, so they cannot be read or written. A quorum (a majority of the nodes) must be up."
 
 // withoutCode formats an error for users, without the ERR or NOPERM prefix of an error reply.
@@ -238,10 +238,10 @@ func withoutCode(err error) string {
 	switch {
 	case reply == "":
 		return err.Error()
-	case strings.HasPrefix(reply, "CLUSTERDOWN overloaded"), strings.HasPrefix(reply, "CLUSTERDOWN slot migration"):
-		return strings.TrimPrefix(reply, "CLUSTERDOWN ")
-	case strings.HasPrefix(reply, "CLUSTERDOWN"):
+	case reply == "CLUSTERDOWN The cluster is down":
 		return leaderless
+	case strings.HasPrefix(reply, "CLUSTERDOWN "):
+		return strings.TrimPrefix(reply, "CLUSTERDOWN ")
 	}
 	return strings.TrimPrefix(strings.TrimPrefix(reply, "ERR "), "NOPERM ")
 }
