@@ -56,13 +56,14 @@ func lagNeedsView(c *Call, s *keyspace.StreamValue) bool {
 // appendGroupCounters appends the fields entries-read and lag. An unknown value is null.
 func appendGroupCounters(c *Call, s *keyspace.StreamValue, g *groups.Group) {
 	read := g.EntriesRead()
-	lag, known := g.Lag(s.Stream)
+	lag, known := int64(0), false
+	unreadable(c, func() { lag, known = g.Lag(s.Stream) })
 	if s.Shard() != nil && (read < 0 || !known) { // one unknown shard would hide the topic's total
-		lag, known = int64(groups.Undelivered(g, s.Stream).Entries), true
+		lag, known = int64(shownLag(c, s, g).Entries), true
 		read = int64(s.EntriesAdded()) - lag
 	}
 	if !known && g.Policy().Queue() && !c.BelowLevel(levelQueues) { // an autoscaler would take null for 0
-		lag, known = int64(groups.Undelivered(g, s.Stream).Entries), true
+		lag, known = int64(shownLag(c, s, g).Entries), true
 	}
 	appendField(c, "entries-read")
 	appendKnown(c, read, read >= 0)

@@ -84,12 +84,9 @@ func appendTexts(c *Call, name string, texts []string) {
 }
 
 func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.Group) {
-	lag, lagMs, oldestMs := groups.Undelivered(g, s.Stream), int64(0), int64(0)
+	lag, lagMs, oldestMs := shownLag(c, s, g), int64(0), int64(0)
 	if lag.Entries > 0 {
-		from := nextUndelivered(g)
-		cur := s.RangeIDs(from, streams.MaxID)
-		cur.Next()
-		lagMs = ageOf(c, cur.ID().Ms)
+		lagMs = ageOf(c, shownOldest(c, s, g).Ms)
 	}
 	if oldest, any := g.MinPending(); any {
 		oldestMs = ageOf(c, oldest.Ms)
@@ -127,6 +124,40 @@ func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.G
 		appendIntField(c, "lag-blocked", min(int64(g.Blocked()), int64(lag.Entries)))
 		appendIntField(c, "parked", int64(g.Parked()))
 	}
+}
+
+// unreadable calls read, and reports whether it met unreadable cold entries. A logged command must
+// not continue then, because another replica may be able to read them.
+func unreadable(c *Call, read func()) bool {
+	try := func() (err error) {
+		if !c.Applying {
+			defer streams.Catch(&err)
+		}
+		read()
+		return nil
+	}
+	return try() != nil
+}
+
+// shownLag returns a group's undelivered entries, or an upper bound if cold entries are unreadable.
+func shownLag(c *Call, s *keyspace.StreamValue, g *groups.Group) (lag streams.Part) {
+	if unreadable(c, func() { lag = groups.Undelivered(g, s.Stream) }) {
+		return s.MaxPartAfter(g.LastID())
+	}
+	return lag
+}
+
+// shownOldest returns the ID of the oldest undelivered entry, or a lower bound if it is unreadable.
+func shownOldest(c *Call, s *keyspace.StreamValue, g *groups.Group) (id streams.ID) {
+	read := func() {
+		cur := s.RangeIDs(nextUndelivered(g), streams.MaxID)
+		cur.Next()
+		id = cur.ID()
+	}
+	if unreadable(c, read) {
+		id, _ = nextUnread(s.Stream, g)
+	}
+	return id
 }
 
 // ruleFields is the number of fields that appendRuleFields appends.

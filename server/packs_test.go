@@ -394,6 +394,26 @@ func TestNodeStartsWithoutAPackFile(t *testing.T) {
 	wantEntries(t, dial(t, start(t, mem, byHand)).must(t, "XRANGE s - +"), 1, 2100)
 }
 
+func TestGroupStatusAnswersWithoutAPackFile(t *testing.T) {
+	t.Parallel()
+	mem := packed(t)
+	p := start(t, mem, byHand)
+	c := dial(t, p)
+	for _, line := range []string{"XGROUP CREATE s inside 1000-1", "XQ.SET s GROUP inside ACKWAIT 1000", "DEBUG RELOAD"} {
+		c.must(t, line)
+	}
+	must.OK(t, p.stop(t))
+	must.OK(t, mem.Remove(firstPacks))
+	c = dial(t, start(t, mem, byHand))
+	for _, reply := range []any{pairs(c.must(t, "XQ.INFO s"))["groups"], c.must(t, "XINFO GROUPS s")} {
+		unread, inside := pairs(reply.([]any)[0]), pairs(reply.([]any)[1])
+		if lag := inside["lag"].(int64); unread["lag"] != int64(2000) || lag < 1000 || lag > 1300 || inside["lag-ms"] == int64(0) {
+			t.Errorf("%v", reply)
+		}
+	}
+	wantLost(t, c, "EVAL redis.call('set','k',#redis.call('xq.info','s')) 0") // an estimate would differ between replicas
+}
+
 func TestFullDiskKeepsOldEntriesInMemory(t *testing.T) {
 	t.Parallel()
 	var full atomic.Bool

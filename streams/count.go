@@ -26,19 +26,27 @@ func (s *Stream) CountAfter(id ID) uint64 { return s.PartAfter(id).Entries }
 
 // PartAfter returns the number and size of the entries above id. It visits every chunk between id and the nearer end of the stream,
 // and every page of pack references above id.
-func (s *Stream) PartAfter(id ID) Part {
+func (s *Stream) PartAfter(id ID) Part { return s.partAfter(id, s.readAfter) }
+
+// MaxPartAfter returns an upper bound for PartAfter without reading a pack.
+func (s *Stream) MaxPartAfter(id ID) Part { return s.partAfter(id, wholePack) }
+
+// packCounter counts the entries above id in a pack that begins at or below id.
+type packCounter func(p packRef, id ID) Part
+
+func (s *Stream) partAfter(id ID, count packCounter) Part {
 	packed := s.Packed()
 	p := s.chunksAfter(id, Part{s.length, s.EntryBytes()}.without(Part{packed.Entries, packed.Bytes}))
 	if id.Less(s.firstID) {
 		p.add(Part{packed.Entries, packed.Bytes})
 	} else if id.Less(s.LastPacked()) {
-		p.add(packsAfter(s, id))
+		p.add(packsAfter(s, id, count))
 	}
 	return p
 }
 
 // packsAfter counts the packed entries above id.
-func packsAfter(s *Stream, id ID) (sum Part) {
+func packsAfter(s *Stream, id ID, count packCounter) (sum Part) {
 	wholePage := func(page pageItem) bool {
 		if id.Less(page.key) {
 			sum.add(page.part())
@@ -50,22 +58,34 @@ func packsAfter(s *Stream, id ID) (sum Part) {
 			sum.add(Part{uint64(p.live), p.bytes})
 			return true
 		}
-		if id == p.last && p.pack.shared {
-			return true
-		}
-		o := s.loadPack(p.target(), PackIDs)
-		for i := range o.chunks {
-			if !id.Less(o.chunks[i].last) {
-				continue
-			}
-			if c := p.chunk(o, i); c != nil && id.Less(c.first) {
-				sum.add(c.all())
-			} else if c != nil {
-				sum.add(c.after(id))
-			}
-		}
+		sum.add(count(p, id))
 		return true
 	})
+	return sum
+}
+
+func wholePack(p packRef, id ID) Part {
+	if !id.Less(p.lastLive) {
+		return Part{}
+	}
+	return Part{uint64(p.live), p.bytes}
+}
+
+func (s *Stream) readAfter(p packRef, id ID) (sum Part) {
+	if id == p.last && p.pack.shared {
+		return sum
+	}
+	o := s.loadPack(p.target(), PackIDs)
+	for i := range o.chunks {
+		if !id.Less(o.chunks[i].last) {
+			continue
+		}
+		if c := p.chunk(o, i); c != nil && id.Less(c.first) {
+			sum.add(c.all())
+		} else if c != nil {
+			sum.add(c.after(id))
+		}
+	}
 	return sum
 }
 
