@@ -52,6 +52,7 @@ type packUse struct {
 	tolerant     bool              // a read error fails only the reply, not the command; see packWatcher.Tolerates
 	abortsAtLoss bool              // see untilLoss
 	lost         *losses           // nil unless the log entry has declared any
+	scriptRead   *bool             // see Machine.ScriptReadPack; nil in a read
 	last         *streams.Pack     // the pack read most recently
 	steps        int               // script steps charged for the packs read so far
 	tried        int64             // bytes counted by loadOrAbort
@@ -66,6 +67,9 @@ type packWatcher Call
 func (w *packWatcher) EntersPack(p *streams.Pack, half streams.Half, waits bool) {
 	if w.packs.abortsAtLoss {
 		w.packs.lost.abortAt(p, half)
+	}
+	if w.inScript && w.packs.scriptRead != nil {
+		*w.packs.scriptRead = true
 	}
 	if last := w.packs.last; last == nil || !last.Is(p) {
 		w.packs.last = p

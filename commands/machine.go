@@ -40,6 +40,7 @@ type Machine struct {
 	group        uint32            // see SetGroup
 	waits        func(load func()) // see OnWait
 	lost         *losses           // declared by the current log entry; usually nil
+	scriptRead   bool              // see ScriptReadPack
 	initialSlots hashslot.Range    // see SetInitialSlots
 	slots        hashslot.Range    // the slots that the state currently owns
 	batches      BatchStore
@@ -114,8 +115,11 @@ func (m *Machine) State() *keyspace.State { return m.state }
 // Begin starts applying the log entry with the given index and timestamp in Unix milliseconds.
 func (m *Machine) Begin(index uint64, timeMs int64) {
 	m.index, m.time = index, timeMs
-	m.lost = nil
+	m.lost, m.scriptRead = nil, false
 }
+
+// ScriptReadPack reports whether a script of the current log entry has begun to read cold entries.
+func (m *Machine) ScriptReadPack() bool { return m.scriptRead }
 
 // SetLeaderSince sets when the partition's current leader was elected, in Unix ms. The timeouts of work queues start no earlier than
 // that, because consumers could not acknowledge entries during a preceding outage.
@@ -148,7 +152,7 @@ func (m *Machine) applying(r Request, out []byte) *Call {
 	c.rules020 = m.rules020
 	c.Applying, c.effects = true, &m.effects
 	c.packs.mayWait, c.packs.tolerant = true, true
-	c.packs.lost = m.lost
+	c.packs.lost, c.packs.scriptRead = m.lost, &m.scriptRead
 	return c
 }
 

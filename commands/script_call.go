@@ -203,7 +203,7 @@ func (r *scriptRun) apply(cmd *Command, args [][]byte) (reply []byte, fatal erro
 	n.Applying, n.skipsExpired, n.standalone, n.rules020 = c.Applying, c.skipsExpired, c.standalone, c.rules020
 	n.effects, n.interest, n.draws, n.drawn, n.scripts = c.effects, c.interest, c.draws, r.drawn, c.scripts
 	n.packs.mayWait, n.packs.waits = c.packs.mayWait, c.packs.waits
-	n.packs.lost = c.packs.lost
+	n.packs.lost, n.packs.scriptRead = c.packs.lost, c.packs.scriptRead
 	n.Out, n.inScript, n.unbounded = r.reply[:0], true, true // the script's step limit bounds its reads
 	if !c.Applying {
 		n.seen = c.seen

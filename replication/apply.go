@@ -74,7 +74,7 @@ func (ap *applier) apply(l *raft.Log) {
 	a := &application{p: ap.p, notes: &ap.scratch.notes, began: started, time: ap.p.state.time, index: l.Index, skipFrom: skipFrom}
 	err = a.run(&e)
 	if err == nil {
-		err = ap.p.skipper.passed(l.Index)
+		err = errors.Join(ap.p.skipper.passed(l.Index), ap.p.skipper.bound.create())
 	} else if errors.As(err, new(unreadable)) {
 		err = errors.Join(err, ap.p.skipper.halted(l.Index, a.requests))
 		ap.p.state.torn = ap.p.skipper.voting()

@@ -106,6 +106,9 @@ func (a *application) log(r *Request) *blocking.Wait {
 	var wait *blocking.Wait
 	s.reply, wait = a.p.state.machine.Apply(r, a.ordinal, s.reply[:0])
 	a.ordinal++
+	if err := a.p.skipper.bound.cover(a.index); err != nil {
+		panic(halt{err})
+	}
 	return wait
 }
 

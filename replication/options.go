@@ -75,6 +75,8 @@ type Options struct {
 	Preamble func() [][]byte
 	// Skips persists which requests the replica skips because their data is unreadable. If it is nil, none are skipped.
 	Skips StateFile
+	// ReadBound lets the replica vote to skip a request after a crash. It may be nil.
+	ReadBound StateFile
 	// ReadsFrom returns the consistency level of reads. The default is ReadsLinearizable.
 	ReadsFrom func() Reads
 	// Elapsed is the clock that measures leases. It must be monotonic and keep running while the machine is suspended. It defaults to

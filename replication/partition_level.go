@@ -31,7 +31,8 @@ func (ap *applier) haltLocked(l *raft.Log, err error) {
 	case ap.quarantined():
 		ap.awaitSnapshotLocked(l.Index)
 	case ap.p.Solo != nil && ap.p.skipper.voting():
-		ap.p.Fatal(fmt.Errorf("%w: %w", ErrStartAgain, ap.p.state.halted))
+		ap.p.state.halted = fmt.Errorf("%w: %w", ErrStartAgain, ap.p.state.halted) // a replay returns it
+		ap.p.Fatal(ap.p.state.halted)
 	default:
 		ap.p.Fatal(ap.p.state.halted)
 	}

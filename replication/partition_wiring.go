@@ -15,7 +15,7 @@ import (
 func (p *Partition) connect() {
 	p.Sessions, p.Follower = &Sessions{p: p}, &Follower{p}
 	p.applier.p, p.timeouts.p, p.leadership.p, p.standalone.p = p, p, p, p
-	p.skipper = skipper{p: p, votes: map[uint64]skipVote{}}
+	p.skipper = skipper{p: p, bound: readBound{p: p}, votes: map[uint64]skipVote{}}
 	p.group = group{id: p.ID, self: p.Origin.Node, term: &p.term, send: p.Send, stopped: p.stop}
 	p.group.links.Init()
 	p.term.self, p.term.begun = p.Origin.Node, syncx.NewSignal()

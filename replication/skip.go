@@ -40,6 +40,8 @@ type StateFile interface {
 	// Read returns nil if the file does not exist.
 	Read() ([]byte, error)
 	Write([]byte) error
+	// Remove deletes the file durably, if it exists.
+	Remove() error
 }
 
 // skip is a range of the log that is not applied. It ends with its skip record.
@@ -109,6 +111,7 @@ type skipper struct {
 	reachedAtStart uint64 // an earlier process may have applied the entries up to this index
 	reached        uint64 // likewise, including this process
 	loaded         bool   // true between load and close
+	bound          readBound
 
 	campaigns  atomic.Bool // the replica may be elected although it has halted
 	leaderless int         // consecutive polls without a leader
@@ -138,6 +141,9 @@ func (sk *skipper) load() error {
 	saved, err := sk.read()
 	if err != nil {
 		return fmt.Errorf("read the list of skipped log entries: %w", err)
+	}
+	if err := sk.bound.load(); err != nil {
+		return fmt.Errorf("read the index of the last script that read cold entries: %w", err)
 	}
 	sk.halt = saved.Halt
 	for _, index := range saved.Records {
@@ -288,7 +294,8 @@ func (sk *skipper) halted(index, request uint64) error {
 		return nil
 	}
 	halt := firstHalt{index, request, sk.p.Solo != nil}
-	if index > sk.reachedAtStart && sk.p.comparison.health.Load() == healthGood {
+	isFirst := index > sk.reachedAtStart || sk.bound.excludes(index)
+	if isFirst && sk.p.comparison.health.Load() == healthGood {
 		if err := sk.save(halt); err != nil {
 			return err
 		}

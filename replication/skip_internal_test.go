@@ -8,17 +8,94 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/replication/entry"
 )
 
-type memoryFile struct{ content []byte }
+type memoryFile struct {
+	content []byte
+	full    bool
+}
 
 func (f *memoryFile) Read() ([]byte, error) { return f.content, nil }
 
 func (f *memoryFile) Write(b []byte) error {
+	if f.full {
+		return errors.New("no space")
+	}
 	f.content = b
 	return nil
+}
+
+func (f *memoryFile) Remove() error {
+	f.content = nil
+	return nil
+}
+
+// coldReader is a state machine whose requests read files if reads is set.
+type coldReader struct {
+	busywork
+	reads bool
+}
+
+func (*coldReader) HasFiles() bool          { return true }
+func (m *coldReader) ReadUnpredicted() bool { return m.reads }
+
+func (*coldReader) Apply(_ *Request, _ uint32, out []byte) ([]byte, *blocking.Wait) { return out, nil }
+
+func TestCrashedReplicaVotesOnlyAboveItsReadBound(t *testing.T) {
+	for _, row := range []struct {
+		name      string
+		reads     []bool // of the applied entries, from 2
+		full      bool   // the disk, from entry 2
+		preloaded bool   // the request that halts, in entry 4
+		saved     string // replaces the file
+		votes     bool
+	}{
+		{name: "no reads", reads: []bool{false, false}, votes: true},
+		{name: "an earlier read", reads: []bool{false, true}, votes: true},
+		{name: "applied", reads: []bool{false, false, true}},
+		{name: "applied soon after a read", reads: []bool{true, true, true}},
+		{name: "applied on a full disk", reads: []bool{false, false, true}, full: true},
+		{name: "preloaded request", preloaded: true},
+		{name: "formerly standalone", saved: `{"format":1,"index":1,"standalone":true}`},
+		{name: "damaged file", saved: "{"},
+	} {
+		store, file, m := raft.NewInmemStore(), new(memoryFile), new(coldReader)
+		open := func() *Partition {
+			p := New(m, Options{Origin: Origin{Node: 1}, Knows: levelSkip, Skips: new(memoryFile), ReadBound: file, Flush: func() {}})
+			must.OK(t, p.Open(t.Context(), Stores{store, store, raft.NewInmemSnapshotStore()}, Membership{Joins: true}))
+			return p
+		}
+		entryAt := func(index uint64) *raft.Log {
+			r := entry.Request{Args: [][]byte{[]byte("read")}}
+			batch := r.AppendTo(entry.AppendBatch(nil, Origin{Node: 2}, index, 1))
+			l := &raft.Log{Index: index, Term: 1, Data: entry.AppendEncoded(entry.AppendHeader(nil, levelSkip, 1), batch)}
+			must.OK(t, store.StoreLog(l))
+			return l
+		}
+		p := open()
+		p.applier.apply(entryAt(1))
+		file.full = row.full
+		stored := []*raft.Log{entryAt(2), entryAt(3), entryAt(4)}
+		for i, reads := range row.reads {
+			m.reads = reads
+			p.applier.apply(stored[i])
+		}
+		must.OK(t, errors.Join(p.state.halted, p.Stop())) // a crash, because the next process has a new Skips file
+		if row.saved != "" {
+			file.content = []byte(row.saved)
+		}
+		p = open()
+		p.applier.apply(entryAt(1))
+		m.reads = !row.preloaded
+		must.OK(t, p.skipper.halted(4, 1))
+		if p.skipper.voting() != row.votes {
+			t.Errorf("%s: voting is %t", row.name, !row.votes)
+		}
+		must.OK(t, p.Stop())
+	}
 }
 
 func TestReplicaVotesOnlyOnEntriesThatItNeverApplied(t *testing.T) {
@@ -81,7 +158,10 @@ func TestGoldenSkips(t *testing.T) {
 	p.skipper.known = []skip{s}
 	must.OK(t, p.skipper.write(firstHalt{400, 3, true}, 401))
 	record := s.encode(levelSkip, goldenTime)
-	for name, got := range map[string][]byte{"skip-record": record, "skip-vote": vote, "skipped-1": file.content} {
+	bound := new(memoryFile)
+	p.ReadBound = bound
+	must.OK(t, p.skipper.bound.save(3))
+	for name, got := range map[string][]byte{"skip-record": record, "skip-vote": vote, "skipped-1": file.content, "read-bound-1": bound.content} {
 		want, err := os.ReadFile("testdata/" + name + ".golden")
 		if err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q: %v", name, got, want, err)

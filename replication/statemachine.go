@@ -85,6 +85,16 @@ type Preloading interface {
 	Missing(r *Request, timeMs int64) (load func() error)
 }
 
+// Unpredictable is an OnDisk state machine with requests whose reads cannot be preloaded. Its methods
+// are called under the state's write lock, and return the same on all replicas.
+type Unpredictable interface {
+	// HasFiles reports whether a part of the state is on disk.
+	HasFiles() bool
+	// ReadUnpredicted reports whether such a request of the current entry has begun to read on-disk
+	// state, cached or not.
+	ReadUnpredicted() bool
+}
+
 // Referring is a View whose snapshot refers to the files of an OnDisk state machine.
 type Referring interface {
 	// Secure blocks until everything that the snapshot refers to is durable. index is the snapshot's last log index.

@@ -298,27 +298,56 @@ func TestPartitionThatHasLostAPackGoesOnWhenOneNodeHasItAgain(t *testing.T) {
 	}
 	damage(t, c.mem, c.files(0)[0], inFirstBlock) // as it was
 	c.launch(0)
-	waittest.Until(t, "all nodes serve", func() bool {
-		serving := 0
-		for i, p := range c.nodes {
-			select {
-			case <-p.Done:
-				if !errors.Is(p.Err, replication.ErrStartAgain) {
-					t.Fatal(p.Err)
-				}
-				c.launch(i) // as Run does
-			case <-p.Ready:
-				serving++
-			default:
-			}
-		}
-		return serving == len(c.nodes)
-	})
+	c.restartUntilAllServe()
 	for i := range c.nodes {
 		if got := c.dial(i).must(t, "GET {s}n"); got != "3" {
 			t.Errorf("node %d has %v of the script", i, got)
 		}
 		c.wantAlone(i, 1, 2000)
+	}
+}
+
+func (tr *trio) restartUntilAllServe() {
+	waittest.Until(tr.t, "all nodes serve", func() bool {
+		serving := 0
+		for i, p := range tr.nodes {
+			select {
+			case <-p.Done:
+				if !errors.Is(p.Err, replication.ErrStartAgain) {
+					tr.t.Fatal(p.Err)
+				}
+				tr.launch(i) // as Run does
+			case <-p.Ready:
+				serving++
+			default:
+			}
+		}
+		return serving == len(tr.nodes)
+	})
+}
+
+func TestReplicaThatCrashedBeforeItsHaltVotesToSkip(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "a cluster for TestCrashBeforeAHaltSkipsOnlyAnUnacknowledgedScript")
+	t.Parallel()
+	c := packedTrio(t)
+	for i := range c.nodes {
+		damage(t, c.mem, c.files(i)[0], inFirstBlock)
+	}
+	c.stop(1) // so that nothing is skipped yet
+	_ = c.dial(0).sendWords("EVAL", "redis.call('set', KEYS[2], 1) return redis.call('xrange', KEYS[1], '1', '3')", "2", "s", "{s}n")
+	if err := c.nodes[0].wait(t); !errors.Is(err, replication.ErrStartAgain) {
+		t.Fatalf("the node of the script's client: %v", err)
+	}
+	_ = c.nodes[2].stop(t)                               // it may have ended like the first
+	must.OK(t, c.mem.Remove(c.dir(2)+"/skipped-0.json")) // as after a crash
+	for i := range c.nodes {
+		c.launch(i)
+	}
+	c.restartUntilAllServe()
+	for i := range c.nodes {
+		if got := c.dial(i).must(t, "GET {s}n"); got != nil {
+			t.Errorf("node %d has %v of the script", i, got)
+		}
 	}
 }
 

@@ -250,6 +250,40 @@ func haltedOnDamage(t *testing.T) *vfs.Mem {
 	return mem
 }
 
+// crashOnPackRead returns a file system on mem that saves a crash image at the first read of a pack file after arm.
+func crashOnPackRead(mem *vfs.Mem) (fs vfs.FS, arm func(), image *atomic.Pointer[vfs.Mem]) {
+	var armed atomic.Bool
+	image = new(atomic.Pointer[vfs.Mem])
+	return vfs.WithFaults(mem, func(op vfs.Op) error {
+		if op.Kind == vfs.OpRead && op.Path == firstPacks && armed.Swap(false) {
+			image.Store(mem.KillProcess())
+		}
+		return nil
+	}), func() { armed.Store(true) }, image
+}
+
+func TestCrashBeforeAHaltSkipsOnlyAnUnacknowledgedScript(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; see TestScriptThatFindsDamageCostsOneRestart")
+	t.Parallel()
+	mem := packed(t)
+	fs, arm, image := crashOnPackRead(mem)
+	c := dial(t, start(t, fs, byHand))
+	c.must(t, "DEBUG PACK") // waits for the reads of the startup
+	arm()
+	c.must(t, readsFirstEntry)
+	before, after := image.Load(), mem.KillProcess()
+	for _, crashed := range []*vfs.Mem{before, after} {
+		damage(t, crashed, firstPacks, inFirstBlock)
+		err := launch(t, crashed, testConfig(byHand)).wait(t)
+		if err == nil || errors.Is(err, replication.ErrStartAgain) != (crashed == before) {
+			t.Fatalf("acknowledged: %t: %v", crashed == after, err)
+		}
+	}
+	if got := dial(t, start(t, before, byHand)).must(t, "GET k"); got != "v" {
+		t.Errorf("k is %v", got)
+	}
+}
+
 func TestSkipSurvivesPowerLossWithoutFsync(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; see TestScriptThatFindsDamageCostsOneRestart")
 	t.Parallel()

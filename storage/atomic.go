@@ -50,6 +50,14 @@ func (f File) Read() ([]byte, error) {
 // Write replaces the content, like DataDir.WriteAtomic.
 func (f File) Write(b []byte) error { return f.dir.WriteAtomic(f.name, b) }
 
+// Remove deletes the file durably, if it exists.
+func (f File) Remove() error {
+	if err := ignoreMissing(f.dir.fs.Remove(filepath.Join(f.dir.dir, f.name))); err != nil {
+		return err
+	}
+	return f.dir.fs.SyncDir(f.dir.dir)
+}
+
 // replaceFile writes a temporary file and renames it to name. The caller must sync the directory.
 func replaceFile(fsys vfs.FS, dir, name string, b []byte) error {
 	temp := filepath.Join(dir, name+tempSuffix)

@@ -34,6 +34,7 @@ var _ interface {
 	replication.Keyed
 	replication.Maintainer
 	replication.Versioned
+	replication.Unpredictable
 } = &stateMachine{}
 
 // recordSize records the size of the state, and what else the node reads without the state's lock.

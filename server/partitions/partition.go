@@ -105,6 +105,7 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 		Restrict:  pt.restrict,
 		Preamble:  pt.losses,
 		Skips:     s.o.Disk.Skips(id),
+		ReadBound: s.o.Disk.ReadBound(id),
 		ReadOnly:  s.o.ReadOnly,
 		Loads:     s.Follower.loading.Load,
 		Share:     func() hashslot.Assignment { return pt.Ownership().Assignment },

@@ -25,3 +25,8 @@ func (d *Disk) saveLostPacks() {
 func (d *Disk) Skips(id replication.PartitionID) replication.StateFile {
 	return d.DataDir.File(fmt.Sprintf("skipped-%d.json", id))
 }
+
+// ReadBound returns the file for a partition's replication.Options.ReadBound.
+func (d *Disk) ReadBound(id replication.PartitionID) replication.StateFile {
+	return d.DataDir.File(fmt.Sprintf("read-bound-%d.json", id))
+}

@@ -105,6 +105,12 @@ func (m Machine) Unreadable(panicked any) error {
 	return nil
 }
 
+// HasFiles implements replication.Unpredictable.
+func (m Machine) HasFiles() bool { return m.Commands.State().StreamSums().Packs > 0 }
+
+// ReadUnpredicted implements replication.Unpredictable.
+func (m Machine) ReadUnpredicted() bool { return m.Commands.ScriptReadPack() }
+
 // Missing implements replication.Preloading.
 func (m Machine) Missing(r *replication.Request, timeMs int64) func() error {
 	return m.Commands.Missing(RequestOf(r), timeMs)
