@@ -116,6 +116,7 @@ func (g *group) startNode(node, boot uint64, stores replication.Stores) *member 
 		ReadsFrom: func() replication.Reads { return g.reads },
 		Knows:     g.knows, CompareEvery: g.compareEvery,
 		Wall:      func() time.Time { return time.Now().Round(0).Add(ahead + time.Duration(g.slept.Load())) },
+		Elapsed:   func() time.Duration { return time.Duration(time.Now().UnixNano() + g.slept.Load()) }, // the default ignores virtual time
 		Suspended: func() time.Duration { return time.Duration(g.slept.Load()) },
 		Fatal:     func(err error) { m.fatal <- err },
 		Logger:    m.log.logger(),

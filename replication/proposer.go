@@ -191,10 +191,14 @@ func (p *proposer) proposeEntry(pass uint64) bool {
 // enqueue passes an entry to Raft. While Raft is blocked by a stalled disk, it rejects the requests that time out.
 //
 // It does not wait for Raft's result. Only the log decides the entry's outcome: Raft also reports "leadership lost" for
-// entries that this node may still apply.
+// entries that this node may still apply, and a failed write for entries that the followers already have.
 func (p *proposer) enqueue(data []byte) {
 	for {
 		f := p.group.raft.ApplyLog(raft.Log{Data: data}, enqueueWithin)
+		if broken.Is(broken.EarlyEntryRejected) && f.Error() != nil {
+			p.takeBack()
+			p.refuse(errNoSpace)
+		}
 		if !failedAtOnce(f) || f.Error() != raft.ErrEnqueueTimeout {
 			return
 		}

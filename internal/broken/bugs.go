@@ -14,6 +14,10 @@ const (
 	ReplayNotSilent     = "replay-not-silent"
 	EarlyResponseCounts = "early-response-counts"
 	EarlyInAnyTerm      = "early-in-any-term"
+	EarlyEntryRejected  = "early-entry-rejected"
+	EarlyEntryCommitted = "early-entry-committed"
+	EarlyConfirmsRead   = "early-confirms-read"
+	OldTermReused       = "old-term-reused"
 	ForwardedRunsTwice  = "forwarded-runs-twice"
 
 	// groups

@@ -89,6 +89,9 @@ func (p *earlyPipeline) offer(to EarlyAppender, entries []*raft.Log) (stored fun
 	}
 	args := p.next
 	args.Entries, args.LeaderCommitIndex = entries, max(args.LeaderCommitIndex, p.shim.opts.StoredCommit())
+	if broken.Is(broken.EarlyEntryCommitted) {
+		args.LeaderCommitIndex = entries[len(entries)-1].Index
+	}
 	stored = to.AppendEarly(&args)
 	if stored != nil {
 		p.advance(&args)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/millrace-io/millrace/internal/broken"
 	"github.com/millrace-io/millrace/internal/syncx"
 )
 
@@ -46,6 +47,11 @@ func (l watchedLog) StoreLogs(entries []*raft.Log) error {
 	err := l.LogStore.StoreLogs(entries)
 	for _, stored := range early {
 		stored(err)
+	}
+	if broken.Is(broken.EarlyConfirmsRead) && len(early) > 0 {
+		for _, node := range l.shim.replica.Voters() {
+			l.shim.opts.QuorumCheck.answer(node, entries[0].Term, l.shim.opts.QuorumCheck.next())
+		}
 	}
 	if l.shim.opts.Stored != nil {
 		l.shim.opts.Stored(time.Since(began), l.shim.quorumRoundTrip())

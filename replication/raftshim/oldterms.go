@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/millrace-io/millrace/internal/broken"
 )
 
 // oldTerms are the terms in which this replica may have participated before startup without knowing it, because its data directory may
@@ -47,6 +49,9 @@ func (sh *Shim) MetLeader() {
 // of another replica. It returns the term that it advanced to, or 0 if the replica has seen a leader.
 func (sh *Shim) leaveOldTerms(other uint64) uint64 {
 	sh.old.left.Do(func() {
+		if broken.Is(broken.OldTermReused) {
+			return
+		}
 		upto := NewerTerm(max(sh.raft.CurrentTerm(), other), sh.opts.Wall())
 		sh.old.upto.Store(upto)
 		sh.advanceTerm(upto)
