@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"google.golang.org/grpc"
+
 	"github.com/millrace-io/millrace/integration/chaos/faultnet"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 )
@@ -33,7 +35,9 @@ type faultNode struct {
 	proxy    *faultnet.Proxy
 	disk     faultyDisk
 	pid      atomic.Int64
-	etcdID   string
+
+	etcdID     uint64
+	etcdClient *grpc.ClientConn // nil for Millrace
 }
 
 // start starts the nodes, and waits until leadership is balanced. The caller must call stop even
@@ -77,7 +81,10 @@ func (c *faultCluster) addNode(dir string) (err error) {
 	}
 	n.proxy.SetNodeID(n.id)
 	c.nodes = append(c.nodes, n)
-	return nil
+	if c.kind == etcd {
+		n.etcdClient, err = dialEtcd(n.addr)
+	}
+	return err
 }
 
 func (n *faultNode) startOnDisk(cmd *exec.Cmd) error {
@@ -146,6 +153,9 @@ func (c *faultCluster) leaders(observer *faultNode) []*faultNode {
 // stop kills the nodes, removes their data, and returns their logs.
 func (c *faultCluster) stop() (logs []byte) {
 	for _, n := range c.nodes {
+		if n.etcdClient != nil {
+			_ = n.etcdClient.Close() // fails only if it is already closed
+		}
 		if n.done != nil {
 			n.kill()
 		}

@@ -85,7 +85,7 @@ func (p *prober) probe() error {
 
 func (p *prober) write() (err error) {
 	if p.node.kind == etcd {
-		_, err = putEtcd(p.node.addr, p.key)
+		_, err = p.node.putEtcd(p.key)
 		return err
 	}
 	var c *load.Conn
