@@ -149,6 +149,7 @@ func (b *bench) runCase(c *testCase) (*result, error) {
 	r := &result{testCase: c, values: make(map[kind][][]float64)}
 	kinds := b.installed(append([]kind{millrace}, c.peers...))
 	running := make(map[kind]*job)
+	defer b.stopRabbitMQ()
 	defer func() {
 		for _, j := range running {
 			if c.nodes == 0 { // a cluster is kept for the next case

@@ -19,6 +19,9 @@ func (b *bench) cluster(k kind, mode fsync, nodes int) (*server, error) {
 	if s := b.clusters[k]; s != nil {
 		return s, nil
 	}
+	if k == rabbitmq {
+		return b.rabbitCluster(nodes)
+	}
 	members, err := b.members(k, mode, nodes)
 	if err == nil {
 		b.clusters[k] = members[0]

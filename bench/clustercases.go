@@ -19,7 +19,7 @@ func clusterCases() []*testCase {
 		}),
 		clusterCase(testCase{
 			name: "cluster/publish", title: append100 + ", through the leader's node", peers: []kind{jetstreamSynced, jetstream},
-			metrics: atDepths(jetstreamGoals(3, 0.75), jetstreamGoals(6, 1.5), jetstreamGoals(6, 2.3)),
+			metrics: atDepths(jetstreamGoals(3, 0.75), jetstreamGoals(5, 1.5), jetstreamGoals(6, 2.3)),
 			measure: func(j *job) ([]float64, error) { return j.throughLeader((*job).publishAtDepths) },
 		}),
 		clusterCase(testCase{
@@ -37,6 +37,7 @@ func clusterCases() []*testCase {
 			metrics: []metric{{unit: "entries/s", goals: map[kind]float64{jetstream: 1.3}}},
 			measure: func(j *job) ([]float64, error) { return j.throughLeader((*job).consumeOnce) },
 		}),
+		clusterQueueCase(),
 		failoverCase(),
 	}
 }

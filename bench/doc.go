@@ -6,7 +6,7 @@
 //	go run ./bench -case xadd/always   the cases that match the expression, with their rounds and goals
 //	go run ./bench -faults . -rounds 3 availability under disk and network faults (faults.go), beside etcd
 //
-// It builds and starts Millrace and, if they are installed, redis-server, valkey-server, kvrocks and nats-server. The servers listen on free
+// It builds and starts Millrace and, if they are installed, redis-server, valkey-server, kvrocks, nats-server and rabbitmq-server. They listen on free
 // ports of 127.0.0.1 and store their data on the same disk. Each server runs the same workload, in alternating rounds. Only the ratios within
 // one run are meaningful: absolute numbers vary between machines and over time.
 //
@@ -23,6 +23,9 @@
 // replicas and syncs either before it acknowledges (sync_interval: always) or after (its default). In these cases the acknowledged
 // entries are counted through each node. Rule 4 is checked on each node, and a majority must have synced during the round. A cluster
 // is started once and runs until the benchmark exits.
+//
+// cluster/queue compares a work queue with a quorum queue of RabbitMQ 4 or later, whose cluster is stopped after the case. PATH must have
+// Erlang's programs and the installation's own rabbitmq-server, not the wrapper of a system service.
 //
 // The spread/... cases start clusters in which each partition is replicated on only some nodes. Because all nodes share this machine,
 // spread/grow reports not the measured rate but the rate at which the busiest node would saturate its CPU.

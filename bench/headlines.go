@@ -65,12 +65,13 @@ func topics() []topic {
 		{"Three nodes", []headline{
 			{"append, no pipelining", "cluster/publish", 0, nats},
 			{"append, pipeline of 16", "cluster/publish", 1, nats},
+			{"work queue: publish, deliver and acknowledge, 8 producers, 8 consumers", "cluster/queue", 0, []kind{rabbitmq}},
 		}},
 	}
 }
 
 // peerNames holds the names of the baseline servers in the report.
-var peerNames = map[kind]string{redis: "Redis", valkey: "Valkey", jetstreamSynced: "JetStream"}
+var peerNames = map[kind]string{redis: "Redis", valkey: "Valkey", jetstreamSynced: "JetStream", rabbitmq: "RabbitMQ"}
 
 // isHeadline reports whether the user-facing report includes the case.
 func isHeadline(c *testCase) bool {

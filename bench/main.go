@@ -23,6 +23,7 @@ type bench struct {
 	nats           string
 	kvrocks        string
 	etcd           string
+	rabbitmq       string
 	rounds         int
 	scale          float64
 	profiles       []string         // profiling flags for Millrace
@@ -146,13 +147,13 @@ func (b *bench) find() error {
 	}
 	b.redis, b.redisBenchmark, b.nats = findProgram("redis-server"), findProgram("redis-benchmark"), findProgram("nats-server")
 	b.valkey, b.kvrocks = findProgram("valkey-server"), findProgram("kvrocks")
-	b.etcd = findProgram("etcd")
+	b.etcd, b.rabbitmq = findProgram("etcd"), findRabbitMQ()
 	if b.nats != "" && regexp.MustCompile(`^2\.\d\.`).MatchString(version(b.nats)) {
 		fmt.Fprintln(os.Stderr, "nats-server before 2.10 can't sync before it acknowledges")
 		b.nats = ""
 	}
 	for name, path := range map[string]string{
-		"redis-server": b.redis, "valkey-server": b.valkey, "redis-benchmark": b.redisBenchmark, "nats-server": b.nats,
+		"redis-server": b.redis, "valkey-server": b.valkey, "redis-benchmark": b.redisBenchmark, "nats-server": b.nats, "rabbitmq-server": b.rabbitmq,
 	} {
 		if path == "" {
 			fmt.Fprintf(os.Stderr, "%s is not installed: cases that need it are skipped or have no ratio\n", name)
@@ -195,6 +196,6 @@ func (b *bench) installed(kinds []kind) []kind {
 func (b *bench) program(k kind) string {
 	return map[kind]string{
 		millrace: b.millrace, millraceOnePartition: b.millrace, redisPort: b.millrace, redis: b.redis, jetstream: b.nats, jetstreamSynced: b.nats, echo: b.executable, bare: b.executable,
-		millraceInMemory: b.millrace, millraceNoArchive: b.millrace, kvrocks: b.kvrocks, valkey: b.valkey, etcd: b.etcd,
+		millraceInMemory: b.millrace, millraceNoArchive: b.millrace, kvrocks: b.kvrocks, valkey: b.valkey, etcd: b.etcd, rabbitmq: b.rabbitmq,
 	}[k]
 }

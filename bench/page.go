@@ -30,6 +30,9 @@ const method = `- **Equal durability.** Unless a row says otherwise, each server
 - **Memory** is the growth of the process, five seconds after the load. Under load, Millrace's uncollected garbage can double it or add 32 MB.
 - **Restart time** is measured after writing random values at full speed. Millrace loads its newest snapshot and replays the log after it.
 - **Three nodes** share this machine's cores and disk.
+- **The work queue** is a group with ACKWAIT in Millrace, and a quorum queue with persistent messages and publisher confirms in RabbitMQ. Clients connect
+  to the leader. A producer waits for confirmation after every 100 messages; a consumer holds up to 100 and acknowledges them together.
+  RabbitMQ deletes acknowledged messages; Millrace keeps them in the stream.
 `
 
 // handWritten is the heading from which writePage leaves the page unchanged.
@@ -66,8 +69,8 @@ func (b *bench) writePage(dir string, results []*result) error {
 			all = append(all, f)
 		}
 	}
-	fmt.Fprintf(&w, "\n## Method\n\n%s\n`go run ./bench` repeats the run on your machine, against the `redis-server`, `valkey-server` and `nats-server` (2.10 or "+
-		"later) in `PATH`. The tables above\nare from %s, with `-rounds %d -write docs`.\n", method, time.Now().UTC().Format(time.DateOnly), b.rounds)
+	fmt.Fprintf(&w, "\n## Method\n\n%s\n`go run ./bench` repeats the run on your machine, against the `redis-server`, `valkey-server`, `nats-server` (2.10 or "+
+		"later) and\n`rabbitmq-server` (4 or later) in `PATH`. The tables above are from %s, with `-rounds %d -write docs`.\n", method, time.Now().UTC().Format(time.DateOnly), b.rounds)
 	if i := bytes.Index(old, []byte(handWritten)); i >= 0 {
 		w.Write(old[i:])
 	}
@@ -89,6 +92,9 @@ func (b *bench) machine() string {
 	}
 	if b.nats != "" {
 		peers = append(peers, "NATS JetStream "+version(b.nats))
+	}
+	if b.rabbitmq != "" {
+		peers = append(peers, "RabbitMQ "+rabbitVersion(b.rabbitmq))
 	}
 	if len(peers) > 0 {
 		text += ". Baseline servers: " + strings.Join(peers, ", ")

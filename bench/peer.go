@@ -123,7 +123,7 @@ func kvrocksSync(mode fsync) string {
 func (s *server) isNATS() bool { return s.kind == jetstream || s.kind == jetstreamSynced }
 
 func (s *server) speaksRedis() bool {
-	return !s.isNATS() && s.kind != echo && s.kind != bare && s.kind != etcd
+	return !s.isNATS() && s.kind != echo && s.kind != bare && s.kind != etcd && s.kind != rabbitmq && s.kind != epmd
 }
 
 // run starts the process and waits until it is ready.
