@@ -126,6 +126,9 @@ func (r *result) metAgainst(metric int, peer kind) (met, known bool) {
 
 // against returns the minimum ratio that Millrace must reach against the given baseline server.
 func (m *metric) against(peer kind) float64 {
+	if peer == bare {
+		return 0 // it shows the limit of the machine
+	}
 	if goal, ok := m.goals[peer]; ok {
 		return goal
 	}

@@ -19,7 +19,7 @@ func collectionCases() []*testCase {
 			name:    "types/" + test,
 			title:   "the test " + test + " of redis-benchmark, 50 connections, fsync always",
 			mode:    always,
-			peers:   []kind{redis},
+			peers:   []kind{redis, bare},
 			metrics: []metric{{name: "depth 1", unit: "commands/s", goal: 1}, {name: "depth 16", unit: "commands/s", goal: 1.1}},
 			measure: func(j *job) ([]float64, error) {
 				one, err := j.redisBenchmark(j.scaled(100_000), 50, 1, "-t", test, "-r", "100000")

@@ -30,6 +30,9 @@ func topics() []topic {
 			{"XADD, pipeline of 16, TLS", "xadd/tls/16", 0, redises},
 			{"XADD, pipeline of 128", "xadd/always/128", 0, redises},
 			{"XADD, pipeline of 16, fsync every second", "xadd/everysec/16", 0, redises},
+			{"XADD to 1,000 streams, pipeline of 16", "xadd/streams/16", 0, redises},
+			{"XADD, no pipelining; Redis without persistence", "xadd/unsynced-redis/1", 0, []kind{redisInMemory}},
+			{"XADD, pipeline of 16; Redis without persistence", "xadd/unsynced-redis/16", 0, []kind{redisInMemory}},
 			{"XREADGROUP and XACK, 8 consumers, COUNT 1", "group/count1", 0, redises},
 			{"XREADGROUP and XACK, 8 consumers, COUNT 100", "group/count100", 0, redises},
 		}},
@@ -71,7 +74,7 @@ func topics() []topic {
 }
 
 // peerNames holds the names of the baseline servers in the report.
-var peerNames = map[kind]string{redis: "Redis", valkey: "Valkey", jetstreamSynced: "JetStream", rabbitmq: "RabbitMQ"}
+var peerNames = map[kind]string{redis: "Redis", redisInMemory: "Redis", valkey: "Valkey", jetstreamSynced: "JetStream", rabbitmq: "RabbitMQ"}
 
 // isHeadline reports whether the user-facing report includes the case.
 func isHeadline(c *testCase) bool {

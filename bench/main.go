@@ -197,5 +197,6 @@ func (b *bench) program(k kind) string {
 	return map[kind]string{
 		millrace: b.millrace, millraceOnePartition: b.millrace, redisPort: b.millrace, redis: b.redis, jetstream: b.nats, jetstreamSynced: b.nats, echo: b.executable, bare: b.executable,
 		millraceInMemory: b.millrace, millraceNoArchive: b.millrace, kvrocks: b.kvrocks, valkey: b.valkey, etcd: b.etcd, rabbitmq: b.rabbitmq,
+		redisInMemory: b.redis,
 	}[k]
 }

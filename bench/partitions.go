@@ -22,18 +22,18 @@ func partitionCases() []*testCase {
 			title: fmt.Sprintf("XADD of 100 B to %d streams in %d partitions, 50 connections, depth %d, fsync always, beside one partition", partitionStreams, c.partitions, c.depth),
 			mode:  always, partitions: c.partitions, peers: []kind{millraceOnePartition},
 			metrics: []metric{{unit: "entries/s", goal: c.goal}},
-			measure: func(j *job) ([]float64, error) { return j.xaddSpread(c.depth) },
+			measure: func(j *job) ([]float64, error) { return j.xaddSpread(partitionStreams, c.depth) },
 		})
 	}
 	return all
 }
 
 // xaddSpread appends to random streams, and deletes them at the end.
-func (j *job) xaddSpread(depth int) ([]float64, error) {
+func (j *job) xaddSpread(streams, depth int) ([]float64, error) {
 	n := j.appended(100, depth)
-	rate, err := j.redisBenchmark(n, 50, depth, "-r", strconv.Itoa(partitionStreams), "XADD", "s:__rand_int__", "*", "f", strings.Repeat("x", 100))
-	if err != nil {
-		return nil, err
+	rate, err := j.redisBenchmark(n, 50, depth, "-r", strconv.Itoa(streams), "XADD", "s:__rand_int__", "*", "f", strings.Repeat("x", 100))
+	if err != nil || j.kind == bare {
+		return []float64{rate}, err
 	}
 	if err := j.expectEntries(n); err != nil {
 		return nil, err

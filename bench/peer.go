@@ -28,7 +28,8 @@ const (
 	kvrocks              kind = "kvrocks"
 	etcd                 kind = "etcd"
 	redis                kind = "redis"
-	valkey               kind = "valkey" // runs in every case that has redis as a peer
+	valkey               kind = "valkey"          // runs in every case that has redis as a peer
+	redisInMemory        kind = "redis-in-memory" // Redis without persistence, whatever the mode of the case
 	jetstream            kind = "jetstream"
 	jetstreamSynced      kind = "jetstream-synced"
 	redisPort            kind = "redis-port" // Millrace accessed over RESP, the baseline for its API
@@ -90,9 +91,9 @@ func (b *bench) start(k kind, mode fsync, partitions int, more ...string) (*serv
 func (b *bench) arguments(k kind, mode fsync, addr, dir string) []string {
 	host, port, _ := net.SplitHostPort(addr) // it comes from ports.Addr, so it is valid
 	switch k {
-	case redis, valkey:
+	case redis, valkey, redisInMemory:
 		args := []string{b.program(k), "--bind", host, "--port", port, "--dir", dir, "--save", "", "--daemonize", "no"}
-		if mode == never {
+		if mode == never || k == redisInMemory {
 			return append(args, "--appendonly", "no")
 		}
 		return append(args, "--appendonly", "yes", "--appendfsync", string(mode))

@@ -39,6 +39,9 @@ func (j *job) redisBenchmark(n, clients, depth int, args ...string) (float64, er
 
 // expectInt checks that a command replies with the integer want.
 func (j *job) expectInt(want int, args ...string) error {
+	if j.kind == bare {
+		return nil // it stores nothing
+	}
 	r, err := j.do(args...)
 	if err != nil {
 		return err

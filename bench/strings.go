@@ -28,6 +28,7 @@ func stringCases() []*testCase {
 	add("INCR", "INCR of one key", 1, 1, "INCR", "n")
 	add("INCR", "INCR of one key", 16, 1.3, "INCR", "n")
 	many := add("GET-many", "GET of 100,000 keys with 100 B", 16, 1.1, "-r", "100000", "GET", "key:__rand_int__")
+	many.peers = append(many.peers, bare)
 	many.setup = func(j *job) error { return j.fillBy("SET key:# "+payload, j.scaled(100_000)) }
 	return all
 }

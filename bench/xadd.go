@@ -30,7 +30,28 @@ func xaddCases() []*testCase {
 	add(never, 50, 1, 1.2)
 	add(never, 50, 16, 1.2)
 	add(never, 50, 128, 1.2)
+	all = append(all, unsyncedCase(1, 0.9), unsyncedCase(16, 1.1), manyStreamsCase())
 	return append(all, largeEntryCase(1<<10, 1.5), largeEntryCase(4<<10, 1.5), largeEntryCase(16<<10, 1.6))
+}
+
+// unsyncedCase compares synced XADD with Redis as most people run it.
+func unsyncedCase(depth int, goal float64) *testCase {
+	return &testCase{
+		name:  fmt.Sprintf("xadd/unsynced-redis/%d", depth),
+		title: fmt.Sprintf("XADD of 100 B, 50 connections, depth %d, fsync always, beside Redis without persistence", depth),
+		mode:  always, peers: []kind{redisInMemory, bare},
+		metrics: []metric{{unit: "entries/s", goal: goal}},
+		measure: func(j *job) ([]float64, error) { return j.xadd(100, 50, depth) },
+	}
+}
+
+func manyStreamsCase() *testCase {
+	return &testCase{
+		name: "xadd/streams/16", title: "XADD of 100 B to 1,000 streams, 50 connections, depth 16, fsync always",
+		mode: always, peers: []kind{redis, bare},
+		metrics: []metric{{unit: "entries/s", goal: 1.8}},
+		measure: func(j *job) ([]float64, error) { return j.xaddSpread(1000, 16) },
+	}
 }
 
 // largeEntryCase measures the payload throughput of XADD, and that of the disk in the same round.
