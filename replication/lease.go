@@ -4,6 +4,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
@@ -93,9 +95,10 @@ func (c *leaderCheck) readIndex() uint64 {
 	return index
 }
 
-// leased reports whether a valid lease makes a quorum check unnecessary.
+// leased reports whether a valid lease makes a quorum check unnecessary. A leader that has stepped
+// down may vote at once, before term.leads is cleared.
 func (c *leaderCheck) leased() bool {
-	return c.readsFrom != nil && c.readsFrom() == ReadsLease && c.lease.holds(c.elapsed())
+	return c.readsFrom != nil && c.readsFrom() == ReadsLease && c.lease.holds(c.elapsed()) && c.raft.State() == raft.Leader
 }
 
 // confirm blocks until a quorum has confirmed this replica's leadership. It returns false if the replica is not the leader, or if
