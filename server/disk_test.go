@@ -297,7 +297,7 @@ func TestDamageStopsTheStart(t *testing.T) {
 	must.OK(t, os.WriteFile(path, b, 0o600))
 
 	place := []string{path, "offset"}
-	advice := []string{"millrace restore", "with an empty data directory and --join"}
+	advice := []string{"millrace restore", "millrace cluster remove", "with an empty data directory and --join"}
 	_, err = OpenFS(vfs.OS(), testConfig(onDisk), discard)
 	wantMentions(t, "start", err, append(advice, place...)...)
 	if err != nil && strings.Contains(err.Error(), "\n") || EndingOf(err) != Damaged {

@@ -52,7 +52,7 @@ func (l *lifecycle) fail(err error) {
 	if errors.Is(err, raftshim.ErrOtherHistory) {
 		err = fmt.Errorf("%w. Keep the data directory %s: it has writes that the cluster does not have. "+
 			"To recover them, stop all nodes, then run: millrace recover --dir %[2]s --to NEW. "+
-			"To discard them, start this node with an empty data directory and --join", err, l.dir)
+			"To discard them, remove this node with millrace cluster remove, then start it with an empty data directory and --join", err, l.dir)
 	}
 	select {
 	case l.failed <- err:

@@ -21,6 +21,6 @@ func ExplainDamage(err error) error {
 		return err
 	}
 	return fmt.Errorf("%w. The disk or another program has corrupted synced data, so a restart will not help. Standalone node: restore a backup "+
-		"with millrace restore, which loses the writes after that backup. Cluster member: start it with an empty data directory and "+
-		"--join, and it replicates all data from the other nodes; never replace its data directory with a copy", err)
+		"with millrace restore, which loses the writes after that backup. Cluster member: remove it with millrace cluster remove, "+
+		"then start it with an empty data directory and --join, and it replicates all data from the other nodes; never replace its data directory with a copy", err)
 }

@@ -140,7 +140,7 @@ func TestFindings(t *testing.T) {
 		{overview.DiskLow, "Node b:1 has 0 bytes of free disk space", func(r shop) { r.Nodes[1].DiskLow = true }, func(r shop) { r.Nodes[1].DiskLow = true; refuse(r, overview.Facts{DiskFull: true}, 1) }},
 		{overview.DiskLow, "writes will be rejected in 9 hours.", func(r shop) { r.Nodes[1].DiskLow = true; fills(r, 1) }, func(r shop) { fills(r, 1) }},
 		{overview.DiskFills, "Node b:1 will run out of disk space in 9 hours at the current rate. Free space: 52 GB.", func(r shop) { fills(r, 1) }, func(r shop) { fills(r, 1); refuse(r, overview.Facts{DiskFull: true}, 1) }},
-		{overview.ColdDamaged, "Node b:1 has corrupt pack files", func(r shop) { r.Nodes[1].ColdEntries.Damaged = 1 }, none},
+		{overview.ColdDamaged, "Node b:1 has corrupt or missing pack files", func(r shop) { r.Nodes[1].ColdEntries.Damaged = 1 }, none},
 		{overview.ColdBehind, "Node b:1 is receiving entries faster than", func(r shop) { r.Nodes[1].ColdEntries.Behind = 10 }, func(r shop) { r.Nodes[1].ColdEntries.Behind = 9 }},
 		{overview.Unsaved, "Node b:1 failed to write its last snapshot.", func(r shop) { r.Nodes[1].SaveFailed = true }, none},
 		{overview.MemoryLow, "Node b:1 is using 15 GB of its 16 GB memory limit.", func(r shop) { r.Nodes[1].MemoryLow, r.Nodes[1].Memory, r.Nodes[1].MaxMemory = true, 15e9, 16e9 }, func(r shop) { r.Nodes[1].Memory, r.Nodes[1].MaxMemory = 14e9, 16e9 }},
