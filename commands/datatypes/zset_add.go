@@ -127,10 +127,10 @@ const (
 	scoreAdded // the member is new
 )
 
-// decide returns the score that pair i would give its member, and the kind of change.
-func (o *zaddOptions) decide(z *collections.SortedSet, i int) (score float64, change scoreChange) {
+// decide returns the score that pair i would give its member, which is at the given position, and the kind of change.
+func (o *zaddOptions) decide(at collections.Position, i int) (score float64, change scoreChange) {
 	score = o.scores[i]
-	old, found := z.Score(o.pairs[2*i+1])
+	old, found := at.Score()
 	if found && o.increments {
 		score += old
 	}
@@ -151,7 +151,7 @@ func (o *zaddOptions) decide(z *collections.SortedSet, i int) (score float64, ch
 func keepsScores(c *Call, o zaddOptions) bool {
 	z, known := quietAs(c, c.Args[1], (*keyspace.Key).SortedSet)
 	for i := range o.scores {
-		if _, change := o.decide(z, i); change >= scoreChanged {
+		if _, change := o.decide(z.Find(o.pairs[2*i+1]), i); change >= scoreChanged {
 			return false
 		}
 	}
@@ -184,7 +184,9 @@ func addScores(c *Call, o zaddOptions) error {
 	var score float64
 	var change scoreChange
 	for i := range o.scores {
-		score, change = o.decide(z, i)
+		member := o.pairs[2*i+1]
+		at := z.Find(member)
+		score, change = o.decide(at, i)
 		counts[change]++
 		if change < scoreChanged {
 			continue
@@ -195,7 +197,7 @@ func addScores(c *Call, o zaddOptions) error {
 		if counts[scoreChanged]+counts[scoreAdded] == 1 {
 			z = commands.EditAs(c, k, name, keyspace.SortedSetKind, (*keyspace.Key).SortedSet)
 		}
-		z.Set(o.pairs[2*i+1], score)
+		z.SetAt(at, member, score)
 	}
 	if counts[scoreAdded] > 0 {
 		c.SignalKey(k, name)

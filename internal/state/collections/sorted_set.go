@@ -68,11 +68,7 @@ func (s *SortedSet) search(member []byte) (score uint64, i int, found bool) {
 
 // Score returns the score of a member.
 func (s *SortedSet) Score(member []byte) (score float64, ok bool) {
-	bits, _, ok := s.search(member)
-	if !ok {
-		return 0, false
-	}
-	return scoreOf(bits), true
+	return s.Find(member).Score()
 }
 
 // Has reports whether member is in the set.

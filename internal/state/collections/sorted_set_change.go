@@ -4,17 +4,41 @@ import "encoding/binary"
 
 // Set sets the score of a member, and reports whether the member is new. The score must not be NaN.
 func (s *SortedSet) Set(member []byte, score float64) (added bool) {
-	bits := scoreBits(score)
-	old, i, found := s.search(member)
-	if found && old == bits {
-		return false
+	at := s.Find(member)
+	s.SetAt(at, member, score)
+	return !at.found
+}
+
+// Position is the result of a search for a member. It is valid for the sorted set and its clones until they are modified.
+type Position struct {
+	bits  uint64
+	index int
+	found bool
+}
+
+// Score returns the score of the member, if it was found.
+func (p Position) Score() (score float64, ok bool) {
+	if !p.found {
+		return 0, false
 	}
-	if s.Large == nil {
-		s.setSmall(member, bits, i, found)
-	} else {
-		s.Large.setScore(member, bits, old, i, found)
+	return scoreOf(p.bits), true
+}
+
+// Find searches for a member.
+func (s *SortedSet) Find(member []byte) Position {
+	bits, i, found := s.search(member)
+	return Position{bits, i, found}
+}
+
+// SetAt is like Set, but reuses the result of Find for that member.
+func (s *SortedSet) SetAt(at Position, member []byte, score float64) {
+	switch bits := scoreBits(score); {
+	case at.found && at.bits == bits:
+	case s.Large == nil:
+		s.setSmall(member, bits, at.index, at.found)
+	default:
+		s.Large.setScore(member, bits, at.bits, at.index, at.found)
 	}
-	return !found
 }
 
 func (s *SortedSet) setSmall(member []byte, bits uint64, i int, found bool) {
@@ -36,15 +60,20 @@ func (s *SortedSet) setSmall(member []byte, bits uint64, i int, found bool) {
 func (l *Large) setScore(member []byte, bits, old uint64, i int, found bool) {
 	var buffer [256]byte
 	row := appendMember(buffer[:0], member, bits)
+	var to int
 	if found {
 		l.second.overwrite(i, row)
-		at, _ := l.rows.search(sortKey{old, member})
-		l.rows.cut(at, at+1)
+		var from int
+		from, to = l.rows.searchBoth(sortKey{old, member}, sortKey{bits, member})
+		l.rows.cut(from, from+1)
+		if from < to {
+			to--
+		}
 	} else {
 		l.second.insert(i, row)
+		to, _ = l.rows.search(sortKey{bits, member})
 	}
-	at, _ := l.rows.search(sortKey{bits, member})
-	l.rows.insert(at, appendScored(row[:0], bits, member))
+	l.rows.insert(to, appendScored(row[:0], bits, member))
 }
 
 // Delete removes a member, and reports whether it existed.

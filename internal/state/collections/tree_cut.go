@@ -22,7 +22,10 @@ func (t *tree) cutBelow(c *child, from, to int) {
 	n := t.own(c)
 	if n.children == nil {
 		n.cut(from, to)
-		*c = t.childOf(n)
+		c.count, c.bytes = n.len(), len(n.rows)
+		if from == 0 {
+			c.first = t.prefix(n.row(0))
+		}
 		return
 	}
 	at, start := n.childAt(from)
@@ -54,9 +57,7 @@ func (n *node) cut(from, to int) {
 		return
 	}
 	n.ends = slices.Delete(n.ends, from, to)
-	for i := from; i < len(n.ends); i++ {
-		n.ends[i] -= uint16(end - start)
-	}
+	shift(n.ends[from:], start-end)
 }
 
 // join merges child i of n with the next child, if the result has space for more rows.

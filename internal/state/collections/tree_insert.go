@@ -109,8 +109,13 @@ func (n *node) insert(i int, row []byte) {
 		return
 	}
 	n.ends = slices.Insert(n.ends, i, uint16(start+len(row)))
-	for j := i + 1; j < len(n.ends); j++ {
-		n.ends[j] += uint16(len(row))
+	shift(n.ends[i+1:], len(row))
+}
+
+// shift adds delta, which may be negative, to each offset.
+func shift(offsets []uint16, delta int) {
+	for i := range offsets {
+		offsets[i] += uint16(delta)
 	}
 }
 

@@ -62,10 +62,15 @@ func (d *DB) Prefetch(names [][]byte) (sum uint64) {
 	return sum
 }
 
-// PrefetchElements is like Prefetch for the members of a set or the fields of a hash. It ignores a key of another type.
+// PrefetchElements is like Prefetch for the members of a set or sorted set, or the fields of a hash. It ignores a key of another type.
 func (d *DB) PrefetchElements(key []byte, names [][]byte) {
-	if k := d.find(key); k != nil && (k.kind == SetKind || k.kind == HashKind) {
+	switch k := d.find(key); {
+	case k == nil:
+	case k.kind == SetKind, k.kind == HashKind:
 		k.value().Prefetch(names)
+	case k.kind == SortedSetKind:
+		z, _ := k.SortedSet()
+		z.Prefetch(names)
 	}
 }
 

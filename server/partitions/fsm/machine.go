@@ -65,8 +65,12 @@ func (m Machine) Apply(r *replication.Request, ordinal uint32, out []byte) ([]by
 // Prefetch prefetches the first key of each request that uses the same database as the first request.
 func (m Machine) Prefetch(reqs []*replication.Request) {
 	db := m.Commands.State().DB(reqs[0].DB)
-	if cmd, _ := reqs[0].Op.(*commands.Command); cmd != nil && cmd.Categories&(commands.CatSet|commands.CatHash) != 0 {
-		prefetchElements(db, reqs)
+	switch cmd, _ := reqs[0].Op.(*commands.Command); {
+	case cmd == nil:
+	case cmd.Categories&(commands.CatSet|commands.CatHash) != 0:
+		prefetchElements(db, reqs, 2)
+	case cmd.Name == "zadd", cmd.Name == "zincrby":
+		prefetchElements(db, reqs, 3) // after the score, unless there are options
 	}
 	if !db.Large() {
 		return
@@ -84,14 +88,14 @@ func (m Machine) Prefetch(reqs []*replication.Request) {
 	db.Prefetch(names)
 }
 
-// prefetchElements prefetches the members or fields of the leading requests, if several have the same key.
-func prefetchElements(db *keyspace.DB, reqs []*replication.Request) {
+// prefetchElements prefetches the members or fields in argument arg of the leading requests, if several have the same key.
+func prefetchElements(db *keyspace.DB, reqs []*replication.Request, arg int) {
 	names := make([][]byte, 0, keyspace.MaxPrefetch)
 	for _, r := range reqs {
-		if len(r.Args) < 3 || string(r.Args[1]) != string(reqs[0].Args[1]) {
+		if len(r.Args) <= arg || string(r.Args[1]) != string(reqs[0].Args[1]) {
 			break
 		}
-		names = append(names, r.Args[2])
+		names = append(names, r.Args[arg])
 	}
 	if len(names) > 1 {
 		db.PrefetchElements(reqs[0].Args[1], names)
