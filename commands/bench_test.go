@@ -232,3 +232,48 @@ func BenchmarkLock(b *testing.B) {
 		})
 	}
 }
+
+// Measures a rate limiter, and a script in the manner of job queues: local functions, packed options, and many commands on derived keys.
+func BenchmarkScript(b *testing.B) {
+	const limiter = `local calls = redis.call("INCR", KEYS[1])
+		if calls == 1 then redis.call("PEXPIRE", KEYS[1], ARGV[1]) end
+		return {calls, redis.call("PTTL", KEYS[1])}`
+	const job = `local rcall = redis.call
+		local function setting(name) return tonumber(rcall("HGET", KEYS[1], name)) or 10000 end
+		local function store(key, opts) rcall("HMSET", key, "name", opts.name, "opts", cjson.encode(opts), "timestamp", ARGV[3]) end
+		local function lock(key, opts) rcall("SET", key .. ":lock", opts.token, "PX", opts.duration) end
+		local function unlock(key, opts) if rcall("GET", key .. ":lock") == opts.token then rcall("DEL", key .. ":lock") end end
+		local function finish(key, id, opts)
+			unlock(key, opts)
+			rcall("LREM", KEYS[3], -1, id)
+			rcall("ZADD", KEYS[4], tonumber(ARGV[3]) + setting("delay"), id)
+		end
+		local opts = cmsgpack.unpack(ARGV[2])
+		local id = setting("id") .. ""
+		local key = ARGV[1] .. id
+		store(key, opts)
+		rcall("LPUSH", KEYS[2], id)
+		lock(key, opts)
+		finish(key, rcall("RPOPLPUSH", KEYS[2], KEYS[3]), opts)
+		return {rcall("HGETALL", key), id}`
+	const options = "\x83\xa4name\xa4mail\xa5token\xb00123456789abcdef\xa8duration\xcd\x75\x30"
+	for _, c := range []struct {
+		name, source string
+		args         []string
+	}{
+		{"limiter", limiter, []string{"1", "limit:000000000123", "600000"}},
+		{"job", job, []string{"4", "jobs:mail:meta", "jobs:mail:wait", "jobs:mail:active", "jobs:mail:done", "jobs:mail:", options, "1700000000000"}},
+	} {
+		b.Run("script="+c.name, func(b *testing.B) {
+			a := newApplier()
+			hash := strings.Fields(a.do("SCRIPT", "LOAD", c.source))[1]
+			r := a.request(append([]string{"EVALSHA", hash}, c.args...)...)
+			b.ReportAllocs()
+			for b.Loop() {
+				if reply := a.apply(r); reply[0] != '*' {
+					b.Fatalf("reply: %q", reply)
+				}
+			}
+		})
+	}
+}

@@ -96,6 +96,9 @@ func (c *Call) predates(cmd *Command) bool {
 	if c.Emulates020() && (cmd.Since == versions[3] || slices.Contains(redisCommandsOf030, cmd.FullName())) {
 		return true
 	}
+	if !c.BelowLevel(uint32(len(versions) - 1)) {
+		return false
+	}
 	level := slices.Index(versions, cmd.Since)
 	return level > 3 && c.BelowLevel(uint32(level))
 }

@@ -181,6 +181,16 @@ func compileScript(c *Call, hash, text string) (*compiled, error) {
 	return c.scripts.compile(hash, text)
 }
 
+// lowerHash returns a hash in lower case. It does not allocate if the hash is already the name of a compiled script.
+func (s *scripts) lowerHash(hash []byte) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if c := s.compiled[string(hash)]; c != nil {
+		return c.hash
+	}
+	return strings.ToLower(string(hash))
+}
+
 // compile returns the compiled script, from the cache if possible.
 func (s *scripts) compile(hash, text string) (*compiled, error) {
 	s.mu.Lock()

@@ -74,21 +74,23 @@ func (r *scriptRun) perform(cmd *Command, args [][]byte) (reply []byte, fatal er
 	return r.apply(cmd, args)
 }
 
-// commandExists reports whether the named command exists. A replicated script cannot see commands that need a higher feature level
-// than the log has, because older replicas lack them.
-func (r *scriptRun) commandExists(args [][]byte) bool {
+// named returns the command that args name, or nil. A replicated script cannot see commands that need a higher feature level than the
+// log has, because older replicas lack them.
+func (r *scriptRun) named(args [][]byte) *Command {
 	cmd := r.call.scripts.table.Named(args)
-	return cmd != nil && (cmd.Level <= r.call.Level || !r.call.Applying) && !r.call.predates(cmd)
+	if cmd == nil || cmd.Level > r.call.Level && r.call.Applying || r.call.predates(cmd) {
+		return nil
+	}
+	return cmd
 }
 
 // find returns the command if the script may call it.
 func (r *scriptRun) find(args [][]byte) (*Command, error) {
-	if !r.commandExists(args) {
-		return nil, errScriptUnknown
-	}
-	cmd, err := r.call.scripts.table.Find(args)
+	cmd := r.named(args)
 	switch {
-	case err != nil:
+	case cmd == nil:
+		return nil, errScriptUnknown
+	case !cmd.arityFits(len(args)):
 		return nil, errScriptArity
 	case !r.mayCall(cmd):
 		return nil, errScriptForbidden

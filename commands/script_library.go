@@ -245,7 +245,7 @@ func redisACLCheckCmd(c *lua.Call) error {
 		return raise(c, errMsg)
 	}
 	cmd, err := r.call.scripts.table.Find(r.args)
-	if err != nil || !r.commandExists(r.args) {
+	if err != nil || r.named(r.args) == nil {
 		return raise(c, "ERR Invalid command passed to redis.acl_check_cmd()")
 	}
 	return c.Return(lua.Bool(r.denied(cmd, r.args, new(Keys)) == nil))

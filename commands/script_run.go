@@ -58,11 +58,11 @@ type scriptBuffers struct {
 
 // end clears r. It keeps the buffers if they are small.
 func (r *scriptRun) end() {
-	kept := scriptBuffers{args: r.args, text: r.text, reply: r.reply}
-	if 24*cap(kept.args)+cap(kept.text)+cap(kept.reply) > 64<<10 {
-		kept = scriptBuffers{}
+	args, text, reply := r.args, r.text, r.reply
+	*r = scriptRun{}
+	if 24*cap(args)+cap(text)+cap(reply) <= 64<<10 {
+		r.args, r.text, r.reply = args, text, reply
 	}
-	*r = scriptRun{scriptBuffers: kept}
 }
 
 // quietEval reports whether an EVAL can bypass the log, because its script is read-only and already cached, or because the call fails.
@@ -83,7 +83,7 @@ func findScript(c *Call) (*compiled, error) {
 	if !strings.HasPrefix(c.Command.Name, "evalsha") {
 		return compileScript(c, hashOf(c.Args[1]), string(c.Args[1]))
 	}
-	hash := strings.ToLower(string(c.Args[1]))
+	hash := c.scripts.lowerHash(c.Args[1])
 	cache := c.State.Script
 	if c.State == nil {
 		cache = c.view.Script

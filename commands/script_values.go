@@ -22,9 +22,9 @@ func valueOf(c *lua.Call, reply []byte) (v lua.Value, rest []byte, err error) {
 	}
 	switch kind {
 	case '+':
-		return c.NewMap("ok", lua.Text(string(line))), rest, nil
+		return c.NewMap("ok", c.NewText(line)), rest, nil
 	case '-':
-		return c.NewMap("err", lua.Text(string(line))), rest, nil
+		return c.NewMap("err", c.NewText(line)), rest, nil
 	case ':':
 		n, _ := strconv.ParseInt(string(line), 10, 64) // the server generated the reply, so it is valid
 		return lua.Num(float64(n)), rest, nil
@@ -36,7 +36,7 @@ func valueOf(c *lua.Call, reply []byte) (v lua.Value, rest []byte, err error) {
 	case '_':
 		return v, rest, nil
 	case '(':
-		return c.NewMap("big_number", lua.Text(string(line))), rest, nil
+		return c.NewMap("big_number", c.NewText(line)), rest, nil
 	}
 	n, err := strconv.Atoi(string(line))
 	if err != nil {
@@ -47,7 +47,7 @@ func valueOf(c *lua.Call, reply []byte) (v lua.Value, rest []byte, err error) {
 	}
 	switch kind {
 	case '$':
-		return lua.Text(string(rest[:n])), rest[n+2:], c.Allocate(n)
+		return c.NewText(rest[:n]), rest[n+2:], c.Allocate(n)
 	case '=':
 		text := string(rest[:n])
 		return c.NewMap("verbatim_string", c.NewMap("string", lua.Text(text[4:]), "format", lua.Text(text[:3]))), rest[n+2:], c.Allocate(n)
@@ -212,5 +212,5 @@ func (r *scriptRun) textToReply(out []byte, v lua.Value, name string) (text stri
 // oneLine sanitizes a string for a single-line reply. Like Redis, it truncates the string at the first NUL.
 func oneLine(s string) string {
 	s, _, _ = strings.Cut(s, "\x00")
-	return strings.NewReplacer("\r", " ", "\n", " ").Replace(s)
+	return strings.ReplaceAll(strings.ReplaceAll(s, "\r", " "), "\n", " ")
 }

@@ -76,12 +76,26 @@ func (t *thread) argTable(f *frame) (Value, error) {
 	return made.value(), t.run.allocate(made.size())
 }
 
+// maxInline is the maximum capacity of an array that is allocated together with its table.
+const maxInline = 2
+
 // newTable creates a table with capacity for the given numbers of array elements and other keys.
 func (r *Run) newTable(elements, others int) *table {
-	t := &table{header: header{Table}, run: r, id: r.newID()}
-	if elements > 0 {
-		t.array = make([]Value, 0, elements)
+	var t *table
+	switch {
+	case elements == 0:
+		t = new(table)
+	case elements <= maxInline:
+		both := new(struct {
+			table
+			elements [maxInline]Value
+		})
+		t = &both.table
+		t.array = both.elements[:0:elements]
+	default:
+		t = &table{array: make([]Value, 0, elements)}
 	}
+	t.header, t.run, t.id = header{Table}, r, r.newID()
 	if others > 0 {
 		t.nodes = make([]node, 0, min(others, maxSearched))
 	}
@@ -97,7 +111,7 @@ func (t *table) copyFrom(other *table, r *Run) {
 	if cap(nodes) == 0 {
 		nodes = make([]node, 0, cap(other.nodes))
 	}
-	clear(nodes[len(other.nodes):cap(nodes)])
+	clear(nodes[min(len(other.nodes), len(nodes)):])
 	t.nodes = append(nodes[:0], other.nodes...)
 	t.index = append(index[:0], other.index...)
 }

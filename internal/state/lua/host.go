@@ -1,6 +1,9 @@
 package lua
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // This file has the API for the host program that runs scripts.
 
@@ -11,18 +14,22 @@ func (r *Run) NewList(elements ...Value) Value {
 	return t.value()
 }
 
-// NewTexts returns a table of strings. It makes four allocations, regardless of their number.
+// NewText returns a string with a copy of b.
+func (r *Run) NewText(b []byte) Value {
+	return r.texts.text(len(b), func(to *strings.Builder) { to.Write(b) })
+}
+
+// NewTexts returns a table of strings. It makes at most four allocations, regardless of their number.
 func (r *Run) NewTexts(from [][]byte) Value {
-	var all strings.Builder
 	size := 0
 	for _, b := range from {
 		size += len(b)
 	}
-	all.Grow(size)
-	for _, b := range from {
-		all.Write(b)
-	}
-	rest, texts := all.String(), make([]text, len(from))
+	rest, texts := r.texts.build(len(from), size, func(to *strings.Builder) {
+		for _, b := range from {
+			to.Write(b)
+		}
+	})
 	t := r.newTable(len(from), 0)
 	for i, b := range from {
 		texts[i] = text{header: header{String}, s: rest[:len(b)]}
@@ -32,10 +39,15 @@ func (r *Run) NewTexts(from [][]byte) Value {
 	return t.value()
 }
 
+// copyText returns a string with a copy of s, which does not retain the memory of s.
+func (r *Run) copyText(s string) Value {
+	return r.texts.text(len(s), func(to *strings.Builder) { to.WriteString(s) })
+}
+
 // NewMap returns a table with one field, plus any further name and value pairs in more.
 func (r *Run) NewMap(name string, v Value, more ...any) Value {
 	t := r.newTable(0, 1)
-	t.set(Text(name), v)
+	t.set(r.copyText(name), v)
 	for i := 0; i+1 < len(more); i += 2 {
 		t.set(Text(more[i].(string)), more[i+1].(Value))
 	}
@@ -63,10 +75,14 @@ func Field(v Value, name string) (field Value, ok bool) {
 	return field, !field.IsNil()
 }
 
-// List returns the elements of a table up to the first nil.
-func List(v Value) (elements []Value) {
+// List returns the elements of a table up to the first nil. They are valid until the table changes.
+func List(v Value) []Value {
 	t := v.table()
-	for i := 1; ; i++ {
+	if end := slices.IndexFunc(t.array, Value.IsNil); end >= 0 {
+		return t.array[:end]
+	}
+	elements := slices.Clip(t.array)
+	for i := len(elements) + 1; ; i++ {
 		e := t.get(Int(i))
 		if e.IsNil() {
 			return elements

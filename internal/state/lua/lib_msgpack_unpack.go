@@ -3,7 +3,6 @@ package lua
 import (
 	"encoding/binary"
 	"math"
-	"strings"
 )
 
 func msgpackUnpack(c *Call) error { return c.unpack(0, 0) }
@@ -169,7 +168,7 @@ func (u *unpacker) text(n int) (Value, error) {
 	if err != nil {
 		return Value{}, err
 	}
-	return Text(strings.Clone(s)), u.allocate(n + textBytes)
+	return u.copyText(s), u.allocate(n + textBytes)
 }
 
 func (u *unpacker) list(n, depth int) (Value, error) {

@@ -211,15 +211,14 @@ func (t *thread) join(from, to int) (Value, error) {
 		if err := t.run.allocateText(size); err != nil {
 			return Value{}, err
 		}
-		var b strings.Builder
-		b.Grow(size)
-		for i := at - n + 1; i <= at; i++ {
-			part, _ := textOf(t.stack[base+i])
-			b.WriteString(part)
-		}
-		last, _ := textOf(result)
-		b.WriteString(last)
-		result = Text(b.String())
+		result = t.run.texts.text(size, func(b *strings.Builder) {
+			for i := at - n + 1; i <= at; i++ {
+				part, _ := textOf(t.stack[base+i])
+				b.WriteString(part)
+			}
+			last, _ := textOf(result)
+			b.WriteString(last)
+		})
 		at -= n
 	}
 	return result, nil

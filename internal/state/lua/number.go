@@ -39,6 +39,9 @@ func modulo(x, y float64) float64 { return x - float64(math.Floor(x/y)*y) }
 
 // parseNumber parses a number as C's strtod does, including hexadecimal integers and surrounding spaces. It stops at a zero byte.
 func parseNumber(s string) (float64, bool) {
+	if n, ok := parseDigits(s); ok {
+		return float64(n), true
+	}
 	s = untilZero(s)
 	s = strings.Trim(s, " \t\n\v\f\r")
 	digits, negative := s, false
@@ -62,6 +65,20 @@ func parseNumber(s string) (float64, bool) {
 		return 0, false
 	}
 	return f, true
+}
+
+// parseDigits parses the most common numbers: 1 to 15 decimal digits, which a float64 represents exactly.
+func parseDigits(s string) (n int64, ok bool) {
+	if s == "" || len(s) > 15 {
+		return 0, false
+	}
+	for i := range len(s) {
+		if !isDigit(s[i]) {
+			return 0, false
+		}
+		n = 10*n + int64(s[i]-'0')
+	}
+	return n, true
 }
 
 func parseHex(digits string, negative bool) (float64, bool) {
@@ -143,6 +160,9 @@ func formatG(f float64, precision int, keepZeros bool) string {
 	}
 	if precision == 0 {
 		precision = 1
+	}
+	if f != 0 && f == math.Trunc(f) && math.Abs(f) < math.Pow10(min(precision, 15)) && !keepZeros {
+		return strconv.FormatInt(int64(f), 10)
 	}
 	text := strconv.FormatFloat(f, 'e', precision-1, 64)
 	mantissa, exponent, _ := strings.Cut(text, "e")

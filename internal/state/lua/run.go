@@ -33,6 +33,7 @@ type Run struct {
 	prng    prng
 	legacy  bool
 	json    jsonSettings
+	texts   *textPool
 	main    *thread
 	current *thread // the running thread; the others wait for it
 }
@@ -56,7 +57,7 @@ const stepsWatched = 1_000_000
 func NewRun(l *Library, limits Limits) *Run {
 	r, ended := l.runPool.Get().(*Run)
 	if !ended {
-		r = &Run{library: l, globals: new(table)}
+		r = &Run{library: l, globals: new(table), texts: new(textPool)}
 		r.globals.copyFrom(l.globals, r)
 		r.main = r.newThread()
 	}
@@ -80,8 +81,9 @@ func (r *Run) End() {
 		return // do not reuse it: the grown parts would count towards the next run's memory
 	}
 	r.main.reset()
+	r.texts.reset()
 	r.globals.copyFrom(l.globals, r)
-	*r = Run{library: l, globals: r.globals, main: r.main, ids: r.main.id}
+	*r = Run{library: l, globals: r.globals, texts: r.texts, main: r.main, ids: r.main.id}
 	l.runPool.Put(r)
 }
 

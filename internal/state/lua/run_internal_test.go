@@ -1,6 +1,7 @@
 package lua
 
 import (
+	"bytes"
 	"slices"
 	"testing"
 )
@@ -42,5 +43,43 @@ func TestEndedRunIsEmpty(t *testing.T) {
 		if !slices.Equal(globals.nodes, l.globals.nodes) || !slices.Equal(globals.index, l.globals.index) {
 			t.Errorf("%s\nleaves other global variables", source)
 		}
+	}
+}
+
+// The strings of a run keep their bytes, whether they are pooled or not, and after later runs have reused the pool.
+func TestStringsOutliveTheirRun(t *testing.T) {
+	l := NewLibrary()
+	var got, want []string
+	for _, size := range []int{0, 1, 100, maxPooledBytes, maxPooledBytes + 1, 7} {
+		r := NewRun(l, Limits{})
+		var values []Value
+		for i := range pooledTexts {
+			b := bytes.Repeat([]byte{byte(i)}, size)
+			values = append(values, r.NewText(b))
+			values = append(values, List(r.NewTexts([][]byte{b, []byte("x")}))...)
+			want = append(want, string(b), string(b), "x")
+			clear(b)
+		}
+		for _, v := range values {
+			got = append(got, v.str().s)
+		}
+		pool := r.texts
+		r.End()
+		if pool.objects != [pooledTexts]text{} {
+			t.Errorf("size %d: the pool retains strings", size)
+		}
+	}
+	if !slices.Equal(got, want) {
+		t.Error("a string has changed")
+	}
+}
+
+// Values in an outgrown inline array would stay in memory without counting towards the limit (invariant 3).
+func TestOutgrownInlineArrayIsEmpty(t *testing.T) {
+	list := NewRun(NewLibrary(), Limits{}).NewList(True, False)
+	inline := list.table().array
+	list.table().set(Int(3), True)
+	if !slices.Equal(inline, make([]Value, maxInline)) || !slices.Equal(List(list), []Value{True, False, True}) {
+		t.Errorf("inline array %v, elements %v", inline, List(list))
 	}
 }

@@ -173,7 +173,7 @@ func (t *table) absorbNodes() {
 func (t *table) setFrom(first int, values []Value) (grown int) {
 	before, need := cap(t.array), first-1+len(values)
 	if need > before {
-		t.array = append(make([]Value, 0, need), t.array...)
+		t.growArray(need)
 	}
 	if need > len(t.array) {
 		t.array = t.array[:need]
@@ -193,9 +193,16 @@ func (t *table) setFrom(first int, values []Value) (grown int) {
 // append grows the array with its own growth policy rather than Go's, because a script's memory usage is part of its behaviour.
 func (t *table) append(v Value) {
 	if len(t.array) == cap(t.array) {
-		t.array = append(make([]Value, 0, max(4, 2*cap(t.array))), t.array...)
+		t.growArray(max(4, 2*cap(t.array)))
 	}
 	t.array = append(t.array, v)
+}
+
+// growArray moves the elements to a new array with the given capacity.
+func (t *table) growArray(size int) {
+	old := t.array
+	t.array = append(make([]Value, 0, size), old...)
+	clear(old[:min(len(old), maxInline)]) // an inline array lives as long as the table, and must not retain values
 }
 
 const (
