@@ -52,7 +52,7 @@ func (s *Stream) seal(capacity int) {
 		next = slab.Get(shared)
 	default:
 		s.tail.buf = shrinkBuffer(s.tail.buf)
-		next = make([]byte, 0, capacity)
+		next = slab.Small(capacity)
 	}
 	s.appendSealed(s.tail)
 	s.tail = chunk{buf: next}

@@ -153,6 +153,16 @@ func (s *Stream) Append(id ID, fields [][]byte, lim Limits) {
 	s.lastID = id
 }
 
+// PrefetchTail loads the parts of the last chunk that Append reads into the CPU cache. The result
+// only keeps the compiler from eliminating the loads.
+func (s *Stream) PrefetchTail() uint64 {
+	b := s.tail.buf
+	if len(b) == 0 {
+		return 0
+	}
+	return uint64(b[0]) + uint64(b[len(b)-1])
+}
+
 // nextTailCapacity estimates the buffer capacity for the next chunk from the size of the current last chunk, to avoid reallocations.
 func (s *Stream) nextTailCapacity(lim Limits) int {
 	capacity := min(len(s.tail.buf)+len(s.tail.buf)/16, maxTailCapacity)

@@ -41,3 +41,18 @@ func collapse(b []byte) {
 		_, _, _ = unix.Syscall(unix.SYS_MADVISE, page, hugePage, unix.MADV_COLLAPSE)
 	}
 }
+
+// populateAfter is like collapse for the huge page of b and the next one, in the background. Neither
+// call changes the content of memory, and both fail if the heap has not mapped the page yet.
+func populateAfter(b []byte) {
+	first := uintptr(unsafe.Pointer(unsafe.SliceData(b))) &^ (hugePage - 1)
+	if last := collapsed.Load(); first <= last || !collapsed.CompareAndSwap(last, first) {
+		return
+	}
+	go func() {
+		for _, page := range []uintptr{first, first + hugePage} {
+			_, _, _ = unix.Syscall(unix.SYS_MADVISE, page, uintptr(pageSize), unix.MADV_POPULATE_WRITE)
+			_, _, _ = unix.Syscall(unix.SYS_MADVISE, page, hugePage, unix.MADV_COLLAPSE)
+		}
+	}()
+}

@@ -30,6 +30,14 @@ func Get(n int) []byte {
 	}
 }
 
+// Small is like Get for a buffer of a few pages, which are not worth a system call of their own. If the
+// heap is growing, it pre-faults the memory of later buffers instead.
+func Small(n int) []byte {
+	b := make([]byte, 0, n)
+	populateAfter(b)
+	return b
+}
+
 // refill allocates buffers until the pool is full. Only one refill runs at a time, so its sends never block.
 func refill() {
 	defer refilling.Store(false)

@@ -1,6 +1,7 @@
 package slab_test
 
 import (
+	"bytes"
 	"sync"
 	"testing"
 
@@ -44,6 +45,24 @@ func TestBuffersAreFresh(t *testing.T) {
 		})
 	}
 	wg.Wait()
+}
+
+// Pre-faulting reaches beyond the buffer, into memory that others use.
+func TestSmallBuffersKeepTheirContent(t *testing.T) {
+	const size = 4000
+	var all [][]byte
+	for i := range 4000 {
+		b := slab.Small(size)
+		if len(b) != 0 || cap(b) != size {
+			t.Fatalf("length %d, capacity %d", len(b), cap(b))
+		}
+		all = append(all, append(b, bytes.Repeat([]byte{byte(i)}, size)...))
+	}
+	for i, b := range all {
+		if bytes.Count(b, []byte{byte(i)}) != size {
+			t.Fatalf("buffer %d has changed", i)
+		}
+	}
 }
 
 func BenchmarkGet(b *testing.B) {

@@ -10,11 +10,15 @@ const (
 	MaxPrefetch = 16
 	// minPrefetched is the number of keys below which a database fits into the CPU cache, so that prefetching is useless.
 	minPrefetched = 4096
-	cacheLine     = 64
+	// minPrefetchedStreams is the same for streams with entries in memory, which take more cache lines.
+	minPrefetchedStreams = 128
+	cacheLine            = 64
 )
 
 // Large reports whether the database is large enough to benefit from Prefetch.
-func (d *DB) Large() bool { return d.Len() >= minPrefetched }
+func (d *DB) Large() bool {
+	return d.Len() >= minPrefetched || d != nil && len(d.recent) >= minPrefetchedStreams
+}
 
 // Prefetch loads the keys with these names into the CPU cache. It does not modify the state. The result only keeps the compiler from
 // eliminating the loads.
@@ -58,6 +62,30 @@ func (d *DB) Prefetch(names [][]byte) (sum uint64) {
 		for b := k.inline(); len(b) > 0; b = b[:max(len(b)-cacheLine, 0)] {
 			sum += uint64(b[len(b)-1])
 		}
+	}
+	return sum + prefetchStreams(found)
+}
+
+// prefetchStreams loads what an append to each stream among the keys needs.
+func prefetchStreams(keys []*Key) (sum uint64) {
+	var values [MaxPrefetch]*StreamValue
+	found := values[:0]
+	for _, k := range keys {
+		if s := k.active(); s != nil {
+			found = append(found, s)
+			if name := k.Name(); name != "" {
+				sum += uint64(name[0])
+			}
+		}
+	}
+	for _, s := range found {
+		sum += uint64(len(s.name)+len(s.groups)) + uint64(s.size.recent+s.maintenanceAt)
+	}
+	for _, s := range found {
+		sum += uint64(s.RecentBytes()) + s.LastID().Seq + s.Len()
+	}
+	for _, s := range found {
+		sum += s.PrefetchTail()
 	}
 	return sum
 }
