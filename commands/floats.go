@@ -6,6 +6,8 @@ import (
 	"math/big"
 	"strconv"
 	"strings"
+
+	"github.com/millrace-io/millrace/internal/state/decode"
 )
 
 // ErrNotFloat rejects an argument or a value that is not a floating-point number.
@@ -121,7 +123,7 @@ func timesTen(n *big.Int, exponent int) *big.Rat {
 // ParseDouble parses a number like C's strtod: decimal, or hexadecimal after 0x, with an exponent, or "inf". It rejects "nan". exact
 // is false if the number overflows to infinity or underflows to 0.
 func ParseDouble(text string) (f float64, exact, ok bool) {
-	if n, ok := parseDigits(text); ok {
+	if n, ok := decode.ExactDigits(text); ok {
 		return float64(n), true, true
 	}
 	s := strings.ToLower(text)
@@ -138,18 +140,4 @@ func ParseDouble(text string) (f float64, exact, ok bool) {
 	}
 	mantissa, _, _ := strings.Cut(s, exponent)
 	return f, err == nil && (f != 0 || !strings.ContainsAny(mantissa, "123456789abcdef")), true
-}
-
-// parseDigits is the fast path of ParseDouble. It accepts 1 to 15 decimal digits, which a float64 represents exactly.
-func parseDigits(text string) (n int64, ok bool) {
-	if text == "" || len(text) > 15 {
-		return 0, false
-	}
-	for _, ch := range []byte(text) {
-		if ch < '0' || ch > '9' {
-			return 0, false
-		}
-		n = n*10 + int64(ch-'0')
-	}
-	return n, true
 }

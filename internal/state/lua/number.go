@@ -4,6 +4,8 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"github.com/millrace-io/millrace/internal/state/decode"
 )
 
 // theNaN is the result of 0/0 on amd64. Other CPUs produce different bits.
@@ -39,7 +41,7 @@ func modulo(x, y float64) float64 { return x - float64(math.Floor(x/y)*y) }
 
 // parseNumber parses a number as C's strtod does, including hexadecimal integers and surrounding spaces. It stops at a zero byte.
 func parseNumber(s string) (float64, bool) {
-	if n, ok := parseDigits(s); ok {
+	if n, ok := decode.ExactDigits(s); ok {
 		return float64(n), true
 	}
 	s = untilZero(s)
@@ -65,20 +67,6 @@ func parseNumber(s string) (float64, bool) {
 		return 0, false
 	}
 	return f, true
-}
-
-// parseDigits parses the most common numbers: 1 to 15 decimal digits, which a float64 represents exactly.
-func parseDigits(s string) (n int64, ok bool) {
-	if s == "" || len(s) > 15 {
-		return 0, false
-	}
-	for i := range len(s) {
-		if !isDigit(s[i]) {
-			return 0, false
-		}
-		n = 10*n + int64(s[i]-'0')
-	}
-	return n, true
 }
 
 func parseHex(digits string, negative bool) (float64, bool) {
