@@ -10,13 +10,13 @@ import (
 // groupCostCases measure what each further partition costs in a cluster of three nodes.
 func groupCostCases() (all []*testCase) {
 	for _, c := range []struct {
-		partitions int
-		goal       float64
-	}{{8, 0.7}, {32, 0.5}} {
+		partitions      int
+		goal, pipelined float64
+	}{{8, 0.7, 0.75}, {32, 0.5, 0.55}} {
 		all = append(all, &testCase{
 			name: fmt.Sprint("spread/partitions/", c.partitions), mode: always,
 			title:   fmt.Sprintf("3 nodes: XADD to 1,000 streams through each node in turn, %d partitions / 1 partition", c.partitions),
-			metrics: []metric{{name: "depth 1", unit: "x", minimum: c.goal}, {name: "depth 16", unit: "x", minimum: c.goal}},
+			metrics: []metric{{name: "depth 1", unit: "x", minimum: c.goal}, {name: "depth 16", unit: "x", minimum: c.pipelined}},
 			measure: func(j *job) ([]float64, error) {
 				one, err := withCluster(j, 3, 1, (*spread).rates)
 				many, failed := withCluster(j, 3, c.partitions, (*spread).rates)
