@@ -31,7 +31,7 @@ func TestAPIOnTopics(t *testing.T) {
 	conn := grpcTo(t, p.console())
 	for name, test := range map[string]func(apiTopic, context.Context, *testing.T){
 		"batches": apiTopic.batches, "reads": apiTopic.reads, "follows": apiTopic.follows, "consumes": apiTopic.consumes, "lists": apiTopic.lists,
-		"trims": apiTopic.followsTrims,
+		"trims": apiTopic.followsTrims, "ends": apiTopic.followsToEnd,
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), patience)

@@ -32,7 +32,10 @@ type AppendRequest struct {
 	Producer       string `protobuf:"bytes,4,opt,name=producer,proto3" json:"producer,omitempty"`
 	IdempotencyKey string `protobuf:"bytes,5,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
 	// Trims the oldest entries, keeping this many or slightly more. 0 disables trimming. On a topic it applies to each shard.
-	MaxLength     int64 `protobuf:"varint,6,opt,name=max_length,json=maxLength,proto3" json:"max_length,omitempty"`
+	MaxLength int64 `protobuf:"varint,6,opt,name=max_length,json=maxLength,proto3" json:"max_length,omitempty"`
+	// Makes the stream expire this long after the entry is added, with its groups and schedules. A failed or repeated request leaves
+	// the TTL unchanged, and so does 0. On a topic it must be 0.
+	TtlMs         int64 `protobuf:"varint,7,opt,name=ttl_ms,json=ttlMs,proto3" json:"ttl_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -109,6 +112,13 @@ func (x *AppendRequest) GetMaxLength() int64 {
 	return 0
 }
 
+func (x *AppendRequest) GetTtlMs() int64 {
+	if x != nil {
+		return x.TtlMs
+	}
+	return 0
+}
+
 type AppendResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -160,7 +170,10 @@ type AppendBatchRequest struct {
 	// The producer that the idempotency keys belong to.
 	Producer string `protobuf:"bytes,3,opt,name=producer,proto3" json:"producer,omitempty"`
 	// Trims the oldest entries, keeping this many or slightly more. 0 disables trimming. On a topic it applies to each shard.
-	MaxLength     int64 `protobuf:"varint,4,opt,name=max_length,json=maxLength,proto3" json:"max_length,omitempty"`
+	MaxLength int64 `protobuf:"varint,4,opt,name=max_length,json=maxLength,proto3" json:"max_length,omitempty"`
+	// Makes the stream expire this long after the entries are added, with its groups and schedules. A request that adds nothing
+	// leaves the TTL unchanged, and so does 0. On a topic it must be 0.
+	TtlMs         int64 `protobuf:"varint,5,opt,name=ttl_ms,json=ttlMs,proto3" json:"ttl_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -219,6 +232,13 @@ func (x *AppendBatchRequest) GetProducer() string {
 func (x *AppendBatchRequest) GetMaxLength() int64 {
 	if x != nil {
 		return x.MaxLength
+	}
+	return 0
+}
+
+func (x *AppendBatchRequest) GetTtlMs() int64 {
+	if x != nil {
+		return x.TtlMs
 	}
 	return 0
 }
@@ -521,7 +541,13 @@ type FollowRequest struct {
 	After string `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
 	// Filters of the form field=pattern, such as type=order.*.paid. Patterns for one field are alternatives, and all fields must
 	// match.
-	Filter        []string `protobuf:"bytes,3,rep,name=filter,proto3" json:"filter,omitempty"`
+	Filter []string `protobuf:"bytes,3,rep,name=filter,proto3" json:"filter,omitempty"`
+	// Ends the call with the first entry that has a field of this name, whatever its value. That entry is sent even if it does not
+	// match the filters.
+	EndField string `protobuf:"bytes,4,opt,name=end_field,json=endField,proto3" json:"end_field,omitempty"`
+	// Ends the call when the stream is deleted or expires. If the stream does not exist yet, the call waits for it, unless after is
+	// an entry's ID.
+	EndOnDelete   bool `protobuf:"varint,5,opt,name=end_on_delete,json=endOnDelete,proto3" json:"end_on_delete,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -577,6 +603,20 @@ func (x *FollowRequest) GetFilter() []string {
 	return nil
 }
 
+func (x *FollowRequest) GetEndField() string {
+	if x != nil {
+		return x.EndField
+	}
+	return ""
+}
+
+func (x *FollowRequest) GetEndOnDelete() bool {
+	if x != nil {
+		return x.EndOnDelete
+	}
+	return false
+}
+
 type FollowResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Entries []*Entry               `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
@@ -584,7 +624,9 @@ type FollowResponse struct {
 	Position string `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
 	// If set, the stream was trimmed past this position. Entries between it and the first entry of this response may be missing.
 	// On a topic it is set only if all shards were trimmed past the position.
-	TrimmedAfter  string `protobuf:"bytes,3,opt,name=trimmed_after,json=trimmedAfter,proto3" json:"trimmed_after,omitempty"`
+	TrimmedAfter string `protobuf:"bytes,3,opt,name=trimmed_after,json=trimmedAfter,proto3" json:"trimmed_after,omitempty"`
+	// Set in the last response of a call that has reached its end: "field" for end_field, or "deleted" for end_on_delete.
+	End           string `protobuf:"bytes,4,opt,name=end,proto3" json:"end,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -636,6 +678,13 @@ func (x *FollowResponse) GetPosition() string {
 func (x *FollowResponse) GetTrimmedAfter() string {
 	if x != nil {
 		return x.TrimmedAfter
+	}
+	return ""
+}
+
+func (x *FollowResponse) GetEnd() string {
+	if x != nil {
+		return x.End
 	}
 	return ""
 }
@@ -1541,7 +1590,7 @@ var File_millrace_v1_streams_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_streams_proto_rawDesc = "" +
 	"\n" +
-	"\x19millrace/v1/streams.proto\x12\vmillrace.v1\x1a\x17millrace/v1/types.proto\"\xc7\x01\n" +
+	"\x19millrace/v1/streams.proto\x12\vmillrace.v1\x1a\x17millrace/v1/types.proto\"\xde\x01\n" +
 	"\rAppendRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12*\n" +
 	"\x06fields\x18\x02 \x03(\v2\x12.millrace.v1.FieldR\x06fields\x12\x0e\n" +
@@ -1549,15 +1598,17 @@ const file_millrace_v1_streams_proto_rawDesc = "" +
 	"\bproducer\x18\x04 \x01(\tR\bproducer\x12'\n" +
 	"\x0fidempotency_key\x18\x05 \x01(\tR\x0eidempotencyKey\x12\x1d\n" +
 	"\n" +
-	"max_length\x18\x06 \x01(\x03R\tmaxLength\" \n" +
+	"max_length\x18\x06 \x01(\x03R\tmaxLength\x12\x15\n" +
+	"\x06ttl_ms\x18\a \x01(\x03R\x05ttlMs\" \n" +
 	"\x0eAppendResponse\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\x98\x01\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xaf\x01\n" +
 	"\x12AppendBatchRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12/\n" +
 	"\aentries\x18\x02 \x03(\v2\x15.millrace.v1.NewEntryR\aentries\x12\x1a\n" +
 	"\bproducer\x18\x03 \x01(\tR\bproducer\x12\x1d\n" +
 	"\n" +
-	"max_length\x18\x04 \x01(\x03R\tmaxLength\"_\n" +
+	"max_length\x18\x04 \x01(\x03R\tmaxLength\x12\x15\n" +
+	"\x06ttl_ms\x18\x05 \x01(\x03R\x05ttlMs\"_\n" +
 	"\bNewEntry\x12*\n" +
 	"\x06fields\x18\x01 \x03(\v2\x12.millrace.v1.FieldR\x06fields\x12'\n" +
 	"\x0fidempotency_key\x18\x02 \x01(\tR\x0eidempotencyKey\"'\n" +
@@ -1575,15 +1626,18 @@ const file_millrace_v1_streams_proto_rawDesc = "" +
 	"\x06filter\x18\x06 \x03(\tR\x06filter\"P\n" +
 	"\fReadResponse\x12,\n" +
 	"\aentries\x18\x01 \x03(\v2\x12.millrace.v1.EntryR\aentries\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"U\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"\x96\x01\n" +
 	"\rFollowRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\tR\x05after\x12\x16\n" +
-	"\x06filter\x18\x03 \x03(\tR\x06filter\"\x7f\n" +
+	"\x06filter\x18\x03 \x03(\tR\x06filter\x12\x1b\n" +
+	"\tend_field\x18\x04 \x01(\tR\bendField\x12\"\n" +
+	"\rend_on_delete\x18\x05 \x01(\bR\vendOnDelete\"\x91\x01\n" +
 	"\x0eFollowResponse\x12,\n" +
 	"\aentries\x18\x01 \x03(\v2\x12.millrace.v1.EntryR\aentries\x12\x1a\n" +
 	"\bposition\x18\x02 \x01(\tR\bposition\x12#\n" +
-	"\rtrimmed_after\x18\x03 \x01(\tR\ftrimmedAfter\"X\n" +
+	"\rtrimmed_after\x18\x03 \x01(\tR\ftrimmedAfter\x12\x10\n" +
+	"\x03end\x18\x04 \x01(\tR\x03end\"X\n" +
 	"\x12ListStreamsRequest\x12\x18\n" +
 	"\apattern\x18\x01 \x01(\tR\apattern\x12\x12\n" +
 	"\x04skip\x18\x02 \x01(\x05R\x04skip\x12\x14\n" +

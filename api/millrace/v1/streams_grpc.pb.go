@@ -49,7 +49,7 @@ type StreamsClient interface {
 	AppendStream(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[AppendRequest, AppendStreamResponse], error)
 	// Returns a range of entries, oldest or newest first.
 	Read(ctx context.Context, in *ReadRequest, opts ...grpc.CallOption) (*ReadResponse, error)
-	// Streams the entries after a position, and then each new entry, until the client ends the call.
+	// Streams the entries after a position, and then each new entry, until the client ends the call or the requested end is reached.
 	Follow(ctx context.Context, in *FollowRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FollowResponse], error)
 	// Returns the streams whose names match a pattern.
 	List(ctx context.Context, in *ListStreamsRequest, opts ...grpc.CallOption) (*ListStreamsResponse, error)
@@ -224,7 +224,7 @@ type StreamsServer interface {
 	AppendStream(grpc.BidiStreamingServer[AppendRequest, AppendStreamResponse]) error
 	// Returns a range of entries, oldest or newest first.
 	Read(context.Context, *ReadRequest) (*ReadResponse, error)
-	// Streams the entries after a position, and then each new entry, until the client ends the call.
+	// Streams the entries after a position, and then each new entry, until the client ends the call or the requested end is reached.
 	Follow(*FollowRequest, grpc.ServerStreamingServer[FollowResponse]) error
 	// Returns the streams whose names match a pattern.
 	List(context.Context, *ListStreamsRequest) (*ListStreamsResponse, error)

@@ -17,11 +17,11 @@ type command []any
 // newEntry is an entry to append, with its options.
 type newEntry struct {
 	stream, id, producer, key string
-	maxLength                 int64
+	maxLength, ttl            int64
 	fields                    []*millracev1.Field
 }
 
-// command returns the XADD command for the entry.
+// command returns the command that appends the entry.
 func (e *newEntry) command() (command, error) {
 	switch {
 	case e.maxLength < 0:
@@ -43,11 +43,15 @@ func (e *newEntry) command() (command, error) {
 		e.id = "*"
 	}
 	args = append(args, e.id)
-	return appendFields(args, e.fields), nil
+	args = appendFields(args, e.fields)
+	if e.ttl != 0 {
+		return e.withTTL(args)
+	}
+	return args, nil
 }
 
 func commandOf(r *millracev1.AppendRequest) (command, error) {
-	e := newEntry{r.Stream, r.Id, r.Producer, r.IdempotencyKey, r.MaxLength, r.Fields}
+	e := newEntry{r.Stream, r.Id, r.Producer, r.IdempotencyKey, r.MaxLength, r.TtlMs, r.Fields}
 	return e.command()
 }
 
@@ -58,7 +62,7 @@ func (s *streams) Append(ctx context.Context, r *millracev1.AppendRequest) (*mil
 	}
 	cmd := redis.NewCmd(ctx, add...)
 	if err := s.process(ctx, cmd); err != nil {
-		return nil, err
+		return nil, explainTTL(err)
 	}
 	id, err := cmd.Text()
 	return &millracev1.AppendResponse{Id: id}, err
@@ -124,7 +128,7 @@ func respondAll(ctx context.Context, cancel context.CancelCauseFunc, stream grpc
 			response.Id, err = next.cmd.(*redis.Cmd).Text()
 		}
 		if err != nil {
-			response.Failure = failureOf(err)
+			response.Failure = failureOf(explainTTL(err))
 		}
 		if err := stream.Send(response); err != nil {
 			cancel(err)

@@ -20,12 +20,16 @@ func (s *streams) AppendBatch(ctx context.Context, r *millracev1.AppendBatchRequ
 	}
 	commands := make([]command, 0, len(r.Entries))
 	for _, one := range r.Entries {
-		e := newEntry{r.Stream, "", r.Producer, one.IdempotencyKey, r.MaxLength, one.Fields}
+		e := newEntry{r.Stream, "", r.Producer, one.IdempotencyKey, r.MaxLength, r.TtlMs, one.Fields}
 		add, err := e.command()
 		if err != nil {
 			return nil, err
 		}
 		commands = append(commands, add)
+	}
+	if r.TtlMs != 0 { // on a topic, each of the commands fails
+		response, err := s.appendAtomically(ctx, commands)
+		return response, explainTTL(err)
 	}
 	stream := streamOfCaller{keyOf(clientOf(ctx), common), r.Stream}
 	if len(commands) == 1 || s.plain.has(stream, time.Now()) {

@@ -31,6 +31,8 @@ type events struct {
 	// reconnects is set if the client is a browser's EventSource, which reconnects when an event stream ends, but gives up permanently
 	// after any other response.
 	reconnects bool
+	// marksStart is set if an event without an entry needs startMark.
+	marksStart bool
 
 	mu    sync.Mutex // serializes events
 	begun bool
@@ -38,16 +40,32 @@ type events struct {
 	alive *time.Timer
 }
 
+// lastEventKey is the context key for the Last-Event-ID header of a reconnecting client.
+type lastEventKey struct{}
+
+func newEvents(ctx context.Context, w http.ResponseWriter, r *http.Request, decode func(any) error) *events {
+	if last := r.Header.Get("Last-Event-ID"); last != "" {
+		ctx = context.WithValue(ctx, lastEventKey{}, last)
+	}
+	return &events{w: w, ctx: ctx, decode: decode, reconnects: r.Header.Get("Accept") == "text/event-stream"}
+}
+
 func (e *events) Context() context.Context { return e.ctx }
 
 // RecvMsg returns the request.
-func (e *events) RecvMsg(into any) error { return e.decode(into) }
+func (e *events) RecvMsg(into any) error {
+	err := e.decode(into)
+	if r, ok := into.(*millracev1.FollowRequest); ok {
+		e.marksStart = r.After == "$" && r.EndField != ""
+	}
+	return err
+}
 
 // SendMsg sends a response.
 func (e *events) SendMsg(response any) error {
 	var b []byte
 	if f, ok := response.(*millracev1.FollowResponse); ok {
-		b = appendFollowed(nil, f)
+		b = e.appendFollowed(nil, f)
 	} else {
 		b = appendEvent(nil, "", response.(proto.Message))
 	}
@@ -56,15 +74,21 @@ func (e *events) SendMsg(response any) error {
 
 // appendFollowed appends an event for each entry. A reconnecting browser sends the id of the last event. If there are no entries, it
 // appends one event with only the id, which browsers store but do not pass to the page.
-func appendFollowed(b []byte, f *millracev1.FollowResponse) []byte {
+func (e *events) appendFollowed(b []byte, f *millracev1.FollowResponse) []byte {
 	if f.TrimmedAfter != "" {
 		b = append(jsonbytes.AppendText(append(b, "event: trimmed\ndata: {\"after\": "...), f.TrimmedAfter), "}\n\n"...)
 	}
-	if len(f.Entries) == 0 {
-		return append(append(append(b, "id: "...), f.Position...), "\n\n"...)
-	}
 	for _, entry := range f.Entries {
 		b = appendEvent(b, entry.Id, entry)
+	}
+	switch {
+	case f.End != "":
+		b = append(b, "event: end\nid: "+endEventID+"\ndata: {\"reason\": "...)
+		b = append(jsonbytes.AppendText(b, f.End), "}\n\n"...)
+	case len(f.Entries) == 0 && e.marksStart:
+		b = append(b, "id: "+startMark+f.Position+"\n\n"...)
+	case len(f.Entries) == 0:
+		b = append(b, "id: "+f.Position+"\n\n"...)
 	}
 	return b
 }
@@ -109,7 +133,7 @@ func (e *events) keepAlive() {
 }
 
 // end reports a call's error to the client. It sends an event if the stream has begun, or if an EventSource must be made to reconnect;
-// otherwise it sends an error response.
+// otherwise it sends an error response. A call that ends without any event gets 204, which stops an EventSource.
 func (e *events) end(err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -122,6 +146,9 @@ func (e *events) end(err error) {
 	case err != nil:
 		fail(e.w, err)
 		return
+	default:
+		e.w.Header().Set("Cache-Control", "no-store") // the same URL without Last-Event-ID has events
+		e.w.WriteHeader(http.StatusNoContent)
 	}
 	if err == nil || errors.Is(e.ctx.Err(), context.Canceled) {
 		return

@@ -60,14 +60,19 @@ func (s *streams) followFiltered(ctx context.Context, r *millracev1.FollowReques
 	if err != nil {
 		return page, err
 	}
-	entries, next, err := s.search(ctx, r.Filter, r.Stream, "("+position, last, "COUNT", maxFollowed)
+	after := "(" + position
+	entries, next, err := s.search(ctx, r.Filter, r.Stream, after, last, "COUNT", maxFollowed)
 	switch {
 	case next != "":
 		position = idBefore(next)
 	case isHigher(last, position):
 		position = last
 	}
-	return followPage{entries, position, next != ""}, err
+	page = followPage{entries: entries, position: position, more: next != ""}
+	if err != nil || r.EndField == "" {
+		return page, err
+	}
+	return s.endFiltered(ctx, r, after, page)
 }
 
 // idBefore returns the highest possible ID below that of an entry.

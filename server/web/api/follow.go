@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,27 +27,37 @@ const (
 
 func (s *streams) Follow(r *millracev1.FollowRequest, stream grpc.ServerStreamingServer[millracev1.FollowResponse]) error {
 	ctx := stream.Context()
-	position, err := s.positionOf(ctx, r)
-	if err != nil {
+	from, err := s.startOf(ctx, r)
+	if err != nil || from.ended {
 		return err
 	}
 	w := s.changes.add(r.Stream)
 	defer s.changes.drop(w)
-	lags := r.After != "$" && position != beginning // the reader is catching up, so entries after its position may have been trimmed
-	trims := topicTrims{}
+	position := from.position
+	// A reader that is catching up may find that entries after its position have been trimmed.
+	lags := (r.After != "$" || from.resumed) && position != beginning
+	trims, deletion := topicTrims{}, newDeletionWatch(r, from)
 	for first := true; ; first = false {
 		w.remember(r.Stream)
 		page, err := s.readNext(ctx, r, position)
+		if r.EndOnDelete {
+			page, err = deletion.check(ctx, s, position, page, err)
+		}
 		if err != nil {
 			return err
 		}
-		response := &millracev1.FollowResponse{Entries: page.entries, Position: page.position}
-		missed := trims.passed(ctx, s, r.Stream, position) && (lags || !first)
-		if missed || lags && s.trimmedPast(ctx, r.Stream, position) {
-			response.TrimmedAfter = position
+		if first && from.resumed && page.end == endDeleted && len(page.entries) == 0 {
+			return nil
 		}
-		if len(page.entries) > 0 || first || response.TrimmedAfter != "" {
-			if err := stream.Send(response); err != nil {
+		response := &millracev1.FollowResponse{Entries: page.entries, Position: page.position, End: page.end}
+		if page.end != endDeleted {
+			missed := trims.passed(ctx, s, r.Stream, position) && (lags || !first)
+			if missed || lags && s.trimmedPast(ctx, r.Stream, position) {
+				response.TrimmedAfter = position
+			}
+		}
+		if len(page.entries) > 0 || first || response.TrimmedAfter != "" || page.end != "" {
+			if err := stream.Send(response); err != nil || page.end != "" {
 				return err
 			}
 		}
@@ -118,15 +129,6 @@ func numbersOf(id string) (numbers [2]uint64) {
 	return numbers
 }
 
-// positionOf returns the ID after which a Follow call begins.
-func (s *streams) positionOf(ctx context.Context, r *millracev1.FollowRequest) (string, error) {
-	after, err := readAfter(r.After)
-	if err != nil || after != "$" {
-		return after, err
-	}
-	return s.lastID(ctx, r.Stream)
-}
-
 // lastID returns the ID of a stream's last entry.
 func (s *streams) lastID(ctx context.Context, stream string) (string, error) {
 	last, err := entriesOf(s.do(ctx, "XREVRANGE", stream, "+", "-", "COUNT", 1).Slice())
@@ -141,6 +143,7 @@ type followPage struct {
 	entries  []*millracev1.Entry
 	position string // the next read begins after this ID
 	more     bool   // the next read should not wait for a change
+	end      string // the reason why no read follows, if any
 }
 
 // readNext reads the entries after position. It retries while reads are unavailable.
@@ -179,7 +182,11 @@ func (s *streams) followPlain(ctx context.Context, r *millracev1.FollowRequest, 
 	if len(entries) > 0 {
 		position = entries[len(entries)-1].Id
 	}
-	return followPage{entries, position, mayHaveMore(entries)}, err
+	page := followPage{entries: entries, position: position, more: mayHaveMore(entries)}
+	if i := slices.IndexFunc(entries, hasField(r.EndField)); i >= 0 {
+		page = page.endingWith(entries[i])
+	}
+	return page, err
 }
 
 // onlyStream returns the raw entries of the only stream in an XREAD or XREADGROUP reply.

@@ -59,7 +59,7 @@ func laneOf(cmd redis.Cmder) lane {
 	switch cmd.Args()[0] {
 	case "XRANGE", "XREVRANGE", "XREAD", "XQ.RANGE":
 		return reads
-	case "XADD", "XACK", "XQ.NACK", "XQ.TOUCH", "PUBLISH":
+	case "XADD", "EVAL", "XACK", "XQ.NACK", "XQ.TOUCH", "PUBLISH":
 		return writes
 	}
 	return common

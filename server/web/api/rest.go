@@ -89,7 +89,7 @@ func (a *API) serve(c *plainCall, login func(*http.Request) *loopback.Login) htt
 			err = a.read(c, r, request)
 		}
 		if c.unary == nil {
-			events := &events{w: w, ctx: ctx, decode: decode, reconnects: r.Header.Get("Accept") == "text/event-stream"}
+			events := newEvents(ctx, w, r, decode)
 			if err == nil {
 				err = c.stream(events)
 			}
@@ -165,10 +165,6 @@ func (a *API) read(c *plainCall, r *http.Request, into protoreflect.Message) err
 				return invalid(string(f.Name()) + " " + err.Error())
 			}
 		}
-	}
-	if last := r.Header.Get("Last-Event-ID"); last != "" && c.Call == "Follow" {
-		// A reconnecting EventSource resumes after the last event that it received.
-		into.Set(fields.ByName("after"), protoreflect.ValueOfString(last))
 	}
 	return nil
 }

@@ -17,17 +17,28 @@ func (a *API) checkSize(request any) error {
 	limit := a.node.MaxRequestSize()
 	size := proto.Size(request.(proto.Message)) + commandOverhead
 	switch r := request.(type) {
+	case *millracev1.AppendRequest:
+		size += entryOverhead(r.Fields, r.TtlMs)
 	case interface{ GetFields() []*millracev1.Field }:
 		size += 2 * argumentOverhead * len(r.GetFields())
 	case interface{ GetIds() []string }:
 		size += argumentOverhead * len(r.GetIds())
 	case *millracev1.AppendBatchRequest:
 		for _, e := range r.Entries {
-			size += commandOverhead + 2*argumentOverhead*len(e.Fields)
+			size += commandOverhead + entryOverhead(e.Fields, r.TtlMs)
 		}
 	}
 	if size > limit {
 		return &tooLarge{limit}
 	}
 	return nil
+}
+
+// entryOverhead returns an upper bound on what the command for an entry adds to the entry's size.
+func entryOverhead(fields []*millracev1.Field, ttl int64) int {
+	size := 2 * argumentOverhead * len(fields)
+	if ttl != 0 {
+		size += commandOverhead + len(ttlScript)
+	}
+	return size
 }
