@@ -202,6 +202,10 @@ type Command struct {
 	// Check, if non-nil, validates the arguments before the command is appended to the log or queued. It may return only errors that
 	// Redis reports before it accesses a key.
 	Check func(args [][]byte) error
+	// Prepare, if non-nil, returns the arguments to log in place of a client's, which it must not modify. It adds what replicas could
+	// not compute deterministically. It runs once, on the node that received the command, and never for a script. now is that node's
+	// clock in Unix ms. Check must accept the result.
+	Prepare func(args [][]byte, now int64) ([][]byte, error)
 	// FormerCheck keeps replicated scripts deterministic across versions. If the script c must behave as in an older version that
 	// rejected these arguments, FormerCheck returns that version's error. It runs before Check. It is nil if no version rejected
 	// arguments that the current version accepts.

@@ -35,6 +35,7 @@ type Machine struct {
 	index        uint64
 	leaderSince  int64             // see SetLeaderSince
 	warned       int64             // when the last warning about a failure to dead-letter entries was logged
+	warnedCron   int64             // likewise for a cron rule that could not be evaluated
 	silent       bool              // suppresses server logging while an internal command runs on another replica or in a replay
 	level        uint32            // feature level of the log entries
 	group        uint32            // see SetGroup

@@ -24,6 +24,7 @@ type internal struct {
 func internals() []internal {
 	return []internal{
 		{name: InternalExpire, run: infallible(func(m *Machine, _ [][]byte) { m.state.ExpireDue(m.time, maxExpired, m.expired) })},
+		{name: internalCron, run: applyCron, level: levelCron},
 		{name: "forget", run: infallible(func(m *Machine, args [][]byte) { applyForget(m.state, args, m.time) })},
 		{name: internalExport, run: applyExport, level: LevelMigration},
 		{name: internalImport, run: applyImport, level: LevelMigration},
@@ -35,7 +36,7 @@ func internals() []internal {
 		{name: internalLost, run: applyLosses, level: LevelLosses},
 		{name: "seen", run: infallible(func(m *Machine, args [][]byte) { applySeen(m.state, args, m.time) })},
 		{name: "setting", run: infallible(func(m *Machine, args [][]byte) { applySettings(m.state, args) }), unknown: unknownSetting},
-		{name: "tend", run: infallible(applyStreamMaintenance), level: 2},
+		{name: "tend", run: infallible(func(m *Machine, args [][]byte) { maintainStreams(m, args, nil) }), level: 2},
 		{name: "user", run: func(m *Machine, args [][]byte) error { return applyUsers(m.state, args) }, level: 2},
 	}
 }

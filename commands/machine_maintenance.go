@@ -7,6 +7,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/scheduled"
 )
 
 // Limits for the work of one log entry.
@@ -28,25 +29,48 @@ func (m *Machine) due(now int64) [][]byte {
 	}
 	at, ok := m.state.NextMaintenance()
 	if ok && at <= now || m.upgradesGroups() {
-		args := [][]byte{[]byte("tend")}
-		if m.level < 2 {
-			args[0] = []byte("forget")
-		}
-		// A second step in one log entry would read cold entries that the leader has not loaded.
-		added := map[blocking.Key]bool{}
-		add := func(db int, name string) {
-			if key := (blocking.Key{DB: db, Name: name}); !added[key] {
-				added[key] = true
-				args = append(args, strconv.AppendInt(nil, int64(db), 10), []byte(name))
-			}
-		}
-		m.state.Overdue(now, maxMaintained, add)
-		if m.upgradesGroups() {
-			m.state.Outdated(maxMaintained, add)
-		}
-		return args
+		return m.streamsDue(now)
 	}
 	return m.FlushSeen(now)
+}
+
+// streamsDue returns the command that maintains the streams that are overdue.
+func (m *Machine) streamsDue(now int64) [][]byte {
+	var streams [][]byte
+	// A second step in one log entry would read cold entries that the leader has not loaded.
+	added := map[blocking.Key]bool{}
+	add := func(db int, name string) {
+		if key := (blocking.Key{DB: db, Name: name}); !added[key] {
+			added[key] = true
+			streams = append(streams, strconv.AppendInt(nil, int64(db), 10), []byte(name))
+		}
+	}
+	crons := cronResolver{now: now}
+	visit := func(db int, name string) bool {
+		k, _ := m.state.DB(db).Get([]byte(name), now)
+		return crons.visit(streamOf(k))
+	}
+	m.state.Overdue(now, maxMaintained, func(db int, name string) {
+		visit(db, name)
+		add(db, name)
+	})
+	if crons.encoded != nil {
+		m.state.Overdue(now, maxCronStreams, func(db int, name string) {
+			if !added[blocking.Key{DB: db, Name: name}] && visit(db, name) {
+				add(db, name)
+			}
+		})
+	}
+	if m.upgradesGroups() {
+		m.state.Outdated(maxMaintained, add)
+	}
+	switch {
+	case crons.encoded != nil:
+		return append([][]byte{[]byte(internalCron), crons.encoded}, streams...)
+	case m.level < 2:
+		return append([][]byte{[]byte("forget")}, streams...)
+	}
+	return append([][]byte{[]byte("tend")}, streams...)
 }
 
 // FlushSeen returns the internal command that replicates the buffered times at which consumers were last seen, or nil if it is not due
@@ -118,15 +142,18 @@ type streamMaintenance struct {
 	bytes   int64
 	gone    []string // groups of the current stream that were destroyed
 
+	crons      cronTimes
+	unresolved *scheduled.Entry // an entry of the current stream whose rule the leader could not evaluate
+
 	streams    int  // how many streams share the budget for delivery rules
 	unreadable bool // the current stream has unreadableMark
 }
 
-// applyStreamMaintenance applies the internal command "tend". For each stream it removes expired deduplication IDs (XADD IDMP), adds
+// maintainStreams applies the internal command "tend". For each stream it removes expired deduplication IDs (XADD IDMP), adds
 // the scheduled entries that are due, applies delivery rules, and trims old entries. Work that exceeds the limits for one log entry is
 // due again immediately.
-func applyStreamMaintenance(m *Machine, args [][]byte) {
-	t := &streamMaintenance{forget: maxForgotten, entries: maxScheduled, bytes: maxScheduledBytes, streams: len(args) / 2}
+func maintainStreams(m *Machine, args [][]byte, crons cronTimes) {
+	t := &streamMaintenance{forget: maxForgotten, entries: maxScheduled, bytes: maxScheduledBytes, streams: len(args) / 2, crons: crons}
 	for ; len(args) >= 2; args = args[2:] {
 		db, marked := strings.CutPrefix(string(args[0]), unreadableMark)
 		t.unreadable = marked
@@ -139,6 +166,10 @@ func applyStreamMaintenance(m *Machine, args [][]byte) {
 		m.counts.add(c)
 		if c.deadLetterFailure != nil && !m.silent {
 			m.warnDeadLetterFailure(c.deadLetterFailure)
+		}
+		if t.unresolved != nil {
+			m.warnUnresolved(args[1], t.unresolved)
+			t.unresolved = nil
 		}
 		for _, group := range t.gone {
 			if !m.silent {
@@ -170,9 +201,24 @@ func addScheduled(c *Call, name []byte, k *keyspace.Key, s *keyspace.StreamValue
 		if e == nil || e.At > c.Now {
 			return
 		}
-		s.Cancel(e.Name)
-		if e.Every > 0 {
+		switch {
+		case e.Cron != nil:
+			next, occurs := t.crons.advance(e, c.Now)
+			if next == nil {
+				return // the stream stays overdue, so the next command has the rule
+			}
+			s.Schedule(next)
+			if next.Cron.Since != 0 {
+				t.unresolved = next
+			}
+			if !occurs {
+				t.entries--
+				continue
+			}
+		case e.Every > 0:
 			s.Schedule(e.After(c.Now))
+		default:
+			s.Cancel(e.Name)
 		}
 		id, err := addID{}.next(s, c.Now)
 		if err != nil {

@@ -14,6 +14,8 @@ func (m *Machine) Missing(r Request, now int64) (load func() error) {
 	case m.state.StreamSums().Packs == 0:
 	case r.Command == nil && string(r.Args[0]) == "tend":
 		return m.missingForMaintenance(r.Args[1:], now)
+	case r.Command == nil && string(r.Args[0]) == internalCron:
+		return m.missingForMaintenance(r.Args[2:], now)
 	case r.Command != nil && r.Command.Prefetch != nil:
 		return m.firstMissing(r.DBIndex, now, func(pr *Prefetcher) { r.Command.Prefetch(pr, r.Args) })
 	}

@@ -212,6 +212,9 @@ func (r *optionReader) is(name string) bool {
 	return true
 }
 
+// has reports whether the option with this name was read.
+func (r *optionReader) has(name string) bool { return FindWord(r.given, 0, name) >= 0 }
+
 // isFilter reports whether the current option is FILTER, which may be repeated, and consumes its values.
 func (r *optionReader) isFilter() bool {
 	if !EqualFold(r.name, "filter") {

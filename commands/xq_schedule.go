@@ -1,106 +1,247 @@
 package commands
 
 import (
+	"errors"
+	"fmt"
 	"math"
+	"slices"
+	"strings"
 
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-// XQ.SCHEDULE key name [NX] <IN ms | AT unix-ms> [EVERY ms] * field value [field value ...]: schedules an entry to be added later.
+// XQ.SCHEDULE key name [NX] <IN ms | AT unix-ms | CRON rule> ... * field value [field value ...]: schedules an entry to be added later.
 var xqSchedule = ParsedAt(Command{
-	Name:    "xq.schedule",
-	Syntax:  "XQ.SCHEDULE key name [NX] <IN milliseconds | AT unix-time-milliseconds> [EVERY milliseconds] * field value [field value ...]",
+	Name: "xq.schedule",
+	Syntax: "XQ.SCHEDULE key name [NX] <IN milliseconds | AT unix-time-milliseconds | CRON rule [TZ zone] [FROM unix-time-milliseconds]> " +
+		"[EVERY milliseconds [KEEPDUE]] * field value [field value ...]",
 	Summary: "Schedules an entry to be added to a stream, once or repeatedly. Creates the key if it doesn't exist.",
-	Differences: "Returns 1, or 0 if an entry with this name was already scheduled. That entry is replaced unless `NX` is given. `EVERY` must be " +
-		"at least 1000.",
+	Differences: "Returns 1, or 0 if an entry with this name was already scheduled. That entry is replaced unless `NX` is given. It keeps its due " +
+		"time if the `CRON` rule and zone are unchanged, or with `KEEPDUE` if the interval is. `EVERY` must be at least 1000. " +
+		"See [cron schedules](../build/queues.md#cron-schedules).",
 	Since: "0.2.0", Group: "queue", Complexity: "O(log N) with N the number of the stream's scheduled entries.",
 	Level: 2,
+	Forms: []Form{{Name: "XQ.SCHEDULE with CRON or KEEPDUE", Level: levelCron, Is: hasCronOptions}},
+	FormerCheck: func(c *Call, args [][]byte) error {
+		if c.BelowLevel(levelCron) && hasCronOptions(args) {
+			return ErrSyntax
+		}
+		return nil
+	},
 	Arguments: []Argument{
 		KeyArgument, {Name: "name", Type: "string"},
 		{Name: "nx", Type: "pure-token", Token: "NX", Optional: true},
 		{Name: "time", Type: "oneof", Args: []Argument{
 			{Name: "delay", Type: "integer", Token: "IN"}, {Name: "unix-time-milliseconds", Type: "unix-time", Token: "AT"},
+			{Name: "cron", Type: "block", Since: "0.5.0", Args: []Argument{
+				{Name: "rule", Type: "string", Token: "CRON"},
+				{Name: "zone", Type: "string", Token: "TZ", Optional: true},
+				{Name: "start", Type: "unix-time", Token: "FROM", Optional: true},
+			}},
 		}},
 		{Name: "step", Type: "integer", Token: "EVERY", Optional: true},
+		{Name: "keepdue", Type: "pure-token", Token: "KEEPDUE", Optional: true, Since: "0.5.0"},
 		{Name: "auto-id", Type: "pure-token", Token: "*"},
 		{Name: "data", Type: "block", Multiple: true, Args: []Argument{{Name: "field", Type: "string"}, {Name: "value", Type: "string"}}},
 	},
 	Arity: -8, Flags: Write | DenyOOM | Fast, Categories: CatWrite | CatStream | CatFast,
-	Keys:  OneKey(1, "RW", "update"),
-	Class: Log,
+	Keys:    OneKey(1, "RW", "update"),
+	Class:   Log,
+	Prepare: prepareSchedule,
 }, parseSchedule, runXQSchedule, func(c *Call, o scheduleOptions) bool {
 	s, known := c.quietStream(c.Args[1])
 	return known && s != nil && o.onlyNew && s.Scheduled().Get(o.Name) != nil
 })
 
-// minEvery is the shortest EVERY, in ms.
-const minEvery = 1000
+const (
+	// minEvery is the shortest EVERY, in ms.
+	minEvery = 1000
+	// maxCronFrom is the latest FROM, in Unix ms: the start of the year 9000.
+	maxCronFrom = 221_845_392_000_000
+)
+
+var errCronInScript = errors.New("ERR CRON is not allowed in scripts, because nodes may have different time zone data: send XQ.SCHEDULE directly or in MULTI")
 
 type scheduleOptions struct {
 	scheduled.Entry
-	onlyNew bool
+	onlyNew, keepDue bool
+	from             int64  // 0 without FROM
+	resolved         []byte // the value of resolvedOption, or nil
 }
 
-// parseSchedule parses the arguments, and copies them into the entry.
-func parseSchedule(args [][]byte, now int64) (o scheduleOptions, err error) {
+// hasCronOptions reports whether XQ.SCHEDULE has an option that needs levelCron.
+func hasCronOptions(args [][]byte) bool {
+	for i := 3; i < len(args) && string(args[i]) != "*"; i++ {
+		switch arg := args[i]; {
+		case EqualFold(arg, "in"), EqualFold(arg, "at"), EqualFold(arg, "every"):
+			i++
+		case EqualFold(arg, "cron"), EqualFold(arg, "tz"), EqualFold(arg, "from"), EqualFold(arg, "keepdue"):
+			return true
+		}
+	}
+	return false
+}
+
+// parseSchedule parses the arguments, and copies them into the entry. It does not evaluate a cron rule.
+func parseSchedule(args [][]byte, now int64) (scheduleOptions, error) {
 	end := FindWord(args, 3, "*")
-	if n := len(args) - end - 1; end < 0 || n < 2 || n%2 != 0 {
+	if end < 0 {
+		return scheduleOptions{}, ErrSyntax
+	}
+	r := optionReader{args: args[3:end]}
+	o := readScheduleOptions(&r, now)
+	if hasCronOptions(args) {
+		if err := checkCronOptions(&r); err != nil {
+			return o, err
+		}
+	}
+	fields := args[end+1:]
+	if len(fields) < 2 || len(fields)%2 != 0 || o.Cron == nil && r.has("in") == r.has("at") {
 		return o, ErrSyntax
 	}
+	if err := r.err(); err != nil {
+		return o, err
+	}
+	if tooLarge(fields) {
+		return o, errTooLarge
+	}
 	o.Name = string(args[2])
-	r, times := optionReader{args: args[3:end]}, 0
+	for _, f := range fields {
+		o.Fields = append(o.Fields, append([]byte{}, f...))
+	}
+	return o, nil
+}
+
+func readScheduleOptions(r *optionReader, now int64) (o scheduleOptions) {
+	zone := "UTC"
 	for r.next() {
 		switch {
 		case r.is("nx"):
 			o.onlyNew = true
 		case r.is("in"):
 			o.At = r.number(0, math.MaxInt64/2) + now
-			times++
 		case r.is("at"):
 			o.At = r.number(0, math.MaxInt64/2)
-			times++
 		case r.is("every"):
 			o.Every = r.number(minEvery, math.MaxInt64/4)
+		case r.is("keepdue"):
+			o.keepDue = true
+		case r.is("cron"):
+			o.Cron = &scheduled.Cron{Rule: strings.Join(strings.Fields(string(r.text())), " ")}
+		case r.is("tz"):
+			zone = string(r.text())
+		case r.is("from"):
+			o.from = r.number(1, maxCronFrom)
+		case o.Cron != nil && o.resolved == nil && string(r.name) == resolvedOption:
+			o.resolved = r.text()
 		default:
 			r.invalid = true
 		}
 	}
-	r.invalid = r.invalid || times != 1
-	if err := r.err(); err != nil {
-		return o, err
+	if o.Cron != nil {
+		o.Cron.Zone = zone
 	}
-	if tooLarge(args[end+1:]) {
-		return o, errTooLarge
+	return o
+}
+
+// checkCronOptions returns an error that names the conflict among the options that r has read, if any.
+func checkCronOptions(r *optionReader) error {
+	for i, name := range r.given {
+		if FindWord(r.given, 0, string(name)) < i {
+			return fmt.Errorf("ERR %s is given twice", strings.ToUpper(string(name)))
+		}
 	}
-	for _, f := range args[end+1:] {
-		o.Fields = append(o.Fields, append([]byte{}, f...))
+	for _, other := range []string{"in", "at", "every", "keepdue"} {
+		if r.has("cron") && r.has(other) {
+			return fmt.Errorf("ERR CRON cannot be combined with %s", strings.ToUpper(other))
+		}
 	}
-	return o, nil
+	switch {
+	case r.invalid && r.has("cron"):
+		return fmt.Errorf(`%w near '%s': the form is CRON "0 9 * * mon-fri" [TZ zone] * field value, with the rule as one argument`,
+			ErrSyntax, cString(r.name, maxQuoted))
+	case r.invalid, r.has("cron"):
+		return nil
+	case r.has("tz"):
+		return errors.New("ERR TZ requires CRON")
+	case r.has("from"):
+		return errors.New("ERR FROM requires CRON")
+	case !r.has("every"):
+		return errors.New("ERR KEEPDUE requires EVERY")
+	case r.has("in") == r.has("at"):
+		return errors.New("ERR EVERY requires either IN or AT, for the first due time")
+	}
+	return nil
+}
+
+// prepareSchedule implements Command.Prepare. It validates a cron rule, and adds resolvedOption.
+func prepareSchedule(args [][]byte, now int64) ([][]byte, error) {
+	if !hasCronOptions(args) {
+		return args, nil
+	}
+	o, err := parseSchedule(args, now)
+	switch {
+	case err != nil || o.Cron == nil:
+		return args, err
+	case o.resolved != nil:
+		return nil, ErrSyntax
+	}
+	resolved, err := resolveFirst(o.Cron, o.from, now)
+	if err != nil {
+		return nil, fmt.Errorf("ERR %w", err)
+	}
+	end := FindWord(args, 3, "*")
+	return slices.Concat(args[:end], [][]byte{[]byte(resolvedOption), resolved}, args[end:]), nil
 }
 
 func runXQSchedule(c *Call, o scheduleOptions) error {
+	switch {
+	case c.BelowLevel(levelCron) && hasCronOptions(c.Args): // an older version logged it in a transaction
+		return ErrSyntax
+	case o.Cron != nil && c.inScript:
+		return errCronInScript
+	}
 	k, s, err := c.streamToChange(c.Args[1])
 	if err != nil {
 		return err
 	}
-	known := s != nil && s.Scheduled().Get(o.Name) != nil
-	if !known {
+	var old *scheduled.Entry
+	if s != nil {
+		old = s.Scheduled().Get(o.Name)
+	}
+	if old == nil {
 		if err := checkCapacity(s); err != nil {
 			return err // replacing a scheduled entry needs no additional capacity, but a new one does
 		}
 	}
-	if c.Applying && !(known && o.onlyNew) {
+	if c.Applying && (old == nil || !o.onlyNew) {
 		if s == nil {
 			s = c.DB.PutStream(c.Args[1])
 		}
-		s.Schedule(&o.Entry)
+		s.Schedule(o.replacing(old, c.Now))
 		c.DB.Touch(k)
 	}
 	n := int64(1)
-	if known {
+	if old != nil {
 		n = 0
 	}
 	c.Out = wire.AppendInt(c.Out, n)
 	return nil
+}
+
+// replacing returns the entry to schedule in place of old, which may be nil.
+func (o *scheduleOptions) replacing(old *scheduled.Entry, now int64) *scheduled.Entry {
+	e := o.Entry
+	switch {
+	case old != nil && (o.keepDue && old.Every == e.Every || e.Cron.SameRule(old.Cron)):
+		e.At, e.Cron = old.At, old.Cron
+	case e.Cron != nil:
+		if at, ok := firstDue(o.resolved, o.from, now); ok {
+			e.At = at
+		} else {
+			return e.Unresolved(now, now)
+		}
+	}
+	return &e
 }

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -12,26 +13,31 @@ import (
 // includes all entries of its last millisecond, so the next page can start at the following millisecond. With AFTER, a page ends at
 // COUNT.
 var xqScheduled = Parsed(Command{
-	Name: "xq.scheduled", Syntax: "XQ.SCHEDULED key start end [AFTER name] [COUNT count]",
+	Name: "xq.scheduled", Syntax: "XQ.SCHEDULED key start end [AFTER name] [COUNT count] [WITHCRON]",
 	Summary: "Returns the entries of a stream that are scheduled within a time range.",
 	Differences: "`COUNT` defaults to 100. Each entry has its name, its due time in Unix ms, its EVERY interval in ms (or 0), and its fields. For " +
 		"the next page, pass the last entry's time as `start` and its name as `AFTER`. Without `AFTER`, the reply includes every entry due in " +
-		"the same millisecond as its last one, so it can exceed `COUNT`. To prevent that on the first page, pass `AFTER \"\"`.",
+		"the same millisecond as its last one, so it can exceed `COUNT`. To prevent that on the first page, pass `AFTER \"\"`. " +
+		"`WITHCRON` appends the cron rule and its zone to each entry, or two empty strings.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(log N + M) with N the number of the stream's scheduled entries and M the number of those returned.",
 	Level: 2,
 	Forms: []Form{{Name: "XQ.SCHEDULED with AFTER", Level: 3, Is: func(args [][]byte) bool {
 		o, err := parseScheduled(args)
 		return err == nil && o.name != ""
-	}}},
+	}}, {Name: "XQ.SCHEDULED with WITHCRON", Level: levelCron, Is: listsCron}},
 	FormerCheck: func(c *Call, args [][]byte) (err error) {
-		if c.Emulates020() {
-			_, err = parseScheduledOptions(args, false)
+		switch {
+		case c.Emulates020():
+			_, err = parseScheduledOptions(args, 2)
+		case c.BelowLevel(levelCron):
+			_, err = parseScheduledOptions(args, levelCron-1)
 		}
 		return err
 	},
 	Arguments: []Argument{
 		KeyArgument, {Name: "start", Type: "string"}, {Name: "end", Type: "string"},
 		{Name: "name", Type: "string", Token: "AFTER", Optional: true, Since: "0.3.0"}, CountArgument,
+		{Name: "withcron", Type: "pure-token", Token: "WITHCRON", Optional: true, Since: "0.5.0"},
 	},
 	Arity: -4, Flags: ReadOnly, Categories: CatRead | CatStream | CatSlow,
 	Keys:  OneKey(1, "RO", "access"),
@@ -44,13 +50,20 @@ const defaultScheduled = 100
 type scheduledOptions struct {
 	start, end, count int64
 	name              string // the first name to return at time start; empty for all names
+	withCron          bool
+}
+
+func listsCron(args [][]byte) bool {
+	o, err := parseScheduled(args)
+	return err == nil && o.withCron
 }
 
 func parseScheduled(args [][]byte) (scheduledOptions, error) {
-	return parseScheduledOptions(args, true)
+	return parseScheduledOptions(args, levelCron)
 }
 
-func parseScheduledOptions(args [][]byte, knowsAfter bool) (o scheduledOptions, err error) {
+// parseScheduledOptions accepts the options that exist at a feature level.
+func parseScheduledOptions(args [][]byte, level uint32) (o scheduledOptions, err error) {
 	o.count = defaultScheduled
 	if o.start, err = parseScheduledTime("start", args[2], "-", math.MinInt64); err != nil {
 		return o, err
@@ -63,7 +76,9 @@ func parseScheduledOptions(args [][]byte, knowsAfter bool) (o scheduledOptions, 
 		switch {
 		case r.is("count"):
 			o.count = r.number(1, maxNumber)
-		case knowsAfter && r.is("after"):
+		case level >= levelCron && r.is("withcron"):
+			o.withCron = true
+		case level >= 3 && r.is("after"):
 			o.name = string(r.text()) + "\x00" // the smallest name after the given one
 		default:
 			r.invalid = true
@@ -98,7 +113,7 @@ func runXQScheduled(c *Call, o scheduledOptions) error {
 			if e.At > o.end || full || c.TooLong() {
 				return false
 			}
-			appendScheduled(c, e)
+			appendScheduled(c, e, o.withCron)
 			last = e.At
 			n++
 			return true
@@ -111,13 +126,21 @@ func runXQScheduled(c *Call, o scheduledOptions) error {
 	return nil
 }
 
-func appendScheduled(c *Call, e *scheduled.Entry) {
-	c.Out = wire.AppendArray(c.Out, 4)
+func appendScheduled(c *Call, e *scheduled.Entry, withCron bool) {
+	n := 4
+	if withCron {
+		n = 6
+	}
+	c.Out = wire.AppendArray(c.Out, n)
 	c.Out = wire.AppendBulkString(c.Out, e.Name)
 	c.Out = wire.AppendInt(c.Out, e.At)
 	c.Out = wire.AppendInt(c.Out, e.Every)
 	c.Out = wire.AppendArray(c.Out, len(e.Fields))
 	for _, f := range e.Fields {
 		c.Out = wire.AppendBulk(c.Out, f)
+	}
+	if withCron {
+		cron := cmp.Or(e.Cron, &scheduled.Cron{})
+		c.Out = wire.AppendBulkString(wire.AppendBulkString(c.Out, cron.Rule), cron.Zone)
 	}
 }

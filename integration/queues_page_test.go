@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
@@ -31,7 +32,7 @@ func TestExamplesOfWorkQueuesRun(t *testing.T) {
 		}
 		n++
 		var args []any
-		for _, word := range strings.Fields(command) {
+		for _, word := range got(commandstest.SplitArgs(strings.TrimSpace(command)))(t) {
 			args = append(args, word)
 		}
 		if err := c.Do(t.Context(), args...).Err(); err != nil {

@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"strings"
@@ -75,11 +76,12 @@ func (s *Session) execRequest(x *execution, watches []replication.Watched) repli
 			q.db = db
 			continue
 		}
-		if err := s.refusedInCluster(q.command, q.args); err != nil {
+		args, err := prepared(q.command, q.args)
+		if err = cmp.Or(s.refusedInCluster(q.command, q.args), err); err != nil {
 			q.Fill(replication.NotRun, wire.AppendError(nil, err.Error()))
 			continue
 		}
-		q.req = replication.Request{Op: q.command, Args: q.args, Keys: &q.keys, DB: db, Proto: proto, InExec: true, Note: q.note, To: q}
+		q.req = replication.Request{Op: q.command, Args: args, Keys: &q.keys, DB: db, Proto: proto, InExec: true, Note: q.note, To: q}
 		if q.command.Scripts {
 			q.req.Note = s.scriptNote()
 		}

@@ -2,6 +2,7 @@ package resp
 
 import (
 	"bytes"
+	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/replication"
@@ -21,8 +22,13 @@ func (s *Session) route(sl *slot) {
 		sl.detach(s.pool)
 		s.wait = sl
 	}
+	args, err := prepared(cmd, sl.args)
+	if err != nil {
+		s.refuseRoute(sl, err)
+		return
+	}
 	r := &sl.req // already zero; a literal would be built in a temporary and copied
-	r.Op, r.Args, r.Keys, r.DB, r.Proto, r.To = cmd, sl.args, &sl.keys, s.info.db, s.info.proto, sl
+	r.Op, r.Args, r.Keys, r.DB, r.Proto, r.To = cmd, args, &sl.keys, s.info.db, s.info.proto, sl
 	if cmd.Scripts {
 		r.Note = s.scriptNote()
 	} else if cmd.Has(commands.UsesFieldsets) {
@@ -56,6 +62,14 @@ func (s *Session) route(sl *slot) {
 		return
 	}
 	s.submit(sl, cmd.Scripts)
+}
+
+// prepared returns the arguments with which a client's command is routed and logged.
+func prepared(cmd *commands.Command, args [][]byte) ([][]byte, error) {
+	if cmd.Prepare == nil {
+		return args, nil
+	}
+	return cmd.Prepare(args, time.Now().UnixMilli())
 }
 
 // submit adds a request to those submitted when the pass ends. If it runs a script and an earlier command such as PUBLISH has not

@@ -129,6 +129,11 @@ func (c *coreConn) run(args [][]byte) ([]byte, error) {
 	if cmd.Serve != nil {
 		return c.serve(cmd, args), nil
 	}
+	if cmd.Prepare != nil {
+		if args, err = cmd.Prepare(args, c.core.now); err != nil {
+			return commands.AppendError(nil, err), nil
+		}
+	}
 	proto := c.session.Proto()
 	r := commands.Request{Command: cmd, Args: args, DBIndex: c.session.DB(), Proto: proto}
 	if cmd.Has(commands.UsesFieldsets) {

@@ -55,6 +55,7 @@ var restrictedImports = map[string][]string{
 	"github.com/nats-io/nats.go":              {"bench", "messaging/nats", "messaging/bridge/systems"},
 	"github.com/twmb/franz-go":                {"messaging/kafka", "messaging/bridge/systems"},
 	"github.com/rabbitmq/amqp091-go":          {"bench", "messaging/rabbitmq", "messaging/bridge/systems"},
+	"github.com/robfig/cron":                  {"internal/cron"},
 	"github.com/sony/gobreaker":               {"messaging/middleware"},
 	"github.com/hashicorp/golang-lru":         {"messaging/middleware"},
 	"golang.org/x/time":                       {"messaging/middleware", "server/web/api"},

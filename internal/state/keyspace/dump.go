@@ -16,7 +16,8 @@ import (
 //
 //	magic     "MR", which no RDB type begins with
 //	version   byte: 1; 2 for a stream with a producers section; 3 for one with anything
-//	          that version 0.1.0 cannot read; 4 for a stream with delivery rules
+//	          that version 0.1.0 cannot read; 4 for a stream with delivery rules; 5 for one
+//	          with anything that version 0.4.0 cannot read
 //	sections  as in a snapshot, from the key's own section on, each as kind (byte),
 //	          length (varint), body. Database, name, deadline and version are empty
 //	checksum  CRC-64 (ECMA) of all preceding bytes, 8 bytes, little endian
@@ -60,10 +61,10 @@ func (k *Key) writeDump(w io.Writer, form chunkForm) {
 	if k.needsLevel2() {
 		version = dumpLevel2
 	}
-	if k.anyGroup(groups.NeedsLevel4) {
+	if k.needsLevel4() {
 		version = dumpLevel4
 	}
-	if k.anyGroup(groups.NeedsLevel5) {
+	if k.needsLevel5() {
 		version = dumpLevel5
 	}
 	p := dumpPacker{to: w}
@@ -93,6 +94,12 @@ func hasDumpVersion(b []byte, version byte) bool {
 func (k *Key) anyGroup(is func(*groups.Group) bool) bool {
 	return k.stream() != nil && slices.ContainsFunc(k.stream().groups, func(g *heldGroup) bool { return is(g.group) })
 }
+
+func (k *Key) needsLevel5() bool {
+	return k.anyGroup(groups.NeedsLevel5) || k.stream() != nil && k.stream().scheduled.HasCron()
+}
+
+func (k *Key) needsLevel4() bool { return k.anyGroup(groups.NeedsLevel4) || k.needsLevel5() }
 
 func (k *Key) needsLevel2() bool {
 	return k.kind.isCollection() || k.stream() != nil && k.stream().needsLevel2()
@@ -151,8 +158,7 @@ func ParseDump(b []byte) (*Dumped, error) {
 	if err := rs.endKey(); err != nil || rs.key == nil {
 		return nil, rs.corrupt(sectionKey, errors.Join(errOrder, err))
 	}
-	if rs.key.needsLevel2() != DumpNeedsLevel2(b) || rs.key.anyGroup(groups.NeedsLevel4) != DumpNeedsLevel4(b) ||
-		rs.key.anyGroup(groups.NeedsLevel5) != DumpNeedsLevel5(b) {
+	if rs.key.needsLevel2() != DumpNeedsLevel2(b) || rs.key.needsLevel4() != DumpNeedsLevel4(b) || rs.key.needsLevel5() != DumpNeedsLevel5(b) {
 		return nil, rs.corrupt(sectionKey, errMalformed) // older releases also reject it
 	}
 	if DumpNeedsLevel4(b) { // a client may have altered the sub-queues

@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/state/idmp"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -193,5 +194,21 @@ func TestGoldenDumpWithDeliveryRules(t *testing.T) {
 		if g := s.Group(b(name)); !intact(g, g.Policy()) {
 			t.Errorf("group %s: %+v, %+v", name, g.Policy(), g.Tally())
 		}
+	}
+}
+
+func TestGoldenDumpWithCron(t *testing.T) {
+	const path = "testdata/dump-cron.golden"
+	k, _ := goldenCron().DB(0).Get(b("jobs"), 0)
+	if *update {
+		must.OK(t, os.WriteFile(path, k.AppendDump(nil), 0o644))
+	}
+	golden, err := os.ReadFile(path)
+	must.OK(t, err)
+	v, err := keyspace.ParseDump(golden)
+	must.OK(t, err)
+	restored := keyspace.New(1).DB(0).PutDumped(b("jobs"), v, 0)
+	if !keyspace.DumpNeedsLevel5(golden) || string(k.AppendDump(nil)) != string(golden) || string(restored.AppendDump(nil)) != string(golden) {
+		t.Errorf("dump %q, want %q", k.AppendDump(nil), golden)
 	}
 }

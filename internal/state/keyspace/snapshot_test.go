@@ -110,6 +110,16 @@ func goldenQueues() *keyspace.State {
 	return st
 }
 
+// goldenCron has a resolved and an unresolved cron schedule, and matches the corresponding golden files.
+func goldenCron() *keyspace.State {
+	st := keyspace.New(1)
+	s := st.DB(0).PutStream(b("jobs"))
+	fields := [][]byte{b("task"), b("report")}
+	s.Schedule(&scheduled.Entry{Name: "a", At: 28_800_000, Cron: &scheduled.Cron{Rule: "0 9 * * mon-fri", Zone: "Europe/Berlin"}, Fields: fields})
+	s.Schedule(&scheduled.Entry{Name: "b", At: 70, Cron: &scheduled.Cron{Rule: "@daily", Zone: "UTC", Since: 50}, Fields: fields})
+	return st
+}
+
 // mixedProducers records n iids of two producers.
 func mixedProducers(s *keyspace.StreamValue, n int) {
 	p := s.ProducersForWrite()
@@ -121,7 +131,7 @@ func mixedProducers(s *keyspace.StreamValue, n int) {
 
 // The golden files of older versions are kept, because every later version must read them.
 func TestGoldenSnapshot(t *testing.T) {
-	for file, st := range map[string]*keyspace.State{"snapshot-2.golden": goldenState(), "snapshot-3.golden": goldenState3(), "snapshot-4.golden": goldenPacks(), "snapshot-5.golden": goldenTopic(), "snapshot-6.golden": goldenBlocks(), "snapshot-7.golden": goldenModes(), "snapshot-holding.golden": goldenOwnership(), "snapshot-scripts.golden": goldenScripts(), "snapshot-libraries.golden": goldenLibraries(), "snapshot-queues.golden": goldenQueues(), "snapshot-collections.golden": goldenCollections()} {
+	for file, st := range map[string]*keyspace.State{"snapshot-2.golden": goldenState(), "snapshot-3.golden": goldenState3(), "snapshot-4.golden": goldenPacks(), "snapshot-5.golden": goldenTopic(), "snapshot-6.golden": goldenBlocks(), "snapshot-7.golden": goldenModes(), "snapshot-holding.golden": goldenOwnership(), "snapshot-scripts.golden": goldenScripts(), "snapshot-libraries.golden": goldenLibraries(), "snapshot-queues.golden": goldenQueues(), "snapshot-cron.golden": goldenCron(), "snapshot-collections.golden": goldenCollections()} {
 		t.Run(file, func(t *testing.T) { compareGolden(t, filepath.Join("testdata", file), st) })
 	}
 	old, err := os.ReadFile(filepath.Join("testdata", "snapshot-1.golden"))

@@ -22,6 +22,9 @@ func (en *Entries) ForEachBlock(fn func(block []byte) error) (err error) {
 		for _, f := range e.Fields {
 			b = appendText(b, f)
 		}
+		if e.Cron != nil {
+			b = e.Cron.AppendTo(b)
+		}
 		err = fn(b)
 		return err == nil
 	})
@@ -39,6 +42,13 @@ func (en *Entries) AddBlock(b []byte) error {
 	n := d.Uvarint()
 	for ; n > 0 && !d.Failed; n-- {
 		e.Fields = append(e.Fields, append([]byte{}, d.Bytes()...))
+	}
+	if len(d.Rest) > 0 && !d.Failed {
+		c := ReadCron(&d)
+		if c.Rule == "" || c.Zone == "" || c.Since < 0 || e.Every != 0 {
+			return ErrCorrupt
+		}
+		e.Cron = &c
 	}
 	if !d.Done() || len(e.Fields) == 0 || len(e.Fields)%2 != 0 || e.Every < 0 || en.Get(e.Name) != nil {
 		return ErrCorrupt

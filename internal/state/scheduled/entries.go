@@ -10,8 +10,9 @@ import (
 type Entry struct {
 	Name string
 	At   int64 // Unix ms
-	// Every is the repeat interval in ms, or 0 if the entry is added only once.
+	// Every is the repeat interval in ms, or 0.
 	Every  int64
+	Cron   *Cron    // nil unless the entry repeats by a cron rule; Every is then 0
 	Fields [][]byte // alternating names and values
 }
 
@@ -20,6 +21,9 @@ const overhead = 150
 
 func (e *Entry) bytes() int64 {
 	n := int64(overhead + len(e.Name))
+	if e.Cron != nil {
+		n += int64(cronOverhead + len(e.Cron.Rule) + len(e.Cron.Zone))
+	}
 	for _, f := range e.Fields {
 		n += int64(len(f)) + 24
 	}
@@ -38,6 +42,7 @@ type Entries struct {
 	byName *trees.Tree[*Entry] // nil until there is an entry
 	byTime *trees.Tree[*Entry]
 	bytes  int64
+	crons  int // entries with a Cron
 }
 
 func earlier(a, b *Entry) bool { return a.At < b.At || a.At == b.At && a.Name < b.Name }
@@ -63,6 +68,9 @@ func (en *Entries) Len() int {
 // Bytes returns the memory used by the entries.
 func (en *Entries) Bytes() int64 { return en.bytes }
 
+// HasCron reports whether any entry has a cron rule.
+func (en *Entries) HasCron() bool { return en.crons > 0 }
+
 // Get returns the entry of that name, or nil.
 func (en *Entries) Get(name string) *Entry {
 	if en.byName == nil {
@@ -82,6 +90,9 @@ func (en *Entries) Set(e *Entry) {
 	trees.Of(en.byName).Set(e)
 	trees.Of(en.byTime).Set(e)
 	en.bytes += e.bytes()
+	if e.Cron != nil {
+		en.crons++
+	}
 }
 
 // Remove removes the entry with this name. It returns false if there is none.
@@ -93,6 +104,9 @@ func (en *Entries) Remove(name string) bool {
 	trees.Of(en.byName).Delete(e)
 	trees.Of(en.byTime).Delete(e)
 	en.bytes -= e.bytes()
+	if e.Cron != nil {
+		en.crons--
+	}
 	return true
 }
 
