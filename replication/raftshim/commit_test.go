@@ -7,6 +7,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/storage/snapshot"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -37,6 +39,40 @@ func TestOldEntriesAreNotTakenForCommitted(t *testing.T) {
 			send("3", 6, 2, empty(6))
 			if p.raft.AppliedIndex() != 2 {
 				t.Errorf("applied up to %d, want the new leader's entry 2", p.raft.AppliedIndex())
+			}
+		}
+		if err := p.stop(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// A leader repeats a rejected append without adding newer entries. If it was started from an outdated
+// copy, only those entries show the conflict, so an append of compacted entries must succeed.
+func TestAppendOfCompactedEntriesSucceeds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := vfs.NewMem()
+		store, err := snapshot.Open(disk, "/", 1)
+		must.OK(t, err)
+		w, err := store.Create(snapshot.Meta{Index: 30, Term: 5, Version: 1, Format: 1, Configuration: raft.EncodeConfiguration(raft.Configuration{})})
+		must.OK(t, err)
+		must.OK(t, w.Section(1, nil))
+		must.OK(t, w.Commit())
+		transport := newByHand()
+		p := openByHand(t, disk, transport, time.Hour)
+		p.committed.Store(30)
+		for _, c := range []struct {
+			name       string
+			term, prev uint64
+			succeeds   bool
+		}{
+			{"compacted", 6, 10, true},
+			{"from an old leader", 5, 10, false},
+			{"beyond the log", 6, 31, false},
+		} {
+			answer := transport.message(&raft.AppendEntriesRequest{RPCHeader: header("3"), Term: c.term, PrevLogEntry: c.prev, PrevLogTerm: 5})
+			if a := answer.Response.(*raft.AppendEntriesResponse); a.Success != c.succeeds {
+				t.Errorf("%s: %+v", c.name, a)
 			}
 		}
 		if err := p.stop(); err != nil {

@@ -19,6 +19,7 @@ type commitTrackingLog interface {
 	MarkCommitted(upto func() uint64)
 	Committed() uint64
 	Differs(index, term uint64) bool
+	Term(index uint64) (term uint64, known bool)
 }
 
 // keepCommitted makes the log persist its commit index.
@@ -32,13 +33,35 @@ func (sh *Shim) keepCommitted() {
 // CommittedAtStart returns the commit index that the log recorded before startup.
 func (sh *Shim) CommittedAtStart() uint64 { return sh.committed }
 
+// committedIndex returns the highest commit index known now or before startup.
+func (sh *Shim) committedIndex() uint64 { return max(sh.committed, sh.opts.StoredCommit()) }
+
+// acceptCompacted turns an append that ends in the compacted, committed part of the log into a
+// heartbeat, which succeeds. Raft would reject the append. The leader would then repeat it forever,
+// and never send the later entries that otherHistory can compare.
+func (sh *Shim) acceptCompacted(rpc raft.RPC) raft.RPC {
+	l, tracks := sh.opts.Log.(commitTrackingLog)
+	a, isAppend := rpc.Command.(*raft.AppendEntriesRequest)
+	if !tracks || !isAppend || isHeartbeat(a) {
+		return rpc
+	}
+	end := max(a.PrevLogEntry, lastOf(rpc))
+	if end > sh.committedIndex() || end >= sh.raft.LastIndex() {
+		return rpc
+	}
+	if _, known := l.Term(end); !known {
+		rpc.Command = &raft.AppendEntriesRequest{RPCHeader: a.RPCHeader, Term: a.Term}
+	}
+	return rpc
+}
+
 // otherHistory stops the node if a leader's message conflicts with a committed entry. It reports whether it stopped the node.
 func (sh *Shim) otherHistory(rpc *raft.RPC) bool {
 	l, ok := sh.opts.Log.(commitTrackingLog)
 	if !ok {
 		return false
 	}
-	committed := max(sh.committed, sh.opts.StoredCommit())
+	committed := sh.committedIndex()
 	differs := func(index, term uint64) bool { return index > 0 && index <= committed && l.Differs(index, term) }
 	var term uint64
 	is := false

@@ -166,7 +166,7 @@ func (sh *Shim) admit(rpc raft.RPC) (raft.RPC, bool) {
 	}
 	sh.observe(rpc)
 	sh.cutOldTail(rpc)
-	return sh.ballot(boundCommit(rpc)), true
+	return sh.ballot(boundCommit(sh.acceptCompacted(rpc))), true
 }
 
 // complete reassembles a large message that the leader has sent in parts, and reports whether the message is complete. If parts are

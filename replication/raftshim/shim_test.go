@@ -78,7 +78,7 @@ func openAmong(t *testing.T, servers []raft.Server, disk vfs.FS, transport rafts
 	snapshots, stable := raftstore.NewSnapshots(store, p.log), raftstore.NewStable(p.log)
 	o := raftshim.Options{
 		Node: 1, ElectionTimeout: electionTimeout, Links: new(raftshim.Links), QuorumCheck: new(raftshim.QuorumCheck),
-		Log: raftstore.NewLog(snapshots), Stable: stable, Snapshots: snapshots, StoredCommit: func() uint64 { return 0 },
+		Log: raftstore.NewLog(snapshots), Stable: stable, Snapshots: snapshots, StoredCommit: p.committed.Load,
 		Logger: slog.New(slog.DiscardHandler), Wall: time.Now, Fatal: func(err error) { t.Error(err) },
 	}
 	o.Links.Init()
@@ -89,6 +89,7 @@ func openAmong(t *testing.T, servers []raft.Server, disk vfs.FS, transport rafts
 	conf := raft.DefaultConfig()
 	conf.LocalID, conf.LogOutput = "1", io.Discard
 	conf.HeartbeatTimeout, conf.ElectionTimeout = electionTimeout, electionTimeout
+	conf.NoSnapshotRestoreOnStart = true
 	conf.LeaderLeaseTimeout = electionTimeout - raftshim.HurryBy
 	p.shim = raftshim.New(transport, p, o)
 	p.raft, err = raft.NewRaft(conf, new(raft.MockFSM), p.shim.LogStore(), stable, snapshots, p.shim)
@@ -109,7 +110,9 @@ type bareReplica struct {
 	log     *log.Group
 	servers []raft.Server
 	opened  atomic.Bool
-	loops   sync.WaitGroup
+
+	committed atomic.Uint64
+	loops     sync.WaitGroup
 }
 
 func (p *bareReplica) Opened() bool                    { return p.opened.Load() }
