@@ -31,6 +31,14 @@ var describedCalls = []struct{ operation, query, body string }{
 	{"PUT /v1/streams/{stream}/groups/{group}/position", "", `{"after": "$"}`},
 	{"POST /v1/streams/{stream}/groups/{group}/pause", "", `{"duration_ms": 60000}`},
 	{"POST /v1/streams/{stream}/groups/{group}/resume", "", ""},
+	{"POST /v1/streams/{stream}/groups/{group}/settings", "", `{"settings": {"ack_wait_ms": 30000, "max_deliveries": 3}, "unset": ["rate"]}`},
+	{"GET /v1/streams/{stream}/groups/{group}/settings", "", ""},
+	{"POST /v1/streams/{stream}/groups/{group}/redrive", "", ""},
+	{"POST /v1/streams/{stream}/retention", "", `{"retention": {"max_length": 100}}`},
+	{"GET /v1/streams/{stream}/retention", "", ""},
+	{"PUT /v1/streams/{stream}/schedules/{name}", "", `{"every_ms": 3600000, "fields": {"f": "v"}}`},
+	{"GET /v1/streams/{stream}/schedules", "", ""},
+	{"DELETE /v1/streams/{stream}/schedules/{name}", "", ""},
 	{"GET /v1/streams/{stream}/groups/{group}", "", ""},
 	{"GET /v1/streams/{stream}/groups", "", ""},
 	{"DELETE /v1/streams/{stream}/groups/{group}", "", ""},
@@ -66,7 +74,7 @@ func TestAPIAnswersAsDescribed(t *testing.T) {
 			continue
 		}
 		delete(operations, c.operation)
-		method, path, _ := strings.Cut(strings.NewReplacer("{stream}", "s", "{group}", "g", "{id}", "1-0", "{channel}", "c").Replace(c.operation), " ")
+		method, path, _ := strings.Cut(strings.NewReplacer("{stream}", "s", "{group}", "g", "{name}", "n", "{id}", "1-0", "{channel}", "c").Replace(c.operation), " ")
 		answer, schema := answerOf(t, method, p.console()+path+c.query, c.body, operation, doc)
 		if err := schema.VisitJSON(answer, openapi3.EnableJSONSchema2020()); err != nil {
 			t.Errorf("%s: %v", c.operation, err)

@@ -1787,6 +1787,527 @@ func (x *DeleteGroupResponse) GetDeleted() bool {
 	return false
 }
 
+// The settings of a group. An absent setting is off, or has its default.
+type QueueSettings struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The time after which an unacknowledged entry is redelivered. It makes the group a work queue, which most other settings require.
+	AckWaitMs *int64 `protobuf:"varint,1,opt,name=ack_wait_ms,json=ackWaitMs,proto3,oneof" json:"ack_wait_ms,omitempty"`
+	// The first and the longest delay before a retry. Default: 1000 and 60000.
+	BackoffFirstMs   *int64 `protobuf:"varint,2,opt,name=backoff_first_ms,json=backoffFirstMs,proto3,oneof" json:"backoff_first_ms,omitempty"`
+	BackoffLongestMs *int64 `protobuf:"varint,3,opt,name=backoff_longest_ms,json=backoffLongestMs,proto3,oneof" json:"backoff_longest_ms,omitempty"`
+	// The number of deliveries after which an entry moves to the dead-letter stream.
+	MaxDeliveries *int64 `protobuf:"varint,4,opt,name=max_deliveries,json=maxDeliveries,proto3,oneof" json:"max_deliveries,omitempty"`
+	// The dead-letter stream. It needs max_deliveries, and the hash tag of the stream. Default: {jobs}.dead for the stream jobs.
+	DeadLetterStream *string `protobuf:"bytes,5,opt,name=dead_letter_stream,json=deadLetterStream,proto3,oneof" json:"dead_letter_stream,omitempty"`
+	// Entries with the same value in this field are delivered in order, one batch at a time.
+	OrderBy *string `protobuf:"bytes,6,opt,name=order_by,json=orderBy,proto3,oneof" json:"order_by,omitempty"`
+	// With order_by, the maximum number of entries in a batch. Default: 1.
+	Batch *int64 `protobuf:"varint,7,opt,name=batch,proto3,oneof" json:"batch,omitempty"`
+	// The values of this field are served in turn.
+	FairBy *string `protobuf:"bytes,8,opt,name=fair_by,json=fairBy,proto3,oneof" json:"fair_by,omitempty"`
+	// With fair_by, the maximum number of entries in flight for each value.
+	KeyLimit *int64 `protobuf:"varint,9,opt,name=key_limit,json=keyLimit,proto3,oneof" json:"key_limit,omitempty"`
+	// Entries with the highest value in this field are delivered first.
+	PriorityBy *string `protobuf:"bytes,10,opt,name=priority_by,json=priorityBy,proto3,oneof" json:"priority_by,omitempty"`
+	// The maximum number of entries in flight.
+	MaxInFlight *int64 `protobuf:"varint,11,opt,name=max_in_flight,json=maxInFlight,proto3,oneof" json:"max_in_flight,omitempty"`
+	// The maximum number of deliveries in a window, and the length of that window.
+	Rate         *int64 `protobuf:"varint,12,opt,name=rate,proto3,oneof" json:"rate,omitempty"`
+	RateWindowMs *int64 `protobuf:"varint,13,opt,name=rate_window_ms,json=rateWindowMs,proto3,oneof" json:"rate_window_ms,omitempty"`
+	// The same for each value of order_by or fair_by.
+	KeyRate         *int64 `protobuf:"varint,14,opt,name=key_rate,json=keyRate,proto3,oneof" json:"key_rate,omitempty"`
+	KeyRateWindowMs *int64 `protobuf:"varint,15,opt,name=key_rate_window_ms,json=keyRateWindowMs,proto3,oneof" json:"key_rate_window_ms,omitempty"`
+	// The age at which an entry moves to the dead-letter stream.
+	ExpireMs *int64 `protobuf:"varint,16,opt,name=expire_ms,json=expireMs,proto3,oneof" json:"expire_ms,omitempty"`
+	// Whether only one consumer at a time receives entries.
+	Exclusive *bool `protobuf:"varint,17,opt,name=exclusive,proto3,oneof" json:"exclusive,omitempty"`
+	// Filters of the form field=pattern, which entries must match to be delivered. A list replaces all earlier filters.
+	Filter []string `protobuf:"bytes,18,rep,name=filter,proto3" json:"filter,omitempty"`
+	// The idle times after which a consumer and the group are deleted.
+	ConsumerIdleMs *int64 `protobuf:"varint,19,opt,name=consumer_idle_ms,json=consumerIdleMs,proto3,oneof" json:"consumer_idle_ms,omitempty"`
+	GroupIdleMs    *int64 `protobuf:"varint,20,opt,name=group_idle_ms,json=groupIdleMs,proto3,oneof" json:"group_idle_ms,omitempty"`
+	// Confirms that max_in_flight and rate apply to each shard of a topic.
+	PerShard      *bool `protobuf:"varint,21,opt,name=per_shard,json=perShard,proto3,oneof" json:"per_shard,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueueSettings) Reset() {
+	*x = QueueSettings{}
+	mi := &file_millrace_v1_groups_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueueSettings) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueueSettings) ProtoMessage() {}
+
+func (x *QueueSettings) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_groups_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueueSettings.ProtoReflect.Descriptor instead.
+func (*QueueSettings) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *QueueSettings) GetAckWaitMs() int64 {
+	if x != nil && x.AckWaitMs != nil {
+		return *x.AckWaitMs
+	}
+	return 0
+}
+
+func (x *QueueSettings) GetBackoffFirstMs() int64 {
+	if x != nil && x.BackoffFirstMs != nil {
+		return *x.BackoffFirstMs
+	}
+	return 0
+}
+
+func (x *QueueSettings) GetBackoffLongestMs() int64 {
+	if x != nil && x.BackoffLongestMs != nil {
+		return *x.BackoffLongestMs
+	}
+	return 0
+}
+
+func (x *QueueSettings) GetMaxDeliveries() int64 {
+	if x != nil && x.MaxDeliveries != nil {
+		return *x.MaxDeliveries
+	}
+	return 0
+}
+
+func (x *QueueSettings) GetDeadLetterStream() string {
+	if x != nil && x.DeadLetterStream != nil {
+		return *x.DeadLetterStream
+	}
+	return ""
+}
+
+func (x *QueueSettings) GetOrderBy() string {
+	if x != nil && x.OrderBy != nil {
+		return *x.OrderBy
+	}
+	return ""
+}
+
+func (x *QueueSettings) GetBatch() int64 {
+	if x != nil && x.Batch != nil {
+		return *x.Batch
+	}
+	return 0
+}
+
+func (x *QueueSettings) GetFairBy() string {
+	if x != nil && x.FairBy != nil {
+		return *x.FairBy
+	}
+	return ""
+}
+
+func (x *QueueSettings) GetKeyLimit() int64 {
+	if x != nil && x.KeyLimit != nil {
+		return *x.KeyLimit
+	}
+	return 0
+}
+
+func (x *QueueSettings) GetPriorityBy() string {
+	if x != nil && x.PriorityBy != nil {
+		return *x.PriorityBy
+	}
+	return ""
+}
+
+func (x *QueueSettings) GetMaxInFlight() int64 {
+	if x != nil && x.MaxInFlight != nil {
+		return *x.MaxInFlight
+	}
+	return 0
+}
+
+func (x *QueueSettings) GetRate() int64 {
+	if x != nil && x.Rate != nil {
+		return *x.Rate
+	}
+	return 0
+}
+
+func (x *QueueSettings) GetRateWindowMs() int64 {
+	if x != nil && x.RateWindowMs != nil {
+		return *x.RateWindowMs
+	}
+	return 0
+}
+
+func (x *QueueSettings) GetKeyRate() int64 {
+	if x != nil && x.KeyRate != nil {
+		return *x.KeyRate
+	}
+	return 0
+}
+
+func (x *QueueSettings) GetKeyRateWindowMs() int64 {
+	if x != nil && x.KeyRateWindowMs != nil {
+		return *x.KeyRateWindowMs
+	}
+	return 0
+}
+
+func (x *QueueSettings) GetExpireMs() int64 {
+	if x != nil && x.ExpireMs != nil {
+		return *x.ExpireMs
+	}
+	return 0
+}
+
+func (x *QueueSettings) GetExclusive() bool {
+	if x != nil && x.Exclusive != nil {
+		return *x.Exclusive
+	}
+	return false
+}
+
+func (x *QueueSettings) GetFilter() []string {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *QueueSettings) GetConsumerIdleMs() int64 {
+	if x != nil && x.ConsumerIdleMs != nil {
+		return *x.ConsumerIdleMs
+	}
+	return 0
+}
+
+func (x *QueueSettings) GetGroupIdleMs() int64 {
+	if x != nil && x.GroupIdleMs != nil {
+		return *x.GroupIdleMs
+	}
+	return 0
+}
+
+func (x *QueueSettings) GetPerShard() bool {
+	if x != nil && x.PerShard != nil {
+		return *x.PerShard
+	}
+	return false
+}
+
+type GetSettingsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stream        string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	Group         string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetSettingsRequest) Reset() {
+	*x = GetSettingsRequest{}
+	mi := &file_millrace_v1_groups_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetSettingsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetSettingsRequest) ProtoMessage() {}
+
+func (x *GetSettingsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_groups_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetSettingsRequest.ProtoReflect.Descriptor instead.
+func (*GetSettingsRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *GetSettingsRequest) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *GetSettingsRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+type UpdateSettingsRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	Group  string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	// The settings to set.
+	Settings *QueueSettings `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
+	// The names of the settings to turn off. Either name of a pair, such as rate and rate_window_ms, turns off both.
+	Unset         []string `protobuf:"bytes,4,rep,name=unset,proto3" json:"unset,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateSettingsRequest) Reset() {
+	*x = UpdateSettingsRequest{}
+	mi := &file_millrace_v1_groups_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateSettingsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateSettingsRequest) ProtoMessage() {}
+
+func (x *UpdateSettingsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_groups_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateSettingsRequest.ProtoReflect.Descriptor instead.
+func (*UpdateSettingsRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *UpdateSettingsRequest) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *UpdateSettingsRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *UpdateSettingsRequest) GetSettings() *QueueSettings {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
+}
+
+func (x *UpdateSettingsRequest) GetUnset() []string {
+	if x != nil {
+		return x.Unset
+	}
+	return nil
+}
+
+type UpdateSettingsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateSettingsResponse) Reset() {
+	*x = UpdateSettingsResponse{}
+	mi := &file_millrace_v1_groups_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateSettingsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateSettingsResponse) ProtoMessage() {}
+
+func (x *UpdateSettingsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_groups_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateSettingsResponse.ProtoReflect.Descriptor instead.
+func (*UpdateSettingsResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{32}
+}
+
+type RedriveRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	Group  string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	// The first position in the dead-letter stream. Default: its start.
+	From string `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
+	// The last position. Default: its end. When you repeat the call, set it so that entries that fail again are not moved again.
+	To string `protobuf:"bytes,4,opt,name=to,proto3" json:"to,omitempty"`
+	// The maximum number of dead letters to move, up to 1000. Default: 100.
+	Count int32 `protobuf:"varint,5,opt,name=count,proto3" json:"count,omitempty"`
+	// Default: the group's dead-letter stream.
+	DeadLetterStream string `protobuf:"bytes,6,opt,name=dead_letter_stream,json=deadLetterStream,proto3" json:"dead_letter_stream,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *RedriveRequest) Reset() {
+	*x = RedriveRequest{}
+	mi := &file_millrace_v1_groups_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RedriveRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RedriveRequest) ProtoMessage() {}
+
+func (x *RedriveRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_groups_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RedriveRequest.ProtoReflect.Descriptor instead.
+func (*RedriveRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *RedriveRequest) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *RedriveRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *RedriveRequest) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *RedriveRequest) GetTo() string {
+	if x != nil {
+		return x.To
+	}
+	return ""
+}
+
+func (x *RedriveRequest) GetCount() int32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *RedriveRequest) GetDeadLetterStream() string {
+	if x != nil {
+		return x.DeadLetterStream
+	}
+	return ""
+}
+
+type RedriveResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Moved int64                  `protobuf:"varint,1,opt,name=moved,proto3" json:"moved,omitempty"`
+	// Pass this as from to continue. Empty at the end of the range.
+	Next          string `protobuf:"bytes,2,opt,name=next,proto3" json:"next,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RedriveResponse) Reset() {
+	*x = RedriveResponse{}
+	mi := &file_millrace_v1_groups_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RedriveResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RedriveResponse) ProtoMessage() {}
+
+func (x *RedriveResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_groups_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RedriveResponse.ProtoReflect.Descriptor instead.
+func (*RedriveResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_groups_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *RedriveResponse) GetMoved() int64 {
+	if x != nil {
+		return x.Moved
+	}
+	return 0
+}
+
+func (x *RedriveResponse) GetNext() string {
+	if x != nil {
+		return x.Next
+	}
+	return ""
+}
+
 var File_millrace_v1_groups_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_groups_proto_rawDesc = "" +
@@ -1920,7 +2441,76 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\"/\n" +
 	"\x13DeleteGroupResponse\x12\x18\n" +
-	"\adeleted\x18\x01 \x01(\bR\adeleted2\xb1\a\n" +
+	"\adeleted\x18\x01 \x01(\bR\adeleted\"\xf6\b\n" +
+	"\rQueueSettings\x12#\n" +
+	"\vack_wait_ms\x18\x01 \x01(\x03H\x00R\tackWaitMs\x88\x01\x01\x12-\n" +
+	"\x10backoff_first_ms\x18\x02 \x01(\x03H\x01R\x0ebackoffFirstMs\x88\x01\x01\x121\n" +
+	"\x12backoff_longest_ms\x18\x03 \x01(\x03H\x02R\x10backoffLongestMs\x88\x01\x01\x12*\n" +
+	"\x0emax_deliveries\x18\x04 \x01(\x03H\x03R\rmaxDeliveries\x88\x01\x01\x121\n" +
+	"\x12dead_letter_stream\x18\x05 \x01(\tH\x04R\x10deadLetterStream\x88\x01\x01\x12\x1e\n" +
+	"\border_by\x18\x06 \x01(\tH\x05R\aorderBy\x88\x01\x01\x12\x19\n" +
+	"\x05batch\x18\a \x01(\x03H\x06R\x05batch\x88\x01\x01\x12\x1c\n" +
+	"\afair_by\x18\b \x01(\tH\aR\x06fairBy\x88\x01\x01\x12 \n" +
+	"\tkey_limit\x18\t \x01(\x03H\bR\bkeyLimit\x88\x01\x01\x12$\n" +
+	"\vpriority_by\x18\n" +
+	" \x01(\tH\tR\n" +
+	"priorityBy\x88\x01\x01\x12'\n" +
+	"\rmax_in_flight\x18\v \x01(\x03H\n" +
+	"R\vmaxInFlight\x88\x01\x01\x12\x17\n" +
+	"\x04rate\x18\f \x01(\x03H\vR\x04rate\x88\x01\x01\x12)\n" +
+	"\x0erate_window_ms\x18\r \x01(\x03H\fR\frateWindowMs\x88\x01\x01\x12\x1e\n" +
+	"\bkey_rate\x18\x0e \x01(\x03H\rR\akeyRate\x88\x01\x01\x120\n" +
+	"\x12key_rate_window_ms\x18\x0f \x01(\x03H\x0eR\x0fkeyRateWindowMs\x88\x01\x01\x12 \n" +
+	"\texpire_ms\x18\x10 \x01(\x03H\x0fR\bexpireMs\x88\x01\x01\x12!\n" +
+	"\texclusive\x18\x11 \x01(\bH\x10R\texclusive\x88\x01\x01\x12\x16\n" +
+	"\x06filter\x18\x12 \x03(\tR\x06filter\x12-\n" +
+	"\x10consumer_idle_ms\x18\x13 \x01(\x03H\x11R\x0econsumerIdleMs\x88\x01\x01\x12'\n" +
+	"\rgroup_idle_ms\x18\x14 \x01(\x03H\x12R\vgroupIdleMs\x88\x01\x01\x12 \n" +
+	"\tper_shard\x18\x15 \x01(\bH\x13R\bperShard\x88\x01\x01B\x0e\n" +
+	"\f_ack_wait_msB\x13\n" +
+	"\x11_backoff_first_msB\x15\n" +
+	"\x13_backoff_longest_msB\x11\n" +
+	"\x0f_max_deliveriesB\x15\n" +
+	"\x13_dead_letter_streamB\v\n" +
+	"\t_order_byB\b\n" +
+	"\x06_batchB\n" +
+	"\n" +
+	"\b_fair_byB\f\n" +
+	"\n" +
+	"_key_limitB\x0e\n" +
+	"\f_priority_byB\x10\n" +
+	"\x0e_max_in_flightB\a\n" +
+	"\x05_rateB\x11\n" +
+	"\x0f_rate_window_msB\v\n" +
+	"\t_key_rateB\x15\n" +
+	"\x13_key_rate_window_msB\f\n" +
+	"\n" +
+	"_expire_msB\f\n" +
+	"\n" +
+	"_exclusiveB\x13\n" +
+	"\x11_consumer_idle_msB\x10\n" +
+	"\x0e_group_idle_msB\f\n" +
+	"\n" +
+	"_per_shard\"B\n" +
+	"\x12GetSettingsRequest\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\"\x93\x01\n" +
+	"\x15UpdateSettingsRequest\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x126\n" +
+	"\bsettings\x18\x03 \x01(\v2\x1a.millrace.v1.QueueSettingsR\bsettings\x12\x14\n" +
+	"\x05unset\x18\x04 \x03(\tR\x05unset\"\x18\n" +
+	"\x16UpdateSettingsResponse\"\xa6\x01\n" +
+	"\x0eRedriveRequest\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x12\x12\n" +
+	"\x04from\x18\x03 \x01(\tR\x04from\x12\x0e\n" +
+	"\x02to\x18\x04 \x01(\tR\x02to\x12\x14\n" +
+	"\x05count\x18\x05 \x01(\x05R\x05count\x12,\n" +
+	"\x12dead_letter_stream\x18\x06 \x01(\tR\x10deadLetterStream\";\n" +
+	"\x0fRedriveResponse\x12\x14\n" +
+	"\x05moved\x18\x01 \x01(\x03R\x05moved\x12\x12\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next2\x9e\t\n" +
 	"\x06Groups\x12K\n" +
 	"\x06Create\x12\x1f.millrace.v1.CreateGroupRequest\x1a .millrace.v1.CreateGroupResponse\x12H\n" +
 	"\aConsume\x12\x1b.millrace.v1.ConsumeRequest\x1a\x1c.millrace.v1.ConsumeResponse(\x010\x01\x12E\n" +
@@ -1934,7 +2524,10 @@ const file_millrace_v1_groups_proto_rawDesc = "" +
 	"\x04List\x12\x1e.millrace.v1.ListGroupsRequest\x1a\x1f.millrace.v1.ListGroupsResponse\x12>\n" +
 	"\x05Pause\x12\x19.millrace.v1.PauseRequest\x1a\x1a.millrace.v1.PauseResponse\x12A\n" +
 	"\x06Resume\x12\x1a.millrace.v1.ResumeRequest\x1a\x1b.millrace.v1.ResumeResponse\x12K\n" +
-	"\x06Delete\x12\x1f.millrace.v1.DeleteGroupRequest\x1a .millrace.v1.DeleteGroupResponseB<Z:github.com/millrace-io/millrace/api/millrace/v1;millracev1b\x06proto3"
+	"\x06Delete\x12\x1f.millrace.v1.DeleteGroupRequest\x1a .millrace.v1.DeleteGroupResponse\x12J\n" +
+	"\vGetSettings\x12\x1f.millrace.v1.GetSettingsRequest\x1a\x1a.millrace.v1.QueueSettings\x12Y\n" +
+	"\x0eUpdateSettings\x12\".millrace.v1.UpdateSettingsRequest\x1a#.millrace.v1.UpdateSettingsResponse\x12D\n" +
+	"\aRedrive\x12\x1b.millrace.v1.RedriveRequest\x1a\x1c.millrace.v1.RedriveResponseB<Z:github.com/millrace-io/millrace/api/millrace/v1;millracev1b\x06proto3"
 
 var (
 	file_millrace_v1_groups_proto_rawDescOnce sync.Once
@@ -1948,77 +2541,90 @@ func file_millrace_v1_groups_proto_rawDescGZIP() []byte {
 	return file_millrace_v1_groups_proto_rawDescData
 }
 
-var file_millrace_v1_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_millrace_v1_groups_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_millrace_v1_groups_proto_goTypes = []any{
-	(*CreateGroupRequest)(nil),  // 0: millrace.v1.CreateGroupRequest
-	(*CreateGroupResponse)(nil), // 1: millrace.v1.CreateGroupResponse
-	(*Delivery)(nil),            // 2: millrace.v1.Delivery
-	(*ConsumeRequest)(nil),      // 3: millrace.v1.ConsumeRequest
-	(*ConsumeResponse)(nil),     // 4: millrace.v1.ConsumeResponse
-	(*ReadGroupRequest)(nil),    // 5: millrace.v1.ReadGroupRequest
-	(*ReadGroupResponse)(nil),   // 6: millrace.v1.ReadGroupResponse
-	(*AcknowledgeRequest)(nil),  // 7: millrace.v1.AcknowledgeRequest
-	(*AcknowledgeResponse)(nil), // 8: millrace.v1.AcknowledgeResponse
-	(*ReleaseRequest)(nil),      // 9: millrace.v1.ReleaseRequest
-	(*ReleaseResponse)(nil),     // 10: millrace.v1.ReleaseResponse
-	(*ExtendRequest)(nil),       // 11: millrace.v1.ExtendRequest
-	(*ExtendResponse)(nil),      // 12: millrace.v1.ExtendResponse
-	(*PendingRequest)(nil),      // 13: millrace.v1.PendingRequest
-	(*PendingResponse)(nil),     // 14: millrace.v1.PendingResponse
-	(*PendingEntry)(nil),        // 15: millrace.v1.PendingEntry
-	(*SetPositionRequest)(nil),  // 16: millrace.v1.SetPositionRequest
-	(*SetPositionResponse)(nil), // 17: millrace.v1.SetPositionResponse
-	(*GroupInfoRequest)(nil),    // 18: millrace.v1.GroupInfoRequest
-	(*GroupInfo)(nil),           // 19: millrace.v1.GroupInfo
-	(*DeliveryRules)(nil),       // 20: millrace.v1.DeliveryRules
-	(*PauseRequest)(nil),        // 21: millrace.v1.PauseRequest
-	(*PauseResponse)(nil),       // 22: millrace.v1.PauseResponse
-	(*ResumeRequest)(nil),       // 23: millrace.v1.ResumeRequest
-	(*ResumeResponse)(nil),      // 24: millrace.v1.ResumeResponse
-	(*ListGroupsRequest)(nil),   // 25: millrace.v1.ListGroupsRequest
-	(*ListGroupsResponse)(nil),  // 26: millrace.v1.ListGroupsResponse
-	(*DeleteGroupRequest)(nil),  // 27: millrace.v1.DeleteGroupRequest
-	(*DeleteGroupResponse)(nil), // 28: millrace.v1.DeleteGroupResponse
-	(*Field)(nil),               // 29: millrace.v1.Field
+	(*CreateGroupRequest)(nil),     // 0: millrace.v1.CreateGroupRequest
+	(*CreateGroupResponse)(nil),    // 1: millrace.v1.CreateGroupResponse
+	(*Delivery)(nil),               // 2: millrace.v1.Delivery
+	(*ConsumeRequest)(nil),         // 3: millrace.v1.ConsumeRequest
+	(*ConsumeResponse)(nil),        // 4: millrace.v1.ConsumeResponse
+	(*ReadGroupRequest)(nil),       // 5: millrace.v1.ReadGroupRequest
+	(*ReadGroupResponse)(nil),      // 6: millrace.v1.ReadGroupResponse
+	(*AcknowledgeRequest)(nil),     // 7: millrace.v1.AcknowledgeRequest
+	(*AcknowledgeResponse)(nil),    // 8: millrace.v1.AcknowledgeResponse
+	(*ReleaseRequest)(nil),         // 9: millrace.v1.ReleaseRequest
+	(*ReleaseResponse)(nil),        // 10: millrace.v1.ReleaseResponse
+	(*ExtendRequest)(nil),          // 11: millrace.v1.ExtendRequest
+	(*ExtendResponse)(nil),         // 12: millrace.v1.ExtendResponse
+	(*PendingRequest)(nil),         // 13: millrace.v1.PendingRequest
+	(*PendingResponse)(nil),        // 14: millrace.v1.PendingResponse
+	(*PendingEntry)(nil),           // 15: millrace.v1.PendingEntry
+	(*SetPositionRequest)(nil),     // 16: millrace.v1.SetPositionRequest
+	(*SetPositionResponse)(nil),    // 17: millrace.v1.SetPositionResponse
+	(*GroupInfoRequest)(nil),       // 18: millrace.v1.GroupInfoRequest
+	(*GroupInfo)(nil),              // 19: millrace.v1.GroupInfo
+	(*DeliveryRules)(nil),          // 20: millrace.v1.DeliveryRules
+	(*PauseRequest)(nil),           // 21: millrace.v1.PauseRequest
+	(*PauseResponse)(nil),          // 22: millrace.v1.PauseResponse
+	(*ResumeRequest)(nil),          // 23: millrace.v1.ResumeRequest
+	(*ResumeResponse)(nil),         // 24: millrace.v1.ResumeResponse
+	(*ListGroupsRequest)(nil),      // 25: millrace.v1.ListGroupsRequest
+	(*ListGroupsResponse)(nil),     // 26: millrace.v1.ListGroupsResponse
+	(*DeleteGroupRequest)(nil),     // 27: millrace.v1.DeleteGroupRequest
+	(*DeleteGroupResponse)(nil),    // 28: millrace.v1.DeleteGroupResponse
+	(*QueueSettings)(nil),          // 29: millrace.v1.QueueSettings
+	(*GetSettingsRequest)(nil),     // 30: millrace.v1.GetSettingsRequest
+	(*UpdateSettingsRequest)(nil),  // 31: millrace.v1.UpdateSettingsRequest
+	(*UpdateSettingsResponse)(nil), // 32: millrace.v1.UpdateSettingsResponse
+	(*RedriveRequest)(nil),         // 33: millrace.v1.RedriveRequest
+	(*RedriveResponse)(nil),        // 34: millrace.v1.RedriveResponse
+	(*Field)(nil),                  // 35: millrace.v1.Field
 }
 var file_millrace_v1_groups_proto_depIdxs = []int32{
-	29, // 0: millrace.v1.Delivery.fields:type_name -> millrace.v1.Field
+	35, // 0: millrace.v1.Delivery.fields:type_name -> millrace.v1.Field
 	2,  // 1: millrace.v1.ConsumeResponse.deliveries:type_name -> millrace.v1.Delivery
 	2,  // 2: millrace.v1.ReadGroupResponse.deliveries:type_name -> millrace.v1.Delivery
 	15, // 3: millrace.v1.PendingResponse.entries:type_name -> millrace.v1.PendingEntry
 	20, // 4: millrace.v1.GroupInfo.rules:type_name -> millrace.v1.DeliveryRules
 	19, // 5: millrace.v1.ListGroupsResponse.groups:type_name -> millrace.v1.GroupInfo
-	0,  // 6: millrace.v1.Groups.Create:input_type -> millrace.v1.CreateGroupRequest
-	3,  // 7: millrace.v1.Groups.Consume:input_type -> millrace.v1.ConsumeRequest
-	5,  // 8: millrace.v1.Groups.Read:input_type -> millrace.v1.ReadGroupRequest
-	7,  // 9: millrace.v1.Groups.Acknowledge:input_type -> millrace.v1.AcknowledgeRequest
-	9,  // 10: millrace.v1.Groups.Release:input_type -> millrace.v1.ReleaseRequest
-	11, // 11: millrace.v1.Groups.Extend:input_type -> millrace.v1.ExtendRequest
-	13, // 12: millrace.v1.Groups.Pending:input_type -> millrace.v1.PendingRequest
-	16, // 13: millrace.v1.Groups.SetPosition:input_type -> millrace.v1.SetPositionRequest
-	18, // 14: millrace.v1.Groups.Info:input_type -> millrace.v1.GroupInfoRequest
-	25, // 15: millrace.v1.Groups.List:input_type -> millrace.v1.ListGroupsRequest
-	21, // 16: millrace.v1.Groups.Pause:input_type -> millrace.v1.PauseRequest
-	23, // 17: millrace.v1.Groups.Resume:input_type -> millrace.v1.ResumeRequest
-	27, // 18: millrace.v1.Groups.Delete:input_type -> millrace.v1.DeleteGroupRequest
-	1,  // 19: millrace.v1.Groups.Create:output_type -> millrace.v1.CreateGroupResponse
-	4,  // 20: millrace.v1.Groups.Consume:output_type -> millrace.v1.ConsumeResponse
-	6,  // 21: millrace.v1.Groups.Read:output_type -> millrace.v1.ReadGroupResponse
-	8,  // 22: millrace.v1.Groups.Acknowledge:output_type -> millrace.v1.AcknowledgeResponse
-	10, // 23: millrace.v1.Groups.Release:output_type -> millrace.v1.ReleaseResponse
-	12, // 24: millrace.v1.Groups.Extend:output_type -> millrace.v1.ExtendResponse
-	14, // 25: millrace.v1.Groups.Pending:output_type -> millrace.v1.PendingResponse
-	17, // 26: millrace.v1.Groups.SetPosition:output_type -> millrace.v1.SetPositionResponse
-	19, // 27: millrace.v1.Groups.Info:output_type -> millrace.v1.GroupInfo
-	26, // 28: millrace.v1.Groups.List:output_type -> millrace.v1.ListGroupsResponse
-	22, // 29: millrace.v1.Groups.Pause:output_type -> millrace.v1.PauseResponse
-	24, // 30: millrace.v1.Groups.Resume:output_type -> millrace.v1.ResumeResponse
-	28, // 31: millrace.v1.Groups.Delete:output_type -> millrace.v1.DeleteGroupResponse
-	19, // [19:32] is the sub-list for method output_type
-	6,  // [6:19] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	29, // 6: millrace.v1.UpdateSettingsRequest.settings:type_name -> millrace.v1.QueueSettings
+	0,  // 7: millrace.v1.Groups.Create:input_type -> millrace.v1.CreateGroupRequest
+	3,  // 8: millrace.v1.Groups.Consume:input_type -> millrace.v1.ConsumeRequest
+	5,  // 9: millrace.v1.Groups.Read:input_type -> millrace.v1.ReadGroupRequest
+	7,  // 10: millrace.v1.Groups.Acknowledge:input_type -> millrace.v1.AcknowledgeRequest
+	9,  // 11: millrace.v1.Groups.Release:input_type -> millrace.v1.ReleaseRequest
+	11, // 12: millrace.v1.Groups.Extend:input_type -> millrace.v1.ExtendRequest
+	13, // 13: millrace.v1.Groups.Pending:input_type -> millrace.v1.PendingRequest
+	16, // 14: millrace.v1.Groups.SetPosition:input_type -> millrace.v1.SetPositionRequest
+	18, // 15: millrace.v1.Groups.Info:input_type -> millrace.v1.GroupInfoRequest
+	25, // 16: millrace.v1.Groups.List:input_type -> millrace.v1.ListGroupsRequest
+	21, // 17: millrace.v1.Groups.Pause:input_type -> millrace.v1.PauseRequest
+	23, // 18: millrace.v1.Groups.Resume:input_type -> millrace.v1.ResumeRequest
+	27, // 19: millrace.v1.Groups.Delete:input_type -> millrace.v1.DeleteGroupRequest
+	30, // 20: millrace.v1.Groups.GetSettings:input_type -> millrace.v1.GetSettingsRequest
+	31, // 21: millrace.v1.Groups.UpdateSettings:input_type -> millrace.v1.UpdateSettingsRequest
+	33, // 22: millrace.v1.Groups.Redrive:input_type -> millrace.v1.RedriveRequest
+	1,  // 23: millrace.v1.Groups.Create:output_type -> millrace.v1.CreateGroupResponse
+	4,  // 24: millrace.v1.Groups.Consume:output_type -> millrace.v1.ConsumeResponse
+	6,  // 25: millrace.v1.Groups.Read:output_type -> millrace.v1.ReadGroupResponse
+	8,  // 26: millrace.v1.Groups.Acknowledge:output_type -> millrace.v1.AcknowledgeResponse
+	10, // 27: millrace.v1.Groups.Release:output_type -> millrace.v1.ReleaseResponse
+	12, // 28: millrace.v1.Groups.Extend:output_type -> millrace.v1.ExtendResponse
+	14, // 29: millrace.v1.Groups.Pending:output_type -> millrace.v1.PendingResponse
+	17, // 30: millrace.v1.Groups.SetPosition:output_type -> millrace.v1.SetPositionResponse
+	19, // 31: millrace.v1.Groups.Info:output_type -> millrace.v1.GroupInfo
+	26, // 32: millrace.v1.Groups.List:output_type -> millrace.v1.ListGroupsResponse
+	22, // 33: millrace.v1.Groups.Pause:output_type -> millrace.v1.PauseResponse
+	24, // 34: millrace.v1.Groups.Resume:output_type -> millrace.v1.ResumeResponse
+	28, // 35: millrace.v1.Groups.Delete:output_type -> millrace.v1.DeleteGroupResponse
+	29, // 36: millrace.v1.Groups.GetSettings:output_type -> millrace.v1.QueueSettings
+	32, // 37: millrace.v1.Groups.UpdateSettings:output_type -> millrace.v1.UpdateSettingsResponse
+	34, // 38: millrace.v1.Groups.Redrive:output_type -> millrace.v1.RedriveResponse
+	23, // [23:39] is the sub-list for method output_type
+	7,  // [7:23] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_groups_proto_init() }
@@ -2028,13 +2634,14 @@ func file_millrace_v1_groups_proto_init() {
 	}
 	file_millrace_v1_types_proto_init()
 	file_millrace_v1_groups_proto_msgTypes[19].OneofWrappers = []any{}
+	file_millrace_v1_groups_proto_msgTypes[29].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_groups_proto_rawDesc), len(file_millrace_v1_groups_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   29,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -19,19 +19,22 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Groups_Create_FullMethodName      = "/millrace.v1.Groups/Create"
-	Groups_Consume_FullMethodName     = "/millrace.v1.Groups/Consume"
-	Groups_Read_FullMethodName        = "/millrace.v1.Groups/Read"
-	Groups_Acknowledge_FullMethodName = "/millrace.v1.Groups/Acknowledge"
-	Groups_Release_FullMethodName     = "/millrace.v1.Groups/Release"
-	Groups_Extend_FullMethodName      = "/millrace.v1.Groups/Extend"
-	Groups_Pending_FullMethodName     = "/millrace.v1.Groups/Pending"
-	Groups_SetPosition_FullMethodName = "/millrace.v1.Groups/SetPosition"
-	Groups_Info_FullMethodName        = "/millrace.v1.Groups/Info"
-	Groups_List_FullMethodName        = "/millrace.v1.Groups/List"
-	Groups_Pause_FullMethodName       = "/millrace.v1.Groups/Pause"
-	Groups_Resume_FullMethodName      = "/millrace.v1.Groups/Resume"
-	Groups_Delete_FullMethodName      = "/millrace.v1.Groups/Delete"
+	Groups_Create_FullMethodName         = "/millrace.v1.Groups/Create"
+	Groups_Consume_FullMethodName        = "/millrace.v1.Groups/Consume"
+	Groups_Read_FullMethodName           = "/millrace.v1.Groups/Read"
+	Groups_Acknowledge_FullMethodName    = "/millrace.v1.Groups/Acknowledge"
+	Groups_Release_FullMethodName        = "/millrace.v1.Groups/Release"
+	Groups_Extend_FullMethodName         = "/millrace.v1.Groups/Extend"
+	Groups_Pending_FullMethodName        = "/millrace.v1.Groups/Pending"
+	Groups_SetPosition_FullMethodName    = "/millrace.v1.Groups/SetPosition"
+	Groups_Info_FullMethodName           = "/millrace.v1.Groups/Info"
+	Groups_List_FullMethodName           = "/millrace.v1.Groups/List"
+	Groups_Pause_FullMethodName          = "/millrace.v1.Groups/Pause"
+	Groups_Resume_FullMethodName         = "/millrace.v1.Groups/Resume"
+	Groups_Delete_FullMethodName         = "/millrace.v1.Groups/Delete"
+	Groups_GetSettings_FullMethodName    = "/millrace.v1.Groups/GetSettings"
+	Groups_UpdateSettings_FullMethodName = "/millrace.v1.Groups/UpdateSettings"
+	Groups_Redrive_FullMethodName        = "/millrace.v1.Groups/Redrive"
 )
 
 // GroupsClient is the client API for Groups service.
@@ -68,6 +71,12 @@ type GroupsClient interface {
 	Resume(ctx context.Context, in *ResumeRequest, opts ...grpc.CallOption) (*ResumeResponse, error)
 	// Deletes a group. The entries stay in the stream.
 	Delete(ctx context.Context, in *DeleteGroupRequest, opts ...grpc.CallOption) (*DeleteGroupResponse, error)
+	// Returns the settings by which a group delivers and retries entries.
+	GetSettings(ctx context.Context, in *GetSettingsRequest, opts ...grpc.CallOption) (*QueueSettings, error)
+	// Changes the named settings of a group, and keeps the others. If the result is not a valid combination, nothing changes.
+	UpdateSettings(ctx context.Context, in *UpdateSettingsRequest, opts ...grpc.CallOption) (*UpdateSettingsResponse, error)
+	// Moves dead letters back to the group, which delivers them again.
+	Redrive(ctx context.Context, in *RedriveRequest, opts ...grpc.CallOption) (*RedriveResponse, error)
 }
 
 type groupsClient struct {
@@ -211,6 +220,36 @@ func (c *groupsClient) Delete(ctx context.Context, in *DeleteGroupRequest, opts 
 	return out, nil
 }
 
+func (c *groupsClient) GetSettings(ctx context.Context, in *GetSettingsRequest, opts ...grpc.CallOption) (*QueueSettings, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(QueueSettings)
+	err := c.cc.Invoke(ctx, Groups_GetSettings_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *groupsClient) UpdateSettings(ctx context.Context, in *UpdateSettingsRequest, opts ...grpc.CallOption) (*UpdateSettingsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(UpdateSettingsResponse)
+	err := c.cc.Invoke(ctx, Groups_UpdateSettings_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *groupsClient) Redrive(ctx context.Context, in *RedriveRequest, opts ...grpc.CallOption) (*RedriveResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RedriveResponse)
+	err := c.cc.Invoke(ctx, Groups_Redrive_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // GroupsServer is the server API for Groups service.
 // All implementations must embed UnimplementedGroupsServer
 // for forward compatibility.
@@ -245,6 +284,12 @@ type GroupsServer interface {
 	Resume(context.Context, *ResumeRequest) (*ResumeResponse, error)
 	// Deletes a group. The entries stay in the stream.
 	Delete(context.Context, *DeleteGroupRequest) (*DeleteGroupResponse, error)
+	// Returns the settings by which a group delivers and retries entries.
+	GetSettings(context.Context, *GetSettingsRequest) (*QueueSettings, error)
+	// Changes the named settings of a group, and keeps the others. If the result is not a valid combination, nothing changes.
+	UpdateSettings(context.Context, *UpdateSettingsRequest) (*UpdateSettingsResponse, error)
+	// Moves dead letters back to the group, which delivers them again.
+	Redrive(context.Context, *RedriveRequest) (*RedriveResponse, error)
 	mustEmbedUnimplementedGroupsServer()
 }
 
@@ -293,6 +338,15 @@ func (UnimplementedGroupsServer) Resume(context.Context, *ResumeRequest) (*Resum
 }
 func (UnimplementedGroupsServer) Delete(context.Context, *DeleteGroupRequest) (*DeleteGroupResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Delete not implemented")
+}
+func (UnimplementedGroupsServer) GetSettings(context.Context, *GetSettingsRequest) (*QueueSettings, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetSettings not implemented")
+}
+func (UnimplementedGroupsServer) UpdateSettings(context.Context, *UpdateSettingsRequest) (*UpdateSettingsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method UpdateSettings not implemented")
+}
+func (UnimplementedGroupsServer) Redrive(context.Context, *RedriveRequest) (*RedriveResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Redrive not implemented")
 }
 func (UnimplementedGroupsServer) mustEmbedUnimplementedGroupsServer() {}
 func (UnimplementedGroupsServer) testEmbeddedByValue()                {}
@@ -538,6 +592,60 @@ func _Groups_Delete_Handler(srv interface{}, ctx context.Context, dec func(inter
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Groups_GetSettings_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetSettingsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(GroupsServer).GetSettings(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Groups_GetSettings_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(GroupsServer).GetSettings(ctx, req.(*GetSettingsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Groups_UpdateSettings_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(UpdateSettingsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(GroupsServer).UpdateSettings(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Groups_UpdateSettings_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(GroupsServer).UpdateSettings(ctx, req.(*UpdateSettingsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Groups_Redrive_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RedriveRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(GroupsServer).Redrive(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Groups_Redrive_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(GroupsServer).Redrive(ctx, req.(*RedriveRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Groups_ServiceDesc is the grpc.ServiceDesc for Groups service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -592,6 +700,18 @@ var Groups_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Delete",
 			Handler:    _Groups_Delete_Handler,
+		},
+		{
+			MethodName: "GetSettings",
+			Handler:    _Groups_GetSettings_Handler,
+		},
+		{
+			MethodName: "UpdateSettings",
+			Handler:    _Groups_UpdateSettings_Handler,
+		},
+		{
+			MethodName: "Redrive",
+			Handler:    _Groups_Redrive_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

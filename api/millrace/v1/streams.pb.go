@@ -1586,6 +1586,714 @@ func (x *Shard) GetLength() int64 {
 	return 0
 }
 
+// The limits of a stream. An absent limit is off.
+type Retention struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The number, the total size and the age beyond which the oldest entries are deleted.
+	MaxLength *int64 `protobuf:"varint,1,opt,name=max_length,json=maxLength,proto3,oneof" json:"max_length,omitempty"`
+	MaxBytes  *int64 `protobuf:"varint,2,opt,name=max_bytes,json=maxBytes,proto3,oneof" json:"max_bytes,omitempty"`
+	MaxAgeMs  *int64 `protobuf:"varint,3,opt,name=max_age_ms,json=maxAgeMs,proto3,oneof" json:"max_age_ms,omitempty"`
+	// Whether to keep entries that a group has not acknowledged. With a max_length of 0, entries are deleted once acknowledged.
+	AcknowledgedOnly *bool `protobuf:"varint,4,opt,name=acknowledged_only,json=acknowledgedOnly,proto3,oneof" json:"acknowledged_only,omitempty"`
+	// The number and the total size of entries at which appends are rejected.
+	RefuseLength *int64 `protobuf:"varint,5,opt,name=refuse_length,json=refuseLength,proto3,oneof" json:"refuse_length,omitempty"`
+	RefuseBytes  *int64 `protobuf:"varint,6,opt,name=refuse_bytes,json=refuseBytes,proto3,oneof" json:"refuse_bytes,omitempty"`
+	// Confirms that refuse_length and refuse_bytes apply to each shard of a topic.
+	PerShard      *bool `protobuf:"varint,7,opt,name=per_shard,json=perShard,proto3,oneof" json:"per_shard,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Retention) Reset() {
+	*x = Retention{}
+	mi := &file_millrace_v1_streams_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Retention) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Retention) ProtoMessage() {}
+
+func (x *Retention) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_streams_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Retention.ProtoReflect.Descriptor instead.
+func (*Retention) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *Retention) GetMaxLength() int64 {
+	if x != nil && x.MaxLength != nil {
+		return *x.MaxLength
+	}
+	return 0
+}
+
+func (x *Retention) GetMaxBytes() int64 {
+	if x != nil && x.MaxBytes != nil {
+		return *x.MaxBytes
+	}
+	return 0
+}
+
+func (x *Retention) GetMaxAgeMs() int64 {
+	if x != nil && x.MaxAgeMs != nil {
+		return *x.MaxAgeMs
+	}
+	return 0
+}
+
+func (x *Retention) GetAcknowledgedOnly() bool {
+	if x != nil && x.AcknowledgedOnly != nil {
+		return *x.AcknowledgedOnly
+	}
+	return false
+}
+
+func (x *Retention) GetRefuseLength() int64 {
+	if x != nil && x.RefuseLength != nil {
+		return *x.RefuseLength
+	}
+	return 0
+}
+
+func (x *Retention) GetRefuseBytes() int64 {
+	if x != nil && x.RefuseBytes != nil {
+		return *x.RefuseBytes
+	}
+	return 0
+}
+
+func (x *Retention) GetPerShard() bool {
+	if x != nil && x.PerShard != nil {
+		return *x.PerShard
+	}
+	return false
+}
+
+type GetRetentionRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stream        string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetRetentionRequest) Reset() {
+	*x = GetRetentionRequest{}
+	mi := &file_millrace_v1_streams_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetRetentionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetRetentionRequest) ProtoMessage() {}
+
+func (x *GetRetentionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_streams_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetRetentionRequest.ProtoReflect.Descriptor instead.
+func (*GetRetentionRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *GetRetentionRequest) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+type UpdateRetentionRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	// The limits to set.
+	Retention *Retention `protobuf:"bytes,2,opt,name=retention,proto3" json:"retention,omitempty"`
+	// The names of the limits to turn off.
+	Unset         []string `protobuf:"bytes,3,rep,name=unset,proto3" json:"unset,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateRetentionRequest) Reset() {
+	*x = UpdateRetentionRequest{}
+	mi := &file_millrace_v1_streams_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateRetentionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateRetentionRequest) ProtoMessage() {}
+
+func (x *UpdateRetentionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_streams_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateRetentionRequest.ProtoReflect.Descriptor instead.
+func (*UpdateRetentionRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *UpdateRetentionRequest) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *UpdateRetentionRequest) GetRetention() *Retention {
+	if x != nil {
+		return x.Retention
+	}
+	return nil
+}
+
+func (x *UpdateRetentionRequest) GetUnset() []string {
+	if x != nil {
+		return x.Unset
+	}
+	return nil
+}
+
+type UpdateRetentionResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateRetentionResponse) Reset() {
+	*x = UpdateRetentionResponse{}
+	mi := &file_millrace_v1_streams_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateRetentionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateRetentionResponse) ProtoMessage() {}
+
+func (x *UpdateRetentionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_streams_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateRetentionResponse.ProtoReflect.Descriptor instead.
+func (*UpdateRetentionResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{29}
+}
+
+type CreateScheduleRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	// Identifies the schedule. On a topic with a key, cancel a schedule before you change its value of that key: the name is unique
+	// only in one shard.
+	Name   string   `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Fields []*Field `protobuf:"bytes,3,rep,name=fields,proto3" json:"fields,omitempty"`
+	// The first due time, as a delay, or as a time such as 2026-12-24T18:00:00Z or Unix milliseconds. Default: after every_ms.
+	DelayMs *int64 `protobuf:"varint,4,opt,name=delay_ms,json=delayMs,proto3,oneof" json:"delay_ms,omitempty"`
+	At      string `protobuf:"bytes,5,opt,name=at,proto3" json:"at,omitempty"`
+	// Repeats the entry at this interval, which is at least 1000.
+	EveryMs int64 `protobuf:"varint,6,opt,name=every_ms,json=everyMs,proto3" json:"every_ms,omitempty"`
+	// Whether a schedule that is replaced keeps its due time if every_ms is unchanged.
+	KeepDue bool `protobuf:"varint,7,opt,name=keep_due,json=keepDue,proto3" json:"keep_due,omitempty"`
+	// A rule such as "0 9 * * mon-fri" or "@daily", instead of the four fields above. A schedule that is replaced keeps its due time if
+	// the rule and the zone are unchanged.
+	Cron string `protobuf:"bytes,8,opt,name=cron,proto3" json:"cron,omitempty"`
+	// The time zone of cron, such as Europe/Berlin. Default: UTC.
+	TimeZone string `protobuf:"bytes,9,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	// Whether to leave an existing schedule with this name unchanged.
+	IfAbsent      bool `protobuf:"varint,10,opt,name=if_absent,json=ifAbsent,proto3" json:"if_absent,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreateScheduleRequest) Reset() {
+	*x = CreateScheduleRequest{}
+	mi := &file_millrace_v1_streams_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreateScheduleRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreateScheduleRequest) ProtoMessage() {}
+
+func (x *CreateScheduleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_streams_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreateScheduleRequest.ProtoReflect.Descriptor instead.
+func (*CreateScheduleRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *CreateScheduleRequest) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *CreateScheduleRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *CreateScheduleRequest) GetFields() []*Field {
+	if x != nil {
+		return x.Fields
+	}
+	return nil
+}
+
+func (x *CreateScheduleRequest) GetDelayMs() int64 {
+	if x != nil && x.DelayMs != nil {
+		return *x.DelayMs
+	}
+	return 0
+}
+
+func (x *CreateScheduleRequest) GetAt() string {
+	if x != nil {
+		return x.At
+	}
+	return ""
+}
+
+func (x *CreateScheduleRequest) GetEveryMs() int64 {
+	if x != nil {
+		return x.EveryMs
+	}
+	return 0
+}
+
+func (x *CreateScheduleRequest) GetKeepDue() bool {
+	if x != nil {
+		return x.KeepDue
+	}
+	return false
+}
+
+func (x *CreateScheduleRequest) GetCron() string {
+	if x != nil {
+		return x.Cron
+	}
+	return ""
+}
+
+func (x *CreateScheduleRequest) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
+func (x *CreateScheduleRequest) GetIfAbsent() bool {
+	if x != nil {
+		return x.IfAbsent
+	}
+	return false
+}
+
+type CreateScheduleResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// False if a schedule with this name existed.
+	Created       bool `protobuf:"varint,1,opt,name=created,proto3" json:"created,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreateScheduleResponse) Reset() {
+	*x = CreateScheduleResponse{}
+	mi := &file_millrace_v1_streams_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreateScheduleResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreateScheduleResponse) ProtoMessage() {}
+
+func (x *CreateScheduleResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_streams_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreateScheduleResponse.ProtoReflect.Descriptor instead.
+func (*CreateScheduleResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *CreateScheduleResponse) GetCreated() bool {
+	if x != nil {
+		return x.Created
+	}
+	return false
+}
+
+type ListSchedulesRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	// The next of the previous page.
+	After string `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
+	// The maximum number of schedules to return. Default: 100.
+	Count         int32 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListSchedulesRequest) Reset() {
+	*x = ListSchedulesRequest{}
+	mi := &file_millrace_v1_streams_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListSchedulesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListSchedulesRequest) ProtoMessage() {}
+
+func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_streams_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
+func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *ListSchedulesRequest) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *ListSchedulesRequest) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+func (x *ListSchedulesRequest) GetCount() int32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+type ListSchedulesResponse struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Schedules []*Schedule            `protobuf:"bytes,1,rep,name=schedules,proto3" json:"schedules,omitempty"`
+	// Pass this as after for the next page. Empty if there are no more schedules.
+	Next          string `protobuf:"bytes,2,opt,name=next,proto3" json:"next,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListSchedulesResponse) Reset() {
+	*x = ListSchedulesResponse{}
+	mi := &file_millrace_v1_streams_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListSchedulesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListSchedulesResponse) ProtoMessage() {}
+
+func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_streams_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
+func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *ListSchedulesResponse) GetSchedules() []*Schedule {
+	if x != nil {
+		return x.Schedules
+	}
+	return nil
+}
+
+func (x *ListSchedulesResponse) GetNext() string {
+	if x != nil {
+		return x.Next
+	}
+	return ""
+}
+
+// An entry that is appended when it is due.
+type Schedule struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Name   string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Fields []*Field               `protobuf:"bytes,2,rep,name=fields,proto3" json:"fields,omitempty"`
+	// The next due time, in Unix milliseconds.
+	DueMs int64 `protobuf:"varint,3,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
+	// The interval, or the rule and its zone, of a schedule that repeats.
+	EveryMs       int64  `protobuf:"varint,4,opt,name=every_ms,json=everyMs,proto3" json:"every_ms,omitempty"`
+	Cron          string `protobuf:"bytes,5,opt,name=cron,proto3" json:"cron,omitempty"`
+	TimeZone      string `protobuf:"bytes,6,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Schedule) Reset() {
+	*x = Schedule{}
+	mi := &file_millrace_v1_streams_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Schedule) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Schedule) ProtoMessage() {}
+
+func (x *Schedule) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_streams_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Schedule.ProtoReflect.Descriptor instead.
+func (*Schedule) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *Schedule) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Schedule) GetFields() []*Field {
+	if x != nil {
+		return x.Fields
+	}
+	return nil
+}
+
+func (x *Schedule) GetDueMs() int64 {
+	if x != nil {
+		return x.DueMs
+	}
+	return 0
+}
+
+func (x *Schedule) GetEveryMs() int64 {
+	if x != nil {
+		return x.EveryMs
+	}
+	return 0
+}
+
+func (x *Schedule) GetCron() string {
+	if x != nil {
+		return x.Cron
+	}
+	return ""
+}
+
+func (x *Schedule) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
+type CancelScheduleRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stream        string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CancelScheduleRequest) Reset() {
+	*x = CancelScheduleRequest{}
+	mi := &file_millrace_v1_streams_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CancelScheduleRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CancelScheduleRequest) ProtoMessage() {}
+
+func (x *CancelScheduleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_streams_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CancelScheduleRequest.ProtoReflect.Descriptor instead.
+func (*CancelScheduleRequest) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *CancelScheduleRequest) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *CancelScheduleRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type CancelScheduleResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// False if no schedule has this name, for example because its only entry was appended.
+	Canceled      bool `protobuf:"varint,1,opt,name=canceled,proto3" json:"canceled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CancelScheduleResponse) Reset() {
+	*x = CancelScheduleResponse{}
+	mi := &file_millrace_v1_streams_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CancelScheduleResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CancelScheduleResponse) ProtoMessage() {}
+
+func (x *CancelScheduleResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_millrace_v1_streams_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CancelScheduleResponse.ProtoReflect.Descriptor instead.
+func (*CancelScheduleResponse) Descriptor() ([]byte, []int) {
+	return file_millrace_v1_streams_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *CancelScheduleResponse) GetCanceled() bool {
+	if x != nil {
+		return x.Canceled
+	}
+	return false
+}
+
 var File_millrace_v1_streams_proto protoreflect.FileDescriptor
 
 const file_millrace_v1_streams_proto_rawDesc = "" +
@@ -1694,7 +2402,68 @@ const file_millrace_v1_streams_proto_rawDesc = "" +
 	"\x04slot\x18\x02 \x01(\x05R\x04slot\x12\x10\n" +
 	"\x03tag\x18\x03 \x01(\tR\x03tag\x12\x1c\n" +
 	"\tpartition\x18\x04 \x01(\x05R\tpartition\x12\x16\n" +
-	"\x06length\x18\x05 \x01(\x03R\x06length2\x84\a\n" +
+	"\x06length\x18\x05 \x01(\x03R\x06length\"\x8d\x03\n" +
+	"\tRetention\x12\"\n" +
+	"\n" +
+	"max_length\x18\x01 \x01(\x03H\x00R\tmaxLength\x88\x01\x01\x12 \n" +
+	"\tmax_bytes\x18\x02 \x01(\x03H\x01R\bmaxBytes\x88\x01\x01\x12!\n" +
+	"\n" +
+	"max_age_ms\x18\x03 \x01(\x03H\x02R\bmaxAgeMs\x88\x01\x01\x120\n" +
+	"\x11acknowledged_only\x18\x04 \x01(\bH\x03R\x10acknowledgedOnly\x88\x01\x01\x12(\n" +
+	"\rrefuse_length\x18\x05 \x01(\x03H\x04R\frefuseLength\x88\x01\x01\x12&\n" +
+	"\frefuse_bytes\x18\x06 \x01(\x03H\x05R\vrefuseBytes\x88\x01\x01\x12 \n" +
+	"\tper_shard\x18\a \x01(\bH\x06R\bperShard\x88\x01\x01B\r\n" +
+	"\v_max_lengthB\f\n" +
+	"\n" +
+	"_max_bytesB\r\n" +
+	"\v_max_age_msB\x14\n" +
+	"\x12_acknowledged_onlyB\x10\n" +
+	"\x0e_refuse_lengthB\x0f\n" +
+	"\r_refuse_bytesB\f\n" +
+	"\n" +
+	"_per_shard\"-\n" +
+	"\x13GetRetentionRequest\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\"|\n" +
+	"\x16UpdateRetentionRequest\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\x124\n" +
+	"\tretention\x18\x02 \x01(\v2\x16.millrace.v1.RetentionR\tretention\x12\x14\n" +
+	"\x05unset\x18\x03 \x03(\tR\x05unset\"\x19\n" +
+	"\x17UpdateRetentionResponse\"\xb0\x02\n" +
+	"\x15CreateScheduleRequest\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12*\n" +
+	"\x06fields\x18\x03 \x03(\v2\x12.millrace.v1.FieldR\x06fields\x12\x1e\n" +
+	"\bdelay_ms\x18\x04 \x01(\x03H\x00R\adelayMs\x88\x01\x01\x12\x0e\n" +
+	"\x02at\x18\x05 \x01(\tR\x02at\x12\x19\n" +
+	"\bevery_ms\x18\x06 \x01(\x03R\aeveryMs\x12\x19\n" +
+	"\bkeep_due\x18\a \x01(\bR\akeepDue\x12\x12\n" +
+	"\x04cron\x18\b \x01(\tR\x04cron\x12\x1b\n" +
+	"\ttime_zone\x18\t \x01(\tR\btimeZone\x12\x1b\n" +
+	"\tif_absent\x18\n" +
+	" \x01(\bR\bifAbsentB\v\n" +
+	"\t_delay_ms\"2\n" +
+	"\x16CreateScheduleResponse\x12\x18\n" +
+	"\acreated\x18\x01 \x01(\bR\acreated\"Z\n" +
+	"\x14ListSchedulesRequest\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x14\n" +
+	"\x05after\x18\x02 \x01(\tR\x05after\x12\x14\n" +
+	"\x05count\x18\x03 \x01(\x05R\x05count\"`\n" +
+	"\x15ListSchedulesResponse\x123\n" +
+	"\tschedules\x18\x01 \x03(\v2\x15.millrace.v1.ScheduleR\tschedules\x12\x12\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"\xad\x01\n" +
+	"\bSchedule\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12*\n" +
+	"\x06fields\x18\x02 \x03(\v2\x12.millrace.v1.FieldR\x06fields\x12\x15\n" +
+	"\x06due_ms\x18\x03 \x01(\x03R\x05dueMs\x12\x19\n" +
+	"\bevery_ms\x18\x04 \x01(\x03R\aeveryMs\x12\x12\n" +
+	"\x04cron\x18\x05 \x01(\tR\x04cron\x12\x1b\n" +
+	"\ttime_zone\x18\x06 \x01(\tR\btimeZone\"C\n" +
+	"\x15CancelScheduleRequest\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\"4\n" +
+	"\x16CancelScheduleResponse\x12\x1a\n" +
+	"\bcanceled\x18\x01 \x01(\bR\bcanceled2\xba\n" +
+	"\n" +
 	"\aStreams\x12A\n" +
 	"\x06Append\x12\x1a.millrace.v1.AppendRequest\x1a\x1b.millrace.v1.AppendResponse\x12P\n" +
 	"\vAppendBatch\x12\x1f.millrace.v1.AppendBatchRequest\x1a .millrace.v1.AppendBatchResponse\x12Q\n" +
@@ -1708,7 +2477,12 @@ const file_millrace_v1_streams_proto_rawDesc = "" +
 	"\x06Delete\x12 .millrace.v1.DeleteStreamRequest\x1a!.millrace.v1.DeleteStreamResponse\x12P\n" +
 	"\vCreateTopic\x12\x1f.millrace.v1.CreateTopicRequest\x1a .millrace.v1.CreateTopicResponse\x12M\n" +
 	"\n" +
-	"ListShards\x12\x1e.millrace.v1.ListShardsRequest\x1a\x1f.millrace.v1.ListShardsResponseB<Z:github.com/millrace-io/millrace/api/millrace/v1;millracev1b\x06proto3"
+	"ListShards\x12\x1e.millrace.v1.ListShardsRequest\x1a\x1f.millrace.v1.ListShardsResponse\x12H\n" +
+	"\fGetRetention\x12 .millrace.v1.GetRetentionRequest\x1a\x16.millrace.v1.Retention\x12\\\n" +
+	"\x0fUpdateRetention\x12#.millrace.v1.UpdateRetentionRequest\x1a$.millrace.v1.UpdateRetentionResponse\x12Y\n" +
+	"\x0eCreateSchedule\x12\".millrace.v1.CreateScheduleRequest\x1a#.millrace.v1.CreateScheduleResponse\x12V\n" +
+	"\rListSchedules\x12!.millrace.v1.ListSchedulesRequest\x1a\".millrace.v1.ListSchedulesResponse\x12Y\n" +
+	"\x0eCancelSchedule\x12\".millrace.v1.CancelScheduleRequest\x1a#.millrace.v1.CancelScheduleResponseB<Z:github.com/millrace-io/millrace/api/millrace/v1;millracev1b\x06proto3"
 
 var (
 	file_millrace_v1_streams_proto_rawDescOnce sync.Once
@@ -1722,76 +2496,101 @@ func file_millrace_v1_streams_proto_rawDescGZIP() []byte {
 	return file_millrace_v1_streams_proto_rawDescData
 }
 
-var file_millrace_v1_streams_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_millrace_v1_streams_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_millrace_v1_streams_proto_goTypes = []any{
-	(*AppendRequest)(nil),         // 0: millrace.v1.AppendRequest
-	(*AppendResponse)(nil),        // 1: millrace.v1.AppendResponse
-	(*AppendBatchRequest)(nil),    // 2: millrace.v1.AppendBatchRequest
-	(*NewEntry)(nil),              // 3: millrace.v1.NewEntry
-	(*AppendBatchResponse)(nil),   // 4: millrace.v1.AppendBatchResponse
-	(*AppendStreamResponse)(nil),  // 5: millrace.v1.AppendStreamResponse
-	(*ReadRequest)(nil),           // 6: millrace.v1.ReadRequest
-	(*ReadResponse)(nil),          // 7: millrace.v1.ReadResponse
-	(*FollowRequest)(nil),         // 8: millrace.v1.FollowRequest
-	(*FollowResponse)(nil),        // 9: millrace.v1.FollowResponse
-	(*ListStreamsRequest)(nil),    // 10: millrace.v1.ListStreamsRequest
-	(*ListStreamsResponse)(nil),   // 11: millrace.v1.ListStreamsResponse
-	(*StreamSummary)(nil),         // 12: millrace.v1.StreamSummary
-	(*StreamInfoRequest)(nil),     // 13: millrace.v1.StreamInfoRequest
-	(*StreamInfo)(nil),            // 14: millrace.v1.StreamInfo
-	(*TrimRequest)(nil),           // 15: millrace.v1.TrimRequest
-	(*TrimResponse)(nil),          // 16: millrace.v1.TrimResponse
-	(*DeleteEntriesRequest)(nil),  // 17: millrace.v1.DeleteEntriesRequest
-	(*DeleteEntriesResponse)(nil), // 18: millrace.v1.DeleteEntriesResponse
-	(*DeleteStreamRequest)(nil),   // 19: millrace.v1.DeleteStreamRequest
-	(*DeleteStreamResponse)(nil),  // 20: millrace.v1.DeleteStreamResponse
-	(*CreateTopicRequest)(nil),    // 21: millrace.v1.CreateTopicRequest
-	(*CreateTopicResponse)(nil),   // 22: millrace.v1.CreateTopicResponse
-	(*ListShardsRequest)(nil),     // 23: millrace.v1.ListShardsRequest
-	(*ListShardsResponse)(nil),    // 24: millrace.v1.ListShardsResponse
-	(*Shard)(nil),                 // 25: millrace.v1.Shard
-	(*Field)(nil),                 // 26: millrace.v1.Field
-	(*Failure)(nil),               // 27: millrace.v1.Failure
-	(*Entry)(nil),                 // 28: millrace.v1.Entry
+	(*AppendRequest)(nil),           // 0: millrace.v1.AppendRequest
+	(*AppendResponse)(nil),          // 1: millrace.v1.AppendResponse
+	(*AppendBatchRequest)(nil),      // 2: millrace.v1.AppendBatchRequest
+	(*NewEntry)(nil),                // 3: millrace.v1.NewEntry
+	(*AppendBatchResponse)(nil),     // 4: millrace.v1.AppendBatchResponse
+	(*AppendStreamResponse)(nil),    // 5: millrace.v1.AppendStreamResponse
+	(*ReadRequest)(nil),             // 6: millrace.v1.ReadRequest
+	(*ReadResponse)(nil),            // 7: millrace.v1.ReadResponse
+	(*FollowRequest)(nil),           // 8: millrace.v1.FollowRequest
+	(*FollowResponse)(nil),          // 9: millrace.v1.FollowResponse
+	(*ListStreamsRequest)(nil),      // 10: millrace.v1.ListStreamsRequest
+	(*ListStreamsResponse)(nil),     // 11: millrace.v1.ListStreamsResponse
+	(*StreamSummary)(nil),           // 12: millrace.v1.StreamSummary
+	(*StreamInfoRequest)(nil),       // 13: millrace.v1.StreamInfoRequest
+	(*StreamInfo)(nil),              // 14: millrace.v1.StreamInfo
+	(*TrimRequest)(nil),             // 15: millrace.v1.TrimRequest
+	(*TrimResponse)(nil),            // 16: millrace.v1.TrimResponse
+	(*DeleteEntriesRequest)(nil),    // 17: millrace.v1.DeleteEntriesRequest
+	(*DeleteEntriesResponse)(nil),   // 18: millrace.v1.DeleteEntriesResponse
+	(*DeleteStreamRequest)(nil),     // 19: millrace.v1.DeleteStreamRequest
+	(*DeleteStreamResponse)(nil),    // 20: millrace.v1.DeleteStreamResponse
+	(*CreateTopicRequest)(nil),      // 21: millrace.v1.CreateTopicRequest
+	(*CreateTopicResponse)(nil),     // 22: millrace.v1.CreateTopicResponse
+	(*ListShardsRequest)(nil),       // 23: millrace.v1.ListShardsRequest
+	(*ListShardsResponse)(nil),      // 24: millrace.v1.ListShardsResponse
+	(*Shard)(nil),                   // 25: millrace.v1.Shard
+	(*Retention)(nil),               // 26: millrace.v1.Retention
+	(*GetRetentionRequest)(nil),     // 27: millrace.v1.GetRetentionRequest
+	(*UpdateRetentionRequest)(nil),  // 28: millrace.v1.UpdateRetentionRequest
+	(*UpdateRetentionResponse)(nil), // 29: millrace.v1.UpdateRetentionResponse
+	(*CreateScheduleRequest)(nil),   // 30: millrace.v1.CreateScheduleRequest
+	(*CreateScheduleResponse)(nil),  // 31: millrace.v1.CreateScheduleResponse
+	(*ListSchedulesRequest)(nil),    // 32: millrace.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),   // 33: millrace.v1.ListSchedulesResponse
+	(*Schedule)(nil),                // 34: millrace.v1.Schedule
+	(*CancelScheduleRequest)(nil),   // 35: millrace.v1.CancelScheduleRequest
+	(*CancelScheduleResponse)(nil),  // 36: millrace.v1.CancelScheduleResponse
+	(*Field)(nil),                   // 37: millrace.v1.Field
+	(*Failure)(nil),                 // 38: millrace.v1.Failure
+	(*Entry)(nil),                   // 39: millrace.v1.Entry
 }
 var file_millrace_v1_streams_proto_depIdxs = []int32{
-	26, // 0: millrace.v1.AppendRequest.fields:type_name -> millrace.v1.Field
+	37, // 0: millrace.v1.AppendRequest.fields:type_name -> millrace.v1.Field
 	3,  // 1: millrace.v1.AppendBatchRequest.entries:type_name -> millrace.v1.NewEntry
-	26, // 2: millrace.v1.NewEntry.fields:type_name -> millrace.v1.Field
-	27, // 3: millrace.v1.AppendStreamResponse.failure:type_name -> millrace.v1.Failure
-	28, // 4: millrace.v1.ReadResponse.entries:type_name -> millrace.v1.Entry
-	28, // 5: millrace.v1.FollowResponse.entries:type_name -> millrace.v1.Entry
+	37, // 2: millrace.v1.NewEntry.fields:type_name -> millrace.v1.Field
+	38, // 3: millrace.v1.AppendStreamResponse.failure:type_name -> millrace.v1.Failure
+	39, // 4: millrace.v1.ReadResponse.entries:type_name -> millrace.v1.Entry
+	39, // 5: millrace.v1.FollowResponse.entries:type_name -> millrace.v1.Entry
 	12, // 6: millrace.v1.ListStreamsResponse.streams:type_name -> millrace.v1.StreamSummary
 	25, // 7: millrace.v1.ListShardsResponse.shards:type_name -> millrace.v1.Shard
-	0,  // 8: millrace.v1.Streams.Append:input_type -> millrace.v1.AppendRequest
-	2,  // 9: millrace.v1.Streams.AppendBatch:input_type -> millrace.v1.AppendBatchRequest
-	0,  // 10: millrace.v1.Streams.AppendStream:input_type -> millrace.v1.AppendRequest
-	6,  // 11: millrace.v1.Streams.Read:input_type -> millrace.v1.ReadRequest
-	8,  // 12: millrace.v1.Streams.Follow:input_type -> millrace.v1.FollowRequest
-	10, // 13: millrace.v1.Streams.List:input_type -> millrace.v1.ListStreamsRequest
-	13, // 14: millrace.v1.Streams.Info:input_type -> millrace.v1.StreamInfoRequest
-	15, // 15: millrace.v1.Streams.Trim:input_type -> millrace.v1.TrimRequest
-	17, // 16: millrace.v1.Streams.DeleteEntries:input_type -> millrace.v1.DeleteEntriesRequest
-	19, // 17: millrace.v1.Streams.Delete:input_type -> millrace.v1.DeleteStreamRequest
-	21, // 18: millrace.v1.Streams.CreateTopic:input_type -> millrace.v1.CreateTopicRequest
-	23, // 19: millrace.v1.Streams.ListShards:input_type -> millrace.v1.ListShardsRequest
-	1,  // 20: millrace.v1.Streams.Append:output_type -> millrace.v1.AppendResponse
-	4,  // 21: millrace.v1.Streams.AppendBatch:output_type -> millrace.v1.AppendBatchResponse
-	5,  // 22: millrace.v1.Streams.AppendStream:output_type -> millrace.v1.AppendStreamResponse
-	7,  // 23: millrace.v1.Streams.Read:output_type -> millrace.v1.ReadResponse
-	9,  // 24: millrace.v1.Streams.Follow:output_type -> millrace.v1.FollowResponse
-	11, // 25: millrace.v1.Streams.List:output_type -> millrace.v1.ListStreamsResponse
-	14, // 26: millrace.v1.Streams.Info:output_type -> millrace.v1.StreamInfo
-	16, // 27: millrace.v1.Streams.Trim:output_type -> millrace.v1.TrimResponse
-	18, // 28: millrace.v1.Streams.DeleteEntries:output_type -> millrace.v1.DeleteEntriesResponse
-	20, // 29: millrace.v1.Streams.Delete:output_type -> millrace.v1.DeleteStreamResponse
-	22, // 30: millrace.v1.Streams.CreateTopic:output_type -> millrace.v1.CreateTopicResponse
-	24, // 31: millrace.v1.Streams.ListShards:output_type -> millrace.v1.ListShardsResponse
-	20, // [20:32] is the sub-list for method output_type
-	8,  // [8:20] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	26, // 8: millrace.v1.UpdateRetentionRequest.retention:type_name -> millrace.v1.Retention
+	37, // 9: millrace.v1.CreateScheduleRequest.fields:type_name -> millrace.v1.Field
+	34, // 10: millrace.v1.ListSchedulesResponse.schedules:type_name -> millrace.v1.Schedule
+	37, // 11: millrace.v1.Schedule.fields:type_name -> millrace.v1.Field
+	0,  // 12: millrace.v1.Streams.Append:input_type -> millrace.v1.AppendRequest
+	2,  // 13: millrace.v1.Streams.AppendBatch:input_type -> millrace.v1.AppendBatchRequest
+	0,  // 14: millrace.v1.Streams.AppendStream:input_type -> millrace.v1.AppendRequest
+	6,  // 15: millrace.v1.Streams.Read:input_type -> millrace.v1.ReadRequest
+	8,  // 16: millrace.v1.Streams.Follow:input_type -> millrace.v1.FollowRequest
+	10, // 17: millrace.v1.Streams.List:input_type -> millrace.v1.ListStreamsRequest
+	13, // 18: millrace.v1.Streams.Info:input_type -> millrace.v1.StreamInfoRequest
+	15, // 19: millrace.v1.Streams.Trim:input_type -> millrace.v1.TrimRequest
+	17, // 20: millrace.v1.Streams.DeleteEntries:input_type -> millrace.v1.DeleteEntriesRequest
+	19, // 21: millrace.v1.Streams.Delete:input_type -> millrace.v1.DeleteStreamRequest
+	21, // 22: millrace.v1.Streams.CreateTopic:input_type -> millrace.v1.CreateTopicRequest
+	23, // 23: millrace.v1.Streams.ListShards:input_type -> millrace.v1.ListShardsRequest
+	27, // 24: millrace.v1.Streams.GetRetention:input_type -> millrace.v1.GetRetentionRequest
+	28, // 25: millrace.v1.Streams.UpdateRetention:input_type -> millrace.v1.UpdateRetentionRequest
+	30, // 26: millrace.v1.Streams.CreateSchedule:input_type -> millrace.v1.CreateScheduleRequest
+	32, // 27: millrace.v1.Streams.ListSchedules:input_type -> millrace.v1.ListSchedulesRequest
+	35, // 28: millrace.v1.Streams.CancelSchedule:input_type -> millrace.v1.CancelScheduleRequest
+	1,  // 29: millrace.v1.Streams.Append:output_type -> millrace.v1.AppendResponse
+	4,  // 30: millrace.v1.Streams.AppendBatch:output_type -> millrace.v1.AppendBatchResponse
+	5,  // 31: millrace.v1.Streams.AppendStream:output_type -> millrace.v1.AppendStreamResponse
+	7,  // 32: millrace.v1.Streams.Read:output_type -> millrace.v1.ReadResponse
+	9,  // 33: millrace.v1.Streams.Follow:output_type -> millrace.v1.FollowResponse
+	11, // 34: millrace.v1.Streams.List:output_type -> millrace.v1.ListStreamsResponse
+	14, // 35: millrace.v1.Streams.Info:output_type -> millrace.v1.StreamInfo
+	16, // 36: millrace.v1.Streams.Trim:output_type -> millrace.v1.TrimResponse
+	18, // 37: millrace.v1.Streams.DeleteEntries:output_type -> millrace.v1.DeleteEntriesResponse
+	20, // 38: millrace.v1.Streams.Delete:output_type -> millrace.v1.DeleteStreamResponse
+	22, // 39: millrace.v1.Streams.CreateTopic:output_type -> millrace.v1.CreateTopicResponse
+	24, // 40: millrace.v1.Streams.ListShards:output_type -> millrace.v1.ListShardsResponse
+	26, // 41: millrace.v1.Streams.GetRetention:output_type -> millrace.v1.Retention
+	29, // 42: millrace.v1.Streams.UpdateRetention:output_type -> millrace.v1.UpdateRetentionResponse
+	31, // 43: millrace.v1.Streams.CreateSchedule:output_type -> millrace.v1.CreateScheduleResponse
+	33, // 44: millrace.v1.Streams.ListSchedules:output_type -> millrace.v1.ListSchedulesResponse
+	36, // 45: millrace.v1.Streams.CancelSchedule:output_type -> millrace.v1.CancelScheduleResponse
+	29, // [29:46] is the sub-list for method output_type
+	12, // [12:29] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_millrace_v1_streams_proto_init() }
@@ -1801,13 +2600,15 @@ func file_millrace_v1_streams_proto_init() {
 	}
 	file_millrace_v1_types_proto_init()
 	file_millrace_v1_streams_proto_msgTypes[15].OneofWrappers = []any{}
+	file_millrace_v1_streams_proto_msgTypes[26].OneofWrappers = []any{}
+	file_millrace_v1_streams_proto_msgTypes[30].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_millrace_v1_streams_proto_rawDesc), len(file_millrace_v1_streams_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   26,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -19,18 +19,23 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Streams_Append_FullMethodName        = "/millrace.v1.Streams/Append"
-	Streams_AppendBatch_FullMethodName   = "/millrace.v1.Streams/AppendBatch"
-	Streams_AppendStream_FullMethodName  = "/millrace.v1.Streams/AppendStream"
-	Streams_Read_FullMethodName          = "/millrace.v1.Streams/Read"
-	Streams_Follow_FullMethodName        = "/millrace.v1.Streams/Follow"
-	Streams_List_FullMethodName          = "/millrace.v1.Streams/List"
-	Streams_Info_FullMethodName          = "/millrace.v1.Streams/Info"
-	Streams_Trim_FullMethodName          = "/millrace.v1.Streams/Trim"
-	Streams_DeleteEntries_FullMethodName = "/millrace.v1.Streams/DeleteEntries"
-	Streams_Delete_FullMethodName        = "/millrace.v1.Streams/Delete"
-	Streams_CreateTopic_FullMethodName   = "/millrace.v1.Streams/CreateTopic"
-	Streams_ListShards_FullMethodName    = "/millrace.v1.Streams/ListShards"
+	Streams_Append_FullMethodName          = "/millrace.v1.Streams/Append"
+	Streams_AppendBatch_FullMethodName     = "/millrace.v1.Streams/AppendBatch"
+	Streams_AppendStream_FullMethodName    = "/millrace.v1.Streams/AppendStream"
+	Streams_Read_FullMethodName            = "/millrace.v1.Streams/Read"
+	Streams_Follow_FullMethodName          = "/millrace.v1.Streams/Follow"
+	Streams_List_FullMethodName            = "/millrace.v1.Streams/List"
+	Streams_Info_FullMethodName            = "/millrace.v1.Streams/Info"
+	Streams_Trim_FullMethodName            = "/millrace.v1.Streams/Trim"
+	Streams_DeleteEntries_FullMethodName   = "/millrace.v1.Streams/DeleteEntries"
+	Streams_Delete_FullMethodName          = "/millrace.v1.Streams/Delete"
+	Streams_CreateTopic_FullMethodName     = "/millrace.v1.Streams/CreateTopic"
+	Streams_ListShards_FullMethodName      = "/millrace.v1.Streams/ListShards"
+	Streams_GetRetention_FullMethodName    = "/millrace.v1.Streams/GetRetention"
+	Streams_UpdateRetention_FullMethodName = "/millrace.v1.Streams/UpdateRetention"
+	Streams_CreateSchedule_FullMethodName  = "/millrace.v1.Streams/CreateSchedule"
+	Streams_ListSchedules_FullMethodName   = "/millrace.v1.Streams/ListSchedules"
+	Streams_CancelSchedule_FullMethodName  = "/millrace.v1.Streams/CancelSchedule"
 )
 
 // StreamsClient is the client API for Streams service.
@@ -66,6 +71,17 @@ type StreamsClient interface {
 	CreateTopic(ctx context.Context, in *CreateTopicRequest, opts ...grpc.CallOption) (*CreateTopicResponse, error)
 	// Returns the shards of a topic.
 	ListShards(ctx context.Context, in *ListShardsRequest, opts ...grpc.CallOption) (*ListShardsResponse, error)
+	// Returns the limits on what a stream keeps and accepts.
+	GetRetention(ctx context.Context, in *GetRetentionRequest, opts ...grpc.CallOption) (*Retention, error)
+	// Changes the named limits of a stream, and keeps the others.
+	UpdateRetention(ctx context.Context, in *UpdateRetentionRequest, opts ...grpc.CallOption) (*UpdateRetentionResponse, error)
+	// Schedules an entry to be appended later, once or repeatedly. It replaces a schedule with the same name, and creates the stream if
+	// it does not exist.
+	CreateSchedule(ctx context.Context, in *CreateScheduleRequest, opts ...grpc.CallOption) (*CreateScheduleResponse, error)
+	// Returns the schedules of a stream, in the order in which they are due.
+	ListSchedules(ctx context.Context, in *ListSchedulesRequest, opts ...grpc.CallOption) (*ListSchedulesResponse, error)
+	// Cancels a schedule. Entries that it has appended stay in the stream.
+	CancelSchedule(ctx context.Context, in *CancelScheduleRequest, opts ...grpc.CallOption) (*CancelScheduleResponse, error)
 }
 
 type streamsClient struct {
@@ -208,6 +224,56 @@ func (c *streamsClient) ListShards(ctx context.Context, in *ListShardsRequest, o
 	return out, nil
 }
 
+func (c *streamsClient) GetRetention(ctx context.Context, in *GetRetentionRequest, opts ...grpc.CallOption) (*Retention, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Retention)
+	err := c.cc.Invoke(ctx, Streams_GetRetention_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *streamsClient) UpdateRetention(ctx context.Context, in *UpdateRetentionRequest, opts ...grpc.CallOption) (*UpdateRetentionResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(UpdateRetentionResponse)
+	err := c.cc.Invoke(ctx, Streams_UpdateRetention_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *streamsClient) CreateSchedule(ctx context.Context, in *CreateScheduleRequest, opts ...grpc.CallOption) (*CreateScheduleResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CreateScheduleResponse)
+	err := c.cc.Invoke(ctx, Streams_CreateSchedule_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *streamsClient) ListSchedules(ctx context.Context, in *ListSchedulesRequest, opts ...grpc.CallOption) (*ListSchedulesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListSchedulesResponse)
+	err := c.cc.Invoke(ctx, Streams_ListSchedules_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *streamsClient) CancelSchedule(ctx context.Context, in *CancelScheduleRequest, opts ...grpc.CallOption) (*CancelScheduleResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CancelScheduleResponse)
+	err := c.cc.Invoke(ctx, Streams_CancelSchedule_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // StreamsServer is the server API for Streams service.
 // All implementations must embed UnimplementedStreamsServer
 // for forward compatibility.
@@ -241,6 +307,17 @@ type StreamsServer interface {
 	CreateTopic(context.Context, *CreateTopicRequest) (*CreateTopicResponse, error)
 	// Returns the shards of a topic.
 	ListShards(context.Context, *ListShardsRequest) (*ListShardsResponse, error)
+	// Returns the limits on what a stream keeps and accepts.
+	GetRetention(context.Context, *GetRetentionRequest) (*Retention, error)
+	// Changes the named limits of a stream, and keeps the others.
+	UpdateRetention(context.Context, *UpdateRetentionRequest) (*UpdateRetentionResponse, error)
+	// Schedules an entry to be appended later, once or repeatedly. It replaces a schedule with the same name, and creates the stream if
+	// it does not exist.
+	CreateSchedule(context.Context, *CreateScheduleRequest) (*CreateScheduleResponse, error)
+	// Returns the schedules of a stream, in the order in which they are due.
+	ListSchedules(context.Context, *ListSchedulesRequest) (*ListSchedulesResponse, error)
+	// Cancels a schedule. Entries that it has appended stay in the stream.
+	CancelSchedule(context.Context, *CancelScheduleRequest) (*CancelScheduleResponse, error)
 	mustEmbedUnimplementedStreamsServer()
 }
 
@@ -286,6 +363,21 @@ func (UnimplementedStreamsServer) CreateTopic(context.Context, *CreateTopicReque
 }
 func (UnimplementedStreamsServer) ListShards(context.Context, *ListShardsRequest) (*ListShardsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListShards not implemented")
+}
+func (UnimplementedStreamsServer) GetRetention(context.Context, *GetRetentionRequest) (*Retention, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetRetention not implemented")
+}
+func (UnimplementedStreamsServer) UpdateRetention(context.Context, *UpdateRetentionRequest) (*UpdateRetentionResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method UpdateRetention not implemented")
+}
+func (UnimplementedStreamsServer) CreateSchedule(context.Context, *CreateScheduleRequest) (*CreateScheduleResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method CreateSchedule not implemented")
+}
+func (UnimplementedStreamsServer) ListSchedules(context.Context, *ListSchedulesRequest) (*ListSchedulesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListSchedules not implemented")
+}
+func (UnimplementedStreamsServer) CancelSchedule(context.Context, *CancelScheduleRequest) (*CancelScheduleResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method CancelSchedule not implemented")
 }
 func (UnimplementedStreamsServer) mustEmbedUnimplementedStreamsServer() {}
 func (UnimplementedStreamsServer) testEmbeddedByValue()                 {}
@@ -506,6 +598,96 @@ func _Streams_ListShards_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Streams_GetRetention_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetRetentionRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(StreamsServer).GetRetention(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Streams_GetRetention_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(StreamsServer).GetRetention(ctx, req.(*GetRetentionRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Streams_UpdateRetention_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(UpdateRetentionRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(StreamsServer).UpdateRetention(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Streams_UpdateRetention_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(StreamsServer).UpdateRetention(ctx, req.(*UpdateRetentionRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Streams_CreateSchedule_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CreateScheduleRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(StreamsServer).CreateSchedule(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Streams_CreateSchedule_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(StreamsServer).CreateSchedule(ctx, req.(*CreateScheduleRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Streams_ListSchedules_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListSchedulesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(StreamsServer).ListSchedules(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Streams_ListSchedules_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(StreamsServer).ListSchedules(ctx, req.(*ListSchedulesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Streams_CancelSchedule_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CancelScheduleRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(StreamsServer).CancelSchedule(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Streams_CancelSchedule_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(StreamsServer).CancelSchedule(ctx, req.(*CancelScheduleRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Streams_ServiceDesc is the grpc.ServiceDesc for Streams service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -552,6 +734,26 @@ var Streams_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListShards",
 			Handler:    _Streams_ListShards_Handler,
+		},
+		{
+			MethodName: "GetRetention",
+			Handler:    _Streams_GetRetention_Handler,
+		},
+		{
+			MethodName: "UpdateRetention",
+			Handler:    _Streams_UpdateRetention_Handler,
+		},
+		{
+			MethodName: "CreateSchedule",
+			Handler:    _Streams_CreateSchedule_Handler,
+		},
+		{
+			MethodName: "ListSchedules",
+			Handler:    _Streams_ListSchedules_Handler,
+		},
+		{
+			MethodName: "CancelSchedule",
+			Handler:    _Streams_CancelSchedule_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

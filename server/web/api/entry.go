@@ -105,10 +105,16 @@ func rangeEnd(text string) (string, error) {
 	return text, err
 }
 
+// ranged is a request with a range of positions.
+type ranged interface {
+	GetFrom() string
+	GetTo() string
+}
+
 // rangeOf returns the XRANGE bounds of a request.
-func rangeOf(r *millracev1.ReadRequest) (from, to string, err error) {
-	from, badFrom := rangeEnd(cmp.Or(r.From, "-"))
-	to, badTo := rangeEnd(cmp.Or(r.To, "+"))
+func rangeOf(r ranged) (from, to string, err error) {
+	from, badFrom := rangeEnd(cmp.Or(r.GetFrom(), "-"))
+	to, badTo := rangeEnd(cmp.Or(r.GetTo(), "+"))
 	return from, to, cmp.Or(badFrom, badTo)
 }
 

@@ -1,10 +1,12 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 
 	"google.golang.org/grpc/codes"
@@ -42,6 +44,25 @@ var codeOfStatus = map[int]codes.Code{
 
 // invalid returns an InvalidArgument error.
 func invalid(text string) error { return status.Error(codes.InvalidArgument, text) }
+
+var (
+	// optionName matches what an error reply may say for a field of a request.
+	optionName = regexp.MustCompile(`(the count of |the window \(ms\) of )?\b[A-Z]{2,}\b|dead-letter stream`)
+	// quotedValue matches the end of an error reply from the first value that it quotes.
+	quotedValue = regexp.MustCompile(`(?s) ['"].*`)
+)
+
+// withFieldNames replaces the options in an error reply with the fields of the request, as far as
+// fields has them. It returns other errors unchanged.
+func withFieldNames(err error, fields map[string]string) error {
+	if !redisconn.IsReply(err) || code(err) != codes.InvalidArgument {
+		return err
+	}
+	reply := redisconn.ReplyOf(err)
+	quoted := quotedValue.FindString(reply)
+	rename := func(option string) string { return cmp.Or(fields[option], option) }
+	return redisconn.Error(optionName.ReplaceAllStringFunc(strings.TrimSuffix(reply, quoted), rename) + quoted)
+}
 
 // tooLarge is the error for a request that exceeds the node's size limit.
 type tooLarge struct{ limit int }

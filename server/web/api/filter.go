@@ -12,14 +12,23 @@ import (
 // maxSearches limits how often one Read calls XQ.RANGE while it has found nothing.
 const maxSearches = 16
 
-// search calls XQ.RANGE with these arguments and filters. next is empty at the end of the range.
-func (s *streams) search(ctx context.Context, filters []string, args ...any) (found []*millracev1.Entry, next string, err error) {
+// appendFilters appends a FILTER option for each filter of the form field=pattern.
+func appendFilters(args []any, filters []string) ([]any, error) {
 	for _, f := range filters {
 		field, pattern, ok := strings.Cut(f, "=")
 		if !ok {
-			return nil, "", invalid("filter " + strconv.Quote(f) + " must have the form field=pattern")
+			return nil, invalid("filter " + strconv.Quote(f) + " must have the form field=pattern")
 		}
 		args = append(args, "FILTER", field, pattern)
+	}
+	return args, nil
+}
+
+// search calls XQ.RANGE with these arguments and filters. next is empty at the end of the range.
+func (s *streams) search(ctx context.Context, filters []string, args ...any) (found []*millracev1.Entry, next string, err error) {
+	args, err = appendFilters(args, filters)
+	if err != nil {
+		return nil, "", err
 	}
 	var entries []any
 	err = redisconn.Scan(s.do(ctx, "XQ.RANGE", args...), &next, &entries)

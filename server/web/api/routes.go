@@ -24,6 +24,11 @@ var Routes = []Route{
 	{"POST /v1/streams/{stream}/trim", "Streams", "Trim", "*"},
 	{"PUT /v1/streams/{stream}/topic", "Streams", "CreateTopic", "*"},
 	{"GET /v1/streams/{stream}/shards", "Streams", "ListShards", ""},
+	{"GET /v1/streams/{stream}/retention", "Streams", "GetRetention", ""},
+	{"POST /v1/streams/{stream}/retention", "Streams", "UpdateRetention", "*"},
+	{"GET /v1/streams/{stream}/schedules", "Streams", "ListSchedules", ""},
+	{"PUT /v1/streams/{stream}/schedules/{name}", "Streams", "CreateSchedule", "*"},
+	{"DELETE /v1/streams/{stream}/schedules/{name}", "Streams", "CancelSchedule", ""},
 
 	{"GET /v1/streams/{stream}/groups", "Groups", "List", ""},
 	{"GET /v1/streams/{stream}/groups/{group}", "Groups", "Info", ""},
@@ -37,6 +42,9 @@ var Routes = []Route{
 	{"PUT /v1/streams/{stream}/groups/{group}/position", "Groups", "SetPosition", "*"},
 	{"POST /v1/streams/{stream}/groups/{group}/pause", "Groups", "Pause", "*"},
 	{"POST /v1/streams/{stream}/groups/{group}/resume", "Groups", "Resume", "*"},
+	{"GET /v1/streams/{stream}/groups/{group}/settings", "Groups", "GetSettings", ""},
+	{"POST /v1/streams/{stream}/groups/{group}/settings", "Groups", "UpdateSettings", "*"},
+	{"POST /v1/streams/{stream}/groups/{group}/redrive", "Groups", "Redrive", "*"},
 
 	{"POST /v1/channels/{channel}/messages", "Messages", "Publish", "*"},
 	{"GET /v1/channels/{channels}/messages", "Messages", "Subscribe", ""},

@@ -23,6 +23,8 @@ func (a *API) checkSize(request any) error {
 		size += 2 * argumentOverhead * len(r.GetFields())
 	case interface{ GetIds() []string }:
 		size += argumentOverhead * len(r.GetIds())
+	case *millracev1.UpdateSettingsRequest:
+		size += 3 * argumentOverhead * (len(queueOptions) + len(r.Settings.GetFilter()))
 	case *millracev1.AppendBatchRequest:
 		for _, e := range r.Entries {
 			size += commandOverhead + entryOverhead(e.Fields, r.TtlMs)

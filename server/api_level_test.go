@@ -1,0 +1,31 @@
+//go:build !nohttp
+
+package server
+
+import (
+	"testing"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
+
+	api "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/testing/must"
+)
+
+func TestAPIListsSchedulesBelowTheLevelOfCron(t *testing.T) {
+	t.Parallel()
+	p := upgradedFrom(t, 4, onHTTP("127.0.0.1:0"))
+	conn, err := grpc.NewClient(p.http.addr(), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	must.OK(t, err)
+	defer conn.Close()
+	streams, fields := api.NewStreamsClient(conn), []*api.Field{{Name: "f"}}
+	_, err = streams.CreateSchedule(t.Context(), &api.CreateScheduleRequest{Stream: "a", Name: "c", Cron: "@daily", Fields: fields})
+	wantMentions(t, "a cron schedule", err, "cluster upgrade")
+	_, err = streams.CreateSchedule(t.Context(), &api.CreateScheduleRequest{Stream: "a", Name: "e", EveryMs: 3_600_000, Fields: fields})
+	must.OK(t, err)
+	list, err := streams.ListSchedules(t.Context(), &api.ListSchedulesRequest{Stream: "a"})
+	must.OK(t, err)
+	if len(list.Schedules) != 1 || list.Schedules[0].EveryMs != 3_600_000 {
+		t.Errorf("schedules %v", list)
+	}
+}

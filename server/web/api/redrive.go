@@ -1,0 +1,42 @@
+package api
+
+import (
+	"context"
+
+	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/redisconn"
+)
+
+func (g *groups) Redrive(ctx context.Context, r *millracev1.RedriveRequest) (*millracev1.RedriveResponse, error) {
+	count, err := countOr(r.Count, defaultCount)
+	if err != nil {
+		return nil, err
+	}
+	from, to, err := rangeOf(r)
+	if err != nil {
+		return nil, err
+	}
+	dead, err := g.deadLetterStream(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	response := new(millracev1.RedriveResponse)
+	reply := g.do(ctx, "XQ.REDRIVE", dead, r.Stream, r.Group, from, to, "COUNT", count)
+	err = redisconn.Scan(reply, &response.Next, &response.Moved)
+	if response.Next == beginning {
+		response.Next = ""
+	}
+	return response, withFieldNames(err, map[string]string{"COUNT": "count", "dead-letter stream": "dead_letter_stream"})
+}
+
+// deadLetterStream returns the stream from which a request moves dead letters.
+func (g *groups) deadLetterStream(ctx context.Context, r *millracev1.RedriveRequest) (string, error) {
+	if r.DeadLetterStream != "" {
+		return r.DeadLetterStream, nil
+	}
+	settings, err := g.settingsOf(ctx, r.Stream, r.Group)
+	if err == nil && settings.DeadLetterStream == nil {
+		err = invalid("the group has no dead-letter stream: to redrive from a former one, specify dead_letter_stream")
+	}
+	return settings.GetDeadLetterStream(), err
+}

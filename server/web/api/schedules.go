@@ -1,0 +1,137 @@
+package api
+
+import (
+	"context"
+	"encoding/base64"
+	"strconv"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+
+	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/redisconn"
+)
+
+// scheduleFields maps the options of XQ.SCHEDULE to the fields of a request.
+var scheduleFields = map[string]string{
+	"IN": "delay_ms", "AT": "at", "EVERY": "every_ms", "KEEPDUE": "keep_due", "CRON": "cron", "TZ": "time_zone",
+}
+
+func (s *streams) CreateSchedule(ctx context.Context, r *millracev1.CreateScheduleRequest) (*millracev1.CreateScheduleResponse, error) {
+	switch {
+	case r.Name == "":
+		return nil, invalid("a schedule must have a name")
+	case len(r.Fields) == 0:
+		return nil, invalid("fields must have at least one field")
+	}
+	args, err := appendTiming([]any{r.Stream, r.Name}, r)
+	if err != nil {
+		return nil, err
+	}
+	if r.IfAbsent {
+		args = append(args, "NX")
+	}
+	created, err := s.do(ctx, "XQ.SCHEDULE", appendFields(append(args, "*"), r.Fields)...).Int64()
+	return &millracev1.CreateScheduleResponse{Created: created == 1}, withFieldNames(err, scheduleFields)
+}
+
+// appendTiming appends the options of XQ.SCHEDULE that determine when an entry is due. The node
+// rejects the combinations that pass here, with errors that name their options.
+func appendTiming(args []any, r *millracev1.CreateScheduleRequest) ([]any, error) {
+	switch at, isTime, err := timeOf(r.At); {
+	case err != nil || r.At != "" && !isTime:
+		return nil, invalid("at must be a time with its zone, such as 2026-12-24T18:00:00Z, or Unix milliseconds")
+	case isTime && r.DelayMs != nil:
+		return nil, invalid("at cannot be combined with delay_ms")
+	case r.Cron == "*" || r.TimeZone == "*": // XQ.SCHEDULE would take it for the start of the fields
+		return nil, invalid(`cron must be a rule such as "0 9 * * mon-fri", and time_zone a name such as Europe/Berlin`)
+	case isTime:
+		args = append(args, "AT", at)
+	case r.DelayMs != nil:
+		args = append(args, "IN", *r.DelayMs)
+	case r.Cron == "" && r.EveryMs == 0:
+		return nil, invalid("specify when the entry is due, with delay_ms, at, every_ms or cron")
+	case r.Cron == "":
+		args = append(args, "IN", max(r.EveryMs, 0)) // an error must name every_ms
+	}
+	if r.EveryMs != 0 {
+		args = append(args, "EVERY", r.EveryMs)
+	}
+	if r.KeepDue {
+		args = append(args, "KEEPDUE")
+	}
+	if r.Cron != "" {
+		args = append(args, "CRON", r.Cron)
+	}
+	if r.TimeZone != "" {
+		args = append(args, "TZ", r.TimeZone)
+	}
+	return args, nil
+}
+
+func (s *streams) CancelSchedule(ctx context.Context, r *millracev1.CancelScheduleRequest) (*millracev1.CancelScheduleResponse, error) {
+	canceled, err := s.do(ctx, "XQ.CANCEL", r.Stream, r.Name).Int64()
+	return &millracev1.CancelScheduleResponse{Canceled: canceled > 0}, err
+}
+
+func (s *streams) ListSchedules(ctx context.Context, r *millracev1.ListSchedulesRequest) (*millracev1.ListSchedulesResponse, error) {
+	count, err := countOr(r.Count, defaultCount)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := s.scheduledAfter(ctx, r.Stream, r.After, count+1) // one extra row reveals whether there are more
+	if err != nil {
+		return nil, err
+	}
+	response := new(millracev1.ListSchedulesResponse)
+	size, last := 0, ""
+	for _, row := range rows {
+		one, cursor, err := scheduleOf(row)
+		if err != nil {
+			return nil, err
+		}
+		// Shards can have the same name and due time, and a cursor cannot point between those.
+		if (len(response.Schedules) >= count || size >= maxRead) && cursor != last {
+			response.Next = last
+			return response, nil
+		}
+		response.Schedules = append(response.Schedules, one)
+		size, last = size+len(one.Name)+sizeOf(one.Fields), cursor
+	}
+	if len(rows) > count {
+		response.Next = last
+	}
+	return response, nil
+}
+
+// scheduledAfter returns the rows of XQ.SCHEDULED after a cursor from scheduleOf, or the first ones.
+func (s *streams) scheduledAfter(ctx context.Context, stream, cursor string, count int) ([]any, error) {
+	due, encoded, found := strings.Cut(cursor, ".")
+	name, badName := base64.RawURLEncoding.DecodeString(encoded)
+	if _, badDue := strconv.ParseInt(due, 10, 64); cursor == "" {
+		due = "-"
+	} else if !found || badName != nil || badDue != nil {
+		return nil, invalid("after must be the next of an earlier response")
+	}
+	args := []any{stream, due, "+", "AFTER", name, "COUNT", count}
+	rows, err := s.do(ctx, "XQ.SCHEDULED", append(args, "WITHCRON")...).Slice()
+	if code(err) == codes.InvalidArgument { // below feature level 5, where no schedule has a cron rule
+		return s.do(ctx, "XQ.SCHEDULED", args...).Slice()
+	}
+	return rows, err
+}
+
+// scheduleOf converts a row of XQ.SCHEDULED. The cursor is its due time and its exact name.
+func scheduleOf(row any) (one *millracev1.Schedule, cursor string, err error) {
+	const withoutCron = 4
+	one = new(millracev1.Schedule)
+	var texts []any
+	targets := []any{&one.Name, &one.DueMs, &one.EveryMs, &texts, &one.Cron, &one.TimeZone}
+	if elements, _ := row.([]any); len(elements) == withoutCron {
+		targets = targets[:withoutCron]
+	}
+	err = redisconn.Scan(redisconn.Value(row), targets...)
+	cursor = strconv.FormatInt(one.DueMs, 10) + "." + base64.RawURLEncoding.EncodeToString([]byte(one.Name))
+	one.Name, one.Cron, one.Fields = textOf(one.Name), textOf(one.Cron), fieldsOf(texts)
+	return one, cursor, err
+}

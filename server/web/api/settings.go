@@ -1,0 +1,124 @@
+package api
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+// queueOptions and retentionOptions describe the messages QueueSettings and Retention.
+var (
+	queueOptions = options{
+		"ACKWAIT":      {"ack_wait_ms"},
+		"BACKOFF":      {"backoff_first_ms", "backoff_longest_ms"},
+		"DEADLETTER":   {"max_deliveries", "dead_letter_stream"},
+		"ORDERBY":      {"order_by"},
+		"BATCH":        {"batch"},
+		"FAIRBY":       {"fair_by"},
+		"KEYLIMIT":     {"key_limit"},
+		"PRIORITYBY":   {"priority_by"},
+		"MAXINFLIGHT":  {"max_in_flight"},
+		"RATE":         {"rate", "rate_window_ms"},
+		"KEYRATE":      {"key_rate", "key_rate_window_ms"},
+		"EXPIRE":       {"expire_ms"},
+		"EXCLUSIVE":    {"exclusive"},
+		"FILTER":       {"filter"},
+		"CONSUMERIDLE": {"consumer_idle_ms"},
+		"GROUPIDLE":    {"group_idle_ms"},
+		"PERSHARD":     {"per_shard"},
+	}
+	retentionOptions = options{
+		"MAXLEN":      {"max_length"},
+		"MAXBYTES":    {"max_bytes"},
+		"MAXAGE":      {"max_age_ms"},
+		"ACKED":       {"acknowledged_only"},
+		"REFUSE":      {"refuse_length"},
+		"REFUSEBYTES": {"refuse_bytes"},
+		"PERSHARD":    {"per_shard"},
+	}
+)
+
+// The default of BACKOFF, which XQ.INFO omits.
+const (
+	defaultBackoffFirst   int64 = 1000
+	defaultBackoffLongest int64 = 60_000
+)
+
+func (s *streams) GetRetention(ctx context.Context, r *millracev1.GetRetentionRequest) (*millracev1.Retention, error) {
+	info, err := s.do(ctx, "XQ.INFO", r.Stream).Result()
+	if err != nil {
+		return nil, err
+	}
+	retention := new(millracev1.Retention)
+	return retention, retentionOptions.decode(redisconn.FieldsOf(info).Strings("settings"), retention.ProtoReflect())
+}
+
+func (s *streams) UpdateRetention(ctx context.Context, r *millracev1.UpdateRetentionRequest) (*millracev1.UpdateRetentionResponse, error) {
+	err := s.alter(ctx, retentionOptions, r.Retention, r.Unset, r.Stream)
+	return &millracev1.UpdateRetentionResponse{}, err
+}
+
+func (g *groups) GetSettings(ctx context.Context, r *millracev1.GetSettingsRequest) (*millracev1.QueueSettings, error) {
+	settings, err := g.settingsOf(ctx, r.Stream, r.Group)
+	if err != nil {
+		return nil, err
+	}
+	for _, text := range []*string{settings.DeadLetterStream, settings.OrderBy, settings.FairBy, settings.PriorityBy} {
+		if text != nil {
+			*text = textOf(*text)
+		}
+	}
+	for i, filter := range settings.Filter {
+		settings.Filter[i] = textOf(filter)
+	}
+	return settings, nil
+}
+
+// settingsOf returns the settings of a group. Their strings may not be valid UTF-8.
+func (g *groups) settingsOf(ctx context.Context, stream, group string) (*millracev1.QueueSettings, error) {
+	info, err := g.do(ctx, "XQ.INFO", stream, group).Result()
+	if err != nil {
+		return nil, err
+	}
+	var words []string
+	for _, only := range redisconn.FieldsOf(info).Slice("groups") {
+		words = redisconn.FieldsOf(only).Strings("settings")
+	}
+	settings := new(millracev1.QueueSettings)
+	return settings, queueOptions.decode(words, settings.ProtoReflect())
+}
+
+func (g *groups) UpdateSettings(ctx context.Context, r *millracev1.UpdateSettingsRequest) (*millracev1.UpdateSettingsResponse, error) {
+	if halves := queueOptions.missingHalves(r.Settings.ProtoReflect()); len(halves) > 0 {
+		current, err := g.settingsOf(ctx, r.Stream, r.Group)
+		if err != nil {
+			return nil, err
+		}
+		known := &millracev1.QueueSettings{
+			BackoffFirstMs: new(defaultBackoffFirst), BackoffLongestMs: new(defaultBackoffLongest),
+			DeadLetterStream: new(overview.DeadLetterName(overview.Text(r.Stream))),
+		}
+		proto.Merge(known, current)
+		for _, h := range halves {
+			if !known.ProtoReflect().Has(h.missing) {
+				return nil, invalid(string(h.given.Name() + " needs " + h.missing.Name()))
+			}
+			r.Settings.ProtoReflect().Set(h.missing, known.ProtoReflect().Get(h.missing))
+		}
+	}
+	err := g.alter(ctx, queueOptions, r.Settings, r.Unset, r.Stream, "GROUP", r.Group)
+	return &millracev1.UpdateSettingsResponse{}, err
+}
+
+// alter runs XQ.ALTER for a stream, or with GROUP and its name for a group.
+func (a *API) alter(ctx context.Context, known options, settings proto.Message, unset []string, target ...any) error {
+	args, err := known.encode(settings.ProtoReflect(), unset)
+	if err != nil {
+		return err
+	}
+	return withFieldNames(a.do(ctx, "XQ.ALTER", append(target, args...)...).Err(), known.fieldNames())
+}
