@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/bench/load"
@@ -51,8 +52,8 @@ func followCases() []*testCase {
 }
 
 // An opener starts the i-th Follow call at the end of a stream, and returns once the call is established. next blocks until an entry
-// arrives.
-type opener func(ctx context.Context, i int, stream string) (next func() error, err error)
+// arrives. token is a read token, or "".
+type opener func(ctx context.Context, i int, stream, token string) (next func() error, err error)
 
 // follows are the Follow calls of one round.
 type follows struct {
@@ -82,7 +83,7 @@ func (f *follows) measure() ([]float64, error) {
 	memory, err := f.memory(f.n, func() (err error) {
 		opened, err = loadgen.Concurrently(openers, func(first int) error {
 			for i := first; i < f.n; i += openers {
-				next, err := f.open(ctx, i, f.streamOf(i))
+				next, err := f.open(ctx, i, f.streamOf(i), "")
 				if err != nil {
 					return err
 				}
@@ -140,7 +141,10 @@ func (j *job) dialFollows() (opener, func(), error) {
 			return nil, nil, err
 		}
 	}
-	open := func(ctx context.Context, i int, stream string) (func() error, error) {
+	open := func(ctx context.Context, i int, stream, token string) (func() error, error) {
+		if token != "" {
+			ctx = metadata.AppendToOutgoingContext(ctx, "authorization", "Bearer "+token)
+		}
 		s, err := millracev1.NewStreamsClient(conns[i%len(conns)]).Follow(ctx, &millracev1.FollowRequest{Stream: stream, After: "$"})
 		if err != nil {
 			return nil, err
@@ -161,8 +165,12 @@ func (j *job) dialFollows() (opener, func(), error) {
 // dialEvents returns an opener for server-sent events that uses one connection per call, as browsers do.
 func (j *job) dialEvents() (opener, func(), error) {
 	client := new(http.Client)
-	open := func(ctx context.Context, _ int, stream string) (func() error, error) {
-		r, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("http://%s/v1/streams/%s/follow?after=$", j.api, stream), nil)
+	open := func(ctx context.Context, _ int, stream, token string) (func() error, error) {
+		address := fmt.Sprintf("http://%s/v1/streams/%s/follow?after=$", j.api, stream)
+		if token != "" {
+			address += "&token=" + token
+		}
+		r, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 		if err != nil {
 			return nil, err
 		}

@@ -20,6 +20,10 @@ func (s *Session) identify(nc net.Conn) {
 		}
 	case *inProcessConn:
 		s.certified, s.info.name = nc.certifiedName(), nc.clientName()
+		if name := nc.tokenUser(); name != "" {
+			s.info.user = s.server.node.Users().Certified(name) // nil, and not the default user, if it is missing or disabled
+			return
+		}
 	}
 	if s.certified == "" || !s.server.limits.Load().CertifiedUsers {
 		return

@@ -14,8 +14,8 @@ import (
 // HTTP server for a browser. The connection is an ordinary client, except that maxclients and timeout do not apply.
 //
 // from and to are the addresses of the browser's connection. CLIENT LIST shows them, and protected mode checks them. from may
-// implement two optional methods: CertifiedName returns the common name of the browser's certificate, and ClientName returns the name
-// shown in CLIENT LIST.
+// implement three optional methods: CertifiedName returns the common name of the browser's certificate, ClientName returns the name
+// shown in CLIENT LIST, and TokenUser returns the user as which the connection is authenticated without a password.
 //
 // Dial blocks until Run is called, and returns ErrClosed once the server stops.
 func (srv *Server) Dial(ctx context.Context, from, to net.Addr) (net.Conn, error) {
@@ -83,6 +83,14 @@ func (c *inProcessConn) clientName() string {
 	from, _ := c.from.(inProcessAddr)
 	if named, ok := from.Addr.(interface{ ClientName() string }); ok {
 		return named.ClientName()
+	}
+	return ""
+}
+
+func (c *inProcessConn) tokenUser() string {
+	from, _ := c.from.(inProcessAddr)
+	if named, ok := from.Addr.(interface{ TokenUser() string }); ok {
+		return named.TokenUser()
 	}
 	return ""
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web"
+	"github.com/millrace-io/millrace/server/web/api"
 )
 
 // httpServer is the node's HTTP server. It is nil if the node does not listen for HTTP.
@@ -178,6 +179,19 @@ func (w webNode) Reserve(bytes int) bool {
 func (w webNode) Free(bytes int) { w.n.memory.free(bytes) }
 
 func (w webNode) CallRate() int { return w.n.live.Config().HTTPRate }
+
+func (w webNode) Tokens() api.TokenSettings {
+	c := w.n.live.Config()
+	if c.HTTPTokenKey == "" {
+		return api.TokenSettings{}
+	}
+	return api.TokenSettings{Keys: [2]string{c.HTTPTokenKey, c.HTTPTokenKeyAlternate}, User: c.HTTPTokenUser}
+}
+
+func (w webNode) MayReadAs(user, key string) bool {
+	u := w.n.users.Certified(user)
+	return u != nil && u.MayRead(key)
+}
 
 // Track implements api.Node: it calls changed once for each key that changes after it was passed to remember. It uses the
 // invalidations of client-side caching.

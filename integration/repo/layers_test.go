@@ -61,6 +61,7 @@ var restrictedImports = map[string][]string{
 	"golang.org/x/time":                       {"messaging/middleware", "server/web/api"},
 	"go.opentelemetry.io/otel":                {"messaging/telemetry"},
 	"github.com/HdrHistogram/hdrhistogram-go": {"bench", "cmd/millrace/loadtest"},
+	"github.com/golang-jwt/jwt":               {"server/web/readtoken", "examples/answer"},
 	"github.com/tidwall/gjson":                {"cmd/millrace/records"},
 	"github.com/expr-lang/expr":               {"messaging/bridge/expression"},
 	"go.yaml.in/yaml":                         {"server/config", "messaging/bridge/routes"},

@@ -43,6 +43,14 @@ func isHTTPAddr(value string) error {
 	return isAddrOrEmpty(value)
 }
 
+// isTokenKey accepts the empty string, or a key that is as long as HS256 requires (RFC 7518).
+func isTokenKey(value string) error {
+	if value != "" && len(value) < 32 {
+		return errors.New("must have at least 32 bytes: generate a key with ACL GENPASS")
+	}
+	return nil
+}
+
 // isJoin accepts a list of addresses, which may be empty, or joinWait.
 func isJoin(value string) error {
 	if value == joinWait {

@@ -73,6 +73,10 @@ type Config struct {
 	MetricsStreams   int
 	GroupMayLag      GroupLags
 
+	HTTPTokenKey          string
+	HTTPTokenKeyAlternate string
+	HTTPTokenUser         string
+
 	SentinelAddr     string
 	SentinelName     string
 	SentinelPassword string

@@ -110,6 +110,7 @@ func (l *Live) Match(pattern string) [][2]string {
 	var out [][2]string
 	for _, p := range parameters {
 		switch {
+		case p.setting != nil && p.setting.Secret:
 		case p.name == folded:
 			out = append(out, [2]string{pattern, l.value(p, c)})
 		case glob.Match(folded, p.name):

@@ -18,14 +18,14 @@ type parameter struct {
 	fixed   *fixed
 }
 
-// parameters lists all parameters that CONFIG GET shows, in declaration order, settings first.
+// parameters lists the parameters in declaration order, settings first. CONFIG GET shows all but the secret settings.
 var parameters = declareParameters()
 
 func declareParameters() []*parameter {
 	var out []*parameter
 	for i := range settings {
 		s := &settings[i]
-		if s.Secret {
+		if s.Secret && s.Change == Restart {
 			continue
 		}
 		out = append(out, &parameter{name: s.Name, setting: s})

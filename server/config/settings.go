@@ -356,6 +356,25 @@ var settings = []Setting{
 		field:  func(c *Config) any { return &c.HTTPRate },
 	},
 	{
+		Name: "http-token-key", Type: Text, Default: "", Group: GroupHTTP, Scope: Node, Change: Runtime, Secret: true,
+		Effect: "Key that signs [read tokens](../build/api.md#read-tokens), at least 32 bytes. Empty: tokens are disabled. Set it in the " +
+			"environment or the file.",
+		check: isTokenKey,
+		field: func(c *Config) any { return &c.HTTPTokenKey },
+	},
+	{
+		Name: "http-token-key-alternate", Type: Text, Default: "", Group: GroupHTTP, Scope: Node, Change: Runtime, Secret: true,
+		Effect: "A second key that is accepted while `http-token-key` is set, for key rotation.",
+		check:  isTokenKey,
+		field:  func(c *Config) any { return &c.HTTPTokenKeyAlternate },
+	},
+	{
+		Name: "http-token-user", Type: Text, Default: "default", Group: GroupHTTP, Scope: Node, Change: Runtime,
+		Effect: "ACL user whose permissions limit all read tokens. It must be enabled, and needs no password.",
+		check:  notEmpty,
+		field:  func(c *Config) any { return &c.HTTPTokenUser },
+	},
+	{
 		Name: "metrics-streams", Type: Int, Default: "1000", Group: GroupHTTP, Scope: Node, Change: Runtime,
 		Min: 0, Max: 100_000,
 		Effect: "Maximum number of streams with their own series in `/metrics`. Streams with lagging consumer groups come first, then those with " +

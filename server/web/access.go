@@ -7,6 +7,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/server/web/api"
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
 
@@ -31,6 +32,9 @@ func requireInfo(node host, next http.Handler) http.Handler {
 
 // authorize returns an error if the client that sent r may not run INFO. It runs the command with the client's address and login.
 func authorize(node host, r *http.Request) error {
+	if api.HasToken(node, r) {
+		return api.ErrTokenScope
+	}
 	v, err := loopback.FromRequest(node, r, loopback.BasicLogin(r))
 	if err != nil {
 		return err
@@ -65,6 +69,9 @@ func mayRead(node Node, r *http.Request) func(key string) bool {
 
 // open connects to the node on behalf of the client that requested a console page.
 func open(node host, r *http.Request, login *loopback.Login, name string) (*loopback.Conn, error) {
+	if api.HasToken(node, r) {
+		return nil, api.ErrTokenScope
+	}
 	v, err := loopback.FromRequest(node, r, login)
 	if err != nil {
 		return nil, err

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"github.com/millrace-io/millrace/server/web/loopback"
+	"github.com/millrace-io/millrace/server/web/readtoken"
 )
 
 // clientKey is the context key for the client of a call that has passed authentication and rate limiting.
@@ -27,16 +28,23 @@ func clientOf(ctx context.Context) loopback.Client {
 	return v
 }
 
-// grpcClient returns the client of a native gRPC call.
-func grpcClient(ctx context.Context) loopback.Client {
+// admitGRPC authenticates and rate-limits a native gRPC call, and returns the call's context.
+func (a *API) admitGRPC(ctx context.Context) (_ context.Context, err error) {
 	v := loopback.Client{From: &net.TCPAddr{}, To: &net.TCPAddr{}}
 	if p, ok := peer.FromContext(ctx); ok {
 		v.From, v.To = p.Addr, p.LocalAddr
 	}
-	if login := metadata.ValueFromIncomingContext(ctx, "authorization"); len(login) > 0 {
+	login := metadata.ValueFromIncomingContext(ctx, "authorization")
+	if tokens := bearerTokens(a.node, login); len(tokens) > 0 {
+		method, _ := grpc.Method(ctx)
+		ctx, v.Login, err = a.verifyToken(ctx, tokens, method)
+		if err != nil {
+			return nil, err
+		}
+	} else if len(login) > 0 {
 		v.Login = loopback.BasicLogin(&http.Request{Header: http.Header{"Authorization": login}})
 	}
-	return v
+	return a.admitCall(ctx, v)
 }
 
 // admitCall admits a call if its client may run commands and is within http-rate. It runs before the request is read, and returns the
@@ -59,6 +67,11 @@ func (a *API) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, r
 	if err := a.checkSize(request); err != nil {
 		return nil, statusOf(err)
 	}
+	if grant := grantOf(ctx); grant != nil {
+		if _, err := checkScope(grant, request); err != nil {
+			return nil, statusOf(err)
+		}
+	}
 	response, err := run(ctx, request)
 	if err != nil {
 		return nil, statusOf(err)
@@ -75,9 +88,14 @@ func (a *API) stream(service any, s grpc.ServerStream, run grpc.StreamHandler) e
 	ctx, cancel := context.WithCancelCause(s.Context())
 	defer cancel(nil)
 	defer context.AfterFunc(a.serving, func() { cancel(loopback.ErrUnavailable) })()
-	err := run(service, &checkedStream{s, ctx, a})
-	if err != nil && errors.Is(context.Cause(ctx), loopback.ErrUnavailable) {
-		err = loopback.ErrUnavailable
+	call := &checkedStream{ServerStream: s, ctx: ctx, cancel: cancel, api: a, grant: grantOf(ctx)}
+	if call.grant != nil {
+		defer a.tokenFollows.drop(call)
+	}
+	err := run(service, call)
+	var refused *loopback.Refused
+	if err != nil && errors.As(context.Cause(ctx), &refused) {
+		err = refused
 	}
 	if err != nil {
 		return statusOf(err)
@@ -100,11 +118,13 @@ func (a *API) EndStreams(ctx context.Context) {
 	}
 }
 
-// checkedStream is a stream that has a cancelable context and checks the size of each request.
+// checkedStream is a stream that has a cancelable context and checks the size of each request, and its token's scope.
 type checkedStream struct {
 	grpc.ServerStream
-	ctx context.Context
-	api *API
+	ctx    context.Context
+	cancel context.CancelCauseFunc
+	api    *API
+	grant  *readtoken.Grant // nil without a read token
 }
 
 func (s *checkedStream) Context() context.Context { return s.ctx }
@@ -113,6 +133,13 @@ func (s *checkedStream) Context() context.Context { return s.ctx }
 func (s *checkedStream) RecvMsg(request any) error {
 	if err := s.ServerStream.RecvMsg(request); err != nil {
 		return err
+	}
+	if s.grant != nil {
+		stream, err := checkScope(s.grant, request)
+		if err != nil {
+			return err
+		}
+		s.api.tokenFollows.add(s, stream)
 	}
 	return s.api.checkSize(request)
 }

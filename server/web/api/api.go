@@ -35,6 +35,10 @@ type Node interface {
 	Free(bytes int)
 	// CallRate returns the maximum number of calls per second for each user and address; 0 means no limit.
 	CallRate() int
+	// Tokens returns the current settings for read tokens.
+	Tokens() TokenSettings
+	// MayReadAs reports whether a user exists, is enabled and may read a key.
+	MayReadAs(user, key string) bool
 	// Track starts tracking keys. After each remember(key), it calls changed once, on the next change to that key. changed("") means
 	// that any key may have changed. changed must neither block nor call remember.
 	Track(changed func(key string)) (remember func(key string), stop func())
@@ -51,6 +55,8 @@ type API struct {
 	plain   plainStreams
 	server  *grpc.Server
 
+	tokenFollows tokenFollows
+
 	streams sync.RWMutex    // read-locked by each streaming call
 	serving context.Context // canceled by stop, which ends the streaming calls
 	stop    context.CancelFunc
@@ -60,6 +66,7 @@ type API struct {
 // rejects the call by returning an error.
 func New(node Node, admit func(from net.Addr) error, logger *slog.Logger) *API {
 	a := &API{node: node, admit: admit, logger: logger, pool: pool{node: node, callers: map[callerKey]*caller{}}, changes: changes{node: node, waiting: map[string]map[*waiter]struct{}{}}}
+	a.tokenFollows.node = node
 	a.serving, a.stop = context.WithCancel(context.Background())
 	a.server = grpc.NewServer(
 		grpc.MaxConcurrentStreams(maxStreams), grpc.NumStreamWorkers(workers),
@@ -122,7 +129,11 @@ func (a *API) do(ctx context.Context, name string, args ...any) *redis.Cmd {
 // still be using cmd.
 func (a *API) process(ctx context.Context, cmd redis.Cmder) error {
 	for {
-		p, err := a.pool.pipe(ctx, clientOf(ctx), laneOf(cmd))
+		v, err := a.currentClient(ctx)
+		if err != nil {
+			return err
+		}
+		p, err := a.pool.pipe(ctx, v, laneOf(cmd))
 		if err != nil {
 			return err
 		}

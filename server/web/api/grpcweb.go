@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"path"
 	"strconv"
 	"strings"
 	"time"
@@ -32,7 +31,7 @@ func (a *API) web(login func(*http.Request) *loopback.Login) http.Handler {
 		response := &webResponse{to: w, header: http.Header{}, kind: r.Header.Get("Content-Type")}
 		form, text := strings.CutPrefix(strings.TrimPrefix(response.kind, webType), webText)
 		response.text = text
-		ctx, err := a.admitHTTP(r, login(r), path.Base(r.URL.Path))
+		ctx, err := a.admitHTTP(r, login(r), tokensOf(a.node, r), r.URL.Path)
 		if err != nil {
 			response.refuse(err)
 			return

@@ -61,7 +61,10 @@ func openAPI(t *testing.T, services []service, failure protoreflect.MessageDescr
 			{"responses", object{{"Failure", response("Why the call failed.", "application/json", object{
 				{"type", "object"}, {"properties", object{{"error", answers.message(failure)}}}, {"required", []string{"error"}},
 			})}}},
-			{"securitySchemes", object{{"user", object{{"type", "http"}, {"scheme", "basic"}, {"description", "The name and password of an ACL user, as for AUTH."}}}}},
+			{"securitySchemes", object{
+				{"user", object{{"type", "http"}, {"scheme", "basic"}, {"description", "The name and password of an ACL user, as for AUTH."}}},
+				{"token", object{{"type", "http"}, {"scheme", "bearer"}, {"bearerFormat", "JWT"}, {"description", "A read token. It can also be the query parameter token."}}},
+			}},
 			{"schemas", answers.all()}, // last, when all referenced schemas are known
 		}},
 	})
@@ -92,6 +95,9 @@ func operation(c call, answers schemas) object {
 	o := object{
 		{"tags", []string{c.Service}}, {"operationId", strings.ToLower(c.Service) + c.Call},
 		{"summary", strings.TrimSuffix(first, ".")}, {"description", commentOf(c)},
+	}
+	if c.Service == "Streams" && (c.Call == "Read" || c.Call == "Follow") {
+		o = append(o, member{"security", []object{{}, {{"user", []string{}}}, {{"token", []string{}}}}})
 	}
 	var parameters []object
 	var body []protoreflect.FieldDescriptor

@@ -57,6 +57,9 @@ func (a *API) receive(ctx context.Context, into proto.Message) error {
 	if limit := a.node.MaxRequestSize(); size > limit {
 		return statusOf(&tooLarge{limit})
 	}
+	if size > smallBody && grantOf(ctx) != nil {
+		return errTokenRequestSize
+	}
 	if size <= smallBody {
 		body, err := from.Read(size)
 		if err != nil {

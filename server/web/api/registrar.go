@@ -72,7 +72,7 @@ func (r registrar) admit(ctx context.Context, call string) (context.Context, err
 	if _, admitted := clientFromContext(ctx); admitted || needsNoLogin(call) { // a gRPC-Web call has already been admitted
 		return ctx, nil
 	}
-	ctx, err := r.api.admitCall(ctx, grpcClient(ctx))
+	ctx, err := r.api.admitGRPC(ctx)
 	if err != nil {
 		return nil, statusOf(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,6 +44,7 @@ var statusCodes = map[codes.Code]int{
 // plainCall is a route of the HTTP/JSON API, with the gRPC method that it calls.
 type plainCall struct {
 	Route
+	method  string // the full gRPC name
 	request protoreflect.MessageType
 	unary   func(ctx context.Context, decode func(any) error) (any, error) // nil for a streaming call
 	stream  func(grpc.ServerStream) error
@@ -51,7 +53,7 @@ type plainCall struct {
 // find returns the method that a route calls.
 func (a *API) find(r Route, services map[string]service) (*plainCall, error) {
 	s := services[r.Service]
-	c := &plainCall{Route: r}
+	c := &plainCall{Route: r, method: "/" + s.ServiceName + "/" + r.Call}
 	for _, m := range s.Methods {
 		if m.MethodName == r.Call {
 			c.unary = func(ctx context.Context, decode func(any) error) (any, error) {
@@ -84,7 +86,11 @@ func (a *API) serve(c *plainCall, login func(*http.Request) *loopback.Login) htt
 			proto.Merge(into.(proto.Message), request.Interface())
 			return nil
 		}
-		ctx, err := a.admitHTTP(r, login(r), c.Call)
+		tokens := tokensOf(a.node, r)
+		if len(tokens) > 0 {
+			w = bearerResponse{w}
+		}
+		ctx, err := a.admitHTTP(r, login(r), tokens, c.method)
 		if err == nil {
 			err = a.read(c, r, request)
 		}
@@ -113,16 +119,23 @@ func (a *API) serve(c *plainCall, login func(*http.Request) *loopback.Login) htt
 }
 
 // admitHTTP authenticates and rate-limits an HTTP/1.1 call, and returns the call's context. On error, it returns the request's
-// context.
-func (a *API) admitHTTP(r *http.Request, login *loopback.Login, call string) (context.Context, error) {
-	if needsNoLogin(call) {
-		return r.Context(), nil
+// context. Read tokens take precedence over the login. method is the call's full gRPC name.
+func (a *API) admitHTTP(r *http.Request, login *loopback.Login, tokens []string, method string) (_ context.Context, err error) {
+	ctx := r.Context()
+	if needsNoLogin(path.Base(method)) {
+		return ctx, nil
+	}
+	if len(tokens) > 0 {
+		ctx, login, err = a.verifyHTTPToken(r, tokens, method)
+		if err != nil {
+			return r.Context(), err
+		}
 	}
 	v, err := loopback.FromRequest(a.node, r, login)
 	if err != nil {
 		return r.Context(), err
 	}
-	ctx, err := a.admitCall(r.Context(), v)
+	ctx, err = a.admitCall(ctx, v)
 	if err != nil {
 		return r.Context(), err
 	}
@@ -149,6 +162,7 @@ func (a *API) read(c *plainCall, r *http.Request, into protoreflect.Message) err
 	if err != nil {
 		return invalid("invalid query: " + err.Error())
 	}
+	query.Del(tokenParameter)
 	for name, values := range query {
 		f := fields.ByName(protoreflect.Name(name))
 		if f == nil || f.Message() != nil {

@@ -15,3 +15,11 @@ func (c clientAddr) ClientName() string { return c.name }
 
 // CertifiedName returns the name in the client's certificate, or "" if the client presented none.
 func (c clientAddr) CertifiedName() string { return c.client.CertifiedName() }
+
+// TokenUser returns the user for a client with a read token, or "" for any other client.
+func (c clientAddr) TokenUser() string {
+	if login := c.client.Login; login != nil && login.ByToken {
+		return login.user()
+	}
+	return ""
+}

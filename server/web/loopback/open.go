@@ -35,7 +35,12 @@ type Node interface {
 const replyTimeout = 30 * time.Second
 
 // Login is a client's user name and password.
-type Login struct{ User, Password string }
+type Login struct {
+	User, Password string
+	// ByToken is set if the caller has verified a read token, so no password is needed. The caller
+	// must restrict the commands to what the token permits.
+	ByToken bool
+}
 
 func (l *Login) user() string { return cmp.Or(l.User, "default") }
 
@@ -84,6 +89,8 @@ func (r *Refused) Error() string { return r.Reason }
 // ErrUnavailable is returned to all clients while the node is starting or shutting down.
 var ErrUnavailable = Refuse(http.StatusServiceUnavailable, "the node is starting or shutting down")
 
+var errTokenUser = Refuse(http.StatusForbidden, "the user in http-token-user is disabled or does not exist: enable it with ACL SETUSER")
+
 // Open connects to the node as a client that CLIENT LIST shows under name. A *Refused error describes what the client must do to be
 // accepted. If ctx is done first, Open returns ctx.Err(). A client that may not run any command is rejected.
 func Open(ctx context.Context, node Node, v Client, name string) (*Conn, error) {
@@ -103,7 +110,7 @@ func open(ctx context.Context, node Node, v Client, name string, probe bool) (*C
 	ctx, cancel := context.WithTimeout(ctx, replyTimeout)
 	defer cancel()
 	changes := node.UserChanges()
-	if v.Login != nil { // before Dial, so that delayed failed logins hold no file descriptors
+	if v.Login != nil && !v.Login.ByToken { // before Dial, so that delayed failed logins hold no file descriptors
 		if err := node.CheckLogin(ctx, v.From, v.To, v.Login.user(), v.Login.Password); err != nil {
 			return nil, AsRefused(err)
 		}
@@ -127,7 +134,7 @@ func open(ctx context.Context, node Node, v Client, name string, probe bool) (*C
 
 // authenticate logs in. If probe is set, it also sends PING to detect whether the node rejects the client.
 func (c *Conn) authenticate(ctx context.Context, login *Login, probe bool) error {
-	if login != nil {
+	if login != nil && !login.ByToken {
 		if err := c.Redis.Do(ctx, "AUTH", login.user(), login.Password).Err(); err != nil {
 			return AsRefused(err)
 		}
@@ -138,7 +145,10 @@ func (c *Conn) authenticate(ctx context.Context, login *Login, probe bool) error
 	err := c.Redis.Client.Ping(ctx).Err()
 	var refused *Refused
 	err = AsRefused(err)
-	if errors.As(err, &refused) || c.Redis.Err() != nil {
+	if errors.As(err, &refused) && refused.Status == http.StatusUnauthorized && login != nil && login.ByToken {
+		return errTokenUser
+	}
+	if refused != nil || c.Redis.Err() != nil {
 		return cmp.Or(err, c.Redis.Err())
 	}
 	return nil // a user who may not run PING may still run other commands

@@ -29,7 +29,7 @@ func BasicLogin(r *http.Request) *Login {
 	if !ok {
 		return nil
 	}
-	return &Login{user, password}
+	return &Login{User: user, Password: password}
 }
 
 // hostOf returns the name in a Host header, without the port.
