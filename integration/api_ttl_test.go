@@ -108,3 +108,19 @@ func TestAPIAppendSetsTTLOnlyWithAnEntry(t *testing.T) {
 		}
 	}
 }
+
+// FULL promises that nothing was added, so a batch that reaches the limit midway must not return it.
+func TestAPIBatchThatFillsAStreamIsNotReportedAsRejected(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	c, streams := p.client(), api.NewStreamsClient(grpcTo(t, p.console()))
+	doLines(t, c, "XADD jobs * f v; XQ.SET jobs REFUSE 2")
+	e := &api.NewEntry{Fields: fields("f", "v")}
+	for _, want := range []string{"only some entries", "FULL"} {
+		_, err := streams.AppendBatch(t.Context(), &api.AppendBatchRequest{Stream: "jobs", Entries: []*api.NewEntry{e, e}})
+		isRejected := status.Code(err) == grpccodes.ResourceExhausted
+		if isRejected != (want == "FULL") || !isRejected && !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}

@@ -28,12 +28,12 @@ func (s *streams) AppendBatch(ctx context.Context, r *millracev1.AppendBatchRequ
 		commands = append(commands, add)
 	}
 	if r.TtlMs != 0 { // on a topic, each of the commands fails
-		response, err := s.appendAtomically(ctx, commands)
+		response, err := s.appendTogether(ctx, commands)
 		return response, explainTTL(err)
 	}
 	stream := streamOfCaller{keyOf(clientOf(ctx), common), r.Stream}
 	if len(commands) == 1 || s.plain.has(stream, time.Now()) {
-		response, err := s.appendAtomically(ctx, commands)
+		response, err := s.appendTogether(ctx, commands)
 		if !isCrossSlot(err) { // otherwise nothing was added, and the name is now a topic
 			return response, err
 		}
@@ -46,7 +46,7 @@ func (s *streams) AppendBatch(ctx context.Context, r *millracev1.AppendBatchRequ
 		return s.appendByShard(ctx, commands, indexesByShard(r.Entries, topic.Spec{Shards: int(l.shards), Key: l.key}))
 	}
 	s.plain.add(stream, time.Now())
-	response, err := s.appendAtomically(ctx, commands)
+	response, err := s.appendTogether(ctx, commands)
 	if isCrossSlot(err) { // a topic after all
 		return nil, cmp.Or(l.hidden, err)
 	}
@@ -55,22 +55,13 @@ func (s *streams) AppendBatch(ctx context.Context, r *millracev1.AppendBatchRequ
 
 func isCrossSlot(err error) bool { return err != nil && strings.Contains(err.Error(), "CROSSSLOT") }
 
-func (s *streams) appendAtomically(ctx context.Context, commands []command) (*millracev1.AppendBatchResponse, error) {
-	replies, err := s.transact(ctx, commands)
-	if err != nil {
-		return nil, err
+// appendTogether runs all commands in one transaction.
+func (s *streams) appendTogether(ctx context.Context, commands []command) (*millracev1.AppendBatchResponse, error) {
+	all := make([]int, len(commands))
+	for i := range all {
+		all[i] = i
 	}
-	ids, err := redisconn.Value(replies[0]).Slice()
-	if err != nil {
-		return nil, err
-	}
-	response := &millracev1.AppendBatchResponse{Ids: make([]string, len(ids))}
-	for i, id := range ids {
-		if response.Ids[i], err = redisconn.Value(id).Text(); err != nil {
-			return nil, err
-		}
-	}
-	return response, nil
+	return s.appendByShard(ctx, commands, [][]int{all})
 }
 
 // appendByShard runs one transaction for each list of indexes into commands.
@@ -98,10 +89,13 @@ func (s *streams) appendByShard(ctx context.Context, commands []command, lists [
 			changed = changed || err == nil
 		}
 	}
-	if failed != nil && changed {
+	if failed != nil && changed && len(commands) > 1 {
 		return nil, redisconn.Error("UNCERTAIN only some entries of the batch may have been added (" + failed.Error() + ")")
 	}
-	return response, failed
+	if failed != nil {
+		return nil, failed
+	}
+	return response, nil
 }
 
 // indexesByShard lists the indexes of the entries for each shard. An entry without the topic's KEY has its own list.
