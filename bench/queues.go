@@ -45,6 +45,19 @@ func queueCases() []*testCase {
 			measure: (*job).scheduleAll,
 		},
 		{
+			name: "queue/cron", title: "from the minute in which 100,000 cron schedules are due until all their entries are added", mode: always, rounds: 3,
+			metrics: []metric{{name: "in 10 streams", unit: "s", lower: true, limit: 5}, {name: "in 100,000 streams", unit: "s", lower: true, limit: 5}},
+			measure: func(j *job) ([]float64, error) {
+				n := j.scaled(10_000) * 10
+				few, err := j.cronAll(n, 10)
+				if err != nil {
+					return nil, err
+				}
+				many, err := j.cronAll(n, n)
+				return []float64{few.Seconds(), many.Seconds()}, err
+			},
+		},
+		{
 			name: "queue/idle", title: "what 10,000 work queues with all settings and no traffic add to an idle node: part of a core", mode: always, fresh: true,
 			metrics: []metric{{unit: "%", lower: true, limit: 1}},
 			measure: (*job).idleQueues,
@@ -136,6 +149,37 @@ func (j *job) scheduleAll() ([]float64, error) {
 	}
 	_, err = c.Do("DEL", stream)
 	return []float64{took.Seconds(), beside / quiet}, err
+}
+
+// cronAll spreads n cron schedules over a number of streams, and returns how long after their due time
+// the server has added all entries. The schedules have up to 1,344 distinct rules and zones.
+func (j *job) cronAll(n, streams int) (time.Duration, error) {
+	c, err := load.Dial(j.addr)
+	if err != nil {
+		return 0, err
+	}
+	defer c.Close()
+	key := func(i int) string { return fmt.Sprintf("cron:%07d", i%streams) }
+	zones := []string{"UTC", "Europe/Berlin", "America/New_York", "Asia/Tokyo"}
+	due := time.Now().Add(time.Duration(n)*100*time.Microsecond + time.Second + time.Minute).Truncate(time.Minute)
+	err = c.Pipeline(n, 1000, func(i int) []byte {
+		rule := fmt.Sprintf("%d * *,%d *,%d *", due.UTC().Minute(), 1+i/4%28, 1+i/112%12)
+		return load.Command("XQ.SCHEDULE", key(i), strconv.Itoa(i), "CRON", rule, "TZ", zones[i%4], "FROM", strconv.FormatInt(due.UnixMilli(), 10), "*", "f", payload)
+	})
+	if err != nil {
+		return 0, err
+	}
+	if time.Now().After(due) {
+		return 0, errors.New("it took too long to schedule the entries")
+	}
+	time.Sleep(time.Until(due))
+	for i := streams - 1; i >= 0; i -= max(streams/100, 1) { // a partition serves its streams in the order of their names
+		if err := awaitLength(c, key(i), n/streams); err != nil {
+			return 0, err
+		}
+	}
+	took := time.Since(due)
+	return took, c.Pipeline(streams, 1000, func(i int) []byte { return load.Command("DEL", key(i)) })
 }
 
 // awaitLength waits until a stream has n entries.

@@ -203,6 +203,26 @@ func TestCLIAsksBeforeItDeletesOrSkips(t *testing.T) {
 	})
 }
 
+func TestCLISchedulesByCron(t *testing.T) {
+	t.Parallel()
+	addr := serve(t, t.TempDir()).Addr
+	add := func(name string, flags ...string) []string {
+		return append([]string{"schedule", "add", "jobs", name, "f=v", "--addr", addr}, flags...)
+	}
+	prints(t, "in Europe/Berlin", add("digest", "--cron", "0 9 29 feb *", "--tz", "Europe/Berlin")...)
+	prints(t, "Scheduled", add("tick", "--every", "500s", "--keep-due")...)
+	prints(t, "for every 500 s", add("tick", "--every", "500s", "--keep-due")...)
+	prints(t, "0 9 29 feb * (Europe/Berlin)", "schedule", "list", "jobs", "--addr", addr)
+	for want, flags := range map[string][]string{
+		"cannot be combined": {"--cron", "@daily", "--every", "1h"}, "requires --cron": {"--in", "1h", "--tz", "UTC"},
+		"requires --every": {"--in", "1h", "--keep-due"}, "never fires": {"--cron", "0 0 30 2 *"},
+	} {
+		if out, err := run(t, add("wrong", flags...)...); err == nil || !strings.Contains(out, want) {
+			t.Errorf("%q: %v, %s", flags, err, out)
+		}
+	}
+}
+
 func TestCLIChangesNoMoreThanItSays(t *testing.T) {
 	onEachKind(t, "topic", func(sh *shell) {
 		server := &cliclient.Server{Notify: func(string) {}, Dial: func(addr string) (*redisconn.Conn, error) {

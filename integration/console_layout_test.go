@@ -57,6 +57,7 @@ func fillForLayout(t *testing.T, c *redis.Client) string {
 	mustDo(t, c, "ACL", "SETUSER", strings.Repeat(strings.Join(strings.Fields(hostile), ""), 20), "on", "~"+strings.Repeat("k", 300), "+@all")
 	mustDo(t, c, "XGROUP", "CREATE", hostile, hostile, "0")
 	mustDo(t, c, "XREADGROUP", "GROUP", hostile, hostile, "COUNT", "10000", "STREAMS", hostile, ">")
+	mustDo(t, c, "XQ.SCHEDULE", hostile, "cron", "CRON", "0,10,20,30,40,50 9-17 29 feb *", "TZ", "America/Argentina/Buenos_Aires", "*", "f", "v")
 	mustDo(t, c, "XQ.SCHEDULE", hostile, hostile, "IN", "9000000", "EVERY", "5000", "*", hostile, strings.Repeat(hostile, 100))
 	deadLetter := []any{"XADD", "dead", "*", "f", "v"}
 	for _, field := range []string{"stream", "group", "id", "consumer", "deliveries", "delivered", "reason", "error"} {

@@ -183,7 +183,8 @@ func TestImportOfExportedLines(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; TestImportFromARedis runs the same goroutines")
 	t.Parallel()
 	source, target := serve(t, t.TempDir()), serve(t, t.TempDir())
-	for _, line := range []string{"SET text v EX 7200", "RPUSH list a b", "XADD jobs 1-1 f v", "XQ.SCHEDULE jobs later IN 3600000 * task bill"} {
+	for _, line := range []string{"SET text v EX 7200", "RPUSH list a b", "XADD jobs 1-1 f v", "XQ.SCHEDULE jobs later IN 3600000 * task bill",
+		"XQ.SCHEDULE jobs yearly CRON @yearly TZ Europe/Berlin FROM 4102444800000 * task close"} {
 		mustDo(t, source.client(), anyOf(strings.Fields(line))...)
 	}
 	file := filepath.Join(t.TempDir(), "all.jsonl")
@@ -192,7 +193,7 @@ func TestImportOfExportedLines(t *testing.T) {
 	}
 	prints(t, "3 of 3 keys", "import", "--from", file, "--addr", target.Addr)
 	sameData(t, plainClient(t, source.Addr), plainClient(t, target.Addr))
-	if want, got := mustDo(t, source.client(), "XQ.SCHEDULED", "jobs", "-", "+"), mustDo(t, target.client(), "XQ.SCHEDULED", "jobs", "-", "+"); fmt.Sprint(got) != fmt.Sprint(want) {
+	if want, got := mustDo(t, source.client(), "XQ.SCHEDULED", "jobs", "-", "+", "WITHCRON"), mustDo(t, target.client(), "XQ.SCHEDULED", "jobs", "-", "+", "WITHCRON"); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("scheduled entries: got %v, want %v", got, want)
 	}
 }

@@ -43,6 +43,7 @@ func fillOrders(t *testing.T, c *redis.Client) []redis.XMessage {
 	do("XQ.PAUSE orders billing")
 	do("XQ.SCHEDULE orders later IN 3600000 * k 0")
 	do("XQ.SCHEDULE orders later IN 3600000 * k 1")
+	do("XQ.SCHEDULE orders yearly CRON @yearly TZ Europe/Berlin FROM 4102444800000 * k 1")
 	do("XADD dead * k 1")
 	do("DEBUG PACK")
 	return ordersOf(t, c)
@@ -137,7 +138,7 @@ func TestToolsTreatATopicAsOneKey(t *testing.T) {
 	})
 	t.Run("rdb", func(t *testing.T) {
 		out := prints(t, ": 2 keys", "export", "--from", in("backup"), "--to", in("dump.rdb"))
-		mentions(t, out, "become plain streams: 2", "XQ.SET settings: 1", "scheduled entries: 2", "which resume: 1")
+		mentions(t, out, "become plain streams: 2", "XQ.SET settings: 1", "scheduled entries: 3", "which resume: 1")
 		if n := isCopy(t, redistest.Start(t, "--dir", dir)); n > 0 {
 			mentions(t, out, fmt.Sprintf("deliver again: %d\n", n))
 		}
@@ -171,7 +172,7 @@ func TestToolsTreatATopicAsOneKey(t *testing.T) {
 		mustDo(t, c, "DEL", "dead")
 		imports("Imported 1 of 1", "backup", "--match", "dead")
 		sameReplies(t, c, source, "XPENDING orders billing", "XRANGE dead - +")
-		sameReplies(t, c, source, "XQ.SCHEDULED orders - +", "XLEN dead")
+		sameReplies(t, c, source, "XQ.SCHEDULED orders - + WITHCRON", "XLEN dead")
 		mentions(t, mustDo(t, c, "XQ.INFO", "orders"), "shards 4", "MAXLEN 1000")
 		mentions(t, mustDo(t, c, "XQ.INFO", "orders", "billing"), "DEADLETTER 5 dead", "MAXINFLIGHT 100")
 		if reply, err := c.Do(t.Context(), "XREADGROUP", "GROUP", "billing", "ann", "STREAMS", "orders", ">").Result(); err != redis.Nil {

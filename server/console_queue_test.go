@@ -202,6 +202,37 @@ func TestConsoleCancelsWhatIsScheduled(t *testing.T) {
 	}
 }
 
+func TestConsoleAddsCronSchedules(t *testing.T) {
+	p := start(t, newDisk(), onHTTP("auto"))
+	c, r := dial(t, p), p.reader(t, "")
+	c.do(t, "XQ.SCHEDULE jobs taken IN 3600000 EVERY 500000 * do mail")
+	form := func(name, rule string) string {
+		return "/stream?key=jobs&" + url.Values{"name": {name}, "cron": {rule}, "tz": {"Asia/Tokyo"}, "fields": {"do=<mail>"}}.Encode()
+	}
+	submit := func(path string) string {
+		page, sent := r.source(path, nil), url.Values{}
+		for _, m := range regexp.MustCompile(`/stream/cron[^>]*><input [^>]* value="([^"]*)"><input [^>]* value="([^"]*)"`).FindAllStringSubmatch(page, 1) {
+			sent = url.Values{"to": {html.UnescapeString(m[1])}, "command": {html.UnescapeString(m[2])}}
+		}
+		return r.open("/stream/cron?key=jobs", sent)
+	}
+	page := r.open(form("", "0 9 * * mon-fri"), nil)
+	if n := len(regexp.MustCompile(`<li>(Mon|Tue|Wed|Thu|Fri) [^<]* 09:00 JST`).FindAllString(page, -1)); n != 5 {
+		t.Errorf("%d next times in\n%s", n, page)
+	}
+	r.says(page, "repeats every 500 s", true)
+	page = r.open(form("a", "0 0 30 2 *"), nil)
+	r.says(page, "never fires", true)
+	r.says(page, `value="0 0 30 2 *"`, true)
+	page = submit(form("taken", "@daily"))
+	r.says(page, "taken is already scheduled", true)
+	r.says(page, "do=<mail></textarea>", true)
+	page = submit(form("taken", "@daily") + "&replace=on")
+	r.says(page, "Scheduled taken.", true)
+	r.says(page, "<bdi>@daily</bdi></code> in <bdi>Asia/Tokyo", true)
+	r.says(page, "do=<mail></textarea>", false)
+}
+
 func TestConsoleShowsDeliveryRules(t *testing.T) {
 	p := start(t, newDisk(), onHTTP("auto"))
 	c, r := dial(t, p), p.reader(t, "")

@@ -12,7 +12,7 @@ import (
 )
 
 // Under any fault, a work queue loses no job and never redelivers a finished job. A poison job becomes exactly one dead letter. A
-// scheduled job is added once.
+// scheduled job is added once, and so is each occurrence of a cron rule.
 func TestWorkQueuesUnderFaults(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim and TestPartitionsChangeUnderFaults run the same goroutines")
 	eachSeed(t, 1, func(t *testing.T, seed uint64) {
@@ -37,15 +37,22 @@ func (w *world) checkQueue(happens func() error) ([]string, error) {
 		return nil, err
 	}
 	q := &workload.Queue{Seed: w.seed, AckWait: 2 * time.Second, Jumps: w.jumps, Connect: func(rng *rand.Rand) (workload.Conn, error) { return w.connect(rng.IntN(w.nodes)) }}
-	if err := w.with(0, q.Create); err != nil {
+	crons := &cronTwins{w: w}
+	if err := errors.Join(w.with(0, q.Create), w.with(0, crons.create)); err != nil {
 		return nil, err
 	}
+	time.Sleep(time.Until(crons.first) - time.Duration(1+w.seed%4)*time.Second) // the occurrence falls among the faults
 	q.Start()
+	stopResending := crons.resend()
 	err := errors.Join(happens(), w.resumed())
 	if err == nil {
 		err = w.until(resumeIn, func() error { return w.with(0, q.Drain) })
 	}
 	q.Stop()
+	stopResending()
+	if err == nil {
+		err = w.until(time.Minute+resumeIn, func() error { return w.with(0, crons.check) })
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -20,6 +20,8 @@ type Scheduled struct {
 	Name    overview.Text   `json:"name"`
 	DueMs   int64           `json:"due_ms"`
 	EveryMs int64           `json:"every_ms"`
+	Cron    overview.Text   `json:"cron,omitempty"`
+	Zone    overview.Text   `json:"tz,omitempty"`
 	Fields  json.RawMessage `json:"fields"`
 }
 
@@ -39,7 +41,9 @@ func (l Schedule) String() string {
 	for _, s := range l.Scheduled {
 		every := ""
 		if s.EveryMs > 0 {
-			every = formatMillis(s.EveryMs)
+			every = overview.Interval(s.EveryMs)
+		} else if s.Cron != "" {
+			every = s.Cron.String() + " (" + s.Zone.String() + ")"
 		}
 		var fields jsonbytes.Fields
 		_ = fields.UnmarshalJSON(s.Fields) // ListScheduled has encoded them
@@ -50,12 +54,15 @@ func (l Schedule) String() string {
 
 // ListScheduled lists the entries that are due first.
 func (a *Admin) ListScheduled(ctx context.Context, stream string, limit int) (Schedule, error) {
-	rows, err := a.Do(ctx, "XQ.SCHEDULED", stream, "-", "+", "AFTER", "", "COUNT", limit+1).Slice()
+	do := func(args ...any) ([]any, error) {
+		return a.Do(ctx, append([]any{"XQ.SCHEDULED"}, args...)...).Slice()
+	}
+	rows, err := redisconn.ListScheduled(do, stream, "-", "+", "AFTER", "", "COUNT", limit+1)
 	l := Schedule{make([]Scheduled, min(len(rows), limit)), len(rows) > limit}
 	for i := range l.Scheduled {
 		s := &l.Scheduled[i]
 		var words []string
-		err = cmp.Or(err, redisconn.Scan(redisconn.Value(rows[i]), (*string)(&s.Name), &s.DueMs, &s.EveryMs, &words))
+		err = cmp.Or(err, redisconn.Scan(redisconn.Value(rows[i]), (*string)(&s.Name), &s.DueMs, &s.EveryMs, &words, (*string)(&s.Cron), (*string)(&s.Zone)))
 		var fields [][]byte
 		for _, word := range words {
 			fields = append(fields, []byte(word))
@@ -67,25 +74,51 @@ func (a *Admin) ListScheduled(ctx context.Context, stream string, limit int) (Sc
 
 // When is the timing of a scheduled entry.
 type When struct {
-	At        time.Time // if zero, In applies, by the server's clock
-	In, Every time.Duration
-	Replace   bool
+	At         time.Time // if zero, In applies, by the server's clock
+	In, Every  time.Duration
+	Cron, Zone string // if Cron is set, the fields above are ignored
+	Replace    bool
+	KeepDue    bool
+}
+
+// options returns the options of XQ.SCHEDULE.
+func (w When) options() (args []any) {
+	if !w.Replace {
+		args = append(args, "NX")
+	}
+	switch {
+	case w.Cron != "":
+		return append(args, "CRON", w.Cron, "TZ", w.Zone)
+	case w.At.IsZero():
+		args = append(args, "IN", w.In.Milliseconds())
+	default:
+		args = append(args, "AT", w.At.UnixMilli())
+	}
+	if w.Every != 0 {
+		args = append(args, "EVERY", w.Every.Milliseconds())
+	}
+	if w.KeepDue {
+		args = append(args, "KEEPDUE")
+	}
+	return args
+}
+
+// describe returns the result message. Only the server knows a due time that it computes or keeps.
+func (w When) describe(name string, replaced bool) Done {
+	switch {
+	case w.Cron != "":
+		return done(0, "Scheduled %q for %q in %s.", name, w.Cron, w.Zone)
+	case w.KeepDue && replaced:
+		return done(0, "Scheduled %q for every %s.", name, overview.Interval(w.Every.Milliseconds()))
+	case w.At.IsZero():
+		w.At = time.Now().Add(w.In)
+	}
+	return done(0, "Scheduled %q for %s.", name, w.At.Format(dueLayout))
 }
 
 // AddScheduled schedules an entry.
 func (a *Admin) AddScheduled(ctx context.Context, stream, name string, when When, fields []string) (Done, error) {
-	args := []any{"XQ.SCHEDULE", stream, name}
-	if !when.Replace {
-		args = append(args, "NX")
-	}
-	if when.At.IsZero() {
-		args, when.At = append(args, "IN", when.In.Milliseconds()), time.Now().Add(when.In)
-	} else {
-		args = append(args, "AT", when.At.UnixMilli())
-	}
-	if when.Every != 0 {
-		args = append(args, "EVERY", when.Every.Milliseconds())
-	}
+	args := append([]any{"XQ.SCHEDULE", stream, name}, when.options()...)
 	args = append(args, "*")
 	for _, text := range fields {
 		args = append(args, text)
@@ -105,7 +138,7 @@ func (a *Admin) AddScheduled(ctx context.Context, stream, name string, when When
 	case added == 0 && !when.Replace:
 		err = fmt.Errorf("%q is already scheduled: pass --replace to overwrite it", name)
 	}
-	return done(0, "Scheduled %q for %s.", name, when.At.Format(dueLayout)), err
+	return when.describe(name, added == 0), err
 }
 
 // isScheduledInTopic searches all shards, because the server keeps a name unique only within one.

@@ -109,7 +109,11 @@ func (l *lines) stream(s stream, entries iter.Seq2[streams.ID, [][]byte]) {
 		return true
 	})
 	s.Scheduled().Ascend(math.MinInt64, "", func(e *scheduled.Entry) bool {
-		l.write("scheduled", member{"name", e.Name}, member{"at", e.At}, member{"every", e.Every}, member{"fields", e.Fields})
+		var rule, zone member
+		if e.Cron != nil {
+			rule, zone = member{"cron", e.Cron.Rule}, member{"tz", e.Cron.Zone}
+		}
+		l.write("scheduled", member{"name", e.Name}, member{"at", e.At}, member{"every", e.Every}, rule, zone, member{"fields", e.Fields})
 		return true
 	})
 	l.loseProducers(s)

@@ -3,6 +3,7 @@ package export
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/millrace-io/millrace/internal/cron"
 	"github.com/millrace-io/millrace/internal/jsonbytes"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/streams"
@@ -149,6 +151,7 @@ type line struct {
 	Length                               *nonNegative
 	Key, Value, Field, Member, Score     jsonbytes.Text
 	Group, Consumer, Name, Source        jsonbytes.Text
+	Cron, TZ                             jsonbytes.Text
 	Fields                               jsonbytes.Fields
 	ID                                   *entryID
 	LastID                               *entryID `json:"last_id"`
@@ -207,7 +210,20 @@ func (l *line) check() error {
 	if l.DB > math.MaxInt32 {
 		return fmt.Errorf("database number %d is out of range", l.DB)
 	}
-	return nil
+	return l.checkCron()
+}
+
+func (l *line) checkCron() error {
+	switch {
+	case l.Cron == nil && l.TZ != nil:
+		return errors.New(`"tz" requires "cron"`)
+	case l.Cron == nil:
+		return nil
+	case l.Every != 0:
+		return errors.New(`"cron" cannot be combined with "every"`)
+	}
+	_, err := cron.Parse(string(l.Cron), string(l.TZ))
+	return err
 }
 
 // missing returns one of the required members that the line lacks, or "".
@@ -218,7 +234,7 @@ func (l *line) missing(required []string) string {
 	}{
 		{"key", l.Key != nil}, {"value", l.Value != nil}, {"field", l.Field != nil}, {"member", l.Member != nil}, {"score", l.Score != nil},
 		{"id", l.ID != nil}, {"last_id", l.LastID != nil}, {"last_delivered_id", l.LastDeliveredID != nil}, {"fields", l.Fields != nil},
-		{"group", l.Group != nil}, {"name", l.Name != nil}, {"at", l.At != 0}, {"source", l.Source != nil},
+		{"group", l.Group != nil}, {"name", l.Name != nil}, {"at", l.At != 0 || l.Cron != nil}, {"source", l.Source != nil},
 	} {
 		if !m.present && slices.Contains(required, m.name) {
 			return m.name
@@ -228,7 +244,15 @@ func (l *line) missing(required []string) string {
 }
 
 func (l *line) scheduleCommand() [][]byte {
-	command := [][]byte{[]byte("XQ.SCHEDULE"), l.Key, l.Name, []byte("AT"), fmt.Append(nil, l.At)}
+	command := [][]byte{[]byte("XQ.SCHEDULE"), l.Key, l.Name}
+	at := "AT"
+	if l.Cron != nil {
+		command = append(command, []byte("CRON"), l.Cron, []byte("TZ"), []byte(cmp.Or(string(l.TZ), "UTC")))
+		at = "FROM" // an occurrence between the export and the import is not lost
+	}
+	if l.At != 0 {
+		command = append(command, []byte(at), fmt.Append(nil, l.At))
+	}
 	if l.Every != 0 {
 		command = append(command, []byte("EVERY"), fmt.Append(nil, l.Every))
 	}

@@ -44,6 +44,12 @@ func (n *node) do(database int, args ...any) string {
 		r.Args = append(r.Args, fmt.Appendf(nil, "%s", arg))
 	}
 	r.Command, _ = n.table.Find(r.Args)
+	if prepare := r.Command.Prepare; prepare != nil {
+		var err error
+		if r.Args, err = prepare(r.Args, now); err != nil {
+			n.Fatal(err)
+		}
+	}
 	n.index++
 	n.machine.Begin(n.index, now)
 	reply, _ := n.machine.Apply(r, 0, nil)
@@ -115,6 +121,7 @@ func filledNode(t testing.TB) *node {
 		"XGROUP|CREATE|jobs|crew|0", "XREADGROUP|GROUP|crew|ann|COUNT|2|STREAMS|jobs|>", "XREADGROUP|GROUP|crew|ben|COUNT|1|STREAMS|jobs|>",
 		"XNACK|jobs|crew|FAIL|IDS|1|2-1", "XDEL|jobs|1-1|9-9", "XGROUP|CREATE|jobs|idle|0", "PEXPIREAT|jobs|4102444800000",
 		"XQ.SCHEDULE|jobs|later|AT|4102444800000|*|task|bill", "XQ.SCHEDULE|timer|often|IN|5000|EVERY|1000|*|f|v",
+		"XQ.SCHEDULE|timer|digest|CRON|0 9 * * mon-fri|TZ|Europe/Berlin|FROM|1600000000000|*|f|v",
 		"XGROUP|CREATE|empty|g|$|MKSTREAM", "XADD|last|18446744073709551615-18446744073709551615|f|v",
 		"FUNCTION|LOAD|#!lua name=a\nredis.register_function('f', function() return 1 end)",
 	} {
@@ -204,6 +211,10 @@ var wrongLines = map[string]string{
 	`{'type':'entry','key':'k','id':'1-0','fields':[['f']]}`:       "line 1: expected fields",
 	`{'type':'stream','key':'k','length':1,'last_id':'1-0'}`:       `line 1: stream "k" has "length" 1 but 0 entries`,
 	`{'type':'pending','key':'k','group':'g','id':'1-0'}`:          "line 1: a pending entry must follow",
+
+	`{'type':'scheduled','key':'k','name':'n','cron':'@daily','tz':'Berlin','fields':{'f':'v'}}`: "line 1: unknown time zone",
+	`{'type':'scheduled','key':'k','name':'n','cron':'@daily','every':1000,'fields':{'f':'v'}}`:  `line 1: "cron" cannot be combined`,
+	`{'type':'scheduled','key':'k','name':'n','at':1,'tz':'UTC','fields':{'f':'v'}}`:             `line 1: "tz" requires "cron"`,
 
 	`{'type':'string','key':'k','value':'a'}|{'type':'string','key':'k','value':'b'}`:                                   "line 2: key \"k\" already has a value in line 1",
 	`{'type':'list','key':'k','value':'a'}|{'type':'set','key':'k','member':'b'}`:                                       `line 2: key "k" is a list in line 1`,

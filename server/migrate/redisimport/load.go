@@ -69,7 +69,7 @@ func (n *Node) CheckTarget(ctx context.Context, parts []Part, o FileOptions) err
 				c.restore(name, l.payload)
 			}
 			if o.Scheduled.has(k) {
-				c.scheduled(name)
+				c.scheduled(name, o.Scheduled.withCron[dbKey{k.Database, name}])
 			}
 			return c.err
 		})}

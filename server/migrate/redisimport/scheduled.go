@@ -3,15 +3,22 @@ package redisimport
 import "github.com/millrace-io/millrace/rdb"
 
 // Scheduled holds the XQ.SCHEDULE commands of an export, which an RDB file can't represent.
-type Scheduled struct{ byStream map[dbKey][]command }
+type Scheduled struct {
+	byStream map[dbKey][]command
+	withCron map[dbKey]bool
+}
 
 // Add stores a command.
 func (s *Scheduled) Add(database int, args [][]byte) error {
 	if s.byStream == nil {
 		s.byStream = map[dbKey][]command{}
+		s.withCron = map[dbKey]bool{}
 	}
 	stream := dbKey{database, string(args[1])}
 	s.byStream[stream] = append(s.byStream[stream], newCommand(database, args))
+	if string(args[3]) == "CRON" {
+		s.withCron[stream] = true
+	}
 	return nil
 }
 

@@ -3,11 +3,13 @@ package redisimport
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/server/backup/merged"
 )
@@ -210,8 +212,8 @@ func (c *targetCheck) topic(t *merged.Topic) {
 	for _, dead := range deadLetterTopics(t) {
 		c.probe(name, call{"XADD", dead, invalid, "", ""})
 	}
-	if len(t.Scheduled()) > 0 {
-		c.scheduled(name)
+	if all := t.Scheduled(); len(all) > 0 {
+		c.scheduled(name, slices.ContainsFunc(all, func(e scheduled.Entry) bool { return e.Cron != nil }))
 	}
 	if c.space != nil {
 		for s := range t.Shards {
@@ -224,8 +226,12 @@ func (c *targetCheck) topic(t *merged.Topic) {
 	}
 }
 
-func (c *targetCheck) scheduled(name string) {
-	c.probe(name, call{"XQ.SCHEDULE", name, "", "AT", invalid, "*", "", ""})
+func (c *targetCheck) scheduled(name string, withCron bool) {
+	timing := "AT"
+	if withCron {
+		timing = "CRON"
+	}
+	c.probe(name, call{"XQ.SCHEDULE", name, "", timing, invalid, "*", "", ""})
 }
 
 // code checks the commands of loadCode.

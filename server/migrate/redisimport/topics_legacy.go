@@ -88,6 +88,9 @@ func (c *topicCopy) configure() error {
 	var calls []call
 	for _, e := range c.Scheduled() {
 		schedule := call{"XQ.SCHEDULE", c.Name, e.Name, "AT", e.At}
+		if e.Cron != nil {
+			schedule = call{"XQ.SCHEDULE", c.Name, e.Name, "CRON", e.Cron.Rule, "TZ", e.Cron.Zone, "FROM", e.At}
+		}
 		if e.Every != 0 {
 			schedule = append(schedule, "EVERY", e.Every)
 		}

@@ -111,6 +111,23 @@ func Short(seconds float64) string {
 	return Decimal(seconds/(24*3600)) + " days"
 }
 
+// Interval formats a configured duration without rounding, in the largest unit that divides it and
+// is smaller than it.
+func Interval(ms int64) string {
+	for _, unit := range []struct {
+		ms   int64
+		name string
+	}{{86_400_000, "days"}, {3_600_000, "h"}, {60_000, "min"}} {
+		if ms%unit.ms == 0 && ms > unit.ms {
+			return fmt.Sprintf("%d %s", ms/unit.ms, unit.name)
+		}
+	}
+	if ms%1000 == 0 {
+		return fmt.Sprintf("%d s", ms/1000)
+	}
+	return fmt.Sprintf("%d ms", ms)
+}
+
 // Clock formats a time of day in now's time zone. It includes the date if that differs from now's date.
 func Clock(at, now time.Time) string {
 	at = at.In(now.Location())

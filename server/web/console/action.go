@@ -40,6 +40,7 @@ var actions = map[string]action{
 	"/stream/trim":   withSubject(trimStream),
 	"/stream/remove": withSubject(deleteStream),
 	"/stream/cancel": withSubject(cancel),
+	"/stream/cron":   withSubject(addSchedule),
 	"/stream/keep":   withSubject(setPolicy),
 
 	"/letters/back":   withSubject(redrive),

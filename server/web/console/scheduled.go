@@ -12,9 +12,10 @@ import (
 // scheduled is an entry that will be added, once or repeatedly.
 type scheduled struct {
 	entry
-	Name  overview.Text
-	Due   int64   // Unix ms
-	Every float64 // seconds; 0 for a one-time entry
+	Name       overview.Text
+	Due        int64         // Unix ms
+	Every      string        // the interval; "" if there is none
+	Cron, Zone overview.Text // "" without a cron rule
 }
 
 // schedule is one page of scheduled entries.
@@ -34,8 +35,8 @@ func (r *request) schedule(p subject, s *overview.Stream) (*schedule, error) {
 		return nil, nil
 	}
 	q := r.URL.Query()
-	ask := []any{p.Stream, cmp.Or(q.Get("due"), "-"), "+", "AFTER", q.Get("behind"), "COUNT", maxScheduled}
-	all, err := r.do("XQ.SCHEDULED", ask...).Slice()
+	do := func(args ...any) ([]any, error) { return r.do("XQ.SCHEDULED", args...).Slice() }
+	all, err := redisconn.ListScheduled(do, p.Stream, cmp.Or(q.Get("due"), "-"), "+", "AFTER", q.Get("behind"), "COUNT", maxScheduled)
 	if isNoPerm(err) {
 		return nil, nil
 	}
@@ -48,11 +49,14 @@ func (r *request) schedule(p subject, s *overview.Stream) (*schedule, error) {
 		var name string
 		var every int64
 		var texts []any
-		if err := redisconn.Scan(redisconn.Value(one), &name, &e.Due, &every, &texts); err != nil {
+		if err := redisconn.Scan(redisconn.Value(one), &name, &e.Due, &every, &texts, (*string)(&e.Cron), (*string)(&e.Zone)); err != nil {
 			return nil, err
 		}
 		e.entry = entryOf([]any{strconv.FormatInt(e.Due, 10), texts})
-		e.Name, e.Every = overview.Text(name), float64(every)/1000
+		e.Name = overview.Text(name)
+		if every > 0 {
+			e.Every = overview.Interval(every)
+		}
 		page.Shown = append(page.Shown, e)
 	}
 	if n := len(page.Shown); n == maxScheduled {

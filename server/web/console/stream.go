@@ -24,6 +24,7 @@ type streamPage struct {
 	Retain   *retentionForm
 	Letters  *deadLetterSummary // nil unless this is a dead-letter stream
 	Schedule *schedule          // nil if no entry is scheduled
+	Cron     *scheduleForm      // nil if the user may not schedule entries
 	Day      []trend            // metrics of the last day; empty if unknown
 
 	now time.Time
@@ -73,6 +74,7 @@ func (s *streamPage) loadQueues(r *request, chosen overview.Text) (err error) {
 			s.Form = r.policyForm(s.Queue(g))
 		}
 	}
+	s.Cron = r.scheduleForm(s.subject)
 	s.Schedule, err = r.schedule(s.subject, s.Stream)
 	return err
 }

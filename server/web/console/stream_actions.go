@@ -36,23 +36,31 @@ func makeStream(r *request) (string, error) {
 
 // addEntry adds an entry from a form with one name=value field per line.
 func addEntry(r *request, p subject) (string, error) {
-	args := []any{p.Stream, "*"}
-	for line := range strings.Lines(r.PostFormValue("fields")) {
+	fields, err := parseFieldLines(r.PostFormValue("fields"))
+	if err != nil {
+		return "", err
+	}
+	id, err := r.do("XADD", append([]any{p.Stream, "*"}, arguments(fields)...)...).Text()
+	return "Added " + id + ".", err
+}
+
+// parseFieldLines returns the alternating names and values of an entry that has one name=value per line.
+func parseFieldLines(text string) (fields []string, err error) {
+	for line := range strings.Lines(text) {
 		line = strings.TrimRight(line, "\r\n")
 		if line == "" {
 			continue
 		}
 		name, value, ok := strings.Cut(line, "=")
 		if !ok {
-			return "", errors.New("invalid field " + overview.Text(line).String() + ": use the format name=value")
+			return nil, errors.New("invalid field " + overview.Text(line).String() + ": use the format name=value")
 		}
-		args = append(args, name, value)
+		fields = append(fields, name, value)
 	}
-	if len(args) == 2 {
-		return "", errors.New("an entry needs at least one field")
+	if fields == nil {
+		return nil, errors.New("an entry needs at least one field")
 	}
-	id, err := r.do("XADD", args...).Text()
-	return "Added " + id + ".", err
+	return fields, nil
 }
 
 func addAgain(r *request, p subject) (string, error) {

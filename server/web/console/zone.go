@@ -12,8 +12,8 @@ const zoneCookie = "millrace-zone"
 
 var zonePattern = regexp.MustCompile(`^(-?\d{1,3}):([\w/+-]{1,64})$`)
 
-// zoneOf returns the viewer's time zone, or the node's if the browser has not reported one. Without a
-// time zone database, as in the container image, it returns the browser's current offset.
+// zoneOf returns the viewer's time zone, or the node's if the browser has not reported one. For a zone
+// that the node does not know, it returns the browser's current offset.
 func zoneOf(r *http.Request) *time.Location {
 	cookie, err := r.Cookie(zoneCookie)
 	if err != nil {

@@ -1,0 +1,83 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"net/url"
+	"strings"
+
+	"github.com/millrace-io/millrace/internal/cron"
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+// previewedTimes is the number of occurrences that the form shows.
+const previewedTimes = 5
+
+// scheduleForm is the form for adding a cron schedule. It previews the next times and the command.
+type scheduleForm struct {
+	url.Values // the form's fields
+	subject
+	Asked   bool     // the user has submitted the form
+	Next    []string // the next occurrences, in the rule's zone
+	Command string   // the XQ.SCHEDULE command; "" if the form is incomplete
+	Wrong   string   // why the command cannot be sent
+	Back    string   // the URL of the form with its input
+}
+
+// scheduleForm returns nil if the user may not schedule entries.
+func (r *request) scheduleForm(p subject) *scheduleForm {
+	if !r.may("XQ.SCHEDULE", p.Stream, "", "IN", 0, "*", "", "") {
+		return nil
+	}
+	f := &scheduleForm{Values: r.URL.Query(), subject: p, Asked: r.URL.Query().Has("cron"), Back: r.URL.RequestURI()}
+	if _, err := cron.Parse("@daily", r.zone.String()); err == nil && !f.Asked {
+		f.Set("tz", r.zone.String())
+	}
+	text, zone := strings.TrimSpace(f.Get("cron")), cmp.Or(strings.TrimSpace(f.Get("tz")), "UTC")
+	if text == "" {
+		return f
+	}
+	rule, err := cron.Parse(text, zone)
+	if err != nil {
+		f.Wrong = "Cannot schedule: " + err.Error()
+		return f
+	}
+	for at := rule.Next(r.now()); !at.IsZero() && len(f.Next) < previewedTimes; at = rule.Next(at) {
+		f.Next = append(f.Next, at.Format("Mon 2 Jan 2006 15:04 MST"))
+	}
+	if f.Get("name") == "" || f.Get("fields") == "" {
+		return f
+	}
+	fields, err := parseFieldLines(f.Get("fields"))
+	if err != nil {
+		f.Wrong = "Cannot schedule: " + err.Error()
+		return f
+	}
+	words := []overview.Text{"XQ.SCHEDULE", p.Stream, overview.Text(f.Get("name"))}
+	if f.Get("replace") == "" {
+		words = append(words, "NX")
+	}
+	words = append(words, "CRON", overview.Text(text), "TZ", overview.Text(zone), "*")
+	for _, field := range fields {
+		words = append(words, overview.Text(field))
+	}
+	f.Command, f.Wrong = r.preview(words)
+	return f
+}
+
+// addSchedule sends the command that the form has previewed. After an error, the browser returns to the form.
+func addSchedule(r *request, p subject) (string, error) {
+	words, err := split(r.PostFormValue("command"))
+	if err != nil || len(words) < 4 || words[0] != "XQ.SCHEDULE" {
+		return "", errors.New("the form does not contain an XQ.SCHEDULE command")
+	}
+	name := overview.Text(words[2]).String()
+	switch added, err := r.do(words[0], arguments(words[1:])...).Int(); {
+	case err != nil:
+		return "", err
+	case added == 0 && words[3] == "NX":
+		return "", errors.New(name + " is already scheduled: choose another name, or select Replace")
+	}
+	r.PostForm.Set("to", p.Link("/stream"))
+	return "Scheduled " + name + ".", nil
+}
