@@ -1,0 +1,273 @@
+import { randomBytes } from 'node:crypto'
+import { setMaxListeners } from 'node:events'
+import { hostname } from 'node:os'
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
+import { Connection, type ConnectionOptions, TIMEOUT } from './connection.js'
+import { codeOf, isFatal, mayHaveRun, PermanentError, RetryAfter, retryPause, textOf } from './errors.js'
+import type { Group } from './group.js'
+import { type Entry, Lease } from './job.js'
+
+/** How long a read waits for jobs, in milliseconds, and so how long it can delay a shutdown. */
+const BLOCK = 500
+const PENDING_PAGE = 1000
+const MAX_ERROR_LENGTH = 2000
+
+/**
+ * The server side of a worker: it reads jobs, keeps them alive, and stores their results.
+ *
+ * Invariants:
+ *
+ *  1. Heartbeats cover a job from its delivery until its result is stored.
+ *  2. No result is sent for a job that is known to be lost.
+ *  3. XQ.NACK cannot name a delivery. So if the server may already have taken a job back, its
+ *     XQ.NACK is never in flight together with a read, which could deliver the job again.
+ */
+export class Consumer {
+  readonly name = `${hostname()}-${process.pid}-${randomBytes(4).toString('hex')}`
+  /** The latest delivery of each job whose result is not yet stored. */
+  readonly held = new Map<string, Lease>()
+  readonly #group: Group
+  readonly #report: (error: unknown) => void
+  readonly #reads: Connection
+  readonly #results: Connection
+  readonly #heartbeats: Connection
+  readonly #settings: Connection // XQ.INFO on a topic can wait for a partition; heartbeats must not
+  readonly #closed = new AbortController()
+  #turn: Promise<unknown> = Promise.resolve() // the end of the line for invariant 3
+  #acks?: { leases: Lease[], stored: Promise<void> }
+  #recoverAt = Infinity // when to look for the jobs of a lost reply
+  #timer?: NodeJS.Timeout
+  #touching = false
+  #refreshing = false
+
+  /** `report` receives the errors of heartbeats and results. */
+  constructor(group: Group, options: ConnectionOptions, report: (error: unknown) => void) {
+    this.#group = group
+    this.#report = error => {
+      if (!this.#closed.signal.aborted) {
+        report(error)
+      }
+    }
+    this.#reads = new Connection(options)
+    this.#results = new Connection(options)
+    this.#heartbeats = new Connection(options)
+    this.#settings = new Connection(options)
+    setMaxListeners(0, this.#closed.signal)
+  }
+
+  async setUp(): Promise<void> {
+    await this.#group.setUp(this.#reads)
+    this.#scheduleHeartbeat()
+  }
+
+  /** Returns up to `count` jobs. Each must be passed to ack, fail or release. */
+  read(count: number): Promise<Lease[]> {
+    return this.#inTurn(async () => {
+      await this.#recoverLostReply()
+      const { stream, name, ackWait } = this.#group
+      // In a work queue, CLAIM only adds the delivery counts to the reply.
+      const options = ['COUNT', count, 'BLOCK', BLOCK, 'CLAIM', ackWait].map(String)
+      const command = ['XREADGROUP', 'GROUP', name, this.name, ...options, 'STREAMS', stream, '>']
+      try {
+        const reply = await this.#reads.send<[Buffer, Entry[]][] | null>(command)
+        return (reply?.[0]?.[1] ?? []).map(entry => this.#hold(entry))
+      } catch (error) {
+        if (mayHaveRun(error) || this.#recoverAt < Infinity) {
+          this.#recoverAt = 0
+        }
+        throw error
+      }
+    })
+  }
+
+  /** Acknowledges a job, in one XACK with all that end in the same turn of the event loop. */
+  ack(lease: Lease): Promise<void> {
+    if (!this.#acks) {
+      const { stream, name } = this.#group
+      const leases: Lease[] = []
+      const stored = nextTurn().then(() => {
+        this.#acks = undefined
+        return this.#store(leases, () => this.#send(leases, ids => ['XACK', stream, name, ...ids]))
+      })
+      this.#acks = { leases, stored }
+    }
+    this.#acks.leases.push(lease)
+    return this.#acks.stored
+  }
+
+  fail(lease: Lease, error: Error): Promise<void> {
+    const mode = error instanceof PermanentError ? 'FATAL' : 'FAIL'
+    const delay = error instanceof RetryAfter ? ['DELAY', String(error.delay)] : []
+    const text = textOf(error).slice(0, MAX_ERROR_LENGTH)
+    const send = () => this.#send([lease], ids => [...this.#nack(mode, ids), ...delay, 'ERROR', text])
+    return this.#store([lease], retry => retry || this.#isOverdue(lease) ? this.#inTurn(send) : send())
+  }
+
+  /** Returns jobs to the group without using up an attempt. */
+  release(leases: Lease[]): Promise<void> {
+    return this.#store(leases, () => this.#inTurn(() => this.#send(leases, ids => this.#nack('SILENT', ids))))
+  }
+
+  /** Deletes the consumer if it has no jobs, which lets a standby of EXCLUSIVE take over at once. */
+  async leave(): Promise<void> {
+    const { stream, name } = this.#group
+    if (await this.#releaseUnheld() === 0) {
+      await this.#reads.send(['XGROUP', 'DELCONSUMER', stream, name, this.name])
+    }
+  }
+
+  close(): void {
+    this.#closed.abort()
+    clearTimeout(this.#timer)
+    for (const connection of [this.#reads, this.#results, this.#heartbeats, this.#settings]) {
+      connection.close()
+    }
+  }
+
+  #hold(entry: Entry): Lease {
+    const lease = new Lease(entry)
+    this.held.get(lease.job.id)?.lose()
+    this.held.set(lease.job.id, lease)
+    return lease
+  }
+
+  #isOverdue(lease: Lease): boolean {
+    return performance.now() - lease.renewed >= this.#group.ackWait
+  }
+
+  #inTurn<T>(action: () => Promise<T>): Promise<T> {
+    const result = this.#turn.then(action)
+    this.#turn = result.catch(() => {})
+    return result
+  }
+
+  #nack(mode: string, ids: string[]): string[] {
+    return ['XQ.NACK', this.#group.stream, this.#group.name, this.name, mode, 'IDS', String(ids.length), ...ids]
+  }
+
+  async #send(leases: Lease[], command: (ids: string[]) => string[]): Promise<void> {
+    await this.#results.connect() // can take seconds, in which a job can be lost
+    const ids = leases.filter(lease => !lease.lost).map(lease => lease.job.id)
+    if (ids.length > 0) {
+      await this.#results.send(command(ids))
+    }
+  }
+
+  /** Sends a result through any outage, and then forgets its jobs. It never throws. */
+  async #store(leases: Lease[], send: (retry: boolean) => Promise<void>): Promise<void> {
+    const { signal } = this.#closed
+    for (let failures = 0; !signal.aborted && leases.some(lease => !lease.lost); failures++) {
+      try {
+        await send(failures > 0)
+        break
+      } catch (error) {
+        if (codeOf(error) === 'NOGROUP') { // the next read reports it
+          break
+        }
+        this.#report(error)
+        if (isFatal(error)) {
+          break
+        }
+      }
+      await sleep(retryPause(failures), undefined, { signal }).catch(() => {})
+    }
+    for (const lease of leases) {
+      if (this.held.get(lease.job.id) === lease) {
+        this.held.delete(lease.job.id)
+      }
+    }
+  }
+
+  /** Releases the jobs of a read whose reply was lost, so that they do not wait for ACKWAIT. */
+  async #recoverLostReply(): Promise<void> {
+    if (performance.now() < this.#recoverAt) {
+      return
+    }
+    try {
+      await this.#releaseUnheld()
+      this.#recoverAt = Infinity
+    } catch (error) {
+      if (this.#group.sequential || isFatal(error)) {
+        throw error
+      }
+      this.#recoverAt = performance.now() + TIMEOUT // a topic's other shards can still deliver
+    }
+  }
+
+  /** Releases the consumer's pending jobs that the worker does not hold, and counts the others. */
+  async #releaseUnheld(): Promise<number> {
+    const { stream, name } = this.#group
+    let kept = 0
+    for (let from = '-'; ;) {
+      const command = ['XPENDING', stream, name, from, '+', String(PENDING_PAGE), this.name]
+      const ids = (await this.#reads.send<Buffer[][]>(command)).map(([id]) => id.toString())
+      const unheld = ids.filter(id => this.held.get(id)?.lost ?? true)
+      if (unheld.length > 0) {
+        await this.#reads.send(this.#nack('SILENT', unheld))
+      }
+      kept += ids.length - unheld.length
+      if (ids.length < PENDING_PAGE) {
+        return kept
+      }
+      from = `(${ids[ids.length - 1]}`
+    }
+  }
+
+  #scheduleHeartbeat(): void {
+    const { ackWait } = this.#group
+    clearTimeout(this.#timer)
+    if (!this.#closed.signal.aborted) {
+      this.#heartbeats.timeout = Math.min(Math.max(Math.ceil(ackWait / 3), 1000), TIMEOUT)
+      this.#timer = setInterval(() => this.#heartbeat(), Math.min(ackWait / 4, 2000))
+    }
+  }
+
+  #heartbeat(): void {
+    const leases = [...this.held.values()].filter(lease => !lease.lost)
+    for (const lease of leases.filter(lease => this.#isOverdue(lease))) {
+      lease.cancel(`no heartbeat has succeeded for ${this.#group.ackWait} ms`)
+    }
+    if (!this.#touching && leases.length > 0) {
+      void this.#touch(leases)
+    }
+    if (!this.#refreshing) {
+      void this.#refresh()
+    }
+  }
+
+  async #touch(leases: Lease[]): Promise<void> {
+    const { stream, name } = this.#group
+    const ids = leases.map(lease => lease.job.id)
+    const sent = performance.now()
+    this.#touching = true
+    try {
+      const command = ['XQ.TOUCH', stream, name, this.name, 'IDS', String(ids.length), ...ids]
+      const owned = await this.#heartbeats.send<number[]>(command)
+      for (const [i, lease] of leases.entries()) {
+        if (owned[i] === 1) {
+          lease.renewed = sent
+        } else {
+          lease.lose()
+        }
+      }
+    } catch (error) {
+      if (codeOf(error) === 'NOGROUP') {
+        leases.forEach(lease => lease.lose())
+      } else {
+        this.#report(error)
+      }
+    } finally {
+      this.#touching = false
+    }
+  }
+
+  async #refresh(): Promise<void> {
+    const { ackWait } = this.#group
+    this.#refreshing = true
+    await this.#group.refresh(this.#settings).catch(() => {}) // the last settings stay in force
+    this.#refreshing = false
+    if (this.#group.ackWait !== ackWait) {
+      this.#scheduleHeartbeat()
+    }
+  }
+}

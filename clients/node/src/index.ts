@@ -1,0 +1,6 @@
+export type { ConnectionOptions, SentinelOptions } from './connection.js'
+export { PermanentError, RetryAfter, UnknownOutcomeError } from './errors.js'
+export type { GroupSettings } from './group.js'
+export type { Job } from './job.js'
+export { type AddOptions, Queue } from './queue.js'
+export { type Handler, Worker, type WorkerOptions } from './worker.js'
