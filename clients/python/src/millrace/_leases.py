@@ -1,0 +1,86 @@
+"""The jobs that a worker holds, and their heartbeats."""
+
+import asyncio
+import logging
+import time
+from dataclasses import dataclass
+
+import redis
+
+from ._group import Group
+from ._handler import Runner
+from ._job import Job
+
+log = logging.getLogger("millrace")
+
+
+@dataclass(eq=False)
+class Lease:
+    job: Job
+    renewed: float
+    lost: bool = False  # another delivery has replaced this one, so no result is reported
+
+
+class Leases:
+    """Covers each job from its delivery until its result is stored."""
+
+    def __init__(self, group: Group, runner: Runner) -> None:
+        self._group = group
+        self._runner = runner
+        self.held: dict[str, Lease] = {}
+
+    def hold(self, job: Job) -> Lease:
+        if earlier := self.held.get(job.id):
+            self._lose(earlier)
+        lease = self.held[job.id] = Lease(job, time.monotonic())
+        return lease
+
+    def forget(self, lease: Lease) -> None:
+        if self.held.get(lease.job.id) is lease:
+            del self.held[lease.job.id]
+
+    def cancel_all(self) -> None:
+        for lease in self.held.values():
+            self._runner.cancel(lease.job)
+
+    async def maintain(self) -> None:
+        """Runs until it is cancelled. The loops are separate, because each command can hang until its timeout."""
+        await asyncio.gather(self._renew(), self._expire(), self._follow_rules())
+
+    async def _tick(self) -> None:
+        await asyncio.sleep(min(self._group.ack_wait / 4, 2.0) or 2.0)
+
+    async def _renew(self) -> None:
+        while True:
+            await self._tick()
+            leases = [lease for lease in self.held.values() if not lease.lost]
+            sent = time.monotonic()
+            try:
+                owned = await self._group.touch([lease.job.id for lease in leases]) if leases else []
+            except redis.RedisError as error:
+                log.warning("heartbeat failed: %s", error)
+                continue
+            for lease, is_owned in zip(leases, owned, strict=True):
+                lease.renewed = sent
+                if not is_owned:
+                    self._lose(lease)
+
+    async def _expire(self) -> None:
+        """Cancels the jobs that another worker may have received while this one was cut off."""
+        while True:
+            await self._tick()
+            for lease in self.held.values():
+                if 0 < self._group.ack_wait < time.monotonic() - lease.renewed:
+                    self._runner.cancel(lease.job)
+
+    async def _follow_rules(self) -> None:
+        while True:
+            await self._tick()
+            try:
+                await self._group.load_rules()
+            except redis.RedisError as error:
+                log.debug("keeping the group's last known settings: %s", error)
+
+    def _lose(self, lease: Lease) -> None:
+        lease.lost = True
+        self._runner.cancel(lease.job)
