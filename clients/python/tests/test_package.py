@@ -129,16 +129,18 @@ class WorkerTest(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(db.xpending("odd", "workers")["pending"], 0)
         self.assertEqual(db.xinfo_consumers("odd", "workers"), [])
 
-    async def test_exit_in_a_handler_fails_only_the_job(self):
+    async def test_exit_in_a_handler_fails_the_job_into_the_operators_dead_letter_queue(self):
         def handle(job):
             worker.stop()
             raise SystemExit("\udcff" + "long " * 1000)
 
         millrace.Queue("exit", url=url).add({"n": 1})
+        db.xgroup_create("exit", "workers", "0")
+        db.execute_command("XQ.SET", "exit", "GROUP", "workers", "ACKWAIT", 60000, "DEADLETTER", 9, "{exit}.operator")
         worker = millrace.Worker("exit", handle, url=url, max_attempts=1)
         with self.assertLogs("millrace"):
             await worker.serve()
-        self.assertIn(b"SystemExit: ?long", db.xrange("{exit}.dead")[0][1][b"dead-error"])
+        self.assertIn(b"SystemExit: ?long", db.xrange("{exit}.operator")[0][1][b"dead-error"])
 
     async def test_plain_group_in_use_is_not_converted(self):
         db.xadd("plain", {"n": 1})

@@ -2,15 +2,17 @@
 
 import asyncio
 import os
+import re
 import socket
 import uuid
 from collections.abc import Container, Sequence
+from dataclasses import dataclass
 from typing import Any
 
 import redis
 
 from ._connection import AsyncLink, Command, Sentinel, code
-from ._job import Job, decode
+from ._job import Duration, Job, decode, milliseconds
 
 BLOCK_MS = 500  # also the time that a shutdown can take to begin
 DEFAULT_ACK_WAIT_MS = 30_000
@@ -23,10 +25,44 @@ def _pairs(words: list[Any]) -> dict[Any, Any]:
     return dict(zip(words[::2], words[1::2], strict=True))
 
 
+@dataclass(frozen=True)
+class Settings:
+    """The settings that a program names. None keeps the value on the server."""
+
+    ack_wait: Duration | None
+    max_attempts: int | None
+    dead_letter: str | None
+    backoff: tuple[Duration, Duration] | None
+    order_by: str | None
+    batch: int | None
+    exclusive: bool | None
+
+    def __post_init__(self) -> None:
+        if self.dead_letter is not None and self.max_attempts is None:
+            raise ValueError("dead_letter needs max_attempts")
+
+    def options(self, current_dead_letter: str) -> Command:
+        """Returns the options of XQ.ALTER."""
+        options: list[str | int] = []
+        if self.ack_wait is not None:
+            options += ["ACKWAIT", milliseconds("ack_wait", self.ack_wait)]
+        if self.max_attempts is not None:
+            options += ["DEADLETTER", self.max_attempts, self.dead_letter or current_dead_letter]
+        if self.backoff is not None:
+            options += ["BACKOFF", *(milliseconds("backoff", delay) for delay in self.backoff)]
+        if self.order_by is not None:
+            options += ["ORDERBY", self.order_by]
+        if self.batch is not None:
+            options += ["BATCH", self.batch]
+        if self.exclusive is not None:
+            options += ["EXCLUSIVE"] if self.exclusive else ["UNSET", "EXCLUSIVE"]
+        return options
+
+
 class Group:
     """Reads, results and heartbeats use separate connections, so none waits for another."""
 
-    def __init__(self, stream: str, name: str, settings: Command, url: str, sentinel: Sentinel | None) -> None:
+    def __init__(self, stream: str, name: str, settings: Settings, url: str, sentinel: Sentinel | None) -> None:
         self._stream = stream
         self._name = name
         self._settings = settings
@@ -35,6 +71,8 @@ class Group:
         self._results = AsyncLink(url, sentinel, size=8)
         self._heartbeats = AsyncLink(url, sentinel, size=1)
         self._rules = AsyncLink(url, sentinel, size=1)  # XQ.INFO waits for every shard of a topic
+        has_hash_tag = re.match(r"[^{]*\{[^}]+\}", stream)
+        self._dead_letter = f"{stream}.dead" if has_hash_tag else f"{{{stream}}}.dead"
         self.ack_wait = 0.0
         self.order_by: str | None = None
         self.sequential = False  # all jobs are in one order
@@ -46,9 +84,9 @@ class Group:
         except redis.ResponseError as error:
             if code(error) not in {"BUSYGROUP", "NOPERM"}:
                 raise
-        settings = self._settings
         is_new = await self.load_rules()
-        if not self.ack_wait and "ACKWAIT" not in settings[:1]:
+        settings = self._settings.options(self._dead_letter)
+        if not self.ack_wait and self._settings.ack_wait is None:
             if not is_new:
                 raise ValueError(f"group {self._name!r} of {self._stream!r} is not a work queue: pass ack_wait")
             settings = ["ACKWAIT", DEFAULT_ACK_WAIT_MS, *settings]
@@ -64,6 +102,8 @@ class Group:
         self.ack_wait = int(settings.get(b"ACKWAIT", [0])[0]) / 1000
         self.order_by = decode(settings[b"ORDERBY"][0]) if b"ORDERBY" in settings else None
         self.sequential = b"EXCLUSIVE" in settings and self.order_by is None
+        if b"DEADLETTER" in settings:
+            self._dead_letter = decode(settings[b"DEADLETTER"][1])
         return not info[b"deliveries"]
 
     async def read(self, count: int) -> list[Job]:

@@ -78,8 +78,8 @@ def _add(
     if cron is not None:
         zone = [] if time_zone is None else ["TZ", time_zone]
         return _Request(["XQ.SCHEDULE", stream, name, "CRON", cron, *zone, *entry], name)
-    if delay is not None:
-        return _Request(["XQ.SCHEDULE", stream, name, *entry], name, milliseconds("delay", delay))
+    if delay_ms := milliseconds("delay", delay or 0):
+        return _Request(["XQ.SCHEDULE", stream, name, *entry], name, delay_ms)
     return _Request(["XADD", stream, "IDMP", producer if id is None else SHARED_PRODUCER, name, *entry])
 
 

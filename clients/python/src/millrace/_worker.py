@@ -3,7 +3,6 @@
 import asyncio
 import contextlib
 import logging
-import re
 import signal
 import threading
 import time
@@ -12,7 +11,7 @@ from collections.abc import Callable
 import redis
 
 from ._connection import DEFAULT_URL, Sentinel, backoff, code
-from ._group import Group
+from ._group import Group, Settings
 from ._handler import Handler, Runner
 from ._job import Duration, Job, RetryAfter, milliseconds
 from ._leases import Lease, Leases
@@ -53,21 +52,7 @@ class Worker:
             raise ValueError(f"concurrency must be a positive integer, not {concurrency!r}")
         if not callable(handler):
             raise TypeError(f"handler must be a function, not {handler!r}")
-        if dead_letter is not None and max_attempts is None:
-            raise ValueError("dead_letter needs max_attempts")
-        settings: list[str | int] = []
-        if ack_wait is not None:
-            settings += ["ACKWAIT", milliseconds("ack_wait", ack_wait)]
-        if max_attempts is not None:
-            settings += ["DEADLETTER", max_attempts, dead_letter or _dead_letter_stream(name)]
-        if backoff is not None:
-            settings += ["BACKOFF", *(milliseconds("backoff", delay) for delay in backoff)]
-        if order_by is not None:
-            settings += ["ORDERBY", order_by]
-        if batch is not None:
-            settings += ["BATCH", batch]
-        if exclusive is not None:
-            settings += ["EXCLUSIVE"] if exclusive else ["UNSET", "EXCLUSIVE"]
+        settings = Settings(ack_wait, max_attempts, dead_letter, backoff, order_by, batch, exclusive)
         self._group = Group(name, group, settings, url, sentinel)
         self._runner = Runner(handler)
         self._leases = Leases(self._group, self._runner)
@@ -233,8 +218,3 @@ class Worker:
             if not isinstance(error, RetryAfter):
                 log.warning("job %s failed in attempt %d", failed.job.id, failed.job.attempt, exc_info=error)
             await self._results.fail(failed, error)
-
-
-def _dead_letter_stream(name: str) -> str:
-    """Returns a name in the queue's hash slot."""
-    return f"{name}.dead" if re.match(r"[^{]*\{[^}]+\}", name) else f"{{{name}}}.dead"
