@@ -37,6 +37,7 @@ func cases() []*testCase {
 	all = append(all, jetstreamCases()...)
 	all = append(all, apiCases()...)
 	all = append(all, tokenCase())
+	all = append(all, workerCases()...)
 	all = append(all, followCases()...)
 	all = append(all, spreadCases()...)
 	all = append(all, groupCostCases()...)

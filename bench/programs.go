@@ -62,11 +62,11 @@ func (b *bench) nodePrograms() (string, error) {
 			return "", fmt.Errorf("%s is %w", program, errNotInstalled)
 		}
 	}
-	module, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/millrace-io/millrace").Output()
+	module, err := moduleDir()
 	if err != nil {
-		return "", fmt.Errorf("go list: %w", err)
+		return "", err
 	}
-	if err := os.CopyFS(dir, os.DirFS(filepath.Join(strings.TrimSpace(string(module)), "integration/clients/programs"))); err != nil {
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join(module, "integration/clients/programs"))); err != nil {
 		return "", err
 	}
 	cmd := exec.Command("npm", "ci", "--no-audit", "--no-fund", "--prefer-offline", "--ignore-scripts")
@@ -75,4 +75,13 @@ func (b *bench) nodePrograms() (string, error) {
 		return "", fmt.Errorf("npm ci: %w: %s", err, out)
 	}
 	return dir, nil
+}
+
+// moduleDir returns the root of the checkout.
+func moduleDir() (string, error) {
+	dir, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/millrace-io/millrace").Output()
+	if err != nil {
+		return "", fmt.Errorf("go list: %w", err)
+	}
+	return strings.TrimSpace(string(dir)), nil
 }

@@ -1,0 +1,74 @@
+"""Prints the jobs per second of a worker with empty handlers and concurrency 50, for bench.
+
+    speed.py <millrace | celery> jobs host:port
+
+It prints a rate for plain handlers, and one for async handlers. Celery has only the former.
+"""
+
+import asyncio
+import itertools
+import multiprocessing
+import os
+import signal
+import sys
+import time
+
+library, jobs, url = sys.argv[1], int(sys.argv[2]), f"redis://{sys.argv[3]}"
+
+
+def measure_millrace(stream, is_async):
+    import millrace
+
+    async def add():
+        queue = millrace.AsyncQueue(stream, url=url)
+        for added in range(0, jobs, 500):
+            await asyncio.gather(*(queue.add({"number": n}) for n in range(added, min(added + 500, jobs))))
+        await queue.close()
+
+    def handle(job):
+        call = next(calls)
+        if call in (1, jobs):
+            times.append(time.monotonic())
+        if call == jobs:
+            worker.stop()
+
+    async def handle_async(job):
+        handle(job)
+
+    asyncio.run(add())
+    calls, times = itertools.count(1), []
+    worker = millrace.Worker(stream, handle_async if is_async else handle, url=url, concurrency=50)
+    worker.run()
+    return jobs / (times[1] - times[0])
+
+
+def measure_celery():
+    import celery
+
+    app = celery.Celery(broker=url)
+    calls, times, main = multiprocessing.Value("i"), multiprocessing.Array("d", 2), os.getpid()
+
+    @app.task(name="handle", ignore_result=True)
+    def handle(number):
+        with calls.get_lock():
+            calls.value += 1
+            if calls.value == 1:
+                times[0] = time.monotonic()
+            if calls.value == jobs:
+                times[1] = time.monotonic()
+                os.kill(main, signal.SIGTERM)
+
+    for n in range(jobs):
+        handle.delay(n)
+    os.environ["C_FORCE_ROOT"] = "1"
+    options = {"without_mingle": True, "without_gossip": True, "without_heartbeat": True}
+    app.Worker(concurrency=50, quiet=True, loglevel="ERROR", redirect_stdouts=False, **options).start()
+    return jobs / (times[1] - times[0])
+
+
+results = os.fdopen(os.dup(1), "w")
+os.dup2(2, 1)  # Celery prints its shutdown message to standard output
+if library == "celery":
+    print(*[measure_celery()] * 2, file=results, flush=True)
+else:
+    print(measure_millrace("plain", False), measure_millrace("async", True), file=results, flush=True)
