@@ -39,6 +39,19 @@ interface Endpoint {
   database?: number
 }
 
+// createClient builds a class whenever its options change, which blocks the event loop for tens of
+// milliseconds. So all connections are duplicates of one client, which never connects.
+let template: ReturnType<typeof createTemplate> | undefined
+
+function createTemplate() {
+  return createClient({
+    RESP: 2,
+    disableClientInfo: true,
+    disableOfflineQueue: true,
+    commandOptions: { timeout: undefined },
+  })
+}
+
 /** One TCP connection. It never reconnects, so node-redis cannot send a command twice. */
 class Link {
   proxying?: Promise<unknown>
@@ -47,19 +60,14 @@ class Link {
   readonly #socket = new AbortController() // unlike destroy, also ends a TCP or TLS handshake
   #failure?: unknown
   #waiting = 0
+  #silentHalves = 0
   #watchdog?: NodeJS.Timeout
 
   constructor({ host, port, tls, ...login }: Endpoint, readonly timeout: () => number) {
     const socket = { host, port, reconnectStrategy: false as const, signal: this.#socket.signal }
     this.#address = `${host}:${port}`
-    this.#client = createClient({
-      ...login,
-      socket: tls ? { ...tls, ...socket, tls: true } : socket,
-      RESP: 2,
-      disableClientInfo: true,
-      disableOfflineQueue: true,
-      commandOptions: { timeout: undefined },
-    })
+    template ??= createTemplate()
+    this.#client = template.duplicate({ ...login, socket: tls ? { ...tls, ...socket, tls: true } : socket })
     this.#client.on('error', (error: unknown) => { this.#failure ??= error })
   }
 
@@ -90,8 +98,13 @@ class Link {
   /** Awaits a reply. The timeout counts from the latest reply, so a long pipeline can finish. */
   async #watch<T>(reply: Promise<T>, sent: boolean): Promise<T> {
     if (this.#waiting++ === 0) {
+      // In two halves, so that a blocked event loop is not mistaken for a frozen node.
       const timeout = this.timeout()
-      this.#watchdog = setTimeout(() => this.destroy(`no reply within ${timeout} ms`), timeout)
+      this.#watchdog = setInterval(() => {
+        if (++this.#silentHalves === 2) {
+          this.destroy(`no reply within ${timeout} ms`)
+        }
+      }, timeout / 2)
     }
     try {
       return await reply
@@ -102,8 +115,9 @@ class Link {
       const text = `connection to ${this.#address}: ${textOf(this.#failure ?? error)}`
       throw new ConnectionError(text, sent, { cause: error })
     } finally {
+      this.#silentHalves = 0
       if (--this.#waiting === 0) {
-        clearTimeout(this.#watchdog)
+        clearInterval(this.#watchdog)
       } else {
         this.#watchdog?.refresh()
       }

@@ -118,7 +118,7 @@ export class Consumer {
 
   close(): void {
     this.#closed.abort()
-    clearTimeout(this.#timer)
+    clearInterval(this.#timer)
     for (const connection of [this.#reads, this.#results, this.#heartbeats, this.#settings]) {
       connection.close()
     }
@@ -215,7 +215,7 @@ export class Consumer {
 
   #scheduleHeartbeat(): void {
     const { ackWait } = this.#group
-    clearTimeout(this.#timer)
+    clearInterval(this.#timer)
     if (!this.#closed.signal.aborted) {
       this.#heartbeats.timeout = Math.min(Math.max(Math.ceil(ackWait / 3), 1000), TIMEOUT)
       this.#timer = setInterval(() => this.#heartbeat(), Math.min(ackWait / 4, 2000))
