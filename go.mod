@@ -4,6 +4,9 @@ go 1.26.0
 
 toolchain go1.26.8
 
+// Some npm packages contain Go files.
+ignore node_modules
+
 require (
 	charm.land/bubbletea/v2 v2.3.0
 	filippo.io/age v1.3.2

@@ -195,7 +195,7 @@ func sources(t *testing.T) []source {
 		}
 		if entry.IsDir() {
 			_, err := os.Stat(filepath.Join(file, "go.mod"))
-			if file != "." && (err == nil || strings.HasPrefix(entry.Name(), ".") || entry.Name() == "testdata") { // err == nil: another module
+			if file != "." && (err == nil || strings.HasPrefix(entry.Name(), ".") || entry.Name() == "testdata" || entry.Name() == "node_modules") { // err == nil: another module
 				return filepath.SkipDir
 			}
 			return nil

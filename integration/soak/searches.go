@@ -115,7 +115,10 @@ func searches() ([]search, error) {
 // testsWith returns the module's tests whose source matches a pattern. The pattern's capture group is the test name.
 func testsWith(pattern, args string, fuzz bool) (found []test, err error) {
 	names := regexp.MustCompile(pattern)
-	err = filepath.WalkDir(".", func(path string, _ fs.DirEntry, err error) error {
+	err = filepath.WalkDir(".", func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.Name() == "node_modules" {
+			return fs.SkipDir
+		}
 		if err != nil || !strings.HasSuffix(path, "_test.go") {
 			return err
 		}
