@@ -1,0 +1,37 @@
+// Package workers runs one list of scenarios against every worker: the Node package, the Python
+// package with plain and with async handlers, and millrace consume --exec. Each scenario runs on a
+// stream and on a topic, with real server processes. The package has only tests.
+//
+// The suite quick runs only millrace consume, and needs only Go. The gate adds the packages, if
+// clients/install has installed their tools: each runs the quick scenarios on either a stream or a
+// topic, and its own tests. Trials run every combination, the failovers, and the built packages.
+//
+// # Driver protocol
+//
+// Each package has a driver: clients/node/test/driver.mjs and clients/python/tests/driver.py. For
+// millrace consume, flags and testdata/handler.sh take its place. A driver's arguments are a mode
+// and a JSON object, the type settings. Durations are in milliseconds.
+//
+// In the mode "work" it runs a worker until SIGTERM, closes it within drainMs, and exits with 0.
+// After a fatal error it exits with 1. It prints one line for each event, unbuffered:
+//
+//	READY
+//	START <entry ID> <attempt> <the job's field n>
+//	END <entry ID>
+//	CANCELLED <entry ID>
+//	CLOSED
+//
+// The job's field "do" selects what the handler does:
+//
+//	ok, or none   returns
+//	fail          fails with the text "boom"
+//	fail-once     fails in attempt 1
+//	permanent     fails permanently with the text "boom"
+//	retry-after   in attempt 1, asks for a retry after the delay in the field "ms"
+//	wait          returns once the file in the field "file" exists, or fails when it is cancelled
+//	stubborn      like wait, but ignores cancellation
+//	crash         kills the worker with SIGKILL
+//
+// In the mode "add" it reads JSON lines of the type request from standard input, adds each job, and
+// prints "OK <entry ID or schedule name>", "UNKNOWN" or "ERROR <text>".
+package workers
