@@ -8,26 +8,40 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
-// The manual's Python and Node.js workers complete all jobs, including those held by a dead worker and those added after a server
-// crash.
+// The manual's Python, Node.js and Ruby workers complete all jobs, including those held by a dead worker and those added after a
+// server crash.
 func TestWorkersInOtherLanguagesGoOn(t *testing.T) {
 	trial(t)
 	t.Parallel()
-	t.Run("python", func(t *testing.T) {
-		needs(t, "python3-redis", "/usr/bin/python3", "-c", "import redis")
-		onStreamAndTopic(t, func(t *testing.T, p *process, data string) {
-			workerRecovers(t, p, data, t.TempDir(), "python", "worker.py", "/usr/bin/python3")
+	for _, c := range []struct {
+		language, file, interpreter string
+		install                     func(t *testing.T, dir string)
+	}{
+		{"python", "worker.py", "/usr/bin/python3", func(t *testing.T, dir string) {
+			needs(t, "python3-redis", "/usr/bin/python3", "-c", "import redis")
+			must.OK(t, os.Symlink(got(filepath.Abs("../clients/python/src/millrace"))(t), filepath.Join(dir, "millrace")))
+		}},
+		{"js", "worker.mjs", "node", func(t *testing.T, dir string) {
+			needs(t, "clients/node, which .ci/install builds", "node", "../clients/node/dist/index.js")
+			must.OK(t, os.Mkdir(filepath.Join(dir, "node_modules"), 0o700))
+			must.OK(t, os.Symlink(got(filepath.Abs("../clients/node"))(t), filepath.Join(dir, "node_modules/millrace")))
+		}},
+		{"ruby", "worker.rb", "/usr/bin/ruby", func(t *testing.T, _ string) {
+			needs(t, "ruby-redis", "/usr/bin/ruby", "-e", `require "redis"`)
+		}},
+	} {
+		t.Run(c.language, func(t *testing.T) {
+			dir := t.TempDir()
+			c.install(t, dir)
+			onStreamAndTopic(t, func(t *testing.T, p *process, data string) {
+				workerRecovers(t, p, data, dir, c.language, c.file, c.interpreter)
+			})
 		})
-	})
-	t.Run("js", func(t *testing.T) {
-		installed := installNode(t, redisPrograms)
-		onStreamAndTopic(t, func(t *testing.T, p *process, data string) {
-			workerRecovers(t, p, data, installed, "js", "worker-of-the-page.mjs", "node")
-		})
-	})
+	}
 }
 
 // workerRecovers runs the worker for a language in a directory that contains its dependencies.
@@ -35,6 +49,7 @@ func workerRecovers(t *testing.T, p *process, data, baseDir, language, file, int
 	c := p.client()
 	add := func(to string) { mustDo(t, p.client(), "XADD", "jobs", "*", "task", "mail", "to", to) }
 	mustDo(t, c, "XGROUP", "CREATE", "jobs", "crew", "0", "MKSTREAM")
+	mustDo(t, c, "XQ.SET", "jobs", "GROUP", "crew", "ACKWAIT", 30_000)
 	add("ann")
 	mustDo(t, c, "XREADGROUP", "GROUP", "crew", "dead", "STREAMS", "jobs", ">")
 	add("bob")

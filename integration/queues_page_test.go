@@ -45,6 +45,12 @@ func TestExamplesOfWorkQueuesRun(t *testing.T) {
 	p.stop()
 }
 
+const workerImports = `package main
+import ("context"; "fmt"; "log"; "os/signal"; "syscall")
+import "github.com/millrace-io/millrace/messaging"
+import "github.com/millrace-io/millrace/messaging/millrace"
+`
+
 // The first Go worker on each page of the manual processes its job.
 func TestWorkerOfThePageRuns(t *testing.T) {
 	trial(t)
@@ -55,7 +61,11 @@ func TestWorkerOfThePageRuns(t *testing.T) {
 	} {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			onStreamAndTopic(t, func(t *testing.T, p *process, _ string) {
-				worker := runCode(t, codeOn(t, path, "go", "127.0.0.1:6379", p.Addr))
+				code := codeOn(t, path, "go", "127.0.0.1:6379", p.Addr)
+				if path == queuesPage {
+					code = workerImports + "func main() {\n" + code + "}\n"
+				}
+				worker := runCode(t, code)
 				c := p.client()
 				mustDo(t, c, job...)
 				if line, err := worker.ReadString('\n'); line != "mail ann\n" {
