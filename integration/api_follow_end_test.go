@@ -48,8 +48,8 @@ func TestAPIFollowEndsOverHTTP(t *testing.T) {
 		{"reconnect before the creation", "new?end_on_delete=true&end_field=x", "0-0", "XADD new 1 x 1", "0-0 1-0 end field"},
 		{"a time before the creation", "new?end_on_delete=true&end_field=x&after=5", "", "XADD new 5 x 1", "4-18446744073709551615 5-0 end field"},
 		{"deleted before the call", "gone?end_on_delete=true&after=1-0", "", "", "end deleted"},
-		{"reconnect after a deletion", "gone?end_on_delete=true&end_field=x", "1-0", "", ""},
-		{"reconnect after a replacement", "s?end_on_delete=true", "0-5", "", ""},
+		{"reconnect after a deletion", "gone?end_on_delete=true&end_field=x", "1-0", "", "end deleted"},
+		{"reconnect after a replacement", "s?end_on_delete=true", "0-5", "", "end deleted"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), patience)

@@ -46,9 +46,6 @@ func (s *streams) Follow(r *millracev1.FollowRequest, stream grpc.ServerStreamin
 		if err != nil {
 			return err
 		}
-		if first && from.resumed && page.end == endDeleted && len(page.entries) == 0 {
-			return nil
-		}
 		response := &millracev1.FollowResponse{Entries: page.entries, Position: page.position, End: page.end}
 		if page.end != endDeleted {
 			missed := trims.passed(ctx, s, r.Stream, position) && (lags || !first)

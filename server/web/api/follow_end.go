@@ -72,7 +72,7 @@ func (s *streams) endsBetween(ctx context.Context, r *millracev1.FollowRequest, 
 		var err error
 		page, err = s.readNext(ctx, r, page.position)
 		if r.EndOnDelete && code(err) == codes.FailedPrecondition {
-			return true, nil // a key of another type has replaced the stream
+			return false, nil // a key of another type has replaced the stream, which the call reports
 		}
 		if err != nil {
 			return false, err
