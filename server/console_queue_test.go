@@ -231,6 +231,14 @@ func TestConsoleAddsCronSchedules(t *testing.T) {
 	r.says(page, "Scheduled taken.", true)
 	r.says(page, "<bdi>@daily</bdi></code> in <bdi>Asia/Tokyo", true)
 	r.says(page, "do=<mail></textarea>", false)
+
+	// The old schedules are in other shards.
+	for _, line := range []string{"DEL jobs", "XQ.TOPIC jobs KEY do", "XQ.SCHEDULE jobs taken CRON @weekly * do a", "XQ.SCHEDULE jobs taken CRON @weekly * do b"} {
+		c.do(t, line)
+	}
+	page = submit(form("taken", "@daily") + "&replace=on")
+	r.says(page, "<bdi>@daily</bdi>", true)
+	r.says(page, "<bdi>@weekly</bdi>", false)
 }
 
 func TestConsoleShowsDeliveryRules(t *testing.T) {
