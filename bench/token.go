@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"strconv"
 	"time"
@@ -16,22 +17,30 @@ const (
 )
 
 // tokenCase measures what a read token adds to opening a Follow call. Each call has its own stream
-// and token. The baseline has no credentials at all.
+// and token. The baseline has no credentials at all. With tokens disabled, the server ignores them,
+// which leaves the cost of transmitting the header.
 func tokenCase() *testCase {
 	return &testCase{
 		name: "api/token", title: "Time to open follows with read tokens / without", mode: always, api: true,
 		metrics: []metric{
 			{name: "EventSource", unit: "x", lower: true, limit: 1.1},
 			{name: "gRPC", unit: "x", lower: true, limit: 1.1},
+			{name: "gRPC, tokens sent but disabled", unit: "x", lower: true},
 		},
-		setup: func(j *job) error { return j.setOwn("http-token-key", tokenKey) },
 		measure: func(j *job) ([]float64, error) {
+			if err := j.setOwn("http-token-key", tokenKey); err != nil {
+				return nil, err
+			}
 			events, err := j.tokenCost((*job).dialEvents, j.scaled(500))
 			if err != nil {
 				return nil, err
 			}
 			calls, err := j.tokenCost((*job).dialFollows, j.scaled(5000))
-			return []float64{events, calls}, err
+			if err := cmp.Or(err, j.setOwn("http-token-key", "")); err != nil {
+				return nil, err
+			}
+			ignored, err := j.tokenCost((*job).dialFollows, j.scaled(5000))
+			return []float64{events, calls, ignored}, err
 		},
 	}
 }

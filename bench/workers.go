@@ -41,7 +41,15 @@ func (j *job) nodeWorker() ([]float64, error) {
 			return nil, fmt.Errorf("clients/node is %w: run .ci/install", errNotInstalled)
 		}
 	}
-	return j.workerRates(exec.Command("node", filepath.Join(programs, "worker-speed.mjs"), library), 50_000)
+	source, err := os.ReadFile(filepath.Join(module, "clients/node/test/speed.mjs"))
+	if err != nil {
+		return nil, err
+	}
+	program := filepath.Join(programs, "speed.mjs") // where it finds BullMQ
+	if err := os.WriteFile(program, source, 0o600); err != nil {
+		return nil, err
+	}
+	return j.workerRates(exec.Command("node", program, library), 50_000)
 }
 
 // pythonWorker runs the python3 in PATH.

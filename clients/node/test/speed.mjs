@@ -1,6 +1,6 @@
 // Prints the jobs per second of a worker with empty handlers and concurrency 50, for bench.
 //
-//     node worker-speed.mjs <bullmq | path of the package millrace> jobs host:port
+//     node speed.mjs <bullmq | path of the package millrace> jobs host:port
 const [library, count, address] = process.argv.slice(2)
 const { Queue, Worker } = await import(library)
 const [host, port] = address.split(':')
