@@ -9,10 +9,12 @@ import tempfile
 import threading
 import time
 import unittest
+from unittest import mock
 
 import redis
 
 import millrace
+from millrace import _leases
 
 
 def free_port():
@@ -105,7 +107,9 @@ class AddTest(unittest.TestCase):
             ({}, {}),
             ({"n": float("nan")}, {}),
             ({"n": 1}, {"id": ""}),
+            ({"n": 1}, {"id": 7}),
             ({"n": 1}, {"delay": -1}),
+            ({"n": 1}, {"delay": "5"}),
             ({"n": 1}, {"cron": "@daily"}),
             ({"n": 1}, {"cron": "@daily", "id": "a", "delay": 1}),
             ({"n": 1}, {"time_zone": "UTC"}),
@@ -141,6 +145,23 @@ class WorkerTest(unittest.IsolatedAsyncioTestCase):
         with self.assertLogs("millrace"):
             await worker.serve()
         self.assertIn(b"SystemExit: ?long", db.xrange("{exit}.operator")[0][1][b"dead-error"])
+
+    async def test_heartbeat_follows_an_ack_wait_that_is_learned_during_its_pause(self):
+        async def sleep(seconds):
+            clock.monotonic.return_value += seconds
+            group.ack_wait = 0.4
+
+        async def touch(ids):
+            raise StopAsyncIteration
+
+        group = mock.Mock(ack_wait=0.0, touch=touch)
+        leases = _leases.Leases(group, mock.Mock())
+        with mock.patch.object(_leases, "time") as clock, mock.patch.object(_leases, "asyncio", mock.Mock(sleep=sleep)):
+            clock.monotonic.return_value = 0.0
+            leases.hold(millrace.Job("1-0", {}, 1))
+            with self.assertRaises(StopAsyncIteration):
+                await leases._renew()
+        self.assertLess(clock.monotonic.return_value, group.ack_wait)
 
     async def test_plain_group_in_use_is_not_converted(self):
         db.xadd("plain", {"n": 1})

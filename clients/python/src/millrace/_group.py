@@ -40,6 +40,8 @@ class Settings:
     def __post_init__(self) -> None:
         if self.dead_letter is not None and self.max_attempts is None:
             raise ValueError("dead_letter needs max_attempts")
+        if self.backoff is not None and not (isinstance(self.backoff, Sequence) and len(self.backoff) == 2):
+            raise ValueError(f"backoff must be a pair of the first and the longest delay, not {self.backoff!r}")
 
     def options(self, current_dead_letter: str) -> Command:
         """Returns the options of XQ.ALTER."""

@@ -39,7 +39,7 @@ class RetryAfter(Exception):
 
 def milliseconds(name: str, duration: Duration) -> int:
     seconds = duration.total_seconds() if isinstance(duration, timedelta) else duration
-    if not 0 <= seconds < math.inf:
+    if not isinstance(seconds, int | float) or not 0 <= seconds < math.inf:
         raise ValueError(f"{name} must be a timedelta or a number of seconds, and not negative: got {duration!r}")
     return round(seconds * 1000)
 

@@ -48,7 +48,14 @@ class Leases:
         await asyncio.gather(self._renew(), self._expire(), self._follow_rules())
 
     async def _tick(self) -> None:
-        await asyncio.sleep(min(self._group.ack_wait / 4, 2.0) or 2.0)
+        """Waits for a quarter of ACKWAIT, which can become known or change meanwhile."""
+        began = time.monotonic()
+        while True:
+            interval = min(self._group.ack_wait / 4, 2.0) or 2.0
+            left = began + interval - time.monotonic()
+            if left <= 0:
+                return
+            await asyncio.sleep(min(max(left, 0.001), 0.05))
 
     async def _renew(self) -> None:
         while True:
@@ -70,7 +77,8 @@ class Leases:
         while True:
             await self._tick()
             for lease in self.held.values():
-                if 0 < self._group.ack_wait < time.monotonic() - lease.renewed:
+                if 0 < self._group.ack_wait < time.monotonic() - lease.renewed and not lease.job.cancelled.is_set():
+                    log.warning("cancelling job %s: no heartbeat has succeeded within ack_wait", lease.job.id)
                     self._runner.cancel(lease.job)
 
     async def _follow_rules(self) -> None:

@@ -67,14 +67,14 @@ def _add(
 ) -> _Request:
     if not fields:
         raise ValueError("a job needs at least one field")
-    if id == "":
-        raise ValueError("id must not be empty")
+    if id is not None and not (isinstance(id, str) and id):
+        raise ValueError(f"id must be a non-empty string, not {id!r}")
     if cron is not None and (id is None or delay is not None):
         raise ValueError("cron needs an id, which names the schedule, and cannot be combined with delay")
     if time_zone is not None and cron is None:
         raise ValueError("time_zone needs cron")
     entry: Command = ["*", *(encode(word) for pair in fields.items() for word in pair)]
-    name = uuid.uuid4().hex if id is None else decode(encode(id))
+    name = uuid.uuid4().hex if id is None else id
     if cron is not None:
         zone = [] if time_zone is None else ["TZ", time_zone]
         return _Request(["XQ.SCHEDULE", stream, name, "CRON", cron, *zone, *entry], name)

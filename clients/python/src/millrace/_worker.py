@@ -98,10 +98,11 @@ class Worker:
             try:
                 await self._shut_down(fetching)
             finally:
-                heartbeats.cancel()
-                fetching.cancel()
+                tasks = [heartbeats, fetching, *self._lanes]
+                for task in tasks:
+                    task.cancel()
                 self._runner.close()
-                await asyncio.wait([heartbeats, fetching])
+                await asyncio.wait(tasks, timeout=1)
                 await self._group.close()
                 self._closed.set()
         if self._failure is not None:
