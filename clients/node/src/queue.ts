@@ -62,7 +62,7 @@ export class Queue {
     if (options.timeZone !== undefined) {
       throw new TypeError('timeZone applies only to cron')
     }
-    if (options.delay !== undefined) {
+    if (delay > 0) {
       return this.#addDelayed(id ?? randomUUID(), delay, entry)
     }
     const identity = id === undefined ? [this.#producer, String(++this.#added)] : [SHARED_PRODUCER, id]

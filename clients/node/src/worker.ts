@@ -39,10 +39,6 @@ const LONGEST_TIMER = 2 ** 31 - 1
  */
 export class Worker extends EventEmitter<Events> {
   readonly name: string
-  /** Resolves once the group is set up. Rejects if the worker ends before that. */
-  readonly ready: Promise<void>
-  /** Resolves once the worker is closed. Rejects if an error, such as NOPERM, has ended it. */
-  readonly closed: Promise<void>
   readonly #handler: Handler
   readonly #concurrency: number
   readonly #group: Group
@@ -55,6 +51,7 @@ export class Worker extends EventEmitter<Events> {
   readonly #fetching: Promise<void>
   #wake = () => {} // makes the fetch loop check its state again
   #started = false
+  readonly #watched = { ready: false, closed: false } // the promises that the program has read
   #closing?: Promise<void>
   #fatal?: Error
 
@@ -67,9 +64,22 @@ export class Worker extends EventEmitter<Events> {
     this.#concurrency = checkCount('concurrency', options.concurrency ?? 1)
     this.#group = new Group(name, checkName('group', options.group ?? 'workers'), options)
     this.#consumer = new Consumer(this.#group, options, error => this.#report(error))
-    this.ready = this.#ready.promise
-    this.closed = this.#closed.promise
     this.#fetching = this.#fetch()
+  }
+
+  /** Resolves once the group is set up. Rejects if the worker ends before that. */
+  get ready(): Promise<void> {
+    this.#watched.ready = true
+    return this.#ready.promise
+  }
+
+  /**
+   * Resolves once the worker is closed. Rejects if an error, such as NOPERM, has ended it. In a
+   * program that never reads this property, such an error sets the exit code of the process to 1.
+   */
+  get closed(): Promise<void> {
+    this.#watched.closed = true
+    return this.#closed.promise
   }
 
   /**
@@ -191,6 +201,10 @@ export class Worker extends EventEmitter<Events> {
     this.#ready.reject(this.#fatal ?? new Error(`the worker of "${this.name}" was closed before it was ready`))
     if (this.#fatal) {
       this.#closed.reject(this.#fatal)
+      const isSeen = this.#watched.closed || (this.#watched.ready && !this.#started)
+      if (!isSeen) {
+        process.exitCode ||= 1
+      }
     } else {
       this.#closed.resolve()
     }

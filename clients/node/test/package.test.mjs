@@ -1,5 +1,6 @@
 // What the shared scenarios in integration/workers cannot express.
 import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
 import { EventEmitter, on, once } from 'node:events'
 import { after, describe, test } from 'node:test'
 import { Queue, RetryAfter, UnknownOutcomeError, Worker } from 'millrace'
@@ -53,6 +54,12 @@ describe('Queue', concurrently, () => {
     const queue = openQueue(t, 'refused', { url })
     await assert.rejects(queue.add({ n: 1 }), { message: /^FULL/ })
     await assert.rejects(queue.add({ n: 2 }), UnknownOutcomeError)
+  })
+
+  test('deduplicates a job with a delay of 0', async t => {
+    const queue = openQueue(t, 'undelayed')
+    const id = await queue.add({ n: 1 }, { id: 'a', delay: 0 })
+    assert.equal(await queue.add({ n: 1 }, { id: 'a' }), id)
   })
 
   test('retries a delayed job before its due time, but not after', async t => {
@@ -195,6 +202,15 @@ describe('Worker', concurrently, () => {
       await assert.rejects(worker.ready, { message })
       await assert.rejects(worker.closed, { message })
     }
+  })
+
+  test('fails the process if nothing else sees its error', async () => {
+    const program = `import { Worker } from 'millrace'
+      new Worker('unseen', () => {}, { url: 'redis://nobody:wrong@${server.address}' })`
+    const child = spawn(process.execPath, ['--input-type=module', '-e', program], { cwd: import.meta.dirname })
+    const [errors, [code]] = await Promise.all([child.stderr.toArray(), once(child, 'exit')])
+    assert.match(errors.join(''), /WRONGPASS/)
+    assert.equal(code, 1)
   })
 
   test('closes before it is ready', async t => {
