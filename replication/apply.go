@@ -74,7 +74,7 @@ func (ap *applier) apply(l *raft.Log) {
 	a := &application{p: ap.p, notes: &ap.scratch.notes, began: started, time: ap.p.state.time, index: l.Index, skipFrom: skipFrom}
 	err = a.run(&e)
 	if err == nil {
-		err = errors.Join(ap.p.skipper.passed(l.Index), ap.p.skipper.bound.create())
+		err = ap.p.skipper.passed(l.Index)
 	} else if errors.As(err, new(unreadable)) {
 		err = errors.Join(err, ap.p.skipper.halted(l.Index, a.requests))
 		ap.p.state.torn = ap.p.skipper.voting()
@@ -89,8 +89,12 @@ func (ap *applier) apply(l *raft.Log) {
 	ready := append(append(ap.scratch.ready[:0], keys...), a.again...)
 	ap.p.state.published.Store(l.Index)
 	cuts := a.arriveLocked()
+	needsBound := ap.p.skipper.bound.isMissingLocked()
 	ap.p.state.mu.Unlock()
 
+	if needsBound {
+		ap.createBound(l)
+	}
 	a.notes.deliver(ap.p.emit)
 	ap.p.Sessions.answered.Store(l.Index)
 	if all {
@@ -237,4 +241,13 @@ func (ap *applier) applyEarly(own *batch) {
 	ap.p.state.mu.Unlock()
 	a.notes.deliver(ap.p.emit)
 	ap.p.Flush()
+}
+
+// createBound syncs a file, so it runs without the state's lock: a slow disk must not block reads.
+func (ap *applier) createBound(l *raft.Log) {
+	if err := ap.p.skipper.bound.create(); err != nil {
+		ap.p.state.mu.Lock()
+		defer ap.p.state.mu.Unlock()
+		ap.haltLocked(l, err)
+	}
 }

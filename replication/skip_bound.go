@@ -28,7 +28,7 @@ type savedReadBound struct {
 	Standalone bool   `json:"standalone"`
 }
 
-// readBound maintains Options.ReadBound. After load, it is used under the state's write lock.
+// readBound maintains Options.ReadBound. After load, only the goroutine that applies entries uses it.
 type readBound struct {
 	p *Partition
 
@@ -63,20 +63,22 @@ func (b *readBound) load() error {
 	return nil
 }
 
-// create writes the file once the state has on-disk data. It is called after each entry.
-func (b *readBound) create() error {
+// isMissingLocked reports whether the state has on-disk data, but no bound. It is called after each entry.
+func (b *readBound) isMissingLocked() bool {
 	if b.machine != nil || b.failed || b.p.ReadBound == nil || b.p.Follows() || b.p.Level() < levelSkip {
-		return nil
+		return false
 	}
 	m, ok := b.p.state.machine.(Unpredictable)
-	if !ok || !m.HasFiles() {
-		return nil
-	}
+	return ok && m.HasFiles()
+}
+
+// create writes the missing file, before the next entry is applied.
+func (b *readBound) create() error {
 	last, err := b.p.stores.Log.LastIndex()
 	if err != nil {
 		return err
 	}
-	b.machine = m
+	b.machine = b.p.state.machine.(Unpredictable)
 	return b.save(last)
 }
 
