@@ -74,17 +74,16 @@ func (ap *applier) apply(l *raft.Log) {
 	a := &application{p: ap.p, notes: &ap.scratch.notes, began: started, time: ap.p.state.time, index: l.Index, skipFrom: skipFrom}
 	err = a.run(&e)
 	if err == nil {
-		err = ap.p.skipper.passed(l.Index)
+		ap.p.state.closeLocked()
+		err = ap.withdrawVoteLocked(l.Index)
 	} else if errors.As(err, new(unreadable)) {
-		err = errors.Join(err, ap.p.skipper.halted(l.Index, a.requests))
-		ap.p.state.torn = ap.p.skipper.voting()
+		err = errors.Join(err, ap.voteLocked(l.Index, a.requests, err))
 	}
 	if err != nil {
 		ap.haltLocked(l, err)
 		ap.p.state.mu.Unlock()
 		return
 	}
-	ap.p.state.closeLocked()
 	keys, all := ap.p.state.readyLocked()
 	ready := append(append(ap.scratch.ready[:0], keys...), a.again...)
 	ap.p.state.published.Store(l.Index)
@@ -241,13 +240,4 @@ func (ap *applier) applyEarly(own *batch) {
 	ap.p.state.mu.Unlock()
 	a.notes.deliver(ap.p.emit)
 	ap.p.Flush()
-}
-
-// createBound syncs a file, so it runs without the state's lock: a slow disk must not block reads.
-func (ap *applier) createBound(l *raft.Log) {
-	if err := ap.p.skipper.bound.create(); err != nil {
-		ap.p.state.mu.Lock()
-		defer ap.p.state.mu.Unlock()
-		ap.haltLocked(l, err)
-	}
 }

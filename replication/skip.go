@@ -317,11 +317,16 @@ func (sk *skipper) received(index uint64) {
 // passed withdraws the vote once the replica has applied the request after all, or the membership
 // has changed: a removed replica may have acknowledged the request.
 func (sk *skipper) passed(index uint64) error {
-	if sk.halt.Index == 0 || index < sk.halt.Index {
+	if !sk.hasHaltedBy(index) {
 		return nil
 	}
 	sk.setVote(sk.p.Origin.Node, skip{})
 	return sk.save(firstHalt{})
+}
+
+// hasHaltedBy reports whether a halt at or before an index is saved.
+func (sk *skipper) hasHaltedBy(index uint64) bool {
+	return sk.halt.Index != 0 && sk.halt.Index <= index
 }
 
 func (sk *skipper) setVote(node uint64, s skip) {

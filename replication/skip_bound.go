@@ -83,6 +83,8 @@ func (b *readBound) create() error {
 }
 
 // cover raises the bound if necessary. It is called after each request, before the reply.
+// It syncs under the state's lock: no client may see the request's effect earlier, and the request
+// has just read the same disk under that lock.
 func (b *readBound) cover(index uint64) error {
 	if b.machine == nil || index <= b.index || !b.machine.ReadUnpredicted() {
 		return nil

@@ -3,7 +3,9 @@ package replication
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
+	"slices"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -16,6 +18,7 @@ import (
 type memoryFile struct {
 	content []byte
 	full    bool
+	syncing func() // called by Write, if set
 }
 
 func (f *memoryFile) Read() ([]byte, error) { return f.content, nil }
@@ -23,6 +26,9 @@ func (f *memoryFile) Read() ([]byte, error) { return f.content, nil }
 func (f *memoryFile) Write(b []byte) error {
 	if f.full {
 		return errors.New("no space")
+	}
+	if f.syncing != nil {
+		f.syncing()
 	}
 	f.content = b
 	return nil
@@ -33,16 +39,63 @@ func (f *memoryFile) Remove() error {
 	return nil
 }
 
-// coldReader is a state machine whose requests read files if reads is set.
+// coldReader is a state machine whose requests read files if reads is set, and fail if lost is set.
 type coldReader struct {
 	busywork
-	reads bool
+	reads, lost bool
 }
 
 func (*coldReader) HasFiles() bool          { return true }
 func (m *coldReader) ReadUnpredicted() bool { return m.reads }
 
-func (*coldReader) Apply(_ *Request, _ uint32, out []byte) ([]byte, *blocking.Wait) { return out, nil }
+func (m *coldReader) Apply(_ *Request, _ uint32, out []byte) ([]byte, *blocking.Wait) {
+	if m.lost {
+		panic(halt{unreadable{os.ErrNotExist}})
+	}
+	return out, nil
+}
+
+// storeRead stores an entry with one request of another node.
+func storeRead(t *testing.T, store raft.LogStore, index uint64) *raft.Log {
+	r := entry.Request{Args: [][]byte{[]byte("read")}}
+	batch := r.AppendTo(entry.AppendBatch(nil, Origin{Node: 2}, index, 1))
+	l := &raft.Log{Index: index, Term: 1, Data: entry.AppendEncoded(entry.AppendHeader(nil, levelSkip, 1), batch)}
+	must.OK(t, store.StoreLog(l))
+	return l
+}
+
+func TestSlowSkipFilesBlockNoReader(t *testing.T) {
+	store, skips, bound, m := raft.NewInmemStore(), new(memoryFile), new(memoryFile), new(coldReader)
+	var p *Partition
+	var syncs []string
+	watch := func(name string) func() {
+		return func() {
+			if !p.state.mu.TryRLock() {
+				t.Errorf("%s is synced under the state's lock", name)
+				return
+			}
+			defer p.state.mu.RUnlock()
+			syncs = append(syncs, fmt.Sprintf("%s, reads rejected: %t", name, p.state.torn))
+		}
+	}
+	skips.syncing, bound.syncing = watch("skips"), watch("bound")
+	for _, lost := range []bool{true, false} { // the file is repaired before the restart
+		p = New(m, Options{Origin: Origin{Node: 1}, Knows: levelSkip, Skips: skips, ReadBound: bound, Flush: func() {}, Fatal: func(error) {}})
+		must.OK(t, p.Open(t.Context(), Stores{store, store, raft.NewInmemSnapshotStore()}, Membership{Joins: true}))
+		m.lost = false
+		p.applier.apply(storeRead(t, store, 1))
+		m.lost = lost
+		p.applier.apply(storeRead(t, store, 2))
+		if p.skipper.voting() != lost || p.state.torn != lost {
+			t.Errorf("file lost: %t, but voting: %t, and reads rejected: %t", lost, p.skipper.voting(), p.state.torn)
+		}
+		must.OK(t, p.Stop())
+	}
+	want := []string{"bound, reads rejected: false", "skips, reads rejected: true", "skips, reads rejected: true"}
+	if !slices.Equal(syncs, want) {
+		t.Errorf("syncs: %q, want %q", syncs, want)
+	}
+}
 
 func TestCrashedReplicaVotesOnlyAboveItsReadBound(t *testing.T) {
 	for _, row := range []struct {
@@ -68,13 +121,7 @@ func TestCrashedReplicaVotesOnlyAboveItsReadBound(t *testing.T) {
 			must.OK(t, p.Open(t.Context(), Stores{store, store, raft.NewInmemSnapshotStore()}, Membership{Joins: true}))
 			return p
 		}
-		entryAt := func(index uint64) *raft.Log {
-			r := entry.Request{Args: [][]byte{[]byte("read")}}
-			batch := r.AppendTo(entry.AppendBatch(nil, Origin{Node: 2}, index, 1))
-			l := &raft.Log{Index: index, Term: 1, Data: entry.AppendEncoded(entry.AppendHeader(nil, levelSkip, 1), batch)}
-			must.OK(t, store.StoreLog(l))
-			return l
-		}
+		entryAt := func(index uint64) *raft.Log { return storeRead(t, store, index) }
 		p := open()
 		p.applier.apply(entryAt(1))
 		file.full = row.full
