@@ -9,6 +9,12 @@ import (
 	"strings"
 )
 
+// bullMQPackages are the newest major versions. The other cases keep the BullMQ of the compatibility tests.
+var bullMQPackages = []string{"bullmq@6.9.0", "ioredis@6.2.0"}
+
+// celeryPools are the candidates for Celery's best rate. The pool solo ignores the concurrency.
+var celeryPools = []string{"solo", "threads", "gevent", "prefork"}
+
 // workerCases compare the packages in clients on Millrace with the usual library on Redis. Each
 // program adds its jobs first, and times a worker from its first handler call to its last.
 func workerCases() []*testCase {
@@ -18,7 +24,7 @@ func workerCases() []*testCase {
 		metrics: []metric{{unit: "jobs/s", goal: 3}},
 		measure: (*job).nodeWorker,
 	}, {
-		name: "workers/python", title: "Python worker against Celery: empty handlers, concurrency 50, fsync always",
+		name: "workers/python", title: "Python worker against Celery's fastest pool: empty handlers, concurrency 50, fsync always",
 		mode: always, peers: []kind{redis}, fresh: true,
 		metrics: []metric{{name: "plain handler", unit: "jobs/s", goal: 5}, {name: "async handler", unit: "jobs/s", goal: 5}},
 		measure: (*job).pythonWorker,
@@ -26,48 +32,69 @@ func workerCases() []*testCase {
 }
 
 func (j *job) nodeWorker() ([]float64, error) {
-	programs, err := j.bench.nodePrograms()
-	if err != nil {
-		return nil, err
-	}
 	module, err := moduleDir()
 	if err != nil {
 		return nil, err
 	}
-	library := "bullmq"
+	ours := filepath.Join(module, "clients/node/dist/index.js")
+	if _, err := os.Stat(ours); err != nil {
+		return nil, fmt.Errorf("clients/node is %w: run .ci/install", errNotInstalled)
+	}
+	program := filepath.Join(module, "clients/node/test/speed.mjs")
 	if j.kind != redis {
-		library = filepath.Join(module, "clients/node/dist/index.js")
-		if _, err := os.Stat(library); err != nil {
-			return nil, fmt.Errorf("clients/node is %w: run .ci/install", errNotInstalled)
-		}
+		return j.workerRates(exec.Command("node", program, ours), 50_000)
 	}
-	source, err := os.ReadFile(filepath.Join(module, "clients/node/test/speed.mjs"))
+	if program, err = j.bench.besideBullMQ(program); err != nil {
+		return nil, err
+	}
+	return j.workerRates(exec.Command("node", program, "bullmq"), 50_000)
+}
+
+// besideBullMQ returns a copy of a program, in a directory where it can import bullMQPackages.
+func (b *bench) besideBullMQ(program string) (string, error) {
+	dir := filepath.Join(b.dir, "bullmq")
+	copied := filepath.Join(dir, filepath.Base(program))
+	if _, err := os.Stat(copied); err == nil {
+		return copied, nil
+	}
+	args := []string{"install", "--prefix", dir, "--no-audit", "--no-fund", "--prefer-offline", "--ignore-scripts"}
+	if out, err := exec.Command("npm", append(args, bullMQPackages...)...).CombinedOutput(); err != nil {
+		return "", fmt.Errorf("npm install: %w: %s", err, out)
+	}
+	source, err := os.ReadFile(program)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	program := filepath.Join(programs, "speed.mjs") // where it finds BullMQ
-	if err := os.WriteFile(program, source, 0o600); err != nil {
-		return nil, err
-	}
-	return j.workerRates(exec.Command("node", program, library), 50_000)
+	return copied, os.WriteFile(copied, source, 0o600)
 }
 
 // pythonWorker runs the python3 in PATH.
 func (j *job) pythonWorker() ([]float64, error) {
-	if exec.Command("python3", "-c", "import celery, redis").Run() != nil {
-		return nil, fmt.Errorf("python3 with Celery and redis-py is %w", errNotInstalled)
+	if exec.Command("python3", "-c", "import celery, gevent, redis").Run() != nil {
+		return nil, fmt.Errorf("python3 with Celery, gevent and redis-py is %w", errNotInstalled)
 	}
 	module, err := moduleDir()
 	if err != nil {
 		return nil, err
 	}
-	library, jobs := "millrace", 50_000
-	if j.kind == redis {
-		library, jobs = "celery", 5000
+	run := func(worker string, jobs int) ([]float64, error) {
+		cmd := exec.Command("python3", "-B", filepath.Join(module, "clients/python/tests/speed.py"), worker)
+		cmd.Env = append(os.Environ(), "PYTHONPATH="+filepath.Join(module, "clients/python/src"))
+		return j.workerRates(cmd, jobs)
 	}
-	cmd := exec.Command("python3", "-B", filepath.Join(module, "clients/python/tests/speed.py"), library)
-	cmd.Env = append(os.Environ(), "PYTHONPATH="+filepath.Join(module, "clients/python/src"))
-	return j.workerRates(cmd, jobs)
+	if j.kind != redis {
+		return run("millrace", 50_000)
+	}
+	var best float64
+	for _, pool := range celeryPools {
+		rates, err := run(pool, 2500)
+		if err != nil {
+			return nil, err
+		}
+		fmt.Fprintf(os.Stderr, "Celery's pool %s: %.0f jobs/s\n", pool, rates[0])
+		best = max(best, rates[0])
+	}
+	return []float64{best, best}, nil // Celery has no async handlers
 }
 
 // workerRates runs a program with the number of jobs and the server's address, and returns the rates that it prints.
@@ -84,6 +111,9 @@ func (j *job) workerRates(cmd *exec.Cmd, jobs int) (rates []float64, _ error) {
 			return nil, err
 		}
 		rates = append(rates, rate)
+	}
+	if len(rates) == 0 {
+		return nil, fmt.Errorf("%v printed no rate", cmd)
 	}
 	return rates, nil
 }

@@ -1,17 +1,24 @@
 """Prints the jobs per second of a worker with empty handlers and concurrency 50, for bench.
 
-    speed.py <millrace | celery> jobs host:port
+    speed.py <millrace | the name of a Celery pool> jobs host:port
 
-It prints a rate for plain handlers, and one for async handlers. Celery has only the former.
+For Millrace it prints a rate for plain handlers, and one for async handlers. Celery has only the former.
 """
+
+import sys
+
+if sys.argv[1] == "gevent":
+    from gevent import monkey
+
+    monkey.patch_all()  # must precede the other imports
 
 import asyncio
 import itertools
 import multiprocessing
 import os
 import signal
-import sys
 import time
+import warnings
 
 library, jobs, url = sys.argv[1], int(sys.argv[2]), f"redis://{sys.argv[3]}"
 
@@ -42,10 +49,15 @@ def measure_millrace(stream, is_async):
     return jobs / (times[1] - times[0])
 
 
-def measure_celery():
+def measure_celery(pool):
     import celery
+    import celery.exceptions
 
     app = celery.Celery(broker=url)
+    app.conf.task_acks_late = True  # as in Millrace, a job survives its worker
+    app.conf.worker_prefetch_multiplier = 100
+    app.conf.worker_enable_remote_control = False
+    app.conf.task_default_queue = pool  # all pools are measured on one server
     calls, times, main = multiprocessing.Value("i"), multiprocessing.Array("d", 2), os.getpid()
 
     @app.task(name="handle", ignore_result=True)
@@ -61,14 +73,15 @@ def measure_celery():
     for n in range(jobs):
         handle.delay(n)
     os.environ["C_FORCE_ROOT"] = "1"
+    warnings.simplefilter("ignore", celery.exceptions.SecurityWarning)
     options = {"without_mingle": True, "without_gossip": True, "without_heartbeat": True}
-    app.Worker(concurrency=50, quiet=True, loglevel="ERROR", redirect_stdouts=False, **options).start()
+    app.Worker(pool=pool, concurrency=50, quiet=True, loglevel="ERROR", redirect_stdouts=False, **options).start()
     return jobs / (times[1] - times[0])
 
 
 results = os.fdopen(os.dup(1), "w")
 os.dup2(2, 1)  # Celery prints its shutdown message to standard output
-if library == "celery":
-    print(*[measure_celery()] * 2, file=results, flush=True)
-else:
+if library == "millrace":
     print(measure_millrace("plain", False), measure_millrace("async", True), file=results, flush=True)
+else:
+    print(measure_celery(library), file=results, flush=True)
