@@ -56,7 +56,7 @@ func (s *session) play(block string) {
 			switch strings.TrimSpace(strings.TrimPrefix(line, shellPrompt)) {
 			case "go run ./cmd/millrace serve", "millrace serve":
 				s.node = serve(s.t, s.dir)
-			case "pkill -9 millrace":
+			case "kill -9 PROCESS_ID":
 				s.node.kill()
 			}
 		}
