@@ -35,6 +35,10 @@ func TestVerify(t *testing.T) {
 	for _, row := range []struct{ name, token, want string }{
 		{"valid", with(good), ""},
 		{"other claims of any type", with(`{"streams":["a"],"exp":1800000000.5,"nbf":1800000000,"sub":7,"aud":{}}`), ""},
+		{"another order in the header", signed(key, `{"typ":"JWT","alg":"HS256"}`, good), ""},
+		{"another order and key", signed(other, `{"typ":"JWT","alg":"HS256"}`, good), "invalid signature"},
+		{"no signature", with(good)[:strings.LastIndex(with(good), ".")+1], "invalid signature"},
+		{"a fourth segment", with(good) + ".", "malformed"},
 		{"another key", signed(other, hs256, good), "invalid signature"},
 		{"the unset alternate key", signed("", hs256, good), "invalid signature"},
 		{"no algorithm", signed(key, `{}`, good), "HS256"},
