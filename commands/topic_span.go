@@ -22,6 +22,8 @@ const (
 	SpanJoin    = "span.join"    // group consumer: after how many ms to announce the consumer again
 	SpanReread  = "span.reread"  // group consumer: precedes a read of the consumer's pending entries
 	SpanPending = "span.pending" // group: the shards that have pending entries
+
+	SpanScheduled = "span.scheduled" // name: for each shard that has it, the shard, due time, interval, rule and zone
 )
 
 func spanCommands() []*Command {
@@ -39,6 +41,7 @@ func spanCommands() []*Command {
 		{Name: SpanJoin, Keys: ends, Run: runSpanJoin, Quiet: quietSpanJoin},
 		{Name: SpanReread, Keys: ends, Run: runSpanReread},
 		{Name: SpanPending, Class: Read, Keys: ends, Run: onSpan((*span).appendPending)},
+		{Name: SpanScheduled, Class: Read, Keys: ends, Run: onSpan((*span).appendScheduled)},
 	}
 }
 

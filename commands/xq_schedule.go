@@ -230,11 +230,16 @@ func runXQSchedule(c *Call, o scheduleOptions) error {
 	return nil
 }
 
+// keepsDueOf reports whether the entry inherits the due time of old, which may be nil.
+func (o *scheduleOptions) keepsDueOf(old *scheduled.Entry) bool {
+	return old != nil && (o.keepDue && old.Every == o.Every || o.Cron.SameRule(old.Cron))
+}
+
 // replacing returns the entry to schedule in place of old, which may be nil.
 func (o *scheduleOptions) replacing(old *scheduled.Entry, now int64) *scheduled.Entry {
 	e := o.Entry
 	switch {
-	case old != nil && (o.keepDue && old.Every == e.Every || e.Cron.SameRule(old.Cron)):
+	case o.keepsDueOf(old):
 		e.At, e.Cron = old.At, old.Cron
 	case e.Cron != nil:
 		if at, ok := firstDue(o.resolved, o.from, now); ok {

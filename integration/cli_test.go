@@ -243,8 +243,10 @@ func TestCLIChangesNoMoreThanItSays(t *testing.T) {
 		if first.Entries != 1 || second.Entries != 1 {
 			sh.Error(first, firstErr, second, err)
 		}
-		for k := range 8 {
-			_, err := a.AddScheduled(ctx, "s", "name", admin.When{In: time.Hour, Replace: k%2 == 0}, []string{"k", fmt.Sprint(k)})
+		for k := range 16 {
+			when := []admin.When{{In: time.Hour}, {Cron: "@yearly", Zone: "UTC"}}[k/8]
+			when.Replace = k%2 == 0
+			_, err := a.AddScheduled(ctx, "s", "name", when, []string{"k", fmt.Sprint(k)})
 			if list, _ := a.ListScheduled(ctx, "s", 9); len(list.Scheduled) != 1 || (err == nil) != (k%2 == 0) {
 				sh.Error(list, err)
 			}

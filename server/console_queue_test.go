@@ -233,7 +233,7 @@ func TestConsoleAddsCronSchedules(t *testing.T) {
 	r.says(page, "do=<mail></textarea>", false)
 
 	// The old schedules are in other shards.
-	for _, line := range []string{"DEL jobs", "XQ.TOPIC jobs KEY do", "XQ.SCHEDULE jobs taken CRON @weekly * do a", "XQ.SCHEDULE jobs taken CRON @weekly * do b"} {
+	for _, line := range []string{"DEL jobs", "XQ.TOPIC jobs KEY do", "XQ.SCHEDULE jobs taken CRON @weekly * do a", "XQ.SCHEDULE jobs taken IN 900000 * do b"} {
 		c.do(t, line)
 	}
 	page = submit(form("taken", "@daily") + "&replace=on")

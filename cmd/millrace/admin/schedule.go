@@ -123,7 +123,7 @@ func (a *Admin) AddScheduled(ctx context.Context, stream, name string, when When
 	for _, text := range fields {
 		args = append(args, text)
 	}
-	exists, err := a.isScheduledInTopic(ctx, stream, name)
+	exists, err := a.isScheduledInTopic(ctx, stream, name, when)
 	added := 0
 	if err == nil && (when.Replace || !exists) {
 		added, err = a.Change(ctx, args...).Int()
@@ -141,9 +141,10 @@ func (a *Admin) AddScheduled(ctx context.Context, stream, name string, when When
 	return when.describe(name, added == 0), err
 }
 
-// isScheduledInTopic searches all shards, because the server keeps a name unique only within one.
-func (a *Admin) isScheduledInTopic(ctx context.Context, stream, name string) (bool, error) {
-	if redisconn.FieldsOf(a.Do(ctx, "XQ.LAYOUT", stream).Val()).Text("key") == "" {
+// isScheduledInTopic searches all shards, unless the server is known to do so. It does for recurring
+// entries from feature level 5 on, which CRON and KEEPDUE need.
+func (a *Admin) isScheduledInTopic(ctx context.Context, stream, name string, when When) (bool, error) {
+	if when.Cron != "" || when.KeepDue || redisconn.FieldsOf(a.Do(ctx, "XQ.LAYOUT", stream).Val()).Text("key") == "" {
 		return false, nil
 	}
 	for after, due := "", int64(0); ; {

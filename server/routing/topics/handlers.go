@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/routing/topics/merge"
 )
 
@@ -11,6 +12,8 @@ import (
 type handler struct {
 	// single returns the shard to which the whole command goes, if there is one. It may be commands.AnyShard.
 	single func(t *resolved, cmd *commands.Command, args [][]byte) (shard int, ok bool)
+	// prefersRun, if not nil, reports whether to skip single outside a transaction.
+	prefersRun func(r *Router, t *resolved, args [][]byte) bool
 	// round returns the requests of a command that takes one round, and otherwise nil.
 	round func(c *call) (*scatter, error)
 	// run may block.
@@ -27,7 +30,7 @@ func handlersOf(table *commands.Table) map[*commands.Command]*handler {
 	all := map[*commands.Command]*handler{}
 	for names, h := range map[string]*handler{
 		"xadd":                              {single: shardOfEntry, dataFrom: 2},
-		"xq.schedule":                       {single: shardOfEntry, dataFrom: 3},
+		"xq.schedule":                       {single: shardOfEntry, prefersRun: mayBeInOtherShards, run: schedule, dataFrom: 3},
 		"xidmprecord":                       byID(merge.Named.Sum).withDataFrom(2),
 		"xq.nack":                           byID(merge.Named.Results).withDataFrom(4),
 		"xack xdel xnack":                   byID(merge.Named.Sum),
@@ -70,7 +73,7 @@ func (h *handler) plan(c *call) (*scatter, error) {
 	if c.topics != nil && h.hasLongName(c.args) {
 		return nil, errLongName
 	}
-	if h.single != nil {
+	if h.triesSingle(c.router, c.q, c.topics, c.args) {
 		if shard, ok := h.single(c.topics[0], c.cmd, c.args); ok {
 			c.anyShard = shard == commands.AnyShard
 			if c.anyShard && !c.q.InExec {
@@ -87,6 +90,10 @@ func (h *handler) plan(c *call) (*scatter, error) {
 		return nil, errLargeRequest
 	}
 	return s, err
+}
+
+func (h *handler) triesSingle(r *Router, q *replication.Request, topics []*resolved, args [][]byte) bool {
+	return h.single != nil && (h.prefersRun == nil || q.InExec || !h.prefersRun(r, topics[0], args))
 }
 
 func shardOfEntry(t *resolved, cmd *commands.Command, args [][]byte) (int, bool) {

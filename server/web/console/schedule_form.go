@@ -3,12 +3,10 @@ package console
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"net/url"
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/cron"
-	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -79,12 +77,6 @@ func addSchedule(r *request, p subject) (string, error) {
 		return "", err
 	case added == 0 && words[3] == "NX":
 		return "", errors.New(name + " is already scheduled: choose another name, or select Replace")
-	case added == 1 && words[3] != "NX" && redisconn.FieldsOf(r.do("XQ.LAYOUT", words[1]).Val()).Text("key") != "":
-		// Another shard of the topic may have this name, and XQ.CANCEL removes it only from all.
-		err := r.do("XQ.CANCEL", words[1], words[2]).Err()
-		if err := cmp.Or(err, r.do(words[0], arguments(words[1:])...).Err()); err != nil {
-			return "", fmt.Errorf("%s may now be scheduled twice or not at all; check the list: %w", name, err)
-		}
 	}
 	r.PostForm.Set("to", p.Link("/stream"))
 	return "Scheduled " + name + ".", nil

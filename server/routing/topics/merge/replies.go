@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
@@ -175,6 +176,21 @@ type Schedule struct {
 	Name  string
 	At    int64
 	Value Value
+}
+
+// Timings parses a reply of commands.SpanScheduled. The keys are shards, and the entries have only
+// their timing.
+func (v Value) Timings() map[int]*scheduled.Entry {
+	all := map[int]*scheduled.Entry{}
+	for _, row := range v.List() {
+		fields := row.List()
+		e := &scheduled.Entry{At: fields[1].Int(), Every: fields[2].Int()}
+		if len(fields[3].Text()) > 0 {
+			e.Cron = &scheduled.Cron{Rule: string(fields[3].Text()), Zone: string(fields[4].Text())}
+		}
+		all[int(fields[0].Int())] = e
+	}
+	return all
 }
 
 // Schedules parses a reply of XQ.SCHEDULED.

@@ -1,0 +1,66 @@
+package server
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
+)
+
+func TestTopicKeepsOneRecurringScheduleOfAName(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		c.expect(t, `
+			XQ.SCHEDULE t a AT 9000000000000 EVERY 5000 * k 3 => ^1$
+			XQ.SCHEDULE t a NX AT 9000000000001 EVERY 5000 * k 2 => ^0$
+			XQ.SCHEDULED t - + => ^..a 9000000000000 5000 .k 3...$
+			XQ.SCHEDULE t a IN 0 EVERY 5000 KEEPDUE * k 2 => ^0$
+			XQ.SCHEDULED t - + => ^..a 9000000000000 5000 .k 2...$
+			XQ.SCHEDULE t a AT 9000000000002 EVERY 6000 KEEPDUE * other 1 => ^0$
+			XQ.SCHEDULED t - + => ^..a 9000000000002 6000 .other 1...$
+			XQ.SCHEDULE t a CRON @daily FROM 8640000000000 * k 0 => ^0$
+			XQ.SCHEDULE t a CRON @daily * k 3 => ^0$
+			XQ.SCHEDULED t - + => ^..a 8640000000000 0 .k 3...$
+			XQ.SCHEDULE t a EVERY 5 IN 0 * k 2 => ^ERR
+			XQ.CANCEL t a => ^1$
+			XQ.SCHEDULE t a NX CRON @yearly * k 1 => ^1$
+			MULTI
+			XQ.SCHEDULE t a CRON @yearly * k 2
+			EXEC => ^.1.$
+			XQ.SCHEDULE t a IN 9000000 * k 0
+			ACL SETUSER ann on >secret ~t +xq.schedule
+			ACL SETUSER bob on >secret ~t +@all
+			AUTH ann secret
+			XQ.SCHEDULE t a AT 9000000000003 EVERY 5000 * k 1 => ^0$
+			AUTH bob secret
+			XQ.SCHEDULED t - + => ^..a 9000000000003 5000 .k 1...$
+			XLEN t => ^0$
+			DEL t
+			XQ.SCHEDULE t a CRON @yearly * k 1 => ^1$`)
+	})
+}
+
+func TestTopicKeepsOneScheduleOfConcurrentSenders(t *testing.T) {
+	onTopic(t, func(t *testing.T, p *process, c *client) {
+		senders := []*client{dial(t, p), dial(t, p), dial(t, p), dial(t, p)}
+		for round := range 10 {
+			for k, s := range senders {
+				must.OK(t, s.send(fmt.Sprintf("XQ.SCHEDULE t a%d IN 9000000 EVERY 5000 * k %d", round/2, k)))
+			}
+			for _, s := range senders {
+				s.expectNext(t, "^[01]$")
+			}
+			if all := c.must(t, "XQ.SCHEDULED t - +").([]any); len(all) != round/2+1 {
+				t.Fatal(round, all)
+			}
+		}
+	})
+}
+
+// Nodes of the previous version cannot search their shards for a name.
+func TestTopicSchedulesInOneShardBelowTheLevelOfSpans(t *testing.T) {
+	t.Parallel()
+	dial(t, upgradedFrom(t, 4)).expect(t, `
+		XQ.TOPIC t SHARDS 4 KEY k
+		XQ.SCHEDULE t a IN 9000000 EVERY 5000 * k 3 => ^1$
+		XQ.SCHEDULE t a IN 9000000 EVERY 5000 * k 2 => ^1$`)
+}
