@@ -28,6 +28,7 @@ func TestNextOccurrences(t *testing.T) {
 		{"wildcard in the repeated hour", "30 * * * *", "Europe/Berlin", "2026-10-25 02:00 +0200", "2026-10-25 02:30 +0200, 2026-10-25 02:30 +0100"},
 		{"wildcard in the gap", "30 * * * *", "Europe/Berlin", "2026-03-29 01:30 +0100", "2026-03-29 03:30 +0200"},
 		{"skipped midnight", "@daily", "America/Santiago", "2023-09-02 12:00 -0400", "2023-09-03 01:00 -0300, 2023-09-04 00:00 -0300"},
+		{"upper case", "@DAILY", "", "2026-01-08 12:00 +0000", "2026-01-09 00:00 +0000"},
 		{"half an hour", "15 2 * * *", "Australia/Lord_Howe", "2023-09-30 12:00 +1030", "2023-10-01 02:30 +1100"},
 		{"skipped day", "0 9 * * *", "Pacific/Apia", "2011-12-29 12:00 -1000", "2011-12-31 00:00 +1400, 2011-12-31 09:00 +1400"},
 		{"February 29", "0 0 29 2 *", "", "2096-02-28 00:00 +0000", "2096-02-29 00:00 +0000, 2104-02-29 00:00 +0000"},
@@ -64,8 +65,9 @@ func TestSundayIsAlsoSeven(t *testing.T) {
 
 func TestInvalidRulesAndZonesAreExplained(t *testing.T) {
 	for _, row := range [][3]string{
-		{"", "", "found 0"}, {"0 0 0 * * *", "", "found 6"}, {"@every 1h", "", "@every is not supported"}, {"@reboot", "", "unrecognized"},
+		{"", "", "found 0"}, {"0 0 0 * * *", "", "found 6"}, {"@every 1h", "", "@every is not supported"}, {"@reboot", "", "use @hourly"},
 		{"TZ=UTC", "", "separately"}, {"CRON_TZ=UTC 0 0 * * *", "", "separately"}, {"60 * * * *", "", "above maximum (59)"},
+		{"0 0 * * 7/2", "", "start it at 0"}, {"0 0 * * 1,7-3", "", "start it at 0"}, {"@EVERY 1h", "", "interval"},
 		{"0 0 * * 8", "", "above maximum"}, {"0 0 * * monday", "", "unknown value monday"}, {"*/0 * * * *", "", "step"}, {"0 0 * * 1-7/0", "", "1-7/0"},
 		{"0 0 30 2 *", "", "never fires"}, {"0 0 31 apr,jun *", "", "never fires"}, {", * * * *", "", "never fires"},
 		{strings.Repeat("1,", 300) + "1 * * * *", "", "exceeds"},

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -46,6 +47,9 @@ func parseFields(rule string) (*Rule, error) {
 	fields := strings.Fields(rule)
 	rule = strings.Join(fields, " ")
 	descriptor := strings.HasPrefix(rule, "@")
+	if descriptor {
+		rule = strings.ToLower(rule) // like the names of months and days
+	}
 	switch {
 	case len(rule) > maxRule:
 		return nil, fmt.Errorf("it exceeds %d bytes", maxRule)
@@ -55,11 +59,16 @@ func parseFields(rule string) (*Rule, error) {
 		return nil, errors.New("@every is not supported: schedule an interval instead")
 	case !descriptor && len(fields) != 5:
 		return nil, fmt.Errorf("expected 5 fields (minute, hour, day of month, month, day of week), found %d", len(fields))
+	case !descriptor && startsAtSeven(fields[4]):
+		return nil, errors.New("a range or step in the day of week cannot start at 7: start it at 0 or sun for Sunday")
 	case !descriptor:
 		fields[4] = withSundayAsZero(fields[4])
 		rule = strings.Join(fields, " ")
 	}
 	parsed, err := robfig.ParseStandard(rule)
+	if err != nil && descriptor {
+		return nil, errors.New("unknown shorthand: use @hourly, @daily, @weekly, @monthly or @yearly, with nothing after it")
+	}
 	if err != nil {
 		cause, _, _ := strings.Cut(err.Error(), ": strconv.")
 		return nil, errors.New(strings.Replace(cause, "failed to parse int from", "unknown value", 1))
@@ -69,6 +78,14 @@ func parseFields(rule string) (*Rule, error) {
 		minutes: s.Minute &^ star, hours: s.Hour &^ star, days: s.Dom, months: s.Month, weekdays: s.Dow,
 		wildcardHour: s.Hour&allHours == allHours || !descriptor && fields[1][0] == '*',
 	}, nil
+}
+
+// startsAtSeven reports whether a day-of-week field has an item such as 7/2, which could mean either
+// Sunday alone or 0/2.
+func startsAtSeven(field string) bool {
+	return slices.ContainsFunc(strings.Split(field, ","), func(item string) bool {
+		return item != "7-7" && (strings.HasPrefix(item, "7/") || strings.HasPrefix(item, "7-"))
+	})
 }
 
 // withSundayAsZero rewrites a day-of-week field for the parser, whose week ends with Saturday.
