@@ -64,6 +64,17 @@ func withFieldNames(err error, fields map[string]string) error {
 	return redisconn.Error(optionName.ReplaceAllStringFunc(strings.TrimSuffix(reply, quoted), rename) + quoted)
 }
 
+// explainDeniedKey adds the keys of a request to the NOPERM reply that names none. The request may
+// not mention the dead-letter stream, which has a default. It returns other errors unchanged.
+func explainDeniedKey(err error, stream, deadLetters string) error {
+	reply := redisconn.ReplyOf(err)
+	if reply != "NOPERM No permissions to access a key" {
+		return err
+	}
+	return redisconn.Error(fmt.Sprintf("%s: the request uses the stream %.200q and its dead-letter stream %.200q; allow both keys with ACL SETUSER",
+		reply, stream, deadLetters))
+}
+
 // tooLarge is the error for a request that exceeds the node's size limit.
 type tooLarge struct{ limit int }
 

@@ -2,6 +2,8 @@ package api
 
 import (
 	"context"
+	"fmt"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -93,25 +95,62 @@ func (g *groups) settingsOf(ctx context.Context, stream, group string) (*millrac
 }
 
 func (g *groups) UpdateSettings(ctx context.Context, r *millracev1.UpdateSettingsRequest) (*millracev1.UpdateSettingsResponse, error) {
-	if halves := queueOptions.missingHalves(r.Settings.ProtoReflect()); len(halves) > 0 {
-		current, err := g.settingsOf(ctx, r.Stream, r.Group)
-		if err != nil {
-			return nil, err
+	settings, err := g.withWholePairs(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	// XQ.ALTER accepts this, and then always waits for the longest delay.
+	if first, longest := settings.GetBackoffFirstMs(), settings.GetBackoffLongestMs(); first > longest && longest >= 0 {
+		return nil, invalid(fmt.Sprintf("backoff_first_ms (%d) exceeds backoff_longest_ms (%d): lower the first, or raise the longest", first, longest))
+	}
+	err = g.alter(ctx, queueOptions, settings, r.Unset, r.Stream, "GROUP", r.Group)
+	if dead := settings.GetDeadLetterStream(); dead != "" {
+		err = explainDeniedKey(err, r.Stream, dead)
+	}
+	return &millracev1.UpdateSettingsResponse{}, explainAckWait(err, r)
+}
+
+// withWholePairs returns the settings of a request, in which each half of a pair has the current or
+// the default value of the other.
+func (g *groups) withWholePairs(ctx context.Context, r *millracev1.UpdateSettingsRequest) (*millracev1.QueueSettings, error) {
+	halves := queueOptions.missingHalves(r.Settings.ProtoReflect())
+	if len(halves) == 0 {
+		return r.Settings, nil
+	}
+	current, err := g.settingsOf(ctx, r.Stream, r.Group)
+	if err != nil {
+		return nil, err
+	}
+	known := &millracev1.QueueSettings{
+		BackoffFirstMs: new(defaultBackoffFirst), BackoffLongestMs: new(defaultBackoffLongest),
+		DeadLetterStream: new(overview.DeadLetterName(overview.Text(r.Stream))),
+	}
+	proto.Merge(known, current)
+	whole := proto.CloneOf(r.Settings)
+	for _, h := range halves {
+		if !known.ProtoReflect().Has(h.missing) {
+			return nil, invalid(string(h.given.Name() + " needs " + h.missing.Name()))
 		}
-		known := &millracev1.QueueSettings{
-			BackoffFirstMs: new(defaultBackoffFirst), BackoffLongestMs: new(defaultBackoffLongest),
-			DeadLetterStream: new(overview.DeadLetterName(overview.Text(r.Stream))),
-		}
-		proto.Merge(known, current)
-		for _, h := range halves {
-			if !known.ProtoReflect().Has(h.missing) {
-				return nil, invalid(string(h.given.Name() + " needs " + h.missing.Name()))
+		whole.ProtoReflect().Set(h.missing, known.ProtoReflect().Get(h.missing))
+	}
+	return whole, nil
+}
+
+// explainAckWait rewords the reply that lists all options that need ACKWAIT, so that it names the
+// field of the request. It returns other errors unchanged.
+func explainAckWait(err error, r *millracev1.UpdateSettingsRequest) error {
+	if !strings.HasSuffix(redisconn.ReplyOf(err), " need ack_wait_ms") {
+		return err
+	}
+	given := r.Settings.ProtoReflect()
+	for _, option := range []string{"BACKOFF", "DEADLETTER", "ORDERBY", "MAXINFLIGHT"} {
+		for _, name := range queueOptions[option] {
+			if given.Has(given.Descriptor().Fields().ByName(name)) {
+				return redisconn.Error("ERR " + string(name) + " needs ack_wait_ms, which makes the group a work queue: set both")
 			}
-			r.Settings.ProtoReflect().Set(h.missing, known.ProtoReflect().Get(h.missing))
 		}
 	}
-	err := g.alter(ctx, queueOptions, r.Settings, r.Unset, r.Stream, "GROUP", r.Group)
-	return &millracev1.UpdateSettingsResponse{}, err
+	return redisconn.Error("ERR ack_wait_ms cannot be unset while backoff_first_ms, max_deliveries, order_by or max_in_flight is set: unset them too")
 }
 
 // alter runs XQ.ALTER for a stream, or with GROUP and its name for a group.
