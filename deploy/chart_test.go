@@ -231,6 +231,28 @@ func TestChartWithSentinel(t *testing.T) {
 	}
 }
 
+func TestChartWithReadTokens(t *testing.T) {
+	variablesWith := func(values string) map[string]core.EnvVar {
+		return variables(get[*apps.StatefulSet](t, render(t, values), "StatefulSet orders-millrace").Spec.Template.Spec.Containers[0])
+	}
+	if v, found := variablesWith("")["MILLRACE_HTTP_TOKEN_KEY"]; found {
+		t.Errorf("tokens are enabled by default: %v", v)
+	}
+	vars := variablesWith("tokenSecret: chat")
+	for name, key := range map[string]string{
+		"MILLRACE_HTTP_TOKEN_KEY":           "http-token-key",
+		"MILLRACE_HTTP_TOKEN_KEY_ALTERNATE": "http-token-key-alternate",
+	} {
+		if vars[name].ValueFrom == nil {
+			t.Fatalf("%s is not from a Secret", name)
+		}
+		ref := vars[name].ValueFrom.SecretKeyRef
+		if optional := ref.Optional != nil && *ref.Optional; ref.Name != "chat" || ref.Key != key || optional != strings.HasSuffix(key, "alternate") {
+			t.Errorf("%s is from %v", name, ref)
+		}
+	}
+}
+
 // Every setting that the chart or the image refers to exists in Millrace.
 func TestVariablesAreSettings(t *testing.T) {
 	known := read(t, "../docs/reference/settings.md")

@@ -16,6 +16,9 @@ clusterSecretAlternate: "" # only while you rotate clusterSecret; the key cluste
 # Name of an existing Secret with the keys password and cluster-secret, to use instead of the values above.
 existingSecret: ""
 
+# Name of an existing Secret that enables read tokens. It has the key http-token-key, and during a rotation http-token-key-alternate.
+tokenSecret: ""
+
 # The Redis Sentinel protocol on port 26379; see docs/run/kubernetes.md.
 sentinel:
   enabled: false

@@ -52,6 +52,12 @@ spec:
               valueFrom: {secretKeyRef: {name: {{ include "millrace.secret" . }}, key: cluster-secret}}
             - name: MILLRACE_CLUSTER_SECRET_ALTERNATE
               valueFrom: {secretKeyRef: {name: {{ include "millrace.secret" . }}, key: cluster-secret-alternate, optional: true}}
+            {{- with .Values.tokenSecret }}
+            - name: MILLRACE_HTTP_TOKEN_KEY
+              valueFrom: {secretKeyRef: {name: {{ . | quote }}, key: http-token-key}}
+            - name: MILLRACE_HTTP_TOKEN_KEY_ALTERNATE
+              valueFrom: {secretKeyRef: {name: {{ . | quote }}, key: http-token-key-alternate, optional: true}}
+            {{- end }}
             {{- if ne $volume "data" }}
             # A restore renames the finished directory into place, which is impossible for a mount point.
             - {name: MILLRACE_DIR, value: /data/node}
