@@ -223,6 +223,22 @@ func TestCLISchedulesByCron(t *testing.T) {
 	}
 }
 
+func TestCLICreatesNoStreamWithoutItsSettings(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	c := p.client()
+	mustDo(t, c, "ACL", "SETUSER", "ann", "on", ">x", "~*", "+@all", "-xq.alter")
+	for want, flags := range map[string]string{
+		"--per-shard": "--shards 4 --refuse 10", "xq.alter": "--max-len 10 --user ann --password x",
+	} {
+		out, err := run(t, strings.Fields("stream create s --addr "+p.Addr+" "+flags)...)
+		if err == nil || !strings.Contains(out, want) || c.Exists(t.Context(), "s").Val() != 0 {
+			t.Errorf("%s: %v, %s", flags, err, out)
+		}
+	}
+	prints(t, "Created topic", strings.Fields("stream create s --shards 4 --refuse 10 --per-shard --addr "+p.Addr)...)
+}
+
 func TestCLIChangesNoMoreThanItSays(t *testing.T) {
 	onEachKind(t, "topic", func(sh *shell) {
 		server := &cliclient.Server{Notify: func(string) {}, Dial: func(addr string) (*redisconn.Conn, error) {
