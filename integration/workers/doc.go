@@ -13,7 +13,8 @@
 // and a JSON object, the type settings. Durations are in milliseconds.
 //
 // In the mode "work" it runs a worker until SIGTERM, closes it within drainMs, and exits with 0.
-// After a fatal error it exits with 1. It prints one line for each event, unbuffered:
+// SIGINT does the same, and a second signal cancels the handlers at once. After a fatal error it
+// exits with 1. It prints one line for each event, unbuffered:
 //
 //	READY
 //	START <entry ID> <attempt> <the job's field n>

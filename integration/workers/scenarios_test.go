@@ -37,6 +37,7 @@ var scenarios = []scenario{
 	{name: "EXCLUSIVE", run: exclusive},
 	{name: "SIGTERM drains", run: drain},
 	{name: "SIGTERM releases a cancelled job", run: drainCancels, quick: true},
+	{name: "second signal ends the drain", run: secondSignal, packagesOnly: true},
 	{name: "SIGTERM leaves a stubborn job", run: drainLeavesStubbornJob, packagesOnly: true},
 	{name: "worker is killed", run: killedWorker},
 	{name: "settings of the operator are kept", run: operatorSettings},
@@ -274,6 +275,17 @@ func drainCancels(q *queue) {
 	q.add("a", "wait")
 	w := q.start()
 	q.awaitEvent("START a 1")
+	w.stop()
+	q.wantEvents("", "START a 1", "CANCELLED a")
+	wantFirstAttempts(q, 1)
+}
+
+func secondSignal(q *queue) {
+	q.settings.DrainMs = 3_600_000
+	q.add("a", "wait")
+	w := q.start()
+	q.awaitEvent("START a 1")
+	w.signal(syscall.SIGINT) // two signals of the same kind could be merged
 	w.stop()
 	q.wantEvents("", "START a 1", "CANCELLED a")
 	wantFirstAttempts(q, 1)

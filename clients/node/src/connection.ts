@@ -1,6 +1,6 @@
 import type { ConnectionOptions as TlsOptions } from 'node:tls'
 import { createClient, ErrorReply, RESP_TYPES } from 'redis'
-import { codeOf, ConnectionError, isFatal, textOf } from './errors.js'
+import { codeOf, ConnectionError, isFatal, isTlsRejection, textOf } from './errors.js'
 import { check, checkKeys, checkName } from './options.js'
 
 export interface SentinelOptions {
@@ -112,7 +112,11 @@ class Link {
       if (error instanceof ErrorReply) {
         throw error
       }
-      const text = `connection to ${this.#address}: ${textOf(this.#failure ?? error)}`
+      const cause = this.#failure ?? error
+      const text = `connection to ${this.#address}: ${textOf(cause).trim()}`
+      if (isTlsRejection(cause)) { // in TLS 1.3, this can follow the handshake
+        throw new Error(`${text} (TLS failed; check the port and the certificates)`, { cause: error })
+      }
       throw new ConnectionError(text, sent, { cause: error })
     } finally {
       this.#silentHalves = 0

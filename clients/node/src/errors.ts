@@ -35,6 +35,12 @@ export class ConnectionError extends Error {
   }
 }
 
+/** Reports whether a certificate or a handshake was rejected. Other TLS errors are outages. */
+export function isTlsRejection(error: unknown): boolean {
+  const code = error instanceof Error && 'code' in error ? String(error.code) : ''
+  return /CERT|^UNABLE_TO_|^INVALID_(CA|PURPOSE)|^ERR_OSSL_|^ERR_SSL_.*(UNKNOWN_CA|HANDSHAKE_FAILURE|_VERSION)/.test(code)
+}
+
 /** Returns the first word of the server's error reply, or '' for any other error. */
 export function codeOf(error: unknown): string {
   return error instanceof Error ? /^[A-Z]+(?= |$)/.exec(error.message)?.[0] ?? '' : ''

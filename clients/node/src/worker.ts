@@ -48,6 +48,7 @@ export class Worker extends EventEmitter<Events> {
   readonly #reported = new Map<string, number>()
   readonly #ready = deferred()
   readonly #closed = deferred()
+  readonly #expired = deferred() // the earliest timeout of close has passed
   readonly #fetching: Promise<void>
   #wake = () => {} // makes the fetch loop check its state again
   #started = false
@@ -86,13 +87,16 @@ export class Worker extends EventEmitter<Events> {
    * Stops reading, releases the jobs that have not started, and waits for the running handlers.
    * After `timeout` milliseconds it aborts their signals, and waits 5 s more. A handler that then
    * throws uses up no attempt; the job of one that still runs is redelivered after `ackWait`.
+   * A later call can shorten the wait: `close(0)` aborts the signals at once.
    */
   async close(timeout = DRAIN): Promise<void> {
     if (timeout !== Infinity) {
       checkDuration('the timeout of close', timeout)
     }
-    this.#closing ??= this.#drain(timeout)
+    this.#closing ??= this.#drain()
     this.#wake()
+    await within(timeout, this.#closing)
+    this.#expired.resolve()
     await this.#closing
   }
 
@@ -183,12 +187,12 @@ export class Worker extends EventEmitter<Events> {
     this.#wake()
   }
 
-  async #drain(timeout: number): Promise<void> {
+  async #drain(): Promise<void> {
     if (!this.#started) {
       this.#consumer.close()
     }
     const drained = this.#fetching.then(() => Promise.all(this.#lanes))
-    await within(timeout, drained)
+    await Promise.race([drained, this.#expired.promise])
     this.#active.forEach(lease => lease.cancel('the worker is closing'))
     if (await within(GRACE, drained) && this.#started) {
       await within(LEAVE, this.#consumer.leave().catch(() => {}))
@@ -218,7 +222,9 @@ export class Worker extends EventEmitter<Events> {
     }
     if (isFatal(error)) {
       this.#fatal ??= error
-      void this.close()
+      if (!this.#closing) { // a drain in progress keeps its timeout
+        void this.close()
+      }
     }
     const now = performance.now()
     for (const [message, at] of this.#reported) {

@@ -45,7 +45,10 @@ async function work(settings) {
     ackWait: settings.ackWaitMs,
     backoff: settings.backoffMs,
   })
-  process.on('SIGTERM', () => worker.close(settings.drainMs))
+  let signals = 0
+  for (const signal of ['SIGTERM', 'SIGINT']) {
+    process.on(signal, () => worker.close(signals++ ? 0 : settings.drainMs))
+  }
   worker.ready.then(() => print('READY'), () => {})
   await worker.closed
   print('CLOSED')

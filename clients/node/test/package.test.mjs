@@ -111,6 +111,7 @@ describe('Worker', concurrently, () => {
   test('rejects invalid options', () => {
     for (const [options, message] of [
       [{ concurrency: 0 }, /concurrency must be/],
+      [{ group: '' }, /group must be/],
       [{ attempts: 3 }, /no option "attempts"/],
       [{ ackWait: '30s' }, /ackWait must be/],
       [{ backoff: 1000 }, /backoff must be/],
@@ -202,6 +203,27 @@ describe('Worker', concurrently, () => {
       await assert.rejects(worker.ready, { message })
       await assert.rejects(worker.closed, { message })
     }
+  })
+
+  test('does not retry a TLS rejection', async t => {
+    const { tlsUrl: url, tls } = server
+    for (const rejected of [{}, { ca: tls.ca }, { ...tls, key: 'no key' }]) {
+      await assert.rejects(startWorker(t, 'tls', { url, tls: rejected }).worker.closed, /TLS failed/)
+      await assert.rejects(openQueue(t, 'tls', { url, tls: rejected }).add({ n: 1 }), /TLS failed/)
+    }
+    await openQueue(t, 'tls', { url, tls }).add({ n: 1 })
+    assert.equal(await send('XLEN', 'tls'), 1)
+  })
+
+  test('shortens the drain in a later close, and releases the cancelled job', async t => {
+    await send('XADD', 'hurried', '*', 'n', '1')
+    const { next, worker } = startWorker(t, 'hurried', { maxAttempts: 1 }, async job => {
+      await once(job.signal, 'abort')
+      throw job.signal.reason
+    })
+    await next()
+    await Promise.all([worker.close(Infinity), worker.close(0)])
+    assert.equal((await startWorker(t, 'hurried').next()).attempt, 1)
   })
 
   test('fails the process if nothing else sees its error', async () => {

@@ -1,20 +1,35 @@
 // A real server for the tests, and a proxy that injects faults.
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { createClient } from 'redis'
 
+async function freeAddress() {
+  const listener = createServer()
+  await once(listener.listen(0, '127.0.0.1'), 'listening')
+  const { port } = listener.address()
+  await once(listener.close(), 'close')
+  return `127.0.0.1:${port}`
+}
+
 /** Starts the program named by the variable MILLRACE on a free port. */
 export async function startServer() {
   const { MILLRACE: program, ...env } = process.env
   assert.ok(program, 'set the variable MILLRACE to the path of a millrace binary')
   const dir = mkdtempSync(join(tmpdir(), 'millrace-node-'))
-  const flags = ['--dir', dir, '--addr', '127.0.0.1:0', '--http-addr', '', '--fsync', 'no']
+  const [cert, key] = [join(dir, 'cert.pem'), join(dir, 'key.pem')]
+  const request = 'req -x509 -newkey ed25519 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1'
+  execFileSync('openssl', [...request.split(' '), '-out', cert, '-keyout', key], { stdio: 'pipe' })
+  const tlsAddress = await freeAddress()
+  const flags = [
+    '--dir', join(dir, 'data'), '--addr', '127.0.0.1:0', '--http-addr', '', '--fsync', 'no',
+    '--tls-addr', tlsAddress, '--tls-cert-file', cert, '--tls-key-file', key, '--tls-ca-cert-file', cert,
+  ]
   const child = spawn(program, ['serve', ...flags], { env, stdio: ['ignore', 'ignore', 'pipe'] })
   process.on('exit', () => child.kill('SIGKILL'))
   const address = await new Promise((resolve, reject) => {
@@ -32,6 +47,8 @@ export async function startServer() {
   return {
     address,
     url,
+    tlsUrl: `rediss://${tlsAddress}`,
+    tls: { ca: readFileSync(cert), cert: readFileSync(cert), key: readFileSync(key) },
     send: (...command) => client.sendCommand(command),
     async stop() {
       client.destroy()

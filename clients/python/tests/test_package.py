@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import os
+import signal
 import socket
 import subprocess
 import tempfile
@@ -23,13 +24,18 @@ def free_port():
 
 
 def setUpModule():
-    global port, url, db
-    port = free_port()
+    global port, tls_port, certificate, key, url, db
+    port, tls_port = free_port(), free_port()
     url = f"redis://127.0.0.1:{port}"
     directory = tempfile.TemporaryDirectory()
     unittest.addModuleCleanup(directory.cleanup)
     addresses = ["--addr", f"127.0.0.1:{port}", "--http-addr", f"127.0.0.1:{free_port()}"]
-    command = [os.environ["MILLRACE"], "serve", "--dir", directory.name, *addresses]
+    certificate, key = f"{directory.name}/cert.pem", f"{directory.name}/key.pem"
+    request = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1"
+    subprocess.run([*request.split(), "-out", certificate, "-keyout", key], check=True, capture_output=True)
+    tls = ["--tls-cert-file", certificate, "--tls-key-file", key, "--tls-ca-cert-file", certificate]
+    addresses += ["--tls-addr", f"127.0.0.1:{tls_port}"]
+    command = [os.environ["MILLRACE"], "serve", "--dir", f"{directory.name}/data", *addresses, *tls]
     server = subprocess.Popen(command, stderr=subprocess.DEVNULL)
     unittest.addModuleCleanup(server.wait)
     unittest.addModuleCleanup(server.kill)
@@ -57,7 +63,7 @@ def proxy_that_drops_a_reply(before_drop=lambda: None):
             while request := client.recv(65536):
                 server.sendall(request)
                 reply = server.recv(65536)
-                if (b"XADD" in request or b"XQ.SCHEDULE" in request) and not dropped.is_set():
+                if any(word in request for word in (b"XADD", b"XQ.SCHEDULE", b"XQ.CANCEL")) and not dropped.is_set():
                     before_drop()
                     return dropped.set()
                 client.sendall(reply)
@@ -89,8 +95,14 @@ class AddTest(unittest.TestCase):
         with proxy_that_drops_a_reply() as lossy:
             name = asyncio.run(add(lossy))
         self.assertEqual([entry[0] for entry in db.execute_command("XQ.SCHEDULED", "later", "-", "+")], [name.encode()])
-        millrace.Queue("later", url=url).cancel(name)
-        self.assertEqual(db.execute_command("XQ.SCHEDULED", "later", "-", "+"), [])
+
+    def test_cancel_reports_whether_a_job_was_waiting(self):
+        queue = millrace.Queue("cancel", url=url)
+        first, second = (queue.add({"n": n}, delay=3600) for n in range(2))
+        self.assertEqual([queue.cancel(first), queue.cancel(first)], [True, False])
+        with proxy_that_drops_a_reply() as lossy, self.assertRaises(millrace.UnknownOutcomeError):
+            millrace.Queue("cancel", url=lossy).cancel(second)
+        self.assertEqual(db.execute_command("XQ.SCHEDULED", "cancel", "-", "+"), [])
 
     def test_retry_past_the_due_time_is_unknown(self):
         with (
@@ -105,11 +117,14 @@ class AddTest(unittest.TestCase):
         queue = millrace.Queue("bad", url=url)
         for fields, options in [
             ({}, {}),
+            (["n"], {}),
             ({"n": float("nan")}, {}),
             ({"n": 1}, {"id": ""}),
             ({"n": 1}, {"id": 7}),
             ({"n": 1}, {"delay": -1}),
             ({"n": 1}, {"delay": "5"}),
+            ({"n": 1}, {"delay": ""}),
+            ({"n": 1}, {"cron": "", "id": "a"}),
             ({"n": 1}, {"cron": "@daily"}),
             ({"n": 1}, {"cron": "@daily", "id": "a", "delay": 1}),
             ({"n": 1}, {"time_zone": "UTC"}),
@@ -119,7 +134,75 @@ class AddTest(unittest.TestCase):
         self.assertEqual(db.exists("bad"), 0)
 
 
+class ShutdownTest(unittest.TestCase):
+    def test_second_signal_cancels_the_handlers_and_releases_their_jobs(self):
+        async def handle(job):
+            signal.raise_signal(signal.SIGTERM)
+            await asyncio.sleep(0)
+            was_cancelled.append(job.cancelled.is_set())
+            signal.raise_signal(signal.SIGTERM)
+            await asyncio.sleep(30)
+
+        was_cancelled = []
+        id = millrace.Queue("twice", url=url).add({"n": 1})
+        millrace.Worker("twice", handle, url=url, drain=3600, max_attempts=1).run()
+        self.assertEqual(was_cancelled, [False])
+        self.assertEqual(db.xreadgroup("workers", "next", {"twice": ">"})[0][1][0][0], id.encode())
+
+
 class WorkerTest(unittest.IsolatedAsyncioTestCase):
+    def test_invalid_options_are_rejected_at_once(self):
+        for option, value in [
+            ("name", ""),
+            ("group", ""),
+            ("concurrency", True),
+            ("ack_wait", "30s"),
+            ("max_attempts", 0),
+            ("dead_letter", ""),
+            ("backoff", (1, -1)),
+            ("order_by", ""),
+            ("batch", 1.5),
+            ("exclusive", "no"),
+            ("sentinel", [("127.0.0.1", port)]),
+        ]:
+            with self.subTest(option), self.assertRaisesRegex(ValueError, f"{option}.* must be"):
+                millrace.Worker(**{"name": "invalid", "handler": print, "url": url, option: value})
+        with self.assertRaisesRegex(ValueError, "ssl_ca_certs must be a readable file"):
+            millrace.Queue("invalid", url=f"rediss://127.0.0.1:{tls_port}?ssl_ca_certs={certificate}.missing")
+        with self.assertRaisesRegex(ValueError, "host, port"):
+            millrace.Sentinel(["127.0.0.1:1"])
+
+    async def test_tls_rejection_is_not_retried(self):
+        untrusted = f"rediss://127.0.0.1:{tls_port}"
+        anonymous = f"{untrusted}?ssl_ca_certs={certificate}"
+        for rejected in untrusted, anonymous, f"{untrusted}?ssl_ca_certs={key}":
+            with self.subTest(rejected):
+                with self.assertRaisesRegex(redis.RedisError, "TLS failed"):
+                    await asyncio.wait_for(millrace.Worker("tls", print, url=rejected).serve(), 30)
+                with self.assertRaisesRegex((redis.RedisError, millrace.UnknownOutcomeError), "TLS failed"):
+                    millrace.Queue("tls", url=rejected).add({"n": 1})
+        millrace.Queue("tls", url=f"{anonymous}&ssl_certfile={certificate}&ssl_keyfile={key}").add({"n": 1})
+        self.assertEqual(db.xlen("tls"), 1)
+
+    async def test_unknown_sentinel_name_ends_the_worker(self):
+        async def answer(reader, writer):
+            while request := await reader.read(65536):
+                writer.write(b"*-1\r\n" if b"SENTINEL" in request else b"+OK\r\n" * request.count(b"SETINFO"))
+            writer.close()
+
+        async with await asyncio.start_server(answer, "127.0.0.1", 0) as server:
+            sentinel = millrace.Sentinel([server.sockets[0].getsockname()], "typo")
+            with self.assertRaisesRegex(redis.RedisError, "sentinel-name"):
+                await asyncio.wait_for(millrace.Worker("jobs", print, url=url, sentinel=sentinel).serve(), 30)
+
+    async def test_denied_heartbeat_ends_the_worker(self):
+        db.execute_command("ACL", "SETUSER", "mute", "on", ">secret", "~*", "+@all", "-xq.touch")
+        db.xadd("mute", {"n": 1})
+        login = f"redis://mute:secret@127.0.0.1:{port}"
+        worker = millrace.Worker("mute", lambda _: asyncio.Event().wait(), url=login, ack_wait=0.2, drain=0)
+        with self.assertLogs("millrace"), self.assertRaises(redis.exceptions.NoPermissionError):
+            await asyncio.wait_for(worker.serve(), 30)
+
     async def test_values_arrive_through_a_lambda_that_returns_a_coroutine(self):
         millrace.Queue("odd", url=url).add({"raw": b"\xff\x00", "nested": {"a": [True, None]}, "text": "é"})
         received = asyncio.Queue()
@@ -155,7 +238,7 @@ class WorkerTest(unittest.IsolatedAsyncioTestCase):
             raise StopAsyncIteration
 
         group = mock.Mock(ack_wait=0.0, touch=touch)
-        leases = _leases.Leases(group, mock.Mock())
+        leases = _leases.Leases(group, mock.Mock(), mock.Mock())
         with mock.patch.object(_leases, "time") as clock, mock.patch.object(_leases, "asyncio", mock.Mock(sleep=sleep)):
             clock.monotonic.return_value = 0.0
             leases.hold(millrace.Job("1-0", {}, 1))

@@ -1,14 +1,18 @@
 """Connections that send a command at most once, with a timeout, and find the server again after a failure."""
 
 import asyncio
+import contextlib
 import os
-import threading
-from collections.abc import Iterator, Sequence
+import re
+import time
+from collections.abc import Coroutine, Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, TypeVar
 
 import redis
 import redis.asyncio
+
+from ._job import check, check_name
 
 DEFAULT_URL = "redis://127.0.0.1:6379"
 REPLY_TIMEOUT = 6.0  # a node with a stalled disk replies after 5 s
@@ -16,6 +20,7 @@ CONNECT_TIMEOUT = 2.0
 SENTINEL_TIMEOUT = 0.5
 
 Command = Sequence[str | bytes | int]
+T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -27,8 +32,13 @@ class Sentinel:
     password: str | None = field(default=None, repr=False)
 
     def __post_init__(self) -> None:
-        if not self.addresses:
-            raise ValueError("Sentinel needs at least one (host, port) address")
+        valid = bool(self.addresses) and all(isinstance(a, tuple | list) and len(a) == 2 for a in self.addresses)
+        check(valid, "the addresses of Sentinel", "a list of (host, port)", self.addresses)
+        check_name("the name of Sentinel", self.name)
+
+
+class SettingsError(redis.RedisError):
+    """No retry can connect with these TLS or Sentinel settings."""
 
 
 class NotSent(redis.ConnectionError):
@@ -46,6 +56,16 @@ _CODES = {
     "OutOfMemoryError": "OOM",
     "ReadOnlyError": "READONLY",
 }
+
+# OpenSSL's reasons for a rejected certificate or handshake. Others, such as an early EOF, are outages.
+_TLS_REJECTION = re.compile(r"\[(SSL|X509).*(CERTIFICATE|UNKNOWN_CA|HANDSHAKE_FAILURE|_VERSION|KEY_VALUES|PEM lib)")
+
+
+def _tls_rejection(error: BaseException | None) -> BaseException | None:
+    """Returns the error or the cause that has OpenSSL's reason. Which one does depends on redis-py's version."""
+    while error is not None and not _TLS_REJECTION.search(str(error)):
+        error = (error.__cause__ or error.__context__) if isinstance(error, redis.ConnectionError) else None
+    return error
 
 
 def code(error: BaseException) -> str:
@@ -71,156 +91,135 @@ def backoff() -> Iterator[float]:
         pause = min(pause * 2, 1.0)
 
 
-class _Endpoint:
-    """Creates unconnected redis-py connections, plain or async."""
+class Link:
+    """A pool of at most size connections for one event loop."""
 
-    def __init__(self, pool: Any, sentinel: Sentinel | None) -> None:
+    _library: Any = redis.asyncio
+
+    def __init__(self, url: str, sentinel: Sentinel | None, size: int) -> None:
+        check(isinstance(sentinel, Sentinel | None), "sentinel", "a millrace.Sentinel", type(sentinel))
+        pool = self._library.ConnectionPool.from_url(check_name("url", url))
         self._class = pool.connection_class
         self._options = {"socket_timeout": REPLY_TIMEOUT, "socket_connect_timeout": CONNECT_TIMEOUT}
         self._options |= pool.connection_kwargs | {"decode_responses": False}
         if int(redis.__version__.partition(".")[0]) >= 5:
             self._options["protocol"] = 2
+        for name in pool.connection_kwargs.keys() & {"ssl_ca_certs", "ssl_certfile", "ssl_keyfile"}:
+            path = pool.connection_kwargs[name]
+            check(os.access(path, os.R_OK), name, "a readable file", path)
         self._sentinel = sentinel
-        self.query = ("SENTINEL", "get-master-addr-by-name", sentinel.name if sentinel else "")
-
-    def sentinels(self) -> Iterator[Any]:
-        if self._sentinel:
-            options: dict[str, object] = {"username": None, "password": self._sentinel.password, "db": 0}
-            options |= {"socket_timeout": SENTINEL_TIMEOUT, "socket_connect_timeout": SENTINEL_TIMEOUT}
-            for host, port in self._sentinel.addresses:
-                yield self._class(**self._options | options | {"host": host, "port": port})
-
-    def server(self, master: list[bytes] | None) -> Any:
-        if master:
-            return self._class(**self._options | {"host": master[0].decode(), "port": int(master[1])})
-        if self._sentinel:
-            raise NotSent(f"no Sentinel returned an address for {self._sentinel.name!r}")
-        return self._class(**self._options)
-
-
-def _breaks_connection(error: BaseException) -> bool:
-    return is_transient(error) or not isinstance(error, redis.ResponseError)
-
-
-def _not_sent(error: redis.RedisError) -> redis.RedisError:
-    return NotSent(str(error)) if is_transient(error) else error
-
-
-class Link:
-    """A pool of connections for threads."""
-
-    def __init__(self, url: str, sentinel: Sentinel | None) -> None:
-        self._endpoint = _Endpoint(redis.ConnectionPool.from_url(url), sentinel)
-        self._lock = threading.Lock()
-        self._idle: list[Any] = []
-
-    def call(self, command: Command) -> Any:
-        with self._lock:
-            connection = self._idle.pop() if self._idle else None
-        if connection is None or connection.pid != os.getpid():  # a child must not share its parent's socket
-            connection = self._connect()
-        try:
-            try:
-                reply = self._send(connection, command)
-            except redis.ResponseError as error:
-                if code(error) != "MOVED":
-                    raise
-                self._send(connection, ("MILLRACE", "PROXY"))
-                reply = self._send(connection, command)
-        except BaseException as error:
-            if _breaks_connection(error):
-                connection.disconnect()
-                self.close()  # the other connections lead to the same node
-                raise
-            self._keep(connection)
-            raise
-        self._keep(connection)
-        return reply
-
-    def close(self) -> None:
-        with self._lock:
-            idle, self._idle = self._idle, []
-        for connection in idle:
-            connection.disconnect()
-
-    def _keep(self, connection: Any) -> None:
-        with self._lock:
-            self._idle.append(connection)
-
-    def _connect(self) -> Any:
-        master = None
-        for sentinel in self._endpoint.sentinels():
-            try:
-                if master := self._send(sentinel, self._endpoint.query):
-                    break
-            except redis.RedisError as error:
-                if not is_transient(error):
-                    raise
-            finally:
-                sentinel.disconnect()
-        connection = self._endpoint.server(master)
-        try:
-            connection.connect()
-        except redis.RedisError as error:
-            raise _not_sent(error) from None
-        return connection
-
-    @staticmethod
-    def _send(connection: Any, command: Command) -> Any:
-        connection.send_command(*command)
-        return connection.read_response()
-
-
-class AsyncLink:
-    """A pool of at most size connections for one event loop."""
-
-    def __init__(self, url: str, sentinel: Sentinel | None, size: int) -> None:
-        self._endpoint = _Endpoint(redis.asyncio.ConnectionPool.from_url(url), sentinel)
-        self._slots = asyncio.Semaphore(size)
-        self._idle: list[Any] = []
+        self._slots: contextlib.AbstractAsyncContextManager[Any] = asyncio.Semaphore(size)
+        self._idle: list[Any] = []  # only append and pop are used, which are atomic
 
     async def call(self, command: Command) -> Any:
         async with self._slots:
-            connection = self._idle.pop() if self._idle else await self._connect()
             try:
-                try:
-                    reply = await self._send(connection, command)
-                except redis.ResponseError as error:
-                    if code(error) != "MOVED":
-                        raise
-                    await self._send(connection, ("MILLRACE", "PROXY"))
-                    reply = await self._send(connection, command)
-            except BaseException as error:
-                self._idle.append(connection)
-                if _breaks_connection(error):
-                    await self.close()  # the other connections lead to the same node
+                return await self._call(self._take() or await self._connect(), command)
+            except redis.ConnectionError as error:
+                if cause := _tls_rejection(error):  # in TLS 1.3, this can follow the handshake
+                    raise SettingsError(f"TLS failed; check the port and the certificates: {cause}") from error
                 raise
-            self._idle.append(connection)
-            return reply
 
     async def close(self) -> None:
-        idle, self._idle = self._idle, []
-        await asyncio.gather(*(connection.disconnect() for connection in idle), return_exceptions=True)
+        await self._disconnect(*iter(self._take, None))
+
+    async def sleep(self, seconds: float) -> None:
+        await asyncio.sleep(seconds)
+
+    async def _finish(self, operation: Any) -> Any:
+        return await operation
+
+    async def _disconnect(self, *connections: Any) -> None:
+        await asyncio.gather(*(connection.disconnect() for connection in connections), return_exceptions=True)
+
+    def _take(self) -> Any:
+        try:
+            return self._idle.pop()
+        except IndexError:
+            return None
+
+    async def _call(self, connection: Any, command: Command) -> Any:
+        try:
+            try:
+                reply = await self._send(connection, command)
+            except redis.ResponseError as error:
+                if code(error) != "MOVED":
+                    raise
+                await self._send(connection, ("MILLRACE", "PROXY"))
+                reply = await self._send(connection, command)
+        except BaseException as error:
+            if isinstance(error, redis.ResponseError) and not is_transient(error):
+                self._idle.append(connection)
+            else:  # the other connections lead to the same node
+                await self._disconnect(connection, *iter(self._take, None))
+            raise
+        self._idle.append(connection)
+        return reply
+
+    async def _send(self, connection: Any, command: Command) -> Any:
+        await self._finish(connection.send_command(*command))
+        return await self._finish(connection.read_response())
 
     async def _connect(self) -> Any:
-        master = None
-        for sentinel in self._endpoint.sentinels():
+        connection = self._class(**self._options | (await self._find_master(self._sentinel) if self._sentinel else {}))
+        try:
+            await self._finish(connection.connect())
+        except redis.RedisError as error:
+            if is_transient(error):
+                raise NotSent(str(error)) from error
+            raise
+        return connection
+
+    async def _find_master(self, sentinel: Sentinel) -> dict[str, Any]:
+        options = self._options | {"username": None, "password": sentinel.password, "db": 0}
+        options |= {"socket_timeout": SENTINEL_TIMEOUT, "socket_connect_timeout": SENTINEL_TIMEOUT}
+        outage = None
+        for host, port in sentinel.addresses:
+            connection = self._class(**options | {"host": host, "port": port})
             try:
-                if master := await self._send(sentinel, self._endpoint.query):
-                    break
+                if master := await self._send(connection, ("SENTINEL", "get-master-addr-by-name", sentinel.name)):
+                    return {"host": master[0].decode(), "port": int(master[1])}
             except redis.RedisError as error:
                 if not is_transient(error):
                     raise
+                outage = error
             finally:
-                await asyncio.gather(sentinel.disconnect(), return_exceptions=True)
-        connection = self._endpoint.server(master)
-        try:
-            await connection.connect()
-        except redis.RedisError as error:
-            raise _not_sent(error) from None
-        return connection
+                await self._disconnect(connection)
+        text = f"no Sentinel returned the master {sentinel.name!r}"
+        if outage is None:
+            raise SettingsError(f"{text}: compare the name with the setting sentinel-name")
+        raise NotSent(f"{text}: {outage}") from outage
 
-    @staticmethod
-    async def _send(connection: Any, command: Command) -> Any:
-        await connection.send_command(*command)
-        return await connection.read_response()
+
+class BlockingLink(Link):
+    """A pool without a limit, for threads. Its coroutines block instead of suspending; see run_blocking."""
+
+    _library = redis
+
+    def __init__(self, url: str, sentinel: Sentinel | None, size: int) -> None:
+        super().__init__(url, sentinel, size)
+        self._slots = contextlib.nullcontext()
+
+    async def sleep(self, seconds: float) -> None:
+        time.sleep(seconds)  # noqa: ASYNC251
+
+    async def _finish(self, operation: Any) -> Any:
+        return operation
+
+    async def _disconnect(self, *connections: Any) -> None:
+        for connection in connections:
+            connection.disconnect()
+
+    def _take(self) -> Any:
+        connection = super()._take()
+        return connection if connection and connection.pid == os.getpid() else None  # not a parent's socket
+
+
+def run_blocking(coroutine: Coroutine[Any, Any, T]) -> T:
+    """Runs a coroutine that awaits only a BlockingLink. It needs no event loop, because it never suspends."""
+    try:
+        coroutine.send(None)
+    except StopIteration as end:
+        result: T = end.value
+        return result
+    raise RuntimeError("a blocking call has suspended")

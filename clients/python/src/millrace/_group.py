@@ -6,13 +6,12 @@ import re
 import socket
 import uuid
 from collections.abc import Container, Sequence
-from dataclasses import dataclass
 from typing import Any
 
 import redis
 
-from ._connection import AsyncLink, Command, Sentinel, code
-from ._job import Duration, Job, decode, milliseconds
+from ._connection import Command, Link, Sentinel, code
+from ._job import Duration, Job, check, check_count, check_name, decode, milliseconds
 
 BLOCK_MS = 500  # also the time that a shutdown can take to begin
 DEFAULT_ACK_WAIT_MS = 30_000
@@ -25,54 +24,56 @@ def _pairs(words: list[Any]) -> dict[Any, Any]:
     return dict(zip(words[::2], words[1::2], strict=True))
 
 
-@dataclass(frozen=True)
 class Settings:
     """The settings that a program names. None keeps the value on the server."""
 
-    ack_wait: Duration | None
-    max_attempts: int | None
-    dead_letter: str | None
-    backoff: tuple[Duration, Duration] | None
-    order_by: str | None
-    batch: int | None
-    exclusive: bool | None
-
-    def __post_init__(self) -> None:
-        if self.dead_letter is not None and self.max_attempts is None:
-            raise ValueError("dead_letter needs max_attempts")
-        if self.backoff is not None and not (isinstance(self.backoff, Sequence) and len(self.backoff) == 2):
-            raise ValueError(f"backoff must be a pair of the first and the longest delay, not {self.backoff!r}")
+    def __init__(
+        self,
+        ack_wait: Duration | None,
+        max_attempts: int | None,
+        dead_letter: str | None,
+        backoff: tuple[Duration, Duration] | None,
+        order_by: str | None,
+        batch: int | None,
+        exclusive: bool | None,
+    ) -> None:
+        self.names_ack_wait = ack_wait is not None
+        self._max_attempts = None if max_attempts is None else check_count("max_attempts", max_attempts)
+        self._dead_letter = None if dead_letter is None else check_name("dead_letter", dead_letter)
+        check(dead_letter is None or max_attempts is not None, "max_attempts", "set along with dead_letter", None)
+        self._options: list[str | int] = []
+        if ack_wait is not None:
+            self._options += ["ACKWAIT", milliseconds("ack_wait", ack_wait)]
+        if backoff is not None:
+            check(isinstance(backoff, tuple | list) and len(backoff) == 2, "backoff", "(first, longest)", backoff)
+            self._options += ["BACKOFF", *(milliseconds("backoff", delay) for delay in backoff)]
+        if order_by is not None:
+            self._options += ["ORDERBY", check_name("order_by", order_by)]
+        if batch is not None:
+            self._options += ["BATCH", check_count("batch", batch)]
+        if exclusive is not None:
+            check(isinstance(exclusive, bool), "exclusive", "a boolean", exclusive)
+            self._options += ["EXCLUSIVE"] if exclusive else ["UNSET", "EXCLUSIVE"]
 
     def options(self, current_dead_letter: str) -> Command:
         """Returns the options of XQ.ALTER."""
-        options: list[str | int] = []
-        if self.ack_wait is not None:
-            options += ["ACKWAIT", milliseconds("ack_wait", self.ack_wait)]
-        if self.max_attempts is not None:
-            options += ["DEADLETTER", self.max_attempts, self.dead_letter or current_dead_letter]
-        if self.backoff is not None:
-            options += ["BACKOFF", *(milliseconds("backoff", delay) for delay in self.backoff)]
-        if self.order_by is not None:
-            options += ["ORDERBY", self.order_by]
-        if self.batch is not None:
-            options += ["BATCH", self.batch]
-        if self.exclusive is not None:
-            options += ["EXCLUSIVE"] if self.exclusive else ["UNSET", "EXCLUSIVE"]
-        return options
+        if self._max_attempts is None:
+            return self._options
+        return ["DEADLETTER", self._max_attempts, self._dead_letter or current_dead_letter, *self._options]
 
 
 class Group:
     """Reads, results and heartbeats use separate connections, so none waits for another."""
 
     def __init__(self, stream: str, name: str, settings: Settings, url: str, sentinel: Sentinel | None) -> None:
-        self._stream = stream
-        self._name = name
+        self._stream = check_name("the name of the queue", stream)
+        self._name = check_name("group", name)
         self._settings = settings
         self._consumer = f"{socket.gethostname()}-{os.getpid()}-{uuid.uuid4().hex[:8]}"
-        self._reads = AsyncLink(url, sentinel, size=1)
-        self._results = AsyncLink(url, sentinel, size=8)
-        self._heartbeats = AsyncLink(url, sentinel, size=1)
-        self._rules = AsyncLink(url, sentinel, size=1)  # XQ.INFO waits for every shard of a topic
+        self._reads = Link(url, sentinel, size=1)
+        self._results = Link(url, sentinel, size=8)
+        self._heartbeats = Link(url, sentinel, size=1)
+        self._rules = Link(url, sentinel, size=1)  # XQ.INFO waits for every shard of a topic
         has_hash_tag = re.match(r"[^{]*\{[^}]+\}", stream)
         self._dead_letter = f"{stream}.dead" if has_hash_tag else f"{{{stream}}}.dead"
         self.ack_wait = 0.0
@@ -88,7 +89,7 @@ class Group:
                 raise
         is_new = await self.load_rules()
         settings = self._settings.options(self._dead_letter)
-        if not self.ack_wait and self._settings.ack_wait is None:
+        if not self.ack_wait and not self._settings.names_ack_wait:
             if not is_new:
                 raise ValueError(f"group {self._name!r} of {self._stream!r} is not a work queue: pass ack_wait")
             settings = ["ACKWAIT", DEFAULT_ACK_WAIT_MS, *settings]
@@ -106,7 +107,7 @@ class Group:
         self.sequential = b"EXCLUSIVE" in settings and self.order_by is None
         if b"DEADLETTER" in settings:
             self._dead_letter = decode(settings[b"DEADLETTER"][1])
-        return not info[b"deliveries"]
+        return not info[b"deliveries"] and not info[b"pending"]
 
     async def read(self, count: int) -> list[Job]:
         # In a work queue, CLAIM only adds the delivery counts to the reply.

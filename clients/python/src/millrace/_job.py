@@ -1,10 +1,12 @@
-"""Jobs, the errors that a handler raises, and the encoding of values."""
+"""Jobs, the errors that a handler raises, and the checks and encoding of values."""
 
 import json
 import math
 import threading
 from dataclasses import dataclass, field
 from datetime import timedelta
+
+MAX_DELAY_MS = 30 * 86_400_000  # the limit of XQ.NACK
 
 Duration = float | timedelta
 """A timedelta, or seconds."""
@@ -32,15 +34,28 @@ class RetryAfter(Exception):
 
     def __init__(self, delay: Duration, message: str = "the handler asked for a later retry") -> None:
         super().__init__(message)
-        self.delay_ms = milliseconds("delay", delay)
-        if self.delay_ms > milliseconds("delay", timedelta(days=30)):
-            raise ValueError(f"delay must be at most 30 days, not {delay!r}")
+        self.delay_ms = min(milliseconds("delay", delay), MAX_DELAY_MS)
+
+
+def check(valid: bool, name: str, expected: str, value: object) -> None:
+    if not valid:
+        raise ValueError(f"{name} must be {expected}, not {value!r}")
+
+
+def check_name(name: str, value: str) -> str:
+    check(isinstance(value, str) and value != "", name, "a non-empty string", value)
+    return value
+
+
+def check_count(name: str, value: int) -> int:
+    check(type(value) is int and value > 0, name, "a positive integer", value)
+    return value
 
 
 def milliseconds(name: str, duration: Duration) -> int:
     seconds = duration.total_seconds() if isinstance(duration, timedelta) else duration
-    if not isinstance(seconds, int | float) or not 0 <= seconds < math.inf:
-        raise ValueError(f"{name} must be a timedelta or a number of seconds, and not negative: got {duration!r}")
+    valid = isinstance(seconds, int | float) and not isinstance(seconds, bool) and 0 <= seconds < math.inf
+    check(valid, name, "a timedelta or a number of seconds, 0 or more", duration)
     return round(seconds * 1000)
 
 

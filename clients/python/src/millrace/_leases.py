@@ -3,10 +3,12 @@
 import asyncio
 import logging
 import time
+from collections.abc import Callable
 from dataclasses import dataclass
 
 import redis
 
+from ._connection import SettingsError, code
 from ._group import Group
 from ._handler import Runner
 from ._job import Job
@@ -24,9 +26,10 @@ class Lease:
 class Leases:
     """Covers each job from its delivery until its result is stored."""
 
-    def __init__(self, group: Group, runner: Runner) -> None:
+    def __init__(self, group: Group, runner: Runner, on_fatal: Callable[[BaseException], None]) -> None:
         self._group = group
         self._runner = runner
+        self._on_fatal = on_fatal
         self.held: dict[str, Lease] = {}
 
     def hold(self, job: Job) -> Lease:
@@ -66,6 +69,8 @@ class Leases:
                 owned = await self._group.touch([lease.job.id for lease in leases]) if leases else []
             except redis.RedisError as error:
                 log.warning("heartbeat failed: %s", error)
+                if isinstance(error, SettingsError) or code(error) in {"NOPERM", "WRONGPASS"}:
+                    self._on_fatal(error)
                 continue
             for lease, is_owned in zip(leases, owned, strict=True):
                 lease.renewed = sent

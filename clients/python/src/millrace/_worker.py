@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import itertools
 import logging
 import signal
 import threading
@@ -13,7 +14,7 @@ import redis
 from ._connection import DEFAULT_URL, Sentinel, backoff, code
 from ._group import Group, Settings
 from ._handler import Handler, Runner
-from ._job import Duration, Job, RetryAfter, milliseconds
+from ._job import Duration, Job, RetryAfter, check_count, milliseconds
 from ._leases import Lease, Leases
 from ._results import Results, is_outage
 
@@ -48,32 +49,35 @@ class Worker:
         batch: int | None = None,
         exclusive: bool | None = None,
     ) -> None:
-        if not isinstance(concurrency, int) or concurrency < 1:
-            raise ValueError(f"concurrency must be a positive integer, not {concurrency!r}")
         if not callable(handler):
             raise TypeError(f"handler must be a function, not {handler!r}")
         settings = Settings(ack_wait, max_attempts, dead_letter, backoff, order_by, batch, exclusive)
         self._group = Group(name, group, settings, url, sentinel)
         self._runner = Runner(handler)
-        self._leases = Leases(self._group, self._runner)
+        self._leases = Leases(self._group, self._runner, self._fail)
         self._results = Results(self._group)
-        self._concurrency = concurrency
+        self._concurrency = check_count("concurrency", concurrency)
         self._drain = milliseconds("drain", drain) / 1000
         self._on_ready = on_ready
         self._loop: asyncio.AbstractEventLoop | None = None
         self._stopping = False
         self._failure: BaseException | None = None
         self._stopped = asyncio.Event()
+        self._drain_expired = asyncio.Event()
         self._closed = asyncio.Event()
         self._slot_freed = asyncio.Event()
         self._busy = 0  # jobs in lanes
         self._lanes: dict[asyncio.Task[None], set[str]] = {}
 
     def run(self) -> None:
-        """Processes jobs until stop is called or, in the main thread, until SIGTERM or SIGINT. Then drains."""
+        """Processes jobs until stop is called or, in the main thread, until SIGTERM or SIGINT. Then drains.
+
+        A second signal cancels the handlers at once.
+        """
         in_main = threading.current_thread() is threading.main_thread()
         signals = [signal.SIGTERM, signal.SIGINT] if in_main else []
-        previous = {number: signal.signal(number, lambda *_: self.stop()) for number in signals}
+        timeouts = itertools.chain([self._drain], itertools.repeat(0))
+        previous = {number: signal.signal(number, lambda *_: self.stop(next(timeouts))) for number in signals}
         try:
             # asyncio.run would wait forever for a handler that ignores its cancellation.
             with contextlib.closing(asyncio.new_event_loop()) as loop:
@@ -108,29 +112,44 @@ class Worker:
         if self._failure is not None:
             raise self._failure
 
-    def stop(self) -> None:
-        """Begins to drain, and returns at once. Any thread, handler or signal handler can call it."""
+    def stop(self, timeout: Duration | None = None) -> None:
+        """Begins to drain, and returns at once. Any thread, handler or signal handler can call it.
+
+        Handlers are cancelled after timeout, by default drain. A later call can shorten that time.
+        """
+        seconds = self._drain if timeout is None else milliseconds("timeout", timeout) / 1000
         self._stopping = True
         if self._loop is not None:
             with contextlib.suppress(RuntimeError):  # the loop has been closed
                 self._loop.call_soon_threadsafe(self._stopped.set)
+                self._loop.call_soon_threadsafe(self._loop.call_later, seconds, self._drain_expired.set)
 
-    async def close(self) -> None:
-        """Drains a worker that runs in this event loop, and waits until it has ended."""
-        self.stop()
+    async def close(self, timeout: Duration | None = None) -> None:
+        """Like stop, for a worker that runs in this event loop. Waits until the worker has ended."""
+        self.stop(timeout)
         if self._loop is not None:
             await self._closed.wait()
 
     def _check(self, task: asyncio.Task[None]) -> None:
         if not task.cancelled() and (error := task.exception()):
-            self._failure = self._failure or error
+            self._fail(error)
+
+    def _fail(self, error: BaseException) -> None:
+        self._failure = self._failure or error
+        if not self._stopping:  # a drain in progress keeps its timeout
             self.stop()
 
     async def _shut_down(self, fetching: asyncio.Task[None]) -> None:
-        self._stopping = True
+        if not self._stopping:  # serve was cancelled
+            self.stop()
         self._slot_freed.set()
         if self._lanes:
-            await asyncio.wait(self._lanes, timeout=self._drain)
+            ends = [asyncio.create_task(end) for end in (asyncio.wait([*self._lanes]), self._drain_expired.wait())]
+            try:
+                await asyncio.wait(ends, return_when=asyncio.FIRST_COMPLETED)
+            finally:
+                for end in ends:
+                    end.cancel()
         self._leases.cancel_all()
         deadline = time.monotonic() + GRACE
         await asyncio.wait([fetching, *self._lanes], timeout=GRACE)
