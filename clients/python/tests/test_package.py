@@ -15,7 +15,7 @@ from unittest import mock
 import redis
 
 import millrace
-from millrace import _leases
+from millrace import _group, _leases
 
 
 def free_port():
@@ -132,6 +132,37 @@ class AddTest(unittest.TestCase):
             with self.subTest(fields=fields, options=options), self.assertRaises(ValueError):
                 queue.add(fields, **options)
         self.assertEqual(db.exists("bad"), 0)
+
+
+class LostReplyTest(unittest.TestCase):
+    def test_retried_failure_does_not_fail_the_next_delivery(self):
+        """The first XQ.NACK loses its reply. The reply with the next delivery is held back."""
+        real_nack, real_read, in_flight, nacks = _group.Group.nack, _group.Group.read, [], []
+
+        async def nack(group, *args):
+            nacks.append(args)
+            await real_nack(group, *args)
+            if len(nacks) == 1:
+                raise redis.ConnectionError("lost")
+
+        async def read(group, count):
+            jobs = await real_read(group, count)
+            if jobs and jobs[0].attempt == 2:
+                await asyncio.sleep(0.5)  # the retry is due meanwhile
+            return jobs
+
+        async def handle(job):
+            group = _group._pairs(_group._pairs(db.execute_command("XQ.INFO", "renack"))[b"groups"][0])
+            in_flight.append(group[b"in-flight"])
+            if job.attempt == 1:
+                raise millrace.RetryAfter(0)
+            worker.stop()
+
+        millrace.Queue("renack", url=url).add({"n": 1})
+        worker = millrace.Worker("renack", handle, url=url, concurrency=2)
+        with mock.patch.multiple(_group.Group, nack=nack, read=read), self.assertLogs("millrace"):
+            worker.run()
+        self.assertEqual(in_flight, [1, 1])
 
 
 class ShutdownTest(unittest.TestCase):

@@ -79,6 +79,9 @@ class Group:
         self.ack_wait = 0.0
         self.order_by: str | None = None
         self.sequential = False  # all jobs are in one order
+        # XQ.NACK cannot name a delivery. So if the server may have taken a job back, its XQ.NACK must
+        # not overlap a read, which could deliver the job again. Both hold this lock.
+        self.turn = asyncio.Lock()
 
     async def join(self) -> None:
         """Creates the group if it is missing, and sets the named settings."""

@@ -176,11 +176,12 @@ class Worker:
                     self._slot_freed.clear()
                     await self._slot_freed.wait()
                     continue
-                jobs = await self._group.read(free)
-                if reply_lost or self._stopping:  # the jobs of a lost reply come before these
-                    await self._group.release_except(self._leases.held.keys() - {job.id for job in jobs})
-                else:
-                    self._dispatch(jobs)
+                async with self._group.turn:
+                    jobs = await self._group.read(free)
+                    if reply_lost or self._stopping:  # the jobs of a lost reply come before these
+                        await self._group.release_except(self._leases.held.keys() - {job.id for job in jobs})
+                    else:
+                        self._dispatch(jobs)
                 reply_lost = False
                 pauses = backoff()
             except redis.RedisError as error:
