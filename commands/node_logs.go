@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/internal/redact"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -230,7 +231,7 @@ func (a *ACLLog) Note(what Denied, now time.Time) {
 	var line strings.Builder
 	what.Client.AppendLine(&line, now.UnixMilli())
 	e := aclEntry{
-		reason: what.reason, context: string(cmp.Or(what.context, "toplevel")), object: what.object[:min(len(what.object), maxACLLogText)], user: what.user[:min(len(what.user), maxACLLogText)],
+		reason: what.reason, context: string(cmp.Or(what.context, "toplevel")), object: clip.Text(what.object, maxACLLogText), user: clip.Text(what.user, maxACLLogText),
 		client: strings.TrimSuffix(line.String(), "\n"), created: now, lastRefreshed: now,
 	}
 	a.mu.Lock()

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/streams"
@@ -140,7 +141,7 @@ func deadLetterEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 
 		return entryWaits
 	}
 	q.skipped += int(bytesOf(fields) >> 10)
-	addEntry(c, name, k, deadStream, id, append(fields, q.reportOf(p, q.Name(p.Owner), r)...), &trimOptions{})
+	addEntry(c, name, k, deadStream, id, append(fields, q.reportOf(c, p, q.Name(p.Owner), r)...), &trimOptions{})
 	q.Ack(p.ID)
 	q.Tally().Dead++
 	if r.expired {
@@ -155,18 +156,22 @@ func deadLetterEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 
 
 // reportOf returns the failure report for an entry that moves to the dead-letter stream: the fields appended to the original entry
 // that record where, how often and why it failed.
-func (q *queueGroup) reportOf(p groups.Pending, consumer string, r release) [][]byte {
+func (q *queueGroup) reportOf(c *Call, p groups.Pending, consumer string, r release) [][]byte {
 	reason := "deliveries"
 	if r.expired {
 		reason = "expired"
 	} else if r.count == math.MaxInt64 {
 		reason = "fatal"
 	}
+	text := r.text[:min(len(r.text), maxDeadError)]
+	if c.Level >= 5 {
+		text = clip.Text(r.text, maxDeadError)
+	}
 	number := func(n int64) []byte { return strconv.AppendInt(nil, n, 10) }
 	return [][]byte{
 		[]byte("dead-stream"), topic.NameOf(q.key), []byte("dead-group"), q.name, []byte("dead-id"), p.ID.AppendText(nil),
 		[]byte("dead-consumer"), []byte(consumer), []byte("dead-deliveries"), number(p.Count), []byte("dead-delivered"), number(p.Time),
-		[]byte("dead-reason"), []byte(reason), []byte("dead-error"), []byte(r.text[:min(len(r.text), maxDeadError)]),
+		[]byte("dead-reason"), []byte(reason), []byte("dead-error"), []byte(text),
 	}
 }
 

@@ -369,3 +369,11 @@ func TestGoldenDumpOfLevel5(t *testing.T) {
 		t.Errorf("the format has changed: %s", got)
 	}
 }
+
+func TestDeadErrorIsCutBetweenCharactersFromLevel5(t *testing.T) {
+	for level, end := range map[uint32]string{4: "\xc3", 5: ""} {
+		m := queueWith(t, level, "DEADLETTER 1 {jobs}.dead", "a")
+		m.expect(t, "R c\nXQ.NACK jobs g c FATAL IDS 1 1 ERROR "+strings.Repeat("x", 4095)+"é")
+		m.expect(t, fmt.Sprintf("XRANGE {jobs}.dead - + => %s", "\""+strings.Repeat("x", 4095)+strconv.Quote(end)[1:]))
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/stats"
@@ -192,7 +193,7 @@ func longestBacklogs(s *keyspace.StreamValue, g *groups.Group) (all []stats.Back
 			value, _ = filter.Value(cur.AppendFields(nil), field)
 		}
 		all = append(all, stats.Backlog{
-			Value: string(value[:min(len(value), maxShownValue)]), Entries: b.Entries, InFlight: b.InFlight,
+			Value: string(clip.Text(value, maxShownValue)), Entries: b.Entries, InFlight: b.InFlight,
 			Blocker: blockerStats(g, b.Blocker),
 		})
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/internal/state/lua"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -287,11 +288,11 @@ func redisLog(c *lua.Call) error {
 	var words []string
 	for _, a := range c.Args[1:] {
 		if text, ok := textOf(a); ok {
-			words = append(words, text[:min(len(text), maxLoggedBytes)])
+			words = append(words, clip.Text(text, maxLoggedBytes))
 		}
 	}
 	text := strings.Join(words, " ")
-	r.lines = append(r.lines, scriptLine{as, strings.Clone(text[:min(len(text), maxLoggedBytes)])})
+	r.lines = append(r.lines, scriptLine{as, strings.Clone(clip.Text(text, maxLoggedBytes))})
 	return nil
 }
 

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"strconv"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/clip"
 )
 
 // The headers of a dead letter. The dead letters that the Millrace server creates use the same names.
@@ -37,7 +39,7 @@ func Letter(d *Delivery, s Subscription, cause error) Message {
 	text := cause.Error()
 	for name, value := range map[string]string{
 		headerDeadTopic: m.Topic, headerDeadGroup: s.Group, headerDeadID: m.ID, headerDeadAttempts: strconv.Itoa(m.Attempt),
-		headerDeadTime: strconv.FormatInt(time.Now().UnixMilli(), 10), headerDeadReason: reason, headerDeadError: text[:min(len(text), maxCause)],
+		headerDeadTime: strconv.FormatInt(time.Now().UnixMilli(), 10), headerDeadReason: reason, headerDeadError: clip.Text(text, maxCause),
 	} {
 		m.Headers[name] = value
 	}

@@ -39,8 +39,8 @@ type Scheduler interface {
 
 // Schedule makes the server publish m later, once or repeatedly. It replaces the topic's schedule of
 // that name, but keeps the due time if Cron and Zone, or Every, are unchanged: programs can call it at
-// each start. In a sharded topic a name is unique only within a shard, so cancel a schedule before
-// changing its Key.
+// each start. In a sharded topic the name of a one-off message is unique only within a shard, so
+// cancel it before changing its Key.
 //
 // Each occurrence gets its own ID and Time; those of m are ignored. If the broker is not a
 // Scheduler, the error is errors.ErrUnsupported.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/eventstore"
 )
@@ -44,7 +45,7 @@ func (sa *Saga[S]) store(ctx context.Context, r record, expected int64) error {
 		extensionSteps: string(steps), extensionBegun: r.begun.Format(time.RFC3339Nano),
 	}}
 	if r.cause != "" {
-		e.Extensions[extensionCause] = r.cause[:min(len(r.cause), maxCause)]
+		e.Extensions[extensionCause] = clip.Text(r.cause, maxCause)
 	}
 	_, err := sa.Store.Append(ctx, r.id, expected, e)
 	return err

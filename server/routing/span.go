@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
 )
@@ -60,7 +61,7 @@ func SpanOf(sharding *keyspace.Sharding, q *replication.Request) Span {
 
 func quoted(name []byte) string {
 	if len(name) > maxShownKey {
-		return strconv.Quote(string(name[:maxShownKey])) + "..."
+		return strconv.Quote(string(clip.Text(name, maxShownKey))) + "..."
 	}
 	return strconv.Quote(string(name))
 }

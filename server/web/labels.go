@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
+	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -38,10 +38,6 @@ func label(name string) string {
 	if len(text) <= maxLabel {
 		return text
 	}
-	end := maxLabel
-	for !utf8.RuneStart(text[end]) {
-		end--
-	}
 	sum := sha256.Sum256([]byte(name))
-	return fmt.Sprintf("%s...%x", text[:end], sum[:16])
+	return fmt.Sprintf("%s...%x", clip.Text(text, maxLabel), sum[:16])
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/internal/redact"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -135,7 +136,7 @@ const maxAttr = 200
 func textOf(a slog.Attr) string {
 	value := a.Value.String()
 	if len(value) > maxAttr {
-		value = value[:maxAttr] + "..."
+		value = clip.Text(value, maxAttr) + "..."
 	}
 	return ", " + a.Key + " " + value
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/internal/stats"
 )
 
@@ -15,7 +16,7 @@ const (
 
 // Note records an annotation without blocking on the disk. Add and Close write it.
 func (h *History) Note(m stats.Annotation) {
-	m.Text = m.Text[:min(len(m.Text), maxText)]
+	m.Text = clip.Text(m.Text, maxText)
 	h.unwrittenMu.Lock()
 	defer h.unwrittenMu.Unlock()
 	if len(h.unwritten) < maxUnwritten {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
@@ -210,7 +211,7 @@ func cookieOf(name string, r *http.Request) string {
 func setNotice(w http.ResponseWriter, r *http.Request, text string) {
 	const maxLen = 2000 // cookies are limited to 4 KB
 	if len(text) > maxLen {
-		text = text[:maxLen] + " ..."
+		text = clip.Text(text, maxLen) + " ..."
 	}
 	http.SetCookie(w, &http.Cookie{
 		Name: cookieOf(noticeCookie, r), Value: base64.RawURLEncoding.EncodeToString([]byte(text)), Path: "/", MaxAge: 60, HttpOnly: true, SameSite: http.SameSiteStrictMode,

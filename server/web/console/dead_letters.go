@@ -62,7 +62,9 @@ func (c cause) Says() string {
 }
 
 // Says describes why this entry was dead-lettered, without masking.
-func (l deadLetter) Says() string { return cmp.Or(clip(l.Reported, maxCause).String(), l.cause.Says()) }
+func (l deadLetter) Says() string {
+	return cmp.Or(abridge(l.Reported, maxCause).String(), l.cause.Says())
+}
 
 // Packed encodes the cause as a single form value.
 func (c cause) Packed() string {

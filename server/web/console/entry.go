@@ -4,10 +4,10 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -93,7 +93,7 @@ func (e entry) Brief() []field {
 		if len(brief) < fields && isJSON(f.Value) {
 			f.Indented, f.Compact = formatJSON(f.Value, "  ", indented), formatJSON(f.Value, "", bytes)
 		}
-		f.Name, f.Value = clip(f.Name, bytes), clip(f.Value, bytes)
+		f.Name, f.Value = abridge(f.Name, bytes), abridge(f.Value, bytes)
 		brief = append(brief, f)
 	}
 	return brief
@@ -115,22 +115,18 @@ func (e entry) Whole() []field {
 			budget -= len(text)
 		}
 		if len(f.Value) > bytes {
-			whole[i].Value = clip(f.Value, bytes) + overview.Text(total)
+			whole[i].Value = abridge(f.Value, bytes) + overview.Text(total)
 		}
 	}
 	return whole
 }
 
-// clip truncates text to at most limit bytes plus an ellipsis, without splitting a character.
-func clip(text overview.Text, limit int) overview.Text {
+// abridge truncates text to at most limit bytes plus an ellipsis, without splitting a character.
+func abridge(text overview.Text, limit int) overview.Text {
 	if len(text) <= limit {
 		return text
 	}
-	end := limit
-	for end > max(limit-utf8.UTFMax, 0) && !utf8.RuneStart(text[end]) {
-		end--
-	}
-	return text[:end] + "…"
+	return clip.Text(text, limit) + "…"
 }
 
 // Command returns an XADD command that adds the entry again.

@@ -54,7 +54,7 @@ func formatJSON(value overview.Text, indent string, limit int) string {
 		out.WriteString(string(value[i : min(end, i+limit)+1]))
 		i, last = end, c
 	}
-	return string(clip(overview.Text(out.String()), limit))
+	return string(abridge(overview.Text(out.String()), limit))
 }
 
 // endOfString returns the index of the quote that closes the JSON string at start.

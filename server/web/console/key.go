@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/internal/numeral"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/loopback"
@@ -59,7 +60,7 @@ func loadKey(r *request) (string, any, error) {
 	if isJSON(overview.Text(value)) {
 		page.Indented = formatJSON(overview.Text(value), "  ", 4*maxOfValue)
 	}
-	page.Value = overview.Text(value[:min(len(value), maxOfValue)]).String()
+	page.Value = overview.Text(clip.Text(value, maxOfValue)).String()
 	return p.Stream.String(), page, err
 }
 

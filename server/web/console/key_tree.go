@@ -93,7 +93,7 @@ func (t *keyTree) grow(counts map[string]int) {
 
 // Path returns the root's prefix split into its parts, outermost first.
 func (t *keyTree) Path() (path []*keyPrefix) {
-	root := clip(t.Prefix, maxPrefix)
+	root := abridge(t.Prefix, maxPrefix)
 	end := 0
 	for part := range strings.SplitAfterSeq(string(root), ":") {
 		end += len(part)

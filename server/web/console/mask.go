@@ -64,7 +64,7 @@ func isErrorCode(before, word, after string) bool {
 // mask replaces the numbers, IDs and addresses in an error with one placeholder, but keeps status and error codes. Separate
 // placeholders would split a cause whenever a hexadecimal ID happens to be all digits.
 func mask(reported overview.Text) overview.Text {
-	text := string(clip(reported, maxMasked))
+	text := string(abridge(reported, maxMasked))
 	var masked strings.Builder
 	copied := 0
 	for _, match := range variable.FindAllStringIndex(text, -1) {
@@ -75,5 +75,5 @@ func mask(reported overview.Text) overview.Text {
 		}
 	}
 	masked.WriteString(text[copied:])
-	return clip(overview.Text(masked.String()), maxCause)
+	return abridge(overview.Text(masked.String()), maxCause)
 }

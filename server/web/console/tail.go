@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -43,7 +44,7 @@ func (c *Console) tail(w http.ResponseWriter, r *http.Request) {
 		}
 		text, more := message.Payload, ""
 		if n := len(text); n > maxOfMessage {
-			text, more = text[:maxOfMessage], "... ("+overview.Bytes(int64(n))+" total)"
+			text, more = clip.Text(text, maxOfMessage), "... ("+overview.Bytes(int64(n))+" total)"
 		}
 		n, err := fmt.Fprintf(out, "%s  %s  %s%s\n", req.now().Format(time.TimeOnly), overview.Text(message.Channel), overview.Text(text), more)
 		if err != nil {

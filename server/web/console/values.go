@@ -3,6 +3,7 @@ package console
 import (
 	"strconv"
 
+	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -44,7 +45,7 @@ const (
 )
 
 // truncateCell truncates text to maxOfRow bytes for display.
-func truncateCell(text string) string { return overview.Text(text[:min(len(text), maxOfRow)]).String() }
+func truncateCell(text string) string { return overview.Text(clip.Text(text, maxOfRow)).String() }
 
 // listRows and sortedSetRows paginate by index; hashRows and setRows paginate by cursor.
 func listRows(r *request, p subject, after string) ([]row, string, error) {
