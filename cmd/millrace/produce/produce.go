@@ -108,7 +108,10 @@ func Run(ctx context.Context, session *client.Session, o Options, in io.Reader) 
 // One stores a single entry.
 func One(ctx context.Context, session *client.Session, o Options, fields []string) (Result, error) {
 	s := newSender(session, o)
-	err := s.store(ctx, []records.Record{{Number: 1, Line: 1, Fields: fields}})
+	err := s.store(ctx, []records.Record{{Number: 1, Span: records.Span{Line: 1, LastLine: 1}, Fields: fields}})
+	if bad, ok := errors.AsType[*records.BadRecord](err); ok {
+		return s.result, bad.Err
+	}
 	if err != nil && s.uncertain() {
 		err = fmt.Errorf("%w; the entry may or may not be stored", err)
 	}
@@ -122,8 +125,12 @@ func (s *sender) explain(cause error) error {
 	}
 	stored := "Stored " + overview.Count(s.result.Stored, "record", "records")
 	skip := s.Input.Skip + s.result.Stored
-	if _, bad := errors.AsType[*records.BadRecord](cause); bad {
-		return fmt.Errorf("%w. %s. Correct this one and resume with --skip %d, or omit it with --skip %d", cause, stored, skip, skip+1)
+	if bad, ok := errors.AsType[*records.BadRecord](cause); ok {
+		omitted := "it"
+		if bad.Span.IsMultiline() {
+			omitted = "all of " + bad.Span.String()
+		}
+		return fmt.Errorf("%w. %s. Correct this one and resume with --skip %d, or omit %s with --skip %d", cause, stored, skip, omitted, skip+1)
 	}
 	if len(s.pending) > 0 {
 		first := s.pending[0]

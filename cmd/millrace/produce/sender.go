@@ -65,7 +65,10 @@ func (s *sender) store(ctx context.Context, all []records.Record) error {
 			if size > maxBatchBytes && len(s.pending) > 0 {
 				break
 			}
-			s.pending, s.lastLine = append(s.pending, &all[0]), all[0].Line
+			s.pending, s.lastLine = append(s.pending, &all[0]), all[0].LastLine
+		}
+		if err := s.checkSize(ctx); err != nil {
+			return err
 		}
 		if err := s.storePending(ctx); err != nil {
 			return err
@@ -132,7 +135,7 @@ func (s *sender) storePending(ctx context.Context) error {
 		case s.batchSize > 1 && client.HasCode(err, "CROSSSLOT"):
 			s.stopBatching("+xq.layout")
 		default:
-			return err
+			return s.explainSize(err)
 		}
 	}
 	return nil

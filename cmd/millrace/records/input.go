@@ -3,14 +3,10 @@ package records
 import (
 	"bufio"
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
-
-	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/unicode"
 
 	"github.com/millrace-io/millrace/internal/textfile"
 )
@@ -24,29 +20,39 @@ const (
 	byteOrderMark = "\ufeff"
 )
 
-// decode converts the input to UTF-8 without a byte-order mark, whose lines end in LF or CRLF.
-func decode(from io.Reader, encoding string) (io.Reader, error) {
+var (
+	errNotUTF8        = errors.New("the text is not UTF-8: pass --encoding windows-1252, or --encoding binary to keep its bytes")
+	errNotUTF16       = errors.New("the text is not valid UTF-16: it has half of a character")
+	errNotWindows1252 = errors.New("the text has a byte that windows-1252 does not define: convert it with iconv, or pass --encoding binary to keep its bytes")
+)
+
+// decode converts the input to UTF-8 without a byte-order mark, whose lines end in LF or CRLF. invalid
+// is the error for a record that is not valid in the detected encoding; it is nil for binary input.
+func decode(from io.Reader, encoding string) (text io.Reader, invalid, _ error) {
 	in := bufio.NewReaderSize(&finalError{from: from}, bufferSize)
 	head := peekUntil(in, func(head string) bool { return len(head) > 2 || strings.Contains(head, "\n") })
-	var text io.Reader = in
+	text, invalid = in, errNotUTF8
 	switch order := textfile.UTF16Order([]byte(head)); {
 	case encoding == "binary":
-		return in, nil
+		return in, nil, nil
 	case strings.HasPrefix(head, "PK\x03\x04"), strings.HasPrefix(head, "\xd0\xcf\x11\xe0"):
-		return nil, errors.New("the input is a spreadsheet or a ZIP archive: save it as CSV")
+		return nil, nil, errors.New("the input is a spreadsheet or a ZIP archive: save it as CSV")
 	case strings.HasPrefix(head, "\x1f\x8b"):
-		return nil, errors.New("the input is compressed: pipe it through gunzip")
+		return nil, nil, errors.New("the input is compressed: pipe it through gunzip")
 	case strings.HasPrefix(head, byteOrderMark):
 		_, _ = in.Discard(len(byteOrderMark)) // it is buffered
 	case order != nil:
-		text = unicode.UTF16(order == binary.LittleEndian, unicode.UseBOM).NewDecoder().Reader(in)
+		if order.Uint16([]byte(head)) == 0xfeff {
+			_, _ = in.Discard(2) // it is buffered
+		}
+		text, invalid = &decoder{in: in, next: nextUTF16(order)}, errNotUTF16
 	case encoding == "windows-1252":
-		text = charmap.Windows1252.NewDecoder().Reader(in)
+		text, invalid = &decoder{in: in, next: nextWindows1252}, errNotWindows1252
 	}
 	if !strings.Contains(head, "\n") && strings.Count(head, "\r") > 1 {
 		text = macLines{text}
 	}
-	return text, nil
+	return text, invalid, nil
 }
 
 // peekUntil returns the start of the input, once it is enough, has ended, or fills the buffer.

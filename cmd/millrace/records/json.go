@@ -25,7 +25,7 @@ func (p *parser) readJSON() error {
 	}
 	return p.eachLine(func(number int, line string) error {
 		fields, err := p.fieldsOf(strings.TrimPrefix(line, byteOrderMark)) // concatenated files have one each
-		return p.add(number, fields, err)
+		return p.add(Span{number, number}, fields, err)
 	})
 }
 
@@ -48,7 +48,8 @@ func (p *parser) readDocuments(inArrays bool) error {
 				return invalid(err)
 			}
 			fields, err := p.fieldsOf(string(value))
-			if err := p.add(line()-bytes.Count(value, []byte("\n")), fields, err); err != nil {
+			last := line()
+			if err := p.add(Span{last - bytes.Count(value, []byte("\n")), last}, fields, err); err != nil {
 				return err
 			}
 			continue

@@ -28,33 +28,47 @@ type Options struct {
 // Record is the fields of one entry.
 type Record struct {
 	Number int // counted from 1, including skipped records
-	Line   int
+	Span
 	Fields []string // alternating names and values
 }
 
+// Span is the lines of a record. After a stray quote, they include what was meant as further records.
+type Span struct{ Line, LastLine int }
+
+func (s Span) String() string {
+	if s.IsMultiline() {
+		return fmt.Sprintf("lines %d to %d", s.Line, s.LastLine)
+	}
+	return fmt.Sprint("line ", s.Line)
+}
+
+// IsMultiline reports whether the span has more than one line.
+func (s Span) IsMultiline() bool { return s.LastLine > s.Line }
+
 // BadRecord is the error for an invalid record, which Options.Skip can pass.
 type BadRecord struct {
-	Line int
+	Span Span
 	Err  error
 }
 
-func (e *BadRecord) Error() string { return fmt.Sprintf("line %d: %v", e.Line, e.Err) }
+func (e *BadRecord) Error() string { return fmt.Sprintf("%v: %v", e.Span, e.Err) }
 
 type parser struct {
 	Options
-	in     *bufio.Reader
-	limit  *recordLimit
-	emit   func(Record)
-	number int
+	in      *bufio.Reader
+	limit   *recordLimit
+	emit    func(Record)
+	number  int
+	notText error // for a record that is invalid in the encoding; nil for binary input
 }
 
 // Read calls emit for each record.
 func Read(from io.Reader, o Options, emit func(Record)) error {
-	text, err := decode(from, o.Encoding)
+	text, notText, err := decode(from, o.Encoding)
 	if err != nil {
 		return err
 	}
-	p := &parser{Options: o, limit: &recordLimit{from: text}, emit: emit}
+	p := &parser{Options: o, limit: &recordLimit{from: text}, emit: emit, notText: notText}
 	p.in = bufio.NewReaderSize(p.limit, bufferSize)
 	if err := p.read(); err != nil || p.number >= p.Skip {
 		return err
@@ -78,24 +92,27 @@ func (p *parser) read() error {
 }
 
 // add passes on the next record, or returns its error.
-func (p *parser) add(line int, fields []string, err error) error {
+func (p *parser) add(lines Span, fields []string, err error) error {
 	p.number++
-	p.limit.reset(line)
+	p.limit.reset(lines.LastLine)
 	switch {
 	case p.number <= p.Skip:
+		if err != nil && lines.IsMultiline() {
+			p.Notify(fmt.Sprintf("Skipping %v, which form one invalid record.", lines))
+		}
 		return nil
 	case err != nil:
-		return &BadRecord{line, err}
+		return &BadRecord{lines, err}
 	case len(fields) == 0:
-		return &BadRecord{line, errors.New("an entry needs at least one field")}
+		return &BadRecord{lines, errors.New("an entry needs at least one field")}
 	}
-	p.emit(Record{p.number, line, fields})
+	p.emit(Record{p.number, lines, fields})
 	return nil
 }
 
 func (p *parser) checkEncoding(texts ...string) error {
-	if p.Encoding != "binary" && slices.ContainsFunc(texts, func(text string) bool { return !utf8.ValidString(text) }) {
-		return errors.New("the text is not UTF-8: pass --encoding windows-1252, or --encoding binary to keep its bytes")
+	if p.notText != nil && slices.ContainsFunc(texts, func(text string) bool { return !utf8.ValidString(text) }) {
+		return p.notText
 	}
 	return nil
 }
@@ -103,7 +120,7 @@ func (p *parser) checkEncoding(texts ...string) error {
 func (p *parser) readLines() error {
 	field := cmp.Or(p.Field, "data")
 	return p.eachLine(func(number int, line string) error {
-		return p.add(number, []string{field, line}, p.checkEncoding(line))
+		return p.add(Span{number, number}, []string{field, line}, p.checkEncoding(line))
 	})
 }
 

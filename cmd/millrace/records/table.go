@@ -35,6 +35,10 @@ func (p *parser) readTable() error {
 	if err := cmp.Or(err, p.checkEncoding(header...)); err != nil {
 		return fmt.Errorf("read the header in line %d: %w", l.line, err)
 	}
+	above := l.line - 1
+	if lines := spanOf(rows, header, above); lines.IsMultiline() {
+		p.Notify(fmt.Sprintf("Reading %v as the header, because a quoted name has line breaks.", lines))
+	}
 	for {
 		row, err := rows.Read()
 		malformed, isMalformed := errors.AsType[*csv.ParseError](err)
@@ -42,16 +46,22 @@ func (p *parser) readTable() error {
 		case err == io.EOF:
 			return nil
 		case isMalformed:
-			err = p.add(l.line-1+malformed.StartLine, nil, fmt.Errorf(`%w: quote the value, and write each " in it twice`, malformed.Err))
+			err = p.add(Span{above + malformed.StartLine, above + malformed.Line}, nil, fmt.Errorf(`%w: quote the value, and write each " in it twice`, malformed.Err))
 		case err == nil && filled(row) > 0:
-			line, _ := rows.FieldPos(0)
 			fields, invalid := fieldsOfRow(header, row)
-			err = p.add(l.line-1+line, fields, cmp.Or(invalid, p.checkEncoding(row...)))
+			err = p.add(spanOf(rows, row, above), fields, cmp.Or(invalid, p.checkEncoding(row...)))
 		}
 		if err != nil {
 			return err
 		}
 	}
+}
+
+// spanOf returns the lines of the row that was read last. above is the number of lines before the table.
+func spanOf(rows *csv.Reader, row []string, above int) Span {
+	first, _ := rows.FieldPos(0)
+	last, _ := rows.FieldPos(len(row) - 1)
+	return Span{above + first, above + last + strings.Count(row[len(row)-1], "\n")}
 }
 
 func newRowReader(in io.Reader, delimiter rune) *csv.Reader {
