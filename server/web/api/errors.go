@@ -64,15 +64,15 @@ func withFieldNames(err error, fields map[string]string) error {
 	return redisconn.Error(optionName.ReplaceAllStringFunc(strings.TrimSuffix(reply, quoted), rename) + quoted)
 }
 
-// explainDeniedKey adds the keys of a request to the NOPERM reply that names none. The request may
-// not mention the dead-letter stream, which has a default. It returns other errors unchanged.
-func explainDeniedKey(err error, stream, deadLetters string) error {
+// replyOf is like redisconn.ReplyOf, but returns the cause of an aborted transaction if that has a code.
+func replyOf(err error) string {
 	reply := redisconn.ReplyOf(err)
-	if reply != "NOPERM No permissions to access a key" {
-		return err
+	cause := strings.TrimPrefix(reply, "EXECABORT Transaction discarded because of: ")
+	word, _, _ := strings.Cut(cause, " ")
+	if _, hasCode := codeOf[word]; hasCode {
+		return cause
 	}
-	return redisconn.Error(fmt.Sprintf("%s: the request uses the stream %.200q and its dead-letter stream %.200q; allow both keys with ACL SETUSER",
-		reply, stream, deadLetters))
+	return reply
 }
 
 // tooLarge is the error for a request that exceeds the node's size limit.
@@ -118,7 +118,7 @@ func code(err error) codes.Code {
 	case !redisconn.IsReply(err):
 		return status.Code(err)
 	}
-	word, text, _ := strings.Cut(redisconn.ReplyOf(err), " ")
+	word, text, _ := strings.Cut(replyOf(err), " ")
 	if c, ok := codeOf[word]; ok {
 		return c
 	}
@@ -137,7 +137,7 @@ func failureOf(err error) *millracev1.Failure {
 	if s, ok := status.FromError(err); ok {
 		f.Message = s.Message()
 	}
-	reply := redisconn.ReplyOf(err)
+	reply := replyOf(err)
 	if errors.Is(err, errUncertain) {
 		reply = errUncertain.Error()
 	}

@@ -22,7 +22,7 @@ func (g *groups) Redrive(ctx context.Context, r *millracev1.RedriveRequest) (*mi
 	}
 	response := new(millracev1.RedriveResponse)
 	reply := g.do(ctx, "XQ.REDRIVE", dead, r.Stream, r.Group, from, to, "COUNT", count)
-	err = explainDeniedKey(redisconn.Scan(reply, &response.Next, &response.Moved), r.Stream, dead)
+	err = redisconn.ExplainDeadLetterKey(redisconn.Scan(reply, &response.Next, &response.Moved), r.Stream, dead, "read and write")
 	if response.Next == beginning {
 		response.Next = ""
 	}

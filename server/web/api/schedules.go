@@ -6,8 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"google.golang.org/grpc/codes"
-
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/redisconn"
 )
@@ -113,24 +111,15 @@ func (s *streams) scheduledAfter(ctx context.Context, stream, cursor string, cou
 	} else if !found || badName != nil || badDue != nil {
 		return nil, invalid("after must be the next of an earlier response")
 	}
-	args := []any{stream, due, "+", "AFTER", name, "COUNT", count}
-	rows, err := s.do(ctx, "XQ.SCHEDULED", append(args, "WITHCRON")...).Slice()
-	if code(err) == codes.InvalidArgument { // below feature level 5, where no schedule has a cron rule
-		return s.do(ctx, "XQ.SCHEDULED", args...).Slice()
-	}
-	return rows, err
+	do := func(args ...any) ([]any, error) { return s.do(ctx, "XQ.SCHEDULED", args...).Slice() }
+	return redisconn.ListScheduled(do, stream, due, "+", "AFTER", name, "COUNT", count)
 }
 
 // scheduleOf converts a row of XQ.SCHEDULED. The cursor is its due time and its exact name.
 func scheduleOf(row any) (one *millracev1.Schedule, cursor string, err error) {
-	const withoutCron = 4
 	one = new(millracev1.Schedule)
 	var texts []any
-	targets := []any{&one.Name, &one.DueMs, &one.EveryMs, &texts, &one.Cron, &one.TimeZone}
-	if elements, _ := row.([]any); len(elements) == withoutCron {
-		targets = targets[:withoutCron]
-	}
-	err = redisconn.Scan(redisconn.Value(row), targets...)
+	err = redisconn.Scan(redisconn.Value(row), &one.Name, &one.DueMs, &one.EveryMs, &texts, &one.Cron, &one.TimeZone)
 	cursor = strconv.FormatInt(one.DueMs, 10) + "." + base64.RawURLEncoding.EncodeToString([]byte(one.Name))
 	one.Name, one.Cron, one.Fields = textOf(one.Name), textOf(one.Cron), fieldsOf(texts)
 	return one, cursor, err

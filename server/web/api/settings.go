@@ -105,7 +105,7 @@ func (g *groups) UpdateSettings(ctx context.Context, r *millracev1.UpdateSetting
 	}
 	err = g.alter(ctx, queueOptions, settings, r.Unset, r.Stream, "GROUP", r.Group)
 	if dead := settings.GetDeadLetterStream(); dead != "" {
-		err = explainDeniedKey(err, r.Stream, dead)
+		err = redisconn.ExplainDeadLetterKey(err, r.Stream, dead, "write")
 	}
 	return &millracev1.UpdateSettingsResponse{}, explainAckWait(err, r)
 }
