@@ -34,6 +34,23 @@ func (a *alarm) update(left, needed int64, now time.Time) (changed bool) {
 	return now.Sub(a.last) >= enoughFor && a.raised.Swap(false)
 }
 
+// memoryAlarm is raised when less than a tenth of maxmemory is left.
+type memoryAlarm struct {
+	alarm
+	limit int64 // at the last measurement
+}
+
+// measure is like update. A shortage under another limit does not delay the clearing.
+func (a *memoryAlarm) measure(used, limit int64, now time.Time) (changed bool) {
+	if limit != a.limit {
+		a.limit, a.last = limit, time.Time{}
+	}
+	if limit == 0 {
+		return a.update(0, 0, now)
+	}
+	return a.update(limit-used, limit/10, now)
+}
+
 // growth holds one size sample for each minute of the last hour.
 type growth struct {
 	sizes []int64
@@ -88,14 +105,10 @@ func (h *health) checkDisk(now time.Time) {
 	}
 }
 
-// checkMemory raises the alarm if less than a tenth of maxmemory is left.
+// checkMemory updates the memory alarm.
 func (h *health) checkMemory(now time.Time) {
 	limit, used := h.memory.Max(), h.memory.Used()
-	left := limit - used
-	if limit == 0 {
-		left = 0 // without maxmemory the threshold is 0 too, so the alarm is not raised
-	}
-	if !h.scarce.update(left, limit/10, now) {
+	if !h.scarce.measure(used, limit, now) {
 		return
 	}
 	if h.scarce.is() {

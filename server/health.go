@@ -40,9 +40,9 @@ type health struct {
 
 	pulse  pulse
 	log    writesLog
-	space  alarm  // low disk space
-	packs  growth // growth of the files with cold entries; used only by health.run
-	scarce alarm  // memory use close to maxmemory
+	space  alarm       // low disk space
+	packs  growth      // growth of the files with cold entries; used only by health.run
+	scarce memoryAlarm // memory use close to maxmemory
 }
 
 // writes returns whether clients can write on this node, and if not, why.

@@ -8,7 +8,8 @@ import (
 
 func (n *Node) memoryStats() stats.Memory {
 	m := n.memory.Stats()
-	m.Dataset, m.Machine, m.Scarce = n.partitions.Dataset(), machine.Memory(), n.health.scarce.is()
+	m.Dataset, m.Machine = n.partitions.Dataset(), machine.Memory()
+	m.Scarce = m.Limit > 0 && n.health.scarce.is() // the alarm can be a second old
 	return m
 }
 
