@@ -61,6 +61,9 @@ func (c *clientCommand) runs(run func(args []string) error, more ...config.FlagG
 		if file, ok := errors.AsType[*os.PathError](err); err == nil || ok && errors.Is(file, syscall.EPIPE) {
 			return nil
 		}
+		if len(args) > 0 && client.HasCode(err, "WRONGTYPE") && strings.HasSuffix(redisconn.ReplyOf(err), "kind of value") {
+			err = fmt.Errorf("key %q is not a stream: %w", args[0], err)
+		}
 		return printableError{err}
 	}
 	return c.Command

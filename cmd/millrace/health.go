@@ -15,6 +15,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/spf13/cobra"
 
+	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -80,7 +81,7 @@ func checkHTTP(c *config.Config, page string, wait time.Duration, login *url.Use
 	if c.Addr == "" {
 		scheme, login = "https://", nil // send no credentials, since the certificate is not verified
 	}
-	client := http.Client{Timeout: wait, Transport: &http.Transport{
+	web := http.Client{Timeout: wait, Transport: &http.Transport{
 		// The response is not secret, and certificates are rarely issued for localhost.
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
 	}}
@@ -92,7 +93,7 @@ func checkHTTP(c *config.Config, page string, wait time.Duration, login *url.Use
 		password, _ := login.Password()
 		req.SetBasicAuth(login.Username(), password)
 	}
-	resp, err := client.Do(req)
+	resp, err := web.Do(req)
 	if refused := new(net.OpError); !named && errors.As(err, &refused) && refused.Op == "dial" {
 		return "", errNoHTTP // a node runs without HTTP if another process has the port
 	}
@@ -119,7 +120,6 @@ func (co *connection) plainLogin(cmd *cobra.Command, c *config.Config) *url.User
 
 // checkRESP checks a node's health over its Redis port.
 func checkRESP(cmd *cobra.Command, to *connection, c *config.Config, alive bool) (string, error) {
-	const answers = "the node is responding"
 	conn, err := to.dial(cmd, c)
 	if err == nil {
 		defer conn.Close()
@@ -131,20 +131,35 @@ func checkRESP(cmd *cobra.Command, to *connection, c *config.Config, alive bool)
 	if alive || err != nil {
 		return answers, err
 	}
-	r, err := readOverview(conn)
-	if conn.Err() != nil {
-		return "", err
+	return checkWrites(conn.Do(cmd.Context(), "MILLRACE", "OVERVIEW").Text())
+}
+
+const (
+	answers   = "the node is responding"
+	unchecked = answers + ", but writes were not checked: "
+	tooOld    = unchecked + "its version does not report their state"
+)
+
+// checkWrites returns a node's health from its reply to MILLRACE OVERVIEW.
+func checkWrites(reply string, err error) (string, error) {
+	switch {
+	case client.HasCode(err, "NOPERM"):
+		return unchecked + "grant the user +millrace|overview, or pass the node's --http-addr", nil
+	case client.IsUnknown(err):
+		return tooOld, nil
 	}
-	if err == nil {
-		for i := range r.Nodes {
-			switch w := &r.Nodes[i].Writes; {
-			case !r.Nodes[i].Self:
-			case w.Refused():
-				return "", errors.New(strings.Join(append([]string{w.String()}, r.Lines()...), "\n"))
-			case w.State == overview.WritesReady:
-				return strings.Join(append([]string{answers}, r.Lines()...), "\n"), nil
-			}
+	r, invalid := parseOverview([]byte(reply))
+	if err := cmp.Or(err, invalid); err != nil {
+		return "", fmt.Errorf("check whether the node accepts writes: %w", err)
+	}
+	for i := range r.Nodes {
+		switch w := &r.Nodes[i].Writes; {
+		case !r.Nodes[i].Self:
+		case w.Refused():
+			return "", errors.New(strings.Join(append([]string{w.String()}, r.Lines()...), "\n"))
+		case w.State == overview.WritesReady:
+			return strings.Join(append([]string{answers}, r.Lines()...), "\n"), nil
 		}
 	}
-	return answers + ", but did not report whether it accepts writes", nil // the user lacks permission, or the node runs an older version
+	return tooOld, nil
 }

@@ -77,6 +77,10 @@ func readOverview(c *redisconn.Conn) (*overview.Report, error) {
 	if err != nil {
 		return nil, err
 	}
+	return parseOverview(text)
+}
+
+func parseOverview(text []byte) (*overview.Report, error) {
 	r := new(overview.Report)
 	if err := json.Unmarshal(text, r); err != nil {
 		return nil, fmt.Errorf("parse the reply: %w", err)

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
@@ -110,8 +111,30 @@ func (a *Admin) describeGroup(ctx context.Context, stream, group string) (*overv
 	return nil, noGroup(stream, group)
 }
 
+// describeQueue returns a group's settings and counts. It needs only XQ.INFO, which workers may run.
+func (a *Admin) describeQueue(ctx context.Context, stream, group string) (*overview.Group, error) {
+	info, err := a.Do(ctx, "XQ.INFO", stream, group).Result()
+	found := redisconn.FieldsOf(info).Slice("groups")
+	switch {
+	case client.IsUnavailable(err):
+		return a.describeGroup(ctx, stream, group)
+	case client.HasCode(err, "ERR no such key"):
+		return nil, client.NoStream(stream)
+	case client.HasCode(err, "NOGROUP"), err == nil && len(found) == 0:
+		return nil, noGroup(stream, group)
+	case err != nil:
+		return nil, err
+	}
+	f := redisconn.FieldsOf(found[0])
+	return &overview.Group{
+		Name: overview.Text(group), Lag: f.Int("lag"), Pending: int(f.Int("pending")), InAll: int(f.Int("consumers")), Settings: texts(f.Strings("settings")),
+	}, nil
+}
+
+var errNoGroup = errors.New("no group")
+
 func noGroup(stream, group string) error {
-	return fmt.Errorf("stream %q has no group %q", stream, group)
+	return fmt.Errorf("stream %q has %w %q", stream, errNoGroup, group)
 }
 
 func findGroup(s *overview.Stream, name string) *overview.Group {

@@ -102,6 +102,7 @@ func (a *Admin) ListDeadLetters(ctx context.Context, stream, group string, limit
 			}
 			return !l.Truncated
 		})
+		err = redisconn.ExplainDeadLetterKey(err, stream, deadLetterStream(stream, g), "read")
 	}
 	return l, err
 }
@@ -132,7 +133,7 @@ func (a *Admin) Redrive(ctx context.Context, stream, group string, ids []streams
 	}
 	count := overview.Count(moved, "dead letter", "dead letters")
 	if err != nil {
-		return Done{}, fmt.Errorf("stopped after redriving %s: %w", count, err)
+		return Done{}, fmt.Errorf("stopped after redriving %s: %w", count, redisconn.ExplainDeadLetterKey(err, stream, dead, "read and write"))
 	}
 	return done(moved, "Redrove %s.", count), nil
 }

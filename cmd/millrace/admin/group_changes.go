@@ -3,6 +3,7 @@ package admin
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -30,7 +31,7 @@ func (a *Admin) startAfter(ctx context.Context, stream string, position streams.
 
 // CreateGroup creates a group, and its stream if necessary.
 func (a *Admin) CreateGroup(ctx context.Context, stream, group string, position streams.ID, settings Settings) (Done, error) {
-	_, invalid := settings.applyTo(stream, nil)
+	invalid := a.checkNewGroup(ctx, stream, group, settings)
 	after, err := a.startAfter(ctx, stream, position)
 	if err := cmp.Or(invalid, err); err != nil {
 		return Done{}, err
@@ -38,7 +39,7 @@ func (a *Admin) CreateGroup(ctx context.Context, stream, group string, position 
 	if err := a.Change(ctx, "XGROUP", "CREATE", stream, group, after, "MKSTREAM").Err(); err != nil {
 		return Done{}, err
 	}
-	if err := a.alter(ctx, settings, stream, "GROUP", group); err != nil {
+	if err := a.alterGroup(ctx, stream, group, settings, settings.Set); err != nil {
 		return Done{}, a.undoCreate(ctx, stream, group, err)
 	}
 	return done(0, "Created group %q.", group), nil
@@ -46,8 +47,8 @@ func (a *Admin) CreateGroup(ctx context.Context, stream, group string, position 
 
 // undoCreate deletes a new group whose settings were rejected. Unused, it would hold back ACKED retention.
 func (a *Admin) undoCreate(ctx context.Context, stream, group string, cause error) error {
-	consumers, err := a.Do(ctx, "XINFO", "CONSUMERS", stream, group).Slice()
-	if err != nil || len(consumers) > 0 || a.Do(ctx, "XGROUP", "DESTROY", stream, group).Err() != nil {
+	g, err := a.describeQueue(ctx, stream, group)
+	if err != nil || g.InAll > 0 || a.Do(ctx, "XGROUP", "DESTROY", stream, group).Err() != nil {
 		return fmt.Errorf("group %q was created without its settings (use millrace group set): %w", group, cause)
 	}
 	return cause
@@ -55,6 +56,15 @@ func (a *Admin) undoCreate(ctx context.Context, stream, group string, cause erro
 
 // Join prepares a group for a worker, who need not be allowed to create it.
 func (a *Admin) Join(ctx context.Context, stream, group string, settings Settings) error {
+	if !settings.IsEmpty() {
+		_, err := a.describeQueue(ctx, stream, group)
+		if errors.Is(err, client.ErrNoStream) || errors.Is(err, errNoGroup) {
+			err = a.checkNewGroup(ctx, stream, group, settings.clone())
+		}
+		if err != nil {
+			return err
+		}
+	}
 	err := a.Do(ctx, "XGROUP", "CREATE", stream, group, 0, "MKSTREAM").Err()
 	if client.HasCode(err, "BUSYGROUP", "NOPERM", "OOM", "MISCONF") {
 		_, err = a.SetGroup(ctx, stream, group, settings)
@@ -76,11 +86,12 @@ func (a *Admin) SetGroup(ctx context.Context, stream, group string, settings Set
 	if settings.IsEmpty() {
 		return Done{}, nil
 	}
-	g, err := a.describeGroup(ctx, stream, group)
+	g, err := a.describeQueue(ctx, stream, group)
 	if err != nil {
 		return Done{}, err
 	}
-	if _, err := settings.applyTo(stream, g.Settings); err != nil {
+	changed, err := settings.applyTo(stream, g.Settings)
+	if err != nil {
 		return Done{}, err
 	}
 	for _, name := range []overview.Text{"FILTER", "EXPIRE", "GROUPIDLE"} {
@@ -92,7 +103,7 @@ func (a *Admin) SetGroup(ctx context.Context, stream, group string, settings Set
 			}
 		}
 	}
-	return done(0, "Changed group %q.", group), a.alter(ctx, settings, stream, "GROUP", group)
+	return done(0, "Changed group %q.", group), a.alterGroup(ctx, stream, group, settings, changed)
 }
 
 // Seek moves a group to a position. Pending entries stay pending.
@@ -136,7 +147,7 @@ func (a *Admin) Pause(ctx context.Context, stream, group string, length time.Dur
 	if length != 0 {
 		args, until = append(args, length.Milliseconds()), " for "+formatMillis(length.Milliseconds())
 	}
-	return done(0, "Paused group %q%s.", group, until), a.Do(ctx, args...).Err()
+	return done(0, "Paused group %q%s.", group, until), withUnits(a.Do(ctx, args...).Err())
 }
 
 // Resume ends a pause.

@@ -138,7 +138,7 @@ func (a *Admin) AddScheduled(ctx context.Context, stream, name string, when When
 	case added == 0 && !when.Replace:
 		err = fmt.Errorf("%q is already scheduled: pass --replace to overwrite it", name)
 	}
-	return when.describe(name, added == 0), err
+	return when.describe(name, added == 0), withUnits(err)
 }
 
 // isScheduledInTopic searches all shards, unless the server is known to do so. It does for recurring

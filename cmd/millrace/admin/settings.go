@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
-	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -88,6 +86,9 @@ func (s *Settings) Add(flag Setting, values []overview.Text) {
 // IsEmpty reports whether nothing is changed.
 func (s *Settings) IsEmpty() bool { return len(s.Set)+len(s.Unset) == 0 }
 
+// clone returns a copy that applyTo can complete without changing s.
+func (s *Settings) clone() Settings { return Settings{slices.Clone(s.Set), s.Unset, s.PerShard} }
+
 // applyTo returns the settings after the change. It completes DEADLETTER from the old ones.
 func (s *Settings) applyTo(stream string, old []overview.Text) (next []overview.Text, _ error) {
 	for _, option := range overview.Options(s.Set) {
@@ -125,14 +126,20 @@ func (a *Admin) alter(ctx context.Context, s Settings, target ...any) error {
 	for _, word := range words {
 		args = append(args, string(word))
 	}
-	err := a.Do(ctx, args...).Err()
-	if !client.HasCode(err, "ERR") {
-		return err
-	}
-	return errors.New(optionName.ReplaceAllStringFunc(strings.TrimPrefix(err.Error(), "ERR "), flagOf))
+	return withFlagNames(a.Do(ctx, args...).Err())
 }
 
-var optionName = regexp.MustCompile(`\b[A-Z]{4,}\b`)
+// alterGroup sends a change for a group. next is its settings after the change.
+func (a *Admin) alterGroup(ctx context.Context, stream, group string, s Settings, next []overview.Text) error {
+	return explainDeadLetterKey(a.alter(ctx, s, stream, "GROUP", group), stream, next)
+}
+
+func explainDeadLetterKey(err error, stream string, settings []overview.Text) error {
+	if values, ok := overview.Option(settings, "DEADLETTER"); ok {
+		return redisconn.ExplainDeadLetterKey(err, stream, string(values[1]), "write")
+	}
+	return err
+}
 
 func settingOf(option string) Setting {
 	for _, s := range slices.Concat(StreamSettings, GroupSettings) {

@@ -13,7 +13,6 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -119,7 +118,7 @@ func (a *Admin) CreateStream(ctx context.Context, name string, shards int, keyFi
 		return Done{}, cmp.Or(err, fmt.Errorf("stream %q already exists: change it with millrace stream set", name))
 	}
 	isTopic := shards != 0 || keyField != ""
-	if err := a.checkNewSettings(ctx, name, isTopic, settings); err != nil {
+	if err := a.checkNewStream(ctx, name, isTopic, settings); err != nil {
 		return Done{}, err
 	}
 	const temporary = "millrace-stream-create" // no command creates just an empty stream
@@ -141,21 +140,6 @@ func (a *Admin) CreateStream(ctx context.Context, name string, shards int, keyFi
 		return Done{}, fmt.Errorf("%s %q was created without its settings (use millrace stream set): %w", kind, name, err)
 	}
 	return done(0, "Created %s %q.", kind, name), nil
-}
-
-// checkNewSettings rejects settings before their stream is created. Deleting it afterwards could
-// delete entries that producers have added meanwhile.
-func (a *Admin) checkNewSettings(ctx context.Context, name string, isTopic bool, settings Settings) error {
-	for _, option := range topic.PerShardOptions[overview.Text]() {
-		if _, has := overview.Option(settings.Set, option); has && isTopic && !settings.PerShard {
-			return fmt.Errorf("%s applies to each shard of a topic: give the limit for one shard, and add --per-shard", flagOf(string(option)))
-		}
-	}
-	// The node checks the rights and the syntax before it looks for the key.
-	if err := a.alter(ctx, settings, name); err != nil && err.Error() != "no such key" {
-		return err
-	}
-	return nil
 }
 
 // SetStream changes the retention of a stream.

@@ -1,6 +1,7 @@
 package redisimport
 
 import (
+	"bytes"
 	"fmt"
 	"regexp"
 	"slices"
@@ -79,7 +80,11 @@ func (c *targetCheck) probe(name string, probes ...call) {
 			continue
 		}
 		c.level = max(c.level, level)
+		dead := c.deadLettersOf(p) // the handler runs after the payload's buffer is reused
 		c.send(p, func(_ any, err error) error {
+			if len(dead) > 0 && redisconn.ReplyOf(err) == redisconn.DeniedKey {
+				return fmt.Errorf("%.200q needs %s %.200q, and write access to its dead-letter streams %.200q: %w", name, p[0], p[1], dead, err)
+			}
 			if err != nil && (isFatal(err) || levelError.MatchString(err.Error()) || level > 0 && isUnavailable(err)) {
 				return fmt.Errorf("%.200q needs %s %.200q: %w", name, p[0], p[1], err)
 			}
@@ -88,8 +93,18 @@ func (c *targetCheck) probe(name string, probes ...call) {
 	}
 }
 
-// levelOf returns the feature level that a command needs. Reads need none.
-func (c *targetCheck) levelOf(command call) uint32 {
+// deadLettersOf returns the dead-letter streams in the payload of a command, if they could be denied.
+func (c *targetCheck) deadLettersOf(command call) [][]byte {
+	if c.unrestricted || command[0] != "RESTORE" && command[0] != "XQ.RESTORE" {
+		return nil
+	}
+	args := argumentsOf(command)
+	names := c.table.Named(args).Names(args, nil)
+	slices.SortFunc(names, bytes.Compare)
+	return slices.CompactFunc(names, bytes.Equal)
+}
+
+func argumentsOf(command call) [][]byte {
 	args := make([][]byte, len(command))
 	for i, arg := range command {
 		value, isBytes := arg.([]byte)
@@ -98,6 +113,12 @@ func (c *targetCheck) levelOf(command call) uint32 {
 		}
 		args[i] = value
 	}
+	return args
+}
+
+// levelOf returns the feature level that a command needs. Reads need none.
+func (c *targetCheck) levelOf(command call) uint32 {
+	args := argumentsOf(command)
 	known := c.table.Named(args)
 	if known.Class == commands.Read {
 		return 0

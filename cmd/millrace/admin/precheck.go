@@ -1,0 +1,65 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+// missingGroup is a group that does not exist. A node checks permissions before it looks for one.
+const missingGroup = "millrace-settings-check"
+
+// checkNewStream rejects settings before their stream is created. Deleting it afterwards could
+// delete entries that producers have added meanwhile.
+func (a *Admin) checkNewStream(ctx context.Context, name string, isTopic bool, settings Settings) error {
+	if err := settings.check(isTopic, name); err != nil {
+		return err
+	}
+	return unlessMissing(a.alter(ctx, settings, name))
+}
+
+// checkNewGroup rejects settings before their group is created. A worker may not delete it afterwards.
+func (a *Admin) checkNewGroup(ctx context.Context, stream, group string, settings Settings) error {
+	next, err := settings.applyTo(stream, nil)
+	if err != nil || settings.IsEmpty() {
+		return err
+	}
+	info, infoErr := a.Do(ctx, "XQ.INFO", stream).Result()
+	isTopic := redisconn.FieldsOf(info).Int("shards") > 0
+	mayBeTopic := isTopic || client.IsUnavailable(infoErr)
+	err = settings.check(isTopic, stream, "GROUP", group)
+	if err != nil && !(mayBeTopic && client.HasCode(err, "CROSSSLOT")) { // a topic's DLQ may have any name
+		return explainDeadLetterKey(err, stream, next)
+	}
+	return unlessMissing(a.alterGroup(ctx, stream, missingGroup, settings, next))
+}
+
+func unlessMissing(err error) error {
+	if err == nil || client.HasCode(err, "NOGROUP") || err.Error() == "no such key" {
+		return nil
+	}
+	return err
+}
+
+// check validates the settings of a new stream or group with the parser of XQ.SET. XQ.ALTER checks
+// values only if its target exists.
+func (s *Settings) check(isTopic bool, target ...string) error {
+	for _, option := range topic.PerShardOptions[overview.Text]() {
+		if _, has := overview.Option(s.Set, option); has && isTopic && !s.PerShard {
+			return fmt.Errorf("%s applies to each shard of a topic: give the limit for one shard, and add --per-shard", flagOf(string(option)))
+		}
+	}
+	args := [][]byte{[]byte("XQ.SET")}
+	for _, word := range append(texts(target), s.Set...) {
+		args = append(args, []byte(word))
+	}
+	if err := control.NewTable().Named(args).Check(args); err != nil {
+		return withFlagNames(redisconn.Error(err.Error()))
+	}
+	return nil
+}
