@@ -3,6 +3,10 @@ package replication
 import (
 	"testing"
 	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 func TestLease(t *testing.T) {
@@ -27,6 +31,19 @@ func TestLease(t *testing.T) {
 	wants("a new term, not proved", 3100*time.Millisecond, false)
 	l.renew(4*time.Second, 500*time.Millisecond)
 	wants("a new term", 4100*time.Millisecond, true)
+}
+
+// Raft steps down, and may vote for another replica, before the partition learns of it.
+func TestLeaseEndsWhenRaftIsNotTheLeader(t *testing.T) {
+	store := raft.NewInmemStore()
+	p := New(&busywork{}, Options{Origin: Origin{Node: 1}, ReadsFrom: func() Reads { return ReadsLease }, Flush: func() {}})
+	must.OK(t, p.Open(t.Context(), Stores{store, store, raft.NewInmemSnapshotStore()}, Membership{Joins: true}))
+	c := &p.leaderCheck
+	c.lease.renew(c.elapsed(), time.Hour)
+	if !c.lease.holds(c.elapsed()) || c.leased() {
+		t.Errorf("a follower with an unexpired lease: leased is %t", c.leased())
+	}
+	must.OK(t, p.Stop())
 }
 
 func TestElapsedGoesOn(t *testing.T) {
