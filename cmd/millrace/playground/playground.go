@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
 	"os"
 	"path/filepath"
@@ -31,6 +32,13 @@ type Options struct {
 const (
 	clusterOffset = 100
 	httpOffset    = 2000
+)
+
+// Free ports are chosen below the ephemeral range. Any outgoing connection can take a port in that
+// range while its node starts, or is down after a kill.
+const (
+	firstFreePort = 10_000
+	freePorts     = 2000
 )
 
 // Run runs the cluster until ctx is done, and then deletes its data.
@@ -80,11 +88,7 @@ func plan(o Options, dir string) (nodes []*node, _ error) {
 	for i := range o.Nodes {
 		n := &node{Options: o, number: i + 1, dir: filepath.Join(dir, fmt.Sprint("node", i+1))}
 		for addr, offset := range map[*string]int{&n.addr: 0, &n.clusterAddr: clusterOffset, &n.httpAddr: httpOffset} {
-			port := 0
-			if o.Port != 0 {
-				port = o.Port + i + offset
-			}
-			listener, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
+			listener, err := o.listen(i + offset)
 			if err != nil {
 				return nil, fmt.Errorf("%w: choose another --port, or 0 for free ones", err)
 			}
@@ -97,6 +101,20 @@ func plan(o Options, dir string) (nodes []*node, _ error) {
 		n.join = strings.Join(peers, ",")
 	}
 	return nodes, nil
+}
+
+// listen occupies the port at an offset from Port, or any free one if Port is 0.
+func (o Options) listen(offset int) (l net.Listener, err error) {
+	if o.Port != 0 {
+		return net.Listen("tcp", fmt.Sprint("127.0.0.1:", o.Port+offset))
+	}
+	for range freePorts {
+		l, err = net.Listen("tcp", fmt.Sprint("127.0.0.1:", firstFreePort+rand.IntN(freePorts)))
+		if err == nil {
+			break
+		}
+	}
+	return l, err
 }
 
 func describe(out io.Writer, nodes []*node) {
