@@ -46,6 +46,14 @@ export function codeOf(error: unknown): string {
   return error instanceof Error ? /^[A-Z]+(?= |$)/.exec(error.message)?.[0] ?? '' : ''
 }
 
+/** Adds the key to a WRONGTYPE reply, which lacks it. Returns any other error unchanged. */
+export function namingKey(error: unknown, key: string): unknown {
+  if (!/^WRONGTYPE .*kind of value$/.test(textOf(error))) {
+    return error
+  }
+  return new Error(`${textOf(error)}: key "${key}" is not a stream; use another name`, { cause: error })
+}
+
 /** Reports whether the command that failed with this error may have been applied. */
 export function mayHaveRun(error: unknown): boolean {
   return error instanceof ConnectionError ? error.sent : codeOf(error) === 'UNCERTAIN'

@@ -1,5 +1,5 @@
 import type { Connection } from './connection.js'
-import { codeOf } from './errors.js'
+import { codeOf, isFatal, namingKey, textOf } from './errors.js'
 import { type Lease, pairs } from './job.js'
 import { check, checkCount, checkDuration, checkName } from './options.js'
 
@@ -25,6 +25,9 @@ export const GROUP_SETTINGS = ['ackWait', 'maxAttempts', 'deadLetter', 'backoff'
 
 const DEFAULT_ACK_WAIT = 30_000
 
+/** A group that does not exist. The server checks permissions before it looks for one. */
+const MISSING_GROUP = 'millrace-settings-check'
+
 /** The number of values after a setting's name in XQ.INFO, where it is not 1. */
 const VALUES: Record<string, number> = {
   EXCLUSIVE: 0, PERSHARD: 0, BACKOFF: 2, DEADLETTER: 2, FILTER: 2, RATE: 2, KEYRATE: 2,
@@ -35,6 +38,7 @@ export class Group {
   ackWait = DEFAULT_ACK_WAIT
   #orderBy?: Buffer
   #exclusive = false
+  #created = false // by this worker, which has not set it up yet
   readonly #named: GroupSettings
   readonly #words: string[]
 
@@ -50,9 +54,47 @@ export class Group {
 
   /** Creates the group if necessary, and sends the settings that the program has named. */
   async setUp(connection: Connection): Promise<void> {
+    try {
+      await this.#checkPermissions(connection)
+      await this.#join(connection)
+      this.#created = false
+    } catch (error) {
+      if (this.#created && isFatal(error) && !await this.#undoCreate(connection).catch(() => false)) {
+        const left = `group "${this.name}" of "${this.stream}" was created without its settings`
+        throw new Error(`${textOf(error)}; ${left}: correct them, or delete the group`, { cause: error })
+      }
+      throw namingKey(error, this.stream)
+    }
+  }
+
+  /** Runs before the group is created, because a worker need not be allowed to delete it. */
+  async #checkPermissions(connection: Connection): Promise<void> {
+    const { maxAttempts, deadLetter } = this.#named
+    const words = deadLetter ? [...this.#words, 'DEADLETTER', String(maxAttempts), deadLetter] : this.#words
+    if (words.length > 0) {
+      await connection.send(['XQ.ALTER', this.stream, 'GROUP', MISSING_GROUP, ...words]).catch((error: unknown) => {
+        if (codeOf(error) !== 'NOGROUP' && textOf(error) !== 'ERR no such key') {
+          throw error
+        }
+      })
+    }
+  }
+
+  /** Deletes the group unless another client uses it. Returns whether no plain group remains. */
+  async #undoCreate(connection: Connection): Promise<boolean> {
+    const { settings, used, consumers } = await this.#info(connection)
+    const abandoned = settings.size === 0 && !used && consumers === 0
+    if (abandoned) {
+      await connection.send(['XGROUP', 'DESTROY', this.stream, this.name])
+    }
+    return abandoned || settings.size > 0
+  }
+
+  async #join(connection: Connection): Promise<void> {
     let denied: unknown
     try {
       await connection.send(['XGROUP', 'CREATE', this.stream, this.name, '0', 'MKSTREAM'])
+      this.#created = true
     } catch (error) {
       if (codeOf(error) === 'NOPERM') {
         denied = error
@@ -116,7 +158,8 @@ export class Group {
       const name = String(words.shift())
       settings.set(name, words.splice(0, VALUES[name] ?? 1) as Buffer[])
     }
-    return { settings, used: field(group, 'deliveries') !== 0 || field(group, 'pending') !== 0 }
+    const used = field(group, 'deliveries') !== 0 || field(group, 'pending') !== 0
+    return { settings, used, consumers: field(group, 'consumers') }
   }
 }
 
@@ -130,6 +173,7 @@ function settingWords(named: GroupSettings): string[] {
   const words: (string | number)[] = []
   if (ackWait !== undefined) {
     words.push('ACKWAIT', checkDuration('ackWait', ackWait))
+    check(ackWait >= 100 && ackWait <= 2_592_000_000, 'ackWait', 'from 100 milliseconds to 30 days', ackWait)
   }
   if (backoff !== undefined) {
     check(Array.isArray(backoff) && backoff.length === 2, 'backoff', '[first, longest]', backoff)

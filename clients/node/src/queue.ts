@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Command, Connection, CONNECTION_OPTIONS, type ConnectionOptions } from './connection.js'
-import { isOutage, mayHaveRun, retryPause, textOf, UnknownOutcomeError } from './errors.js'
+import { isOutage, mayHaveRun, namingKey, retryPause, textOf, UnknownOutcomeError } from './errors.js'
 import { encodeFields } from './job.js'
 import { checkDuration, checkKeys, checkName } from './options.js'
 
@@ -142,7 +142,7 @@ export class Queue {
       }
       await sleep(retryPause(failures))
     }
-    throw repeated ? this.#unknown(what, failure) : failure
+    throw repeated ? this.#unknown(what, failure) : namingKey(failure, this.name)
   }
 
   #unknown(what: string, cause: unknown): Error {

@@ -88,6 +88,11 @@ describe('Queue', concurrently, () => {
     await assert.rejects(queue.add({ n: 2 }), /is closed/)
   })
 
+  test('names a key that is not a stream', async t => {
+    await send('SET', 'string', 'a')
+    await assert.rejects(openQueue(t, 'string').add({ n: 1 }), { message: /^WRONGTYPE.*key "string"/ })
+  })
+
   test('rejects invalid arguments', async t => {
     const queue = openQueue(t, 'invalid')
     for (const [fields, options, message] of [
@@ -114,6 +119,7 @@ describe('Worker', concurrently, () => {
       [{ group: '' }, /group must be/],
       [{ attempts: 3 }, /no option "attempts"/],
       [{ ackWait: '30s' }, /ackWait must be/],
+      [{ ackWait: 30 }, /ackWait must be from 100 milliseconds/],
       [{ backoff: 1000 }, /backoff must be/],
       [{ deadLetter: 'dead' }, /maxAttempts must be/],
       [{ url: 'http://ann:secret@127.0.0.1' }, /^url must have the form (?!.*secret)/],
@@ -194,14 +200,28 @@ describe('Worker', concurrently, () => {
     await send('XGROUP', 'CREATE', 'plain', 'workers', '0')
     await send('XREADGROUP', 'GROUP', 'workers', 'other', 'STREAMS', 'plain', '>')
     for (const [name, options, message] of [
-      ['text', {}, /^WRONGTYPE/],
+      ['text', {}, /^WRONGTYPE.*key "text"/],
       ['plain', {}, /set the option ackWait/],
-      ['short', { ackWait: 1 }, /ACKWAIT is from/],
       ['login', { url: `redis://nobody:wrong@${server.address}` }, /^WRONGPASS/],
     ]) {
       const { worker } = startWorker(t, name, options)
       await assert.rejects(worker.ready, { message })
       await assert.rejects(worker.closed, { message })
+    }
+  })
+
+  test('leaves no group if its settings are rejected, or reports that it has', async t => {
+    await send('ACL', 'SETUSER', 'limited', 'on', '>secret', '~rejected*', '+@all', '-xgroup|destroy')
+    const url = `redis://limited:secret@${server.address}`
+    for (const [name, options, message, groups] of [
+      ['rejected1', { batch: 2 }, /^ERR(?!.*was created)/, 0],
+      ['rejected2', { maxAttempts: 2, deadLetter: 'dlq' }, /^CROSSSLOT/, 0],
+      ['rejected3', { url, maxAttempts: 2, deadLetter: '{rejected3}.dead' }, /^NOPERM/, 0],
+      ['rejected4', { url, batch: 2 }, /^ERR.*"workers" of "rejected4" was created without/, 1],
+    ]) {
+      await send('XADD', name, '*', 'n', '1')
+      await assert.rejects(startWorker(t, name, options).worker.closed, { message })
+      assert.equal((await send('XINFO', 'GROUPS', name)).length, groups, name)
     }
   })
 

@@ -74,6 +74,12 @@ def code(error: BaseException) -> str:
     return _CODES.get(type(error).__name__, first)
 
 
+def name_key(error: BaseException, key: str) -> None:
+    """Adds the key to a WRONGTYPE reply, which lacks it."""
+    if code(error) == "WRONGTYPE" and str(error).endswith("kind of value"):
+        error.args = (f"{error}: key {key!r} is not a stream; use another name",)
+
+
 def is_transient(error: BaseException) -> bool:
     if isinstance(error, redis.ConnectionError | redis.TimeoutError):
         return code(error) != "WRONGPASS"

@@ -10,11 +10,12 @@ from typing import Any
 
 import redis
 
-from ._connection import Command, Link, Sentinel, code
+from ._connection import Command, Link, Sentinel, code, is_transient, name_key
 from ._job import Duration, Job, check, check_count, check_name, decode, milliseconds
 
 BLOCK_MS = 500  # also the time that a shutdown can take to begin
 DEFAULT_ACK_WAIT_MS = 30_000
+MISSING_GROUP = "millrace-settings-check"  # the server checks permissions before it looks for a group
 
 # Settings have one argument, except for these.
 _ARGUMENTS = {b"EXCLUSIVE": 0, b"PERSHARD": 0, b"BACKOFF": 2, b"DEADLETTER": 2, b"FILTER": 2, b"RATE": 2, b"KEYRATE": 2}
@@ -43,7 +44,9 @@ class Settings:
         check(dead_letter is None or max_attempts is not None, "max_attempts", "set along with dead_letter", None)
         self._options: list[str | int] = []
         if ack_wait is not None:
-            self._options += ["ACKWAIT", milliseconds("ack_wait", ack_wait)]
+            ack_wait_ms = milliseconds("ack_wait", ack_wait)
+            check(100 <= ack_wait_ms <= 2_592_000_000, "ack_wait", "from 0.1 seconds to 30 days", ack_wait)
+            self._options += ["ACKWAIT", ack_wait_ms]
         if backoff is not None:
             check(isinstance(backoff, tuple | list) and len(backoff) == 2, "backoff", "(first, longest)", backoff)
             self._options += ["BACKOFF", *(milliseconds("backoff", delay) for delay in backoff)]
@@ -54,6 +57,10 @@ class Settings:
         if exclusive is not None:
             check(isinstance(exclusive, bool), "exclusive", "a boolean", exclusive)
             self._options += ["EXCLUSIVE"] if exclusive else ["UNSET", "EXCLUSIVE"]
+
+    def named_options(self) -> Command:
+        """Returns the options of XQ.ALTER that do not depend on the group's current settings."""
+        return self.options(self._dead_letter) if self._dead_letter else self._options
 
     def options(self, current_dead_letter: str) -> Command:
         """Returns the options of XQ.ALTER."""
@@ -76,6 +83,7 @@ class Group:
         self._rules = Link(url, sentinel, size=1)  # XQ.INFO waits for every shard of a topic
         has_hash_tag = re.match(r"[^{]*\{[^}]+\}", stream)
         self._dead_letter = f"{stream}.dead" if has_hash_tag else f"{{{stream}}}.dead"
+        self._created = False  # by this worker, which has not set it up yet
         self.ack_wait = 0.0
         self.order_by: str | None = None
         self.sequential = False  # all jobs are in one order
@@ -86,7 +94,45 @@ class Group:
     async def join(self) -> None:
         """Creates the group if it is missing, and sets the named settings."""
         try:
+            await self._check_permissions()
+            await self._join()
+            self._created = False
+        except redis.ResponseError as error:
+            name_key(error, self._stream)
+            if self._created and not is_transient(error) and not await self._undo_create():
+                left = f"group {self._name!r} of {self._stream!r} was created without its settings"
+                error.args = (f"{error}; {left}: correct them, or delete the group",)
+            raise
+
+    async def _check_permissions(self) -> None:
+        """Runs before the group is created, because a worker need not be allowed to delete it."""
+        try:
+            if options := self._settings.named_options():
+                await self._reads.call(["XQ.ALTER", self._stream, "GROUP", MISSING_GROUP, *options])
+        except redis.ResponseError as error:
+            if code(error) != "NOGROUP" and str(error) != "no such key":
+                raise
+
+    async def _undo_create(self) -> bool:
+        """Deletes the group unless another client uses it. Returns whether no plain group remains."""
+        try:
+            info = await self._info()
+            if not info[b"settings"]:
+                if info[b"consumers"] or info[b"deliveries"]:
+                    return False
+                await self._reads.call(["XGROUP", "DESTROY", self._stream, self._name])
+        except redis.RedisError:
+            return False
+        self._created = False
+        return True
+
+    async def _info(self) -> dict[bytes, Any]:
+        return _pairs(_pairs(await self._rules.call(["XQ.INFO", self._stream, self._name]))[b"groups"][0])
+
+    async def _join(self) -> None:
+        try:
             await self._reads.call(["XGROUP", "CREATE", self._stream, self._name, 0, "MKSTREAM"])
+            self._created = True
         except redis.ResponseError as error:
             if code(error) not in {"BUSYGROUP", "NOPERM"}:
                 raise
@@ -102,7 +148,7 @@ class Group:
 
     async def load_rules(self) -> bool:
         """Reads the settings that concern a worker. Returns whether the group has never delivered a job."""
-        info = _pairs(_pairs(await self._rules.call(["XQ.INFO", self._stream, self._name]))[b"groups"][0])
+        info = await self._info()
         words = iter(info[b"settings"])
         settings = {name: [next(words) for _ in range(_ARGUMENTS.get(name, 1))] for name in words}
         self.ack_wait = int(settings.get(b"ACKWAIT", [0])[0]) / 1000

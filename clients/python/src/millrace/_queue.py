@@ -17,6 +17,7 @@ from ._connection import (
     backoff,
     is_transient,
     may_have_run,
+    name_key,
     run_blocking,
 )
 from ._job import Duration, check, check_name, decode, encode, milliseconds
@@ -107,6 +108,7 @@ class AsyncQueue:
                 if repeated:
                     text = f"queue {self.name!r}: {command()[0]!s} may have taken effect: {error}"
                     raise UnknownOutcomeError(text) from error
+                name_key(error, self.name)
                 raise
 
 
