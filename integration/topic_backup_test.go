@@ -138,7 +138,8 @@ func TestToolsTreatATopicAsOneKey(t *testing.T) {
 	})
 	t.Run("rdb", func(t *testing.T) {
 		out := prints(t, ": 2 keys", "export", "--from", in("backup"), "--to", in("dump.rdb"))
-		mentions(t, out, "become plain streams: 2", "XQ.SET settings: 1", "scheduled entries: 3", "which resume: 1")
+		mentions(t, out, "become plain streams: 2", "XQ.SET settings: 1", "scheduled entries: 3", "which resume: 1",
+			`group "billing" of "orders" in database 0`)
 		if n := isCopy(t, redistest.Start(t, "--dir", dir)); n > 0 {
 			mentions(t, out, fmt.Sprintf("deliver again: %d\n", n))
 		}

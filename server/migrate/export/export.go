@@ -32,6 +32,7 @@ type Options struct {
 type Report struct {
 	Keys, Libraries int
 	Losses          [losses]int
+	queues          []string // the first maxNamedQueues of Losses[lostQueues]
 }
 
 // Loss is a category of data that some formats can't represent.
@@ -43,6 +44,7 @@ const (
 	lostCounters
 	lostActiveTimes
 	lostQueueSettings
+	lostQueues
 	lostScheduled
 	lostProducers
 	lostRelease
@@ -67,6 +69,7 @@ func (l Loss) String() string {
 		lostCounters:       "streams that lose their entries-added and entries-read counters",
 		lostActiveTimes:    "consumers that lose their last delivery time",
 		lostQueueSettings:  "streams that lose their XQ.SET settings",
+		lostQueues:         "work queues, which become plain consumer groups without retries, ordering or dead letters",
 		lostPauses:         "paused consumer groups, which resume",
 		lostLookahead:      "consumer groups that have delivered out of order, and may deliver those entries again",
 		lostParked:         "parked jobs, which become ordinary pending entries",
@@ -83,11 +86,14 @@ func (l Loss) String() string {
 	}[l]
 }
 
-// Lost returns one line for each category with losses.
+// Lost returns one line for each category with losses. Indented lines name the work queues.
 func (r *Report) Lost() (lines []string) {
 	for loss, n := range r.Losses {
 		if n > 0 {
 			lines = append(lines, fmt.Sprintf("%v: %d", Loss(loss), n))
+		}
+		if Loss(loss) == lostQueues {
+			lines = append(lines, r.queueLines()...)
 		}
 	}
 	return lines
@@ -160,6 +166,7 @@ func (w *Writer) key(db *keyspace.DB, k *keyspace.Key) error {
 		return nil
 	}
 	w.Keys++
+	w.loseQueuesOf(db.Index(), k)
 	return w.format.key(db.Index(), k)
 }
 

@@ -1,6 +1,8 @@
 package export_test
 
 import (
+	"fmt"
+	"io"
 	"strings"
 	"testing"
 
@@ -49,5 +51,22 @@ func TestExportedQueueResumesAtItsOldestUndeliveredJob(t *testing.T) {
 				t.Errorf("the group is %q, want %q", group, row.group)
 			}
 		})
+	}
+}
+
+func TestExportNamesTheQueuesThatLoseTheirSettings(t *testing.T) {
+	n := newNode(t)
+	n.run("SET text a; XGROUP CREATE jobs audit 0 MKSTREAM; XQ.SET jobs GROUP audit CONSUMERIDLE 60000")
+	for i := range 102 {
+		n.run(fmt.Sprintf("XGROUP CREATE jobs g%03d 0; XQ.SET jobs GROUP g%03[1]d ACKWAIT 1000", i))
+	}
+	w := export.NewWriter(io.Discard, export.Options{Match: "*"}, now)
+	must.OK(t, w.Partition(n.machine.State().View()))
+	must.OK(t, w.Close())
+	lost := strings.Join(w.Lost(), "\n")
+	for _, want := range []string{"dead letters: 102\n  group \"g000\" of \"jobs\" in database 0\n", "\n  and 2 more"} {
+		if !strings.Contains(lost, want) {
+			t.Errorf("the losses lack %q:\n%s", want, lost)
+		}
 	}
 }

@@ -2,6 +2,7 @@ package export
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/idmp"
@@ -35,6 +36,9 @@ func (w *Writer) flatten(t *merged.Topic) *flatTopic {
 	hasSettings := len(t.Config.Retention) > 0
 	for _, g := range flat.groups {
 		hasSettings = hasSettings || len(g.Settings.Policy) > 0
+		if slices.Contains(g.Settings.Policy, "ACKWAIT") {
+			w.loseQueue(t.Database, t.Name, g.Name)
+		}
 		w.Losses[lostDeliveries] += int(g.Repeated)
 		w.Losses[lostParked] += g.State.Parked()
 		if g.Settings.PausedUntil != 0 {
