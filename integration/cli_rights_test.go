@@ -75,12 +75,13 @@ func TestCLIErrorsNameTheirCause(t *testing.T) {
 		const ann = " --user ann --password x"
 		for line, want := range map[string]string{
 			"dlq list s" + ann:                                    `"{s}.dead"; allow both keys with ACL SETUSER, the latter with read access`,
-			"dlq redrive s -g g" + ann:                            `"{s}.dead"; allow both keys`,
+			"dlq redrive s -g g --yes" + ann:                      `"{s}.dead"; allow both keys`,
 			"import --from saved --match s --replace" + ann:       `dead-letter streams ["{s}.dead"]`,
 			"group create 'a}b' g --ack-wait 1s --max-attempts 1": "the same hash tag",
 			"group set s g --rate 1/31d":                          "the window of --rate must be from 1ms to 30d, not 31d",
 			"group pause s g --for 31d":                           "--for must be from 1ms to 30d, not 31d",
 			"schedule add s n a=1 --every 500ms":                  "--every must be 1s or more, not 500ms",
+			"schedule cancel text a --yes":                        `key "text" is not a stream`,
 			"stream delete text":                                  `key "text" is not a stream`,
 			"produce q --from quote.csv":                          "omit all of lines 3 to 5 with --skip 2",
 			"produce h --from large":                              "line 2: a field of 4194304 bytes exceeds the server's setting proto-max-bulk-len",

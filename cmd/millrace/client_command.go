@@ -155,6 +155,13 @@ func (c *clientCommand) asks() *clientCommand {
 	return c
 }
 
+// acceptsYes adds --yes to a command that changes data but never asks, because scripts pass the
+// flag to every such command.
+func (c *clientCommand) acceptsYes() *clientCommand {
+	c.own.Flags.BoolVarP(&c.yes, "yes", "y", false, "has no effect: this command never asks")
+	return c
+}
+
 // confirm implements admin.Admin.Confirm.
 func (c *clientCommand) confirm(effect string) error {
 	switch {

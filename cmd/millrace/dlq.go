@@ -28,7 +28,7 @@ func newDLQRedrive() *cobra.Command {
 	c := newClientCommand("redrive stream [id ...]", "Return all or some dead letters to their group",
 		"  millrace dlq redrive jobs --group crew")
 	group := c.own.Flags.StringP("group", "g", "", "`name` of the group")
-	return c.prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
+	return c.acceptsYes().prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
 		if err := c.require("group"); err != nil {
 			return nil, err
 		}

@@ -73,7 +73,7 @@ func checkTiming(c *clientCommand, when admin.When) error {
 
 func newScheduleCancel() *cobra.Command {
 	c := newClientCommand("cancel stream name", "Cancel a scheduled entry", "  millrace schedule cancel jobs report")
-	return c.prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
+	return c.acceptsYes().prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
 		return a.CancelScheduled(ctx, args[0], args[1])
 	})
 }
