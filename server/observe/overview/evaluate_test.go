@@ -161,6 +161,9 @@ func TestFindings(t *testing.T) {
 		{overview.Fails, "payments / ledger has delivered entry 5-0 12 times without an acknowledgment.", func(r shop) { g := &r.Streams[0].Groups[0]; g.Repeated, g.Times = "5-0", 12 }, none},
 		{overview.TimesOut, "payments / ledger has jobs that keep outlasting its ACKWAIT", func(r shop) { r.Streams[0].Groups[0].TimesOut = true }, none},
 		{overview.Parked, "s / g has 2 parked jobs. Set DEADLETTER", func(r shop) { r.GroupWarnings = []overview.GroupWarning{{Stream: "s", Group: "g", Parked: 2}} }, none},
+		{overview.LevelLow, "Upgrade the remaining nodes, then run", func(r shop) {
+			r.GroupWarnings, r.Nodes[2].Version = []overview.GroupWarning{{Stream: "s", Group: "g", Outdated: true}}, "1"
+		}, none},
 		{overview.LevelLow, "This affects s / g. Run millrace cluster upgrade", func(r shop) { r.GroupWarnings = []overview.GroupWarning{{Stream: "s", Group: "g", Outdated: true}} }, none},
 		{overview.Importing, "The import from old is in sync. You can cut over now.", func(r shop) { addImport(r, overview.Following, 0) }, func(r shop) { addImport(r, overview.Following, 0).Silent = true }},
 		{overview.Importing, "The import from old completed at 11:01.", func(r shop) { addImport(r, overview.Moved, 59) }, func(r shop) { addImport(r, overview.Moved, 59); r.At = noon.Add(time.Minute) }},

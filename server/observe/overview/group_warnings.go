@@ -2,6 +2,7 @@ package overview
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/millrace-io/millrace/internal/stats"
 )
@@ -50,9 +51,13 @@ func OutdatedGroups(all []GroupWarning) string {
 
 func (r *Report) checkGroupWarnings() {
 	if groups := OutdatedGroups(r.GroupWarnings); groups != "" {
+		next := "Run millrace cluster upgrade, also on a standalone node."
+		if slices.ContainsFunc(r.Nodes, r.runsOtherVersion) {
+			next = "Upgrade the remaining nodes, then run millrace cluster upgrade."
+		}
 		r.add(Finding{
 			Kind: LevelLow, About: "Work queues", Says: "can lose or reorder jobs below feature level 5",
-			More: "This affects " + groups + ". Run millrace cluster upgrade, also on a standalone node. It prevents a rollback.",
+			More: "This affects " + groups + ". " + next + " It prevents a rollback.",
 		})
 	}
 	for _, w := range r.GroupWarnings {

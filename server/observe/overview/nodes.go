@@ -49,7 +49,7 @@ func (r *Report) checkLeaders() {
 // lostVoters names the voters that a quorum lacks, unless all nodes are voters. Otherwise it returns "".
 func (r *Report) lostVoters() string {
 	for _, g := range r.quorums() {
-		if usable, gone := r.available(g.Voters); len(gone) > 0 && len(gone) >= len(usable) && len(g.Voters) < len(r.Nodes) {
+		if usable, gone := r.available(g.Voters, r.cannotStore); len(gone) > 0 && len(gone) >= len(usable) && len(g.Voters) < len(r.Nodes) {
 			return fmt.Sprintf("A quorum needs %d of the %d voters, but %s.", len(g.Voters)/2+1, len(g.Voters), describeProblems(gone))
 		}
 	}
@@ -129,11 +129,16 @@ const certificateWarning = 14 * 24 * time.Hour
 // maxPacksBehind is how many seconds cold entries may wait to be written before they cause a warning.
 const maxPacksBehind = 10
 
+// runsOtherVersion reports whether a node's version is known, and differs from the queried node's.
+func (r *Report) runsOtherVersion(n Node) bool {
+	return n.Version != "" && n.Version != r.Nodes[0].Version
+}
+
 // checkNodes reports problems of individual nodes. It treats the queried node's version as the newest, and any other version as not
 // yet upgraded.
 func (r *Report) checkNodes() {
 	start := "Start it, or remove it if it is permanently lost."
-	if r.quorumLoss() != "" {
+	if r.writeObstacle() != "" {
 		start = "Start it." // removing a node needs a quorum
 	}
 	for i := range r.Nodes {
@@ -173,7 +178,7 @@ func (r *Report) checkNodes() {
 				More: "Clients that verify it cannot connect. Replace the certificate file; no restart is needed."}},
 			{!n.CertEnds.IsZero() && ends > 0 && ends < certificateWarning, Finding{Kind: CertEnds, Says: "has a TLS certificate that expires on " + n.CertEnds.Format("2 January"),
 				More: "Replace the certificate file; no restart is needed."}},
-			{n.Version != r.Nodes[0].Version && n.Version != "", Finding{Kind: Older, Says: "runs version " + n.Version + ", but the queried node runs " + r.Nodes[0].Version}},
+			{r.runsOtherVersion(*n), Finding{Kind: Older, Says: "runs version " + n.Version + ", but the queried node runs " + r.Nodes[0].Version}},
 			{n.State == "up" && !n.Known && !n.stalled(), Finding{Kind: NoStats, Says: "has not reported its status", More: "It is starting or overloaded."}},
 		} {
 			if check.is {

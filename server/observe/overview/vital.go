@@ -43,6 +43,8 @@ func (r *Report) writes() Vital {
 		return Vital{Name: "Writes", Is: "read-only", More: r.ArchiveBrief(), Nodes: true}
 	case !r.Standalone && r.quorumLoss() != "":
 		return Vital{Name: "Writes", Is: "no quorum", Harm: true, More: r.quorumLoss()}
+	case !r.Standalone && r.writeObstacle() != "":
+		return Vital{Name: "Writes", Is: "unavailable", Harm: true, More: r.writeObstacle()}
 	case reported == 0:
 		return Vital{Name: "Writes", Is: "unknown", More: "no node has reported yet"}
 	case r.MayLose() != "":

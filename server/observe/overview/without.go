@@ -26,7 +26,7 @@ func (r *Report) Without(id string) (w Without) {
 		return Without{Restart: "a standalone node has no failover", Remove: "it is a standalone node"}
 	}
 	down := r.stateOf(id) == "down" && !r.HasBrokenLink(id)
-	w.Restart = r.quorumLoss()
+	w.Restart = r.writeObstacle()
 	w.Stopped = w.Restart != ""
 	for _, g := range r.quorums() {
 		voters := r.voters(g)
@@ -88,7 +88,7 @@ func (r *Report) Restart() string {
 		return refusal + "A standalone node has no failover: it is unavailable while it restarts."
 	}
 	can, up, why := r.spareNodes()
-	switch stopped := r.quorumLoss(); {
+	switch stopped := r.writeObstacle(); {
 	case stopped != "":
 		return refusal + "Do not restart any running node: " + stopped + "."
 	case leaderless:
@@ -109,6 +109,8 @@ func (r *Report) Spare() string {
 	switch {
 	case r.quorumLoss() != "":
 		return "quorum lost"
+	case r.writeObstacle() != "":
+		return "too few nodes have disk space"
 	case len(can) == up:
 		return "tolerates the failure of any one node"
 	case len(can) == 0:
@@ -135,11 +137,22 @@ func (r *Report) spareNodes() (can []string, up int, why string) {
 	return can, up, why
 }
 
-// quorumLoss describes why too few nodes are left for writes. It returns "" if there is a quorum.
-func (r *Report) quorumLoss() string {
+// quorumLoss describes why too few nodes are left for a quorum. It returns "" if there is one. Nodes
+// with full disks count: they vote, and need only free space, never a recovery.
+func (r *Report) quorumLoss() string { return r.shortage(r.isLost) }
+
+// writeObstacle describes why too few nodes can store writes. It returns "" if enough can.
+func (r *Report) writeObstacle() string { return r.shortage(r.cannotStore) }
+
+func (r *Report) isLost(n *Node) bool { return r.isDead(n) || n.stalled() }
+
+func (r *Report) cannotStore(n *Node) bool { return r.isLost(n) || n.Refuses }
+
+// shortage describes why a Raft group cannot commit without the excluded nodes, or returns "".
+func (r *Report) shortage(excluded func(*Node) bool) string {
 	for _, g := range r.quorums() {
 		voters := r.voters(g)
-		usable, gone := r.available(voters)
+		usable, gone := r.available(voters, excluded)
 		if ok, links := r.commits(voters, usable, fitness.Broken); len(voters) > 0 && !ok {
 			return describeProblems(append(gone, links...))
 		}
@@ -224,10 +237,10 @@ func (r *Report) problemsOf(g *Leader, ids []string) (problems []problem) {
 	return problems
 }
 
-// available returns the nodes that can store writes, and the problems of the others.
-func (r *Report) available(ids []string) (usable []string, gone []problem) {
+// available returns the nodes that are not excluded, and the problems of the others.
+func (r *Report) available(ids []string, excluded func(*Node) bool) (usable []string, gone []problem) {
 	for _, id := range ids {
-		if n := r.node(id); n == nil || r.isDead(n) || n.Refuses || n.stalled() {
+		if n := r.node(id); n == nil || excluded(n) {
 			gone = append(gone, r.problemOf(&Leader{}, id))
 		} else {
 			usable = append(usable, id)
