@@ -22,6 +22,7 @@ import (
 type BackupContent struct {
 	Moment     time.Time `json:"moment"`
 	Version    string    `json:"version"`
+	Level      uint32    `json:"level"` // the feature level that a version must support to restore it
 	Cluster    string    `json:"cluster"`
 	Partitions int       `json:"partitions"`
 	Databases  int       `json:"databases"`
@@ -36,8 +37,8 @@ type BackupContent struct {
 
 // String describes the content to an operator.
 func (c *BackupContent) String() string {
-	text := fmt.Sprintf("time        %s\nversion     %s\ncluster     %s\npartitions  %d\nkeys        %d\nstreams     %d, with %d entries\npending     %d\nusers       %d\n",
-		c.Moment.Local().Format(time.RFC3339), c.Version, c.Cluster, c.Partitions, c.Keys, c.Streams, c.Entries, c.Pending, c.Users)
+	text := fmt.Sprintf("time        %s\nversion     %s\nlevel       %d\ncluster     %s\npartitions  %d\nkeys        %d\nstreams     %d, with %d entries\npending     %d\nusers       %d\n",
+		c.Moment.Local().Format(time.RFC3339), c.Version, c.Level, c.Cluster, c.Partitions, c.Keys, c.Streams, c.Entries, c.Pending, c.Users)
 	if c.Overdue > 0 {
 		text += fmt.Sprintf("expired     %d keys, which the first start deletes\n", c.Overdue)
 	}
@@ -93,7 +94,7 @@ func readBackup(from io.Reader, opts readOptions) (*BackupContent, error) {
 	if h.Level > commands.NewestLevel() {
 		return nil, fmt.Errorf("the backup was written by Millrace %s: use that version or a later one", h.Version)
 	}
-	c := BackupContent{Moment: h.Moment, Version: h.Version, Cluster: h.Cluster, Partitions: h.Partitions, Databases: h.Databases}
+	c := BackupContent{Moment: h.Moment, Version: h.Version, Level: h.Level, Cluster: h.Cluster, Partitions: h.Partitions, Databases: h.Databases}
 	counts := newCensus(c)
 	for i := 0; ; i++ {
 		number, index, err := b.Partition()

@@ -130,3 +130,12 @@ func TestTimeToLiveFromNow(t *testing.T) {
 		}
 	})
 }
+
+// The level, not the version, determines which versions can restore a backup.
+func TestBackupReportsItsFeatureLevel(t *testing.T) {
+	content, err := offline.ExamineBackup(strings.NewReader(backupOf(t, func(h *backup.Head) { h.Level = 4 })))
+	must.OK(t, err)
+	if content.Level != 4 || !strings.Contains(content.String(), "\nlevel       4\n") {
+		t.Errorf("level %d in:\n%s", content.Level, content)
+	}
+}
