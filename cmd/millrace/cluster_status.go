@@ -18,6 +18,7 @@ func newClusterStatus() *cobra.Command {
 		Use:   "status",
 		Short: "Show nodes, partition leaders and replication lag",
 		Long: "Show all nodes of the cluster, as seen by the node at --addr, which is marked with *.\n\n" +
+			"  STATE       unreachable if the node is running, but cut off from this one; removed nodes stay listed\n" +
 			"  VOTER       no while the node is joining; learner if it has joined, but max-voters leaves it no vote\n" +
 			"  LEADER OF   the partitions that the node leads\n" +
 			"  LAG         for each partition, how many log entries the node is behind the leader; ? if unknown\n" +
@@ -80,6 +81,8 @@ type nodeStatus struct {
 	Leaving   bool               `json:"leaving,omitempty"`
 	DiskFault overview.DiskFault `json:"disk_fault,omitzero"`
 	Obstacle  string             `json:"leader_obstacle,omitempty"`
+
+	cutOff bool // it is running, but has a broken link
 }
 
 func nodeStatusOf(f redisconn.Fields) nodeStatus {
@@ -176,6 +179,7 @@ func (s *clusterStatus) addFaults(r *overview.Report) {
 	s.LinkFaults = r.LinkFaults
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
+		n.cutOff = r.HasBrokenLink(n.ID)
 		if at := slices.IndexFunc(r.Nodes, func(o overview.Node) bool { return o.ID == n.ID }); at >= 0 {
 			n.DiskFault, n.Obstacle = r.Nodes[at].DiskFault, r.Nodes[at].Obstacle
 			n.Zone, n.Leaving = r.Nodes[at].Zone, r.Nodes[at].Leaving
@@ -223,7 +227,7 @@ func (s *clusterStatus) String() string {
 			votes = "learner"
 		}
 		fmt.Fprintf(t, "%s%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s%s\n",
-			n.ID, self, n.state(), orDash(n.ClusterAddr), orDash(n.ClientAddr), votes, orDash(n.Leads.String()), orDash(n.Lag.String()), orDash(n.Version), n.levels(), s.writesWithout(n), s.zoneCell(n.Zone))
+			n.ID, self, n.state(), orDash(n.ClusterAddr), orDash(n.ClientAddr), votes, orDash(n.Leads.String()), n.lag(), orDash(n.Version), n.levels(), s.writesWithout(n), s.zoneCell(n.Zone))
 	}
 	t.Flush()
 	if s.showPartitions {
@@ -262,10 +266,25 @@ func (s *clusterStatus) zoneCell(text string) string {
 }
 
 func (n *nodeStatus) state() string {
-	if n.Leaving && n.State == "down" {
-		return "down,leaving"
+	if n.State != "down" {
+		return n.State
 	}
-	return n.State
+	state := n.State
+	if n.cutOff {
+		state = "unreachable"
+	}
+	if n.Leaving {
+		state += ",leaving"
+	}
+	return state
+}
+
+// lag formats the node's lag. A removed node has no replicas.
+func (n *nodeStatus) lag() string {
+	if n.State == "removed" {
+		return "-"
+	}
+	return orDash(n.Lag.String())
 }
 
 // orDash returns a dash for an empty string, which means none or unknown.

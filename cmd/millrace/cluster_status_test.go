@@ -55,3 +55,12 @@ func TestStatusShowsZonesAndUnfinishedRemovals(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusTellsUnreachableFromDownAndRemoved(t *testing.T) {
+	s := clusterStatus{Nodes: []nodeStatus{{ID: "b", State: "down"}, {ID: "c", State: "down"}, {ID: "d", State: "removed", Lag: numbers{nil}}}}
+	s.addFaults(&overview.Report{LinkFaults: []overview.LinkFault{{From: "a", To: "b", Condition: "broken"}}})
+	table := strings.Join(strings.Fields(s.String()), " ")
+	if !strings.Contains(table, "b unreachable") || !strings.Contains(table, "c down") || strings.Contains(table, "?") {
+		t.Error(&s)
+	}
+}

@@ -30,6 +30,11 @@ type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }
 
+// reportError is a failed check whose text has one finding per line. It is printed with its line breaks.
+type reportError string
+
+func (e reportError) Error() string { return string(e) }
+
 func exitCode(err error) int {
 	var usage usageError
 	var setting *config.Error

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"os"
 	"strings"
 	"time"
 
@@ -98,15 +99,30 @@ func checkHTTP(c *config.Config, page string, wait time.Duration, login *url.Use
 		return "", errNoHTTP // a node runs without HTTP if another process has the port
 	}
 	if err != nil {
-		return "", err
+		return "", noResponse(req.URL.Host, wait, err)
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, 64<<10))
-	text := strings.TrimSpace(string(body))
-	if err == nil && resp.StatusCode != http.StatusOK {
-		err = errors.New(cmp.Or(text, resp.Status))
+	if err != nil {
+		return "", noResponse(req.URL.Host, wait, err)
 	}
-	return text, err
+	text := strings.TrimSpace(string(body))
+	if resp.StatusCode != http.StatusOK {
+		return "", reportError(cmp.Or(text, resp.Status))
+	}
+	return text, nil
+}
+
+// noResponse explains why a request to the node at addr has failed.
+func noResponse(addr string, wait time.Duration, err error) error {
+	if os.IsTimeout(err) {
+		return fmt.Errorf("the node at %s did not respond within %s: it is frozen, overloaded or unreachable. "+
+			"Check its process and the network, and restart the node if it stays frozen", addr, wait)
+	}
+	if request := new(url.Error); errors.As(err, &request) {
+		err = request.Err
+	}
+	return fmt.Errorf("no response from the node at %s: %w. Check that it is running, and that this is its HTTP address", addr, err)
 }
 
 // plainLogin returns the credentials to send over plain HTTP, or nil. The node requires credentials only to list its warnings, not to
@@ -156,7 +172,7 @@ func checkWrites(reply string, err error) (string, error) {
 		switch w := &r.Nodes[i].Writes; {
 		case !r.Nodes[i].Self:
 		case w.Refused():
-			return "", errors.New(strings.Join(append([]string{w.String()}, r.Lines()...), "\n"))
+			return "", reportError(strings.Join(append([]string{w.String()}, r.Lines()...), "\n"))
 		case w.State == overview.WritesReady:
 			return strings.Join(append([]string{answers}, r.Lines()...), "\n"), nil
 		}

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"io"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -48,6 +50,7 @@ func TestHealthWithoutHTTP(t *testing.T) {
 		{name: "clients can write", overview: report(`{"state": "ready"}`), want: "the node is responding\n"},
 		{name: "no majority", overview: report(`{"state": "no-leader", "why": "partition 0 has no leader", "do": "Start it"}`), want: "partition 0 has no leader. Start it.\n", code: 1},
 		{name: "a node is down", overview: `{"look": [{"about": "Node b", "text": "is down. Start it."}], ` + report(`{"state": "ready"}`)[1:], want: "the node is responding\nNode b is down. Start it.\n"},
+		{name: "a failure with warnings", overview: `{"look": [{"about": "Node b", "text": "is down."}], ` + report(`{"state": "disk", "why": "full", "do": "Free it"}`)[1:], want: "Free it.\nNode b is down.\n", code: 1},
 		{name: "no majority, but it lives", flag: "--alive", want: "the node is responding\n"},
 		{name: "no majority since its start", ping: "LOADING it waits", want: "LOADING it waits\n", code: 1},
 		{name: "no majority since its start, but it lives", ping: "LOADING it waits", flag: "--alive", want: "the node is responding\n"},
@@ -84,6 +87,28 @@ func TestHealthWithoutHTTP(t *testing.T) {
 			}
 			listener.Close()
 			<-served
+		})
+	}
+}
+
+func TestFailingHealthIsReadable(t *testing.T) {
+	for name, row := range map[string]struct {
+		serve      http.HandlerFunc
+		wait, want string
+	}{
+		"warnings": {func(w http.ResponseWriter, _ *http.Request) {
+			http.Error(w, "Clients cannot write here.\nNode b is down.", http.StatusServiceUnavailable)
+		}, "1m", "millrace: Clients cannot write here.\nNode b is down.\n"},
+		"frozen": {func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, "10ms", "did not respond within 10ms: it is frozen"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			node := httptest.NewServer(row.serve)
+			defer node.Close()
+			var stderr bytes.Buffer
+			args := []string{"health", "--addr", ports.Reserve(t), "--http-addr", node.Listener.Addr().String(), "--wait", row.wait}
+			if code := run(args, commandSet{}, io.Discard, &stderr); code != 1 || !strings.Contains(stderr.String(), row.want) {
+				t.Errorf("exit code %d: %s", code, &stderr)
+			}
 		})
 	}
 }

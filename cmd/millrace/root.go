@@ -40,7 +40,10 @@ func run(args []string, set commandSet, stdout, stderr io.Writer) int {
 		stderr = queue.Writer(stderr)
 	}
 	message := redact.Text(redact.Message(err.Error(), args))
-	fmt.Fprintf(stderr, "millrace: %s\n", oneLine(errors.New(message)))
+	if !errors.As(err, new(reportError)) {
+		message = oneLine(errors.New(message))
+	}
+	fmt.Fprintf(stderr, "millrace: %s\n", message)
 	return exitCode(err)
 }
 

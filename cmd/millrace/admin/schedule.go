@@ -116,6 +116,20 @@ func (w When) describe(name string, replaced bool) Done {
 	return done(0, "Scheduled %q for %s.", name, w.At.Format(dueLayout))
 }
 
+// explain rewrites an error of XQ.SCHEDULE in terms of flags. Nodes before 0.5.0 report a syntax error
+// for the options that they lack.
+func (w When) explain(err error) error {
+	flag := "--cron"
+	if w.Cron == "" {
+		flag = "--keep-due"
+	}
+	if err != nil && (w.Cron != "" || w.KeepDue) && redisconn.ReplyOf(err) == "ERR syntax error" {
+		return fmt.Errorf("%s requires Millrace 0.5.0 on all nodes, but this node runs an older version: "+
+			"upgrade the remaining nodes, then run millrace cluster upgrade", flag)
+	}
+	return withUnits(err)
+}
+
 // AddScheduled schedules an entry.
 func (a *Admin) AddScheduled(ctx context.Context, stream, name string, when When, fields []string) (Done, error) {
 	args := append([]any{"XQ.SCHEDULE", stream, name}, when.options()...)
@@ -138,7 +152,7 @@ func (a *Admin) AddScheduled(ctx context.Context, stream, name string, when When
 	case added == 0 && !when.Replace:
 		err = fmt.Errorf("%q is already scheduled: pass --replace to overwrite it", name)
 	}
-	return when.describe(name, added == 0), withUnits(err)
+	return when.describe(name, added == 0), when.explain(err)
 }
 
 // isScheduledInTopic searches all shards, unless the server is known to do so. It does for recurring

@@ -135,3 +135,11 @@ func TestNamesStayText(t *testing.T) {
 		}
 	}
 }
+
+func TestNodeBehindABrokenLinkIsUnreachable(t *testing.T) {
+	r := shop()
+	r.LinkFaults = []overview.LinkFault{{From: "a1", To: "b2", Condition: "broken"}}
+	if got := top.Text(r, 120); !strings.Contains(got, "unreachable 5 minutes") {
+		t.Errorf("got\n%s", got)
+	}
+}

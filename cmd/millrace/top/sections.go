@@ -65,6 +65,9 @@ func (p *page) nodes(r *overview.Report) {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		state := n.State
+		if state == "down" && r.HasBrokenLink(n.ID) {
+			state = "unreachable"
+		}
 		if !n.Since.IsZero() {
 			state += " " + overview.Age(r.At.Sub(n.Since))
 		}
