@@ -2,6 +2,7 @@ package server
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -99,4 +100,28 @@ func TestOnlyClusterMembersReserveSpaceForRecentWrites(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestFullDiskAdvisesARetryAfterADeletion(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network := meshtest.New()
+		nodes, disks := startOnSmallDisks(t, network, func(*config.Config) {})
+		conn, err := network.Dial("client:1")(t.Context(), nodes[0].addr)
+		must.OK(t, err)
+		defer conn.Close()
+		c := newClient(conn)
+		for range 16 {
+			c.must(t, "XADD big * f "+strings.Repeat("v", 64<<10))
+		}
+		synctest.Wait()
+		disks[0].SetLimit(disks[0].Used() + nodes[0].disk.LogMargin(nodes[0].disk.Space()))
+		time.Sleep(spaceReportDelay)
+		if got := fmt.Sprint(c.do(t, "XADD s * f v")); !strings.Contains(got, "): trim streams") {
+			t.Errorf("before the deletion: %s", got)
+		}
+		c.must(t, "DEL big")
+		if got := fmt.Sprint(c.do(t, "XADD s * f v")); !strings.Contains(got, "retry shortly") || strings.Contains(got, "consumer groups") {
+			t.Errorf("after the deletion: %s", got)
+		}
+	})
 }

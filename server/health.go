@@ -61,6 +61,7 @@ func (h *health) writesAfter(silent time.Duration) overview.Writes {
 	f.Silent = silent
 	f.DiskFull, f.DiskStill = h.disk.Space().Full, h.disk.StalledFor()
 	f.DiskLow = h.disk.Low()
+	f.LittleData = f.DiskLow && h.partitions.TooLittleToDelete()
 	f.Standalone = h.membership == nil
 	f.Running = h.partitions.Stats.Running()
 	r := h.role.Get()

@@ -282,17 +282,35 @@ func (pt *Partition) restrict(q *replication.Request, bytes int64) error {
 	if !b.low() && pt.quorumLow.Load() {
 		return errQuorumLowOnDisk
 	}
-	advice := "trim streams, acknowledge pending entries, delete keys, or free"
-	if pt.set.archiveLags.Load() {
-		advice = "restore access to backup-to so that the log can be archived, set backup-log to no (which leaves a gap in the archive), or free"
-	} else if b.free < minSpaceStep { // no snapshot fits
-		advice = "free"
-	} else if pt.set.entryBytes() < b.dataset/16 { // trimming would free next to nothing
-		advice = "acknowledge pending entries with XACK (trimming does not remove them), delete consumer groups or keys, or free"
-	}
 	return fmt.Errorf("MISCONF Millrace rejects writes that add data because the disk of %s is full (%s free, %s reserved for snapshots and the log): %s %s on that disk",
 		pt.set.o.Disk.DataDir.Dir(), overview.Bytes(b.free), overview.Bytes(b.reserved()),
-		advice, overview.Bytes(max(diskCopies*bytes-b.headroom(), 0)+b.margin/4))
+		pt.set.spaceAdvice(b), overview.Bytes(max(diskCopies*bytes-b.headroom(), 0)+b.margin/4))
+}
+
+// spaceAdvice lists the remedies for a full disk. The text ends before the amount to free.
+func (s *Set) spaceAdvice(b *spaceBudget) string {
+	if s.archiveLags.Load() {
+		return "restore access to backup-to so that the log can be archived, set backup-log to no (which leaves a gap in the archive), or free"
+	}
+	if b.free < minSpaceStep { // no snapshot fits
+		return "free"
+	}
+	advice := "trim streams, acknowledge pending entries, delete keys, or free"
+	// The budget's dataset may predate a deletion.
+	if dataset := s.Dataset(); dataset > minSpaceStep && s.entryBytes() < dataset/16 { // trimming would free next to nothing
+		advice = "acknowledge pending entries with XACK (trimming does not remove them), delete consumer groups or keys, or free"
+	}
+	if slices.ContainsFunc(s.All(), (*Partition).hasShrunk) {
+		return "the next snapshots free the space of recently deleted data, so retry shortly; if the error persists, " + advice
+	}
+	return advice
+}
+
+// TooLittleToDelete reports whether the disk would lack space even if clients deleted all data.
+func (s *Set) TooLittleToDelete() bool {
+	b := s.space.budget.Load()
+	stored := diskCopies*b.dataset + s.entryBytes() + s.o.Disk.Log.Stats().LogBytes
+	return stored < -b.headroom() && !slices.ContainsFunc(s.All(), (*Partition).hasShrunk)
 }
 
 // entryBytes returns the size of all stream entries, in memory and in packs.

@@ -65,6 +65,7 @@ type Facts struct {
 	Sidelined    bool          // its disk is stalled, and the other nodes continue without it
 	DiskFull     bool          // its log is out of disk space
 	DiskLow      bool          // it rejects only writes that add data
+	LittleData   bool          // deleting all data would not end DiskLow
 	DiskStill    time.Duration // age of the oldest unfinished disk operation
 	CatchesUp    bool          // its log was out of disk space, and still lags behind the other nodes
 	FewDisks     bool          // a majority of the nodes are out of disk space or unreachable
@@ -114,6 +115,8 @@ func WritesOf(f *Facts) Writes {
 		return Writes{WritesNoDisk, "the disk was full, and the node is catching up with the other nodes", "Wait for it to finish"}
 	case f.DiskLow && (f.Standalone || f.FewDisks):
 		return Writes{WritesNoDisk, "the disk is full", adviceTrimHere}
+	case f.DiskLow && f.LittleData:
+		return Writes{WritesNoDisk, "the disk is full", "Free up disk space, because trimming streams would not free enough; no restart is needed"}
 	case f.DiskLow:
 		return Writes{WritesNoDisk, "the disk is full", "Free up disk space, or trim streams through another node; no restart is needed"}
 	case f.StandbyCatchesUp && f.StandbyLag >= lateAfter:

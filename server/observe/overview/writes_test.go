@@ -76,3 +76,14 @@ func TestLowDiskServesUnlessOtherNodesAcceptWrites(t *testing.T) {
 		}
 	}
 }
+
+func TestTrimmingIsAdvisedOnlyIfItCanHelp(t *testing.T) {
+	for little, want := range map[bool]string{
+		false: "Free up disk space, or trim streams through another node; no restart is needed",
+		true:  "Free up disk space, because trimming streams would not free enough; no restart is needed",
+	} {
+		if w := overview.WritesOf(&overview.Facts{DiskLow: true, LittleData: little}); w.Do != want || w.Serves() {
+			t.Errorf("with little data %t: %+v", little, w)
+		}
+	}
+}
