@@ -276,7 +276,8 @@ func (w *world) fill(which ...int) error {
 	return nil
 }
 
-// failSync makes a node's next sync fail. The node must exit, either immediately or at its next sync.
+// failSync makes a node's syncs fail, up to the next one of its log. The node must exit by then. It
+// may survive an earlier failure, such as that of a snapshot, by discarding the file.
 func (w *world) failSync(i int) error {
 	p := w.members[i].process
 	p.doomed.Store(true)

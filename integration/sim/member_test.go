@@ -42,7 +42,7 @@ type process struct {
 	disk         *vfs.Mem
 	disconnected atomic.Bool   // killed, and disconnected from all nodes and clients
 	dead         atomic.Bool   // its disk also rejects all writes
-	failNextSync atomic.Bool   // the next sync fails
+	failNextSync atomic.Bool   // syncs fail, up to the next one of the log
 	stopping     chan struct{} // closed when a graceful stop begins
 	doomed       atomic.Bool   // the process may exit on its own
 	writes       atomic.Int64
@@ -134,7 +134,8 @@ func (p *process) disturb(op vfs.Op) error {
 		return vfs.ErrStopped
 	case name != nil && op.Kind == vfs.OpRename && strings.HasSuffix(op.To, *name) && p.spared.Add(-1) < 0:
 		return syscall.ENOSPC
-	case (op.Kind == vfs.OpSync || op.Kind == vfs.OpDataSync) && p.failNextSync.CompareAndSwap(true, false):
+	case (op.Kind == vfs.OpSync || op.Kind == vfs.OpDataSync) && p.failNextSync.Load():
+		p.failNextSync.Store(!strings.HasPrefix(op.Path, "data/log/"))
 		return syscall.EIO
 	}
 	return nil
