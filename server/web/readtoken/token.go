@@ -115,6 +115,8 @@ type Grant struct {
 	key     string
 }
 
+var parser = jwt.NewParser(jwt.WithValidMethods([]string{jwt.SigningMethodHS256.Name}), jwt.WithoutClaimsValidation())
+
 // Verify returns what a token grants, if one of the keys signed it and it is valid now.
 func Verify(token string, keys Keys, now time.Time) (Grant, error) {
 	if err := checkSize(token); err != nil {
@@ -124,14 +126,17 @@ func Verify(token string, keys Keys, now time.Time) (Grant, error) {
 		if key == "" {
 			continue
 		}
-		c, err := parse(token, []byte(key))
-		if err == errSignature {
+		var c claims
+		parsed, err := parser.ParseWithClaims(token, &c, func(*jwt.Token) (any, error) { return []byte(key), nil })
+		switch { // the library's errors may quote the token
+		case errors.Is(err, jwt.ErrTokenMalformed):
+			return Grant{}, errMalformed
+		case parsed.Method != jwt.SigningMethodHS256:
+			return Grant{}, errAlgorithm
+		case err != nil:
 			continue
 		}
-		if err == nil {
-			err = c.check(now)
-		}
-		if err != nil {
+		if err := c.check(now); err != nil {
 			return Grant{}, err
 		}
 		return Grant{c.Scope, timeOf(*c.Expires), key}, nil
