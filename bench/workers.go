@@ -12,8 +12,9 @@ import (
 // bullMQPackages are the newest major versions. The other cases keep the BullMQ of the compatibility tests.
 var bullMQPackages = []string{"bullmq@6.9.0", "ioredis@6.2.0"}
 
-// celeryPools are the candidates for Celery's best rate. The pool solo ignores the concurrency.
-var celeryPools = []string{"solo", "threads", "gevent", "prefork"}
+// celeryPools are the candidates for Celery's best rate. The pool solo ignores the concurrency,
+// and gevent is half as fast as these.
+var celeryPools = []string{"solo", "threads", "prefork"}
 
 // workerCases compare the packages in clients on Millrace with the usual library on Redis. Each
 // program adds its jobs first, and times a worker from its first handler call to its last.
@@ -70,8 +71,8 @@ func (b *bench) besideBullMQ(program string) (string, error) {
 
 // pythonWorker runs the python3 in PATH.
 func (j *job) pythonWorker() ([]float64, error) {
-	if exec.Command("python3", "-c", "import celery, gevent, redis").Run() != nil {
-		return nil, fmt.Errorf("python3 with Celery, gevent and redis-py is %w", errNotInstalled)
+	if exec.Command("python3", "-c", "import celery, redis").Run() != nil {
+		return nil, fmt.Errorf("python3 with Celery and redis-py is %w", errNotInstalled)
 	}
 	module, err := moduleDir()
 	if err != nil {

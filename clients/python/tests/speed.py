@@ -5,18 +5,12 @@
 For Millrace it prints a rate for plain handlers, and one for async handlers. Celery has only the former.
 """
 
-import sys
-
-if sys.argv[1] == "gevent":
-    from gevent import monkey
-
-    monkey.patch_all()  # must precede the other imports
-
 import asyncio
 import itertools
 import multiprocessing
 import os
 import signal
+import sys
 import time
 import warnings
 
