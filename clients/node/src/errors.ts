@@ -1,8 +1,8 @@
 import { inspect } from 'node:util'
 import { checkDuration } from './options.js'
 
-/** The longest DELAY that XQ.NACK accepts: 30 days. */
-const MAX_DELAY = 2_592_000_000
+/** The longest ACKWAIT, and the longest DELAY of XQ.NACK: 30 days. */
+export const MAX_DELAY = 2_592_000_000
 
 /** Thrown by a handler if the job must not be retried. It becomes a dead letter, or is parked. */
 export class PermanentError extends Error {

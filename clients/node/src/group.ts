@@ -1,5 +1,5 @@
 import type { Connection } from './connection.js'
-import { codeOf, isFatal, namingKey, textOf } from './errors.js'
+import { codeOf, isFatal, MAX_DELAY, namingKey, textOf } from './errors.js'
 import { type Lease, pairs } from './job.js'
 import { check, checkCount, checkDuration, checkName } from './options.js'
 
@@ -173,7 +173,7 @@ function settingWords(named: GroupSettings): string[] {
   const words: (string | number)[] = []
   if (ackWait !== undefined) {
     words.push('ACKWAIT', checkDuration('ackWait', ackWait))
-    check(ackWait >= 100 && ackWait <= 2_592_000_000, 'ackWait', 'from 100 milliseconds to 30 days', ackWait)
+    check(ackWait >= 100 && ackWait <= MAX_DELAY, 'ackWait', 'from 100 milliseconds to 30 days', ackWait)
   }
   if (backoff !== undefined) {
     check(Array.isArray(backoff) && backoff.length === 2, 'backoff', '[first, longest]', backoff)

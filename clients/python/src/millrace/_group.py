@@ -11,7 +11,7 @@ from typing import Any
 import redis
 
 from ._connection import Command, Link, Sentinel, code, is_transient, name_key
-from ._job import Duration, Job, check, check_count, check_name, decode, milliseconds
+from ._job import MAX_DELAY_MS, Duration, Job, check, check_count, check_name, decode, milliseconds
 
 BLOCK_MS = 500  # also the time that a shutdown can take to begin
 DEFAULT_ACK_WAIT_MS = 30_000
@@ -45,7 +45,7 @@ class Settings:
         self._options: list[str | int] = []
         if ack_wait is not None:
             ack_wait_ms = milliseconds("ack_wait", ack_wait)
-            check(100 <= ack_wait_ms <= 2_592_000_000, "ack_wait", "from 0.1 seconds to 30 days", ack_wait)
+            check(100 <= ack_wait_ms <= MAX_DELAY_MS, "ack_wait", "from 0.1 seconds to 30 days", ack_wait)
             self._options += ["ACKWAIT", ack_wait_ms]
         if backoff is not None:
             check(isinstance(backoff, tuple | list) and len(backoff) == 2, "backoff", "(first, longest)", backoff)

@@ -6,7 +6,7 @@ import threading
 from dataclasses import dataclass, field
 from datetime import timedelta
 
-MAX_DELAY_MS = 30 * 86_400_000  # the limit of XQ.NACK
+MAX_DELAY_MS = 30 * 86_400_000  # the longest ACKWAIT, and the longest DELAY of XQ.NACK
 
 Duration = float | timedelta
 """A timedelta, or seconds."""
