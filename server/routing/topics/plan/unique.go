@@ -23,10 +23,10 @@ type Copies interface {
 // if another sender or XQ.CANCEL has removed them all. outdated lists the other shards that had the
 // name before the caller added its copy.
 //
-// The lowest shard that is not outdated wins, so concurrent senders agree, unless each has found the
-// other's shard outdated. Copies have no version, so then both can be canceled. Therefore whoever has
-// canceled a copy checks again, and adds its own if none is left. That would repeat a one-off entry
-// that was gone because it was due.
+// The copy in the lowest shard that is not outdated is kept. Copies have no version, so two concurrent
+// senders can each consider the other's copy outdated, and cancel both. A sender therefore checks again
+// after a cancellation, and adds its copy again if none remains. This is unsafe for one-off entries:
+// an entry that has become due is also missing, and would be added twice.
 func KeepOne(copies Copies, outdated []int) (winner int, err error) {
 	isCurrent := func(shard int) bool { return !slices.Contains(outdated, shard) }
 	for round := range maxRounds {
