@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"regexp"
 	"slices"
 	"time"
 
@@ -17,7 +16,7 @@ import (
 // delayCase is a row of the table that -delays prints.
 type delayCase struct {
 	name, title     string
-	goal            string
+	goal            float64       // upper bound on the ratio to etcd; with ownOnly, lower bound on the value
 	sync, roundTrip time.Duration // added to each
 	partitions      int           // of Millrace
 	ownOnly         bool          // etcd has no equivalent
@@ -27,19 +26,19 @@ type delayCase struct {
 func delayCases() []*delayCase {
 	const ms = time.Millisecond
 	return []*delayCase{{
-		name: "one", title: "Sync 5 ms, round trip 4 ms: one client at the leader, ms", goal: "etcd's",
+		name: "one", title: "Sync 5 ms, round trip 4 ms: one client at the leader, ms", goal: 1,
 		sync: 5 * ms, roundTrip: 4 * ms, partitions: 1, measure: (*delayRound).oneClient,
 	}, {
-		name: "load", title: "The same at 300 writes/s", goal: "0.9 of etcd's",
+		name: "load", title: "The same at 300 writes/s", goal: 0.9,
 		sync: 5 * ms, roundTrip: 4 * ms, partitions: 1, measure: (*delayRound).atLeader,
 	}, {
-		name: "any", title: "The same with 8 partitions through any node; etcd through a follower", goal: "0.8 of etcd's",
+		name: "any", title: "The same with 8 partitions through any node; etcd through a follower", goal: 0.8,
 		sync: 5 * ms, roundTrip: 4 * ms, partitions: 8, measure: (*delayRound).throughAnyNode,
 	}, {
-		name: "far", title: "Round trip 30 ms: 300 writes/s at the leader, ms", goal: "etcd's",
+		name: "far", title: "Round trip 30 ms: 300 writes/s at the leader, ms", goal: 1,
 		roundTrip: 30 * ms, partitions: 1, measure: (*delayRound).atLeader,
 	}, {
-		name: "neighbor", title: "Share of a client's rate while its neighbor writes to a leader 7 ms away", goal: "0.8",
+		name: "neighbor", title: "Share of a client's rate while its neighbor writes to a leader 7 ms away", goal: 0.8,
 		partitions: faultNodes, ownOnly: true, measure: (*delayRound).besideNeighbor,
 	}}
 }
@@ -51,33 +50,39 @@ type delayRound struct {
 	led    []*faultNode // by partition
 }
 
-// runDelays runs the matching cases and prints their table.
-func (b *bench) runDelays(pattern string) error {
-	re, err := regexp.Compile(pattern)
-	if err != nil {
-		return err
-	}
-	chosen := slices.DeleteFunc(delayCases(), func(c *delayCase) bool { return !re.MatchString(c.name) })
-	if len(chosen) == 0 {
-		return fmt.Errorf("no delay matches %q", pattern)
-	}
-	kinds := b.installed([]kind{millrace, etcd})
+// runDelays runs the cases and prints their table.
+func (b *bench) runDelays(chosen []*delayCase) error {
 	fmt.Printf("| | goal | Millrace | etcd %s |\n|---|---|---|---|\n", version(b.etcd))
 	for _, c := range chosen {
-		var cells [2]string
-		for i, k := range kinds {
+		values := map[kind][]float64{}
+		for _, k := range b.installed([]kind{millrace, etcd}) {
 			if k == etcd && c.ownOnly {
 				continue
 			}
-			values, err := b.measureDelay(c, k)
-			if err != nil {
+			var err error
+			if values[k], err = b.measureDelay(c, k); err != nil {
 				return fmt.Errorf("%s on %s: %w", c.name, k, err)
 			}
-			cells[i] = fmt.Sprintf("%.3g (%.3g–%.3g)", median(values), slices.Min(values), slices.Max(values))
 		}
-		fmt.Printf("| %s | %s | %s | %s |\n", c.title, c.goal, cells[0], cells[1])
+		fmt.Println(c.row(values[millrace], values[etcd]))
 	}
 	return nil
+}
+
+// row formats the rounds of both servers, and whether the medians meet the goal.
+func (c *delayCase) row(ours, theirs []float64) string {
+	summary := func(values []float64) string {
+		return fmt.Sprintf("%.3g (%.3g–%.3g)", median(values), slices.Min(values), slices.Max(values))
+	}
+	goal, peer := fmt.Sprintf("%g × etcd's", c.goal), "not installed"
+	switch {
+	case c.ownOnly:
+		goal, peer = fmt.Sprintf("%g: %s", c.goal, verdict(median(ours) >= c.goal)), ""
+	case len(theirs) > 0:
+		goal += ": " + verdict(median(ours) <= c.goal*median(theirs))
+		peer = summary(theirs)
+	}
+	return fmt.Sprintf("| %s | %s | %s | %s |", c.title, goal, summary(ours), peer)
 }
 
 func (b *bench) measureDelay(c *delayCase, k kind) (values []float64, _ error) {

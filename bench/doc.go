@@ -5,6 +5,7 @@
 //	go run ./bench -list               the names and goals of all cases
 //	go run ./bench -case xadd/always   the cases that match the expression, with their rounds and goals
 //	go run ./bench -faults . -rounds 3 availability under disk and network faults (faults.go), beside etcd
+//	go run ./bench -delays . -rounds 3 latency with slow syncs and links (delays.go), beside etcd
 //
 // It builds and starts Millrace and, if they are installed, redis-server, valkey-server, kvrocks, nats-server and rabbitmq-server. They listen on free
 // ports of 127.0.0.1 and store their data on the same disk. Each server runs the same workload, in alternating rounds. Only the ratios within

@@ -6,7 +6,6 @@ import (
 	"io"
 	"math"
 	"os"
-	"regexp"
 	"slices"
 	"time"
 
@@ -105,17 +104,9 @@ type faultResult struct {
 	values []float64
 }
 
-// runFaults runs the matching cases and prints their table. Because the clusters mostly wait, the
+// runFaults runs the cases and prints their table. Because the clusters mostly wait, the
 // servers run side by side, and so do the long cases.
-func (b *bench) runFaults(pattern string) error {
-	re, err := regexp.Compile(pattern)
-	if err != nil {
-		return err
-	}
-	chosen := slices.DeleteFunc(faultCases(), func(f *faultCase) bool { return !re.MatchString(f.name) })
-	if len(chosen) == 0 {
-		return fmt.Errorf("no fault matches %q", pattern)
-	}
+func (b *bench) runFaults(chosen []*faultCase) error {
 	results := map[kind][]*faultResult{}
 	var running errgroup.Group
 	for _, k := range b.installed([]kind{millrace, etcd}) {
@@ -131,7 +122,7 @@ func (b *bench) runFaults(pattern string) error {
 		}
 		running.Go(func() error { return b.addFaultRounds(slices.Repeat(timed, b.rounds)...) })
 	}
-	err = running.Wait()
+	err := running.Wait()
 	b.printFaults(os.Stdout, results)
 	return err
 }
@@ -158,7 +149,8 @@ func (b *bench) printFaults(w io.Writer, results map[kind][]*faultResult) {
 		if b.etcd != "" {
 			theirs = results[etcd][i].summary()
 		}
-		fmt.Fprintf(w, "| %s | %g | %s | %s |\n", ours.title, ours.goal, ours.summary(), theirs)
+		met := len(ours.values) > 0 && median(ours.values) <= ours.goal
+		fmt.Fprintf(w, "| %s | %g: %s | %s | %s |\n", ours.title, ours.goal, verdict(met), ours.summary(), theirs)
 	}
 }
 

@@ -64,10 +64,13 @@ func run() error {
 	if *nothing != "" {
 		return serveBare(*nothing)
 	}
-	if *write != "" && *pattern+*faults+*delays != "" {
-		return errors.New("-write is for the whole report for users: leave out -case, -faults and -delays")
+	if err := checkFlags(*rounds, *scale, flag.Args(), *pattern, *faults, *delays, *write); err != nil {
+		return err
 	}
-	chosen, err := choose(*pattern)
+	chosen, caseErr := choose("-case", *pattern, cases(), func(c *testCase) string { return c.name })
+	chosenFaults, faultErr := choose("-faults", *faults, faultCases(), func(c *faultCase) string { return c.name })
+	chosenDelays, delayErr := choose("-delays", *delays, delayCases(), func(c *delayCase) string { return c.name })
+	err := errors.Join(caseErr, faultErr, delayErr)
 	if err != nil {
 		return err
 	}
@@ -96,12 +99,16 @@ func run() error {
 	if err := b.find(); err != nil {
 		return err
 	}
-	if *faults != "" {
-		return b.runFaults(*faults)
+	if *faults != "" || *delays != "" {
+		reportMissing(map[string]string{"etcd": b.etcd})
+		if *faults != "" {
+			return b.runFaults(chosenFaults)
+		}
+		return b.runDelays(chosenDelays)
 	}
-	if *delays != "" {
-		return b.runDelays(*delays)
-	}
+	reportMissing(map[string]string{
+		"redis-server": b.redis, "valkey-server": b.valkey, "redis-benchmark": b.redisBenchmark, "nats-server": b.nats, "rabbitmq-server": b.rabbitmq,
+	})
 	var results []*result
 	for _, c := range chosen {
 		r, err := b.runCase(c)
@@ -126,19 +133,6 @@ func run() error {
 	return b.writePage(*write, results)
 }
 
-func choose(pattern string) ([]*testCase, error) {
-	re, err := regexp.Compile(pattern)
-	if err != nil {
-		return nil, err
-	}
-	all := cases()
-	chosen := slices.DeleteFunc(all, func(c *testCase) bool { return !re.MatchString(c.name) })
-	if len(chosen) == 0 {
-		return nil, fmt.Errorf("no case matches %q", pattern)
-	}
-	return chosen, nil
-}
-
 // find locates the binaries of the baseline servers, and builds Millrace unless -millrace is given.
 func (b *bench) find() error {
 	var err error
@@ -152,13 +146,6 @@ func (b *bench) find() error {
 		fmt.Fprintln(os.Stderr, "nats-server before 2.10 can't sync before it acknowledges")
 		b.nats = ""
 	}
-	for name, path := range map[string]string{
-		"redis-server": b.redis, "valkey-server": b.valkey, "redis-benchmark": b.redisBenchmark, "nats-server": b.nats, "rabbitmq-server": b.rabbitmq,
-	} {
-		if path == "" {
-			fmt.Fprintf(os.Stderr, "%s is not installed: cases that need it are skipped or have no ratio\n", name)
-		}
-	}
 	if b.millrace != "" {
 		return nil
 	}
@@ -169,6 +156,15 @@ func (b *bench) find() error {
 		return fmt.Errorf("build millrace: %w", err)
 	}
 	return nil
+}
+
+// reportMissing warns of each program whose path is empty.
+func reportMissing(paths map[string]string) {
+	for name, path := range paths {
+		if path == "" {
+			fmt.Fprintf(os.Stderr, "%s is not installed: cases that need it are skipped or have no ratio\n", name)
+		}
+	}
 }
 
 // findProgram returns the path of a program in PATH or GOPATH/bin, or "" if there is none.
