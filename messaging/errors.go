@@ -35,6 +35,22 @@ var (
 	ErrRunning = errors.New("already running")
 )
 
+// PartialError is the error of a Publish that has stored some of its messages, for example until a
+// topic was full. Stored[i] is true if message i is confirmed; the others may have been stored too.
+type PartialError struct {
+	// Broker has confirmed the messages, and must be comparable. A Producer ignores Stored if it called
+	// another broker, because a wrapper may have changed the list, or have further destinations.
+	Broker Broker
+	Stored []bool
+	Err    error
+}
+
+// Error returns the text of Err.
+func (e *PartialError) Error() string { return e.Err.Error() }
+
+// Unwrap returns Err.
+func (e *PartialError) Unwrap() error { return e.Err }
+
 // classifiedError is an error with an explicit class.
 type classifiedError struct {
 	error

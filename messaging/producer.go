@@ -26,7 +26,8 @@ const (
 )
 
 // Publish returns nil once the broker has acknowledged every message. Until then it retries with the same IDs. It writes the IDs into
-// msgs, so publishing the same slice again after ErrUnconfirmed adds no duplicates.
+// msgs, so publishing the same slice again after ErrUnconfirmed adds no duplicates within the
+// broker's deduplication window. If some messages are confirmed, the error wraps a PartialError.
 func (p *Producer) Publish(ctx context.Context, msgs ...Message) error {
 	if len(msgs) == 0 {
 		return nil
@@ -42,15 +43,52 @@ func (p *Producer) Publish(ctx context.Context, msgs ...Message) error {
 			msgs[i].Time = time.Now()
 		}
 	}
-	err := Try(ctx, p.Timeout, func(ctx context.Context) error { return p.Broker.Publish(ctx, msgs...) })
+	var stored []bool
+	err := Try(ctx, p.Timeout, func(ctx context.Context) (err error) {
+		stored, err = p.publishRest(ctx, msgs, stored)
+		return err
+	})
+	if err != nil && stored != nil {
+		err = &PartialError{Broker: p.Broker, Stored: stored, Err: err}
+	}
 	if err != nil && Classify(err) != Hopeless {
 		return fmt.Errorf("%w: %w", ErrUnconfirmed, err)
 	}
 	return err
 }
 
+// publishRest makes one attempt for the messages that are not stored, and returns which are stored
+// now, or nil if none is. Resending all would add duplicates once the broker has forgotten the IDs.
+func (p *Producer) publishRest(ctx context.Context, msgs []Message, stored []bool) ([]bool, error) {
+	if stored == nil {
+		err := p.Broker.Publish(ctx, msgs...)
+		return p.stored(err, len(msgs)), err
+	}
+	var rest []Message
+	var indexes []int
+	for i := range msgs {
+		if !stored[i] {
+			rest, indexes = append(rest, msgs[i]), append(indexes, i)
+		}
+	}
+	err := p.Broker.Publish(ctx, rest...)
+	for i, is := range p.stored(err, len(rest)) {
+		stored[indexes[i]] = is
+	}
+	return stored, err
+}
+
+// stored returns which of n messages are confirmed despite err, or nil if none is.
+func (p *Producer) stored(err error, n int) []bool {
+	var partial *PartialError
+	if err != nil && errors.As(err, &partial) && partial.Broker == p.Broker && len(partial.Stored) == n {
+		return partial.Stored
+	}
+	return nil
+}
+
 // PublishEach publishes messages as a batch, and calls done with the outcome of each. If the batch fails permanently, a single message
-// may be the cause, so each is then published individually. Messages that the system has already stored are resent with the same IDs.
+// may be the cause, so each is then published individually. Unconfirmed messages are resent with the same IDs.
 // The returned error joins all failures.
 func (p *Producer) PublishEach(ctx context.Context, msgs []Message, done func(i int, err error)) (failed error) {
 	err := p.Publish(ctx, msgs...)
@@ -58,7 +96,12 @@ func (p *Producer) PublishEach(ctx context.Context, msgs []Message, done func(i 
 	if !alone {
 		failed = err
 	}
+	stored := p.stored(err, len(msgs))
 	for i := range msgs {
+		if stored != nil && stored[i] {
+			done(i, nil)
+			continue
+		}
 		if alone {
 			err = p.Publish(ctx, msgs[i])
 			failed = errors.Join(failed, err)

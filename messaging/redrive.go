@@ -14,6 +14,13 @@ type Redriver interface {
 	Redrive(ctx context.Context, topic, group string) (moved int, err error)
 }
 
+// Republisher is a Broker whose retention can delete unfinished messages to make space for new ones.
+type Republisher interface {
+	// Republisher returns a function for one redrive, which publishes a message to the topic unless
+	// retention would then delete a message that any group has yet to finish.
+	Republisher(topic, group string) func(context.Context, Message) error
+}
+
 // Redrive returns the dead letters of a topic to the group that dead-lettered them, in order. Other groups do not receive them again.
 // It reads the existing dead letters through a group of the same name on the dead-letter topic. In systems where a new group receives
 // no older messages, such as RabbitMQ, that group is created before the first dead letter.
@@ -24,28 +31,37 @@ func Redrive(ctx context.Context, b Broker, topic, group string) (moved int, err
 	return RedriveFrom(ctx, b, topic+deadSuffix, topic, group)
 }
 
-// RedriveFrom is like Redrive, for a custom dead-letter topic. It publishes copies, to which the
-// retention of the topic applies as to any new message.
+// RedriveFrom is like Redrive, for a custom dead-letter topic. It publishes copies. If the broker is
+// a Republisher and the topic has no space for all, it returns an error; the next call continues.
 func RedriveFrom(ctx context.Context, b Broker, dead, topic, group string) (moved int, err error) {
 	source, err := b.Subscribe(ctx, Subscription{Topics: []string{dead}, Group: group, DeadLetter: dead, Lease: defaultLease, Attempts: -1})
 	if err != nil {
 		return 0, err
 	}
 	defer source.Close()
+	publish := func(ctx context.Context, m Message) error { return b.Publish(ctx, m) }
+	if r, is := b.(Republisher); is {
+		publish = r.Republisher(topic, group)
+	}
 	redrivenIDs := map[string]bool{} // IDs of the messages redriven so far
 	for {
 		deadLetters, err := source.Receive(ctx, 100)
 		if err != nil || len(deadLetters) == 0 {
 			return moved, err
 		}
+		stopAt := func(i int) error {
+			return errors.Join(source.Ack(ctx, deadLetters[:i]...), source.Release(ctx, deadLetters[i:]...))
+		}
 		for i, d := range deadLetters {
-			if redrivenIDs[d.Headers[headerDeadID]] { // a redriven message has failed again, so all the original dead letters have been read
-				return moved, errors.Join(source.Ack(ctx, deadLetters[:i]...), source.Release(ctx, deadLetters[i:]...))
+			// If a redriven message has failed again, all the original dead letters have been read. A dead
+			// letter that the server has created keeps the ID of its message.
+			if redrivenIDs[d.Headers[headerDeadID]] || redrivenIDs[d.ID] {
+				return moved, stopAt(i)
 			}
 			if d.Headers[headerDeadGroup] == group {
 				m := redriven(d.Message, topic, group)
-				if err := b.Publish(ctx, m); err != nil {
-					return moved, fmt.Errorf("redrive %s: %w", d.ID, err)
+				if err := publish(ctx, m); err != nil {
+					return moved, errors.Join(fmt.Errorf("redrive %s: %w", d.ID, err), stopAt(i))
 				}
 				redrivenIDs[m.ID] = true
 				moved++

@@ -30,7 +30,7 @@ type pendingMessage struct {
 }
 
 func newPublisher(to *systems.Connection) *publisher {
-	return &publisher{Producer: messaging.Producer{Broker: to, Timeout: publishWithin}, clientBatches: to.Batches}
+	return &publisher{Producer: messaging.Producer{Broker: to.Broker, Timeout: publishWithin}, clientBatches: to.Batches}
 }
 
 // send blocks until the target has accepted a message or the publish has failed. It ignores the cancellation of ctx, but times out

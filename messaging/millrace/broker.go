@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"hash/fnv"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -70,37 +71,43 @@ func producer(id string) string {
 	return fmt.Sprintf("m%02x", h.Sum32()%producers)
 }
 
-// Publish implements messaging.Broker. The messages of a topic are added in one transaction: all or none. In a sharded topic,
-// that holds for the messages of each key.
+// Publish implements messaging.Broker. The messages of a topic are added in one transaction; in a sharded topic,
+// those of each key. If only some are stored, as at a REFUSE limit, it returns a PartialError.
 func (b *Broker) Publish(ctx context.Context, msgs ...messaging.Message) error {
 	has, err := b.capabilities(ctx)
 	if err != nil {
 		return err
 	}
-	for len(msgs) > 0 {
+	all := make([]bool, len(msgs))
+	for stored := all; len(msgs) > 0; {
 		n := 1
 		for n < len(msgs) && msgs[n].Topic == msgs[0].Topic {
 			n++
 		}
-		err := b.add(ctx, has, msgs[:n])
+		err := b.add(ctx, has, msgs[:n], stored)
 		if redis.HasErrorPrefix(err, "CROSSSLOT") { // the topic was recreated with shards, and the failure has dropped its cached layout
-			err = b.add(ctx, has, msgs[:n])
+			err = b.add(ctx, has, msgs[:n], stored)
 		}
 		if err != nil {
-			return b.explain(ctx, err, msgs[:n])
+			err = b.explain(ctx, err, msgs[:n])
+			if slices.Contains(all, true) {
+				return &messaging.PartialError{Broker: b, Stored: all, Err: err}
+			}
+			return err
 		}
-		msgs = msgs[n:]
+		msgs, stored = msgs[n:], stored[n:]
 	}
 	return nil
 }
 
-func (b *Broker) add(ctx context.Context, has *capabilities, msgs []messaging.Message) error {
+// add adds messages of one topic, and sets stored[i] if the server has confirmed message i.
+func (b *Broker) add(ctx context.Context, has *capabilities, msgs []messaging.Message, stored []bool) error {
 	l, err := b.configureTopic(ctx, has, msgs[0].Topic)
 	if err != nil {
 		return err
 	}
 	if l.sharded() {
-		return b.addSharded(ctx, l, msgs)
+		return b.addSharded(ctx, l, msgs, stored)
 	}
 	adds := make([]*redis.XAddArgs, len(msgs))
 	for i := range msgs {
@@ -114,13 +121,20 @@ func (b *Broker) add(ctx context.Context, has *capabilities, msgs []messaging.Me
 		}
 	}
 	if len(adds) == 1 {
-		return b.Failure(b.client.XAdd(ctx, adds[0]).Err())
+		err := b.client.XAdd(ctx, adds[0]).Err()
+		stored[0] = err == nil
+		return b.Failure(err)
 	}
-	return b.Failure(b.Transaction(ctx, msgs[0].Topic, func(p redis.Pipeliner) {
+	var sent []*redis.StringCmd
+	err = b.Transaction(ctx, msgs[0].Topic, func(p redis.Pipeliner) {
 		for _, a := range adds {
-			p.XAdd(ctx, a)
+			sent = append(sent, p.XAdd(ctx, a))
 		}
-	}))
+	})
+	for i, c := range sent {
+		stored[i] = c.Val() != ""
+	}
+	return b.Failure(err)
 }
 
 // configureTopic sends the settings of a topic to the server, once, and returns the topic's layout.

@@ -8,6 +8,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millrace"
 	"github.com/millrace-io/millrace/messaging/millracetest"
@@ -64,4 +66,29 @@ func TestDeadLetterHasTheAttempts(t *testing.T) {
 			t.Errorf("%s: %d given back, %v", row.topic, moved, err)
 		}
 	}
+}
+
+func TestRedriveFromEndsIfAMessageFailsAgain(t *testing.T) {
+	t.Parallel()
+	b := mustOpen(t, millracetest.Run(t).URL())
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	must.OK(t, b.Publish(ctx, lettered("jobs", "", "a")...))
+	runs := 0
+	worker := messaging.Managed{Run: (&messaging.Consumer{
+		Broker: b, Topics: []string{"jobs"}, Group: "g", Concurrency: 1,
+		Handler: func(context.Context, messaging.Message) error {
+			runs++
+			if runs == 4 {
+				stop()
+			}
+			return messaging.Permanent(errors.New("never"))
+		},
+	}).Run}
+	must.OK(t, worker.Start(t.Context()))
+	waittest.Until(t, "the message has failed", func() bool { return b.Client().XLen(ctx, "{jobs}.dead").Val() == 1 })
+	if moved, err := messaging.RedriveFrom(ctx, b, "{jobs}.dead", "jobs", "g"); moved != 1 || err != nil {
+		t.Errorf("moved %d, %v", moved, err)
+	}
+	must.OK(t, worker.Stop(t.Context()))
 }

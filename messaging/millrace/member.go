@@ -166,6 +166,9 @@ func (m *member) Release(ctx context.Context, ds ...*messaging.Delivery) error {
 	_, err := m.client.Pipelined(ctx, func(p redis.Pipeliner) error {
 		for _, d := range ds {
 			r, count := d.Receipt.(receipt), uint64(max(d.Attempt-1, 0))
+			if owner := m.releaser(r.topic); owner != m.name {
+				p.Do(ctx, "XCLAIM", r.topic, m.s.Group, owner, 0, r.id, "JUSTID")
+			}
 			if m.s.Rules.Batch > 1 { // the first release frees the whole batch, so the others must check the owner
 				p.Do(ctx, "XQ.NACK", r.topic, m.s.Group, m.name, "SILENT", "IDS", 1, r.id)
 			} else if m.has.nacks {
@@ -177,6 +180,16 @@ func (m *member) Release(ctx context.Context, ds ...*messaging.Delivery) error {
 		return nil
 	})
 	return m.Failure(err)
+}
+
+// releaser returns the consumer that must own a message when the member releases or dead-letters it.
+// With EXCLUSIVE and no ORDERBY, the server also releases the owner's later messages, which this
+// member may be running already. A second consumer that owns nothing else prevents that.
+func (m *member) releaser(topic string) string {
+	if m.serial[topic] {
+		return m.name + ".release"
+	}
+	return m.name
 }
 
 // Bury implements messaging.Source.
@@ -213,8 +226,9 @@ func (m *member) nack(ctx context.Context, d *messaging.Delivery, cause error) e
 		mode = "FATAL"
 	}
 	err := m.Transaction(ctx, r.topic, func(p redis.Pipeliner) {
-		p.Do(ctx, "XCLAIM", r.topic, m.s.Group, m.name, 0, r.id, "RETRYCOUNT", d.Attempt, "JUSTID")
-		p.Do(ctx, "XQ.NACK", r.topic, m.s.Group, m.name, mode, "IDS", 1, r.id, "ERROR", cause.Error())
+		owner := m.releaser(r.topic)
+		p.Do(ctx, "XCLAIM", r.topic, m.s.Group, owner, 0, r.id, "RETRYCOUNT", d.Attempt, "JUSTID")
+		p.Do(ctx, "XQ.NACK", r.topic, m.s.Group, owner, mode, "IDS", 1, r.id, "ERROR", cause.Error())
 	})
 	return m.Failure(err)
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/millrace-io/millrace/messaging/millracetest"
 )
 
-// Without a key there is no ORDERBY, so each dead letter releases the later messages.
 func TestExclusiveDeadLettersAndPartialRedrive(t *testing.T) {
 	t.Parallel()
 	b := mustOpen(t, millracetest.Run(t).URL())
@@ -43,6 +42,43 @@ func TestExclusiveDeadLettersAndPartialRedrive(t *testing.T) {
 	moved, err := messaging.Redrive(t.Context(), b, "jobs", "g")
 	if moved != 1 || err == nil || !strings.Contains(err.Error(), "FULL") || messaging.Classify(err) == messaging.Hopeless {
 		t.Errorf("moved %d of 2 dead letters: %v", moved, err)
+	}
+}
+
+// Without ORDERBY, the server releases a consumer's later messages when it gives one up. The member
+// may be running them already, so they would run twice.
+func TestExclusiveMemberKeepsItsOtherMessages(t *testing.T) {
+	t.Parallel()
+	b, ctx := mustOpen(t, millracetest.Run(t).URL()), t.Context()
+	must.OK(t, b.Client().Do(ctx, "XQ.TOPIC", "keyless", "SHARDS", 1).Err())
+	for _, topic := range []string{"plain", "keyless"} {
+		must.OK(t, b.Publish(ctx, lettered(topic, "", "abcd")...))
+		source, err := b.Subscribe(ctx, messaging.Subscription{
+			Topics: []string{topic}, Group: "g", Lease: time.Hour, Rules: messaging.Rules{Exclusive: true},
+		})
+		must.OK(t, err)
+		held, err := source.Receive(ctx, 4)
+		must.OK(t, err)
+		poison := messaging.Permanent(errors.New("poison"))
+		must.OK(t, source.Bury(ctx, held[0], poison))
+		must.OK(t, source.Bury(ctx, held[1], poison))
+		must.OK(t, source.Release(ctx, held[2]))
+		lost, err := source.Renew(ctx, held[3])
+		must.OK(t, err)
+		if dead := lettersIn(t, b, "{"+topic+"}.dead"); len(lost) > 0 || dead != "ab" {
+			t.Fatalf("%s: %d leases are lost, and the dead letters are %s", topic, len(lost), dead)
+		}
+		must.OK(t, source.Ack(ctx, held[3]))
+		again, err := source.Receive(ctx, 4)
+		must.OK(t, err)
+		if len(again) != 1 || again[0].ID != "c" || again[0].Attempt != 1 {
+			t.Fatalf("%s: received again: %v", topic, again)
+		}
+		must.OK(t, source.Ack(ctx, again...))
+		must.OK(t, source.Close())
+		if left, err := b.Client().XInfoConsumers(ctx, topic, "g").Result(); len(left) > 0 || err != nil {
+			t.Errorf("%s: consumers after Close: %v, %v", topic, left, err)
+		}
 	}
 }
 

@@ -13,16 +13,18 @@ var errTopicDeleted = errors.New("the sharded topic was deleted, and the next at
 
 // addSharded adds messages to a sharded topic in one pipeline. The messages of each key are a transaction: otherwise one could fail
 // while a later one succeeds, and the retry would reverse their order.
-func (b *Broker) addSharded(ctx context.Context, l layout, msgs []messaging.Message) error {
+func (b *Broker) addSharded(ctx context.Context, l layout, msgs []messaging.Message, stored []bool) error {
 	topic := msgs[0].Topic
 	server, err := b.serverOf(ctx, topic)
 	if err != nil {
 		return b.Failure(err)
 	}
 	p := server.Pipeline()
-	for _, adds := range addsByKey(l, msgs) {
+	groups := addsByKey(l, msgs)
+	replies := make([]*redis.Cmd, len(groups))
+	for i, adds := range groups {
 		if len(adds) == 1 {
-			p.Do(ctx, adds[0]...)
+			replies[i] = p.Do(ctx, adds[0].command...)
 			continue
 		}
 		if err := b.checkTransactions(ctx, topic); err != nil {
@@ -30,11 +32,21 @@ func (b *Broker) addSharded(ctx context.Context, l layout, msgs []messaging.Mess
 		}
 		p.Do(ctx, "MULTI")
 		for _, add := range adds {
-			p.Do(ctx, add...)
+			p.Do(ctx, add.command...)
 		}
-		p.Do(ctx, "EXEC")
+		replies[i] = p.Do(ctx, "EXEC")
 	}
 	err = pipelineError(p.Exec(ctx))
+	for i, adds := range groups {
+		ids, several := replies[i].Val().([]any)
+		if !several {
+			ids = []any{replies[i].Val()}
+		}
+		for j := range min(len(ids), len(adds)) {
+			id, _ := ids[j].(string)
+			stored[adds[j].index] = id != ""
+		}
+	}
 	if err != nil {
 		b.reloadSlots(ctx)
 	}
@@ -68,9 +80,15 @@ func (b *Broker) reloadSlots(ctx context.Context) {
 	}
 }
 
+// shardedAdd is the XADD command for the message at an index.
+type shardedAdd struct {
+	index   int
+	command []any
+}
+
 // addsByKey returns the XADD commands for each key. A message without a key is a group of its own. NOMKSTREAM keeps a deleted topic from
 // coming back as a plain stream.
-func addsByKey(l layout, msgs []messaging.Message) (groups [][][]any) {
+func addsByKey(l layout, msgs []messaging.Message) (groups [][]shardedAdd) {
 	groupOf := map[string]int{}
 	for i := range msgs {
 		identity, fields := msgs[i].Identity(), l.fields(&msgs[i])
@@ -87,7 +105,7 @@ func addsByKey(l layout, msgs []messaging.Message) (groups [][][]any) {
 		if identity != "" {
 			add = append(add, "IDMP", producer(identity), identity)
 		}
-		groups[at] = append(groups[at], append(append(add, "*"), fields...))
+		groups[at] = append(groups[at], shardedAdd{i, append(append(add, "*"), fields...)})
 	}
 	return groups
 }

@@ -3,6 +3,7 @@ package millrace
 import (
 	"context"
 	"crypto/rand"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,12 +31,13 @@ func (b *Broker) Subscribe(ctx context.Context, s messaging.Subscription) (messa
 		return b.listen(ctx, has, s, reader)
 	}
 	m := &member{Broker: b, reader: reader, filter: wanted, s: s, has: has, name: "m-" + rand.Text()[:12], queues: map[string]bool{}}
-	m.layouts = map[string]layout{}
+	m.layouts, m.serial = map[string]layout{}, map[string]bool{}
 	m.reader.layoutOf = func(_ context.Context, topic string) (layout, error) { return m.layouts[topic], nil }
 	for _, topic := range s.Topics {
 		if err := m.join(ctx, topic); err != nil {
 			return nil, err
 		}
+		m.serial[topic] = s.Rules.Exclusive && m.layouts[topic].orderField() == ""
 	}
 	return m, nil
 }
@@ -49,6 +51,7 @@ type member struct {
 	has     *capabilities
 	name    string
 	queues  map[string]bool   // topics in which the group is a work queue
+	serial  map[string]bool   // topics in which the group has EXCLUSIVE without ORDERBY
 	layouts map[string]layout // as of the last join
 	swept   time.Time         // when sweep last claimed the messages of dead members
 	turn    int               // counts reads, to choose the next topic if each is read separately
@@ -128,9 +131,11 @@ func (m *member) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	for _, topic := range m.s.Topics {
-		p, err := m.client.XPendingExt(ctx, &redis.XPendingExtArgs{Stream: topic, Group: m.s.Group, Start: "-", End: "+", Count: 1, Consumer: m.name}).Result()
-		if err == nil && len(p) == 0 {
-			m.client.XGroupDelConsumer(ctx, topic, m.s.Group, m.name) // errors are ignored: an unused consumer is harmless
+		for _, name := range slices.Compact([]string{m.name, m.releaser(topic)}) {
+			p, err := m.client.XPendingExt(ctx, &redis.XPendingExtArgs{Stream: topic, Group: m.s.Group, Start: "-", End: "+", Count: 1, Consumer: name}).Result()
+			if err == nil && len(p) == 0 {
+				m.client.XGroupDelConsumer(ctx, topic, m.s.Group, name) // errors are ignored: an unused consumer is harmless
+			}
 		}
 	}
 	return nil

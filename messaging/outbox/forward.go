@@ -68,12 +68,7 @@ func (o *Outbox) forward(ctx context.Context) error {
 			return o.retry(ctx)
 		}
 	}
-	var msgs []messaging.Message
-	for _, r := range records {
-		msgs = append(msgs, r.msgs...)
-	}
-	producer := messaging.Producer{Broker: o.target}
-	err = producer.Publish(ctx, msgs...)
+	err = o.publish(ctx, records)
 	switch {
 	case err == nil:
 		o.stall(nil)
@@ -89,6 +84,43 @@ func (o *Outbox) forward(ctx context.Context) error {
 		o.stall(err)
 	}
 	return o.log.Err()
+}
+
+// messageKey identifies a message as the target's deduplication does.
+type messageKey struct{ topic, identity string }
+
+// storedKeys are the waiting messages that the target has confirmed.
+type storedKeys map[messageKey]bool
+
+// publish publishes the messages of records, except those that a failed attempt has stored. A topic
+// can stay full for longer than the target remembers their IDs.
+func (o *Outbox) publish(ctx context.Context, records []record) error {
+	stored := *o.stored
+	var msgs []messaging.Message
+	var all, sent []messageKey
+	for _, r := range records {
+		for _, m := range r.msgs {
+			key := messageKey{m.Topic, m.Identity()}
+			all = append(all, key)
+			if m.ID == "" || !stored[key] {
+				msgs, sent = append(msgs, m), append(sent, key)
+			}
+		}
+	}
+	producer := messaging.Producer{Broker: o.target}
+	err := producer.Publish(ctx, msgs...)
+	var partial *messaging.PartialError
+	switch {
+	case err == nil, len(records) == 1 && messaging.Classify(err) == messaging.Hopeless:
+		for _, key := range all { // the records leave the queue
+			delete(stored, key)
+		}
+	case errors.As(err, &partial) && partial.Broker == o.target:
+		for i, is := range partial.Stored {
+			stored[sent[i]] = stored[sent[i]] || is
+		}
+	}
+	return err
 }
 
 // stall logs once when forwarding stalls, and once when it resumes. A nil error means that forwarding works.

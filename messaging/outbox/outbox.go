@@ -37,6 +37,7 @@ type Outbox struct {
 	running     sync.Mutex   // held by Run, which alone uses the fields below
 	retryTicker *time.Ticker // triggers the retry of rejected messages
 	singles     int          // number of records to forward individually, because one of them may be rejected
+	stored      *storedKeys  // a pointer, because Outbox must stay comparable
 	stalled     bool         // forwarding is stalled, and that was logged
 }
 
@@ -70,7 +71,7 @@ func open(disk vfs.FS, dir string, to messaging.Broker, maxBytes int64) (*Outbox
 	}
 	o := &Outbox{
 		Logger: slog.New(slog.DiscardHandler), target: to, maxBytes: cmp.Or(maxBytes, defaultMaxBytes), lock: lock,
-		arrived: make(chan struct{}, 1), filling: new(batch),
+		arrived: make(chan struct{}, 1), filling: new(batch), stored: &storedKeys{},
 	}
 	o.log, err = log.Open(disk, dir, log.Options{SegmentBytes: segmentBytes, CacheBytes: -1, Fatal: func(error) { o.wake() }})
 	if err != nil {

@@ -273,3 +273,37 @@ func TestFullDisk(t *testing.T) {
 		mustEnd(t, stop, o.Close)
 	})
 }
+
+// limited is a target that does not deduplicate, and accepts three messages in its first hour.
+type limited struct {
+	memory.Broker
+	began time.Time
+	got   []messaging.Message
+}
+
+func (l *limited) Publish(_ context.Context, msgs ...messaging.Message) error {
+	stored := make([]bool, len(msgs))
+	for i, m := range msgs {
+		if len(l.got) == 3 && time.Since(l.began) < time.Hour {
+			return &messaging.PartialError{Broker: l, Stored: stored, Err: errors.New("FULL")}
+		}
+		l.got, stored[i] = append(l.got, m), true
+	}
+	return nil
+}
+
+func TestStoredPartOfABatchIsNotResent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		target := &limited{began: time.Now()}
+		o := mustOpen(t, vfs.NewMem(), target, 0)
+		mustPublish(t, o, "a", "b")
+		mustEnd(t, func() error { return o.Publish(t.Context(), message("c"), message("d")) })
+		mustPublish(t, o, "e")
+		stop := start(o)
+		time.Sleep(2 * time.Hour)
+		mustEnd(t, stop, o.Close)
+		if got := ids(target.got); got != "a b c d e" {
+			t.Errorf("the target received %s", got)
+		}
+	})
+}

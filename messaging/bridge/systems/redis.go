@@ -3,6 +3,7 @@ package systems
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"sync"
 	"time"
@@ -13,6 +14,9 @@ import (
 	"github.com/millrace-io/millrace/messaging/millrace"
 )
 
+// maxRemember is the longest deduplication window that any server accepts.
+const maxRemember = 30 * 24 * time.Hour
+
 // readRedis parses a Redis or Millrace address. An addr option selects cluster mode.
 func readRedis(a *address) (opener, error) {
 	var remember time.Duration
@@ -20,6 +24,9 @@ func readRedis(a *address) (opener, error) {
 		var err error
 		if remember, err = time.ParseDuration(text); err != nil {
 			return nil, errors.New("remember must be a duration such as 1h")
+		}
+		if remember > 0 && (remember < time.Second || remember > maxRemember) {
+			return nil, fmt.Errorf("remember is %s, but must be between 1s and 720h (30 days)", text)
 		}
 	}
 	u := *a.URL
@@ -77,7 +84,11 @@ type redisPools struct {
 
 // Publish implements messaging.Broker.
 func (r redisPools) Publish(ctx context.Context, msgs ...messaging.Message) error {
-	return r.publisher.Publish(ctx, msgs...)
+	err := r.publisher.Publish(ctx, msgs...)
+	if partial := new(messaging.PartialError); errors.As(err, &partial) {
+		partial.Broker = r
+	}
+	return err
 }
 
 // Close implements messaging.Broker.
