@@ -32,6 +32,7 @@ func newProduce() *cobra.Command {
 	flags.Var(choiceFlag(&o.Input.Encoding, records.Encodings), "encoding", strings.Join(records.Encodings, ", ")+" (default: UTF-8 or UTF-16)")
 	flags.StringVar(&o.Input.Field, "field", "", "store each line in the field with this `name`")
 	flags.Var(delimiterFlag(&o.Input.Delimiter), "delimiter", "delimiter of a table (default: detected)")
+	flags.Var(choiceFlag(&o.Input.Quotes, records.Quotes), "quotes", "csv, or keep as text (default for TSV: quote whole cells)")
 	flags.Var(numberFlag(&o.Input.HeaderLine, 1, 1000), "header-line", "line of a table's header (default: detected)")
 	flags.Var(numberFlag(&o.Input.Skip, 0, math.MaxInt), "skip", "records to skip, to resume after an error")
 	flags.StringVar(&o.Producer, "producer", "", "producer `ID` of an interrupted run with the same input")
@@ -41,14 +42,14 @@ func newProduce() *cobra.Command {
 		switch {
 		case err != nil:
 			return fmt.Errorf("%w; to read a file, use --from", err)
-		case fields != nil && c.require("from", "format", "encoding", "field", "delimiter", "header-line", "skip") == nil:
+		case fields != nil && c.require("from", "format", "encoding", "field", "delimiter", "quotes", "header-line", "skip") == nil:
 			return usageError{errors.New("fields in the arguments cannot be combined with the flags for input")}
 		case strings.Contains(args[0], "=") && (fields != nil || canAsk(c.Command) && *from == "-"):
 			return usageError{fmt.Errorf("%q looks like a field: name the stream first", args[0])}
 		case o.Input.Field != "" && cmp.Or(o.Input.Format, "lines") != "lines":
 			return c.exclude("field", "format")
 		}
-		if err := c.exclude("field", "delimiter", "header-line"); err != nil {
+		if err := c.exclude("field", "delimiter", "quotes", "header-line"); err != nil {
 			return err
 		}
 		o.Stream, o.Producer, o.Input.Notify = args[0], cmp.Or(o.Producer, rand.Text()[:12]), c.notify

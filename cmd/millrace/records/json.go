@@ -103,8 +103,11 @@ func (p *parser) fieldsOf(text string) (fields []string, err error) {
 		if jsonbytes.HasLoneSurrogate(name.Raw, name.Str) || jsonbytes.HasLoneSurrogate(value.Raw, value.Str) {
 			err = errors.New(`a \u escape is half of a character: pass --format lines to store the JSON unchanged`)
 		}
+		if value.Type == gjson.Null { // as in the HTTP API: a field has no value other than text
+			err = fmt.Errorf("field %.100q is null: omit it or give it a string, or pass --format lines to store the JSON unchanged", name.Str)
+		}
 		fields = append(fields, name.Str, textOf(value))
-		return true
+		return err == nil
 	})
 	return fields, err
 }

@@ -2,6 +2,7 @@ package records
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -29,7 +30,7 @@ func (p *parser) detectLayout() (*layout, error) {
 	if p.Format == "tsv" {
 		p.Delimiter = cmp.Or(p.Delimiter, '\t')
 	}
-	declared := p.Format != "" || p.Delimiter != 0 || p.HeaderLine != 0
+	declared := p.Format != "" || p.Delimiter != 0 || p.HeaderLine != 0 || p.Quotes != ""
 	head := peekUntil(p.in, func(head string) bool {
 		head = head[:strings.LastIndexByte(head, '\n')+1]
 		found := p.layouts(head)
@@ -70,14 +71,20 @@ func (p *parser) layouts(head string) (found []layout) {
 		candidates = string(p.Delimiter)
 	}
 	for _, delimiter := range candidates {
-		rows, l := newRowReader(strings.NewReader(head), delimiter), layout{delimiter: delimiter}
-		rows.LazyQuotes = true
+		rows, l := p.newRows(strings.NewReader(head), delimiter, 0), layout{delimiter: delimiter}
+		if strict, is := rows.(csvRows); is {
+			strict.LazyQuotes = true
+		}
 		for titles := 0; titles <= maxTitles && l.first == nil; {
-			row, err := rows.Read()
+			row, lines, err := rows.read(l.header)
+			if _, ambiguous := errors.AsType[*BadRecord](err); ambiguous && l.header != nil {
+				row, err = make([]string, len(l.header)), nil // both readings fit the header
+				l.first = row
+			}
 			if err != nil {
 				break
 			}
-			switch line, _ := rows.FieldPos(0); {
+			switch line := lines.Line; {
 			case line < p.HeaderLine, filled(row) == 0:
 			case l.header != nil:
 				l.first = row

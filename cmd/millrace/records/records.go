@@ -20,6 +20,7 @@ type Options struct {
 	Encoding   string // one of Encodings
 	Field      string // receives each plain line
 	Delimiter  rune
+	Quotes     string // one of Quotes; by default, TSV quotes only whole cells
 	HeaderLine int
 	Skip       int               // records to skip, valid or not
 	Notify     func(text string) // receives what was detected, if the user may not expect it
@@ -83,7 +84,7 @@ func (p *parser) read() error {
 	head := peekUntil(p.in, func(head string) bool { return strings.TrimSpace(head) != "" })
 	switch first := strings.TrimSpace(head); {
 	case p.Format == "json", p.Format == "entries":
-	case p.Format != "", p.Delimiter != 0, p.HeaderLine != 0:
+	case p.Format != "", p.Delimiter != 0, p.HeaderLine != 0, p.Quotes != "":
 		return p.readTable()
 	case first != "" && first[0] != '{' && first[0] != '[':
 		return p.readTable()

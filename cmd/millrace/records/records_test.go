@@ -29,7 +29,7 @@ func TestInputIsReadOrRejectedWithItsCause(t *testing.T) {
 		input, want string // * in want matches any text
 	}{
 		{input: "", want: ""},
-		{input: `{"a": 1.50, "b": {"c": [1, 2]}, "a": null, "s": "\u00e9\ud83d\ude00\ufffd"}`, want: "1:a|1.50|b|{\"c\":[1,2]}|a|null|s|é😀\ufffd"},
+		{input: `{"a": 1.50, "b": {"c": [1, null]}, "a": "null", "s": "\u00e9\ud83d\ude00\ufffd"}`, want: "1:a|1.50|b|{\"c\":[1,null]}|a|null|s|é😀\ufffd"},
 		{input: "\ufeff{\"a\":1}\r\n\r\n\ufeff{\"a\":2}", want: "1:a|1 3:a|2"},
 		{input: "[\n{\"a\":\n1},\n{\"a\":2}]\n[]", want: "2:a|1 4:a|2"},
 		{input: "{\n \"a\": 1\n}\n{\n \"a\": 2\n}\n", want: "1:a|1 4:a|2"},
@@ -38,6 +38,7 @@ func TestInputIsReadOrRejectedWithItsCause(t *testing.T) {
 		{input: `{"a":1} {"a":2}`, want: "line 1: invalid JSON*"},
 		{input: "{\"a\":1}\n{\"a\":\n{\"a\":3}", want: "1:a|1 line 2: invalid JSON*"},
 		{records.Options{Skip: 2}, "{\"a\":1}\n{\"a\":\n{\"a\":3}", "3:a|3"},
+		{input: "{\"a\":1}\n{\"a\":1,\"b\":null}", want: `1:a|1 line 2: field "b" is null*`},
 		{input: "{}", want: "*at least one field"},
 		{input: `{"a":"\ud800"}`, want: "*half of a character*"},
 		{input: "[INFO] started", want: "*--format lines*"},
@@ -68,6 +69,18 @@ func TestInputIsReadOrRejectedWithItsCause(t *testing.T) {
 		{records.Options{Format: "csv"}, "a\n1\n", "2:a|1"},
 		{input: "PK\x03\x04", want: "*save it as CSV"},
 
+		{input: "a\tb\n5\" disk\t\"Hi\" he said\n\"\t\"\"x\n", want: `2:a|5" disk|b|"Hi" he said 3:a|"|b|""x`},
+		{input: "5\" bays\tb\n\"open\t1\r\nx\t2\r\n\"y\"\t3", want: `2:5" bays|"open|b|1 3:5" bays|x|b|2 4:5" bays|y|b|3`},
+		{input: "a\tb\n\"x\t1\n5\t2\"\n\"big\t5\"\n", want: `2:a|"x|b|1 3:a|5|b|2" 4:a|"big|b|5"`},
+		{input: "a\tb\n\"x\ty\"\t\"5\"\" disk\"\n1\t\"x\r\n\r\ny\"\r\n\"\"\t3\"", want: "2:a|x\ty|b|5\" disk 3:a|1|b|x\n\ny 6:a||b|3\""},
+		{input: "a\tb\n1\t\"x\n2\t5\"\n", want: "lines 2 to 3: *--quotes*"},
+		{records.Options{Quotes: "csv"}, "a\tb\n1\t\"x\n2\t5\"\n", "2:a|1|b|x\n2\t5"},
+		{records.Options{Quotes: "keep"}, "a\tb\n\"1\"\t\"x\n2\t5\"\n", `2:a|"1"|b|"x 3:a|2|b|5"`},
+		{records.Options{Quotes: "keep"}, "a,b\n1,5\"\n", `2:a|1|b|5"`},
+		{records.Options{Format: "tsv"}, "\na\n5\"\n", `3:a|5"`},
+		{input: "a\tb\n0\t0\n1\t\"x\n2\t5\"\n", want: "2:a|0|b|0 lines 3 to 4: *--quotes*"},
+		{input: "a\tb\n1\t\"x\n" + strings.Repeat("2\t"+strings.Repeat("y", 1<<19)+"\n", 3) + "3\t5\"", want: `2:a|1|b|"x 3:* 6:a|3|b|5"`},
+
 		{input: "one\r\n\n two", want: "1:data|one 3:data| two"},
 		{input: "alpha\nbeta\nx,ann\ny,bob\n", want: "*--format lines"},
 		{input: "user,ann\nuser,bob\n", want: "*--format lines"},
@@ -84,7 +97,7 @@ func TestInputIsReadOrRejectedWithItsCause(t *testing.T) {
 
 // A reader that fails stands for a pipe that has nothing more yet.
 func TestRecordIsPassedOnBeforeMoreInputArrives(t *testing.T) {
-	for _, input := range []string{"x\n", "{\"a\":1}\n", "[{\"a\":1}", "a,b\n1,2\n"} {
+	for _, input := range []string{"x\n", "{\"a\":1}\n", "[{\"a\":1}", "a,b\n1,2\n", "a\tb\n\"1\" x\t5\"\n"} {
 		emitted := false
 		blocked := readerFunc(func([]byte) (int, error) {
 			if !emitted {

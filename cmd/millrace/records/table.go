@@ -2,7 +2,6 @@ package records
 
 import (
 	"cmp"
-	"encoding/csv"
 	"errors"
 	"fmt"
 	"io"
@@ -30,44 +29,44 @@ func (p *parser) readTable() error {
 			p.Notify(fmt.Sprintf("Skipping the title in line %d (see --header-line): %.24q", number, title))
 		}
 	}
-	rows := newRowReader(p.in, l.delimiter)
-	header, err := rows.Read()
-	if err := cmp.Or(err, p.checkEncoding(header...)); err != nil {
-		return fmt.Errorf("read the header in line %d: %w", l.line, err)
+	return p.readRows(p.newRows(p.in, l.delimiter, l.line-1), l.line)
+}
+
+// readRows reads the header, which is in or after the given line, and the rows below it.
+func (p *parser) readRows(rows rowReader, line int) error {
+	header, lines, err := rows.read(nil)
+	for err == nil && slices.Equal(header, []string{""}) {
+		header, lines, err = rows.read(nil)
 	}
-	above := l.line - 1
-	if lines := spanOf(rows, header, above); lines.IsMultiline() {
+	if malformed, is := errors.AsType[*BadRecord](err); is {
+		err = malformed.Err // --skip cannot pass the header
+	}
+	if err := cmp.Or(err, p.checkEncoding(header...)); err != nil {
+		return fmt.Errorf("read the header in line %d: %w", line, err)
+	}
+	if lines.IsMultiline() {
 		p.Notify(fmt.Sprintf("Reading %v as the header, because a quoted name has line breaks.", lines))
 	}
-	for {
-		row, err := rows.Read()
-		malformed, isMalformed := errors.AsType[*csv.ParseError](err)
+	for notified := false; ; {
+		row, lines, err := rows.read(header)
+		if text, is := rows.(*textRows); is && text.unquoted && !notified {
+			notified = true
+			p.Notify("Removing the quotes around whole cells; --quotes keep stores them.")
+		}
+		malformed, isMalformed := errors.AsType[*BadRecord](err)
 		switch {
 		case err == io.EOF:
 			return nil
 		case isMalformed:
-			err = p.add(Span{above + malformed.StartLine, above + malformed.Line}, nil, fmt.Errorf(`%w: quote the value, and write each " in it twice`, malformed.Err))
+			err = p.add(lines, nil, malformed.Err)
 		case err == nil && filled(row) > 0:
 			fields, invalid := fieldsOfRow(header, row)
-			err = p.add(spanOf(rows, row, above), fields, cmp.Or(invalid, p.checkEncoding(row...)))
+			err = p.add(lines, fields, cmp.Or(invalid, p.checkEncoding(row...)))
 		}
 		if err != nil {
 			return err
 		}
 	}
-}
-
-// spanOf returns the lines of the row that was read last. above is the number of lines before the table.
-func spanOf(rows *csv.Reader, row []string, above int) Span {
-	first, _ := rows.FieldPos(0)
-	last, _ := rows.FieldPos(len(row) - 1)
-	return Span{above + first, above + last + strings.Count(row[len(row)-1], "\n")}
-}
-
-func newRowReader(in io.Reader, delimiter rune) *csv.Reader {
-	rows := csv.NewReader(in)
-	rows.Comma, rows.FieldsPerRecord = delimiter, -1
-	return rows
 }
 
 // fieldsOfRow omits only the empty cells of unnamed columns, which spreadsheets append.
