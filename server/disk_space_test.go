@@ -125,3 +125,25 @@ func TestFullDiskAdvisesARetryAfterADeletion(t *testing.T) {
 		}
 	})
 }
+
+func TestFullDiskReportsTheAmountToFree(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		nodes, disks := startOnSmallDisks(t, meshtest.New(), func(*config.Config) {})
+		for _, free := range []int64{1 << 20, 0} {
+			limit := disks[0].Used() + free
+			disks[0].SetLimit(limit)
+			time.Sleep(spaceReportDelay)
+			status := nodes[0].health.writes().String()
+			_, amount, _ := strings.Cut(status, "Space to free: ")
+			var megabytes float64
+			if _, err := fmt.Sscanf(amount, "%f MB.", &megabytes); err != nil {
+				t.Fatalf("%v: %s", err, status)
+			}
+			disks[0].SetLimit(limit + int64(megabytes*1e6))
+			time.Sleep(spaceReportDelay)
+			if after := nodes[0].health.writes(); after.Refused() {
+				t.Errorf("after freeing %s: %v", amount, after)
+			}
+		}
+	})
+}

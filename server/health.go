@@ -62,6 +62,7 @@ func (h *health) writesAfter(silent time.Duration) overview.Writes {
 	f.DiskFull, f.DiskStill = h.disk.Space().Full, h.disk.StalledFor()
 	f.DiskLow = h.disk.Low()
 	f.LittleData = f.DiskLow && h.partitions.TooLittleToDelete()
+	f.ToFree = h.partitions.SpaceToFree()
 	f.Standalone = h.membership == nil
 	f.Running = h.partitions.Stats.Running()
 	r := h.role.Get()

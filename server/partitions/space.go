@@ -306,6 +306,16 @@ func (s *Set) spaceAdvice(b *spaceBudget) string {
 	return advice
 }
 
+// SpaceToFree returns how many more free bytes the disk needs to accept new data, with some to spare.
+// It returns 0 if the disk has them, or if its free space is unknown.
+func (s *Set) SpaceToFree() int64 {
+	b := s.space.budget.Load()
+	if !b.low() {
+		return 0
+	}
+	return b.margin/4 - b.headroom()
+}
+
 // TooLittleToDelete reports whether the disk would lack space even if clients deleted all data.
 func (s *Set) TooLittleToDelete() bool {
 	b := s.space.budget.Load()

@@ -68,6 +68,7 @@ func (r *Report) checkWrites() {
 			up++
 		}
 		w := n.Writes
+		w.ToFree = 0 // nodes with the same reason share a finding
 		if n.Refuses && w.State == writesUnknown {
 			w = WritesOf(&Facts{DiskFull: true}) // version 0.2.0 reports only Refuses
 		}

@@ -13,6 +13,8 @@ type Writes struct {
 	State WriteState `json:"state"`
 	Why   string     `json:"why"` // such as "the disk is full"; empty if clients can write
 	Do    string     `json:"do"`  // such as "free space on it"
+	// ToFree is how many bytes to free on a full disk, or 0 if that is unknown or does not apply.
+	ToFree int64 `json:"bytes_to_free,omitempty"`
 }
 
 // WriteState indicates whether clients can write on a node.
@@ -65,6 +67,7 @@ type Facts struct {
 	Sidelined    bool          // its disk is stalled, and the other nodes continue without it
 	DiskFull     bool          // its log is out of disk space
 	DiskLow      bool          // it rejects only writes that add data
+	ToFree       int64         // bytes whose release ends DiskFull and DiskLow; 0 if unknown
 	LittleData   bool          // deleting all data would not end DiskLow
 	DiskStill    time.Duration // age of the oldest unfinished disk operation
 	CatchesUp    bool          // its log was out of disk space, and still lags behind the other nodes
@@ -84,73 +87,91 @@ type Facts struct {
 	StandbyCatchesUp bool // it is replaying the archive, and has not reached its end yet
 }
 
+// diskIsFull is the reason for which Writes.ToFree is set.
+const diskIsFull = "the disk is full"
+
+// status is a Writes without the amount, which differs between nodes in the same state.
+type status struct {
+	state   WriteState
+	why, do string
+}
+
 // WritesOf derives a node's write status from f.
 func WritesOf(f *Facts) Writes {
+	s := f.status()
+	w := Writes{State: s.state, Why: s.why, Do: s.do}
+	if w.Why == diskIsFull {
+		w.ToFree = f.ToFree
+	}
+	return w
+}
+
+func (f *Facts) status() status {
 	switch {
 	case f.Silent >= hangsAfter:
-		return Writes{WritesHang, "the node has not responded to its own PING for " + Age(f.Silent), "Restart it"}
+		return status{WritesHang, "the node has not responded to its own PING for " + Age(f.Silent), "Restart it"}
 	case f.Stops && f.Leaves:
-		return Writes{WritesStop, "the node is leaving its cluster", "Use another node"}
+		return status{WritesStop, "the node is leaving its cluster", "Use another node"}
 	case f.Stops:
-		return Writes{WritesStop, "the node is shutting down", "Use another node"}
+		return status{WritesStop, "the node is shutting down", "Use another node"}
 	case f.Starts && f.Members > 0:
-		return Writes{WritesStart, fmt.Sprintf("the node can reach only %d of the %d nodes in its cluster", f.Reached, f.Members), "Start the other nodes"}
+		return status{WritesStart, fmt.Sprintf("the node can reach only %d of the %d nodes in its cluster", f.Reached, f.Members), "Start the other nodes"}
 	case f.Starts:
-		return Writes{WritesStart, fmt.Sprintf("the node is starting and has loaded %d%% of its data", f.Read), "Wait for it to finish"}
+		return status{WritesStart, fmt.Sprintf("the node is starting and has loaded %d%% of its data", f.Read), "Wait for it to finish"}
 	case f.ReplacedBy != "":
-		return Writes{WritesReplaced, "cluster " + f.ReplacedBy + " was promoted to primary",
+		return status{WritesReplaced, "cluster " + f.ReplacedBy + " was promoted to primary",
 			"Point clients to that cluster. Keep this cluster's data directories: they may hold acknowledged writes that the other cluster lacks. " +
 				"To make this cluster its standby, start these nodes with new data directories and --follow"}
 	case f.Sidelined:
 		return f.stalled()
 	case len(f.NoLeader) > 0 && f.BrokenOut+f.BrokenIn > 0:
-		return Writes{WritesNoLeader, f.brokenLinks(), "Use another node, and check firewalls and routes between the cluster addresses"}
+		return status{WritesNoLeader, f.brokenLinks(), "Use another node, and check firewalls and routes between the cluster addresses"}
 	case len(f.NoLeader) > 0:
-		return Writes{WritesNoLeader, plural(len(f.NoLeader), "partition ", "partitions ") + list(f.NoLeader) + plural(len(f.NoLeader), " has", " have") + " no leader", "Start the nodes that are down"}
+		return status{WritesNoLeader, plural(len(f.NoLeader), "partition ", "partitions ") + list(f.NoLeader) + plural(len(f.NoLeader), " has", " have") + " no leader", "Start the nodes that are down"}
 	case f.DiskFull:
-		return Writes{WritesNoDisk, "the disk is full", "Free up disk space; no restart is needed"}
+		return status{WritesNoDisk, diskIsFull, "Free up disk space; no restart is needed"}
 	case f.DiskStill >= lateAfter:
 		return f.stalled()
 	case f.CatchesUp:
-		return Writes{WritesNoDisk, "the disk was full, and the node is catching up with the other nodes", "Wait for it to finish"}
+		return status{WritesNoDisk, "the disk was full, and the node is catching up with the other nodes", "Wait for it to finish"}
 	case f.DiskLow && (f.Standalone || f.FewDisks):
-		return Writes{WritesNoDisk, "the disk is full", adviceTrimHere}
+		return status{WritesNoDisk, diskIsFull, adviceTrimHere}
 	case f.DiskLow && f.LittleData:
-		return Writes{WritesNoDisk, "the disk is full", "Free up disk space, because trimming streams would not free enough; no restart is needed"}
+		return status{WritesNoDisk, diskIsFull, "Free up disk space, because trimming streams would not free enough; no restart is needed"}
 	case f.DiskLow:
-		return Writes{WritesNoDisk, "the disk is full", "Free up disk space, or trim streams through another node; no restart is needed"}
+		return status{WritesNoDisk, diskIsFull, "Free up disk space, or trim streams through another node; no restart is needed"}
 	case f.StandbyCatchesUp && f.StandbyLag >= lateAfter:
-		return Writes{WritesStart, "this standby is catching up, and is " + Age(f.StandbyLag) + " behind", "Wait for it to finish before you read from it"}
+		return status{WritesStart, "this standby is catching up, and is " + Age(f.StandbyLag) + " behind", "Wait for it to finish before you read from it"}
 	case f.Standby && f.StandbyLag >= standbyLate:
-		return Writes{WritesStandby, "this is a standby, and it is " + Age(f.StandbyLag) + " behind", "Send writes to the primary, and check its archive"}
+		return status{WritesStandby, "this is a standby, and it is " + Age(f.StandbyLag) + " behind", "Send writes to the primary, and check its archive"}
 	case f.Standby:
-		return Writes{WritesStandby, "this is a standby", "Send writes to the primary, or promote this cluster"}
+		return status{WritesStandby, "this is a standby", "Send writes to the primary, or promote this cluster"}
 	case f.ArchiveLate && f.ArchiveCause == stats.ChainMissing:
-		return Writes{WritesArchive, "this cluster's archive is missing from backup-to, so a standby may have been promoted",
+		return status{WritesArchive, "this cluster's archive is missing from backup-to, so a standby may have been promoted",
 			"Restore access to the archive. If no standby was promoted, start a new archive with millrace cluster promote --new-archive"}
 	case f.ArchiveLate && f.ArchiveCause == stats.NoRecoveryPoint:
-		return Writes{WritesArchive, "the partitions did not reach a recovery point for the archive within backup-log-within",
+		return status{WritesArchive, "the partitions did not reach a recovery point for the archive within backup-log-within",
 			"Stop the slow commands listed by SLOWLOG GET, and start any nodes that are down"}
 	case f.ArchiveLate:
-		return Writes{WritesArchive, "the archive lag exceeds backup-log-within", "Restore access to backup-to"}
+		return status{WritesArchive, "the archive lag exceeds backup-log-within", "Restore access to backup-to"}
 	case f.FewDisks:
-		return Writes{WritesFewDisks, "too few nodes can store writes for a quorum", "Free up space on full disks, and start any nodes that are down"}
+		return status{WritesFewDisks, "too few nodes can store writes for a quorum", "Free up space on full disks, and start any nodes that are down"}
 	case f.Running >= lateAfter:
-		return Writes{WritesWait, "a command or script has been running for " + Age(f.Running), "Wait for it to finish; SLOWLOG GET then lists it"}
+		return status{WritesWait, "a command or script has been running for " + Age(f.Running), "Wait for it to finish; SLOWLOG GET then lists it"}
 	case f.Oldest >= lateAfter:
-		return Writes{WritesWait, "writes have been waiting to commit for " + Age(f.Oldest), "Check the nodes for overload, the leader's disk, and the network between the nodes"}
+		return status{WritesWait, "writes have been waiting to commit for " + Age(f.Oldest), "Check the nodes for overload, the leader's disk, and the network between the nodes"}
 	case f.InTransit >= lateAfter:
-		return Writes{WritesWait, "a stalled slot migration has blocked some keys for " + Age(f.InTransit), "Run millrace cluster status for the cause"}
+		return status{WritesWait, "a stalled slot migration has blocked some keys for " + Age(f.InTransit), "Run millrace cluster status for the cause"}
 	case f.NoMemory:
-		return Writes{WritesNoMemory, "maxmemory is reached", "Acknowledge and trim entries, or raise maxmemory"}
+		return status{WritesNoMemory, "maxmemory is reached", "Acknowledge and trim entries, or raise maxmemory"}
 	case f.Paused != "":
-		return Writes{WritesPaused, "CLIENT PAUSE is in effect until " + f.Paused, "CLIENT UNPAUSE ends a WRITE pause; an ALL pause must expire"}
+		return status{WritesPaused, "CLIENT PAUSE is in effect until " + f.Paused, "CLIENT UNPAUSE ends a WRITE pause; an ALL pause must expire"}
 	}
-	return Writes{State: WritesReady}
+	return status{state: WritesReady}
 }
 
-func (f *Facts) stalled() Writes {
-	return Writes{WritesNoDisk, "the disk has not responded for " + Age(f.DiskStill), "Check the disk"}
+func (f *Facts) stalled() status {
+	return status{WritesNoDisk, "the disk has not responded for " + Age(f.DiskStill), "Check the disk"}
 }
 
 // brokenLinks describes in which direction the node is cut off.
@@ -185,10 +206,14 @@ func (w *Writes) Alarms() bool {
 	return w.Refused() && w.State != WritesStart && w.State != WritesStop && w.State != WritesPaused && w.State != WritesStandby
 }
 
-// String describes the status in one or two sentences.
+// String describes the status in a few sentences.
 func (w Writes) String() string {
 	if !w.Refused() {
 		return "Clients can write."
 	}
-	return "Clients cannot write here: " + w.Why + ". " + w.Do + "."
+	text := "Clients cannot write here: " + w.Why + ". " + w.Do + "."
+	if w.ToFree > 0 {
+		text += " Space to free: " + Bytes(w.ToFree+w.ToFree/20) + "." // Bytes rounds down by up to 5%
+	}
+	return text
 }
