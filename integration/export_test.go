@@ -156,7 +156,7 @@ func TestExportAsLines(t *testing.T) {
 		mustDo(t, c, anyOf(strings.Split(line, " "))...)
 	}
 	file := filepath.Join(t.TempDir(), "all.jsonl")
-	if out, err := run(t, "export", "--addr", p.Addr, "--to", file); err != nil || !strings.Contains(out, ": 7 keys") || !strings.Contains(out, "XQ.SET settings: 1") {
+	if out, err := run(t, "export", "--addr", p.Addr, "--to", file); err != nil || !strings.Contains(out, ": 7 keys") || strings.Contains(out, "Omitted") {
 		t.Fatalf("%v: %s", err, out)
 	}
 	got, err := os.ReadFile(file)
@@ -165,7 +165,8 @@ func TestExportAsLines(t *testing.T) {
 	}
 	want, err := os.ReadFile("testdata/export.jsonl")
 	unmarked := strings.NewReplacer(" \t}", "}", "\t }", "}").Replace(string(got))
-	if err != nil || unmarked != string(want) {
+	before, after, hasSettings := strings.Cut(unmarked, `, "settings": ["ACKWAIT", "3600000"]`) // new in 0.5.0
+	if err != nil || !hasSettings || before+after != string(want) {
 		t.Errorf("%v: the file has\n%s", err, got)
 	}
 	for line := range strings.Lines(string(got)) {

@@ -25,17 +25,17 @@ import (
 
 // importCommand holds the flags of the import command.
 type importCommand struct {
-	cmd       *cobra.Command
-	from      string
-	match     string
-	replace   bool
-	dryRun    bool
-	leaveOut  bool
-	source    sourceFlags
-	point     recoveryPoint
-	to        connection
-	settings  *config.Config
-	scheduled *redisimport.Scheduled // scheduled entries of a .jsonl file, or nil
+	cmd      *cobra.Command
+	from     string
+	match    string
+	replace  bool
+	dryRun   bool
+	leaveOut bool
+	source   sourceFlags
+	point    recoveryPoint
+	to       connection
+	settings *config.Config
+	extras   *redisimport.Extras // of a .jsonl file, or nil
 }
 
 func newImport() *cobra.Command {

@@ -48,8 +48,8 @@ func (i *importCommand) file(from io.Reader) error {
 
 // lines imports the JSON lines of an export.
 func (i *importCommand) lines(from io.Reader) error {
-	i.scheduled = new(redisimport.Scheduled)
-	return i.temporary(func(to io.Writer) error { return export.ConvertLines(to, from, i.scheduled.Add) })
+	i.extras = new(redisimport.Extras)
+	return i.temporary(func(to io.Writer) error { return export.ConvertLines(to, from, i.extras.Add) })
 }
 
 // temporary calls write to fill a temporary file, and imports that file.
@@ -73,7 +73,7 @@ func (i *importCommand) withLimits(do func(context.Context, redisimport.Limits, 
 
 // redis imports the files of a Redis. It reads them twice, so that all checks complete before the first key is written.
 func (i *importCommand) redis(files []string, parts []redisimport.Part) error {
-	options := redisimport.FileOptions{Pattern: i.match, Replace: i.replace, DryRun: i.dryRun, Scheduled: i.scheduled}
+	options := redisimport.FileOptions{Pattern: i.match, Replace: i.replace, DryRun: i.dryRun, Extras: i.extras}
 	return i.withLimits(func(ctx context.Context, limits redisimport.Limits, node *redisimport.Node) error {
 		content, err := redisimport.Examine(ctx, parts, i.match, limits)
 		switch {

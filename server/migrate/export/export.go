@@ -53,6 +53,7 @@ const (
 	lostLookahead
 	lostParked
 	lostSharding
+	lostDeadLetterNames
 	lostDeliveries
 	lostShardProducers
 	lostScheduleNames
@@ -64,25 +65,26 @@ const (
 // String describes the category.
 func (l Loss) String() string {
 	return [losses]string{
-		lostLibraries:      "function libraries",
-		lostFieldDeadlines: "hashes that lose their field expiration times",
-		lostCounters:       "streams that lose their entries-added and entries-read counters",
-		lostActiveTimes:    "consumers that lose their last delivery time",
-		lostQueueSettings:  "streams that lose their XQ.SET settings",
-		lostQueues:         "work queues, which become plain consumer groups without retries, ordering or dead letters",
-		lostPauses:         "paused consumer groups, which resume",
-		lostLookahead:      "consumer groups that have delivered out of order, and may deliver those entries again",
-		lostParked:         "parked jobs, which become ordinary pending entries",
-		lostScheduled:      "scheduled entries",
-		lostProducers:      "streams that lose idempotent producer IDs",
-		lostRelease:        fmt.Sprintf("pending entries without a consumer, assigned to consumer %q", releasedTo),
-		lostModes:          "unsharded databases, whose mode must be set again before an import",
-		lostIn88:           "stream fields that are intact for older servers, but crash Redis 8.8 (export with --for 8.8) and Valkey 9.1 (--for valkey-9.1)",
-		lostUsers:          "users",
-		lostSharding:       "topics, which become plain streams",
-		lostDeliveries:     "entries of topics that a consumer group will deliver again",
-		lostShardProducers: "idempotent IDs of topics that exceed IDMP-MAXSIZE or occur in several shards",
-		lostScheduleNames:  "scheduled entries of topics that get a suffix such as #2, because shards share their name",
+		lostLibraries:       "function libraries",
+		lostFieldDeadlines:  "hashes that lose their field expiration times",
+		lostCounters:        "streams that lose their entries-added and entries-read counters",
+		lostActiveTimes:     "consumers that lose their last delivery time",
+		lostQueueSettings:   "streams that lose their XQ.SET settings",
+		lostQueues:          "work queues, which become plain consumer groups without retries, ordering or dead letters",
+		lostPauses:          "paused consumer groups, which resume",
+		lostLookahead:       "consumer groups that have delivered out of order, and may deliver those entries again",
+		lostParked:          "parked jobs, which become ordinary pending entries",
+		lostScheduled:       "scheduled entries",
+		lostProducers:       "streams that lose idempotent producer IDs",
+		lostRelease:         fmt.Sprintf("pending entries without a consumer, assigned to consumer %q", releasedTo),
+		lostModes:           "unsharded databases, whose mode must be set again before an import",
+		lostIn88:            "stream fields that are intact for older servers, but crash Redis 8.8 (export with --for 8.8) and Valkey 9.1 (--for valkey-9.1)",
+		lostUsers:           "users",
+		lostSharding:        "topics, which become plain streams",
+		lostDeadLetterNames: "work queues of topics whose dead-letter stream becomes {name}.dead, because it needs the same hash slot",
+		lostDeliveries:      "entries of topics that a consumer group will deliver again",
+		lostShardProducers:  "idempotent IDs of topics that exceed IDMP-MAXSIZE or occur in several shards",
+		lostScheduleNames:   "scheduled entries of topics that get a suffix such as #2, because shards share their name",
 	}[l]
 }
 
@@ -166,7 +168,6 @@ func (w *Writer) key(db *keyspace.DB, k *keyspace.Key) error {
 		return nil
 	}
 	w.Keys++
-	w.loseQueuesOf(db.Index(), k)
 	return w.format.key(db.Index(), k)
 }
 

@@ -78,7 +78,7 @@ func (l *lines) key(database int, k *keyspace.Key) error {
 		}
 	case keyspace.StreamKind:
 		s, _ := k.Stream()
-		l.stream(l.withoutQueues(s, l.now), entriesOf(s))
+		l.stream(l.withoutQueues(s), settingsOf(s, l.now), entriesOf(s))
 	}
 	_, err := l.to.Write(nil)
 	return err
@@ -86,18 +86,19 @@ func (l *lines) key(database int, k *keyspace.Key) error {
 
 func (l *lines) topic(t *flatTopic) error {
 	l.ofKey = appendMembers(l.ofKey[:0], member{"db", t.Database}, member{"key", t.Name})
-	l.stream(t, t.Entries)
+	l.stream(t, l.flatSettings(t), t.Entries)
 	_, err := l.to.Write(nil)
 	return err
 }
 
-func (l *lines) stream(s stream, entries iter.Seq2[streams.ID, [][]byte]) {
-	l.write("stream", member{"length", s.Len()}, member{"last_id", s.LastID()})
+func (l *lines) stream(s stream, of settings, entries iter.Seq2[streams.ID, [][]byte]) {
+	l.write("stream", member{"length", s.Len()}, member{"last_id", s.LastID()}, options(of.retention))
 	for id, fields := range entries {
 		l.write("entry", member{"id", id}, member{"fields", fields})
 	}
 	s.EachGroup(func(name string, g *groups.Group) bool {
-		l.write("group", member{"group", name}, member{"last_delivered_id", g.LastID()})
+		paused, until := pause(of.groups[name].PausedUntil)
+		l.write("group", member{"group", name}, member{"last_delivered_id", g.LastID()}, options(of.groups[name].Policy), paused, until)
 		g.Ascend(streams.ID{}, func(p groups.Pending) bool {
 			var consumer, delivered member
 			if p.Owner != groups.NoOwner {
@@ -142,6 +143,26 @@ func deadline(name string, ms int64) member {
 	return member{name, ms}
 }
 
+// options returns a member with the options of XQ.SET, or an empty member if there are none. Version
+// 0.4.0 rejects a line with this member, so it cannot import a queue as a plain group.
+func options(words []string) member {
+	if len(words) == 0 {
+		return member{}
+	}
+	return member{"settings", words}
+}
+
+// pause returns the members for a pause. One without an end has no time, which jq would round.
+func pause(end int64) (paused, until member) {
+	if end != 0 {
+		paused = member{"paused", true}
+	}
+	if end != math.MaxInt64 {
+		until = deadline("paused_until", end)
+	}
+	return paused, until
+}
+
 func (l *lines) write(kind string, members ...member) {
 	switch {
 	case l.count == 1:
@@ -171,6 +192,15 @@ func appendValue(b []byte, value any) []byte {
 		return jsonbytes.AppendText(b, v)
 	case string:
 		return jsonbytes.AppendText(b, v)
+	case []string:
+		b = append(b, '[')
+		for i, word := range v {
+			if i > 0 {
+				b = append(b, ", "...)
+			}
+			b = jsonbytes.AppendText(b, word)
+		}
+		return append(b, ']')
 	case [][]byte:
 		return jsonbytes.AppendFields(b, v)
 	case streams.ID:

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/cron"
 	"github.com/millrace-io/millrace/internal/jsonbytes"
 	"github.com/millrace-io/millrace/rdb"
@@ -37,13 +38,14 @@ func trimLine(line []byte) []byte {
 	return bytes.TrimSpace(bytes.TrimPrefix(line, []byte(byteOrderMark)))
 }
 
-// ConvertLines converts the JSON lines of an export to an RDB file for rdb.FileReader. For each scheduled entry it calls schedule
-// with an XQ.SCHEDULE command, which must run after the file was loaded. The command's key is command[1], and schedule may keep it.
+// ConvertLines converts the JSON lines of an export to an RDB file for rdb.FileReader. It calls later with each XQ.SCHEDULE, XQ.SET
+// and XQ.PAUSE command that must run after its key, command[1], was loaded. later may keep the command. The last argument of XQ.PAUSE
+// is not a duration, but the Unix time in ms at which the pause ends, or math.MaxInt64.
 //
 // The lines of a key must be consecutive. ConvertLines holds one key in memory, and a hash of each earlier key's name. Input errors
 // include the line number. After an error the RDB file is incomplete, and rdb.FileReader rejects it at EOF.
-func ConvertLines(w io.Writer, r io.Reader, schedule func(database int, command [][]byte) error) error {
-	c := converter{file: rdb.NewFileWriter(w, rdb.For88), schedule: schedule, done: newNameSet()}
+func ConvertLines(w io.Writer, r io.Reader, later func(database int, command [][]byte) error) error {
+	c := converter{file: rdb.NewFileWriter(w, rdb.For88), later: later, done: newNameSet()}
 	in := bufio.NewScanner(r)
 	in.Buffer(nil, math.MaxInt)
 	unfinished := 0 // a file may be a concatenation of exports
@@ -89,10 +91,10 @@ func atLine(number int, err error) error {
 
 // converter writes each key after reading its last line, because an RDB file stores the element count before the elements.
 type converter struct {
-	file     *rdb.FileWriter
-	schedule func(database int, command [][]byte) error
-	key      *partialKey // nil before the first key
-	done     nameSet     // database and name of each key so far
+	file  *rdb.FileWriter
+	later func(database int, command [][]byte) error
+	key   *partialKey // nil before the first key
+	done  nameSet     // database and name of each key so far
 }
 
 func (c *converter) convert(l *line) error {
@@ -110,8 +112,10 @@ func (c *converter) convert(l *line) error {
 		c.key = newPartialKey(l)
 	}
 	err := c.key.add(l)
-	if err == nil && l.Type == "scheduled" {
-		err = c.schedule(int(l.DB), l.scheduleCommand())
+	for _, command := range l.commands() {
+		if err == nil {
+			err = c.later(int(l.DB), command)
+		}
 	}
 	return atLine(l.number, err)
 }
@@ -153,6 +157,9 @@ type line struct {
 	Group, Consumer, Name, Source        jsonbytes.Text
 	Cron, TZ                             jsonbytes.Text
 	Fields                               jsonbytes.Fields
+	Settings                             words
+	Paused                               bool
+	PausedUntil                          nonNegative `json:"paused_until"`
 	ID                                   *entryID
 	LastID                               *entryID `json:"last_id"`
 	LastDeliveredID                      *entryID `json:"last_delivered_id"`
@@ -170,10 +177,12 @@ func parseLine(text []byte) (*line, error) {
 	d.DisallowUnknownFields()
 	err := d.Decode(l)
 	_, isSyntax := errors.AsType[*json.SyntaxError](err)
-	_, isType := errors.AsType[*json.UnmarshalTypeError](err)
+	wrongType, isType := errors.AsType[*json.UnmarshalTypeError](err)
 	switch {
 	case isSyntax || errors.Is(err, io.ErrUnexpectedEOF):
 		return nil, fmt.Errorf("expected one complete JSON object on each line: %w", err)
+	case isType && strings.EqualFold(wrongType.Field, "paused"):
+		return nil, errors.New(`"paused" must be true or false`)
 	case isType:
 		return nil, errors.New(`expected a JSON object whose "type" is a string`)
 	case err != nil:
@@ -202,7 +211,7 @@ func (l *line) check() error {
 		return fmt.Errorf("a line of type %q requires %q", l.Type, name)
 	}
 	const earliest = 1e11 // 1973 in milliseconds; a lower value is probably in seconds, and would expire the data at once
-	for _, ms := range []nonNegative{l.Expires, l.FieldExpires} {
+	for _, ms := range []nonNegative{l.Expires, l.FieldExpires, l.PausedUntil} {
 		if ms != 0 && ms < earliest {
 			return fmt.Errorf("expiration time %d is not a Unix time in milliseconds", ms)
 		}
@@ -210,7 +219,26 @@ func (l *line) check() error {
 	if l.DB > math.MaxInt32 {
 		return fmt.Errorf("database number %d is out of range", l.DB)
 	}
-	return l.checkCron()
+	return cmp.Or(l.checkCron(), l.checkSettings())
+}
+
+func (l *line) checkSettings() error {
+	switch {
+	case l.Type != "group" && (l.Paused || l.PausedUntil != 0):
+		return errors.New(`only a line of type "group" can be "paused"`)
+	case l.PausedUntil != 0 && !l.Paused:
+		return errors.New(`"paused_until" requires "paused": true`)
+	case len(l.Settings) == 0:
+		return nil
+	case l.Type != "stream" && l.Type != "group":
+		return errors.New(`only a line of type "stream" or "group" can have "settings"`)
+	case l.Type == "stream" && (l.Group != nil || commands.EqualFold(l.Settings[0], "group")):
+		return errors.New(`invalid "settings": those of a group belong in a line of type "group"`)
+	}
+	if err := checkSettings(setCommand(l.Key, l.Group, l.Settings)); err != nil {
+		return fmt.Errorf(`invalid "settings": %s; see the options of XQ.SET`, strings.TrimPrefix(err.Error(), "ERR "))
+	}
+	return nil
 }
 
 func (l *line) checkCron() error {
@@ -243,6 +271,20 @@ func (l *line) missing(required []string) string {
 	return ""
 }
 
+// commands returns the commands for what an RDB file can't represent of the line.
+func (l *line) commands() (all [][][]byte) {
+	if l.Type == "scheduled" {
+		all = append(all, l.scheduleCommand())
+	}
+	if l.Paused {
+		all = append(all, [][]byte{[]byte("XQ.PAUSE"), l.Key, l.Group, fmt.Append(nil, cmp.Or(l.PausedUntil, math.MaxInt64))})
+	}
+	if len(l.Settings) > 0 {
+		all = append(all, setCommand(l.Key, l.Group, l.Settings))
+	}
+	return all
+}
+
 func (l *line) scheduleCommand() [][]byte {
 	command := [][]byte{[]byte("XQ.SCHEDULE"), l.Key, l.Name}
 	at := "AT"
@@ -271,6 +313,21 @@ func (nn *nonNegative) UnmarshalJSON(b []byte) error {
 		return fmt.Errorf("expected an integer of 0 or more, not %.40s", b)
 	}
 	*nn = nonNegative(n)
+	return nil
+}
+
+// words are the options of a command, as strings or numbers.
+type words [][]byte
+
+func (w *words) UnmarshalJSON(b []byte) error {
+	var texts []jsonbytes.Text
+	if json.Unmarshal(b, &texts) != nil || slices.ContainsFunc(texts, func(t jsonbytes.Text) bool { return t == nil }) {
+		return fmt.Errorf(`expected "settings" as an array such as ["ACKWAIT", "30000"], not %.40s`, b)
+	}
+	*w = nil
+	for _, text := range texts {
+		*w = append(*w, text)
+	}
 	return nil
 }
 

@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -85,6 +87,13 @@ func (n *node) load(file string) error {
 		var args []any
 		for _, arg := range command {
 			args = append(args, arg)
+		}
+		if string(command[0]) == "XQ.PAUSE" {
+			until, _ := strconv.ParseInt(string(command[3]), 10, 64)
+			args[3] = fmt.Sprint(until - now)
+			if until == math.MaxInt64 {
+				args = args[:3]
+			}
 		}
 		later = append(later, func() { n.do(database, args...) })
 		return nil
@@ -215,6 +224,13 @@ var wrongLines = map[string]string{
 	`{'type':'scheduled','key':'k','name':'n','cron':'@daily','tz':'Berlin','fields':{'f':'v'}}`: "line 1: unknown time zone",
 	`{'type':'scheduled','key':'k','name':'n','cron':'@daily','every':1000,'fields':{'f':'v'}}`:  `line 1: "cron" cannot be combined`,
 	`{'type':'scheduled','key':'k','name':'n','at':1,'tz':'UTC','fields':{'f':'v'}}`:             `line 1: "tz" requires "cron"`,
+
+	`{'type':'stream','key':'k','last_id':'1-0','settings':['MAXLEN',-1]}`:                 `line 1: invalid "settings": value is not`,
+	`{'type':'stream','key':'k','last_id':'1-0','settings':['GROUP','g']}`:                 `line 1: invalid "settings"`,
+	`{'type':'stream','key':'k','last_id':'1-0','settings':'ACKED'}`:                       `line 1: expected "settings" as an array`,
+	`{'type':'stream','key':'k','last_id':'1-0','paused':true}`:                            `line 1: only a line of type "group"`,
+	`{'type':'string','key':'k','value':'v','settings':['ACKED']}`:                         `line 1: only a line of type "stream" or "group"`,
+	`{'type':'group','key':'k','group':'g','last_delivered_id':'0-0','settings':['RATE']}`: `line 1: invalid "settings"`,
 
 	`{'type':'string','key':'k','value':'a'}|{'type':'string','key':'k','value':'b'}`:                                   "line 2: key \"k\" already has a value in line 1",
 	`{'type':'list','key':'k','value':'a'}|{'type':'set','key':'k','member':'b'}`:                                       `line 2: key "k" is a list in line 1`,

@@ -16,25 +16,16 @@ func (s *plainStream) EachGroup(fn func(string, *groups.Group) bool) {
 	s.StreamValue.EachGroup(func(name string, _ *groups.Group) bool { return fn(name, s.groups[name]) })
 }
 
-// withoutQueues converts a stream, and counts what plain consumer groups can't represent.
-func (r *Report) withoutQueues(s *keyspace.StreamValue, now int64) *plainStream {
+// withoutQueues converts a stream, and counts the groups whose position a single ID can't represent.
+func (r *Report) withoutQueues(s *keyspace.StreamValue) *plainStream {
 	out := &plainStream{s, map[string]*groups.Group{}}
-	hasSettings := s.Retention() != nil
 	s.EachGroup(func(name string, g *groups.Group) bool {
 		plain, repeated := merged.Plain(g, s.Stream)
 		out.groups[name] = plain
-		hasSettings = hasSettings || *g.Policy() != groups.Policy{}
-		r.Losses[lostParked] += g.Parked()
-		if g.Rules().Paused(now) {
-			r.Losses[lostPauses]++
-		}
 		if repeated > 0 {
 			r.Losses[lostLookahead]++
 		}
 		return true
 	})
-	if hasSettings {
-		r.Losses[lostQueueSettings]++
-	}
 	return out
 }

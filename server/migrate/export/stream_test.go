@@ -3,10 +3,13 @@ package export_test
 import (
 	"fmt"
 	"io"
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/server/migrate/export"
 )
 
@@ -33,7 +36,7 @@ func TestExportedQueueResumesAtItsOldestUndeliveredJob(t *testing.T) {
 		{"level 3", 3, "XACK jobs g 1 3", "entries again: 1", ":0 $17 last-delivered-id $3 1-0 $12 entries-read :1 $3 lag :3"},
 		{"level 4", 4, "XACK jobs g 1 3", "entries again: 1", ":0 $17 last-delivered-id $3 1-0 $12 entries-read :1 $3 lag :3"},
 		{"level 5", 5, "XACK jobs g 1 3", "entries again: 1", ":0 $17 last-delivered-id $3 1-0 $12 entries-read :1 $3 lag :3"},
-		{"parked", 5, "XNACK jobs g FATAL IDS 1 1", "ordinary pending entries: 1", ":2 $17 last-delivered-id $3 1-0"},
+		{"parked", 5, "XNACK jobs g FATAL IDS 1 1", "", ":2 $17 last-delivered-id $3 1-0"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			from, to := newNodeAt(t, row.level), newNode(t)
@@ -60,7 +63,7 @@ func TestExportNamesTheQueuesThatLoseTheirSettings(t *testing.T) {
 	for i := range 102 {
 		n.run(fmt.Sprintf("XGROUP CREATE jobs g%03d 0; XQ.SET jobs GROUP g%03[1]d ACKWAIT 1000", i))
 	}
-	w := export.NewWriter(io.Discard, export.Options{Match: "*"}, now)
+	w := export.NewWriter(io.Discard, export.Options{Match: "*", For: rdb.For70}, now)
 	must.OK(t, w.Partition(n.machine.State().View()))
 	must.OK(t, w.Close())
 	lost := strings.Join(w.Lost(), "\n")
@@ -68,5 +71,33 @@ func TestExportNamesTheQueuesThatLoseTheirSettings(t *testing.T) {
 		if !strings.Contains(lost, want) {
 			t.Errorf("the losses lack %q:\n%s", want, lost)
 		}
+	}
+}
+
+func TestLinesKeepQueueSettings(t *testing.T) {
+	from, to := newNode(t), newNode(t)
+	from.run(`XADD jobs 1 k a; XADD jobs 2 k b; XQ.SET jobs MAXLEN 9 MAXBYTES 9000 MAXAGE 9000000000000 ACKED REFUSE 8 REFUSEBYTES 8000;
+		XGROUP CREATE jobs ordered 0; XGROUP CREATE jobs fair 0; XGROUP CREATE jobs parks 0; XGROUP CREATE jobs plain 0;
+		XQ.SET jobs GROUP ordered ACKWAIT 1000 BACKOFF 5 50 DEADLETTER 3 {jobs}.dead ORDERBY k BATCH 2 KEYRATE 1 100 EXPIRE 9000000000000 EXCLUSIVE;
+		XQ.SET jobs GROUP fair ACKWAIT 1000 FAIRBY k KEYLIMIT 2 MAXINFLIGHT 7 RATE 5 100 CONSUMERIDLE 60000 GROUPIDLE 70000;
+		XQ.SET jobs GROUP parks ACKWAIT 1000 PRIORITYBY k FILTER k a* FILTER k *;
+		XREADGROUP GROUP parks c STREAMS jobs >; XNACK jobs parks FATAL IDS 1 1; XQ.PAUSE jobs ordered; XQ.PAUSE jobs plain 5000`)
+	var file strings.Builder
+	w := export.NewWriter(&file, export.Options{Match: "*"}, now)
+	must.OK(t, w.Partition(from.machine.State().View()))
+	must.OK(t, w.Close())
+	if lost := w.Lost(); lost != nil {
+		t.Errorf("lost %q", lost)
+	}
+	must.OK(t, to.load(file.String()))
+	to.run("XREADGROUP GROUP parks c STREAMS jobs >")
+	settings := regexp.MustCompile(`settings \*\d+( \$\d+ [^a-z ]\S*| \$\d+ a?[k*])*|(parked|paused\S*) \S+`)
+	got, want := settings.FindAllString(to.run("XQ.INFO jobs"), -1), settings.FindAllString(from.run("XQ.INFO jobs"), -1)
+	if len(want) < 5 || fmt.Sprint(got) != fmt.Sprint(want) {
+		t.Errorf("got\n%q\nwant\n%q", got, want)
+	}
+	golden, err := os.ReadFile("testdata/settings.jsonl")
+	if err != nil || file.String() != string(golden) {
+		t.Errorf("the export differs from the golden file (%v):\n%s", err, &file)
 	}
 }

@@ -2,7 +2,6 @@ package export
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/idmp"
@@ -33,20 +32,8 @@ func (t *flatTopic) EachGroup(fn func(string, *groups.Group) bool) {
 func (w *Writer) flatten(t *merged.Topic) *flatTopic {
 	flat := &flatTopic{t, t.Groups(), w.producersOf(t), w.scheduledOf(t)}
 	w.Losses[lostSharding]++
-	hasSettings := len(t.Config.Retention) > 0
 	for _, g := range flat.groups {
-		hasSettings = hasSettings || len(g.Settings.Policy) > 0
-		if slices.Contains(g.Settings.Policy, "ACKWAIT") {
-			w.loseQueue(t.Database, t.Name, g.Name)
-		}
 		w.Losses[lostDeliveries] += int(g.Repeated)
-		w.Losses[lostParked] += g.State.Parked()
-		if g.Settings.PausedUntil != 0 {
-			w.Losses[lostPauses]++
-		}
-	}
-	if hasSettings {
-		w.Losses[lostQueueSettings]++
 	}
 	return flat
 }

@@ -1,7 +1,9 @@
 package redisimport
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -12,10 +14,10 @@ import (
 
 // FileOptions select what to import from the files of a Redis.
 type FileOptions struct {
-	Pattern   string // key pattern; * also imports functions and scripts
-	Replace   bool   // overwrite existing keys and libraries
-	DryRun    bool
-	Scheduled *Scheduled // may be nil
+	Pattern string // key pattern; * also imports functions and scripts
+	Replace bool   // overwrite existing keys and libraries
+	DryRun  bool
+	Extras  *Extras // may be nil
 }
 
 // Check returns an error if the node's existing data prevents importing the content that Examine found.
@@ -68,9 +70,7 @@ func (n *Node) CheckTarget(ctx context.Context, parts []Part, o FileOptions) err
 				l.payload = k.AppendPayload(l.payload[:0])
 				c.restore(name, l.payload)
 			}
-			if o.Scheduled.has(k) {
-				c.scheduled(name, o.Scheduled.withCron[dbKey{k.Database, name}])
-			}
+			c.extras(k, o.Extras)
 			return c.err
 		})}
 		if o.Pattern == all {
@@ -114,21 +114,23 @@ func (n *Node) LoadKeys(ctx context.Context, parts []Part, o FileOptions) (writt
 	if err != nil {
 		return 0, err
 	}
-	v := visitor{key: n.eachWanted(ctx, o, func(k *rdb.FileKey, m measured) error { return o.Scheduled.putWith(s.Loader, k, m) })}
+	v := visitor{key: n.eachWanted(ctx, o, func(k *rdb.FileKey, m measured) error { return o.Extras.putWith(s.Loader, k, m) })}
 	if o.Pattern == all {
 		v.afterKeys = func(file *rdb.FileReader) error { return n.loadCode(s.Loader, file) }
 	}
 	_, err = each(parts, v)
+	unconfigured := o.Extras.putHeld(s.Loader)
 	written, failed := s.Finish()
-	if err == nil {
-		err = failed
-	}
-	if err == nil {
+	cause := cmp.Or(err, failed, unconfigured)
+	if cause == nil {
 		return written, nil
 	}
-	err = n.rollBack(err)
+	err = n.rollBack(cause)
 	if !n.shared {
-		written = 0
+		return 0, err
+	}
+	if unconfigured != cause {
+		err = errors.Join(err, unconfigured)
 	}
 	return written, err
 }

@@ -101,16 +101,35 @@ func TestRejectedReplaceChangesNothing(t *testing.T) {
 	if got := n.state(); got != saved {
 		t.Errorf("imported %s, want %s", got, saved)
 	}
-	for _, rules := range []string{"resetkeys ~plain ~jobs ~dead", "-xq.restore"} { // these suffice for 0.4.0
-		n.do("XADD jobs * f live")
-		must.OK(t, n.replace("backup", rules))
-		if got := n.do("XRANGE jobs - +"); !strings.HasSuffix(got, "[f saved]]]\n") {
-			t.Errorf("with %s: imported %s", rules, got)
+	n.rejects("backup", "resetkeys ~plain ~jobs ~dead", `.importing-*": add it`)
+	n.rejects("backup", "-xq.restore", `ACL rule "+xq.restore"`)
+}
+
+func TestLinesRestoreSettings(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "starts the program")
+	n := newTarget(t)
+	n.do(`XQ.SET jobs MAXLEN 5 MAXAGE 9000000; XQ.ALTER jobs GROUP g RATE 3 100 PERSHARD; XQ.PAUSE jobs g 9000000;
+		XGROUP CREATE mail g 0 MKSTREAM; XQ.SET mail GROUP g ACKWAIT 500 DEADLETTER 2 {mail}.x ORDERBY k; XQ.PAUSE mail g`)
+	must.OK(t, n.run("export --to all.jsonl"))
+	n.rejects("all.jsonl --match mail", "-xq.set", "NOPERM")
+	n.rejects("all.jsonl --match mail", "-xq.pause", "NOPERM")
+	n.rejects("all.jsonl --match mail", "resetkeys ~mail", "{mail}.x")
+	n.do("FLUSHALL; XGROUP CREATE mail g 0 MKSTREAM")
+	if err := n.run("import --from all.jsonl"); err == nil || strings.Contains(n.do("XQ.INFO mail"), "ACKWAIT") {
+		t.Errorf("an existing stream was not kept: %v", err)
+	}
+	must.OK(t, n.replace("all.jsonl --match mail", ""))
+	info := n.do("XQ.INFO jobs; XQ.INFO mail")
+	for _, want := range []string{
+		"[MAXLEN 10 MAXAGE 9000000]", "[ACKWAIT 1000 DEADLETTER 3 {jobs}.dead RATE 6 100]", "[ACKWAIT 500 DEADLETTER 2 {mail}.x ORDERBY k]",
+	} {
+		if !strings.Contains(info, want) {
+			t.Errorf("%s is missing from %s", want, info)
 		}
 	}
-	n.do("XADD jobs * f " + strings.Repeat("x", 2<<20))
-	must.OK(t, n.run("backup --fast --to large"))
-	n.rejects("large", "-xq.restore -millrace", "may not fit")
+	if job := n.conn.Do(t.Context(), "XREADGROUP", "GROUP", "g", "c", "STREAMS", "jobs", ">").Val(); job != nil {
+		t.Errorf("the paused group has delivered %v", job)
+	}
 }
 
 func TestRejectedReplaceOfLargeKeysChangesNothing(t *testing.T) {

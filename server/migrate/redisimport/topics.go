@@ -4,10 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
@@ -59,10 +57,37 @@ func (l *Loader) stageTopics(topics []*merged.Topic) (copies []*topicCopy, err e
 }
 
 // mayStage reports whether the user has the permissions to import a topic with its IDs.
-func (l *Loader) mayStage(t *merged.Topic) bool {
+func (l *Loader) mayStage(t *merged.Topic) bool { return l.missingRule(t) == "" }
+
+// missingRule returns an ACL rule that the user lacks for a topic's staging keys, or "".
+func (l *Loader) missingRule(t *merged.Topic) string {
 	key := missingKey(stagingPrefix(t, 0))
 	probes := append(streamProbes(t.Name, key, []byte{}), call{"DEL", key}, call{"PEXPIRE", key, invalid}, call{"XQ.TRIMMED", t.Name})
-	return !slices.ContainsFunc(probes, func(p call) bool { return hasCode(l.do(p...).Err(), "NOPERM") })
+	for _, p := range probes {
+		switch err := l.do(p...).Err(); {
+		case !hasCode(err, "NOPERM"):
+		case isUnavailable(err):
+			return "+" + strings.ToLower(fmt.Sprint(p[0]))
+		case strings.Contains(t.Name, "{"):
+			return "~*" + stagingSuffix + "*"
+		default:
+			return "~" + globEscaper.Replace(t.Name) + stagingSuffix + "*"
+		}
+	}
+	return ""
+}
+
+var globEscaper = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`, " ", "?")
+
+// checkKeepsIDs returns an error if only a permission keeps a topic from being imported with its
+// IDs. A node before version 0.5.0 assigns new IDs in any case.
+func (l *Loader) checkKeepsIDs(t *merged.Topic) error {
+	rule := l.missingRule(t)
+	if rule == "" || hasCode(l.do("XQ.TRIMMED", t.Name).Err(), "ERR unknown command") {
+		return nil
+	}
+	return fmt.Errorf(`topic %.200q keeps its IDs only if it is imported through temporary keys, but the user lacks the ACL rule "%s": add it with ACL SETUSER`,
+		t.Name, rule)
 }
 
 // stagingPrefix returns the start of the name of a shard's staging key.
@@ -275,14 +300,8 @@ func (c *topicCopy) retention() call {
 	return slices.Concat(call{"XQ.SET", c.Name}, toAny(c.Config.Retention), call{"PERSHARD"})
 }
 
-func (c *topicCopy) pauseOf(g merged.Group) (calls []call) {
-	switch left := g.Settings.PausedUntil - time.Now().UnixMilli(); {
-	case g.Settings.PausedUntil == math.MaxInt64:
-		calls = append(calls, call{"XQ.PAUSE", c.Name, g.Name})
-	case left > 0:
-		calls = append(calls, call{"XQ.PAUSE", c.Name, g.Name, left})
-	}
-	return calls
+func (c *topicCopy) pauseOf(g merged.Group) []call {
+	return pauseUntil(c.Name, g.Name, g.Settings.PausedUntil)
 }
 
 // setPolicy applies a group's settings. If another key has the name of its dead-letter topic, it pauses the group instead, which must not
@@ -305,11 +324,7 @@ func (c *topicCopy) describe(to io.Writer) {
 		fmt.Fprintf(to, "Topic %.200q: %d entries.\n", c.Name, c.Len())
 		return
 	}
-	advice := "run millrace cluster upgrade"
-	if c.staged == nil {
-		advice = "grant the user +@stream +@keyspace ~*" + stagingSuffix + "*"
-	}
-	fmt.Fprintf(to, "Topic %.200q: %d entries, with new IDs. To keep the IDs, first %s.\n", c.Name, c.Len(), advice)
+	fmt.Fprintf(to, "Topic %.200q: %d entries, with new IDs. To keep the IDs, first run millrace cluster upgrade.\n", c.Name, c.Len())
 	for _, g := range c.groups {
 		if g.Repeated > 0 {
 			fmt.Fprintf(to, "  Group %.200q may deliver up to %d entries again.\n", g.Name, g.Repeated)

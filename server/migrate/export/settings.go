@@ -1,0 +1,147 @@
+package export
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"sync"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+// settings are the options of XQ.SET and the pauses of a stream and its groups.
+type settings struct {
+	retention []string
+	groups    map[string]topic.GroupSettings
+}
+
+// settingsOf returns the settings of a plain stream. Package commands formats settings only for a
+// topic's definition, so they are copied to an empty one.
+func settingsOf(s *keyspace.StreamValue, now int64) settings {
+	out := settings{groups: map[string]topic.GroupSettings{}}
+	var names []topic.GroupVersions
+	s.EachGroup(func(name string, g *groups.Group) bool {
+		if *g.Policy() != (groups.Policy{}) || g.Rules().Paused(now) {
+			names = append(names, topic.GroupVersions{Name: name})
+		}
+		return true
+	})
+	if names == nil && s.Retention() == nil {
+		return out
+	}
+	definition := keyspace.New(1).DB(0).PutStream([]byte("settings"))
+	definition.SetRetention(s.Retention())
+	for _, v := range names {
+		g, empty := s.Group([]byte(v.Name)), groups.New(s.LastID(), 0)
+		empty.SetPolicy(*g.Policy())
+		empty.EnableRules().Pause(g.Rules().PausedUntil())
+		definition.CreateGroup([]byte(v.Name), empty)
+	}
+	definition.SetDefinition(&topic.Definition{Groups: names})
+	return settingsIn(commands.TopicConfig(definition, now))
+}
+
+func settingsIn(c *topic.Config) settings {
+	out := settings{c.Retention, map[string]topic.GroupSettings{}}
+	for i, v := range c.Groups {
+		out.groups[v.Name] = c.Settings[i]
+	}
+	return out
+}
+
+// loseSettings counts the settings of a stream, for a format that has none.
+func (r *Report) loseSettings(database int, key string, s stream, of settings) {
+	hasSettings := len(of.retention) > 0
+	s.EachGroup(func(name string, g *groups.Group) bool {
+		hasSettings = hasSettings || len(of.groups[name].Policy) > 0
+		if slices.Contains(of.groups[name].Policy, "ACKWAIT") {
+			r.loseQueue(database, key, name)
+		}
+		if of.groups[name].PausedUntil != 0 {
+			r.Losses[lostPauses]++
+		}
+		r.Losses[lostParked] += g.Parked()
+		return true
+	})
+	if hasSettings {
+		r.Losses[lostQueueSettings]++
+	}
+}
+
+// flatSettings returns the settings with which one stream behaves like all shards of a topic.
+func (r *Report) flatSettings(t *flatTopic) settings {
+	out := settingsIn(t.Config)
+	out.retention = forAllShards(out.retention, t.Config.Shards)
+	for _, g := range t.groups {
+		flat := g.Settings
+		flat.Policy = forAllShards(flat.Policy, t.Config.Shards)
+		renamed := useOwnSlot(flat.Policy, t.Name)
+		if checkSettings(setCommand([]byte(t.Name), []byte(g.Name), bytesOf(flat.Policy))) != nil {
+			flat.Policy = nil // no other key can have the hash tag of a name such as a}b
+			r.loseQueue(t.Database, t.Name, g.Name)
+		} else if renamed {
+			r.Losses[lostDeadLetterNames]++
+		}
+		out.groups[g.Name] = flat
+	}
+	return out
+}
+
+// forAllShards returns a copy of the options in which the limits for one shard are multiplied.
+func forAllShards(words []string, shards int) []string {
+	const maxCount = 1_000_000_000 // the largest MAXINFLIGHT or RATE
+	words = slices.Clone(words)
+	for _, option := range overview.Options(words) {
+		most := int64(math.MaxInt64)
+		switch option[0] {
+		case "MAXLEN", "MAXBYTES", "REFUSE", "REFUSEBYTES":
+		case "MAXINFLIGHT", "RATE":
+			most = maxCount
+		default:
+			continue
+		}
+		n, _ := strconv.ParseInt(option[1], 10, 64) // a node has formatted it
+		option[1] = fmt.Sprint(min(n, most/int64(shards)) * int64(shards))
+	}
+	return words
+}
+
+// useOwnSlot replaces a dead-letter topic in another hash slot, which a plain stream cannot use.
+func useOwnSlot(policy []string, key string) (renamed bool) {
+	for _, option := range overview.Options(policy) {
+		if option[0] == "DEADLETTER" && keyspace.Slot([]byte(option[2])) != keyspace.Slot([]byte(key)) {
+			option[2] = overview.DeadLetterName(overview.Text(key))
+			return true
+		}
+	}
+	return false
+}
+
+// setCommand returns the XQ.SET for a group, or for the stream if group is nil.
+func setCommand(key, group []byte, options [][]byte) [][]byte {
+	command := [][]byte{[]byte("XQ.SET"), key}
+	if group != nil {
+		command = append(command, []byte("GROUP"), group)
+	}
+	return append(command, options...)
+}
+
+// checkSettings validates an XQ.SET with the parser of a node.
+func checkSettings(command [][]byte) error {
+	return commandTable().Named(command).Check(command)
+}
+
+var commandTable = sync.OnceValue(control.NewTable)
+
+func bytesOf(words []string) (all [][]byte) {
+	for _, word := range words {
+		all = append(all, []byte(word))
+	}
+	return all
+}

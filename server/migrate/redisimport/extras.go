@@ -1,0 +1,134 @@
+package redisimport
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/rdb"
+)
+
+// Extras holds what an RDB file can't represent of an export: scheduled entries, settings and pauses.
+type Extras struct {
+	byStream map[dbKey][]command
+	table    *commands.Table
+	// held are the XQ.SET commands with a dead-letter stream, of the keys written so far. They run
+	// after the last key: an earlier dead letter would block that stream's import, or be overwritten.
+	held []command
+}
+
+// Add stores a command of export.ConvertLines.
+func (e *Extras) Add(database int, args [][]byte) error {
+	if e.byStream == nil {
+		e.byStream = map[dbKey][]command{}
+		e.table = control.NewTable()
+	}
+	stream := dbKey{database, string(args[1])}
+	e.byStream[stream] = append(e.byStream[stream], newCommand(database, args))
+	return nil
+}
+
+// of returns the commands for a key. e may be nil.
+func (e *Extras) of(k *rdb.FileKey) []command {
+	if e == nil {
+		return nil
+	}
+	return e.byStream[dbKey{k.Database, string(k.Name)}]
+}
+
+// putWith writes a key and then its extras, unless the node keeps an existing key of that name. e may be nil.
+func (e *Extras) putWith(l *Loader, k *rdb.FileKey, m measured) error {
+	extras := e.of(k)
+	if extras == nil {
+		return l.putKey(k, m)
+	}
+	if skip, err := l.keepsExisting(k.Database, string(k.Name)); skip || err != nil {
+		return err
+	}
+	if err := l.putKey(k, m); err != nil {
+		return err
+	}
+	if err := l.wait(); err != nil { // after a rejected key, the extras would go to the existing one
+		return err
+	}
+	for _, c := range extras {
+		send := []call{c.call()}
+		switch {
+		case e.deadLetterStream(c) != nil:
+			e.held = append(e.held, c)
+			continue
+		case c.name == "XQ.PAUSE":
+			until, _ := strconv.ParseInt(string(c.args[3]), 10, 64) // ConvertLines has formatted it
+			send = pauseUntil(string(c.args[1]), string(c.args[2]), until)
+		}
+		for _, one := range send {
+			if err := l.send(one, nil); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// putHeld sends the held commands. It must also run after a failure, for the keys that were written.
+// e may be nil.
+func (e *Extras) putHeld(l *Loader) error {
+	if e == nil {
+		return nil
+	}
+	for i, c := range e.held {
+		err := l.use(c.database)
+		if err == nil {
+			err = l.do(c.call()...).Err()
+		}
+		if err != nil {
+			return fmt.Errorf("%d work queues, such as group %.200q of %.200q, lack their settings (%w): repeat the import with --replace to overwrite them",
+				len(e.held)-i, c.args[3], c.args[1], err)
+		}
+	}
+	return nil
+}
+
+// deadLetterStream returns the dead-letter stream that an XQ.SET names, or nil.
+func (e *Extras) deadLetterStream(c command) []byte {
+	if c.name != "XQ.SET" {
+		return nil
+	}
+	if keys := e.table.Named(c.args).FindKeys(c.args); keys != nil {
+		return c.args[keys[1]]
+	}
+	return nil
+}
+
+// pauseUntil returns the command, if any, that pauses a group until a Unix time in ms.
+func pauseUntil(key, group string, until int64) (calls []call) {
+	const longest = 30 * 24 * time.Hour // the clock of this machine may lag behind the node's
+	switch left := until - time.Now().UnixMilli(); {
+	case until == math.MaxInt64:
+		calls = append(calls, call{"XQ.PAUSE", key, group})
+	case left > 0:
+		calls = append(calls, call{"XQ.PAUSE", key, group, min(left, longest.Milliseconds())})
+	}
+	return calls
+}
+
+// extras checks the commands of putWith and putHeld.
+func (c *targetCheck) extras(k *rdb.FileKey, all *Extras) {
+	name, extras := string(k.Name), all.of(k)
+	isScheduled := func(e command) bool { return e.name == "XQ.SCHEDULE" }
+	if slices.ContainsFunc(extras, isScheduled) {
+		c.scheduled(name, slices.ContainsFunc(extras, func(e command) bool { return isScheduled(e) && e.word(3) == "CRON" }))
+	}
+	for _, e := range extras {
+		if !isScheduled(e) {
+			c.probe(name, append(e.call(), invalid))
+		}
+		if dead := all.deadLetterStream(e); dead != nil {
+			c.probe(name, call{"XQ.SET", dead, invalid})
+		}
+	}
+}
