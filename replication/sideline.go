@@ -30,3 +30,7 @@ func (p *Partition) Sideline(nodes []uint64, own Fault) {
 		p.term.failFrom(time.Now().Add(bypassedFor))
 	}
 }
+
+// YieldTo sets the voters that should win an election rather than this node, which then campaigns late
+// (see raftshim/yield.go). It keeps the slice.
+func (p *Partition) YieldTo(nodes []uint64) { p.group.links.YieldTo(nodes) }

@@ -96,6 +96,9 @@ func (sh *Shim) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args
 	if sh.mayNotCampaign() {
 		return errBehind
 	}
+	if !sh.yield(args) {
+		return errYielded
+	}
 	err := sh.Transport.RequestPreVote(id, target, args, resp)
 	for err == nil && !resp.Granted && resp.Term <= args.Term && sh.asksAgain(args) {
 		*resp = raft.RequestPreVoteResponse{}

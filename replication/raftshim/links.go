@@ -18,10 +18,11 @@ type Links struct {
 	broken    syncx.Signal // the link to some node has gone down, or a node was sidelined
 	sidelined atomic.Pointer[[]uint64]
 
-	mu      sync.Mutex // guards the fields below
-	up      map[uint64]bool
-	changed chan struct{} // closed and replaced to wake the callers of wait
-	stopped bool
+	mu        sync.Mutex // guards the fields below
+	up        map[uint64]bool
+	changed   chan struct{} // closed and replaced to wake the callers of wait
+	stopped   bool
+	preferred []uint64 // see YieldTo
 }
 
 // Init must be called before any other method.
@@ -49,7 +50,7 @@ func (l *Links) Wake() {
 	l.wakeLocked()
 }
 
-// nextChange returns a channel that is closed by the next call of Set, Wake or stop.
+// nextChange returns a channel that is closed by the next call of Set, Wake or stop, or change by YieldTo.
 func (l *Links) nextChange() <-chan struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()

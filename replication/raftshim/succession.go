@@ -66,6 +66,11 @@ func (sh *Shim) asksAgain(r *raft.RequestPreVoteRequest) bool {
 		return false
 	case <-time.After(time.Duration(others) * sh.opts.ElectionTimeout / turnsInTimeout):
 	}
+	return sh.campaigns(r)
+}
+
+// campaigns reports whether the election of a pre-vote request is still to come.
+func (sh *Shim) campaigns(r *raft.RequestPreVoteRequest) bool {
 	return sh.raft.State() == raft.Candidate && sh.raft.CurrentTerm() < r.Term
 }
 

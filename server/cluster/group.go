@@ -33,6 +33,7 @@ type Group interface {
 	Receive(from replication.Origin, body []byte)
 	Linked(peer uint64, up bool)
 	Sideline(nodes []uint64, own replication.Fault)
+	YieldTo(nodes []uint64)
 }
 
 // group is a Group and the state of its reconciler. All fields but wake and stop belong to the goroutine

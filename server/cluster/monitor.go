@@ -123,6 +123,7 @@ func (m *Monitor) assess(trusted uint64) {
 		voters := votersOf(g.CommittedMembers())
 		sidelined := slices.DeleteFunc(slices.Clone(voters), func(node uint64) bool { return !now.Sidelined(node, voters) })
 		g.Sideline(sidelined, ownFault(now.Assessment, in.Self, g, voters))
+		g.YieldTo(now.PreferredTo(in.Self, voters))
 	}
 	if !sameConditions(before.Assessment, now.Assessment) {
 		m.c.wake()

@@ -11,7 +11,7 @@
 //   - A leader that has Successors works, but others would serve more nodes, or serve them faster.
 //     It transfers its leadership.
 //   - Only Sound nodes receive leadership for balance. A disk or a link that has recovered stays on
-//     probation for a while.
+//     probation for a while. In an election, its node yields to the Sound ones (PreferredTo).
 //
 // Invariants:
 //

@@ -164,6 +164,32 @@ func TestFlappingNodeNeverReceivesLeadership(t *testing.T) {
 	}
 }
 
+func TestWhoYieldsInAnElection(t *testing.T) {
+	const s = time.Second
+	recovered := func(ids ...uint64) *world { return newWorld(3).disk(100*ms, ids...).pass(s).heal().pass(10 * s) }
+	for _, row := range []struct {
+		name string
+		w    *world
+		want []uint64
+	}{
+		{"healthy", newWorld(3), nil},
+		{"healthy, and the first to lose the leader", newWorld(3).links(0, 1, 3).pass(s), nil},
+		{"healthy beside a dead leader", newWorld(3).links(0, 3, 1, 2).pass(s), nil},
+		{"on probation", recovered(1), []uint64{2, 3}},
+		{"slow disk", newWorld(3).disk(100*ms, 1).pass(s), []uint64{2, 3}},
+		{"after the probation", recovered(1).pass(40 * s), nil},
+		{"another node is on probation", recovered(2), nil},
+	} {
+		if got := row.w.PreferredTo(1, row.w.in.Nodes); !slices.Equal(got, row.want) {
+			t.Errorf("%s: node 1 yields to %v, want %v", row.name, got, row.want)
+		}
+	}
+	w := recovered(1).links(0, 3, 1, 2).pass(500 * ms)
+	if got := w.PreferredTo(1, w.in.Nodes); !slices.Contains(got, 2) {
+		t.Errorf("on probation beside a dead leader: node 1 yields to %v", got)
+	}
+}
+
 // The model tries every subset of the nodes for a quorum that has working disks and is connected.
 func TestHealthyQuorumKeepsALeader(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

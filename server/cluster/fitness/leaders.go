@@ -166,6 +166,18 @@ func (a Assessment) Sound(id uint64) bool {
 	return n.writes() && n.cost == cost{}
 }
 
+// PreferredTo returns the voters that should win an election rather than a node that is on probation,
+// has a slow disk or has a flapping link. It returns none while only others reach one of the voters:
+// the link to a leader that has just failed briefly counts against the first node that notices.
+func (a Assessment) PreferredTo(id uint64, voters []uint64) []uint64 {
+	c := a.Nodes[id].cost
+	lost := func(v uint64) bool { return v != id && a.Nodes[v].servable && !a.Links[PairOf(id, v)].responsive }
+	if c[probations]+c[slowDisk]+c[flappingLinks] == 0 || slices.ContainsFunc(voters, lost) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(voters), func(v uint64) bool { return !a.Sound(v) })
+}
+
 // Faulty reports whether a node has a fault now, while other nodes could do its work.
 func (a Assessment) Faulty(id uint64) bool {
 	if a.Sound(id) {
