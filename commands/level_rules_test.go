@@ -32,6 +32,8 @@ func TestCorrectedRulesWaitForTheirLevel(t *testing.T) {
 			"XNACK s g FATAL IDS 1 1-0; XREADGROUP GROUP h c STREAMS {s}d >; XNACK {s}d h FATAL IDS 1 1700000000000-0; XLEN s", ":4", ":3", 3},
 		{"BITOP XOR of one string", "SET a abc; BITOP XOR to a; GET to", "\x00\x00\x00", "abc", 3},
 		{"ZREMRANGEBYLEX of members with different scores", "ZADD z 1 c 2 a; ZREMRANGEBYLEX z [c +; ZRANGE z 0 -1", "*0", "a", 3},
+		{"XQ.ALTER of a missing group", "XQ.ALTER s GROUP g ACKWAIT 1000 BATCH 2", "NOGROUP", "BATCH needs ORDERBY", 5},
+		{"XQ.ALTER of a missing stream", "XQ.ALTER missing MAXLEN -1", "no such key", "MAXLEN is 0 or more", 5},
 	} {
 		from := max(row.from, 2)
 		for level, want := range map[uint32]string{from - 1: row.was, from: row.since} {

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,8 +13,8 @@ import (
 var xqAlter = Parsed(Command{
 	Name: "xq.alter", Syntax: "XQ.ALTER key [GROUP group] [setting ...] [UNSET name [name ...]]",
 	Summary: "Changes the named settings of a stream or a consumer group, and keeps the others.",
-	Differences: "It accepts the settings of XQ.SET. `UNSET` comes last, and turns settings off. The given FILTER options replace all " +
-		"earlier ones. If the result is not a valid combination, nothing changes. For a group, it needs read permission on the stream.",
+	Differences: "It accepts the settings of XQ.SET. `UNSET` comes last. FILTER replaces all earlier filters. Invalid settings change " +
+		"nothing; with ACKWAIT, they are reported before NOGROUP. For a group, it needs read permission on the stream.",
 	Since: "0.4.0", Group: "queue", Complexity: "O(1)",
 	Level:     levelRules,
 	Arguments: slices.Concat(settingsArguments, []Argument{{Name: "name", Type: "string", Token: "UNSET", Optional: true, Multiple: true}}),
@@ -88,13 +89,33 @@ func runXQAlter(c *Call, a alteration) error {
 	case err != nil:
 		return err
 	case s == nil:
-		return ErrNoSuchKey
+		return cmp.Or(a.checkWithoutTarget(c), ErrNoSuchKey)
 	case !setsGroup(c.Args):
 		return setRetention(c, a.applyTo(retentionArgs(s.Retention())))
 	case s.Group(c.Args[3]) == nil:
-		return noSuchGroup(c.Args[1], c.Args[3])
+		return cmp.Or(a.checkWithoutTarget(c), noSuchGroup(c.Args[1], c.Args[3]))
 	}
 	return setPolicy(c, slices.Concat(c.Args[:a.first], a.applyTo(policyArgs(s.Group(c.Args[3]).Policy()))))
+}
+
+// checkWithoutTarget validates the settings for a missing stream or group, so that a client can check
+// them before it creates one. Settings with ACKWAIT must be valid for a new group. Others are likely
+// meant for a queue whose name is misspelled, so only their values count, and not their combination.
+func (a *alteration) checkWithoutTarget(c *Call) (err error) {
+	if c.BelowLevel(levelQueues) {
+		return nil
+	}
+	options := slices.Concat(a.set...)
+	if setsGroup(c.Args) {
+		_, err = policyOf(c, slices.Concat(c.Args[:a.first], options))
+	} else {
+		_, err = parseRetention(options)
+	}
+	complete := slices.ContainsFunc(a.set, func(option [][]byte) bool { return EqualFold(option[0], "ackwait") })
+	if complete || errors.Is(err, ErrNotInteger) || errors.Is(err, ErrSyntax) {
+		return err
+	}
+	return nil
 }
 
 // applyTo returns the options of XQ.SET for the altered settings.

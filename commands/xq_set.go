@@ -113,11 +113,19 @@ func runXQSet(c *Call) error {
 	return setPolicy(c, c.Args)
 }
 
+// policyOf is like parseQueueSet, but accepts a topic whose dead-letter topic is in another slot.
+func policyOf(c *Call, args [][]byte) (groupPolicy, error) {
+	p, err := parseQueueSet(args)
+	if errors.Is(err, ErrCrossSlot) && c.DB.TopicKey(c.Args[1]) != nil {
+		return p, nil
+	}
+	return p, err
+}
+
 // setPolicy configures a group by the arguments of an XQ.SET.
 func setPolicy(c *Call, args [][]byte) error {
-	p, err := parseQueueSet(args)
-	betweenTopics := errors.Is(err, ErrCrossSlot) && c.DB.TopicKey(c.Args[1]) != nil
-	if err != nil && !betweenTopics {
+	p, err := policyOf(c, args)
+	if err != nil {
 		return err
 	}
 	k, s, err := c.streamToChange(c.Args[1])

@@ -59,6 +59,15 @@ func TestTopicWakesWorkersAfterASeek(t *testing.T) {
 	})
 }
 
+func TestAlterValidatesSettingsOfAMissingGroupOfATopic(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		c.expect(t, `
+			XQ.ALTER t GROUP missing ACKWAIT 1000 BATCH 2 => BATCH needs ORDERBY
+			XQ.ALTER t GROUP missing ACKWAIT 1000 DEADLETTER 1 dead => ^NOGROUP
+			EXISTS dead => ^0$`)
+	})
+}
+
 func TestQueueSettingsRespectMaxMemory(t *testing.T) {
 	onTopic(t, func(t *testing.T, _ *process, c *client) {
 		name := strings.Repeat("x", 1000)
