@@ -25,7 +25,7 @@ export const GROUP_SETTINGS = ['ackWait', 'maxAttempts', 'deadLetter', 'backoff'
 
 const DEFAULT_ACK_WAIT = 30_000
 
-/** A group that does not exist. The server checks permissions before it looks for one. */
+/** A group that does not exist. The server checks permissions and settings before it reports that. */
 const MISSING_GROUP = 'millrace-settings-check'
 
 /** The number of values after a setting's name in XQ.INFO, where it is not 1. */
@@ -38,7 +38,6 @@ export class Group {
   ackWait = DEFAULT_ACK_WAIT
   #orderBy?: Buffer
   #exclusive = false
-  #created = false // by this worker, which has not set it up yet
   readonly #named: GroupSettings
   readonly #words: string[]
 
@@ -54,12 +53,21 @@ export class Group {
 
   /** Creates the group if necessary, and sends the settings that the program has named. */
   async setUp(connection: Connection): Promise<void> {
+    let created = false
     try {
-      await this.#checkPermissions(connection)
-      await this.#join(connection)
-      this.#created = false
+      let info = await this.#info(connection).catch(ignoreMissing)
+      if (!info) {
+        created = await this.#create(connection)
+        info = await this.#info(connection)
+      }
+      const words = this.#changes(info.settings, info.used)
+      if (words.length > 0) {
+        await connection.send(['XQ.ALTER', this.stream, 'GROUP', this.name, ...words])
+      }
+      created = false
+      await this.refresh(connection)
     } catch (error) {
-      if (this.#created && isFatal(error) && !await this.#undoCreate(connection).catch(() => false)) {
+      if (created && isFatal(error)) { // below feature level 5, the server checks no values in advance
         const left = `group "${this.name}" of "${this.stream}" was created without its settings`
         throw new Error(`${textOf(error)}; ${left}: correct them, or delete the group`, { cause: error })
       }
@@ -67,44 +75,23 @@ export class Group {
     }
   }
 
-  /** Runs before the group is created, because a worker need not be allowed to delete it. */
-  async #checkPermissions(connection: Connection): Promise<void> {
-    const { maxAttempts, deadLetter } = this.#named
-    const words = deadLetter ? [...this.#words, 'DEADLETTER', String(maxAttempts), deadLetter] : this.#words
-    if (words.length > 0) {
-      await connection.send(['XQ.ALTER', this.stream, 'GROUP', MISSING_GROUP, ...words]).catch((error: unknown) => {
-        if (codeOf(error) !== 'NOGROUP' && textOf(error) !== 'ERR no such key') {
-          throw error
-        }
-      })
-    }
-  }
-
-  /** Deletes the group unless another client uses it. Returns whether no plain group remains. */
-  async #undoCreate(connection: Connection): Promise<boolean> {
-    const { settings, used, consumers } = await this.#info(connection)
-    const abandoned = settings.size === 0 && !used && consumers === 0
-    if (abandoned) {
-      await connection.send(['XGROUP', 'DESTROY', this.stream, this.name])
-    }
-    return abandoned || settings.size > 0
-  }
-
-  async #join(connection: Connection): Promise<void> {
-    let denied: unknown
+  /** Creates the group if the server accepts its settings. Returns false if another client was first. */
+  async #create(connection: Connection): Promise<boolean> {
+    const words = this.#changes(new Map(), false)
+    await connection.send(['XQ.ALTER', this.stream, 'GROUP', MISSING_GROUP, ...words]).catch(ignoreMissing)
     try {
       await connection.send(['XGROUP', 'CREATE', this.stream, this.name, '0', 'MKSTREAM'])
-      this.#created = true
+      return true
     } catch (error) {
-      if (codeOf(error) === 'NOPERM') {
-        denied = error
-      } else if (codeOf(error) !== 'BUSYGROUP') {
+      if (codeOf(error) !== 'BUSYGROUP') {
         throw error
       }
+      return false
     }
-    const { settings, used } = await this.#info(connection).catch((error: unknown) => {
-      throw ['NOGROUP', 'ERR'].includes(codeOf(error)) ? denied ?? error : error
-    })
+  }
+
+  /** Returns the words of XQ.ALTER for a group that has these settings. */
+  #changes(settings: Map<string, Buffer[]>, used: boolean): (string | Buffer)[] {
     const { ackWait, maxAttempts, deadLetter, exclusive } = this.#named
     const words: (string | Buffer)[] = [...this.#words]
     if (ackWait === undefined && !settings.has('ACKWAIT')) {
@@ -122,10 +109,7 @@ export class Group {
     if (exclusive !== undefined) {
       words.push(...exclusive ? ['EXCLUSIVE'] : ['UNSET', 'EXCLUSIVE'])
     }
-    if (words.length > 0) {
-      await connection.send(['XQ.ALTER', this.stream, 'GROUP', this.name, ...words])
-    }
-    await this.refresh(connection)
+    return words
   }
 
   async refresh(connection: Connection): Promise<void> {
@@ -159,7 +143,13 @@ export class Group {
       settings.set(name, words.splice(0, VALUES[name] ?? 1) as Buffer[])
     }
     const used = field(group, 'deliveries') !== 0 || field(group, 'pending') !== 0
-    return { settings, used, consumers: field(group, 'consumers') }
+    return { settings, used }
+  }
+}
+
+function ignoreMissing(error: unknown): undefined {
+  if (codeOf(error) !== 'NOGROUP' && textOf(error) !== 'ERR no such key') {
+    throw error
   }
 }
 

@@ -210,18 +210,18 @@ describe('Worker', concurrently, () => {
     }
   })
 
-  test('leaves no group if its settings are rejected, or reports that it has', async t => {
+  test('leaves no group if its settings are rejected', async t => {
     await send('ACL', 'SETUSER', 'limited', 'on', '>secret', '~rejected*', '+@all', '-xgroup|destroy')
     const url = `redis://limited:secret@${server.address}`
-    for (const [name, options, message, groups] of [
-      ['rejected1', { batch: 2 }, /^ERR(?!.*was created)/, 0],
-      ['rejected2', { maxAttempts: 2, deadLetter: 'dlq' }, /^CROSSSLOT/, 0],
-      ['rejected3', { url, maxAttempts: 2, deadLetter: '{rejected3}.dead' }, /^NOPERM/, 0],
-      ['rejected4', { url, batch: 2 }, /^ERR.*"workers" of "rejected4" was created without/, 1],
+    for (const [name, options, message] of [
+      ['rejected1', { batch: 2 }, /^ERR BATCH needs ORDERBY$/],
+      ['rejected2', { maxAttempts: 2, deadLetter: 'dlq' }, /^CROSSSLOT/],
+      ['rejected3', { url, maxAttempts: 2 }, /^NOPERM/],
+      ['rejected4', { url, batch: 2 }, /^ERR BATCH needs ORDERBY$/],
     ]) {
       await send('XADD', name, '*', 'n', '1')
       await assert.rejects(startWorker(t, name, options).worker.closed, { message })
-      assert.equal((await send('XINFO', 'GROUPS', name)).length, groups, name)
+      assert.equal((await send('XINFO', 'GROUPS', name)).length, 0, name)
     }
   })
 

@@ -80,19 +80,19 @@ def proxy_that_drops_a_reply(before_drop=lambda: None):
 
 
 class RejectionTest(unittest.TestCase):
-    def test_rejected_settings_leave_no_group_or_report_it(self):
+    def test_rejected_settings_leave_no_group(self):
         db.execute_command("ACL", "SETUSER", "limited", "on", ">secret", "~rejected*", "+@all", "-xgroup|destroy")
         limited = f"redis://limited:secret@127.0.0.1:{port}"
-        for name, options, message, groups in [
-            ("rejected1", {"batch": 2}, "^(?!.*was created).*BATCH", 0),
-            ("rejected2", {"max_attempts": 2, "dead_letter": "dlq"}, "slot|tag", 0),
-            ("rejected3", {"url": limited, "max_attempts": 2, "dead_letter": "{rejected3}.dead"}, "permission", 0),
-            ("rejected4", {"url": limited, "batch": 2}, "'workers' of 'rejected4' was created without", 1),
+        for name, options, message in [
+            ("rejected1", {"batch": 2}, "^BATCH needs ORDERBY$"),
+            ("rejected2", {"max_attempts": 2, "dead_letter": "dlq"}, "slot|tag"),
+            ("rejected3", {"url": limited, "max_attempts": 2}, "permission"),
+            ("rejected4", {"url": limited, "batch": 2}, "^BATCH needs ORDERBY$"),
         ]:
             db.xadd(name, {"n": 1})
             with self.assertRaisesRegex(redis.ResponseError, message):
                 millrace.Worker(name, print, **{"url": url} | options).run()
-            self.assertEqual(len(db.xinfo_groups(name)), groups, name)
+            self.assertEqual(db.xinfo_groups(name), [], name)
         with self.assertRaisesRegex(ValueError, "ack_wait must be from 0.1 seconds"):
             millrace.Worker("rejected5", print, url=url, ack_wait=0.03)
 

@@ -11,7 +11,7 @@ import (
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
-// missingGroup is a group that does not exist. A node checks permissions before it looks for one.
+// missingGroup is a group that does not exist. A node checks permissions and settings first.
 const missingGroup = "millrace-settings-check"
 
 // checkNewStream rejects settings before their stream is created. Deleting it afterwards could
@@ -29,12 +29,9 @@ func (a *Admin) checkNewGroup(ctx context.Context, stream, group string, setting
 	if err != nil || settings.IsEmpty() {
 		return err
 	}
-	info, infoErr := a.Do(ctx, "XQ.INFO", stream).Result()
-	isTopic := redisconn.FieldsOf(info).Int("shards") > 0
-	mayBeTopic := isTopic || client.IsUnavailable(infoErr)
-	err = settings.check(isTopic, stream, "GROUP", group)
-	if err != nil && !(mayBeTopic && client.HasCode(err, "CROSSSLOT")) { // a topic's DLQ may have any name
-		return explainDeadLetterKey(err, stream, next)
+	err = settings.check(false, stream, "GROUP", group)
+	if err != nil && !client.HasCode(err, "CROSSSLOT") { // only the node knows whether the stream is a topic
+		return err
 	}
 	return unlessMissing(a.alterGroup(ctx, stream, missingGroup, settings, next))
 }
@@ -47,7 +44,7 @@ func unlessMissing(err error) error {
 }
 
 // check validates the settings of a new stream or group with the parser of XQ.SET. XQ.ALTER checks
-// values only if its target exists.
+// a missing target only from feature level 5, and combinations only with ACKWAIT.
 func (s *Settings) check(isTopic bool, target ...string) error {
 	for _, option := range topic.PerShardOptions[overview.Text]() {
 		if _, has := overview.Option(s.Set, option); has && isTopic && !s.PerShard {

@@ -15,7 +15,7 @@ from ._job import MAX_DELAY_MS, Duration, Job, check, check_count, check_name, d
 
 BLOCK_MS = 500  # also the time that a shutdown can take to begin
 DEFAULT_ACK_WAIT_MS = 30_000
-MISSING_GROUP = "millrace-settings-check"  # the server checks permissions before it looks for a group
+MISSING_GROUP = "millrace-settings-check"  # the server checks permissions and settings before it reports NOGROUP
 
 # Settings have one argument, except for these.
 _ARGUMENTS = {b"EXCLUSIVE": 0, b"PERSHARD": 0, b"BACKOFF": 2, b"DEADLETTER": 2, b"FILTER": 2, b"RATE": 2, b"KEYRATE": 2}
@@ -23,6 +23,10 @@ _ARGUMENTS = {b"EXCLUSIVE": 0, b"PERSHARD": 0, b"BACKOFF": 2, b"DEADLETTER": 2, 
 
 def _pairs(words: list[Any]) -> dict[Any, Any]:
     return dict(zip(words[::2], words[1::2], strict=True))
+
+
+def _is_missing(error: redis.ResponseError) -> bool:
+    return code(error) == "NOGROUP" or str(error) == "no such key"
 
 
 class Settings:
@@ -58,10 +62,6 @@ class Settings:
             check(isinstance(exclusive, bool), "exclusive", "a boolean", exclusive)
             self._options += ["EXCLUSIVE"] if exclusive else ["UNSET", "EXCLUSIVE"]
 
-    def named_options(self) -> Command:
-        """Returns the options of XQ.ALTER that do not depend on the group's current settings."""
-        return self.options(self._dead_letter) if self._dead_letter else self._options
-
     def options(self, current_dead_letter: str) -> Command:
         """Returns the options of XQ.ALTER."""
         if self._max_attempts is None:
@@ -83,7 +83,6 @@ class Group:
         self._rules = Link(url, sentinel, size=1)  # XQ.INFO waits for every shard of a topic
         has_hash_tag = re.match(r"[^{]*\{[^}]+\}", stream)
         self._dead_letter = f"{stream}.dead" if has_hash_tag else f"{{{stream}}}.dead"
-        self._created = False  # by this worker, which has not set it up yet
         self.ack_wait = 0.0
         self.order_by: str | None = None
         self.sequential = False  # all jobs are in one order
@@ -93,62 +92,51 @@ class Group:
 
     async def join(self) -> None:
         """Creates the group if it is missing, and sets the named settings."""
+        created = False
         try:
-            await self._check_permissions()
-            await self._join()
-            self._created = False
+            try:
+                is_new = await self.load_rules()
+            except redis.ResponseError as error:
+                if not _is_missing(error):
+                    raise
+                created = await self._create()
+                is_new = await self.load_rules()
+            if not self.ack_wait and not self._settings.names_ack_wait and not is_new:
+                raise ValueError(f"group {self._name!r} of {self._stream!r} is not a work queue: pass ack_wait")
+            if options := self._changes(is_queue=self.ack_wait > 0):
+                await self._reads.call(["XQ.ALTER", self._stream, "GROUP", self._name, *options])
+                created = False
+                await self.load_rules()
         except redis.ResponseError as error:
             name_key(error, self._stream)
-            if self._created and not is_transient(error) and not await self._undo_create():
+            if created and not is_transient(error):  # below feature level 5, the server checks no values in advance
                 left = f"group {self._name!r} of {self._stream!r} was created without its settings"
                 error.args = (f"{error}; {left}: correct them, or delete the group",)
             raise
 
-    async def _check_permissions(self) -> None:
-        """Runs before the group is created, because a worker need not be allowed to delete it."""
+    async def _create(self) -> bool:
+        """Creates the group if the server accepts its settings. Returns False if another client was first."""
         try:
-            if options := self._settings.named_options():
-                await self._reads.call(["XQ.ALTER", self._stream, "GROUP", MISSING_GROUP, *options])
+            await self._reads.call(["XQ.ALTER", self._stream, "GROUP", MISSING_GROUP, *self._changes(is_queue=False)])
         except redis.ResponseError as error:
-            if code(error) != "NOGROUP" and str(error) != "no such key":
+            if not _is_missing(error):
                 raise
-
-    async def _undo_create(self) -> bool:
-        """Deletes the group unless another client uses it. Returns whether no plain group remains."""
-        try:
-            info = await self._info()
-            if not info[b"settings"]:
-                if info[b"consumers"] or info[b"deliveries"]:
-                    return False
-                await self._reads.call(["XGROUP", "DESTROY", self._stream, self._name])
-        except redis.RedisError:
-            return False
-        self._created = False
-        return True
-
-    async def _info(self) -> dict[bytes, Any]:
-        return _pairs(_pairs(await self._rules.call(["XQ.INFO", self._stream, self._name]))[b"groups"][0])
-
-    async def _join(self) -> None:
         try:
             await self._reads.call(["XGROUP", "CREATE", self._stream, self._name, 0, "MKSTREAM"])
-            self._created = True
         except redis.ResponseError as error:
-            if code(error) not in {"BUSYGROUP", "NOPERM"}:
+            if code(error) != "BUSYGROUP":
                 raise
-        is_new = await self.load_rules()
-        settings = self._settings.options(self._dead_letter)
-        if not self.ack_wait and not self._settings.names_ack_wait:
-            if not is_new:
-                raise ValueError(f"group {self._name!r} of {self._stream!r} is not a work queue: pass ack_wait")
-            settings = ["ACKWAIT", DEFAULT_ACK_WAIT_MS, *settings]
-        if settings:
-            await self._reads.call(["XQ.ALTER", self._stream, "GROUP", self._name, *settings])
-            await self.load_rules()
+            return False
+        return True
+
+    def _changes(self, is_queue: bool) -> Command:
+        """Returns the options of XQ.ALTER."""
+        options = self._settings.options(self._dead_letter)
+        return options if is_queue or self._settings.names_ack_wait else ["ACKWAIT", DEFAULT_ACK_WAIT_MS, *options]
 
     async def load_rules(self) -> bool:
         """Reads the settings that concern a worker. Returns whether the group has never delivered a job."""
-        info = await self._info()
+        info = _pairs(_pairs(await self._rules.call(["XQ.INFO", self._stream, self._name]))[b"groups"][0])
         words = iter(info[b"settings"])
         settings = {name: [next(words) for _ in range(_ARGUMENTS.get(name, 1))] for name in words}
         self.ack_wait = int(settings.get(b"ACKWAIT", [0])[0]) / 1000
