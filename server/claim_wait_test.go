@@ -114,7 +114,7 @@ func TestClaimWakesOneForEachEntry(t *testing.T) {
 }
 
 // Two consumers wait for the same entry with different idle times. The one with the shorter time
-// gets the entry first. The other goes on waiting, and gets it after its own time.
+// gets the entry first. The other keeps waiting, and gets it after its own time.
 func TestClaimsOfDifferentIdleTimes(t *testing.T) {
 	t.Parallel()
 	p := start(t, newDisk())

@@ -8,7 +8,6 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/syncx"
-	"github.com/millrace-io/millrace/server/cluster/fitness"
 	"github.com/millrace-io/millrace/server/cluster/membership"
 	"github.com/millrace-io/millrace/server/observe/diagnostics"
 	"github.com/millrace-io/millrace/server/observe/overview"
@@ -84,6 +83,7 @@ func (n *Node) makeOverview() *overview.Report {
 	if n.membership == nil {
 		self := n.ownOverview()
 		r.Nodes = []overview.Node{self}
+		r.SetFaults(n.standaloneFaults())
 		for i := range n.partitions.All() {
 			r.Leaders = append(r.Leaders, overview.Leader{Partition: i, Node: self.ID, Behind: map[string]uint64{}})
 		}
@@ -108,9 +108,6 @@ func (n *Node) ownOverview() overview.Node {
 	o.ID, o.Addr, o.Self, o.Events = commands.NodeID(n.start.origin.Node).String(), n.addrs.first(), true, n.diagnostics.Lines()
 	o.Overruled = n.latest.overruled.Get(n.overruled, n.latest.overdue)
 	o.HTTP, o.DiskFull = n.http.addr(), n.recorder.DiskFull()
-	if n.membership == nil && f.DiskStall >= stalledAfter { // in a cluster, the assessment decides
-		o.DiskFault = overview.DiskFault{Condition: fitness.Stalled, Latency: f.DiskStall.Seconds()}
-	}
 	o.CrossSlot = n.diagnostics.CrossSlot.Recent()
 	if m := n.ownImport(); m != nil {
 		o.Import = m.Brief()

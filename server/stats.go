@@ -81,9 +81,17 @@ func (n *Node) clusterStats() stats.Cluster {
 	f := control.ClusterStats(n.cluster)
 	if n.membership != nil {
 		f.Faults = n.membership.Observer.Faults()
-	} else if stall := n.disk.StalledFor(); stall >= stalledAfter {
+	} else {
+		f.Faults = n.standaloneFaults()
+	}
+	return f
+}
+
+// standaloneFaults reports a stalled disk. In a cluster, the assessment does that.
+func (n *Node) standaloneFaults() (f stats.Faults) {
+	if stall := n.disk.StalledFor(); stall >= stalledAfter {
 		self := stats.NodeName{ID: commands.NodeID(n.start.origin.Node).String(), Addr: n.addrs.first()}
-		f.Faults.Disks = []stats.DiskFault{{Node: self, Condition: string(fitness.Stalled), Latency: stall}}
+		f.Disks = []stats.DiskFault{{Node: self, Condition: string(fitness.Stalled), Latency: stall}}
 	}
 	return f
 }

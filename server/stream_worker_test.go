@@ -120,7 +120,7 @@ func (w *worker) exchange(c *client) bool {
 }
 
 // check compares the server with the twin. The first least steps must have happened, and further
-// ones may have. The worker goes on from the state that the server has.
+// ones may have. The worker continues from the server's state.
 func (w *worker) check(t testing.TB, c *client, least int) {
 	t.Helper()
 	s := look(t, c, w.key)
@@ -158,7 +158,7 @@ func (w *worker) history() string {
 	return b.String()
 }
 
-// settle makes the server's state the one from which the worker goes on.
+// settle makes the server's state the one from which the worker continues.
 func (w *worker) settle(state *twin, ids map[*added]string) {
 	w.twin, w.steps, w.acked, w.ids = state, nil, 0, nil
 	for _, e := range state.added {
