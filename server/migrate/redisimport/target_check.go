@@ -236,14 +236,11 @@ func (c *targetCheck) topic(t *merged.Topic) {
 	if all := t.Scheduled(); len(all) > 0 {
 		c.scheduled(name, slices.ContainsFunc(all, func(e scheduled.Entry) bool { return e.Cron != nil }))
 	}
-	c.wait()
-	if c.err == nil && !c.unrestricted {
-		c.err = c.node.checkKeepsIDs(t)
-	}
 	if c.space != nil {
 		for s := range t.Shards {
 			c.space.needed.add(keySize{entries: s.EntryBytes()})
 		}
+		c.wait()
 		if c.err == nil && c.node.do("XLEN", name).Val() != int64(0) && !c.node.mayStage(t) {
 			c.space.unstaged = name
 		}

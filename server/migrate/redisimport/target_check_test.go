@@ -101,8 +101,16 @@ func TestRejectedReplaceChangesNothing(t *testing.T) {
 	if got := n.state(); got != saved {
 		t.Errorf("imported %s, want %s", got, saved)
 	}
-	n.rejects("backup", "resetkeys ~plain ~jobs ~dead", `.importing-*": add it`)
-	n.rejects("backup", "-xq.restore", `ACL rule "+xq.restore"`)
+	for _, rules := range []string{"resetkeys ~plain ~jobs ~dead", "-xq.restore"} { // these suffice for 0.4.0
+		n.do("XADD jobs * f live")
+		must.OK(t, n.replace("backup", rules))
+		if got := n.do("XRANGE jobs - +"); !strings.HasSuffix(got, "[f saved]]]\n") {
+			t.Errorf("with %s: imported %s", rules, got)
+		}
+	}
+	n.do("XADD jobs * f " + strings.Repeat("x", 2<<20))
+	must.OK(t, n.run("backup --fast --to large"))
+	n.rejects("large", "-xq.restore -millrace", "may not fit")
 }
 
 func TestLinesRestoreSettings(t *testing.T) {

@@ -57,37 +57,10 @@ func (l *Loader) stageTopics(topics []*merged.Topic) (copies []*topicCopy, err e
 }
 
 // mayStage reports whether the user has the permissions to import a topic with its IDs.
-func (l *Loader) mayStage(t *merged.Topic) bool { return l.missingRule(t) == "" }
-
-// missingRule returns an ACL rule that the user lacks for a topic's staging keys, or "".
-func (l *Loader) missingRule(t *merged.Topic) string {
+func (l *Loader) mayStage(t *merged.Topic) bool {
 	key := missingKey(stagingPrefix(t, 0))
 	probes := append(streamProbes(t.Name, key, []byte{}), call{"DEL", key}, call{"PEXPIRE", key, invalid}, call{"XQ.TRIMMED", t.Name})
-	for _, p := range probes {
-		switch err := l.do(p...).Err(); {
-		case !hasCode(err, "NOPERM"):
-		case isUnavailable(err):
-			return "+" + strings.ToLower(fmt.Sprint(p[0]))
-		case strings.Contains(t.Name, "{"):
-			return "~*" + stagingSuffix + "*"
-		default:
-			return "~" + globEscaper.Replace(t.Name) + stagingSuffix + "*"
-		}
-	}
-	return ""
-}
-
-var globEscaper = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`, " ", "?")
-
-// checkKeepsIDs returns an error if only a permission keeps a topic from being imported with its
-// IDs. A node before version 0.5.0 assigns new IDs in any case.
-func (l *Loader) checkKeepsIDs(t *merged.Topic) error {
-	rule := l.missingRule(t)
-	if rule == "" || hasCode(l.do("XQ.TRIMMED", t.Name).Err(), "ERR unknown command") {
-		return nil
-	}
-	return fmt.Errorf(`topic %.200q keeps its IDs only if it is imported through temporary keys, but the user lacks the ACL rule "%s": add it with ACL SETUSER`,
-		t.Name, rule)
+	return !slices.ContainsFunc(probes, func(p call) bool { return hasCode(l.do(p...).Err(), "NOPERM") })
 }
 
 // stagingPrefix returns the start of the name of a shard's staging key.
@@ -324,7 +297,11 @@ func (c *topicCopy) describe(to io.Writer) {
 		fmt.Fprintf(to, "Topic %.200q: %d entries.\n", c.Name, c.Len())
 		return
 	}
-	fmt.Fprintf(to, "Topic %.200q: %d entries, with new IDs. To keep the IDs, first run millrace cluster upgrade.\n", c.Name, c.Len())
+	advice := "run millrace cluster upgrade"
+	if c.staged == nil {
+		advice = "grant the user +@stream +@keyspace ~*" + stagingSuffix + "*"
+	}
+	fmt.Fprintf(to, "Topic %.200q: %d entries, with new IDs. To keep the IDs, first %s.\n", c.Name, c.Len(), advice)
 	for _, g := range c.groups {
 		if g.Repeated > 0 {
 			fmt.Fprintf(to, "  Group %.200q may deliver up to %d entries again.\n", g.Name, g.Repeated)
