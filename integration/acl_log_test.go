@@ -35,7 +35,7 @@ func TestACLLogAgainstRedis(t *testing.T) {
 // playACLLog reads the log after AUTH bad, AUTH joe, HELLO joe, AUTH bad.
 func playACLLog(t *testing.T, raw rawConn, newFields bool) {
 	t.Helper()
-	c := redis.NewClient(&redis.Options{Addr: raw.RemoteAddr().String(), Password: "pw", Protocol: 2, PoolSize: 1})
+	c := patientClient(&redis.Options{Addr: raw.RemoteAddr().String(), Password: "pw", Protocol: 2, PoolSize: 1})
 	defer c.Close()
 	log := mustDo(t, c, "ACL", "LOG")
 	want := []map[string]string{
@@ -91,10 +91,10 @@ func TestACLLogOfScriptsAgainstRedis(t *testing.T) {
 
 func playDeniedScripts(t *testing.T, addr string) {
 	t.Helper()
-	c := redis.NewClient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1})
+	c := patientClient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1})
 	defer c.Close()
 	mustDo(t, c, "ACL", "SETUSER", "ann", "on", ">pw", "~mine*", "&mine", "+@all", "-incr")
-	ann := redis.NewClient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1, Username: "ann", Password: "pw", DisableIdentity: true})
+	ann := patientClient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1, Username: "ann", Password: "pw", DisableIdentity: true})
 	defer ann.Close()
 	mustDo(t, ann, "PING")
 	mustDo(t, c, "ACL", "LOG", "RESET")

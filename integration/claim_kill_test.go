@@ -22,7 +22,7 @@ func TestKillWhileAClientWaitsToClaim(t *testing.T) {
 	cut := make(chan error, 1)
 	go func() {
 		// This client does not reconnect after the kill.
-		alone := redis.NewClient(&redis.Options{Addr: p.Addr, MaxRetries: -1})
+		alone := patientClient(&redis.Options{Addr: p.Addr, MaxRetries: -1})
 		defer alone.Close()
 		cut <- alone.XReadGroup(t.Context(), args).Err()
 	}()

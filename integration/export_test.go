@@ -26,7 +26,7 @@ func TestExportToARedis(t *testing.T) {
 	t.Parallel()
 	baseDir := t.TempDir()
 	p := serve(t, filepath.Join(baseDir, "d"))
-	c := redis.NewClient(&redis.Options{Addr: p.Addr, Protocol: 2, PoolSize: 1})
+	c := patientClient(&redis.Options{Addr: p.Addr, Protocol: 2, PoolSize: 1})
 	defer c.Close()
 	growAtRandom(t, c, c, rand.New(rand.NewPCG(startSeed(t), 0)))
 	fillRedis(t, c)
@@ -45,7 +45,7 @@ func TestExportToARedis(t *testing.T) {
 			t.Errorf("%q is missing: %v\n%s", want, err, out)
 		}
 	}
-	old := redis.NewClient(&redis.Options{Addr: redistest.Start(t, "--dir", baseDir), Protocol: 2, PoolSize: 1})
+	old := patientClient(&redis.Options{Addr: redistest.Start(t, "--dir", baseDir), Protocol: 2, PoolSize: 1})
 	defer old.Close()
 	sameAnswers(t, old, c, "DBSIZE", "GET number", "XRANGE s - +", "XLEN s", "XINFO GROUPS s", "XPENDING s g0", "XPENDING s g1", "XREADGROUP GROUP g1 c1 STREAMS s 0")
 	if got := mustDo(t, old, "XPENDING", "released", "g", "-", "+", "9").([]any)[0].([]any); got[1] != "released" || got[3] != int64(1) {

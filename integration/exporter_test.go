@@ -51,7 +51,7 @@ func TestRedisExporter(t *testing.T) {
 func compareExporter(t *testing.T, program string) (p *process, has []string) {
 	t.Helper()
 	p = serve(t, t.TempDir())
-	c := redis.NewClient(&redis.Options{Addr: redistest.Start(t)})
+	c := patientClient(&redis.Options{Addr: redistest.Start(t)})
 	t.Cleanup(func() { c.Close() })
 	for _, to := range []redis.UniversalClient{c, p.client()} {
 		for _, command := range [][]any{

@@ -176,7 +176,7 @@ func TestMoveARunningRedis(t *testing.T) {
 					t.Errorf("%s was counted %s times, and has %d elements", key, count, len(all))
 				}
 			}
-			bob := redis.NewClient(&redis.Options{Addr: p.Addr, Username: "bob", Password: "secret"})
+			bob := patientClient(&redis.Options{Addr: p.Addr, Username: "bob", Password: "secret"})
 			defer bob.Close()
 			if err := bob.Ping(t.Context()).Err(); err != nil {
 				t.Errorf("bob did not come along: %v", err)
@@ -198,7 +198,7 @@ func TestImportASecuredFullRedis(t *testing.T) {
 	_, port, _ := net.SplitHostPort(secure)
 	addr := redistest.Start(t, "--repl-diskless-sync-delay", "0", "--tls-port", port, "--tls-cert-file", ca.Path("old.pem"), "--tls-key-file", ca.Path("old.key"),
 		"--tls-ca-cert-file", ca.Path("ca.pem"))
-	old, p := redis.NewClient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1}), serve(t, t.TempDir())
+	old, p := patientClient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1}), serve(t, t.TempDir())
 	defer old.Close()
 	fillRedis(t, old)
 	mustDo(t, old, "ACL", "SETUSER", "ann", "on", ">pw", "(~a:* +get)", "(~b:* +set)")
@@ -327,7 +327,7 @@ func startTalking(t *testing.T, cmd *exec.Cmd) (io.Writer, *talk) {
 func TestImportAnAOF(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	old, p := redis.NewClient(&redis.Options{Addr: redistest.Start(t, "--appendonly", "yes", "--appendfsync", "always", "--dir", dir)}), serve(t, t.TempDir(), "--partitions", "3")
+	old, p := patientClient(&redis.Options{Addr: redistest.Start(t, "--appendonly", "yes", "--appendfsync", "always", "--dir", dir)}), serve(t, t.TempDir(), "--partitions", "3")
 	t.Cleanup(func() { _ = old.Close() })
 	fillRedis(t, old)
 	mustDo(t, old, "EVAL", "redis.call('SET', 'short', 'v', 'PX', 1) return redis.call('PERSIST', 'short')", 0) // keys do not expire during a script
@@ -357,7 +357,7 @@ type consoleImport struct {
 func beginConsoleImport(t *testing.T, p *process, flags ...string) *consoleImport {
 	t.Helper()
 	m := &consoleImport{addr: redistest.Start(t, "--repl-diskless-sync-delay", "0", "--requirepass", "sesame")}
-	m.old = redis.NewClient(&redis.Options{Addr: m.addr, Password: "sesame", ClientName: "checkout", MaxRetries: -1})
+	m.old = patientClient(&redis.Options{Addr: m.addr, Password: "sesame", ClientName: "checkout", MaxRetries: -1})
 	t.Cleanup(func() { _ = m.old.Close() })
 	fillRedis(t, m.old)
 	m.cmd = exec.CommandContext(t.Context(), node.Program(t), append([]string{"import", "--from", "redis://:sesame@" + m.addr, "--addr", p.Addr}, flags...)...)

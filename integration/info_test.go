@@ -98,7 +98,7 @@ func TestInfoCountsAgainstRedis(t *testing.T) {
 
 func playCounts(t *testing.T, addr string) {
 	t.Helper()
-	c := redis.NewClient(&redis.Options{Addr: addr, PoolSize: 1, Protocol: 2, DisableIdentity: true, MaxRetries: -1})
+	c := patientClient(&redis.Options{Addr: addr, PoolSize: 1, Protocol: 2, DisableIdentity: true, MaxRetries: -1})
 	defer c.Close()
 	mustDo(t, c, "CONFIG", "RESETSTAT")
 	raw := dialRaw(t, addr)

@@ -27,7 +27,7 @@ func TestJobsComeAlongFromRedis(t *testing.T) {
 		t.Fatal("the page does not show how to copy the keys")
 	}
 	old, p := redistest.Start(t), serve(t, t.TempDir())
-	from, to := redis.NewClient(&redis.Options{Addr: old}), p.client()
+	from, to := patientClient(&redis.Options{Addr: old}), p.client()
 	mustDo(t, from, "RPUSH", "bull:mail:wait", 1, 2)
 	mustDo(t, from, "HSET", "bull:mail:1", "name", "with a blank")
 	mustDo(t, from, "SET", "a lock", "ann", "EX", 600)

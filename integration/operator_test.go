@@ -16,7 +16,7 @@ import (
 func TestGoRedisOperator(t *testing.T) {
 	t.Parallel()
 	onBoth(t, nil, func(t *testing.T, p *process) {
-		c := redis.NewClient(&redis.Options{Addr: p.Addr})
+		c := patientClient(&redis.Options{Addr: p.Addr})
 		defer c.Close()
 		ctx := t.Context()
 		started, err := c.LastSave(ctx).Result()
@@ -109,7 +109,7 @@ func TestClientKill(t *testing.T) {
 func TestSlowLog(t *testing.T) {
 	t.Parallel()
 	onBoth(t, []string{"--slowlog-log-slower-than", "0", "--slowlog-max-len", "3"}, func(t *testing.T, p *process) {
-		c := redis.NewClient(&redis.Options{Addr: p.Addr, ClientName: "slow", PoolSize: 1})
+		c := patientClient(&redis.Options{Addr: p.Addr, ClientName: "slow", PoolSize: 1})
 		defer c.Close()
 		ctx := context.Background()
 		mustDo(t, c, "SET", "a", strings.Repeat("x", 130))

@@ -92,9 +92,16 @@ func (p *process) ended() {
 	}
 }
 
+// patientClient returns a go-redis client whose timeout suits a busy machine. The default of 5 s
+// would be a timed assertion.
+func patientClient(o *redis.Options) *redis.Client {
+	o.ReadTimeout = patience
+	return redis.NewClient(o)
+}
+
 // client returns a go-redis client that never retries a command.
 func (p *process) client() *redis.Client {
-	c := redis.NewClient(&redis.Options{Addr: p.Addr, MaxRetries: -1, ReadTimeout: patience, PoolSize: 1})
+	c := patientClient(&redis.Options{Addr: p.Addr, MaxRetries: -1, PoolSize: 1})
 	p.t.Cleanup(func() { c.Close() })
 	return c
 }

@@ -19,7 +19,7 @@ func TestGoRedisPubSub(t *testing.T) {
 	onBoth(t, nil, func(t *testing.T, p *process) {
 		for _, protocol := range []int{0, 2} { // 0 selects the default
 			t.Run(fmt.Sprint("protocol=", protocol), func(t *testing.T) {
-				c := redis.NewClient(&redis.Options{Addr: p.Addr, Protocol: protocol})
+				c := patientClient(&redis.Options{Addr: p.Addr, Protocol: protocol})
 				defer c.Close()
 				goRedisRound(t, c)
 			})

@@ -20,11 +20,11 @@ func TestRestoreFromRedis(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	addr := redistest.Start(t)
-	from := redis.NewClient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1})
+	from := patientClient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1})
 	defer from.Close()
 	seed := startSeed(t)
 	onBoth(t, nil, func(t *testing.T, p *process) {
-		to := redis.NewClient(&redis.Options{Addr: p.Addr, Protocol: 2, PoolSize: 1})
+		to := patientClient(&redis.Options{Addr: p.Addr, Protocol: 2, PoolSize: 1})
 		defer to.Close()
 		r := rand.New(rand.NewPCG(seed, 0))
 		for range 10 {

@@ -30,7 +30,7 @@ func TestClientsWithTLS(t *testing.T) {
 	onTLS(t, func(t *testing.T, p *process, ca *certtest.Authority) {
 		shown := []string{"--tls", "--cacert", ca.Path("ca.pem"), "--cert", ca.Path("ann.pem"), "--key", ca.Path("ann.key")}
 		t.Run("go-redis", func(t *testing.T) {
-			c := redis.NewClient(&redis.Options{Addr: p.Addr, TLSConfig: ca.Config("ann")})
+			c := patientClient(&redis.Options{Addr: p.Addr, TLSConfig: ca.Config("ann")})
 			defer c.Close()
 			if got := mustDo(t, c, "ACL", "SETUSER", "ann", "on", "+@all", "~*", "&*"); got != "OK" {
 				t.Error(got)

@@ -51,7 +51,7 @@ func TestUnixSocket(t *testing.T) {
 			m := dialRaw(t, p.Addr)
 			m.write("MONITOR\r\n")
 			m.expect("+OK\r\n", false, false)
-			c := redis.NewClient(&redis.Options{Network: "unix", Addr: path, PoolSize: 1, Protocol: 2, DisableIdentity: true})
+			c := patientClient(&redis.Options{Network: "unix", Addr: path, PoolSize: 1, Protocol: 2, DisableIdentity: true})
 			defer c.Close()
 			mustDo(t, c, "CLIENT", "SETNAME", "local")
 			for field, want := range map[string]string{"addr": path + ":0", "laddr": path + ":0", "flags": "U"} {

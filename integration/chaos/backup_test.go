@@ -94,7 +94,7 @@ func (b *backups) restored(file string) (int64, error) {
 		return 0, err
 	}
 	defer p.Kill()
-	c := redis.NewClient(&redis.Options{Addr: p.Addr})
+	c := redis.NewClient(&redis.Options{Addr: p.Addr, ReadTimeout: patience})
 	defer c.Close()
 	n, err := c.Get(context.Background(), b.counter()).Int64()
 	if err == redis.Nil {

@@ -15,7 +15,7 @@ func TestReleaseReopensItsDataDirs(t *testing.T) {
 		t.Run(k.name, func(t *testing.T) {
 			dir := t.TempDir()
 			nodes := serve(t, dir, k)
-			c := redis.NewClient(&redis.Options{Addr: nodes[0].Addr, MaxRetries: -1})
+			c := redis.NewClient(&redis.Options{Addr: nodes[0].Addr, MaxRetries: -1, ReadTimeout: patience})
 			defer c.Close()
 			fill(t, c, k, readSent(t, release))
 			awaitMaintenance(t, c)

@@ -136,7 +136,7 @@ func snapshots(t *testing.T, nodes []*running) {
 // levelOf returns the level of a node's data directory.
 func levelOf(t *testing.T, addr string) (level uint32) {
 	t.Helper()
-	c := redis.NewClient(&redis.Options{Addr: addr})
+	c := redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: patience})
 	defer c.Close()
 	info, err := c.Info(t.Context(), "server").Result()
 	if err != nil {
@@ -152,7 +152,7 @@ func levelOf(t *testing.T, addr string) (level uint32) {
 // upgrade raises the level of an old data directory.
 func upgrade(t *testing.T, addr string) {
 	t.Helper()
-	c := redis.NewClient(&redis.Options{Addr: addr})
+	c := redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: patience})
 	defer c.Close()
 	if err := c.Do(t.Context(), "MILLRACE", "UPGRADE").Err(); err != nil {
 		t.Fatal(err)
@@ -165,7 +165,7 @@ func upgrade(t *testing.T, addr string) {
 // digest returns the hash of the whole state, after this node has applied everything that was acknowledged on any node.
 func digest(t *testing.T, addr string) string {
 	t.Helper()
-	c := redis.NewClient(&redis.Options{Addr: addr})
+	c := redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: patience})
 	defer c.Close()
 	if err := c.DBSize(t.Context()).Err(); err != nil { // reads from all partitions, and so waits for everything acknowledged
 		t.Fatal(err)

@@ -45,7 +45,7 @@ func write(t *testing.T, release string, k kind) {
 	dir := t.TempDir()
 	nodes := serve(t, dir, k)
 	sent := readSent(t, release)
-	c := redis.NewClient(&redis.Options{Addr: nodes[0].Addr, MaxRetries: -1})
+	c := redis.NewClient(&redis.Options{Addr: nodes[0].Addr, MaxRetries: -1, ReadTimeout: patience})
 	defer c.Close()
 	complete(t, c, sent)
 	fill(t, c, k, sent)
@@ -102,7 +102,7 @@ func kill(nodes []*node.Process) {
 
 // awaitVoters waits until a node sees all nodes of its cluster as running voters.
 func awaitVoters(t *testing.T, addr string, nodes int) {
-	c := redis.NewClient(&redis.Options{Addr: addr})
+	c := redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: patience})
 	defer c.Close()
 	waittest.NoError(t, func() error {
 		rows, err := c.Do(t.Context(), "MILLRACE", "NODES").Slice()
