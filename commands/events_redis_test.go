@@ -222,6 +222,7 @@ func (e *eventCore) dump() []byte {
 }
 
 func TestRandomEventsAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; one goroutine")
 	grammar := keyGrammar
 	grammar.Shapes = slices.DeleteFunc(slices.Clone(grammar.Shapes), func(shape string) bool {
 		return strings.Contains(shape, "EXAT %n") // expires at once in Millrace, and some time later in Redis

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // ruleWalk sends random commands to a machine, and checks each delivery against the model. A replica applies the same log, and is
@@ -19,6 +20,7 @@ type ruleWalk struct {
 }
 
 func TestDeliveryRulesAgreeWithModel(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; one goroutine")
 	rapid.Check(t, func(t *rapid.T) {
 		w := &ruleWalk{leader: &queueMachine{applier: newApplier()}, replica: &queueMachine{applier: newApplier()}}
 		if seed := rapid.Uint64Range(0, 3).Draw(t, "packs"); seed == 1 {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 func (a *applier) statsOptions() commands.StreamOptions {
@@ -52,6 +53,7 @@ func TestMonitoringVisitsOnlyChangedAndShownQueues(t *testing.T) {
 
 // A query with a pattern checks every stream.
 func TestSummariesAgreeWithAScan(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; one goroutine")
 	const queues = 200
 	changes := []string{
 		createQueue, "XADD Q * f v", "XADD Q * f v; XADD Q * f v;" + readQueue, readQueue, "XGROUP SETID Q g $", "DEL Q",

@@ -17,6 +17,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -126,6 +127,7 @@ func (r *spanReplicas) checkCachedStats(later int64) {
 }
 
 func TestSpanReadFindsAllWorkWithAnyIndex(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; one goroutine")
 	table := commandstest.Table()
 	policies := []string{
 		"", "FILTER k 1", "ACKWAIT 900", "ACKWAIT 900 MAXINFLIGHT 1", "ACKWAIT 900 ORDERBY k", "ACKWAIT 900 RATE 1 300",

@@ -87,7 +87,7 @@ func printed(t *testing.T, command string, lines int) (out []string) {
 }
 
 func TestAPIWorkerOfThePage(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "compiles a program")
+	suite.Heavy(t, suite.Trials, "compiles a program")
 	t.Parallel()
 	p := serve(t, t.TempDir())
 	address := func(url string) string { return strings.TrimPrefix(url, "http://") }

@@ -19,7 +19,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
-	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	routes "github.com/millrace-io/millrace/server/web/api"
 	"github.com/millrace-io/millrace/server/web/readtoken"
@@ -251,7 +250,6 @@ func TestFollowEndsWhenItsTokenExpires(t *testing.T) {
 
 // Each node serves a token from millrace token, whether or not it leads the stream's partition.
 func TestTokenWorksOnEveryNode(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "starts a cluster")
 	t.Parallel()
 	cluster := serveCluster(t, "--partitions", "2", "--http-token-key", tokenKey, "--http-token-user", "browser")
 	c := cluster.nodes[0].client()

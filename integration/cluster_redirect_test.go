@@ -11,7 +11,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
-	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -102,7 +101,6 @@ func port(addr string) string { return addr[strings.LastIndex(addr, ":")+1:] }
 
 // With proxy routing, no node presents itself as a Redis Cluster node, and a command may have keys in several slots.
 func TestClusterProxyLooksLikeOneServer(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestClusterAnyNode runs the same goroutines")
 	t.Parallel()
 	c := serveCluster(t, "--partitions", "3")
 	for _, m := range c.nodes {

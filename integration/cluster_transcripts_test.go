@@ -38,7 +38,7 @@ func (followerTarget) Protocols(n int) []wire.Proto { return inTurn(n) }
 
 // Any node accepts any command, so the transcripts also pass on a follower.
 func TestTranscriptsOverFollower(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further topology; TestTranscriptsOverTCP has the same commands")
+	suite.Heavy(t, suite.Trials, "a further topology; TestDifferentialOverFollower compares a follower with Redis")
 	t.Parallel()
 	for _, listener := range listeners {
 		t.Run(listener, variant(listener == "epoll", func(t *testing.T) {

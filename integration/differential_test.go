@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/redistest"
-	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 var differentialCommands = flag.Int("differential-commands", 2000, "how many commands TestDifferential runs on each listener; a hundred times as many with -heavy")
@@ -21,7 +20,6 @@ var differentialCommands = flag.Int("differential-commands", 2000, "how many com
 // arbitrary bytes. Every reply and message must match that of a real Redis. Only one connection sends at a time, so the expected
 // result is deterministic. A failing scenario is minimized and printed as a transcript.
 func TestDifferential(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	redis := redistest.Start(t)
 	for _, listener := range listeners {

@@ -14,7 +14,7 @@ import (
 
 // The dry run fails whenever the real run would, with the same reason, and neither writes anything.
 func TestDryRunAndImportRejectTheSame(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "it starts a Redis and a node for each case")
+	suite.Heavy(t, suite.Trials, "starts a Redis and a node for each case; package redisimport tests the checks")
 	t.Parallel()
 	for _, row := range []struct {
 		name, redis, node, script, reason string
@@ -180,7 +180,6 @@ func TestImportOfCompressedValues(t *testing.T) {
 }
 
 func TestImportOfExportedLines(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestImportFromARedis runs the same goroutines")
 	t.Parallel()
 	source, target := serve(t, t.TempDir()), serve(t, t.TempDir())
 	for _, line := range []string{"SET text v EX 7200", "RPUSH list a b", "XADD jobs 1-1 f v", "XQ.SCHEDULE jobs later IN 3600000 * task bill",

@@ -7,13 +7,10 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // A deleted stream is restored from a backup with all its associated state, while the other keys keep changing.
 func TestImportFromABackup(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestImportFromARedis runs the same goroutines")
 	t.Parallel()
 	baseDir := t.TempDir()
 	p := serve(t, filepath.Join(baseDir, "d"), "--partitions", "3")

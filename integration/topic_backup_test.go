@@ -11,7 +11,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/redistest"
-	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -84,7 +83,6 @@ func mentions(t *testing.T, output any, all ...string) {
 }
 
 func TestToolsTreatATopicAsOneKey(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	dir := t.TempDir()
 	in := func(name string) string { return filepath.Join(dir, name) }
@@ -217,7 +215,6 @@ func TestImportKeepsPendingEntriesAfterTheGroupsPosition(t *testing.T) {
 }
 
 func TestImportContinuesIfADeadLetterNameIsTaken(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestMoveARunningRedis runs the same goroutines")
 	t.Parallel()
 	p := serve(t, t.TempDir())
 	c := plainClient(t, p.Addr)
@@ -240,7 +237,6 @@ func TestImportContinuesIfADeadLetterNameIsTaken(t *testing.T) {
 }
 
 func TestDeletedTopicIsRestoredFromTheArchive(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	location, dir := t.TempDir(), filepath.Join(t.TempDir(), "restored")
 	c := serve(t, t.TempDir(), "--backup-to", location, "--backup-log", "yes", "--partitions", "3", "--enable-debug-command", "local").client()

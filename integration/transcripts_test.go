@@ -26,7 +26,6 @@ func asRedis(args ...string) []string {
 }
 
 func TestTranscriptsOverTCP(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	playOverTCP(t, "--listener", "epoll")
 }
@@ -46,7 +45,7 @@ func playOverTCP(t *testing.T, args ...string) {
 
 // The transcripts contain Redis' replies, so a real Redis must pass them.
 func TestTranscriptsAgainstRedis(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "checks the expectations of another test against Redis")
+	suite.Heavy(t, suite.Trials, "checks the expectations of another test against Redis")
 	t.Parallel()
 	playAgainst(t, redistest.Start(t), transcripts)
 }

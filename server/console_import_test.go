@@ -9,11 +9,13 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // An import reports to one node. The others show its move and take orders for it, and show a user what that user may know.
 func TestConsoleOfAnyNodeHasTheMove(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	nodes, _ := threeNodes(t, onHTTP("auto"))
 	importer := dial(t, nodes[0])

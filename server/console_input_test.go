@@ -9,9 +9,11 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 func TestConsoleCountsWhatASettingDeletes(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	_, c, r := topicConsole(t)
 	for i := range 10 {
 		c.must(t, fmt.Sprintf("XADD s %d f v", i+1))
@@ -53,6 +55,7 @@ func TestConsoleUsesTheTimeZoneOfTheViewer(t *testing.T) {
 
 // An action that deletes has no effect, and claims none, if the user lacks a permission for any part.
 func TestDeniedDeletionChangesNothing(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	_, c, r := topicConsole(t)
 	for _, command := range []string{
 		"XADD open 1 f v", "XADD s 1 f v", "XADD s 2 f v", "XGROUP CREATE s g 0", "XREADGROUP GROUP g ann COUNT 1 STREAMS s >",

@@ -6,10 +6,13 @@ import (
 	"fmt"
 	"net/url"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // The console shows what keys of each type hold, in steps when that is much.
 func TestConsoleShowsEveryType(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	p := start(t, newDisk(), onHTTP("auto"))
 	c := dial(t, p)
 	for i := range 150 {
@@ -41,6 +44,7 @@ func TestConsoleShowsEveryType(t *testing.T) {
 }
 
 func TestConsoleShowsWhatIsOnDisk(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	mem := packed(t)
 	mem.SetLimit(10 << 30)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -76,6 +77,7 @@ func TestConsoleExplainsRejectedRequests(t *testing.T) {
 }
 
 func TestConsoleChangesATopic(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	_, c, r := topicConsole(t)
 	const policy = "XQ.SET t GROUP g ACKWAIT 600000 DEADLETTER 1 dead MAXINFLIGHT 1 PERSHARD"
 	r.shows("/stream?key=t&group=g&wait=600&times=1&dead=dead&most=1", policy)

@@ -178,6 +178,7 @@ func TestNothingOvertakesATransactionThatWaitsForItsPacks(t *testing.T) {
 const inFirstBlock = 5000
 
 func TestDamagedPackIsAnErrorWithItsPlace(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	mem := packed(t)
 	damage(t, mem, firstPacks, inFirstBlock)
@@ -409,6 +410,7 @@ func TestRecoveryWritesThePacksThatTheLogMakes(t *testing.T) {
 }
 
 func TestNodeStartsWithoutAPackFile(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	mem := packed(t)
 	must.OK(t, mem.Rename(firstPacks, "/away"))
@@ -492,6 +494,7 @@ func TestDeletedEntriesFreeTheDisk(t *testing.T) {
 }
 
 func TestBackupHasTheOldEntries(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	p := start(t, packed(t), byHand)
 	c := dial(t, p)

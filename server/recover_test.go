@@ -82,6 +82,7 @@ func TestRecoverGivesTheSameState(t *testing.T) {
 
 // Of several directories the newest log of each partition counts. Two of three nodes have everything that was acknowledged.
 func TestRecoverTakesTheNewestLog(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	nodes, disks := threeNodes(t)
 	c := dial(t, nodes[0])
@@ -122,6 +123,7 @@ func TestRecoverTakesTheNewestLog(t *testing.T) {
 
 // As long as a node runs that makes a majority together with the one of the old directory, nothing is lost.
 func TestRecoverRefusesWhileNothingIsLost(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	ca := certtest.New(t)
 	ca.Sign("node", nil)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/routing"
 )
 
@@ -48,6 +49,7 @@ func TestRepliesOfSeveralPartitions(t *testing.T) {
 }
 
 func TestScanGoesOverAllPartitions(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	c := dial(t, start(t, newDisk(), inPartitions(128)))
 	var sets []string

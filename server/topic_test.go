@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // onTopic runs a test on nodes with one and with four partitions. Each has the topic t with the group g. The values 3, 2, 1 and 0 of its
@@ -111,6 +112,7 @@ func TestTopicRejectsWhatItCannotDo(t *testing.T) {
 }
 
 func TestTopicLimitsWhatItRepeatsForEachShard(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	onTopic(t, func(t *testing.T, _ *process, c *client) {
 		longest := strings.Repeat("x", topic.MaxName)
 		c.expect(t, strings.ReplaceAll(`

@@ -102,7 +102,7 @@ func (w *world) followedWithoutBackups() error {
 
 // The log is retained through a one-hour bucket outage, across snapshots and restarts.
 func TestLogWaitsForTheBucket(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "simulates hours; see TestArchiveUnderFaults")
+	suite.Heavy(t, suite.Trials, "simulates hours; see TestArchiveUnderFaults")
 	eachKind(t, func(w *world) []string {
 		w.archives(nil)
 		s := w.standby("s", 0)

@@ -58,6 +58,7 @@ var grayFailures = []grayFailure{
 // While a quorum has working disks and is connected, it serves every command. The faulty node leads a
 // partition, the meta group, or both.
 func TestQuorumServesBesideAFaultyNode(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "TestEachBugIsFound runs two of its cases with -race")
 	for i, f := range grayFailures {
 		t.Run(f.name, func(t *testing.T) {
 			if f.variant {

@@ -66,7 +66,7 @@ func eachSize(t *testing.T, live func(w *world) []string) {
 
 // Clients observe partition changes only as latency.
 func TestPartitionsChangeUnnoticed(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
+	suite.Heavy(t, suite.Trials, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
 	eachSize(t, func(w *world) []string {
 		w.calm = true
 		found := w.play(func() error {
@@ -96,7 +96,7 @@ func TestPartitionsChangeUnderFaults(t *testing.T) {
 }
 
 func TestWorkQueuesWhilePartitionsChange(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
+	suite.Heavy(t, suite.Trials, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
 	eachSeed(t, 1, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
 			w.grow(4)

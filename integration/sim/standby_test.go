@@ -128,7 +128,7 @@ func TestPromoteWaitsForSilence(t *testing.T) {
 
 // A demotion that cannot write its last file keeps rejecting writes, even across a restart, and can be aborted.
 func TestDemotionWithoutABucket(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further simulation of a takeover; see TestNoSplitBrain")
+	suite.Heavy(t, suite.Trials, "a further simulation of a takeover; see TestNoSplitBrain")
 	eachKind(t, func(w *world) []string {
 		w.archives(nil)
 		defer w.end()

@@ -56,7 +56,7 @@ func (w *world) underFaults(order func() error) error {
 // Clients that follow the primary across switchovers see a single history, even if nodes fail during a switchover and partitions
 // change in between.
 func TestSwitchesLoseNothing(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further simulation of a takeover; see TestNoSplitBrain")
+	suite.Heavy(t, suite.Trials, "a further simulation of a takeover; see TestNoSplitBrain")
 	eachSize(t, func(w *world) []string {
 		w.archives(func(c *config.Config) { c.BackupLogWithin = 30 * time.Second * time.Duration(w.seed%2) })
 		s := w.standby("s", nodes)

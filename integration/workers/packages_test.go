@@ -16,15 +16,13 @@ import (
 
 // Every producer writes the same plain entry, and every reader receives those of all producers.
 func TestWorkersShareJobs(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "starts six programs; TestWorkerScenarios runs each with the same entries")
 	nodeDriver(t)
 	pythonDriver(t)
 	t.Parallel()
 	addr := node.Standalone(t, "--partitions", "2")
 	for _, kind := range kinds {
 		t.Run(kind, func(t *testing.T) {
-			if kind == "topic" {
-				suite.Heavy(t, suite.Trials, "the gate runs it on a stream")
-			}
 			shareJobs(newQueue(t, consume, kind, addr))
 		})
 	}

@@ -155,6 +155,7 @@ func TestOneGrowsToThreeAndFiveWhileItIsWrittenTo(t *testing.T) {
 }
 
 func TestFiveShrinkToOneWhileTheyAreWrittenTo(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestOneGrowsToThreeAndFiveWhileItIsWrittenTo runs the same goroutines")
 	t.Parallel()
 	bubble(t, func(w *world) {
 		w.grow(5)
@@ -259,6 +260,7 @@ func TestForgottenJoinIsRefused(t *testing.T) {
 }
 
 func TestWholeClusterRestarts(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestOneGrowsToThreeAndFiveWhileItIsWrittenTo runs the same goroutines")
 	t.Parallel()
 	bubble(t, func(w *world) {
 		w.grow(3)

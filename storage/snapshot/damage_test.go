@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/storage/snapshot"
 )
 
@@ -184,6 +185,7 @@ func wantRefused(t *testing.T, b []byte) {
 
 // A flipped bit, a changed byte and a truncation are detected at any position.
 func TestDamageOfEveryByte(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; one goroutine")
 	b, _ := image(t)
 	for i := range b {
 		c := bytes.Clone(b)

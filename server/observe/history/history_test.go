@@ -172,7 +172,7 @@ func TestAYearIsKeptAndNoMore(t *testing.T) {
 
 // The size is bounded however many streams are created and deleted, and whatever their values.
 func TestDirectoryIsBounded(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "writes 900,000 samples; TestAYearIsKeptAndNoMore also removes old files")
+	suite.Heavy(t, suite.Trials, "writes 900,000 samples; TestAYearIsKeptAndNoMore also removes old files")
 	disk := vfs.NewMem()
 	h := history.Open(disk, "d")
 	rng := rand.New(rand.NewPCG(1, 1))
