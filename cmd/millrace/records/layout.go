@@ -30,7 +30,7 @@ func (p *parser) detectLayout() (*layout, error) {
 	if p.Format == "tsv" {
 		p.Delimiter = cmp.Or(p.Delimiter, '\t')
 	}
-	declared := p.Format != "" || p.Delimiter != 0 || p.HeaderLine != 0 || p.Quotes != ""
+	declared := p.Format != "" || p.Delimiter != 0 || p.HeaderLine != 0
 	head := peekUntil(p.in, func(head string) bool {
 		head = head[:strings.LastIndexByte(head, '\n')+1]
 		found := p.layouts(head)
@@ -43,6 +43,9 @@ func (p *parser) detectLayout() (*layout, error) {
 	switch {
 	case len(found) == 0 && !declared:
 		return nil, nil
+	case len(found) == 0 && p.Format == "" && strings.TrimSpace(head) != "":
+		return nil, fmt.Errorf("line %d is not a header with several columns: check --delimiter and --header-line, or omit them for JSON "+
+			"and plain text; for a table with one column, pass --format csv", max(p.HeaderLine, 1))
 	case len(found) == 0: // one column
 		return &layout{delimiter: cmp.Or(p.Delimiter, ','), line: max(p.HeaderLine, 1)}, nil
 	case len(found) == 1 && p.HeaderLine != 0:

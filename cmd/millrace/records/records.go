@@ -84,7 +84,7 @@ func (p *parser) read() error {
 	head := peekUntil(p.in, func(head string) bool { return strings.TrimSpace(head) != "" })
 	switch first := strings.TrimSpace(head); {
 	case p.Format == "json", p.Format == "entries":
-	case p.Format != "", p.Delimiter != 0, p.HeaderLine != 0, p.Quotes != "":
+	case p.Format != "", p.Delimiter != 0, p.HeaderLine != 0:
 		return p.readTable()
 	case first != "" && first[0] != '{' && first[0] != '[':
 		return p.readTable()

@@ -81,6 +81,13 @@ func TestInputIsReadOrRejectedWithItsCause(t *testing.T) {
 		{input: "a\tb\n0\t0\n1\t\"x\n2\t5\"\n", want: "2:a|0|b|0 lines 3 to 4: *--quotes*"},
 		{input: "a\tb\n1\t\"x\n" + strings.Repeat("2\t"+strings.Repeat("y", 1<<19)+"\n", 3) + "3\t5\"", want: `2:a|1|b|"x 3:* 6:a|3|b|5"`},
 
+		{records.Options{Quotes: "keep"}, "{\"a\":1}\n{\"a\":2}\n", "1:a|1 2:a|2"},
+		{records.Options{Quotes: "csv"}, "one\ntwo\n", "1:data|one 2:data|two"},
+		{records.Options{Delimiter: '\t'}, "{\"a\":1}\n{\"a\":2}\n", "line 1 *--format csv*"},
+		{records.Options{HeaderLine: 1}, "one\ntwo\n", "line 1 *--format csv*"},
+		{records.Options{Format: "csv", HeaderLine: 2}, "title\na\n1\n", "3:a|1"},
+		{records.Options{Delimiter: ';'}, "", "*EOF"},
+
 		{input: "one\r\n\n two", want: "1:data|one 3:data| two"},
 		{input: "alpha\nbeta\nx,ann\ny,bob\n", want: "*--format lines"},
 		{input: "user,ann\nuser,bob\n", want: "*--format lines"},
@@ -91,6 +98,17 @@ func TestInputIsReadOrRejectedWithItsCause(t *testing.T) {
 	} {
 		if got := read(strings.NewReader(row.input), row.o); got != row.want && !glob.Match(row.want, []byte(got)) {
 			t.Errorf("%q: got %q, want %q", row.input, got, row.want)
+		}
+	}
+}
+
+func TestEmptyRowsAreCounted(t *testing.T) {
+	for _, input := range []string{"a,b\n1,2\n,\n\n\"\", \n", "a\tb\n1\t2\n\t\n\n\t\n3\n"} {
+		var notices []string
+		o := records.Options{Notify: func(text string) { notices = append(notices, text) }}
+		_ = records.Read(strings.NewReader(input), o, func(records.Record) {}) // an error must not suppress the notice
+		if len(notices) != 1 || !strings.HasSuffix(notices[0], "empty: 2.") {
+			t.Errorf("%q: %q", input, notices)
 		}
 	}
 }

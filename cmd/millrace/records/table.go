@@ -47,6 +47,12 @@ func (p *parser) readRows(rows rowReader, line int) error {
 	if lines.IsMultiline() {
 		p.Notify(fmt.Sprintf("Reading %v as the header, because a quoted name has line breaks.", lines))
 	}
+	empty := 0
+	defer func() {
+		if empty > 0 {
+			p.Notify(fmt.Sprintf("Skipped rows whose cells are all empty: %d.", empty))
+		}
+	}()
 	for notified := false; ; {
 		row, lines, err := rows.read(header)
 		if text, is := rows.(*textRows); is && text.unquoted && !notified {
@@ -62,6 +68,8 @@ func (p *parser) readRows(rows rowReader, line int) error {
 		case err == nil && filled(row) > 0:
 			fields, invalid := fieldsOfRow(header, row)
 			err = p.add(lines, fields, cmp.Or(invalid, p.checkEncoding(row...)))
+		case err == nil && p.number >= p.Skip && (len(row) > 1 || len(header) == 1): // not just a blank line
+			empty++
 		}
 		if err != nil {
 			return err
