@@ -55,6 +55,8 @@ const (
 	lostSharding
 	lostDeadLetterNames
 	lostDeliveries
+	lostExpiring
+	lostDelays
 	lostShardProducers
 	lostScheduleNames
 	lostModes
@@ -72,7 +74,7 @@ func (l Loss) String() string {
 		lostQueueSettings:   "streams that lose their XQ.SET settings",
 		lostQueues:          "work queues, which become plain consumer groups without retries, ordering or dead letters",
 		lostPauses:          "paused consumer groups, which resume",
-		lostLookahead:       "consumer groups that have delivered out of order, and may deliver those entries again",
+		lostLookahead:       "entries delivered out of order, acknowledged or not, that a consumer group will deliver again",
 		lostParked:          "parked jobs, which become ordinary pending entries",
 		lostScheduled:       "scheduled entries",
 		lostProducers:       "streams that lose idempotent producer IDs",
@@ -82,7 +84,9 @@ func (l Loss) String() string {
 		lostUsers:           "users",
 		lostSharding:        "topics, which become plain streams",
 		lostDeadLetterNames: "work queues of topics whose dead-letter stream becomes {name}.dead, because it needs the same hash slot",
-		lostDeliveries:      "entries of topics that a consumer group will deliver again",
+		lostDeliveries:      "entries of topics, acknowledged or not, that a consumer group will deliver again",
+		lostExpiring:        "repeated entries in queues with EXPIRE, which become dead letters instead if they are too old",
+		lostDelays:          "jobs that lose their BACKOFF or DELAY, and can be delivered at once",
 		lostShardProducers:  "idempotent IDs of topics that exceed IDMP-MAXSIZE or occur in several shards",
 		lostScheduleNames:   "scheduled entries of topics that get a suffix such as #2, because shards share their name",
 	}[l]
@@ -168,6 +172,9 @@ func (w *Writer) key(db *keyspace.DB, k *keyspace.Key) error {
 		return nil
 	}
 	w.Keys++
+	if s, err := k.Stream(); err == nil {
+		w.loseDelays(s)
+	}
 	return w.format.key(db.Index(), k)
 }
 

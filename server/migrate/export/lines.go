@@ -78,7 +78,11 @@ func (l *lines) key(database int, k *keyspace.Key) error {
 		}
 	case keyspace.StreamKind:
 		s, _ := k.Stream()
-		l.stream(l.withoutQueues(s), settingsOf(s, l.now), entriesOf(s))
+		plain, of := l.withoutQueues(s), settingsOf(s, l.now)
+		for name, repeated := range plain.repeated {
+			l.countExpiring(of.groups[name], repeated)
+		}
+		l.stream(plain, of, entriesOf(s))
 	}
 	_, err := l.to.Write(nil)
 	return err
@@ -86,7 +90,11 @@ func (l *lines) key(database int, k *keyspace.Key) error {
 
 func (l *lines) topic(t *flatTopic) error {
 	l.ofKey = appendMembers(l.ofKey[:0], member{"db", t.Database}, member{"key", t.Name})
-	l.stream(t, l.flatSettings(t), t.Entries)
+	of := l.flatSettings(t)
+	for _, g := range t.groups {
+		l.countExpiring(of.groups[g.Name], g.Repeated)
+	}
+	l.stream(t, of, t.Entries)
 	_, err := l.to.Write(nil)
 	return err
 }
@@ -205,6 +213,10 @@ func appendValue(b []byte, value any) []byte {
 		return jsonbytes.AppendFields(b, v)
 	case streams.ID:
 		return strconv.AppendQuote(b, v.String())
+	case int64:
+		if v >= 1<<53 { // jq and JavaScript would round a number
+			return fmt.Appendf(b, `"%d"`, v)
+		}
 	case float64:
 		switch { // JSON has no infinity
 		case math.IsInf(v, 1):

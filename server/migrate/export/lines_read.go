@@ -211,10 +211,13 @@ func (l *line) check() error {
 		return fmt.Errorf("a line of type %q requires %q", l.Type, name)
 	}
 	const earliest = 1e11 // 1973 in milliseconds; a lower value is probably in seconds, and would expire the data at once
-	for _, ms := range []nonNegative{l.Expires, l.FieldExpires, l.PausedUntil} {
+	for _, ms := range []nonNegative{l.Expires, l.FieldExpires} {
 		if ms != 0 && ms < earliest {
 			return fmt.Errorf("expiration time %d is not a Unix time in milliseconds", ms)
 		}
+	}
+	if l.PausedUntil != 0 && l.PausedUntil < earliest {
+		return fmt.Errorf(`"paused_until" %d is not a Unix time in milliseconds`, l.PausedUntil)
 	}
 	if l.DB > math.MaxInt32 {
 		return fmt.Errorf("database number %d is out of range", l.DB)
@@ -302,6 +305,7 @@ func (l *line) scheduleCommand() [][]byte {
 }
 
 // nonNegative is a non-negative integer. It also accepts "5" and 5.0, which other programs may write.
+// The export writes a string from 2^53 on.
 type nonNegative int64
 
 func (nn *nonNegative) UnmarshalJSON(b []byte) error {

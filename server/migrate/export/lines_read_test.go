@@ -201,6 +201,8 @@ func TestOtherFilesAreNotLines(t *testing.T) {
 
 // wrongLines uses single quotes for double quotes, and | as the line separator.
 var wrongLines = map[string]string{
+	`{'type':'group','key':'k','group':'g','last_delivered_id':'0-0','paused':true,'paused_until':5}`: `line 1: "paused_until" 5 is not a Unix time`,
+
 	`{'type':'string','key':'k','val`:            "line 1: expected one complete JSON object",
 	`|{|'type':'string'|}`:                       "line 2: expected one complete JSON object",
 	`{'type':'set','key':'k','member':'m'} {}`:   "line 1: expected the end of the line",

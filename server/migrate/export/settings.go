@@ -74,6 +74,13 @@ func (r *Report) loseSettings(database int, key string, s stream, of settings) {
 	}
 }
 
+// countExpiring counts the entries that a group repeats, if it keeps an EXPIRE setting.
+func (r *Report) countExpiring(g topic.GroupSettings, repeated uint64) {
+	if slices.ContainsFunc(overview.Options(g.Policy), func(option []string) bool { return option[0] == "EXPIRE" }) {
+		r.Losses[lostExpiring] += int(repeated)
+	}
+}
+
 // flatSettings returns the settings with which one stream behaves like all shards of a topic.
 func (r *Report) flatSettings(t *flatTopic) settings {
 	out := settingsIn(t.Config)

@@ -9,23 +9,30 @@ import (
 // plainStream is a stream whose work queues are replaced by plain consumer groups.
 type plainStream struct {
 	*keyspace.StreamValue
-	groups map[string]*groups.Group
+	groups   map[string]*groups.Group
+	repeated map[string]uint64 // entries that each group delivers again
 }
 
 func (s *plainStream) EachGroup(fn func(string, *groups.Group) bool) {
 	s.StreamValue.EachGroup(func(name string, _ *groups.Group) bool { return fn(name, s.groups[name]) })
 }
 
-// withoutQueues converts a stream, and counts the groups whose position a single ID can't represent.
+// withoutQueues converts a stream, and counts the entries that its groups deliver again.
 func (r *Report) withoutQueues(s *keyspace.StreamValue) *plainStream {
-	out := &plainStream{s, map[string]*groups.Group{}}
+	out := &plainStream{s, map[string]*groups.Group{}, map[string]uint64{}}
 	s.EachGroup(func(name string, g *groups.Group) bool {
 		plain, repeated := merged.Plain(g, s.Stream)
-		out.groups[name] = plain
-		if repeated > 0 {
-			r.Losses[lostLookahead]++
-		}
+		out.groups[name], out.repeated[name] = plain, repeated
+		r.Losses[lostLookahead] += int(repeated)
 		return true
 	})
 	return out
+}
+
+// loseDelays counts the jobs of a stream or a shard whose redelivery is not due yet.
+func (w *Writer) loseDelays(s *keyspace.StreamValue) {
+	s.EachGroup(func(_ string, g *groups.Group) bool {
+		w.Losses[lostDelays] += g.HeldAt(w.now)
+		return true
+	})
 }

@@ -33,9 +33,9 @@ func TestExportedQueueResumesAtItsOldestUndeliveredJob(t *testing.T) {
 		then        string
 		lost, group string
 	}{
-		{"level 3", 3, "XACK jobs g 1 3", "entries again: 1", ":0 $17 last-delivered-id $3 1-0 $12 entries-read :1 $3 lag :3"},
-		{"level 4", 4, "XACK jobs g 1 3", "entries again: 1", ":0 $17 last-delivered-id $3 1-0 $12 entries-read :1 $3 lag :3"},
-		{"level 5", 5, "XACK jobs g 1 3", "entries again: 1", ":0 $17 last-delivered-id $3 1-0 $12 entries-read :1 $3 lag :3"},
+		{"level 3", 3, "XACK jobs g 1 3", "deliver again: 1", ":0 $17 last-delivered-id $3 1-0 $12 entries-read :1 $3 lag :3"},
+		{"level 4", 4, "XACK jobs g 1 3", "deliver again: 1", ":0 $17 last-delivered-id $3 1-0 $12 entries-read :1 $3 lag :3"},
+		{"level 5", 5, "XACK jobs g 1 3", "deliver again: 1", ":0 $17 last-delivered-id $3 1-0 $12 entries-read :1 $3 lag :3"},
 		{"parked", 5, "XNACK jobs g FATAL IDS 1 1", "", ":2 $17 last-delivered-id $3 1-0"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -54,6 +54,34 @@ func TestExportedQueueResumesAtItsOldestUndeliveredJob(t *testing.T) {
 				t.Errorf("the group is %q, want %q", group, row.group)
 			}
 		})
+	}
+}
+
+func TestExportCountsRepeatedAndDelayedJobs(t *testing.T) {
+	n := newNode(t)
+	n.run(`XADD jobs 1 k a; XADD jobs 2 k a; XADD jobs 3 k b; XADD jobs 4 k c; XGROUP CREATE jobs g 0;
+		XQ.SET jobs GROUP g ACKWAIT 1000 ORDERBY k DEADLETTER 3 {jobs}.dead EXPIRE 9000000000000;
+		XREADGROUP GROUP g c STREAMS jobs >; XACK jobs g 3 4; XQ.NACK jobs g c FAIL IDS 1 1 DELAY 3600000`)
+	w := export.NewWriter(io.Discard, export.Options{Match: "*"}, now)
+	must.OK(t, w.Partition(n.machine.State().View()))
+	must.OK(t, w.Close())
+	want := regexp.MustCompile(`acknowledged.*again: 2\n.*EXPIRE.*dead letters.*: 2\n.*DELAY.*: 1$`)
+	if lost := strings.Join(w.Lost(), "\n"); !want.MatchString(lost) {
+		t.Errorf("the losses are:\n%s", lost)
+	}
+}
+
+func TestLinesHaveNoIntegerThatJqRounds(t *testing.T) {
+	from, to := newNode(t), newNode(t)
+	from.run(`XADD jobs 1 k a; XGROUP CREATE jobs g 0; XNACK jobs g FATAL IDS 1 1 FORCE; PEXPIREAT jobs 9007199254740993;
+		XQ.SCHEDULE jobs later AT 9007199254740993 EVERY 9007199254740993 * k a`)
+	file, _ := from.lines()
+	if number := regexp.MustCompile(`: \d{16,}`).FindString(file); number != "" {
+		t.Errorf("found %q in\n%s", number, file)
+	}
+	must.OK(t, to.load(file))
+	if again, _ := to.lines(); again != file {
+		t.Errorf("got\n%s\nwant\n%s", again, file)
 	}
 }
 

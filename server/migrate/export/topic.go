@@ -32,6 +32,9 @@ func (t *flatTopic) EachGroup(fn func(string, *groups.Group) bool) {
 func (w *Writer) flatten(t *merged.Topic) *flatTopic {
 	flat := &flatTopic{t, t.Groups(), w.producersOf(t), w.scheduledOf(t)}
 	w.Losses[lostSharding]++
+	for s := range t.Shards {
+		w.loseDelays(s)
+	}
 	for _, g := range flat.groups {
 		w.Losses[lostDeliveries] += int(g.Repeated)
 	}
