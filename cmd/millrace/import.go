@@ -139,6 +139,7 @@ func (i *importCommand) putKeys(saved offline.Saved, large *redisimport.LargeKey
 	defer conn.Close()
 	l := redisimport.NewLoader(conn, i.replace)
 	defer l.Close()
+	l.Notify = i.notify
 	if err := l.CheckBackup(saved, large); err != nil {
 		return 0, err
 	}

@@ -73,7 +73,7 @@ func (i *importCommand) withLimits(do func(context.Context, redisimport.Limits, 
 
 // redis imports the files of a Redis. It reads them twice, so that all checks complete before the first key is written.
 func (i *importCommand) redis(files []string, parts []redisimport.Part) error {
-	options := redisimport.FileOptions{Pattern: i.match, Replace: i.replace, DryRun: i.dryRun, Extras: i.extras}
+	options := redisimport.FileOptions{Pattern: i.match, Replace: i.replace, DryRun: i.dryRun, Extras: i.extras, Notify: i.notify}
 	return i.withLimits(func(ctx context.Context, limits redisimport.Limits, node *redisimport.Node) error {
 		content, err := redisimport.Examine(ctx, parts, i.match, limits)
 		switch {
@@ -91,6 +91,11 @@ func (i *importCommand) redis(files []string, parts []redisimport.Part) error {
 		}
 		if err == nil && node != nil && i.dryRun && content.Commands == 0 {
 			err = node.CheckKeys(ctx, parts, options)
+		}
+		if err == nil && i.dryRun {
+			var raised []string
+			raised, err = redisimport.RaisedLimits(ctx, parts, options, limits)
+			i.notify(raised...)
 		}
 		switch {
 		case err != nil:

@@ -99,9 +99,27 @@ func (l *Loader) PutBackup(saved offline.Saved, large *LargeKeys, report io.Writ
 		return err
 	}
 	for _, k := range saved.Keys {
-		if err := l.Put(k.Database, k.Name, k.Deadline, k.Value); err != nil {
+		if err := l.putSaved(k); err != nil {
 			return err
 		}
 	}
 	return l.commitTopics(topics, report)
+}
+
+func (l *Loader) putSaved(k offline.SavedKey) error {
+	var notice string
+	if k.IsStream {
+		k.Value, notice = fitDump(k.Name, k.Value, exactExtent)
+	}
+	if notice == "" {
+		return l.Put(k.Database, k.Name, k.Deadline, k.Value)
+	}
+	if err := l.use(k.Database); err != nil {
+		return err
+	}
+	reply, err := l.do(l.restoreCommand(k.Name, k.Deadline, k.Value)...).Result()
+	if err == nil { // the node has not kept an existing key
+		l.notify(notice)
+	}
+	return l.counting(k.Name)(reply, err)
 }

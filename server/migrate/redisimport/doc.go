@@ -26,6 +26,7 @@
 //  7. The dry run and the real run use the same checks: Limits, and for a running Redis also preflight.
 //  8. A failed import leaves no postponed deadline, and empties the node unless another client has written to it.
 //  9. No key is replaced before targetCheck has passed for all keys, and its own new value is stored on the node.
+//  10. No MAXLEN or MAXBYTES deletes an imported entry: such a limit is raised (retention.go).
 //
 // Imported by cmd/millrace.
 package redisimport

@@ -5,10 +5,12 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/rdb"
 )
 
@@ -57,7 +59,10 @@ func (e *Extras) putWith(l *Loader, k *rdb.FileKey, m measured) error {
 	}
 	for _, c := range extras {
 		send := []call{c.call()}
-		switch {
+		switch limits := sizeLimitsIn(c); {
+		case limits != nil:
+			size, _ := fileExtent(m.stream)
+			send = []call{l.retention(string(k.Name), limits, l.narrow(size, string(k.Name)))}
 		case e.deadLetterStream(c) != nil:
 			e.held = append(e.held, c)
 			continue
@@ -129,6 +134,29 @@ func (c *targetCheck) extras(k *rdb.FileKey, all *Extras) {
 		}
 		if dead := all.deadLetterStream(e); dead != nil {
 			c.probe(name, call{"XQ.SET", dead, invalid})
+			c.deadLetterStream(name, string(e.args[3]), string(dead))
 		}
 	}
+}
+
+// deadLetterStream checks that XQ.SET would accept a dead-letter stream for a group of a plain stream.
+func (c *targetCheck) deadLetterStream(name, group, dead string) {
+	var kept bool // owned by the reply handlers
+	if !c.node.replace {
+		c.send(call{"EXISTS", name}, func(exists any, _ error) error {
+			kept = exists == int64(1)
+			return nil
+		})
+	}
+	c.send(call{"XQ.LAYOUT", dead}, func(layout any, err error) error {
+		switch {
+		case kept:
+		case redisconn.FieldsOf(layout).Int("shards") > 0:
+			return fmt.Errorf("group %.200q of the plain stream %.200q cannot send dead letters to %.200q, which is a topic on the node: "+
+				"change DEADLETTER in the file, or first DEL that topic with all its entries, once no other queue uses it", group, name, dead)
+		case err != nil && (isFatal(err) || strings.Contains(err.Error(), "reserved for a shard")):
+			return fmt.Errorf("%.200q needs XQ.LAYOUT for its dead-letter stream %.200q: %w", name, dead, err)
+		}
+		return nil
+	})
 }

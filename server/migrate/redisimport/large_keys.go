@@ -39,6 +39,7 @@ type largeKey struct {
 	Entries    uint64
 	EntryBytes int64
 	SetID      []string // the arguments of XSETID after the key
+	Extent     extent   // set only for a stream with a size limit
 }
 
 // Len returns the number of keys.
@@ -91,6 +92,9 @@ func (l *LargeKeys) write(database int, k *keyspace.Key, s *keyspace.StreamValue
 		return l.encoder.Encode(head)
 	}
 	head.describeStream(s)
+	if trimsBySize(s.Retention()) {
+		head.Extent = maxExtent(s)
+	}
 	if err := l.encoder.Encode(head); err != nil {
 		return err
 	}
@@ -227,7 +231,8 @@ func eachEntry(k *largeKey, entries *gob.Decoder, f func(args [][]byte) error) e
 }
 
 func (s *stagedKey) commitStream(k *largeKey) error {
-	restore := call{"XQ.RESTORE", k.Name, s.staging, k.Value}
+	dump, notice := fitDump(k.Name, k.Value, func(*keyspace.StreamValue) extent { return s.node.narrow(k.Extent, s.staging) })
+	restore := call{"XQ.RESTORE", k.Name, s.staging, dump}
 	if s.node.replace {
 		restore = append(restore, "REPLACE")
 	}
@@ -235,5 +240,6 @@ func (s *stagedKey) commitStream(k *largeKey) error {
 		return keyError(k.Name, fmt.Errorf("XQ.RESTORE: %w", err))
 	}
 	s.release()
+	s.node.notify(notice)
 	return s.node.send(expiry(k.Name, k.Deadline), s.node.counting(k.Name))
 }

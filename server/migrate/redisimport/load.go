@@ -17,7 +17,8 @@ type FileOptions struct {
 	Pattern string // key pattern; * also imports functions and scripts
 	Replace bool   // overwrite existing keys and libraries
 	DryRun  bool
-	Extras  *Extras // may be nil
+	Extras  *Extras               // may be nil
+	Notify  func(lines ...string) // as in Loader
 }
 
 // Check returns an error if the node's existing data prevents importing the content that Examine found.
@@ -34,13 +35,13 @@ func (n *Node) Check(c *Content, o FileOptions) error {
 }
 
 // eachWanted returns a key visitor that calls f for the keys to be imported.
-func (n *Node) eachWanted(ctx context.Context, o FileOptions, f func(*rdb.FileKey, measured) error) func(*rdb.FileKey) error {
+func (l Limits) eachWanted(ctx context.Context, o FileOptions, f func(*rdb.FileKey, measured) error) func(*rdb.FileKey) error {
 	now := time.Now().UnixMilli()
 	return func(k *rdb.FileKey) error {
 		if !matches(o.Pattern, k) || k.Deadline != 0 && k.Deadline <= now {
 			return nil
 		}
-		a, err := n.admit(k)
+		a, err := l.admit(k)
 		switch {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
@@ -114,6 +115,7 @@ func (n *Node) LoadKeys(ctx context.Context, parts []Part, o FileOptions) (writt
 	if err != nil {
 		return 0, err
 	}
+	s.Notify = o.Notify
 	v := visitor{key: n.eachWanted(ctx, o, func(k *rdb.FileKey, m measured) error { return o.Extras.putWith(s.Loader, k, m) })}
 	if o.Pattern == all {
 		v.afterKeys = func(file *rdb.FileReader) error { return n.loadCode(s.Loader, file) }

@@ -12,6 +12,8 @@ import (
 // Loader writes keys to a node.
 type Loader struct {
 	*pipeline
+	Notify func(lines ...string) // receives the settings that the import has changed; may be nil
+
 	limits    Limits
 	replace   bool
 	payload   []byte         // buffer for the last key's payload
@@ -36,11 +38,21 @@ func (l *Loader) Put(database int, name string, deadline int64, value []byte) er
 	if err := l.use(database); err != nil {
 		return err
 	}
+	return l.send(l.restoreCommand(name, deadline, value), l.counting(name))
+}
+
+func (l *Loader) restoreCommand(name string, deadline int64, value []byte) call {
 	restore := call{"RESTORE", name, deadline, value, "ABSTTL"}
 	if l.replace {
 		restore = append(restore, "REPLACE")
 	}
-	return l.send(restore, l.counting(name))
+	return restore
+}
+
+func (l *Loader) notify(notice string) {
+	if notice != "" && l.Notify != nil {
+		l.Notify(notice)
+	}
 }
 
 // putKey writes a key that was read from Redis.

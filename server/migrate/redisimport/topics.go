@@ -160,6 +160,9 @@ type topicCopy struct {
 	groups []merged.Group        // in order of last-delivered ID
 	starts []any                 // the new last-delivered IDs of the groups that the copy has passed
 	newIDs map[streams.ID]string // of the pending entries; the reply handlers own it while entries are in flight
+	// extents has the size of each shard on the node, if the topic has a size limit. The reply
+	// handlers own it too.
+	extents []extent
 
 	renumbered bool  // the entries have got new IDs
 	rejected   error // group settings that the node has rejected
@@ -173,6 +176,9 @@ type stagedShard struct {
 
 func newTopicCopy(l *Loader, t *merged.Topic) *topicCopy {
 	c := &topicCopy{Topic: t, node: l, groups: t.Groups(), newIDs: map[streams.ID]string{}}
+	if trimsBySize(retentionIn(t.Config.Retention)) {
+		c.extents = make([]extent, t.Config.Shards)
+	}
 	slices.SortStableFunc(c.groups, func(a, b merged.Group) int { return a.State.LastID().Compare(b.State.LastID()) })
 	return c
 }
@@ -266,11 +272,15 @@ func (c *topicCopy) stageShard(s *keyspace.StreamValue) error {
 	k := &largeKey{Name: c.Name}
 	k.describeStream(s)
 	c.staged = append(c.staged, stagedShard{staged, k.Value})
-	return staged.fillStream(k, func(add func([][]byte) error) error { return eachEntryOf(s, add) })
+	err = staged.fillStream(k, func(add func([][]byte) error) error { return eachEntryOf(s, add) })
+	if err == nil && c.extents != nil {
+		c.extents[number] = c.node.narrow(maxExtent(s), staged.staging)
+	}
+	return err
 }
 
 func (c *topicCopy) retention() call {
-	return slices.Concat(call{"XQ.SET", c.Name}, toAny(c.Config.Retention), call{"PERSHARD"})
+	return append(c.node.retention(c.Name, c.Config.Retention, c.extents...), "PERSHARD")
 }
 
 func (c *topicCopy) pauseOf(g merged.Group) []call {

@@ -2,6 +2,7 @@ package redisimport
 
 import (
 	"errors"
+	"math"
 	"slices"
 	"time"
 
@@ -19,12 +20,19 @@ func (c *topicCopy) putEntries() error {
 	for _, r := range c.IdempotentIDs(time.Now().UnixMilli()) {
 		idempotent[r.Entry] = call{"IDMP", r.Producer, r.ID}
 	}
+	clear(c.extents)
+	var states []*groups.Group
+	for _, g := range c.groups {
+		states = append(states, g.State)
+	}
 	for id, fields := range c.Entries {
 		if err := c.placeGroups(func(last streams.ID) bool { return last.Less(id) }); err != nil {
 			return err
 		}
 		add := slices.Concat(call{"XADD", c.Name, "NOMKSTREAM"}, idempotent[id], call{"*"}, toAny(fields))
-		if err := c.node.send(add, c.recordIfPending(id)); err != nil {
+		var size extent
+		size.add(fields, ackedByAll(states, id))
+		if err := c.node.send(add, c.record(id, size)); err != nil {
 			return err
 		}
 	}
@@ -34,6 +42,12 @@ func (c *topicCopy) putEntries() error {
 	length, err := c.node.do("XLEN", c.Name).Uint64()
 	if err == nil && length != c.Len() { // the groups might skip that client's entries
 		return errors.New("another client has changed it during the import")
+	}
+	if c.extents != nil { // a node reports only the bytes of all shards together
+		total := c.node.narrow(extent{Bytes: math.MaxInt64}, c.Name)
+		for i := range c.extents {
+			c.extents[i].Bytes = min(c.extents[i].Bytes, total.Bytes)
+		}
 	}
 	return err
 }
@@ -55,20 +69,26 @@ func (c *topicCopy) placeGroups(passed func(last streams.ID) bool) error {
 	return nil
 }
 
-// recordIfPending returns the reply handler for the XADD of an entry.
-func (c *topicCopy) recordIfPending(id streams.ID) handler {
-	for _, g := range c.groups {
-		if _, pending := g.State.Get(id); pending {
-			return func(reply any, err error) error {
-				if err != nil {
-					return err
-				}
-				c.newIDs[id], err = redisconn.Value(reply).Text()
-				return err
-			}
+// record returns the reply handler for the XADD of an entry.
+func (c *topicCopy) record(id streams.ID, size extent) handler {
+	pending := slices.ContainsFunc(c.groups, func(g merged.Group) bool {
+		_, pending := g.State.Get(id)
+		return pending
+	})
+	return func(reply any, err error) error {
+		if err != nil {
+			return err
 		}
+		text, err := redisconn.Value(reply).Text()
+		if pending {
+			c.newIDs[id] = text
+		}
+		if newID, ok := streams.ParseID([]byte(text), 0); ok && c.extents != nil {
+			shard := &c.extents[c.Config.ShardOfID(newID)]
+			*shard = extent{shard.Entries + size.Entries, shard.Bytes + size.Bytes, shard.HasAcked || size.HasAcked}
+		}
+		return err
 	}
-	return nil
 }
 
 // configure creates the groups, the scheduled entries, and last the retention, which depends on the groups.
