@@ -213,10 +213,6 @@ func appendValue(b []byte, value any) []byte {
 		return jsonbytes.AppendFields(b, v)
 	case streams.ID:
 		return strconv.AppendQuote(b, v.String())
-	case int64:
-		if v >= 1<<53 { // jq and JavaScript would round a number
-			return fmt.Appendf(b, `"%d"`, v)
-		}
 	case float64:
 		switch { // JSON has no infinity
 		case math.IsInf(v, 1):

@@ -305,7 +305,7 @@ func (l *line) scheduleCommand() [][]byte {
 }
 
 // nonNegative is a non-negative integer. It also accepts "5" and 5.0, which other programs may write.
-// The export writes a string from 2^53 on.
+// jq and JavaScript round math.MaxInt64, a parked job's delivery count, to 2^63; that is undone.
 type nonNegative int64
 
 func (nn *nonNegative) UnmarshalJSON(b []byte) error {
@@ -313,6 +313,9 @@ func (nn *nonNegative) UnmarshalJSON(b []byte) error {
 		return nil
 	}
 	n, err := strconv.ParseUint(strings.TrimSuffix(strings.Trim(string(b), `"`), ".0"), 10, 63)
+	if rounded, _ := strconv.ParseFloat(string(b), 64); err != nil && rounded == 1<<63 { // 0 if invalid
+		n, err = math.MaxInt64, nil
+	}
 	if err != nil {
 		return fmt.Errorf("expected an integer of 0 or more, not %.40s", b)
 	}

@@ -71,17 +71,17 @@ func TestExportCountsRepeatedAndDelayedJobs(t *testing.T) {
 	}
 }
 
-func TestLinesHaveNoIntegerThatJqRounds(t *testing.T) {
-	from, to := newNode(t), newNode(t)
-	from.run(`XADD jobs 1 k a; XGROUP CREATE jobs g 0; XNACK jobs g FATAL IDS 1 1 FORCE; PEXPIREAT jobs 9007199254740993;
-		XQ.SCHEDULE jobs later AT 9007199254740993 EVERY 9007199254740993 * k a`)
+func TestParkedJobSurvivesRoundingByJq(t *testing.T) {
+	const exact = `"deliveries": 9223372036854775807`
+	from := newNode(t)
+	from.run("XADD jobs 1 k a; XGROUP CREATE jobs g 0; XNACK jobs g FATAL IDS 1 1 FORCE")
 	file, _ := from.lines()
-	if number := regexp.MustCompile(`: \d{16,}`).FindString(file); number != "" {
-		t.Errorf("found %q in\n%s", number, file)
-	}
-	must.OK(t, to.load(file))
-	if again, _ := to.lines(); again != file {
-		t.Errorf("got\n%s\nwant\n%s", again, file)
+	for _, rounded := range []string{"9223372036854776000", "9.223372036854776e+18"} {
+		to := newNode(t)
+		must.OK(t, to.load(strings.Replace(file, exact, `"deliveries": `+rounded, 1)))
+		if again, _ := to.lines(); again != file || !strings.Contains(again, exact) {
+			t.Errorf("got\n%s\nwant\n%s", again, file)
+		}
 	}
 }
 
