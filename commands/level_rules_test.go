@@ -33,6 +33,7 @@ func TestCorrectedRulesWaitForTheirLevel(t *testing.T) {
 		{"BITOP XOR of one string", "SET a abc; BITOP XOR to a; GET to", "\x00\x00\x00", "abc", 3},
 		{"ZREMRANGEBYLEX of members with different scores", "ZADD z 1 c 2 a; ZREMRANGEBYLEX z [c +; ZRANGE z 0 -1", "*0", "a", 3},
 		{"XQ.ALTER of a missing group", "XQ.ALTER s GROUP g ACKWAIT 1000 BATCH 2", "NOGROUP", "BATCH needs ORDERBY", 5},
+		{"rawget without a key", "EVAL return(rawget({})) 0", "$-1", "value expected", 5},
 		{"XQ.ALTER of a missing stream", "XQ.ALTER missing MAXLEN -1", "no such key", "MAXLEN is 0 or more", 5},
 	} {
 		from := max(row.from, 2)

@@ -136,7 +136,7 @@ func runCompiled(c *Call, s *compiled) error {
 // runLua runs the script and appends what it returns.
 func (r *scriptRun) runLua() error {
 	c := r.call
-	limits := lua.Limits{Steps: maxSteps, Memory: maxMemory, Legacy: c.BelowLevel(3)}
+	limits := lua.Limits{Steps: maxSteps, Memory: maxMemory, Legacy: c.BelowLevel(3), StrictRawget: !c.BelowLevel(levelQueues)}
 	if c.HoldsPartition() {
 		limits.Steps = maxReadSteps
 	}

@@ -144,6 +144,9 @@ func baseRawget(c *Call) error {
 	if err != nil {
 		return err
 	}
+	if len(c.Args) < 2 && c.strictRawget {
+		return c.wrongArg(2, "value expected")
+	}
 	return c.Return(t.get(c.arg(1)))
 }
 

@@ -22,20 +22,21 @@ type Run struct {
 	// Host is arbitrary data for the host program and its functions.
 	Host any
 
-	globals *table
-	library *Library
-	steps   int64 // remaining steps; if Limits.Watch is set, only those until its next call
-	reserve int64 // remaining steps that are not yet counted in the field steps
-	watch   func() error
-	limit   int64
-	memory  memory
-	ids     uint32
-	prng    prng
-	legacy  bool
-	json    jsonSettings
-	texts   *textPool
-	main    *thread
-	current *thread // the running thread; the others wait for it
+	globals      *table
+	library      *Library
+	steps        int64 // remaining steps; if Limits.Watch is set, only those until its next call
+	reserve      int64 // remaining steps that are not yet counted in the field steps
+	watch        func() error
+	limit        int64
+	memory       memory
+	ids          uint32
+	prng         prng
+	legacy       bool
+	strictRawget bool
+	json         jsonSettings
+	texts        *textPool
+	main         *thread
+	current      *thread // the running thread; the others wait for it
 }
 
 // Limits bound a run.
@@ -45,6 +46,8 @@ type Limits struct {
 	Seed   uint64 // seed of math.random
 	// Legacy preserves the incorrect behaviour of releases up to 0.2.0, for replaying scripts from their logs.
 	Legacy bool
+	// StrictRawget makes rawget without a key an error, as in Lua. Releases up to 0.4.0 returned nil.
+	StrictRawget bool
 	// Watch, if not nil, is called periodically while the script runs. An error from it aborts the run, and the script cannot catch
 	// it.
 	Watch func() error
@@ -69,7 +72,7 @@ func NewRun(l *Library, limits Limits) *Run {
 	}
 	r.memory.limit, r.json = limits.Memory, jsonDefaults
 	r.prng.seed(limits.Seed)
-	r.legacy = limits.Legacy
+	r.legacy, r.strictRawget = limits.Legacy, limits.StrictRawget
 	r.globals.set(globalsName, r.globals.value())
 	return r
 }

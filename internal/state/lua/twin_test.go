@@ -118,7 +118,7 @@ func runHere(source string) string {
 	if err != nil {
 		return err.Error() + "\n"
 	}
-	run := lua.NewRun(printing(&out), lua.Limits{Steps: 1e8, Memory: 256 << 20})
+	run := lua.NewRun(printing(&out), lua.Limits{Steps: 1e8, Memory: 256 << 20, StrictRawget: true})
 	if _, err := run.Do(chunk); err != nil {
 		fmt.Fprintf(&out, "error\t%v\n", err)
 	}
