@@ -42,7 +42,7 @@ func (j *job) nodeWorker() ([]float64, error) {
 		return nil, fmt.Errorf("clients/node is %w: run .ci/install", errNotInstalled)
 	}
 	program := filepath.Join(module, "clients/node/test/speed.mjs")
-	if j.kind != redis {
+	if j.kind == millrace {
 		return j.workerRates(exec.Command("node", program, ours), 50_000)
 	}
 	if program, err = j.bench.besideBullMQ(program); err != nil {
@@ -83,7 +83,7 @@ func (j *job) pythonWorker() ([]float64, error) {
 		cmd.Env = append(os.Environ(), "PYTHONPATH="+filepath.Join(module, "clients/python/src"))
 		return j.workerRates(cmd, jobs)
 	}
-	if j.kind != redis {
+	if j.kind == millrace {
 		return run("millrace", 50_000)
 	}
 	var best float64
