@@ -53,6 +53,23 @@ func (cl *client) expectNext(t *testing.T, pattern string) {
 	}
 }
 
+func TestRejectedGroupReadChangesNothing(t *testing.T) {
+	onTopic(t, func(t *testing.T, _ *process, c *client) {
+		c.expect(t, `
+			XQ.TOPIC u SHARDS 2
+			XGROUP CREATE s g 0 MKSTREAM
+			SET text v
+			XREADGROUP GROUP g c STREAMS t u > > => NOGROUP .*'u'
+			XREADGROUP GROUP g c STREAMS t u > 0 => NOGROUP .*'u'.* in XREADGROUP
+			XREADGROUP GROUP g c STREAMS s t missing 0 0 0 => NOGROUP .*'missing'
+			XADD t * k 1
+			XREADGROUP GROUP g c STREAMS t text > 0 => WRONGTYPE
+			XINFO CONSUMERS t g => ^\[\]$
+			XINFO CONSUMERS s g => ^\[\]$
+			XREADGROUP GROUP g c STREAMS t s > 0 => k 1`)
+	})
+}
+
 func TestTopicRejectsWhatItCannotDo(t *testing.T) {
 	onTopic(t, func(t *testing.T, _ *process, c *client) {
 		shard := string(topic.Spec{Shards: 4}.ShardKey("t", 2))

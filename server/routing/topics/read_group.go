@@ -139,7 +139,12 @@ func readGroup(c *call) (merge.Value, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.Block = r.Block && !slices.ContainsFunc(r.sources, (*source).readsHistory)
+	if slices.ContainsFunc(r.sources, (*source).readsHistory) {
+		r.Block = false
+		if err := r.checkGroups(); err != nil {
+			return nil, err
+		}
+	}
 	err = newGroupRead(r).readNew()
 	for _, src := range r.sources {
 		switch {
@@ -153,6 +158,25 @@ func readGroup(c *call) (merge.Value, error) {
 		src.listed = err == nil
 	}
 	return r.result(err)
+}
+
+// checkGroups returns an error if one of several sources lacks the group. Reads of pending entries
+// are not probed, so without it the earlier sources would have changed by the time that one fails.
+func (r *reading) checkGroups() error {
+	if len(r.sources) == 1 {
+		return nil
+	}
+	for _, src := range r.sources {
+		key := src.key
+		if src.topic != nil {
+			key = src.topic.keys[0]
+		}
+		_, err := r.call.one(r.call.command(src.topic, "xpending", key, r.Group, "-", "+", "0"))
+		if isFatal(err) {
+			return asGroupRead(err)
+		}
+	}
+	return nil
 }
 
 // result prefers entries that were delivered to an error.
