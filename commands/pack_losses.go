@@ -220,14 +220,7 @@ func tryTrim(c *Call, s *keyspace.StreamValue, o *trimOptions) {
 
 // tryRedrive reads the dead letters of an XQ.REDRIVE, and what it reads of their stream.
 func tryRedrive(pr *Prefetcher, o *redrive, args [][]byte) {
-	watched := func(name []byte) *keyspace.StreamValue {
-		k, _ := pr.checks.DB.Get(name, pr.now)
-		if k == nil || k.Kind() != keyspace.StreamKind {
-			return nil
-		}
-		return streamOf(k.Watched(pr, streams.PackEntries))
-	}
-	dead, s := watched(args[1]), watched(args[2])
+	dead, s := pr.watchedStream(args[1]), pr.watchedStream(args[2])
 	if dead == nil || s == nil {
 		return
 	}
@@ -236,7 +229,23 @@ func tryRedrive(pr *Prefetcher, o *redrive, args [][]byte) {
 		pr.one(s, l.id, streams.PackEntries)
 		s.RevRange(streams.MinID, l.id) // a reinserted entry joins the block before it
 	}
-	if space := (redriveSpace{s: s}); len(letters) > 0 && space.limits() != nil {
+	if len(letters) > 0 {
+		tryRedriveSpace(s)
+	}
+}
+
+// watchedStream returns a stream whose reads are prefetched, or nil. It needs pr.checks.
+func (pr *Prefetcher) watchedStream(name []byte) *keyspace.StreamValue {
+	k, _ := pr.checks.DB.Get(name, pr.now)
+	if k == nil || k.Kind() != keyspace.StreamKind {
+		return nil
+	}
+	return streamOf(k.Watched(pr, streams.PackEntries))
+}
+
+// tryRedriveSpace reads what redriveSpace will read from a watched stream, which may be nil.
+func tryRedriveSpace(s *keyspace.StreamValue) {
+	if space := (redriveSpace{s: s}); s != nil && space.limits() != nil {
 		space.measure()
 	}
 }

@@ -314,6 +314,9 @@ func prefetchXTrim(t *Prefetcher, args [][]byte) {
 // prefetchXAdd is like prefetchXTrim.
 func prefetchXAdd(t *Prefetcher, args [][]byte) {
 	o, _ := parseAdd(args)
+	if o.noEvict && t.checks != nil {
+		tryRedriveSpace(t.watchedStream(args[1]))
+	}
 	if o.Kind == streams.TrimNone {
 		return
 	}

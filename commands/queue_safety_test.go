@@ -317,6 +317,22 @@ func TestRedriveAllowsForSharedFieldNames(t *testing.T) {
 		ALL c => (3-0)`)
 }
 
+func TestNoEvictDeletesOnlyFinishedJobs(t *testing.T) {
+	m := queueWith(t, commands.NewestLevel(), "DEADLETTER 1 {jobs}.dead", "")
+	m.expect(t, `XQ.SET jobs MAXLEN 2
+		XADD jobs NOEVICT 1 k v => 1-0
+		XADD jobs NOEVICT 2 k v => 2-0
+		XADD jobs NOEVICT 3 k v => -FULL
+		ALL c => (1-0 2-0)
+		XADD jobs NOMKSTREAM noevict 3 k v => -FULL
+		XACK jobs g 1
+		XADD jobs NOEVICT 3 k v => 3-0
+		XADD jobs NOEVICT 4 k v => -FULL
+		XQ.SET jobs MAXLEN 2 ACKED
+		XADD jobs NOEVICT 4 k v => 4-0
+		XADD other NOEVICT 1 k v => 1-0`)
+}
+
 // The group has no reader when the level rises.
 func TestLevel5ConvertsOrderedGroups(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")

@@ -10,7 +10,8 @@ import (
 // XADD key [NOMKSTREAM] [KEEPREF|DELREF|ACKED] [IDMPAUTO pid | IDMP pid iid] [MAXLEN|MINID
 // [=|~] threshold [LIMIT n]] <*|id> field value [field value ...]: appends an entry, then
 // trims the stream. The new entry counts for the trim and may itself be removed. With IDMP
-// or IDMPAUTO it does not add an entry that the producer has already added.
+// or IDMPAUTO it does not add an entry that the producer has already added. The option NOEVICT,
+// which Redis lacks, makes the check of XQ.REDRIVE for clients that redrive copies.
 // https://redis.io/docs/latest/commands/xadd/
 var xadd = Parsed(Command{
 	Name:    "xadd",
@@ -29,7 +30,14 @@ var xadd = Parsed(Command{
 	// all groups, only one in every P/256 XADDs trims with `~` and ACKED, because a trim scans all pending entries.
 	Differences: "An idempotent ID expires exactly `IDMP-DURATION` after its entry was added; reusing it then adds a new entry. `IDMPAUTO` " +
 		"computes different IDs than Redis. With `~` and `ACKED`, XADD may skip trimming while 512 or more entries are pending; XTRIM never " +
-		"does.",
+		"does. With the extra option `NOEVICT`, XADD fails with `FULL` if the retention in XQ.SET would delete an unfinished job.",
+	Forms: []Form{{Name: "XADD with NOEVICT", Level: levelQueues, Is: hasNoEvict}},
+	FormerCheck: func(c *Call, args [][]byte) error {
+		if c.BelowLevel(levelQueues) && hasNoEvict(args) {
+			return errInvalidID
+		}
+		return nil
+	},
 	Arguments: []Argument{
 		KeyArgument,
 		{Name: "nomkstream", Type: "pure-token", Token: "NOMKSTREAM", Optional: true, Since: "6.2.0"},
@@ -70,6 +78,7 @@ type addOptions struct {
 	trimOptions
 	idmp       idmpOptions
 	noMkStream bool
+	noEvict    bool
 	id         addID
 	fields     int // index of the first field
 }
@@ -77,9 +86,17 @@ type addOptions struct {
 // wakesReaders implements Command.Wakes for XADD.
 func wakesReaders(args [][]byte) Wake {
 	o, err := parseAdd(args)
-	sure := err == nil && o.id == addID{} && !o.noMkStream && !o.idmp.given() &&
+	sure := err == nil && o.id == addID{} && !o.noMkStream && !o.noEvict && !o.idmp.given() &&
 		(o.Kind == streams.TrimNone || o.Kind == streams.TrimMaxLen && o.MaxLen > 0)
 	return Wake{Keys: args[1:2], Kind: keyspace.StreamKind, Elements: 1, Fields: args[min(o.fields, len(args)):], Certain: sure}
+}
+
+func hasNoEvict(args [][]byte) bool {
+	if len(args) < 3 || len(args[2]) == 1 { // most calls have no options
+		return false
+	}
+	o, _ := parseAdd(args) // older versions fail at the option, before any later error
+	return o.noEvict
 }
 
 // maxEntryBytes limits the total size of an entry's fields and values.
@@ -104,6 +121,10 @@ func parseAdd(args [][]byte) (o addOptions, err error) {
 		}
 		if EqualFold(args[i], "nomkstream") {
 			o.noMkStream = true
+			continue
+		}
+		if EqualFold(args[i], "noevict") {
+			o.noEvict = true
 			continue
 		}
 		// This is neither an option nor '*', so it must be the ID.
@@ -155,6 +176,9 @@ func runXAdd(c *Call, o addOptions) error {
 	}
 	if tooLarge(fields) {
 		return errTooLarge
+	}
+	if o.noEvict && s != nil && !(&redriveSpace{s: s}).reserve(fields) {
+		return errRedriveFull
 	}
 	s = addEntry(c, c.Args[1], k, s, id, fields, &o.trimOptions)
 	if o.idmp.given() {

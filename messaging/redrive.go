@@ -16,9 +16,8 @@ type Redriver interface {
 
 // Republisher is a Broker whose retention can delete unfinished messages to make space for new ones.
 type Republisher interface {
-	// Republisher returns a function for one redrive, which publishes a message to the topic unless
-	// retention would then delete a message that any group has yet to finish.
-	Republisher(topic, group string) func(context.Context, Message) error
+	// Republish publishes a message, unless retention would then delete one that any group has yet to finish.
+	Republish(context.Context, Message) error
 }
 
 // Redrive returns the dead letters of a topic to the group that dead-lettered them, in order. Other groups do not receive them again.
@@ -41,7 +40,7 @@ func RedriveFrom(ctx context.Context, b Broker, dead, topic, group string) (move
 	defer source.Close()
 	publish := func(ctx context.Context, m Message) error { return b.Publish(ctx, m) }
 	if r, is := b.(Republisher); is {
-		publish = r.Republisher(topic, group)
+		publish = r.Republish
 	}
 	redrivenIDs := map[string]bool{} // IDs of the messages redriven so far
 	for {

@@ -19,6 +19,7 @@ type capabilities struct {
 	rules       bool // delivery rules in XQ.SET
 	shards      bool // XQ.TOPIC
 	idempotent  bool // XADD ... IDMP
+	noEvict     bool // XADD ... NOEVICT
 	claims      bool // XREADGROUP ... CLAIM
 	nacks       bool // XNACK
 	maxCount    bool // XREADGROUP ... MAXCOUNT
@@ -54,7 +55,7 @@ func (b *Broker) inferInfo(ctx context.Context) (string, error) {
 	for _, newest := range []struct {
 		command string
 		level   int
-	}{{"XQ.TOPIC", 4}, {"XQ.SET", 2}} {
+	}{{"XQ.TRIMMED", 5}, {"XQ.TOPIC", 4}, {"XQ.SET", 2}} {
 		err := b.client.Do(ctx, newest.command).Err()
 		if redis.HasErrorPrefix(err, "wrong number of arguments") {
 			return fmt.Sprintf("millrace_version:\nmillrace_level:%d", newest.level), nil
@@ -84,7 +85,7 @@ func capabilitiesOf(info string) *capabilities {
 	}
 	if millrace {
 		return &capabilities{
-			queues: level >= 2, rules: level >= 4, shards: level >= 4,
+			queues: level >= 2, rules: level >= 4, shards: level >= 4, noEvict: level >= 5,
 			idempotent: true, claims: true, nacks: true, maxCount: level >= 2, maxIDMPSize: 1_000_000,
 		}
 	}

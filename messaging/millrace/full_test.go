@@ -78,6 +78,45 @@ func TestRedriveFromPushesOutNoJob(t *testing.T) {
 	}
 }
 
+// beforeAdd is a hook that is called before each XADD outside a pipeline.
+type beforeAdd func()
+
+func (beforeAdd) DialHook(next redis.DialHook) redis.DialHook { return next }
+
+func (beforeAdd) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return next
+}
+
+func (f beforeAdd) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		if cmd.Name() == "xadd" {
+			f()
+		}
+		return next(ctx, cmd)
+	}
+}
+
+func TestConcurrentRedrivesPushOutNoJob(t *testing.T) {
+	t.Parallel()
+	url, ctx := millracetest.Run(t).URL(), t.Context()
+	b, rival := mustOpen(t, url), mustOpen(t, url)
+	must.OK(t, b.Publish(ctx, lettered("jobs", "", "xy")...))
+	must.OK(t, b.Client().Do(ctx, "XQ.SET", "jobs", "MAXLEN", 3).Err())
+	for _, m := range lettered("jobs", "", "ab") {
+		must.OK(t, b.Client().XGroupCreate(ctx, "jobs", m.ID, "0").Err())
+		s := messaging.Subscription{Group: m.ID, DeadLetter: "failed"}
+		must.OK(t, b.Publish(ctx, messaging.Letter(&messaging.Delivery{Message: m}, s, errors.New("no"))))
+	}
+	b.Client().AddHook(beforeAdd(func() {
+		_, err := messaging.RedriveFrom(ctx, rival, "failed", "jobs", "b")
+		must.OK(t, err)
+	}))
+	moved, err := messaging.RedriveFrom(ctx, b, "failed", "jobs", "a")
+	if got := lettersIn(t, b, "jobs"); moved != 0 || got != "xyb" || !strings.Contains(fmt.Sprint(err), "FULL") {
+		t.Errorf("moved %d, %v; the topic has %s", moved, err, got)
+	}
+}
+
 // afterCommands is a hook that is called after each pipeline or transaction that adds entries.
 type afterCommands func()
 

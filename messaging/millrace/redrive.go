@@ -2,7 +2,10 @@ package millrace
 
 import (
 	"context"
+	"errors"
 	"fmt"
+
+	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/messaging"
 )
@@ -38,4 +41,26 @@ func (b *Broker) Redrive(ctx context.Context, topic, group string) (moved int, e
 		moved += int(n)
 	}
 	return moved, nil
+}
+
+// Republish implements messaging.Republisher. It fails with FULL if retention would delete an
+// unfinished message. The server checks that from feature level 5; otherwise Republish is like Publish.
+func (b *Broker) Republish(ctx context.Context, m messaging.Message) error {
+	has, err := b.capabilities(ctx)
+	if err != nil {
+		return err
+	}
+	if !has.noEvict {
+		return b.Publish(ctx, m)
+	}
+	l, err := b.configureTopic(ctx, has, m.Topic)
+	if err != nil {
+		return err
+	}
+	err = b.client.Do(ctx, addCommand(&m, l.fields(&m), "NOEVICT")...).Err()
+	missing, belowLevel := errors.Is(err, redis.Nil), redis.HasErrorPrefix(err, "XADD with NOEVICT")
+	if missing || belowLevel {
+		return b.Publish(ctx, m)
+	}
+	return b.Failure(err)
 }

@@ -86,12 +86,11 @@ type shardedAdd struct {
 	command []any
 }
 
-// addsByKey returns the XADD commands for each key. A message without a key is a group of its own. NOMKSTREAM keeps a deleted topic from
-// coming back as a plain stream.
+// addsByKey returns the XADD commands for each key. A message without a key is a group of its own.
 func addsByKey(l layout, msgs []messaging.Message) (groups [][]shardedAdd) {
 	groupOf := map[string]int{}
 	for i := range msgs {
-		identity, fields := msgs[i].Identity(), l.fields(&msgs[i])
+		fields := l.fields(&msgs[i])
 		key, keyed := l.keyOf(fields)
 		at, seen := groupOf[key]
 		if !keyed || !seen {
@@ -101,13 +100,18 @@ func addsByKey(l layout, msgs []messaging.Message) (groups [][]shardedAdd) {
 		if keyed {
 			groupOf[key] = at
 		}
-		add := []any{"XADD", msgs[i].Topic, "NOMKSTREAM"}
-		if identity != "" {
-			add = append(add, "IDMP", producer(identity), identity)
-		}
-		groups[at] = append(groups[at], shardedAdd{i, append(append(add, "*"), fields...)})
+		groups[at] = append(groups[at], shardedAdd{i, addCommand(&msgs[i], fields)})
 	}
 	return groups
+}
+
+// addCommand returns the XADD for a message. NOMKSTREAM keeps a deleted topic from coming back as a plain stream.
+func addCommand(m *messaging.Message, fields []any, options ...any) []any {
+	add := append([]any{"XADD", m.Topic, "NOMKSTREAM"}, options...)
+	if identity := m.Identity(); identity != "" {
+		add = append(add, "IDMP", producer(identity), identity)
+	}
+	return append(append(add, "*"), fields...)
 }
 
 // pipelineError returns err, or else the first error or null within the reply to an EXEC.
