@@ -28,6 +28,7 @@ type faultyNode struct {
 	*process
 	hangs    atomic.Bool // all file operations block until the test ends
 	slow     atomic.Bool
+	badPacks atomic.Bool // only reads of packs block
 	released chan struct{}
 
 	mu      sync.Mutex // guards the fields below
@@ -41,7 +42,7 @@ func startFaulty(t *testing.T, change ...func(*config.Config)) *faultyNode {
 		if n.slow.Load() && op.Kind == vfs.OpWrite {
 			time.Sleep(200 * time.Millisecond)
 		}
-		if n.hangs.Load() {
+		if n.hangs.Load() || n.badPacks.Load() && op.Kind == vfs.OpRead && strings.Contains(op.Path, "/packs/") {
 			<-n.released
 		}
 		return nil
@@ -55,7 +56,9 @@ func startFaulty(t *testing.T, change ...func(*config.Config)) *faultyNode {
 }
 
 func faultyCluster(t *testing.T) (a, b, c *faultyNode) {
-	quick := func(c *config.Config) { c.ElectionTimeout, c.Routing = time.Second, config.RoutingRedirect }
+	quick := func(c *config.Config) {
+		c.ElectionTimeout, c.Routing, c.EnableDebugCommand = time.Second, config.RoutingRedirect, config.DebugYes
+	}
 	a = startFaulty(t, clustered(nil), quick)
 	b, c = startFaulty(t, clustered(a.process), quick), startFaulty(t, clustered(a.process), quick)
 	waittest.Until(t, "all are voters", func() bool { return a.votersEverywhere(3) && b.votersEverywhere(3) && c.votersEverywhere(3) })
@@ -184,6 +187,33 @@ func TestClusterReportsAStalledDisk(t *testing.T) {
 	b.shows(t, "MILLRACE RESTART", "rejected.*has a stalled disk")
 	b.shows(t, "MILLRACE REMOVE "+c.id(), "not removed.*has a stalled disk")
 	b.shows(t, "MILLRACE REMOVE "+sick.id(), "^OK")
+}
+
+func TestLeaderWhoseColdReadsHangIsReplaced(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "waits for several seconds")
+	t.Parallel()
+	delivered := regexp.MustCompile(`^(\[\[s \[\[1-1 |1$)`)
+	for _, read := range []string{"XREADGROUP GROUP g c COUNT 1 STREAMS s >", "EVAL return#redis.call('xrange',KEYS[1],1,1) 1 s"} {
+		t.Run(strings.Fields(read)[0], func(t *testing.T) {
+			t.Parallel()
+			a, b, c := faultyCluster(t)
+			nodes := []*faultyNode{a, b, c}
+			leads := func(n *faultyNode) bool { return !strings.Contains(n.ask(t, "XLEN s"), "MOVED") }
+			sick := nodes[slices.IndexFunc(nodes, leads)]
+			addEntries(t, dial(t, sick.process), "s", 1, 200)
+			sick.shows(t, "XGROUP CREATE s g 0", "OK")
+			sick.shows(t, "DEBUG PACK", "")
+			sick.shows(t, "SAVE", "OK")
+			t.Cleanup(func() { close(sick.released) })
+			sick.badPacks.Store(true)
+			must.OK(t, dial(t, sick.process).send(read))
+			others := slices.DeleteFunc(nodes, func(n *faultyNode) bool { return n == sick })
+			others[0].shows(t, "MILLRACE OVERVIEW", "Node "+sick.addr+`","text":"has a slow disk`)
+			waittest.Until(t, "another node delivers the cold entry", func() bool {
+				return slices.ContainsFunc(others, func(n *faultyNode) bool { return delivered.MatchString(n.ask(t, read)) })
+			})
+		})
+	}
 }
 
 func TestClusterReportsASlowDisk(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
-	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/spool"
@@ -40,7 +39,7 @@ type Node struct {
 	running  sync.WaitGroup // the work of Run, which outlasts Run if a disk is stalled
 
 	disk       *disk.Disk
-	fileStall  func() time.Duration // of the data directory; see vfs.Watch
+	fileStall  func() vfs.Stalls // of the data directory; see vfs.Watch
 	partitions *partitions.Set
 	users      *commands.Users
 	memory     *memoryUse

@@ -34,21 +34,21 @@ type watchdog struct {
 }
 
 type watchedDisk struct {
-	holds   string
-	stalled func() time.Duration
+	holds  string
+	stalls func() vfs.Stalls
 }
 
 // watch adds a disk, and returns the results of vfs.Watch. The node must use that file system.
-func (w *watchdog) watch(fs vfs.FS, holds string) (vfs.FS, func() time.Duration) {
-	fs, stalled := vfs.Watch(fs)
-	w.disks = append(w.disks, watchedDisk{holds, stalled})
-	return fs, stalled
+func (w *watchdog) watch(fs vfs.FS, holds string) (vfs.FS, func() vfs.Stalls) {
+	fs, stalls := vfs.Watch(fs)
+	w.disks = append(w.disks, watchedDisk{holds, stalls})
+	return fs, stalls
 }
 
 // check returns an error if a disk is stalled.
 func (w *watchdog) check() error {
 	for _, d := range w.disks {
-		if stalled := d.stalled(); stalled >= abandonAfter {
+		if stalled := d.stalls().Any; stalled >= abandonAfter {
 			return fmt.Errorf("%w: %s has not responded for %v: check the disk, then start the node again",
 				ErrDiskStalled, d.holds, stalled.Round(time.Second))
 		}

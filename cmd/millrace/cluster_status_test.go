@@ -36,7 +36,7 @@ func TestStatusNamesFaults(t *testing.T) {
 	r.Evaluate()
 	s := clusterStatus{Nodes: []nodeStatus{{ID: "b"}, {ID: "a"}}}
 	s.addFaults(&r)
-	for _, want := range []string{"The link from b:1 to a:1 is broken.", "Node b:1 has a slow disk: a write takes 400 ms.", "Node b:1 leads no partition"} {
+	for _, want := range []string{"The link from b:1 to a:1 is broken.", "Node b:1 has a slow disk: a read or write takes 400 ms.", "Node b:1 leads no partition"} {
 		if !strings.Contains(s.String(), want) {
 			t.Errorf("no %q in\n%s", want, &s)
 		}

@@ -74,9 +74,9 @@ type Options struct {
 	// CopySpace returns fitness.DiskReport.CopySpace. It is required with LowOnDisk.
 	CopySpace func() int64
 	Disk      Disk
-	// FileStall returns how long an operation on any file has been waiting, such as a read of cold
-	// entries. It can block a partition so that nothing writes to the log. It may be nil.
-	FileStall func() time.Duration
+	// FileStall describes the operations on all files, such as reads of cold entries. They can block a
+	// partition so that nothing writes to the log. It may be nil.
+	FileStall func() vfs.Stalls
 
 	Host Host
 

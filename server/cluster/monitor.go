@@ -95,7 +95,7 @@ func (m *Monitor) run(ctx context.Context) {
 			next = m.reports.nextTick()
 		}
 		m.assess(0)
-		if stall := m.c.o.FileStall; needsReference(m.Assessment()) || stall != nil && stall() > reportTick {
+		if stall := m.c.o.FileStall; needsReference(m.Assessment()) || stall != nil && stall().Any > reportTick {
 			m.reports.probeDisk()
 		}
 	}

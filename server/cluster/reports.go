@@ -168,6 +168,9 @@ func (r *reports) ownLocked(now time.Time) fitness.Report {
 		Boot: r.c.o.Boot, UsualDelay: delays[reportTicks/2], Delay: max(delays[reportTicks-1], now.Sub(cmp.Or(r.due, now))),
 		Disk: fitness.DiskReport{Timing: r.disk.Timing(pending), Full: r.full}, Links: map[uint64]fitness.LinkReport{},
 	}
+	if r.c.o.FileStall != nil {
+		own.Disk.Read = r.c.o.FileStall().Read
+	}
 	own.Disk.Low = r.c.o.LowOnDisk != nil && r.c.o.LowOnDisk()
 	if own.Disk.Low {
 		own.Disk.CopySpace = r.c.o.CopySpace()

@@ -3,6 +3,8 @@ package log
 import (
 	"sync/atomic"
 	"time"
+
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // diskWork times the writer's disk operations. Times are relative to processStart.
@@ -13,12 +15,9 @@ type diskWork struct {
 	writes, total atomic.Int64 // see Log.Latency
 }
 
-// timePerByte is the time that an operation may take for its size alone: 20 MB/s.
-const timePerByte = 50 * time.Nanosecond
-
 // begin starts an operation of the given size, and returns the time that the size needs.
 func (w *diskWork) begin(now time.Time, bytes int64) (allowed time.Duration) {
-	allowed = time.Duration(bytes) * timePerByte
+	allowed = time.Duration(bytes) * vfs.TimePerByte
 	w.due.Store(int64(now.Sub(processStart) + allowed))
 	return allowed
 }

@@ -8,55 +8,76 @@ import (
 	"time"
 )
 
-// timePerByte is the time that an operation may take for its size alone: 20 MB/s.
-const timePerByte = 50 * time.Nanosecond
+// TimePerByte is the time that an operation may take for its size alone: 20 MB/s.
+const TimePerByte = 50 * time.Nanosecond
 
-// Watch wraps inner to detect a disk that hangs. stalled returns for how long an operation has been
-// waiting while no sync has finished, or 0. It excludes the time that large operations need for their
-// size. Only a sync counts as progress, because the page cache can serve all other operations.
-func Watch(inner FS) (watched FS, stalled func() time.Duration) {
-	w := &watchedFS{inner: inner, due: map[uint64]time.Time{}}
-	return w, w.stalled
+// Stalls describes the unfinished operations on a disk. Its durations exclude the time that large
+// operations need for their size.
+type Stalls struct {
+	// Any is for how long an operation has been waiting while no sync has finished. Only a sync counts
+	// as progress, because the page cache can serve all other operations.
+	Any time.Duration
+	// Read is for how long a read has been waiting. A damaged disk can block reads while it still syncs.
+	Read time.Duration
+}
+
+// Watch wraps inner to detect a disk that hangs.
+func Watch(inner FS) (watched FS, stalls func() Stalls) {
+	w := &watchedFS{inner: inner, open: map[uint64]watchedOp{}}
+	return w, w.stalls
+}
+
+type watchedOp struct {
+	due  time.Time // when it has had the time that its size needs
+	read bool
 }
 
 type watchedFS struct {
 	inner FS
 
 	mu     sync.Mutex           // guards the fields below
-	due    map[uint64]time.Time // when each unfinished operation has had the time that its size needs
+	open   map[uint64]watchedOp // the unfinished operations
 	lastOp uint64
 	synced time.Time // when a sync last finished
 }
 
-func (w *watchedFS) begin(bytes int64) (op uint64) {
-	due := time.Now().Add(time.Duration(bytes) * timePerByte)
+func (w *watchedFS) begin(bytes int64) (op uint64) { return w.add(bytes, false) }
+
+func (w *watchedFS) beginRead(bytes int) (op uint64) { return w.add(int64(bytes), true) }
+
+func (w *watchedFS) add(bytes int64, read bool) (op uint64) {
+	due := time.Now().Add(time.Duration(bytes) * TimePerByte)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.lastOp++
-	w.due[w.lastOp] = due
+	w.open[w.lastOp] = watchedOp{due, read}
 	return w.lastOp
 }
 
 func (w *watchedFS) end(op uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	delete(w.due, op)
+	delete(w.open, op)
 }
 
 func (w *watchedFS) endSync(op uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	delete(w.due, op)
+	delete(w.open, op)
 	w.synced = time.Now()
 }
 
-func (w *watchedFS) stalled() (longest time.Duration) {
+func (w *watchedFS) stalls() (s Stalls) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, due := range w.due {
-		longest = max(longest, time.Since(due))
+	for _, op := range w.open {
+		s.Any = max(s.Any, time.Since(op.due))
+		if op.read {
+			s.Read = max(s.Read, time.Since(op.due))
+		}
 	}
-	return min(longest, time.Since(w.synced))
+	s.Any = min(s.Any, time.Since(w.synced))
+	return s
 }
 
 func (w *watchedFS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
@@ -142,12 +163,12 @@ func (f *watchedFile) readCached(b []byte, off int64) bool {
 }
 
 func (f *watchedFile) ReadAt(b []byte, off int64) (int, error) {
-	defer f.fs.end(f.fs.begin(int64(len(b))))
+	defer f.fs.end(f.fs.beginRead(len(b)))
 	return f.inner.ReadAt(b, off)
 }
 
 func (f *watchedFile) readOnce(b []byte, off int64) (int, error) {
-	defer f.fs.end(f.fs.begin(int64(len(b))))
+	defer f.fs.end(f.fs.beginRead(len(b)))
 	return Once(f.inner).ReadAt(b, off)
 }
 

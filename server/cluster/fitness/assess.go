@@ -65,7 +65,7 @@ type Node struct {
 	Full      bool
 	Low       bool          // see DiskReport
 	CopySpace int64         // see DiskReport
-	Latency   time.Duration // of its latest log writes; 0 if unknown
+	Latency   time.Duration // of its latest log writes, or of a read that hangs; 0 if unknown
 	Pending   time.Duration // the age of its unfinished log write
 
 	boot              uint64
@@ -143,13 +143,18 @@ func (in *Input) assessDisk(id uint64, n Node) Node {
 	if keepsPausing {
 		n.Latency = n.pauses.length
 	}
+	// A read that hangs does not stall the node, which can still commit if no other node is better.
+	readHangs := r.Disk.Read-delayFactor*r.Delay >= StallAfter(in.ElectionTimeout)
+	if readHangs {
+		n.Latency = max(n.Latency, r.Disk.Read)
+	}
 	switch {
 	case n.Pending-r.Delay >= StallAfter(in.ElectionTimeout):
 		n.Disk = Stalled
 		if isSlow(n.Pending, reference, r.Delay, Healthy) {
 			n.probation.restart(in.Now)
 		}
-	case keepsPausing, isSlow(r.Disk.Sustained, reference, r.UsualDelay, n.Disk):
+	case keepsPausing, readHangs, isSlow(r.Disk.Sustained, reference, r.UsualDelay, n.Disk):
 		n.Disk = Slow
 		n.probation.restart(in.Now)
 	case n.probation.lasts(in.Now):

@@ -17,11 +17,13 @@ type Report struct {
 	Padding string `json:"padding,omitempty"`
 }
 
-// DiskReport describes the writes of a node's log.
+// DiskReport describes a node's disk.
 type DiskReport struct {
-	Timing
-	Full bool `json:"full,omitempty"`
-	Low  bool `json:"low,omitempty"` // the node rejects writes that add data
+	Timing // of the writes of its log
+	// Read is the age of the oldest unfinished read of any file.
+	Read time.Duration `json:"read,omitempty"`
+	Full bool          `json:"full,omitempty"`
+	Low  bool          `json:"low,omitempty"` // the node rejects writes that add data
 	// CopySpace is how many bytes of rewritten packs the node can store. It is set only with Low.
 	CopySpace int64 `json:"copy_space,omitempty"`
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/millrace-io/millrace/server/partitions/reshard"
 	"github.com/millrace-io/millrace/storage/log"
 	"github.com/millrace-io/millrace/storage/snapshot"
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 // metaGroup is the number of the meta group in the node's log and snapshots.
@@ -62,7 +63,7 @@ type Options struct {
 	Node      Node
 	Fail      func(error) // stops the node
 	Wall      func() time.Time
-	FileStall func() time.Duration // see cluster.Options
+	FileStall func() vfs.Stalls // see cluster.Options
 
 	Logger *slog.Logger
 }

@@ -190,7 +190,7 @@ func TestFindings(t *testing.T) {
 		{overview.ShardsDown, "clicks has 1 of 4 shards unavailable.", func(r shop) { r.Streams[1].Topic = &overview.Topic{InAll: 4, Missing: 1} }, func(r shop) { r.Streams[1].Topic = &overview.Topic{InAll: 4} }},
 		{overview.Busy, "Node b:1 has been running a command or script for 3", func(r shop) { r.Nodes[1].Running = 3 }, none},
 		{overview.DiskStalled, "Node b:1 has a stalled disk: a write has been waiting for 12 s.", diskFault("b", "stalled", 12), diskFault("b", "slow", 12)},
-		{overview.DiskSlow, "Node b:1 has a slow disk: a write takes 400 ms.", diskFault("b", "slow", 0.4), none},
+		{overview.DiskSlow, "Node b:1 has a slow disk: a read or write takes 400 ms.", diskFault("b", "slow", 0.4), none},
 		{overview.LinkBroken, "The link between b:1 and c:1 is broken.", linkFault("broken", "b-c"), linkFault("broken", "b>c")},
 		{overview.LinkBroken, "The link from c:1 to b:1 is broken.", linkFault("broken", "c>b"), linkFault("broken", "b>c")},
 		{overview.LinkFlaps, "The link between b:1 and c:1 is flapping.", linkFault("flapping", "b-c"), none},

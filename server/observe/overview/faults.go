@@ -54,7 +54,7 @@ func (r *Report) checkFaults() {
 		case fitness.Stalled:
 			r.add(Finding{Kind: DiskStalled, Bad: true, About: r.about(n), Says: "has a stalled disk: a write has been waiting for " + latency, More: remedy})
 		case fitness.Slow:
-			r.add(Finding{Kind: DiskSlow, About: r.about(n), Says: "has a slow disk: a write takes " + latency, More: remedy})
+			r.add(Finding{Kind: DiskSlow, About: r.about(n), Says: "has a slow disk: a read or write takes " + latency, More: remedy})
 		}
 	}
 	for _, l := range r.LinkFaults {
