@@ -9,6 +9,7 @@ FOR = 30m
 RACE = false
 soak:
 	.ci/run install
+	clients/install
 	go run ./integration/soak -for $(FOR) -race=$(RACE)
 
 # Client libraries and other foreign programs, in all variants.

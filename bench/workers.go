@@ -39,7 +39,7 @@ func (j *job) nodeWorker() ([]float64, error) {
 	}
 	ours := filepath.Join(module, "clients/node/dist/index.js")
 	if _, err := os.Stat(ours); err != nil {
-		return nil, fmt.Errorf("clients/node is %w: run .ci/install", errNotInstalled)
+		return nil, fmt.Errorf("clients/node is %w: run clients/install", errNotInstalled)
 	}
 	program := filepath.Join(module, "clients/node/test/speed.mjs")
 	if j.kind == millrace {

@@ -26,7 +26,7 @@ func TestWorkersInOtherLanguagesGoOn(t *testing.T) {
 			must.OK(t, os.Symlink(got(filepath.Abs("../clients/python/src/millrace"))(t), filepath.Join(dir, "millrace")))
 		}},
 		{"js", "worker.mjs", "node", func(t *testing.T, dir string) {
-			needs(t, "clients/node, which .ci/install builds", "node", "../clients/node/dist/index.js")
+			needs(t, "clients/node, which clients/install builds", "node", "../clients/node/dist/index.js")
 			must.OK(t, os.Mkdir(filepath.Join(dir, "node_modules"), 0o700))
 			must.OK(t, os.Symlink(got(filepath.Abs("../clients/node"))(t), filepath.Join(dir, "node_modules/millrace")))
 		}},

@@ -58,7 +58,7 @@ var grayFailures = []grayFailure{
 // While a quorum has working disks and is connected, it serves every command. The faulty node leads a
 // partition, the meta group, or both.
 func TestQuorumServesBesideAFaultyNode(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "TestEachBugIsFound runs two of its cases with -race")
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestStallOutsideTheLogIsDetected runs the same goroutines")
 	for i, f := range grayFailures {
 		t.Run(f.name, func(t *testing.T) {
 			if f.variant {

@@ -92,6 +92,7 @@ func (w *world) injectDuringMoves() error {
 }
 
 func TestPartitionsChangeUnderFaults(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim runs there, and the tests of package server split and move partitions")
 	eachSize(t, func(w *world) []string { return w.play(func() error { return w.withPacks(w.injectDuringMoves) }) })
 }
 
