@@ -328,6 +328,7 @@ func TestNoEvictDeletesOnlyFinishedJobs(t *testing.T) {
 		XACK jobs g 1
 		XADD jobs NOEVICT 3 k v => 3-0
 		XADD jobs NOEVICT 4 k v => -FULL
+		XADD jobs NOEVICT MAXLEN 1 4 k v => -ERR NOEVICT cannot be combined
 		XQ.SET jobs MAXLEN 2 ACKED
 		XADD jobs NOEVICT 4 k v => 4-0
 		XADD other NOEVICT 1 k v => 1-0`)

@@ -1,6 +1,8 @@
 package commands
 
 import (
+	"errors"
+
 	"github.com/millrace-io/millrace/internal/state/idmp"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -30,7 +32,7 @@ var xadd = Parsed(Command{
 	// all groups, only one in every P/256 XADDs trims with `~` and ACKED, because a trim scans all pending entries.
 	Differences: "An idempotent ID expires exactly `IDMP-DURATION` after its entry was added; reusing it then adds a new entry. `IDMPAUTO` " +
 		"computes different IDs than Redis. With `~` and `ACKED`, XADD may skip trimming while 512 or more entries are pending; XTRIM never " +
-		"does. With the extra option `NOEVICT`, XADD fails with `FULL` if the retention in XQ.SET would delete an unfinished job.",
+		"does. With the extra option `NOEVICT`, XADD fails with `FULL` if the `MAXLEN` or `MAXBYTES` of XQ.SET would delete an unfinished job.",
 	Forms: []Form{{Name: "XADD with NOEVICT", Level: levelQueues, Is: hasNoEvict}},
 	FormerCheck: func(c *Call, args [][]byte) error {
 		if c.BelowLevel(levelQueues) && hasNoEvict(args) {
@@ -91,6 +93,8 @@ func wakesReaders(args [][]byte) Wake {
 	return Wake{Keys: args[1:2], Kind: keyspace.StreamKind, Elements: 1, Fields: args[min(o.fields, len(args)):], Certain: sure}
 }
 
+var errNoEvictTrims = errors.New("ERR NOEVICT cannot be combined with MAXLEN or MINID: set the limit with XQ.SET")
+
 func hasNoEvict(args [][]byte) bool {
 	if len(args) < 3 || len(args[2]) == 1 { // most calls have no options
 		return false
@@ -138,6 +142,9 @@ func parseAdd(args [][]byte) (o addOptions, err error) {
 	}
 	if err := o.idmp.check(o.id); err != nil {
 		return o, err
+	}
+	if o.noEvict && o.Kind != streams.TrimNone {
+		return o, errNoEvictTrims
 	}
 	o.fields = i + 1
 	if n := len(args) - o.fields; n < 2 || n%2 != 0 {

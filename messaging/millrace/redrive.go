@@ -43,8 +43,8 @@ func (b *Broker) Redrive(ctx context.Context, topic, group string) (moved int, e
 	return moved, nil
 }
 
-// Republish implements messaging.Republisher. It fails with FULL if retention would delete an
-// unfinished message. The server checks that from feature level 5; otherwise Republish is like Publish.
+// Republish implements messaging.Republisher. It fails with FULL if MAXLEN or MAXBYTES would delete
+// an unfinished message. The server checks that from feature level 5; otherwise Republish is like Publish.
 func (b *Broker) Republish(ctx context.Context, m messaging.Message) error {
 	has, err := b.capabilities(ctx)
 	if err != nil {
