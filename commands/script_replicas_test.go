@@ -76,6 +76,7 @@ func TestScriptsDoNotFindCommandsOfLaterLevels(t *testing.T) {
 
 // A long read is retried on a view, with the same result.
 func TestLongScriptsReadOtherDatabases(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	a := newApplier()
 	a.do("EVAL", "redis.call('select', 3) redis.call('set', 'k', 'there')", "0")
 	const script = "redis.call('select', 3) for i = 1, 1e6 do end return redis.call('get', 'k')"

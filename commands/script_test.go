@@ -35,7 +35,7 @@ func TestScriptsAreLimited(t *testing.T) {
 
 // A script is charged steps for the data that a command scans, even if the reply is short.
 func TestScriptsPayForWhatCommandsScan(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "measures costs on large data")
+	suite.Heavy(t, suite.Trials, "scans millions of elements; TestScriptsAreLimited checks the same limit")
 	a := newApplier()
 	const fill = "for i = 1, 20000 do redis.call('set', i, '') redis.call('rpush', 'list', i) redis.call('sadd', 'set', i) end redis.call('setrange', 'long', 5e6, 'x') redis.call('setrange', 'scale', 200, 'x') " +
 		"redis.call('zadd', 'scores', 1, 'a', 2, 'b') for i = 1, 2e5 do redis.call('zadd', 'scores', i, i) end " +

@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // XCLAIM finds entries by IDs that mostly ascend, some close together, some far apart, and some missing.
 func TestClaimsFindTheirEntries(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	seed := newSeed(t)
 	r := rand.New(rand.NewPCG(seed, 1))
 	for range 20 {

@@ -29,6 +29,7 @@ const (
 )
 
 func TestMonitoringVisitsOnlyChangedAndShownQueues(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	const queues = 5000
 	a := newApplier()
 	for i := range queues {

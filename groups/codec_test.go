@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -146,6 +147,7 @@ func unhex(t *testing.T, golden []byte) (parts [][]byte) {
 }
 
 func TestRestoreManyBlocks(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	g := groups.New(streams.ID{}, 0)
 	long := strings.Repeat("n", 1000)
 	for i := range 200 { // several consumer blocks, one of them above the target size

@@ -149,6 +149,7 @@ func (f *fixture) await(cond func() bool) {
 }
 
 func TestHalfClosedClientGetsAllItsReplies(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "moves megabytes, which is slow with -race; TestReplyInPartsIsNotBuiltAhead runs there")
 	onBoth(t, resp.Options{MaxUnfinished: 4}, "", func(t *testing.T, f *fixture) {
 		c := f.dial()
 		f.router.set(func() { f.router.holding = true })
@@ -261,6 +262,7 @@ func TestClientThatNeverReads(t *testing.T) {
 }
 
 func TestClientThatReadsSlowlyIsHeldBack(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "moves megabytes, which is slow with -race; TestReplyInPartsIsNotBuiltAhead runs there")
 	onBoth(t, resp.Options{MaxUnsent: 1 << 20}, "", func(t *testing.T, f *fixture) {
 		c := f.dial()
 		const n, size = 300, 100000

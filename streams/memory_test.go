@@ -144,6 +144,7 @@ func TestReadsDoNotAllocate(t *testing.T) {
 
 // TestDeletedMemoryComesBack deletes three out of four entries throughout the stream.
 func TestDeletedMemoryComesBack(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
 	const n = 100_000
 	s := filled(n, 100)
 	full := s.Bytes()
