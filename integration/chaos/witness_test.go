@@ -14,6 +14,9 @@ import (
 // fault or its end, and more on a busy machine.
 const disagreeFor = 8 * time.Second
 
+// writeTimeout exceeds the 5 seconds for which a write may wait while its node reports that it is ready.
+const writeTimeout = 6 * time.Second
+
 // witnesses repeatedly ask each node whether it accepts writes, and verify the answer with a write.
 type witnesses struct {
 	round *round
@@ -47,21 +50,22 @@ func (w *witnesses) watch(ctx context.Context, m *member) {
 	var since time.Time // when answer and observation began to differ; zero while they agree
 	for ; ctx.Err() == nil; _ = w.round.cluster.tick() {
 		before, answered := readiness(ctx, m)
+		began := time.Now()
 		failed := w.write(ctx, m)
+		slow := failed == nil && time.Since(began) > probeTimeout // either answer is right
 		after, _ := readiness(ctx, m)
 		w.mu.Lock()
 		if answered {
 			w.tries++
 		}
 		w.mu.Unlock()
-		if !answered || (before == ready) != (after == ready) || (failed == nil) == (before == ready) {
+		if !answered || slow || (before == ready) != (after == ready) || (failed == nil) == (before == ready) {
 			since = time.Time{}
 			continue
 		}
 		if since.IsZero() {
-			since = time.Now()
-		}
-		if time.Since(since) > disagreeFor && ctx.Err() == nil {
+			since = began
+		} else if time.Since(since) > disagreeFor && ctx.Err() == nil {
 			w.mu.Lock()
 			w.found = append(w.found, fmt.Sprintf("node %d says %q, and a client that writes there gets %v", m.number, before, failed))
 			w.mu.Unlock()
@@ -94,7 +98,7 @@ func readiness(ctx context.Context, m *member) (string, bool) {
 
 // write sets keys in all partitions through a node.
 func (w *witnesses) write(ctx context.Context, m *member) error {
-	c := w.round.cluster.clientFor(m.number, probeTimeout)
+	c := w.round.cluster.clientFor(m.number, writeTimeout)
 	defer c.Close()
 	pipe := c.Pipeline()
 	for i := range 4 * *parts {
