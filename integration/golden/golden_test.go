@@ -73,7 +73,11 @@ func (k kind) nodes() []string {
 func TestDataDirsOfReleasesOpen(t *testing.T) {
 	each(t, func(t *testing.T, release string, k kind) {
 		if k.clustered() {
-			suite.Heavy(t, suite.Gate, "waits for four elections; the standalone node has the same commands")
+			mark, all := suite.Trials, releases(t)
+			if slices.Contains(all[len(all)-2:], release) {
+				mark = suite.Gate
+			}
+			suite.Heavy(t, mark, "waits for four elections; the standalone node has the same commands")
 		}
 		dir := t.TempDir()
 		m := newMachine(k, dir, unpack(t, filepath.Join(release, k.name+".tar.zst"), dir))
