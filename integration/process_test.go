@@ -37,13 +37,13 @@ const helperEnv = "INTEGRATION_HELPER"
 // raceTests run under the gate's race detector, where a node takes half a second to start. They cover
 // the goroutines that the tests of package server do not run, or run without concurrent clients.
 var raceTests = []func(*testing.T){
-	TestAPIAppendStream, TestAPIConsume, TestAPIConsumersBreak, TestAPIFollowEndsOverHTTP, TestAPIOnTopics,
+	TestAPIAppendStream, TestAPIConsume, TestAPIFollowEndsOverHTTP, TestAPIOnTopics,
 	TestAPIReleasesEntriesOfConsumersAtAStop, TestFollowEndsWhenItsTokenIsRevoked, TestConsoleTerminalIsOneSession,
 	TestConsumeRunsAProgramForEachJob, TestProduceKeepsOrderWhileTheStreamIsFull, TestBenchReportsWhatAKilledRedisLoses,
 	TestMoveARunningRedis, TestImportFromARedis, TestFirstBackupHasItsKeyAndItsLog,
 	TestCachesAreNeverStale, TestLongReadsAreNeverStale, TestLongScriptThatReads, TestPublishToManySubscribers,
 	TestSubscribersGetEventsInTheSameOrder, TestMonitorsSeeTheSame, TestClientKill, TestPauseWriteHoldsChangesBack,
-	TestClusterAnyNode, TestStopUnderLoad, TestStopWithBlockedClients,
+	TestStopUnderLoad, TestStopWithBlockedClients,
 }
 
 func TestMain(m *testing.M) {

@@ -366,7 +366,7 @@ func TestRecoveryTakesEachPackFromADirectoryThatHasIt(t *testing.T) {
 }
 
 func TestNodeThatCannotWritePacksTakesNoMoreEntries(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
+	suite.Heavy(t, suite.Trials, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
 	t.Parallel()
 	c := newTrio(t, "1mb")
 	c.failing.Store(new(c.dir(2)))

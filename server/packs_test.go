@@ -391,7 +391,7 @@ func TestDamagedPackOfAFilteredGroupDoesNotStopTheNode(t *testing.T) {
 }
 
 func TestRecoveryWritesThePacksThatTheLogMakes(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
+	suite.Heavy(t, suite.Trials, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
 	t.Parallel()
 	mem := newDisk()
 	p := start(t, mem, byHand)

@@ -133,7 +133,7 @@ func TestLogWaitsForTheBucket(t *testing.T) {
 // Unarchived log is dropped only while backup-log is off. The gap is reported, a new backup follows, and a standby resumes from
 // that backup.
 func TestPausedArchiveHasANamedGap(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further simulation of the archive; see TestArchiveUnderFaults")
+	suite.Heavy(t, suite.Trials, "a further scenario of the archive; see TestArchiveUnderFaults and TestNoSplitBrain")
 	eachKind(t, func(w *world) []string {
 		w.archives(nil)
 		s := w.standby("s", 0)
