@@ -2,6 +2,7 @@ package commands
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/millrace-io/millrace/internal/state/idmp"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -95,8 +96,10 @@ func wakesReaders(args [][]byte) Wake {
 
 var errNoEvictTrims = errors.New("ERR NOEVICT cannot be combined with MAXLEN or MINID: set the limit with XQ.SET")
 
+func isNoEvict(arg []byte) bool { return EqualFold(arg, "noevict") }
+
 func hasNoEvict(args [][]byte) bool {
-	if len(args) < 3 || len(args[2]) == 1 { // most calls have no options
+	if !slices.ContainsFunc(args, isNoEvict) { // saves parsing each XADD twice
 		return false
 	}
 	o, _ := parseAdd(args) // older versions fail at the option, before any later error
@@ -127,7 +130,7 @@ func parseAdd(args [][]byte) (o addOptions, err error) {
 			o.noMkStream = true
 			continue
 		}
-		if EqualFold(args[i], "noevict") {
+		if isNoEvict(args[i]) {
 			o.noEvict = true
 			continue
 		}
