@@ -60,8 +60,8 @@ func parseRetention(args [][]byte) (*keyspace.Retention, error) {
 	return keep, nil
 }
 
-// retentionArgs returns the options of XQ.SET that set the retention.
-func retentionArgs(r *keyspace.Retention) (args []string) {
+// RetentionArgs returns the options of XQ.SET that set the retention.
+func RetentionArgs(r *keyspace.Retention) (args []string) {
 	if r == nil {
 		return nil
 	}

@@ -73,7 +73,7 @@ func (r *streamReporter) stream(c chosenStream) stats.Stream {
 	s, _ := c.key.Stream()
 	f := stats.Stream{Database: c.db, Name: c.key.Name(), Length: s.Len(), Added: c.added, AddedEver: s.EntriesAdded(), Bytes: s.EntryBytes(), OnDisk: s.Packed().Entries, BytesOnDisk: s.Packed().Bytes, LastOnDisk: s.LastPacked().Ms,
 		First: s.FirstID().Ms, Groups: s.NumGroups(),
-		Scheduled: s.Scheduled().Len(), Settings: retentionArgs(s.Retention())}
+		Scheduled: s.Scheduled().Len(), Settings: RetentionArgs(s.Retention())}
 	if last, ok := s.LastEntryID(); ok {
 		f.Last = last.Ms
 	}

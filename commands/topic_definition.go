@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -63,17 +64,21 @@ func configOfGroup(s *keyspace.StreamValue, group []byte, now int64) []byte {
 }
 
 func configWith(s *keyspace.StreamValue, versions []topic.GroupVersions, now int64) *topic.Config {
-	config := &topic.Config{Definition: *s.Definition(), Retention: retentionArgs(s.Retention()), IDMP: s.Producers().Limits()}
+	config := &topic.Config{Definition: *s.Definition(), Retention: RetentionArgs(s.Retention()), IDMP: s.Producers().Limits()}
 	config.Groups = versions
 	for _, v := range versions {
-		g := s.Group([]byte(v.Name))
-		settings := topic.GroupSettings{Start: g.LastID(), Policy: policyArgs(g.Policy())}
-		if g.Rules().Paused(now) {
-			settings.PausedUntil = g.Rules().PausedUntil()
-		}
-		config.Settings = append(config.Settings, settings)
+		config.Settings = append(config.Settings, SettingsOfGroup(s.Group([]byte(v.Name)), now))
 	}
 	return config
+}
+
+// SettingsOfGroup returns a group's position, its options of XQ.SET, and the end of a current pause.
+func SettingsOfGroup(g *groups.Group, now int64) topic.GroupSettings {
+	settings := topic.GroupSettings{Start: g.LastID(), Policy: policyArgs(g.Policy())}
+	if g.Rules().Paused(now) {
+		settings.PausedUntil = g.Rules().PausedUntil()
+	}
+	return settings
 }
 
 // GroupOfChange returns the only group that a change to a whole topic can affect. If there is none,

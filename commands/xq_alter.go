@@ -91,7 +91,7 @@ func runXQAlter(c *Call, a alteration) error {
 	case s == nil:
 		return cmp.Or(a.checkWithoutTarget(c), ErrNoSuchKey)
 	case !setsGroup(c.Args):
-		return setRetention(c, a.applyTo(retentionArgs(s.Retention())))
+		return setRetention(c, a.applyTo(RetentionArgs(s.Retention())))
 	case s.Group(c.Args[3]) == nil:
 		return cmp.Or(a.checkWithoutTarget(c), noSuchGroup(c.Args[1], c.Args[3]))
 	}

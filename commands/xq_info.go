@@ -61,7 +61,7 @@ func runXQInfo(c *Call) error {
 		next = e.At
 	}
 	appendIntField(c, "next-scheduled", next)
-	appendTexts(c, "settings", shownSettings(s, retentionArgs(s.Retention())))
+	appendTexts(c, "settings", shownSettings(s, RetentionArgs(s.Retention())))
 	appendField(c, "groups")
 	c.Out = wire.AppendArray(c.Out, shown)
 	if len(c.Args) == 3 {

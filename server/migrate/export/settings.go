@@ -21,30 +21,14 @@ type settings struct {
 	groups    map[string]topic.GroupSettings
 }
 
-// settingsOf returns the settings of a plain stream. Package commands formats settings only for a
-// topic's definition, so they are copied to an empty one.
+// settingsOf returns the settings of a plain stream.
 func settingsOf(s *keyspace.StreamValue, now int64) settings {
-	out := settings{groups: map[string]topic.GroupSettings{}}
-	var names []topic.GroupVersions
+	out := settings{commands.RetentionArgs(s.Retention()), map[string]topic.GroupSettings{}}
 	s.EachGroup(func(name string, g *groups.Group) bool {
-		if *g.Policy() != (groups.Policy{}) || g.Rules().Paused(now) {
-			names = append(names, topic.GroupVersions{Name: name})
-		}
+		out.groups[name] = commands.SettingsOfGroup(g, now)
 		return true
 	})
-	if names == nil && s.Retention() == nil {
-		return out
-	}
-	definition := keyspace.New(1).DB(0).PutStream([]byte("settings"))
-	definition.SetRetention(s.Retention())
-	for _, v := range names {
-		g, empty := s.Group([]byte(v.Name)), groups.New(s.LastID(), 0)
-		empty.SetPolicy(*g.Policy())
-		empty.EnableRules().Pause(g.Rules().PausedUntil())
-		definition.CreateGroup([]byte(v.Name), empty)
-	}
-	definition.SetDefinition(&topic.Definition{Groups: names})
-	return settingsIn(commands.TopicConfig(definition, now))
+	return out
 }
 
 func settingsIn(c *topic.Config) settings {
