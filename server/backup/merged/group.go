@@ -22,6 +22,17 @@ func (t *Topic) Groups() (all []Group) {
 	return all
 }
 
+// Delayed returns the number of a group's jobs whose redelivery is not due at now. Group.State has
+// them without their delay.
+func (t *Topic) Delayed(group string, now int64) (n int) {
+	for _, s := range t.shards {
+		if g := s.groups[group]; g != nil {
+			n += g.HeldAt(now)
+		}
+	}
+	return n
+}
+
 func (t *Topic) group(versions topic.GroupVersions, settings topic.GroupSettings) Group {
 	placed := func(s shard) *groups.Group {
 		if max(versions.Created, versions.Moved) > s.Version {

@@ -29,7 +29,7 @@ func (r *Report) withoutQueues(s *keyspace.StreamValue) *plainStream {
 	return out
 }
 
-// loseDelays counts the jobs of a stream or a shard whose redelivery is not due yet.
+// loseDelays counts the jobs of a stream whose redelivery is not due yet.
 func (w *Writer) loseDelays(s *keyspace.StreamValue) {
 	s.EachGroup(func(_ string, g *groups.Group) bool {
 		w.Losses[lostDelays] += g.HeldAt(w.now)

@@ -32,10 +32,8 @@ func (t *flatTopic) EachGroup(fn func(string, *groups.Group) bool) {
 func (w *Writer) flatten(t *merged.Topic) *flatTopic {
 	flat := &flatTopic{t, t.Groups(), w.producersOf(t), w.scheduledOf(t)}
 	w.Losses[lostSharding]++
-	for s := range t.Shards {
-		w.loseDelays(s)
-	}
 	for _, g := range flat.groups {
+		w.Losses[lostDelays] += t.Delayed(g.Name, w.now)
 		w.Losses[lostDeliveries] += int(g.Repeated)
 	}
 	return flat

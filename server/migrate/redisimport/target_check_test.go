@@ -50,12 +50,18 @@ func (n *target) do(lines string) (replies string) {
 }
 
 func (n *target) run(line string) error {
+	_, err := n.output(line)
+	return err
+}
+
+func (n *target) output(line string) (string, error) {
 	cmd := exec.CommandContext(n.Context(), node.Program(n), append(strings.Fields(line), "--addr", n.addr)...)
 	cmd.Dir = n.dir
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("%w: %s", err, out)
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("%w: %s", err, out)
 	}
-	return nil
+	return string(out), nil
 }
 
 // replace imports as a user who has all permissions except as the rules state.
@@ -111,6 +117,25 @@ func TestRejectedReplaceChangesNothing(t *testing.T) {
 	n.do("XADD jobs * f " + strings.Repeat("x", 2<<20))
 	must.OK(t, n.run("backup --fast --to large"))
 	n.rejects("large", "-xq.restore -millrace", "may not fit")
+}
+
+func TestTopicImportKeepsOrReportsDelays(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "starts the program for each case")
+	n := newTarget(t)
+	n.do("XQ.SET jobs GROUP g ACKWAIT 3600000")
+	id := n.do("XADD jobs * f delayed")
+	n.do("XREADGROUP GROUP g c STREAMS jobs >; XQ.NACK jobs g c FAIL IDS 1 " + id + " DELAY 3600000")
+	must.OK(t, n.run("backup --fast --to backup"))
+	for rules, early := range map[string]bool{"": false, "-xq.restore": true} {
+		n.do("ACL SETUSER ann reset on >x ~* +@all " + rules)
+		out, err := n.output("import --replace --user ann --password-file password --from backup")
+		must.OK(t, err)
+		n.do("XADD jobs * f new")
+		read := n.do("XREADGROUP GROUP g c STREAMS jobs >")
+		if strings.Contains(read, "delayed") != early || strings.Contains(out, `"g" retries 1 job at once`) != early {
+			t.Errorf("with %q: read %s after:\n%s", rules, read, out)
+		}
+	}
 }
 
 func TestLinesRestoreSettings(t *testing.T) {

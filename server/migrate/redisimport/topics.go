@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
@@ -13,6 +14,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/server/backup/merged"
+	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -315,6 +317,9 @@ func (c *topicCopy) describe(to io.Writer) {
 	for _, g := range c.groups {
 		if g.Repeated > 0 {
 			fmt.Fprintf(to, "  Group %.200q may deliver up to %d entries again.\n", g.Name, g.Repeated)
+		}
+		if n := c.Delayed(g.Name, time.Now().UnixMilli()); n > 0 {
+			fmt.Fprintf(to, "  Group %.200q retries %s at once, without BACKOFF or DELAY.\n", g.Name, overview.Count(n, "job", "jobs"))
 		}
 	}
 }
