@@ -65,6 +65,8 @@ func TestCLIConsumesWithTheDocumentedWorker(t *testing.T) {
 func TestCLIErrorsNameTheirCause(t *testing.T) {
 	onEachKind(t, "stream", func(sh *shell) {
 		sh.do("SET text v")
+		sh.do("SET {t}.dead v")
+		sh.do("SADD {s}.set v")
 		sh.do("XGROUP CREATE s g 0 MKSTREAM")
 		sh.do("XQ.SET s GROUP g ACKWAIT 1000 DEADLETTER 1 {s}.dead")
 		sh.do("ACL SETUSER ann on >x ~s ~s.importing-* +@all")
@@ -78,6 +80,8 @@ func TestCLIErrorsNameTheirCause(t *testing.T) {
 			"dlq redrive s -g g --yes" + ann:                      `"{s}.dead"; allow both keys`,
 			"import --from saved --match s --replace" + ann:       `dead-letter streams ["{s}.dead"]`,
 			"group create 'a}b' g --ack-wait 1s --max-attempts 1": "the same hash tag",
+			"group create t g --ack-wait 1s --max-attempts 1":     `dead-letter key "{t}.dead" is a string`,
+			"group set s g --dead-letter {s}.set":                 `dead-letter key "{s}.set" is a set`,
 			"group set s g --rate 1/31d":                          "the window of --rate must be from 1ms to 30d, not 31d",
 			"group pause s g --for 31d":                           "--for must be from 1ms to 30d, not 31d",
 			"schedule add s n a=1 --every 500ms":                  "--every must be 1s or more, not 500ms",

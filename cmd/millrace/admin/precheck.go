@@ -36,6 +36,21 @@ func (a *Admin) checkNewGroup(ctx context.Context, stream, group string, setting
 	return unlessMissing(a.alterGroup(ctx, stream, missingGroup, settings, next))
 }
 
+// checkDeadLetterKey rejects a dead-letter key of another type. For a plain stream, a node reports
+// that only once a job fails. The check is skipped if TYPE fails, as workers need not be allowed it.
+func (a *Admin) checkDeadLetterKey(ctx context.Context, settings Settings) error {
+	values, ok := overview.Option(settings.Set, "DEADLETTER")
+	if !ok {
+		return nil
+	}
+	key := string(values[1])
+	kind, err := a.Do(ctx, "TYPE", key).Text()
+	if err != nil || kind == "none" || kind == "stream" {
+		return nil
+	}
+	return fmt.Errorf("dead-letter key %q is a %s, not a stream: name another with --dead-letter", key, kind)
+}
+
 func unlessMissing(err error) error {
 	if err == nil || client.HasCode(err, "NOGROUP") || err.Error() == "no such key" {
 		return nil

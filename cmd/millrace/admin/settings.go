@@ -131,6 +131,9 @@ func (a *Admin) alter(ctx context.Context, s Settings, target ...any) error {
 
 // alterGroup sends a change for a group. next is its settings after the change.
 func (a *Admin) alterGroup(ctx context.Context, stream, group string, s Settings, next []overview.Text) error {
+	if err := a.checkDeadLetterKey(ctx, s); err != nil {
+		return err
+	}
 	return explainDeadLetterKey(a.alter(ctx, s, stream, "GROUP", group), stream, next)
 }
 
