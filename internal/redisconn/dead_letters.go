@@ -19,7 +19,7 @@ func ExplainDeadLetterKey(err error, stream, deadLetters, access string) error {
 		remedy = "allow both keys with ACL SETUSER, the latter with " + access + " access"
 	case strings.HasPrefix(reply, "CROSSSLOT"):
 		remedy = "give both names the same hash tag"
-	case strings.HasPrefix(reply, "WRONGTYPE"):
+	case strings.HasPrefix(reply, "WRONGTYPE Operation"):
 		remedy = "one of these keys is not a stream"
 	default:
 		return err
