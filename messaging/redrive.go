@@ -30,8 +30,9 @@ func Redrive(ctx context.Context, b Broker, topic, group string) (moved int, err
 	return RedriveFrom(ctx, b, topic+deadSuffix, topic, group)
 }
 
-// RedriveFrom is like Redrive, for a custom dead-letter topic. It publishes copies. If the broker is
-// a Republisher and the topic has no space for all, it returns an error; the next call continues.
+// RedriveFrom is like Redrive, for a custom dead-letter topic. It publishes copies, and acknowledges
+// the dead letters in its group, which does not delete them from a stream. If the broker is a
+// Republisher and the topic has no space for all, it returns an error; the next call continues.
 func RedriveFrom(ctx context.Context, b Broker, dead, topic, group string) (moved int, err error) {
 	source, err := b.Subscribe(ctx, Subscription{Topics: []string{dead}, Group: group, DeadLetter: dead, Lease: defaultLease, Attempts: -1})
 	if err != nil {
