@@ -55,9 +55,12 @@ func startFaulty(t *testing.T, change ...func(*config.Config)) *faultyNode {
 	return n
 }
 
-func faultyCluster(t *testing.T) (a, b, c *faultyNode) {
+func faultyCluster(t *testing.T, changes ...func(*config.Config)) (a, b, c *faultyNode) {
 	quick := func(c *config.Config) {
 		c.ElectionTimeout, c.Routing, c.EnableDebugCommand = time.Second, config.RoutingRedirect, config.DebugYes
+		for _, change := range changes {
+			change(c)
+		}
 	}
 	a = startFaulty(t, clustered(nil), quick)
 	b, c = startFaulty(t, clustered(a.process), quick), startFaulty(t, clustered(a.process), quick)
@@ -70,6 +73,16 @@ func (n *faultyNode) hang(t *testing.T) {
 	t.Cleanup(func() { close(n.released) })
 	n.hangs.Store(true)
 	must.OK(t, dial(t, n.process).send("SET k v"))
+}
+
+// hangColdReads creates the cold stream s with the group g, and then blocks all reads of packs.
+func (n *faultyNode) hangColdReads(t *testing.T) {
+	addEntries(t, dial(t, n.process), "s", 1, 200)
+	n.shows(t, "XGROUP CREATE s g 0", "OK")
+	n.shows(t, "DEBUG PACK", "")
+	n.shows(t, "SAVE", "OK")
+	t.Cleanup(func() { close(n.released) })
+	n.badPacks.Store(true)
 }
 
 func (n *faultyNode) dial(ctx context.Context, addr string) (net.Conn, error) {
@@ -192,7 +205,7 @@ func TestClusterReportsAStalledDisk(t *testing.T) {
 func TestLeaderWhoseColdReadsHangIsReplaced(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "waits for several seconds")
 	t.Parallel()
-	delivered := regexp.MustCompile(`^(\[\[s \[\[1-1 |1$)`)
+	delivered := regexp.MustCompile(`^(\[\[s \[\[[12]-1 |1$)`)
 	for _, read := range []string{"XREADGROUP GROUP g c COUNT 1 STREAMS s >", "EVAL return#redis.call('xrange',KEYS[1],1,1) 1 s"} {
 		t.Run(strings.Fields(read)[0], func(t *testing.T) {
 			t.Parallel()
@@ -200,20 +213,38 @@ func TestLeaderWhoseColdReadsHangIsReplaced(t *testing.T) {
 			nodes := []*faultyNode{a, b, c}
 			leads := func(n *faultyNode) bool { return !strings.Contains(n.ask(t, "XLEN s"), "MOVED") }
 			sick := nodes[slices.IndexFunc(nodes, leads)]
-			addEntries(t, dial(t, sick.process), "s", 1, 200)
-			sick.shows(t, "XGROUP CREATE s g 0", "OK")
-			sick.shows(t, "DEBUG PACK", "")
-			sick.shows(t, "SAVE", "OK")
-			t.Cleanup(func() { close(sick.released) })
-			sick.badPacks.Store(true)
-			must.OK(t, dial(t, sick.process).send(read))
+			sick.hangColdReads(t)
+			if got := sick.ask(t, read); !delivered.MatchString(got) {
+				t.Errorf("the faulty node replied %.100s", got)
+			}
 			others := slices.DeleteFunc(nodes, func(n *faultyNode) bool { return n == sick })
 			others[0].shows(t, "MILLRACE OVERVIEW", "Node "+sick.addr+`","text":"has a slow disk`)
-			waittest.Until(t, "another node delivers the cold entry", func() bool {
+			waittest.Until(t, "another node delivers a cold entry", func() bool {
 				return slices.ContainsFunc(others, func(n *faultyNode) bool { return delivered.MatchString(n.ask(t, read)) })
 			})
 		})
 	}
+}
+
+func TestFollowerWhoseColdReadsHangServesItsClients(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "waits for several seconds")
+	t.Parallel()
+	leader, sick, _ := faultyCluster(t, func(c *config.Config) { c.Routing = config.Default().Routing })
+	sick.hangColdReads(t)
+	leader.shows(t, "XREADGROUP GROUP g c COUNT 1 STREAMS s >", "1-1")
+	for _, row := range [][2]string{
+		{"XADD s 201-1 f v", "201-1"},
+		{"XLEN s", "201"},
+		{"XRANGE s - +", valueOf(150)},
+		{"XREADGROUP GROUP g c COUNT 1 STREAMS s >", valueOf(2)},
+	} {
+		if got := sick.ask(t, row[0]); !strings.Contains(got, row[1]) {
+			t.Errorf("%s: %.100s", row[0], got)
+		}
+	}
+	sick.shows(t, "INFO everything", "pack_fetched_bytes:[1-9]")
+	sick.shows(t, "INFO everything", "pack_damaged:0")
+	sick.shows(t, "/readyz", "^200")
 }
 
 func TestClusterReportsASlowDisk(t *testing.T) {

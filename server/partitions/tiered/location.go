@@ -1,7 +1,6 @@
 package tiered
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,7 +40,7 @@ func (l location) InMemory(is streams.Half) *streams.Opened {
 
 // Load implements streams.Place.
 func (l location) Load(p *streams.Pack, is streams.Half) (*streams.Opened, error) {
-	return l.store.cache.load(&item{half: l.half(is), pack: p}, l.readItems)
+	return l.store.cache.load(&item{half: l.half(is), pack: p}, l.readHedged)
 }
 
 // TryLoad implements streams.SharedPlace.
@@ -64,15 +63,24 @@ func (l location) readItems(items []*item) {
 	}
 	whole, err := l.read(items[0].is)
 	for i, it := range items {
-		if err != nil && byRange && readRange(items[i:i+1], l.rangeOfAnyCopy) {
-			continue // the damage is elsewhere in the pack
-		}
-		b, cutErr := it.pack.Cut(it.is, whole)
-		it.err = cmp.Or(err, cutErr)
-		if it.err == nil {
-			it.opened, it.err = it.pack.Open(it.is, b)
+		switch {
+		case err == nil:
+			it.openFrom(whole)
+		case byRange && readRange(items[i:i+1], l.rangeOfAnyCopy): // the damage is elsewhere in the pack
+		default:
+			it.err = err
 		}
 	}
+}
+
+// openFrom sets opened or err, given the item's half of the whole pack.
+func (it *item) openFrom(whole []byte) {
+	b, err := it.pack.Cut(it.is, whole)
+	if err != nil {
+		it.err = err
+		return
+	}
+	it.opened, it.err = it.pack.Open(it.is, b)
 }
 
 // rangeOfAnyCopy reads a range of the entries from the first data directory in which it is intact.
@@ -122,11 +130,15 @@ func (l location) read(half streams.Half) ([]byte, error) {
 		return nil, err
 	}
 	c, failed := l.store.fetch(context.Background(), l.record.Key(), 0)
-	switch {
-	case failed != nil:
+	if failed != nil {
 		l.store.noteLost(l.record)
 		return nil, fmt.Errorf("%w, and %w", err, failed)
-	case half == streams.PackIDs:
+	}
+	return halfOf(c, half)
+}
+
+func halfOf(c packs.Copy, half streams.Half) ([]byte, error) {
+	if half == streams.PackIDs {
 		return c.IDs()
 	}
 	return c.Entries()
@@ -141,7 +153,7 @@ func (s *Store) noteFailed(r *packs.Record, err error) {
 
 // Expect implements streams.Place.
 func (l location) Expect(p *streams.Pack, is streams.Half) {
-	l.store.cache.expect([]*item{{half: l.half(is), pack: p}}, l.readItems, l.store.expected)
+	l.store.cache.expect([]*item{{half: l.half(is), pack: p}}, l.readHedged, l.store.expected)
 }
 
 // ExpectBlocks implements streams.SharedPlace.
@@ -154,7 +166,7 @@ func (l location) ExpectBlocks(p *streams.Pack, is streams.Half, bounds []int64)
 	for i, offset := range starts {
 		items[i] = &item{half: half{l.record, offset, is}, pack: p.Block(offset, bounds[i+1]-offset)}
 	}
-	l.store.cache.expect(items, l.readItems, l.store.expected)
+	l.store.cache.expect(items, l.readHedged, l.store.expected)
 }
 
 // Passed implements streams.Place.

@@ -41,6 +41,7 @@ type Store struct {
 
 	expected chan func()  // the read-ahead queue; requests are dropped when it is full
 	swept    syncx.Signal // notified when files may have become sparse
+	overdue  atomic.Int64 // the unfinished local reads that are older than hedgeAfter
 
 	reads, hits, waits, repaired, fetched atomic.Uint64
 	longestWait                           atomic.Int64
