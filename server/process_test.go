@@ -17,6 +17,7 @@ import (
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/inprocess"
 	"github.com/millrace-io/millrace/internal/testing/resptest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
@@ -30,6 +31,7 @@ var (
 
 func TestMain(m *testing.M) {
 	waittest.RaiseParallelism()
+	suite.Tune()
 	before := debug.SetMemoryLimit(-1)
 	code := m.Run()
 	if left := debug.SetMemoryLimit(-1); left != before {

@@ -1,6 +1,7 @@
 package repo_test
 
 import (
+	"go/ast"
 	"go/parser"
 	"go/token"
 	"io/fs"
@@ -10,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -93,6 +95,8 @@ type source struct {
 	pkg       string
 	test      bool
 	imports   []string
+	syntax    *ast.File
+	positions *token.FileSet
 }
 
 func TestImportsPointDown(t *testing.T) {
@@ -185,11 +189,18 @@ func layerOf(dir string) (layer string, depth int) {
 	return "", -1
 }
 
-// sources reads the imports of every Go file, whatever its build constraints.
+// sources returns every Go file, whatever its build constraints.
 func sources(t *testing.T) []source {
 	t.Helper()
-	var out []source
-	err := filepath.WalkDir(".", func(file string, entry fs.DirEntry, err error) error {
+	all, err := parseSources()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all
+}
+
+var parseSources = sync.OnceValues(func() (all []source, err error) {
+	err = filepath.WalkDir(".", func(file string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
@@ -200,30 +211,29 @@ func sources(t *testing.T) []source {
 			}
 			return nil
 		}
-		if path.Ext(file) == ".go" {
-			out = append(out, read(t, filepath.ToSlash(file)))
+		if path.Ext(file) != ".go" {
+			return nil
 		}
-		return nil
+		s, err := parse(filepath.ToSlash(file))
+		all = append(all, s)
+		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return out
-}
+	return all, err
+})
 
-func read(t *testing.T, file string) source {
-	t.Helper()
-	parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.ImportsOnly)
+func parse(file string) (s source, err error) {
+	s = source{dir: path.Dir(file), file: file, test: strings.HasSuffix(file, "_test.go"), positions: token.NewFileSet()}
+	s.syntax, err = parser.ParseFile(s.positions, file, nil, parser.ParseComments|parser.SkipObjectResolution)
 	if err != nil {
-		t.Fatal(err)
+		return s, err
 	}
-	s := source{dir: path.Dir(file), file: file, pkg: parsed.Name.Name, test: strings.HasSuffix(file, "_test.go")}
-	for _, spec := range parsed.Imports {
+	s.pkg = s.syntax.Name.Name
+	for _, spec := range s.syntax.Imports {
 		imported, err := strconv.Unquote(spec.Path.Value)
 		if err != nil {
-			t.Fatal(err)
+			return s, err
 		}
 		s.imports = append(s.imports, imported)
 	}
-	return s
+	return s, nil
 }

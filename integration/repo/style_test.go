@@ -2,7 +2,6 @@ package repo_test
 
 import (
 	"go/ast"
-	"go/parser"
 	"go/token"
 	"go/types"
 	"slices"
@@ -17,18 +16,13 @@ const legacyWire = "server/cluster/rpc/legacy.go"
 func eachNode(t *testing.T, f func(s source, at token.Position, n ast.Node)) {
 	t.Helper()
 	for _, s := range sources(t) {
-		files := token.NewFileSet()
-		file, err := parser.ParseFile(files, s.file, nil, parser.ParseComments|parser.SkipObjectResolution)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if ast.IsGenerated(file) {
+		if ast.IsGenerated(s.syntax) {
 			continue
 		}
-		for n := range ast.Preorder(file) {
+		for n := range ast.Preorder(s.syntax) {
 			switch n.(type) {
 			case ast.Decl, ast.Stmt, *ast.CallExpr:
-				f(s, files.Position(n.Pos()), n)
+				f(s, s.positions.Position(n.Pos()), n)
 			}
 		}
 	}
