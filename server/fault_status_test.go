@@ -28,7 +28,8 @@ type faultyNode struct {
 	*process
 	hangs    atomic.Bool // all file operations block until the test ends
 	slow     atomic.Bool
-	badPacks atomic.Bool // only reads of packs block
+	badPacks atomic.Bool  // only reads of packs block
+	hung     atomic.Int32 // the operations that have blocked
 	released chan struct{}
 
 	mu      sync.Mutex // guards the fields below
@@ -43,6 +44,7 @@ func startFaulty(t *testing.T, change ...func(*config.Config)) *faultyNode {
 			time.Sleep(200 * time.Millisecond)
 		}
 		if n.hangs.Load() || n.badPacks.Load() && op.Kind == vfs.OpRead && strings.Contains(op.Path, "/packs/") {
+			n.hung.Add(1)
 			<-n.released
 		}
 		return nil
@@ -68,6 +70,8 @@ func faultyCluster(t *testing.T, changes ...func(*config.Config)) (a, b, c *faul
 	return a, b, c
 }
 
+func defaultRouting(c *config.Config) { c.Routing = config.Default().Routing }
+
 // hang stalls the disk, and sends a write.
 func (n *faultyNode) hang(t *testing.T) {
 	t.Cleanup(func() { close(n.released) })
@@ -80,6 +84,11 @@ func (n *faultyNode) hangColdReads(t *testing.T) {
 	addEntries(t, dial(t, n.process), "s", 1, 200)
 	n.shows(t, "XGROUP CREATE s g 0", "OK")
 	n.shows(t, "DEBUG PACK", "")
+	n.hangPacks(t)
+}
+
+// hangPacks writes the node's packs to disk, and then blocks all reads of them.
+func (n *faultyNode) hangPacks(t *testing.T) {
 	n.shows(t, "SAVE", "OK")
 	t.Cleanup(func() { close(n.released) })
 	n.badPacks.Store(true)
@@ -229,7 +238,7 @@ func TestLeaderWhoseColdReadsHangIsReplaced(t *testing.T) {
 func TestFollowerWhoseColdReadsHangServesItsClients(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "waits for several seconds")
 	t.Parallel()
-	leader, sick, _ := faultyCluster(t, func(c *config.Config) { c.Routing = config.Default().Routing })
+	leader, sick, _ := faultyCluster(t, defaultRouting)
 	sick.hangColdReads(t)
 	leader.shows(t, "XREADGROUP GROUP g c COUNT 1 STREAMS s >", "1-1")
 	for _, row := range [][2]string{
@@ -245,6 +254,30 @@ func TestFollowerWhoseColdReadsHangServesItsClients(t *testing.T) {
 	sick.shows(t, "INFO everything", "pack_fetched_bytes:[1-9]")
 	sick.shows(t, "INFO everything", "pack_damaged:0")
 	sick.shows(t, "/readyz", "^200")
+}
+
+func TestPeerWhoseColdReadsHangIsAskedOnce(t *testing.T) {
+	suite.Heavy(t, suite.Trials, "waits for the timeout of a call")
+	t.Parallel()
+	a, b, c := faultyCluster(t, defaultRouting)
+	keys := []string{"s", "t", "u", "v"}
+	for _, key := range keys {
+		addEntries(t, dial(t, a.process), key, 1, 200)
+		a.shows(t, "DEBUG PACK", "")
+	}
+	nodes := []*faultyNode{a, b, c}
+	slices.SortFunc(nodes, func(a, b *faultyNode) int { return strings.Compare(a.id(), b.id()) })
+	peer, reader := nodes[0], nodes[1] // peers are asked in the order of their IDs
+	peer.hangPacks(t)
+	reader.hangPacks(t)
+	reader.shows(t, "XRANGE s - +", "200-1")
+	asked := peer.hung.Load()
+	for _, key := range keys[1:] {
+		reader.shows(t, "XRANGE "+key+" - +", "200-1")
+	}
+	if total := peer.hung.Load(); asked == 0 || total != asked {
+		t.Errorf("%d reads hang on the peer after the first stream, and %d after all", asked, total)
+	}
 }
 
 func TestClusterReportsASlowDisk(t *testing.T) {

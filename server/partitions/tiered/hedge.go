@@ -39,13 +39,12 @@ func (l location) readHedged(items []*item) {
 	}
 }
 
-// hedge fetches the items of an overdue read. It returns false if that read ends first. It backs off
-// without a limit, because an attempt may leave a read hanging on another node too.
+// hedge fetches the items of an overdue read. It returns false if that read ends first.
 func (l location) hedge(reading context.Context, items []*item) bool {
 	l.store.overdue.Add(1)
 	context.AfterFunc(reading, func() { l.store.overdue.Add(-1) })
-	for backoff := hedgeAfter; !l.fetchItems(reading, items); backoff *= 2 {
-		if !syncx.Sleep(reading, backoff) {
+	for !l.fetchItems(reading, items) {
+		if !syncx.Sleep(reading, hedgeAfter) {
 			return false
 		}
 	}

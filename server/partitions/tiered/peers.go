@@ -27,6 +27,9 @@ const (
 	// interruption loses.
 	fetchedAtOnce = 4
 	fileFetchTime = 2 * time.Second
+	// servedAtOnce limits the concurrent disk reads for other nodes. Reads that hang would otherwise use
+	// up the calls that a link allows.
+	servedAtOnce = 16
 )
 
 var (
@@ -46,6 +49,7 @@ func (s *Store) hasReplicas() bool { return s.others != nil || s.fallbacks != ni
 // Join lets the store exchange packs with the other nodes of a cluster. It must be called before the first Adopt.
 func (s *Store) Join(peers *rpc.Peers, others Peers) {
 	s.peers, s.others = peers, others
+	s.serving = make(chan struct{}, servedAtOnce)
 	readPack.Handle(peers, s.handleReadPack)
 	offerPacks.Handle(peers, s.handleOffer)
 	prefetchPacks.Handle(peers, s.handlePrefetch)
@@ -69,10 +73,21 @@ func (s *Store) copyOf(k packs.Key) (packs.Copy, error) {
 	return c, err
 }
 
-func (s *Store) handleReadPack(_ context.Context, _ mesh.Identity, q packRequest) (packPiece, error) {
+// copyForPeer is like copyOf, within the limit of servedAtOnce.
+func (s *Store) copyForPeer(ctx context.Context, k packs.Key) (packs.Copy, error) {
+	select {
+	case s.serving <- struct{}{}:
+		defer func() { <-s.serving }()
+		return s.copyOf(k)
+	case <-ctx.Done():
+		return packs.Copy{}, ctx.Err()
+	}
+}
+
+func (s *Store) handleReadPack(ctx context.Context, _ mesh.Identity, q packRequest) (packPiece, error) {
 	whole := s.piece.Load()
 	if whole == nil || whole.key != q.Key {
-		c, err := s.copyOf(q.Key)
+		c, err := s.copyForPeer(ctx, q.Key)
 		if err != nil {
 			return packPiece{}, err
 		}
@@ -88,21 +103,18 @@ func (s *Store) handleReadPack(_ context.Context, _ mesh.Identity, q packRequest
 	return packPiece{uint64(len(whole.bytes)), rest}, nil
 }
 
-// fetch returns a pack from the first source that has it. It tries the fallback stores, then the node with the ID first (unless that
-// is 0), then the other nodes, and finally the archive.
+// fetch returns a pack from the first source that has it. It tries the fallback stores, then the other nodes, and
+// finally the archive.
 func (s *Store) fetch(ctx context.Context, k packs.Key, first uint64) (packs.Copy, error) {
 	for _, other := range s.fallbacks {
 		if c, err := other.copyOf(k); err == nil {
 			return c, nil
 		}
 	}
-	nodes := slices.DeleteFunc(s.reachable(), func(node uint64) bool { return node == first })
-	if first != 0 {
-		nodes = slices.Insert(nodes, 0, first)
-	}
-	for _, node := range nodes {
+	for _, node := range s.sources(first) {
 		c, err := s.fetchFrom(ctx, node, k)
 		if err == nil {
+			s.lastSource.Store(node)
 			return c, nil
 		}
 		s.logger.Debug("cannot fetch pack from node", "node", fmt.Sprintf("%016x", node), "err", err)
@@ -115,6 +127,20 @@ func (s *Store) fetch(ctx context.Context, k packs.Key, first uint64) (packs.Cop
 		return c, fmt.Errorf("%w, nor does the archive: %w", errNowhere, err)
 	}
 	return c, nil
+}
+
+// sources returns the nodes to ask for a pack, beginning with first. If that is 0, it begins with the
+// node that sent the last pack, so that a node whose reads hang does not cost a timeout for each pack.
+func (s *Store) sources(first uint64) []uint64 {
+	nodes := s.reachable()
+	slices.Sort(nodes)
+	if last := s.lastSource.Load(); first == 0 && slices.Contains(nodes, last) {
+		first = last
+	}
+	if first == 0 {
+		return nodes
+	}
+	return slices.Insert(slices.DeleteFunc(nodes, func(node uint64) bool { return node == first }), 0, first)
 }
 
 func (s *Store) fetchFrom(ctx context.Context, node uint64, k packs.Key) (packs.Copy, error) {

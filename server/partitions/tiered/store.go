@@ -41,7 +41,10 @@ type Store struct {
 
 	expected chan func()  // the read-ahead queue; requests are dropped when it is full
 	swept    syncx.Signal // notified when files may have become sparse
-	overdue  atomic.Int64 // the unfinished local reads that are older than hedgeAfter
+
+	overdue    atomic.Int64  // the unfinished local reads that are older than hedgeAfter
+	lastSource atomic.Uint64 // the node that sent the last fetched pack
+	serving    chan struct{} // has a token for each disk read for another node; further ones wait
 
 	reads, hits, waits, repaired, fetched atomic.Uint64
 	longestWait                           atomic.Int64
