@@ -19,7 +19,10 @@ import (
 // keyGrammar makes commands on keys and strings.
 var keyGrammar = commandstest.Grammar{Shapes: commandstest.KeyShapes, Holes: commandstest.KeyHoles}
 
-func TestRandomKeysAgainstRedis(t *testing.T) { compareRandomly(t, &keyGrammar) }
+func TestRandomKeysAgainstRedis(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; one goroutine runs the commands")
+	compareRandomly(t, &keyGrammar)
+}
 
 func TestRandomSortedSetsAgainstRedis(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further comparison with Redis; see TestRandomKeysAgainstRedis")

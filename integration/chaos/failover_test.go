@@ -30,7 +30,7 @@ const (
 // Clients of the surviving nodes observe a leader failure only as latency. All their commands get correct replies in order, including
 // commands that the old leader had received. No command is rejected, and none has an unknown outcome.
 func TestFailoverIsLatency(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further kind of chaos; see TestChaos")
+	suite.Heavy(t, suite.Trials, "its latencies are checked only with -strict; TestChaos also kills and restarts nodes")
 	if *nodes < 3 {
 		t.Skip("needs three nodes: run with -args -nodes 3")
 	}

@@ -15,6 +15,7 @@ func TestBuffersAreFresh(t *testing.T) {
 	for worker := range 4 {
 		wg.Go(func() {
 			var mine [][]byte
+			filled := bytes.Repeat([]byte{byte(worker + 1)}, slab.Size)
 			for i := range 200 {
 				n := []int{slab.Size, slab.Size, 32 << 10, 1000}[i%4]
 				b := slab.Get(n)
@@ -23,23 +24,17 @@ func TestBuffersAreFresh(t *testing.T) {
 					return
 				}
 				b = b[:n]
-				for at, c := range b {
-					if c != 0 {
-						t.Errorf("byte %d of a new buffer is %d", at, c)
-						return
-					}
+				if zeros := bytes.Count(b, []byte{0}); zeros != n {
+					t.Errorf("only %d of the %d bytes of a new buffer are zero", zeros, n)
+					return
 				}
-				for at := range b {
-					b[at] = byte(worker + 1)
-				}
+				copy(b, filled)
 				mine = append(mine, b)
 			}
 			for _, b := range mine {
-				for _, c := range b {
-					if c != byte(worker+1) {
-						t.Error("another caller has the same buffer")
-						return
-					}
+				if !bytes.HasPrefix(filled, b) {
+					t.Error("another caller has the same buffer")
+					return
 				}
 			}
 		})
