@@ -6,9 +6,9 @@ import (
 	"github.com/millrace-io/millrace/commands"
 )
 
-// load holds the values that decide whether a session is throttled: its unfinished commands and their size, its unsent bytes, and the
-// limit on unsent bytes.
-type load struct{ commands, bytes, unsent, throttleAt int }
+// load holds the values that decide whether a session is throttled: its unfinished commands and their size, its unsent bytes, the
+// limit on unsent bytes, and the size of its recent replies.
+type load struct{ commands, bytes, unsent, throttleAt, replySize int }
 
 // run performs one pass: it runs buffered requests until the input is exhausted or the session is throttled, then submits the requests
 // for the partition.
@@ -71,7 +71,8 @@ func (s *Session) mayRun() bool {
 	return s.end == open && s.wait == nil && !s.full && !s.paused() && !s.server.stopping.Load() &&
 		s.base.commands+s.fresh.count < o.MaxUnfinished &&
 		s.base.bytes+s.fresh.bytes < o.MaxUnfinishedBytes &&
-		s.base.unsent+s.fresh.replyBytes < s.base.throttleAt
+		s.base.unsent+s.fresh.replyBytes < s.base.throttleAt &&
+		!s.awaitsLargeReads()
 }
 
 // rejectInput closes a connection whose input cannot be parsed.
@@ -138,5 +139,5 @@ func (s *Session) cancelWait() {
 }
 
 func (s *Session) loadLocked() load {
-	return load{s.replies.unfilled, s.replies.unfilledBytes, s.replies.unsent(), s.throttleAtLocked()}
+	return load{s.replies.unfilled, s.replies.unfilledBytes, s.replies.unsent(), s.throttleAtLocked(), s.replies.recentSize}
 }

@@ -1,5 +1,7 @@
 package resp
 
+import "github.com/millrace-io/millrace/commands"
+
 // Pipelined reads run in batches, called groups. A group acquires the locks and reads the partition's clock once, and all of its keys
 // are fetched from memory together.
 
@@ -10,7 +12,17 @@ const (
 	maxReadsReply = 256 << 10
 	// minHardLimit is the hard output limit below which reads run one at a time, because a group's replies could exceed the limit.
 	minHardLimit = 64 << 20
+	// maxAwaitedReplies limits the expected size of the replies to unfinished reads. Those that wait
+	// for a partition run together, so a thousand large replies would otherwise be built at once.
+	maxAwaitedReplies = 8 << 20
 )
+
+// awaitsLargeReads reports whether a pipeline of reads has reached maxAwaitedReplies. Writes are not
+// held back, because a second batch would cost a second sync.
+func (s *Session) awaitsLargeReads() bool {
+	expected := (s.base.commands + s.fresh.waiting) * s.base.replySize
+	return expected >= maxAwaitedReplies && s.lastCmd != nil && s.lastCmd.Class == commands.Read
+}
 
 // nothingBefore reports whether every request before the newest one is answered, or is a read in the current batch.
 func (s *Session) nothingBefore() bool {

@@ -49,3 +49,31 @@ func TestGroupOfReadsPassesNoOutputLimit(t *testing.T) {
 		}
 	})
 }
+
+// Reads that must wait for their partition run together, whether or not the client takes the replies.
+func TestFewLargeReadsWaitForAPartition(t *testing.T) {
+	const size, reads = 1 << 20, 12
+	request, reply := fmt.Sprintf("big %d\r\n", size), int64(size+len(fmt.Sprintf("$%d\r\n\r\n", size)))
+	onBoth(t, resp.Options{}, "", func(t *testing.T, f *fixture) {
+		c := f.dial()
+		receive := func(replies int64) {
+			if got, err := io.CopyN(io.Discard, c, replies*reply); err != nil {
+				t.Fatalf("%d bytes: %v", got, err)
+			}
+		}
+		c.send("%s", request)
+		receive(1)
+		f.router.set(func() { f.router.holding = true })
+		c.send("%s", strings.Repeat(request, reads))
+		held := 0
+		f.router.await(func() bool {
+			held = len(f.router.held)
+			return held > 0
+		})
+		if held > 8 {
+			t.Errorf("%d reads of 1 MiB are submitted at once", held)
+		}
+		f.router.release()
+		receive(reads)
+	})
+}

@@ -14,6 +14,7 @@ type replyQueue struct {
 	done          slotList // answered and dequeued slots, waiting to be recycled
 	unfilled      int      // slots without a reply
 	unfilledBytes int      // size of their requests
+	recentSize    int      // size of the largest recent reply; decays by an eighth with each reply
 
 	// Every unsent byte is in exactly one of these five.
 	gathered int    // reply bytes of the running transaction
@@ -67,6 +68,7 @@ func (q *replyQueue) fill(sl *slot, reply []byte) {
 	sl.state = slotFilled
 	q.unfilled--
 	q.unfilledBytes -= sl.size
+	q.recentSize = max(len(reply), q.recentSize-q.recentSize/8)
 	switch {
 	case sl.silent || q.discards():
 	case !q.fits(len(reply)):
