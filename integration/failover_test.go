@@ -3,8 +3,10 @@
 package integration
 
 import (
+	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -159,7 +161,7 @@ func TestFailoverOfJobQueues(t *testing.T) {
 		}
 		s.checkKeys(control, 1, injected)
 		for i, p := range producers {
-			lost := workers[i].awaitJobs(t, p.completed())
+			lost := s.withoutPrefetched(workers[i].awaitJobs(t, p.completed()))
 			t.Log(p.summary(injected, len(lost)))
 			t.Log(workers[i].summary(injected, len(lost)))
 			inFlight := 1
@@ -170,5 +172,20 @@ func TestFailoverOfJobQueues(t *testing.T) {
 				t.Errorf("accepted jobs have not run: %v", lost)
 			}
 		}
+	})
+}
+
+// withoutPrefetched removes the jobs that are in Celery's hash of unacknowledged jobs. A busy worker
+// cannot return its prefetched jobs to a dead master, so they wait there for the visibility timeout.
+func (s *failoverSetup) withoutPrefetched(jobs []string) []string {
+	c := redis.NewClient(&redis.Options{Addr: s.servers[s.master()], DB: 1, ReadTimeout: patience})
+	defer c.Close()
+	unacked := fmt.Sprint(mustDo(s.t, c, "HVALS", "unacked"))
+	return slices.DeleteFunc(jobs, func(job string) bool {
+		waits := strings.Contains(unacked, "'"+job+"'")
+		if waits {
+			s.t.Logf("%s waits for its visibility timeout", job)
+		}
+		return waits
 	})
 }
