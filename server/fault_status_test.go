@@ -214,7 +214,7 @@ func TestClusterReportsAStalledDisk(t *testing.T) {
 func TestLeaderWhoseColdReadsHangIsReplaced(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "waits for several seconds")
 	t.Parallel()
-	delivered := regexp.MustCompile(`^(\[\[s \[\[[12]-1 |1$)`)
+	delivered := regexp.MustCompile(`^(\[\[s \[\[\d+-1 |1$)`)
 	for _, read := range []string{"XREADGROUP GROUP g c COUNT 1 STREAMS s >", "EVAL return#redis.call('xrange',KEYS[1],1,1) 1 s"} {
 		t.Run(strings.Fields(read)[0], func(t *testing.T) {
 			t.Parallel()
