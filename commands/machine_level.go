@@ -8,7 +8,7 @@ import (
 // versions maps each feature level to the Millrace version that introduced it. A release that adds anything to the log gets one new
 // level for all of its additions: commands, command forms, internal commands, formats and rules. The binary supports all of these
 // levels, even if no command requires them.
-var versions = []string{1: "0.1.0", 2: "0.2.0", 3: "0.3.0", 4: "0.4.0", 5: "0.5.0"}
+var versions = []string{1: "0.1.0", 2: "0.2.0", 3: "0.3.0", 4: "0.4.0", 5: "0.5.0", 6: "0.6.0"}
 
 // NewestLevel returns the highest feature level that this binary supports.
 func NewestLevel() uint32 { return uint32(len(versions) - 1) }

@@ -17,7 +17,7 @@
 // These files are never rewritten. Each release adds its own directory. Copy the previous version's text files, add the new commands
 // to commands.txt and queries for them to the transcripts, and then run this with the release's binary:
 //
-//	go test ./integration/golden -run TestWrite -args -version 0.5.0 -program PATH
+//	go test ./integration/golden -run TestWrite -args -version 0.6.0 -program PATH
 //
 // This fails if commands.txt lacks a command or option that the log can contain. Everything that a release can log is therefore
 // present in a preserved log. In the transcripts, idle times are written as <int>. The commands must leave no work for maintenance,
@@ -34,7 +34,7 @@
 // Until a data directory is upgraded, its release can still open it. By default the tests simulate the release with the current code,
 // restricted to the release's level. To use the release's real binary:
 //
-//	go test ./integration/golden -run TestReleaseReopensItsDataDirs -args -version 0.4.0 -program PATH
+//	go test ./integration/golden -run TestReleaseReopensItsDataDirs -args -version 0.5.0 -program PATH
 //
 // DEBUG DIGEST is a hash of the snapshot bytes. A version that computes it differently updates the hashes in the old transcripts,
 // after they have passed with the old algorithm. All other replies never change.
