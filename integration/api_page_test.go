@@ -23,9 +23,7 @@ var entryID = regexp.MustCompile(`\b\d{13}-\d+\b`)
 // The curl examples in the manual produce the documented output, except for the IDs.
 func TestAPISessionOfThePage(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("curl"); err != nil {
-		t.Skip(err)
-	}
+	suite.Tool(t, "curl")
 	page, err := os.ReadFile(apiPage)
 	if err != nil {
 		t.Fatal(err)

@@ -7,7 +7,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -44,9 +43,7 @@ type tab struct {
 func browse(t *testing.T, base string) *tab {
 	t.Helper()
 	suite.Heavy(t, suite.Gate, "starts a browser")
-	if _, err := exec.LookPath("chromium"); err != nil {
-		t.Skip("no chromium")
-	}
+	suite.Tool(t, "chromium")
 	if chromium() == nil {
 		t.Fatal("chromium does not start")
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -140,14 +141,14 @@ func npmInstall(dir, name string) error {
 // installNode returns the directory of the Node.js programs, or skips the test.
 func installNode(t *testing.T, programs func(*testing.T) (string, error)) (dir string) {
 	t.Helper()
-	tool(t, "npm")
-	tool(t, "node")
+	suite.Tool(t, "npm")
+	suite.Tool(t, "node")
 	if err := exec.CommandContext(t.Context(), "node", "-e", "process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)").Run(); err != nil {
-		t.Skip("the clients need node 20")
+		suite.Missing(t, "the clients need node 20")
 	}
 	dir, err := programs(t)
 	if err != nil {
-		t.Skip(err)
+		suite.Missing(t, "%v", err)
 	}
 	return dir
 }
@@ -184,7 +185,7 @@ func TestClientPHP(t *testing.T) {
 func needs(t *testing.T, debian string, check ...string) {
 	t.Helper()
 	if out, err := exec.CommandContext(t.Context(), check[0], check[1:]...).CombinedOutput(); err != nil {
-		t.Skipf("Debian's %s is not installed: %s: %v %s", debian, check[0], err, lastLine(string(out)))
+		suite.Missing(t, "Debian's %s is not installed: %s: %v %s", debian, check[0], err, lastLine(string(out)))
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // Commands that involve more than keys also work across nodes. Each step is sent to one node, and its effect is observed on another.
@@ -147,7 +149,7 @@ func readsAcross(t *testing.T, _ *trio, clients [3]*redis.Client) {
 
 // toolsAcross runs the Redis tools against a node.
 func toolsAcross(t *testing.T, c *trio, clients [3]*redis.Client) {
-	tool(t, "redis-cli")
+	suite.Tool(t, "redis-cli")
 	p := c.nodes[1].process
 	var input strings.Builder
 	for i := range 300 {

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -124,7 +125,7 @@ func TestClusterProxyLooksLikeOneServer(t *testing.T) {
 func TestClusterRedirectTools(t *testing.T) {
 	trial(t)
 	t.Parallel()
-	tool(t, "redis-cli")
+	suite.Tool(t, "redis-cli")
 	c := serveCluster(t, "--partitions", "6", "--routing", "redirect")
 	rc := redis.NewClusterClient(&redis.ClusterOptions{Addrs: c.addrs()})
 	defer rc.Close()

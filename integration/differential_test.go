@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/redistest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 var differentialCommands = flag.Int("differential-commands", 2000, "how many commands TestDifferential runs on each listener; a hundred times as many with -heavy")
@@ -98,7 +99,7 @@ func newServerPair(t *testing.T, redis, millrace string) *serverPair {
 		t.Fatal(err)
 	}
 	if !d.theirs.target.Old() {
-		t.Skip("redis-server is not 7.0, which the rules for differences are made for")
+		suite.Missing(t, "redis-server is not 7.0, which the rules for differences are made for")
 	}
 	if d.families, err = shared(d.theirs.control, d.ours.control); err != nil {
 		t.Fatal(err)

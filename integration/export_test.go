@@ -16,6 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/redistest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -93,7 +94,7 @@ func mixedNode(t *testing.T) (*process, *redis.Client) {
 // later changes.
 func TestRedisCLIGetsAFile(t *testing.T) {
 	t.Parallel()
-	cli := tool(t, "redis-cli")
+	cli := suite.Tool(t, "redis-cli")
 	p, c := mixedNode(t)
 	host, port, _ := net.SplitHostPort(p.Addr)
 	load := func(flag string) *redis.Client {

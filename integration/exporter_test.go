@@ -17,20 +17,22 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // redis_exporter, in Debian's version and a recent one, logs the same messages and exports the same series for Millrace as for Redis.
 // Millrace's own metrics that share a name with the exporter's also have the same labels.
 func TestRedisExporter(t *testing.T) {
+	trial(t)
 	t.Parallel()
-	t.Run("debian", func(t *testing.T) { compareExporter(t, tool(t, "prometheus-redis-exporter")) })
-	t.Run("new", variant(false, func(t *testing.T) {
+	t.Run("debian", func(t *testing.T) { compareExporter(t, suite.Tool(t, "prometheus-redis-exporter")) })
+	t.Run("new", func(t *testing.T) {
 		dir := t.TempDir()
 		build := exec.Command("go", "install", "github.com/oliver006/redis_exporter@v1.74.0")
 		build.Env = append(os.Environ(), "GOBIN="+dir, "GOFLAGS=")
 		if out, err := build.CombinedOutput(); err != nil {
-			t.Skipf("can't be built: %v\n%s", err, out)
+			suite.Missing(t, "can't be built: %v\n%s", err, out)
 		}
 		p, has := compareExporter(t, filepath.Join(dir, "redis_exporter"))
 		web := regexp.MustCompile(`over HTTP","addr":"([^"]+)"`).FindStringSubmatch(p.Log())
@@ -43,7 +45,7 @@ func TestRedisExporter(t *testing.T) {
 		if more := difference(withoutValues(own), withoutValues(has)); len(more) > 0 {
 			t.Errorf("only the node itself shows:\n%s", strings.Join(more, "\n"))
 		}
-	}))
+	})
 }
 
 // compareExporter runs the exporter against a Redis and a Millrace with the same data. It returns the Millrace process and the series

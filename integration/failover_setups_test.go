@@ -16,6 +16,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -153,7 +154,7 @@ func comparedRedis(t *testing.T) string {
 			return program
 		}
 	}
-	t.Skip("OTHER_REDIS names no Redis 8")
+	suite.Missing(t, "OTHER_REDIS names no Redis 8")
 	return ""
 }
 

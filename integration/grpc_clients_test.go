@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -91,7 +92,7 @@ func TestClientGRPCWeb(t *testing.T) {
 func TestClientConnectWeb(t *testing.T) {
 	trial(t)
 	t.Parallel()
-	tool(t, "protoc")
+	suite.Tool(t, "protoc")
 	callFromPage(t, "connect-web", url.Values{})
 }
 

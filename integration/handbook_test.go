@@ -21,9 +21,7 @@ func TestHandbookRuns(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further page, with six nodes; see TestSessionsOnPagesRun")
 	t.Parallel()
 	for _, program := range []string{"bash", "redis-cli", "curl"} {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Skip(err)
-		}
+		suite.Tool(t, program)
 	}
 	page, err := os.ReadFile("../docs/run/operations.md")
 	if err != nil {

@@ -29,7 +29,7 @@ var importCommands = flag.Int("import-commands", 3000, "how many random commands
 func TestImportDifferential(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "it starts six nodes; TestMoveARunningRedis and TestImportAnAOF cover the same paths")
 	t.Parallel()
-	importDifferential(t, tool(t, "redis-server"))
+	importDifferential(t, suite.Tool(t, "redis-server"))
 }
 
 func TestImportDifferentialWithEachRedis(t *testing.T) {

@@ -23,6 +23,7 @@ import (
 
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -34,10 +35,10 @@ func eachRedis(t *testing.T, test func(t *testing.T, program, version string)) {
 	trial(t)
 	others := filepath.SplitList(os.Getenv("OTHER_REDIS"))
 	if len(others) == 0 {
-		t.Skip("OTHER_REDIS names no newer Redis")
+		suite.Missing(t, "OTHER_REDIS names no newer Redis")
 	}
 	missing := []string{`Redis server v=6.2.`, `Redis server v=7.0.`, `Redis server v=8.8.`, `Valkey server v=9.1.`}
-	for _, program := range append(others, tool(t, "redis-server")) {
+	for _, program := range append(others, suite.Tool(t, "redis-server")) {
 		out, err := exec.Command(program, "--version").Output()
 		if err != nil {
 			t.Fatal(err)

@@ -11,12 +11,13 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/redistest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // The commands on the manual's job queue page migrate everything from a Redis, including TTLs and pending entries.
 func TestJobsComeAlongFromRedis(t *testing.T) {
 	t.Parallel()
-	tool(t, "redis-cli")
+	suite.Tool(t, "redis-cli")
 	page, err := os.ReadFile("../docs/moving/job-queues.md")
 	if err != nil {
 		t.Fatal(err)

@@ -249,7 +249,7 @@ func TestSlowMonitorIsCutOff(t *testing.T) {
 
 func TestRedisCLIMonitor(t *testing.T) {
 	t.Parallel()
-	cli := tool(t, "redis-cli")
+	cli := suite.Tool(t, "redis-cli")
 	onBoth(t, nil, func(t *testing.T, p *process) {
 		host, port, _ := strings.Cut(p.Addr, ":")
 		cmd := exec.Command(cli, "-h", host, "-p", port, "MONITOR")

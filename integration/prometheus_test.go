@@ -15,14 +15,16 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // A real Prometheus scrapes a node's metrics, and accepts the bundled alerts and dashboard.
 func TestPrometheus(t *testing.T) {
+	trial(t)
 	t.Parallel()
-	tool(t, "prometheus")
-	tool(t, "promtool")
+	suite.Tool(t, "prometheus")
+	suite.Tool(t, "promtool")
 	rules, err := filepath.Abs("../deploy/prometheus/alerts.yml")
 	if err != nil {
 		t.Fatal(err)

@@ -16,6 +16,7 @@ import (
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/testing/ports"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -45,8 +46,9 @@ func nginxPage(t *testing.T, replace ...string) string {
 
 // An entry reaches a Follow client through nginx immediately, both with nginx's defaults and with the documented configuration.
 func TestBehindNginx(t *testing.T) {
+	trial(t)
 	t.Parallel()
-	path := tool(t, "nginx")
+	path := suite.Tool(t, "nginx")
 	p := serve(t, t.TempDir())
 	node := strings.TrimPrefix(p.console(), "http://")
 	plain, paged, grpc := ports.Reserve(t), ports.Reserve(t), ports.Reserve(t)

@@ -7,13 +7,15 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // Tests the modes of redis-cli other than sending single commands. Each row has exclusive use of the server, with the keys s (a
 // string) and k1 and k2 (streams of one entry).
 func TestRedisCLIModes(t *testing.T) {
 	t.Parallel()
-	tool(t, "redis-cli")
+	suite.Tool(t, "redis-cli")
 	rows := []struct {
 		name, args, input string
 		want              string // a regular expression
@@ -64,7 +66,7 @@ func runTool(t *testing.T, p *process, input, name string, args ...string) (stri
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, tool(t, name), append([]string{"-h", host, "-p", port}, args...)...)
+	cmd := exec.CommandContext(ctx, suite.Tool(t, name), append([]string{"-h", host, "-p", port}, args...)...)
 	cmd.Stdin = strings.NewReader(input)
 	out, err := cmd.CombinedOutput()
 	return string(out), err
@@ -72,7 +74,7 @@ func runTool(t *testing.T, p *process, input, name string, args ...string) (stri
 
 func TestRedisCLIWithAPassword(t *testing.T) {
 	t.Parallel()
-	tool(t, "redis-cli")
+	suite.Tool(t, "redis-cli")
 	p := serve(t, t.TempDir(), "--requirepass", "pw")
 	for args, want := range map[string]string{
 		"--no-auth-warning -a pw PING":                            "PONG\n",
@@ -92,7 +94,7 @@ func TestRedisCLIWithAPassword(t *testing.T) {
 func TestRedisBenchmark(t *testing.T) {
 	trial(t)
 	t.Parallel()
-	tool(t, "redis-benchmark")
+	suite.Tool(t, "redis-benchmark")
 	onBoth(t, nil, func(t *testing.T, p *process) {
 		for _, args := range []string{"", "-3", "-P 16", "-3 -P 16 -r 1000 --dbnum 2 --threads 2"} {
 			common := append(strings.Fields(args), "-q", "-n", "400", "-c", "10")

@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // redisTool runs a Redis tool against p with the given input, and returns its output.
@@ -25,7 +27,7 @@ func redisTool(t *testing.T, p *process, input string, name string, args ...stri
 // tryRedisTool is like redisTool for a tool that may fail.
 func tryRedisTool(t *testing.T, p *process, input string, name string, args ...string) (string, error) {
 	t.Helper()
-	path := tool(t, name)
+	path := suite.Tool(t, name)
 	host, port, err := net.SplitHostPort(p.Addr)
 	if err != nil {
 		t.Fatal(err)
@@ -40,7 +42,7 @@ func tryRedisTool(t *testing.T, p *process, input string, name string, args ...s
 
 func TestRedisCLI(t *testing.T) {
 	t.Parallel()
-	tool(t, "redis-cli")
+	suite.Tool(t, "redis-cli")
 	onBoth(t, nil, func(t *testing.T, p *process) {
 		for _, args := range [][]string{nil, {"-3"}} {
 			got := redisTool(t, p, "FLUSHALL\nXADD k 1-1 f \"a b\"\nXLEN k\nXADD k 1-1 f v\nXRANGE k - +\nSELECT 1\nXLEN k\n", "redis-cli", args...)
@@ -55,7 +57,7 @@ func TestRedisCLI(t *testing.T) {
 
 func TestRedisCLIPipe(t *testing.T) {
 	t.Parallel()
-	tool(t, "redis-cli")
+	suite.Tool(t, "redis-cli")
 	onBoth(t, nil, func(t *testing.T, p *process) {
 		const n = 20000
 		var input bytes.Buffer
@@ -64,7 +66,7 @@ func TestRedisCLIPipe(t *testing.T) {
 		}
 		input.WriteString(command("XADD", "k", "1-1", "f", "v")) // the ID exists already, so this one fails
 		host, port, _ := net.SplitHostPort(p.Addr)
-		cmd := exec.CommandContext(t.Context(), tool(t, "redis-cli"), "-h", host, "-p", port, "--pipe")
+		cmd := exec.CommandContext(t.Context(), suite.Tool(t, "redis-cli"), "-h", host, "-p", port, "--pipe")
 		cmd.Stdin = &input
 		out, _ := cmd.CombinedOutput() // the exit code is non-zero because of the error
 		if want := fmt.Sprintf("errors: 1, replies: %d", n+1); !strings.Contains(string(out), want) {
@@ -78,7 +80,7 @@ func TestRedisCLIPipe(t *testing.T) {
 
 func TestRedisCLIBigKeys(t *testing.T) {
 	t.Parallel()
-	tool(t, "redis-cli")
+	suite.Tool(t, "redis-cli")
 	p := serve(t, t.TempDir())
 	c := p.client()
 	for i := range 30 {
@@ -110,7 +112,7 @@ func TestRedisCLILatency(t *testing.T) {
 // --stat runs until it is killed, and needs an extra option to write to a pipe.
 func TestRedisCLIStat(t *testing.T) {
 	t.Parallel()
-	path, unbuffered := tool(t, "redis-cli"), tool(t, "stdbuf")
+	path, unbuffered := suite.Tool(t, "redis-cli"), suite.Tool(t, "stdbuf")
 	p := serve(t, t.TempDir())
 	mustDo(t, p.client(), "XADD", "k", "*", "f", "v")
 	host, port, err := net.SplitHostPort(p.Addr)

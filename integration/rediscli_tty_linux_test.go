@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // terminal is the master side of a pseudo-terminal.
@@ -23,7 +25,7 @@ type terminal struct {
 // In a terminal, redis-cli shows a prompt, and argument hints from COMMAND DOCS as the user types.
 func TestRedisCLIInteractive(t *testing.T) {
 	t.Parallel()
-	path := tool(t, "redis-cli")
+	path := suite.Tool(t, "redis-cli")
 	onBoth(t, nil, func(t *testing.T, p *process) {
 		host, port, err := net.SplitHostPort(p.Addr)
 		if err != nil {

@@ -6,12 +6,14 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // The redis-cli sessions on the manual's introductory pages run as written, and each command gets the documented reply.
 func TestSessionsOnPagesRun(t *testing.T) {
 	t.Parallel()
-	tool(t, "redis-cli")
+	suite.Tool(t, "redis-cli")
 	for path, least := range map[string]int{"../README.md": 4, "../docs/start/first-session.md": 10} {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			page, err := os.ReadFile(path)

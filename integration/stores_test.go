@@ -44,9 +44,7 @@ func TestArchiveInSeaweedFS(t *testing.T) {
 // startStore runs an object store server until the test ends.
 func startStore(t *testing.T, env []string, program string, args ...string) {
 	t.Helper()
-	if _, err := exec.LookPath(program); err != nil {
-		t.Skipf("needs %s, which conda-forge has", program)
-	}
+	suite.Tool(t, program)
 	var output strings.Builder
 	cmd := exec.Command(program, args...)
 	cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), env...)

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/certtest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // onTLS runs a test with a node that requires TLS and a client certificate. The certificate is ann's, and determines the user.
@@ -68,7 +69,7 @@ func TestClientsWithTLS(t *testing.T) {
 
 func pingFromPython(t *testing.T, p *process, ca *certtest.Authority) {
 	if err := exec.Command("/usr/bin/python3", "-c", "import redis").Run(); err != nil {
-		t.Skip("redis-py is not installed")
+		suite.Missing(t, "redis-py is not installed")
 	}
 	const program = `import redis, sys
 host, port = sys.argv[1].split(":")
@@ -82,9 +83,9 @@ print(c.ping(), c.acl_whoami())`
 
 // changeKeys makes openssl perform TLS key updates, for both directions, between commands.
 func changeKeys(t *testing.T, p *process, ca *certtest.Authority) {
-	tool(t, "openssl")
+	suite.Tool(t, "openssl")
 	// Without stdbuf, openssl buffers its output until it exits.
-	cmd := exec.CommandContext(t.Context(), tool(t, "stdbuf"), "--output=0", "openssl", "s_client", "-msg", "-connect", p.Addr, "-CAfile", ca.Path("ca.pem"), "-cert", ca.Path("ann.pem"), "-key", ca.Path("ann.key"))
+	cmd := exec.CommandContext(t.Context(), suite.Tool(t, "stdbuf"), "--output=0", "openssl", "s_client", "-msg", "-connect", p.Addr, "-CAfile", ca.Path("ca.pem"), "-cert", ca.Path("ann.pem"), "-key", ca.Path("ann.key"))
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		t.Fatal(err)

@@ -13,12 +13,13 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // The session on the topics page gets the documented replies. Then its cluster grows to six nodes, unnoticed by a producer and a worker.
 func TestSessionOfTopicsPageRuns(t *testing.T) {
 	t.Parallel()
-	tool(t, "redis-cli")
+	suite.Tool(t, "redis-cli")
 	page := string(got(os.ReadFile("../docs/build/topics.md"))(t))
 	blocks := slices.DeleteFunc(strings.Split(page, "\n\n"), func(block string) bool { return !strings.HasPrefix(block, shellPrompt) })
 	h := newHandbook(t)

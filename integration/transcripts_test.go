@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -78,14 +77,4 @@ func hasSeveralConnections(t *testing.T, path string) bool {
 	return slices.ContainsFunc(transcript.Sections, func(s *commandstest.Section) bool {
 		return slices.ContainsFunc(s.Steps, func(step *commandstest.Step) bool { return step.Conn != "" })
 	})
-}
-
-// tool returns the path of a program, or skips the test.
-func tool(t *testing.T, name string) string {
-	t.Helper()
-	path, err := exec.LookPath(name)
-	if err != nil {
-		t.Skipf("%s is not installed", name)
-	}
-	return path
 }

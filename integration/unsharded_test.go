@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 func TestSplitAndImportWithAnUnshardedDatabase(t *testing.T) {
 	t.Parallel()
-	tool(t, "redis-cli")
+	suite.Tool(t, "redis-cli")
 	h := newHandbook(t)
 	const split = "millrace cluster split 0 8000 --addr 127.0.0.1:7601"
 	for _, command := range []string{

@@ -66,13 +66,11 @@ func TestAvailabilityWithPacketDrops(t *testing.T) {
 // rerunIsolated runs the test again in new network, mount and PID namespaces.
 func rerunIsolated(t *testing.T) {
 	for _, program := range []string{"unshare", "ip", "nft"} {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("%s is not installed", program)
-		}
+		suite.Tool(t, program)
 	}
 	isolate := []string{"--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"}
 	if out, err := exec.Command("unshare", append(isolate, "true")...).CombinedOutput(); err != nil {
-		t.Skipf("cannot create namespaces: %s", out)
+		suite.Missing(t, "cannot create namespaces: %s", out)
 	}
 	cmd := exec.Command("unshare", append(isolate, "sh", "-ec", hostsScript, "sh", os.Args[0],
 		"-test.v", "-test.timeout=15m", "-test.run=^"+t.Name()+"$",

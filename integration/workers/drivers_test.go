@@ -120,7 +120,7 @@ func nodeDriver(t *testing.T) []string {
 	track(t, nodePackage+"/*.json", nodePackage+"/src/*", nodePackage+"/test/*")
 	_, missing := exec.LookPath("npm")
 	if _, err := os.Stat(nodePackage + "/node_modules"); err != nil || missing != nil {
-		t.Skip("needs npm, and the modules that clients/install installs")
+		suite.Missing(t, "needs npm, and the modules that clients/install installs")
 	}
 	must.OK(t, buildNodePackage())
 	return []string{"node", nodePackage + "/test/driver.mjs"}
@@ -151,7 +151,7 @@ func pythonWithSources(t *testing.T) []string {
 	track(t, pythonPackage+"/src/millrace/*.py", pythonPackage+"/tests/*.py")
 	python, err := findPython()
 	if err != nil {
-		t.Skip(err)
+		suite.Missing(t, "%v", err)
 	}
 	// Without -B, new bytecode files would invalidate the cached result of go test.
 	return []string{"env", "PYTHONPATH=" + pythonPackage + "/src", python, "-B"}

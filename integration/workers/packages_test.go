@@ -85,7 +85,7 @@ func TestInstalledWorkerPackages(t *testing.T) {
 	pythonDriver(t)
 	python, _ := findPython() // pythonDriver has skipped the test without it
 	if _, err := output("", debianPython, "-c", "import redis, ensurepip"); err != nil {
-		t.Skip("needs python3-redis and python3-venv")
+		suite.Missing(t, "needs python3-redis and python3-venv")
 	}
 	track(t, "../../deploy/packages/clients", pythonPackage+"/pyproject.toml")
 	dist := t.TempDir()

@@ -89,7 +89,7 @@ func runRabbit(t *testing.T, settings string) *rabbitNode {
 	suite.Heavy(t, suite.Trials, "starts RabbitMQ")
 	program := cmp.Or(os.Getenv("OTHER_RABBITMQ"), "/usr/lib/rabbitmq/bin/rabbitmq-server") // the wrapper on PATH insists on running as its own user
 	if _, err := os.Stat(program); err != nil {
-		t.Skip("rabbitmq-server is not installed: ", err)
+		suite.Missing(t, "rabbitmq-server is not installed: %v", err)
 	}
 	dir, listens := t.TempDir(), freePort(t)
 	config := filepath.Join(dir, "rabbitmq.conf")

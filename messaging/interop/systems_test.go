@@ -18,6 +18,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millrace"
 	"github.com/millrace-io/millrace/messaging/millracetest"
@@ -51,7 +52,7 @@ var asSource, asTarget = role{8 << 20, 8 << 20}, role{1 << 20, 64 << 10}
 func startSystems(t *testing.T, r role) []*system {
 	all := []*system{startMillrace(t), startKafka(t, r), startCoreNATS(t, r), startJetStream(t, r)}
 	_, err := exec.LookPath("redis-server")
-	if err == nil {
+	if err == nil || suite.ToolsRequired() {
 		all = append(all, streamSystem(t, "Redis", redistest.StartURL(t)))
 	}
 	return all

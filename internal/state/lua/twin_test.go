@@ -46,10 +46,7 @@ end
 // Generated programs print what they print in lua5.1, errors included.
 func TestGeneratedPrograms(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
-	path, err := exec.LookPath("lua5.1")
-	if err != nil {
-		t.Skip("lua5.1 is not installed: nothing to compare with")
-	}
+	path := suite.Tool(t, "lua5.1")
 	for first := *seed; first < *seed+uint64(*programs); first += batchSize {
 		for i, want := range runThere(t, path, first, batchSize) {
 			source := program(first + uint64(i))

@@ -15,17 +15,14 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/resptest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
-// Program returns the path of redis-server. It skips the test if that is not installed.
+// Program returns the path of redis-server. If that is not installed, it calls suite.Missing.
 func Program(t testing.TB) string {
 	t.Helper()
-	path, err := exec.LookPath("redis-server")
-	if err != nil {
-		t.Skip("redis-server is not installed")
-	}
-	return path
+	return suite.Tool(t, "redis-server")
 }
 
 // Start starts redis-server as Serve does, with DEBUG enabled, and returns its address.
@@ -52,7 +49,7 @@ func Dial(t testing.TB) *resptest.Conn {
 	info, err := c.Receive()
 	must.OK(t, err)
 	if !strings.Contains(fmt.Sprint(info), "redis_version:7.0.") {
-		t.Skip("redis-server is not version 7.0")
+		suite.Missing(t, "redis-server is not version 7.0")
 	}
 	return c
 }

@@ -11,7 +11,7 @@ import (
 func TestAddressesNamePeriods(t *testing.T) {
 	berlin, err := time.LoadLocation("Europe/Berlin")
 	if err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	now := time.Date(2026, time.December, 22, 10, 43, 20, 0, berlin)
 	for _, row := range []struct {
