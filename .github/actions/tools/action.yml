@@ -1,0 +1,20 @@
+name: tools
+description: Provides Node.js, micromamba and the caches. The scripts in .ci install everything else.
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-node@v4
+      with:
+        node-version: 20
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        micromamba-binary-path: /usr/local/bin/micromamba
+        init-shell: none
+    - uses: actions/cache@v4
+      with:
+        path: |
+          ~/.cache/go-build
+          ~/.cache/staticcheck
+          /go/pkg/mod
+        key: ${{ github.job }}-${{ hashFiles('**/go.sum') }}
+        restore-keys: ${{ github.job }}-
