@@ -20,7 +20,7 @@ import (
 // While leaders are killed in turn, a producer with idempotency keys and a Follow client neither lose nor duplicate an entry. Each
 // failed call is retried on the next node.
 func TestAPIFollowsThroughKills(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
+	suite.Heavy(t, suite.Gate, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
 	t.Parallel()
 	c := serveCluster(t)
 	var conns []*grpc.ClientConn

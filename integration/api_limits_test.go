@@ -14,10 +14,13 @@ import (
 	"google.golang.org/grpc/status"
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
+
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // An oversized request is rejected before it reaches the size at which the node would close the connection, which other calls share.
 func TestAPIRefusesLargeRequests(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	const limit = 1 << 20
 	p := serve(t, t.TempDir(), "--client-query-buffer-limit", fmt.Sprint(limit))
@@ -55,6 +58,7 @@ func TestAPIRefusesLargeRequests(t *testing.T) {
 
 // Tests the limits in docs/reference/api.md, except those on errors and large streams.
 func TestAPILimits(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	p := serve(t, t.TempDir())
 	if got := request(t, "GET", p.console()+"/v1/health", "", "X: "+strings.Repeat("x", 24<<10)); got.StatusCode != http.StatusRequestHeaderFieldsTooLarge {

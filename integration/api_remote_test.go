@@ -12,7 +12,7 @@ import (
 
 // The called node forwards the writes. It has a replica of the stream b, and none of the stream a.
 func TestAPIQueuesAndEndsThroughAnotherNode(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "starts five nodes")
+	suite.Heavy(t, suite.Gate, "starts five nodes")
 	t.Parallel()
 	p := serveWithRemotePartition(t)[1]
 	ctx, cancel := context.WithTimeout(t.Context(), patience)

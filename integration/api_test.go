@@ -13,6 +13,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	api "github.com/millrace-io/millrace/api/millrace/v1"
+
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // grpcTo connects a gRPC client to an address such as that of process.console.
@@ -111,6 +113,7 @@ func TestAPIKeepsTheOrderAndRepeatsOfFields(t *testing.T) {
 
 // A response stays below the message size limit of gRPC clients, whatever the size of the entries.
 func TestAPIReadsLargeEntriesInParts(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	p := serve(t, t.TempDir())
 	streams, ctx := api.NewStreamsClient(grpcTo(t, p.console())), t.Context()

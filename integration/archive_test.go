@@ -89,6 +89,7 @@ func awaitArchived(t *testing.T, c *redis.Client, words string, args ...string) 
 
 // Replays the two example sessions of the manual's archive page, with an encrypted bucket.
 func TestArchiveSessions(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestFirstBackupHasItsKeyAndItsLog and package sim run the same goroutines")
 	t.Parallel()
 	playArchiveSessions(t, newBucket(t).at("millrace"))
 }

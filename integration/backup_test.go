@@ -13,6 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // run runs a subcommand of the binary and returns its output.
@@ -25,6 +26,7 @@ func run(t *testing.T, args ...string) (string, error) {
 // A backup is a consistent cut. A client writes pairs of values sequentially to two partitions. A backup never contains the second
 // write of a pair without the first, and it contains every write acknowledged before the backup started.
 func TestBackupIsAConsistentCut(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	baseDir := t.TempDir()
 	p := serve(t, filepath.Join(baseDir, "old"), "--partitions", "4")
@@ -81,6 +83,7 @@ func TestBackupIsAConsistentCut(t *testing.T) {
 }
 
 func TestRestoreRefuses(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it starts several processes")
 	t.Parallel()
 	baseDir := t.TempDir()
 	p := serve(t, filepath.Join(baseDir, "old"))

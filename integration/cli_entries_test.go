@@ -14,6 +14,7 @@ import (
 )
 
 func TestCLICopiesBytesWithNarrowRights(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "starts the program for each step")
 	onEachKind(t, "stream topic redis", func(sh *shell) {
 		fields := []any{"a", "\xff\x00", "a", "\x1b[2J\u009b\u202e\x7f", "\xfe", "", "k", "$(id)"}
 		for range 12 {
@@ -68,6 +69,7 @@ func TestProduceStopsIfItCannotDeduplicate(t *testing.T) {
 }
 
 func TestTailWarnsOfATrimDuringAnOutage(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "one goroutine")
 	onEachKind(t, "stream topic redis", func(sh *shell) {
 		sh.do("XADD s * k 1 n first")
 		follower := sh.start("millrace tail s -f")
@@ -147,6 +149,7 @@ func TestConsumeKeepsALongJobUntilItIsLost(t *testing.T) {
 }
 
 func TestConsumeEndsIfItsOutputIsClosedOrBlocked(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "starts the program for each step")
 	onEachKind(t, "stream", func(sh *shell) {
 		sh.do("XADD s * f " + strings.Repeat("x", 2<<20))
 		sh.succeeds("millrace consume s -g g --ack-wait 1h --max-attempts 1 --exec cat | head -c 1")

@@ -18,7 +18,7 @@ import (
 
 // All commands are connected to the leader of a playground when it is killed.
 func TestCLIOutlastsTheLeader(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
+	suite.Heavy(t, suite.Gate, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
 	t.Parallel()
 	host := newShell(t, ports.Reserve(t))
 	playground := host.start("MILLRACE_REQUIREPASS=ignored millrace playground --port 0")

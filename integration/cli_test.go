@@ -162,6 +162,7 @@ func wantNumbered(t *testing.T, printed string, count int) {
 }
 
 func TestCLIPageRuns(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "starts the program for each example")
 	onEachKind(t, "stream", func(sh *shell) {
 		page, err := os.ReadFile("../docs/build/cli.md")
 		must.OK(sh, err)

@@ -26,7 +26,7 @@ func TestClusterRedirectUnderKill(t *testing.T) {
 }
 
 func redirectUnderKill(t *testing.T, connect func(addrs []string) (clusterLibrary, error)) {
-	trial(t)
+	suite.Heavy(t, suite.Gate, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
 	t.Parallel()
 	// The election timeout is long, so that a leader delayed by a busy machine does not trigger an election.
 	c := serveCluster(t, "--partitions", "3", "--routing", "redirect", "--election-timeout", "3s")

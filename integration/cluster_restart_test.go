@@ -23,7 +23,7 @@ import (
 // Producers and consumer group workers, each connected to one node, keep running during a rolling restart of all three nodes. No entry
 // is lost or delivered twice, and clients of a running node get no errors.
 func TestClusterRollingRestart(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "restarts the nodes of a cluster for 10 s or more; see TestChaos")
+	suite.Heavy(t, suite.Gate, "restarts the nodes of a cluster for 10 s or more; see TestChaos")
 	t.Parallel()
 	for _, partitions := range []string{"1", "4"} {
 		t.Run("partitions="+partitions, variant(partitions == "4", func(t *testing.T) {

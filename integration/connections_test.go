@@ -34,6 +34,7 @@ func onBoth(t *testing.T, args []string, test func(t *testing.T, p *process)) {
 
 // The client sends, half-closes the connection, and then reads, as printf ... | nc does.
 func TestHalfClosedClientGetsAllReplies(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	onBoth(t, nil, func(t *testing.T, p *process) {
 		const n = 20000
@@ -255,6 +256,7 @@ func writeUntilHeld(t *testing.T, c rawConn, command string, n int, stall time.D
 
 // A single reply that exceeds the hard limit closes the connection immediately.
 func TestOutputBeyondTheHardLimit(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	onBoth(t, []string{"--client-output-buffer-limit", "normal 1mb 0 0"}, func(t *testing.T, p *process) {
 		raw := dialSmall(t, p.Addr)

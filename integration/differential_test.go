@@ -21,6 +21,7 @@ var differentialCommands = flag.Int("differential-commands", 2000, "how many com
 // arbitrary bytes. Every reply and message must match that of a real Redis. Only one connection sends at a time, so the expected
 // result is deterministic. A failing scenario is minimized and printed as a transcript.
 func TestDifferential(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	redis := redistest.Start(t)
 	for _, listener := range listeners {
@@ -37,7 +38,7 @@ func TestDifferential(t *testing.T) {
 
 // Like TestDifferential, while all eligible entries are continuously moved to packs.
 func TestDifferentialWithPacks(t *testing.T) {
-	trial(t)
+	suite.Heavy(t, suite.Gate, "a further comparison with Redis; see TestDifferential")
 	t.Parallel()
 	redis := redistest.Start(t, "--stream-node-max-entries", "2")
 	p := serve(t, t.TempDir(), "--redis-version", "7.4.0", "--fsync", "no", "--stream-node-max-entries", "2", "--stream-memory", "1gb", "--enable-debug-command", "yes")

@@ -22,6 +22,7 @@ import (
 
 // A Redis that loads an exported file gives the same replies as the node.
 func TestExportToARedis(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	baseDir := t.TempDir()
 	p := serve(t, filepath.Join(baseDir, "d"))
@@ -93,6 +94,7 @@ func mixedNode(t *testing.T) (*process, *redis.Client) {
 // redis-cli --rdb receives a file that Redis can load. A Redis that tries to replicate is refused, because it would never receive
 // later changes.
 func TestRedisCLIGetsAFile(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	cli := suite.Tool(t, "redis-cli")
 	p, c := mixedNode(t)
@@ -123,6 +125,7 @@ func TestRedisCLIGetsAFile(t *testing.T) {
 
 // A client that disconnects in the middle of a transfer frees its slot for other backups.
 func TestFileForARedisEndsWithItsClient(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	p, _ := mixedNode(t)
 	for range 4 { // more than the limit on concurrent transfers

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/redistest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // row holds the bytes that a client sends and the bytes that it must receive.
@@ -22,6 +23,7 @@ type row struct {
 }
 
 func TestFrontRows(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	for _, listener := range listeners {
 		t.Run(listener, func(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 
 // The dry run fails whenever the real run would, with the same reason, and neither writes anything.
 func TestDryRunAndImportRejectTheSame(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "starts a Redis and a node for each case; package redisimport tests the checks")
+	suite.Heavy(t, suite.Gate, "starts a Redis and a node for each case; package redisimport tests the checks")
 	t.Parallel()
 	for _, row := range []struct {
 		name, redis, node, script, reason string

@@ -11,6 +11,7 @@ import (
 )
 
 func TestImportRunsOnlyDataCommands(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestMoveARunningRedis runs the same goroutines")
 	t.Parallel()
 	p := serve(t, t.TempDir())
 	c := p.client()

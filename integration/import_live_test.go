@@ -191,6 +191,7 @@ func TestMoveARunningRedis(t *testing.T) {
 // A Redis that requires a password and a client certificate is imported with its users. It loses no data during the import, although
 // its memory is full.
 func TestImportASecuredFullRedis(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestMoveARunningRedis runs the same goroutines")
 	t.Parallel()
 	ca, secure := certtest.New(t), ports.Reserve(t)
 	ca.Sign("old", nil)
@@ -365,6 +366,7 @@ func beginConsoleImport(t *testing.T, p *process, flags ...string) *consoleImpor
 }
 
 func TestImportNeedsNoRightToReport(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestMoveARunningRedis runs the same goroutines")
 	t.Parallel()
 	p := serve(t, t.TempDir())
 	mustDo(t, p.client(), "ACL", "SETUSER", "mover", "on", ">x", "~*", "&*", "+@all", "-millrace")

@@ -14,6 +14,7 @@ import (
 
 // The example sessions on the manual's migration page run as written. Only the numbers in the output differ.
 func TestMigrationSessionRuns(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestMoveARunningRedis runs the same goroutines")
 	t.Parallel()
 	old, p := redistest.Start(t, quickSync...), serve(t, t.TempDir())
 	fillRedis(t, plainClient(t, old))

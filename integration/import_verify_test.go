@@ -30,6 +30,7 @@ func diverge(t *testing.T, old *redis.Client, replicated, hidden string) {
 
 // Every key written after the initial copy is compared, however many there are. For a large key, only the written part is compared.
 func TestImportFindsEveryDifference(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestMoveARunningRedis runs the same goroutines")
 	t.Parallel()
 	for name, rows := range map[string][][2]string{
 		"all types": {

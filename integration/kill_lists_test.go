@@ -143,7 +143,7 @@ func TestKillKeepsJobsInLists(t *testing.T) {
 
 // Clients of the other nodes keep using a list when its leader is killed.
 func TestKilledLeaderKeepsJobsInLists(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
+	suite.Heavy(t, suite.Gate, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
 	t.Parallel()
 	c, l := serveCluster(t), newJobList()
 	leader := c.leaderOf("jobs")

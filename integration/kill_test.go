@@ -25,13 +25,14 @@ const (
 )
 
 func TestKillLosesNothingAcknowledged(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestChaos kills nodes under the detector")
 	t.Parallel()
 	killAgainAndAgain(t)
 }
 
 // Each stream is in its own partition.
 func TestKillOfSeveralPartitionsLosesNothingAcknowledged(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
+	suite.Heavy(t, suite.Gate, "a further kill -9 test; see TestKillLosesNothingAcknowledged")
 	t.Parallel()
 	killAgainAndAgain(t, "--partitions", "4")
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // A 512 MB argument is received at network speed. The server holds at most three copies: the argument, the log entry and the stored
@@ -108,6 +110,7 @@ func putUint64(b []byte, v uint64) {
 // A 1 MB request arrives slowly, with its tail sent byte by byte. Its cost is linear in its size: the server does not reparse it from
 // the start on each read.
 func TestRequestByteByByte(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	onBoth(t, nil, func(t *testing.T, p *process) {
 		pending := fillGroup(t, p, 100)

@@ -9,12 +9,14 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // LATENCY records slow events: a command, the expiry of many keys, and a log sync. The lowest threshold is one millisecond, so the
 // test makes each event slow enough on any machine.
 func TestLatencyEvents(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	onBoth(t, []string{"--latency-monitor-threshold", "1"}, func(t *testing.T, p *process) {
 		c := p.client()

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -33,6 +34,7 @@ func TestMaxClients(t *testing.T) {
 
 // A request larger than client-query-buffer-limit closes the connection without a reply, long before all its bytes have arrived.
 func TestClientQueryBufferLimit(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	onBoth(t, []string{"--client-query-buffer-limit", "1mb"}, func(t *testing.T, p *process) {
 		for name, request := range map[string]string{

@@ -61,7 +61,7 @@ var fillings = []filling{
 
 // A node rejects writes when its process size reaches maxmemory, within 10%, whatever kind of data it holds.
 func TestMaxMemoryIsTheProcess(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "measures the memory of a process under load; see TestMaxMemoryAfterDel")
+	suite.Heavy(t, suite.Gate, "measures the memory of a process under load; see TestMaxMemoryAfterDel")
 	t.Parallel()
 	for _, l := range fillings {
 		t.Run(l.name, func(t *testing.T) {
@@ -154,6 +154,7 @@ func fillUntilRefused(t *testing.T, c *redis.Client, l filling, i int) int {
 
 // Deleting data frees memory immediately, before the garbage collector runs.
 func TestMaxMemoryAfterDel(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	onBoth(t, []string{"--maxmemory", "100mb", "--fsync", "no"}, func(t *testing.T, p *process) {
 		c := p.client()
@@ -178,6 +179,7 @@ func TestMaxMemoryAfterDel(t *testing.T) {
 
 // An argument counts toward maxmemory before it is stored. An oversized argument is rejected safely.
 func TestMaxMemoryAndALargeArgument(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	t.Parallel()
 	size := 60 * mib
 	if *heavy {

@@ -16,7 +16,7 @@ import (
 
 // The Go library's test suite runs against a cluster whose nodes are killed in turn. The clients stay connected to the first node.
 func TestMessagingWhileLeadersDie(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "restarts the nodes of a cluster for 10 s or more; see TestChaos")
+	suite.Heavy(t, suite.Gate, "restarts the nodes of a cluster for 10 s or more; see TestChaos")
 	t.Parallel()
 	c := serveCluster(t, "--partitions", "3")
 	var done atomic.Bool

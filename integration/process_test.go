@@ -14,7 +14,6 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 
 	"github.com/millrace-io/millrace/integration/node"
-	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -34,18 +33,6 @@ func startSeed(t *testing.T) uint64 {
 // helperEnv is set when a test runs this binary as a node or as clients. It holds their arguments.
 const helperEnv = "INTEGRATION_HELPER"
 
-// raceTests run under the gate's race detector, where a node takes half a second to start. They cover
-// the goroutines that the tests of package server do not run, or run without concurrent clients.
-var raceTests = []func(*testing.T){
-	TestAPIAppendStream, TestAPIConsume, TestAPIFollowEndsOverHTTP, TestAPIOnTopics,
-	TestAPIReleasesEntriesOfConsumersAtAStop, TestFollowEndsWhenItsTokenIsRevoked, TestConsoleTerminalIsOneSession,
-	TestConsumeRunsAProgramForEachJob, TestProduceKeepsOrderWhileTheStreamIsFull, TestBenchReportsWhatAKilledRedisLoses,
-	TestMoveARunningRedis, TestImportFromARedis, TestFirstBackupHasItsKeyAndItsLog,
-	TestCachesAreNeverStale, TestLongReadsAreNeverStale, TestLongScriptThatReads, TestPublishToManySubscribers,
-	TestSubscribersGetEventsInTheSameOrder, TestMonitorsSeeTheSame, TestClientKill, TestPauseWriteHoldsChangesBack,
-	TestStopUnderLoad, TestStopWithBlockedClients,
-}
-
 func TestMain(m *testing.M) {
 	if os.Getenv(helperEnv) != "" {
 		os.Exit(m.Run())
@@ -53,9 +40,6 @@ func TestMain(m *testing.M) {
 	logging.Disable() // go-redis logs every dial that fails while a server is down
 	// Credentials for the buckets that tests start. t.Setenv would keep these tests from running in parallel.
 	if err := errors.Join(os.Setenv("AWS_ACCESS_KEY_ID", "key"), os.Setenv("AWS_SECRET_ACCESS_KEY", "open-sesame")); err != nil {
-		panic(err)
-	}
-	if err := suite.RaceOnly(raceTests...); err != nil {
 		panic(err)
 	}
 	waittest.RaiseParallelism()

@@ -18,6 +18,7 @@ import (
 // Two of three nodes are lost permanently. The data of the third becomes a new cluster, which two empty nodes join. A returning node
 // of the old cluster is not admitted.
 func TestRecoverFromTheLastNode(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; TestChaos kills nodes under the detector")
 	t.Parallel()
 	old := serveCluster(t, "--partitions", "2")
 	left := old.nodes[2]
@@ -79,7 +80,7 @@ func contentOf(t *testing.T, m *member) string {
 // The nodes die one after another while clients write, and one disk is lost. The two remaining data directories together contain every
 // acknowledged write, although one of them lags.
 func TestRecoverFromTwoNodesHasEverything(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further case of TestRecoverFromTheLastNode")
+	suite.Heavy(t, suite.Gate, "a further case of TestRecoverFromTheLastNode")
 	t.Parallel()
 	old := serveCluster(t, "--partitions", "2")
 	const writers, atATime = 4, 50

@@ -82,6 +82,7 @@ func TestRestartFollowsAChangedSymlink(t *testing.T) {
 }
 
 func TestRestartIsRejectedIfTheNodeWouldNotStart(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "starts the program for each case")
 	t.Parallel()
 	dir := t.TempDir()
 	link, file, users := filepath.Join(dir, "millrace"), filepath.Join(dir, "millrace.yaml"), filepath.Join(dir, "users")
@@ -130,7 +131,7 @@ func awaitRestart(t *testing.T, c *redis.Client, id string) {
 
 // Any node can restart any other node, unless that would make writes unavailable.
 func TestClusterRestartsNodes(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "restarts the nodes of a cluster for 10 s or more; see TestChaos")
+	suite.Heavy(t, suite.Gate, "restarts the nodes of a cluster for 10 s or more; see TestChaos")
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "millrace.yaml")
 	configure := func(secret, alternate string) {

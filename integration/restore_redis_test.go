@@ -11,11 +11,13 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/redistest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 // Keys that are dumped from Redis and restored into Millrace are identical in both: entries, counters, groups and pending entries.
 // Later trimming removes the same entries.
 func TestRestoreFromRedis(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	addr := redistest.Start(t)
 	from := patientClient(&redis.Options{Addr: addr, Protocol: 2, PoolSize: 1})

@@ -8,12 +8,14 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/resptest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
 // SCAN keeps its guarantee while other clients create, rename, remove and expire hundreds of keys:
 // it returns every key that exists during the whole scan, and none that never existed.
 func TestScanWhileKeysComeAndGo(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	seed := startSeed(t)
 	for _, partitions := range []string{"1", "4"} {

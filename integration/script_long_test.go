@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -25,6 +26,7 @@ func TestLongScriptThatReads(t *testing.T) {
 
 // SCRIPT KILL terminates a script that has only read, and returns an explanatory error for a script that has written.
 func TestScriptKill(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	c, other := s.client(), s.client()

@@ -21,6 +21,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -69,6 +70,7 @@ func refuses(t *testing.T, r refusal) {
 }
 
 func TestStartRefusesUnknownSettings(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "starts many processes that exit at once")
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")
 	file := filepath.Join(t.TempDir(), "millrace.yaml")

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/testing/redistest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
@@ -83,6 +84,7 @@ func mentions(t *testing.T, output any, all ...string) {
 }
 
 func TestToolsTreatATopicAsOneKey(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	dir := t.TempDir()
 	in := func(name string) string { return filepath.Join(dir, name) }
@@ -237,6 +239,7 @@ func TestImportContinuesIfADeadLetterNameIsTaken(t *testing.T) {
 }
 
 func TestDeletedTopicIsRestoredFromTheArchive(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	location, dir := t.TempDir(), filepath.Join(t.TempDir(), "restored")
 	c := serve(t, t.TempDir(), "--backup-to", location, "--backup-log", "yes", "--partitions", "3", "--enable-debug-command", "local").client()

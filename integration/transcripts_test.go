@@ -25,6 +25,7 @@ func asRedis(args ...string) []string {
 }
 
 func TestTranscriptsOverTCP(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	playOverTCP(t, "--listener", "epoll")
 }

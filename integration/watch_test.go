@@ -17,6 +17,7 @@ import (
 // EXEC runs if and only if no watched key has changed since WATCH. The test checks random interleavings of several connections, with
 // key expiry and server restarts, against a simple model.
 func TestWatch(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	onBoth(t, []string{"--fsync", "no"}, func(t *testing.T, p *process) {
 		playWatch(t, p.Addr, 4000, false)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -22,7 +21,6 @@ var (
 
 // Disks stall while links break and recover one by one. Afterwards every node serves its clients.
 func TestDisksStallAndLinksBreak(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "a search that is slow with -race; TestUnreliableMessages runs there")
 	for i := range *stallSeeds {
 		seed := *stallSeed + i
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { inBubble(t, func(t *testing.T) { stallAndBreak(t, seed) }) })

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/resp"
 )
 
@@ -36,7 +35,6 @@ func TestReadsKeepTheirPlaces(t *testing.T) {
 
 // Short replies make groups grow. A client whose next replies are long is still throttled before it reaches its limit.
 func TestGroupOfReadsPassesNoOutputLimit(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSoftOutputLimit runs the same goroutines")
 	l := resp.DefaultLimits()
 	l.Output.Hard = 8 << 20
 	onBoth(t, resp.Options{Limits: l, MaxUnsent: 1 << 20}, "", func(t *testing.T, f *fixture) {

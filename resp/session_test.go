@@ -15,7 +15,6 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/stats"
-	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/resp"
 )
@@ -149,7 +148,6 @@ func (f *fixture) await(cond func() bool) {
 }
 
 func TestHalfClosedClientGetsAllItsReplies(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "moves megabytes, which is slow with -race; TestReplyInPartsIsNotBuiltAhead runs there")
 	onBoth(t, resp.Options{MaxUnfinished: 4}, "", func(t *testing.T, f *fixture) {
 		c := f.dial()
 		f.router.set(func() { f.router.holding = true })
@@ -245,7 +243,6 @@ func TestUnfinishedCommandsAreBounded(t *testing.T) {
 }
 
 func TestClientThatNeverReads(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSoftOutputLimit runs the same goroutines")
 	l := resp.DefaultLimits()
 	l.Output.Hard = 8 << 20
 	onBoth(t, resp.Options{Limits: l}, "", func(t *testing.T, f *fixture) {
@@ -262,7 +259,6 @@ func TestClientThatNeverReads(t *testing.T) {
 }
 
 func TestClientThatReadsSlowlyIsHeldBack(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "moves megabytes, which is slow with -race; TestReplyInPartsIsNotBuiltAhead runs there")
 	onBoth(t, resp.Options{MaxUnsent: 1 << 20}, "", func(t *testing.T, f *fixture) {
 		c := f.dial()
 		const n, size = 300, 100000

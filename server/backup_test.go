@@ -217,7 +217,6 @@ func TestNextNodeBacksUp(t *testing.T) {
 }
 
 func TestEveryNodeShowsTheNewestBackup(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	synctest.Test(t, func(t *testing.T) {
 		disk := newDisk()
 		must.OK(t, disk.MkdirAll(backupDir, 0o700))

@@ -1,3 +1,5 @@
+//go:build !nohttp
+
 package server
 
 import (
@@ -257,7 +259,7 @@ func TestFollowerWhoseColdReadsHangServesItsClients(t *testing.T) {
 }
 
 func TestPeerWhoseColdReadsHangIsAskedOnce(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "waits for the timeout of a call")
+	suite.Heavy(t, suite.Gate, "waits for the timeout of a call")
 	t.Parallel()
 	a, b, c := faultyCluster(t, defaultRouting)
 	keys := []string{"s", "t", "u", "v"}

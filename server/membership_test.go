@@ -14,7 +14,6 @@ import (
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/must"
-	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/cluster/meta"
@@ -315,7 +314,6 @@ func TestFsyncOfAMemberStaysAlways(t *testing.T) {
 // No order ends a majority: what would is refused before anything has changed. When an order and a failure meet, the node that
 // leaves votes until the others can do without it, and the removal can be taken back.
 func TestNoOrderEndsAMajority(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	nodes, disks := threeNodes(t)
 	c, second := dial(t, nodes[0]), nodes[1].id()

@@ -153,7 +153,6 @@ func TestFollowerFetchesOnlyThePacksThatItLacks(t *testing.T) {
 }
 
 func TestLeadersPackAndAllNodesStayWithinTheirMemory(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "TestPartitionsChangeUnderFaults of package sim packs in a cluster")
 	t.Parallel()
 	c := newTrio(t, "1mb")
 	addEntries(t, c.dial(1), "s", 1, 3000)
@@ -171,7 +170,6 @@ func TestLeadersPackAndAllNodesStayWithinTheirMemory(t *testing.T) {
 }
 
 func TestNodeWithPacksFoundsACluster(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestLeadersPackAndAllNodesStayWithinTheirMemory runs the same goroutines")
 	t.Parallel()
 	first := start(t, packed(t), byHand, clustered(nil), func(c *config.Config) { c.Partitions = 1 })
 	var huge strings.Builder // its pack travels in several pieces
@@ -327,7 +325,7 @@ func (tr *trio) restartUntilAllServe() {
 }
 
 func TestReplicaThatCrashedBeforeItsHaltVotesToSkip(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a cluster for TestCrashBeforeAHaltSkipsOnlyAnUnacknowledgedScript")
+	suite.Heavy(t, suite.Gate, "a cluster for TestCrashBeforeAHaltSkipsOnlyAnUnacknowledgedScript")
 	t.Parallel()
 	c := packedTrio(t)
 	for i := range c.nodes {
@@ -366,7 +364,7 @@ func TestRecoveryTakesEachPackFromADirectoryThatHasIt(t *testing.T) {
 }
 
 func TestNodeThatCannotWritePacksTakesNoMoreEntries(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
+	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
 	t.Parallel()
 	c := newTrio(t, "1mb")
 	c.failing.Store(new(c.dir(2)))

@@ -178,7 +178,6 @@ func TestNothingOvertakesATransactionThatWaitsForItsPacks(t *testing.T) {
 const inFirstBlock = 5000
 
 func TestDamagedPackIsAnErrorWithItsPlace(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	mem := packed(t)
 	damage(t, mem, firstPacks, inFirstBlock)
@@ -264,7 +263,6 @@ func crashOnPackRead(mem *vfs.Mem) (fs vfs.FS, arm func(), image *atomic.Pointer
 }
 
 func TestCrashBeforeAHaltSkipsOnlyAnUnacknowledgedScript(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; see TestScriptThatFindsDamageCostsOneRestart")
 	t.Parallel()
 	mem := packed(t)
 	fs, arm, image := crashOnPackRead(mem)
@@ -286,7 +284,6 @@ func TestCrashBeforeAHaltSkipsOnlyAnUnacknowledgedScript(t *testing.T) {
 }
 
 func TestSkipSurvivesPowerLossWithoutFsync(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; see TestScriptThatFindsDamageCostsOneRestart")
 	t.Parallel()
 	mem := haltedOnDamage(t)
 	var saving atomic.Bool
@@ -357,7 +354,6 @@ func TestScriptThatFailedOnALossFailsInRecovery(t *testing.T) {
 }
 
 func TestDamagedPackOfAFilteredGroupDoesNotStopTheNode(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestDamagedPackIsAnErrorWithItsPlace also reads a damaged pack")
 	t.Parallel()
 	for name, offset := range map[string]int64{"first pack": inFirstBlock, "later pack": 700_000} {
 		t.Run(name, func(t *testing.T) {
@@ -391,7 +387,7 @@ func TestDamagedPackOfAFilteredGroupDoesNotStopTheNode(t *testing.T) {
 }
 
 func TestRecoveryWritesThePacksThatTheLogMakes(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
+	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
 	t.Parallel()
 	mem := newDisk()
 	p := start(t, mem, byHand)
@@ -410,7 +406,6 @@ func TestRecoveryWritesThePacksThatTheLogMakes(t *testing.T) {
 }
 
 func TestNodeStartsWithoutAPackFile(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	mem := packed(t)
 	must.OK(t, mem.Rename(firstPacks, "/away"))
@@ -494,7 +489,6 @@ func TestDeletedEntriesFreeTheDisk(t *testing.T) {
 }
 
 func TestBackupHasTheOldEntries(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
 	p := start(t, packed(t), byHand)
 	c := dial(t, p)

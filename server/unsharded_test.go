@@ -117,7 +117,7 @@ func TestPartitionsRejectWhatAnOutdatedModeHasRouted(t *testing.T) {
 }
 
 func TestSwapDuringModeChangesIsCompleteOrRejected(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "repeats a race; package dbmode tests the exclusion")
+	suite.Heavy(t, suite.Gate, "repeats a race; package dbmode tests the exclusion")
 	t.Parallel()
 	standalone := start(t, newDisk(), inPartitions(3))
 	swapDuringModeChanges(t, standalone, dial(t, standalone))

@@ -35,5 +35,7 @@ jobs:
         if: failure()
         with:
           name: ${{ matrix.target }}-failures
-          path: /var/tmp/soak*/**/output.txt
+          path: |
+            /var/tmp/soak[0-9]*
+            /var/tmp/chaos*
           if-no-files-found: ignore

@@ -17,7 +17,6 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/ports"
-	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millracetest"
@@ -104,7 +103,6 @@ func (b browser) waitFor(texts ...string) {
 // While many orders are in progress, workers are killed and the server stops or loses power. Each order is either paid, packed and
 // mailed exactly once, or undone with its money and goods returned.
 func TestBooksBalance(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSwitchOfTheServer runs the same goroutines")
 	t.Parallel()
 	t.Logf("-seed %d", *seed)
 	rng := rand.New(rand.NewPCG(*seed, 0))

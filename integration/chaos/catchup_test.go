@@ -35,7 +35,7 @@ const (
 // A follower that was down catches up over a 20 MB/s link: from the log, or from a snapshot if the other nodes have truncated the log
 // that it needs. The leader does not change, and write latency is unaffected.
 func TestFollowerCatchesUp(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "its latencies are checked only with -strict; TestChaos also kills and restarts nodes")
+	suite.Heavy(t, suite.Gate, "its latencies are checked only with -strict; TestChaos also kills and restarts nodes")
 	if *nodes < 3 {
 		t.Skip("needs three nodes: run with -args -nodes 3")
 	}

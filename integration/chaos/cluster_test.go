@@ -46,13 +46,7 @@ type cluster struct {
 // newCluster starts n nodes with data directories under dir. args are flags for all nodes.
 func newCluster(t *testing.T, dir string, n int, args ...string) *cluster {
 	t.Helper()
-	return newClusterOf(t, node.Program(t), dir, n, args...)
-}
-
-// newClusterOf is like newCluster with another binary.
-func newClusterOf(t *testing.T, program, dir string, n int, args ...string) *cluster {
-	t.Helper()
-	c := &cluster{t: t, net: faultnet.New(), timeout: opTimeout, program: program}
+	c := &cluster{t: t, net: faultnet.New(), timeout: opTimeout, program: node.Program(t)}
 	c.begin(dir, n, args)
 	return c
 }

@@ -26,11 +26,11 @@
 //	TestChaos                  the unmodified binary: killed, frozen, partitioned, restarted, removed, replaced
 //	TestChaosOnBadDisks        also full disks, fsync failures, power loss and one-hour clock jumps; each node is a
 //	                           process of the test binary that runs the same server (faultynode_test.go)
-//	TestChaosAcrossTakeovers   after each round a standby is promoted, and must match the history; needs -takeovers
+//	TestChaosAcrossTakeovers   after each round a standby is promoted, and must match the history
 //	TestFailoverIsLatency      the leader is killed, and clients of other nodes get all their replies
 //	TestFollowerCatchesUp      a follower catches up over a slow link, from the log and from a snapshot
 //	TestRollingRestartIsSmooth all nodes are restarted in turn, and nothing is lost
-//	TestUpgradeFromARelease    nodes of a released version are upgraded one by one under faults; needs -older
+//	TestUpgradeFromARelease    nodes of the last release, or of -older, are upgraded one by one under load
 //
 //	go test ./integration/chaos -v -run Chaos -args -seed 7 -chaos-duration 1h -longest 10s -nodes 3 -partitions 4
 //	go test ./integration/chaos -run TestFailoverIsLatency -args -strict -failovers 200

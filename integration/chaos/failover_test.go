@@ -30,7 +30,7 @@ const (
 // Clients of the surviving nodes observe a leader failure only as latency. All their commands get correct replies in order, including
 // commands that the old leader had received. No command is rejected, and none has an unknown outcome.
 func TestFailoverIsLatency(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "its latencies are checked only with -strict; TestChaos also kills and restarts nodes")
+	suite.Heavy(t, suite.Gate, "its latencies are checked only with -strict; TestChaos also kills and restarts nodes")
 	if *nodes < 3 {
 		t.Skip("needs three nodes: run with -args -nodes 3")
 	}
@@ -120,7 +120,7 @@ func (r *round) during(what string, happens func() error) []string {
 // A node transfers leadership of its partitions before a graceful stop. A rolling restart therefore loses nothing, and delays no
 // command for long.
 func TestRollingRestartIsSmooth(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "its bounds need -strict; see TestFailoverIsLatency")
+	suite.Heavy(t, suite.Gate, "a further kind of chaos; see TestChaos")
 	if *nodes < 3 {
 		t.Skip("needs three nodes: run with -args -nodes 3")
 	}

@@ -13,7 +13,6 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/millrace-io/millrace/integration/node"
-	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 const (
@@ -45,7 +44,6 @@ func TestMain(m *testing.M) {
 	if _, faulty := os.LookupEnv(faultyEnv); faulty {
 		os.Exit(faultyNode())
 	}
-	waittest.RaiseParallelism()
 	debug.SetGCPercent(400) // the heap is small, and CPU time is scarce
 	setDefaults()
 	redis.SetLogger(quiet{})

@@ -13,16 +13,15 @@ import (
 
 	"github.com/millrace-io/millrace/integration/chaos/workload"
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
-var takeovers = flag.Int("takeovers", 0, "how often the side changes in TestChaosAcrossTakeovers; 0: it is skipped")
+var takeovers = flag.Int("takeovers", 2, "how often TestChaosAcrossTakeovers promotes the standby")
 
 // The archive is written under all faults. After each round the standby is promoted, and its state must match the round's history.
 // Before the last promotion all nodes of the primary are killed; the earlier promotions are planned switchovers.
 func TestChaosAcrossTakeovers(t *testing.T) {
-	if *takeovers == 0 {
-		t.Skip("needs -takeovers")
-	}
+	suite.Heavy(t, suite.Gate, "a further kind of chaos; see TestChaos")
 	parallelUnlessStrict(t)
 	location := filepath.Join(keptOnFailure(t), "archive")
 	if err := os.Mkdir(location, 0o700); err != nil {

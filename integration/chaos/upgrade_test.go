@@ -9,24 +9,32 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/integration/chaos/faultnet"
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
-var older = flag.String("older", "", "a released version, as a program or a commit, for the test of upgrades from it")
+var older = flag.String("older", node.LastRelease, "a released version, as a program or a commit ID, for the test of upgrades from it")
 
 // While clients write, the nodes are upgraded one by one from a released version, rolled back, and upgraded again. No write is lost,
 // and all replicas stay identical.
 func TestUpgradeFromARelease(t *testing.T) {
-	if *older == "" {
-		t.Skip("needs a released version: go test ./integration/chaos -run Upgrade -args -older COMMIT")
+	suite.Heavy(t, suite.Gate, "builds the release; TestRollingUpgrade of package sim simulates an upgrade")
+	parallelUnlessStrict(t)
+	current, released := node.Program(t), *older
+	if _, err := os.Stat(released); err != nil {
+		released = node.ProgramOf(t, *older)
 	}
-	if _, err := os.Stat(*older); err != nil {
-		if *older, err = node.BuildCommit(t.TempDir(), *older); err != nil {
-			t.Fatal(err)
+	c := &cluster{t: t, net: faultnet.New(), timeout: opTimeout, program: released, partitions: max(*parts, 3)}
+	c.begin(keptOnFailure(t), *nodes, nil)
+	r := newRound(t, c, *seed)
+	if *older == node.LastRelease {
+		r.topics = true
+		if err := c.isAtLevel(commands.NewestLevel() - 1); err != nil {
+			t.Fatalf("node.LastRelease must name the version before this one: %v", err)
 		}
 	}
-	c := newClusterOf(t, *older, keptOnFailure(t), *nodes)
-	r := newRound(t, c, *seed)
 	r.failed(r.during("upgrade, back, and upgrade again", func() (err error) {
 		conn := c.connect(0)
 		defer conn.Close()
@@ -35,7 +43,7 @@ func TestUpgradeFromARelease(t *testing.T) {
 			return err
 		}
 		defer func() { err = errors.Join(err, stopTopic()) }()
-		for turn, next := range []string{node.Program(t), *older, node.Program(t)} {
+		for turn, next := range []string{current, released, current} {
 			rng := rand.New(rand.NewPCG(*seed, uint64(turn)))
 			for _, i := range rng.Perm(len(c.members)) {
 				if err := c.replaceProgram(i, next, rng); err != nil {
@@ -44,8 +52,29 @@ func TestUpgradeFromARelease(t *testing.T) {
 			}
 		}
 		defer time.Sleep(2 * time.Second) // the clients work at the new level
-		return c.until(func() error { return c.ask(0, joinTimeout, "MILLRACE", "UPGRADE") })
+		if err := c.until(func() error { return c.ask(0, joinTimeout, "MILLRACE", "UPGRADE") }); err != nil {
+			return err
+		}
+		return c.isAtLevel(commands.NewestLevel())
 	}))
+}
+
+// isAtLevel waits until every node reports a feature level.
+func (c *cluster) isAtLevel(level uint32) error {
+	return c.until(func() error {
+		for i := range c.members {
+			client := c.clientFor(i, opTimeout)
+			info, err := client.InfoMap(c.t.Context(), "server").Result()
+			client.Close()
+			if err != nil {
+				return err
+			}
+			if got := info["Server"]["millrace_level"]; got != fmt.Sprint(level) {
+				return fmt.Errorf("node %d is at level %s, want %d", i, got, level)
+			}
+		}
+		return nil
+	})
 }
 
 // replaceProgram stops a node gracefully and restarts it with another binary. It returns after the clients have run against the mixed

@@ -17,7 +17,6 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/testing/suite"
-	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
 
 // kind is a kind of data directory. A release provides the kinds for which it has a transcript.
@@ -36,7 +35,6 @@ var kinds = []kind{
 const secret = "open sesame"
 
 func TestMain(m *testing.M) {
-	waittest.RaiseParallelism()
 	debug.SetGCPercent(400) // the heap is small, and CPU time is scarce
 	rewrite(false)
 	os.Exit(m.Run())
@@ -73,11 +71,7 @@ func (k kind) nodes() []string {
 func TestDataDirsOfReleasesOpen(t *testing.T) {
 	each(t, func(t *testing.T, release string, k kind) {
 		if k.clustered() {
-			mark, all := suite.Trials, releases(t)
-			if slices.Contains(all[len(all)-2:], release) {
-				mark = suite.Gate
-			}
-			suite.Heavy(t, mark, "waits for four elections; the standalone node has the same commands")
+			suite.Heavy(t, suite.Gate, "waits for four elections; the standalone node has the same commands")
 		}
 		dir := t.TempDir()
 		m := newMachine(k, dir, unpack(t, filepath.Join(release, k.name+".tar.zst"), dir))

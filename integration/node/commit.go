@@ -1,29 +1,44 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
+	"regexp"
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
-// BuildCommit builds the millrace binary from a commit of this repository.
-func BuildCommit(dir, commit string) (program string, err error) {
-	root, err := exec.Command("git", "rev-parse", "--show-toplevel").Output()
-	if err != nil {
-		return "", fmt.Errorf("find the repository: %w", err)
+// LastRelease is the commit of the newest released version.
+const LastRelease = "ce1bbc91"
+
+var commitID = regexp.MustCompile(`^[0-9a-f]{7,}$`)
+
+// ProgramOf returns the millrace binary of a commit of this repository. A commit never changes, so
+// its binary is kept in the user's cache directory.
+func ProgramOf(t testing.TB, commit string) string {
+	t.Helper()
+	if !commitID.MatchString(commit) {
+		t.Fatalf("%q is not a commit ID", commit)
 	}
-	source, packed := filepath.Join(dir, "source"), filepath.Join(dir, "source.tar")
-	program = filepath.Join(dir, "millrace-"+commit)
-	for _, args := range [][]string{
-		{"git", "-C", strings.TrimSpace(string(root)), "archive", "-o", packed, commit},
-		{"mkdir", source},
-		{"tar", "-xf", packed, "-C", source},
-		{"go", "-C", source, "build", "-trimpath", "-o", program, "./cmd/millrace"}, // -trimpath makes the build cache independent of dir
-	} {
-		if out, err := exec.Command(args[0], args[1:]...).CombinedOutput(); err != nil {
-			return "", fmt.Errorf("build millrace of %s: %w\n%s", commit, err, out)
-		}
+	cache := filepath.Join(cmp.Or(os.Getenv("XDG_CACHE_HOME"), os.Getenv("HOME")+"/.cache"), "millrace-trials")
+	program := filepath.Join(cache, "millrace-"+commit)
+	if _, err := os.Stat(program); err == nil {
+		return program
 	}
-	return program, nil
+	if out, err := exec.Command("git", "cat-file", "-e", commit).CombinedOutput(); err != nil {
+		suite.Missing(t, "needs a clone whose history has commit %s: %v\n%s", commit, err, out)
+	}
+	const build = `git -C "$(git rev-parse --show-toplevel)" archive "$1" | tar -x -C "$2"
+		GOFLAGS= go -C "$2" build -o "$3" ./cmd/millrace`
+	partial := fmt.Sprint(program, ".", os.Getpid())
+	if out, err := exec.Command("sh", "-ec", build, "sh", commit, t.TempDir(), partial).CombinedOutput(); err != nil {
+		t.Fatalf("build millrace of %s: %v\n%s", commit, err, out)
+	}
+	must.OK(t, os.Rename(partial, program))
+	return program
 }

@@ -403,7 +403,7 @@ func TestEncryptedChainStaysEncrypted(t *testing.T) {
 
 // Over slow links, no consistent cut completes within the usual timeout, as with a busy partition.
 func TestSlowPartitionsReachARecoveryPoint(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further scenario of the archive; see TestArchiveUnderFaults and TestNoSplitBrain")
+	suite.Heavy(t, suite.Gate, "a further scenario of the archive")
 	simulateWith(t, 1, func(w *world) []string {
 		w.parts, w.compareEvery = 3, time.Hour
 		w.archives(func(c *config.Config) { c.BackupLogWithin = 30 * time.Second })

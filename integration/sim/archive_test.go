@@ -102,7 +102,7 @@ func (w *world) followedWithoutBackups() error {
 
 // The log is retained through a one-hour bucket outage, across snapshots and restarts.
 func TestLogWaitsForTheBucket(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "simulates hours; see TestArchiveUnderFaults")
+	suite.Heavy(t, suite.Gate, "simulates hours")
 	eachKind(t, func(w *world) []string {
 		w.archives(nil)
 		s := w.standby("s", 0)
@@ -133,7 +133,7 @@ func TestLogWaitsForTheBucket(t *testing.T) {
 // Unarchived log is dropped only while backup-log is off. The gap is reported, a new backup follows, and a standby resumes from
 // that backup.
 func TestPausedArchiveHasANamedGap(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further scenario of the archive; see TestArchiveUnderFaults and TestNoSplitBrain")
+	suite.Heavy(t, suite.Gate, "a further scenario of the archive")
 	eachKind(t, func(w *world) []string {
 		w.archives(nil)
 		s := w.standby("s", 0)
@@ -196,7 +196,7 @@ func TestCopyBeginsAChainOfItsOwn(t *testing.T) {
 // Before each deletion from the archive, a restore works from the oldest backup that existed when the newest one started. The bucket
 // does not grow, and each pack is uploaded once.
 func TestRestoreDuringEachRemoval(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "simulates hours; see TestArchiveUnderFaults")
+	suite.Heavy(t, suite.Gate, "simulates hours")
 	simulateWith(t, 1, func(w *world) []string {
 		w.makeStandalone()
 		w.compareEvery, w.parts = time.Hour, 1

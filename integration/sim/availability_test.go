@@ -29,41 +29,38 @@ type grayFailure struct {
 	unpinned      bool // a pinned leader would stay
 	archives      bool // the cluster takes consistent cuts
 	quick         bool // it runs in every suite
-	variant       bool // it varies another case, and runs only in trials and searches
 }
 
 var grayFailures = []grayFailure{
 	{name: "disk hangs", inject: diskAt(hang), within: 5 * time.Second, lasts: 16 * time.Second, changes: 1, quick: true},
 	{name: "disk at 100 ms", inject: diskAt(100 * time.Millisecond), within: 15 * time.Second, lasts: 18 * time.Second, changes: 1},
-	{name: "disk at 400 ms", variant: true, inject: diskAt(400 * time.Millisecond), within: 15 * time.Second, lasts: 18 * time.Second, changes: 1},
-	{name: "disk at 3 s", variant: true, inject: diskAt(3 * time.Second), within: 15 * time.Second, lasts: 20 * time.Second, changes: 1},
+	{name: "disk at 400 ms", inject: diskAt(400 * time.Millisecond), within: 15 * time.Second, lasts: 18 * time.Second, changes: 1},
+	{name: "disk at 3 s", inject: diskAt(3 * time.Second), within: 15 * time.Second, lasts: 20 * time.Second, changes: 1},
 	{name: "disk pauses", inject: (*faultyNode).pauseDisk, within: 15 * time.Second, lasts: 22 * time.Second, changes: 1},
-	{name: "all disks at 1 s", variant: true, inject: allDisksAt(time.Second, hang), lasts: 20 * time.Second},
+	{name: "all disks at 1 s", inject: allDisksAt(time.Second, hang), lasts: 20 * time.Second},
 	{name: "all disks at 400 ms", inject: allDisksAt(400*time.Millisecond, hang), lasts: 20 * time.Second},
 	{name: "all disks hang for 6 s", inject: allDisksAt(hang, 6*time.Second), within: 7 * time.Second, lasts: 12 * time.Second, servesAll: true},
 	{name: "one link", inject: (*faultyNode).cutLink, within: 5 * time.Second, lasts: 12 * time.Second, changes: 1, servesAll: true, quick: true},
-	{name: "dials over one link", variant: true, inject: (*faultyNode).blockLink, within: 5 * time.Second, lasts: 12 * time.Second, changes: 1, servesAll: true},
+	{name: "dials over one link", inject: (*faultyNode).blockLink, within: 5 * time.Second, lasts: 12 * time.Second, changes: 1, servesAll: true},
 	{name: "inbound dials", inject: (*faultyNode).blockInbound, bypassed: true, within: 5 * time.Second, lasts: 16 * time.Second, changes: 1},
 	{name: "outbound dials", inject: (*faultyNode).blockOutbound, bypassed: true, within: 5 * time.Second, lasts: 16 * time.Second, changes: 1},
 	{name: "all links but one", inject: (*faultyNode).keepOneLink, within: 5 * time.Second, lasts: 16 * time.Second, changes: 2},
 	{name: "slow links", inject: (*faultyNode).slowLinks, unpinned: true, within: 15 * time.Second, lasts: 18 * time.Second, changes: 1},
 	{name: "one link flaps", inject: flapping((*faultyNode).cutLink), within: 35 * time.Second, lasts: 45 * time.Second, changes: 2, servesAll: true},
-	{name: "all links flap", variant: true, inject: flapping((*faultyNode).isolate), within: 15 * time.Second, lasts: 45 * time.Second, changes: 2},
-	{name: "returns with slow links", variant: true, inject: returning((*faultyNode).slowLinks), unpinned: true, within: 5 * time.Second, lasts: 20 * time.Second, changes: 1},
+	{name: "all links flap", inject: flapping((*faultyNode).isolate), within: 15 * time.Second, lasts: 45 * time.Second, changes: 2},
+	{name: "returns with slow links", inject: returning((*faultyNode).slowLinks), unpinned: true, within: 5 * time.Second, lasts: 20 * time.Second, changes: 1},
 	{name: "returns with a slow disk", inject: returning(diskAt(100 * time.Millisecond)), within: 5 * time.Second, lasts: 25 * time.Second, changes: 1},
-	{name: "returns with a cut link", variant: true, inject: returning((*faultyNode).cutLink), within: 5 * time.Second, lasts: 20 * time.Second, changes: 2},
+	{name: "returns with a cut link", inject: returning((*faultyNode).cutLink), within: 5 * time.Second, lasts: 20 * time.Second, changes: 2},
 	{name: "disk hangs while archiving", inject: diskAt(hang), archives: true, within: 5 * time.Second, lasts: 10 * time.Second, changes: 1},
 }
 
 // While a quorum has working disks and is connected, it serves every command. The faulty node leads a
 // partition, the meta group, or both.
 func TestQuorumServesBesideAFaultyNode(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestStallOutsideTheLogIsDetected runs the same goroutines")
+	suite.Heavy(t, suite.NoRace, "TestEachBugIsFound runs two of its cases with -race")
 	for i, f := range grayFailures {
 		t.Run(f.name, func(t *testing.T) {
-			if f.variant {
-				suite.Heavy(t, suite.Trials, "a variant of another fault")
-			} else if !f.quick {
+			if !f.quick {
 				suite.Heavy(t, suite.Gate, "a further fault")
 			}
 			t.Parallel()

@@ -56,7 +56,7 @@ func (w *world) restartAtEachStep() error {
 // One cluster uses all features: packs, splits, merges, moves, node removal, an encrypted archive, a standby, queues, topics, scripts
 // and unsharded databases. After the faults it must recover, stay within its resource bounds, and report accurate status on every node.
 func TestEverything(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "takes a minute of CPU time; TestPartitionsChangeUnderFaults and TestArchiveUnderFaults have its parts")
+	suite.Heavy(t, suite.Gate, "takes a minute of CPU time")
 	eachSeed(t, 1, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
 			w.grow(5)

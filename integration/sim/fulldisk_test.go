@@ -162,7 +162,7 @@ func TestFullDiskRejectsOnlyGrowth(t *testing.T) {
 }
 
 func TestTrimFreesAFullDisk(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "further cases of TestFullDiskRejectsOnlyGrowth, with more data")
+	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package server")
 	const disk = 64 << 20
 	for _, name := range []string{
 		"standalone stream", "standalone topic", "standalone cold stream", "standalone cold topic",
@@ -209,7 +209,7 @@ func TestTrimFreesAFullDisk(t *testing.T) {
 
 // The other nodes continue without a node whose disk is full, and a trim lets it return.
 func TestTrimFreesTheSmallestDisk(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further case of TestFullDiskRejectsOnlyGrowth")
+	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package server")
 	for name, kept := range map[string]int{"nothing": 0, "entries in memory": 6 << 20, "cold entries": 10 << 20} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, func(w *world) {
@@ -255,7 +255,7 @@ func (w *world) addsSlowly(bytes int) func() error {
 }
 
 func TestSmallDiskHoldsDataWithDefaultSettings(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further case of TestFullDiskRejectsOnlyGrowth")
+	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package server")
 	inCluster(t, func(w *world) {
 		w.makeStandalone()
 		w.parts, w.snapshotBytes, w.segmentBytes = 1, config.Default().SnapshotLogBytes, config.Default().LogSegmentBytes
@@ -266,7 +266,7 @@ func TestSmallDiskHoldsDataWithDefaultSettings(t *testing.T) {
 }
 
 func TestDisablingTheArchiveFreesAFullDisk(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further case of TestFullDiskKeepsUnarchivedLog")
+	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package server")
 	eachKind(t, func(w *world) []string {
 		w.archives(nil)
 		w.limitDisks(32 << 20)
@@ -277,7 +277,7 @@ func TestDisablingTheArchiveFreesAFullDisk(t *testing.T) {
 }
 
 func TestStandbyKeepsItsDataIfTheBackupDoesNotFit(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further case of TestStandbyBeginsAgain")
+	suite.Heavy(t, suite.Gate, "a further case of TestStandbyBeginsAgain")
 	withStandby(t, nil, func(w, s *world) []func() error {
 		archived := sleep(10 * time.Second)
 		var lost string
@@ -297,7 +297,7 @@ func TestStandbyKeepsItsDataIfTheBackupDoesNotFit(t *testing.T) {
 }
 
 func TestDemotionNeedsDiskSpaceForAllPartitions(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further simulation of a demotion")
+	suite.Heavy(t, suite.Gate, "a further simulation of a demotion")
 	inCluster(t, func(w *world) {
 		w.grow(4)
 		w.parts = 2
@@ -314,7 +314,7 @@ func TestDemotionNeedsDiskSpaceForAllPartitions(t *testing.T) {
 }
 
 func TestFullDiskKeepsUnarchivedLog(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further case of TestFullDiskRejectsOnlyGrowth")
+	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package server")
 	eachKind(t, func(w *world) []string {
 		w.archives(nil)
 		w.limitDisks(32 << 20)
@@ -337,7 +337,7 @@ func TestFullDiskKeepsUnarchivedLog(t *testing.T) {
 
 // The trimmed streams share all their packs with other streams, whose entries must be copied first.
 func TestTrimFreesSharedPacksOnAFullDisk(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further case of TestFullDiskRejectsOnlyGrowth")
+	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package server")
 	const disk, streams = 64 << 20, 150
 	for name, every := range map[string]int{"standalone third": 3, "standalone fifth": 5, "cluster third": 3} {
 		t.Run(name, func(t *testing.T) {
@@ -375,7 +375,7 @@ func TestTrimFreesSharedPacksOnAFullDisk(t *testing.T) {
 }
 
 func TestFullDiskAdvisesAcknowledgingPendingEntries(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further case of TestFullDiskRejectsOnlyGrowth")
+	suite.Heavy(t, suite.Gate, "a further simulation of a full disk; see TestFullDisk of package server")
 	const entries, groups = 5000, 40
 	inCluster(t, func(w *world) {
 		w.makeStandalone()

@@ -76,7 +76,7 @@ func TestAcknowledgedScriptIsNeverSkipped(t *testing.T) {
 
 // The first halt restarts a node, possibly before its other replica has reached its own script.
 func TestTwoPartitionsSkipAtOnce(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further topology for TestScriptOnALostPackIsSkippedEverywhere")
+	suite.Heavy(t, suite.Gate, "a further topology for TestScriptThatFindsDamageCostsOneRestart")
 	inCluster(t, func(w *world) {
 		w.restartsOnHalt = true
 		w.tune = func(c *config.Config) { c.StreamMemory, c.Partitions = "1gb", 2 }

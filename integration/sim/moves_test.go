@@ -66,7 +66,7 @@ func eachSize(t *testing.T, live func(w *world) []string) {
 
 // Clients observe partition changes only as latency.
 func TestPartitionsChangeUnnoticed(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
+	suite.Heavy(t, suite.Gate, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
 	eachSize(t, func(w *world) []string {
 		w.calm = true
 		found := w.play(func() error {
@@ -92,12 +92,11 @@ func (w *world) injectDuringMoves() error {
 }
 
 func TestPartitionsChangeUnderFaults(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim runs there, and the tests of package server split and move partitions")
 	eachSize(t, func(w *world) []string { return w.play(func() error { return w.withPacks(w.injectDuringMoves) }) })
 }
 
 func TestWorkQueuesWhilePartitionsChange(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
+	suite.Heavy(t, suite.Gate, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
 	eachSeed(t, 1, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
 			w.grow(4)
@@ -107,7 +106,7 @@ func TestWorkQueuesWhilePartitionsChange(t *testing.T) {
 }
 
 func TestBackupWhilePartitionsChange(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
+	suite.Heavy(t, suite.Gate, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
 	withChains(t, 3, 20*time.Millisecond, func(w *world, c *chains) error {
 		w.grow(5)
 		if err := w.form(); err != nil {

@@ -67,7 +67,7 @@ func (w *world) breakFetching() error {
 }
 
 func TestFetchingGoesOnAfterABreak(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further scenario; see TestSim")
+	suite.Heavy(t, suite.Gate, "a further scenario; see TestSim")
 	eachSeed(t, 1, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
 			found := w.play(func() error {

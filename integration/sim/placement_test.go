@@ -33,7 +33,7 @@ func (w *world) placed(within time.Duration, least int, without string) error {
 
 // A cluster with more nodes than replicas spreads its partitions, and re-replicates the partitions of a removed node.
 func TestClusterPlacesItsPartitions(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
+	suite.Heavy(t, suite.Gate, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
 	eachSeed(t, 1, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
 			w.grow(5)

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/replication/raftshim"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -22,7 +21,6 @@ type states struct {
 // Whichever disks are rolled back or copied, nodes that run together have equal states, and an acknowledged write is lost only if no
 // node that serves clients ever had it. A node with an incompatible state exits with an explanation.
 func TestDiskStatesFromDifferentTimes(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSim runs the same goroutines")
 	for name, happens := range map[string]func(*states) error{
 		"one node is set back to a state before its last start": func(s *states) error {
 			old, err := s.before(2)

@@ -88,7 +88,7 @@ func TestStandbyBeginsAgain(t *testing.T) {
 // A standby is not promoted while the primary is still writing. A node that missed the promotion catches up, with or without the
 // archive.
 func TestPromoteWaitsForSilence(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further scenario of the archive; see TestArchiveUnderFaults and TestNoSplitBrain")
+	suite.Heavy(t, suite.Gate, "a further scenario of the archive")
 	eachSeed(t, 2, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
 			w.makeStandalone()
@@ -128,7 +128,7 @@ func TestPromoteWaitsForSilence(t *testing.T) {
 
 // A demotion that cannot write its last file keeps rejecting writes, even across a restart, and can be aborted.
 func TestDemotionWithoutABucket(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further simulation of a takeover; see TestNoSplitBrain")
+	suite.Heavy(t, suite.Gate, "a further simulation of a takeover")
 	eachKind(t, func(w *world) []string {
 		w.archives(nil)
 		defer w.end()

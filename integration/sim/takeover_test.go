@@ -56,7 +56,7 @@ func (w *world) underFaults(order func() error) error {
 // Clients that follow the primary across switchovers see a single history, even if nodes fail during a switchover and partitions
 // change in between.
 func TestSwitchesLoseNothing(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further simulation of a takeover; see TestNoSplitBrain")
+	suite.Heavy(t, suite.Gate, "a further simulation of a takeover")
 	eachSize(t, func(w *world) []string {
 		w.archives(func(c *config.Config) { c.BackupLogWithin = 30 * time.Second * time.Duration(w.seed%2) })
 		s := w.standby("s", nodes)
@@ -207,7 +207,7 @@ func (w *world) hasAllOfTheLastFile(c *chains, last, first time.Time, within tim
 
 // A region is lost while its partitions split and merge. The standby takes over, and its partitions then change again.
 func TestTakeoverWhilePartitionsChange(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
+	suite.Heavy(t, suite.Gate, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
 	eachSize(t, func(w *world) []string {
 		w.parts = 3
 		w.archives(nil)
@@ -250,7 +250,7 @@ func TestTakeoverWhilePartitionsChange(t *testing.T) {
 // The store writes a file immediately, but its response arrives only after a standby has taken over from that file. The late response
 // does not grant a lease to accept writes.
 func TestLateReplyGivesNoLease(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "a further simulation of the archive; see TestArchiveUnderFaults")
+	suite.Heavy(t, suite.Gate, "a further simulation of the archive")
 	simulateWith(t, 1, func(w *world) []string {
 		w.makeStandalone()
 		w.archives(func(c *config.Config) { c.BackupLogWithin = 6 * time.Second })

@@ -64,7 +64,7 @@ func TestTopicUnderFaults(t *testing.T) {
 
 // Partitions split and merge under faults. With five nodes they also move, and each has nodes without a replica.
 func TestTopicWhileShardsMove(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
+	suite.Heavy(t, suite.Gate, "a further simulation of changing partitions; see TestPartitionsChangeUnderFaults")
 	eachSize(t, func(w *world) []string { return w.playTopic(w.injectDuringMoves) })
 }
 

@@ -182,7 +182,7 @@ func (w *world) createsAndDeletes(rng *rand.Rand) error {
 }
 
 func TestModesChangeWhilePartitionsChange(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "a further simulation of changing partitions; TestModeChangeIsFinishedAfterAKill is in the gate")
+	suite.Heavy(t, suite.Gate, "a further simulation of changing partitions")
 	eachSize(t, func(w *world) []string {
 		return w.play(func() error { return w.withModes(new(unshardedKeys), w.injectDuringMoves) })
 	})

@@ -35,7 +35,7 @@ func (w *world) haveVotes(ids *[]string, nodes ...int) func() error {
 }
 
 func TestLargeClusterHasFiveVoters(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "seven nodes; TestMergeIntoPartitionZeroWaitsForItsLearners also has learners")
+	suite.Heavy(t, suite.Gate, "seven nodes")
 	inCluster(t, func(w *world) { w.grow(7) }, func(w *world) []func() error {
 		var ids []string
 		configure := func(name, value string) func() error {

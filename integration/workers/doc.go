@@ -3,8 +3,9 @@
 // stream and on a topic, with real server processes. The package has only tests.
 //
 // The suite quick runs only millrace consume, and needs only Go. The gate adds the packages, if
-// clients/install has installed their tools: each runs the quick scenarios on either a stream or a
-// topic, and its own tests. Trials run every combination, the failovers, and the built packages.
+// clients/install has installed their tools: each runs its own tests. There every worker runs one
+// failover and all other scenarios, on either a stream or a topic. Trials run every combination,
+// and the built packages.
 //
 // # Driver protocol
 //

@@ -19,7 +19,7 @@ type scenario struct {
 	name         string
 	run          func(*queue)
 	failover     *failover // replaces run, and has a cluster of its own
-	quick        bool      // the others are trials
+	quick        bool      // a plain go test runs it
 	packagesOnly bool      // the command line lacks the feature
 }
 
@@ -65,12 +65,15 @@ func runScenarios(t *testing.T, drivers []driver, scenarios []scenario) {
 			for k, kind := range kinds {
 				t.Run(s.name+"/"+d.name+"/"+kind, func(t *testing.T) {
 					if !s.quick {
-						suite.Heavy(t, suite.Trials, "waits for timeouts, or starts several processes")
+						suite.Heavy(t, suite.Gate, "waits for timeouts, or starts several processes")
+					}
+					if (i+j/2+k)%2 == 1 && (d.isPackage() || !s.quick) {
+						suite.Heavy(t, suite.Trials, "the gate runs it on the other kind of queue")
+					}
+					if s.failover != nil && i%len(drivers) != j {
+						suite.Heavy(t, suite.Trials, "the gate runs this failover with another worker, and this worker in another failover")
 					}
 					if d.isPackage() {
-						if (i+j+k)%2 == 1 {
-							suite.Heavy(t, suite.Trials, "the gate runs it on the other kind of queue")
-						}
 						d.program(t) // skips before a cluster is started
 					}
 					t.Parallel()

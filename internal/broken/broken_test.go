@@ -62,9 +62,6 @@ func TestEachBugIsFound(t *testing.T) {
 	built, to := make(map[string]string), t.TempDir()
 	for _, bug := range bugs {
 		t.Run(bug.name, func(t *testing.T) {
-			if bug.dir == "integration/sim" {
-				suite.Heavy(t, suite.Trials, "a simulation takes five times as long in the gate's build, which has -race")
-			}
 			if built[bug.dir] == "" {
 				built[bug.dir] = build(t, to, bug.dir)
 			}

@@ -12,7 +12,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/memory"
 	"github.com/millrace-io/millrace/messaging/outbox"
@@ -101,7 +100,6 @@ func (s *system) fail(err func(m messaging.Message) error) {
 func down(messaging.Message) error { return syscall.ECONNREFUSED }
 
 func TestMessagesWaitWhileTheTargetIsDown(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "simulates three days of retries")
 	synctest.Test(t, func(t *testing.T) {
 		target := newSystem()
 		target.fail(down)

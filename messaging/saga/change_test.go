@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millracetest"
 	"github.com/millrace-io/millrace/messaging/saga"
@@ -14,7 +13,6 @@ import (
 
 // A saga has done a and b when another version of the program takes over, with other steps.
 func TestStepsChangeUnderWay(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSagasEndAsTheirTwins runs the same goroutines")
 	t.Parallel()
 	b := open(t, millracetest.Run(t).URL())
 	rows := map[string]struct {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/redistest"
-	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/eventstore"
 	"github.com/millrace-io/millrace/messaging/millrace"
@@ -152,7 +151,6 @@ func TestSagaSurvivesAStaleWorkerThatGivesUp(t *testing.T) {
 
 // An ID identifies one saga, however often it is started.
 func TestStartAgain(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSagasEndAsTheirTwins runs the same goroutines")
 	t.Parallel()
 	g := trips(open(t, millracetest.Run(t).URL()), "trips", newService(nil).steps("a"))
 	if status, state, err := g.Status(t.Context(), "ann"); status != "" || !reflect.DeepEqual(state, trip{}) || err != nil {
@@ -186,7 +184,6 @@ func TestStartAgain(t *testing.T) {
 
 // A finished saga is deleted after Keep.
 func TestKeep(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestSagasEndAsTheirTwins runs the same goroutines")
 	t.Parallel()
 	server := millracetest.Run(t)
 	g := trips(open(t, server.URL()), "trips", newService(nil).steps("a"))

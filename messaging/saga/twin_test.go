@@ -13,7 +13,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/messaging"
 	"github.com/millrace-io/millrace/messaging/millracetest"
@@ -79,7 +78,6 @@ func twin(faults []stepFaults) (status saga.Status, done []string) {
 // Workers are killed, the server loses power, steps fail, replies are lost, and stuck sagas are redriven. Each saga still ends as its
 // twin does, and every booking belongs to a saga that is done.
 func TestSagasEndAsTheirTwins(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestTwoWorkersOnOneSaga runs there")
 	t.Parallel()
 	t.Logf("-seed %d", *seedFlag)
 	rng := rand.New(rand.NewPCG(*seedFlag, 0))

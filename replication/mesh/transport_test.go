@@ -12,7 +12,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/replication/mesh/meshtest"
@@ -136,7 +135,6 @@ func TestVoteOverDeadConnection(t *testing.T) {
 // A large snapshot arrives over a slow link, although that takes many times Raft's timeout. The leader's heartbeats continue
 // meanwhile. The snapshot is compressed in transit.
 func TestSnapshotOverSlowLink(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	synctest.Test(t, func(t *testing.T) {
 		const rate, commands = 1 << 20, 20
 		network := meshtest.New()
@@ -224,7 +222,6 @@ func TestLargeEntriesOverSlowLink(t *testing.T) {
 // A large entry arrives intact, also on a node of an older version. Entries that would make a request too large are left for the next
 // request.
 func TestLargeEntryArrivesWhole(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	for name, older := range map[string]bool{"in pieces": false, "on an older node": true} {
 		t.Run(name, func(t *testing.T) {
 			both(t, func(t *testing.T, c *cluster) {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
-	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 )
 
@@ -155,7 +154,6 @@ func TestOneGrowsToThreeAndFiveWhileItIsWrittenTo(t *testing.T) {
 }
 
 func TestFiveShrinkToOneWhileTheyAreWrittenTo(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestOneGrowsToThreeAndFiveWhileItIsWrittenTo runs the same goroutines")
 	t.Parallel()
 	bubble(t, func(w *world) {
 		w.grow(5)
@@ -188,7 +186,6 @@ func TestLeaderIsRemovedWhileOthersWrite(t *testing.T) {
 }
 
 func TestDeadNodeIsReplaced(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestLeaderIsRemovedWhileOthersWrite runs the same goroutines")
 	t.Parallel()
 	bubble(t, func(w *world) {
 		w.grow(3)
@@ -260,7 +257,6 @@ func TestForgottenJoinIsRefused(t *testing.T) {
 }
 
 func TestWholeClusterRestarts(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestOneGrowsToThreeAndFiveWhileItIsWrittenTo runs the same goroutines")
 	t.Parallel()
 	bubble(t, func(w *world) {
 		w.grow(3)

@@ -187,7 +187,6 @@ func TestStatus(t *testing.T) {
 
 // A joining node that dies at any step does not begin its own cluster, and joins when it is started again.
 func TestJoinerMayDieAnywhere(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestOneGrowsToThreeAndFiveWhileItIsWrittenTo runs the same goroutines")
 	rng := rand.New(rand.NewPCG(1, 1))
 	for step := 0; step < 12; step++ {
 		bubble(t, func(w *world) {

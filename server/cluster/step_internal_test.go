@@ -5,8 +5,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
-
-	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 var seedFlag = flag.Uint64("seed", 1, "seed of the random clusters; 0 draws one")
@@ -142,7 +140,6 @@ func draw(rng *rand.Rand) *drawn {
 // From any configuration, with any nodes down: no step costs the majority, and the steps end. Once
 // all nodes are up, the group has the wanted members and the preferred leader.
 func TestStepsEnd(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; TestOneGrowsToThreeAndFiveWhileItIsWrittenTo runs the same goroutines")
 	rng := newRand(t)
 	for range 20_000 {
 		g := draw(rng)

@@ -15,6 +15,7 @@ runs:
         path: |
           ~/.cache/go-build
           ~/.cache/staticcheck
+          ~/.cache/millrace-trials/millrace-*
           /go/pkg/mod
-        key: ${{ github.job }}-${{ hashFiles('**/go.sum') }}
-        restore-keys: ${{ github.job }}-
+        key: ${{ github.job }}-${{ strategy.job-index }}-${{ github.sha }}
+        restore-keys: ${{ github.job }}-${{ strategy.job-index }}-

@@ -26,10 +26,3 @@ func TestEachMarkRunsInItsSuites(t *testing.T) {
 		}
 	}
 }
-
-func TestPatternNamesItsTests(t *testing.T) {
-	got := patternOf([]func(*testing.T){TestEachMarkRunsInItsSuites, TestPatternNamesItsTests})
-	if want := "^(TestEachMarkRunsInItsSuites|TestPatternNamesItsTests)$"; got != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
-}

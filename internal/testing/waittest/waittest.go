@@ -41,7 +41,8 @@ func NoError(t testing.TB, check func() error) {
 }
 
 // RaiseParallelism lets more tests run in parallel than there are CPUs, because they mostly wait. An explicit -parallel flag takes
-// precedence. Call it from TestMain.
+// precedence. Call it from TestMain, unless most tests run a whole cluster in real time:
+// clusters that starve each other lose their leaders.
 func RaiseParallelism() {
 	flag.Parse()
 	asked := false

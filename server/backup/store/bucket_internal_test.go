@@ -14,8 +14,6 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
-
-	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 func TestEndpoints(t *testing.T) {
@@ -78,7 +76,6 @@ func (s slow) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // A stalled upload must be aborted, because a backup pins node memory during the upload.
 func TestStalledUploadIsGivenUp(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	for _, row := range []struct {
 		megabytes, stalls int
 		err               error

@@ -69,7 +69,6 @@ func list(t *testing.T, s store.Store) string {
 }
 
 func TestStores(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	mem := vfs.NewMem()
 	must.OK(t, mem.MkdirAll("backups/directory", 0o700))
 	_, bucket := newS3(t)

@@ -14,7 +14,6 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
-	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/backup/store"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -118,7 +117,6 @@ func TestOverlappingWritesShowAnEarlyCheck(t *testing.T) {
 }
 
 func TestLargeStrictFileIsNoMultipartUpload(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it sends many megabytes")
 	fake, location := newS3(t)
 	fake.fails(func(_ http.ResponseWriter, r *http.Request) bool {
 		if r.URL.Query().Has("uploads") {

@@ -11,7 +11,6 @@ import (
 	"github.com/millrace-io/millrace/integration/node"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/testing/must"
-	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
 func TestMain(m *testing.M) { os.Exit(node.Tests{M: m}.Run()) }
@@ -47,7 +46,6 @@ func newDeadlineFixture(t *testing.T) (l *Loader, play func(...string), ask func
 
 // Late deadlines are restored before the switch and all others during it, whatever happens to the keys in between.
 func TestEachDeadlineIsRestoredInTheEnd(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race, for its number of keys")
 	for name, between := range map[string][]string{
 		"stays":    {"SET other v EX 7200"},
 		"renamed":  {"RENAME short other"},

@@ -166,7 +166,7 @@ func TestLinesRestoreSettings(t *testing.T) {
 }
 
 func TestRejectedReplaceOfLargeKeysChangesNothing(t *testing.T) {
-	suite.Heavy(t, suite.Trials, "imports 50 MB several times")
+	suite.Heavy(t, suite.Gate, "imports 50 MB several times")
 	n := newTarget(t, "--proto-max-bulk-len", "1mb", "--stream-memory", "all")
 	n.do("XQ.TOPIC large SHARDS 2")
 	value := strings.Repeat("x", 500_000)

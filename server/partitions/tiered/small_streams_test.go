@@ -12,7 +12,6 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/testing/must"
-	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/rpc/rpctest"
 )
@@ -237,7 +236,6 @@ func TestXSetIDLoadsTheBlockThatItReopens(t *testing.T) {
 }
 
 func TestLagOfColdStreamsIsKnownWithoutReadingThem(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	withNode(t, func(t *testing.T, n *node) {
 		const first, count = 1_700_000_000_000, 3000
 		for entry := range 2 {
