@@ -223,6 +223,7 @@ func TestEveryNodeShowsTheNewestBackup(t *testing.T) {
 		nodes := startBackupCluster(t, disk)
 		for _, b := range nodes {
 			b.backups.Schedule.SetPlan(schedule.Plan{To: backupDir, Every: 6 * time.Hour, Keep: 9})
+			time.Sleep(time.Second) // the later nodes find the first backup in the store
 		}
 		time.Sleep(5 * time.Second)
 		name, err := nodes[1].backups.Schedule.Now()

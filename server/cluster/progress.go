@@ -65,9 +65,19 @@ type Load struct {
 
 // Backup is the newest backup that a node has made or found.
 type Backup struct {
-	At    time.Time `json:"at"`
+	At    time.Time `json:"at"` // by the node's system clock
 	File  string    `json:"file"`
 	Bytes int64     `json:"bytes"`
+	// Skew is how far that clock is ahead of the cluster's time. It is nil before version 0.6.0.
+	Skew *time.Duration `json:"skew,omitempty"`
+}
+
+// LocalTime returns At by the clock of a node with the given skew.
+func (b Backup) LocalTime(skew time.Duration) time.Time {
+	if b.Skew == nil {
+		return b.At
+	}
+	return b.At.Add((skew - *b.Skew).Round(time.Second))
 }
 
 func (c *Cluster) ownProgress() []Progress {

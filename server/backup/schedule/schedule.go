@@ -307,7 +307,7 @@ func (s *Schedule) recordNewest(plan Plan, all []storedBackup) {
 	if !found {
 		return
 	}
-	written := last.at
+	written := last.at.Add(time.Since(s.Clock()).Round(time.Second)) // names have the cluster's time, statistics this node's
 	if last.Written.After(written) && last.Written.Before(time.Now()) {
 		written = last.Written
 	}

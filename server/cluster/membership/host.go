@@ -41,7 +41,7 @@ func (h clusterHost) Load() cluster.Load {
 	}
 	l.Full = l.Full && time.Since(*h.lastBelowLimit.Load()) > fullFor
 	if b := h.o.Node.Backups(); b.File != "" {
-		l.Backup = cluster.Backup{At: b.Last, File: b.File, Bytes: b.Bytes}
+		l.Backup = cluster.Backup{At: b.Last, File: b.File, Bytes: b.Bytes, Skew: new(h.skew())}
 	}
 	l.Unsplit = h.resharder.Unsplit()
 	if s := h.o.Disk.Space(); s.Free >= 0 && s.Size > 0 {

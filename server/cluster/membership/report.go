@@ -104,16 +104,23 @@ func (ob *Observer) AddNewestBackup(f *stats.Backups) {
 	if polled == nil || f.Every == 0 || f.Failed {
 		return
 	}
+	skew := ob.m.skew()
 	for i := range polled.Nodes {
 		b := polled.Nodes[i].Load.Backup
-		if b.File == "" || !b.At.After(f.Last) {
+		at := b.LocalTime(skew)
+		if b.File == "" || !at.After(f.Last) {
 			continue
 		}
 		if b.File != f.File {
 			f.Took = 0
 		}
-		f.Last, f.File, f.Bytes = b.At, b.File, b.Bytes
+		f.Last, f.File, f.Bytes = at, b.File, b.Bytes
 	}
+}
+
+// skew returns how far this node's system clock is ahead of the cluster's time. It does not block.
+func (m *Membership) skew() time.Duration {
+	return time.Since(time.UnixMilli(m.partitions.Get(0).Now()))
 }
 
 // mayAnswer reports whether a node may respond to an RPC: it is neither down nor removed.
