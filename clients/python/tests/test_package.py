@@ -251,6 +251,19 @@ class WorkerTest(unittest.IsolatedAsyncioTestCase):
             with self.assertRaisesRegex(redis.RedisError, "sentinel-name"):
                 await asyncio.wait_for(millrace.Worker("jobs", print, url=url, sentinel=sentinel).serve(), 30)
 
+    async def test_cancellation_is_never_lost_during_a_command(self):
+        queue = millrace.AsyncQueue("cancelled", url=url)
+        for connected in False, True:
+            for steps in range(40):
+                await (queue.add({"n": 1}) if connected else queue.close())
+                adding = asyncio.create_task(queue.add({"n": 1}))
+                for _ in range(steps):
+                    await asyncio.sleep(0)
+                was_running = adding.cancel()
+                await asyncio.wait([adding])
+                self.assertEqual(adding.cancelled(), was_running, f"{connected=} {steps=}")
+        await queue.close()
+
     async def test_denied_heartbeat_ends_the_worker(self):
         db.execute_command("ACL", "SETUSER", "mute", "on", ">secret", "~*", "+@all", "-xq.touch")
         db.xadd("mute", {"n": 1})

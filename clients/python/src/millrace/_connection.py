@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import os
 import re
+import sys
 import time
 from collections.abc import Coroutine, Iterator, Sequence
 from dataclasses import dataclass, field
@@ -97,10 +98,22 @@ def backoff() -> Iterator[float]:
         pause = min(pause * 2, 1.0)
 
 
+async def _keep_cancellation(operation: Coroutine[Any, Any, T]) -> T:
+    """Awaits an operation. If the caller is cancelled, raises CancelledError even if the operation ignores that."""
+    task = asyncio.create_task(operation)
+    try:
+        return await asyncio.shield(task)
+    finally:
+        while task.cancel():
+            await asyncio.wait([task], timeout=0.05)
+
+
 class Link:
     """A pool of at most size connections for one event loop."""
 
     _library: Any = redis.asyncio
+    # redis-py sends with asyncio.wait_for, which before Python 3.12 ignores a cancellation just as the send completes.
+    _loses_cancellation = sys.version_info < (3, 12)
 
     def __init__(self, url: str, sentinel: Sentinel | None, size: int) -> None:
         check(isinstance(sentinel, Sentinel | None), "sentinel", "a millrace.Sentinel", type(sentinel))
@@ -118,6 +131,10 @@ class Link:
         self._idle: list[Any] = []  # only append and pop are used, which are atomic
 
     async def call(self, command: Command) -> Any:
+        calling = self._call_in_slot(command)
+        return await (_keep_cancellation(calling) if self._loses_cancellation else calling)
+
+    async def _call_in_slot(self, command: Command) -> Any:
         async with self._slots:
             try:
                 return await self._call(self._take() or await self._connect(), command)
@@ -201,6 +218,7 @@ class BlockingLink(Link):
     """A pool without a limit, for threads. Its coroutines block instead of suspending; see run_blocking."""
 
     _library = redis
+    _loses_cancellation = False
 
     def __init__(self, url: str, sentinel: Sentinel | None, size: int) -> None:
         super().__init__(url, sentinel, size)
