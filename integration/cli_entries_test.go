@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -35,7 +36,9 @@ func TestCLICopiesBytesWithNarrowRights(t *testing.T) {
 		}
 		sh.start("echo x | millrace produce s --user reader").exits(1, "NOPERM", "Nothing was stored")
 		sh.start(`printf '{"a":1}\n\n{\n{"a":3}' | millrace produce s`).exits(1, "line 3", "Stored 1 record", "--skip 1", "--skip 2")
-		sh.start("millrace consume s -g g > /dev/full").exits(1, "no space")
+		if runtime.GOOS == "linux" { // macOS has no such device
+			sh.start("millrace consume s -g g > /dev/full").exits(1, "no space")
+		}
 		sh.succeeds("millrace consume s -g g -n 1", `"a": "1"`)
 	})
 }

@@ -71,7 +71,7 @@ func (d *dialogue) trouble() string {
 // routing if the library has a Redis Cluster client (clustered). Outside of make trials, only one standalone node is used.
 func (start program) run(t *testing.T, clustered program) {
 	for _, listener := range listeners {
-		t.Run(listener, variant(listener == "epoll", func(t *testing.T) { start.runOverServer(t, listener) }))
+		t.Run(listener, variant(listener == defaultListener, func(t *testing.T) { start.runOverServer(t, listener) }))
 	}
 	t.Run("follower", variant(false, start.runOverCluster))
 	if clustered != nil {

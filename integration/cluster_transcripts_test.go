@@ -41,7 +41,7 @@ func TestTranscriptsOverFollower(t *testing.T) {
 	suite.Heavy(t, suite.Trials, "a further topology; TestDifferentialOverFollower compares a follower with Redis")
 	t.Parallel()
 	for _, listener := range listeners {
-		t.Run(listener, variant(listener == "epoll", func(t *testing.T) {
+		t.Run(listener, variant(listener == defaultListener, func(t *testing.T) {
 			c := serveCluster(t, asRedis("--listener", listener)...)
 			target, err := commandstest.DialTarget(c.nodes[c.follower()].addr)
 			if err != nil {
@@ -64,7 +64,7 @@ func TestDifferentialOverFollower(t *testing.T) {
 	t.Parallel()
 	redis := redistest.Start(t)
 	for _, listener := range listeners {
-		t.Run(listener, variant(listener == "epoll", func(t *testing.T) {
+		t.Run(listener, variant(listener == defaultListener, func(t *testing.T) {
 			c := serveCluster(t, "--listener", listener, "--redis-version", "7.4.0")
 			d := newServerPair(t, redis, c.nodes[c.follower()].addr)
 			for _, f := range d.families {

@@ -325,7 +325,7 @@ func TestSmallRepliesBeyondTheLimit(t *testing.T) {
 	t.Parallel()
 	for _, limit := range []string{"normal 4mb 0 0", "normal 0 4mb 1"} {
 		t.Run(limit, func(t *testing.T) {
-			p := serve(t, t.TempDir(), "--listener", "epoll", "--client-output-buffer-limit", limit)
+			p := serve(t, t.TempDir(), "--listener", defaultListener, "--client-output-buffer-limit", limit)
 			raw := dialSmall(t, p.Addr)
 			c := p.client()
 			mustDo(t, c, "PING")

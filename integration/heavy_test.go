@@ -33,7 +33,7 @@ func variant(chosen bool, test func(t *testing.T)) func(t *testing.T) {
 // markListener restricts the subtest for the non-default listener to make trials.
 func markListener(t *testing.T, listener string) {
 	t.Helper()
-	if listener != "epoll" {
+	if listener != defaultListener {
 		suite.Heavy(t, suite.Trials, "a further listener; package resp tests both")
 	}
 }

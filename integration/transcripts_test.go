@@ -15,8 +15,10 @@ import (
 // connections, over TCP. A row with a '! needs' line is skipped if the server lacks that command.
 const transcripts = "../commands/testdata"
 
-// listeners names the two listener implementations.
-var listeners = []string{"epoll", "redcon"}
+var (
+	listeners       = suite.Listeners[string]()
+	defaultListener = listeners[0]
+)
 
 // asRedis returns the settings that the transcripts require: DEBUG enabled, and Redis' default where Millrace's differs. No command
 // counts as slow, however busy the machine is.
@@ -27,7 +29,7 @@ func asRedis(args ...string) []string {
 func TestTranscriptsOverTCP(t *testing.T) {
 	suite.Heavy(t, suite.NoRace, "slow with -race; it sends its commands one at a time")
 	t.Parallel()
-	playOverTCP(t, "--listener", "epoll")
+	playOverTCP(t, "--listener", defaultListener)
 }
 
 // This is not a subtest of TestTranscriptsOverTCP, because parallel subtests start after all other tests.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/resp"
 )
 
@@ -60,7 +61,7 @@ func TestLargestArgumentOverTCP(t *testing.T) {
 // BenchmarkFront pipelines commands over a loopback connection to a no-op router. It measures the cost of the frontend, including
 // kernel time.
 func BenchmarkFront(b *testing.B) {
-	for _, kind := range []resp.ListenerKind{resp.ListenerEpoll, resp.ListenerRedcon} {
+	for _, kind := range suite.Listeners[resp.ListenerKind]() {
 		for _, depth := range []int{1, 16, 128} {
 			b.Run(fmt.Sprintf("listener=%s/value=100B/depth=%d", kind, depth), func(b *testing.B) {
 				f := start(b, resp.Options{Listener: kind}, "")

@@ -104,7 +104,7 @@ func shortDir(t testing.TB) string {
 // onBoth runs a test over both listeners, without TLS and with it.
 func onBoth(t *testing.T, o resp.Options, password string, test func(t *testing.T, f *fixture)) {
 	secure := newIdentity(t)
-	for _, kind := range []resp.ListenerKind{resp.ListenerEpoll, resp.ListenerRedcon} {
+	for _, kind := range suite.Listeners[resp.ListenerKind]() {
 		o := o
 		o.Listener = kind
 		t.Run(string(kind), func(t *testing.T) { test(t, start(t, o, password)) })

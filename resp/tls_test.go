@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/certtest"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/resp"
 )
 
@@ -34,7 +35,7 @@ func newIdentity(t testing.TB) identity {
 func onTLS(t *testing.T, o resp.Options, test func(t *testing.T, f *fixture, dial func() *client)) {
 	id := newIdentity(t)
 	secure := resp.Listener{Addr: "127.0.0.1:0", TLS: id.server}
-	for _, kind := range []resp.ListenerKind{resp.ListenerEpoll, resp.ListenerRedcon} {
+	for _, kind := range suite.Listeners[resp.ListenerKind]() {
 		t.Run(string(kind), func(t *testing.T) {
 			o := o
 			o.Listener = kind

@@ -3,6 +3,7 @@ package server
 import (
 	"crypto/tls"
 	"net"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -67,7 +68,10 @@ func TestNodeWhoseAddressIsTakenJoinsNothing(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	must.OK(t, err)
 	defer taken.Close()
-	socket := filepath.Join(t.TempDir(), "socket")
+	dir, err := os.MkdirTemp("", "mr") // on macOS, t.TempDir is too long for a socket
+	must.OK(t, err)
+	defer os.RemoveAll(dir)
+	socket := filepath.Join(dir, "socket")
 	unix, err := net.Listen("unix", socket)
 	must.OK(t, err)
 	defer unix.Close()

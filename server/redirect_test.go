@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -119,7 +120,7 @@ func TestRedirect(t *testing.T) {
 		}},
 		{"ASKING", dialogue{"ASKING", "OK", "GET foo", movedFoo, "GET bar", nil}},
 	}
-	for _, listener := range []config.Listener{config.ListenerEpoll, config.ListenerRedcon} {
+	for _, listener := range suite.Listeners[config.Listener]() {
 		t.Run(string(listener), func(t *testing.T) {
 			p := startMember(t, redirecting(commandstest.ThreeNodes()), func(c *config.Config) { c.Listener = listener })
 			for _, row := range rows {
