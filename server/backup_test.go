@@ -217,7 +217,7 @@ func TestNextNodeBacksUp(t *testing.T) {
 }
 
 func TestEveryNodeShowsTheNewestBackup(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		disk := newDisk()
 		must.OK(t, disk.MkdirAll(backupDir, 0o700))
 		nodes := startBackupCluster(t, disk)

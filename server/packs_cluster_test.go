@@ -20,6 +20,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/mesh/meshtest"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/packs"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -35,12 +36,18 @@ type trio struct {
 	size  string    // stream-memory
 	// failing is the directory whose packs can't be written.
 	failing atomic.Pointer[string]
+	network *meshtest.Network // nil for TCP
 }
 
-func newTrio(t *testing.T, size string) *trio {
-	c := &trio{t: t, mem: newDisk(), size: size}
+func newTrio(t *testing.T, size string) *trio { return newTrioOn(t, size, nil) }
+
+func newTrioOn(t *testing.T, size string, network *meshtest.Network) *trio {
+	c := &trio{t: t, mem: newDisk(), size: size, network: network}
 	for i := range c.nodes {
-		c.addrs[i] = ports.Reserve(t)
+		c.addrs[i] = fmt.Sprintf("n%d:7000", i)
+		if network == nil {
+			c.addrs[i] = ports.Reserve(t)
+		}
 		c.start(i)
 	}
 	for _, p := range c.nodes {
@@ -81,7 +88,12 @@ func (tr *trio) launch(i int) {
 		}
 	})
 	tr.logs[i] = new(heard)
-	tr.nodes[i] = launchHeard(tr.t, fs, settings, tr.logs[i])
+	o := Outside{FS: fs}
+	if tr.network != nil {
+		o.Listen, o.Dial = tr.network.Listen, tr.network.Dial(tr.addrs[i])
+		settings.Addr, settings.Listener, settings.ProtectedMode = fmt.Sprintf("n%d:7001", i), config.ListenerRedcon, false
+	}
+	tr.nodes[i] = launchWith(tr.t, o, settings, tr.logs[i])
 }
 
 func (tr *trio) stop(i int) {
@@ -89,7 +101,15 @@ func (tr *trio) stop(i int) {
 	must.OK(tr.t, tr.nodes[i].stop(tr.t))
 }
 
-func (tr *trio) dial(i int) *client { return dial(tr.t, tr.nodes[i]) }
+func (tr *trio) dial(i int) *client {
+	if tr.network == nil {
+		return dial(tr.t, tr.nodes[i])
+	}
+	conn, err := tr.network.Dial("client:1")(tr.t.Context(), tr.nodes[i].addr)
+	must.OK(tr.t, err)
+	tr.t.Cleanup(func() { conn.Close() })
+	return newClient(conn)
+}
 
 // saveTwice has nodes drop their logs.
 func (tr *trio) saveTwice(nodes ...int) {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 	"weak"
 
 	"github.com/millrace-io/millrace/commands"
@@ -15,6 +16,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/mesh/meshtest"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -81,6 +83,33 @@ func next(t *testing.T, c *client) any {
 	return v
 }
 
+// Messages of scripts, invalidations and keyspace events reach a node without a replica. In real time,
+// a busy machine can end the forwarding session, which invalidates all keys and may drop a message.
+func TestNodeNotifiesOfPartitionsThatItDoesNotHave(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTrioOn(t, "1gb", meshtest.New()).split()
+		c.place(true, 2)
+		time.Sleep(5 * time.Second) // the forwarding session moves to the leader
+		forwarded, other := c.dial(0), c.dial(2)
+		listener := c.dial(0)
+		cache := listener.must(t, "CLIENT ID")
+		for _, channel := range []string{"news", "__keyevent@0__:del", "__redis__:invalidate"} {
+			listener.must(t, "SUBSCRIBE "+channel)
+		}
+		other.mustWords(t, "EVAL", "redis.call('publish', 'news', 'hello')", "1", "a")
+		wantReply(t, next(t, listener), "[message news hello]")
+		forwarded.must(t, fmt.Sprint("CLIENT TRACKING ON REDIRECT ", cache))
+		forwarded.must(t, "GET a")
+		other.must(t, "SET a 6")
+		wantReply(t, next(t, listener), "[message __redis__:invalidate [a]]")
+		forwarded.must(t, "CLIENT TRACKING OFF")
+		other.must(t, "CONFIG SET notify-keyspace-events Eg")
+		waittest.Until(t, "all nodes have the setting", func() bool { return c.nodes[0].partitions.All()[0].Machine.Interest()&commands.EventKeyevent != 0 })
+		other.must(t, "DEL a")
+		wantReply(t, next(t, listener), "[message __keyevent@0__:del a]")
+	})
+}
+
 func TestNodeServesPartitionsThatItDoesNotHave(t *testing.T) {
 	t.Parallel()
 	c := apart(t)
@@ -113,24 +142,6 @@ func TestNodeServesPartitionsThatItDoesNotHave(t *testing.T) {
 	wantReply(t, next(t, waiter), "[{b}l x]")
 	waittest.Until(t, "the wait is ended", func() bool { return forwarded.must(t, fmt.Sprint("CLIENT UNBLOCK ", id)) == int64(1) })
 	wantReply(t, next(t, waiter), "<nil>")
-
-	t.Log("messages of scripts, keyspace events, and cached keys")
-	listener := c.dial(0)
-	cache := listener.must(t, "CLIENT ID")
-	for _, channel := range []string{"news", "__keyevent@0__:del", "__redis__:invalidate"} {
-		listener.must(t, "SUBSCRIBE "+channel)
-	}
-	other.mustWords(t, "EVAL", "redis.call('publish', 'news', 'hello')", "1", "a")
-	wantReply(t, next(t, listener), "[message news hello]")
-	forwarded.must(t, fmt.Sprint("CLIENT TRACKING ON REDIRECT ", cache))
-	forwarded.must(t, "GET a")
-	other.must(t, "SET a 6")
-	wantReply(t, next(t, listener), "[message __redis__:invalidate [a]]")
-	forwarded.must(t, "CLIENT TRACKING OFF")
-	other.must(t, "CONFIG SET notify-keyspace-events Eg")
-	waittest.Until(t, "all nodes have the setting", func() bool { return c.nodes[0].partitions.All()[0].Machine.Interest()&commands.EventKeyevent != 0 })
-	other.must(t, "DEL a")
-	wantReply(t, next(t, listener), "[message __keyevent@0__:del a]")
 
 	t.Log("settings reach all partitions")
 	forwarded.must(t, "CONFIG SET stream-node-max-entries 9")

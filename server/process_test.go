@@ -9,9 +9,11 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/stats"
@@ -65,6 +67,13 @@ func seeds(t *testing.T, try func(t *testing.T, rng *rand.Rand)) {
 	}
 }
 
+// inVirtualTime runs a cluster in a bubble, on one thread as the race detector requires (see
+// suite.Serialize). The test must not be parallel.
+func inVirtualTime(t *testing.T, test func(*testing.T)) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	synctest.Test(t, test)
+}
+
 var discard = slog.New(slog.DiscardHandler)
 
 const patience = waittest.Patience
@@ -101,12 +110,18 @@ func launch(t testing.TB, fs vfs.FS, c *config.Config) *process {
 
 // launchHeard is launch for a test that reads the node's log.
 func launchHeard(t testing.TB, fs vfs.FS, c *config.Config, log *heard) *process {
+	return launchWith(t, Outside{FS: fs}, c, log)
+}
+
+func launchWith(t testing.TB, o Outside, c *config.Config, log *heard) *process {
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("the log of a node:\n%s", log.end())
 		}
 	})
-	return run(t, func() (*Node, error) { return OpenFS(fs, c, slog.New(slog.NewTextHandler(log, nil))) })
+	return run(t, func() (*Node, error) {
+		return OpenOn(context.Background(), o, c, slog.New(slog.NewTextHandler(log, nil)))
+	})
 }
 
 // run is launch with another function to open the node.
