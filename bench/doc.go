@@ -1,3 +1,5 @@
+//go:build linux
+
 // The bench command measures every performance claim that Millrace makes:
 //
 //	go run ./bench                     the report for users (headlines.go), in half an hour on 2 cores
@@ -37,5 +39,5 @@
 // The api/... cases compare the API with the Redis port of the same binary, and with an echo service that shows the overhead of gRPC
 // alone. The echo service is this program, started with -echo.
 //
-// The benchmark requires Linux, because it reads process memory usage from /proc.
+// The benchmark requires Linux (/proc, epoll, seccomp, netlink and direct I/O), so each file has that build constraint.
 package main
