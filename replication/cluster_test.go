@@ -28,11 +28,14 @@ type group struct {
 	cut   map[[2]uint64]bool
 	// copies returns how many times a message is delivered; 0 drops it. If copies is nil, each message is delivered once.
 	copies func(from, to uint64, body []byte) int
+	// delay, if not nil, returns how late a message is.
+	delay func(from uint64, body []byte) time.Duration
 	// reads is the read consistency level of all nodes.
 	reads replication.Reads
-	ahead time.Duration // the wall clock offset of nodes that start from now on
-	knows uint32        // the highest level supported by nodes that start from now on
-	slept atomic.Int64  // for how long all machines were suspended
+	ahead time.Duration                    // the wall clock offset of nodes that start from now on
+	knows uint32                           // the highest level supported by nodes that start from now on
+	slept atomic.Int64                     // for how long all machines were suspended
+	skips map[uint64]replication.StateFile // by node; a node without one never votes to skip
 	// compareEvery is how often replicas compare their states.
 	compareEvery time.Duration
 	// transport, if not nil, wraps each node's Raft transport.
@@ -49,6 +52,7 @@ type member struct {
 	end       func()
 	log       *logged
 	isFull    atomic.Bool
+	opened    atomic.Bool
 }
 
 // inBubble runs a test with virtual time.
@@ -103,6 +107,7 @@ func (g *group) startNode(node, boot uint64, stores replication.Stores) *member 
 	m := &member{node: node, transport: transport, stores: stores, inbox: make(chan func(), 1<<12), log: new(logged)}
 	m.harness = &harness{t: g.t, lists: &lists{values: map[string][]string{}, since: map[string][]int64{}}, fatal: make(chan error, 1)}
 	origin, ahead := replication.Origin{Node: node, Boot: boot}, g.ahead
+	var stopped sync.Once
 	m.Partition = replication.New(m.lists, replication.Options{
 		Origin: origin,
 		Flush:  func() { m.flushes.Add(1) },
@@ -114,11 +119,11 @@ func (g *group) startNode(node, boot uint64, stores replication.Stores) *member 
 			return nil
 		},
 		ReadsFrom: func() replication.Reads { return g.reads },
-		Knows:     g.knows, CompareEvery: g.compareEvery,
+		Knows:     g.knows, CompareEvery: g.compareEvery, Skips: g.skips[node],
 		Wall:      func() time.Time { return time.Now().Round(0).Add(ahead + time.Duration(g.slept.Load())) },
 		Elapsed:   func() time.Duration { return time.Duration(time.Now().UnixNano() + g.slept.Load()) }, // the default ignores virtual time
 		Suspended: func() time.Duration { return time.Duration(g.slept.Load()) },
-		Fatal:     func(err error) { m.fatal <- err },
+		Fatal:     func(err error) { stopped.Do(func() { m.fatal <- err }) },
 		Logger:    m.log.logger(),
 		Send: func(to uint64, body ...[]byte) bool {
 			return g.send(origin, to, slices.Concat(body...))
@@ -174,6 +179,7 @@ func (g *group) startNode(node, boot uint64, stores replication.Stores) *member 
 		transport.Close()
 	})
 	g.t.Cleanup(m.end)
+	m.opened.Store(true)
 	for _, other := range g.nodes {
 		if other != m {
 			other.Linked(node, true)
@@ -205,6 +211,12 @@ func (g *group) send(from replication.Origin, to uint64, body []byte) bool {
 		g.mu.Unlock()
 		if !lost {
 			m.Receive(from, body)
+		}
+	}
+	if g.delay != nil {
+		if d := g.delay(from.Node, body); d > 0 {
+			time.AfterFunc(d, func() { m.inbox <- deliver })
+			return true
 		}
 	}
 	n := 1

@@ -114,9 +114,8 @@ func (c *comparison) run(ctx context.Context) {
 		}
 		switch c.health.Load() {
 		case healthDiffers:
-			allHalted := c.skipper.poll()
-			if c.group.term.leads.Load() && !allHalted {
-				_ = c.transfer(0) // retried every healAgain until another replica leads, because a leader cannot receive a snapshot
+			if allHalted := c.skipper.poll(); !allHalted {
+				c.handOver()
 			}
 			c.askForSnapshot()
 			timer.Reset(healAgain)
@@ -315,68 +314,5 @@ func (c *comparison) othersDiffer(self uint64) bool {
 func (c *comparison) snapshotForOthers() {
 	if _, err := c.snapshot(); err != nil {
 		c.logger.Error("cannot take the snapshot needed to repair an inconsistent replica", "code", "snapshot-for-repair-failed", "err", err)
-	}
-}
-
-// A replica halts at an entry that it cannot apply (partition_unreadable.go). Comparing state hashes does not reveal this to the
-// leader, so the replica requests a snapshot. Until the leader has one, the replica keeps storing log entries: the leader may need its
-// acknowledgment to commit the entry at which it halted.
-
-// quarantine tracks the recovery of replicas that have halted at a log entry that they cannot apply. An index of zero means none.
-type quarantine struct {
-	needs atomic.Uint64 // the index at which this replica halted
-	taken atomic.Uint64 // the last index in the leader's snapshot, as reported by the leader
-	asked atomic.Uint64 // the index at which another replica halted, until its snapshot request is answered
-
-	whole  func() bool // Options.Whole
-	fatal  func(error) // Options.Fatal
-	broken atomic.Bool // files were unreadable at the time of the halt
-}
-
-// waits reports whether this replica needs a snapshot that the leader has yet to take.
-func (q *quarantine) waits() bool { return q.taken.Load() < q.needs.Load() }
-
-// askForSnapshot requests a snapshot from the leader. Once the unreadable files are repaired, it restarts the node instead, because
-// every replica may have halted.
-func (c *comparison) askForSnapshot() {
-	if s := &c.quarantine; s.waits() && s.broken.Load() && s.whole() {
-		s.fatal(fmt.Errorf("%w: the files that partition %s needs to apply its log are available again", ErrStartAgain, c.group.id))
-	}
-	if index := c.quarantine.needs.Load(); index != 0 {
-		c.broadcast(msgNeed, index)
-	}
-}
-
-func (c *comparison) receiveSnapshotRequest(index uint64) {
-	c.quarantine.asked.Store(index)
-	if c.health.Load() != healthDiffers { // quarantined replicas would wake each other endlessly
-		c.wake()
-	}
-}
-
-// answerSnapshotRequest makes a leader take the snapshot that another replica has requested, if possible, and announce it.
-func (c *comparison) answerSnapshotRequest() {
-	index := c.quarantine.asked.Swap(0)
-	if index == 0 || !c.group.term.leads.Load() || c.state.published.Load() < index {
-		return
-	}
-	if c.newestSnapshot() < index {
-		c.snapshotForOthers()
-	}
-	c.broadcast(msgTaken, c.newestSnapshot())
-}
-
-func (c *comparison) newestSnapshot() uint64 {
-	if list, err := c.stores.Snapshots.List(); err == nil && len(list) > 0 {
-		return list[0].Index
-	}
-	return 0
-}
-
-func (c *comparison) broadcast(kind byte, index uint64) {
-	for _, m := range c.group.committed() {
-		if m.Node != c.group.self {
-			c.group.sendTo(m.Node, kind, index)
-		}
 	}
 }

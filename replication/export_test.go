@@ -14,3 +14,6 @@ func (s *Solo) AwaitsIdle(p *Partition) bool {
 	defer s.giveTurn()
 	return len(p.standalone.solo.then) > 0
 }
+
+// MemoryFile is a StateFile in memory.
+type MemoryFile = memoryFile

@@ -62,6 +62,9 @@ func (ap *applier) viewLocked() (*snapshot, error) {
 	if ap.p.comparison.health.Load() != healthGood {
 		return nil, errDiffers
 	}
+	if ap.p.state.torn && ap.p.state.halted == nil {
+		return nil, errVoteOpen
+	}
 	s, err := ap.p.state.snapshotLocked()
 	if err == nil {
 		s.stop = ap.p.ending

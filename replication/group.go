@@ -2,13 +2,13 @@ package replication
 
 import (
 	"errors"
-	"fmt"
 	"reflect"
 	"slices"
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
@@ -29,7 +29,8 @@ type group struct {
 	term *term
 	send func(to uint64, body ...[]byte) bool // Options.Send
 
-	stopped chan struct{} // closed when the partition stops
+	stopped  chan struct{} // closed when the partition stops
+	changing syncx.Mutex   // held during a membership change
 
 	// fromLog holds the members of the last configuration that was applied without Raft.
 	fromLog          atomic.Pointer[[]raft.Server]
@@ -121,54 +122,14 @@ func (g *group) isVoter(node uint64) bool {
 	return err == nil && slices.Contains(members, Member{node, true})
 }
 
-// addLearner implements Partition.AddLearner.
-func (g *group) addLearner(node uint64) error {
-	id := ServerID(node)
-	err := g.change("add a replica on", node, g.raft.AddNonvoter(id, raft.ServerAddress(id), 0, 0))
-	if err == nil {
-		g.announceTo(node)
-	}
-	return err
-}
-
-// promote implements Partition.Promote.
-func (g *group) promote(node uint64) error {
-	g.term.alone.Store(false) // cleared first: with a second voter, this replica's state alone is not authoritative
-	id := ServerID(node)
-	err := g.change("promote", node, g.raft.AddVoter(id, raft.ServerAddress(id), 0, 0))
-	return errors.Join(err, g.countVoters())
-}
-
-// demote implements Partition.Demote.
-func (g *group) demote(node uint64) error {
-	err := g.change("demote", node, g.raft.DemoteVoter(ServerID(node), 0, 0))
-	return errors.Join(err, g.countVoters())
-}
-
-// remove implements Partition.Remove.
-func (g *group) remove(node uint64) error {
-	err := g.change("remove", node, g.raft.RemoveServer(ServerID(node), 0, 0))
-	return errors.Join(err, g.countVoters())
-}
-
-func (g *group) change(what string, node uint64, f raft.IndexFuture) error {
-	err := g.await(f)
-	if errors.Is(err, raft.ErrNotLeader) || errors.Is(err, raft.ErrLeadershipLost) {
-		err = ErrNotLeader
-	}
-	if err != nil {
-		return fmt.Errorf("partition %s: %s node %016x: %w", g.id, what, node, err)
-	}
-	return nil
-}
-
 // countVoters determines whether this leader is the only voter, and records the result in g.term.
 func (g *group) countVoters() error {
 	servers, err := g.servers()
 	if err != nil {
 		return err
 	}
-	g.term.countVoters(raftshim.OnlyVoter(servers, g.self))
+	// Raft steps down before the term ends here, and its configuration may then be uncommitted.
+	g.term.countVoters(raftshim.OnlyVoter(servers, g.self) && g.raft.State() == raft.Leader)
 	return nil
 }
 

@@ -25,24 +25,25 @@ const (
 
 // lease is the period during which this leader need not confirm its leadership.
 type lease struct {
-	mu    sync.Mutex    // guards both fields
+	mu    sync.Mutex    // guards all fields
 	until time.Duration // when the lease expires, on the clock Options.Elapsed
-	// barred is set once this leader has attempted a leadership transfer. From then on another replica may be elected at any time,
-	// however recently it has heard from this leader.
-	barred bool
+	term  uint64        // in which this replica leads
+	// minTerm is above the term of the last leadership transfer. In that term another replica may be elected at any time, however
+	// recently it has heard from this leader.
+	minTerm uint64
 }
 
-// begin resets the lease when this replica becomes leader. again is true if the replica has already led in the same term; a lease that
-// a leadership transfer has disabled then stays disabled.
-func (l *lease) begin(again bool) {
+// begin resets the lease when this replica becomes leader.
+func (l *lease) begin(term uint64) {
 	l.mu.Lock()
-	l.until, l.barred = 0, l.barred && again
+	l.until, l.term = 0, term
 	l.mu.Unlock()
 }
 
-func (l *lease) bar() {
+// revoke disables the lease for a term, which need not have begun.
+func (l *lease) revoke(term uint64) {
 	l.mu.Lock()
-	l.barred = true
+	l.minTerm = max(l.minTerm, term+1)
 	l.mu.Unlock()
 }
 
@@ -56,7 +57,7 @@ func (l *lease) renew(asked, lasts time.Duration) {
 func (l *lease) holds(now time.Duration) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return !l.barred && now < l.until
+	return l.term >= l.minTerm && now < l.until
 }
 
 // leaderCheck confirms that this replica is still the leader, by a lease or a quorum check, before its commit index is used as a read
@@ -110,7 +111,7 @@ func (c *leaderCheck) confirm() bool {
 	defer late.Stop()
 	for {
 		members, err := c.members()
-		if err != nil || !c.term.leads.Load() {
+		if err != nil || !c.term.leads.Load() || c.raft.State() != raft.Leader {
 			return false
 		}
 		is, changed := c.quorumCheck.Holds(votersOf(members), c.self, term, check)

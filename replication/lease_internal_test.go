@@ -11,6 +11,7 @@ import (
 
 func TestLease(t *testing.T) {
 	var l lease
+	l.begin(1)
 	wants := func(what string, now time.Duration, want bool) {
 		t.Helper()
 		if got := l.holds(now); got != want {
@@ -21,16 +22,20 @@ func TestLease(t *testing.T) {
 	l.renew(time.Second, 500*time.Millisecond)
 	wants("within", 1400*time.Millisecond, true)
 	wants("at its end", 1500*time.Millisecond, false)
-	l.bar()
+	l.revoke(1)
 	l.renew(2*time.Second, 500*time.Millisecond)
 	wants("leadership is handed over", 2100*time.Millisecond, false)
-	l.begin(true)
+	l.begin(1)
 	l.renew(3*time.Second, 500*time.Millisecond)
 	wants("the same term goes on", 3100*time.Millisecond, false)
-	l.begin(false)
+	l.begin(2)
 	wants("a new term, not proved", 3100*time.Millisecond, false)
 	l.renew(4*time.Second, 500*time.Millisecond)
 	wants("a new term", 4100*time.Millisecond, true)
+	l.revoke(3)
+	l.begin(3)
+	l.renew(5*time.Second, 500*time.Millisecond)
+	wants("handed over before the term began", 5100*time.Millisecond, false)
 }
 
 // Raft steps down, and may vote for another replica, before the partition learns of it.

@@ -148,19 +148,6 @@ func (p *Partition) Members() ([]Member, error) { return p.group.members() }
 // is initially empty. The caller must not modify the slice.
 func (p *Partition) CommittedMembers() []Member { return p.group.committed() }
 
-// AddLearner adds a non-voting replica on a node. It blocks until the change is committed.
-func (p *Partition) AddLearner(node uint64) error { return p.group.addLearner(node) }
-
-// Promote makes a node's replica a voter. It blocks until the change is committed.
-func (p *Partition) Promote(node uint64) error { return p.group.promote(node) }
-
-// Demote makes another node's replica a learner. It blocks until the change is committed.
-func (p *Partition) Demote(node uint64) error { return p.group.demote(node) }
-
-// Remove removes a node's replica from the partition. It blocks until the change is committed. A leader that removes itself steps
-// down.
-func (p *Partition) Remove(node uint64) error { return p.group.remove(node) }
-
 // LastIndex returns the index of the last entry in this replica's log, or 0 until Open has read the log.
 func (p *Partition) LastIndex() uint64 {
 	if !p.group.opened.Load() {

@@ -53,14 +53,14 @@ func (p *Partition) Receive(from Origin, body []byte) {
 	case msgDigest:
 		p.comparison.receiveDigest(from.Node, number, r.Rest)
 	case msgNeed:
-		p.comparison.receiveSnapshotRequest(number)
+		p.comparison.receiveSnapshotRequest(from.Node, number)
 		p.group.links.Wake() // the replica gets its snapshot by rejecting an append (raftshim/idle.go)
 	case msgSkip:
 		if s := (skip{number, r.Uvarint(), r.Uvarint()}); !r.Failed {
 			p.skipper.setVote(from.Node, s)
 		}
 	case msgTaken:
-		p.comparison.quarantine.taken.Store(number)
+		p.comparison.receiveTaken(from.Node, number)
 	case msgAnswer:
 		if index := r.Uvarint(); !r.Failed {
 			p.readIndexer.receiveResponse(number, index, int64(r.Uvarint()))

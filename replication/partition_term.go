@@ -41,6 +41,10 @@ func (ld *leadership) beginTerm() {
 	if err != nil || ld.p.group.raft.State() != raft.Leader || ld.p.group.raft.CurrentTerm() != number {
 		return // Raft will send another notification
 	}
+	if ld.p.comparison.isCaretaker() {
+		ld.p.comparison.wake()
+		return
+	}
 	ld.lead(number, servers)
 }
 

@@ -45,6 +45,7 @@ const patience = waittest.Patience
 //	BOTH list        pops the next value when there are two, or waits for them
 //	FILL list n      pushes the values 1 to n, for those that wait in POP
 //	HINT list [n]    changes nothing, though it wakes as if it might add a value, or n
+//	COLD             reads a file, and halts the replica if that is lost
 //	BOOM             panics
 //	HALF             panics after a change
 //	NOTE             causes a message, when read and when applied
@@ -67,7 +68,8 @@ type lists struct {
 	level   uint32
 	unknown string // a command that only later versions know
 
-	restored int // how often a snapshot has replaced the state
+	lost     bool // the file that COLD reads
+	restored int  // how often a snapshot has replaced the state
 }
 
 func (l *lists) Begin(index uint64, now, led int64) {
@@ -105,6 +107,11 @@ func (l *lists) Apply(r *replication.Request, _ uint32, out []byte) ([]byte, *bl
 		}
 		l.ready = append(l.ready, blocking.Key{Name: word(r, 1)})
 		return wire.AppendSimple(out, "OK"), nil
+	case "COLD":
+		if l.lost {
+			panic(errLostFile)
+		}
+		return wire.AppendSimple(out, "OK"), nil
 	case "HINT":
 		return wire.AppendSimple(out, "OK"), nil
 	case "CALL":
@@ -117,6 +124,15 @@ func (l *lists) Apply(r *replication.Request, _ uint32, out []byte) ([]byte, *bl
 		panic("half way")
 	}
 	panic("boom")
+}
+
+var errLostFile = errors.New("the file is lost")
+
+func (l *lists) Unreadable(panicked any) error {
+	if panicked == errLostFile {
+		return errLostFile
+	}
+	return nil
 }
 
 func (l *lists) has(r *replication.Request, now int64) bool {

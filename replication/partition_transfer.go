@@ -45,7 +45,6 @@ func (p *Partition) TransferTo(node uint64) error {
 	if at, ok := t.failed[node]; t.unproven.Load() || ok && node != 0 && time.Since(at) < transferAgain {
 		return fmt.Errorf("partition %s: transfer leadership: %w", p.ID, ErrTransferFailed)
 	}
-	p.leaderCheck.lease.bar()
 	p.group.links.Wake() // Raft may need the replication goroutines for the transfer (raftshim/idle.go)
 	p.leadership.hold(true)
 	defer p.leadership.hold(false)

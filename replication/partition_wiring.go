@@ -3,6 +3,7 @@ package replication
 import (
 	"fmt"
 	"io"
+	"math/rand/v2"
 
 	"github.com/hashicorp/raft"
 
@@ -16,7 +17,7 @@ func (p *Partition) connect() {
 	p.Sessions, p.Follower = &Sessions{p: p}, &Follower{p}
 	p.applier.p, p.timeouts.p, p.leadership.p, p.standalone.p = p, p, p, p
 	p.skipper = skipper{p: p, bound: readBound{p: p}, votes: map[uint64]skipVote{}}
-	p.group = group{id: p.ID, self: p.Origin.Node, term: &p.term, send: p.Send, stopped: p.stop}
+	p.group = group{id: p.ID, self: p.Origin.Node, term: &p.term, send: p.Send, stopped: p.stop, changing: syncx.NewMutex()}
 	p.group.links.Init()
 	p.term.self, p.term.begun = p.Origin.Node, syncx.NewSignal()
 	p.transfer.proposing = syncx.NewMutex()
@@ -45,7 +46,7 @@ func (p *Partition) connect() {
 	p.reader = reader{state: &p.state, waits: &p.waits, emit: p.emit, returned: p.Returned, flush: p.Flush, long: make(chan struct{}, maxLongReads)}
 	p.readIndexer = readIndexer{
 		reader: &p.reader, leaderCheck: &p.leaderCheck, outbox: &p.outbox, queue: &p.queue, maintenance: &p.maintenance,
-		comparison: &p.comparison, ready: &p.ready, follows: &p.follows, poke: syncx.NewSignal(),
+		comparison: &p.comparison, ready: &p.ready, follows: &p.follows, poke: syncx.NewSignal(), last: rand.Uint64() / 2,
 	}
 
 	p.maintenance = maintenance{state: &p.state, term: &p.term, queue: &p.queue, poke: syncx.NewSignal()}
@@ -76,15 +77,14 @@ func (h hostOfShim) Voters() []uint64                { return votersOf(h.p.group
 func (h hostOfShim) Leads(node, term uint64) bool    { return h.p.group.leads(node, term) }
 func (h hostOfShim) Admit(rpc raft.RPC) bool         { return h.p.space.admit(rpc) }
 func (h hostOfShim) Differs() bool                   { return h.p.comparison.differs() }
-func (h hostOfShim) AwaitsSnapshot() bool            { return h.p.comparison.quarantine.waits() }
+func (h hostOfShim) AwaitsSnapshot() bool            { return h.p.comparison.awaitsSnapshot() }
+func (h hostOfShim) Diverged() bool                  { return h.p.comparison.diverged() }
+func (h hostOfShim) Electable() bool                 { return h.p.comparison.electable() }
+func (h hostOfShim) RevokeLease(term uint64)         { h.p.leaderCheck.lease.revoke(term) }
+func (h hostOfShim) RequestSnapshot(index uint64)    { h.p.comparison.requestSnapshot(index) }
 
 func (h hostOfShim) MissingFrom(snapshot io.Reader, size int64) bool {
 	return h.p.missingFrom(snapshot, size)
-}
-
-// Electable is also true for some halted replicas, because only a leader can log the skip record.
-func (h hostOfShim) Electable() bool {
-	return h.p.comparison.health.Load() == healthGood || h.p.skipper.voting() && h.p.skipper.campaigns.Load()
 }
 
 // hostOfWaits adapts a Partition to waitsHost.

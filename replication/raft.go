@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication/raftshim"
 )
 
@@ -29,7 +30,12 @@ type Membership struct {
 	// Founders are the initial voters of a new group, and must be the same on each of them. Unused stores bootstrap that group
 	// regardless of Joins.
 	Founders []uint64
+	// Intercept is nil except in simulations.
+	Intercept Interceptor
 }
+
+// Interceptor wraps the stores and the transport of a replica that is being opened, to inject faults.
+type Interceptor func(*Partition, Stores, raftshim.Transport) (Stores, raftshim.Transport)
 
 // firstVoters returns the configuration with which empty stores bootstrap a group, or nil if they must not.
 func (m Membership) firstVoters(self uint64, stable raft.StableStore) (voters []raft.Server) {
@@ -51,6 +57,9 @@ func (m Membership) firstVoters(self uint64, stable raft.StableStore) (voters []
 // can serve requests.
 func (p *Partition) Open(ctx context.Context, s Stores, m Membership) error {
 	id := ServerID(p.Origin.Node)
+	if m.Intercept != nil {
+		s, m.Transport = m.Intercept(p, s, m.Transport)
+	}
 	p.stores = s
 	// Addresses in Raft's configuration are node ids: a node may change its
 	// network address, and a cluster of one has none.
@@ -74,7 +83,7 @@ func (p *Partition) Open(ctx context.Context, s Stores, m Membership) error {
 	var err error
 	s.Snapshots, err = p.applier.replayCommitted(ctx)
 	if err == nil {
-		s.Log = p.shim.LogStore()
+		s = Stores{p.shim.LogStore(), p.shim.StableStore(), p.shim.SnapshotStore(s.Snapshots)}
 		p.group.raft, err = newRaft(conf, fsm{p}, s, p.shim)
 	}
 	if err != nil {
@@ -88,9 +97,6 @@ func (p *Partition) Open(ctx context.Context, s Stores, m Membership) error {
 	p.watched.Go(func() { p.leadership.watchTerms(leads, p.stop) })
 	p.watched.Go(func() { p.shim.Run(openedAt) })
 	p.watched.Go(p.shim.RunFailover)
-	if stable, ok := s.Stable.(interface{ Started() }); ok {
-		stable.Started()
-	}
 	if err := p.shim.CampaignIfSoleVoter(); err != nil {
 		return errors.Join(err, p.Stop())
 	}
@@ -124,7 +130,7 @@ func newRaft(conf *raft.Config, f raft.FSM, s Stores, t raft.Transport) (r *raft
 
 // The keys under which Raft keeps its term and its vote.
 const (
-	keyTerm     = "CurrentTerm"
+	keyTerm     = raftshim.KeyTerm
 	keyVoteTerm = "LastVoteTerm"
 	keyVoteFor  = "LastVoteCand"
 )
@@ -188,12 +194,28 @@ func (p *Partition) Ready(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-barrier:
-			return p.leadership.begin()
+			return p.leadership.beginAfterVote(ctx)
 		case <-p.term.begun:
 		}
 	}
-	return p.leadership.begin()
+	return p.leadership.beginAfterVote(ctx)
 }
+
+// beginAfterVote is like begin, but first logs entries until a skip vote of an earlier process is void.
+func (ld *leadership) beginAfterVote(ctx context.Context) error {
+	for ld.p.state.isTorn() {
+		if !ld.p.comparison.differs() {
+			ld.p.submitNothing()
+		}
+		if !syncx.Sleep(ctx, askAgain) {
+			return ctx.Err()
+		}
+	}
+	return ld.begin()
+}
+
+// submitNothing submits an empty transaction, which is logged even if its slot version is outdated.
+func (p *Partition) submitNothing() { p.Submit([]*Request{{Exec: []*Request{}, To: discarded{}}}) }
 
 func (ld *leadership) begin() error {
 	ld.p.state.mu.RLock()
@@ -257,8 +279,7 @@ func (p *Partition) Snapshot() (bool, error) {
 	}
 	if errors.Is(err, raft.ErrNothingNewToSnapshot) && p.ready.Load() {
 		// After a start, Raft takes no snapshot until it has applied an entry. An idle group would pin the node's log forever.
-		// The empty transaction is logged even if its slot version is outdated.
-		p.Submit([]*Request{{Exec: []*Request{}, To: discarded{}}})
+		p.submitNothing()
 	}
 	if errors.Is(err, raft.ErrNothingNewToSnapshot) || err != nil && strings.Contains(err.Error(), errNeedsLog.Error()) { // Raft returns only the text of errNeedsLog, so errors.Is cannot find it
 		return false, nil

@@ -45,7 +45,7 @@ type readIndexer struct {
 	due      []*round           // groups of reads that have their read index and wait for this replica to apply it
 	returned []*Request         // requests that turned out to need a log entry; they precede all other waiting requests
 	requests []readIndexRequest // local and remote ReadIndex requests that this replica must answer as leader
-	last     uint64             // the ID of the last ReadIndex request
+	last     uint64             // the ID of the last ReadIndex request; starts at random, so that no earlier process has used it
 }
 
 func (ri *readIndexer) wake() { ri.poke.Notify() }
@@ -305,7 +305,7 @@ func (ri *readIndexer) receiveRequest(q readIndexRequest) {
 func (ri *readIndexer) receiveResponse(id, index uint64, clock int64) {
 	ri.mu.Lock()
 	defer ri.mu.Unlock()
-	if ri.asking == nil || ri.asking.first == 0 || id < ri.asking.first {
+	if ri.asking == nil || ri.asking.first == 0 || id < ri.asking.first || id > ri.last {
 		return
 	}
 	if index == 0 && id != ri.asking.id {

@@ -21,6 +21,7 @@ func TestReadIndexHasATimerOnlyWhileSomethingWaits(t *testing.T) {
 	if !g.pending() {
 		t.Error("nothing is pending, and an answer may be lost")
 	}
+	g.last = 1
 	g.receiveResponse(1, 7, 0)
 	if g.asking != nil || !g.pending() {
 		t.Error("nothing is pending, and a round waits for apply")

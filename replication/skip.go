@@ -25,7 +25,7 @@ import (
 //	skip index request record
 //
 // It is valid only at the log index "record". So it covers no entry that a replica had not yet
-// received when it reported its halt.
+// received when it reported its halt, and a vote is void once another entry has that index.
 const (
 	requestSkip = "skip"
 	levelSkip   = 5
@@ -106,15 +106,15 @@ type skipper struct {
 	p *Partition
 
 	// Only the apply goroutine uses these fields.
-	known          []skip
-	halt           firstHalt
-	reachedAtStart uint64 // an earlier process may have applied the entries up to this index
-	reached        uint64 // likewise, including this process
-	loaded         bool   // true between load and close
-	bound          readBound
+	known           []skip
+	halt            firstHalt
+	reachedAtStart  uint64 // an earlier process may have applied the entries up to this index
+	reached         uint64 // likewise, including this process
+	lastVotedRecord uint64 // no earlier process has voted for a skip record at a higher index
+	loaded          bool   // true between load and close
+	bound           readBound
 
-	campaigns  atomic.Bool // the replica may be elected although it has halted
-	leaderless int         // consecutive polls without a leader
+	allHalted atomic.Bool // the result of the last poll
 
 	mu    sync.Mutex          // guards votes
 	votes map[uint64]skipVote // by node
@@ -128,10 +128,6 @@ type skipVote struct {
 
 // skipVoteTTL is how long another replica's vote counts. It stops repeating it if it is repaired.
 const skipVoteTTL = 2 * healAgain
-
-// maxLeaderlessPolls is how long a halted replica leaves the election to the others. They cannot win
-// it if their logs are shorter.
-const maxLeaderlessPolls = 3
 
 // load reads what earlier processes have saved.
 func (sk *skipper) load() error {
@@ -151,6 +147,9 @@ func (sk *skipper) load() error {
 	}
 	if sk.reached, err = sk.p.stores.Log.LastIndex(); err != nil {
 		return err
+	}
+	if sk.p.Solo == nil && !sk.p.Follows() {
+		sk.lastVotedRecord = sk.reached + 1
 	}
 	if saved.Reached != 0 {
 		if err := sk.save(sk.halt); err != nil { // Reached would be wrong after a crash
@@ -371,11 +370,7 @@ func (sk *skipper) poll() (allHalted bool) {
 		allHalted = allHalted && s.index == own.index && s.request == own.request
 		unanimous = unanimous && s == own
 	}
-	sk.leaderless++
-	if _, leader := p.group.raft.LeaderWithID(); leader != "" {
-		sk.leaderless = 0
-	}
-	sk.campaigns.Store(allHalted || sk.leaderless > maxLeaderlessPolls)
+	sk.allHalted.Store(allHalted)
 	// An entry in flight, such as an earlier attempt, would make the record invalid.
 	if unanimous && p.CommitIndex() == p.LastIndex() && p.Leads() && p.space.refusal(0) == nil {
 		p.group.raft.ApplyLog(raft.Log{Data: own.encode(p.Level(), p.state.clock.Now())}, enqueueWithin) // the next poll retries

@@ -1,6 +1,10 @@
 package replication
 
-import "github.com/hashicorp/raft"
+import (
+	"errors"
+
+	"github.com/hashicorp/raft"
+)
 
 // The applier syncs the skipper's files without the state's lock, so that a slow disk blocks no
 // reader. The exception is readBound.cover.
@@ -13,10 +17,13 @@ func (ap *applier) voteLocked(index, request uint64, cause error) error {
 	return err
 }
 
+var errVoteOpen = errors.New("the replica has applied commands that the partition may still discard")
+
 // withdrawVoteLocked deletes an earlier process's halt at an entry that is now applied. If there is
-// one, it releases the lock meanwhile.
+// one, it releases the lock meanwhile. The state stays hidden as long as a leader can use the vote.
 func (ap *applier) withdrawVoteLocked(index uint64) error {
-	if !ap.p.skipper.hasHaltedBy(index) {
+	ap.p.state.torn = ap.p.skipper.hasHaltedBy(index)
+	if !ap.p.state.torn || index < ap.p.skipper.lastVotedRecord {
 		return nil
 	}
 	return ap.hideLocked(func() error { return ap.p.skipper.passed(index) })
@@ -40,4 +47,10 @@ func (ap *applier) createBound(l *raft.Log) {
 		defer ap.p.state.mu.Unlock()
 		ap.haltLocked(l, err)
 	}
+}
+
+func (s *state) isTorn() bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.torn
 }

@@ -86,6 +86,9 @@ func TestSlowSkipFilesBlockNoReader(t *testing.T) {
 		p.applier.apply(storeRead(t, store, 1))
 		m.lost = lost
 		p.applier.apply(storeRead(t, store, 2))
+		if !lost {
+			p.applier.apply(storeRead(t, store, 3))
+		}
 		if p.skipper.voting() != lost || p.state.torn != lost {
 			t.Errorf("file lost: %t, but voting: %t, and reads rejected: %t", lost, p.skipper.voting(), p.state.torn)
 		}
@@ -94,6 +97,26 @@ func TestSlowSkipFilesBlockNoReader(t *testing.T) {
 	want := []string{"bound, reads rejected: false", "skips, reads rejected: true", "skips, reads rejected: true"}
 	if !slices.Equal(syncs, want) {
 		t.Errorf("syncs: %q, want %q", syncs, want)
+	}
+}
+
+// A leader may count a vote however late it arrives.
+func TestRequestIsHiddenWhileAVoteCanSkipIt(t *testing.T) {
+	store, skips, m := raft.NewInmemStore(), new(memoryFile), new(coldReader)
+	for _, lost := range []bool{true, false, false} { // the file is repaired before two restarts
+		p := New(m, Options{Origin: Origin{Node: 1}, Knows: levelSkip, Skips: skips, Flush: func() {}, Fatal: func(error) {}})
+		must.OK(t, p.Open(t.Context(), Stores{store, store, raft.NewInmemSnapshotStore()}, Membership{Joins: true}))
+		m.lost = false
+		p.applier.apply(storeRead(t, store, 1))
+		m.lost = lost
+		p.applier.apply(storeRead(t, store, 2))
+		p.applier.apply(storeRead(t, store, 3))
+		if !p.state.torn {
+			t.Error("reads are served, although entry 4 may be the skip record")
+		} else if _, err := p.applier.takeView(); err == nil {
+			t.Error("a snapshot includes the request")
+		}
+		must.OK(t, p.Stop())
 	}
 }
 

@@ -33,7 +33,6 @@ type term struct {
 	mu     sync.Mutex
 	number uint64    // the number of the newest term that a leader has announced
 	leader uint64    // the node that leads that term, 0 if it is not known
-	led    uint64    // the number of the last term in which this replica led
 	lost   time.Time // when the last known leader was lost
 	fails  time.Time // see failFrom
 	terms  uint64    // the number of terms for which a leader was announced
@@ -53,9 +52,9 @@ func (t *term) open(now time.Time) {
 }
 
 // lead begins a term in which this replica leads. alone is true if it is the only voter, and taken holds each node's last batch in the
-// log. lease is called before the leadership becomes visible; its argument is true if this replica has already led in the same term.
+// log. lease is called before the leadership becomes visible.
 // lead returns false if another leader has announced a later term.
-func (t *term) lead(number uint64, alone bool, taken map[uint64]originState, lease func(again bool)) bool {
+func (t *term) lead(number uint64, alone bool, taken map[uint64]originState, lease func(term uint64)) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if number < t.number {
@@ -63,8 +62,7 @@ func (t *term) lead(number uint64, alone bool, taken map[uint64]originState, lea
 	}
 	t.setLeaderLocked(number, t.self)
 	t.ours.Store(number)
-	lease(number == t.led)
-	t.led = number
+	lease(number)
 	t.inFlight, t.taken, t.inbox, t.inboxed = 0, taken, nil, 0
 	t.alone.Store(alone)
 	t.leads.Store(true)

@@ -43,7 +43,7 @@ var restrictedImports = map[string][]string{
 	"github.com/tidwall/redcon":               {"resp", "resp/wire", "server/cluster/sentinel"},
 	"github.com/tidwall/btree":                {"internal/state/trees"},
 	"github.com/tidwall/wal":                  {"storage/storagetest"},
-	"github.com/hashicorp/raft":               {"replication", "replication/mesh", "replication/raftshim", "replication/raftstore", "storage/storagetest", "bench"},
+	"github.com/hashicorp/raft":               {"replication", "replication/mesh", "replication/raftshim", "replication/raftstore", "replication/rafttest", "storage/storagetest", "bench"},
 	"github.com/KimMachineGun/automemlimit":   {"internal/machine"},
 	"github.com/klauspost/compress":           {"replication/mesh", "server/backup", "server/backup/archive", "server/backup/chain", "storage/packs"},
 	"github.com/minio/minio-go":               {"server/backup/store"},

@@ -28,6 +28,7 @@ var bugs = []struct{ name, dir, test string }{
 	{broken.EarlyEntryCommitted, "replication", "TestLeaderRestartsWithoutASentEntry"},
 	{broken.EarlyConfirmsRead, "replication", "TestWithheldResponsesConfirmNoRead"},
 	{broken.OldTermReused, "replication", "TestCopiesFromDifferentTimesNeverDiverge"},
+	{broken.UnstoredConfiguration, "replication", "TestStoresFailAndMessagesAreLate/StoreLogs_of_a_configuration"},
 	{broken.EarlyResponseCounts, "replication/mesh", "TestEarlyResponseWaitsForTheLeadersSync"},
 	{broken.EarlyInAnyTerm, "replication/raftshim", "TestEarlyAppends"},
 	{broken.BatchImportedTwice, "commands", "TestHalvesAgreeWithTheWhole"},

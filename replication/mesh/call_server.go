@@ -39,7 +39,7 @@ func (s *callServer) handle(ctx context.Context, frame []byte) error {
 	id := binary.LittleEndian.Uint64(frame[1:])
 	fn := s.mesh.handlers[frame[9]]
 	if fn == nil {
-		s.reply(frameError, id, fmt.Appendf(nil, "node %016x answers no calls of kind %d", s.mesh.options.Self().Node, frame[9]))
+		s.reply(frameError, id, []byte(unknownKind(s.mesh.options.Self().Node, Kind(frame[9]))))
 		return nil
 	}
 	wait := time.Duration(binary.LittleEndian.Uint32(frame[10:])) * time.Millisecond
@@ -70,4 +70,9 @@ func (s *callServer) reply(kind byte, id uint64, body []byte) {
 	if !s.send(head, body) {
 		_ = s.conn.Close()
 	}
+}
+
+// unknownKind is the error text for a call without a handler. Callers compare it, so it must not change.
+func unknownKind(node uint64, kind Kind) string {
+	return fmt.Sprintf("node %016x answers no calls of kind %d", node, kind)
 }

@@ -84,9 +84,11 @@
 //	        | 2 (1) id (8) body, the response
 //	        | 3 (1) id (8) text, the error of a failed handler
 //
-// The mesh defines one call kind itself, 255, for a piece of a log entry. Its response is empty:
+// The mesh defines two call kinds itself: 255 for a piece of a log entry, and 254 for TimeoutNow, which versions before 0.6.0 exchange
+// only on a lane. Their responses are empty:
 //
-//	piece   = group (4) term (8) index (8) offset (8) bytes
+//	piece       = group (4) term (8) index (8) offset (8) bytes
+//	timeout now = group (4) address, from Raft's header
 //
 // In the frames of a lane, every field after the first byte is a uvarint, except for bytes and text:
 //

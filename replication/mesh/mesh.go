@@ -131,6 +131,7 @@ func New(o Options) *Mesh {
 	m.instance = binary.LittleEndian.Uint64(instance[:])
 	m.links.Store(&map[uint64]*link{})
 	m.HandleCall(kindPiece, m.receivePiece)
+	m.HandleCall(kindTimeoutNow, m.receiveTimeoutNow)
 	return m
 }
 

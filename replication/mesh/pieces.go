@@ -18,7 +18,7 @@ import (
 // gigabytes for a 40 MB entry. That would delay heartbeats long enough for the leader to lose leadership.
 
 const (
-	// kindPiece is the only call kind that the mesh defines itself. The other kinds are numbered from 1.
+	// kindPiece is a call kind that the mesh defines itself, like kindTimeoutNow. The other kinds are numbered from 1.
 	kindPiece Kind = 255
 	// largeEntry is the size above which an entry is sent in pieces. Batches of many small requests stay below it.
 	largeEntry = 2 << 20

@@ -63,10 +63,10 @@ func (sh *Shim) refuseVote(rpc raft.RPC, shouldRefuse func(candidate) bool) bool
 	return false
 }
 
-// refusesAfterStart rejects vote requests for one election timeout after startup. This replica does not know which leader it followed
-// before the restart, and that leader may hold a lease that relies on its followers not voting.
+// refusesAfterStart rejects vote requests for one election timeout after startup or a reload. This replica may not know which leader
+// it followed before, and that leader may hold a lease that relies on its followers not voting.
 func (sh *Shim) refusesAfterStart(rpc raft.RPC) bool {
-	return time.Since(sh.openedAt) < sh.opts.ElectionTimeout && sh.refuseVote(rpc, func(c candidate) bool { return !c.isTransfer })
+	return time.Since(sh.forgotLeader) < sh.opts.ElectionTimeout && sh.refuseVote(rpc, func(c candidate) bool { return !c.isTransfer })
 }
 
 // errBehind prevents this replica from being elected. Either its log lacks entries that the others have, or Raft is mistaken about the
@@ -79,14 +79,16 @@ func (sh *Shim) mayNotCampaign() bool {
 	if !sh.replica.Opened() {
 		return true
 	}
-	_, _, hides := sh.hides()
-	return hides || !sh.replica.Electable() || sh.lacks() || sh.sidelined()
+	return sh.isStale() || !sh.replica.Electable() || sh.lacks() || sh.sidelined()
 }
 
 // RequestVote implements raft.Transport.
 func (sh *Shim) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	if sh.mayNotCampaign() {
 		return errBehind
+	}
+	if args.LeadershipTransfer && !sh.mayIgnoreLeader(args) {
+		return errLateTransfer
 	}
 	return sh.Transport.RequestVote(id, target, args, resp)
 }

@@ -46,6 +46,9 @@ func (sh *Shim) acceptCompacted(rpc raft.RPC) raft.RPC {
 		return rpc
 	}
 	end := max(a.PrevLogEntry, lastOf(rpc))
+	if a.PrevLogEntry < sh.raft.AppliedIndex() {
+		rpc.Command = sh.afterSnapshot(a)
+	}
 	if end > sh.committedIndex() || end >= sh.raft.LastIndex() {
 		return rpc
 	}
@@ -53,6 +56,31 @@ func (sh *Shim) acceptCompacted(rpc raft.RPC) raft.RPC {
 		rpc.Command = &raft.AppendEntriesRequest{RPCHeader: a.RPCHeader, Term: a.Term}
 	}
 	return rpc
+}
+
+// afterSnapshot removes the entries up to the end of the newest snapshot from an append that includes
+// that entry. Raft rejects an append whose predecessor is compacted.
+func (sh *Shim) afterSnapshot(a *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
+	newest, err := sh.newestSnapshot()
+	i := slices.IndexFunc(a.Entries, func(e *raft.Log) bool { return e.Index == newest.Index })
+	if err != nil || i < 0 {
+		return a
+	}
+	rest := *a
+	rest.PrevLogEntry, rest.PrevLogTerm, rest.Entries = newest.Index, a.Entries[i].Term, a.Entries[i+1:]
+	return &rest
+}
+
+// acceptsAppliedSnapshot acknowledges a late snapshot whose entries this replica has already applied.
+// Raft would revert the state to it, although the log after it may be compacted.
+func (sh *Shim) acceptsAppliedSnapshot(rpc raft.RPC) bool {
+	r, ok := rpc.Command.(*raft.InstallSnapshotRequest)
+	if !ok || r.Term < sh.raft.CurrentTerm() || r.LastLogIndex > sh.raft.AppliedIndex() || sh.replica.Differs() {
+		return false
+	}
+	_, err := io.Copy(io.Discard, rpc.Reader)
+	rpc.Respond(&raft.InstallSnapshotResponse{Term: r.Term, Success: true}, err)
+	return true
 }
 
 // otherHistory stops the node if a leader's message conflicts with a committed entry. It reports whether it stopped the node.

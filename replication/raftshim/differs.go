@@ -19,7 +19,7 @@ func (sh *Shim) wantsSnapshot(rpc raft.RPC) bool {
 			return true
 		}
 	case *raft.InstallSnapshotRequest:
-		if list, err := sh.opts.Snapshots.List(); err == nil && len(list) > 0 && list[0].Index >= r.LastLogIndex {
+		if own, err := sh.newestSnapshot(); err != nil || own.Index >= r.LastLogIndex {
 			_, err := io.Copy(io.Discard, rpc.Reader)
 			rpc.Respond(&raft.InstallSnapshotResponse{Term: r.Term}, err)
 			return true

@@ -1,12 +1,12 @@
-// Package raftshim is the transport that a replica gives to hashicorp/raft. It answers, rewrites or
-// delays messages where the library alone would lose acknowledged writes, serve stale reads or stop
+// Package raftshim is the transport and the stores that a replica gives to hashicorp/raft. It answers,
+// rewrites or delays messages where the library alone would lose acknowledged writes, serve stale reads or stop
 // making progress. Each rule has its own file; docs/contributing/decisions.md lists them with their
 // tests.
 //
 // A replica uses a Shim in this order:
 //
 //  1. New, and MetLeader if the replica bootstraps a new group.
-//  2. raft.NewRaft, with the Shim as its transport and Shim.LogStore as its log. If that fails, Close.
+//  2. raft.NewRaft, with the Shim as its transport and the Shim's three stores. If that fails, Close.
 //  3. Attach. From then on Replica.Opened may return true.
 //  4. Run and RunFailover, on goroutines that the caller owns, and CampaignIfSoleVoter.
 //  5. Shutdown, once.
@@ -25,6 +25,8 @@
 //     a leader's lease holds (ballot.go).
 //  6. A sidelined replica neither holds back an election nor wins one (sideline.go).
 //  7. Raft sees no response to an entry that it has not stored (early.go).
+//  8. A replica votes and leads only with the log and the configuration that it has stored (reload.go).
+//  9. A leadership transfer starts an election only in its own term (transfer.go).
 //
 // The package never decodes a log entry. Imported by replication, and by server for ErrOtherHistory.
 package raftshim

@@ -50,6 +50,24 @@ func (sh *Shim) withEarlyAppends(inner raft.AppendPipeline) raft.AppendPipeline 
 	return p
 }
 
+// storeAndSend stores entries. A leader sends them meanwhile.
+func (sh *Shim) storeAndSend(entries []*raft.Log) error {
+	began, early := time.Now(), sh.appendEarly(entries)
+	err := sh.opts.Log.StoreLogs(entries)
+	for _, stored := range early {
+		stored(err)
+	}
+	if broken.Is(broken.EarlyConfirmsRead) && len(early) > 0 {
+		for _, node := range sh.replica.Voters() {
+			sh.opts.QuorumCheck.answer(node, entries[0].Term, sh.opts.QuorumCheck.next())
+		}
+	}
+	if sh.opts.Stored != nil {
+		sh.opts.Stored(time.Since(began), sh.quorumRoundTrip())
+	}
+	return err
+}
+
 // appendEarly sends entries to the followers that were sent all earlier ones. It never blocks.
 func (sh *Shim) appendEarly(entries []*raft.Log) (stored []func(error)) {
 	// A configuration takes effect when a replica has it, so the leader must be the first.

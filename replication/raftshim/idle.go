@@ -2,11 +2,9 @@ package raftshim
 
 import (
 	"sync/atomic"
-	"time"
 
 	"github.com/hashicorp/raft"
 
-	"github.com/millrace-io/millrace/internal/broken"
 	"github.com/millrace-io/millrace/internal/syncx"
 )
 
@@ -24,45 +22,12 @@ type idleAppends struct {
 	blocked atomic.Int32
 }
 
-// watchedLog is the log store that Raft uses. It unblocks the replication goroutines when the log grows,
-// and sends entries while they are stored (early.go).
-type watchedLog struct {
-	raft.LogStore
-	shim *Shim
-}
-
-// LogStore returns the log store that Raft must use.
-func (sh *Shim) LogStore() raft.LogStore { return watchedLog{sh.opts.Log, sh} }
-
-// StoreLog implements raft.LogStore.
-func (l watchedLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
-
-// StoreLogs implements raft.LogStore.
-func (l watchedLog) StoreLogs(entries []*raft.Log) error {
-	l.shim.idle.stored.Store(entries[len(entries)-1].Index)
-	if l.shim.idle.blocked.Load() > 0 {
-		l.shim.opts.Links.Wake()
+// logGrows unblocks the replication goroutines when Raft begins to store the entries up to last.
+func (sh *Shim) logGrows(last uint64) {
+	sh.idle.stored.Store(last)
+	if sh.idle.blocked.Load() > 0 {
+		sh.opts.Links.Wake()
 	}
-	began, early := time.Now(), l.shim.appendEarly(entries)
-	err := l.LogStore.StoreLogs(entries)
-	for _, stored := range early {
-		stored(err)
-	}
-	if broken.Is(broken.EarlyConfirmsRead) && len(early) > 0 {
-		for _, node := range l.shim.replica.Voters() {
-			l.shim.opts.QuorumCheck.answer(node, entries[0].Term, l.shim.opts.QuorumCheck.next())
-		}
-	}
-	if l.shim.opts.Stored != nil {
-		l.shim.opts.Stored(time.Since(began), l.shim.quorumRoundTrip())
-	}
-	return err
-}
-
-// IsMonotonic implements raft.MonotonicLogStore.
-func (l watchedLog) IsMonotonic() bool {
-	m, ok := l.LogStore.(raft.MonotonicLogStore)
-	return ok && m.IsMonotonic()
 }
 
 // AppendEntriesPipeline implements raft.Transport.

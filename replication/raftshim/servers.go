@@ -23,7 +23,11 @@ func OnlyVoter(servers []raft.Server, node uint64) bool {
 	others := slices.ContainsFunc(servers, func(s raft.Server) bool {
 		return s.Suffrage == raft.Voter && s.ID != ServerID(node)
 	})
-	return !others && slices.ContainsFunc(servers, func(s raft.Server) bool {
-		return s.Suffrage == raft.Voter
+	return !others && hasVote(servers, node)
+}
+
+func hasVote(servers []raft.Server, node uint64) bool {
+	return slices.ContainsFunc(servers, func(s raft.Server) bool {
+		return s.Suffrage == raft.Voter && s.ID == ServerID(node)
 	})
 }

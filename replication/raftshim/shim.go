@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/millrace-io/millrace/internal/syncx"
 )
 
 // Transport is Raft's transport with the methods that a replica needs.
@@ -29,7 +31,9 @@ type Replica interface {
 	Leads(node, term uint64) bool
 	// Admit reports whether the log has space for a message. If not, it responds with an error.
 	Admit(raft.RPC) bool
-	// Differs reports whether the state has diverged, so that a snapshot must replace it.
+	// Diverged reports whether the state is wrong, and possibly its snapshots too.
+	Diverged() bool
+	// Differs reports whether the state has diverged or halted, so that a snapshot must replace it.
 	Differs() bool
 	// AwaitsSnapshot reports whether the leader has yet to take that snapshot.
 	AwaitsSnapshot() bool
@@ -38,6 +42,10 @@ type Replica interface {
 	MissingFrom(snapshot io.Reader, size int64) bool
 	// Electable reports whether the state allows this replica to campaign.
 	Electable() bool
+	// RevokeLease disables the leader's lease for the rest of a term.
+	RevokeLease(term uint64)
+	// RequestSnapshot asks a leader to take a snapshot that includes an entry. It does not block.
+	RequestSnapshot(index uint64)
 }
 
 // Options configures a shim. Only Stored and Supply are optional.
@@ -78,12 +86,16 @@ type Shim struct {
 	commits chan commitNotification // holds the newest commit notification that Run has not received
 	ended   chan struct{}           // closed when Raft accepts no more messages
 
-	committed uint64    // the commit index that the log recorded before startup
-	openedAt  time.Time // set before Raft gets the first message
+	committed uint64 // the commit index that the log recorded before startup
 	old       oldTerms
 	laterTerm atomic.Uint64 // the term that last forced this replica to step down
 	known     committedEntry
 	inTurns   atomic.Pointer[time.Time] // until when the replicas stagger their elections to replace a leader
+
+	stale         atomic.Pointer[chan struct{}] // not nil while Raft's cache is stale; closed by the reload
+	reloadDue     syncx.Signal
+	forgotLeader  time.Time     // the startup or the last reload; only Run uses it
+	transferredIn atomic.Uint64 // the term of the last accepted TimeoutNow
 
 	heartbeats heartbeats
 	idle       idleAppends
@@ -94,7 +106,7 @@ type Shim struct {
 func New(to Transport, replica Replica, o Options) *Shim {
 	terms, _ := o.Stable.(termStore)
 	sh := &Shim{
-		Transport: to, opts: o, replica: replica, terms: terms,
+		Transport: to, opts: o, replica: replica, terms: terms, reloadDue: syncx.NewSignal(),
 		rpcs: make(chan raft.RPC), commits: make(chan commitNotification, 1), ended: make(chan struct{}),
 	}
 	sh.keepCommitted()
@@ -128,14 +140,16 @@ func (sh *Shim) deliver(rpc raft.RPC) bool {
 // Run delivers the messages that admit accepts to Raft, until the partition stops. openedAt is when
 // Raft was opened.
 func (sh *Shim) Run(openedAt time.Time) {
-	sh.openedAt = openedAt
+	sh.forgotLeader = openedAt
 	var due commitNotification // withheld until the committed entry itself has been passed to Raft
 	handed := uint64(0)
 	for {
 		select {
 		case <-sh.ended:
 			return
+		case <-sh.reloadDue:
 		case rpc := <-sh.Transport.Consumer():
+			sh.reloadIfStale()
 			rpc, ok := sh.admit(rpc)
 			if !ok {
 				continue
@@ -149,6 +163,7 @@ func (sh *Shim) Run(openedAt time.Time) {
 			}
 		case due = <-sh.commits:
 		}
+		sh.reloadIfStale()
 		if due.index == 0 || max(sh.raft.LastIndex(), handed) < due.index {
 			continue
 		}
@@ -161,11 +176,11 @@ func (sh *Shim) Run(openedAt time.Time) {
 
 // admit returns the message as Raft should receive it. It returns false if the shim has handled the message itself.
 func (sh *Shim) admit(rpc raft.RPC) (raft.RPC, bool) {
-	if sh.refusesAfterStart(rpc) || sh.otherHistory(&rpc) || sh.wantsSnapshot(rpc) || sh.refusesOlderLog(rpc) || sh.refusesLacking(rpc) || !sh.complete(rpc) || !sh.replica.Admit(rpc) {
+	if sh.refusesAfterStart(rpc) || sh.refusesLateTransfer(rpc) || sh.otherHistory(&rpc) || sh.wantsSnapshot(rpc) ||
+		sh.acceptsAppliedSnapshot(rpc) || sh.refusesLacking(rpc) || !sh.complete(rpc) || !sh.replica.Admit(rpc) {
 		return rpc, false
 	}
 	sh.observe(rpc)
-	sh.cutOldTail(rpc)
 	return sh.ballot(boundCommit(sh.acceptCompacted(rpc))), true
 }
 

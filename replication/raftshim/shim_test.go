@@ -92,13 +92,12 @@ func openAmong(t *testing.T, servers []raft.Server, disk vfs.FS, transport rafts
 	conf.NoSnapshotRestoreOnStart = true
 	conf.LeaderLeaseTimeout = electionTimeout - raftshim.HurryBy
 	p.shim = raftshim.New(transport, p, o)
-	p.raft, err = raft.NewRaft(conf, new(raft.MockFSM), p.shim.LogStore(), stable, snapshots, p.shim)
+	p.raft, err = raft.NewRaft(conf, new(raft.MockFSM), p.shim.LogStore(), p.shim.StableStore(), p.shim.SnapshotStore(snapshots), p.shim)
 	must(err)
 	p.shim.Attach(p.raft)
 	p.opened.Store(true)
 	p.loops.Go(func() { p.shim.Run(time.Now()) })
 	p.loops.Go(p.shim.RunFailover)
-	stable.Started()
 	must(p.shim.CampaignIfSoleVoter())
 	return p
 }
@@ -123,6 +122,9 @@ func (*bareReplica) Admit(raft.RPC) bool               { return true }
 func (*bareReplica) Differs() bool                     { return false }
 func (*bareReplica) AwaitsSnapshot() bool              { return false }
 func (*bareReplica) MissingFrom(io.Reader, int64) bool { return false }
+func (*bareReplica) Diverged() bool                    { return false }
+func (*bareReplica) RevokeLease(uint64)                {}
+func (*bareReplica) RequestSnapshot(uint64)            {}
 func (*bareReplica) Electable() bool                   { return true }
 
 func (p *bareReplica) stop() error {

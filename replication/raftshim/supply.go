@@ -19,6 +19,8 @@ const supplyPoll = 100 * time.Millisecond
 // errNewerSnapshot makes Raft retry with the newest snapshot. The log after the snapshot that it has opened may have been compacted.
 var errNewerSnapshot = errors.New("a newer snapshot exists and will be sent instead")
 
+var errDiverged = errors.New("the state of this replica has diverged, so it sends no snapshot")
+
 // InstallSnapshot implements raft.Transport.
 func (sh *Shim) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
 	if sh.sidelined() {
@@ -31,6 +33,9 @@ func (sh *Shim) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, arg
 		case index > args.LastLogIndex:
 			return errNewerSnapshot
 		}
+	}
+	if sh.replica.Diverged() {
+		return errDiverged
 	}
 	return sh.Transport.InstallSnapshot(id, target, args, resp, data)
 }

@@ -15,16 +15,12 @@ import (
 type Log struct {
 	group     *log.Group
 	snapshots *Snapshots
-	batch     []log.Entry // entries of the current append; Raft appends from one goroutine
-	old       oldTail
+	batch     []log.Entry   // entries of the current append; Raft appends from one goroutine
 	committed func() uint64 // returns the commit index; may be nil
 }
 
 // NewLog returns the log store of the group to which these snapshots belong.
 func NewLog(s *Snapshots) *Log { return &Log{group: s.group, snapshots: s} }
-
-// IsMonotonic implements raft.MonotonicLogStore: the log must have no gaps.
-func (l *Log) IsMonotonic() bool { return true }
 
 // FirstIndex implements raft.LogStore.
 func (l *Log) FirstIndex() (uint64, error) { return l.group.FirstIndex(), nil }
@@ -41,9 +37,6 @@ func (l *Log) LastIndex() (uint64, error) {
 
 // GetLog implements raft.LogStore.
 func (l *Log) GetLog(index uint64, to *raft.Log) error {
-	if is, err := l.hidden(index, to); is {
-		return err
-	}
 	if index == 1 && l.group.FirstIndex() != 1 {
 		return raft.ErrLogNotFound // makes Raft send a snapshot to a follower that needs the whole log, even if the bytes still exist
 	}
@@ -82,15 +75,6 @@ func (l *Log) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{e
 
 // StoreLogs implements raft.LogStore. It writes the data to the disk from Raft's own slices, without a copy.
 func (l *Log) StoreLogs(entries []*raft.Log) error {
-	if last, truncating := l.old.state(); truncating && entries[0].Term == 0 {
-		l.old.set(last, false)
-		return nil // the placeholder from TruncationEntry is not stored
-	} else if last != 0 {
-		l.old.set(0, false)
-		if err := l.group.TruncateBack(entries[0].Index); err != nil {
-			return err
-		}
-	}
 	l.batch = l.batch[:0]
 	extension := l.commitExtension()
 	for _, e := range entries {
@@ -106,10 +90,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 // DeleteRange implements raft.LogStore. Raft calls it in two cases: to compact the entries that a snapshot covers, and to truncate an
 // uncommitted suffix. Such a suffix is always after every snapshot.
 func (l *Log) DeleteRange(first, last uint64) error {
-	if _, truncating := l.old.state(); truncating {
-		return nil
-	}
-	if list := l.snapshots.store.Candidates(); len(list) > 0 && (l.old.kept() || first <= list[0].Index) {
+	if list := l.snapshots.store.Candidates(); len(list) > 0 && first <= list[0].Index {
 		return l.compact(last, list[0])
 	}
 	if last < l.group.LastIndex() {
@@ -124,7 +105,6 @@ func (l *Log) compact(upto uint64, newest snapshot.Info) error {
 	if leadsUpTo(l.group, newest.Index, newest.Term) {
 		return l.group.TruncateFront(min(upto, newest.Index))
 	}
-	l.old.set(0, false)
 	return l.group.Reset(newest.Index, newest.Term)
 }
 

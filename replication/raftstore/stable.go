@@ -3,9 +3,7 @@ package raftstore
 import (
 	"bytes"
 	"fmt"
-	"runtime"
 	"sync"
-	"sync/atomic"
 
 	"github.com/millrace-io/millrace/storage/log"
 )
@@ -21,8 +19,7 @@ const (
 // The term never decreases. The vote and its term are stored in one write: Raft sets the term first and the candidate second, and a
 // crash between two writes would pair the new term with the candidate of an earlier term.
 type Stable struct {
-	group   *log.Group
-	started atomic.Bool // Raft is running, so calls come from its goroutines
+	group *log.Group
 
 	// termMu is held for writing while the state is stored, and for reading while a caller relies on the term.
 	termMu   sync.RWMutex
@@ -31,9 +28,6 @@ type Stable struct {
 
 // NewStable returns the stable store of a group.
 func NewStable(g *log.Group) *Stable { return &Stable{group: g} }
-
-// Started must be called once Raft is running. From then on, calls come from Raft's goroutines.
-func (s *Stable) Started() { s.started.Store(true) }
 
 // DuringTerm calls fn if term is the stored term, and keeps the term from advancing until fn returns. fn may store the same term
 // again. DuringTerm returns false if the stored term differs, or is about to change.
@@ -49,19 +43,13 @@ func (s *Stable) DuringTerm(term uint64, fn func()) bool {
 	return true
 }
 
-// change persists a new term or vote. If it returned an error, Raft would panic, and the node would exit with a stack trace. But the
-// log has already reported the failure to the node, which is about to stop with one clear message. So change exits Raft's goroutine
-// instead, after which Raft can neither vote nor lead.
+// change persists a new term or vote.
 func (s *Stable) change(to func(*log.State)) error {
 	s.termMu.Lock()
+	defer s.termMu.Unlock()
 	st := s.group.State()
 	to(&st)
-	err := s.group.SetState(st)
-	s.termMu.Unlock()
-	if err != nil && s.started.Load() {
-		runtime.Goexit()
-	}
-	return err
+	return s.group.SetState(st)
 }
 
 // Set implements raft.StableStore. Raft sets the vote's term immediately before.
