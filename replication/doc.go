@@ -75,7 +75,8 @@
 //     applied before this replica was ready.
 //  7. Entry timestamps never decrease.
 //  8. Raft never receives an entry for which the log has no space: a follower responds with
-//     an error, and a leader rejects the command (space.go).
+//     an error, and a leader rejects the command or membership change (space.go). If a write fails anyway, Raft uses
+//     only what is stored (raftshim/reload.go).
 //  9. A node never skips what its version does not support: at an entry with a higher level or
 //     an unknown command, the node exits and leaves the state unchanged (state.go).
 //  10. No term is used twice, whichever data directory a node starts on (raftshim/oldterms.go), and no leader overwrites entries that this

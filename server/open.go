@@ -107,7 +107,7 @@ func (n *Node) abandon(err error) error {
 func (n *Node) openDisk(ctx context.Context) (err error) {
 	c := n.live.Config()
 	n.bootstrap, err = membership.NewBootstrap(membership.BootstrapOptions{
-		Config: c, FS: n.fs, Listen: n.outside.Listen, Dial: n.outside.Dial, Logger: n.logger,
+		Config: c, FS: n.fs, Listen: n.outside.Listen, Dial: n.outside.Dial, Intercept: n.outside.Intercept, Logger: n.logger,
 	})
 	if err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -31,6 +32,8 @@ type Outside struct {
 	Table *commands.Table
 	// CompareEvery is how often replicas compare their states. Zero means once a day.
 	CompareEvery time.Duration
+	// Intercept, if not nil, wraps the stores and the transport of each replica in a cluster.
+	Intercept replication.Interceptor
 }
 
 func (o Outside) withDefaults() Outside {

@@ -9,6 +9,7 @@
 //     slow;
 //   - the disk: the strict vfs.Mem, which on power loss keeps the synced data and an arbitrary part of the rest, and can be made to
 //     fill up or fail an fsync;
+//   - in raft_faults_test.go, errors of the calls that Raft makes to its stores, and late Raft messages (package rafttest);
 //   - time: the bubble's clock, and for each node a wall clock that can jump.
 //
 // A seed determines one three-node cluster: its partition count, what the clients send (package workload), and the faults

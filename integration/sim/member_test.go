@@ -15,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/testing/inprocess"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/rafttest"
 	"github.com/millrace-io/millrace/server"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/config"
@@ -49,6 +50,9 @@ type process struct {
 	// Renames to a name with the suffix in refuses fail. spared is the number of such renames that are allowed first.
 	refuses atomic.Pointer[string]
 	spared  atomic.Int64
+
+	raftFaults rafttest.Injector
+	replicas   sync.Map // with world.intercepts, the stores of each *replication.Partition
 }
 
 var errDead = errors.New("the process is dead")
@@ -91,6 +95,7 @@ func (m *member) start() {
 func (p *process) open(ctx context.Context, c *config.Config) (*server.Node, error) {
 	return server.OpenOn(ctx, server.Outside{
 		FS: vfs.WithFaults(p.disk, p.disturb), Backups: p.backups(), Listen: p.listen, Dial: p.dial, Wall: p.m.wall, Table: p.m.table, CompareEvery: p.m.w.compareEvery,
+		Intercept: p.interceptor(),
 	}, c, p.m.w.trace.logger(fmt.Sprint(p.m.w.name, p.m.i)))
 }
 

@@ -43,6 +43,7 @@ type world struct {
 	// The nodes' snapshot-log-bytes and log-segment-bytes.
 	snapshotBytes, segmentBytes int64
 	restartsOnHalt              bool // a node restarts itself if a replica halts; otherwise that fails the test
+	intercepts                  bool // process.raftFaults takes effect
 
 	// name prefixes the addresses of a second cluster. A standalone node has no cluster-addr. tune, if not nil, adjusts each node's
 	// settings.

@@ -60,6 +60,10 @@ func searches() ([]search, error) {
 		{"chaos, four partitions", []test{{pkgDir: "integration/chaos", run: "^TestChaos$", args: "-seed=% -partitions=4 -backups -topics"}}},
 		{"chaos while partitions change", []test{{pkgDir: "integration/chaos", run: "^TestChaosWhilePartitionsChange$", args: "-seed=% -nodes=5"}}},
 		{"partitions split, merge and move", []test{{pkgDir: "integration/sim", run: "^Test.*PartitionsChange", args: "-seed=% -faults=8"}}},
+		{"failed stores and late messages", []test{
+			{pkgDir: "replication", run: "^TestStoresFailAndMessagesAreLate$", args: "-fault-seed=% -fault-seeds=4"},
+			{pkgDir: "integration/sim", run: "^TestRaftFaultsDuringMembershipChanges$", args: "-seed=%"},
+		}},
 		{"topics", []test{
 			{pkgDir: "integration/sim", run: "^TestTopic(UnderFaults|WhileShardsMove|ThroughAnUpgrade)$", args: "-seed=% -faults=8"},
 			{pkgDir: "integration/chaos", run: "^TestChaosWhilePartitionsChange$", args: "-seed=% -nodes=5 -topics"},

@@ -66,6 +66,8 @@ type Options struct {
 	Listener net.Listener
 	Dial     func(ctx context.Context, addr string) (net.Conn, error) // if nil, TCP is used
 
+	Intercept replication.Interceptor // may be nil
+
 	// Stores is the meta group's storage. CheckSpace returns an error if the log has no free space for that many bytes.
 	Stores     replication.Stores
 	CheckSpace func(bytes int64) error

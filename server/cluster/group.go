@@ -163,7 +163,7 @@ func (gs *Groups) group(number uint32) *group {
 
 // Membership returns the cluster information that is needed to open a group.
 func (c *Cluster) Membership(number uint32) replication.Membership {
-	m := replication.Membership{Transport: c.mesh.Transport(number), Joins: c.peers != nil || c.ready.Load()}
+	m := replication.Membership{Transport: c.mesh.Transport(number), Joins: c.peers != nil || c.ready.Load(), Intercept: c.o.Intercept}
 	if p, there := c.Meta.State().Partition(number - 1); there && c.ready.Load() {
 		m.Founders = p.Founders
 	}

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/config"
@@ -29,6 +30,8 @@ type BootstrapOptions struct {
 	Listen func(addr string) (net.Listener, error) // if nil, TCP is used
 	Dial   func(ctx context.Context, addr string) (net.Conn, error)
 	Logger *slog.Logger
+
+	Intercept replication.Interceptor // may be nil
 }
 
 // Bootstrap holds the node's cluster listener and TLS configuration, and discovers the cluster to join.

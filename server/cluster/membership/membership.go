@@ -124,7 +124,7 @@ func Open(o Options) (*Membership, error) {
 		Addr: c.ClusterAddress(e.Listener.Addr().String()), Join: c.JoinAddrs(), Joins: c.Join != "", Founds: e.Founds, Founders: e.Founders,
 		FS: dir.FS(), Dir: dir.Dir(),
 		Secret: c.ClusterSecret, AlternateSecret: c.ClusterSecretAlternate, TLS: e.TLS, NoAuthentication: c.ClusterSecret == "" && e.TLS == nil,
-		Listener: e.Listener, Dial: e.o.Dial, ElectionTimeout: c.ElectionTimeout, Wall: o.Wall,
+		Listener: e.Listener, Dial: e.o.Dial, Intercept: e.o.Intercept, ElectionTimeout: c.ElectionTimeout, Wall: o.Wall,
 		Stores:     replication.Stores{Log: raftstore.NewLog(m.snapshots), Stable: raftstore.NewStable(m.group), Snapshots: m.snapshots},
 		CheckSpace: o.Disk.Refuse, LowOnDisk: o.Disk.Low, CopySpace: o.Disk.CopySpace,
 		Disk: o.Disk.Log, FileStall: o.FileStall, Host: clusterHost{m}, Fatal: m.fatal, Logger: o.Logger,
