@@ -132,6 +132,21 @@ func TestRestartIsRejectedBesideAnIdleStalledDisk(t *testing.T) {
 	})
 }
 
+// No node has noticed the cut yet. On an overloaded machine, that can take any time.
+func TestRestartAndRemovalNeedLinksThatRespond(t *testing.T) {
+	for _, operation := range []string{"RESTART", "REMOVE"} {
+		simulateWith(t, 1, func(w *world) []string {
+			defer w.end()
+			w.compareEvery = time.Hour
+			return steps(w.form, sleep(5*time.Second), func() error {
+				self := w.ids(0)[0]
+				w.network.Cut(w.members[1].bus, w.members[2].bus)
+				return w.adminFails("the link between", operation, self)()
+			})
+		})
+	}
+}
+
 func TestStallOutsideTheLogIsDetected(t *testing.T) {
 	simulateWith(t, 1, func(w *world) []string {
 		defer w.end()

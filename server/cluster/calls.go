@@ -22,6 +22,8 @@ var (
 	exchangeReports = rpc.Method[fitness.Report, fitness.Report]{Name: "cluster.ExchangeReports"}
 	// checkDisk returns when the called node has written to its log.
 	checkDisk = rpc.Method[rpc.None, rpc.None]{Name: "cluster.CheckDisk"}
+	// checkLinks, if its request is true, makes the called node call all others. It returns those that respond.
+	checkLinks = rpc.Method[bool, []uint64]{Name: "cluster.CheckLinks"}
 	// endProbation makes the called node forget the past faults of a node.
 	endProbation = rpc.Method[uint64, rpc.None]{Name: "cluster.EndProbation", Timeout: statusWithin}
 )

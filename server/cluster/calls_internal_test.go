@@ -28,6 +28,7 @@ func TestCallsKeepTheirWireFormat(t *testing.T) {
 	}
 	rpctest.Golden(t, exchangeReports, report, report)
 	rpctest.Golden(t, checkDisk, rpc.None{}, rpc.None{})
+	rpctest.Golden(t, checkLinks, true, []uint64{1, 2})
 	rpctest.Golden(t, endProbation, 2, rpc.None{})
 	progress := []Progress{{
 		Group: 1, Last: 9, Applied: 8, Leader: 2, Term: 3, Level: 3, Members: []replication.Member{{Node: 2, Voter: true}},

@@ -42,6 +42,7 @@ func newMonitor(c *Cluster) *Monitor {
 	m.current.Store(new(verdict))
 	exchangeReports.Handle(c.RPC, m.reports.answer)
 	checkDisk.Handle(c.RPC, m.answerCheck)
+	checkLinks.Handle(c.RPC, m.answerLinkCheck)
 	endProbation.Handle(c.RPC, func(_ context.Context, _ mesh.Identity, node uint64) (rpc.None, error) {
 		m.assess(node)
 		c.Links.update(node, func(l *link) { l.requested = time.Now() })
@@ -57,26 +58,6 @@ func (m *Monitor) Assessment() fitness.Assessment { return m.current.Load().Asse
 // sidelined because of its disk. This node itself always works.
 func (m *Monitor) Works(node uint64) bool {
 	return m.c.Links.get(node).up && !slices.Contains(m.current.Load().unusable, node)
-}
-
-// CheckDisks makes all nodes write, because an idle node does not notice that its disk hangs. It returns
-// when they have, or the assessment has had time to show a stall.
-func (m *Monitor) CheckDisks(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, fitness.StallAfter(m.c.o.ElectionTimeout)+time.Second)
-	defer cancel()
-	checkDisk.All(ctx, m.c.RPC, m.c.Links.UpNodes(), rpc.None{})
-}
-
-func (m *Monitor) answerCheck(ctx context.Context, _ mesh.Identity, _ rpc.None) (rpc.None, error) {
-	before, _, _ := m.c.o.Disk.Latency()
-	return rpc.None{}, syncx.Until(ctx, busyPace/10, func() bool {
-		writes, _, _ := m.c.o.Disk.Latency()
-		if own := m.Assessment().Nodes[m.c.o.Node]; writes > before || own.Full || own.Disk == fitness.Stalled {
-			return true
-		}
-		m.check.Notify()
-		return false
-	})
 }
 
 func (m *Monitor) run(ctx context.Context) {

@@ -80,9 +80,7 @@ func (ad *Admin) runAsync(within time.Duration, run func(context.Context) error,
 // clients after that.
 func (ad *Admin) Remove(node commands.NodeID, done func(error)) {
 	ad.runAsync(removeWithin, func(ctx context.Context) error {
-		ad.m.Cluster.Monitor.CheckDisks(ctx)
-		ad.m.Observer.awaitLinks(ctx)
-		if why := ad.freshReport(ctx).Without(node.String()).Remove; why != "" {
+		if why := ad.testedReport(ctx).Without(node.String()).Remove; why != "" {
 			return errors.New("ERR node not removed: " + why)
 		}
 		if err := ad.m.resharder.CheckRemoval(ctx, uint64(node)); err != nil {
@@ -98,6 +96,20 @@ func (ad *Admin) Remove(node commands.NodeID, done func(error)) {
 // Keep implements commands.Cluster.
 func (ad *Admin) Keep(node commands.NodeID, done func(error)) {
 	ad.runAsync(removeWithin, func(ctx context.Context) error { return ad.m.Cluster.Meta.CancelRemoval(ctx, uint64(node)) }, done)
+}
+
+// testedReport is like freshReport, but a node or link counts toward a quorum only if it has just passed a test.
+func (ad *Admin) testedReport(ctx context.Context) *overview.Report {
+	disks := ad.m.Cluster.Monitor.CheckDisks(ctx)
+	ad.m.Observer.awaitLinks(ctx)
+	r := ad.freshReport(ctx)
+	for _, node := range disks {
+		r.DoubtNode(commands.NodeID(node).String())
+	}
+	for _, p := range ad.m.Cluster.Monitor.CheckLinks(ctx) {
+		r.DoubtLink(commands.NodeID(p.A).String(), commands.NodeID(p.B).String())
+	}
+	return r
 }
 
 // freshReport polls all nodes, and returns a report on the nodes and the leaders.

@@ -5,16 +5,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/server/cluster/rpc"
 )
 
+// restartWithin allows for the tests of disks and links.
+const restartWithin = 20 * time.Second
+
 // Restart restarts a node of the cluster, or this node if node is 0. It refuses if writes would be unavailable meanwhile.
 func (ad *Admin) Restart(node commands.NodeID, done func(error)) {
-	ad.runAsync(transferWithin, func(ctx context.Context) error {
-		ad.m.Cluster.Monitor.CheckDisks(ctx)
-		ad.m.Observer.awaitLinks(ctx)
+	ad.runAsync(restartWithin, func(ctx context.Context) error {
 		if why := ad.restartObstacle(ctx, node); why != "" {
 			return errors.New("ERR restart rejected because writes would be unavailable: " + why)
 		}
@@ -30,12 +32,12 @@ func (ad *Admin) Restart(node commands.NodeID, done func(error)) {
 
 // RestartObstacle returns why writes would be unavailable while this node is down, or "" if they would not.
 func (ad *Admin) RestartObstacle() string {
-	ctx, cancel := context.WithTimeout(ad.m.runCtx, OverviewWithin)
+	ctx, cancel := context.WithTimeout(ad.m.runCtx, restartWithin)
 	defer cancel()
 	return ad.restartObstacle(ctx, 0)
 }
 
 // restartObstacle is RestartObstacle for any node. 0 means this node.
 func (ad *Admin) restartObstacle(ctx context.Context, node commands.NodeID) string {
-	return ad.freshReport(ctx).Without(cmp.Or(node, ad.m.Observer.Topology().Self).String()).Restart
+	return ad.testedReport(ctx).Without(cmp.Or(node, ad.m.Observer.Topology().Self).String()).Restart
 }

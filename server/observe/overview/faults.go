@@ -34,6 +34,26 @@ func (r *Report) SetFaults(f stats.Faults) {
 	}
 }
 
+// unresponsive is the condition of a link that has failed a test, but is not known to be broken.
+const unresponsive fitness.Condition = "not responding"
+
+// DoubtLink keeps a link from counting toward a quorum in Without.
+func (r *Report) DoubtLink(a, b string) {
+	known := slices.ContainsFunc(r.LinkFaults, func(l LinkFault) bool {
+		return l.Condition != fitness.Slow && (l.From == a && l.To == b || l.From == b && l.To == a)
+	})
+	if !known {
+		r.LinkFaults = append(r.LinkFaults, LinkFault{From: a, To: b, Condition: unresponsive})
+	}
+}
+
+// DoubtNode keeps a node from counting toward a quorum in Without.
+func (r *Report) DoubtNode(id string) {
+	if n := r.node(id); n != nil {
+		n.doubted = true
+	}
+}
+
 func (n *Node) stalled() bool { return n.DiskFault.Condition == fitness.Stalled }
 
 // HasBrokenLink reports whether a node is running, but is cut off from another one. Its state is

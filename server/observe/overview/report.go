@@ -82,6 +82,8 @@ type Node struct {
 	CrossSlot CrossSlotError `json:"cross_slot,omitzero"`
 	// Import is a redacted view of the import from Redis that reports its progress to this node, or nil if there is none.
 	Import *Import `json:"move,omitempty"`
+
+	doubted bool // see DoubtNode
 }
 
 // ColdEntries describes the stream entries that a node keeps only on disk.

@@ -63,6 +63,18 @@ func (r *Report) hasQuorum(g *Leader, voters, remaining []string) (ok bool, prob
 		}
 	}
 	ok, links := r.commits(voters, usable, fitness.Broken, fitness.Flapping)
+	if !ok {
+		return false, append(problems, links...) // known faults explain more than failed tests
+	}
+	var tested []string
+	for _, id := range usable {
+		if r.node(id).doubted {
+			problems = append(problems, problem{r.Addr(id), "has not completed a test write", "wait for it"})
+		} else {
+			tested = append(tested, id)
+		}
+	}
+	ok, links = r.commits(voters, tested, fitness.Broken, fitness.Flapping, unresponsive)
 	return ok, append(problems, links...)
 }
 

@@ -1,0 +1,79 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/syncx"
+	"github.com/millrace-io/millrace/replication/mesh"
+	"github.com/millrace-io/millrace/server/cluster/fitness"
+	"github.com/millrace-io/millrace/server/cluster/rpc"
+)
+
+// The assessment reports a fault only when it is certain, which takes longer on an overloaded machine.
+// An operation that needs the other nodes therefore tests their disks and links itself.
+
+// pingWithin is how long a node has to respond in CheckLinks.
+const pingWithin = 2 * time.Second
+
+// CheckLinks makes all nodes call each other. It returns the links that this has not shown to work.
+func (m *Monitor) CheckLinks(ctx context.Context) (unconfirmed []fitness.Pair) {
+	ctx, cancel := context.WithTimeout(ctx, 2*pingWithin)
+	defer cancel()
+	results := map[uint64]rpc.Result[[]uint64]{}
+	for _, r := range checkLinks.All(ctx, m.c.RPC, m.c.Links.UpNodes(), true) {
+		results[r.Node] = r
+	}
+	reaches := func(from, to uint64) bool { return slices.Contains(results[from].Value, to) }
+	fails := func(from, to uint64) bool { return results[from].Value != nil && !reaches(from, to) }
+	isOld := func(node uint64) bool { return errors.Is(results[node].Err, rpc.ErrUnknownMethod) }
+	for p, l := range m.Assessment().Links {
+		tested := reaches(p.A, p.B) || reaches(p.B, p.A) || isOld(p.A) && isOld(p.B)
+		if !tested || !l.Up() || fails(p.A, p.B) || fails(p.B, p.A) {
+			unconfirmed = append(unconfirmed, p)
+		}
+	}
+	return unconfirmed
+}
+
+func (m *Monitor) answerLinkCheck(ctx context.Context, _ mesh.Identity, callOthers bool) ([]uint64, error) {
+	reached := []uint64{}
+	if !callOthers {
+		return reached, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, pingWithin)
+	defer cancel()
+	for _, r := range checkLinks.All(ctx, m.c.RPC, m.c.Links.UpNodes(), false) {
+		if r.Err == nil || errors.Is(r.Err, rpc.ErrUnknownMethod) {
+			reached = append(reached, r.Node)
+		}
+	}
+	return reached, nil
+}
+
+// CheckDisks makes all nodes write, because an idle node does not notice that its disk hangs. It returns
+// when they have, or the assessment has had time to show a stall, with the nodes that have not written.
+func (m *Monitor) CheckDisks(ctx context.Context) (unconfirmed []uint64) {
+	ctx, cancel := context.WithTimeout(ctx, fitness.StallAfter(m.c.o.ElectionTimeout)+time.Second)
+	defer cancel()
+	for _, r := range checkDisk.All(ctx, m.c.RPC, m.c.Links.UpNodes(), rpc.None{}) {
+		if r.Err != nil && !errors.Is(r.Err, rpc.ErrUnknownMethod) {
+			unconfirmed = append(unconfirmed, r.Node)
+		}
+	}
+	return unconfirmed
+}
+
+func (m *Monitor) answerCheck(ctx context.Context, _ mesh.Identity, _ rpc.None) (rpc.None, error) {
+	before, _, _ := m.c.o.Disk.Latency()
+	return rpc.None{}, syncx.Until(ctx, busyPace/10, func() bool {
+		writes, _, _ := m.c.o.Disk.Latency()
+		if own := m.Assessment().Nodes[m.c.o.Node]; writes > before || own.Full || own.Disk == fitness.Stalled {
+			return true
+		}
+		m.check.Notify()
+		return false
+	})
+}
