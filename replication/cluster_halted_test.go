@@ -124,3 +124,12 @@ func TestRepairedReplicaThatVotedToSkipServesAgain(t *testing.T) {
 		m.submit(replication.Read, "LEN", "l").want(t, ":0\r\n")
 	})
 }
+
+func TestReadOnAHaltedReplicaTimesOut(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		g := newDiskGroup(t, 3)
+		g.dropKinds("N")
+		g.halt(g.find(3))
+		g.find(3).submit(replication.Read, "LEN", "l").want(t, string(replication.ReplyTimedOut(true)))
+	})
+}

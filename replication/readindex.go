@@ -255,11 +255,11 @@ func (ri *readIndexer) answerRound(reqs []*Request) (back []*Request) {
 	return back
 }
 
-// overdue removes and returns the reads that arrived before the given time and still have no response from a leader.
+// overdue removes and returns the reads that arrived before the given time and still wait for a leader or for its entries.
 func (ri *readIndexer) overdue(before time.Time) (reqs []*Request) {
 	ri.mu.Lock()
 	defer ri.mu.Unlock()
-	for _, r := range []*round{ri.asking, &ri.waiting} {
+	for _, r := range slices.Concat(ri.due, []*round{ri.asking, &ri.waiting}) {
 		if r != nil && r.arrived.Before(before) {
 			reqs = append(reqs, r.reqs...)
 			r.reqs = nil

@@ -21,6 +21,7 @@ import (
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -279,6 +280,42 @@ func TestPeerWhoseColdReadsHangIsAskedOnce(t *testing.T) {
 	}
 	if total := peer.hung.Load(); asked == 0 || total != asked {
 		t.Errorf("%d reads hang on the peer after the first stream, and %d after all", asked, total)
+	}
+}
+
+func TestCommandsFailIfColdReadsHangOnEveryReplica(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "waits for ten seconds")
+	t.Parallel()
+	a, b, c := faultyCluster(t, func(c *config.Config) { c.Routing = config.Default().Routing })
+	a.hangColdReads(t)
+	for _, n := range []*faultyNode{b, c} {
+		n.shows(t, "XLEN s", "200")
+		n.shows(t, "SAVE", "OK")
+		t.Cleanup(func() { close(n.released) })
+		n.badPacks.Store(true)
+	}
+	var clients sync.WaitGroup
+	for n, read := range map[*faultyNode]string{a: "XRANGE s 1 1", b: "XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >"} {
+		clients.Go(func() {
+			if got := n.ask(t, read); !strings.Contains(got, "the disk read timed out") {
+				t.Errorf("%s: %.100s", read, got)
+			}
+		})
+	}
+	clients.Wait()
+	c.badPacks.Store(false)
+	a.shows(t, "XREADGROUP GROUP g c COUNT 1 STREAMS s >", "1-1")
+}
+
+// The script is already in the log, so the node restarts to discard it, as if the pack were lost.
+func TestScriptWhoseColdReadHangsDoesNotBlockTheNode(t *testing.T) {
+	suite.Heavy(t, suite.Gate, "waits for ten seconds")
+	t.Parallel()
+	n := startFaulty(t, func(c *config.Config) { c.EnableDebugCommand = config.DebugYes })
+	n.hangColdReads(t)
+	must.OK(t, dial(t, n.process).send("EVAL redis.call('set','k',1)return#redis.call('xrange','s',1,1) 0"))
+	if err := n.wait(t); !errors.Is(err, replication.ErrStartAgain) || errors.Is(err, ErrDiskStalled) {
+		t.Error(err)
 	}
 }
 

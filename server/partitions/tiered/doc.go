@@ -13,6 +13,6 @@
 //  4. Bytes from another node are used only if they match the hash in the state.
 //
 // Imported by server/partitions/disk, server/partitions, server/backup/online and server/backup/offline. Its goroutines are started by Store.Run, Store.Repair
-// and Packer.Run, whose callers wait for them. Without them a Store reads and copies packs, but writes no new ones. In a cluster,
-// each read from disk has a goroutine too, which is left behind if the read hangs (hedge.go).
+// and Packer.Run, whose callers wait for them. Without them a Store reads and copies packs, but writes no new ones. Each
+// read from disk has a goroutine too, which is left behind if the read hangs (hedge.go).
 package tiered

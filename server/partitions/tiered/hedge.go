@@ -2,61 +2,100 @@ package tiered
 
 import (
 	"context"
+	"errors"
+	"sync"
 	"time"
 
-	"github.com/millrace-io/millrace/internal/syncx"
+	"github.com/millrace-io/millrace/storage/packs"
 )
 
-// hedgeAfter is how long a cluster node waits for its disk before it also requests a pack from the
-// other nodes. A read that hangs would otherwise block the replica that applies it, and all its clients.
-const hedgeAfter = 2 * time.Second
+// A read that hangs would block the replica that applies it, and all its clients. So the node also
+// asks one other node after another, and finally treats the pack as unreadable. It is not marked as
+// damaged, because the disk may recover.
+const (
+	hedgeAfter = 2 * time.Second
+	// maxHedges is the timeout of a read, in intervals of hedgeAfter. A pause of the process counts as one.
+	maxHedges = 5
+	// maxOverdue limits the reads that hang, because each occupies a thread.
+	maxOverdue = 64
+)
 
-// readHedged is like readItems, but uses another node's copy if the local read is overdue. While any
-// read is overdue it tries the other nodes first, because each read that hangs occupies a thread.
+var errReadTimeout = errors.New("the disk read timed out, and no other copy is available: check the node's volume, and retry")
+
+// readHedged is like readItems, but does not wait indefinitely for the disk. While any read is
+// overdue, it tries another copy first.
 func (l location) readHedged(items []*item) {
-	if l.store.others == nil {
-		l.readItems(items)
-		return
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	local, fetched := make(chan []*item, 1), make(chan *packs.Copy)
+	startLocal := sync.OnceFunc(func() { go l.readCopies(items, local) })
+	if l.store.overdue.Load() == 0 {
+		startLocal()
+	} else {
+		go l.hedge(ctx, 0, fetched)
 	}
-	if l.store.overdue.Load() > 0 && l.fetchItems(context.Background(), items) {
-		return
-	}
-	// A system call cannot be canceled, so the read may outlive this call, and needs its own items.
-	local := make([]*item, len(items))
-	for i, it := range items {
-		local[i] = &item{half: it.half, pack: it.pack}
-	}
-	reading, done := context.WithCancel(context.Background())
-	go func() {
-		defer done()
-		l.readItems(local)
-	}()
-	if syncx.Sleep(reading, hedgeAfter) && l.hedge(reading, items) {
-		return
-	}
-	for i, it := range items {
-		it.opened, it.err = local[i].opened, local[i].err
-	}
-}
-
-// hedge fetches the items of an overdue read. It returns false if that read ends first.
-func (l location) hedge(reading context.Context, items []*item) bool {
-	l.store.overdue.Add(1)
-	context.AfterFunc(reading, func() { l.store.overdue.Add(-1) })
-	for !l.fetchItems(reading, items) {
-		if !syncx.Sleep(reading, hedgeAfter) {
-			return false
+	timer := time.NewTimer(hedgeAfter)
+	defer timer.Stop()
+	for hedges := 0; hedges < maxHedges || l.store.replacing.Load() > 0; startLocal() {
+		select {
+		case read := <-local:
+			for i, it := range items {
+				it.opened, it.err = read[i].opened, read[i].err
+			}
+			return
+		case c := <-fetched:
+			if c != nil && openAll(items, *c) {
+				return
+			}
+		case <-timer.C:
+			timer.Reset(hedgeAfter)
+			if hedges < maxHedges-1 {
+				go l.hedge(ctx, hedges, fetched)
+			}
+			hedges++
 		}
 	}
-	return true
+	for _, it := range items {
+		it.err = errReadTimeout
+	}
 }
 
-// fetchItems loads items from another node or the archive, and reports whether it could.
-func (l location) fetchItems(ctx context.Context, items []*item) bool {
-	c, err := l.store.fetch(ctx, l.record.Key(), 0)
-	if err != nil {
-		return false
+// readCopies reads into copies of the items, because a system call cannot be canceled, and may outlive
+// its caller. It sends nothing if too many reads hang.
+func (l location) readCopies(items []*item, result chan<- []*item) {
+	if l.store.overdue.Load() >= maxOverdue {
+		return
 	}
+	copies := make([]*item, len(items))
+	for i, it := range items {
+		copies[i] = &item{half: it.half, pack: it.pack}
+	}
+	overdue := time.AfterFunc(hedgeAfter, func() { l.store.overdue.Add(1) })
+	l.readItems(copies)
+	if !overdue.Stop() {
+		l.store.overdue.Add(-1)
+	}
+	result <- copies
+}
+
+// hedge sends another copy of the pack, or nil. Each attempt begins with a different node, whose reads may hang too.
+func (l location) hedge(ctx context.Context, attempt int, result chan<- *packs.Copy) {
+	first := uint64(0)
+	if nodes := l.store.sources(0); len(nodes) > 0 {
+		first = nodes[attempt%len(nodes)]
+	}
+	var found *packs.Copy
+	if c, err := l.store.fetch(ctx, l.record.Key(), first); err == nil {
+		found = &c
+	}
+	select {
+	case result <- found:
+	case <-ctx.Done():
+	}
+}
+
+// openAll loads items from a copy of their pack, and reports whether it could.
+func openAll(items []*item, c packs.Copy) bool {
 	whole, err := halfOf(c, items[0].is)
 	if err != nil {
 		return false

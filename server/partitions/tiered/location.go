@@ -129,6 +129,8 @@ func (l location) read(half streams.Half) ([]byte, error) {
 		l.store.noteLost(l.record) // the damage may have grown
 		return nil, err
 	}
+	l.store.replacing.Add(1)
+	defer l.store.replacing.Add(-1)
 	c, failed := l.store.fetch(context.Background(), l.record.Key(), 0)
 	if failed != nil {
 		l.store.noteLost(l.record)

@@ -43,6 +43,7 @@ type Store struct {
 	swept    syncx.Signal // notified when files may have become sparse
 
 	overdue    atomic.Int64  // the unfinished local reads that are older than hedgeAfter
+	replacing  atomic.Int32  // failed reads that are fetching another copy, which has its own timeouts
 	lastSource atomic.Uint64 // the node that sent the last fetched pack
 	serving    chan struct{} // has a token for each disk read for another node; further ones wait
 
