@@ -198,16 +198,9 @@ func (s *scripts) compile(hash, text string) (*compiled, error) {
 	if c := s.compiled[hash]; c != nil {
 		return c, nil
 	}
-	if len(text) > maxSource {
-		return nil, errors.New("ERR Error compiling script (new function): a script may have 4 MB")
-	}
-	c := &compiled{hash: hash}
-	body, err := c.parseShebang(text)
+	c, err := s.table.scripts.get(text, compileSource)
 	if err != nil {
 		return nil, err
-	}
-	if c.chunk, err = lua.Compile(body, "user_script"); err != nil {
-		return nil, errors.New("ERR Error compiling script (new function): " + err.Error())
 	}
 	if len(s.compiled) >= maxCompiled {
 		s.compiled = nil
@@ -216,5 +209,20 @@ func (s *scripts) compile(hash, text string) (*compiled, error) {
 		s.compiled = map[string]*compiled{}
 	}
 	s.compiled[hash] = c
+	return c, nil
+}
+
+func compileSource(text string) (*compiled, error) {
+	if len(text) > maxSource {
+		return nil, errors.New("ERR Error compiling script (new function): a script may have 4 MB")
+	}
+	c := &compiled{hash: hashOf(text)}
+	body, err := c.parseShebang(text)
+	if err != nil {
+		return nil, err
+	}
+	if c.chunk, err = lua.Compile(body, "user_script"); err != nil {
+		return nil, errors.New("ERR Error compiling script (new function): " + err.Error())
+	}
 	return c, nil
 }

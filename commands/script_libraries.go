@@ -80,7 +80,7 @@ func (s *scripts) loadLocked(source string) (*library, error) {
 	if l := s.loaded[source]; l != nil {
 		return l, nil
 	}
-	l, err := loadLibrary(source)
+	l, err := s.table.libraries.get(source, loadLibrary)
 	if err != nil || s.libraries == nil {
 		return l, err
 	}

@@ -145,3 +145,24 @@ func TestScriptsWriteToTheLog(t *testing.T) {
 		t.Errorf("%d lines, %d bytes", strings.Count(got, "\n"), len(got))
 	}
 }
+
+func TestPartitionsOfANodeCompileEachSourceOnce(t *testing.T) {
+	const statements = 5000
+	body := strings.Repeat("redis.call('get', 'k')\n", statements)
+	for _, load := range [][]string{
+		{"SCRIPT", "LOAD", body},
+		{"FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() " + body + " end)"},
+	} {
+		a := newApplier()
+		allocations := testing.AllocsPerRun(3, func() { // after a first run that does not count
+			a.machine = commands.NewMachine(a.table, 16, slog.New(slog.DiscardHandler))
+			a.machine.AtLevel(a.level)
+			if reply := a.do(load...); commands.IsError([]byte(reply)) {
+				t.Fatal(reply)
+			}
+		})
+		if allocations > statements {
+			t.Errorf("%s: a further partition makes %v allocations", load[0], allocations)
+		}
+	}
+}

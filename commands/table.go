@@ -14,12 +14,16 @@ type Table struct {
 	internals []internal
 	level     uint32 // the highest feature level that a binary with this table supports
 	numbers   int    // number of commands and subcommands registered so far
+
+	scripts   *sharedCode[compiled]
+	libraries *sharedCode[library]
 }
 
 // NewTableOf returns a table that takes ownership of the given commands. It is for tests and for
 // control.NewTable, which returns the table of all commands.
 func NewTableOf(list []*Command) *Table {
 	t := &Table{list: list, internals: internals(), level: NewestLevel()}
+	t.scripts, t.libraries = new(sharedCode[compiled]), new(sharedCode[library])
 	t.raiseLevelFor(list)
 	for _, c := range t.list {
 		b := &t.buckets[bucketOf([]byte(c.Name))]
