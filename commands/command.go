@@ -206,6 +206,8 @@ type Command struct {
 	// not compute deterministically. It runs once, on the node that received the command, and never for a script. now is that node's
 	// clock in Unix ms. Check must accept the result.
 	Prepare func(args [][]byte, now int64) ([][]byte, error)
+	// Repeated, if non-nil, returns the Repetition that would explain a reply, or nil.
+	Repeated func(args [][]byte, reply []byte) *Repetition
 	// FormerCheck keeps replicated scripts deterministic across versions. If the script c must behave as in an older version that
 	// rejected these arguments, FormerCheck returns that version's error. It runs before Check. It is nil if no version rejected
 	// arguments that the current version accepts.

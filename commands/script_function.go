@@ -43,7 +43,7 @@ var functionDelete = Command{
 	Arguments: []Argument{{Name: "library-name", Type: "string"}},
 	Arity:     3, Flags: Write | NoScript, Categories: CatWrite | scriptCategories,
 	Tips:  []string{"request_policy:all_shards", "response_policy:all_succeeded"},
-	Level: 2, Class: Log, Spread: &Spread{merge: spreadOK.merge, partly: errDeletedPartly, alreadyDone: errNoLibrary},
+	Level: 2, Class: Log, Spread: &Spread{merge: spreadOK.merge, partly: errDeletedPartly, alreadyDone: errNoLibrary}, Repeated: repeatedDelete,
 	Quiet: func(c *Call) bool { return !librarySources(c).Has(string(c.Args[2])) },
 	Run: func(c *Call) error {
 		name := string(c.Args[2])
@@ -223,7 +223,7 @@ var functionLoad = Command{
 	},
 	Arity: -3, Flags: Write | DenyOOM | NoScript, Categories: CatWrite | scriptCategories,
 	Tips:  []string{"request_policy:all_shards", "response_policy:all_succeeded"},
-	Level: 2, Class: Log, Spread: spreadLoad,
+	Level: 2, Class: Log, Spread: spreadLoad, Repeated: repeatedLoad,
 	Quiet: func(c *Call) bool {
 		_, err := newLibrary(c)
 		return err != nil
@@ -293,7 +293,7 @@ var functionRestore = Command{
 	}}},
 	Arity: -3, Flags: Write | DenyOOM | NoScript, Categories: CatWrite | scriptCategories,
 	Tips:  []string{"request_policy:all_shards", "response_policy:all_succeeded"},
-	Level: 2, Class: Log, Spread: spreadLoad,
+	Level: 2, Class: Log, Spread: spreadLoad, Repeated: repeatedRestore,
 	Forms: []Form{{Name: "FUNCTION RESTORE of a Redis 8.10 payload", Level: 4, Is: func(args [][]byte) bool {
 		return len(args) > 2 && rdb.NeedsVersion15(args[2])
 	}}},

@@ -45,6 +45,9 @@ func (s *Session) route(sl *slot) {
 		sl.tracker = s.tracker
 		r.Client, r.Tracks = sl, s.track.tracks(cmd, s.track.caching)
 	}
+	if cmd.Repeated != nil && s.followsRedirects() {
+		r.To, r.Holds = repeatedReply{sl}, true
+	}
 	if err := s.server.router.Route(r); err != nil {
 		s.refuseRoute(sl, err)
 		return
