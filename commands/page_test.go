@@ -184,7 +184,8 @@ This section applies only with more than one [partition](../run/partitions.md). 
 | BLPOP, BRPOP, BLMPOP, BZPOPMIN, BZPOPMAX, BZMPOP | Supported. The elements come from one partition |
 | WATCH, transactions, all other multi-key commands | Fail with ` + "`-CROSSSLOT`" + `, as do transactions with a command that covers all partitions |
 
-Commands that flush, swap or change functions first check that every partition accepts writes. If a partition fails during such a command,
+Commands that flush, swap or change functions run one at a time, in the same order in all partitions, and first check that every partition accepts writes.
+One that waits 10 seconds for its turn fails with TRYAGAIN. If a partition fails during such a command,
 or during DEL or UNLINK, and others may have changed, the reply is UNCERTAIN.
 
 Give related keys the same hash tag, or use an [unsharded database](../run/unsharded.md). Otherwise they share a partition only by chance.

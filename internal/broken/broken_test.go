@@ -38,6 +38,7 @@ var bugs = []struct{ name, dir, test string }{
 	{broken.WindowEndsEarly, "commands", "TestTranscripts/xq_rules.txt"},
 	{broken.HeldRequestsOvertake, "server/routing", "TestRequestsKeepTheirOrderWhenSlotsMove"},
 	{broken.SkipLogSync, "integration/sim", "TestPowerLossLosesNothing"},
+	{broken.UnorderedBroadcasts, "integration/sim", "TestBroadcastsRunInTheSameOrderInAllPartitions/cluster"},
 	{broken.ForwardedRunsTwice, "integration/sim", "TestForwardedWritesRunOnce"},
 	{broken.EmptyPlaceGivesLease, "integration/sim", "TestEmptyArchiveLocationGivesNoLease"},
 	{broken.TakeoverDoesNotWait, "integration/sim", "TestTakeoverWaitsForTheLease"},

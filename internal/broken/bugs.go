@@ -43,6 +43,7 @@ const (
 
 	// server/routing
 	HeldRequestsOvertake = "held-requests-overtake"
+	UnorderedBroadcasts  = "unordered-broadcasts"
 
 	// storage/log
 	SkipLogSync  = "skip-log-sync"

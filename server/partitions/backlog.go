@@ -2,11 +2,13 @@ package partitions
 
 import (
 	"sync/atomic"
+	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/routing"
+	"github.com/millrace-io/millrace/server/routing/broadcastlock"
 	"github.com/millrace-io/millrace/server/routing/topics"
 )
 
@@ -24,6 +26,7 @@ func (s *Set) openRouter() {
 		o.Routes, o.Full, o.Rounds = s.Layout.routes, &s.Layout.refusing, s.rounds
 		o.CrossSlotUse, o.Moving, o.Leads = &s.CrossSlotUse, s.Layout.movingSlots, s.leads
 		o.HasLeader = topicsNode{s}.HasLeader
+		o.Lock = broadcastlock.New(s.o.RPC, s.o.Cluster.UpNodes).Acquire
 		s.ClusterRouter = routing.NewClusterRouter(o)
 		s.Router = topics.NewRouter(s.ClusterRouter, s.o.Table, topicsNode{s})
 		return
@@ -66,6 +69,10 @@ func (s *Set) flush() {
 // AfterAll calls done once all previously submitted requests have their replies. It detects this by submitting an empty transaction to
 // each partition.
 func (s *Set) AfterAll(done func()) {
+	if s.ClusterRouter != nil && s.ClusterRouter.Broadcasting() {
+		time.AfterFunc(time.Millisecond, func() { s.AfterAll(done) })
+		return
+	}
 	last, all, clients := &lastFilled{done: done}, s.Serving(), s.Forwarder.Clients()
 	last.open.Store(int64(len(all) + len(clients)))
 	empty := func() *replication.Request {

@@ -10,6 +10,8 @@ type bins struct {
 	// after holds functions to call once all requests are submitted. They answer or resubmit requests, which must not overtake the
 	// others.
 	after []func()
+	// ordered is set if the requests include a write to all partitions of a standalone node.
+	ordered bool
 }
 
 type bin struct {
@@ -69,6 +71,9 @@ func (b *bins) of(p *route) *bin {
 
 // dispatch passes each route all its requests in one call, and empties the bins.
 func (b *bins) dispatch(how func(Partition, []*replication.Request)) {
+	if b.ordered {
+		b.router.ordering.Lock()
+	}
 	for i := range b.all {
 		in := &b.all[i]
 		if len(in.reqs) > 0 && !in.route.dispatch(in.reqs, how) {
@@ -77,8 +82,11 @@ func (b *bins) dispatch(how func(Partition, []*replication.Request)) {
 		clear(in.reqs)
 		*in = bin{reqs: in.reqs[:0]}
 	}
+	if b.ordered {
+		b.router.ordering.Unlock()
+	}
 	after := b.after
-	b.all, b.after = b.all[:0], nil
+	b.all, b.after, b.ordered = b.all[:0], nil, false
 	for _, call := range after {
 		call()
 	}

@@ -95,6 +95,14 @@ func (t *table) hasVersion(id replication.PartitionID, version uint64) bool {
 	return p == nil || p.Version >= version
 }
 
+// Broadcasting implements ClusterRouter.
+func (r *slotRouter) Broadcasting() bool {
+	b := &r.broadcasts
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.running+len(b.parked) > 0 && r.running.Err() == nil
+}
+
 // AwaitVersion implements ClusterRouter.
 func (r *slotRouter) AwaitVersion(ctx context.Context, id replication.PartitionID, version uint64) error {
 	return until(ctx, func() bool { return r.table.Load().hasVersion(id, version) })

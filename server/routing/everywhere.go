@@ -1,6 +1,7 @@
 package routing
 
 import (
+	"context"
 	"errors"
 	"math/rand/v2"
 	"slices"
@@ -13,7 +14,14 @@ import (
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-var errPartly = errors.New("UNCERTAIN hash slots migrated to another partition during the command: it was executed for only some of the keys")
+var (
+	errPartly   = errors.New("UNCERTAIN hash slots migrated to another partition during the command: it was executed for only some of the keys")
+	errLocked   = errors.New("TRYAGAIN timed out waiting for another command that changes all partitions: retry")
+	errLockLost = errors.New("UNCERTAIN this node was paused or cut off during the command, so a concurrent one may have run in a different order in some partitions")
+)
+
+// lockWithin is how long a destructive command waits for its turn.
+const lockWithin = 10 * time.Second
 
 // everywhere is a request without keys, such as FLUSHALL, that runs in all partitions and must cover each slot exactly once. It never
 // blocks on a key.
@@ -23,8 +31,9 @@ type everywhere struct {
 	of     *commands.Spread
 	parked time.Time // when it was queued to wait for a slot migration; see broadcasts
 
-	now *round
-	ran []commands.SpreadPart // the replies so far
+	now    *round
+	ran    []commands.SpreadPart // the replies so far
+	merged chan answer           // receives the reply while runLocked holds the lock
 }
 
 var _ way = (*everywhere)(nil)
@@ -33,6 +42,7 @@ func (e *everywhere) changes() bool { return e.r.Kind == replication.Change }
 
 // addTo implements way.
 func (e *everywhere) addTo(b *bins) {
+	b.ordered = b.ordered || e.router.Routes == nil && e.changes()
 	if !e.changes() || e.router.broadcasts.begin(e) {
 		e.firstRound().addTo(b)
 	}
@@ -64,7 +74,31 @@ func (e *everywhere) probed() {
 			return
 		}
 	}
+	go e.runLocked()
+}
+
+// runLocked runs the command while no other node runs a destructive one, so that all partitions
+// apply them in the same order.
+func (e *everywhere) runLocked() {
+	defer e.router.Flush()
+	ctx, cancel := context.WithTimeout(e.router.running, lockWithin)
+	defer cancel()
+	unlock, err := e.router.Lock(ctx)
+	if err != nil {
+		e.reply(replication.NotRun, wire.AppendError(nil, errLocked.Error()))
+		return
+	}
+	e.merged = make(chan answer, 1)
 	e.roundIn(e.all()).submit()
+	select {
+	case <-e.router.running.Done():
+		unlock() // there is no reply, because a partition may still use the request
+	case a := <-e.merged:
+		if !unlock() && !commands.IsError(a.Reply) {
+			a.outcome, a.Reply = replication.Uncertain, wire.AppendError(nil, errLockLost.Error())
+		}
+		e.reply(a.outcome, a.Reply)
+	}
 }
 
 // all returns all routes, starting with that of a random slot. Some commands use only the first partition's reply.
@@ -120,6 +154,14 @@ func (e *everywhere) answered() {
 }
 
 func (e *everywhere) fill(o replication.Outcome, reply []byte) {
+	if e.merged != nil {
+		e.merged <- answer{commands.SpreadPart{Reply: reply}, o}
+		return
+	}
+	e.reply(o, reply)
+}
+
+func (e *everywhere) reply(o replication.Outcome, reply []byte) {
 	if e.changes() {
 		e.router.broadcasts.end()
 	}

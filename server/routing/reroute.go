@@ -68,6 +68,7 @@ func (r *slotRouter) inTransit(p *route) bool {
 
 // Run implements ClusterRouter.
 func (r *slotRouter) Run(ctx context.Context) {
+	defer r.stop()
 	for {
 		var again <-chan time.Time
 		r.reroute()

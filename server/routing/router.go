@@ -32,10 +32,12 @@ type Options struct {
 	Moving func() []hashslot.Range
 	// HasLeader reports whether this node knows a leader of a partition. It is nil on a standalone node.
 	HasLeader func(replication.PartitionID) bool
-	Flush     func()              // called after the router has filled replies
-	Solo      *replication.Solo   // runs all partitions of a standalone node; nil in a cluster
-	Rounds    *replication.Rounds // makes the partitions of a cluster node propose together; nil on a standalone node
-	IsFull    func() bool         // reports whether client connections must be paused for backpressure
+	// Lock acquires the cluster's lock for destructive commands in all partitions. It is nil on a standalone node.
+	Lock   func(context.Context) (unlock func() (held bool), err error)
+	Flush  func()              // called after the router has filled replies
+	Solo   *replication.Solo   // runs all partitions of a standalone node; nil in a cluster
+	Rounds *replication.Rounds // makes the partitions of a cluster node propose together; nil on a standalone node
+	IsFull func() bool         // reports whether client connections must be paused for backpressure
 	// Prefetch makes a request wait for the cold entries that it needs, by setting its Load and Holds. It is called before each
 	// request is routed, while HasPacks is true. Both fields may be nil.
 	HasPacks *atomic.Bool
@@ -88,6 +90,8 @@ type ClusterRouter interface {
 	Uses(Partition) bool
 	// InTransit returns how long migrating slots have been waiting for their target, or 0.
 	InTransit() time.Duration
+	// Broadcasting reports whether a write to all partitions has no reply yet. It may be in no partition's queue.
+	Broadcasting() bool
 	// AwaitVersion blocks until the router uses the given version of a partition's slots, or a later one.
 	AwaitVersion(ctx context.Context, id replication.PartitionID, version uint64) error
 	// PauseBroadcasts is like AwaitVersion, but also waits until no write to all partitions is running. It then holds back such writes until

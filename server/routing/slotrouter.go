@@ -1,6 +1,7 @@
 package routing
 
 import (
+	"context"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -21,7 +22,10 @@ type slotRouter struct {
 	waiting    waitingSpreads
 	broadcasts broadcasts
 	straddlers straddlers
-	wake       syncx.Signal // wakes Run
+	wake       syncx.Signal    // wakes Run
+	running    context.Context // ends with Run
+	stop       context.CancelFunc
+	ordering   sync.Mutex // held while bins that are ordered are dispatched
 
 	// mu guards strays, writes to table, and Request.RouteState of submitted requests. It is acquired before a route's lock.
 	mu     sync.Mutex
@@ -30,6 +34,7 @@ type slotRouter struct {
 
 func newSlotRouter(o Options) *slotRouter {
 	r := &slotRouter{Options: o, wake: syncx.NewSignal()}
+	r.running, r.stop = context.WithCancel(context.Background())
 	r.broadcasts.router = r
 	r.bins.New = func() any { return &bins{router: r} }
 	var routes []*route
