@@ -210,7 +210,7 @@ type Command struct {
 	Repeated func(args [][]byte, reply []byte) *Repetition
 	// FormerCheck keeps replicated scripts deterministic across versions. If the script c must behave as in an older version that
 	// rejected these arguments, FormerCheck returns that version's error. It runs before Check. It is nil if no version rejected
-	// arguments that the current version accepts.
+	// arguments that the current version accepts, or the reverse.
 	FormerCheck func(c *Call, args [][]byte) error
 	// Run runs a Log or Read command on the state of its partition.
 	Run func(c *Call) error

@@ -1,6 +1,8 @@
 package commands
 
 import (
+	"strings"
+
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
@@ -17,13 +19,20 @@ func (v *View) isOutdated(s *keyspace.StreamValue, g *groups.Group) bool {
 	return v.level < levelQueues && (groups.NeedsUpgrade(g) || redriveDeletesJobs(s, g))
 }
 
-// GroupWarnings returns the first groups that have parked entries, or need a higher feature level.
+// GroupWarnings returns the first groups that have parked entries, or need a higher feature level,
+// and the streams that have a zero limit.
 func (vs Views) GroupWarnings(o StreamOptions) (all []stats.GroupWarning) {
 	last := stats.GroupWarning{Database: keyspace.MaxDatabases} // later streams are not needed
 	compact := func() {
 		all = stats.MergeGroupWarnings(all)
 		if len(all) >= maxGroupWarnings {
 			all, last = all[:maxGroupWarnings], all[maxGroupWarnings-1]
+		}
+	}
+	add := func(w stats.GroupWarning) {
+		all = append(all, w)
+		if len(all) > 2*maxGroupWarnings {
+			compact()
 		}
 	}
 	for _, t := range vs.subtrees(&o) {
@@ -33,14 +42,14 @@ func (vs Views) GroupWarnings(o StreamOptions) (all []stats.GroupWarning) {
 		}
 		t.walk(opens, func(k *keyspace.Key) {
 			s := streamOf(k)
+			if options := zeroLimits(s.Retention()); options != nil {
+				add(stats.GroupWarning{Database: db, Stream: topic.NameOf(k.Name()), ZeroLimits: strings.Join(options, " ")})
+			}
 			s.EachGroup(func(name string, g *groups.Group) bool {
 				if outdated := t.in.view.isOutdated(s, g); outdated || g.Parked() > 0 {
-					all = append(all, stats.GroupWarning{
+					add(stats.GroupWarning{
 						Database: db, Stream: topic.NameOf(k.Name()), Group: name, Parked: g.Parked(), Outdated: outdated,
 					})
-				}
-				if len(all) > 2*maxGroupWarnings {
-					compact()
 				}
 				return true
 			})

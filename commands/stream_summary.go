@@ -255,6 +255,9 @@ func (z *summarizer) stream(k *keyspace.Key) summary {
 			b.added = addedRecently(s, z.Now)
 		}
 		z.addGroups(&sum, &b, k, s)
+		if zeroLimits(s.Retention()) != nil {
+			sum.warned = rank{1, topic.NameOf(k.Name())}
+		}
 		if inTopic(s) {
 			return sum
 		}

@@ -91,7 +91,11 @@ func runXQAlter(c *Call, a alteration) error {
 	case s == nil:
 		return cmp.Or(a.checkWithoutTarget(c), ErrNoSuchKey)
 	case !setsGroup(c.Args):
-		return setRetention(c, a.applyTo(RetentionArgs(s.Retention())))
+		options := a.applyTo(RetentionArgs(s.Retention()))
+		if err := checkZeroLimits(s.Retention(), options); err != nil && c.Level >= levelZeroLimits {
+			return err
+		}
+		return setRetention(c, options)
 	case s.Group(c.Args[3]) == nil:
 		return cmp.Or(a.checkWithoutTarget(c), noSuchGroup(c.Args[1], c.Args[3]))
 	}
@@ -116,6 +120,11 @@ func (a *alteration) checkWithoutTarget(c *Call) (err error) {
 		return err
 	}
 	return nil
+}
+
+// unsets reports whether an option follows UNSET.
+func (a *alteration) unsets(token string) bool {
+	return slices.ContainsFunc(a.named[len(a.set):], func(option *Argument) bool { return option.Token == token })
 }
 
 // applyTo returns the options of XQ.SET for the altered settings.

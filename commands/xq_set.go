@@ -13,7 +13,7 @@ import (
 // group again.
 var xqSet = Command{
 	Name: "xq.set",
-	Syntax: "XQ.SET key [MAXLEN count] [MAXBYTES bytes] [MAXAGE milliseconds] [ACKED] [REFUSE count] [REFUSEBYTES bytes] [PERSHARD] " +
+	Syntax: "XQ.SET key [MAXLEN count] [MAXBYTES bytes] [MAXAGE milliseconds] [ACKED] [REFUSE count] [REFUSEBYTES bytes] [PERSHARD] [FORCE] " +
 		"| XQ.SET key GROUP group [ACKWAIT milliseconds [BACKOFF first longest] [DEADLETTER deliveries stream] " +
 		"[ORDERBY field [BATCH count] | FAIRBY field [KEYLIMIT count] | PRIORITYBY field] [MAXINFLIGHT count] [RATE count milliseconds] " +
 		"[KEYRATE count milliseconds] [EXPIRE milliseconds] [EXCLUSIVE] [PERSHARD]] [FILTER field pattern [FILTER ...]] [CONSUMERIDLE milliseconds] [GROUPIDLE milliseconds]",
@@ -21,17 +21,21 @@ var xqSet = Command{
 	Differences: "Each call replaces all settings of the stream or group: omitted options are turned off; XQ.ALTER keeps them. [Work " +
 		"queues](../build/queues.md#retries-and-other-group-settings) explains each option. ACKWAIT ranges from 100 to 2592000000 (30 days), which is also " +
 		"the maximum for BACKOFF, for the windows of RATE and KEYRATE, and for DELAY in XQ.NACK. BATCH is at most 10000. " +
-		"CONSUMERIDLE and GROUPIDLE must be at least 60000, and GROUPIDLE must exceed ACKWAIT.",
+		"CONSUMERIDLE and GROUPIDLE must be at least 60000, and GROUPIDLE must exceed ACKWAIT. A MAXLEN, MAXBYTES or MAXAGE of 0 needs ACKED. " +
+		"`FORCE`, as the last word and outside scripts, allows the latter two without it, so that an import can copy them: the stream then deletes every entry.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(1)",
 	Level: 2,
-	Forms: []Form{{Name: "XQ.SET with delivery rules or PERSHARD", Level: levelRules, Is: setsRules}},
+	Forms: []Form{
+		{Name: "XQ.SET with delivery rules or PERSHARD", Level: levelRules, Is: setsRules},
+		{Name: "XQ.SET with FORCE", Level: levelZeroLimits, Is: hasForce},
+	},
 	FormerCheck: func(c *Call, args [][]byte) error {
 		if c.BelowLevel(levelRules) && setsRules(args) {
 			return ErrSyntax
 		}
-		return nil
+		return checkScriptedXQSet(c, args)
 	},
-	Arguments: settingsArguments,
+	Arguments: slices.Concat(settingsArguments, []Argument{{Name: "force", Type: "pure-token", Token: "FORCE", Optional: true}}),
 	Arity:     -2, Flags: Write | Fast | MovableKeys, Categories: CatWrite | CatStream | CatFast,
 	Keys:        OneKey(1, "RW", "update"),
 	FindKeys:    findQueueKeys,
@@ -46,14 +50,16 @@ var xqSet = Command{
 	stores: textsOfSettings, configures: true,
 	Check: func(args [][]byte) error {
 		if !setsGroup(args) {
+			args, _ = cutForce(args)
 			_, err := parseRetention(args[2:])
 			return err
 		}
 		_, err := parseQueueSet(args)
 		return err
 	},
-	Run:   runXQSet,
-	Quiet: quietXQSet,
+	Prepare: prepareXQSet,
+	Run:     runXQSet,
+	Quiet:   quietXQSet,
 }
 
 // The options of XQ.SET for a stream, for a group, and all of its arguments.

@@ -77,7 +77,7 @@ func (s *Session) execRequest(x *execution, watches []replication.Watched) repli
 			continue
 		}
 		args, err := prepared(q.command, q.args)
-		if err = cmp.Or(s.refusedInCluster(q.command, q.args), err); err != nil {
+		if err = cmp.Or(s.refusedInCluster(q.command, q.args), err, q.command.CheckAlteredLimits(s.server.node, db, q.args)); err != nil {
 			q.Fill(replication.NotRun, wire.AppendError(nil, err.Error()))
 			continue
 		}

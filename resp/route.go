@@ -64,6 +64,11 @@ func (s *Session) route(sl *slot) {
 		s.addRead(sl)
 		return
 	}
+	if cmd.MayAddZeroLimit(sl.args) { // serveParked checks it against the result of the earlier commands
+		s.catalogVersion = noCatalog
+		sl.state, sl.final, s.wait = slotHeld, true, sl
+		return
+	}
 	s.submit(sl, cmd.Scripts)
 }
 

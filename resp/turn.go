@@ -77,6 +77,10 @@ func (s *Session) serveParked(sl *slot) {
 	state, reason := sl.state, sl.reply
 	sl.state, sl.reply = slotWaiting, sl.reply[:0]
 	s.mu.Unlock()
+	if err := sl.command.CheckAlteredLimits(s.server.node, sl.req.DB, sl.args); err != nil {
+		sl.Fill(replication.NotRun, commands.AppendError(nil, err))
+		return
+	}
 	switch state {
 	case slotReturned:
 		sl.retry(reason)

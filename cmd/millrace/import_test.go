@@ -147,3 +147,28 @@ func TestImportInPiecesKeepsEntriesThatExceedASizeLimit(t *testing.T) {
 		t.Errorf("%s after %s", n.send("XQ.INFO v"), out)
 	}
 }
+
+func TestZeroLimitsAreImportedButCannotBeSet(t *testing.T) {
+	n := newImportNode(t)
+	n.send("XQ.SET v MAXAGE 0 FORCE; XQ.TOPIC t SHARDS 2; XQ.SET t MAXBYTES 0 PERSHARD FORCE; XADD s * f v")
+	n.exits(0, "export --to @all.jsonl")
+	n.exits(0, "backup --fast --to @all")
+	for _, file := range []string{"@all.jsonl", "@all"} {
+		n.send("FLUSHALL")
+		n.exits(0, "import --from "+file)
+		if info := n.send("XQ.INFO v") + n.send("XQ.INFO t"); !strings.Contains(info, "[MAXAGE 0]") || !strings.Contains(info, "[MAXBYTES 0]") {
+			t.Errorf("%s: %s", file, info)
+		}
+	}
+	n.exits(0, "stream set v --refuse 5")
+	for _, out := range []string{
+		n.exits(1, "stream set s --max-bytes 0"),
+		n.exits(1, "stream create new --max-bytes 0"),
+		n.query("/stream?key=s&entries=&age=")("0"),
+		n.body("POST", "/v1/streams/s/retention")(`{"retention": {"max_age_ms": 0}}`),
+	} {
+		if !strings.Contains(out, " 0 needs ") || n.send("EXISTS new") != "0" {
+			t.Errorf("%.300s", out)
+		}
+	}
+}

@@ -8,6 +8,9 @@ type GroupWarning struct {
 	Stream, Group string
 	Parked        int  // its parked entries
 	Outdated      bool // it can lose or reorder entries until the feature level is raised
+	// ZeroLimits names the options, separated by spaces, that make the stream delete every entry.
+	// Such a warning needs no group.
+	ZeroLimits string
 }
 
 // MergeGroupWarnings sorts the warnings in place, and adds up those of a topic's shards.
@@ -17,5 +20,6 @@ func MergeGroupWarnings(all []GroupWarning) []GroupWarning {
 	}, func(to, from *GroupWarning) {
 		to.Parked += from.Parked
 		to.Outdated = to.Outdated || from.Outdated
+		to.ZeroLimits = cmp.Or(to.ZeroLimits, from.ZeroLimits)
 	})
 }

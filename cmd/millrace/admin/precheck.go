@@ -1,10 +1,12 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/topic"
@@ -17,7 +19,7 @@ const missingGroup = "millrace-settings-check"
 // checkNewStream rejects settings before their stream is created. Deleting it afterwards could
 // delete entries that producers have added meanwhile.
 func (a *Admin) checkNewStream(ctx context.Context, name string, isTopic bool, settings Settings) error {
-	if err := settings.check(isTopic, name); err != nil {
+	if err := cmp.Or(checkZeroLimits(nil, settings.Set), settings.check(isTopic, name)); err != nil {
 		return err
 	}
 	return unlessMissing(a.alter(ctx, settings, name))
@@ -49,6 +51,14 @@ func (a *Admin) checkDeadLetterKey(ctx context.Context, settings Settings) error
 		return nil
 	}
 	return fmt.Errorf("dead-letter key %q is a %s, not a stream: name another with --dead-letter", key, kind)
+}
+
+// checkZeroLimits rejects a change that would make a stream delete every entry.
+func checkZeroLimits(old, next []overview.Text) error {
+	if err := commands.CheckZeroLimits(old, next); err != nil {
+		return withFlagNames(redisconn.Error(err.Error()))
+	}
+	return nil
 }
 
 func unlessMissing(err error) error {

@@ -149,6 +149,9 @@ func (a *Admin) SetStream(ctx context.Context, name string, settings Settings) (
 		return Done{}, err
 	}
 	next, err := settings.applyTo(name, s.Settings)
+	if err := cmp.Or(err, checkZeroLimits(s.Settings, next)); err != nil {
+		return Done{}, err
+	}
 	excess := s.Excess(next, overview.Measure{
 		CountBefore: func(at time.Time) (int, error) {
 			return a.countBefore(ctx, name, streams.ID{Ms: uint64(at.UnixMilli())})

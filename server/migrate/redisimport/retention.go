@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -168,7 +169,24 @@ func fitOptions(name string, options []string, extents ...extent) (fitted []stri
 func (l *Loader) retention(name string, options []string, extents ...extent) call {
 	options, notice := fitOptions(name, options, extents...)
 	l.notify(notice)
-	return append(call{"XQ.SET", name}, toAny(options)...)
+	set := append(call{"XQ.SET", name}, toAny(options)...)
+	if commands.CheckZeroLimits(nil, options) == nil {
+		return set
+	}
+	return l.withZeroLimit(name, set)
+}
+
+// withZeroLimit returns the form of an XQ.SET with a zero limit that the node accepts. Nodes before
+// 0.6.0 accept it unchanged. Later ones require FORCE, which needs feature level 6.
+func (l *Loader) withZeroLimit(name string, set call) call {
+	for _, form := range []call{set, slices.Concat(set, call{"FORCE"})} {
+		if l.do(form...).Err() == nil {
+			l.notify(fmt.Sprintf("Warning: %.200q deletes every entry, because it has a limit of 0 without ACKED; see XQ.ALTER.", name))
+			return form
+		}
+	}
+	l.notify(fmt.Sprintf("Warning: the import adds ACKED to %.200q, whose limit of 0 would delete every entry.", name))
+	return append(set, "ACKED")
 }
 
 // fitDump is like fit for the dump of a stream. It calls measure only if the stream has a limit.
@@ -191,7 +209,7 @@ func fitDump(name string, dump []byte, measure func(*keyspace.StreamValue) exten
 	return k.AppendDump(nil), notice
 }
 
-// sizeLimitsIn returns the options of an XQ.SET with MAXLEN or MAXBYTES, or nil.
+// sizeLimitsIn returns the options of an XQ.SET with MAXLEN, MAXBYTES or a zero limit, or nil.
 func sizeLimitsIn(c command) (options []string) {
 	if c.name != "XQ.SET" || c.word(2) == "GROUP" {
 		return nil
@@ -199,7 +217,7 @@ func sizeLimitsIn(c command) (options []string) {
 	for _, arg := range c.args[2:] {
 		options = append(options, string(arg))
 	}
-	if !trimsBySize(retentionIn(options)) {
+	if !trimsBySize(retentionIn(options)) && commands.CheckZeroLimits(nil, options) == nil {
 		return nil
 	}
 	return options

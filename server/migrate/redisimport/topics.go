@@ -282,7 +282,7 @@ func (c *topicCopy) stageShard(s *keyspace.StreamValue) error {
 }
 
 func (c *topicCopy) retention() call {
-	return append(c.node.retention(c.Name, c.Config.Retention, c.extents...), "PERSHARD")
+	return c.node.retention(c.Name, append(slices.Clip(c.Config.Retention), "PERSHARD"), c.extents...)
 }
 
 func (c *topicCopy) pauseOf(g merged.Group) []call {

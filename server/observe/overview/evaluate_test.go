@@ -160,6 +160,9 @@ func TestFindings(t *testing.T) {
 		{overview.Late, "ann has been idle since 11:41. Its pending entries will be redelivered", func(r shop) { late(r).Settings = []overview.Text{"ACKWAIT", "30000"}; idleConsumer(r, 0, 19, 200) }, func(r shop) { late(r); idleConsumer(r, 0, 19, 200) }},
 		{overview.Fails, "payments / ledger has delivered entry 5-0 12 times without an acknowledgment.", func(r shop) { g := &r.Streams[0].Groups[0]; g.Repeated, g.Times = "5-0", 12 }, none},
 		{overview.TimesOut, "payments / ledger has jobs that keep outlasting its ACKWAIT", func(r shop) { r.Streams[0].Groups[0].TimesOut = true }, none},
+		{overview.ZeroLimit, "s deletes every entry, because it has MAXBYTES 0 and MAXAGE 0 without ACKED", func(r shop) {
+			r.GroupWarnings = []overview.GroupWarning{{Stream: "s", ZeroLimits: "MAXBYTES MAXAGE"}}
+		}, none},
 		{overview.Parked, "s / g has 2 parked jobs. Set DEADLETTER", func(r shop) { r.GroupWarnings = []overview.GroupWarning{{Stream: "s", Group: "g", Parked: 2}} }, none},
 		{overview.LevelLow, "Upgrade the remaining nodes, then run", func(r shop) {
 			r.GroupWarnings, r.Nodes[2].Version = []overview.GroupWarning{{Stream: "s", Group: "g", Outdated: true}}, "1"

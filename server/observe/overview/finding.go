@@ -52,6 +52,7 @@ const (
 	Fails       Kind = "entry-fails"
 	TimesOut    Kind = "jobs-time-out"
 	Parked      Kind = "jobs-parked"
+	ZeroLimit   Kind = "retention-zero"
 	LevelLow    Kind = "queue-level-too-low"
 	CrossSlot   Kind = "cross-slot"
 	Importing   Kind = "moving"
@@ -71,7 +72,7 @@ const (
 // Kinds lists all kinds in display order.
 var Kinds = []Kind{
 	Leaderless, Refuses, CertEnded, Down, DiskStalled, LinkBroken, Busy,
-	ShardsDown, Differs, ColdDamaged, DiskSlow, LinkFlaps, DiskLow, DiskFills, Unsaved, MemoryLow, ColdBehind,
+	ShardsDown, Differs, ColdDamaged, ZeroLimit, DiskSlow, LinkFlaps, DiskLow, DiskFills, Unsaved, MemoryLow, ColdBehind,
 	NoPrimary, BackupsLost, ArchiveLate, StandbyLate, LevelLow, Stalled, Late, TimesOut, Fails, CrossSlot, Importing, DeadLetters, Parked,
 	ArchiveGap, BackupLate, BackupLeft, CertEnds, OtherValue, Older, NoStats, LinkSlow,
 }

@@ -3,23 +3,25 @@ package overview
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // GroupWarning describes a consumer group that needs an operator; see stats.GroupWarning.
 type GroupWarning struct {
-	Database int  `json:"database"`
-	Stream   Text `json:"stream"`
-	Group    Text `json:"group"`
-	Parked   int  `json:"parked,omitempty"`
-	Outdated bool `json:"needs_upgrade,omitempty"`
+	Database   int    `json:"database"`
+	Stream     Text   `json:"stream"`
+	Group      Text   `json:"group"`
+	Parked     int    `json:"parked,omitempty"`
+	Outdated   bool   `json:"needs_upgrade,omitempty"`
+	ZeroLimits string `json:"zero_limits,omitempty"`
 }
 
 // GroupWarningsOf builds the warnings from their metrics.
 func GroupWarningsOf(all []stats.GroupWarning) (list []GroupWarning) {
 	for _, w := range all {
-		list = append(list, GroupWarning{w.Database, Text(w.Stream), Text(w.Group), w.Parked, w.Outdated})
+		list = append(list, GroupWarning{w.Database, Text(w.Stream), Text(w.Group), w.Parked, w.Outdated, w.ZeroLimits})
 	}
 	return list
 }
@@ -61,6 +63,13 @@ func (r *Report) checkGroupWarnings() {
 		})
 	}
 	for _, w := range r.GroupWarnings {
+		if w.ZeroLimits != "" {
+			r.add(Finding{
+				Kind: ZeroLimit, Bad: true, About: w.Stream.Short(), Database: w.Database, Stream: w.Stream,
+				Says: "deletes every entry, because it has " + strings.ReplaceAll(w.ZeroLimits, " ", " 0 and ") + " 0 without ACKED",
+				More: "Use XQ.ALTER to add ACKED, or to UNSET " + w.ZeroLimits + ".",
+			})
+		}
 		if w.Parked > 0 {
 			r.add(Finding{
 				Kind: Parked, About: w.name(), Database: w.Database, Stream: w.Stream, Group: w.Group,

@@ -27,7 +27,7 @@ type Report struct {
 	DeadLetters []DeadLetterStream `json:"dead_letters"`
 	History     History            `json:"history"`
 	LinkFaults  []LinkFault        `json:"link_faults,omitempty"`
-	// GroupWarnings lists the first groups that have parked entries or need a higher feature level.
+	// GroupWarnings lists the first groups that have parked entries or need a higher feature level, and streams with a zero limit.
 	GroupWarnings []GroupWarning `json:"group_warnings,omitempty"`
 }
 

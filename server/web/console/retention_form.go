@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"net/url"
 	"slices"
+	"strings"
 
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -32,8 +34,8 @@ func (r *request) retentionForm(p subject, s *overview.Stream) *retentionForm {
 		f.Values = retentionFields(policyOf(s.Settings))
 	}
 	words, err := f.settings()
-	if err != nil {
-		f.Wrong = "Invalid settings: " + err.Error()
+	if err := cmp.Or(err, commands.CheckZeroLimits(nil, words)); err != nil {
+		f.Wrong = "Invalid settings: " + strings.TrimPrefix(err.Error(), "ERR ")
 		return f
 	}
 	f.Will = describeRetention(policyOf(words), perShard(f.OnTopic))

@@ -1,0 +1,116 @@
+package commands
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+)
+
+// Without ACKED, MAXBYTES 0 and MAXAGE 0 delete every entry. Logs, snapshots and topics of earlier
+// releases can hold them, so parseRetention accepts them, and only new ones are rejected.
+
+// levelZeroLimits is the feature level of FORCE, from which scripts and a logged XQ.ALTER cannot add a zero limit.
+const levelZeroLimits = 6
+
+// zeroLimits returns the options that make a stream delete every entry. r may be nil.
+func zeroLimits(r *keyspace.Retention) (options []string) {
+	if r == nil || r.Acked {
+		return nil
+	}
+	if r.MaxBytes == 0 {
+		options = append(options, "MAXBYTES")
+	}
+	if r.MaxAge == 0 {
+		options = append(options, "MAXAGE")
+	}
+	return options
+}
+
+// checkZeroLimits rejects options with a zero limit that old, which may be nil, does not have.
+func checkZeroLimits(old *keyspace.Retention, options [][]byte) error {
+	next, _ := parseRetention(options) // Run reports invalid options
+	for _, option := range zeroLimits(next) {
+		if !slices.Contains(zeroLimits(old), option) {
+			return fmt.Errorf("ERR %s 0 needs ACKED, or it deletes every entry: for no limit, leave it unset", option)
+		}
+	}
+	return nil
+}
+
+// CheckZeroLimits returns the error that a node would return for a change of a stream's settings
+// that adds a zero limit. Tools call it before they ask for confirmation.
+func CheckZeroLimits[T ~string](old, next []T) error {
+	args := func(words []T) (all [][]byte) {
+		for _, word := range words {
+			all = append(all, []byte(word))
+		}
+		return all
+	}
+	stored, _ := parseRetention(args(old)) // a node has formatted them
+	return checkZeroLimits(stored, args(next))
+}
+
+// cutForce removes FORCE from the end of an XQ.SET for a stream, if the rest is valid. The word is never logged.
+func cutForce(args [][]byte) (rest [][]byte, forced bool) {
+	last := len(args) - 1
+	if last < 2 || !EqualFold(args[last], "force") {
+		return args, false
+	}
+	if _, err := parseRetention(args[2:last]); err != nil {
+		return args, false
+	}
+	return args[:last], true
+}
+
+func hasForce(args [][]byte) bool {
+	_, forced := cutForce(args)
+	return forced
+}
+
+// prepareXQSet implements Command.Prepare.
+func prepareXQSet(args [][]byte, _ int64) ([][]byte, error) {
+	args, forced := cutForce(args)
+	if forced || setsGroup(args) {
+		return args, nil
+	}
+	return args, checkZeroLimits(nil, args[2:])
+}
+
+// checkScriptedXQSet replaces prepareXQSet for a script.
+func checkScriptedXQSet(c *Call, args [][]byte) error {
+	if hasForce(args) {
+		return ErrSyntax
+	}
+	if c.Level < levelZeroLimits || setsGroup(args) {
+		return nil
+	}
+	return checkZeroLimits(nil, args[2:])
+}
+
+// MayAddZeroLimit reports whether the command is an XQ.ALTER that adds a zero limit to some streams. c may be nil.
+func (c *Command) MayAddZeroLimit(args [][]byte) bool {
+	if c == nil || !c.configures || c.Name != xqAlter.Name || setsGroup(args) {
+		return false
+	}
+	a, err := parseAlter(args)
+	return err == nil && (a.unsets("ACKED") || checkZeroLimits(nil, a.applyTo(nil)) != nil)
+}
+
+// CheckAlteredLimits rejects an XQ.ALTER that adds a zero limit while the log would still apply it.
+// Without a replica of the key, the node assumes a stream that has no settings.
+func (c *Command) CheckAlteredLimits(node Node, db int, args [][]byte) error {
+	if !c.MayAddZeroLimit(args) {
+		return nil // a view is too expensive for the usual call
+	}
+	views := node.View()
+	if len(views) > 0 && !slices.ContainsFunc(views, func(v *View) bool { return v.level < levelZeroLimits }) {
+		return nil
+	}
+	var old *keyspace.Retention
+	if k := views.key(db, args[1]); k != nil && k.Kind() == keyspace.StreamKind {
+		old = streamOf(k).Retention()
+	}
+	a, _ := parseAlter(args) // it is valid
+	return checkZeroLimits(old, a.applyTo(RetentionArgs(old)))
+}
