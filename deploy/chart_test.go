@@ -174,6 +174,26 @@ func TestChartRestoresIntoTheVolumeOfTheFirstNode(t *testing.T) {
 	}
 }
 
+// render has no cluster access, like helm template and Argo CD.
+func TestChartIsSafeWithoutClusterAccess(t *testing.T) {
+	for values, want := range map[string]string{
+		"":                         "",
+		"storage: {generation: 2}": "yes",
+		"{storage: {generation: 2}, settings: {require-data: 'no'}}": "no",
+		"{storage: {generation: 2}, image: {tag: 0.5.0}}":            "",
+	} {
+		pod := get[*apps.StatefulSet](t, render(t, values), "StatefulSet orders-millrace").Spec.Template.Spec
+		if got := variables(pod.Containers[0])["MILLRACE_REQUIRE_DATA"].Value; got != want {
+			t.Errorf("%s: require-data is %q, want %q", values, got, want)
+		}
+	}
+	for values, want := range map[string]bool{"": true, "password: a": true, "{password: a, clusterSecret: b}": false} {
+		if got := get[*core.Secret](t, render(t, values), "Secret orders-millrace").Immutable != nil; got != want {
+			t.Errorf("%s: the Secret is immutable: %t, want %t", values, got, want)
+		}
+	}
+}
+
 func TestChartWithSecretsOfItsOwn(t *testing.T) {
 	all := render(t, "{replicas: 1, existingSecret: vault, storage: {className: fast}, imagePullSecrets: [{name: registry}], tolerations: [{operator: Exists}]}")
 	for name := range all {

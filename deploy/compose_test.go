@@ -4,6 +4,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"testing"
 
 	"github.com/compose-spec/compose-go/v2/cli"
@@ -60,4 +62,14 @@ func TestCompose(t *testing.T) {
 		}
 	}
 	do(t, dir, "promtool", "check", "config", "prometheus.yml")
+}
+
+// Debian 12 has podman 4.3 and Docker 20.10, which reject later options such as --start-interval.
+func TestDockerfileNeedsNoRecentBuilder(t *testing.T) {
+	known := []string{"--from=", "--chown=", "--interval=", "--timeout=", "--start-period=", "--retries="}
+	for _, option := range regexp.MustCompile(`--[a-z-]+=`).FindAllString(read(t, "image/Dockerfile"), -1) {
+		if !slices.Contains(known, option) {
+			t.Errorf("check that old builders accept %s", option)
+		}
+	}
 }

@@ -14,7 +14,7 @@ EXPOSE 6379 7379 8379
 ENV MILLRACE_ADDR=:6379
 ENV MILLRACE_DIR=/data
 ENV MILLRACE_MAXMEMORY=75%
-HEALTHCHECK --interval=10s --timeout=6s --start-period=1m --start-interval=1s CMD ["/millrace", "health", "--alive"]
+HEALTHCHECK --interval=10s --timeout=6s --start-period=1m CMD ["/millrace", "health", "--alive"]
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/millrace"]
 CMD ["serve"]

@@ -40,6 +40,9 @@ start() { # start POD SPEC
 stop() { # stop POD SIGNAL
   kill "-$2" "${node[$1]}"
   wait "${node[$1]}" 2>/dev/null || [ "$2" = KILL ]
+  unplug "$1"
+}
+unplug() { # unplug POD
   ip netns del "orders-millrace-$1"
   rm "$folder/names/orders-millrace-$1".*
   kill -HUP $dns
@@ -159,6 +162,11 @@ step 'all volumes are lost, and the first upload of the backup is interrupted'
 for pod in 2 1 0; do stop $pod KILL; done
 rm -r "${folder:?}"/volumes/*
 if head -c -20 "$folder/last.backup" | restore restore; then false; fi
+for pod in 0 1 2; do start $pod restored; done
+timeout 60 tail --pid "${node[0]}" -f /dev/null
+grep 'no cluster to join' "$folder/0.log"
+for pod in 2 1; do stop $pod KILL; done
+unplug 0
 restore restore <"$folder/last.backup"
 verify restored
 for pod in 2 1 0; do stop $pod TERM; done

@@ -11,6 +11,7 @@ import (
 // the zero value is not usable.
 type Config struct {
 	Dir              string
+	RequireData      bool
 	LogSegmentBytes  int64
 	SnapshotLogBytes int64
 	Fsync            Fsync

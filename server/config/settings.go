@@ -12,6 +12,11 @@ var settings = []Setting{
 		field:  func(c *Config) any { return &c.Dir },
 	},
 	{
+		Name: "require-data", Type: Bool, Default: "no", Group: GroupData, Scope: Node, Change: Restart,
+		Effect: "Fail at startup if the data directory is empty, unless the node joins an existing cluster. This detects a failed restore or a missing volume.",
+		field:  func(c *Config) any { return &c.RequireData },
+	},
+	{
 		Name: "fsync", Type: Enum, Default: "always", Group: GroupData, Scope: Node, Change: Runtime,
 		Values: []string{"always", "everysec", "no"},
 		Effect: "When writes are synced to disk. `always`: before the reply. `everysec`: within a second. `no`: when the OS flushes them. A " +

@@ -101,6 +101,10 @@ func (b *Bootstrap) Identity(ctx context.Context, now time.Time) (storage.Option
 		return storage.NewIdentity()
 	}}
 	fresh := disk.Lacks(fs, c.Dir, "node.json")
+	mustJoin := fresh && c.RequireData
+	if mustJoin && c.Join == "" {
+		return o, noData(c.Dir)
+	}
 	if c.Join == "" || !fresh && !(c.MayFound(b.Listener.Addr().String()) && disk.Lacks(fs, c.Dir, cluster.PeersFile)) {
 		return o, nil
 	}
@@ -112,6 +116,9 @@ func (b *Bootstrap) Identity(ctx context.Context, now time.Time) (storage.Option
 	found, err := b.find(ctx, link)
 	if err != nil {
 		return o, fmt.Errorf("join a cluster: %w", err)
+	}
+	if mustJoin && found == nil {
+		return o, noData(c.Dir)
 	}
 	b.Founds = found == nil
 	if b.Founds {
@@ -134,6 +141,11 @@ func (b *Bootstrap) Identity(ctx context.Context, now time.Time) (storage.Option
 		return fmt.Sprintf("%016x", self.Node), found.Cluster, nil
 	}
 	return o, nil
+}
+
+func noData(dir string) error {
+	return fmt.Errorf("data directory %s is empty, and there is no cluster to join: check that the volume is mounted and "+
+		"that any restore has succeeded, or set require-data to no to start without data", dir)
 }
 
 // find returns the cluster to join, or nil if this node must bootstrap it. The join setting lists nodes of the cluster, or makes this

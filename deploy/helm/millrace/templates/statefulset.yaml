@@ -61,6 +61,11 @@ spec:
             {{- if ne $volume "data" }}
             # A restore renames the finished directory into place, which is impossible for a mount point.
             - {name: MILLRACE_DIR, value: /data/node}
+            {{- /* Images before 0.6.0 reject the setting. */}}
+            {{- if not (or (hasKey .Values.settings "require-data") (regexMatch "^v?0[.][0-5]([.]|$)" (toString .Values.image.tag))) }}
+            # After a failed restore, the nodes must not create an empty cluster.
+            - {name: MILLRACE_REQUIRE_DATA, value: "yes"}
+            {{- end }}
             {{- end }}
             {{- if (.Values.sentinel).enabled }}
             - {name: MILLRACE_SENTINEL_ADDR, value: ":26379"}
