@@ -79,7 +79,7 @@ func (c *clientCommand) produceFrom(path string, s *client.Session, o produce.Op
 			return produce.Result{}, err
 		}
 		defer file.Close()
-		in = file
+		in, o.Input.Path = file, path
 	}
 	p := newProgress(c.ErrOrStderr(), sizeOf(in))
 	defer p.end()

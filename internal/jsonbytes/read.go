@@ -2,6 +2,7 @@ package jsonbytes
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -46,11 +47,12 @@ func (t *Text) UnmarshalJSON(b []byte) error {
 }
 
 // Fields decodes the output of AppendFields into alternating names and values, in their original order.
+// A value of null becomes that text.
 type Fields [][]byte
 
 // UnmarshalJSON implements json.Unmarshaler.
 func (f *Fields) UnmarshalJSON(b []byte) error {
-	var pairs [][]Text
+	var pairs []pair
 	var err error
 	if b[0] == '{' {
 		pairs, err = pairsOfObject(b)
@@ -65,23 +67,38 @@ func (f *Fields) UnmarshalJSON(b []byte) error {
 	}
 	*f = nil
 	for _, pair := range pairs {
-		if len(pair) != 2 || pair[0] == nil || pair[1] == nil {
+		if pair[0] == nil {
 			return errFields
+		}
+		if pair[1] == nil {
+			pair[1] = Text("null")
 		}
 		*f = append(*f, pair[0], pair[1])
 	}
 	return nil
 }
 
+// pair is a name and a value. Decoding stops at the first invalid one, before a long array is built.
+type pair [2]Text
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (p *pair) UnmarshalJSON(b []byte) error {
+	var elements [3]json.RawMessage
+	if json.Unmarshal(b, &elements) != nil || elements[1] == nil || elements[2] != nil {
+		return errFields
+	}
+	return cmp.Or(p[0].UnmarshalJSON(elements[0]), p[1].UnmarshalJSON(elements[1]))
+}
+
 // pairsOfObject decodes an object into pairs, preserving the member order that a map would lose.
-func pairsOfObject(b []byte) (pairs [][]Text, err error) {
+func pairsOfObject(b []byte) (pairs []pair, err error) {
 	d := json.NewDecoder(bytes.NewReader(b))
 	_, err = d.Token() // the opening brace
 	for err == nil && d.More() {
 		var token json.Token
 		token, err = d.Token()
 		name, _ := token.(string)
-		pair := []Text{append(Text{}, name...), nil}
+		pair := pair{append(Text{}, name...), nil}
 		if err == nil {
 			err = d.Decode(&pair[1])
 		}

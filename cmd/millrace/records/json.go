@@ -103,8 +103,8 @@ func (p *parser) fieldsOf(text string) (fields []string, err error) {
 		if jsonbytes.HasLoneSurrogate(name.Raw, name.Str) || jsonbytes.HasLoneSurrogate(value.Raw, value.Str) {
 			err = errors.New(`a \u escape is half of a character: pass --format lines to store the JSON unchanged`)
 		}
-		if value.Type == gjson.Null { // as in the HTTP API: a field has no value other than text
-			err = fmt.Errorf("field %.100q is null: omit it or give it a string, or pass --format lines to store the JSON unchanged", name.Str)
+		if len(fields) == 2*maxFields {
+			err = errManyFields
 		}
 		fields = append(fields, name.Str, textOf(value))
 		return err == nil
@@ -124,18 +124,25 @@ func textOf(value gjson.Result) string {
 	return value.Raw
 }
 
-func isEntry(object gjson.Result) bool {
-	members := 0
-	object.ForEach(func(_, _ gjson.Result) bool {
-		members++
+// countMembers returns the length of an object or an array.
+func countMembers(value gjson.Result) (n int) {
+	value.ForEach(func(_, _ gjson.Result) bool {
+		n++
 		return true
 	})
+	return n
+}
+
+func isEntry(object gjson.Result) bool {
 	id := object.Get("id").Str
 	_, valid := streams.ParseID([]byte(id), 0)
-	return members == 2 && valid && strings.Contains(id, "-") && object.Get("fields").Type == gjson.JSON
+	return countMembers(object) == 2 && valid && strings.Contains(id, "-") && object.Get("fields").Type == gjson.JSON
 }
 
 func fieldsOfEntry(entry gjson.Result) ([]string, error) {
+	if countMembers(entry.Get("fields")) > maxFields {
+		return nil, errManyFields
+	}
 	var raw jsonbytes.Fields
 	err := raw.UnmarshalJSON([]byte(entry.Get("fields").Raw))
 	fields := make([]string, len(raw))

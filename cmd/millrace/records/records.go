@@ -16,6 +16,7 @@ var Formats = []string{"json", "entries", "csv", "tsv", "lines"}
 
 // Options describe the input. Zero values are detected.
 type Options struct {
+	Path       string // of the file, if any; its extension can declare a table
 	Format     string
 	Encoding   string // one of Encodings
 	Field      string // receives each plain line

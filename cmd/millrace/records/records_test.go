@@ -24,6 +24,7 @@ func read(in io.Reader, o records.Options) string {
 }
 
 func TestInputIsReadOrRejectedWithItsCause(t *testing.T) {
+	csvFile := records.Options{Path: "x.CSV"}
 	for _, row := range []struct {
 		o           records.Options
 		input, want string // * in want matches any text
@@ -38,7 +39,8 @@ func TestInputIsReadOrRejectedWithItsCause(t *testing.T) {
 		{input: `{"a":1} {"a":2}`, want: "line 1: invalid JSON*"},
 		{input: "{\"a\":1}\n{\"a\":\n{\"a\":3}", want: "1:a|1 line 2: invalid JSON*"},
 		{records.Options{Skip: 2}, "{\"a\":1}\n{\"a\":\n{\"a\":3}", "3:a|3"},
-		{input: "{\"a\":1}\n{\"a\":1,\"b\":null}", want: `1:a|1 line 2: field "b" is null*`},
+		{input: "{\"a\":1}\n{\"a\":1,\"b\":null}", want: "1:a|1 2:a|1|b|null"},
+		{input: `{"id":"1-0","fields":{"a":null}}`, want: "1:a|null"},
 		{input: "{}", want: "*at least one field"},
 		{input: `{"a":"\ud800"}`, want: "*half of a character*"},
 		{input: "[INFO] started", want: "*--format lines*"},
@@ -88,6 +90,34 @@ func TestInputIsReadOrRejectedWithItsCause(t *testing.T) {
 		{records.Options{Format: "csv", HeaderLine: 2}, "title\na\n1\n", "3:a|1"},
 		{records.Options{Delimiter: ';'}, "", "*EOF"},
 
+		{csvFile, "email\nann@example.com", "2:email|ann@example.com"},
+		{csvFile, "sep=;\r\n\r\nsum\r\n1,5\r\n", "4:sum|1,5"},
+		{csvFile, "name;;\nann;;\n", "2:name|ann"},
+		{csvFile, "note\none\ntwo;three\n", "2:note|one 3:note|two;three"},
+		{csvFile, "ann@example.com\nbob@example.com", "1:data|ann@example.com 2:data|bob@example.com"},
+		{csvFile, "Sales report\n\nemail\nann@example.com", "*--header-line*"},
+		{csvFile, "Who,Sales,\nname,2024,2025\nx,1,2", "*--header-line*"},
+		{csvFile, "email\n", ""},
+		{csvFile, `{"a":1}`, "1:a|1"},
+		{csvFile, "tags\na;b\nc;d\n", "*--header-line*"},
+		{csvFile, "Name, City\nAnn, Rome\n", "2:Name|Ann|City|Rome"},
+		{records.Options{Path: "x.tsv"}, "size\n5\"\n", `2:size|5"`},
+		{input: ",name\na,ann\nb,bob", want: "2:column1|a|name|ann 3:column1|b|name|bob"},
+		{input: "\t\tname\na\tx\tann", want: "2:column1|a|column2|x|name|ann"},
+		{input: ",name\n0,ann", want: "2:column1|0|name|ann"},
+		{input: ",name\na,\nb,bob\nc,cy", want: "2:column1|a|name| 3:column1|b|name|bob 4:*"},
+		{input: ",name\n\na,ann\n\nb,bob", want: "3:column1|a|name|ann 5:column1|b|name|bob"},
+		{input: ",Orders,\na,b,c\n1,2,3", want: "3:a|1|b|2|c|3"},
+		{input: "name,\nann,x\nbob,y", want: "*--header-line*"},
+		{records.Options{HeaderLine: 1}, "name,\nann,x", "2:name|ann|column2|x"},
+		{input: "a,,c\n1,2,3", want: "2:a|1|column2|2|c|3"},
+		{input: "a, b\n1, \"2, 3\"\n4, 5", want: "2:a|1|b|2, 3 3:a|4|b|5"},
+		{input: "a,b\n1, 2", want: "2:a|1|b| 2"},
+		{input: "Doe, John\nRoe, Jane", want: "*--format lines"},
+		{input: "name,2024,2025\nx,1,2", want: "2:name|x|2024|1|2025|2"},
+		{input: "ann,2024,2025\nbob,2021,2022", want: "*--header-line*"},
+		{input: "a,b\n", want: ""},
+
 		{input: "one\r\n\n two", want: "1:data|one 3:data| two"},
 		{input: "alpha\nbeta\nx,ann\ny,bob\n", want: "*--format lines"},
 		{input: "user,ann\nuser,bob\n", want: "*--format lines"},
@@ -98,6 +128,20 @@ func TestInputIsReadOrRejectedWithItsCause(t *testing.T) {
 	} {
 		if got := read(strings.NewReader(row.input), row.o); got != row.want && !glob.Match(row.want, []byte(got)) {
 			t.Errorf("%q: got %q, want %q", row.input, got, row.want)
+		}
+	}
+}
+
+func TestFieldsOfARecordAreLimited(t *testing.T) {
+	many := func(text string) string { return strings.Repeat(text, 1_000_000) }
+	for input, want := range map[string]string{
+		"a,b\n1,2\n" + many(","):      "2:a|1|b|2 line 3: the record exceeds the limit",
+		"a\tb\n1\t2\n" + many("\t"):   "2:a|1|b|2 line 3: the record exceeds the limit",
+		"a,b\n1,\"" + many(",") + `"`: "2:a|1|b|,,,",
+		"{" + many(`"":0,`) + `"":0}`: "line 1: the record exceeds the limit",
+	} {
+		if got := read(strings.NewReader(input), records.Options{}); !strings.HasPrefix(got, want) {
+			t.Errorf("%.20q: got %.80q, want %q", input, got, want)
 		}
 	}
 }

@@ -24,7 +24,8 @@ func (p *parser) newRows(in io.Reader, delimiter rune, above int) rowReader {
 	if p.Quotes == "keep" || p.Quotes == "" && delimiter == '\t' {
 		return &textRows{in: bufio.NewReader(in), delimiter: string(delimiter), keep: p.Quotes == "keep", line: above}
 	}
-	rows := csv.NewReader(in)
+	encoded := string(delimiter)
+	rows := csv.NewReader(&finalError{from: &columnLimit{from: in, delimiter: encoded[len(encoded)-1], line: above + 1}})
 	rows.Comma, rows.FieldsPerRecord = delimiter, -1
 	return csvRows{rows, above}
 }
@@ -92,6 +93,12 @@ func (r *textRows) peek(i int) (string, error) {
 		if err != nil && (err != io.EOF || line == "") {
 			return "", err
 		}
+		if strings.Count(line, r.delimiter) >= maxFields {
+			return "", tooWide(r.line + i + 1)
+		}
+		if i >= maxFields {
+			return "", fmt.Errorf("line %d: the row exceeds the limit of %d lines", r.line+1, maxFields)
+		}
 		r.ahead = append(r.ahead, strings.TrimSuffix(strings.TrimSuffix(line, "\n"), "\r"))
 	}
 	return r.ahead[i], nil
@@ -141,6 +148,9 @@ func (r *textRows) quotedRow(header []string) (row []string, count int, _ error)
 			cell, text, more = strings.Cut(text, r.delimiter)
 		default:
 			return nil, 0, err
+		}
+		if len(row) == maxFields {
+			return nil, 0, tooWide(r.line + 1)
 		}
 		row = append(row, cell)
 	}

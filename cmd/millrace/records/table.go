@@ -29,7 +29,12 @@ func (p *parser) readTable() error {
 			p.Notify(fmt.Sprintf("Skipping the title in line %d (see --header-line): %.24q", number, title))
 		}
 	}
-	return p.readRows(p.newRows(p.in, l.delimiter, l.line-1), l.line)
+	rows := p.newRows(p.in, l.delimiter, l.line-1)
+	if strict, is := rows.(csvRows); is && l.spaced {
+		strict.TrimLeadingSpace = true
+		p.Notify("Skipping the spaces after each delimiter, as in the header.")
+	}
+	return p.readRows(rows, l.line)
 }
 
 // readRows reads the header, which is in or after the given line, and the rows below it.
@@ -62,6 +67,9 @@ func (p *parser) readRows(rows rowReader, line int) error {
 		malformed, isMalformed := errors.AsType[*BadRecord](err)
 		switch {
 		case err == io.EOF:
+			if p.number == 0 {
+				p.Notify("The input has only a header; to store it as text, pass --format lines.")
+			}
 			return nil
 		case isMalformed:
 			err = p.add(lines, nil, malformed.Err)

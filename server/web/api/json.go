@@ -289,7 +289,9 @@ func readFields(text json.RawMessage) (fields []*millracev1.Field, err error) {
 		if err != nil {
 			return err
 		}
-		if f.Value, err = readPayload(value); err != nil {
+		if string(value) == "null" { // as the worker packages store it
+			f.Value = value
+		} else if f.Value, err = readPayload(value); err != nil {
 			return fmt.Errorf("%s %w", name, err)
 		}
 		f.Name = string(n)

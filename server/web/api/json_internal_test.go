@@ -51,7 +51,7 @@ func TestRequestsInJSON(t *testing.T) {
 		{"invalid base64", `{"fields": {"a": {"base64": "?"}}}`, `fields: "a" must be a string, or {"base64": "..."} with valid base64`},
 		{"three in a pair", `{"fields": [["a", "1", "2"]]}`, `fields: must be an object of names and values, or an array of pairs [["name", "value"]]`},
 		{"a repeated member", `{"fields": {"a": 1}, "fields": {"b": 2}}`, `fields is given more than once, with different values`},
-		{"nothing as a value", `{"fields": {"a": null}}`, `fields: "a" must be a string`},
+		{"nothing as a value", `{"fields": {"a": null}}`, `{"fields": {"a": "null"}, "idempotency_key": ""}`},
 		{"one half of a pair", `{"fields": [["a"]]}`, `fields: must be an object of names and values, or an array of pairs [["name", "value"]]`},
 		{"an unknown name", `{"field": {}}`, `unknown field "field": expected one of fields, idempotency_key`},
 		{"no object", `[]`, `must be an object`},
