@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/internal/nearest"
 	"github.com/millrace-io/millrace/internal/redact"
 	"github.com/millrace-io/millrace/internal/release"
+	"github.com/millrace-io/millrace/internal/textfile"
 	"github.com/millrace-io/millrace/messaging/bridge/routes"
 )
 
@@ -103,7 +104,7 @@ func suggestFlag(flags *pflag.FlagSet, err error) error {
 }
 
 func read(path string) ([]*routes.Route, error) {
-	text, err := os.ReadFile(path)
+	text, err := textfile.Read(path)
 	if err != nil {
 		return nil, err
 	}

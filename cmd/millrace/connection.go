@@ -171,7 +171,7 @@ func readKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	key, err := readPlainText(keyFile)
+	key, err := textfile.Read(keyFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
@@ -179,7 +179,7 @@ func readKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 }
 
 func readCertificates(file string) ([]byte, error) {
-	text, err := readPlainText(file)
+	text, err := textfile.Read(file)
 	if err != nil {
 		return nil, err
 	}

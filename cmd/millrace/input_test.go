@@ -243,3 +243,13 @@ func (in *inputs) chain(text string) string {
 func (in *inputs) setFile(setting string) func(string) string {
 	return func(text string) string { return in.do("CONFIG", "SET", setting, in.file(text)) }
 }
+
+func TestReadersOfSmallFilesRejectALargeOne(t *testing.T) {
+	in := newInputs(t)
+	large := strings.Repeat(",", 8<<20+1)
+	for i, read := range []func(string) string{in.settings, in.password, in.keys, in.chain, in.setFile("tls-key-file")} {
+		if got := read(large); !strings.Contains(got, "limit of 8 MiB") {
+			t.Errorf("reader %d: %.200q", i, got)
+		}
+	}
+}

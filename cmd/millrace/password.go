@@ -52,13 +52,7 @@ func (co *connection) askPassword(cmd *cobra.Command, terminal *os.File) error {
 
 // firstLine returns the first line of a text file. It keeps spaces, which can be part of a password.
 func firstLine(file string) (string, error) {
-	text, err := readPlainText(file)
+	text, err := textfile.Read(file)
 	line, _, _ := strings.Cut(string(text), "\n")
 	return line, err
-}
-
-// readPlainText reads a text file, normalizing the encodings and line endings that editors may use.
-func readPlainText(file string) ([]byte, error) {
-	text, err := os.ReadFile(file)
-	return textfile.Plain(text), err
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"unicode"
 
@@ -62,11 +61,11 @@ func ReadKeys(path string) (Keys, error) {
 	if path == "" {
 		return Keys{}, nil
 	}
-	file, err := os.ReadFile(path)
+	file, err := textfile.Read(path)
 	if err != nil {
 		return Keys{}, fmt.Errorf("backup-key-file: %w", err)
 	}
-	all, err := age.ParseIdentities(bytes.NewReader(trimLines(textfile.Plain(file))))
+	all, err := age.ParseIdentities(bytes.NewReader(trimLines(file)))
 	if err != nil { // not wrapped: the message may quote the key file
 		return Keys{}, fmt.Errorf("backup-key-file: %s must contain age private keys (AGE-SECRET-KEY-1...), one per line", path)
 	}

@@ -5,12 +5,14 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/millrace-io/millrace/internal/textfile"
 )
 
 // FromRedisConf converts a redis.conf to an equivalent YAML file. Comments in the result list the parameters that have no effect, and
 // those that only a redis.conf can express. For a sentinel.conf, it returns the settings that replace the Sentinel.
 func FromRedisConf(path string) (string, error) {
-	body, err := readText(path)
+	body, err := textfile.Read(path)
 	if err != nil {
 		return "", err
 	}

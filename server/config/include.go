@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/millrace-io/millrace/internal/textfile"
 )
 
 // read applies the lines of a file. Later lines override earlier ones.
@@ -54,7 +56,7 @@ func (r *redisConf) include(words []string) error {
 		if slices.Contains(r.open, path) {
 			return fmt.Errorf("include: %s includes itself", path)
 		}
-		text, err := readText(path)
+		text, err := textfile.Read(path)
 		if err != nil {
 			return fmt.Errorf("include: %w", err)
 		}

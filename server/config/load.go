@@ -90,7 +90,7 @@ func newLoader(flags *pflag.FlagSet) (_ *loader, err error) {
 		l.path = flags.Lookup(FileFlag).Value.String()
 	}
 	if l.path != "" {
-		body, err := readText(l.path)
+		body, err := textfile.Read(l.path)
 		if err != nil {
 			return nil, fmt.Errorf("read settings: %w", err)
 		}
@@ -100,11 +100,6 @@ func newLoader(flags *pflag.FlagSet) (_ *loader, err error) {
 	}
 	l.merged, err = merge(flags, l.file.values)
 	return l, err
-}
-
-func readText(path string) ([]byte, error) {
-	text, err := os.ReadFile(path)
-	return textfile.Plain(text), err
 }
 
 // readFile reads a YAML file or a redis.conf.

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/millrace-io/millrace/internal/textfile"
 )
 
 // LoadRedisServer builds a Config from redis-server arguments: an optional redis.conf, followed by flags that act as further lines of
@@ -20,7 +22,7 @@ func LoadRedisServer(args []string) (*Config, error) {
 	r, path := newRedisConf(c.clone()), ""
 	if len(args) > 0 && !strings.HasPrefix(args[0], "-") {
 		path, args = args[0], args[1:]
-		body, err := readText(path)
+		body, err := textfile.Read(path)
 		if err != nil {
 			return nil, fmt.Errorf("read settings: %w", err)
 		}

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/millrace-io/millrace/internal/textfile"
 )
 
 var errNoFile = errors.New("ERR The server is running without a config file")
@@ -23,7 +25,7 @@ func (l *Live) Rewrite() error {
 	if c.file == "" {
 		return errNoFile
 	}
-	body, err := readText(c.file)
+	body, err := textfile.Read(c.file)
 	if err == nil {
 		body, err = l.rewritten(body, c)
 	}

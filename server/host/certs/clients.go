@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/internal/textfile"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -90,7 +91,7 @@ func read(c *config.Config) (*tls.Config, error) {
 func checksum(c *config.Config) (sum [sha256.Size]byte) {
 	h := sha256.New()
 	for _, path := range []string{c.TLSCert, c.TLSKey, c.TLSCA} {
-		text, _ := os.ReadFile(path) // a missing file counts as empty; the reload reports the error
+		text, _ := textfile.Read(path) // a missing file counts as empty; the reload reports the error
 		fmt.Fprintf(h, "%d %s", len(text), text)
 	}
 	h.Sum(sum[:0])

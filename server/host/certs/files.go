@@ -5,7 +5,6 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/textfile"
@@ -16,11 +15,10 @@ import (
 
 // readAuthorities reads the file of the setting <group>-ca-cert-file.
 func readAuthorities(group, path string) (*x509.CertPool, error) {
-	text, err := os.ReadFile(path)
+	text, err := textfile.Read(path)
 	if err != nil {
 		return nil, &config.Error{Origin: group + "-ca-cert-file", Reason: err.Error()}
 	}
-	text = textfile.Plain(text)
 	if err := textfile.CheckCertificates(path, text); err != nil {
 		return nil, &config.Error{Origin: group + "-ca-cert-file", Reason: err.Error()}
 	}
@@ -33,15 +31,14 @@ func readAuthorities(group, path string) (*x509.CertPool, error) {
 
 // readCertificate reads the files of the settings <group>-cert-file and <group>-key-file.
 func readCertificate(group, certPath, keyPath string) (tls.Certificate, error) {
-	cert, err := os.ReadFile(certPath)
+	cert, err := textfile.Read(certPath)
 	if err != nil {
 		return tls.Certificate{}, &config.Error{Origin: group + "-cert-file", Reason: err.Error()}
 	}
-	key, err := os.ReadFile(keyPath)
+	key, err := textfile.Read(keyPath)
 	if err != nil {
 		return tls.Certificate{}, &config.Error{Origin: group + "-key-file", Reason: err.Error()}
 	}
-	cert, key = textfile.Plain(cert), textfile.Plain(key)
 	if err := textfile.CheckCertificates(certPath, cert); err != nil {
 		return tls.Certificate{}, &config.Error{Origin: group + "-cert-file", Reason: err.Error()}
 	}

@@ -46,11 +46,17 @@ func trimLine(line []byte) []byte {
 // include the line number. After an error the RDB file is incomplete, and rdb.FileReader rejects it at EOF.
 func ConvertLines(w io.Writer, r io.Reader, later func(database int, command [][]byte) error) error {
 	c := converter{file: rdb.NewFileWriter(w, rdb.For88), later: later, done: newNameSet()}
-	in := bufio.NewScanner(r)
-	in.Buffer(nil, math.MaxInt)
+	in := lineReader{in: bufio.NewReaderSize(r, 64<<10), limits: exportLimits}
 	unfinished := 0 // a file may be a concatenation of exports
-	for number := 1; in.Scan() && in.Err() == nil; number++ {
-		text := trimLine(in.Bytes())
+	for number := 1; ; number++ {
+		text, err := in.next()
+		if err == io.EOF {
+			break
+		}
+		if err != nil {
+			return atLine(number, err)
+		}
+		text = trimLine(text)
 		if len(text) == 0 {
 			continue
 		}
@@ -68,9 +74,6 @@ func ConvertLines(w io.Writer, r io.Reader, later func(database int, command [][
 		if err := c.convert(l); err != nil {
 			return err
 		}
-	}
-	if err := in.Err(); err != nil {
-		return fmt.Errorf("read JSON lines: %w", err)
 	}
 	if unfinished > 0 {
 		return errTruncated
@@ -168,7 +171,7 @@ type line struct {
 func parseLine(text []byte) (*line, error) {
 	switch {
 	case bytes.IndexByte(text, 0) >= 0:
-		return nil, errors.New("the file is in UTF-16 or is not text: save it as UTF-8")
+		return nil, errNotText
 	case !utf8.Valid(text): // the decoder would replace such bytes silently
 		return nil, errors.New(`invalid UTF-8: save the file as UTF-8, and write other bytes as {"base64": "..."}`)
 	}
@@ -327,6 +330,10 @@ func (nn *nonNegative) UnmarshalJSON(b []byte) error {
 type words [][]byte
 
 func (w *words) UnmarshalJSON(b []byte) error {
+	const maxWords = 1_000_000
+	if bytes.Count(b, []byte(",")) >= maxWords {
+		return fmt.Errorf(`"settings" exceeds the limit of %d words`, maxWords)
+	}
 	var texts []jsonbytes.Text
 	if json.Unmarshal(b, &texts) != nil || slices.ContainsFunc(texts, func(t jsonbytes.Text) bool { return t == nil }) {
 		return fmt.Errorf(`expected "settings" as an array such as ["ACKWAIT", "30000"], not %.40s`, b)

@@ -10,6 +10,9 @@ import (
 	"strconv"
 )
 
+// maxArgument is the default limit of a whole request, in Redis and here.
+const maxArgument = 1 << 30
+
 // commandReader reads commands in the format of a Redis AOF or replication stream.
 type commandReader struct {
 	from     *bufio.Reader
@@ -81,6 +84,9 @@ func (r *commandReader) bad(line []byte) error {
 // readBulk appends an n-byte argument to text. It reads in chunks, so that a corrupt n cannot cause a huge allocation.
 func (r *commandReader) readBulk(text []byte, n int) ([]byte, error) {
 	const step = 1 << 20
+	if n > maxArgument {
+		return nil, fmt.Errorf("the argument at byte %d has %d bytes, which exceeds the limit of %d MiB", r.read, n, maxArgument>>20)
+	}
 	for n > 0 {
 		part := min(n, step)
 		text = slices.Grow(text, part)

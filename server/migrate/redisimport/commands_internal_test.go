@@ -20,7 +20,7 @@ func TestCommandReader(t *testing.T) {
 		{"cut off behind an argument", "*1\r\n$4\r\nPING\r", `unexpected EOF`},
 		{"no command", ping + "hello\r\n", `["PING"] expected a command at byte 14, found "hello\r\n"`},
 		{"a wrong length", "*1\r\n$3\r\nPING\r\n", `expected a command at byte 11, found "G\r"`},
-		{"a length of 2^62", "*1\r\n$4611686018427387904\r\nPING\r\n", `unexpected EOF`},
+		{"a length of 2^62", "*1\r\n$4611686018427387904\r\nPING\r\n", `the argument at byte 26 has 4611686018427387904 bytes, which exceeds the limit of 1024 MiB`},
 		{"zeros after a power loss", ping + "\x00\x00\x00", `["PING"] expected a command at byte 14, found "\x00\x00\x00"`},
 	} {
 		r, got := commandReader{from: bufio.NewReader(strings.NewReader(row.text))}, ""

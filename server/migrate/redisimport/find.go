@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/millrace-io/millrace/internal/textfile"
 )
 
 // Find returns the data files in a Redis directory, in the order in which Redis loads them: the AOF, or else dump.rdb.
@@ -62,7 +64,7 @@ func NewerDump(dir string, aof []string) string {
 // inManifest returns the files that the manifest of an AOF lists: the base (type b), then the increments (type i). History files
 // (type h) are obsolete.
 func inManifest(path string) ([]string, error) {
-	text, err := os.ReadFile(path)
+	text, err := textfile.Read(path)
 	if err != nil {
 		return nil, err
 	}
