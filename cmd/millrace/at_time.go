@@ -30,16 +30,54 @@ func parseTime(text string, now time.Time) (at time.Time, span time.Duration, er
 	case span == 0:
 		return at, 0, usageError{fmt.Errorf("--at must be a time like 14:32, \"14:32:10 UTC\", \"2026-12-22 14:32:10+01:00\" or \"22 December 14:32\", "+
 			"a Unix time, an entry ID, or a duration before now like 5m or 1d, not %q", text)}
-	case isFuture(at, now):
-		const layout = time.DateTime + " MST"
-		return at, span, usageError{fmt.Errorf("--at %s is in the future: the local time is %s", at.Format(layout), now.Format(layout))}
 	}
-	return at, span, nil
+	return at, span, checkPast(at, now)
+}
+
+// parseTimeOrDay is like parseTime, but also accepts a day, which means its start. A recovery point
+// uses parseTime, because the day's writes would be lost if the user meant its end.
+func parseTimeOrDay(text string, now time.Time) (at time.Time, span time.Duration, err error) {
+	at, span = parseDay(text, now)
+	if span == 0 {
+		return parseTime(text, now)
+	}
+	return at, span, checkPast(at, now)
+}
+
+func checkPast(at, now time.Time) error {
+	if !isFuture(at, now) {
+		return nil
+	}
+	const layout = time.DateTime + " MST"
+	return usageError{fmt.Errorf("--at %s is in the future: the local time is %s", at.Format(layout), now.Format(layout))}
+}
+
+// parseDay returns the start and the length of a date with an optional time zone. span is 0 for any other text.
+func parseDay(text string, now time.Time) (at time.Time, span time.Duration) {
+	words, zone := strings.Fields(text), now.Location()
+	if last := len(words) - 1; last > 0 {
+		if named := parseZone(words[last], now); named != nil {
+			words, zone = words[:last], named
+		}
+	}
+	dates := parseDate(strings.Join(words, " "), now.In(zone))
+	if len(dates) != 1 { // an empty text has two
+		return at, 0
+	}
+	year, month, day := dates[0].Date()
+	start := func(day int) time.Time {
+		t := time.Date(year, month, day, 0, 0, 0, 0, zone)
+		if t.Hour() > 12 { // daylight saving time skips this midnight
+			_, t = t.ZoneBounds()
+		}
+		return t
+	}
+	return start(day), start(day + 1).Sub(start(day))
 }
 
 var relativeDay = regexp.MustCompile(`(?i)yesterday|today|tomorrow`)
 
-// parseFutureTime is like parseTime, but a time without a date or year means its next occurrence.
+// parseFutureTime is like parseTimeOrDay, but a time without a date or year means its next occurrence.
 func parseFutureTime(text string, now time.Time) (time.Time, error) {
 	text = strings.Join(strings.Fields(text), " ")
 	// parseClockTime finds the last occurrence before the time that it is given.
@@ -47,6 +85,9 @@ func parseFutureTime(text string, now time.Time) (time.Time, error) {
 		at, span := parseUnixTime(text)
 		if span == 0 {
 			at, span = parseClockTime(text, before)
+		}
+		if span == 0 {
+			at, span = parseDay(text, before)
 		}
 		if span == 0 {
 			return at, errors.New(`must be a time like 14:32, "tomorrow 9:00" or "2027-03-01 09:00+01:00"; for a duration, use --in`)

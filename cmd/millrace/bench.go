@@ -21,7 +21,7 @@ func newBench() *cobra.Command {
 	o := loadtest.Options{Producers: 8, Consumers: 4, Pipeline: 16, Size: 100, Duration: 10 * time.Second}
 	flags := c.own.Flags
 	flags.Var(lengthFlag(&o.Duration), "duration", "produce for this `duration`")
-	flags.Var(numberFlag(&o.Rate, 1, 100_000_000), "rate", "entries per second (default: full speed)")
+	flags.Var(perSecondFlag(&o.Rate, 100_000_000), "rate", "entries per second (default: full speed)")
 	flags.Var(numberFlag(&o.Producers, 1, 1000), "producers", "connections that add entries")
 	flags.Var(numberFlag(&o.Consumers, 0, 1000), "consumers", "connections that read and acknowledge them")
 	flags.Var(numberFlag(&o.Pipeline, 1, 1000), "pipeline", "entries that a producer sends together")

@@ -21,7 +21,7 @@ func newCluster() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cluster",
 		Short: "Inspect and manage a cluster",
-		Long:  "Inspect a cluster and manage its nodes and partitions, through any of its running nodes.",
+		Long:  "Inspect a cluster and manage its nodes and partitions, through any of its running nodes.\nA node-id can also be the address of the node.",
 		Args:  noArgs,
 		RunE:  showHelp,
 	}
@@ -148,6 +148,13 @@ func forwardTo(name, done string) func(c *redisconn.Conn, cmd *cobra.Command, ar
 
 // manage sends a MILLRACE subcommand that replies OK, and prints done on success.
 func manage(c *redisconn.Conn, cmd *cobra.Command, done, name string, args ...string) error {
+	if strings.Contains(cmd.Use, "node-id") {
+		var err error
+		args, err = withNodeIDs(args, func() (*clusterStatus, error) { return readClusterStatus(c) })
+		if err != nil {
+			return err
+		}
+	}
 	if err := call(c, name, args...).Err(); err != nil {
 		return err
 	}
@@ -222,9 +229,9 @@ func explainCallError(err error, name string, args []string) error {
 	refused := redisconn.ReplyOf(err)
 	var network net.Error
 	switch {
-	case strings.Contains(refused, "unknown command"):
+	case strings.HasPrefix(refused, "ERR unknown command"):
 		return fmt.Errorf("the server is not a Millrace node with cluster support: %w", err)
-	case strings.Contains(refused, "unknown subcommand"):
+	case strings.HasPrefix(refused, "ERR unknown subcommand '"):
 		return errors.New("the node runs an older version that does not support this command")
 	case refused != "":
 		return errors.New(strings.TrimPrefix(err.Error(), "ERR "))

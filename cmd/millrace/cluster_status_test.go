@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -62,5 +63,19 @@ func TestStatusTellsUnreachableFromDownAndRemoved(t *testing.T) {
 	table := strings.Join(strings.Fields(s.String()), " ")
 	if !strings.Contains(table, "b unreachable") || !strings.Contains(table, "c down") || strings.Contains(table, "?") {
 		t.Error(&s)
+	}
+}
+
+func TestNodesAreNamedAsTheyArePrinted(t *testing.T) {
+	status := func() (*clusterStatus, error) {
+		return &clusterStatus{Nodes: []nodeStatus{
+			{ID: "a", ClientAddr: "a:1", ClusterAddr: "a:2"}, {ID: "old", ClientAddr: "a:1", State: "removed"},
+			{ID: "b", ClientAddr: "b:1"}, {ID: "lost", ClientAddr: "b:1"},
+		}}, nil
+	}
+	for args, want := range map[string]string{"0 b* a:1 a:2": "[0 b a a]", "b:1": "2 nodes have", "c:1": "0 nodes have"} {
+		if got := fmt.Sprint(withNodeIDs(strings.Fields(args), status)); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", args, got, want)
+		}
 	}
 }

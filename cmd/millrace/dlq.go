@@ -16,7 +16,8 @@ func newDLQ() *cobra.Command {
 }
 
 func newDLQList() *cobra.Command {
-	c := newClientCommand("list stream", "List the dead letters of a work queue", "  millrace dlq list jobs")
+	c := newClientCommand("list stream", "List the dead letters of a work queue",
+		"  millrace dlq list jobs\n  millrace dlq list '{jobs}.dead'")
 	group := c.own.Flags.StringP("group", "g", "", "`name` of the group (default: all)")
 	limit := c.addLimit()
 	return c.prints(admin.DeadLetters{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {

@@ -63,6 +63,40 @@ func parseLength(text string) (time.Duration, error) {
 	return d, numeral.Check(part[1])
 }
 
+// parseRate parses a count with its window, such as 100/s or 5/10m. A count alone is per second.
+func parseRate(text string) (count int64, window time.Duration, err error) {
+	number, per, hasWindow := strings.Cut(text, "/")
+	count, err = strconv.ParseInt(strings.TrimSpace(number), 10, 64)
+	if err != nil || count < 0 {
+		return 0, 0, errors.New("must be a whole number, without separators, and a duration, such as 100/s or 5/10m")
+	}
+	if !hasWindow {
+		return count, time.Second, nil
+	}
+	per = strings.TrimSpace(per)
+	if durationUnit(per) != 0 {
+		per = "1" + per
+	}
+	window, err = parseLength(per)
+	return count, window, err
+}
+
+// perSecondFlag accepts a rate that amounts to a whole number per second.
+func perSecondFlag(to *int, most int) pflag.Value {
+	return parsedFlag{kind: "number", set: func(text string) error {
+		count, window, err := parseRate(text)
+		if err != nil {
+			return err
+		}
+		rate := float64(count) * float64(time.Second) / float64(window)
+		if rate < 1 || rate > float64(most) || rate != math.Trunc(rate) {
+			return fmt.Errorf("must be a whole number from 1 to %d per second", most)
+		}
+		*to = int(rate)
+		return nil
+	}}
+}
+
 func choiceFlag(to *string, choices []string) pflag.Value {
 	return parsedFlag{kind: "word", set: func(text string) error {
 		*to = strings.ToLower(text)
@@ -79,7 +113,7 @@ var entryID = regexp.MustCompile(`^\d+-\d+$`)
 func positionFlag(to *streams.ID, seq uint64) pflag.Value {
 	return parsedFlag{kind: "time", set: func(text string) error {
 		id, isID := streams.ParseID([]byte(text), 0)
-		at, _, err := parseTime(text, time.Now())
+		at, _, err := parseTimeOrDay(text, time.Now())
 		switch {
 		case text == "start", text == "0": // as in XGROUP, although it is also a duration
 			*to = streams.ID{}

@@ -69,7 +69,7 @@ func TestReadersOfTypedAndSavedInput(t *testing.T) {
 			"1.50": same, "1.500": "ambiguous", "1&expire=3.600": "ambiguous", "00:01:30": "in seconds",
 		}},
 		{"trim form", in.body("POST", "/stream/trim?key=s"), false, "keep=1000", "Nothing to trim", variants{
-			"keep=1,000": same, "keep=1.000": "ambiguous", "keep=1,5": "whole number", "since=2020-01-01+10:00": same, "since=1797777130": "Invalid time",
+			"keep=1,000": same, "keep=1.000": "ambiguous", "keep=1,5": "whole number", "since=2020-01-01+10:00": same, "since=2020-01-01": same, "since=1797777130": "Invalid time",
 		}},
 		{"TTL form", in.body("POST", "/key/deadline?key=s"), false, "unit=h&in=10", "to 10 h", variants{"unit=h&in=10.000": "ambiguous"}},
 		{"terminal", in.body("POST", "/run"), false, "command=XGROUP+SETID+s+g+1797777130", "1797777130000?\nOK", variants{
@@ -85,7 +85,8 @@ func TestReadersOfTypedAndSavedInput(t *testing.T) {
 		}},
 		{"variable", in.variable, false, "24h", " 24h", variants{"1d": same, "23h60m": same, "1.000h": "ambiguous", "24h\r": `"24h\r" must be`}},
 		{"setting flags", withFlags("serve"), false, "--timeout 24h", " 24h", variants{
-			"--timeout 1d": same, "--timeout 1 h": "unexpected argument", "--http-hosts a --http-hosts b": "config-flag-repeated",
+			"--timeout 1d": same, "--timeout 1d --http-rate 100/s": same,
+			"--timeout 1 h": "unexpected argument", "--http-hosts a --http-hosts b": "config-flag-repeated",
 		}},
 		{"other flags", withFlags("log dump"), false, "--from 10", "-1 10 ", variants{
 			"--from 010": same, "--from 10.000": "whole number", "--from 1 --from 2": twice, "--for 1d": "requires --at", "--for 5": "with a unit",

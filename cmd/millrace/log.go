@@ -59,7 +59,7 @@ func newLogDump(dump func(string, server.DumpOptions, io.Writer) error) *cobra.C
 	flags.Flags.Uint64Var(&o.To, "to", math.MaxUint64, "last log `index` to show")
 	flags.Flags.Int64Var(&o.Group, "group", -1, "`number` of the Raft group to show, -1 for all")
 	flags.Flags.Lookup("to").DefValue = "0" // hides the default in the help text, where the maximum would be confusing
-	flags.Flags.StringVar(&s.at, "at", "", "show only the minute or second of this `time`, such as 14:32 or \"2026-12-22 14:32:10\"; 5m shows "+
+	flags.Flags.StringVar(&s.at, "at", "", "show only the day, minute or second of this `time`, such as 14:32 or \"2026-12-22 14:32:10\"; 5m shows "+
 		"the last five minutes")
 	flags.Flags.DurationVar(&s.span, "for", 0, "length of the time range that starts at --at")
 	flags.Flags.StringVar(&s.match, "match", "", "show only commands on keys that match this glob `pattern`, as in KEYS, and commands that delete all keys")
@@ -85,7 +85,7 @@ func (f logFilter) dump(cmd *cobra.Command, args []string, c *config.Config, out
 		return usageError{errors.New("--for requires --at, and must not be negative")}
 	case f.at != "":
 		var span time.Duration
-		if sought.Since, span, err = parseTime(f.at, time.Now()); err != nil {
+		if sought.Since, span, err = parseTimeOrDay(f.at, time.Now()); err != nil {
 			return err
 		}
 		sought.Until = sought.Since.Add(cmp.Or(f.span, span))

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
 func TestTimesAsPeopleWriteThem(t *testing.T) {
@@ -31,6 +33,19 @@ func TestTimesAsPeopleWriteThem(t *testing.T) {
 		at, _, err := parseTime(text, now)
 		if got := at.UTC().Format("02 15:04:05.999"); (err != nil) != (want == "") || err == nil && got != want {
 			t.Errorf("%q: %s, %v, want %q", text, got, err, want)
+		}
+	}
+}
+
+func TestDayMeansItsStart(t *testing.T) {
+	zone, err := time.LoadLocation("America/Santiago")
+	must.OK(t, err)
+	for text, want := range map[string]string{
+		"2026-12-01": "2026-12-01 00:00:00 -0300", "Yesterday": "2026-12-30 00:00:00 -0300", "20 Dec UTC": "2026-12-20 00:00:00 +0000",
+		"2024-09-08": "2024-09-08 01:00:00 -0300 -03 23h", "tomorrow": "in the future", "": "must be", "01/02/2026": "must be",
+	} {
+		if got := fmt.Sprint(parseTimeOrDay(text, time.Date(2026, 12, 31, 12, 0, 0, 0, zone))); !strings.Contains(got, want) {
+			t.Errorf("%q: got %s, want %s", text, got, want)
 		}
 	}
 }
@@ -64,6 +79,7 @@ func TestFutureTimeIsTheNextOccurrence(t *testing.T) {
 	for text, want := range map[string]string{
 		"14:00": "2026-12-30 14:00", "9:00": "2026-12-31 09:00", "tomorrow 14:00": "2026-12-31 14:00", "5 March 9:00": "2027-03-05 09:00",
 		"today 9:00": "past", "2026-12-29 14:00": "past", "5m": "--in",
+		"tomorrow": "2026-12-31 00:00", "5 March": "2027-03-05 00:00", "today": "past",
 	} {
 		if got := fmt.Sprint(parseFutureTime(text, now)); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", text, got, want)

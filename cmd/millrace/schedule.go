@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/cmd/millrace/admin"
+	"github.com/millrace-io/millrace/internal/cron"
 )
 
 func newSchedule() *cobra.Command {
@@ -22,7 +23,11 @@ func newScheduleList() *cobra.Command {
 	c := newClientCommand("list stream", "List the scheduled entries of a stream", "  millrace schedule list jobs")
 	limit := c.addLimit()
 	return c.prints(admin.Schedule{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
-		return a.ListScheduled(ctx, args[0], *limit)
+		list, err := a.ListScheduled(ctx, args[0], *limit)
+		for _, s := range list.Scheduled {
+			c.warnOfRule(string(s.Name), string(s.Cron))
+		}
+		return list, err
 	})
 }
 
@@ -51,8 +56,22 @@ func newScheduleAdd() *cobra.Command {
 		}
 		when.In = cmp.Or(when.In, when.Every)
 		when.Replace = when.Replace || when.KeepDue
-		return a.AddScheduled(ctx, args[0], args[1], when, fields)
+		done, err := a.AddScheduled(ctx, args[0], args[1], when, fields)
+		if rule, invalid := cron.Parse(when.Cron, when.Zone); err == nil && invalid == nil {
+			c.notify("Next times:")
+			for _, at := range rule.Preview(time.Now()) {
+				c.notify("  " + at)
+			}
+			c.warnOfRule(args[1], when.Cron)
+		}
+		return done, err
 	})
+}
+
+func (c *clientCommand) warnOfRule(name, rule string) {
+	for _, warning := range cron.Warnings(rule) {
+		c.notify(fmt.Sprintf("warning: schedule %q: %s", name, warning))
+	}
 }
 
 // checkTiming validates the flags of schedule add.

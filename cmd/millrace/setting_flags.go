@@ -46,7 +46,9 @@ func (f *settingFlags) withUnset() *settingFlags {
 
 func (f *settingFlags) parse() (change admin.Settings, _ error) {
 	for _, name := range f.unset {
-		i := slices.IndexFunc(f.all, func(s admin.Setting) bool { return s.Flag == strings.TrimPrefix(name, "--") })
+		i := slices.IndexFunc(f.all, func(s admin.Setting) bool {
+			return s.Flag == strings.TrimPrefix(name, "--") || strings.EqualFold(s.Option, name)
+		})
 		if i < 0 {
 			return change, usageError{fmt.Errorf("--unset: %q is not a setting, such as %s", name, f.all[0].Flag)}
 		}
@@ -90,8 +92,14 @@ func parseSetting(kinds, text string) (_ []overview.Text, err error) {
 		n, err = config.ParseSize(text)
 	case "d":
 		var d time.Duration
-		d, err = parseLength(text)
+		d, err = parseLength(strings.TrimSpace(text))
 		n = d.Milliseconds()
+	case "n/d":
+		count, window, err := parseRate(text)
+		return []overview.Text{overview.Text(fmt.Sprint(count)), overview.Text(fmt.Sprint(window.Milliseconds()))}, err
+	case "d,d":
+		text = strings.Replace(text, " to ", ",", 1) // as group info prints it
+		fallthrough
 	default:
 		left, right, ok := strings.Cut(text, kinds[1:2])
 		if !ok {

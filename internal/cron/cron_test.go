@@ -144,3 +144,15 @@ func TestNextMatchesAMinuteByMinuteModel(t *testing.T) {
 		}
 	}
 }
+
+func TestMisleadingRulesHaveWarnings(t *testing.T) {
+	for rule, want := range map[string]string{
+		"*/90 * * * *": "every 90 minutes", "0-59/45 * * * *": "every 45 minutes", "0 0/36 * * *": "every 36 hours", "0 9-17/12 * * *": "every 12 hours",
+		"0 0 */45 * *": "every 45 days", "0 0 1 */18 *": "every 18 months", "0 0 * * mon/14": "every 14 days", "0 0 */2 * 1": "crontab requires both",
+		"*/15 9-17/5 * */3 mon-fri/2": "", "0 0 1 * 1": "", "@daily": "",
+	} {
+		if got := strings.Join(cron.Warnings(rule), " "); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", rule, got, want)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -21,6 +22,7 @@ import (
 // DeadLetter is a job that has failed.
 type DeadLetter struct {
 	ID       string          `json:"id"` // in the dead-letter stream
+	Stream   overview.Text   `json:"stream"`
 	Group    overview.Text   `json:"group"`
 	JobID    overview.Text   `json:"job_id"`
 	Attempts int             `json:"attempts"`
@@ -47,32 +49,31 @@ func (l DeadLetters) String() string {
 	return t.String() + more(l.Truncated)
 }
 
-// deadLetterStream returns the DLQ of a group, or the usual name if the setting was removed.
-func deadLetterStream(stream string, g *overview.Group) string {
-	if values, ok := overview.Option(g.Settings, "DEADLETTER"); ok {
-		return string(values[1])
+// origin selects the dead letters in a DLQ. An empty stream or group matches all.
+type origin struct{ dlq, stream, group string }
+
+// deadLetterOf reports false for an entry that is no dead letter.
+func deadLetterOf(e client.Entry) (DeadLetter, bool) {
+	const added = 2 * 8 // the dead- fields
+	own := max(len(e.Fields)-added, 0)
+	get := func(name string) overview.Text {
+		value, _ := filter.Value(e.Fields[own:], "dead-"+name)
+		return overview.Text(value)
 	}
-	return overview.DeadLetterName(overview.Text(stream))
+	attempts, _ := strconv.Atoi(string(get("deliveries")))
+	fields := jsonbytes.AppendFields(nil, e.Fields[:own])
+	return DeadLetter{e.ID.String(), get("stream"), get("group"), get("id"), attempts, get("reason"), get("error"), fields}, get("id") != ""
 }
 
-// eachDeadLetter calls f for the dead letters of one group in a range, until it returns false.
-func (a *Admin) eachDeadLetter(ctx context.Context, in client.Range, stream string, group overview.Text, f func(DeadLetter) bool) error {
-	const added = 2 * 8 // the dead- fields
+// eachDeadLetter calls f for the dead letters in a range, until it returns false.
+func (a *Admin) eachDeadLetter(ctx context.Context, in client.Range, of origin, f func(DeadLetter) bool) error {
 	for page, err := range a.Pages(ctx, in) {
 		if err != nil {
 			return err
 		}
 		for _, e := range page {
-			own := max(len(e.Fields)-added, 0)
-			get := func(name string) overview.Text {
-				value, _ := filter.Value(e.Fields[own:], "dead-"+name)
-				return overview.Text(value)
-			}
-			if string(get("stream")) != stream || get("group") != group {
-				continue
-			}
-			attempts, _ := strconv.Atoi(string(get("deliveries")))
-			if !f(DeadLetter{e.ID.String(), group, get("id"), attempts, get("reason"), get("error"), jsonbytes.AppendFields(nil, e.Fields[:own])}) {
+			d, ok := deadLetterOf(e)
+			if ok && (of.stream == "" || of.stream == string(d.Stream)) && (of.group == "" || of.group == string(d.Group)) && !f(d) {
 				return nil
 			}
 		}
@@ -80,40 +81,109 @@ func (a *Admin) eachDeadLetter(ctx context.Context, in client.Range, stream stri
 	return nil
 }
 
-// ListDeadLetters lists the dead letters of a group, or of all groups that have a DLQ.
-func (a *Admin) ListDeadLetters(ctx context.Context, stream, group string, limit int) (DeadLetters, error) {
-	l := DeadLetters{DeadLetters: []DeadLetter{}}
-	s, err := a.describe(ctx, stream)
-	if err != nil {
-		return l, err
-	}
-	if group != "" && findGroup(s, group) == nil {
-		return l, noGroup(stream, group)
-	}
-	for i := 0; i < len(s.Groups) && err == nil && !l.Truncated; i++ {
-		g := &s.Groups[i]
-		if _, hasDLQ := overview.Option(g.Settings, "DEADLETTER"); string(g.Name) != group && (group != "" || !hasDLQ) {
+// isDLQ reports whether the user can read a dead letter at either end of a stream.
+func (a *Admin) isDLQ(ctx context.Context, name string) (bool, error) {
+	for _, args := range [][]any{{"XRANGE", name, "-", "+"}, {"XREVRANGE", name, "+", "-"}} {
+		reply, err := a.Raw(ctx, append(args, "COUNT", 1)...)
+		if client.HasCode(err, "NOPERM", "WRONGTYPE") {
 			continue
 		}
-		err = a.eachDeadLetter(ctx, client.Whole(deadLetterStream(stream, g)), stream, g.Name, func(d DeadLetter) bool {
+		if err != nil {
+			return false, err
+		}
+		for _, e := range client.Entries(reply) {
+			if _, ok := deadLetterOf(e); ok {
+				return true, nil
+			}
+		}
+	}
+	return false, nil
+}
+
+// origins returns where the dead letters are for a name, which is that of a queue or of a DLQ.
+func (a *Admin) origins(ctx context.Context, name, group string) (all []origin, _ error) {
+	s, err := a.describe(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	for i := range s.Groups {
+		g := &s.Groups[i]
+		if values, hasDLQ := overview.Option(g.Settings, "DEADLETTER"); hasDLQ && (group == "" || group == string(g.Name)) {
+			all = append(all, origin{string(values[1]), name, string(g.Name)})
+		}
+	}
+	if all != nil && group != "" {
+		return all, nil
+	}
+	if is, err := a.isDLQ(ctx, name); is || err != nil {
+		return append(all, origin{name, "", group}), err
+	}
+	usual := origin{overview.DeadLetterName(overview.Text(name)), name, group} // the setting may have been removed
+	switch {
+	case all != nil:
+		return all, nil
+	case group != "" && findGroup(s, group) == nil:
+		return nil, noGroup(name, group)
+	case group == "":
+		if is, err := a.isDLQ(ctx, usual.dlq); !is {
+			return nil, err
+		}
+	}
+	return []origin{usual}, nil
+}
+
+// ListDeadLetters lists the dead letters of a queue, or those in a DLQ. group may be empty.
+func (a *Admin) ListDeadLetters(ctx context.Context, name, group string, limit int) (DeadLetters, error) {
+	l := DeadLetters{DeadLetters: []DeadLetter{}}
+	all, err := a.origins(ctx, name, group)
+	for i := 0; i < len(all) && err == nil && !l.Truncated; i++ {
+		err = a.eachDeadLetter(ctx, client.Whole(all[i].dlq), all[i], func(d DeadLetter) bool {
 			l.Truncated = len(l.DeadLetters) == limit
 			if !l.Truncated {
 				l.DeadLetters = append(l.DeadLetters, d)
 			}
 			return !l.Truncated
 		})
-		err = redisconn.ExplainDeadLetterKey(err, stream, deadLetterStream(stream, g), "read")
+		err = redisconn.ExplainDeadLetterKey(err, name, all[i].dlq, "read")
 	}
 	return l, err
 }
 
+// queueOf returns the only stream from which a group's dead letters in a DLQ come.
+func (a *Admin) queueOf(ctx context.Context, of origin) (string, error) {
+	if of.stream != "" {
+		return of.stream, nil
+	}
+	var found []string
+	err := a.eachDeadLetter(ctx, client.Whole(of.dlq), of, func(d DeadLetter) bool {
+		found = slices.Compact(append(found, string(d.Stream)))
+		return len(found) == 1
+	})
+	switch {
+	case err != nil:
+		return "", err
+	case len(found) == 0:
+		return "", fmt.Errorf("%q has no dead letters of group %q", of.dlq, of.group)
+	case len(found) > 1:
+		return "", fmt.Errorf("%q has dead letters of both %q and %q: pass the name of one queue instead", of.dlq, found[0], found[1])
+	}
+	return found[0], nil
+}
+
 // Redrive returns dead letters to their group: those with the IDs, or all that exist now.
-func (a *Admin) Redrive(ctx context.Context, stream, group string, ids []streams.ID) (Done, error) {
-	g, err := a.describeGroup(ctx, stream, group)
+func (a *Admin) Redrive(ctx context.Context, name, group string, ids []streams.ID) (Done, error) {
+	if group == "" { // origins would select all
+		return Done{}, noGroup(name, group)
+	}
+	all, err := a.origins(ctx, name, group)
 	if err != nil {
 		return Done{}, err
 	}
-	dead := deadLetterStream(stream, g)
+	stream, err := a.queueOf(ctx, all[0])
+	if err != nil {
+		return Done{}, err
+	}
+	dead := all[0].dlq
 	newest, err := a.Newest(ctx, dead) // jobs that fail again must not be redriven again
 	var ranges []client.Range
 	for _, id := range ids {
@@ -148,7 +218,7 @@ func (a *Admin) redriveRange(ctx context.Context, r client.Range, stream, group 
 		moved += int(n)
 	}
 	var kept error
-	err := a.eachDeadLetter(ctx, r, stream, overview.Text(group), func(d DeadLetter) bool {
+	err := a.eachDeadLetter(ctx, r, origin{r.Stream, stream, group}, func(d DeadLetter) bool {
 		kept = fmt.Errorf("the server keeps others, such as %s: check the group's --filter", d.ID)
 		return false
 	})

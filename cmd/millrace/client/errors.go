@@ -34,7 +34,9 @@ func IsTransient(err error) bool {
 func IsUncertain(err error) bool { return redisconn.IsFailure(err) || HasCode(err, "UNCERTAIN") }
 
 // IsUnknown reports whether the server lacks a command.
-func IsUnknown(err error) bool { return HasCode(err, "ERR unknown") }
+func IsUnknown(err error) bool {
+	return HasCode(err, "ERR unknown command", "ERR unknown subcommand '")
+}
 
 // IsUnavailable reports whether the server lacks a command, or the user may not run it.
 func IsUnavailable(err error) bool { return IsUnknown(err) || HasCode(err, "NOPERM") }

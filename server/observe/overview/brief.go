@@ -1,6 +1,9 @@
 package overview
 
-import "strings"
+import (
+	"fmt"
+	"strings"
+)
 
 // The numbers of findings and streams that a summary page shows. The page reports how many more there are.
 const (
@@ -17,6 +20,9 @@ func (r *Report) Lines() (lines []string) {
 	}
 	for _, i := range r.Findings[:min(len(r.Findings), BriefFindings)] {
 		if !refuses || i.Kind != Refuses && i.Kind != Leaderless {
+			if i.Database != 0 { // other commands need it to find the stream
+				i.About += fmt.Sprintf(" (db%d)", i.Database)
+			}
 			lines = append(lines, i.About+" "+i.Text)
 		}
 	}

@@ -26,3 +26,10 @@ func TestLinesFollowTheAnswer(t *testing.T) {
 		}
 	}
 }
+
+func TestLinesNameTheDatabaseOfAStream(t *testing.T) {
+	r := overview.Report{Findings: []overview.Finding{{About: "dead", Database: 3, Text: "has 1 dead letter."}}}
+	if got := r.Lines()[0]; got != "dead (db3) has 1 dead letter." {
+		t.Error(got)
+	}
+}

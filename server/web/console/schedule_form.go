@@ -10,18 +10,16 @@ import (
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
-// previewedTimes is the number of occurrences that the form shows.
-const previewedTimes = 5
-
 // scheduleForm is the form for adding a cron schedule. It previews the next times and the command.
 type scheduleForm struct {
 	url.Values // the form's fields
 	subject
-	Asked   bool     // the user has submitted the form
-	Next    []string // the next occurrences, in the rule's zone
-	Command string   // the XQ.SCHEDULE command; "" if the form is incomplete
-	Wrong   string   // why the command cannot be sent
-	Back    string   // the URL of the form with its input
+	Asked    bool     // the user has submitted the form
+	Next     []string // the next occurrences, in the rule's zone
+	Warnings []string // about a rule that is valid, but misleading
+	Command  string   // the XQ.SCHEDULE command; "" if the form is incomplete
+	Wrong    string   // why the command cannot be sent
+	Back     string   // the URL of the form with its input
 }
 
 // scheduleForm returns nil if the user may not schedule entries.
@@ -42,9 +40,7 @@ func (r *request) scheduleForm(p subject) *scheduleForm {
 		f.Wrong = "Cannot schedule: " + err.Error()
 		return f
 	}
-	for at := rule.Next(r.now()); !at.IsZero() && len(f.Next) < previewedTimes; at = rule.Next(at) {
-		f.Next = append(f.Next, at.Format("Mon 2 Jan 2006 15:04 MST"))
-	}
+	f.Next, f.Warnings = rule.Preview(r.now()), cron.Warnings(text)
 	if f.Get("name") == "" || f.Get("fields") == "" {
 		return f
 	}
