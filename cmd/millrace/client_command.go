@@ -88,6 +88,9 @@ func (c *clientCommand) connected(f func(*client.Session) error) error {
 		return usageError{errors.New("--wait must be positive")}
 	}
 	addrs, database := []string{c.to.addr(c.Command, node)}, ""
+	if c.url == "" && !c.Flags().Changed("addr") && os.Getenv("MILLRACE_URL") != "" {
+		c.notify("warning: MILLRACE_URL is not a setting: connecting to " + addrs[0] + "; pass --url for another server")
+	}
 	if c.url != "" {
 		node = config.Default() // the local node's password is not for this server
 		addrs, database, err = c.applyURL()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -50,6 +51,9 @@ func serveLogged(cmd *cobra.Command, load func() (*config.Config, error), profil
 		logger = c.NewLogger(queue.Writer(stderr), isTerminal(stderr))
 		if names := cmd.Annotations[repeatedFlags]; names != "" {
 			logger.Warn("a flag is given more than once: only its last value applies", "code", "config-flag-repeated", "flags", names)
+		}
+		if names := config.UnknownVariables(); names != nil {
+			logger.Warn("ignoring environment variables that are not settings", "code", "config-variable-ignored", "names", strings.Join(names, " "))
 		}
 		ctx := supervisor.WithPreview(cmd.Context(), previewRestart(path, load))
 		err = runNode(ctx, c, logger, profiles, serve)

@@ -25,9 +25,6 @@ func (e *Error) Error() string { return e.Origin + ": " + e.Reason }
 // Load merges flags, environment, file and defaults, in that order of precedence. FileFlag, or its environment variable, names the
 // file. flags may be nil, and need not have a flag for every setting. An unknown name yields an *Error.
 func Load(flags *pflag.FlagSet) (*Config, error) {
-	if err := checkEnvironment(os.Environ()); err != nil {
-		return nil, err
-	}
 	l, err := newLoader(flags)
 	if err != nil {
 		return nil, err
@@ -58,7 +55,7 @@ func (c *Config) adopt(path string, f fileContent) {
 
 // checked returns c if its settings are consistent.
 func (c *Config) checked() (*Config, error) {
-	for _, check := range []func() error{c.checkAddrs, c.CheckTLS, c.checkCluster, c.checkSentinel, c.CheckArchive} {
+	for _, check := range []func() error{c.checkEnvironment, c.checkAddrs, c.CheckTLS, c.checkCluster, c.checkSentinel, c.CheckArchive} {
 		if err := check(); err != nil {
 			return nil, err
 		}

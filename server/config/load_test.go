@@ -120,6 +120,13 @@ func TestServiceLinksOfKubernetesAreNotSettings(t *testing.T) {
 	load(t)
 }
 
+func TestVariablesOfOtherProgramsAreIgnored(t *testing.T) {
+	for name := range strings.FieldsSeq("URL VERSION HOST USER USERNAME DB STREAM GROUP QUEUE TOPIC IMAGE TAG HOME HTTP_URL API_URL TOKEN PASSWORD") {
+		t.Setenv("MILLRACE_"+name, "same")
+	}
+	load(t, "--requirepass", "same")
+}
+
 func TestFileForms(t *testing.T) {
 	c := load(t, "--config", writeFile(t, `
 protected-mode: false
@@ -148,6 +155,10 @@ func TestLoadRefuses(t *testing.T) {
 	}{
 		{name: "unknown variable", variable: "MILLRACE_FSYNK", value: "no", want: "MILLRACE_FSYNK: unknown setting: did you mean fsync?"},
 		{name: "variable for another port", variable: "MILLRACE_HTTP_PORT", value: "8379", want: "MILLRACE_HTTP_PORT: unknown setting"},
+		{name: "ignored password", variable: "MILLRACE_PASSWORD", value: "x", want: "MILLRACE_PASSWORD: unknown setting: this password would be ignored"},
+		{name: "ignored password file", variable: "MILLRACE_REQUIREPASS_FILE", value: "x", want: "MILLRACE_REQUIREPASS_FILE: unknown setting"},
+		{name: "shortened variable", variable: "MILLRACE_TLS_CERT", value: "x", want: "MILLRACE_TLS_CERT: unknown setting"},
+		{name: "variable for the directory", variable: "MILLRACE_DATA_DIR", value: "x", want: "MILLRACE_DATA_DIR: unknown setting: use dir"},
 		{name: "variable for the port", variable: "MILLRACE_PORT", value: "6380", want: "MILLRACE_PORT: unknown setting"},
 		{name: "variable that Redis has", variable: "MILLRACE_APPENDFSYNC", value: "no", want: "MILLRACE_APPENDFSYNC: unknown setting: use fsync instead"},
 		{name: "key that Redis has", file: "port: 6380", want: "millrace.yaml: port: unknown setting: use addr instead, as host:port"},

@@ -59,9 +59,6 @@ func loadEnvironment() (*Config, error) {
 	if os.Getenv(fileVariable) != "" {
 		return nil, &Error{Origin: fileVariable, Reason: "cannot be used with redis-server: pass the redis.conf as the first argument instead"}
 	}
-	if err := checkEnvironment(os.Environ()); err != nil {
-		return nil, err
-	}
 	l, err := newLoader(nil)
 	if err != nil {
 		return nil, err

@@ -39,6 +39,9 @@ type Setting struct {
 	// separator joins the elements of a YAML list. It is empty if the value is not a list.
 	separator string
 
+	// unit may follow an Int value.
+	unit string
+
 	// portable respells a valid Text value so that older releases can parse it, because cluster-wide
 	// values reach their nodes, and outlast a downgrade. It may be nil.
 	portable func(value string) string

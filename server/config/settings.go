@@ -358,6 +358,7 @@ var settings = []Setting{
 		Name: "http-rate", Type: Int, Default: "0", Group: GroupHTTP, Scope: Node, Change: Runtime,
 		Min: 0, Max: math.MaxInt32,
 		Effect: "Rate limit for the [API](../build/api.md), in requests per second per user and client address. 0: no limit.",
+		unit:   "/s",
 		field:  func(c *Config) any { return &c.HTTPRate },
 	},
 	{

@@ -121,6 +121,7 @@ func parseBool(to *bool, text string) error {
 }
 
 func (s *Setting) parseInt(text string) (int64, error) {
+	text = strings.TrimSuffix(text, s.unit)
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
 		return 0, errors.New("must be a whole number")
