@@ -3,8 +3,6 @@ package commands
 import (
 	"strconv"
 	"sync"
-
-	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
 // An XREADGROUP that finds no new entries changes only the consumer's seen-time (the time of its last request), which is not worth a
@@ -36,6 +34,7 @@ func (c *Call) noteSeen(key, group, consumer []byte) {
 			s.buffered = make(map[seenKey]int64)
 		}
 	}
+	s.since = min(s.since, c.Now) // a snapshot may have set the clock back
 	s.buffered[seenKey{c.DBIndex, string(key), string(group), string(consumer)}] = c.Now
 }
 
@@ -68,6 +67,16 @@ func (s *seenTimes) due() int64 {
 	return s.since + seenInterval
 }
 
+// shift adds ms to the buffered times.
+func (s *seenTimes) shift(ms int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.since += ms
+	for k := range s.buffered {
+		s.buffered[k] += ms
+	}
+}
+
 // drain empties the buffer and appends the times to args, for the internal command "seen". Each time uses five arguments: database,
 // key, group, consumer and time.
 func (s *seenTimes) drain(args [][]byte) [][]byte {
@@ -83,14 +92,17 @@ func (s *seenTimes) drain(args [][]byte) [][]byte {
 
 // applySeen applies the internal command "seen", which updates the times at which consumers were last seen. It skips keys, groups and
 // consumers that no longer exist.
-func applySeen(state *keyspace.State, args [][]byte, now int64) {
+func applySeen(m *Machine, args [][]byte) {
 	for ; len(args) >= 5; args = args[5:] {
 		db, err1 := strconv.Atoi(string(args[0]))
 		t, err2 := strconv.ParseInt(string(args[4]), 10, 64)
 		if err1 != nil || err2 != nil {
 			continue
 		}
-		k := state.DB(db).GetForWrite(args[1], now)
+		if m.level >= levelClockStep {
+			t = min(t, m.time) // the time may have been read before a clock step
+		}
+		k := m.state.DB(db).GetForWrite(args[1], m.time)
 		if k == nil {
 			continue
 		}

@@ -49,6 +49,8 @@ var restore = Parsed(Command{
 		return len(args) > 3 && keyspace.DumpNeedsLevel4(args[3])
 	}}, {Name: "RESTORE of a work queue of version 0.5.0", Level: levelQueues, Is: func(args [][]byte) bool {
 		return len(args) > 3 && keyspace.DumpNeedsLevel5(args[3])
+	}}, {Name: "RESTORE of a stream of version 0.6.0", Level: levelClockStep, Is: func(args [][]byte) bool {
+		return len(args) > 3 && keyspace.DumpNeedsLevel6(args[3])
 	}}},
 }, parseRestore, runRestore, func(c *Call, o restoreOptions) bool {
 	k, _ := c.QuietKey(c.DB, c.Args[1])
@@ -158,7 +160,8 @@ func runRestore(c *Call, o restoreOptions) error {
 
 // parseDump is keyspace.ParseDump as in the version of the log's feature level.
 func parseDump(c *Call, payload []byte) (*keyspace.Dumped, error) {
-	if c.BelowLevel(levelRules) && keyspace.DumpNeedsLevel4(payload) || c.BelowLevel(levelQueues) && keyspace.DumpNeedsLevel5(payload) {
+	if c.BelowLevel(levelRules) && keyspace.DumpNeedsLevel4(payload) || c.BelowLevel(levelQueues) && keyspace.DumpNeedsLevel5(payload) ||
+		c.BelowLevel(levelClockStep) && keyspace.DumpNeedsLevel6(payload) {
 		return nil, keyspace.ErrNotADump
 	}
 	return keyspace.ParseDump(payload)

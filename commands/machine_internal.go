@@ -34,7 +34,7 @@ func internals() []internal {
 		{name: internalOffload, run: applyRanges((*streams.PackBuilder).Add), level: LevelSharedPacks},
 		{name: internalRepack, run: applyRanges((*streams.PackBuilder).Rewrite), level: LevelSharedPacks},
 		{name: internalLost, run: applyLosses, level: LevelLosses},
-		{name: "seen", run: infallible(func(m *Machine, args [][]byte) { applySeen(m.state, args, m.time) })},
+		{name: "seen", run: infallible(applySeen)},
 		{name: "setting", run: infallible(func(m *Machine, args [][]byte) { applySettings(m.state, args) }), unknown: unknownSetting},
 		{name: "tend", run: infallible(func(m *Machine, args [][]byte) { maintainStreams(m, args, nil) }), level: 2},
 		{name: "user", run: func(m *Machine, args [][]byte) error { return applyUsers(m.state, args) }, level: 2},

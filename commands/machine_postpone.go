@@ -54,7 +54,7 @@ func (m *Machine) postpone(names []keyspace.StreamName, p groups.Postponement) {
 		s, _ = db.GetForWrite(key, m.time).StreamForWrite()
 		for _, group := range timed {
 			s.GroupForWrite(group).Postpone(p)
-			postponeRoster(s, group, p)
+			convertRoster(s, group, p.Of)
 		}
 	}
 }
@@ -69,7 +69,8 @@ func groupsWithTimeouts(s *keyspace.StreamValue) (names [][]byte) {
 	return names
 }
 
-func postponeRoster(s *keyspace.StreamValue, group []byte, p groups.Postponement) {
+// convertRoster converts the times at which the members of a group were last seen.
+func convertRoster(s *keyspace.StreamValue, group []byte, convert func(ms int64) int64) {
 	if s.Shard() == nil {
 		return
 	}
@@ -80,7 +81,7 @@ func postponeRoster(s *keyspace.StreamValue, group []byte, p groups.Postponement
 	roster.Members = slices.Clone(roster.Members)
 	for i, member := range roster.Members {
 		if member.Seen != 0 {
-			roster.Members[i].Seen = p.Of(member.Seen)
+			roster.Members[i].Seen = convert(member.Seen)
 		}
 	}
 	s.SetShard(s.Shard().WithRoster(roster))

@@ -84,6 +84,8 @@ type Operator interface {
 	// Upgrade raises the feature level of a standalone node's log to the highest that the node supports, and blocks until the change
 	// is durable.
 	Upgrade() error
+	// SyncClock steps the partitions' clocks to the system time, and returns the steps. With dryRun it changes nothing.
+	SyncClock(dryRun bool) ([]stats.ClockStep, error)
 	// Modes returns the modes of the databases.
 	Modes() Modes
 	// CountEntries returns the number of stream entries from start to end, whichever node holds the key. It may be slow.

@@ -161,7 +161,8 @@ SCAN, HSCAN, SSCAN and ZSCAN cursors never expire. An element that exists throug
 ## Clocks and expiry
 
 Each partition has a monotonic clock, which determines expiration, idle times and ` + "`XADD *`" + ` IDs. Clients never see an expired key. If the system clock
-is adjusted, the partition's clock runs 10% faster or slower until the two agree. A restart adopts the system clock immediately.
+is adjusted, the partition's clock runs 10% faster or slower until the two agree. To correct a large difference, run
+[millrace cluster sync-clock](../run/clocks.md).
 
 When XREADGROUP finds no new entries, the consumer's seen time is logged within ten seconds. After a crash, and on other nodes, that time can be
 up to ten seconds stale.

@@ -137,16 +137,25 @@ func applyCron(m *Machine, args [][]byte) error {
 	if len(args) == 0 {
 		return ErrSyntax
 	}
-	times := cronTimes{}
-	for d := (decode.Reader{Rest: args[0]}); len(d.Rest) > 0; {
-		c := scheduled.ReadCron(&d)
-		times[c] = d.Varint()
-		if d.Failed {
-			return ErrSyntax
-		}
+	times, ok := decodeCronTimes(args[0])
+	if !ok {
+		return ErrSyntax
 	}
 	maintainStreams(m, args[1:], times)
 	return nil
+}
+
+// decodeCronTimes decodes the result of a cronResolver.
+func decodeCronTimes(encoded []byte) (cronTimes, bool) {
+	times := cronTimes{}
+	for d := (decode.Reader{Rest: encoded}); len(d.Rest) > 0; {
+		c := scheduled.ReadCron(&d)
+		times[c] = d.Varint()
+		if d.Failed {
+			return nil, false
+		}
+	}
+	return times, true
 }
 
 // advance returns the successor of a cron entry that is due, and whether an occurrence is to be

@@ -75,6 +75,7 @@ type summary struct {
 	deadLetters []rank
 
 	waiting int64 // no entry has awaited delivery since before this time
+	lastID  int64 // the highest lastIDTime
 	warned  rank  // the first stream with a GroupWarning; the value is 0 if there is none
 }
 
@@ -92,6 +93,7 @@ func (s *summary) add(o *summary) {
 	s.targets = append(s.targets, o.targets...)
 	s.deadLetters = append(s.deadLetters, o.deadLetters...)
 	s.waiting = min(s.waiting, o.waiting)
+	s.lastID = max(s.lastID, o.lastID)
 	s.warned.raiseTo(o.warned)
 }
 
@@ -245,6 +247,7 @@ func (z *summarizer) stream(k *keyspace.Key) summary {
 	if k.Deadline() != 0 && !sum.valid.before(k.Deadline()) {
 		return sum
 	}
+	sum.lastID = lastIDTime(k)
 	var b streamBounds
 	if idle := k.IdleStream(); idle != nil {
 		b = entryBounds(&sum.valid, idle.Len(), idle.EntriesAdded(), idle.LastID())

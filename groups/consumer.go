@@ -230,3 +230,11 @@ func (g *Group) PendingOf(id ConsumerID) int {
 func (g *Group) EachConsumer(fn func(ConsumerID) bool) {
 	trees.Of(g.consumers.byName).Scan(func(c consumerByName) bool { return fn(c.id) })
 }
+
+func (g *Group) consumerIDs() (all []ConsumerID) {
+	g.EachConsumer(func(id ConsumerID) bool {
+		all = append(all, id)
+		return true
+	})
+	return all
+}

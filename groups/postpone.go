@@ -44,12 +44,7 @@ func (g *Group) postponeDeliveries(p Postponement) {
 
 func (g *Group) postponeConsumers(p Postponement) {
 	g.See(p.Of(g.seen))
-	var all []ConsumerID
-	g.EachConsumer(func(id ConsumerID) bool {
-		all = append(all, id)
-		return true
-	})
-	for _, id := range all {
+	for _, id := range g.consumerIDs() {
 		g.Touch(id, p.Of(g.SeenTime(id)))
 	}
 }

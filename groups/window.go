@@ -32,7 +32,10 @@ type window struct{ table }
 func newWindow() window { return window{newTable(schema{cols: 3, keys: 2})} }
 
 func (w *window) add(rate Rate, now int64, value, n uint64) {
-	start := uint64(now - now%rate.bucket())
+	w.addTo(uint64(now-now%rate.bucket()), value, n)
+}
+
+func (w *window) addTo(start, value, n uint64) {
 	old, _ := w.get(&key{start, value})
 	w.insert(&row{start, value, old[2] + n})
 }

@@ -73,6 +73,7 @@ func (ap *applier) apply(l *raft.Log) {
 	}
 	a := &application{p: ap.p, notes: &ap.scratch.notes, began: started, time: ap.p.state.time, index: l.Index, skipFrom: skipFrom}
 	err = a.run(&e)
+	stepped := ap.p.state.alignClockLocked()
 	if err == nil {
 		ap.p.state.closeLocked()
 		err = ap.withdrawVoteLocked(l.Index)
@@ -96,6 +97,9 @@ func (ap *applier) apply(l *raft.Log) {
 	}
 	a.notes.deliver(ap.p.emit)
 	ap.p.Sessions.answered.Store(l.Index)
+	if stepped {
+		ap.p.waits.pollAll()
+	}
 	if all {
 		ready = ap.p.waits.everyKey()
 	}

@@ -63,6 +63,10 @@ func (a *application) runLogged(r *Request) {
 		a.answer(r, nil)
 		return
 	}
+	if isClockStep(r) {
+		a.answer(r, a.stepClock(r))
+		return
+	}
 	if isSessionBegin(r) {
 		a.p.state.sessions.begin(r)
 		a.p.state.publishSessionsLocked()

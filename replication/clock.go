@@ -1,7 +1,6 @@
 package replication
 
 import (
-	"log/slog"
 	"math"
 	"sync"
 	"time"
@@ -9,24 +8,37 @@ import (
 
 // Clock is a partition's clock. It starts at the machine's wall clock time, then counts elapsed time, and never goes backwards. A wall
 // clock change or a leader change therefore cannot make a pending entry idle or expire a key. While the node leads and Clock differs
-// from the wall clock, Clock runs 10% faster or slower until the two agree.
+// from the wall clock, Clock runs 10% faster or slower until the two agree. Only a logged step sets it back
+// (clock_step.go).
 //
 // On a follower, the clock tracks the leader's clock. If the replica becomes leader, time continues from there.
 type Clock struct {
-	mu     sync.Mutex    // guards the fields below, down to stops
-	now    int64         // nanoseconds since 1970, the clock's last reading
-	read   time.Time     // when the clock was last read, by the monotonic clock
-	slept  time.Duration // how long the machine had been suspended since its boot, at that reading
-	leads  bool          // this node leads the partition; otherwise the clock tracks the leader's
-	least  int64         // the clock's smallest lead over the timestamps of the leader's entries, in the current measurement
-	since  time.Time     // when the current measurement began
-	drifts bool          // the clock is behind the wall clock by more than clockStep
-	stops  uint64        // the number of process stalls detected while leading
-	wall   func() time.Time
+	mu    sync.Mutex    // guards the fields below, down to stops
+	now   int64         // nanoseconds since 1970, the clock's last reading
+	read  time.Time     // when the clock was last read, by the monotonic clock
+	slept time.Duration // how long the machine had been suspended since its boot, at that reading
+	leads bool          // this node leads the partition; otherwise the clock tracks the leader's
+	least int64         // the clock's smallest lead over the timestamps of the leader's entries, in the current measurement
+	since time.Time     // when the current measurement began
+	steps clockSteps    // the steps that now includes
+	isSet bool          // the clock has led or followed; until then it shows only this machine's time
+	stops uint64        // the number of process stalls detected while leading
+	wall  func() time.Time
 	// suspended returns how long the machine has been suspended since its boot.
 	suspended func() time.Duration
-	logger    *slog.Logger
+	skew      func() Skew
 }
+
+// Skew is the range in which the true time lies according to a majority of the cluster's clocks, as offsets from this node's wall
+// clock. It is zero if they agree with this node.
+type Skew struct{ Min, Max time.Duration }
+
+// Excess returns by how much an offset from this node's wall clock is above the range, or below it if negative.
+func (s Skew) Excess(offset time.Duration) time.Duration {
+	return offset - min(max(offset, s.Min), s.Max)
+}
+
+func noSkew() Skew { return Skew{} }
 
 const (
 	// slowLink is the tolerated transit time of an entry: a clock that is ahead by no more than this is not set back.
@@ -49,11 +61,11 @@ const clockStep = int64(100 * time.Millisecond)
 
 // NewClock returns a clock that starts at the time of wall, or of time.Now if wall is nil. asleep returns how long the machine has
 // been suspended since boot.
-func NewClock(wall func() time.Time, asleep func() time.Duration, logger *slog.Logger) *Clock {
+func NewClock(wall func() time.Time, asleep func() time.Duration, skew func() Skew) *Clock {
 	if wall == nil {
 		wall = time.Now
 	}
-	return &Clock{now: wall().UnixNano(), read: time.Now(), slept: asleep(), wall: wall, suspended: asleep, logger: logger}
+	return &Clock{now: wall().UnixNano(), read: time.Now(), slept: asleep(), wall: wall, suspended: asleep, skew: skew}
 }
 
 // passLocked adds the time that has passed since the last reading, and returns it.
@@ -70,17 +82,33 @@ func (c *Clock) Restart(last int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.passLocked()
-	c.leads = true
+	if !c.isSet { // the earliest possible time, because a time that is too late would expire data
+		c.now = c.wall().Add(c.skew().Min).UnixNano()
+		c.slept = c.suspended()
+	}
+	c.leads, c.isSet = true, true
 	c.now = max(c.now, last*int64(time.Millisecond))
 }
 
-// Adopt sets the clock of a replica that has just started. leader is the reading of the leader's clock at local time at.
+// wasSet reports whether the clock has led or followed.
+func (c *Clock) wasSet() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.isSet
+}
+
+// Adopt sets the clock of a replica that has just started. leader is the packed reading of the leader's clock at local time at.
 func (c *Clock) Adopt(leader int64, at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	read := unpackReading(leader)
+	if read.steps != c.steps.count {
+		return
+	}
+	c.isSet = true
 	c.passLocked()
 	c.slept = c.suspended() // the leader's time already includes any suspension of this machine
-	c.now = leader*int64(time.Millisecond) + int64(c.read.Sub(at))
+	c.now = read.ms*int64(time.Millisecond) + int64(c.read.Sub(at))
 	c.leads, c.least, c.since = false, 0, c.read
 }
 
@@ -105,12 +133,15 @@ func (c *Clock) Follow(entry int64) {
 		back = c.least
 	}
 	c.now -= back
+	c.isSet = true
 	// This entry also starts the next measurement: it may be the last to arrive promptly before the leader freezes.
 	c.least, c.since = ahead-back, c.read
 }
 
 // Now is the partition's time in Unix milliseconds.
-func (c *Clock) Now() int64 {
+func (c *Clock) Now() int64 { return c.reading().ms }
+
+func (c *Clock) reading() clockReading {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	was := c.now
@@ -118,11 +149,15 @@ func (c *Clock) Now() int64 {
 	if c.leads && c.now-was > stallThreshold {
 		c.stops++
 	}
-	return c.now / int64(time.Millisecond)
+	return clockReading{c.now / int64(time.Millisecond), c.steps.count}
 }
 
 // Now returns the time of the partition's clock in Unix milliseconds.
 func (p *Partition) Now() int64 { return p.state.clock.Now() }
+
+// tickClock is called every readEvery. Regular readings allow the clock to detect a process stall. They also reveal work that has
+// become due before its timer, because the machine was suspended or the clock runs fast.
+func (p *Partition) tickClock() { p.maintenance.wakeIfDue(p.state.clock.Now()) }
 
 // untilNext returns the wait from now to next, both in Unix ms. It is capped at one hour, because a distant deadline could overflow a
 // Duration.
@@ -140,21 +175,20 @@ func (c *Clock) Stops() uint64 {
 func (c *Clock) readLocked() {
 	wall := c.wall().UnixNano() // read first; otherwise the time in between would be counted both now and at the next reading
 	passed := c.passLocked()
-	if !c.leads {
-		return
-	}
-	switch behind := wall - c.now; {
+	switch behind := -int64(c.skew().Excess(time.Duration(c.now - wall))); {
+	case !c.leads:
+		if behind > clockStep {
+			c.catchUpLocked(behind, 0)
+		}
 	case behind < 0:
 		if -behind > clockStep {
 			c.slept = c.suspended() // the wall clock already includes the suspension, and is still behind
 		}
 		c.now -= min(passed/10, -behind)
-		c.drifts = false
 	case behind > clockStep:
 		c.catchUpLocked(behind, passed)
 	default:
 		c.now += behind
-		c.drifts = false
 	}
 }
 
@@ -166,11 +200,6 @@ func (c *Clock) catchUpLocked(behind, passed int64) {
 	c.slept = slept
 	if step < clockStep {
 		step = passed / 10
-		if !c.drifts {
-			c.logger.Warn("partition clock is behind the system clock; running it 10% faster until it catches up",
-				"code", "partition-clock-behind", "behind", time.Duration(behind))
-		}
-		c.drifts = true
 	}
 	c.now += step
 }

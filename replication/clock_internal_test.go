@@ -1,7 +1,6 @@
 package replication
 
 import (
-	"log/slog"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,7 +16,7 @@ func inClock(t *testing.T, test func(t *testing.T, wall *set, c *Clock)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		wall := &set{}
-		c := NewClock(wall.now, suspended, slog.New(slog.DiscardHandler))
+		c := NewClock(wall.now, suspended, noSkew)
 		c.Restart(0)
 		test(t, wall, c)
 	})
@@ -53,7 +52,7 @@ func TestClockGoesOnWithTheLeaders(t *testing.T) {
 	for _, off := range []time.Duration{time.Hour, -time.Hour} {
 		inClock(t, func(t *testing.T, wall *set, leader *Clock) {
 			follower := &set{off: off}
-			c := NewClock(follower.now, suspended, slog.New(slog.DiscardHandler))
+			c := NewClock(follower.now, suspended, noSkew)
 			for range 100 {
 				time.Sleep(100 * time.Millisecond)
 				entry := leader.Now()
@@ -168,7 +167,7 @@ func TestClockIsNotAheadOnABusyMachine(t *testing.T) {
 				time.Sleep(50 * time.Millisecond)
 			}
 			return time.Now()
-		}, suspended, slog.New(slog.DiscardHandler))
+		}, suspended, noSkew)
 		c.Restart(0)
 		for i := range 100 {
 			busy = i%2 == 0

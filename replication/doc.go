@@ -73,7 +73,7 @@
 //  6. Replay is silent: only in-flight requests of the current process are answered, only
 //     its waiters are served, and clients get no notifications for entries that were
 //     applied before this replica was ready.
-//  7. Entry timestamps never decrease.
+//  7. The state's time never decreases, except by a step that an operator has requested (clock_step.go).
 //  8. Raft never receives an entry for which the log has no space: a follower responds with
 //     an error, and a leader rejects the command or membership change (space.go). If a write fails anyway, Raft uses
 //     only what is stored (raftshim/reload.go).
@@ -138,6 +138,8 @@
 // Each entry carries a timestamp from the leader's partition clock (clock.go), which is the only time that its commands see. A replica that may
 // lag must not decide that a key has expired. A read that finds a key past its deadline is therefore logged, and the key expires at
 // that position in the log.
+//
+// A replica that becomes leader before it has followed one takes its time from a majority of the cluster's clocks (Options.Skew).
 //
 // During an outage, a client may miss a deadline through no fault of its own. The state machine therefore receives the time since which
 // the partition's leader has been reachable: the first entry of its term, or the end of its last process stall. A leader logs an

@@ -141,6 +141,15 @@ func EachLogged(l LogEntry, s Skipped, visit func(r *entry.Request, skipped bool
 	return e.Time, err
 }
 
+// ClockSteps returns the number of clock steps before the entry's time, or 0 if it has no time.
+func (l LogEntry) ClockSteps() uint32 {
+	if raft.LogType(l.Type) != raft.LogCommand {
+		return 0
+	}
+	e, _ := entry.Read(l.Data) // applying the entry reports the error
+	return uint32(e.Steps)
+}
+
 // AppendWords appends arguments in redis-cli syntax, each preceded by a space.
 func AppendWords(b []byte, args [][]byte) []byte {
 	for _, a := range args {

@@ -1,22 +1,8 @@
 package replication
 
-import (
-	"time"
+import "golang.org/x/sys/unix"
 
-	"golang.org/x/sys/unix"
+const (
+	clockWithSleep    = unix.CLOCK_BOOTTIME
+	clockWithoutSleep = unix.CLOCK_MONOTONIC // Go's monotonic clock
 )
-
-// elapsed reads a clock that keeps running while the machine is suspended. Go's monotonic clock stops during suspension, but the other
-// replicas may elect a new leader in that time.
-func elapsed() time.Duration { return read(unix.CLOCK_BOOTTIME) }
-
-// suspended returns how long the machine has been suspended since it was booted.
-func suspended() time.Duration { return elapsed() - read(unix.CLOCK_MONOTONIC) }
-
-func read(clock int32) time.Duration {
-	var t unix.Timespec
-	if err := unix.ClockGettime(clock, &t); err != nil {
-		panic("clock_gettime: " + err.Error()) // both clocks exist since Linux 2.6.39
-	}
-	return time.Duration(t.Nano())
-}

@@ -20,13 +20,13 @@ func TestSnapshotThatFailsStopsTheNode(t *testing.T) {
 
 // The first section of a snapshot of level 1 must have the form that version 0.1.0 can read.
 func TestGoldenHeads(t *testing.T) {
-	for name, level := range map[string]uint32{"level1": FirstLevel, "level2": 2, "led": 2, "visited": 2, "terms": 5} {
+	for name, level := range map[string]uint32{"level1": FirstLevel, "level2": 2, "led": 2, "visited": 2, "terms": 5, "stepped": 6} {
 		path := "testdata/head-" + name + ".golden"
 		want, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		p := New(&busywork{}, Options{Knows: 5, Fatal: func(err error) { t.Error(err) }, Logger: slog.New(slog.DiscardHandler)})
+		p := New(&busywork{}, Options{Knows: 6, Fatal: func(err error) { t.Error(err) }, Logger: slog.New(slog.DiscardHandler)})
 		if err := p.state.restoreHead(want[0], want[1:]); err != nil {
 			t.Fatalf("%s: %v", path, err)
 		}

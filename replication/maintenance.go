@@ -16,9 +16,10 @@ type maintenance struct {
 	term  *term
 	queue *queue
 
-	mu      sync.Mutex // guards next and pending
+	mu      sync.Mutex // guards next, pending and refused
 	next    int64      // when to call the state machine, in Unix ms, or 0 for never
 	pending bool
+	refused bool         // the last request could not be logged, and has a timer for its retry
 	poke    syncx.Signal // signaled when next or pending changes
 }
 
@@ -53,13 +54,30 @@ func (m *maintenance) Fill(o Outcome, _ []byte) {
 	defer m.mu.Unlock()
 	m.pending = false
 	if o != Ran {
-		time.AfterFunc(afterRefusal, m.wake)
+		m.refused = true
+		time.AfterFunc(afterRefusal, m.retry)
 	} else {
 		m.wake()
 	}
 }
 
 func (m *maintenance) wake() { m.poke.Notify() }
+
+func (m *maintenance) retry() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.refused = false
+	m.wake()
+}
+
+// wakeIfDue starts the maintenance that is due, whatever its timer shows.
+func (m *maintenance) wakeIfDue(now int64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.pending && !m.refused && m.next != 0 && m.next <= now {
+		m.wake()
+	}
+}
 
 // due returns the time until maintenance is due. It returns false if there is nothing to do until the next signal.
 func (m *maintenance) due(now int64) (time.Duration, bool) {

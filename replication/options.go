@@ -59,7 +59,11 @@ type Options struct {
 	// Suspended returns how long the machine has been suspended since boot, which only its wall clock counts. It defaults to the value
 	// reported by the operating system.
 	Suspended func() time.Duration
-	Logger    *slog.Logger // nil discards the log
+	// Skew returns how far the cluster's clocks differ from Wall. It must not block. MeasureSkew updates its result, and may block
+	// briefly. Both may be nil.
+	Skew        func() Skew
+	MeasureSkew func()
+	Logger      *slog.Logger // nil discards the log
 
 	// Send sends a message to Receive of the same partition on another node. It copies the message and does not block. It returns
 	// false if the message is lost; Linked then signals when to retry. Send is nil if there are no other nodes.
@@ -123,6 +127,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.Wall == nil {
 		o.Wall = time.Now
+	}
+	if o.Skew == nil {
+		o.Skew = noSkew
 	}
 	if o.Suspended == nil {
 		o.Suspended = suspended

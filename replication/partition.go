@@ -58,7 +58,7 @@ type Partition struct {
 // New returns an idle partition. Open or Start opens it, and Run drives it.
 func New(sm StateMachine, o Options) *Partition {
 	p := &Partition{Options: o.withDefaults(), stop: make(chan struct{}), ending: make(chan struct{})}
-	p.state.init(sm, NewClock(p.Wall, p.Suspended, p.Logger), p.Knows, p.Logger)
+	p.state.init(sm, NewClock(p.Wall, p.Suspended, p.Skew), p.Knows, p.Logger)
 	p.connect()
 	return p
 }

@@ -50,6 +50,9 @@ func (ld *leadership) beginTerm() {
 
 // lead begins a term in which this replica leads. It must have applied an entry of that term.
 func (ld *leadership) lead(number uint64, servers []raft.Server) {
+	if ld.p.MeasureSkew != nil && !ld.p.state.clock.wasSet() {
+		ld.p.MeasureSkew()
+	}
 	taken, last, next := ld.p.state.forLeader()
 	ld.p.state.clock.Restart(last)
 	ld.p.group.setPeers(servers)

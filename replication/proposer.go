@@ -214,8 +214,8 @@ const enqueueWithin = 100 * time.Millisecond
 
 // time returns the timestamp for the next entry. stalled is true once after each process stall, and means that an empty entry must be
 // logged first.
-func (p *proposer) time() (now int64, stalled bool) {
-	now = p.state.clock.Now()
+func (p *proposer) time() (now clockReading, stalled bool) {
+	now = p.state.clock.reading()
 	stops := p.state.clock.Stops()
 	stalled = stops != p.stops && p.state.level.applied.Load() >= levelStall
 	p.stops = stops
@@ -224,7 +224,7 @@ func (p *proposer) time() (now int64, stalled bool) {
 
 // makeEntry builds an entry from three parts: this node's earlier batches that may have been lost, a new batch of the queued requests,
 // and the batches of other nodes. It reuses b if b is large enough. It returns nil if there is nothing to log.
-func (p *proposer) makeEntry(b []byte, pass uint64, now int64) []byte {
+func (p *proposer) makeEntry(b []byte, pass uint64, now clockReading) []byte {
 	var again [][]byte
 	bytes := int64(0)
 	p.buf = p.outbox.unsent(p.buf, pass, time.Now().Add(-p.giveUp), func(encoded []byte) bool {
@@ -254,7 +254,7 @@ func (p *proposer) makeEntry(b []byte, pass uint64, now int64) []byte {
 	if cap(b) < size {
 		b = make([]byte, 0, size)
 	}
-	b = entry.AppendHeader(b, p.state.level.next(), now)
+	b = entry.AppendSteppedHeader(b, p.state.level.next(), now.ms, now.steps)
 	for _, encoded := range again {
 		b = entry.AppendEncoded(b, encoded)
 	}

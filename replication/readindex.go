@@ -369,7 +369,7 @@ func (ri *readIndexer) answerRequests() {
 		if q.node == ri.leaderCheck.self {
 			ri.receiveResponse(q.id, index, 0)
 		} else {
-			ri.leaderCheck.sendTo(q.node, msgAnswer, q.id, index, uint64(ri.state.clock.Now()))
+			ri.leaderCheck.sendTo(q.node, msgAnswer, q.id, index, ri.state.clock.reading().pack())
 		}
 	}
 }

@@ -31,6 +31,7 @@ func (ap *applier) rebuildLocked() error {
 	ap.p.state.machine.Clear()
 	ap.p.state.refreshSlotsLocked()
 	ap.p.state.origins, ap.p.state.sessions, ap.p.state.time, ap.p.state.tenure = origins{}, sessionTable{}, 0, tenure{}
+	ap.p.state.steps = clockSteps{}
 	ap.p.state.startLevelLocked() // old entries must run by the rules of their own feature level
 	from, err := ap.p.state.restoreNewestLocked(ap.p.stores.Snapshots)
 	if err != nil {

@@ -100,11 +100,11 @@ func (s *Solo) Run(ctx context.Context) {
 	all.Wait()
 }
 
-// readClocks reads the partitions' clocks periodically, so that they can detect a process stall.
+// readClocks reads the partitions' clocks periodically.
 func readClocks(ctx context.Context, partitions []*Partition) {
 	syncx.EveryTick(ctx, readEvery, func() {
 		for _, p := range partitions {
-			p.state.clock.Now()
+			p.tickClock()
 		}
 	})
 }

@@ -35,8 +35,11 @@ type state struct {
 	seal     seal
 	index    uint64 // the index of the last applied entry
 	time     int64  // the time of that entry, in Unix ms
+	steps    clockSteps
 	tenure   tenure // the period of uninterrupted leadership in which that entry was created
 	slots    uint64 // the version of the state machine's slot assignment
+	// aligned holds the steps that clock includes. It is not replicated.
+	aligned clockSteps
 	// configured is the index of the last configuration of the group that was applied, 0 if that came with a snapshot.
 	configured uint64
 	// halted is the reason why no more entries are applied, or nil.
@@ -143,7 +146,10 @@ func (s *state) enterLocked(l *raft.Log, e *entry.Reader, exported int64) {
 		return
 	}
 	// An old leader may still propose after a new one was elected. Its clock may be behind the state's time.
-	s.time = max(e.Time, s.time)
+	timed := e.Time > 0 && e.Steps == uint64(s.steps.count) // a time from before a clock step is void
+	if timed {
+		s.time = max(e.Time, s.time)
+	}
 	s.atLevelLocked(uint32(e.Level))
 	if s.level.applied.Load() >= levelTerms {
 		s.terms.record(l.Term, l.Index)
@@ -152,7 +158,7 @@ func (s *state) enterLocked(l *raft.Log, e *entry.Reader, exported int64) {
 	switch level := s.level.applied.Load(); {
 	case e.Time == 0 && level >= levelStall:
 		s.tenure.term = 0
-	case s.importRestartsTenure(e, exported), e.Time > 0 && l.Term != s.tenure.term && level > FirstLevel:
+	case s.importRestartsTenure(e, exported), timed && l.Term != s.tenure.term && level > FirstLevel:
 		s.tenure = tenure{l.Term, s.time}
 	}
 	if s.keyed != nil {
@@ -269,7 +275,7 @@ func (s *state) resolve(reqs []*Request) error {
 		return nil
 	}
 	for _, r := range reqs {
-		if isCut(r) || isSessionBegin(r) || isInternal(r, requestSeal) || isInternal(r, requestUnseal) {
+		if isCut(r) || isClockStep(r) || isSessionBegin(r) || isInternal(r, requestSeal) || isInternal(r, requestUnseal) {
 			continue
 		}
 		if r.Exec != nil {

@@ -17,6 +17,7 @@ var ErrSnapshot = errors.New("cannot restore snapshot")
 // Kinds of a snapshot's first section, which holds the partition's own replicated metadata. The state machine's kinds have lower
 // numbers.
 //
+//	sectionStepped    clock steps (uvarint), their sum (varint, ms), then as sectionTerms; used after a step
 //	sectionTerms      the term history, then as sectionSessions; from level 5 on
 //	sectionSessions   the forwarding sessions, then as sectionLed; used once a session has begun
 //	sectionLed        term (uvarint), start of the tenure (8, Unix ms), then as sectionLeveled; from level 2 on
@@ -24,6 +25,7 @@ var ErrSnapshot = errors.New("cannot restore snapshot")
 //	sectionPartition  time (8, Unix ms) applied (8) origins
 //	sectionOld        time (8), then the origins in the old single-voter format
 const (
+	sectionStepped   = 0xF6
 	sectionTerms     = 0xF5
 	sectionSessions  = 0xF4
 	sectionLed       = 0xF3
@@ -46,6 +48,8 @@ func (s *state) headLocked() (kind uint8, body []byte) {
 	kind = sectionPartition
 	if level := s.level.applied.Load(); level > FirstLevel { // at FirstLevel, keep the format that version 0.1.0 can read
 		switch {
+		case s.steps.count > 0:
+			kind, body = sectionStepped, s.sessions.appendTo(s.terms.appendTo(s.steps.appendTo(nil)))
 		case len(s.terms.spans) > 0:
 			kind, body = sectionTerms, s.sessions.appendTo(s.terms.appendTo(nil))
 		case len(s.sessions.current) > 0:
@@ -132,6 +136,7 @@ func (s *state) restore(source io.ReadCloser, node uint64) (seen originState, er
 	if err == nil && errors.As(s.halted, new(unreadable)) {
 		s.halted, s.torn = nil, false
 	}
+	s.alignClockLocked()
 	s.published.Store(s.index)
 	return s.origins.of(node), err
 }
@@ -165,7 +170,7 @@ func nextHead(r SectionReader) (kind uint8, body []byte, err error) {
 	if err != nil {
 		return 0, nil, fmt.Errorf("%w: %w", ErrSnapshot, err)
 	}
-	if kind < sectionOld || kind > sectionTerms {
+	if kind < sectionOld || kind > sectionStepped {
 		return 0, nil, fmt.Errorf("%w: the first section is not the partition section", ErrSnapshot)
 	}
 	return kind, body, nil
@@ -175,6 +180,10 @@ func (s *state) restoreHead(kind uint8, body []byte) error {
 	r := &decode.Reader{Rest: body}
 	s.tenure, s.sessions, s.terms = tenure{}, sessionTable{}, termHistory{}
 	s.seal.index.Store(0)
+	s.steps = clockSteps{}
+	if kind >= sectionStepped {
+		s.steps = clockSteps{uint32(r.Uvarint()), r.Varint()}
+	}
 	if kind >= sectionTerms {
 		s.terms.readFrom(r)
 	}
@@ -223,6 +232,7 @@ func (s *state) restoreNewest(snapshots raft.SnapshotStore) (from uint64, err er
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	from, err = s.restoreNewestLocked(snapshots)
+	s.alignClockLocked()
 	s.published.Store(s.index)
 	return from, err
 }

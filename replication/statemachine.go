@@ -60,6 +60,12 @@ type Maintainer interface {
 	NextMaintenance(leads bool) int64
 }
 
+// Stepping is a StateMachine that stores times, and converts them when the partition's clock is stepped.
+type Stepping interface {
+	// StepClock is called like Apply. The entry's time changes by ms, which may be negative. note is ClockStep.Note.
+	StepClock(r *Request, ordinal uint32, ms int64, note []byte)
+}
+
 // Versioned is a StateMachine whose commands and rules can change between program versions.
 type Versioned interface {
 	// Resolve looks up the command of a request that was decoded from the log, and sets its Op. An error names what this version does

@@ -58,6 +58,7 @@ func (fw *Follower) Succeed(old *Partition, take func()) error {
 	if err := to.restoreHead(from.headLocked()); err != nil {
 		return err
 	}
+	to.alignClockLocked()
 	to.refreshSlotsLocked()
 	to.configured = from.configured
 	to.published.Store(to.index)

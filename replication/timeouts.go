@@ -34,7 +34,7 @@ func (tm *timeouts) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case now := <-syncx.NextTick(readEvery):
-			tm.p.state.clock.Now() // regular readings allow the clock to detect a process stall
+			tm.p.tickClock()
 			tm.check(now)
 		}
 	}
@@ -141,6 +141,7 @@ func (tm *timeouts) restored(seen originState) {
 	}
 	tm.p.proposer.free()
 	tm.p.readIndexer.wake()
+	tm.p.waits.pollAll() // the snapshot may include a clock step
 	tm.p.waits.serveReady(tm.p.waits.everyKey())
 	tm.p.Flush()
 }

@@ -235,6 +235,14 @@ func (w *waits) polled(wt *waiter, want *blocking.Wait) {
 	}
 }
 
+// pollAll makes all scheduled polls due, because their times are void after a clock step.
+func (w *waits) pollAll() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.registry.PollAll()
+	w.rearm()
+}
+
 // pollNow wakes the poll timer.
 func (w *waits) pollNow() { w.poke.Notify() }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/millrace-io/millrace/server/backup/archiver"
 	"github.com/millrace-io/millrace/server/backup/online"
 	"github.com/millrace-io/millrace/server/backup/standby"
+	"github.com/millrace-io/millrace/server/cluster/clocks"
 	"github.com/millrace-io/millrace/server/cluster/membership"
 	"github.com/millrace-io/millrace/server/cluster/rpc"
 	"github.com/millrace-io/millrace/server/config"
@@ -59,6 +60,7 @@ type Node struct {
 
 	diagnostics *diagnostics.Recorder
 	health      *health
+	clocks      *clocks.Monitor
 	latest      *latestStats
 	overviews   *overviews
 	recorder    *recorder.Recorder

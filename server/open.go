@@ -150,10 +150,12 @@ func (n *Node) openMembership() (err error) {
 func (n *Node) openPartitions() (err error) {
 	n.memory = newMemoryUse(func() int64 { return n.partitions.Bytes() })
 	n.memory.SetMax(n.live.Config().MaxMemory)
+	n.clocks = newClocks(n)
 	o := partitions.Options{
 		Live: n.live, Disk: n.disk, Table: n.outside.Table, Users: n.users, Diagnostics: n.diagnostics, Memory: n.memory.Footprint,
 		Origin: n.start.origin, Started: n.start.at, Program: Version, Fail: n.life.fail, Broken: n.life.broken, Logger: n.logger,
 		Wall: n.outside.Wall, Suspended: n.outside.Suspended, CompareEvery: n.outside.CompareEvery,
+		Skew: n.clocks.Skew, MeasureSkew: n.clocks.MeasureSkew,
 		ReadOnly: n.readOnly, Archived: func() (*chain.Head, bool) { return n.archiver.Archived() },
 	}
 	if at := n.role.Position(); at != nil {

@@ -92,6 +92,7 @@ func (n *Node) makeOverview() *overview.Report {
 	}
 	r.Streams, r.InAll, r.DeadLetters = w.streams.Streams, w.streams.InAll, w.deadLetters
 	r.GroupWarnings = w.groups
+	r.FutureStreams = w.future
 	r.Unsharded = n.partitions.Modes.Sharding().Unsharded()
 	r.Evaluate()
 	return r
@@ -101,6 +102,7 @@ func (n *Node) makeOverview() *overview.Report {
 func (n *Node) ownOverview() overview.Node {
 	f := n.collectStats(stats.OfServer | stats.OfMemory | stats.OfLog | stats.OfSnapshots | stats.OfBackups | stats.OfArchive | stats.OfPacks | stats.OfPartitions | stats.OfClients)
 	o := overview.NodeOf(f)
+	o.Clocks = overview.ClocksOf(f)
 	o.Writes = n.health.writesAfter(0) // ignore unanswered PINGs: a node that hangs could not report that anyway
 	if o.Writes.Refused() {
 		o.RefusedSince = n.health.log.since()

@@ -23,6 +23,7 @@ func (no node) Streams(o commands.StreamOptions) ([]byte, error) {
 type streamWarnings struct {
 	deadLetters []stats.DeadLetterStream
 	groups      []stats.GroupWarning
+	future      []stats.FutureStream
 }
 
 // streams returns streams from all partitions and, if requested, the warnings. After an error the result is partial.
@@ -39,6 +40,7 @@ func (no node) streams(o commands.StreamOptions, withWarnings bool) (r overview.
 		parts = append(parts, a.Streams)
 		w.deadLetters = append(w.deadLetters, a.Letters...)
 		w.groups = append(w.groups, a.Warnings...)
+		w.future = append(w.future, a.Future...)
 	}
 	w.groups = stats.MergeGroupWarnings(w.groups)
 	f, mayLag := parts[0], no.n.live.Config().GroupMayLag.Of()

@@ -16,6 +16,7 @@ type walk struct {
 	streams     overview.Streams
 	deadLetters []overview.DeadLetterStream
 	groups      []overview.GroupWarning
+	future      []overview.FutureStream
 
 	made time.Time
 	took time.Duration
@@ -30,6 +31,7 @@ func (w *walk) renew(v node, now time.Time) {
 	streams, warnings, err := v.streams(commands.StreamOptions{Most: overviewStreams}, true) // err is not shown, because the report already lists partitions without a leader
 	w.streams, w.deadLetters = streams, overview.DeadLetterStreamsOf(warnings.deadLetters)
 	w.groups = overview.GroupWarningsOf(warnings.groups)
+	w.future = overview.FutureStreamsOf(warnings.future)
 	if err != nil {
 		began = time.Now() // do not count the wait for an unresponsive node, which would prolong the caching
 	}

@@ -124,6 +124,7 @@ func (n *Node) runStarted(runCtx context.Context, wg *sync.WaitGroup) {
 	n.sentinel.runMonitor(runCtx, wg)
 	wg.Go(func() { n.archiver.Run(runCtx) })
 	wg.Go(func() { n.partitions.Snapshotter.Run(runCtx) })
+	wg.Go(func() { n.clocks.Run(runCtx) })
 	wg.Go(func() { n.health.run(runCtx) })
 	wg.Go(func() { n.diagnostics.CountTraffic(runCtx, n.front.Traffic) })
 	wg.Go(func() { n.recorder.Run(runCtx) })

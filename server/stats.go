@@ -41,6 +41,7 @@ func (n *Node) collectStats(of stats.Kinds) *stats.Node {
 	gather(stats.OfBackups, func() { f.Backups = l.backups.Get(n.backupStats, l.overdue) })
 	gather(stats.OfArchive, func() { f.Archive = l.archive.Get(n.archiveStats, l.overdue) })
 	gather(stats.OfPartitions, func() { f.Partitions = l.partitions.Get(ofPartitions, l.overdue) })
+	gather(stats.OfPartitions, func() { f.Clocks = n.clocks.Stats() })
 	gather(stats.OfDatabases, func() { f.Databases = n.databaseStats(of) })
 	gather(stats.OfScripts, func() { f.Scripts = l.scripts.Get(n.partitions.Stats.Scripts, l.overdue) })
 	gather(stats.OfStreams, func() { f.Streams = l.streams.Get(topicReporter{n}.streamMetrics, l.blocked) })

@@ -48,6 +48,7 @@ type viewAnswer struct {
 	ShardCounts map[int]uint64 // Count, by shard
 
 	Warnings []stats.GroupWarning
+	Future   []stats.FutureStream `json:",omitempty"`
 }
 
 func (n *Node) runQuery(views commands.Views, q *viewQuestion) (a viewAnswer) {
@@ -74,6 +75,7 @@ func (n *Node) runQuery(views commands.Views, q *viewQuestion) (a viewAnswer) {
 		if q.Letters {
 			a.Letters = views.DeadLetters(o)
 			a.Warnings = views.GroupWarnings(o)
+			a.Future = views.FutureStreams(o)
 		}
 	}
 	if err != nil {

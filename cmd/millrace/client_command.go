@@ -166,13 +166,16 @@ func (c *clientCommand) acceptsYes() *clientCommand {
 }
 
 // confirm implements admin.Admin.Confirm.
-func (c *clientCommand) confirm(effect string) error {
+func (c *clientCommand) confirm(effect string) error { return confirmEffect(c.Command, c.yes, effect) }
+
+// confirmEffect returns an error unless the user accepts an effect, in a terminal or with --yes.
+func confirmEffect(cmd *cobra.Command, yes bool, effect string) error {
 	switch {
-	case c.yes:
+	case yes:
 		return nil
-	case !canAsk(c.Command):
+	case !canAsk(cmd):
 		return usageError{fmt.Errorf("this %s: pass --yes to confirm", effect)}
-	case declines(c.Command, "This "+effect+". Continue?"):
+	case declines(cmd, "This "+effect+". Continue?"):
 		return errors.New("canceled: nothing was changed")
 	}
 	return nil

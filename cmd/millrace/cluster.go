@@ -26,7 +26,7 @@ func newCluster() *cobra.Command {
 		RunE:  showHelp,
 	}
 	cmd.AddCommand(newClusterStatus(), newClusterAdd(), newClusterRemove(), newClusterKeep(), newClusterTransfer(), newClusterRestart(), newClusterSnapshot(), newClusterUpgrade())
-	cmd.AddCommand(newClusterSplit(), newClusterMerge(), newClusterCancel(), newClusterPlace(), newClusterPromote(), newClusterDemote())
+	cmd.AddCommand(newClusterSplit(), newClusterMerge(), newClusterCancel(), newClusterPlace(), newClusterPromote(), newClusterDemote(), newClusterSyncClock())
 	return cmd
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -107,3 +108,6 @@ func (*coreNode) Promote(commands.Promotion) (string, error) {
 func (*coreNode) Demote() error {
 	return errors.New("not demoted: backup-log is not enabled, so a standby cannot receive this cluster's writes")
 }
+
+// SyncClock implements commands.Operator. The node's only clock is that of its partition.
+func (n *coreNode) SyncClock(bool) ([]stats.ClockStep, error) { return nil, nil }

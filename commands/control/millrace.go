@@ -19,7 +19,7 @@ var millrace = Command{
 	Sub: []*Command{
 		&millraceAdd, &millraceBackup, &millraceCancel, &millraceCheckSplit, &millraceClients, &millraceCount, &millraceDatabase, &millraceDemote, millraceHelp, &millraceHistory, &millraceKeep, &millraceLevel, &millraceMark,
 		&millraceMerge, &millraceMove, &millraceMoveReport, &millraceMoves, &millraceNodes, &millraceOverview, &millracePlace, &millracePromote, &millraceProxy, &millraceRemove, &millraceRestart, &millraceSettings, &millraceSnapshot, &millraceSplit, &millraceStream,
-		&millraceStreamHistory, &millraceStreams, &millraceTransfer, &millraceUpgrade,
+		&millraceStreamHistory, &millraceStreams, &millraceSyncClock, &millraceTransfer, &millraceUpgrade,
 	},
 }
 
@@ -53,6 +53,7 @@ var millraceHelp = commands.HelpCommand("millrace", "cluster", "0.1.0", 0,
 	"STREAM <key>", "    Return statistics for a stream, its groups and their consumers, as JSON.",
 	"STREAMHISTORY <start> <end> <steps> <key> [<key> ...]", "    Return time series of stream metrics, as JSON.",
 	"STREAMS [MATCH <pattern>] [BY <order>] [SKIP <n>] [COUNT <n>]", "    Return streams with their groups, as JSON.",
+	"SYNCCLOCK [DRYRUN]", "    Step the clocks of all partitions to the system time.",
 	"TRANSFER [<partition>] [<node-id>]", "    Make a node the leader of one partition, or of all.",
 	"UPGRADE", "    Raise the feature level to the highest that all nodes support. Older versions can then no longer be members.",
 )

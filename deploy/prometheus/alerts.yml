@@ -106,6 +106,20 @@ groups:
         annotations:
           summary: 'the link from {{ $labels.from }} to {{ $labels.to }} is {{ if eq $labels.direction "both" }}broken or flapping in both directions{{ else }}broken{{ end }}'
           action: Both nodes are running. Check firewalls, routes and packet loss between their cluster addresses.
+      - alert: MillraceClockOffset
+        expr: max by (job, cluster_id) (abs(millrace_clock_offset_seconds) * on (job, instance) group_left (cluster_id) millrace:node) > 5
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: the clock of a partition differs from the system time by {{ $value | humanizeDuration }}
+          action: If the system time is correct, run "millrace cluster sync-clock".
+      - alert: MillraceSystemClockOffset
+        expr: abs(millrace_system_clock_offset_seconds) * on (job, instance) group_left (cluster_id) millrace:node > 5
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: the system clock of {{ $labels.instance }} differs from those of other nodes
+          action: Check time synchronization on that machine.
       - alert: MillraceReplicasDiffer
         expr: millrace_replicas_differing * on (job, instance) group_left (cluster_id) millrace:node > 0
         labels: {severity: critical}

@@ -347,3 +347,34 @@ tests:
               action: Both nodes are running. Check firewalls, routes and packet loss between their cluster addresses.
       - {eval_time: 4m, alertname: MillraceDiskFault}
       - {eval_time: 4m, alertname: MillraceLinkFault}
+
+  - name: clocks that are ahead or behind
+    interval: 1m
+    input_series:
+      - {series: 'millrace_node_info{job="millrace",instance="a1",cluster_id="a",node_id="1"}', values: 1x12}
+      - {series: 'millrace_clock_offset_seconds{job="millrace",instance="a1"}', values: 30x3 -40x3 1x4}
+      - {series: 'millrace_system_clock_offset_seconds{job="millrace",instance="a1"}', values: -30x3 0x8}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: MillraceClockOffset
+        exp_alerts:
+          - exp_labels: {severity: critical, job: millrace, cluster_id: a}
+            exp_annotations:
+              summary: the clock of a partition differs from the system time by 30s
+              action: If the system time is correct, run "millrace cluster sync-clock".
+      - eval_time: 7m
+        alertname: MillraceClockOffset
+        exp_alerts:
+          - exp_labels: {severity: critical, job: millrace, cluster_id: a}
+            exp_annotations:
+              summary: the clock of a partition differs from the system time by 40s
+              action: If the system time is correct, run "millrace cluster sync-clock".
+      - eval_time: 3m
+        alertname: MillraceSystemClockOffset
+        exp_alerts:
+          - exp_labels: {severity: warning, job: millrace, cluster_id: a, instance: a1}
+            exp_annotations:
+              summary: the system clock of a1 differs from those of other nodes
+              action: Check time synchronization on that machine.
+      - {eval_time: 11m, alertname: MillraceClockOffset}
+      - {eval_time: 11m, alertname: MillraceSystemClockOffset}

@@ -30,10 +30,11 @@ func (w *world) withTopic(happens func() error) error {
 	return w.with(1, topic.Check)
 }
 
-// skewClocks makes the machines' clocks differ by seconds, from their next boot on.
+// skewClocks makes the machines' clocks differ by up to two seconds, from their next boot on. Each stays within a second of a
+// majority, or the partitions would not follow it.
 func (w *world) skewClocks() {
 	for i, m := range w.members {
-		m.skew = time.Duration(i) * 2 * time.Second
+		m.skew = time.Duration(i%3) * 990 * time.Millisecond
 	}
 }
 

@@ -61,6 +61,7 @@ type Node struct {
 	Writes      string // "ready" if clients can write; otherwise the overview.WriteState that prevents it
 	Packs       Packs
 	Archive     Archive
+	Clocks      Clocks // set with OfPartitions
 
 	// These are set for all kinds. While one is large, other fields may hold earlier values.
 	DiskStall time.Duration // the age of the oldest unfinished disk operation

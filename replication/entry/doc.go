@@ -4,6 +4,7 @@
 // # Format
 //
 //	entry    = format (1 byte, 2) level (uvarint) time (8, Unix ms) sized...
+//	entry    = format (1 byte, 3) level (uvarint) time (8, Unix ms) steps (uvarint) sized...
 //	sized    = length (4) batch
 //	batch    = kind ('B' or 'A') node (8) boot (8) number (uvarint) count (uvarint) request...
 //	request  = flags (1 byte) routing database (uvarint) argc (uvarint) argument... note (with 16)
@@ -17,6 +18,8 @@
 // 2 transaction, 4 retry of a blocked request, 8 internal command, 16 has a note, 32 has the slot assignment version by which it was
 // routed (omitted if 0), 64 forwarded by a node without a replica. A batch of kind 'A' depends on another partition. An entry with
 // time 0 has no batches. The log checksums each entry, so this format has no checksum.
+//
+// Format 3 is used once the partition's clock has been stepped, which needs feature level 6.
 //
 // Format 1 was written by standalone nodes before clustering existed, and can still be read (old.go). It has the proposer after the
 // time, no length prefix on batches, and separate batch kinds for waits and internal commands.

@@ -6,14 +6,17 @@ import (
 	"fmt"
 )
 
-// format is the format of new entries.
-const format = 2
+// The formats of new entries, before and after the first step of the partition's clock.
+const (
+	format        = 2
+	formatStepped = 3
+)
 
 // ErrInvalid is returned for an entry that can't be decoded. The node that would apply the entry must stop: skipping it would corrupt
 // the state.
 var ErrInvalid = errors.New("cannot decode log entry")
 
-// HeaderSize is an upper bound on the bytes that AppendHeader appends.
+// HeaderSize is an upper bound on the bytes that a header has.
 const HeaderSize = 16
 
 // AppendHeader appends the header of an entry. level is the feature level that a node must support to apply the entry. timeMs is the
@@ -22,6 +25,17 @@ func AppendHeader(b []byte, level uint32, timeMs int64) []byte {
 	b = append(b, format)
 	b = binary.AppendUvarint(b, uint64(level))
 	return binary.LittleEndian.AppendUint64(b, uint64(timeMs))
+}
+
+// AppendSteppedHeader is like AppendHeader, for a time that was read after the given number of clock steps.
+func AppendSteppedHeader(b []byte, level uint32, timeMs int64, steps uint32) []byte {
+	at := len(b)
+	b = AppendHeader(b, level, timeMs)
+	if steps == 0 {
+		return b
+	}
+	b[at] = formatStepped
+	return binary.AppendUvarint(b, uint64(steps))
 }
 
 // AppendSized appends the batch that write produces, with a length prefix. The prefix lets a node that still holds the batch's
@@ -43,6 +57,7 @@ func AppendEncoded(b, batch []byte) []byte {
 type Reader struct {
 	Level uint64 // the feature level that a node must support to apply the entry
 	Time  int64  // the partition's clock in Unix ms; 0 for an entry without batches
+	Steps uint64 // how often that clock had been stepped
 
 	format byte
 	rest   fields
@@ -50,7 +65,7 @@ type Reader struct {
 
 // Read reads the header of an entry. Next reads its batches.
 func Read(b []byte) (Reader, error) {
-	if len(b) == 0 || b[0] == 0 || b[0] > format {
+	if len(b) == 0 || b[0] == 0 || b[0] > formatStepped {
 		return Reader{}, fmt.Errorf("%w: unknown format", ErrInvalid)
 	}
 	r := Reader{format: b[0], rest: b[1:]}
@@ -63,8 +78,11 @@ func Read(b []byte) (Reader, error) {
 		return r, err
 	}
 	r.Time = int64(t)
-	if r.format == 1 {
+	switch r.format {
+	case 1:
 		_, _, err = r.rest.origin() // skip the proposer
+	case formatStepped:
+		r.Steps, err = r.rest.uvarint()
 	}
 	return r, err
 }

@@ -307,3 +307,16 @@ func watchOf(r *entry.Request) []entry.Watched {
 	}
 	return r.Transaction.Watch
 }
+
+func TestGoldenSteppedHeader(t *testing.T) {
+	want, err := os.ReadFile("testdata/entry-3.golden")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := entry.AppendSteppedHeader(nil, 6, goldenTime, 2); !bytes.Equal(got, want) {
+		t.Errorf("the format changed:\n got %x\nwant %x", got, want)
+	}
+	if e, err := entry.Read(want); err != nil || e.Level != 6 || e.Time != goldenTime || e.Steps != 2 || e.More() {
+		t.Errorf("read as %+v, %v", e, err)
+	}
+}

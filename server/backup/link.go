@@ -10,6 +10,8 @@ type Link struct {
 	// from that file's header.
 	Time   time.Time `json:"time"`
 	Replay int64     `json:"replay_ms"`
+	// Steps is how often that clock had been stepped.
+	Steps uint32 `json:"clock_steps,omitempty"`
 	// Dealt is the cluster's initial partition count. Arranged is true if slots have been migrated since.
 	Dealt    int  `json:"dealt"`
 	Arranged bool `json:"arranged,omitempty"`

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"fmt"
 	"strings"
 	"time"
 )
@@ -8,7 +9,9 @@ import (
 // Name is the file name of a backup that a node creates itself. Names with the same Of sort chronologically.
 type Name struct {
 	Of string // the ID of the cluster, or of the archive that the cluster writes
-	At time.Time
+	// Steps is how often the cluster's clock had been stepped. It precedes At in the name, because a step may set the time back.
+	Steps uint32
+	At    time.Time
 	// Extra marks an unscheduled backup that the log archive requested.
 	Extra bool
 }
@@ -16,13 +19,18 @@ type Name struct {
 const (
 	namePrefix  = "millrace-"
 	nameTime    = "20060102T150405Z"
+	nameSteps   = "s%04d." // sorts after all times
 	extraSuffix = "-extra"
 	nameSuffix  = ".backup"
 )
 
 // String returns the name of the file.
 func (n Name) String() string {
-	text := namePrefix + n.Of + "-" + n.At.UTC().Format(nameTime)
+	text := namePrefix + n.Of + "-"
+	if n.Steps > 0 {
+		text += fmt.Sprintf(nameSteps, n.Steps)
+	}
+	text += n.At.UTC().Format(nameTime)
 	if n.Extra {
 		text += extraSuffix
 	}
@@ -33,7 +41,12 @@ func (n Name) String() string {
 func ParseName(file string) (n Name, ok bool) {
 	text, extra := strings.CutSuffix(strings.TrimSuffix(strings.TrimPrefix(file, namePrefix), nameSuffix), extraSuffix)
 	dash := strings.LastIndexByte(text, '-')
-	at, err := time.Parse(nameTime, text[dash+1:])
-	n = Name{Of: text[:max(dash, 0)], At: at, Extra: extra}
+	n = Name{Of: text[:max(dash, 0)], Extra: extra}
+	text = text[dash+1:]
+	if _, err := fmt.Sscanf(text, nameSteps, &n.Steps); err == nil {
+		_, text, _ = strings.Cut(text, ".")
+	}
+	at, err := time.Parse(nameTime, text)
+	n.At = at
 	return n, err == nil && n.String() == file
 }

@@ -186,7 +186,7 @@ func (s *stateMachine) NextMaintenance(leads bool) int64 {
 		next = s.Commands.NextMaintenance()
 	}
 	if until, paused := s.front().Paused(); paused && next != 0 {
-		next = max(next, until.UnixMilli()) // no maintenance runs while clients are paused; the end of the pause triggers another check
+		next = max(next, s.pt.Now()+time.Until(until).Milliseconds()) // no maintenance runs while clients are paused; the end of the pause triggers another check
 	}
 	return next
 }

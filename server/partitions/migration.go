@@ -44,15 +44,31 @@ func (l *Layout) movingSlots() []hashslot.Range {
 	return nil
 }
 
-// wallOf returns the wall-clock time toward which a partition's replicated clock is adjusted. The target of a slot migration uses the
-// source's clock, so that moved keys keep their TTL regardless of the system clocks.
-func (l *Layout) wallOf(id replication.PartitionID) time.Time {
+// sourceOf returns the local replica from which a partition is receiving slots, or nil.
+func (l *Layout) sourceOf(id replication.PartitionID) *Partition {
 	if known := l.migrations.Load(); known != nil {
 		for _, m := range known.all {
 			if source := l.set.Get(m.From); m.To == id && source != nil {
-				return time.UnixMilli(source.Now())
+				return source
 			}
 		}
+	}
+	return nil
+}
+
+// skewOf returns how far the cluster's clocks differ from wallOf.
+func (l *Layout) skewOf(id replication.PartitionID) replication.Skew {
+	if l.set.o.Skew == nil || l.sourceOf(id) != nil {
+		return replication.Skew{}
+	}
+	return l.set.o.Skew()
+}
+
+// wallOf returns the wall-clock time toward which a partition's replicated clock is adjusted. The target of a slot migration uses the
+// source's clock, so that moved keys keep their TTL regardless of the system clocks.
+func (l *Layout) wallOf(id replication.PartitionID) time.Time {
+	if source := l.sourceOf(id); source != nil {
+		return time.UnixMilli(source.Now())
 	}
 	if l.set.o.Wall == nil {
 		return time.Now()

@@ -115,10 +115,11 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 		Cuts:      s.cuts,
 		Wall:      func() time.Time { return s.Layout.wallOf(id) },
 		Suspended: s.o.Suspended,
-		Fatal:     s.o.Fail,
-		Logger:    s.o.Logger,
-		Knows:     s.o.Table.Level(),
-		Program:   s.o.Program, CompareEvery: s.o.CompareEvery,
+		Skew:      func() replication.Skew { return s.Layout.skewOf(id) }, MeasureSkew: s.o.MeasureSkew,
+		Fatal:   s.o.Fail,
+		Logger:  s.o.Logger,
+		Knows:   s.o.Table.Level(),
+		Program: s.o.Program, CompareEvery: s.o.CompareEvery,
 	}
 	if s.o.Cluster != nil {
 		s.inCluster(pt, &o)

@@ -56,6 +56,8 @@ type Options struct {
 
 	Wall         func() time.Time
 	Suspended    func() time.Duration
+	Skew         func() replication.Skew
+	MeasureSkew  func()
 	CompareEvery time.Duration
 }
 

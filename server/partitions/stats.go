@@ -69,9 +69,8 @@ func otherReplicas(t *commands.Topology, partition int) (others []stats.Replica)
 
 // Databases returns the statistics of the non-empty databases.
 func (st *Stats) Databases() (all []stats.Database) {
-	now := time.Now().UnixMilli()
 	for _, pt := range st.set.Serving() {
-		pt.Inspect(func(replication.StateMachine, int64) {
+		pt.Inspect(func(_ replication.StateMachine, now int64) {
 			state := pt.Machine.State()
 			for i := range state.Databases() {
 				if db := state.DB(i); db.Visible() > 0 {

@@ -119,6 +119,8 @@ var ofNode = []metric[stats.Node]{
 	{"millrace_standby_restores_total", "Times that this standby node has restored its state from a backup.", counter, ofArchive(true, func(a *stats.Archive) float64 { return float64(a.Seeds) })},
 	{"millrace_tls_handshakes_total", "Successful client TLS handshakes.", counter, func(f *stats.Node) float64 { return float64(f.Traffic.Handshakes) }},
 	{"millrace_tls_handshakes_failed_total", "Failed client TLS handshakes.", counter, func(f *stats.Node) float64 { return float64(f.Traffic.HandshakesFailed) }},
+	{"millrace_clock_offset_seconds", "Largest offset from the system time among the clocks of the partitions that this node leads; negative if behind.", gauge, func(f *stats.Node) float64 { return f.Clocks.Partition.Seconds() }},
+	{"millrace_system_clock_offset_seconds", "Offset of this node's system clock from those of most nodes; negative if behind, and 0 within a second.", gauge, func(f *stats.Node) float64 { return f.Clocks.System.Seconds() }},
 	{"millrace_tls_certificate_expires_seconds", "Unix time at which the certificate presented to clients expires; 0 without TLS.", gauge, certificateExpires},
 	{"millrace_replicas_differing", "Replicas whose state differed from the others in the last consistency check.", gauge, func(f *stats.Node) float64 { return float64(f.Total().Differing) }},
 }

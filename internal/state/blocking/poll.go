@@ -69,6 +69,15 @@ func (r *Registry) SetNextPoll(w *Waiter, at int64) {
 	}
 }
 
+// PollAll makes every scheduled poll due at once.
+func (r *Registry) PollAll() {
+	for _, c := range r.classes {
+		if c.at != 0 {
+			r.schedule(c, immediately)
+		}
+	}
+}
+
 // Due returns a waiter that should check for idle pending entries at now, and marks it as the poller of its class. It returns nil if
 // no poll is due.
 func (r *Registry) Due(now int64) *Waiter {

@@ -23,13 +23,16 @@ type block struct {
 type record struct {
 	seq   uint64
 	id    streams.ID
-	ahead uint64 // by how many milliseconds the entry's ID was ahead of the clock
+	ahead uint64 // by how many milliseconds the entry's ID was ahead of the clock; wraps around if the record is late
 	iid   []byte
 	next  int // where the next record begins
 }
 
 // ms returns the time from which the record's retention period counts, in Unix ms.
 func (r *record) ms() uint64 { return r.id.Ms - r.ahead }
+
+// late reports whether the retention period counts from after the time of the entry's ID.
+func (r *record) late() bool { return r.ahead > r.id.Ms }
 
 // add appends a record. Its sequence number must be above all others.
 func (b *block) add(r record) {

@@ -40,6 +40,8 @@
 //	block   uvarint length of the pid, pid, then records to the end: uvarints ms, seq, in
 //	        version 2 ahead, length of the iid; then the iid
 //
+// Version 3 is like version 2. It is used if Shift has moved a record past the time of its ID; ahead is then negative, modulo 2^64.
+//
 // The format has no checksums; package storage adds one per block.
 //
 // Packages keyspace and commands import this package. It does no I/O, starts no goroutines, and uses neither a clock nor random

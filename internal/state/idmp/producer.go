@@ -56,7 +56,8 @@ type tracked struct {
 	seq      uint64 // sequence number of the next record
 	number   uint64 // number of the next producer
 	records  int    // number of records, including superseded (dead) ones
-	ahead    int    // records whose ID was ahead of the clock
+	ahead    int    // records whose time differs from that of their ID
+	late     int    // those of them that are late
 	producer int64  // memory used by the producers, including their blocks
 }
 

@@ -97,6 +97,28 @@ func (p *Producers) Bytes() int64 {
 // a format that release 0.1.0 cannot read.
 func (p *Producers) Dated() bool { return p.tracked != nil && p.tracked.ahead > 0 }
 
+// Late reports whether Shift has moved a record past the timestamp in its entry's ID. The snapshot then uses a format that release
+// 0.5.0 cannot read.
+func (p *Producers) Late() bool { return p.tracked != nil && p.tracked.late > 0 }
+
+// Shift adds ms, which may be negative, to the time of every record, so that each keeps its age after the clock was set.
+func (p *Producers) Shift(ms int64) {
+	old := p.tracked
+	if old == nil {
+		return
+	}
+	p.tracked = nil
+	trees.Of(old.byPID).Scan(func(pr byPID) bool {
+		pid := []byte(pr.pid)
+		old.eachRecord(pr.producer, func(r record) bool {
+			at := max(int64(min(r.ms(), math.MaxInt64/2))+ms, 0)
+			p.put(NewPair(pid, r.iid), record{id: r.id, ahead: r.id.Ms - uint64(at)})
+			return true
+		})
+		return true
+	})
+}
+
 // Untouched reports whether p equals New(DefaultLimits).
 func (p *Producers) Untouched() bool { return *p == New(DefaultLimits) }
 

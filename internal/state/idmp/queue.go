@@ -27,6 +27,9 @@ func (t *tracked) push(p *producer, pair Pair, r record) {
 	if r.ahead > 0 {
 		t.ahead++
 	}
+	if r.late() {
+		t.late++
+	}
 	if first {
 		p.oldest = r.ms()
 		trees.Of(t.byAge).Set(byAge{p.oldest, p.pid})
@@ -107,6 +110,9 @@ func (t *tracked) pop(p *producer) (live bool) {
 	t.records--
 	if r.ahead > 0 {
 		t.ahead--
+	}
+	if r.late() {
+		t.late--
 	}
 	p.skip = r.next
 	if p.skip < len(b.buf) {

@@ -16,13 +16,14 @@ var ErrCorrupt = errors.New("corrupt idempotent IDs")
 const (
 	headerVersion = 1
 	headerDated   = 2        // header version in which some records expire from a time other than that of their entry ID
+	headerLate    = 3        // header version in which some of those times are after that of the ID
 	snapshotBytes = 16 << 10 // size at which a snapshot block is full
 )
 
 // restoreState tracks the progress of a restore from a snapshot.
 type restoreState struct {
 	producers, records uint64
-	dated              bool
+	dated, late        bool
 	last               string // producer ID of the last block
 }
 
@@ -31,6 +32,9 @@ func (p *Producers) AppendHeader(b []byte) []byte {
 	version := byte(headerVersion)
 	if p.Dated() {
 		version = headerDated
+	}
+	if p.Late() {
+		version = headerLate
 	}
 	b = append(b, version)
 	b = binary.AppendUvarint(b, uint64(p.limits.Duration))
@@ -109,13 +113,13 @@ func (t *tracked) eachRecord(p *producer, fn func(record) bool) {
 func FromHeader(b []byte) (Producers, error) {
 	d := decoder{decode.Reader{Rest: b}}
 	version := d.Byte()
-	if version != headerVersion && version != headerDated && !d.Failed {
+	if (version < headerVersion || version > headerLate) && !d.Failed {
 		return Producers{}, fmt.Errorf("%w: header version %d", ErrCorrupt, version)
 	}
 	limits := Limits{Duration: d.int(), MaxSize: d.int()}
 	p := New(limits)
 	p.added, p.duplicates = d.Uvarint(), d.Uvarint()
-	l := restoreState{producers: d.Uvarint(), records: d.Uvarint(), dated: version == headerDated}
+	l := restoreState{producers: d.Uvarint(), records: d.Uvarint(), dated: version >= headerDated, late: version == headerLate}
 	switch {
 	case !d.Done():
 		return Producers{}, fmt.Errorf("%w: malformed header", ErrCorrupt)
@@ -147,7 +151,7 @@ func (p *Producers) AddBlock(b []byte) error {
 			r.ahead = d.Uvarint()
 		}
 		iid := d.Bytes()
-		if d.Failed || len(iid) == 0 || l.records == 0 || r.ahead > r.id.Ms {
+		if d.Failed || len(iid) == 0 || l.records == 0 || r.late() && !l.late {
 			return fmt.Errorf("%w: malformed block of producer %q", ErrCorrupt, pid)
 		}
 		p.put(NewPair(pid, iid), r)
@@ -163,7 +167,7 @@ func (p *Producers) AddBlock(b []byte) error {
 	if n := p.PIDs(); uint64(n) != l.producers {
 		return fmt.Errorf("%w: %d producers of %d", ErrCorrupt, n, l.producers)
 	}
-	if p.Dated() != l.dated {
+	if p.Dated() != l.dated || p.Late() != l.late {
 		return fmt.Errorf("%w: no time differs from that of the entry's ID", ErrCorrupt)
 	}
 	p.loading = nil

@@ -41,6 +41,8 @@ func TestGoldenSnapshot(t *testing.T) {
 	dated := golden()
 	dated.RecordAt(idmp.NewPair([]byte("c"), []byte("ahead")), streams.ID{Ms: 1 << 62}, 9000)
 	checkGolden(t, "testdata/idmp-v2.golden", dated, 8)
+	dated.Shift(1)
+	checkGolden(t, "testdata/idmp-v3.golden", dated, 8)
 }
 
 func checkGolden(t *testing.T, path string, p *idmp.Producers, iids int) {

@@ -17,7 +17,7 @@ import (
 //	magic     "MR", which no RDB type begins with
 //	version   byte: 1; 2 for a stream with a producers section; 3 for one with anything
 //	          that version 0.1.0 cannot read; 4 for a stream with delivery rules; 5 for one
-//	          with anything that version 0.4.0 cannot read
+//	          with anything that version 0.4.0 cannot read; 6 likewise for version 0.5.0
 //	sections  as in a snapshot, from the key's own section on, each as kind (byte),
 //	          length (varint), body. Database, name, deadline and version are empty
 //	checksum  CRC-64 (ECMA) of all preceding bytes, 8 bytes, little endian
@@ -28,6 +28,7 @@ const (
 	dumpLevel2   = 3 // a value that requires feature level 2
 	dumpLevel4   = 4 // a value that requires feature level 4
 	dumpLevel5   = 5 // a value that requires feature level 5
+	dumpLevel6   = 6 // a value that requires feature level 6
 	dumpHead     = len(dumpMagic) + 1
 	dumpTail     = 8
 )
@@ -67,6 +68,9 @@ func (k *Key) writeDump(w io.Writer, form chunkForm) {
 	if k.needsLevel5() {
 		version = dumpLevel5
 	}
+	if k.needsLevel6() {
+		version = dumpLevel6
+	}
 	p := dumpPacker{to: w}
 	p.write(append([]byte(dumpMagic), version))
 	s := snapshotter{w: &p, form: form}
@@ -85,7 +89,10 @@ func DumpNeedsLevel2(b []byte) bool { return hasDumpVersion(b, dumpLevel2) || Du
 func DumpNeedsLevel4(b []byte) bool { return hasDumpVersion(b, dumpLevel4) || DumpNeedsLevel5(b) }
 
 // DumpNeedsLevel5 is like DumpNeedsLevel2.
-func DumpNeedsLevel5(b []byte) bool { return hasDumpVersion(b, dumpLevel5) }
+func DumpNeedsLevel5(b []byte) bool { return hasDumpVersion(b, dumpLevel5) || DumpNeedsLevel6(b) }
+
+// DumpNeedsLevel6 is like DumpNeedsLevel2.
+func DumpNeedsLevel6(b []byte) bool { return hasDumpVersion(b, dumpLevel6) }
 
 func hasDumpVersion(b []byte, version byte) bool {
 	return len(b) >= dumpHead && string(b[:len(dumpMagic)]) == dumpMagic && b[len(dumpMagic)] == version
@@ -95,8 +102,10 @@ func (k *Key) anyGroup(is func(*groups.Group) bool) bool {
 	return k.stream() != nil && slices.ContainsFunc(k.stream().groups, func(g *heldGroup) bool { return is(g.group) })
 }
 
+func (k *Key) needsLevel6() bool { return k.stream() != nil && k.stream().producers.Late() }
+
 func (k *Key) needsLevel5() bool {
-	return k.anyGroup(groups.NeedsLevel5) || k.stream() != nil && k.stream().scheduled.HasCron()
+	return k.anyGroup(groups.NeedsLevel5) || k.stream() != nil && k.stream().scheduled.HasCron() || k.needsLevel6()
 }
 
 func (k *Key) needsLevel4() bool { return k.anyGroup(groups.NeedsLevel4) || k.needsLevel5() }
@@ -140,7 +149,7 @@ func (d *Dumped) Stream() *StreamValue { return d.key.stream() }
 // valid value. It never panics.
 func ParseDump(b []byte) (*Dumped, error) {
 	end := len(b) - dumpTail
-	if end < dumpHead || string(b[:len(dumpMagic)]) != dumpMagic || b[len(dumpMagic)] > dumpLevel5 || b[len(dumpMagic)] < dumpVersion ||
+	if end < dumpHead || string(b[:len(dumpMagic)]) != dumpMagic || b[len(dumpMagic)] > dumpLevel6 || b[len(dumpMagic)] < dumpVersion ||
 		crc64.Checksum(b[:end], dumpTable) != binary.LittleEndian.Uint64(b[end:]) {
 		return nil, ErrNotADump
 	}
@@ -158,7 +167,8 @@ func ParseDump(b []byte) (*Dumped, error) {
 	if err := rs.endKey(); err != nil || rs.key == nil {
 		return nil, rs.corrupt(sectionKey, errors.Join(errOrder, err))
 	}
-	if rs.key.needsLevel2() != DumpNeedsLevel2(b) || rs.key.needsLevel4() != DumpNeedsLevel4(b) || rs.key.needsLevel5() != DumpNeedsLevel5(b) {
+	if rs.key.needsLevel2() != DumpNeedsLevel2(b) || rs.key.needsLevel4() != DumpNeedsLevel4(b) || rs.key.needsLevel5() != DumpNeedsLevel5(b) ||
+		rs.key.needsLevel6() != DumpNeedsLevel6(b) {
 		return nil, rs.corrupt(sectionKey, errMalformed) // older releases also reject it
 	}
 	if DumpNeedsLevel4(b) { // a client may have altered the sub-queues

@@ -212,3 +212,22 @@ func TestGoldenDumpWithCron(t *testing.T) {
 		t.Errorf("dump %q, want %q", k.AppendDump(nil), golden)
 	}
 }
+
+func TestGoldenDumpAfterClockStep(t *testing.T) {
+	const path = "testdata/dump-stepped.golden"
+	db := keyspace.New(1).DB(0)
+	s := db.PutStream(b("jobs"))
+	s.Record(idmp.NewPair(b("p"), b("i")), streams.ID{Ms: 1000}, 1000)
+	s.ShiftTimes(5000, 6000)
+	k, _ := db.Get(b("jobs"), 0)
+	if *update {
+		must.OK(t, os.WriteFile(path, k.AppendDump(nil), 0o644))
+	}
+	golden, err := os.ReadFile(path)
+	must.OK(t, err)
+	v, err := keyspace.ParseDump(golden)
+	must.OK(t, err)
+	if !keyspace.DumpNeedsLevel6(golden) || string(k.AppendDump(nil)) != string(golden) || !v.Stream().Producers().Late() {
+		t.Errorf("dump %q, want %q", k.AppendDump(nil), golden)
+	}
+}

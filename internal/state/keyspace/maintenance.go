@@ -137,3 +137,26 @@ func (st *State) Overdue(now int64, limit int, fn func(db int, name string)) {
 		})
 	}
 }
+
+// TimedStreams returns the streams that may hold times other than their deadline and their IDs. It visits every key.
+func (st *State) TimedStreams() (all []StreamName) {
+	for _, d := range st.dbs {
+		d.Each(func(k *Key) bool {
+			if s := k.active(); s != nil && (len(s.groups) > 0 || s.maintenanceAt != 0) {
+				all = append(all, StreamName{d.index, k.Name()})
+			}
+			return true
+		})
+	}
+	return all
+}
+
+// ShiftTimes adds ms to the times of the stream's groups and idempotent IDs. now is the time after the shift.
+func (s *StreamValue) ShiftTimes(ms, now int64) {
+	for _, g := range s.groups {
+		s.GroupForWrite([]byte(g.name)).Shift(ms)
+	}
+	s.ProducersForWrite().Shift(ms)
+	s.requestedAt = min(s.requestedAt, now)
+	s.scheduleMaintenance()
+}

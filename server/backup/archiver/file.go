@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -166,8 +165,8 @@ func (j *job) complete(f *file, s *sample, positions []replication.Position) {
 	if !s.whole {
 		return
 	}
-	if !maps.Equal(at, f.Reached.At) {
-		f.Reach(chain.Moment{Time: s.Time, At: at})
+	if m := (chain.Moment{Time: s.Time, At: at, Steps: s.Steps}); !m.Repeats(f.Reached) {
+		f.Reach(m)
 	}
 	f.Demoted = s.sealed() && j.o.Role.Get().Role == meta.Demotes
 	j.mu.Lock()

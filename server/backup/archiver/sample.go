@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -73,13 +72,13 @@ func (j *job) confirm(s *sample) bool {
 	defer j.mu.Unlock()
 	if n := len(j.samples); n > 0 {
 		last := j.samples[n-1]
-		same := last.whole && maps.Equal(last.At, s.At)
+		same := last.whole && s.Repeats(last.Moment)
 		if same {
 			last.current = s.current
 		}
 		return same
 	}
-	same := j.last != nil && maps.Equal(j.last.Reached.At, s.At) && !s.sealed()
+	same := j.last != nil && s.Repeats(j.last.Reached) && !s.sealed()
 	if same {
 		j.current = s.current
 	}
@@ -89,7 +88,8 @@ func (j *job) confirm(s *sample) bool {
 // collect samples the applied positions of all partitions. Unless cut is "", it does so at a new consistent cut with that name. Calls
 // to other nodes time out after timeout, or askWithin if that is longer.
 func (j *job) collect(ctx context.Context, cut string, timeout time.Duration) (s *sample, err error) {
-	s = &sample{Moment: chain.Moment{Time: j.o.Partitions.Now().UTC(), At: chain.Positions{}}, taken: time.Now()}
+	s = &sample{Moment: chain.Moment{At: chain.Positions{}}, taken: time.Now()}
+	s.Time, s.Steps = j.o.Partitions.ReadClock()
 	s.current = s.taken
 	if j.o.Cluster == nil {
 		s.positions, err = j.o.Partitions.Positions(ctx, nil)

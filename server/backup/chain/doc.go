@@ -17,7 +17,7 @@
 //     entries resume at a later index, and a Takeover discards the entries after the last recovery point.
 //  2. A recovery point (Moment) is a consistent cut: one log position per partition. It includes every write acknowledged before its
 //     time and no effect without its cause, and each slot is in exactly one partition. A recovery point is never discarded, and
-//     positions never decrease from one recovery point to the next.
+//     positions never decrease from one recovery point to the next. Times decrease only where Moment.Steps increases.
 //  3. Decoding is safe for any input: it returns a file or an error, and allocates no more memory than a valid head declares.
 //
 // The package does no I/O and does not interpret entries. Imported by backup/archive and the packages of server.

@@ -1,6 +1,7 @@
 package chain
 
 import (
+	"maps"
 	"slices"
 	"time"
 )
@@ -18,6 +19,8 @@ type Head struct {
 	Partitions []Stretch `json:"partitions"`
 	Moments    []Moment  `json:"moments,omitempty"` // recovery points that this file completes, oldest first
 	Reached    Moment    `json:"reached"`           // the latest recovery point in this file or an earlier one
+	// Stepped holds the first recovery point after each step of the clock, without positions, oldest first.
+	Stepped []Moment `json:"clock_stepped,omitempty"`
 
 	// Gap, if not empty, is the reason why log entries are missing before this file. Since is the number of the last file with a Gap.
 	// The first file of an archived log always has a Gap.
@@ -98,6 +101,23 @@ func (p Positions) Covers(o Positions) bool {
 type Moment struct {
 	Time time.Time `json:"time"`
 	At   Positions `json:"at"`
+	// Steps is how often the clock had been stepped. Recovery points are ordered by Steps, then by Time.
+	Steps uint32 `json:"clock_steps,omitempty"`
+}
+
+// Repeats reports whether m adds nothing to an earlier recovery point.
+func (m Moment) Repeats(earlier Moment) bool {
+	return maps.Equal(m.At, earlier.At) && m.Steps <= earlier.Steps
+}
+
+// StepsAt returns the number of clock steps before a time. If the clock has shown that time more than once, the last one counts.
+func (h *Head) StepsAt(t time.Time) uint32 {
+	for _, m := range slices.Backward(h.Stepped) {
+		if !m.Time.After(t) {
+			return m.Steps
+		}
+	}
+	return 0
 }
 
 // Stretch returns the file's log range for a partition, or nil if the partition is not listed.
@@ -148,8 +168,14 @@ func (h *Head) Following() Head {
 
 // Reach adds a recovery point to the file.
 func (h *Head) Reach(m Moment) {
-	if m.Time.Before(h.Reached.Time) {
-		m.Time = h.Reached.Time
+	switch {
+	case m.Steps > h.Reached.Steps:
+		h.Stepped = append(slices.Clip(h.Stepped), Moment{Time: m.Time, Steps: m.Steps})
+		if h.Lost.After(m.Time) {
+			h.Lost = m.Time
+		}
+	case m.Steps < h.Reached.Steps, m.Time.Before(h.Reached.Time):
+		m.Time, m.Steps = h.Reached.Time, h.Reached.Steps
 	}
 	h.Moments, h.Reached = append(h.Moments, m), m
 }

@@ -118,7 +118,11 @@ func firstCommand(e *chain.Entry) (text string) {
 // DumpArchive writes the matching commands of an archive as text, sorted by time within each file. It returns the number of commands
 // and the time of the last file read.
 func DumpArchive(ctx context.Context, from *archive.Archive, s DumpFilter, w io.Writer) (shown int, upto time.Time, err error) {
-	first, last, err := filesSince(ctx, from, s.Since)
+	since, until := Target{At: s.Since}, Target{At: s.Until}
+	if err := cmp.Or(since.resolve(ctx, from), until.resolve(ctx, from)); err != nil {
+		return 0, upto, err
+	}
+	first, last, err := filesSince(ctx, from, since)
 	for number := first; err == nil && number <= last; number++ {
 		f, err := from.Read(ctx, number, nil)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -141,7 +145,7 @@ func DumpArchive(ctx context.Context, from *archive.Archive, s DumpFilter, w io.
 			}
 		}
 		shown += len(lines)
-		if !s.Until.IsZero() && f.Reached.Time.After(s.Until.Add(time.Second)) {
+		if !until.includesTime(f.Reached.Time.Add(-time.Second), f.Reached.Steps) {
 			break
 		}
 	}
@@ -177,16 +181,16 @@ func annotation(h *chain.Head) string {
 }
 
 // filesSince returns the first file that may hold an entry at or after since, and the last file.
-func filesSince(ctx context.Context, from *archive.Archive, since time.Time) (first, last uint64, err error) {
+func filesSince(ctx context.Context, from *archive.Archive, since Target) (first, last uint64, err error) {
 	l, err := from.List(ctx, 0)
 	if err != nil || l.Last == 0 {
 		return 0, 0, cmp.Or(err, archive.ErrNone)
 	}
 	first = l.First
-	for end := l.Last; first < end && !since.IsZero(); {
+	for end := l.Last; first < end && !since.At.IsZero(); {
 		middle := (first + end) / 2
 		switch h, err := from.Head(ctx, middle); {
-		case err == nil && h.Time.Add(time.Second).Before(since): // allow for clock skew between partitions
+		case err == nil && since.includesTime(h.Time.Add(time.Second), h.Reached.Steps): // allow for clock skew between partitions
 			first = middle + 1
 		case err == nil, errors.Is(err, fs.ErrNotExist), errors.Is(err, chain.ErrDamaged): // the dump reports the error if it reaches this file
 			end = middle

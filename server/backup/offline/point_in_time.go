@@ -26,20 +26,48 @@ type Target struct {
 	// Index, if not 0, identifies an entry in Partition's log, and selects the last recovery point before that entry.
 	Partition uint32
 	Index     uint64
+
+	steps uint32 // the clock steps before At; see resolve
+}
+
+// resolve locates At among the steps of the cluster's clock.
+func (t *Target) resolve(ctx context.Context, in *archive.Archive) error {
+	if t.At.IsZero() {
+		return nil
+	}
+	files, err := in.List(ctx, 0)
+	if err != nil {
+		return err
+	}
+	for number := files.Last; number >= max(files.First, 1); number-- {
+		switch h, err := in.Head(ctx, number); {
+		case err == nil:
+			t.steps = h.StepsAt(t.At)
+			return nil
+		case !errors.Is(err, chain.ErrDamaged) && !errors.Is(err, fs.ErrNotExist): // the replay reports those if it needs the file
+			return err
+		}
+	}
+	return nil
+}
+
+// includesTime reports whether a time that was read after the given number of clock steps is not after the target.
+func (t Target) includesTime(at time.Time, steps uint32) bool {
+	return t.At.IsZero() || cmp.Or(cmp.Compare(steps, t.steps), at.Compare(t.At)) <= 0
 }
 
 func (t Target) includes(m chain.Moment) bool {
 	if t.Index > 0 {
 		return m.At[t.Partition] < t.Index
 	}
-	return t.At.IsZero() || !m.Time.After(t.At)
+	return t.includesTime(m.Time, m.Steps)
 }
 
 func (t Target) includesEntry(e *chain.Entry) bool {
 	if t.Index > 0 {
 		return e.Index < t.Index
 	}
-	return t.At.IsZero() || !timeOf(e).After(t.At)
+	return t.includesTime(timeOf(e), replication.LogEntry(*e).ClockSteps())
 }
 
 // timeOf returns the time of an entry. An entry without commands has the earliest possible time.
@@ -96,6 +124,9 @@ func (e *backupError) Unwrap() error { return e.cause }
 // RestoreToPoint restores a recovery point from the newest readable backup before it and the log after that backup. All partitions are in
 // memory meanwhile.
 func RestoreToPoint(ctx context.Context, from *archive.Archive, to Target, o PastOptions) (*Past, error) {
+	if err := to.resolve(ctx, from); err != nil {
+		return nil, err
+	}
 	unusable := archive.Unusable{}
 	var first error
 	for range maxFallbacks + 1 {
@@ -136,7 +167,7 @@ func replayFrom(ctx context.Context, from *archive.Archive, b *archive.Backup, t
 		cancel()
 		return r.close()
 	}
-	w := &walk{replay: r, to: to, pending: map[uint32][]chain.Entry{}, Past: Past{Backup: b.Name, Time: b.Log.Time}}
+	w := &walk{replay: r, to: to, steps: b.Log.Steps, pending: map[uint32][]chain.Entry{}, Past: Past{Backup: b.Name, Time: b.Log.Time}}
 	if err := r.loadBackup(ctx, from, b); err != nil {
 		_ = end() // err is the cause
 		return nil, &backupError{b.Name, err}
@@ -153,7 +184,7 @@ func replayFrom(ctx context.Context, from *archive.Archive, b *archive.Backup, t
 
 func backupBefore(ctx context.Context, from *archive.Archive, to Target, except archive.Unusable) (*archive.Backup, error) {
 	b, err := from.NewestExcept(ctx, func(l *backup.Link) bool {
-		m := chain.Moment{Time: l.Time, At: chain.Positions{}}
+		m := chain.Moment{Time: l.Time, At: chain.Positions{}, Steps: l.Steps}
 		for _, p := range l.Partitions {
 			m.At[p.Number] = p.Index
 		}
@@ -180,6 +211,7 @@ type walk struct {
 	Past
 	to      Target
 	pending map[uint32][]chain.Entry // entries read but not yet applied
+	steps   uint32                   // the clock steps before Time
 	arrived bool                     // the replay has reached the target
 	met     bool                     // the target's entry has been read
 }
@@ -280,8 +312,8 @@ func (w *walk) advanceTo(m chain.Moment, byEntry bool) error {
 	if byEntry {
 		at = w.time()
 	}
-	if at.After(w.Time) || byEntry && len(due[0]) > 0 {
-		w.Time = at
+	if at.After(w.Time) || byEntry && len(due[0]) > 0 || m.Steps > w.steps {
+		w.Time, w.steps = at, m.Steps
 	}
 	return nil
 }

@@ -106,6 +106,12 @@ func (s *replayState) Begin(index uint64, timeMs, ledSince int64) {
 	s.Machine.Begin(index, timeMs, ledSince)
 }
 
+// StepClock implements replication.Stepping.
+func (s *replayState) StepClock(r *replication.Request, ordinal uint32, ms int64, note []byte) {
+	s.time += ms
+	s.Machine.StepClock(r, ordinal, ms, note)
+}
+
 // Apply implements replication.StateMachine. It writes new packs to the directory at once, because the log may be long.
 func (s *replayState) Apply(r *replication.Request, ordinal uint32, out []byte) ([]byte, *blocking.Wait) {
 	out, wait := s.Machine.Apply(r, ordinal, out)

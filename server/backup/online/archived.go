@@ -50,7 +50,8 @@ func (b *Backups) Backup(ctx context.Context, name backup.Name, to io.Writer, mo
 // link returns where the archived log continues after the backup, or nil if that cannot be determined.
 func (b *Backups) link(ctx context.Context, by *archiver.Linker, m *checkpoint) *backup.Link {
 	all := m.summary()
-	link := &backup.Link{Time: b.o.Partitions.Now().UTC(), Partitions: all.Ends, Arranged: all.Handed}
+	link := &backup.Link{Partitions: all.Ends, Arranged: all.Handed}
+	link.Time, link.Steps = b.o.Partitions.ReadClock()
 	if by == nil || slices.ContainsFunc(all.Ends, func(l backup.Linked) bool { return l.Term == 0 }) || !by.Link(ctx, link) {
 		return nil
 	}

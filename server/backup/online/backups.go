@@ -90,7 +90,7 @@ func New(o Options) (*Backups, error) {
 	if o.RPC != nil {
 		b.handle(o.RPC)
 	}
-	b.Schedule = schedule.New(schedule.Options{Cluster: o.Disk.DataDir.Node().ClusterID, Node: b, Open: b.openStore, Clock: b.clusterTime, Logger: o.Logger})
+	b.Schedule = schedule.New(schedule.Options{Cluster: o.Disk.DataDir.Node().ClusterID, Node: b, Open: b.openStore, Clock: o.Partitions.Now, Steps: b.clockSteps, Logger: o.Logger})
 	b.Schedule.SetPlan(b.planOf(c))
 	return b, nil
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"strings"
-	"time"
 
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/replication"
@@ -41,7 +40,7 @@ func (b *Backups) SendForRedis(functionsOnly bool, send func(part []byte) bool) 
 }
 
 func (b *Backups) writeForRedis(to io.Writer, states []replication.Checkpoint, o export.Options) error {
-	w := export.NewWriter(to, o, time.Now().UnixMilli())
+	w := export.NewWriter(to, o, b.o.Partitions.Now().UnixMilli())
 	for i, s := range states {
 		if err := w.Partition(stateOf(s)); err != nil {
 			return err

@@ -97,12 +97,10 @@ func (b *Backups) Now() (name string, err error) {
 	return name, err
 }
 
-// clusterTime returns the cluster's replicated time, so that a node with a skewed clock makes no extra backups.
-func (b *Backups) clusterTime() time.Time {
-	if b.o.Cluster == nil {
-		return time.Now()
-	}
-	return b.o.Partitions.Now()
+// clockSteps implements schedule.Options.Steps.
+func (b *Backups) clockSteps() uint32 {
+	_, steps := b.o.Partitions.All()[0].ReadClock()
+	return steps
 }
 
 // Turn implements schedule.Node.

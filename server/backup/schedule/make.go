@@ -28,7 +28,7 @@ func (s *Schedule) makeExtra(ctx context.Context, plan Plan, slot time.Time) err
 		return err
 	}
 	name := s.nameOf(plan, slot)
-	if inSlot(all, plan, slot) {
+	if s.inSlot(all, plan, slot) {
 		name.At, name.Extra = s.Clock(), true
 	}
 	return s.make(ctx, to, plan, name)
@@ -107,7 +107,7 @@ func (s *Schedule) prune(ctx context.Context, plan Plan, name backup.Name) error
 	if err != nil || old <= 0 {
 		return err
 	}
-	extras := slices.DeleteFunc(backupsOf(name.Of, true, files), func(m storedBackup) bool { return !m.at.Before(all[old].at) })
+	extras := slices.DeleteFunc(backupsOf(name.Of, true, files), func(m storedBackup) bool { return !m.before(all[old]) })
 	for _, m := range slices.Concat(all[:old], extras) {
 		err = errors.Join(err, to.Remove(ctx, m.Name))
 	}

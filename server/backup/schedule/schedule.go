@@ -57,6 +57,7 @@ type Options struct {
 	Node    Node
 	Open    func(location string) (store.Store, error)
 	Clock   func() time.Time // the cluster-wide clock; defaults to time.Now
+	Steps   func() uint32    // how often Clock has been stepped; may be nil, and must not block
 	Logger  *slog.Logger
 }
 
@@ -88,6 +89,9 @@ type Schedule struct {
 func New(o Options) *Schedule {
 	if o.Clock == nil {
 		o.Clock = time.Now
+	}
+	if o.Steps == nil {
+		o.Steps = func() uint32 { return 0 }
 	}
 	return &Schedule{Options: o, changed: make(chan struct{}, 1)}
 }
@@ -239,7 +243,7 @@ func (s *Schedule) ensureBackup(ctx context.Context, plan Plan, slot time.Time) 
 	}
 	s.recordNewest(plan, all)
 	switch {
-	case inSlot(all, plan, slot):
+	case s.inSlot(all, plan, slot):
 	case wait > 0:
 		return wait, nil
 	case s.unchanged(ctx, plan, to, all):
@@ -276,8 +280,11 @@ func (s *Schedule) vanished(ctx context.Context, plan Plan) bool {
 	return true
 }
 
-func inSlot(all []storedBackup, plan Plan, slot time.Time) bool {
-	return slices.ContainsFunc(all, func(m storedBackup) bool { return !m.at.Before(slot) && m.at.Before(slot.Add(plan.Every)) })
+func (s *Schedule) inSlot(all []storedBackup, plan Plan, slot time.Time) bool {
+	steps := s.Steps()
+	return slices.ContainsFunc(all, func(m storedBackup) bool {
+		return m.steps >= steps && !m.at.Before(slot) && m.at.Before(slot.Add(plan.Every))
+	})
 }
 
 // list returns the cluster's scheduled backups, oldest first.

@@ -255,7 +255,7 @@ func (s *Standby) writeTakeover(ctx context.Context, last *chain.Head) error {
 		}
 	}
 	slices.SortFunc(h.Partitions, func(a, b chain.Stretch) int { return int(a.Number) - int(b.Number) })
-	h.Reach(chain.Moment{Time: h.Time, At: at})
+	h.Reach(chain.Moment{Time: h.Time, At: at, Steps: last.Reached.Steps})
 	_, err := s.from.Write(ctx, &h, entries)
 	return err
 }

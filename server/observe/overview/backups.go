@@ -1,15 +1,16 @@
 package overview
 
-// Backups merges the backup state of all nodes.
+// Backups merges the backup state of all nodes. Its time is by the clock of the queried node.
 func (r *Report) Backups() (all Backups) {
 	for i := range r.Nodes {
-		b := &r.Nodes[i].Backups
+		b := r.Nodes[i].Backups
 		if b.Every == 0 {
 			continue
 		}
+		b.Last = r.localTime(&r.Nodes[i], b.Last)
 		running, failed := all.Running || b.Running, all.Failed || b.Failed
 		if all.Every == 0 || b.Last.After(all.Last) {
-			all = *b
+			all = b
 		}
 		all.Running, all.Failed = running, failed
 	}

@@ -5,7 +5,7 @@ import "slices"
 // Evaluate derives the summary sentence and the findings from the report's metrics.
 func (r *Report) Evaluate() {
 	r.Findings = []Finding{}
-	for _, check := range []func(){r.checkLeaders, r.checkWrites, r.checkNodes, r.checkFaults, r.checkPartitions, r.checkSettings, r.checkBackups, r.checkArchive, r.checkTopics, r.checkGroups, r.checkGroupWarnings, r.checkCrossSlot, r.checkImport, r.checkDeadLetters} {
+	for _, check := range []func(){r.checkLeaders, r.checkWrites, r.checkNodes, r.checkFaults, r.checkClocks, r.checkFutureIDs, r.checkPartitions, r.checkSettings, r.checkBackups, r.checkArchive, r.checkTopics, r.checkGroups, r.checkGroupWarnings, r.checkCrossSlot, r.checkImport, r.checkDeadLetters} {
 		check()
 	}
 	sortFindings(r.Findings)
@@ -15,8 +15,10 @@ func (r *Report) Evaluate() {
 	}
 }
 
-// healthy reports whether there is no finding, apart from slow links, which can be permanent.
-func (r *Report) healthy() bool { return len(r.findingsOf(LinkSlow)) == len(r.Findings) }
+// healthy reports whether there is no finding, apart from slow links and future IDs, which can be permanent.
+func (r *Report) healthy() bool {
+	return len(r.findingsOf(LinkSlow))+len(r.findingsOf(FutureIDs)) == len(r.Findings)
+}
 
 // sentence returns the summary: the first finding, plus a mention of late groups if that finding is about something else.
 func (r *Report) sentence() string {

@@ -99,7 +99,7 @@ func since(r *overview.Report, minutes ...int) {
 func TestFindings(t *testing.T) {
 	type shop = *overview.Report
 	none := func(shop) {}
-	tested := map[overview.Kind]bool{overview.LinkSlow: true} // see TestSlowLinksAndProbationAreHealthy
+	tested := map[overview.Kind]bool{overview.FutureIDs: true, overview.LinkSlow: true} // see TestFutureIDsAreNamedButHealthy, TestSlowLinksAndProbationAreHealthy
 	for _, row := range []struct {
 		kind   overview.Kind
 		says   string
@@ -198,6 +198,9 @@ func TestFindings(t *testing.T) {
 		{overview.LinkBroken, "The link from c:1 to b:1 is broken.", linkFault("broken", "c>b"), linkFault("broken", "b>c")},
 		{overview.LinkFlaps, "The link between b:1 and c:1 is flapping.", linkFault("flapping", "b-c"), none},
 		{overview.Down, "Start it", func(r shop) { down(r, 1) }, linkFault("broken", "a-b")},
+		{overview.ClockOffset, "is 8 hours behind the system time.", func(r shop) { r.Nodes[1].Clocks.Partition = -28790 }, none},
+		{overview.ClockOffset, "run millrace cluster sync-clock.", func(r shop) { r.Nodes[1].Clocks.Partition = 6 }, func(r shop) { r.Nodes[1].Clocks.Partition = 4 }},
+		{overview.SystemClock, "Node b:1 has a system clock that is 10 minutes ahead of other nodes.", func(r shop) { r.Nodes[1].Clocks.System = 600 }, none},
 		{overview.Older, "Node b:1 runs version 1, but the queried node runs 2.", func(r shop) { r.Nodes[1].Version = "1" }, none},
 		{overview.NoStats, "Node b:1 has not reported its status.", func(r shop) { r.Nodes[1].Known = false }, func(r shop) { down(r, 1) }},
 	} {

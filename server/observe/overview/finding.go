@@ -37,6 +37,9 @@ const (
 	LinkBroken  Kind = "link-broken"
 	LinkFlaps   Kind = "link-flapping"
 	LinkSlow    Kind = "link-slow"
+	ClockOffset Kind = "partition-clock-offset"
+	SystemClock Kind = "system-clock-offset"
+	FutureIDs   Kind = "future-ids"
 	Busy        Kind = "command-running"
 	ShardsDown  Kind = "shards-unavailable"
 	Differs     Kind = "replicas-differ"
@@ -71,10 +74,10 @@ const (
 
 // Kinds lists all kinds in display order.
 var Kinds = []Kind{
-	Leaderless, Refuses, CertEnded, Down, DiskStalled, LinkBroken, Busy,
+	Leaderless, Refuses, CertEnded, Down, DiskStalled, LinkBroken, Busy, ClockOffset, SystemClock,
 	ShardsDown, Differs, ColdDamaged, ZeroLimit, DiskSlow, LinkFlaps, DiskLow, DiskFills, Unsaved, MemoryLow, ColdBehind,
 	NoPrimary, BackupsLost, ArchiveLate, StandbyLate, LevelLow, Stalled, Late, TimesOut, Fails, CrossSlot, Importing, DeadLetters, Parked,
-	ArchiveGap, BackupLate, BackupLeft, CertEnds, OtherValue, Older, NoStats, LinkSlow,
+	ArchiveGap, BackupLate, BackupLeft, CertEnds, OtherValue, Older, NoStats, FutureIDs, LinkSlow,
 }
 
 // sortFindings sorts findings by kind. The sort is stable.

@@ -29,6 +29,8 @@ type Report struct {
 	LinkFaults  []LinkFault        `json:"link_faults,omitempty"`
 	// GroupWarnings lists the first groups that have parked entries or need a higher feature level, and streams with a zero limit.
 	GroupWarnings []GroupWarning `json:"group_warnings,omitempty"`
+	// FutureStreams lists some of the streams whose IDs are ahead of the clock.
+	FutureStreams []FutureStream `json:"future_streams,omitempty"`
 }
 
 // Node is a cluster member or a standalone node.
@@ -67,6 +69,7 @@ type Node struct {
 	Clients      int         `json:"clients"`
 	Backups      Backups     `json:"backups"`
 	Archive      Archive     `json:"archive,omitzero"`
+	Clocks       Clocks      `json:"clocks,omitzero"`
 	ColdEntries  ColdEntries `json:"old_entries,omitzero"`
 	// DiskFull is when the disk will be full at the growth rate of the last hours. It is zero if that is unknown or far off.
 	DiskFull time.Time `json:"disk_full_at,omitzero"`

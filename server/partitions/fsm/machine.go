@@ -25,6 +25,7 @@ var _ interface {
 	replication.Prefetching
 	replication.OnDisk
 	replication.Sharing
+	replication.Stepping
 } = Machine{}
 
 // RequestOf converts a request to a commands.Request.
@@ -60,6 +61,11 @@ func (m Machine) Apply(r *replication.Request, ordinal uint32, out []byte) ([]by
 		out = commands.AppendError(out, err)
 	}
 	return out, nil
+}
+
+// StepClock implements replication.Stepping.
+func (m Machine) StepClock(r *replication.Request, ordinal uint32, ms int64, note []byte) {
+	m.Commands.StepClock(RequestOf(r), ordinal, ms, note)
 }
 
 // Prefetch prefetches the first key of each request that uses the same database as the first request.

@@ -208,7 +208,8 @@ func (mi *migration) prepare(ctx context.Context, source keyspace.Ownership) err
 	case targetSpec.Founders != nil: // a split needs no clock check: the target's clock started from the source's
 	case ahead > maxClockSkew, behind > maxClockSkew && targetSpec.Len() > 0:
 		apart := time.Duration(max(ahead, behind)) * time.Millisecond
-		return fmt.Errorf("the partitions' clocks differ by %v, which would expire keys early; they converge in about %v",
+		return fmt.Errorf("the partitions' clocks differ by %v, which would expire keys early; they converge in about %v, "+
+			"or cancel the merge and run millrace cluster sync-clock",
 			apart, (10 * apart).Round(time.Second))
 	}
 	return nil

@@ -1,0 +1,45 @@
+package commands
+
+import (
+	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/streams"
+)
+
+const (
+	// futureAfter is how far an ID must be ahead of its partition's clock to be reported, in ms.
+	futureAfter = 60_000
+	// maxTimeID is the highest ID that a clock may have produced (in 2200). Higher ones come from clients.
+	maxTimeID = 7_258_118_400_000
+	// maxFutureStreams limits the streams that FutureStreams returns.
+	maxFutureStreams = 100
+)
+
+// lastIDTime returns the time in a stream's last ID, or 0 if that is too high to be a time.
+func lastIDTime(k *keyspace.Key) int64 {
+	var last streams.ID
+	if idle := k.IdleStream(); idle != nil {
+		last = idle.LastID()
+	} else {
+		last = streamOf(k).LastID()
+	}
+	if last.Ms > maxTimeID {
+		return 0
+	}
+	return int64(last.Ms)
+}
+
+// FutureStreams returns some of the streams whose last ID is ahead of the time of their view.
+func (vs Views) FutureStreams(o StreamOptions) (all []stats.FutureStream) {
+	for _, t := range vs.subtrees(&o) {
+		limit := t.in.view.now + futureAfter
+		opens := func(s *summary) bool { return s.lastID > limit && len(all) < maxFutureStreams }
+		t.walk(opens, func(k *keyspace.Key) {
+			if last := lastIDTime(k); last > limit && len(all) < maxFutureStreams {
+				all = append(all, stats.FutureStream{Database: t.in.db, Stream: []byte(topic.NameOf(k.Name())), Last: last})
+			}
+		})
+	}
+	return all
+}

@@ -1,0 +1,102 @@
+package overview
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/stats"
+)
+
+// Clocks describes a node's clocks; see stats.Clocks. Versions before 0.6.0 do not report it.
+type Clocks struct {
+	Now       time.Time `json:"now"` // by its system clock
+	System    float64   `json:"system_offset_seconds"`
+	Partition float64   `json:"partition_offset_seconds"`
+}
+
+// ClocksOf describes the clocks in a node's metrics.
+func ClocksOf(f *stats.Node) Clocks {
+	return Clocks{f.Server.Now, f.Clocks.System.Seconds(), f.Clocks.Partition.Seconds()}
+}
+
+// FutureStream is a stream whose last ID is ahead of its partition's clock.
+type FutureStream struct {
+	Database int   `json:"database"`
+	Stream   Text  `json:"stream"`
+	Last     int64 `json:"last"` // millisecond part of that ID
+}
+
+// FutureStreamsOf builds the list from the metrics of all partitions.
+func FutureStreamsOf(all []stats.FutureStream) (list []FutureStream) {
+	for _, s := range stats.MergeFutureStreams(all) {
+		list = append(list, FutureStream{s.Database, Text(s.Stream), s.Last})
+	}
+	return list
+}
+
+// localTime converts a time from a node's system clock to that of the queried node.
+func (r *Report) localTime(n *Node, t time.Time) time.Time {
+	if n.Self || n.Clocks.Now.IsZero() {
+		return t
+	}
+	return t.Add(r.At.Sub(n.Clocks.Now).Round(time.Second))
+}
+
+// Offset formats a clock's offset, such as "8 hours behind" or "2 days ahead of".
+func Offset(d time.Duration) string {
+	text := Age(d.Abs() + d.Abs()/100) // Age rounds down, and an offset of whole hours shrinks at once
+	if d.Abs() >= 48*time.Hour {
+		text = Age(d.Abs().Round(24 * time.Hour))
+	}
+	if d < 0 {
+		return text + " behind"
+	}
+	return text + " ahead of"
+}
+
+func (r *Report) checkClocks() {
+	var worst time.Duration
+	for i := range r.Nodes {
+		n := &r.Nodes[i]
+		if offset := seconds(n.Clocks.Partition); offset.Abs() > worst.Abs() {
+			worst = offset
+		}
+		if offset := seconds(n.Clocks.System); offset.Abs() > stats.ClockTolerance {
+			r.add(Finding{Kind: SystemClock, About: r.about(n), Says: "has a system clock that is " + Offset(offset) + " other nodes",
+				More: "Check its time synchronization."})
+		}
+	}
+	if worst.Abs() <= stats.ClockTolerance {
+		return
+	}
+	effect := "early"
+	if worst < 0 {
+		effect = "late"
+	}
+	r.add(Finding{Kind: ClockOffset, Bad: true, About: "A partition's clock", Says: "is " + Offset(worst) + " the system time",
+		More: "Absolute deadlines and schedules take effect " + effect + ". If the system time is correct, run millrace cluster sync-clock."})
+}
+
+// maxFutureNames is how many streams the finding about future IDs names.
+const maxFutureNames = 10
+
+func (r *Report) checkFutureIDs() {
+	var list []string
+	var last int64
+	for _, s := range r.FutureStreams {
+		name := s.Stream.Short()
+		if s.Database != 0 {
+			name += fmt.Sprintf(" (db%d)", s.Database)
+		}
+		list = append(list, name)
+		last = max(last, s.Last)
+	}
+	if len(list) == 0 {
+		return
+	}
+	if len(list) > maxFutureNames {
+		list = append(list[:maxFutureNames], "others")
+	}
+	r.add(Finding{Kind: FutureIDs, About: "Entry IDs", Says: "are in the future in " + and(list),
+		More: "They reach " + Timestamp(time.UnixMilli(last)) + ". MAXAGE and EXPIRE count from the ID, so they keep these entries longer."})
+}

@@ -1,0 +1,32 @@
+package overview_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+func TestFutureIDsAreNamedButHealthy(t *testing.T) {
+	r := newShop(func(r *overview.Report) {
+		r.FutureStreams = []overview.FutureStream{{Stream: "orders"}, {Database: 2, Stream: "jobs"}}
+	})
+	if text := findingsText(r); !strings.Contains(text, "in the future in orders and jobs (db2).") || !strings.HasPrefix(r.Sentence, "Healthy") {
+		t.Errorf("%s %s", r.Sentence, text)
+	}
+}
+
+func TestNewestBackupDoesNotDependOnSystemClocks(t *testing.T) {
+	r := shop()
+	set := func(n *overview.Node, file string, ahead, age time.Duration) {
+		n.Clocks.Now = r.At.Add(ahead)
+		n.Backups = overview.Backups{Every: 3600, File: file, Last: n.Clocks.Now.Add(-age)}
+	}
+	set(&r.Nodes[0], "old", 0, time.Hour)
+	set(&r.Nodes[1], "old", 24*time.Hour, time.Hour)
+	set(&r.Nodes[2], "new", -24*time.Hour, time.Minute)
+	if b := r.Backups(); b.File != "new" || r.At.Sub(b.Last) != time.Minute {
+		t.Errorf("%s, %v old", b.File, r.At.Sub(b.Last))
+	}
+}
