@@ -107,7 +107,7 @@ See also [Millrace-specific commands](own-commands.md) and [unsupported commands
 const pageMissing = `# Differences from Redis
 
 Applications written for Redis 7.4 run unchanged on Millrace, unless they depend on something on this page.
-[Job queue](job-queues.md) and [lock](locks.md) libraries have been tested.
+[Job queue](job-queues.md) and [lock](locks.md) libraries have been tested. go-redis before 9.2 may [need a setting](../run/clients.md#older-client-libraries).
 
 ## Missing commands
 

@@ -36,6 +36,8 @@ func (s *Session) dispatch(sl *slot) {
 		return
 	}
 	sl.command, sl.stats = cmd, s.commandStats(cmd)
+	s.library.Observe(cmd.Title(), sl.args)
+	sl.filter = s.library.Filter(cmd.Title(), s.server.limits.Load().LegacyReplies)
 	if err := s.check(cmd, sl); err != nil {
 		s.noteDenial(err, s.tx != nil)
 		s.reject(sl, s.refusedInMulti(sl.args, err))

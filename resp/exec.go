@@ -252,6 +252,7 @@ func (s *Session) enqueueInMulti(sl *slot) {
 	}
 	q := &queued{}
 	q.command, q.stats, q.session, q.size = sl.command, sl.stats, s, sl.size
+	q.filter = sl.filter
 	sl.detach(s.pool)
 	q.args, q.keys = sl.args, sl.keys
 	sl.args, sl.keys = nil, commands.Keys{} // the slot is reused before EXEC
@@ -280,6 +281,7 @@ type queued struct {
 // total: a short transaction can request the same large value a thousand times.
 func (q *queued) Fill(_ replication.Outcome, reply []byte) {
 	s := q.session
+	reply = q.filter.Apply(reply)
 	if len(reply) > 0 && reply[0] == '-' {
 		q.stats.Failed.Add(1)
 		s.server.errors.count(reply)

@@ -33,6 +33,8 @@ type Limits struct {
 	ProtectedMode bool
 	// CertifiedUsers authenticates a client as the user named by the common name of its TLS certificate.
 	CertifiedUsers bool
+	// LegacyReplies omits the reply fields of Redis 8 for clients that name no version.
+	LegacyReplies bool
 }
 
 // DefaultLimits returns the default limits of Redis.

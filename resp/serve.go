@@ -52,7 +52,7 @@ func (s *Session) serve(sl *slot, later func() func([]byte)) []byte {
 		s.pool.scratch = out[:0]
 	}
 	*c = commands.ServeCall{}
-	return out
+	return sl.filter.Apply(out)
 }
 
 // serveRecovered turns a panic into an error for that command only.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/clients/compat"
 	"github.com/millrace-io/millrace/internal/clients/pubsub"
 	"github.com/millrace-io/millrace/internal/clients/tracking"
 	"github.com/millrace-io/millrace/replication"
@@ -38,6 +39,7 @@ type Session struct {
 	tls       bool   // the client uses TLS
 	certified string // common name of the client's certificate; empty if it presented none
 	fd        int
+	library   compat.Client
 
 	parser parser
 	// received counts the bytes read since the last pass began. now is the current time, cached by the session's goroutine.
@@ -132,6 +134,7 @@ func (srv *Server) newSession(h owner, p *pool, stats *ownerStats, nc net.Conn) 
 		now: now, replies: replyQueue{limits: &srv.limits, out: output{unread: srv.options.Unread}},
 	}
 	s.parser.pool = p
+	s.library.OwnTool = s.inProcess
 	if s.unix != "" {
 		s.remote, s.local = s.unix+":0", s.unix+":0" // Redis reports both ends like this
 	}

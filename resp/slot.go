@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/clients/compat"
 	"github.com/millrace-io/millrace/internal/clients/tracking"
 	"github.com/millrace-io/millrace/replication"
 )
@@ -30,6 +31,8 @@ type slot struct {
 	next    *slot
 	// tracker receives invalidations for the keys that the command reads. It is nil if tracking is off.
 	tracker *tracking.Tracker
+	// filter removes the fields that the client cannot parse. No reply that it applies to is sent in parts.
+	filter compat.Filter
 
 	// The fields below are protected by the session's lock once the slot is queued.
 	state slotState
@@ -54,6 +57,7 @@ type slot struct {
 // Fill implements replication.Replier. Any goroutine may call it. Only the first call has an effect.
 func (sl *slot) Fill(o replication.Outcome, reply []byte) {
 	s := sl.session
+	reply = sl.filter.Apply(reply)
 	s.mu.Lock()
 	if sl.state == slotFilled {
 		s.mu.Unlock()

@@ -51,6 +51,7 @@ func frontLimits(c *config.Config) resp.Limits {
 		TCPKeepalive:      c.TCPKeepalive,
 		ProtectedMode:     c.ProtectedMode,
 		CertifiedUsers:    c.TLSAuthClientsUser == config.TLSUserCN,
+		LegacyReplies:     c.LegacyClientReplies,
 	}
 }
 
@@ -64,6 +65,7 @@ func (n *Node) watchFrontConfig() {
 	for _, name := range []string{
 		"maxclients", "proto-max-bulk-len", "client-query-buffer-limit", "client-output-buffer-limit",
 		"maxmemory-clients", "maxmemory", "timeout", "tcp-keepalive", "protected-mode", "tls-auth-clients-user",
+		"legacy-client-replies",
 	} {
 		n.live.OnChange(name, func(c *config.Config) error {
 			n.front.SetLimits(frontLimits(c))

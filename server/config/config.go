@@ -43,6 +43,8 @@ type Config struct {
 	Timeout        time.Duration
 	TCPKeepalive   time.Duration
 
+	LegacyClientReplies bool
+
 	TLSAddr            string
 	TLSCert            string
 	TLSKey             string

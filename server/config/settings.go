@@ -202,6 +202,11 @@ var settings = []Setting{
 		field:  func(c *Config) any { return &c.TCPKeepalive },
 	},
 	{
+		Name: "legacy-client-replies", Type: Bool, Default: "no", Group: GroupClients, Scope: Node, Change: Runtime,
+		Effect: "Omit the reply fields of Redis 8 for clients that do not report their version, such as go-redis before 9.2.",
+		field:  func(c *Config) any { return &c.LegacyClientReplies },
+	},
+	{
 		Name: "tls-addr", Type: Text, Default: "", Group: GroupTLS, Scope: Node, Change: Restart,
 		Effect: "Address for TLS client connections, in addition to or instead of `addr`. Empty: disabled.",
 		check:  isAddrOrEmpty,
