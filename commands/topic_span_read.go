@@ -105,7 +105,10 @@ func (r *spanRead) hasWork(shard int) bool {
 // deliver appends the reply, unless no shard delivers an entry.
 func (r *spanRead) deliver() bool {
 	c, start := r.c, len(r.c.Out)
-	backlog := topic.Backlog{Flows: r.flows, Fair: r.policy.Fair, Exclusive: r.policy.Exclusive}
+	backlog := topic.Backlog{
+		Flows: r.flows, Fair: r.policy.Fair, Exclusive: r.policy.Exclusive,
+		Prioritized: r.policy.Prioritized, PriorityBy: r.policy.PriorityBy,
+	}
 	c.Out = wire.AppendBulk(wire.AppendArray(c.Out, 2), backlog.AppendTo(nil))
 	reply := openReadReply(c, r.o)
 	old := r.head().Shard().Turn(r.group)

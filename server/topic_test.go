@@ -70,6 +70,30 @@ func TestRejectedGroupReadChangesNothing(t *testing.T) {
 	})
 }
 
+func TestTopicReplyIsInDeliveryOrder(t *testing.T) {
+	t.Parallel()
+	c := dial(t, start(t, newDisk(), inPartitions(1))) // with more, a reply may omit a slow partition
+	c.must(t, "XQ.TOPIC t SHARDS 4 KEY k")
+	c.must(t, "XGROUP CREATE t g 0")
+	c.expect(t, `
+		XQ.SET t GROUP g ACKWAIT 9000000 PRIORITYBY p
+		XADD t * k 3 p 0
+		XADD t * k 3 p invalid
+		XADD t * k 3 p 255
+		XADD t * k 0 p 7
+		XREADGROUP GROUP g c COUNT 10 STREAMS t > => p 255.*p 7.*p 0.*p invalid
+		XREADGROUP GROUP g c STREAMS t 0 => p 0.*p invalid.*p 255
+		XGROUP CREATE t fair 0
+		XQ.SET t GROUP fair ACKWAIT 9000000 FAIRBY k
+		XREADGROUP GROUP fair c COUNT 10 STREAMS t > => k 0.*p invalid.*p 255
+		XGROUP CREATE t plain $`)
+	c.must(t, "XADD t * k 3 n older")
+	idle := c.must(t, "XADD t * k 3 n idle")
+	c.must(t, "XREADGROUP GROUP plain c STREAMS t >")
+	c.must(t, fmt.Sprint("XCLAIM t plain c 0 ", idle, " IDLE 9000000"))
+	c.expect(t, "XREADGROUP GROUP plain c CLAIM 0 STREAMS t > => n idle.*n older")
+}
+
 func TestTopicRejectsWhatItCannotDo(t *testing.T) {
 	onTopic(t, func(t *testing.T, _ *process, c *client) {
 		shard := string(topic.Spec{Shards: 4}.ShardKey("t", 2))

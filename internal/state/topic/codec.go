@@ -212,11 +212,19 @@ func ParseBounds(b []byte) Bounds {
 
 // AppendTo appends the encoded backlog.
 func (b Backlog) AppendTo(to []byte) []byte {
-	return appendNumbers(to, uint64(b.Flows), bit(b.Fair), bit(b.Exclusive))
+	to = appendNumbers(to, uint64(b.Flows), bit(b.Fair), bit(b.Exclusive))
+	if b.Prioritized {
+		to = appendString(to, b.PriorityBy)
+	}
+	return to
 }
 
 // ParseBacklog is the inverse of Backlog.AppendTo. It ignores what a later version may append.
 func ParseBacklog(b []byte) Backlog {
 	r := &decode.Reader{Rest: b}
-	return Backlog{readInt(r), r.Uvarint() != 0, r.Uvarint() != 0}
+	backlog := Backlog{Flows: readInt(r), Fair: r.Uvarint() != 0, Exclusive: r.Uvarint() != 0}
+	if len(r.Rest) > 0 {
+		backlog.Prioritized, backlog.PriorityBy = true, readString(r)
+	}
+	return backlog
 }

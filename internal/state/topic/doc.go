@@ -24,7 +24,7 @@
 //	            and from feature level 5, unless both are empty: trimmed list of (group shard left)
 //	Config      Definition retention idmp-duration idmp-maxsize, and for each group: start-ID settings paused-until
 //	Bounds      low high newest trimmed
-//	Backlog     flows fair exclusive
+//	Backlog     flows fair exclusive, and with PRIORITYBY: field
 //
 // The package does no I/O, and uses neither a clock nor random numbers.
 package topic

@@ -53,8 +53,11 @@ func Higher(a, b streams.ID) streams.ID {
 	return a
 }
 
-// Backlog accompanies the entries that a span delivers, so that the router can choose among partitions.
+// Backlog accompanies the entries that a span delivers, so that the router can choose among partitions,
+// and order its reply.
 type Backlog struct {
 	Flows           int // shards with work; with FAIRBY, values with work
 	Fair, Exclusive bool
+	Prioritized     bool
+	PriorityBy      string
 }

@@ -67,6 +67,7 @@ func TestGoldenEncodings(t *testing.T) {
 	for want, got := range map[string][]byte{
 		"0704016b0302000101670203010541434b454405060809020141014214": config.AppendTo(nil),
 		"0102030405060708": topic.Bounds{Low: streams.ID{Ms: 1, Seq: 2}, High: streams.ID{Ms: 3, Seq: 4}, Newest: streams.ID{Ms: 5, Seq: 6}, Trimmed: streams.ID{Ms: 7, Seq: 8}}.AppendTo(nil),
+		"0300000170":       topic.Backlog{Flows: 3, Prioritized: true, PriorityBy: "p"}.AppendTo(nil),
 		"030100":           topic.Backlog{Flows: 3, Fair: true}.AppendTo(nil),
 		"070008":           note.Encode(),
 		"00":               topic.Note{}.Encode(),

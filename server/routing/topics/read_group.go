@@ -125,6 +125,9 @@ func (g *groupRead) collect(s share, p *part, limit int64, alone bool) (more boo
 	if s.reader == nil {
 		return false
 	}
+	if len(d.Entries) > 0 {
+		s.backlog = d.Backlog
+	}
 	s.reader.record(s.Partition, &d, limit, alone)
 	if d.Decisive {
 		s.closed = alone && len(s.entries) > 0

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/server/routing/topics/merge"
 	"github.com/millrace-io/millrace/streams"
@@ -22,10 +23,11 @@ type source struct {
 	key, id []byte
 	topic   *resolved // nil for a plain stream
 	entries merge.Entries
-	reader  *reader    // of a topic that XREADGROUP reads with >
-	woken   streams.ID // the entry that has ended the wait of an XREAD
-	closed  bool       // its entries must not share the reply with those of other shards
-	listed  bool       // it is in the reply even without entries
+	backlog topic.Backlog // of the last span that has delivered entries
+	reader  *reader       // of a topic that XREADGROUP reads with >
+	woken   streams.ID    // the entry that has ended the wait of an XREAD
+	closed  bool          // its entries must not share the reply with those of other shards
+	listed  bool          // it is in the reply even without entries
 }
 
 func newReading(c *call) (*reading, error) {
@@ -120,7 +122,7 @@ func (r *reading) reply() merge.Value {
 			b = wire.AppendArray(b, 2)
 		}
 		if src.topic != nil {
-			src.entries.Sorted()
+			src.entries.SortDelivered(src.topic.Spec, src.backlog)
 		}
 		b = src.entries.AppendTo(wire.AppendBulk(b, src.key))
 	}
