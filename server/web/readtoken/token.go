@@ -16,6 +16,8 @@ const (
 	MaxSize = 4096
 	// maxSeconds is in the year 5138. As milliseconds it is in 1973, so it separates the two units.
 	maxSeconds = 1e11
+	// notBeforeLeeway is how far the signer's clock may be ahead. Many libraries set nbf to the current time.
+	notBeforeLeeway = time.Minute
 )
 
 // ErrExpired is returned by Verify and Grant.Check at and after a token's expiry.
@@ -69,8 +71,8 @@ func (c *claims) check(now time.Time) error {
 		return errors.New("exp or nbf of the read token appears to be in milliseconds: use Unix seconds")
 	case !now.Before(timeOf(*c.Expires)):
 		return ErrExpired
-	case now.Before(timeOf(c.NotBefore)):
-		return errors.New("the read token is not valid yet: check its claim nbf, and the clocks")
+	case now.Add(notBeforeLeeway).Before(timeOf(c.NotBefore)):
+		return errors.New("the read token is not valid yet: its claim nbf is more than 60 seconds ahead; check the clocks")
 	}
 	return c.Scope.check()
 }
