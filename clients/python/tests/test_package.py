@@ -6,10 +6,12 @@ import os
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import threading
 import time
 import unittest
+from pathlib import Path
 from unittest import mock
 
 import redis
@@ -77,6 +79,17 @@ def proxy_that_drops_a_reply(before_drop=lambda: None):
         threading.Thread(target=accept, daemon=True).start()
         yield f"redis://127.0.0.1:{listener.getsockname()[1]}"
     assert dropped.is_set()
+
+
+class ImportTest(unittest.TestCase):
+    def test_generated_client_shares_the_package_name(self) -> None:
+        with tempfile.TemporaryDirectory() as directory:
+            generated = Path(directory, "millrace", "v1")
+            generated.mkdir(parents=True)
+            (generated / "streams_pb2.py").touch()
+            program = "from millrace.v1 import streams_pb2; from millrace import Queue"
+            env = {**os.environ, "PYTHONPATH": os.pathsep.join(map(os.path.abspath, sys.path))}
+            subprocess.run([sys.executable, "-c", program], cwd=directory, env=env, check=True)
 
 
 class RejectionTest(unittest.TestCase):
