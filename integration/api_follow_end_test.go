@@ -37,6 +37,7 @@ func TestAPIFollowEndsOverHTTP(t *testing.T) {
 		{"reconnect after the event", "other?end_field=done", "end", "", ""},
 		{"new entries", "s?end_field=done&after=$", "", "XADD s 6 done 1", "(5-0 6-0 end field"},
 		{"reconnect before new entries", "s?end_field=done&after=$", "(5-0", "XADD s 6 done 1", "(5-0 6-0 end field"},
+		{"reopened before new entries", "s?end_field=done&after=(5-0", "", "XADD s 6 done 1", "5-0 6-0 end field"},
 		{"reconnect at a new end", "s?end_field=done&after=$", "5-0", "", ""},
 		{"deleted", "s?end_on_delete=true&after=4-0", "", "DEL s", "5-0 end deleted"},
 		{"expired", "s?end_on_delete=true&after=$&filter=k=a", "", "PEXPIRE s 1", "5-0 end deleted"},
@@ -110,5 +111,19 @@ func (a apiTopic) followsToEnd(ctx context.Context, t *testing.T) {
 	got(a.streams.Delete(ctx, &api.DeleteStreamRequest{Stream: a.name}))(t)
 	if _, end := followToEnd(t, follow); end != "deleted" {
 		t.Errorf("the end is %q", end)
+	}
+}
+
+// Firefox ignores the ID of an event without a data field, and onmessage receives each event without a name.
+func TestAPIFollowReportsItsStartInANamedEvent(t *testing.T) {
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	c := p.client()
+	mustDo(t, c, "XADD", "s", 1, "f", "v")
+	response := got(http.Get(p.console() + "/v1/streams/s/follow?after=$&end_on_delete=true"))(t)
+	defer response.Body.Close()
+	mustDo(t, c, "DEL", "s")
+	if events := got(io.ReadAll(response.Body))(t); !strings.HasPrefix(string(events), "id: 1-0\nevent: position\ndata\n\n") {
+		t.Errorf("the events are %q", events)
 	}
 }

@@ -73,7 +73,7 @@ func (e *events) SendMsg(response any) error {
 }
 
 // appendFollowed appends an event for each entry. A reconnecting browser sends the id of the last event. If there are no entries, it
-// appends one event with only the id, which browsers store but do not pass to the page.
+// appends a position event.
 func (e *events) appendFollowed(b []byte, f *millracev1.FollowResponse) []byte {
 	if f.TrimmedAfter != "" {
 		b = append(jsonbytes.AppendText(append(b, "event: trimmed\ndata: {\"after\": "...), f.TrimmedAfter), "}\n\n"...)
@@ -86,11 +86,18 @@ func (e *events) appendFollowed(b []byte, f *millracev1.FollowResponse) []byte {
 		b = append(b, "event: end\nid: "+endEventID+"\ndata: {\"reason\": "...)
 		b = append(jsonbytes.AppendText(b, f.End), "}\n\n"...)
 	case len(f.Entries) == 0 && e.marksStart:
-		b = append(b, "id: "+startMark+f.Position+"\n\n"...)
+		b = appendPosition(b, startMark+f.Position)
 	case len(f.Entries) == 0:
-		b = append(b, "id: "+f.Position+"\n\n"...)
+		b = appendPosition(b, f.Position)
 	}
 	return b
+}
+
+// appendPosition appends an event that only sets the client's last event ID. Firefox ignores an event
+// without a data field. The name hides it from onmessage, and the field has no colon, because simple
+// clients parse each line that begins with "data:" as an entry.
+func appendPosition(b []byte, id string) []byte {
+	return append(b, "id: "+id+"\nevent: position\ndata\n\n"...)
 }
 
 func appendEvent(b []byte, id string, data proto.Message) []byte {

@@ -37,7 +37,7 @@ type followStart struct {
 
 // startOf returns where a Follow call begins: after the client's last event, or else where requested.
 func (s *streams) startOf(ctx context.Context, r *millracev1.FollowRequest) (from followStart, err error) {
-	origin, err := readAfter(r.After)
+	origin, err := readAfter(strings.TrimPrefix(r.After, startMark)) // a new EventSource can pass an event's ID only as after
 	last, resumed := ctx.Value(lastEventKey{}).(string)
 	switch {
 	case resumed && last == endEventID:
