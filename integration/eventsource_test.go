@@ -108,7 +108,7 @@ func TestWebPageFollowsWithALogin(t *testing.T) {
 	var p *process
 	pages := site(t, func() string {
 		page := codeOn(t, apiPage, "html", apiNode, p.console())
-		return strings.ReplaceAll(page, `/follow"`, `/follow", { withCredentials: true }`)
+		return strings.ReplaceAll(page, "withCredentials = false", "withCredentials = true")
 	})
 	dir := t.TempDir()
 	b := browse(t, pages.URL)

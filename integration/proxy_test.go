@@ -11,10 +11,16 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/chromedp/cdproto/security"
+	"github.com/chromedp/chromedp"
+
 	api "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/testing/certtest"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
@@ -23,42 +29,25 @@ import (
 // proxyPage is the manual's page on proxies, whose configuration the test uses.
 const proxyPage = "../docs/run/proxies.md"
 
-// nginxPage returns the nginx server blocks from that page, with substituted addresses and without TLS.
-func nginxPage(t *testing.T, replace ...string) string {
+// nginxPage returns the nginx server blocks from that page, with a certificate and substituted addresses.
+func nginxPage(t *testing.T, node string, replace ...string) string {
 	t.Helper()
-	page, err := os.ReadFile(proxyPage)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, text, _ := strings.Cut(string(page), "```nginx\n")
-	text, _, found := strings.Cut(text, "```")
-	if !found {
-		t.Fatalf("%s has no settings of nginx", proxyPage)
-	}
-	var lines []string
-	for line := range strings.Lines(strings.NewReplacer(replace...).Replace(text)) {
-		if !strings.Contains(line, "ssl_") {
-			lines = append(lines, line)
-		}
-	}
-	return strings.Join(lines, "")
+	ca := certtest.New(t)
+	ca.Sign("proxy", nil)
+	replace = append(replace, "/etc/nginx/millrace.crt", ca.Path("proxy.pem"), "/etc/nginx/millrace.key", ca.Path("proxy.key"))
+	return strings.NewReplacer(replace...).Replace(codeOn(t, proxyPage, "nginx", "127.0.0.1:8379", node))
 }
 
-// An entry reaches a Follow client through nginx immediately, both with nginx's defaults and with the documented configuration.
-func TestBehindNginx(t *testing.T) {
-	trial(t)
-	t.Parallel()
+// startNginx runs nginx with some server blocks, and waits until it listens on address.
+func startNginx(t *testing.T, address, servers string) {
+	t.Helper()
 	path := suite.Tool(t, "nginx")
-	p := serve(t, t.TempDir())
-	node := strings.TrimPrefix(p.console(), "http://")
-	plain, paged, grpc := ports.Reserve(t), ports.Reserve(t), ports.Reserve(t)
 	dir := t.TempDir()
 	conf := fmt.Sprintf("daemon off; master_process off; pid %[1]s/pid; error_log %[1]s/log;\nevents {}\nhttp {\naccess_log off;\n", dir)
 	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
 		conf += fmt.Sprintf("%s_temp_path %s/%[1]s;\n", kind, dir)
 	}
-	conf += fmt.Sprintf("server { listen %s; location / { proxy_pass http://%s; } }\n", plain, node) +
-		nginxPage(t, "443 ssl", paged, "8443 ssl", grpc, "127.0.0.1:8379", node) + "}\n"
+	conf += servers + "}\n"
 	file := filepath.Join(dir, "nginx.conf")
 	if err := os.WriteFile(file, []byte(conf), 0o600); err != nil {
 		t.Fatal(err)
@@ -74,17 +63,28 @@ func TestBehindNginx(t *testing.T) {
 			t.Logf("%s\n%s", conf, log)
 		}
 	})
+	waittest.Until(t, "nginx is there", func() bool {
+		conn, err := net.Dial("tcp", address)
+		if err == nil {
+			conn.Close()
+		}
+		return err == nil
+	})
+}
+
+// An entry reaches a Follow client through nginx immediately, both with nginx's defaults and with the documented configuration.
+func TestBehindNginx(t *testing.T) {
+	trial(t)
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	node := strings.TrimPrefix(p.console(), "http://")
+	plain, paged, grpc := ports.Reserve(t), ports.Reserve(t), ports.Reserve(t)
+	startNginx(t, grpc, fmt.Sprintf("server { listen %s; location / { proxy_pass http://%s; } }\n", plain, node)+
+		nginxPage(t, node, "443 ssl http2", paged, "8443 ssl", grpc))
 
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	for i, address := range []string{plain, paged} {
-		waittest.Until(t, "nginx is there", func() bool {
-			conn, err := net.Dial("tcp", address)
-			if err == nil {
-				conn.Close()
-			}
-			return err == nil
-		})
 		r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/v1/streams/s/follow?after=$", nil)
 		if err != nil {
 			t.Fatal(err)
@@ -107,4 +107,55 @@ func TestBehindNginx(t *testing.T) {
 	if answer := got(follow.Recv())(t); len(answer.Entries) != 2 {
 		t.Errorf("gRPC returns %v", answer)
 	}
+}
+
+// recordSources makes a page list its EventSources in the variable sources, and count their position events.
+const recordSources = `
+	var sources = [], positions = 0
+	EventSource = class extends EventSource {
+		constructor(...args) {
+			super(...args)
+			sources.push(this)
+			this.addEventListener("position", () => positions++)
+		}
+	};`
+
+// With the manual's configuration, the manual's page can follow more than six streams. It and the
+// console resume after nginx has responded with 502.
+func TestPagesResumeBehindNginx(t *testing.T) {
+	trial(t)
+	t.Parallel()
+	node, proxy, dir := ports.Reserve(t), ports.Reserve(t), t.TempDir()
+	startNginx(t, proxy, nginxPage(t, node, "443 ssl", proxy+" ssl", "8443 ssl", ports.Reserve(t)))
+	pages := site(t, func() string { return codeOn(t, apiPage, "html", apiNode, "https://"+proxy) })
+	start := func() *process { return serve(t, dir, "--http-addr", node, "--http-allow-origins", pages.URL) }
+	p := start()
+	b := browse(t, "")
+	_, err := chromedp.Call(b, security.SetIgnoreCertificateErrors, security.SetIgnoreCertificateErrorsParams{Ignore: true})
+	must.OK(t, err)
+	await := func(condition string) { waittest.Until(t, condition, func() bool { return try[bool](b, condition) }) }
+	restartAndAdd := func(item string) {
+		p.kill()
+		await("sources[0].readyState === EventSource.CLOSED")
+		p = serve(t, dir) // on another port, so the entry precedes any reconnect
+		mustDo(t, p.client(), "XADD", "orders", "*", "item", item)
+		p.kill()
+		p = start()
+	}
+
+	mustDo(t, p.client(), "XADD", "orders", "*", "item", "book")
+	b.open(pages.URL)
+	b.waitForText("book")
+	ask[bool](b, recordSources+`for (let i = 0; i < 9; i++) follow(new URL("https://`+proxy+`/v1/streams/orders/follow?after=$")); true`)
+	await("positions === 9")
+	restartAndAdd("pen")
+	waittest.Until(t, "each follow has resumed", func() bool { return len(entriesOn(b)) >= 11 })
+	if got := entriesOn(b); len(got) != 11 || slices.ContainsFunc(got[1:], func(e shownEntry) bool { return e.item != "pen" }) {
+		t.Errorf("the page shows %v", got)
+	}
+
+	b.open("https://" + proxy + at("/stream", "orders", ""))
+	ask[bool](b, recordSources+`document.dispatchEvent(new Event("visibilitychange"))`)
+	restartAndAdd("stapler")
+	b.waitForText("stapler")
 }

@@ -3,7 +3,7 @@
 import { run, stop } from "./run.js";
 
 const main = document.querySelector("main[data-live]");
-let source;
+let source, reopening;
 
 // The server formats and parses times in the zone that this cookie names. On a first visit, the first live update
 // converts the page, including the log, which updates otherwise skip.
@@ -15,6 +15,7 @@ document.cookie = zone + "; path=/; max-age=31536000; samesite=lax";
 // back.
 function follow() {
   source?.close();
+  clearTimeout(reopening);
   if (!main || document.hidden) return;
   source = new EventSource(location.pathname + location.search);
   source.addEventListener("main", (event) => {
@@ -27,7 +28,11 @@ function follow() {
     main.classList.remove("stale");
   });
   source.addEventListener("trouble", () => main.classList.add("stale"));
-  source.addEventListener("error", () => main.classList.add("stale"));
+  source.addEventListener("error", () => {
+    main.classList.add("stale");
+    // The browser gives up after an error status, such as a proxy's 502 while the node restarts.
+    if (source.readyState === EventSource.CLOSED) reopening = setTimeout(follow, 5000);
+  });
 }
 
 // takeOver makes the children of to like those of from. Elements with an id are recognised by it, others by their place.
