@@ -34,6 +34,31 @@ func TestConsoleLayout(t *testing.T) {
 	readable(t, full, "full", paths)
 }
 
+func TestConsoleLayoutOfAStream(t *testing.T) {
+	trial(t)
+	t.Parallel()
+	p := serve(t, t.TempDir())
+	c := p.client()
+	mustDo(t, c, "XADD", "s", "1-0", "f", "v")
+	for i := range 20 {
+		mustDo(t, c, "XGROUP", "CREATE", "s", i, "0")
+	}
+	mustDo(t, c, "XQ.SCHEDULE", "s", "3f2b8c1e-7a44-4d0b-9c55-0e6f1a2b3c4d", "IN", "9000000", "*", "f", strings.Repeat("v", 200))
+	mustDo(t, c, "XQ.SCHEDULE", "s", "report", "CRON", "0 9 * * mon-fri", "TZ", "America/Los_Angeles", "*", "f", "v")
+	b := browse(t, p.console())
+	for _, width := range []int64{390, 800, 1280} {
+		b.emulate(width, "light")
+		b.open(at("/stream", "s", ""))
+		b.fits()
+		if !ask[bool](b, `document.getElementById("e1-0").getBoundingClientRect().top < innerHeight`) {
+			t.Errorf("width %d: no entry is visible without scrolling", width)
+		}
+		if n := ask[int](b, `Math.max(...[...document.querySelectorAll("[data-is=Name] bdi")].map((e) => e.getClientRects().length))`); n > 2 {
+			t.Errorf("width %d: a name has %d lines", width, n)
+		}
+	}
+}
+
 // fillForLayout adds 100,000 streams, a stream with 10,000 pending entries and hostile names, and a dead letter. It returns the ID of
 // an entry with a long value.
 func fillForLayout(t *testing.T, c *redis.Client) string {

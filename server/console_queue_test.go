@@ -182,7 +182,7 @@ func TestConsoleCancelsWhatIsScheduled(t *testing.T) {
 	r.says(page, "later-09", false)
 	guest.says(guest.open(path, nil), "later-08", true)
 	guest.says(guest.open(path, nil), ">Cancel ", false)
-	r.says(page, ">Cancel <bdi>later-08<", true)
+	r.says(page, `>Cancel <span class="unseen">later-08<`, true)
 	later := regexp.MustCompile(`href="([^"]*due=[^"]*)"`).FindStringSubmatch(page)
 	if later == nil {
 		t.Fatalf("no way to the later ones in\n%s", page)

@@ -70,7 +70,7 @@ func loadGroup(r *request) (string, any, error) {
 
 // groupDay returns a group's metrics for the last day.
 func (r *request) groupDay(p subject, now *overview.Group) []trend {
-	past := r.lastDay(p.Stream)
+	past := r.lastDayFrom(firstOfGroup(p.Group), p.Stream)
 	if past == nil || len(past.Streams) != 1 {
 		return nil
 	}

@@ -32,8 +32,8 @@ func loadHistory(r *request) (string, any, error) {
 	now := r.now()
 	q := r.URL.Query()
 	if len(q) == 0 {
-		if past := r.lastDay(); past != nil && past.Cluster != nil && spanOf(past.Cluster.Added.At(past)) == lastHour {
-			q.Set("span", "hour") // the history is under an hour old, and would be invisible in a day's plot
+		if past := r.lastDay(); past != nil && (firstKnown(past) < 0 || now.Sub(past.From) <= time.Hour) {
+			q.Set("span", "hour") // the history is under an hour old
 		}
 	}
 	period, err := periodOf(q, now)
@@ -47,6 +47,12 @@ func loadHistory(r *request) (string, any, error) {
 	past := &overview.Past{}
 	if err := r.read(past, "HISTORY", period.From.UnixMilli(), to, max(period.steps(), 1)); err != nil {
 		return "", nil, err
+	}
+	if period.Live {
+		z := zoom{to: period.To, steps: max(period.steps(), 1), first: firstKnown, query: func(from time.Time, steps int) *overview.Past {
+			return r.since(from, period.To, steps, nil)
+		}}
+		past = z.toData(past)
 	}
 	if past.Cluster == nil {
 		past.Cluster = &overview.ClusterPast{}
@@ -80,14 +86,6 @@ func (r *request) begun(past *overview.Past) (time.Time, error) {
 	step := past.From.Add(time.Duration(first) * every)
 	err := r.read(within, "HISTORY", step.UnixMilli(), step.Add(every).UnixMilli(), int(max(every/time.Minute, 1)))
 	return within.From.Add(time.Duration(max(firstKnown(within), 0)) * time.Minute), err
-}
-
-// firstKnown returns the index of the first step with data, or -1.
-func firstKnown(past *overview.Past) int {
-	if past.Cluster == nil {
-		return -1
-	}
-	return slices.IndexFunc(past.Cluster.Added, func(s stats.Step) bool { return s.Known })
 }
 
 func pageOf(p *period, c *periodHistory, now time.Time) *historyPage {

@@ -11,8 +11,6 @@ import (
 // noticeOf explains why a period has no metrics, or describes its most serious problem. It returns "" if there is nothing to report.
 func noticeOf(p *period, c *periodHistory, now time.Time) string {
 	switch {
-	case firstKnown(c.Past) < 0 && p.Live && p.every >= time.Hour:
-		return "The first metrics will appear within an hour." // once the first hourly step is complete
 	case firstKnown(c.Past) < 0 && p.Live:
 		return "The first metrics will appear within a minute."
 	case firstKnown(c.Past) < 0:

@@ -2,7 +2,6 @@ package console
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/millrace-io/millrace/internal/stats"
@@ -17,13 +16,16 @@ const daySteps = 24 * 12
 type dayCache struct {
 	at   time.Time
 	past map[string]*overview.Past
-	// begun is the time of the nodes' first sample, if it falls within the displayed range.
-	begun time.Time
 }
 
-// lastDay returns the nodes' metrics for the last day or, given keys, the metrics of those streams in the selected database. If the
-// history began within the last hour, it returns only that hour. It returns nil if the user lacks permission.
+// lastDay returns the nodes' metrics or, given keys, the metrics of those streams in the selected database. They cover the part of
+// the last day that has data. It returns nil if the user lacks permission.
 func (r *request) lastDay(keys ...overview.Text) *overview.Past {
+	return r.lastDayFrom(firstKnown, keys...)
+}
+
+// lastDayFrom is like lastDay, but first finds the first step with data.
+func (r *request) lastDayFrom(first func(*overview.Past) int, keys ...overview.Text) *overview.Past {
 	now := time.Now()
 	if now.Sub(r.days.at) >= time.Minute {
 		r.days = dayCache{at: now, past: map[string]*overview.Past{}}
@@ -31,24 +33,14 @@ func (r *request) lastDay(keys ...overview.Text) *overview.Past {
 	name := fmt.Sprintf("%q", keys)
 	past, asked := r.days.past[name]
 	if !asked {
-		past = r.since(now.Add(-24*time.Hour), now, daySteps, keys)
-		if past != nil && isYoung(past) {
-			past = r.since(now.Add(-time.Hour), now, 60, keys)
-		}
+		to := now.Truncate(time.Minute)
+		z := zoom{to: to, steps: daySteps, first: first, query: func(from time.Time, steps int) *overview.Past {
+			return r.since(from, to, steps, keys)
+		}}
+		past = z.toData(z.query(to.Add(-day), daySteps))
 		r.days.past[name] = past
-		if past != nil && len(keys) == 0 {
-			r.days.begun, _ = r.begun(past) // on error, the gap is labeled "no data"
-		}
 	}
 	return past
-}
-
-// isYoung reports whether the history covers only the last hour.
-func isYoung(past *overview.Past) bool {
-	known := func(c overview.TimeSeries) bool {
-		return slices.ContainsFunc(c[:max(len(c)-daySteps/24, 0)], func(s stats.Step) bool { return s.Known })
-	}
-	return (past.Cluster == nil || !known(past.Cluster.Added)) && !slices.ContainsFunc(past.Streams, func(s overview.StreamPast) bool { return known(s.Bytes) })
 }
 
 func (r *request) since(from, to time.Time, steps int, keys []overview.Text) *overview.Past {
@@ -66,12 +58,14 @@ func (r *request) since(from, to time.Time, steps int, keys []overview.Text) *ov
 	return past
 }
 
-const lastHour = "last hour"
-
-// spanOf names the range of a time series: the last day or the last hour.
+// spanOf names the range of a time series that ends now.
 func spanOf(c stats.TimeSeries) string {
-	if time.Duration(len(c.Steps))*c.Every <= 2*time.Hour {
-		return lastHour
+	switch length := time.Duration(len(c.Steps)) * c.Every; {
+	case length <= time.Minute:
+		return "last minute"
+	case length < 2*time.Hour:
+		return fmt.Sprintf("last %.0f minutes", length.Minutes())
+	default:
+		return fmt.Sprintf("last %.0f hours", length.Hours())
 	}
-	return "last 24 hours"
 }

@@ -36,11 +36,10 @@ func (r *request) trends(report *overview.Report) []trend {
 			behind, late = max(behind, g.Behind), late || lagsInDelivery(&g)
 		}
 	}
-	begun := r.days.begun
 	return slices.Concat(
-		r.newTrend("Added", lastStep, false, past.Cluster.Added.At(past), plot.Plot{Begun: begun}),
-		r.newTrend("Acknowledged", lastStep, false, past.Cluster.Acknowledged.At(past), plot.Plot{Begun: begun}),
-		r.newTrend("Max time lag", behind, late, past.Cluster.Behind.At(past), plot.Plot{Unit: plot.Seconds, Peaks: true, Begun: begun, Late: r.sharedLagLimit()}),
+		r.newTrend("Added", lastStep, false, past.Cluster.Added.At(past), plot.Plot{}),
+		r.newTrend("Acknowledged", lastStep, false, past.Cluster.Acknowledged.At(past), plot.Plot{}),
+		r.newTrend("Max time lag", behind, late, past.Cluster.Behind.At(past), plot.Plot{Unit: plot.Seconds, Peaks: true, Late: r.sharedLagLimit()}),
 	)
 }
 

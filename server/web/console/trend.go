@@ -22,7 +22,7 @@ const (
 	trendHeight = 124
 )
 
-// Span names the range of the plot, such as "last hour".
+// Span names the range of the plot, such as "last 24 hours".
 func (t trend) Span() string { return spanOf(t.Series) }
 
 // lastStep, passed to newTrend as the current value, makes it use the newest sample in the history.
