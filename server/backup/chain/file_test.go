@@ -72,6 +72,22 @@ func TestGoldenFiles(t *testing.T) {
 	}
 }
 
+func TestGoldenFileAfterAClockStep(t *testing.T) {
+	const path = "testdata/chain-1-stepped.golden"
+	h, stepped := kinds["s2"], time.Date(2026, 12, 21, 6, 0, 0, 0, time.UTC)
+	h.Reach(chain.Moment{Time: stepped, Steps: 1})
+	if *update {
+		must.OK(t, os.WriteFile(path, sample(t, h), 0o644))
+	}
+	golden, err := os.ReadFile(path)
+	must.OK(t, err)
+	f, err := chain.Decode(golden, backup.Keys{})
+	must.OK(t, err)
+	if f.Reached.Steps != 1 || f.StepsAt(stepped) != 1 || f.StepsAt(stepped.Add(-time.Second)) != 0 {
+		t.Errorf("reached %v after the steps %v", f.Reached, f.Stepped)
+	}
+}
+
 func TestDamageIsFound(t *testing.T) {
 	for name, h := range kinds {
 		good := sample(t, h)
