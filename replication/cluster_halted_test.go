@@ -1,7 +1,9 @@
 package replication_test
 
 import (
+	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -27,7 +29,7 @@ func (g *group) dropKinds(kinds string) {
 // halt makes followers halt at an entry that the leader can apply.
 func (g *group) halt(followers ...*member) {
 	for _, m := range followers {
-		m.WithWriteLock(func() { m.lists.lost = true })
+		m.WithWriteLock(func() { m.lists.lost = os.ErrNotExist })
 	}
 	g.leader().submit(replication.Change, "COLD").want(g.t, "+OK\r\n")
 	time.Sleep(2 * time.Second)
@@ -131,5 +133,61 @@ func TestReadOnAHaltedReplicaTimesOut(t *testing.T) {
 		g.dropKinds("N")
 		g.halt(g.find(3))
 		g.find(3).submit(replication.Read, "LEN", "l").want(t, string(replication.ReplyTimedOut(true)))
+	})
+}
+
+// Its own snapshot has the wrong state, the first repair fails, and the next comparison is an hour away.
+func TestDivergedReplicaIsRepairedWithoutAnotherComparison(t *testing.T) {
+	for name, restarts := range map[string]bool{"it keeps running": false, "it restarts": true} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T) {
+				g := &group{t: t, cut: make(map[[2]uint64]bool), compareEvery: time.Hour}
+				var faults [3]rafttest.Injector
+				for i := range faults {
+					_, stores := newDiskStores(t)
+					g.joinOn(uint64(i+1), faults[i].Stores(stores))
+				}
+				bad := g.leader()
+				bad.WithWriteLock(func() { bad.lists.values["l"] = []string{"wrong"} })
+				_, err := bad.Snapshot()
+				must.OK(t, err)
+				for i := range faults {
+					faults[i].Inject(rafttest.CreateSnapshot, 1<<20, 1)
+				}
+				time.Sleep(time.Hour/24 + 10*time.Second)
+				if restarts {
+					bad.end()
+					saved, _ := g.diverged[bad.node].Read()
+					if golden, err := os.ReadFile("testdata/diverged-1.golden"); err != nil || string(saved) != string(golden) {
+						t.Errorf("saved %q, want %q: %v", saved, golden, err)
+					}
+					bad = g.startNode(bad.node, 2, bad.stores)
+				}
+				for i := range faults {
+					faults[i].Heal()
+				}
+				g.ready(bad)
+				bad.submit(replication.Read, "LEN", "l").want(t, ":0\r\n")
+				g.wantServing()
+				bad.end()
+				if saved, _ := g.diverged[bad.node].Read(); saved != nil {
+					t.Error("it would be quarantined again")
+				}
+			})
+		})
+	}
+}
+
+// All replicas may have halted, at different requests, so that none can send a snapshot.
+func TestReplicaRestartsWhenItsDiskRespondsAgain(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		g := newDiskGroup(t, 3)
+		m := g.find(3)
+		m.WithWriteLock(func() { m.lists.lost = os.ErrDeadlineExceeded })
+		g.dropKinds("N")
+		g.halt()
+		if len(m.fatal) == 0 || !errors.Is(<-m.fatal, replication.ErrStartAgain) {
+			t.Error("it still waits for a snapshot")
+		}
 	})
 }

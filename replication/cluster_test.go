@@ -31,11 +31,12 @@ type group struct {
 	// delay, if not nil, returns how late a message is.
 	delay func(from uint64, body []byte) time.Duration
 	// reads is the read consistency level of all nodes.
-	reads replication.Reads
-	ahead time.Duration                    // the wall clock offset of nodes that start from now on
-	knows uint32                           // the highest level supported by nodes that start from now on
-	slept atomic.Int64                     // for how long all machines were suspended
-	skips map[uint64]replication.StateFile // by node; a node without one never votes to skip
+	reads    replication.Reads
+	ahead    time.Duration                    // the wall clock offset of nodes that start from now on
+	knows    uint32                           // the highest level supported by nodes that start from now on
+	slept    atomic.Int64                     // for how long all machines were suspended
+	skips    map[uint64]replication.StateFile // by node; a node without one never votes to skip
+	diverged [8]replication.MemoryFile        // by node
 	// compareEvery is how often replicas compare their states.
 	compareEvery time.Duration
 	// transport, if not nil, wraps each node's Raft transport.
@@ -119,7 +120,8 @@ func (g *group) startNode(node, boot uint64, stores replication.Stores) *member 
 			return nil
 		},
 		ReadsFrom: func() replication.Reads { return g.reads },
-		Knows:     g.knows, CompareEvery: g.compareEvery, Skips: g.skips[node],
+		Knows:     g.knows, CompareEvery: g.compareEvery, Skips: g.skips[node], Diverged: &g.diverged[node],
+		Whole:     func() bool { return true },
 		Wall:      func() time.Time { return time.Now().Round(0).Add(ahead + time.Duration(g.slept.Load())) },
 		Elapsed:   func() time.Duration { return time.Duration(time.Now().UnixNano() + g.slept.Load()) }, // the default ignores virtual time
 		Suspended: func() time.Duration { return time.Duration(g.slept.Load()) },

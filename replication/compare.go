@@ -59,6 +59,7 @@ type comparison struct {
 
 	health     atomic.Uint32
 	quarantine quarantine
+	divergence divergence
 	own        atomic.Pointer[Digest] // the hash that this replica computed most recently
 	asked      atomic.Bool            // a comparison marker is submitted but not applied yet
 	poke       syncx.Signal           // wakes the run goroutine
@@ -112,6 +113,7 @@ func (c *comparison) run(ctx context.Context) {
 		case <-c.poke:
 		case <-timer.C:
 		}
+		c.divergence.save()
 		switch c.health.Load() {
 		case healthDiffers:
 			if allHalted := c.skipper.poll(); !allHalted {
@@ -234,6 +236,7 @@ func (c *comparison) evaluateLocked() {
 		c.logger.Error("replica state differs from the majority and will be replaced by a snapshot from the leader: test that machine's memory",
 			"code", "partition-replica-differs", "index", c.index, "node", fmt.Sprintf("%016x", node))
 		if node == c.group.self {
+			c.divergence.is.Store(true)
 			c.health.Store(healthDiffers)
 			c.ready.Store(false) // reapplied entries must not notify clients a second time
 		}

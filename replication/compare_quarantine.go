@@ -24,9 +24,6 @@ type quarantine struct {
 	broken atomic.Bool // files were unreadable at the time of the halt
 }
 
-// diverged reports whether the state is wrong. A halted replica's state is only incomplete.
-func (c *comparison) diverged() bool { return c.differs() && c.quarantine.needs.Load() == 0 }
-
 // awaitsSnapshot reports whether this replica needs a snapshot that the current leader has yet to take.
 func (c *comparison) awaitsSnapshot() bool {
 	q := &c.quarantine
@@ -47,9 +44,7 @@ func (c *comparison) askForSnapshot() {
 	if s := &c.quarantine; c.awaitsSnapshot() && s.broken.Load() && s.whole() {
 		s.fatal(fmt.Errorf("%w: the files that partition %s needs to apply its log are available again", ErrStartAgain, c.group.id))
 	}
-	if index := c.quarantine.needs.Load(); index != 0 {
-		c.broadcast(msgNeed, index)
-	}
+	c.broadcast(msgNeed, max(c.quarantine.needs.Load(), c.newestSnapshot()+1))
 }
 
 func (c *comparison) receiveSnapshotRequest(node, index uint64) {
@@ -74,7 +69,13 @@ func (c *comparison) requestSnapshot(index uint64) {
 // answerSnapshotRequest makes a leader take the snapshot that another replica has requested, if possible, and announce it.
 func (c *comparison) answerSnapshotRequest() {
 	index := c.quarantine.asked.Swap(0)
-	if index == 0 || !c.group.term.leads.Load() || c.state.published.Load() < index {
+	if index == 0 || !c.group.term.leads.Load() {
+		return
+	}
+	if c.state.published.Load() < index {
+		if c.group.raft.LastIndex() < index {
+			c.compare() // the other replica's own snapshot ends with the log, and the new one must be later
+		}
 		return
 	}
 	if c.newestSnapshot() < index {

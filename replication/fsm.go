@@ -85,6 +85,7 @@ func (f fsm) Restore(source io.ReadCloser) error {
 		p.Fatal(fmt.Errorf("partition %s: restore the leader's snapshot: %w", p.ID, err))
 		return err
 	}
+	p.comparison.divergence.is.Store(false)
 	if p.comparison.health.CompareAndSwap(healthDiffers, healthRestored) {
 		p.comparison.wake()
 	}

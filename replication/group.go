@@ -29,7 +29,7 @@ type group struct {
 	term *term
 	send func(to uint64, body ...[]byte) bool // Options.Send
 
-	stopped  chan struct{} // closed when the partition stops
+	stopped  chan struct{} // closed when the partition begins to stop
 	changing syncx.Mutex   // held during a membership change
 
 	// fromLog holds the members of the last configuration that was applied without Raft.

@@ -186,7 +186,7 @@ func TestStopEndsCallsThatRaftForgets(t *testing.T) {
 			go func() { ended <- m.Raise(2) }()
 		}
 		synctest.Wait()
-		go m.end()
+		m.end()
 		for range calls {
 			<-ended
 		}

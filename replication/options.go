@@ -81,6 +81,8 @@ type Options struct {
 	Skips StateFile
 	// ReadBound lets the replica vote to skip a request after a crash. It may be nil.
 	ReadBound StateFile
+	// Diverged exists while the state is known to differ from that of the other replicas. It may be nil.
+	Diverged StateFile
 	// ReadsFrom returns the consistency level of reads. The default is ReadsLinearizable.
 	ReadsFrom func() Reads
 	// Elapsed is the clock that measures leases. It must be monotonic and keep running while the machine is suspended. It defaults to

@@ -172,7 +172,8 @@ func (p *Partition) CheckMaintenance() {
 	p.maintenance.changed(atOnce)
 }
 
-// End signals that Stop will follow. It aborts any snapshot in progress, whose contents are still in the log.
+// End signals that Stop will follow. It aborts any snapshot in progress, whose contents are still in the log, and the calls
+// that wait for Raft.
 func (p *Partition) End() { p.endOnce.Do(func() { close(p.ending) }) }
 
 // Differing returns how many replicas differed from the majority in the latest comparison of their states.

@@ -52,5 +52,8 @@ func (p *Partition) changeMember(what string, node uint64, begin func(raft.Serve
 	if err != nil {
 		err = fmt.Errorf("partition %s: %s node %016x: %w", p.ID, what, node, err)
 	}
+	if errors.Is(err, ErrStopped) {
+		return err // the change may still take effect
+	}
 	return errors.Join(err, p.group.countVoters())
 }

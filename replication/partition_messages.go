@@ -16,7 +16,9 @@ func (p *Partition) Linked(node uint64, up bool) {
 	}
 	if number := p.term.ours.Load(); number != 0 && !p.group.sidelined() {
 		p.group.sendTo(node, msgLead, number)
-		p.group.sendTo(node, msgCommitted, number, p.Applied()) // this leader has applied an entry of its term
+		if !p.comparison.differs() { // otherwise it may have applied no entry of its term
+			p.group.sendTo(node, msgCommitted, number, p.Applied())
+		}
 	}
 	if leader, _, _ := p.Leader(); node == leader {
 		p.leadership.sendAgain() // batches that were sent over the earlier link may be lost

@@ -68,8 +68,8 @@ type lists struct {
 	level   uint32
 	unknown string // a command that only later versions know
 
-	lost     bool // the file that COLD reads
-	restored int  // how often a snapshot has replaced the state
+	lost     error // of the file that COLD reads
+	restored int   // how often a snapshot has replaced the state
 }
 
 func (l *lists) Begin(index uint64, now, led int64) {
@@ -108,8 +108,8 @@ func (l *lists) Apply(r *replication.Request, _ uint32, out []byte) ([]byte, *bl
 		l.ready = append(l.ready, blocking.Key{Name: word(r, 1)})
 		return wire.AppendSimple(out, "OK"), nil
 	case "COLD":
-		if l.lost {
-			panic(errLostFile)
+		if l.lost != nil {
+			panic(fileError{l.lost})
 		}
 		return wire.AppendSimple(out, "OK"), nil
 	case "HINT":
@@ -126,13 +126,11 @@ func (l *lists) Apply(r *replication.Request, _ uint32, out []byte) ([]byte, *bl
 	panic("boom")
 }
 
-var errLostFile = errors.New("the file is lost")
+type fileError struct{ err error }
 
 func (l *lists) Unreadable(panicked any) error {
-	if panicked == errLostFile {
-		return errLostFile
-	}
-	return nil
+	file, _ := panicked.(fileError)
+	return file.err
 }
 
 func (l *lists) has(r *replication.Request, now int64) bool {

@@ -3,6 +3,7 @@ package replication
 import (
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 )
 
@@ -36,13 +37,14 @@ func (ap *applier) awaitSnapshotLocked(index uint64) {
 	case errors.Is(ap.p.state.halted, errUnmet):
 		ap.p.Logger.Info("replica missed a slot migration; waiting for a snapshot from the leader", "err", ap.p.state.halted)
 		ap.p.comparison.quarantine.broken.Store(false)
-	case ap.p.outbox.newest() > 0 || ap.p.comparison.health.Load() != healthGood:
+	case ap.p.outbox.newest() > 0 || ap.p.comparison.health.Load() == healthRestored:
 		ap.p.Fatal(fmt.Errorf("%w: %w", ErrStartAgain, ap.p.state.halted))
 		return
 	default:
 		ap.p.Logger.Error("replica cannot apply its log; waiting for a snapshot from the leader",
 			"code", "partition-apply-halted", "err", ap.p.state.halted)
-		ap.p.comparison.quarantine.broken.Store(ap.p.Whole != nil && !ap.p.Whole())
+		timedOut := errors.Is(ap.p.state.halted, os.ErrDeadlineExceeded) // the disk may have recovered already
+		ap.p.comparison.quarantine.broken.Store(ap.p.Whole != nil && (timedOut || !ap.p.Whole()))
 	}
 	ap.p.comparison.quarantine.needs.Store(index)
 	ap.p.comparison.health.Store(healthDiffers)

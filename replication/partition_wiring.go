@@ -17,7 +17,7 @@ func (p *Partition) connect() {
 	p.Sessions, p.Follower = &Sessions{p: p}, &Follower{p}
 	p.applier.p, p.timeouts.p, p.leadership.p, p.standalone.p = p, p, p, p
 	p.skipper = skipper{p: p, bound: readBound{p: p}, votes: map[uint64]skipVote{}}
-	p.group = group{id: p.ID, self: p.Origin.Node, term: &p.term, send: p.Send, stopped: p.stop, changing: syncx.NewMutex()}
+	p.group = group{id: p.ID, self: p.Origin.Node, term: &p.term, send: p.Send, stopped: p.ending, changing: syncx.NewMutex()}
 	p.group.links.Init()
 	p.term.self, p.term.begun = p.Origin.Node, syncx.NewSignal()
 	p.transfer.proposing = syncx.NewMutex()
@@ -51,7 +51,7 @@ func (p *Partition) connect() {
 
 	p.maintenance = maintenance{state: &p.state, term: &p.term, queue: &p.queue, poke: syncx.NewSignal()}
 	p.comparison = comparison{
-		every: p.CompareEvery, program: p.Program, send: p.Send, logger: p.Logger, skipper: &p.skipper,
+		every: p.CompareEvery, program: p.Program, send: p.Send, logger: p.Logger, skipper: &p.skipper, divergence: divergence{file: p.Diverged},
 		group: &p.group, queue: &p.queue, state: &p.state, ready: &p.ready, snapshot: p.Snapshot, stores: &p.stores, transfer: p.TransferTo,
 		quarantine: quarantine{whole: p.Whole, fatal: p.Fatal}, barrier: p.readIndexer.barrier, work: &p.watched, stop: p.stop, ending: p.ending, poke: syncx.NewSignal(),
 	}
@@ -78,7 +78,7 @@ func (h hostOfShim) Leads(node, term uint64) bool    { return h.p.group.leads(no
 func (h hostOfShim) Admit(rpc raft.RPC) bool         { return h.p.space.admit(rpc) }
 func (h hostOfShim) Differs() bool                   { return h.p.comparison.differs() }
 func (h hostOfShim) AwaitsSnapshot() bool            { return h.p.comparison.awaitsSnapshot() }
-func (h hostOfShim) Diverged() bool                  { return h.p.comparison.diverged() }
+func (h hostOfShim) Diverged() bool                  { return h.p.comparison.divergence.is.Load() }
 func (h hostOfShim) Electable() bool                 { return h.p.comparison.electable() }
 func (h hostOfShim) RevokeLease(term uint64)         { h.p.leaderCheck.lease.revoke(term) }
 func (h hostOfShim) RequestSnapshot(index uint64)    { h.p.comparison.requestSnapshot(index) }

@@ -85,6 +85,9 @@ func (ap *applier) wouldWait(l *raft.Log) bool {
 // twice: once to scan for configurations, and again, one by one, after a leader has reported them as committed. It returns the
 // snapshot store for Raft to open, which makes Raft continue after those entries.
 func (ap *applier) replayCommitted(ctx context.Context) (raft.SnapshotStore, error) {
+	if err := ap.p.comparison.loadDivergence(); err != nil {
+		return nil, err
+	}
 	if err := ap.p.skipper.load(); err != nil {
 		return nil, err
 	}

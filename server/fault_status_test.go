@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -284,7 +285,7 @@ func TestPeerWhoseColdReadsHangIsAskedOnce(t *testing.T) {
 }
 
 func TestCommandsFailIfColdReadsHangOnEveryReplica(t *testing.T) {
-	suite.Heavy(t, suite.Gate, "waits for ten seconds")
+	suite.Heavy(t, suite.Gate, "waits for two timeouts")
 	t.Parallel()
 	a, b, c := faultyCluster(t, func(c *config.Config) { c.Routing = config.Default().Routing })
 	a.hangColdReads(t)
@@ -294,15 +295,11 @@ func TestCommandsFailIfColdReadsHangOnEveryReplica(t *testing.T) {
 		t.Cleanup(func() { close(n.released) })
 		n.badPacks.Store(true)
 	}
-	var clients sync.WaitGroup
-	for n, read := range map[*faultyNode]string{a: "XRANGE s 1 1", b: "XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >"} {
-		clients.Go(func() {
-			if got := n.ask(t, read); !strings.Contains(got, "the disk read timed out") {
-				t.Errorf("%s: %.100s", read, got)
-			}
-		})
+	for _, read := range []string{"XRANGE s 1 1", "XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >"} {
+		if got := b.ask(t, read); !strings.Contains(got, "the disk does not respond") {
+			t.Errorf("%s: %.100s", read, got)
+		}
 	}
-	clients.Wait()
 	c.badPacks.Store(false)
 	a.shows(t, "XREADGROUP GROUP g c COUNT 1 STREAMS s >", "1-1")
 }
@@ -314,7 +311,7 @@ func TestScriptWhoseColdReadHangsDoesNotBlockTheNode(t *testing.T) {
 	n := startFaulty(t, func(c *config.Config) { c.EnableDebugCommand = config.DebugYes })
 	n.hangColdReads(t)
 	must.OK(t, dial(t, n.process).send("EVAL redis.call('set','k',1)return#redis.call('xrange','s',1,1) 0"))
-	if err := n.wait(t); !errors.Is(err, replication.ErrStartAgain) || errors.Is(err, ErrDiskStalled) {
+	if err := n.wait(t); !errors.Is(err, replication.ErrStartAgain) || !errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, ErrDiskStalled) {
 		t.Error(err)
 	}
 }

@@ -42,6 +42,7 @@ func (n *Node) runComponents(ctx, lifetime context.Context, ready func(addr stri
 	if err := n.startPartitions(starting, runCtx, &wg); err != nil { // starting is cancelled if a stop was requested
 		d.close()
 		stopRun()
+		n.partitions.End()
 		wg.Wait()
 		return n.life.cause(starting, errors.Join(n.passBoot(err), n.partitions.Stop()))
 	}

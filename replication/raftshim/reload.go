@@ -66,16 +66,8 @@ func (sh *Shim) reload() bool {
 	if address, id := sh.raft.LeaderWithID(); id != ServerID(sh.opts.Node) {
 		request.Addr, request.ID = []byte(address), []byte(id)
 	}
-	response := make(chan raft.RPCResponse, 1)
-	if !sh.deliver(raft.RPC{Command: request, RespChan: response}) {
-		return false
-	}
-	select {
-	case <-sh.ended:
-		return false
-	case r := <-response:
-		return r.Error == nil && r.Response.(*raft.AppendEntriesResponse).Success
-	}
+	r, ok := sh.call(raft.RPC{Command: request})
+	return ok && r.Error == nil && r.Response.(*raft.AppendEntriesResponse).Success
 }
 
 // fillReload fills in the entries of the synthetic append: the committed configuration, the latest

@@ -93,6 +93,7 @@ type Shim struct {
 	inTurns   atomic.Pointer[time.Time] // until when the replicas stagger their elections to replace a leader
 
 	stale         atomic.Pointer[chan struct{}] // not nil while Raft's cache is stale; closed by the reload
+	installing    atomic.Bool                   // Raft is handling an InstallSnapshot request
 	reloadDue     syncx.Signal
 	forgotLeader  time.Time     // the startup or the last reload; only Run uses it
 	transferredIn atomic.Uint64 // the term of the last accepted TimeoutNow
@@ -137,6 +138,36 @@ func (sh *Shim) deliver(rpc raft.RPC) bool {
 	}
 }
 
+// call delivers a message, and waits for the response. It returns false if Raft has shut down.
+func (sh *Shim) call(rpc raft.RPC) (response raft.RPCResponse, ok bool) {
+	responses := make(chan raft.RPCResponse, 1)
+	rpc.RespChan = responses
+	if !sh.deliver(rpc) {
+		return response, false
+	}
+	select {
+	case <-sh.ended:
+		return response, false
+	case response = <-responses:
+		return response, true
+	}
+}
+
+// deliverAdmitted is like deliver, but waits until a snapshot is installed, because admit must judge
+// the next message by the new state.
+func (sh *Shim) deliverAdmitted(rpc raft.RPC) bool {
+	if _, isSnapshot := rpc.Command.(*raft.InstallSnapshotRequest); !isSnapshot {
+		return sh.deliver(rpc)
+	}
+	sh.installing.Store(true)
+	defer sh.installing.Store(false)
+	response, ok := sh.call(rpc)
+	if ok {
+		rpc.RespChan <- response
+	}
+	return ok
+}
+
 // Run delivers the messages that admit accepts to Raft, until the partition stops. openedAt is when
 // Raft was opened.
 func (sh *Shim) Run(openedAt time.Time) {
@@ -155,7 +186,7 @@ func (sh *Shim) Run(openedAt time.Time) {
 				continue
 			}
 			end := lastOf(rpc) // before deliver, after which the message must not be accessed
-			if !sh.deliver(rpc) {
+			if !sh.deliverAdmitted(rpc) {
 				return
 			}
 			if end > 0 {

@@ -152,7 +152,7 @@ type snapshotStore struct {
 // has just stored. After an error, Raft would continue as if that snapshot did not exist.
 func (s snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	sh := s.shim
-	restores := sh.replica.Opened() && sh.raft.State() != raft.Leader
+	restores := sh.installing.Load() && sh.raft.State() != raft.Leader
 	meta, source, err := s.SnapshotStore.Open(id)
 	if restores && err != nil {
 		sh.abort(fmt.Errorf("open the leader's snapshot: %w", err))

@@ -145,7 +145,8 @@ func (pt *Partition) losses() [][]byte {
 func (s *Set) inCluster(pt *Partition, o *replication.Options) {
 	o.Supply = pt.packs.Supply
 	o.RefuseSnapshot = s.o.Disk.CheckFree
-	o.Refuse, o.Whole = pt.refuse, func() bool { return s.o.Disk.Packs.Stats().Damaged == 0 }
+	o.Refuse, o.Whole = pt.refuse, s.o.Disk.Packs.Whole
+	o.Diverged = s.o.Disk.Diverged(o.ID)
 	if !s.Follows() {
 		o.Send = rpc.GroupMessage.Numbered(s.o.RPC, uint32(raftstore.GroupOf(o.ID)))
 	}

@@ -83,6 +83,9 @@ func (s *Set) Drop(ctx context.Context, pt *Partition, upto uint64) error {
 		s.o.Disk.Packs.DropOffer(uint32(pt.group.ID()), math.MaxUint64)
 		err = s.o.Disk.DropReplica(pt.ID)
 	}
+	if err == nil {
+		err = pt.Diverged.Remove()
+	}
 	s.o.Memory.Counted()
 	return errors.Join(err, s.Snapshotter.take(nil))
 }
@@ -90,6 +93,7 @@ func (s *Set) Drop(ctx context.Context, pt *Partition, upto uint64) error {
 // retire stops a replica while its node keeps running.
 func (s *Set) retire(pt *Partition) error {
 	pt.end()
+	pt.End()
 	pt.running.Wait()
 	pt.opened = false
 	err := pt.Stop()

@@ -26,6 +26,11 @@ func (d *Disk) Skips(id replication.PartitionID) replication.StateFile {
 	return d.DataDir.File(fmt.Sprintf("skipped-%d.json", id))
 }
 
+// Diverged returns the file for a partition's replication.Options.Diverged.
+func (d *Disk) Diverged(id replication.PartitionID) replication.StateFile {
+	return d.DataDir.File(fmt.Sprintf("diverged-%d.json", id))
+}
+
 // ReadBound returns the file for a partition's replication.Options.ReadBound.
 func (d *Disk) ReadBound(id replication.PartitionID) replication.StateFile {
 	return d.DataDir.File(fmt.Sprintf("read-bound-%d.json", id))

@@ -2,7 +2,8 @@ package tiered
 
 import (
 	"context"
-	"errors"
+	"fmt"
+	"os"
 	"sync"
 	"time"
 
@@ -20,7 +21,10 @@ const (
 	maxOverdue = 64
 )
 
-var errReadTimeout = errors.New("the disk read timed out, and no other copy is available: check the node's volume, and retry")
+var errReadTimeout = fmt.Errorf("the disk does not respond (%w), and no other copy is available: check the node's volume, and retry", os.ErrDeadlineExceeded)
+
+// Whole reports whether all packs are readable, as far as the store knows.
+func (s *Store) Whole() bool { return s.Stats().Damaged == 0 && s.overdue.Load() == 0 }
 
 // readHedged is like readItems, but does not wait indefinitely for the disk. While any read is
 // overdue, it tries another copy first.

@@ -100,7 +100,7 @@ func (p *Packer) needsLoad(touching []commands.Request) bool {
 			}
 			s, ok := r.copies.get(keyspace.StreamName{DB: db, Name: string(name)})
 			// A command that reaches a damaged pack after it is logged can stop the node. A copy is too stale to rule that out.
-			unknown = unknown || !ok || p.store.damaged.count() > 0
+			unknown = unknown || !ok || p.store.damaged.count() > 0 || p.store.overdue.Load() > 0
 			return s
 		})
 	})
