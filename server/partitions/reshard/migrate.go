@@ -127,7 +127,8 @@ func (mi *migration) step(ctx context.Context) (pause time.Duration, err error) 
 	began := time.Now()
 	err = mi.exportBatch(ctx, left)
 	if err == nil {
-		if given := mi.from.Ownership(); given.HasPendingExport() {
+		// Another leader may have completed the migration meanwhile, and exported a batch for the next target.
+		if given := mi.from.Ownership(); given.HasPendingExport() && given.Exported.Operation == mi.Operation {
 			err = mi.importBatch(ctx, given)
 		}
 	}

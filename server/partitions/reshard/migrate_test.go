@@ -35,6 +35,8 @@ type replica struct {
 	machine *commands.Machine
 	index   uint64
 	saveErr error // of SaveBatch
+	// proposed, if not nil, is called before Propose returns.
+	proposed func(args [][]byte)
 }
 
 func (r *replica) apply(request commands.Request) (err error) {
@@ -51,6 +53,9 @@ func (r *replica) apply(request commands.Request) (err error) {
 }
 
 func (r *replica) Propose(_ context.Context, requests ...*replication.Request) error {
+	if r.proposed != nil {
+		defer r.proposed(requests[0].Args)
+	}
 	return r.apply(commands.Request{Args: requests[0].Args})
 }
 
@@ -184,6 +189,23 @@ func TestSplitEndsOnlyWhenTheTargetHasASnapshot(t *testing.T) {
 			t.Errorf("obstacle %q, source %+v", reason, w.replicas[0].Ownership())
 		}
 		w.replicas[1].saveErr = nil
+		w.run(t)
+		w.expectHalves(t)
+	})
+}
+
+// Every replica of the first target would halt at that request, because the batch is not kept for it.
+func TestDeposedLeaderImportsNoBatchOfALaterMigration(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := splitting(t)
+		w.replicas[2].saveErr = errors.New("disk full")
+		w.replicas[0].proposed = func([][]byte) {
+			w.replicas[0].proposed = nil
+			w.run(t) // the next leader
+			w.replicas[1].proposed = func(args [][]byte) { t.Errorf("after its migration, partition 1 is sent %q", args) }
+		}
+		w.run(t)
+		w.replicas[2].saveErr = nil
 		w.run(t)
 		w.expectHalves(t)
 	})
