@@ -32,7 +32,7 @@ func checkZeroLimits(old *keyspace.Retention, options [][]byte) error {
 	next, _ := parseRetention(options) // Run reports invalid options
 	for _, option := range zeroLimits(next) {
 		if !slices.Contains(zeroLimits(old), option) {
-			return fmt.Errorf("ERR %s 0 needs ACKED, or it deletes every entry: for no limit, leave it unset", option)
+			return fmt.Errorf("ERR %s 0 needs ACKED, or it deletes every entry: for no limit, unset %[1]s", option)
 		}
 	}
 	return nil
@@ -98,8 +98,9 @@ func (c *Command) MayAddZeroLimit(args [][]byte) bool {
 }
 
 // CheckAlteredLimits rejects an XQ.ALTER that adds a zero limit while the log would still apply it.
-// Without a replica of the key, the node assumes a stream that has no settings.
-func (c *Command) CheckAlteredLimits(node Node, db int, args [][]byte) error {
+// Without a replica of the key, the node assumes a stream that has no settings. earlier has the
+// preceding commands of its transaction in that database.
+func (c *Command) CheckAlteredLimits(node Node, db int, args [][]byte, earlier ...[][]byte) error {
 	if !c.MayAddZeroLimit(args) {
 		return nil // a view is too expensive for the usual call
 	}
@@ -111,6 +112,29 @@ func (c *Command) CheckAlteredLimits(node Node, db int, args [][]byte) error {
 	if k := views.key(db, args[1]); k != nil && k.Kind() == keyspace.StreamKind {
 		old = streamOf(k).Retention()
 	}
+	for _, before := range earlier {
+		if len(before) > 1 && string(before[1]) == string(args[1]) && !setsGroup(before) {
+			old = retentionAfter(old, before)
+		}
+	}
 	a, _ := parseAlter(args) // it is valid
 	return checkZeroLimits(old, a.applyTo(RetentionArgs(old)))
+}
+
+// retentionAfter predicts the settings of a stream after a command on it.
+func retentionAfter(old *keyspace.Retention, args [][]byte) *keyspace.Retention {
+	options := args[2:]
+	if EqualFold(args[0], xqAlter.Name) {
+		a, err := parseAlter(args)
+		if err != nil {
+			return old
+		}
+		options = a.applyTo(RetentionArgs(old))
+	} else if !EqualFold(args[0], "xq.set") {
+		return old
+	}
+	if next, err := parseRetention(options); err == nil {
+		return next
+	}
+	return old
 }

@@ -77,7 +77,7 @@ func (s *Session) execRequest(x *execution, watches []replication.Watched) repli
 			continue
 		}
 		args, err := prepared(q.command, q.args)
-		if err = cmp.Or(s.refusedInCluster(q.command, q.args), err, q.command.CheckAlteredLimits(s.server.node, db, q.args)); err != nil {
+		if err = cmp.Or(s.refusedInCluster(q.command, q.args), err, q.checkAlteredLimits(r.Exec)); err != nil {
 			q.Fill(replication.NotRun, wire.AppendError(nil, err.Error()))
 			continue
 		}
@@ -291,6 +291,20 @@ func (q *queued) Fill(_ replication.Outcome, reply []byte) {
 	if s.replies.gather(len(reply)) {
 		q.reply = append(q.reply[:0], reply...)
 	}
+}
+
+// checkAlteredLimits is Command.CheckAlteredLimits after the earlier requests of the transaction.
+func (q *queued) checkAlteredLimits(requests []*replication.Request) error {
+	if !q.command.MayAddZeroLimit(q.args) {
+		return nil
+	}
+	var earlier [][][]byte
+	for _, r := range requests {
+		if r.DB == q.db {
+			earlier = append(earlier, r.Args)
+		}
+	}
+	return q.command.CheckAlteredLimits(q.session.server.node, q.db, q.args, earlier...)
 }
 
 // watchReply records the versions of the keys that WATCH has read.

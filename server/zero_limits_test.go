@@ -32,6 +32,11 @@ func TestOnlyNewZeroLimitsAreRejected(t *testing.T) {
 		}
 		c.expect(t, `
 			MULTI
+			XQ.SET jobs ACKED
+			XQ.ALTER jobs MAXBYTES 0
+			XQ.ALTER jobs UNSET ACKED
+			EXEC => OK OK .*MAXBYTES 0 needs ACKED
+			MULTI
 			XADD s * k a
 			XQ.SET s MAXAGE 0
 			XQ.ALTER s MAXBYTES 0
