@@ -2,11 +2,13 @@ package jsonbytes
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
+	"unicode/utf8"
+
+	"github.com/tidwall/gjson"
 )
 
 // Text decodes the output of AppendText. It accepts a number or a boolean as its literal text. It is nil only for null.
@@ -52,59 +54,57 @@ type Fields [][]byte
 
 // UnmarshalJSON implements json.Unmarshaler.
 func (f *Fields) UnmarshalJSON(b []byte) error {
-	var pairs []pair
-	var err error
-	if b[0] == '{' {
-		pairs, err = pairsOfObject(b)
-	} else {
-		err = json.Unmarshal(b, &pairs)
-	}
-	if errors.Is(err, errText) {
-		return err
-	}
-	if err != nil {
+	all := gjson.ParseBytes(b)
+	*f = nil
+	switch all.Type {
+	case gjson.Null:
+		return nil
+	case gjson.JSON:
+	default:
 		return errFields
 	}
-	*f = nil
-	for _, pair := range pairs {
-		if pair[0] == nil {
-			return errFields
+	var err error
+	all.ForEach(func(name, value gjson.Result) bool {
+		if all.IsArray() {
+			name, value = pairOf(value)
 		}
-		if pair[1] == nil {
-			pair[1] = Text("null")
+		err = f.add(name, value)
+		return err == nil
+	})
+	return err
+}
+
+func (f *Fields) add(name, value gjson.Result) error {
+	if name.Type == gjson.Null {
+		return errFields
+	}
+	for _, encoded := range []gjson.Result{name, value} {
+		text := Text(encoded.Raw)
+		switch {
+		case encoded.Type == gjson.String && !strings.Contains(encoded.Raw, `\`) && utf8.Valid(text):
+			text = text[1 : len(text)-1]
+		case encoded.Type != gjson.Null:
+			if err := text.UnmarshalJSON(text); err != nil {
+				return err
+			}
 		}
-		*f = append(*f, pair[0], pair[1])
+		*f = append(*f, text)
 	}
 	return nil
 }
 
-// pair is a name and a value. Decoding stops at the first invalid one, before a long array is built.
-type pair [2]Text
-
-// UnmarshalJSON implements json.Unmarshaler.
-func (p *pair) UnmarshalJSON(b []byte) error {
-	var elements [3]json.RawMessage
-	if json.Unmarshal(b, &elements) != nil || elements[1] == nil || elements[2] != nil {
-		return errFields
+// pairOf returns the two elements of an array, or nulls for any other value.
+func pairOf(array gjson.Result) (name, value gjson.Result) {
+	n := 0
+	array.ForEach(func(_, element gjson.Result) bool {
+		name, value = value, element
+		n++
+		return n <= 2
+	})
+	if n != 2 || !array.IsArray() {
+		return gjson.Result{}, gjson.Result{}
 	}
-	return cmp.Or(p[0].UnmarshalJSON(elements[0]), p[1].UnmarshalJSON(elements[1]))
-}
-
-// pairsOfObject decodes an object into pairs, preserving the member order that a map would lose.
-func pairsOfObject(b []byte) (pairs []pair, err error) {
-	d := json.NewDecoder(bytes.NewReader(b))
-	_, err = d.Token() // the opening brace
-	for err == nil && d.More() {
-		var token json.Token
-		token, err = d.Token()
-		name, _ := token.(string)
-		pair := pair{append(Text{}, name...), nil}
-		if err == nil {
-			err = d.Decode(&pair[1])
-		}
-		pairs = append(pairs, pair)
-	}
-	return pairs, err
+	return name, value
 }
 
 // HasLoneSurrogate reports whether decoding a JSON string has replaced a part of it.
