@@ -67,6 +67,13 @@ func (o *overviews) newest() overview.Report {
 	return *o.last
 }
 
+// forget discards the cached report.
+func (o *overviews) forget() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.last = nil
+}
+
 func (n *Node) topologyEpoch() uint64 {
 	if n.membership == nil {
 		return 0

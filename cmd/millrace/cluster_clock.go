@@ -3,11 +3,13 @@ package main
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -32,13 +34,17 @@ func newClusterSyncClock() *cobra.Command {
 			_, err := fmt.Fprintln(cmd.OutOrStdout(), "all partitions already have the system time")
 			return err
 		}
-		effect := "sets the time back, so existing keys expire later and delayed jobs run later"
+		effect := "sets the time back, so existing keys expire and delayed jobs run later by that much"
 		for step := range slices.Chunk(steps, 2) {
 			by := time.Duration(step[1]) * time.Millisecond
 			fmt.Fprintf(cmd.OutOrStdout(), "partition %d is %s the system time\n", step[0], overview.Offset(-by))
 			if by > 0 {
 				effect = "sets the time forward, and deletes the keys and entries whose TTL or MAXAGE ends in the skipped period"
 			}
+		}
+		level, err := strconv.Atoi(c.Client.InfoMap(cmd.Context(), "server").Item("Server", "millrace_level"))
+		if err == nil && level < replication.LevelClockStep {
+			effect += "; it also raises the feature level, so older versions can no longer open the data directory"
 		}
 		if err := confirmEffect(cmd, *yes, effect); err != nil {
 			return err

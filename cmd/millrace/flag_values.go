@@ -122,7 +122,7 @@ func positionFlag(to *streams.ID, seq uint64) pflag.Value {
 		case isID && entryID.MatchString(text) && !idInSeconds.MatchString(text):
 			*to = id
 		case err != nil:
-			return errors.New(strings.TrimPrefix(err.Error(), "--at "))
+			return errors.New(strings.NewReplacer("--at ", "", "a Unix time,", "a day like 2026-12-22 or yesterday, a Unix time,").Replace(err.Error()))
 		default:
 			*to = streams.ID{Ms: uint64(max(at.UnixMilli(), 0)), Seq: seq}
 		}

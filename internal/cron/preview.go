@@ -31,7 +31,7 @@ func Warnings(rule string) (warnings []string) {
 		for item := range strings.SplitSeq(fields[i], ",") {
 			if step, uneven := unevenStep(item, c.length); uneven {
 				warnings = append(warnings, fmt.Sprintf("%s does not mean every %d %s, because a step restarts each %s. "+
-					"For even spacing, schedule an interval.", item, step, c.units, c.restart))
+					"For even spacing, schedule an interval (EVERY, or --every).", item, step, c.units, c.restart))
 			}
 		}
 	}

@@ -32,6 +32,7 @@ func (c *Config) checkEnvironment() error {
 	for _, variable := range UnknownVariables() {
 		name := lower(strings.ReplaceAll(strings.TrimPrefix(variable, envPrefix+"_"), "_", "-"))
 		switch {
+		case name == "port" && strings.HasSuffix(c.Addr, ":"+os.Getenv(variable)): // it tells a client the node's own port
 		case synonyms[name] != "":
 			return &Error{Origin: variable, Reason: "unknown setting: use " + synonyms[name] + " instead"}
 		case resemblesSetting(name):

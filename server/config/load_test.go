@@ -124,7 +124,8 @@ func TestVariablesOfOtherProgramsAreIgnored(t *testing.T) {
 	for name := range strings.FieldsSeq("URL VERSION HOST USER USERNAME DB STREAM GROUP QUEUE TOPIC IMAGE TAG HOME HTTP_URL API_URL TOKEN PASSWORD") {
 		t.Setenv("MILLRACE_"+name, "same")
 	}
-	load(t, "--requirepass", "same")
+	t.Setenv("MILLRACE_PORT", "7001")
+	load(t, "--requirepass", "same", "--addr", "127.0.0.1:7001")
 }
 
 func TestFileForms(t *testing.T) {

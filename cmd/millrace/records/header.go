@@ -34,7 +34,7 @@ func (l *layout) plausible(declared bool) bool {
 		}
 	}
 	switch {
-	case l.titleMayBeHeader() && !hasData:
+	case l.titleMayBeHeader() && (!hasData || len(l.title) == 2 && identifier.MatchString(l.title[0])):
 		return false
 	case l.first == nil:
 		return l.plainLines == 0 && (declared || !l.spaced)

@@ -104,7 +104,7 @@ func (l *recordLimit) reset(line int) { l.line, l.read = line, 0 }
 // Read implements io.Reader.
 func (l *recordLimit) Read(b []byte) (int, error) {
 	if l.read > maxRecord {
-		return 0, fmt.Errorf("the record after line %d exceeds %d MiB", l.line, maxRecord>>20)
+		return 0, fmt.Errorf("line %d: the record exceeds the limit of %d MiB", l.line+1, maxRecord>>20)
 	}
 	n, err := l.from.Read(b)
 	l.read += n

@@ -109,6 +109,7 @@ func TestInputIsReadOrRejectedWithItsCause(t *testing.T) {
 		{input: ",name\n\na,ann\n\nb,bob", want: "3:column1|a|name|ann 5:column1|b|name|bob"},
 		{input: ",Orders,\na,b,c\n1,2,3", want: "3:a|1|b|2|c|3"},
 		{input: "name,\nann,x\nbob,y", want: "*--header-line*"},
+		{csvFile, "name,\nann,admin\nbob@example.com,user", "*--header-line*"},
 		{records.Options{HeaderLine: 1}, "name,\nann,x", "2:name|ann|column2|x"},
 		{input: "a,,c\n1,2,3", want: "2:a|1|column2|2|c|3"},
 		{input: "a, b\n1, \"2, 3\"\n4, 5", want: "2:a|1|b|2, 3 3:a|4|b|5"},
