@@ -333,6 +333,30 @@ func TestRecoveryPointsStayOrderedAfterAClockStep(t *testing.T) {
 	}
 }
 
+func TestEarliestRecoveryPointIsNotInTheFutureAfterAClockStep(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := newClockCluster(t, 1)
+		n := c.nodes[0]
+		must.OK(t, n.fs.MkdirAll(backupDir, 0o700))
+		c.configure = func(s *config.Config) { s.BackupTo, s.BackupLog = backupDir, true }
+		c.setClocks(clockYear)
+		c.start()
+		n.must(t, "SET k v")
+		time.Sleep(10 * time.Second)
+		c.setClocks(0)
+		n.must(t, "MILLRACE SYNCCLOCK")
+		stepped := time.Now()
+		time.Sleep(10 * time.Second)
+		from, err := archive.Location{Address: backupDir, Options: store.Options{FS: n.fs}}.Find(t.Context(), "")
+		must.OK(t, err)
+		content, err := offline.ExamineArchive(t.Context(), from)
+		must.OK(t, err)
+		if content.BackTo.Sub(stepped).Abs() > 5*time.Second {
+			t.Errorf("the earliest point is %v, and the step was at %v", content.BackTo, stepped)
+		}
+	})
+}
+
 func TestStandbyFollowsAClockStep(t *testing.T) {
 	withWrongClocks(t, []int{1}, func(t *testing.T, c *clockCluster, wrong time.Duration) {
 		standby, shared := newClockCluster(t, 1), newDisk()

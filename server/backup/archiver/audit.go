@@ -86,7 +86,7 @@ func (a *auditor) audit(ctx context.Context, last *chain.Head) error {
 	}
 	lost := a.lost(before, inv, usable, last)
 	a.usable = usable
-	behind := a.publish(inv, usable, lost)
+	behind := a.publish(last, inv, usable, lost)
 	if lost != "" {
 		a.o.Logger.Error("files are missing from the archive",
 			"code", "archive-files-missing", "to", a.Address, "what", lost, "new-backup", a.lacksBackup(last))
@@ -128,12 +128,12 @@ func (a *auditor) lost(before, now archive.Inventory, usable archive.Usable, las
 }
 
 // publish publishes the result of an audit, and returns the archive lag.
-func (a *auditor) publish(inv archive.Inventory, usable archive.Usable, lost string) (behind time.Duration) {
+func (a *auditor) publish(last *chain.Head, inv archive.Inventory, usable archive.Usable, lost string) (behind time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.inventory, a.audited, a.oldest, a.backedUp = inv, true, time.Time{}, 0
 	if usable.Oldest != nil {
-		a.oldest = usable.Oldest.Log.Time
+		a.oldest = last.EarliestSince(usable.Oldest.Log.Time, usable.Oldest.Log.Steps)
 	}
 	if usable.Newest != nil {
 		a.backedUp = usable.Newest.Log.File

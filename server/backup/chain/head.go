@@ -120,6 +120,17 @@ func (h *Head) StepsAt(t time.Time) uint32 {
 	return 0
 }
 
+// EarliestSince returns the lowest time of the recovery points from a backup on, given its time and
+// clock steps. A later step may have set the clock back.
+func (h *Head) EarliestSince(t time.Time, steps uint32) time.Time {
+	for _, m := range h.Stepped {
+		if m.Steps > steps && m.Time.Before(t) {
+			t = m.Time
+		}
+	}
+	return t
+}
+
 // Stretch returns the file's log range for a partition, or nil if the partition is not listed.
 func (h *Head) Stretch(number uint32) *Stretch {
 	if i := slices.IndexFunc(h.Partitions, func(s Stretch) bool { return s.Number == number }); i >= 0 {

@@ -1,6 +1,7 @@
 package offline
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,6 +33,7 @@ type ArchiveContent struct {
 	Lost      []string    `json:"lost"` // missing log files that a later backup covers
 
 	holes []hole
+	last  chain.Head // of the newest intact file
 }
 
 // hole is a range of missing files in the archived log.
@@ -131,14 +133,14 @@ func (c *ArchiveContent) classifyHoles(intact []*backup.Link) {
 		from = h.last + 1
 	}
 	if earliest := earliestFrom(intact, from); earliest != nil {
-		c.BackTo = earliest.Time
+		c.BackTo = c.last.EarliestSince(earliest.Time, earliest.Steps)
 	}
 }
 
 // earliestFrom returns the link of the earliest backup whose replay starts at or after the given file number, or nil.
 func earliestFrom(links []*backup.Link, number uint64) (earliest *backup.Link) {
 	for _, l := range links {
-		if l.File >= number && (earliest == nil || l.Time.Before(earliest.Time)) {
+		if l.File >= number && (earliest == nil || cmp.Or(cmp.Compare(l.Steps, earliest.Steps), l.Time.Compare(earliest.Time)) < 0) {
 			earliest = l
 		}
 	}
@@ -173,6 +175,7 @@ func (c *ArchiveContent) readChain(ctx context.Context, a *archive.Archive, firs
 		if f.TakesOver() {
 			c.Takeovers = append(c.Takeovers, f.Time)
 		}
+		c.last = f.Head
 		before, c.Cluster, c.UpTo = &f.Head, f.Cluster, f.Reached.Time
 	}
 	return nil
