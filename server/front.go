@@ -1,6 +1,7 @@
 package server
 
 import (
+	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
@@ -32,6 +33,9 @@ func (n *Node) frontOptions(c *config.Config) resp.Options {
 func recordCrossSlot(n *Node, q *replication.Request) {
 	sharding := n.partitions.Modes.Sharding()
 	s := routing.SpanOf(sharding, q)
+	if strings.Contains(s.Keys, overview.CrossSlotProbe) {
+		return
+	}
 	e := overview.CrossSlotError{At: time.Now(), Command: s.Command, Database: s.DB, Keys: s.Keys, Remedy: overview.CrossSlotRemedies}
 	if name := routing.CoversAll(sharding, q); name != "" {
 		e.Keys, e.Remedy = "", name+" covers all partitions: send it outside the transaction."

@@ -186,7 +186,8 @@ func TestCrossSlotIsExplainedInTheLogAndTheOverview(t *testing.T) {
 		MILLRACE UPGRADE; MSET a 1 c 2 b 3 => CROSSSLOT Keys in request don't hash to the same slot
 		RENAME a b => CROSSSLOT
 		SELECT 2; MULTI; SET a 1; FLUSHALL; EXEC => CROSSSLOT
-		SELECT 3; MULTI; XADD secret{a} * f v; INCR c; EXEC => CROSSSLOT`)
+		SELECT 3; MULTI; XADD secret{a} * f v; INCR c; EXEC => CROSSSLOT
+		SINTERCARD 2 millrace-import-probe:{a} millrace-import-probe:{c} => CROSSSLOT`)
 	if !log.has(`command=MSET db=0 keys="\"b\" and \"a\"" remedy="Give the keys the same {hash tag}, or use an unsharded`) || log.has("RENAME") {
 		t.Error("the log does not have exactly the first error of the database")
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/rdb"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // Limits are the properties of a node that determine what it can import.
@@ -57,7 +58,7 @@ func isPartitioned(ctx context.Context, conn *redisconn.Conn) bool {
 	}
 	keys := make([]string, 1024)
 	for i := range keys {
-		keys[i] = "millrace-import-probe:" + strconv.Itoa(i)
+		keys[i] = overview.CrossSlotProbe + strconv.Itoa(i)
 	}
 	return hasCode(conn.Client.SInterCard(ctx, 0, keys...).Err(), "CROSSSLOT")
 }

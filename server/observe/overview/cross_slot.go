@@ -8,6 +8,9 @@ import (
 // CrossSlotRemedies is the advice for commands whose keys are in several partitions.
 const CrossSlotRemedies = "Give the keys the same {hash tag}, or use an unsharded database: MILLRACE DATABASE <index> UNSHARDED."
 
+// CrossSlotProbe begins the keys with which an import tests for CROSSSLOT. That error is not reported.
+const CrossSlotProbe = "millrace-import-probe:"
+
 // CrossSlotError is a recent command that a node has rejected with CROSSSLOT.
 type CrossSlotError struct {
 	At       time.Time `json:"at"`
