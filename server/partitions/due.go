@@ -127,6 +127,14 @@ func (s *Snapshotter) takeMeta() error {
 	if !due {
 		return nil
 	}
+	return s.snapshotOfMeta()
+}
+
+// snapshotOfMeta takes a snapshot of the meta group, if the node has one.
+func (s *Snapshotter) snapshotOfMeta() error {
+	if s.meta == nil {
+		return nil
+	}
 	if taken, err := s.meta.Snapshot(); err != nil || !taken {
 		return err
 	}

@@ -38,6 +38,8 @@ type Snapshotter struct {
 
 	begun time.Time // when the running snapshot began
 
+	idle idleState
+
 	// asked holds one snapshot request from a client: the function to call when the snapshot ends. Sending never blocks, because only
 	// the caller for which begin returned true may send.
 	asked chan func(error)
@@ -83,7 +85,11 @@ func (s *Snapshotter) Run(ctx context.Context) {
 		if time.Since(failed) < snapshotAgain {
 			continue
 		}
-		if err := s.TakeDue(); err != nil {
+		err := s.TakeDue()
+		if err == nil {
+			err = s.reclaimIfIdle()
+		}
+		if err != nil {
 			failed = time.Now()
 			s.logFailure(ctx, err)
 		}

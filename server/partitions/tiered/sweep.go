@@ -112,8 +112,11 @@ type unusedPacks struct {
 }
 
 // SnapshotDue reports whether a snapshot of all partitions is due in order to delete unused packs, and counts that snapshot. The
-// snapshot must free more space than it uses, unless no pack is in use at all.
+// snapshot must free more space than it uses, unless tiered storage is disabled and no pack is in use.
 func (p *Packer) SnapshotDue() bool {
+	if !p.unpacks.Load() && p.Unused() < p.o.Node.Dataset() {
+		return false
+	}
 	return p.SnapshotFrees(max(min(maxUnusedPacks, p.store.Stored()/unusedPart), p.o.Node.Dataset()))
 }
 
@@ -126,7 +129,7 @@ func (p *Packer) Unused() int64 {
 	return max(p.store.Stored()-used, 0)
 }
 
-// SnapshotFrees is like SnapshotDue, but the snapshot must free only that many bytes.
+// SnapshotFrees is like SnapshotDue, but the snapshot must free only that many bytes, or all packs.
 func (p *Packer) SnapshotFrees(bytes int64) bool {
 	stored, unused := p.store.Stored(), p.Unused()
 	if unused == 0 || unused < stored && unused < bytes {
