@@ -231,7 +231,8 @@ type Command struct {
 	// maintenance does anyway, such as skipping filtered entries, does not count as a change.
 	Quiet func(c *Call) bool
 	// Prefetch loads from disk the stream entries that a write command will need, before the command is appended to the log. The
-	// arguments have passed Check. It is nil if the command needs no entries from disk, or if they cannot be predicted.
+	// arguments have passed Check. It is nil if the command needs no entries from disk, or if they cannot be predicted. It may
+	// use only the groups that the arguments name.
 	Prefetch func(t *Prefetcher, args [][]byte)
 	// NeedsTopics, if non-nil, reports whether the router must look up topics before it can run the command. If Check returns
 	// ErrCrossSlot, the router decides, because topics need not share a slot.

@@ -24,6 +24,27 @@ func (st *State) PackedCopy(of StreamName) *StreamValue {
 	return s.copiedTo(s.db)
 }
 
+// PackedCopyFor is like PackedCopy, but omits the groups that a command does not name in its arguments.
+func (st *State) PackedCopyFor(of StreamName, args [][]byte) *StreamValue {
+	s := st.PackedStream(of.DB, asBytes(of.Name))
+	if s == nil || s.db == nil {
+		return s
+	}
+	var named []int
+	for _, arg := range args {
+		if i, ok := s.search(arg); ok {
+			named = append(named, i)
+		}
+	}
+	slices.Sort(named)
+	part := s.withEntries(s.Clone(), st.epoch)
+	part.groups = nil
+	for _, i := range slices.Compact(named) {
+		part.groups = append(part.groups, &heldGroup{name: s.groups[i].name, group: s.groups[i].group.Clone(), epoch: part.epoch})
+	}
+	return part
+}
+
 // PackedStream returns a stream for reading, or nil unless it has packs.
 func (st *State) PackedStream(db int, name []byte) *StreamValue {
 	if k := st.DB(db).find(name); k != nil && k.packed().Packs > 0 {

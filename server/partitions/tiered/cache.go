@@ -2,7 +2,6 @@ package tiered
 
 import (
 	"container/list"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -11,8 +10,6 @@ import (
 )
 
 const (
-	// minCache is large enough for the read-ahead of a few readers.
-	minCache = 4 << 20
 	// maxPassed limits the cached bytes of packs that a reader has read to the end. Such packs stay cached briefly, because the other
 	// consumers of the reader's group lag slightly. A scan of any length therefore leaves no more than this in the cache.
 	maxPassed = 2 << 20
@@ -27,16 +24,20 @@ type cache struct {
 	bytes atomic.Int64
 
 	mu    sync.Mutex // guards the fields below, and those of the items
-	limit int64
+	limit int64      // of kept and passed, before growth
 	items map[half]*item
 	// Each loaded item is in one list. passed has those that a reader has finished, and pinned those that a command is about to use.
 	kept, passed, pinned itemList
+	ahead                readAhead
+	growth               growth
 }
 
 type itemList struct {
 	list.List // of *item, newest first
 	bytes     int64
 }
+
+func (l *itemList) oldest() *item { return l.Back().Value.(*item) }
 
 type half struct {
 	of     *packs.Record
@@ -53,18 +54,16 @@ type item struct {
 	opened *streams.Opened
 	err    error
 	pins   int
+	unused bool      // it counts as read-ahead
 	in     *itemList // nil while the item is being loaded, and after its eviction
 	at     *list.Element
 }
 
-func (c *cache) init() { c.items, c.limit = map[half]*item{}, minCache }
+func (it *item) memory() int64 { return it.opened.Memory() + itemOverhead }
 
-// SetCache sets how many bytes the cache may have.
-func (s *Store) SetCache(bytes int64) {
-	s.cache.mu.Lock()
-	defer s.cache.mu.Unlock()
-	s.cache.limit = max(bytes, minCache)
-	s.cache.shrinkLocked()
+func (c *cache) init() {
+	c.items = map[half]*item{}
+	c.resize(0, 0)
 }
 
 // findLocked returns a loaded item, or nil. If the IDs are not loaded, it returns the entries, which include them.
@@ -78,13 +77,6 @@ func (c *cache) findLocked(h half) *item {
 	return nil
 }
 
-// has reports whether an item is cached or reserved.
-func (c *cache) has(h half) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.items[h] != nil
-}
-
 func (c *cache) get(h half) *streams.Opened {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -92,6 +84,7 @@ func (c *cache) get(h half) *streams.Opened {
 	if it == nil {
 		return nil
 	}
+	c.useLocked(it)
 	if it.in == &c.kept {
 		c.kept.MoveToFront(it.at)
 	}
@@ -107,9 +100,10 @@ func (c *cache) reserveLocked(items []*item, read func([]*item)) (load func()) {
 		for _, it := range items {
 			it.load = nil
 			if it.err != nil {
+				c.ahead.release(it)
 				delete(c.items, it.half)
 			} else {
-				c.moveLocked(it, &c.kept)
+				c.insertLocked(it)
 			}
 		}
 		c.shrinkLocked()
@@ -121,13 +115,25 @@ func (c *cache) reserveLocked(items []*item, read func([]*item)) (load func()) {
 	return load
 }
 
+// insertLocked adds an item that was just loaded to its list.
+func (c *cache) insertLocked(it *item) {
+	c.growth.loaded(it)
+	if it.unused {
+		c.moveLocked(it, &c.ahead.loaded)
+	} else {
+		c.moveLocked(it, &c.kept)
+	}
+}
+
 // load returns the content of an item, and calls read on a miss. Concurrent callers share one call of read.
 func (c *cache) load(wanted *item, read func([]*item)) (*streams.Opened, error) {
 	c.mu.Lock()
 	if c.items[wanted.half] == nil {
 		c.reserveLocked([]*item{wanted}, read)
+		c.ahead.earn(wanted)
 	}
 	it := c.items[wanted.half]
+	c.useLocked(it)
 	load := it.load
 	c.mu.Unlock()
 	if load != nil {
@@ -144,19 +150,10 @@ func (c *cache) add(it *item) bool {
 		return false
 	}
 	c.items[it.half] = it
-	c.moveLocked(it, &c.kept)
+	c.ahead.earn(it)
+	c.insertLocked(it)
 	c.shrinkLocked()
 	return true
-}
-
-// expect reserves the missing ones of some items, and sends their load to a queue, unless that is full. There must be no other sender.
-func (c *cache) expect(items []*item, read func([]*item), queue chan<- func()) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	items = slices.DeleteFunc(items, func(it *item) bool { return c.items[it.half] != nil })
-	if len(items) > 0 && len(queue) < cap(queue) {
-		queue <- c.reserveLocked(items, read)
-	}
 }
 
 // pass marks an item for early eviction.
@@ -174,9 +171,10 @@ func (c *cache) pin(h half) *item {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	it := c.findLocked(h)
-	if it == nil || it.pins == 0 && c.pinned.bytes >= max(c.limit, minPinned) {
+	if it == nil || it.pins == 0 && c.pinned.bytes >= max(c.limit+c.ahead.limit, minPinned) {
 		return nil
 	}
+	c.useLocked(it)
 	it.pins++
 	c.moveLocked(it, &c.pinned)
 	return it
@@ -198,16 +196,17 @@ func (c *cache) unpin(items []*item) {
 // because a command is about to use it.
 func (c *cache) shrinkLocked() {
 	for c.passed.bytes > maxPassed {
-		c.moveLocked(c.passed.Back().Value.(*item), nil)
+		c.moveLocked(c.passed.oldest(), nil)
 	}
-	for c.kept.bytes+c.passed.bytes > c.limit && c.kept.Len() > 1 {
-		c.moveLocked(c.kept.Back().Value.(*item), nil)
+	for c.kept.bytes+c.passed.bytes > c.limit+c.growth.bytes && c.kept.Len() > 1 {
+		c.growth.evicted(c.kept.oldest())
+		c.moveLocked(c.kept.oldest(), nil)
 	}
 }
 
 // moveLocked moves a loaded item to the front of a list, or evicts it if the list is nil.
 func (c *cache) moveLocked(it *item, to *itemList) {
-	bytes := it.opened.Memory() + itemOverhead
+	bytes := it.memory()
 	if it.in != nil {
 		it.in.Remove(it.at)
 		it.in.bytes -= bytes
@@ -217,9 +216,10 @@ func (c *cache) moveLocked(it *item, to *itemList) {
 		it.at = to.PushFront(it)
 		to.bytes += bytes
 	} else {
+		c.ahead.release(it)
 		delete(c.items, it.half)
 	}
-	c.bytes.Store(c.kept.bytes + c.passed.bytes + c.pinned.bytes)
+	c.bytes.Store(c.kept.bytes + c.passed.bytes + c.pinned.bytes + c.ahead.loaded.bytes)
 }
 
 // drop evicts the packs for which gone returns true.

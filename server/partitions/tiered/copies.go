@@ -15,6 +15,8 @@ const (
 	keepCopy  = 5 * time.Second
 	// copyShare limits how often the copies are renewed: copying blocks a partition for at most 1/copyShare of the time.
 	copyShare = 100
+	// maxCopiedGroups is the number of groups up to which a command renews the copy of its stream.
+	maxCopiedGroups = 16
 )
 
 // streamCopies holds recent copies of the streams that Prefetch has needed while their partition was locked.
@@ -62,6 +64,21 @@ func (r *Replica) copyLocked(name keyspace.StreamName) *keyspace.StreamValue {
 	if one := r.copies.by[name]; one != nil {
 		one.stream, one.taken = s, true
 	}
+	return s
+}
+
+// copyFor returns a current copy of a stream for the prefetch of one command, or nil if it has no packs.
+func (r *Replica) copyFor(db int, name []byte, args [][]byte) (s *keyspace.StreamValue) {
+	of := keyspace.StreamName{DB: db, Name: string(name)}
+	r.partition.WithWriteLock(func() {
+		state := r.machine.State()
+		live := state.PackedStream(db, name)
+		if live != nil && live.NumGroups() > maxCopiedGroups {
+			s = state.PackedCopyFor(of, args)
+		} else {
+			s = r.copyLocked(of)
+		}
+	})
 	return s
 }
 

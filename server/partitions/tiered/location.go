@@ -161,7 +161,7 @@ func (l location) Expect(p *streams.Pack, is streams.Half) {
 // ExpectBlocks implements streams.SharedPlace.
 func (l location) ExpectBlocks(p *streams.Pack, is streams.Half, bounds []int64) {
 	starts := bounds[:len(bounds)-1]
-	if l.store.cache.has(half{l.record, starts[0], is}) && l.store.cache.has(half{l.record, starts[len(starts)-1], is}) {
+	if !l.store.cache.wants(half{l.record, starts[0], is}, half{l.record, starts[len(starts)-1], is}) {
 		return
 	}
 	items := make([]*item, len(starts))

@@ -36,6 +36,7 @@ type node struct {
 	peers     []uint64
 	reserve   int64        // of the disk
 	other     atomic.Int64 // memory apart from stream entries
+	bytesRead atomic.Int64 // from the disk
 	live      *config.Live
 	disk      *vfs.Mem
 	store     *tiered.Store
@@ -116,15 +117,23 @@ func (n *node) snapshot(t *testing.T) {
 	must.OK(t, n.replica.Pin(n.index, n.Commands().State()))
 }
 
+func (n *node) countRead(op vfs.Op) error {
+	if op.Kind == vfs.OpRead {
+		n.bytesRead.Add(int64(op.N))
+	}
+	return nil
+}
+
 const budget = 1 << 20
 
 func newNode(t *testing.T, peers *rpc.Peers) *node {
 	logger, disk, settings := slog.New(slog.DiscardHandler), vfs.NewMem(), config.Default()
 	settings.MaxMemory = 2 * budget
 	must.OK(t, vfs.MakeFolder(disk, "data"))
-	store, err := tiered.Open(disk, "data", logger)
+	n := &node{machine: commands.NewMachine(table, 1, logger), disk: disk, live: config.NewLive(settings)}
+	store, err := tiered.Open(vfs.WithFaults(disk, n.countRead), "data", logger)
 	must.OK(t, err)
-	n := &node{machine: commands.NewMachine(table, 1, logger), disk: disk, store: store, live: config.NewLive(settings)}
+	n.store = store
 	n.machine.AtLevel(table.Level())
 	n.machine.SetGroup(1)
 	n.replica = store.NewReplica(n, n.machine, 1)

@@ -110,13 +110,10 @@ func (p *Packer) needsLoad(touching []commands.Request) bool {
 
 // load loads and pins the packs that commands need in the current state.
 func (p *Packer) load(pinned *pins, touching ...commands.Request) error {
-	packed := commands.PackedStreams(func(db int, name []byte) *keyspace.StreamValue {
-		return p.findPacked(name, func(r *Replica) (s *keyspace.StreamValue) {
-			r.partition.WithWriteLock(func() { s = r.copyLocked(keyspace.StreamName{DB: db, Name: string(name)}) })
-			return s
-		})
-	})
 	for _, one := range touching {
+		packed := commands.PackedStreams(func(db int, name []byte) *keyspace.StreamValue {
+			return p.findPacked(name, func(r *Replica) *keyspace.StreamValue { return r.copyFor(db, name, one.Args) })
+		})
 		if err := packed.Load(one, time.Now().UnixMilli(), pinned.add); err != nil {
 			return err
 		}

@@ -98,6 +98,7 @@ func (s *Store) Run(ctx context.Context) {
 	all.Go(func() {
 		for syncx.Sleep(ctx, keepOpenFor) {
 			s.files.CloseKept()
+			s.cache.decay()
 		}
 	})
 	for range loaders {

@@ -1,0 +1,121 @@
+package tiered_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
+)
+
+const entryBytes = 1000
+
+// addCold adds incompressible entries from 1-1 on to the stream s, and moves them to disk. The cache has its minimum size.
+func (n *node) addCold(t *testing.T, entries int, maxMemory string) {
+	must.OK(t, n.live.Set([][2]string{{"maxmemory", maxMemory}, {"stream-memory", "32mb"}}))
+	random, value := rand.NewChaCha8([32]byte{}), make([]byte, entryBytes/2)
+	for i := range entries {
+		_, _ = random.Read(value)
+		n.do(fmt.Sprintf("XADD s %d-1 f %x", i+1, value))
+	}
+	must.OK(t, n.packer.PackAll(t.Context(), true))
+	n.run(t, time.Second)
+	n.machine.OnWait(func(func()) { t.Fatal("the partition waits for the disk") })
+}
+
+// replay creates groups at intervals of spacing entries. In each round, each group reads ten entries. It returns the bytes that were
+// read from disk for each byte delivered.
+func (n *node) replay(t *testing.T, groups, spacing, rounds int) float64 {
+	for g := range groups {
+		n.do(fmt.Sprintf("XGROUP DESTROY s g%d", g))
+		n.do(fmt.Sprintf("XGROUP CREATE s g%d %d-1", g, g*spacing))
+	}
+	before := n.bytesRead.Load()
+	for round := range rounds {
+		for g := range groups {
+			reply := n.doPrefetched(t, fmt.Sprintf("XREADGROUP GROUP g%d c COUNT 10 NOACK STREAMS s >", g))
+			if last := g*spacing + (round+1)*10; !strings.Contains(reply, fmt.Sprintf("\n%d-1\r", last)) {
+				t.Fatalf("group %d did not get entry %d: %.80q", g, last, reply)
+			}
+		}
+	}
+	return float64(n.bytesRead.Load()-before) / float64(groups*rounds*10*entryBytes)
+}
+
+// doPrefetched runs a write as the router does, and waits for its read-ahead.
+func (n *node) doPrefetched(t *testing.T, line string) string {
+	defer synctest.Wait()
+	if q := n.prefetched(line); q.Load != nil {
+		must.OK(t, q.Load())
+		defer q.Release()
+	}
+	return n.do(line)
+}
+
+func TestReplaysReadAboutWhatTheyDeliver(t *testing.T) {
+	for _, c := range []struct {
+		groups, entries int
+		most            float64
+	}{{1, 6000, 1.2}, {3, 9000, 1.5}, {20, 20_000, 1.7}, {300, 45_000, 2}} {
+		t.Run(fmt.Sprint(c.groups), func(t *testing.T) {
+			withNode(t, func(t *testing.T, n *node) {
+				n.addCold(t, c.entries, "1gb")
+				spacing := c.entries / c.groups
+				got := n.replay(t, c.groups, spacing, spacing/10)
+				t.Logf("%.2f bytes read for each byte delivered", got)
+				if got > c.most {
+					t.Errorf("want at most %.1f", c.most)
+				}
+				time.Sleep(10 * time.Minute)
+				if cached := n.store.Stats().Cached; cached > 7<<20 {
+					t.Errorf("%d bytes stay cached without readers", cached)
+				}
+			})
+		})
+	}
+}
+
+func TestCacheGrowthIsLimitedByMaxMemory(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		n.addCold(t, 15_000, "16mb")
+		n.replay(t, 500, 30, 3)
+		if cached := n.store.Stats().Cached; cached > 8<<20 {
+			t.Errorf("%d bytes are cached", cached)
+		}
+	})
+}
+
+func TestReadAheadResumesAfterReadersHaveLeft(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		n.addCold(t, 16_000, "1gb")
+		for from := 10_000; from < 16_000; from += 1500 {
+			n.do(fmt.Sprintf("XGROUP CREATE s left%d %d-1", from, from))
+			n.doPrefetched(t, fmt.Sprintf("XREADGROUP GROUP left%d c COUNT 1 STREAMS s >", from))
+		}
+		before := n.store.Stats().Reads
+		n.replay(t, 1, 0, 1000)
+		if reads := n.store.Stats().Reads - before; reads > 200 {
+			t.Errorf("%d reads for about 600 blocks in 40 packs", reads)
+		}
+	})
+}
+
+func TestPrefetchDoesNotCopyOtherGroups(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		const groups = 2000
+		n.addCold(t, 2000, "1gb")
+		for g := range groups {
+			n.do(fmt.Sprintf("XGROUP CREATE s g%d 0", g))
+		}
+		n.mu.Lock() // a request for a locked partition always gets a Load
+		q := n.prefetched("XREADGROUP GROUP g7 c COUNT 1 STREAMS s >")
+		n.mu.Unlock()
+		defer q.Release()
+		if allocations := testing.AllocsPerRun(10, func() { must.OK(t, q.Load()) }); allocations > groups/2 {
+			t.Errorf("%.0f allocations with %d groups", allocations, groups)
+		}
+	})
+}
