@@ -42,10 +42,10 @@ func (no node) Stall(d time.Duration) {
 	wg.Wait()
 }
 
-// Reload rebuilds every partition's state from disk. If save is set, it first takes a snapshot, unless one is already running.
+// Reload rebuilds every partition's state from disk. If save is set, it first takes a snapshot.
 func (no node) Reload(save bool) error {
 	if save {
-		if err := no.n.partitions.Snapshotter.Snapshot(); err != nil {
+		if err := no.n.Snapshot(); err != nil {
 			return err
 		}
 	}

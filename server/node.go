@@ -81,8 +81,12 @@ func OpenFS(fs vfs.FS, c *config.Config, logger *slog.Logger) (*Node, error) {
 }
 
 // Snapshot takes a snapshot of each partition, and deletes the part of the log that is not needed
-// after that. It does nothing while another snapshot is being taken.
-func (n *Node) Snapshot() error { return n.partitions.Snapshotter.Snapshot() }
+// after that. It first waits for a snapshot that is already running.
+func (n *Node) Snapshot() error {
+	ctx, cancel := n.life.untilStopped(context.Background())
+	defer cancel()
+	return n.partitions.Snapshotter.Snapshot(ctx)
+}
 
 // Close closes what Open opened. Run must have returned. If a disk is stalled, Close returns an error,
 // and the data directory stays locked until the disk responds.

@@ -10,11 +10,13 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/replication/mesh/meshtest"
 	"github.com/millrace-io/millrace/replication/raftstore"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -250,4 +252,16 @@ func TestCrashWithinSnapshot(t *testing.T) {
 			return
 		}
 	}
+}
+
+func TestSnapshotWaitsForARunningOne(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := launchOn(t.Context(), t, meshtest.New(), newDisk()).awaitReady(t)
+		finish := p.partitions.Snapshotter.Begin(nil)
+		time.AfterFunc(time.Second, func() { _ = finish() })
+		must.OK(t, p.Snapshot())
+		if got := p.partitions.Snapshotter.Stats(); got.Count != 1 {
+			t.Errorf("success without a snapshot: %+v", got)
+		}
+	})
 }

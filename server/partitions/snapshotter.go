@@ -172,10 +172,10 @@ func (s *Snapshotter) Stats() stats.Snapshots {
 }
 
 // Snapshot takes a snapshot of each partition, and deletes the part of the log that is not needed
-// after that. It does nothing while another snapshot is being taken.
-func (s *Snapshotter) Snapshot() error {
-	if !s.begin() {
-		return nil
+// after that. It first waits for a running snapshot, which may lack the latest writes, or fail.
+func (s *Snapshotter) Snapshot(ctx context.Context) error {
+	if err := s.await(ctx); err != nil {
+		return err
 	}
 	return s.take(s.set.All())
 }
