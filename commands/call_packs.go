@@ -1,33 +1,17 @@
 package commands
 
 import (
-	"errors"
-
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
 
 const (
 	// stepsPerPack is how much each pack (a block of stream entries on disk) that a script reads counts against its step limit. Cached
-	// packs cost the same, because all replicas must abort the script at the same step.
+	// packs cost the same, because all replicas must abort the script at the same step. See scriptRun.packCost.
 	stepsPerPack  = 20_000
 	stepsPerBlock = 1250
 	// maxTriedBytes limits what a read loads from the page cache while it holds the partition lock.
 	maxTriedBytes = 4 * BlockBytes
-	// maxFromPacks limits how many bytes of a reply may come from stream entries on disk, unless the reply is streamed in parts.
-	// Nothing else bounds such a reply, because the stream may be larger than memory.
-	maxFromPacks = 64 << 20
-	// maxPackedDump is the maximum size of a stream that DUMP serializes if some of its entries are on disk.
-	maxPackedDump = 512 << 20
-)
-
-var (
-	errFromPacks = reworded(
-		errors.New("ERR the reply would read more than 64 MiB of cold entries from disk: request fewer with COUNT"),
-		"ERR this reply can take 64 MiB of old entries from disk at most: ask for fewer with COUNT")
-	errPackedDump = reworded(
-		errors.New("ERR DUMP cannot serialize a stream larger than 512 MiB that has cold entries: use millrace backup or millrace export"),
-		"ERR DUMP can't return a stream of more than 512 MiB with entries on disk: use millrace backup or export")
 )
 
 // wouldBlock is the panic value that aborts a read that would wait for disk I/O while it holds the partition lock. It is a panic so
@@ -133,6 +117,3 @@ func (c *Call) watch(s *keyspace.StreamValue) {
 	w := (*packWatcher)(c)
 	s.Watch(w, w.begin())
 }
-
-// packsFull reports whether the reply has reached the limit on bytes read from disk, maxFromPacks.
-func (c *Call) packsFull() bool { return c.packs.replyBytes >= maxFromPacks }

@@ -234,6 +234,8 @@ type Command struct {
 	// arguments have passed Check. It is nil if the command needs no entries from disk, or if they cannot be predicted. It may
 	// use only the groups that the arguments name.
 	Prefetch func(t *Prefetcher, args [][]byte)
+	// ranges, if non-nil, returns the ranges of streams that a read returns, which may have any size.
+	ranges func(args [][]byte) []keyRange
 	// NeedsTopics, if non-nil, reports whether the router must look up topics before it can run the command. If Check returns
 	// ErrCrossSlot, the router decides, because topics need not share a slot.
 	NeedsTopics func(args [][]byte) bool

@@ -18,7 +18,7 @@ var dump = Command{
 	Arity:       2, Flags: ReadOnly, Categories: CatKeyspace | CatRead | CatSlow,
 	Tips:  []string{"nondeterministic_output"},
 	Keys:  OneKey(1, "RO", "access"),
-	Class: Read,
+	Class: Read, ranges: rangesOfDump,
 	Run: func(c *Call) error {
 		k, err := c.Reader(c.Args[1])
 		switch {
@@ -27,8 +27,10 @@ var dump = Command{
 		case k == nil:
 			c.Out = wire.AppendNull(c.Out, c.Proto)
 			return nil
-		case TooLargeToDump(k):
+		case c.BelowLevel(levelColdLimits) && TooLargeToDump(k):
 			return errPackedDump
+		case coldDumpSize(k) > maxColdReply:
+			return errColdDump
 		case c.TooLongFor(int(k.Memory())), streamOf(k) != nil && c.TooLongFor(int(streamOf(k).Packed().Bytes)):
 			return ErrLong
 		}
@@ -37,16 +39,11 @@ var dump = Command{
 	},
 }
 
-// TooLargeToDump reports whether k is a stream with entries on disk whose DUMP payload might not fit in memory.
-func TooLargeToDump(k *keyspace.Key) bool {
-	s := streamOf(k)
-	return s != nil && s.HasPacks() && s.EntryBytes() > maxPackedDump
-}
-
 // dumpOf returns the DUMP payload of a key, which is in Redis format except for streams.
 func dumpOf(k *keyspace.Key) []byte {
 	if k.Kind() == keyspace.StreamKind {
-		return k.AppendDump(nil)
+		size := coldDumpSize(k)
+		return k.AppendDump(make([]byte, 0, size+size/16))
 	}
 	return PayloadForRedis(k, 0, true)
 }

@@ -28,8 +28,8 @@ const (
 	numbersPerLoss = 9
 	// maxLosses limits the size of the command. See mergeNearest.
 	maxLosses = 32
-	// maxCheckedSteps ends the check of a write after more blocks than a reply can hold.
-	maxCheckedSteps = 2 * maxFromPacks / BlockBytes * stepsPerBlock
+	// maxCheckedSteps ends the check of a write after more blocks than a delivery of new entries can hold.
+	maxCheckedSteps = 2 * maxColdPage / BlockBytes * stepsPerBlock
 )
 
 var errLost = errors.New("it is damaged or missing, and no copy is available: the server log names the file (code pack-damaged)")
@@ -166,6 +166,12 @@ func checkLosses(c *Call, prefetch func(*Prefetcher)) error {
 		prefetch(&Prefetcher{streams: c.State.PackedStream, db: c.DBIndex, now: c.Now, checks: c})
 		return nil
 	})
+}
+
+// checksAllPending reports whether a pass for checkLosses must continue beyond maxCheckedSteps, as
+// reads of pending entries do.
+func (pr *Prefetcher) checksAllPending() bool {
+	return pr.checks != nil && pr.checks.Level >= levelColdLimits
 }
 
 // runUnlessLost runs a command of a log entry that has declared losses.

@@ -140,7 +140,7 @@ func (pr *Prefetcher) pending(s *keyspace.StreamValue, limit int64) func(groups.
 	var find *entryFinder
 	return func(p groups.Pending) bool {
 		limit--
-		if limit == -1 || last.Less(p.ID) || !pr.more() {
+		if limit == -1 || last.Less(p.ID) || !pr.more() && !pr.checksAllPending() {
 			return false
 		}
 		if find == nil {

@@ -196,16 +196,3 @@ func TestUnreadableEntriesAreAnError(t *testing.T) {
 		t.Error("the states differ")
 	}
 }
-
-func TestWholeRepliesFromPacksAreBounded(t *testing.T) {
-	suite.Heavy(t, suite.NoRace, "slow with -race, and runs on one goroutine")
-	a := withPacks(70, strings.Repeat("x", 1<<20))
-	if reply := a.do("XRANGE", "s", "-", "+"); !strings.Contains(reply, "request fewer with COUNT") {
-		t.Errorf("%.100q", reply)
-	}
-	for _, want := range []string{"*64\r\n", "*6\r\n"} {
-		if reply := a.do("XREADGROUP", "GROUP", "g", "c", "STREAMS", "s", ">"); !strings.Contains(reply[:30], want) {
-			t.Errorf("%.30q, want %q", reply, want)
-		}
-	}
-}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // readOptions are the arguments of XREAD and XREADGROUP.
@@ -27,6 +28,20 @@ type readOptions struct {
 
 // bounded reports whether MAXCOUNT or MAXSIZE limits the reply across all streams.
 func (o *readOptions) bounded() bool { return o.maxCount != unlimited || o.maxSize != unlimited }
+
+// rangeAfter returns the range by which the size of an XREAD from one stream is estimated. It is empty
+// if MAXSIZE keeps the reply within maxColdReply.
+func (o *readOptions) rangeAfter(id streams.ID) rangeOptions {
+	start, more := id.Next()
+	if !more || o.maxSize != unlimited && o.maxSize < maxColdReply {
+		return rangeOptions{}
+	}
+	r := rangeOptions{start: start, end: streams.MaxID, limit: o.limit}
+	if r.limit == unlimited {
+		r.limit = o.maxCount
+	}
+	return r
+}
 
 // parse parses the arguments of XREAD, or of XREADGROUP if grouped is set. It does not validate the IDs because, as in Redis, key
 // errors take precedence over ID errors. It fills in o instead of returning it, because the copy would cost 4% of an XREADGROUP that
@@ -201,6 +216,7 @@ func takesNumber(b []byte) bool {
 type readBudget struct {
 	count int64 // number of entries that may follow, or unlimited
 	size  int64 // bytes, or unlimited
+	cold  int   // the bytes of cold entries at which the reply ends
 	start int   // where the counted bytes begin in Call.Out; Call.omittedBytes is added to their number
 	given bool  // the reply has an entry
 }
@@ -236,5 +252,5 @@ func (b *readBudget) entry(c *Call) bool {
 }
 
 func (b *readBudget) fits(c *Call, more int) bool {
-	return b.count != 0 && !c.packsFull() && (b.size == unlimited || !b.given || int64(len(c.Out)+c.omittedBytes-b.start+more) < b.size)
+	return b.count != 0 && c.packs.replyBytes < b.cold && (b.size == unlimited || !b.given || int64(len(c.Out)+c.omittedBytes-b.start+more) < b.size)
 }

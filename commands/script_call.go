@@ -11,6 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/lua"
 )
 
 // Errors of commands in scripts. The messages match Redis.
@@ -218,10 +219,12 @@ func (r *scriptRun) apply(cmd *Command, args [][]byte) (reply []byte, fatal erro
 	switch {
 	case errors.Is(err, ErrExpired), errors.Is(err, ErrLong):
 		return nil, err
+	case err == errColdReply, err == errColdDump, n.packs.replyBytes >= maxColdReply && !c.BelowLevel(levelColdLimits):
+		return nil, lua.ErrMemory // the script must not continue as if it had the entries
 	case err != nil:
 		return r.errorReply(err), nil
 	}
-	return n.Out, r.run.Spend(n.Cost + n.packs.steps)
+	return n.Out, r.run.Spend(n.Cost + r.packCost(n.packs.steps))
 }
 
 // errorReply returns the reply for an error. A replicated script may store the message, so at an older feature level it gets the

@@ -39,6 +39,7 @@ type scriptRun struct {
 	db        int
 	proto     wire.Proto // protocol of replies within the script
 	drawn     uint64
+	packSteps int64         // see packCost
 	denials   int           // number of ACL denials
 	monitored int           // number of commands sent to MONITOR clients
 	loading   *registration // nil once the library is loaded, and for a script

@@ -58,8 +58,8 @@ func digits(n int64) int {
 	return d
 }
 
-// appendEntries appends an array of up to limit entries from the cursor, further limited by budget if it is non-nil. Without a budget,
-// it fails if more than maxFromPacks bytes of the reply come from disk.
+// appendEntries appends an array of up to limit entries from the cursor, further limited by budget if it is non-nil. It fails
+// if cold entries make the reply too large.
 func appendEntries(c *Call, cur *streams.Cursor, limit int64, budget *readBudget) error {
 	if c.HoldsPartition() && budget.none() && cur.Exceeds(maxReply, limit) {
 		return ErrLong // fail early, because allocating a reply only to discard it costs up to 15 ms
@@ -70,8 +70,8 @@ func appendEntries(c *Call, cur *streams.Cursor, limit int64, budget *readBudget
 		if c.TooLong() {
 			return ErrLong
 		}
-		if c.packsFull() {
-			return errFromPacks
+		if err := checkColdReply(c); err != nil {
+			return err
 		}
 		c.appendEntry(cur)
 		n++

@@ -100,17 +100,24 @@ func (o *autoClaimOptions) walk(c *Call, s *keyspace.StreamValue, g *groups.Grou
 	find := entryFinder{s: s.Stream}
 	may := claimRule{g: g, now: c.Now, ledSince: c.LeaderSince, minIdle: o.minIdle, capacity: g.Room()}
 	rules := g.Rules().Admission(consumer, c.Now)
-	budget := o.scanLimit()
+	budget, cold := o.scanLimit(), 0
 	g.Ascend(o.start, func(p groups.Pending) bool {
 		if budget == 0 || int64(len(w.found)) == limit {
 			w.cursor = p.ID
 			return false
 		}
 		budget--
-		gone := find.find(p.ID) == nil
+		cur := find.find(p.ID)
+		gone := cur == nil
 		fatal := g.ShouldPark(p) && c.Level >= levelQueues // the next read parks it
 		if gone || !fatal && may.claim(p) && rules.Admit(p) {
 			w.found, w.gone = append(w.found, p), append(w.gone, gone)
+			if !gone && !o.justID {
+				cold += cur.PackedSize()
+			}
+		}
+		if cold >= maxColdReply && c.Level >= levelColdLimits {
+			limit = int64(len(w.found)) // the pending entries may be larger than memory
 		}
 		return true
 	})

@@ -29,8 +29,8 @@ var xinfoStream = Command{
 	},
 	Arity: -3, Flags: ReadOnly, Categories: CatRead | CatStream | CatSlow,
 	Keys:  OneKey(2, "RO", "access"),
-	Class: Read,
-	Run:   runXInfoStream,
+	Class: Read, ranges: rangesOfXInfo,
+	Run: runXInfoStream,
 }
 
 // defaultFullCount is the length of each list in FULL without COUNT.
@@ -118,6 +118,9 @@ func appendOnly(c *Call, cur streams.Cursor) {
 func appendStreamFull(c *Call, s *keyspace.StreamValue, limit int64) error {
 	if lagNeedsView(c, s) {
 		return ErrLong
+	}
+	if err := reserveColdRange(c, s, firstEntries(limit)); err != nil {
+		return err
 	}
 	c.Out = wire.AppendMap(c.Out, c.Proto, 15)
 	appendStreamCounters(c, s)

@@ -28,7 +28,7 @@ var xqRange = Parsed(Command{
 	Class: Read,
 }, parseXQRange, runXQRange, nil)
 
-// Limits for one call of XQ.RANGE. The bytes are those that it compares or reads from disk.
+// Limits for one call of XQ.RANGE. The bytes are those that it compares; see searchedEnough.
 const (
 	maxSearched      = 1 << 16
 	maxSearchedBytes = 8 << 20
@@ -102,22 +102,31 @@ func (o *search) appendPage(c *Call, advance func() *streams.Cursor) {
 // appendMatches appends an array of matching entries, and returns the first entry that it has not examined.
 func (o *search) appendMatches(c *Call, advance func() *streams.Cursor) (next streams.ID) {
 	h := openHeader(&c.Out, o.limit)
-	found, examined, bytes := int64(0), 0, 0
+	found, examined, bytes, cold := int64(0), 0, 0, 0
 	for cur := advance(); cur != nil; cur = advance() {
-		if found == o.limit || examined == maxSearched || bytes >= maxSearchedBytes || len(c.Out)-h.at >= maxFoundBytes {
+		if found == o.limit || examined == maxSearched || searchedEnough(c, bytes, cold) || len(c.Out)-h.at >= maxFoundBytes {
 			next = cur.ID()
 			break
 		}
 		examined++
 		c.scratch = cur.AppendFields(c.scratch[:0])
 		matches, compared := o.filter.Examine(c.scratch)
-		bytes += compared + cur.PackedSize()
+		bytes += compared
+		cold += cur.PackedSize()
 		if matches {
 			c.appendEntry(cur)
 			found++
 		}
 	}
-	c.Cost = examined + bytes>>8
+	c.Cost = examined + (bytes+cold)>>8
 	h.close(&c.Out, '*', found)
 	return next
+}
+
+// searchedEnough reports whether a page ends after so many bytes were compared, and read from packs.
+func searchedEnough(c *Call, compared, cold int) bool {
+	if c.BelowLevel(levelColdLimits) {
+		compared += cold
+	}
+	return compared >= maxSearchedBytes || cold >= maxColdReply
 }

@@ -21,7 +21,7 @@ var xrange = Parsed(Command{
 	},
 	Arity: -4, Flags: ReadOnly, Categories: CatRead | CatStream | CatSlow,
 	Keys:  OneKey(1, "RO", "access"),
-	Class: Read,
+	Class: Read, ranges: rangesOf(parseXRange),
 }, parseXRange, runRange, nil)
 
 // rangeOptions are the arguments of XRANGE and XREVRANGE.
@@ -69,10 +69,14 @@ func runRange(c *Call, r rangeOptions) error {
 		if r.reverse {
 			cur = s.RevRange(r.start, r.end)
 		}
-		if c.parts.send == nil {
-			return appendEntries(c, &cur, r.limit, nil)
+		if c.SendsParts() {
+			c.sendEntries(&cur, r.limit)
+			return nil
 		}
-		c.sendEntries(&cur, r.limit)
+		if err := reserveColdRange(c, s, r); err != nil {
+			return err
+		}
+		return appendEntries(c, &cur, r.limit, nil)
 	}
 	return nil
 }

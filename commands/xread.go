@@ -2,6 +2,7 @@ package commands
 
 import (
 	"errors"
+	"math"
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -35,6 +36,7 @@ var xread = Parsed(Command{
 	Class:      Read,
 	Spread:     spreadRead,
 	MayBlock:   mayBlock,
+	ranges:     rangesOfXRead,
 }, parseXRead, runXRead, nil)
 
 // readPosition is a stream and the ID after which to read.
@@ -121,6 +123,9 @@ func readStreams(c *Call, o *readOptions, list []readPosition) (bool, error) {
 		return sendStreams(c, o, list), nil
 	}
 	r := openReadReply(c, o)
+	if err := r.budget.allowCold(c, o, list); err != nil {
+		return false, err
+	}
 	for i := range list {
 		if !list[i].more() {
 			continue
@@ -135,6 +140,27 @@ func readStreams(c *Call, o *readOptions, list []readPosition) (bool, error) {
 		}
 	}
 	return r.close(c), nil
+}
+
+// allowCold lets an XREAD return all cold entries. If no reply can hold them, a script fails, and a
+// client gets a page.
+func (b *readBudget) allowCold(c *Call, o *readOptions, list []readPosition) error {
+	if c.HoldsPartition() {
+		b.cold = math.MaxInt // a long reply is built again on a view
+		return nil
+	}
+	bytes := int64(0)
+	for _, p := range list {
+		bytes += o.rangeAfter(p.after).coldSize(p.s, entryFraming)
+	}
+	if c.BelowLevel(levelColdLimits) || bytes > maxColdReply && !c.inScript {
+		return nil
+	}
+	b.cold = math.MaxInt
+	if o.bounded() && len(list) > 1 {
+		return nil // the estimate has applied MAXCOUNT to each stream
+	}
+	return reserveColdReply(c, bytes)
 }
 
 // sendStreams is readStreams for a reply that may be sent in parts.
@@ -218,7 +244,7 @@ type readReply struct {
 func openReadReply(c *Call, o *readOptions) readReply {
 	h := openHeader(&c.Out, 1)
 	c.measureReply = o.maxSize != unlimited
-	return readReply{header: h, budget: readBudget{count: o.maxCount, size: o.maxSize, start: len(c.Out)}}
+	return readReply{header: h, budget: readBudget{count: o.maxCount, size: o.maxSize, cold: maxColdPage, start: len(c.Out)}}
 }
 
 // stream begins the next stream. The caller must append its entries.

@@ -139,6 +139,13 @@ func readGroups(c *Call, o *readOptions, list []groupPosition) bool {
 	r := openReadReply(c, o)
 	for i := range list {
 		p := &list[i]
+		r.budget.cold = maxColdPage
+		if p.history {
+			r.budget.cold = coldLimit(c)
+		}
+		if c.packs.replyBytes >= r.budget.cold {
+			continue // a later stream may have the higher limit
+		}
 		if !r.budget.stream(c, o.keys[i], o.limit) {
 			break // the other streams are not touched
 		}

@@ -16,7 +16,7 @@ var xrevrange = Parsed(Command{
 	},
 	Arity: -4, Flags: ReadOnly, Categories: CatRead | CatStream | CatSlow,
 	Keys:  OneKey(1, "RO", "access"),
-	Class: Read,
+	Class: Read, ranges: rangesOf(parseXRevRange),
 }, parseXRevRange, runRange, nil)
 
 func parseXRevRange(args [][]byte) (rangeOptions, error) {

@@ -64,11 +64,15 @@ func New(sm StateMachine, o Options) *Partition {
 }
 
 // Submit queues requests to run in order. It does not retain the slice, and never blocks.
-func (p *Partition) Submit(reqs []*Request) { p.queue.add(reqs) }
+func (p *Partition) Submit(reqs []*Request) {
+	p.state.noteTransactions(reqs)
+	p.queue.add(reqs)
+}
 
 // Queue is like Submit, but may wake no goroutine. To run the requests, the caller must next call Help on a standalone node, and
 // Rounds.Start in a cluster.
 func (p *Partition) Queue(reqs []*Request) {
+	p.state.noteTransactions(reqs)
 	switch {
 	case p.Solo != nil:
 		p.queue.put(reqs)
@@ -76,7 +80,7 @@ func (p *Partition) Queue(reqs []*Request) {
 		p.queue.put(reqs)
 		p.round.join(len(reqs))
 	default:
-		p.Submit(reqs)
+		p.queue.add(reqs)
 	}
 }
 

@@ -124,7 +124,22 @@ func (s *state) rejects(r *Request, timeMs int64) []byte {
 			return reply
 		}
 	}
+	if ok && r.Note != nil {
+		return m.RejectsNote(r.Note, timeMs)
+	}
 	return nil
+}
+
+// noteTransactions sets the notes of the transactions among reqs. It needs no lock.
+func (s *state) noteTransactions(reqs []*Request) {
+	for _, r := range reqs {
+		if len(r.Exec) == 0 {
+			continue
+		}
+		if m, ok := s.machine.(Admitting); ok {
+			r.Note = m.TransactionNote(r.Exec, s.level.applied.Load())
+		}
+	}
 }
 
 // levelStall is the lowest feature level at which an empty entry records that leadership was interrupted, for example by a process

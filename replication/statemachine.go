@@ -49,6 +49,11 @@ type Keyed interface {
 type Admitting interface {
 	// Rejects is called like Read. It returns the reply to the whole transaction if one of its commands must not run, and otherwise nil.
 	Rejects(command *Request) []byte
+	// TransactionNote returns what all replicas must know of a transaction's reads, which are not logged, or nil. It is called
+	// from any goroutine, and must not use the state.
+	TransactionNote(commands []*Request, level uint32) []byte
+	// RejectsNote is like Rejects, for such a note.
+	RejectsNote(note []byte, timeMs int64) []byte
 }
 
 // Maintainer is a StateMachine with time-driven work, such as key expiry. Its methods are called like Read.

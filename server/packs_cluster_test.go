@@ -153,6 +153,30 @@ func (tr *trio) wantAlone(i, from, to int) {
 	}
 }
 
+func TestAllReplicasRejectATransactionThatReadsTooMuch(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTrioOn(t, "1gb", meshtest.New())
+		client := c.dial(1)
+		addEntries(t, client, "s", 1, 2000)
+		client.must(t, "DEBUG PACK ALL")
+		client.must(t, "MULTI")
+		for range 600 {
+			client.must(t, "XRANGE s - +")
+		}
+		client.must(t, "DEL s")
+		if reply, _ := client.do(t, "EXEC").(errReply); !strings.HasPrefix(string(reply), "EXECABORT") {
+			t.Errorf("EXEC: %q", reply)
+		}
+		c.stop(1)
+		c.start(1)
+		for i := range c.nodes {
+			if n := c.dial(i).must(t, "XLEN s"); n != int64(2000) {
+				t.Errorf("node %d has %v entries", i, n)
+			}
+		}
+	})
+}
+
 func TestFollowerFetchesOnlyThePacksThatItLacks(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
 	t.Parallel()

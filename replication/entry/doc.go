@@ -8,7 +8,7 @@
 //	sized    = length (4) batch
 //	batch    = kind ('B' or 'A') node (8) boot (8) number (uvarint) count (uvarint) request...
 //	request  = flags (1 byte) routing database (uvarint) argc (uvarint) argument... note (with 16)
-//	request  = flags (1 byte, with 2) routing watches (uvarint) watch... count (uvarint) request...
+//	request  = flags (1 byte, with 2) routing watches (uvarint) watch... count (uvarint) note (with 16) request...
 //	routing  = slots (uvarint, with 32) node session number heard (uvarints, with 64; see Forwarded)
 //	watch    = database (uvarint) key-length (uvarint) key index (uvarint) ordinal (uvarint)
 //	argument = length (uvarint) bytes
@@ -19,7 +19,7 @@
 // routed (omitted if 0), 64 forwarded by a node without a replica. A batch of kind 'A' depends on another partition. An entry with
 // time 0 has no batches. The log checksums each entry, so this format has no checksum.
 //
-// Format 3 is used once the partition's clock has been stepped, which needs feature level 6.
+// Format 3 is used once the partition's clock has been stepped, which needs feature level 6. So does the note of a transaction.
 //
 // Format 1 was written by standalone nodes before clustering existed, and can still be read (old.go). It has the proposer after the
 // time, no length prefix on batches, and separate batch kinds for waits and internal commands.

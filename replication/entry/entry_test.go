@@ -94,6 +94,14 @@ func notedBatches() []batch {
 	}}}
 }
 
+// notedTransaction has a transaction with a note of its own.
+func notedTransaction() []batch {
+	return []batch{{origin: entry.Origin{Node: 3, Boot: 2}, number: 5, reqs: []entry.Request{
+		{Transaction: &entry.Transaction{Commands: 1}, Note: []byte("ranges")},
+		{Args: args("DEL", "s")},
+	}}}
+}
+
 // routedBatches have slot assignment versions and a forwarded request.
 func routedBatches() []batch {
 	forwarded := &entry.Forwarded{Node: 4, Session: 1<<32 + 3, Number: 300, Heard: 17}
@@ -120,6 +128,7 @@ func TestFormat(t *testing.T) {
 	compareGolden(t, "testdata/entry-2.golden", goldenBatches())
 	compareGolden(t, "testdata/entry-2-note.golden", notedBatches())
 	compareGolden(t, "testdata/entry-2-routed.golden", routedBatches())
+	compareGolden(t, "testdata/entry-2-transaction-note.golden", notedTransaction())
 }
 
 func compareGolden(t *testing.T, path string, batches []batch) {
@@ -268,6 +277,7 @@ func compareEntry(t *rapid.T, b []byte, now int64, batches []batch) {
 func FuzzRead(f *testing.F) {
 	f.Add(appendEntry(goldenTime, goldenBatches()))
 	f.Add(appendEntry(goldenTime, notedBatches()))
+	f.Add(appendEntry(goldenTime, notedTransaction()))
 	f.Add([]byte{2})
 	old, err := os.ReadFile("testdata/entry-1.golden")
 	if err != nil {

@@ -15,7 +15,7 @@ type Request struct {
 	Args      [][]byte
 	Note      []byte     // extra input for the state machine; may be nil
 	Forwarded *Forwarded // nil if the client is connected to the node that proposed the batch
-	// Transaction is nil for a single command. A transaction has no DB, Args or Note.
+	// Transaction is nil for a single command. A transaction has no DB or Args, and a Note only from feature level 6 on.
 	Transaction *Transaction
 }
 
@@ -96,15 +96,21 @@ func (r *Request) AppendTo(b []byte) []byte {
 		}
 	}
 	if r.Transaction != nil {
-		return r.Transaction.appendTo(b)
+		b = r.Transaction.appendTo(b)
+	} else {
+		b = r.appendCommand(b)
 	}
+	if r.Note != nil {
+		b = appendBytes(b, r.Note)
+	}
+	return b
+}
+
+func (r *Request) appendCommand(b []byte) []byte {
 	b = binary.AppendUvarint(b, uint64(r.DB))
 	b = binary.AppendUvarint(b, uint64(len(r.Args)))
 	for _, a := range r.Args {
 		b = appendBytes(b, a)
-	}
-	if r.Note != nil {
-		b = appendBytes(b, r.Note)
 	}
 	return b
 }
@@ -154,14 +160,16 @@ func (r *Request) read(from *fields) error {
 			return err
 		}
 	}
+	var err error
 	if flags&flagTransaction != 0 {
 		r.Transaction = new(Transaction)
-		return r.Transaction.read(from)
+		err = r.Transaction.read(from)
+	} else {
+		err = r.readCommand(from)
 	}
-	if err := r.readCommand(from); err != nil || flags&flagNote == 0 {
+	if err != nil || flags&flagNote == 0 {
 		return err
 	}
-	var err error
 	r.Note, err = from.bytes()
 	return err
 }

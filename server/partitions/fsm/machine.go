@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/blocking"
@@ -128,6 +129,28 @@ func (m Machine) Missing(r *replication.Request, timeMs int64) func() error {
 
 // Rejects implements replication.Admitting.
 func (m Machine) Rejects(r *replication.Request) []byte { return m.Commands.Misrouted(RequestOf(r)) }
+
+// TransactionNote implements replication.Admitting.
+func (m Machine) TransactionNote(reqs []*replication.Request, level uint32) []byte {
+	if !slices.ContainsFunc(reqs, returnsRanges) {
+		return nil
+	}
+	queued := make([]commands.Request, len(reqs))
+	for i, r := range reqs {
+		queued[i] = commands.Request{Command: r.Op.(*commands.Command), Args: r.Args, DBIndex: r.DB}
+	}
+	return commands.TransactionNote(queued, level)
+}
+
+func returnsRanges(r *replication.Request) bool {
+	cmd, _ := r.Op.(*commands.Command)
+	return cmd.ReturnsRanges()
+}
+
+// RejectsNote implements replication.Admitting.
+func (m Machine) RejectsNote(note []byte, timeMs int64) []byte {
+	return m.Commands.Oversized(note, timeMs)
+}
 
 func (m Machine) Changed() bool { return m.Commands.Changed() }
 
