@@ -4,24 +4,24 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/millrace-io/millrace/internal/syncx"
-	"github.com/millrace-io/millrace/resp/wire"
 )
 
 // queue holds the submitted requests that the proposer has not dequeued yet. The submitting sessions bound its size: each has a
 // limited number of outstanding requests, and applies backpressure to its client while Backlog is too large.
 type queue struct {
-	mu       sync.Mutex // guards the three lists and closed
+	mu       sync.Mutex // guards the lists and closed
 	waiting  []*Request
 	woken    []*Request // retries of blocked requests
 	internal []*Request // the node's internal commands
 	closed   bool       // set by Retire
 	bell     *bell      // signaled when a request is queued
 
+	pipelines map[uint64][]*Request // by Request.Pipeline, the requests that wait for the load of an earlier one
+
 	flush   func()       // Options.Flush
-	loading atomic.Int64 // submitted requests that will be queued when their Load returns
+	loading atomic.Int64 // goroutines that will queue submitted requests after a load
 
 	bytes atomic.Int64 // the size of the submitted requests that are not in flight yet
 }
@@ -49,12 +49,18 @@ func (q *queue) add(reqs []*Request) {
 
 // put is like add, but wakes no goroutine.
 func (q *queue) put(reqs []*Request) {
-	n := int64(0)
 	for _, r := range reqs {
-		if r.Load != nil {
+		if r.Load != nil || r.Pipeline != 0 {
 			q.putLoading(reqs)
 			return
 		}
+	}
+	q.putLoaded(reqs)
+}
+
+func (q *queue) putLoaded(reqs []*Request) {
+	n := int64(0)
+	for _, r := range reqs {
 		n += r.size()
 	}
 	q.mu.Lock()
@@ -122,43 +128,3 @@ func (q *queue) drain(reqs []*Request) (taken, woken, internal []*Request) {
 
 // done subtracts n bytes from the backlog, for requests that were answered or are in flight.
 func (q *queue) done(n int64) { q.bytes.Add(-n) }
-
-// putLoading is like put, for requests of which some must first load data from disk (Request.Load). Each such request is loaded and
-// queued by its own goroutine.
-func (q *queue) putLoading(reqs []*Request) {
-	var ready, loading []*Request
-	for _, r := range reqs {
-		if r.Load == nil {
-			ready = append(ready, r)
-		} else {
-			loading = append(loading, r)
-		}
-	}
-	q.put(ready) // queued first, because they may include earlier requests of the same connections
-	for _, r := range loading {
-		q.loading.Add(1)
-		go q.load(r)
-	}
-}
-
-func (q *queue) load(r *Request) {
-	defer q.loading.Add(-1)
-	load := r.Load
-	r.Load = nil
-	if err := load(); err != nil {
-		r.To.Fill(NotRun, wire.AppendError(nil, err.Error()))
-		q.flush()
-		return
-	}
-	q.add([]*Request{r})
-}
-
-// SubmitLast is like Submit, for a request that must run after all earlier ones, including those that are still loading data from
-// disk.
-func (p *Partition) SubmitLast(r *Request) {
-	if p.queue.loading.Load() > 0 {
-		time.AfterFunc(time.Millisecond, func() { p.SubmitLast(r) })
-		return
-	}
-	p.Submit([]*Request{r})
-}

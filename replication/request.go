@@ -82,8 +82,10 @@ type Request struct {
 	// Note is optional data that the state machine needs in addition to the arguments. It is logged.
 	Note []byte
 	// Load, if not nil, loads into memory the data that the request will need. It may block on disk I/O while other requests overtake
-	// this one, so Holds must be set too. If it fails, its error is the reply.
+	// this one, so the submitter must set Pipeline, or wait for the reply. If it fails, its error is the reply.
 	Load func() error
+	// Pipeline, if not 0, identifies the connection. A request never overtakes one of the same pipeline and partition that is loading.
+	Pipeline uint64
 	// Release, if not nil, frees what Load has loaded. The state machine calls it when the request has run.
 	Release func()
 	// To gets the reply; nil if no client waits for one.

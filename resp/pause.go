@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/replication"
 )
 
 // pauses implements CLIENT PAUSE.
@@ -114,6 +115,13 @@ func (s *Session) pausedFor(cmd *commands.Command) bool {
 
 // paused reports whether a pause is blocking the session.
 func (s *Session) paused() bool { return s.postponed != nil && s.pausedFor(s.postponed.command) }
+
+// heldByPause reports whether a pause applies to a write that was routed before it, but not submitted.
+func (sl *slot) heldByPause() bool {
+	s := sl.session
+	_, paused := s.server.Paused()
+	return paused && sl.req.Kind == replication.Change && s.end != aborting && !s.server.stopping.Load()
+}
 
 // postpone sets a request aside. It has no position in the queue yet, and no later input is parsed. When the pause ends, the request
 // runs as if it had just arrived.

@@ -83,11 +83,23 @@ func prepared(cmd *commands.Command, args [][]byte) ([][]byte, error) {
 // submit adds a request to those submitted when the pass ends. If it runs a script and an earlier command such as PUBLISH has not
 // run yet, it waits for that command and blocks later ones, so that a connection's messages are published in command order.
 func (s *Session) submit(sl *slot, scripts bool) {
-	if sl.mustAwaitEarlier() || scripts && s.deferred != nil {
+	if sl.mustAwaitEarlier() || scripts && s.deferred != nil || !sl.followsLoads() {
 		sl.state, s.wait = slotHeld, sl
 		return
 	}
 	s.reqs = append(s.reqs, &sl.req)
+}
+
+// followsLoads keeps the order of a connection's requests while some of them load cold entries. It returns false if the request must
+// run alone instead, because the router may replace it with others.
+func (sl *slot) followsLoads() bool {
+	s, r := sl.session, &sl.req
+	s.loads = r.Load != nil || s.loads && !s.nothingBefore()
+	if !s.loads {
+		return true
+	}
+	r.Pipeline = s.id
+	return r.Plan == nil && r.Exec == nil && len(sl.keys.Of(sl.command, r.Args)) == 1
 }
 
 // scriptNote encodes what this client's scripts may currently do, given its user's permissions and whether the node is out of memory.

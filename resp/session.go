@@ -55,6 +55,8 @@ type Session struct {
 	groupSize int
 	// wait is the request that must be answered before any further command runs, or nil.
 	wait *slot
+	// loads is set if an unanswered request may be loading cold entries, or waiting for one that is.
+	loads bool
 	// deferred is the last command, such as PUBLISH, that is waiting for earlier commands to finish. It is nil if there is none.
 	deferred *slot
 	// base is a snapshot of the session's unfinished commands and unsent bytes, so that mayRun can check the limits without the lock.

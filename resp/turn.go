@@ -30,7 +30,9 @@ func (s *Session) turn() bool {
 // commands that it has served.
 func (s *Session) advanceQueue() (served int) {
 	for parked := s.collect(); parked != nil; parked = s.collect() {
-		s.serveParked(parked)
+		if !s.serveParked(parked) {
+			break
+		}
 		served++
 	}
 	if s.wait != nil && s.wait.blocking && s.wait.mustDismiss() {
@@ -71,26 +73,36 @@ func (s *Session) collect() (parked *slot) {
 }
 
 // serveParked runs a command that was waiting for all earlier commands to finish. Its reply may come later, from another goroutine.
-func (s *Session) serveParked(sl *slot) {
+// It returns false if the command must also wait for a pause that has begun meanwhile.
+func (s *Session) serveParked(sl *slot) bool {
+	if sl.state == slotHeld { // no other goroutine has the slot
+		s.server.pause.enter()
+		defer s.server.pause.exit()
+		if sl.heldByPause() {
+			return false
+		}
+	}
 	s.pool.laps.Stop()
 	s.mu.Lock()
 	state, reason := sl.state, sl.reply
 	sl.state, sl.reply = slotWaiting, sl.reply[:0]
 	s.mu.Unlock()
-	if err := sl.command.CheckAlteredLimits(s.server.node, sl.req.DB, sl.args); err != nil {
+	switch err := sl.command.CheckAlteredLimits(s.server.node, sl.req.DB, sl.args); {
+	case err != nil:
 		sl.Fill(replication.NotRun, commands.AppendError(nil, err))
-		return
-	}
-	switch state {
-	case slotReturned:
+	case state == slotReturned:
 		sl.retry(reason)
-		return
-	case slotHeld:
-		s.server.pause.enter()
-		defer s.server.pause.exit()
+	case state == slotHeld:
 		s.owner.submit([]*replication.Request{&sl.req})
-		return
+	default:
+		sl.serveLocally()
 	}
+	return true
+}
+
+// serveLocally runs a parked command that needs no partition.
+func (sl *slot) serveLocally() {
+	s := sl.session
 	if sl.execution != nil {
 		s.serveExec(sl.execution)
 		return

@@ -76,10 +76,10 @@ func (s *Set) AfterAll(done func()) {
 	last, all, clients := &lastFilled{done: done}, s.Serving(), s.Forwarder.Clients()
 	last.open.Store(int64(len(all) + len(clients)))
 	empty := func() *replication.Request {
-		return &replication.Request{Kind: replication.Read, SlotsVersion: replication.AnySlots, Exec: []*replication.Request{}, To: last}
+		return replication.Barrier(replication.Read, last)
 	}
 	for _, pt := range all {
-		pt.SubmitLast(empty())
+		pt.Submit([]*replication.Request{empty()})
 	}
 	for _, a := range clients {
 		a.Submit([]*replication.Request{empty()})

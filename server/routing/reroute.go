@@ -155,7 +155,7 @@ func (r *slotRouter) drain(p *route) bool {
 		for p.reading.Load() > 0 {
 			runtime.Gosched()
 		}
-		p.to().Submit([]*replication.Request{{SlotsVersion: replication.AnySlots, Exec: []*replication.Request{}, To: drainOf{r, p}}})
+		p.to().Submit([]*replication.Request{replication.Barrier(replication.Change, drainOf{r, p})})
 	}
 	return p.drained.Load()
 }

@@ -24,7 +24,7 @@ const (
 var errReadTimeout = fmt.Errorf("the disk does not respond (%w), and no other copy is available: check the node's volume, and retry", os.ErrDeadlineExceeded)
 
 // Whole reports whether all packs are readable, as far as the store knows.
-func (s *Store) Whole() bool { return s.Stats().Damaged == 0 && s.overdue.Load() == 0 }
+func (s *Store) Whole() bool { return s.damaged.count() == 0 && s.overdue.Load() == 0 }
 
 // readHedged is like readItems, but does not wait indefinitely for the disk. While any read is
 // overdue, it tries another copy first.

@@ -41,7 +41,9 @@ func (p *Packer) PrefetchWithin(q *replication.Request, limit time.Duration) {
 	if n := len(q.Exec); n > 0 {
 		last = q.Exec[n-1]
 	}
-	q.Holds, last.Release = true, pinned.release
+	last.Release = pinned.release
+	// What a later command reads may depend on this one, and must be predicted exactly if it could be unreadable.
+	q.Holds = q.Holds || throttled || !p.store.Whole()
 	rejectable := needsMemory(q)
 	q.Load = func() error {
 		if throttled && !p.awaitMemory(limit) && rejectable {
@@ -100,7 +102,7 @@ func (p *Packer) needsLoad(touching []commands.Request) bool {
 			}
 			s, ok := r.copies.get(keyspace.StreamName{DB: db, Name: string(name)})
 			// A command that reaches a damaged pack after it is logged can stop the node. A copy is too stale to rule that out.
-			unknown = unknown || !ok || p.store.damaged.count() > 0 || p.store.overdue.Load() > 0
+			unknown = unknown || !ok || !p.store.Whole()
 			return s
 		})
 	})

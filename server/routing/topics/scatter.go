@@ -56,7 +56,7 @@ func (c *call) route(s *scatter) (holds bool, err error) {
 		if err := p.route(); err != nil {
 			return false, err
 		}
-		holds = holds || p.req.Holds
+		holds = holds || p.req.Holds || p.req.Load != nil
 	}
 	c.scatter = s
 	c.finishWith(s)

@@ -1,0 +1,89 @@
+package server
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/internal/testing/waittest"
+	"github.com/millrace-io/millrace/server/config"
+)
+
+func TestPipelineOnColdStreamsSharesSyncsAndKeepsItsOrder(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		const streams = 200
+		n := startForIdleSnapshots(t, 1).nodes[0]
+		var pipeline []string
+		for i := range streams {
+			addEntries(t, n.client, fmt.Sprint("s", i), 1, 3)
+			pipeline = append(pipeline, fmt.Sprintf("XADD s%d MAXLEN 3 4-1 f v", i), fmt.Sprintf("XADD s%d 5-1 f v", i))
+		}
+		n.must(t, "DEBUG PACK ALL")
+		before := n.disk.Log.Stats().Syncs
+		must.OK(t, n.send(pipeline...))
+		for range streams {
+			wantReply(t, []any{next(t, n.client), next(t, n.client)}, "[4-1 5-1]")
+		}
+		if syncs := n.disk.Log.Stats().Syncs - before; syncs > streams/10 {
+			t.Errorf("%d syncs", syncs)
+		}
+	})
+}
+
+// hangUntil is like hangColdReads, and returns a function that ends the hang.
+func (n *faultyNode) hangUntil(t *testing.T) (release func()) {
+	addEntries(t, dial(t, n.process), "s", 1, 200)
+	n.shows(t, "DEBUG PACK", "")
+	n.shows(t, "SAVE", "OK")
+	release = sync.OnceFunc(func() { close(n.released) })
+	t.Cleanup(release)
+	n.badPacks.Store(true)
+	return release
+}
+
+func (n *faultyNode) sendIntoHang(t *testing.T, lines ...string) *client {
+	c := dial(t, n.process)
+	must.OK(t, c.send(lines...))
+	waittest.Until(t, "the read hangs", func() bool { return n.hung.Load() > 0 })
+	return c
+}
+
+func TestNothingOvertakesAColdRead(t *testing.T) {
+	for later, want := range map[string]string{
+		"XLEN s": "[199]", "DEL s": "[1]", "DEL a b c s": "[1]", "FLUSHALL": "[OK]", "MULTI;DEL s;EXEC": "[OK QUEUED [1]]",
+		"EVAL return(redis.call('del',KEYS[1])) 1 s": "[1]",
+	} {
+		t.Run(later, func(t *testing.T) {
+			n := startFaulty(t, func(c *config.Config) { c.EnableDebugCommand, c.Partitions = config.DebugYes, 4 })
+			release, lines := n.hangUntil(t), strings.Split(later, ";")
+			c := n.sendIntoHang(t, append([]string{"XDEL s 7-1"}, lines...)...)
+			n.shows(t, "SET {s}other v", "OK")
+			release()
+			wantReply(t, next(t, c), "1")
+			var got []any
+			for range lines {
+				got = append(got, next(t, c))
+			}
+			wantReply(t, got, want)
+		})
+	}
+}
+
+func TestPauseHoldsAWriteThatWaitedForAColdRead(t *testing.T) {
+	n := startFaulty(t, func(c *config.Config) { c.EnableDebugCommand = config.DebugYes })
+	release := n.hangUntil(t)
+	c, admin := n.sendIntoHang(t, "XDEL s 7-1", "MSET a 1 b 1"), dial(t, n.process)
+	must.OK(t, admin.send("CLIENT PAUSE 600000 WRITE"))
+	waittest.Until(t, "the pause has begun", func() bool {
+		_, paused := n.front.Paused()
+		return paused
+	})
+	release()
+	wantReply(t, []any{next(t, c), next(t, admin)}, "[1 OK]")
+	admin.must(t, "SAVE")
+	wantReply(t, admin.must(t, "EXISTS a b"), "0")
+	admin.must(t, "CLIENT UNPAUSE")
+	wantReply(t, next(t, c), "OK")
+}
