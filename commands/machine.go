@@ -129,6 +129,9 @@ func (m *Machine) SetLeaderSince(ms int64) { m.leaderSince = ms }
 // AtLevel sets the feature level of subsequent log entries.
 func (m *Machine) AtLevel(level uint32) { m.level = level }
 
+// Level returns the level that AtLevel has set.
+func (m *Machine) Level() uint32 { return m.level }
+
 // Apply runs a command, and appends the reply to out. ordinal is the command's position within its log entry. If the command blocks,
 // Apply returns its Wait instead of a reply.
 func (m *Machine) Apply(r Request, ordinal uint32, out []byte) ([]byte, *blocking.Wait) {

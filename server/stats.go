@@ -9,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/clients/pubsub"
+	"github.com/millrace-io/millrace/internal/machine"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/cluster/fitness"
 )
@@ -26,7 +27,7 @@ func (n *Node) collectStats(of stats.Kinds) *stats.Node {
 	}
 	gather(stats.OfServer, func() { f.Server = n.serverStats() })
 	gather(stats.OfProcess, func() { f.Process = processStats() })
-	gather(stats.OfCPU, func() { f.CPU.User, f.CPU.System = cpuTime() })
+	gather(stats.OfCPU, func() { f.CPU.User, f.CPU.System = machine.CPUTime() })
 	gather(stats.OfClients, func() { f.Clients = l.clients.Get(n.clientStats, l.overdue) })
 	gather(stats.OfPubSub, func() { f.PubSub = n.pubSubStats() })
 	gather(stats.OfTracking, func() { f.Tracking = n.trackingStats() })

@@ -66,6 +66,20 @@ func (o *Opened) appendSharedIDs(b []byte) []byte {
 	return b
 }
 
+// BlockSizes returns the sizes of a shared pack's blocks, given its IDs half. It returns nil unless their sum is total.
+func BlockSizes(ids []byte, total int) (sizes []int) {
+	left := uint64(total)
+	for d := (decoder{buf: ids, off: 1}); left > 0; d.bytes(d.uvarint()) {
+		size := d.uvarint()
+		if d.failed || size > left {
+			return nil
+		}
+		sizes = append(sizes, int(size))
+		left -= size
+	}
+	return sizes
+}
+
 // Cut returns the bytes that Open needs for a block, given the whole half of its pack. For a pack, it returns b.
 func (p *Pack) Cut(half Half, b []byte) ([]byte, error) {
 	switch {

@@ -1,4 +1,4 @@
-// Package machine reports the machine resources that are available to this process.
+// Package machine reports the machine resources that are available to this process, and its CPU time.
 //
-// Used by server and server/config. It imports no other package of Millrace.
+// Used by server and its packages. It imports no other package of Millrace.
 package machine

@@ -168,6 +168,7 @@ func (f *Follower) CheckReseed(stateBytes, packBytes int64) error {
 func (f *Follower) Reseed(ctx context.Context, from *archive.Reader, of []backup.Linked) error {
 	f.applying.Lock()
 	defer f.applying.Unlock()
+	f.set.o.Disk.Packs.AtLevel(from.Head().Level)
 	wanted := map[replication.PartitionID]bool{}
 	for _, l := range of {
 		id := replication.PartitionID(l.Number)

@@ -38,22 +38,24 @@ type Pack struct {
 	Key          Key
 	Size         int64 // a caller-defined measure, which Stats sums; with Framed, the length of Entries
 	IDs, Entries []byte
-	Framed       bool // enables Record.Range
+	Framed       bool // enables Record.View
+	// Blocks, if not nil, has the sizes of the ranges that will be read, whose sum is Size. It needs feature level 6.
+	Blocks []int
 }
 
 // NewCopy returns the copy of a pack.
 func NewCopy(p Pack) (c Copy) {
-	c.set(p, true)
+	c.set(p, new(compressor), Zstd)
 	return c
 }
 
 // set encodes a pack, and reuses the buffers of c.
-func (c *Copy) set(p Pack, compress bool) {
+func (c *Copy) set(p Pack, with *compressor, how Compression) {
 	c.key, c.size, c.ids = p.Key, p.Size, encode(c.ids, p.IDs, true)
 	if p.Framed {
-		c.entries = encodeFrames(c.entries, p.Key, p.Entries, compress)
+		c.entries = with.encodeFrames(c.entries, p, how)
 	} else {
-		c.entries = encode(c.entries, p.Entries, compress)
+		c.entries = encode(c.entries, p.Entries, how != Uncompressed)
 	}
 }
 

@@ -23,7 +23,7 @@
 // formats: the magic "MILLPACK", the format (4), and the CRC32C of those 12 bytes (4). The rest
 // of the file consists of parts:
 //
-//	part     codec (1: 0 plain, 1 an S2 block, 2 frames), data, and the CRC32C (4) of the file's number (8), the part's offset (8),
+//	part     codec (1: 0 plain, 1 an S2 block, 2 frames, 3 aligned frames), data, and the CRC32C (4) of the file's number (8), the part's offset (8),
 //	         the codec and the data. A part is therefore valid only at its own position.
 //
 // The parts appear in this order:
@@ -41,6 +41,9 @@
 //
 //	frames   the uncompressed length (8); for each frame its stored length (2) and CRC32C (4); the CRC32C (4) of the pack's
 //	         key and of the part up to here; then the frames. A frame is an S2 block if it is shorter than its content.
+//
+// From feature level 6, frames are aligned with the blocks that are read, and have 4 to 32 KiB, except for the last one. The row of
+// each frame continues with its uncompressed length (2) and its compression (1: 0 none, 1 an S2 block, 2 a zstd frame).
 //
 // If the trailer or the table is corrupt, Open finds the records by scanning their heads.
 //

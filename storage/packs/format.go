@@ -27,6 +27,7 @@ const (
 	codecPlain = iota
 	codecS2
 	codecFrames
+	codecAligned
 )
 
 var (
@@ -144,7 +145,7 @@ func decode(part []byte) ([]byte, error) {
 		return bytes.Clone(part[1:]), nil
 	case codecS2:
 		return s2.Decode(nil, part[1:])
-	case codecFrames:
+	case codecFrames, codecAligned:
 		return decodeFrames(part)
 	}
 	return nil, fmt.Errorf("unknown codec %d", part[0])

@@ -4,202 +4,180 @@ import (
 	"bytes"
 	"errors"
 	"hash/crc32"
-	"io"
 	"slices"
-
-	"github.com/klauspost/compress/s2"
-
-	"github.com/millrace-io/millrace/storage/vfs"
 )
 
 const (
-	// frameBytes is the uncompressed size of each frame but the last.
-	frameBytes = 8 << 10
-	// frameHeadBytes is the size of the codec byte and the total length, and frameRowBytes that of a frame's length and checksum.
-	frameHeadBytes = 1 + 8
-	frameRowBytes  = 2 + 4
+	// fixedFrameBytes is the uncompressed size of each frame but the last, with codecFrames.
+	fixedFrameBytes = 8 << 10
+	// With codecAligned, a frame ends at the first end of a block after minFrameBytes, or at maxFrameBytes.
+	minFrameBytes = 4 << 10
+	maxFrameBytes = 32 << 10
+	// frameHeadBytes is the size of the codec byte and the total length. The others are the sizes of a frame's row in the table.
+	frameHeadBytes  = 1 + 8
+	fixedRowBytes   = 2 + 4
+	alignedRowBytes = fixedRowBytes + 2 + 1
 	// probeEvery is how often compression is tried again after it has failed.
 	probeEvery = 16
 )
 
 var errFrames = errors.New("malformed frames")
 
-// frameTable is the start of a part with codecFrames, up to its first frame.
-type frameTable []byte
-
-func tableBytes(size int64) int64 {
-	return frameHeadBytes + (size+frameBytes-1)/frameBytes*frameRowBytes + 4
+// frame is a part of a pack's entries that can be read and verified alone.
+type frame struct {
+	checksum     uint32
+	size, stored uint16
+	compression  Compression
 }
 
-func (t frameTable) size() int64 { return int64(le.Uint64(t[1:])) }
+// frameTable is the start of a part with frames, up to its first frame.
+type frameTable struct {
+	frames []frame
+	size   int64 // of the uncompressed entries
+	bytes  int64 // of the encoded table
+}
 
-func (t frameTable) row(i int64) []byte { return t[frameHeadBytes+i*frameRowBytes:] }
-
-// stored returns the length on disk of the frames [from, to).
-func (t frameTable) stored(from, to int64) (n int64) {
-	for i := from; i < to; i++ {
-		n += int64(le.Uint16(t.row(i)))
+func rowBytesOf(codec byte) int {
+	if codec == codecAligned {
+		return alignedRowBytes
 	}
-	return n
+	return fixedRowBytes
 }
 
-// checksum covers the pack's key, so that the table of another pack is never accepted.
-func (t frameTable) checksum(k Key) uint32 {
-	return crc32.Update(crc32.Checksum(k.Append(nil), castagnoli), castagnoli, t[:len(t)-4])
+func maxTableBytes(size int64) int64 {
+	return frameHeadBytes + (size/minFrameBytes+1)*alignedRowBytes + 4
+}
+
+// tableChecksum covers the pack's key, so that the table of another pack is never accepted.
+func tableChecksum(k Key, table []byte) uint32 {
+	return crc32.Update(crc32.Checksum(k.Append(nil), castagnoli), castagnoli, table)
+}
+
+// frameSizes returns the codec of a pack's entries, and the uncompressed sizes of their frames.
+func frameSizes(p Pack) (codec byte, sizes []int) {
+	codec, limit, open := codecAligned, maxFrameBytes, 0
+	if p.Blocks == nil {
+		codec, limit, p.Blocks = codecFrames, fixedFrameBytes, []int{len(p.Entries)}
+	}
+	for i, block := range p.Blocks {
+		for open += block; open > limit; open -= limit {
+			sizes = append(sizes, limit)
+		}
+		if open >= minFrameBytes || open > 0 && i == len(p.Blocks)-1 {
+			sizes = append(sizes, open)
+			open = 0
+		}
+	}
+	return codec, sizes
 }
 
 // encodeFrames is like encode, for entries of which ranges are read.
-func encodeFrames(buf []byte, k Key, plain []byte, compress bool) []byte {
-	head := int(tableBytes(int64(len(plain))))
-	buf = slices.Grow(buf[:0], head+len(plain)+s2.MaxEncodedLen(frameBytes))[:head]
-	table := frameTable(buf)
-	table[0] = codecFrames
-	le.PutUint64(table[1:], uint64(len(plain)))
-	i, shrinks := int64(0), false
-	for frame := range slices.Chunk(plain, frameBytes) {
-		if compress && (shrinks || i%probeEvery == 0) {
-			small := s2.Encode(buf[len(buf):cap(buf)], frame)
-			shrinks = len(small) < len(frame)-len(frame)/8
-			if shrinks {
-				frame = small
-			}
-		}
-		buf = append(buf, frame...)
-		le.PutUint16(table.row(i), uint16(len(frame)))
-		le.PutUint32(table.row(i)[2:], crc32.Checksum(frame, castagnoli))
-		i++
+func (c *compressor) encodeFrames(buf []byte, p Pack, how Compression) []byte {
+	codec, sizes := frameSizes(p)
+	if codec == codecFrames {
+		how = min(how, S2)
 	}
-	le.PutUint32(table[head-4:], table.checksum(k))
+	head := frameHeadBytes + len(sizes)*rowBytesOf(codec) + 4
+	buf = slices.Grow(buf[:0], head+len(p.Entries))[:head]
+	table := le.AppendUint64(append(buf[:0], codec), uint64(len(p.Entries)))
+	plain, used := p.Entries, Uncompressed
+	for i, size := range sizes {
+		stored := plain[:size]
+		plain = plain[size:]
+		if used != Uncompressed || i%probeEvery == 0 {
+			stored, used = c.compress(stored, how)
+		}
+		buf = append(buf, stored...)
+		table = le.AppendUint32(le.AppendUint16(table, uint16(len(stored))), crc32.Checksum(stored, castagnoli))
+		if codec == codecAligned {
+			table = append(le.AppendUint16(table, uint16(size)), byte(used))
+		}
+	}
+	le.PutUint32(buf[len(table):], tableChecksum(p.Key, table))
 	return buf
 }
 
+// parseFrameTable returns the table at the start of a part, or nil if it is malformed. It does not verify the checksum.
+func parseFrameTable(part []byte) *frameTable {
+	if len(part) < frameHeadBytes+4 {
+		return nil
+	}
+	size, rows := int64(le.Uint64(part[1:])), part[frameHeadBytes:len(part)-4]
+	frames, left, rowBytes := make([]frame, 0, 64), size, rowBytesOf(part[0])
+	for ; left > 0 && len(rows) >= rowBytes; rows = rows[rowBytes:] {
+		f := frame{stored: le.Uint16(rows), checksum: le.Uint32(rows[2:]), size: uint16(min(left, fixedFrameBytes))}
+		if part[0] == codecAligned {
+			f.size, f.compression = le.Uint16(rows[6:]), Compression(rows[8])
+		} else if f.stored != f.size {
+			f.compression = S2
+		}
+		frames = append(frames, f)
+		left -= int64(f.size)
+	}
+	if left != 0 {
+		return nil
+	}
+	return &frameTable{frames: append([]frame(nil), frames...), size: size, bytes: int64(len(part) - len(rows))}
+}
+
 // decodeFrames is the inverse of encodeFrames.
-func decodeFrames(part []byte) ([]byte, error) {
-	if len(part) < frameHeadBytes {
+func decodeFrames(part []byte) (b []byte, err error) {
+	table := parseFrameTable(part)
+	if table == nil {
 		return nil, errFrames
 	}
-	size := frameTable(part).size()
-	if size < 0 || size/frameBytes > int64(len(part)) || tableBytes(size) > int64(len(part)) {
-		return nil, errFrames
-	}
-	return frameTable(part).extract(part[tableBytes(size):], 0, size)
-}
-
-// extract returns n uncompressed bytes at an offset. frames begins with the frame that contains the offset.
-func (t frameTable) extract(frames []byte, offset, n int64) (_ []byte, err error) {
-	scratch := buffers.Get().(*[]byte)
-	defer putBuffer(scratch)
-	*scratch = slices.Grow((*scratch)[:0], int(n)+2*frameBytes)
-	parts, free := make([][]byte, 0, 4), (*scratch)[:cap(*scratch)]
-	for i := offset / frameBytes; i*frameBytes < offset+n; i++ {
-		start := i * frameBytes
-		frame, size := frames[:min(int(t.stored(i, i+1)), len(frames))], int(min(frameBytes, t.size()-start))
-		frames = frames[len(frame):]
-		if crc32.Checksum(frame, castagnoli) != le.Uint32(t.row(i)[2:]) {
-			return nil, errors.New("checksum mismatch")
-		}
-		if len(frame) != size {
-			frame, err = s2.Decode(free[:size:size], frame)
-			free = free[size:]
-		}
-		if err != nil || len(frame) != size {
-			return nil, errFrames
-		}
-		parts = append(parts, frame[max(offset-start, 0):min(offset+n-start, int64(size))])
-	}
-	return bytes.Join(parts, nil), nil // unlike make, this does not zero the memory first
-}
-
-// Range reads a part of the entries of a pack that was added with frames. That takes one read, and another one in the first call for
-// the pack.
-func (r *Record) Range(offset, n int64) (b []byte, err error) {
-	if b, ok := r.keptRange(func(f vfs.File) io.ReaderAt { return f }, offset, n); ok {
-		return b, nil
-	}
-	err = r.read(func(from *reader, at *location) error {
-		b, err = r.readRange(from, at, offset, n)
-		if f := at.file; err == nil && f.removed == nil {
-			f.open.keep(f)
-		}
-		return err
-	})
+	err = table.covering(0, table.size).decode(part[table.bytes:], func(plain []byte) { b = bytes.Clone(plain) })
 	return b, err
 }
 
-// UnreadableRange returns the smallest range of the entries outside of which Range succeeds.
-func (r *Record) UnreadableRange() (from, to int64) {
-	readable := func(offset int64) bool {
-		_, err := r.Range(offset, 1)
-		return err == nil
-	}
-	for from < r.size && readable(from) {
-		from += frameBytes
-	}
-	to = r.size
-	for to > from && readable(to-1) {
-		to = (to - 1) / frameBytes * frameBytes
-	}
-	return from, to
+// frameRun is a sequence of adjacent frames.
+type frameRun struct {
+	frames       []frame
+	offset, size int64 // in the uncompressed entries
+	at, stored   int64 // in the part
 }
 
-// CachedRange is like Range, but fails rather than wait for the disk.
-func (r *Record) CachedRange(offset, n int64) ([]byte, error) {
-	if b, ok := r.keptRange(vfs.Cached, offset, n); ok {
-		return b, nil
+// covering returns the frames that contain a range of the entries.
+func (t *frameTable) covering(offset, n int64) frameRun {
+	r, rest := frameRun{at: t.bytes}, t.frames
+	for ; len(rest) > 0 && r.offset+int64(rest[0].size) <= offset; rest = rest[1:] {
+		r.offset += int64(rest[0].size)
+		r.at += int64(rest[0].stored)
 	}
-	return nil, vfs.ErrNotCached
+	for i := 0; r.offset+r.size < offset+n; i++ {
+		r.frames = rest[:i+1]
+		r.size += int64(rest[i].size)
+		r.stored += int64(rest[i].stored)
+	}
+	return r
 }
 
-// keptRange reads a range if the file is kept open.
-func (r *Record) keptRange(through func(vfs.File) io.ReaderAt, offset, n int64) (b []byte, ok bool) {
-	at := r.at.Load()
-	if at == nil {
-		return nil, false
+// decode verifies the stored frames, and passes their content to use, which must not retain it.
+func (r frameRun) decode(stored []byte, use func([]byte)) error {
+	if int64(len(stored)) != r.stored {
+		return errFrames
 	}
-	open := at.file.kept.Load()
-	if open == nil {
-		return nil, false
+	rest := stored
+	for _, f := range r.frames {
+		if crc32.Checksum(rest[:f.stored], castagnoli) != f.checksum {
+			return errors.New("checksum mismatch")
+		}
+		rest = rest[f.stored:]
 	}
-	err := at.file.readFrom(through(*open), func(from *reader) (err error) {
-		b, err = r.readRange(from, at, offset, n)
-		return err
-	})
-	return b, err == nil
-}
-
-func (r *Record) readRange(from *reader, at *location, offset, n int64) ([]byte, error) {
-	table, err := r.frameTable(from, at)
-	if err != nil {
-		return nil, err
+	if r.stored == r.size { // no frame is compressed
+		use(stored)
+		return nil
 	}
-	if offset+n > r.size {
-		return nil, from.damage(at.entriesAt(), "the pack is shorter than the state expects")
+	scratch := buffers.Get().(*[]byte)
+	defer putBuffer(scratch)
+	*scratch = slices.Grow((*scratch)[:0], int(r.size)+decodeSlack)
+	free := (*scratch)[:r.size]
+	for _, f := range r.frames {
+		if !decompress(free[:f.size], stored[:f.stored], f.compression) {
+			return errFrames
+		}
+		free, stored = free[f.size:], stored[f.stored:]
 	}
-	first, end := offset/frameBytes, (offset+n+frameBytes-1)/frameBytes
-	start := at.entriesAt() + int64(len(table)) + table.stored(0, first)
-	frames, err := from.bytes(start, table.stored(first, end))
-	if err != nil {
-		return nil, err
-	}
-	b, err := table.extract(frames, offset, n)
-	if err != nil {
-		return nil, from.damage(start, err.Error())
-	}
-	return b, nil
-}
-
-func (r *Record) frameTable(from *reader, at *location) (frameTable, error) {
-	if known := at.frames.Load(); known != nil {
-		return *known, nil
-	}
-	b, err := from.bytes(at.entriesAt(), tableBytes(r.size))
-	if err != nil {
-		return nil, err
-	}
-	table := frameTable(slices.Clone(b))
-	if table.checksum(r.key) != le.Uint32(b[len(b)-4:]) {
-		return nil, from.damage(at.entriesAt(), "checksum mismatch")
-	}
-	at.frames.Store(&table)
-	return table, nil
+	use((*scratch)[:r.size])
+	return nil
 }

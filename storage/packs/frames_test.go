@@ -23,11 +23,13 @@ func framed() packs.Pack {
 	return packs.Pack{Key: key, Size: int64(len(entries)), IDs: []byte("ids"), Entries: entries, Framed: true}
 }
 
-func framedFile(t *testing.T) []byte {
+func framedFile(t *testing.T) []byte { return fileOf(t, framed(), packs.S2) }
+
+func fileOf(t *testing.T, p packs.Pack, how packs.Compression) []byte {
 	m := newMem(t)
-	w, err := open(t, m).Create(packs.Pace{Alone: true})
+	w, err := open(t, m).Create(packs.Pace{Alone: true, Compression: func() packs.Compression { return how }})
 	must.OK(t, err)
-	must.OK(t, w.Add(framed()))
+	must.OK(t, w.Add(p))
 	_, err = w.Commit()
 	must.OK(t, err)
 	return content(t, m, first)

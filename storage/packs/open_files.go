@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// KeepOpen sets how many files the store keeps open for Record.Range. Opening a file costs as much as reading a block.
+// KeepOpen sets how many files the store keeps open for Record.View. Opening a file costs as much as reading a block.
 func (s *Store) KeepOpen(files int) { s.open.setLimit(files) }
 
 // CloseKept closes the files that are kept open. Reads open them again.

@@ -18,7 +18,8 @@ const maxFileBytes = 64 << 20
 type Pace struct {
 	Alone bool        // there are no concurrent log writes, so do not throttle
 	Hurry func() bool // if set, reports whether to skip throttling now
-	Plain func() bool // if set, reports whether to skip compression now
+	// Compression, if set, returns the best algorithm that there is time for now.
+	Compression func() Compression
 }
 
 // Writer writes one file. It is not safe for concurrent use. After an error, only Abort may be called.
@@ -31,6 +32,8 @@ type Writer struct {
 	rows   []row
 	spares [][]byte // the encoded IDs of each pack, to be written again as a redundant copy
 	last   Copy     // its buffers are reused
+
+	compressor compressor
 }
 
 // Create starts a new file.
@@ -53,7 +56,11 @@ func (s *Store) Create(pace Pace) (*Writer, error) {
 
 // Add adds a pack.
 func (w *Writer) Add(p Pack) error {
-	w.last.set(p, w.pace.Plain == nil || !w.pace.Plain())
+	how := Zstd
+	if w.pace.Compression != nil {
+		how = w.pace.Compression()
+	}
+	w.last.set(p, &w.compressor, how)
 	return w.AddCopy(w.last)
 }
 

@@ -20,6 +20,7 @@ type StreamSums struct {
 	Recent   int64 // memory that is freed if all entries are packed
 	Warm     int64 // streams that have entries in memory
 	Cold     int64 // streams that have packs
+	Mixed    int64 // streams that are both warm and cold
 	Packs    int64 // packs and blocks
 	Blocks   int64 // blocks of shared packs
 	PackSize int64 // size of the packed entries, including those deleted after packing
@@ -34,6 +35,7 @@ func (s *StreamSums) Add(o StreamSums, sign int64) {
 	s.Recent += sign * o.Recent
 	s.Warm += sign * o.Warm
 	s.Cold += sign * o.Cold
+	s.Mixed += sign * o.Mixed
 	s.Packs += sign * o.Packs
 	s.Blocks += sign * o.Blocks
 	s.PackSize += sign * o.PackSize
@@ -77,6 +79,7 @@ func (s streamSize) sums() StreamSums {
 		Sealed: s.sealed, Recent: s.recent, Warm: min(s.recent, 1),
 		Cold: int64(min(s.packs, 1)), Packs: int64(s.packs), Blocks: int64(s.blocks), PackSize: s.packSize,
 	}
+	sums.Mixed = sums.Warm * sums.Cold
 	if s.large() {
 		sums.Large = s.sealed
 	}

@@ -119,6 +119,7 @@ func (m *salvageMachine) Salvage() error {
 	}
 	m.packing.Lock()
 	defer m.packing.Unlock()
+	m.to.AtLevel(m.Commands.Level())
 	lost, err := salvage(m.Commands.State(), m.to, everyPack)
 	m.lost = append(m.lost, lost...)
 	return err
@@ -162,6 +163,7 @@ func (m *salvageMachine) Apply(r *replication.Request, ordinal uint32, out []byt
 	if made := m.Commands.State().TakePacks(); len(made) > 0 && m.err == nil {
 		m.packing.Lock()
 		defer m.packing.Unlock()
+		m.to.AtLevel(m.Commands.Level())
 		m.err = m.to.Keep(made)
 	}
 	return out, wait

@@ -63,6 +63,7 @@ func newReplay(ctx context.Context, b *archive.Backup, o PastOptions) (r *replay
 		return nil, errors.Join(err, os.RemoveAll(r.dir))
 	}
 	r.packs = tiered.NewImport(r.cold)
+	r.packs.AtLevel(b.Level)
 	return r, nil
 }
 

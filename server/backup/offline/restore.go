@@ -134,6 +134,7 @@ func Restore(from io.Reader, dir string, o RestoreOptions) (content *BackupConte
 	}
 	partitions := cmp.Or(o.Partitions, min(head.Arranged, config.MaxPartitions), head.Partitions)
 	err = createDir(vfs.OS(), dir, partitions, func(f *newDir) error {
+		f.packs.AtLevel(head.Level)
 		if partitions != head.Partitions || head.Arranged > 0 {
 			content, err = repartition(from, ttlShift, f, partitions)
 			return err

@@ -38,5 +38,5 @@ func (s *Store) fetchArchived(ctx context.Context, k packs.Key) (packs.Copy, err
 	if err != nil || p.key != k {
 		return packs.Copy{}, errors.Join(err, errTransfer)
 	}
-	return packs.NewCopy(content(k, p.size, p.ids, p.entries)), nil
+	return packs.NewCopy(s.content(k, p.size, p.ids, p.entries)), nil
 }

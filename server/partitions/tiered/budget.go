@@ -88,8 +88,9 @@ func (p *Packer) updateBudget(sums keyspace.StreamSums, now time.Time) (budget i
 	if c.StreamMemoryBytes() == 0 && p.underPressure(now) {
 		budget = max(budget/4, minBudget)
 	}
+	budget = p.reduceToTail(c, sums, budget)
 	p.store.cache.resize(budget/cachePart, memoryLimit(c))
-	pace, over := Gentle, p.movable(sums)+p.store.Unwritten()-budget
+	pace, over := Gentle, p.movable(sums)+p.store.Unwritten()-p.tail.surplus-budget
 	// Only what this node can write counts. The leader of another partition may have a larger budget.
 	p.farBehind.Store(min(over, p.store.Unwritten()) > min(2*maxBehind, memoryLimit(c)/8))
 	switch {

@@ -59,7 +59,7 @@ func TestReplaysReadAboutWhatTheyDeliver(t *testing.T) {
 	for _, c := range []struct {
 		groups, entries int
 		most            float64
-	}{{1, 6000, 1.2}, {3, 9000, 1.5}, {20, 20_000, 1.7}, {300, 45_000, 2}} {
+	}{{1, 6000, 1.2}, {3, 9000, 1.5}, {20, 20_000, 1.5}, {300, 45_000, 1.6}} {
 		t.Run(fmt.Sprint(c.groups), func(t *testing.T) {
 			withNode(t, func(t *testing.T, n *node) {
 				n.addCold(t, c.entries, "1gb")

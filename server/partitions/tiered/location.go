@@ -46,7 +46,7 @@ func (l location) Load(p *streams.Pack, is streams.Half) (*streams.Opened, error
 // TryLoad implements streams.SharedPlace.
 func (l location) TryLoad(block *streams.Pack, is streams.Half) bool {
 	it := &item{half: l.half(is), pack: block}
-	if is != streams.PackEntries || !readRange([]*item{it}, l.record.CachedRange) || it.err != nil {
+	if is != streams.PackEntries || !readRange([]*item{it}, l.record.ViewCached) || it.err != nil {
 		return false
 	}
 	l.store.reads.Add(1)
@@ -58,7 +58,7 @@ func (l location) readItems(items []*item) {
 	l.store.reads.Add(1)
 	_, isBlock := items[0].pack.Offset()
 	byRange := isBlock && items[0].is == streams.PackEntries
-	if byRange && readRange(items, l.record.Range) {
+	if byRange && readRange(items, l.record.View) {
 		return
 	}
 	whole, err := l.read(items[0].is)
@@ -66,7 +66,7 @@ func (l location) readItems(items []*item) {
 		switch {
 		case err == nil:
 			it.openFrom(whole)
-		case byRange && readRange(items[i:i+1], l.rangeOfAnyCopy): // the damage is elsewhere in the pack
+		case byRange && readRange(items[i:i+1], l.viewAnyCopy): // the damage is elsewhere in the pack
 		default:
 			it.err = err
 		}
@@ -83,32 +83,26 @@ func (it *item) openFrom(whole []byte) {
 	it.opened, it.err = it.pack.Open(it.is, b)
 }
 
-// rangeOfAnyCopy reads a range of the entries from the first data directory in which it is intact.
-func (l location) rangeOfAnyCopy(offset, n int64) ([]byte, error) {
-	b, err := l.record.Range(offset, n)
+// viewAnyCopy reads a range of the entries from the first data directory in which it is intact.
+func (l location) viewAnyCopy(offset, n int64, use func([]byte)) error {
+	err := l.record.View(offset, n, use)
 	for _, other := range l.store.fallbacks {
 		if r := other.files.Find(l.record.Key()); err != nil && r != nil {
-			b, err = r.Range(offset, n)
+			err = r.View(offset, n, use)
 		}
 	}
-	return b, err
+	return err
 }
 
 // readRange reads the entries of blocks from the local file, and reports whether it could.
-func readRange(items []*item, read func(offset, n int64) ([]byte, error)) bool {
+func readRange(items []*item, view func(offset, n int64, use func([]byte)) error) bool {
 	start, last := items[0].offset, items[len(items)-1]
-	all, err := read(start, last.offset+last.pack.Size()-start)
-	if err != nil {
-		return false
-	}
-	for _, it := range items {
-		b := all[it.offset-start:][:it.pack.Size()]
-		if len(items) > 1 {
-			b = slices.Clone(b) // the blocks are evicted separately
+	err := view(start, last.offset+last.pack.Size()-start, func(all []byte) {
+		for _, it := range items {
+			it.opened, it.err = it.pack.Open(it.is, slices.Clone(all[it.offset-start:][:it.pack.Size()]))
 		}
-		it.opened, it.err = it.pack.Open(it.is, b)
-	}
-	return true
+	})
+	return err == nil
 }
 
 // read returns the bytes of a pack's IDs or entries. If the local read fails, it fetches them from another node or from the archive.

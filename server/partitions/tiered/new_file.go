@@ -23,7 +23,7 @@ func (f *newFile) add(k packs.Key, size int64, ids, entries []byte) error {
 	if f.records[k] != nil {
 		return nil
 	}
-	return f.write(func() error { return f.w.Add(content(k, size, ids, entries)) })
+	return f.write(func() error { return f.w.Add(f.store.content(k, size, ids, entries)) })
 }
 
 // addCopy adds a pack even if the store has it, because the stored copy may be damaged.

@@ -95,6 +95,7 @@ type Packer struct {
 	seen     int64     // the value of packed() at the last poll
 	warned   bool      // a warning was logged that the budget differs from stream-memory
 	pressure time.Time // until when the budget is reduced
+	tail     tail
 }
 
 // NewPacker returns a Packer for the replicas whose packs are in this store. SetReplicas must be called before it is used.
@@ -182,8 +183,9 @@ func (p *Packer) runOnce(ctx context.Context) (more bool) {
 // recent entries exceed their part of the memory budget, and stops when 1/packedPart of that part is free.
 func (p *Packer) owed(sums keyspace.StreamSums, budget int64) int64 {
 	limit, packed := recentPart(budget), p.packed()
-	owed := p.movable(sums) - limit + limit/packedPart
-	if p.until <= packed && p.movable(sums) > limit && p.hasSpace() {
+	over := p.movable(sums) - p.tail.surplus - limit
+	owed := over + limit/packedPart
+	if p.until <= packed && over > 0 && p.hasSpace() {
 		p.until = packed + owed
 	}
 	p.until = min(p.until, packed+owed) // a trim or a leader's snapshot may have freed the memory already

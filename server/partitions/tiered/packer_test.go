@@ -42,6 +42,9 @@ type node struct {
 	store     *tiered.Store
 	replica   *tiered.Replica
 	packer    *tiered.Packer
+
+	levelsBehind atomic.Uint32 // as reported to the packer
+	writeDelay   atomic.Int64  // of each write to the disk
 }
 
 func (n *node) apply(request commands.Request) (reply []byte, err error) {
@@ -93,13 +96,16 @@ func (n *node) Snapshots() ([]snapshot.Info, bool)    { return n.snapshots, true
 func (*node) Leads() bool                             { return true }
 func (*node) Serving() bool                           { return true }
 func (*node) Dataset() int64                          { return 0 }
-func (*node) Levels() (lowest, highest uint32)        { return table.Level(), table.Level() }
 func (*node) Allows(uint32, string) error             { return nil }
 func (*node) PacksInTransit() bool                    { return false }
 func (*node) CopySpace() tiered.Space                 { return tiered.UnlimitedSpace() }
 func (*node) Free() (int64, error)                    { return 1 << 40, nil }
 func (n *node) LogReserve(*config.Config) int64       { return n.reserve }
 func (n *node) Reachable() []uint64                   { return n.peers }
+
+func (n *node) Levels() (lowest, highest uint32) {
+	return table.Level() - n.levelsBehind.Load(), table.Level()
+}
 
 func (n *node) Commands() (v *commands.View) {
 	n.WithWriteLock(func() { v = n.machine.View() })
@@ -117,9 +123,11 @@ func (n *node) snapshot(t *testing.T) {
 	must.OK(t, n.replica.Pin(n.index, n.Commands().State()))
 }
 
-func (n *node) countRead(op vfs.Op) error {
+func (n *node) onDisk(op vfs.Op) error {
 	if op.Kind == vfs.OpRead {
 		n.bytesRead.Add(int64(op.N))
+	} else if op.N > 0 {
+		time.Sleep(time.Duration(n.writeDelay.Load()))
 	}
 	return nil
 }
@@ -131,7 +139,7 @@ func newNode(t *testing.T, peers *rpc.Peers) *node {
 	settings.MaxMemory = 2 * budget
 	must.OK(t, vfs.MakeFolder(disk, "data"))
 	n := &node{machine: commands.NewMachine(table, 1, logger), disk: disk, live: config.NewLive(settings)}
-	store, err := tiered.Open(vfs.WithFaults(disk, n.countRead), "data", logger)
+	store, err := tiered.Open(vfs.WithFaults(disk, n.onDisk), "data", logger)
 	must.OK(t, err)
 	n.store = store
 	n.machine.AtLevel(table.Level())

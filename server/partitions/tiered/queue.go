@@ -166,8 +166,8 @@ func (s *Store) write(ctx context.Context) {
 func (s *Store) pace() packs.Pace {
 	q := &s.queue
 	return packs.Pace{
-		Hurry: func() bool { _, urgent, _ := q.peek(0); return urgent || Pace(q.pace.Load()) != Gentle },
-		Plain: func() bool { return Pace(q.pace.Load()) == Plain },
+		Hurry:       func() bool { _, urgent, _ := q.peek(0); return urgent || Pace(q.pace.Load()) != Gentle },
+		Compression: s.compression,
 	}
 }
 

@@ -41,6 +41,7 @@ type Replica struct {
 	sums keyspace.StreamSums // as of the last log entry
 
 	packed    atomic.Int64                       // bytes of memory freed by moving entries into packs since the start
+	offloaded atomic.Int64                       // the size of those entries in their packs
 	coldSlots atomic.Pointer[keyspace.ColdSlots] // nil while there are no packs
 	copies    streamCopies
 	named     *snapshotRefs
@@ -83,7 +84,13 @@ func (r *Replica) Sums() keyspace.StreamSums {
 // blocks while the queue is over its limit. Throttling is for log replay and for other nodes' commands, which have no local client
 // whose writes could be rejected.
 func (r *Replica) Enqueue(made []keyspace.NewPack, freed int64, throttle bool) {
+	size := int64(0)
+	for _, p := range made {
+		size += p.Size()
+	}
+	r.offloaded.Add(min(size, max(freed, 0))) // a rewrite frees nothing
 	r.packed.Add(freed)
+	r.store.AtLevel(r.machine.Level())
 	r.store.Add(made)
 	if throttle && r.store.Overfull() {
 		_ = r.store.Flush() // the store logs the error, and the packs stay in memory

@@ -47,6 +47,9 @@ type Store struct {
 	lastSource atomic.Uint64 // the node that sent the last fetched pack
 	serving    chan struct{} // has a token for each disk read for another node; further ones wait
 
+	aligned atomic.Bool // see AtLevel
+	cpu     cpuLoad     // belongs to the goroutine that writes the queue
+
 	reads, hits, waits, repaired, fetched atomic.Uint64
 	longestWait                           atomic.Int64
 
@@ -110,11 +113,6 @@ func (s *Store) Run(ctx context.Context) {
 func keyOf(p *streams.Pack) packs.Key {
 	n := p.Number()
 	return packs.Key{Index: n.Index, Group: n.Group, Count: n.Count, Hash: p.Hash()}
-}
-
-// content returns a pack for the files.
-func content(k packs.Key, size int64, ids, entries []byte) packs.Pack {
-	return packs.Pack{Key: k, Size: size, IDs: ids, Entries: entries, Framed: streams.IsShared(ids)}
 }
 
 // FileOf returns the number of the file that contains a pack, or false if there is none.

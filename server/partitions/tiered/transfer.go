@@ -90,6 +90,13 @@ func NewImport(into *Store) *Import {
 	return &Import{file: newFile{store: into, pace: packs.Pace{Alone: true}}, seen: map[packs.Key]struct{}{}}
 }
 
+// AtLevel lets the import use the formats of a feature level, so that the packs need no more space than at their source.
+func (im *Import) AtLevel(level uint32) {
+	if im.file.store != nil {
+		im.file.store.AtLevel(level)
+	}
+}
+
 // Add adds a pack that was encoded by AppendPack.
 func (im *Import) Add(b []byte) error {
 	p, err := parsePack(b)

@@ -1,4 +1,6 @@
-package server
+//go:build unix
+
+package machine
 
 import (
 	"time"
@@ -6,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// cpuTime returns the CPU time that the process has used so far.
-func cpuTime() (user, system time.Duration) {
+// CPUTime returns the CPU time that the process has used so far.
+func CPUTime() (user, system time.Duration) {
 	var u unix.Rusage
 	if unix.Getrusage(unix.RUSAGE_SELF, &u) != nil {
 		return 0, 0

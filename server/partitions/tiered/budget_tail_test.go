@@ -1,0 +1,103 @@
+package tiered_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/millrace-io/millrace/internal/testing/must"
+	"github.com/millrace-io/millrace/server/partitions/tiered"
+)
+
+// withLargeNode runs a test beside the packer of a node with plenty of memory.
+func withLargeNode(t *testing.T, streamMemory string, test func(*testing.T, *node)) {
+	withNode(t, func(t *testing.T, n *node) {
+		must.OK(t, n.live.Set([][2]string{{"maxmemory", "16gb"}, {"stream-memory", streamMemory}}))
+		go n.packer.Run(t.Context())
+		test(t, n)
+	})
+}
+
+// addSteadily adds so many MiB in entries of 4 KiB, round-robin to the streams, at 10 MiB a second.
+func (n *node) addSteadily(mib, streams int, options string) {
+	value := strings.Repeat("v", 4<<10-32)
+	for i := range mib * 256 {
+		n.do(fmt.Sprintf("XADD s%d %s * f %s", i%streams, options, value))
+		if i%256 == 255 {
+			time.Sleep(100 * time.Millisecond)
+		}
+	}
+	time.Sleep(2 * time.Second)
+}
+
+func TestAutoKeepsOnlyATail(t *testing.T) {
+	for _, c := range []struct {
+		setting string
+		older   uint32
+		packs   bool
+	}{{"auto", 0, true}, {"auto", 1, false}, {"100mb", 0, false}, {"all", 0, false}} {
+		withLargeNode(t, c.setting, func(t *testing.T, n *node) {
+			n.levelsBehind.Store(c.older)
+			n.addSteadily(48, 1, "")
+			if sums := n.replica.Sums(); (sums.Recent <= tiered.TailBytes) != c.packs || (sums.Packs > 0) != c.packs {
+				t.Errorf("%+v: %+v", c, sums)
+			}
+		})
+	}
+}
+
+func TestShortQueueWritesNoPacks(t *testing.T) {
+	withLargeNode(t, "auto", func(t *testing.T, n *node) {
+		n.addSteadily(64, 1, "MAXLEN 1000")
+		if stored := n.store.Stored(); stored > 0 {
+			t.Errorf("%d bytes of packs", stored)
+		}
+	})
+}
+
+func TestCappedStreamsStayInMemoryUntilTheyGrow(t *testing.T) {
+	for _, streams := range []int{1, 1000} {
+		withLargeNode(t, "auto", func(t *testing.T, n *node) {
+			capped := fmt.Sprint("MAXLEN ", 14_000/streams)
+			n.addSteadily(140, streams, capped)
+			before := n.store.Stored()
+			n.addSteadily(60, streams, capped)
+			if after := n.store.Stored(); after > before || before == 0 {
+				t.Errorf("%d streams: packs have grown from %d to %d bytes", streams, before, after)
+			}
+			n.addSteadily(100, 1, "")
+			if budget := n.packer.Stats().Budget; budget > tiered.TailBytes*3/2 {
+				t.Errorf("%d streams: the budget stays at %d bytes", streams, budget)
+			}
+		})
+	}
+}
+
+func TestStreamsThatAreWrittenInTurnGetFewerBlocks(t *testing.T) {
+	blocks := map[string]int64{}
+	for _, setting := range []string{"auto", "32mb"} {
+		withLargeNode(t, setting, func(t *testing.T, n *node) {
+			n.addSteadily(140, 9000, "")
+			blocks[setting] = n.replica.Sums().Blocks
+		})
+	}
+	if blocks["auto"] > blocks["32mb"]/2 {
+		t.Errorf("blocks: %v", blocks)
+	}
+}
+
+func TestUpgradeDoesNotDelayWrites(t *testing.T) {
+	withLargeNode(t, "auto", func(t *testing.T, n *node) {
+		n.levelsBehind.Store(1)
+		n.addSteadily(200, 1, "")
+		n.writeDelay.Store(int64(100 * time.Millisecond))
+		defer time.Sleep(time.Minute) // for the last write
+		n.levelsBehind.Store(0)
+		for began := time.Now(); n.Used() > tiered.TailBytes; time.Sleep(10 * time.Millisecond) {
+			if n.prefetched("XADD s0 * f v").Load != nil || n.store.Overfull() || time.Since(began) > time.Minute {
+				t.Fatalf("after %v, %d bytes are in memory, and %d are queued", time.Since(began), n.Used(), n.store.Unwritten())
+			}
+		}
+	})
+}
