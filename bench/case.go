@@ -213,8 +213,11 @@ func (b *bench) runRound(c *testCase, k kind, round int, running map[kind]*job) 
 	if err := j.verifyAllSynced(c.mode); err != nil {
 		return nil, err
 	}
-	if c.fresh && c.nodes == 0 {
+	if c.fresh {
 		j.stop()
+		if c.nodes > 0 {
+			b.stopClusters()
+		}
 		delete(running, k)
 		return values, nil
 	}

@@ -32,6 +32,8 @@ func cases() []*testCase {
 	all = append(all, restartCases()...)
 	all = append(all, diskCases()...)
 	all = append(all, tieredCases()...)
+	all = append(all, costCases()...)
+	all = append(all, coldSpeedCases()...)
 	all = append(all, backupCases()...)
 	all = append(all, archiveCases()...)
 	all = append(all, importCases()...)

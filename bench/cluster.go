@@ -33,10 +33,25 @@ func (b *bench) cluster(k kind, mode fsync, nodes int) (*server, error) {
 		return nil, fmt.Errorf("cluster of %s: %w", k, err)
 	}
 	j := &job{server: members[0], bench: b}
-	if k == millrace {
+	switch k {
+	case millrace, released:
 		return members[0], j.awaitStable()
+	case redis, valkey:
+		return members[0], replicate(members)
 	}
 	return members[0], j.awaitElected()
+}
+
+// replicate makes the other Redis servers replicas of the first, until they restart.
+func replicate(members []*server) error {
+	host, port, _ := strings.Cut(members[0].addr, ":")
+	for _, s := range members[1:] {
+		if _, err := s.do("REPLICAOF", host, port); err != nil {
+			return err
+		}
+	}
+	_, err := members[0].do("WAIT", strconv.Itoa(len(members)-1), "0")
+	return err
 }
 
 // runAll starts the nodes in order. Each node joins the ones started before it.
@@ -71,6 +86,9 @@ func (b *bench) members(k kind, mode fsync, nodes int) ([]*server, error) {
 			if err := writeConf(s.dir, s.addr, k, routes(nodeName(i), links, i)...); err != nil {
 				return nil, err
 			}
+			continue
+		}
+		if k == redis || k == valkey {
 			continue
 		}
 		s.args = append(profileEach(s.args, i), "--cluster-addr", links[i], "--cluster-secret", "bench")
@@ -116,6 +134,7 @@ func (b *bench) stopClusters() {
 			}
 		}
 	}
+	clear(b.clusters)
 }
 
 // at returns a copy of the job that sends its commands to s.

@@ -118,6 +118,10 @@ func (j *job) subject() string { return strings.ReplaceAll(j.key, ":", "-") }
 
 // expectMessages checks the number of messages in the stream, and deletes the stream.
 func (j *job) expectMessages(js nats.JetStreamContext, want int) error {
+	return errors.Join(j.countMessages(js, want), js.DeleteStream(j.subject()))
+}
+
+func (j *job) countMessages(js nats.JetStreamContext, want int) error {
 	info, err := js.StreamInfo(j.subject())
 	if err != nil {
 		return err
@@ -125,7 +129,7 @@ func (j *job) expectMessages(js nats.JetStreamContext, want int) error {
 	if info.State.Msgs != uint64(want) {
 		return fmt.Errorf("the stream holds %d messages, not %d", info.State.Msgs, want)
 	}
-	return js.DeleteStream(j.subject())
+	return nil
 }
 
 // publishNATS publishes n messages on each connection, with at most depth of them unacknowledged.
@@ -159,6 +163,10 @@ func (j *job) publishNATS(n, depth int) ([]float64, error) {
 
 func publishWindow(js nats.JetStreamContext, subject string, n, depth int) error {
 	body := []byte(payload)
+	return publishValues(js, subject, n, depth, func() []byte { return body })
+}
+
+func publishValues(js nats.JetStreamContext, subject string, n, depth int, value func() []byte) error {
 	window := make([]nats.PubAckFuture, 0, depth)
 	for i := range n {
 		if len(window) == depth {
@@ -167,7 +175,7 @@ func publishWindow(js nats.JetStreamContext, subject string, n, depth int) error
 			}
 			window = window[:0]
 		}
-		f, err := js.PublishAsync(subject, body)
+		f, err := js.PublishAsync(subject, value())
 		if err != nil {
 			return fmt.Errorf("message %d: %w", i, err)
 		}

@@ -19,6 +19,7 @@ type bench struct {
 	dir            string // directory for all files of the run; removed at the end
 	executable     string // path of this executable
 	millrace       string // paths of the binaries; "" if not installed
+	release        string
 	redis          string
 	valkey         string
 	redisBenchmark string
@@ -54,6 +55,7 @@ func run() error {
 		plot    = flag.String("plot", "", "write the p99 of each minute of disk/three/day into this file, as SVG")
 		hosts   = flag.String("hosts", "", "run the nodes of spread/... in these network namespaces, six at least: \"name=address name=address ...\"")
 		binary  = flag.String("millrace", "", "measure this binary instead of building one")
+		release = flag.String("release", "", "compare with this binary of an earlier version in the cases cost/...")
 		cpu     = flag.String("cpuprofile", "", "make Millrace write a CPU profile to this file; each start overwrites it")
 		trace   = flag.String("trace", "", "make Millrace write an execution trace to this file; each start overwrites it")
 		silent  = flag.String("echo", "", "measure nothing, but run the echo service of the cases api/... at this address")
@@ -86,7 +88,7 @@ func run() error {
 	if err := raiseFileLimit(); err != nil {
 		return err
 	}
-	b := &bench{rounds: *rounds, scale: *scale, millrace: *binary, dayPlot: *plot, hosts: strings.Fields(*hosts), clusters: make(map[kind]*server)}
+	b := &bench{rounds: *rounds, scale: *scale, millrace: *binary, release: *release, dayPlot: *plot, hosts: strings.Fields(*hosts), clusters: make(map[kind]*server)}
 	if *cpu != "" {
 		b.profiles = append(b.profiles, "--cpuprofile", *cpu)
 	}
@@ -195,6 +197,6 @@ func (b *bench) program(k kind) string {
 	return map[kind]string{
 		millrace: b.millrace, millraceOnePartition: b.millrace, redisPort: b.millrace, redis: b.redis, jetstream: b.nats, jetstreamSynced: b.nats, echo: b.executable, bare: b.executable,
 		millraceInMemory: b.millrace, millraceNoArchive: b.millrace, kvrocks: b.kvrocks, valkey: b.valkey, etcd: b.etcd, rabbitmq: b.rabbitmq,
-		redisInMemory: b.redis,
+		redisInMemory: b.redis, released: b.release,
 	}[k]
 }

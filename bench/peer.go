@@ -27,6 +27,7 @@ const (
 	millraceOnePartition kind = "millrace-1"          // single-partition baseline
 	millraceInMemory     kind = "millrace-in-memory"  // baseline without tiered storage
 	millraceNoArchive    kind = "millrace-no-archive" // baseline without backup-log
+	released             kind = "release"             // the earlier version of Millrace that -release names
 	kvrocks              kind = "kvrocks"
 	etcd                 kind = "etcd"
 	redis                kind = "redis"
@@ -112,6 +113,13 @@ func (b *bench) arguments(k kind, mode fsync, addr, dir string) []string {
 		return []string{b.executable, "-bare", addr}
 	}
 	args := []string{b.millrace, "serve", "--addr", addr, "--dir", dir, "--fsync", string(mode), "--log-level", "error", "--enable-debug-command", "local"}
+	switch k {
+	case released:
+		args[0] = b.release
+		return args
+	case millraceInMemory:
+		args = append(args, "--stream-memory", "all")
+	}
 	return append(args, b.profiles...)
 }
 
