@@ -28,6 +28,10 @@ func coldSpeedCases() []*testCase {
 		name: "cost/xadd", title: "XADD of 100 random bytes to a stream of 64 MB, 50 connections", fresh: true, measure: addBeyondTail,
 		metrics: []metric{rate("depth 1", 0.95), rate("depth 16", 0.95), rate("depth 128", 0.95)},
 	}, {
+		name: "cost/trim", title: "XADD of 100 random bytes to a stream that is capped at 2M entries, 50 connections, depth 16",
+		setup: func(j *job) error { return j.fillUp(longStream, 0, j.scaled(trimmedEntries), incompressible) }, measure: addAndTrim,
+		metrics: []metric{rate("MAXLEN ~", 0.95), rate("MAXLEN =", 0.95)},
+	}, {
 		name: "cost/workers", title: "8 workers keep up with a producer of JSON events, in a stream of 64 MB", fresh: true,
 		measure: keepUp, metrics: []metric{rate("", 0.95)},
 	}, {
@@ -76,6 +80,23 @@ func addBeyondTail(j *job) (rates []float64, _ error) {
 	return rates, errors.Join(err, j.expectInt(length, "XLEN", j.key))
 }
 
+// trimmedEntries is too long for a capped stream to stay in memory.
+const trimmedEntries = 2_000_000
+
+// addAndTrim runs cost/trim.
+func addAndTrim(j *job) (rates []float64, err error) {
+	each, length := j.scaled(8000), j.scaled(trimmedEntries)
+	for _, how := range []string{"~", "="} {
+		took, failed := tieredJob{j}.onFifty(func(_ int, c *load.Conn) error {
+			return c.Pipeline(each, 16, func(int) []byte {
+				return load.Command("XADD", longStream, "MAXLEN", how, strconv.Itoa(length), "*", "f", randomText(100))
+			})
+		})
+		rates, err = append(rates, float64(50*each)/took), errors.Join(err, failed)
+	}
+	return rates, errors.Join(err, j.expectInt(length, "XLEN", longStream))
+}
+
 // keepUp runs cost/workers. Each connection adds a batch, and then reads and acknowledges one, so no backlog forms.
 func keepUp(j *job) ([]float64, error) {
 	const batch = 100
@@ -115,7 +136,7 @@ func cappedStreams(j *job) (seconds []float64, _ error) {
 		})
 	}
 	for _, budget := range []string{"auto", "32mb"} {
-		err := errors.Join(j.setOwn("stream-memory", budget), add(40))
+		err := errors.Join(j.setOwn("stream-memory", budget), add(80))
 		before, failed := j.cpuTime()
 		err = errors.Join(err, failed, add(20))
 		after, failed := j.cpuTime()

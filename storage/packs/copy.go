@@ -63,10 +63,10 @@ func (c *Copy) set(p Pack, with *compressor, how Compression) {
 func (c Copy) Key() Key { return c.key }
 
 // IDs returns the IDs of the pack.
-func (c Copy) IDs() ([]byte, error) { return decode(c.ids) }
+func (c Copy) IDs() ([]byte, error) { return decode(nil, c.ids) }
 
 // Entries returns the entries of the pack.
-func (c Copy) Entries() ([]byte, error) { return decode(c.entries) }
+func (c Copy) Entries() ([]byte, error) { return decode(nil, c.entries) }
 
 // Bytes returns the encoding that is sent between nodes.
 func (c Copy) Bytes() []byte {

@@ -138,13 +138,13 @@ func encode(buf, plain []byte, compress bool) []byte {
 	return append(append(buf[:0], codecPlain), plain...)
 }
 
-// decode is the inverse of encode. The result does not alias part.
-func decode(part []byte) ([]byte, error) {
+// decode is the inverse of encode. The result may reuse buf, and does not alias part.
+func decode(buf, part []byte) ([]byte, error) {
 	switch part[0] {
 	case codecPlain:
-		return bytes.Clone(part[1:]), nil
+		return append(buf[:0], part[1:]...), nil
 	case codecS2:
-		return s2.Decode(nil, part[1:])
+		return s2.Decode(buf[:cap(buf)], part[1:])
 	case codecFrames, codecAligned:
 		return decodeFrames(part)
 	}

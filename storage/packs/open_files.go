@@ -1,11 +1,14 @@
 package packs
 
 import (
+	"io"
 	"os"
 	"sync"
+
+	"github.com/millrace-io/millrace/storage/vfs"
 )
 
-// KeepOpen sets how many files the store keeps open for Record.View. Opening a file costs as much as reading a block.
+// KeepOpen sets how many files the store keeps open for Record.View and Record.IDs. Opening a file costs as much as reading a block.
 func (s *Store) KeepOpen(files int) { s.open.setLimit(files) }
 
 // CloseKept closes the files that are kept open. Reads open them again.
@@ -13,6 +16,33 @@ func (s *Store) CloseKept() {
 	s.open.mu.Lock()
 	defer s.open.mu.Unlock()
 	s.open.shrinkLocked(0)
+}
+
+// readKeeping is like Record.read, but keeps the file open for later reads.
+func (r *Record) readKeeping(read func(*reader, *location) error) error {
+	if r.readKept(func(f vfs.File) io.ReaderAt { return f }, read) == nil {
+		return nil
+	}
+	return r.read(func(from *reader, at *location) error {
+		err := read(from, at)
+		if f := at.file; err == nil && f.removed == nil {
+			f.open.keep(f)
+		}
+		return err
+	})
+}
+
+// readKept is like Record.read, but fails unless the file is kept open.
+func (r *Record) readKept(through func(vfs.File) io.ReaderAt, read func(*reader, *location) error) error {
+	at := r.at.Load()
+	if at == nil {
+		return ErrMissing
+	}
+	open := at.file.kept.Load()
+	if open == nil {
+		return os.ErrClosed
+	}
+	return at.file.readFrom(through(*open), func(from *reader) error { return read(from, at) })
 }
 
 // openFiles is the set of files that are kept open.

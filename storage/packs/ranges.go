@@ -2,7 +2,6 @@ package packs
 
 import (
 	"bytes"
-	"io"
 
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -16,24 +15,12 @@ func (r *Record) Range(offset, n int64) (b []byte, err error) {
 // View reads a part of the entries of a pack that was added with frames, and passes it to use, which must not retain it. That takes
 // one read, and another one in the first call for the pack.
 func (r *Record) View(offset, n int64, use func([]byte)) error {
-	if r.viewKept(func(f vfs.File) io.ReaderAt { return f }, offset, n, use) {
-		return nil
-	}
-	return r.read(func(from *reader, at *location) error {
-		err := r.view(from, at, offset, n, use)
-		if f := at.file; err == nil && f.removed == nil {
-			f.open.keep(f)
-		}
-		return err
-	})
+	return r.readKeeping(func(from *reader, at *location) error { return r.view(from, at, offset, n, use) })
 }
 
 // ViewCached is like View, but fails rather than wait for the disk.
 func (r *Record) ViewCached(offset, n int64, use func([]byte)) error {
-	if !r.viewKept(vfs.Cached, offset, n, use) {
-		return vfs.ErrNotCached
-	}
-	return nil
+	return r.readKept(vfs.Cached, func(from *reader, at *location) error { return r.view(from, at, offset, n, use) })
 }
 
 // UnreadableRange returns the smallest range of the entries outside of which View succeeds.
@@ -55,20 +42,6 @@ func (r *Record) UnreadableRange() (from, to int64) {
 		start += int64(f.size)
 	}
 	return from, to
-}
-
-func (r *Record) viewKept(through func(vfs.File) io.ReaderAt, offset, n int64, use func([]byte)) bool {
-	return r.readKept(through, func(from *reader, at *location) error { return r.view(from, at, offset, n, use) })
-}
-
-// readKept calls read if the pack's file is kept open, and reports whether it has succeeded.
-func (r *Record) readKept(through func(vfs.File) io.ReaderAt, read func(*reader, *location) error) bool {
-	at := r.at.Load()
-	if at == nil {
-		return false
-	}
-	open := at.file.kept.Load()
-	return open != nil && at.file.readFrom(through(*open), func(from *reader) error { return read(from, at) }) == nil
 }
 
 func (r *Record) view(from *reader, at *location, offset, n int64, use func([]byte)) error {

@@ -52,7 +52,7 @@ func (r *reader) plain(offset, n int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if b, err = decode(b); err != nil {
+	if b, err = decode(nil, b); err != nil {
 		return nil, r.damage(offset, err.Error())
 	}
 	return b, nil

@@ -70,11 +70,28 @@ func (r *Record) Entries() (b []byte, err error) {
 
 // IDs reads the pack's IDs, falling back to the second copy if the first is corrupt.
 func (r *Record) IDs() (b []byte, err error) {
-	err = r.read(func(from *reader, at *location) error {
+	err = r.readKeeping(func(from *reader, at *location) error {
 		b, err = at.readIDs(from.plain)
 		return err
 	})
 	return b, err
+}
+
+// ViewCachedIDs is like ViewCached for the pack's IDs.
+func (r *Record) ViewCachedIDs(use func([]byte)) error {
+	return r.readKept(vfs.Cached, func(from *reader, at *location) error {
+		part, err := from.part(at.idsAt(), at.ids)
+		if err != nil {
+			return err
+		}
+		buf := buffers.Get().(*[]byte)
+		defer putBuffer(buf)
+		*buf, err = decode(*buf, part)
+		if err == nil {
+			use(*buf)
+		}
+		return err
+	})
 }
 
 func (e extent) readIDs(read func(offset, n int64) ([]byte, error)) ([]byte, error) {

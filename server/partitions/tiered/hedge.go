@@ -104,8 +104,6 @@ func openAll(items []*item, c packs.Copy) bool {
 	if err != nil {
 		return false
 	}
-	for _, it := range items {
-		it.openFrom(whole)
-	}
+	openEach(items, whole)
 	return true
 }

@@ -40,17 +40,42 @@ func (l location) InMemory(is streams.Half) *streams.Opened {
 
 // Load implements streams.Place.
 func (l location) Load(p *streams.Pack, is streams.Half) (*streams.Opened, error) {
-	return l.store.cache.load(&item{half: l.half(is), pack: p}, l.readHedged)
+	return l.store.cache.load(&item{half: l.half(is), pack: p}, l.readNow)
 }
 
 // TryLoad implements streams.SharedPlace.
 func (l location) TryLoad(block *streams.Pack, is streams.Half) bool {
 	it := &item{half: l.half(is), pack: block}
-	if is != streams.PackEntries || !readRange([]*item{it}, l.record.ViewCached) || it.err != nil {
+	return l.readCached([]*item{it}) && l.store.cache.add(it)
+}
+
+// readNow is like readItems. The page cache needs neither a timeout nor the goroutine for it.
+func (l location) readNow(items []*item) {
+	if !l.readCached(items) {
+		l.readHedged(items)
+	}
+}
+
+// readCached reads blocks from the page cache, and reports whether it could.
+func (l location) readCached(items []*item) (ok bool) {
+	switch _, isBlock := items[0].pack.Offset(); {
+	case !isBlock:
+	case items[0].is == streams.PackEntries:
+		ok = readRange(items, l.record.ViewCached)
+	default:
+		ok = l.record.ViewCachedIDs(func(whole []byte) { openEach(items, whole) }) == nil
+	}
+	if !ok || items[0].err != nil {
 		return false
 	}
 	l.store.reads.Add(1)
-	return l.store.cache.add(it)
+	return true
+}
+
+func openEach(items []*item, whole []byte) {
+	for _, it := range items {
+		it.openFrom(whole)
+	}
 }
 
 // readItems reads the same half of the pack, or of some of its blocks in ascending order.
@@ -149,7 +174,7 @@ func (s *Store) noteFailed(r *packs.Record, err error) {
 
 // Expect implements streams.Place.
 func (l location) Expect(p *streams.Pack, is streams.Half) {
-	l.store.cache.expect([]*item{{half: l.half(is), pack: p}}, l.readHedged, l.store.expected)
+	l.store.cache.expect([]*item{{half: l.half(is), pack: p}}, l.readNow, l.store.expected)
 }
 
 // ExpectBlocks implements streams.SharedPlace.
@@ -162,7 +187,7 @@ func (l location) ExpectBlocks(p *streams.Pack, is streams.Half, bounds []int64)
 	for i, offset := range starts {
 		items[i] = &item{half: half{l.record, offset, is}, pack: p.Block(offset, bounds[i+1]-offset)}
 	}
-	l.store.cache.expect(items, l.readHedged, l.store.expected)
+	l.store.cache.expect(items, l.readNow, l.store.expected)
 }
 
 // Passed implements streams.Place.
