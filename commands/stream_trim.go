@@ -9,10 +9,15 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
+// levelWholeBlocks is the feature level of streams.Trim.WholeBlocks.
+const levelWholeBlocks = 6
+
 // trimStream trims a stream by the options, and returns the number of removed entries.
 func trimStream(c *Call, s *keyspace.StreamValue, o *trimOptions) uint64 {
 	if o.refs == keepRefs {
-		return trimHead(c, s, o.trim())
+		t := o.trim()
+		t.WholeBlocks = c.Level >= levelWholeBlocks
+		return trimHead(c, s, t)
 	}
 	refs := newStreamRefs(s)
 	if o.refs == dropRefs && c.Level >= 2 {

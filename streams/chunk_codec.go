@@ -42,6 +42,15 @@ func (c *chunk) appendBitmap(b []byte) []byte {
 
 // decodeBlock reads a block of a snapshot. The buffer of the chunk aliases b.
 func decodeBlock(b []byte) (chunk, error) {
+	c, err := decodeIntactBlock(b)
+	if err == nil && c.dead == nil {
+		err = c.checkEntries()
+	}
+	return c, err
+}
+
+// decodeIntactBlock is like decodeBlock, but visits the entries only if it must measure tombstones.
+func decodeIntactBlock(b []byte) (chunk, error) {
 	d := decoder{buf: b}
 	if v := d.byte(); v != blockVersion && !d.failed {
 		return chunk{}, fmt.Errorf("%w: chunk version %d", ErrCorrupt, v)
@@ -64,6 +73,9 @@ func decodeBlock(b []byte) (chunk, error) {
 		}
 	}
 	c.buf = b[d.off:]
+	if dead == 0 {
+		return c, nil
+	}
 	if err := c.checkEntries(); err != nil {
 		return chunk{}, err
 	}

@@ -104,7 +104,15 @@ func framedParts(buf []byte, at, n int) (all, odd int) {
 
 // Open validates and decodes one of the two encodings that Halves returns, or the part of it that belongs to a block (see Cut). The
 // result aliases b.
-func (p *Pack) Open(half Half, b []byte) (*Opened, error) {
+func (p *Pack) Open(half Half, b []byte) (*Opened, error) { return p.open(half, b, decodeBlock) }
+
+// OpenIntact is like Open for entries that a checksum has proved unchanged. It does not validate each entry, which would take a
+// third of the time of a read.
+func (p *Pack) OpenIntact(entries []byte) (*Opened, error) {
+	return p.open(PackEntries, entries, decodeIntactBlock)
+}
+
+func (p *Pack) open(half Half, b []byte, decode func([]byte) (chunk, error)) (*Opened, error) {
 	chunks := int(min(1+p.size>>12, 64)) // by the default limits
 	o := &Opened{pack: p, half: half, chunks: make([]chunk, 0, chunks), starts: make([]int, 0, chunks)}
 	size := 0
@@ -113,7 +121,7 @@ func (p *Pack) Open(half Half, b []byte) (*Opened, error) {
 		if d.failed {
 			return nil, fmt.Errorf("%w: block %d reaches beyond the pack", ErrCorrupt, len(o.chunks))
 		}
-		c, err := decodeBlock(block)
+		c, err := decode(block)
 		if err != nil {
 			return nil, err
 		}

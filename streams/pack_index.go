@@ -204,7 +204,11 @@ func (x *packIndex) update(old, r *packRef) {
 	}
 	changed := &olderPage{page, older.last, older.refTotals}
 	adjust(&changed.refTotals, &changed.last)
-	x.removeOlder(older)
+	if changed.first() == older.first() { // addOlder replaces it
+		x.olderMemory -= pageOverhead + older.memory()
+	} else {
+		x.removeOlder(older)
+	}
 	x.addOlder(changed)
 }
 

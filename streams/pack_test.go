@@ -307,3 +307,24 @@ func FuzzRestoreBlocks(f *testing.F) {
 		}
 	})
 }
+
+func TestApproximateTrimOfALongStreamReadsNothing(t *testing.T) {
+	for limit, reads := range map[int64]bool{0: false, 20: true} { // a block of 40 entries exceeds the second limit
+		s, store, limits := streams.New(), newFakeStore(), streams.Limits{MaxEntries: 10}
+		for i := range uint64(10_000) {
+			s.Append(streams.ID{Ms: i + 1}, [][]byte{[]byte("f"), make([]byte, 100)}, limits)
+		}
+		b := store.builder(4000)
+		b.Add(s, streams.MinID, streams.MaxID)
+		first := store.store(b.Packs(), true)[0]
+		for length := uint64(10_000); length > 9000; length-- {
+			s.Trim(streams.Trim{Kind: streams.TrimMaxLen, MaxLen: length, Approx: true, WholeBlocks: true, Limit: limit}, limits)
+			if s.Len() < length || s.Len() > length+length/100 {
+				t.Fatalf("limit %d: %d entries after a trim to %d", limit, s.Len(), length)
+			}
+		}
+		if (first.loads != [2]int{}) != reads {
+			t.Errorf("limit %d: loads: %v", limit, first.loads)
+		}
+	}
+}

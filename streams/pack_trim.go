@@ -30,7 +30,7 @@ func trimPacked(s *Stream, t Trim, limit uint64) (more bool) {
 			s.length -= uint64(p.live)
 			continue
 		}
-		if packed && !t.enters(&p, s.length, s.EntryBytes()) {
+		if packed && (t.spares(&p, s.length, limit) || !t.enters(&p, s.length, s.EntryBytes())) {
 			return false
 		}
 		w := s.walkIDs()
@@ -53,6 +53,11 @@ func headPage(s *Stream) *olderPage {
 		return page
 	}
 	return nil
+}
+
+// spares reports whether the trim leaves a block for a later trim to remove whole. That keeps at most 1 % more entries.
+func (t Trim) spares(p *packRef, length, limit uint64) bool {
+	return t.Approx && t.WholeBlocks && p.pack.shared && uint64(p.live) <= min(length/100, limit/2)
 }
 
 // enters reports whether a trim that does not remove all of a pack may remove a part. The pack is the head of a stream of the given

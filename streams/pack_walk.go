@@ -63,6 +63,7 @@ type walk struct {
 	half     Half
 	reverse  bool
 	crossed  uint8 // how many boundaries between packs the walk has crossed, up to 3
+	unedited bool  // no entry was removed from the pack that the walk has opened last
 }
 
 // walkIDs returns a walk over all chunks that loads only the IDs of packs.
@@ -90,6 +91,8 @@ func (w *walk) next(c *chunk, whole func(packRef) bool) *chunk {
 			return w.backward(id, c, whole)
 		}
 		return nil
+	case w.unedited && c.opened != nil && int(c.index)+1 < len(c.opened.chunks):
+		return &c.opened.chunks[c.index+1]
 	}
 	if id, ok := c.last.Next(); ok {
 		return w.forward(id, c, whole)
@@ -171,6 +174,7 @@ func (w *walk) leave(prev *chunk, next *packRef) {
 
 // open loads the IDs or the full entries of a pack, whichever the walk needs. prev is the previously visited chunk, or nil.
 func (w *walk) open(p *packRef, prev *chunk) *Opened {
+	w.unedited = len(p.removed) == 0
 	if prev != nil {
 		if o := prev.opened; o != nil && o.pack.number == p.pack.number && o.pack.offset == p.offset {
 			return o

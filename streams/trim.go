@@ -34,6 +34,8 @@ type Trim struct {
 
 	// Approx removes only whole chunks, and never a chunk that contains an entry to be kept.
 	Approx bool
+	// WholeBlocks lets an approximate trim of a long stream stop before a cold block, so that it reads nothing.
+	WholeBlocks bool
 
 	// Limit bounds the number of entries that an approximate trim removes. 0 means no
 	// bound. A negative Limit means the default, which depends on the limits of the chunks.

@@ -124,7 +124,7 @@ func readRange(items []*item, view func(offset, n int64, use func([]byte)) error
 	start, last := items[0].offset, items[len(items)-1]
 	err := view(start, last.offset+last.pack.Size()-start, func(all []byte) {
 		for _, it := range items {
-			it.opened, it.err = it.pack.Open(it.is, slices.Clone(all[it.offset-start:][:it.pack.Size()]))
+			it.opened, it.err = it.pack.OpenIntact(slices.Clone(all[it.offset-start:][:it.pack.Size()]))
 		}
 	})
 	return err == nil

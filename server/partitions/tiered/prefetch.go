@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/zeebo/xxh3"
+
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
@@ -33,8 +35,15 @@ func (p *Packer) PrefetchWithin(q *replication.Request, limit time.Duration) {
 		return
 	}
 	throttled := p.throttled.Load() && mayGrow(q)
+	trim := trimHash(q)
+	if !throttled && trim != 0 && p.store.loadedTrim.Load() == trim {
+		return
+	}
 	touching := appendTouching(nil, q)
 	if !throttled && (touching == nil || !p.needsLoad(touching)) {
+		if trim != 0 && p.store.Whole() {
+			p.store.loadedTrim.Store(trim)
+		}
 		return
 	}
 	pinned, last := &pins{cache: &p.store.cache}, q
@@ -58,6 +67,20 @@ func (p *Packer) PrefetchWithin(q *replication.Request, limit time.Duration) {
 		}
 		return nil
 	}
+}
+
+// trimHash identifies the stream and the trim of an XADD that begins with MAXLEN or MINID, and is 0 for other requests. Producers
+// repeat the same trim, and checking each would cost as much as the XADD.
+func trimHash(q *replication.Request) (hash uint64) {
+	cmd, _ := q.Op.(*commands.Command)
+	if cmd == nil || cmd.Name != "xadd" || len(q.Args[2]) == 0 || q.Args[2][0]|0x20 != 'm' {
+		return 0
+	}
+	hash = uint64(q.DB)
+	for _, arg := range q.Args[1:5] {
+		hash = xxh3.HashSeed(arg, hash)
+	}
+	return hash
 }
 
 // appendTouching appends the commands of a request that may read cold entries.

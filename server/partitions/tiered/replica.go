@@ -63,6 +63,7 @@ func (r *Replica) Update() {
 	var slots *keyspace.ColdSlots
 	if sums.Packs > 0 {
 		slots = r.machine.State().ColdSlots()
+		r.store.loadedTrim.Store(0)
 	}
 	if sums == r.sums && slots == r.coldSlots.Load() {
 		return

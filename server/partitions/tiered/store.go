@@ -50,6 +50,8 @@ type Store struct {
 	aligned atomic.Bool // see AtLevel
 	cpu     cpuLoad     // belongs to the goroutine that writes the queue
 
+	loadedTrim atomic.Uint64 // a trimHash that has needed no load since the last log entry, or 0
+
 	reads, hits, waits, repaired, fetched atomic.Uint64
 	longestWait                           atomic.Int64
 
