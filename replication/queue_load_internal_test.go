@@ -1,0 +1,32 @@
+package replication
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestOnlyOtherPipelinesOvertakeALoad(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slow := func() error {
+			time.Sleep(time.Second)
+			return nil
+		}
+		q := &queue{bell: newBell()}
+		first, second, third := &Request{Pipeline: 1, Load: slow}, &Request{Pipeline: 1, Load: slow}, &Request{Pipeline: 1}
+		other, barrier := &Request{Pipeline: 2}, Barrier(Change, nil)
+		q.add([]*Request{first, second})
+		time.Sleep(time.Second / 2)
+		q.add([]*Request{third, other, barrier})
+		for i, want := range [][]*Request{{other}, {first}, {second, third, barrier}} {
+			if got, _, _ := q.drain(nil); !slices.Equal(got, want) {
+				t.Errorf("after %d loads: %v, want %v", i, got, want)
+			}
+			time.Sleep(time.Second)
+		}
+		if len(q.pipelines) > 0 {
+			t.Errorf("left behind: %v", q.pipelines)
+		}
+	})
+}
