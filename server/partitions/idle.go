@@ -3,6 +3,8 @@ package partitions
 import (
 	"errors"
 	"time"
+
+	"github.com/millrace-io/millrace/storage/snapshot"
 )
 
 const (
@@ -11,8 +13,6 @@ const (
 	idlePart   = 256
 	// An idle node takes snapshots only to free more than 1/reclaimPart of snapshot-log-bytes.
 	reclaimPart = 8
-	// keptSnapshots is the number of snapshots that each Raft group retains.
-	keptSnapshots = 2
 )
 
 // idleState belongs to the goroutine of Snapshotter.Run.
@@ -36,7 +36,7 @@ func (s *Snapshotter) reclaimIfIdle() error {
 	if !idle || freed-s.idle.stuck <= max(cost, logBytes/reclaimPart) || space.free <= space.snapshots {
 		return nil
 	}
-	for range keptSnapshots {
+	for range snapshot.Retained {
 		if s.set.anyExporting() || !s.begin() {
 			return nil
 		}
@@ -56,7 +56,7 @@ func (s *Snapshotter) reclaimable() (freed, cost int64) {
 	}
 	for _, pt := range s.set.All() {
 		next, kept := pt.snapshotSizes()
-		cost += keptSnapshots * next
+		cost += snapshot.Retained * next
 		stored += kept[0] + kept[1]
 		pinned = max(pinned, s.disk.Log.BytesPinned(pt.group.ID(), pt.snapshots.SecondNewest()))
 	}

@@ -16,11 +16,12 @@ import (
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/partitions/tiered"
 	"github.com/millrace-io/millrace/server/routing"
+	"github.com/millrace-io/millrace/storage/snapshot"
 )
 
 const (
-	// diskCopies is how often new data may be stored: in the log, and in three snapshots.
-	diskCopies = 4
+	// diskCopies is how often new data may be stored: in the log, in the retained snapshots, and in the next.
+	diskCopies = 1 + snapshot.Retained + 1
 	// The disk is measured every second, and whenever the log has grown by a step.
 	minSpaceStep = 64 << 10
 	maxSpaceStep = 4 << 20
@@ -233,7 +234,7 @@ func (s *Set) snapshotGrowth() (growth, largest int64) {
 }
 
 // snapshotSizes returns the estimated size of the next snapshot, and the sizes of the two newest.
-func (pt *Partition) snapshotSizes() (next int64, kept [2]int64) {
+func (pt *Partition) snapshotSizes() (next int64, kept [snapshot.Retained]int64) {
 	list := pt.store.Candidates()
 	for i := range min(len(list), len(kept)) {
 		kept[i] = list[i].Bytes

@@ -11,9 +11,9 @@ import (
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
-// keep is the number of usable snapshots to retain. If the newest turns out to be corrupt, recovery uses the previous one and replays
+// Retained is the number of usable snapshots to retain. If the newest turns out to be corrupt, recovery uses the previous one and replays
 // the log from there.
-const keep = 2
+const Retained = 2
 
 // minLead keeps snapshots ahead of the log: a Writer runs unthrottled while it has written less than minLead times as much as the log
 // has in the meantime. Snapshots that are written more slowly than the log grows never catch up, and a restart must then replay the

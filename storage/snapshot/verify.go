@@ -169,7 +169,7 @@ func isFinal(err error) bool {
 // retire removes the files older than the second-newest usable snapshot. An unsynced removal may be undone by a power failure, and the
 // file must then be intact, so its blocks are freed only after the directory is synced.
 func (s *Store) retire() {
-	s.verifyNewest(context.Background(), keep)
+	s.verifyNewest(context.Background(), Retained)
 	files := s.removeOld()
 	if len(files) == 0 {
 		return
@@ -191,7 +191,7 @@ func (s *Store) removeOld() (files []vfs.File) {
 	usable := 0
 	for _, n := range s.newestFirstLocked() {
 		switch {
-		case usable < keep:
+		case usable < Retained:
 			if s.files[n].good {
 				usable++
 			}

@@ -96,9 +96,6 @@ const (
 	// Snapshots are due when they would allow deleting maxUnusedPacks bytes of unused packs, or 1/unusedPart of all packs.
 	maxUnusedPacks = 1 << 30
 	unusedPart     = 8
-	// triesForSpace is how many snapshots are needed before unused packs can be deleted: two are retained, and neither may reference
-	// the packs.
-	triesForSpace = 2
 )
 
 // unusedPacks is the size of the packs on disk that no stream uses, and the number of snapshots taken since that size last changed.
@@ -141,5 +138,6 @@ func (p *Packer) SnapshotFrees(bytes int64) bool {
 		p.unused.bytes, p.unused.stored, p.unused.tries = unused, stored, 0
 	}
 	p.unused.tries++
-	return p.unused.tries <= triesForSpace+1 // one extra, because an older snapshot's packs may be unknown
+	// No retained snapshot may reference the packs. One more is needed if an older snapshot's packs are unknown.
+	return p.unused.tries <= snapshot.Retained+1
 }
