@@ -87,12 +87,14 @@ func (h *health) run(ctx context.Context) {
 // cold entries, at the last hour's growth rate, would use up that space within a day. The check is skipped while a snapshot is being
 // written, because the snapshot is using the space reserved for it.
 func (h *health) checkDisk(now time.Time) {
-	free := h.disk.Space().Free
+	space := h.disk.Space()
+	free := space.Free
 	if free < 0 || h.disk.StalledFor() >= disk.StatusWithin || h.partitions.Snapshotter.Stats().Running {
 		return
 	}
 	size := h.partitions.Dataset()
-	needed := 2*max(h.live.Config().SnapshotLogBytes, size/2) + size - h.disk.Log.Stats().LogBytes
+	needed := 2*max(space.MinSnapshotInterval(h.live.Config()), size/2) + size - h.disk.Log.Stats().LogBytes
+	needed = max(needed, h.partitions.Reserved()+h.disk.LogMargin(space))
 	needed = max(needed, h.partitions.Packer.Needs()) + 24*h.packs.grown(h.latest.readPacks().Files, now)
 	if !h.space.update(free, needed, now) {
 		return

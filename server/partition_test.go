@@ -25,7 +25,7 @@ func TestIdlePartitionDoesNotPinTheLog(t *testing.T) {
 	limit := 0
 	for range 200 {
 		c.must(t, "XADD big MAXLEN 5 * f "+strings.Repeat("y", 9<<10))
-		must.OK(t, p.partitions.Snapshotter.TakeDue())
+		must.OK(t, p.partitions.Snapshotter.TakeDue(t.Context()))
 		limit = max(limit, p.disk.Log.Stats().Segments)
 	}
 	const enough = 8 // the log has filled 30 of 64 KiB

@@ -96,7 +96,11 @@ func (n *Node) startPartitions(ctx, runCtx context.Context, wg *sync.WaitGroup) 
 	}
 	n.partitions.Run(runCtx, wg)
 	wg.Go(func() { n.disk.Packs.Repair(runCtx) })
-	return n.awaitRole(ctx)
+	if err := n.awaitRole(ctx); err != nil {
+		return err
+	}
+	n.partitions.PackForSpace(ctx)
+	return nil
 }
 
 // passBoot raises the node's start counter (its boot number) if err reports that the log has entries from a later start, so that the

@@ -178,6 +178,7 @@ func TestTrimFreesAFullDisk(t *testing.T) {
 			}
 			inCluster(t, func(w *world) {
 				w.parts, w.snapshotBytes = 3, 256<<20
+				w.tune = func(c *config.Config) { c.StreamMemory = config.StreamMemoryAll }
 				if has("standalone") {
 					w.makeStandalone()
 				}
@@ -215,6 +216,7 @@ func TestTrimFreesTheSmallestDisk(t *testing.T) {
 			inCluster(t, func(w *world) {
 				w.parts, w.snapshotBytes = 3, 256<<20
 				w.members[1].disk.SetLimit(32 << 20)
+				w.tune = func(c *config.Config) { c.StreamMemory = config.StreamMemoryAll }
 				if name == "cold entries" {
 					w.snapshotBytes = 2 << 20
 					w.tune = func(c *config.Config) { c.StreamMemory = "2mb" }
@@ -261,7 +263,7 @@ func TestSmallDiskHoldsDataWithDefaultSettings(t *testing.T) {
 		w.parts, w.snapshotBytes, w.segmentBytes = 1, config.Default().SnapshotLogBytes, config.Default().LogSegmentBytes
 		w.limitDisks(256 << 20)
 	}, func(w *world) []func() error {
-		return []func() error{w.fillsDisk(56 << 20), w.trimsHalf(1), w.acceptsGrowth}
+		return []func() error{w.fillsDisk(160 << 20), w.trimsHalf(1), w.acceptsGrowth}
 	})
 }
 

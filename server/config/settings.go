@@ -27,8 +27,8 @@ var settings = []Setting{
 	{
 		Name: "snapshot-log-bytes", Type: Size, Default: "256mb", Group: GroupData, Scope: Node, Change: Runtime,
 		Min: 1 << 20, Max: math.MaxInt64,
-		Effect: "Minimum log growth between snapshots. The log must also grow by half the size of the last snapshot. Lower values speed up " +
-			"restarts but cause more disk writes.",
+		Effect: "Log growth between snapshots, but at least half the last snapshot. Lower values speed up restarts but write more. " +
+			"If unset, it shrinks for small snapshots or disks.",
 		field: func(c *Config) any { return &c.SnapshotLogBytes },
 	},
 	{

@@ -13,7 +13,8 @@
 // A partition's snapshot is due when the log has grown by snapshot-log-bytes, and by half the size of the last snapshot, since that
 // snapshot. All partitions share one log, so writes to other partitions count too: an idle partition takes a snapshot to release the
 // log segments that it pins. The log is retained from each partition's second newest snapshot, in case the newest is corrupt. It is
-// not retained for other nodes: a follower that needs older entries gets a snapshot.
+// not retained for other nodes: a follower that needs older entries gets a snapshot. Unless snapshot-log-bytes is set, the
+// interval shrinks for small snapshots and small disks (interval.go).
 //
 // # Packs
 //

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/replication/raftstore"
+	"github.com/millrace-io/millrace/server/partitions/tiered"
 	"github.com/millrace-io/millrace/storage/log"
 )
 
@@ -24,7 +25,7 @@ func (s *Snapshotter) allDue() (due []*Partition) {
 	return due
 }
 
-// Due reports whether the partition's next snapshot is due: when the log has grown by more than snapshot-log-bytes, and by more than
+// Due reports whether the partition's next snapshot is due: when the log has grown by more than snapshotInterval, and by more than
 // half the size of the last snapshot, since that snapshot; or when scripts have run for long. Other partitions' entries count too: all
 // partitions share one log, an old snapshot of one pins the entries of all, and startup has to read them. When the log is out of
 // space, a snapshot is due if it frees more than it uses. A failed snapshot is due again as soon as there is space for it.
@@ -34,7 +35,7 @@ func (s *Snapshotter) Due(pt *Partition) bool {
 	if len(s.set.All()) > 1 {
 		grown = max(grown, pinned)
 	}
-	if grown > s.live.Config().SnapshotLogBytes && grown > size/2 {
+	if grown > s.set.snapshotInterval() && grown > size/2 {
 		return true
 	}
 	if time.Duration(pt.scripted.Load()) > max(maxScripted, time.Duration(size/scriptedPerSecond)*time.Second) {
@@ -46,7 +47,7 @@ func (s *Snapshotter) Due(pt *Partition) bool {
 	if pt.replaced.Load() { // the snapshot before the leader's may be the only one that references the damaged packs, and a new snapshot displaces it
 		return true
 	}
-	if s.freesSpace(pt) {
+	if s.freesSpace(pt) || s.logTooLong(pt) {
 		return true
 	}
 	if pt.unsaved.Load() {
@@ -76,7 +77,7 @@ func (s *Snapshotter) freesSpace(pt *Partition) bool {
 	case b.peersLow && pt.hasShrunk(): // a replica on a full disk needs the small snapshot instead of the log
 		return true
 	case !b.tight():
-		return b.dataset < pinned/diskCopies
+		return b.dataset < pinned/tiered.DiskCopies
 	}
 	return pinned > b.worthFreeing()
 }
@@ -112,13 +113,13 @@ func (s *Snapshotter) pinned(g *log.Group, taken *raftstore.Snapshots) int64 {
 	return s.disk.Log.BytesPinned(g.ID(), index)
 }
 
-// takeMeta takes a snapshot of the meta group if that would free more than snapshot-log-bytes of the log. While a disk is nearly
+// takeMeta takes a snapshot of the meta group if that would free more than snapshotInterval of the log. While a disk is nearly
 // full, it takes one if that frees anything at all.
 func (s *Snapshotter) takeMeta() error {
 	if s.meta == nil {
 		return nil
 	}
-	due := s.pinned(s.meta.Log, s.meta.Snapshots) > s.live.Config().SnapshotLogBytes
+	due := s.pinned(s.meta.Log, s.meta.Snapshots) > s.set.snapshotInterval()
 	if b := s.set.space.budget.Load(); s.disk.Log.SpaceErr() != nil || b.tight() || b.peersLow {
 		// Measure from the second newest snapshot, because the log is retained from there. The newest snapshot is not a useful
 		// reference, because every restart appends entries after it.

@@ -1,6 +1,9 @@
 package partitions
 
-import "fmt"
+import (
+	"context"
+	"fmt"
+)
 
 // FreeSpace frees space in a log that was opened on a full disk, by taking the snapshots that are due. If they do not free enough,
 // startup fails. (A cluster member starts anyway: it votes, and other nodes serve its clients.)
@@ -32,4 +35,15 @@ func (s *Snapshotter) FreeSpace() error {
 		return s.disk.NoSpace(s.disk.Log.SpaceErr())
 	}
 	return nil
+}
+
+// PackForSpace moves entries to disk if their snapshots would barely fit. A standalone node calls
+// it before it serves clients, so that it does not reject their first writes.
+func (s *Set) PackForSpace(ctx context.Context) {
+	if !s.space.measure().tight() {
+		return
+	}
+	for s.Packer.PackDue(ctx) {
+		s.space.measure()
+	}
 }

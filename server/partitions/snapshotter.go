@@ -76,6 +76,10 @@ func (s *Snapshotter) Run(ctx context.Context) {
 				done(err)
 			}
 			continue
+		case <-s.set.space.grown:
+			if len(s.allDue()) == 0 {
+				continue
+			}
 		case <-tick.C:
 		}
 		_ = s.disk.FinishDrops() // ignore the error: the first failure was logged, and the next tick retries
@@ -85,7 +89,7 @@ func (s *Snapshotter) Run(ctx context.Context) {
 		if time.Since(failed) < snapshotAgain {
 			continue
 		}
-		err := s.TakeDue()
+		err := s.TakeDue(ctx)
 		if err == nil {
 			err = s.reclaimIfIdle()
 		}
@@ -111,13 +115,14 @@ func (s *Snapshotter) verifyOlder(ctx context.Context) {
 }
 
 // TakeDue takes the snapshots that are due. The meta group's comes first, because it needs very little space.
-func (s *Snapshotter) TakeDue() error {
+func (s *Snapshotter) TakeDue(ctx context.Context) error {
 	err := s.takeMeta()
 	due := s.allDue()
 	if s.dueForPacks() {
 		due = s.set.All()
 	}
 	if len(due) > 0 && s.begin() {
+		s.set.Packer.PackBeforeSnapshot(ctx)
 		err = errors.Join(err, s.take(due))
 	}
 	return err

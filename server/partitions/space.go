@@ -20,8 +20,6 @@ import (
 )
 
 const (
-	// diskCopies is how often new data may be stored: in the log, in the retained snapshots, and in the next.
-	diskCopies = 1 + snapshot.Retained + 1
 	// The disk is measured every second, and whenever the log has grown by a step.
 	minSpaceStep = 64 << 10
 	maxSpaceStep = 4 << 20
@@ -37,6 +35,7 @@ var errQuorumLowOnDisk = errors.New("MISCONF Millrace rejects writes that add da
 type spaceGuard struct {
 	set       *Set
 	wake      syncx.Signal
+	grown     syncx.Signal  // notified when a snapshot may have become due
 	measureAt atomic.Uint64 // the value of Log.Written at which the next measurement is due
 	budget    atomic.Pointer[spaceBudget]
 
@@ -45,20 +44,29 @@ type spaceGuard struct {
 	// reserved for it, so the free space is estimated until it ends.
 	before *spaceBudget
 	// loggedAt is Log.Written at the last two ticks, the older first.
-	loggedAt [2]uint64
+	loggedAt   [2]uint64
+	signaledAt uint64 // the value of Log.Written when grown was last notified
 }
 
 // spaceBudget is one measurement of the disk, in bytes. It is immutable.
 type spaceBudget struct {
+	size      int64 // 0 if unknown
 	free      int64
 	snapshots int64 // by how much snapshots and unwritten packs can grow without new data
 	largest   int64 // the size of the largest partition's next snapshot
 	margin    int64 // for the log
 	compact   int64 // for the copy of a pack file
 	burst     int64 // for the writes that other nodes accept until they learn that this disk is full
-	dataset   int64
-	logged    uint64
-	peersLow  bool // some node of the cluster rejects growth
+
+	log       int64 // the size of the log
+	packs     int64 // the size of the pack files and the unwritten packs
+	unwritten int64 // the size of the unwritten packs
+	newest    int64 // the size of the newest snapshots
+	usable    int64 // the space for snapshots and the log, including what they occupy
+
+	dataset  int64
+	logged   uint64
+	peersLow bool // some node of the cluster rejects growth
 }
 
 func (b *spaceBudget) reserved() int64 { return b.snapshots + b.margin + b.compact + b.burst }
@@ -81,8 +89,8 @@ func (b *spaceBudget) worthFreeing() int64 {
 }
 
 func newSpaceGuard(s *Set) *spaceGuard {
-	g := &spaceGuard{set: s, wake: syncx.NewSignal(), mu: syncx.NewMutex()}
-	g.budget.Store(&spaceBudget{free: math.MaxInt64})
+	g := &spaceGuard{set: s, wake: syncx.NewSignal(), grown: syncx.NewSignal(), mu: syncx.NewMutex()}
+	g.budget.Store(&spaceBudget{free: math.MaxInt64, usable: math.MaxInt64})
 	return g
 }
 
@@ -94,6 +102,9 @@ func (g *spaceGuard) run(ctx context.Context) {
 			g.loggedAt = [2]uint64{g.loggedAt[1], g.set.o.Disk.Log.Written()}
 		}
 		g.measureLocked()
+		if !ticked { // the Snapshotter has its own ticker
+			g.signalGrowthLocked()
+		}
 		g.mu.Unlock()
 		select {
 		case <-ctx.Done():
@@ -126,31 +137,27 @@ func (g *spaceGuard) endSnapshot() {
 	g.measureLocked()
 }
 
+// measure updates the budget, and returns it.
+func (g *spaceGuard) measure() *spaceBudget {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.measureLocked()
+	return g.budget.Load()
+}
+
 func (g *spaceGuard) measureLocked() {
 	s, was := g.set, g.budget.Load()
-	b := &spaceBudget{free: math.MaxInt64, dataset: s.Dataset(), logged: s.o.Disk.Log.Written()}
+	var b *spaceBudget
 	if g.before != nil {
-		b.free = max(g.before.free-int64(b.logged-g.before.logged), 0)
-		b.snapshots = g.before.snapshots + (diskCopies-1)*max(b.dataset-g.before.dataset, 0)
-		b.largest, b.margin, b.compact, b.burst = g.before.largest, g.before.margin, g.before.compact, g.before.burst
-	} else if space := s.o.Disk.Space(); space.Free >= 0 {
-		b.free = space.Free
-		b.snapshots, b.largest = s.snapshotGrowth()
-		b.snapshots += s.o.Disk.Packs.Unwritten()
-		b.margin = s.o.Disk.LogMargin(space) + b.dataset/16
-		b.compact = min(s.o.Disk.Packs.LargestFile(), space.Size/16)
-		if s.o.Cluster != nil {
-			b.burst = min(int64(b.logged-g.loggedAt[0]), space.Size/8)
-		}
-		if was.low() {
-			b.margin += b.margin / 8 // hysteresis
-		}
+		b = g.estimateLocked()
+	} else {
+		b = g.readLocked()
 	}
 	if s.o.Cluster != nil {
 		b.peersLow = g.checkQuorums()
 	}
 	g.budget.Store(b)
-	g.measureAt.Store(b.logged + uint64(min(max(b.headroom()/(2*diskCopies), minSpaceStep), maxSpaceStep)))
+	g.measureAt.Store(b.logged + uint64(min(max(b.headroom()/(2*tiered.DiskCopies), minSpaceStep), maxSpaceStep)))
 	s.o.Disk.SetCopySpace(max(b.free-b.snapshots-b.margin/4-b.compact, 0))
 	s.o.Disk.SetLow(b.low() && !s.Follows())
 	if b.low() && !was.low() {
@@ -158,6 +165,67 @@ func (g *spaceGuard) measureLocked() {
 			"path", s.o.Disk.DataDir.Dir(), "free", b.free, "needed", b.reserved())
 	}
 }
+
+// readLocked returns the budget for the disk's actual free space.
+func (g *spaceGuard) readLocked() *spaceBudget {
+	s, d := g.set, g.set.o.Disk
+	b := &spaceBudget{
+		free: math.MaxInt64, usable: math.MaxInt64, dataset: s.Dataset(),
+		logged: d.Log.Written(), packs: d.Packs.DiskBytes(), unwritten: d.Packs.Unwritten(),
+	}
+	var retained int64
+	for _, pt := range s.All() {
+		_, kept := pt.snapshotSizes()
+		b.newest += kept[0]
+		retained += kept[0] + kept[1]
+	}
+	space := d.Space()
+	if space.Free < 0 {
+		return b
+	}
+	b.size, b.free, b.log = space.Size, space.Free, d.Log.Stats().LogBytes
+	b.snapshots, b.largest = s.snapshotGrowth()
+	b.snapshots += b.unwritten
+	b.margin = d.LogMargin(space) + b.dataset/16
+	b.compact = min(d.Packs.LargestFile(), space.Size/16)
+	if s.o.Cluster != nil {
+		b.burst = min(int64(b.logged-g.loggedAt[0]), space.Size/8)
+	}
+	if g.budget.Load().low() {
+		b.margin += b.margin / 8 // hysteresis
+	}
+	b.usable = b.free - b.unwritten - b.margin - b.compact - b.burst + b.log + retained
+	return b
+}
+
+// estimateLocked returns the budget from before the running snapshot, less the growth since then.
+func (g *spaceGuard) estimateLocked() *spaceBudget {
+	s, b := g.set, *g.before
+	b.dataset, b.logged, b.packs = s.Dataset(), s.o.Disk.Log.Written(), s.o.Disk.Packs.DiskBytes()
+	logged, packed := int64(b.logged-g.before.logged), max(b.packs-g.before.packs, 0)
+	b.free = max(b.free-logged-packed, 0)
+	b.log += logged
+	b.usable -= packed
+	if grown := b.dataset - g.before.dataset; grown > 0 {
+		b.snapshots += (tiered.DiskCopies - 1) * grown
+	} else { // later snapshots omit the entries that were packed
+		b.snapshots -= min(packed, -grown, b.snapshots)
+	}
+	return &b
+}
+
+// Reserved returns the free space below which writes that add data are rejected.
+func (s *Set) Reserved() int64 { return s.space.budget.Load().reserved() }
+
+// PackSpace implements tiered.Node.
+func (s *Set) PackSpace() int64 {
+	b := s.space.budget.Load()
+	packed := max(s.o.Disk.Packs.DiskBytes()-b.packs, 0)
+	return b.free - b.unwritten - packed - b.largest - b.margin/4 - b.compact
+}
+
+// SnapshotSpace implements tiered.Node.
+func (s *Set) SnapshotSpace() int64 { return s.space.budget.Load().usable }
 
 // CopySpace implements tiered.Node. It measures the disk again, because copies use space faster than
 // the log grows.
@@ -270,7 +338,7 @@ func (pt *Partition) maxGrowth() int64 {
 	if b.low() || pt.quorumLow.Load() {
 		return 0
 	}
-	return (b.headroom() + b.margin/2) / diskCopies
+	return (b.headroom() + b.margin/2) / tiered.DiskCopies
 }
 
 // restrict implements replication.Options.Restrict, with the rules of maxmemory.
@@ -285,7 +353,7 @@ func (pt *Partition) restrict(q *replication.Request, bytes int64) error {
 	}
 	return fmt.Errorf("MISCONF Millrace rejects writes that add data because the disk of %s is full (%s free, %s reserved for snapshots and the log): %s %s on that disk",
 		pt.set.o.Disk.DataDir.Dir(), overview.Bytes(b.free), overview.Bytes(b.reserved()),
-		pt.set.spaceAdvice(b), overview.Bytes(max(diskCopies*bytes-b.headroom(), 0)+b.margin/4))
+		pt.set.spaceAdvice(b), overview.Bytes(max(tiered.DiskCopies*bytes-b.headroom(), 0)+b.margin/4))
 }
 
 // spaceAdvice lists the remedies for a full disk. The text ends before the amount to free.
@@ -320,7 +388,7 @@ func (s *Set) SpaceToFree() int64 {
 // TooLittleToDelete reports whether the disk would lack space even if clients deleted all data.
 func (s *Set) TooLittleToDelete() bool {
 	b := s.space.budget.Load()
-	stored := diskCopies*b.dataset + s.entryBytes() + s.o.Disk.Log.Stats().LogBytes
+	stored := tiered.DiskCopies*b.dataset + s.entryBytes() + s.o.Disk.Log.Stats().LogBytes
 	return stored < -b.headroom() && !slices.ContainsFunc(s.All(), (*Partition).hasShrunk)
 }
 

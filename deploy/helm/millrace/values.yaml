@@ -38,7 +38,7 @@ resources:
     memory: 1Gi
 
 storage:
-  size: 20Gi
+  size: 20Gi # 1.1 x the cold entries + 4 x the data in memory + 1Gi
   className: "" # empty: the default class
   generation: 1 # each restore needs a higher number, which selects a new set of volumes
 

@@ -142,8 +142,19 @@ func (d *Disk) LogReserve(c *config.Config) int64 {
 
 // LogReserve is Disk.LogReserve for a disk of this size.
 func (s Space) LogReserve(c *config.Config) int64 {
-	const limit = 1 << 60 // so that the sum can't overflow
-	return 2*min(c.SnapshotLogBytes, limit) + s.Size/20
+	return 2*s.MinSnapshotInterval(c) + s.Size/20
+}
+
+// MinSnapshotInterval returns the log growth between snapshots if the disk is nearly full.
+func (s Space) MinSnapshotInterval(c *config.Config) int64 {
+	const (
+		smallest = 16 << 20
+		largest  = 1 << 60 // so that sums can't overflow
+	)
+	if s.Size == 0 || !c.AutoSnapshotLog() {
+		return min(c.SnapshotLogBytes, largest)
+	}
+	return min(c.SnapshotLogBytes, max(s.Size/64, smallest))
 }
 
 // LogMargin returns the free space that new data must leave for the log: for its next segments, and

@@ -88,6 +88,7 @@ func (p *Packer) updateBudget(sums keyspace.StreamSums, now time.Time) (budget i
 	if c.StreamMemoryBytes() == 0 && p.underPressure(now) {
 		budget = max(budget/4, minBudget)
 	}
+	budget = min(budget, p.diskBudget(c, sums))
 	budget = p.reduceToTail(c, sums, budget)
 	p.store.cache.resize(budget/cachePart, memoryLimit(c))
 	pace, over := Gentle, p.movable(sums)+p.store.Unwritten()-p.tail.surplus-budget

@@ -38,6 +38,10 @@ type Node interface {
 	Snapshotting() bool
 	// CopySpace returns the disk space that is now available for reclaiming garbage.
 	CopySpace() Space
+	// PackSpace returns how many bytes of new packs leave enough disk space for the next snapshot.
+	PackSpace() int64
+	// SnapshotSpace returns the disk space for snapshots and the log, including what they occupy.
+	SnapshotSpace() int64
 }
 
 // Memory reports the memory that the node uses, and maxmemory.
@@ -93,6 +97,7 @@ type Packer struct {
 	until    int64     // the value of packed() at which packing stops
 	pause    time.Time // nothing is proposed before this time, after a failure
 	seen     int64     // the value of packed() at the last poll
+	saved    int64     // the value of packed() after the last PackBeforeSnapshot
 	warned   bool      // a warning was logged that the budget differs from stream-memory
 	pressure time.Time // until when the budget is reduced
 	tail     tail
@@ -185,8 +190,8 @@ func (p *Packer) owed(sums keyspace.StreamSums, budget int64) int64 {
 	limit, packed := recentPart(budget), p.packed()
 	over := p.movable(sums) - p.tail.surplus - limit
 	owed := over + limit/packedPart
-	if p.until <= packed && over > 0 && p.hasSpace() {
-		p.until = packed + owed
+	if p.until <= packed && over > 0 {
+		p.until = packed + min(owed, p.diskSpace())
 	}
 	p.until = min(p.until, packed+owed) // a trim or a leader's snapshot may have freed the memory already
 	return p.until - packed

@@ -99,6 +99,8 @@ func (*node) Dataset() int64                          { return 0 }
 func (*node) Allows(uint32, string) error             { return nil }
 func (*node) PacksInTransit() bool                    { return false }
 func (*node) CopySpace() tiered.Space                 { return tiered.UnlimitedSpace() }
+func (*node) PackSpace() int64                        { return 1 << 40 }
+func (*node) SnapshotSpace() int64                    { return 1 << 40 }
 func (*node) Free() (int64, error)                    { return 1 << 40, nil }
 func (n *node) LogReserve(*config.Config) int64       { return n.reserve }
 func (n *node) Reachable() []uint64                   { return n.peers }

@@ -16,6 +16,9 @@ func UnlimitedSpace() Space { return Space{Compact: math.MaxInt64, Rewrite: math
 // LargestFile returns the size of the largest pack file, which bounds the space that compaction needs.
 func (s *Store) LargestFile() int64 { return s.files.Stats().LargestFile }
 
+// DiskBytes returns the size of the pack files, plus that of the packs that have no file yet.
+func (s *Store) DiskBytes() int64 { return s.Unwritten() + s.files.Stats().Bytes }
+
 func (s *Store) copySpace() Space {
 	if p := s.packer.Load(); p != nil {
 		return p.o.Node.CopySpace()
