@@ -34,6 +34,7 @@ func (p *page) report(r *overview.Report) {
 		p.streams(r)
 	}
 	p.nodes(r)
+	p.notes(r)
 }
 
 // paragraph adds a prefix followed by wrapped text.
@@ -90,6 +91,16 @@ func (p *page) vitals(r *overview.Report) {
 			continue
 		}
 		p.paragraph(style.Styled(is)+strings.Repeat(" ", indent-ansi.StringWidth(is)), p.quiet, v.More)
+	}
+}
+
+func (p *page) notes(r *overview.Report) {
+	if len(r.Notes) == 0 {
+		return
+	}
+	p.heading("Notes", "")
+	for _, note := range r.Notes {
+		p.paragraph("· ", p.quiet, note)
 	}
 }
 

@@ -11,7 +11,7 @@ const (
 	BriefStreams  = 8
 )
 
-// Lines returns the first findings, one per line, and a count of the rest. The lines are displayed after this node's write status, so
+// Lines returns the first findings, one per line, a count of the rest, and the notes. The lines are displayed after this node's write status, so
 // if writes are refused, the findings that repeat the reason are omitted.
 func (r *Report) Lines() (lines []string) {
 	refuses := len(r.Nodes) > 0 && r.Nodes[0].Writes.Refused()
@@ -28,6 +28,9 @@ func (r *Report) Lines() (lines []string) {
 	}
 	if more := r.Further(); more != "" {
 		lines = append(lines, more)
+	}
+	for _, note := range r.Notes {
+		lines = append(lines, "Note: "+note)
 	}
 	return lines
 }

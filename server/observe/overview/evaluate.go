@@ -2,13 +2,14 @@ package overview
 
 import "slices"
 
-// Evaluate derives the summary sentence and the findings from the report's metrics.
+// Evaluate derives the summary sentence, the findings and the notes from the report's metrics.
 func (r *Report) Evaluate() {
 	r.Findings = []Finding{}
 	for _, check := range []func(){r.checkLeaders, r.checkWrites, r.checkNodes, r.checkFaults, r.checkClocks, r.checkFutureIDs, r.checkPartitions, r.checkSettings, r.checkBackups, r.checkArchive, r.checkTopics, r.checkGroups, r.checkGroupWarnings, r.checkCrossSlot, r.checkImport, r.checkDeadLetters} {
 		check()
 	}
 	sortFindings(r.Findings)
+	r.Notes = r.notes()
 	r.Sentence = r.sentence()
 	if r.Archive().Follows() && !r.healthy() && r.Findings[0].Kind != StandbyLate {
 		r.Sentence = "This is a standby. " + r.Sentence

@@ -16,7 +16,7 @@ func NodeOf(f *stats.Node) Node {
 		running = f.Running.Seconds()
 	}
 	return Node{
-		State: "up", Since: f.Server.Started, Version: f.Server.Version, Known: true, Running: running,
+		State: "up", Since: f.Server.Started, Version: f.Server.Version, Level: f.Server.Level, Known: true, Running: running,
 		DiskFree: f.Log.DiskFree, DiskSize: f.Log.DiskSize, DiskLow: f.Log.DiskScarce, Memory: f.Memory.Used, MaxMemory: f.Memory.Limit, MemoryLow: f.Memory.Scarce,
 		Refuses: f.Log.Refuses, Fsync: f.Log.Fsync, Differing: total.Differing, SaveFailed: f.Snapshots.Failed, Unsaved: total.Unsaved,
 		Synced: f.Log.SyncTook.Quantile(0.99), Clients: f.Clients.Connected, CertEnds: f.Server.CertExpires,

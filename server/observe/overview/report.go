@@ -10,6 +10,8 @@ type Report struct {
 	// Sentence is a one-sentence summary of the health. Findings lists the warnings, most severe first.
 	Sentence string    `json:"sentence"`
 	Findings []Finding `json:"look"`
+	// Notes is advice that does not affect the health.
+	Notes []string `json:"notes,omitempty"`
 
 	zone *time.Location // see SetZone; nil means local time
 
@@ -49,6 +51,8 @@ type Node struct {
 	Obstacle  string    `json:"leader_obstacle,omitempty"`
 	// Known is true if the node has reported the metrics below.
 	Known bool `json:"known"`
+
+	Level uint32 `json:"level,omitempty"` // the feature level in effect; not reported before version 0.6.0
 
 	DiskFree  int64  `json:"disk_free"` // -1 if unknown
 	DiskSize  int64  `json:"disk_size"` // 0 if unknown; version 0.2.0 does not report it

@@ -3,10 +3,11 @@ package tiered
 import (
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/server/config"
+	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // LevelSmallTail is the feature level from which stream-memory auto keeps only the tail of the streams in memory.
-const LevelSmallTail = 6
+const LevelSmallTail = overview.LevelSmallTail
 
 const (
 	// TailBytes is the budget of stream-memory auto at that level, unless more memory saves work.

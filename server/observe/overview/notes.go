@@ -1,0 +1,40 @@
+package overview
+
+import "slices"
+
+// LevelSmallTail is the feature level from which stream-memory auto keeps only a small tail in memory.
+const LevelSmallTail = 6
+
+// notes returns the advice for a report. Unlike a finding, a note describes a valid configuration.
+func (r *Report) notes() (notes []string) {
+	if r.Archive().Follows() { // the primary has a copy, and determines the level
+		return nil
+	}
+	for i := range r.Nodes {
+		n := &r.Nodes[i]
+		if r.Standalone && n.Level > 0 && n.Level < LevelSmallTail {
+			notes = append(notes, "This node is at feature level "+Number(int64(n.Level))+". After millrace cluster upgrade, "+
+				"stream-memory auto keeps only about 32 MiB of entries in memory, which also reduces disk use and restart time. "+
+				"The upgrade prevents a rollback, and older entries then have one copy on disk: take a backup first.")
+		}
+		if n.ColdEntries.Bytes > 0 && r.hasOnlyReplica(n) && r.Backups().File == "" {
+			notes = append(notes, r.about(n)+" has cold entries ("+Bytes(n.ColdEntries.Bytes)+") with neither a replica nor "+
+				"a scheduled backup, so a damaged file loses entries. "+r.backupAdvice())
+		}
+	}
+	return notes
+}
+
+// hasOnlyReplica reports whether some partition exists only on that node.
+func (r *Report) hasOnlyReplica(n *Node) bool {
+	return r.Standalone || slices.ContainsFunc(r.Leaders, func(l Leader) bool {
+		return len(l.Learners) == 0 && slices.Equal(l.Voters, []string{n.ID})
+	})
+}
+
+func (r *Report) backupAdvice() string {
+	if r.Backups().Every > 0 {
+		return "The first backup has not completed yet."
+	}
+	return "Set backup-to, or run millrace backup regularly."
+}

@@ -1,0 +1,38 @@
+package overview_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/millrace-io/millrace/server/observe/overview"
+)
+
+func TestNotesAreNotWarnings(t *testing.T) {
+	cold := overview.ColdEntries{Bytes: 5e6}
+	for name, row := range map[string]struct {
+		node   overview.Node
+		voters []string // nil for a standalone node
+		want   string
+	}{
+		"current level":           {node: overview.Node{Level: 6}},
+		"unknown level":           {},
+		"older level":             {node: overview.Node{Level: 5}, want: "millrace cluster upgrade"},
+		"older level in cluster":  {node: overview.Node{Level: 5}, voters: []string{"a"}},
+		"one copy":                {node: overview.Node{ColdEntries: cold}, want: "Set backup-to"},
+		"one replica":             {node: overview.Node{ColdEntries: cold}, voters: []string{"a"}, want: "Set backup-to"},
+		"two replicas":            {node: overview.Node{ColdEntries: cold}, voters: []string{"a", "b"}},
+		"before the first backup": {node: overview.Node{ColdEntries: cold, Backups: overview.Backups{Every: 60}}, want: "not completed"},
+		"backup":                  {node: overview.Node{ColdEntries: cold, Backups: overview.Backups{Every: 60, File: "f"}}},
+	} {
+		row.node.ID, row.node.State, row.node.Known = "a", "up", true
+		r := overview.Report{
+			Standalone: row.voters == nil, Nodes: []overview.Node{row.node},
+			Leaders: []overview.Leader{{Node: "a", Voters: row.voters}},
+		}
+		r.Evaluate()
+		got := strings.Join(r.Lines(), "\n")
+		if len(r.Findings) > 0 || !strings.Contains(got, row.want) || (got == "") != (row.want == "") {
+			t.Errorf("%s: %d warnings, and %q", name, len(r.Findings), got)
+		}
+	}
+}
