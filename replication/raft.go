@@ -272,6 +272,9 @@ func (p *Partition) Snapshot() (bool, error) {
 	if p.Solo != nil || p.Follows() {
 		return p.standalone.snapshot()
 	}
+	if !p.group.opened.Load() { // a node on a full disk takes snapshots while its groups open
+		return false, nil
+	}
 	err := p.group.await(p.group.raft.Snapshot())
 	for errors.Is(err, raft.ErrLeadershipTransferInProgress) {
 		p.transfer.wait()
