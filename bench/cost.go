@@ -174,12 +174,12 @@ func packedJSON(j *job) (ratios []float64, err error) {
 	}
 	var files, entries float64
 	measure := func(err error) error {
-		tieredJob{j}.stableDiskSpace(time.Second)
+		_, unpacked := c.Do("DEBUG", "PACK", "ALL")
 		size := directoryBytes(filepath.Join(j.dir, "packs"))
 		packed, failed := j.info("packed_bytes")
-		ratios = append(ratios, (size-files)/max(float64(packed)-entries, 1))
+		ratios = append(ratios, (size-files)/(float64(packed)-entries))
 		files, entries = size, float64(packed)
-		return errors.Join(err, failed)
+		return errors.Join(err, unpacked, failed)
 	}
 	err = measure(loadgen.OpenLoop(j.scaled(200_000/batch), rate/batch, func(int, time.Time) error {
 		return c.Pipeline(batch, batch, func(int) []byte { return load.Command("XADD", j.key, "*", "f", jsonEvent()) })

@@ -3,6 +3,7 @@ package streams
 import (
 	"encoding/binary"
 	"fmt"
+	"sort"
 )
 
 // Opened is a pack decoded in memory: either its full entries or only their IDs (see Half). It is immutable.
@@ -28,6 +29,11 @@ func (o *Opened) add(c chunk) {
 	c.opened, c.index = o, uint32(len(o.chunks))
 	o.chunks, o.starts = append(o.chunks, c), append(o.starts, start)
 	o.memory += int64(len(c.buf)) + chunkOverhead
+}
+
+// chunkFrom returns the position of the first chunk that ends at or above id.
+func (o *Opened) chunkFrom(id ID) int {
+	return sort.Search(len(o.chunks), func(i int) bool { return !o.chunks[i].last.Less(id) })
 }
 
 func (o *Opened) appendEntries(b []byte) []byte {

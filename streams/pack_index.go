@@ -75,6 +75,9 @@ func (x *packIndex) pageFor(id ID) (_ refPage, older *olderPage) {
 		return x.newest, nil
 	}
 	found, _ := trees.Of(x.older).Min()
+	if !found.last.Less(id) { // each trim asks for the first page
+		return found.refPage, found.olderPage
+	}
 	trees.Of(x.older).Descend(pageItem{key: id}, func(p pageItem) bool {
 		found = p
 		return false

@@ -131,8 +131,7 @@ func (r *packRef) chunkFrom(o *Opened, id ID) *chunk {
 	if id.Less(r.first) {
 		id = r.first
 	}
-	i, _ := slices.BinarySearchFunc(o.chunks, id, func(c chunk, id ID) int { return c.last.Compare(id) })
-	for ; i < len(o.chunks); i++ {
+	for i := o.chunkFrom(id); i < len(o.chunks); i++ {
 		if c := r.chunk(o, i); c != nil {
 			return c
 		}
@@ -191,15 +190,18 @@ func modifyPacked(s *Stream, c *chunk, fn func(*chunk)) {
 func (r *packRef) markRemoved(before, after *chunk) {
 	r.removed = slices.Clone(r.removed)
 	for j := range int(before.count) {
-		if !after.isDead(j) || before.isDead(j) {
-			continue
+		if after.isDead(j) && !before.isDead(j) {
+			r.setRemoved(before.opened.starts[before.index] + j)
 		}
-		i := before.opened.starts[before.index] + j
-		for len(r.removed) <= i/8 {
-			r.removed = binary.LittleEndian.AppendUint64(r.removed, 0)
-		}
-		r.removed[i/8] |= 1 << (i % 8)
 	}
 	r.live -= before.live - after.live
 	r.bytes -= before.entryBytes() - after.entryBytes()
+}
+
+// setRemoved sets a bit in the bitmap, which must not be shared yet.
+func (r *packRef) setRemoved(position int) {
+	for len(r.removed) <= position/8 {
+		r.removed = binary.LittleEndian.AppendUint64(r.removed, 0)
+	}
+	r.removed[position/8] |= 1 << (position % 8)
 }

@@ -1,6 +1,9 @@
 package streams
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // trimPacked applies a trim up to the stream's last pack. It drops whole packs based on their counters, and loads only the pack in
 // which the trim ends. It returns true if the trim must continue with the sealed chunks.
@@ -33,6 +36,9 @@ func trimPacked(s *Stream, t Trim, limit uint64) (more bool) {
 		if packed && (t.spares(&p, s.length, limit) || !t.enters(&p, s.length, s.EntryBytes())) {
 			return false
 		}
+		if packed && !t.Approx && p.pack.shared && trimWithinChunk(s, &p, t) {
+			return false
+		}
 		w := s.walkIDs()
 		c := w.first()
 		if !removes(uint64(c.live), c.entryBytes(), c.last) {
@@ -45,6 +51,35 @@ func trimPacked(s *Stream, t Trim, limit uint64) (more bool) {
 		s.modify(c, func(c *chunk) { c.markDeletedIf(func(int) bool { return true }) })
 	}
 	return true
+}
+
+// trimWithinChunk applies an exact trim that ends in the first chunk of the head block, or else returns false. It is a shortcut for
+// XADD with MAXLEN, which removes one entry: modifyPacked would visit the whole chunk four times.
+func trimWithinChunk(s *Stream, head *packRef, t Trim) bool {
+	o := s.loadPack(head.target(), PackIDs)
+	at := o.chunkFrom(head.first)
+	if at == len(o.chunks) {
+		return false
+	}
+	c, r, length, others := &o.chunks[at], *head, s.length, s.EntryBytes()-head.bytes
+	r.removed = slices.Clone(r.removed)
+	for i, off := 0, 0; off < len(c.buf); i++ {
+		e := c.entryAt(off)
+		off = e.end
+		if e.id.Less(r.firstLive) || c.isDead(i) || r.anyRemoved(o.starts[at]+i, 1) {
+			continue
+		}
+		if !t.removes(e.id, length, others+r.bytes) {
+			r.firstLive, s.length = e.id, length
+			s.packs.update(head, &r)
+			return true
+		}
+		r.setRemoved(o.starts[at] + i)
+		r.bytes -= int64(c.sizeOf(e))
+		r.live--
+		length--
+	}
+	return false
 }
 
 // headPage returns the first page of pack references, unless it is the only one, or there are sealed chunks among or before its packs.

@@ -93,7 +93,7 @@ func (p *Packer) updateBudget(sums keyspace.StreamSums, now time.Time) (budget i
 	p.store.cache.resize(budget/cachePart, memoryLimit(c))
 	pace, over := Gentle, p.movable(sums)+p.store.Unwritten()-p.tail.surplus-budget
 	// Only what this node can write counts. The leader of another partition may have a larger budget.
-	p.farBehind.Store(min(over, p.store.Unwritten()) > min(2*maxBehind, memoryLimit(c)/8))
+	p.farBehind.Store(min(over, p.store.Unwritten()) > min(max(budget, TailBytes), 2*maxBehind, memoryLimit(c)/8))
 	switch {
 	case p.store.Unwritten() == 0 || over <= 0 && !p.throttled.Load():
 		p.behind.Store(0)
