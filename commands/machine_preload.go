@@ -23,7 +23,7 @@ func (m *Machine) Missing(r Request, now int64) (load func() error) {
 }
 
 func (m *Machine) firstMissing(db int, now int64, prefetch func(*Prefetcher)) (load func() error) {
-	pr := &Prefetcher{streams: m.state.PackedStream, db: db, now: now}
+	pr := &Prefetcher{streams: m.state.PackedStream, db: db, now: now, values: m.table.valuesAt(m.level)}
 	defer func() { load = pr.missing }()
 	defer recoverWouldBlock(new(bool))
 	defer streams.Catch(new(error))

@@ -34,6 +34,7 @@ type Prefetcher struct {
 	pin     func(*streams.Pack, streams.Half) bool // nil in a pass without waits
 	missing func() error                           // loads the pack at which a pass without waits has stopped
 	checks  *Call                                  // the call that is being applied, in a pass for checkLosses
+	values  valueLimit                             // PackedStreams assumes the newest level; 0 for checkLosses, which must not stop early
 	db      int
 	now     int64
 	entries int   // entries read so far
@@ -43,13 +44,13 @@ type Prefetcher struct {
 // NeedsLoad reports whether a write command would have to wait for disk I/O when it is applied. It does not block.
 func (p PackedStreams) NeedsLoad(r Request, now int64) (lacks bool) {
 	defer recoverWouldBlock(&lacks)
-	return (&Prefetcher{streams: p, db: r.DBIndex, now: now}).run(r) != nil
+	return (&Prefetcher{streams: p, db: r.DBIndex, now: now, values: maxValues}).run(r) != nil
 }
 
 // Load loads from disk the stream entries that a write command needs. If it fails, the command must not be appended to the log.
 // It calls pin for each loaded pack or block, which reports whether that will stay in memory.
 func (p PackedStreams) Load(r Request, now int64, pin func(*streams.Pack, streams.Half) bool) error {
-	return (&Prefetcher{streams: p, db: r.DBIndex, now: now, pin: pin}).run(r)
+	return (&Prefetcher{streams: p, db: r.DBIndex, now: now, values: maxValues, pin: pin}).run(r)
 }
 
 func (pr *Prefetcher) run(r Request) (err error) {
@@ -246,7 +247,7 @@ func prefetchStep(t *Prefetcher, s *keyspace.StreamValue, g *groups.Group, budge
 	if !g.Rules().Paused(t.now) {
 		prefetchDue(t, s, g, limit)
 	}
-	step := groups.Step{Stream: t.watched(s), Now: t.now, Budget: budget}
+	step := groups.Step{Stream: t.watched(s), Now: t.now, Budget: budget, MaxValues: t.values.of(s)}
 	step.Prefetch(g.Rules(), limit)
 }
 

@@ -119,7 +119,7 @@ func keepUp(c *Call, s *keyspace.StreamValue) {
 		return
 	}
 	for _, name := range s.RuleIndex().Sorting {
-		step := groups.Step{Stream: s.Stream, Now: c.Now, Budget: groups.StepBudget / 8}
+		step := groups.Step{Stream: s.Stream, Now: c.Now, Budget: groups.StepBudget / 8, MaxValues: maxValuesOf(c, s)}
 		step.KeepUp(s.GroupForWrite([]byte(name)).Rules())
 	}
 }

@@ -15,6 +15,8 @@ type ruleModel struct {
 	changes    int
 	served     []modelDelivery
 	passed     map[string][]string // for each value that could deliver, the values that were served before it
+	maxValues  int                 // if not 0, ORDERBY looks ahead only until this many values can deliver
+	examined   int                 // the number of jobs up to the newest one that was delivered
 
 	pausedUntil, renewed int64
 	owner                string
@@ -181,7 +183,14 @@ var modelValues = []string{"1", "2", "3", ""}
 
 // canDeliver reports whether a value is waiting for its turn. A job that has timed out counts only once a read has released it.
 func (m *ruleModel) canDeliver(value string) bool {
-	return m.any(func(o *modelJob) bool { return o.value == value && o.owner == "" && m.ownObstacle(o, nil) == "" })
+	return m.any(func(o *modelJob) bool {
+		return o.value == value && o.owner == "" && m.ownObstacle(o, nil) == "" && m.inLookahead(o)
+	})
+}
+
+// inLookahead reports whether the group has certainly examined a job.
+func (m *ruleModel) inLookahead(j *modelJob) bool {
+	return m.maxValues == 0 || m.sortBy != "ORDERBY" || slices.Index(m.jobs, j) < m.examined
 }
 
 func (m *ruleModel) forgetIdleValues() {
@@ -200,6 +209,7 @@ func (m *ruleModel) assign(j *modelJob, consumer string) {
 func (m *ruleModel) deliver(j *modelJob, consumer string) {
 	m.assign(j, consumer)
 	j.count++
+	m.examined = max(m.examined, slices.Index(m.jobs, j)+1)
 	m.served = append(m.served, modelDelivery{m.now, j.value})
 }
 

@@ -35,7 +35,7 @@ type stepHost struct {
 func (h *stepHost) step(budget int) *groups.Step {
 	return &groups.Step{
 		Stream: h.q.s.Stream, Host: h, Now: h.c.Now, Began: h.c.LeaderSince, Budget: max(budget, minStepBudget),
-		Parks: h.c.Level >= levelQueues,
+		Parks: h.c.Level >= levelQueues, MaxValues: maxValuesOf(h.c, h.q.s),
 	}
 }
 

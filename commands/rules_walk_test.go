@@ -31,6 +31,8 @@ func TestDeliveryRulesAgreeWithModel(t *testing.T) {
 		if w.exclusive || rapid.Bool().Draw(t, "level 4") { // the model has the EXCLUSIVE of that level
 			w.leader.setLevel(4)
 			w.replica.setLevel(4)
+		} else {
+			w.limitValues(t, rapid.IntRange(0, 3).Draw(t, "max values"))
 		}
 		w.do(t, "XGROUP CREATE s g 0 MKSTREAM")
 		w.do(t, "XQ.SET s %s", maybe(t, "", "MAXLEN 0 ACKED"))
@@ -43,6 +45,12 @@ func TestDeliveryRulesAgreeWithModel(t *testing.T) {
 			})
 		}
 	})
+}
+
+func (w *ruleWalk) limitValues(t *rapid.T, n int) {
+	w.maxValues = n
+	w.leader.limitValues(t, n)
+	w.replica.limitValues(t, n)
 }
 
 func drawRules(t *rapid.T) (s ruleSettings) {

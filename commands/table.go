@@ -14,6 +14,7 @@ type Table struct {
 	internals []internal
 	level     uint32 // the highest feature level that a binary with this table supports
 	numbers   int    // number of commands and subcommands registered so far
+	values    valueLimit
 
 	scripts   *sharedCode[compiled]
 	libraries *sharedCode[library]
@@ -22,7 +23,7 @@ type Table struct {
 // NewTableOf returns a table that takes ownership of the given commands. It is for tests and for
 // control.NewTable, which returns the table of all commands.
 func NewTableOf(list []*Command) *Table {
-	t := &Table{list: list, internals: internals(), level: NewestLevel()}
+	t := &Table{list: list, internals: internals(), level: NewestLevel(), values: maxValues}
 	t.scripts, t.libraries = new(sharedCode[compiled]), new(sharedCode[library])
 	t.raiseLevelFor(list)
 	for _, c := range t.list {

@@ -25,6 +25,7 @@
 // ORDERBY, FAIRBY and PRIORITYBY share one mechanism. The group examines entries ahead of its last-delivered ID (lookahead.go), and sorts
 // them, and its pending entries, into one sub-queue per value (subqueues.go). A sub-queue that can deliver has a turn. The lowest turn
 // is served, and its sub-queue gets a new turn after all others of its rank. Only priorities differ in rank.
+// ORDERBY is correct with any prefix of the backlog, so Step.MaxValues can limit its memory.
 //
 // New code calls Rules.Upgrade after it has set a policy. Without that call, a group keeps the behavior of release 0.4.0 (legacy.go).
 //

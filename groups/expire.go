@@ -52,6 +52,9 @@ func (r *Rules) forgetExpiry(id streams.ID) {
 // expire dead-letters the expired entries that are not in flight, and returns when the next one expires.
 func (st *Step) expire() (next int64) {
 	for !st.Exhausted() {
+		if st.refill() {
+			continue
+		}
 		c, ok := st.oldestExpirable()
 		switch {
 		case !ok:
@@ -65,6 +68,11 @@ func (st *Step) expire() (next int64) {
 		}
 	}
 	return st.Now
+}
+
+// refill sorts the entries that MaxValues has held back, once the lookahead has no other entry.
+func (st *Step) refill() bool {
+	return st.MaxValues > 0 && st.g.Policy().Ordered && st.r.ahead.queued.rows == 0 && st.lookAhead(maxLookahead)
 }
 
 func (st *Step) oldestExpirable() (candidate, bool) {

@@ -38,6 +38,8 @@ type Step struct {
 	Budget      int   // decreases with the work done
 	KeepExpired bool  // Maintain leaves expired and parked entries alone
 	Parks       bool  // a read parks the entries that ShouldPark reports
+	// MaxValues is the number of deliverable values at which ORDERBY stops looking ahead, or 0 for no limit.
+	MaxValues int
 
 	r *Rules
 	g *Group

@@ -137,6 +137,10 @@ func (st *Step) prefetchNew(limit int64) {
 	if !st.g.last.Less(cold) || unneeded || st.r.ahead.queued.rows >= maxLookahead && limit == 0 {
 		return
 	}
+	if st.stopsAtMaxValues(limit) {
+		st.prefetchValues(st.valuesWanted() + int(limit)) // another reader may come first
+		return
+	}
 	for !st.Exhausted() && st.advance() && st.cursor.ID().Less(cold) {
 		matches, cost := st.examine(&st.cursor)
 		st.Budget -= max(cost, st.cursor.PackedSize()/bytesFromDisk)
@@ -148,5 +152,27 @@ func (st *Step) prefetchNew(limit int64) {
 			return
 		}
 		limit--
+	}
+}
+
+// stopsAtMaxValues reports whether valuesWanted predicts how far a step looks ahead, because the
+// step does not empty the sub-queues first.
+func (st *Step) stopsAtMaxValues(limit int64) bool {
+	if st.MaxValues == 0 || !st.g.Policy().Ordered || st.r.rebuilding() || st.hasTrimmed() {
+		return false
+	}
+	oldest, _ := st.r.ahead.oldest()
+	return limit >= 0 && limit <= int64(st.MaxValues) && st.r.expiry(oldest.ID) > st.Now
+}
+
+// prefetchValues reads new entries until it has seen n values that have no sub-queue.
+func (st *Step) prefetchValues(n int) {
+	seen := map[uint64]bool{}
+	for len(seen) < n && !st.Exhausted() && st.advance() && st.cursor.ID().Less(st.Stream.LastPacked()) {
+		matches, cost := st.examine(&st.cursor)
+		st.Budget -= cost
+		if value := st.g.policy.ValueOf(st.fields); matches && !st.g.subs.has(value) {
+			seen[value] = true
+		}
 	}
 }

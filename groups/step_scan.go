@@ -2,6 +2,7 @@ package groups
 
 import (
 	"cmp"
+	"math"
 
 	"github.com/millrace-io/millrace/internal/broken"
 	"github.com/millrace-io/millrace/streams"
@@ -112,14 +113,24 @@ func (st *Step) lookAheadForRead() {
 	}
 }
 
-// lookAhead sorts new entries until the lookahead has limit entries. It returns false if it has examined none.
+// valuesWanted returns how many more deliverable values MaxValues allows. Blocked values do not
+// count, so they never hide a deliverable one. Retries alone do not stop the lookahead either,
+// because only sorted entries can expire.
+func (st *Step) valuesWanted() int {
+	if st.MaxValues == 0 || !st.g.Policy().Ordered {
+		return math.MaxInt
+	}
+	return st.MaxValues - min(st.g.subs.turns.rows, st.r.ahead.queued.rows)
+}
+
+// lookAhead sorts new entries until the lookahead has limit entries, or enough values. It returns false if it has examined none.
 func (st *Step) lookAhead(limit int) bool {
 	ahead := &st.r.ahead
 	if ahead.empty() {
 		ahead.floor = st.g.last
 	}
 	run := skippedRun{previous: st.g.last}
-	for ahead.queued.rows < limit && !st.Exhausted() && st.advance() {
+	for ahead.queued.rows < limit && st.valuesWanted() > 0 && !st.Exhausted() && st.advance() {
 		st.sort(&st.cursor, &run)
 		st.pass()
 	}

@@ -130,6 +130,12 @@ func (s *subqueues) get(value uint64) *subqueue {
 	return &subqueue{value: value}
 }
 
+// has reports whether a value has a sub-queue.
+func (s *subqueues) has(value uint64) bool {
+	_, ok := trees.OfIntMap(s.byValue).Get(value)
+	return ok
+}
+
 // edit returns a sub-queue for writing. It is valid until it is passed to schedule.
 func (s *subqueues) edit(value uint64) *subqueue {
 	q := s.get(value)
