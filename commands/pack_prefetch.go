@@ -18,6 +18,9 @@ const (
 	// readaheadPacks is how many packs (blocks of entries on disk) are loaded in the background from a consumer group's position
 	// onward, in case other consumers advance the group first.
 	readaheadPacks = 4
+	// maxStepTries is how many blocks a pass without waits loads from the page cache for a step. A pass
+	// that waits needs a copy of the group, which then copies every part that it modifies.
+	maxStepTries = 16
 )
 
 // PackedStreams returns a stream for reading, or nil unless it has entries on disk.
@@ -38,6 +41,8 @@ type Prefetcher struct {
 	db      int
 	now     int64
 	entries int   // entries read so far
+	inStep  bool  // prefetchStep has begun
+	tries   int   // blocks requested from the page cache so far
 	bytes   int64 // bytes of packs loaded so far that are not pinned
 }
 
@@ -71,7 +76,7 @@ func (pr *Prefetcher) EntersPack(p *streams.Pack, half streams.Half, waits bool)
 		(*packWatcher)(pr.checks).EntersPack(p, half, waits)
 		return
 	}
-	if waits && pr.pin == nil {
+	if waits && pr.pin == nil && !pr.tryLoad(p, half) {
 		pr.missing = func() error {
 			if _, err := p.Load(half); err != nil {
 				return WithCode(err)
@@ -89,6 +94,14 @@ func (pr *Prefetcher) EntersPack(p *streams.Pack, half streams.Half, waits bool)
 	if !pr.pin(p, half) && waits {
 		pr.bytes += p.Size()
 	}
+}
+
+// tryLoad loads a block for a step if that needs no wait for the disk.
+func (pr *Prefetcher) tryLoad(p *streams.Pack, half streams.Half) bool {
+	pr.tries++
+	_, isBlock := p.Offset()
+	at, shared := p.Place().(streams.SharedPlace)
+	return pr.inStep && pr.tries <= maxStepTries && isBlock && shared && p.Size() <= maxTriedBytes && at.TryLoad(p, half)
 }
 
 // Tolerates implements streams.Watcher.
@@ -231,7 +244,9 @@ func prefetchForGroup(t *Prefetcher, s *keyspace.StreamValue, o *readOptions, id
 	case history && known:
 		g.AscendOwner(consumer, from, t.pending(s, o.limit))
 	case !history && g.Rules() != nil:
-		s.Expect(from, streams.PackEntries, readaheadPacks)
+		if g.Rules().NextIsOldest() {
+			s.Expect(from, streams.PackEntries, readaheadPacks)
+		}
 		prefetchStep(t, s, g, groups.StepBudget, o.limit)
 	case !history:
 		prefetchDue(t, s, g, o.limit)
@@ -241,6 +256,7 @@ func prefetchForGroup(t *Prefetcher, s *keyspace.StreamValue, o *readOptions, id
 
 // prefetchStep prefetches for a group with delivery rules. limit is 0 for maintenance.
 func prefetchStep(t *Prefetcher, s *keyspace.StreamValue, g *groups.Group, budget int, limit int64) {
+	t.inStep = true
 	if t.checks != nil {
 		budget *= 2 // the prediction is approximate, and must not end before the step does
 	}

@@ -94,7 +94,14 @@ func ObstacleOf(g *Group, s *streams.Stream, now int64) Obstacle {
 	return NoObstacle
 }
 
-// peek returns the next entry of an EXCLUSIVE group.
+// NextIsOldest reports whether the next delivery overtakes no queued entry. Read-ahead from the
+// last-delivered ID is useful only if that is common.
+func (r *Rules) NextIsOldest() bool {
+	oldest, ok := r.OldestQueued()
+	return !ok || r.peek().ID == oldest
+}
+
+// peek returns the next entry of a group with EXCLUSIVE or sub-queues.
 func (r *Rules) peek() candidate {
 	if c, ok := (&Step{r: r, g: r.g}).nextExamined(); ok {
 		return c

@@ -167,6 +167,9 @@ func (st *Step) stopsAtMaxValues(limit int64) bool {
 
 // prefetchValues reads new entries until it has seen n values that have no sub-queue.
 func (st *Step) prefetchValues(n int) {
+	if n > 0 { // these reads are too short to start read-ahead themselves
+		st.Stream.Expect(st.g.last, streams.PackEntries, 1)
+	}
 	seen := map[uint64]bool{}
 	for len(seen) < n && !st.Exhausted() && st.advance() && st.cursor.ID().Less(st.Stream.LastPacked()) {
 		matches, cost := st.examine(&st.cursor)

@@ -16,6 +16,10 @@ type Packer struct {
 	// Lost, if non-nil, selects further loads that fail.
 	Lost  func(*streams.Pack, streams.Half) bool
 	Loads int // number of loads so far
+	// Expected is the number of blocks that were requested as read-ahead.
+	Expected int
+	// PageCached lets blocks be loaded without a wait.
+	PageCached bool
 	// Shared adds shared packs. They close chunks early, which changes approximate trims and sizes.
 	Shared bool
 
@@ -48,8 +52,17 @@ func (f *packFile) Block(offset int64) streams.Place {
 	return f.blocks[offset]
 }
 
-func (f *packFile) TryLoad(*streams.Pack, streams.Half) bool          { return false }
-func (f *packFile) ExpectBlocks(*streams.Pack, streams.Half, []int64) {}
+func (f *packFile) TryLoad(p *streams.Pack, half streams.Half) bool {
+	if !f.of.PageCached {
+		return false
+	}
+	_, err := f.Load(p, half)
+	return err == nil
+}
+
+func (f *packFile) ExpectBlocks(_ *streams.Pack, _ streams.Half, bounds []int64) {
+	f.of.Expected += len(bounds) - 1
+}
 
 func (f *packFile) InMemory(half streams.Half) *streams.Opened { return f.opened[half] }
 func (f *packFile) Expect(*streams.Pack, streams.Half)         {}
