@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"runtime"
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
@@ -358,6 +359,7 @@ func (v *View) Read(r Request, now int64, send func(part []byte) bool) []byte {
 	if r.Command.Scripts {
 		c.view = v.state
 	}
+	defer runtime.KeepAlive(v.state.Generation())
 	v.state = nil // lets the state be garbage collected while the reply is streamed; see Call.ReleaseDB
 	c.parts.send = send
 	reply, _, _ := v.m.runRead(c)

@@ -86,6 +86,8 @@ type Operator interface {
 	Upgrade() error
 	// SyncClock steps the partitions' clocks to the system time, and returns the steps. With dryRun it changes nothing.
 	SyncClock(dryRun bool) ([]stats.ClockStep, error)
+	// Compact erases the deleted stream entries from the pack files and snapshots of all nodes.
+	Compact() error
 	// Modes returns the modes of the databases.
 	Modes() Modes
 	// CountEntries returns the number of stream entries from start to end, whichever node holds the key. It may be slow.

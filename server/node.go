@@ -21,6 +21,7 @@ import (
 	"github.com/millrace-io/millrace/server/observe/diagnostics"
 	"github.com/millrace-io/millrace/server/observe/recorder"
 	"github.com/millrace-io/millrace/server/partitions"
+	"github.com/millrace-io/millrace/server/partitions/compaction"
 	"github.com/millrace-io/millrace/server/partitions/disk"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -61,6 +62,7 @@ type Node struct {
 	diagnostics *diagnostics.Recorder
 	health      *health
 	clocks      *clocks.Monitor
+	compactor   *compaction.Compactor
 	latest      *latestStats
 	overviews   *overviews
 	recorder    *recorder.Recorder

@@ -168,6 +168,7 @@ func (n *Node) openPartitions() (err error) {
 	if n.partitions, err = partitions.Open(o); err != nil {
 		return err
 	}
+	n.compactor = newCompactor(n)
 	n.latest = &latestStats{set: n.partitions, diskStall: n.disk.StalledFor}
 	found, dataDir := n.disk.Log.Stats(), n.disk.DataDir
 	n.logger.Info("data directory opened", "version", Version, "path", dataDir.Dir(), "node", dataDir.Node().ID, "start", n.start.origin.Boot,

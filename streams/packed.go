@@ -58,6 +58,7 @@ type Held struct {
 	Bytes       int64 // size of the live entries
 	Occupied    int64 // the part of the pack's size that belongs to the stream
 	Needed      int64 // approximately what would remain of Occupied if the entries were packed again
+	Start       int64 // the position of the block in its pack; copies of a stream share blocks
 }
 
 // EachPack calls fn for each pack or block of the stream, oldest first, until fn returns false.
@@ -87,7 +88,7 @@ func (x *packIndex) appendPacks(to []*Pack) []*Pack {
 
 func (x *packIndex) eachHeld(fn func(Held) bool) {
 	x.ascend(MinID, func(r packRef) bool {
-		h := Held{Pack: r.pack, First: r.first, Last: r.last, Entries: uint64(r.live), Bytes: r.bytes, Occupied: r.size, Needed: r.size}
+		h := Held{Pack: r.pack, First: r.first, Last: r.last, Entries: uint64(r.live), Bytes: r.bytes, Occupied: r.size, Needed: r.size, Start: r.offset}
 		if len(r.removed) > 0 {
 			h.Needed = r.bytes
 		}

@@ -111,3 +111,6 @@ func (*coreNode) Demote() error {
 
 // SyncClock implements commands.Operator. The node's only clock is that of its partition.
 func (n *coreNode) SyncClock(bool) ([]stats.ClockStep, error) { return nil, nil }
+
+// Compact implements commands.Operator. The node has no files.
+func (n *coreNode) Compact() error { return nil }

@@ -8,7 +8,7 @@
 //     write.
 //  2. Once Commit has returned nil, the packs survive any crash.
 //  3. A Record is readable as long as it is referenced, even after Sweep or Compact has removed
-//     its file.
+//     its file. Only Purge.Erase ends that, for swept packs.
 //  4. Bytes that fail their checksum are never returned. The error names the file and offset.
 //  5. Only Sweep drops a pack. Compact removes a file only after its packs are durable in
 //     another file. If a crash leaves a pack in two files, the newer file wins. A file with a

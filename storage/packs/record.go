@@ -38,11 +38,13 @@ type file struct {
 	size     int64
 	tableErr error // error from reading the file's table of contents, if any
 
+	stored    int64 // bytes of all its records; protected by Store.mu
 	live      int64 // bytes of its live records; protected by Store.mu
 	condemned bool  // the file is corrupt, and Compact is to replace it; protected by Store.mu
 
-	mu      sync.RWMutex // protects removed; held for reading during reads
+	mu      sync.RWMutex // protects removed and erased; held for reading during reads
 	removed vfs.File     // kept open after the file is unlinked (invariant 3)
+	erased  bool
 }
 
 // Key returns the key of the pack.
@@ -109,7 +111,11 @@ func (r *Record) read(fn func(*reader, *location) error) error {
 	if at == nil {
 		return ErrMissing
 	}
-	return at.file.read(func(from *reader) error { return fn(from, at) })
+	err := at.file.read(func(from *reader) error { return fn(from, at) })
+	if errors.Is(err, ErrErased) && r.at.Load() != at { // the pack has just moved
+		return r.read(fn)
+	}
+	return err
 }
 
 var buffers = sync.Pool{New: func() any { return new([]byte) }}
@@ -121,6 +127,9 @@ const maxPooled = 1 << 20
 func (f *file) read(fn func(*reader) error) (err error) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
+	if f.erased {
+		return ErrErased
+	}
 	from := f.removed
 	if from == nil {
 		if from, err = f.fs.OpenFile(f.path, os.O_RDONLY, 0); err != nil {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
@@ -33,7 +34,8 @@ type Store struct {
 	readOnly bool
 	open     openFiles
 
-	changing sync.Mutex // held while files are removed
+	changing sync.Mutex  // held while files are removed
+	copying  syncx.Mutex // held while live packs are copied to a new file
 
 	mu       sync.Mutex // protects the fields below
 	records  map[Key]*Record
@@ -54,7 +56,7 @@ func OpenReadOnly(fs vfs.FS, dir string) (*Store, error) { return open(fs, dir, 
 func open(fs vfs.FS, dir string, readOnly bool) (*Store, error) {
 	s := &Store{
 		fs: fs, dir: filepath.Join(dir, DirName), readOnly: readOnly, open: openFiles{files: map[*file]struct{}{}},
-		records: map[Key]*Record{}, files: map[uint64]*file{}, removals: map[uint64]removal{},
+		records: map[Key]*Record{}, files: map[uint64]*file{}, removals: map[uint64]removal{}, copying: syncx.NewMutex(),
 	}
 	names, err := fs.ReadDir(s.dir)
 	if errors.Is(err, iofs.ErrNotExist) {
@@ -74,11 +76,7 @@ func open(fs vfs.FS, dir string, readOnly bool) (*Store, error) {
 
 // scanFile loads a pack file or removes an unfinished one. It ignores unrelated files.
 func (s *Store) scanFile(name string) error {
-	suffix := filepath.Ext(name)
-	number, err := strconv.ParseUint(strings.TrimSuffix(name, suffix), 10, 63)
-	if err != nil || s.path(number, suffix) != filepath.Join(s.dir, name) {
-		return nil
-	}
+	number, suffix := s.parseName(name)
 	switch {
 	case suffix == fileSuffix:
 		s.last = max(s.last, number)
@@ -87,6 +85,16 @@ func (s *Store) scanFile(name string) error {
 		return s.fs.Remove(s.path(number, suffix))
 	}
 	return nil
+}
+
+// parseName is the inverse of path. It returns no suffix for an unrelated name.
+func (s *Store) parseName(name string) (number uint64, suffix string) {
+	suffix = filepath.Ext(name)
+	number, err := strconv.ParseUint(strings.TrimSuffix(name, suffix), 10, 63)
+	if err != nil || s.path(number, suffix) != filepath.Join(s.dir, name) {
+		return 0, ""
+	}
+	return number, suffix
 }
 
 func (s *Store) path(number uint64, suffix string) string {
@@ -124,6 +132,7 @@ func (s *Store) add(f *file, rows []row) []*Record {
 	for i, row := range rows {
 		r := s.recordLocked(row.key, row.size)
 		records[i] = r
+		f.stored += row.bytes()
 		switch old := r.at.Load(); {
 		case old == nil:
 			s.missing--

@@ -6,6 +6,7 @@ import (
 	"os"
 	"runtime"
 	"slices"
+	"weak"
 
 	"github.com/millrace-io/millrace/storage/vfs"
 )
@@ -111,6 +112,7 @@ func (s *Store) removeEmpty() (removed int, err error) {
 // removal is an unlinked file that may still be read.
 type removal struct {
 	f       vfs.File
+	of      weak.Pointer[file]
 	cleanup runtime.Cleanup
 }
 
@@ -133,7 +135,7 @@ func (s *Store) remove(f *file) error {
 	delete(s.files, f.number)
 	if err == nil {
 		f.removed = open
-		s.removals[f.number] = removal{open, runtime.AddCleanup(f, s.free, f.number)}
+		s.removals[f.number] = removal{open, weak.Make(f), runtime.AddCleanup(f, s.free, f.number)}
 	}
 	return nil
 }
@@ -165,9 +167,15 @@ func (s *Store) Close() (err error) {
 // file of about maxBytes at most, and removes the old files. It skips files with unreadable packs. It returns the number of files
 // removed; 0 means that there is nothing left to do.
 func (s *Store) Compact(pace Pace, garbage float64, maxBytes int64) (removed int, err error) {
+	return s.compact(pace, maxBytes, func(f *file) bool { return f.sparse(garbage) })
+}
+
+func (s *Store) compact(pace Pace, maxBytes int64, wanted func(*file) bool) (removed int, err error) {
+	s.copying.Lock()
+	defer s.copying.Unlock()
 	var w *Writer
 	var copied []*Record
-	for _, records := range s.recordsOf(func(f *file) bool { return f.sparse(garbage) && f.live <= maxBytes }) {
+	for _, records := range s.recordsOf(func(f *file) bool { return wanted(f) && f.live <= maxBytes }) {
 		if w != nil && w.out.Size()+bytesOf(records) > maxBytes {
 			break
 		}
@@ -258,6 +266,7 @@ func (s *Store) move(records []*Record, to *file, rows []row) {
 	defer s.mu.Unlock()
 	s.files[to.number] = to
 	for i, r := range records {
+		to.stored += rows[i].bytes()
 		if s.records[r.key] == r && r.at.Load() != nil {
 			old := r.at.Swap(&location{file: to, extent: rows[i].extent})
 			old.file.live -= old.bytes()

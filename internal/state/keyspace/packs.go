@@ -103,6 +103,18 @@ func (v *View) EachPack(fn func(StreamName, streams.Held) bool) {
 	}
 }
 
+// EachTombstone calls fn for the tombstones that the streams have in memory.
+func (v *View) EachTombstone(fn func(StreamName, streams.Tombstone)) {
+	for i := range v.dbs {
+		v.dbs[i].Each(func(k *Key) bool {
+			if s := k.active(); s != nil {
+				streams.EachTombstone(s.Stream, func(t streams.Tombstone) { fn(StreamName{i, k.Name()}, t) })
+			}
+			return true
+		})
+	}
+}
+
 // Packs returns the packs of all streams, oldest first in each Raft group. A pack may be listed again if it was restored more than once.
 func (v *View) Packs() []*streams.Pack {
 	var some []*streams.Pack

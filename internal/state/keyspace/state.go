@@ -35,9 +35,10 @@ type State struct {
 	topicKeys                 int // definitions and shards in all databases
 	topicClock, topicRemovals uint64
 	newPacks                  []NewPack // packs added since the last TakePacks
-	expiring                  []*DB     // databases that have keys with a deadline, unordered
-	maintained                []*DB     // databases with a non-empty maintenance queue, unordered
-	next                      int64     // earliest deadline of all; 0 if none
+	generation                *Generation
+	expiring                  []*DB // databases that have keys with a deadline, unordered
+	maintained                []*DB // databases with a non-empty maintenance queue, unordered
+	next                      int64 // earliest deadline of all; 0 if none
 	onExpired                 func(db int, name string, what Expiry, fields int)
 	onCreated                 func(db int, name string)
 	observer                  Observer // may be nil

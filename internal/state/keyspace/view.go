@@ -15,6 +15,24 @@ type View struct {
 	blocks    bool // at least one pack is shared
 
 	topicClock uint64
+	generation *Generation
+}
+
+// A Generation is referenced only by the views that were taken between two calls of EndGeneration.
+// So a weak pointer to it shows whether any of them is still in use.
+type Generation struct {
+	_ *byte // the runtime would combine a small object without pointers with others
+}
+
+// Generation returns what a reader must keep reachable if it keeps only parts of the view.
+func (v *View) Generation() *Generation { return v.generation }
+
+// EndGeneration returns the generation of the views since the last call, or nil if there were none.
+// It has the same concurrency rules as View.
+func (st *State) EndGeneration() *Generation {
+	ended := st.generation
+	st.generation = nil
+	return ended
 }
 
 // View returns a point-in-time view of the state. Its cost depends only on the number of databases, and of topics after
@@ -26,6 +44,10 @@ func (st *State) View() *View {
 	v := &View{dbs: make([]*DB, len(st.dbs)), settings: st.settings, ownership: st.ownership, users: trees.CopyMap(&st.users), scripts: trees.CopyMap(&st.scripts), libraries: st.libraries, packs: st.sums.Packs > 0}
 	v.blocks, v.sharding = st.sums.Blocks > 0, st.sharding
 	v.topicClock = st.topicClock
+	if st.generation == nil {
+		st.generation = new(Generation)
+	}
+	v.generation = st.generation
 	empty := &DB{}
 	for i, d := range st.dbs {
 		v.dbs[i] = empty

@@ -143,6 +143,9 @@ func (l location) read(half streams.Half) ([]byte, error) {
 		}
 		return b, nil
 	}
+	if errors.Is(err, packs.ErrErased) {
+		return nil, err
+	}
 	l.store.noteFailed(l.record, err)
 	if !l.store.hasCopies() {
 		l.store.noteLost(l.record) // the damage may have grown

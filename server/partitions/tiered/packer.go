@@ -77,7 +77,8 @@ type Packer struct {
 	// Active is true if any replica has packs or is about to have some, and so commands may need Prefetch.
 	Active atomic.Bool
 
-	unused unusedPacks
+	unused   unusedPacks
+	oldViews oldViews
 
 	budget atomic.Int64 // the effective stream-memory limit in bytes; 0 if all entries stay in memory
 	behind atomic.Int64 // since when packs waiting for the disk have kept memory above the budget, in Unix ns; 0 if they do not

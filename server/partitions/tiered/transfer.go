@@ -3,6 +3,7 @@ package tiered
 import (
 	"encoding/binary"
 	"errors"
+	"runtime"
 	"slices"
 
 	"github.com/millrace-io/millrace/internal/state/decode"
@@ -39,6 +40,7 @@ func AppendPack(b []byte, p *streams.Pack) ([]byte, error) {
 // WritePacks calls write once for each pack of a state, encoded by AppendPack, with one pack in memory at a time. If named is not nil,
 // it is called first with the pack's name (its encoded key), and returns true to skip the pack because a reference suffices.
 func WritePacks(state *keyspace.View, named func(name []byte) bool, write func(pack []byte) error) (err error) {
+	defer runtime.KeepAlive(state.Generation())
 	var b []byte
 	all := slices.CompactFunc(state.Packs(), func(a, b *streams.Pack) bool { return keyOf(a) == keyOf(b) })
 	for i := 0; i < len(all) && err == nil; i++ {

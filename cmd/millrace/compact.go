@@ -1,0 +1,25 @@
+package main
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
+)
+
+func newCompact() *cobra.Command {
+	cmd := clusterCommand(&cobra.Command{
+		Use:   "compact",
+		Short: "Erase deleted stream entries from pack files and snapshots",
+		Long: "Rewrite the pack files and snapshots that still hold deleted, trimmed or expired stream entries, on all nodes.\n" +
+			"Clients can continue meanwhile. The command succeeds only if every node has finished; otherwise run it again.\n" +
+			"The write-ahead log, backups and the archive can still hold the entries: see \"Erasing data\" in the manual.",
+		Example: "  millrace compact",
+		Args:    noArgs,
+	}, func(c *redisconn.Conn, cmd *cobra.Command, _ []string) error {
+		return manage(c, cmd, "deleted entries are erased from all pack files and snapshots", "compact")
+	})
+	wait := cmd.Flags().Lookup("wait")
+	wait.DefValue = "24h"
+	_ = wait.Value.Set(wait.DefValue) // a valid duration
+	return cmd
+}
