@@ -1,6 +1,7 @@
 package partitions
 
 import (
+	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/partitions/disk"
 	"github.com/millrace-io/millrace/storage/snapshot"
 )
@@ -21,22 +22,33 @@ const (
 // is set, it follows the size of the snapshots and the free space.
 func (s *Set) snapshotInterval() int64 {
 	c, b := s.o.Live.Config(), s.space.budget.Load()
-	interval := c.SnapshotLogBytes
-	if !c.AutoSnapshotLog() || b.low() { // on a full disk, freesSpace decides which snapshots help
+	interval := b.longestInterval(c)
+	// A cluster keeps the longer log, from which a returning node catches up.
+	if !b.adaptsInterval(c) || s.o.Cluster != nil {
 		return interval
 	}
-	if s.o.Cluster == nil { // a cluster keeps the longer log, from which a returning node catches up
-		interval = min(interval, max(logPerSnapshot*b.newest, shortInterval))
-	}
-	fits := b.headroom()/intervalsOnDisk + b.log/intervalsOnDisk
-	return min(interval, max(fits, disk.Space{Size: b.size}.MinSnapshotInterval(c)))
+	return min(interval, max(logPerSnapshot*b.newest, shortInterval))
 }
 
-// logTooLong reports whether the partition retains the log of a longer interval, as after an
-// upgrade. The disk may not have the space to wait until the next snapshot is due.
+// adaptsInterval reports whether the interval may be below snapshot-log-bytes. On a full disk,
+// freesSpace decides which snapshots help.
+func (b *spaceBudget) adaptsInterval(c *config.Config) bool { return c.AutoSnapshotLog() && !b.low() }
+
+// longestInterval returns the longest interval that the setting and the disk allow.
+func (b *spaceBudget) longestInterval(c *config.Config) int64 {
+	if !b.adaptsInterval(c) {
+		return c.SnapshotLogBytes
+	}
+	fits := b.headroom()/intervalsOnDisk + b.log/intervalsOnDisk
+	return min(c.SnapshotLogBytes, max(fits, disk.Space{Size: b.size}.MinSnapshotInterval(c)))
+}
+
+// logTooLong reports whether the partition retains more log than a small disk allows, as after an
+// upgrade. There may not be enough space to wait until the next snapshot is due.
 func (s *Snapshotter) logTooLong(pt *Partition) bool {
-	interval := s.set.snapshotInterval()
-	if interval == s.live.Config().SnapshotLogBytes {
+	c := s.live.Config()
+	interval := s.set.space.budget.Load().longestInterval(c)
+	if interval == c.SnapshotLogBytes {
 		return false
 	}
 	retained := s.disk.Log.BytesPinned(pt.group.ID(), pt.snapshots.SecondNewest())
