@@ -61,6 +61,9 @@ func TestUpgradeOnASmallDiskKeepsAcceptingWrites(t *testing.T) {
 				disk.SetLimit(128 << 20)
 
 				p, c := startVersion(t, disk, nil, partitions)
+				if count := p.partitions.Snapshotter.Stats().Count; count < 2 {
+					t.Errorf("the node starts after %d snapshots, which do not release the log", count)
+				}
 				if added := addUntilFull(t, c, 200); added < 24 || added == 200 {
 					t.Fatalf("the node accepted %d MiB", added)
 				}

@@ -3,6 +3,8 @@ package partitions
 import (
 	"context"
 	"fmt"
+
+	"github.com/millrace-io/millrace/storage/snapshot"
 )
 
 // FreeSpace frees space in a log that was opened on a full disk, by taking the snapshots that are due. If they do not free enough,
@@ -37,13 +39,19 @@ func (s *Snapshotter) FreeSpace() error {
 	return nil
 }
 
-// PackForSpace moves entries to disk if their snapshots would barely fit. A standalone node calls
-// it before it serves clients, so that it does not reject their first writes.
+// PackForSpace moves entries to disk if their snapshots would barely fit, and takes the snapshots
+// that release their log. A standalone node calls it before it serves clients, so that it does not
+// reject their first writes.
 func (s *Set) PackForSpace(ctx context.Context) {
 	if !s.space.measure().tight() {
 		return
 	}
+	packed := false
 	for s.Packer.PackDue(ctx) {
+		packed = true
 		s.space.measure()
+	}
+	for i := 0; packed && i < snapshot.Retained && ctx.Err() == nil; i++ {
+		s.Snapshotter.logFailure(ctx, s.Snapshotter.TakeDue(ctx))
 	}
 }

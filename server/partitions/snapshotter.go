@@ -77,6 +77,7 @@ func (s *Snapshotter) Run(ctx context.Context) {
 			}
 			continue
 		case <-s.set.space.grown:
+			s.logFailure(ctx, s.collect()) // the archiver may have released segments
 			if len(s.allDue()) == 0 {
 				continue
 			}
