@@ -96,12 +96,13 @@ func (pr *Prefetcher) EntersPack(p *streams.Pack, half streams.Half, waits bool)
 	}
 }
 
-// tryLoad loads a block for a step if that needs no wait for the disk.
+// tryLoad loads a block for a step, or the IDs of a block, if that needs no wait for the disk.
 func (pr *Prefetcher) tryLoad(p *streams.Pack, half streams.Half) bool {
 	pr.tries++
 	_, isBlock := p.Offset()
 	at, shared := p.Place().(streams.SharedPlace)
-	return pr.inStep && pr.tries <= maxStepTries && isBlock && shared && p.Size() <= maxTriedBytes && at.TryLoad(p, half)
+	wanted := pr.inStep || half == streams.PackIDs
+	return wanted && pr.tries <= maxStepTries && isBlock && shared && p.Size() <= maxTriedBytes && at.TryLoad(p, half)
 }
 
 // Tolerates implements streams.Watcher.
