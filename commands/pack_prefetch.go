@@ -18,9 +18,9 @@ const (
 	// readaheadPacks is how many packs (blocks of entries on disk) are loaded in the background from a consumer group's position
 	// onward, in case other consumers advance the group first.
 	readaheadPacks = 4
-	// maxStepTries is how many blocks a pass without waits loads from the page cache for a step. A pass
+	// maxTries is how many blocks a pass without waits loads from the page cache. A pass
 	// that waits needs a copy of the group, which then copies every part that it modifies.
-	maxStepTries = 16
+	maxTries = 16
 )
 
 // PackedStreams returns a stream for reading, or nil unless it has entries on disk.
@@ -102,7 +102,7 @@ func (pr *Prefetcher) tryLoad(p *streams.Pack, half streams.Half) bool {
 	_, isBlock := p.Offset()
 	at, shared := p.Place().(streams.SharedPlace)
 	wanted := pr.inStep || half == streams.PackIDs
-	return wanted && pr.tries <= maxStepTries && isBlock && shared && p.Size() <= maxTriedBytes && at.TryLoad(p, half)
+	return wanted && pr.tries <= maxTries && isBlock && shared && p.Size() <= maxTriedBytes && at.TryLoad(p, half)
 }
 
 // Tolerates implements streams.Watcher.

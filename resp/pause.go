@@ -118,9 +118,8 @@ func (s *Session) paused() bool { return s.postponed != nil && s.pausedFor(s.pos
 
 // heldByPause reports whether a pause applies to a write that was routed before it, but not submitted.
 func (sl *slot) heldByPause() bool {
-	s := sl.session
-	_, paused := s.server.Paused()
-	return paused && sl.req.Kind == replication.Change && s.end != aborting && !s.server.stopping.Load()
+	_, paused := sl.session.server.Paused()
+	return paused && sl.req.Kind == replication.Change
 }
 
 // postpone sets a request aside. It has no position in the queue yet, and no later input is parsed. When the pause ends, the request

@@ -75,12 +75,14 @@ func (s *Session) collect() (parked *slot) {
 // serveParked runs a command that was waiting for all earlier commands to finish. Its reply may come later, from another goroutine.
 // It returns false if the command must also wait for a pause that has begun meanwhile.
 func (s *Session) serveParked(sl *slot) bool {
+	paused := false
 	if sl.state == slotHeld { // no other goroutine has the slot
 		s.server.pause.enter()
 		defer s.server.pause.exit()
-		if sl.heldByPause() {
-			return false
-		}
+		paused = sl.heldByPause()
+	}
+	if paused && s.end != aborting && !s.server.stopping.Load() {
+		return false
 	}
 	s.pool.laps.Stop()
 	s.mu.Lock()
@@ -88,6 +90,8 @@ func (s *Session) serveParked(sl *slot) bool {
 	sl.state, sl.reply = slotWaiting, sl.reply[:0]
 	s.mu.Unlock()
 	switch err := sl.command.CheckAlteredLimits(s.server.node, sl.req.DB, sl.args); {
+	case paused:
+		sl.Fill(replication.Dropped, nil)
 	case err != nil:
 		sl.Fill(replication.NotRun, commands.AppendError(nil, err))
 	case state == slotReturned:

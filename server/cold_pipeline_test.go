@@ -32,8 +32,8 @@ func TestPipelineOnColdStreamsSharesSyncsAndKeepsItsOrder(t *testing.T) {
 	})
 }
 
-// hangUntil is like hangColdReads, and returns a function that ends the hang.
-func (n *faultyNode) hangUntil(t *testing.T) (release func()) {
+// hangUntilReleased creates the cold stream s, and blocks all reads of packs. It returns a function that ends the hang.
+func (n *faultyNode) hangUntilReleased(t *testing.T) (release func()) {
 	addEntries(t, dial(t, n.process), "s", 1, 200)
 	n.shows(t, "DEBUG PACK", "")
 	n.shows(t, "SAVE", "OK")
@@ -57,7 +57,7 @@ func TestNothingOvertakesAColdRead(t *testing.T) {
 	} {
 		t.Run(later, func(t *testing.T) {
 			n := startFaulty(t, func(c *config.Config) { c.EnableDebugCommand, c.Partitions = config.DebugYes, 4 })
-			release, lines := n.hangUntil(t), strings.Split(later, ";")
+			release, lines := n.hangUntilReleased(t), strings.Split(later, ";")
 			c := n.sendIntoHang(t, append([]string{"XDEL s 7-1"}, lines...)...)
 			n.shows(t, "SET {s}other v", "OK")
 			release()
@@ -72,9 +72,23 @@ func TestNothingOvertakesAColdRead(t *testing.T) {
 }
 
 func TestPauseHoldsAWriteThatWaitedForAColdRead(t *testing.T) {
+	c, admin := pauseBeforeHeldWrite(t)
+	admin.must(t, "CLIENT UNPAUSE")
+	wantReply(t, next(t, c), "OK")
+
+	c, admin = pauseBeforeHeldWrite(t)
+	admin.must(t, "CLIENT KILL TYPE normal")
+	if reply, err := c.receive(); err == nil {
+		t.Errorf("the killed client got %v", reply)
+	}
+	admin.must(t, "CLIENT PAUSE 600000 WRITE") // waits for submitted writes
+	wantReply(t, admin.must(t, "EXISTS a b"), "0")
+}
+
+func pauseBeforeHeldWrite(t *testing.T) (c, admin *client) {
 	n := startFaulty(t, func(c *config.Config) { c.EnableDebugCommand = config.DebugYes })
-	release := n.hangUntil(t)
-	c, admin := n.sendIntoHang(t, "XDEL s 7-1", "MSET a 1 b 1"), dial(t, n.process)
+	release := n.hangUntilReleased(t)
+	c, admin = n.sendIntoHang(t, "XDEL s 7-1", "MSET a 1 b 1"), dial(t, n.process)
 	must.OK(t, admin.send("CLIENT PAUSE 600000 WRITE"))
 	waittest.Until(t, "the pause has begun", func() bool {
 		_, paused := n.front.Paused()
@@ -82,8 +96,7 @@ func TestPauseHoldsAWriteThatWaitedForAColdRead(t *testing.T) {
 	})
 	release()
 	wantReply(t, []any{next(t, c), next(t, admin)}, "[1 OK]")
-	admin.must(t, "SAVE")
+	admin.must(t, "CLIENT PAUSE 600000 WRITE")
 	wantReply(t, admin.must(t, "EXISTS a b"), "0")
-	admin.must(t, "CLIENT UNPAUSE")
-	wantReply(t, next(t, c), "OK")
+	return c, admin
 }

@@ -55,6 +55,9 @@ func (t *tail) budget(sums keyspace.StreamSums, packed, limit int64) int64 {
 	if packed-t.packed >= t.last/packedPart || packed < t.packed { // the latter after a replica has left
 		t.review(sums, packed)
 	}
+	if sums.PackSize+sums.Recent < t.capped/4 { // most of the capped streams were deleted
+		t.capped = 0
+	}
 	// Large streams are packed first if they have half of the memory, so they cannot take the allowance of the small ones.
 	small := min(t.rewritten*blockAllowance, 2*(sums.Recent-sums.Large))
 	budget := min(max(TailBytes+small, t.capped), limit)

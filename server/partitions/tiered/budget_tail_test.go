@@ -101,3 +101,15 @@ func TestUpgradeDoesNotDelayWrites(t *testing.T) {
 		}
 	})
 }
+
+func TestDeletedCappedStreamReturnsItsBudget(t *testing.T) {
+	withLargeNode(t, "auto", func(t *testing.T, n *node) {
+		n.addSteadily(80, 1, "MAXLEN 10000")
+		before := n.packer.Stats().Budget
+		n.do("DEL s0")
+		time.Sleep(2 * time.Second)
+		if after := n.packer.Stats().Budget; before < 40<<20 || after != tiered.TailBytes {
+			t.Errorf("the budget was %d, and is %d", before, after)
+		}
+	})
+}
