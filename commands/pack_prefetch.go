@@ -198,7 +198,11 @@ func prefetchXAckDel(t *Prefetcher, args [][]byte) {
 
 func prefetchXClaim(t *Prefetcher, args [][]byte) {
 	o, _ := parseClaim(args, t.now)
-	t.named(t.stream(args[1]), o.ids, streams.PackEntries)
+	half := streams.PackEntries
+	if o.justID && !o.force && t.checks == nil {
+		half = streams.PackIDs
+	}
+	t.named(t.stream(args[1]), o.ids, half)
 }
 
 func prefetchXNack(t *Prefetcher, args [][]byte) {
@@ -294,11 +298,32 @@ func prefetchDue(t *Prefetcher, s *keyspace.StreamValue, g *groups.Group, limit 
 	})
 }
 
+// prefetchXAutoClaim prefetches the IDs of the entries that it scans, and the entries that it returns.
 func prefetchXAutoClaim(t *Prefetcher, args [][]byte) {
 	o, _ := parseAutoClaim(args)
-	if s := t.stream(args[1]); s != nil && s.Group(args[2]) != nil {
-		s.Group(args[2]).Ascend(o.start, t.pending(s, o.scanLimit()))
+	s := t.stream(args[1])
+	if s == nil || s.Group(args[2]) == nil {
+		return
 	}
+	g, scans := s.Group(args[2]), o.scanLimit()
+	if t.checks != nil {
+		g.Ascend(o.start, t.pending(s, scans))
+		return
+	}
+	may := claimRule{g: g, now: t.now, minIdle: o.minIdle, capacity: g.Room()}
+	ids, entries := entryFinder{s: t.watched(s), onlyIDs: true}, entryFinder{s: t.watched(s)}
+	g.Ascend(o.start, func(p groups.Pending) bool {
+		if scans == 0 || s.LastPacked().Less(p.ID) || !t.more() {
+			return false
+		}
+		scans--
+		if !o.justID && o.limit > 0 && may.claim(p) {
+			entries.find(p.ID)
+			o.limit--
+		}
+		ids.find(p.ID)
+		return true
+	})
 }
 
 func prefetchRedrive(t *Prefetcher, args [][]byte) {

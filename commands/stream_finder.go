@@ -6,6 +6,8 @@ import "github.com/millrace-io/millrace/streams"
 // entry to the next if they are close together, which is much cheaper than a seek. It also works for IDs in any other order.
 type entryFinder struct {
 	s *streams.Stream
+	// onlyIDs is set if the caller needs no fields, so cold entries load only their IDs.
+	onlyIDs bool
 	// cur points at the first entry at or after low. ended is set if there is no such entry.
 	cur            streams.Cursor
 	low            streams.ID
@@ -41,6 +43,10 @@ func (f *entryFinder) isFarBefore(id streams.ID) bool {
 }
 
 func (f *entryFinder) seek(id streams.ID) {
-	f.cur = f.s.Range(id, streams.MaxID)
+	if f.onlyIDs {
+		f.cur = f.s.RangeIDs(id, streams.MaxID)
+	} else {
+		f.cur = f.s.Range(id, streams.MaxID)
+	}
 	f.started, f.ended, f.low = true, !f.cur.Next(), id
 }

@@ -97,7 +97,7 @@ func (o *autoClaimOptions) scanLimit() int64 {
 
 // walk scans up to scanLimit pending entries from o.start, until it has found limit entries. It modifies nothing.
 func (o *autoClaimOptions) walk(c *Call, s *keyspace.StreamValue, g *groups.Group, consumer groups.ConsumerID, limit int64) (w autoClaimWalk) {
-	find := entryFinder{s: s.Stream}
+	find := entryFinder{s: s.Stream, onlyIDs: true}
 	may := claimRule{g: g, now: c.Now, ledSince: c.LeaderSince, minIdle: o.minIdle, capacity: g.Room()}
 	rules := g.Rules().Admission(consumer, c.Now)
 	budget, cold := o.scanLimit(), 0
@@ -244,7 +244,7 @@ func claimFound(c *Call, s *keyspace.StreamValue, g *groups.Group, o *autoClaimO
 	}
 	claims := len(w.found) - gone
 	c.Out = wire.AppendArray(c.Out, claims)
-	find := entryFinder{s: s.Stream}
+	find := entryFinder{s: s.Stream, onlyIDs: o.justID}
 	for i, p := range w.found {
 		if w.gone[i] {
 			continue

@@ -160,6 +160,7 @@ func runXClaim(c *Call) error {
 // appended to the reply.
 func claimEntries(c *Call, s *keyspace.StreamValue, g *groups.Group, o *claimOptions, consumer groups.ConsumerID) (n int64) {
 	q := newQueueGroup(s, g, c.Args[1], c.Args[2])
+	q.find.onlyIDs = o.justID
 	for _, b := range o.ids {
 		id, _ := streams.ParseID(b, 0)
 		cur := q.find.find(id)
