@@ -230,10 +230,20 @@ func (o *trimOptions) trim() streams.Trim {
 	return t
 }
 
+// levelColdTrimmed is the feature level from which a shard records the last cold entry that it has
+// trimmed. Before, it recorded the ID below the next entry, so readers seemed to have missed some.
+const levelColdTrimmed = 6
+
 // trimHead is like Stream.Trim, and calls recordTrimmed with an upper bound of the removed IDs.
 func trimHead(c *Call, s *keyspace.StreamValue, t streams.Trim) (removed uint64) {
 	if s.Shard() == nil {
 		return s.Trim(t, c.Limits)
+	}
+	before := s.Len()
+	if c.Level >= levelColdTrimmed {
+		var last streams.ID
+		t, last = streams.TrimPacks(s.Stream, t, c.Limits)
+		recordTrimmed(c, s, last)
 	}
 	first, last := s.FirstID(), topic.Lower(s.LastID(), lastToTrim(s, t))
 	removed = s.Trim(t, c.Limits)
@@ -243,7 +253,7 @@ func trimHead(c *Call, s *keyspace.StreamValue, t streams.Trim) (removed uint64)
 		beforeKept, _ := cmp.Or(s.FirstID(), streams.MaxID).Prev()
 		recordTrimmed(c, s, topic.Lower(last, beforeKept))
 	}
-	return removed
+	return before - s.Len()
 }
 
 // lastToTrim returns an upper bound of the IDs that a trim may remove. It is exact if that is cheap.

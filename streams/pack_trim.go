@@ -5,9 +5,28 @@ import (
 	"slices"
 )
 
+// TrimPacks is the first part of Stream.Trim: it ends after the last pack. It returns what remains to
+// be trimmed, and the highest ID that it has removed, which may be that of a deleted entry, or 0-0.
+func TrimPacks(s *Stream, t Trim, lim Limits) (rest Trim, last ID) {
+	if s.packs == nil || t.Kind == TrimNone {
+		return t, last
+	}
+	before, limit := s.length, t.limit(lim)
+	last, more := trimPacked(s, t, limit)
+	if s.length < before {
+		s.findFirst()
+	}
+	left := limit - (before - s.length)
+	if !more || t.Approx && left == 0 {
+		return Trim{}, last
+	}
+	t.Limit = int64(min(left, math.MaxInt64))
+	return t, last
+}
+
 // trimPacked applies a trim up to the stream's last pack. It drops whole packs based on their counters, and loads only the pack in
-// which the trim ends. It returns true if the trim must continue with the sealed chunks.
-func trimPacked(s *Stream, t Trim, limit uint64) (more bool) {
+// which the trim ends. more is true if the trim must continue with the sealed chunks.
+func trimPacked(s *Stream, t Trim, limit uint64) (last ID, more bool) {
 	if !t.Approx {
 		limit = math.MaxUint64
 	}
@@ -25,41 +44,49 @@ func trimPacked(s *Stream, t Trim, limit uint64) (more bool) {
 			s.packs.removeOlder(page)
 			s.packs.count(page.refTotals, -1)
 			s.length -= uint64(page.entries)
+			last = page.last
 			continue
 		}
 		p, packed := headPack(s)
 		if packed && removes(uint64(p.live), p.bytes, p.last) {
 			s.removePack(&p)
 			s.length -= uint64(p.live)
+			last = p.last
 			continue
 		}
 		if packed && (t.spares(&p, s.length, limit) || !t.enters(&p, s.length, s.EntryBytes())) {
-			return false
+			return last, false
 		}
-		if packed && !t.Approx && p.pack.shared && trimWithinChunk(s, &p, t) {
-			return false
+		if packed && !t.Approx && p.pack.shared {
+			if id, ok := trimWithinChunk(s, &p, t); ok {
+				return id, false
+			}
 		}
 		w := s.walkIDs()
 		c := w.first()
 		if !removes(uint64(c.live), c.entryBytes(), c.last) {
 			if !t.Approx {
-				s.trimChunk(c, t, MaxID, func(ID) bool { return true })
+				s.trimChunk(c, t, MaxID, func(id ID) bool {
+					last = id
+					return true
+				})
 			}
-			return false
+			return last, false
 		}
 		s.length -= uint64(c.live)
+		last = c.last
 		s.modify(c, func(c *chunk) { c.markDeletedIf(func(int) bool { return true }) })
 	}
-	return true
+	return last, true
 }
 
 // trimWithinChunk applies an exact trim that ends in the first chunk of the head block, or else returns false. It is a shortcut for
 // XADD with MAXLEN, which removes one entry: modifyPacked would visit the whole chunk four times.
-func trimWithinChunk(s *Stream, head *packRef, t Trim) bool {
+func trimWithinChunk(s *Stream, head *packRef, t Trim) (last ID, ok bool) {
 	o := s.loadPack(head.target(), PackIDs)
 	at := o.chunkFrom(head.first)
 	if at == len(o.chunks) {
-		return false
+		return last, false
 	}
 	c, r, length, others := &o.chunks[at], *head, s.length, s.EntryBytes()-head.bytes
 	r.removed = slices.Clone(r.removed)
@@ -72,14 +99,15 @@ func trimWithinChunk(s *Stream, head *packRef, t Trim) bool {
 		if !t.removes(e.id, length, others+r.bytes) {
 			r.firstLive, s.length = e.id, length
 			s.packs.update(head, &r)
-			return true
+			return last, true
 		}
 		r.setRemoved(o.starts[at] + i)
 		r.bytes -= int64(c.sizeOf(e))
 		r.live--
 		length--
+		last = e.id
 	}
-	return false
+	return last, false
 }
 
 // headPage returns the first page of pack references, unless it is the only one, or there are sealed chunks among or before its packs.

@@ -45,12 +45,14 @@ type Trim struct {
 // Trim removes entries from the head and returns their number. It does not change LastID, MaxDeletedID or EntriesAdded.
 func (s *Stream) Trim(t Trim, lim Limits) (removed uint64) {
 	before := s.length
+	if s.packs != nil {
+		t, _ = TrimPacks(s, t, lim)
+	}
 	switch {
 	case s.length == 0 || t.Kind == TrimNone:
-		return 0
-	case s.packs != nil && !trimPacked(s, t, t.limit(lim)):
+		return before - s.length
 	case t.Approx:
-		s.trimChunks(t, t.limit(lim)-(before-s.length))
+		s.trimChunks(t, t.limit(lim))
 	case t.Kind == TrimMaxLen:
 		s.trimToLen(t.MaxLen)
 	case t.Kind == TrimMinID:
