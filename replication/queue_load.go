@@ -21,7 +21,7 @@ const maxLoadDelay = 10 * time.Millisecond
 // putLoading is like put, for requests of which some must first load data from disk (Request.Load), or may have to wait for such a
 // request (Request.Pipeline). Each pipeline is loaded and queued by its own goroutine.
 func (q *queue) putLoading(reqs []*Request) {
-	var ready, first, last []*Request
+	var ready, unordered, first, last []*Request
 	q.mu.Lock()
 	for _, r := range reqs {
 		later, loads := q.pipelines[r.Pipeline]
@@ -32,6 +32,9 @@ func (q *queue) putLoading(reqs []*Request) {
 			q.pipelines[r.Pipeline] = append(later, r)
 		case r.Load == nil:
 			ready = append(ready, r)
+		case r.Pipeline == 0:
+			unordered = append(unordered, r)
+			q.loading.Add(1)
 		default:
 			first = append(first, r)
 			q.beginLoadLocked(r)
@@ -39,6 +42,9 @@ func (q *queue) putLoading(reqs []*Request) {
 	}
 	q.mu.Unlock()
 	q.putLoaded(ready) // queued first, because they may include earlier requests of the same connections
+	if unordered != nil {
+		go q.loadTogether(unordered)
+	}
 	for _, r := range first {
 		go q.load(r)
 	}
@@ -52,22 +58,48 @@ func (q *queue) beginLoadLocked(r *Request) {
 	if q.pipelines == nil {
 		q.pipelines = map[uint64][]*Request{}
 	}
-	if r.Pipeline != 0 {
-		q.pipelines[r.Pipeline] = []*Request{r}
-	}
+	q.pipelines[r.Pipeline] = []*Request{r}
 }
 
 // load loads and queues a request, and the later ones of its pipeline.
 func (q *queue) load(first *Request) {
 	defer q.loading.Add(-1)
 	pipeline := first.Pipeline
-	if pipeline == 0 {
-		q.loadAll([]*Request{first})
-		return
-	}
 	for reqs := q.take(pipeline); reqs != nil; reqs = q.take(pipeline) {
 		q.loadAll(reqs)
 	}
+}
+
+// loadTogether loads requests concurrently, such as those for the shards of a topic, and queues them at once.
+func (q *queue) loadTogether(reqs []*Request) {
+	defer q.loading.Add(-int64(len(reqs)))
+	done := make(chan *Request, len(reqs)) // nil for a failed load
+	for _, r := range reqs {
+		go func() {
+			if !q.loadOne(r) {
+				r = nil
+			}
+			done <- r
+		}()
+	}
+	var loaded []*Request
+	var overdue <-chan time.Time
+	for left := len(reqs); left > 0; {
+		select {
+		case r := <-done:
+			left--
+			if r != nil {
+				loaded = append(loaded, r)
+			}
+			if overdue == nil {
+				overdue = time.After(maxLoadDelay)
+			}
+		case <-overdue:
+			q.add(loaded)
+			loaded, overdue = nil, nil
+		}
+	}
+	q.add(loaded)
 }
 
 // take removes and returns the waiting requests of a pipeline. If there are none, later ones are queued directly again.

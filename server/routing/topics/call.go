@@ -168,10 +168,27 @@ func (c *call) submit(parts ...*part) error {
 		}
 		reqs[i] = &p.req
 	}
+	shareLoads(reqs)
 	c.received.Store(0)
 	c.watch(parts)
 	c.router.Router.Submit(reqs)
 	return nil
+}
+
+// shareLoads makes the shards whose entries are cached wait for those that load theirs for the same
+// command, so that all share a sync.
+func shareLoads(reqs []*replication.Request) {
+	var loading any
+	for _, q := range reqs {
+		if q.Load != nil {
+			loading = q.Op
+		}
+	}
+	for _, q := range reqs {
+		if loading != nil && q.Op == loading && q.Load == nil {
+			q.Load = func() error { return nil }
+		}
+	}
 }
 
 // await sends parts, and blocks until each has a result. If it returns an error, their results must not be read.
