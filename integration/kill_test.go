@@ -9,6 +9,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 )
@@ -41,7 +43,7 @@ func killAgainAndAgain(t *testing.T, more ...string) {
 	seed := startSeed(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	dir := t.TempDir()
-	args := append([]string{"--snapshot-log-bytes", "16mb", "--log-segment-bytes", "4mb"}, more...)
+	args := append([]string{"--snapshot-log-bytes", "16mb", "--log-segment-bytes", "4mb", "--enable-debug-command", "yes"}, more...)
 
 	p := serve(t, dir, args...)
 	var models []*model
@@ -52,10 +54,13 @@ func killAgainAndAgain(t *testing.T, more ...string) {
 			t.Fatal(err)
 		}
 	}
-	cut := 0
+	cut, samples := 0, new(workload.Coldness)
 	for cycle := range *cycles {
 		run := startLoad(t, p, models, seed+uint64(cycle))
-		run.until(t, 1000+rng.IntN(30_000))
+		writes := 1000 + rng.IntN(30_000)
+		run.until(t, writes*9/10)
+		mustDo(t, p.client(), "DEBUG", "PACK", "ALL") // whatever the speed of keepPacking
+		run.until(t, writes)
 		p.kill()
 		run.wait()
 		for _, m := range models {
@@ -63,6 +68,7 @@ func killAgainAndAgain(t *testing.T, more ...string) {
 		}
 		p = serve(t, dir, args...)
 		c := p.client()
+		samples.Add(c.Do(t.Context(), "MILLRACE", "STREAMS").Val())
 		for _, m := range models {
 			m.verify(t, c)
 		}
@@ -77,6 +83,8 @@ func killAgainAndAgain(t *testing.T, more ...string) {
 	}
 	p.stop()
 	t.Logf("%d kills cut off the replies to %d XADDs", *cycles, cut)
+	t.Log(samples)
+	must.OK(t, samples.Check())
 	if cut == 0 {
 		t.Error("each kill met an idle server: the test proves little")
 	}
@@ -103,6 +111,7 @@ func startLoad(t *testing.T, p *process, models []*model, seed uint64) *load {
 			f(l.ctx, c, rng)
 		})
 	}
+	start(keepPacking)
 	for _, m := range models {
 		for range killProducers {
 			start(m.produce)
@@ -114,6 +123,12 @@ func startLoad(t *testing.T, p *process, models []*model, seed uint64) *load {
 		}
 	}
 	return l
+}
+
+// keepPacking moves all entries to disk until the server is killed.
+func keepPacking(ctx context.Context, c *redis.Client, _ *rand.Rand) {
+	for c.Do(ctx, "DEBUG", "PACK", "ALL").Err() == nil {
+	}
 }
 
 // until waits until n writes were acknowledged.

@@ -17,13 +17,14 @@ import (
 const workers = 3
 
 // ordeal is a node that dies again and again, and its clients, which remember what was
-// acknowledged.
+// acknowledged. All entries move to disk again and again.
 type ordeal struct {
 	t       *testing.T
 	rng     *rand.Rand
 	mode    config.Fsync
 	workers []*worker
-	packs   bool // all that can be packed is packed again and again
+
+	cold, sampled uint64 // the entries that pack has counted
 }
 
 func newOrdeal(t *testing.T, rng *rand.Rand, mode config.Fsync) *ordeal {
@@ -31,15 +32,18 @@ func newOrdeal(t *testing.T, rng *rand.Rand, mode config.Fsync) *ordeal {
 	for i := range workers {
 		o.workers = append(o.workers, newWorker(i))
 	}
+	t.Cleanup(func() {
+		if 2*o.cold < o.sampled {
+			t.Errorf("only %d of %d sampled entries were cold", o.cold, o.sampled)
+		}
+	})
 	return o
 }
 
 func (o *ordeal) settings(c *config.Config) {
 	c.Fsync = o.mode
-	if o.packs {
-		byHand(c)
-		c.StreamNodeMaxEntries = 2
-	}
+	byHand(c)
+	c.StreamNodeMaxEntries = 2
 }
 
 // live runs a node on disk while the workers write, up to a number of operations of the disk. It
@@ -89,13 +93,22 @@ func (o *ordeal) live(disk *vfs.Mem, steps int, picture func(*vfs.Mem) *vfs.Mem)
 	return next
 }
 
-// between has the first worker take a snapshot now and then.
+// pack moves all entries to disk, and samples the stream of a worker.
+func (o *ordeal) pack(p *process, w *worker) {
+	if err := p.partitions.Packer.PackAll(context.Background(), true); err != nil {
+		o.t.Errorf("pack: %v", err)
+	}
+	if f, _ := (node{p.Node}).streamStats(0, []byte(w.key)); f != nil {
+		o.cold += f.OnDisk
+		o.sampled += f.Length
+	}
+}
+
+// between has the first worker take a snapshot now and then, and the second pack.
 func (o *ordeal) between(p *process, w *worker) func(int) {
 	return func(batch int) {
-		if o.packs && w == o.workers[1] && batch%3 == 2 {
-			if err := p.partitions.Packer.PackAll(context.Background(), true); err != nil {
-				o.t.Errorf("pack: %v", err)
-			}
+		if w == o.workers[1] && batch%2 == 1 {
+			o.pack(p, w)
 		}
 		if w == o.workers[0] && batch%7 == 6 {
 			if err := p.Snapshot(); err != nil {
@@ -148,7 +161,6 @@ func TestPowerLossLosesNoPack(t *testing.T) {
 	t.Parallel()
 	seeds(t, func(t *testing.T, rng *rand.Rand) {
 		o := newOrdeal(t, rng, config.FsyncAlways)
-		o.packs = true
 		disk := newDisk()
 		for i := 0; i < 4 && !t.Failed(); i++ {
 			disk = o.dieStarting(o.live(disk, 2*o.moment(), []func(*vfs.Mem) *vfs.Mem{o.powerLoss, kill}[i%2]))

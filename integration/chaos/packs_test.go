@@ -14,25 +14,13 @@ import (
 	"github.com/millrace-io/millrace/integration/chaos/workload"
 )
 
-// keepPacking makes random nodes write all chunks, or the sealed ones, to small packs, until the returned function is called.
-func (r *round) keepPacking() (stop func()) {
-	over, done := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(done)
-		for rng := rand.New(rand.NewPCG(r.seed, 4)); ; {
-			select {
-			case <-over:
-				return
-			case <-time.After(time.Duration(rng.Int64N(int64(time.Second)))):
-				c := r.cluster.connect(r.pickNode(rng))
-				_, _ = workload.One(c, []string{"DEBUG", "PACK", "ALL"}[:2+rng.IntN(2)]...) // may fail under faults, like any command
-				_ = c.Close()
-			}
-		}
-	}()
-	return func() {
-		close(over)
-		<-done
+// keepPacking keeps moving entries to disk. stop returns an error unless most were cold.
+func (r *round) keepPacking() (stop func() error) {
+	end := workload.KeepCold(r.seed, 200*time.Millisecond, r.connect)
+	return func() error {
+		samples := end()
+		r.t.Log(samples)
+		return samples.Check()
 	}
 }
 

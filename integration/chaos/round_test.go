@@ -103,8 +103,7 @@ func (r *round) run() []string {
 	if err == nil {
 		err = r.injectWithBackups(saved)
 	}
-	stopPacking()
-	err = errors.Join(err, stopMoves())
+	err = errors.Join(err, stopPacking(), stopMoves())
 	var resumed time.Duration
 	if err == nil {
 		resumed, err = r.resumed()

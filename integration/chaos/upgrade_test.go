@@ -43,6 +43,10 @@ func TestUpgradeFromARelease(t *testing.T) {
 			return err
 		}
 		defer func() { err = errors.Join(err, stopTopic()) }()
+		if *older == node.LastRelease { // the first releases cannot move whole streams to disk
+			stopPacking := r.keepPacking()
+			defer func() { err = errors.Join(err, stopPacking()) }()
+		}
 		for turn, next := range []string{current, released, current} {
 			rng := rand.New(rand.NewPCG(*seed, uint64(turn)))
 			for _, i := range rng.Perm(len(c.members)) {

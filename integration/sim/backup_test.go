@@ -122,7 +122,7 @@ func withChains(t *testing.T, partitions int, rest time.Duration, live func(*wor
 				return []string{err.Error()}
 			}
 			c, stop := w.startChains(clients, rest)
-			err := live(w, c)
+			err := w.withPacks(func() error { return live(w, c) })
 			stop()
 			if err != nil {
 				c.found = append(c.found, err.Error())

@@ -159,6 +159,7 @@ func (q *jobQueue) run(w *world) []string {
 	defer w.end()
 	q.w = w
 	q.dead = map[string]*job{}
+	samples := new(workload.Coldness)
 	return q.catch(func() {
 		q.create(oneOf(q, 2, 4))
 		for step := range *jobSteps {
@@ -170,8 +171,13 @@ func (q *jobQueue) run(w *world) []string {
 			}
 			q.step()
 			q.checkCounts()
+			if step%10 == 5 {
+				q.do("DEBUG PACK ALL")
+				samples.Add(q.do("MILLRACE STREAMS"))
+			}
 		}
 		q.drain()
+		q.require(samples.Check() == nil, "only %v", samples)
 	})
 }
 

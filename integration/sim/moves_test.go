@@ -70,7 +70,7 @@ func TestPartitionsChangeUnnoticed(t *testing.T) {
 	eachSize(t, func(w *world) []string {
 		w.calm = true
 		found := w.play(func() error {
-			return w.withPacks(func() error { return w.withMoves(func() error { time.Sleep(15 * time.Second); return nil }) })
+			return w.withMoves(func() error { time.Sleep(15 * time.Second); return nil })
 		})
 		for _, op := range w.ops {
 			if op.Err != "" && len(found) < 5 {
@@ -92,7 +92,7 @@ func (w *world) injectDuringMoves() error {
 }
 
 func TestPartitionsChangeUnderFaults(t *testing.T) {
-	eachSize(t, func(w *world) []string { return w.play(func() error { return w.withPacks(w.injectDuringMoves) }) })
+	eachSize(t, func(w *world) []string { return w.play(w.injectDuringMoves) })
 }
 
 func TestWorkQueuesWhilePartitionsChange(t *testing.T) {

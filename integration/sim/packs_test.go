@@ -1,42 +1,27 @@
 package sim
 
 import (
-	"math/rand/v2"
+	"errors"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/integration/chaos/workload"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/storage/vfs"
 )
 
-// keepPacking makes random nodes write all chunks, or the sealed ones, to small packs, until the returned function is called.
-func (w *world) keepPacking() (stop func()) {
-	over, done := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(done)
-		for rng := rand.New(rand.NewPCG(w.seed, 7)); ; {
-			select {
-			case <-over:
-				return
-			case <-time.After(time.Duration(rng.Int64N(int64(2 * time.Second)))):
-				_, _ = w.ask(rng.IntN(w.nodes), []string{"DEBUG", "PACK", "ALL"}[:2+rng.IntN(2)]...) // may fail under faults, like any command
-			}
-		}
-	}()
-	return func() {
-		close(over)
-		<-done
-	}
-}
-
-// withPacks runs happens while streams are packed.
+// withPacks runs happens while entries keep moving to disk, and checks that most were cold.
 func (w *world) withPacks(happens func() error) error {
 	if _, err := w.ask(0, "CONFIG", "SET", "stream-node-max-entries", "5"); err != nil {
 		return err
 	}
-	defer w.keepPacking()()
-	return happens()
+	stop := workload.KeepCold(w.seed, 500*time.Millisecond, w.clients().Connect)
+	defer stop() // happens may end the test
+	err := happens()
+	samples := stop()
+	w.t.Log(samples)
+	return errors.Join(err, samples.Check())
 }
 
 var filler = strings.Repeat("x", 256<<10)
@@ -71,7 +56,7 @@ func TestFetchingGoesOnAfterABreak(t *testing.T) {
 	eachSeed(t, 1, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
 			found := w.play(func() error {
-				return w.withPacks(func() error { return w.injectFaults([]fault{{"fetching is broken", (*world).breakFetching, true}}, 3) })
+				return w.injectFaults([]fault{{"fetching is broken", (*world).breakFetching, true}}, 3)
 			})
 			if !w.trace.contains("fetching cold entries") {
 				found = append(found, "no node has fetched packs")

@@ -44,7 +44,7 @@ func (w *world) checkQueue(happens func() error) ([]string, error) {
 	time.Sleep(time.Until(crons.first) - time.Duration(1+w.seed%4)*time.Second) // the occurrence falls among the faults
 	q.Start()
 	stopResending := crons.resend()
-	err := errors.Join(happens(), w.resumed())
+	err := errors.Join(w.withPacks(happens), w.resumed())
 	if err == nil {
 		err = w.until(resumeIn, func() error { return w.with(0, q.Drain) })
 	}

@@ -77,7 +77,7 @@ func eachSeed(t *testing.T, few int, run func(t *testing.T, seed uint64)) {
 // simulate runs one seed with the given faults.
 func simulate(t *testing.T, seed uint64, of []fault) {
 	simulateWith(t, seed, func(w *world) []string {
-		return w.play(func() error { return w.withPacks(func() error { return w.injectFaults(of, *faultCount) }) })
+		return w.play(func() error { return w.injectFaults(of, *faultCount) })
 	})
 }
 

@@ -92,7 +92,7 @@ func (w *world) play(happens func() error) (found []string) {
 	if err := w.begin(); err != nil {
 		return []string{fmt.Sprint("create the groups: ", err)}
 	}
-	err := happens()
+	err := w.withPacks(happens)
 	if err == nil {
 		err = w.resumed()
 	}
