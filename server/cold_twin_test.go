@@ -286,7 +286,11 @@ func (tw *coldTwins) compare(c coldCase, mode string) {
 	replied := wantSameReplies(t, warm, cold)
 	t.Logf("%d bytes replied, %d read; %d written, %d in memory", replied, cold.read, cold.written, warm.written)
 	const page = 4096 // the logs differ in length, so one write may cross a boundary more
-	if cold.syncs > warm.syncs || cold.written > warm.written+page {
+	steps := int64(0)
+	if slices.ContainsFunc(slices.Concat(c.commands...), func(arg string) bool { return strings.HasSuffix(arg, "BY") }) {
+		steps = cold.read >> 20 // sorting a backlog reads 1 MiB per log entry, so that it never stalls the partition
+	}
+	if cold.syncs > warm.syncs+steps || cold.written > warm.written+(1+steps)*page {
 		t.Errorf("%d syncs and %d bytes written, but %d and %d in memory", cold.syncs, cold.written, warm.syncs, warm.written)
 	}
 	needed := replied + c.overhead(tw.entries)

@@ -23,8 +23,6 @@ type ordeal struct {
 	rng     *rand.Rand
 	mode    config.Fsync
 	workers []*worker
-
-	cold, sampled uint64 // the entries that pack has counted
 }
 
 func newOrdeal(t *testing.T, rng *rand.Rand, mode config.Fsync) *ordeal {
@@ -32,11 +30,6 @@ func newOrdeal(t *testing.T, rng *rand.Rand, mode config.Fsync) *ordeal {
 	for i := range workers {
 		o.workers = append(o.workers, newWorker(i))
 	}
-	t.Cleanup(func() {
-		if 2*o.cold < o.sampled {
-			t.Errorf("only %d of %d sampled entries were cold", o.cold, o.sampled)
-		}
-	})
 	return o
 }
 
@@ -93,14 +86,13 @@ func (o *ordeal) live(disk *vfs.Mem, steps int, picture func(*vfs.Mem) *vfs.Mem)
 	return next
 }
 
-// pack moves all entries to disk, and samples the stream of a worker.
+// pack moves all entries to disk, and checks the stream of a worker.
 func (o *ordeal) pack(p *process, w *worker) {
 	if err := p.partitions.Packer.PackAll(context.Background(), true); err != nil {
 		o.t.Errorf("pack: %v", err)
 	}
-	if f, _ := (node{p.Node}).streamStats(0, []byte(w.key)); f != nil {
-		o.cold += f.OnDisk
-		o.sampled += f.Length
+	if f, _ := (node{p.Node}).streamStats(0, []byte(w.key)); f != nil && f.OnDisk != f.Length {
+		o.t.Errorf("only %d of %d entries are cold", f.OnDisk, f.Length)
 	}
 }
 

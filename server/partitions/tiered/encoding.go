@@ -13,7 +13,7 @@ const (
 	// levelAlignedFrames is the feature level from which all nodes can read packs with aligned frames and zstd.
 	levelAlignedFrames = 6
 	// CPU is spare while the process uses less than busyShare of its cores, measured over at least loadInterval.
-	busyShare    = 0.5
+	busyShare    = 0.3
 	loadInterval = 200 * time.Millisecond
 )
 

@@ -265,9 +265,11 @@ func (p *Packer) PackAll(ctx context.Context, tails bool) error {
 
 // packReplica is PackAll for one replica. It stops after as many bytes as were in memory, because clients may keep writing.
 func (p *Packer) packReplica(ctx context.Context, r *Replica, tails bool) error {
-	left := r.Sums().Sealed
+	var sums keyspace.StreamSums // Replica.Sums may not include the last acknowledged write yet
+	r.partition.WithMachine(func(m *commands.Machine) { sums = m.State().StreamSums() })
+	left := sums.Sealed
 	if tails {
-		left = r.Sums().Recent
+		left = sums.Recent
 	}
 	for freed := int64(1); freed > 0 && left > 0; left -= freed {
 		before := r.packed.Load()
