@@ -1,6 +1,11 @@
 package main
 
 import (
+	"errors"
+	"fmt"
+	"io"
+	"syscall"
+
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/internal/redisconn"
@@ -16,7 +21,11 @@ func newCompact() *cobra.Command {
 		Example: "  millrace compact",
 		Args:    noArgs,
 	}, func(c *redisconn.Conn, cmd *cobra.Command, _ []string) error {
-		return manage(c, cmd, "deleted entries are erased from all pack files and snapshots", "compact")
+		err := manage(c, cmd, "deleted entries are erased from all pack files and snapshots", "compact")
+		if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
+			return fmt.Errorf("compaction is not confirmed, so run it again: %w", err)
+		}
+		return err
 	})
 	wait := cmd.Flags().Lookup("wait")
 	wait.DefValue = "24h"
