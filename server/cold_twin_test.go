@@ -245,6 +245,24 @@ func (tw *coldTwins) do(requests ...[]string) (warm, cold outcome) {
 	return warm, cold
 }
 
+// doEach is like do, but waits after each command. Otherwise the maintenance that one command starts would share a sync with
+// the next command by chance.
+func (tw *coldTwins) doEach(requests [][]string) (warm, cold outcome) {
+	for _, args := range requests {
+		w, c := tw.do(args)
+		warm.add(w)
+		cold.add(c)
+	}
+	return warm, cold
+}
+
+func (o *outcome) add(next outcome) {
+	o.replies.List = append(o.replies.List, next.replies.List...)
+	o.syncs += next.syncs
+	o.written += next.written
+	o.read += next.read
+}
+
 // fill creates s with entries of 1 KB. All are pending in the group old, and new to the group new.
 func (tw *coldTwins) fill(topic bool) {
 	var requests [][]string
@@ -282,7 +300,7 @@ func (tw *coldTwins) prepare(c coldCase) {
 
 func (tw *coldTwins) compare(c coldCase, mode string) {
 	t := tw.t
-	warm, cold := tw.do(c.requests(mode, tw.values)...)
+	warm, cold := tw.doEach(c.requests(mode, tw.values))
 	replied := wantSameReplies(t, warm, cold)
 	t.Logf("%d bytes replied, %d read; %d written, %d in memory", replied, cold.read, cold.written, warm.written)
 	const page = 4096 // the logs differ in length, so one write may cross a boundary more
