@@ -28,6 +28,11 @@ func TestColdNodeAnswersLikeOneInMemory(t *testing.T) {
 	compareColdTwins(t, 120, coldCases(t))
 }
 
+func TestSortingAColdBacklogReadsItOnce(t *testing.T) {
+	suite.Heavy(t, suite.NoRace, "slow with -race")
+	compareColdTwins(t, 16_000, []string{"plain scan XQ.SET s GROUP new ACKWAIT 60000 FAIRBY k"})
+}
+
 func TestColdNodeAnswersAtLargeSizes(t *testing.T) {
 	suite.Heavy(t, suite.Trials, "takes minutes and 8 GB of memory")
 	t.Run("70 MB", func(t *testing.T) { compareColdTwins(t, 70_000, coldCases(t)) })
@@ -306,7 +311,7 @@ func (tw *coldTwins) compare(c coldCase, mode string) {
 	const page = 4096 // the logs differ in length, so one write may cross a boundary more
 	steps := int64(0)
 	if slices.ContainsFunc(slices.Concat(c.commands...), func(arg string) bool { return strings.HasSuffix(arg, "BY") }) {
-		steps = cold.read >> 20 // sorting a backlog reads 1 MiB per log entry, so that it never stalls the partition
+		steps = tw.cold.packs().Bytes >> 20 // sorting a backlog reads 1 MiB per log entry, so that it never stalls the partition
 	}
 	if cold.syncs > warm.syncs+steps || cold.written > warm.written+(1+steps)*page {
 		t.Errorf("%d syncs and %d bytes written, but %d and %d in memory", cold.syncs, cold.written, warm.syncs, warm.written)
@@ -317,6 +322,9 @@ func (tw *coldTwins) compare(c coldCase, mode string) {
 	}
 	if cold.read > 2*needed { // a block begins and ends within frames of the file
 		t.Errorf("%d bytes read for %d", cold.read, needed)
+	}
+	if steps > 0 && cold.read > needed {
+		t.Errorf("sorting has read %d bytes for %d", cold.read, needed)
 	}
 	warm, cold = tw.do([]string{"DEBUG", "DIGEST"})
 	wantSameReplies(t, warm, cold)

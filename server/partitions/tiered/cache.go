@@ -12,7 +12,8 @@ import (
 const (
 	// maxPassed limits the cached bytes of packs that a reader has read to the end. Such packs stay cached briefly, because the other
 	// consumers of the reader's group lag slightly. A scan of any length therefore leaves no more than this in the cache.
-	maxPassed = 2 << 20
+	// It exceeds the 2 MiB that maintenance sorts in one step, which must stay cached from their prefetch until the step runs.
+	maxPassed = 3 << 20
 	// minPinned is how many bytes may be pinned if the cache is smaller than that.
 	minPinned = 32 << 20
 	// itemOverhead is the memory of an item, apart from its chunks.
