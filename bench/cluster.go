@@ -37,19 +37,13 @@ func (b *bench) cluster(k kind, mode fsync, nodes int) (*server, error) {
 	case millrace, released:
 		return members[0], j.awaitStable()
 	case redis, valkey:
-		return members[0], replicate(members)
+		return members[0], awaitReplicas(members)
 	}
 	return members[0], j.awaitElected()
 }
 
-// replicate makes the other Redis servers replicas of the first, until they restart.
-func replicate(members []*server) error {
-	host, port, _ := strings.Cut(members[0].addr, ":")
-	for _, s := range members[1:] {
-		if _, err := s.do("REPLICAOF", host, port); err != nil {
-			return err
-		}
-	}
+// awaitReplicas waits until the other Redis servers replicate the first.
+func awaitReplicas(members []*server) error {
 	_, err := members[0].do("WAIT", strconv.Itoa(len(members)-1), "0")
 	return err
 }
@@ -89,6 +83,9 @@ func (b *bench) members(k kind, mode fsync, nodes int) ([]*server, error) {
 			continue
 		}
 		if k == redis || k == valkey {
+			if host, port, _ := strings.Cut(members[0].addr, ":"); i > 0 {
+				s.args = append(s.args, "--replicaof", host, port)
+			}
 			continue
 		}
 		s.args = append(profileEach(s.args, i), "--cluster-addr", links[i], "--cluster-secret", "bench")

@@ -37,6 +37,7 @@ func memoryCases() []*testCase {
 func memoryCase(name, title string, goal float64, measure func(*job) ([]float64, error)) *testCase {
 	return &testCase{
 		name: "memory/" + name, title: "memory for " + title, mode: always, peers: []kind{redis}, fresh: true, rounds: 1, measure: measure,
+		setup:   func(j *job) error { return j.setOwn("stream-memory", "all") }, // cold entries would use none
 		metrics: []metric{{name: "5 s later", unit: "bytes", lower: true, goal: goal}, {name: "at once", unit: "bytes", lower: true}},
 	}
 }
