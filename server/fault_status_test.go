@@ -351,6 +351,7 @@ func TestClusterReportsBrokenLinks(t *testing.T) {
 	sick.shows(t, "/readyz", "^503 .*2 running nodes cannot connect to this node")
 	b.shows(t, "/readyz?writes", "^200 ready")
 	c.shows(t, "/readyz?writes", "^200 ready")
+	waittest.Until(t, "the cut-off node uses no other", func() bool { return len(sick.membership.Cluster.Links.UpNodes()) == 1 })
 	waittest.Until(t, "the cut-off node may restart", func() bool { return sick.membership.Admin.RestartObstacle() == "" })
 	b.shows(t, "MILLRACE REMOVE "+sick.id(), "^OK")
 }

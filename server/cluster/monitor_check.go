@@ -18,12 +18,24 @@ import (
 // pingWithin is how long a node has to respond in CheckLinks.
 const pingWithin = 2 * time.Second
 
+// callable returns this node and those that it can call. That includes nodes that cannot connect to
+// this one: a node that is cut off must still learn that the others work without it.
+func (m *Monitor) callable() []uint64 {
+	var nodes []uint64
+	for _, n := range m.c.Meta.State().Nodes() {
+		if up, _ := m.c.Links.Linked(n.ID); up {
+			nodes = append(nodes, n.ID)
+		}
+	}
+	return nodes
+}
+
 // CheckLinks makes all nodes call each other. It returns the links that this has not shown to work.
 func (m *Monitor) CheckLinks(ctx context.Context) (unconfirmed []fitness.Pair) {
 	ctx, cancel := context.WithTimeout(ctx, 2*pingWithin)
 	defer cancel()
 	results := map[uint64]rpc.Result[[]uint64]{}
-	for _, r := range checkLinks.All(ctx, m.c.RPC, m.c.Links.UpNodes(), true) {
+	for _, r := range checkLinks.All(ctx, m.c.RPC, m.callable(), true) {
 		results[r.Node] = r
 	}
 	reaches := func(from, to uint64) bool { return slices.Contains(results[from].Value, to) }
@@ -58,7 +70,7 @@ func (m *Monitor) answerLinkCheck(ctx context.Context, _ mesh.Identity, callOthe
 func (m *Monitor) CheckDisks(ctx context.Context) (unconfirmed []uint64) {
 	ctx, cancel := context.WithTimeout(ctx, fitness.StallAfter(m.c.o.ElectionTimeout)+time.Second)
 	defer cancel()
-	for _, r := range checkDisk.All(ctx, m.c.RPC, m.c.Links.UpNodes(), rpc.None{}) {
+	for _, r := range checkDisk.All(ctx, m.c.RPC, m.callable(), rpc.None{}) {
 		if r.Err != nil && !errors.Is(r.Err, rpc.ErrUnknownMethod) {
 			unconfirmed = append(unconfirmed, r.Node)
 		}
