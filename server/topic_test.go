@@ -94,6 +94,26 @@ func TestTopicReplyIsInDeliveryOrder(t *testing.T) {
 	c.expect(t, "XREADGROUP GROUP plain c CLAIM 0 STREAMS t > => n idle.*n older")
 }
 
+func TestExclusiveTopicBlamesFirstJobOfReply(t *testing.T) {
+	t.Parallel()
+	c := dial(t, start(t, newDisk(), inPartitions(1)))
+	c.expect(t, `
+		XQ.TOPIC t SHARDS 2 KEY k
+		XGROUP CREATE t g 0
+		XQ.SET t GROUP g ACKWAIT 9000000 ORDERBY k EXCLUSIVE DEADLETTER 1 {t}.dead`)
+	var ids []any
+	for _, key := range []string{"a", "d", "d", "a"} {
+		ids = append(ids, c.must(t, "XADD t * k "+key))
+	}
+	c.must(t, "XREADGROUP GROUP g c STREAMS t >")
+	c.must(t, fmt.Sprint("XACK t g ", ids[0], " ", ids[1]))
+	c.expect(t, `
+		XREADGROUP GROUP g c STREAMS t > => k d.*k a
+		XREADGROUP GROUP g c STREAMS t 0
+		XLEN {t}.dead => 1
+		XRANGE {t}.dead - + => k d`)
+}
+
 func TestTopicRejectsWhatItCannotDo(t *testing.T) {
 	onTopic(t, func(t *testing.T, _ *process, c *client) {
 		shard := string(topic.Spec{Shards: 4}.ShardKey("t", 2))

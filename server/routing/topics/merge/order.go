@@ -10,9 +10,11 @@ import (
 )
 
 // SortDelivered orders the entries that shards have delivered like a reply from one stream. The
-// entries of each shard must be in the order of their delivery.
+// entries of each shard must be in the order of their delivery. EXCLUSIVE delivers in ID order,
+// because after a crash the shards and the router blame the lowest ID.
 func (es Entries) SortDelivered(spec topic.Spec, b topic.Backlog) {
-	if len(es) < 2 {
+	if len(es) < 2 || b.Exclusive {
+		es.Sorted()
 		return
 	}
 	es.interleaveShards(spec)
