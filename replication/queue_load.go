@@ -2,6 +2,7 @@ package replication
 
 import (
 	"math"
+	"sync"
 	"time"
 
 	"github.com/millrace-io/millrace/resp/wire"
@@ -64,42 +65,25 @@ func (q *queue) beginLoadLocked(r *Request) {
 // load loads and queues a request, and the later ones of its pipeline.
 func (q *queue) load(first *Request) {
 	defer q.loading.Add(-1)
-	pipeline := first.Pipeline
+	pipeline, b := first.Pipeline, &loadBatch{q: q}
 	for reqs := q.take(pipeline); reqs != nil; reqs = q.take(pipeline) {
-		q.loadAll(reqs)
+		for _, r := range reqs {
+			b.load(r)
+		}
+		b.flush()
 	}
 }
 
 // loadTogether loads requests concurrently, such as those for the shards of a topic, and queues them at once.
 func (q *queue) loadTogether(reqs []*Request) {
 	defer q.loading.Add(-int64(len(reqs)))
-	done := make(chan *Request, len(reqs)) // nil for a failed load
+	b := &loadBatch{q: q}
+	var loads sync.WaitGroup
 	for _, r := range reqs {
-		go func() {
-			if !q.loadOne(r) {
-				r = nil
-			}
-			done <- r
-		}()
+		loads.Go(func() { b.load(r) })
 	}
-	var loaded []*Request
-	var overdue <-chan time.Time
-	for left := len(reqs); left > 0; {
-		select {
-		case r := <-done:
-			left--
-			if r != nil {
-				loaded = append(loaded, r)
-			}
-			if overdue == nil {
-				overdue = time.After(maxLoadDelay)
-			}
-		case <-overdue:
-			q.add(loaded)
-			loaded, overdue = nil, nil
-		}
-	}
-	q.add(loaded)
+	loads.Wait()
+	b.flush()
 }
 
 // take removes and returns the waiting requests of a pipeline. If there are none, later ones are queued directly again.
@@ -115,18 +99,36 @@ func (q *queue) take(pipeline uint64) []*Request {
 	return reqs
 }
 
-func (q *queue) loadAll(reqs []*Request) {
-	loaded, since := reqs[:0], time.Now()
-	for i, r := range reqs {
-		if q.loadOne(r) {
-			loaded = append(loaded, r)
-		}
-		if i == len(reqs)-1 || time.Since(since) > maxLoadDelay {
-			q.putLoaded(loaded)
-			q.poke()
-			loaded, since = loaded[:0], time.Now()
-		}
+// loadBatch holds loaded requests until flush, or for at most maxLoadDelay.
+type loadBatch struct {
+	q       *queue
+	mu      sync.Mutex // guards the fields below, and orders the flushes
+	loaded  []*Request
+	overdue *time.Timer
+}
+
+func (b *loadBatch) load(r *Request) {
+	if !b.q.loadOne(r) {
+		return
 	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.loaded == nil {
+		b.overdue = time.AfterFunc(maxLoadDelay, b.flush)
+	}
+	b.loaded = append(b.loaded, r)
+}
+
+func (b *loadBatch) flush() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.loaded == nil {
+		return
+	}
+	b.overdue.Stop()
+	b.q.putLoaded(b.loaded)
+	b.q.poke()
+	b.loaded = nil
 }
 
 // loadOne reports whether a request can run. Otherwise it answers the request.

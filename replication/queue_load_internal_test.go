@@ -7,6 +7,22 @@ import (
 	"time"
 )
 
+func TestLoadedRequestDoesNotWaitForALaterSlowLoad(t *testing.T) {
+	for _, pipeline := range []uint64{0, 1} {
+		synctest.Test(t, func(t *testing.T) {
+			hangs := make(chan error)
+			defer close(hangs)
+			q := &queue{bell: newBell()}
+			quick := &Request{Pipeline: pipeline, Load: func() error { return nil }}
+			q.add([]*Request{quick, {Pipeline: pipeline, Load: func() error { return <-hangs }}})
+			time.Sleep(time.Second)
+			if got, _, _ := q.drain(nil); !slices.Equal(got, []*Request{quick}) {
+				t.Errorf("pipeline %d: %v were queued", pipeline, got)
+			}
+		})
+	}
+}
+
 func TestOnlyOtherPipelinesOvertakeALoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		slow := func() error {
