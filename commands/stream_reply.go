@@ -13,22 +13,7 @@ const unlimited = -1
 // appendID appends an ID in the form of replies, "ms-seq".
 func appendID(b []byte, id streams.ID) []byte {
 	var text [41]byte // two numbers of 20 digits and the dash
-	return appendShortBulk(b, id.AppendText(text[:0]))
-}
-
-// appendShortBulk is like wire.AppendBulk, but formats the length of a short string itself, which is faster.
-func appendShortBulk(b, v []byte) []byte {
-	switch n := uint(len(v)); {
-	case n < 10:
-		b = append(b, '$', '0'+byte(n), '\r', '\n')
-	case n < 100:
-		b = append(b, '$', '0'+byte(n/10), '0'+byte(n%10), '\r', '\n')
-	case n < 1000:
-		b = append(b, '$', '0'+byte(n/100), '0'+byte(n/10%10), '0'+byte(n%10), '\r', '\n')
-	default:
-		return wire.AppendBulk(b, v)
-	}
-	return append(append(b, v...), '\r', '\n')
+	return wire.AppendBulk(b, id.AppendText(text[:0]))
 }
 
 // appendEntry appends the cursor's current entry: its ID and its fields, which are a flat array in both protocols. If the reply is
@@ -50,7 +35,7 @@ func (c *Call) appendEntry(cur *streams.Cursor) {
 	c.scratch = cur.AppendFields(c.scratch[:0])
 	c.Out = wire.AppendArray(c.Out, len(c.scratch))
 	for _, v := range c.scratch {
-		c.Out = appendShortBulk(c.Out, v)
+		c.Out = wire.AppendBulk(c.Out, v)
 	}
 }
 

@@ -14,6 +14,7 @@ type output struct {
 	size   int           // total bytes in all blocks
 	last   []byte        // the block being appended to
 	full   [][]byte      // the earlier blocks, in order
+	spare  []byte        // a sent block for reuse, while there is a backlog
 	unread *atomic.Int64 // bytes in full blocks, summed over all clients
 }
 
@@ -21,7 +22,10 @@ func (o *output) add(b []byte) {
 	if n := len(o.last) + len(b); n > outputBlock && n > cap(o.last) && len(o.last) > 0 {
 		o.full = append(o.full, o.last)
 		o.unread.Add(int64(len(o.last)))
-		o.last = make([]byte, 0, max(outputBlock, len(b)))
+		if size := max(outputBlock, len(b)); cap(o.spare) < size {
+			o.spare = make([]byte, 0, size)
+		}
+		o.last, o.spare = o.spare[:0], nil
 	}
 	o.last = append(o.last, b...)
 	o.size += len(b)
@@ -35,8 +39,9 @@ func (o *output) next(spare []byte) []byte {
 		o.full[0] = nil
 		o.full = o.full[1:]
 		o.unread.Add(-int64(len(next)))
+		o.spare = spare
 	} else {
-		o.last = spare[:0]
+		o.last, o.spare = spare[:0], nil
 	}
 	o.size -= len(next)
 	return next
@@ -47,7 +52,7 @@ func (o *output) drop() {
 	for _, b := range o.full {
 		o.unread.Add(-int64(len(b)))
 	}
-	o.size, o.last, o.full = 0, nil, nil
+	o.size, o.last, o.full, o.spare = 0, nil, nil, nil
 }
 
 // OutputLimit disconnects a client whose unsent replies exceed Hard bytes, or exceed Soft bytes for SoftFor. 0 means no limit, in

@@ -8,8 +8,8 @@
 //     that Redis sends to a RESP2 client.
 //  3. An error is always a single line: see AppendError.
 //
-// Errors, integers, bulk strings, arrays and the null bulk string are encoded by redcon. It has no
-// encoders for the types of RESP3.
+// Errors, integers, AppendBulkString and the null bulk string use redcon. It has no encoders for the
+// types of RESP3, and formats lengths too slowly for long replies.
 //
 // The package does no I/O, starts no goroutines and keeps no state. It imports no other Millrace package, and any package may import
 // it.

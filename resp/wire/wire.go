@@ -35,7 +35,9 @@ func AppendError(b []byte, s string) []byte {
 func AppendInt(b []byte, n int64) []byte { return redcon.AppendInt(b, n) }
 
 // AppendBulk appends a bulk string.
-func AppendBulk(b, v []byte) []byte { return redcon.AppendBulk(b, v) }
+func AppendBulk(b, v []byte) []byte {
+	return append(append(AppendBulkHeader(b, len(v)), v...), '\r', '\n')
+}
 
 // AppendBulkHeader appends the header of a bulk string of n bytes. The caller must append the bytes and CR LF.
 func AppendBulkHeader(b []byte, n int) []byte { return appendHeader(b, '$', int64(n)) }
@@ -44,7 +46,7 @@ func AppendBulkHeader(b []byte, n int) []byte { return appendHeader(b, '$', int6
 func AppendBulkString(b []byte, v string) []byte { return redcon.AppendBulkString(b, v) }
 
 // AppendArray appends the header of an array of n elements.
-func AppendArray(b []byte, n int) []byte { return redcon.AppendArray(b, n) }
+func AppendArray(b []byte, n int) []byte { return appendHeader(b, '*', int64(n)) }
 
 // AppendMap appends the header of a map of n pairs, or of an array of 2n elements in RESP2.
 func AppendMap(b []byte, p Proto, n int) []byte {
@@ -140,10 +142,14 @@ func AppendFormatted(b []byte, p Proto, format, s string) []byte {
 }
 
 func appendHeader(b []byte, kind byte, n int64) []byte {
-	b = append(b, kind)
-	if 0 <= n && n < 10 {
-		return append(b, byte('0'+n), '\r', '\n')
+	switch u := uint64(n); {
+	case u < 10:
+		return append(b, kind, '0'+byte(u), '\r', '\n')
+	case u < 100:
+		return append(b, kind, '0'+byte(u/10), '0'+byte(u%10), '\r', '\n')
+	case u < 1000:
+		return append(b, kind, '0'+byte(u/100), '0'+byte(u/10%10), '0'+byte(u%10), '\r', '\n')
 	}
-	b = strconv.AppendInt(b, n, 10)
+	b = strconv.AppendInt(append(b, kind), n, 10)
 	return append(b, '\r', '\n')
 }
