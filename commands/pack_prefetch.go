@@ -20,7 +20,7 @@ const (
 	readaheadPacks = 4
 	// maxTries is how many blocks a pass without waits loads from the page cache. A pass
 	// that waits needs a copy of the group, which then copies every part that it modifies.
-	maxTries = 16
+	maxTries = 48
 )
 
 // PackedStreams returns a stream for reading, or nil unless it has entries on disk.

@@ -110,11 +110,14 @@ func (x *packIndex) scan(id ID, skip func(pageItem) bool, fn func(packRef) bool)
 		return
 	}
 	more := true
-	if page, older := x.pageFor(id); older != nil {
-		trees.Of(x.older).Ascend(pageItem{key: page.first()}, func(p pageItem) bool {
-			more = skip != nil && skip(p) || p.ascend(id, fn)
-			return more
-		})
+	visit := func(p pageItem) bool {
+		more = skip != nil && skip(p) || p.ascend(id, fn)
+		return more
+	}
+	// Most calls end in their first page, and need no second search.
+	if page, older := x.pageFor(id); older != nil && visit(pageItem{page.first(), older}) {
+		next, _ := page.first().Next()
+		trees.Of(x.older).Ascend(pageItem{key: next}, visit)
 	}
 	if more {
 		x.newest.ascend(id, fn)
