@@ -33,7 +33,10 @@ func coldSpeedCases() []*testCase {
 		metrics: []metric{rate("MAXLEN ~", 0.95), rate("MAXLEN =", 0.95)},
 	}, {
 		name: "cost/workers", title: "8 workers keep up with a producer of JSON events, in a stream of 64 MB", fresh: true,
-		measure: keepUp, metrics: []metric{rate("", 0.95)},
+		measure: func(j *job) ([]float64, error) { return keepUp(j, true) }, metrics: []metric{rate("", 0.95)},
+	}, {
+		name: "cost/queue", title: "the same in a stream that drops acknowledged entries", fresh: true,
+		measure: func(j *job) ([]float64, error) { return keepUp(j, false) }, metrics: []metric{rate("", 0.95)},
 	}, {
 		name: "cost/capped", title: "200,000 pipelined XADD MAXLEN 40 of 1 KB to 10,000 full streams", fresh: true, rounds: 3,
 		measure: cappedStreams,
@@ -97,11 +100,14 @@ func addAndTrim(j *job) (rates []float64, err error) {
 	return rates, errors.Join(err, j.expectInt(length, "XLEN", longStream))
 }
 
-// keepUp runs cost/workers. Each connection adds a batch, and then reads and acknowledges one, so no backlog forms.
-func keepUp(j *job) ([]float64, error) {
+// keepUp runs cost/workers and cost/queue. Each connection adds a batch, and then reads and acknowledges one, so no backlog forms.
+func keepUp(j *job, retain bool) ([]float64, error) {
 	const batch = 100
 	_, err := exceedTail(j)
 	_, failed := j.do("XGROUP", "CREATE", j.key, group, "$")
+	if !retain && failed == nil {
+		_, failed = j.do("XQ.SET", j.key, "MAXLEN", "0", "ACKED")
+	}
 	conns, unreachable := load.DialMany(j.addr, consumers)
 	defer load.CloseAll(conns)
 	if err := errors.Join(err, failed, unreachable); err != nil {
