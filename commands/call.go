@@ -292,6 +292,7 @@ func (c *Call) ReleaseDB() { c.DB = nil }
 func (c *Call) sendEntries(cur *streams.Cursor, limit int64) (more bool) {
 	c.ReleaseDB()
 	n := cur.Count(limit)
+	cur.Scan(n)
 	c.Out = wire.AppendArray(c.Out, int(n))
 	for ; n > 0 && cur.Next(); n-- {
 		if !c.SendPart() {

@@ -36,6 +36,17 @@ func (f *fakePlace) Load(p *streams.Pack, half streams.Half) (*streams.Opened, e
 	return p.Open(half, b)
 }
 
+func (f *fakePlace) Scan(blocks *streams.Pack, buf *[]byte) (*streams.Opened, error) {
+	b, err := blocks.Cut(streams.PackEntries, f.halves[streams.PackEntries])
+	clear(*buf)
+	*buf = append((*buf)[:0], b...)
+	f.loads[streams.PackEntries]++
+	if err = errors.Join(err, f.broken[streams.PackEntries]); err != nil {
+		return nil, err
+	}
+	return blocks.Open(streams.PackEntries, *buf)
+}
+
 func (f *fakePlace) Block(int64) streams.Place                       { return f }
 func (*fakePlace) TryLoad(*streams.Pack, streams.Half) bool          { return false }
 func (*fakePlace) ExpectBlocks(*streams.Pack, streams.Half, []int64) {}

@@ -64,6 +64,7 @@ type walk struct {
 	reverse  bool
 	crossed  uint8 // how many boundaries between packs the walk has crossed, up to 3
 	unedited bool  // no entry was removed from the pack that the walk has opened last
+	scan     *scan // nil unless Cursor.Scan was called
 }
 
 // walkIDs returns a walk over all chunks that loads only the IDs of packs.
@@ -177,6 +178,9 @@ func (w *walk) open(p *packRef, prev *chunk) *Opened {
 	w.unedited = len(p.removed) == 0
 	if prev != nil {
 		if o := prev.opened; o != nil && o.pack.number == p.pack.number && o.pack.offset == p.offset {
+			return o
+		}
+		if o := w.scanFrom(p); o != nil {
 			return o
 		}
 		w.leave(prev, p)

@@ -207,6 +207,9 @@ func rangeSome(t *rapid.T, p pair) {
 	}
 	sameEntries(t, p.stream.Range(from, to), want)
 	sameEntries(t, p.stream.RangeIDs(from, to), want)
+	scan := p.stream.Range(from, to)
+	scan.Scan(int64(len(want)))
+	sameEntries(t, scan, want)
 	slices.Reverse(want)
 	sameEntries(t, p.stream.RevRange(from, to), want)
 	sameEntries(t, p.stream.Watched(nil, streams.PackIDs).RevRange(from, to), want)

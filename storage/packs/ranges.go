@@ -1,16 +1,6 @@
 package packs
 
-import (
-	"bytes"
-
-	"github.com/millrace-io/millrace/storage/vfs"
-)
-
-// Range returns a copy of what View reads.
-func (r *Record) Range(offset, n int64) (b []byte, err error) {
-	err = r.View(offset, n, func(read []byte) { b = bytes.Clone(read) })
-	return b, err
-}
+import "github.com/millrace-io/millrace/storage/vfs"
 
 // View reads a part of the entries of a pack that was added with frames, and passes it to use, which must not retain it. That takes
 // one read, and another one in the first call for the pack.

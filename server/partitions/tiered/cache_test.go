@@ -1,6 +1,7 @@
 package tiered_test
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/testing/must"
 )
 
@@ -76,6 +78,32 @@ func TestReplaysReadAboutWhatTheyDeliver(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestLongRangeBypassesTheCache(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		const entries = 6000
+		n.addCold(t, entries, "1gb")
+		n.doPrefetched(t, "XDEL s 3000-1")
+		args := bytes.Fields([]byte("XRANGE s - +"))
+		command, _ := table.Resolve(args)
+		var view, second *commands.View
+		n.WithMachine(func(m *commands.Machine) { view, second = m.View(), m.View() })
+		request, before := commands.Request{Command: command, Args: args}, n.bytesRead.Load()
+		var got []byte
+		last := view.Read(request, 0, func(part []byte) bool {
+			got = append(got, part...)
+			return true
+		})
+		got = append(got, last...)
+		synctest.Wait()
+		if read, cached := n.bytesRead.Load()-before, n.store.Stats().Cached; read > entries*entryBytes*11/10 || cached > 256<<10 {
+			t.Errorf("%d bytes read, %d cached", read, cached)
+		}
+		if !bytes.HasPrefix(got, []byte("*5999\r")) || !bytes.Equal(got, second.Read(request, 0, nil)) {
+			t.Errorf("the streamed reply differs: %.80q", got)
+		}
+	})
 }
 
 func TestCacheGrowthIsLimitedByMaxMemory(t *testing.T) {

@@ -49,6 +49,18 @@ func (l location) TryLoad(block *streams.Pack, is streams.Half) bool {
 	return l.readCached([]*item{it}) && l.store.cache.add(it)
 }
 
+// Scan implements streams.ScanPlace.
+func (l location) Scan(blocks *streams.Pack, buf *[]byte) (*streams.Opened, error) {
+	l.offset, _ = blocks.Offset()
+	if l.record.ViewCached(l.offset, blocks.Size(), func(b []byte) { *buf = append((*buf)[:0], b...) }) == nil {
+		l.store.reads.Add(1)
+		return blocks.OpenIntact(*buf)
+	}
+	it := &item{half: l.half(streams.PackEntries), pack: blocks}
+	l.readHedged([]*item{it})
+	return it.opened, it.err
+}
+
 // readNow is like readItems. The page cache needs neither a timeout nor the goroutine for it.
 func (l location) readNow(items []*item) {
 	if !l.readCached(items) {
