@@ -159,6 +159,7 @@ func replay(j *job, n int) (values []float64, err error) {
 	add := func(value float64, failed error) { values, err = append(values, value), errors.Join(err, failed) }
 	scan := func(c *load.Conn) error { return c.Skip("XRANGE", longStream, "-", "+") }
 	name := fmt.Sprint("replay", j.round)
+	consume := func(c *load.Conn) error { return consumeUnparsed(c, name, min(n, 100_000)) }
 	_, err = j.do("XGROUP", "CREATE", longStream, name, "0")
 	tieredJob{j}.stableDiskSpace(500 * time.Millisecond)
 	err = errors.Join(err, j.awaitSnapshot(), evictPacks(j.dir))
@@ -172,11 +173,29 @@ func replay(j *job, n int) (values []float64, err error) {
 	}))
 	quiet, failed := j.baselineP99()
 	err = errors.Join(err, failed, evictPacks(j.dir))
-	for _, work := range []func(*load.Conn) error{scan, scan, func(c *load.Conn) error { return readOld(c, name, "alone", min(n, 100_000)/100*100) }} {
+	for _, work := range []func(*load.Conn) error{scan, scan, consume} {
 		p99, failed := j.p99During(work)
 		add(p99/quiet, failed)
 	}
 	return values, err
+}
+
+// consumeUnparsed is like readOld for the only consumer of a new group. It discards the entries,
+// because the garbage collector of this process would add to the latency that it measures.
+func consumeUnparsed(c *load.Conn, group string, n int) error {
+	const batch = 100
+	for done := 0; done+batch <= n; done += batch {
+		err := c.Skip("XREADGROUP", "GROUP", group, "alone", "COUNT", strconv.Itoa(batch), "STREAMS", longStream, ">")
+		ack := append(make([]string, 0, 3+batch), "XACK", longStream, group)
+		for i := range batch {
+			ack = append(ack, strconv.Itoa(done+i+1)+"-1")
+		}
+		acked, failed := c.Do(ack...)
+		if err := errors.Join(err, failed); err != nil || acked.Int != batch {
+			return fmt.Errorf("%d of %d entries acknowledged: %w", acked.Int, batch, err)
+		}
+	}
+	return nil
 }
 
 // evictPacks removes a node's pack files from the page cache.
