@@ -74,17 +74,22 @@ func streamCosts(j *job) ([]float64, error) {
 		return nil, err
 	}
 	began, added := time.Now(), float64(n*costValueBytes)
-	err = errors.Join(runTogether(j), awaitEntries(j, n))
+	err = restartWith(j, n)
 	return []float64{float64(n) / took.Seconds(), memory, written / added, <-peak / added, time.Since(began).Seconds()}, err
 }
 
-// runTogether starts all nodes at once.
-func runTogether(j *job) error {
-	if j.members == nil {
-		return j.run()
+// restartWith starts all nodes at once, and waits until they serve n entries. Of Redis, it starts only
+// the primary: that needs no quorum, and its replicas would copy all data again.
+func restartWith(j *job, n int) error {
+	switch {
+	case j.members == nil:
+		return errors.Join(j.run(), awaitEntries(j, n))
+	case j.kind == redis:
+		primary := j.at(j.members[0])
+		return errors.Join(primary.run(), expectEntries(primary, n))
 	}
 	_, err := loadgen.Concurrently(len(j.members), func(i int) error { return j.members[i].run() })
-	return err
+	return errors.Join(err, awaitEntries(j, n))
 }
 
 // peakDiskUse returns the largest size of any node's directory until ctx ends.
