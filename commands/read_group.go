@@ -126,11 +126,15 @@ func (o *readOptions) appendArgs(args [][]byte, keys []int) [][]byte {
 // historyBatch is how many pending entries are collected before they are modified, because a group must not change during iteration.
 const historyBatch = 64
 
+// levelOwnedRereads is the feature level from which a reread returns nothing if its dead letter has
+// released the consumer's other entries, as with EXCLUSIVE. Otherwise those with lower IDs run twice.
+const levelOwnedRereads = 6
+
 // readHistory appends the consumer's own pending entries after an ID. An entry that is still in the stream counts as redelivered. For
 // a deleted entry the reply contains only the ID, and its delivery count and time are unchanged.
 func readHistory(c *Call, r *readReply, p *groupPosition, consumer groups.ConsumerID, limit int64) {
 	h := openHeader(&c.Out, limit)
-	n := int64(0)
+	n, omitted := int64(0), c.omittedBytes
 	from, more := p.after.Next()
 	q := newQueueGroup(p.s, p.g, p.key, p.name)
 	follows := p.g.Rules().Followers(consumer)
@@ -176,6 +180,9 @@ func readHistory(c *Call, r *readReply, p *groupPosition, consumer groups.Consum
 	}
 	if q.skipped > 0 {
 		c.Signal(p.key) // this read may have released entries for other readers
+	}
+	if n > 0 && c.Level >= levelOwnedRereads && p.g.PendingOf(consumer) == 0 {
+		c.Out, c.omittedBytes, n = c.Out[:h.at+h.size], omitted, 0
 	}
 	h.close(&c.Out, '*', n)
 }
