@@ -139,13 +139,30 @@ func (pr *Prefetcher) one(s *keyspace.StreamValue, id streams.ID, half streams.H
 	}
 }
 
-// from prefetches up to limit entries, starting at id. A negative limit means no limit.
+// from prefetches up to limit entries, starting at id. A negative limit means maxPrefetchBytes: an
+// earlier command of the same pipeline may yet pause or limit the group.
 func (pr *Prefetcher) from(s *keyspace.StreamValue, id streams.ID, limit int64) {
-	if last := s.LastPacked(); !last.Less(id) {
-		s.Expect(id, streams.PackEntries, readaheadPacks)
-		for cur := pr.watched(s).Range(id, last); limit != 0 && pr.more() && cur.Next(); limit-- {
+	last := s.LastPacked()
+	if last.Less(id) {
+		return
+	}
+	s.Expect(id, streams.PackEntries, readaheadPacks)
+	bytes := 0
+	for cur := pr.watched(s).Range(id, last); limit != 0 && pr.more() && cur.Next(); limit-- {
+		bytes += cur.PackedSize()
+		if limit < 0 && bytes >= maxPrefetchBytes && pr.checks == nil {
+			return
 		}
 	}
+}
+
+// deliverable caps the COUNT of a read at MAXINFLIGHT. The entries in flight may be acknowledged first.
+func (pr *Prefetcher) deliverable(g *groups.Group, o *readOptions) int64 {
+	most := g.Policy().MaxInFlight
+	if most > 0 && (o.limit < 0 || o.limit > most) && !o.noAck && pr.checks == nil {
+		return most
+	}
+	return o.limit
 }
 
 // pending returns a callback for iterating over a group's pending entries, which prefetches up to limit of them. A negative limit
@@ -252,10 +269,10 @@ func prefetchForGroup(t *Prefetcher, s *keyspace.StreamValue, o *readOptions, id
 		if g.Rules().NextIsOldest() {
 			s.Expect(from, streams.PackEntries, readaheadPacks)
 		}
-		prefetchStep(t, s, g, groups.StepBudget, o.limit)
+		prefetchStep(t, s, g, groups.StepBudget, t.deliverable(g, o))
 	case !history:
 		prefetchDue(t, s, g, o.limit)
-		t.from(s, from, o.limit)
+		t.from(s, from, t.deliverable(g, o))
 	}
 }
 

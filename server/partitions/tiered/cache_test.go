@@ -106,6 +106,19 @@ func TestLongRangeBypassesTheCache(t *testing.T) {
 	})
 }
 
+func TestPrefetchStopsAtMaxInFlight(t *testing.T) {
+	withNode(t, func(t *testing.T, n *node) {
+		n.addCold(t, 6000, "1gb")
+		n.do("XGROUP CREATE s g 0")
+		n.do("XQ.SET s GROUP g ACKWAIT 60000 MAXINFLIGHT 5")
+		before := n.bytesRead.Load()
+		reply := n.doPrefetched(t, "XREADGROUP GROUP g c STREAMS s >")
+		if read := n.bytesRead.Load() - before; read > 2<<20 || !strings.Contains(reply, "\n5-1\r") {
+			t.Errorf("%d bytes read for a reply of %d", read, len(reply))
+		}
+	})
+}
+
 func TestCacheGrowthIsLimitedByMaxMemory(t *testing.T) {
 	withNode(t, func(t *testing.T, n *node) {
 		n.addCold(t, 15_000, "16mb")
