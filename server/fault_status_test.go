@@ -215,6 +215,20 @@ func TestClusterReportsAStalledDisk(t *testing.T) {
 	b.shows(t, "MILLRACE REMOVE "+sick.id(), "^OK")
 }
 
+// askAsLeader is like ask for a request that will hang. A pause of the process can cause an election
+// before that. The node then rejects the request without reading, and is made the leader again.
+func (n *faultyNode) askAsLeader(t *testing.T, request string) (reply string) {
+	waittest.Until(t, "the node receives the request as the leader", func() bool {
+		reply = n.ask(t, request)
+		deposed := n.hung.Load() == 0 && (strings.HasPrefix(reply, "CLUSTERDOWN") || strings.HasPrefix(reply, "MOVED"))
+		if deposed {
+			t.Logf("%s; transfer: %s", reply, n.ask(t, "MILLRACE TRANSFER "+n.id()))
+		}
+		return !deposed
+	})
+	return reply
+}
+
 func TestLeaderWhoseColdReadsHangIsReplaced(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "waits for several seconds")
 	t.Parallel()
@@ -227,7 +241,7 @@ func TestLeaderWhoseColdReadsHangIsReplaced(t *testing.T) {
 			leads := func(n *faultyNode) bool { return !strings.Contains(n.ask(t, "XLEN s"), "MOVED") }
 			sick := nodes[slices.IndexFunc(nodes, leads)]
 			sick.hangColdReads(t)
-			if got := sick.ask(t, read); !delivered.MatchString(got) {
+			if got := sick.askAsLeader(t, read); !delivered.MatchString(got) {
 				t.Errorf("the faulty node replied %.100s", got)
 			}
 			others := slices.DeleteFunc(nodes, func(n *faultyNode) bool { return n == sick })
