@@ -139,9 +139,9 @@ func (pr *Prefetcher) one(s *keyspace.StreamValue, id streams.ID, half streams.H
 	}
 }
 
-// from prefetches up to limit entries, starting at id. A negative limit means maxPrefetchBytes: an
-// earlier command of the same pipeline may yet pause or limit the group.
-func (pr *Prefetcher) from(s *keyspace.StreamValue, id streams.ID, limit int64) {
+// from prefetches up to limit entries, starting at id. Unless the client has asked for that count, it stops
+// at maxPrefetchBytes: an earlier command of the same pipeline may yet pause or limit the group.
+func (pr *Prefetcher) from(s *keyspace.StreamValue, id streams.ID, limit int64, counted bool) {
 	last := s.LastPacked()
 	if last.Less(id) {
 		return
@@ -150,7 +150,7 @@ func (pr *Prefetcher) from(s *keyspace.StreamValue, id streams.ID, limit int64) 
 	bytes := 0
 	for cur := pr.watched(s).Range(id, last); limit != 0 && pr.more() && cur.Next(); limit-- {
 		bytes += cur.PackedSize()
-		if limit < 0 && bytes >= maxPrefetchBytes && pr.checks == nil {
+		if !counted && bytes >= maxPrefetchBytes && pr.checks == nil {
 			return
 		}
 	}
@@ -264,6 +264,9 @@ func prefetchForGroup(t *Prefetcher, s *keyspace.StreamValue, o *readOptions, id
 	switch from, more := after.Next(); {
 	case err != nil || !more:
 	case history && known:
+		if first, ok := exhaustedFirst(g, consumer, after); ok && (t.checks == nil || t.checks.Level >= levelOrderedRereads) {
+			t.one(s, first.ID, streams.PackEntries)
+		}
 		g.AscendOwner(consumer, from, t.pending(s, o.limit))
 	case !history && g.Rules() != nil:
 		if g.Rules().NextIsOldest() {
@@ -271,8 +274,9 @@ func prefetchForGroup(t *Prefetcher, s *keyspace.StreamValue, o *readOptions, id
 		}
 		prefetchStep(t, s, g, groups.StepBudget, t.deliverable(g, o))
 	case !history:
-		prefetchDue(t, s, g, o.limit)
-		t.from(s, from, t.deliverable(g, o))
+		limit := t.deliverable(g, o)
+		prefetchDue(t, s, g, limit)
+		t.from(s, from, limit, o.limit >= 0)
 	}
 }
 
@@ -350,7 +354,7 @@ func prefetchRedrive(t *Prefetcher, args [][]byte) {
 		return
 	}
 	if deadStream := t.stream(args[1]); deadStream != nil {
-		t.from(deadStream, o.start, o.count)
+		t.from(deadStream, o.start, o.count, o.count >= 0)
 	}
 }
 

@@ -2,7 +2,6 @@ package commands
 
 import (
 	"bytes"
-	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
-	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -121,82 +119,6 @@ func (o *readOptions) appendArgs(args [][]byte, keys []int) [][]byte {
 		part = append(part, []byte("NOACK"))
 	}
 	return appendStreamArgs(append(part, []byte("STREAMS")), args, keys, len(o.keys))
-}
-
-// historyBatch is how many pending entries are collected before they are modified, because a group must not change during iteration.
-const historyBatch = 64
-
-// levelOwnedRereads is the feature level from which a reread returns nothing if its dead letter has
-// released the consumer's other entries, as with EXCLUSIVE. Otherwise those with lower IDs run twice.
-const levelOwnedRereads = 6
-
-// readHistory appends the consumer's own pending entries after an ID. An entry that is still in the stream counts as redelivered. For
-// a deleted entry the reply contains only the ID, and its delivery count and time are unchanged.
-func readHistory(c *Call, r *readReply, p *groupPosition, consumer groups.ConsumerID, limit int64) {
-	h := openHeader(&c.Out, limit)
-	n, omitted := int64(0), c.omittedBytes
-	from, more := p.after.Next()
-	q := newQueueGroup(p.s, p.g, p.key, p.name)
-	follows := p.g.Rules().Followers(consumer)
-	batch := make([]groups.Pending, 0, historyBatch)
-	note := topic.ParseNote(c.Note)
-	full, last := false, cmp.Or(note.Last, streams.MaxID)
-	for more && !full && n != limit {
-		batch = batch[:0]
-		p.g.AscendOwner(consumer, from, func(e groups.Pending) bool {
-			if last.Less(e.ID) {
-				return false
-			}
-			batch = append(batch, e)
-			return len(batch) < historyBatch && n+int64(len(batch)) != limit
-		})
-		if len(batch) == 0 {
-			break
-		}
-		for _, e := range batch {
-			if q.skipped > 0 && !q.owns(consumer, e.ID) {
-				continue // it was released with the BATCH of a dead letter
-			}
-			count := int64(incrementCount)
-			if follows(e.ID) || note.Follows && sharesFailures(c, p.s, p.g) {
-				count = e.Count // the consumer has not started it
-			} else if p.g.Policy().UsedUp(e.Count) && q.find.find(e.ID) != nil {
-				full = q.skipped >= maxSkipped
-				if full {
-					break // the remaining entries are dead-lettered when they are due
-				}
-				p.g.Rules().AbandonRead(e)
-				deadLetterEntry(c, q, e, release{count: e.Count}) // otherwise a worker that rereads its pending entries at startup would fail on this entry forever
-				continue
-			}
-			full = !r.budget.entry(c)
-			if full {
-				break
-			}
-			redeliver(c, p.g, &q.find, e, count)
-			n++
-		}
-		from, more = batch[len(batch)-1].ID.Next()
-	}
-	if q.skipped > 0 {
-		c.Signal(p.key) // this read may have released entries for other readers
-	}
-	if n > 0 && c.Level >= levelOwnedRereads && p.g.PendingOf(consumer) == 0 {
-		c.Out, c.omittedBytes, n = c.Out[:h.at+h.size], omitted, 0
-	}
-	h.close(&c.Out, '*', n)
-}
-
-func redeliver(c *Call, g *groups.Group, find *entryFinder, e groups.Pending, count int64) {
-	cur := find.find(e.ID)
-	if cur == nil {
-		c.Out = wire.AppendArray(c.Out, 2)
-		c.Out = appendID(c.Out, e.ID)
-		c.Out = wire.AppendNullArray(c.Out, c.Proto)
-		return
-	}
-	c.appendEntry(cur)
-	deliverEntry(c, g, e, e.Owner, c.Now, count)
 }
 
 // minEntryBytes is a lower bound on the size of an entry in a reply. With MAXSIZE, it bounds the number of claims to search for.

@@ -159,7 +159,7 @@ func (g *Group) DeleteConsumer(id ConsumerID) (dropped int) {
 // counts are unchanged, except that only the first entry of a batch counts as an attempt.
 func (g *Group) ReleaseConsumer(id ConsumerID) (released int) {
 	released = g.PendingOf(id)
-	if first, ok := g.rules.firstInFlight(id); ok {
+	if first, ok := g.rules.FirstInFlight(id); ok {
 		g.rules.AbandonRead(first)
 	}
 	for g.PendingOf(id) > 0 {

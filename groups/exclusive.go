@@ -43,7 +43,7 @@ func (r *Rules) leaseDue(consumer ConsumerID, began int64) int64 {
 // acquire renews the consumer's lease, or makes it the owner if the lease of another one has lapsed.
 func (r *Rules) acquire(consumer ConsumerID, now, began int64) {
 	if r.g.Policy().Exclusive && consumer != r.owner && r.leaseDue(consumer, began) <= now {
-		if first, ok := r.firstInFlight(r.owner); ok {
+		if first, ok := r.FirstInFlight(r.owner); ok {
 			r.g.NoteTimeout(first, now)
 			r.AbandonRead(first)
 			r.g.Put(r.timedOut(first, now))

@@ -62,16 +62,20 @@ func (g *Group) releaseUntried(ids []streams.ID) {
 
 // releaseLater releases the later entries of a consumer after one has failed in a serial group.
 func (r *Rules) releaseLater(failed Pending) {
-	from, more := failed.ID.Next()
-	if !more || !r.serial() {
-		return
+	if r.serial() {
+		r.g.releaseUntried(r.g.ownedAfter(failed.Owner, failed.ID))
 	}
-	var later []streams.ID
-	r.g.AscendOwner(failed.Owner, from, func(p Pending) bool {
-		later = append(later, p.ID)
-		return true
-	})
-	r.g.releaseUntried(later)
+}
+
+// ownedAfter returns the IDs of a consumer's entries after an ID.
+func (g *Group) ownedAfter(consumer ConsumerID, id streams.ID) (later []streams.ID) {
+	if from, more := id.Next(); more {
+		g.AscendOwner(consumer, from, func(p Pending) bool {
+			later = append(later, p.ID)
+			return true
+		})
+	}
+	return later
 }
 
 // ascendFlight calls fn for a consumer's entries by delivery time, up to the given time.
@@ -80,8 +84,8 @@ func (g *Group) ascendFlight(consumer ConsumerID, until int64, fn func(Pending) 
 	g.pel.byTime.ascend(key{1}, func(r *row) bool { return next(r[timeMs], r[timeSeq]) })
 }
 
-// firstInFlight returns the entry that a consumer of an EXCLUSIVE group is presumably processing.
-func (r *Rules) firstInFlight(consumer ConsumerID) (first Pending, ok bool) {
+// FirstInFlight returns the entry that a consumer of an EXCLUSIVE group is presumably processing.
+func (r *Rules) FirstInFlight(consumer ConsumerID) (first Pending, ok bool) {
 	take := func(p Pending) bool {
 		first, ok = p, true
 		return false

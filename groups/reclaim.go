@@ -12,7 +12,7 @@ import (
 // Followers returns a test for whether one of a consumer's entries follows another in flight, so
 // that the consumer has presumably not started it.
 func (r *Rules) Followers(consumer ConsumerID) func(streams.ID) bool {
-	first, exclusive := r.firstInFlight(consumer)
+	first, exclusive := r.FirstInFlight(consumer)
 	return func(id streams.ID) bool {
 		if exclusive {
 			return id != first.ID
@@ -47,6 +47,26 @@ func (r *Rules) AbandonRead(failed Pending) {
 		r.releaseSuspects(failed, math.MaxInt64)
 		r.AbandonBatch(failed)
 	}
+}
+
+// maxUnread is how many entries Reread keeps in flight. Without a limit, rereading in pages would take quadratic time.
+const maxUnread = 1024
+
+// Reread is called after a consumer has reread its entries up to an ID. With EXCLUSIVE, the later ones must
+// not time out first, so their idle time restarts too. It reports whether it has released any.
+func (r *Rules) Reread(consumer ConsumerID, last streams.ID, now int64) (released bool) {
+	if !r.exclusive() {
+		return false
+	}
+	unread := r.g.ownedAfter(consumer, last)
+	kept := min(len(unread), maxUnread)
+	for _, id := range unread[:kept] {
+		p, _ := r.g.Get(id)
+		p.Time = now
+		r.g.Put(p)
+	}
+	r.g.releaseUntried(unread[kept:])
+	return kept < len(unread)
 }
 
 // InOrder reports whether a consumer can take over a pending entry without overtaking another.
