@@ -22,8 +22,8 @@ const (
 
 // tail computes the budget of stream-memory auto from what packing has recently achieved.
 type tail struct {
-	// The bytes that had been packed, and those that were cold, at the last review.
-	packed, cold int64
+	// The bytes that had been packed, those that were cold, and those of all entries, at the last review.
+	packed, cold, total int64
 
 	rewritten int64 // the recent peak of StreamSums.Mixed
 	capped    int64 // the budget that holds all streams, or 0 unless they have stopped growing
@@ -74,13 +74,15 @@ func (t *tail) budget(sums keyspace.StreamSums, packed, limit int64) int64 {
 func (t *tail) review(sums keyspace.StreamSums, packed int64) {
 	t.rewritten = max(sums.Mixed, t.rewritten-t.rewritten/8)
 	grown, total := sums.PackSize-t.cold, sums.PackSize+sums.Recent
-	steady := max(grown, -grown) < (packed-t.packed)/2
+	// Streams that are written in turn drop their blocks in waves, so the cold part can shrink while the total does not.
+	tolerance := (packed - t.packed) / 2
+	steady := grown < tolerance && max(grown, total-t.total) > -tolerance
 	if t.capped > 0 { // the streams have outgrown it
 		t.capped = 0
 	} else if steady && total <= cappedBytes+t.rewritten*cappedPerStream {
 		t.capped = total + total/2
 	}
-	t.packed, t.cold = packed, sums.PackSize
+	t.packed, t.cold, t.total = packed, sums.PackSize, total
 }
 
 // drain makes the next part of the surplus due, once the disk has caught up.
