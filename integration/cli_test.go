@@ -18,12 +18,12 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/admin"
 	cliclient "github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/redistest"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
-	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -267,7 +267,7 @@ func TestCLIChangesNoMoreThanItSays(t *testing.T) {
 				sh.Error(list, err)
 			}
 		}
-		if err := a.Join(ctx, "s", "g", admin.Settings{Set: []overview.Text{"BATCH", "5"}}); err == nil || sh.do("XINFO GROUPS s") != "[]" {
+		if err := a.Join(ctx, "s", "g", admin.Settings{Set: []display.Text{"BATCH", "5"}}); err == nil || sh.do("XINFO GROUPS s") != "[]" {
 			sh.Error(err, sh.do("XINFO GROUPS s"))
 		}
 	})

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/waittest"
 	"github.com/millrace-io/millrace/server/config"
@@ -137,7 +138,7 @@ func TestNodeRecordsWhenUsersWereLastSeen(t *testing.T) {
 	if !maps.Equal(got, want) || !after.Since.Equal(before.Since) || after.Since.IsZero() {
 		t.Errorf("after a restart: %v, want %v, since %v and %v", got, want, before.Since, after.Since)
 	}
-	at := func(user overview.Text) time.Time {
+	at := func(user display.Text) time.Time {
 		return after.Seen[slices.IndexFunc(after.Seen, func(s overview.Sighting) bool { return s.User == user })].At
 	}
 	if !at("gone").Before(at("ops")) {

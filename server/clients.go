@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -29,11 +30,11 @@ func (n *Node) ownClients() (c overview.Clients) {
 		i.AppendLine(&b, now)
 		i.RecordLastSeen()
 	})
-	c.List = overview.Text(b.String())
+	c.List = display.Text(b.String())
 	seen := n.users.Seen()
 	c.Since = seen.Since
 	for _, s := range seen.Users {
-		c.Seen = append(c.Seen, overview.Sighting{User: overview.Text(s.User), At: s.At, Addr: overview.Text(s.Addr), Name: overview.Text(s.Name)})
+		c.Seen = append(c.Seen, overview.Sighting{User: display.Text(s.User), At: s.At, Addr: display.Text(s.Addr), Name: display.Text(s.Name)})
 	}
 	return c
 }

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/replication"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 func newClusterSyncClock() *cobra.Command {
@@ -37,7 +37,7 @@ func newClusterSyncClock() *cobra.Command {
 		effect := "sets the time back, so existing keys expire and delayed jobs run later by that much"
 		for step := range slices.Chunk(steps, 2) {
 			by := time.Duration(step[1]) * time.Millisecond
-			fmt.Fprintf(cmd.OutOrStdout(), "partition %d is %s the system time\n", step[0], overview.Offset(-by))
+			fmt.Fprintf(cmd.OutOrStdout(), "partition %d is %s the system time\n", step[0], display.Offset(-by))
 			if by > 0 {
 				effect = "sets the time forward, and deletes the keys and entries whose TTL or MAXAGE ends in the skipped period"
 			}

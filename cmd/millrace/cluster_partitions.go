@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -64,7 +65,7 @@ func partitionTable(all []overview.Leader) string {
 		if l.Everywhere && len(nodes) > 3 {
 			nodes = []string{nodes[0], "and all others"}
 		}
-		fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\n", l.Partition, l.HasSlots(), overview.Bytes(l.Bytes), orDash(strings.Join(nodes, " ")), cell(l.State(short)))
+		fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\n", l.Partition, l.HasSlots(), display.Bytes(l.Bytes), orDash(strings.Join(nodes, " ")), cell(l.State(short)))
 	}
 	t.Flush()
 	return b.String()

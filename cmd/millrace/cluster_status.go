@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -237,7 +238,7 @@ func (s *clusterStatus) String() string {
 		b.WriteString("\n")
 	}
 	for _, note := range s.notes {
-		b.WriteString(overview.Text(note).String() + "\n")
+		b.WriteString(display.Text(note).String() + "\n")
 	}
 	if brief := s.Archive.Brief(); brief != "" {
 		b.WriteString("\n" + brief)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/admin"
 	"github.com/millrace-io/millrace/cmd/millrace/client"
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // completeArgument offers names for the arguments that Use calls stream and group.
@@ -51,6 +51,6 @@ func (c *clientCommand) offer(prefix string, list func(context.Context, *admin.A
 	})
 	return slices.DeleteFunc(names, func(name string) bool {
 		// Bash expands the words that it is offered.
-		return !strings.HasPrefix(name, prefix) || overview.Text(name).String() != name || strings.ContainsAny(name, "$`()")
+		return !strings.HasPrefix(name, prefix) || display.Text(name).String() != name || strings.ContainsAny(name, "$`()")
 	}), cobra.ShellCompDirectiveNoFileComp
 }

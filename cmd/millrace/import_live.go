@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/migrate/redisimport"
 	"github.com/millrace-io/millrace/server/observe/overview"
@@ -97,7 +98,7 @@ func (i *importCommand) followAndReport(ctx context.Context, f *redisimport.Foll
 	to := i.to
 	to.wait = maxReportWait
 	name, from := shownAddress(i.from, source.Password != "")
-	first := overview.ImportReport{Name: overview.Text(name), From: overview.Text(from), To: overview.Text(to.addr(i.cmd, i.settings)), AtOnce: i.source.atOnce}
+	first := overview.ImportReport{Name: display.Text(name), From: display.Text(from), To: display.Text(to.addr(i.cmd, i.settings)), AtOnce: i.source.atOnce}
 	r := redisimport.NewReporter(f, first, func() (*redisconn.Conn, error) { return to.connect(i.cmd, i.settings) })
 	reporting, end := context.WithCancel(context.WithoutCancel(ctx)) // outlives ctx, so that an interrupt is also reported
 	var running sync.WaitGroup

@@ -16,7 +16,7 @@ import (
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/cmd/millrace/produce"
 	"github.com/millrace-io/millrace/cmd/millrace/records"
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 func newProduce() *cobra.Command {
@@ -93,7 +93,7 @@ func (c *clientCommand) produceFrom(path string, s *client.Session, o produce.Op
 	}
 	result, err := produce.Run(c.Context(), s, o, in)
 	if err == nil {
-		c.notify(fmt.Sprintf("Stored %s in %s.", overview.Count(result.Stored, "record", "records"), overview.Short(time.Since(p.began).Seconds())))
+		c.notify(fmt.Sprintf("Stored %s in %s.", display.Count(result.Stored, "record", "records"), display.Short(time.Since(p.began).Seconds())))
 	}
 	return result, err
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/millrace-io/millrace/cmd/millrace/admin"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // settingFlags holds the flags for the settings of a stream or a group.
@@ -52,7 +52,7 @@ func (f *settingFlags) parse() (change admin.Settings, _ error) {
 		if i < 0 {
 			return change, usageError{fmt.Errorf("--unset: %q is not a setting, such as %s", name, f.all[0].Flag)}
 		}
-		change.Unset = append(change.Unset, overview.Text(f.all[i].Option))
+		change.Unset = append(change.Unset, display.Text(f.all[i].Option))
 	}
 	for _, s := range f.all {
 		flag := f.Flags.Lookup(s.Flag)
@@ -78,11 +78,11 @@ func (f *settingFlags) parse() (change admin.Settings, _ error) {
 }
 
 // parseSetting converts a flag's text as admin.Setting.Values describes.
-func parseSetting(kinds, text string) (_ []overview.Text, err error) {
+func parseSetting(kinds, text string) (_ []display.Text, err error) {
 	var n int64
 	switch kinds {
 	case "", "t":
-		return []overview.Text{overview.Text(text)}, nil
+		return []display.Text{display.Text(text)}, nil
 	case "n":
 		n, err = strconv.ParseInt(text, 10, 64)
 		if err != nil || n < 0 {
@@ -96,7 +96,7 @@ func parseSetting(kinds, text string) (_ []overview.Text, err error) {
 		n = d.Milliseconds()
 	case "n/d":
 		count, window, err := parseRate(text)
-		return []overview.Text{overview.Text(fmt.Sprint(count)), overview.Text(fmt.Sprint(window.Milliseconds()))}, err
+		return []display.Text{display.Text(fmt.Sprint(count)), display.Text(fmt.Sprint(window.Milliseconds()))}, err
 	case "d,d":
 		text = strings.Replace(text, " to ", ",", 1) // as group info prints it
 		fallthrough
@@ -109,5 +109,5 @@ func parseSetting(kinds, text string) (_ []overview.Text, err error) {
 		second, secondErr := parseSetting(kinds[2:], right)
 		return append(first, second...), cmp.Or(firstErr, secondErr)
 	}
-	return []overview.Text{overview.Text(strconv.FormatInt(n, 10))}, err
+	return []display.Text{display.Text(strconv.FormatInt(n, 10))}, err
 }

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
-	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/partitions/tiered"
 	"github.com/millrace-io/millrace/server/routing"
 	"github.com/millrace-io/millrace/storage/snapshot"
@@ -329,7 +329,7 @@ func (pt *Partition) refuse(bytes int64) error {
 		return nil
 	}
 	return fmt.Errorf("MISCONF Millrace rejects writes on this node because the disk of %s is full: trim streams, acknowledge pending entries or delete keys through another node, or free %s on that disk",
-		pt.set.o.Disk.DataDir.Dir(), overview.Bytes(b.margin/4-b.headroom()))
+		pt.set.o.Disk.DataDir.Dir(), display.Bytes(b.margin/4-b.headroom()))
 }
 
 // maxGrowth implements replication.Options.MaxGrowth.
@@ -352,8 +352,8 @@ func (pt *Partition) restrict(q *replication.Request, bytes int64) error {
 		return errQuorumLowOnDisk
 	}
 	return fmt.Errorf("MISCONF Millrace rejects writes that add data because the disk of %s is full (%s free, %s reserved for snapshots and the log): %s %s on that disk",
-		pt.set.o.Disk.DataDir.Dir(), overview.Bytes(b.free), overview.Bytes(b.reserved()),
-		pt.set.spaceAdvice(b), overview.Bytes(max(tiered.DiskCopies*bytes-b.headroom(), 0)+b.margin/4))
+		pt.set.o.Disk.DataDir.Dir(), display.Bytes(b.free), display.Bytes(b.reserved()),
+		pt.set.spaceAdvice(b), display.Bytes(max(tiered.DiskCopies*bytes-b.headroom(), 0)+b.margin/4))
 }
 
 // spaceAdvice lists the remedies for a full disk. The text ends before the amount to free.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/clip"
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 func number(i int) string { return strconv.Itoa(i) }
@@ -34,7 +34,7 @@ const maxLabel = 200
 // label converts a name to a label value: valid UTF-8, truncated if long. Distinct names never map to the same value, because
 // Prometheus would then reject the whole scrape.
 func label(name string) string {
-	text := overview.Text(name).String()
+	text := display.Text(name).String()
 	if len(text) <= maxLabel {
 		return text
 	}

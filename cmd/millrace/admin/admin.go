@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/streams"
@@ -31,7 +32,7 @@ func done(entries int, format string, args ...any) Done {
 	return Done{fmt.Sprintf(format, args...), entries}
 }
 
-func countEntries(n int) string { return overview.Count(n, "entry", "entries") }
+func countEntries(n int) string { return display.Count(n, "entry", "entries") }
 
 // describe returns a stream with all its groups.
 func (a *Admin) describe(ctx context.Context, name string) (*overview.Stream, error) {
@@ -55,7 +56,7 @@ func (a *Admin) describeWithXInfo(ctx context.Context, name string) (*overview.S
 	if err != nil {
 		return nil, err
 	}
-	s := &overview.Stream{Name: overview.Text(name), InAll: len(groups)}
+	s := &overview.Stream{Name: display.Text(name), InAll: len(groups)}
 	s.Length, err = a.Do(ctx, "XLEN", name).Uint64()
 	if err != nil {
 		return nil, err
@@ -70,7 +71,7 @@ func (a *Admin) describeWithXInfo(ctx context.Context, name string) (*overview.S
 			return nil, err
 		}
 		s.Groups = append(s.Groups, overview.Group{
-			Name: overview.Text(f.Text("name")), Lag: int64(lag), Pending: int(f.Int("pending")), InAll: int(f.Int("consumers")),
+			Name: display.Text(f.Text("name")), Lag: int64(lag), Pending: int(f.Int("pending")), InAll: int(f.Int("consumers")),
 		})
 	}
 	return s, a.addSettings(ctx, s)
@@ -92,7 +93,7 @@ func (a *Admin) addSettings(ctx context.Context, s *overview.Stream) error {
 	if info.Int("shards") == 0 {
 		return err
 	}
-	s.Topic = &overview.Topic{InAll: int(info.Int("shards")), Key: overview.Text(info.Text("key"))}
+	s.Topic = &overview.Topic{InAll: int(info.Int("shards")), Key: display.Text(info.Text("key"))}
 	shards, err := a.Do(ctx, "XQ.SHARDS", string(s.Name)).Slice()
 	for _, shard := range shards {
 		s.Topic.Shards = append(s.Topic.Shards, overview.Shard{Length: uint64(redisconn.FieldsOf(shard).Int("length"))})
@@ -127,7 +128,7 @@ func (a *Admin) describeQueue(ctx context.Context, stream, group string) (*overv
 	}
 	f := redisconn.FieldsOf(found[0])
 	return &overview.Group{
-		Name: overview.Text(group), Lag: f.Int("lag"), Pending: int(f.Int("pending")), InAll: int(f.Int("consumers")), Settings: texts(f.Strings("settings")),
+		Name: display.Text(group), Lag: f.Int("lag"), Pending: int(f.Int("pending")), InAll: int(f.Int("consumers")), Settings: texts(f.Strings("settings")),
 	}, nil
 }
 
@@ -160,10 +161,10 @@ func between(stream string, after, last streams.ID) client.Range {
 	return client.Range{Stream: stream, From: from, To: last}
 }
 
-func texts[T ~string](words []T) []overview.Text {
-	all := make([]overview.Text, len(words))
+func texts[T ~string](words []T) []display.Text {
+	all := make([]display.Text, len(words))
 	for i, word := range words {
-		all[i] = overview.Text(word)
+		all[i] = display.Text(word)
 	}
 	return all
 }

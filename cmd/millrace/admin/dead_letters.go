@@ -12,6 +12,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/jsonbytes"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/filter"
@@ -22,12 +23,12 @@ import (
 // DeadLetter is a job that has failed.
 type DeadLetter struct {
 	ID       string          `json:"id"` // in the dead-letter stream
-	Stream   overview.Text   `json:"stream"`
-	Group    overview.Text   `json:"group"`
-	JobID    overview.Text   `json:"job_id"`
+	Stream   display.Text    `json:"stream"`
+	Group    display.Text    `json:"group"`
+	JobID    display.Text    `json:"job_id"`
 	Attempts int             `json:"attempts"`
-	Reason   overview.Text   `json:"reason"`
-	Error    overview.Text   `json:"error"`
+	Reason   display.Text    `json:"reason"`
+	Error    display.Text    `json:"error"`
 	Fields   json.RawMessage `json:"fields"`
 }
 
@@ -56,9 +57,9 @@ type origin struct{ dlq, stream, group string }
 func deadLetterOf(e client.Entry) (DeadLetter, bool) {
 	const added = 2 * 8 // the dead- fields
 	own := max(len(e.Fields)-added, 0)
-	get := func(name string) overview.Text {
+	get := func(name string) display.Text {
 		value, _ := filter.Value(e.Fields[own:], "dead-"+name)
-		return overview.Text(value)
+		return display.Text(value)
 	}
 	attempts, _ := strconv.Atoi(string(get("deliveries")))
 	fields := jsonbytes.AppendFields(nil, e.Fields[:own])
@@ -118,7 +119,7 @@ func (a *Admin) origins(ctx context.Context, name, group string) (all []origin, 
 	if is, err := a.isDLQ(ctx, name); is || err != nil {
 		return append(all, origin{name, "", group}), err
 	}
-	usual := origin{overview.DeadLetterName(overview.Text(name)), name, group} // the setting may have been removed
+	usual := origin{overview.DeadLetterName(display.Text(name)), name, group} // the setting may have been removed
 	switch {
 	case all != nil:
 		return all, nil
@@ -201,7 +202,7 @@ func (a *Admin) Redrive(ctx context.Context, name, group string, ids []streams.I
 			err = fmt.Errorf("%s is no dead letter of this group", ids[i])
 		}
 	}
-	count := overview.Count(moved, "dead letter", "dead letters")
+	count := display.Count(moved, "dead letter", "dead letters")
 	if err != nil {
 		return Done{}, fmt.Errorf("stopped after redriving %s: %w", count, redisconn.ExplainDeadLetterKey(err, stream, dead, "read and write"))
 	}

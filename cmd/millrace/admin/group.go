@@ -7,6 +7,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/streams"
@@ -14,19 +15,19 @@ import (
 
 // Group describes a consumer group.
 type Group struct {
-	Name      overview.Text   `json:"name"`
-	Lag       int             `json:"lag"`
-	Pending   int             `json:"pending"`
-	Consumers int             `json:"consumers"`
-	Paused    bool            `json:"paused"`
-	Settings  []overview.Text `json:"settings"`
-	Warning   overview.Text   `json:"warning"` // why it lags, if the user may run MILLRACE STREAM
+	Name      display.Text   `json:"name"`
+	Lag       int            `json:"lag"`
+	Pending   int            `json:"pending"`
+	Consumers int            `json:"consumers"`
+	Paused    bool           `json:"paused"`
+	Settings  []display.Text `json:"settings"`
+	Warning   display.Text   `json:"warning"` // why it lags, if the user may run MILLRACE STREAM
 }
 
 func groupOf(g *overview.Group) Group {
 	info := Group{Name: g.Name, Lag: int(g.Lag), Pending: g.Pending, Consumers: g.InAll, Paused: g.Rules.Paused, Settings: texts(g.Settings)}
 	if g.Late {
-		info.Warning = overview.Text("This group " + g.Why() + ". " + g.Cause(time.Now()))
+		info.Warning = display.Text("This group " + g.Why() + ". " + g.Cause(time.Now()))
 	}
 	return info
 }
@@ -70,9 +71,9 @@ type GroupInfo struct {
 
 // Consumer is a member of a group.
 type Consumer struct {
-	Name    overview.Text `json:"name"`
-	Pending int           `json:"pending"`
-	IdleMs  int64         `json:"idle_ms"`
+	Name    display.Text `json:"name"`
+	Pending int          `json:"pending"`
+	IdleMs  int64        `json:"idle_ms"`
 }
 
 func (i GroupInfo) String() string {
@@ -107,7 +108,7 @@ func (a *Admin) GroupInfo(ctx context.Context, stream, group string) (GroupInfo,
 	consumers, err := a.Do(ctx, "XINFO", "CONSUMERS", stream, group).Slice()
 	for _, consumer := range consumers {
 		f := redisconn.FieldsOf(consumer)
-		info.Consumers = append(info.Consumers, Consumer{overview.Text(f.Text("name")), int(f.Int("pending")), f.Int("idle")})
+		info.Consumers = append(info.Consumers, Consumer{display.Text(f.Text("name")), int(f.Int("pending")), f.Int("idle")})
 	}
 	return info, err
 }
@@ -139,7 +140,7 @@ func (l PendingList) String() string {
 	}
 	t := newTable("ID", "CONSUMER", "IDLE", "DELIVERIES")
 	for _, p := range l.Pending {
-		idle, deliveries := formatMillis(p.IdleMs), overview.Number(p.Deliveries)
+		idle, deliveries := formatMillis(p.IdleMs), display.Number(p.Deliveries)
 		if p.Consumer == "" {
 			idle = ""
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -94,7 +95,7 @@ func (a *Admin) SetGroup(ctx context.Context, stream, group string, settings Set
 	if err != nil {
 		return Done{}, err
 	}
-	for _, name := range []overview.Text{"FILTER", "EXPIRE", "GROUPIDLE"} {
+	for _, name := range []display.Text{"FILTER", "EXPIRE", "GROUPIDLE"} {
 		old, _ := overview.Option(g.Settings, name)
 		next, named := overview.Option(settings.Set, name)
 		if n := int(g.Lag) + g.Pending; named && n > 0 && !slices.Equal(old, next) {
@@ -131,7 +132,7 @@ func (a *Admin) Seek(ctx context.Context, stream, group string, position streams
 		effect = "skips " + countEntries(skipped)
 	}
 	if g.Pending > 0 {
-		effect += ", and keeps " + overview.Number(int64(g.Pending)) + " pending"
+		effect += ", and keeps " + display.Number(int64(g.Pending)) + " pending"
 	}
 	if skipped+replayed > 0 {
 		if err := a.Confirm(effect); err != nil {
@@ -161,7 +162,7 @@ func (a *Admin) DeleteGroup(ctx context.Context, stream, group string) (Done, er
 	if err != nil {
 		return Done{}, err
 	}
-	contents := fmt.Sprintf("%s pending and %s undelivered entries", overview.Number(int64(g.Pending)), overview.Number(g.Lag))
+	contents := fmt.Sprintf("%s pending and %s undelivered entries", display.Number(int64(g.Pending)), display.Number(g.Lag))
 	if err := a.Confirm("deletes a group with " + contents); err != nil {
 		return Done{}, err
 	}

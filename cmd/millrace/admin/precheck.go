@@ -8,6 +8,7 @@ import (
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/server/observe/overview"
@@ -54,7 +55,7 @@ func (a *Admin) checkDeadLetterKey(ctx context.Context, settings Settings) error
 }
 
 // checkZeroLimits rejects a change that would make a stream delete every entry.
-func checkZeroLimits(old, next []overview.Text) error {
+func checkZeroLimits(old, next []display.Text) error {
 	if err := commands.CheckZeroLimits(old, next); err != nil {
 		return withFlagNames(redisconn.Error(err.Error()))
 	}
@@ -71,7 +72,7 @@ func unlessMissing(err error) error {
 // check validates the settings of a new stream or group with the parser of XQ.SET. XQ.ALTER checks
 // a missing target only from feature level 5, and combinations only with ACKWAIT.
 func (s *Settings) check(isTopic bool, target ...string) error {
-	for _, option := range topic.PerShardOptions[overview.Text]() {
+	for _, option := range topic.PerShardOptions[display.Text]() {
 		if _, has := overview.Option(s.Set, option); has && isTopic && !s.PerShard {
 			return fmt.Errorf("%s applies to each shard of a topic: give the limit for one shard, and add --per-shard", flagOf(string(option)))
 		}

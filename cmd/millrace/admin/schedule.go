@@ -10,18 +10,18 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/jsonbytes"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // Scheduled is an entry that is added to its stream when it is due.
 type Scheduled struct {
-	Name    overview.Text   `json:"name"`
+	Name    display.Text    `json:"name"`
 	DueMs   int64           `json:"due_ms"`
 	EveryMs int64           `json:"every_ms"`
-	Cron    overview.Text   `json:"cron,omitempty"`
-	Zone    overview.Text   `json:"tz,omitempty"`
+	Cron    display.Text    `json:"cron,omitempty"`
+	Zone    display.Text    `json:"tz,omitempty"`
 	Fields  json.RawMessage `json:"fields"`
 }
 
@@ -41,7 +41,7 @@ func (l Schedule) String() string {
 	for _, s := range l.Scheduled {
 		every := ""
 		if s.EveryMs > 0 {
-			every = overview.Interval(s.EveryMs)
+			every = display.Interval(s.EveryMs)
 		} else if s.Cron != "" {
 			every = s.Cron.String() + " (" + s.Zone.String() + ")"
 		}
@@ -109,7 +109,7 @@ func (w When) describe(name string, replaced bool) Done {
 	case w.Cron != "":
 		return done(0, "Scheduled %q for %q in %s.", name, w.Cron, w.Zone)
 	case w.KeepDue && replaced:
-		return done(0, "Scheduled %q for every %s.", name, overview.Interval(w.Every.Milliseconds()))
+		return done(0, "Scheduled %q for every %s.", name, display.Interval(w.Every.Milliseconds()))
 	case w.At.IsZero():
 		w.At = time.Now().Add(w.In)
 	}

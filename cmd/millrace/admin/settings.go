@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -56,14 +57,14 @@ var (
 
 // Settings is a change of settings.
 type Settings struct {
-	Set      []overview.Text // options of XQ.SET, without PERSHARD; a value of DEADLETTER may be empty
-	Unset    []overview.Text
+	Set      []display.Text // options of XQ.SET, without PERSHARD; a value of DEADLETTER may be empty
+	Unset    []display.Text
 	PerShard bool
 }
 
 // Add adds the values of a flag; that of a switch is true or false. Flags come in the order of their list.
-func (s *Settings) Add(flag Setting, values []overview.Text) {
-	option := overview.Text(flag.Option)
+func (s *Settings) Add(flag Setting, values []display.Text) {
+	option := display.Text(flag.Option)
 	_, repeated := overview.Option(s.Set, option)
 	switch {
 	case flag == perShard:
@@ -90,13 +91,13 @@ func (s *Settings) IsEmpty() bool { return len(s.Set)+len(s.Unset) == 0 }
 func (s *Settings) clone() Settings { return Settings{slices.Clone(s.Set), s.Unset, s.PerShard} }
 
 // applyTo returns the settings after the change. It completes DEADLETTER from the old ones.
-func (s *Settings) applyTo(stream string, old []overview.Text) (next []overview.Text, _ error) {
+func (s *Settings) applyTo(stream string, old []display.Text) (next []display.Text, _ error) {
 	for _, option := range overview.Options(s.Set) {
 		if option[0] != "DEADLETTER" {
 			continue
 		}
 		was, _ := overview.Option(old, "DEADLETTER")
-		was = append(was, "", overview.Text(overview.DeadLetterName(overview.Text(stream))))
+		was = append(was, "", display.Text(overview.DeadLetterName(display.Text(stream))))
 		option[1], option[2] = cmp.Or(option[1], was[0]), cmp.Or(option[2], was[1])
 		if option[1] == "" {
 			return nil, errors.New("--dead-letter needs --max-attempts")
@@ -130,14 +131,14 @@ func (a *Admin) alter(ctx context.Context, s Settings, target ...any) error {
 }
 
 // alterGroup sends a change for a group. next is its settings after the change.
-func (a *Admin) alterGroup(ctx context.Context, stream, group string, s Settings, next []overview.Text) error {
+func (a *Admin) alterGroup(ctx context.Context, stream, group string, s Settings, next []display.Text) error {
 	if err := a.checkDeadLetterKey(ctx, s); err != nil {
 		return err
 	}
 	return explainDeadLetterKey(a.alter(ctx, s, stream, "GROUP", group), stream, next)
 }
 
-func explainDeadLetterKey(err error, stream string, settings []overview.Text) error {
+func explainDeadLetterKey(err error, stream string, settings []display.Text) error {
 	if values, ok := overview.Option(settings, "DEADLETTER"); ok {
 		return redisconn.ExplainDeadLetterKey(err, stream, string(values[1]), "write")
 	}
@@ -161,7 +162,7 @@ func flagOf(option string) string {
 }
 
 // addSettings adds a row for each setting, under the name of its flag.
-func (t *table) addSettings(settings []overview.Text) {
+func (t *table) addSettings(settings []display.Text) {
 	for _, option := range overview.Options(settings) {
 		s := settingOf(string(option[0]))
 		if s.Option == "DEADLETTER" {
@@ -176,7 +177,7 @@ func (t *table) addSettings(settings []overview.Text) {
 			case 'd':
 				text += formatMillis(n)
 			case 'b':
-				text += overview.Bytes(n)
+				text += display.Bytes(n)
 			case 'n', 't':
 				text += value.String()
 			case ',':

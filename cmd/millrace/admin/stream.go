@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/streams"
@@ -19,13 +20,13 @@ import (
 
 // Stream describes a stream or a topic.
 type Stream struct {
-	Name      overview.Text   `json:"name"`
-	Length    int             `json:"length"`
-	Shards    int             `json:"shards"` // 0 for a plain stream
-	KeyField  overview.Text   `json:"key_field"`
-	Scheduled int             `json:"scheduled"`
-	Settings  []overview.Text `json:"settings"`
-	Groups    []Group         `json:"groups"`
+	Name      display.Text   `json:"name"`
+	Length    int            `json:"length"`
+	Shards    int            `json:"shards"` // 0 for a plain stream
+	KeyField  display.Text   `json:"key_field"`
+	Scheduled int            `json:"scheduled"`
+	Settings  []display.Text `json:"settings"`
+	Groups    []Group        `json:"groups"`
 }
 
 func (s Stream) String() string {
@@ -218,7 +219,7 @@ func (a *Admin) confirmTrim(s *overview.Stream, n int) error {
 	if n == 0 {
 		return nil
 	}
-	return a.Confirm(fmt.Sprintf("deletes %s of %s", overview.Number(int64(n)), countEntries(int(s.Length))))
+	return a.Confirm(fmt.Sprintf("deletes %s of %s", display.Number(int64(n)), countEntries(int(s.Length))))
 }
 
 func (a *Admin) trim(ctx context.Context, name, by string, limit any) (Done, error) {
@@ -234,9 +235,9 @@ func (a *Admin) DeleteStream(ctx context.Context, name string) (Done, error) {
 	}
 	contents := countEntries(int(s.Length))
 	if s.Scheduled > 0 {
-		contents += ", " + overview.Count(s.Scheduled, "scheduled entry", "scheduled entries")
+		contents += ", " + display.Count(s.Scheduled, "scheduled entry", "scheduled entries")
 	}
-	contents += " and " + overview.Count(s.InAll, "group", "groups")
+	contents += " and " + display.Count(s.InAll, "group", "groups")
 	if err := a.Confirm("deletes " + contents); err != nil {
 		return Done{}, err
 	}

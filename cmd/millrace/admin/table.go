@@ -7,7 +7,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // table is rows of cells, which String aligns.
@@ -15,13 +15,13 @@ type table [][]string
 
 func newTable(titles ...string) table { return table{titles} }
 
-// add appends a row. Text from users must have the type overview.Text, which escapes it.
+// add appends a row. Text from users must have the type display.Text, which escapes it.
 func (t *table) add(cells ...any) {
 	row := make([]string, len(cells))
 	for i, cell := range cells {
 		switch cell := cell.(type) {
 		case int:
-			row[i] = overview.Number(int64(cell))
+			row[i] = display.Number(int64(cell))
 		default:
 			row[i] = cmp.Or(fmt.Sprint(cell), "-")
 		}
@@ -54,4 +54,4 @@ func more(truncated bool) string {
 	return ""
 }
 
-func formatMillis(ms int64) string { return overview.Short(float64(ms) / 1000) }
+func formatMillis(ms int64) string { return display.Short(float64(ms) / 1000) }

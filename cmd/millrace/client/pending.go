@@ -4,16 +4,16 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // Pending is an entry that was delivered, and is not acknowledged.
 type Pending struct {
-	ID         string        `json:"id"`
-	Consumer   overview.Text `json:"consumer"`
-	IdleMs     int64         `json:"idle_ms"`
-	Deliveries int64         `json:"deliveries"`
+	ID         string       `json:"id"`
+	Consumer   display.Text `json:"consumer"`
+	IdleMs     int64        `json:"idle_ms"`
+	Deliveries int64        `json:"deliveries"`
 }
 
 // ParkedDeliveries is the lowest delivery count of a job that has failed permanently.

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -116,7 +116,7 @@ func Run(ctx context.Context, s *client.Session, o Options) error {
 		err = nil
 	}
 	if n := len(w.heldJobs()); n > 0 && ctx.Err() != nil {
-		s.Server.Notify(fmt.Sprintf("Waiting up to %v for %s.", o.Drain, overview.Count(n, "job", "jobs")))
+		s.Server.Notify(fmt.Sprintf("Waiting up to %v for %s.", o.Drain, display.Count(n, "job", "jobs")))
 	}
 	err = cmp.Or(slots.Wait(), err)
 	stopHandling()

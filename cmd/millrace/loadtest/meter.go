@@ -7,7 +7,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // meter measures the producers or the consumers.
@@ -46,7 +46,7 @@ func (m *meter) longestWait() time.Duration {
 func (m *meter) total() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return overview.Number(m.micros.TotalCount())
+	return display.Number(m.micros.TotalCount())
 }
 
 // Flow is a rate, and the latency from the time at which each entry was due to be sent.

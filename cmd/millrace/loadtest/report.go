@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // Report is the result of a run.
@@ -30,11 +30,11 @@ func describeServer(ctx context.Context, s *client.Session) *Report {
 	for _, name := range []string{"Redis", "Valkey", "Millrace"} { // all have redis_version
 		if _, rest, ok := strings.Cut(info, "\n"+strings.ToLower(name)+"_version:"); ok {
 			version, _, _ := strings.Cut(rest, "\r")
-			r.Server = name + " " + overview.Text(version).Short()
+			r.Server = name + " " + display.Text(version).Short()
 		}
 	}
 	settings := redisconn.FieldsOf(s.Do(ctx, "CONFIG", "GET", "append*").Val())
-	r.Fsync = cmp.Or(overview.Text(settings.Text("appendfsync")).Short(), r.Fsync)
+	r.Fsync = cmp.Or(display.Text(settings.Text("appendfsync")).Short(), r.Fsync)
 	if settings.Text("appendonly") == "no" && !strings.HasPrefix(r.Server, "Millrace") {
 		r.Fsync = "never"
 	}
@@ -51,15 +51,15 @@ func (r *Report) String() string {
 		flows, names[1] = flows[:1], ""
 	}
 	for i, f := range flows {
-		fmt.Fprintf(&b, row, names[i], overview.Number(int64(math.Round(f.PerSecond))), fmt.Sprintf("%.1f", f.MBPerSec),
+		fmt.Fprintf(&b, row, names[i], display.Number(int64(math.Round(f.PerSecond))), fmt.Sprintf("%.1f", f.MBPerSec),
 			millis(f.P50), millis(f.P99), millis(f.P999), millis(f.Max))
 	}
 	if r.Produce.PerSecond < 0.95*float64(r.TargetRate) {
-		fmt.Fprintf(&b, "The target of %s entries per second was not reached.\n", overview.Number(int64(r.TargetRate)))
+		fmt.Fprintf(&b, "The target of %s entries per second was not reached.\n", display.Number(int64(r.TargetRate)))
 	}
 	fmt.Fprintf(&b, "\n%s\n", strings.ToUpper(strings.TrimRight(fmt.Sprintf("%10s  %-31s%s", "up to", names[0], names[1]), " ")))
 	writeHistogram(&b, flows)
-	c, number := r.Check, func(n int) string { return overview.Number(int64(n)) }
+	c, number := r.Check, func(n int) string { return display.Number(int64(n)) }
 	fmt.Fprintf(&b, "\n%s acknowledged: %s lost, %s duplicated, %s reordered\n",
 		number(c.Acknowledged), number(c.Lost), number(c.Duplicated), number(c.Reordered))
 	fmt.Fprintf(&b, "%s unconfirmed, %s undelivered, %s redelivered; longest pause %s\n",
@@ -85,4 +85,4 @@ func writeHistogram(b *strings.Builder, flows []Flow) {
 	}
 }
 
-func millis(ms float64) string { return overview.Short(ms / 1000) }
+func millis(ms float64) string { return display.Short(ms / 1000) }

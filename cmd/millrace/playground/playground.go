@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // Options describe the cluster.
@@ -64,7 +64,7 @@ func Run(ctx context.Context, o Options) (err error) {
 			}
 		})
 	}
-	fmt.Fprintf(o.Out, "Starting %s in %s.\n", overview.Count(o.Nodes, "node", "nodes"), dir)
+	fmt.Fprintf(o.Out, "Starting %s in %s.\n", display.Count(o.Nodes, "node", "nodes"), dir)
 	for rounds := 0; !formed.Load() && client.Sleep(cluster, 100*time.Millisecond); {
 		if !slices.ContainsFunc(nodes, func(n *node) bool { return !n.checkReady(cluster) }) {
 			rounds++

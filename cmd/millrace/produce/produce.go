@@ -10,7 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/cmd/millrace/records"
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // maxChunks bounds the reads of input that are queued, and those that make up one batch.
@@ -123,7 +123,7 @@ func (s *sender) explain(cause error) error {
 	if cause == nil {
 		return nil
 	}
-	stored := "Stored " + overview.Count(s.result.Stored, "record", "records")
+	stored := "Stored " + display.Count(s.result.Stored, "record", "records")
 	skip := s.Input.Skip + s.result.Stored
 	if bad, ok := errors.AsType[*records.BadRecord](cause); ok {
 		omitted := "it"

@@ -7,6 +7,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -60,14 +61,14 @@ func (p *page) heading(title, more string) {
 func summary(r *overview.Report) string {
 	nodes := "standalone node"
 	if !r.Standalone {
-		nodes = overview.Count(len(r.Nodes), "node", "nodes")
+		nodes = display.Count(len(r.Nodes), "node", "nodes")
 	}
 	access := "authentication required"
 	if r.Open {
 		access = "no password"
 	}
 	if r.InAll > 0 {
-		nodes += ", " + overview.Count(r.InAll, "stream", "streams")
+		nodes += ", " + display.Count(r.InAll, "stream", "streams")
 	}
 	return nodes + " · " + access + " · " + r.At.Local().Format(time.DateTime)
 }

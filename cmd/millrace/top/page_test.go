@@ -8,6 +8,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"github.com/millrace-io/millrace/cmd/millrace/top"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -102,16 +103,16 @@ Node                    State  Disk free           Memory  p99 write  Version
 
 func TestLongNameOfAGroupLeavesTheColumns(t *testing.T) {
 	r := shop()
-	r.Streams[0].Groups[0].Name = overview.Text(strings.Repeat("x", 100))
+	r.Streams[0].Groups[0].Name = display.Text(strings.Repeat("x", 100))
 	if got := top.Text(r, 110); !strings.Contains(got, "Consumer groups") || !strings.Contains(got, "Added/s") {
 		t.Errorf("got\n%s", got)
 	}
 }
 
 // hostile lists malicious names that clients may choose.
-var hostile = []overview.Text{
+var hostile = []display.Text{
 	"\x1b[2J\x1b[31mred\a", "\u009b31m", "\x1b]0;title\x07", "a\r\nb\tc", "\u202eback", "\xff\x00", "שלום:עולם", "支付流水🎉👨\u200d👩\u200d👧",
-	overview.Text("e" + strings.Repeat("\u0301", 5000)), overview.Text(strings.Repeat("x", 5000)), "\u0301", "",
+	display.Text("e" + strings.Repeat("\u0301", 5000)), display.Text(strings.Repeat("x", 5000)), "\u0301", "",
 }
 
 func TestNamesStayText(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // rightToLeft covers the Unicode blocks that are reserved for right-to-left scripts.
@@ -54,7 +54,7 @@ func sanitize(text string) string {
 }
 
 // name formats a client-supplied name. An empty name is shown as "".
-func name(text overview.Text) string {
+func name(text display.Text) string {
 	if text == "" {
 		return `""`
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -13,7 +14,7 @@ func (p *page) history(h *overview.History) {
 		return
 	}
 	p.heading("Last hour", "")
-	perSecond := func(n float64) string { return overview.Decimal(n) + " /s" }
+	perSecond := func(n float64) string { return display.Decimal(n) + " /s" }
 	for _, f := range []struct {
 		name   string
 		values []float64
@@ -21,8 +22,8 @@ func (p *page) history(h *overview.History) {
 	}{
 		{"Entries added", h.Added, perSecond},
 		{"Acknowledged (all groups)", h.Acknowledged, perSecond},
-		{"Max consumer group lag", h.Behind, overview.Short},
-		{"p99 write latency", h.Synced, overview.Short},
+		{"Max consumer group lag", h.Behind, display.Short},
+		{"p99 write latency", h.Synced, display.Short},
 	} {
 		now := "?"
 		if last := len(f.values) - 1; last >= 0 && f.values[last] >= 0 {
@@ -40,7 +41,7 @@ func (p *page) streams(r *overview.Report) {
 	shown := r.Streams[:min(len(r.Streams), overview.BriefStreams)]
 	more := "by write rate"
 	if len(shown) < r.InAll {
-		more += ", " + overview.Number(int64(len(shown))) + " of " + overview.Number(int64(r.InAll))
+		more += ", " + display.Number(int64(len(shown))) + " of " + display.Number(int64(r.InAll))
 	}
 	if len(shown) > 0 && shown[0].Late() {
 		more = "lagging groups first, then " + more
@@ -54,7 +55,7 @@ func (p *page) streams(r *overview.Report) {
 			stream += fmt.Sprintf(" (db%d)", s.Database)
 		}
 		status := cmp.Or(s.Incomplete(), s.Brief().String())
-		t.add(s.Late() || s.Incomplete() != "", stream, status, s.Total(overview.Decimal(float64(s.Added)/60)), s.Total(overview.Number(int64(s.Length))))
+		t.add(s.Late() || s.Incomplete() != "", stream, status, s.Total(display.Decimal(float64(s.Added)/60)), s.Total(display.Number(int64(s.Length))))
 	}
 	p.lines = append(p.lines, t.lines(p.width, p.colours)...)
 }
@@ -69,13 +70,13 @@ func (p *page) nodes(r *overview.Report) {
 			state = "unreachable"
 		}
 		if !n.Since.IsZero() {
-			state += " " + overview.Age(r.At.Sub(n.Since))
+			state += " " + display.Age(r.At.Sub(n.Since))
 		}
 		disk, memory, synced, clients := "", "", "", ""
 		if n.Known {
-			disk, memory, synced, clients = diskOf(n), overview.Bytes(n.Memory), overview.Short(n.Synced), overview.Number(int64(n.Clients))
+			disk, memory, synced, clients = diskOf(n), display.Bytes(n.Memory), display.Short(n.Synced), display.Number(int64(n.Clients))
 			if n.MaxMemory > 0 {
-				memory += " of " + overview.Bytes(n.MaxMemory)
+				memory += " of " + display.Bytes(n.MaxMemory)
 			}
 		}
 		leads, lag := "", ""
@@ -93,9 +94,9 @@ func diskOf(n *overview.Node) string {
 	case n.DiskFree < 0:
 		return "?"
 	case n.DiskSize == 0:
-		return overview.Bytes(n.DiskFree)
+		return display.Bytes(n.DiskFree)
 	}
-	return overview.Bytes(n.DiskFree) + " of " + overview.Bytes(n.DiskSize)
+	return display.Bytes(n.DiskFree) + " of " + display.Bytes(n.DiskSize)
 }
 
 // leadership returns how many partitions a node leads, and its total lag in log entries in the other partitions.
@@ -110,7 +111,7 @@ func leadership(all []overview.Leader, node string) (leads, lag string) {
 		}
 	}
 	if known {
-		lag = overview.Number(int64(lacks))
+		lag = display.Number(int64(lacks))
 	}
 	return fmt.Sprintf("%d of %d", led, len(all)), lag
 }

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/cluster/meta"
-	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/partitions"
 	"github.com/millrace-io/millrace/server/partitions/reshard"
 )
@@ -81,7 +81,7 @@ func (ob *Observer) StandbyObstacle() string {
 	for _, n := range polled.Nodes {
 		if n.Load.MaxMemory > 0 && n.Load.MaxMemory < all {
 			return fmt.Sprintf("each node of a standby holds all partitions (%s), but node %s has only %s of memory",
-				overview.Bytes(all), meta.FormatID(n.ID), overview.Bytes(n.Load.MaxMemory))
+				display.Bytes(all), meta.FormatID(n.ID), display.Bytes(n.Load.MaxMemory))
 		}
 		if lack := reshard.LacksSpace(&n, bytesElsewhere(polled, n.ID)); lack != "" {
 			return "each node of a standby holds all partitions, and " + lack

@@ -10,6 +10,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/server/observe/overview"
@@ -107,7 +108,7 @@ func forAllShards(words []string, shards int) []string {
 func useOwnSlot(policy []string, key string) (renamed bool) {
 	for _, option := range overview.Options(policy) {
 		if option[0] == "DEADLETTER" && keyspace.Slot([]byte(option[2])) != keyspace.Slot([]byte(key)) {
-			option[2] = overview.DeadLetterName(overview.Text(key))
+			option[2] = overview.DeadLetterName(display.Text(key))
 			return true
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -117,9 +118,9 @@ func (s Skipped) listed() (all []overview.LeftBehind) {
 }
 
 // truncate shortens text to about size bytes.
-func truncate(text string, size int) overview.Text {
+func truncate(text string, size int) display.Text {
 	if len(text) > size {
 		text = strings.ToValidUTF8(text[:size], "") + "…"
 	}
-	return overview.Text(text)
+	return display.Text(text)
 }

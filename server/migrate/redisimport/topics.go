@@ -10,11 +10,11 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/server/backup/merged"
-	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -319,7 +319,7 @@ func (c *topicCopy) describe(to io.Writer) {
 			fmt.Fprintf(to, "  Group %.200q may deliver up to %d entries again.\n", g.Name, g.Repeated)
 		}
 		if n := c.Delayed(g.Name, time.Now().UnixMilli()); n > 0 {
-			fmt.Fprintf(to, "  Group %.200q retries %s at once, without BACKOFF or DELAY.\n", g.Name, overview.Count(n, "job", "jobs"))
+			fmt.Fprintf(to, "  Group %.200q retries %s at once, without BACKOFF or DELAY.\n", g.Name, display.Count(n, "job", "jobs"))
 		}
 	}
 }

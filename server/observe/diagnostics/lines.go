@@ -10,6 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/clip"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redact"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -72,7 +73,7 @@ func VisibleTo(reader *commands.User, table *commands.Table, lines []overview.Ev
 		case strings.HasPrefix(text, consoleChange) && !reader.MaySeeArguments(table, bytes.Fields([]byte("acl setuser"))):
 			text = consoleChange
 		}
-		visible[i].Text = overview.Text(text)
+		visible[i].Text = display.Text(text)
 	}
 	return visible
 }
@@ -107,7 +108,7 @@ func (h *recordingHandler) Handle(ctx context.Context, r slog.Record) error {
 			b.WriteString(textOf(a))
 			return true
 		})
-		h.to.add(overview.Event{At: r.Time, Text: overview.Text(b.String()), Bad: r.Level >= slog.LevelError})
+		h.to.add(overview.Event{At: r.Time, Text: display.Text(b.String()), Bad: r.Level >= slog.LevelError})
 	}
 	if !h.Handler.Enabled(ctx, r.Level) {
 		return nil

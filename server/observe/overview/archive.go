@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 )
 
@@ -64,7 +65,7 @@ func (a Archive) Follows() bool { return a.Role == "follows" }
 func (a Archive) Brief() string { return a.briefIn(time.Local) }
 
 func (a Archive) briefIn(zone *time.Location) string {
-	lag := "lag " + Age(seconds(a.Behind))
+	lag := "lag " + display.Age(seconds(a.Behind))
 	switch {
 	case a.Role == "":
 		return ""
@@ -82,7 +83,7 @@ func (a Archive) briefIn(zone *time.Location) string {
 
 func (r *Report) checkArchive() {
 	a := r.Archive()
-	behind := "is " + Age(seconds(a.Behind)) + " behind"
+	behind := "is " + display.Age(seconds(a.Behind)) + " behind"
 	if a.Trouble != "" {
 		behind += ": " + a.Trouble
 	}
@@ -108,12 +109,12 @@ func (r *Report) checkArchive() {
 		if a.Lacks {
 			more = "The latest state cannot be restored until the next backup, which starts immediately."
 		}
-		r.add(Finding{Kind: BackupsLost, Bad: a.Lacks, About: "The archive", Says: "lost files " + Age(r.At.Sub(a.Loss)) + " ago: " + a.Lost,
+		r.add(Finding{Kind: BackupsLost, Bad: a.Lacks, About: "The archive", Says: "lost files " + display.Age(r.At.Sub(a.Loss)) + " ago: " + a.Lost,
 			More: more + " Find out what deletes the files, such as a bucket lifecycle rule."})
 	}
 	if !a.Gap.IsZero() && (r.At.Sub(a.Gap) < gapWarningFor || a.Lacks) {
 		r.add(Finding{
-			Kind: ArchiveGap, About: "The archive", Says: "has a gap from " + Age(r.At.Sub(a.Gap)) + " ago",
+			Kind: ArchiveGap, About: "The archive", Says: "has a gap from " + display.Age(r.At.Sub(a.Gap)) + " ago",
 			More: "Point-in-time recovery is not possible between the last file before the gap and the next backup.",
 		})
 	}

@@ -1,5 +1,7 @@
 package overview
 
+import "github.com/millrace-io/millrace/internal/display"
+
 // Backups merges the backup state of all nodes. Its time is by the clock of the queried node.
 func (r *Report) Backups() (all Backups) {
 	for i := range r.Nodes {
@@ -21,7 +23,7 @@ func (r *Report) Backups() (all Backups) {
 func (r *Report) checkBackups() {
 	b := r.Backups()
 	if age := r.At.Sub(b.Last); b.Every > 0 && age > 2*seconds(b.Every) {
-		r.add(Finding{Kind: BackupLate, About: "No backup", Says: "has completed for " + Age(age) + " (the interval is " + Age(seconds(b.Every)) + ")",
+		r.add(Finding{Kind: BackupLate, About: "No backup", Says: "has completed for " + display.Age(age) + " (the interval is " + display.Age(seconds(b.Every)) + ")",
 			More: "See the node logs for the cause."})
 	}
 }

@@ -3,6 +3,8 @@ package overview
 import (
 	"fmt"
 	"strings"
+
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // The numbers of findings and streams that a summary page shows. The page reports how many more there are.
@@ -41,7 +43,7 @@ func (r *Report) Further() string {
 	if more <= 0 {
 		return ""
 	}
-	return Count(more, "more warning", "more warnings")
+	return display.Count(more, "more warning", "more warnings")
 }
 
 // Brief is a one-line summary of a stream's groups. Late groups are named, and the others are counted.
@@ -77,10 +79,10 @@ func (b Brief) String() string {
 		words = append(words, g.Name.Short()+" "+g.Why())
 	}
 	if b.Others > 0 {
-		words = append(words, Number(int64(b.Others))+" more lagging")
+		words = append(words, display.Number(int64(b.Others))+" more lagging")
 	}
 	if b.KeepUp > 0 {
-		words = append(words, Number(int64(b.KeepUp))+" OK")
+		words = append(words, display.Number(int64(b.KeepUp))+" OK")
 	}
 	if len(words) == 0 {
 		return "no consumer groups"

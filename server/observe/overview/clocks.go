@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 )
 
@@ -21,15 +22,15 @@ func ClocksOf(f *stats.Node) Clocks {
 
 // FutureStream is a stream whose last ID is ahead of its partition's clock.
 type FutureStream struct {
-	Database int   `json:"database"`
-	Stream   Text  `json:"stream"`
-	Last     int64 `json:"last"` // millisecond part of that ID
+	Database int          `json:"database"`
+	Stream   display.Text `json:"stream"`
+	Last     int64        `json:"last"` // millisecond part of that ID
 }
 
 // FutureStreamsOf builds the list from the metrics of all partitions.
 func FutureStreamsOf(all []stats.FutureStream) (list []FutureStream) {
 	for _, s := range stats.MergeFutureStreams(all) {
-		list = append(list, FutureStream{s.Database, Text(s.Stream), s.Last})
+		list = append(list, FutureStream{s.Database, display.Text(s.Stream), s.Last})
 	}
 	return list
 }
@@ -42,18 +43,6 @@ func (r *Report) localTime(n *Node, t time.Time) time.Time {
 	return t.Add(r.At.Sub(n.Clocks.Now).Round(time.Second))
 }
 
-// Offset formats a clock's offset, such as "8 hours behind" or "2 days ahead of".
-func Offset(d time.Duration) string {
-	text := Age(d.Abs() + d.Abs()/100) // Age rounds down, and an offset of whole hours shrinks at once
-	if d.Abs() >= 48*time.Hour {
-		text = Age(d.Abs().Round(24 * time.Hour))
-	}
-	if d < 0 {
-		return text + " behind"
-	}
-	return text + " ahead of"
-}
-
 func (r *Report) checkClocks() {
 	var worst time.Duration
 	for i := range r.Nodes {
@@ -62,7 +51,7 @@ func (r *Report) checkClocks() {
 			worst = offset
 		}
 		if offset := seconds(n.Clocks.System); offset.Abs() > stats.ClockTolerance {
-			r.add(Finding{Kind: SystemClock, About: r.about(n), Says: "has a system clock that is " + Offset(offset) + " other nodes",
+			r.add(Finding{Kind: SystemClock, About: r.about(n), Says: "has a system clock that is " + display.Offset(offset) + " other nodes",
 				More: "Check its time synchronization."})
 		}
 	}
@@ -73,7 +62,7 @@ func (r *Report) checkClocks() {
 	if worst < 0 {
 		effect = "late"
 	}
-	r.add(Finding{Kind: ClockOffset, Bad: true, About: "A partition's clock", Says: "is " + Offset(worst) + " the system time",
+	r.add(Finding{Kind: ClockOffset, Bad: true, About: "A partition's clock", Says: "is " + display.Offset(worst) + " the system time",
 		More: "Absolute deadlines and schedules take effect " + effect + ". If the system time is correct, run millrace cluster sync-clock."})
 }
 
@@ -97,6 +86,6 @@ func (r *Report) checkFutureIDs() {
 	if len(list) > maxFutureNames {
 		list = append(list[:maxFutureNames], "others")
 	}
-	r.add(Finding{Kind: FutureIDs, About: "Entry IDs", Says: "are in the future in " + and(list),
+	r.add(Finding{Kind: FutureIDs, About: "Entry IDs", Says: "are in the future in " + display.And(list),
 		More: "They reach " + Timestamp(time.UnixMilli(last)) + ". MAXAGE and EXPIRE count from the ID, so they keep these entries longer."})
 }

@@ -3,6 +3,8 @@ package overview
 import (
 	"math"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // fills reports whether the disk will soon be full.
@@ -13,7 +15,7 @@ func (n *Node) fullIn(now time.Time) string {
 	if !n.fills() {
 		return ""
 	}
-	return " in " + Age(max(n.DiskFull.Sub(now), 0))
+	return " in " + display.Age(max(n.DiskFull.Sub(now), 0))
 }
 
 // needsDiskFor describes what a node with DiskLow lacks free space for.
@@ -45,14 +47,14 @@ func (r *Report) disk() Vital {
 	if n == nil || n.DiskFree < 0 {
 		return Vital{Name: "Disk", Is: "unknown"}
 	}
-	v := Vital{Name: "Disk", Is: Bytes(n.DiskFree) + " free", Harm: n.DiskLow || n.Refuses}
+	v := Vital{Name: "Disk", Is: display.Bytes(n.DiskFree) + " free", Harm: n.DiskLow || n.Refuses}
 	if n.DiskSize > 0 {
-		v.Share = Percent(n.DiskUsed(), n.DiskSize)
-		v.More = Bytes(n.DiskUsed()) + " of " + Bytes(n.DiskSize) + " used"
+		v.Share = display.Percent(n.DiskUsed(), n.DiskSize)
+		v.More = display.Bytes(n.DiskUsed()) + " of " + display.Bytes(n.DiskSize) + " used"
 	}
 	v.More = r.on(n, v.More)
 	if n.ColdEntries.Bytes > 0 {
-		v.More = both(v.More, Bytes(n.ColdEntries.Bytes)+" of cold entries")
+		v.More = both(v.More, display.Bytes(n.ColdEntries.Bytes)+" of cold entries")
 	}
 	if n.fills() && !n.Refuses {
 		v.More = both(v.More, "full"+n.fullIn(r.At))

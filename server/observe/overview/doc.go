@@ -9,5 +9,5 @@
 //     exactly, even if they are not valid UTF-8.
 //
 // The package does no I/O and reads no clock. Imported by server, server/web/console,
-// redisimport and cmd/millrace. Imports stats and fitness.
+// redisimport and cmd/millrace. Imports display, stats and fitness.
 package overview

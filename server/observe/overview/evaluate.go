@@ -1,6 +1,10 @@
 package overview
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/display"
+)
 
 // Evaluate derives the summary sentence, the findings and the notes from the report's metrics.
 func (r *Report) Evaluate() {
@@ -44,7 +48,7 @@ func (r *Report) sentence() string {
 	case count == 1:
 		return worst + "."
 	}
-	return worst + ", and " + least + Count(count-1, "other group is", "other groups are") + " lagging."
+	return worst + ", and " + least + display.Count(count-1, "other group is", "other groups are") + " lagging."
 }
 
 // healthySummary returns the summary for a report without findings. It claims that clients can write only if all nodes have reported
@@ -59,7 +63,7 @@ func (r *Report) healthySummary() string {
 // lagSummary describes the lag of all groups, such as "3 consumer groups are lagging".
 func (r *Report) lagSummary() string {
 	if late, least := r.Late(); late > 0 {
-		return least + Count(late, "consumer group is", "consumer groups are") + " lagging"
+		return least + display.Count(late, "consumer group is", "consumer groups are") + " lagging"
 	}
 	if len(r.Streams) == r.InAll && !slices.ContainsFunc(r.Streams, func(s Stream) bool { return s.InAll > 0 }) {
 		return "no consumer groups yet"

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -157,7 +158,7 @@ func TestFindings(t *testing.T) {
 		{overview.Late, "Consumer ann has been idle since 11:41, and holds 200 pending entries that no other consumer will receive.", func(r shop) { late(r); idleConsumer(r, 0, 19, 200) }, func(r shop) { late(r); idleConsumer(r, 0, 19, 0) }},
 		{overview.Late, "Consumers ann and bob have been idle since 11:53, and hold 201 pending entries", func(r shop) { late(r); idleConsumer(r, 0, 19, 200); idleConsumer(r, 1, 7, 1) }, func(r shop) { late(r); idleConsumer(r, 0, 19, 200) }},
 		{overview.Late, "will receive. No other consumer is reading.", func(r shop) { late(r); idleConsumer(r, 0, 19, 200); idleConsumer(r, 1, 7, 0) }, func(r shop) { late(r); idleConsumer(r, 0, 19, 200) }},
-		{overview.Late, "ann has been idle since 11:41. Its pending entries will be redelivered", func(r shop) { late(r).Settings = []overview.Text{"ACKWAIT", "30000"}; idleConsumer(r, 0, 19, 200) }, func(r shop) { late(r); idleConsumer(r, 0, 19, 200) }},
+		{overview.Late, "ann has been idle since 11:41. Its pending entries will be redelivered", func(r shop) { late(r).Settings = []display.Text{"ACKWAIT", "30000"}; idleConsumer(r, 0, 19, 200) }, func(r shop) { late(r); idleConsumer(r, 0, 19, 200) }},
 		{overview.Fails, "payments / ledger has delivered entry 5-0 12 times without an acknowledgment.", func(r shop) { g := &r.Streams[0].Groups[0]; g.Repeated, g.Times = "5-0", 12 }, none},
 		{overview.TimesOut, "payments / ledger has jobs that keep outlasting its ACKWAIT", func(r shop) { r.Streams[0].Groups[0].TimesOut = true }, none},
 		{overview.ZeroLimit, "s deletes every entry, because it has MAXBYTES 0 and MAXAGE 0 without ACKED", func(r shop) {
@@ -276,7 +277,7 @@ func TestHeadline(t *testing.T) {
 		{"no majority", func(r shop) { late(r); down(r, 1); down(r, 2); r.Leaders[0].Node, r.Leaders[1].Node = "", "" }, "No client can write: no partition has a leader, and payments / ledger is 8 minutes behind."},
 		{"little disk, and a group is late", func(r shop) { late(r); r.Nodes[0].DiskLow, r.Nodes[0].DiskFree = true, 40e9 }, "Node a:1 has 40 GB of free disk space, not enough for the next snapshot, and payments / ledger is 8 minutes behind."},
 		{"an old version, and letters", func(r shop) { r.Nodes[1].Version = "1"; deadLetters(r, time.Hour) }, "dead has 17 dead letters, the latest at 11:00."},
-		{"a long name", func(r shop) { late(r); r.Streams[0].Name = overview.Text(strings.Repeat("x", 5000)) }, strings.Repeat("x", 40) + "…" + strings.Repeat("x", 40) + " / ledger is 8 minutes behind."},
+		{"a long name", func(r shop) { late(r); r.Streams[0].Name = display.Text(strings.Repeat("x", 5000)) }, strings.Repeat("x", 40) + "…" + strings.Repeat("x", 40) + " / ledger is 8 minutes behind."},
 	} {
 		if r := newShop(row.state); r.Sentence != row.says {
 			t.Errorf("%s: %q, want %q", row.name, r.Sentence, row.says)
@@ -303,40 +304,14 @@ func TestOrderOfFindings(t *testing.T) {
 }
 
 func TestNamesSurviveJSON(t *testing.T) {
-	for _, name := range []overview.Text{"", "payments", "\xff\x00", `\xff`, "</script>", "zahlung-ü"} {
+	for _, name := range []display.Text{"", "payments", "\xff\x00", `\xff`, "</script>", "zahlung-ü"} {
 		b, err := json.Marshal(name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		var back overview.Text
+		var back display.Text
 		if err := json.Unmarshal(b, &back); err != nil || back != name {
 			t.Errorf("%q becomes %s, and that %q, %v", string(name), b, string(back), err)
-		}
-	}
-}
-
-func TestNamesAreShownAsText(t *testing.T) {
-	for name, want := range map[overview.Text]string{
-		"zahlung-ü": "zahlung-ü", "\xff": `\xff`, `\xff`: `\x5cxff`, "a\nb\x1b[31m": `a\x0ab\x1b[31m`, "\u202egnp": `\u202egnp`, `\u202e`: `\x5cu202e`, `C:\dir`: `C:\dir`,
-	} {
-		if got := name.String(); got != want {
-			t.Errorf("%q is shown as %s, want %s", string(name), got, want)
-		}
-	}
-}
-
-func TestWords(t *testing.T) {
-	for _, row := range [][2]string{
-		{overview.Number(1234567), "1,234,567"}, {overview.Number(-999), "-999"}, {overview.Number(-1000), "-1,000"},
-		{overview.Bytes(999), "999 bytes"}, {overview.Bytes(1500), "1.5 KB"}, {overview.Bytes(999_999), "1 MB"}, {overview.Bytes(412e9), "412 GB"},
-		{overview.Age(119 * time.Second), "119 seconds"}, {overview.Age(120 * time.Second), "2 minutes"}, {overview.Age(47 * time.Hour), "47 hours"},
-		{overview.Age(49 * time.Hour), "2 days"}, {overview.Age(time.Second), "1 second"},
-		{overview.Decimal(0), "0"}, {overview.Decimal(0.05), "< 0.1"}, {overview.Decimal(1.25), "1.2"}, {overview.Decimal(9.96), "10"}, {overview.Decimal(1499.6), "1,500"},
-		{overview.Short(0), "0"}, {overview.Short(0.0002), "< 1 ms"}, {overview.Short(0.00134), "1.3 ms"}, {overview.Short(119), "119 s"},
-		{overview.Short(1140), "19 min"}, {overview.Short(4 * 3600), "4 h"}, {overview.Short(49 * 3600), "2 days"},
-	} {
-		if row[0] != row[1] {
-			t.Errorf("%s, want %s", row[0], row[1])
 		}
 	}
 }

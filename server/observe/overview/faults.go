@@ -3,6 +3,7 @@ package overview
 import (
 	"slices"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/cluster/fitness"
 )
@@ -68,7 +69,7 @@ func (r *Report) isDead(n *Node) bool { return n.State == "down" && !r.HasBroken
 func (r *Report) checkFaults() {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		latency := Short(n.DiskFault.Latency)
+		latency := display.Short(n.DiskFault.Latency)
 		const remedy = "Check its volume, or replace the node."
 		switch n.DiskFault.Condition {
 		case fitness.Stalled:
@@ -90,7 +91,7 @@ func (r *Report) checkFaults() {
 			i.Kind, i.More = LinkFlaps, "It is interrupted repeatedly. Check the network for packet loss."
 		default:
 			i.Kind, i.More = LinkSlow, "This is expected between regions; otherwise check the network."
-			i.Says += ": a round trip takes " + Short(l.RoundTrip)
+			i.Says += ": a round trip takes " + display.Short(l.RoundTrip)
 		}
 		r.add(i)
 	}

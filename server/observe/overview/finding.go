@@ -3,6 +3,8 @@ package overview
 import (
 	"cmp"
 	"slices"
+
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // Finding is a warning or problem that needs an operator's attention.
@@ -15,12 +17,12 @@ type Finding struct {
 	Says string `json:"says"`
 	More string `json:"more"`
 	// These fields are set for findings about a group or stream.
-	Database int    `json:"database,omitempty"`
-	Stream   Text   `json:"stream,omitempty"`
-	Group    Text   `json:"group,omitempty"`
-	Silent   []Text `json:"silent,omitempty"` // consumers that hold entries but have stopped reading
-	Held     int    `json:"held,omitempty"`   // entries that the silent consumers hold
-	Entry    string `json:"entry,omitempty"`  // ID of the entry on which consumers fail
+	Database int            `json:"database,omitempty"`
+	Stream   display.Text   `json:"stream,omitempty"`
+	Group    display.Text   `json:"group,omitempty"`
+	Silent   []display.Text `json:"silent,omitempty"` // consumers that hold entries but have stopped reading
+	Held     int            `json:"held,omitempty"`   // entries that the silent consumers hold
+	Entry    string         `json:"entry,omitempty"`  // ID of the entry on which consumers fail
 }
 
 // Kind is the type of a finding.

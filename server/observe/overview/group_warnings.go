@@ -5,23 +5,24 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // GroupWarning describes a consumer group that needs an operator; see stats.GroupWarning.
 type GroupWarning struct {
-	Database   int    `json:"database"`
-	Stream     Text   `json:"stream"`
-	Group      Text   `json:"group"`
-	Parked     int    `json:"parked,omitempty"`
-	Outdated   bool   `json:"needs_upgrade,omitempty"`
-	ZeroLimits string `json:"zero_limits,omitempty"`
+	Database   int          `json:"database"`
+	Stream     display.Text `json:"stream"`
+	Group      display.Text `json:"group"`
+	Parked     int          `json:"parked,omitempty"`
+	Outdated   bool         `json:"needs_upgrade,omitempty"`
+	ZeroLimits string       `json:"zero_limits,omitempty"`
 }
 
 // GroupWarningsOf builds the warnings from their metrics.
 func GroupWarningsOf(all []stats.GroupWarning) (list []GroupWarning) {
 	for _, w := range all {
-		list = append(list, GroupWarning{w.Database, Text(w.Stream), Text(w.Group), w.Parked, w.Outdated, w.ZeroLimits})
+		list = append(list, GroupWarning{w.Database, display.Text(w.Stream), display.Text(w.Group), w.Parked, w.Outdated, w.ZeroLimits})
 	}
 	return list
 }
@@ -38,7 +39,7 @@ func OutdatedGroups(all []GroupWarning) string {
 		switch {
 		case !w.Outdated:
 		case len(list) == maxOutdatedNames:
-			return and(append(list, "others"))
+			return display.And(append(list, "others"))
 		case w.Database != 0:
 			list = append(list, fmt.Sprintf("%s (db%d)", w.name(), w.Database))
 		default:
@@ -48,7 +49,7 @@ func OutdatedGroups(all []GroupWarning) string {
 	if len(list) == 0 {
 		return ""
 	}
-	return and(list)
+	return display.And(list)
 }
 
 func (r *Report) checkGroupWarnings() {
@@ -73,7 +74,7 @@ func (r *Report) checkGroupWarnings() {
 		if w.Parked > 0 {
 			r.add(Finding{
 				Kind: Parked, About: w.name(), Database: w.Database, Stream: w.Stream, Group: w.Group,
-				Says: "has " + Count(w.Parked, "parked job", "parked jobs"),
+				Says: "has " + display.Count(w.Parked, "parked job", "parked jobs"),
 				More: "Set DEADLETTER to move jobs that failed with FATAL to a dead-letter queue, retry them with XCLAIM, or discard them with XACK.",
 			})
 		}

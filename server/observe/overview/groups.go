@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 func (r *Report) checkGroups() {
@@ -57,7 +59,7 @@ func (g *Group) Timeouts() string {
 }
 
 // Group returns a group of the report, or nil.
-func (r *Report) Group(database int, stream, group Text) *Group {
+func (r *Report) Group(database int, stream, group display.Text) *Group {
 	for i := range r.Streams {
 		if s := &r.Streams[i]; s.Database == database && s.Name == stream {
 			for j := range s.Groups {
@@ -74,11 +76,11 @@ func (r *Report) lateGroup(s *Stream, g *Group) Finding {
 	i := Finding{Kind: Late, Bad: true, About: s.Name.Short() + " / " + g.Name.Short(), Database: s.Database, Stream: s.Name, Group: g.Name, Says: g.Why()}
 	_, i.Silent, i.Held = g.Silence(r.At)
 	if g.Lag > 0 {
-		i.Says += " (lag: " + s.Total(Count(int(g.Lag), "entry", "entries")) + ")"
+		i.Says += " (lag: " + s.Total(display.Count(int(g.Lag), "entry", "entries")) + ")"
 	}
 	i.More = g.Cause(r.At)
 	if g.Stuck > 0 && g.isBehind() {
-		i.More = Count(g.Pending, "entry is", "entries are") + " pending, the oldest for " + Age(seconds(g.Stuck)) + ". " + i.More
+		i.More = display.Count(g.Pending, "entry is", "entries are") + " pending, the oldest for " + display.Age(seconds(g.Stuck)) + ". " + i.More
 	}
 	return i
 }
@@ -89,9 +91,9 @@ func (g *Group) isBehind() bool { return g.Behind >= g.Stuck || g.Behind > 60 }
 // Why briefly describes how late the group is, such as "is 8 minutes behind".
 func (g *Group) Why() string {
 	if g.isBehind() {
-		return "is " + Age(seconds(g.Behind)) + " behind"
+		return "is " + display.Age(seconds(g.Behind)) + " behind"
 	}
-	return "has had unacknowledged entries for " + Age(seconds(g.Stuck))
+	return "has had unacknowledged entries for " + display.Age(seconds(g.Stuck))
 }
 
 // Cause explains why a group is late, as far as the state of its consumers shows.
@@ -117,16 +119,16 @@ func (g *Group) cause(now time.Time) string {
 	case silence != "":
 		return silence
 	case inactive == g.InAll:
-		return "No consumer has read since " + Clock(now.Add(-seconds(latest)), now) + "."
+		return "No consumer has read since " + display.Clock(now.Add(-seconds(latest)), now) + "."
 	case g.Blocked:
-		return Count(g.Waiting+int(g.LagBlocked), "entry is waiting", "entries are waiting") + " for an earlier entry with the same ORDERBY value. More consumers will not help: " +
+		return display.Count(g.Waiting+int(g.LagBlocked), "entry is waiting", "entries are waiting") + " for an earlier entry with the same ORDERBY value. More consumers will not help: " +
 			"acknowledge that entry, or fix what makes it fail."
 	case g.Rules.BlockedBy != "":
 		return g.Rules.Obstacle(now)
 	case !g.isBehind():
 		return "Its consumers are still reading, but process entries slowly or do not acknowledge them."
 	case inactive > 0 && len(g.Consumers) == g.InAll: // otherwise the number of inactive consumers is unknown
-		return "Only " + Number(int64(g.InAll-inactive)) + " of its " + Number(int64(g.InAll)) + " consumers " + plural(g.InAll-inactive, "is", "are") + " still reading."
+		return "Only " + display.Number(int64(g.InAll-inactive)) + " of its " + display.Number(int64(g.InAll)) + " consumers " + display.Plural(g.InAll-inactive, "is", "are") + " still reading."
 	case g.IsQueue() && len(g.Consumers) == g.InAll && !slices.ContainsFunc(g.Consumers, func(c Consumer) bool { return c.Pending == 0 }):
 		return "Every consumer is busy with a job. Start more consumers."
 	case g.InAll == 1:
@@ -137,7 +139,7 @@ func (g *Group) cause(now time.Time) string {
 
 // Silence returns a description of the silent consumers, their names, and the number of entries that they hold and no other consumer
 // will receive. The text is empty if no consumer is silent.
-func (g *Group) Silence(now time.Time) (text string, silent []Text, held int) {
+func (g *Group) Silence(now time.Time) (text string, silent []display.Text, held int) {
 	since := time.Duration(math.MaxInt64) // how long all of them have been silent
 	for _, c := range g.Consumers {
 		if c.Silent {
@@ -149,17 +151,17 @@ func (g *Group) Silence(now time.Time) (text string, silent []Text, held int) {
 	if n == 0 {
 		return "", nil, 0
 	}
-	text = fmt.Sprintf("%s %s %s been idle since %s", plural(n, "Consumer", "Consumers"), names(silent), plural(n, "has", "have"), Clock(now.Add(-since), now))
+	text = fmt.Sprintf("%s %s %s been idle since %s", display.Plural(n, "Consumer", "Consumers"), names(silent), display.Plural(n, "has", "have"), display.Clock(now.Add(-since), now))
 	if g.IsQueue() {
-		return text + ". " + plural(n, "Its", "Their") + " pending entries will be redelivered to the next consumer that reads.", silent, 0
+		return text + ". " + display.Plural(n, "Its", "Their") + " pending entries will be redelivered to the next consumer that reads.", silent, 0
 	}
-	return text + ", and " + plural(n, "holds", "hold") + " " + Count(held, "pending entry", "pending entries") + " that no other consumer will receive.", silent, held
+	return text + ", and " + display.Plural(n, "holds", "hold") + " " + display.Count(held, "pending entry", "pending entries") + " that no other consumer will receive.", silent, held
 }
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
 // names lists up to three names.
-func names(all []Text) string {
+func names(all []display.Text) string {
 	var words []string
 	for i, n := range all {
 		if i == 2 && len(all) > 3 {
@@ -167,5 +169,5 @@ func names(all []Text) string {
 		}
 		words = append(words, n.Short())
 	}
-	return and(words)
+	return display.And(words)
 }

@@ -4,18 +4,20 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // ImportReport is the progress of an import from a running Redis, which `millrace import` sends to its node with MILLRACE MOVEREPORT. It
 // never contains a password.
 type ImportReport struct {
-	ID      string `json:"id"`      // identifies this run of the import
-	Name    Text   `json:"name"`    // display name of the Redis
-	From    Text   `json:"from"`    // address of the Redis, in the format of --from
-	Version Text   `json:"version"` // such as "Redis 7.0.15"; empty if unknown
-	To      Text   `json:"to"`      // address at which the import reaches the node
-	Stage   Stage  `json:"stage"`
-	AtOnce  bool   `json:"switches_by_itself"`
+	ID      string       `json:"id"`      // identifies this run of the import
+	Name    display.Text `json:"name"`    // display name of the Redis
+	From    display.Text `json:"from"`    // address of the Redis, in the format of --from
+	Version display.Text `json:"version"` // such as "Redis 7.0.15"; empty if unknown
+	To      display.Text `json:"to"`      // address at which the import reaches the node
+	Stage   Stage        `json:"stage"`
+	AtOnce  bool         `json:"switches_by_itself"`
 
 	KeysThere int64   `json:"keys_in_redis"` // -1 if unknown
 	Keys      int64   `json:"keys_copied"`
@@ -31,11 +33,11 @@ type ImportReport struct {
 	Programs []OldProgram `json:"programs,omitempty"` // the programs with the most clients
 
 	// The results of the switchover from the Redis to Millrace.
-	Moved    int     `json:"keys_moved"`
-	Compared int     `json:"keys_compared"`
-	Took     float64 `json:"switch_seconds"`
-	Error    Text    `json:"error,omitempty"` // may quote values
-	Fenced   bool    `json:"fenced"`          // the Redis rejects writes, or may do so
+	Moved    int          `json:"keys_moved"`
+	Compared int          `json:"keys_compared"`
+	Took     float64      `json:"switch_seconds"`
+	Error    display.Text `json:"error,omitempty"` // may quote values
+	Fenced   bool         `json:"fenced"`          // the Redis rejects writes, or may do so
 }
 
 // Stage is the stage of an import.
@@ -66,19 +68,19 @@ const (
 
 // LeftBehind describes keys or users of one kind that cannot be imported.
 type LeftBehind struct {
-	Kind     Text   `json:"kind"` // such as "values of the module ReJSON"
-	Count    int    `json:"count"`
-	Examples []Text `json:"examples,omitempty"`
+	Kind     display.Text   `json:"kind"` // such as "values of the module ReJSON"
+	Count    int            `json:"count"`
+	Examples []display.Text `json:"examples,omitempty"`
 }
 
 // OldProgram groups the clients of the source Redis that have the same name and user.
 type OldProgram struct {
-	Name    Text    `json:"name"`
-	User    Text    `json:"user"` // empty before Redis 6.0
-	Clients int     `json:"clients"`
-	Idle    float64 `json:"idle_seconds"` // time since any of the clients last sent a command
-	Hosts   []Text  `json:"hosts"`        // only the first few
-	InAll   int     `json:"hosts_in_all"`
+	Name    display.Text   `json:"name"`
+	User    display.Text   `json:"user"` // empty before Redis 6.0
+	Clients int            `json:"clients"`
+	Idle    float64        `json:"idle_seconds"` // time since any of the clients last sent a command
+	Hosts   []display.Text `json:"hosts"`        // only the first few
+	InAll   int            `json:"hosts_in_all"`
 }
 
 // Import is a node's view of an import: the last report, plus what the node has recorded itself.

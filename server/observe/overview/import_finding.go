@@ -3,6 +3,8 @@ package overview
 import (
 	"strconv"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // importEndShownFor is how long a finished import remains a finding.
@@ -20,16 +22,16 @@ func (im *Import) Finding(now time.Time) Finding {
 	i := Finding{Kind: Importing, About: "The import from " + name}
 	switch {
 	case im.Silent:
-		i.Says, i.More = "stopped reporting at "+Clock(im.Heard, now), "Check whether millrace import is still running."
+		i.Says, i.More = "stopped reporting at "+display.Clock(im.Heard, now), "Check whether millrace import is still running."
 		if im.Stage == Switching {
 			i.Bad, i.More = true, "The cutover had started, so "+name+" may be rejecting writes."
 		}
 	case im.Stage == Moved:
-		i.Says, i.More = "completed at "+Clock(im.Heard, now), "Point your clients to Millrace."
+		i.Says, i.More = "completed at "+display.Clock(im.Heard, now), "Point your clients to Millrace."
 	case im.Ended():
-		i.Says, i.More = "failed at "+Clock(im.Heard, now), "Clients of "+name+" are not affected."
+		i.Says, i.More = "failed at "+display.Clock(im.Heard, now), "Clients of "+name+" are not affected."
 		if im.Stage == Stopped {
-			i.Says = "was stopped at " + Clock(im.Heard, now)
+			i.Says = "was stopped at " + display.Clock(im.Heard, now)
 		}
 		if im.Fenced {
 			i.Bad, i.More = true, name+" may still be rejecting writes."
@@ -56,7 +58,7 @@ func (im *Import) Finding(now time.Time) Finding {
 // Part describes how much has been copied: "62%", or "1,200 keys" while the total is unknown.
 func (im *Import) Part() string {
 	if im.Size <= 0 {
-		return Count(int(im.Keys), "key", "keys")
+		return display.Count(int(im.Keys), "key", "keys")
 	}
 	return strconv.Itoa(int(100*min(float64(im.Copied)/float64(im.Size), 1))) + "%"
 }
@@ -65,9 +67,9 @@ func (im *Import) Part() string {
 func (im *Import) Lag() string {
 	switch {
 	case im.Behind >= 1:
-		return Age(time.Duration(im.Behind*float64(time.Second))) + " behind"
+		return display.Age(time.Duration(im.Behind*float64(time.Second))) + " behind"
 	case im.InStep:
 		return "less than a second behind"
 	}
-	return Bytes(im.Waiting) + " behind"
+	return display.Bytes(im.Waiting) + " behind"
 }

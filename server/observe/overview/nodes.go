@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // noClient starts the warnings that affect all clients, such as "No client can write".
@@ -36,12 +38,12 @@ func (r *Report) checkLeaders() {
 		return
 	case len(r.Nodes) > 0 && r.HasBrokenLink(r.Nodes[0].ID) && r.quorumLoss() == "":
 		i.About, i.More = r.about(&r.Nodes[0]), "Use another node."
-		i.Says = "cannot reach the " + plural(len(without), "leader of partition ", "leaders of partitions ") + list(without)
+		i.Says = "cannot reach the " + display.Plural(len(without), "leader of partition ", "leaders of partitions ") + display.List(without)
 	case len(without) == needed:
 		i.About, i.Says = noClient, "can write"+r.since(wait)+": no partition has a leader"
 	default:
-		i.About = plural(len(without), "Partition", "Partitions") + " " + list(without)
-		i.Says = plural(len(without), "has", "have") + " no leader: commands on " + plural(len(without), "its", "their") + " keys are blocked" + r.since(wait)
+		i.About = display.Plural(len(without), "Partition", "Partitions") + " " + display.List(without)
+		i.Says = display.Plural(len(without), "has", "have") + " no leader: commands on " + display.Plural(len(without), "its", "their") + " keys are blocked" + r.since(wait)
 	}
 	r.add(i)
 }
@@ -114,7 +116,7 @@ func (r *Report) since(nodes []*Node) string {
 	if last.IsZero() {
 		return ""
 	}
-	return " since " + Clock(last, r.At)
+	return " since " + display.Clock(last, r.At)
 }
 
 func (r *Report) about(n *Node) string {
@@ -147,7 +149,7 @@ func (r *Report) checkNodes() {
 		ends := n.CertEnds.Sub(r.At)
 		down := "is down"
 		if !n.Since.IsZero() {
-			down = "has been down since " + Clock(n.Since, r.At)
+			down = "has been down since " + display.Clock(n.Since, r.At)
 		}
 		if n.Leaving {
 			down += ", and its removal is not finished"
@@ -157,15 +159,15 @@ func (r *Report) checkNodes() {
 			item Finding
 		}{
 			{r.isDead(n), Finding{Kind: Down, Bad: true, Says: down, More: start}},
-			{n.Running > 0 && !n.Writes.Refused(), Finding{Kind: Busy, Says: "has been running a command or script for " + Short(n.Running),
+			{n.Running > 0 && !n.Writes.Refused(), Finding{Kind: Busy, Says: "has been running a command or script for " + display.Short(n.Running),
 				More: "Other commands on its partition wait. SLOWLOG GET lists it when it has finished."}},
-			{n.Differing > 0, Finding{Kind: Differs, Bad: true, Says: "has " + Count(n.Differing, "replica", "replicas") + " that diverged from the other replicas",
+			{n.Differing > 0, Finding{Kind: Differs, Bad: true, Says: "has " + display.Count(n.Differing, "replica", "replicas") + " that diverged from the other replicas",
 				More: "The node repairs them automatically. Keep its log and report this as a bug."}},
-			{n.DiskLow && !n.Refuses, Finding{Kind: DiskLow, Says: "has " + Bytes(n.DiskFree) + " of free disk space, not enough for " + n.needsDiskFor(),
+			{n.DiskLow && !n.Refuses, Finding{Kind: DiskLow, Says: "has " + display.Bytes(n.DiskFree) + " of free disk space, not enough for " + n.needsDiskFor(),
 				More: "Free up space, or writes will be rejected" + n.fullIn(r.At) + "."}},
 			{n.fills() && !n.DiskLow && !n.Refuses, Finding{Kind: DiskFills, Says: "will run out of disk space" + n.fullIn(r.At) + " at the current rate",
-				More: "Free space: " + Bytes(n.DiskFree) + ". Free up more, or writes will be rejected when the disk is full."}},
-			{n.MemoryLow && n.Writes.State != WritesNoMemory, Finding{Kind: MemoryLow, Says: "is using " + Bytes(n.Memory) + " of its " + Bytes(n.MaxMemory) + " memory limit",
+				More: "Free space: " + display.Bytes(n.DiskFree) + ". Free up more, or writes will be rejected when the disk is full."}},
+			{n.MemoryLow && n.Writes.State != WritesNoMemory, Finding{Kind: MemoryLow, Says: "is using " + display.Bytes(n.Memory) + " of its " + display.Bytes(n.MaxMemory) + " memory limit",
 				More: "Trim streams or raise maxmemory."}},
 			{n.ColdEntries.Damaged > 0, Finding{Kind: ColdDamaged, Bad: true, Says: "has corrupt or missing pack files (cold entries)",
 				More: "Its log lists them. They are repaired automatically if another node has a copy; if this warning persists, stop the node and run millrace check."}},
@@ -196,5 +198,5 @@ func addrs(nodes []*Node) string {
 	for i, n := range nodes {
 		words[i] = n.Addr
 	}
-	return and(words)
+	return display.And(words)
 }

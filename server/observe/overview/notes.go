@@ -1,6 +1,10 @@
 package overview
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/millrace-io/millrace/internal/display"
+)
 
 // LevelSmallTail is the feature level from which stream-memory auto keeps only a small tail in memory.
 const LevelSmallTail = 6
@@ -13,12 +17,12 @@ func (r *Report) notes() (notes []string) {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		if r.Standalone && n.Level > 0 && n.Level < LevelSmallTail {
-			notes = append(notes, "This node is at feature level "+Number(int64(n.Level))+". After millrace cluster upgrade, "+
+			notes = append(notes, "This node is at feature level "+display.Number(int64(n.Level))+". After millrace cluster upgrade, "+
 				"stream-memory auto keeps only about 32 MiB of entries in memory, which also reduces disk use and restart time. "+
 				"The upgrade prevents a rollback, and older entries then have one copy on disk: take a backup first.")
 		}
 		if n.ColdEntries.Bytes > 0 && r.hasOnlyReplica(n) && r.Backups().File == "" {
-			notes = append(notes, r.about(n)+" has cold entries ("+Bytes(n.ColdEntries.Bytes)+") with neither a replica nor "+
+			notes = append(notes, r.about(n)+" has cold entries ("+display.Bytes(n.ColdEntries.Bytes)+") with neither a replica nor "+
 				"a scheduled backup, so a damaged file loses entries. "+r.backupAdvice())
 		}
 	}

@@ -3,6 +3,7 @@ package overview
 import (
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 )
 
@@ -32,14 +33,14 @@ func NodeOf(f *stats.Node) Node {
 // StreamOf builds a Stream from its metrics.
 func StreamOf(f *stats.Stream, mayLag func(group string) time.Duration) Stream {
 	s := Stream{
-		Database: f.Database, Name: Text(f.Name), Length: f.Length, First: int64(f.First), Last: int64(f.Last), Added: f.Added,
+		Database: f.Database, Name: display.Text(f.Name), Length: f.Length, First: int64(f.First), Last: int64(f.Last), Added: f.Added,
 		Scheduled: f.Scheduled, Settings: texts(f.Settings), OnDisk: OnDisk{f.OnDisk, f.BytesOnDisk, int64(f.LastOnDisk)},
 		InAll: f.Groups, Groups: make([]Group, len(f.Shown)), Topic: topicOf(f.Topic),
 	}
 	for i := range f.Shown {
 		g := &f.Shown[i]
 		s.Groups[i] = Group{
-			Name: Text(g.Name), Lag: g.Lag, Pending: g.Pending, Behind: g.Behind.Seconds(), Stuck: g.Stuck.Seconds(), Late: g.Late,
+			Name: display.Text(g.Name), Lag: g.Lag, Pending: g.Pending, Behind: g.Behind.Seconds(), Stuck: g.Stuck.Seconds(), Late: g.Late,
 			Repeated: g.Repeated.ID, Times: g.Repeated.Times, Backlog: g.Backlog(), LagBlocked: g.Queue.LagBlocked, Parked: g.Queue.Parked,
 			Settings: texts(g.Queue.Settings), InFlight: g.Queue.InFlight, Held: g.Queue.Held, Waiting: g.Queue.Waiting, Blocked: g.Queue.Blocked, Dead: g.Done.Dead,
 			Rules: rulesOf(&g.Rules), InAll: g.Consumers, Consumers: make([]Consumer, len(g.Shown)), Shards: groupShardsOf(g.Shards),
@@ -49,17 +50,17 @@ func StreamOf(f *stats.Stream, mayLag func(group string) time.Duration) Stream {
 			working := c.Pending > 0 && c.Idle <= g.Queue.AckWait()
 			inactive := c.Idle > mayLag(g.Name) && !working
 			s.Groups[i].Consumers[j] = Consumer{
-				Name: Text(c.Name), Pending: c.Pending, Idle: c.Idle.Seconds(), Got: max(c.Inactive.Seconds(), -1), Away: inactive, Silent: inactive && c.Pending > 0,
+				Name: display.Text(c.Name), Pending: c.Pending, Idle: c.Idle.Seconds(), Got: max(c.Inactive.Seconds(), -1), Away: inactive, Silent: inactive && c.Pending > 0,
 			}
 		}
 	}
 	return s
 }
 
-func texts(words []string) []Text {
-	all := make([]Text, len(words))
+func texts(words []string) []display.Text {
+	all := make([]display.Text, len(words))
 	for i, w := range words {
-		all[i] = Text(w)
+		all[i] = display.Text(w)
 	}
 	return all
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // Arranged reports whether there are several partitions and the node reports their hash slots. Only then is a table of partitions
@@ -160,7 +162,7 @@ func (m *ReplicaMove) describe(name func(id string) string) (text string) {
 		for i, id := range ids {
 			names[i] = name(id)
 		}
-		return and(names)
+		return display.And(names)
 	}
 	switch {
 	case len(m.To) == 0:

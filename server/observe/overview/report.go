@@ -3,6 +3,8 @@ package overview
 import (
 	"slices"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // Report is a point-in-time view of a node or its whole cluster. Its JSON encoding is the reply of MILLRACE OVERVIEW.
@@ -115,9 +117,9 @@ type Backups struct {
 
 // Event is a line of a node's log that is relevant to operators.
 type Event struct {
-	At   time.Time `json:"at"`
-	Text Text      `json:"text"`
-	Bad  bool      `json:"bad"`
+	At   time.Time    `json:"at"`
+	Text display.Text `json:"text"`
+	Bad  bool         `json:"bad"`
 }
 
 // Leader describes a partition's leader and the progress of its other replicas.
@@ -174,18 +176,18 @@ type Streams struct {
 
 // Stream describes a stream and its first groups.
 type Stream struct {
-	Database  int     `json:"database"`
-	Name      Text    `json:"name"`
-	Length    uint64  `json:"length"`
-	First     int64   `json:"first"` // millisecond parts of the IDs of the first and last entry
-	Last      int64   `json:"last"`
-	Added     uint64  `json:"added"` // entries added in the last minute
-	OnDisk    OnDisk  `json:"on_disk,omitzero"`
-	Scheduled int     `json:"scheduled"` // entries scheduled to be added later
-	Settings  []Text  `json:"settings"`  // the stream's XQ.SET options
-	Groups    []Group `json:"groups"`
-	InAll     int     `json:"groups_in_all"`
-	Topic     *Topic  `json:"topic,omitempty"` // nil for a plain stream
+	Database  int            `json:"database"`
+	Name      display.Text   `json:"name"`
+	Length    uint64         `json:"length"`
+	First     int64          `json:"first"` // millisecond parts of the IDs of the first and last entry
+	Last      int64          `json:"last"`
+	Added     uint64         `json:"added"` // entries added in the last minute
+	OnDisk    OnDisk         `json:"on_disk,omitzero"`
+	Scheduled int            `json:"scheduled"` // entries scheduled to be added later
+	Settings  []display.Text `json:"settings"`  // the stream's XQ.SET options
+	Groups    []Group        `json:"groups"`
+	InAll     int            `json:"groups_in_all"`
+	Topic     *Topic         `json:"topic,omitempty"` // nil for a plain stream
 }
 
 // OnDisk describes a stream's cold entries, which have been moved from memory to disk.
@@ -202,9 +204,9 @@ func (s *Stream) Late() bool {
 
 // Group is a consumer group.
 type Group struct {
-	Name    Text  `json:"name"`
-	Lag     int64 `json:"lag"` // entries still to be delivered
-	Pending int   `json:"pending"`
+	Name    display.Text `json:"name"`
+	Lag     int64        `json:"lag"` // entries still to be delivered
+	Pending int          `json:"pending"`
 	// Behind is the age of the oldest undelivered entry. Stuck is how long the oldest pending entry has waited. Both are in seconds.
 	Behind    float64    `json:"behind_seconds"`
 	Stuck     float64    `json:"stuck_seconds"`
@@ -214,13 +216,13 @@ type Group struct {
 	Consumers []Consumer `json:"consumers"`
 	InAll     int        `json:"consumers_in_all"`
 
-	Settings []Text `json:"settings"`                   // the group's XQ.SET options; empty for a plain group
-	InFlight int    `json:"in_flight"`                  // pending entries owned by a consumer
-	Held     int    `json:"held"`                       // pending entries whose redelivery is delayed until a due time
-	Waiting  int    `json:"waiting"`                    // pending entries that wait for another entry with the same value of ORDERBY
-	Blocked  bool   `json:"blocked_by_order,omitempty"` // the group lags because entries wait for their ORDERBY predecessor
-	Dead     uint64 `json:"dead_letters"`               // entries dead-lettered since the group was created
-	Rules    Rules  `json:"rules,omitzero"`
+	Settings []display.Text `json:"settings"`                   // the group's XQ.SET options; empty for a plain group
+	InFlight int            `json:"in_flight"`                  // pending entries owned by a consumer
+	Held     int            `json:"held"`                       // pending entries whose redelivery is delayed until a due time
+	Waiting  int            `json:"waiting"`                    // pending entries that wait for another entry with the same value of ORDERBY
+	Blocked  bool           `json:"blocked_by_order,omitempty"` // the group lags because entries wait for their ORDERBY predecessor
+	Dead     uint64         `json:"dead_letters"`               // entries dead-lettered since the group was created
+	Rules    Rules          `json:"rules,omitzero"`
 
 	Backlog    int64 `json:"backlog"`     // entries that need a consumer now, or have one
 	LagBlocked int64 `json:"lag_blocked"` // the part of Lag that ORDERBY, KEYLIMIT or KEYRATE holds back
@@ -238,12 +240,12 @@ func (g *Group) IsQueue() bool { return len(g.Settings) > 0 && g.Settings[0] == 
 
 // Consumer is a member of a group.
 type Consumer struct {
-	Name    Text    `json:"name"`
-	Pending int     `json:"pending"`
-	Idle    float64 `json:"idle_seconds"`     // time since its last read attempt
-	Away    bool    `json:"away"`             // it has not tried to read for longer than its group's allowed lag, and has no job within ACKWAIT
-	Got     float64 `json:"inactive_seconds"` // time since it last received an entry; -1 if it never did
-	Silent  bool    `json:"silent"`           // it holds pending entries but has stopped reading (Away)
+	Name    display.Text `json:"name"`
+	Pending int          `json:"pending"`
+	Idle    float64      `json:"idle_seconds"`     // time since its last read attempt
+	Away    bool         `json:"away"`             // it has not tried to read for longer than its group's allowed lag, and has no job within ACKWAIT
+	Got     float64      `json:"inactive_seconds"` // time since it last received an entry; -1 if it never did
+	Silent  bool         `json:"silent"`           // it holds pending entries but has stopped reading (Away)
 }
 
 // History holds the metrics of the last hour, oldest first. Unknown values are -1.

@@ -1,6 +1,10 @@
 package overview
 
-import "time"
+import (
+	"time"
+
+	"github.com/millrace-io/millrace/internal/display"
+)
 
 // Measure queries what a Stream does not hold.
 type Measure struct {
@@ -10,7 +14,7 @@ type Measure struct {
 
 // Excess describes the entries that retention settings would delete now, such as "491 of 501 entries".
 // It returns "" only if there are certainly none.
-func (s *Stream) Excess(settings []Text, m Measure) string {
+func (s *Stream) Excess(settings []display.Text, m Measure) string {
 	deletable := int(s.Length)
 	_, acked := Option(settings, "ACKED")
 	if acked {
@@ -31,7 +35,7 @@ func (s *Stream) Excess(settings []Text, m Measure) string {
 	case acked:
 		qualifier = "up to "
 	}
-	return qualifier + Number(int64(min(n, deletable))) + " of " + Count(int(s.Length), "entry", "entries")
+	return qualifier + display.Number(int64(min(n, deletable))) + " of " + display.Count(int(s.Length), "entry", "entries")
 }
 
 // maxAcknowledged returns an upper bound on the number of entries that ACKED does not protect.
@@ -47,7 +51,7 @@ func (s *Stream) maxAcknowledged() int {
 }
 
 // countExcess counts the entries beyond the limits. For MAXBYTES, it assumes entries of equal size.
-func (s *Stream) countExcess(settings []Text, m Measure) (n int, exact bool, err error) {
+func (s *Stream) countExcess(settings []display.Text, m Measure) (n int, exact bool, err error) {
 	exact = true
 	if length, ok := limitOf(settings, "MAXLEN"); ok {
 		n = s.BeyondMaxLen(int(length))

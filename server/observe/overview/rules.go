@@ -3,38 +3,39 @@ package overview
 import (
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // Rules is the state of a group's delivery rules; see stats.Rules.
 type Rules struct {
-	Skipped       uint64    `json:"skipped,omitempty"`
-	Expired       uint64    `json:"expired,omitempty"`
-	Paused        bool      `json:"paused,omitempty"`
-	PausedUntil   int64     `json:"paused_until,omitempty"`
-	BlockedBy     string    `json:"blocked_by,omitempty"`
-	Owner         Text      `json:"owner,omitempty"`
-	Epoch         uint64    `json:"epoch,omitempty"`
-	Backlogs      []Backlog `json:"backlogs,omitempty"`
-	MissingFields []Text    `json:"missing_fields,omitempty"`
+	Skipped       uint64         `json:"skipped,omitempty"`
+	Expired       uint64         `json:"expired,omitempty"`
+	Paused        bool           `json:"paused,omitempty"`
+	PausedUntil   int64          `json:"paused_until,omitempty"`
+	BlockedBy     string         `json:"blocked_by,omitempty"`
+	Owner         display.Text   `json:"owner,omitempty"`
+	Epoch         uint64         `json:"epoch,omitempty"`
+	Backlogs      []Backlog      `json:"backlogs,omitempty"`
+	MissingFields []display.Text `json:"missing_fields,omitempty"`
 }
 
 // Backlog is the sub-queue of one value.
 type Backlog struct {
-	Value    Text    `json:"value"`
-	Entries  int     `json:"entries"`
-	InFlight int     `json:"in_flight"`
-	Blocker  Blocker `json:"blocker,omitzero"`
+	Value    display.Text `json:"value"`
+	Entries  int          `json:"entries"`
+	InFlight int          `json:"in_flight"`
+	Blocker  Blocker      `json:"blocker,omitzero"`
 }
 
 // Blocker is a job for which others with the same ORDERBY value wait; see stats.Blocker.
 type Blocker struct {
-	ID       string `json:"id"`
-	Consumer Text   `json:"consumer"`
-	Delayed  bool   `json:"delayed"`
+	ID       string       `json:"id"`
+	Consumer display.Text `json:"consumer"`
+	Delayed  bool         `json:"delayed"`
 }
 
-func blockerOf(b stats.Blocker) Blocker { return Blocker{b.ID, Text(b.Consumer), b.Delayed} }
+func blockerOf(b stats.Blocker) Blocker { return Blocker{b.ID, display.Text(b.Consumer), b.Delayed} }
 
 // State describes where the job is.
 func (b Blocker) State() string {
@@ -53,12 +54,12 @@ func (b Blocker) sentence() string {
 }
 
 func rulesOf(f *stats.Rules) Rules {
-	r := Rules{Skipped: f.Skipped, Expired: f.Expired, Paused: f.Paused, PausedUntil: f.PausedUntil, BlockedBy: f.BlockedBy, Owner: Text(f.Owner), Epoch: f.Epoch}
+	r := Rules{Skipped: f.Skipped, Expired: f.Expired, Paused: f.Paused, PausedUntil: f.PausedUntil, BlockedBy: f.BlockedBy, Owner: display.Text(f.Owner), Epoch: f.Epoch}
 	for _, b := range f.Backlogs {
-		r.Backlogs = append(r.Backlogs, Backlog{Text(b.Value), b.Entries, b.InFlight, blockerOf(b.Blocker)})
+		r.Backlogs = append(r.Backlogs, Backlog{display.Text(b.Value), b.Entries, b.InFlight, blockerOf(b.Blocker)})
 	}
 	for _, name := range f.MissingFields {
-		r.MissingFields = append(r.MissingFields, Text(name))
+		r.MissingFields = append(r.MissingFields, display.Text(name))
 	}
 	return r
 }
@@ -68,7 +69,7 @@ func (r *Rules) Obstacle(now time.Time) string {
 	switch r.BlockedBy {
 	case "paused":
 		if r.PausedUntil != 0 {
-			return "Delivery is paused for another " + Age(max(time.UnixMilli(r.PausedUntil).Sub(now), time.Second)) + "."
+			return "Delivery is paused for another " + display.Age(max(time.UnixMilli(r.PausedUntil).Sub(now), time.Second)) + "."
 		}
 		return "Delivery is paused until the group is resumed."
 	case "rate":

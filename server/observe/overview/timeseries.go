@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 )
 
@@ -42,18 +43,18 @@ type NodePast struct {
 
 // StreamPast holds the metrics of a stream.
 type StreamPast struct {
-	Name   Text        `json:"name"`
-	Added  TimeSeries  `json:"added"` // entries per second
-	Bytes  TimeSeries  `json:"bytes"`
-	Groups []GroupPast `json:"groups,omitempty"`
+	Name   display.Text `json:"name"`
+	Added  TimeSeries   `json:"added"` // entries per second
+	Bytes  TimeSeries   `json:"bytes"`
+	Groups []GroupPast  `json:"groups,omitempty"`
 }
 
 // GroupPast holds the metrics of a group.
 type GroupPast struct {
-	Name         Text       `json:"name"`
-	Lag          TimeSeries `json:"lag"` // entries still to be delivered
-	Behind       TimeSeries `json:"behind_seconds"`
-	Acknowledged TimeSeries `json:"acknowledged"` // entries per second
+	Name         display.Text `json:"name"`
+	Lag          TimeSeries   `json:"lag"` // entries still to be delivered
+	Behind       TimeSeries   `json:"behind_seconds"`
+	Acknowledged TimeSeries   `json:"acknowledged"` // entries per second
 }
 
 // TimeSeries holds the values of one metric over time. In JSON, each step is either [minimum, mean, maximum] or null.

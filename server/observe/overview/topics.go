@@ -3,15 +3,16 @@ package overview
 import (
 	"fmt"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // Topic describes how a stream is split into shards.
 type Topic struct {
-	InAll   int     `json:"shards_in_all"`
-	Key     Text    `json:"key"`
-	Missing int     `json:"shards_unavailable"` // shards that the totals of the stream and its groups lack
-	Shards  []Shard `json:"shards,omitempty"`   // only if a single stream was requested
+	InAll   int          `json:"shards_in_all"`
+	Key     display.Text `json:"key"`
+	Missing int          `json:"shards_unavailable"` // shards that the totals of the stream and its groups lack
+	Shards  []Shard      `json:"shards,omitempty"`   // only if a single stream was requested
 }
 
 // Shard is one shard of a topic.
@@ -26,18 +27,18 @@ type Shard struct {
 
 // GroupShard is the state of a consumer group in one shard.
 type GroupShard struct {
-	Number        int    `json:"shard"`
-	Lag           int64  `json:"lag"`
-	Pending       int    `json:"pending"`
-	LastDelivered string `json:"last_delivered_id"`
-	Owner         Text   `json:"owner,omitempty"`
+	Number        int          `json:"shard"`
+	Lag           int64        `json:"lag"`
+	Pending       int          `json:"pending"`
+	LastDelivered string       `json:"last_delivered_id"`
+	Owner         display.Text `json:"owner,omitempty"`
 }
 
 func topicOf(t *stats.Topic) *Topic {
 	if t == nil {
 		return nil
 	}
-	return &Topic{InAll: t.Shards, Key: Text(t.Key), Missing: t.Missing()}
+	return &Topic{InAll: t.Shards, Key: display.Text(t.Key), Missing: t.Missing()}
 }
 
 // ShardsOf lists all shards of a topic. It leaves Partition and Node unset.
@@ -54,7 +55,7 @@ func ShardsOf(t *stats.Topic) []Shard {
 
 func groupShardsOf(shards []stats.GroupShard) (all []GroupShard) {
 	for _, s := range shards {
-		all = append(all, GroupShard{s.Number, s.Lag, s.Pending, s.LastDelivered, Text(s.Owner)})
+		all = append(all, GroupShard{s.Number, s.Lag, s.Pending, s.LastDelivered, display.Text(s.Owner)})
 	}
 	return all
 }
@@ -64,7 +65,7 @@ func (s *Stream) Incomplete() string {
 	if s.Topic == nil || s.Topic.Missing == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%d of %s unavailable", s.Topic.Missing, Count(s.Topic.InAll, "shard", "shards"))
+	return fmt.Sprintf("%d of %s unavailable", s.Topic.Missing, display.Count(s.Topic.InAll, "shard", "shards"))
 }
 
 // Total marks a formatted total as a lower bound if it lacks a shard.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // Vital is a tile on the overview page that shows one resource: writes, nodes, disk or memory. The four tiles always appear in that
@@ -50,7 +52,7 @@ func (r *Report) writes() Vital {
 	case r.MayLose() != "":
 		return Vital{Name: "Writes", Is: "available", More: r.MayLose()}
 	case slowest > 0:
-		return Vital{Name: "Writes", Is: "available", More: both("p99 write latency "+Short(slowest), r.ArchiveBrief())}
+		return Vital{Name: "Writes", Is: "available", More: both("p99 write latency "+display.Short(slowest), r.ArchiveBrief())}
 	}
 	return Vital{Name: "Writes", Is: "available", More: r.ArchiveBrief()}
 }
@@ -74,11 +76,11 @@ func (r *Report) memory() Vital {
 	case n == nil:
 		return Vital{Name: "Memory", Is: "unknown"}
 	case n.MaxMemory == 0:
-		return Vital{Name: "Memory", Is: Bytes(n.Memory) + " used", More: r.on(n, "no maxmemory limit")}
+		return Vital{Name: "Memory", Is: display.Bytes(n.Memory) + " used", More: r.on(n, "no maxmemory limit")}
 	}
 	return Vital{
-		Name: "Memory", Is: Bytes(max(n.MaxMemory-n.Memory, 0)) + " free", Harm: n.MemoryLow,
-		Share: Percent(n.Memory, n.MaxMemory), More: r.on(n, Bytes(n.Memory)+" of "+Bytes(n.MaxMemory)+" used"),
+		Name: "Memory", Is: display.Bytes(max(n.MaxMemory-n.Memory, 0)) + " free", Harm: n.MemoryLow,
+		Share: display.Percent(n.Memory, n.MaxMemory), More: r.on(n, display.Bytes(n.Memory)+" of "+display.Bytes(n.MaxMemory)+" used"),
 	}
 }
 

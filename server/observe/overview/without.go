@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/cluster/fitness"
 )
 
@@ -112,7 +113,7 @@ func (r *Report) Restart() string {
 	case len(can) == 1:
 		return refusal + "Only " + can[0] + " can be restarted now: " + why + "."
 	}
-	return refusal + "Only " + and(can) + " can be restarted now, one at a time: " + why + "."
+	return refusal + "Only " + display.And(can) + " can be restarted now, one at a time: " + why + "."
 }
 
 // Spare describes which nodes of a cluster can fail without stopping writes.
@@ -176,7 +177,7 @@ func (r *Report) shortage(excluded func(*Node) bool) string {
 // problems, it says that the cluster has too few voters.
 func reason(problems []problem, voters int) string {
 	if len(problems) == 0 {
-		return fmt.Sprintf("failover needs 3 voters, and there %s only %d", plural(voters, "is", "are"), voters)
+		return fmt.Sprintf("failover needs 3 voters, and there %s only %d", display.Plural(voters, "is", "are"), voters)
 	}
 	remedy := problems[0].remedy
 	if slices.ContainsFunc(problems[1:], func(p problem) bool { return p.remedy == remedy }) {
@@ -204,7 +205,7 @@ func describeProblems(problems []problem) string {
 		if len(nodes) > 1 {
 			why = strings.NewReplacer("is ", "are ", "has ", "have ", "its ", "their ").Replace(why)
 		}
-		all = append(all, and(nodes)+" "+why)
+		all = append(all, display.And(nodes)+" "+why)
 	}
 	return strings.Join(all, ", ")
 }
@@ -286,7 +287,7 @@ func (r *Report) problemOf(g *Leader, id string) problem {
 	case !known:
 		return problem{n.Addr, "has an unknown replication lag", "wait for it"}
 	case behind > maxLag:
-		return problem{n.Addr, "is " + Number(int64(behind)) + " log entries behind", "wait for it"}
+		return problem{n.Addr, "is " + display.Number(int64(behind)) + " log entries behind", "wait for it"}
 	}
 	return problem{}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 )
 
@@ -109,7 +110,7 @@ func WritesOf(f *Facts) Writes {
 func (f *Facts) status() status {
 	switch {
 	case f.Silent >= hangsAfter:
-		return status{WritesHang, "the node has not responded to its own PING for " + Age(f.Silent), "Restart it"}
+		return status{WritesHang, "the node has not responded to its own PING for " + display.Age(f.Silent), "Restart it"}
 	case f.Stops && f.Leaves:
 		return status{WritesStop, "the node is leaving its cluster", "Use another node"}
 	case f.Stops:
@@ -127,7 +128,7 @@ func (f *Facts) status() status {
 	case len(f.NoLeader) > 0 && f.BrokenOut+f.BrokenIn > 0:
 		return status{WritesNoLeader, f.brokenLinks(), "Use another node, and check firewalls and routes between the cluster addresses"}
 	case len(f.NoLeader) > 0:
-		return status{WritesNoLeader, plural(len(f.NoLeader), "partition ", "partitions ") + list(f.NoLeader) + plural(len(f.NoLeader), " has", " have") + " no leader", "Start the nodes that are down"}
+		return status{WritesNoLeader, display.Plural(len(f.NoLeader), "partition ", "partitions ") + display.List(f.NoLeader) + display.Plural(len(f.NoLeader), " has", " have") + " no leader", "Start the nodes that are down"}
 	case f.DiskFull:
 		return status{WritesNoDisk, diskIsFull, "Free up disk space; no restart is needed"}
 	case f.DiskStill >= lateAfter:
@@ -141,9 +142,9 @@ func (f *Facts) status() status {
 	case f.DiskLow:
 		return status{WritesNoDisk, diskIsFull, "Free up disk space, or trim streams through another node; no restart is needed"}
 	case f.StandbyCatchesUp && f.StandbyLag >= lateAfter:
-		return status{WritesStart, "this standby is catching up, and is " + Age(f.StandbyLag) + " behind", "Wait for it to finish before you read from it"}
+		return status{WritesStart, "this standby is catching up, and is " + display.Age(f.StandbyLag) + " behind", "Wait for it to finish before you read from it"}
 	case f.Standby && f.StandbyLag >= standbyLate:
-		return status{WritesStandby, "this is a standby, and it is " + Age(f.StandbyLag) + " behind", "Send writes to the primary, and check its archive"}
+		return status{WritesStandby, "this is a standby, and it is " + display.Age(f.StandbyLag) + " behind", "Send writes to the primary, and check its archive"}
 	case f.Standby:
 		return status{WritesStandby, "this is a standby", "Send writes to the primary, or promote this cluster"}
 	case f.ArchiveLate && f.ArchiveCause == stats.ChainMissing:
@@ -157,11 +158,11 @@ func (f *Facts) status() status {
 	case f.FewDisks:
 		return status{WritesFewDisks, "too few nodes can store writes for a quorum", "Free up space on full disks, and start any nodes that are down"}
 	case f.Running >= lateAfter:
-		return status{WritesWait, "a command or script has been running for " + Age(f.Running), "Wait for it to finish; SLOWLOG GET then lists it"}
+		return status{WritesWait, "a command or script has been running for " + display.Age(f.Running), "Wait for it to finish; SLOWLOG GET then lists it"}
 	case f.Oldest >= lateAfter:
-		return status{WritesWait, "writes have been waiting to commit for " + Age(f.Oldest), "Check the nodes for overload, the leader's disk, and the network between the nodes"}
+		return status{WritesWait, "writes have been waiting to commit for " + display.Age(f.Oldest), "Check the nodes for overload, the leader's disk, and the network between the nodes"}
 	case f.InTransit >= lateAfter:
-		return status{WritesWait, "a stalled slot migration has blocked some keys for " + Age(f.InTransit), "Run millrace cluster status for the cause"}
+		return status{WritesWait, "a stalled slot migration has blocked some keys for " + display.Age(f.InTransit), "Run millrace cluster status for the cause"}
 	case f.NoMemory:
 		return status{WritesNoMemory, "maxmemory is reached", "Acknowledge and trim entries, or raise maxmemory"}
 	case f.Paused != "":
@@ -171,12 +172,12 @@ func (f *Facts) status() status {
 }
 
 func (f *Facts) stalled() status {
-	return status{WritesNoDisk, "the disk has not responded for " + Age(f.DiskStill), "Check the disk"}
+	return status{WritesNoDisk, "the disk has not responded for " + display.Age(f.DiskStill), "Check the disk"}
 }
 
 // brokenLinks describes in which direction the node is cut off.
 func (f *Facts) brokenLinks() string {
-	others := Count(max(f.BrokenOut, f.BrokenIn), "running node", "running nodes")
+	others := display.Count(max(f.BrokenOut, f.BrokenIn), "running node", "running nodes")
 	switch {
 	case f.BrokenOut == 0:
 		return others + " cannot connect to this node"
@@ -213,7 +214,7 @@ func (w Writes) String() string {
 	}
 	text := "Clients cannot write here: " + w.Why + ". " + w.Do + "."
 	if w.ToFree > 0 {
-		text += " Space to free: " + Bytes(w.ToFree+w.ToFree/20) + "." // Bytes rounds down by up to 5%
+		text += " Space to free: " + display.Bytes(w.ToFree+w.ToFree/20) + "." // Bytes rounds down by up to 5%
 	}
 	return text
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redact"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
@@ -48,7 +49,7 @@ func (r *Recorder) Mark(text, user string) {
 	if user != "" {
 		text += " (" + user + ")"
 	}
-	m := overview.Event{At: now(), Text: overview.Text(text)}
+	m := overview.Event{At: now(), Text: display.Text(text)}
 	r.o.History.Note(stats.Annotation{At: m.At, Text: text})
 	select {
 	case r.marks <- m:

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/server/cluster/rpc"
@@ -33,9 +34,9 @@ type historyRequest struct {
 
 // streamSelector identifies a requested stream and its requested groups.
 type streamSelector struct {
-	Database int             `json:"database"`
-	Name     overview.Text   `json:"name"`
-	Groups   []overview.Text `json:"groups,omitempty"`
+	Database int            `json:"database"`
+	Name     display.Text   `json:"name"`
+	Groups   []display.Text `json:"groups,omitempty"`
 }
 
 // requestFor divides a span into steps of at least a minute. The span ends at the last recorded minute.
@@ -76,10 +77,10 @@ func (r *Recorder) Nodes(s commands.HistorySpan) ([]byte, error) {
 func (r *Recorder) Streams(s commands.HistorySpan, db int, names []string, groups func(stream string) []string) ([]byte, error) {
 	q := requestFor(s, time.Now())
 	for _, name := range names {
-		a := streamSelector{Database: db, Name: overview.Text(name)}
+		a := streamSelector{Database: db, Name: display.Text(name)}
 		if len(names) == 1 {
 			for _, g := range groups(name) {
-				a.Groups = append(a.Groups, overview.Text(g))
+				a.Groups = append(a.Groups, display.Text(g))
 			}
 		}
 		q.Streams = append(q.Streams, a)
@@ -133,7 +134,7 @@ func (r *Recorder) answer(q *historyRequest) *overview.Past {
 	id, addr := r.o.Node()
 	p.Nodes = []overview.NodePast{{ID: id, Addr: addr, Synced: c[3].Steps, Memory: c[4].Steps, DiskFree: c[5].Steps, Clients: c[6].Steps, Commands: c[7].Steps}}
 	for _, m := range r.o.History.Annotations(q.From, q.Until) {
-		p.Annotations = append(p.Annotations, overview.Event{At: m.At, Text: overview.Text(m.Text), Bad: m.Bad})
+		p.Annotations = append(p.Annotations, overview.Event{At: m.At, Text: display.Text(m.Text), Bad: m.Bad})
 	}
 	return p
 }

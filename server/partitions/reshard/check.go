@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/server/cluster/meta"
@@ -51,7 +52,7 @@ func (r *Resharder) CheckSplit(ctx context.Context, partition, slot int) (warnin
 	}
 	for i, kind := range slices.Sorted(maps.Keys(examples)) {
 		if i == maxExamples {
-			warnings = append(warnings, "So will "+overview.Count(len(examples)-i, "more kind of command", "more kinds of commands")+".")
+			warnings = append(warnings, "So will "+display.Count(len(examples)-i, "more kind of command", "more kinds of commands")+".")
 			break
 		}
 		warnings = append(warnings, "A client recently ran "+examples[kind]+", which will fail after the split.")

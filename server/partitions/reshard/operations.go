@@ -7,10 +7,10 @@ import (
 	"strconv"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/server/cluster"
 	"github.com/millrace-io/millrace/server/cluster/meta"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // Split starts to split a partition at a slot. With commands.Halves it chooses the slot that halves the partition's bytes.
@@ -126,6 +126,6 @@ func LacksSpace(n *cluster.NodeStatus, bytes int64) string {
 	if n.Load.DiskSize == 0 || bytes == 0 || free-n.Load.Reserve >= bytes {
 		return ""
 	}
-	return fmt.Sprintf("node %s has %s of free disk space, but needs %s for the replica and %s for its log", meta.FormatID(n.ID), overview.Bytes(free),
-		overview.Bytes(bytes), overview.Bytes(n.Load.Reserve))
+	return fmt.Sprintf("node %s has %s of free disk space, but needs %s for the replica and %s for its log", meta.FormatID(n.ID), display.Bytes(free),
+		display.Bytes(bytes), display.Bytes(n.Load.Reserve))
 }

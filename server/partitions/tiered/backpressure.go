@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 const (
@@ -90,11 +90,11 @@ func (p *Packer) updateCause(sums keyspace.StreamSums) {
 		return
 	}
 	cause := fmt.Sprintf("%s cannot move to disk: keys, consumer groups, and the index of %d streams with %d blocks on disk",
-		overview.Bytes(p.o.Node.Dataset()-sums.Recent), sums.Cold, sums.Packs)
+		display.Bytes(p.o.Node.Dataset()-sums.Recent), sums.Cold, sums.Packs)
 	if why := p.obstacle(c, sums); why != "" {
-		cause = fmt.Sprintf("%s of stream entries cannot move to disk: %s", overview.Bytes(sums.Recent+p.store.Unwritten()), why)
+		cause = fmt.Sprintf("%s of stream entries cannot move to disk: %s", display.Bytes(sums.Recent+p.store.Unwritten()), why)
 	}
-	cause += fmt.Sprintf(". The process and its buffers use %s", overview.Bytes(max(p.o.Memory.Used()-p.o.Node.Dataset(), 0)))
+	cause += fmt.Sprintf(". The process and its buffers use %s", display.Bytes(max(p.o.Memory.Used()-p.o.Node.Dataset(), 0)))
 	p.cause.Store(&cause)
 }
 
@@ -107,7 +107,7 @@ func (p *Packer) obstacle(c *config.Config, sums keyspace.StreamSums) string {
 	switch level, _ := p.o.Node.Levels(); {
 	case sums.Recent < c.MaxMemory/8:
 	case err == nil && free < p.reserve():
-		return fmt.Sprintf("the disk has %s free, and %s are reserved for the log", overview.Bytes(free), overview.Bytes(p.reserve()))
+		return fmt.Sprintf("the disk has %s free, and %s are reserved for the log", display.Bytes(free), display.Bytes(p.reserve()))
 	case level < commands.LevelSharedPacks:
 		return fmt.Sprintf("the feature level is %d; run millrace cluster upgrade", level)
 	case c.StreamMemoryBytes() > 0:

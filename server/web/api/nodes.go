@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/health/grpc_health_v1"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -64,7 +65,7 @@ func textOf(name string) string {
 	if utf8.ValidString(name) {
 		return name
 	}
-	return overview.Text(name).String()
+	return display.Text(name).String()
 }
 
 // health implements the standard gRPC health service, for load balancers and orchestrators.

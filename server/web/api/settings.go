@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -123,7 +124,7 @@ func (g *groups) withWholePairs(ctx context.Context, r *millracev1.UpdateSetting
 	}
 	known := &millracev1.QueueSettings{
 		BackoffFirstMs: new(defaultBackoffFirst), BackoffLongestMs: new(defaultBackoffLongest),
-		DeadLetterStream: new(overview.DeadLetterName(overview.Text(r.Stream))),
+		DeadLetterStream: new(overview.DeadLetterName(display.Text(r.Stream))),
 	}
 	proto.Merge(known, current)
 	whole := proto.CloneOf(r.Settings)

@@ -3,6 +3,7 @@ package console
 import (
 	"html/template"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -26,9 +27,9 @@ func briefly(s overview.Stream) brief {
 	for _, g := range s.Groups {
 		most.Lag, most.Behind, most.Stuck = max(most.Lag, g.Lag), max(most.Behind, g.Behind), max(most.Stuck, g.Stuck)
 	}
-	b.Lag, b.Oldest = overview.Number(most.Lag), oldest(most.Behind, most.Stuck)
+	b.Lag, b.Oldest = display.Number(most.Lag), oldest(most.Behind, most.Stuck)
 	if len(s.Groups) < s.InAll || s.Incomplete() != "" {
-		b.Lag, b.Oldest = "≥ "+b.Lag, "≥ "+overview.Short(max(most.Behind, most.Stuck))
+		b.Lag, b.Oldest = "≥ "+b.Lag, "≥ "+display.Short(max(most.Behind, most.Stuck))
 	}
 	return b
 }

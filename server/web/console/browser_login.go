@@ -4,13 +4,13 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // browserLogin is a browser that is logged in on some node, as shown by CLIENT LIST.
 type browserLogin struct {
 	ID, From string
-	User     overview.Text
+	User     display.Text
 	Age      float64 // seconds
 	IsYou    bool
 }
@@ -36,7 +36,7 @@ func browserLoginOf(c *client) (s browserLogin, ok bool) {
 	browser, ok := strings.CutPrefix(string(c.Name), loginPrefix)
 	s = browserLogin{ID: c.ID, From: hostOf(string(c.Address)), User: c.User, Age: c.Age}
 	if browser != otherBrowser {
-		s.From += ", " + overview.Text(browser).Short()
+		s.From += ", " + display.Text(browser).Short()
 	}
 	return s, ok
 }

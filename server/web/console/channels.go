@@ -3,7 +3,7 @@ package console
 import (
 	"github.com/redis/go-redis/v9"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // channelsPage lists the pub/sub channels that have subscribers.
@@ -15,7 +15,7 @@ type channelsPage struct {
 }
 
 type channel struct {
-	Name        overview.Text
+	Name        display.Text
 	Subscribers int
 	Shard       bool // a shard channel (SSUBSCRIBE)
 }
@@ -38,7 +38,7 @@ func loadChannels(r *request) (string, any, error) {
 		}
 		for _, name := range names {
 			n := int(subscribers.Val()[name])
-			page.Channels = append(page.Channels, channel{overview.Text(name), n, kind != ""})
+			page.Channels = append(page.Channels, channel{display.Text(name), n, kind != ""})
 		}
 	}
 	var err error
@@ -50,5 +50,5 @@ func loadChannels(r *request) (string, any, error) {
 func publish(r *request) (string, error) {
 	name := r.PostFormValue("channel")
 	n, err := r.do("PUBLISH", name, r.PostFormValue("message")).Int()
-	return "Published to " + overview.Count(n, "subscriber", "subscribers") + " of " + overview.Text(name).String() + ".", err
+	return "Published to " + display.Count(n, "subscriber", "subscribers") + " of " + display.Text(name).String() + ".", err
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -35,7 +36,7 @@ type clientsPage struct {
 type client struct {
 	ID, Database               string
 	Node                       int // index in the list of nodes
-	Name, Address, User, Last  overview.Text
+	Name, Address, User, Last  display.Text
 	State                      string
 	Age, Idle                  float64 // in seconds
 	Memory, Commands, In, Sent int64
@@ -59,7 +60,7 @@ func loadClients(r *request) (string, any, error) {
 	})
 	page.MayEnd = r.may("CLIENT", "KILL", "ID", 1)
 	if q.Has("program") {
-		page.Chosen = &program{Name: overview.Text(q.Get("program")), User: overview.Text(q.Get("user"))}
+		page.Chosen = &program{Name: display.Text(q.Get("program")), User: display.Text(q.Get("user"))}
 	}
 	page.selectClients()
 	if page.Chosen != nil || page.Text != "" {
@@ -130,8 +131,8 @@ func readClient(line string) client {
 		return n
 	}
 	return client{
-		ID: has["id"], Database: has["db"], Name: overview.Text(has["name"]), Address: overview.Text(has["addr"]), User: overview.Text(has["user"]),
-		Last: overview.Text(strings.ToUpper(strings.ReplaceAll(strings.TrimPrefix(has["cmd"], "NULL"), "|", " "))), State: clientState(has),
+		ID: has["id"], Database: has["db"], Name: display.Text(has["name"]), Address: display.Text(has["addr"]), User: display.Text(has["user"]),
+		Last: display.Text(strings.ToUpper(strings.ReplaceAll(strings.TrimPrefix(has["cmd"], "NULL"), "|", " "))), State: clientState(has),
 		Age: float64(number("age")), Idle: float64(number("idle")), Memory: number("tot-mem"), Commands: number("tot-cmds"),
 		In: number("tot-net-in"), Sent: number("tot-net-out"),
 	}
@@ -154,7 +155,7 @@ func clientState(has map[string]string) string {
 	case strings.Contains(flags, "O"):
 		return "monitoring"
 	case channels > 0:
-		return overview.Count(channels, "subscription", "subscriptions")
+		return display.Count(channels, "subscription", "subscriptions")
 	case strings.Contains(flags, "x"):
 		return "in a transaction"
 	}
@@ -164,7 +165,7 @@ func clientState(has map[string]string) string {
 // killClient closes a client's connection.
 func killClient(r *request) (string, error) {
 	id, address := r.PostFormValue("id"), r.PostFormValue("addr")
-	if err := r.confirm(fmt.Sprintf("Disconnect client %s?", overview.Text(address)), "Disconnect client"); err != nil {
+	if err := r.confirm(fmt.Sprintf("Disconnect client %s?", display.Text(address)), "Disconnect client"); err != nil {
 		return "", err
 	}
 	ended, err := r.do("CLIENT", "KILL", "ID", id).Int()
@@ -172,7 +173,7 @@ func killClient(r *request) (string, error) {
 		return "", err
 	}
 	if ended == 0 {
-		return fmt.Sprintf("Client %s was already disconnected.", overview.Text(address)), nil
+		return fmt.Sprintf("Client %s was already disconnected.", display.Text(address)), nil
 	}
-	return fmt.Sprintf("Disconnected client %s.", overview.Text(address)), nil
+	return fmt.Sprintf("Disconnected client %s.", display.Text(address)), nil
 }

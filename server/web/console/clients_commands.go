@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // commandStat holds the statistics of a command since the node started.
@@ -55,7 +55,7 @@ func (r *request) commandStats() ([]commandStat, error) {
 	slices.SortFunc(all, func(a, b total) int { return cmp.Compare(b.took, a.took) })
 	var top []commandStat
 	for _, t := range all[:min(len(all), maxCommandStats)] {
-		t.Share = overview.Percent(int64(t.took), int64(max(sum, 1)))
+		t.Share = display.Percent(int64(t.took), int64(max(sum, 1)))
 		top = append(top, t.commandStat)
 	}
 	return top, nil
@@ -67,7 +67,7 @@ type slow struct {
 	At            time.Time
 	Took          float64 // seconds
 	Command       string  // as a user would type it
-	Address, Name overview.Text
+	Address, Name display.Text
 }
 
 // slowest returns the latest slow log entries, excluding the console's own commands.
@@ -82,7 +82,7 @@ func (r *request) slowest() ([]slow, error) {
 		for i, a := range s.Args {
 			args[i] = quoted(a)
 		}
-		all = append(all, slow{s.ID, s.Time, s.Duration.Seconds(), strings.Join(args, " "), overview.Text(s.ClientAddr), overview.Text(s.ClientName)})
+		all = append(all, slow{s.ID, s.Time, s.Duration.Seconds(), strings.Join(args, " "), display.Text(s.ClientAddr), display.Text(s.ClientName)})
 	}
 	return all, err
 }
@@ -90,7 +90,7 @@ func (r *request) slowest() ([]slow, error) {
 // took formats a command's duration with up to microsecond resolution.
 func took(seconds float64) string {
 	if seconds < 1e-3 {
-		return overview.Decimal(seconds*1e6) + " µs"
+		return display.Decimal(seconds*1e6) + " µs"
 	}
-	return overview.Short(seconds)
+	return display.Short(seconds)
 }

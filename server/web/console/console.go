@@ -15,6 +15,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/loopback"
@@ -118,10 +119,10 @@ func (r *request) pipeline(n int, command func(i int) []any) ([]*redis.Cmd, erro
 	return replies, r.conn.Redis.Err()
 }
 
-// withRawTexts replaces each overview.Text in args with its raw bytes.
+// withRawTexts replaces each display.Text in args with its raw bytes.
 func withRawTexts(args []any) []any {
 	for i, arg := range args {
-		if text, ok := arg.(overview.Text); ok {
+		if text, ok := arg.(display.Text); ok {
 			args[i] = string(text)
 		}
 	}
@@ -147,7 +148,7 @@ func isNoPerm(err error) bool { return redis.HasErrorPrefix(err, "NOPERM") }
 func (r *request) may(command ...any) bool {
 	args := make([][]byte, len(command))
 	for i, a := range command {
-		if name, ok := a.(overview.Text); ok {
+		if name, ok := a.(display.Text); ok {
 			args[i] = []byte(name) // raw bytes, even if not UTF-8
 		} else {
 			args[i] = fmt.Append(nil, a)

@@ -7,23 +7,23 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // deadLetter is an entry of a dead-letter stream: the copy of an entry that a consumer group failed to process.
 type deadLetter struct {
 	ID       string
-	Entry    string        // ID of the original entry
-	Reported overview.Text // the error as the consumer reported it
+	Entry    string       // ID of the original entry
+	Reported display.Text // the error as the consumer reported it
 	cause
 }
 
 // cause is the reason why a group dead-lettered entries. The table of causes and all actions on its rows compare this same value.
 type cause struct {
 	subject
-	Error  overview.Text // the error that the consumer reported, after mask
-	Reason overview.Text // "deliveries" or "fatal"; set only if there is no Error
+	Error  display.Text // the error that the consumer reported, after mask
+	Reason display.Text // "deliveries" or "fatal"; set only if there is no Error
 }
 
 // deadLetterFields are the trailing fields of every dead letter.
@@ -36,9 +36,9 @@ func parseDeadLetter(database int, raw any) (l deadLetter, ok bool) {
 	if own < 0 {
 		return l, false
 	}
-	values := make([]overview.Text, len(deadLetterFields))
+	values := make([]display.Text, len(deadLetterFields))
 	for i, name := range deadLetterFields {
-		if textOf(texts[own+2*i]) != overview.Text(name) {
+		if textOf(texts[own+2*i]) != display.Text(name) {
 			return l, false
 		}
 		values[i] = textOf(texts[own+2*i+1])
@@ -80,7 +80,7 @@ func unpacked(word string) (c cause, err error) {
 		return c, err
 	}
 	db, err := strconv.Atoi(q.Get("db"))
-	return cause{subject{db, overview.Text(q.Get("key")), overview.Text(q.Get("group"))}, overview.Text(q.Get("error")), overview.Text(q.Get("reason"))}, err
+	return cause{subject{db, display.Text(q.Get("key")), display.Text(q.Get("group"))}, display.Text(q.Get("error")), display.Text(q.Get("reason"))}, err
 }
 
 // causeCount is a cause with its number of dead letters.

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // handleDeadLetters redrives or deletes the selected dead letters, which may be in several streams.
@@ -50,7 +50,7 @@ func (r *request) deleteSelected(selected []deadLetterRef) (_ string, err error)
 			return "", errors.New("nothing was deleted: you have no permission to delete entries of " + l.in.Stream.Short())
 		}
 	}
-	count := overview.Count(len(selected), "dead letter", "dead letters")
+	count := display.Count(len(selected), "dead letter", "dead letters")
 	if err := r.confirm("Delete "+count+"? Deleted dead letters cannot be redriven.", "Delete "+count); err != nil {
 		return "", err
 	}
@@ -66,7 +66,7 @@ func (r *request) deleteSelected(selected []deadLetterRef) (_ string, err error)
 		}
 		deleted += n
 	}
-	return partly(deleted, "Deleted "+overview.Count(deleted, "dead letter", "dead letters")+".", err)
+	return partly(deleted, "Deleted "+display.Count(deleted, "dead letter", "dead letters")+".", err)
 }
 
 // deleteDeadLetters deletes the entries of a dead-letter stream that have the selected causes, or all of them.
@@ -95,7 +95,7 @@ func deleteDeadLetters(r *request, p subject) (string, error) {
 	if len(ids) == 0 {
 		return "", errors.New("no dead letters match")
 	}
-	chosen := overview.Count(len(ids), "dead letter", "dead letters")
+	chosen := display.Count(len(ids), "dead letter", "dead letters")
 	if err := r.confirm("Delete "+chosen+" from "+p.Stream.Short()+"? Deleted dead letters cannot be redriven.", "Delete "+chosen); err != nil {
 		return "", err
 	}
@@ -104,8 +104,8 @@ func deleteDeadLetters(r *request, p subject) (string, error) {
 		n, err := r.do("XDEL", append([]any{p.Stream}, part...)...).Int()
 		deleted += n
 		if err != nil {
-			return partly(deleted, "Deleted "+overview.Count(deleted, "dead letter", "dead letters")+".", err)
+			return partly(deleted, "Deleted "+display.Count(deleted, "dead letter", "dead letters")+".", err)
 		}
 	}
-	return "Deleted " + overview.Count(deleted, "dead letter", "dead letters") + ".", nil
+	return "Deleted " + display.Count(deleted, "dead letter", "dead letters") + ".", nil
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
@@ -40,10 +41,10 @@ type deadLetterRow struct {
 	deadLetter
 	In        subject // the dead-letter stream
 	Own       entry   // the original fields, without the dead-letter metadata
-	Consumer  overview.Text
-	Times     overview.Text // delivery count
-	Delivered string        // time of the last delivery
-	At        string        // time at which the entry was dead-lettered
+	Consumer  display.Text
+	Times     display.Text // delivery count
+	Delivered string       // time of the last delivery
+	At        string       // time at which the entry was dead-lettered
 }
 
 // openDeadLetter is the dead letter that is shown in full.

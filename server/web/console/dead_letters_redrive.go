@@ -9,8 +9,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // redrive returns dead letters to their original groups: a single one, those with the selected causes, or all.
@@ -81,7 +81,7 @@ func (r *redriver) all(from, to string, wants func(deadLetter) bool) error {
 		}
 		if time.Since(reported) > time.Second {
 			reported = time.Now()
-			r.reportProgress("Redrove " + overview.Count(r.redriven, "dead letter", "dead letters") + " so far.")
+			r.reportProgress("Redrove " + display.Count(r.redriven, "dead letter", "dead letters") + " so far.")
 		}
 		last, _ := redisconn.Entry(page[len(page)-1])
 		from, more = "("+last, len(page) == deadLetterPage
@@ -183,16 +183,16 @@ func countZeros(replies []*redis.Cmd) (zeros int) {
 
 // summary describes the outcome.
 func (r *redriver) summary() string {
-	text := "Redrove " + overview.Count(r.redriven, "dead letter", "dead letters") + "."
+	text := "Redrove " + display.Count(r.redriven, "dead letter", "dead letters") + "."
 	if r.redriven > r.readded {
 		text += whenReleased
 	}
 	if r.readded > 0 {
-		text += " Of these, " + overview.Count(r.readded, "entry was", "entries were") +
+		text += " Of these, " + display.Count(r.readded, "entry was", "entries were") +
 			" no longer in the stream and had to be added again, so every consumer group of the stream receives the new entries."
 	}
 	if r.failed > 0 {
-		text += " " + overview.Count(r.failed, "dead letter", "dead letters") + " could not be redriven: " + withoutCode(r.cause)
+		text += " " + display.Count(r.failed, "dead letter", "dead letters") + " could not be redriven: " + withoutCode(r.cause)
 	}
 	return text
 }

@@ -5,16 +5,16 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // denial is an ACL LOG entry.
 type denial struct {
-	User  overview.Text // "" if no such user exists, since the name may be a password typed in the wrong field
-	What  overview.Text // the command or the key
+	User  display.Text // "" if no such user exists, since the name may be a password typed in the wrong field
+	What  display.Text // the command or the key
 	Why   string
-	From  overview.Text
+	From  display.Text
 	Times int64
 	Last  time.Time
 }
@@ -37,7 +37,7 @@ func (r *request) denials(users []string) ([]denial, error) {
 		}
 		switch object := textOf(has["object"]); has.Text("reason") {
 		case "command":
-			d.What, d.Why = overview.Text(strings.ToUpper(strings.ReplaceAll(string(object), "|", " "))), "command not permitted"
+			d.What, d.Why = display.Text(strings.ToUpper(strings.ReplaceAll(string(object), "|", " "))), "command not permitted"
 		case "key":
 			d.What, d.Why = client.Last+" "+object, "key not permitted"
 		case "channel":

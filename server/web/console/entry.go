@@ -8,8 +8,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/clip"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // entry is an entry of a stream.
@@ -19,7 +19,7 @@ type entry struct {
 }
 
 type field struct {
-	Name, Value overview.Text
+	Name, Value display.Text
 	Found       bool // the field matches the search
 	// Indented and Compact are the value as formatted JSON, or "" if it is not JSON. Only Brief and Whole set them.
 	Indented, Compact string
@@ -48,9 +48,9 @@ func entryOf(raw any) entry {
 	return e
 }
 
-func textOf(raw any) overview.Text {
+func textOf(raw any) display.Text {
 	text, _ := raw.(string)
-	return overview.Text(text)
+	return display.Text(text)
 }
 
 // entry reads one entry. It returns nil if the stream does not have the entry.
@@ -105,7 +105,7 @@ func (e entry) Whole() []field {
 	budget := 10 * bytes // for all formatted values together, because indentation multiplies their size
 	whole := append([]field(nil), e.Fields...)
 	for i, f := range whole {
-		total := " (" + overview.Bytes(int64(len(f.Value))) + " total)"
+		total := " (" + display.Bytes(int64(len(f.Value))) + " total)"
 		if budget > 0 && isJSON(f.Value) {
 			text := formatJSON(f.Value, "  ", 2*bytes)
 			if strings.HasSuffix(text, "…") {
@@ -115,14 +115,14 @@ func (e entry) Whole() []field {
 			budget -= len(text)
 		}
 		if len(f.Value) > bytes {
-			whole[i].Value = abridge(f.Value, bytes) + overview.Text(total)
+			whole[i].Value = abridge(f.Value, bytes) + display.Text(total)
 		}
 	}
 	return whole
 }
 
 // abridge truncates text to at most limit bytes plus an ellipsis, without splitting a character.
-func abridge(text overview.Text, limit int) overview.Text {
+func abridge(text display.Text, limit int) display.Text {
 	if len(text) <= limit {
 		return text
 	}
@@ -130,7 +130,7 @@ func abridge(text overview.Text, limit int) overview.Text {
 }
 
 // Command returns an XADD command that adds the entry again.
-func (e entry) Command(stream overview.Text) string {
+func (e entry) Command(stream display.Text) string {
 	words := []string{"XADD", quoted(string(stream)), "*"}
 	for _, f := range e.Fields {
 		words = append(words, quoted(string(f.Name)), quoted(string(f.Value)))

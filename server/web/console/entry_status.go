@@ -6,12 +6,13 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // entryStatus is the state of an entry in a group.
 type entryStatus struct {
-	Group           overview.Text
+	Group           display.Text
 	Status, Details string
 }
 
@@ -44,7 +45,7 @@ func (r *request) entryStatuses(p subject, id string) (all []entryStatus, err er
 
 // groupPosition is a group's name and position.
 type groupPosition struct {
-	name overview.Text
+	name display.Text
 	id   string // last-delivered ID
 }
 
@@ -55,7 +56,7 @@ func (r *request) lastIDs(p subject) ([]groupPosition, error) {
 	}
 	all := make([]groupPosition, len(groups))
 	for i, g := range groups {
-		all[i] = groupPosition{name: overview.Text(g.Name), id: g.LastDeliveredID}
+		all[i] = groupPosition{name: display.Text(g.Name), id: g.LastDeliveredID}
 	}
 	return all, nil
 }
@@ -81,11 +82,11 @@ func (r *request) entryStatus(p subject, g *overview.Group, id, last string) (en
 	case len(g.Rules.Backlogs) > 0:
 		return is("Not pending", "queued by its value, or finished ahead of older entries")
 	case len(g.Shards) > 0: // the count includes entries of other shards
-		return is("Undelivered", "in shard "+overview.Number(int64(shard.Number))+", which has a lag of "+overview.Number(shard.Lag))
+		return is("Undelivered", "in shard "+display.Number(int64(shard.Number))+", which has a lag of "+display.Number(shard.Lag))
 	case undelivered == 1:
 		return is("Undelivered", "next in line")
 	}
-	return is("Undelivered", overview.Count(undelivered-1, "entry", "entries")+" ahead of it")
+	return is("Undelivered", display.Count(undelivered-1, "entry", "entries")+" ahead of it")
 }
 
 func pendingStatus(e pending, g *overview.Group) (status, details string) {

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // exported is an entry as a line of JSON. Fields are pairs, because names may repeat.
 type exported struct {
-	ID     string             `json:"id"`
-	Fields [][2]overview.Text `json:"fields"`
+	ID     string            `json:"id"`
+	Fields [][2]display.Text `json:"fields"`
 }
 
 // export streams all entries that match a page's search as JSON Lines. It starts at the time in the URL, or at the first entry.
@@ -61,9 +61,9 @@ func (s *search) export(w http.ResponseWriter, r *request, p subject, page []any
 		_ = control.SetWriteDeadline(time.Now().Add(keepaliveEvery)) // a large export outlives the server's write timeout
 		for _, raw := range page {
 			e := entryOf(raw)
-			line := exported{e.ID, make([][2]overview.Text, len(e.Fields))}
+			line := exported{e.ID, make([][2]display.Text, len(e.Fields))}
 			for j, f := range e.Fields {
-				line.Fields[j] = [2]overview.Text{f.Name, f.Value}
+				line.Fields[j] = [2]display.Text{f.Name, f.Value}
 			}
 			if err := out.Encode(line); err != nil {
 				return err

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -40,7 +41,7 @@ func loadFind(r *request) (string, any, error) {
 	keys := &keysPage{Text: page.Text, Next: "0"}
 	err = r.findKeysOf(keys)
 	page.Streams, page.Keys, page.More = *found, keys.Keys, keys.Next != "0"
-	return "Search: " + overview.Text(page.Text).String(), page, err
+	return "Search: " + display.Text(page.Text).String(), page, err
 }
 
 // streamsWith returns the streams that have an entry with the given ID, searching for at most searchTimeout. The first and last ID of

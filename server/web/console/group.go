@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/console/plot"
 )
@@ -21,10 +22,10 @@ type groupPage struct {
 	Pace    string              // describes whether the group is catching up
 	Holds   int                 // entries pending for consumers that have stopped reading
 	Members []overview.Consumer // consumers that have stopped reading first, then by number of pending entries
-	Awake   []overview.Text     // consumers that entries can be assigned to, most recently seen first
+	Awake   []display.Text      // consumers that entries can be assigned to, most recently seen first
 	Shown   []pending
 	After   string // ID after which the next page of pending entries starts; "" on the last page
-	Of      overview.Text
+	Of      display.Text
 	ByCount bool
 	Zone    string
 	Move    *move
@@ -44,7 +45,7 @@ func loadGroup(r *request) (string, any, error) {
 		return "", nil, err
 	}
 	q := r.URL.Query()
-	page := &groupPage{pageURL: pageURL{r.URL}, subject: p, Group: g, Of: overview.Text(q.Get("of")), ByCount: q.Get("by") == "count", Zone: zoneName(r.now())}
+	page := &groupPage{pageURL: pageURL{r.URL}, subject: p, Group: g, Of: display.Text(q.Get("of")), ByCount: q.Get("by") == "count", Zone: zoneName(r.now())}
 	page.Status = statusOf(g)
 	if g.Late {
 		page.Warning = "This group " + g.Why() + ". " + g.Cause(r.now())
@@ -101,7 +102,7 @@ func (page *groupPage) Obstacle() string {
 }
 
 // Drop returns the URL of the action that removes a consumer.
-func (page *groupPage) Drop(consumer overview.Text) string {
+func (page *groupPage) Drop(consumer display.Text) string {
 	return page.Link("/group/drop") + "&consumer=" + packed(consumer)
 }
 
@@ -134,9 +135,9 @@ type move struct {
 // Skipped formats the number of entries that would be skipped.
 func (m *move) Skipped() string {
 	if m.Mixed {
-		return "up to " + overview.Count(m.Skips, "entry", "entries")
+		return "up to " + display.Count(m.Skips, "entry", "entries")
 	}
-	return overview.Count(m.Skips, "entry", "entries")
+	return display.Count(m.Skips, "entry", "entries")
 }
 
 func (r *request) countMove(p subject, at string) (*move, error) {
@@ -169,4 +170,4 @@ func (r *request) countMove(p subject, at string) (*move, error) {
 }
 
 // packed URL-encodes a consumer name, because a form can hold only text.
-func packed(name overview.Text) string { return url.QueryEscape(string(name)) }
+func packed(name display.Text) string { return url.QueryEscape(string(name)) }

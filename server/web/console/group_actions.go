@@ -7,12 +7,13 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // makeGroup creates a group that starts at the first entry, after the last entry, or at a given time.
 func makeGroup(r *request, p subject) (string, error) {
-	name, from := overview.Text(r.PostFormValue("name")), "0"
+	name, from := display.Text(r.PostFormValue("name")), "0"
 	if name == "" {
 		return "", errors.New("enter a name for the consumer group")
 	}
@@ -61,7 +62,7 @@ func moveGroup(r *request, p subject) (string, error) {
 	if m.Skips > 0 {
 		return "Skipped " + m.Skipped() + ".", nil
 	}
-	return "Reset the position of " + p.Group.String() + ": " + overview.Count(m.Again, "entry", "entries") + " will be redelivered.", nil
+	return "Reset the position of " + p.Group.String() + ": " + display.Count(m.Again, "entry", "entries") + " will be redelivered.", nil
 }
 
 // skipAll sets the position of a group after the last entry.
@@ -71,8 +72,8 @@ func skipAll(r *request, p subject) (string, error) {
 		return "", err
 	}
 	n := int(g.Lag)
-	skipped := overview.Count(n, "entry", "entries")
-	if err := r.confirm("Skip "+overview.Count(n, "undelivered entry", "undelivered entries")+" for consumer group "+p.Group.String()+"?", "Skip "+skipped); err != nil {
+	skipped := display.Count(n, "entry", "entries")
+	if err := r.confirm("Skip "+display.Count(n, "undelivered entry", "undelivered entries")+" for consumer group "+p.Group.String()+"?", "Skip "+skipped); err != nil {
 		return "", err
 	}
 	err = r.do("XGROUP", "SETID", p.Stream, p.Group, "$").Err()
@@ -94,7 +95,7 @@ func removeGroup(r *request, p subject) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := r.confirm("Delete consumer group "+p.Group.String()+" with "+overview.Count(g.Pending, "pending entry", "pending entries")+
+	if err := r.confirm("Delete consumer group "+p.Group.String()+" with "+display.Count(g.Pending, "pending entry", "pending entries")+
 		"? The entries remain in the stream.", "Delete group"); err != nil {
 		return "", err
 	}
@@ -105,7 +106,7 @@ func removeGroup(r *request, p subject) (string, error) {
 // removeConsumer asks for confirmation if the consumer has pending entries, because they are dropped as if acknowledged. A work queue
 // releases them instead.
 func removeConsumer(r *request, p subject) (string, error) {
-	name := overview.Text(r.URL.Query().Get("consumer"))
+	name := display.Text(r.URL.Query().Get("consumer"))
 	g, err := r.group(p)
 	if err != nil {
 		return "", err
@@ -115,16 +116,16 @@ func removeConsumer(r *request, p subject) (string, error) {
 		return "", errors.New("the group has no consumer " + name.String())
 	}
 	if many := g.Consumers[at].Pending; many > 0 && !g.IsQueue() {
-		holds := overview.Count(many, "pending entry", "pending entries")
+		holds := display.Count(many, "pending entry", "pending entries")
 		if err := r.confirm("Delete consumer "+name.String()+" with "+holds+"? They will not be redelivered.", "Delete consumer"); err != nil {
 			return "", err
 		}
 	}
 	n, err := r.do("XGROUP", "DELCONSUMER", p.Stream, p.Group, name).Int()
 	if g.IsQueue() {
-		return "Deleted consumer " + name.String() + " and released " + overview.Count(n, "entry", "entries") + ".", err
+		return "Deleted consumer " + name.String() + " and released " + display.Count(n, "entry", "entries") + ".", err
 	}
-	return "Deleted consumer " + name.String() + " with " + overview.Count(n, "pending entry", "pending entries") + ".", err
+	return "Deleted consumer " + name.String() + " with " + display.Count(n, "pending entry", "pending entries") + ".", err
 }
 
 // lastDelivered returns the last-delivered ID of a group.
@@ -142,15 +143,15 @@ func (r *request) lastDelivered(p subject) (string, error) {
 }
 
 // target returns the consumer that was typed into the form or selected from its list.
-func (r *request) target() (overview.Text, error) {
+func (r *request) target() (display.Text, error) {
 	if name := r.PostFormValue("name"); name != "" {
-		return overview.Text(name), nil
+		return display.Text(name), nil
 	}
 	name, err := url.QueryUnescape(r.PostFormValue("consumer"))
 	if err != nil || name == "" {
 		return "", errors.New("select the consumer to assign the entries to")
 	}
-	return overview.Text(name), nil
+	return display.Text(name), nil
 }
 
 // seenSlack is how far the idle time of a consumer on this node may differ from that on the partition's leader.

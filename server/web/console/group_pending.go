@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // pendingOp is an operation on pending entries. It returns the number of entries affected.
@@ -20,7 +20,7 @@ func (r *request) release(p subject, ids []any) (int, error) {
 }
 
 // claim returns an operation that assigns entries to a consumer without delivering them.
-func (r *request) claim(consumer overview.Text) pendingOp {
+func (r *request) claim(consumer display.Text) pendingOp {
 	return func(p subject, ids []any) (int, error) {
 		args := append([]any{p.Stream, p.Group, consumer, 0}, ids...)
 		claimed, err := r.do("XCLAIM", append(args, "JUSTID")...).Slice()
@@ -41,12 +41,12 @@ func reassignSilent(r *request, p subject) (string, error) {
 		return "", err
 	}
 	n, err := r.eachSilent(p, r.claim(to))
-	return partly(n, "Reassigned "+overview.Count(n, "entry", "entries")+" to "+to.String()+"."+whenGiven, err)
+	return partly(n, "Reassigned "+display.Count(n, "entry", "entries")+" to "+to.String()+"."+whenGiven, err)
 }
 
 func releaseSilent(r *request, p subject) (string, error) {
 	n, err := r.eachSilent(p, r.release)
-	return partly(n, "Released "+overview.Count(n, "entry", "entries")+"."+whenReleased, err)
+	return partly(n, "Released "+display.Count(n, "entry", "entries")+"."+whenReleased, err)
 }
 
 // eachSilent applies do to the pending entries of consumers that have stopped reading. Only entries that have been idle for as long as
@@ -97,7 +97,7 @@ func handleChosen(r *request, p subject) (string, error) {
 	did, to, when, do := "Released ", "", whenReleased, pendingOp(r.release)
 	switch r.PostFormValue("do") {
 	case "acknowledge":
-		n := overview.Count(many, "entry", "entries")
+		n := display.Count(many, "entry", "entries")
 		if err := r.confirm("Acknowledge "+n+" for consumer group "+p.Group.String()+"? Acknowledged entries are not redelivered.", "Acknowledge "+n); err != nil {
 			return "", err
 		}
@@ -120,5 +120,5 @@ func handleChosen(r *request, p subject) (string, error) {
 		}
 		n, err = do(p, chosen)
 	}
-	return partly(n, did+overview.Count(n, "entry", "entries")+to+"."+when, err)
+	return partly(n, did+display.Count(n, "entry", "entries")+to+"."+when, err)
 }

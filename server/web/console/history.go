@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/console/plot"
@@ -152,5 +153,5 @@ func (r *request) lagLimits() (seconds []float64) {
 func addAnnotation(r *request) (string, error) {
 	text := r.PostFormValue("text")
 	err := r.do("MILLRACE", "MARK", text).Err()
-	return "Added annotation: " + overview.Text(text).Short(), err
+	return "Added annotation: " + display.Text(text).Short(), err
 }

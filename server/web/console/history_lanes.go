@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/console/plot"
@@ -35,7 +36,7 @@ func lanesOf(p *period, c *periodHistory, now time.Time) []lane {
 	past := c.Past
 	latest := newLane(p, now, "Time lag", aggMax, plot.Plot{What: "Largest time lag of any consumer group", Series: past.Cluster.Behind.At(past), Unit: plot.Seconds, Peaks: true, Late: c.Late})
 	if c.Late > 0 {
-		latest.More = "threshold " + overview.Short(c.Late)
+		latest.More = "threshold " + display.Short(c.Late)
 	}
 	lanes := []lane{
 		newLane(p, now, "Added", aggMean, plot.Plot{What: "Entries added", Series: past.Cluster.Added.At(past), Numbered: true}),
@@ -163,12 +164,12 @@ func (h *periodHistory) added() float64 {
 func roughly(n float64) string {
 	switch {
 	case n >= 999.5e6:
-		return overview.Decimal(n/1e9) + " billion"
+		return display.Decimal(n/1e9) + " billion"
 	case n >= 999.5e3:
-		return overview.Decimal(n/1e6) + " million"
+		return display.Decimal(n/1e6) + " million"
 	case n < 1000:
-		return overview.Number(int64(n + 0.5))
+		return display.Number(int64(n + 0.5))
 	}
 	digit := math.Pow(10, math.Floor(math.Log10(n))-2)
-	return overview.Number(int64(math.Round(n/digit) * digit))
+	return display.Number(int64(math.Round(n/digit) * digit))
 }

@@ -3,6 +3,7 @@ package console
 import (
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/console/plot"
@@ -31,13 +32,13 @@ func worstOf(c *periodHistory, now time.Time) string {
 	case len(bad) == 1:
 		return "At " + plot.When(bad[0].At, now) + ": " + bad[0].Text.Short() + "."
 	case len(bad) > 1:
-		return overview.Count(len(bad), "incident", "incidents") + ", the first at " + plot.When(bad[0].At, now) + "."
+		return display.Count(len(bad), "incident", "incidents") + ", the first at " + plot.When(bad[0].At, now) + "."
 	}
 	if from, to := longestGap(c.Cluster.Added.At(c.Past)); to.After(from) {
 		return "No metrics were recorded from " + plot.When(from, now) + " to " + plot.When(to, now) + "."
 	}
 	if behind := summary(c.Cluster.Behind.At(c.Past)); c.Late > 0 && behind.highest.High > c.Late {
-		return "At " + plot.When(behind.highestAt, now) + " a consumer group was " + overview.Short(behind.highest.High) + " behind."
+		return "At " + plot.When(behind.highestAt, now) + " a consumer group was " + display.Short(behind.highest.High) + " behind."
 	}
 	return ""
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/console/plot"
@@ -74,7 +75,7 @@ func (p *importPage) Remains() string {
 		return ""
 	}
 	left := p.Import.Copying * float64(p.Size-p.Copied) / float64(p.Copied)
-	return overview.Age(time.Duration(max(left, 1) * float64(time.Second)))
+	return display.Age(time.Duration(max(left, 1) * float64(time.Second)))
 }
 
 // The size of the plot in pixels.
@@ -111,7 +112,7 @@ func (p *importPage) Unlisted() int {
 var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
 
 // shellQuote quotes text as one shell word, since the page shows commands for users to copy.
-func shellQuote(text overview.Text) string {
+func shellQuote(text display.Text) string {
 	word := text.String()
 	if plainWord.MatchString(word) {
 		return word
@@ -120,7 +121,7 @@ func shellQuote(text overview.Text) string {
 }
 
 // importName returns the name of the Redis server from the submitted form.
-func importName(r *request) string { return overview.Text(r.PostFormValue("name")).Short() }
+func importName(r *request) string { return display.Text(r.PostFormValue("name")).Short() }
 
 func switchImport(r *request) (string, error) {
 	err := r.do("MILLRACE", "MOVE", "SWITCH", r.PostFormValue("id")).Err()

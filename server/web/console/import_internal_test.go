@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -17,8 +18,8 @@ func caughtUp() *overview.Import {
 	return &overview.Import{Began: noon.Add(-time.Hour), Heard: noon, Past: []float64{2, 4, 0}, Every: 2, ImportReport: overview.ImportReport{
 		ID: "a", Name: "old", From: "redis://ann@old", Version: "Redis 7.0.15", To: "mill:6379", Stage: overview.Following, InStep: true,
 		KeysThere: 2000, Keys: 2000, Size: 5e9, Copied: 5e9, Copying: 600,
-		Left:    []overview.LeftBehind{{Kind: "values of the module ReJSON", Count: 2, Examples: []overview.Text{"cfg:ui", "cfg:flags"}}},
-		Clients: 97, Programs: []overview.OldProgram{{Name: "checkout", User: "shop", Clients: 96, Hosts: []overview.Text{"10.0.4.7"}, InAll: 1}},
+		Left:    []overview.LeftBehind{{Kind: "values of the module ReJSON", Count: 2, Examples: []display.Text{"cfg:ui", "cfg:flags"}}},
+		Clients: 97, Programs: []overview.OldProgram{{Name: "checkout", User: "shop", Clients: 96, Hosts: []display.Text{"10.0.4.7"}, InAll: 1}},
 	}}
 }
 
@@ -91,8 +92,8 @@ func TestNamesOfAnImportStayText(t *testing.T) {
 	for _, stage := range overview.Stages {
 		m := caughtUp()
 		m.Stage, m.ID, m.Name, m.From, m.To, m.Version, m.Error = stage, hostile, hostile, hostile, hostile, hostile, hostile
-		m.Left[0] = overview.LeftBehind{Kind: hostile, Count: 1, Examples: []overview.Text{hostile}}
-		m.Programs[0] = overview.OldProgram{Name: hostile, User: hostile, Hosts: []overview.Text{hostile}}
+		m.Left[0] = overview.LeftBehind{Kind: hostile, Count: 1, Examples: []display.Text{hostile}}
+		m.Programs[0] = overview.OldProgram{Name: hostile, User: hostile, Hosts: []display.Text{hostile}}
 		page := importHTML(t, m, true)
 		if strings.Contains(page, "<img") || m.Ended() && !strings.Contains(html.UnescapeString(page), `--from ''\''"><img src=x>;\xff'`) {
 			t.Errorf("%s: %s", stage, page)

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/testing/suite"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // json.Indent also changes nothing but whitespace, so it is the reference.
@@ -16,26 +16,26 @@ func FuzzJSONKeepsNumbersOrderAndEscapes(f *testing.F) {
 		`{"z":1.10,"a":12345678901234567890123,"z":-0e+0}`, ` [ ] `, `{"a":{},"b":[[],[{}]],"c":null}`,
 		`{"\u00e9\/":"a\"b\\","c":" {[,:]} ü"}`, "{\n\t\"a\" : [ true , false ]\r\n}",
 	} {
-		if !isJSON(overview.Text(seed)) {
+		if !isJSON(display.Text(seed)) {
 			f.Errorf("%s is not recognized", seed)
 		}
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, value string) {
 		var want bytes.Buffer
-		if !isJSON(overview.Text(value)) || json.Indent(&want, []byte(strings.TrimSpace(value)), "", "  ") != nil {
+		if !isJSON(display.Text(value)) || json.Indent(&want, []byte(strings.TrimSpace(value)), "", "  ") != nil {
 			return
 		}
-		if got := formatJSON(overview.Text(value), "  ", want.Len()); got != want.String() {
+		if got := formatJSON(display.Text(value), "  ", want.Len()); got != want.String() {
 			t.Errorf("%s\nwant %s", got, &want)
 		}
 	})
 }
 
 func TestOtherValuesAreNotFormatted(t *testing.T) {
-	for _, value := range []overview.Text{
+	for _, value := range []display.Text{
 		"", " ", "12", `"text"`, "{", `{"a":1} x`, "{'a':1}", "[\"\xff\"]", "[\"\u202e\"]", "[\"\u009b\"]", "[\"\u2028\"]",
-		overview.Text(`["` + strings.Repeat("x", maxJSON) + `"]`),
+		display.Text(`["` + strings.Repeat("x", maxJSON) + `"]`),
 	} {
 		if isJSON(value) {
 			t.Errorf("%s counts as JSON", value.Short())
@@ -52,7 +52,7 @@ func TestFormattedJSONIsBounded(t *testing.T) {
 	} {
 		var e entry
 		for range 30 {
-			e.Fields = append(e.Fields, field{Name: "f", Value: overview.Text(value)})
+			e.Fields = append(e.Fields, field{Name: "f", Value: display.Text(value)})
 		}
 		for limit, fields := range map[int][]field{30_000: e.Brief(), 250_000: e.Whole()} {
 			size := 0

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/clip"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/numeral"
-	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
 
@@ -57,10 +57,10 @@ func loadKey(r *request) (string, any, error) {
 	}
 	value, err := r.do("GETRANGE", p.Stream, 0, maxOfValue).Text()
 	page.Whole = len(value) <= maxOfValue
-	if isJSON(overview.Text(value)) {
-		page.Indented = formatJSON(overview.Text(value), "  ", 4*maxOfValue)
+	if isJSON(display.Text(value)) {
+		page.Indented = formatJSON(display.Text(value), "  ", 4*maxOfValue)
 	}
-	page.Value = overview.Text(clip.Text(value, maxOfValue)).String()
+	page.Value = display.Text(clip.Text(value, maxOfValue)).String()
 	return p.Stream.String(), page, err
 }
 
@@ -85,7 +85,7 @@ func changeDeadline(r *request, p subject) (string, error) {
 	if err == nil && !set {
 		err = errors.New("the key no longer exists")
 	}
-	return "Set the TTL of " + p.Stream.String() + " to " + overview.Short(after.Seconds()) + ".", err
+	return "Set the TTL of " + p.Stream.String() + " to " + display.Short(after.Seconds()) + ".", err
 }
 
 // contents returns a sentence about the size of a key, with a leading space, or "" if the size is unknown.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // keyTree groups the keys under a prefix by the parts of their names, which are separated by colons.
@@ -20,8 +20,8 @@ type keyTree struct {
 
 // keyPrefix is a node of a keyTree.
 type keyPrefix struct {
-	Prefix   overview.Text // ends with a colon, except at the root
-	Name     overview.Text // the part of Prefix after the parent's prefix
+	Prefix   display.Text // ends with a colon, except at the root
+	Name     display.Text // the part of Prefix after the parent's prefix
 	Keys     int
 	Children []*keyPrefix // most keys first
 	Omitted  int          // number of children that are not shown
@@ -44,7 +44,7 @@ const (
 )
 
 // loadKeyTree scans the non-stream keys that start with root.
-func loadKeyTree(r *request, database int, root overview.Text) (*keyTree, error) {
+func loadKeyTree(r *request, database int, root display.Text) (*keyTree, error) {
 	tree := &keyTree{keyPrefix: keyPrefix{Prefix: root, database: database}, Partly: true}
 	scan, counts := &keysPage{Database: database, Prefix: root, Next: "0"}, map[string]int{}
 	until := time.Now().Add(keyScanTimeout)
@@ -85,7 +85,7 @@ func (t *keyTree) grow(counts map[string]int) {
 		case len(parent.Children) == maxChildren || len(shown) > maxPrefixes:
 			parent.Omitted++
 		default:
-			shown[prefix] = &keyPrefix{Prefix: overview.Text(prefix), Name: overview.Text(prefix[start:]), Keys: counts[prefix], database: t.database}
+			shown[prefix] = &keyPrefix{Prefix: display.Text(prefix), Name: display.Text(prefix[start:]), Keys: counts[prefix], database: t.database}
 			parent.Children = append(parent.Children, shown[prefix])
 		}
 	}
@@ -98,7 +98,7 @@ func (t *keyTree) Path() (path []*keyPrefix) {
 	for part := range strings.SplitAfterSeq(string(root), ":") {
 		end += len(part)
 		if part != "" {
-			path = append(path, &keyPrefix{Prefix: root[:end], Name: overview.Text(part), database: t.database})
+			path = append(path, &keyPrefix{Prefix: root[:end], Name: display.Text(part), database: t.database})
 		}
 	}
 	return path

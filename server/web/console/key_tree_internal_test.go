@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 func treeOf(root string, keys ...string) *keyTree {
@@ -13,7 +13,7 @@ func treeOf(root string, keys ...string) *keyTree {
 	for _, k := range keys {
 		countPrefixes(counts, k, len(root))
 	}
-	tree := &keyTree{keyPrefix: keyPrefix{Prefix: overview.Text(root), Keys: len(keys)}}
+	tree := &keyTree{keyPrefix: keyPrefix{Prefix: display.Text(root), Keys: len(keys)}}
 	tree.grow(counts)
 	return tree
 }

@@ -7,16 +7,16 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // keysPage lists the keys that are not streams.
 type keysPage struct {
 	pageURL
-	InAll     int           // non-stream keys in all databases; -1 if the user lacks permission
-	Prefix    overview.Text // the selected prefix of the tree; ignored if there is a Text
-	Tree      *keyTree      // nil during a search
+	InAll     int          // non-stream keys in all databases; -1 if the user lacks permission
+	Prefix    display.Text // the selected prefix of the tree; ignored if there is a Text
+	Tree      *keyTree     // nil during a search
 	Database  int
 	Databases []int
 	Text      string
@@ -51,7 +51,7 @@ func loadKeys(r *request) (string, any, error) {
 	q := r.URL.Query()
 	page := &keysPage{pageURL: pageURL{r.URL}, Database: p.Database, Text: q.Get("text"), Largest: q.Get("by") == "memory", Next: cmp.Or(q.Get("after"), "0")}
 	if page.Text == "" {
-		page.Prefix = overview.Text(q.Get("prefix"))
+		page.Prefix = display.Text(q.Get("prefix"))
 		if page.Tree, err = loadKeyTree(r, page.Database, page.Prefix); err != nil {
 			return "", nil, err
 		}
@@ -95,7 +95,7 @@ func (r *request) scanKeys(page *keysPage, count int) (keys []key, err error) {
 	}
 	for i, name := range names {
 		if kind, _ := types[i].Text(); valueTypes[kind].length != "" {
-			keys = append(keys, key{subject: subject{Database: page.Database, Stream: overview.Text(name)}, Type: kind})
+			keys = append(keys, key{subject: subject{Database: page.Database, Stream: display.Text(name)}, Type: kind})
 		}
 	}
 	return keys, nil
@@ -172,7 +172,7 @@ func (r *request) describe(keys []key) error {
 		length, _ := of[1].Int64()
 		left, _ := of[2].Int64()
 		k.Memory, _ = of[3].Int64()
-		k.Value, k.Length, k.Deadline = overview.Text(value).String(), valueTypes[k.Type].formatLength(length), deadline(left)
+		k.Value, k.Length, k.Deadline = display.Text(value).String(), valueTypes[k.Type].formatLength(length), deadline(left)
 	}
 	return nil
 }
@@ -182,7 +182,7 @@ func deadline(left int64) string {
 	if left < 0 {
 		return ""
 	}
-	return overview.Short(float64(left) / 1000)
+	return display.Short(float64(left) / 1000)
 }
 
 // countKeys returns the number of non-stream keys, and adds the non-empty databases to the page.

@@ -3,7 +3,7 @@ package console
 import (
 	"time"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // lag is a sample of a group's lag.
@@ -29,10 +29,10 @@ func (r *request) lagTrend(undelivered int64) string {
 	}
 	switch perSecond := float64(undelivered-first.undelivered) / passed; {
 	case perSecond >= 0.1:
-		return "+" + overview.Decimal(perSecond) + " /s"
+		return "+" + display.Decimal(perSecond) + " /s"
 	case perSecond <= -0.1:
 		left := time.Duration(float64(undelivered) / -perSecond * float64(time.Second))
-		return "−" + overview.Decimal(-perSecond) + " /s, caught up in about " + overview.Age(left)
+		return "−" + display.Decimal(-perSecond) + " /s, caught up in about " + display.Age(left)
 	}
 	return "steady"
 }

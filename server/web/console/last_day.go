@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -20,12 +21,12 @@ type dayCache struct {
 
 // lastDay returns the nodes' metrics or, given keys, the metrics of those streams in the selected database. They cover the part of
 // the last day that has data. It returns nil if the user lacks permission.
-func (r *request) lastDay(keys ...overview.Text) *overview.Past {
+func (r *request) lastDay(keys ...display.Text) *overview.Past {
 	return r.lastDayFrom(firstKnown, keys...)
 }
 
 // lastDayFrom is like lastDay, but first finds the first step with data.
-func (r *request) lastDayFrom(first func(*overview.Past) int, keys ...overview.Text) *overview.Past {
+func (r *request) lastDayFrom(first func(*overview.Past) int, keys ...display.Text) *overview.Past {
 	now := time.Now()
 	if now.Sub(r.days.at) >= time.Minute {
 		r.days = dayCache{at: now, past: map[string]*overview.Past{}}
@@ -43,7 +44,7 @@ func (r *request) lastDayFrom(first func(*overview.Past) int, keys ...overview.T
 	return past
 }
 
-func (r *request) since(from, to time.Time, steps int, keys []overview.Text) *overview.Past {
+func (r *request) since(from, to time.Time, steps int, keys []display.Text) *overview.Past {
 	command, args := "HISTORY", []any{from.UnixMilli(), to.UnixMilli(), steps}
 	if len(keys) > 0 {
 		command = "STREAMHISTORY"

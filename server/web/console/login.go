@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
 
@@ -74,7 +74,7 @@ func (l *logins) user(r *http.Request) string {
 // currentUser is the user shown in the page header. A page cannot end a login that uses the Authorization header, so it offers no
 // logout for one.
 type currentUser struct {
-	Name     overview.Text
+	Name     display.Text
 	LoggedIn bool // through the login page
 }
 
@@ -83,7 +83,7 @@ func (l *logins) currentUser(r *http.Request) *currentUser {
 	if login == nil {
 		return &currentUser{}
 	}
-	return &currentUser{overview.Text(l.user(r)), l.fromCookie(r) != nil}
+	return &currentUser{display.Text(l.user(r)), l.fromCookie(r) != nil}
 }
 
 // add stores a login with its connection, replacing the browser's previous login, and returns the cookie value.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 const (
@@ -63,7 +63,7 @@ func isErrorCode(before, word, after string) bool {
 
 // mask replaces the numbers, IDs and addresses in an error with one placeholder, but keeps status and error codes. Separate
 // placeholders would split a cause whenever a hexadecimal ID happens to be all digits.
-func mask(reported overview.Text) overview.Text {
+func mask(reported display.Text) display.Text {
 	text := string(abridge(reported, maxMasked))
 	var masked strings.Builder
 	copied := 0
@@ -75,5 +75,5 @@ func mask(reported overview.Text) overview.Text {
 		}
 	}
 	masked.WriteString(text[copied:])
-	return abridge(overview.Text(masked.String()), maxCause)
+	return abridge(display.Text(masked.String()), maxCause)
 }

@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 func TestMask(t *testing.T) {
-	for reported, want := range map[overview.Text]overview.Text{
+	for reported, want := range map[display.Text]display.Text{
 		"":                      "",
 		"card declined: a face": "card declined: a face",
 		"order 48213: amount 1,024.50 over the limit": "order <*>: amount <*> over the limit",
@@ -28,7 +28,7 @@ func TestMask(t *testing.T) {
 			t.Errorf("%s: %s, want %s", reported, got, want)
 		}
 	}
-	rest := overview.Text(strings.Repeat(" at frame", 1<<17))
+	rest := display.Text(strings.Repeat(" at frame", 1<<17))
 	if a, b := mask("job 7"+rest), mask("job 7000000"+rest); a != b || len(a) > maxCause+len("…") {
 		t.Errorf("huge errors are masked as %s and %s", a, b)
 	}
@@ -42,7 +42,7 @@ func TestMaskKeepsErrorCodes(t *testing.T) {
 	} {
 		reported := strings.ReplaceAll(text, "N", "404")
 		want := strings.NewReplacer("NN", "<*>", "N", "<*>").Replace(text)
-		if got := mask(overview.Text(reported)); string(got) != want {
+		if got := mask(display.Text(reported)); string(got) != want {
 			t.Errorf("%s: %s, want %s", reported, got, want)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -38,7 +39,7 @@ func (n *nodes) MayRestart(node overview.Node) string {
 	case node.State == "down" && node.Since.IsZero():
 		return "Down: start it"
 	case node.State == "down":
-		return "Down since " + overview.Clock(node.Since, n.At) + ": start it"
+		return "Down since " + display.Clock(node.Since, n.At) + ": start it"
 	case n.Standalone:
 		return "Causes downtime"
 	case w.Restart != "":
@@ -65,7 +66,7 @@ func (n *nodes) Copy(l overview.Leader, node overview.Node) string {
 	case !votes && l.Moves != nil && slices.Contains(l.Moves.To, node.ID):
 		return fmt.Sprintf("Learner, %d%% copied", l.Moves.Percent)
 	case reported && !votes:
-		return "Learner, " + overview.Count(int(behind), "log entry", "log entries") + " behind"
+		return "Learner, " + display.Count(int(behind), "log entry", "log entries") + " behind"
 	case !votes:
 		return "–"
 	case n.Lacks(&l, node.ID) != "":

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/numeral"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // groupedCount matches a whole number with commas between its groups of digits, as the console prints counts.
@@ -37,13 +37,13 @@ func parseNumber(text string, unit float64) (int64, error) {
 }
 
 // units is like parseNumber, but returns the value of an XQ.SET option.
-func units(text string, unit float64) (overview.Text, error) {
+func units(text string, unit float64) (display.Text, error) {
 	n, err := parseNumber(text, unit)
-	return overview.Text(strconv.FormatInt(n, 10)), err
+	return display.Text(strconv.FormatInt(n, 10)), err
 }
 
 // milliseconds converts the seconds that a user typed to the value of an XQ.SET option.
-func milliseconds(seconds string) (overview.Text, error) {
+func milliseconds(seconds string) (display.Text, error) {
 	ms, err := units(seconds, 1000)
 	if err != nil {
 		return "", fmt.Errorf("enter durations in seconds: %w", err)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/console/plot"
 )
@@ -65,7 +66,7 @@ func (p *overviewPage) More() []overview.Finding { return p.Report.Findings[len(
 // briefs returns the top streams of a report, with the entries added in the last day.
 func (r *request) briefs(report *overview.Report) []brief {
 	shown := make([]brief, min(len(report.Streams), overview.BriefStreams))
-	var keys []overview.Text
+	var keys []display.Text
 	for i := range shown {
 		shown[i] = briefly(report.Streams[i])
 		if shown[i].Database == 0 {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -48,7 +49,7 @@ func mergePartition(r *request) (string, error) {
 func reshard(r *request, verb, doing, effect string) (string, error) {
 	partition, err := strconv.ParseUint(r.PostFormValue("partition"), 10, 32)
 	if err != nil {
-		return "", errors.New("invalid partition number: " + overview.Text(r.PostFormValue("partition")).Short())
+		return "", errors.New("invalid partition number: " + display.Text(r.PostFormValue("partition")).Short())
 	}
 	button := fmt.Sprintf("%s partition %d", verb, partition)
 	q := &question{button + "?", button, effect + " The migration runs in the background, and can be canceled on the Nodes page."}

@@ -8,13 +8,13 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // pending is an entry that has been delivered but not acknowledged.
 type pending struct {
 	entry
-	Consumer overview.Text
+	Consumer display.Text
 	Idle     time.Duration // time since delivery; negative if the entry was released
 	Count    int64         // delivery count
 }
@@ -26,14 +26,14 @@ func (p pending) Released() bool { return p.Idle < 0 }
 func (p pending) Fatal() bool { return p.Released() && p.Count == math.MaxInt64 }
 
 // Waits formats the time since the entry was delivered.
-func (p pending) Waits() string { return overview.Short(p.Idle.Seconds()) }
+func (p pending) Waits() string { return display.Short(p.Idle.Seconds()) }
 
 // Given formats the delivery count. XNACK FATAL sets the count to its maximum.
 func (p pending) Given() string {
 	if p.Count > 1<<60 {
 		return "fatal"
 	}
-	return overview.Number(p.Count)
+	return display.Number(p.Count)
 }
 
 // pending runs XPENDING for a group.
@@ -45,7 +45,7 @@ func (r *request) pending(p subject, args redis.XPendingExtArgs) ([]pending, err
 	}
 	found := make([]pending, len(all))
 	for i, e := range all {
-		found[i] = pending{entry: entry{ID: e.ID}, Consumer: overview.Text(e.Consumer), Idle: e.Idle, Count: e.RetryCount}
+		found[i] = pending{entry: entry{ID: e.ID}, Consumer: display.Text(e.Consumer), Idle: e.Idle, Count: e.RetryCount}
 	}
 	return found, nil
 }
@@ -61,7 +61,7 @@ const (
 
 // eachPending calls do with pages of pending entries in ID order, starting after the given ID, until do returns false. It can filter
 // by consumer and by minimum idle time.
-func (r *request) eachPending(p subject, after string, consumer overview.Text, idle time.Duration, do func([]pending) (bool, error)) error {
+func (r *request) eachPending(p subject, after string, consumer display.Text, idle time.Duration, do func([]pending) (bool, error)) error {
 	for more := true; more; {
 		from := "-"
 		if after != "" {
@@ -82,7 +82,7 @@ func (r *request) eachPending(p subject, after string, consumer overview.Text, i
 
 // pendingShown returns the pending entries for a page, with their fields: either the oldest, or those with the highest delivery
 // counts.
-func (r *request) pendingShown(p subject, after string, consumer overview.Text, byCount bool) ([]pending, error) {
+func (r *request) pendingShown(p subject, after string, consumer display.Text, byCount bool) ([]pending, error) {
 	if !byCount {
 		args := redis.XPendingExtArgs{Start: "-", End: "+", Count: maxShownPending, Consumer: string(consumer)}
 		if after != "" {

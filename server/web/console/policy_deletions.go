@@ -3,6 +3,7 @@ package console
 import (
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -12,9 +13,9 @@ func (r *request) confirmDeletions(database int, command []string) error {
 	if !r.may(arguments(command)...) {
 		return nil // the node rejects the command
 	}
-	words := make([]overview.Text, len(command))
+	words := make([]display.Text, len(command))
 	for i, w := range command {
-		words[i] = overview.Text(w)
+		words[i] = display.Text(w)
 	}
 	p := subjectOf(database, words[1], "")
 	if len(words) > 3 && words[2] == "GROUP" {
@@ -43,12 +44,12 @@ func (r *request) confirmGroupIdle(p subject, next policy) error {
 		return nil
 	}
 	text := "Delete consumer group " + p.Group.String() + " once it has been idle for " + next.short("GROUPIDLE", 0) + "?"
-	q := &question{text, "Apply", "The group now has " + overview.Count(g.Pending, "pending entry", "pending entries") + ". The entries remain in the stream."}
+	q := &question{text, "Apply", "The group now has " + display.Count(g.Pending, "pending entry", "pending entries") + ". The entries remain in the stream."}
 	return q.ask(r)
 }
 
 // excess describes the entries that retention settings would delete now; see overview.Stream.Excess.
-func (r *request) excess(s *overview.Stream, settings []overview.Text) string {
+func (r *request) excess(s *overview.Stream, settings []display.Text) string {
 	return s.Excess(settings, overview.Measure{
 		CountBefore: func(at time.Time) (int, error) { return r.do("MILLRACE", "COUNT", s.Name, "-", "("+idAt(at)).Int() },
 		Bytes: func() (int64, error) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -37,13 +38,13 @@ func (r *request) policyForm(q queue) *policyForm {
 		if q.OnTopic() {
 			words = withPerShard(words)
 		}
-		f.Command, f.Wrong = r.preview(append([]overview.Text{"XQ.SET", q.Stream, "GROUP", q.subject.Group}, words...))
+		f.Command, f.Wrong = r.preview(append([]display.Text{"XQ.SET", q.Stream, "GROUP", q.subject.Group}, words...))
 	}
 	return f
 }
 
 // preview formats a command as a user would type it. wrong is set if this user may not send the command.
-func (r *request) preview(command []overview.Text) (text, wrong string) {
+func (r *request) preview(command []display.Text) (text, wrong string) {
 	var words []string
 	for _, w := range command {
 		words = append(words, string(w))
@@ -75,7 +76,7 @@ func arguments(words []string) []any {
 
 // fieldsOf fills the form from a group's policy. For a group without a policy, it uses typical work queue values.
 func fieldsOf(q queue) url.Values {
-	seconds := func(option overview.Text, i int) []string { return []string{q.in(1000, option, i)} }
+	seconds := func(option display.Text, i int) []string { return []string{q.in(1000, option, i)} }
 	if !q.has("ACKWAIT") {
 		return url.Values{"wait": {"30"}, "times": {"5"}, "dead": {quoted(overview.DeadLetterName(q.Stream))}, "silent": seconds("CONSUMERIDLE", 0), "unread": seconds("GROUPIDLE", 0)}
 	}
@@ -94,8 +95,8 @@ func fieldsOf(q queue) url.Values {
 }
 
 // settings converts the form's fields to XQ.SET options.
-func (f *policyForm) settings() (all []overview.Text, err error) {
-	ms := func(field, usual string) overview.Text {
+func (f *policyForm) settings() (all []display.Text, err error) {
+	ms := func(field, usual string) display.Text {
 		n, invalid := milliseconds(cmp.Or(f.Get(field), usual))
 		err = cmp.Or(err, invalid)
 		return n
@@ -109,13 +110,13 @@ func (f *policyForm) settings() (all []overview.Text, err error) {
 			if f.Get("times") == "" || f.Get("dead") == "" {
 				return nil, errors.New("set both the maximum deliveries and the dead-letter queue, or neither")
 			}
-			all = append(all, "DEADLETTER", overview.Text(f.Get("times")), parseName(f.Get("dead")))
+			all = append(all, "DEADLETTER", display.Text(f.Get("times")), parseName(f.Get("dead")))
 		}
 		if f.Get("order") != "" {
 			all = append(all, "ORDERBY", parseName(f.Get("order")))
 		}
 		if f.Get("most") != "" {
-			all = append(all, "MAXINFLIGHT", overview.Text(f.Get("most")))
+			all = append(all, "MAXINFLIGHT", display.Text(f.Get("most")))
 		}
 	}
 	if f.Get("silent") != "" {
@@ -129,13 +130,13 @@ func (f *policyForm) settings() (all []overview.Text, err error) {
 }
 
 // parseName parses a name that a user typed, either plain or quoted as in redis-cli.
-func parseName(text string) overview.Text {
+func parseName(text string) display.Text {
 	if strings.HasPrefix(text, `"`) {
 		if args, err := split(text); err == nil && len(args) == 1 {
 			text = args[0]
 		}
 	}
-	return overview.Text(text)
+	return display.Text(text)
 }
 
 // setPolicy sends the command that the form previewed.
@@ -149,7 +150,7 @@ func setPolicy(r *request, p subject) (string, error) {
 	}
 	err = r.do(words[0], arguments(words[1:])...).Err()
 	if redis.HasErrorPrefix(err, "CROSSSLOT") {
-		return "", errors.New("the dead-letter queue must be in the same hash slot as its stream: use a name such as " + quoted(overview.DeadLetterName(overview.Text(words[1]))))
+		return "", errors.New("the dead-letter queue must be in the same hash slot as its stream: use a name such as " + quoted(overview.DeadLetterName(display.Text(words[1]))))
 	}
 	return "Applied: " + r.PostFormValue("command"), err
 }

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
-func settings(words string) (all []overview.Text) {
+func settings(words string) (all []display.Text) {
 	for _, w := range strings.Fields(words) {
-		all = append(all, overview.Text(w))
+		all = append(all, display.Text(w))
 	}
 	return all
 }

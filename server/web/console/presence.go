@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -15,7 +16,7 @@ type presence struct {
 	Silent []string       // nodes that did not respond
 	Seats  []browserLogin // browser logins, newest first
 	Since  time.Time
-	of     map[overview.Text]*userPresence
+	of     map[display.Text]*userPresence
 }
 
 // userPresence is the presence of one user.
@@ -32,7 +33,7 @@ func (r *request) presence() (*presence, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	p := &presence{of: make(map[overview.Text]*userPresence)}
+	p := &presence{of: make(map[display.Text]*userPresence)}
 	own := r.logins.fromCookie(r.Request)
 	for i, n := range nodes {
 		if !n.Known {
@@ -63,7 +64,7 @@ func (r *request) presence() (*presence, error) {
 }
 
 // user returns the presence of a user.
-func (p *presence) user(name overview.Text) *userPresence {
+func (p *presence) user(name display.Text) *userPresence {
 	if p.of[name] == nil {
 		p.of[name] = &userPresence{}
 	}
@@ -74,10 +75,10 @@ func (p *presence) user(name overview.Text) *userPresence {
 func (u *userPresence) Connected() string {
 	var all []string
 	if u.Clients > 0 {
-		all = append(all, overview.Count(u.Clients, "client", "clients"))
+		all = append(all, display.Count(u.Clients, "client", "clients"))
 	}
 	if u.Browsers > 0 {
-		all = append(all, overview.Count(u.Browsers, "browser", "browsers"))
+		all = append(all, display.Count(u.Browsers, "browser", "browsers"))
 	}
 	return cmp.Or(strings.Join(all, ", "), "none")
 }
@@ -88,11 +89,11 @@ func (u *userPresence) Seen(p *usersPage) string {
 	case u.Last.At.IsZero() && len(p.Silent) > 0:
 		return "unknown"
 	case u.Last.At.IsZero():
-		return "not since " + overview.Clock(p.Since, p.Now)
+		return "not since " + display.Clock(p.Since, p.Now)
 	case p.Now.Sub(u.Last.At) < time.Minute:
 		return "now"
 	}
-	return overview.Clock(u.Last.At, p.Now)
+	return display.Clock(u.Last.At, p.Now)
 }
 
 // From describes the client from which the user was last seen.

@@ -5,15 +5,15 @@ import (
 	"net/url"
 	"slices"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // program is a group of clients with the same name and user.
 type program struct {
-	Name, User       overview.Text
+	Name, User       display.Text
 	Clients          int
 	On               []int // number of clients on each node
-	Last             overview.Text
+	Last             display.Text
 	State            string
 	Commands, Memory int64
 	idle             float64
@@ -21,7 +21,7 @@ type program struct {
 
 // programsOf groups clients into programs, largest first.
 func programsOf(clients []client, nodes int) []program {
-	type key struct{ name, user overview.Text }
+	type key struct{ name, user display.Text }
 	at := make(map[key]int)
 	var all []program
 	for _, c := range clients {

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // screen prints replies as redis-cli does. It prints while it reads, so that large replies are not buffered.
@@ -111,7 +111,7 @@ func (s *screen) printString(in *bufio.Reader, kind byte, n int, end string) err
 		s.write(quote(text))
 	}
 	if len(text) < n {
-		s.write("... (" + overview.Bytes(int64(n)) + " total)")
+		s.write("... (" + display.Bytes(int64(n)) + " total)")
 	}
 	s.write(end)
 	return nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -44,7 +45,7 @@ func (r *request) retentionForm(p subject, s *overview.Stream) *retentionForm {
 		if f.OnTopic {
 			words = withPerShard(words)
 		}
-		f.Command, f.Wrong = r.preview(append([]overview.Text{"XQ.SET", p.Stream}, words...))
+		f.Command, f.Wrong = r.preview(append([]display.Text{"XQ.SET", p.Stream}, words...))
 	}
 	return f
 }
@@ -62,8 +63,8 @@ func retentionFields(p policy) url.Values {
 }
 
 // settings converts the form's fields to XQ.SET options.
-func (f *retentionForm) settings() (all []overview.Text, err error) {
-	option := func(name overview.Text, field string, unit float64) {
+func (f *retentionForm) settings() (all []display.Text, err error) {
+	option := func(name display.Text, field string, unit float64) {
 		text := f.Get(field)
 		if text == "" {
 			return

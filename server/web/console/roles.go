@@ -3,7 +3,7 @@ package console
 import (
 	"strings"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // role is a named set of permissions. Rules holds its ACL SETUSER command rules.
@@ -51,10 +51,10 @@ func (u user) AllKeys() bool {
 }
 
 // Patterns returns the key patterns that the user may access. Read-only and write-only patterns keep their prefix.
-func (u user) Patterns() []overview.Text {
-	var all []overview.Text
+func (u user) Patterns() []display.Text {
+	var all []display.Text
 	for k := range strings.FieldsSeq(string(u.Keys)) {
-		all = append(all, overview.Text(strings.TrimPrefix(k, "~")))
+		all = append(all, display.Text(strings.TrimPrefix(k, "~")))
 	}
 	return all
 }

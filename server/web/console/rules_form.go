@@ -6,14 +6,14 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // ruleField is a field of the policy form for one value of a delivery rule.
 type ruleField struct {
 	Name, Label, Placeholder string
 
-	option  overview.Text
+	option  display.Text
 	index   int // 1 for the window of a rate
 	seconds bool
 }
@@ -56,13 +56,13 @@ func fillRules(form url.Values, p policy) {
 }
 
 // ruleSettings is the inverse of fillRules.
-func ruleSettings(form url.Values) (all []overview.Text, err error) {
+func ruleSettings(form url.Values) (all []display.Text, err error) {
 	filters, err := split(strings.TrimSpace(form.Get("filter")))
 	if err != nil || len(filters)%2 != 0 {
 		return nil, errors.New("enter each filter as a field and a pattern, such as: type order.*")
 	}
 	for i := 0; i < len(filters); i += 2 {
-		all = append(all, "FILTER", overview.Text(filters[i]), overview.Text(filters[i+1]))
+		all = append(all, "FILTER", display.Text(filters[i]), display.Text(filters[i+1]))
 	}
 	for i, f := range ruleFields {
 		if form.Get(ruleFields[i-f.index].Name) == "" {

@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
 
@@ -53,7 +53,7 @@ func (c *Console) run(w http.ResponseWriter, r *http.Request) {
 		t.Session = id
 	}
 	r.PostForm.Set("session", t.Session)
-	t.Ran = &commandResult{Prompt: parsePrompt(r.PostFormValue("prompt")).String(), Command: overview.Text(r.PostFormValue("command"))}
+	t.Ran = &commandResult{Prompt: parsePrompt(r.PostFormValue("prompt")).String(), Command: display.Text(r.PostFormValue("command"))}
 	t.Prompt = c.runLine(ctx, req, &reply).String()
 	t.Ran.Reply = reply.String()
 	c.render(w, r, http.StatusOK, terminalPage, &view{Title: title, Data: t, may: req.may, menu: req.menu()})
@@ -113,7 +113,7 @@ func (c *Console) runLine(ctx context.Context, r *request, w io.Writer) prompt {
 		return prompt{db: s.db}
 	}
 	if out.hidden > 0 {
-		out.printLine("... " + overview.Count(out.hidden, "more line", "more lines"))
+		out.printLine("... " + display.Count(out.hidden, "more line", "more lines"))
 	}
 	c.sessions.release(key, s)
 	return s.prompt
@@ -123,7 +123,7 @@ func (c *Console) runLine(ctx context.Context, r *request, w io.Writer) prompt {
 func whyEnded(err error, out *screen) string {
 	switch {
 	case errors.Is(err, errFull):
-		return "(stopped: output limit of " + overview.Bytes(maxPrinted) + " reached)"
+		return "(stopped: output limit of " + display.Bytes(maxPrinted) + " reached)"
 	case errors.Is(err, context.DeadlineExceeded) && out.remaining == maxPrinted:
 		return "(timed out: a blocking command is canceled; any other command may still run)"
 	case errors.Is(err, context.DeadlineExceeded):

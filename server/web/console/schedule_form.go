@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/cron"
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // scheduleForm is the form for adding a cron schedule. It previews the next times and the command.
@@ -49,13 +49,13 @@ func (r *request) scheduleForm(p subject) *scheduleForm {
 		f.Wrong = "Cannot schedule: " + err.Error()
 		return f
 	}
-	words := []overview.Text{"XQ.SCHEDULE", p.Stream, overview.Text(f.Get("name"))}
+	words := []display.Text{"XQ.SCHEDULE", p.Stream, display.Text(f.Get("name"))}
 	if f.Get("replace") == "" {
 		words = append(words, "NX")
 	}
-	words = append(words, "CRON", overview.Text(text), "TZ", overview.Text(zone), "*")
+	words = append(words, "CRON", display.Text(text), "TZ", display.Text(zone), "*")
 	for _, field := range fields {
-		words = append(words, overview.Text(field))
+		words = append(words, display.Text(field))
 	}
 	f.Command, f.Wrong = r.preview(words)
 	return f
@@ -67,7 +67,7 @@ func addSchedule(r *request, p subject) (string, error) {
 	if err != nil || len(words) < 4 || words[0] != "XQ.SCHEDULE" {
 		return "", errors.New("the form does not contain an XQ.SCHEDULE command")
 	}
-	name := overview.Text(words[2]).String()
+	name := display.Text(words[2]).String()
 	switch added, err := r.do(words[0], arguments(words[1:])...).Int(); {
 	case err != nil:
 		return "", err

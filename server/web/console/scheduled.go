@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"strconv"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -12,10 +13,10 @@ import (
 // scheduled is an entry that will be added, once or repeatedly.
 type scheduled struct {
 	entry
-	Name       overview.Text
-	Due        int64         // Unix ms
-	Every      string        // the interval; "" if there is none
-	Cron, Zone overview.Text // "" without a cron rule
+	Name       display.Text
+	Due        int64        // Unix ms
+	Every      string       // the interval; "" if there is none
+	Cron, Zone display.Text // "" without a cron rule
 }
 
 // schedule is one page of scheduled entries.
@@ -53,9 +54,9 @@ func (r *request) schedule(p subject, s *overview.Stream) (*schedule, error) {
 			return nil, err
 		}
 		e.entry = entryOf([]any{strconv.FormatInt(e.Due, 10), texts})
-		e.Name = overview.Text(name)
+		e.Name = display.Text(name)
 		if every > 0 {
-			e.Every = overview.Interval(every)
+			e.Every = display.Interval(every)
 		}
 		page.Shown = append(page.Shown, e)
 	}
@@ -71,7 +72,7 @@ func cancel(r *request, p subject) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	shown := overview.Text(name).String()
+	shown := display.Text(name).String()
 	if err := r.confirm("Cancel scheduled entry "+shown+"? It will not be added to "+p.Stream.String()+".", "Cancel scheduled entry"); err != nil {
 		return "", err
 	}

@@ -9,8 +9,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
 
@@ -185,7 +185,7 @@ func (s *search) hasMore() bool { return s.Next != "" && len(s.Entries) < maxSho
 
 // Says summarizes the progress of a search with a text filter.
 func (s *search) Says() string {
-	found := "Matches: " + overview.Number(int64(len(s.Entries))) + " · Scanned: " + overview.Number(int64(s.Scanned))
+	found := "Matches: " + display.Number(int64(len(s.Entries))) + " · Scanned: " + display.Number(int64(s.Scanned))
 	switch {
 	case !s.filters():
 		return ""

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/console/plot"
 )
@@ -63,7 +64,7 @@ func loadStream(r *request) (string, any, error) {
 }
 
 // loadQueues loads the dead letters, policies and scheduled entries of a stream, and the policy form for the chosen group.
-func (s *streamPage) loadQueues(r *request, chosen overview.Text) (err error) {
+func (s *streamPage) loadQueues(r *request, chosen display.Text) (err error) {
 	if s.Letters, err = r.summarizeDeadLetters(s.subject); err != nil {
 		return err
 	}

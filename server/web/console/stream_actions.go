@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // makeStream creates an empty stream or topic, with a first group if the form names one.
@@ -15,15 +15,15 @@ func makeStream(r *request) (string, error) {
 		return "", errors.New("enter a name for the stream")
 	}
 	if n, err := r.do("EXISTS", name).Int(); err != nil || n > 0 {
-		return "", errors.Join(err, errors.New("key "+overview.Text(name).String()+" already exists"))
+		return "", errors.Join(err, errors.New("key "+display.Text(name).String()+" already exists"))
 	}
 	if r.PostForm.Has("shards") {
 		return makeTopic(r, name, group)
 	}
-	made := "Created stream " + overview.Text(name).String()
+	made := "Created stream " + display.Text(name).String()
 	if group != "" {
 		err := r.do("XGROUP", "CREATE", name, group, "0", "MKSTREAM").Err()
-		return made + " with consumer group " + overview.Text(group).String() + ".", err
+		return made + " with consumer group " + display.Text(group).String() + ".", err
 	}
 	// No command creates just an empty stream, so a group is created with it and removed again.
 	for _, command := range [][]any{{"MULTI"}, {"XGROUP", "CREATE", name, "-", "0", "MKSTREAM"}, {"XGROUP", "DESTROY", name, "-"}, {"EXEC"}} {
@@ -53,7 +53,7 @@ func parseFieldLines(text string) (fields []string, err error) {
 		}
 		name, value, ok := strings.Cut(line, "=")
 		if !ok {
-			return nil, errors.New("invalid field " + overview.Text(line).String() + ": use the format name=value")
+			return nil, errors.New("invalid field " + display.Text(line).String() + ": use the format name=value")
 		}
 		fields = append(fields, name, value)
 	}
@@ -85,7 +85,7 @@ func deleteEntry(r *request, p subject) (string, error) {
 		return "", err
 	}
 	n, err := r.do("XDEL", p.Stream, id).Int()
-	return "Deleted " + overview.Count(n, "entry", "entries") + ".", err
+	return "Deleted " + display.Count(n, "entry", "entries") + ".", err
 }
 
 // trimStream trims a stream to a number of entries, or to the entries since a given time.
@@ -116,15 +116,15 @@ func trimStream(r *request, p subject) (string, error) {
 		inAll = int(s.Length)
 		how, gone = append(how, "MAXLEN", "=", keep), s.BeyondMaxLen(int(keep))
 	}
-	oldest := overview.Count(gone, "entry", "entries")
+	oldest := display.Count(gone, "entry", "entries")
 	if gone == 0 {
 		return "Nothing to trim.", nil
 	}
-	if err := r.confirm("Trim the oldest "+oldest+" of "+p.Stream.String()+" and keep "+overview.Number(int64(inAll-gone))+"?", "Trim "+oldest); err != nil {
+	if err := r.confirm("Trim the oldest "+oldest+" of "+p.Stream.String()+" and keep "+display.Number(int64(inAll-gone))+"?", "Trim "+oldest); err != nil {
 		return "", err
 	}
 	n, err := r.do("XTRIM", how...).Int()
-	return "Trimmed " + overview.Count(n, "entry", "entries") + ".", err
+	return "Trimmed " + display.Count(n, "entry", "entries") + ".", err
 }
 
 func deleteStream(r *request, p subject) (string, error) {
@@ -136,7 +136,7 @@ func deleteStream(r *request, p subject) (string, error) {
 	if s.Topic != nil {
 		kind = "topic"
 	}
-	what := overview.Count(int(s.Length), "entry", "entries") + " and " + overview.Count(s.InAll, "consumer group", "consumer groups")
+	what := display.Count(int(s.Length), "entry", "entries") + " and " + display.Count(s.InAll, "consumer group", "consumer groups")
 	if err := r.confirm("Delete "+kind+" "+p.Stream.String()+" with "+what+"?", "Delete "+kind); err != nil {
 		return "", err
 	}

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"strconv"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
@@ -14,7 +15,7 @@ import (
 // but a form cannot.
 type subject struct {
 	Database      int
-	Stream, Group overview.Text
+	Stream, Group display.Text
 }
 
 // subject parses the key or consumer group from the request's URL, and selects its database. A GET form passes them in the single
@@ -29,7 +30,7 @@ func (r *request) subject() (subject, error) {
 		return subject{}, loopback.Refuse(http.StatusBadRequest, "Invalid database in the URL: "+q.Get("db"))
 	}
 	err = r.do("SELECT", db).Err()
-	return subject{db, overview.Text(q.Get("key")), overview.Text(q.Get("group"))}, err
+	return subject{db, display.Text(q.Get("key")), display.Text(q.Get("group"))}, err
 }
 
 // Link returns the URL of the page or action at path for this key or consumer group.
@@ -47,13 +48,13 @@ func (s subject) query() url.Values {
 }
 
 // To returns a group of the same stream, or the stream itself if group is "".
-func (s subject) To(group overview.Text) subject { return subject{s.Database, s.Stream, group} }
+func (s subject) To(group display.Text) subject { return subject{s.Database, s.Stream, group} }
 
 // Entry returns the URL of an entry's page.
 func (s subject) Entry(id string) string { return s.To("").Link("/entry") + "&id=" + id }
 
 // subjectOf returns the subject that identifies a stream, or one of its groups if group is not empty.
-func subjectOf(database int, stream, group overview.Text) subject {
+func subjectOf(database int, stream, group display.Text) subject {
 	return subject{database, stream, group}
 }
 
@@ -92,7 +93,7 @@ func (u pageURL) With(pairs ...any) string {
 	q := u.Query()
 	for i := 0; i < len(pairs); i += 2 {
 		name, value := pairs[i].(string), fmt.Sprint(pairs[i+1])
-		if t, ok := pairs[i+1].(overview.Text); ok {
+		if t, ok := pairs[i+1].(display.Text); ok {
 			value = string(t)
 		}
 		q.Set(name, value)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/clip"
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // maxOfMessage is the maximum number of bytes shown of a message.
@@ -35,7 +35,7 @@ func (c *Console) tail(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	out := streamText(w)
-	fmt.Fprintf(out, "Subscribed to %s at %s\n", overview.Text(pattern), req.now().Format(time.TimeOnly+" MST"))
+	fmt.Fprintf(out, "Subscribed to %s at %s\n", display.Text(pattern), req.now().Format(time.TimeOnly+" MST"))
 	for remaining := maxPrinted; remaining > 0; {
 		message, err := subscription.ReceiveMessage(ctx)
 		if err != nil {
@@ -44,13 +44,13 @@ func (c *Console) tail(w http.ResponseWriter, r *http.Request) {
 		}
 		text, more := message.Payload, ""
 		if n := len(text); n > maxOfMessage {
-			text, more = clip.Text(text, maxOfMessage), "... ("+overview.Bytes(int64(n))+" total)"
+			text, more = clip.Text(text, maxOfMessage), "... ("+display.Bytes(int64(n))+" total)"
 		}
-		n, err := fmt.Fprintf(out, "%s  %s  %s%s\n", req.now().Format(time.TimeOnly), overview.Text(message.Channel), overview.Text(text), more)
+		n, err := fmt.Fprintf(out, "%s  %s  %s%s\n", req.now().Format(time.TimeOnly), display.Text(message.Channel), display.Text(text), more)
 		if err != nil {
 			return
 		}
 		remaining -= n
 	}
-	fmt.Fprintf(out, "(stopped: output limit of %s reached)\n", overview.Bytes(maxPrinted))
+	fmt.Fprintf(out, "(stopped: output limit of %s reached)\n", display.Bytes(maxPrinted))
 }

@@ -6,30 +6,31 @@ import (
 	"math"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // templateFuncs holds the functions that the templates can call.
 var templateFuncs = template.FuncMap{
-	"number": func(n any) string { return overview.Number(integer(n)) },
-	"bytes":  func(n any) string { return overview.Bytes(integer(n)) },
-	"age":    func(seconds float64) string { return overview.Age(time.Duration(seconds * float64(time.Second))) },
-	"count":  func(n any, one, many string) string { return overview.Count(int(integer(n)), one, many) },
-	"raw":    func(name overview.Text) string { return string(name) },
+	"number": func(n any) string { return display.Number(integer(n)) },
+	"bytes":  func(n any) string { return display.Bytes(integer(n)) },
+	"age":    func(seconds float64) string { return display.Age(time.Duration(seconds * float64(time.Second))) },
+	"count":  func(n any, one, many string) string { return display.Count(int(integer(n)), one, many) },
+	"raw":    func(name display.Text) string { return string(name) },
 	"packed": packed,
 	"ago":    ago,
 	"stat":   func(name string, value any) stat { return stat{Name: name, Value: fmt.Sprint(value)} },
 	"status": func(g overview.Group) groupStatus { return statusOf(&g) },
 	"oldest": oldest,
 	"perSecond": func(perMinute uint64) string {
-		return overview.Decimal(float64(perMinute) / 60)
+		return display.Decimal(float64(perMinute) / 60)
 	},
-	"short":     overview.Short,
+	"short":     display.Short,
 	"took":      took,
-	"moment":    overview.Clock,
+	"moment":    display.Clock,
 	"zoneName":  zoneName,
 	"timeOf":    timeOf,
-	"share":     overview.Percent,
+	"share":     display.Percent,
 	"since":     func(then, now time.Time) float64 { return max(now.Sub(then), 0).Seconds() },
 	"subjectOf": subjectOf,
 	"briefly":   briefly,
@@ -47,7 +48,7 @@ func oldest(behind, stuck float64) string {
 	if max(behind, stuck) <= 0 {
 		return notKnown
 	}
-	return overview.Short(max(behind, stuck))
+	return display.Short(max(behind, stuck))
 }
 
 func integer(n any) int64 {
@@ -70,5 +71,5 @@ func ago(seconds float64) string {
 	case seconds < 2:
 		return "now"
 	}
-	return overview.Short(seconds) + " ago"
+	return display.Short(seconds) + " ago"
 }

@@ -3,12 +3,12 @@ package console
 import (
 	"crypto/rand"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // terminal is the page on which any command can be run.
 type terminal struct {
-	User     overview.Text
+	User     display.Text
 	Session  string // ID under which the page's session is stored
 	Prompt   string
 	Ran      *commandResult
@@ -18,7 +18,7 @@ type terminal struct {
 // commandResult is a command with its reply, for browsers that cannot stream the reply because JavaScript is off.
 type commandResult struct {
 	Prompt  string
-	Command overview.Text
+	Command display.Text
 	Reply   string
 }
 
@@ -28,7 +28,7 @@ func loadTerminal(r *request) (string, any, error) {
 	t := &terminal{Session: rand.Text(), Prompt: prompt{}.String()}
 	user, err := r.do("ACL", "WHOAMI").Text()
 	if err == nil {
-		t.User = overview.Text(user)
+		t.User = display.Text(user)
 	}
 	// Without permission for COMMAND DOCS there is no help, but everything else works.
 	if docs, err := r.do("COMMAND", "DOCS").Slice(); err == nil {

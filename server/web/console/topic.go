@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/loopback"
@@ -21,7 +22,7 @@ type shardRow struct {
 }
 
 // shardOwner is the consumer to which a group with EXCLUSIVE has assigned a shard.
-type shardOwner struct{ Group, Consumer overview.Text }
+type shardOwner struct{ Group, Consumer display.Text }
 
 // ShardRows returns the table of a topic's shards.
 func (s *streamPage) ShardRows() []shardRow {
@@ -76,19 +77,19 @@ func makeTopic(r *request, name, group string) (string, error) {
 	if err := r.do("XQ.TOPIC", args...).Err(); err != nil {
 		return "", err
 	}
-	made := "Created topic " + overview.Text(name).String()
+	made := "Created topic " + display.Text(name).String()
 	if group == "" {
 		return made + ".", nil
 	}
 	if err := r.do("XGROUP", "CREATE", name, group, "0").Err(); err != nil {
 		return "", errors.New("the topic was created, but not its consumer group: " + withoutCode(err))
 	}
-	return made + " with consumer group " + overview.Text(group).String() + ".", nil
+	return made + " with consumer group " + display.Text(group).String() + ".", nil
 }
 
 // withPerShard appends PERSHARD to the options of XQ.SET if a topic requires it.
-func withPerShard(options []overview.Text) []overview.Text {
-	if slices.ContainsFunc(topic.PerShardOptions[overview.Text](), policyOf(options).has) {
+func withPerShard(options []display.Text) []display.Text {
+	if slices.ContainsFunc(topic.PerShardOptions[display.Text](), policyOf(options).has) {
 		return append(options, "PERSHARD")
 	}
 	return options

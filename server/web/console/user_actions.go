@@ -6,12 +6,12 @@ import (
 	"encoding/hex"
 	"errors"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // newPassword is the data of once.html. The password appears only in that response, and never in a URL, a cookie or a log.
 type newPassword struct {
-	User     overview.Text
+	User     display.Text
 	Password string
 }
 
@@ -23,7 +23,7 @@ func changeUser(r *request) (string, error) {
 	if err != nil || len(words) < 3 || words[0] != "ACL" || words[1] != "SETUSER" {
 		return "", errors.New("the form does not contain an ACL SETUSER command")
 	}
-	name, password := overview.Text(words[2]), ""
+	name, password := display.Text(words[2]), ""
 	if r.PostFormValue("password") != "" {
 		password = rand.Text()
 		hash := sha256.Sum256([]byte(password))
@@ -39,10 +39,10 @@ func changeUser(r *request) (string, error) {
 }
 
 func deleteUser(r *request) (string, error) {
-	name := overview.Text(r.PostFormValue("user"))
+	name := display.Text(r.PostFormValue("user"))
 	clients := ""
 	if p, err := r.presence(); err == nil && p != nil && p.user(name).Clients > 0 {
-		clients = " and disconnect its " + overview.Count(p.user(name).Clients, "client", "clients")
+		clients = " and disconnect its " + display.Count(p.user(name).Clients, "client", "clients")
 	}
 	if err := r.confirm("Delete user "+name.String()+clients+"?", "Delete "+name.Short()); err != nil {
 		return "", err
@@ -56,7 +56,7 @@ func deleteUser(r *request) (string, error) {
 
 // logOutOther ends a browser's login on any node.
 func logOutOther(r *request) (string, error) {
-	user := overview.Text(r.PostFormValue("user"))
+	user := display.Text(r.PostFormValue("user"))
 	ended, err := r.do("CLIENT", "KILL", "ID", r.PostFormValue("id")).Int()
 	if err == nil && ended == 0 {
 		return user.String() + " was already logged out.", nil

@@ -5,14 +5,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // userForm is the form for creating or changing a user. It previews the command before running it. A new password is not part of the
 // preview: the node generates it when the command runs.
 type userForm struct {
 	url.Values // the form's fields
-	Name       overview.Text
+	Name       display.Text
 	IsNew      bool
 	IsYou, On  bool
 	Clients    int
@@ -21,7 +21,7 @@ type userForm struct {
 	Wrong      string // why there is no command
 }
 
-func newUserForm(asked url.Values, name overview.Text, users []user) *userForm {
+func newUserForm(asked url.Values, name display.Text, users []user) *userForm {
 	f := &userForm{Values: asked, Name: name, IsNew: true, On: true}
 	var now user
 	if at := slices.IndexFunc(users, func(u user) bool { return u.Name == name }); at >= 0 {

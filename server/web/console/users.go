@@ -8,8 +8,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // usersPage shows the users' permissions and who is logged in. It never contains a password or a password hash.
@@ -26,14 +26,14 @@ type usersPage struct {
 
 // user is an ACL user with its permissions.
 type user struct {
-	Name     overview.Text
+	Name     display.Text
 	IsYou    bool
 	There    *userPresence // nil if unknown
 	On       bool
-	AnyPass  bool          // nopass: any password is accepted
-	Commands overview.Text // command rules, as in ACL SETUSER
-	Keys     overview.Text // key patterns, as in ACL SETUSER
-	More     int           // number of selectors, which hold further rules for other keys
+	AnyPass  bool         // nopass: any password is accepted
+	Commands display.Text // command rules, as in ACL SETUSER
+	Keys     display.Text // key patterns, as in ACL SETUSER
+	More     int          // number of selectors, which hold further rules for other keys
 }
 
 func loadUsers(r *request) (string, any, error) {
@@ -64,7 +64,7 @@ func loadUsers(r *request) (string, any, error) {
 	}
 	slices.SortStableFunc(page.Users, func(a, b user) int { return cmp.Compare(asInt(b.On), asInt(a.On)) })
 	if name := strings.TrimSpace(r.URL.Query().Get("user")); name != "" && page.MayChange {
-		page.Form = newUserForm(r.URL.Query(), overview.Text(name), page.Users)
+		page.Form = newUserForm(r.URL.Query(), display.Text(name), page.Users)
 	}
 	page.Denials, err = r.denials(names)
 	if isNoPerm(err) {
@@ -97,7 +97,7 @@ func (r *request) user(name string) (*user, error) {
 	}
 	has := redisconn.FieldsOf(facts)
 	flags := has.Strings("flags")
-	u := &user{Name: overview.Text(name), Commands: textOf(has["commands"]), Keys: textOf(has["keys"]), More: len(has.Slice("selectors"))}
+	u := &user{Name: display.Text(name), Commands: textOf(has["commands"]), Keys: textOf(has["keys"]), More: len(has.Slice("selectors"))}
 	u.On, u.AnyPass = slices.Contains(flags, "on"), slices.Contains(flags, "nopass")
 	return u, nil
 }

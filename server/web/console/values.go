@@ -4,8 +4,8 @@ import (
 	"strconv"
 
 	"github.com/millrace-io/millrace/internal/clip"
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // valueType describes how to show the values of a non-stream type.
@@ -33,9 +33,9 @@ var valueTypes = map[string]valueType{
 // formatLength formats a length with its unit.
 func (t valueType) formatLength(length int64) string {
 	if t.one == "" {
-		return overview.Bytes(length)
+		return display.Bytes(length)
 	}
-	return overview.Count(int(length), t.one, t.Many)
+	return display.Count(int(length), t.one, t.Many)
 }
 
 const (
@@ -45,7 +45,7 @@ const (
 )
 
 // truncateCell truncates text to maxOfRow bytes for display.
-func truncateCell(text string) string { return overview.Text(clip.Text(text, maxOfRow)).String() }
+func truncateCell(text string) string { return display.Text(clip.Text(text, maxOfRow)).String() }
 
 // listRows and sortedSetRows paginate by index; hashRows and setRows paginate by cursor.
 func listRows(r *request, p subject, after string) ([]row, string, error) {

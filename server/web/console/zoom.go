@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -53,7 +54,7 @@ func firstKnown(past *overview.Past) int {
 }
 
 // firstOfGroup returns a function like firstKnown for one group.
-func firstOfGroup(name overview.Text) func(*overview.Past) int {
+func firstOfGroup(name display.Text) func(*overview.Past) int {
 	return func(past *overview.Past) int {
 		for _, s := range past.Streams {
 			for _, g := range s.Groups {

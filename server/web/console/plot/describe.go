@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // maxGaps is the maximum number of gaps listed in the description for screen readers.
@@ -31,7 +31,7 @@ func describe(what string, c stats.TimeSeries, unit Unit, peaks bool, now time.T
 			last = s
 		}
 	}
-	what = overview.Text(what).Short()
+	what = display.Text(what).Short()
 	if last.to == 0 {
 		return template.HTMLEscapeString(what + ": no data yet.")
 	}

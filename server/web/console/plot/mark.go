@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/stats"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // AnnotationID returns the id of the element that describes the annotation with the given number. A plot's badges link to it.
@@ -112,7 +112,7 @@ func (b badge) title(marks []stats.Annotation, now time.Time) string {
 			lines = append(lines, fmt.Sprintf("and %d more", b.last+1-i))
 			break
 		}
-		lines = append(lines, When(marks[i].At, now)+" "+overview.Text(marks[i].Text).Short())
+		lines = append(lines, When(marks[i].At, now)+" "+display.Text(marks[i].Text).Short())
 	}
 	return template.HTMLEscapeString(strings.Join(lines, "\n"))
 }

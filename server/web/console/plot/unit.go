@@ -4,7 +4,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/display"
 )
 
 // Unit is the unit of a series, which determines how its values are formatted.
@@ -22,19 +22,19 @@ const (
 func (u Unit) Write(v float64) string {
 	switch u {
 	case Seconds:
-		return overview.Short(v)
+		return display.Short(v)
 	case Bytes:
-		return overview.Bytes(int64(min(v, math.MaxInt64/2)))
+		return display.Bytes(int64(min(v, math.MaxInt64/2)))
 	case PerSecond:
-		return overview.Decimal(v) + " per second"
+		return display.Decimal(v) + " per second"
 	}
-	return overview.Decimal(v)
+	return display.Decimal(v)
 }
 
 // Brief formats a value for use on its own.
 func (u Unit) Brief(v float64) string {
 	if u == PerSecond {
-		return overview.Decimal(v) + " /s"
+		return display.Decimal(v) + " /s"
 	}
 	if u == Seconds && v <= 0 {
 		return "0 s"
@@ -72,7 +72,7 @@ func (u Unit) sizeFor(tick float64) size {
 func (s size) label(tick float64) string {
 	v := tick / s.of
 	if v >= 100 {
-		return overview.Number(int64(math.Round(v)))
+		return display.Number(int64(math.Round(v)))
 	}
 	return strconv.FormatFloat(v, 'g', 3, 64)
 }

@@ -1,4 +1,4 @@
-package overview
+package display
 
 import (
 	"encoding/json"

@@ -1,4 +1,4 @@
-package overview
+package display
 
 import (
 	"fmt"
@@ -21,17 +21,18 @@ func Number(n int64) string {
 }
 
 // Count formats n followed by the singular or plural noun.
-func Count(n int, one, many string) string { return Number(int64(n)) + " " + plural(n, one, many) }
+func Count(n int, one, many string) string { return Number(int64(n)) + " " + Plural(n, one, many) }
 
-func plural(n int, one, many string) string {
+// Plural returns the form of a word that agrees with n.
+func Plural(n int, one, many string) string {
 	if n == 1 {
 		return one
 	}
 	return many
 }
 
-// list formats numbers as a comma-separated list.
-func list(numbers []int) string {
+// List formats numbers as a comma-separated list.
+func List(numbers []int) string {
 	words := make([]string, len(numbers))
 	for i, n := range numbers {
 		words[i] = strconv.Itoa(n)
@@ -39,8 +40,8 @@ func list(numbers []int) string {
 	return strings.Join(words, ", ")
 }
 
-// and joins words: "a, b and c".
-func and(words []string) string {
+// And joins words: "a, b and c".
+func And(words []string) string {
 	last := len(words) - 1
 	if last < 1 {
 		return strings.Join(words, "")
@@ -135,4 +136,16 @@ func Clock(at, now time.Time) string {
 		return at.Format("15:04")
 	}
 	return fmt.Sprintf("%d %s", at.Day(), at.Format("Jan 15:04"))
+}
+
+// Offset formats a clock's offset, such as "8 hours behind" or "2 days ahead of".
+func Offset(d time.Duration) string {
+	text := Age(d.Abs() + d.Abs()/100) // Age rounds down, and an offset of whole hours shrinks at once
+	if d.Abs() >= 48*time.Hour {
+		text = Age(d.Abs().Round(24 * time.Hour))
+	}
+	if d < 0 {
+		return text + " behind"
+	}
+	return text + " ahead of"
 }
