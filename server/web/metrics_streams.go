@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/stats"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 func (p *page) streams(f *stats.Streams) {
@@ -52,13 +52,13 @@ func (p *page) streams(f *stats.Streams) {
 // appendSettings appends one sample for each setting of a group.
 func appendSettings(to []labeled[float64], ofGroup string, settings []string) []labeled[float64] {
 	previous := ""
-	for _, option := range overview.Options(settings) {
+	for _, option := range queueopts.Split(settings) {
 		name, value := option[0], 1.0
-		switch name {
-		case previous:
+		switch o := queueopts.Describe(name); {
+		case name == previous:
 			continue
-		case "FILTER", "ORDERBY", "FAIRBY", "PRIORITYBY", "EXCLUSIVE":
-		case "RATE", "KEYRATE":
+		case !o.Values[0].Kind.IsNumber():
+		case o.Separator == "/": // a rate
 			count, _ := strconv.ParseFloat(option[1], 64)
 			ms, _ := strconv.ParseFloat(option[2], 64)
 			value = 1000 * count / ms

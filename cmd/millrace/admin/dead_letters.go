@@ -16,6 +16,7 @@ import (
 	"github.com/millrace-io/millrace/internal/jsonbytes"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/filter"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -109,7 +110,7 @@ func (a *Admin) origins(ctx context.Context, name, group string) (all []origin, 
 	}
 	for i := range s.Groups {
 		g := &s.Groups[i]
-		if values, hasDLQ := overview.Option(g.Settings, "DEADLETTER"); hasDLQ && (group == "" || group == string(g.Name)) {
+		if values, hasDLQ := queueopts.Get(g.Settings, "DEADLETTER"); hasDLQ && (group == "" || group == string(g.Name)) {
 			all = append(all, origin{string(values[1]), name, string(g.Name)})
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -34,7 +35,7 @@ func groupOf(g *overview.Group) Group {
 
 func (g Group) state() string {
 	state := "plain group"
-	if _, isQueue := overview.Option(g.Settings, "ACKWAIT"); isQueue {
+	if _, isQueue := queueopts.Get(g.Settings, "ACKWAIT"); isQueue {
 		state = "work queue"
 	}
 	switch {

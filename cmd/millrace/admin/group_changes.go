@@ -10,7 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -96,8 +96,8 @@ func (a *Admin) SetGroup(ctx context.Context, stream, group string, settings Set
 		return Done{}, err
 	}
 	for _, name := range []display.Text{"FILTER", "EXPIRE", "GROUPIDLE"} {
-		old, _ := overview.Option(g.Settings, name)
-		next, named := overview.Option(settings.Set, name)
+		old, _ := queueopts.Get(g.Settings, name)
+		next, named := queueopts.Get(settings.Set, name)
 		if n := int(g.Lag) + g.Pending; named && n > 0 && !slices.Equal(old, next) {
 			if err := a.Confirm(fmt.Sprintf("%s can skip up to %s", flagOf(string(name)), countEntries(n))); err != nil {
 				return Done{}, err

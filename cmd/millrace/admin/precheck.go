@@ -10,8 +10,7 @@ import (
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/internal/state/topic"
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
 
 // missingGroup is a group that does not exist. A node checks permissions and settings first.
@@ -42,7 +41,7 @@ func (a *Admin) checkNewGroup(ctx context.Context, stream, group string, setting
 // checkDeadLetterKey rejects a dead-letter key of another type. For a plain stream, a node reports
 // that only once a job fails. The check is skipped if TYPE fails, as workers need not be allowed it.
 func (a *Admin) checkDeadLetterKey(ctx context.Context, settings Settings) error {
-	values, ok := overview.Option(settings.Set, "DEADLETTER")
+	values, ok := queueopts.Get(settings.Set, "DEADLETTER")
 	if !ok {
 		return nil
 	}
@@ -72,10 +71,8 @@ func unlessMissing(err error) error {
 // check validates the settings of a new stream or group with the parser of XQ.SET. XQ.ALTER checks
 // a missing target only from feature level 5, and combinations only with ACKWAIT.
 func (s *Settings) check(isTopic bool, target ...string) error {
-	for _, option := range topic.PerShardOptions[display.Text]() {
-		if _, has := overview.Option(s.Set, option); has && isTopic && !s.PerShard {
-			return fmt.Errorf("%s applies to each shard of a topic: give the limit for one shard, and add --per-shard", flagOf(string(option)))
-		}
+	if option := queueopts.FirstPerShard(s.Set); option != "" && isTopic && !s.PerShard {
+		return fmt.Errorf("%s applies to each shard of a topic: give the limit for one shard, and add --per-shard", flagOf(string(option)))
 	}
 	args := [][]byte{[]byte("XQ.SET")}
 	for _, word := range append(texts(target), s.Set...) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -65,7 +66,7 @@ type Settings struct {
 // Add adds the values of a flag; that of a switch is true or false. Flags come in the order of their list.
 func (s *Settings) Add(flag Setting, values []display.Text) {
 	option := display.Text(flag.Option)
-	_, repeated := overview.Option(s.Set, option)
+	_, repeated := queueopts.Get(s.Set, option)
 	switch {
 	case flag == perShard:
 		s.PerShard = values[0] == "true"
@@ -92,19 +93,19 @@ func (s *Settings) clone() Settings { return Settings{slices.Clone(s.Set), s.Uns
 
 // applyTo returns the settings after the change. It completes DEADLETTER from the old ones.
 func (s *Settings) applyTo(stream string, old []display.Text) (next []display.Text, _ error) {
-	for _, option := range overview.Options(s.Set) {
+	for _, option := range queueopts.Split(s.Set) {
 		if option[0] != "DEADLETTER" {
 			continue
 		}
-		was, _ := overview.Option(old, "DEADLETTER")
+		was, _ := queueopts.Get(old, "DEADLETTER")
 		was = append(was, "", display.Text(overview.DeadLetterName(display.Text(stream))))
 		option[1], option[2] = cmp.Or(option[1], was[0]), cmp.Or(option[2], was[1])
 		if option[1] == "" {
 			return nil, errors.New("--dead-letter needs --max-attempts")
 		}
 	}
-	for _, option := range overview.Options(old) {
-		if _, replaced := overview.Option(s.Set, option[0]); !replaced && !slices.Contains(s.Unset, option[0]) {
+	for _, option := range queueopts.Split(old) {
+		if _, replaced := queueopts.Get(s.Set, option[0]); !replaced && !slices.Contains(s.Unset, option[0]) {
 			next = append(next, option...)
 		}
 	}
@@ -139,7 +140,7 @@ func (a *Admin) alterGroup(ctx context.Context, stream, group string, s Settings
 }
 
 func explainDeadLetterKey(err error, stream string, settings []display.Text) error {
-	if values, ok := overview.Option(settings, "DEADLETTER"); ok {
+	if values, ok := queueopts.Get(settings, "DEADLETTER"); ok {
 		return redisconn.ExplainDeadLetterKey(err, stream, string(values[1]), "write")
 	}
 	return err
@@ -163,7 +164,7 @@ func flagOf(option string) string {
 
 // addSettings adds a row for each setting, under the name of its flag.
 func (t *table) addSettings(settings []display.Text) {
-	for _, option := range overview.Options(settings) {
+	for _, option := range queueopts.Split(settings) {
 		s := settingOf(string(option[0]))
 		if s.Option == "DEADLETTER" {
 			t.add("max-attempts", option[1])

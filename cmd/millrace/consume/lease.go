@@ -11,7 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -32,7 +32,7 @@ func (w *worker) loadRules(ctx context.Context) error {
 	r := new(rules)
 	for _, group := range redisconn.FieldsOf(info).Slice("groups") {
 		values := map[string]string{}
-		for _, option := range overview.Options(redisconn.FieldsOf(group).Strings("settings")) {
+		for _, option := range queueopts.Split(redisconn.FieldsOf(group).Strings("settings")) {
 			values[option[0]] = option[len(option)-1]
 		}
 		r.ackWait, _ = time.ParseDuration(values["ACKWAIT"] + "ms")

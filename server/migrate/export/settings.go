@@ -2,7 +2,6 @@ package export
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"sync"
@@ -12,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -61,7 +61,7 @@ func (r *Report) loseSettings(database int, key string, s stream, of settings) {
 
 // countExpiring counts the entries that a group repeats, if it keeps an EXPIRE setting.
 func (r *Report) countExpiring(g topic.GroupSettings, repeated uint64) {
-	if slices.ContainsFunc(overview.Options(g.Policy), func(option []string) bool { return option[0] == "EXPIRE" }) {
+	if slices.ContainsFunc(queueopts.Split(g.Policy), func(option []string) bool { return option[0] == "EXPIRE" }) {
 		r.Losses[lostExpiring] += int(repeated)
 	}
 }
@@ -87,26 +87,21 @@ func (r *Report) flatSettings(t *flatTopic) settings {
 
 // forAllShards returns a copy of the options in which the limits for one shard are multiplied.
 func forAllShards(words []string, shards int) []string {
-	const maxCount = 1_000_000_000 // the largest MAXINFLIGHT or RATE
 	words = slices.Clone(words)
-	for _, option := range overview.Options(words) {
-		most := int64(math.MaxInt64)
-		switch option[0] {
-		case "MAXLEN", "MAXBYTES", "REFUSE", "REFUSEBYTES":
-		case "MAXINFLIGHT", "RATE":
-			most = maxCount
-		default:
+	for _, option := range queueopts.Split(words) {
+		o := queueopts.Describe(option[0])
+		if !o.PerShard && o.Token != "MAXLEN" && o.Token != "MAXBYTES" {
 			continue
 		}
 		n, _ := strconv.ParseInt(option[1], 10, 64) // a node has formatted it
-		option[1] = fmt.Sprint(min(n, most/int64(shards)) * int64(shards))
+		option[1] = fmt.Sprint(min(n, o.Values[0].Max/int64(shards)) * int64(shards))
 	}
 	return words
 }
 
 // useOwnSlot replaces a dead-letter topic in another hash slot, which a plain stream cannot use.
 func useOwnSlot(policy []string, key string) (renamed bool) {
-	for _, option := range overview.Options(policy) {
+	for _, option := range queueopts.Split(policy) {
 		if option[0] == "DEADLETTER" && keyspace.Slot([]byte(option[2])) != keyspace.Slot([]byte(key)) {
 			option[2] = overview.DeadLetterName(display.Text(key))
 			return true

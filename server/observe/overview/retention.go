@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
 
 // Measure queries what a Stream does not hold.
@@ -16,7 +17,7 @@ type Measure struct {
 // It returns "" only if there are certainly none.
 func (s *Stream) Excess(settings []display.Text, m Measure) string {
 	deletable := int(s.Length)
-	_, acked := Option(settings, "ACKED")
+	_, acked := queueopts.Get(settings, "ACKED")
 	if acked {
 		deletable = s.maxAcknowledged()
 	}

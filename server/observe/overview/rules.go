@@ -85,19 +85,3 @@ func (r *Rules) Obstacle(now time.Time) string {
 	}
 	return ""
 }
-
-// Options splits the settings of a stream or a group into options, each followed by its values.
-func Options[T ~string](settings []T) (all [][]T) {
-	for len(settings) > 0 {
-		words := 2
-		switch settings[0] {
-		case "ACKED", "EXCLUSIVE":
-			words = 1
-		case "BACKOFF", "DEADLETTER", "FILTER", "RATE", "KEYRATE":
-			words = 3
-		}
-		words = min(words, len(settings))
-		all, settings = append(all, settings[:words]), settings[words:]
-	}
-	return all
-}

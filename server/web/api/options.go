@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
 
 // options maps each option of XQ.SET to the one or two fields of a message that hold its values. An
@@ -17,7 +17,7 @@ type options map[string][]protoreflect.Name
 
 // decode sets the fields of a message from the settings that XQ.INFO reports.
 func (o options) decode(settings []string, into protoreflect.Message) error {
-	for _, option := range overview.Options(settings) {
+	for _, option := range queueopts.Split(settings) {
 		values := option[1:]
 		switch {
 		case len(values) == 0:

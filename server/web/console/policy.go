@@ -6,6 +6,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/numeral"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -13,7 +14,7 @@ import (
 // stream's policy determines its retention.
 type policy [][]display.Text
 
-func policyOf(settings []display.Text) policy { return overview.Options(settings) }
+func policyOf(settings []display.Text) policy { return queueopts.Split(settings) }
 
 // value returns the i-th value of an option, or "" if the option is not set.
 func (p policy) value(option display.Text, i int) display.Text {

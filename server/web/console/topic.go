@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/loopback"
@@ -89,7 +89,7 @@ func makeTopic(r *request, name, group string) (string, error) {
 
 // withPerShard appends PERSHARD to the options of XQ.SET if a topic requires it.
 func withPerShard(options []display.Text) []display.Text {
-	if slices.ContainsFunc(topic.PerShardOptions[display.Text](), policyOf(options).has) {
+	if queueopts.FirstPerShard(options) != "" {
 		return append(options, "PERSHARD")
 	}
 	return options
