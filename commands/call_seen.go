@@ -3,6 +3,9 @@ package commands
 import (
 	"strconv"
 	"sync"
+
+	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // An XREADGROUP that finds no new entries changes only the consumer's seen-time (the time of its last request), which is not worth a
@@ -115,4 +118,21 @@ func applySeen(m *Machine, args [][]byte) {
 			g.Touch(id, t)
 		}
 	}
+}
+
+// SeenTime returns when a consumer was last seen. logged is the time in the replicated state.
+func (v *View) SeenTime(db int, key, group, consumer string, logged int64) int64 {
+	return v.m.seen.latest(seenKey{db, key, group, consumer}, logged)
+}
+
+// Polled returns the streams and topics whose consumers were seen later than the state shows.
+func (v *View) Polled() map[stats.StreamName]bool {
+	s := &v.m.seen
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all := map[stats.StreamName]bool{}
+	for of := range s.buffered {
+		all[stats.StreamName{Database: of.db, Name: topic.NameOf(of.key)}] = true
+	}
+	return all
 }

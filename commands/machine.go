@@ -340,6 +340,12 @@ func (v *View) At(now int64) *View {
 	return v
 }
 
+// Now returns the time that At has set.
+func (v *View) Now() int64 { return v.now }
+
+// Level returns the feature level of the view.
+func (v *View) Level() uint32 { return v.level }
+
 // State returns the underlying keyspace view.
 func (v *View) State() *keyspace.View { return v.state }
 

@@ -121,7 +121,7 @@ type Operator interface {
 	ResetSetting(name string) error
 	// Streams and Stream return the replies of MILLRACE STREAMS and MILLRACE STREAM. The node supplies the current time and the lag
 	// thresholds of the groups.
-	Streams(StreamOptions) ([]byte, error)
+	Streams(stats.StreamOptions) ([]byte, error)
 	Stream(db int, key []byte) ([]byte, error)
 	// History and StreamHistory return the replies of MILLRACE HISTORY and MILLRACE STREAMHISTORY. Mark adds a user's annotation to
 	// the metrics history of all nodes.

@@ -5,10 +5,8 @@ import (
 	"encoding/hex"
 	"fmt"
 
-	"github.com/millrace-io/millrace/streams"
-
 	"github.com/millrace-io/millrace/internal/state/keyspace"
-	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/streams"
 )
 
 // valueDigest is a hash of a value, including the groups of a stream. Equal values have equal hashes, regardless of their history. The
@@ -50,8 +48,8 @@ func (v *View) addDigest(sum *valueDigest) {
 	}
 }
 
-// key returns a key, or nil if it is missing or expired.
-func (vs Views) key(db int, name []byte) *keyspace.Key {
+// Key returns a key, or nil if it is missing or expired.
+func (vs Views) Key(db int, name []byte) *keyspace.Key {
 	for _, v := range vs {
 		d := v.state.DB(db)
 		if d == nil {
@@ -64,30 +62,11 @@ func (vs Views) key(db int, name []byte) *keyspace.Key {
 	return nil
 }
 
-// StreamStats returns the statistics of one plain stream, or false if there is no such stream. It uses only o.Now and o.MayLag.
-func (vs Views) StreamStats(db int, name []byte, o StreamOptions) (f stats.Stream, ok bool) {
-	for _, v := range vs {
-		k := Views{v}.key(db, name)
-		if k == nil {
-			continue
-		}
-		s, err := k.Stream()
-		if err != nil || inTopic(s) {
-			return f, false
-		}
-		r := streamReporter{o, maxShownSingleStream, maxShownSingleStream, maxShownSingleStream}
-		f = r.stream(chosenStream{view: v, db: db, key: k, added: addedRecently(s, o.Now)})
-		addRuleDetails(&f, s)
-		return f, true
-	}
-	return f, false
-}
-
 // DigestValue returns a hash of the value at a key.
 func (vs Views) DigestValue(db int, name []byte) (digest string, err error) {
 	defer streams.Catch(&err)
 	var d valueDigest
-	if k := vs.key(db, name); k != nil {
+	if k := vs.Key(db, name); k != nil {
 		d = valueDigestOf(k)
 	}
 	return d.String(), nil
@@ -103,7 +82,7 @@ type Object struct {
 // Object describes how the value at a key is stored, or returns ErrNoSuchKey.
 func (vs Views) Object(db int, name []byte) (o Object, err error) {
 	defer streams.Catch(&err)
-	k := vs.key(db, name)
+	k := vs.Key(db, name)
 	if k == nil {
 		return o, ErrNoSuchKey
 	}
@@ -128,29 +107,4 @@ func (vs Views) Count(db int) (keys, expires int, found bool) {
 		}
 	}
 	return keys, expires, found
-}
-
-// CountEntries returns how many entries the stream at a key has from start to end, 0 if there is no such key.
-func (vs Views) CountEntries(db int, name []byte, start, end streams.ID) (n uint64, err error) {
-	defer streams.Catch(&err)
-	k := vs.key(db, name)
-	if k == nil || k.IsShard() {
-		return 0, nil
-	}
-	s, err := k.Stream()
-	if err != nil {
-		return 0, errWrongType
-	}
-	return countBetween(s.Stream, start, end), nil
-}
-
-func countBetween(s *streams.Stream, start, end streams.ID) uint64 {
-	if end.Less(start) {
-		return 0
-	}
-	from := s.Len()
-	if below, ok := start.Prev(); ok {
-		from = s.CountAfter(below)
-	}
-	return from - s.CountAfter(end)
 }

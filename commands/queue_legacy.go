@@ -80,3 +80,11 @@ func deliverInOrder(c *Call, r *readReply, o *readOptions, p *groupPosition, lim
 	}
 	return n
 }
+
+// HasOutdatedGroups reports whether a group needs a higher feature level to be safe.
+func (m *Machine) HasOutdatedGroups() bool { return m.level < levelQueues && m.state.HasOutdated() }
+
+// IsOutdated reports whether g is such a group.
+func (v *View) IsOutdated(s *keyspace.StreamValue, g *groups.Group) bool {
+	return v.level < levelQueues && (groups.NeedsUpgrade(g) || redriveDeletesJobs(s, g))
+}

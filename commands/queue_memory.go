@@ -69,7 +69,7 @@ func (c *Command) SettingsExceedMemory(node Memory, db int, args [][]byte) bool 
 	if !local && !setsGroup(args) {
 		return false
 	}
-	growth := settingsGrowth(args, views.key(db, args[1]))
+	growth := settingsGrowth(args, views.Key(db, args[1]))
 	return growth > 0 && node.OutOfMemory(growth)
 }
 
@@ -86,7 +86,7 @@ func settingsGrowth(args [][]byte, k *keyspace.Key) int64 {
 	}
 	s := streamOf(k)
 	if s != nil && s.Group(args[3]) != nil {
-		size -= bytesOf(textsOfOptions(argsOf(policyArgs(s.Group(args[3]).Policy()))))
+		size -= bytesOf(textsOfOptions(argsOf(PolicyArgs(s.Group(args[3]).Policy()))))
 	}
 	if d := s.Definition(); d != nil {
 		size *= int64(1 + d.Shards)

@@ -131,8 +131,8 @@ func checkDeadLetters(deadKey string, stream []byte) error {
 	return nil
 }
 
-// policyArgs returns the options of XQ.SET that set the policy.
-func policyArgs(p *groups.Policy) (args []string) {
+// PolicyArgs returns the options of XQ.SET that set the policy.
+func PolicyArgs(p *groups.Policy) (args []string) {
 	option := optionWriter(&args)
 	option(p.Queue(), "ACKWAIT", p.AckWait)
 	option(p.Queue() && (p.BackoffFirst != defaultBackoff || p.BackoffLongest != defaultMaxBackoff), "BACKOFF", p.BackoffFirst, p.BackoffLongest)

@@ -13,8 +13,8 @@ import (
 // levelZeroLimits is the feature level of FORCE, from which scripts and a logged XQ.ALTER cannot add a zero limit.
 const levelZeroLimits = 6
 
-// zeroLimits returns the options that make a stream delete every entry. r may be nil.
-func zeroLimits(r *keyspace.Retention) (options []string) {
+// ZeroLimits returns the options that make a stream delete every entry. r may be nil.
+func ZeroLimits(r *keyspace.Retention) (options []string) {
 	if r == nil || r.Acked {
 		return nil
 	}
@@ -30,8 +30,8 @@ func zeroLimits(r *keyspace.Retention) (options []string) {
 // checkZeroLimits rejects options with a zero limit that old, which may be nil, does not have.
 func checkZeroLimits(old *keyspace.Retention, options [][]byte) error {
 	next, _ := parseRetention(options) // Run reports invalid options
-	for _, option := range zeroLimits(next) {
-		if !slices.Contains(zeroLimits(old), option) {
+	for _, option := range ZeroLimits(next) {
+		if !slices.Contains(ZeroLimits(old), option) {
 			return fmt.Errorf("ERR %s 0 needs ACKED, or it deletes every entry: for no limit, unset %[1]s", option)
 		}
 	}
@@ -109,7 +109,7 @@ func (c *Command) CheckAlteredLimits(node Node, db int, args [][]byte, earlier .
 		return nil
 	}
 	var old *keyspace.Retention
-	if k := views.key(db, args[1]); k != nil && k.Kind() == keyspace.StreamKind {
+	if k := views.Key(db, args[1]); k != nil && k.Kind() == keyspace.StreamKind {
 		old = streamOf(k).Retention()
 	}
 	for _, before := range earlier {

@@ -36,7 +36,7 @@ func rulesChanged(c *Call, key []byte, s *keyspace.StreamValue) {
 func groupRulesChanged(c *Call, key []byte, s *keyspace.StreamValue, g *groups.Group) {
 	s.RulesChangedIn(g)
 	switch {
-	case !inTopic(s) || g.Len() > 0:
+	case !s.InTopic() || g.Len() > 0:
 		s.RequestMaintenance(c.Now)
 	case s.Len() > 0:
 		s.RequestMaintenance(nextRulesTick(c.Now))

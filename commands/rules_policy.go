@@ -5,11 +5,7 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
-	"github.com/millrace-io/millrace/internal/clip"
 	"github.com/millrace-io/millrace/internal/state/filter"
-	"github.com/millrace-io/millrace/internal/state/keyspace"
-	"github.com/millrace-io/millrace/internal/stats"
-	"github.com/millrace-io/millrace/streams"
 )
 
 // Limits for the delivery rules in XQ.SET.
@@ -124,86 +120,4 @@ func ruleArgs(p *groups.Policy) (args []string) {
 	option(p.Expire > 0, "EXPIRE", p.Expire)
 	option(p.Exclusive, "EXCLUSIVE")
 	return args
-}
-
-const (
-	maxShownBacklogs = 10
-	maxShownValue    = 200 // bytes
-	// recentEntries is how many of the newest entries are searched for the fields that the rules name.
-	recentEntries = 1000
-)
-
-func ruleStats(s *keyspace.StreamValue, g *groups.Group, now int64) stats.Rules {
-	t := g.Tally()
-	return stats.Rules{
-		Skipped: t.Skipped, Expired: t.Expired, Paused: g.Rules().Paused(now), PausedUntil: pauseEnd(g, now),
-		BlockedBy: string(groups.ObstacleOf(g, s.Stream, now)), Owner: g.Name(g.Rules().Owner()), Epoch: t.Epoch,
-	}
-}
-
-// addRuleDetails adds the statistics that must read entries. It omits them if cold entries are unreadable.
-func addRuleDetails(to *stats.Stream, s *keyspace.StreamValue) {
-	defer streams.Catch(new(error))
-	missing := map[string]bool{}
-	for i := range to.Shown {
-		shown := &to.Shown[i]
-		g := s.Group([]byte(shown.Name))
-		shown.Rules.Backlogs = longestBacklogs(s, g)
-		for _, field := range fieldsOfRules(g.Policy()) {
-			if _, known := missing[field]; !known {
-				missing[field] = s.Len() > 0 && !recentlyHad(s, field)
-			}
-			if missing[field] {
-				shown.Rules.MissingFields = append(shown.Rules.MissingFields, field)
-			}
-		}
-	}
-}
-
-func fieldsOfRules(p *groups.Policy) (names []string) {
-	f, _ := filter.Decode(p.Filter)
-	for _, t := range f.Terms() {
-		names = append(names, t.Field)
-	}
-	if field, sorts := p.SortedBy(); sorts {
-		names = append(names, field)
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
-}
-
-func recentlyHad(s *keyspace.StreamValue, field string) bool {
-	var fields [][]byte
-	cur := s.RevRange(streams.MinID, streams.MaxID)
-	for n, cold := 0, 0; n < recentEntries && cold < maxReply && cur.Next(); n++ {
-		fields = cur.AppendFields(fields[:0])
-		if _, ok := filter.Value(fields, field); ok {
-			return true
-		}
-		cold += cur.PackedSize()
-	}
-	return false
-}
-
-func longestBacklogs(s *keyspace.StreamValue, g *groups.Group) (all []stats.Backlog) {
-	field, _ := g.Policy().SortedBy()
-	for _, b := range g.Rules().LongestBacklogs(maxShownBacklogs) {
-		var value []byte
-		if cur := s.Range(b.Next, b.Next); !b.Shared && cur.Next() {
-			value, _ = filter.Value(cur.AppendFields(nil), field)
-		}
-		all = append(all, stats.Backlog{
-			Value: string(clip.Text(value, maxShownValue)), Entries: b.Entries, InFlight: b.InFlight,
-			Blocker: blockerStats(g, b.Blocker),
-		})
-	}
-	return all
-}
-
-func blockerStats(g *groups.Group, id streams.ID) stats.Blocker {
-	if id.IsZero() {
-		return stats.Blocker{}
-	}
-	p, _ := g.Get(id)
-	return stats.Blocker{ID: id.String(), Consumer: g.Name(p.Owner), Delayed: p.Owner == groups.NoOwner}
 }

@@ -74,7 +74,7 @@ func configWith(s *keyspace.StreamValue, versions []topic.GroupVersions, now int
 
 // SettingsOfGroup returns a group's position, its options of XQ.SET, and the end of a current pause.
 func SettingsOfGroup(g *groups.Group, now int64) topic.GroupSettings {
-	settings := topic.GroupSettings{Start: g.LastID(), Policy: policyArgs(g.Policy())}
+	settings := topic.GroupSettings{Start: g.LastID(), Policy: PolicyArgs(g.Policy())}
 	if g.Rules().Paused(now) {
 		settings.PausedUntil = g.Rules().PausedUntil()
 	}

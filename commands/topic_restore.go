@@ -24,7 +24,7 @@ func runShardRestore(c *Call) error {
 	switch {
 	case source == nil:
 		return ErrNoSuchKey
-	case inTopic(streamOf(source)):
+	case streamOf(source).InTopic():
 		return errWrongType
 	case old.Len() > 0 || old.Scheduled().Len() > 0:
 		return errShardNotEmpty

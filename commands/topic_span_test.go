@@ -17,8 +17,10 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/resp/wire"
+	"github.com/millrace-io/millrace/server/observe/streamstats"
 )
 
 // spanReplicas holds a topic t with the group g on two machines. The second forgets its index before
@@ -112,8 +114,8 @@ func (r *spanReplicas) read(consumer string, count int, exclusive bool) {
 
 // checkCachedStats compares the topic's cached statistics with new ones, some time after the last command.
 func (r *spanReplicas) checkCachedStats(later int64) {
-	views := commands.Views{r.machines[0].View()}
-	o := commands.StreamOptions{Now: r.now, MayLag: func(string) time.Duration { return 90 * time.Second }}
+	views := streamstats.Views{r.machines[0].View()}
+	o := stats.StreamOptions{Now: r.now, MayLag: func(string) time.Duration { return 90 * time.Second }}
 	for _, wait := range []int64{later, later} {
 		o.Now += wait
 		got := views.TopicParts(o, 0)

@@ -67,7 +67,7 @@ func (u *User) Refuses(c *Command, args [][]byte, keys *Keys, node Node, db int)
 	if rights.Unlimited() {
 		return nil
 	}
-	return checkACL(rights, u.name, c, args, keys, math.MaxUint32, func(name []byte) *keyspace.Key { return node.View().key(db, name) })
+	return checkACL(rights, u.name, c, args, keys, math.MaxUint32, func(name []byte) *keyspace.Key { return node.View().Key(db, name) })
 }
 
 // checkACL returns the ACL denial for a user with the given rights, or nil if the call is allowed. find looks up a key in the state.

@@ -99,7 +99,7 @@ func runXQAlter(c *Call, a alteration) error {
 	case s.Group(c.Args[3]) == nil:
 		return cmp.Or(a.checkWithoutTarget(c), noSuchGroup(c.Args[1], c.Args[3]))
 	}
-	return setPolicy(c, slices.Concat(c.Args[:a.first], a.applyTo(policyArgs(s.Group(c.Args[3]).Policy()))))
+	return setPolicy(c, slices.Concat(c.Args[:a.first], a.applyTo(PolicyArgs(s.Group(c.Args[3]).Policy()))))
 }
 
 // checkWithoutTarget validates the settings for a missing stream or group, so that a client can check

@@ -103,7 +103,7 @@ func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.G
 	appendField(c, "name")
 	c.Out = wire.AppendBulkString(c.Out, name)
 	appendIntField(c, "consumers", int64(g.Consumers()))
-	appendTexts(c, "settings", shownSettings(s, policyArgs(g.Policy())))
+	appendTexts(c, "settings", shownSettings(s, PolicyArgs(g.Policy())))
 	appendIntField(c, "lag", int64(lag.Entries))
 	appendIntField(c, "lag-bytes", lag.Bytes)
 	appendIntField(c, "lag-ms", lagMs)
@@ -155,7 +155,7 @@ func shownOldest(c *Call, s *keyspace.StreamValue, g *groups.Group) (id streams.
 		id = cur.ID()
 	}
 	if unreadable(c, read) {
-		id, _ = nextUnread(s.Stream, g)
+		id, _ = NextUnread(s.Stream, g)
 	}
 	return id
 }
@@ -168,7 +168,7 @@ func appendRuleFields(c *Call, s *keyspace.StreamValue, g *groups.Group) {
 	appendIntField(c, "skipped", int64(t.Skipped))
 	appendIntField(c, "expired", int64(t.Expired))
 	appendIntField(c, "paused", int64(Yes(rules.Paused(c.Now))))
-	appendIntField(c, "paused-until", pauseEnd(g, c.Now))
+	appendIntField(c, "paused-until", PauseEnd(g, c.Now))
 	appendField(c, "blocked-by")
 	c.Out = wire.AppendBulkString(c.Out, string(groups.ObstacleOf(g, s.Stream, c.Now)))
 	appendField(c, "owner")
@@ -176,8 +176,8 @@ func appendRuleFields(c *Call, s *keyspace.StreamValue, g *groups.Group) {
 	appendIntField(c, "epoch", int64(t.Epoch))
 }
 
-// pauseEnd returns when a group's pause ends by itself, in Unix ms, or 0 if it has no such pause.
-func pauseEnd(g *groups.Group, now int64) int64 {
+// PauseEnd returns when a group's pause ends by itself, in Unix ms, or 0 if it has no such pause.
+func PauseEnd(g *groups.Group, now int64) int64 {
 	if until := g.Rules().PausedUntil(); now < until && until < math.MaxInt64 {
 		return until
 	}
@@ -195,3 +195,32 @@ func nextUndelivered(g *groups.Group) streams.ID {
 
 // ageOf returns the age of an entry by its ID, in ms.
 func ageOf(c *Call, ms uint64) int64 { return max(0, c.Now-int64(min(ms, math.MaxInt64))) }
+
+// NextUnread returns bounds of the oldest undelivered ID, which differ only if the entry is cold.
+// They are zero if there is no such entry.
+func NextUnread(s *streams.Stream, g *groups.Group) (low, high streams.ID) {
+	if last, ok := s.LastEntryID(); !ok || !g.LastID().Less(last) {
+		return low, high
+	}
+	next := s.FirstID()
+	if queued, ok := g.Rules().OldestQueued(); ok && !queued.Less(next) {
+		next = queued
+	} else if !g.LastID().Less(next) {
+		if low, high, packed := streams.PackedAfter(s, g.LastID()); packed {
+			return low, high
+		}
+		next = IDAfter(s, g.LastID())
+	}
+	return next, next
+}
+
+// IDAfter returns the ID of the entry after id, or id itself if the entries cannot be read from disk. Corruption in one stream must
+// not fail the statistics of all streams, and the node reports it separately.
+func IDAfter(s *streams.Stream, id streams.ID) (next streams.ID) {
+	next = id
+	defer streams.Catch(new(error))
+	from, _ := id.Next()
+	c := s.RangeIDs(from, streams.MaxID)
+	c.Next()
+	return c.ID()
+}

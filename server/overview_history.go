@@ -9,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/history"
 	"github.com/millrace-io/millrace/server/observe/recorder"
+	"github.com/millrace-io/millrace/server/observe/streamstats"
 )
 
 func (n *Node) openRecorder() error {
@@ -28,18 +29,18 @@ func (n *Node) openRecorder() error {
 
 // trackedStreams implements recorder.Options.Streams.
 func (n *Node) trackedStreams() (kept []stats.Stream, behind time.Duration) {
-	views := node{n}.View()
+	views := streamstats.Views(node{n}.View())
 	var topics []stats.Stream
 	if views.HasTopics() {
-		topics = topicReporter{n}.allTopics(commands.TrackedTopics)
+		topics = topicReporter{n}.allTopics(streamstats.TrackedTopics)
 	}
-	kept, behind = commands.TrackedStats(views, topics, n.partitions.Stats.Options(commands.StreamOptions{}))
+	kept, behind = streamstats.Tracked(views, topics, n.partitions.Stats.Options(stats.StreamOptions{}))
 	if n.membership == nil || n.partitions.Follows() || len(n.membership.Observer.RemotePartitions()) == 0 {
 		return kept, behind
 	}
 	// ByBehind also ranks by long-pending entries, so the first stream need not have the highest lag. Several are therefore checked.
 	const limit = 10
-	latest, _, _ := node{n}.streams(commands.StreamOptions{By: commands.ByBehind, Most: limit}, false) // an error only makes the list incomplete
+	latest, _, _ := node{n}.streams(stats.StreamOptions{By: stats.ByBehind, Most: limit}, false) // an error only makes the list incomplete
 	for i := range latest.Streams {
 		for _, g := range latest.Streams[i].Groups {
 			behind = max(behind, time.Duration(g.Behind*float64(time.Second)))
@@ -68,7 +69,7 @@ func (no node) StreamHistory(s commands.HistorySpan, db int, streams []string) (
 		if f == nil {
 			return nil
 		}
-		for i := range f.Shown[:min(len(f.Shown), commands.TrackedPerStream)] {
+		for i := range f.Shown[:min(len(f.Shown), streamstats.TrackedPerStream)] {
 			names = append(names, f.Shown[i].Name)
 		}
 		return names

@@ -5,13 +5,13 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/observe/streamstats"
 )
 
 // Streams implements commands.Operator.
-func (no node) Streams(o commands.StreamOptions) ([]byte, error) {
+func (no node) Streams(o stats.StreamOptions) ([]byte, error) {
 	all, _, err := no.streams(o, false)
 	if err != nil {
 		return nil, err
@@ -27,10 +27,10 @@ type streamWarnings struct {
 }
 
 // streams returns streams from all partitions and, if requested, the warnings. After an error the result is partial.
-func (no node) streams(o commands.StreamOptions, withWarnings bool) (r overview.Streams, w streamWarnings, err error) {
+func (no node) streams(o stats.StreamOptions, withWarnings bool) (r overview.Streams, w streamWarnings, err error) {
 	q := viewQuestion{Options: o, Letters: withWarnings}
 	others := no.n.remotePartitions(&q)
-	merges := len(others) > 0 || o.Skip == 0 || no.View().HasTopics() // otherwise the skipped streams need no statistics
+	merges := len(others) > 0 || o.Skip == 0 || streamstats.Views(no.View()).HasTopics() // otherwise the skipped streams need no statistics
 	if merges {
 		q.Options.Skip, q.Options.Most = 0, o.Skip+o.Most
 	}
@@ -45,11 +45,11 @@ func (no node) streams(o commands.StreamOptions, withWarnings bool) (r overview.
 	w.groups = stats.MergeGroupWarnings(w.groups)
 	f, mayLag := parts[0], no.n.live.Config().GroupMayLag.Of()
 	if merges {
-		topics := commands.WholeTopics(topicReporter(no).topicParts(answers), o.By, err == nil)
+		topics := streamstats.WholeTopics(topicReporter(no).topicParts(answers), o.By, err == nil)
 		if withWarnings {
-			w.deadLetters = append(w.deadLetters, commands.DeadLetterTopics(topics)...)
+			w.deadLetters = append(w.deadLetters, streamstats.DeadLetterTopics(topics)...)
 		}
-		f = commands.MergeStreams(append(parts, stats.Streams{Shown: topics}), o)
+		f = streamstats.MergeStreams(append(parts, stats.Streams{Shown: topics}), o)
 		slices.SortStableFunc(w.deadLetters, func(a, b stats.DeadLetterStream) int { return cmp.Compare(b.Last, a.Last) })
 	}
 	r = overview.Streams{Streams: make([]overview.Stream, len(f.Shown)), InAll: len(f.Shown) + f.NotShown}

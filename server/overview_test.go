@@ -4,7 +4,6 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/rpc/rpctest"
@@ -47,7 +46,7 @@ func TestQuestionsToAHeldUpState(t *testing.T) {
 
 func TestCallsKeepTheirWireFormat(t *testing.T) {
 	request := viewQuestion{
-		Partitions: []replication.PartitionID{1}, Options: commands.StreamOptions{Match: "m", By: commands.ByBehind, Skip: 1, Most: 2},
+		Partitions: []replication.PartitionID{1}, Options: stats.StreamOptions{Match: "m", By: stats.ByBehind, Skip: 1, Most: 2},
 		Letters: true, One: true, Counts: true, DB: 3, Key: []byte("\xff"), Start: streams.ID{Ms: 4}, End: streams.ID{Seq: 5},
 	}
 	rpctest.Golden(t, queryStreams, request, viewAnswer{

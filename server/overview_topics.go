@@ -10,6 +10,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/observe/streamstats"
 )
 
 var errShardUnavailable = errors.New("CLUSTERDOWN a shard of the topic is unavailable")
@@ -53,9 +54,9 @@ func topicSpecOf(answers []viewAnswer) (spec *topic.Spec) {
 // allTopics returns the statistics of the cluster's topics, or at least of the first ones if limit is
 // not 0. Some may lack shards.
 func (r topicReporter) allTopics(limit int) []stats.Stream {
-	q := viewQuestion{OnlyTopics: true, Options: commands.StreamOptions{Most: limit}}
+	q := viewQuestion{OnlyTopics: true, Options: stats.StreamOptions{Most: limit}}
 	answers, err := r.n.askViews(q, r.n.remotePartitions(&q))
-	return commands.WholeTopics(r.topicParts(answers), commands.ByNeed, err == nil)
+	return streamstats.WholeTopics(r.topicParts(answers), stats.ByNeed, err == nil)
 }
 
 // streamMetrics returns the streams and topics whose names are in the partitions that this node leads, so one node reports each.
@@ -71,13 +72,13 @@ func (r topicReporter) streamMetrics() stats.Streams {
 		return own
 	}
 	topics := slices.DeleteFunc(r.allTopics(0), func(f stats.Stream) bool { return !f.Topic.Defined || !led[f.FullName()] })
-	return commands.MergeStreams([]stats.Streams{own, {Shown: topics}}, commands.StreamOptions{Most: r.n.live.Config().MetricsStreams, FixedLimits: true})
+	return streamstats.MergeStreams([]stats.Streams{own, {Shown: topics}}, stats.StreamOptions{Most: r.n.live.Config().MetricsStreams, FixedLimits: true})
 }
 
 // topicStats returns the statistics of q.Topic.
 func (r topicReporter) topicStats(q viewQuestion) *stats.Stream {
 	answers, _ := r.n.askViews(q, r.n.remotePartitions(&q)) // the result reports the shards that it lacks
-	return commands.WholeTopic(q.DB, q.Key, q.Topic, r.topicParts(answers))
+	return streamstats.WholeTopic(q.DB, q.Key, q.Topic, r.topicParts(answers))
 }
 
 // countInTopic counts entries of q.Topic. It fails unless all shards respond.

@@ -3,7 +3,7 @@ package server
 import (
 	"time"
 
-	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -28,7 +28,7 @@ func (w *walk) renew(v node, now time.Time) {
 		return
 	}
 	began := time.Now()
-	streams, warnings, err := v.streams(commands.StreamOptions{Most: overviewStreams}, true) // err is not shown, because the report already lists partitions without a leader
+	streams, warnings, err := v.streams(stats.StreamOptions{Most: overviewStreams}, true) // err is not shown, because the report already lists partitions without a leader
 	w.streams, w.deadLetters = streams, overview.DeadLetterStreamsOf(warnings.deadLetters)
 	w.groups = overview.GroupWarningsOf(warnings.groups)
 	w.future = overview.FutureStreamsOf(warnings.future)

@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/observe/overview"
+	"github.com/millrace-io/millrace/server/observe/streamstats"
 )
 
 // sourceOf returns the origin of the redis.conf directives: a file, or redis-server flags on the command line.
@@ -97,6 +99,6 @@ func outdatedGroups(n *Node) string {
 	if !found {
 		return ""
 	}
-	o := n.partitions.Stats.Options(commands.StreamOptions{})
-	return overview.OutdatedGroups(overview.GroupWarningsOf(n.partitions.Stats.Views().GroupWarnings(o)))
+	o := n.partitions.Stats.Options(stats.StreamOptions{})
+	return overview.OutdatedGroups(overview.GroupWarningsOf(streamstats.Views(n.partitions.Stats.Views()).GroupWarnings(o)))
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/server/cluster/rpc"
+	"github.com/millrace-io/millrace/server/observe/streamstats"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -25,7 +26,7 @@ var queryStreams = rpc.Method[viewQuestion, viewAnswer]{Name: "server.Streams", 
 // Gob also sends the names of this type, of viewAnswer and of their fields, so they must not change.
 type viewQuestion struct {
 	Partitions []replication.PartitionID
-	Options    commands.StreamOptions
+	Options    stats.StreamOptions
 	Letters    bool // also return the streams with dead letters, and the warnings about groups
 	// If One is set, the query covers only the stream at Key. It returns the stream's statistics or, if Counts is set too, the number
 	// of entries from Start to End.
@@ -51,7 +52,7 @@ type viewAnswer struct {
 	Future   []stats.FutureStream `json:",omitempty"`
 }
 
-func (n *Node) runQuery(views commands.Views, q *viewQuestion) (a viewAnswer) {
+func (n *Node) runQuery(views streamstats.Views, q *viewQuestion) (a viewAnswer) {
 	o := n.partitions.Stats.Options(q.Options)
 	if q.One {
 		a.Topic = views.TopicSpec(q.DB, q.Key)
@@ -67,11 +68,11 @@ func (n *Node) runQuery(views commands.Views, q *viewQuestion) (a viewAnswer) {
 	case q.Counts:
 		a.Count, err = views.CountEntries(q.DB, q.Key, q.Start, q.End)
 	case q.One:
-		if f, ok := views.StreamStats(q.DB, q.Key, o); ok {
+		if f, ok := views.Stream(q.DB, q.Key, o); ok {
 			a.Streams.Shown = []stats.Stream{f}
 		}
 	default:
-		a.Streams = commands.StreamStats(views, o)
+		a.Streams = streamstats.List(views, o)
 		if q.Letters {
 			a.Letters = views.DeadLetters(o)
 			a.Warnings = views.GroupWarnings(o)
@@ -95,7 +96,7 @@ func (n *Node) handleQueryStreams(_ context.Context, _ mesh.Identity, q viewQues
 	if err != nil {
 		return viewAnswer{}, err
 	}
-	return n.runQuery(views, &q), nil
+	return n.runQuery(streamstats.Views(views), &q), nil
 }
 
 // remotePartitions returns the partitions that a query covers and this node does not serve, grouped by leader.
@@ -122,7 +123,7 @@ func (n *Node) askViews(q viewQuestion, others map[uint64][]replication.Partitio
 	}
 	remote := make(chan []rpc.Result[viewAnswer], 1)
 	go func() { remote <- queryStreams.Each(context.Background(), n.rpc, requests) }()
-	answers = append(answers, n.runQuery(n.partitions.Stats.Views(), &q))
+	answers = append(answers, n.runQuery(streamstats.Views(n.partitions.Stats.Views()), &q))
 	for _, r := range <-remote {
 		answers = append(answers, r.Value)
 		if r.Err != nil && err == nil {

@@ -23,28 +23,28 @@ func (n *coreNode) StartSnapshot(done func(error)) bool {
 	return true
 }
 
-func (n *coreNode) StartFinalSnapshot(done func(error)) bool       { return n.StartSnapshot(done) }
-func (n *coreNode) SyncLog() error                                 { return nil }
-func (n *coreNode) Shutdown()                                      {}
-func (n *coreNode) Restart(_ commands.NodeID, done func(error))    { done(nil) }
-func (n *coreNode) MemoryError() error                             { return commands.ErrOOM }
-func (n *coreNode) OutOfMemory(int64) bool                         { return false }
-func (n *coreNode) FreeMemory()                                    {}
-func (n *coreNode) Upgrade() error                                 { return nil }
-func (n *coreNode) ACLLog() *commands.ACLLog                       { return &n.denied }
-func (n *coreNode) ACLFile() string                                { return "" }
-func (n *coreNode) ReadACLFile() (string, error)                   { return "", nil }
-func (n *coreNode) WriteACLFile(string) error                      { return nil }
-func (n *coreNode) BeginBackup(bool) (string, error)               { return "", nil }
-func (n *coreNode) BackupPart(string) ([]byte, error)              { return nil, nil }
-func (n *coreNode) SendForRedis(bool, func([]byte) bool) error     { return nil }
-func (n *coreNode) BackupNow() (string, error)                     { return "", nil }
-func (n *coreNode) Overview(*commands.User) ([]byte, error)        { return []byte("{}"), nil }
-func (n *coreNode) Mark(string, string)                            {}
-func (n *coreNode) History(commands.HistorySpan) ([]byte, error)   { return []byte("{}"), nil }
-func (n *coreNode) SlowLog() commands.SlowLog                      { return &n.slow }
-func (n *coreNode) Stream(int, []byte) ([]byte, error)             { return []byte("null"), nil }
-func (n *coreNode) Streams(commands.StreamOptions) ([]byte, error) { return []byte("{}"), nil }
+func (n *coreNode) StartFinalSnapshot(done func(error)) bool     { return n.StartSnapshot(done) }
+func (n *coreNode) SyncLog() error                               { return nil }
+func (n *coreNode) Shutdown()                                    {}
+func (n *coreNode) Restart(_ commands.NodeID, done func(error))  { done(nil) }
+func (n *coreNode) MemoryError() error                           { return commands.ErrOOM }
+func (n *coreNode) OutOfMemory(int64) bool                       { return false }
+func (n *coreNode) FreeMemory()                                  {}
+func (n *coreNode) Upgrade() error                               { return nil }
+func (n *coreNode) ACLLog() *commands.ACLLog                     { return &n.denied }
+func (n *coreNode) ACLFile() string                              { return "" }
+func (n *coreNode) ReadACLFile() (string, error)                 { return "", nil }
+func (n *coreNode) WriteACLFile(string) error                    { return nil }
+func (n *coreNode) BeginBackup(bool) (string, error)             { return "", nil }
+func (n *coreNode) BackupPart(string) ([]byte, error)            { return nil, nil }
+func (n *coreNode) SendForRedis(bool, func([]byte) bool) error   { return nil }
+func (n *coreNode) BackupNow() (string, error)                   { return "", nil }
+func (n *coreNode) Overview(*commands.User) ([]byte, error)      { return []byte("{}"), nil }
+func (n *coreNode) Mark(string, string)                          {}
+func (n *coreNode) History(commands.HistorySpan) ([]byte, error) { return []byte("{}"), nil }
+func (n *coreNode) SlowLog() commands.SlowLog                    { return &n.slow }
+func (n *coreNode) Stream(int, []byte) ([]byte, error)           { return []byte("null"), nil }
+func (n *coreNode) Streams(stats.StreamOptions) ([]byte, error)  { return []byte("{}"), nil }
 
 func (n *coreNode) StreamHistory(commands.HistorySpan, int, []string) ([]byte, error) {
 	return []byte("{}"), nil
@@ -95,9 +95,7 @@ func (n *coreNode) PackAll(bool) error     { return nil }
 func (n *coreNode) SetActiveExpire(bool)   {}
 func (n *coreNode) DebugLog(string)        {}
 
-func (n *coreNode) CountEntries(db int, key []byte, start, end streams.ID) (uint64, error) {
-	return n.View().CountEntries(db, key, start, end)
-}
+func (n *coreNode) CountEntries(int, []byte, streams.ID, streams.ID) (uint64, error) { return 0, nil }
 
 // Promote implements commands.Operator.
 func (*coreNode) Promote(commands.Promotion) (string, error) {

@@ -1,10 +1,13 @@
 package control
 
 import (
+	"errors"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -36,7 +39,7 @@ var millraceStreams = Command{
 	},
 }
 
-func parseStreams(args [][]byte) (o commands.StreamOptions, err error) {
+func parseStreams(args [][]byte) (o stats.StreamOptions, err error) {
 	o.Most = 100
 	for i := 2; i < len(args) && err == nil; i += 2 {
 		switch {
@@ -45,7 +48,7 @@ func parseStreams(args [][]byte) (o commands.StreamOptions, err error) {
 		case commands.EqualFold(args[i], "match"):
 			o.Match = string(args[i+1])
 		case commands.EqualFold(args[i], "by"):
-			o.By, err = commands.ParseStreamOrder(args[i+1])
+			o.By, err = parseStreamOrder(args[i+1])
 		case commands.EqualFold(args[i], "skip"):
 			o.Skip, err = parseNumber("SKIP", args[i+1])
 		case commands.EqualFold(args[i], "count"):
@@ -84,4 +87,18 @@ var millraceStream = Command{
 		})
 		return nil
 	},
+}
+
+var errStreamOrder = errors.New("ERR syntax error: BY must be need, name, entries, added, lag, pending or behind")
+
+// parseStreamOrder parses the BY option of MILLRACE STREAMS.
+func parseStreamOrder(b []byte) (stats.StreamOrder, error) {
+	o := stats.StreamOrder(strings.ToLower(string(b)))
+	switch o {
+	case "need":
+		return stats.ByNeed, nil
+	case stats.ByName, stats.ByEntries, stats.ByAdded, stats.ByLag, stats.ByPending, stats.ByBehind:
+		return o, nil
+	}
+	return o, commands.Instead(errStreamOrder, b)
 }

@@ -174,3 +174,32 @@ type Consumer struct {
 	// Inactive is the time since the consumer last received an entry, or -1 if it never did.
 	Inactive time.Duration
 }
+
+// StreamOptions selects the streams of a query.
+type StreamOptions struct {
+	Now    int64                            // Unix ms
+	MayLag func(group string) time.Duration // how long a group may lag before it counts as late
+	Match  string                           // pattern for the name of a stream or of one of its groups; empty matches all
+	By     StreamOrder
+	Skip   int // number of streams to skip
+	Most   int // maximum number of streams to return
+	// FixedLimits allows as many groups and consumers as for Most streams, even if there are fewer.
+	FixedLimits bool `json:"-"`
+	// LagSetting must differ if MayLag does, because results are cached.
+	LagSetting string `json:"-"`
+}
+
+// StreamOrder is the sort order of streams. Names sort in ascending order, and everything else in descending order.
+type StreamOrder string
+
+// The sort orders. ByNeed lists the streams with lagging groups first, then those with other warnings, and sorts each part by
+// the number of recently added entries.
+const (
+	ByNeed    StreamOrder = ""
+	ByName    StreamOrder = "name"
+	ByEntries StreamOrder = "entries"
+	ByAdded   StreamOrder = "added"
+	ByLag     StreamOrder = "lag"
+	ByPending StreamOrder = "pending"
+	ByBehind  StreamOrder = "behind"
+)

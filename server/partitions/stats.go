@@ -7,6 +7,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/server/observe/streamstats"
 )
 
 // Stats reports on the replicas of this node.
@@ -102,11 +103,11 @@ func (st *Stats) Streams() stats.Streams {
 			views = append(views, pt.Commands())
 		}
 	}
-	return commands.StreamStats(views, st.Options(commands.StreamOptions{Most: st.set.o.Live.Config().MetricsStreams, FixedLimits: true}))
+	return streamstats.List(views, st.Options(stats.StreamOptions{Most: st.set.o.Live.Config().MetricsStreams, FixedLimits: true}))
 }
 
 // Options completes the options of a query with the time and the allowed lag.
-func (st *Stats) Options(o commands.StreamOptions) commands.StreamOptions {
+func (st *Stats) Options(o stats.StreamOptions) stats.StreamOptions {
 	lags := st.set.o.Live.Config().GroupMayLag
 	o.Now, o.MayLag, o.LagSetting = time.Now().UnixMilli(), lags.Of(), string(lags)
 	return o

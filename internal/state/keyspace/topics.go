@@ -161,3 +161,6 @@ func (rs *restorer) role(kind uint8, body []byte) (err error) {
 	}
 	return err
 }
+
+// InTopic reports whether the stream is the definition or a shard of a topic. s may be nil.
+func (s *StreamValue) InTopic() bool { return s.Shard() != nil || s.Definition() != nil }

@@ -11,9 +11,11 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/rpc/rpctest"
+	"github.com/millrace-io/millrace/server/observe/streamstats"
 )
 
 // run runs the packer for some time.
@@ -246,8 +248,8 @@ func TestLagOfColdStreamsIsKnownWithoutReadingThem(t *testing.T) {
 			n.do(fmt.Sprintf("XGROUP CREATE s%d g %d-1", i, first))
 		}
 		before := n.store.Stats().Reads
-		o := commands.StreamOptions{Now: first + 5000, MayLag: func(string) time.Duration { return time.Minute }}
-		_, lag := commands.TrackedStats([]*commands.View{n.machine.View()}, nil, o)
+		o := stats.StreamOptions{Now: first + 5000, MayLag: func(string) time.Duration { return time.Minute }}
+		_, lag := streamstats.Tracked(streamstats.Views{n.machine.View()}, nil, o)
 		if reads := n.store.Stats().Reads - before; lag != 4*time.Second || reads > 0 {
 			t.Errorf("lag %s, %d reads", lag, reads)
 		}
@@ -260,11 +262,11 @@ func TestRankingExpandsFewIdleStreams(t *testing.T) {
 		n.addRound(count, first)
 		n.do(fmt.Sprintf("XADD s777 %d-1 f v", first+1000))
 		must.OK(t, n.packer.PackAll(t.Context(), true))
-		views := commands.Views{n.machine.View()}
-		for by, want := range map[commands.StreamOrder]string{commands.ByNeed: "s777", commands.ByEntries: "s777", commands.ByLag: "s0"} {
+		views := streamstats.Views{n.machine.View()}
+		for by, want := range map[stats.StreamOrder]string{stats.ByNeed: "s777", stats.ByEntries: "s777", stats.ByLag: "s0"} {
 			allocations := testing.AllocsPerRun(1, func() {
-				views.DeadLetters(commands.StreamOptions{Now: first + 5000})
-				got := commands.StreamStats(views, commands.StreamOptions{Now: first + 5000, By: by, Most: 1})
+				views.DeadLetters(stats.StreamOptions{Now: first + 5000})
+				got := streamstats.List(views, stats.StreamOptions{Now: first + 5000, By: by, Most: 1})
 				if got.Shown[0].Name != want || got.NotShown != count-1 {
 					t.Errorf("by %q: %s and %d others, want %s", by, got.Shown[0].Name, got.NotShown, want)
 				}

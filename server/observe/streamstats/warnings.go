@@ -1,8 +1,9 @@
-package commands
+package streamstats
 
 import (
 	"strings"
 
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
@@ -12,16 +13,9 @@ import (
 // maxGroupWarnings limits the groups that GroupWarnings returns.
 const maxGroupWarnings = 100
 
-// HasOutdatedGroups reports whether a group needs a higher feature level to be safe.
-func (m *Machine) HasOutdatedGroups() bool { return m.level < levelQueues && m.state.HasOutdated() }
-
-func (v *View) isOutdated(s *keyspace.StreamValue, g *groups.Group) bool {
-	return v.level < levelQueues && (groups.NeedsUpgrade(g) || redriveDeletesJobs(s, g))
-}
-
 // GroupWarnings returns the first groups that have parked entries, or need a higher feature level,
 // and the streams that have a zero limit.
-func (vs Views) GroupWarnings(o StreamOptions) (all []stats.GroupWarning) {
+func (vs Views) GroupWarnings(o stats.StreamOptions) (all []stats.GroupWarning) {
 	last := stats.GroupWarning{Database: keyspace.MaxDatabases} // later streams are not needed
 	compact := func() {
 		all = stats.MergeGroupWarnings(all)
@@ -42,11 +36,11 @@ func (vs Views) GroupWarnings(o StreamOptions) (all []stats.GroupWarning) {
 		}
 		t.walk(opens, func(k *keyspace.Key) {
 			s := streamOf(k)
-			if options := zeroLimits(s.Retention()); options != nil {
+			if options := commands.ZeroLimits(s.Retention()); options != nil {
 				add(stats.GroupWarning{Database: db, Stream: topic.NameOf(k.Name()), ZeroLimits: strings.Join(options, " ")})
 			}
 			s.EachGroup(func(name string, g *groups.Group) bool {
-				if outdated := t.in.view.isOutdated(s, g); outdated || g.Parked() > 0 {
+				if outdated := t.in.view.IsOutdated(s, g); outdated || g.Parked() > 0 {
 					add(stats.GroupWarning{
 						Database: db, Stream: topic.NameOf(k.Name()), Group: name, Parked: g.Parked(), Outdated: outdated,
 					})

@@ -1,12 +1,12 @@
-package commands
+package streamstats
 
 import (
 	"cmp"
 	"container/heap"
-	"errors"
 	"slices"
 	"strings"
 
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/glob"
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -16,7 +16,7 @@ import (
 
 // chosenStream is a stream to show, with the values that determine its rank.
 type chosenStream struct {
-	view  *View
+	view  *commands.View
 	db    int
 	key   *keyspace.Key
 	late  bool   // one of its groups lags more than allowed
@@ -24,65 +24,36 @@ type chosenStream struct {
 	value uint64 // the sort key
 }
 
-// StreamOrder is the sort order of streams. Names sort in ascending order, and everything else in descending order.
-type StreamOrder string
-
-// The sort orders. ByNeed lists the streams with lagging groups first, then those with other warnings, and sorts each part by
-// the number of recently added entries.
-const (
-	ByNeed    StreamOrder = ""
-	ByName    StreamOrder = "name"
-	ByEntries StreamOrder = "entries"
-	ByAdded   StreamOrder = "added"
-	ByLag     StreamOrder = "lag"
-	ByPending StreamOrder = "pending"
-	ByBehind  StreamOrder = "behind"
-
-	byTracking StreamOrder = "tracking" // see trackingRank
-)
+const byTracking stats.StreamOrder = "tracking" // see trackingRank
 
 // streamOrders lists the orders of a summary.
-var streamOrders = [...]StreamOrder{ByName, ByNeed, ByEntries, ByAdded, ByLag, ByPending, ByBehind, byTracking}
-
-var errStreamOrder = errors.New("ERR syntax error: BY must be need, name, entries, added, lag, pending or behind")
-
-// ParseStreamOrder parses the BY option of MILLRACE STREAMS.
-func ParseStreamOrder(b []byte) (StreamOrder, error) {
-	o := StreamOrder(strings.ToLower(string(b)))
-	switch o {
-	case "need":
-		return ByNeed, nil
-	case ByName, ByEntries, ByAdded, ByLag, ByPending, ByBehind:
-		return o, nil
-	}
-	return o, Instead(errStreamOrder, b)
-}
+var streamOrders = [...]stats.StreamOrder{stats.ByName, stats.ByNeed, stats.ByEntries, stats.ByAdded, stats.ByLag, stats.ByPending, stats.ByBehind, byTracking}
 
 // valueOf returns a stream's sort key. For per-group values, it uses the maximum over all groups.
-func (o *StreamOptions) valueOf(s *keyspace.StreamValue, added uint64) (value uint64) {
+func valueOf(o *stats.StreamOptions, s *keyspace.StreamValue, added uint64) (value uint64) {
 	switch o.By {
-	case ByNeed:
+	case stats.ByNeed:
 		value = added
-	case ByAdded:
+	case stats.ByAdded:
 		return added
 	case byTracking:
 		return trackingRank(s.EntriesAdded(), s.LastID(), o.Now)
-	case ByName:
+	case stats.ByName:
 		return 0
-	case ByEntries:
+	case stats.ByEntries:
 		return s.Len()
 	}
 	s.EachGroup(func(_ string, g *groups.Group) bool {
 		switch o.By {
-		case ByNeed:
+		case stats.ByNeed:
 			if isWarned(g, o.Now) {
 				value |= rankWarned
 			}
-		case ByLag:
+		case stats.ByLag:
 			value = max(value, lagOf(s, g))
-		case ByPending:
+		case stats.ByPending:
 			value = max(value, uint64(g.Len()))
-		case ByBehind:
+		case stats.ByBehind:
 			value = max(value, uint64(max(behind(s.Stream, g, o.Now), stuck(g, o.Now))))
 		}
 		return true
@@ -91,12 +62,12 @@ func (o *StreamOptions) valueOf(s *keyspace.StreamValue, added uint64) (value ui
 }
 
 // maxValueOf returns an upper bound of valueOf for an idle stream.
-func (o *StreamOptions) maxValueOf(s *streams.Idle) uint64 {
+func maxValueOf(o *stats.StreamOptions, s *streams.Idle) uint64 {
 	if o.By == byTracking {
 		return trackingRank(s.EntriesAdded(), s.LastID(), o.Now)
 	}
 	recent := s.LastID().Ms >= uint64(max(o.Now-recentWindow, 0))
-	if o.By == ByEntries || recent && (o.By == ByNeed || o.By == ByAdded) {
+	if o.By == stats.ByEntries || recent && (o.By == stats.ByNeed || o.By == stats.ByAdded) {
 		return s.Len()
 	}
 	return 0
@@ -125,7 +96,7 @@ func (s chosenStream) compare(o chosenStream) int {
 // bound returns a rank that no stream of the subtree precedes.
 func (t subtree) bound() rank {
 	best := t.best[max(slices.Index(streamOrders[:], t.in.By), 0)]
-	if t.in.By != ByBehind {
+	if t.in.By != stats.ByBehind {
 		return best
 	}
 	best.value = uint64(age(neverMs-int64(best.value), t.in.Now))
@@ -156,7 +127,7 @@ func (h *subtreeHeap) Pop() any {
 }
 
 // chooseStreams returns the streams to show, in order, and the total number of matching streams.
-func chooseStreams(views Views, o StreamOptions) (chosen []chosenStream, all int) {
+func chooseStreams(views Views, o stats.StreamOptions) (chosen []chosenStream, all int) {
 	top := topStreams{StreamOptions: o, limit: o.Skip + o.Most}
 	if strings.Trim(o.Match, "*") == "" {
 		all = top.addBest(views.subtrees(&o))
@@ -197,7 +168,7 @@ func (ts *topStreams) addBest(roots []subtree) (all int) {
 func (ts *topStreams) addMatching(roots []subtree) (all int) {
 	for _, t := range roots {
 		t.walk(func(s *summary) bool { return s.streams > 0 }, func(k *keyspace.Key) {
-			if ts.matches(k) {
+			if matches(&ts.StreamOptions, k) {
 				all++
 				ts.add(t.in, k)
 			}
@@ -207,12 +178,12 @@ func (ts *topStreams) addMatching(roots []subtree) (all int) {
 }
 
 // matches reports whether a stream is not part of a topic, and its name or that of one of its groups matches o.Match.
-func (o *StreamOptions) matches(k *keyspace.Key) bool {
+func matches(o *stats.StreamOptions, k *keyspace.Key) bool {
 	if k.IdleStream() != nil {
 		return glob.Match(o.Match, k.Name())
 	}
 	s := streamOf(k)
-	if inTopic(s) {
+	if s.InTopic() {
 		return false
 	}
 	if glob.Match(o.Match, k.Name()) {
@@ -228,7 +199,7 @@ func (o *StreamOptions) matches(k *keyspace.Key) bool {
 
 // topStreams keeps the highest-ranked of the streams that are added to it.
 type topStreams struct {
-	StreamOptions
+	stats.StreamOptions
 	limit      int            // number of streams to keep
 	candidates []chosenStream // the top streams, followed by up to as many unsorted candidates
 	full       bool           // the first limit candidates are the sorted top streams
@@ -236,19 +207,19 @@ type topStreams struct {
 
 // add adds a candidate. It checks whether the stream's groups lag only if that can affect the result, because the check is expensive.
 func (ts *topStreams) add(in *summarizer, k *keyspace.Key) {
-	if idle := k.IdleStream(); idle != nil && ts.outranks(rank{ts.maxValueOf(idle), k.Name()}) {
+	if idle := k.IdleStream(); idle != nil && ts.outranks(rank{maxValueOf(&ts.StreamOptions, idle), k.Name()}) {
 		return // expanding an idle stream allocates
 	}
 	value := streamOf(k)
-	if inTopic(value) {
+	if value.InTopic() {
 		return
 	}
 	s := chosenStream{view: in.view, db: in.db, key: k}
 	if ts.By != byTracking {
 		s.added = addedRecently(value, ts.Now)
 	}
-	s.value = ts.valueOf(value, s.added)
-	if ts.By == ByNeed {
+	s.value = valueOf(&ts.StreamOptions, value, s.added)
+	if ts.By == stats.ByNeed {
 		s.late = true
 		if ts.outranks(s.rank()) {
 			return
@@ -274,9 +245,9 @@ func (ts *topStreams) best() []chosenStream {
 	return ts.candidates[:min(len(ts.candidates), ts.limit)]
 }
 
-func hasLate(s *keyspace.StreamValue, o StreamOptions) (late bool) {
+func hasLate(s *keyspace.StreamValue, o stats.StreamOptions) (late bool) {
 	s.EachGroup(func(name string, g *groups.Group) bool {
-		late = o.isLate(s, name, g)
+		late = isLate(&o, s, name, g)
 		return !late
 	})
 	return late
@@ -284,7 +255,7 @@ func hasLate(s *keyspace.StreamValue, o StreamOptions) (late bool) {
 
 // isLate reports whether a group's time lag exceeds o.MayLag. In a work queue, a consumer may keep an entry unacknowledged for up to
 // ACKWAIT before it counts as lag.
-func (o *StreamOptions) isLate(s *keyspace.StreamValue, name string, g *groups.Group) bool {
+func isLate(o *stats.StreamOptions, s *keyspace.StreamValue, name string, g *groups.Group) bool {
 	if g.Rules().Paused(o.Now) {
 		return false
 	}
@@ -307,19 +278,19 @@ func addedRecently(s *keyspace.StreamValue, now int64) uint64 {
 	return countAfter(s, since)
 }
 
-// MergeStreams merges per-partition results into what StreamStats would return for all partitions. Each part must hold the first
+// MergeStreams merges per-partition results into what List would return for all partitions. Each part must hold the first
 // Skip+Most streams of its partitions, or the result of WholeTopics.
-func MergeStreams(parts []stats.Streams, o StreamOptions) (f stats.Streams) {
+func MergeStreams(parts []stats.Streams, o stats.StreamOptions) (f stats.Streams) {
 	for _, p := range parts {
 		f.Shown, f.NotShown = append(f.Shown, p.Shown...), f.NotShown+p.NotShown
 	}
 	slices.SortStableFunc(f.Shown, func(a, b stats.Stream) int {
-		return cmp.Or(cmp.Compare(Yes(b.Late), Yes(a.Late)), cmp.Compare(b.Rank, a.Rank), strings.Compare(a.Name, b.Name))
+		return cmp.Or(cmp.Compare(commands.Yes(b.Late), commands.Yes(a.Late)), cmp.Compare(b.Rank, a.Rank), strings.Compare(a.Name, b.Name))
 	})
 	all := len(f.Shown)
 	f.Shown = f.Shown[min(o.Skip, all):min(o.Skip+o.Most, all)]
 	f.NotShown += all - len(f.Shown)
-	capacity := o.capacity(len(f.Shown))
+	capacity := capacityFor(&o, len(f.Shown))
 	limits := streamReporter{o, capacity, capacity, maxShownConsumers}
 	for i := range f.Shown {
 		if f.Shown[i].Topic != nil {

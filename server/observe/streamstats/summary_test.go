@@ -1,4 +1,4 @@
-package commands_test
+package streamstats_test
 
 import (
 	"fmt"
@@ -8,12 +8,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/suite"
+	"github.com/millrace-io/millrace/server/observe/streamstats"
 )
 
-func (a *applier) statsOptions() commands.StreamOptions {
-	return commands.StreamOptions{Now: a.now, Most: 5, MayLag: func(string) time.Duration { return time.Minute }}
+func (a *applier) statsOptions() stats.StreamOptions {
+	return stats.StreamOptions{Now: a.now, Most: 5, MayLag: func(string) time.Duration { return time.Minute }}
 }
 
 // onQueue runs commands, separated by semicolons, in which Q stands for the i-th queue.
@@ -44,9 +45,9 @@ func TestMonitoringVisitsOnlyChangedAndShownQueues(t *testing.T) {
 		visited++
 		return time.Minute
 	}
-	views := commands.Views{a.machine.View()}
-	f := commands.StreamStats(views, o)
-	_, lag := commands.TrackedStats(views, nil, o)
+	views := streamstats.Views{a.machine.View()}
+	f := streamstats.List(views, o)
+	_, lag := streamstats.Tracked(views, nil, o)
 	if s := f.Shown[0]; s.Name != "{q4321}" || !s.Late || lag != 61*time.Second || f.NotShown != queues-5 || visited > queues/10 {
 		t.Errorf("%v and %d more, with a lag of %s, after visiting %d queues", names(f), f.NotShown, lag, visited)
 	}
@@ -73,13 +74,13 @@ func TestSummariesAgreeWithAScan(t *testing.T) {
 			if step%20 == 19 {
 				mayLag = time.Duration(random.IntN(300)) * time.Second
 			}
-			views, o := commands.Views{a.machine.View()}, a.statsOptions()
+			views, o := streamstats.Views{a.machine.View()}, a.statsOptions()
 			o.MayLag, o.LagSetting = func(string) time.Duration { return mayLag }, mayLag.String()
-			for _, by := range []commands.StreamOrder{"", "name", "entries", "added", "lag", "pending", "behind"} {
+			for _, by := range []stats.StreamOrder{"", "name", "entries", "added", "lag", "pending", "behind"} {
 				o.By, o.Match, o.Skip = by, "", step%3
-				got := commands.StreamStats(views, o)
+				got := streamstats.List(views, o)
 				o.Match = "?*"
-				if want := commands.StreamStats(views, o); !reflect.DeepEqual(got, want) {
+				if want := streamstats.List(views, o); !reflect.DeepEqual(got, want) {
 					t.Fatalf("step %d, by %q: %v and %d more, want %v and %d", step, by, names(got), got.NotShown, names(want), want.NotShown)
 				}
 			}
@@ -98,7 +99,7 @@ func TestDeadLettersOfManyQueuesStayCurrent(t *testing.T) {
 			for i := range step.queues {
 				a.onQueue(i, strings.ReplaceAll(step.lines, " Q", fmt.Sprintf(name, i)))
 			}
-			if got := (commands.Views{a.machine.View()}).DeadLetters(a.statsOptions()); len(got) != step.want {
+			if got := (streamstats.Views{a.machine.View()}).DeadLetters(a.statsOptions()); len(got) != step.want {
 				t.Errorf("%s, after %s: %d streams, want %d", name, step.lines, len(got), step.want)
 			}
 		}

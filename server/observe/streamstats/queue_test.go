@@ -1,12 +1,12 @@
-package commands_test
+package streamstats_test
 
 import (
 	"fmt"
 	"testing"
 	"time"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/server/observe/streamstats"
 )
 
 func aMinute(string) time.Duration { return time.Minute }
@@ -57,7 +57,7 @@ func TestBlockingJobIsNamed(t *testing.T) {
 			if got := m.firstQueue().Blocker; got != step.want {
 				t.Errorf("level %d: %+v, want %+v", level, got, step.want)
 			}
-			f, _ := commands.Views{m.machine.View()}.StreamStats(0, []byte("jobs"), commands.StreamOptions{Now: m.now, MayLag: aMinute})
+			f, _ := streamstats.Views{m.machine.View()}.Stream(0, []byte("jobs"), stats.StreamOptions{Now: m.now, MayLag: aMinute})
 			if got := f.Shown[0].Rules.Backlogs; len(got) != 1 || got[0].Value != "b" || got[0].Blocker.ID != "2-0" {
 				t.Errorf("level %d: the backlogs are %+v", level, got)
 			}

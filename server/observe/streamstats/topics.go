@@ -1,4 +1,4 @@
-package commands
+package streamstats
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/glob"
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -16,13 +17,11 @@ import (
 
 // A topic's statistics are collected in parts, one from each partition. It can be ranked only after WholeTopics has merged them.
 
-func inTopic(s *keyspace.StreamValue) bool { return s.Shard() != nil || s.Definition() != nil }
-
 // HasTopics reports whether a view has a definition or a shard.
 func (vs Views) HasTopics() bool {
 	for _, v := range vs {
-		for i := range v.state.Databases() {
-			if v.state.DB(i).HasTopics() {
+		for i := range v.State().Databases() {
+			if v.State().DB(i).HasTopics() {
 				return true
 			}
 		}
@@ -32,19 +31,19 @@ func (vs Views) HasTopics() bool {
 
 // TopicParts returns the parts of the topics that match o.Match. If limit is not 0, each database of a
 // view reports only so many, the first by name.
-func (vs Views) TopicParts(o StreamOptions, limit int) (all []stats.Stream) {
+func (vs Views) TopicParts(o stats.StreamOptions, limit int) (all []stats.Stream) {
 	matches := func(g stats.Group) bool { return glob.Match(o.Match, g.Name) }
 	for _, v := range vs {
 		if !(Views{v}).HasTopics() {
 			continue
 		}
-		polled := v.m.seen.polled()
-		for db := range v.state.Databases() {
+		polled := v.Polled()
+		for db := range v.State().Databases() {
 			before := len(all)
-			v.state.EachTopic(db, func(t keyspace.ViewedTopic) bool {
+			v.State().EachTopic(db, func(t keyspace.ViewedTopic) bool {
 				c, _ := t.Cached().(*cachedPart)
 				if c == nil || !c.valid.contains(o.Now) || c.lagSetting != o.LagSetting || polled[stats.StreamName{Database: db, Name: t.Name()}] {
-					c = v.mergeShards(db, t, o)
+					c = mergeShards(v, db, t, o)
 					t.Cache(c)
 				}
 				if f := c.part; f != nil && (o.Match == "" || glob.Match(o.Match, f.Name) || slices.ContainsFunc(f.Shown, matches)) {
@@ -57,17 +56,6 @@ func (vs Views) TopicParts(o StreamOptions, limit int) (all []stats.Stream) {
 	return all
 }
 
-// polled returns the streams and topics whose consumers were seen later than the state shows.
-func (s *seenTimes) polled() map[stats.StreamName]bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	all := map[stats.StreamName]bool{}
-	for of := range s.buffered {
-		all[stats.StreamName{Database: of.db, Name: topic.NameOf(of.key)}] = true
-	}
-	return all
-}
-
 // cachedPart is one partition's part of a topic. While it is valid, only its ages change, so an idle
 // topic costs the same with any number of shards. It is immutable.
 type cachedPart struct {
@@ -76,7 +64,7 @@ type cachedPart struct {
 	part       *stats.Stream // nil if no shard is active
 }
 
-func (v *View) mergeShards(db int, t keyspace.ViewedTopic, o StreamOptions) *cachedPart {
+func mergeShards(v *commands.View, db int, t keyspace.ViewedTopic, o stats.StreamOptions) *cachedPart {
 	c := &cachedPart{valid: period{o.Now, neverMs}, lagSetting: o.LagSetting}
 	add := func(k *keyspace.Key, s *keyspace.StreamValue) {
 		f := topicPart(chosenStream{view: v, db: db, key: k}, o, maxShownConsumers)
@@ -88,16 +76,16 @@ func (v *View) mergeShards(db int, t keyspace.ViewedTopic, o StreamOptions) *cac
 		}
 	}
 	name := []byte(t.Name())
-	k := Views{v}.key(db, name)
+	k := commands.Views{v}.Key(db, name)
 	if d := streamOf(k).Definition(); d != nil && d.ID == t.Spec().ID {
 		add(k, streamOf(k))
 	}
-	v.eachShard(db, name, t.Spec(), add)
+	eachShard(v, db, name, t.Spec(), add)
 	return c
 }
 
 // limitValidity ends the validity when time alone can change more than the ages of a shard.
-func (c *cachedPart) limitValidity(f *stats.Stream, s *keyspace.StreamValue, o *StreamOptions) {
+func (c *cachedPart) limitValidity(f *stats.Stream, s *keyspace.StreamValue, o *stats.StreamOptions) {
 	if f.Added > 0 {
 		c.valid.until = o.Now
 	}
@@ -107,7 +95,7 @@ func (c *cachedPart) limitValidity(f *stats.Stream, s *keyspace.StreamValue, o *
 		c.valid.before(g.TimesOutUntil())
 		c.valid.before(g.Rules().PausedUntil())
 		c.valid.before(deliveredSince(g) + 1)
-		mayBeLate := !c.valid.before(o.lateFrom(shown.Name, g, waitingSince(s.Stream, g)))
+		mayBeLate := !c.valid.before(lateFrom(o, shown.Name, g, waitingSince(s.Stream, g)))
 		_, delays := g.NextHeld()
 		if mayBeLate && !shown.Late || delays || shown.Rules.BlockedBy == string(groups.ByRate) {
 			c.valid.until = o.Now
@@ -139,7 +127,7 @@ func (c *cachedPart) at(db int, now int64) stats.Stream {
 }
 
 // topicPart returns the statistics of a definition or a shard. All shards select their groups and consumers alike, by name.
-func topicPart(c chosenStream, o StreamOptions, consumers int) stats.Stream {
+func topicPart(c chosenStream, o stats.StreamOptions, consumers int) stats.Stream {
 	s := streamOf(c.key)
 	if s.Len() > 0 {
 		defer runtime.Gosched() // do not delay clients
@@ -170,15 +158,15 @@ func topicPart(c chosenStream, o StreamOptions, consumers int) stats.Stream {
 
 // TopicSpec returns the layout of the topic with a name, or nil if the views have no usable definition of it.
 func (vs Views) TopicSpec(db int, name []byte) *topic.Spec {
-	if d := streamOf(vs.key(db, name)).Definition(); d != nil && d.Usable() {
+	if d := streamOf(commands.Views(vs).Key(db, name)).Definition(); d != nil && d.Usable() {
 		return &d.Spec
 	}
 	return nil
 }
 
-func (v *View) eachShard(db int, name []byte, spec *topic.Spec, fn func(*keyspace.Key, *keyspace.StreamValue)) {
+func eachShard(v *commands.View, db int, name []byte, spec *topic.Spec, fn func(*keyspace.Key, *keyspace.StreamValue)) {
 	for i := range spec.Shards {
-		k := Views{v}.key(db, spec.ShardKey(string(name), i))
+		k := commands.Views{v}.Key(db, spec.ShardKey(string(name), i))
 		if s := streamOf(k); s.Shard().Serves(spec.ID) {
 			fn(k, s)
 		}
@@ -186,10 +174,10 @@ func (v *View) eachShard(db int, name []byte, spec *topic.Spec, fn func(*keyspac
 }
 
 // PartsOfTopic returns the shards of one topic as parts, with the details that are shown for a single stream.
-func (vs Views) PartsOfTopic(db int, name []byte, spec *topic.Spec, o StreamOptions) (all []stats.Stream) {
+func (vs Views) PartsOfTopic(db int, name []byte, spec *topic.Spec, o stats.StreamOptions) (all []stats.Stream) {
 	for _, v := range vs {
 		var parts []stats.Stream
-		v.eachShard(db, name, spec, func(k *keyspace.Key, s *keyspace.StreamValue) {
+		eachShard(v, db, name, spec, func(k *keyspace.Key, s *keyspace.StreamValue) {
 			f := topicPart(chosenStream{view: v, db: db, key: k}, o, maxShownSingleStream)
 			addShardDetails(&f, s)
 			parts = append(parts, f)
@@ -235,7 +223,7 @@ func WholeTopic(db int, name []byte, spec *topic.Spec, parts []stats.Stream) *st
 
 // WholeTopics merges the results of TopicParts, and sets the rank of each topic. Shards without a definition are about to be dropped,
 // so they are omitted, unless the definition may be in a partition that has not responded.
-func WholeTopics(parts []stats.Stream, by StreamOrder, allResponded bool) []stats.Stream {
+func WholeTopics(parts []stats.Stream, by stats.StreamOrder, allResponded bool) []stats.Stream {
 	topics := slices.DeleteFunc(stats.MergeTopics(parts), func(f stats.Stream) bool { return f.Topic.Unusable || allResponded && !f.Topic.Defined })
 	for i := range topics {
 		rankTopic(&topics[i], by)
@@ -243,28 +231,28 @@ func WholeTopics(parts []stats.Stream, by StreamOrder, allResponded bool) []stat
 	return topics
 }
 
-// rankTopic is the equivalent of StreamOptions.valueOf. An incomplete topic needs attention, like a late one.
-func rankTopic(f *stats.Stream, by StreamOrder) {
+// rankTopic is the equivalent of valueOf. An incomplete topic needs attention, like a late one.
+func rankTopic(f *stats.Stream, by stats.StreamOrder) {
 	switch by {
-	case ByNeed, ByAdded:
+	case stats.ByNeed, stats.ByAdded:
 		f.Rank = f.Added
-	case ByEntries:
+	case stats.ByEntries:
 		f.Rank = f.Length
 	}
-	f.Late = by == ByNeed && f.Topic.Missing() > 0
+	f.Late = by == stats.ByNeed && f.Topic.Missing() > 0
 	for i := range f.Shown {
 		g := &f.Shown[i]
 		switch by {
-		case ByNeed:
+		case stats.ByNeed:
 			f.Late = f.Late || g.Late
 			if g.Queue.TimesOut || g.Queue.Parked > 0 || g.Repeated.Times > 0 {
 				f.Rank |= rankWarned
 			}
-		case ByLag:
+		case stats.ByLag:
 			f.Rank = max(f.Rank, uint64(g.Lag))
-		case ByPending:
+		case stats.ByPending:
 			f.Rank = max(f.Rank, uint64(g.Pending))
-		case ByBehind:
+		case stats.ByBehind:
 			f.Rank = max(f.Rank, uint64(max(g.Behind, g.Stuck)))
 		}
 	}
@@ -273,7 +261,7 @@ func rankTopic(f *stats.Stream, by StreamOrder) {
 // truncate applies the limits on groups and consumers to a merged topic.
 func (r *streamReporter) truncate(f *stats.Stream) {
 	if len(f.Shown) > r.groups {
-		slices.SortStableFunc(f.Shown, func(a, b stats.Group) int { return cmp.Compare(Yes(b.Late), Yes(a.Late)) })
+		slices.SortStableFunc(f.Shown, func(a, b stats.Group) int { return cmp.Compare(commands.Yes(b.Late), commands.Yes(a.Late)) })
 		f.Shown = f.Shown[:r.groups]
 	}
 	r.groups -= len(f.Shown)
@@ -289,7 +277,7 @@ func (vs Views) CountInShards(db int, name []byte, spec *topic.Spec, start, end 
 	defer streams.Catch(&err)
 	counts = map[int]uint64{}
 	for _, v := range vs {
-		v.eachShard(db, name, spec, func(_ *keyspace.Key, s *keyspace.StreamValue) {
+		eachShard(v, db, name, spec, func(_ *keyspace.Key, s *keyspace.StreamValue) {
 			counts[s.Shard().Number] = countBetween(s.Stream, start, end)
 		})
 	}

@@ -1,4 +1,4 @@
-package commands
+package streamstats
 
 import (
 	"cmp"
@@ -7,9 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
+	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -107,8 +109,8 @@ type childSummaries struct {
 
 // summarizer computes the summaries of one database.
 type summarizer struct {
-	*StreamOptions
-	view *View
+	*stats.StreamOptions
+	view *commands.View
 	db   int
 	keys int // the number of keys visited
 }
@@ -121,10 +123,10 @@ type subtree struct {
 }
 
 // subtrees returns the databases that have streams.
-func (vs Views) subtrees(o *StreamOptions) (all []subtree) {
+func (vs Views) subtrees(o *stats.StreamOptions) (all []subtree) {
 	for _, v := range vs {
-		for db := range v.state.Databases() {
-			z, root := &summarizer{StreamOptions: o, view: v, db: db}, v.state.Root(db)
+		for db := range v.State().Databases() {
+			z, root := &summarizer{StreamOptions: o, view: v, db: db}, v.State().Root(db)
 			if s := z.summarize(root); s != nil {
 				all = append(all, subtree{root, s, z})
 			}
@@ -201,7 +203,7 @@ func (z *summarizer) summarize(t keyspace.Subtree) (sum *summary) {
 func (z *summarizer) resolveTargets(sum *summary) {
 	all := sum.deadLetters
 	for _, name := range sum.targets {
-		if s := z.find(name); s != nil && !inTopic(s) && s.Len() > 0 {
+		if s := z.find(name); s != nil && !s.InTopic() && s.Len() > 0 {
 			last, _ := s.LastEntryID()
 			all = append(all, rank{last.Ms, name})
 		}
@@ -213,14 +215,14 @@ func (z *summarizer) resolveTargets(sum *summary) {
 
 // find returns a stream, or nil.
 func (z *summarizer) find(name string) *keyspace.StreamValue {
-	k, _ := z.view.state.DB(z.db).Get([]byte(name), z.Now)
+	k, _ := z.view.State().DB(z.db).Get([]byte(name), z.Now)
 	return streamOf(k)
 }
 
 // children returns the summaries of a subtree's children, and updates its cache.
 func (z *summarizer) children(t keyspace.Subtree) [keyspace.Fanout]*summary {
 	old, _ := t.Cache().Load().(*childSummaries)
-	c := childSummaries{lagSetting: z.LagSetting, level: z.view.level}
+	c := childSummaries{lagSetting: z.LagSetting, level: z.view.Level()}
 	usable := old != nil && old.lagSetting == c.lagSetting && old.level == c.level
 	worthCaching := false // leaves without streams are cheap to check
 	for i := range c.of {
@@ -258,10 +260,10 @@ func (z *summarizer) stream(k *keyspace.Key) summary {
 			b.added = addedRecently(s, z.Now)
 		}
 		z.addGroups(&sum, &b, k, s)
-		if zeroLimits(s.Retention()) != nil {
+		if commands.ZeroLimits(s.Retention()) != nil {
 			sum.warned = rank{1, topic.NameOf(k.Name())}
 		}
-		if inTopic(s) {
+		if s.InTopic() {
 			return sum
 		}
 	}
@@ -285,13 +287,13 @@ func (z *summarizer) addGroups(sum *summary, b *streamBounds, k *keyspace.Key, s
 	s.EachGroup(func(name string, g *groups.Group) bool {
 		waiting, delivered := waitingSince(s.Stream, g), deliveredSince(g)
 		sum.waiting = min(sum.waiting, waiting)
-		if g.Parked() > 0 || z.view.isOutdated(s, g) {
+		if g.Parked() > 0 || z.view.IsOutdated(s, g) {
 			sum.warned = rank{1, topic.NameOf(k.Name())}
 		}
-		if inTopic(s) {
+		if s.InTopic() {
 			return true
 		}
-		if !sum.valid.before(z.lateFrom(name, g, waiting)) {
+		if !sum.valid.before(lateFrom(z.StreamOptions, name, g, waiting)) {
 			b.need |= rankLate
 		}
 		if isWarned(g, z.Now) {
@@ -309,7 +311,7 @@ func (z *summarizer) addGroups(sum *summary, b *streamBounds, k *keyspace.Key, s
 }
 
 // lateFrom returns the earliest time at which isLate can be true. waiting is from waitingSince.
-func (o *StreamOptions) lateFrom(name string, g *groups.Group, waiting int64) int64 {
+func lateFrom(o *stats.StreamOptions, name string, g *groups.Group, waiting int64) int64 {
 	mayLag := o.MayLag(name).Milliseconds()
 	mayHold := min(max(mayLag, g.Policy().AckWait), neverMs)
 	return max(min(waiting+mayLag, deliveredSince(g)+mayHold)+1, g.Rules().PausedUntil())
@@ -319,7 +321,7 @@ func timeOfID(id streams.ID) int64 { return int64(min(id.Ms, neverMs)) }
 
 // waitingSince returns the earliest time from which behind can count, or neverMs.
 func waitingSince(s *streams.Stream, g *groups.Group) int64 {
-	unread, high := nextUnread(s, g)
+	unread, high := commands.NextUnread(s, g)
 	if high.Ms >= minTimeID {
 		unread.Ms = max(unread.Ms, minTimeID)
 	}

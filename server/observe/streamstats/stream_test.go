@@ -1,4 +1,4 @@
-package commands_test
+package streamstats_test
 
 import (
 	"fmt"
@@ -6,12 +6,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/stats"
+	"github.com/millrace-io/millrace/server/observe/streamstats"
+	"github.com/millrace-io/millrace/streams"
 )
 
 func (a *applier) streams(limit int) stats.Streams {
-	return commands.StreamStats([]*commands.View{a.machine.View()}, commands.StreamOptions{
+	return streamstats.List(streamstats.Views{a.machine.View()}, stats.StreamOptions{
 		Now: a.now, Most: limit, FixedLimits: true, MayLag: func(string) time.Duration { return time.Minute },
 	})
 }
@@ -56,7 +57,7 @@ func TestGroupLimitDoesNotDependOnTheNumberOfStreams(t *testing.T) {
 		}
 		topics := a.streams(1000)
 		topics.Shown[0].Topic = new(stats.Topic)
-		merged := commands.MergeStreams([]stats.Streams{topics}, commands.StreamOptions{Most: limit, FixedLimits: true})
+		merged := streamstats.MergeStreams([]stats.Streams{topics}, stats.StreamOptions{Most: limit, FixedLimits: true})
 		if got := len(merged.Shown[0].Shown); got != want {
 			t.Errorf("limit %d: %d groups of a topic, want %d", limit, got, want)
 		}
@@ -74,20 +75,20 @@ func TestStreamsAreFoundAndOrdered(t *testing.T) {
 	a.do("XREADGROUP", "GROUP", "of-a", "ann", "STREAMS", "a", ">")
 	a.now += 1000
 	for _, row := range []struct {
-		o    commands.StreamOptions
+		o    stats.StreamOptions
 		want string
 	}{
-		{commands.StreamOptions{By: commands.ByName}, "[a b c] of 3"},
-		{commands.StreamOptions{By: commands.ByEntries}, "[c a b] of 3"},
-		{commands.StreamOptions{By: commands.ByLag}, "[c b a] of 3"},
-		{commands.StreamOptions{By: commands.ByPending}, "[a b c] of 3"},
-		{commands.StreamOptions{By: commands.ByName, Skip: 1, Most: 1}, "[b] of 3"},
-		{commands.StreamOptions{By: commands.ByName, Skip: 4}, "[] of 3"},
-		{commands.StreamOptions{Match: "[ab]"}, "[a b] of 2"},
-		{commands.StreamOptions{Match: "of-c"}, "[c] of 1"},
+		{stats.StreamOptions{By: stats.ByName}, "[a b c] of 3"},
+		{stats.StreamOptions{By: stats.ByEntries}, "[c a b] of 3"},
+		{stats.StreamOptions{By: stats.ByLag}, "[c b a] of 3"},
+		{stats.StreamOptions{By: stats.ByPending}, "[a b c] of 3"},
+		{stats.StreamOptions{By: stats.ByName, Skip: 1, Most: 1}, "[b] of 3"},
+		{stats.StreamOptions{By: stats.ByName, Skip: 4}, "[] of 3"},
+		{stats.StreamOptions{Match: "[ab]"}, "[a b] of 2"},
+		{stats.StreamOptions{Match: "of-c"}, "[c] of 1"},
 	} {
 		row.o.Now, row.o.Most, row.o.MayLag = a.now, max(row.o.Most, 3*(1-row.o.Most)), func(string) time.Duration { return time.Minute }
-		f := commands.StreamStats([]*commands.View{a.machine.View()}, row.o)
+		f := streamstats.List(streamstats.Views{a.machine.View()}, row.o)
 		if got := fmt.Sprint(names(f), " of ", len(f.Shown)+f.NotShown); got != row.want {
 			t.Errorf("%+v: %s, want %s", row.o, got, row.want)
 		}
@@ -138,7 +139,7 @@ func TestTrackedStatsAreOfLargeStreams(t *testing.T) {
 	a := newApplier()
 	begin := a.now
 	kept := func() []stats.Stream {
-		kept, latest := commands.TrackedStats([]*commands.View{a.machine.View()}, nil, a.statsOptions())
+		kept, latest := streamstats.Tracked(streamstats.Views{a.machine.View()}, nil, a.statsOptions())
 		if want := time.Duration(a.now-begin) * time.Millisecond; latest != want {
 			t.Errorf("the latest group is %s behind, want %s", latest, want)
 		}
@@ -241,7 +242,7 @@ func TestStatsWhileStreamsChange(t *testing.T) {
 	for round := range 50 {
 		view, now, done := a.machine.View(), a.now, make(chan stats.Streams)
 		go func() {
-			done <- commands.StreamStats([]*commands.View{view}, commands.StreamOptions{Now: now, Most: 10, MayLag: func(string) time.Duration { return 0 }})
+			done <- streamstats.List(streamstats.Views{view}, stats.StreamOptions{Now: now, Most: 10, MayLag: func(string) time.Duration { return 0 }})
 		}()
 		for i := range 20 {
 			key := fmt.Sprint("s", i)
@@ -287,7 +288,7 @@ func BenchmarkStreamStats(b *testing.B) {
 func TestDeadLettersAreFound(t *testing.T) {
 	a := newApplier()
 	deadLetters := func() []stats.DeadLetterStream {
-		return commands.Views{a.machine.View().At(a.now)}.DeadLetters(a.statsOptions())
+		return streamstats.Views{a.machine.View().At(a.now)}.DeadLetters(a.statsOptions())
 	}
 	a.do("XADD", "jobs", "*", "f", "1")
 	a.do("XGROUP", "CREATE", "jobs", "crew", "0")
@@ -325,5 +326,28 @@ func TestParkedJobIsNeitherLateNorRepeated(t *testing.T) {
 	g := m.streams(1).Shown[0].Shown[0]
 	if g.Queue.Parked != 1 || g.Backlog() != 0 || g.Late || g.Repeated.Times != 0 || g.Behind+g.Stuck+g.Unfinished != 0 {
 		t.Errorf("got %+v", g)
+	}
+}
+
+func TestEntriesAreCountedBetweenIDs(t *testing.T) {
+	a := newApplier()
+	ids := []int{1, 3, 5, 7}
+	for _, id := range ids {
+		a.do("XADD", "s", fmt.Sprint(id, "-0"), "f", "v")
+	}
+	views := streamstats.Views{a.machine.View()}
+	for from := range 10 {
+		for to := range 10 {
+			want := uint64(0)
+			for _, id := range ids {
+				if from <= id && id <= to {
+					want++
+				}
+			}
+			got, err := views.CountEntries(0, []byte("s"), streams.ID{Ms: uint64(from)}, streams.ID{Ms: uint64(to)})
+			if err != nil || got != want {
+				t.Errorf("from %d to %d: %d (%v), want %d", from, to, got, err, want)
+			}
+		}
 	}
 }

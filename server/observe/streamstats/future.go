@@ -1,4 +1,4 @@
-package commands
+package streamstats
 
 import (
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -31,9 +31,9 @@ func lastIDTime(k *keyspace.Key) int64 {
 }
 
 // FutureStreams returns some of the streams whose last ID is ahead of the time of their view.
-func (vs Views) FutureStreams(o StreamOptions) (all []stats.FutureStream) {
+func (vs Views) FutureStreams(o stats.StreamOptions) (all []stats.FutureStream) {
 	for _, t := range vs.subtrees(&o) {
-		limit := t.in.view.now + futureAfter
+		limit := t.in.view.Now() + futureAfter
 		opens := func(s *summary) bool { return s.lastID > limit && len(all) < maxFutureStreams }
 		t.walk(opens, func(k *keyspace.Key) {
 			if last := lastIDTime(k); last > limit && len(all) < maxFutureStreams {

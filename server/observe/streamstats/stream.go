@@ -1,4 +1,4 @@
-package commands
+package streamstats
 
 import (
 	"cmp"
@@ -8,28 +8,26 @@ import (
 	"slices"
 	"time"
 
+	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/streams"
 )
 
-// StreamOptions selects the streams that StreamStats returns.
-type StreamOptions struct {
-	Now    int64                            // Unix ms
-	MayLag func(group string) time.Duration // how long a group may lag before it counts as late
-	Match  string                           // pattern for the name of a stream or of one of its groups; empty matches all
-	By     StreamOrder
-	Skip   int // number of streams to skip
-	Most   int // maximum number of streams to return
-	// FixedLimits allows as many groups and consumers as for Most streams, even if there are fewer.
-	FixedLimits bool `json:"-"`
-	// LagSetting must differ if MayLag does, because results are cached.
-	LagSetting string `json:"-"`
+// Views holds the views of distinct partitions.
+type Views []*commands.View
+
+// streamOf returns the stream at a key, or nil. k may be nil.
+func streamOf(k *keyspace.Key) (s *keyspace.StreamValue) {
+	if k != nil {
+		s, _ = k.Stream()
+	}
+	return s
 }
 
-// capacity returns the limit on all groups, and on all consumers, of that many streams.
-func (o *StreamOptions) capacity(shown int) int {
+// capacityFor returns the limit on all groups, and on all consumers, of that many streams.
+func capacityFor(o *stats.StreamOptions, shown int) int {
 	if o.FixedLimits {
 		shown = o.Most
 	}
@@ -46,13 +44,13 @@ const (
 	maxShownPerStream = 10
 )
 
-// StreamStats returns the statistics of the streams in the views, which must be of distinct partitions.
-func StreamStats(views []*View, o StreamOptions) (f stats.Streams) {
+// List returns the statistics of the streams in the views.
+func List(views Views, o stats.StreamOptions) (f stats.Streams) {
 	chosen, all := chooseStreams(views, o)
-	f.TopicParts = Views(views).TopicParts(o, 0)
+	f.TopicParts = views.TopicParts(o, 0)
 	f.NotShown = all - len(chosen)
 	f.Shown = make([]stats.Stream, len(chosen))
-	capacity := o.capacity(len(chosen))
+	capacity := capacityFor(&o, len(chosen))
 	r := streamReporter{o, capacity, capacity, maxShownConsumers}
 	for i, c := range chosen {
 		f.Shown[i] = r.stream(c)
@@ -64,7 +62,7 @@ func StreamStats(views []*View, o StreamOptions) (f stats.Streams) {
 
 // streamReporter builds stream statistics, up to a limit on the number of groups and consumers.
 type streamReporter struct {
-	StreamOptions
+	stats.StreamOptions
 	groups, consumers int // how many more groups and consumers may be shown
 	perGroup          int // maximum consumers per group
 }
@@ -73,7 +71,7 @@ func (r *streamReporter) stream(c chosenStream) stats.Stream {
 	s, _ := c.key.Stream()
 	f := stats.Stream{Database: c.db, Name: c.key.Name(), Length: s.Len(), Added: c.added, AddedEver: s.EntriesAdded(), Bytes: s.EntryBytes(), OnDisk: s.Packed().Entries, BytesOnDisk: s.Packed().Bytes, LastOnDisk: s.LastPacked().Ms,
 		First: s.FirstID().Ms, Groups: s.NumGroups(),
-		Scheduled: s.Scheduled().Len(), Settings: RetentionArgs(s.Retention())}
+		Scheduled: s.Scheduled().Len(), Settings: commands.RetentionArgs(s.Retention())}
 	if last, ok := s.LastEntryID(); ok {
 		f.Last = last.Ms
 	}
@@ -82,7 +80,7 @@ func (r *streamReporter) stream(c chosenStream) stats.Stream {
 		return f
 	}
 	for _, late := range []bool{true, false} { // lagging groups first, so that they are not the ones omitted
-		r.addGroups(&f, c, s, func(name string, g *groups.Group) bool { return r.isLate(s, name, g) == late })
+		r.addGroups(&f, c, s, func(name string, g *groups.Group) bool { return isLate(&r.StreamOptions, s, name, g) == late })
 	}
 	return f
 }
@@ -104,18 +102,18 @@ func (r *streamReporter) group(c chosenStream, s *keyspace.StreamValue, name str
 		Behind: behind(s.Stream, g, r.Now), Stuck: stuck(g, r.Now), Repeated: repeated(g), Unfinished: unfinished(g, r.Now), Done: done(g),
 	}
 	f.Queue = stats.Queue{
-		Settings: policyArgs(g.Policy()), InFlight: g.InFlight(), Held: g.HeldAt(r.Now), Waiting: g.Waiting(), Parked: g.Parked(),
+		Settings: commands.PolicyArgs(g.Policy()), InFlight: g.InFlight(), Held: g.HeldAt(r.Now), Waiting: g.Waiting(), Parked: g.Parked(),
 		LagBlocked: min(int64(g.Blocked()), f.Lag), Blocked: isBlocked(s.Stream, g, f.Lag, r.Now),
 		TimesOut: r.Now < g.TimesOutUntil(), Blocker: blockerStats(g, g.OldestBlocker()),
 	}
-	f.Late, f.Rules = r.isLate(s, name, g), ruleStats(s, g, r.Now)
+	f.Late, f.Rules = isLate(&r.StreamOptions, s, name, g), ruleStats(s, g, r.Now)
 	g.EachConsumer(func(id groups.ConsumerID) bool {
 		if r.consumers == 0 || len(f.Shown) == r.perGroup {
 			return false
 		}
 		r.consumers--
 		member := g.Name(id)
-		seen := c.view.m.seen.latest(seenKey{c.db, c.key.Name(), name, member}, g.SeenTime(id))
+		seen := c.view.SeenTime(c.db, c.key.Name(), name, member, g.SeenTime(id))
 		shown := stats.Consumer{Name: member, Pending: g.PendingOf(id), Idle: age(seen, r.Now), Inactive: -1}
 		if active := g.ActiveTime(id); active >= 0 {
 			shown.Inactive = age(active, r.Now)
@@ -183,45 +181,16 @@ func unread(s *streams.Stream, g *groups.Group, now int64) time.Duration {
 // unreadBetween is like unread, but the result is exact only if it is between least and most. Otherwise it is on the same side of
 // them as the exact value. That saves most disk reads.
 func unreadBetween(s *streams.Stream, g *groups.Group, now int64, least, most time.Duration) time.Duration {
-	low, high := nextUnread(s, g)
+	low, high := commands.NextUnread(s, g)
 	sameAge := low.Ms == high.Ms || high.Ms < minTimeID
 	outside := low.Ms >= minTimeID && (entryAge(low, now) <= least || entryAge(high, now) > most)
 	if sameAge || outside {
 		return entryAge(high, now)
 	}
-	return entryAge(idAfter(s, g.LastID()), now)
+	return entryAge(commands.IDAfter(s, g.LastID()), now)
 }
 
-// nextUnread returns bounds of the oldest undelivered ID, which differ only if the entry is cold.
-// They are zero if there is no such entry.
-func nextUnread(s *streams.Stream, g *groups.Group) (low, high streams.ID) {
-	if last, ok := s.LastEntryID(); !ok || !g.LastID().Less(last) {
-		return low, high
-	}
-	next := s.FirstID()
-	if queued, ok := g.Rules().OldestQueued(); ok && !queued.Less(next) {
-		next = queued
-	} else if !g.LastID().Less(next) {
-		if low, high, packed := streams.PackedAfter(s, g.LastID()); packed {
-			return low, high
-		}
-		next = idAfter(s, g.LastID())
-	}
-	return next, next
-}
-
-// idAfter returns the ID of the entry after id, or id itself if the entries cannot be read from disk. Corruption in one stream must
-// not fail the statistics of all streams, and the node reports it separately.
-func idAfter(s *streams.Stream, id streams.ID) (next streams.ID) {
-	next = id
-	defer streams.Catch(new(error))
-	from, _ := id.Next()
-	c := s.RangeIDs(from, streams.MaxID)
-	c.Next()
-	return c.ID()
-}
-
-// countAfter returns the number of entries after id, or of all entries if they cannot be read from disk; see idAfter.
+// countAfter returns the number of entries after id, or of all entries if they cannot be read from disk; see commands.IDAfter.
 func countAfter(s *keyspace.StreamValue, id streams.ID) (n uint64) {
 	n = s.Len()
 	defer streams.Catch(new(error))
@@ -282,7 +251,7 @@ func age(ms, now int64) time.Duration {
 const maxDeadLetterStreams = 100
 
 // DeadLetters returns the non-empty dead-letter streams, most recently written first.
-func (vs Views) DeadLetters(o StreamOptions) (all []stats.DeadLetterStream) {
+func (vs Views) DeadLetters(o stats.StreamOptions) (all []stats.DeadLetterStream) {
 	for _, t := range vs.subtrees(&o) {
 		for _, dead := range t.deadLetters {
 			if s := t.in.find(dead.name); s != nil {
@@ -326,9 +295,9 @@ const (
 	TrackedTopics     = maxTrackedStreams / 2
 )
 
-// TrackedStats returns the statistics of the streams and groups that are recorded over time. The selection is mostly stable between
+// Tracked returns the statistics of the streams and groups that are recorded over time. The selection is mostly stable between
 // calls. maxLag is the largest time lag of any group in any stream of the views. topics is the result of WholeTopics.
-func TrackedStats(views Views, topics []stats.Stream, o StreamOptions) (kept []stats.Stream, maxLag time.Duration) {
+func Tracked(views Views, topics []stats.Stream, o stats.StreamOptions) (kept []stats.Stream, maxLag time.Duration) {
 	for _, t := range views.subtrees(&o) {
 		t.walk(func(s *summary) bool { return age(s.waiting, o.Now) > maxLag }, func(k *keyspace.Key) {
 			if k.IdleStream() == nil {
@@ -391,4 +360,48 @@ func maxLagOf(s *keyspace.StreamValue, now int64, longest time.Duration) time.Du
 		return longest
 	}
 	return max(longest, unreadBetween(s.Stream, slowest, now, longest, math.MaxInt64))
+}
+
+// Stream returns the statistics of one plain stream, or false if there is no such stream. It uses only o.Now and o.MayLag.
+func (vs Views) Stream(db int, name []byte, o stats.StreamOptions) (f stats.Stream, ok bool) {
+	for _, v := range vs {
+		k := commands.Views{v}.Key(db, name)
+		if k == nil {
+			continue
+		}
+		s, err := k.Stream()
+		if err != nil || s.InTopic() {
+			return f, false
+		}
+		r := streamReporter{o, maxShownSingleStream, maxShownSingleStream, maxShownSingleStream}
+		f = r.stream(chosenStream{view: v, db: db, key: k, added: addedRecently(s, o.Now)})
+		addRuleDetails(&f, s)
+		return f, true
+	}
+	return f, false
+}
+
+// CountEntries returns how many entries the stream at a key has from start to end, 0 if there is no such key.
+func (vs Views) CountEntries(db int, name []byte, start, end streams.ID) (n uint64, err error) {
+	defer streams.Catch(&err)
+	k := commands.Views(vs).Key(db, name)
+	if k == nil || k.IsShard() {
+		return 0, nil
+	}
+	s, err := k.Stream()
+	if err != nil {
+		return 0, err
+	}
+	return countBetween(s.Stream, start, end), nil
+}
+
+func countBetween(s *streams.Stream, start, end streams.ID) uint64 {
+	if end.Less(start) {
+		return 0
+	}
+	from := s.Len()
+	if below, ok := start.Prev(); ok {
+		from = s.CountAfter(below)
+	}
+	return from - s.CountAfter(end)
 }
