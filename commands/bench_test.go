@@ -11,6 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -27,7 +28,7 @@ type applier struct {
 	stirs          bool                 // pack at random after each command
 }
 
-func newApplier() *applier { return applierAt(commands.NewestLevel()) }
+func newApplier() *applier { return applierAt(feature.Newest) }
 
 // applierAt returns an applier whose log has that level.
 func applierAt(level uint32) *applier {

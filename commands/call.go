@@ -8,6 +8,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -112,7 +113,7 @@ func (c *Call) BelowLevel(level uint32) bool { return c.Applying && c.Level < le
 
 // Emulates020 reports whether the command must behave as in Millrace 0.2.0. It can be true only for a command that is applied from a
 // log below feature level 3.
-func (c *Call) Emulates020() bool { return c.rules020 && c.BelowLevel(3) }
+func (c *Call) Emulates020() bool { return c.rules020 && c.BelowLevel(feature.Commands030) }
 
 // Signal wakes the commands that are blocked on the key, so that they check it again.
 func (c *Call) Signal(key []byte) {

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"sync"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/stats"
 )
@@ -102,7 +103,7 @@ func applySeen(m *Machine, args [][]byte) {
 		if err1 != nil || err2 != nil {
 			continue
 		}
-		if m.level >= levelClockStep {
+		if m.level >= feature.ClockStep {
 			t = min(t, m.time) // the time may have been read before a clock step
 		}
 		k := m.state.DB(db).GetForWrite(args[1], m.time)

@@ -11,9 +11,6 @@ import (
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-// LevelUnsharded is the feature level of unsharded databases.
-const LevelUnsharded = 4
-
 // The commands with which package dbmode changes the mode of the selected database. Clients cannot send them.
 const (
 	ModeCheck = "mode.check" // fails if the mode cannot change

@@ -2,6 +2,7 @@ package commands
 
 import (
 	"github.com/millrace-io/millrace/internal/state/collections"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -27,7 +28,7 @@ var dump = Command{
 		case k == nil:
 			c.Out = wire.AppendNull(c.Out, c.Proto)
 			return nil
-		case c.BelowLevel(levelColdLimits) && TooLargeToDump(k):
+		case c.BelowLevel(feature.ColdLimits) && TooLargeToDump(k):
 			return errPackedDump
 		case coldDumpSize(k) > maxColdReply:
 			return errColdDump

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/idmp"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/rdb"
@@ -39,17 +40,17 @@ var restore = Parsed(Command{
 	Class: Log,
 	Forms: []Form{{Name: "RESTORE of this type of value", Level: 2, Is: func(args [][]byte) bool {
 		return len(args) > 3 && (keyspace.DumpNeedsLevel2(args[3]) || rdb.IsCollection(args[3]))
-	}}, {Name: "RESTORE of a hash from before Redis 2.6", Level: 3, Is: func(args [][]byte) bool {
+	}}, {Name: "RESTORE of a hash from before Redis 2.6", Level: feature.Commands030, Is: func(args [][]byte) bool {
 		return len(args) > 3 && isZipmap(args[3])
-	}}, {Name: "RESTORE of a Redis 8.6 payload", Level: 3, Is: func(args [][]byte) bool {
+	}}, {Name: "RESTORE of a Redis 8.6 payload", Level: feature.Commands030, Is: func(args [][]byte) bool {
 		return len(args) > 3 && rdb.IsNew(args[3])
-	}}, {Name: "RESTORE of a Redis 8.10 payload", Level: 4, Is: func(args [][]byte) bool {
+	}}, {Name: "RESTORE of a Redis 8.10 payload", Level: feature.RDB810, Is: func(args [][]byte) bool {
 		return len(args) > 3 && rdb.NeedsVersion15(args[3])
-	}}, {Name: "RESTORE of a stream with delivery rules", Level: levelRules, Is: func(args [][]byte) bool {
+	}}, {Name: "RESTORE of a stream with delivery rules", Level: feature.Rules, Is: func(args [][]byte) bool {
 		return len(args) > 3 && keyspace.DumpNeedsLevel4(args[3])
-	}}, {Name: "RESTORE of a work queue of version 0.5.0", Level: levelQueues, Is: func(args [][]byte) bool {
+	}}, {Name: "RESTORE of a work queue of version 0.5.0", Level: feature.UpgradedRules, Is: func(args [][]byte) bool {
 		return len(args) > 3 && keyspace.DumpNeedsLevel5(args[3])
-	}}, {Name: "RESTORE of a stream of version 0.6.0", Level: levelClockStep, Is: func(args [][]byte) bool {
+	}}, {Name: "RESTORE of a stream of version 0.6.0", Level: feature.ClockStep, Is: func(args [][]byte) bool {
 		return len(args) > 3 && keyspace.DumpNeedsLevel6(args[3])
 	}}},
 }, parseRestore, runRestore, func(c *Call, o restoreOptions) bool {
@@ -160,8 +161,8 @@ func runRestore(c *Call, o restoreOptions) error {
 
 // parseDump is keyspace.ParseDump as in the version of the log's feature level.
 func parseDump(c *Call, payload []byte) (*keyspace.Dumped, error) {
-	if c.BelowLevel(levelRules) && keyspace.DumpNeedsLevel4(payload) || c.BelowLevel(levelQueues) && keyspace.DumpNeedsLevel5(payload) ||
-		c.BelowLevel(levelClockStep) && keyspace.DumpNeedsLevel6(payload) {
+	if c.BelowLevel(feature.Rules) && keyspace.DumpNeedsLevel4(payload) || c.BelowLevel(feature.UpgradedRules) && keyspace.DumpNeedsLevel5(payload) ||
+		c.BelowLevel(feature.ClockStep) && keyspace.DumpNeedsLevel6(payload) {
 		return nil, keyspace.ErrNotADump
 	}
 	return keyspace.ParseDump(payload)
@@ -204,7 +205,7 @@ type restored struct {
 // parseRestored parses a DUMP payload in Millrace or Redis format. Its errors are sent to the client.
 func parseRestored(c *Call, payload []byte) (v restored, err error) {
 	parse := rdb.ParseVersion15
-	if c.BelowLevel(4) {
+	if c.BelowLevel(feature.RDB810) {
 		parse = rdb.Parse
 	}
 	v.dumped, err = parseDump(c, payload)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/glob"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -82,7 +83,7 @@ var scan = Parsed(Command{
 	Tips:  []string{"nondeterministic_output", "request_policy:special", "response_policy:special"},
 	Class: Read,
 	FormerCheck: func(c *Call, args [][]byte) (err error) {
-		if c.BelowLevel(4) {
+		if c.BelowLevel(feature.ScanAnyType) {
 			_, err = parseScanWith(args, knownKind)
 		}
 		return err
@@ -208,7 +209,7 @@ func runScan(c *Call, o scanOptions) error {
 // to parse the cursors, and a replicated script must get the same cursors on all replicas. If free is true, neither reason applies,
 // and the short format is used at any level.
 func CursorsAt(level uint32, free bool) keyspace.Cursors {
-	if level >= 3 || free {
+	if level >= feature.ShortCursors || free {
 		return keyspace.ShortCursors
 	}
 	return keyspace.LongCursors
@@ -366,7 +367,7 @@ func scanRows(c *Call, k *keyspace.Key, o scanOptions, add func(name, value []by
 // encodings, and some programs rely on it. Below feature level 3, the rule instead applies if small is set, meaning that Millrace
 // stores the collection in its own compact form.
 func scansInOneCall(c *Call, k *keyspace.Key, cursor uint64, small bool) bool {
-	if c.BelowLevel(3) {
+	if c.BelowLevel(feature.CompactScans) {
 		return small
 	}
 	return cursor == 0 && isCompact(k)

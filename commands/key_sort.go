@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/state/collections"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -187,7 +188,7 @@ func sortElements(c *Call, o sortOptions) ([]sorted, error) {
 		return nil, err
 	}
 	all := make([]sorted, 0, n)
-	keepsNil := c.inScript && c.BelowLevel(5) // an older script may have stored the null
+	keepsNil := c.inScript && c.BelowLevel(feature.SortEmptyElements) // an older script may have stored the null
 	for e := range elements {
 		if e == nil && !keepsNil { // an empty element can be nil, which would mean a missing value
 			e = []byte{}

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -63,7 +64,7 @@ type Machine struct {
 
 // NewMachine returns a machine on an empty state.
 func NewMachine(table *Table, databases int, logger *slog.Logger) *Machine {
-	m := &Machine{table: table, databases: databases, logger: logger, level: 1, initialSlots: hashslot.All}
+	m := &Machine{table: table, databases: databases, logger: logger, level: feature.First, initialSlots: hashslot.All}
 	m.scripts.table, m.scripts.logger = table, logger
 	m.readers.New = func() any { return &Call{} }
 	m.Adopt(keyspace.New(databases))

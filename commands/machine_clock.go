@@ -10,9 +10,6 @@ import (
 // A step of the partition's clock preserves durations, such as leases, and points in time, such as deadlines. docs/run/clocks.md
 // lists every stored time. A new one must be added there, and converted here.
 
-// levelClockStep is the feature level of clock steps.
-const levelClockStep = 6
-
 // CronHorizon returns the argument for a StepClock that is applied by the given time: the next occurrence of each cron rule after
 // it. A schedule that is due even later has not begun, because of its FROM.
 func (v *View) CronHorizon(latest int64) []byte {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strconv"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -24,20 +25,20 @@ type internal struct {
 func internals() []internal {
 	return []internal{
 		{name: InternalExpire, run: infallible(func(m *Machine, _ [][]byte) { m.state.ExpireDue(m.time, maxExpired, m.expired) })},
-		{name: internalCron, run: applyCron, level: levelCron},
+		{name: internalCron, run: applyCron, level: feature.Cron},
 		{name: "forget", run: infallible(func(m *Machine, args [][]byte) { applyForget(m.state, args, m.time) })},
-		{name: internalExport, run: applyExport, level: LevelMigration},
-		{name: internalImport, run: applyImport, level: LevelMigration},
-		{name: internalMarkDurable, run: applyMarkDurable, level: LevelMigration},
-		{name: internalPack, run: applyPack, level: LevelPacks},
-		{name: internalUnpack, run: applyUnpack, level: LevelPacks},
-		{name: internalOffload, run: applyRanges((*streams.PackBuilder).Add), level: LevelSharedPacks},
-		{name: internalRepack, run: applyRanges((*streams.PackBuilder).Rewrite), level: LevelSharedPacks},
-		{name: internalLost, run: applyLosses, level: LevelLosses},
+		{name: internalExport, run: applyExport, level: feature.SlotMigration},
+		{name: internalImport, run: applyImport, level: feature.SlotMigration},
+		{name: internalMarkDurable, run: applyMarkDurable, level: feature.SlotMigration},
+		{name: internalPack, run: applyPack, level: feature.Packs},
+		{name: internalUnpack, run: applyUnpack, level: feature.Packs},
+		{name: internalOffload, run: applyRanges((*streams.PackBuilder).Add), level: feature.SharedPacks},
+		{name: internalRepack, run: applyRanges((*streams.PackBuilder).Rewrite), level: feature.SharedPacks},
+		{name: internalLost, run: applyLosses, level: feature.PackLosses},
 		{name: "seen", run: infallible(applySeen)},
 		{name: "setting", run: infallible(func(m *Machine, args [][]byte) { applySettings(m.state, args) }), unknown: unknownSetting},
-		{name: "tend", run: infallible(func(m *Machine, args [][]byte) { maintainStreams(m, args, nil) }), level: 2},
-		{name: "user", run: func(m *Machine, args [][]byte) error { return applyUsers(m.state, args) }, level: 2},
+		{name: "tend", run: infallible(func(m *Machine, args [][]byte) { maintainStreams(m, args, nil) }), level: feature.Queues},
+		{name: "user", run: func(m *Machine, args [][]byte) error { return applyUsers(m.state, args) }, level: feature.Users},
 	}
 }
 

@@ -3,15 +3,9 @@ package commands
 import (
 	"errors"
 	"slices"
+
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
-
-// versions maps each feature level to the Millrace version that introduced it. A release that adds anything to the log gets one new
-// level for all of its additions: commands, command forms, internal commands, formats and rules. The binary supports all of these
-// levels, even if no command requires them.
-var versions = []string{1: "0.1.0", 2: "0.2.0", 3: "0.3.0", 4: "0.4.0", 5: "0.5.0", 6: "0.6.0"}
-
-// NewestLevel returns the highest feature level that this binary supports.
-func NewestLevel() uint32 { return uint32(len(versions) - 1) }
 
 // Form is a variant of a command, such as a new option, that was added after the command itself. It is rejected until the log reaches
 // the form's feature level. Until then, a replicated script that uses the form must get the older version's error, from FormerCheck or
@@ -44,14 +38,6 @@ func (t *Table) WithLevel(level uint32) *Table {
 	return &known
 }
 
-// VersionOf returns the Millrace version that introduced a feature level.
-func VersionOf(level uint32) string {
-	if int(level) < len(versions) {
-		return versions[level]
-	}
-	return "a newer version"
-}
-
 // raiseLevelFor raises the table's feature level to the highest one that the commands require.
 func (t *Table) raiseLevelFor(list []*Command) {
 	for _, c := range list {
@@ -69,7 +55,7 @@ func (t *Table) Resolve(args [][]byte) (*Command, error) {
 	if err == nil && c.Run != nil {
 		return c, nil
 	}
-	if c := t.Routed(string(args[0])); c != nil && t.level >= LevelTopics {
+	if c := t.Routed(string(args[0])); c != nil && t.level >= feature.Topics {
 		return c, nil
 	}
 	name := Quoted(args[0])
@@ -93,12 +79,12 @@ var redisCommandsOf030 = []string{
 // predates reports whether the call must emulate a version that lacked cmd. This matters even for reads, because a script can store
 // the "unknown command" error.
 func (c *Call) predates(cmd *Command) bool {
-	if c.Emulates020() && (cmd.Since == versions[3] || slices.Contains(redisCommandsOf030, cmd.FullName())) {
+	if c.Emulates020() && (cmd.Since == feature.Versions[feature.Commands030] || slices.Contains(redisCommandsOf030, cmd.FullName())) {
 		return true
 	}
-	if !c.BelowLevel(uint32(len(versions) - 1)) {
+	if !c.BelowLevel(feature.Newest) {
 		return false
 	}
-	level := slices.Index(versions, cmd.Since)
-	return level > 3 && c.BelowLevel(uint32(level))
+	level := slices.Index(feature.Versions[:], cmd.Since)
+	return level > feature.Commands030 && c.BelowLevel(uint32(level))
 }

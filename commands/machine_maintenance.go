@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 )
@@ -67,7 +68,7 @@ func (m *Machine) streamsDue(now int64) [][]byte {
 	switch {
 	case crons.encoded != nil:
 		return append([][]byte{[]byte(internalCron), crons.encoded}, streams...)
-	case m.level < 2:
+	case m.level < feature.Queues:
 		return append([][]byte{[]byte("forget")}, streams...)
 	}
 	return append([][]byte{[]byte("tend")}, streams...)

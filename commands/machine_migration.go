@@ -20,8 +20,6 @@ const (
 	internalExport      = "give"
 	internalImport      = "take"
 	internalMarkDurable = "secure"
-	// LevelMigration is the minimum feature level that the log must have to accept the slot migration commands.
-	LevelMigration = 3
 )
 
 var errBatchSlots = errors.New("ERR the migration batch does not fit the partition's slot range")

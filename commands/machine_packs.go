@@ -17,8 +17,6 @@ import (
 const (
 	internalPack   = "pack"
 	internalUnpack = "unpack"
-	// LevelPacks is the minimum feature level that the log must have to accept the pack and unpack commands.
-	LevelPacks = 3
 )
 
 const (
@@ -104,8 +102,6 @@ const (
 	internalOffload = "offload"
 	internalRepack  = "repack"
 
-	// LevelSharedPacks is the feature level of these commands.
-	LevelSharedPacks = 4
 	// BlockBytes is the size at which a block is closed. With the default chunks, it then has about 16 KiB.
 	BlockBytes    = 14 << 10
 	blocksPerPack = maxPackBytes / BlockBytes

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
@@ -11,12 +12,9 @@ import (
 // toward their timeouts, so the groups that were on the earlier clock are postponed by it: the imported ones by applyImport, and the
 // target's own by ClockJumped. Restarting the timeouts instead would suspend them for as long as batches keep arriving.
 
-// From levelPostpone on, a difference of more than maxImportGap ms postpones the imported groups. Both values determine the
+// From feature.ImportPostpones on, a difference of more than maxImportGap ms postpones the imported groups. The value determines the
 // replicated state.
-const (
-	levelPostpone = 5
-	maxImportGap  = 200
-)
+const maxImportGap = 200
 
 // ClockJumped postpones the timeouts of all groups, after the partition's clock has skipped the given number of milliseconds. It is
 // called after Begin, before the commands of the log entry.
@@ -28,7 +26,7 @@ func (m *Machine) ClockJumped(ms int64) {
 
 // postponeImported converts the timeouts of imported streams from the source's clock and leadership to those of this partition.
 func (m *Machine) postponeImported(names []keyspace.StreamName, exportTime, leaderSince int64) {
-	if m.level < levelPostpone {
+	if m.level < feature.ImportPostpones {
 		return
 	}
 	p := groups.Postponement{Began: leaderSince}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -31,7 +32,7 @@ type halves struct {
 
 func machineWith(slots hashslot.Range, group uint32, batches batchMap) *commands.Machine {
 	m := commands.NewMachine(commandstest.Table(), 16, slog.New(slog.DiscardHandler))
-	m.AtLevel(commands.LevelMigration)
+	m.AtLevel(feature.SlotMigration)
 	m.SetGroup(group)
 	m.SetInitialSlots(slots, batches)
 	return m

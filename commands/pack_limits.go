@@ -3,20 +3,18 @@ package commands
 import (
 	"errors"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
 
 // A stream can be larger than memory, so a reply with cold entries needs a limit unless it is streamed.
 const (
-	// levelColdLimits is the feature level from which logged commands have maxColdReply and
-	// freePackSteps. Reads have them at any level.
-	levelColdLimits = 6
 	// maxColdReply equals the default limit of a connection for any reply.
 	maxColdReply = 1 << 30
-	// maxColdPage ends a read that the next call continues. Below levelColdLimits, it limits all replies.
+	// maxColdPage ends a read that the next call continues. Below feature.ColdLimits, it limits all replies.
 	maxColdPage = 64 << 20
-	// maxPackedDump limits DUMP below levelColdLimits.
+	// maxPackedDump limits DUMP below feature.ColdLimits.
 	maxPackedDump = 512 << 20
 	// entryFraming is approximately how much larger an entry is in a reply than in its stream.
 	entryFraming = 36
@@ -29,7 +27,7 @@ var (
 	errColdReply = errors.New("ERR the reply would exceed 1 GiB: request fewer entries with COUNT")
 	errColdDump  = errors.New("ERR DUMP cannot serialize a stream larger than 1 GiB: use millrace backup or millrace export")
 
-	// The errors below levelColdLimits.
+	// The errors below feature.ColdLimits.
 	errFromPacks = reworded(
 		errors.New("ERR the reply would read more than 64 MiB of cold entries from disk: request fewer with COUNT"),
 		"ERR this reply can take 64 MiB of old entries from disk at most: ask for fewer with COUNT")
@@ -40,7 +38,7 @@ var (
 
 // coldLimit returns how many bytes of cold entries a reply may have if it should be complete.
 func coldLimit(c *Call) int {
-	if c.BelowLevel(levelColdLimits) {
+	if c.BelowLevel(feature.ColdLimits) {
 		return maxColdPage
 	}
 	return maxColdReply
@@ -50,7 +48,7 @@ func coldLimit(c *Call) int {
 func checkColdReply(c *Call) error {
 	switch {
 	case c.packs.replyBytes == 0:
-	case c.BelowLevel(levelColdLimits):
+	case c.BelowLevel(feature.ColdLimits):
 		if c.packs.replyBytes >= maxColdPage {
 			return errFromPacks
 		}
@@ -94,7 +92,7 @@ func reserveColdRange(c *Call, s *keyspace.StreamValue, r rangeOptions) error {
 // a long reply at once, as growing it would need several times its memory.
 func reserveColdReply(c *Call, bytes int64) error {
 	switch {
-	case bytes <= maxReply || c.BelowLevel(levelColdLimits):
+	case bytes <= maxReply || c.BelowLevel(feature.ColdLimits):
 	case bytes > maxColdReply:
 		return errColdReply
 	case !c.DiscardReply && int64(cap(c.Out)-len(c.Out)) < bytes:
@@ -117,7 +115,7 @@ func coldDumpSize(k *keyspace.Key) int64 {
 func (r *scriptRun) packCost(steps int) int {
 	r.packSteps += int64(steps)
 	// A script that holds the partition pays, so that it soon moves to a view.
-	if r.call.BelowLevel(levelColdLimits) || r.call.HoldsPartition() || r.packSteps > freePackSteps {
+	if r.call.BelowLevel(feature.ColdLimits) || r.call.HoldsPartition() || r.packSteps > freePackSteps {
 		return steps
 	}
 	return 0

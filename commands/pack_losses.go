@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/streams"
@@ -22,8 +23,6 @@ import (
 // a change to that prediction needs a feature level.
 const (
 	internalLost = "lost"
-	// LevelLosses is the feature level of that command.
-	LevelLosses = 5
 
 	numbersPerLoss = 9
 	// maxLosses limits the size of the command. See mergeNearest.
@@ -171,7 +170,7 @@ func checkLosses(c *Call, prefetch func(*Prefetcher)) error {
 // checksAllPending reports whether a pass for checkLosses must continue beyond maxCheckedSteps, as
 // reads of pending entries do.
 func (pr *Prefetcher) checksAllPending() bool {
-	return pr.checks != nil && pr.checks.Level >= levelColdLimits
+	return pr.checks != nil && pr.checks.Level >= feature.ColdLimits
 }
 
 // runUnlessLost runs a command of a log entry that has declared losses.

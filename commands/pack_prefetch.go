@@ -2,6 +2,7 @@ package commands
 
 import (
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -264,7 +265,7 @@ func prefetchForGroup(t *Prefetcher, s *keyspace.StreamValue, o *readOptions, id
 	switch from, more := after.Next(); {
 	case err != nil || !more:
 	case history && known:
-		if first, ok := exhaustedFirst(g, consumer, after); ok && (t.checks == nil || t.checks.Level >= levelOrderedRereads) {
+		if first, ok := exhaustedFirst(g, consumer, after); ok && (t.checks == nil || t.checks.Level >= feature.OrderedRereads) {
 			t.one(s, first.ID, streams.PackEntries)
 		}
 		g.AscendOwner(consumer, from, t.pending(s, o.limit))

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -26,7 +27,7 @@ const (
 func (m *Machine) NextPacks(bytes int64) [][][]byte {
 	bytes = min(max(bytes, maxPackBytes), maxPackedAtOnce)
 	var ranges []PackRange
-	sums, shared := m.state.StreamSums(), m.level >= LevelSharedPacks
+	sums, shared := m.state.StreamSums(), m.level >= feature.SharedPacks
 	if !shared || sums.Large > sums.Recent/2 {
 		all := m.state.SampleLarge(sampledStreams)
 		slices.SortFunc(all, func(a, b keyspace.Candidate) int { return cmp.Compare(b.Stream.SealedBytes(), a.Stream.SealedBytes()) })
@@ -47,7 +48,7 @@ func sampleSize(bytes int64, sums keyspace.StreamSums) int {
 
 // PackAll is like NextPacks, but selects any entries. The last chunk of each stream stays in memory, unless tails is set.
 func (m *Machine) PackAll(tails bool) [][][]byte {
-	if tails && m.level >= LevelSharedPacks {
+	if tails && m.level >= feature.SharedPacks {
 		return packCommands(m, selectRanges(m.state.SampleRecent(MaxPackRanges), maxPackedAtOnce, allEntries))
 	}
 	all := m.state.SampleRecent(math.MaxInt32)
@@ -88,7 +89,7 @@ func selectRanges(from []keyspace.Candidate, bytes int64, selects selector) (ran
 }
 
 func packCommands(m *Machine, ranges []PackRange) (all [][][]byte) {
-	if m.level >= LevelSharedPacks && len(ranges) > 0 {
+	if m.level >= feature.SharedPacks && len(ranges) > 0 {
 		return append(all, Offload(BlockBytes, ranges...))
 	}
 	for _, r := range ranges {

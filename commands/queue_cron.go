@@ -19,8 +19,6 @@ import (
 // Applying the log only looks up their results.
 
 const (
-	// levelCron is the feature level of cron schedules, KEEPDUE and WITHCRON.
-	levelCron = 5
 	// resolvedOption precedes the result of resolveFirst in a logged XQ.SCHEDULE. Clients cannot send it.
 	resolvedOption = "RESOLVED"
 	// internalCron is "tend" with a cronTimes as its first argument.

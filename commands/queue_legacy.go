@@ -2,22 +2,23 @@ package commands
 
 import (
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
 
-// Below levelQueues, ORDERBY and EXCLUSIVE deliver as in the release of the log's feature level.
+// Below feature.UpgradedRules, ORDERBY and EXCLUSIVE deliver as in the release of the log's feature level.
 // Package groups has the rest of that behavior, in legacy.go.
 
 // awaitsUpgrade reports whether a group still delivers as below the log's feature level.
 func awaitsUpgrade(c *Call, g *groups.Group) bool {
-	if c.Level >= levelQueues {
+	if c.Level >= feature.UpgradedRules {
 		return groups.NeedsUpgrade(g)
 	}
-	return c.Level >= levelRules && g.Policy().Ordered && g.Rules() == nil
+	return c.Level >= feature.Rules && g.Policy().Ordered && g.Rules() == nil
 }
 
-// redriveDeletesJobs reports whether, below levelQueues, a redrive can make retention delete a group's jobs.
+// redriveDeletesJobs reports whether, below feature.RedriveLimits, a redrive can make retention delete a group's jobs.
 func redriveDeletesJobs(s *keyspace.StreamValue, g *groups.Group) bool {
 	r := (&redriveSpace{s: s}).limits()
 	return g.Policy().Deliveries > 0 && r != nil && max(r.MaxLen, r.MaxBytes, r.MaxAge) >= 0
@@ -27,20 +28,22 @@ func redriveDeletesJobs(s *keyspace.StreamValue, g *groups.Group) bool {
 // call rulesChanged.
 func enableRules(c *Call, g *groups.Group) *groups.Rules {
 	rules := g.EnableRules()
-	if c.Level >= levelQueues {
+	if c.Level >= feature.UpgradedRules {
 		rules.Upgrade()
 	}
 	return rules
 }
 
 // upgradesGroups reports whether maintenance must upgrade groups, which may have no readers.
-func (m *Machine) upgradesGroups() bool { return m.level >= levelQueues && m.state.HasOutdated() }
+func (m *Machine) upgradesGroups() bool {
+	return m.level >= feature.UpgradedRules && m.state.HasOutdated()
+}
 
 // upgradeGroups upgrades the groups of a stream, and reports whether any needed it. Their next steps
 // convert the pending entries.
 func upgradeGroups(c *Call, key []byte, s *keyspace.StreamValue) (upgraded bool) {
 	s.EachGroup(func(name string, g *groups.Group) bool {
-		if c.Level >= levelQueues && groups.NeedsUpgrade(g) {
+		if c.Level >= feature.UpgradedRules && groups.NeedsUpgrade(g) {
 			enableRules(c, s.GroupForWrite([]byte(name)))
 			upgraded = true
 		}
@@ -52,7 +55,7 @@ func upgradeGroups(c *Call, key []byte, s *keyspace.StreamValue) (upgraded bool)
 	return upgraded
 }
 
-// deliverInOrder delivers up to limit new entries to a consumer of a group with ORDERBY, below levelRules. It holds back those
+// deliverInOrder delivers up to limit new entries to a consumer of a group with ORDERBY, below feature.Rules. It holds back those
 // whose ORDERBY value is already pending.
 func deliverInOrder(c *Call, r *readReply, o *readOptions, p *groupPosition, limit int64, consumer groups.ConsumerID, skipped *int) (n int64) {
 	from, more := p.g.LastID().Next()
@@ -82,9 +85,11 @@ func deliverInOrder(c *Call, r *readReply, o *readOptions, p *groupPosition, lim
 }
 
 // HasOutdatedGroups reports whether a group needs a higher feature level to be safe.
-func (m *Machine) HasOutdatedGroups() bool { return m.level < levelQueues && m.state.HasOutdated() }
+func (m *Machine) HasOutdatedGroups() bool {
+	return m.level < feature.UpgradedRules && m.state.HasOutdated()
+}
 
 // IsOutdated reports whether g is such a group.
 func (v *View) IsOutdated(s *keyspace.StreamValue, g *groups.Group) bool {
-	return v.level < levelQueues && (groups.NeedsUpgrade(g) || redriveDeletesJobs(s, g))
+	return v.level < feature.UpgradedRules && (groups.NeedsUpgrade(g) || redriveDeletesJobs(s, g))
 }

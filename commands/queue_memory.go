@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
@@ -96,7 +97,7 @@ func settingsGrowth(args [][]byte, k *keyspace.Key) int64 {
 
 // needsMemory reports whether a script's call is rejected above maxmemory.
 func (r *scriptRun) needsMemory(cmd *Command, args [][]byte) bool {
-	if r.call.BelowLevel(levelQueues) {
+	if r.call.BelowLevel(feature.ScriptMemoryCheck) {
 		return cmd.Flags&DenyOOM != 0
 	}
 	if cmd.configures && !cmd.NeedsMemory(args) {

@@ -2,6 +2,7 @@ package commands
 
 import (
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -25,7 +26,7 @@ func deliverQueue(c *Call, r *readReply, o *readOptions, p *groupPosition, key [
 	q := newQueueGroup(p.s, p.g, p.key, p.name)
 	n, active := deliverRound(c, r, o, p, q, consumer)
 	skipped := q.skipped
-	for left := maxEmptyRounds; c.Level >= 3 && !r.budget.given && q.skipped >= maxSkipped && left > 0; left-- {
+	for left := maxEmptyRounds; c.Level >= feature.PersistentReads && !r.budget.given && q.skipped >= maxSkipped && left > 0; left-- {
 		q.skipped = 0
 		dead := q.Tally().Dead
 		n, active = deliverRound(c, r, o, p, q, consumer)
@@ -77,7 +78,7 @@ func deliverDue(c *Call, r *readReply, o *readOptions, q *queueGroup, consumer g
 		case q.Policy().UsedUp(e.Count):
 			deadLetterEntry(c, q, e, release{count: e.Count})
 			continue
-		case c.Level >= levelQueues && q.ShouldPark(e):
+		case c.Level >= feature.ParkedJobs && q.ShouldPark(e):
 			q.Put(e.Park())
 			q.skipped++
 			continue

@@ -7,6 +7,7 @@ import (
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/clip"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/streams"
@@ -52,7 +53,7 @@ type release struct {
 func releaseEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 {
 	policy := q.Policy()
 	switch {
-	case c.Level >= levelQueues && q.ShouldPark(p.Released(r.count)):
+	case c.Level >= feature.ParkedJobs && q.ShouldPark(p.Released(r.count)):
 		q.Put(p.Park())
 		q.isReleased = true // the entry may have held back others
 		return entryWaits
@@ -120,7 +121,7 @@ func deadLetterEntry(c *Call, q *queueGroup, p groups.Pending, r release) int64 
 	if err == nil {
 		err = matchDeadLetters(q.s, deadStream, q.Policy())
 	}
-	if err == nil && c.Level >= 3 {
+	if err == nil && c.Level >= feature.NoDeadLetterLoop {
 		fields, err = q.deadLetterFields(fields)
 	}
 	var id streams.ID
@@ -164,7 +165,7 @@ func (q *queueGroup) reportOf(c *Call, p groups.Pending, consumer string, r rele
 		reason = "fatal"
 	}
 	text := r.text[:min(len(r.text), maxDeadError)]
-	if c.Level >= 5 {
+	if c.Level >= feature.WholeCharacters {
 		text = clip.Text(r.text, maxDeadError)
 	}
 	number := func(n int64) []byte { return strconv.AppendInt(nil, n, 10) }

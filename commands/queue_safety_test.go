@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
@@ -226,7 +226,7 @@ func TestNoJobIsLostStrandedOrReordered(t *testing.T) {
 			XQ.INFO jobs => "backlog", 1,`},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			m := queueWith(t, commands.NewestLevel(), row.settings, row.values)
+			m := queueWith(t, feature.Newest, row.settings, row.values)
 			for line := range strings.Lines(strings.TrimSpace(row.lines)) {
 				m.expect(t, line)
 				m.restore(t)
@@ -256,7 +256,7 @@ func TestOnlyTheJobThatCrashesItsWorkerBecomesADeadLetter(t *testing.T) {
 	for settings, values := range map[string]string{"EXCLUSIVE": "aaaaaa", "EXCLUSIVE ORDERBY k": "abcdec", "ORDERBY k BATCH 9": "aaaaaa"} {
 		for _, next := range []string{"another consumer", "the same consumer", "a reread"} {
 			t.Run(settings+"/"+next, func(t *testing.T) {
-				m := queueWith(t, commands.NewestLevel(), settings+" DEADLETTER 3 {jobs}.dead", values)
+				m := queueWith(t, feature.Newest, settings+" DEADLETTER 3 {jobs}.dead", values)
 				for turn := range 20 {
 					consumer, ids := "c", []string(nil)
 					switch next {
@@ -281,7 +281,7 @@ func TestOnlyTheJobThatCrashesItsWorkerBecomesADeadLetter(t *testing.T) {
 
 func TestRedrivePushesOutNoJob(t *testing.T) {
 	for _, retention := range []string{"MAXLEN 100", "MAXBYTES 1000"} {
-		m := queueWith(t, commands.NewestLevel(), "DEADLETTER 1 {jobs}.dead EXPIRE 1", strings.Repeat("a", 250))
+		m := queueWith(t, feature.Newest, "DEADLETTER 1 {jobs}.dead EXPIRE 1", strings.Repeat("a", 250))
 		m.expect(t, "~\nXLEN {jobs}.dead => 250\nXQ.ALTER jobs GROUP g UNSET EXPIRE\nXQ.SET jobs "+retention+"\nXADD jobs * k live")
 		delivered, full := 0, 0
 		for next := "-"; next != "0-0" && full < 10; {
@@ -303,7 +303,7 @@ func TestRedrivePushesOutNoJob(t *testing.T) {
 // The live job shares a long field name with a finished one, and grows when that is deleted.
 func TestRedriveAllowsForSharedFieldNames(t *testing.T) {
 	name := strings.Repeat("n", 500)
-	m := queueWith(t, commands.NewestLevel(), "DEADLETTER 1 {jobs}.dead", "")
+	m := queueWith(t, feature.Newest, "DEADLETTER 1 {jobs}.dead", "")
 	m.expect(t, `XADD jobs 1 k `+strings.Repeat("v", 200)+`
 		R c
 		XQ.NACK jobs g c FATAL IDS 1 1
@@ -318,7 +318,7 @@ func TestRedriveAllowsForSharedFieldNames(t *testing.T) {
 }
 
 func TestNoEvictDeletesOnlyFinishedJobs(t *testing.T) {
-	m := queueWith(t, commands.NewestLevel(), "DEADLETTER 1 {jobs}.dead", "")
+	m := queueWith(t, feature.Newest, "DEADLETTER 1 {jobs}.dead", "")
 	m.expect(t, `XQ.SET jobs MAXLEN 2
 		XADD jobs NOEVICT 1 k v => 1-0
 		XADD jobs NOEVICT 2 k v => 2-0

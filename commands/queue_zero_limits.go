@@ -4,14 +4,12 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
 // Without ACKED, MAXBYTES 0 and MAXAGE 0 delete every entry. Logs, snapshots and topics of earlier
 // releases can hold them, so parseRetention accepts them, and only new ones are rejected.
-
-// levelZeroLimits is the feature level of FORCE, from which scripts and a logged XQ.ALTER cannot add a zero limit.
-const levelZeroLimits = 6
 
 // ZeroLimits returns the options that make a stream delete every entry. r may be nil.
 func ZeroLimits(r *keyspace.Retention) (options []string) {
@@ -82,7 +80,7 @@ func checkScriptedXQSet(c *Call, args [][]byte) error {
 	if hasForce(args) {
 		return ErrSyntax
 	}
-	if c.Level < levelZeroLimits || setsGroup(args) {
+	if c.Level < feature.ZeroLimits || setsGroup(args) {
 		return nil
 	}
 	return checkZeroLimits(nil, args[2:])
@@ -105,7 +103,7 @@ func (c *Command) CheckAlteredLimits(node Node, db int, args [][]byte, earlier .
 		return nil // a view is too expensive for the usual call
 	}
 	views := node.View()
-	if len(views) > 0 && !slices.ContainsFunc(views, func(v *View) bool { return v.level < levelZeroLimits }) {
+	if len(views) > 0 && !slices.ContainsFunc(views, func(v *View) bool { return v.level < feature.ZeroLimits }) {
 		return nil
 	}
 	var old *keyspace.Retention

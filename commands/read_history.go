@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
@@ -11,10 +12,6 @@ import (
 
 // historyBatch is how many pending entries are collected before they are modified, because a group must not change during iteration.
 const historyBatch = 64
-
-// levelOrderedRereads is the feature level from which a reread keeps the order of the entries that an
-// EXCLUSIVE group has in flight. That order decides which entry has failed.
-const levelOrderedRereads = 6
 
 // readHistory appends the consumer's own pending entries after an ID. An entry that is still in the stream counts as redelivered. For
 // a deleted entry the reply contains only the ID, and its delivery count and time are unchanged.
@@ -28,7 +25,7 @@ func readHistory(c *Call, r *readReply, p *groupPosition, consumer groups.Consum
 	note := topic.ParseNote(c.Note)
 	full, last := false, cmp.Or(note.Last, streams.MaxID)
 	unstarted := note.Follows && sharesFailures(c, p.s, p.g)
-	if first, ok := exhaustedFirst(p.g, consumer, p.after); ok && c.Level >= levelOrderedRereads && !unstarted && q.find.find(first.ID) != nil {
+	if first, ok := exhaustedFirst(p.g, consumer, p.after); ok && c.Level >= feature.OrderedRereads && !unstarted && q.find.find(first.ID) != nil {
 		deadLetterReread(c, q, first) // this releases the other entries, including those with lower IDs
 	}
 	for more && !full && n != limit {
@@ -68,7 +65,7 @@ func readHistory(c *Call, r *readReply, p *groupPosition, consumer groups.Consum
 		}
 		from, more = batch[len(batch)-1].ID.Next()
 	}
-	released := n > 0 && c.Level >= levelOrderedRereads && p.g.Rules().Reread(consumer, sent, c.Now)
+	released := n > 0 && c.Level >= feature.OrderedRereads && p.g.Rules().Reread(consumer, sent, c.Now)
 	if released || q.skipped > 0 {
 		c.Signal(p.key) // this read may have released entries for other readers
 	}

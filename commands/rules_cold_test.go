@@ -7,13 +7,14 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/streams"
 )
 
 // coldQueue returns a machine with 2,000 jobs of 1 KB on disk, in runs that share a value. It has delivered the first.
 func coldQueue(t *testing.T, rule string, run int) *queueMachine {
-	m := queueWith(t, commands.NewestLevel(), rule, "")
+	m := queueWith(t, feature.Newest, rule, "")
 	m.limitValues(t, 100)
 	for i := range 2000 {
 		m.do("XADD", "jobs", fmt.Sprint(i+1), "k", fmt.Sprint(i/run), "f", strings.Repeat("x", 1000))

@@ -1,13 +1,13 @@
 package commands
 
-import "github.com/millrace-io/millrace/internal/state/keyspace"
-
-const (
-	// levelMaxValues is the feature level from which ORDERBY looks ahead only until maxValues values
-	// can deliver. That takes about 20 MB. The number is part of the replicated behavior.
-	levelMaxValues = 6
-	maxValues      = 1 << 16
+import (
+	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
+
+// maxValues is the number of deliverable values at which ORDERBY stops looking ahead. That takes about 20 MB.
+// The number is part of the replicated behavior.
+const maxValues = 1 << 16
 
 // valueLimit is the number of deliverable ORDERBY values of a stream or a whole topic, or 0 for no limit.
 type valueLimit int
@@ -21,7 +21,7 @@ func (l valueLimit) of(s *keyspace.StreamValue) int {
 }
 
 func (t *Table) valuesAt(level uint32) valueLimit {
-	if level < levelMaxValues {
+	if level < feature.MaxValues {
 		return 0
 	}
 	return t.values

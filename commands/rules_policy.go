@@ -20,7 +20,7 @@ var filterArgument = Argument{Name: "filter", Type: "block", Token: "FILTER", Op
 
 var rateArguments = []Argument{{Name: "count", Type: "integer"}, {Name: "milliseconds", Type: "integer"}}
 
-// ruleArguments are the options of XQ.SET that need levelRules.
+// ruleArguments are the options of XQ.SET that need feature.Rules.
 var ruleArguments = []Argument{
 	filterArgument,
 	{Name: "batch", Type: "integer", Token: "BATCH", Optional: true},
@@ -34,7 +34,7 @@ var ruleArguments = []Argument{
 	perShardArgument,
 }
 
-// setsRules reports whether an XQ.SET has an option that needs levelRules.
+// setsRules reports whether an XQ.SET has an option that needs feature.Rules.
 func setsRules(args [][]byte) bool {
 	if !setsGroup(args) || len(args) < 4 {
 		options, _ := splitOptions(args[2:], retentionArguments)

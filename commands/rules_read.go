@@ -8,15 +8,12 @@ import (
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/blocking"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
 
 const (
-	// levelRules is the feature level of delivery rules.
-	levelRules = 4
-	// levelQueues is the feature level of upgraded rules, parked jobs, and limits on XCLAIM and XQ.REDRIVE.
-	levelQueues = 5
 	// peekBudget limits the entries that an unlogged read examines. If there are more, the read is logged and skips them for good.
 	peekBudget = 1024
 	// minStepBudget lets every group make progress when many share one budget.
@@ -35,7 +32,7 @@ type stepHost struct {
 func (h *stepHost) step(budget int) *groups.Step {
 	return &groups.Step{
 		Stream: h.q.s.Stream, Host: h, Now: h.c.Now, Began: h.c.LeaderSince, Budget: max(budget, minStepBudget),
-		Parks: h.c.Level >= levelQueues, MaxValues: maxValuesOf(h.c, h.q.s),
+		Parks: h.c.Level >= feature.ParkedJobs, MaxValues: maxValuesOf(h.c, h.q.s),
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/lua"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -180,7 +181,7 @@ func (r *scriptRun) commandKeys(args [][]byte, out []byte) ([]byte, error) {
 	if c := r.call.scripts.table.Named(called); c == nil || !r.lists(c) {
 		return out, errGetKeysCommand
 	}
-	keys, err := r.call.scripts.table.getKeys(called, &Keys{byKeyword: r.call.BelowLevel(4)})
+	keys, err := r.call.scripts.table.getKeys(called, &Keys{byKeyword: r.call.BelowLevel(feature.ExactScriptKeys)})
 	if err != nil {
 		return out, err
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/lua"
@@ -103,7 +104,7 @@ func (r *scriptRun) find(args [][]byte) (*Command, error) {
 	if r.isUnknownForm(cmd, args) {
 		return nil, errScriptUnknown
 	}
-	keys := Keys{byKeyword: r.call.BelowLevel(4)}
+	keys := Keys{byKeyword: r.call.BelowLevel(feature.ExactScriptKeys)}
 	if d := r.denied(cmd, args, &keys); d != nil {
 		r.logDenial(d)
 		return nil, errors.New("ERR ACL failure in script: " + strings.TrimPrefix(d.Error(), "NOPERM "))
@@ -129,10 +130,10 @@ func (r *scriptRun) find(args [][]byte) (*Command, error) {
 // version 0.3.0 with a level 2 log. In all other cases the command itself rejects an option that is too new, with the older version's
 // error.
 func (r *scriptRun) isUnknownForm(cmd *Command, args [][]byte) bool {
-	if !r.call.BelowLevel(3) || r.call.Emulates020() {
+	if !r.call.BelowLevel(feature.Commands030) || r.call.Emulates020() {
 		return false
 	}
-	return slices.ContainsFunc(cmd.Forms, func(f Form) bool { return f.Level == 3 && f.Is(args) })
+	return slices.ContainsFunc(cmd.Forms, func(f Form) bool { return f.Level == feature.Commands030 && f.Is(args) })
 }
 
 // mayCall reports whether the command is allowed in scripts at all, regardless of the user's permissions.
@@ -219,7 +220,7 @@ func (r *scriptRun) apply(cmd *Command, args [][]byte) (reply []byte, fatal erro
 	switch {
 	case errors.Is(err, ErrExpired), errors.Is(err, ErrLong):
 		return nil, err
-	case err == errColdReply, err == errColdDump, n.packs.replyBytes >= maxColdReply && !c.BelowLevel(levelColdLimits):
+	case err == errColdReply, err == errColdDump, n.packs.replyBytes >= maxColdReply && !c.BelowLevel(feature.ColdLimits):
 		return nil, lua.ErrMemory // the script must not continue as if it had the entries
 	case err != nil:
 		return r.errorReply(err), nil
@@ -231,14 +232,14 @@ func (r *scriptRun) apply(cmd *Command, args [][]byte) (reply []byte, fatal erro
 // shorter message of that level. Below level 3, messages name neither limits nor values.
 func (r *scriptRun) errorReply(err error) []byte {
 	for _, short := range []error{ErrNotInteger, errNackNumIDs, errNackMode} {
-		if errors.Is(err, short) && r.call.BelowLevel(3) {
+		if errors.Is(err, short) && r.call.BelowLevel(feature.DetailedErrors) {
 			err = short
 		}
 	}
-	if errors.Is(err, ErrCrossSlot) && r.call.BelowLevel(4) {
+	if errors.Is(err, ErrCrossSlot) && r.call.BelowLevel(feature.RewordedErrors) {
 		err = ErrCrossSlot
 	}
-	if e, ok := errors.AsType[*rewordedError](err); ok && r.call.BelowLevel(4) {
+	if e, ok := errors.AsType[*rewordedError](err); ok && r.call.BelowLevel(feature.RewordedErrors) {
 		err = errors.New(e.before)
 	}
 	return AppendError(nil, err)

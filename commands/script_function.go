@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/glob"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -294,7 +295,7 @@ var functionRestore = Command{
 	Arity: -3, Flags: Write | DenyOOM | NoScript, Categories: CatWrite | scriptCategories,
 	Tips:  []string{"request_policy:all_shards", "response_policy:all_succeeded"},
 	Level: 2, Class: Log, Spread: spreadLoad, Repeated: repeatedRestore,
-	Forms: []Form{{Name: "FUNCTION RESTORE of a Redis 8.10 payload", Level: 4, Is: func(args [][]byte) bool {
+	Forms: []Form{{Name: "FUNCTION RESTORE of a Redis 8.10 payload", Level: feature.RDB810, Is: func(args [][]byte) bool {
 		return len(args) > 2 && rdb.NeedsVersion15(args[2])
 	}}},
 	Quiet: func(c *Call) bool {
@@ -348,7 +349,7 @@ func restoredLibraries(c *Call) (*keyspace.Libraries, error) {
 // dumpedLibraries returns the libraries of a FUNCTION DUMP.
 func dumpedLibraries(c *Call, payload []byte) (all []*library, err error) {
 	parse := rdb.ParseLibrariesVersion15
-	if c.BelowLevel(4) {
+	if c.BelowLevel(feature.RDB810) {
 		parse = rdb.ParseLibraries
 	}
 	sources, err := parse(payload)

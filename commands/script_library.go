@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/millrace-io/millrace/internal/clip"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/lua"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -57,7 +58,7 @@ func newScriptLibrary() *lua.Library {
 // time. It advances at roughly real time, so that a script that busy-waits terminates.
 func scriptClock(c *lua.Call) error {
 	stepsOfSecond := 1e8
-	if c.Host.(*scriptRun).call.BelowLevel(3) {
+	if c.Host.(*scriptRun).call.BelowLevel(feature.Lua030) {
 		stepsOfSecond = 1e9
 	}
 	return c.Return(lua.Num(float64(c.Steps()) / stepsOfSecond))
@@ -273,15 +274,15 @@ func redisLog(c *lua.Call) error {
 	if len(c.Args) < 2 {
 		return raise(c, "ERR redis.log() requires two arguments or more.")
 	}
-	level, ok := c.Args[0].AsNumber()
+	severity, ok := c.Args[0].AsNumber()
 	if !ok {
 		return raise(c, "ERR First argument must be a number (log level).")
 	}
-	if level < 0 || level > 3 {
+	if severity < 0 || severity > 3 {
 		return raise(c, "ERR Invalid log level.")
 	}
 	r := c.Host.(*scriptRun)
-	as := logLevels[int(level)]
+	as := logLevels[int(severity)]
 	if r.loading != nil || r.call.DiscardReply || len(r.lines) == maxLogged || !r.call.scripts.logger.Enabled(context.Background(), as) {
 		return nil
 	}

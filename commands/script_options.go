@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/clients/inline"
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // options are the flags in a script's shebang line (#!lua flags=...), or the flags with which a function is registered.
@@ -89,7 +90,7 @@ var errQuotedFirstLine = errors.New("ERR Quotes in the first line of a script ne
 // checkShebangQuotes rejects quotes in the shebang line of a replicated script below feature level 3, because older versions reject
 // them.
 func checkShebangQuotes(c *Call, text string) error {
-	if !c.BelowLevel(3) || !strings.HasPrefix(text, "#!") {
+	if !c.BelowLevel(feature.Lua030) || !strings.HasPrefix(text, "#!") {
 		return nil
 	}
 	if line, _, _ := strings.Cut(text, "\n"); strings.ContainsAny(line, `"'`) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/clients/acl"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/lua"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -137,7 +138,7 @@ func runCompiled(c *Call, s *compiled) error {
 // runLua runs the script and appends what it returns.
 func (r *scriptRun) runLua() error {
 	c := r.call
-	limits := lua.Limits{Steps: maxSteps, Memory: maxMemory, Legacy: c.BelowLevel(3), StrictRawget: !c.BelowLevel(levelQueues)}
+	limits := lua.Limits{Steps: maxSteps, Memory: maxMemory, Legacy: c.BelowLevel(feature.Lua030), StrictRawget: !c.BelowLevel(feature.StrictRawget)}
 	if c.HoldsPartition() {
 		limits.Steps = maxReadSteps
 	}
@@ -208,10 +209,8 @@ func ScriptNote(u *User, full bool) []byte {
 // The first byte of a ScriptNote, if the script must not add data.
 const (
 	noteNoMemory = 1
-	noteNoDisk   = 2 // from levelNoDisk on
+	noteNoDisk   = 2 // from feature.ScriptDiskFull on
 )
-
-const levelNoDisk = 5
 
 var errScriptDiskFull = errors.New("MISCONF Millrace rejects writes that add data because a disk is full: " +
 	"trim streams, acknowledge pending entries, delete keys, or free disk space")
@@ -219,7 +218,7 @@ var errScriptDiskFull = errors.New("MISCONF Millrace rejects writes that add dat
 // NoteFullDisk returns a copy of a ScriptNote that forbids adding data, for a log at the given level.
 func NoteFullDisk(note []byte, level uint32) []byte {
 	reason := byte(noteNoDisk)
-	if level < levelNoDisk {
+	if level < feature.ScriptDiskFull {
 		reason = noteNoMemory
 	}
 	return append([]byte{reason}, note[min(len(note), 1):]...)

@@ -1,6 +1,9 @@
 package commands
 
-import "github.com/millrace-io/millrace/groups"
+import (
+	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
+)
 
 // incrementCount is the count argument that increments an entry's delivery count instead of setting it.
 const incrementCount = -1
@@ -16,7 +19,7 @@ func deliverEntry(c *Call, g *groups.Group, p groups.Pending, to groups.Consumer
 
 // countDeliveries adds n deliveries to the group's counters. before is the previous delivery count of the entries.
 func countDeliveries(c *Call, g *groups.Group, before int64, n uint64) {
-	if c.Level < 2 {
+	if c.Level < feature.GroupCounters {
 		return
 	}
 	t := g.Tally()

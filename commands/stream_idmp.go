@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/idmp"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
@@ -80,7 +81,7 @@ func findDuplicate(c *Call, s *keyspace.StreamValue, pair idmp.Pair) (streams.ID
 func recordProducer(c *Call, s *keyspace.StreamValue, pair idmp.Pair, id streams.ID) {
 	s.ProducersForWrite().Forget(c.Now, forgetWithEach)
 	then := id.Ms
-	if c.Level >= 2 {
+	if c.Level >= feature.IDMPByClock {
 		then = uint64(c.Now) // expire by the clock, because entry IDs may stay ahead of the clock forever
 	}
 	s.Record(pair, id, then)

@@ -4,23 +4,21 @@ import (
 	"cmp"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/streams"
 )
 
-// levelWholeBlocks is the feature level of streams.Trim.WholeBlocks.
-const levelWholeBlocks = 6
-
 // trimStream trims a stream by the options, and returns the number of removed entries.
 func trimStream(c *Call, s *keyspace.StreamValue, o *trimOptions) uint64 {
 	if o.refs == keepRefs {
 		t := o.trim()
-		t.WholeBlocks = c.Level >= levelWholeBlocks
+		t.WholeBlocks = c.Level >= feature.WholeBlockTrim
 		return trimHead(c, s, t)
 	}
 	refs := newStreamRefs(s)
-	if o.refs == dropRefs && c.Level >= 2 {
+	if o.refs == dropRefs && c.Level >= feature.TrimDropsOldRefs {
 		removed := trimEntries(c, s, o.trim(), streams.MaxID, func(streams.ID) bool { return true })
 		refs.dropBelow(o.trimmedBelow(s))
 		return removed
@@ -230,17 +228,13 @@ func (o *trimOptions) trim() streams.Trim {
 	return t
 }
 
-// levelColdTrimmed is the feature level from which a shard records the last cold entry that it has
-// trimmed. Before, it recorded the ID below the next entry, so readers seemed to have missed some.
-const levelColdTrimmed = 6
-
 // trimHead is like Stream.Trim, and calls recordTrimmed with an upper bound of the removed IDs.
 func trimHead(c *Call, s *keyspace.StreamValue, t streams.Trim) (removed uint64) {
 	if s.Shard() == nil {
 		return s.Trim(t, c.Limits)
 	}
 	before := s.Len()
-	if c.Level >= levelColdTrimmed {
+	if c.Level >= feature.ColdTrimmed {
 		var last streams.ID
 		t, last = streams.TrimPacks(s.Stream, t, c.Limits)
 		recordTrimmed(c, s, last)

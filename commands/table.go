@@ -3,6 +3,8 @@ package commands
 import (
 	"bytes"
 	"slices"
+
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // Table finds commands by name. It never changes after NewTableOf.
@@ -23,7 +25,7 @@ type Table struct {
 // NewTableOf returns a table that takes ownership of the given commands. It is for tests and for
 // control.NewTable, which returns the table of all commands.
 func NewTableOf(list []*Command) *Table {
-	t := &Table{list: list, internals: internals(), level: NewestLevel(), values: maxValues}
+	t := &Table{list: list, internals: internals(), level: feature.Newest, values: maxValues}
 	t.scripts, t.libraries = new(sharedCode[compiled]), new(sharedCode[library])
 	t.raiseLevelFor(list)
 	for _, c := range t.list {

@@ -11,9 +11,6 @@ import (
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-// LevelTopics is the feature level of topics.
-const LevelTopics = 4
-
 // unresolved begins the errors with which a command returns to the router, which then resolves its topics and runs it again.
 const unresolved = "TRYAGAIN unresolved topic: "
 
@@ -24,7 +21,7 @@ var (
 	ErrTopicCreated = errors.New(unresolved + "it was just created")
 	// ErrShardMissing means that the command was routed to a shard that does not exist, and has changed nothing.
 	ErrShardMissing = errors.New(unresolved + "a shard was deleted")
-	// ErrNeedsSpans means that the command was routed as below LevelSpans, and has changed nothing.
+	// ErrNeedsSpans means that the command was routed as below feature.Spans, and has changed nothing.
 	ErrNeedsSpans = errors.New(unresolved + "the feature level has risen")
 
 	// ErrSwapWithTopic is the error of SWAPDB.

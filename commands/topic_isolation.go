@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -16,7 +17,7 @@ import (
 
 // sharesFailures reports whether a job of another shard can crash the owner of a group.
 func sharesFailures(c *Call, s *keyspace.StreamValue, g *groups.Group) bool {
-	return c.Level >= levelQueues && isAssigned(s, g)
+	return c.Level >= feature.UpgradedRules && isAssigned(s, g)
 }
 
 // followsOtherShards reports whether such a job may be in the client's reply, from another request.

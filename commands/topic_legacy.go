@@ -4,12 +4,13 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
-// Below LevelSpans, requests name each shard, and each shard has its own roster for EXCLUSIVE. This
+// Below feature.Spans, requests name each shard, and each shard has its own roster for EXCLUSIVE. This
 // file has what only such logs need.
 
 // assignment is a consumer's view of a group with EXCLUSIVE in a shard.
@@ -111,7 +112,7 @@ func (a *assignment) nextPoll(o *readOptions, p *groupPosition) int64 {
 func needsAnnouncement(c *Call, key []byte) bool {
 	s := c.DB.TopicKey(key)
 	g := s.Group(c.Args[1])
-	if g == nil || c.Level >= LevelSpans && isAssigned(s, g) {
+	if g == nil || c.Level >= feature.Spans && isAssigned(s, g) {
 		return false
 	}
 	_, known := g.Consumer(c.Args[2])

@@ -9,6 +9,7 @@ import (
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/broken"
 	"github.com/millrace-io/millrace/internal/state/blocking"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -199,7 +200,7 @@ func (m *membership) storeRoster(shard int, members []topic.Member) {
 // seenInSpan returns a function that tells when a consumer has last read the span of a shard, or 0.
 func seenInSpan(c *Call, s *keyspace.StreamValue, group []byte) func(consumer string) int64 {
 	var head *groups.Group
-	for shard := 0; head == nil && c.Level >= LevelSpans && s.Shard() != nil && shard < s.Shard().Number; shard++ {
+	for shard := 0; head == nil && c.Level >= feature.Spans && s.Shard() != nil && shard < s.Shard().Number; shard++ {
 		if first := s.TopicIndex().Shard(shard); first != nil {
 			head = first.Group(group)
 		}
@@ -216,7 +217,7 @@ func seenInSpan(c *Call, s *keyspace.StreamValue, group []byte) func(consumer st
 
 // leaveRoster removes a deleted consumer from the roster of a shard.
 func leaveRoster(c *Call, key []byte, s *keyspace.StreamValue, group, consumer []byte) {
-	if c.Level < LevelSpans {
+	if c.Level < feature.Spans {
 		assignmentOf(c, s, s.Group(group), group, consumer).leave(key)
 		return
 	}

@@ -26,7 +26,7 @@ const (
 	ShardPeek     = "shard.peek"     // the arguments of XAUTOCLAIM: replies with its cursor, and the IDs that it would claim or drop
 )
 
-// The commands for shards from LevelSpans on.
+// The commands for shards from feature.Spans on.
 const (
 	ShardUpdate  = "shard.update"  // config group key...: applies the result of TopicEdit; replies how many shards lack an earlier change
 	ShardSources = "shard.sources" // key: the names of the topics that send their dead letters to this one

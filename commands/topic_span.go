@@ -8,9 +8,6 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
-// LevelSpans is the feature level of the commands for spans, and of changes to single groups.
-const LevelSpans = 5
-
 // The commands that routers send to all shards of a topic in one partition. Their first arguments are
 // the keys of the first and the last shard.
 const (

@@ -16,6 +16,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/testing/suite"
@@ -139,7 +140,7 @@ func TestSpanReadFindsAllWorkWithAnyIndex(t *testing.T) {
 		r := &spanReplicas{t: t, table: table, spec: topic.Spec{ID: 1, Shards: 4, Key: "k"}, now: 2e12, ids: []string{"1-0"}}
 		for i := range r.machines {
 			r.machines[i] = commands.NewMachine(table, 1, slog.New(slog.DiscardHandler))
-			r.machines[i].AtLevel(commands.LevelSpans)
+			r.machines[i].AtLevel(feature.Spans)
 			for shard := range r.spec.Shards {
 				r.machines[i].State().DB(0).PutStream(r.spec.ShardKey("t", shard)).SetShard(&topic.Shard{Spec: r.spec, Number: shard})
 			}

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/millrace-io/millrace/internal/state/decode"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -32,7 +33,7 @@ func (c *Command) ReturnsRanges() bool { return c != nil && c.ranges != nil }
 
 // TransactionNote returns the note of a transaction for a log at the given level, or nil.
 func TransactionNote(queued []Request, level uint32) (note []byte) {
-	if level < levelColdLimits {
+	if level < feature.ColdLimits {
 		return nil
 	}
 	origins := keyOrigins{}

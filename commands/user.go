@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/clients/acl"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/stats"
 )
@@ -80,19 +81,19 @@ func checkACL(rights *acl.User, user string, c *Command, args [][]byte, keys *Ke
 		for _, k := range keys.Of(c, args) {
 			if !k.spec.routedOnly {
 				needs := k.access(args)
-				if level >= 4 && k.spec.Returns != nil && k.spec.Returns(args) {
+				if level >= feature.ACLIndirectReads && k.spec.Returns != nil && k.spec.Returns(args) {
 					needs |= acl.Read
 				}
 				call.Keys = append(call.Keys, acl.Key{Index: k.Index, Needs: needs})
 			}
 		}
 	}
-	if c.DeadLetterSource != nil && level >= 4 {
+	if c.DeadLetterSource != nil && level >= feature.ACLIndirectReads {
 		if i := c.DeadLetterSource(args, find); i > 0 {
 			call.Keys = append(call.Keys, acl.Key{Index: i, Needs: acl.Read})
 		}
 	}
-	if c.Names != nil && level >= 3 {
+	if c.Names != nil && level >= feature.ACLIndirectKeys {
 		for _, name := range c.Names(args, find) {
 			call.Keys = append(call.Keys, acl.Key{Index: len(call.Args), Needs: acl.Write})
 			call.Args = append(slices.Clip(call.Args), name)

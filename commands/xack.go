@@ -2,6 +2,7 @@ package commands
 
 import (
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
@@ -65,7 +66,7 @@ func acknowledge(c *Call, g *groups.Group, id streams.ID) bool {
 // other entries.
 func noteAcked(c *Call, k *keyspace.Key, s *keyspace.StreamValue, g *groups.Group, ids []streams.ID) {
 	c.acknowledged += uint64(len(ids))
-	if c.Level >= 2 {
+	if c.Level >= feature.GroupCounters {
 		g.Tally().Acked += uint64(len(ids))
 	}
 	dropAcked(c, c.Args[1], s, ids)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/idmp"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -34,9 +35,9 @@ var xadd = Parsed(Command{
 	Differences: "An idempotent ID expires exactly `IDMP-DURATION` after its entry was added; reusing it then adds a new entry. `IDMPAUTO` " +
 		"computes different IDs than Redis. With `~` and `ACKED`, XADD may skip trimming while 512 or more entries are pending; XTRIM never " +
 		"does. With the extra option `NOEVICT`, XADD fails with `FULL` if the `MAXLEN` or `MAXBYTES` of XQ.SET would delete an unfinished job.",
-	Forms: []Form{{Name: "XADD with NOEVICT", Level: levelQueues, Is: hasNoEvict}},
+	Forms: []Form{{Name: "XADD with NOEVICT", Level: feature.RedriveLimits, Is: hasNoEvict}},
 	FormerCheck: func(c *Call, args [][]byte) error {
-		if c.BelowLevel(levelQueues) && hasNoEvict(args) {
+		if c.BelowLevel(feature.RedriveLimits) && hasNoEvict(args) {
 			return errInvalidID
 		}
 		return nil

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/pending"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -109,14 +110,14 @@ func (o *autoClaimOptions) walk(c *Call, s *keyspace.StreamValue, g *groups.Grou
 		budget--
 		cur := find.find(p.ID)
 		gone := cur == nil
-		fatal := g.ShouldPark(p) && c.Level >= levelQueues // the next read parks it
+		fatal := g.ShouldPark(p) && c.Level >= feature.ParkedJobs // the next read parks it
 		if gone || !fatal && may.claim(p) && rules.Admit(p) {
 			w.found, w.gone = append(w.found, p), append(w.gone, gone)
 			if !gone && !o.justID {
 				cold += cur.PackedSize()
 			}
 		}
-		if cold >= maxColdReply && c.Level >= levelColdLimits {
+		if cold >= maxColdReply && c.Level >= feature.ColdLimits {
 			limit = int64(len(w.found)) // the pending entries may be larger than memory
 		}
 		return true

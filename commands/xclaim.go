@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -205,7 +206,7 @@ func claimEntries(c *Call, s *keyspace.StreamValue, g *groups.Group, o *claimOpt
 // retries reports whether the command is a worker's retry in a queue, and not a heartbeat or an
 // operator's override.
 func (o *claimOptions) retries(c *Call, g *groups.Group) bool {
-	return c.Level >= levelQueues && g.Policy().Queue() && o.minIdle > 0 && !o.force && !o.justID
+	return c.Level >= feature.QueueClaims && g.Policy().Queue() && o.minIdle > 0 && !o.force && !o.justID
 }
 
 // admitRetry treats a pending entry as if ACKWAIT had passed. It returns false if the entry must wait

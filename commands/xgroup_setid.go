@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
@@ -50,7 +51,7 @@ func runXGroupSetID(c *Call, o groupOptions) error {
 // clampEntriesRead caps a client-supplied entries-read value, because no group can have read more entries than were ever added to the
 // stream.
 func clampEntriesRead(c *Call, s *keyspace.StreamValue, n int64) int64 {
-	if c.Level < 2 {
+	if c.Level < feature.ExactEntriesRead {
 		return n
 	}
 	return min(n, int64(s.EntriesAdded()))

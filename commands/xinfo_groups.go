@@ -2,6 +2,7 @@ package commands
 
 import (
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
@@ -62,7 +63,7 @@ func appendGroupCounters(c *Call, s *keyspace.StreamValue, g *groups.Group) {
 		lag, known = int64(shownLag(c, s, g).Entries), true
 		read = int64(s.EntriesAdded()) - lag
 	}
-	if !known && g.Policy().Queue() && !c.BelowLevel(levelQueues) { // an autoscaler would take null for 0
+	if !known && g.Policy().Queue() && !c.BelowLevel(feature.QueueBacklog) { // an autoscaler would take null for 0
 		lag, known = int64(shownLag(c, s, g).Entries), true
 	}
 	appendField(c, "entries-read")
@@ -82,7 +83,7 @@ func appendKnown(c *Call, n int64, known bool) {
 // lastDelivered returns the last-delivered ID that clients see. A topic reports the lowest of its shards, so a shard without lag counts
 // with its watermark.
 func lastDelivered(c *Call, s *keyspace.StreamValue, g *groups.Group) streams.ID {
-	if c.Level >= levelQueues {
+	if c.Level >= feature.UpgradedRules {
 		if id := groups.ConvertedLastID(g); id != g.LastID() {
 			return id // a trim must be safe before the conversion has finished
 		}

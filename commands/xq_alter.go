@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
@@ -16,7 +17,7 @@ var xqAlter = Parsed(Command{
 	Differences: "It accepts the settings of XQ.SET. `UNSET` comes last. FILTER replaces all earlier filters. Invalid settings change " +
 		"nothing; with ACKWAIT, they are reported before NOGROUP. For a group, it needs read permission on the stream.",
 	Since: "0.4.0", Group: "queue", Complexity: "O(1)",
-	Level:     levelRules,
+	Level:     feature.Rules,
 	Arguments: slices.Concat(settingsArguments, []Argument{{Name: "name", Type: "string", Token: "UNSET", Optional: true, Multiple: true}}),
 	Arity:     -3, Flags: Write | Fast | MovableKeys, Categories: CatWrite | CatStream | CatFast,
 	Keys:        OneKey(1, "RW", "update"),
@@ -92,7 +93,7 @@ func runXQAlter(c *Call, a alteration) error {
 		return cmp.Or(a.checkWithoutTarget(c), ErrNoSuchKey)
 	case !setsGroup(c.Args):
 		options := a.applyTo(RetentionArgs(s.Retention()))
-		if err := checkZeroLimits(s.Retention(), options); err != nil && c.Level >= levelZeroLimits {
+		if err := checkZeroLimits(s.Retention(), options); err != nil && c.Level >= feature.ZeroLimits {
 			return err
 		}
 		return setRetention(c, options)
@@ -106,7 +107,7 @@ func runXQAlter(c *Call, a alteration) error {
 // them before it creates one. Settings with ACKWAIT must be valid for a new group. Others are likely
 // meant for a queue whose name is misspelled, so only their values count, and not their combination.
 func (a *alteration) checkWithoutTarget(c *Call) (err error) {
-	if c.BelowLevel(levelQueues) {
+	if c.BelowLevel(feature.AlterChecksFirst) {
 		return nil
 	}
 	options := slices.Concat(a.set...)

@@ -3,6 +3,7 @@ package commands
 import (
 	"errors"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -22,7 +23,7 @@ var xqAppend = Command{
 	Differences: "`millrace import` uses it for large streams. The entries keep their IDs, and may total 16 MiB uncompressed. The payload's " +
 		"groups and counters are ignored. The stream must have no retention settings or delivery rules.",
 	Since: "0.4.0", Group: "queue", Complexity: "O(N) with N the size of the value.",
-	Level:     4,
+	Level:     feature.Append,
 	Arguments: []Argument{KeyArgument, {Name: "serialized-value", Type: "string"}},
 	Arity:     3, Flags: Write | DenyOOM, Categories: CatWrite | CatStream | CatSlow | CatDangerous,
 	Keys:  OneKey(1, "RW", "insert"),

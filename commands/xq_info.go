@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
@@ -93,10 +94,10 @@ func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.G
 	}
 	t := g.Tally()
 	fields := 15
-	if c.Level >= levelRules {
+	if c.Level >= feature.Rules {
 		fields += ruleFields
 	}
-	if c.Level >= levelQueues {
+	if c.Level >= feature.QueueBacklog {
 		fields += 3
 	}
 	c.Out = wire.AppendMap(c.Out, c.Proto, fields)
@@ -116,10 +117,10 @@ func appendQueueGroup(c *Call, s *keyspace.StreamValue, name string, g *groups.G
 	appendIntField(c, "redeliveries", int64(t.Redeliveries))
 	appendIntField(c, "acked", int64(t.Acked))
 	appendIntField(c, "dead", int64(t.Dead))
-	if c.Level >= levelRules {
+	if c.Level >= feature.Rules {
 		appendRuleFields(c, s, g)
 	}
-	if c.Level >= levelQueues {
+	if c.Level >= feature.QueueBacklog {
 		appendIntField(c, "backlog", g.BacklogAt(c.Now, int64(lag.Entries)))
 		appendIntField(c, "lag-blocked", min(int64(g.Blocked()), int64(lag.Entries)))
 		appendIntField(c, "parked", int64(g.Parked()))

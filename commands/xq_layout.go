@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -11,7 +12,7 @@ var xqLayout = Command{
 	Summary:     "Returns the SHARDS and KEY of a topic. A plain stream has 0 shards.",
 	Differences: "Unlike XQ.INFO, it works while shards are unavailable, and with only write permission on the key.",
 	Since:       "0.4.0", Group: "queue", Complexity: "O(1)",
-	Level:     LevelTopics,
+	Level:     feature.Topics,
 	Arguments: []Argument{KeyArgument},
 	Arity:     2, Flags: ReadOnly | Fast, Categories: CatRead | CatStream | CatFast,
 	Keys:  OneKey(1, "RO"),

@@ -3,6 +3,7 @@ package commands
 import (
 	"math"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -12,7 +13,7 @@ var xqPause = Parsed(Command{
 	Summary:     "Stops the deliveries of a consumer group, for the given time or until XQ.RESUME.",
 	Differences: "It replaces an earlier pause. XQ.SET does not end a pause. The time is at most 2592000000 (30 days).",
 	Since:       "0.4.0", Group: "queue", Complexity: "O(1)",
-	Level:     levelRules,
+	Level:     feature.Rules,
 	Arguments: []Argument{KeyArgument, groupArgument, {Name: "milliseconds", Type: "integer", Optional: true}},
 	Arity:     -3, Flags: Write | Fast, Categories: CatWrite | CatStream | CatFast,
 	Keys:  OneKey(1, "RW", "update"),

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -18,7 +19,7 @@ var xqRange = Parsed(Command{
 		"none before the end. Repeat it with the returned ID as the lower bound, or as the upper bound with `REV`. `REV` accepts the " +
 		"bounds in either order.",
 	Since: "0.4.0", Group: "queue", Complexity: "O(N) with N the number of entries examined.",
-	Level: levelRules,
+	Level: feature.Rules,
 	Arguments: []Argument{
 		KeyArgument, {Name: "start", Type: "string"}, {Name: "end", Type: "string"},
 		{Name: "rev", Type: "pure-token", Token: "REV", Optional: true}, CountArgument, filterArgument,
@@ -125,7 +126,7 @@ func (o *search) appendMatches(c *Call, advance func() *streams.Cursor) (next st
 
 // searchedEnough reports whether a page ends after so many bytes were compared, and read from packs.
 func searchedEnough(c *Call, compared, cold int) bool {
-	if c.BelowLevel(levelColdLimits) {
+	if c.BelowLevel(feature.ColdLimits) {
 		compared += cold
 	}
 	return compared >= maxSearchedBytes || cold >= maxColdReply

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
@@ -145,8 +146,8 @@ func (r *redrive) find(deadStream *keyspace.StreamValue, key, group []byte) (fou
 // longer in the stream is added again: under its old ID if retention will keep it until the group acknowledges it, and otherwise as a
 // new entry. redriveEntry returns false if the stream has exhausted its IDs, or the group would skip the new entry.
 func redriveEntry(c *Call, k *keyspace.Key, g *groups.Group, l deadLetter, space *redriveSpace) (bool, error) {
-	s, checks := space.s, c.Level >= levelQueues
-	if c.Level >= 3 && !s.Has(l.id) && canReinsert(s, l.id) {
+	s, checks := space.s, c.Level >= feature.RedriveLimits
+	if c.Level >= feature.RedriveReinserts && !s.Has(l.id) && canReinsert(s, l.id) {
 		reinsert(c, k, s, l)
 	}
 	if s.Has(l.id) && (!checks || isOriginal(s, l) && space.keep(l.id, c.Now)) {
@@ -199,7 +200,7 @@ func offerAgain(c *Call, s *keyspace.StreamValue, g *groups.Group, id streams.ID
 // requeuesRedriven reports whether redriven entries must count as new, because a plain group delivers
 // no others.
 func requeuesRedriven(c *Call, g *groups.Group) bool {
-	return c.Level >= levelQueues && !g.Policy().Queue()
+	return c.Level >= feature.PlainRequeue && !g.Policy().Queue()
 }
 
 // canReinsert reports whether the stream would retain an entry that is reinserted under its old ID. Without ACKED, the next trim would

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -22,9 +23,9 @@ var xqSchedule = ParsedAt(Command{
 		"See [cron schedules](../build/queues.md#cron-schedules).",
 	Since: "0.2.0", Group: "queue", Complexity: "O(log N) with N the number of the stream's scheduled entries.",
 	Level: 2,
-	Forms: []Form{{Name: "XQ.SCHEDULE with CRON or KEEPDUE", Level: levelCron, Is: hasCronOptions}},
+	Forms: []Form{{Name: "XQ.SCHEDULE with CRON or KEEPDUE", Level: feature.Cron, Is: hasCronOptions}},
 	FormerCheck: func(c *Call, args [][]byte) error {
-		if c.BelowLevel(levelCron) && hasCronOptions(args) {
+		if c.BelowLevel(feature.Cron) && hasCronOptions(args) {
 			return ErrSyntax
 		}
 		return nil
@@ -70,7 +71,7 @@ type scheduleOptions struct {
 	resolved         []byte // the value of resolvedOption, or nil
 }
 
-// hasCronOptions reports whether XQ.SCHEDULE has an option that needs levelCron.
+// hasCronOptions reports whether XQ.SCHEDULE has an option that needs feature.Cron.
 func hasCronOptions(args [][]byte) bool {
 	for i := 3; i < len(args) && string(args[i]) != "*"; i++ {
 		switch arg := args[i]; {
@@ -197,7 +198,7 @@ func prepareSchedule(args [][]byte, now int64) ([][]byte, error) {
 
 func runXQSchedule(c *Call, o scheduleOptions) error {
 	switch {
-	case c.BelowLevel(levelCron) && hasCronOptions(c.Args): // an older version logged it in a transaction
+	case c.BelowLevel(feature.Cron) && hasCronOptions(c.Args): // an older version logged it in a transaction
 		return ErrSyntax
 	case o.Cron != nil && c.inScript:
 		return errCronInScript

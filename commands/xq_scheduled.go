@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -21,16 +22,16 @@ var xqScheduled = Parsed(Command{
 		"`WITHCRON` appends the cron rule and its zone to each entry, or two empty strings.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(log N + M) with N the number of the stream's scheduled entries and M the number of those returned.",
 	Level: 2,
-	Forms: []Form{{Name: "XQ.SCHEDULED with AFTER", Level: 3, Is: func(args [][]byte) bool {
+	Forms: []Form{{Name: "XQ.SCHEDULED with AFTER", Level: feature.ScheduledAfter, Is: func(args [][]byte) bool {
 		o, err := parseScheduled(args)
 		return err == nil && o.name != ""
-	}}, {Name: "XQ.SCHEDULED with WITHCRON", Level: levelCron, Is: listsCron}},
+	}}, {Name: "XQ.SCHEDULED with WITHCRON", Level: feature.Cron, Is: listsCron}},
 	FormerCheck: func(c *Call, args [][]byte) (err error) {
 		switch {
 		case c.Emulates020():
-			_, err = parseScheduledOptions(args, 2)
-		case c.BelowLevel(levelCron):
-			_, err = parseScheduledOptions(args, levelCron-1)
+			_, err = parseScheduledOptions(args, feature.ScheduledAfter-1)
+		case c.BelowLevel(feature.Cron):
+			_, err = parseScheduledOptions(args, feature.Cron-1)
 		}
 		return err
 	},
@@ -59,7 +60,7 @@ func listsCron(args [][]byte) bool {
 }
 
 func parseScheduled(args [][]byte) (scheduledOptions, error) {
-	return parseScheduledOptions(args, levelCron)
+	return parseScheduledOptions(args, feature.Cron)
 }
 
 // parseScheduledOptions accepts the options that exist at a feature level.
@@ -76,9 +77,9 @@ func parseScheduledOptions(args [][]byte, level uint32) (o scheduledOptions, err
 		switch {
 		case r.is("count"):
 			o.count = r.number(1, maxNumber)
-		case level >= levelCron && r.is("withcron"):
+		case level >= feature.Cron && r.is("withcron"):
 			o.withCron = true
-		case level >= 3 && r.is("after"):
+		case level >= feature.ScheduledAfter && r.is("after"):
 			o.name = string(r.text()) + "\x00" // the smallest name after the given one
 		default:
 			r.invalid = true
@@ -106,7 +107,7 @@ func runXQScheduled(c *Call, o scheduledOptions) error {
 	}
 	h := openHeader(&c.Out, min(o.count, defaultScheduled))
 	n, last := int64(0), int64(0)
-	endsAtCount := o.name != "" || c.inScript && c.Level == 3 // version 0.3.0 always ended a page at COUNT
+	endsAtCount := o.name != "" || c.inScript && c.Level == feature.ScheduledAfter // version 0.3.0 always ended a page at COUNT
 	if s != nil {
 		s.Scheduled().Ascend(o.start, o.name, func(e *scheduled.Entry) bool {
 			full := n >= o.count && (e.At != last || endsAtCount)

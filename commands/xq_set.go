@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -26,11 +27,11 @@ var xqSet = Command{
 	Since: "0.2.0", Group: "queue", Complexity: "O(1)",
 	Level: 2,
 	Forms: []Form{
-		{Name: "XQ.SET with delivery rules or PERSHARD", Level: levelRules, Is: setsRules},
-		{Name: "XQ.SET with FORCE", Level: levelZeroLimits, Is: hasForce},
+		{Name: "XQ.SET with delivery rules or PERSHARD", Level: feature.Rules, Is: setsRules},
+		{Name: "XQ.SET with FORCE", Level: feature.ZeroLimits, Is: hasForce},
 	},
 	FormerCheck: func(c *Call, args [][]byte) error {
-		if c.BelowLevel(levelRules) && setsRules(args) {
+		if c.BelowLevel(feature.Rules) && setsRules(args) {
 			return ErrSyntax
 		}
 		return checkScriptedXQSet(c, args)
@@ -154,10 +155,10 @@ func setPolicy(c *Call, args [][]byte) error {
 }
 
 func applyPolicy(c *Call, key []byte, s *keyspace.StreamValue, g *groups.Group, p groups.Policy) {
-	if c.Level >= levelQueues && (p.Ordered || awaitsUpgrade(c, g)) {
+	if c.Level >= feature.UpgradedRules && (p.Ordered || awaitsUpgrade(c, g)) {
 		enableRules(c, g) // the old policy decides whether pending entries are converted
 	}
-	if c.Level >= levelQueues && g.Policy().Queue() && !p.Queue() && g.Nacked() > g.Parked() {
+	if c.Level >= feature.PlainRequeue && g.Policy().Queue() && !p.Queue() && g.Nacked() > g.Parked() {
 		enableRules(c, g).RequeueUndelivered() // a plain group would never deliver them
 	}
 	g.SetPolicy(p)

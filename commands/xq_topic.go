@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -16,7 +17,7 @@ var xqTopic = Parsed(Command{
 	Differences: "SHARDS is a power of two from 1 to 256, by default 16, and cannot be changed later. Entries with the same value of the field KEY " +
 		"are in one shard. Repeating the same definition succeeds.",
 	Since: "0.4.0", Group: "queue", Complexity: "O(N) where N is the number of shards.",
-	Level: LevelTopics,
+	Level: feature.Topics,
 	Arguments: []Argument{
 		KeyArgument,
 		{Name: "count", Type: "integer", Token: "SHARDS", Optional: true},

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
@@ -13,7 +14,7 @@ var xqTrimmed = Command{
 	Differences: "A reader whose cursor is lower may have missed entries. XDEL, and trims below feature level 5, do not count. " +
 		"The reply is 0-0 for a missing key, and null for a plain stream, which does not record its trims.",
 	Since: "0.5.0", Group: "queue", Complexity: "O(N) where N is the number of partitions.",
-	Level:     LevelSpans,
+	Level:     feature.Trimmed,
 	Arguments: []Argument{KeyArgument},
 	Arity:     2, Flags: ReadOnly | NoScript | NoMulti, Categories: CatRead | CatStream | CatSlow,
 	Keys:  OneKey(1, "RO"),
@@ -31,7 +32,7 @@ var xqTrimmed = Command{
 
 // recordTrimmed records that a shard has lost an entry. It ignores plain streams.
 func recordTrimmed(c *Call, s *keyspace.StreamValue, id streams.ID) {
-	if old := s.Shard(); old != nil && c.Level >= LevelSpans && old.Trimmed.Less(id) {
+	if old := s.Shard(); old != nil && c.Level >= feature.Trimmed && old.Trimmed.Less(id) {
 		shard := *old
 		shard.Trimmed = id
 		s.SetShard(&shard)

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
@@ -153,7 +154,7 @@ func (b *readBudget) allowCold(c *Call, o *readOptions, list []readPosition) err
 	for _, p := range list {
 		bytes += o.rangeAfter(p.after).coldSize(p.s, entryFraming)
 	}
-	if c.BelowLevel(levelColdLimits) || bytes > maxColdReply && !c.inScript {
+	if c.BelowLevel(feature.ColdLimits) || bytes > maxColdReply && !c.inScript {
 		return nil
 	}
 	b.cold = math.MaxInt

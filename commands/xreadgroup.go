@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
@@ -72,7 +73,7 @@ func runXReadGroup(c *Call, o readOptions) error {
 		if err != nil {
 			return err
 		}
-		if c.Level >= LevelSpans && !p.history && isAssigned(p.s, p.g) {
+		if c.Level >= feature.Spans && !p.history && isAssigned(p.s, p.g) {
 			return ErrNeedsSpans
 		}
 		list = append(list, p)
@@ -234,7 +235,7 @@ func deliverNew(c *Call, r *readReply, o *readOptions, p *groupPosition, cur *st
 		countDeliveries(c, p.g, 0, uint64(n))
 		retainLater(c, p.s)
 	}
-	if c.Level >= 2 {
+	if c.Level >= feature.ExactEntriesRead {
 		p.g.Advance(p.s.Stream, first, last, int(n))
 	} else {
 		p.g.DeliverN(p.s.Stream, first, last, int(n))

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -71,7 +72,7 @@ func quietXTrim(c *Call, o trimOptions) bool {
 	switch {
 	case s == nil:
 		return known
-	case o.refs == dropRefs && c.Level >= 2 && (&streamRefs{s: s}).pendingBelow(o.trimmedBelow(s)):
+	case o.refs == dropRefs && c.Level >= feature.TrimDropsOldRefs && (&streamRefs{s: s}).pendingBelow(o.trimmedBelow(s)):
 		return false
 	case o.Kind == streams.TrimMaxLen:
 		return s.Len() <= o.MaxLen

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/replication/entry"
 )
 
@@ -13,14 +14,10 @@ import (
 var errUnmet = errors.New("a log entry requires hash slots of another partition that are not on this node")
 
 // If the time of an import of hash slots differs from that of the export by more than maxImportGap ms, the difference does not count
-// toward the timeouts of work queues: the two partitions' clocks differ, or the keys were unavailable in transit. At levelImportGap
-// the import begins a new tenure. From levelPostpone on, the state machine postpones the timeouts instead. All three values determine
+// toward the timeouts of work queues: the two partitions' clocks differ, or the keys were unavailable in transit. At feature.ImportStartsTenure
+// the import begins a new tenure. From feature.ImportPostpones on, the state machine postpones the timeouts instead. The value determines
 // the replicated state.
-const (
-	levelImportGap = 4
-	levelPostpone  = 5
-	maxImportGap   = 200
-)
+const maxImportGap = 200
 
 // awaited asks the state machine (Sharing.Await) whether an entry must wait for another partition. Decoding errors are left for apply
 // to report.
@@ -80,16 +77,16 @@ func (ap *applier) await(e entry.Reader) (exported int64, err error) {
 func (s *state) jumpLocked(exported int64) int64 {
 	jump := max(exported-s.time, 0)
 	s.time += jump
-	if jump <= maxImportGap || s.level.applied.Load() < levelPostpone {
+	if jump <= maxImportGap || s.level.applied.Load() < feature.ImportPostpones {
 		return 0
 	}
 	s.tenure.since += jump
 	return jump
 }
 
-// importRestartsTenure reports whether an entry begins a new tenure by the rule of levelImportGap.
+// importRestartsTenure reports whether an entry begins a new tenure by the rule of feature.ImportStartsTenure.
 func (s *state) importRestartsTenure(e *entry.Reader, exported int64) bool {
-	if exported == 0 || e.Level < levelImportGap || s.level.applied.Load() >= levelPostpone {
+	if exported == 0 || e.Level < feature.ImportStartsTenure || s.level.applied.Load() >= feature.ImportPostpones {
 		return false
 	}
 	return max(exported-e.Time, e.Time-exported) > maxImportGap

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/replication/entry"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -45,7 +46,7 @@ func TestBatchesAreWhatTheLogHolds(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, size := entry.AppendHeader(nil, FirstLevel, goldenTime), entry.HeaderSize
+		got, size := entry.AppendHeader(nil, feature.First, goldenTime), entry.HeaderSize
 		for i := range batches {
 			got = entry.AppendSized(got, batches[i].appendTo)
 			size += batches[i].encodedSize()

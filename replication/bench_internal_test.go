@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/replication/entry"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -74,7 +75,7 @@ func (p *Partition) entryOf(reqs []*Request) []byte {
 
 func entryAround(own *batch) []byte {
 	b := make([]byte, 0, entry.HeaderSize+own.encodedSize())
-	return entry.AppendSized(entry.AppendHeader(b, FirstLevel, time.Hour.Milliseconds()), own.appendTo)
+	return entry.AppendSized(entry.AppendHeader(b, feature.First, time.Hour.Milliseconds()), own.appendTo)
 }
 
 // BenchmarkEncode makes the entry of a batch.

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // A cut is a marker in a partition's log (cut.go). Cuts with the same name in several partitions form a consistent cut:
@@ -28,8 +30,6 @@ const (
 	CutWithin    = 200 * time.Millisecond
 	maxCutWithin = 6400 * time.Millisecond
 	cutMargin    = 50 * time.Millisecond
-	// levelLongCuts is the lowest feature level at which all nodes parse the time limit in the name of a consistent cut.
-	levelLongCuts = 4
 	// cutTries is the number of attempts to reach a consistent cut within the time limit, and cutAgain is the delay between attempts.
 	cutTries = 5
 	cutAgain = time.Second
@@ -65,7 +65,7 @@ func ShorterCut(within, took time.Duration) time.Duration {
 
 // LongerCut returns the time limit for the next attempt after a consistent cut has timed out, in a cluster at the given feature level.
 func LongerCut(within time.Duration, level uint32) time.Duration {
-	if level < levelLongCuts {
+	if level < feature.LongCuts {
 		return CutWithin
 	}
 	return min(4*max(within, CutWithin), maxCutWithin)

@@ -17,8 +17,6 @@ import (
 // old count. They run at the state's time, so they cannot undo the step.
 const (
 	requestClockStep = "clock"
-	// LevelClockStep is the lowest feature level at which the log may contain a clock step.
-	LevelClockStep = 6
 	// ClockStepWithin is how far, in ms, the time of a step's entry may differ from ClockStep.From.
 	ClockStepWithin = 60_000
 )

@@ -8,14 +8,15 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/replication/entry"
 )
 
 func TestOutdatedReadingsDoNotUndoAClockStep(t *testing.T) {
 	const wrong, right = 9_000_000, 1_000_000
-	p := New(&busywork{}, Options{Knows: LevelClockStep, Logger: slog.New(slog.DiscardHandler)})
+	p := New(&busywork{}, Options{Knows: feature.ClockStep, Logger: slog.New(slog.DiscardHandler)})
 	enter := func(ms int64, steps uint64) int64 {
-		p.state.enterLocked(&raft.Log{Term: 1}, &entry.Reader{Level: LevelClockStep, Time: ms, Steps: steps}, 0)
+		p.state.enterLocked(&raft.Log{Term: 1}, &entry.Reader{Level: feature.ClockStep, Time: ms, Steps: steps}, 0)
 		return p.state.time
 	}
 	step := func(s ClockStep) string { return string((&application{p: p}).stepClock(s.Request())) }

@@ -7,6 +7,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // Raft continues if a leader's snapshot cannot be restored, but the state is lost by then, so the node must stop.
@@ -20,7 +22,7 @@ func TestSnapshotThatFailsStopsTheNode(t *testing.T) {
 
 // The first section of a snapshot of level 1 must have the form that version 0.1.0 can read.
 func TestGoldenHeads(t *testing.T) {
-	for name, level := range map[string]uint32{"level1": FirstLevel, "level2": 2, "led": 2, "visited": 2, "terms": 5, "stepped": 6} {
+	for name, level := range map[string]uint32{"level1": feature.First, "level2": 2, "led": 2, "visited": 2, "terms": 5, "stepped": 6} {
 		path := "testdata/head-" + name + ".golden"
 		want, err := os.ReadFile(path)
 		if err != nil {

@@ -1,6 +1,10 @@
 package replication
 
-import "math"
+import (
+	"math"
+
+	"github.com/millrace-io/millrace/internal/state/feature"
+)
 
 // Head is the partition's header in a snapshot. It precedes the sections of the state machine.
 type Head struct {
@@ -18,7 +22,7 @@ func ReadHead(r SectionReader) (Head, error) {
 	var s state
 	s.level.known = math.MaxUint32
 	err = s.restoreHead(kind, body)
-	return Head{max(s.level.applied.Load(), FirstLevel), s.time, s.index}, err
+	return Head{max(s.level.applied.Load(), feature.First), s.time, s.index}, err
 }
 
 // Write writes the head of a snapshot for a partition that no node has run yet.

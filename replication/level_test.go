@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/replication"
 )
 
@@ -90,7 +91,7 @@ func TestRaiseReachesEveryReplica(t *testing.T) {
 			g.join(node + 1)
 		}
 		for _, m := range g.others(g.leader()) {
-			if err := m.Raise(2); err != nil || m.Level() != replication.FirstLevel {
+			if err := m.Raise(2); err != nil || m.Level() != feature.First {
 				t.Errorf("node %d raised it alone to %d: %v", m.node, m.Level(), err)
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 )
 
@@ -97,7 +98,7 @@ type Options struct {
 	CompareEvery time.Duration
 	// Program names the program and its version. Only replicas that run the same one compare their states.
 	Program string
-	// Knows is the highest feature level of log entries that this program can apply. The default is FirstLevel.
+	// Knows is the highest feature level of log entries that this program can apply. The default is feature.First.
 	Knows uint32
 }
 
@@ -139,7 +140,7 @@ func (o Options) withDefaults() Options {
 	if o.CompareEvery == 0 {
 		o.CompareEvery = defaultCompareEvery
 	}
-	o.Knows = max(o.Knows, FirstLevel)
+	o.Knows = max(o.Knows, feature.First)
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/broken"
 	"github.com/millrace-io/millrace/internal/state/blocking"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication/entry"
 )
@@ -217,7 +218,7 @@ const enqueueWithin = 100 * time.Millisecond
 func (p *proposer) time() (now clockReading, stalled bool) {
 	now = p.state.clock.reading()
 	stops := p.state.clock.Stops()
-	stalled = stops != p.stops && p.state.level.applied.Load() >= levelStall
+	stalled = stops != p.stops && p.state.level.applied.Load() >= feature.StallRecords
 	p.stops = stops
 	return now, stalled
 }

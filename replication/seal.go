@@ -18,9 +18,6 @@ import (
 const (
 	requestSeal   = "seal"
 	requestUnseal = "unseal"
-	// LevelSeal is the lowest feature level at which the log may contain the requests that freeze and unfreeze the state for a
-	// demotion.
-	LevelSeal = 3
 )
 
 var errSealed = errors.New("READONLY this cluster is being demoted")

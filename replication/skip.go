@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/replication/entry"
 )
 
@@ -28,7 +29,6 @@ import (
 // received when it reported its halt, and a vote is void once another entry has that index.
 const (
 	requestSkip = "skip"
-	levelSkip   = 5
 
 	skipsFormat = 1 // of savedSkips
 )
@@ -65,7 +65,7 @@ func decodeSkip(l *raft.Log) (skip, bool) {
 		return skip{}, false
 	}
 	e, err := entry.Read(l.Data)
-	if err != nil || e.Level < levelSkip {
+	if err != nil || e.Level < feature.SkipRecords {
 		return skip{}, false
 	}
 	var b entry.Batch
@@ -179,7 +179,7 @@ func (sk *skipper) read() (saved savedSkips, err error) {
 // close records which stored entries were never applied, so that the next process can vote to skip
 // them. The replica must apply nothing afterwards.
 func (sk *skipper) close() {
-	if !sk.loaded || sk.p.Solo != nil || sk.p.Follows() || sk.p.Level() < levelSkip {
+	if !sk.loaded || sk.p.Solo != nil || sk.p.Follows() || sk.p.Level() < feature.SkipRecords {
 		return
 	}
 	sk.loaded = false
@@ -289,7 +289,7 @@ func (sk *skipper) filter(l *raft.Log, e *entry.Reader) (skipFrom uint64, err er
 // halted is called if a request needs unreadable data. The replica votes to skip the request,
 // unless an earlier process may have acknowledged it.
 func (sk *skipper) halted(index, request uint64) error {
-	if sk.p.Skips == nil || sk.p.Follows() || sk.p.Level() < levelSkip {
+	if sk.p.Skips == nil || sk.p.Follows() || sk.p.Level() < feature.SkipRecords {
 		return nil
 	}
 	halt := firstHalt{index, request, sk.p.Solo != nil}
@@ -389,7 +389,7 @@ func (sk *skipper) skipAlone() error {
 			return err
 		}
 		s := skip{sk.halt.Index, sk.halt.Request, last.Index + 1}
-		record := raft.Log{Index: s.record, Term: last.Term, Type: raft.LogCommand, Data: s.encode(levelSkip, sk.p.Wall().UnixMilli())}
+		record := raft.Log{Index: s.record, Term: last.Term, Type: raft.LogCommand, Data: s.encode(feature.SkipRecords, sk.p.Wall().UnixMilli())}
 		if err := sk.p.stores.Log.StoreLog(&record); err != nil {
 			return err
 		}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"time"
+
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // After a crash, a replica does not know which of its stored entries it has applied, and a vote to
@@ -65,7 +67,7 @@ func (b *readBound) load() error {
 
 // isMissingLocked reports whether the state has on-disk data, but no bound. It is called after each entry.
 func (b *readBound) isMissingLocked() bool {
-	if b.machine != nil || b.failed || b.p.ReadBound == nil || b.p.Follows() || b.p.Level() < levelSkip {
+	if b.machine != nil || b.failed || b.p.ReadBound == nil || b.p.Follows() || b.p.Level() < feature.SkipRecords {
 		return false
 	}
 	m, ok := b.p.state.machine.(Unpredictable)

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/replication/entry"
 )
@@ -59,7 +60,7 @@ func (m *coldReader) Apply(_ *Request, _ uint32, out []byte) ([]byte, *blocking.
 func storeRead(t *testing.T, store raft.LogStore, index uint64) *raft.Log {
 	r := entry.Request{Args: [][]byte{[]byte("read")}}
 	batch := r.AppendTo(entry.AppendBatch(nil, Origin{Node: 2}, index, 1))
-	l := &raft.Log{Index: index, Term: 1, Data: entry.AppendEncoded(entry.AppendHeader(nil, levelSkip, 1), batch)}
+	l := &raft.Log{Index: index, Term: 1, Data: entry.AppendEncoded(entry.AppendHeader(nil, feature.SkipRecords, 1), batch)}
 	must.OK(t, store.StoreLog(l))
 	return l
 }
@@ -80,7 +81,7 @@ func TestSlowSkipFilesBlockNoReader(t *testing.T) {
 	}
 	skips.syncing, bound.syncing = watch("skips"), watch("bound")
 	for _, lost := range []bool{true, false} { // the file is repaired before the restart
-		p = New(m, Options{Origin: Origin{Node: 1}, Knows: levelSkip, Skips: skips, ReadBound: bound, Flush: func() {}, Fatal: func(error) {}})
+		p = New(m, Options{Origin: Origin{Node: 1}, Knows: feature.SkipRecords, Skips: skips, ReadBound: bound, Flush: func() {}, Fatal: func(error) {}})
 		must.OK(t, p.Open(t.Context(), Stores{store, store, raft.NewInmemSnapshotStore()}, Membership{Joins: true}))
 		m.lost = false
 		p.applier.apply(storeRead(t, store, 1))
@@ -104,7 +105,7 @@ func TestSlowSkipFilesBlockNoReader(t *testing.T) {
 func TestRequestIsHiddenWhileAVoteCanSkipIt(t *testing.T) {
 	store, skips, m := raft.NewInmemStore(), new(memoryFile), new(coldReader)
 	for _, lost := range []bool{true, false, false} { // the file is repaired before two restarts
-		p := New(m, Options{Origin: Origin{Node: 1}, Knows: levelSkip, Skips: skips, Flush: func() {}, Fatal: func(error) {}})
+		p := New(m, Options{Origin: Origin{Node: 1}, Knows: feature.SkipRecords, Skips: skips, Flush: func() {}, Fatal: func(error) {}})
 		must.OK(t, p.Open(t.Context(), Stores{store, store, raft.NewInmemSnapshotStore()}, Membership{Joins: true}))
 		m.lost = false
 		p.applier.apply(storeRead(t, store, 1))
@@ -140,7 +141,7 @@ func TestCrashedReplicaVotesOnlyAboveItsReadBound(t *testing.T) {
 	} {
 		store, file, m := raft.NewInmemStore(), new(memoryFile), new(coldReader)
 		open := func() *Partition {
-			p := New(m, Options{Origin: Origin{Node: 1}, Knows: levelSkip, Skips: new(memoryFile), ReadBound: file, Flush: func() {}})
+			p := New(m, Options{Origin: Origin{Node: 1}, Knows: feature.SkipRecords, Skips: new(memoryFile), ReadBound: file, Flush: func() {}})
 			must.OK(t, p.Open(t.Context(), Stores{store, store, raft.NewInmemSnapshotStore()}, Membership{Joins: true}))
 			return p
 		}
@@ -183,10 +184,10 @@ func TestReplicaVotesOnlyOnEntriesThatItNeverApplied(t *testing.T) {
 	} {
 		store, file := raft.NewInmemStore(), new(memoryFile)
 		run := func(applied int) *Partition {
-			p := New(&busywork{}, Options{Origin: Origin{Node: 1}, Knows: levelSkip, Skips: file, Flush: func() {}})
+			p := New(&busywork{}, Options{Origin: Origin{Node: 1}, Knows: feature.SkipRecords, Skips: file, Flush: func() {}})
 			must.OK(t, p.Open(t.Context(), Stores{store, store, raft.NewInmemSnapshotStore()}, Membership{Joins: true}))
 			for i := range 3 {
-				l := &raft.Log{Index: uint64(i + 1), Term: 1, Data: entry.AppendHeader(nil, levelSkip, 0)}
+				l := &raft.Log{Index: uint64(i + 1), Term: 1, Data: entry.AppendHeader(nil, feature.SkipRecords, 0)}
 				must.OK(t, store.StoreLog(l))
 				if i < applied {
 					p.applier.apply(l)
@@ -227,7 +228,7 @@ func TestGoldenSkips(t *testing.T) {
 	p.skipper.poll()
 	p.skipper.known = []skip{s}
 	must.OK(t, p.skipper.write(firstHalt{400, 3, true}, 401))
-	record := s.encode(levelSkip, goldenTime)
+	record := s.encode(feature.SkipRecords, goldenTime)
 	bound := new(memoryFile)
 	p.ReadBound = bound
 	must.OK(t, p.skipper.bound.save(3))

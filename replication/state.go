@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/millrace-io/millrace/internal/state/blocking"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/replication/entry"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -142,10 +143,6 @@ func (s *state) noteTransactions(reqs []*Request) {
 	}
 }
 
-// levelStall is the lowest feature level at which an empty entry records that leadership was interrupted, for example by a process
-// stall.
-const levelStall = 3
-
 // tenure is a period in which one node leads the partition without interruption. A tenure begins with each term, which on a standalone
 // node means each startup. A new tenure also begins after a leader was unreachable for a while; the leader then logs an empty entry.
 type tenure struct {
@@ -166,14 +163,14 @@ func (s *state) enterLocked(l *raft.Log, e *entry.Reader, exported int64) {
 		s.time = max(e.Time, s.time)
 	}
 	s.atLevelLocked(uint32(e.Level))
-	if s.level.applied.Load() >= levelTerms {
+	if s.level.applied.Load() >= feature.TermHistory {
 		s.terms.record(l.Term, l.Index)
 	}
 	jump := s.jumpLocked(exported)
 	switch level := s.level.applied.Load(); {
-	case e.Time == 0 && level >= levelStall:
+	case e.Time == 0 && level >= feature.StallRecords:
 		s.tenure.term = 0
-	case s.importRestartsTenure(e, exported), timed && l.Term != s.tenure.term && level > FirstLevel:
+	case s.importRestartsTenure(e, exported), timed && l.Term != s.tenure.term && level > feature.First:
 		s.tenure = tenure{l.Term, s.time}
 	}
 	if s.keyed != nil {
@@ -236,9 +233,6 @@ func (s *state) nextMaintenance(leads bool) int64 {
 	return s.maintainer.NextMaintenance(leads)
 }
 
-// FirstLevel is the lowest feature level: that of a log that holds only what version 0.1.0 supports.
-const FirstLevel = 1
-
 // ErrNewer is wrapped by the error for a log or snapshot that contains something that this version does not support. Skipping it would
 // make this replica diverge from the others.
 var ErrNewer = errors.New("start a newer version of millrace; the data is unchanged")
@@ -269,9 +263,9 @@ func (s *state) atLevelLocked(level uint32) {
 
 // startLevelLocked resets the state's feature level to that of an empty log.
 func (s *state) startLevelLocked() {
-	s.level.applied.Store(FirstLevel)
+	s.level.applied.Store(feature.First)
 	if s.versioned != nil {
-		s.versioned.AtLevel(FirstLevel)
+		s.versioned.AtLevel(feature.First)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/millrace-io/millrace/internal/state/decode"
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // ErrSnapshot is the error of a snapshot that can't be restored.
@@ -46,7 +47,7 @@ func (s *state) snapshotLocked() (*snapshot, error) {
 // headLocked encodes the first section of a snapshot, which holds the partition's own metadata.
 func (s *state) headLocked() (kind uint8, body []byte) {
 	kind = sectionPartition
-	if level := s.level.applied.Load(); level > FirstLevel { // at FirstLevel, keep the format that version 0.1.0 can read
+	if level := s.level.applied.Load(); level > feature.First { // at feature.First, keep the format that version 0.1.0 can read
 		switch {
 		case s.steps.count > 0:
 			kind, body = sectionStepped, s.sessions.appendTo(s.terms.appendTo(s.steps.appendTo(nil)))

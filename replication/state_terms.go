@@ -8,12 +8,8 @@ import (
 	"github.com/millrace-io/millrace/internal/state/decode"
 )
 
-const (
-	// levelTerms is the lowest feature level at which the state includes a termHistory.
-	levelTerms = 5
-	// maxTerms is the number of terms that a termHistory retains.
-	maxTerms = 1000
-)
+// maxTerms is the number of terms that a termHistory retains.
+const maxTerms = 1000
 
 // termHistory records the term of each applied entry, and so outlives log compaction. Two logs with
 // the same term at an index are equal up to that index. A replica can therefore check that a

@@ -30,7 +30,7 @@ type StateMachine interface {
 // Begin and Ready are called like Apply, the other methods like Read.
 type Keyed interface {
 	// Begin is called before the requests of an entry run, with the entry's index and its time in Unix ms. ledSince is the time since
-	// which one node has been the leader, and reachable, without interruption. It is 0 while the log is at FirstLevel.
+	// which one node has been the leader, and reachable, without interruption. It is 0 while the log is at feature.First.
 	Begin(index uint64, timeMs, ledSince int64)
 	// Ready returns the keys that have changed since the last call, whose waiters should be polled. If all is true, the waiters of
 	// every key should be.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/replication/entry"
 	"github.com/millrace-io/millrace/replication/raftshim"
 )
@@ -34,7 +35,7 @@ func (fw *Follower) Takeover(term uint64, voters []uint64, also ...[][]byte) []L
 	}
 	fw.p.state.mu.RLock()
 	defer fw.p.state.mu.RUnlock()
-	data := entry.AppendSized(entry.AppendHeader(nil, max(fw.p.Level(), LevelSeal), fw.p.state.time), func(b []byte) []byte {
+	data := entry.AppendSized(entry.AppendHeader(nil, max(fw.p.Level(), feature.Seal), fw.p.state.time), func(b []byte) []byte {
 		return appendLogged(entry.AppendBatch(b, Origin{Boot: term}, 1, len(reqs)), reqs, false) // the batch uses node ID 0, which no real node has
 	})
 	return []LogEntry{

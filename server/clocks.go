@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/stats"
-	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/clocks"
 	"github.com/millrace-io/millrace/server/partitions"
 )
@@ -28,7 +28,7 @@ func (no node) SyncClock(dryRun bool) ([]stats.ClockStep, error) {
 		return nil, errors.New("READONLY a standby takes its time from the primary: run millrace cluster sync-clock there")
 	}
 	if no.n.membership != nil { // a standalone node raises its level only if it needs a step
-		if err := no.n.partitions.Allows(replication.LevelClockStep, "MILLRACE SYNCCLOCK"); err != nil {
+		if err := no.n.partitions.Allows(feature.ClockStep, "MILLRACE SYNCCLOCK"); err != nil {
 			return nil, err
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/must"
 	"github.com/millrace-io/millrace/internal/testing/ports"
 	"github.com/millrace-io/millrace/internal/testing/suite"
@@ -430,7 +431,7 @@ func TestNodeThatCannotWritePacksTakesNoMoreEntries(t *testing.T) {
 func TestNoPacksBeforeTheLevelAllowsThem(t *testing.T) {
 	suite.Heavy(t, suite.Gate, "a further cluster with packs; see TestLeadersPackAndAllNodesStayWithinTheirMemory")
 	t.Parallel()
-	older := commandstest.TableAt(commands.LevelPacks - 1)
+	older := commandstest.TableAt(feature.Packs - 1)
 	for name, change := range map[string]func(*config.Config){"alone": func(*config.Config) {}, "in a cluster": clustered(nil)} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

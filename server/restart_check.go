@@ -15,6 +15,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/redact"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/resp"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/host/certs"
@@ -50,9 +51,9 @@ func (n *Node) startObstacle() string {
 func (n *Node) checkDowngrade(version string) error {
 	_, highest := n.partitions.Levels()
 	for level := uint32(1); level < highest; level++ {
-		series := strings.TrimSuffix(commands.VersionOf(level), "0")
+		series := strings.TrimSuffix(feature.VersionOf(level), "0")
 		if strings.HasPrefix(version, series) {
-			return fmt.Errorf("the binary on disk is version %s, but feature level %d requires %s", version, highest, commands.VersionOf(highest))
+			return fmt.Errorf("the binary on disk is version %s, but feature level %d requires %s", version, highest, feature.VersionOf(highest))
 		}
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/server/config"
 )
 
@@ -14,16 +15,13 @@ type Settings struct {
 	Older []string `json:"older_nodes"`
 }
 
-// followLevel is the highest feature level of the first version that has cluster-wide settings. A node with a lower one ignores them.
-const followLevel = 3
-
 // Settings implements commands.Operator.
 func (no node) Settings() ([]byte, error) {
 	s := Settings{Settings: no.n.live.Show(), Older: []string{}}
 	if no.n.cluster != nil {
 		t := no.n.cluster.Topology()
 		for i := range t.Nodes {
-			if n := &t.Nodes[i]; n.State != commands.NodeRemoved && n.Knows > 0 && n.Knows < followLevel {
+			if n := &t.Nodes[i]; n.State != commands.NodeRemoved && n.Knows > 0 && n.Knows < feature.ClusterSettings {
 				s.Older = append(s.Older, n.ID.String())
 			}
 		}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
-	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 func newClusterSyncClock() *cobra.Command {
@@ -43,7 +43,7 @@ func newClusterSyncClock() *cobra.Command {
 			}
 		}
 		level, err := strconv.Atoi(c.Client.InfoMap(cmd.Context(), "server").Item("Server", "millrace_level"))
-		if err == nil && level < replication.LevelClockStep {
+		if err == nil && level < feature.ClockStep {
 			effect += "; it also raises the feature level, so older versions can no longer open the data directory"
 		}
 		if err := confirmEffect(cmd, *yes, effect); err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // An unreleased command or option must not enter the log until all nodes support it, because an older node would skip it. So each new
@@ -17,8 +18,8 @@ func TestWhatIsNewHasALevel(t *testing.T) {
 		t.Fatal(err)
 	}
 	released := uint32(0) // the highest level that a release supports
-	for level := uint32(1); level <= commands.NewestLevel(); level++ {
-		if strings.Contains(string(text), "\n== "+commands.VersionOf(level)+"\n") {
+	for level := uint32(1); level <= feature.Newest; level++ {
+		if strings.Contains(string(text), "\n== "+feature.VersionOf(level)+"\n") {
 			released = level
 		}
 	}

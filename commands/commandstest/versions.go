@@ -5,12 +5,13 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // OlderTable returns the command table of the previous version. It lacks the newest feature level, the commands that require it, and
 // the commands named in without.
 func OlderTable(without ...string) *commands.Table {
-	return TableAt(commands.NewestLevel()-1, without...)
+	return TableAt(feature.Newest-1, without...)
 }
 
 // TableAt returns the command table of a version that supports feature levels up to level, without the named commands.
@@ -20,7 +21,7 @@ func TableAt(level uint32, without ...string) *commands.Table {
 
 // NewerTable returns the current command table, modified so that the given commands require the newest feature level.
 func NewerTable(brought ...string) *commands.Table {
-	level := commands.NewestLevel()
+	level := feature.Newest
 	return tableOf(func(c *commands.Command) bool {
 		if slices.Contains(brought, c.Name) {
 			c.Level = level

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -110,7 +111,7 @@ var bitOp = commands.Parsed(Command{
 		{Flags: []string{"RO", "access"}, Begin: 3, Last: -1, Step: 1},
 	},
 	History: [][2]string{{"8.2.0", "Added the `DIFF`, `DIFF1`, `ANDOR`, and `ONE` operations."}},
-	Forms:   []commands.Form{{Name: "BITOP with DIFF, DIFF1, ANDOR or ONE", Level: 3, Is: isNewerBitOperation}},
+	Forms:   []commands.Form{{Name: "BITOP with DIFF, DIFF1, ANDOR or ONE", Level: feature.Commands030, Is: isNewerBitOperation}},
 	FormerCheck: func(c *Call, args [][]byte) error {
 		if c.Emulates020() && isNewerBitOperation(args) {
 			return commands.ErrSyntax
@@ -190,7 +191,7 @@ func runBitOp(c *Call, combine wordOperation) error {
 		longest = max(longest, len(texts[i]))
 	}
 	c.Cost += longest / 16 * len(texts)
-	if len(texts) == 1 && c.Level < 3 {
+	if len(texts) == 1 && c.Level < feature.SingleBitOp {
 		texts = append(texts, texts[0]) // below feature level 3, XOR of a single string yields zeros
 	}
 	name := c.Args[2]

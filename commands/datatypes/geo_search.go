@@ -7,6 +7,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/collections"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/geo"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -35,7 +36,7 @@ var (
 			{Flags: []string{"OW", "update"}, Begin: 1, Step: 1},
 			{Flags: []string{"RO", "access"}, Begin: 2, Step: 1},
 		},
-		Forms: []commands.Form{{Name: "GEOSEARCHSTORE with a repeated FROM or BY option", Level: 4, Is: repeatsOption}},
+		Forms: []commands.Form{{Name: "GEOSEARCHSTORE with a repeated FROM or BY option", Level: feature.RepeatedGeoOptions, Is: repeatsOption}},
 		Level: 3, Class: Log, Quiet: commands.NoneExists, Run: searchRun(searchForm{from: 3, stores: true}),
 	}
 )
@@ -66,7 +67,7 @@ func searchRun(form searchForm) func(c *Call) error {
 			}
 		}
 		form := form
-		form.once = c.BelowLevel(4)
+		form.once = c.BelowLevel(feature.RepeatedGeoOptions)
 		s, err := form.parse(c.Args, z)
 		if err != nil {
 			return err

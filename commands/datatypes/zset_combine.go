@@ -10,6 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/collections"
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // ZUNION, ZINTER and ZDIFF combine sorted sets, and also plain sets, whose members have the score 1. ZINTERCARD returns only the
@@ -114,7 +115,7 @@ func storingCombination(command Command, f combination) Command {
 	command.Level, command.Class, command.Quiet, command.Run = 2, Log, commands.NoneExists, f.run
 	command.Check = func(args [][]byte) error { _, _, err := f.sourcesOf(command.Name, args); return err }
 	if f.weighs {
-		command.Forms = []commands.Form{{Name: strings.ToUpper(command.Name) + " with AGGREGATE COUNT", Level: 3, Is: func(args [][]byte) bool {
+		command.Forms = []commands.Form{{Name: strings.ToUpper(command.Name) + " with AGGREGATE COUNT", Level: feature.Commands030, Is: func(args [][]byte) bool {
 			_, options, err := f.sourcesOf(command.Name, args)
 			return err == nil && commands.FindWord(options, 0, "count") >= 0
 		}}}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/collections"
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // nameRange is a lexicographical range. Each bound is a name prefixed with "[" (inclusive) or "(" (exclusive), or "-" or "+" for the
@@ -26,7 +27,7 @@ func isNameBound(b []byte) bool {
 
 // find implements findRange. Below feature level 3, it assumes that all scores are equal.
 func (r nameRange) find(c *Call, z *collections.SortedSet) (from, to int) {
-	if !c.BelowLevel(3) && hasMixedScores(z) {
+	if !c.BelowLevel(feature.MixedLexRanges) && hasMixedScores(z) {
 		from, to = r.findMixed(z)
 		c.Cost += commands.StepsPerRow * (to - from)
 		return from, to

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/integration/chaos/faultnet"
 	"github.com/millrace-io/millrace/integration/node"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
@@ -31,7 +31,7 @@ func TestUpgradeFromARelease(t *testing.T) {
 	r := newRound(t, c, *seed)
 	if *older == node.LastRelease {
 		r.topics = true
-		if err := c.isAtLevel(commands.NewestLevel() - 1); err != nil {
+		if err := c.isAtLevel(feature.Newest - 1); err != nil {
 			t.Fatalf("node.LastRelease must name the version before this one: %v", err)
 		}
 	}
@@ -59,7 +59,7 @@ func TestUpgradeFromARelease(t *testing.T) {
 		if err := c.until(func() error { return c.ask(0, joinTimeout, "MILLRACE", "UPGRADE") }); err != nil {
 			return err
 		}
-		return c.isAtLevel(commands.NewestLevel())
+		return c.isAtLevel(feature.Newest)
 	}))
 }
 

@@ -14,8 +14,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
@@ -85,7 +85,7 @@ func TestDataDirsOfReleasesOpen(t *testing.T) {
 		snapshots(t, nodes)
 		resume(t, release, nodes[0].Addr)
 		level := levelOf(t, nodes[0].Addr)
-		if since := commands.VersionOf(level); since != filepath.Base(release) {
+		if since := feature.VersionOf(level); since != filepath.Base(release) {
 			t.Errorf("the directory needs version %s", since)
 		}
 		nodes = m.reopen(t, nodes, control.NewTable().WithLevel(level)) // simulates the release
@@ -155,7 +155,7 @@ func upgrade(t *testing.T, addr string) {
 	if err := c.Do(t.Context(), "MILLRACE", "UPGRADE").Err(); err != nil {
 		t.Fatal(err)
 	}
-	if level, newest := levelOf(t, addr), commands.NewestLevel(); level != newest {
+	if level, newest := levelOf(t, addr), feature.Newest; level != newest {
 		t.Errorf("level %d after the upgrade, want %d", level, newest)
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/config"
@@ -28,14 +28,14 @@ func TestOlderStandbyStops(t *testing.T) {
 			func() error {
 				time.Sleep(10 * time.Second)
 				w.members[0].stop()
-				w.members[0].table = control.NewTable().WithLevel(commands.NewestLevel() + 1)
+				w.members[0].table = control.NewTable().WithLevel(feature.Newest + 1)
 				err := w.heal()
 				if err == nil {
 					_, err = w.admin(0, "UPGRADE")
 				}
 				return errors.Join(err, w.set("new", "1"))
 			},
-			w.said(fmt.Sprintf("the archive continues at feature level %d: upgrade this standby to Millrace", commands.NewestLevel()+1)),
+			w.said(fmt.Sprintf("the archive continues at feature level %d: upgrade this standby to Millrace", feature.Newest+1)),
 			func() error {
 				return errors.Join(s.has("old", "1"), s.has("new", nil), s.shows(2*time.Minute, "standby-late"))
 			},
@@ -44,7 +44,7 @@ func TestOlderStandbyStops(t *testing.T) {
 					return errors.New("it has taken over without the end of the archive")
 				}
 				s.members[0].stop()
-				s.members[0].table = control.NewTable().WithLevel(commands.NewestLevel() + 1)
+				s.members[0].table = control.NewTable().WithLevel(feature.Newest + 1)
 				return errors.Join(s.heal(), same(time.Minute, w, s))
 			},
 		)

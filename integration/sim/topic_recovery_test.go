@@ -14,6 +14,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/server/backup/offline"
 	"github.com/millrace-io/millrace/server/migrate/export"
 	"github.com/millrace-io/millrace/storage/vfs"
@@ -24,7 +25,7 @@ type stall struct{ on atomic.Bool }
 
 func (s *stall) install(m *member, names ...string) {
 	if m.table == nil {
-		m.table = commandstest.TableAt(commands.NewestLevel())
+		m.table = commandstest.TableAt(feature.Newest)
 	}
 	for _, name := range names {
 		cmd := m.table.Routed(name)

@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // topicSteps observes how a node applies the steps of changes to a whole topic. Polling would not do, because a client's command can
@@ -23,7 +24,7 @@ type topicSteps struct {
 
 func observeTopicSteps(m *member) *topicSteps {
 	s := &topicSteps{reached: make(chan string, 1)}
-	m.table = commandstest.TableAt(commands.NewestLevel())
+	m.table = commandstest.TableAt(feature.Newest)
 	s.observe(m.table.Lookup([]byte("xq.topic")))
 	for _, name := range []string{commands.TopicEdit, commands.ShardUpdate, commands.TopicDelete, commands.ShardSync, commands.ShardActivate, commands.ShardDrop, commands.TopicSettle} {
 		s.observe(m.table.Routed(name))

@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
 	"github.com/millrace-io/millrace/integration/chaos/history"
 	"github.com/millrace-io/millrace/integration/chaos/workload"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/testing/suite"
 )
 
@@ -75,7 +75,7 @@ func TestTopicThroughAnUpgrade(t *testing.T) {
 	t.Parallel()
 	eachSeed(t, 1, func(t *testing.T, seed uint64) {
 		simulateWith(t, seed, func(w *world) []string {
-			w.members[0].table = commandstest.TableAt(commands.LevelTopics)
+			w.members[0].table = commandstest.TableAt(feature.Topics)
 			return w.playTopic(func() error {
 				upgrade := func() error { return w.until(resumeIn, w.expect(1, "MILLRACE UPGRADE", "OK")) }
 				return workload.InOrder(sleep(2*time.Second), w.expect(1, "XQ.TRIMMED topic", "ERR"),

@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/messaging"
 )
 
@@ -85,8 +86,8 @@ func capabilitiesOf(info string) *capabilities {
 	}
 	if millrace {
 		return &capabilities{
-			queues: level >= 2, rules: level >= 4, shards: level >= 4, noEvict: level >= 5,
-			idempotent: true, claims: true, nacks: true, maxCount: level >= 2, maxIDMPSize: 1_000_000,
+			queues: level >= feature.Queues, rules: level >= feature.Rules, shards: level >= feature.Topics, noEvict: level >= feature.RedriveLimits,
+			idempotent: true, claims: true, nacks: true, maxCount: level >= feature.MaxCount, maxIDMPSize: 1_000_000,
 		}
 	}
 	since := func(wantMajor, wantMinor int) bool {

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh"
@@ -147,7 +148,7 @@ type Cluster struct {
 // New returns a Cluster that does nothing until Run.
 func New(o Options) (*Cluster, error) {
 	o.Join = slices.DeleteFunc(slices.Clone(o.Join), func(addr string) bool { return addr == o.Addr }) // drop this node's own address, as all nodes may share one list
-	o.Program.MaxLevel = max(o.Program.MaxLevel, replication.FirstLevel)
+	o.Program.MaxLevel = max(o.Program.MaxLevel, feature.First)
 	if o.RaiseAfter == 0 {
 		o.RaiseAfter = defaultRaiseAfter
 	}

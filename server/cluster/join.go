@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/syncx"
-	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/replication/mesh"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 	"github.com/millrace-io/millrace/server/cluster/rpc"
@@ -162,14 +162,14 @@ func (jn *joiner) bootstrap(ctx context.Context) error {
 	n := jn.c.self()
 	_, err := jn.c.Meta.propose(ctx, meta.CmdBegin, jn.c.o.Cluster, strconv.FormatUint(uint64(jn.c.o.Partitions), 10), n.ID, n.Addr, n.Client, n.Name)
 	level := jn.firstLevel()
-	if err != nil || level == replication.FirstLevel {
+	if err != nil || level == feature.First {
 		return err
 	}
 	err = jn.c.Meta.raise(ctx, level)
-	if jn.c.o.Fresh && level >= operationLevel {
+	if jn.c.o.Fresh && level >= feature.Operations {
 		err = errors.Join(err, jn.c.Meta.Set(ctx, spreadSetting, "yes"))
 	}
-	if jn.c.o.Fresh && level >= learnerLevel {
+	if jn.c.o.Fresh && level >= feature.Learners {
 		err = errors.Join(err, jn.c.Meta.Set(ctx, voterLimitSetting, "yes"))
 	}
 	for _, g := range jn.c.Groups.groups() {
@@ -184,7 +184,7 @@ func (jn *joiner) firstLevel() uint32 {
 	if jn.c.o.Fresh {
 		return jn.c.o.Program.MaxLevel
 	}
-	level := uint32(replication.FirstLevel)
+	level := uint32(feature.First)
 	for _, g := range jn.c.Groups.groups() {
 		level = max(level, g.Level())
 	}

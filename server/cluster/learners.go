@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 )
@@ -20,8 +21,6 @@ const (
 	learnersSetting = "learners"
 	// voterLimitSetting is set in clusters that limit their voters by default.
 	voterLimitSetting = "limits-voters"
-	// learnerLevel is the lowest feature level with permanent learners. An older leader would promote them.
-	learnerLevel = 4
 	// replaceVoterAfter is how long a voter may be down, or may take to catch up, before a learner takes its place.
 	replaceVoterAfter = time.Minute
 	// retryPromotionAfter is how long other learners are preferred to one that did not catch up.
@@ -104,7 +103,7 @@ func prefer(a, b bool) int {
 // updateLearners records the permanent learners in g, the meta group.
 func (r *reconciler) updateLearners(ctx context.Context, g *group, state *meta.State) {
 	var ids []string
-	if limit := r.c.o.Host.MaxVoters(); limit > 0 && LevelOf(state) >= learnerLevel {
+	if limit := r.c.o.Host.MaxVoters(); limit > 0 && LevelOf(state) >= feature.Learners {
 		for _, c := range chooseLearners(r.candidates(g, state), limit) {
 			ids = append(ids, meta.FormatID(c.ID))
 		}

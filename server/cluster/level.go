@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/syncx"
-	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 )
 
@@ -35,16 +35,16 @@ func LevelOf(s *meta.State) uint32 {
 	text, _ := s.Setting(meta.LevelSetting)
 	n, err := strconv.ParseUint(text, 10, 32)
 	if err != nil {
-		return replication.FirstLevel
+		return feature.First
 	}
-	return max(uint32(n), replication.FirstLevel)
+	return max(uint32(n), feature.First)
 }
 
 // checkLevel returns errTooOld if knows, the highest log feature level that a node supports, is below the cluster's level.
 func checkLevel(s *meta.State, knows uint32) error {
-	if level := LevelOf(s); max(knows, replication.FirstLevel) < level {
+	if level := LevelOf(s); max(knows, feature.First) < level {
 		return fmt.Errorf("the cluster is at feature level %d, but the node supports only up to %d: %w",
-			level, max(knows, replication.FirstLevel), errTooOld)
+			level, max(knows, feature.First), errTooOld)
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 )
@@ -49,9 +50,9 @@ func (m *Meta) IsLeader() bool { return m.meta.Leads() }
 
 // Operate proposes a command that starts or ends a partition operation. See package meta.
 func (m *Meta) Operate(ctx context.Context, words ...string) error {
-	if level := LevelOf(m.State()); level < operationLevel {
+	if level := LevelOf(m.State()); level < feature.Operations {
 		return fmt.Errorf("the cluster is at feature level %d, but partition operations require level %d: see millrace cluster upgrade",
-			level, operationLevel)
+			level, feature.Operations)
 	}
 	_, err := m.propose(ctx, words...)
 	return err
@@ -60,7 +61,7 @@ func (m *Meta) Operate(ctx context.Context, words ...string) error {
 // AllowOperations raises the log feature level of a single-node cluster if it is too low for partition operations. This is needed
 // because a standalone standby, whose own log is empty, bootstraps its cluster at the lowest level.
 func (m *Meta) AllowOperations(ctx context.Context) error {
-	if s := m.State(); LevelOf(s) >= operationLevel || len(s.Nodes()) > 1 {
+	if s := m.State(); LevelOf(s) >= feature.Operations || len(s.Nodes()) > 1 {
 		return nil
 	}
 	return m.raise(ctx, m.c.o.Program.MaxLevel)
@@ -72,9 +73,6 @@ func (m *Meta) Spreads() bool {
 	_, set := m.State().Setting(spreadSetting)
 	return set
 }
-
-// operationLevel is the lowest log feature level that supports splits, merges and replica placement.
-const operationLevel = 3
 
 // spreadSetting is set in clusters that were bootstrapped by a version with replica placement.
 const spreadSetting = "spread"

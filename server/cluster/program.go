@@ -4,7 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
-	"github.com/millrace-io/millrace/replication"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/server/cluster/meta"
 )
 
@@ -17,7 +17,7 @@ type Program struct {
 }
 
 // oldest is the Program assumed for a node that reports none. Only version 0.1.0 does not report one.
-var oldest = Program{Version: "0.1.0", MaxLevel: replication.FirstLevel}
+var oldest = Program{Version: "0.1.0", MaxLevel: feature.First}
 
 // programsSetting is the cluster setting that holds each node's version information (Program) by node ID, so that it is also known for
 // nodes that are down. The leader of the meta group keeps the setting up to date.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/meta"
@@ -71,14 +72,11 @@ func (m *Meta) Remove(ctx context.Context, node uint64) error {
 	return err
 }
 
-// cancelRemovalLevel is the lowest log feature level at which a node's removal can be cancelled. Older versions lack that command.
-const cancelRemovalLevel = 3
-
 // CancelRemoval cancels the removal of a node that has not left yet. The node must then be restarted.
 func (m *Meta) CancelRemoval(ctx context.Context, node uint64) error {
-	if level := LevelOf(m.State()); level < cancelRemovalLevel {
+	if level := LevelOf(m.State()); level < feature.CancelRemoval {
 		return fmt.Errorf("the cluster is at feature level %d, but canceling a node removal requires level %d: see millrace cluster upgrade",
-			level, cancelRemovalLevel)
+			level, feature.CancelRemoval)
 	}
 	_, err := m.propose(ctx, meta.CmdKeep, meta.FormatID(node))
 	return err

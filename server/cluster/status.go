@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/cluster/meta"
@@ -103,7 +104,7 @@ func (c *Cluster) Status(ctx context.Context) Status {
 // resharding, a new replica that has applied nothing yet is ignored.
 func lowestLevel(list []Progress, arranged bool) (lowest uint32) {
 	for _, p := range list {
-		if level := max(p.Level, replication.FirstLevel); lowest == 0 || level < lowest && !arranged {
+		if level := max(p.Level, feature.First); lowest == 0 || level < lowest && !arranged {
 			lowest = level
 		}
 	}

@@ -3,7 +3,7 @@ package partitions
 import (
 	"slices"
 
-	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // Levels returns the lowest and the highest feature level of the partitions. Commands of the lowest level are allowed in every log. A
@@ -12,7 +12,7 @@ func (s *Set) Levels() (lowest, highest uint32) {
 	lowest = s.o.Table.Level()
 	all := s.All()
 	if s.resharded.Load() { // skip new replicas, which have not yet applied the log entry that sets their level
-		all = slices.DeleteFunc(slices.Clone(all), func(pt *Partition) bool { return pt.ID != 0 && pt.Level() < commands.LevelMigration })
+		all = slices.DeleteFunc(slices.Clone(all), func(pt *Partition) bool { return pt.ID != 0 && pt.Level() < feature.SlotMigration })
 	}
 	for _, pt := range all {
 		lowest, highest = min(lowest, pt.Level()), max(highest, pt.Level())
@@ -37,7 +37,7 @@ func (s *Set) Allows(level uint32, what string) error {
 			}
 		}
 		s.o.Logger.Info("feature level raised; older versions can no longer open the data directory",
-			"level", level, "version", commands.VersionOf(level), "command", what)
+			"level", level, "version", feature.VersionOf(level), "command", what)
 	}
 	for was := s.allowed.Load(); was < level && !s.allowed.CompareAndSwap(was, level); was = s.allowed.Load() {
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
@@ -135,7 +136,7 @@ func (s *Set) open(r disk.Replica) (*Partition, error) {
 
 // losses implements replication.Options.Preamble.
 func (pt *Partition) losses() [][]byte {
-	if pt.Level() < commands.LevelLosses {
+	if pt.Level() < feature.PackLosses {
 		return nil
 	}
 	return pt.set.o.Disk.Packs.Losses()

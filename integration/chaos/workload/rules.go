@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/integration/chaos/history"
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // A Queue has a second stream, whose groups have delivery rules.
@@ -53,7 +54,7 @@ func (q *Queue) createRules(c Conn) error {
 	_, text, _ := strings.Cut(fmt.Sprint(info), "millrace_level:")
 	level := 0
 	_, _ = fmt.Sscan(text, &level)
-	if err != nil || level < 4 {
+	if err != nil || level < feature.Rules {
 		return err
 	}
 	q.ruled = map[string]*ruledHistory{}

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication"
@@ -164,7 +165,7 @@ func (a *Archiver) updateJob(ctx context.Context) *job {
 	}
 	at, err := a.o.Open(c, r.Chain)
 	if err == nil {
-		err = a.o.Partitions.Allows(replication.LevelSeal, "backup-log")
+		err = a.o.Partitions.Allows(feature.Seal, "backup-log")
 	}
 	if err != nil {
 		a.idle.CompareAndSwap(nil, &trouble{Since: time.Now()})

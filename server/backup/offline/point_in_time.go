@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/backup"
 	"github.com/millrace-io/millrace/server/backup/archive"
@@ -261,7 +262,7 @@ func (w *walk) applyFile(f *chain.File) error {
 		}
 		return nil
 	}
-	if f.Level > commands.NewestLevel() && !w.arrived {
+	if f.Level > feature.Newest && !w.arrived {
 		return fmt.Errorf("archive file %d was written by Millrace %s: use that version or a later one", f.Number, f.Version)
 	}
 	for _, s := range f.Partitions {

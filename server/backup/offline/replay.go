@@ -13,6 +13,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/state/blocking"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
@@ -52,7 +53,7 @@ type replayState struct {
 }
 
 func newReplay(ctx context.Context, b *archive.Backup, o PastOptions) (r *replay, err error) {
-	if b.Level > commands.NewestLevel() {
+	if b.Level > feature.Newest {
 		return nil, fmt.Errorf("backup %s was written by Millrace %s: use that version or a later one", b.Name, b.Version)
 	}
 	r = &replay{ctx: ctx, head: b.Head, table: o.Table, states: map[uint32]*replayState{}, at: chain.Positions{}, arranged: b.Log.Arranged}

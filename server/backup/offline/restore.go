@@ -7,7 +7,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
 	"github.com/millrace-io/millrace/server/backup"
@@ -91,7 +91,7 @@ func readBackup(from io.Reader, opts readOptions) (*BackupContent, error) {
 		return nil, fmt.Errorf("the backup's cold entries are in the directory %.80q next to it: specify the backup file in its original "+
 			"location, not a copy", h.PacksIn)
 	}
-	if h.Level > commands.NewestLevel() {
+	if h.Level > feature.Newest {
 		return nil, fmt.Errorf("the backup was written by Millrace %s: use that version or a later one", h.Version)
 	}
 	c := BackupContent{Moment: h.Moment, Version: h.Version, Level: h.Level, Cluster: h.Cluster, Partitions: h.Partitions, Databases: h.Databases}

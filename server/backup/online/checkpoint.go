@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/syncx"
@@ -129,7 +130,7 @@ func (b *Backups) try(ctx context.Context, limit time.Duration) (m *checkpoint, 
 // partitions the consistent cut ensures that, so prepareCheckpoint only checks that the cluster's feature level supports cuts.
 func (b *Backups) prepareCheckpoint(stop <-chan struct{}) error {
 	if len(b.o.Cluster.Topology().Partitions) > 1 {
-		return b.o.Partitions.Allows(replication.LevelCut, "a backup of several partitions")
+		return b.o.Partitions.Allows(feature.NamedCuts, "a backup of several partitions")
 	}
 	if err := b.o.Partitions.Settings.LogNothing(stop); err != nil {
 		return fmt.Errorf("%w: %w", err, errMinority)

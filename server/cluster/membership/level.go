@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // upgradeWithin is how long MILLRACE UPGRADE may take.
@@ -17,7 +18,7 @@ const upgradeWithin = time.Minute
 func (ob *Observer) LevelError(level uint32, what string) error {
 	switch l := ob.m.Cluster.Versions.Level(); {
 	case l.Known < level:
-		return fmt.Errorf("ERR %s requires Millrace %s on all nodes, but %s runs %s", what, commands.VersionOf(level), l.Least.Addr, l.Least.Version)
+		return fmt.Errorf("ERR %s requires Millrace %s on all nodes, but %s runs %s", what, feature.VersionOf(level), l.Least.Addr, l.Least.Version)
 	case l.Now >= level:
 		return fmt.Errorf("ERR %s is not available yet: the cluster has just been upgraded, try again shortly", what)
 	case l.In > 0:

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 )
 
@@ -95,7 +96,7 @@ func (s *State) split(args []string) (uint64, error) {
 // inheritedPin returns Partition.Why for a partition that is split from source. Pins are inherited from feature level 5.
 func (s *State) inheritedPin(source *Partition) string {
 	text, _ := s.Setting(LevelSetting)
-	if level, _ := strconv.Atoi(text); level >= 5 && source.Why == ByOperator {
+	if level, _ := strconv.Atoi(text); level >= feature.InheritedPins && source.Why == ByOperator {
 		return ByOperator
 	}
 	return ""

@@ -15,6 +15,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/server/migrate/export"
@@ -30,7 +31,7 @@ type node struct {
 	index   uint64
 }
 
-func newNode(t testing.TB) *node { return newNodeAt(t, commands.NewestLevel()) }
+func newNode(t testing.TB) *node { return newNodeAt(t, feature.Newest) }
 
 func newNodeAt(t testing.TB, level uint32) *node {
 	table := commandstest.Table()

@@ -4,11 +4,11 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/rdb"
 )
 
 const (
-	appendLevel = 4       // the feature level of XQ.APPEND
 	appendBytes = 2 << 20 // the uncompressed size of one XQ.APPEND
 	// memoryTimeout is how long a node that is out of memory may take to move entries to disk.
 	memoryTimeout = 10 * time.Second
@@ -35,7 +35,7 @@ func (s *stagedKey) putStream(stream *rdb.Stream) error {
 func (s *stagedKey) canAppend() bool {
 	server, _ := infoOf(s.node.do("INFO", "server")) // after an error the level is 0
 	level, _ := strconv.Atoi(server["millrace_level"])
-	return level >= appendLevel && s.runWithMemory(call{"XQ.APPEND", s.staging, new(rdb.Stream).GroupsPayload()}) == nil
+	return level >= feature.Append && s.runWithMemory(call{"XQ.APPEND", s.staging, new(rdb.Stream).GroupsPayload()}) == nil
 }
 
 // appendEntries forwards Redis' listpacks. It falls back to XADD for those that are oversized or irregular.

@@ -4,10 +4,8 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
-
-// LevelSmallTail is the feature level from which stream-memory auto keeps only a small tail in memory.
-const LevelSmallTail = 6
 
 // notes returns the advice for a report. Unlike a finding, a note describes a valid configuration.
 func (r *Report) notes() (notes []string) {
@@ -16,7 +14,7 @@ func (r *Report) notes() (notes []string) {
 	}
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		if r.Standalone && n.Level > 0 && n.Level < LevelSmallTail {
+		if r.Standalone && n.Level > 0 && n.Level < feature.SmallTail {
 			notes = append(notes, "This node is at feature level "+display.Number(int64(n.Level))+". After millrace cluster upgrade, "+
 				"stream-memory auto keeps only about 32 MiB of entries in memory, which also reduces disk use and restart time. "+
 				"The upgrade prevents a rollback, and older entries then have one copy on disk: take a backup first.")

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/replication"
@@ -167,7 +168,7 @@ func (mi *migration) exportsLowFirst() bool {
 // prepare returns nil if all voters of both partitions are ready to export and import a batch, and no node is running a command that
 // writes to all partitions.
 func (mi *migration) prepare(ctx context.Context, source keyspace.Ownership) error {
-	if mi.to == nil || mi.from.Level() < commands.LevelMigration || mi.to.Level() < commands.LevelMigration {
+	if mi.to == nil || mi.from.Level() < feature.SlotMigration || mi.to.Level() < feature.SlotMigration {
 		return fmt.Errorf("partition %d is being created", mi.To)
 	}
 	needed := slices.Concat(mi.from.Voters(), mi.to.Voters(), mi.learners())

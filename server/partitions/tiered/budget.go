@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/machine"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/server/config"
 )
@@ -75,7 +75,7 @@ func recentPart(budget int64) int64 { return budget - budget/cachePart }
 
 // movable returns the memory of the entries that the feature level allows to move to disk.
 func (p *Packer) movable(sums keyspace.StreamSums) int64 {
-	if lowest, _ := p.o.Node.Levels(); lowest < commands.LevelSharedPacks {
+	if lowest, _ := p.o.Node.Levels(); lowest < feature.SharedPacks {
 		return sums.Sealed
 	}
 	return sums.Recent
@@ -143,10 +143,10 @@ func (p *Packer) underPressure(now time.Time) bool {
 // stream-memory size raises the level: the default, auto, must not silently prevent a downgrade.
 func (p *Packer) checkLevel(c *config.Config) error {
 	switch lowest, _ := p.o.Node.Levels(); {
-	case lowest >= commands.LevelPacks:
+	case lowest >= feature.Packs:
 		return nil
 	case !p.o.Standalone:
-		return p.o.Node.Allows(commands.LevelPacks, "stream-memory")
+		return p.o.Node.Allows(feature.Packs, "stream-memory")
 	case c.StreamMemoryBytes() == 0:
 		return errOlderDataDir
 	}

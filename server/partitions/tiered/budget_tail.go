@@ -1,13 +1,10 @@
 package tiered
 
 import (
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/server/config"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
-
-// LevelSmallTail is the feature level from which stream-memory auto keeps only the tail of the streams in memory.
-const LevelSmallTail = overview.LevelSmallTail
 
 const (
 	// TailBytes is the budget of stream-memory auto at that level, unless more memory saves work.
@@ -37,7 +34,7 @@ type tail struct {
 // reduceToTail returns the part of the available memory that the node uses for stream entries.
 func (p *Packer) reduceToTail(c *config.Config, sums keyspace.StreamSums, available int64) int64 {
 	level, _ := p.o.Node.Levels()
-	if level < LevelSmallTail || c.StreamMemory != config.StreamMemoryAuto {
+	if level < feature.SmallTail || c.StreamMemory != config.StreamMemoryAuto {
 		p.tail = tail{}
 		return available
 	}

@@ -5,13 +5,12 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/machine"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/storage/packs"
 	"github.com/millrace-io/millrace/streams"
 )
 
 const (
-	// levelAlignedFrames is the feature level from which all nodes can read packs with aligned frames and zstd.
-	levelAlignedFrames = 6
 	// CPU is spare while the process uses less than busyShare of its cores, measured over at least loadInterval.
 	busyShare    = 0.3
 	loadInterval = 200 * time.Millisecond
@@ -19,7 +18,7 @@ const (
 
 // AtLevel lets the store use the formats of a feature level from now on.
 func (s *Store) AtLevel(level uint32) {
-	if level >= levelAlignedFrames {
+	if level >= feature.AlignedFrames {
 		s.aligned.Store(true)
 	}
 }

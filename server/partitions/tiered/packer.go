@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/stats"
 	"github.com/millrace-io/millrace/internal/syncx"
@@ -229,7 +230,7 @@ func (p *Packer) propose(ctx context.Context, r *Replica, all [][][]byte) error 
 	if len(all) == 0 {
 		return nil
 	}
-	err := p.o.Node.Allows(commands.LevelPacks, "stream-memory")
+	err := p.o.Node.Allows(feature.Packs, "stream-memory")
 	if err == nil {
 		requests := make([]*replication.Request, len(all))
 		for i, args := range all {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/streams"
@@ -105,7 +106,7 @@ func (w *rewriter) due(now conditions) bool {
 func (w *rewriter) pass(ctx context.Context, now conditions) passResult {
 	began := time.Now()
 	level, _ := w.o.Node.Levels()
-	toMemory := now.unpacks || level < commands.LevelSharedPacks
+	toMemory := now.unpacks || level < feature.SharedPacks
 	plans, sparse := w.plan(now, toMemory)
 	planning := time.Since(began)
 	result := passResult{conditions: now, planned: sparse, pause: passShare * planning}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/syncx"
 	"github.com/millrace-io/millrace/replication/mesh"
@@ -72,7 +73,7 @@ func (c *Coordinator) Change(ctx context.Context, db int, unsharded bool) error 
 	if c.peers == nil && !unsharded && c.node.Sharding() == nil {
 		return nil // Allows would raise the feature level of a standalone node for nothing
 	}
-	if err := c.node.Allows(commands.LevelUnsharded, "MILLRACE DATABASE"); err != nil {
+	if err := c.node.Allows(feature.UnshardedDatabases, "MILLRACE DATABASE"); err != nil {
 		return err
 	}
 	current, err := c.propose(ctx, db, keyspace.Mode{}) // reads through the log, because the local replica may be stale

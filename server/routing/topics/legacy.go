@@ -11,7 +11,7 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
-// Below commands.LevelSpans, requests name each shard, as nodes of 0.4.0 expect.
+// Below feature.Spans, requests name each shard, as nodes of 0.4.0 expect.
 
 var errTrimsUnknown = errors.New("ERR XQ.TRIMMED needs feature level 5: run millrace cluster upgrade")
 

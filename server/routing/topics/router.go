@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/internal/syncx"
@@ -41,7 +42,7 @@ type Router struct {
 	catalog catalog
 	health  health
 	clock   atomic.Uint64 // orders the starts of reads
-	spans   atomic.Bool   // the logs have reached commands.LevelSpans
+	spans   atomic.Bool   // the logs have reached feature.Spans
 	planned atomic.Bool   // some request has had a Plan
 	retried sync.Map      // *replication.Request -> *call, while Retry runs it
 	blocked sync.Map      // the set of *call that wait in several requests
@@ -74,7 +75,7 @@ func (r *Router) Route(q *replication.Request) error {
 	case cmd == nil:
 		return r.routeExec(q, known)
 	case cmd.NeedsTopics != nil && cmd.NeedsTopics(q.Args):
-		if r.node.Allows(commands.LevelTopics) {
+		if r.node.Allows(feature.Topics) {
 			return commands.ErrTopicUnknown
 		}
 		if err := cmd.Check(q.Args); err != nil {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/commands"
+	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/replication"
@@ -13,7 +14,7 @@ import (
 
 // usesSpans reports whether requests may address spans. Otherwise legacy.go builds them.
 func (r *Router) usesSpans() bool {
-	if !r.spans.Load() && r.node.Allows(commands.LevelSpans) {
+	if !r.spans.Load() && r.node.Allows(feature.Spans) {
 		r.spans.Store(true)
 	}
 	return r.spans.Load()

@@ -1,0 +1,96 @@
+package feature
+
+// The lowest and the highest level that this binary supports.
+const (
+	First  = 1
+	Newest = uint32(len(Versions) - 1)
+)
+
+// Versions maps each level to the release that introduced it. A release gets one level for all of its additions to the log.
+var Versions = [...]string{1: "0.1.0", 2: "0.2.0", 3: "0.3.0", 4: "0.4.0", 5: "0.5.0", 6: "0.6.0"}
+
+// VersionOf returns the release that introduced a level, for a message.
+func VersionOf(level uint32) string {
+	if level <= Newest {
+		return Versions[level]
+	}
+	return "a newer version"
+}
+
+// The gated behaviors, by level. Each sentence is true from that level on.
+const (
+	Queues           = 2 // Groups can be work queues, and maintenance applies their settings.
+	GroupCounters    = 2 // Groups count deliveries and acknowledgments.
+	ExactEntriesRead = 2 // A group's entries-read is derived from the stream where possible, and cannot be set above the entries added.
+	IDMPByClock      = 2 // IDMP records expire by the clock instead of by entry IDs.
+	TrimDropsOldRefs = 2 // A trim with DELREF also drops the references to entries that were deleted earlier.
+	MaxCount         = 2 // Clients can rely on MAXCOUNT in reads.
+	Users            = 2 // Changes to users are replicated.
+	NamedCuts        = 2 // The log can mark a consistent cut across partitions.
+
+	Commands030      = 3 // Scripts get the commands, options and RESTORE payloads that 0.3.0 added.
+	Lua030           = 3 // Scripts run with the Lua fixes of 0.3.0, with os.clock near real time, and with quotes in the shebang line.
+	DetailedErrors   = 3 // The errors that scripts get name limits and values.
+	SingleBitOp      = 3 // BITOP XOR of one string returns that string.
+	MixedLexRanges   = 3 // A range by name handles members with different scores.
+	ShortCursors     = 3 // Scans return short cursors.
+	CompactScans     = 3 // A scan returns a whole collection if Redis would encode it compactly.
+	PersistentReads  = 3 // A queue read that has only skipped entries continues, instead of returning nothing.
+	NoDeadLetterLoop = 3 // A dead letter never returns to a stream in which it has failed before.
+	RedriveReinserts = 3 // XQ.REDRIVE restores a deleted entry under its ID.
+	ScheduledAfter   = 3 // XQ.SCHEDULED has AFTER.
+	ACLIndirectKeys  = 3 // ACLs cover the keys that a command writes without naming them.
+	Packs            = 3 // Stream entries can move to disk.
+	SlotMigration    = 3 // Slots can move between partitions.
+	Operations       = 3 // A cluster can split, merge and place partitions.
+	CancelRemoval    = 3 // The removal of a node can be canceled.
+	ClusterSettings  = 3 // A node that supports this level applies cluster-wide settings.
+	Seal             = 3 // The state can be frozen for a demotion.
+	StallRecords     = 3 // An empty entry records that leadership was interrupted, for example by a process stall.
+
+	Rules              = 4 // Groups can have delivery rules.
+	Topics             = 4 // A stream can be a topic with shards.
+	Append             = 4 // XQ.APPEND imports a stream in pieces.
+	UnshardedDatabases = 4 // A database can be unsharded.
+	SharedPacks        = 4 // Small streams can share a pack, and packs can be rewritten.
+	RDB810             = 4 // RESTORE and FUNCTION RESTORE accept payloads of Redis 8.10.
+	RepeatedGeoOptions = 4 // A geo search accepts a repeated FROM or BY option.
+	ScanAnyType        = 4 // SCAN accepts an unknown TYPE.
+	ExactScriptKeys    = 4 // The keys of a script's call are found by parsing it, not by searching for a keyword.
+	RewordedErrors     = 4 // Scripts get the error messages that 0.4.0 reworded.
+	ACLIndirectReads   = 4 // A write that returns or dead-letters data needs read access to it.
+	ImportStartsTenure = 4 // Migrated slots that arrive late restart the timeouts of the target partition.
+	LongCuts           = 4 // The name of a consistent cut can include a time limit.
+	Learners           = 4 // A learner can be permanent. An older leader would promote it.
+
+	UpgradedRules     = 5 // ORDERBY and EXCLUSIVE keep their order through failures; see groups.Rules.Upgrade.
+	ParkedJobs        = 5 // A job that must not be retried is parked if it cannot be dead-lettered.
+	QueueClaims       = 5 // Claims in a work queue respect its order and limits.
+	RedriveLimits     = 5 // XQ.REDRIVE respects retention limits, and XADD has NOEVICT.
+	PlainRequeue      = 5 // A plain group delivers redriven entries, and those that it held back as a queue.
+	QueueBacklog      = 5 // XQ.INFO reports the backlog, and XINFO GROUPS always reports a queue's lag.
+	AlterChecksFirst  = 5 // XQ.ALTER validates settings even if the stream or group is missing.
+	WholeCharacters   = 5 // The error in a dead letter is truncated between characters.
+	Cron              = 5 // Schedules have CRON, KEEPDUE and WITHCRON.
+	Spans             = 5 // One request addresses all shards of a topic in a partition, and can change a single group.
+	Trimmed           = 5 // Shards record what they have trimmed, for XQ.TRIMMED.
+	SortEmptyElements = 5 // SORT returns an empty element to a script as a string instead of null.
+	StrictRawget      = 5 // In a script, rawget without a key is an error.
+	ScriptMemoryCheck = 5 // Above maxmemory, a script's call is rejected only if its arguments add data.
+	ScriptDiskFull    = 5 // A logged script records that a disk was full.
+	PackLosses        = 5 // The log records lost packs.
+	ImportPostpones   = 5 // Migrated slots that arrive late postpone only their own timeouts.
+	SkipRecords       = 5 // Replicas can agree to skip an entry that halts them.
+	TermHistory       = 5 // The state includes the history of terms.
+	InheritedPins     = 5 // A partition that is split from a pinned one is pinned too.
+
+	ClockStep      = 6 // The log can step a partition's clock.
+	ZeroLimits     = 6 // MAXAGE 0 and MAXBYTES 0 need ACKED or FORCE, also in scripts and a logged XQ.ALTER.
+	MaxValues      = 6 // ORDERBY looks ahead only until enough values can deliver.
+	OrderedRereads = 6 // A reread with EXCLUSIVE keeps the order of the jobs in flight, which decides which one has failed.
+	SmallTail      = 6 // With stream-memory auto, only the tail of the streams stays in memory.
+	AlignedFrames  = 6 // Packs can have aligned frames and zstd.
+	ColdLimits     = 6 // Logged commands can read as many cold entries as reads can.
+	WholeBlockTrim = 6 // A trim with ~ removes only whole cold blocks.
+	ColdTrimmed    = 6 // A shard records the last cold entry that it has trimmed, not the ID below the next entry.
+)
