@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -13,26 +12,28 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/admin"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/server/config"
 )
 
 // settingFlags holds the flags for the settings of a stream or a group.
 type settingFlags struct {
 	config.FlagGroup
-	all   []admin.Setting
+	all   queueopts.Table
 	unset []string
 }
 
-func newSettingFlags(all []admin.Setting) *settingFlags {
+func newSettingFlags(all queueopts.Table) *settingFlags {
 	f := &settingFlags{FlagGroup: newFlagGroup("Settings"), all: all}
-	for _, s := range all {
-		switch {
-		case s.Values == "":
-			f.Flags.Bool(s.Flag, false, s.Usage)
-		case s.Option == "FILTER":
-			f.Flags.StringArray(s.Flag, nil, s.Usage)
+	for o, i := range all.Values {
+		switch v := o.Values[i]; {
+		case v.Flag == "":
+		case v.Kind == queueopts.Switch:
+			f.Flags.Bool(v.Flag, false, v.Usage)
+		case o == queueopts.Filter:
+			f.Flags.StringArray(v.Flag, nil, v.Usage)
 		default:
-			f.Flags.String(s.Flag, "", s.Usage)
+			f.Flags.String(v.Flag, "", v.Usage)
 		}
 	}
 	return f
@@ -46,17 +47,20 @@ func (f *settingFlags) withUnset() *settingFlags {
 
 func (f *settingFlags) parse() (change admin.Settings, _ error) {
 	for _, name := range f.unset {
-		i := slices.IndexFunc(f.all, func(s admin.Setting) bool {
-			return s.Flag == strings.TrimPrefix(name, "--") || strings.EqualFold(s.Option, name)
-		})
-		if i < 0 {
-			return change, usageError{fmt.Errorf("--unset: %q is not a setting, such as %s", name, f.all[0].Flag)}
+		named := f.all.Find(name)
+		for o, i := range f.all.Values {
+			if flag := o.Values[i].Flag; flag != "" && flag == strings.TrimPrefix(name, "--") {
+				named = o
+			}
 		}
-		change.Unset = append(change.Unset, display.Text(f.all[i].Option))
+		if named == nil {
+			return change, usageError{fmt.Errorf("--unset: %q is not a setting, such as %s", name, f.all[0].Values[0].Flag)}
+		}
+		change.Unset = append(change.Unset, display.Text(named.Token))
 	}
-	for _, s := range f.all {
-		flag := f.Flags.Lookup(s.Flag)
-		if !flag.Changed {
+	for o, i := range f.all.Values {
+		flag := f.Flags.Lookup(o.Values[i].Flag)
+		if flag == nil || !flag.Changed {
 			continue
 		}
 		texts := []string{flag.Value.String()}
@@ -64,11 +68,11 @@ func (f *settingFlags) parse() (change admin.Settings, _ error) {
 			texts = list.GetSlice()
 		}
 		for _, text := range texts {
-			values, err := parseSetting(s.Values, text)
+			values, err := parseSetting(o, i, text)
 			if err != nil {
-				return change, usageError{fmt.Errorf("--%s %q %w", s.Flag, text, err)}
+				return change, usageError{fmt.Errorf("--%s %q %w", flag.Name, text, err)}
 			}
-			change.Add(s, values)
+			change.Add(o, i, values)
 		}
 	}
 	if f.Flags.Lookup("unset") != nil && change.IsEmpty() {
@@ -77,37 +81,43 @@ func (f *settingFlags) parse() (change admin.Settings, _ error) {
 	return change, nil
 }
 
-// parseSetting converts a flag's text as admin.Setting.Values describes.
-func parseSetting(kinds, text string) (_ []display.Text, err error) {
+// parseSetting converts the text of the flag for an option's i-th value, or for both values.
+func parseSetting(o *queueopts.Option, i int, text string) ([]display.Text, error) {
+	switch o.Separator {
+	case "":
+		value, err := parseSettingValue(o.Values[i].Kind, text)
+		return []display.Text{value}, err
+	case "/":
+		count, window, err := parseRate(text)
+		return []display.Text{display.Text(fmt.Sprint(count)), display.Text(fmt.Sprint(window.Milliseconds()))}, err
+	case ",":
+		text = strings.Replace(text, " to ", ",", 1) // as group info prints it
+	}
+	left, right, ok := strings.Cut(text, o.Separator)
+	if !ok {
+		return nil, fmt.Errorf("must have two parts, separated by %q", o.Separator)
+	}
+	first, firstErr := parseSettingValue(o.Values[0].Kind, left)
+	second, secondErr := parseSettingValue(o.Values[1].Kind, right)
+	return []display.Text{first, second}, cmp.Or(firstErr, secondErr)
+}
+
+func parseSettingValue(kind queueopts.Kind, text string) (_ display.Text, err error) {
 	var n int64
-	switch kinds {
-	case "", "t":
-		return []display.Text{display.Text(text)}, nil
-	case "n":
+	switch kind {
+	case queueopts.Count:
 		n, err = strconv.ParseInt(text, 10, 64)
 		if err != nil || n < 0 {
 			err = errors.New("must be a whole number, without separators")
 		}
-	case "b":
+	case queueopts.Bytes:
 		n, err = config.ParseSize(text)
-	case "d":
+	case queueopts.Millis:
 		var d time.Duration
 		d, err = parseLength(strings.TrimSpace(text))
 		n = d.Milliseconds()
-	case "n/d":
-		count, window, err := parseRate(text)
-		return []display.Text{display.Text(fmt.Sprint(count)), display.Text(fmt.Sprint(window.Milliseconds()))}, err
-	case "d,d":
-		text = strings.Replace(text, " to ", ",", 1) // as group info prints it
-		fallthrough
 	default:
-		left, right, ok := strings.Cut(text, kinds[1:2])
-		if !ok {
-			return nil, fmt.Errorf("must have two parts, separated by %q", kinds[1:2])
-		}
-		first, firstErr := parseSetting(kinds[:1], left)
-		second, secondErr := parseSetting(kinds[2:], right)
-		return append(first, second...), cmp.Or(firstErr, secondErr)
+		return display.Text(text), nil
 	}
-	return []display.Text{display.Text(strconv.FormatInt(n, 10))}, err
+	return display.Text(strconv.FormatInt(n, 10)), err
 }

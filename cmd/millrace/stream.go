@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/millrace-io/millrace/cmd/millrace/admin"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -40,7 +41,7 @@ func newStreamCreate() *cobra.Command {
 	var shards int
 	c.own.Flags.Var(numberFlag(&shards, 1, topic.MaxShards), "shards", "create a topic with this many shards, a power of two")
 	key := c.own.Flags.String("key-field", "", "create a topic in which this `field` selects the shard")
-	settings := newSettingFlags(admin.StreamSettings)
+	settings := newSettingFlags(queueopts.Stream)
 	return c.prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
 		change, err := settings.parse()
 		if err != nil {
@@ -53,7 +54,7 @@ func newStreamCreate() *cobra.Command {
 func newStreamSet() *cobra.Command {
 	c := newClientCommand("set stream", "Change the named settings of a stream",
 		"  millrace stream set orders --max-age 30d --unset max-len")
-	settings := newSettingFlags(admin.StreamSettings).withUnset()
+	settings := newSettingFlags(queueopts.Stream).withUnset()
 	return c.asks().prints(admin.Done{}, func(ctx context.Context, a *admin.Admin, args []string) (fmt.Stringer, error) {
 		change, err := settings.parse()
 		if err != nil {

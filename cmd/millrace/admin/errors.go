@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
 
 var (
@@ -48,7 +49,7 @@ func durationFlagOf(subject string) string {
 		return "--for"
 	case subject == "EVERY":
 		return "--every"
-	case strings.HasPrefix(settingOf(subject).Values, "d"):
+	case queueopts.Describe(subject).Values[0].Kind == queueopts.Millis:
 		return flagOf(subject)
 	}
 	return ""

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
@@ -13,48 +14,9 @@ import (
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
-// Setting is a flag for an option of XQ.SET.
-type Setting struct {
-	Flag, Option string
-	// Values has a letter for each value: n for a number, b for bytes, d for a duration, t for text.
-	// Two letters have their separator between them.
-	Values string
-	Usage  string
-}
-
-// StreamSettings and GroupSettings list the flags in the order of the help text.
-var (
-	StreamSettings = []Setting{
-		{"max-len", "MAXLEN", "n", "keep at most this `number` of entries"},
-		{"max-bytes", "MAXBYTES", "b", "keep entries of at most this `size`"},
-		{"max-age", "MAXAGE", "d", "keep entries for this `duration`"},
-		{"acked", "ACKED", "", "delete only what all groups have acknowledged"},
-		{"refuse", "REFUSE", "n", "reject entries beyond this `number`"},
-		{"refuse-bytes", "REFUSEBYTES", "b", "reject entries beyond this `size`"},
-		perShard,
-	}
-	GroupSettings = []Setting{
-		{"ack-wait", "ACKWAIT", "d", "redeliver a job after this `duration`; makes the group a work queue"},
-		{"backoff", "BACKOFF", "d,d", "first and longest retry delay, as `1s,1m`"},
-		{"max-attempts", "DEADLETTER", "n", "dead-letter a job after this `number` of attempts"},
-		{"dead-letter", "DEADLETTER", "t", "`stream` for dead letters (default: {stream}.dead)"},
-		{"order-by", "ORDERBY", "t", "deliver jobs with the same value in this `field` one at a time"},
-		{"batch", "BATCH", "n", "with --order-by, deliver up to this `number` together"},
-		{"fair-by", "FAIRBY", "t", "serve the values of this `field` in turn"},
-		{"key-limit", "KEYLIMIT", "n", "with --fair-by, `number` of jobs in flight per value"},
-		{"priority-by", "PRIORITYBY", "t", "deliver the highest value of this `field` first"},
-		{"max-in-flight", "MAXINFLIGHT", "n", "`number` of jobs in flight"},
-		{"rate", "RATE", "n/d", "limit deliveries, as `100/s`"},
-		{"key-rate", "KEYRATE", "n/d", "limit deliveries per value, as `100/s`"},
-		{"expire", "EXPIRE", "d", "dead-letter jobs older than this `duration`"},
-		{"exclusive", "EXCLUSIVE", "", "deliver to a single active consumer"},
-		{"filter", "FILTER", "t=t", "deliver only entries that match `field=pattern`; can be repeated"},
-		{"consumer-idle", "CONSUMERIDLE", "d", "delete a consumer that is idle for this `duration`"},
-		{"group-idle", "GROUPIDLE", "d", "delete the group if it is idle for this `duration`"},
-		perShard,
-	}
-	perShard = Setting{"per-shard", "PERSHARD", "", "confirm that the limits of a topic count per shard"}
-)
+// GroupSettings lists the options of a group in the order of the help text.
+var GroupSettings = queueopts.Group.WithLast(
+	"MAXINFLIGHT", "RATE", "KEYRATE", "EXPIRE", "EXCLUSIVE", "FILTER", "CONSUMERIDLE", "GROUPIDLE", "PERSHARD")
 
 // Settings is a change of settings.
 type Settings struct {
@@ -63,25 +25,23 @@ type Settings struct {
 	PerShard bool
 }
 
-// Add adds the values of a flag; that of a switch is true or false. Flags come in the order of their list.
-func (s *Settings) Add(flag Setting, values []display.Text) {
-	option := display.Text(flag.Option)
-	_, repeated := queueopts.Get(s.Set, option)
+// Add adds the values of a flag, which begin at an index among those of the option. That of a
+// switch is true or false. The flags of one option must be added in a row.
+func (s *Settings) Add(o *queueopts.Option, index int, values []display.Text) {
+	token, n := display.Text(o.Token), len(o.Arguments())
+	_, begun := queueopts.Get(s.Set, token)
 	switch {
-	case flag == perShard:
+	case o == queueopts.PerShard:
 		s.PerShard = values[0] == "true"
-	case flag.Values == "" && values[0] == "true":
-		s.Set = append(s.Set, option)
-	case flag.Values == "":
-		s.Unset = append(s.Unset, option)
-	case flag.Flag == "max-attempts":
-		s.Set = append(s.Set, option, values[0], "")
-	case flag.Flag == "dead-letter" && repeated:
-		s.Set[len(s.Set)-1] = values[0]
-	case flag.Flag == "dead-letter":
-		s.Set = append(s.Set, option, "", values[0])
+	case n == 0 && values[0] == "true":
+		s.Set = append(s.Set, token)
+	case n == 0:
+		s.Unset = append(s.Unset, token)
 	default:
-		s.Set = append(append(s.Set, option), values...)
+		if index == 0 || !begun {
+			s.Set = append(append(s.Set, token), make([]display.Text, n)...)
+		}
+		copy(s.Set[len(s.Set)-n+index:], values)
 	}
 }
 
@@ -146,47 +106,37 @@ func explainDeadLetterKey(err error, stream string, settings []display.Text) err
 	return err
 }
 
-func settingOf(option string) Setting {
-	for _, s := range slices.Concat(StreamSettings, GroupSettings) {
-		if s.Option == option {
-			return s
-		}
+func flagOf(token string) string {
+	if o := queueopts.All.Find(token); o != nil {
+		return "--" + o.Values[0].Flag
 	}
-	return Setting{}
-}
-
-func flagOf(option string) string {
-	if s := settingOf(option); s.Flag != "" {
-		return "--" + s.Flag
-	}
-	return option
+	return token
 }
 
 // addSettings adds a row for each setting, under the name of its flag.
 func (t *table) addSettings(settings []display.Text) {
 	for _, option := range queueopts.Split(settings) {
-		s := settingOf(string(option[0]))
-		if s.Option == "DEADLETTER" {
-			t.add("max-attempts", option[1])
-			t.add("dead-letter", option[2])
-			continue
+		o := queueopts.Describe(option[0])
+		texts := make([]string, len(o.Values))
+		for i, value := range option[1:] {
+			texts[i] = formatSetting(o.Values[i].Kind, value)
 		}
-		text := ""
-		for i, kind := range s.Values {
-			value := option[1+i/2]
-			switch n, _ := strconv.ParseInt(string(value), 10, 64); kind {
-			case 'd':
-				text += formatMillis(n)
-			case 'b':
-				text += display.Bytes(n)
-			case 'n', 't':
-				text += value.String()
-			case ',':
-				text += " to "
-			default:
-				text += string(kind)
-			}
+		if o.Separator != "" {
+			texts = []string{strings.Join(texts, strings.ReplaceAll(o.Separator, ",", " to "))}
 		}
-		t.add(cmp.Or(s.Flag, option[0].String()), cmp.Or(text, "yes"))
+		texts[0] = cmp.Or(texts[0], "yes")
+		for i, text := range texts {
+			t.add(cmp.Or(o.Values[i].Flag, option[0].String()), text)
+		}
 	}
+}
+
+func formatSetting(kind queueopts.Kind, value display.Text) string {
+	switch n, _ := strconv.ParseInt(string(value), 10, 64); kind {
+	case queueopts.Millis:
+		return formatMillis(n)
+	case queueopts.Bytes:
+		return display.Bytes(n)
+	}
+	return value.String()
 }

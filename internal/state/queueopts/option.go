@@ -79,6 +79,17 @@ func (t Table) Find(token string) *Option {
 	return nil
 }
 
+// Values iterates over all values, each as its option and its index there.
+func (t Table) Values(yield func(*Option, int) bool) {
+	for _, o := range t {
+		for i := range o.Values {
+			if !yield(o, i) {
+				return
+			}
+		}
+	}
+}
+
 // Where returns the options for which keep returns true.
 func (t Table) Where(keep func(*Option) bool) Table {
 	return slices.DeleteFunc(slices.Clone(t), func(o *Option) bool { return !keep(o) })

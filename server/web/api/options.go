@@ -15,6 +15,16 @@ import (
 // option without a value is a boolean field, and FILTER is the only list.
 type options map[string][]protoreflect.Name
 
+func optionsOf(table queueopts.Table) options {
+	all := options{}
+	for o, i := range table.Values {
+		if name := o.Values[i].API; name != "" {
+			all[o.Token] = append(all[o.Token], protoreflect.Name(name))
+		}
+	}
+	return all
+}
+
 // decode sets the fields of a message from the settings that XQ.INFO reports.
 func (o options) decode(settings []string, into protoreflect.Message) error {
 	for _, option := range queueopts.Split(settings) {

@@ -6,50 +6,17 @@ import (
 	"strings"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // queueOptions and retentionOptions describe the messages QueueSettings and Retention.
-var (
-	queueOptions = options{
-		"ACKWAIT":      {"ack_wait_ms"},
-		"BACKOFF":      {"backoff_first_ms", "backoff_longest_ms"},
-		"DEADLETTER":   {"max_deliveries", "dead_letter_stream"},
-		"ORDERBY":      {"order_by"},
-		"BATCH":        {"batch"},
-		"FAIRBY":       {"fair_by"},
-		"KEYLIMIT":     {"key_limit"},
-		"PRIORITYBY":   {"priority_by"},
-		"MAXINFLIGHT":  {"max_in_flight"},
-		"RATE":         {"rate", "rate_window_ms"},
-		"KEYRATE":      {"key_rate", "key_rate_window_ms"},
-		"EXPIRE":       {"expire_ms"},
-		"EXCLUSIVE":    {"exclusive"},
-		"FILTER":       {"filter"},
-		"CONSUMERIDLE": {"consumer_idle_ms"},
-		"GROUPIDLE":    {"group_idle_ms"},
-		"PERSHARD":     {"per_shard"},
-	}
-	retentionOptions = options{
-		"MAXLEN":      {"max_length"},
-		"MAXBYTES":    {"max_bytes"},
-		"MAXAGE":      {"max_age_ms"},
-		"ACKED":       {"acknowledged_only"},
-		"REFUSE":      {"refuse_length"},
-		"REFUSEBYTES": {"refuse_bytes"},
-		"PERSHARD":    {"per_shard"},
-	}
-)
-
-// The default of BACKOFF, which XQ.INFO omits.
-const (
-	defaultBackoffFirst   int64 = 1000
-	defaultBackoffLongest int64 = 60_000
-)
+var queueOptions, retentionOptions = optionsOf(queueopts.Group), optionsOf(queueopts.Stream)
 
 func (s *streams) GetRetention(ctx context.Context, r *millracev1.GetRetentionRequest) (*millracev1.Retention, error) {
 	info, err := s.do(ctx, "XQ.INFO", r.Stream).Result()
@@ -70,9 +37,10 @@ func (g *groups) GetSettings(ctx context.Context, r *millracev1.GetSettingsReque
 	if err != nil {
 		return nil, err
 	}
-	for _, text := range []*string{settings.DeadLetterStream, settings.OrderBy, settings.FairBy, settings.PriorityBy} {
-		if text != nil {
-			*text = textOf(*text)
+	m := settings.ProtoReflect()
+	for f, value := range m.Range {
+		if text, ok := value.Interface().(string); ok {
+			m.Set(f, protoreflect.ValueOfString(textOf(text)))
 		}
 	}
 	for i, filter := range settings.Filter {
@@ -123,7 +91,7 @@ func (g *groups) withWholePairs(ctx context.Context, r *millracev1.UpdateSetting
 		return nil, err
 	}
 	known := &millracev1.QueueSettings{
-		BackoffFirstMs: new(defaultBackoffFirst), BackoffLongestMs: new(defaultBackoffLongest),
+		BackoffFirstMs: new(queueopts.DefaultBackoffFirst), BackoffLongestMs: new(queueopts.DefaultBackoffLongest),
 		DeadLetterStream: new(overview.DeadLetterName(display.Text(r.Stream))),
 	}
 	proto.Merge(known, current)
@@ -144,11 +112,9 @@ func explainAckWait(err error, r *millracev1.UpdateSettingsRequest) error {
 		return err
 	}
 	given := r.Settings.ProtoReflect()
-	for _, option := range []string{"BACKOFF", "DEADLETTER", "ORDERBY", "MAXINFLIGHT"} {
-		for _, name := range queueOptions[option] {
-			if given.Has(given.Descriptor().Fields().ByName(name)) {
-				return redisconn.Error("ERR " + string(name) + " needs ack_wait_ms, which makes the group a work queue: set both")
-			}
+	for o, i := range queueopts.Group.Values {
+		if name := o.Values[i].API; o.Basic() && given.Has(given.Descriptor().Fields().ByTextName(name)) {
+			return redisconn.Error("ERR " + name + " needs ack_wait_ms, which makes the group a work queue: set both")
 		}
 	}
 	return redisconn.Error("ERR ack_wait_ms cannot be unset while backoff_first_ms, max_deliveries, order_by or max_in_flight is set: unset them too")

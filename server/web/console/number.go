@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/numeral"
 )
 
@@ -34,19 +33,4 @@ func parseNumber(text string, unit float64) (int64, error) {
 		return 0, fmt.Errorf("%q is out of range", text)
 	}
 	return int64(n), nil
-}
-
-// units is like parseNumber, but returns the value of an XQ.SET option.
-func units(text string, unit float64) (display.Text, error) {
-	n, err := parseNumber(text, unit)
-	return display.Text(strconv.FormatInt(n, 10)), err
-}
-
-// milliseconds converts the seconds that a user typed to the value of an XQ.SET option.
-func milliseconds(seconds string) (display.Text, error) {
-	ms, err := units(seconds, 1000)
-	if err != nil {
-		return "", fmt.Errorf("enter durations in seconds: %w", err)
-	}
-	return ms, nil
 }

@@ -3,9 +3,9 @@ package console
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/millrace-io/millrace/internal/display"
-	"github.com/millrace-io/millrace/internal/numeral"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -24,15 +24,6 @@ func (p policy) value(option display.Text, i int) display.Text {
 		}
 	}
 	return ""
-}
-
-// in returns the i-th value of an option, converted to a larger unit, or "" if the option is not set.
-func (p policy) in(unit float64, option display.Text, i int) string {
-	n, err := strconv.ParseFloat(string(p.value(option, i)), 64)
-	if err != nil {
-		return ""
-	}
-	return numeral.Decimal(strconv.FormatFloat(n/unit, 'f', -1, 64))
 }
 
 // number returns the value of a numeric option, or 0 if the option is not set.
@@ -60,44 +51,35 @@ func (p policy) describe(scope string) (all []stat) {
 	if !p.has("ACKWAIT") {
 		all = append(all, stat{Name: "Redelivery", Value: "off"})
 	}
-	for _, o := range p {
-		value := p.value(o[0], 0).String()
-		switch o[0] {
-		case "ACKWAIT":
-			all = append(all, stat{Name: "Ack timeout", Value: p.short(o[0], 0)})
-		case "BACKOFF":
-			all = append(all, stat{Name: "Backoff", Value: p.short(o[0], 0) + " to " + p.short(o[0], 1)})
-		case "DEADLETTER":
-			all = append(all, stat{Name: "Max deliveries", Value: value})
-		case "ORDERBY":
-			all = append(all, stat{Name: "Ordered by", Value: value})
-		case "MAXINFLIGHT":
-			all = append(all, stat{Name: "Max in flight", Value: value + scope})
-		case "FILTER":
-			all = append(all, stat{Name: "Filter", Value: o[1].String() + " = " + o[2].String()})
-		case "BATCH":
-			all = append(all, stat{Name: "Batch size", Value: value})
-		case "FAIRBY":
-			all = append(all, stat{Name: "Fair by", Value: value})
-		case "KEYLIMIT":
-			all = append(all, stat{Name: "Max in flight per value", Value: value})
-		case "PRIORITYBY":
-			all = append(all, stat{Name: "Priority by", Value: value})
-		case "RATE":
-			all = append(all, stat{Name: "Rate limit", Value: value + " in " + p.short(o[0], 1) + scope})
-		case "KEYRATE":
-			all = append(all, stat{Name: "Rate limit per value", Value: value + " in " + p.short(o[0], 1)})
-		case "EXPIRE":
-			all = append(all, stat{Name: "Expire after", Value: p.short(o[0], 0)})
-		case "EXCLUSIVE":
-			all = append(all, stat{Name: "Exclusive", Value: "one active consumer" + scope})
-		case "CONSUMERIDLE":
-			all = append(all, stat{Name: "Consumer idle timeout", Value: p.short(o[0], 0)})
-		case "GROUPIDLE":
-			all = append(all, stat{Name: "Group idle timeout", Value: p.short(o[0], 0)})
+	for _, option := range p {
+		o := queueopts.Describe(option[0])
+		text := describeValue(o, option, 0)
+		if o.Separator != "" {
+			text += separatorWords[o.Separator] + describeValue(o, option, 1)
+		}
+		if o.PerShard || o.Token == "EXCLUSIVE" {
+			text += scope
+		}
+		if o.Label != "" {
+			all = append(all, stat{Name: o.Label, Value: text})
 		}
 	}
 	return all
+}
+
+var separatorWords = map[string]string{",": " to ", "/": " in ", "=": " = "}
+
+func describeValue(o *queueopts.Option, words []display.Text, i int) string {
+	switch p := (policy{words}); o.Values[i].Kind {
+	case queueopts.Switch:
+		return strings.ToLower(o.Values[i].Input.Label)
+	case queueopts.Millis:
+		return p.short(words[0], i)
+	case queueopts.Bytes:
+		return display.Bytes(p.number(words[0]))
+	default:
+		return p.value(words[0], i).String()
+	}
 }
 
 // queue is a group viewed as a work queue, with its policy and the states of its entries.

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"cmp"
 	"errors"
 	"net/url"
 	"slices"
@@ -10,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -26,7 +26,6 @@ func (r *request) policyForm(q queue) *policyForm {
 	f := &policyForm{Values: r.URL.Query(), queue: q}
 	if !f.Has("wait") {
 		f.Values = fieldsOf(q)
-		fillRules(f.Values, q.policy)
 	}
 	words, err := f.settings()
 	if err != nil {
@@ -76,57 +75,30 @@ func arguments(words []string) []any {
 
 // fieldsOf fills the form from a group's policy. For a group without a policy, it uses typical work queue values.
 func fieldsOf(q queue) url.Values {
-	seconds := func(option display.Text, i int) []string { return []string{q.in(1000, option, i)} }
+	form := q.fields()
 	if !q.has("ACKWAIT") {
-		return url.Values{"wait": {"30"}, "times": {"5"}, "dead": {quoted(overview.DeadLetterName(q.Stream))}, "silent": seconds("CONSUMERIDLE", 0), "unread": seconds("GROUPIDLE", 0)}
+		form.Set("wait", "30")
+		form.Set("times", "5")
+		form.Set("dead", quoted(overview.DeadLetterName(q.Stream)))
 	}
-	f := url.Values{
-		"wait": seconds("ACKWAIT", 0), "first": seconds("BACKOFF", 0), "longest": seconds("BACKOFF", 1),
-		"times": {string(q.value("DEADLETTER", 0))}, "most": {string(q.value("MAXINFLIGHT", 0))},
-		"silent": seconds("CONSUMERIDLE", 0), "unread": seconds("GROUPIDLE", 0),
-	}
-	if q.has("DEADLETTER") {
-		f.Set("dead", quoted(string(q.DeadLetters())))
-	}
-	if q.has("ORDERBY") {
-		f.Set("order", quoted(string(q.value("ORDERBY", 0))))
-	}
-	return f
+	return form
+}
+
+// Inputs returns the form's fields for the template.
+func (f *policyForm) Inputs() []input {
+	supported := func(o *queueopts.Option) bool { return o.Token != "GROUPIDLE" || !f.OnTopic() }
+	return inputsOf(queueopts.Group.Where(supported).WithLast("CONSUMERIDLE", "GROUPIDLE"), f.Values)
 }
 
 // settings converts the form's fields to XQ.SET options.
-func (f *policyForm) settings() (all []display.Text, err error) {
-	ms := func(field, usual string) display.Text {
-		n, invalid := milliseconds(cmp.Or(f.Get(field), usual))
-		err = cmp.Or(err, invalid)
-		return n
+func (f *policyForm) settings() ([]display.Text, error) {
+	if f.Get("wait") == "" {
+		return settingsIn(queueopts.Group.Where(func(o *queueopts.Option) bool { return !o.Basic() }), f.Values)
 	}
-	if f.Get("wait") != "" {
-		all = append(all, "ACKWAIT", ms("wait", ""))
-		if f.Get("first")+f.Get("longest") != "" {
-			all = append(all, "BACKOFF", ms("first", "1"), ms("longest", "60"))
-		}
-		if f.Get("times")+f.Get("dead") != "" {
-			if f.Get("times") == "" || f.Get("dead") == "" {
-				return nil, errors.New("set both the maximum deliveries and the dead-letter queue, or neither")
-			}
-			all = append(all, "DEADLETTER", display.Text(f.Get("times")), parseName(f.Get("dead")))
-		}
-		if f.Get("order") != "" {
-			all = append(all, "ORDERBY", parseName(f.Get("order")))
-		}
-		if f.Get("most") != "" {
-			all = append(all, "MAXINFLIGHT", display.Text(f.Get("most")))
-		}
+	if (f.Get("times") == "") != (f.Get("dead") == "") {
+		return nil, errors.New("set both the maximum deliveries and the dead-letter queue, or neither")
 	}
-	if f.Get("silent") != "" {
-		all = append(all, "CONSUMERIDLE", ms("silent", ""))
-	}
-	if f.Get("unread") != "" {
-		all = append(all, "GROUPIDLE", ms("unread", ""))
-	}
-	rules, invalid := ruleSettings(f.Values)
-	return append(all, rules...), cmp.Or(err, invalid)
+	return settingsIn(queueopts.Group, f.Values)
 }
 
 // parseName parses a name that a user typed, either plain or quoted as in redis-cli.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
 
 func settings(words string) (all []display.Text) {
@@ -22,6 +23,7 @@ func TestPolicyInWords(t *testing.T) {
 		"ACKWAIT 30000": "Ack timeout 30 s",
 		"ACKWAIT 30000 DEADLETTER 5 payments.dead":    "Ack timeout 30 s, Max deliveries 5, payments.dead",
 		"ACKWAIT 500 DEADLETTER 1 d MAXINFLIGHT 10":   "Ack timeout 500 ms, Max deliveries 1, Max in flight 10, d",
+		"FILTER a b FILTER c d RATE 5 2000 EXCLUSIVE": "Redelivery off, Filter a = b, Filter c = d, Rate limit 5 in 2 s, Exclusive one active consumer",
 		"ACKWAIT 60000 BACKOFF 5000 120000":           "Ack timeout 60 s, Backoff 5 s to 2 min",
 		"ACKWAIT 60000 ORDERBY k GROUPIDLE 172800000": "Ack timeout 60 s, Ordered by k, Group idle timeout 2 days",
 	} {
@@ -59,6 +61,9 @@ func TestPolicyForm(t *testing.T) {
 		{"a plain group that is removed when it is idle", "GROUPIDLE 90500", nil, "ACKWAIT 30000 DEADLETTER 5 {a b}.dead GROUPIDLE 90500"},
 		{"an end to the work queue", "ACKWAIT 1500 DEADLETTER 5 d", fields("wait=&times=5&dead=d"), ""},
 		{"half of a back-off", "", fields("wait=0.5&longest=9"), "ACKWAIT 500 BACKOFF 1000 9000"},
+		{"delivery rules", "ACKWAIT 500 FILTER a b FILTER c \xff RATE 5 1500 EXCLUSIVE", nil, "ACKWAIT 500 FILTER a b FILTER c \xff RATE 5 1500 EXCLUSIVE"},
+		{"halves of rates", "", fields("wait=1&rate=5&keywindow=9"), "ACKWAIT 1000 RATE 5 1000"},
+		{"half of a filter", "", fields("filter=type"), "!enter each filter"},
 		{"no number", "", fields("wait=soon"), "!enter durations"},
 		{"letters without a stream", "", fields("wait=1&times=3"), "!set both"},
 	} {
@@ -99,14 +104,14 @@ func TestRetentionInWords(t *testing.T) {
 // The form shows a stream's retention as configured, and round-trips to the same settings.
 func TestRetentionForm(t *testing.T) {
 	for _, set := range []string{"", "MAXLEN 0 ACKED REFUSE 5", "MAXLEN 1000 MAXBYTES 2000001 MAXAGE 172800001 ACKED REFUSE 7 REFUSEBYTES 1", "MAXAGE 100000000000000", "MAXBYTES 1234000"} {
-		words, err := (&retentionForm{Values: retentionFields(policyOf(settings(set)))}).settings()
+		words, err := settingsIn(queueopts.Stream, policyOf(settings(set)).fields())
 		if err != nil || !slices.Equal(words, settings(set)) {
 			t.Errorf("%s: %q, %v", set, words, err)
 		}
 	}
 	for field, texts := range map[string][]string{"age": {"soon", "NaN", "1.000"}, "entries": {"10.000", "0.4", "1,5"}, "size": {"1,000", "1e-9"}} {
 		for _, text := range texts {
-			if words, err := (&retentionForm{Values: url.Values{field: {text}}}).settings(); err == nil {
+			if words, err := settingsIn(queueopts.Stream, url.Values{field: {text}}); err == nil {
 				t.Errorf("%s %s is read as %q", field, text, words)
 			}
 		}

@@ -8,13 +8,8 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/server/observe/overview"
-)
-
-// The units of the form's fields, expressed in the units of XQ.SET.
-const (
-	megabyte = 1e6
-	days     = 24 * 3600 * 1000
 )
 
 // retentionForm is the form for changing a stream's retention. It previews the command before the user sends it.
@@ -32,9 +27,9 @@ type retentionForm struct {
 func (r *request) retentionForm(p subject, s *overview.Stream) *retentionForm {
 	f := &retentionForm{Values: r.URL.Query(), subject: p, OnTopic: s.Topic != nil, Asked: r.URL.Query().Has("entries")}
 	if !f.Asked {
-		f.Values = retentionFields(policyOf(s.Settings))
+		f.Values = policyOf(s.Settings).fields()
 	}
-	words, err := f.settings()
+	words, err := settingsIn(queueopts.Stream, f.Values)
 	if err := cmp.Or(err, commands.CheckZeroLimits(nil, words)); err != nil {
 		f.Wrong = "Invalid settings: " + strings.TrimPrefix(err.Error(), "ERR ")
 		return f
@@ -50,36 +45,5 @@ func (r *request) retentionForm(p subject, s *overview.Stream) *retentionForm {
 	return f
 }
 
-// retentionFields fills the form from a stream's current settings.
-func retentionFields(p policy) url.Values {
-	f := url.Values{
-		"entries": {p.in(1, "MAXLEN", 0)}, "size": {p.in(megabyte, "MAXBYTES", 0)}, "age": {p.in(days, "MAXAGE", 0)},
-		"refuse": {p.in(1, "REFUSE", 0)}, "refusesize": {p.in(megabyte, "REFUSEBYTES", 0)},
-	}
-	if p.has("ACKED") {
-		f.Set("acked", "acked")
-	}
-	return f
-}
-
-// settings converts the form's fields to XQ.SET options.
-func (f *retentionForm) settings() (all []display.Text, err error) {
-	option := func(name display.Text, field string, unit float64) {
-		text := f.Get(field)
-		if text == "" {
-			return
-		}
-		n, invalid := units(text, unit)
-		err = cmp.Or(err, invalid)
-		all = append(all, name, n)
-	}
-	option("MAXLEN", "entries", 1)
-	option("MAXBYTES", "size", megabyte)
-	option("MAXAGE", "age", days)
-	if f.Get("acked") != "" {
-		all = append(all, "ACKED")
-	}
-	option("REFUSE", "refuse", 1)
-	option("REFUSEBYTES", "refusesize", megabyte)
-	return all, err
-}
+// Inputs returns the form's fields for the template.
+func (f *retentionForm) Inputs() []input { return inputsOf(queueopts.Stream, f.Values) }
