@@ -30,7 +30,7 @@
 //
 //	machine_  the state machine: internal commands, levels, settings, maintenance, slot migration
 //	call_     helpers for a running command: keys, streams, events, streamed replies
-//	read_     shared by XREAD, XREADGROUP and XRANGE: options, limits, claims
+//	read_     shared by XREAD, XREADGROUP and XRANGE: options, limits, claims, and the interface of the delivery engines
 //	stream_   shared by the stream commands: adding, delivering, finding, trimming, replies
 //	queue_    the life cycle of an entry in a work queue
 //	topic_    definitions and shards of topics, and what their router needs (server/routing/topics)

@@ -18,34 +18,54 @@ const (
 	deadLetterRoundCost = 4
 )
 
-// deliverQueue delivers entries to a consumer of a group that is a work queue. Pending entries that are due for redelivery come first.
-func deliverQueue(c *Call, r *readReply, o *readOptions, p *groupPosition, key []byte, consumer groups.ConsumerID) {
+// queueEngine serves a work queue without delivery rules. Pending entries that are due for redelivery come first.
+type queueEngine struct{}
+
+func (queueEngine) deliver(c *Call, o readOptions, p groupPosition, r readReply) readReply {
+	if awaitsUpgrade(c, p.g) {
+		return rulesEngine{}.deliver(c, o, p, r)
+	}
+	consumer := seeConsumer(c, p.g, p.key, o.group, o.consumer)
 	at := len(c.Out)
-	r.stream(c, key)
+	r.stream(c, p.key)
 	h := openHeader(&c.Out, o.limit)
 	q := newQueueGroup(p.s, p.g, p.key, p.name)
-	n, active := deliverRound(c, r, o, p, q, consumer)
+	n, active := deliverRound(c, &r, &o, &p, q, consumer)
 	skipped := q.skipped
 	for left := maxEmptyRounds; c.Level >= feature.PersistentReads && !r.budget.given && q.skipped >= maxSkipped && left > 0; left-- {
 		q.skipped = 0
 		dead := q.Tally().Dead
-		n, active = deliverRound(c, r, o, p, q, consumer)
+		n, active = deliverRound(c, &r, &o, &p, q, consumer)
 		if q.Tally().Dead > dead {
 			left -= deadLetterRoundCost - 1
 		}
 	}
 	if skipped > 0 {
-		c.Signal(key) // this read may have released entries for other readers
+		c.Signal(p.key) // this read may have released entries for other readers
 	}
 	if n == 0 {
 		r.streams--
 		c.Out = c.Out[:at]
-		return
+		return r
 	}
 	h.close(&c.Out, '*', n)
 	if active {
 		p.g.SetActive(consumer, c.Now)
 	}
+	return r
+}
+
+func (queueEngine) hasWork(c *Call, o readOptions, p groupPosition) bool {
+	_, due := p.g.NextDue(c.Now, c.LeaderSince)
+	return due || awaitsUpgrade(c, p.g) || p.hasNew() && (o.noAck || p.g.Room() > 0) && p.g.Waiting() < groups.MaxWaiting
+}
+
+func (queueEngine) nextWork(c *Call, _ readOptions, p groupPosition) int64 {
+	at := c.Now + p.g.Policy().AckWait // an entry that is delivered in the meantime becomes due no sooner
+	if next, ok := p.g.NextDueAt(c.LeaderSince); ok {
+		at = min(at, max(next, atOnce))
+	}
+	return at
 }
 
 // deliverRound delivers entries until the reply is full or maxSkipped other entries have been skipped, and returns the number
@@ -132,25 +152,6 @@ func deliverFresh(c *Call, r *readReply, o *readOptions, p *groupPosition, limit
 		limit--
 	}
 	return n
-}
-
-// anyDue reports whether a read from a work queue's group would deliver an entry or change any other state.
-func anyDue(c *Call, s *keyspace.StreamValue, g *groups.Group, o *readOptions) bool {
-	if _, due := g.NextDue(c.Now, c.LeaderSince); due {
-		return true
-	}
-	last, any := s.LastEntryID()
-	return any && g.LastID().Less(last) && (o.noAck || g.Room() > 0) && g.Waiting() < groups.MaxWaiting
-}
-
-// dueAt returns when a blocked reader of a work queue should next check for entries to redeliver. An entry that is delivered in the
-// meantime becomes due no sooner than ACKWAIT from now.
-func dueAt(c *Call, g *groups.Group) int64 {
-	at := c.Now + g.Policy().AckWait
-	if next, ok := g.NextDueAt(c.LeaderSince); ok {
-		at = min(at, max(next, 1))
-	}
-	return at
 }
 
 // orderValue identifies the entry's sub-queue; see groups.Policy.ValueOf.

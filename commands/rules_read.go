@@ -67,25 +67,28 @@ func (h *stepHost) DeadLetter(p groups.Pending, expired bool) (kib int) {
 	return h.q.skipped - before - 1
 }
 
-// deliverByRules delivers entries to a consumer of a group that has delivery rules.
-func deliverByRules(c *Call, r *readReply, o *readOptions, p *groupPosition, consumer groups.ConsumerID) {
+// rulesEngine serves a group that has delivery rules.
+type rulesEngine struct{}
+
+func (rulesEngine) deliver(c *Call, o readOptions, p groupPosition, r readReply) readReply {
+	consumer := seeConsumer(c, p.g, p.key, o.group, o.consumer)
+	if awaitsUpgrade(c, p.g) {
+		enableRules(c, p.g)
+		rulesChanged(c, p.key, p.s)
+	}
 	at, rules, before := len(c.Out), p.g.Rules(), *p.g.Tally()
 	r.stream(c, p.key)
 	h := openHeader(&c.Out, o.limit)
 	n := int64(0)
 	if !p.g.Policy().Queue() && !rules.Paused(c.Now) {
-		n = claimIdle(c, r, p, findClaims(c, o, p, &r.budget), consumer)
+		n = claimIdle(c, &r, &p, findClaims(c, &o, &p, &r.budget), consumer)
 	}
-	// The host gets copies, so that the originals stay on the stack when no group has rules.
-	host := &stepHost{c: c, q: newQueueGroup(p.s, p.g, p.key, p.name), reply: new(*r), options: new(*o)}
-	host.shard = newShardRead(c, p, host.reply)
+	host := &stepHost{c: c, q: newQueueGroup(p.s, p.g, p.key, p.name), reply: &r, options: &o, shard: newShardRead(c, &p, &r)}
 	step := host.step(groups.StepBudget - c.Cost)
 	budget, owned := step.Budget, p.g.PendingOf(consumer)-int(n)
 	n += step.Read(rules, groups.Reader{Consumer: consumer, Limit: o.limit - n, NoAck: o.noAck})
-	*r = *host.reply
-	defer host.shard.finish(c, r)
 	c.Cost += budget - step.Budget
-	p.unfinished = step.Exhausted()
+	r.unfinished = r.unfinished || step.Exhausted()
 	if p.g.Tally().Epoch != before.Epoch && p.s.Shard() == nil { // no other reader waits for an assigned shard
 		c.Signal(p.key)
 	} else if step.Budget < budget {
@@ -94,45 +97,40 @@ func deliverByRules(c *Call, r *readReply, o *readOptions, p *groupPosition, con
 	if n == 0 {
 		r.streams--
 		c.Out = c.Out[:at]
-		return
+	} else {
+		h.close(&c.Out, '*', n)
 	}
-	h.close(&c.Out, '*', n)
-	if o.noAck {
+	if n > 0 && o.noAck {
 		retainLater(c, p.s)
 	}
-	if !o.noAck || p.g.PendingOf(consumer) > owned {
+	if n > 0 && (!o.noAck || p.g.PendingOf(consumer) > owned) {
 		p.g.SetActive(consumer, c.Now)
 	}
+	host.shard.finish(c, &r)
+	return r
 }
 
-// anyByRules is anyToRead for a group that has delivery rules.
-func anyByRules(c *Call, s *keyspace.StreamValue, g *groups.Group, o *readOptions) bool {
-	consumer, _ := g.Consumer(o.consumer)
-	step := groups.Step{Stream: s.Stream, Now: c.Now, Began: c.LeaderSince, Budget: peekBudget}
-	return step.HasWork(g.Rules(), groups.Reader{Consumer: consumer, NoAck: o.noAck}) ||
-		o.claim && !g.Policy().Queue() && !g.Rules().Paused(c.Now) && anyClaim(s, g, o.minIdle, c.Now)
+func (rulesEngine) hasWork(c *Call, o readOptions, p groupPosition) bool {
+	consumer, _ := p.g.Consumer(o.consumer)
+	step := groups.Step{Stream: p.s.Stream, Now: c.Now, Began: c.LeaderSince, Budget: peekBudget}
+	return step.HasWork(p.g.Rules(), groups.Reader{Consumer: consumer, NoAck: o.noAck}) ||
+		o.claim && !p.g.Policy().Queue() && !p.g.Rules().Paused(c.Now) && anyClaim(p.s, p.g, o.minIdle, c.Now)
 }
 
-// nextByRules returns when a blocked reader of a group that has delivery rules should check it again, or 0 for never.
-func nextByRules(c *Call, o *readOptions, p *groupPosition) int64 {
+func (rulesEngine) nextWork(c *Call, o readOptions, p groupPosition) int64 {
 	consumer, _ := p.g.Consumer(o.consumer)
 	step := groups.Step{Stream: p.s.Stream, Now: c.Now, Began: c.LeaderSince}
 	at := step.NextWork(p.g.Rules(), consumer)
 	switch policy := p.g.Policy(); {
-	case p.unfinished:
-		return atOnce
 	case policy.Queue():
-		at = min(at, c.Now+policy.AckWait) // see dueAt
+		at = min(at, c.Now+policy.AckWait) // as in queueEngine
 	case o.claim && !p.g.Rules().Paused(c.Now):
-		return claimableAt(c, o, p)
+		return plainEngine{}.nextWork(c, o, p)
 	case at == math.MaxInt64:
 		return 0
 	}
 	return max(at, atOnce)
 }
-
-// atOnce is a poll time that has passed.
-const atOnce = 1
 
 // skipTogether lets the filtered groups that have the same position share one scan, so that its cost does not grow with their number.
 // budget is that of one group. It returns the groups whose budget it has used up. Sets of groups are independent of each other, so the

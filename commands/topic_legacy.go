@@ -85,27 +85,30 @@ func (a *assignment) store(key []byte, members []topic.Member) {
 	a.s.SetShard(shard.WithRoster(a.roster))
 }
 
-// admit reports whether a logged read may proceed. The read of an owner that is no longer the assignee does not renew its lease, so a
-// job that it never finishes cannot prevent the handover.
-func (a *assignment) admit(key []byte) bool {
-	a.announce(key)
-	if a.isAssignee() && mayTakeOver(a.g, a.consumer) {
-		a.g.Rules().Resign()
+// rosterEngine serves any consumer of a shard with its own roster. The read of an owner that is no longer the assignee does not renew
+// its lease, so a job that it never finishes cannot prevent the handover.
+type rosterEngine struct{}
+
+func (rosterEngine) deliver(c *Call, o readOptions, p groupPosition, r readReply) readReply {
+	a := assignmentOf(c, p.s, p.g, o.group, o.consumer)
+	a.announce(p.key)
+	if !a.isAssignee() {
+		return r
 	}
-	return a.isAssignee()
+	return assigneeEngine{}.deliver(c, o, p, r)
 }
 
-// hasWork is anyToRead for the shard.
-func (a *assignment) hasWork(o *readOptions) bool {
-	return a.due() <= a.c.Now || a.isAssignee() && (mayTakeOver(a.g, a.consumer) || anyByRules(a.c, a.s, a.g, o))
+func (rosterEngine) hasWork(c *Call, o readOptions, p groupPosition) bool {
+	a := assignmentOf(c, p.s, p.g, o.group, o.consumer)
+	return a.due() <= c.Now || a.isAssignee() && assigneeEngine{}.hasWork(c, o, p)
 }
 
-// nextPoll returns when a blocked reader should check the shard again.
-func (a *assignment) nextPoll(o *readOptions, p *groupPosition) int64 {
+func (rosterEngine) nextWork(c *Call, o readOptions, p groupPosition) int64 {
+	a := assignmentOf(c, p.s, p.g, o.group, o.consumer)
 	if !a.isAssignee() {
 		return a.due()
 	}
-	return min(a.due(), nextForAssignee(a.c, o, p))
+	return min(a.due(), assigneeEngine{}.nextWork(c, o, p))
 }
 
 // needsAnnouncement reports whether ShardAnnounce changes a shard.

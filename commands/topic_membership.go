@@ -47,12 +47,26 @@ func mayTakeOver(g *groups.Group, consumer string) bool {
 	return owner != groups.NoOwner && !isOwner(g, consumer) && (g.PendingOf(owner) == 0 || broken.Is(broken.ShardMovesEarly))
 }
 
-// nextForAssignee returns when the blocked assignee of a shard should check it again.
-func nextForAssignee(c *Call, o *readOptions, p *groupPosition) int64 {
-	if !isOwner(p.g, string(o.consumer)) {
-		return c.Now + handoverPoll
+// assigneeEngine serves the assignee of a shard.
+type assigneeEngine struct{}
+
+func (assigneeEngine) deliver(c *Call, o readOptions, p groupPosition, r readReply) readReply {
+	if mayTakeOver(p.g, string(o.consumer)) {
+		p.g.Rules().Resign()
 	}
-	return nextByRules(c, o, p)
+	return groupEngine(p).deliver(c, o, p, r)
+}
+
+func (assigneeEngine) hasWork(c *Call, o readOptions, p groupPosition) bool {
+	return mayTakeOver(p.g, string(o.consumer)) || groupEngine(p).hasWork(c, o, p)
+}
+
+func (assigneeEngine) nextWork(c *Call, o readOptions, p groupPosition) int64 {
+	at := groupEngine(p).nextWork(c, o, p)
+	if poll := c.Now + handoverPoll; !isOwner(p.g, string(o.consumer)) && (at == 0 || poll < at) {
+		return poll
+	}
+	return at
 }
 
 // membership is a consumer's view of its group in a span.

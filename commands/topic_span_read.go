@@ -97,9 +97,16 @@ func (r *spanRead) peek(shard int) groupPosition {
 	return p
 }
 
+func (r *spanRead) engineOf(p groupPosition) engine {
+	if r.policy.Exclusive {
+		return assigneeEngine{}
+	}
+	return groupEngine(p)
+}
+
 func (r *spanRead) hasWork(shard int) bool {
 	p := r.peek(shard)
-	return p.g != nil && (r.policy.Exclusive && mayTakeOver(p.g, string(r.consumer)) || anyToRead(r.c, p.s, p.g, r.o))
+	return p.g != nil && r.engineOf(p).hasWork(r.c, *r.o, p)
 }
 
 // deliver appends the reply, unless no shard delivers an entry.
@@ -186,16 +193,13 @@ func (r *spanRead) activeTime(shard int) int64 {
 func (r *spanRead) deliverFrom(shard int, reply *readReply, o *readOptions) {
 	c := r.c
 	p, _ := positionOf(c, o, r.index.ShardKey(shard), o.ids[0]) // hasWork has found the group
-	if r.policy.Exclusive && mayTakeOver(p.g, string(r.consumer)) {
-		p.g.Rules().Resign()
-	}
-	p.g.CreateConsumer(r.consumer, c.Now) // join has published the event
-	consumer, before := seeConsumer(c, p.g, p.key, r.group, r.consumer), p.g.Tally().Deliveries
-	deliverEntries(c, reply, o, &p, p.key, consumer)
+	consumer := p.g.CreateConsumer(r.consumer, c.Now)           // join has published the event
+	before := p.g.Tally().Deliveries
+	*reply = r.engineOf(p).deliver(c, *o, p, *reply)
 	if r.policy.Exclusive && p.g.Tally().Deliveries > before {
 		p.g.SetActive(consumer, c.Now) // also with NOACK, for inOrder
 	}
-	r.unfinished = r.unfinished || p.unfinished
+	r.unfinished = r.unfinished || reply.unfinished
 }
 
 // schedulePoll makes the blocked read check the span when it may have work by time alone.
@@ -207,7 +211,7 @@ func (r *spanRead) schedulePoll() {
 			list = append(list, p)
 		}
 	}
-	waitForPending(c, r.o, list)
+	waitForPending(c, r.o, list, r.engineOf)
 	w, at := c.Wait, min(r.dueAt, r.joinDue())
 	w.Addressed = r.policy.NeedsRules() // after a pause, only some shards may have rules
 	if r.policy.Exclusive {
@@ -215,9 +219,6 @@ func (r *spanRead) schedulePoll() {
 	}
 	if away := r.policy.LongestAway(); away > 0 {
 		at = min(at, c.Now+away/2)
-	}
-	if r.unfinished {
-		at = atOnce
 	}
 	if at != math.MaxInt64 {
 		w.Claim, w.PollAt = true, min(at, cmp.Or(w.PollAt, at))

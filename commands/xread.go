@@ -237,9 +237,10 @@ func pinIDs(args [][]byte, firstID int, list []readPosition) [][]byte {
 // array of pairs in RESP2, a map in RESP3.
 type readReply struct {
 	header
-	streams  int64
-	budget   readBudget
-	isolated bool // it has a decisive attempt, so no other shard may add entries
+	streams    int64
+	budget     readBudget
+	isolated   bool // it has a decisive attempt, so no other shard may add entries
+	unfinished bool // a step of delivery rules has ended before its work
 }
 
 func openReadReply(c *Call, o *readOptions) readReply {

@@ -2,7 +2,6 @@ package commands
 
 import (
 	"bytes"
-	"slices"
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/feature"
@@ -51,13 +50,18 @@ var xreadgroup = Parsed(Command{
 // groupPosition is a group and the position that a consumer reads from: new entries, or, if history is set, its own pending entries
 // after an ID.
 type groupPosition struct {
-	key        []byte
-	name       []byte // of the group
-	s          *keyspace.StreamValue
-	g          *groups.Group
-	history    bool
-	after      streams.ID
-	unfinished bool // the step of its delivery rules has ended before its work
+	key     []byte
+	name    []byte // of the group
+	s       *keyspace.StreamValue
+	g       *groups.Group
+	history bool
+	after   streams.ID
+}
+
+// hasNew reports whether the stream has an entry after the group's last-delivered ID.
+func (p *groupPosition) hasNew() bool {
+	last, any := p.s.LastEntryID()
+	return any && p.g.LastID().Less(last)
 }
 
 func parseXReadGroup(args [][]byte) (o readOptions, err error) {
@@ -78,12 +82,9 @@ func runXReadGroup(c *Call, o readOptions) error {
 		}
 		list = append(list, p)
 	}
-	if readGroups(c, &o, list) {
-		return nil
-	}
-	unfinished := slices.ContainsFunc(list, func(p groupPosition) bool { return p.unfinished })
-	if blockOrReplyNull(c, &o, unfinished) {
-		waitForPending(c, &o, list)
+	r := readGroups(c, &o, list)
+	if !r.close(c) && blockOrReplyNull(c, &o, r.unfinished) {
+		waitForPending(c, &o, list, engineOf)
 	}
 	return nil
 }
@@ -96,6 +97,9 @@ func blockOrReplyNull(c *Call, o *readOptions, unfinished bool) bool {
 	}
 	c.Wait = o.wait(c.DBIndex)
 	c.Wait.Group, c.Wait.Unfinished = string(o.group), !o.block
+	if unfinished {
+		c.Wait.Claim, c.Wait.PollAt = true, atOnce
+	}
 	if c.Wait.Unfinished { // a session reuses the arguments of a command without BLOCK, while a poll may still read them
 		for _, arg := range c.Args {
 			c.Wait.Args = append(c.Wait.Args, bytes.Clone(arg))
@@ -134,9 +138,8 @@ func parseGroupID(b []byte) (after streams.ID, history bool, err error) {
 	return after, after != streams.MaxID, err
 }
 
-// readGroups reads the streams of list in order. It returns false when there is nothing to
-// reply, and leaves c.Out unchanged.
-func readGroups(c *Call, o *readOptions, list []groupPosition) bool {
+// readGroups reads the streams of list in order. The caller must close the reply.
+func readGroups(c *Call, o *readOptions, list []groupPosition) readReply {
 	r := openReadReply(c, o)
 	for i := range list {
 		p := &list[i]
@@ -150,21 +153,20 @@ func readGroups(c *Call, o *readOptions, list []groupPosition) bool {
 		if !r.budget.stream(c, o.keys[i], o.limit) {
 			break // the other streams are not touched
 		}
-		if c.Applying && !p.history && isAssigned(p.s, p.g) && !assignmentOf(c, p.s, p.g, o.group, o.consumer).admit(p.key) {
-			continue
-		}
 		if p.history && c.Applying && mayHaveStaleRead(p.g, o.consumer) {
 			p.g.Rules().Reconnected(c.Now)
 		}
-		consumer := seeConsumer(c, p.g, o.keys[i], o.group, o.consumer)
-		if p.history {
-			r.stream(c, o.keys[i])
-			readHistory(c, &r, p, consumer, o.limit)
-		} else {
-			deliverEntries(c, &r, o, p, o.keys[i], consumer)
+		switch {
+		case p.history:
+			r.stream(c, p.key)
+			readHistory(c, &r, p, seeConsumer(c, p.g, p.key, o.group, o.consumer), o.limit)
+		case c.Applying:
+			r = engineOf(*p).deliver(c, *o, *p, r)
+		default:
+			seeConsumer(c, p.g, p.key, o.group, o.consumer)
 		}
 	}
-	return r.close(c)
+	return r
 }
 
 // mayHaveStaleRead reports whether a consumer may have read on an earlier connection: it exists, or
@@ -172,75 +174,6 @@ func readGroups(c *Call, o *readOptions, list []groupPosition) bool {
 func mayHaveStaleRead(g *groups.Group, consumer []byte) bool {
 	_, known := g.Consumer(consumer)
 	return known || g.Tally().Epoch > 0 && g.Rules().Owner() == groups.NoOwner
-}
-
-// deliverEntries delivers new entries to the consumer. With CLAIM, it first delivers the pending entries that have been idle for long
-// enough. It caches nothing between calls, because a command may name the same stream twice.
-func deliverEntries(c *Call, r *readReply, o *readOptions, p *groupPosition, key []byte, consumer groups.ConsumerID) {
-	if !c.Applying {
-		return
-	}
-	if awaitsUpgrade(c, p.g) {
-		enableRules(c, p.g)
-		rulesChanged(c, key, p.s)
-	}
-	if p.g.Rules() != nil {
-		deliverByRules(c, r, o, p, consumer)
-		return
-	}
-	if p.g.Policy().Queue() {
-		deliverQueue(c, r, o, p, key, consumer)
-		return
-	}
-	claims := findClaims(c, o, p, &r.budget)
-	from, more := p.g.LastID().Next()
-	cur := p.s.Range(from, streams.MaxID)
-	more = more && cur.Next()
-	if len(claims) == 0 && !more {
-		return
-	}
-	r.stream(c, key)
-	h := openHeader(&c.Out, o.limit)
-	n := claimIdle(c, r, p, claims, consumer)
-	active := n > 0
-	if more && n != o.limit {
-		fresh := deliverNew(c, r, o, p, &cur, o.limit-n, consumer)
-		active = active || fresh > 0 && !o.noAck
-		n += fresh
-	}
-	h.close(&c.Out, '*', n)
-	if active {
-		p.g.SetActive(consumer, c.Now)
-	}
-}
-
-// deliverNew delivers up to limit entries, starting at the cursor, and returns their number. A negative limit means no limit. It
-// advances the group once, to the last entry delivered.
-func deliverNew(c *Call, r *readReply, o *readOptions, p *groupPosition, cur *streams.Cursor, limit int64, consumer groups.ConsumerID) (n int64) {
-	first := cur.ID()
-	last := first
-	for more := true; more && r.budget.entry(c); more = n != limit && cur.Next() {
-		if o.claim {
-			appendDelivered(c, cur, 0, 0)
-		} else {
-			c.appendEntry(cur)
-		}
-		last = cur.ID()
-		if !o.noAck {
-			deliverEntry(c, p.g, groups.Pending{ID: last}, consumer, c.Now, incrementCount)
-		}
-		n++
-	}
-	if o.noAck {
-		countDeliveries(c, p.g, 0, uint64(n))
-		retainLater(c, p.s)
-	}
-	if c.Level >= feature.ExactEntriesRead {
-		p.g.Advance(p.s.Stream, first, last, int(n))
-	} else {
-		p.g.DeliverN(p.s.Stream, first, last, int(n))
-	}
-	return n
 }
 
 // seeConsumer returns the named consumer, creating it if needed, and records that it was seen now. A read must not modify the group,
@@ -262,20 +195,6 @@ func seeConsumer(c *Call, g *groups.Group, key, group, name []byte) groups.Consu
 	return id
 }
 
-// anyToRead reports whether a read for new entries would return any, including pending entries with CLAIM.
-func anyToRead(c *Call, s *keyspace.StreamValue, g *groups.Group, o *readOptions) bool {
-	switch {
-	case isAssigned(s, g) && c.Command.Name != SpanRead:
-		return assignmentOf(c, s, g, o.group, o.consumer).hasWork(o)
-	case g.Rules() != nil:
-		return anyByRules(c, s, g, o)
-	case g.Policy().Queue():
-		return awaitsUpgrade(c, g) || anyDue(c, s, g, o)
-	}
-	last, any := s.LastEntryID()
-	return any && g.LastID().Less(last) || o.claim && anyClaim(s, g, o.minIdle, c.Now)
-}
-
 // quietXReadGroup reports whether the command is a no-op: an existing consumer asks only for new entries and there are none, or the
 // command will fail.
 func quietXReadGroup(c *Call, o readOptions) bool {
@@ -293,7 +212,8 @@ func quietXReadGroup(c *Call, o readOptions) bool {
 			return true
 		}
 		_, ok := g.Consumer(o.consumer)
-		if !ok || history || anyToRead(c, s, g, &o) {
+		p := groupPosition{key: key, name: o.group, s: s, g: g}
+		if !ok || history || engineOf(p).hasWork(c, o, p) {
 			quiet = false // keep checking, because an error for a later key still makes the command a no-op
 		}
 	}
