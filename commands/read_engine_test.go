@@ -38,6 +38,7 @@ func TestEnginesAgreeWithThemselves(t *testing.T) {
 	for _, c := range []engineCase{
 		{"plain", feature.Newest, "s", []string{""}},
 		{"queue", feature.Newest, "s", queuePolicies},
+		{"changing engines", feature.Newest, "s", []string{"", "FILTER k 1", "ACKWAIT 900 BACKOFF 100 700", "ACKWAIT 900 ORDERBY k"}},
 		{"ordered queue", feature.Rules - 1, "s", []string{"ACKWAIT 900 ORDERBY k", "ACKWAIT 900 ORDERBY k MAXINFLIGHT 2"}},
 		{"rules", feature.Newest, "s", rulePolicies},
 		{"rules before the upgrade", feature.Rules, "s", rulePolicies},
@@ -45,16 +46,39 @@ func TestEnginesAgreeWithThemselves(t *testing.T) {
 		{"roster", feature.Topics, "#0", exclusivePolicies},
 	} {
 		t.Run(c.name, rapid.MakeCheck(func(t *rapid.T) {
-			w := &engineWalk{engineCase: c, spanReplicas: spanReplicas{t: t, table: table, spec: topic.Spec{ID: 1, Shards: 1, Key: "k"}, now: 2e12}}
-			w.walk(rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0)))
+			newEngineWalk(t, table, c).walk(rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0)))
 		}))
 	}
+}
+
+func TestClaimDoesNotPollForADeletedDelayedJob(t *testing.T) {
+	table := commandstest.Table()
+	rapid.Check(t, func(t *rapid.T) {
+		w := newEngineWalk(t, table, engineCase{level: feature.Newest, key: "s"})
+		for _, line := range []string{
+			"XQ.SET s GROUP g ACKWAIT 900 BACKOFF 100 100", "XADD s 1 job 1", "XREADGROUP GROUP g a STREAMS s >",
+			"XQ.NACK s g a FAIL IDS 1 1", "XQ.SET s GROUP g", "XDEL s 1",
+		} {
+			w.log(line)
+		}
+		w.now += 200 + rapid.Int64Range(0, 1000).Draw(t, "later")
+		w.check("XREADGROUP GROUP g a CLAIM 400 BLOCK 0 STREAMS s >", false)
+	})
 }
 
 type engineWalk struct {
 	engineCase
 	spanReplicas
 	m *commands.Machine
+}
+
+func newEngineWalk(t *rapid.T, table *commands.Table, c engineCase) *engineWalk {
+	w := &engineWalk{engineCase: c, spanReplicas: spanReplicas{t: t, table: table, spec: topic.Spec{ID: 1, Shards: 1, Key: "k"}, now: 2e12}}
+	w.m = commands.NewMachine(w.table, 1, slog.New(slog.DiscardHandler))
+	w.m.AtLevel(w.level)
+	w.m.State().DB(0).PutStream(w.spec.ShardKey("t", 0)).SetShard(&topic.Shard{Spec: w.spec})
+	w.log("XGROUP CREATE $ g 0 MKSTREAM")
+	return w
 }
 
 func (w *engineWalk) requestOf(line string) commands.Request {
@@ -78,10 +102,6 @@ func (w *engineWalk) log(line string) string {
 
 func (w *engineWalk) walk(rng *rand.Rand) {
 	pick := func(from ...string) string { return from[rng.IntN(len(from))] }
-	w.m = commands.NewMachine(w.table, 1, slog.New(slog.DiscardHandler))
-	w.m.AtLevel(w.level)
-	w.m.State().DB(0).PutStream(w.spec.ShardKey("t", 0)).SetShard(&topic.Shard{Spec: w.spec})
-	w.log("XGROUP CREATE $ g 0 MKSTREAM")
 	read, ids := "XREADGROUP GROUP g %s %s BLOCK 0 STREAMS $ >", []string{"1-0"}
 	if w.key != "s" && w.level >= feature.Spans {
 		read = "span.read #0 #0 GROUP g %s %s BLOCK 0 STREAMS t >"

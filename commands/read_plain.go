@@ -55,7 +55,7 @@ func (plainEngine) nextWork(c *Call, o readOptions, p groupPosition) int64 {
 		at = e.Time + o.minIdle
 		return false
 	})
-	if due, ok := p.g.NextHeld(); ok {
+	if due, ok := p.g.NextHeldAfter(c.Now); ok { // a deleted entry stays due forever
 		at = min(at, max(due, o.minIdle))
 	}
 	return at

@@ -215,6 +215,12 @@ func (g *Group) NextHeld() (due int64, ok bool) {
 	return unordered(r[0]), ok && unordered(r[0]) < parkedDue
 }
 
+// NextHeldAfter is like NextHeld, but ignores the entries that are due at the given time.
+func (g *Group) NextHeldAfter(now int64) (due int64, ok bool) {
+	r, ok := g.pel.held.seek(&key{ordered(now + 1)})
+	return unordered(r[0]), ok && unordered(r[0]) < parkedDue
+}
+
 // Backoff returns the redelivery delay after an entry's count-th delivery has failed, in ms. The delay doubles with each failure, plus
 // up to 20% jitter, so that entries that failed together are not redelivered together.
 func (p *Policy) Backoff(id streams.ID, count int64) int64 {
