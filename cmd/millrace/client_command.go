@@ -19,6 +19,7 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/admin"
 	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/jsonbytes"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/config"
@@ -61,7 +62,7 @@ func (c *clientCommand) runs(run func(args []string) error, more ...config.FlagG
 		if file, ok := errors.AsType[*os.PathError](err); err == nil || ok && errors.Is(file, syscall.EPIPE) {
 			return nil
 		}
-		if len(args) > 0 && client.HasCode(err, "WRONGTYPE") && strings.HasSuffix(redisconn.ReplyOf(err), "kind of value") {
+		if len(args) > 0 && errcode.Is(err, errcode.WrongTypeUnnamed) {
 			err = fmt.Errorf("key %q is not a stream: %w", args[0], err)
 		}
 		return printableError{err}

@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/spf13/cobra"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/config"
 )
@@ -226,14 +227,13 @@ func subcommand(name string, args []string) []any {
 
 // explainCallError rewords the error of a MILLRACE subcommand for the operator. err may be nil.
 func explainCallError(err error, name string, args []string) error {
-	refused := redisconn.ReplyOf(err)
 	var network net.Error
 	switch {
-	case strings.HasPrefix(refused, "ERR unknown command"):
+	case errcode.Is(err, errcode.UnknownCommand):
 		return fmt.Errorf("the server is not a Millrace node with cluster support: %w", err)
-	case strings.HasPrefix(refused, "ERR unknown subcommand '"):
+	case errcode.Is(err, errcode.UnknownSubcommand):
 		return errors.New("the node runs an older version that does not support this command")
-	case refused != "":
+	case redisconn.IsReply(err):
 		return errors.New(strings.TrimPrefix(err.Error(), "ERR "))
 	case err == io.EOF: // not errors.Is: a wrapped EOF from explainEOF has a better message
 		return errors.New("the node closed the connection")

@@ -13,10 +13,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/redis/go-redis/v9"
 	"github.com/spf13/cobra"
 
-	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/server/config"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -141,7 +140,7 @@ func checkRESP(cmd *cobra.Command, to *connection, c *config.Config, alive bool)
 		defer conn.Close()
 		err = conn.Client.Ping(cmd.Context()).Err()
 	}
-	if alive && redis.IsLoadingError(err) {
+	if alive && errcode.Is(err, errcode.Loading) {
 		return answers, nil // the node is replaying its log or waiting for peers, so a restart would not help
 	}
 	if alive || err != nil {
@@ -159,9 +158,9 @@ const (
 // checkWrites returns a node's health from its reply to MILLRACE OVERVIEW.
 func checkWrites(reply string, err error) (string, error) {
 	switch {
-	case client.HasCode(err, "NOPERM"):
+	case errcode.Is(err, errcode.NoPerm):
 		return unchecked + "grant the user +millrace|overview, or pass the node's --http-addr", nil
-	case client.IsUnknown(err):
+	case errcode.IsUnknown(err):
 		return tooOld, nil
 	}
 	r, invalid := parseOverview([]byte(reply))

@@ -2,11 +2,9 @@ package redisconn
 
 import (
 	"fmt"
-	"strings"
-)
 
-// DeniedKey is the reply to a command with a key that the user may not access.
-const DeniedKey = "NOPERM No permissions to access a key"
+	"github.com/millrace-io/millrace/internal/errcode"
+)
 
 // ExplainDeadLetterKey adds the keys to an error reply that is about a key but names none. The user
 // may never have named the dead-letter stream, which has a default. access is what the command
@@ -15,11 +13,11 @@ func ExplainDeadLetterKey(err error, stream, deadLetters, access string) error {
 	var remedy string
 	reply := ReplyOf(err)
 	switch {
-	case reply == DeniedKey:
+	case errcode.Is(err, errcode.DeniedKey):
 		remedy = "allow both keys with ACL SETUSER, the latter with " + access + " access"
-	case strings.HasPrefix(reply, "CROSSSLOT"):
+	case errcode.Is(err, errcode.CrossSlot):
 		remedy = "give both names the same hash tag"
-	case strings.HasPrefix(reply, "WRONGTYPE Operation"):
+	case errcode.Is(err, errcode.WrongTypeUnnamed):
 		remedy = "one of these keys is not a stream"
 	default:
 		return err

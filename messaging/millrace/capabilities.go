@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/messaging"
 )
@@ -96,13 +97,6 @@ func capabilitiesOf(info string) *capabilities {
 	return &capabilities{idempotent: since(8, 6), claims: since(8, 4), nacks: since(8, 8), maxCount: since(8, 10), maxIDMPSize: 10_000}
 }
 
-// transientErrors holds the codes of errors that resolve by themselves, or once an operator has freed memory or disk space. EXECABORT
-// does not reveal why a transaction was rejected; a missing leader is one possible cause.
-var transientErrors = map[string]bool{
-	"LOADING": true, "CLUSTERDOWN": true, "TRYAGAIN": true, "MASTERDOWN": true, "READONLY": true, "UNCERTAIN": true, "MISCONF": true, "OOM": true,
-	"BUSY": true, "EXECABORT": true, "FULL": true, "NOREPLICAS": true, "MOVED": true, "ASK": true,
-}
-
 // Failure marks err as permanent unless it is transient, and drops the cached capabilities and settings of the server.
 func (b *Broker) Failure(err error) error {
 	if err == nil {
@@ -118,8 +112,7 @@ func (b *Broker) Failure(err error) error {
 	if !errors.As(err, &reply) || errors.Is(err, redis.Nil) {
 		return err
 	}
-	word, _, _ := strings.Cut(reply.Error(), " ")
-	if transientErrors[word] || strings.Contains(reply.Error(), "max number of clients") {
+	if errcode.RuleOf(err).Retry != errcode.Never {
 		return err
 	}
 	return messaging.Permanent(err)

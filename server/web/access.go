@@ -5,8 +5,7 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/redis/go-redis/v9"
-
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/server/web/api"
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
@@ -45,7 +44,7 @@ func authorize(node host, r *http.Request) error {
 	}
 	defer c.Close()
 	err = c.Redis.Client.Info(r.Context(), "cluster").Err() // the shortest section
-	if redis.IsPermissionError(err) {
+	if errcode.Is(err, errcode.NoPerm) {
 		return loopback.Refuse(http.StatusForbidden, "the user has no permission to run INFO")
 	}
 	if err != nil {

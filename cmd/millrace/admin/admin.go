@@ -8,6 +8,7 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/streams"
@@ -50,7 +51,7 @@ func (a *Admin) describe(ctx context.Context, name string) (*overview.Stream, er
 // describeWithXInfo is for Redis, for users without MILLRACE STREAM, and for more groups than that lists.
 func (a *Admin) describeWithXInfo(ctx context.Context, name string) (*overview.Stream, error) {
 	groups, err := a.Do(ctx, "XINFO", "GROUPS", name).Slice()
-	if client.HasCode(err, "ERR no such key") {
+	if errcode.Is(err, errcode.NoSuchKey) {
 		return nil, client.NoStream(name)
 	}
 	if err != nil {
@@ -79,7 +80,7 @@ func (a *Admin) describeWithXInfo(ctx context.Context, name string) (*overview.S
 
 func (a *Admin) addSettings(ctx context.Context, s *overview.Stream) error {
 	reply, err := a.Do(ctx, "XQ.INFO", string(s.Name)).Result()
-	if client.IsUnknown(err) {
+	if errcode.IsUnknown(err) {
 		return nil
 	}
 	info := redisconn.FieldsOf(reply)
@@ -117,11 +118,11 @@ func (a *Admin) describeQueue(ctx context.Context, stream, group string) (*overv
 	info, err := a.Do(ctx, "XQ.INFO", stream, group).Result()
 	found := redisconn.FieldsOf(info).Slice("groups")
 	switch {
-	case client.IsUnavailable(err):
+	case errcode.IsUnknown(err), errcode.Is(err, errcode.NoPerm):
 		return a.describeGroup(ctx, stream, group)
-	case client.HasCode(err, "ERR no such key"):
+	case errcode.Is(err, errcode.NoSuchKey):
 		return nil, client.NoStream(stream)
-	case client.HasCode(err, "NOGROUP"), err == nil && len(found) == 0:
+	case errcode.Is(err, errcode.NoGroup), err == nil && len(found) == 0:
 		return nil, noGroup(stream, group)
 	case err != nil:
 		return nil, err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/jsonbytes"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/filter"
@@ -87,7 +88,7 @@ func (a *Admin) eachDeadLetter(ctx context.Context, in client.Range, of origin, 
 func (a *Admin) isDLQ(ctx context.Context, name string) (bool, error) {
 	for _, args := range [][]any{{"XRANGE", name, "-", "+"}, {"XREVRANGE", name, "+", "-"}} {
 		reply, err := a.Raw(ctx, append(args, "COUNT", 1)...)
-		if client.HasCode(err, "NOPERM", "WRONGTYPE") {
+		if errcode.Is(err, errcode.NoPerm, errcode.WrongType) {
 			continue
 		}
 		if err != nil {

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
 
@@ -20,7 +20,7 @@ var (
 
 // withFlagNames replaces the options in an ERR reply with their flags.
 func withFlagNames(err error) error {
-	if !client.HasCode(err, "ERR") {
+	if !errcode.Is(err, errcode.Err) {
 		return err
 	}
 	text := strings.TrimPrefix(withUnits(err).Error(), "ERR ")
@@ -29,7 +29,7 @@ func withFlagNames(err error) error {
 
 // withUnits rewrites a range error in milliseconds with durations that the flag accepts.
 func withUnits(err error) error {
-	if !client.HasCode(err, "ERR") {
+	if !errcode.Is(err, errcode.Err) {
 		return err
 	}
 	m := rangeError.FindStringSubmatch(err.Error())

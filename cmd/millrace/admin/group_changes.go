@@ -10,6 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -67,7 +68,7 @@ func (a *Admin) Join(ctx context.Context, stream, group string, settings Setting
 		}
 	}
 	err := a.Do(ctx, "XGROUP", "CREATE", stream, group, 0, "MKSTREAM").Err()
-	if client.HasCode(err, "BUSYGROUP", "NOPERM", "OOM", "MISCONF") {
+	if errcode.Is(err, errcode.BusyGroup, errcode.NoPerm, errcode.OOM, errcode.Misconf) {
 		_, err = a.SetGroup(ctx, stream, group, settings)
 		return err
 	}

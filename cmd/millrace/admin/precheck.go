@@ -5,10 +5,10 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
@@ -32,7 +32,7 @@ func (a *Admin) checkNewGroup(ctx context.Context, stream, group string, setting
 		return err
 	}
 	err = settings.check(false, stream, "GROUP", group)
-	if err != nil && !client.HasCode(err, "CROSSSLOT") { // only the node knows whether the stream is a topic
+	if err != nil && !errcode.Is(err, errcode.CrossSlot) { // only the node knows whether the stream is a topic
 		return err
 	}
 	return unlessMissing(a.alterGroup(ctx, stream, missingGroup, settings, next))
@@ -62,7 +62,7 @@ func checkZeroLimits(old, next []display.Text) error {
 }
 
 func unlessMissing(err error) error {
-	if err == nil || client.HasCode(err, "NOGROUP") || err.Error() == "no such key" {
+	if err == nil || errcode.Is(err, errcode.NoGroup) || err.Error() == "no such key" {
 		return nil
 	}
 	return err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/jsonbytes"
 	"github.com/millrace-io/millrace/internal/redisconn"
 )
@@ -123,7 +124,7 @@ func (w When) explain(err error) error {
 	if w.Cron == "" {
 		flag = "--keep-due"
 	}
-	if err != nil && (w.Cron != "" || w.KeepDue) && redisconn.ReplyOf(err) == "ERR syntax error" {
+	if (w.Cron != "" || w.KeepDue) && errcode.Is(err, errcode.Syntax) {
 		return fmt.Errorf("%s requires Millrace 0.5.0 on all nodes, but this node runs an older version: "+
 			"upgrade the remaining nodes, then run millrace cluster upgrade", flag)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/streams"
@@ -100,7 +101,7 @@ func (a *Admin) ListStreams(ctx context.Context, pattern string, limit int) (Str
 	for _, name := range names {
 		s, err := a.StreamInfo(ctx, name)
 		switch {
-		case errors.Is(err, client.ErrNoStream), client.HasCode(err, "NOPERM") && !strings.Contains(err.Error(), "to run"):
+		case errors.Is(err, client.ErrNoStream), errcode.Is(err, errcode.NoPerm) && !errcode.Is(err, errcode.DeniedCommand):
 		case err != nil:
 			return l, fmt.Errorf("stream %q: %w", name, err)
 		case len(l.Streams) == limit:
@@ -126,14 +127,14 @@ func (a *Admin) CreateStream(ctx context.Context, name string, shards int, keyFi
 	kind, commands := "stream", [][]any{{"XGROUP", "CREATE", name, temporary, 0, "MKSTREAM"}, {"XGROUP", "DESTROY", name, temporary}}
 	if isTopic {
 		kind, commands = "topic", [][]any{{"XQ.TOPIC", name, "SHARDS", cmp.Or(shards, 16)}}
-	} else if err := a.Do(ctx, commands[1]...).Err(); client.HasCode(err, "NOPERM") {
+	} else if err := a.Do(ctx, commands[1]...).Err(); errcode.Is(err, errcode.NoPerm) {
 		return Done{}, err
 	}
 	if keyField != "" {
 		commands[0] = append(commands[0], "KEY", keyField)
 	}
 	for _, command := range commands {
-		if err := a.Do(ctx, command...).Err(); err != nil && !client.HasCode(err, "BUSYGROUP") {
+		if err := a.Do(ctx, command...).Err(); err != nil && !errcode.Is(err, errcode.BusyGroup) {
 			return Done{}, err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
@@ -76,7 +77,7 @@ func (s *Session) Retry(ctx context.Context, attempt func(*redisconn.Duplex) err
 		}
 		s.Close()
 		s.reconnects++
-		if words := strings.Fields(redisconn.ReplyOf(err)); len(words) == 3 && words[0] == "MOVED" {
+		if words := strings.Fields(redisconn.ReplyOf(err)); len(words) == 3 && errcode.Is(err, errcode.Moved) {
 			s.Server.prefer(words[2])
 		} else {
 			s.Server.report(s.addr, err)
@@ -148,7 +149,7 @@ func Exchange(d *redisconn.Duplex, args []any) ([]byte, error) {
 		return nil, err
 	}
 	err = ErrorOf(reply)
-	if IsUnknown(err) {
+	if errcode.IsUnknown(err) {
 		err = redisconn.Error(fmt.Sprintf("ERR unknown command %v: this needs a current Millrace server", args[0]))
 	}
 	return reply, err

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/streams"
@@ -26,7 +27,7 @@ type rules struct {
 func (w *worker) loadRules(ctx context.Context) error {
 	info, err := w.heartbeats.Do(ctx, "XQ.INFO", w.Stream, w.Group).Result()
 	// Printing is quick, and fails no job, so it is safe without the settings.
-	if err != nil && !client.IsUnknown(err) && (w.Batch == 1 || !client.HasCode(err, "NOPERM")) {
+	if err != nil && !errcode.IsUnknown(err) && (w.Batch == 1 || !errcode.Is(err, errcode.NoPerm)) {
 		return err
 	}
 	r := new(rules)
@@ -124,7 +125,7 @@ func (w *worker) isIdle() bool {
 // It returns entries if the user may not do that.
 func (w *worker) recoverLostReply(ctx context.Context, entries []client.Entry) ([]client.Entry, error) {
 	err := w.giveBackUnheld(ctx, nil)
-	if client.HasCode(err, "NOPERM") {
+	if errcode.Is(err, errcode.NoPerm) {
 		return entries, nil
 	}
 	return nil, err

@@ -18,6 +18,7 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -137,7 +138,7 @@ func outlive(parent context.Context, by time.Duration) (context.Context, context
 // fetch reads jobs whenever a slot is idle. start occupies the slot until it calls done.
 func (w *worker) fetch(ctx context.Context, start func(entries []client.Entry, done func())) error {
 	slots := semaphore.NewWeighted(int64(w.Concurrency))
-	if err := w.giveBackUnheld(ctx, &Failure{Text: "the worker was restarted"}); err != nil && !client.HasCode(err, "NOPERM") {
+	if err := w.giveBackUnheld(ctx, &Failure{Text: "the worker was restarted"}); err != nil && !errcode.Is(err, errcode.NoPerm) {
 		return err
 	}
 	for left := cmp.Or(w.Count, math.MaxInt); left > 0; {

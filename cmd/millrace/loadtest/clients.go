@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/loadgen"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/resp/wire"
@@ -124,7 +125,7 @@ func (r *run) consume(ctx context.Context, s *client.Session, consumer int) erro
 			err = r.acknowledge(ctx, s, entries)
 		}
 		switch {
-		case client.HasCode(err, "NOGROUP", "UNBLOCKED"): // the server has lost it
+		case errcode.Is(err, errcode.NoGroup, errcode.Unblocked): // the server has lost it
 			err = r.createGroup(ctx, s)
 		case err != nil:
 		case reconnects != s.Reconnects(): // a reply may have been lost

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/loadgen"
 	"github.com/millrace-io/millrace/internal/state/filter"
 )
@@ -85,7 +86,7 @@ func Run(ctx context.Context, s *client.Session, o Options) (report *Report, err
 
 func (r *run) createGroup(ctx context.Context, s *client.Session) error {
 	err := s.Do(ctx, "XGROUP", "CREATE", r.stream, group, 0, "MKSTREAM").Err()
-	if client.HasCode(err, "BUSYGROUP") {
+	if errcode.Is(err, errcode.BusyGroup) {
 		return nil
 	}
 	return err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/cmd/millrace/records"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/topic"
 )
@@ -118,7 +119,7 @@ func (s *sender) storePending(ctx context.Context) error {
 		err := s.session.Retry(ctx, s.attempt)
 		switch {
 		case err == nil:
-		case client.HasCode(err, "FULL"):
+		case errcode.Is(err, errcode.Full):
 			if time.Since(s.reported) > time.Minute {
 				s.reported = time.Now()
 				s.session.Server.Notify(fmt.Sprintf("The stream is full at line %d; waiting for consumers.", s.pending[0].Line))
@@ -130,9 +131,9 @@ func (s *sender) storePending(ctx context.Context) error {
 			if !client.Sleep(ctx, delay) {
 				return errInterrupted
 			}
-		case s.idempotent && s.result.Stored == 0 && client.HasCode(err, "ERR Invalid stream ID"):
+		case s.idempotent && s.result.Stored == 0 && errcode.Is(err, errcode.InvalidID):
 			s.idempotent, s.lostAt = false, time.Time{} // before 8.6, Redis reads IDMP as an ID
-		case s.batchSize > 1 && client.HasCode(err, "CROSSSLOT"):
+		case s.batchSize > 1 && errcode.Is(err, errcode.CrossSlot):
 			s.stopBatching("+xq.layout")
 		default:
 			return s.explainSize(err)
@@ -166,7 +167,7 @@ func (s *sender) attempt(d *redisconn.Duplex) error {
 
 	// FULL settles an earlier attempt too, because a duplicate is recognized before that check.
 	full := cmp.Or(failures...)
-	failures = slices.DeleteFunc(failures, func(err error) bool { return err == nil || client.HasCode(err, "FULL") })
+	failures = slices.DeleteFunc(failures, func(err error) bool { return err == nil || errcode.Is(err, errcode.Full) })
 	if len(failures)+unsent == 0 {
 		s.lostAt = time.Time{}
 	} else if !s.uncertain() && slices.ContainsFunc(failures, client.IsUncertain) {

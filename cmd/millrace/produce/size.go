@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/cmd/millrace/records"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
@@ -44,7 +44,7 @@ func (s *sender) checkSize(ctx context.Context) error {
 func (s *sender) explainSize(err error) error {
 	switch size := s.longField(); {
 	case size == 0:
-	case client.HasCode(err, "ERR Protocol error: invalid bulk length"):
+	case errcode.Is(err, errcode.BulkTooLong):
 		return s.tooLarge()
 	case redisconn.IsFailure(err):
 		return fmt.Errorf("%w; a field of %d bytes may exceed the server's %s or client-query-buffer-limit", err, size, sizeSetting)

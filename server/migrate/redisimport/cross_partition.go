@@ -6,6 +6,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
@@ -17,7 +18,7 @@ func (p *player) playAcrossSlots(c command, keys []keyRef) error {
 	if err == redis.Nil { // as from LMOVE with an empty source
 		return nil
 	}
-	if hasCode(err, "CROSSSLOT") {
+	if hasCode(err, errcode.CrossSlot) {
 		p.onCrossSlot(c)
 		err = p.emulate(c, keys)
 	}

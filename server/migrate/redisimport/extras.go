@@ -5,11 +5,11 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/rdb"
 )
@@ -154,7 +154,7 @@ func (c *targetCheck) deadLetterStream(name, group, dead string) {
 		case redisconn.FieldsOf(layout).Int("shards") > 0:
 			return fmt.Errorf("group %.200q of the plain stream %.200q cannot send dead letters to %.200q, which is a topic on the node: "+
 				"change DEADLETTER in the file, or first DEL that topic with all its entries, once no other queue uses it", group, name, dead)
-		case err != nil && (isFatal(err) || strings.Contains(err.Error(), "reserved for a shard")):
+		case err != nil && (isFatal(err) || errcode.Is(err, errcode.ShardKey)):
 			return fmt.Errorf("%.200q needs XQ.LAYOUT for its dead-letter stream %.200q: %w", name, dead, err)
 		}
 		return nil

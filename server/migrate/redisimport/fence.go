@@ -12,6 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
@@ -89,7 +90,7 @@ func (c *client) pauseScripts(ctx context.Context, args ...any) error {
 		return err
 	}
 	err = c.do(ctx, append(call{"CLIENT"}, args...)...).Err()
-	if hasCode(err, "ERR") {
+	if hasCode(err, errcode.Err) {
 		return nil
 	}
 	return err
@@ -139,7 +140,7 @@ func (c *client) rewriteUnderSentinel(ctx context.Context) error {
 		return nil
 	}
 	err := c.do(ctx, "CONFIG", "REWRITE").Err()
-	if err != nil && !strings.Contains(err.Error(), "without a config file") {
+	if err != nil && !errcode.Is(err, errcode.NoConfigFile) {
 		return fmt.Errorf("the server accepts writes again, but its configuration file may still set min-replicas-to-write to a million: %w", err)
 	}
 	return nil

@@ -3,7 +3,6 @@ package redisimport
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/server/observe/overview"
@@ -60,13 +60,14 @@ func isPartitioned(ctx context.Context, conn *redisconn.Conn) bool {
 	for i := range keys {
 		keys[i] = overview.CrossSlotProbe + strconv.Itoa(i)
 	}
-	return hasCode(conn.Client.SInterCard(ctx, 0, keys...).Err(), "CROSSSLOT")
+	return hasCode(conn.Client.SInterCard(ctx, 0, keys...).Err(), errcode.CrossSlot)
 }
 
-// hasCode reports whether a reply is an error that begins with one of the prefixes.
-func hasCode(reply any, prefixes ...string) bool {
+// hasCode reports whether a reply is an error with one of the codes. It does not unwrap: the error
+// of a failed pipeline wraps the reply to an earlier command.
+func hasCode(reply any, codes ...errcode.Code) bool {
 	err, is := reply.(redis.Error)
-	return is && slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(err.Error(), prefix) })
+	return is && errcode.Is(err, codes...)
 }
 
 func (l Limits) checkDatabase(database int) error {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/rdb"
 )
 
@@ -223,5 +224,5 @@ func (n *Node) replay(ctx context.Context, l *Loader, parts []Part, leaveOut boo
 // isFatal reports whether an error reply concerns the state of the node rather than the command. Skipping the command would then lose
 // data that the node can hold.
 func isFatal(err error) bool {
-	return !hasCode(err, "ERR", "WRONGTYPE", "NOGROUP", "BUSYGROUP", "BUSYKEY", "CROSSSLOT", "INVALIDOBJ", "NOSCRIPT")
+	return !hasCode(err, errcode.Err, errcode.WrongType, errcode.NoGroup, errcode.BusyGroup, errcode.BusyKey, errcode.CrossSlot, errcode.InvalidObj, errcode.NoScript)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/rdb"
 )
@@ -86,7 +87,7 @@ func (l *Loader) counting(name string) handler {
 			l.counts.Lock()
 			defer l.counts.Unlock()
 			l.written++
-		case hasCode(err, "BUSYKEY"), isTopicError(err) && !l.replace:
+		case hasCode(err, errcode.BusyKey), errcode.Is(err, errcode.NotOnTopic) && !l.replace:
 			l.countExisting(name)
 		default:
 			return keyError(name, err)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/rdb"
 )
 
@@ -248,7 +249,7 @@ func (v *verifier) scanMembers(ctx context.Context, k *keyInfo, p *memberPage) (
 	if err != nil {
 		return nil, err
 	}
-	if hasCode(replies[0], "WRONGTYPE") { // the key was replaced; its comparison restarts when that command is replayed
+	if hasCode(replies[0], errcode.WrongType) { // the key was replaced; its comparison restarts when that command is replayed
 		p.cursor = p.dirty.cursor
 		return nil, nil
 	}

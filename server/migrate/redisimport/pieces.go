@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/rdb"
 )
@@ -128,7 +129,7 @@ func (s *stagedKey) commit(deadline int64) error {
 	}
 	reply, err := s.node.do(s.node.renameCommand(), s.staging, s.name).Result()
 	switch {
-	case hasCode(err, "ERR no such key"): // it has expired meanwhile
+	case hasCode(err, errcode.NoSuchKey): // it has expired meanwhile
 	case err != nil:
 		return keyError(s.name, err)
 	case reply == int64(0): // another client has created the key meanwhile

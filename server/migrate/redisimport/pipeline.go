@@ -8,6 +8,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
@@ -264,7 +265,7 @@ func (p *pipeline) use(database int) error {
 		return p.send(call{"SELECT", database}, nil)
 	}
 	switch err := p.do("SELECT", database).Err(); {
-	case hasCode(err, "ERR"):
+	case hasCode(err, errcode.Err):
 		return fmt.Errorf("select database %d on the node (its databases setting must be greater than that number): %w", database, err)
 	case err != nil:
 		return fmt.Errorf("select database %d on the node: %w", database, err)

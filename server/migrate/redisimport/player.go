@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
@@ -58,7 +59,7 @@ func (p *player) send(c command) error {
 		if err == nil || c.name == "XIDMPRECORD" { // XIDMPRECORD fails if the same XADD has already trimmed the entry
 			return nil
 		}
-		if p.repairs != nil && hasCode(err, "CROSSSLOT") {
+		if p.repairs != nil && hasCode(err, errcode.CrossSlot) {
 			p.onCrossSlot(c)
 		}
 		return p.rejected(c, err)

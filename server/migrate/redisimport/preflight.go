@@ -6,6 +6,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"github.com/millrace-io/millrace/internal/errcode"
 )
 
 // probeKey is a key for commands that only test whether the server allows them.
@@ -67,16 +69,16 @@ func (c *client) checkReads(ctx context.Context, databases map[int]keyCounts) er
 		return err
 	}
 	for i, reply := range replies {
-		if isUnavailable(reply) && (i < ofAllVersions || hasCode(reply, "NOPERM")) {
+		if isUnavailable(reply) && (i < ofAllVersions || hasCode(reply, errcode.NoPerm)) {
 			return fmt.Errorf("verification needs %s: %w; allow it, or import a dump.rdb", reads[i][0], reply.(error))
 		}
 	}
-	if !hasCode(replies[0], "NOPERM") {
+	if !hasCode(replies[0], errcode.NoPerm) {
 		return nil
 	}
 	return c.scan(ctx, databases, func(database int, names []string) error { // the user's key patterns may still cover all keys
 		types, err := c.batch(ctx, database, forEachName(names, "TYPE"))
-		if i := slices.IndexFunc(types, func(reply any) bool { return hasCode(reply, "NOPERM") }); i >= 0 {
+		if i := slices.IndexFunc(types, func(reply any) bool { return hasCode(reply, errcode.NoPerm) }); i >= 0 {
 			return fmt.Errorf("verification must read every key, but the user has no permission to read %.200q: add the ACL rule ~*", names[i])
 		}
 		return err
@@ -85,7 +87,7 @@ func (c *client) checkReads(ctx context.Context, databases map[int]keyCounts) er
 
 // isUnavailable reports whether a reply means that the server lacks the command, or that the user may not run it at all.
 func isUnavailable(reply any) bool {
-	return hasCode(reply, "ERR unknown command", "ERR Unknown") || hasCode(reply, "NOPERM") && strings.Contains(reply.(error).Error(), "to run")
+	return hasCode(reply, errcode.UnknownCommand, errcode.UnknownInRedis6, errcode.DeniedCommand)
 }
 
 // Examine runs the checks of an import without writing anything, and returns the content of the source and the names of its masters.

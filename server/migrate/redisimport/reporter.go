@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -80,8 +81,8 @@ func (r *Reporter) Run(ctx context.Context) {
 // report sends one report, and forwards any requested action. It returns false if the node will reject all further reports.
 func (r *Reporter) report(ctx context.Context) bool {
 	action, err := r.send(context.WithoutCancel(ctx)) // the final report follows the cancellation
-	if refused := redisconn.ReplyOf(err); refused != "" {
-		return !strings.HasPrefix(refused, "NOPERM") && !strings.HasPrefix(strings.ToLower(refused), "err unknown")
+	if redisconn.IsReply(err) {
+		return !errcode.IsUnknown(err) && !errcode.Is(err, errcode.NoPerm, errcode.UnknownInRedis6)
 	}
 	if err != nil {
 		r.disconnect()

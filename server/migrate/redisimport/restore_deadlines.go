@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/rdb"
 )
@@ -236,7 +237,7 @@ func (l *Loader) restoreHashDeadlines(database int, names []string, after int64)
 		}
 		var next, reads []call
 		for i, reply := range replies {
-			if hasCode(reply, "WRONGTYPE") {
+			if hasCode(reply, errcode.WrongType) {
 				continue
 			}
 			cursor, fields, err := scanResult(reply)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
@@ -156,7 +157,9 @@ func (c *client) retry(ctx context.Context, database int, run func() error) erro
 
 // isTemporary reports whether an error reply means that the server is temporarily unable to run commands.
 func isTemporary(reply any) bool {
-	return hasCode(reply, "LOADING", "BUSY ", "CLUSTERDOWN", "TRYAGAIN", "MASTERDOWN")
+	err, _ := reply.(redis.Error)
+	rule := errcode.RuleOf(err)
+	return rule.Retry == errcode.Soon && !rule.MayHaveRun
 }
 
 func sleep(ctx context.Context, d time.Duration) {

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/rdb"
 )
@@ -280,7 +281,7 @@ func (s *shard) skip(ctx context.Context, c command, kind string) error {
 	}
 	names, err := s.source.do(ctx, append(call{"COMMAND", "GETKEYS"}, c.call()...)...).StringSlice()
 	switch {
-	case hasCode(err, "NOPERM", "ERR unknown command"):
+	case hasCode(err, errcode.NoPerm, errcode.UnknownCommand):
 		s.verifier.markAll()
 		return nil
 	case err != nil && !redisconn.IsReply(err):
@@ -305,7 +306,7 @@ func (s *shard) allSmall(keys []keyRef) bool {
 // comparison finds the difference and copies the key again.
 func (s *shard) rejected(c command, err error) error {
 	deletedByOtherMaster := s.master.slots != nil && c.name == "FUNCTION" && c.word(1) == "DELETE"
-	lasting := hasCode(err, "OOM", "MISCONF", "NOPERM", "READONLY") // copying the key again would be rejected too
+	lasting := hasCode(err, errcode.OOM, errcode.Misconf, errcode.NoPerm, errcode.ReadOnly) // copying the key again would be rejected too
 	if !lasting && len(c.keys()) > 0 || deletedByOtherMaster {
 		return nil
 	}

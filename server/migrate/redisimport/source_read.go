@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
@@ -81,9 +82,9 @@ func (s *shard) readBoth(ctx context.Context, database int, onSource, onNode []c
 func checkReplies(replies []any) error {
 	for _, reply := range replies {
 		switch {
-		case hasCode(reply, "MOVED", "ASK"):
+		case hasCode(reply, errcode.Moved, errcode.Ask):
 			return fmt.Errorf("%w because a slot moved to another master", errRestart)
-		case hasCode(reply, "NOPERM", "ERR unknown command"):
+		case hasCode(reply, errcode.NoPerm, errcode.UnknownCommand):
 			return fmt.Errorf("read keys for verification: %w", reply.(error))
 		}
 	}

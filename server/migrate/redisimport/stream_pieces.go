@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/rdb"
 )
@@ -67,7 +68,7 @@ func (s *stagedKey) runWithMemory(c call) error {
 	deadline := time.Now().Add(memoryTimeout)
 	for {
 		reply, err := s.node.do(c...).Result()
-		if !hasCode(err, "OOM") || time.Now().After(deadline) {
+		if !hasCode(err, errcode.OOM) || time.Now().After(deadline) {
 			return s.mustSucceed(c[0])(reply, err)
 		}
 		time.Sleep(10 * time.Millisecond)

@@ -3,12 +3,12 @@ package redisimport
 import (
 	"bytes"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/control"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/rdb"
@@ -35,9 +35,6 @@ type targetCheck struct {
 
 // invalid is neither an option, a number, an ID nor a script.
 const invalid = "?"
-
-// levelError matches the errors of a cluster whose feature level is too low.
-var levelError = regexp.MustCompile(`^ERR .* (requires Millrace|is not available yet|becomes available)`)
 
 // missingKey returns an unused name that the same ACL patterns match as a key's staging key.
 func missingKey(name string) string { return name + stagingSuffix + "check" }
@@ -82,10 +79,10 @@ func (c *targetCheck) probe(name string, probes ...call) {
 		c.level = max(c.level, level)
 		dead := c.deadLettersOf(p) // the handler runs after the payload's buffer is reused
 		c.send(p, func(_ any, err error) error {
-			if len(dead) > 0 && redisconn.ReplyOf(err) == redisconn.DeniedKey {
+			if len(dead) > 0 && errcode.Is(err, errcode.DeniedKey) {
 				return fmt.Errorf("%.200q needs %s %.200q, and write access to its dead-letter streams %.200q: %w", name, p[0], p[1], dead, err)
 			}
-			if err != nil && (isFatal(err) || levelError.MatchString(err.Error()) || level > 0 && isUnavailable(err)) {
+			if err != nil && (isFatal(err) || errcode.IsBelowLevel(err) || level > 0 && isUnavailable(err)) {
 				return fmt.Errorf("%.200q needs %s %.200q: %w", name, p[0], p[1], err)
 			}
 			return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -18,13 +19,9 @@ import (
 	"github.com/millrace-io/millrace/streams"
 )
 
-func isTopicError(err error) bool {
-	return strings.Contains(err.Error(), "is not supported on a topic")
-}
-
 // keyError describes why the node has rejected a plain key.
 func keyError(name string, err error) error {
-	if isTopicError(err) {
+	if errcode.Is(err, errcode.NotOnTopic) {
 		return replacesTopicError(name)
 	}
 	return fmt.Errorf("key %.200q: %w", name, err)
@@ -62,7 +59,7 @@ func (l *Loader) stageTopics(topics []*merged.Topic) (copies []*topicCopy, err e
 func (l *Loader) mayStage(t *merged.Topic) bool {
 	key := missingKey(stagingPrefix(t, 0))
 	probes := append(streamProbes(t.Name, key, []byte{}), call{"DEL", key}, call{"PEXPIRE", key, invalid}, call{"XQ.TRIMMED", t.Name})
-	return !slices.ContainsFunc(probes, func(p call) bool { return hasCode(l.do(p...).Err(), "NOPERM") })
+	return !slices.ContainsFunc(probes, func(p call) bool { return hasCode(l.do(p...).Err(), errcode.NoPerm) })
 }
 
 // stagingPrefix returns the start of the name of a shard's staging key.
@@ -205,7 +202,7 @@ func (c *topicCopy) do(calls ...call) error {
 func (c *topicCopy) create() error {
 	create := append(call{"XQ.TOPIC", c.Name}, toAny(commands.TopicOptions(c.Config.Spec))...)
 	err := c.node.do(create...).Err() // a node without topics must fail before DEL
-	if c.node.replace && (err == nil || hasCode(err, "WRONGTYPE", "ERR topic")) {
+	if c.node.replace && (err == nil || hasCode(err, errcode.WrongType, errcode.TopicExists)) {
 		err = c.do(call{"DEL", c.Name}, create)
 	}
 	if err != nil {
@@ -216,7 +213,7 @@ func (c *topicCopy) create() error {
 
 func (c *topicCopy) fill() error {
 	// The command has the same feature level as the restore of shards.
-	c.renumbered = c.staged == nil || hasCode(c.node.do("XQ.TRIMMED", c.Name).Err(), "ERR")
+	c.renumbered = c.staged == nil || hasCode(c.node.do("XQ.TRIMMED", c.Name).Err(), errcode.Err)
 	if !c.renumbered {
 		return c.restore()
 	}
@@ -296,7 +293,7 @@ func (c *topicCopy) setPolicy(g merged.Group) error {
 		return nil
 	}
 	err := c.node.do(slices.Concat(call{"XQ.SET", c.Name, "GROUP", g.Name}, toAny(g.Settings.Policy), call{"PERSHARD"})...).Err()
-	if !hasCode(err, "WRONGTYPE", "ERR topic") {
+	if !hasCode(err, errcode.WrongType, errcode.TopicExists) {
 		return err
 	}
 	c.rejected = errors.Join(c.rejected, fmt.Errorf("group %.200q of topic %.200q was imported paused, without its settings %q (%w): "+

@@ -12,6 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 )
 
@@ -84,7 +85,7 @@ func (s *Source) discover(ctx context.Context) (*topology, error) {
 		}
 	}
 	t, err := describe(ctx, seed)
-	if hasCode(err, "WRONGPASS", "NOAUTH") && s.SentinelPassword == "" {
+	if hasCode(err, errcode.WrongPass, errcode.NoAuth) && s.SentinelPassword == "" {
 		err = fmt.Errorf("%w (a Sentinel with its own password needs --from-sentinel-password-file)", err)
 	}
 	return t, err

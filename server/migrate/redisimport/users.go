@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
@@ -14,7 +15,7 @@ import (
 func usersOf(ctx context.Context, c *client) (users map[string][]string, skipped Skipped) {
 	users, skipped = map[string][]string{}, Skipped{}
 	lines, err := c.do(ctx, "ACL", "LIST").StringSlice()
-	if err != nil && !hasCode(err, "ERR") { // Redis before version 6 has no users
+	if err != nil && !hasCode(err, errcode.Err) { // Redis before version 6 has no users
 		skipped.add("user list, which cannot be read ("+err.Error()+")", nil)
 	}
 	for _, line := range lines {

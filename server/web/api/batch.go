@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
+	"google.golang.org/grpc/codes"
+
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/topic"
 )
@@ -53,7 +55,7 @@ func (s *streams) AppendBatch(ctx context.Context, r *millracev1.AppendBatchRequ
 	return response, err
 }
 
-func isCrossSlot(err error) bool { return err != nil && strings.Contains(err.Error(), "CROSSSLOT") }
+func isCrossSlot(err error) bool { return errcode.Is(err, errcode.CrossSlot, errcode.CrossSlotInExec) }
 
 // appendTogether runs all commands in one transaction.
 func (s *streams) appendTogether(ctx context.Context, commands []command) (*millracev1.AppendBatchResponse, error) {
@@ -82,7 +84,7 @@ func (s *streams) appendByShard(ctx context.Context, commands []command, lists [
 	for i, reply := range replies {
 		ids, err := redisconn.Value(reply).Slice()
 		failed = cmp.Or(failed, err)
-		changed = changed || code(err) == codeOf["UNCERTAIN"]
+		changed = changed || code(err) == codes.Unknown
 		for n, id := range ids {
 			response.Ids[lists[i][n]], err = redisconn.Value(id).Text()
 			failed = cmp.Or(failed, err)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
@@ -60,7 +61,7 @@ func explainTTL(err error) error {
 	switch {
 	case denied:
 		return redisconn.Error("NOPERM " + cause + ": ttl_ms needs +eval +xadd +pexpire, and with a producer +xinfo|stream")
-	case strings.HasPrefix(reply, "ERR scripts cannot use topics"):
+	case errcode.Is(err, errcode.TopicInScript):
 		return redisconn.Error("ERR ttl_ms is not supported on a topic: limit the age of its entries with XQ.SET MAXAGE")
 	}
 	return err

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/clip"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
@@ -240,9 +241,9 @@ func withoutCode(err error) string {
 	switch {
 	case reply == "":
 		return err.Error()
-	case reply == "CLUSTERDOWN The cluster is down":
+	case errcode.Is(err, errcode.NoLeader):
 		return leaderless
-	case strings.HasPrefix(reply, "CLUSTERDOWN "):
+	case errcode.Is(err, errcode.ClusterDown):
 		return strings.TrimPrefix(reply, "CLUSTERDOWN ")
 	}
 	return strings.TrimPrefix(strings.TrimPrefix(reply, "ERR "), "NOPERM ")

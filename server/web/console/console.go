@@ -16,6 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/loopback"
@@ -142,7 +143,7 @@ func (r *request) read(into any, subcommand string, args ...any) error {
 }
 
 // isNoPerm reports whether err is a NOPERM reply. A page then omits the data from that command.
-func isNoPerm(err error) bool { return redis.HasErrorPrefix(err, "NOPERM") }
+func isNoPerm(err error) bool { return errcode.Is(err, errcode.NoPerm) }
 
 // may reports whether the user may run a command, which must include all its arguments. Pages hide the buttons for other commands.
 func (r *request) may(command ...any) bool {
@@ -175,7 +176,7 @@ func (c *Console) fail(w http.ResponseWriter, r *http.Request, err error) {
 	status := http.StatusBadGateway
 	var refused *loopback.Refused
 	switch {
-	case errors.As(err, &refused) && refused.Status == http.StatusUnauthorized, redis.HasErrorPrefix(err, "NOAUTH"):
+	case errors.As(err, &refused) && refused.Status == http.StatusUnauthorized, errcode.Is(err, errcode.NoAuth):
 		if wantsText(r) {
 			http.Error(w, "Log in first.", http.StatusUnauthorized)
 			return
@@ -184,7 +185,7 @@ func (c *Console) fail(w http.ResponseWriter, r *http.Request, err error) {
 		return
 	case errors.As(err, &refused):
 		status = refused.Status
-	case isNoPerm(err), redis.HasErrorPrefix(err, "DENIED"):
+	case isNoPerm(err), errcode.Is(err, errcode.Denied):
 		status = http.StatusForbidden
 	case redisconn.IsReply(err):
 		status = http.StatusConflict

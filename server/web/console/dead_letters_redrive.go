@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
@@ -147,7 +147,7 @@ func (r *redriver) send(parts []*redriveRange) error {
 			r.failed += left
 			r.cause = cmp.Or(err, r.cause, errNotRedriven)
 		}
-		if strings.HasPrefix(redisconn.ReplyOf(err), "FULL ") {
+		if errcode.Is(err, errcode.Full) {
 			r.full = append(r.full, part.subject)
 		}
 	}

@@ -6,9 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/millrace-io/millrace/internal/display"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
@@ -121,7 +120,7 @@ func setPolicy(r *request, p subject) (string, error) {
 		return "", err
 	}
 	err = r.do(words[0], arguments(words[1:])...).Err()
-	if redis.HasErrorPrefix(err, "CROSSSLOT") {
+	if errcode.Is(err, errcode.CrossSlot) {
 		return "", errors.New("the dead-letter queue must be in the same hash slot as its stream: use a name such as " + quoted(overview.DeadLetterName(display.Text(words[1]))))
 	}
 	return "Applied: " + r.PostFormValue("command"), err
