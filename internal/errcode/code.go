@@ -50,6 +50,7 @@ const (
 	DeniedCommand     Code = "NOPERM *to run*"
 	DeniedKey         Code = "NOPERM No permissions to access a key"
 	InvalidID         Code = "ERR Invalid stream ID*"
+	LayoutUnknown     Code = "*XQ.LAYOUT*"
 	MaxClients        Code = "ERR max number of clients*"
 	NoConfigFile      Code = "*without a config file*"
 	NoLeader          Code = "CLUSTERDOWN The cluster is down"

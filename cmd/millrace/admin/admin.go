@@ -79,25 +79,23 @@ func (a *Admin) describeWithXInfo(ctx context.Context, name string) (*overview.S
 }
 
 func (a *Admin) addSettings(ctx context.Context, s *overview.Stream) error {
-	reply, err := a.Do(ctx, "XQ.INFO", string(s.Name)).Result()
+	info, err := a.XQ(ctx).Info(string(s.Name))
 	if errcode.IsUnknown(err) {
 		return nil
 	}
-	info := redisconn.FieldsOf(reply)
-	s.Settings, s.Scheduled = texts(info.Strings("settings")), int(info.Int("scheduled"))
-	for _, group := range info.Slice("groups") {
-		f := redisconn.FieldsOf(group)
-		if g := findGroup(s, f.Text("name")); g != nil {
-			g.Settings, g.Rules.Paused = texts(f.Strings("settings")), f.Int("paused") == 1
+	s.Settings, s.Scheduled = texts(info.Settings), int(info.Scheduled)
+	for _, group := range info.Groups {
+		if g := findGroup(s, group.Name); g != nil {
+			g.Settings, g.Rules.Paused = texts(group.Settings), group.Paused
 		}
 	}
-	if info.Int("shards") == 0 {
+	if info.Layout.Shards == 0 {
 		return err
 	}
-	s.Topic = &overview.Topic{InAll: int(info.Int("shards")), Key: display.Text(info.Text("key"))}
-	shards, err := a.Do(ctx, "XQ.SHARDS", string(s.Name)).Slice()
+	s.Topic = &overview.Topic{InAll: info.Layout.Shards, Key: display.Text(info.Layout.Key)}
+	shards, err := a.XQ(ctx).Shards(string(s.Name), "")
 	for _, shard := range shards {
-		s.Topic.Shards = append(s.Topic.Shards, overview.Shard{Length: uint64(redisconn.FieldsOf(shard).Int("length"))})
+		s.Topic.Shards = append(s.Topic.Shards, overview.Shard{Length: uint64(shard.Length)})
 	}
 	return err
 }
@@ -115,21 +113,19 @@ func (a *Admin) describeGroup(ctx context.Context, stream, group string) (*overv
 
 // describeQueue returns a group's settings and counts. It needs only XQ.INFO, which workers may run.
 func (a *Admin) describeQueue(ctx context.Context, stream, group string) (*overview.Group, error) {
-	info, err := a.Do(ctx, "XQ.INFO", stream, group).Result()
-	found := redisconn.FieldsOf(info).Slice("groups")
+	g, err := a.XQ(ctx).Group(stream, group)
 	switch {
 	case errcode.IsUnknown(err), errcode.Is(err, errcode.NoPerm):
 		return a.describeGroup(ctx, stream, group)
 	case errcode.Is(err, errcode.NoSuchKey):
 		return nil, client.NoStream(stream)
-	case errcode.Is(err, errcode.NoGroup), err == nil && len(found) == 0:
+	case errcode.Is(err, errcode.NoGroup), err == nil && g.Name != group:
 		return nil, noGroup(stream, group)
 	case err != nil:
 		return nil, err
 	}
-	f := redisconn.FieldsOf(found[0])
 	return &overview.Group{
-		Name: display.Text(group), Lag: f.Int("lag"), Pending: int(f.Int("pending")), InAll: int(f.Int("consumers")), Settings: texts(f.Strings("settings")),
+		Name: display.Text(group), Lag: g.Lag, Pending: int(g.Pending), InAll: int(g.Consumers), Settings: texts(g.Settings),
 	}, nil
 }
 

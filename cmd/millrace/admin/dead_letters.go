@@ -212,12 +212,12 @@ func (a *Admin) Redrive(ctx context.Context, name, group string, ids []streams.I
 }
 
 func (a *Admin) redriveRange(ctx context.Context, r client.Range, stream, group string) (moved int, _ error) {
-	for from := ""; from != "0-0"; {
-		var n int64
-		reply := a.Change(ctx, "XQ.REDRIVE", r.Stream, stream, group, cmp.Or(from, r.From.String()), r.To, "COUNT", 1000)
-		if err := redisconn.Scan(reply, &from, &n); err != nil {
+	for from := r.From.String(); from != ""; {
+		n, next, err := a.XQ(ctx).Redrive(r.Stream, stream, group, from, r.To.String(), 1000)
+		if err != nil {
 			return moved, err
 		}
+		from = next
 		moved += int(n)
 	}
 	var kept error

@@ -55,20 +55,16 @@ func (l Schedule) String() string {
 
 // ListScheduled lists the entries that are due first.
 func (a *Admin) ListScheduled(ctx context.Context, stream string, limit int) (Schedule, error) {
-	do := func(args ...any) ([]any, error) {
-		return a.Do(ctx, append([]any{"XQ.SCHEDULED"}, args...)...).Slice()
-	}
-	rows, err := redisconn.ListScheduled(do, stream, "-", "+", "AFTER", "", "COUNT", limit+1)
+	rows, err := a.XQ(ctx).Scheduled(stream, "-", "", limit+1)
 	l := Schedule{make([]Scheduled, min(len(rows), limit)), len(rows) > limit}
-	for i := range l.Scheduled {
-		s := &l.Scheduled[i]
-		var words []string
-		err = cmp.Or(err, redisconn.Scan(redisconn.Value(rows[i]), (*string)(&s.Name), &s.DueMs, &s.EveryMs, &words, (*string)(&s.Cron), (*string)(&s.Zone)))
+	for i, s := range rows[:len(l.Scheduled)] {
 		var fields [][]byte
-		for _, word := range words {
-			fields = append(fields, []byte(word))
+		for _, word := range s.Fields {
+			fields = append(fields, fmt.Append(nil, word))
 		}
-		s.Fields = jsonbytes.AppendFields(nil, fields)
+		l.Scheduled[i] = Scheduled{
+			display.Text(s.Name), s.DueMs, s.EveryMs, display.Text(s.Cron), display.Text(s.Zone), jsonbytes.AppendFields(nil, fields),
+		}
 	}
 	return l, err
 }
@@ -159,7 +155,10 @@ func (a *Admin) AddScheduled(ctx context.Context, stream, name string, when When
 // isScheduledInTopic searches all shards, unless the server is known to do so. It does for recurring
 // entries from feature level 5 on, which CRON and KEEPDUE need.
 func (a *Admin) isScheduledInTopic(ctx context.Context, stream, name string, when When) (bool, error) {
-	if when.Cron != "" || when.KeepDue || redisconn.FieldsOf(a.Do(ctx, "XQ.LAYOUT", stream).Val()).Text("key") == "" {
+	if when.Cron != "" || when.KeepDue {
+		return false, nil
+	}
+	if layout, _ := a.XQ(ctx).Layout(stream); layout.Key == "" {
 		return false, nil
 	}
 	for after, due := "", int64(0); ; {
@@ -177,7 +176,7 @@ func (a *Admin) isScheduledInTopic(ctx context.Context, stream, name string, whe
 
 // CancelScheduled cancels a scheduled entry.
 func (a *Admin) CancelScheduled(ctx context.Context, stream, name string) (Done, error) {
-	n, err := a.Change(ctx, "XQ.CANCEL", stream, name).Int()
+	n, err := a.XQ(ctx).Cancel(stream, name)
 	if err == nil && n == 0 {
 		err = fmt.Errorf("%q is not scheduled in stream %q; it may have been added already", name, stream)
 	}

@@ -159,8 +159,8 @@ func (a *Admin) SetStream(ctx context.Context, name string, settings Settings) (
 			return a.countBefore(ctx, name, streams.ID{Ms: uint64(at.UnixMilli())})
 		},
 		Bytes: func() (int64, error) {
-			info, err := a.Do(ctx, "XQ.INFO", name).Result()
-			return redisconn.FieldsOf(info).Int("bytes"), err
+			info, err := a.XQ(ctx).Info(name)
+			return info.Bytes, err
 		},
 	})
 	if excess != "" {

@@ -69,7 +69,7 @@ func (s *Session) Newest(ctx context.Context, stream string) (id streams.ID, err
 
 // Count returns the number of entries in a range.
 func (s *Session) Count(ctx context.Context, r Range) (int, error) {
-	n, err := s.Do(ctx, "MILLRACE", "COUNT", r.Stream, r.From, r.To).Int()
+	n, err := s.XQ(ctx).Count(r.Stream, r.From.String(), r.To.String())
 	if !redisconn.IsReply(err) {
 		return n, err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 // retryEvery is the delay between two attempts during an outage.
@@ -137,6 +138,14 @@ func (s *Session) Change(ctx context.Context, args ...any) *redis.Cmd {
 		return err
 	})
 	return decoded(reply, cmp.Or(unknown, err))
+}
+
+// XQ returns the typed client for this session.
+func (s *Session) XQ(ctx context.Context) xq.Client {
+	return xq.Client{
+		Do:   func(args ...any) *redis.Cmd { return s.Do(ctx, args...) },
+		Once: func(args ...any) *redis.Cmd { return s.Change(ctx, args...) },
+	}
 }
 
 // Exchange runs one command within Retry, and returns its encoded reply.

@@ -55,7 +55,7 @@ func TestChangeIsRetriedOnlyIfItHasNotRun(t *testing.T) {
 		"-ASK 1 other":                       false,
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			_, err := failingOnce(t, failure).Change(t.Context(), "XQ.CANCEL", "s", "name").Int()
+			_, err := failingOnce(t, failure).XQ(t.Context()).Cancel("s", "name")
 			if (err == nil) != retried {
 				t.Errorf("after %q: got %v, want a retry: %t", failure, err, retried)
 			}

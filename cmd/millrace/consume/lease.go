@@ -11,7 +11,6 @@ import (
 
 	"github.com/millrace-io/millrace/cmd/millrace/client"
 	"github.com/millrace-io/millrace/internal/errcode"
-	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -25,20 +24,18 @@ type rules struct {
 }
 
 func (w *worker) loadRules(ctx context.Context) error {
-	info, err := w.heartbeats.Do(ctx, "XQ.INFO", w.Stream, w.Group).Result()
+	group, err := w.heartbeats.XQ(ctx).Group(w.Stream, w.Group)
 	// Printing is quick, and fails no job, so it is safe without the settings.
 	if err != nil && !errcode.IsUnknown(err) && (w.Batch == 1 || !errcode.Is(err, errcode.NoPerm)) {
 		return err
 	}
 	r := new(rules)
-	for _, group := range redisconn.FieldsOf(info).Slice("groups") {
-		values := map[string]string{}
-		for _, option := range queueopts.Split(redisconn.FieldsOf(group).Strings("settings")) {
-			values[option[0]] = option[len(option)-1]
-		}
-		r.ackWait, _ = time.ParseDuration(values["ACKWAIT"] + "ms")
-		r.sequential = values["EXCLUSIVE"] != "" && values["ORDERBY"] == ""
+	values := map[string]string{}
+	for _, option := range queueopts.Split(group.Settings) {
+		values[option[0]] = option[len(option)-1]
 	}
+	r.ackWait, _ = time.ParseDuration(values["ACKWAIT"] + "ms")
+	r.sequential = values["EXCLUSIVE"] != "" && values["ORDERBY"] == ""
 	w.rules.Store(r)
 	return nil
 }

@@ -81,7 +81,7 @@ func (s *sender) store(ctx context.Context, all []records.Record) error {
 // inspect determines how many records a batch may have.
 func (s *sender) inspect(ctx context.Context) error {
 	info, infoErr := s.session.Do(ctx, "XINFO", "STREAM", s.Stream).Result()
-	layout, layoutErr := s.session.Do(ctx, "XQ.LAYOUT", s.Stream).Result()
+	layout, layoutErr := s.session.XQ(ctx).Layout(s.Stream)
 	multiErr := s.session.Retry(ctx, func(d *redisconn.Duplex) error {
 		if err := cmp.Or(d.Write([]byte(multi+exec)), d.Flush()); err != nil {
 			return err
@@ -94,8 +94,8 @@ func (s *sender) inspect(ctx context.Context) error {
 			return err
 		}
 	}
-	limits, shards := redisconn.FieldsOf(info), redisconn.FieldsOf(layout)
-	s.layout = topic.Spec{Shards: int(shards.Int("shards")), Key: shards.Text("key")}
+	limits := redisconn.FieldsOf(info)
+	s.layout = layout
 	s.window = cmp.Or(time.Duration(limits.Int("idmp-duration"))*time.Second, defaultWindow)
 	s.batchSize = maxBatch
 	if s.idempotent {

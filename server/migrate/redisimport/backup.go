@@ -6,9 +6,9 @@ import (
 	"io"
 	"slices"
 
-	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/backup/merged"
 	"github.com/millrace-io/millrace/server/backup/offline"
+	"github.com/millrace-io/millrace/server/xq"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -43,15 +43,15 @@ func (l *Loader) checkLayout(t *merged.Topic, imported []*merged.Topic) error {
 	if err := l.use(t.Database); err != nil {
 		return err
 	}
-	live := redisconn.FieldsOf(l.do("XQ.LAYOUT", t.Name).Val())
-	if live.Int("shards") == 0 || hasLayoutOf(live, t) {
+	live, _ := l.xq().Layout(t.Name)
+	if live.Shards == 0 || hasLayoutOf(live, t) {
 		return nil
 	}
 	return scanKeys(l.batch, []int{t.Database}, keysPerBatch, func(database int, names []string) error {
 		var calls []call
 		for _, name := range names {
 			if !slices.ContainsFunc(imported, func(other *merged.Topic) bool { return other.Database == database && other.Name == name }) {
-				calls = append(calls, call{"XQ.INFO", name})
+				calls = append(calls, xq.InfoCommand(name))
 			}
 		}
 		infos, err := l.batch(database, calls)
@@ -65,10 +65,9 @@ func (l *Loader) checkLayout(t *merged.Topic, imported []*merged.Topic) error {
 
 // sendsDeadLetters reports whether a group in a reply of XQ.INFO has this dead-letter topic.
 func sendsDeadLetters(info any, to string) bool {
-	return slices.ContainsFunc(redisconn.FieldsOf(info).Slice("groups"), func(group any) bool {
-		settings := redisconn.FieldsOf(group).Strings("settings")
-		i := slices.Index(settings, "DEADLETTER")
-		return i >= 0 && i+2 < len(settings) && settings[i+2] == to
+	return slices.ContainsFunc(xq.InfoOf(info).Groups, func(g xq.Group) bool {
+		i := slices.Index(g.Settings, "DEADLETTER")
+		return i >= 0 && i+2 < len(g.Settings) && g.Settings[i+2] == to
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 // Limits on the commands that a pipeline has in flight.
@@ -245,6 +246,8 @@ func (p *pipeline) do(c ...any) *redis.Cmd {
 	}
 	return redisconn.Value(replies[0])
 }
+
+func (p *pipeline) xq() xq.Client { return xq.Client{Do: p.do} }
 
 // resultOf separates an error reply from other replies.
 func resultOf(reply any) (any, error) {

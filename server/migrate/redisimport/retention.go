@@ -11,7 +11,6 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
-	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/rdb"
 	"github.com/millrace-io/millrace/streams"
@@ -92,8 +91,8 @@ func fileExtent(s *rdb.Stream) (e extent, restored int64) {
 
 // narrow lowers the bound of an extent to the size of a key on the node, if the user may read it.
 func (l *Loader) narrow(e extent, key string) extent {
-	if reply, err := l.do("XQ.INFO", key).Result(); err == nil {
-		e.Bytes = min(e.Bytes, redisconn.FieldsOf(reply).Int("bytes"))
+	if info, err := l.xq().Info(key); err == nil {
+		e.Bytes = min(e.Bytes, info.Bytes)
 	}
 	return e
 }

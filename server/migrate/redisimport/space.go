@@ -2,7 +2,6 @@ package redisimport
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -50,8 +49,7 @@ type space struct {
 // spaceOf reads as much about the nodes as the user may see.
 func spaceOf(l *Loader) *space {
 	s := new(space)
-	text, _ := l.do("MILLRACE", "OVERVIEW").Text()
-	if json.Unmarshal([]byte(text), &s.report) != nil || len(s.report.Nodes) == 0 {
+	if l.xq().Report(&s.report, "OVERVIEW") != nil || len(s.report.Nodes) == 0 {
 		s.report = overview.Report{Nodes: []overview.Node{{Known: true, DiskFree: -1}}}
 	}
 	if fields, err := infoOf(l.do("INFO", "memory", "persistence")); err == nil { // the overview can be a second old

@@ -12,9 +12,9 @@ import (
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
-	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/hashslot"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/server/backup/merged"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -112,18 +112,16 @@ func (l *Loader) keepsTopic(t *merged.Topic) (bool, error) {
 	if err := l.use(t.Database); err != nil {
 		return false, err
 	}
-	reply, err := l.do("XQ.INFO", t.Name).Result()
-	if f := redisconn.FieldsOf(reply); err == nil && hasLayoutOf(f, t) {
-		if groups, _ := f["groups"].([]any); len(groups) == 0 && f.Int("length")+f.Int("scheduled") == 0 {
-			return false, nil
-		}
+	info, err := l.xq().Info(t.Name)
+	if err == nil && hasLayoutOf(info.Layout, t) && len(info.Groups) == 0 && info.Length+info.Scheduled == 0 {
+		return false, nil
 	}
 	return l.keepsExisting(t.Database, t.Name)
 }
 
-// hasLayoutOf reports whether a reply of XQ.INFO or XQ.LAYOUT has the SHARDS and KEY of t.
-func hasLayoutOf(f redisconn.Fields, t *merged.Topic) bool {
-	return f.Int("shards") == int64(t.Config.Shards) && f.Text("key") == t.Config.Key
+// hasLayoutOf reports whether a topic on the node has the SHARDS and KEY of t.
+func hasLayoutOf(live topic.Spec, t *merged.Topic) bool {
+	return live.Shards == t.Config.Shards && live.Key == t.Config.Key
 }
 
 // queuesFirst returns the topics so that each precedes its dead-letter topics.

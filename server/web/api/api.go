@@ -18,6 +18,7 @@ import (
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/loopback"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 // Node is the interface that the API needs from the node.
@@ -123,6 +124,11 @@ func (a *API) do(ctx context.Context, name string, args ...any) *redis.Cmd {
 		return redis.NewCmdResult(nil, err)
 	}
 	return cmd
+}
+
+// xq returns the typed client, which runs commands as the caller.
+func (a *API) xq(ctx context.Context) xq.Client {
+	return xq.Client{Do: func(args ...any) *redis.Cmd { return a.do(ctx, args[0].(string), args[1:]...) }}
 }
 
 // process runs a command as the caller, on a shared connection. After an error, the connection may

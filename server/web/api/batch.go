@@ -44,8 +44,8 @@ func (s *streams) AppendBatch(ctx context.Context, r *millracev1.AppendBatchRequ
 	if err != nil {
 		return nil, err
 	}
-	if l.shards > 0 {
-		return s.appendByShard(ctx, commands, indexesByShard(r.Entries, topic.Spec{Shards: int(l.shards), Key: l.key}))
+	if l.Shards > 0 {
+		return s.appendByShard(ctx, commands, indexesByShard(r.Entries, l.Spec))
 	}
 	s.plain.add(stream, time.Now())
 	response, err := s.appendTogether(ctx, commands)

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
-	"github.com/millrace-io/millrace/internal/redisconn"
 )
 
 // maxSearches limits how often one Read calls XQ.RANGE while it has found nothing.
@@ -30,15 +29,8 @@ func (s *streams) search(ctx context.Context, filters []string, args ...any) (fo
 	if err != nil {
 		return nil, "", err
 	}
-	var entries []any
-	err = redisconn.Scan(s.do(ctx, "XQ.RANGE", args...), &next, &entries)
-	if err != nil {
-		return nil, "", err
-	}
-	if next == beginning {
-		next = ""
-	}
-	found, err = entriesOf(entries, nil)
+	entries, next, err := s.xq(ctx).Range(args...)
+	found, err = entriesOf(entries, err)
 	return found, next, err
 }
 

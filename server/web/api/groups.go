@@ -8,7 +8,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
-	"github.com/millrace-io/millrace/internal/stats"
 )
 
 // groups implements the Groups service. The calls that deliver entries are in consume.go.
@@ -123,9 +122,9 @@ func (g *groups) List(ctx context.Context, r *millracev1.ListGroupsRequest) (*mi
 		info := &millracev1.GroupInfo{
 			Group: textOf(one.Name), Consumers: one.Consumers, Pending: one.Pending, LastDeliveredId: one.LastDeliveredID,
 		}
-		if f, ok := queues[one.Name]; ok {
-			info.Rules = rulesOf(f)
-			info.Backlog = new(stats.BacklogOf(f.Int))
+		if queue, ok := queues[one.Name]; ok {
+			info.Rules = rulesOf(queue)
+			info.Backlog = new(queue.Backlog)
 		}
 		if one.Lag != -1 { // go-redis' value for an unknown lag
 			info.Lag = &one.Lag

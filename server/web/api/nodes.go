@@ -2,8 +2,6 @@ package api
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"time"
 	"unicode/utf8"
 
@@ -22,7 +20,7 @@ type nodes struct {
 
 func (n *nodes) List(ctx context.Context, _ *millracev1.ListNodesRequest) (*millracev1.ListNodesResponse, error) {
 	var report overview.Report
-	if err := n.query(ctx, &report, "OVERVIEW"); err != nil {
+	if err := n.xq(ctx).Report(&report, "OVERVIEW"); err != nil {
 		return nil, err
 	}
 	response := new(millracev1.ListNodesResponse)
@@ -46,18 +44,6 @@ func (n *nodes) Health(context.Context, *millracev1.HealthRequest) (*millracev1.
 		response.Reasons = []string{w.String()}
 	}
 	return response, nil
-}
-
-// query runs a MILLRACE subcommand and decodes its JSON reply.
-func (a *API) query(ctx context.Context, into any, args ...any) error {
-	text, err := a.do(ctx, "MILLRACE", args...).Text()
-	if err != nil {
-		return err
-	}
-	if err := json.Unmarshal([]byte(text), into); err != nil {
-		return fmt.Errorf("parse MILLRACE %s reply: %w", args[0], err)
-	}
-	return nil
 }
 
 // textOf returns name as valid UTF-8, with invalid bytes escaped as \xff.

@@ -20,12 +20,9 @@ func (g *groups) Redrive(ctx context.Context, r *millracev1.RedriveRequest) (*mi
 	if err != nil {
 		return nil, err
 	}
-	response := new(millracev1.RedriveResponse)
-	reply := g.do(ctx, "XQ.REDRIVE", dead, r.Stream, r.Group, from, to, "COUNT", count)
-	err = redisconn.ExplainDeadLetterKey(redisconn.Scan(reply, &response.Next, &response.Moved), r.Stream, dead, "read and write")
-	if response.Next == beginning {
-		response.Next = ""
-	}
+	moved, next, err := g.xq(ctx).Redrive(dead, r.Stream, r.Group, from, to, count)
+	err = redisconn.ExplainDeadLetterKey(err, r.Stream, dead, "read and write")
+	response := &millracev1.RedriveResponse{Moved: moved, Next: next}
 	return response, withFieldNames(err, map[string]string{"COUNT": "count", "dead-letter stream": "dead_letter_stream"})
 }
 

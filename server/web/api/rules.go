@@ -4,7 +4,7 @@ import (
 	"context"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
-	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 func (g *groups) Pause(ctx context.Context, r *millracev1.PauseRequest) (*millracev1.PauseResponse, error) {
@@ -21,26 +21,24 @@ func (g *groups) Resume(ctx context.Context, r *millracev1.ResumeRequest) (*mill
 	return &millracev1.ResumeResponse{}, err
 }
 
-// queuesOf returns the XQ.INFO fields of a stream's groups by name. It returns none if XQ.INFO
+// queuesOf returns a stream's groups by name. It returns none if XQ.INFO
 // fails, because listing groups must not need the permission for it.
-func (g *groups) queuesOf(ctx context.Context, stream string) map[string]redisconn.Fields {
-	list := redisconn.FieldsOf(g.do(ctx, "XQ.INFO", stream).Val()).Slice("groups")
-	all := make(map[string]redisconn.Fields, len(list))
-	for _, one := range list {
-		f := redisconn.FieldsOf(one)
-		all[f.Text("name")] = f
+func (g *groups) queuesOf(ctx context.Context, stream string) map[string]xq.Group {
+	info, _ := g.xq(ctx).Info(stream)
+	all := make(map[string]xq.Group, len(info.Groups))
+	for _, group := range info.Groups {
+		all[group.Name] = group
 	}
 	return all
 }
 
-func rulesOf(f redisconn.Fields) *millracev1.DeliveryRules {
-	settings := f.Strings("settings")
-	for i, word := range settings {
-		settings[i] = textOf(word)
+func rulesOf(g xq.Group) *millracev1.DeliveryRules {
+	for i, word := range g.Settings {
+		g.Settings[i] = textOf(word)
 	}
 	return &millracev1.DeliveryRules{
-		Settings: settings, Skipped: f.Int("skipped"), Expired: f.Int("expired"), Paused: f.Int("paused") == 1,
-		BlockedBy: f.Text("blocked-by"), Owner: textOf(f.Text("owner")), Epoch: f.Int("epoch"),
-		LagBlocked: f.Int("lag-blocked"), Parked: f.Int("parked"),
+		Settings: g.Settings, Skipped: g.Skipped, Expired: g.Expired, Paused: g.Paused,
+		BlockedBy: g.BlockedBy, Owner: textOf(g.Owner), Epoch: g.Epoch,
+		LagBlocked: g.LagBlocked, Parked: g.Parked,
 	}
 }

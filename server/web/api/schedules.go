@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
-	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 // scheduleFields maps the options of XQ.SCHEDULE to the fields of a request.
@@ -68,7 +68,7 @@ func appendTiming(args []any, r *millracev1.CreateScheduleRequest) ([]any, error
 }
 
 func (s *streams) CancelSchedule(ctx context.Context, r *millracev1.CancelScheduleRequest) (*millracev1.CancelScheduleResponse, error) {
-	canceled, err := s.do(ctx, "XQ.CANCEL", r.Stream, r.Name).Int64()
+	canceled, err := s.xq(ctx).Cancel(r.Stream, r.Name)
 	return &millracev1.CancelScheduleResponse{Canceled: canceled > 0}, err
 }
 
@@ -84,10 +84,7 @@ func (s *streams) ListSchedules(ctx context.Context, r *millracev1.ListSchedules
 	response := new(millracev1.ListSchedulesResponse)
 	size, last := 0, ""
 	for _, row := range rows {
-		one, cursor, err := scheduleOf(row)
-		if err != nil {
-			return nil, err
-		}
+		one, cursor := scheduleOf(row)
 		// Shards can have the same name and due time, and a cursor cannot point between those.
 		if (len(response.Schedules) >= count || size >= maxRead) && cursor != last {
 			response.Next = last
@@ -103,7 +100,7 @@ func (s *streams) ListSchedules(ctx context.Context, r *millracev1.ListSchedules
 }
 
 // scheduledAfter returns the rows of XQ.SCHEDULED after a cursor from scheduleOf, or the first ones.
-func (s *streams) scheduledAfter(ctx context.Context, stream, cursor string, count int) ([]any, error) {
+func (s *streams) scheduledAfter(ctx context.Context, stream, cursor string, count int) ([]xq.Scheduled, error) {
 	due, encoded, found := strings.Cut(cursor, ".")
 	name, badName := base64.RawURLEncoding.DecodeString(encoded)
 	if _, badDue := strconv.ParseInt(due, 10, 64); cursor == "" {
@@ -111,16 +108,13 @@ func (s *streams) scheduledAfter(ctx context.Context, stream, cursor string, cou
 	} else if !found || badName != nil || badDue != nil {
 		return nil, invalid("after must be the next of an earlier response")
 	}
-	do := func(args ...any) ([]any, error) { return s.do(ctx, "XQ.SCHEDULED", args...).Slice() }
-	return redisconn.ListScheduled(do, stream, due, "+", "AFTER", name, "COUNT", count)
+	return s.xq(ctx).Scheduled(stream, due, string(name), count)
 }
 
 // scheduleOf converts a row of XQ.SCHEDULED. The cursor is its due time and its exact name.
-func scheduleOf(row any) (one *millracev1.Schedule, cursor string, err error) {
-	one = new(millracev1.Schedule)
-	var texts []any
-	err = redisconn.Scan(redisconn.Value(row), &one.Name, &one.DueMs, &one.EveryMs, &texts, &one.Cron, &one.TimeZone)
-	cursor = strconv.FormatInt(one.DueMs, 10) + "." + base64.RawURLEncoding.EncodeToString([]byte(one.Name))
-	one.Name, one.Cron, one.Fields = textOf(one.Name), textOf(one.Cron), fieldsOf(texts)
-	return one, cursor, err
+func scheduleOf(s xq.Scheduled) (one *millracev1.Schedule, cursor string) {
+	one = &millracev1.Schedule{
+		Name: textOf(s.Name), DueMs: s.DueMs, EveryMs: s.EveryMs, Fields: fieldsOf(s.Fields), Cron: textOf(s.Cron), TimeZone: s.Zone,
+	}
+	return one, strconv.FormatInt(s.DueMs, 10) + "." + base64.RawURLEncoding.EncodeToString([]byte(s.Name))
 }

@@ -19,12 +19,12 @@ import (
 var queueOptions, retentionOptions = optionsOf(queueopts.Group), optionsOf(queueopts.Stream)
 
 func (s *streams) GetRetention(ctx context.Context, r *millracev1.GetRetentionRequest) (*millracev1.Retention, error) {
-	info, err := s.do(ctx, "XQ.INFO", r.Stream).Result()
+	info, err := s.xq(ctx).Info(r.Stream)
 	if err != nil {
 		return nil, err
 	}
 	retention := new(millracev1.Retention)
-	return retention, retentionOptions.decode(redisconn.FieldsOf(info).Strings("settings"), retention.ProtoReflect())
+	return retention, retentionOptions.decode(info.Settings, retention.ProtoReflect())
 }
 
 func (s *streams) UpdateRetention(ctx context.Context, r *millracev1.UpdateRetentionRequest) (*millracev1.UpdateRetentionResponse, error) {
@@ -51,16 +51,12 @@ func (g *groups) GetSettings(ctx context.Context, r *millracev1.GetSettingsReque
 
 // settingsOf returns the settings of a group. Their strings may not be valid UTF-8.
 func (g *groups) settingsOf(ctx context.Context, stream, group string) (*millracev1.QueueSettings, error) {
-	info, err := g.do(ctx, "XQ.INFO", stream, group).Result()
+	info, err := g.xq(ctx).Group(stream, group)
 	if err != nil {
 		return nil, err
 	}
-	var words []string
-	for _, only := range redisconn.FieldsOf(info).Slice("groups") {
-		words = redisconn.FieldsOf(only).Strings("settings")
-	}
 	settings := new(millracev1.QueueSettings)
-	return settings, queueOptions.decode(words, settings.ProtoReflect())
+	return settings, queueOptions.decode(info.Settings, settings.ProtoReflect())
 }
 
 func (g *groups) UpdateSettings(ctx context.Context, r *millracev1.UpdateSettingsRequest) (*millracev1.UpdateSettingsResponse, error) {

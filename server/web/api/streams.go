@@ -41,7 +41,7 @@ func (s *streams) List(ctx context.Context, r *millracev1.ListStreamsRequest) (*
 		pattern = "*" + pattern + "*"
 	}
 	var found overview.Streams
-	if err := s.query(ctx, &found, "STREAMS", "MATCH", pattern, "BY", "name", "SKIP", r.Skip, "COUNT", count); err != nil {
+	if err := s.xq(ctx).Report(&found, "STREAMS", "MATCH", pattern, "BY", "name", "SKIP", r.Skip, "COUNT", count); err != nil {
 		return nil, err
 	}
 	response := &millracev1.ListStreamsResponse{Total: int64(found.InAll)}
@@ -60,7 +60,7 @@ func (s *streams) Info(ctx context.Context, r *millracev1.StreamInfoRequest) (*m
 		return nil, err
 	}
 	l, err := s.layoutOf(ctx, r.Stream)
-	info.Shards, info.Key = l.shards, textOf(l.key)
+	info.Shards, info.Key = int32(l.Shards), textOf(l.Key)
 	return info, err
 }
 

@@ -48,7 +48,7 @@ const maxClients = 500
 func loadClients(r *request) (string, any, error) {
 	q := r.URL.Query()
 	page := &clientsPage{pageURL: pageURL{r.URL}, Now: r.now(), Text: q.Get("text"), By: q.Get("by")}
-	if err := r.read(&page.Nodes, "CLIENTS"); err != nil {
+	if err := r.xq().Report(&page.Nodes, "CLIENTS"); err != nil {
 		return "", nil, err
 	}
 	if clientOrders[page.By] == nil {

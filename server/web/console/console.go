@@ -3,7 +3,6 @@ package console
 import (
 	"context"
 	"embed"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -20,6 +19,7 @@ import (
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/server/web/loopback"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 //go:embed assets
@@ -130,16 +130,9 @@ func withRawTexts(args []any) []any {
 	return args
 }
 
-// read runs a MILLRACE subcommand and decodes its JSON reply.
-func (r *request) read(into any, subcommand string, args ...any) error {
-	text, err := r.do("MILLRACE", append([]any{subcommand}, args...)...).Text()
-	if err != nil {
-		return err
-	}
-	if err := json.Unmarshal([]byte(text), into); err != nil {
-		return fmt.Errorf("parse the reply to MILLRACE %s: %w", subcommand, err)
-	}
-	return nil
+// xq returns the typed client, which runs commands with do.
+func (r *request) xq() xq.Client {
+	return xq.Client{Do: func(args ...any) *redis.Cmd { return r.do(args[0].(string), args[1:]...) }}
 }
 
 // isNoPerm reports whether err is a NOPERM reply. A page then omits the data from that command.

@@ -11,6 +11,7 @@ import (
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
+	"github.com/millrace-io/millrace/server/xq"
 )
 
 // redrive returns dead letters to their original groups: a single one, those with the selected causes, or all.
@@ -157,19 +158,14 @@ func (r *redriver) send(parts []*redriveRange) error {
 var errNotRedriven = errors.New("the group's FILTER would skip them, or another client has removed them")
 
 // complete repeats XQ.REDRIVE, given its first reply, until the range ends or a call fails.
-func (r *redriver) complete(part *redriveRange, reply *redis.Cmd) (moved int, err error) {
-	for {
-		var next string
+func (r *redriver) complete(part *redriveRange, reply *redis.Cmd) (int, error) {
+	moved, next, err := xq.RedriveOf(reply)
+	for next != "" {
 		var n int64
-		if err := redisconn.Scan(reply, &next, &n); err != nil {
-			return moved, err
-		}
-		moved += int(n)
-		if next == "0-0" {
-			return moved, nil
-		}
-		reply = r.do("XQ.REDRIVE", r.Stream, part.Stream, part.Group, next, part.last, "COUNT", deadLetterPage)
+		n, next, err = r.xq().Redrive(string(r.Stream), string(part.Stream), string(part.Group), next, part.last, deadLetterPage)
+		moved += n
 	}
+	return int(moved), err
 }
 
 func countZeros(replies []*redis.Cmd) (zeros int) {

@@ -68,7 +68,7 @@ func (r *request) entryStatus(p subject, g *overview.Group, id, last string) (en
 		shard = shardOfEntry(g, id)
 		last = shard.LastDelivered
 	}
-	undelivered, countErr := r.do("MILLRACE", "COUNT", p.Stream, "("+last, id).Int()
+	undelivered, countErr := r.xq().Count(string(p.Stream), "("+last, id)
 	found, err := r.pending(p, redis.XPendingExtArgs{Start: id, End: id, Count: 1})
 	switch err := cmp.Or(countErr, err); {
 	case err != nil:

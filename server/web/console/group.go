@@ -150,10 +150,10 @@ func (r *request) countMove(p subject, at string) (*move, error) {
 		return nil, err
 	}
 	m := &move{At: at}
-	if m.Again, err = r.do("MILLRACE", "COUNT", p.Stream, idAt(to), last).Int(); err != nil {
+	if m.Again, err = r.xq().Count(string(p.Stream), idAt(to), last); err != nil {
 		return nil, err
 	}
-	m.Skips, err = r.do("MILLRACE", "COUNT", p.Stream, "("+last, "("+idAt(to)).Int()
+	m.Skips, err = r.xq().Count(string(p.Stream), "("+last, "("+idAt(to))
 	if err != nil {
 		return nil, err
 	}
@@ -162,7 +162,7 @@ func (r *request) countMove(p subject, at string) (*move, error) {
 		return m, err
 	}
 	// On a topic, last is the position of the slowest shard.
-	later, err := r.do("MILLRACE", "COUNT", p.Stream, idAt(to), "+").Int()
+	later, err := r.xq().Count(string(p.Stream), idAt(to), "+")
 	m.Skips = min(m.Skips, int(g.Lag))
 	m.Again = max(m.Again, later-int(g.Lag))
 	m.Mixed = m.Skips > 0 && later > 0

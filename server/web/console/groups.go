@@ -92,7 +92,7 @@ func loadGroups(r *request) (string, any, error) {
 	}
 	order := groupOrders[page.By]
 	var found overview.Streams
-	if err := r.read(&found, "STREAMS", "MATCH", patternOf(page.Text), "BY", order.streams, "COUNT", maxScannedStreams); err != nil {
+	if err := r.xq().Report(&found, "STREAMS", "MATCH", patternOf(page.Text), "BY", order.streams, "COUNT", maxScannedStreams); err != nil {
 		return "", nil, err
 	}
 	page.Streams, page.Scanned = found.InAll, len(found.Streams)

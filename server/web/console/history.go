@@ -46,7 +46,7 @@ func loadHistory(r *request) (string, any, error) {
 		to = "+" // include events since the last full minute
 	}
 	past := &overview.Past{}
-	if err := r.read(past, "HISTORY", period.From.UnixMilli(), to, max(period.steps(), 1)); err != nil {
+	if err := r.xq().Report(past, "HISTORY", period.From.UnixMilli(), to, max(period.steps(), 1)); err != nil {
 		return "", nil, err
 	}
 	if period.Live {
@@ -80,12 +80,12 @@ func (r *request) begun(past *overview.Past) (time.Time, error) {
 		return time.Time{}, nil
 	}
 	before, within := &overview.Past{}, &overview.Past{}
-	if err := r.read(before, "HISTORY", "-", past.From.UnixMilli(), 1); err != nil || firstKnown(before) >= 0 {
+	if err := r.xq().Report(before, "HISTORY", "-", past.From.UnixMilli(), 1); err != nil || firstKnown(before) >= 0 {
 		return time.Time{}, err
 	}
 	every := time.Duration(past.Every * float64(time.Second))
 	step := past.From.Add(time.Duration(first) * every)
-	err := r.read(within, "HISTORY", step.UnixMilli(), step.Add(every).UnixMilli(), int(max(every/time.Minute, 1)))
+	err := r.xq().Report(within, "HISTORY", step.UnixMilli(), step.Add(every).UnixMilli(), int(max(every/time.Minute, 1)))
 	return within.From.Add(time.Duration(max(firstKnown(within), 0)) * time.Minute), err
 }
 

@@ -31,7 +31,7 @@ func loadImport(r *request) (string, any, error) {
 	move := report.Import()
 	if r.may("MILLRACE", "MOVES") {
 		var all []*overview.Import
-		if err := r.read(&all, "MOVES"); err != nil {
+		if err := r.xq().Report(&all, "MOVES"); err != nil {
 			return "", nil, err
 		}
 		move = overview.CurrentImport(all)

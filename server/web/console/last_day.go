@@ -53,7 +53,7 @@ func (r *request) since(from, to time.Time, steps int, keys []display.Text) *ove
 		args = append(args, string(k))
 	}
 	past := &overview.Past{}
-	if r.read(past, command, args...) != nil {
+	if r.xq().Report(past, command, args...) != nil {
 		return nil
 	}
 	return past

@@ -47,7 +47,7 @@ func (r *request) trends(report *overview.Report) []trend {
 // report returns the report of MILLRACE OVERVIEW.
 func (r *request) report() (*overview.Report, error) {
 	report := &overview.Report{}
-	if err := r.read(report, "OVERVIEW"); err != nil {
+	if err := r.xq().Report(report, "OVERVIEW"); err != nil {
 		return nil, err
 	}
 	report.SetZone(r.zone)

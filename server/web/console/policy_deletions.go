@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/millrace-io/millrace/internal/display"
-	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -51,10 +50,10 @@ func (r *request) confirmGroupIdle(p subject, next policy) error {
 // excess describes the entries that retention settings would delete now; see overview.Stream.Excess.
 func (r *request) excess(s *overview.Stream, settings []display.Text) string {
 	return s.Excess(settings, overview.Measure{
-		CountBefore: func(at time.Time) (int, error) { return r.do("MILLRACE", "COUNT", s.Name, "-", "("+idAt(at)).Int() },
+		CountBefore: func(at time.Time) (int, error) { return r.xq().Count(string(s.Name), "-", "("+idAt(at)) },
 		Bytes: func() (int64, error) {
-			info, err := r.do("XQ.INFO", s.Name).Result()
-			return redisconn.FieldsOf(info).Int("bytes"), err
+			info, err := r.xq().Info(string(s.Name))
+			return info.Bytes, err
 		},
 	})
 }

@@ -28,7 +28,7 @@ type userPresence struct {
 // presence queries all nodes. It returns nil if the user lacks permission.
 func (r *request) presence() (*presence, error) {
 	var nodes []overview.Clients
-	if err := r.read(&nodes, "CLIENTS"); isNoPerm(err) {
+	if err := r.xq().Report(&nodes, "CLIENTS"); isNoPerm(err) {
 		return nil, nil
 	} else if err != nil {
 		return nil, err

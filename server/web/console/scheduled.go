@@ -6,7 +6,6 @@ import (
 	"strconv"
 
 	"github.com/millrace-io/millrace/internal/display"
-	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
@@ -36,8 +35,7 @@ func (r *request) schedule(p subject, s *overview.Stream) (*schedule, error) {
 		return nil, nil
 	}
 	q := r.URL.Query()
-	do := func(args ...any) ([]any, error) { return r.do("XQ.SCHEDULED", args...).Slice() }
-	all, err := redisconn.ListScheduled(do, p.Stream, cmp.Or(q.Get("due"), "-"), "+", "AFTER", q.Get("behind"), "COUNT", maxScheduled)
+	all, err := r.xq().Scheduled(string(p.Stream), cmp.Or(q.Get("due"), "-"), q.Get("behind"), maxScheduled)
 	if isNoPerm(err) {
 		return nil, nil
 	}
@@ -46,17 +44,10 @@ func (r *request) schedule(p subject, s *overview.Stream) (*schedule, error) {
 	}
 	page := &schedule{MayCancel: r.may("XQ.CANCEL", p.Stream, "")}
 	for _, one := range all {
-		var e scheduled
-		var name string
-		var every int64
-		var texts []any
-		if err := redisconn.Scan(redisconn.Value(one), &name, &e.Due, &every, &texts, (*string)(&e.Cron), (*string)(&e.Zone)); err != nil {
-			return nil, err
-		}
-		e.entry = entryOf([]any{strconv.FormatInt(e.Due, 10), texts})
-		e.Name = display.Text(name)
-		if every > 0 {
-			e.Every = display.Interval(every)
+		e := scheduled{Name: display.Text(one.Name), Due: one.DueMs, Cron: display.Text(one.Cron), Zone: display.Text(one.Zone)}
+		e.entry = entryOf([]any{strconv.FormatInt(e.Due, 10), one.Fields})
+		if one.EveryMs > 0 {
+			e.Every = display.Interval(one.EveryMs)
 		}
 		page.Shown = append(page.Shown, e)
 	}
@@ -76,7 +67,7 @@ func cancel(r *request, p subject) (string, error) {
 	if err := r.confirm("Cancel scheduled entry "+shown+"? It will not be added to "+p.Stream.String()+".", "Cancel scheduled entry"); err != nil {
 		return "", err
 	}
-	switch n, err := r.do("XQ.CANCEL", p.Stream, name).Int(); {
+	switch n, err := r.xq().Cancel(string(p.Stream), name); {
 	case err != nil:
 		return "", err
 	case n == 0:

@@ -101,7 +101,7 @@ func trimStream(r *request, p subject) (string, error) {
 			return "", err
 		}
 		how = append(how, "MINID", "=", idAt(at))
-		if gone, err = r.do("MILLRACE", "COUNT", p.Stream, "-", "("+idAt(at)).Int(); err != nil {
+		if gone, err = r.xq().Count(string(p.Stream), "-", "("+idAt(at)); err != nil {
 			return "", err
 		}
 	} else {

@@ -72,7 +72,7 @@ func loadStreams(r *request) (string, any, error) {
 // name.
 func (r *request) streams(text, by string, skip int) (*overview.Streams, error) {
 	found := &overview.Streams{}
-	return found, r.read(found, "STREAMS", "MATCH", patternOf(text), "BY", by, "SKIP", max(skip, 0), "COUNT", maxStreams)
+	return found, r.xq().Report(found, "STREAMS", "MATCH", patternOf(text), "BY", by, "SKIP", max(skip, 0), "COUNT", maxStreams)
 }
 
 func patternOf(text string) string {

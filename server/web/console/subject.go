@@ -61,7 +61,7 @@ func subjectOf(database int, stream, group display.Text) subject {
 // stream loads the state of a stream.
 func (r *request) stream(p subject) (*overview.Stream, error) {
 	var s *overview.Stream
-	if err := r.read(&s, "STREAM", p.Stream); err != nil {
+	if err := r.xq().Report(&s, "STREAM", p.Stream); err != nil {
 		return nil, err
 	}
 	if s == nil {

@@ -1,0 +1,67 @@
+package xq
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/millrace-io/millrace/internal/redisconn"
+)
+
+// Client sends commands for one request or operation.
+type Client struct {
+	// Do runs a command.
+	Do func(args ...any) *redis.Cmd
+	// Once runs a command that must not be applied twice. It is needed only if Do retries.
+	Once func(args ...any) *redis.Cmd
+}
+
+func (c Client) once(args ...any) *redis.Cmd {
+	if c.Once == nil {
+		return c.Do(args...)
+	}
+	return c.Once(args...)
+}
+
+// Report runs a MILLRACE subcommand, and decodes its JSON reply.
+func (c Client) Report(into any, subcommand string, args ...any) error {
+	text, err := c.Do(append([]any{"MILLRACE", subcommand}, args...)...).Text()
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal([]byte(text), into); err != nil {
+		return fmt.Errorf("parse the reply to MILLRACE %s: %w", subcommand, err)
+	}
+	return nil
+}
+
+// Count returns the number of entries between two bounds, which are as in XRANGE.
+func (c Client) Count(stream, from, to string) (int, error) {
+	return c.Do("MILLRACE", "COUNT", stream, from, to).Int()
+}
+
+// Range runs XQ.RANGE. next is empty at the end of the range.
+func (c Client) Range(args ...any) (entries []any, next string, err error) {
+	next, err = scanPage(c.Do(append([]any{"XQ.RANGE"}, args...)...), &entries)
+	return entries, next, err
+}
+
+// Redrive runs XQ.REDRIVE for up to count dead letters. next is empty at the end of the range.
+func (c Client) Redrive(dead, stream, group, from, to string, count int) (moved int64, next string, err error) {
+	return RedriveOf(c.once("XQ.REDRIVE", dead, stream, group, from, to, "COUNT", count))
+}
+
+// RedriveOf decodes a pipelined reply of XQ.REDRIVE.
+func RedriveOf(reply *redis.Cmd) (moved int64, next string, err error) {
+	next, err = scanPage(reply, &moved)
+	return moved, next, err
+}
+
+// scanPage decodes a reply of a cursor and a result.
+func scanPage(reply *redis.Cmd, result any) (next string, err error) {
+	if err := redisconn.Scan(reply, &next, result); err != nil || next == "0-0" {
+		return "", err
+	}
+	return next, nil
+}

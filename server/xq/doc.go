@@ -1,0 +1,8 @@
+// Package xq is the typed client for Millrace's own commands. It builds their arguments and decodes
+// their RESP2 replies, also those of older nodes. The caller supplies the connection, and package
+// errcode recognizes the errors.
+//
+// A result is the zero value if the server replies with an error.
+//
+// Imported by the command line, the API, the console and the import.
+package xq
