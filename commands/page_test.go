@@ -1,6 +1,7 @@
 package commands_test
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
@@ -11,6 +12,8 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/commands/commandstest"
+	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
 
 func TestPageIsNotStale(t *testing.T) {
@@ -277,7 +280,7 @@ func pageOwn(t *testing.T, table *commands.Table) string {
 	for _, c := range ofGroup(table, "queue") {
 		pageCommand(&b, c, examples)
 	}
-	b.WriteString(pageOwnQueues + pageOwnCluster)
+	b.WriteString(pageSettings() + pageOwnQueues + pageOwnCluster)
 	for _, c := range table.Lookup([]byte("millrace")).Sub {
 		if c.Name != "help" {
 			pageCommand(&b, c, examples)
@@ -289,6 +292,44 @@ func pageOwn(t *testing.T, table *commands.Table) string {
 		}
 	}
 	return b.String()
+}
+
+// pageSettings returns the reference of the options of XQ.SET.
+func pageSettings() string {
+	var b strings.Builder
+	b.WriteString("\n### Queue settings\n\nXQ.SET and XQ.ALTER accept these settings in any order. Only FILTER can be repeated. Times are in milliseconds.\n")
+	for i, table := range []queueopts.Table{queueopts.Stream, queueopts.Group} {
+		fmt.Fprintf(&b, "\n| %s setting | range | needs | flag | API field | since |\n|---|---|---|---|---|---|\n", []string{"stream", "group"}[i])
+		for _, o := range table {
+			fmt.Fprintf(&b, "| %s |\n", strings.Join(settingCells(o), " | "))
+		}
+	}
+	return b.String()
+}
+
+func settingCells(o *queueopts.Option) []string {
+	syntax := o.Token
+	var ranges, needs, flags, fields []string
+	add := func(to *[]string, applies bool, text string) {
+		if applies {
+			*to = append(*to, text)
+		}
+	}
+	for _, v := range o.Values {
+		syntax += " " + cmp.Or(v.Name, string(v.Kind))
+		add(&ranges, v.Max == queueopts.NoLimit, fmt.Sprint(v.Min, " or more"))
+		add(&ranges, v.Max > 0 && v.Max < queueopts.NoLimit, fmt.Sprint(v.Min, " to ", v.Max))
+		add(&flags, v.Flag != "", "`--"+v.Flag+"`")
+		add(&fields, v.API != "", "`"+v.API+"`")
+	}
+	add(&needs, o.Queue, "ACKWAIT")
+	add(&needs, o.Needs != nil, strings.Join(o.Needs, " or "))
+	add(&needs, o.Excludes != nil, "no "+strings.Join(o.Excludes, " or "))
+	add(&needs, o.PerShard, "on a topic, PERSHARD")
+	return []string{
+		"`" + strings.TrimSpace(syntax) + "`", strings.Join(ranges, "; "), strings.Join(needs, "; "),
+		strings.Join(flags, ", "), strings.Join(fields, ", "), strings.TrimSuffix(feature.VersionOf(max(o.Level, feature.Queues)), ".0"),
+	}
 }
 
 func pageCommand(b *strings.Builder, c *commands.Command, examples map[string]string) {

@@ -2,7 +2,6 @@ package commands
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -39,13 +38,13 @@ func consumerOfRead(args [][]byte) [][]byte {
 func textsOfSettings(args [][]byte) [][]byte { return textsOfOptions(args[2:]) }
 
 func textsOfOptions(args [][]byte) (texts [][]byte) {
-	options, _ := splitOptions(args, settingsArguments[1:])
+	options, _ := splitOptions(args, anySetting)
 	for _, option := range options {
-		switch strings.ToUpper(string(option[0])) {
-		case "ORDERBY", "FAIRBY", "PRIORITYBY", "FILTER":
-			texts = append(texts, option[1:]...)
-		case "DEADLETTER":
-			texts = append(texts, option[2])
+		o := anySetting.Find(string(option[0]))
+		for i, v := range o.Arguments() {
+			if o != groupOption && !v.Kind.IsNumber() {
+				texts = append(texts, option[1+i])
+			}
 		}
 	}
 	return texts
@@ -87,7 +86,7 @@ func settingsGrowth(args [][]byte, k *keyspace.Key) int64 {
 	}
 	s := streamOf(k)
 	if s != nil && s.Group(args[3]) != nil {
-		size -= bytesOf(textsOfOptions(argsOf(PolicyArgs(s.Group(args[3]).Policy()))))
+		size -= bytesOf(textsOfOptions(ArgsOf(PolicyArgs(s.Group(args[3]).Policy()))))
 	}
 	if d := s.Definition(); d != nil {
 		size *= int64(1 + d.Shards)

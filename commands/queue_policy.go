@@ -5,67 +5,20 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
-
-// Limits for the options of a consumer group in XQ.SET.
-const (
-	minAckWait     = 100
-	minIdleTimeout = 60_000                // ms
-	maxWait        = 30 * 24 * 3600 * 1000 // ms
-	maxDeliveries  = 1_000_000
-	maxInFlight    = 1_000_000_000
-)
-
-// The default of BACKOFF, in ms.
-const (
-	defaultBackoff    = 1000
-	defaultMaxBackoff = 60_000
-)
-
-// groupPolicy holds a consumer group's settings, parsed from the options of XQ.SET.
-type groupPolicy struct {
-	groups.Policy
-	deadAt int // index of the dead-letter stream among the options, or -1
-}
 
 // parsePolicy parses the options after the group name.
-func parsePolicy(args [][]byte) (p groupPolicy, err error) {
-	p.deadAt = -1
+func parsePolicy(args [][]byte) (p groups.Policy, err error) {
 	r := optionReader{args: args}
-	needsAckWait, backoff := false, false
-	for r.next() {
-		switch {
-		case parseRule(&r, &p.Policy):
-			continue
-		case r.is("ackwait"):
-			p.AckWait = r.number(minAckWait, maxWait)
-			continue
-		case r.is("consumeridle"):
-			p.ConsumerIdle = r.number(minIdleTimeout, maxNumber)
-			continue
-		case r.is("groupidle"):
-			p.GroupIdle = r.number(minIdleTimeout, maxNumber)
-			continue
-		case r.is("backoff"):
-			p.BackoffFirst, p.BackoffLongest, backoff = r.number(0, maxWait), r.number(0, maxWait), true
-		case r.is("deadletter"):
-			p.Deliveries, p.deadAt = r.number(1, maxDeliveries), r.at
-			p.DeadLetters = string(r.text())
-		case r.is("orderby"):
-			p.Ordered, p.OrderBy = true, string(r.text())
-		case r.is("maxinflight"):
-			p.MaxInFlight = r.number(1, maxInFlight)
-		default:
-			r.invalid = true
-		}
-		needsAckWait = true
-	}
+	given := r.readSettings(queueopts.Group, &p)
 	switch err := r.err(); {
 	case err != nil:
 		return p, err
@@ -73,20 +26,23 @@ func parsePolicy(args [][]byte) (p groupPolicy, err error) {
 		return p, reworded(
 			fmt.Errorf("%w: GROUPIDLE must be greater than ACKWAIT, not '%d'", ErrNotInteger, p.GroupIdle),
 			fmt.Sprintf("%v: GROUPIDLE is longer than ACKWAIT, not '%d'", ErrNotInteger, p.GroupIdle))
-	case needsAckWait && p.AckWait == 0:
+	case p.AckWait == 0 && slices.ContainsFunc(given, (*queueopts.Option).Basic):
 		return p, errNeedsAckWait
 	}
-	if p.AckWait > 0 && !backoff {
-		p.BackoffFirst, p.BackoffLongest = defaultBackoff, defaultMaxBackoff
+	if p.AckWait > 0 && given.Find("BACKOFF") == nil {
+		p.BackoffFirst, p.BackoffLongest = queueopts.DefaultBackoffFirst, queueopts.DefaultBackoffLongest
 	}
 	f, err := r.filter()
 	p.Filter = f.Encode()
-	return p, cmp.Or(err, checkRules(&p.Policy))
+	if err == nil && max(len(p.FairBy), len(p.PriorityBy)) > filter.MaxText {
+		return p, fmt.Errorf("ERR the field of FAIRBY or PRIORITYBY can have at most %d bytes", filter.MaxText)
+	}
+	return p, cmp.Or(err, checkCombination(given))
 }
 
-// check validates the policy for a group of the stream at key.
-func (p *groupPolicy) check(key []byte) error {
-	if p.deadAt < 0 {
+// checkPolicy validates the policy for a group of the stream at key.
+func checkPolicy(p *groups.Policy, key []byte) error {
+	if p.Deliveries == 0 {
 		return nil
 	}
 	err := checkDeadLetters(p.DeadLetters, key)
@@ -133,15 +89,24 @@ func checkDeadLetters(deadKey string, stream []byte) error {
 
 // PolicyArgs returns the options of XQ.SET that set the policy.
 func PolicyArgs(p *groups.Policy) (args []string) {
-	option := optionWriter(&args)
-	option(p.Queue(), "ACKWAIT", p.AckWait)
-	option(p.Queue() && (p.BackoffFirst != defaultBackoff || p.BackoffLongest != defaultMaxBackoff), "BACKOFF", p.BackoffFirst, p.BackoffLongest)
-	option(p.Deliveries > 0, "DEADLETTER", p.Deliveries, p.DeadLetters)
-	option(p.Ordered, "ORDERBY", p.OrderBy)
-	option(p.MaxInFlight > 0, "MAXINFLIGHT", p.MaxInFlight)
-	option(p.ConsumerIdle > 0, "CONSUMERIDLE", p.ConsumerIdle)
-	option(p.GroupIdle > 0, "GROUPIDLE", p.GroupIdle)
-	return append(args, ruleArgs(p)...)
+	if *p == (groups.Policy{}) {
+		return nil
+	}
+	var plain groups.Policy
+	for _, o := range queueopts.Group {
+		switch {
+		case o == queueopts.Filter:
+			f, _ := filter.Decode(p.Filter)
+			for _, t := range f.Terms() {
+				args = append(args, o.Token, t.Field, t.Pattern)
+			}
+		case o.Token != "BACKOFF":
+			args = appendSetting(args, o, p, &plain)
+		case p.Queue() && (p.BackoffFirst != queueopts.DefaultBackoffFirst || p.BackoffLongest != queueopts.DefaultBackoffLongest):
+			args = append(args, o.Token, fmt.Sprint(p.BackoffFirst), fmt.Sprint(p.BackoffLongest))
+		}
+	}
+	return args
 }
 
 // streamOf returns the stream at a key, or nil if the key is nil or holds something else.
@@ -277,48 +242,8 @@ func Instead(err error, value []byte) error {
 	return fmt.Errorf("%w, not '%s'", err, cString(value, maxQuoted))
 }
 
-// maxNumber is the upper bound of an option that has no other limit.
-const maxNumber = math.MaxInt64
-
-// optionWriter returns a function that appends an option and its values to args, if given is true.
-func optionWriter(args *[]string) func(given bool, name string, values ...any) {
-	return func(given bool, name string, values ...any) {
-		if !given {
-			return
-		}
-		*args = append(*args, name)
-		for _, v := range values {
-			*args = append(*args, fmt.Sprint(v))
-		}
-	}
-}
-
-// findOption returns the known option with that name, or nil.
-func findOption(known []Argument, name []byte) *Argument {
-	for i := range known {
-		if len(name) == len(known[i].Token) && strings.EqualFold(string(name), known[i].Token) {
-			return &known[i]
-		}
-	}
-	return nil
-}
-
-// splitOptions returns each of the leading known options with its values, and the remaining arguments.
-func splitOptions(args [][]byte, known []Argument) (options [][][]byte, rest [][]byte) {
-	for len(args) > 0 {
-		option, n := findOption(known, args[0]), 1
-		if option != nil && option.Type != "pure-token" {
-			n += max(len(option.Args), 1)
-		}
-		if option == nil || n > len(args) {
-			break
-		}
-		options, args = append(options, args[:n]), args[n:]
-	}
-	return options, args
-}
-
-func argsOf(texts []string) (args [][]byte) {
+// ArgsOf converts words to the arguments of a command.
+func ArgsOf[T ~string](texts []T) (args [][]byte) {
 	for _, text := range texts {
 		args = append(args, []byte(text))
 	}

@@ -1,10 +1,12 @@
 package commands
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -24,34 +26,17 @@ const (
 	retainSeldom = 60_000
 )
 
+// retainAll has every option turned off.
+var retainAll = keyspace.Retention{MaxLen: keyspace.Unlimited, MaxBytes: keyspace.Unlimited, MaxAge: keyspace.Unlimited}
+
 // parseRetention parses the stream options of XQ.SET. Without options, the stream retains all entries.
 func parseRetention(args [][]byte) (*keyspace.Retention, error) {
 	if len(args) == 0 || len(args) == 1 && isPerShard(args) {
 		return nil, nil
 	}
-	const no = keyspace.Unlimited
-	keep := &keyspace.Retention{MaxLen: no, MaxBytes: no, MaxAge: no}
-	r := optionReader{args: args}
-	for r.next() {
-		switch {
-		case r.is("maxlen"):
-			keep.MaxLen = r.number(0, maxNumber)
-		case r.is("maxbytes"):
-			keep.MaxBytes = r.number(0, maxNumber)
-		case r.is("maxage"):
-			keep.MaxAge = r.number(0, maxNumber)
-		case r.is("pershard"):
-		case r.is("acked"):
-			keep.Acked = true
-		case r.is("refuse"):
-			keep.Refuse = r.number(1, maxNumber)
-		case r.is("refusebytes"):
-			keep.RefuseBytes = r.number(1, maxNumber)
-		default:
-			r.invalid = true
-		}
-	}
-	if err := r.err(); err != nil {
+	keep, r := new(retainAll), optionReader{args: args}
+	given := r.readSettings(queueopts.Stream, keep)
+	if err := cmp.Or(r.err(), checkCombination(given)); err != nil {
 		return nil, err
 	}
 	if keep.MaxLen == 0 && !keep.Acked {
@@ -65,13 +50,9 @@ func RetentionArgs(r *keyspace.Retention) (args []string) {
 	if r == nil {
 		return nil
 	}
-	option := optionWriter(&args)
-	option(r.MaxLen >= 0, "MAXLEN", r.MaxLen)
-	option(r.MaxBytes >= 0, "MAXBYTES", r.MaxBytes)
-	option(r.MaxAge >= 0, "MAXAGE", r.MaxAge)
-	option(r.Acked, "ACKED")
-	option(r.Refuse > 0, "REFUSE", r.Refuse)
-	option(r.RefuseBytes > 0, "REFUSEBYTES", r.RefuseBytes)
+	for _, o := range queueopts.Stream {
+		args = appendSetting(args, o, r, &retainAll)
+	}
 	return args
 }
 

@@ -39,14 +39,8 @@ func checkZeroLimits(old *keyspace.Retention, options [][]byte) error {
 // CheckZeroLimits returns the error that a node would return for a change of a stream's settings
 // that adds a zero limit. Tools call it before they ask for confirmation.
 func CheckZeroLimits[T ~string](old, next []T) error {
-	args := func(words []T) (all [][]byte) {
-		for _, word := range words {
-			all = append(all, []byte(word))
-		}
-		return all
-	}
-	stored, _ := parseRetention(args(old)) // a node has formatted them
-	return checkZeroLimits(stored, args(next))
+	stored, _ := parseRetention(ArgsOf(old)) // a node has formatted them
+	return checkZeroLimits(stored, ArgsOf(next))
 }
 
 // cutForce removes FORCE from the end of an XQ.SET for a stream, if the rest is valid. The word is never logged.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/state/topic"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -193,7 +194,7 @@ func CheckOnTopic(spec topic.Spec, cmd *Command, args [][]byte) error {
 }
 
 func checkTopicSettings(spec topic.Spec, args [][]byte) error {
-	options, _ := splitOptions(args, settingsArguments[1:])
+	options, _ := splitOptions(args, anySetting)
 	perShard := slices.ContainsFunc(options, isPerShard)
 	for _, option := range options {
 		name := strings.ToUpper(string(option[0]))
@@ -205,31 +206,21 @@ func checkTopicSettings(spec topic.Spec, args [][]byte) error {
 			return fmt.Errorf("ERR %s needs a topic that was created with that field as its KEY", name)
 		case sorts && string(option[1]) != spec.Key:
 			return Instead(fmt.Errorf("ERR %s on a topic must name its KEY, '%s'", name, spec.Key), option[1])
-		case countsPerShard(option) && !perShard:
+		case anySetting.Find(name).PerShard && !perShard:
 			return fmt.Errorf("ERR %s applies to each of the topic's %d shards: give the limit for one shard, and add PERSHARD", name, spec.Shards)
 		}
 	}
 	return nil
 }
 
-// perShardArgument confirms that the limits of XQ.SET count per shard. A plain stream is one shard.
-var perShardArgument = Argument{Name: "pershard", Type: "pure-token", Token: "PERSHARD", Optional: true}
-
 func isPerShard(option [][]byte) bool { return EqualFold(option[0], "pershard") }
-
-func countsPerShard(option [][]byte) bool {
-	return slices.Contains(topic.PerShardOptions[string](), strings.ToUpper(string(option[0])))
-}
 
 // shownSettings adds PERSHARD to the settings of a topic if XQ.SET needs it.
 func shownSettings(s *keyspace.StreamValue, settings []string) []string {
-	if s.Shard() == nil && s.Definition() == nil {
+	if s.Shard() == nil && s.Definition() == nil || queueopts.FirstPerShard(settings) == "" {
 		return settings
 	}
-	if options, _ := splitOptions(argsOf(settings), settingsArguments[1:]); slices.ContainsFunc(options, countsPerShard) {
-		return append(settings, perShardArgument.Token)
-	}
-	return settings
+	return append(settings, queueopts.PerShard.Token)
 }
 
 // inTwoSlots returns Command.NeedsTopics for a command whose two keys, which find returns, must be in one slot unless they are topics.

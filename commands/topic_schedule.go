@@ -55,5 +55,5 @@ func InheritDue(args [][]byte, old *scheduled.Entry) ([][]byte, error) {
 	if o.onlyNew {
 		options = append(options, "NX")
 	}
-	return prepareSchedule(slices.Concat(args[:3], argsOf(options), args[FindWord(args, 3, "*"):]), old.At)
+	return prepareSchedule(slices.Concat(args[:3], ArgsOf(options), args[FindWord(args, 3, "*"):]), old.At)
 }

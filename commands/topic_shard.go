@@ -81,13 +81,13 @@ func parseShardConfig(b []byte) (config shardConfig, err error) {
 		return config, WithCode(err)
 	}
 	for _, g := range config.Settings {
-		p, err := parsePolicy(argsOf(g.Policy))
+		p, err := parsePolicy(ArgsOf(g.Policy))
 		if err != nil {
 			return config, err
 		}
-		config.policies = append(config.policies, p.Policy)
+		config.policies = append(config.policies, p)
 	}
-	config.retention, err = parseRetention(argsOf(config.Retention))
+	config.retention, err = parseRetention(ArgsOf(config.Retention))
 	return config, err
 }
 

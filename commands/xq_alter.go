@@ -8,6 +8,7 @@ import (
 
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
 
 // XQ.ALTER key [GROUP group] [setting ...] [UNSET name ...]: like XQ.SET, but keeps the settings that are not named.
@@ -17,8 +18,13 @@ var xqAlter = Parsed(Command{
 	Differences: "It accepts the settings of XQ.SET. `UNSET` comes last. FILTER replaces all earlier filters. Invalid settings change " +
 		"nothing; with ACKWAIT, they are reported before NOGROUP. For a group, it needs read permission on the stream.",
 	Since: "0.4.0", Group: "queue", Complexity: "O(1)",
-	Level:     feature.Rules,
-	Arguments: slices.Concat(settingsArguments, []Argument{{Name: "name", Type: "string", Token: "UNSET", Optional: true, Multiple: true}}),
+	Level: feature.Rules,
+	Forms: settingForms("XQ.ALTER"),
+	FormerCheck: func(c *Call, args [][]byte) error {
+		_, err := parseAlterWith(args, func(o *queueopts.Option) bool { return !c.BelowLevel(o.Level) })
+		return err
+	},
+	Arguments: settingArguments(Argument{Name: "name", Type: "string", Token: "UNSET", Optional: true, Multiple: true}),
 	Arity:     -3, Flags: Write | Fast | MovableKeys, Categories: CatWrite | CatStream | CatFast,
 	Keys:        OneKey(1, "RW", "update"),
 	FindKeys:    findAlteredKeys,
@@ -32,17 +38,21 @@ var xqAlter = Parsed(Command{
 
 // alteration holds the arguments of XQ.ALTER.
 type alteration struct {
-	first int        // index of the first setting
-	known []Argument // the settings of a stream, or of a group
-	set   [][][]byte // each setting with its values
-	named []*Argument
+	first int             // index of the first setting
+	known queueopts.Table // the settings of a stream, or of a group
+	set   [][][]byte      // each setting with its values
+	named queueopts.Table
 }
 
-func parseAlter(args [][]byte) (a alteration, err error) {
-	a.first, a.known = 2, retentionArguments
+func parseAlter(args [][]byte) (alteration, error) {
+	return parseAlterWith(args, func(*queueopts.Option) bool { return true })
+}
+
+func parseAlterWith(args [][]byte, supported func(*queueopts.Option) bool) (a alteration, err error) {
+	a.first, a.known = 2, queueopts.Stream.Where(supported)
 	other := "a group"
 	if setsGroup(args) {
-		a.first, a.known, other = 4, groupArguments, "a stream"
+		a.first, a.known, other = 4, queueopts.Group.Where(supported), "a stream"
 	}
 	if len(args) <= a.first {
 		return a, ErrSyntax
@@ -50,7 +60,7 @@ func parseAlter(args [][]byte) (a alteration, err error) {
 	var unset [][]byte
 	a.set, unset = splitOptions(args[a.first:], a.known)
 	for _, option := range a.set {
-		a.named = append(a.named, findOption(a.known, option[0]))
+		a.named = append(a.named, a.known.Find(string(option[0])))
 	}
 	if len(unset) == 0 {
 		return a, nil
@@ -59,7 +69,7 @@ func parseAlter(args [][]byte) (a alteration, err error) {
 		return a, fmt.Errorf("%w: '%s' is unknown, lacks a value, or is a setting of %s", ErrSyntax, cString(unset[0], maxQuoted), other)
 	}
 	for _, name := range unset[1:] {
-		switch option := findOption(a.known, name); {
+		switch option := a.known.Find(string(name)); {
 		case option == nil:
 			return a, Instead(errors.New("ERR UNSET needs the names of settings"), name)
 		case slices.Contains(a.named, option):
@@ -125,12 +135,12 @@ func (a *alteration) checkWithoutTarget(c *Call) (err error) {
 
 // unsets reports whether an option follows UNSET.
 func (a *alteration) unsets(token string) bool {
-	return slices.ContainsFunc(a.named[len(a.set):], func(option *Argument) bool { return option.Token == token })
+	return a.named[len(a.set):].Find(token) != nil
 }
 
 // applyTo returns the options of XQ.SET for the altered settings.
 func (a *alteration) applyTo(current []string) [][]byte {
-	kept, _ := splitOptions(argsOf(current), a.known)
-	kept = slices.DeleteFunc(kept, func(option [][]byte) bool { return slices.Contains(a.named, findOption(a.known, option[0])) })
+	kept, _ := splitOptions(ArgsOf(current), a.known)
+	kept = slices.DeleteFunc(kept, func(option [][]byte) bool { return a.named.Find(string(option[0])) != nil })
 	return slices.Concat(append(kept, a.set...)...)
 }

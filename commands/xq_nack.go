@@ -2,6 +2,7 @@ package commands
 
 import (
 	"github.com/millrace-io/millrace/groups"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -52,8 +53,8 @@ func parseXQNack(args [][]byte) (o xqNackOptions, err error) {
 			return o, ErrSyntax
 		case EqualFold(args[i], "delay"):
 			o.delay, err = ParseInteger(args[i+1])
-			if err != nil || o.delay < 0 || o.delay > maxWait {
-				return o, OutOfRange("DELAY", args[i+1], 0, maxWait)
+			if err != nil || o.delay < 0 || o.delay > queueopts.MaxWait {
+				return o, OutOfRange("DELAY", args[i+1], 0, queueopts.MaxWait)
 			}
 		case EqualFold(args[i], "error"):
 			o.text = string(args[i+1])

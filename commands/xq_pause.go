@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/resp/wire"
 )
 
@@ -28,8 +29,8 @@ func parsePause(args [][]byte) (ms int64, err error) {
 		return 0, ErrSyntax
 	}
 	ms, ok := ParseInt(args[3])
-	if !ok || ms < 1 || ms > maxWait {
-		return 0, OutOfRange("the pause", args[3], 1, maxWait)
+	if !ok || ms < 1 || ms > queueopts.MaxWait {
+		return 0, OutOfRange("the pause", args[3], 1, queueopts.MaxWait)
 	}
 	return ms, nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/millrace-io/millrace/internal/state/feature"
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/resp/wire"
 	"github.com/millrace-io/millrace/streams"
 )
@@ -22,7 +23,7 @@ var xqRange = Parsed(Command{
 	Level: feature.Rules,
 	Arguments: []Argument{
 		KeyArgument, {Name: "start", Type: "string"}, {Name: "end", Type: "string"},
-		{Name: "rev", Type: "pure-token", Token: "REV", Optional: true}, CountArgument, filterArgument,
+		{Name: "rev", Type: "pure-token", Token: "REV", Optional: true}, CountArgument, argumentOf(queueopts.Filter),
 	},
 	Arity: -4, Flags: ReadOnly, Categories: CatRead | CatStream | CatSlow,
 	Keys:  OneKey(1, "RO", "access"),
@@ -54,7 +55,7 @@ func parseXQRange(args [][]byte) (o search, err error) {
 		case r.is("rev"):
 			o.reverse = true
 		case r.is("count"):
-			o.limit = r.number(1, maxNumber)
+			o.limit = r.number(1, queueopts.NoLimit)
 		default:
 			r.invalid = true
 		}

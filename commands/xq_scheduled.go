@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/millrace-io/millrace/internal/state/feature"
+	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/state/scheduled"
 	"github.com/millrace-io/millrace/resp/wire"
 )
@@ -76,7 +77,7 @@ func parseScheduledOptions(args [][]byte, level uint32) (o scheduledOptions, err
 	for r.next() {
 		switch {
 		case r.is("count"):
-			o.count = r.number(1, maxNumber)
+			o.count = r.number(1, queueopts.NoLimit)
 		case level >= feature.Cron && r.is("withcron"):
 			o.withCron = true
 		case level >= feature.ScheduledAfter && r.is("after"):

@@ -2,7 +2,6 @@ package commands
 
 import (
 	"errors"
-	"slices"
 
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/state/feature"
@@ -13,30 +12,26 @@ import (
 // XQ.SET key [options]: sets a stream's retention policy. XQ.SET key GROUP group [options]: makes the group a work queue, or a plain
 // group again.
 var xqSet = Command{
-	Name: "xq.set",
-	Syntax: "XQ.SET key [MAXLEN count] [MAXBYTES bytes] [MAXAGE milliseconds] [ACKED] [REFUSE count] [REFUSEBYTES bytes] [PERSHARD] [FORCE] " +
-		"| XQ.SET key GROUP group [ACKWAIT milliseconds [BACKOFF first longest] [DEADLETTER deliveries stream] " +
-		"[ORDERBY field [BATCH count] | FAIRBY field [KEYLIMIT count] | PRIORITYBY field] [MAXINFLIGHT count] [RATE count milliseconds] " +
-		"[KEYRATE count milliseconds] [EXPIRE milliseconds] [EXCLUSIVE] [PERSHARD]] [FILTER field pattern [FILTER ...]] [CONSUMERIDLE milliseconds] [GROUPIDLE milliseconds]",
+	Name:    "xq.set",
+	Syntax:  "XQ.SET key [setting ...] [FORCE] | XQ.SET key GROUP group [setting ...]",
 	Summary: "Sets a stream's retention policy, or how a consumer group delivers and retries entries.",
 	Differences: "Each call replaces all settings of the stream or group: omitted options are turned off; XQ.ALTER keeps them. [Work " +
-		"queues](../build/queues.md#retries-and-other-group-settings) explains each option. ACKWAIT ranges from 100 to 2592000000 (30 days), which is also " +
-		"the maximum for BACKOFF, for the windows of RATE and KEYRATE, and for DELAY in XQ.NACK. BATCH is at most 10000. " +
-		"CONSUMERIDLE and GROUPIDLE must be at least 60000, and GROUPIDLE must exceed ACKWAIT. A MAXLEN, MAXBYTES or MAXAGE of 0 needs ACKED. " +
+		"queues](../build/queues.md#retries-and-other-group-settings) explains each option, and [queue settings](#queue-settings) lists their syntax and ranges. " +
+		"The maximum of ACKWAIT, 30 days, also applies to DELAY in XQ.NACK. GROUPIDLE must exceed ACKWAIT. A MAXLEN, MAXBYTES or MAXAGE of 0 needs ACKED. " +
 		"`FORCE`, as the last word and outside scripts, allows the latter two without it, so that an import can copy them: the stream then deletes every entry.",
 	Since: "0.2.0", Group: "queue", Complexity: "O(1)",
 	Level: 2,
-	Forms: []Form{
-		{Name: "XQ.SET with delivery rules or PERSHARD", Level: feature.Rules, Is: setsRules},
-		{Name: "XQ.SET with FORCE", Level: feature.ZeroLimits, Is: hasForce},
-	},
+	Forms: append(settingForms("XQ.SET"),
+		Form{Name: "XQ.SET with delivery rules or PERSHARD", Level: feature.Rules, Is: setsRules},
+		Form{Name: "XQ.SET with FORCE", Level: feature.ZeroLimits, Is: hasForce},
+	),
 	FormerCheck: func(c *Call, args [][]byte) error {
-		if c.BelowLevel(feature.Rules) && setsRules(args) {
+		if c.BelowLevel(settingsLevel(args)) {
 			return ErrSyntax
 		}
 		return checkScriptedXQSet(c, args)
 	},
-	Arguments: slices.Concat(settingsArguments, []Argument{{Name: "force", Type: "pure-token", Token: "FORCE", Optional: true}}),
+	Arguments: settingArguments(Argument{Name: "force", Type: "pure-token", Token: "FORCE", Optional: true}),
 	Arity:     -2, Flags: Write | Fast | MovableKeys, Categories: CatWrite | CatStream | CatFast,
 	Keys:        OneKey(1, "RW", "update"),
 	FindKeys:    findQueueKeys,
@@ -49,66 +44,43 @@ var xqSet = Command{
 	},
 	Class:  Log,
 	stores: textsOfSettings, configures: true,
-	Check: func(args [][]byte) error {
-		if !setsGroup(args) {
-			args, _ = cutForce(args)
-			_, err := parseRetention(args[2:])
-			return err
-		}
-		_, err := parseQueueSet(args)
-		return err
-	},
+	Check:   CheckXQSet,
 	Prepare: prepareXQSet,
 	Run:     runXQSet,
 	Quiet:   quietXQSet,
 }
 
-// The options of XQ.SET for a stream, for a group, and all of its arguments.
-var (
-	retentionArguments = []Argument{
-		{Name: "maxlen", Type: "integer", Token: "MAXLEN", Optional: true},
-		{Name: "maxbytes", Type: "integer", Token: "MAXBYTES", Optional: true},
-		{Name: "maxage", Type: "integer", Token: "MAXAGE", Optional: true},
-		{Name: "acked", Type: "pure-token", Token: "ACKED", Optional: true},
-		{Name: "refuse", Type: "integer", Token: "REFUSE", Optional: true},
-		{Name: "refusebytes", Type: "integer", Token: "REFUSEBYTES", Optional: true},
-		perShardArgument,
+// CheckXQSet validates the arguments of an XQ.SET.
+func CheckXQSet(args [][]byte) error {
+	if !setsGroup(args) {
+		args, _ = cutForce(args)
+		_, err := parseRetention(args[2:])
+		return err
 	}
-	groupArguments = append([]Argument{
-		{Name: "ackwait", Type: "integer", Token: "ACKWAIT", Optional: true},
-		{Name: "backoff", Type: "block", Token: "BACKOFF", Optional: true, Args: []Argument{
-			{Name: "first", Type: "integer"}, {Name: "longest", Type: "integer"},
-		}},
-		{Name: "deadletter", Type: "block", Token: "DEADLETTER", Optional: true, Args: []Argument{
-			{Name: "deliveries", Type: "integer"}, {Name: "stream", Type: "key", KeySpec: 1},
-		}},
-		{Name: "orderby", Type: "string", Token: "ORDERBY", Optional: true},
-		{Name: "maxinflight", Type: "integer", Token: "MAXINFLIGHT", Optional: true},
-		{Name: "consumeridle", Type: "integer", Token: "CONSUMERIDLE", Optional: true},
-		{Name: "groupidle", Type: "integer", Token: "GROUPIDLE", Optional: true},
-	}, ruleArguments...)
-	settingsArguments = slices.Concat([]Argument{KeyArgument}, retentionArguments[:len(retentionArguments)-1],
-		[]Argument{{Name: "group", Type: "string", Token: "GROUP", Optional: true}}, groupArguments)
-)
+	_, err := parseQueueSet(args)
+	return err
+}
+
+func setsRules(args [][]byte) bool { return settingsLevel(args) >= feature.Rules }
 
 // setsGroup reports whether an XQ.SET configures a consumer group rather than the stream.
 func setsGroup(args [][]byte) bool { return len(args) > 2 && EqualFold(args[2], "group") }
 
-func parseQueueSet(args [][]byte) (p groupPolicy, err error) {
+func parseQueueSet(args [][]byte) (p groups.Policy, err error) {
 	if !setsGroup(args) || len(args) < 4 {
 		return p, ErrSyntax
 	}
 	p, err = parsePolicy(args[4:])
 	if err == nil {
-		err = p.check(args[1])
+		err = checkPolicy(&p, args[1])
 	}
 	return p, err
 }
 
 // findQueueKeys returns the indexes of the stream and of its dead-letter stream, which readers of the group write to later.
 func findQueueKeys(args [][]byte) []int {
-	if p, err := parseQueueSet(args); (err == nil || errors.Is(err, ErrCrossSlot)) && p.deadAt >= 0 {
-		return []int{1, 4 + p.deadAt}
+	if p, err := parseQueueSet(args); (err == nil || errors.Is(err, ErrCrossSlot)) && p.Deliveries > 0 {
+		return findAlteredKeys(args)
 	}
 	return nil
 }
@@ -121,7 +93,7 @@ func runXQSet(c *Call) error {
 }
 
 // policyOf is like parseQueueSet, but accepts a topic whose dead-letter topic is in another slot.
-func policyOf(c *Call, args [][]byte) (groupPolicy, error) {
+func policyOf(c *Call, args [][]byte) (groups.Policy, error) {
 	p, err := parseQueueSet(args)
 	if errors.Is(err, ErrCrossSlot) && c.DB.TopicKey(c.Args[1]) != nil {
 		return p, nil
@@ -146,8 +118,8 @@ func setPolicy(c *Call, args [][]byte) error {
 	if g == nil {
 		return noSuchGroup(c.Args[1], c.Args[3])
 	}
-	if c.Applying && *g.Policy() != p.Policy {
-		applyPolicy(c, c.Args[1], s, g, p.Policy)
+	if c.Applying && *g.Policy() != p {
+		applyPolicy(c, c.Args[1], s, g, p)
 		c.SignalKey(k, c.Args[1]) // the new policy may change which entries blocked readers wait for
 	}
 	c.Out = wire.AppendSimple(c.Out, "OK")
@@ -218,5 +190,5 @@ func quietXQSet(c *Call) bool {
 	if g == nil {
 		return known
 	}
-	return *g.Policy() == p.Policy
+	return *g.Policy() == p
 }

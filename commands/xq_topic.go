@@ -3,6 +3,7 @@ package commands
 import (
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/millrace-io/millrace/internal/state/feature"
@@ -88,8 +89,9 @@ func runXQTopic(c *Call, spec topic.Spec) error {
 
 // TopicOptions returns the options of XQ.TOPIC for a topic.
 func TopicOptions(spec topic.Spec) (args []string) {
-	option := optionWriter(&args)
-	option(true, "SHARDS", spec.Shards)
-	option(spec.Key != "", "KEY", spec.Key)
+	args = []string{"SHARDS", strconv.Itoa(spec.Shards)}
+	if spec.Key != "" {
+		args = append(args, "KEY", spec.Key)
+	}
 	return args
 }

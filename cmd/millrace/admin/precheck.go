@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
@@ -74,11 +74,8 @@ func (s *Settings) check(isTopic bool, target ...string) error {
 	if option := queueopts.FirstPerShard(s.Set); option != "" && isTopic && !s.PerShard {
 		return fmt.Errorf("%s applies to each shard of a topic: give the limit for one shard, and add --per-shard", flagOf(string(option)))
 	}
-	args := [][]byte{[]byte("XQ.SET")}
-	for _, word := range append(texts(target), s.Set...) {
-		args = append(args, []byte(word))
-	}
-	if err := control.NewTable().Named(args).Check(args); err != nil {
+	args := slices.Concat([][]byte{[]byte("XQ.SET")}, commands.ArgsOf(target), commands.ArgsOf(s.Set))
+	if err := commands.CheckXQSet(args); err != nil {
 		return withFlagNames(redisconn.Error(err.Error()))
 	}
 	return nil

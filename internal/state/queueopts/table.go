@@ -3,6 +3,8 @@ package queueopts
 import (
 	"math"
 	"slices"
+
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // Units, and upper bounds of values.
@@ -105,27 +107,27 @@ var Group = Table{
 		Input: Input{"unread", "Delete group if idle for (s)", "no limit", Second},
 	}}},
 	Filter,
-	{Token: "BATCH", Level: 4, Label: "Batch size", Values: []Value{{
+	{Token: "BATCH", Level: feature.Rules, Label: "Batch size", Values: []Value{{
 		Kind: Count, Min: 1, Max: 10_000, Field: "Batch", API: "batch",
 		Flag: "batch", Usage: "with --order-by, deliver up to this `number` together",
 		Input: Input{"batch", "Batch size per ordered value", "1", 0},
 	}}, Needs: []string{"ORDERBY"}},
-	{Token: "FAIRBY", Level: 4, Label: "Fair by", Marker: "Fair", Values: []Value{{
+	{Token: "FAIRBY", Level: feature.Rules, Label: "Fair by", Marker: "Fair", Values: []Value{{
 		Kind: Text, Field: "FairBy", API: "fair_by",
 		Flag: "fair-by", Usage: "serve the values of this `field` in turn",
 		Input: Input{"fair", "Fair by field", "none", 0},
 	}}, Queue: true, Excludes: []string{"PRIORITYBY"}},
-	{Token: "KEYLIMIT", Level: 4, Label: "Max in flight per value", Values: []Value{{
+	{Token: "KEYLIMIT", Level: feature.Rules, Label: "Max in flight per value", Values: []Value{{
 		Kind: Count, Min: 1, Max: maxCount, Field: "KeyLimit", API: "key_limit",
 		Flag: "key-limit", Usage: "with --fair-by, `number` of jobs in flight per value",
 		Input: Input{"keylimit", "Max in flight per value", "no limit", 0},
 	}}, Needs: []string{"FAIRBY"}},
-	{Token: "PRIORITYBY", Level: 4, Label: "Priority by", Marker: "Prioritized", Values: []Value{{
+	{Token: "PRIORITYBY", Level: feature.Rules, Label: "Priority by", Marker: "Prioritized", Values: []Value{{
 		Kind: Text, Field: "PriorityBy", API: "priority_by",
 		Flag: "priority-by", Usage: "deliver the highest value of this `field` first",
 		Input: Input{"priority", "Priority field", "none", 0},
 	}}, Queue: true},
-	{Token: "RATE", Level: 4, Label: "Rate limit", Separator: "/", Values: []Value{{
+	{Token: "RATE", Level: feature.Rules, Label: "Rate limit", Separator: "/", Values: []Value{{
 		Name: "count", Subject: "the count of ",
 		Kind: Count, Min: 1, Max: maxCount, Field: "Rate.Count", API: "rate",
 		Flag: "rate", Usage: "limit deliveries, as `100/s`",
@@ -135,7 +137,7 @@ var Group = Table{
 		Kind: Millis, Min: 1, Max: MaxWait, Field: "Rate.Window", API: "rate_window_ms",
 		Input: Input{"window", "Rate window (s)", "1", Second},
 	}}, Queue: true, PerShard: true},
-	{Token: "KEYRATE", Level: 4, Label: "Rate limit per value", Separator: "/", Values: []Value{{
+	{Token: "KEYRATE", Level: feature.Rules, Label: "Rate limit per value", Separator: "/", Values: []Value{{
 		Name: "count", Subject: "the count of ",
 		Kind: Count, Min: 1, Max: maxCount, Field: "KeyRate.Count", API: "key_rate",
 		Flag: "key-rate", Usage: "limit deliveries per value, as `100/s`",
@@ -145,12 +147,12 @@ var Group = Table{
 		Kind: Millis, Min: 1, Max: MaxWait, Field: "KeyRate.Window", API: "key_rate_window_ms",
 		Input: Input{"keywindow", "Rate window per value (s)", "1", Second},
 	}}, Needs: []string{"ORDERBY", "FAIRBY"}},
-	{Token: "EXPIRE", Level: 4, Label: "Expire after", Values: []Value{{
+	{Token: "EXPIRE", Level: feature.Rules, Label: "Expire after", Values: []Value{{
 		Kind: Millis, Min: 1, Max: NoLimit, Field: "Expire", API: "expire_ms",
 		Flag: "expire", Usage: "dead-letter jobs older than this `duration`",
 		Input: Input{"expire", "Expire after (s)", "never", Second},
 	}}, Needs: []string{"DEADLETTER"}},
-	{Token: "EXCLUSIVE", Level: 4, Label: "Exclusive", Values: []Value{{
+	{Token: "EXCLUSIVE", Level: feature.Rules, Label: "Exclusive", Values: []Value{{
 		Kind: Switch, Field: "Exclusive", API: "exclusive",
 		Flag: "exclusive", Usage: "deliver to a single active consumer",
 		Input: Input{Name: "exclusive", Label: "One active consumer"},
@@ -159,7 +161,7 @@ var Group = Table{
 }
 
 // Filter is the only option that can be repeated. One field, flag or input holds all of its terms.
-var Filter = &Option{Token: "FILTER", Level: 4, Label: "Filter", Separator: "=", Values: []Value{{
+var Filter = &Option{Token: "FILTER", Level: feature.Rules, Label: "Filter", Separator: "=", Values: []Value{{
 	Name: "field", Kind: Text, Field: "Filter", API: "filter",
 	Flag: "filter", Usage: "deliver only entries that match `field=pattern`; can be repeated",
 	Input: Input{"filter", "Filters (field pattern ...)", "none", 0},
@@ -168,7 +170,7 @@ var Filter = &Option{Token: "FILTER", Level: 4, Label: "Filter", Separator: "=",
 }}}
 
 // PerShard confirms that limits count per shard, and is not stored. A plain stream is one shard.
-var PerShard = &Option{Token: "PERSHARD", Level: 4, Values: []Value{{
+var PerShard = &Option{Token: "PERSHARD", Level: feature.Rules, Values: []Value{{
 	Kind: Switch, API: "per_shard",
 	Flag: "per-shard", Usage: "confirm that the limits of a topic count per shard",
 }}}

@@ -4,10 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"sync"
 
 	"github.com/millrace-io/millrace/commands"
-	"github.com/millrace-io/millrace/commands/control"
 	"github.com/millrace-io/millrace/groups"
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
@@ -74,7 +72,7 @@ func (r *Report) flatSettings(t *flatTopic) settings {
 		flat := g.Settings
 		flat.Policy = forAllShards(flat.Policy, t.Config.Shards)
 		renamed := useOwnSlot(flat.Policy, t.Name)
-		if checkSettings(setCommand([]byte(t.Name), []byte(g.Name), bytesOf(flat.Policy))) != nil {
+		if commands.CheckXQSet(setCommand([]byte(t.Name), []byte(g.Name), commands.ArgsOf(flat.Policy))) != nil {
 			flat.Policy = nil // no other key can have the hash tag of a name such as a}b
 			r.loseQueue(t.Database, t.Name, g.Name)
 		} else if renamed {
@@ -117,18 +115,4 @@ func setCommand(key, group []byte, options [][]byte) [][]byte {
 		command = append(command, []byte("GROUP"), group)
 	}
 	return append(command, options...)
-}
-
-// checkSettings validates an XQ.SET with the parser of a node.
-func checkSettings(command [][]byte) error {
-	return commandTable().Named(command).Check(command)
-}
-
-var commandTable = sync.OnceValue(control.NewTable)
-
-func bytesOf(words []string) (all [][]byte) {
-	for _, word := range words {
-		all = append(all, []byte(word))
-	}
-	return all
 }
