@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,18 +12,13 @@ import (
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 )
 
-// options maps each option of XQ.SET to the one or two fields of a message that hold its values. An
+// options maps options of XQ.SET to the one or two fields of a message that hold their values. An
 // option without a value is a boolean field, and FILTER is the only list.
-type options map[string][]protoreflect.Name
+type options struct{ queueopts.Table }
 
-func optionsOf(table queueopts.Table) options {
-	all := options{}
-	for o, i := range table.Values {
-		if name := o.Values[i].API; name != "" {
-			all[o.Token] = append(all[o.Token], protoreflect.Name(name))
-		}
-	}
-	return all
+// sorted returns the options by token, which decides the first error of a request.
+func (o options) sorted() queueopts.Table {
+	return slices.SortedFunc(slices.Values(o.Table), func(a, b *queueopts.Option) int { return cmp.Compare(a.Token, b.Token) })
 }
 
 // decode sets the fields of a message from the settings that XQ.INFO reports.
@@ -35,9 +31,9 @@ func (o options) decode(settings []string, into protoreflect.Message) error {
 		case option[0] == "FILTER":
 			values = []string{strings.Join(values, "=")}
 		}
-		names := o[option[0]]
-		for i := range min(len(names), len(values)) {
-			if err := set(into, into.Descriptor().Fields().ByName(names[i]), values[i]); err != nil {
+		known := o.Find(option[0])
+		for i := 0; known != nil && i < len(values); i++ {
+			if err := set(into, into.Descriptor().Fields().ByTextName(known.Values[i].API), values[i]); err != nil {
 				return fmt.Errorf("the node's reply has a malformed %s: %w", option[0], err)
 			}
 		}
@@ -53,8 +49,8 @@ func (o options) encode(m protoreflect.Message, unset []string) (args []any, err
 		return nil, err
 	}
 	fields := m.Descriptor().Fields()
-	for _, option := range slices.Sorted(maps.Keys(o)) {
-		switch f := fields.ByName(o[option][0]); {
+	for _, option := range o.sorted() {
+		switch f := fields.ByTextName(option.Values[0].API); {
 		case !m.Has(f):
 		case f.IsList():
 			args, err = appendFilters(args, textsOf(m.Get(f).List()))
@@ -62,14 +58,14 @@ func (o options) encode(m protoreflect.Message, unset []string) (args []any, err
 				return nil, err
 			}
 		case f.Kind() != protoreflect.BoolKind:
-			args = append(args, option)
-			for _, name := range o[option] {
-				args = append(args, m.Get(fields.ByName(name)).Interface())
+			args = append(args, option.Token)
+			for _, v := range option.Values {
+				args = append(args, m.Get(fields.ByTextName(v.API)).Interface())
 			}
 		case m.Get(f).Bool():
-			args = append(args, option)
+			args = append(args, option.Token)
 		default:
-			off[option] = true
+			off[option.Token] = true
 		}
 	}
 	if len(off) > 0 {
@@ -95,9 +91,9 @@ func (o options) named(unset []string, d protoreflect.MessageDescriptor) (map[st
 		if d.Fields().ByName(protoreflect.Name(name)) == nil {
 			return nil, invalid(fmt.Sprintf("unset has the unknown name %.80q: expected one of %s", name, strings.Join(namesOf(d), ", ")))
 		}
-		for option, names := range o {
-			if slices.Contains(names, protoreflect.Name(name)) {
-				found[option] = true
+		for option, i := range o.Values {
+			if option.Values[i].API == name {
+				found[option.Token] = true
 			}
 		}
 	}
@@ -109,9 +105,9 @@ type halfPair struct{ given, missing protoreflect.FieldDescriptor }
 
 func (o options) missingHalves(m protoreflect.Message) (halves []halfPair) {
 	fields := m.Descriptor().Fields()
-	for _, option := range slices.Sorted(maps.Keys(o)) {
-		names := o[option]
-		switch a, b := fields.ByName(names[0]), fields.ByName(names[len(names)-1]); {
+	for _, option := range o.sorted() {
+		switch a, b := fields.ByTextName(option.Values[0].API), fields.ByTextName(option.Values[len(option.Values)-1].API); {
+		case option == queueopts.Filter:
 		case m.Has(a) && !m.Has(b):
 			halves = append(halves, halfPair{a, b})
 		case m.Has(b) && !m.Has(a):
@@ -124,10 +120,9 @@ func (o options) missingHalves(m protoreflect.Message) (halves []halfPair) {
 // fieldNames returns the fields for withFieldNames.
 func (o options) fieldNames() map[string]string {
 	fields := map[string]string{}
-	for option, names := range o {
-		fields[option] = string(names[0])
-		fields["the count of "+option] = string(names[0])
-		fields["the window (ms) of "+option] = string(names[len(names)-1])
+	for option, i := range o.Values {
+		fields[option.Values[i].Subject+option.Token] = option.Values[i].API
+		fields[option.Token] = option.Values[0].API
 	}
 	fields["BACKOFF"] = "backoff_first_ms or backoff_longest_ms"
 	fields["dead-letter stream"] = "dead_letter_stream"

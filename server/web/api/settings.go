@@ -16,7 +16,7 @@ import (
 )
 
 // queueOptions and retentionOptions describe the messages QueueSettings and Retention.
-var queueOptions, retentionOptions = optionsOf(queueopts.Group), optionsOf(queueopts.Stream)
+var queueOptions, retentionOptions = options{queueopts.Group}, options{queueopts.Stream}
 
 func (s *streams) GetRetention(ctx context.Context, r *millracev1.GetRetentionRequest) (*millracev1.Retention, error) {
 	info, err := s.xq(ctx).Info(r.Stream)

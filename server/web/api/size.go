@@ -24,7 +24,7 @@ func (a *API) checkSize(request any) error {
 	case interface{ GetIds() []string }:
 		size += argumentOverhead * len(r.GetIds())
 	case *millracev1.UpdateSettingsRequest:
-		size += 3 * argumentOverhead * (len(queueOptions) + len(r.Settings.GetFilter()))
+		size += 3 * argumentOverhead * (len(queueOptions.Table) + len(r.Settings.GetFilter()))
 	case *millracev1.AppendBatchRequest:
 		for _, e := range r.Entries {
 			size += commandOverhead + entryOverhead(e.Fields, r.TtlMs)
