@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/millrace-io/millrace/internal/state/decode"
+	"github.com/millrace-io/millrace/internal/state/feature"
 )
 
 // The first byte of a header is the format version. A group is written in the lowest version that can represent it, so that older
@@ -14,6 +15,9 @@ const (
 	formatRules    = 3
 	formatUpgraded = 4
 )
+
+// formatLevels has the feature level of each version.
+var formatLevels = [...]uint32{formatPlain: feature.First, formatQueue: feature.Queues, formatRules: feature.Rules, formatUpgraded: feature.UpgradedRules}
 
 // Kinds of blocks.
 const (
@@ -34,18 +38,34 @@ func (g *Group) NeedsLevel2() bool {
 	return g.policy != nil || g.tally != (Tally{}) || g.pel.held.rows > 0 || g.rules != nil
 }
 
+// format returns the lowest version that can represent the group.
+func (g *Group) format() byte {
+	switch {
+	case NeedsLevel5(g):
+		return formatUpgraded
+	case NeedsLevel4(g):
+		return formatRules
+	case g.NeedsLevel2():
+		return formatQueue
+	}
+	return formatPlain
+}
+
+// Level returns the lowest feature level whose release can read the group.
+func Level(g *Group) uint32 { return formatLevels[g.format()] }
+
+// laterFields returns the fields of a header that versions after formatQueue add, in encoding order.
+func laterFields(version byte, t *Tally, p *Policy, hasRules *bool) (all []any) {
+	if version >= formatRules {
+		all = append(all, &t.Skipped, &t.Expired, &t.Epoch, &p.Filter, &p.Fair, &p.FairBy, &p.Prioritized, &p.PriorityBy, &p.Batch,
+			&p.KeyLimit, &p.Rate.Count, &p.Rate.Window, &p.KeyRate.Count, &p.KeyRate.Window, &p.Expire, &p.Exclusive, hasRules)
+	}
+	return all
+}
+
 // AppendHeader appends the group without its consumers and pending entries.
 func (g *Group) AppendHeader(b []byte) []byte {
-	version := byte(formatPlain)
-	if g.NeedsLevel2() {
-		version = formatQueue
-	}
-	if NeedsLevel4(g) {
-		version = formatRules
-	}
-	if NeedsLevel5(g) {
-		version = formatUpgraded
-	}
+	version := g.format()
 	b = append(b, version)
 	b = binary.AppendUvarint(b, g.last.Ms)
 	b = binary.AppendUvarint(b, g.last.Seq)
@@ -55,14 +75,12 @@ func (g *Group) AppendHeader(b []byte) []byte {
 	b = binary.AppendUvarint(b, uint64(g.Consumers()))
 	b = binary.AppendUvarint(b, uint64(g.Len()))
 	if version >= formatQueue {
-		b = g.Policy().appendTo(g.tally.appendTo(b))
+		b = g.Policy().appendOrderBy(appendFields(b, queueFields(&g.tally, g.Policy())))
 		if g.Policy().GroupIdle > 0 {
 			b = binary.AppendVarint(b, g.seen)
 		}
 	}
-	if version >= formatRules {
-		b = appendFields(b, ruleFields(&g.tally, g.Policy(), new(g.rules != nil)))
-	}
+	b = appendFields(b, laterFields(version, &g.tally, g.Policy(), new(g.rules != nil)))
 	return g.rules.appendHeader(b, version)
 }
 

@@ -95,6 +95,6 @@
 //
 // The format has no checksum; package storage adds one per section.
 //
-// The package does no I/O, starts no goroutines, and uses neither a clock nor random numbers. It imports streams, filter and trees; keyspace
+// The package does no I/O, starts no goroutines, and uses neither a clock nor random numbers. It imports streams, feature, filter and trees; keyspace
 // and commands may import it.
 package groups

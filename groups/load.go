@@ -34,8 +34,8 @@ type loader struct {
 func NewFromHeader(b []byte) (*Group, error) {
 	d := decode.Reader{Rest: b}
 	version := d.Byte()
-	if !d.Failed && (version < formatPlain || version > formatUpgraded) {
-		return nil, corrupt("format version %d, known is %d", version, formatUpgraded)
+	if !d.Failed && (version < formatPlain || int(version) >= len(formatLevels)) {
+		return nil, corrupt("format version %d, known is %d", version, len(formatLevels)-1)
 	}
 	last := streams.ID{Ms: d.Uvarint(), Seq: d.Uvarint()}
 	entriesRead := d.Varint()
@@ -45,16 +45,14 @@ func NewFromHeader(b []byte) (*Group, error) {
 	var tally Tally
 	var seen int64
 	if version >= formatQueue {
-		tally.readFrom(&d)
-		policy.readFrom(&d)
+		readFields(&d, queueFields(&tally, &policy))
+		policy.readOrderBy(&d)
 		if policy.GroupIdle > 0 {
 			seen = d.Varint()
 		}
 	}
 	hasRules := false
-	if version >= formatRules {
-		readFields(&d, ruleFields(&tally, &policy, &hasRules))
-	}
+	readFields(&d, laterFields(version, &tally, &policy, &hasRules))
 	g := New(last, entriesRead)
 	g.tally, g.seen = tally, seen
 	g.SetPolicy(policy)
@@ -68,7 +66,7 @@ func NewFromHeader(b []byte) (*Group, error) {
 		return nil, corrupt("entries-read %d", entriesRead)
 	case nextConsumer == 0 || nextConsumer > math.MaxUint32:
 		return nil, corrupt("next consumer %d", nextConsumer)
-	case !policy.valid() || hasRules && !policy.validRules():
+	case hasRules && !policy.validRules():
 		return nil, corrupt("policy %+v", policy)
 	}
 	g.nextOrder, g.consumers.next, g.load = nextOrder, ConsumerID(nextConsumer), &load
@@ -107,7 +105,7 @@ func (g *Group) Complete() error {
 	if l := g.load; l != nil && l.ruleRows > 0 {
 		return corrupt("%d rows of the delivery rules are missing", l.ruleRows)
 	}
-	if l := g.load; l != nil && NeedsLevel5(g) != (l.version == formatUpgraded) {
+	if l := g.load; l != nil && g.format() != l.version && max(g.format(), l.version) >= formatUpgraded {
 		return corrupt("format version %d does not fit the contents", l.version)
 	}
 	g.load = nil

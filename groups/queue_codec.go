@@ -1,45 +1,23 @@
 package groups
 
-import (
-	"encoding/binary"
+import "github.com/millrace-io/millrace/internal/state/decode"
 
-	"github.com/millrace-io/millrace/internal/state/decode"
-)
-
-func (t *Tally) appendTo(b []byte) []byte {
-	for _, n := range []uint64{t.Deliveries, t.Redeliveries, t.Acked, t.Dead} {
-		b = binary.AppendUvarint(b, n)
+// queueFields returns the fields of the header that formatQueue adds before ORDERBY, in encoding order.
+func queueFields(t *Tally, p *Policy) []any {
+	return []any{
+		&t.Deliveries, &t.Redeliveries, &t.Acked, &t.Dead,
+		&p.AckWait, &p.BackoffFirst, &p.BackoffLongest, &p.Deliveries, &p.MaxInFlight, &p.ConsumerIdle, &p.GroupIdle, &p.DeadLetters,
 	}
-	return b
 }
 
-func (t *Tally) readFrom(d *decode.Reader) {
-	t.Deliveries, t.Redeliveries, t.Acked, t.Dead = d.Uvarint(), d.Uvarint(), d.Uvarint(), d.Uvarint()
-}
-
-// numbers returns the policy's numeric fields in encoding order.
-func (p *Policy) numbers() []*int64 {
-	return []*int64{&p.AckWait, &p.BackoffFirst, &p.BackoffLongest, &p.Deliveries, &p.MaxInFlight, &p.ConsumerIdle, &p.GroupIdle}
-}
-
-func (p *Policy) appendTo(b []byte) []byte {
-	for _, n := range p.numbers() {
-		b = binary.AppendUvarint(b, uint64(*n))
-	}
-	b = binary.AppendUvarint(b, uint64(len(p.DeadLetters)))
-	b = append(b, p.DeadLetters...)
+func (p *Policy) appendOrderBy(b []byte) []byte {
 	if !p.Ordered {
 		return append(b, 0)
 	}
-	b = binary.AppendUvarint(append(b, 1), uint64(len(p.OrderBy)))
-	return append(b, p.OrderBy...)
+	return appendFields(b, []any{&p.Ordered, &p.OrderBy})
 }
 
-func (p *Policy) readFrom(d *decode.Reader) {
-	for _, n := range p.numbers() {
-		*n = int64(d.Uvarint())
-	}
-	p.DeadLetters = string(d.Bytes())
+func (p *Policy) readOrderBy(d *decode.Reader) {
 	switch d.Byte() {
 	case 0:
 	case 1:
@@ -47,13 +25,4 @@ func (p *Policy) readFrom(d *decode.Reader) {
 	default:
 		d.Fail()
 	}
-}
-
-func (p *Policy) valid() bool {
-	for _, n := range p.numbers() {
-		if *n < 0 {
-			return false
-		}
-	}
-	return true
 }

@@ -27,14 +27,6 @@ const (
 	turnsBlock
 )
 
-// ruleFields returns the fields of the header that formatRules adds, in encoding order.
-func ruleFields(t *Tally, p *Policy, hasRules *bool) []any {
-	return []any{
-		&t.Skipped, &t.Expired, &t.Epoch, &p.Filter, &p.Fair, &p.FairBy, &p.Prioritized, &p.PriorityBy, &p.Batch, &p.KeyLimit,
-		&p.Rate.Count, &p.Rate.Window, &p.KeyRate.Count, &p.KeyRate.Window, &p.Expire, &p.Exclusive, hasRules,
-	}
-}
-
 // fields returns the fields of the header that follow if the group has Rules. rows is the number of rows in their blocks.
 func (r *Rules) fields(rows *uint64, version byte) []any {
 	a := &r.ahead

@@ -4,5 +4,5 @@
 // with a constant of this package. The value of a released constant never changes. A command that no
 // other code checks for declares its level in its own definition.
 //
-// It imports nothing. Packages from commands and replication upward import it.
+// It imports nothing. Packages from groups upward import it.
 package feature

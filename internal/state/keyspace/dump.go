@@ -98,17 +98,19 @@ func hasDumpVersion(b []byte, version byte) bool {
 	return len(b) >= dumpHead && string(b[:len(dumpMagic)]) == dumpMagic && b[len(dumpMagic)] == version
 }
 
-func (k *Key) anyGroup(is func(*groups.Group) bool) bool {
-	return k.stream() != nil && slices.ContainsFunc(k.stream().groups, func(g *heldGroup) bool { return is(g.group) })
+func (k *Key) groupsNeed(level uint32) bool {
+	return k.stream() != nil && slices.ContainsFunc(k.stream().groups, func(g *heldGroup) bool { return groups.Level(g.group) >= level })
 }
 
-func (k *Key) needsLevel6() bool { return k.stream() != nil && k.stream().producers.Late() }
+func (k *Key) needsLevel6() bool {
+	return k.groupsNeed(6) || k.stream() != nil && k.stream().producers.Late()
+}
 
 func (k *Key) needsLevel5() bool {
-	return k.anyGroup(groups.NeedsLevel5) || k.stream() != nil && k.stream().scheduled.HasCron() || k.needsLevel6()
+	return k.groupsNeed(5) || k.stream() != nil && k.stream().scheduled.HasCron() || k.needsLevel6()
 }
 
-func (k *Key) needsLevel4() bool { return k.anyGroup(groups.NeedsLevel4) || k.needsLevel5() }
+func (k *Key) needsLevel4() bool { return k.groupsNeed(4) || k.needsLevel5() }
 
 func (k *Key) needsLevel2() bool {
 	return k.kind.isCollection() || k.stream() != nil && k.stream().needsLevel2()
