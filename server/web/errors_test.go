@@ -43,6 +43,8 @@ var refusals = map[string]struct {
 	"UNKNOWN 500 UNCERTAIN":             {replies: pingReply + "no reply\r\n"},
 	"UNAVAILABLE 503 CLUSTERDOWN":       {replies: pingReply + "-CLUSTERDOWN no leader\r\n"},
 	"UNAVAILABLE 503 LOADING":           {replies: pingReply + "-LOADING soon\r\n"},
+	"UNAVAILABLE 503 TRYAGAIN":          {replies: pingReply + "-TRYAGAIN changing\r\n"},
+	"UNAVAILABLE 503 READONLY":          {replies: pingReply + "-READONLY standby\r\n"},
 	"UNAVAILABLE 503 ":                  {starting: true},
 }
 

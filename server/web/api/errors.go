@@ -14,25 +14,32 @@ import (
 	"google.golang.org/protobuf/protoadapt"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
+	"github.com/millrace-io/millrace/internal/errcode"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/server/web/loopback"
 )
 
-// codeOf maps the prefix of an error reply to a gRPC code. Any other error reply means that the request was invalid.
-var codeOf = map[string]codes.Code{
-	"NOGROUP":     codes.NotFound,
-	"BUSYGROUP":   codes.AlreadyExists,
-	"WRONGTYPE":   codes.FailedPrecondition,
-	"NOAUTH":      codes.Unauthenticated,
-	"DENIED":      codes.PermissionDenied,
-	"NOPERM":      codes.PermissionDenied,
-	"OOM":         codes.ResourceExhausted,
-	"FULL":        codes.ResourceExhausted,
-	"MISCONF":     codes.ResourceExhausted,
-	"RATE":        codes.ResourceExhausted,
-	"CLUSTERDOWN": codes.Unavailable,
-	"LOADING":     codes.Unavailable,
-	"UNCERTAIN":   codes.Unknown,
+// codeOfReply returns the gRPC code of an error reply.
+func codeOfReply(err error) codes.Code {
+	switch rule := errcode.RuleOf(err); {
+	case rule.MayHaveRun:
+		return codes.Unknown
+	case rule.Reconnect:
+		return codes.Unavailable
+	case rule.Retry == errcode.Later:
+		return codes.ResourceExhausted
+	case errcode.Is(err, errcode.NoGroup, errcode.NoSuchKey):
+		return codes.NotFound
+	case errcode.Is(err, errcode.BusyGroup):
+		return codes.AlreadyExists
+	case errcode.Is(err, errcode.WrongType):
+		return codes.FailedPrecondition
+	case errcode.Is(err, errcode.NoAuth):
+		return codes.Unauthenticated
+	case errcode.Is(err, errcode.Denied, errcode.NoPerm):
+		return codes.PermissionDenied
+	}
+	return codes.InvalidArgument
 }
 
 // codeOfStatus maps the HTTP status of a rejected client to a gRPC code.
@@ -68,8 +75,7 @@ func withFieldNames(err error, fields map[string]string) error {
 func replyOf(err error) string {
 	reply := redisconn.ReplyOf(err)
 	cause := strings.TrimPrefix(reply, "EXECABORT Transaction discarded because of: ")
-	word, _, _ := strings.Cut(cause, " ")
-	if _, hasCode := codeOf[word]; hasCode {
+	if codeOfReply(redisconn.Error(cause)) != codes.InvalidArgument {
 		return cause
 	}
 	return reply
@@ -118,14 +124,7 @@ func code(err error) codes.Code {
 	case !redisconn.IsReply(err):
 		return status.Code(err)
 	}
-	word, text, _ := strings.Cut(replyOf(err), " ")
-	if c, ok := codeOf[word]; ok {
-		return c
-	}
-	if text == "no such key" {
-		return codes.NotFound
-	}
-	return codes.InvalidArgument
+	return codeOfReply(redisconn.Error(replyOf(err)))
 }
 
 // retryText is the advice appended to errors whose outcome is unknown.
