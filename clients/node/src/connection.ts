@@ -1,6 +1,6 @@
 import type { ConnectionOptions as TlsOptions } from 'node:tls'
 import { createClient, ErrorReply, RESP_TYPES } from 'redis'
-import { codeOf, ConnectionError, isFatal, isTlsRejection, textOf } from './errors.js'
+import { codeOf, ConnectionError, isFatal, isTlsRejection, needsReconnect, textOf } from './errors.js'
 import { check, checkKeys, checkName } from './options.js'
 
 export interface SentinelOptions {
@@ -60,6 +60,7 @@ class Link {
   readonly #socket = new AbortController() // unlike destroy, also ends a TCP or TLS handshake
   #failure?: unknown
   #waiting = 0
+  #closeWhenIdle = false // closing at once would lose the replies to other commands
   #silentHalves = 0
   #watchdog?: NodeJS.Timeout
 
@@ -110,6 +111,7 @@ class Link {
       return await reply
     } catch (error) {
       if (error instanceof ErrorReply) {
+        this.#closeWhenIdle ||= needsReconnect(error)
         throw error
       }
       const cause = this.#failure ?? error
@@ -122,6 +124,9 @@ class Link {
       this.#silentHalves = 0
       if (--this.#waiting === 0) {
         clearInterval(this.#watchdog)
+        if (this.#closeWhenIdle) {
+          this.destroy()
+        }
       } else {
         this.#watchdog?.refresh()
       }

@@ -66,6 +66,11 @@ export function isOutage(error: unknown): boolean {
     textOf(error).startsWith('ERR max number of clients')
 }
 
+/** Reports whether another node may accept the command that got this error reply. */
+export function needsReconnect(error: unknown): boolean {
+  return isOutage(error) || codeOf(error) === 'READONLY'
+}
+
 /** Reports whether an error ends a worker. Others, such as a full disk, pass with time. */
 export function isFatal(error: unknown): boolean {
   const codes = ['', 'ERR', 'NOAUTH', 'WRONGPASS', 'NOPERM', 'DENIED', 'WRONGTYPE', 'CROSSSLOT']
