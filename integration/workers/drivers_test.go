@@ -115,9 +115,12 @@ func jsonOf(t *testing.T, value any) string {
 	return string(text)
 }
 
+// errorsPage has the table against which the packages test their lists of error codes.
+const errorsPage = "../../docs/reference/errors.md"
+
 func nodeDriver(t *testing.T) []string {
 	suite.Heavy(t, suite.Gate, "needs Node.js; millrace consume runs the same scenarios")
-	track(t, nodePackage+"/*.json", nodePackage+"/src/*", nodePackage+"/test/*")
+	track(t, nodePackage+"/*.json", nodePackage+"/src/*", nodePackage+"/test/*", errorsPage)
 	_, missing := exec.LookPath("npm")
 	if _, err := os.Stat(nodePackage + "/node_modules"); err != nil || missing != nil {
 		suite.Missing(t, "needs npm, and the modules that clients/install installs")
@@ -148,7 +151,7 @@ func pythonDriver(t *testing.T) []string {
 // pythonWithSources returns the command for an interpreter that imports the package from the checkout.
 func pythonWithSources(t *testing.T) []string {
 	suite.Heavy(t, suite.Gate, "needs Python; millrace consume runs the same scenarios")
-	track(t, pythonPackage+"/src/millrace/*.py", pythonPackage+"/tests/*.py")
+	track(t, pythonPackage+"/src/millrace/*.py", pythonPackage+"/tests/*.py", errorsPage)
 	python, err := findPython()
 	if err != nil {
 		suite.Missing(t, "%v", err)

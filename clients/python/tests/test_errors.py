@@ -1,0 +1,31 @@
+"""The package's reaction to each code in the reference page."""
+
+import re
+import unittest
+from pathlib import Path
+
+import redis
+
+from millrace._connection import is_transient, may_have_run
+from millrace._results import is_outage
+
+PAGE = Path(__file__).resolve().parents[3] / "docs/reference/errors.md"
+ROW = re.compile(r"^\| `(.+)`.* \| (\w+) \| (\w+) \| (\w+) \| Millrace \|$", re.MULTILINE)
+
+# redis-py reports it as a lost connection, so the package has to assume that the command has run.
+MAX_CLIENTS = "ERR max number of clients"
+# Only commands that add entries get the first, and only the API sends the second.
+NOT_SENT_TO_WORKERS = {"FULL", "RATE"}
+
+
+class ErrorCodes(unittest.TestCase):
+    def test_codes_are_handled_as_the_table_says(self):
+        rows = ROW.findall(PAGE.read_text(encoding="utf-8"))
+        self.assertGreater(len(rows), 10)
+        parser = redis.connection.DefaultParser(socket_read_size=1)
+        for code, may_run, retry, reconnect in rows:
+            with self.subTest(code):
+                error = parser.parse_error("MOVED 1 host:1" if code == "MOVED" else f"{code} reached")
+                self.assertEqual(may_have_run(error), may_run == "yes" or code == MAX_CLIENTS)
+                self.assertEqual(is_transient(error), reconnect == "yes")
+                self.assertEqual(is_outage(error), retry in {"soon", "later"} and code not in NOT_SENT_TO_WORKERS)
