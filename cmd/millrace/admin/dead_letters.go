@@ -18,7 +18,6 @@ import (
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/filter"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
-	"github.com/millrace-io/millrace/server/observe/overview"
 	"github.com/millrace-io/millrace/streams"
 )
 
@@ -121,7 +120,7 @@ func (a *Admin) origins(ctx context.Context, name, group string) (all []origin, 
 	if is, err := a.isDLQ(ctx, name); is || err != nil {
 		return append(all, origin{name, "", group}), err
 	}
-	usual := origin{overview.DeadLetterName(display.Text(name)), name, group} // the setting may have been removed
+	usual := origin{queueopts.DeadLetterName(name), name, group} // the setting may have been removed
 	switch {
 	case all != nil:
 		return all, nil

@@ -11,7 +11,6 @@ import (
 	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // GroupSettings lists the options of a group in the order of the help text.
@@ -58,7 +57,7 @@ func (s *Settings) applyTo(stream string, old []display.Text) (next []display.Te
 			continue
 		}
 		was, _ := queueopts.Get(old, "DEADLETTER")
-		was = append(was, "", display.Text(overview.DeadLetterName(display.Text(stream))))
+		was = append(was, "", display.Text(queueopts.DeadLetterName(stream)))
 		option[1], option[2] = cmp.Or(option[1], was[0]), cmp.Or(option[2], was[1])
 		if option[1] == "" {
 			return nil, errors.New("--dead-letter needs --max-attempts")

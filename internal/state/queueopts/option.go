@@ -101,3 +101,11 @@ func (t Table) WithLast(tokens ...string) Table {
 		return slices.Index(tokens, a.Token) - slices.Index(tokens, b.Token)
 	})
 }
+
+// DeadLetterName suggests a name for a stream's dead-letter stream. Both must be in the same hash slot.
+func DeadLetterName(stream string) string {
+	if _, tag, ok := strings.Cut(stream, "{"); ok && strings.Index(tag, "}") > 0 {
+		return stream + ".dead"
+	}
+	return "{" + stream + "}.dead"
+}

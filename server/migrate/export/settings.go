@@ -7,11 +7,9 @@ import (
 
 	"github.com/millrace-io/millrace/commands"
 	"github.com/millrace-io/millrace/groups"
-	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/state/keyspace"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
 	"github.com/millrace-io/millrace/internal/state/topic"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // settings are the options of XQ.SET and the pauses of a stream and its groups.
@@ -101,7 +99,7 @@ func forAllShards(words []string, shards int) []string {
 func useOwnSlot(policy []string, key string) (renamed bool) {
 	for _, option := range queueopts.Split(policy) {
 		if option[0] == "DEADLETTER" && keyspace.Slot([]byte(option[2])) != keyspace.Slot([]byte(key)) {
-			option[2] = overview.DeadLetterName(display.Text(key))
+			option[2] = queueopts.DeadLetterName(key)
 			return true
 		}
 	}

@@ -9,10 +9,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	millracev1 "github.com/millrace-io/millrace/api/millrace/v1"
-	"github.com/millrace-io/millrace/internal/display"
 	"github.com/millrace-io/millrace/internal/redisconn"
 	"github.com/millrace-io/millrace/internal/state/queueopts"
-	"github.com/millrace-io/millrace/server/observe/overview"
 )
 
 // queueOptions and retentionOptions describe the messages QueueSettings and Retention.
@@ -88,7 +86,7 @@ func (g *groups) withWholePairs(ctx context.Context, r *millracev1.UpdateSetting
 	}
 	known := &millracev1.QueueSettings{
 		BackoffFirstMs: new(queueopts.DefaultBackoffFirst), BackoffLongestMs: new(queueopts.DefaultBackoffLongest),
-		DeadLetterStream: new(overview.DeadLetterName(display.Text(r.Stream))),
+		DeadLetterStream: new(queueopts.DeadLetterName(r.Stream)),
 	}
 	proto.Merge(known, current)
 	whole := proto.CloneOf(r.Settings)

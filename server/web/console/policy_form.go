@@ -78,7 +78,7 @@ func fieldsOf(q queue) url.Values {
 	if !q.has("ACKWAIT") {
 		form.Set("wait", "30")
 		form.Set("times", "5")
-		form.Set("dead", quoted(overview.DeadLetterName(q.Stream)))
+		form.Set("dead", quoted(queueopts.DeadLetterName(string(q.Stream))))
 	}
 	return form
 }
@@ -121,7 +121,7 @@ func setPolicy(r *request, p subject) (string, error) {
 	}
 	err = r.do(words[0], arguments(words[1:])...).Err()
 	if errcode.Is(err, errcode.CrossSlot) {
-		return "", errors.New("the dead-letter queue must be in the same hash slot as its stream: use a name such as " + quoted(overview.DeadLetterName(display.Text(words[1]))))
+		return "", errors.New("the dead-letter queue must be in the same hash slot as its stream: use a name such as " + quoted(queueopts.DeadLetterName(words[1])))
 	}
 	return "Applied: " + r.PostFormValue("command"), err
 }
